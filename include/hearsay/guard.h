@@ -286,6 +286,7 @@ struct hs_guard_info {
     bool needs_replicas;       /* min_slaves_good_slaves is present: min-replicas-to-write is on */
     int64_t good_replicas;     /* the value of min_slaves_good_slaves */
     uint32_t confirming_n;     /* master: replicas that have acknowledged data recently */
+    uint32_t attached_n;       /* the same, and those that stall or have had nothing to confirm */
     int64_t read_offset;       /* slave_read_repl_offset; 0: not reported */
     bool has_settings;         /* the settings were requested together with this reply */
     struct hs_guard_settings settings;

@@ -234,16 +234,19 @@ static enum hs_guard_hold judge_outsiders(const struct promotion *p)
 enum hs_guard_hold guard_prove_known_replicas(const struct promotion *p)
 {
     const struct hs_guard_info *m = &p->master->report.info;
-    uint32_t known_n = 0;
-    if (p->master->master.is_accounted)
+    uint32_t known_n = 0, members_n = 0;
+    bool is_accounted = p->master->master.is_accounted;
+    if (is_accounted && m->attached_n <= m->confirming_n)
         return HS_GUARD_FREE;
     for (const struct node *n = p->g->nodes; n < p->g->nodes + p->g->nodes_n; n++) {
         const struct hs_guard_info *i = &n->report.info;
-        known_n += n->contact == CONTACT_UP && i->is_replica && i->history == m->history &&
-                   i->offset > 0 && guard_has_true_offset(p->master, n) &&
-                   !parted_early(p->master, n);
+        bool follows = i->is_replica && i->history == m->history;
+        members_n +=
+            follows || (n->is.kind == HS_GUARD_REPLICA && n->is.master == p->replica->is.master);
+        known_n += n->contact == CONTACT_UP && follows && i->offset > 0 &&
+                   guard_has_true_offset(p->master, n) && !parted_early(p->master, n);
     }
-    if (m->confirming_n <= known_n)
+    if ((is_accounted || m->confirming_n <= known_n) && m->attached_n <= members_n)
         return HS_GUARD_FREE;
     bool is_behind = !p->is_forecast && p->replica->report.info.offset < m->offset;
     return is_behind ? HS_GUARD_UNACCOUNTED : HS_GUARD_UNKNOWN;

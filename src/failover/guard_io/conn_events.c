@@ -5,13 +5,6 @@
 
 #include <errno.h>
 
-static void destroy(struct hs_guard_io *p, struct conn *c)
-{
-    guard_io_set_due(p, c, false);
-    hs_transport_close(&c->session.transport);
-    hs_free(c);
-}
-
 static bool is_trial(const struct conn *c)
 {
     return c->use == USE_TRY_CLIENT || c->use == USE_TRY_BUS;
@@ -39,8 +32,11 @@ void guard_io_reap(struct hs_guard_io *p)
             else
                 p->reap_at = hs_min(p->reap_at, c->since + GUARD_IO_HOLD_MS);
         }
-        if (c->closed)
-            destroy(p, c);
+        if (c->closed) {
+            guard_io_set_due(p, c, false);
+            hs_transport_close(&c->session.transport);
+            hs_free(c);
+        }
     }
 }
 

@@ -20,7 +20,9 @@ static int64_t item(struct hs_arg list, const char *key)
 static void take_replica(struct hs_arg list, struct hs_guard_info *i, struct info_extra *x)
 {
     struct hs_arg ip = hs_text_value(list, ',', "ip");
-    i->confirming_n += item(list, "offset") > 0 && item(list, "lag") <= CONFIRMING_LAG_S;
+    bool has_confirmed = item(list, "offset") > 0, is_live = item(list, "lag") <= CONFIRMING_LAG_S;
+    i->confirming_n += has_confirmed && is_live;
+    i->attached_n += has_confirmed || (is_live && hs_text_contains(list, "state=online"));
     if (x->replicas_n == GUARD_IO_REPLICAS_MAX || ip.n == 0)
         return;
     struct address *a = &x->replicas[x->replicas_n++];
@@ -124,7 +126,7 @@ static void take_replication(struct hs_arg t, bool is_replica, struct hs_guard_i
     i->has_one_history = hs_info_number(t, "second_repl_offset") < 0;
     i->needs_replicas = hs_info_find(t, "min_slaves_good_slaves").n > 0;
     i->good_replicas = hs_info_number(t, "min_slaves_good_slaves");
-    i->confirming_n = 0;
+    i->confirming_n = i->attached_n = 0;
 }
 
 static void take_persistence(struct hs_arg t, struct hs_guard_info *i, struct info_extra *x)

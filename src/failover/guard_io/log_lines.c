@@ -116,17 +116,6 @@ static void held(struct hs_guard_io *p, const struct hs_guard_action *a)
             m.address, best.address);
 }
 
-static void stranded(struct hs_guard_io *p, const struct hs_guard_action *a)
-{
-    struct who m = guard_io_who(p, a->master), r = guard_io_who(p, a->replica);
-    about(p, HS_EVENTS_GUARD_STRANDED, &m, "replica=%s replica_address=%s", r.id, r.address);
-    hs_log(HS_LOG_WARNING,
-           "Guard: master %s is down. Its replica %s has data, but neither guards nor servers will "
-           "promote it. Start the master, or accept that data with CLUSTER FAILOVER FORCE on the "
-           "replica.",
-           m.address, r.address);
-}
-
 static void dead(struct hs_guard_io *p, const struct hs_guard_action *a)
 {
     struct who m = guard_io_who(p, a->master);
@@ -222,7 +211,14 @@ void guard_io_note(struct hs_guard_io *p, const struct hs_guard_action *a)
         held(p, a);
         break;
     case HS_GUARD_NOTE_STRANDED:
-        stranded(p, a);
+        about(p, HS_EVENTS_GUARD_STRANDED, &m, "replica=%s replica_address=%s", r.id, r.address);
+        hs_log(
+            HS_LOG_WARNING,
+            "Guard: master %s is down. Its replica %s has data, but neither guards nor servers "
+            "will "
+            "promote it. Start the master, or accept that data with CLUSTER FAILOVER FORCE on the "
+            "replica.",
+            m.address, r.address);
         break;
     case HS_GUARD_NOTE_PAUSE:
         paused(p);

@@ -217,21 +217,10 @@ static void got_switch(struct hs_guard_io *p, struct conn *c, const struct hs_re
         guard_io_refused(p, c->node, text);
 }
 
-void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_session_request *q,
-                    const struct hs_reply *r)
+static void dispatch(struct hs_guard_io *p, struct conn *c, const struct hs_session_request *q,
+                     const struct hs_reply *r)
 {
-    if (!c->has_replied && c->use != USE_TELL)
-        guard_io_admission(p, c, r, false);
-    if (c->use == USE_ADMISSION)
-        return;
-    c->has_replied = true;
-    p->trust.has_reply |= p->lanes[c->node].is_trusted && p->lanes[c->node].may_log_in;
-    p->lanes[c->node].status.link = HS_GUARD_IO_LINK_OK;
-    if (q->kind == HS_SESSION_UNASKED)
-        return;
     enum asked what = (enum asked)q->kind;
-    c->heard = p->now;
-    guard_io_crash_remove(p, c->node);
     switch (what) {
     case ASKED_AUTH:
     case ASKED_AUTH_AGAIN:
@@ -290,5 +279,22 @@ void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_sessi
     case ASKED_SWITCH:
         got_switch(p, c, r);
     }
+}
+
+void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_session_request *q,
+                    const struct hs_reply *r)
+{
+    if (!c->has_replied && c->use != USE_TELL)
+        guard_io_admission(p, c, r, false);
+    if (c->use == USE_ADMISSION)
+        return;
+    c->has_replied = true;
+    p->trust.has_reply |= p->lanes[c->node].is_trusted && p->lanes[c->node].may_log_in;
+    p->lanes[c->node].status.link = HS_GUARD_IO_LINK_OK;
+    if (q->kind == HS_SESSION_UNASKED)
+        return;
+    c->heard = p->now;
+    guard_io_crash_remove(p, c->node);
+    dispatch(p, c, q, r);
     guard_io_publish(p, c->node);
 }

@@ -358,6 +358,16 @@ START_TEST(a_crash_counts_before_the_view_shows_the_first_slot)
 }
 END_TEST
 
+START_TEST(a_stalled_replica_does_not_hide_an_unknown_one)
+{
+    start(1);
+    w.servers[0].outside_n = (uint32_t)_i;
+    w.servers[3].paused = w.now + 5000;
+    world_run(&w, 4990);
+    expect(_i ? HS_GUARD_UNKNOWN : HS_GUARD_FREE);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("guard outcomes");
@@ -382,6 +392,7 @@ int main(void)
     tcase_add_test(t, a_replica_must_have_what_an_unknown_replica_may_have_confirmed);
     tcase_add_loop_test(t, a_resharding_is_over_once_the_other_servers_agree, 0, 8);
     tcase_add_loop_test(t, a_crash_counts_before_the_view_shows_the_first_slot, 0, 3);
+    tcase_add_loop_test(t, a_stalled_replica_does_not_hide_an_unknown_one, 0, 2);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

@@ -233,19 +233,13 @@ void world_fail_over(struct world *w, int replica, uint32_t seen_ms)
     take_over(w, replica, seen_ms);
 }
 
-/* Stands for the replication ID of a process. */
-static uint64_t history_of(const struct server *s)
-{
-    return s->master >= 0 ? s->copied : s->run;
-}
-
 /* A master sees the lag of a replica that has stopped grow. */
-static uint32_t count_confirming(const struct world *w, const struct server *m)
+static uint32_t count_confirming(const struct world *w, const struct server *m, int64_t lag_ms)
 {
     uint32_t n = m->outside_n;
     for (const struct server *r = w->servers; r < w->servers + w->servers_n; r++)
         n += r->master == m - w->servers && !r->is_hearsayd && world_is_linked(w, r) && r->up &&
-             w->now - r->confirmed < LAG_MS;
+             w->now - r->confirmed < lag_ms;
     return n;
 }
 
@@ -293,7 +287,7 @@ static struct hs_guard_info info_of(const struct world *w, const struct server *
         .link_up = is_linked,
         .is_syncing = m != NULL && s->parted != 0 && s->copies && m->up,
         .run = s->run,
-        .history = history_of(s),
+        .history = m != NULL ? s->copied : s->run, /* stands for the replication ID */
         .keys = data ? s->keys : -1,
         .changes = data ? s->loaded + s->writes : -1,
         .writes = s->writes,
@@ -316,7 +310,8 @@ static struct hs_guard_info info_of(const struct world *w, const struct server *
         .keeps_acl_order = w->valkey,
         .has_listing = w->lists && (o->with_settings || o->with_listing),
         .listing = listing_of(w, s, o->guard),
-        .confirming_n = count_confirming(w, s),
+        .confirming_n = count_confirming(w, s, LAG_MS),
+        .attached_n = count_confirming(w, s, INT64_MAX),
         .has_settings = o->with_settings,
         .settings = s->settings,
     };

@@ -153,6 +153,9 @@ START_TEST(versions_limits_and_acknowledgements_are_read)
     ck_assert(i.health.is_known && i.health.evicts);
     ck_assert_int_eq(i.health.memory, 800);
     ck_assert_uint_eq(i.confirming_n, 1);
+    ck_assert_uint_eq(i.attached_n, 2);
+    ck_assert_uint_eq(info("slave0:state=online,offset=0,lag=1\r\n").attached_n, 1);
+    ck_assert_uint_eq(info("slave0:state=online,offset=0,lag=9\r\n").attached_n, 0);
     ck_assert_uint_ne(info("module:name=search,ver=1\r\n").health.modules,
                       info("module:name=search,ver=2\r\n").health.modules);
 }
