@@ -215,8 +215,9 @@ void conn_send_leaf(struct worker *w, struct conn *c)
 
     memset(leaf->announcement.lows, 0xff, sizeof(leaf->announcement.lows));
     leaf->announcement.lows[0] = leaf->announcement.next;
+    leaf->announcement.has_key_sum = true; /* so the announcement fills the frame */
     hs_wire_put_announcement(frame + HS_TREE_HDR_LEN, &leaf->announcement);
-    hs_wire_finish_tree(frame, leaf->received, false, m->len);
+    hs_wire_finish_tree(frame, leaf->received, HS_TREE_KEY_SUMS, m->len);
     leaf->received = 0;
 }
 
