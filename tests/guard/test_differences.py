@@ -130,6 +130,9 @@ class Differences(Claims):
             master.call("EVAL", CHURN, 1, cluster.key(0), rounds)
             if rounds % 1000 == 0:
                 master.call("FLUSHALL", "ASYNC")
+                # Until then the server is full with nothing to evict, and answers OOM.
+                cluster.wait(lambda: master.fields("memory")["lazyfree_pending_objects"] == "0",
+                             10, "the keys are freed")
             if rounds % 10 == 0:
                 self.assertNotIn("diverged", " ".join(cluster.guards[rounds % 3].check()))
         stats = master.fields("stats")
