@@ -31,7 +31,8 @@ FLAGS = ["-std=gnu11", "-O1", "-w", "-fPIC", "-D_GNU_SOURCE", '-DHS_VERSION="mut
 LIBS = ["-lcheck", "-lsubunit", "-lmimalloc", "-lm", "-lrt", "-lpthread"]
 # The simulator's recordings include a health report, which needs these files and the lease module.
 HEALTH = ("src/health/*.c", "src/failover/guard/actions.c", "src/failover/monitor/names.c")
-CPU_S = 20  # of one test program; a mutant that loops is killed by this
+CPU_S = 20  # a mutant that loops is killed when a test takes this much over twice its usual time
+UNMEASURED_S = 300  # stands in for that usual time in a test's first run
 
 SWAPS = {"<": "<=", "<=": "<", ">": ">=", ">=": ">", "==": "!=", "!=": "==", "&&": "||",
          "||": "&&", "+": "-", "-": "+", "true": "false", "false": "true"}
@@ -92,7 +93,8 @@ class Bench:
         others = [self.compile(p) for p in sorted(tests.glob(f"{module}_*.c"))]
         self.tests = {}  # name: command
         for p in sorted(tests.rglob(f"check_{module}_*.c")):
-            self.tests[p.stem] = [work / p.stem]
+            forks = "yes" if "raise_signal" in p.read_text() else "no"  # "no" is faster
+            self.tests[p.stem] = ["env", f"CK_FORK={forks}", work / p.stem]
             self.program(work / p.stem, [self.compile(p), *others, *rooms])
         if module == "core":
             self.add_simulator(rooms)
@@ -131,11 +133,13 @@ class Bench:
         return None
 
     def passes(self, test):
+        cpu_s = CPU_S + int(2 * self.cost_s.get(test, UNMEASURED_S))
+
         def limit():
-            resource.setrlimit(resource.RLIMIT_CPU, (CPU_S, CPU_S))
+            resource.setrlimit(resource.RLIMIT_CPU, (cpu_s, cpu_s))
             resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
 
-        done = subprocess.run(self.tests[test], env={**os.environ, "CK_FORK": "no"},
+        done = subprocess.run(self.tests[test], env={**os.environ, "CK_DEFAULT_TIMEOUT": "0"},
                               preexec_fn=limit, capture_output=True, check=False)
         return done.returncode == 0
 
