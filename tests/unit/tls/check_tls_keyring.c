@@ -85,10 +85,8 @@ END_TEST
 START_TEST(a_handshake_has_forward_secrecy_and_leaves_no_ticket)
 {
     SSL *ssl = SSL_new(hs_keyring_probe(a));
-    EVP_PKEY *share = NULL;
     ck_assert_int_eq(shake(tls_session_open(ssl, true), hs_keyring_open(b, false)), 2);
-    ck_assert_int_eq(SSL_get_peer_tmp_key(ssl, &share), 1);
-    EVP_PKEY_free(share);
+    ck_assert_int_ne(SSL_get_negotiated_group(ssl), NID_undef);
     ck_assert_str_eq(SSL_get_cipher_name(ssl), "TLS_AES_128_GCM_SHA256");
     ck_assert_uint_eq(hs_tls_pending(server), 0);
 }
