@@ -39,7 +39,9 @@ static void explain_fail(const struct question *q, struct text *t)
     else if (q->topo->is_fleet && q->topo->size == 0)
         commands_text_printf(t, "FAIL stays until the member announces that it is alive. %s",
                              node->has_left ? "The member has left the fleet"
-                                            : "Its observers could not reach it");
+                             : node->steady_ms != 0
+                                 ? "The member is unstable, and has failed again while held down"
+                                 : "Its observers could not reach it");
     else if (answers && is_voter(node) && left_ms > 0)
         commands_text_printf(t,
                              "FAIL stays for %" PRId64

@@ -312,6 +312,11 @@ START_TEST(why_tells_what_keeps_a_verdict)
     n->slots_n = 0;
     ck_assert(says(why(B, 0), "FAIL is cleared with the node's next answer"));
     ck_assert(says(why(B, 0), "$7\r\nmissing\r\n:0\r\n"));
+    fake.topo->is_fleet = true;
+    fake.topo->size = 0;
+    ck_assert(says(why(B, 0), "Its observers could not reach it"));
+    n->steady_ms = 110000;
+    ck_assert(says(why(B, 0), "has failed again while held down"));
 }
 END_TEST
 

@@ -62,6 +62,11 @@ START_TEST(a_crash_is_a_verdict_after_the_restart_timeout)
     all_see_victim_as(MEMBER_SUSPECT);
     world_run(&w, 400);
     all_see_victim_as(MEMBER_FAILED);
+    const struct hs_core *c = w.node[0].core;
+    struct hs_accuser first;
+
+    ck_assert_uint_gt(hs_core_accusers(c, &c->hot[index_of(0, VICTIM)].id, c->now, &first, 1), 0);
+    ck_assert_int_le(c->now.wall.ms - first.since_ms, 400);
 }
 END_TEST
 
