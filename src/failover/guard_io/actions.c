@@ -59,7 +59,9 @@ void guard_io_act(struct hs_guard_io *p, const struct hs_guard_action *a)
         break;
     case HS_GUARD_ACT_NOTE:
         refresh_after(p, a);
-        if (a->note != HS_GUARD_NOTE_TOLD || !p->is_late)
+        if (a->note == HS_GUARD_NOTE_SWITCHED)
+            guard_io_note_switched(p, a);
+        else if (a->note != HS_GUARD_NOTE_TOLD || !p->is_late)
             guard_io_note(p, a);
     }
 }

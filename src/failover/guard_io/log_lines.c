@@ -236,9 +236,7 @@ void guard_io_note(struct hs_guard_io *p, const struct hs_guard_action *a)
                a->is_unasked ? "because an expired lease cannot be revoked" : "requested",
                r.address, m.address);
         break;
-    case HS_GUARD_NOTE_SWITCHED:
-        guard_io_note_switched(p, a);
-        break;
+    case HS_GUARD_NOTE_SWITCHED: /* switchover.c */
     case HS_GUARD_NOTES:
         break;
     }
