@@ -149,6 +149,15 @@ class Hosts(DiscoveryCase):
         for node in [self.start(i, seeds="fd00::1 10.0.0.1") for i in (1, 2, 3)]:
             self.becomes(node.addresses, ["fd00::1", "fd00::2", "fd00::3"])
 
+    def test_a_member_that_joins_over_ipv6_keeps_a_working_ipv4_address(self):
+        nodes = [self.start(1, "--bind", "10.0.0.1 fd00::1 127.0.0.1", seeds="10.0.0.1"),
+                 self.start(2, seeds="fd00::1 10.0.0.3")]
+        self.becomes(nodes[0].addresses, first(1, 2))
+        end = time.monotonic() + 12  # twice the time that IPv4 gets to connect
+        while time.monotonic() < end:
+            self.assertNotIn("fd00::2", nodes[0].addresses())
+            time.sleep(0.2)
+
     def test_the_address_changes_only_when_it_leaves_the_host(self):
         nodes = self.fleet(1, 2, 3)
         inside = self.hosts[3].inside

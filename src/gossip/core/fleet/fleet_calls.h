@@ -128,6 +128,7 @@ void fleet_answer_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
 
 /* join.c */
 void core_fleet_set_seeds(struct hs_core *c, const struct hs_cmd *cmd);
+void fleet_test_address(struct hs_core *c);
 void fleet_review_join(struct hs_core *c);
 
 /* list.c */
@@ -157,6 +158,7 @@ void fleet_review_suspects(struct hs_core *c);
 void core_fleet_conf_address(struct hs_core *c);
 void core_fleet_set_address(struct hs_core *c, const char *ip, enum hs_address_source source);
 bool fleet_is_address_unproven(const struct hs_core *c);
+bool fleet_is_address_test_blocked(const struct hs_core *c, uint16_t ix);
 void fleet_prove_address(struct hs_core *c, const struct link *link);
 void fleet_learn_address(struct hs_core *c, const struct link *link);
 

@@ -71,6 +71,18 @@ bool fleet_is_address_unproven(const struct hs_core *c)
            !hs_wire_ip_is_loopback(f->ip);
 }
 
+/* Whether a link to the member would test this node's address, but a link in the other family has
+ * taken its place. That happens after a join through a seed's other address. */
+bool fleet_is_address_test_blocked(const struct hs_core *c, uint16_t ix)
+{
+    const struct cold *n = &c->cold[ix];
+    bool has_ipv6 = is_ipv6(c->fleet.ip);
+
+    return fleet_is_address_unproven(c) && n->link_state == LINK_UP &&
+           is_ipv6((const char *)cache_of(c, ix) + HS_G_IP) == has_ipv6 &&
+           is_ipv6(c->links[n->outbound.ix].peer_ip) != has_ipv6;
+}
+
 /* Call for each frame of a member. An inbound link may have come through a virtual address, so it
  * proves only that an earlier address works again. */
 void fleet_prove_address(struct hs_core *c, const struct link *link)

@@ -64,6 +64,9 @@ void core_fleet_read_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
     if (!core_is_departing(c))
         read_own_standing(c, sender, m);
     if (is_join_attempt(c, link->node)) {
+        if (sender != NIL16 && sender != SELF &&
+            strcmp(c->local_ips[link->local], c->fleet.ip) == 0)
+            fleet_prove_address(c, link);
         fleet_attempt_answered(c, l, sender, m);
         return;
     }
