@@ -60,7 +60,10 @@ class Credentials(guarded.Case):
 
     @few
     def test_a_member_that_only_claims_a_role_receives_no_secret(self):
-        cluster = Guarded(self, conf=SERVERS, guard_conf=GUARDS, mode="member").start()
+        # For one poll after a stream's first byte, guards cannot tell which replica acknowledged
+        # it. By default an idle master sends that byte after 10 s, just before this test's crash.
+        conf = {**SERVERS, "repl-ping-replica-period": 1}
+        cluster = Guarded(self, conf=conf, guard_conf=GUARDS, mode="member").start()
         node, recorder = self.impostor(cluster)
         cluster.wait(lambda: recorder.received.count(b"HELLO") >= 3, 20, "guards greet it")
         self.assertEqual([g.says()["guard_guards_known"] for g in cluster.guards], ["3"] * 3)
