@@ -212,13 +212,11 @@ void guard_io_note(struct hs_guard_io *p, const struct hs_guard_action *a)
         break;
     case HS_GUARD_NOTE_STRANDED:
         about(p, HS_EVENTS_GUARD_STRANDED, &m, "replica=%s replica_address=%s", r.id, r.address);
-        hs_log(
-            HS_LOG_WARNING,
-            "Guard: master %s is down. Its replica %s has data, but neither guards nor servers "
-            "will "
-            "promote it. Start the master, or accept that data with CLUSTER FAILOVER FORCE on the "
-            "replica.",
-            m.address, r.address);
+        hs_log(HS_LOG_WARNING,
+               "Guard: master %s is down. Its replica %s has data, but neither guards nor servers "
+               "will promote it. Start the master, or accept that data with CLUSTER FAILOVER FORCE "
+               "on the replica.",
+               m.address, r.address);
         break;
     case HS_GUARD_NOTE_PAUSE:
         paused(p);

@@ -121,10 +121,10 @@ void hs_client_answer(struct hs_net *n, struct hs_conn_id conn, void *request)
     fake.ops.reply(fake.session, request, &fake.out);
 }
 
-uint64_t hs_net_unsent(const struct hs_net *n, struct hs_conn_id conn)
+uint64_t hs_net_unsent(const struct hs_net *n, struct hs_conn_id id)
 {
     (void)n;
-    return conn.ix == 7 && conn.gen == 3 ? 4321 : 0;
+    return id.ix == 7 && id.gen == 3 ? 4321 : 0;
 }
 
 void hs_net_set_tree_stalls(struct hs_net *n, uint64_t total)
