@@ -36,6 +36,13 @@ struct hs_dial {
     uint16_t node, gen;
 };
 
+/* Holds the member records of many cores in one process, so that equal records are stored once. */
+struct hs_record_store {
+    const uint8_t *bytes;
+    /* Returns the offset in `bytes` of a lasting copy of the record. */
+    uint32_t (*put)(struct hs_record_store *store, const uint8_t *record, uint32_t len);
+};
+
 /* Fixed at start; every bound in the core derives from these. */
 struct hs_core_opts {
     uint32_t nodes_max;    /* 2..HS_NODES_MAX, the local node included */
@@ -46,7 +53,8 @@ struct hs_core_opts {
     /* Size of the pub/sub retransmission buffer: a power of two, 2 to 32. 0 selects 2 if the sparse
      * mesh is enabled; otherwise 0 sends each message directly, as Redis does. */
     uint32_t repair_mib;
-    uint64_t seed; /* the core's only source of randomness */
+    uint64_t seed;                   /* the core's only source of randomness */
+    struct hs_record_store *records; /* outlives the core; NULL: the core stores its own records */
 };
 
 /* Settings that CONFIG SET may change. The names follow redis.conf. */

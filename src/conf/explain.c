@@ -39,7 +39,7 @@ enum {
 enum {
     FLEET_PROCESS_BYTES = 11 << 20,
     KEY_BYTES = 4 << 20,  /* the pages of OpenSSL */
-    MEMBER_BYTES = 1700,  /* its table entry and its record, and its part of two snapshots */
+    MEMBER_BYTES = 1400,  /* its table entry and its record, and its part of two snapshots */
     INSTANCE_BYTES = 190, /* its line in the record and the snapshots, and two catalogs */
     CHANGE_BYTES = 305,
     SERVICE_BYTES = 15,

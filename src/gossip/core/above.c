@@ -50,7 +50,7 @@ static void entry_changed(struct hs_core *c, uint16_t ix, enum hs_mesh_status wa
     enum hs_mesh_status status = (enum hs_mesh_status)c->mesh.entries[ix].status;
 
     if (status != HS_MESH_ALIVE && was == HS_MESH_ALIVE && core_expires(c, ix)) {
-        c->past[ix].absent_at = NEVER;
+        edit_past(c, ix)->absent_at = NEVER;
         core_fleet_down_since(c, ix, c->now.mono.ms);
     }
     core_mesh_entry_changed(c, ix, was);

@@ -12,7 +12,8 @@ void core_conf_apply(struct hs_core *c)
 
     hs_wire_ip((const uint8_t *)k->announce_ip, ip);
     if (ip[0] == '\0')
-        hs_wire_ip(cache_of(c, SELF) + HS_G_IP, ip); /* keep the learned or saved address */
+        memcpy(ip, core_known_address(c, SELF).ip,
+               HS_IP_LEN); /* keep the learned or saved address */
     if (!core_node_address_is(c, SELF, ip, port, pport, k->cport))
         c->mesh.must_refute = true; /* the mesh relays an address only with a new record */
     core_node_address(c, SELF, ip, port, pport, k->cport);
@@ -69,7 +70,7 @@ static enum hs_cmd_err meet(struct hs_core *c, const struct hs_cmd *cmd)
         c->mesh.must_refute = true; /* the peer may have forgotten our present record */
     uint16_t ix = core_handshake_start(c, cmd->ip, cmd->port, cmd->cport, HS_NODE_MEET);
     if (ix != NIL16 && cmd->is_automatic)
-        c->past[ix].meet = MEET_SEED;
+        edit_past(c, ix)->meet = MEET_SEED;
     return HS_CMD_OK; /* even if a handshake with that address is already running */
 }
 
@@ -81,7 +82,7 @@ static enum hs_cmd_err forget(struct hs_core *c, const struct hs_cmd *cmd)
         return core_blacklisted(c, cmd->id.hex) ? HS_CMD_OK : HS_CMD_ERR_UNKNOWN_NODE;
     if (ix == SELF)
         return HS_CMD_ERR_FORGET_MYSELF;
-    if (ix == c->cold[SELF].master)
+    if (ix == cold_of(c, SELF)->master)
         return HS_CMD_ERR_FORGET_MASTER;
     core_blacklist_add(c, cmd->id.hex, (int64_t)c->conf.blacklist_ttl_s * 1000);
     core_note_id(c, HS_NOTE_FORGOTTEN, cmd->id.hex, HS_NIL, c->conf.blacklist_ttl_s);
@@ -102,9 +103,9 @@ static enum hs_cmd_err replicate(struct hs_core *c, const struct hs_cmd *cmd)
         return HS_CMD_ERR_REPLICATE_REPLICA;
     if (c->conf.watch_only)
         return HS_CMD_ERR_WATCH_ONLY;
-    if (i_am_master(c) && c->cold[SELF].slots_n > 0)
+    if (i_am_master(c) && cold_of(c, SELF)->slots_n > 0)
         return HS_CMD_ERR_NOT_EMPTY;
-    if (c->cold[SELF].master != ix)
+    if (cold_of(c, SELF)->master != ix)
         core_follow(c, ix);
     return HS_CMD_OK;
 }
@@ -138,7 +139,7 @@ static enum hs_cmd_err reset(struct hs_core *c, const struct hs_cmd *cmd)
         c->sent_epoch = 0;
         c->vote.last_epoch = 0;
         c->election = (struct election){0};
-        c->cold[SELF].config_epoch = 0;
+        edit_cold(c, SELF)->config_epoch = 0;
         core_node_rename(c, SELF, (const uint8_t *)cmd->id.hex);
         core_set_shard(c, SELF, cmd->shard_id);
     }
@@ -153,7 +154,7 @@ static enum hs_cmd_err set_config_epoch(struct hs_core *c, const struct hs_cmd *
 {
     if (c->nodes_n > 1)
         return HS_CMD_ERR_EPOCH_KNOWN_NODES;
-    if (c->cold[SELF].config_epoch != 0)
+    if (cold_of(c, SELF)->config_epoch != 0)
         return HS_CMD_ERR_EPOCH_SET;
     core_node_epoch(c, SELF, (uint64_t)cmd->epoch);
     core_want_sync(c);
@@ -195,7 +196,7 @@ static void bumpepoch(struct hs_core *c, const struct hs_cmd *cmd)
     bool changed = core_epoch_bump(c);
 
     core_reply(c, cmd->token, changed ? HS_CMD_OK : HS_CMD_ERR_STILL,
-               (int64_t)c->cold[SELF].config_epoch);
+               (int64_t)cold_of(c, SELF)->config_epoch);
 }
 
 static void resetstat(struct hs_core *c)

@@ -24,16 +24,16 @@ static void take_names(struct hs_core *c, uint16_t ix, const struct hs_topo_node
         const char *s = texts[i].src == NULL ? "" : texts[i].src;
         for (size_t k = 0; s[k] != '\0' && k < texts[i].max - 1; k++) {
             texts[i].dst[k] = s[k];
-            c->cold[ix].name_bits |= texts[i].bit;
+            edit_cold(c, ix)->name_bits |= texts[i].bit;
         }
     }
     n->client_port = from->client_port;
     n->client_tls_port = from->client_tls_port;
     if (from->client_port != 0 || from->client_tls_port != 0)
-        c->cold[ix].name_bits |= NAME_PORTS;
+        edit_cold(c, ix)->name_bits |= NAME_PORTS;
     if (from->shard_id[0] != '\0') {
         memcpy(c->shards[ix].hex, from->shard_id, HS_ID_LEN);
-        c->cold[ix].name_bits |= NAME_SHARD;
+        edit_cold(c, ix)->name_bits |= NAME_SHARD;
     }
 }
 
@@ -55,9 +55,9 @@ static void load_node(struct hs_core *c, const struct hs_topo_node *from)
     core_node_address(c, ix, from->ip, tls ? from->tls_port : from->port,
                       tls ? from->port : from->tls_port, from->cport);
     take_names(c, ix, from);
-    c->cold[ix].config_epoch = from->config_epoch;
-    c->past[ix].pfail_at = c->now.mono.ms;
-    c->past[ix].fail_at = c->now.mono.ms;
+    edit_cold(c, ix)->config_epoch = from->config_epoch;
+    edit_past(c, ix)->pfail_at = c->now.mono.ms;
+    edit_past(c, ix)->fail_at = c->now.mono.ms;
     if (ix != SELF) {
         bool waited_for = from->ping_sent_ms != 0 || (flags & HS_NODE_NOADDR) != 0;
         c->hot[ix].ping_sent = waited_for ? c->now.mono.ms : 0;
@@ -74,8 +74,8 @@ static void load_fleet_member(struct hs_core *c, const struct hs_topo *boot)
     core_contacts_load(c, boot);
     c->vote.last_epoch = boot->last_vote_epoch;
     c->current_epoch = boot->current_epoch;
-    if (c->cold[SELF].config_epoch > c->current_epoch)
-        c->current_epoch = c->cold[SELF].config_epoch;
+    if (cold_of(c, SELF)->config_epoch > c->current_epoch)
+        c->current_epoch = cold_of(c, SELF)->config_epoch;
     c->own.life = HS_LIFE_JOINING;
     c->fleet.heard_at = c->now.mono.ms;
     core_fleet_conf_address(c);
@@ -110,6 +110,7 @@ static void clear_tables(struct hs_core *c)
         c->slots.owner[s] = NIL16;
     for (uint32_t i = 0; i < WHEEL_SLOTS; i++)
         c->wheel.slots[i] = NIL16;
+    core_details_init(c);
     c->wheel.put_off = NIL16;
     c->reports.row_free = NIL16;
     c->reports.accuser_free = NIL16;
@@ -153,7 +154,7 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
     if (!has_flag(c, SELF, HS_NODE_SLAVE))
         core_node_flags(c, SELF, HS_NODE_MASTER, 0);
     core_node_flags(c, SELF, HS_NODE_MYSELF, HS_NODE_PFAIL | HS_NODE_FAIL | HS_NODE_NOADDR);
-    if ((c->cold[SELF].name_bits & NAME_SHARD) == 0) { /* Redis 7.0 saves no shard ID */
+    if ((cold_of(c, SELF)->name_bits & NAME_SHARD) == 0) { /* Redis 7.0 saves no shard ID */
         struct hs_node_id shard;
         core_random_id(c, &shard);
         core_set_shard(c, SELF, shard.hex);
@@ -284,7 +285,7 @@ static void dialled(struct hs_core *c, const struct hs_event *ev, uint16_t ix)
     if (ev->type == HS_EV_LINK_UP) {
         (is_fleets ? core_fleet_connected : core_dial_succeeded)(c, ev->link, ix);
     } else if (ev->type == HS_EV_SECURING) {
-        c->cold[ix].link_state = LINK_SECURING;
+        edit_cold(c, ix)->link_state = LINK_SECURING;
         core_dial_securing(c, ix);
     } else if (is_join_attempt(c, ix) && ev->is_self) {
         core_fleet_attempt_found_self(c, ix);

@@ -25,8 +25,9 @@ static const struct hs_link *link_to(struct hs_core *c, uint16_t ix)
 
     if (n != NULL)
         return &n->link;
-    return c->cold[ix].link_state == LINK_UP && !core_fleet_covers(c, ix) ? &c->cold[ix].outbound
-                                                                          : NULL;
+    return cold_of(c, ix)->link_state == LINK_UP && !core_fleet_covers(c, ix)
+               ? &cold_of(c, ix)->outbound
+               : NULL;
 }
 
 static const struct hs_link *random_neighbour(struct hs_core *c)
@@ -48,7 +49,7 @@ static void dial_member(struct hs_core *c, uint16_t ix)
         return;
     if (core_fleet_covers(c, ix)) {
         fleet_want(c, ix, LINK_MS);
-    } else if (c->cold[ix].link_state == LINK_NONE) {
+    } else if (cold_of(c, ix)->link_state == LINK_NONE) {
         c->mesh.entries[ix].keep_until = c->now.mono.ms + LINK_MS;
         core_dial(c, ix);
     }

@@ -10,7 +10,7 @@ struct counts {
  * failure would go unnoticed. */
 static bool will_be_looked_at(const struct hs_core *c, uint16_t ix)
 {
-    uint8_t to = c->cold[ix].link_state;
+    uint8_t to = cold_of(c, ix)->link_state;
     bool down = has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
 
     if (ix == SELF || is_overlay(c, ix) || is_join_attempt(c, ix) ||
@@ -23,11 +23,14 @@ static bool will_be_looked_at(const struct hs_core *c, uint16_t ix)
 static void check_node(const struct hs_core *c, uint16_t ix, struct counts *t)
 {
     const struct hot *h = &c->hot[ix];
-    const struct cold *n = &c->cold[ix];
+    const struct cold *n = cold_of(c, ix);
+    uint8_t entry[HS_GOSSIP_LEN];
 
     HS_ASSERT(core_index_find(c, h->id.hex) == ix);
     HS_ASSERT(c->cache.nodes[h->cache_pos] == ix);
-    HS_ASSERT(memcmp(cache_of(c, ix), h->id.hex, HS_ID_LEN) == 0);
+    core_cache_copy(c, entry, h->cache_pos, 1);
+    HS_ASSERT(memcmp(entry + HS_G_ID, h->id.hex, HS_ID_LEN) == 0);
+    HS_ASSERT(memcmp(entry + HS_G_IP, core_known_address(c, ix).ip, HS_IP_LEN) == 0);
     HS_ASSERT((h->flags & (HS_NODE_PFAIL | HS_NODE_FAIL)) != (HS_NODE_PFAIL | HS_NODE_FAIL));
     HS_ASSERT((h->flags & (HS_NODE_MASTER | HS_NODE_SLAVE)) != (HS_NODE_MASTER | HS_NODE_SLAVE));
     HS_ASSERT(((h->flags & HS_NODE_MYSELF) != 0) == (ix == SELF));
@@ -59,7 +62,7 @@ static void check_node(const struct hs_core *c, uint16_t ix, struct counts *t)
 static bool is_lost_master(const struct hs_core *c, uint16_t ix)
 {
     return has_flag(c, ix, HS_NODE_FAIL) && has_flag(c, ix, HS_NODE_NOADDR) &&
-           c->cold[ix].slots_n > 0;
+           cold_of(c, ix)->slots_n > 0;
 }
 
 static void check_cache(const struct hs_core *c)
@@ -130,8 +133,8 @@ static void check_replicas(const struct hs_core *c)
 
     for (uint16_t i = 0; i < c->nodes_hi; i++) {
         if (is_used(c, i)) {
-            attached += c->cold[i].master != NIL16;
-            counted += c->cold[i].replicas_n;
+            attached += cold_of(c, i)->master != NIL16;
+            counted += cold_of(c, i)->replicas_n;
         }
     }
     HS_ASSERT(attached == counted);
@@ -158,6 +161,7 @@ void hs_core_check(const struct hs_core *c)
     HS_ASSERT(c->saves.done_seq <= c->saves.seq && c->saves.sync_seq <= c->saves.seq);
     check_cache(c);
     check_members(c);
+    core_details_check(c);
     core_reports_check(c);
     core_table_check(c);
     check_slots(c);

@@ -22,9 +22,14 @@ static uint32_t index_slots(const struct hs_core_opts *o)
 enum part {
     CORE,
     HOT,
+    DETAILS,
     COLD,
     PAST,
+    FREE_COLDS,
+    FREE_PASTS,
     WHEEL_PLACES,
+    ADDRESSES,
+    IP_TAILS,
     SHARDS,
     NAMES,
     MEMBER_TAGS,
@@ -102,12 +107,18 @@ static size_t part_size(const struct hs_core_opts *o, enum part part)
         return sizeof(struct hs_core);
     case HOT:
         return o->nodes_max * sizeof(struct hot);
+    case DETAILS:
+        return o->nodes_max * sizeof(struct details);
     case COLD:
-        return o->nodes_max * sizeof(struct cold);
+        return (o->nodes_max + 1) * sizeof(struct cold);
     case PAST:
-        return o->nodes_max * sizeof(struct past);
+        return (o->nodes_max + 1) * sizeof(struct past);
     case WHEEL_PLACES:
         return o->nodes_max * sizeof(struct wheel_place);
+    case ADDRESSES:
+        return o->nodes_max * sizeof(struct short_address);
+    case IP_TAILS:
+        return o->nodes_max * sizeof(struct ip_tail);
     case SHARDS:
         return o->nodes_max * sizeof(struct hs_node_id);
     case NAMES:
@@ -127,6 +138,8 @@ static size_t part_size(const struct hs_core_opts *o, enum part part)
     case CACHE_NODES:
     case MEMBERS:
     case FREE:
+    case FREE_COLDS:
+    case FREE_PASTS:
     case FAIL_QUEUE:
     case FOUND:
         return o->nodes_max * sizeof(uint16_t);
@@ -174,9 +187,14 @@ void core_carve(struct hs_core *c, const struct hs_core_opts *o)
         p += align64(part_size(o, i));
     }
     c->hot = (struct hot *)(void *)at[HOT];
-    c->cold = (struct cold *)(void *)at[COLD];
-    c->past = (struct past *)(void *)at[PAST];
+    c->details = (struct details *)(void *)at[DETAILS];
+    c->colds = (struct cold *)(void *)at[COLD];
+    c->pasts = (struct past *)(void *)at[PAST];
+    c->cold_pool.free = (uint16_t *)(void *)at[FREE_COLDS];
+    c->past_pool.free = (uint16_t *)(void *)at[FREE_PASTS];
     c->wheel.places = (struct wheel_place *)(void *)at[WHEEL_PLACES];
+    c->addresses = (struct short_address *)(void *)at[ADDRESSES];
+    c->ip_tails = (struct ip_tail *)(void *)at[IP_TAILS];
     c->shards = (struct hs_node_id *)(void *)at[SHARDS];
     c->names = (struct names *)(void *)at[NAMES];
     c->tags = (struct member_tags *)(void *)at[MEMBER_TAGS];

@@ -193,9 +193,10 @@ struct roll_call {
 /* Slot ownership and migrations (slots.c). */
 struct slots {
     uint32_t migrating_n, importing_n, assigned_n;
-    bool has_unreleased;          /* some node may have past.awaits_release set */
-    uint32_t failed_n;            /* slots owned by FAIL nodes */
-    uint16_t owner[HS_SLOTS];     /* node or NIL16 */
+    bool has_unreleased;      /* some node may have past.awaits_release set */
+    uint32_t failed_n;        /* slots owned by FAIL nodes */
+    uint32_t ver;             /* counts the changes, so that no two nodes get the same slots_ver */
+    uint16_t owner[HS_SLOTS]; /* node or NIL16 */
     uint16_t migrating[HS_SLOTS]; /* node + 1, 0 for none */
     uint16_t importing[HS_SLOTS];
     uint8_t abandoned[HS_SLOTS_BYTES];  /* bitmap: slots that their owner no longer claims */

@@ -157,7 +157,7 @@ static void recv_overlay(struct hs_core *c, uint16_t ix, const struct hs_event *
         core_mesh_start(c, false);
     /* Broadcast frames always count, because a long message may be delaying the heartbeat. */
     if (v->type != HS_MSG_MESH || !link->outbound || is_fleet(c) || !core_is_deaf(c, ix))
-        c->cold[ix].data_received[link->outbound] = c->now.mono.ms;
+        edit_cold(c, ix)->data_received[link->outbound] = c->now.mono.ms;
     if (v->type == HS_MSG_MESH)
         core_recv_mesh(c, ix, ev);
     else if (v->type == HS_MSG_RUN)
@@ -189,7 +189,7 @@ static bool is_joiner(struct hs_core *c, struct hs_link l, const struct message 
 static void recv_full(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m)
 {
     if (ix != NIL16) {
-        c->cold[ix].data_received[core_link(c, l)->outbound] = c->now.mono.ms;
+        edit_cold(c, ix)->data_received[core_link(c, l)->outbound] = c->now.mono.ms;
         core_reconnect_now(c, ix);
         core_recv_header(c, l, ix, m);
     } else if (!is_joiner(c, l, m)) {
@@ -246,7 +246,7 @@ void core_recv(struct hs_core *c, const struct hs_event *ev)
             drop_link(c, l);
             return;
         }
-        c->cold[ix].data_received[core_link(c, l)->outbound] = c->now.mono.ms;
+        edit_cold(c, ix)->data_received[core_link(c, l)->outbound] = c->now.mono.ms;
         core_recv_publish(c, ix, &m);
         return;
     }

@@ -67,8 +67,8 @@ static uint16_t add_member(struct hs_core *c, struct source from, const struct h
         core_set_standing(c, ix, STANDING_UNHEARD);
     core_entry_set_overlay(c, ix, true);
     core_link_bind_waiting(c, ix);
-    if (c->cold[ix].has_inbound && c->links[c->cold[ix].inbound.ix].was_greeted)
-        core_mesh_accept(c, c->cold[ix].inbound);
+    if (cold_of(c, ix)->has_inbound && c->links[cold_of(c, ix)->inbound.ix].was_greeted)
+        core_mesh_accept(c, cold_of(c, ix)->inbound);
     return ix;
 }
 
@@ -76,9 +76,10 @@ static uint16_t add_member(struct hs_core *c, struct source from, const struct h
 static void take_address(struct hs_core *c, struct source from, uint16_t ix, struct hs_item *item)
 {
     if (ix == from.ix && item->ip[0] == '\0')
-        hs_wire_ip(from.link->outbound && !is_fleet(c) ? cache_of(c, ix) + HS_G_IP
-                                                       : (const uint8_t *)from.link->peer_ip,
-                   item->ip);
+        memcpy(item->ip,
+               from.link->outbound && !is_fleet(c) ? core_known_address(c, ix).ip
+                                                   : from.link->peer_ip,
+               HS_IP_LEN);
     if (core_node_address_is(c, ix, item->ip, item->port, item->pport, item->cport) ||
         !has_address(item))
         return;
@@ -95,14 +96,15 @@ static void take_address(struct hs_core *c, struct source from, uint16_t ix, str
 /* Stores what every node needs to know about a member that leaves, restarts or expires. */
 static void store_life(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life)
 {
-    struct past *p = &c->past[ix];
+    struct entry *e = &c->mesh.entries[ix];
 
-    if (p->has_left != life->has_left)
+    if (past_of(c, ix)->has_left != life->has_left) {
+        edit_past(c, ix)->has_left = life->has_left;
         core_node_changed(c, ix);
-    c->mesh.entries[ix].has_listed_us &= life->process == p->process;
-    p->process = life->process;
-    p->reap_after_ms = life->reap_after_ms;
-    p->has_left = life->has_left;
+    }
+    e->has_listed_us &= life->process == e->process;
+    e->process = life->process;
+    e->reap_after_ms = life->reap_after_ms;
 }
 
 static void take_life(struct hs_core *c, struct source from, uint16_t ix, struct hs_life_ext life)
@@ -147,12 +149,14 @@ static void take_record(struct hs_core *c, struct source from, uint16_t ix, stru
     core_entry_set_overlay(c, ix, true);
     take_address(c, from, ix, item);
     e->has_moved = false; /* the record arrived, so the member already has a neighbour */
-    if (is_heard || c->cold[ix].standing == STANDING_SAVED)
+    if (is_heard || cold_of(c, ix)->standing == STANDING_SAVED)
         core_set_standing(c, ix, is_heard ? STANDING_HEARD : STANDING_UNHEARD);
     if (!is_fleet(c))
         core_mesh_refuted(c, ix, was);
     core_record_apply(c, ix, is_stale);
     take_life(c, from, ix, fields.life);
+    if (is_fleet(c) && c->fleet.members[ix].watch == 0)
+        core_details_share(c, ix);
     COUNT(c, mesh_records);
 }
 
@@ -167,7 +171,7 @@ static void read_member(struct hs_core *c, struct source from, struct hs_item *i
     }
     if (core_fleet_is_foreign(c, item)) {
         COUNT(c, other_cluster);
-        if (ix != NIL16 && ix != from.ix && is_slotless(c) && ix != c->cold[SELF].master &&
+        if (ix != NIL16 && ix != from.ix && is_slotless(c) && ix != cold_of(c, SELF)->master &&
             item->number > c->mesh.entries[ix].version)
             core_node_remove(c, ix);
         return;
@@ -301,7 +305,7 @@ static void read_heartbeat(struct hs_core *c, struct hs_link l, uint16_t ix, con
         c->current_epoch = epoch;
         core_changed(c);
     }
-    c->cold[ix].repl_offset = (int64_t)hs_get64(frame + HS_OFF_MESH_OFFSET);
+    edit_cold(c, ix)->repl_offset = (int64_t)hs_get64(frame + HS_OFF_MESH_OFFSET);
     if ((flags & HS_MESH_NEIGHBOUR) != 0)
         core_mesh_accept(c, l);
     if ((flags & HS_MESH_ASK) != 0)

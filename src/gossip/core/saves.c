@@ -8,8 +8,8 @@
 /* A replica counts its master's slots and epoch as its own, because it may have to inherit them. */
 static bool own_line_changed(struct hs_core *c)
 {
-    const struct cold *self = &c->cold[SELF];
-    const struct cold *owner = self->master == NIL16 ? self : &c->cold[self->master];
+    const struct cold *self = cold_of(c, SELF);
+    const struct cold *owner = self->master == NIL16 ? self : cold_of(c, self->master);
     struct own_line now = {owner->config_epoch, owner->slots_ver, self->master, c->hot[SELF].flags};
     bool changed = memcmp(&now, &c->saves.own, sizeof(now)) != 0;
 

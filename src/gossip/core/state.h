@@ -63,8 +63,12 @@ struct hs_core {
 
     /* The nodes (nodes.c, removal.c): arrays by node, as node.h explains. */
     struct hot *hot;
-    struct cold *cold;
-    struct past *past;
+    struct details *details;
+    struct cold *colds; /* by place: use cold_of() and edit_cold() */
+    struct past *pasts; /* by place: use past_of() and edit_past() */
+    struct pool cold_pool, past_pool;
+    struct short_address *addresses;
+    struct ip_tail *ip_tails;
     struct hs_node_id *shards; /* shard IDs have the format of node IDs */
     struct names *names;
     uint32_t nodes_n;    /* known nodes, including the local node */
@@ -142,6 +146,37 @@ struct hs_core {
     struct changes changes;
 };
 
+/* The result may be the shared copy, which does not show later edits. Only a fleet member without
+ * a watch can have the shared `cold`. */
+static inline const struct cold *cold_of(const struct hs_core *c, uint32_t ix)
+{
+    return &c->colds[c->details[ix].cold];
+}
+
+static inline const struct past *past_of(const struct hs_core *c, uint32_t ix)
+{
+    return &c->pasts[c->details[ix].past];
+}
+
+/* details.c */
+void core_cold_unshare(struct hs_core *c, uint32_t ix);
+void core_past_unshare(struct hs_core *c, uint32_t ix);
+
+/* The result is valid until the node's next record, or its removal. */
+static inline struct cold *edit_cold(struct hs_core *c, uint32_t ix)
+{
+    if (c->details[ix].cold == SHARED_PLACE)
+        core_cold_unshare(c, ix);
+    return &c->colds[c->details[ix].cold];
+}
+
+static inline struct past *edit_past(struct hs_core *c, uint32_t ix)
+{
+    if (c->details[ix].past == SHARED_PLACE)
+        core_past_unshare(c, ix);
+    return &c->pasts[c->details[ix].past];
+}
+
 /* Whether each link starts with a TLS handshake. */
 static inline bool is_bus_secure(const struct hs_core *c)
 {
@@ -150,12 +185,13 @@ static inline bool is_bus_secure(const struct hs_core *c)
 
 static inline bool is_dialling(const struct hs_core *c, uint32_t ix)
 {
-    return c->cold[ix].link_state == LINK_CONNECTING || c->cold[ix].link_state == LINK_SECURING;
+    return cold_of(c, ix)->link_state == LINK_CONNECTING ||
+           cold_of(c, ix)->link_state == LINK_SECURING;
 }
 
 static inline bool is_voter(const struct hs_core *c, uint32_t ix)
 {
-    return (c->hot[ix].flags & HS_NODE_MASTER) != 0 && c->cold[ix].slots_n > 0;
+    return (c->hot[ix].flags & HS_NODE_MASTER) != 0 && cold_of(c, ix)->slots_n > 0;
 }
 
 /* Whether slotless.c decides FAIL, as in a cluster without slots. Never for guards and agents. */
@@ -167,11 +203,6 @@ static inline bool is_slotless(const struct hs_core *c)
 static inline bool has_flag(const struct hs_core *c, uint32_t ix, uint16_t flag)
 {
     return (c->hot[ix].flags & flag) != 0;
-}
-
-static inline bool core_has_shard(const struct hs_core *c, uint32_t ix)
-{
-    return (c->cold[ix].name_bits & NAME_SHARD) != 0;
 }
 
 /* Treats a node with both role flags as a master, until its own header arrives. */
@@ -193,7 +224,7 @@ static inline bool i_am_master(const struct hs_core *c)
 /* Whether node ix is in the local node's shard, judged by replication rather than by shard ID. */
 static inline bool shares_our_master(const struct hs_core *c, uint32_t ix)
 {
-    uint16_t mine = c->cold[SELF].master, its = c->cold[ix].master;
+    uint16_t mine = cold_of(c, SELF)->master, its = cold_of(c, ix)->master;
 
     return (mine == NIL16 ? SELF : mine) == (its == NIL16 ? ix : its);
 }
@@ -201,13 +232,13 @@ static inline bool shares_our_master(const struct hs_core *c, uint32_t ix)
 /* Whether the last attempt to connect to the node failed. */
 static inline bool is_out_of_reach(const struct hs_core *c, uint32_t ix)
 {
-    return c->cold[ix].link_state != LINK_UP && c->cold[ix].dial_fails > 0;
+    return cold_of(c, ix)->link_state != LINK_UP && cold_of(c, ix)->dial_fails > 0;
 }
 
 /* The last sign of life on either link; mono ms. */
 static inline int64_t last_data_received(const struct hs_core *c, uint32_t ix)
 {
-    const int64_t *at = c->cold[ix].data_received;
+    const int64_t *at = cold_of(c, ix)->data_received;
 
     return at[0] > at[1] ? at[0] : at[1];
 }
@@ -215,7 +246,7 @@ static inline int64_t last_data_received(const struct hs_core *c, uint32_t ix)
 /* Whether the peer has closed a link, and has sent nothing since. */
 static inline bool links_ended(const struct hs_core *c, uint32_t ix)
 {
-    int64_t ended_at = c->past[ix].ended_at;
+    int64_t ended_at = past_of(c, ix)->ended_at;
 
     return ended_at != 0 && ended_at >= last_data_received(c, ix);
 }
@@ -248,7 +279,7 @@ static inline int64_t pong_at(const struct hs_core *c, uint32_t ix)
     return at > c->hot[ix].pong_received ? at : c->hot[ix].pong_received;
 }
 
-/* The cached gossip entry at a position. Its PONG time is not filled in. */
+/* The cached gossip entry at a position, without its PONG time. A fleet member has no entries. */
 static inline uint8_t *cache_at(const struct hs_core *c, uint32_t pos)
 {
     return c->cache.entries + (size_t)pos * HS_GOSSIP_LEN;

@@ -61,7 +61,7 @@ static uint32_t texts_size(const struct hs_core *c, uint32_t ix)
 {
     if (core_texts_are_in_record(c, ix))
         return c->mesh.entries[ix].record_len - (uint32_t)HS_RECORD_FIXED_LEN;
-    if (ix != SELF && (c->cold[ix].name_bits & (NAME_NAMES | NAME_TAGS)) == 0)
+    if (ix != SELF && (cold_of(c, ix)->name_bits & (NAME_NAMES | NAME_TAGS)) == 0)
         return 0;
     struct member_texts t = core_texts_of(c, ix);
 
@@ -90,7 +90,9 @@ static void show_names(const struct hs_core *c, uint32_t ix, struct hs_topo *t,
 {
     struct member_texts texts = core_texts_of(c, ix);
 
-    memcpy(n->shard_id, c->shards[ix].hex, HS_ID_LEN);
+    if (texts.shard_id != NULL)
+        memcpy(n->shard_id, texts.shard_id, HS_ID_LEN);
+    n->keys = texts.keys;
     n->tags = hs_topo_string(t, texts.tags);
     n->services = hs_topo_string(t, texts.services);
     n->is_drained = texts.is_drained;
@@ -108,11 +110,12 @@ static void show_names(const struct hs_core *c, uint32_t ix, struct hs_topo *t,
 /* Returns past.split_with if that slot conflict still exists, and otherwise 0. */
 static uint16_t split_with(const struct hs_core *c, uint32_t ix)
 {
-    const struct past *n = &c->past[ix];
+    const struct past *n = past_of(c, ix);
     uint16_t owner = c->slots.owner[n->split_slot];
 
     if (n->split_with == 0 || owner + 1 != n->split_with || has_flag(c, ix, HS_NODE_FAIL) ||
-        !has_flag(c, ix, HS_NODE_MASTER) || c->cold[owner].config_epoch != c->cold[ix].config_epoch)
+        !has_flag(c, ix, HS_NODE_MASTER) ||
+        cold_of(c, owner)->config_epoch != cold_of(c, ix)->config_epoch)
         return 0;
     return n->split_with;
 }
@@ -121,13 +124,13 @@ static uint16_t split_with(const struct hs_core *c, uint32_t ix)
 void core_show_moving(const struct hs_core *c, uint32_t ix, struct hs_topo_node *n)
 {
     const struct hot *hot = &c->hot[ix];
-    const struct cold *cold = &c->cold[ix];
+    const struct cold *cold = cold_of(c, ix);
 
     n->ping_sent_ms = wall_of(c, hot->ping_sent);
     n->pong_received_ms = wall_of(c, pong_at(c, ix));
     n->heard_to_ms = wall_of(c, cold->data_received[true]);
     n->heard_from_ms = wall_of(c, cold->data_received[false]);
-    n->down_ms = is_overlay(c, ix) ? wall_of(c, c->past[ix].down_at) : 0;
+    n->down_ms = is_overlay(c, ix) ? wall_of(c, past_of(c, ix)->down_at) : 0;
     n->link_from_ms = cold->has_inbound ? wall_of(c, cold->inbound_at) : 0;
     n->link_from = (struct hs_topo_link){cold->inbound.ix, cold->inbound.gen};
     n->link_to_ms = cold->link_state == LINK_UP ? wall_of(c, cold->link_up_at) : 0;
@@ -147,7 +150,7 @@ void core_show_moving(const struct hs_core *c, uint32_t ix, struct hs_topo_node 
 static bool is_doubted(const struct hs_core *c, uint32_t ix)
 {
     return is_slotless(c) && !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
-           (c->cold[ix].standing != STANDING_HEARD ||
+           (cold_of(c, ix)->standing != STANDING_HEARD ||
             (is_overlay(c, ix) && c->mesh.entries[ix].status == HS_MESH_FAIL));
 }
 
@@ -156,10 +159,10 @@ void core_show_node(const struct hs_core *c, uint32_t ix, const uint16_t *place,
     const uint16_t shown = HS_NODE_MASTER | HS_NODE_SLAVE | HS_NODE_PFAIL | HS_NODE_FAIL |
                            HS_NODE_MYSELF | HS_NODE_HANDSHAKE | HS_NODE_NOADDR | HS_NODE_NOFAILOVER;
     const struct hot *hot = &c->hot[ix];
-    const struct cold *cold = &c->cold[ix];
-    const struct past *past = &c->past[ix];
-    const uint8_t *entry = cache_of(c, ix);
-    uint16_t port = hs_get16(entry + HS_G_PORT), pport = hs_get16(entry + HS_G_PPORT);
+    const struct cold *cold = cold_of(c, ix);
+    const struct past *past = past_of(c, ix);
+    struct address address = core_known_address(c, ix);
+    uint16_t port = address.port, pport = address.pport;
     uint16_t split = split_with(c, ix);
     struct hs_topo_node *n = &t->nodes[place[ix]];
 
@@ -167,7 +170,7 @@ void core_show_node(const struct hs_core *c, uint32_t ix, const uint16_t *place,
         .id = hot->id,
         .port = c->conf.tls_cluster ? pport : port,
         .tls_port = c->conf.tls_cluster ? port : pport,
-        .cport = hs_get16(entry + HS_G_CPORT),
+        .cport = address.cport,
         .flags = hot->flags & shown,
         .master = cold->master == NIL16 ? HS_TOPO_NONE : place[cold->master],
         .slots_n = cold->slots_n,
@@ -179,11 +182,10 @@ void core_show_node(const struct hs_core *c, uint32_t ix, const uint16_t *place,
         .has_left = ix == SELF ? is_fleet(c) && core_is_departing(c)
                                : past->has_left && has_flag(c, ix, HS_NODE_FAIL),
         .is_doubted = is_doubted(c, ix),
-        .keys = past->keys,
     };
     if (core_fleet_covers(c, ix) || (ix == SELF && is_fleet(c)))
         core_fleet_show_member(c, (uint16_t)ix, n);
-    hs_wire_ip(entry + HS_G_IP, n->ip);
+    memcpy(n->ip, address.ip, HS_IP_LEN);
     show_names(c, ix, t, n);
 }
 
@@ -260,7 +262,7 @@ static void count_slots(const struct hs_core *c, struct hs_topo *t)
 
     for (uint32_t i = 0; i < c->nodes_hi; i++)
         if (is_used(c, i) && has_flag(c, i, HS_NODE_PFAIL) && !has_flag(c, i, HS_NODE_FAIL))
-            pfail_n += c->cold[i].slots_n;
+            pfail_n += cold_of(c, i)->slots_n;
     t->slots_assigned = c->slots.assigned_n;
     t->slots_fail = c->slots.failed_n;
     t->slots_pfail = pfail_n;

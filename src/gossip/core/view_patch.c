@@ -109,7 +109,7 @@ static bool show_listed(const struct hs_core *c, struct hs_core_places *v, struc
         if (place >= v->n)
             continue;
         if (t->strings_max - strings_n < HS_TOPO_NODE_TEXTS_MAX ||
-            (!stays && c->cold[v->node[place]].replicas_n > 0))
+            (!stays && cold_of(c, v->node[place])->replicas_n > 0))
             return false;
         show_place(c, v, place, t);
         hs_topo_reuse_texts(t, &t->nodes[place], old, strings_n);

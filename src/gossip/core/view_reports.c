@@ -32,7 +32,7 @@ uint32_t hs_core_accusers(const struct hs_core *c, const struct hs_node_id *susp
         return core_accusers(c, ix, now, out, max);
     core_fleet_show_reports(c, ix, &n);
     /* A report has no time of its own. A verdict ends the suspicion, and follows its reports. */
-    int64_t at_ms = later(c->fleet.members[ix].suspect_at, c->past[ix].fail_at) + c->wall_ahead_ms;
+    int64_t at_ms = later(past_of(c, ix)->suspect_at, past_of(c, ix)->fail_at) + c->wall_ahead_ms;
 
     for (uint32_t k = 0; k < n.accusers_n && k < max; k++)
         out[k] = (struct hs_accuser){

@@ -51,10 +51,10 @@ bool core_was_absent(const struct hs_core *c)
 bool core_may_be_replaced(const struct hs_core *c)
 {
     if (core_was_absent(c))
-        return c->cold[SELF].replicas_n > 0;
+        return cold_of(c, SELF)->replicas_n > 0;
     for (uint16_t i = 1; i < c->nodes_hi && core_is_cut_off(c); i++)
-        if (is_used(c, i) && c->cold[i].master == SELF &&
-            (c->cold[i].link_state != LINK_UP || has_flag(c, i, HS_NODE_PFAIL | HS_NODE_FAIL)))
+        if (is_used(c, i) && cold_of(c, i)->master == SELF &&
+            (cold_of(c, i)->link_state != LINK_UP || has_flag(c, i, HS_NODE_PFAIL | HS_NODE_FAIL)))
             return true;
     return false;
 }

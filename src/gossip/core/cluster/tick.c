@@ -56,7 +56,7 @@ static bool ping_due(struct hs_core *c, uint16_t ix)
     if (n->ping_sent != 0 ||
         c->now.mono.ms - core_last_pong_at(c, ix) <= core_node_ping_after_ms(c, ix))
         return true;
-    if (c->cold[ix].link_state != LINK_UP) {
+    if (cold_of(c, ix)->link_state != LINK_UP) {
         core_await_pong(c, ix);
         return true;
     }
@@ -74,7 +74,7 @@ static void silence_due(struct hs_core *c, uint16_t ix)
 {
     if (c->hot[ix].ping_sent == 0)
         return;
-    if (c->cold[ix].link_state == LINK_UP && c->now.mono.ms >= core_reconnect_at(c, ix)) {
+    if (cold_of(c, ix)->link_state == LINK_UP && c->now.mono.ms >= core_reconnect_at(c, ix)) {
         COUNT(c, links_reset);
         core_close_outbound(c, ix, c->now.mono.ms);
     }
@@ -126,7 +126,7 @@ static int64_t next_pass(const struct hs_core *c, int64_t first_due)
 /* Whether the node has not been dialled yet, so that its PONG timeout must not start. */
 static bool was_not_tried(const struct hs_core *c, uint16_t ix)
 {
-    return c->cold[ix].link_state == LINK_NONE && c->cold[ix].dial_fails == 0;
+    return cold_of(c, ix)->link_state == LINK_NONE && cold_of(c, ix)->dial_fails == 0;
 }
 
 /* Skips healthy nodes with a PONG after `since`, and lowers *first to their oldest PONG time. */
@@ -188,7 +188,7 @@ static bool send_queued_pings(struct hs_core *c)
         if (step_is_full(c))
             return false;
         c->ping_queue.n--;
-        if (is_used(c, ix) && c->cold[ix].link_state == LINK_UP) {
+        if (is_used(c, ix) && cold_of(c, ix)->link_state == LINK_UP) {
             c->tick.slice_pings_n++;
             core_ping_short(c, ix);
         }
@@ -271,7 +271,7 @@ void core_tick(struct hs_core *c)
 /* Whether any activity needs polling on every tick. */
 static bool is_busy(const struct hs_core *c)
 {
-    uint16_t master = c->cold[SELF].master;
+    uint16_t master = cold_of(c, SELF)->master;
 
     /* A large cluster cannot afford to poll. Unassigned or failed slots recover only through an
      * event, and an election over the sparse mesh has its own timers. */

@@ -52,7 +52,7 @@ bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum t
     }
     *a =
         (struct attempt){.node = ix, .kind = kind, .target = *target, .started_at = c->now.mono.ms};
-    c->past[ix].meet = MEET_JOIN;
+    edit_past(c, ix)->meet = MEET_JOIN;
     core_node_address(c, ix, target->ip, target->port, 0, target->cport);
     core_dial(c, ix);
     return true;
@@ -129,8 +129,8 @@ void fleet_attempt_connected(struct hs_core *c, struct hs_link l, uint16_t ix)
 /* Gives the connection to the member that has answered, unless the member has a link already. */
 static void adopt(struct hs_core *c, struct attempt *a, uint16_t ix)
 {
-    if (c->fleet.members[ix].state != MEMBER_UNKNOWN && c->cold[a->node].link_state == LINK_UP &&
-        c->cold[ix].link_state != LINK_UP) {
+    if (c->fleet.members[ix].state != MEMBER_UNKNOWN &&
+        cold_of(c, a->node)->link_state == LINK_UP && cold_of(c, ix)->link_state != LINK_UP) {
         core_close_outbound(c, ix, c->now.mono.ms);
         core_outbound_transfer(c, a->node, ix);
         fleet_greet(c, ix);
@@ -211,7 +211,7 @@ static void meet_stranger(struct hs_core *c, struct hs_link l, struct attempt *a
         end(c, a, FOUND_MEMBER);
         uint16_t ix = core_handshake_start(c, target.ip, target.port, target.cport, HS_NODE_MEET);
         if (ix != NIL16)
-            c->past[ix].meet = MEET_SEED;
+            edit_past(c, ix)->meet = MEET_SEED;
     } else if (m->view->gossip_n > 0 && c->links[l.ix].is_fleet_link) {
         take_referrals(c, m->view);
         end(c, a, FOUND_BUSY);
@@ -229,7 +229,7 @@ void fleet_attempt_answered(struct hs_core *c, struct hs_link l, uint16_t sender
     if (has_answered(a))
         return;
     memcpy(a->peer.hex, m->sender, HS_ID_LEN);
-    c->cold[a->node].data_received[true] = c->now.mono.ms;
+    edit_cold(c, a->node)->data_received[true] = c->now.mono.ms;
     if (c->own.life == HS_LIFE_JOINING) /* a joiner has no other measure of the fleet's load */
         core_fleet_lagged(c, (c->now.mono.ms - a->started_at) / ROUND_TRIPS);
     if (!core_is_contact(c, m->sender))
@@ -259,7 +259,7 @@ void fleet_review_attempts(struct hs_core *c)
     for (struct attempt *a = f->join.attempts; a < f->join.attempts + ATTEMPTS_MAX; a++) {
         if (a->node == SELF)
             continue;
-        const struct cold *n = &c->cold[a->node];
+        const struct cold *n = cold_of(c, a->node);
         uint16_t ix = has_answered(a) ? core_index_find(c, a->peer.hex) : NIL16;
         int64_t wait_ms = is_bus_secure(c) ? ADMISSION_MS : core_handshake_timeout_ms(c);
 

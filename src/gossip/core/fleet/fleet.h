@@ -15,13 +15,10 @@ enum {
     REFERRALS_MAX = 3,
 };
 
-/* Another member, by node index. */
+/* Another member, by node index. The times of a suspicion are in struct past. */
 struct member {
-    int64_t suspect_at;    /* when this node first suspected the current record, or 0 */
-    int64_t due_at;        /* when the suspect's silence is long enough for a report */
-    int64_t shunned_until; /* a dial has failed, so the member is no successor until then */
-    uint16_t suspect;      /* index into fleet.suspects + 1; 0 for none */
-    uint16_t watch;        /* index into fleet.watches + 1; 0 for none */
+    uint16_t suspect; /* index into fleet.suspects + 1; 0 for none */
+    uint16_t watch;   /* index into fleet.watches + 1; 0 for none */
     uint16_t reporters[QUORUM];
     uint16_t hold_s; /* from the member's record */
     uint8_t reporters_n;
@@ -98,7 +95,7 @@ struct successor {
 
 struct fleet {
     struct member *members;
-    uint16_t *suspects; /* the members with suspect_at, in any order */
+    uint16_t *suspects; /* the suspected members, in any order */
     struct watch *watches;
     uint32_t suspects_n, watches_n;
     uint32_t counts[MEMBER_STATES];

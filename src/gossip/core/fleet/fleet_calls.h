@@ -91,10 +91,10 @@ static inline int64_t core_fleet_sent_at(const struct hs_core *c)
 /* Records that the member has been down since `at`, or longer. */
 static inline void core_fleet_down_since(struct hs_core *c, uint16_t ix, int64_t at)
 {
-    struct past *p = &c->past[ix];
+    struct past *p = edit_past(c, ix);
 
     p->absent_at = sooner(p->absent_at, at);
-    c->fleet.sweep_at = sooner(c->fleet.sweep_at, p->absent_at + p->reap_after_ms);
+    c->fleet.sweep_at = sooner(c->fleet.sweep_at, p->absent_at + c->mesh.entries[ix].reap_after_ms);
 }
 
 /* Whether down members must be reaped early. The spare entries are for handshakes, and for the

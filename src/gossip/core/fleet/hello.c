@@ -17,7 +17,7 @@ static uint16_t put_referrals(struct hs_core *c, uint8_t *dst)
     for (int k = 0; k < 4 * REFERRALS_MAX && n < REFERRALS_MAX; k++) {
         uint16_t ix = c->members.nodes[hs_prng_below(&c->prng, c->members.n)];
         if (c->fleet.members[ix].state == MEMBER_ALIVE)
-            memcpy(dst + (size_t)n++ * HS_GOSSIP_LEN, cache_of(c, ix), HS_GOSSIP_LEN);
+            core_cache_copy(c, dst + (size_t)n++ * HS_GOSSIP_LEN, c->hot[ix].cache_pos, 1);
     }
     return n;
 }

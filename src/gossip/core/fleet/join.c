@@ -52,9 +52,8 @@ static bool is_listed(const struct hs_core *c, const struct hs_seed *s)
     for (uint16_t i = 1; i < c->nodes_hi && c->own.life == HS_LIFE_MEMBER; i++) {
         if (!is_used(c, i) || has_flag(c, i, HS_NODE_PFAIL | HS_NODE_FAIL | HS_NODE_HANDSHAKE))
             continue;
-        const uint8_t *entry = cache_of(c, i);
-        if (hs_get16(entry + HS_G_CPORT) == s->cport &&
-            strcmp((const char *)entry + HS_G_IP, s->ip) == 0)
+        struct address address = core_known_address(c, i);
+        if (address.cport == s->cport && strcmp(address.ip, s->ip) == 0)
             return true;
     }
     return false;
@@ -71,7 +70,7 @@ static bool is_waiting(struct hs_core *c, bool *is_running)
         if (a->node == SELF || a->kind == TARGET_CONTACT)
             continue;
         *is_running = true;
-        waits |= c->cold[a->node].link_state != LINK_CONNECTING ||
+        waits |= cold_of(c, a->node)->link_state != LINK_CONNECTING ||
                  !fleet_is_due(c, later(a->started_at + CONNECT_PATIENCE_MS, c->pause.pfail_after));
     }
     return waits;
@@ -172,11 +171,10 @@ void fleet_test_address(struct hs_core *c)
     for (uint32_t k = 0; k < RINGS; k++) {
         if (!fleet_is_address_test_blocked(c, c->fleet.rings[k].node))
             continue;
-        const uint8_t *entry = cache_of(c, c->fleet.rings[k].node);
-        struct hs_seed target = {.port = hs_get16(entry + HS_G_PORT),
-                                 .cport = hs_get16(entry + HS_G_CPORT)};
+        struct address address = core_known_address(c, c->fleet.rings[k].node);
+        struct hs_seed target = {.port = address.port, .cport = address.cport};
 
-        hs_wire_ip(entry + HS_G_IP, target.ip);
+        memcpy(target.ip, address.ip, HS_IP_LEN);
         fleet_attempt_start(c, &target, TARGET_CONTACT);
         return;
     }

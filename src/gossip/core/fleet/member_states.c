@@ -24,11 +24,11 @@ static void note_change(struct hs_core *c, uint16_t ix, enum member_state old)
     } else if (has == HS_NODE_FAIL) {
         COUNT(c, fail);
         hs_histogram_add(&c->histograms[HS_CORE_AGREE_MS],
-                         (uint64_t)(c->now.mono.ms - m->suspect_at));
+                         (uint64_t)(c->now.mono.ms - past_of(c, ix)->suspect_at));
         core_note(c, HS_NOTE_FAIL, ix, HS_NIL, m->reporters_n);
     } else if (has == HS_NODE_PFAIL && had != has) {
         COUNT(c, pfail);
-        core_note(c, HS_NOTE_PFAIL, ix, HS_NIL, c->now.mono.ms - c->past[ix].down_at);
+        core_note(c, HS_NOTE_PFAIL, ix, HS_NIL, c->now.mono.ms - past_of(c, ix)->down_at);
     } else if (has == 0 && (had != 0 || old == MEMBER_UNSTABLE)) {
         c->counters[had == HS_NODE_FAIL ? COUNT_fail_cleared : COUNT_pfail_cleared]++;
         core_note(c, had == HS_NODE_FAIL ? HS_NOTE_FAIL_CLEARED : HS_NOTE_PFAIL_CLEARED, ix, HS_NIL,
@@ -48,7 +48,7 @@ static void end_suspicion(struct hs_core *c, uint16_t ix)
     f->suspects[m->suspect - 1] = last;
     f->members[last].suspect = m->suspect;
     m->suspect = 0;
-    m->suspect_at = 0;
+    edit_past(c, ix)->suspect_at = 0;
     m->was_gone = false;
 }
 
@@ -65,7 +65,7 @@ void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event)
         f->counts[old] -= old != MEMBER_UNKNOWN;
         f->counts[state] += state != MEMBER_UNKNOWN;
         if (flags != 0 && !has_flag(c, ix, flags))
-            *(flags == HS_NODE_FAIL ? &c->past[ix].fail_at : &c->past[ix].pfail_at) =
+            *(flags == HS_NODE_FAIL ? &edit_past(c, ix)->fail_at : &edit_past(c, ix)->pfail_at) =
                 c->now.mono.ms;
         if (flags != flags_of(old))
             core_want_save(c);
@@ -94,8 +94,9 @@ static void suspect(struct hs_core *c, uint16_t ix)
         f->cohort_at = now;
     f->suspects[f->suspects_n++] = ix;
     m->suspect = (uint16_t)f->suspects_n;
-    m->suspect_at = now;
-    m->due_at = later(f->cohort_at + beat_ms / 2, now) + c->conf.node_timeout_ms - beat_ms;
+    edit_past(c, ix)->suspect_at = now;
+    edit_past(c, ix)->report_at =
+        later(f->cohort_at + beat_ms / 2, now) + c->conf.node_timeout_ms - beat_ms;
     fleet_member_event(c, ix, MEMBER_IS_SUSPECTED);
 }
 
@@ -108,7 +109,7 @@ int64_t fleet_verdict_at(const struct hs_core *c, uint16_t ix)
 
     if (!member_is_in_service(m->state))
         return 0;
-    return m->suspect_at +
+    return past_of(c, ix)->suspect_at +
            (m->was_gone ? sooner(beat_ms, c->conf.restart_timeout_ms) / 2 : beat_ms + beat_ms / 2);
 }
 
@@ -122,7 +123,7 @@ void core_fleet_entry_changed(struct hs_core *c, uint16_t ix)
     if (e->status == HS_MESH_ALIVE || m->state == MEMBER_UNKNOWN || member_is_gone(m->state))
         return;
     suspect(c, ix);
-    core_fleet_down_since(c, ix, m->suspect_at);
+    core_fleet_down_since(c, ix, past_of(c, ix)->suspect_at);
     m->was_gone = m->was_gone || e->status == HS_MESH_GONE;
     if (e->status == HS_MESH_FAIL && c->now.mono.ms >= fleet_verdict_at(c, ix))
         fleet_member_event(c, ix, MEMBER_HAS_FAILED);
@@ -132,15 +133,16 @@ void core_fleet_entry_changed(struct hs_core *c, uint16_t ix)
  * could bring back a member that the fleet has reaped meanwhile. */
 void fleet_doubt(struct hs_core *c, uint16_t ix)
 {
-    struct past *p = &c->past[ix];
-
     if (!fleet_is_trusted(c, ix))
         return;
+    struct past *p = edit_past(c, ix);
+
     suspect(c, ix);
     p->down_at = later(c->now.mono.ms - core_mesh_timeout_ms(c), 1);
     p->absent_at = NEVER;
-    core_fleet_down_since(c, ix,
-                          c->now.mono.ms - life_skew_ms(p->reap_after_ms, c->conf.node_timeout_ms));
+    core_fleet_down_since(
+        c, ix,
+        c->now.mono.ms - life_skew_ms(c->mesh.entries[ix].reap_after_ms, c->conf.node_timeout_ms));
 }
 
 /* A member that returns gets its links back, or the links would stop being a random sample. */
@@ -150,7 +152,7 @@ static void revive(struct hs_core *c, uint16_t ix)
     bool returns = has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
 
     if (returns)
-        m->shunned_until = 0;
+        edit_past(c, ix)->shunned_until = 0;
     fleet_member_event(c, ix, m->hold_s != 0 ? MEMBER_IS_UNSTEADY : MEMBER_IS_STEADY);
     for (uint32_t k = 0; k < (returns ? RINGS : 1); k++) {
         struct successor *s = &c->fleet.rings[k];
@@ -171,7 +173,7 @@ void fleet_resolve_doubts(struct hs_core *c, bool are_true)
         if (are_true) {
             core_mesh_raise(c, ix, HS_MESH_SUSPECT);
         } else {
-            c->fleet.members[ix].shunned_until = 0;
+            edit_past(c, ix)->shunned_until = 0;
             revive(c, ix);
         }
     }
@@ -184,8 +186,8 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
 {
     struct member *m = &c->fleet.members[ix];
 
-    if (life->process != c->past[ix].process)
-        m->shunned_until = 0;
+    if (life->process != c->mesh.entries[ix].process)
+        edit_past(c, ix)->shunned_until = 0;
     if (life->hold_s != 0 || m->hold_s != 0)
         core_node_changed(c, ix);
     m->hold_s = life->hold_s;
@@ -196,7 +198,7 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
         fleet_review_soon(c);
     } else if (status != NULL && !member_is_in_service(m->state) &&
                (status->small == HS_MESH_FAIL || status->down_ms >= c->conf.node_timeout_ms)) {
-        c->past[ix].down_at = later(c->now.mono.ms - status->down_ms, 1);
+        edit_past(c, ix)->down_at = later(c->now.mono.ms - status->down_ms, 1);
         fleet_member_event(c, ix, MEMBER_WAS_DOWN);
         suspect(c, ix);
     } else {

@@ -34,7 +34,8 @@ static struct census take_census(const struct hs_core *c)
         const struct member *m = &f->members[f->suspects[i]];
         n.trusted_n -= m->state == MEMBER_UNSTABLE;
         n.silent_n += !m->was_gone;
-        n.recent_n += !m->was_gone && c->now.mono.ms - m->suspect_at < c->conf.hold_ms;
+        n.recent_n += !m->was_gone &&
+                      c->now.mono.ms - past_of(c, f->suspects[i])->suspect_at < c->conf.hold_ms;
     }
     return n;
 }
@@ -149,7 +150,7 @@ static int64_t probe_at(const struct hs_core *c, uint16_t ix)
 {
     if (c->mesh.entries[ix].status == HS_MESH_GONE)
         return c->mesh.entries[ix].since + c->conf.restart_timeout_ms;
-    return c->fleet.members[ix].suspect_at + core_mesh_beat_ms(c) / 2 + core_fleet_margin_ms(c);
+    return past_of(c, ix)->suspect_at + core_mesh_beat_ms(c) / 2 + core_fleet_margin_ms(c);
 }
 
 /* Probes a suspect, and reports it if the probe is refused or stays unanswered. */
@@ -168,11 +169,12 @@ static void observe(struct hs_core *c, uint16_t ix)
         return;
     if (fleet_is_due(c, c->hot[ix].pong_received + core_mesh_beat_ms(c)))
         fleet_ask(c, ix);
-    if (w->refused_at != 0 && w->refused_at < from && c->cold[ix].link_state == LINK_NONE)
-        c->cold[ix].reconnect_at = c->now.mono.ms;
+    if (w->refused_at != 0 && w->refused_at < from && cold_of(c, ix)->link_state == LINK_NONE)
+        edit_cold(c, ix)->reconnect_at = c->now.mono.ms;
     int64_t asked_at = c->hot[ix].ping_sent;
-    int64_t silent_at = later(asked_at + c->conf.node_timeout_ms / 2 + core_fleet_margin_ms(c),
-                              later(m->due_at, core_stall_guard_until(c, ix, asked_at)));
+    int64_t silent_at =
+        later(asked_at + c->conf.node_timeout_ms / 2 + core_fleet_margin_ms(c),
+              later(past_of(c, ix)->report_at, core_stall_guard_until(c, ix, asked_at)));
 
     if ((m->was_gone && w->refused_at >= from) ||
         (may_time_out && asked_at != 0 && fleet_is_due(c, silent_at)))
@@ -199,15 +201,15 @@ static int64_t overdue_at(const struct hs_core *c, uint16_t ix, const struct cen
     int64_t timeout_ms = c->conf.node_timeout_ms;
 
     if (m->was_gone && (n->trusted_n == 1 || n->silent_n >= n->trusted_n))
-        return sooner(m->due_at, probe_at(c, ix));
+        return sooner(past_of(c, ix)->report_at, probe_at(c, ix));
     int64_t lag_ms = fleet_lag_margin_ms(c);
 
     if (n->silent_n == n->trusted_n && n->trusted_n > 1)
-        return m->due_at + timeout_ms + lag_ms;
+        return past_of(c, ix)->report_at + timeout_ms + lag_ms;
     if (n->silent_n >= n->trusted_n || !is_slotless(c) ||
         (fleet_is_doubted(c, ix) && c->fleet.health.is_unhealthy))
-        return m->due_at + lag_ms;
-    return m->suspect_at + UNCONFIRMED_TIMEOUTS * timeout_ms + lag_ms;
+        return past_of(c, ix)->report_at + lag_ms;
+    return past_of(c, ix)->suspect_at + UNCONFIRMED_TIMEOUTS * timeout_ms + lag_ms;
 }
 
 static void review_suspect(struct hs_core *c, uint16_t ix, const struct census *n)
@@ -220,7 +222,8 @@ static void review_suspect(struct hs_core *c, uint16_t ix, const struct census *
     } else if (m->reporters_n == QUORUM - 1 && fleet_quorum(c, ix) < QUORUM) {
         core_mesh_raise(c, ix, HS_MESH_FAIL);
     } else if (m->state == MEMBER_KEPT || fleet_is_due(c, overdue_at(c, ix, n))) {
-        int64_t kept_until = sooner(c->fleet.keeps_until, m->suspect_at + c->conf.hold_ms);
+        int64_t kept_until =
+            sooner(c->fleet.keeps_until, past_of(c, ix)->suspect_at + c->conf.hold_ms);
         bool is_kept = !m->was_gone && c->now.mono.ms < kept_until;
 
         fleet_member_event(c, ix, is_kept ? MEMBER_IS_OUT_OF_SIGHT : MEMBER_IS_OVERDUE);

@@ -19,7 +19,7 @@ void core_fleet_conf_address(struct hs_core *c)
 void core_fleet_set_address(struct hs_core *c, const char *ip, enum hs_address_source source)
 {
     struct fleet *f = &c->fleet;
-    const uint8_t *own = cache_of(c, SELF);
+    struct address own = core_known_address(c, SELF);
 
     core_changed(c);
     if (source == HS_ADDRESS_NONE ||
@@ -35,8 +35,7 @@ void core_fleet_set_address(struct hs_core *c, const char *ip, enum hs_address_s
     if (f->is_ip_announced)
         return;
     memcpy(c->conf.announce_ip, f->ip, HS_IP_LEN);
-    core_node_address(c, SELF, f->ip, hs_get16(own + HS_G_PORT), hs_get16(own + HS_G_PPORT),
-                      c->conf.cport);
+    core_node_address(c, SELF, f->ip, own.port, own.pport, c->conf.cport);
     core_note(c, HS_NOTE_OWN_ADDRESS, SELF, HS_NIL, 0);
     c->hdr_due = c->mesh.must_refute = true;
     c->mesh.own_at = c->now.mono.ms; /* or a joiner would spread its old record first */
@@ -75,11 +74,11 @@ bool fleet_is_address_unproven(const struct hs_core *c)
  * taken its place. That happens after a join through a seed's other address. */
 bool fleet_is_address_test_blocked(const struct hs_core *c, uint16_t ix)
 {
-    const struct cold *n = &c->cold[ix];
+    const struct cold *n = cold_of(c, ix);
     bool has_ipv6 = is_ipv6(c->fleet.ip);
 
     return fleet_is_address_unproven(c) && n->link_state == LINK_UP &&
-           is_ipv6((const char *)cache_of(c, ix) + HS_G_IP) == has_ipv6 &&
+           is_ipv6(core_known_address(c, ix).ip) == has_ipv6 &&
            is_ipv6(c->links[n->outbound.ix].peer_ip) != has_ipv6;
 }
 

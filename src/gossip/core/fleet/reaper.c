@@ -17,7 +17,7 @@ static bool is_reapable(const struct hs_core *c, uint16_t ix)
     const struct entry *e = &c->mesh.entries[ix];
 
     if (e->key == 0 || is_voter(c, ix) || has_flag(c, ix, HS_NODE_SLAVE) ||
-        c->cold[ix].replicas_n > 0)
+        cold_of(c, ix)->replicas_n > 0)
         return false;
     return e->version == 0 ? is_fleet(c) : e->record_len > 0 && core_expires(c, ix);
 }
@@ -37,7 +37,7 @@ static bool is_down(const struct hs_core *c, uint16_t ix)
 
 static void reap(struct hs_core *c, uint16_t ix)
 {
-    if (is_fleet(c) && !c->past[ix].has_left)
+    if (is_fleet(c) && !past_of(c, ix)->has_left)
         core_contact_add(c, ix, core_mesh_is_alive(c, ix));
     COUNT(c, reaped);
     core_note_id(c, HS_NOTE_REAPED, c->hot[ix].id.hex, HS_NIL, 0);
@@ -50,7 +50,7 @@ static void make_room(struct hs_core *c)
         uint16_t oldest = NIL16;
         for (uint16_t i = 1; i < c->nodes_hi; i++)
             if (is_reapable(c, i) && is_down(c, i) &&
-                (oldest == NIL16 || c->past[i].absent_at < c->past[oldest].absent_at))
+                (oldest == NIL16 || past_of(c, i)->absent_at < past_of(c, oldest)->absent_at))
                 oldest = i;
         if (oldest == NIL16)
             return;
@@ -74,7 +74,8 @@ void core_reap(struct hs_core *c)
         const struct entry *e = &c->mesh.entries[i];
         if (!is_absent(c, i) || !is_reapable(c, i))
             continue;
-        int64_t due_at = e->version == 0 ? now : c->past[i].absent_at + c->past[i].reap_after_ms;
+        int64_t due_at =
+            e->version == 0 ? now : past_of(c, i)->absent_at + c->mesh.entries[i].reap_after_ms;
         if (now >= due_at && is_down(c, i))
             reap(c, i);
         else
@@ -96,7 +97,7 @@ void core_fleet_stalled(struct hs_core *c, int64_t stall_ms)
         c->fleet.backlog_until = c->now.mono.ms + core_mesh_beat_ms(c);
     }
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
-        uint32_t ms = core_expires(c, i) ? c->past[i].reap_after_ms : c->conf.reap_after_ms;
+        uint32_t ms = core_expires(c, i) ? c->mesh.entries[i].reap_after_ms : c->conf.reap_after_ms;
         if (is_reapable(c, i) && life_outlasts(stall_ms, ms, c->conf.node_timeout_ms))
             reap(c, i);
     }

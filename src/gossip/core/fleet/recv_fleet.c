@@ -22,7 +22,7 @@ static void read_own_standing(struct hs_core *c, uint16_t sender, const struct m
         c->now.mono.ms - c->mesh.entries[SELF].since > 4 * (int64_t)c->conf.node_timeout_ms)
         c->mesh.must_refute = true;
     if (sender != NIL16 && c->mesh.entries[sender].has_listed_us && fleet_is_trusted(c, sender) &&
-        c->past[sender].process == hs_get32(frame + HS_OFF_PROCESS))
+        c->mesh.entries[sender].process == hs_get32(frame + HS_OFF_PROCESS))
         c->fleet.is_unlisted = true;
 }
 
@@ -161,6 +161,6 @@ void core_fleet_own_status(struct hs_core *c, uint16_t sender, const struct hs_i
 {
     HS_ASSERT(core_is_departing(c));
     if (status->small == HS_MESH_FAIL && status->number == c->mesh.entries[SELF].version &&
-        !c->mesh.must_refute && !c->past[sender].has_left)
+        !c->mesh.must_refute && !past_of(c, sender)->has_left)
         c->fleet.released_at = sooner(c->fleet.released_at, c->now.mono.ms + LINGER_MS);
 }

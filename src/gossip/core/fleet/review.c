@@ -104,6 +104,7 @@ void core_fleet_check(const struct hs_core *c)
         HS_ASSERT((m->state != MEMBER_UNKNOWN) == (e->record_len > 0));
         HS_ASSERT(m->suspect == 0 || f->suspects[m->suspect - 1] == i);
         HS_ASSERT(m->watch == 0 || f->watches[m->watch - 1].node == i);
+        HS_ASSERT(m->watch == 0 || c->details[i].cold != SHARED_PLACE);
         if (m->state == MEMBER_UNKNOWN)
             continue;
         counts[m->state]++;

@@ -20,7 +20,7 @@ enum {
 
 static bool is_candidate(const struct hs_core *c, uint16_t ix)
 {
-    return fleet_is_trusted(c, ix) && c->now.mono.ms >= c->fleet.members[ix].shunned_until;
+    return fleet_is_trusted(c, ix) && c->now.mono.ms >= past_of(c, ix)->shunned_until;
 }
 
 /* The nearest candidate behind `after` on the ring, or SELF. */
@@ -114,7 +114,7 @@ bool fleet_review_successors(struct hs_core *c)
 static bool is_worth_dialling(struct hs_core *c, uint16_t ix)
 {
     enum member_state state = c->fleet.members[ix].state;
-    int64_t timeouts = (c->now.mono.ms - c->past[ix].absent_at) / c->conf.node_timeout_ms;
+    int64_t timeouts = (c->now.mono.ms - past_of(c, ix)->absent_at) / c->conf.node_timeout_ms;
 
     if (state == MEMBER_UNKNOWN || state == MEMBER_LEFT)
         return false;

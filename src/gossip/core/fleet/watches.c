@@ -21,6 +21,7 @@ struct watch *fleet_watch(struct hs_core *c, uint16_t ix)
             COUNT(c, pings_delayed);
             return NULL;
         }
+        edit_cold(c, ix); /* a review keeps pointers to the `cold` of watched members */
         f->watches[f->watches_n++] = (struct watch){.node = ix};
         m->watch = (uint16_t)f->watches_n;
         fleet_review_soon(c);
@@ -68,7 +69,7 @@ struct watch *fleet_want(struct hs_core *c, uint16_t ix, int64_t ms)
 
 void fleet_linger(struct hs_core *c, uint16_t ix)
 {
-    if (c->cold[ix].link_state == LINK_UP)
+    if (cold_of(c, ix)->link_state == LINK_UP)
         fleet_want(c, ix, LINGER_BEATS * core_mesh_beat_ms(c));
 }
 
@@ -89,7 +90,7 @@ void fleet_ask(struct hs_core *c, uint16_t ix)
 void fleet_greet(struct hs_core *c, uint16_t ix)
 {
     struct watch *w = fleet_watch(c, ix);
-    struct hs_link l = c->cold[ix].outbound;
+    struct hs_link l = cold_of(c, ix)->outbound;
 
     if (w == NULL) {
         core_close_outbound(c, ix, c->now.mono.ms);
@@ -110,7 +111,7 @@ void core_fleet_answered(struct hs_core *c, uint16_t ix)
 
     if (ms >= 0 && ms <= core_mesh_beat_ms(c))
         fleet_score(c, SCORE_ANSWERED);
-    c->fleet.members[ix].shunned_until = 0;
+    edit_past(c, ix)->shunned_until = 0;
     if (fleet_is_doubted(c, ix))
         fleet_resolve_doubts(c, false);
     if (w == NULL)
@@ -146,14 +147,14 @@ void core_fleet_link_lost(struct hs_core *c, uint16_t ix, bool was_neighbour)
 
 static void shun(struct hs_core *c, uint16_t ix)
 {
-    c->fleet.members[ix].shunned_until =
+    edit_past(c, ix)->shunned_until =
         c->now.mono.ms + SHUN_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
 }
 
 /* Ends the current dial. A refusal, or another node at the address, shows that no process runs. */
 void core_fleet_dial_failed(struct hs_core *c, uint16_t ix, bool is_refused)
 {
-    struct cold *n = &c->cold[ix];
+    struct cold *n = edit_cold(c, ix);
     struct watch *w = fleet_watch_of(c, ix);
     int64_t dialled_at = n->reconnect_at;
 
@@ -203,7 +204,7 @@ static void miss(struct hs_core *c, struct watch *w, bool is_healthy)
 static void review_request(struct hs_core *c, struct watch *w, bool is_healthy)
 {
     uint16_t ix = w->node;
-    const struct cold *n = &c->cold[ix];
+    const struct cold *n = cold_of(c, ix);
     const struct neighbour *neighbour = core_neighbour_of(c, ix);
     int64_t since = c->hot[ix].ping_sent, extra_ms = 0;
 
@@ -238,7 +239,7 @@ static bool needs_dial(const struct hs_core *c, uint16_t ix)
 
 static void dial(struct hs_core *c, struct watch *w)
 {
-    const struct cold *n = &c->cold[w->node];
+    const struct cold *n = cold_of(c, w->node);
     bool has_link = core_neighbour_of(c, w->node) != NULL;
 
     if (!has_link && c->hot[w->node].ping_sent == 0) {
@@ -264,7 +265,7 @@ static void close_unwanted(struct hs_core *c, struct watch *w, bool has_successo
         fleet_linger(c, ix);
     } else if (!has_left && has_successors && c->hot[ix].ping_sent == 0) {
         w->closes_at = c->now.mono.ms + core_mesh_beat_ms(c);
-        core_mesh_send(c, c->cold[ix].outbound, HS_MESH_CLOSING, HS_MESH_HDR_LEN);
+        core_mesh_send(c, cold_of(c, ix)->outbound, HS_MESH_CLOSING, HS_MESH_HDR_LEN);
     }
 }
 
@@ -277,7 +278,7 @@ void fleet_review_watches(struct hs_core *c, bool has_successors)
     for (uint32_t i = f->watches_n; i-- > 0;) {
         struct watch *w = &f->watches[i];
         uint16_t ix = w->node;
-        const struct cold *n = &c->cold[ix];
+        const struct cold *n = cold_of(c, ix);
         bool is_wanted = fleet_is_successor(c, ix) || c->now.mono.ms < w->wanted_until;
 
         if (f->members[ix].state == MEMBER_UNKNOWN) {

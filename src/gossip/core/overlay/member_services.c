@@ -11,8 +11,9 @@ const struct member_services *core_services_of(const struct hs_core *c, uint32_t
 {
     static const struct member_services none = {.size = 1};
 
-    return (c->cold[ix].name_bits & NAME_TAGS) != 0 && c->past[ix].has_services ? &c->services[ix]
-                                                                                : &none;
+    return (cold_of(c, ix)->name_bits & NAME_TAGS) != 0 && past_of(c, ix)->has_services
+               ? &c->services[ix]
+               : &none;
 }
 
 /* Any summary counts, because only its definitions say which instances pass. */
@@ -48,7 +49,7 @@ static bool store(struct hs_core *c, uint16_t ix, const char *text, bool is_drai
     memmove(s->text, text, size);
     s->size = size;
     s->is_drained = is_drained;
-    c->past[ix].has_services = is_drained || size > 1;
+    edit_past(c, ix)->has_services = is_drained || size > 1;
     core_node_changed(c, ix);
     return true;
 }
@@ -94,7 +95,7 @@ uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst)
     memcpy(data + n + 1, c->mesh.fallback, fallback_size);
     memcpy(data + n + 1 + fallback_size, own->text, own->size);
     return hs_wire_put_ext_tags(
-        dst, data, n + (c->past[SELF].has_services ? 1U + fallback_size + own->size : 0));
+        dst, data, n + (past_of(c, SELF)->has_services ? 1U + fallback_size + own->size : 0));
 }
 
 /* Reads the n bytes that follow a member's tags. A malformed list counts as an empty list. */

@@ -7,7 +7,7 @@ _Static_assert(HS_EXT_TAGS_MAX == HS_X_DATA + (HS_TAGS_SIZE + 1 + HS_SERVICES_SI
 
 static bool has_tags(const struct hs_core *c, uint32_t ix)
 {
-    return (c->cold[ix].name_bits & NAME_TAGS) != 0;
+    return (cold_of(c, ix)->name_bits & NAME_TAGS) != 0;
 }
 
 const char *core_tags_of(const struct hs_core *c, uint32_t ix)
@@ -40,7 +40,7 @@ void core_tags_store(struct hs_core *c, uint16_t ix, const char *text, uint32_t 
     memmove(t->text, text, size);
     t->size = size;
     t->stamp = stamp;
-    c->cold[ix].name_bits |= NAME_TAGS;
+    edit_cold(c, ix)->name_bits |= NAME_TAGS;
 }
 
 /* Stamps start at a random number, so that peers do not take the tags of an earlier process for
@@ -68,5 +68,5 @@ void core_tags_reserve(struct hs_core *c, uint16_t ix)
 {
     if (!has_tags(c, ix))
         c->tags[ix] = (struct member_tags){.size = 1};
-    c->cold[ix].name_bits |= NAME_TAGS;
+    edit_cold(c, ix)->name_bits |= NAME_TAGS;
 }

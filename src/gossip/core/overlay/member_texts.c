@@ -1,14 +1,9 @@
-/* member_texts.c - reads a node's names, tags and services from wherever they are stored.
+/* member_texts.c - reads a node's names, keys, tags and services from wherever they are stored.
  *
  * The tables have room for the longest texts, which is 2 kB per node. An entry with `has_texts`
  * leaves those tables untouched, because its record already has the texts.
  */
 #include "overlay/overlay.h"
-
-bool core_texts_are_in_record(const struct hs_core *c, uint32_t ix)
-{
-    return c->mesh.is_sparse && c->mesh.entries[ix].has_texts;
-}
 
 /* Malformed tags count as an empty set, and malformed services as an empty list. */
 struct member_texts core_texts_of_record(const struct hs_record_fields *f)
@@ -18,6 +13,8 @@ struct member_texts core_texts_of_record(const struct hs_record_fields *f)
                              .client_ipv4 = f->client_ipv4,
                              .client_ipv6 = f->client_ipv6,
                              .zone = f->zone,
+                             .shard_id = (const char *)f->shard_id,
+                             .keys = f->life.keys,
                              .tags = "",
                              .services = "",
                              .client_port = f->client_port,
@@ -45,19 +42,20 @@ struct member_texts core_texts_of(const struct hs_core *c, uint32_t ix)
     static const struct names none;
 
     if (core_texts_are_in_record(c, ix)) {
-        struct hs_record_fields f;
-        hs_wire_record_read(core_entry_record(c, (uint16_t)ix), c->mesh.entries[ix].record_len, &f);
+        struct hs_record_fields f = core_record_fields(c, ix);
         return core_texts_of_record(&f);
     }
     /* This node's names come from the configuration, and do not set name_bits. */
     const struct names *n =
-        ix == SELF || (c->cold[ix].name_bits & NAME_NAMES) != 0 ? &c->names[ix] : &none;
+        ix == SELF || (cold_of(c, ix)->name_bits & NAME_NAMES) != 0 ? &c->names[ix] : &none;
 
     return (struct member_texts){.hostname = n->hostname,
                                  .nodename = n->nodename,
                                  .client_ipv4 = n->client_ipv4,
                                  .client_ipv6 = n->client_ipv6,
                                  .zone = n->zone,
+                                 .shard_id = core_shard_of(c, ix),
+                                 .keys = past_of(c, ix)->keys,
                                  .tags = core_tags_of(c, ix),
                                  .services = core_services_of(c, ix)->text,
                                  .client_port = n->client_port,

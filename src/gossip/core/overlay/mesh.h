@@ -36,17 +36,17 @@ enum tally_kind { TALLY_REPORTS, TALLY_VOTES, TALLY_KINDS };
 struct entry {
     uint64_t key; /* a hash of the ID; 0 for an unused entry */
     uint64_t version;
-    uint64_t voted_epoch;        /* epoch of the last local vote for a replica of this member */
-    int64_t since;               /* mono ms the wait began for the member to refute its status */
-    int64_t keep_until;          /* mono ms until which an unwanted link stays */
-    uint32_t record_off;         /* offset of the member's record in mesh.arena */
-    uint16_t record_len;         /* 0 for none */
-    uint16_t neighbour;          /* index into mesh.neighbours + 1; 0 for none */
-    uint16_t tally[TALLY_KINDS]; /* index into mesh.tallies + 1; 0 for none */
-    uint8_t status;              /* enum hs_mesh_status */
+    int64_t since;      /* mono ms the wait began for the member to refute its status */
+    int64_t keep_until; /* mono ms until which an unwanted link stays */
+    uint32_t reap_after_ms, process; /* copied from the member's record */
+    uint32_t record_off;             /* offset of the member's record in mesh.arena */
+    uint16_t record_len;             /* 0 for none */
+    uint16_t neighbour;              /* index into mesh.neighbours + 1; 0 for none */
+    uint16_t tally[TALLY_KINDS];     /* index into mesh.tallies + 1; 0 for none */
+    uint8_t status;                  /* enum hs_mesh_status */
     uint8_t wants;
     bool is_overlay : 1;
-    bool has_texts : 1;     /* only the record stores the names, tags and services */
+    bool has_texts : 1;     /* see core_texts_are_in_record() */
     bool is_unsettled : 1;  /* a part of the record could not be applied yet */
     bool asks : 1;          /* the member's vote request is held until its master is FAIL */
     bool is_old_fail : 1;   /* the FAIL status arrived late, so the member may be back */

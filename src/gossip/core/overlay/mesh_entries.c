@@ -39,7 +39,8 @@ void core_entry_add(struct hs_core *c, uint16_t ix)
 
 static void drop_record(struct hs_core *c, struct entry *e)
 {
-    c->mesh.arena_live -= e->record_len > 0 ? PREFIX_LEN + (uint32_t)e->record_len : 0;
+    if (e->record_len > 0 && c->opts.records == NULL)
+        c->mesh.arena_live -= PREFIX_LEN + (uint32_t)e->record_len;
     e->record_len = 0;
     e->asks = e->is_unsettled = e->has_texts = false;
 }
@@ -80,7 +81,7 @@ void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_me
     if (status != HS_MESH_ALIVE || e->status != HS_MESH_ALIVE)
         core_hurry_all(c);
     if (status != HS_MESH_ALIVE && was == HS_MESH_ALIVE)
-        c->past[ix].down_at = down_at(c, status);
+        edit_past(c, ix)->down_at = down_at(c, status);
     c->mesh.changed_at = c->now.mono.ms;
     if (version % 2 == 1)
         drop_record(c, e);
@@ -124,6 +125,11 @@ bool core_entry_store(struct hs_core *c, uint16_t ix, const uint8_t *record, uin
     struct entry *e = &m->entries[ix];
     size_t size = core_arena_size(&c->opts);
 
+    if (c->opts.records != NULL) {
+        e->record_off = c->opts.records->put(c->opts.records, record, len);
+        e->record_len = (uint16_t)len;
+        return true;
+    }
     if (len != e->record_len) {
         if (m->arena_live + PREFIX_LEN + len > size) {
             COUNT(c, mesh_records_refused);
@@ -142,9 +148,4 @@ bool core_entry_store(struct hs_core *c, uint16_t ix, const uint8_t *record, uin
     }
     memcpy(m->arena + e->record_off, record, len);
     return true;
-}
-
-const uint8_t *core_entry_record(const struct hs_core *c, uint16_t ix)
-{
-    return ix == SELF ? c->mesh.own : c->mesh.arena + c->mesh.entries[ix].record_off;
 }

@@ -148,7 +148,7 @@ void core_mesh_relink(struct hs_core *c, uint16_t ix)
 {
     if (!c->mesh.is_sparse)
         return;
-    const struct cold *node = &c->cold[ix];
+    const struct cold *node = cold_of(c, ix);
     struct neighbour *n = core_neighbour_of(c, ix);
 
     if (n == NULL || c->links[n->link.ix].up)

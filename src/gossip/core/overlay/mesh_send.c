@@ -34,7 +34,7 @@ void core_mesh_send(struct hs_core *c, struct hs_link l, uint32_t flags, uint32_
                  (c->links[l.ix].joins_neighbours ? HS_MESH_NEIGHBOUR : 0U),
         .hash = c->mesh.hash,
         .current_epoch = core_epoch_to_send(c),
-        .offset = (uint64_t)c->cold[SELF].repl_offset,
+        .offset = (uint64_t)cold_of(c, SELF)->repl_offset,
     };
 
     hs_wire_finish_mesh(c->out->bytes + c->out->bytes_n, &h, len);
@@ -46,26 +46,26 @@ void core_mesh_send(struct hs_core *c, struct hs_link l, uint32_t flags, uint32_
 uint32_t core_mesh_put_member(const struct hs_core *c, uint16_t ix, uint8_t *dst)
 {
     const struct entry *e = &c->mesh.entries[ix];
-    const uint8_t *address = cache_of(c, ix);
+    struct address address = core_known_address(c, ix);
     struct hs_item item = {
         .type = HS_ITEM_MEMBER,
         .id = (const uint8_t *)c->hot[ix].id.hex,
         .number = e->version,
-        .port = hs_get16(address + HS_G_PORT),
-        .pport = hs_get16(address + HS_G_PPORT),
-        .cport = hs_get16(address + HS_G_CPORT),
+        .port = address.port,
+        .pport = address.pport,
+        .cport = address.cport,
         .data = core_entry_record(c, ix),
         .data_len = ix == SELF ? c->mesh.own_len : e->record_len,
     };
 
-    hs_wire_ip(ix == SELF ? (const uint8_t *)c->conf.announce_ip : address + HS_G_IP, item.ip);
+    hs_wire_ip((const uint8_t *)(ix == SELF ? c->conf.announce_ip : address.ip), item.ip);
     return hs_wire_put_item(dst, &item);
 }
 
 static uint32_t put_status(const struct hs_core *c, uint16_t ix, uint8_t *dst)
 {
     const struct entry *e = &c->mesh.entries[ix];
-    uint16_t judge = e->status == HS_MESH_FAIL ? c->past[ix].failed_by : 0;
+    uint16_t judge = e->status == HS_MESH_FAIL ? past_of(c, ix)->failed_by : 0;
     int64_t age_ms = e->is_old_fail ? UINT16_MAX : later(c->now.mono.ms - e->since, 0);
     struct hs_item item = {
         .type = HS_ITEM_STATUS,
@@ -77,7 +77,7 @@ static uint32_t put_status(const struct hs_core *c, uint16_t ix, uint8_t *dst)
     };
 
     if (core_expires(c, ix))
-        item.down_ms = (uint32_t)sooner(c->now.mono.ms - c->past[ix].absent_at, UINT32_MAX);
+        item.down_ms = (uint32_t)sooner(c->now.mono.ms - past_of(c, ix)->absent_at, UINT32_MAX);
     return hs_wire_put_item(dst, &item);
 }
 

@@ -18,8 +18,8 @@ void core_entry_set_overlay(struct hs_core *c, uint16_t ix, bool is_on)
     if (is_on) {
         c->hot[ix].ping_sent = 0;
         core_node_peer(c, ix, PEER_HEARSAY);
-    } else if (c->cold[ix].link_state == LINK_NONE) {
-        c->cold[ix].reconnect_at = c->now.mono.ms;
+    } else if (cold_of(c, ix)->link_state == LINK_NONE) {
+        edit_cold(c, ix)->reconnect_at = c->now.mono.ms;
     }
     core_cache_sync(c, ix);
     core_cache_move(c, ix);

@@ -56,12 +56,13 @@ void core_services_read(struct hs_core *c, uint16_t ix, const char *p, uint32_t 
 /* member_texts.c. The pointers are valid until the next record is stored. */
 struct member_texts {
     const char *hostname, *nodename, *client_ipv4, *client_ipv6, *zone, *tags, *services;
+    const char *shard_id; /* HS_ID_LEN bytes, or NULL */
+    struct hs_key_ids keys;
     uint16_t client_port, client_tls_port;
     bool is_drained;
     bool is_malformed; /* the record's tags or services were refused */
 };
 
-bool core_texts_are_in_record(const struct hs_core *c, uint32_t ix);
 struct member_texts core_texts_of_record(const struct hs_record_fields *f);
 struct member_texts core_texts_of(const struct hs_core *c, uint32_t ix);
 
@@ -81,7 +82,6 @@ void core_entry_remove(struct hs_core *c, uint16_t ix);
 void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_mesh_status status);
 size_t core_arena_size(const struct hs_core_opts *opts);
 bool core_entry_store(struct hs_core *c, uint16_t ix, const uint8_t *record, uint32_t len);
-const uint8_t *core_entry_record(const struct hs_core *c, uint16_t ix);
 
 /* mesh_neighbours.c */
 uint32_t core_owed_stride(const struct hs_core_opts *opts);

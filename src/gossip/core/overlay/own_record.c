@@ -14,7 +14,7 @@ static uint32_t pack_own(const struct hs_core *c, uint8_t *dst, uint64_t ask_epo
 
     memcpy(pong, c->hdr, HS_HDR_LEN);
     memcpy(pong + HS_HDR_LEN, c->ext.bytes, ext_len);
-    if (core_tags_of(c, SELF)[0] != '\0' || c->past[SELF].has_services) {
+    if (core_tags_of(c, SELF)[0] != '\0' || past_of(c, SELF)->has_services) {
         ext_len += core_tags_put(c, pong + HS_HDR_LEN + ext_len);
         ext_n++;
     }
@@ -22,7 +22,7 @@ static uint32_t pack_own(const struct hs_core *c, uint8_t *dst, uint64_t ask_epo
         ext_len += core_life_put(c, pong + HS_HDR_LEN + ext_len);
         ext_n++;
     }
-    hs_put64(pong + HS_OFF_OFFSET, (uint64_t)c->cold[SELF].repl_offset);
+    hs_put64(pong + HS_OFF_OFFSET, (uint64_t)cold_of(c, SELF)->repl_offset);
     hs_put16(pong + HS_OFF_FLAGS, hs_get16(pong + HS_OFF_FLAGS) & ~HS_NODE_MIGRATE_TO & 0xffff);
     hs_wire_finish(pong, HS_MSG_PONG, 0, ext_n, HS_HDR_LEN + ext_len);
     return hs_wire_record_pack(dst, pong,

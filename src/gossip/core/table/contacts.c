@@ -28,12 +28,10 @@ void core_contact_put(struct hs_core *c, const struct contact *contact)
 
 struct contact core_contact_of(const struct hs_core *c, uint16_t ix)
 {
-    const uint8_t *entry = cache_of(c, ix);
-    struct contact contact = {.id = c->hot[ix].id,
-                              .port = hs_get16(entry + HS_G_PORT),
-                              .cport = hs_get16(entry + HS_G_CPORT)};
+    struct address address = core_known_address(c, ix);
+    struct contact contact = {.id = c->hot[ix].id, .port = address.port, .cport = address.cport};
 
-    hs_wire_ip(entry + HS_G_IP, contact.ip);
+    memcpy(contact.ip, address.ip, HS_IP_LEN);
     return contact;
 }
 

@@ -58,7 +58,7 @@ uint32_t core_life_put(const struct hs_core *c, uint8_t *dst)
                  .has_left = c->conf.reap_after_ms != 0 && core_is_departing(c),
                  .is_invited = is_slotless(c) && c->now.mono.ms < c->own.invited_until,
                  .hold_s = c->own.hold_s,
-                 .keys = c->past[SELF].keys,
+                 .keys = past_of(c, SELF)->keys,
              });
 }
 

@@ -6,22 +6,31 @@
  * 3. The rest: this node, handshakes, nodes without an address, unreachable nodes without slots.
  *
  * PONG times change constantly, so they live in struct summary and are patched into each copy.
+ *
+ * A fleet member rarely sends gossip. It keeps the regions, but encodes an entry only to send it.
  */
 #include "table/table.h"
+
+static bool keeps_entries(const struct hs_core *c)
+{
+    return c->conf.reap_after_ms == 0;
+}
 
 struct place core_cache_take(const struct hs_core *c, uint32_t pos)
 {
     struct place p = {
         .tag = c->cache.tags[pos], .summary = c->cache.summaries[pos], .ix = c->cache.nodes[pos]};
 
-    memcpy(p.entry, cache_at(c, pos), sizeof(p.entry));
+    if (keeps_entries(c))
+        memcpy(p.entry, cache_at(c, pos), sizeof(p.entry));
     return p;
 }
 
 /* The caller must update the ID index. */
 void core_cache_put(struct hs_core *c, uint32_t pos, const struct place *p)
 {
-    memcpy(cache_at(c, pos), p->entry, sizeof(p->entry));
+    if (keeps_entries(c))
+        memcpy(cache_at(c, pos), p->entry, sizeof(p->entry));
     c->cache.tags[pos] = p->tag;
     c->cache.summaries[pos] = p->summary;
     c->cache.nodes[pos] = p->ix;
@@ -51,9 +60,9 @@ static enum region wanted(const struct hs_core *c, uint16_t ix)
         return IN_PFAIL; /* without an address too: see core_wrong_id() */
     if ((flags & HS_NODE_NOADDR) != 0) {
         /* Keep reporting the master: a replica that took over its address may have missed FAIL. */
-        return (flags & HS_NODE_FAIL) != 0 && c->cold[ix].slots_n > 0 ? IN_PFAIL : REST;
+        return (flags & HS_NODE_FAIL) != 0 && cold_of(c, ix)->slots_n > 0 ? IN_PFAIL : REST;
     }
-    if (c->cold[ix].link_state != LINK_UP && c->cold[ix].slots_n == 0 &&
+    if (cold_of(c, ix)->link_state != LINK_UP && cold_of(c, ix)->slots_n == 0 &&
         (!is_overlay(c, ix) || (flags & HS_NODE_FAIL) != 0))
         return REST;
     return HEALTHY;
@@ -100,34 +109,84 @@ static uint32_t wall_s(const struct hs_core *c, int64_t mono_ms)
     return mono_ms == 0 || wall_ms < 0 ? 0 : (uint32_t)(wall_ms / 1000);
 }
 
+enum {
+    GOSSIPED_FLAGS = HS_NODE_MASTER | HS_NODE_SLAVE | HS_NODE_PFAIL | HS_NODE_FAIL |
+                     HS_NODE_NOADDR | HS_NODE_NOFAILOVER,
+};
+
+/* No server adds an unknown node that is gossiped without an address. */
+static uint16_t gossiped_flags(const struct hs_core *c, uint16_t ix)
+{
+    return (uint16_t)((c->hot[ix].flags & GOSSIPED_FLAGS) |
+                      (core_is_withheld(c, ix) ? HS_NODE_NOADDR : 0));
+}
+
+static void encode(const struct hs_core *c, uint16_t ix, uint8_t *entry)
+{
+    struct address a = core_known_address(c, ix);
+
+    memset(entry, 0, HS_GOSSIP_LEN);
+    memcpy(entry + HS_G_ID, c->hot[ix].id.hex, HS_ID_LEN);
+    hs_put32(entry + HS_G_PING_SENT, wall_s(c, c->hot[ix].ping_sent));
+    memcpy(entry + HS_G_IP, a.ip, HS_IP_LEN);
+    hs_put16(entry + HS_G_PORT, a.port);
+    hs_put16(entry + HS_G_CPORT, a.cport);
+    hs_put16(entry + HS_G_FLAGS, gossiped_flags(c, ix));
+    hs_put16(entry + HS_G_PPORT, a.pport);
+}
+
+/* Copies the n entries from position `pos` on, without their PONG times. */
+void core_cache_copy(const struct hs_core *c, uint8_t *dst, uint32_t pos, uint32_t n)
+{
+    if (keeps_entries(c)) {
+        memcpy(dst, cache_at(c, pos), (size_t)n * HS_GOSSIP_LEN);
+        return;
+    }
+    for (uint32_t i = 0; i < n; i++)
+        encode(c, c->cache.nodes[pos + i], dst + (size_t)i * HS_GOSSIP_LEN);
+}
+
+/* Updates the node's cached entry after its ID or address has changed. */
+void core_cache_encode(struct hs_core *c, uint16_t ix)
+{
+    if (keeps_entries(c))
+        encode(c, ix, cache_of(c, ix));
+    c->cache.frozen.valid = false;
+}
+
+/* Returns whether the gossiped flags may have changed. */
+static bool sync_entry(struct hs_core *c, uint16_t ix)
+{
+    if (!keeps_entries(c))
+        return true;
+    uint8_t *entry = cache_of(c, ix);
+    uint16_t old_flags = hs_get16(entry + HS_G_FLAGS), flags = gossiped_flags(c, ix);
+
+    hs_put32(entry + HS_G_PING_SENT, wall_s(c, c->hot[ix].ping_sent));
+    hs_put16(entry + HS_G_FLAGS, flags);
+    return flags != old_flags;
+}
+
 /* Updates the node's cached entry and summary after its flags or times have changed. */
 void core_cache_sync(struct hs_core *c, uint16_t ix)
 {
-    const uint16_t gossiped = HS_NODE_MASTER | HS_NODE_SLAVE | HS_NODE_PFAIL | HS_NODE_FAIL |
-                              HS_NODE_NOADDR | HS_NODE_NOFAILOVER;
     const uint16_t unusual =
         HS_NODE_MYSELF | HS_NODE_HANDSHAKE | HS_NODE_PFAIL | HS_NODE_FAIL | HS_NODE_NOADDR;
     struct hot *n = &c->hot[ix];
     struct summary *b = &c->cache.summaries[n->cache_pos];
-    uint8_t *entry = cache_of(c, ix);
     bool is_usual = (n->flags & unusual) == 0 && n->ping_sent == 0 && n->row == NIL16 &&
                     !shares_our_master(c, ix) && !is_out_of_reach(c, ix);
-    /* No server adds an unknown node that is gossiped without an address. */
-    uint16_t flags =
-        (uint16_t)((n->flags & gossiped) | (core_is_withheld(c, ix) ? HS_NODE_NOADDR : 0));
 
-    if (hs_get16(entry + HS_G_FLAGS) != flags) {
+    if (sync_entry(c, ix)) {
         c->cache.frozen.valid = false;
         core_repeats_void(c);
     }
-    hs_put32(entry + HS_G_PING_SENT, wall_s(c, n->ping_sent));
-    hs_put16(entry + HS_G_FLAGS, flags);
     n->pong_received = pong_at(c, ix);
     if (wall_s(c, n->pong_received) < b->pong_s)
         core_table_void(c);
     b->pong_s = wall_s(c, n->pong_received);
     core_table_sync(c, ix);
-    b->expected_flags = is_usual ? n->flags & gossiped : 0;
+    b->expected_flags = is_usual ? n->flags & GOSSIPED_FLAGS : 0;
 }
 
 /* Recomputes all cached timestamps after a wall clock jump. ahead_ms is wall minus monotonic. */
@@ -150,11 +209,10 @@ static void put_id(struct hs_core *c, uint16_t ix)
 {
     uint32_t pos = c->hot[ix].cache_pos;
 
-    memcpy(cache_at(c, pos) + HS_G_ID, c->hot[ix].id.hex, HS_ID_LEN);
     c->cache.tags[pos] = core_index_hash(c, c->hot[ix].id.hex);
     c->cache.summaries[pos].header_fingerprint = 0;
     core_index_add(c, pos);
-    c->cache.frozen.valid = false; /* the section size may have changed */
+    core_cache_encode(c, ix);
 }
 
 void core_cache_add(struct hs_core *c, uint16_t ix)
@@ -164,8 +222,8 @@ void core_cache_add(struct hs_core *c, uint16_t ix)
     c->cache.summaries[pos] = (struct summary){0};
     c->cache.nodes[pos] = ix;
     c->hot[ix].cache_pos = (uint16_t)pos;
-    memset(cache_at(c, pos), 0, HS_GOSSIP_LEN);
     put_id(c, ix);
+    core_repeats_void(c);
     core_cache_sync(c, ix);
     core_cache_move(c, ix);
 }

@@ -20,9 +20,8 @@ static bool handshake_under_way(const struct hs_core *c, const char *ip, uint16_
         return false;
     for (uint16_t i = 0; i < c->nodes_hi; i++) {
         if (is_used(c, i) && has_flag(c, i, HS_NODE_HANDSHAKE) && !is_join_attempt(c, i)) {
-            const uint8_t *e = cache_of(c, i);
-            if (core_node_address_is(c, i, ip, hs_get16(e + HS_G_PORT), hs_get16(e + HS_G_PPORT),
-                                     cport))
+            struct address address = core_known_address(c, i);
+            if (core_node_address_is(c, i, ip, address.port, address.pport, cport))
                 return true;
         }
     }
@@ -73,10 +72,10 @@ void core_handshake_give_up(struct hs_core *c, uint16_t ix)
 {
     struct failed_handshake *g =
         &c->failed_handshakes[c->failed_handshakes_n++ % FAILED_HANDSHAKES_MAX];
-    const uint8_t *entry = cache_of(c, ix);
+    struct address address = core_known_address(c, ix);
 
-    *g = (struct failed_handshake){.cport = hs_get16(entry + HS_G_CPORT), .at = c->now.mono.ms};
-    hs_wire_ip(entry + HS_G_IP, g->ip);
+    *g = (struct failed_handshake){.cport = address.cport, .at = c->now.mono.ms};
+    memcpy(g->ip, address.ip, HS_IP_LEN);
     COUNT(c, handshake_timeouts);
     if (has_flag(c, ix, HS_NODE_MEET))
         note_unanswered_meet(c, g);

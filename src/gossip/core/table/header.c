@@ -16,12 +16,12 @@ void core_hdr_build(struct hs_core *c)
 {
     const uint16_t sent =
         HS_NODE_MYSELF | HS_NODE_MASTER | HS_NODE_SLAVE | HS_NODE_MIGRATE_TO | HS_NODE_NOFAILOVER;
-    uint16_t master = c->cold[SELF].master;
+    uint16_t master = cold_of(c, SELF)->master;
     uint8_t slots[HS_SLOTS_BYTES];
 
     c->hdr_due = false;
     c->mesh.is_own_due = true;
-    c->mesh.own_epoch = c->cold[SELF].config_epoch;
+    c->mesh.own_epoch = cold_of(c, SELF)->config_epoch;
     c->cache.frozen.valid = false; /* the frozen copy includes the slot bitmap */
     core_slots_bitmap(c, master == NIL16 ? SELF : master, false, slots);
     hs_wire_build_hdr(c->hdr, &(struct hs_hdr){
@@ -67,7 +67,7 @@ uint8_t *core_msg_begin_without_slots(struct hs_core *c, uint32_t len_max, uint8
     p[HS_OFF_ABILITIES] |= is_slotless(c) ? HS_ABLE_SLOTLESS : 0;
     c->above->mark_header(c, p);
     hs_put64(p + HS_OFF_MEMBERS, core_members_hash(c));
-    hs_put64(p + HS_OFF_OFFSET, (uint64_t)c->cold[SELF].repl_offset);
+    hs_put64(p + HS_OFF_OFFSET, (uint64_t)cold_of(c, SELF)->repl_offset);
     p[HS_OFF_MODE] = c->conf.is_monitor ? HS_MODE_MONITOR : HS_MODE_MEMBER;
     p[HS_OFF_STATE] = c->state.ok ? 0 : 1;
     p[HS_OFF_MFLAGS] = mflags;

@@ -8,8 +8,8 @@
 
 void core_marks_dialled(const struct hs_core *c, struct link *link, uint16_t ix)
 {
-    link->is_hearsay =
-        c->cold[ix].is_older_hearsay || (c->mesh.is_sparse && c->mesh.entries[ix].record_len > 0);
+    link->is_hearsay = cold_of(c, ix)->is_older_hearsay ||
+                       (c->mesh.is_sparse && c->mesh.entries[ix].record_len > 0);
 }
 
 /* Call for every full header that arrives, before replying. has_stamp: this node has a tags stamp.

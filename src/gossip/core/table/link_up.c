@@ -16,7 +16,7 @@ static uint8_t intern_local_ip(struct hs_core *c, const char *ip)
 bool core_dial_is_current(const struct hs_core *c, struct hs_dial d)
 {
     HS_ASSERT(d.node < c->opts.nodes_max);
-    return c->cold[d.node].dial_gen == d.gen && is_dialling(c, d.node);
+    return c->details[d.node].dial_gen == d.gen && is_dialling(c, d.node);
 }
 
 /* Returns whether the link is the result of a current connection attempt. */

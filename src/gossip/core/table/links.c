@@ -65,7 +65,7 @@ void core_close(struct hs_core *c, struct hs_link l)
 
 void core_outbound_lost(struct hs_core *c, uint16_t ix, int64_t reconnect_at)
 {
-    struct cold *n = &c->cold[ix];
+    struct cold *n = edit_cold(c, ix);
 
     n->link_state = LINK_NONE;
     n->link_up_at = 0;
@@ -78,14 +78,14 @@ void core_outbound_lost(struct hs_core *c, uint16_t ix, int64_t reconnect_at)
 /* Makes the link the node's outbound link. */
 void core_outbound_up(struct hs_core *c, struct hs_link l, uint16_t ix)
 {
-    struct cold *n = &c->cold[ix];
+    struct cold *n = edit_cold(c, ix);
 
     c->links[l.ix].node = ix;
     n->outbound = l;
     n->link_state = LINK_UP;
     n->light_ok = false;
-    if (c->past[ix].ended_at != 0) /* avoid dirtying an untouched page */
-        c->past[ix].ended_at = 0;  /* the connection cancels the evidence of a crash */
+    if (past_of(c, ix)->ended_at != 0)
+        edit_past(c, ix)->ended_at = 0; /* the connection cancels the evidence of a crash */
     n->link_up_at = c->now.mono.ms;
     n->dial_fails = 0;
     core_cache_sync(c, ix);
@@ -96,7 +96,7 @@ void core_outbound_up(struct hs_core *c, struct hs_link l, uint16_t ix)
 static void link_ended(struct hs_core *c, uint16_t ix)
 {
     if (!links_ended(c, ix))
-        c->past[ix].ended_at = c->now.mono.ms;
+        edit_past(c, ix)->ended_at = c->now.mono.ms;
 }
 
 void core_link_down(struct hs_core *c, struct hs_link l)
@@ -112,13 +112,13 @@ void core_link_down(struct hs_core *c, struct hs_link l)
         return;
     link_ended(c, ix);
     if (link->outbound && is_bus_secure(c) && has_flag(c, ix, HS_NODE_HANDSHAKE) &&
-        c->now.mono.ms - c->cold[ix].link_up_at >= EVICTED_AFTER_MS)
-        c->cold[ix].data_received[true] = c->now.mono.ms; /* see core_handshake_ends_at() */
+        c->now.mono.ms - cold_of(c, ix)->link_up_at >= EVICTED_AFTER_MS)
+        edit_cold(c, ix)->data_received[true] = c->now.mono.ms; /* see core_handshake_ends_at() */
     if (link->outbound) {
         core_outbound_lost(c, ix, c->now.mono.ms);
     } else {
-        c->cold[ix].has_inbound = false;
-        c->cold[ix].inbound_at = 0;
+        edit_cold(c, ix)->has_inbound = false;
+        edit_cold(c, ix)->inbound_at = 0;
         c->above->link_lost(c, ix);
     }
 }
@@ -126,7 +126,7 @@ void core_link_down(struct hs_core *c, struct hs_link l)
 /* Cancels the reconnect backoff, as when a frame shows that the node is alive. */
 void core_reconnect_now(struct hs_core *c, uint16_t ix)
 {
-    struct cold *n = &c->cold[ix];
+    struct cold *n = edit_cold(c, ix);
 
     if (n->link_state == LINK_NONE && n->reconnect_at > c->now.mono.ms) {
         n->reconnect_at = c->now.mono.ms;
@@ -136,19 +136,19 @@ void core_reconnect_now(struct hs_core *c, uint16_t ix)
 
 void core_dial(struct hs_core *c, uint16_t ix)
 {
-    const uint8_t *entry = cache_of(c, ix);
+    struct address address = core_known_address(c, ix);
     struct hs_action *a;
 
-    HS_ASSERT(c->cold[ix].link_state == LINK_NONE);
-    c->cold[ix].link_state = LINK_CONNECTING;
-    c->cold[ix].reconnect_at = c->now.mono.ms;
+    HS_ASSERT(cold_of(c, ix)->link_state == LINK_NONE);
+    edit_cold(c, ix)->link_state = LINK_CONNECTING;
+    edit_cold(c, ix)->reconnect_at = c->now.mono.ms;
     COUNT(c, dials);
     a = core_act(c, HS_ACT_CONNECT);
-    a->dial = (struct hs_dial){.node = ix, .gen = ++c->cold[ix].dial_gen};
-    a->port = hs_get16(entry + HS_G_CPORT);
+    a->dial = (struct hs_dial){.node = ix, .gen = ++c->details[ix].dial_gen};
+    a->port = address.cport;
     a->off = c->out->bytes_n;
     a->len = HS_IP_LEN;
-    hs_wire_ip(entry + HS_G_IP, (char *)c->out->bytes + c->out->bytes_n);
+    memcpy((char *)c->out->bytes + c->out->bytes_n, address.ip, HS_IP_LEN);
     c->out->bytes_n += HS_IP_LEN;
 }
 
@@ -172,7 +172,7 @@ void core_link_bind(struct hs_core *c, struct hs_link l, uint16_t ix)
     struct link *link = core_link(c, l);
 
     HS_ASSERT(link != NULL && link->node == NIL16 && !link->outbound);
-    const struct cold *n = &c->cold[ix];
+    const struct cold *n = cold_of(c, ix);
     bool is_idle = n->link_state == LINK_UP && !is_overlay(c, ix) && c->hot[ix].ping_sent == 0 &&
                    c->now.mono.ms - n->data_received[true] >= IDLE_MS;
 
@@ -186,9 +186,9 @@ void core_link_bind(struct hs_core *c, struct hs_link l, uint16_t ix)
     }
     forget_unbound_sender(c, link);
     link->node = ix;
-    c->cold[ix].inbound = l;
-    c->cold[ix].has_inbound = true;
-    c->cold[ix].inbound_at = c->now.mono.ms;
+    edit_cold(c, ix)->inbound = l;
+    edit_cold(c, ix)->has_inbound = true;
+    edit_cold(c, ix)->inbound_at = c->now.mono.ms;
 }
 
 /* Binds a link that the node opened before we knew its ID, because its next frame may be minutes
@@ -209,29 +209,29 @@ void core_link_bind_waiting(struct hs_core *c, uint16_t ix)
 
 void core_close_outbound(struct hs_core *c, uint16_t ix, int64_t reconnect_at)
 {
-    if (c->cold[ix].link_state == LINK_UP)
-        core_close(c, c->cold[ix].outbound);
-    if (c->cold[ix].link_state != LINK_NONE)
+    if (cold_of(c, ix)->link_state == LINK_UP)
+        core_close(c, cold_of(c, ix)->outbound);
+    if (cold_of(c, ix)->link_state != LINK_NONE)
         core_outbound_lost(c, ix, reconnect_at);
 }
 
 /* Gives a placeholder's outbound link to the member that has answered on that link. */
 void core_outbound_transfer(struct hs_core *c, uint16_t from, uint16_t to)
 {
-    struct hs_link l = c->cold[from].outbound;
+    struct hs_link l = cold_of(c, from)->outbound;
 
-    HS_ASSERT(c->cold[from].link_state == LINK_UP && c->cold[to].link_state == LINK_NONE);
-    c->cold[from].link_state = LINK_NONE;
+    HS_ASSERT(cold_of(c, from)->link_state == LINK_UP && cold_of(c, to)->link_state == LINK_NONE);
+    edit_cold(c, from)->link_state = LINK_NONE;
     forget_unbound_sender(c, &c->links[l.ix]);
     core_outbound_up(c, l, to);
 }
 
 void core_close_inbound(struct hs_core *c, uint16_t ix)
 {
-    if (c->cold[ix].has_inbound) {
-        core_close(c, c->cold[ix].inbound);
-        c->cold[ix].has_inbound = false;
-        c->cold[ix].inbound_at = 0;
+    if (cold_of(c, ix)->has_inbound) {
+        core_close(c, cold_of(c, ix)->inbound);
+        edit_cold(c, ix)->has_inbound = false;
+        edit_cold(c, ix)->inbound_at = 0;
         c->above->link_lost(c, ix);
     }
 }
@@ -239,7 +239,7 @@ void core_close_inbound(struct hs_core *c, uint16_t ix)
 /* Dials the node if an attempt is due. Returns false if the per-tick limit defers the attempt. */
 bool core_connect_due(struct hs_core *c, uint16_t ix)
 {
-    if (c->cold[ix].link_state != LINK_NONE || c->now.mono.ms < c->cold[ix].reconnect_at ||
+    if (cold_of(c, ix)->link_state != LINK_NONE || c->now.mono.ms < cold_of(c, ix)->reconnect_at ||
         has_flag(c, ix, HS_NODE_NOADDR))
         return true;
     if (c->tick.dials_n == c->opts.connects_max)

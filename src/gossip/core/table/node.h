@@ -1,8 +1,9 @@
 /* node.h - per-node and per-link state.
  *
  * A node is a 16-bit index into parallel arrays, which are split by access frequency. Each message
- * touches its sender's `hot` and `cold`. `past` and `names` are written only when needed, so most
- * of their pages stay untouched. The gossip cache is indexed by hot.cache_pos, which can change.
+ * touches its sender's `hot` and `cold`. `cold` and `past` lie in pools (details.c). `names` is
+ * written only when needed, so most of its pages stay untouched. The gossip cache is indexed by
+ * hot.cache_pos, which can change.
  */
 #ifndef HEARSAY_CORE_NODE_H
 #define HEARSAY_CORE_NODE_H
@@ -29,6 +30,20 @@ struct hot {
     uint16_t gen; /* generation of this index; odd while in use */
 };
 _Static_assert(sizeof(struct hot) == 64, "one cache line");
+
+/* Where the node's `cold` and `past` are, and what survives the reuse of its index. */
+enum { SHARED_PLACE = 0 };
+struct details {
+    uint16_t cold, past; /* places in the pools */
+    uint16_t dial_gen;   /* generation of the last connection attempt */
+    bool fail_queued;    /* the index is in fails.queue */
+};
+
+/* The places of a pool. They count from 1, behind SHARED_PLACE. */
+struct pool {
+    uint16_t *free;
+    uint16_t free_n, taken_n;
+};
 
 /* PEER_HEARSAY if the peer's last header had a members hash. PEER_STOCK is treated as Redis. */
 enum peer { PEER_UNKNOWN, PEER_HEARSAY, PEER_STOCK };
@@ -69,17 +84,16 @@ struct cold {
     uint64_t config_epoch;
     int64_t repl_offset;
     int64_t data_received[2]; /* mono ms of the last frame: [0] inbound, [1] outbound link */
-    int64_t created_at;       /* mono ms; starts the handshake timeout */
+    int64_t created_at;       /* mono ms a handshake began; 0 for other nodes */
     int64_t link_up_at;       /* mono ms the outbound link came up */
     int64_t inbound_at;
     int64_t reconnect_at; /* mono ms of the next dial, or of the current link's dial */
     uint64_t claim_hash;  /* hash of the last slot bitmap that matched the local slot table */
     struct hs_link outbound, inbound;
     uint32_t claim_ver; /* the owner's slots_ver when claim_hash was stored */
-    uint32_t slots_ver; /* changes with every slot won or lost */
+    uint32_t slots_ver; /* slots.ver when the node last won or lost a slot */
     uint16_t master;    /* a replica's master; NIL16 if unknown */
     uint16_t slots_n;
-    uint16_t dial_gen; /* generation of the last connection attempt; survives index reuse */
     uint16_t replicas_n;
     uint16_t working_n; /* working replicas at the last survey (replica_migration.c) */
     bool is_split;      /* see past.split_with */
@@ -95,7 +109,6 @@ struct cold {
     bool light_ok : 1;                   /* light frames may be sent: see ping() */
     bool lacks_streams : 1;              /* the node's last header had no HS_ABLE_STREAMS */
     bool is_older_hearsay : 1;           /* the last header came from hearsayd 1.4 or older */
-    bool fail_queued : 1;                /* in fails.queue; survives index reuse */
     bool confirms : 1, needs_voters : 1; /* the last header had, or lacked, HS_ABLE_SLOTLESS */
 };
 _Static_assert(sizeof(struct cold) == 128, "two cache lines");
@@ -110,8 +123,11 @@ struct past {
     int64_t ended_at;            /* mono ms the peer closed its links; 0 after a reconnect */
     int64_t down_at;             /* mono ms an overlay member was last found down; 0 if unknown */
     int64_t absent_at;           /* mono ms a fleet member went down; starts the removal timer */
-    uint32_t reap_after_ms, process; /* copied from the member's mesh record */
-    struct hs_key_ids keys;
+    int64_t suspect_at;          /* mono ms a fleet first suspected the current record, or 0 */
+    int64_t report_at;           /* mono ms the suspect's silence is long enough for a report */
+    int64_t shunned_until;       /* mono ms before which a fleet member is no successor */
+    struct hs_key_ids keys;      /* unused if the entry has_texts */
+    uint64_t voted_epoch; /* epoch of the last local vote for a replica of this overlay member */
     uint64_t ack_epoch;   /* the epoch in which this voter last voted for the local node */
     uint16_t split_with;  /* index + 1 of a rival slot owner with the same epoch, or 0 */
     uint16_t split_slot;  /* the first contested slot */
@@ -130,6 +146,17 @@ struct past {
 /* A node's timer. Stored separately, so that relinking does not load other nodes' state. */
 struct wheel_place {
     uint16_t next, prev, slot; /* NIL16 for none */
+};
+
+/* A node's address. Most IP addresses are short, so the rest of a longer one is stored apart. */
+enum { IP_HEAD_LEN = 16 };
+struct short_address {
+    char ip_head[IP_HEAD_LEN]; /* padded with zeros; without a NUL if there is a tail */
+    uint16_t port, pport, cport;
+};
+
+struct ip_tail {
+    char text[HS_IP_LEN - IP_HEAD_LEN];
 };
 
 struct names {

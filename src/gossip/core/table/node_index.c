@@ -162,8 +162,10 @@ void hs_core_expect(const struct hs_core *c, struct hs_link l, const uint8_t *fr
     if (ahead == 1) {
         __builtin_prefetch(&c->links[l.ix]);
         __builtin_prefetch(&c->hot[SELF]);
-        prefetch(&c->cold[SELF], sizeof(*c->cold));
-        if (len > HS_HDR_LEN + hs_wire_ext_digest_len(c->members.n)) /* may hold a digest */
+        prefetch(cold_of(c, SELF), sizeof(struct cold));
+        bool may_have_digest =
+            !c->mesh.is_sparse && len > HS_HDR_LEN + hs_wire_ext_digest_len(c->members.n);
+        if (may_have_digest)
             prefetch(c->cache.summaries, c->nodes_n * sizeof(*c->cache.summaries));
         __builtin_prefetch(&c->index.slots[home(c, h)]);
         return;
@@ -173,7 +175,7 @@ void hs_core_expect(const struct hs_core *c, struct hs_link l, const uint8_t *fr
         expect(c, h);
     if (ix != NIL16) {
         __builtin_prefetch(&c->hot[ix]);
-        prefetch(&c->cold[ix], sizeof(*c->cold));
+        prefetch(cold_of(c, ix), sizeof(struct cold));
         prefetch(&c->shards[ix], sizeof(*c->shards));
     }
 }

@@ -17,12 +17,12 @@ void core_node_account(struct hs_core *c, uint16_t ix, int sign)
             c->voters_down_n += one;
     }
     if ((flags & HS_NODE_FAIL) != 0)
-        c->slots.failed_n += one * c->cold[ix].slots_n;
+        c->slots.failed_n += one * cold_of(c, ix)->slots_n;
     if ((flags & HS_NODE_HANDSHAKE) != 0)
         c->handshakes_n += one;
-    if (c->cold[ix].replicas_n > 0) {
+    if (cold_of(c, ix)->replicas_n > 0) {
         c->with_replicas_n += one;
-        if ((flags & (HS_NODE_SLAVE | HS_NODE_FAIL)) != 0 && c->cold[ix].slots_n == 0) {
+        if ((flags & (HS_NODE_SLAVE | HS_NODE_FAIL)) != 0 && cold_of(c, ix)->slots_n == 0) {
             c->replaced_masters_n += one;
             c->tick.pass_at = 0; /* ping its replicas to learn their new master */
         }
@@ -32,9 +32,9 @@ void core_node_account(struct hs_core *c, uint16_t ix, int sign)
 /* All changes of cold.peer must go through here, to keep stock_n correct. */
 void core_node_peer(struct hs_core *c, uint16_t ix, enum peer peer)
 {
-    c->stock_n -= c->cold[ix].peer == PEER_STOCK;
+    c->stock_n -= cold_of(c, ix)->peer == PEER_STOCK;
     c->stock_n += peer == PEER_STOCK;
-    c->cold[ix].peer = (uint8_t)peer;
+    edit_cold(c, ix)->peer = (uint8_t)peer;
 }
 
 /* All flag changes must go through here, to update the totals, gossip cache and header. */
@@ -63,16 +63,6 @@ void core_node_flags(struct hs_core *c, uint16_t ix, uint16_t set, uint16_t clea
         c->hdr_due = true;
 }
 
-/* Clears the previous node's history at this index, without dirtying an untouched page. */
-static void forget_past(struct hs_core *c, uint16_t ix)
-{
-    static const uint8_t zeros[sizeof(struct past)];
-    uint8_t *bytes = (uint8_t *)&c->past[ix];
-
-    if (memcmp(bytes, zeros, sizeof(zeros)) != 0)
-        memset(bytes, 0, sizeof(zeros));
-}
-
 /* Adds a node without links, slots or address. Returns NIL16 if the table is full. */
 uint16_t core_node_add(struct hs_core *c, const struct hs_node_id *id, uint16_t flags)
 {
@@ -88,12 +78,12 @@ uint16_t core_node_add(struct hs_core *c, const struct hs_node_id *id, uint16_t 
 
     uint16_t gen = (uint16_t)(c->hot[ix].gen + 1);
     c->hot[ix] = (struct hot){.id = *id, .row = NIL16, .gen = gen};
-    c->cold[ix] = (struct cold){.master = NIL16,
-                                .created_at = c->now.mono.ms,
-                                .dial_gen = c->cold[ix].dial_gen,
-                                .fail_queued = c->cold[ix].fail_queued,
-                                .slots_ver = c->cold[ix].slots_ver + 1};
-    forget_past(c, ix);
+    core_details_remove(c, ix);
+    struct cold *cold = edit_cold(c, ix);
+    cold->peer = PEER_UNKNOWN;
+    cold->ext_level = EXT_NONE;
+    cold->created_at = (flags & HS_NODE_HANDSHAKE) != 0 ? c->now.mono.ms : 0;
+    c->addresses[ix] = (struct short_address){0};
     c->wheel.places[ix].slot = NIL16;
     c->hot[ix].flags = flags;
     c->nodes_n++;
@@ -119,64 +109,24 @@ void core_node_rename(struct hs_core *c, uint16_t ix, const uint8_t *id)
     core_node_changed(c, ix);
 }
 
-/* Ignores the case of IPv6 hex digits. */
-static bool same_ip(const uint8_t *a, const char *b)
-{
-    for (uint32_t i = 0; i < HS_IP_LEN; i++) {
-        uint8_t x = a[i], y = (uint8_t)b[i];
-        x |= x >= 'A' && x <= 'F' ? 0x20 : 0;
-        y |= y >= 'A' && y <= 'F' ? 0x20 : 0;
-        if (x != y)
-            return false;
-        if (x == '\0')
-            break;
-    }
-    return true;
-}
-
-bool core_node_address_is(const struct hs_core *c, uint16_t ix, const char *ip, uint16_t port,
-                          uint16_t pport, uint16_t cport)
-{
-    const uint8_t *entry = cache_of(c, ix);
-
-    return hs_get16(entry + HS_G_PORT) == port && hs_get16(entry + HS_G_PPORT) == pport &&
-           hs_get16(entry + HS_G_CPORT) == cport && same_ip(entry + HS_G_IP, ip);
-}
-
-/* `port` is the TLS port under tls-cluster, else the plain port. `pport` is the other port. */
-void core_node_address(struct hs_core *c, uint16_t ix, const char *ip, uint16_t port,
-                       uint16_t pport, uint16_t cport)
-{
-    uint8_t *entry = cache_of(c, ix);
-
-    memset(entry + HS_G_IP, 0, HS_IP_LEN);
-    for (uint32_t i = 0; i < HS_IP_LEN - 1 && ip[i] != '\0'; i++)
-        entry[HS_G_IP + i] = (uint8_t)ip[i];
-    hs_put16(entry + HS_G_PORT, port);
-    hs_put16(entry + HS_G_PPORT, pport);
-    hs_put16(entry + HS_G_CPORT, cport);
-    c->cache.frozen.valid = false;
-    core_node_changed(c, ix);
-}
-
 static void count_replica(struct hs_core *c, uint16_t master, int sign)
 {
     core_node_account(c, master, -1);
-    c->cold[master].replicas_n = (uint16_t)(c->cold[master].replicas_n + sign);
+    edit_cold(c, master)->replicas_n = (uint16_t)(cold_of(c, master)->replicas_n + sign);
     core_node_account(c, master, 1);
-    core_node_flags(c, master, c->cold[master].replicas_n > 0 ? HS_NODE_MIGRATE_TO : 0,
-                    c->cold[master].replicas_n > 0 ? 0 : HS_NODE_MIGRATE_TO);
+    core_node_flags(c, master, cold_of(c, master)->replicas_n > 0 ? HS_NODE_MIGRATE_TO : 0,
+                    cold_of(c, master)->replicas_n > 0 ? 0 : HS_NODE_MIGRATE_TO);
 }
 
 /* Attaches a replica to its master, or detaches it with NIL16. A master that
  * has replicas is marked as a target for replica migration. */
 void core_node_set_master(struct hs_core *c, uint16_t ix, uint16_t master)
 {
-    uint16_t old = c->cold[ix].master;
+    uint16_t old = cold_of(c, ix)->master;
 
     if (old == master)
         return;
-    c->cold[ix].master = master;
+    edit_cold(c, ix)->master = master;
     c->mesh.is_review_due = true;
     c->survey_at = 0;
     if (old != NIL16)
@@ -196,7 +146,7 @@ void core_node_set_master(struct hs_core *c, uint16_t ix, uint16_t master)
 /* Updates only the node table. See core_become_master() for this node's own promotion. */
 void core_node_become_master(struct hs_core *c, uint16_t ix)
 {
-    uint16_t target = c->cold[ix].master == NIL16 ? 0 : HS_NODE_MIGRATE_TO;
+    uint16_t target = cold_of(c, ix)->master == NIL16 ? 0 : HS_NODE_MIGRATE_TO;
 
     core_node_set_master(c, ix, NIL16);
     core_node_flags(c, ix, (uint16_t)(HS_NODE_MASTER | target), HS_NODE_SLAVE);
@@ -214,10 +164,10 @@ void core_node_become_replica(struct hs_core *c, uint16_t ix)
 /* Sets a config epoch, and keeps the current epoch at least as high. */
 void core_node_epoch(struct hs_core *c, uint16_t ix, uint64_t epoch)
 {
-    if (c->cold[ix].config_epoch != epoch) {
-        c->cold[ix].config_epoch = epoch;
+    if (cold_of(c, ix)->config_epoch != epoch) {
+        edit_cold(c, ix)->config_epoch = epoch;
         c->current_epoch = epoch > c->current_epoch ? epoch : c->current_epoch;
-        c->hdr_due = c->hdr_due || ix == SELF || ix == c->cold[SELF].master;
+        c->hdr_due = c->hdr_due || ix == SELF || ix == cold_of(c, SELF)->master;
         core_node_changed(c, ix);
         core_want_save(c);
     }
@@ -225,9 +175,9 @@ void core_node_epoch(struct hs_core *c, uint16_t ix, uint64_t epoch)
 
 uint64_t core_epoch_of_master(const struct hs_core *c, uint16_t ix)
 {
-    uint16_t master = c->cold[ix].master;
+    uint16_t master = cold_of(c, ix)->master;
 
-    return master == NIL16 ? c->cold[ix].config_epoch : c->cold[master].config_epoch;
+    return master == NIL16 ? cold_of(c, ix)->config_epoch : cold_of(c, master)->config_epoch;
 }
 
 void core_random_id(struct hs_core *c, struct hs_node_id *id)
@@ -238,19 +188,30 @@ void core_random_id(struct hs_core *c, struct hs_node_id *id)
         id->hex[i] = digits[hs_prng_below(&c->prng, 16)];
 }
 
-/* False if either shard ID is unknown, as with Redis before 7.2. */
-bool core_same_shard(const struct hs_core *c, uint16_t a, uint16_t b)
+/* HS_ID_LEN bytes, or NULL if the shard ID is unknown, as with Redis before 7.2. */
+const char *core_shard_of(const struct hs_core *c, uint32_t ix)
 {
-    return core_has_shard(c, a) && core_has_shard(c, b) &&
-           memcmp(c->shards[a].hex, c->shards[b].hex, HS_ID_LEN) == 0;
+    if (core_texts_are_in_record(c, ix))
+        return (const char *)core_record_fields(c, ix).shard_id;
+    return (cold_of(c, ix)->name_bits & NAME_SHARD) != 0 ? c->shards[ix].hex : NULL;
 }
 
+/* False if either shard ID is unknown. */
+bool core_same_shard(const struct hs_core *c, uint16_t a, uint16_t b)
+{
+    const char *of_a = core_shard_of(c, a), *of_b = core_shard_of(c, b);
+
+    return of_a != NULL && of_b != NULL && memcmp(of_a, of_b, HS_ID_LEN) == 0;
+}
+
+/* A `shard_id` of NULL changes nothing. */
 void core_set_shard(struct hs_core *c, uint16_t ix, const void *shard_id)
 {
-    if (memcmp(c->shards[ix].hex, shard_id, HS_ID_LEN) == 0)
+    if (shard_id == NULL || core_texts_are_in_record(c, ix) ||
+        memcmp(c->shards[ix].hex, shard_id, HS_ID_LEN) == 0)
         return;
     memcpy(c->shards[ix].hex, shard_id, HS_ID_LEN);
-    c->cold[ix].name_bits |= NAME_SHARD;
+    edit_cold(c, ix)->name_bits |= NAME_SHARD;
     core_node_changed(c, ix);
     core_want_save(c);
     if (ix == SELF)
@@ -261,7 +222,7 @@ void core_set_shard(struct hs_core *c, uint16_t ix, const void *shard_id)
  * TCP. Returns the round-trip time, or -1 if no request was pending. */
 int64_t core_node_answered(struct hs_core *c, uint16_t ix)
 {
-    struct cold *n = &c->cold[ix];
+    struct cold *n = edit_cold(c, ix);
     int64_t ms = c->hot[ix].ping_sent == 0 ? -1 : c->now.mono.ms - c->hot[ix].ping_sent;
 
     c->hot[ix].pong_received = c->now.mono.ms;
@@ -280,8 +241,8 @@ int64_t core_node_answered(struct hs_core *c, uint16_t ix)
 /* Stores the IDs of the shared keys that a member has loaded. */
 void core_node_keys(struct hs_core *c, uint16_t ix, const struct hs_key_ids *keys)
 {
-    if (memcmp(&c->past[ix].keys, keys, sizeof(*keys)) == 0)
+    if (core_texts_are_in_record(c, ix) || memcmp(&past_of(c, ix)->keys, keys, sizeof(*keys)) == 0)
         return;
-    c->past[ix].keys = *keys;
+    edit_past(c, ix)->keys = *keys;
     core_node_changed(c, ix);
 }

@@ -7,18 +7,18 @@ static void detach(struct hs_core *c, uint16_t ix)
     core_slots_clear(c, ix);
     core_marks_follow(c, ix, NIL16);
     core_node_set_master(c, ix, NIL16);
-    for (uint16_t i = 0; i < c->nodes_hi && c->cold[ix].replicas_n > 0; i++)
-        if (is_used(c, i) && c->cold[i].master == ix)
+    for (uint16_t i = 0; i < c->nodes_hi && cold_of(c, ix)->replicas_n > 0; i++)
+        if (is_used(c, i) && cold_of(c, i)->master == ix)
             core_node_set_master(c, i, NIL16);
-    for (uint16_t i = 0; i < c->nodes_hi && c->past[ix].is_referenced; i++) {
-        if (c->past[i].split_with == ix + 1) {
-            c->past[i].split_with = 0;
-            c->cold[i].is_split = false;
+    for (uint16_t i = 0; i < c->nodes_hi && past_of(c, ix)->is_referenced; i++) {
+        if (past_of(c, i)->split_with == ix + 1) {
+            edit_past(c, i)->split_with = 0;
+            edit_cold(c, i)->is_split = false;
         }
-        if (c->past[i].voted_for == ix + 1)
-            c->past[i].voted_for = 0;
-        if (c->past[i].failed_by == ix + 1)
-            c->past[i].failed_by = 0;
+        if (past_of(c, i)->voted_for == ix + 1)
+            edit_past(c, i)->voted_for = 0;
+        if (past_of(c, i)->failed_by == ix + 1)
+            edit_past(c, i)->failed_by = 0;
     }
 }
 
@@ -39,9 +39,11 @@ void core_node_remove(struct hs_core *c, uint16_t ix)
     core_cache_remove(c, ix);
     core_node_account(c, ix, -1);
     core_node_peer(c, ix, PEER_UNKNOWN);
-    memset(&c->shards[ix], 0, sizeof(c->shards[ix]));
-    if ((c->cold[ix].name_bits & NAME_NAMES) != 0)
+    if ((cold_of(c, ix)->name_bits & NAME_SHARD) != 0)
+        memset(&c->shards[ix], 0, sizeof(c->shards[ix]));
+    if ((cold_of(c, ix)->name_bits & NAME_NAMES) != 0)
         memset(&c->names[ix], 0, sizeof(c->names[ix]));
+    core_details_remove(c, ix);
     c->hot[ix].flags = 0;
     c->hot[ix].gen++;
     c->nodes_n--;

@@ -7,7 +7,7 @@
 
 static void mine_changed(struct hs_core *c, uint16_t ix)
 {
-    if (ix == SELF || ix == c->cold[SELF].master)
+    if (ix == SELF || ix == cold_of(c, SELF)->master)
         c->hdr_due = true;
 }
 
@@ -24,22 +24,22 @@ void core_slot_set(struct hs_core *c, uint32_t slot, uint16_t ix)
     c->slots.conceded[slot >> 3] &= (uint8_t) ~(1U << (slot & 7));
     if (old != NIL16) {
         core_node_account(c, old, -1);
-        c->cold[old].slots_n--;
-        c->cold[old].slots_ver++;
+        edit_cold(c, old)->slots_n--;
+        edit_cold(c, old)->slots_ver = ++c->slots.ver;
         core_node_account(c, old, 1);
         c->slots.assigned_n--;
-        if (c->cold[old].slots_n == 0)
+        if (cold_of(c, old)->slots_n == 0)
             core_cache_move(c, old);
         mine_changed(c, old);
     }
     c->slots.owner[slot] = ix;
     if (ix != NIL16) {
         core_node_account(c, ix, -1);
-        c->cold[ix].slots_n++;
-        c->cold[ix].slots_ver++;
+        edit_cold(c, ix)->slots_n++;
+        edit_cold(c, ix)->slots_ver = ++c->slots.ver;
         core_node_account(c, ix, 1);
         c->slots.assigned_n++;
-        if (c->cold[ix].slots_n == 1) {
+        if (cold_of(c, ix)->slots_n == 1) {
             core_cache_move(c, ix);
             c->survey_at = 0; /* the new owner may need a replica */
             if (c->with_replicas_n > 0 && has_flag(c, ix, HS_NODE_MASTER))
@@ -62,7 +62,7 @@ void core_slots_clear(struct hs_core *c, uint16_t ix)
  * otherwise take those slots from their real owner. */
 void core_slots_move(struct hs_core *c, uint16_t from, uint16_t to)
 {
-    for (uint32_t s = 0; s < HS_SLOTS && c->cold[from].slots_n > 0; s++) {
+    for (uint32_t s = 0; s < HS_SLOTS && cold_of(c, from)->slots_n > 0; s++) {
         bool abandoned = hs_slot_test(c->slots.abandoned, s);
         if (c->slots.owner[s] != from)
             continue;
@@ -100,9 +100,9 @@ uint64_t core_slots_owned(const struct hs_core *c, uint16_t ix, uint32_t s)
 void core_slots_bitmap(const struct hs_core *c, uint16_t ix, bool claimed_only, uint8_t *bitmap)
 {
     memset(bitmap, 0, HS_SLOTS_BYTES);
-    if (c->cold[ix].slots_n == 0)
+    if (cold_of(c, ix)->slots_n == 0)
         return;
-    for (uint32_t s = 0, left = c->cold[ix].slots_n; left > 0; s += 64) {
+    for (uint32_t s = 0, left = cold_of(c, ix)->slots_n; left > 0; s += 64) {
         uint64_t word = core_slots_owned(c, ix, s);
         if (word == 0)
             continue;

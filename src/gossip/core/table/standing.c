@@ -6,7 +6,7 @@
 
 void core_set_standing(struct hs_core *c, uint16_t ix, enum standing standing)
 {
-    struct cold *n = &c->cold[ix];
+    struct cold *n = edit_cold(c, ix);
 
     if (n->standing == standing)
         return;
@@ -23,7 +23,7 @@ uint32_t core_roll_put_questions(const struct hs_core *c, uint8_t *dst)
     uint32_t n = 0;
 
     for (uint16_t i = 1; i < c->nodes_hi && n < HS_ROLL_IDS_MAX; i++) {
-        if (!is_used(c, i) || c->cold[i].standing != STANDING_SAVED)
+        if (!is_used(c, i) || cold_of(c, i)->standing != STANDING_SAVED)
             continue;
         memcpy(entry, c->hot[i].id.hex, HS_ID_LEN);
         entry[HS_ID_LEN] = HS_ROLL_ASKED;

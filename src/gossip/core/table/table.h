@@ -27,6 +27,27 @@ static inline bool is_overlay(const struct hs_core *c, uint32_t ix)
     return c->mesh.is_sparse && c->mesh.entries[ix].is_overlay;
 }
 
+/* Whether only the member's record stores its names, shard ID, keys, tags and services. */
+static inline bool core_texts_are_in_record(const struct hs_core *c, uint32_t ix)
+{
+    return c->mesh.is_sparse && c->mesh.entries[ix].has_texts;
+}
+
+static inline const uint8_t *core_entry_record(const struct hs_core *c, uint32_t ix)
+{
+    const uint8_t *records = c->opts.records != NULL ? c->opts.records->bytes : c->mesh.arena;
+
+    return ix == SELF ? c->mesh.own : records + c->mesh.entries[ix].record_off;
+}
+
+static inline struct hs_record_fields core_record_fields(const struct hs_core *c, uint32_t ix)
+{
+    struct hs_record_fields f;
+
+    hs_wire_record_read(core_entry_record(c, ix), c->mesh.entries[ix].record_len, &f);
+    return f;
+}
+
 static inline bool core_mesh_is_enabled(const struct hs_core *c)
 {
     return c->opts.mesh_nodes != 0 && !c->conf.is_monitor;
@@ -41,7 +62,7 @@ static inline bool core_list_is_complete(const struct hs_core *c)
 /* Whether the member is known only from nodes.conf, and so must not be gossiped to others. */
 static inline bool core_is_withheld(const struct hs_core *c, uint32_t ix)
 {
-    return c->cold[ix].standing == STANDING_SAVED && is_slotless(c);
+    return cold_of(c, ix)->standing == STANDING_SAVED && is_slotless(c);
 }
 
 static inline uint32_t core_list_flags(const struct hs_core *c)
@@ -59,7 +80,7 @@ static inline bool core_is_departing(const struct hs_core *c)
 /* Whether the member's record has a reap time, after which every node removes a down member. */
 static inline bool core_expires(const struct hs_core *c, uint32_t ix)
 {
-    return c->conf.cluster_name != 0 && c->past[ix].reap_after_ms != 0;
+    return c->conf.cluster_name != 0 && c->mesh.is_sparse && c->mesh.entries[ix].reap_after_ms != 0;
 }
 
 /* A node that expires is often started from an image, which may contain its nodes.conf. */
@@ -70,7 +91,7 @@ static inline bool core_may_have_clones(const struct hs_core *c)
 
 static inline bool is_join_attempt(const struct hs_core *c, uint32_t ix)
 {
-    return has_flag(c, ix, HS_NODE_HANDSHAKE) && c->past[ix].meet == MEET_JOIN;
+    return has_flag(c, ix, HS_NODE_HANDSHAKE) && past_of(c, ix)->meet == MEET_JOIN;
 }
 
 /* actions.c */
@@ -90,6 +111,12 @@ void core_contact_add(struct hs_core *c, uint16_t ix, bool is_urgent);
 void core_contacts_load(struct hs_core *c, const struct hs_topo *boot);
 bool core_is_contact(const struct hs_core *c, const uint8_t *id);
 
+/* details.c */
+void core_details_init(struct hs_core *c);
+void core_details_share(struct hs_core *c, uint16_t ix);
+void core_details_remove(struct hs_core *c, uint16_t ix);
+void core_details_check(const struct hs_core *c);
+
 /* ext.c */
 void core_ext_build(struct hs_core *c);
 uint32_t core_life_put(const struct hs_core *c, uint8_t *dst);
@@ -100,6 +127,8 @@ enum ext_level core_ext_level(const struct message *m);
 /* gossip_cache.c */
 struct place core_cache_take(const struct hs_core *c, uint32_t pos);
 void core_cache_put(struct hs_core *c, uint32_t pos, const struct place *p);
+void core_cache_encode(struct hs_core *c, uint16_t ix);
+void core_cache_copy(const struct hs_core *c, uint8_t *dst, uint32_t pos, uint32_t n);
 void core_cache_move(struct hs_core *c, uint16_t ix);
 void core_cache_sync(struct hs_core *c, uint16_t ix);
 void core_cache_wall(struct hs_core *c, int64_t ahead_ms);
@@ -159,6 +188,13 @@ bool core_connect_due(struct hs_core *c, uint16_t ix);
 void core_member_add(struct hs_core *c, uint16_t ix);
 void core_member_remove(struct hs_core *c, uint16_t ix);
 
+/* node_address.c */
+struct address core_known_address(const struct hs_core *c, uint32_t ix);
+bool core_node_address_is(const struct hs_core *c, uint16_t ix, const char *ip, uint16_t port,
+                          uint16_t pport, uint16_t cport);
+void core_node_address(struct hs_core *c, uint16_t ix, const char *ip, uint16_t port,
+                       uint16_t pport, uint16_t cport);
+
 /* node_index.c */
 uint64_t core_index_hash(const struct hs_core *c, const void *id);
 uint16_t core_index_find(const struct hs_core *c, const void *id);
@@ -176,16 +212,13 @@ void core_node_peer(struct hs_core *c, uint16_t ix, enum peer peer);
 void core_node_flags(struct hs_core *c, uint16_t ix, uint16_t set, uint16_t clear);
 uint16_t core_node_add(struct hs_core *c, const struct hs_node_id *id, uint16_t flags);
 void core_node_rename(struct hs_core *c, uint16_t ix, const uint8_t *id);
-bool core_node_address_is(const struct hs_core *c, uint16_t ix, const char *ip, uint16_t port,
-                          uint16_t pport, uint16_t cport);
-void core_node_address(struct hs_core *c, uint16_t ix, const char *ip, uint16_t port,
-                       uint16_t pport, uint16_t cport);
 void core_node_set_master(struct hs_core *c, uint16_t ix, uint16_t master);
 void core_node_become_master(struct hs_core *c, uint16_t ix);
 void core_node_become_replica(struct hs_core *c, uint16_t ix);
 void core_node_epoch(struct hs_core *c, uint16_t ix, uint64_t epoch);
 uint64_t core_epoch_of_master(const struct hs_core *c, uint16_t ix);
 void core_random_id(struct hs_core *c, struct hs_node_id *id);
+const char *core_shard_of(const struct hs_core *c, uint32_t ix);
 bool core_same_shard(const struct hs_core *c, uint16_t a, uint16_t b);
 void core_set_shard(struct hs_core *c, uint16_t ix, const void *shard_id);
 int64_t core_node_answered(struct hs_core *c, uint16_t ix);

@@ -39,7 +39,7 @@ uint16_t core_wheel_take(struct hs_core *c, uint32_t slot)
     after = c->wheel.places[ix].next;
     if (after != NIL16) {
         __builtin_prefetch(&c->hot[after]);
-        __builtin_prefetch(&c->cold[after].link_state);
+        __builtin_prefetch(&cold_of(c, after)->link_state);
     }
     unlink_node(c, ix);
     return ix;

@@ -105,7 +105,7 @@ START_TEST(a_forgotten_node_leaves_nothing_that_names_it)
     ck_assert_uint_eq(s.core->slots.importing_n, 1);
     ck_assert_uint_eq(s.core->slots.importing[5], 2 + 1);
     ck_assert_uint_eq(s.core->slots.owner[1], NIL16);
-    ck_assert_uint_eq(s.core->cold[3].master, NIL16);
+    ck_assert_uint_eq(cold_of(s.core, 3)->master, NIL16);
 }
 END_TEST
 
@@ -130,7 +130,7 @@ START_TEST(a_replica_sets_no_slots_and_its_reset_makes_it_a_master)
     ck_assert_int_eq(setslot(HS_CMD_SETSLOT_NODE, 0, 1), HS_CMD_ERR_NOT_MASTER);
     with_id(HS_CMD_RESET, 0);
     ck_assert(i_am_master(s.core));
-    ck_assert_uint_eq(s.core->cold[SELF].master, NIL16);
+    ck_assert_uint_eq(cold_of(s.core, SELF)->master, NIL16);
 }
 END_TEST
 
@@ -150,7 +150,7 @@ END_TEST
 START_TEST(giving_the_last_slot_away_makes_us_a_replica_of_its_owner)
 {
     ck_assert_int_eq(setslot(HS_CMD_SETSLOT_NODE, 0, 1), HS_CMD_OK);
-    ck_assert_uint_eq(s.core->cold[SELF].master, 1);
+    ck_assert_uint_eq(cold_of(s.core, SELF)->master, 1);
 }
 END_TEST
 
@@ -165,7 +165,7 @@ END_TEST
 START_TEST(taking_a_slot_without_importing_it_raises_no_epoch)
 {
     ck_assert_int_eq(setslot(HS_CMD_SETSLOT_NODE, 7, 0), HS_CMD_OK);
-    ck_assert_uint_eq(s.core->cold[SELF].config_epoch, 0);
+    ck_assert_uint_eq(cold_of(s.core, SELF)->config_epoch, 0);
 }
 END_TEST
 

@@ -32,7 +32,7 @@ START_TEST(a_takeover_is_under_an_epoch_of_its_own)
     solo_start(&s, boot);
     order((struct hs_cmd){.type = HS_CMD_FAILOVER, .failover = HS_FAILOVER_TAKEOVER});
     ck_assert_uint_eq(s.core->slots.owner[1], SELF);
-    ck_assert_uint_eq(s.core->cold[SELF].config_epoch, 8);
+    ck_assert_uint_eq(cold_of(s.core, SELF)->config_epoch, 8);
     ck_assert_uint_eq(s.core->current_epoch, 8);
 }
 END_TEST
@@ -43,7 +43,7 @@ START_TEST(an_epoch_that_is_set_is_durable_before_it_is_told)
     solo_saved(&s);
     uint64_t before = s.core->saves.sync_seq;
     order((struct hs_cmd){.type = HS_CMD_SET_CONFIG_EPOCH, .epoch = 5});
-    ck_assert_uint_eq(s.core->cold[SELF].config_epoch, 5);
+    ck_assert_uint_eq(cold_of(s.core, SELF)->config_epoch, 5);
     ck_assert_uint_gt(s.core->saves.sync_seq, before);
 }
 END_TEST

@@ -57,7 +57,7 @@ START_TEST(an_update_with_a_newer_epoch_makes_its_node_a_master)
     solo_frame(&s, l, hs_wire_build_update(s.frame, 9, &about, slots));
     ck_assert_uint_eq(s.core->slots.owner[2], 3);
     ck_assert(has_flag(s.core, 3, HS_NODE_MASTER));
-    ck_assert_uint_eq(s.core->cold[3].config_epoch, 9);
+    ck_assert_uint_eq(cold_of(s.core, 3)->config_epoch, 9);
 }
 END_TEST
 
@@ -72,7 +72,7 @@ START_TEST(an_update_about_us_or_nobody_or_an_old_one_is_dropped)
         solo_frame(&s, l, hs_wire_build_update(s.frame, epochs[i], &about[i], slots));
     }
     ck_assert_uint_eq(s.core->slots.owner[0], SELF);
-    ck_assert_uint_eq(s.core->cold[SELF].config_epoch, 0);
+    ck_assert_uint_eq(cold_of(s.core, SELF)->config_epoch, 0);
 }
 END_TEST
 
@@ -152,7 +152,7 @@ START_TEST(what_comes_on_a_connection_we_closed_is_ignored)
     ck_assert_uint_eq(counter(COUNT_stale_links), 1);
     ck_assert_uint_eq(s.acts.n, 0);
     solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = l});
-    ck_assert(s.core->cold[1].has_inbound);
+    ck_assert(cold_of(s.core, 1)->has_inbound);
 }
 END_TEST
 
@@ -161,9 +161,9 @@ START_TEST(the_end_of_a_connection_is_noticed_on_either_side)
     struct hs_link to = solo_connect(&s, 2);
 
     solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = to});
-    ck_assert_int_eq(s.core->cold[2].link_state, LINK_NONE);
+    ck_assert_int_eq(cold_of(s.core, 2)->link_state, LINK_NONE);
     solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = l});
-    ck_assert(!s.core->cold[1].has_inbound);
+    ck_assert(!cold_of(s.core, 1)->has_inbound);
     solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = solo_accept(&s)});
 }
 END_TEST
@@ -175,7 +175,7 @@ START_TEST(another_id_at_a_nodes_address_takes_the_address_away)
     solo_ping(&s, solo_connect(&s, 2), HS_MSG_PONG, &h, NULL);
     ck_assert(has_flag(s.core, 2, HS_NODE_NOADDR));
     ck_assert_uint_eq(solo_count(&s, HS_ACT_CLOSE), 1);
-    ck_assert_uint_eq(s.core->cold[2].link_state, LINK_NONE);
+    ck_assert_uint_eq(cold_of(s.core, 2)->link_state, LINK_NONE);
     ck_assert_int_ne(s.core->hot[2].ping_sent, 0); /* nowhere to connect, but waited for */
 }
 END_TEST
@@ -191,7 +191,7 @@ START_TEST(who_answers_at_a_nodes_address_under_another_id_is_not_heard_as_that_
     hs_wire_build_hdr(s.frame, &h);
     solo_frame(&s, to, hs_wire_build_fail(s.frame, &about));
     ck_assert(!has_flag(s.core, 3, HS_NODE_FAIL));
-    ck_assert_uint_lt(s.core->cold[2].config_epoch, 50);
+    ck_assert_uint_lt(cold_of(s.core, 2)->config_epoch, 50);
     ck_assert_uint_eq(counter(COUNT_id_mismatch), 1);
     ck_assert(has_flag(s.core, 2, HS_NODE_NOADDR));
     ck_assert_uint_eq(solo_count(&s, HS_ACT_CLOSE), 1);
@@ -229,10 +229,10 @@ START_TEST(an_epoch_that_no_cluster_reaches_is_not_heard)
 
     h.config_epoch = EPOCH_MAX + 1;
     solo_ping(&s, l, HS_MSG_PING, &h, NULL);
-    ck_assert_uint_eq(s.core->cold[1].config_epoch, 1);
+    ck_assert_uint_eq(cold_of(s.core, 1)->config_epoch, 1);
     solo_header(&s, 1);
     solo_frame(&s, l, hs_wire_build_update(s.frame, EPOCH_MAX + 1, &id, none));
-    ck_assert_uint_eq(s.core->cold[2].config_epoch, 2);
+    ck_assert_uint_eq(cold_of(s.core, 2)->config_epoch, 2);
 }
 END_TEST
 

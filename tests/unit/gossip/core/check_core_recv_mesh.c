@@ -214,7 +214,7 @@ START_TEST(a_replica_finds_a_master_whose_record_came_later)
     replica_record(REPLICA, V + 2, NEW, 0);
     master_record(NEW, V, 7, NEW);
     solo_ticks(&s, 1);
-    ck_assert_uint_eq(s.core->cold[REPLICA].master, core_index_find(s.core, id_of(NEW)));
+    ck_assert_uint_eq(cold_of(s.core, REPLICA)->master, core_index_find(s.core, id_of(NEW)));
 }
 END_TEST
 
@@ -280,7 +280,7 @@ START_TEST(a_voter_is_bound_to_a_candidate_for_as_long_as_its_record_asks)
     replica_record(REPLICA, V + 2, MASTER, 50);
     ck_assert_uint_eq(s.core->vote.last_epoch, 50);
     s.core->mesh.lag_ms = rivals[_i].delay_ms;
-    s.core->past[MASTER].voted_at -= rivals[_i].after_ms;
+    edit_past(s.core, MASTER)->voted_at -= rivals[_i].after_ms;
     replica_record(REPLICA, V + 4, MASTER, rivals[_i].still_asks);
     replica_record(NEW, V, MASTER, 60);
     ck_assert_uint_eq(s.core->vote.last_epoch, rivals[_i].is_granted ? 60 : 50);
@@ -295,10 +295,10 @@ START_TEST(a_candidate_withdraws_only_for_a_better_replica)
     solo_fini(&s);
     start(boot);
     master_record(PEER, V, 5, PEER);
-    uint16_t master = s.core->cold[SELF].master;
+    uint16_t master = cold_of(s.core, SELF)->master;
 
     s.core->conf.replica_validity_factor = 0;
-    s.core->cold[SELF].repl_offset = 5;
+    edit_cold(s.core, SELF)->repl_offset = 5;
     master_record(master, V, 6, master);
     status_arrives(master, V, HS_MESH_FAIL, 0);
     while (core_election_asks(s.core) == 0) {
@@ -448,7 +448,7 @@ START_TEST(records_survive_the_compaction_of_their_arena)
     }
     ck_assert_uint_lt(s.core->mesh.arena_n, 8192);
     core_record_reapply(s.core, REPLICA);
-    ck_assert_uint_eq(s.core->cold[REPLICA].master, MASTER);
+    ck_assert_uint_eq(cold_of(s.core, REPLICA)->master, MASTER);
     ck_assert(!s.core->mesh.entries[REPLICA].is_unsettled);
 }
 END_TEST
@@ -479,7 +479,7 @@ START_TEST(an_imported_slot_is_kept_against_a_late_claim_of_its_source)
     import_from_master();
     master_record(MASTER, V + 2, 90, MASTER);
     ck_assert_uint_eq(s.core->slots.owner[MASTER], SELF);
-    ck_assert_uint_gt(s.core->cold[SELF].config_epoch, 90);
+    ck_assert_uint_gt(cold_of(s.core, SELF)->config_epoch, 90);
 }
 END_TEST
 
@@ -488,7 +488,7 @@ START_TEST(an_imported_slot_is_not_kept_against_a_member_that_cannot_reply)
     import_from_master();
     master_record(PEER, V + 2, 90, MASTER);
     ck_assert_uint_eq(s.core->slots.owner[MASTER], SELF);
-    ck_assert_uint_lt(s.core->cold[SELF].config_epoch, 90);
+    ck_assert_uint_lt(cold_of(s.core, SELF)->config_epoch, 90);
     status_arrives(PEER, V + 2, HS_MESH_FAIL, 0);
     master_record(PEER, V + 4, 90, MASTER);
     ck_assert_uint_eq(s.core->slots.owner[MASTER], PEER);

@@ -151,9 +151,9 @@ START_TEST(slots_of_suspected_and_of_failed_masters_are_told_apart)
     core_node_flags(s.core, VOTER, HS_NODE_PFAIL, 0);
     core_node_flags(s.core, OTHER, HS_NODE_FAIL, 0);
     struct hs_topo *t = solo_view(&s);
-    ck_assert_uint_eq(t->slots_pfail, s.core->cold[VOTER].slots_n);
-    ck_assert_uint_eq(t->slots_fail, s.core->cold[OTHER].slots_n);
-    ck_assert_uint_eq(t->slots_ok, s.core->cold[SELF].slots_n);
+    ck_assert_uint_eq(t->slots_pfail, cold_of(s.core, VOTER)->slots_n);
+    ck_assert_uint_eq(t->slots_fail, cold_of(s.core, OTHER)->slots_n);
+    ck_assert_uint_eq(t->slots_ok, cold_of(s.core, SELF)->slots_n);
     hs_topo_destroy(t);
 }
 END_TEST
@@ -168,7 +168,7 @@ START_TEST(two_owners_of_a_slot_with_one_epoch_show_in_the_next_view)
     uint64_t version = hs_core_version(s.core);
     struct hs_hdr h = header_of(VOTER, slots);
     hs_slot_set(slots, 2);
-    h.config_epoch = s.core->cold[OTHER].config_epoch;
+    h.config_epoch = cold_of(s.core, OTHER)->config_epoch;
     ping_from(VOTER, &h);
     ck_assert_uint_eq(s.core->slots.owner[2], OTHER);
     ck_assert_uint_ne(hs_core_version(s.core), version);

@@ -222,7 +222,7 @@ START_TEST(a_split_is_told_while_it_is_one)
     claimer.config_epoch = claimer.current_epoch = 5;
     claimer.slots = both;
     solo_plain(&s, solo_accept(&s), HS_MSG_PING, &claimer);
-    ck_assert_uint_eq(s.core->past[2].split_with, 1 + 1);
+    ck_assert_uint_eq(past_of(s.core, 2)->split_with, 1 + 1);
     switch (_i) {
     case 1:
         core_node_flags(s.core, 2, HS_NODE_FAIL, 0);
@@ -262,10 +262,10 @@ START_TEST(a_split_ends_when_the_other_owner_is_forgotten)
     h.config_epoch = h.current_epoch = 5;
     h.slots = both;
     solo_plain(&s, solo_accept(&s), HS_MSG_PING, &h);
-    ck_assert_uint_eq(s.core->past[2].split_with, 1 + 1);
+    ck_assert_uint_eq(past_of(s.core, 2)->split_with, 1 + 1);
     ck_assert_int_eq(solo_command(&s, (struct hs_cmd){.type = HS_CMD_FORGET, .id = solo_id(1)}),
                      HS_CMD_OK);
-    ck_assert_uint_eq(s.core->past[2].split_with, 0);
+    ck_assert_uint_eq(past_of(s.core, 2)->split_with, 0);
 }
 END_TEST
 

@@ -194,10 +194,10 @@ struct hs_link solo_connected(struct solo *s, struct hs_dial d)
 
 struct hs_link solo_connect(struct solo *s, uint16_t ix)
 {
-    for (int i = 0; i < 40 && s->core->cold[ix].link_state != LINK_CONNECTING; i++)
+    for (int i = 0; i < 40 && cold_of(s->core, ix)->link_state != LINK_CONNECTING; i++)
         solo_tick(s, TICK_MS);
-    ck_assert_int_eq(s->core->cold[ix].link_state, LINK_CONNECTING);
-    return solo_connected(s, (struct hs_dial){ix, s->core->cold[ix].dial_gen});
+    ck_assert_int_eq(cold_of(s->core, ix)->link_state, LINK_CONNECTING);
+    return solo_connected(s, (struct hs_dial){ix, s->core->details[ix].dial_gen});
 }
 
 struct hs_hdr solo_hdr(uint32_t i)
@@ -339,7 +339,7 @@ uint32_t solo_pings_to(const struct solo *s, uint16_t ix)
 
     for (uint32_t k = 0; k < s->acts.n; k++) {
         const struct hs_action *a = &s->acts.v[k];
-        n += a->type == HS_ACT_SEND && a->link.ix == s->core->cold[ix].outbound.ix &&
+        n += a->type == HS_ACT_SEND && a->link.ix == cold_of(s->core, ix)->outbound.ix &&
              hs_get16(s->acts.bytes + a->off + HS_OFF_TYPE) == HS_MSG_PING;
     }
     return n;

@@ -60,7 +60,7 @@ static bool is_overdue(const struct hs_core *c)
 
     if (c->now.mono.ms - c->pause.resumed_at <= 2 * core_turn_ms(c))
         return false;
-    int64_t usual_ms = later(c->cold[t->ix].rtt_min_ms, t->pong_smooth / 8);
+    int64_t usual_ms = later(cold_of(c, t->ix)->rtt_min_ms, t->pong_smooth / 8);
     int64_t max_ms = (int64_t)c->conf.node_timeout_ms / 2;
 
     return links_ended(c, t->ix) ||
@@ -127,7 +127,7 @@ void core_random_ping(struct hs_core *c)
         report_overdue(c, c->turn.ix);
     else if (is_awaited(c) && !with_digest)
         return; /* keep waiting for the previous target */
-    c->turn.ix = c->cold[ix].peer == PEER_HEARSAY && !is_overlay(c, ix) ? ix : SELF;
+    c->turn.ix = cold_of(c, ix)->peer == PEER_HEARSAY && !is_overlay(c, ix) ? ix : SELF;
     c->turn.gen = c->hot[ix].gen;
     c->turn.at = c->now.mono.ms;
     if (with_digest) {
@@ -162,7 +162,7 @@ void core_ping_overdue(struct hs_core *c, uint16_t ix)
     }
     if (!is_reporter(c, SELF) || c->hot[ix].ping_sent != 0 || has_flag(c, ix, done))
         return;
-    if (c->cold[ix].link_state != LINK_UP)
+    if (cold_of(c, ix)->link_state != LINK_UP)
         core_await_pong(c, ix);
     else if (core_can_ping(c))
         core_ping_short(c, ix);

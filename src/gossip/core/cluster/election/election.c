@@ -20,8 +20,8 @@ static int64_t auth_timeout_ms(const struct hs_core *c)
 static void send_offset_to_replicas(struct hs_core *c)
 {
     for (uint16_t i = 1; i < c->nodes_hi; i++)
-        if (is_used(c, i) && c->cold[i].link_state == LINK_UP && core_can_ping(c) &&
-            c->cold[i].master == c->cold[SELF].master)
+        if (is_used(c, i) && cold_of(c, i)->link_state == LINK_UP && core_can_ping(c) &&
+            cold_of(c, i)->master == cold_of(c, SELF)->master)
             core_ping(c, i, HS_MSG_PONG);
 }
 
@@ -39,7 +39,7 @@ static void plan(struct hs_core *c)
         core_note(c, HS_NOTE_ELECTION_PLANNED, SELF, HS_NIL, c->election.at - c->now.mono.ms);
     if (note != NULL) {
         note->rank = c->election.rank;
-        note->offset = c->cold[SELF].repl_offset;
+        note->offset = cold_of(c, SELF)->repl_offset;
     }
     send_offset_to_replicas(c);
 }
@@ -157,7 +157,7 @@ int64_t core_election_at(const struct hs_core *c)
 /* Takes over the slots of this node's master. The caller has set the new config epoch. */
 void core_promote(struct hs_core *c)
 {
-    uint16_t old = c->cold[SELF].master;
+    uint16_t old = cold_of(c, SELF)->master;
 
     HS_ASSERT(!i_am_master(c));
     HS_ASSERT(old != NIL16);
@@ -175,7 +175,7 @@ static void count(struct hs_core *c)
         return;
     HS_ASSERT(c->election.phase == ELECTION_ASKED);
     HS_ASSERT(c->election.save_seq <= c->saves.done_seq);
-    if (c->cold[SELF].config_epoch < c->election.epoch)
+    if (cold_of(c, SELF)->config_epoch < c->election.epoch)
         core_node_epoch(c, SELF, c->election.epoch);
     core_note(c, HS_NOTE_ELECTION_WON, SELF, HS_NIL, (int64_t)c->election.epoch);
     core_promote(c);

@@ -11,14 +11,14 @@ enum { REPL_PING_MS = 10000 }; /* the default repl-ping-replica-period of Redis 
  * none. */
 static bool data_is_fresh(const struct hs_core *c)
 {
-    uint16_t master = c->cold[SELF].master;
+    uint16_t master = cold_of(c, SELF)->master;
     int64_t t = c->conf.node_timeout_ms;
     int64_t age_ms = c->now.mono.ms - c->offset_at;
 
     if (c->conf.replica_validity_factor == 0)
         return true;
     if (c->offset_at == 0)
-        return last_data_received(c, master) != 0 && c->cold[master].repl_offset == 0;
+        return last_data_received(c, master) != 0 && cold_of(c, master)->repl_offset == 0;
     age_ms -= age_ms > t ? t : 0;
     return age_ms <= REPL_PING_MS + t * c->conf.replica_validity_factor;
 }
@@ -26,7 +26,7 @@ static bool data_is_fresh(const struct hs_core *c)
 /* Whether replica ix has newer data than this node, or equal data and a smaller ID. */
 bool core_ranks_before_us(const struct hs_core *c, uint16_t ix)
 {
-    int64_t theirs = c->cold[ix].repl_offset, ours = c->cold[SELF].repl_offset;
+    int64_t theirs = cold_of(c, ix)->repl_offset, ours = cold_of(c, SELF)->repl_offset;
 
     return theirs > ours ||
            (theirs == ours && memcmp(c->hot[ix].id.hex, c->hot[SELF].id.hex, HS_ID_LEN) < 0);
@@ -35,21 +35,21 @@ bool core_ranks_before_us(const struct hs_core *c, uint16_t ix)
 /* How many other replicas of the same master rank before this one. */
 uint32_t core_our_rank(const struct hs_core *c)
 {
-    uint16_t master = c->cold[SELF].master;
+    uint16_t master = cold_of(c, SELF)->master;
     uint32_t rank = 0;
 
     for (uint16_t i = 1; i < c->nodes_hi; i++)
-        rank += c->cold[i].master == master && is_used(c, i) &&
+        rank += cold_of(c, i)->master == master && is_used(c, i) &&
                 !has_flag(c, i, HS_NODE_NOFAILOVER) && core_ranks_before_us(c, i);
     return rank;
 }
 
 bool core_may_be_candidate(const struct hs_core *c)
 {
-    uint16_t master = c->cold[SELF].master;
+    uint16_t master = cold_of(c, SELF)->master;
     bool manual = c->manual.end_at != 0 && c->manual.can_start;
 
-    if (i_am_master(c) || master == NIL16 || (c->cold[master].slots_n == 0 && !manual))
+    if (i_am_master(c) || master == NIL16 || (cold_of(c, master)->slots_n == 0 && !manual))
         return false; /* only an operator replaces a master without slots */
     return manual ||
            (has_flag(c, master, HS_NODE_FAIL) && !c->conf.replica_no_failover && data_is_fresh(c));

@@ -23,12 +23,12 @@ void core_relayed_take_epoch(struct hs_core *c)
     struct election *e = &c->election;
     uint64_t slot = 0;
 
-    HS_ASSERT(c->cold[SELF].master != NIL16);
+    HS_ASSERT(cold_of(c, SELF)->master != NIL16);
     e->has_shard_epoch =
         core_election_is_relayed(c) && c->voters_down_n > 1 && c->manual.end_at == 0;
     if (!e->has_shard_epoch)
         return;
-    while (slot < HS_SLOTS - 1 && c->slots.owner[slot] != c->cold[SELF].master)
+    while (slot < HS_SLOTS - 1 && c->slots.owner[slot] != cold_of(c, SELF)->master)
         slot++;
     e->epoch += (slot - e->epoch) % HS_SLOTS;
 }

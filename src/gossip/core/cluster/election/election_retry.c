@@ -45,7 +45,7 @@ int64_t core_retry_backoff_ms(const struct hs_core *c, int64_t max_ms)
  * or a later epoch, it takes some of this node's votes. */
 void core_election_rival(struct hs_core *c, uint16_t ix, uint64_t epoch)
 {
-    uint16_t master = c->cold[SELF].master;
+    uint16_t master = cold_of(c, SELF)->master;
 
     HS_ASSERT(ix != SELF);
     c->election.rival_epoch = epoch > c->election.rival_epoch ? epoch : c->election.rival_epoch;
@@ -54,7 +54,7 @@ void core_election_rival(struct hs_core *c, uint16_t ix, uint64_t epoch)
     if (c->election.phase == ELECTION_ASKED && epoch >= c->election.epoch &&
         c->now.mono.ms - c->election.sent_at < RETRY_MS / 2)
         c->election.is_crowded = true;
-    if (master == NIL16 || c->cold[ix].master != master || core_relayed_outranks(c, ix))
+    if (master == NIL16 || cold_of(c, ix)->master != master || core_relayed_outranks(c, ix))
         return;
     if (core_election_is_relayed(c) || c->voters_down_n > 1)
         c->election.shard_wait_until = c->now.mono.ms + core_shard_wait_ms(c) +

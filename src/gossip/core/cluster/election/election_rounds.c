@@ -24,15 +24,15 @@ struct round {
 
 static struct round find_round(const struct hs_core *c)
 {
-    HS_ASSERT(c->cold[SELF].master != NIL16);
-    const struct hot *ours = &c->hot[c->cold[SELF].master];
+    HS_ASSERT(cold_of(c, SELF)->master != NIL16);
+    const struct hot *ours = &c->hot[cold_of(c, SELF)->master];
     int64_t failed_n = 0, before_n = 0;
 
     if (core_election_is_relayed(c))
         return (struct round){0};
     for (uint16_t i = 1; i < c->nodes_hi && core_digests(c); i++) {
         if (!is_used(c, i) || !has_flag(c, i, HS_NODE_FAIL) || !has_flag(c, i, HS_NODE_MASTER) ||
-            c->now.mono.ms - c->past[i].fail_at > CROWD_MS)
+            c->now.mono.ms - past_of(c, i)->fail_at > CROWD_MS)
             continue;
         failed_n++;
         before_n += memcmp(c->hot[i].id.hex, ours->id.hex, HS_ID_LEN) < 0;
@@ -46,7 +46,7 @@ static struct round find_round(const struct hs_core *c)
 /* When the first candidates of this shard may start: all FAIL messages have arrived by then. */
 static int64_t starts_at(const struct hs_core *c)
 {
-    return c->past[c->cold[SELF].master].fail_at + ELECTION_DELAY_MS;
+    return past_of(c, cold_of(c, SELF)->master)->fail_at + ELECTION_DELAY_MS;
 }
 
 /* When the first round ends; 0 if there is no round. */

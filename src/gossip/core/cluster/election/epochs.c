@@ -3,14 +3,14 @@
 
 static void new_epoch(struct hs_core *c)
 {
-    c->cold[SELF].config_epoch = ++c->current_epoch;
+    edit_cold(c, SELF)->config_epoch = ++c->current_epoch;
     core_want_sync(c);
 }
 
 /* Whether a replica of this node is being promoted. A new epoch would undo that promotion. */
 bool core_is_switching_over(const struct hs_core *c)
 {
-    int64_t voted_at = c->past[SELF].voted_at;
+    int64_t voted_at = past_of(c, SELF)->voted_at;
 
     return c->manual.end_at != 0 ||
            (voted_at != 0 && c->now.mono.ms - voted_at < c->conf.node_timeout_ms);
@@ -19,7 +19,7 @@ bool core_is_switching_over(const struct hs_core *c)
 /* Whether a replica may have been promoted without this master knowing of it yet. */
 static bool may_have_successor(const struct hs_core *c)
 {
-    return is_voter(c, SELF) && c->cold[SELF].replicas_n > 0 &&
+    return is_voter(c, SELF) && cold_of(c, SELF)->replicas_n > 0 &&
            (core_is_starting(c) || core_is_switching_over(c) || core_may_be_replaced(c));
 }
 
@@ -28,7 +28,8 @@ static bool may_have_successor(const struct hs_core *c)
  * running election. Returns false if the collision must wait so as not to undo a failover. */
 bool core_epoch_collision(struct hs_core *c, uint16_t sender, uint64_t epoch)
 {
-    if (epoch != c->cold[SELF].config_epoch || (c->conf.watch_only && c->cold[SELF].slots_n == 0) ||
+    if (epoch != cold_of(c, SELF)->config_epoch ||
+        (c->conf.watch_only && cold_of(c, SELF)->slots_n == 0) ||
         memcmp(c->hot[SELF].id.hex, c->hot[sender].id.hex, HS_ID_LEN) > 0)
         return true;
     if (may_have_successor(c))
@@ -41,7 +42,7 @@ bool core_epoch_collision(struct hs_core *c, uint16_t sender, uint64_t epoch)
     core_note(c, HS_NOTE_EPOCH_COLLISION, HS_NIL, sender, (int64_t)c->current_epoch);
     /* Peers rank this node's slot claim by this epoch. Masters without slots stay quiet, because a
      * cluster that forms without distinct epochs has hundreds of collisions. */
-    if (c->cold[SELF].slots_n > 0)
+    if (cold_of(c, SELF)->slots_n > 0)
         core_announce(c, false);
     return true;
 }
@@ -51,15 +52,15 @@ static uint64_t largest_epoch(const struct hs_core *c)
     uint64_t max = c->current_epoch;
 
     for (uint16_t i = 0; i < c->nodes_hi; i++)
-        if (is_used(c, i) && c->cold[i].config_epoch > max)
-            max = c->cold[i].config_epoch;
+        if (is_used(c, i) && cold_of(c, i)->config_epoch > max)
+            max = cold_of(c, i)->config_epoch;
     return max;
 }
 
 /* Takes a new config epoch unless this node has the highest. Returns whether the epoch changed. */
 bool core_epoch_bump(struct hs_core *c)
 {
-    if (c->cold[SELF].config_epoch != 0 && c->cold[SELF].config_epoch == largest_epoch(c))
+    if (cold_of(c, SELF)->config_epoch != 0 && cold_of(c, SELF)->config_epoch == largest_epoch(c))
         return false;
     new_epoch(c);
     core_note(c, HS_NOTE_EPOCH_BUMPED, HS_NIL, HS_NIL, (int64_t)c->current_epoch);

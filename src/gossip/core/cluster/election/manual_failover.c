@@ -29,14 +29,14 @@ static void abandon(struct hs_core *c)
 
 enum hs_cmd_err core_failover(struct hs_core *c, enum hs_failover how)
 {
-    uint16_t master = c->cold[SELF].master;
+    uint16_t master = cold_of(c, SELF)->master;
 
     if (i_am_master(c))
         return HS_CMD_ERR_FAILOVER_ON_MASTER;
     if (master == NIL16)
         return HS_CMD_ERR_MASTER_UNKNOWN;
     if (how == HS_FAILOVER_DEFAULT &&
-        (has_flag(c, master, HS_NODE_FAIL) || c->cold[master].link_state != LINK_UP))
+        (has_flag(c, master, HS_NODE_FAIL) || cold_of(c, master)->link_state != LINK_UP))
         return HS_CMD_ERR_MASTER_DOWN;
     if (how != HS_FAILOVER_TAKEOVER && c->voters_n == 0)
         return HS_CMD_ERR_NO_VOTERS;
@@ -61,7 +61,7 @@ void core_manual_offset(struct hs_core *c, uint16_t sender, const struct message
 {
     bool paused = (m->mflags & HS_MFLAG_PAUSED) != 0;
 
-    if (c->manual.end_at == 0 || i_am_master(c) || sender != c->cold[SELF].master || !paused ||
+    if (c->manual.end_at == 0 || i_am_master(c) || sender != cold_of(c, SELF)->master || !paused ||
         c->manual.offset >= 0)
         return;
     c->manual.offset = m->repl_offset;
@@ -78,14 +78,14 @@ void core_manual(struct hs_core *c)
         return;
     }
     if (i_am_master(c)) {
-        if (c->manual.replica != NIL16 && c->cold[c->manual.replica].link_state == LINK_UP &&
+        if (c->manual.replica != NIL16 && cold_of(c, c->manual.replica)->link_state == LINK_UP &&
             core_can_ping(c))
             core_ping(c, c->manual.replica, HS_MSG_PING);
         return;
     }
     /* A data store that has not reported yet may be empty, so its offset counts as 0. */
     if (!c->manual.can_start && c->manual.offset >= 0 &&
-        c->manual.offset == (c->offset_at != 0 ? c->cold[SELF].repl_offset : 0))
+        c->manual.offset == (c->offset_at != 0 ? cold_of(c, SELF)->repl_offset : 0))
         c->manual.can_start = true;
     core_election(c);
 }
@@ -93,7 +93,7 @@ void core_manual(struct hs_core *c)
 /* Records the replication offset that the local data store reports. */
 void core_offset(struct hs_core *c, int64_t offset)
 {
-    c->cold[SELF].repl_offset = offset;
+    edit_cold(c, SELF)->repl_offset = offset;
     c->offset_at = c->now.mono.ms;
     core_changed(c);
     core_manual(c);

@@ -5,8 +5,8 @@
 void core_recv_auth_ack(struct hs_core *c, uint16_t sender, const struct message *m)
 {
     if (c->election.phase != ELECTION_ASKED || !is_voter(c, sender) ||
-        m->current_epoch < c->election.epoch || c->past[sender].ack_epoch == c->election.epoch)
+        m->current_epoch < c->election.epoch || past_of(c, sender)->ack_epoch == c->election.epoch)
         return;
-    c->past[sender].ack_epoch = c->election.epoch;
+    edit_past(c, sender)->ack_epoch = c->election.epoch;
     core_election_got_vote(c);
 }

@@ -10,7 +10,7 @@ static bool knows_latest_owners(const struct hs_core *c, const struct message *m
             wanted &= ~core_slots_word(c->slots.abandoned, s);
         for (; wanted != 0; wanted &= wanted - 1) {
             uint16_t owner = c->slots.owner[s + (uint32_t)__builtin_ctzll(wanted)];
-            if (owner != NIL16 && c->cold[owner].config_epoch > m->config_epoch)
+            if (owner != NIL16 && cold_of(c, owner)->config_epoch > m->config_epoch)
                 return false;
         }
     }
@@ -35,7 +35,7 @@ static int64_t binding_ms(const struct hs_core *c, const struct past *p)
  * Valkey 8.0 has none for a manual failover. In every case, a voter votes once per epoch. */
 static bool is_bound(const struct hs_core *c, uint16_t master, uint16_t ix, const struct message *m)
 {
-    const struct past *p = &c->past[master];
+    const struct past *p = past_of(c, master);
     bool is_hearsayd = m->is_relayed || core_gossip_mode(c, m->members_hash) != GOSSIP_FULL;
     uint16_t flags = m->flags;
     bool forced = (m->mflags & HS_MFLAG_FORCEACK) != 0;
@@ -51,7 +51,7 @@ static bool is_bound(const struct hs_core *c, uint16_t master, uint16_t ix, cons
 static enum hs_refusal refusal_of(const struct hs_core *c, uint16_t ix, const struct message *m)
 {
     bool forced = (m->mflags & HS_MFLAG_FORCEACK) != 0;
-    uint16_t master = c->cold[ix].master;
+    uint16_t master = cold_of(c, ix)->master;
 
     if (!is_voter(c, SELF))
         return HS_REFUSAL_NOT_A_VOTER;
@@ -75,7 +75,7 @@ static enum hs_refusal refusal_of(const struct hs_core *c, uint16_t ix, const st
 static void grant(struct hs_core *c, uint16_t sender, const struct message *m)
 {
     uint64_t epoch = m->current_epoch;
-    uint16_t master = c->cold[sender].master;
+    uint16_t master = cold_of(c, sender)->master;
 
     HS_ASSERT(is_voter(c, SELF));
     HS_ASSERT(!has_flag(c, sender, HS_NODE_MASTER));
@@ -83,9 +83,9 @@ static void grant(struct hs_core *c, uint16_t sender, const struct message *m)
     HS_ASSERT(m->is_relayed ? epoch <= c->current_epoch : epoch == c->current_epoch);
     HS_ASSERT(m->is_relayed || c->vote.pending_n < VOTES_PENDING_MAX);
     c->vote.last_epoch = epoch > c->vote.last_epoch ? epoch : c->vote.last_epoch;
-    c->past[master].voted_at = c->now.mono.ms;
-    c->past[master].voted_for = (uint16_t)(sender + 1);
-    c->past[sender].is_referenced = true;
+    edit_past(c, master)->voted_at = c->now.mono.ms;
+    edit_past(c, master)->voted_for = (uint16_t)(sender + 1);
+    edit_past(c, sender)->is_referenced = true;
     core_mesh_voted(c, master, epoch);
     core_want_sync(c);
     uint64_t seq = c->saves.seq + 1;

@@ -3,7 +3,7 @@
 
 void core_recv_mfstart(struct hs_core *c, struct hs_link l, uint16_t sender)
 {
-    if (!i_am_master(c) || c->cold[sender].master != SELF)
+    if (!i_am_master(c) || cold_of(c, sender)->master != SELF)
         return;
     core_manual_start(c, sender);
     c->manual.replica = sender;

@@ -4,7 +4,7 @@
 /* Lists the sender of FAIL as a reporter, even if its own report has not arrived. */
 static void show_judge(const struct hs_core *c, uint32_t ix, struct hs_topo_node *n)
 {
-    const struct past *past = &c->past[ix];
+    const struct past *past = past_of(c, ix);
     uint16_t failed_by = (uint16_t)(past->failed_by - 1);
     int64_t for_s = (c->now.mono.ms - past->fail_at) / 1000;
 

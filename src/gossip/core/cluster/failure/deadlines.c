@@ -33,7 +33,8 @@ static int64_t digest_ping_after_ms(const struct hs_core *c)
 /* PFAIL and FAIL nodes keep the short interval, because only a direct PONG clears those flags. */
 int64_t core_node_ping_after_ms(const struct hs_core *c, uint16_t ix)
 {
-    bool is_short = c->cold[ix].peer == PEER_STOCK || has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
+    bool is_short =
+        cold_of(c, ix)->peer == PEER_STOCK || has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
 
     return is_short ? core_ping_after_ms(c) : digest_ping_after_ms(c);
 }
@@ -59,7 +60,7 @@ enum { BUSY_PEER_MS = 60000 }; /* spans several dials, as not all show that a pe
  * The dialling side finishes first, so the peer may need as long again to read the frame. */
 static int64_t secure_handshake_ends_at(const struct hs_core *c, uint16_t ix)
 {
-    const struct cold *n = &c->cold[ix];
+    const struct cold *n = cold_of(c, ix);
     int64_t busy_at = later(n->link_up_at, n->data_received[true]);
     int64_t wait_ms = n->data_received[true] != 0 ? BUSY_PEER_MS : TLS_HANDSHAKE_MS;
     int64_t at = busy_at == 0 ? 0 : busy_at + later(timeout_ms(c), wait_ms);
@@ -72,7 +73,7 @@ static int64_t secure_handshake_ends_at(const struct hs_core *c, uint16_t ix)
  * otherwise abandon most joining nodes. */
 int64_t core_handshake_ends_at(const struct hs_core *c, uint16_t ix)
 {
-    int64_t at = c->cold[ix].created_at + core_handshake_timeout_ms(c);
+    int64_t at = cold_of(c, ix)->created_at + core_handshake_timeout_ms(c);
 
     if (is_bus_secure(c))
         at = later(at, secure_handshake_ends_at(c, ix));
@@ -82,7 +83,7 @@ int64_t core_handshake_ends_at(const struct hs_core *c, uint16_t ix)
 /* The time that a probe spent connecting. In a full mesh, the link would already be open. */
 static int64_t connect_ms(const struct hs_core *c, uint16_t ix)
 {
-    const struct cold *n = &c->cold[ix];
+    const struct cold *n = cold_of(c, ix);
 
     if (n->link_state != LINK_UP || n->link_up_at < later(n->reconnect_at, c->hot[ix].ping_sent))
         return 0;
@@ -100,7 +101,7 @@ static int64_t silence_ms(const struct hs_core *c, uint16_t ix)
 /* Whether the silence may come from a TLS handshake with a member that nobody suspects. */
 static bool is_being_introduced(const struct hs_core *c, uint16_t ix)
 {
-    const struct cold *n = &c->cold[ix];
+    const struct cold *n = cold_of(c, ix);
 
     if (is_overlay(c, ix))
         return n->link_state == LINK_SECURING && core_mesh_is_alive(c, ix);
@@ -120,7 +121,7 @@ int64_t core_pfail_at(const struct hs_core *c, uint16_t ix)
  * be receiving this node's frames, even if it keeps sending changes on that link. */
 bool core_is_deaf(const struct hs_core *c, uint16_t ix)
 {
-    int64_t asked = later(c->hot[ix].ping_sent, c->cold[ix].link_up_at);
+    int64_t asked = later(c->hot[ix].ping_sent, cold_of(c, ix)->link_up_at);
 
     return c->hot[ix].ping_sent != 0 && c->now.mono.ms - asked > NO_ANSWER_TIMEOUTS * timeout_ms(c);
 }
@@ -130,7 +131,7 @@ bool core_is_deaf(const struct hs_core *c, uint16_t ix)
  * its host, our link may be half-open. */
 int64_t core_reconnect_at(const struct hs_core *c, uint16_t ix)
 {
-    const struct cold *n = &c->cold[ix];
+    const struct cold *n = cold_of(c, ix);
     int64_t asked = later(c->hot[ix].ping_sent, n->link_up_at);
     int64_t silent = later(c->hot[ix].ping_sent, last_data_received(c, ix)) + timeout_ms(c) / 2;
     int64_t no_answer = later(asked, n->data_received[true]) + NO_ANSWER_TIMEOUTS * timeout_ms(c);
@@ -150,10 +151,10 @@ bool core_majority_is_tight(const struct hs_core *c)
 /* Whether the node's master was replaced. Redis replicas do not broadcast their new master. */
 static bool follows_replaced_master(const struct hs_core *c, uint16_t ix)
 {
-    uint16_t master = c->cold[ix].master;
+    uint16_t master = cold_of(c, ix)->master;
 
     return master != NIL16 && has_flag(c, master, HS_NODE_SLAVE | HS_NODE_FAIL) &&
-           c->cold[master].slots_n == 0;
+           cold_of(c, master)->slots_n == 0;
 }
 
 /* The time from which the ping interval counts. As in Redis, a gossiped PONG normally counts, so
@@ -167,13 +168,13 @@ int64_t core_last_pong_at(const struct hs_core *c, uint16_t ix)
                       follows_replaced_master(c, ix) ||
                       (core_digests(c) && shares_our_master(c, ix));
 
-    return only_to_us ? c->cold[ix].data_received[true] : pong_at(c, ix);
+    return only_to_us ? cold_of(c, ix)->data_received[true] : pong_at(c, ix);
 }
 
 /* Sets the node's timer to its next deadline. Healthy nodes have no timer: see run_pass(). */
 void core_reschedule(struct hs_core *c, uint16_t ix)
 {
-    const struct cold *n = &c->cold[ix];
+    const struct cold *n = cold_of(c, ix);
     const struct hot *h = &c->hot[ix];
     int64_t due = NEVER;
 

@@ -13,8 +13,8 @@ static bool is_replaceable(const struct hs_core *c, uint16_t master)
     const uint16_t unfit = HS_NODE_PFAIL | HS_NODE_FAIL | HS_NODE_NOFAILOVER;
 
     for (uint16_t i = 1; i < c->nodes_hi; i++)
-        if (is_used(c, i) && c->cold[i].master == master &&
-            (is_overlay(c, i) ? core_mesh_is_alive(c, i) : c->cold[i].link_state == LINK_UP) &&
+        if (is_used(c, i) && cold_of(c, i)->master == master &&
+            (is_overlay(c, i) ? core_mesh_is_alive(c, i) : cold_of(c, i)->link_state == LINK_UP) &&
             !has_flag(c, i, unfit))
             return true;
     return false;
@@ -26,7 +26,7 @@ static bool is_replaceable(const struct hs_core *c, uint16_t master)
 int64_t core_link_refused(struct hs_core *c, uint16_t ix, int64_t dialled_at)
 {
     const uint16_t done = HS_NODE_HANDSHAKE | HS_NODE_PFAIL | HS_NODE_FAIL;
-    int64_t ended_at = c->past[ix].ended_at;
+    int64_t ended_at = past_of(c, ix)->ended_at;
     bool has_ended = links_ended(c, ix);
 
     if (is_overlay(c, ix)) { /* a neighbour of the member saw the first refusal */
@@ -37,7 +37,7 @@ int64_t core_link_refused(struct hs_core *c, uint16_t ix, int64_t dialled_at)
     int64_t enough_at = ended_at + c->conf.restart_timeout_ms;
 
     if (c->conf.restart_timeout_ms == 0 || !core_reports_on(c, ix) || !has_ended ||
-        c->cold[ix].has_inbound || has_flag(c, ix, done))
+        cold_of(c, ix)->has_inbound || has_flag(c, ix, done))
         return INT64_MAX;
     if (dialled_at < enough_at)
         return later(enough_at, c->now.mono.ms);

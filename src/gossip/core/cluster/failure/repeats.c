@@ -47,7 +47,7 @@ struct repeat core_repeat_begin(const struct hs_core *c, uint16_t sender, const 
 /* Expires the record when core_is_long_failed() becomes true, so that FAIL is then resent. */
 void core_repeat_limit(const struct hs_core *c, struct repeat *r, uint16_t suspect)
 {
-    const struct past *past = &c->past[suspect];
+    const struct past *past = past_of(c, suspect);
 
     if (has_flag(c, suspect, HS_NODE_FAIL) && c->hot[suspect].pong_received <= past->fail_at) {
         int64_t since = later(past->fail_at, past->reported_healthy_at);

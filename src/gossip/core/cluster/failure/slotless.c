@@ -19,10 +19,10 @@ void core_slotless_header(struct hs_core *c, uint16_t ix, const struct message *
 {
     bool is_marked = (hs_wire_marks(m->view->frame).abilities & HS_ABLE_SLOTLESS) != 0;
 
-    if (is_slotless(c) && c->cold[ix].needs_voters == is_marked)
+    if (is_slotless(c) && cold_of(c, ix)->needs_voters == is_marked)
         core_changed(c);
-    c->cold[ix].confirms = is_marked;
-    c->cold[ix].needs_voters = !is_marked;
+    edit_cold(c, ix)->confirms = is_marked;
+    edit_cold(c, ix)->needs_voters = !is_marked;
 }
 
 bool core_is_silent(const struct hs_core *c, uint16_t ix)

@@ -23,7 +23,7 @@ static bool can_take_reports(const struct hs_core *c, uint16_t ix)
     if (is_overlay(c, ix))
         return is_reporter(c, ix) && core_mesh_is_alive(c, ix);
     return ix != SELF && is_reporter(c, ix) && !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
-           c->cold[ix].link_state == LINK_UP &&
+           cold_of(c, ix)->link_state == LINK_UP &&
            (pinged_at == 0 || c->now.mono.ms - pinged_at < core_turn_ms(c));
 }
 
@@ -63,7 +63,7 @@ void core_set_pfail(struct hs_core *c, uint16_t ix, int64_t silent_since)
 {
     HS_ASSERT(!has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL | HS_NODE_MYSELF));
     core_node_flags(c, ix, HS_NODE_PFAIL, 0);
-    c->past[ix].pfail_at = c->now.mono.ms;
+    edit_past(c, ix)->pfail_at = c->now.mono.ms;
     COUNT(c, pfail);
     core_note(c, HS_NOTE_PFAIL, ix, HS_NIL, c->now.mono.ms - silent_since);
     c->state.is_due = true;
@@ -87,9 +87,9 @@ void core_mark_pfail(struct hs_core *c, uint16_t ix)
  * slots therefore sends PFAIL only to hearsayd peers. No server counts reports from replicas. */
 bool core_gossips_pfail(const struct hs_core *c, uint16_t to)
 {
-    return !i_am_master(c) || c->cold[SELF].slots_n > 0 ||
+    return !i_am_master(c) || cold_of(c, SELF)->slots_n > 0 ||
            (to != NIL16 &&
-            (c->cold[to].peer == PEER_HEARSAY || (is_slotless(c) && c->cold[to].confirms)));
+            (cold_of(c, to)->peer == PEER_HEARSAY || (is_slotless(c) && cold_of(c, to)->confirms)));
 }
 
 /* `by` is the sender of the FAIL message, or NIL16 if this node counted the quorum. */
@@ -98,13 +98,13 @@ void core_mark_fail(struct hs_core *c, uint16_t ix, uint16_t by, uint32_t report
     HS_ASSERT(ix != SELF && !has_flag(c, ix, HS_NODE_FAIL));
     if (has_flag(c, ix, HS_NODE_PFAIL)) {
         hs_histogram_add(&c->histograms[HS_CORE_AGREE_MS],
-                         (uint64_t)(c->now.mono.ms - c->past[ix].pfail_at));
+                         (uint64_t)(c->now.mono.ms - past_of(c, ix)->pfail_at));
     }
     core_node_flags(c, ix, HS_NODE_FAIL, HS_NODE_PFAIL);
-    c->past[ix].fail_at = c->now.mono.ms;
-    c->past[ix].failed_by = (uint16_t)((by == NIL16 ? SELF : by) + 1);
-    c->past[by == NIL16 ? SELF : by].is_referenced = true;
-    c->past[ix].failed_slotless = is_slotless(c);
+    edit_past(c, ix)->fail_at = c->now.mono.ms;
+    edit_past(c, ix)->failed_by = (uint16_t)((by == NIL16 ? SELF : by) + 1);
+    edit_past(c, by == NIL16 ? SELF : by)->is_referenced = true;
+    edit_past(c, ix)->failed_slotless = is_slotless(c);
     core_mesh_raise(c, ix, HS_MESH_FAIL);
     COUNT(c, fail);
     core_note(c, HS_NOTE_FAIL, ix, by == NIL16 ? HS_NIL : by, reports);
@@ -129,7 +129,7 @@ int64_t core_verdict_at(const struct hs_core *c, uint16_t ix)
 
     if (is_gone && !core_was_absent(c))
         return 0;
-    return later(core_stall_guard_until(c, ix, c->past[ix].pfail_at),
+    return later(core_stall_guard_until(c, ix, past_of(c, ix)->pfail_at),
                  core_is_refused(c, ix) ? 0 : core_cut_off_until(c));
 }
 
@@ -168,8 +168,8 @@ void core_fail_if_majority(struct hs_core *c, uint16_t ix)
         return;
     core_mark_fail(c, ix, NIL16, votes);
     c->fails.last_at = c->now.mono.ms;
-    if (!c->cold[ix].fail_queued && has_direct_members(c)) {
-        c->cold[ix].fail_queued = true;
+    if (!c->details[ix].fail_queued && has_direct_members(c)) {
+        c->details[ix].fail_queued = true;
         c->fails.queue[(c->fails.queue_head + c->fails.queue_n++) % c->opts.nodes_max] = ix;
     }
 }
@@ -177,8 +177,8 @@ void core_fail_if_majority(struct hs_core *c, uint16_t ix)
 /* Whether this node decided the FAIL, and under the quorum rule that applies now. */
 static bool is_failed_by_us(const struct hs_core *c, uint16_t ix)
 {
-    return has_flag(c, ix, HS_NODE_FAIL) && c->past[ix].failed_by == SELF + 1 &&
-           c->past[ix].failed_slotless == is_slotless(c);
+    return has_flag(c, ix, HS_NODE_FAIL) && past_of(c, ix)->failed_by == SELF + 1 &&
+           past_of(c, ix)->failed_slotless == is_slotless(c);
 }
 
 bool core_has_fails_to_send(const struct hs_core *c)
@@ -202,7 +202,7 @@ static void begin_fail_batch(struct hs_core *c)
         uint16_t ix = c->fails.queue[c->fails.queue_head];
         c->fails.queue_head = (c->fails.queue_head + 1) % c->opts.nodes_max;
         c->fails.queue_n--;
-        c->cold[ix].fail_queued = false;
+        c->details[ix].fail_queued = false;
         c->fails.batch[c->fails.batch_n++] = ix;
     }
     c->fails.batch_to = 1;
@@ -242,8 +242,8 @@ void core_broadcast_fails(struct hs_core *c)
  * Resending such a FAIL is safe, because other nodes keep the flag longer anyway. */
 static bool is_recent_fail(const struct hs_core *c, uint16_t ix)
 {
-    return is_failed_by_us(c, ix) && c->cold[ix].slots_n > 0 &&
-           c->now.mono.ms - c->past[ix].fail_at <= c->conf.node_timeout_ms;
+    return is_failed_by_us(c, ix) && cold_of(c, ix)->slots_n > 0 &&
+           c->now.mono.ms - past_of(c, ix)->fail_at <= c->conf.node_timeout_ms;
 }
 
 /* Resends recent FAILs to a newly connected node, which may have missed the broadcast. Gossip is
@@ -251,7 +251,7 @@ static bool is_recent_fail(const struct hs_core *c, uint16_t ix)
  * failover by four node timeouts. Sends at most one batch, with the node's own master first. */
 void core_resend_recent_fails(struct hs_core *c, uint16_t ix)
 {
-    uint16_t about[FAIL_BATCH_MAX], at = ix, master = c->cold[ix].master;
+    uint16_t about[FAIL_BATCH_MAX], at = ix, master = cold_of(c, ix)->master;
     uint32_t n = 0;
 
     if (c->fails.last_at == 0 || c->now.mono.ms - c->fails.last_at > c->conf.node_timeout_ms ||
@@ -272,9 +272,9 @@ bool core_is_long_failed(const struct hs_core *c, uint16_t ix)
 {
     int64_t before = c->now.mono.ms - c->conf.node_timeout_ms;
 
-    return has_flag(c, ix, HS_NODE_FAIL) && c->past[ix].fail_at <= before &&
-           c->past[ix].reported_healthy_at <= before &&
-           c->hot[ix].pong_received <= c->past[ix].fail_at;
+    return has_flag(c, ix, HS_NODE_FAIL) && past_of(c, ix)->fail_at <= before &&
+           past_of(c, ix)->reported_healthy_at <= before &&
+           c->hot[ix].pong_received <= past_of(c, ix)->fail_at;
 }
 
 /* Resends FAIL for nodes that ix still gossips as PFAIL. ix may be their replica, and cannot reach
@@ -285,7 +285,7 @@ void core_resend_old_fails(struct hs_core *c, uint16_t ix, const uint16_t *about
     uint16_t at = ix;
 
     if (core_gets_broadcasts(c, ix) &&
-        c->now.mono.ms - c->cold[ix].link_up_at >= c->conf.node_timeout_ms) {
+        c->now.mono.ms - cold_of(c, ix)->link_up_at >= c->conf.node_timeout_ms) {
         core_send_fails(c, about, n, &at, n);
         COUNT(c, retold);
     }
@@ -297,7 +297,9 @@ int64_t core_fail_held_until(const struct hs_core *c, uint16_t ix)
 {
     int64_t undo_ms = (int64_t)c->conf.node_timeout_ms * FAIL_UNDO_TIMEOUTS;
 
-    return is_voter(c, ix) && !c->past[ix].failed_slotless ? c->past[ix].fail_at + undo_ms + 1 : 0;
+    return is_voter(c, ix) && !past_of(c, ix)->failed_slotless
+               ? past_of(c, ix)->fail_at + undo_ms + 1
+               : 0;
 }
 
 /* Called for a direct PONG or a newer record. Clears PFAIL immediately, and FAIL after its hold
@@ -332,10 +334,10 @@ void core_fail_to_pfail(struct hs_core *c, uint16_t ix, uint16_t by)
     int64_t undo_ms = (int64_t)c->conf.node_timeout_ms * FAIL_UNDO_TIMEOUTS;
 
     if (core_gossips_pfail(c, NIL16) || !is_voter(c, by) || is_overlay(c, ix) ||
-        c->now.mono.ms - c->past[ix].fail_at <= undo_ms || core_report_count(c, ix) > 0)
+        c->now.mono.ms - past_of(c, ix)->fail_at <= undo_ms || core_report_count(c, ix) > 0)
         return;
     core_node_flags(c, ix, HS_NODE_PFAIL, HS_NODE_FAIL);
-    c->past[ix].pfail_at = c->now.mono.ms;
+    edit_past(c, ix)->pfail_at = c->now.mono.ms;
     COUNT(c, fail_cleared);
     core_note(c, HS_NOTE_FAIL_CLEARED, ix, HS_NIL, is_voter(c, ix));
     c->state.is_due = true;

@@ -100,7 +100,7 @@ void core_reported_healthy(struct hs_core *c, uint16_t sender, uint16_t ix, uint
 {
     drop_report(c, sender, ix);
     if (has_flag(c, ix, HS_NODE_FAIL)) {
-        c->past[ix].reported_healthy_at = c->now.mono.ms;
+        edit_past(c, ix)->reported_healthy_at = c->now.mono.ms;
         core_fail_to_pfail(c, ix, sender);
     }
     /* Only a direct PONG clears the local PFAIL. */
@@ -119,7 +119,7 @@ static void read_known(struct hs_core *c, struct gossip_sender by, uint16_t ix, 
     const uint16_t down = HS_NODE_PFAIL | HS_NODE_FAIL;
     uint16_t flags = hs_get16(g + HS_G_FLAGS);
 
-    if ((flags & HS_NODE_OVERDUE) != 0 && c->cold[by.ix].peer == PEER_HEARSAY) {
+    if ((flags & HS_NODE_OVERDUE) != 0 && cold_of(c, by.ix)->peer == PEER_HEARSAY) {
         drop_report(c, by.ix, ix); /* OVERDUE implies that the sender has no PFAIL */
         core_ping_overdue(c, ix);
     } else if ((flags & down) == 0) {
@@ -160,7 +160,7 @@ static void read_unknown(struct hs_core *c, uint16_t sender, const uint8_t *g)
     core_node_address(c, ix, ip, hs_get16(g + HS_G_PORT), hs_get16(g + HS_G_PPORT),
                       hs_get16(g + HS_G_CPORT));
     if ((flags & HS_NODE_FAIL) != 0)
-        c->past[ix].fail_at = c->now.mono.ms;
+        edit_past(c, ix)->fail_at = c->now.mono.ms;
     if ((flags & HS_NODE_PFAIL) != 0 && is_slotless(c))
         core_set_standing(c, ix, STANDING_UNHEARD);
     core_note(c, HS_NOTE_NODE_ADDED, ix, sender, 0);

@@ -28,7 +28,7 @@ struct window {
 /* Copies n cached entries, and fills in their PONG times. */
 static void copy(const struct hs_core *c, uint8_t *dst, uint32_t from, uint32_t n)
 {
-    memcpy(dst, cache_at(c, from), (size_t)n * HS_GOSSIP_LEN);
+    core_cache_copy(c, dst, from, n);
     for (uint32_t i = 0; i < n; i++)
         hs_put32(dst + (size_t)i * HS_GOSSIP_LEN + HS_G_PONG_RECEIVED,
                  c->cache.summaries[from + i].pong_s);
@@ -146,12 +146,12 @@ static uint32_t copy_newcomers(struct hs_core *c, uint8_t *dst, uint32_t n, stru
  * deleted node back into the cluster. That node has no slots, and no link to this node. */
 static bool names_linked_only(const struct hs_core *c)
 {
-    return c->conf.watch_only && c->voters_n > 0 && c->cold[SELF].slots_n == 0;
+    return c->conf.watch_only && c->voters_n > 0 && cold_of(c, SELF)->slots_n == 0;
 }
 
 static bool is_linked(const struct hs_core *c, uint16_t ix)
 {
-    return c->cold[ix].has_inbound || c->cold[ix].slots_n > 0;
+    return cold_of(c, ix)->has_inbound || cold_of(c, ix)->slots_n > 0;
 }
 
 /* Filters the n entries at dst if names_linked_only() holds. Returns how many are left. */

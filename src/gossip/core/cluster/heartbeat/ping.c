@@ -29,7 +29,7 @@ static uint32_t build_ping(struct hs_core *c, uint16_t type, uint16_t except, st
 
     if (kind.asks_mode && !c->conf.is_monitor)
         p[HS_OFF_MODE] = HS_MODE_HEARSAY;
-    core_name_put(c, p, type == HS_MSG_MEET && c->past[except].meet != MEET_BY_OPERATOR);
+    core_name_put(c, p, type == HS_MSG_MEET && past_of(c, except)->meet != MEET_BY_OPERATOR);
     if (kind.asks_tags)
         hs_put32(p + HS_OFF_TAGS_STAMP, core_tags_stamp(c, SELF) | HS_STAMP_ASKS);
     *s = kind.gossip == GOSSIP_NONE
@@ -75,9 +75,8 @@ static uint32_t build_pong_alone(struct hs_core *c, enum ext_level level, bool v
 
     core_name_put(c, p, false);
     if (named.overdue != NIL16) {
-        uint16_t flags = hs_get16(cache_of(c, named.overdue) + HS_G_FLAGS);
-        memcpy(p + len, cache_of(c, named.overdue), HS_GOSSIP_LEN);
-        hs_put16(p + len + HS_G_FLAGS, flags | HS_NODE_OVERDUE);
+        core_cache_copy(c, p + len, c->hot[named.overdue].cache_pos, 1);
+        hs_put16(p + len + HS_G_FLAGS, hs_get16(p + len + HS_G_FLAGS) | HS_NODE_OVERDUE);
         n = 1;
     } else if (named.newest) {
         n = core_cache_newest(c, p + len);
@@ -113,7 +112,7 @@ static void send_ping(struct hs_core *c, struct hs_link l, uint16_t type, uint16
 /* The node's extension support, including the result of core_probe() on the current link. */
 static enum ext_level level_of(const struct hs_core *c, uint16_t ix)
 {
-    const struct cold *n = &c->cold[ix];
+    const struct cold *n = cold_of(c, ix);
     bool reads_hostname = n->ext_level == EXT_NONE && n->link_state == LINK_UP &&
                           c->links[n->outbound.ix].reads_hostname;
 
@@ -126,7 +125,7 @@ static struct kind kind_of(const struct hs_core *c, uint16_t ix)
     return (struct kind){
         .level = level_of(c, ix),
         .valkey = has_flag(c, ix, HS_NODE_LIGHT),
-        .gossip = core_gossip_mode(c, c->cold[ix].peer == PEER_HEARSAY ? c->members.hash : 0)};
+        .gossip = core_gossip_mode(c, cold_of(c, ix)->peer == PEER_HEARSAY ? c->members.hash : 0)};
 }
 
 /* Sends on the outbound link. A pending PING keeps its first send time, even across a reconnect. If
@@ -135,7 +134,7 @@ static struct kind kind_of(const struct hs_core *c, uint16_t ix)
 static void ping(struct hs_core *c, uint16_t ix, uint16_t type, bool is_short, enum question asks)
 {
     struct hot *n = &c->hot[ix];
-    struct cold *m = &c->cold[ix];
+    struct cold *m = edit_cold(c, ix);
     struct kind kind = kind_of(c, ix);
 
     HS_ASSERT(m->link_state == LINK_UP);
@@ -155,7 +154,7 @@ static void ping(struct hs_core *c, uint16_t ix, uint16_t type, bool is_short, e
 /* The first message on a new link carries minimal gossip. */
 void core_ping(struct hs_core *c, uint16_t ix, uint16_t type)
 {
-    ping(c, ix, type, c->cold[ix].link_up_at == c->now.mono.ms, ASKS_NOTHING);
+    ping(c, ix, type, cold_of(c, ix)->link_up_at == c->now.mono.ms, ASKS_NOTHING);
 }
 
 /* Sends a PING with minimal gossip, to get a PONG or to deliver local failure reports. */
@@ -178,9 +177,9 @@ void core_ping_roll_call(struct hs_core *c, uint16_t ix)
 void core_ping_with_marks(struct hs_core *c, uint16_t ix)
 {
     struct kind kind = {.level = level_of(c, ix), .valkey = true, .gossip = GOSSIP_NONE};
-    struct hs_link l = c->cold[ix].outbound;
+    struct hs_link l = cold_of(c, ix)->outbound;
 
-    if (c->cold[ix].link_state != LINK_UP || !core_can_ping(c))
+    if (cold_of(c, ix)->link_state != LINK_UP || !core_can_ping(c))
         return;
     c->links[l.ix].owes_marks = false;
     c->links[l.ix].pings_n++;
@@ -192,17 +191,17 @@ void core_ping_with_marks(struct hs_core *c, uint16_t ix)
  * gets one uncounted PING with the host name, and a surplus PONG shows that the peer read it. */
 void core_probe(struct hs_core *c, uint16_t ix)
 {
-    struct link *link = &c->links[c->cold[ix].outbound.ix];
+    struct link *link = &c->links[cold_of(c, ix)->outbound.ix];
 
     if (link->pings_n > 0)
         link->pings_n--;
     else
         link->reads_hostname = link->probed;
-    if (!link->probed && c->cold[ix].ext_level == EXT_NONE && c->ext.hostname_len > 0 &&
+    if (!link->probed && cold_of(c, ix)->ext_level == EXT_NONE && c->ext.hostname_len > 0 &&
         core_can_ping(c)) {
         struct kind kind = {.level = EXT_HOSTNAME_ONLY};
         link->probed = true;
-        send_ping(c, c->cold[ix].outbound, HS_MSG_PING, ix, kind);
+        send_ping(c, cold_of(c, ix)->outbound, HS_MSG_PING, ix, kind);
     }
 }
 
@@ -231,7 +230,7 @@ void core_pong(struct hs_core *c, struct hs_link l, uint16_t ix, const struct me
             ix != NIL16 ? core_gossip_mode(c, m->members_hash) : core_gossip_mode_stranger(c, m),
     };
     bool is_first =
-        ix != NIL16 && c->cold[ix].has_inbound && c->cold[ix].inbound_at == c->now.mono.ms;
+        ix != NIL16 && cold_of(c, ix)->has_inbound && cold_of(c, ix)->inbound_at == c->now.mono.ms;
 
     bool is_short = is_first || (kind.gossip == GOSSIP_WITH_DIGEST && !has_digest(m->view));
 
@@ -246,7 +245,7 @@ void core_pong_all(struct hs_core *c, bool only_shard, bool names_newest)
     uint32_t off[PING_KINDS + 1], len[PING_KINDS + 1] = {0};
 
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
-        const struct cold *n = &c->cold[i];
+        const struct cold *n = cold_of(c, i);
         if (!core_gets_broadcasts(c, i) || (only_shard && !shares_our_master(c, i)))
             continue;
         const struct link *link = &c->links[n->outbound.ix];
@@ -282,15 +281,15 @@ void core_report_overdue(struct hs_core *c, uint16_t ix, const uint16_t watchers
         return; /* the next turn's prober will send the alert */
     COUNT(c, pongs_overdue);
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
-        if (i == ix || c->cold[i].peer != PEER_HEARSAY || !core_gets_broadcasts(c, i) ||
+        if (i == ix || cold_of(c, i)->peer != PEER_HEARSAY || !core_gets_broadcasts(c, i) ||
             !(is_reporter(c, i) || is_watcher(watchers, i)) ||
-            core_folds_marks(c, &c->links[c->cold[i].outbound.ix]))
+            core_folds_marks(c, &c->links[cold_of(c, i)->outbound.ix]))
             continue;
         if (len == 0) {
             len = build_pong_alone(c, EXT_FULL, true, (struct named){.overdue = ix});
             off = core_msg_end(c, len);
         }
-        core_send(c, c->cold[i].outbound, off, len, HS_MSG_PONG);
+        core_send(c, cold_of(c, i)->outbound, off, len, HS_MSG_PONG);
     }
 }
 

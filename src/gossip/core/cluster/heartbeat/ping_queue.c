@@ -5,7 +5,7 @@ enum { DISCOVERY_PINGS_MAX = 128 }; /* a token bucket that refills at one per se
 
 bool core_can_ping_node(const struct hs_core *c, uint16_t ix)
 {
-    return ix != SELF && c->cold[ix].link_state == LINK_UP && c->hot[ix].ping_sent == 0 &&
+    return ix != SELF && cold_of(c, ix)->link_state == LINK_UP && c->hot[ix].ping_sent == 0 &&
            !has_flag(c, ix, HS_NODE_HANDSHAKE) && !is_overlay(c, ix);
 }
 

@@ -11,7 +11,7 @@ struct text {
 /* Stores a received name. "" clears the field. */
 static void set_text(struct hs_core *c, uint16_t ix, struct text t, const char *text)
 {
-    uint8_t *bits = &c->cold[ix].name_bits;
+    uint8_t *bits = &edit_cold(c, ix)->name_bits;
     size_t n = 0;
 
     while (text[n] != '\0' && n < t.field_n - 1)
@@ -31,7 +31,7 @@ void core_forget_heard(struct hs_core *c, uint16_t sender, const uint8_t *id, ui
 {
     uint16_t ix = core_index_find(c, id);
 
-    if (ix == NIL16 || ix == SELF || ix == sender || ix == c->cold[SELF].master)
+    if (ix == NIL16 || ix == SELF || ix == sender || ix == cold_of(c, SELF)->master)
         return; /* never forget this node, its master, or the sender of the current message */
     ttl_s = ttl_s > 3600 ? 3600 : ttl_s; /* an hour bounds what a peer can impose */
     core_blacklist_add(c, id, (int64_t)ttl_s * 1000);
@@ -43,14 +43,14 @@ void core_forget_heard(struct hs_core *c, uint16_t sender, const uint8_t *id, ui
 /* Stores the sender's shard ID, or else its master's. A replica adopts its master's shard ID. */
 static void take_shard(struct hs_core *c, uint16_t sender, const uint8_t *shard)
 {
-    uint16_t master = c->cold[sender].master;
+    uint16_t master = cold_of(c, sender)->master;
 
     if (shard != NULL) {
         core_set_shard(c, sender, shard);
-        if (sender == c->cold[SELF].master)
+        if (sender == cold_of(c, SELF)->master)
             core_set_shard(c, SELF, shard);
-    } else if (master != NIL16 && core_has_shard(c, master)) {
-        core_set_shard(c, sender, c->shards[master].hex);
+    } else if (master != NIL16) {
+        core_set_shard(c, sender, core_shard_of(c, master));
     }
 }
 
@@ -64,7 +64,7 @@ struct ext_values {
 static void set_ports(struct hs_core *c, uint16_t ix, uint16_t port, uint16_t tls_port)
 {
     struct names *n = &c->names[ix];
-    uint8_t *bits = &c->cold[ix].name_bits;
+    uint8_t *bits = &edit_cold(c, ix)->name_bits;
 
     if ((*bits & NAME_PORTS) == 0 && port == 0 && tls_port == 0)
         return;
@@ -84,7 +84,7 @@ static void set_names(struct hs_core *c, uint16_t ix, const struct ext_values *x
     int any =
         x->host[0] | x->node[0] | x->ipv4[0] | x->ipv6[0] | x->zone[0] | x->port | x->tls_port;
 
-    if (any == 0 && (c->cold[ix].name_bits & NAME_NAMES) == 0)
+    if (any == 0 && (cold_of(c, ix)->name_bits & NAME_NAMES) == 0)
         return;
     set_text(c, ix, (struct text){NAME_HOST, n->hostname, sizeof(n->hostname)},
              hs_wire_hostname_valid(x->host) ? x->host : "");
@@ -151,7 +151,7 @@ void core_ext_read(struct hs_core *c, uint16_t sender, const struct message *m)
 {
     static const struct names none;
     bool is_whole = (m->view->marks & HS_VIEW_EXT_CUT) == 0 && !withholds(m);
-    bool has_none = (c->cold[sender].name_bits & NAME_NAMES) == 0; /* avoids a page fault */
+    bool has_none = (cold_of(c, sender)->name_bits & NAME_NAMES) == 0; /* avoids a page fault */
     const struct names *had = is_whole || has_none ? &none : &c->names[sender];
     struct ext_values read = {.host = had->hostname,
                               .node = had->nodename,

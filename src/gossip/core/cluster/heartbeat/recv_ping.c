@@ -5,17 +5,17 @@
  * start-up, because the address in nodes.conf may be stale. */
 static void learn_own_address(struct hs_core *c, struct hs_link l, const struct message *m)
 {
-    const uint8_t *mine = cache_of(c, SELF) + HS_G_IP;
     const char *local = c->local_ips[core_link(c, l)->local];
 
     if (c->conf.announce_ip[0] != '\0' || (m->type != HS_MSG_MEET && c->own_ip_learned) ||
         core_link(c, l)->outbound || local[0] == '\0')
         return;
     c->own_ip_learned = true;
-    if (memcmp(mine, local, HS_IP_LEN) == 0)
+    struct address mine = core_known_address(c, SELF);
+
+    if (memcmp(mine.ip, local, HS_IP_LEN) == 0)
         return;
-    core_node_address(c, SELF, local, hs_get16(mine + HS_G_PORT - HS_G_IP),
-                      hs_get16(mine + HS_G_PPORT - HS_G_IP), c->conf.cport);
+    core_node_address(c, SELF, local, mine.port, mine.pport, c->conf.cport);
     core_note(c, HS_NOTE_OWN_ADDRESS, SELF, HS_NIL, 0);
     core_want_save(c);
 }
@@ -55,7 +55,7 @@ static bool finish_handshake(struct hs_core *c, struct hs_link l, uint16_t node,
     }
     core_node_rename(c, node, id);
     core_node_flags(c, node, one_role(role), HS_NODE_HANDSHAKE | HS_NODE_MEET);
-    c->cold[node].data_received[true] = c->now.mono.ms;
+    edit_cold(c, node)->data_received[true] = c->now.mono.ms;
     core_note(c, HS_NOTE_HANDSHAKE_DONE, node, HS_NIL, 0);
     core_want_save(c);
     if (c->members.n > 2 && (!c->mesh.is_sparse || c->stock_n > 0 ||
@@ -101,7 +101,7 @@ static bool check_identity(struct hs_core *c, struct hs_link l, uint16_t node, u
 void core_answered(struct hs_core *c, uint16_t ix)
 {
     core_mesh_answered(c, ix);
-    if (c->hot[ix].ping_sent != 0 && !c->cold[ix].has_inbound)
+    if (c->hot[ix].ping_sent != 0 && !cold_of(c, ix)->has_inbound)
         core_link_bind_waiting(c, ix); /* O(links), so only for a solicited reply */
     int64_t ms = core_node_answered(c, ix);
 
@@ -118,7 +118,7 @@ static void read_sender(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     bool was_replica = has_flag(c, ix, HS_NODE_SLAVE);
     uint16_t flags = m->flags;
 
-    if (!on_our_link || c->cold[ix].standing != STANDING_SAVED) /* a reset node also replies */
+    if (!on_our_link || cold_of(c, ix)->standing != STANDING_SAVED) /* a reset node also replies */
         core_set_standing(c, ix, STANDING_HEARD);
     core_mesh_header(c, l, ix, m);
     bool is_sparse_peer = c->mesh.is_sparse && hs_wire_marks(m->view->frame).mesh == HS_MESH_SPARSE;

@@ -58,10 +58,9 @@ void core_address_forget(struct hs_core *c, uint16_t ix)
 
 static bool has_bus_at(const struct hs_core *c, uint16_t ix, const struct address *a)
 {
-    const uint8_t *entry = cache_of(c, ix);
+    struct address known = core_known_address(c, ix);
 
-    return core_node_address_is(c, ix, a->ip, hs_get16(entry + HS_G_PORT),
-                                hs_get16(entry + HS_G_PPORT), a->cport);
+    return core_node_address_is(c, ix, a->ip, known.port, known.pport, a->cport);
 }
 
 /* Changes the address, and keeps the connection to the node. */
@@ -97,7 +96,7 @@ static void follow(struct hs_core *c, struct second_address *s)
 /* Whether no probe is needed: the old address is missing, unreachable or the same bus endpoint. */
 static bool is_free_to_move(struct hs_core *c, uint16_t ix, const struct address *a)
 {
-    return has_flag(c, ix, HS_NODE_NOADDR) || cache_of(c, ix)[HS_G_IP] == '\0' ||
+    return has_flag(c, ix, HS_NODE_NOADDR) || core_known_address(c, ix).ip[0] == '\0' ||
            is_out_of_reach(c, ix) || has_bus_at(c, ix, a);
 }
 
@@ -105,7 +104,7 @@ static void ask_first(struct hs_core *c, struct second_address *s)
 {
     s->asked_at = c->now.mono.ms;
     s->has_answered = false;
-    if (c->cold[s->node].link_state == LINK_UP && core_can_ping(c))
+    if (cold_of(c, s->node)->link_state == LINK_UP && core_can_ping(c))
         core_ping_short(c, s->node);
     else
         core_reconnect_now(c, s->node);
@@ -123,13 +122,14 @@ static void first_is_there(struct hs_core *c, struct second_address *s)
 static bool is_where_we_reach_it(struct hs_core *c, struct hs_link l, uint16_t ix,
                                  const uint8_t *frame)
 {
-    const uint8_t *entry = cache_of(c, ix), *announced = frame + HS_OFF_MYIP;
+    struct address known = core_known_address(c, ix);
+    const uint8_t *announced = frame + HS_OFF_MYIP;
     const void *ip = announced[0] != '\0' ? (const void *)announced : core_link(c, l)->peer_ip;
 
-    return c->cold[ix].link_state == LINK_UP && memcmp(entry + HS_G_IP, ip, HS_IP_LEN) == 0 &&
-           hs_get16(entry + HS_G_PORT) == hs_get16(frame + HS_OFF_PORT) &&
-           hs_get16(entry + HS_G_PPORT) == hs_get16(frame + HS_OFF_PPORT) &&
-           hs_get16(entry + HS_G_CPORT) == hs_get16(frame + HS_OFF_CPORT);
+    return cold_of(c, ix)->link_state == LINK_UP && memcmp(known.ip, ip, HS_IP_LEN) == 0 &&
+           known.port == hs_get16(frame + HS_OFF_PORT) &&
+           known.pport == hs_get16(frame + HS_OFF_PPORT) &&
+           known.cport == hs_get16(frame + HS_OFF_CPORT);
 }
 
 void core_address_heard(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m)

@@ -16,7 +16,7 @@ void core_dial_securing(struct hs_core *c, uint16_t ix)
 
 void core_dial_succeeded(struct hs_core *c, struct hs_link l, uint16_t ix)
 {
-    if (c->cold[ix].link_state == LINK_SECURING)
+    if (cold_of(c, ix)->link_state == LINK_SECURING)
         core_mesh_secured(c, ix);
     core_node_peer(c, ix, PEER_UNKNOWN); /* the peer's version may have changed */
     core_outbound_up(c, l, ix);
@@ -31,7 +31,7 @@ void core_dial_succeeded(struct hs_core *c, struct hs_link l, uint16_t ix)
 void core_dial_failed(struct hs_core *c, const struct hs_event *ev)
 {
     struct hs_dial d = ev->dial;
-    struct cold *n = &c->cold[d.node];
+    struct cold *n = edit_cold(c, d.node);
     int64_t pause_ms = TICK_MS, max_ms = sooner(RECONNECT_MS_MAX, c->conf.node_timeout_ms / 2);
 
     if (n->dial_fails < 8)

@@ -36,7 +36,7 @@ void core_slotless_show(const struct hs_core *c, struct hs_topo *t);
  * after a restart of the whole cluster would be suspected for ever. */
 static inline bool core_slotless_covers(const struct hs_core *c, uint32_t ix)
 {
-    return is_slotless(c) && (!c->cold[ix].needs_voters || is_overlay(c, ix));
+    return is_slotless(c) && (!cold_of(c, ix)->needs_voters || is_overlay(c, ix));
 }
 
 /* Whether the failure reports of this node count. */
@@ -59,7 +59,7 @@ static inline int64_t core_cut_off_until(const struct hs_core *c)
 /* Whether the node is PFAIL because of refused connections (refused.c) rather than a timeout. */
 static inline bool was_refused(const struct hs_core *c, uint16_t ix)
 {
-    return c->past[ix].ended_at != 0 && c->hot[ix].ping_sent == c->past[ix].ended_at;
+    return past_of(c, ix)->ended_at != 0 && c->hot[ix].ping_sent == past_of(c, ix)->ended_at;
 }
 
 static inline bool core_is_refused(const struct hs_core *c, uint16_t ix)

@@ -37,14 +37,14 @@ void core_tags_read_record(struct hs_core *c, uint16_t ix, const struct message 
 {
     if (!core_texts_are_in_record(c, ix) && !read_extension(c, ix, m, 0))
         store(c, ix, "", 1, 0);
-    if (c->cold[ix].link_state == LINK_UP) /* the member may become direct again */
-        c->links[c->cold[ix].outbound.ix].asked_stamp = 0;
+    if (cold_of(c, ix)->link_state == LINK_UP) /* the member may become direct again */
+        c->links[cold_of(c, ix)->outbound.ix].asked_stamp = 0;
 }
 
 /* Requests the tags once per stamp and link. A new link's first PONG triggers a retry. */
 static void ask(struct hs_core *c, uint16_t ix, uint32_t stamp)
 {
-    const struct cold *n = &c->cold[ix];
+    const struct cold *n = cold_of(c, ix);
 
     if (n->link_state != LINK_UP || c->links[n->outbound.ix].asked_stamp == stamp ||
         is_overlay(c, ix) || !core_can_ping(c))

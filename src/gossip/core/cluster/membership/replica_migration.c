@@ -19,23 +19,24 @@ struct supply {
 
 static bool is_replica_of_any(const struct hs_core *c, uint16_t ix)
 {
-    return is_used(c, ix) && c->cold[ix].master != NIL16;
+    return is_used(c, ix) && cold_of(c, ix)->master != NIL16;
 }
 
 /* Sets cold.working_n for every master. */
 static void count_working(struct hs_core *c)
 {
     for (uint16_t i = 0; i < c->nodes_hi; i++)
-        c->cold[i].working_n = 0;
+        if (cold_of(c, i)->working_n != 0)
+            edit_cold(c, i)->working_n = 0;
     for (uint16_t i = 0; i < c->nodes_hi; i++)
         if (is_replica_of_any(c, i) && !has_flag(c, i, HS_NODE_FAIL))
-            c->cold[c->cold[i].master].working_n++;
+            edit_cold(c, cold_of(c, i)->master)->working_n++;
 }
 
 static bool is_orphan(const struct hs_core *c, uint16_t ix)
 {
     return has_flag(c, ix, HS_NODE_MIGRATE_TO) && !has_flag(c, ix, HS_NODE_SLAVE | HS_NODE_FAIL) &&
-           c->cold[ix].working_n == 0;
+           cold_of(c, ix)->working_n == 0;
 }
 
 static struct supply survey(struct hs_core *c)
@@ -45,8 +46,8 @@ static struct supply survey(struct hs_core *c)
     count_working(c);
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
         if (is_used(c, i) && has_flag(c, i, HS_NODE_MASTER) && !has_flag(c, i, HS_NODE_FAIL)) {
-            s.most = c->cold[i].working_n > s.most ? c->cold[i].working_n : s.most;
-            s.orphans_n += is_orphan(c, i) && c->cold[i].slots_n > 0;
+            s.most = cold_of(c, i)->working_n > s.most ? cold_of(c, i)->working_n : s.most;
+            s.orphans_n += is_orphan(c, i) && cold_of(c, i)->slots_n > 0;
         }
     }
     return s;
@@ -58,12 +59,12 @@ static uint16_t find_target(struct hs_core *c)
     uint16_t target = NIL16;
 
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
-        int64_t *since = &c->past[i].orphaned_at;
+        int64_t since = past_of(c, i)->orphaned_at;
         if (is_used(c, i) && is_orphan(c, i)) {
-            *since = *since == 0 ? c->now.mono.ms : *since;
-            target = target == NIL16 && c->cold[i].slots_n > 0 ? i : target;
-        } else if (*since != 0) {
-            *since = 0;
+            edit_past(c, i)->orphaned_at = since == 0 ? c->now.mono.ms : since;
+            target = target == NIL16 && cold_of(c, i)->slots_n > 0 ? i : target;
+        } else if (since != 0) {
+            edit_past(c, i)->orphaned_at = 0;
         }
     }
     return target;
@@ -73,7 +74,7 @@ static uint16_t find_target(struct hs_core *c)
 static bool another_moves(const struct hs_core *c, uint32_t most)
 {
     for (uint16_t i = 1; i < c->nodes_hi; i++)
-        if (is_replica_of_any(c, i) && c->cold[c->cold[i].master].working_n == most &&
+        if (is_replica_of_any(c, i) && cold_of(c, cold_of(c, i)->master)->working_n == most &&
             memcmp(c->hot[i].id.hex, c->hot[SELF].id.hex, HS_ID_LEN) < 0)
             return true;
     return false;
@@ -85,7 +86,7 @@ static uint32_t healthy_replicas_of_shard(const struct hs_core *c)
     uint32_t n = 0;
 
     for (uint16_t i = 0; i < c->nodes_hi; i++) {
-        n += is_used(c, i) && c->cold[i].master == c->cold[SELF].master &&
+        n += is_used(c, i) && cold_of(c, i)->master == cold_of(c, SELF)->master &&
              !has_flag(c, i, HS_NODE_FAIL | HS_NODE_PFAIL);
     }
     return n;
@@ -93,7 +94,7 @@ static uint32_t healthy_replicas_of_shard(const struct hs_core *c)
 
 static bool may_move(const struct hs_core *c)
 {
-    return c->cold[SELF].master != NIL16 && c->conf.allow_replica_migration && c->state.ok;
+    return cold_of(c, SELF)->master != NIL16 && c->conf.allow_replica_migration && c->state.ok;
 }
 
 /* When core_migrate() is next due, or INT64_MAX. */
@@ -105,20 +106,20 @@ int64_t core_migrate_at(const struct hs_core *c)
 /* Runs on every tick. A survey, when due, is O(nodes). */
 void core_migrate(struct hs_core *c)
 {
-    uint16_t master = c->cold[SELF].master, target;
+    uint16_t master = cold_of(c, SELF)->master, target;
     struct supply s;
 
     if (!may_move(c) || c->now.mono.ms < c->survey_at)
         return;
     s = survey(c);
     c->survey_at = s.orphans_n == 0 ? INT64_MAX : c->now.mono.ms + SURVEY_MS;
-    if (s.orphans_n == 0 || s.most < 2 || c->cold[master].working_n != s.most ||
+    if (s.orphans_n == 0 || s.most < 2 || cold_of(c, master)->working_n != s.most ||
         healthy_replicas_of_shard(c) <= c->conf.migration_barrier)
         return;
     target = find_target(c);
     if (target == NIL16 || another_moves(c, s.most))
         return;
-    int64_t due = c->past[target].orphaned_at + ORPHANED_MS + 1;
+    int64_t due = past_of(c, target)->orphaned_at + ORPHANED_MS + 1;
     if (c->now.mono.ms >= due)
         core_follow(c, target);
     else

@@ -8,7 +8,7 @@ enum { CROSSED_MS = 1000 };
 static void mark_unclaimed(struct hs_core *c, uint16_t old, uint16_t master,
                            const struct message *m)
 {
-    bool has_claimed = c->cold[master].slots_n > 0;
+    bool has_claimed = cold_of(c, master)->slots_n > 0;
 
     for (uint32_t s = 0; s < HS_SLOTS; s++)
         if (c->slots.owner[s] == old && (has_claimed || !hs_slot_test(m->slots, s)))
@@ -23,7 +23,7 @@ static void demoted(struct hs_core *c, uint16_t ix, uint16_t master, const struc
     uint64_t epoch = m->config_epoch;
     bool same_shard = master != NIL16 && core_same_shard(c, ix, master);
 
-    if (same_shard && c->cold[ix].config_epoch > epoch)
+    if (same_shard && cold_of(c, ix)->config_epoch > epoch)
         return; /* the header is stale */
     if (!same_shard) {
         core_slots_clear(c, ix);
@@ -34,7 +34,7 @@ static void demoted(struct hs_core *c, uint16_t ix, uint16_t master, const struc
             return; /* a peer's header must not promote this node here */
         core_node_become_master(c, master);
     }
-    if (master != SELF && epoch > c->cold[master].config_epoch)
+    if (master != SELF && epoch > cold_of(c, master)->config_epoch)
         core_node_epoch(c, master, epoch);
     mark_unclaimed(c, ix, master, m);
     core_slots_move(c, ix, master);
@@ -45,7 +45,8 @@ static void demoted(struct hs_core *c, uint16_t ix, uint16_t master, const struc
  * so an older header may have overwritten the new role, which could last for minutes. */
 static void ask_if_crossed(struct hs_core *c, uint16_t ix)
 {
-    int64_t both_at = sooner(c->cold[ix].data_received[false], c->cold[ix].data_received[true]);
+    int64_t both_at =
+        sooner(cold_of(c, ix)->data_received[false], cold_of(c, ix)->data_received[true]);
 
     if (both_at != 0 && c->now.mono.ms - both_at < CROSSED_MS &&
         !core_queue_ping(c, ix, PING_QUEUE_MAX))
@@ -62,14 +63,16 @@ void core_resume_if_promoted(struct hs_core *c, uint16_t replica, const struct m
     uint64_t epoch = m->config_epoch;
 
     if (i_am_master(c) || memcmp(m->slaveof, c->hot[SELF].id.hex, HS_ID_LEN) != 0 ||
-        memcmp(m->slots, no_slots, sizeof(no_slots)) == 0 || epoch <= c->cold[SELF].config_epoch ||
-        epoch <= core_epoch_of_master(c, SELF) || epoch <= c->cold[replica].config_epoch)
+        memcmp(m->slots, no_slots, sizeof(no_slots)) == 0 ||
+        epoch <= cold_of(c, SELF)->config_epoch || epoch <= core_epoch_of_master(c, SELF) ||
+        epoch <= cold_of(c, replica)->config_epoch)
         return;
     core_become_master(c);
     core_node_epoch(c, SELF, epoch);
     for (uint32_t s = 0; s < HS_SLOTS; s++) {
         uint16_t owner = c->slots.owner[s];
-        if (hs_slot_test(m->slots, s) && (owner == NIL16 || c->cold[owner].config_epoch < epoch))
+        if (hs_slot_test(m->slots, s) &&
+            (owner == NIL16 || cold_of(c, owner)->config_epoch < epoch))
             core_slot_set(c, s, SELF);
     }
     core_want_sync(c);
@@ -84,29 +87,28 @@ void core_recv_role(struct hs_core *c, uint16_t ix, const struct message *m)
     uint16_t master;
 
     if (memcmp(slaveof, none, HS_ID_LEN) == 0) {
-        if (!has_flag(c, ix, HS_NODE_MASTER) || c->cold[ix].master != NIL16) {
+        if (!has_flag(c, ix, HS_NODE_MASTER) || cold_of(c, ix)->master != NIL16) {
             core_node_become_master(c, ix);
             core_note(c, HS_NOTE_ROLE_MASTER, ix, HS_NIL, 0);
             ask_if_crossed(c, ix);
         }
         return;
     }
-    master = c->cold[ix].master;
+    master = cold_of(c, ix)->master;
     if (master == NIL16 || memcmp(c->hot[master].id.hex, slaveof, HS_ID_LEN) != 0)
         master = core_index_find(c, slaveof);
     if (master == ix)
         return; /* a node cannot be its own replica */
     if (!has_flag(c, ix, HS_NODE_SLAVE) || has_flag(c, ix, HS_NODE_MASTER)) {
-        if (c->cold[ix].slots_n > 0)
+        if (cold_of(c, ix)->slots_n > 0)
             demoted(c, ix, master, m);
         core_node_become_replica(c, ix);
         core_note(c, HS_NOTE_ROLE_REPLICA, ix, master == NIL16 ? HS_NIL : master, 0);
     }
-    if (master != NIL16 && c->cold[ix].master != master) {
+    if (master != NIL16 && cold_of(c, ix)->master != master) {
         core_node_set_master(c, ix, master);
         ask_if_crossed(c, ix);
-        if (core_has_shard(c, master))
-            core_set_shard(c, ix, c->shards[master].hex);
+        core_set_shard(c, ix, core_shard_of(c, master));
         core_unchain(c);
     }
 }
@@ -115,8 +117,8 @@ void core_recv_role(struct hs_core *c, uint16_t ix, const struct message *m)
  * Redis checks only when slots move, which can leave a permanent chain. */
 void core_unchain(struct hs_core *c)
 {
-    uint16_t master = c->cold[SELF].master;
-    uint16_t above = master == NIL16 ? NIL16 : c->cold[master].master;
+    uint16_t master = cold_of(c, SELF)->master;
+    uint16_t above = master == NIL16 ? NIL16 : cold_of(c, master)->master;
 
     if (above != NIL16 && above != SELF)
         core_follow(c, above);
@@ -148,8 +150,7 @@ void core_follow(struct hs_core *c, uint16_t master)
     core_close_slots(c);
     core_node_set_master(c, SELF, master);
     core_node_flags(c, SELF, HS_NODE_SLAVE, HS_NODE_MASTER | HS_NODE_MIGRATE_TO);
-    if (core_has_shard(c, master))
-        core_set_shard(c, SELF, c->shards[master].hex);
+    core_set_shard(c, SELF, core_shard_of(c, master));
     core_election_reset(c);
     c->manual.end_at = 0;
     core_note(c, HS_NOTE_ROLE_REPLICA, SELF, master, 0);

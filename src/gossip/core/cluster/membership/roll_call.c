@@ -16,7 +16,7 @@ void core_roll_start(struct hs_core *c)
     if (!is_slotless(c))
         return;
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
-        c->past[i].was_saved = true;
+        edit_past(c, i)->was_saved = true;
         core_set_standing(c, i, STANDING_SAVED);
     }
     c->roll.at = c->now.mono.ms + c->conf.node_timeout_ms / START_PART;
@@ -30,14 +30,14 @@ void core_roll_read(struct hs_core *c, const struct message *m)
     for (uint32_t n = c->roll.saved_n == 0 ? 0 : hs_wire_roll_call(m->view, &entry); n > 0;
          n--, entry += HS_ROLL_ENTRY_LEN) {
         uint16_t ix = core_index_find(c, entry);
-        if (ix == NIL16 || c->cold[ix].standing != STANDING_SAVED)
+        if (ix == NIL16 || cold_of(c, ix)->standing != STANDING_SAVED)
             continue;
         if (entry[HS_ID_LEN] == HS_ROLL_LISTED)
             core_set_standing(c, ix, STANDING_UNHEARD);
         else if (entry[HS_ID_LEN] == HS_ROLL_UNKNOWN)
-            c->past[ix].unknown_n++;
+            edit_past(c, ix)->unknown_n++;
         else
-            c->past[ix].saved_n++;
+            edit_past(c, ix)->saved_n++;
     }
 }
 
@@ -45,8 +45,8 @@ static void ask_next_peer(struct hs_core *c)
 {
     for (uint32_t n = 0; n < c->nodes_hi && core_can_ping(c); n++) {
         uint16_t ix = c->roll.peer = (uint16_t)((c->roll.peer + 1U) % c->nodes_hi);
-        if (is_used(c, ix) && c->past[ix].was_saved && c->cold[ix].confirms &&
-            c->cold[ix].link_state == LINK_UP && c->hot[ix].ping_sent == 0) {
+        if (is_used(c, ix) && past_of(c, ix)->was_saved && cold_of(c, ix)->confirms &&
+            cold_of(c, ix)->link_state == LINK_UP && c->hot[ix].ping_sent == 0) {
             core_ping_roll_call(c, ix);
             return;
         }
@@ -62,17 +62,18 @@ static bool end_round(struct hs_core *c)
     bool has_heard_most = 2 * before_n < c->members.n;
 
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
-        struct past *p = &c->past[i];
-        if (!is_used(c, i) || c->cold[i].standing != STANDING_SAVED)
+        if (!is_used(c, i) || cold_of(c, i)->standing != STANDING_SAVED)
             continue;
-        if (p->unknown_n > p->saved_n && i != c->cold[SELF].master) {
+        uint8_t unknown_n = past_of(c, i)->unknown_n, saved_n = past_of(c, i)->saved_n;
+        edit_past(c, i)->unknown_n = 0;
+        edit_past(c, i)->saved_n = 0;
+        if (unknown_n > saved_n && i != cold_of(c, SELF)->master) {
             core_contact_add(c, i, false);
             core_note_id(c, HS_NOTE_GHOST, c->hot[i].id.hex, HS_NIL, 0);
             core_node_remove(c, i);
-        } else if (p->unknown_n == 0 && p->saved_n > 0 && has_heard_most) {
+        } else if (unknown_n == 0 && saved_n > 0 && has_heard_most) {
             core_set_standing(c, i, STANDING_UNHEARD);
         }
-        p->unknown_n = p->saved_n = 0;
     }
     return c->roll.saved_n < before_n;
 }

@@ -20,7 +20,7 @@ void core_mesh_refuted(struct hs_core *c, uint16_t ix, enum hs_mesh_status was)
 {
     struct entry *e = &c->mesh.entries[ix];
 
-    if (was == HS_MESH_ALIVE && !has_flag(c, ix, HS_NODE_PFAIL) && c->cold[ix].dial_fails == 0)
+    if (was == HS_MESH_ALIVE && !has_flag(c, ix, HS_NODE_PFAIL) && cold_of(c, ix)->dial_fails == 0)
         return;
     if (has_flag(c, ix, HS_NODE_PFAIL) && !(e->is_observed && e->is_unanswered))
         core_clear_failure(c, ix);
@@ -31,8 +31,8 @@ void core_mesh_refuted(struct hs_core *c, uint16_t ix, enum hs_mesh_status was)
         core_reports_about(c, ix);
         c->hot[ix].ping_sent = 0;
     }
-    c->cold[ix].dial_fails = 0;
-    c->cold[ix].reconnect_at = sooner(c->cold[ix].reconnect_at, c->now.mono.ms);
+    edit_cold(c, ix)->dial_fails = 0;
+    edit_cold(c, ix)->reconnect_at = sooner(cold_of(c, ix)->reconnect_at, c->now.mono.ms);
     core_cache_sync(c, ix);
     core_reschedule(c, ix);
 }
@@ -54,7 +54,8 @@ static int64_t may_suspect_at(const struct hs_core *c, uint16_t ix)
 int64_t core_mesh_suspect_at(const struct hs_core *c, uint16_t ix)
 {
     const struct entry *e = &c->mesh.entries[ix];
-    bool is_securing = c->cold[ix].link_state == LINK_SECURING && c->cold[ix].dial_fails == 0;
+    bool is_securing =
+        cold_of(c, ix)->link_state == LINK_SECURING && cold_of(c, ix)->dial_fails == 0;
     int64_t silent_since = later(c->hot[ix].ping_sent, last_data_received(c, ix));
 
     if (e->status != HS_MESH_ALIVE || e->wants == 0 || c->hot[ix].ping_sent == 0 || is_securing)
@@ -173,14 +174,15 @@ static bool judge_suspect(struct hs_core *c, uint16_t ix, struct review *r)
 static void judge_failed(struct hs_core *c, uint16_t ix, struct review *r)
 {
     struct entry *e = &c->mesh.entries[ix];
-    uint16_t judge = c->past[ix].failed_by;
+    uint16_t judge = past_of(c, ix)->failed_by;
 
     if (!e->is_fail_due || has_flag(c, ix, HS_NODE_FAIL)) {
         e->is_fail_due = false;
         return;
     }
     if (!core_review_is_due(c, r, e->since + 2 * core_mesh_timeout_ms(c)) ||
-        (!e->is_overlay && c->cold[ix].link_state == LINK_UP && !has_flag(c, ix, HS_NODE_PFAIL)))
+        (!e->is_overlay && cold_of(c, ix)->link_state == LINK_UP &&
+         !has_flag(c, ix, HS_NODE_PFAIL)))
         return;
     e->is_fail_due = false;
     core_mark_fail(c, ix, judge == 0 ? ix : (uint16_t)(judge - 1), 0);

@@ -25,7 +25,7 @@ void core_mesh_secured(struct hs_core *c, uint16_t ix)
 {
     if (!is_overlay(c, ix))
         return;
-    int64_t ms = c->now.mono.ms - c->cold[ix].reconnect_at;
+    int64_t ms = c->now.mono.ms - cold_of(c, ix)->reconnect_at;
 
     core_lag_observe(c, ms);
     c->mesh.lag_ms = later(c->mesh.lag_ms, sooner(ms, HANDSHAKE_MS_MAX));

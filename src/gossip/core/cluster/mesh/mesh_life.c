@@ -4,8 +4,8 @@
 /* A member that has left gets the status fail without failure reports. */
 static void mark_left(struct hs_core *c, uint16_t ix)
 {
-    c->past[ix].fail_at = c->now.mono.ms;
-    c->past[ix].failed_by = 0;
+    edit_past(c, ix)->fail_at = c->now.mono.ms;
+    edit_past(c, ix)->failed_by = 0;
     core_node_flags(c, ix, HS_NODE_FAIL, HS_NODE_PFAIL);
     core_mesh_raise(c, ix, HS_MESH_FAIL);
     core_note(c, HS_NOTE_MEMBER_LEFT, ix, HS_NIL, 0);
@@ -32,10 +32,10 @@ void core_mesh_read_life(struct hs_core *c, uint16_t ix, const struct hs_life_ex
 {
     if (life->reap_after_ms != 0)
         core_address_forget(c, ix);
-    if (life->reap_after_ms != 0 && life->process != c->past[ix].process)
+    if (life->reap_after_ms != 0 && life->process != c->mesh.entries[ix].process)
         restarted(c, ix);
     if (life->has_left)
         mark_left(c, ix);
-    else if (c->past[ix].has_left)
+    else if (past_of(c, ix)->has_left)
         core_clear_failure(c, ix);
 }

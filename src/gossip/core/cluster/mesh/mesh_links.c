@@ -34,7 +34,7 @@ static bool may_succeed(const struct hs_core *c, uint16_t ix, uint32_t ring)
 static void set_successor(struct hs_core *c, struct ring *ring, uint16_t first)
 {
     /* A slow process is no sign of a partition, and more probes would only add to the load. */
-    if (c->cold[ring->first].link_state >= LINK_SECURING)
+    if (cold_of(c, ring->first)->link_state >= LINK_SECURING)
         *ring = (struct ring){.first = ring->first, .is_reachable = true};
     if (first == ring->first)
         return;
@@ -42,7 +42,7 @@ static void set_successor(struct hs_core *c, struct ring *ring, uint16_t first)
         ring->misses < UINT8_MAX)
         ring->misses++;
     ring->first = first;
-    ring->is_reachable = c->cold[first].link_state == LINK_UP && c->hot[first].ping_sent == 0;
+    ring->is_reachable = cold_of(c, first)->link_state == LINK_UP && c->hot[first].ping_sent == 0;
     ring->misses = ring->is_reachable ? 0 : ring->misses;
 }
 
@@ -93,7 +93,7 @@ static uint32_t wants_of(struct hs_core *c, uint16_t ix, const uint64_t reach[RI
 /* Sends a compact mesh heartbeat if the peer has sent a mesh frame on this link, else a PING. */
 static void heartbeat(struct hs_core *c, uint16_t ix)
 {
-    const struct cold *n = &c->cold[ix];
+    const struct cold *n = cold_of(c, ix);
 
     if (ix == SELF || c->hot[ix].ping_sent != 0)
         return;
@@ -119,7 +119,7 @@ static bool needs_neighbour(const struct hs_core *c, uint16_t ix)
  * becomes a neighbour too, which lets a new node join. */
 void core_mesh_greet(struct hs_core *c, uint16_t ix)
 {
-    const struct cold *n = &c->cold[ix];
+    const struct cold *n = cold_of(c, ix);
 
     if (!c->mesh.is_sparse || n->link_state != LINK_UP)
         return;
@@ -142,7 +142,8 @@ void core_mesh_answered(struct hs_core *c, uint16_t ix)
     if (!is_overlay(c, ix))
         return;
     struct entry *e = &m->entries[ix];
-    int64_t round_trip_ms = c->now.mono.ms - later(c->hot[ix].ping_sent, c->cold[ix].link_up_at);
+    int64_t round_trip_ms =
+        c->now.mono.ms - later(c->hot[ix].ping_sent, cold_of(c, ix)->link_up_at);
 
     /* Up to half a heartbeat period counts as network latency, not as lag. */
     if (c->hot[ix].ping_sent != 0 && e->status == HS_MESH_ALIVE)
@@ -167,7 +168,7 @@ void core_mesh_answered(struct hs_core *c, uint16_t ix)
 static void set_wants(struct hs_core *c, uint16_t ix, uint32_t wants)
 {
     struct entry *e = &c->mesh.entries[ix];
-    struct cold *n = &c->cold[ix];
+    struct cold *n = edit_cold(c, ix);
     uint32_t added = wants & ~(uint32_t)e->wants;
 
     if (wants == e->wants)
@@ -194,7 +195,7 @@ static void set_wants(struct hs_core *c, uint16_t ix, uint32_t wants)
  * suspect member may only be slow, and needs its links to refute the suspicion. */
 static void close_unwanted(struct hs_core *c, uint16_t ix, bool has_successor, struct review *r)
 {
-    const struct cold *n = &c->cold[ix];
+    const struct cold *n = cold_of(c, ix);
     int64_t until = c->mesh.entries[ix].keep_until;
     bool lingers = n->link_state == LINK_UP && c->links[n->outbound.ix].was_greeted &&
                    c->mesh.entries[ix].status <= HS_MESH_SUSPECT &&
@@ -213,11 +214,12 @@ static void keep_link(struct hs_core *c, uint16_t ix, struct review *r)
 {
     const struct entry *e = &c->mesh.entries[ix];
 
-    if (c->cold[ix].link_state != LINK_UP) {
+    if (cold_of(c, ix)->link_state != LINK_UP) {
         core_connect_due(c, ix);
         heartbeat(c, ix);
         core_reschedule(c, ix);
-    } else if ((e->wants & WANT_SOURCE) != 0 && c->links[c->cold[ix].outbound.ix].pings_n == 0) {
+    } else if ((e->wants & WANT_SOURCE) != 0 &&
+               c->links[cold_of(c, ix)->outbound.ix].pings_n == 0) {
         int64_t at = c->hot[ix].pong_received + core_mesh_beat_ms(c) / 2;
         if (c->now.mono.ms >= at)
             core_handover_ask(c, ix);
@@ -254,9 +256,9 @@ static void review_entries(struct hs_core *c, struct review *r)
             m->credits--;
             core_entry_set_overlay(c, i, false);
         }
-        e->has_moved = e->has_moved && e->neighbour == 0 && c->cold[i].dial_fails == 0;
+        e->has_moved = e->has_moved && e->neighbour == 0 && cold_of(c, i)->dial_fails == 0;
         c->found[i] = core_mesh_judge(c, i, r);
-        m->waiting_n += c->found[i] != 0 && c->cold[i].link_state >= LINK_SECURING;
+        m->waiting_n += c->found[i] != 0 && cold_of(c, i)->link_state >= LINK_SECURING;
         if (e->is_unsettled || e->asks)
             core_record_reapply(c, i);
         m->down_n += e->is_overlay && e->status != HS_MESH_ALIVE;
@@ -294,7 +296,7 @@ void core_mesh_review(struct hs_core *c)
         set_wants(c, i, wants_of(c, i, reach) | (c->found[i] != 0 ? WANT_PROBE : 0U));
         if (m->entries[i].wants != 0)
             keep_link(c, i, &r);
-        else if (c->cold[i].link_state != LINK_NONE)
+        else if (cold_of(c, i)->link_state != LINK_NONE)
             close_unwanted(c, i, has_successor, &r);
     }
     m->reviewed_at = now;
@@ -307,10 +309,11 @@ static void pick_healed(struct hs_core *c)
     struct mesh *m = &c->mesh;
     uint16_t healed = SELF;
 
-    if (c->cold[m->healed].link_state == LINK_SECURING)
+    if (cold_of(c, m->healed)->link_state == LINK_SECURING)
         m->healed_at = c->now.mono.ms;
     if (m->healed != SELF && c->now.mono.ms - m->healed_at < 2 * core_mesh_timeout_ms(c) &&
-        c->cold[m->healed].link_state != LINK_NONE && m->entries[m->healed].status != HS_MESH_ALIVE)
+        cold_of(c, m->healed)->link_state != LINK_NONE &&
+        m->entries[m->healed].status != HS_MESH_ALIVE)
         return;
     uint32_t beats = (uint32_t)(core_mesh_timeout_ms(c) / core_mesh_beat_ms(c));
 
@@ -319,7 +322,7 @@ static void pick_healed(struct hs_core *c)
         for (uint16_t i = 1; i < c->nodes_hi && healed == SELF; i++)
             if (m->entries[i].is_overlay && m->entries[i].status != HS_MESH_ALIVE && left-- == 0)
                 healed = i;
-        healed = c->past[healed].has_left ? SELF : healed;
+        healed = past_of(c, healed)->has_left ? SELF : healed;
     }
     m->is_review_due = m->is_review_due || healed != m->healed;
     m->healed = healed;

@@ -26,14 +26,14 @@ void core_mesh_moved(struct hs_core *c, uint16_t ix)
         return;
     c->mesh.entries[ix].is_unanswered = false;
     c->mesh.entries[ix].has_moved = c->mesh.is_review_due = true;
-    c->cold[ix].dial_fails = 0;
+    edit_cold(c, ix)->dial_fails = 0;
 }
 
 void core_mesh_entry_changed(struct hs_core *c, uint16_t ix, enum hs_mesh_status was)
 {
     const struct entry *e = &c->mesh.entries[ix];
 
-    if (e->status == HS_MESH_FAIL && ix == c->cold[SELF].master && e->is_overlay &&
+    if (e->status == HS_MESH_FAIL && ix == cold_of(c, SELF)->master && e->is_overlay &&
         c->manual.end_at == 0)
         c->election.phase = ELECTION_NONE; /* drop the election backoff of an earlier failure */
     if (was == HS_MESH_FAIL)
@@ -55,7 +55,7 @@ void core_mesh_member_removed(struct hs_core *c, uint16_t ix)
 
 void core_mesh_link_lost(struct hs_core *c, uint16_t ix)
 {
-    const struct cold *n = &c->cold[ix];
+    const struct cold *n = cold_of(c, ix);
 
     if (has_standing_link(c, ix))
         core_node_changed(c, ix);

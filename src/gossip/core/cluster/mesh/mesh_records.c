@@ -16,8 +16,8 @@ bool core_record_write(struct hs_core *c)
  * knows. */
 void core_mesh_tell_replicas(struct hs_core *c)
 {
-    for (uint16_t i = 1; i < c->nodes_hi && c->cold[SELF].replicas_n > 0; i++) {
-        const struct cold *n = &c->cold[i];
+    for (uint16_t i = 1; i < c->nodes_hi && cold_of(c, SELF)->replicas_n > 0; i++) {
+        const struct cold *n = cold_of(c, i);
         uint8_t *frame = is_overlay(c, i) && n->master == SELF ? core_mesh_frame(c) : NULL;
         if (frame != NULL && n->link_state == LINK_UP && c->links[n->outbound.ix].is_meshed)
             core_mesh_send(c, n->outbound, 0,
@@ -61,7 +61,7 @@ static uint32_t slots_claimed(const struct message *m)
 static bool apply_role(struct hs_core *c, uint16_t ix, const struct expanded *x)
 {
     const struct message *m = &x->message;
-    const struct cold *n = &c->cold[ix];
+    const struct cold *n = cold_of(c, ix);
     bool was_replica = has_flag(c, ix, HS_NODE_SLAVE);
 
     if (x->record.own_epoch < n->config_epoch && n->slots_n > 0)
@@ -83,7 +83,7 @@ static bool apply_role(struct hs_core *c, uint16_t ix, const struct expanded *x)
 static void consider_request(struct hs_core *c, uint16_t ix, const struct expanded *x)
 {
     struct entry *e = &c->mesh.entries[ix];
-    uint16_t master = c->cold[ix].master;
+    uint16_t master = cold_of(c, ix)->master;
 
     if (!e->asks || master == NIL16 || (!x->record.is_forced && !has_flag(c, master, HS_NODE_FAIL)))
         return;
@@ -112,13 +112,13 @@ void core_record_apply(struct hs_core *c, uint16_t ix, bool is_stale)
         core_changed(c);
     }
     core_node_flags(c, ix, m->flags & copied, (uint16_t)(copied & ~m->flags));
-    c->cold[ix].ext_level = EXT_FULL;
-    if (c->cold[ix].link_state != LINK_UP) /* heartbeats carry a newer offset */
-        c->cold[ix].repl_offset = m->repl_offset;
-    uint16_t old_master = c->cold[ix].master;
+    edit_cold(c, ix)->ext_level = EXT_FULL;
+    if (cold_of(c, ix)->link_state != LINK_UP) /* heartbeats carry a newer offset */
+        edit_cold(c, ix)->repl_offset = m->repl_offset;
+    uint16_t old_master = cold_of(c, ix)->master;
     e->is_unsettled = is_stale || !apply_role(c, ix, &x);
     if (x.record.ask_epoch != 0 ||
-        (old_master != NIL16 && (is_voter(c, ix) || c->cold[old_master].slots_n == 0 ||
+        (old_master != NIL16 && (is_voter(c, ix) || cold_of(c, old_master)->slots_n == 0 ||
                                  has_flag(c, old_master, HS_NODE_FAIL))))
         core_hurry_all(c); /* records about a failover are relayed urgently */
     core_ext_read(c, ix, m);
@@ -136,7 +136,7 @@ void core_record_apply(struct hs_core *c, uint16_t ix, bool is_stale)
 void core_record_reapply(struct hs_core *c, uint16_t ix)
 {
     struct entry *e = &c->mesh.entries[ix];
-    bool inherits = ix == c->cold[SELF].master && is_voter(c, ix);
+    bool inherits = ix == cold_of(c, SELF)->master && is_voter(c, ix);
     struct expanded x;
 
     if (e->record_len == 0 || !(inherits || core_mesh_is_alive(c, ix)))

@@ -8,7 +8,7 @@ bool core_mesh_may_vote(const struct hs_core *c, uint16_t master, uint64_t epoch
 {
     const struct mesh *m = &c->mesh;
 
-    if (epoch <= m->vote_floor || (master != NIL16 && epoch <= m->entries[master].voted_epoch))
+    if (epoch <= m->vote_floor || (master != NIL16 && epoch <= past_of(c, master)->voted_epoch))
         return false;
     for (uint32_t i = 0; i < m->voted_n && i < VOTED_MAX; i++)
         if (m->voted[i] == epoch)
@@ -31,7 +31,7 @@ void core_mesh_voted(struct hs_core *c, uint16_t master, uint64_t epoch)
         m->vote_floor = *place;
     *place = epoch;
     m->voted_n = m->voted_n + 1 == 2 * VOTED_MAX ? VOTED_MAX : m->voted_n + 1;
-    m->entries[master].voted_epoch = epoch;
+    edit_past(c, master)->voted_epoch = epoch;
 }
 
 /* A tally of votes lasts for as long as the member's record requests its epoch. */

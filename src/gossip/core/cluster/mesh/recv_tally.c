@@ -13,10 +13,10 @@ void core_mesh_take_fail(struct hs_core *c, uint16_t sender, uint16_t ix,
     e->is_old_fail = item->age_ms > core_mesh_timeout_ms(c);
     if (has_flag(c, ix, HS_NODE_FAIL))
         return;
-    if (e->is_old_fail && !(is_slotless(c) && c->cold[ix].standing == STANDING_UNHEARD)) {
+    if (e->is_old_fail && !(is_slotless(c) && cold_of(c, ix)->standing == STANDING_UNHEARD)) {
         e->is_fail_due = true;
-        c->past[ix].failed_by = (uint16_t)(judge + 1);
-        c->past[judge].is_referenced = true;
+        edit_past(c, ix)->failed_by = (uint16_t)(judge + 1);
+        edit_past(c, judge)->is_referenced = true;
     } else {
         core_mark_fail(c, ix, judge, 0);
     }

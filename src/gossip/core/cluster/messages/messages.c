@@ -16,7 +16,7 @@ bool core_can_ping(const struct hs_core *c)
 /* Overlay members get no broadcasts, because the sparse mesh relays changes to them. */
 bool core_gets_broadcasts(const struct hs_core *c, uint16_t ix)
 {
-    return is_used(c, ix) && c->cold[ix].link_state == LINK_UP &&
+    return is_used(c, ix) && cold_of(c, ix)->link_state == LINK_UP &&
            !has_flag(c, ix, HS_NODE_HANDSHAKE) && !is_overlay(c, ix);
 }
 
@@ -24,8 +24,8 @@ bool core_gets_broadcasts(const struct hs_core *c, uint16_t ix)
  * mesh, the request would arrive too late, and the votes would be split. */
 static bool is_linked_sibling(const struct hs_core *c, uint16_t ix)
 {
-    return is_overlay(c, ix) && c->cold[ix].link_state == LINK_UP &&
-           c->cold[ix].master == c->cold[SELF].master;
+    return is_overlay(c, ix) && cold_of(c, ix)->link_state == LINK_UP &&
+           cold_of(c, ix)->master == cold_of(c, SELF)->master;
 }
 
 /* Commits a message without gossip. Older hearsayd versions read only HS_ABLE_SLOTLESS from the
@@ -49,7 +49,7 @@ static void send_all(struct hs_core *c, uint32_t len, uint16_t type)
 
     for (uint16_t i = 1; i < c->nodes_hi; i++)
         if (core_gets_broadcasts(c, i) || is_linked_sibling(c, i))
-            core_send(c, c->cold[i].outbound, off, len, type);
+            core_send(c, cold_of(c, i)->outbound, off, len, type);
 }
 
 /* Sends FAIL about n nodes to each receiver from *to on, and advances *to. Stops at `max` messages
@@ -66,10 +66,10 @@ uint32_t core_send_fails(struct hs_core *c, const uint16_t *about, uint32_t n, u
         off[k] = end_message(c, len, is_slotless(c));
     }
     for (; *to < c->nodes_hi && sent + n <= max && core_can_broadcast(c); ++*to) {
-        if (!core_gets_broadcasts(c, *to) || (is_slotless(c) && !c->cold[*to].confirms))
+        if (!core_gets_broadcasts(c, *to) || (is_slotless(c) && !cold_of(c, *to)->confirms))
             continue;
         for (uint32_t k = 0; k < n; k++)
-            core_send(c, c->cold[*to].outbound, off[k], HS_FAIL_LEN, HS_MSG_FAIL);
+            core_send(c, cold_of(c, *to)->outbound, off[k], HS_FAIL_LEN, HS_MSG_FAIL);
         sent += n;
     }
     return sent;
@@ -86,14 +86,14 @@ void core_send_auth_request(struct hs_core *c, uint64_t epoch, bool forced, uint
     if (to == NIL16)
         send_all(c, len, HS_MSG_AUTH_REQUEST);
     else
-        send_one(c, c->cold[to].outbound, len, HS_MSG_AUTH_REQUEST);
+        send_one(c, cold_of(c, to)->outbound, len, HS_MSG_AUTH_REQUEST);
 }
 
 void core_send_mfstart(struct hs_core *c, uint16_t to)
 {
-    if (c->cold[to].link_state == LINK_UP) {
+    if (cold_of(c, to)->link_state == LINK_UP) {
         uint32_t len = hs_wire_build_plain(core_msg_begin(c, HS_HDR_LEN, 0), HS_MSG_MFSTART);
-        send_one(c, c->cold[to].outbound, len, HS_MSG_MFSTART);
+        send_one(c, cold_of(c, to)->outbound, len, HS_MSG_MFSTART);
     }
 }
 
@@ -103,14 +103,14 @@ void core_send_update(struct hs_core *c, uint16_t to, uint16_t about)
     uint8_t slots[HS_SLOTS_BYTES];
     uint32_t len;
 
-    if (c->cold[to].link_state != LINK_UP || (about == SELF && core_waits_for_disk(c)))
+    if (cold_of(c, to)->link_state != LINK_UP || (about == SELF && core_waits_for_disk(c)))
         return;
     if (is_overlay(c, to) && (about == SELF || is_overlay(c, about) || !core_can_ping(c)))
         return; /* the receiver gets the owner's record instead */
     core_slots_bitmap(c, about, true, slots);
-    len = hs_wire_build_update(core_msg_begin(c, HS_UPDATE_LEN, 0), c->cold[about].config_epoch,
+    len = hs_wire_build_update(core_msg_begin(c, HS_UPDATE_LEN, 0), cold_of(c, about)->config_epoch,
                                &c->hot[about].id, slots);
-    send_one(c, c->cold[to].outbound, len, HS_MSG_UPDATE);
+    send_one(c, cold_of(c, to)->outbound, len, HS_MSG_UPDATE);
     COUNT(c, updates_sent);
     core_note(c, HS_NOTE_UPDATE_SENT, to, about, 0);
 }
@@ -120,7 +120,7 @@ void core_send_update(struct hs_core *c, uint16_t to, uint16_t about)
  * inbound link, because no other replica of the shard could use this vote. */
 void core_send_vote(struct hs_core *c, uint16_t to, uint64_t epoch)
 {
-    const struct cold *n = &c->cold[to];
+    const struct cold *n = cold_of(c, to);
     uint8_t *p;
     uint32_t len;
 

@@ -38,7 +38,7 @@ struct message core_read_header(const struct hs_view *v)
 /* Repeats a pending PING after a peer's downgrade, because the peer may have dropped it. */
 static void ping_again(struct hs_core *c, uint16_t ix)
 {
-    if (c->hot[ix].ping_sent != 0 && c->cold[ix].link_state == LINK_UP && core_can_ping(c))
+    if (c->hot[ix].ping_sent != 0 && cold_of(c, ix)->link_state == LINK_UP && core_can_ping(c))
         core_ping(c, ix, HS_MSG_PING);
 }
 
@@ -47,16 +47,16 @@ static void ping_again(struct hs_core *c, uint16_t ix)
 static void learn_abilities(struct hs_core *c, struct hs_link l, uint16_t ix,
                             const struct message *m)
 {
-    enum ext_level shown, known = (enum ext_level)c->cold[ix].ext_level;
+    enum ext_level shown, known = (enum ext_level)cold_of(c, ix)->ext_level;
 
     if (m->type != HS_MSG_PING && m->type != HS_MSG_PONG && m->type != HS_MSG_MEET)
         return;
     struct hs_marks marks = hs_wire_marks(m->view->frame);
 
-    c->cold[ix].is_older_hearsay = marks.is_hearsay && !marks.reads_folded;
+    edit_cold(c, ix)->is_older_hearsay = marks.is_hearsay && !marks.reads_folded;
     shown = core_ext_level(m);
     if (shown > known || (shown < known && !core_link(c, l)->outbound)) {
-        c->cold[ix].ext_level = (uint8_t)shown;
+        edit_cold(c, ix)->ext_level = (uint8_t)shown;
         if (shown < known)
             ping_again(c, ix);
     }
@@ -86,8 +86,8 @@ void core_recv_header(struct hs_core *c, struct hs_link l, uint16_t ix, const st
         core_changed(c);
     }
     /* A replica's header carries its master's config epoch. */
-    if (m->config_epoch > c->cold[ix].config_epoch && claims_master(m))
+    if (m->config_epoch > cold_of(c, ix)->config_epoch && claims_master(m))
         core_node_epoch(c, ix, m->config_epoch);
-    c->cold[ix].repl_offset = m->repl_offset;
+    edit_cold(c, ix)->repl_offset = m->repl_offset;
     core_manual_offset(c, ix, m);
 }

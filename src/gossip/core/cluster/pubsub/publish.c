@@ -19,11 +19,12 @@ uint32_t hs_core_publish_need(const struct hs_core *c, const struct hs_publish *
  * for peers without shard IDs. */
 static bool hears_publish(const struct hs_core *c, uint16_t ix, bool sharded)
 {
-    if (!is_used(c, ix) || c->cold[ix].link_state != LINK_UP || has_flag(c, ix, HS_NODE_HANDSHAKE))
+    if (!is_used(c, ix) || cold_of(c, ix)->link_state != LINK_UP ||
+        has_flag(c, ix, HS_NODE_HANDSHAKE))
         return false;
     if (!sharded && c->mesh.is_sparse && (is_overlay(c, ix) || c->mesh.entries[ix].neighbour != 0))
         return false; /* the broadcast tree reaches this node */
-    if (!sharded && c->links[c->cold[ix].outbound.ix].reads_streams)
+    if (!sharded && c->links[cold_of(c, ix)->outbound.ix].reads_streams)
         return false;
     if (!sharded || shares_our_master(c, ix))
         return true;
@@ -34,7 +35,8 @@ static bool hears_publish(const struct hs_core *c, uint16_t ix, bool sharded)
  * regular PINGs unnecessary for minutes. */
 static bool lacks_ping(const struct hs_core *c, uint16_t ix)
 {
-    return has_flag(c, ix, HS_NODE_LIGHT) && c->cold[ix].has_inbound && !c->cold[ix].light_ok;
+    return has_flag(c, ix, HS_NODE_LIGHT) && cold_of(c, ix)->has_inbound &&
+           !cold_of(c, ix)->light_ok;
 }
 
 /* Encodes all messages of the command, and returns their total length. */
@@ -81,10 +83,10 @@ static bool needs_number(const struct hs_core *c, const struct link *link)
 
 static enum form form_of(const struct hs_core *c, uint16_t ix, bool is_relayed)
 {
-    const struct link *link = &c->links[c->cold[ix].outbound.ix];
+    const struct link *link = &c->links[cold_of(c, ix)->outbound.ix];
 
     if (!(is_relayed && needs_number(c, link)) && has_flag(c, ix, HS_NODE_LIGHT) &&
-        c->cold[ix].light_ok)
+        cold_of(c, ix)->light_ok)
         return FORM_LIGHT;
     return needs_older_form(c) && link->is_hearsay ? FORM_OLDER : FORM_FULL;
 }
@@ -120,7 +122,7 @@ uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd)
             if (form == FORM_FULL && c->conf.cluster_name == 0)
                 fold_marks(c->out->bytes + off[form], cmd->publish_n);
         }
-        core_send(c, c->cold[i].outbound, off[form], len[form], type)->number = cmd->publish_n;
+        core_send(c, cold_of(c, i)->outbound, off[form], len[form], type)->number = cmd->publish_n;
         c->sent[type] += cmd->publish_n - 1;
         n++;
     }

@@ -21,7 +21,7 @@ static bool may_take(const struct hs_core *c, uint32_t slot, uint64_t epoch)
     uint16_t owner = c->slots.owner[slot];
 
     return owner == NIL16 || hs_slot_test(c->slots.abandoned, slot) ||
-           c->cold[owner].config_epoch < epoch;
+           cold_of(c, owner)->config_epoch < epoch;
 }
 
 /* Whether `by` may take a slot that this node imports. A claim from the source's shard is a
@@ -34,7 +34,7 @@ static bool import_allows(struct hs_core *c, uint16_t by, uint32_t slot)
 
     if (c->slots.importing[slot] == 0)
         return true;
-    if (!core_has_shard(c, by) || !core_has_shard(c, source))
+    if (core_shard_of(c, by) == NULL || core_shard_of(c, source) == NULL)
         return false;
     if (source != by && (core_same_shard(c, source, by) || !is_overlay(c, by)))
         core_set_importing(c, slot, core_same_shard(c, source, by) ? by : NIL16);
@@ -82,10 +82,10 @@ static void unclaimed_slot(struct hs_core *c, struct claim *k, uint32_t slot, ui
 
     if (c->slots.owner[slot] == k->by && !hs_slot_test(c->slots.abandoned, slot)) {
         hs_slot_set(c->slots.abandoned, slot); /* kept until somebody claims it */
-        c->cold[k->by].slots_ver++;
+        edit_cold(c, k->by)->slots_ver = ++c->slots.ver;
     }
     if (c->slots.migrating[slot] != 0 && target != k->by && core_same_shard(c, target, k->by) &&
-        (c->cold[target].config_epoch < epoch || !has_flag(c, target, HS_NODE_MASTER)))
+        (cold_of(c, target)->config_epoch < epoch || !has_flag(c, target, HS_NODE_MASTER)))
         core_set_migrating(c, slot, k->by); /* the target was failed over */
     /* The source got SETSLOT NODE before this node. A Valkey 8 source expects the target to finish
      * the import by itself. With other sources, wait for the command. */
@@ -102,7 +102,7 @@ static bool is_empty_shards_new_master(const struct hs_core *c, const struct cla
                                        uint64_t epoch)
 {
     return k->claimed_n == 0 && k->mine != NIL16 && k->mine != k->by &&
-           c->cold[k->mine].slots_n == 0 && core_epoch_of_master(c, SELF) < epoch &&
+           cold_of(c, k->mine)->slots_n == 0 && core_epoch_of_master(c, SELF) < epoch &&
            has_flag(c, k->by, HS_NODE_LIGHT) && core_same_shard(c, k->by, SELF);
 }
 
@@ -116,7 +116,7 @@ static void follow_slots(struct hs_core *c, const struct claim *k, uint64_t epoc
         core_follow(c, k->by);
         return;
     }
-    if (k->new_owner != NIL16 && c->cold[k->mine].slots_n == 0 &&
+    if (k->new_owner != NIL16 && cold_of(c, k->mine)->slots_n == 0 &&
         (c->conf.allow_replica_migration || ours_moved)) {
         core_follow(c, k->new_owner);
         return;
@@ -147,7 +147,7 @@ static struct overlap overlap_with(const struct hs_core *c, uint16_t ix, const u
 void core_claim(struct hs_core *c, uint16_t ix, uint64_t epoch, const uint8_t *bitmap)
 {
     struct claim k = {
-        .by = ix, .mine = i_am_master(c) ? SELF : c->cold[SELF].master, .new_owner = NIL16};
+        .by = ix, .mine = i_am_master(c) ? SELF : cold_of(c, SELF)->master, .new_owner = NIL16};
 
     HS_ASSERT(is_used(c, ix));
     HS_ASSERT(!has_flag(c, ix, HS_NODE_HANDSHAKE));
@@ -155,12 +155,13 @@ void core_claim(struct hs_core *c, uint16_t ix, uint64_t epoch, const uint8_t *b
     if (ix == SELF)
         return;
     COUNT(c, claims_walked);
-    bool owns_more =
-        c->cold[ix].slots_n > 0 && overlap_with(c, ix, bitmap).owned_n < c->cold[ix].slots_n;
+    bool owns_more = cold_of(c, ix)->slots_n > 0 &&
+                     overlap_with(c, ix, bitmap).owned_n < cold_of(c, ix)->slots_n;
     for (uint32_t s = 0; s < HS_SLOTS; s += 64) {
         uint64_t claimed = core_slots_word(bitmap, s);
-        uint64_t owned =
-            owns_more || (claimed != 0 && c->cold[ix].slots_n > 0) ? core_slots_owned(c, ix, s) : 0;
+        uint64_t owned = owns_more || (claimed != 0 && cold_of(c, ix)->slots_n > 0)
+                             ? core_slots_owned(c, ix, s)
+                             : 0;
         if ((claimed | owned) == 0 && c->slots.migrating_n == 0)
             continue; /* the common case: nothing is claimed or owned here */
         uint64_t same = claimed & owned & ~core_slots_word(c->slots.abandoned, s);
@@ -181,13 +182,12 @@ void core_claim(struct hs_core *c, uint16_t ix, uint64_t epoch, const uint8_t *b
 /* Records for display that two masters claim a slot with the same epoch. NIL16 clears that. */
 static void mark_split(struct hs_core *c, uint16_t ix, uint16_t with, uint32_t slot)
 {
-    struct past *n = &c->past[ix];
-
-    if (with == NIL16 ? c->cold[ix].is_split : n->split_with != with + 1) {
+    if (with == NIL16 ? cold_of(c, ix)->is_split : past_of(c, ix)->split_with != with + 1) {
+        struct past *n = edit_past(c, ix);
         n->split_with = with == NIL16 ? 0 : (uint16_t)(with + 1);
-        c->past[with == NIL16 ? SELF : with].is_referenced = true;
+        edit_past(c, with == NIL16 ? SELF : with)->is_referenced = true;
         n->split_slot = (uint16_t)slot;
-        c->cold[ix].is_split = with != NIL16;
+        edit_cold(c, ix)->is_split = with != NIL16;
         core_changed(c);
     }
 }
@@ -218,11 +218,11 @@ static void compare_owners(struct hs_core *c, uint16_t ix, const struct message 
         uint16_t owner = c->slots.owner[s];
         if (owner == ix || owner == NIL16 || hs_slot_test(c->slots.abandoned, s))
             continue;
-        if (c->cold[owner].config_epoch > epoch) {
+        if (cold_of(c, owner)->config_epoch > epoch) {
             core_send_update(c, ix, owner);
             break;
         }
-        if (master && split_with == NIL16 && c->cold[owner].config_epoch == epoch) {
+        if (master && split_with == NIL16 && cold_of(c, owner)->config_epoch == epoch) {
             split_with = owner;
             split_slot = s;
         }
@@ -233,14 +233,14 @@ static void compare_owners(struct hs_core *c, uint16_t ix, const struct message 
 /* The node whose slots the sender's header lists: itself or its master. NIL16 if unknown. */
 static uint16_t claimed_for(const struct hs_core *c, uint16_t ix)
 {
-    return has_flag(c, ix, HS_NODE_MASTER) ? ix : c->cold[ix].master;
+    return has_flag(c, ix, HS_NODE_MASTER) ? ix : cold_of(c, ix)->master;
 }
 
 /* Whether the bitmap matches the slots of `owner` in our table. Caches a match. */
 static bool is_known_claim(struct hs_core *c, uint16_t ix, uint16_t owner, const struct message *m)
 {
-    struct cold *n = &c->cold[ix];
-    uint32_t ver = c->cold[owner].slots_ver ^ (uint32_t)owner << 16;
+    struct cold *n = edit_cold(c, ix);
+    uint32_t ver = cold_of(c, owner)->slots_ver;
     struct overlap o;
 
     if (n->claim_hash == m->view->slots_hash && n->claim_ver == ver) {
@@ -248,11 +248,11 @@ static bool is_known_claim(struct hs_core *c, uint16_t ix, uint16_t owner, const
         return true;
     }
     o = overlap_with(c, owner, m->slots);
-    if (o.claimed_n != c->cold[owner].slots_n || o.owned_n != c->cold[owner].slots_n)
+    if (o.claimed_n != cold_of(c, owner)->slots_n || o.owned_n != cold_of(c, owner)->slots_n)
         return false;
-    if (owner == ix && c->cold[ix].slots_n > 0) {
+    if (owner == ix && cold_of(c, ix)->slots_n > 0) {
         core_claim(c, ix, m->config_epoch, m->slots);
-        ver = c->cold[owner].slots_ver ^ (uint32_t)owner << 16; /* core_claim() may change it */
+        ver = cold_of(c, owner)->slots_ver; /* core_claim() may change it */
     }
     n->claim_hash = m->view->slots_hash;
     n->claim_ver = ver;

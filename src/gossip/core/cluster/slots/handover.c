@@ -27,7 +27,7 @@ void core_handover_ask(struct hs_core *c, uint16_t source)
         return;
     c->mesh.entries[source].is_source = true;
     c->mesh.is_review_due = true;
-    if (c->cold[source].link_state == LINK_UP && core_can_ping(c))
+    if (cold_of(c, source)->link_state == LINK_UP && core_can_ping(c))
         core_ping_short(c, source); /* a new link starts with a PING anyway */
 }
 
@@ -44,7 +44,7 @@ void core_handover_begin(struct hs_core *c, uint32_t slot, uint16_t source)
 {
     HS_ASSERT(c->slots.owner[slot] == SELF);
     hs_slot_set(c->slots.unreleased, slot);
-    c->past[source].awaits_release = c->slots.has_unreleased = true;
+    edit_past(c, source)->awaits_release = c->slots.has_unreleased = true;
     c->mesh.outbids_n = 0;
     c->mesh.own_at = 0; /* publish now, so the replicas have the claim if this node crashes */
     for (uint16_t i = 1; i < c->nodes_hi; i++) /* replies in flight predate the import */
@@ -55,7 +55,8 @@ void core_handover_begin(struct hs_core *c, uint32_t slot, uint16_t source)
 /* Raises the local config epoch above the source's. False if this node must give up the slot. */
 static bool outbid(struct hs_core *c, uint16_t source)
 {
-    if (c->cold[source].config_epoch <= c->cold[SELF].config_epoch || core_is_switching_over(c))
+    if (cold_of(c, source)->config_epoch <= cold_of(c, SELF)->config_epoch ||
+        core_is_switching_over(c))
         return true;
     if (is_overlay(c, source) && core_may_be_replaced(c))
         return true; /* the record may predate a partition, so the slot stays without a new epoch */
@@ -74,7 +75,7 @@ static bool is_ours(const struct hs_core *c, uint32_t slot)
 {
     uint16_t owner = c->slots.owner[slot];
 
-    return owner == SELF || (owner != NIL16 && owner == c->cold[SELF].master &&
+    return owner == SELF || (owner != NIL16 && owner == cold_of(c, SELF)->master &&
                              !hs_slot_test(c->slots.abandoned, slot));
 }
 
@@ -82,7 +83,7 @@ static bool is_ours(const struct hs_core *c, uint32_t slot)
 static bool is_source_shard(const struct hs_core *c, uint16_t claimer)
 {
     for (uint16_t i = 1; i < c->nodes_hi; i++)
-        if (is_used(c, i) && c->past[i].awaits_release &&
+        if (is_used(c, i) && past_of(c, i)->awaits_release &&
             (i == claimer || core_same_shard(c, i, claimer)))
             return true;
     return false;
@@ -133,9 +134,9 @@ static bool take_release(struct hs_core *c, uint16_t source, const uint8_t *clai
     for (uint32_t s = 0; s < HS_SLOTS; s += 64)
         if ((core_slots_word(claimed, s) & core_slots_word(c->slots.unreleased, s)) != 0)
             return false;
-    c->past[source].awaits_release = false;
+    edit_past(c, source)->awaits_release = false;
     for (uint16_t i = 1; i < c->nodes_hi; i++)
-        if (is_used(c, i) && c->past[i].awaits_release)
+        if (is_used(c, i) && past_of(c, i)->awaits_release)
             return true;
     c->slots.has_unreleased = false;
     memset(c->slots.unreleased, 0, sizeof(c->slots.unreleased));
@@ -146,9 +147,9 @@ static bool take_release(struct hs_core *c, uint16_t source, const uint8_t *clai
  * than the import, and comes from a mesh member that was asked about its slots. */
 bool core_handover_answered(struct hs_core *c, uint16_t ix, const struct message *m)
 {
-    bool awaits_release = c->slots.has_unreleased && c->past[ix].awaits_release;
+    bool awaits_release = c->slots.has_unreleased && past_of(c, ix)->awaits_release;
 
-    if (c->links[c->cold[ix].outbound.ix].pings_n > 0)
+    if (c->links[cold_of(c, ix)->outbound.ix].pings_n > 0)
         return false;
     if (awaits_release && is_asked(c, ix))
         outbid(c, ix);

@@ -10,7 +10,7 @@ void core_recv_update(struct hs_core *c, uint16_t sender, const struct message *
 
     (void)sender;
     if (ix == NIL16 || ix == SELF || has_flag(c, ix, HS_NODE_HANDSHAKE) ||
-        epoch <= c->cold[ix].config_epoch)
+        epoch <= cold_of(c, ix)->config_epoch)
         return;
     if (!has_flag(c, ix, HS_NODE_MASTER))
         core_node_become_master(c, ix);

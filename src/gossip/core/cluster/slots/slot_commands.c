@@ -81,7 +81,7 @@ static enum hs_cmd_err give_slot(struct hs_core *c, const struct hs_cmd *cmd)
     if (c->slots.migrating[cmd->slot] != 0)
         core_set_migrating(c, cmd->slot, NIL16);
     core_slot_set(c, cmd->slot, ix);
-    if (was_mine && ix != SELF && c->cold[SELF].slots_n == 0 && c->conf.allow_replica_migration)
+    if (was_mine && ix != SELF && cold_of(c, SELF)->slots_n == 0 && c->conf.allow_replica_migration)
         core_follow(c, ix); /* replicate the node that took this master's last slot */
     if (ix == SELF && c->slots.importing[cmd->slot] != 0)
         core_finish_import(c, cmd->slot);

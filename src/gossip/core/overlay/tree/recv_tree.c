@@ -23,7 +23,7 @@ void core_tree_receiving(struct hs_core *c, struct hs_link l)
     if (peer == NO_PEER || t->streams_n == 0)
         return;
     t->peers[peer].received_at = c->now.mono.ms;
-    c->cold[link->node].data_received[link->outbound] = c->now.mono.ms;
+    edit_cold(c, link->node)->data_received[link->outbound] = c->now.mono.ms;
     t->peers[peer].owes_receiving = (t->modern & peer_bit(peer)) != 0;
     t->urgent |= peer_bit(peer);
 }

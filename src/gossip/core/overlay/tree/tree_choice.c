@@ -29,7 +29,8 @@ static bool is_candidate(const struct hs_core *c, uint16_t ix)
     /* A master keeps its FAIL flag for a while after it has answered again. */
     if (has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) && c->hot[ix].ping_sent != 0)
         return false;
-    return c->cold[ix].link_state == LINK_UP && c->links[c->cold[ix].outbound.ix].reads_streams;
+    return cold_of(c, ix)->link_state == LINK_UP &&
+           c->links[cold_of(c, ix)->outbound.ix].reads_streams;
 }
 
 /* Whether a reply is overdue: the peer is stalled, cut off, full, or unaware of this node. */
@@ -90,7 +91,7 @@ static void apply(struct hs_core *c, const struct choice *choice)
             continue;
         uint32_t peer = tree_peer_of(t, ix);
         if (peer == NO_PEER)
-            peer = tree_peer_open(c, ix, c->cold[ix].outbound);
+            peer = tree_peer_open(c, ix, cold_of(c, ix)->outbound);
         if (peer == NO_PEER)
             continue;
         chosen |= peer_bit(peer);

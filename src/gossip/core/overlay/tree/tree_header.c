@@ -31,7 +31,7 @@ void core_tree_read_header(struct hs_core *c, struct link *link, const uint8_t *
         return;
     link->reads_streams = (hs_wire_marks(header).abilities & HS_ABLE_STREAMS) != 0;
     if (link->node != NIL16)
-        c->cold[link->node].lacks_streams = !link->reads_streams;
+        edit_cold(c, link->node)->lacks_streams = !link->reads_streams;
     if (!link->reads_streams)
         return;
     link->joined_at = c->now.mono.ms - hs_wire_member_ms(header);
@@ -46,7 +46,7 @@ bool tree_may_have_reader(const struct hs_core *c)
         (core_may_have_clones(c) && c->contacts.n > 0))
         return true;
     for (uint16_t i = 1; i < c->nodes_hi; i++)
-        if (is_used(c, i) && !c->cold[i].lacks_streams)
+        if (is_used(c, i) && !cold_of(c, i)->lacks_streams)
             return true;
     return false;
 }

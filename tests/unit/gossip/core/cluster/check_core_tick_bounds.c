@@ -201,7 +201,7 @@ START_TEST(a_hole_in_the_table_is_stepped_over)
                      HS_CMD_OK);
     ck_assert(core_node_address_is(s.core, SELF, "10.0.0.1", 7000, 0, 17000));
     ck_assert_int_eq(command(HS_CMD_BUMPEPOCH, 0), HS_CMD_OK);
-    ck_assert_uint_eq(s.core->cold[SELF].config_epoch, 8);
+    ck_assert_uint_eq(cold_of(s.core, SELF)->config_epoch, 8);
     for (int sharded = 0; sharded < 2; sharded++) {
         solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH,
                                          .publish = &p,
@@ -303,13 +303,13 @@ START_TEST(either_link_of_a_node_can_be_killed_and_ours_to_ourselves_is_none)
     h.myip = "127.0.0.1";
     solo_connect(&s, 1);
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
-    ck_assert(s.core->cold[1].has_inbound);
+    ck_assert(cold_of(s.core, 1)->has_inbound);
     ck_assert_int_eq(solo_command(&s, kill), HS_CMD_OK);
-    ck_assert(!s.core->cold[1].has_inbound);
-    ck_assert_int_eq(s.core->cold[1].link_state, LINK_UP);
+    ck_assert(!cold_of(s.core, 1)->has_inbound);
+    ck_assert_int_eq(cold_of(s.core, 1)->link_state, LINK_UP);
     kill = (struct hs_cmd){.type = HS_CMD_KILL_LINK, .id = solo_id(1), .kill_to = true};
     ck_assert_int_eq(solo_command(&s, kill), HS_CMD_OK);
-    ck_assert_int_ne(s.core->cold[1].link_state, LINK_UP);
+    ck_assert_int_ne(cold_of(s.core, 1)->link_state, LINK_UP);
     kill = (struct hs_cmd){
         .type = HS_CMD_KILL_LINK, .id = solo_id(0), .kill_to = true, .kill_from = true};
     ck_assert_int_eq(solo_command(&s, kill), HS_CMD_OK);

@@ -223,8 +223,8 @@ START_TEST(whom_we_had_no_time_to_connect_to_is_not_suspected)
         waiting = suspects = 0;
         for (uint16_t ix = 1; ix < N; ix++) {
             bool is_suspect = has_flag(s.core, ix, HS_NODE_PFAIL);
-            ck_assert(s.core->cold[ix].link_state != LINK_NONE || !is_suspect);
-            waiting += s.core->cold[ix].link_state == LINK_NONE;
+            ck_assert(cold_of(s.core, ix)->link_state != LINK_NONE || !is_suspect);
+            waiting += cold_of(s.core, ix)->link_state == LINK_NONE;
             suspects += is_suspect;
         }
     }

@@ -127,11 +127,14 @@ END_TEST
 
 static const char *address_after(struct hs_cmd cmd)
 {
+    static struct address seen;
+
     cmd.type = HS_CMD_ADDRESS;
     cmd.source = HS_ADDRESS_ROUTED;
     world_command(&w, VICTIM, cmd);
     world_run(&w, TIMEOUT_MS);
-    return (const char *)cache_of(w.node[0].core, index_of(0, VICTIM)) + HS_G_IP;
+    seen = core_known_address(w.node[0].core, index_of(0, VICTIM));
+    return seen.ip;
 }
 
 START_TEST(an_address_spreads_without_a_disk_and_never_returns_to_loopback)

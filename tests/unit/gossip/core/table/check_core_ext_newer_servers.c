@@ -148,12 +148,12 @@ END_TEST
 START_TEST(flags_and_types_of_the_future_are_signs_of_life)
 {
     struct hs_hdr h = solo_hdr(PEER);
-    int64_t before = s.core->cold[PEER].data_received[false];
+    int64_t before = cold_of(s.core, PEER)->data_received[false];
 
     solo_tick(&s, 100);
     h.flags |= 0xf000;
     solo_plain(&s, l, HS_MSG_TYPES, &h);
-    ck_assert_int_gt(s.core->cold[PEER].data_received[false], before);
+    ck_assert_int_gt(cold_of(s.core, PEER)->data_received[false], before);
     ck_assert_uint_eq(s.core->counters[COUNT_unknown_type], 1);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_CLOSE), 0);
     solo_ping(&s, l, HS_MSG_PING, &h, NULL);

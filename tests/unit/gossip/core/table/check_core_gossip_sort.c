@@ -35,7 +35,7 @@ static uint16_t add_connected(uint32_t n)
     uint16_t ix = core_node_add(c, &id, HS_NODE_MASTER);
     ck_assert_uint_ne(ix, NIL16);
     core_node_address(c, ix, "10.0.0.1", 7000, 0, 17000);
-    c->cold[ix].link_state = LINK_UP;
+    edit_cold(c, ix)->link_state = LINK_UP;
     c->hot[ix].pong_received = 1000 + 1000 * (int64_t)n;
     core_cache_sync(c, ix);
     core_cache_move(c, ix);
@@ -48,7 +48,7 @@ static void remove_connected(uint32_t n)
 {
     uint16_t ix = find(n);
 
-    c->cold[ix].link_state = LINK_NONE; /* there is no link behind it */
+    edit_cold(c, ix)->link_state = LINK_NONE; /* there is no link behind it */
     core_node_remove(c, ix);
     w.acts.n = 0;
     c->notes_n = 0;

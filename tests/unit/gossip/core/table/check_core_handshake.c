@@ -86,7 +86,7 @@ START_TEST(the_answer_that_ends_a_handshake_is_read_to_its_end)
     g.flags = HS_NODE_MASTER;
     solo_ping(&s, l, HS_MSG_PONG, &h, &g);
     ck_assert_uint_eq(s.core->slots.owner[77], 1);
-    ck_assert_uint_eq(s.core->cold[1].config_epoch, 5);
+    ck_assert_uint_eq(cold_of(s.core, 1)->config_epoch, 5);
     ck_assert_uint_eq(s.core->current_epoch, 5);
     ck_assert_uint_ne(core_index_find(s.core, g.id.hex), NIL16);
     ck_assert_int_eq(s.core->hot[1].ping_sent, 0);

@@ -52,7 +52,7 @@ START_TEST(gossip_completes_a_chain_of_meets)
         for (int j = 0; j < 6; j++) {
             uint16_t ix = world_find(&w, i, j);
             ck_assert_uint_ne(ix, NIL16);
-            ck_assert(i == j || core(i)->cold[ix].link_state == LINK_UP);
+            ck_assert(i == j || cold_of(core(i), ix)->link_state == LINK_UP);
         }
     }
     ck_assert(world_agrees(&w));
@@ -82,7 +82,8 @@ START_TEST(masters_that_all_start_at_zero_get_epochs_of_their_own)
     world_run(&w, 15000);
     for (int i = 0; i < 5; i++)
         for (int j = 0; j < i; j++)
-            ck_assert_uint_ne(core(i)->cold[SELF].config_epoch, core(j)->cold[SELF].config_epoch);
+            ck_assert_uint_ne(cold_of(core(i), SELF)->config_epoch,
+                              cold_of(core(j), SELF)->config_epoch);
     ck_assert(world_agrees(&w));
 }
 END_TEST
@@ -148,9 +149,9 @@ START_TEST(a_light_frame_on_the_link_of_a_handshake_costs_the_link_only)
     world_meet(&w, 0, 1);
     w.node[1].deaf = true; /* it accepts, and never answers */
     world_run(&w, 150);
-    ck_assert_int_eq(core(0)->cold[1].link_state, LINK_UP);
+    ck_assert_int_eq(cold_of(core(0), 1)->link_state, LINK_UP);
     uint32_t len = hs_wire_build_publish(frame, HS_MSG_PUBLISH, &p, true);
-    world_frame(&w, 0, core(0)->cold[1].outbound, frame, len);
+    world_frame(&w, 0, cold_of(core(0), 1)->outbound, frame, len);
     world_run(&w, 5);
     ck_assert_uint_eq(core(0)->counters[COUNT_light_unbound], 1);
     w.node[1].deaf = false;
@@ -186,10 +187,10 @@ START_TEST(a_restarted_node_is_itself_again)
     world_meet(&w, 0, 1);
     world_meet(&w, 0, 2);
     world_run(&w, 10000);
-    uint64_t epoch = core(1)->cold[SELF].config_epoch;
+    uint64_t epoch = cold_of(core(1), SELF)->config_epoch;
     world_restart(&w, 1);
-    ck_assert_uint_eq(core(1)->cold[SELF].config_epoch, epoch);
-    ck_assert_uint_eq(core(1)->cold[SELF].slots_n, 101);
+    ck_assert_uint_eq(cold_of(core(1), SELF)->config_epoch, epoch);
+    ck_assert_uint_eq(cold_of(core(1), SELF)->slots_n, 101);
     ck_assert_uint_eq(core(1)->nodes_n, 3);
     world_run(&w, 3000);
     ck_assert(world_agrees(&w));

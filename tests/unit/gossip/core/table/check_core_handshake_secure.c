@@ -31,7 +31,7 @@ static struct hs_dial dial_to(uint16_t ix)
     for (int i = 0; i < 100 && !is_dialling(s.core, ix); i++)
         pass(TICK_MS);
     ck_assert(is_dialling(s.core, ix));
-    return (struct hs_dial){.node = ix, .gen = s.core->cold[ix].dial_gen};
+    return (struct hs_dial){.node = ix, .gen = s.core->details[ix].dial_gen};
 }
 
 static struct hs_dial accepted_by(uint16_t ix)
@@ -211,8 +211,8 @@ START_TEST(a_dial_that_heals_is_not_abandoned_during_its_handshake)
     pass(T);
     struct hs_dial d = accepted_by(PEER);
     pass(TLS_MS - T);
-    ck_assert_uint_eq(s.core->cold[PEER].dial_gen, d.gen);
-    ck_assert_uint_eq(s.core->cold[PEER].link_state, LINK_SECURING);
+    ck_assert_uint_eq(s.core->details[PEER].dial_gen, d.gen);
+    ck_assert_uint_eq(cold_of(s.core, PEER)->link_state, LINK_SECURING);
 }
 END_TEST
 

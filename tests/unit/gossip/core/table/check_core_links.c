@@ -30,9 +30,9 @@ START_TEST(one_dial_makes_one_connection)
 {
     solo_start(&s, solo_topo(2));
     solo_connect(&s, 1);
-    solo_connected(&s, (struct hs_dial){1, s.core->cold[1].dial_gen});
+    solo_connected(&s, (struct hs_dial){1, s.core->details[1].dial_gen});
     ck_assert_uint_eq(solo_count(&s, HS_ACT_CLOSE), 1);
-    ck_assert_uint_eq(s.core->cold[1].outbound.ix, 0);
+    ck_assert_uint_eq(cold_of(s.core, 1)->outbound.ix, 0);
 }
 END_TEST
 
@@ -50,9 +50,9 @@ START_TEST(a_connection_to_a_former_address_is_not_taken)
     struct hs_dial new = solo_dial(&s);
     solo_connected(&s, old);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_CLOSE), 1);
-    ck_assert_int_eq(s.core->cold[1].link_state, LINK_CONNECTING);
+    ck_assert_int_eq(cold_of(s.core, 1)->link_state, LINK_CONNECTING);
     solo_connected(&s, new);
-    ck_assert_int_eq(s.core->cold[1].link_state, LINK_UP);
+    ck_assert_int_eq(cold_of(s.core, 1)->link_state, LINK_UP);
 }
 END_TEST
 
@@ -70,8 +70,8 @@ START_TEST(a_connection_made_before_its_node_was_known_is_found_with_its_answer)
     ck_assert_uint_ne(ix, NIL16);
     struct hs_link l = solo_connect(&s, ix);
     solo_ping(&s, l, HS_MSG_PONG, &h, NULL);
-    ck_assert(s.core->cold[ix].has_inbound);
-    ck_assert_uint_eq(s.core->links[s.core->cold[ix].inbound.ix].node, ix);
+    ck_assert(cold_of(s.core, ix)->has_inbound);
+    ck_assert_uint_eq(s.core->links[cold_of(s.core, ix)->inbound.ix].node, ix);
 }
 END_TEST
 
@@ -92,10 +92,10 @@ START_TEST(the_connection_of_one_who_was_a_stranger_is_found_when_he_answers)
     ck_assert_uint_ne(nine, NIL16);
     s.links_n = place;
     ours = solo_connect(&s, nine);
-    ck_assert(!s.core->cold[nine].has_inbound);
+    ck_assert(!cold_of(s.core, nine)->has_inbound);
     solo_ping(&s, ours, HS_MSG_PONG, &h, NULL);
-    ck_assert(s.core->cold[nine].has_inbound);
-    ck_assert_uint_eq(s.core->cold[nine].inbound.ix, early.ix);
+    ck_assert(cold_of(s.core, nine)->has_inbound);
+    ck_assert_uint_eq(cold_of(s.core, nine)->inbound.ix, early.ix);
 }
 END_TEST
 

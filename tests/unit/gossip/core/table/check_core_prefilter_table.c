@@ -108,8 +108,8 @@ static uint64_t ping(uint32_t from)
 
 static void pong(uint32_t from)
 {
-    if (s.core->cold[from].link_state == LINK_UP)
-        arrive(from, HS_MSG_PONG, s.core->cold[from].outbound, tables[0]);
+    if (cold_of(s.core, from)->link_state == LINK_UP)
+        arrive(from, HS_MSG_PONG, cold_of(s.core, from)->outbound, tables[0]);
 }
 
 START_TEST(only_a_newer_pong_reaches_the_owner)
@@ -264,8 +264,8 @@ static void tick(void)
 {
     solo_tick(&s, 0);
     for (uint16_t ix = 1; ix < s.core->nodes_hi; ix++) {
-        struct hs_dial dial = {ix, s.core->cold[ix].dial_gen};
-        bool dialing = is_used(s.core, ix) && s.core->cold[ix].link_state == LINK_CONNECTING;
+        struct hs_dial dial = {ix, s.core->details[ix].dial_gen};
+        bool dialing = is_used(s.core, ix) && cold_of(s.core, ix)->link_state == LINK_CONNECTING;
         if (dialing && ix <= SENDERS) {
             s.links_n = 2U * ix - 2; /* the place of its first connection */
             solo_connected(&s, dial);

@@ -85,7 +85,7 @@ START_TEST(a_slot_given_away_and_taken_moves_everywhere_with_a_new_epoch)
     ck_assert_int_eq(setslot(0, HS_CMD_SETSLOT_MIGRATING, 7, 3), HS_CMD_OK);
     ck_assert_int_eq(setslot(3, HS_CMD_SETSLOT_NODE, 7, 3), HS_CMD_OK);
     ck_assert_int_eq(setslot(0, HS_CMD_SETSLOT_NODE, 7, 3), HS_CMD_OK);
-    ck_assert_uint_gt(core(3)->cold[SELF].config_epoch, epoch);
+    ck_assert_uint_gt(cold_of(core(3), SELF)->config_epoch, epoch);
     world_run(&w, 3000);
     for (int i = 0; i < N; i++)
         ck_assert_int_eq(owner_in(i, 7), 3);
@@ -124,7 +124,7 @@ START_TEST(a_replica_is_known_as_such_everywhere)
     for (int i = 0; i < N; i++) {
         uint16_t ix = world_find(&w, i, 3);
         ck_assert(has_flag(core(i), ix, HS_NODE_SLAVE));
-        ck_assert_uint_eq(core(i)->cold[ix].master, world_find(&w, i, 1));
+        ck_assert_uint_eq(cold_of(core(i), ix)->master, world_find(&w, i, 1));
         ck_assert_mem_eq(core(i)->shards[ix].hex, core(i)->shards[world_find(&w, i, 1)].hex,
                          HS_ID_LEN);
     }
@@ -176,7 +176,7 @@ START_TEST(an_equal_epoch_takes_nothing)
     uint16_t three = world_find(&w, 0, 3);
     hs_slot_set(bitmap, 6000);
     core(0)->out = &w.acts;
-    uint64_t epoch = core(0)->cold[world_find(&w, 0, 1)].config_epoch;
+    uint64_t epoch = cold_of(core(0), world_find(&w, 0, 1))->config_epoch;
     core_claim(core(0), three, epoch, bitmap);
     ck_assert_int_eq(owner_in(0, 6000), 1);
     core_claim(core(0), three, epoch + 1, bitmap);
@@ -188,7 +188,7 @@ START_TEST(a_slot_its_owner_no_longer_claims_is_anybodys)
 {
     uint8_t bitmap[HS_SLOTS_BYTES] = {0};
     uint16_t one = world_find(&w, 0, 1), three = world_find(&w, 0, 3);
-    uint64_t epoch = core(0)->cold[one].config_epoch;
+    uint64_t epoch = cold_of(core(0), one)->config_epoch;
     core(0)->out = &w.acts;
     core_claim(core(0), one, epoch, bitmap); /* claims nothing any more */
     ck_assert_int_eq(owner_in(0, 6000), 1);  /* kept, */
@@ -241,7 +241,7 @@ START_TEST(a_new_epoch_leaves_only_when_it_is_on_disk)
     largest_epoch_seen = 0;
     w.tap = watch_epochs;
     w.node[0].disk_stuck = true;
-    uint64_t before = core(0)->cold[SELF].config_epoch;
+    uint64_t before = cold_of(core(0), SELF)->config_epoch;
     world_command(&w, 0, (struct hs_cmd){.type = HS_CMD_BUMPEPOCH});
     ck_assert_int_eq(w.node[0].err, HS_CMD_OK);
     world_run(&w, 5000);
@@ -288,7 +288,7 @@ static uint16_t family = HS_NODE_LIGHT;
 static enum hs_refusal ask(uint64_t current_epoch, uint8_t mflags)
 {
     struct hs_core *c = core(3);
-    struct hs_link l = c->cold[world_find(&w, 3, 0)].outbound;
+    struct hs_link l = cold_of(c, world_find(&w, 3, 0))->outbound;
     uint8_t frame[HS_HDR_LEN];
     struct hs_view v;
 
@@ -319,7 +319,7 @@ static void make_failed_master(void)
     world_run(&w, 3000);
     world_kill(&w, 1);
     world_run(&w, 3 * TIMEOUT_MS);
-    ck_assert(has_flag(core(0), core(0)->cold[world_find(&w, 0, 3)].master, HS_NODE_FAIL));
+    ck_assert(has_flag(core(0), cold_of(core(0), world_find(&w, 0, 3))->master, HS_NODE_FAIL));
 }
 
 START_TEST(a_vote_is_given_once_per_epoch_and_master)
@@ -384,7 +384,7 @@ START_TEST(no_vote_for_a_candidate_that_knows_old_owners)
     make_failed_master();
     struct hs_core *c = core(0);
     c->out = &w.acts;
-    core_node_epoch(c, c->cold[world_find(&w, 0, 3)].master, c->current_epoch + 5);
+    core_node_epoch(c, cold_of(c, world_find(&w, 0, 3))->master, c->current_epoch + 5);
     ck_assert_int_eq(ask(c->current_epoch, 0), HS_REFUSAL_SLOT_EPOCH);
 }
 END_TEST

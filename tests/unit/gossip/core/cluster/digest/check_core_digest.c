@@ -279,7 +279,7 @@ START_TEST(a_cache_in_disorder_says_the_same_as_one_in_order)
     s.core->out = &s.acts;
     for (uint16_t i = 1; i < MANY; i++) {
         s.core->hot[i].pong_received = s.now.mono.ms - 10 * i;
-        s.core->cold[i].link_state = i % 7 == 0 ? LINK_NONE : LINK_UP;
+        edit_cold(s.core, i)->link_state = i % 7 == 0 ? LINK_NONE : LINK_UP;
         core_cache_sync(s.core, i);
         core_cache_move(s.core, i);
         s.core->cache.summaries[s.core->hot[i].cache_pos].header_fingerprint = i;
@@ -309,7 +309,7 @@ static uint8_t *told_of_many(bool in_order)
     solo_start(&s, many());
     s.core->out = &s.acts;
     for (uint16_t i = 1; i < MANY; i++) {
-        s.core->cold[i].link_state = !in_order && i % 7 == 0 ? LINK_NONE : LINK_UP;
+        edit_cold(s.core, i)->link_state = !in_order && i % 7 == 0 ? LINK_NONE : LINK_UP;
         core_cache_move(s.core, i);
         s.core->cache.summaries[s.core->hot[i].cache_pos].header_fingerprint = i;
     }

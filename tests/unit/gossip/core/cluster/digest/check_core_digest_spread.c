@@ -112,7 +112,8 @@ START_TEST(the_first_message_on_a_connection_and_its_answer_tell_of_a_few)
     start_as(0);
     connect_all();
     struct hs_hdr h = hdr_of(2);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = s.core->cold[1].outbound});
+    solo_step(&s,
+              &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = cold_of(s.core, 1)->outbound});
     solo_connect(&s, 1);
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_PING, 0).gossip_n, FEW);
     struct hs_link from = solo_accept(&s);
@@ -245,7 +246,7 @@ static void all_answer(void)
 {
     for (uint16_t i = 1; i < NODES; i++) {
         struct hs_hdr h = hdr_of(i);
-        arrives(s.core->cold[i].outbound, HS_MSG_PONG, &h, s.core->members.hash);
+        arrives(cold_of(s.core, i)->outbound, HS_MSG_PONG, &h, s.core->members.hash);
     }
 }
 
@@ -290,7 +291,7 @@ START_TEST(who_shows_other_members_is_a_reason_to_ask_somebody)
         for (int k = 0; k < 5; k++) {
             struct hs_hdr h = hdr_of(2);
             for (int often = 0; often < 9; often++)
-                arrives(s.core->cold[2].outbound, HS_MSG_PONG, &h,
+                arrives(cold_of(s.core, 2)->outbound, HS_MSG_PONG, &h,
                         s.core->members.hash + (odd ? 1 : 0));
             solo_tick(&s, TICK_MS);
             ck_assert_uint_le(solo_sent(&s, HS_MSG_PING), 1);
@@ -314,7 +315,7 @@ START_TEST(whom_we_miss_is_not_asked_for_forever)
         struct hs_hdr h = hdr_of(2);
         all_answer();
         s.core->tick.random_ping_at = s.now.mono.ms + 1000;
-        arrives(s.core->cold[2].outbound, HS_MSG_PONG, &h, s.core->members.hash + 1);
+        arrives(cold_of(s.core, 2)->outbound, HS_MSG_PONG, &h, s.core->members.hash + 1);
         solo_tick(&s, TICK_MS);
         asked += solo_sent(&s, HS_MSG_PING);
     }
@@ -347,7 +348,7 @@ START_TEST(who_is_said_to_have_changed_since_we_heard_from_it_is_asked)
     hs_put16(entry, changes[_i].age_s);
     hs_put16(entry + 2, (uint16_t)(said + (changes[_i].changed ? 1 : 0)));
     hs_put16(s.frame + HS_OFF_TYPE, HS_MSG_PONG);
-    solo_digest_arrives(&s, s.core->cold[2].outbound);
+    solo_digest_arrives(&s, cold_of(s.core, 2)->outbound);
     solo_tick(&s, TICK_MS);
     ck_assert_uint_eq(solo_pings_to(&s, 3), changes[_i].asked);
 }

@@ -45,7 +45,7 @@ static void says(uint16_t type, uint16_t ix, bool ours)
     hs_wire_build_hdr(s.frame, &h);
     hs_put64(s.frame + HS_OFF_MEMBERS, ours ? s.core->members.hash : 0);
     hs_wire_finish(s.frame, type, 0, 0, HS_HDR_LEN);
-    solo_digest_arrives(&s, s.core->cold[ix].outbound);
+    solo_digest_arrives(&s, cold_of(s.core, ix)->outbound);
 }
 
 static void answers(uint16_t ix, bool ours)
@@ -243,7 +243,7 @@ static void is_told_of_a_miss(uint16_t ix)
     hs_put64(s.frame + HS_OFF_MEMBERS, s.core->members.hash);
     hs_wire_put_gossip(s.frame + HS_HDR_LEN, &g);
     hs_wire_finish(s.frame, HS_MSG_PONG, 1, 0, HS_HDR_LEN + HS_GOSSIP_LEN);
-    solo_digest_arrives(&s, s.core->cold[by].outbound);
+    solo_digest_arrives(&s, cold_of(s.core, by)->outbound);
 }
 
 static uint16_t whom_we_ask_now(void)

@@ -184,7 +184,7 @@ START_TEST(nobody_is_asked_before_a_quarter_of_a_node_timeout_has_passed)
 {
     struct hs_hdr h = hdr_of(2);
 
-    solo_ping(&s, s.core->cold[2].outbound, HS_MSG_PONG, &h, NULL);
+    solo_ping(&s, cold_of(s.core, 2)->outbound, HS_MSG_PONG, &h, NULL);
     solo_tick(&s, 2000);
     ck_assert_uint_eq(pings_when_2_changed(), 0);
     solo_tick(&s, 1000 - TICK_MS);

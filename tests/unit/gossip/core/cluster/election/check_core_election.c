@@ -59,8 +59,8 @@ START_TEST(the_only_replica_of_a_dead_master_takes_its_place)
     int64_t took_ms = run_until_master(5, 10000);
     ck_assert(i_am_master(core(5)));
     ck_assert_int_lt(took_ms, 2 * TIMEOUT_MS + 2000);
-    ck_assert_uint_eq(core(5)->cold[SELF].slots_n, 5462);
-    ck_assert_uint_gt(core(5)->cold[SELF].config_epoch, epoch);
+    ck_assert_uint_eq(cold_of(core(5), SELF)->slots_n, 5462);
+    ck_assert_uint_gt(cold_of(core(5), SELF)->config_epoch, epoch);
     world_run(&w, 4000);
     ck_assert(world_agrees(&w));
     ck_assert(core(0)->state.ok);
@@ -73,7 +73,7 @@ START_TEST(of_two_replicas_one_takes_over_and_the_other_follows_it)
     world_run(&w, 12000);
     ck_assert_int_eq(i_am_master(core(3)) + i_am_master(core(4)), 1);
     ck_assert(i_am_master(core(3))); /* same data, smaller id */
-    ck_assert_uint_eq(core(4)->cold[SELF].master, world_find(&w, 4, 3));
+    ck_assert_uint_eq(cold_of(core(4), SELF)->master, world_find(&w, 4, 3));
     ck_assert(world_agrees(&w));
 }
 END_TEST
@@ -99,7 +99,7 @@ START_TEST(a_returning_master_becomes_a_replica_of_its_successor)
     world_restart(&w, 1);
     world_run(&w, 8000);
     ck_assert(!i_am_master(core(1)));
-    ck_assert_uint_eq(core(1)->cold[SELF].master, world_find(&w, 1, 5));
+    ck_assert_uint_eq(cold_of(core(1), SELF)->master, world_find(&w, 1, 5));
     ck_assert(world_agrees(&w));
 }
 END_TEST
@@ -228,7 +228,7 @@ START_TEST(a_manual_failover_swaps_master_and_replica)
     ck_assert_int_lt(took_ms, 1000);
     world_run(&w, 4000);
     ck_assert(i_am_master(core(5)));
-    ck_assert_uint_eq(core(1)->cold[SELF].master, world_find(&w, 1, 5));
+    ck_assert_uint_eq(cold_of(core(1), SELF)->master, world_find(&w, 1, 5));
     ck_assert_uint_gt(core(5)->sent[HS_MSG_MFSTART], 0);
     ck_assert(world_agrees(&w));
 }
@@ -302,10 +302,10 @@ START_TEST(a_spare_replica_goes_to_an_orphaned_master)
 {
     world_kill(&w, 5); /* 1 is left with none, 0 has two */
     world_run(&w, 12000);
-    ck_assert_uint_eq(core(3)->cold[SELF].master, world_find(&w, 3, 1)); /* the smaller id */
-    ck_assert_uint_eq(core(4)->cold[SELF].master, world_find(&w, 4, 0));
+    ck_assert_uint_eq(cold_of(core(3), SELF)->master, world_find(&w, 3, 1)); /* the smaller id */
+    ck_assert_uint_eq(cold_of(core(4), SELF)->master, world_find(&w, 4, 0));
     for (int i = 0; i < 5; i++)
-        ck_assert_uint_eq(core(i)->cold[world_find(&w, i, 3)].master, world_find(&w, i, 1));
+        ck_assert_uint_eq(cold_of(core(i), world_find(&w, i, 3))->master, world_find(&w, i, 1));
 }
 END_TEST
 
@@ -318,7 +318,7 @@ START_TEST(no_replica_moves_where_migration_is_off)
     }
     world_kill(&w, 5);
     world_run(&w, 12000);
-    ck_assert_uint_eq(core(3)->cold[SELF].master, world_find(&w, 3, 0));
+    ck_assert_uint_eq(cold_of(core(3), SELF)->master, world_find(&w, 3, 0));
 }
 END_TEST
 

@@ -119,16 +119,16 @@ START_TEST(a_collision_waits_while_a_replica_may_be_promoted)
     boot->owner[0] = collisions[_i].has_slot ? 0 : HS_TOPO_NONE;
     solo_start(&s, boot);
     struct hs_core *c = s.core;
-    uint64_t epoch = c->cold[SELF].config_epoch;
+    uint64_t epoch = cold_of(c, SELF)->config_epoch;
 
     c->out = &s.acts;
     c->state.ok = !collisions[_i].is_starting;
     c->manual.end_at = collisions[_i].is_paused ? now + 5000 : 0;
     c->pause.absent_until = collisions[_i].was_stalled ? now : 0;
-    c->past[SELF].voted_at = ago_ms == 0 ? 0 : now - ago_ms;
+    edit_past(c, SELF)->voted_at = ago_ms == 0 ? 0 : now - ago_ms;
     ck_assert(core_epoch_collision(c, 1, epoch + 1));
     ck_assert_int_eq(core_epoch_collision(c, 1, epoch), !collisions[_i].waits);
-    ck_assert_int_eq(c->cold[SELF].config_epoch == epoch, collisions[_i].waits);
+    ck_assert_int_eq(cold_of(c, SELF)->config_epoch == epoch, collisions[_i].waits);
     ck_assert_int_eq(c->announcement.seq != 0, collisions[_i].has_slot && !collisions[_i].waits);
 }
 END_TEST

@@ -34,7 +34,7 @@ static void teardown(void)
 static void another_asks(void)
 {
     struct hs_hdr h = solo_hdr(VOTERS - 2);
-    struct hs_node_id master = s.core->hot[s.core->cold[VOTERS - 2].master].id;
+    struct hs_node_id master = s.core->hot[cold_of(s.core, VOTERS - 2)->master].id;
 
     h.sender = s.core->hot[VOTERS - 2].id;
     h.flags = HS_NODE_MYSELF | HS_NODE_SLAVE;
@@ -118,8 +118,8 @@ START_TEST(a_worse_placed_replica_does_not_meet_the_better_one)
     int64_t first_at = s.now.mono.ms;
     solo_fini(&s);
     start(1, FAILED, 1000);
-    s.core->cold[VOTERS - 2].master = 1;
-    s.core->cold[VOTERS - 2].repl_offset = 1;
+    edit_cold(s.core, VOTERS - 2)->master = 1;
+    edit_cold(s.core, VOTERS - 2)->repl_offset = 1;
     until_epoch_taken();
     ck_assert_uint_eq(s.core->election.rank, 1);
     ck_assert_int_gt(s.now.mono.ms - first_at, FAILED * TURN_MS + TICK_MS + HELD_MS);
@@ -147,7 +147,7 @@ START_TEST(masters_that_failed_long_ago_are_in_nobodys_way)
 {
     start(1, FAILED, 1000);
     for (uint16_t i = 2; i <= FAILED; i++)
-        s.core->past[i].fail_at -= 61000;
+        edit_past(s.core, i)->fail_at -= 61000;
     until_epoch_taken();
     ck_assert_int_eq(s.core->election.ask_at, 0);
 }

@@ -121,8 +121,8 @@ START_TEST(a_planned_election_tells_its_rank_and_offset)
     uint32_t n = 0;
 
     solo_start(&s, candidate());
-    s.core->cold[SELF].repl_offset = 42;
-    s.core->cold[5].repl_offset = s.core->cold[6].repl_offset = 100;
+    edit_cold(s.core, SELF)->repl_offset = 42;
+    edit_cold(s.core, 5)->repl_offset = edit_cold(s.core, 6)->repl_offset = 100;
     core_election_reset(s.core); /* the start planned one */
     solo_tick(&s, TICK_MS);
     for (uint32_t i = 0; i < s.acts.n; i++) {
@@ -144,11 +144,11 @@ START_TEST(a_fellow_that_must_not_stand_delays_nobody_and_a_better_one_does)
     solo_start(&s, boot);
     ck_assert_int_eq(solo_command(&s, (struct hs_cmd){.type = HS_CMD_FORGET, .id = solo_id(3)}),
                      HS_CMD_OK); /* a hole in the table */
-    s.core->cold[5].repl_offset = s.core->cold[6].repl_offset = 100;
+    edit_cold(s.core, 5)->repl_offset = edit_cold(s.core, 6)->repl_offset = 100;
     solo_tick(&s, TICK_MS);
     ck_assert_uint_eq(s.core->election.rank, 1);
     int64_t planned = s.core->election.at;
-    s.core->cold[6].repl_offset = 0;
+    edit_cold(s.core, 6)->repl_offset = 0;
     solo_tick(&s, TICK_MS);
     ck_assert_uint_eq(s.core->election.rank, 0);
     ck_assert_int_eq(s.core->election.at, planned - 1000);
@@ -166,7 +166,7 @@ START_TEST(a_fellow_in_the_first_place_of_the_table_counts_too)
     boot->owner[2] = 2;
     boot->owner[3] = 3;
     solo_start(&s, boot);
-    s.core->cold[1].repl_offset = 100;
+    edit_cold(s.core, 1)->repl_offset = 100;
     solo_tick(&s, TICK_MS);
     ck_assert_uint_eq(s.core->election.rank, 1);
 }
@@ -217,8 +217,8 @@ START_TEST(without_data_nobody_stands_for_a_master_that_has_some)
         solo_init(&s);
         s.conf.replica_validity_factor = CASES[i].validity_factor;
         solo_start(&s, candidate());
-        s.core->cold[1].data_received[false] = CASES[i].masters < 0 ? 0 : s.now.mono.ms;
-        s.core->cold[1].repl_offset = CASES[i].masters < 0 ? 0 : CASES[i].masters;
+        edit_cold(s.core, 1)->data_received[false] = CASES[i].masters < 0 ? 0 : s.now.mono.ms;
+        edit_cold(s.core, 1)->repl_offset = CASES[i].masters < 0 ? 0 : CASES[i].masters;
         if (CASES[i].ours != 0)
             solo_command(&s, (struct hs_cmd){.type = HS_CMD_OFFSET, .epoch = CASES[i].ours});
         s.core->election.phase = ELECTION_NONE;

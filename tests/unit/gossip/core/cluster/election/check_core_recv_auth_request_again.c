@@ -80,9 +80,9 @@ START_TEST(whoever_has_the_place_of_the_one_voted_for_is_another)
 {
     start(2);
     asks(5, 9);
-    ck_assert_uint_eq(s.core->past[1].voted_for, 5 + 1);
+    ck_assert_uint_eq(past_of(s.core, 1)->voted_for, 5 + 1);
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_FORGET, .id = solo_id(5)});
-    ck_assert_uint_eq(s.core->past[1].voted_for, 0);
+    ck_assert_uint_eq(past_of(s.core, 1)->voted_for, 0);
 }
 END_TEST
 

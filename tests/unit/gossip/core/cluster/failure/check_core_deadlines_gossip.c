@@ -87,9 +87,9 @@ static uint32_t pings_of_a_sibling(bool replaced)
     solo_init(&s);
     solo_start(&s, boot);
     solo_ping(&s, solo_connect(&s, 3), HS_MSG_PONG, &h, NULL);
-    ck_assert_uint_eq(s.core->cold[3].master, 1);
+    ck_assert_uint_eq(cold_of(s.core, 3)->master, 1);
     s.core->out = &s.acts;
-    s.core->cold[3].data_received[true] -= s.conf.node_timeout_ms;
+    edit_cold(s.core, 3)->data_received[true] -= s.conf.node_timeout_ms;
     n = pings_in_spite_of_gossip(3);
     solo_fini(&s);
     return n;
@@ -130,7 +130,7 @@ static bool asks_who_told_two_things(int64_t after_ms)
     s.now.mono.ms += after_ms;
     h.slaveof = &old;
     solo_ping(&s, ours, HS_MSG_PONG, &h, NULL);
-    ck_assert_uint_eq(s.core->cold[3].master, 1);
+    ck_assert_uint_eq(cold_of(s.core, 3)->master, 1);
     uint32_t pings_n = 0;
     for (int i = 0; i < 5; i++) { /* others have to be dialled, too */
         solo_tick(&s, TICK_MS / 10);

@@ -76,8 +76,8 @@ static int64_t accused_within(int64_t ms, bool refused)
         solo_tick(&s, TICK_MS);
         for (uint16_t i = 1; i < NODES; i++)
             s.core->hot[i].ping_sent = i == SUSPECT ? s.core->hot[i].ping_sent : 0;
-        if (s.core->cold[SUSPECT].link_state == LINK_CONNECTING) {
-            struct hs_dial d = {SUSPECT, s.core->cold[SUSPECT].dial_gen};
+        if (cold_of(s.core, SUSPECT)->link_state == LINK_CONNECTING) {
+            struct hs_dial d = {SUSPECT, s.core->details[SUSPECT].dial_gen};
             solo_step(&s,
                       &(struct hs_event){.type = HS_EV_DIAL_FAILED, .dial = d, .refused = refused});
         }
@@ -157,7 +157,7 @@ START_TEST(a_master_that_nobody_can_replace_is_left_to_the_node_timeout)
         s.core->out = &s.acts;
         core_node_flags(s.core, REPLICA, HS_NODE_NOFAILOVER, 0);
     } else {
-        ends(s.core->cold[REPLICA].outbound);
+        ends(cold_of(s.core, REPLICA)->outbound);
     }
     ck_assert_int_eq(accused_within(5000, true), -1);
 }

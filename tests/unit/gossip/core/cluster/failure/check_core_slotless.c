@@ -75,7 +75,7 @@ START_TEST(three_marked_members_make_a_verdict_for_marked_members)
     ck_assert(has_failed());
     solo_tick(&s, TICK_MS);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_FAIL),
-                      4 + (s.core->cold[SUSPECT].link_state == LINK_UP));
+                      4 + (cold_of(s.core, SUSPECT)->link_state == LINK_UP));
 }
 END_TEST
 

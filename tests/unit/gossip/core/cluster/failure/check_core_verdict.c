@@ -164,7 +164,7 @@ START_TEST(a_failed_master_that_returns_is_cleared_after_two_timeouts)
     w.node[4].deaf = true;
     world_run(&w, 3 * TIMEOUT_MS);
     ck_assert_uint_eq(flags_in(0, ix[0]), HS_NODE_FAIL);
-    int64_t failed_at = core(0)->past[ix[0]].fail_at;
+    int64_t failed_at = past_of(core(0), ix[0])->fail_at;
     w.node[4].deaf = false;
     while (flags_in(0, ix[0]) == HS_NODE_FAIL && w.now < failed_at + 10 * TIMEOUT_MS)
         world_run(&w, 10);

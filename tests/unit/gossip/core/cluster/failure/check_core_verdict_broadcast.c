@@ -74,7 +74,7 @@ static unsigned told(uint16_t to)
 
     for (uint32_t i = 0; i < s.acts.n; i++) {
         const struct hs_action *a = &s.acts.v[i];
-        if (a->type != HS_ACT_SEND || a->link.ix != s.core->cold[to].outbound.ix ||
+        if (a->type != HS_ACT_SEND || a->link.ix != cold_of(s.core, to)->outbound.ix ||
             hs_get16(s.acts.bytes + a->off + HS_OFF_TYPE) != HS_MSG_FAIL)
             continue;
         char about = (char)s.acts.bytes[a->off + HS_HDR_LEN];
@@ -194,14 +194,14 @@ static bool is_told_when_connected(bool owns, uint16_t by, int64_t after_ms)
         boot->owner[1] = DEAD_A;
     solo_init(&s);
     solo_start(&s, boot);
-    for (int i = 0; i < 40 && s.core->cold[1].link_state != LINK_CONNECTING; i++)
+    for (int i = 0; i < 40 && cold_of(s.core, 1)->link_state != LINK_CONNECTING; i++)
         solo_tick(&s, TICK_MS);
-    struct hs_dial dial = {1, s.core->cold[1].dial_gen};
+    struct hs_dial dial = {1, s.core->details[1].dial_gen};
     s.core->out = &s.acts;
     s.core->state.size = 1;
     core_mark_pfail(s.core, DEAD_B);
     core_mark_fail(s.core, DEAD_A, by, 1);
-    s.core->past[DEAD_A].fail_at -= after_ms;
+    edit_past(s.core, DEAD_A)->fail_at -= after_ms;
     solo_connected(&s, dial);
     bool is_told = told(1) == 1;
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_FAIL), is_told);
@@ -231,14 +231,14 @@ START_TEST(of_many_verdicts_a_wave_is_told_and_its_own_master_first)
     for (uint16_t i = 0; i < 2 + DEAD_N; i++)
         boot->owner[i] = i == 1 ? HS_TOPO_NONE : i;
     solo_start(&s, boot);
-    for (int i = 0; i < 40 && s.core->cold[1].link_state != LINK_CONNECTING; i++)
+    for (int i = 0; i < 40 && cold_of(s.core, 1)->link_state != LINK_CONNECTING; i++)
         solo_tick(&s, TICK_MS);
     core_node_set_master(s.core, 1, MASTER);
     s.core->out = &s.acts;
     for (uint16_t i = 2; i < 2 + DEAD_N; i++)
         core_mark_fail(s.core, i, NIL16, 1);
     s.core->fails.last_at = s.now.mono.ms;
-    solo_connected(&s, (struct hs_dial){1, s.core->cold[1].dial_gen});
+    solo_connected(&s, (struct hs_dial){1, s.core->details[1].dial_gen});
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_FAIL), FAIL_BATCH_MAX);
     struct hs_view v = solo_msg(&s, HS_MSG_FAIL, 0);
     ck_assert_uint_eq(v.frame[HS_OFF_MFLAGS], 0);
@@ -294,7 +294,7 @@ static bool is_failed_after(int64_t after_ms, bool has_slots)
     struct hs_link l = solo_connect(&s, 1);
     s.core->out = &s.acts;
     core_mark_fail(s.core, 1, NIL16, 1);
-    s.core->past[1].fail_at -= after_ms;
+    edit_past(s.core, 1)->fail_at -= after_ms;
     solo_ping(&s, l, HS_MSG_PONG, &h, NULL);
     bool failed = has_flag(s.core, 1, HS_NODE_FAIL);
     solo_fini(&s);

@@ -32,12 +32,12 @@ static uint32_t retold(uint16_t said, int64_t fail_ms, int64_t well_ms, int64_t 
     solo_start(&s, boot);
     solo_tick(&s, 3600 * 1000);
     struct hs_link l = solo_connect(&s, 1);
-    s.core->cold[1].link_up_at = s.now.mono.ms - connected_ms;
+    edit_cold(s.core, 1)->link_up_at = s.now.mono.ms - connected_ms;
     solo_connect(&s, 2); /* who is told nothing */
     s.core->out = &s.acts;
     core_mark_fail(s.core, DEAD, 2, 0);
-    s.core->past[DEAD].fail_at -= fail_ms;
-    s.core->past[DEAD].reported_healthy_at = s.now.mono.ms - well_ms;
+    edit_past(s.core, DEAD)->fail_at -= fail_ms;
+    edit_past(s.core, DEAD)->reported_healthy_at = s.now.mono.ms - well_ms;
     s.core->hot[DEAD].pong_received = s.now.mono.ms - answered_ms;
     solo_ping(&s, l, HS_MSG_PONG, &h, &g);
     uint32_t n = solo_sent(&s, HS_MSG_FAIL);
@@ -79,7 +79,7 @@ START_TEST(who_holds_a_failed_node_for_well_keeps_us_from_telling_the_verdict)
     struct hs_link l = solo_connect(&s, 1);
     s.core->out = &s.acts;
     core_mark_fail(s.core, DEAD, 2, 0);
-    s.core->past[DEAD].fail_at -= 2 * (int64_t)s.conf.node_timeout_ms;
+    edit_past(s.core, DEAD)->fail_at -= 2 * (int64_t)s.conf.node_timeout_ms;
     ck_assert(core_is_long_failed(s.core, DEAD));
     solo_ping(&s, l, HS_MSG_PONG, &h, &g);
     ck_assert(!core_is_long_failed(s.core, DEAD));
@@ -126,7 +126,7 @@ START_TEST(a_verdict_that_is_withdrawn_before_it_left_is_not_announced)
     s.core->fails.queue[0] = 2;
     s.core->fails.queue_head = 0;
     s.core->fails.queue_n = 1;
-    s.core->cold[2].fail_queued = true;
+    s.core->details[2].fail_queued = true;
     solo_tick(&s, TICK_MS);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_FAIL), 0);
     ck_assert_uint_eq(s.core->fails.queue_n, 0);

@@ -35,7 +35,7 @@ static uint16_t add_connected(uint32_t n)
 {
     uint16_t ix = add_peer(n);
 
-    c->cold[ix].link_state = LINK_UP;
+    edit_cold(c, ix)->link_state = LINK_UP;
     core_cache_move(c, ix);
     return ix;
 }
@@ -122,7 +122,7 @@ START_TEST(suspected_nodes_are_in_every_section_and_the_unusable_in_none)
     }
     core_node_flags(c, none[0], HS_NODE_HANDSHAKE, 0);
     core_node_flags(c, none[1], HS_NODE_NOADDR, 0);
-    c->cold[none[2]].link_state = LINK_NONE; /* unreachable and owns nothing */
+    edit_cold(c, none[2])->link_state = LINK_NONE; /* unreachable and owns nothing */
     core_cache_move(c, none[2]);
     for (int r = 0; r < 500; r++) {
         uint32_t suspects_n = 0;

@@ -30,8 +30,8 @@ static uint16_t add_connected(uint32_t n)
     ck_assert_uint_ne(ix, NIL16);
     core_node_address(c, ix, "10.0.0.1", 7000, 0, 17000);
     core_reschedule(c, ix);
-    c->cold[ix].link_state = LINK_UP;
-    c->links[c->cold[ix].outbound.ix].is_admitted = true;
+    edit_cold(c, ix)->link_state = LINK_UP;
+    c->links[cold_of(c, ix)->outbound.ix].is_admitted = true;
     core_cache_move(c, ix);
     return ix;
 }
@@ -123,7 +123,7 @@ START_TEST(a_section_names_nobody_twice)
 
     for (uint32_t i = 0; i < DEAD; i++) { /* never reached: in no window */
         uint16_t ix = add_connected(PEERS + i);
-        c->cold[ix].link_state = LINK_NONE;
+        edit_cold(c, ix)->link_state = LINK_NONE;
         core_cache_move(c, ix);
     }
     for (int r = 0; r < ROUNDS; r++) {
@@ -185,7 +185,7 @@ START_TEST(nothing_is_lent_that_the_cache_does_not_say_any_more)
             add_connected(PEERS);
             break;
         default:
-            c->cold[10].link_state = LINK_NONE; /* there is no link behind it */
+            edit_cold(c, 10)->link_state = LINK_NONE; /* there is no link behind it */
             core_node_remove(c, 10);
             break;
         }
@@ -248,7 +248,7 @@ START_TEST(a_step_copies_no_more_gossip_than_there_is)
     ck_assert(renew());
     c->conf.node_timeout_ms = 500; /* a slice of a tick would have 40 */
     for (uint16_t ix = 1; ix <= PEERS; ix++)
-        c->cold[ix].link_up_at = now.mono.ms;
+        edit_cold(c, ix)->link_up_at = now.mono.ms;
     for (int steps = 0; sent_n < PEERS / 2; steps++) { /* there may be no memory for a new one */
         uint32_t n = 0;
         ck_assert_int_lt(steps, PEERS);
@@ -276,7 +276,7 @@ START_TEST(who_lost_everybody_connects_to_all_again)
         w.acts.n = 0;
         w.acts.bytes_n = 0;
         c->notes_n = 0;
-        c->cold[ix].link_state = LINK_NONE;
+        edit_cold(c, ix)->link_state = LINK_NONE;
         c->hot[ix].ping_sent = c->now.mono.ms;
         core_mark_pfail(c, ix);
         core_cache_sync(c, ix);

@@ -49,7 +49,7 @@ START_TEST(a_replica_that_changes_its_master_is_saved)
     ping_following(&master);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SAVE), 0);
     ping_following(&other);
-    ck_assert_uint_eq(s.core->cold[REPLICA].master, OTHER);
+    ck_assert_uint_eq(cold_of(s.core, REPLICA)->master, OTHER);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SAVE), 1);
 }
 END_TEST
@@ -73,7 +73,7 @@ START_TEST(a_replica_keeps_its_master_while_it_names_one_we_do_not_know)
     struct hs_node_id stranger = solo_id(20);
 
     ping_following(&stranger);
-    ck_assert_uint_eq(s.core->cold[REPLICA].master, MASTER);
+    ck_assert_uint_eq(cold_of(s.core, REPLICA)->master, MASTER);
 }
 END_TEST
 
@@ -87,7 +87,7 @@ START_TEST(the_epoch_in_a_replicas_header_is_not_its_own)
     h.slaveof = &master;
     h.config_epoch = h.current_epoch = 9;
     solo_ping(&s, from, HS_MSG_PING, &h, NULL);
-    ck_assert_uint_eq(s.core->cold[REPLICA].config_epoch, 0);
+    ck_assert_uint_eq(cold_of(s.core, REPLICA)->config_epoch, 0);
     ck_assert_uint_eq(s.core->current_epoch, 9);
 }
 END_TEST
@@ -209,7 +209,7 @@ START_TEST(a_node_told_as_failed_has_failed_now)
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SAVE), 1);
     uint16_t ix = core_index_find(s.core, solo_id(9).hex);
     ck_assert(has_flag(s.core, ix, HS_NODE_FAIL));
-    ck_assert_int_eq(s.core->past[ix].fail_at, s.now.mono.ms);
+    ck_assert_int_eq(past_of(s.core, ix)->fail_at, s.now.mono.ms);
 }
 END_TEST
 
@@ -270,14 +270,14 @@ START_TEST(a_master_takes_over_from_who_follows_it_and_keeps_its_later_epoch)
     ping_following(NULL);
     core_node_epoch(s.core, REPLICA, 8);
     demote_master(REPLICA, 6);
-    ck_assert_uint_eq(s.core->cold[REPLICA].config_epoch, 8);
+    ck_assert_uint_eq(cold_of(s.core, REPLICA)->config_epoch, 8);
 }
 END_TEST
 
 START_TEST(we_have_the_slots_of_who_follows_us_and_no_epoch_that_we_did_not_take)
 {
     demote_master(SELF, 6);
-    ck_assert_uint_eq(s.core->cold[SELF].config_epoch, 0);
+    ck_assert_uint_eq(cold_of(s.core, SELF)->config_epoch, 0);
 }
 END_TEST
 
@@ -298,9 +298,9 @@ START_TEST(a_fresh_node_takes_the_first_epoch_and_keeps_it)
     struct hs_cmd bump = {.type = HS_CMD_BUMPEPOCH};
 
     ck_assert_int_eq(solo_command(&s, bump), HS_CMD_OK);
-    ck_assert_uint_eq(s.core->cold[SELF].config_epoch, 1);
+    ck_assert_uint_eq(cold_of(s.core, SELF)->config_epoch, 1);
     ck_assert_int_eq(solo_command(&s, bump), HS_CMD_ERR_STILL);
-    ck_assert_uint_eq(s.core->cold[SELF].config_epoch, 1);
+    ck_assert_uint_eq(cold_of(s.core, SELF)->config_epoch, 1);
 }
 END_TEST
 

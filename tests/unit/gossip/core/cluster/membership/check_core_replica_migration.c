@@ -44,7 +44,7 @@ static int64_t moved_after(uint16_t to, int64_t most_ms)
     while (s.now.mono.ms - start <= most_ms) {
         int64_t wait_ms = hs_core_next_tick(s.core).ms - s.now.mono.ms;
         solo_tick(&s, wait_ms < 1 ? 1 : wait_ms);
-        if (s.core->cold[SELF].master == to)
+        if (cold_of(s.core, SELF)->master == to)
             return s.now.mono.ms - start;
     }
     return -1;

@@ -24,7 +24,7 @@ START_TEST(a_master_that_follows_another_shard_leaves_its_slots_to_nobody)
     h.slaveof = &master;
     solo_ping(&s, l, HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(s.core->slots.owner[1], NIL16);
-    ck_assert_uint_eq(s.core->cold[1].master, 2);
+    ck_assert_uint_eq(cold_of(s.core, 1)->master, 2);
     ck_assert_mem_eq(s.core->shards[1].hex, s.core->shards[2].hex, HS_ID_LEN);
 }
 END_TEST
@@ -40,8 +40,8 @@ START_TEST(a_master_that_follows_its_successor_hands_it_the_slots)
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(s.core->slots.owner[2], 3);
     ck_assert(has_flag(s.core, 3, HS_NODE_MASTER));
-    ck_assert_uint_eq(s.core->cold[3].config_epoch, 8);
-    ck_assert_uint_eq(s.core->cold[2].master, 3);
+    ck_assert_uint_eq(cold_of(s.core, 3)->config_epoch, 8);
+    ck_assert_uint_eq(cold_of(s.core, 2)->master, 3);
 }
 END_TEST
 
@@ -94,7 +94,7 @@ START_TEST(nobody_replicates_itself_and_an_unknown_master_is_none)
     master = solo_id(9);
     solo_ping(&s, l, HS_MSG_PING, &h, NULL);
     ck_assert(has_flag(s.core, 1, HS_NODE_SLAVE));
-    ck_assert_uint_eq(s.core->cold[1].master, NIL16);
+    ck_assert_uint_eq(cold_of(s.core, 1)->master, NIL16);
     h.slaveof = NULL;
     solo_ping(&s, l, HS_MSG_PING, &h, NULL);
     ck_assert(has_flag(s.core, 1, HS_NODE_MASTER));
@@ -114,7 +114,7 @@ START_TEST(a_replica_of_one_who_became_a_replica_follows_upwards)
     h.flags = HS_NODE_MYSELF | HS_NODE_SLAVE;
     h.slaveof = &above;
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
-    ck_assert_uint_eq(s.core->cold[SELF].master, _i == 0 ? 2 : 1);
+    ck_assert_uint_eq(cold_of(s.core, SELF)->master, _i == 0 ? 2 : 1);
 }
 END_TEST
 
@@ -139,7 +139,7 @@ START_TEST(an_epoch_that_would_wrap_is_given_to_no_master_either)
 
     memcpy(boot->nodes[1].shard_id, boot->nodes[2].shard_id, HS_ID_LEN);
     demote(boot, &master, UINT64_MAX);
-    ck_assert_uint_eq(s.core->cold[1].config_epoch, 0);
+    ck_assert_uint_eq(cold_of(s.core, 1)->config_epoch, 0);
     ck_assert_uint_eq(s.core->current_epoch, 5);
     ck_assert_uint_eq(s.core->slots.owner[2], 2);
 }
@@ -169,7 +169,7 @@ START_TEST(a_replica_that_its_old_master_follows_is_a_master_with_its_slots)
     demote(boot, &master, 6);
     ck_assert(has_flag(s.core, 1, HS_NODE_MASTER));
     ck_assert_uint_eq(s.core->slots.owner[2], 1);
-    ck_assert_uint_eq(s.core->cold[1].config_epoch, 6);
+    ck_assert_uint_eq(cold_of(s.core, 1)->config_epoch, 6);
 }
 END_TEST
 
@@ -186,8 +186,8 @@ START_TEST(a_replica_that_owns_slots_gives_them_up_when_it_follows_another)
         HS_CMD_OK); /* as stock servers let it */
     ck_assert_int_eq(solo_command(&s, (struct hs_cmd){.type = HS_CMD_REPLICATE, .id = solo_id(2)}),
                      HS_CMD_OK);
-    ck_assert_uint_eq(s.core->cold[SELF].slots_n, 0);
-    ck_assert_uint_eq(s.core->cold[SELF].master, 2);
+    ck_assert_uint_eq(cold_of(s.core, SELF)->slots_n, 0);
+    ck_assert_uint_eq(cold_of(s.core, SELF)->master, 2);
 }
 END_TEST
 

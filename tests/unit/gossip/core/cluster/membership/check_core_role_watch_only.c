@@ -47,7 +47,7 @@ START_TEST(no_command_gives_it_slots_or_a_master)
 
     for (uint32_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
         ck_assert_int_eq(solo_command(&s, refused[i]), HS_CMD_ERR_WATCH_ONLY);
-        ck_assert_uint_eq(s.core->cold[SELF].slots_n + s.core->slots.importing_n, 0);
+        ck_assert_uint_eq(cold_of(s.core, SELF)->slots_n + s.core->slots.importing_n, 0);
         ck_assert(i_am_master(s.core));
     }
     /* It may still settle what others own. */
@@ -61,7 +61,7 @@ START_TEST(who_was_a_replica_starts_as_a_master_in_a_shard_of_its_own)
     teardown();
     solo_start(&s, as_replica());
     ck_assert(i_am_master(s.core));
-    ck_assert_uint_eq(s.core->cold[SELF].slots_n, 0);
+    ck_assert_uint_eq(cold_of(s.core, SELF)->slots_n, 0);
     ck_assert(!core_same_shard(s.core, SELF, OWNER));
 }
 END_TEST
@@ -86,7 +86,7 @@ START_TEST(it_takes_no_new_epoch_unless_it_has_slots)
     struct hs_hdr h = solo_hdr(HEIR);
     uint64_t before = s.core->current_epoch;
 
-    h.config_epoch = s.core->cold[SELF].config_epoch;
+    h.config_epoch = cold_of(s.core, SELF)->config_epoch;
     solo_ping(&s, l, HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(s.core->current_epoch, before);
     core_slot_set(s.core, 1, SELF);

@@ -84,7 +84,7 @@ START_TEST(a_calm_cluster_has_few_links_small_heartbeats_and_no_new_versions)
     for (int i = 0; i < N; i++) {
         uint32_t dialled_n = 0;
         for (uint16_t ix = 1; ix < N; ix++)
-            dialled_n += core(i)->cold[ix].link_state != LINK_NONE;
+            dialled_n += cold_of(core(i), ix)->link_state != LINK_NONE;
         ck_assert_uint_le(dialled_n, RINGS + 2);
         ck_assert_uint_eq(core(i)->mesh.overlay_n, N - 1);
         ck_assert_uint_eq(core(i)->mesh.hash, core(0)->mesh.hash);
@@ -157,8 +157,8 @@ START_TEST(a_downgraded_node_gets_both_links_of_everybody_and_no_mesh_frame)
     mesh_frames_to[6] = 0;
     world_run(&w, 3 * T);
     for (uint16_t ix = 1; ix < N; ix++) {
-        ck_assert_uint_eq(core(6)->cold[ix].link_state, LINK_UP);
-        ck_assert(core(6)->cold[ix].has_inbound);
+        ck_assert_uint_eq(cold_of(core(6), ix)->link_state, LINK_UP);
+        ck_assert(cold_of(core(6), ix)->has_inbound);
     }
     ck_assert_uint_eq(mesh_frames_to[6], 0);
     ck_assert_uint_eq(total(COUNT_fail), 0);
@@ -274,7 +274,7 @@ START_TEST(every_node_knows_when_a_crashed_member_went_down)
     world_kill(&w, 1);
     world_run(&w, T);
     for (int i = 2; i < N; i++) {
-        int64_t down_at = core(i)->past[core_index_find(core(i), ids[1].hex)].down_at;
+        int64_t down_at = past_of(core(i), core_index_find(core(i), ids[1].hex))->down_at;
         ck_assert_int_ge(down_at, killed_at);
         ck_assert_int_le(down_at, killed_at + T / 4);
     }
@@ -322,7 +322,7 @@ START_TEST(a_promoted_replica_with_its_old_nodes_conf_resumes_as_master)
     world_restart(&w, 4);
     ck_assert(!is_voter(core(4), SELF));
     world_run(&w, 4 * T);
-    ck_assert_uint_eq(core(4)->cold[SELF].slots_n, SHARE);
+    ck_assert_uint_eq(cold_of(core(4), SELF)->slots_n, SHARE);
     ck_assert(world_agrees(&w));
 }
 END_TEST

@@ -198,7 +198,7 @@ START_TEST(an_announcement_is_to_each_in_the_form_it_reads)
     solo_connect(&s, VOTER);
     struct hs_link other = solo_connect(&s, OTHER);
     pong_to(NULL, true, HS_NODE_LIGHT); /* VOTER is a Valkey now */
-    s.core->cold[OTHER].ext_level = EXT_FULL;
+    edit_cold(s.core, OTHER)->ext_level = EXT_FULL;
     s.acts.n = s.acts.bytes_n = 0;
     s.core->out = &s.acts;
     core_pong_all(s.core, false, false);
@@ -278,7 +278,7 @@ START_TEST(news_are_about_ourselves_for_every_kind_of_peer)
     solo_start(&s, solo_topo(PING_KINDS + 2));
     for (uint16_t i = 1; i <= PING_KINDS; i++) {
         solo_connect(&s, i);
-        s.core->cold[i].ext_level = (uint8_t)LEVELS[i - 1];
+        edit_cold(s.core, i)->ext_level = (uint8_t)LEVELS[i - 1];
     }
     core_node_flags(s.core, 1, HS_NODE_LIGHT, 0);
     core_node_flags(s.core, PING_KINDS + 1, HS_NODE_PFAIL, 0);

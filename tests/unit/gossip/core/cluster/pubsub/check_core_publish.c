@@ -98,16 +98,16 @@ START_TEST(a_peer_that_has_not_connected_to_us_yet_gets_a_header)
 {
     struct hs_core *c = w.node[0].core;
     uint16_t ix = world_find(&w, 0, 1);
-    c->cold[ix].light_ok = false;
-    c->cold[ix].has_inbound = false; /* as long as it has not met us */
+    edit_cold(c, ix)->light_ok = false;
+    edit_cold(c, ix)->has_inbound = false; /* as long as it has not met us */
     c->out = &w.acts;
     c->out->n = c->out->bytes_n = 0;
     core_ping(c, ix, HS_MSG_PING);
-    ck_assert(!c->cold[ix].light_ok);
+    ck_assert(!cold_of(c, ix)->light_ok);
     publish(false);
     ck_assert_uint_eq(full_n[1], 1);
     ck_assert_uint_eq(light_n[1], 0);
-    c->cold[ix].has_inbound = true;
+    edit_cold(c, ix)->has_inbound = true;
     c->out = &w.acts;
     c->out->n = c->out->bytes_n = 0;
     core_ping(c, ix, HS_MSG_PING);
@@ -122,11 +122,11 @@ START_TEST(a_publish_makes_itself_known_to_one_peer_and_is_light_from_then_on)
 {
     struct hs_core *c = w.node[0].core;
     uint16_t one = world_find(&w, 0, 1), two = world_find(&w, 0, 2);
-    c->cold[one].light_ok = c->cold[two].light_ok = false;
+    edit_cold(c, one)->light_ok = edit_cold(c, two)->light_ok = false;
     uint64_t pings = c->sent[HS_MSG_PING];
     publish_at_once(false);
     ck_assert_uint_eq(c->sent[HS_MSG_PING] - pings, 1);
-    ck_assert_uint_eq(c->cold[one].light_ok + c->cold[two].light_ok, 1);
+    ck_assert_uint_eq(cold_of(c, one)->light_ok + cold_of(c, two)->light_ok, 1);
     publish_at_once(false);
     ck_assert_uint_eq(c->sent[HS_MSG_PING] - pings, 2);
     publish_at_once(false);
@@ -186,12 +186,12 @@ START_TEST(killed_links_are_dialed_again)
 {
     struct hs_core *c = w.node[0].core;
     uint16_t ix = world_find(&w, 0, 1);
-    struct hs_link to = c->cold[ix].outbound, from = c->cold[ix].inbound;
+    struct hs_link to = cold_of(c, ix)->outbound, from = cold_of(c, ix)->inbound;
     struct hs_cmd cmd = {.type = HS_CMD_KILL_LINK, .kill_to = true, .id = c->hot[ix].id};
     world_command(&w, 0, cmd);
     world_run(&w, 1000);
-    ck_assert(c->cold[ix].outbound.ix != to.ix || c->cold[ix].outbound.gen != to.gen);
-    ck_assert(c->cold[ix].inbound.ix == from.ix && c->cold[ix].inbound.gen == from.gen);
+    ck_assert(cold_of(c, ix)->outbound.ix != to.ix || cold_of(c, ix)->outbound.gen != to.gen);
+    ck_assert(cold_of(c, ix)->inbound.ix == from.ix && cold_of(c, ix)->inbound.gen == from.gen);
     cmd.id.hex[0] = 'x';
     world_command(&w, 0, cmd);
     ck_assert_int_eq(w.node[0].err, HS_CMD_ERR_UNKNOWN_NODE);

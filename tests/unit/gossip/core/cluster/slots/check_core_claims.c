@@ -117,7 +117,7 @@ START_TEST(a_replica_whose_file_has_a_chain_follows_upwards_when_slots_move)
     boot->nodes[1].master = 2;
     solo_start(&s, boot);
     claim(2, 5, slots);
-    ck_assert_uint_eq(s.core->cold[SELF].master, 2);
+    ck_assert_uint_eq(cold_of(s.core, SELF)->master, 2);
 }
 END_TEST
 

@@ -59,7 +59,7 @@ static void open_slot(enum hs_cmd_type type, uint16_t slot, uint32_t id)
 
 static void forget_shard(uint16_t ix)
 {
-    s.core->cold[ix].name_bits = (uint8_t)(s.core->cold[ix].name_bits & ~NAME_SHARD);
+    edit_cold(s.core, ix)->name_bits = (uint8_t)(cold_of(s.core, ix)->name_bits & ~NAME_SHARD);
 }
 
 /* ---- open slots ---- */
@@ -155,7 +155,7 @@ START_TEST(what_a_valkey_source_gives_up_is_taken_by_the_one_that_imports_it)
     claims(SOURCE, -1, 4);
     ck_assert_uint_eq(s.core->slots.owner[SLOT], SELF);
     ck_assert_uint_eq(s.core->slots.importing_n, 0);
-    ck_assert_uint_gt(s.core->cold[SELF].config_epoch, 4);
+    ck_assert_uint_gt(cold_of(s.core, SELF)->config_epoch, 4);
     solo_saved(&s);
     ck_assert_uint_eq(s.core->announcement.seq, 0);
 }
@@ -183,7 +183,7 @@ START_TEST(an_empty_shard_follows_its_new_master)
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_DELSLOTS, .ranges = &one, .ranges_n = 1});
     core_set_shard(s.core, HEIR, s.core->shards[SELF].hex);
     claims(HEIR, -1, 9);
-    ck_assert_uint_eq(s.core->cold[SELF].master, HEIR);
+    ck_assert_uint_eq(cold_of(s.core, SELF)->master, HEIR);
 }
 END_TEST
 
@@ -201,10 +201,10 @@ START_TEST(a_shard_with_slots_or_newer_epoch_or_another_one_does_not_follow)
             core_set_shard(s.core, HEIR, s.core->shards[SELF].hex);
         if (what == 2) {
             s.core->current_epoch = 9;
-            s.core->cold[SELF].config_epoch = 9;
+            edit_cold(s.core, SELF)->config_epoch = 9;
         }
         claims(HEIR, -1, what == 2 ? 8 : 9);
-        ck_assert_uint_eq(s.core->cold[SELF].master, NIL16);
+        ck_assert_uint_eq(cold_of(s.core, SELF)->master, NIL16);
     }
 }
 END_TEST
@@ -250,7 +250,7 @@ START_TEST(a_peer_that_returns_as_an_older_version_gets_no_extensions)
     /* An answer on our own connection may be older than its last start. */
     s.core->hot[OTHER].ping_sent = 0;
     shows(ours, OTHER, HS_MSG_PONG, false);
-    ck_assert_int_eq(s.core->cold[OTHER].ext_level, EXT_FULL);
+    ck_assert_int_eq(cold_of(s.core, OTHER)->ext_level, EXT_FULL);
     solo_tick(&s, 600);
     for (int i = 0; i < 20 && solo_sent(&s, HS_MSG_PING) == 0; i++)
         solo_tick(&s, TICK_MS / 10); /* others are connected to first */

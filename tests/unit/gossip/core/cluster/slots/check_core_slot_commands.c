@@ -95,8 +95,8 @@ START_TEST(a_replica_without_a_connection_may_have_been_elected_too)
 {
     start(1);
     silence(MASTERS);
-    solo_step(&s,
-              &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = s.core->cold[REPLICA].outbound});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN,
+                                     .link = cold_of(s.core, REPLICA)->outbound});
     ck_assert_int_eq(finish_import(), HS_CMD_ERR_CUT_OFF);
 }
 END_TEST
@@ -173,7 +173,7 @@ START_TEST(slots_that_are_not_imported_are_taken_without_a_majority)
     silence(MASTERS | 1 << REPLICA);
     for (uint32_t i = 0; i < sizeof(orders) / sizeof(orders[0]); i++)
         ck_assert_int_eq(solo_command(&s, orders[i]), HS_CMD_OK);
-    ck_assert_uint_eq(s.core->cold[SELF].slots_n, 4);
+    ck_assert_uint_eq(cold_of(s.core, SELF)->slots_n, 4);
 }
 END_TEST
 
