@@ -6,6 +6,7 @@ enum {
     EVENTS_MAX = 1 << 23, /* mapped, and touched only as far as they are used */
     SAMPLES_MAX = 4096,
     SMALL = 64,
+    LARGE_FLEET = 300, /* a smaller fleet tests the core's own storage of records */
     /* Handshakes take places in the table beside the nodes they are with. */
     SPARE_NODES = 128,
     PUBLISH_BYTES = 2 * BURST_LEN + 4096, /* what a step needs in addition to publish a message */
@@ -72,6 +73,9 @@ static bool take_memory(struct hs_sim *s)
 {
     struct hs_actions *a = &s->acts;
 
+    if (s->opts.reap_after_ms != 0 && s->n > LARGE_FLEET &&
+        (s->core_opts.records = records_create()) == NULL)
+        return false;
     a->max = hs_core_actions_max(&s->core_opts);
     a->bytes_max = hs_core_bytes_max(&s->core_opts) + PUBLISH_BYTES;
     a->v = hs_reserve(a->max * sizeof(*a->v));
@@ -148,6 +152,7 @@ void hs_sim_destroy(struct hs_sim *s)
     heap_fini(&s->heap);
     checks_fini(s);
     identities_fini(&s->known);
+    hs_free(s->core_opts.records);
     hs_free(s->acts.v);
     hs_free(s->acts.bytes);
     hs_free(s->nodes);

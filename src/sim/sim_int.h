@@ -317,6 +317,9 @@ struct hs_now clocks_now(const struct hs_sim *s, uint32_t i);
 void clocks_rate(struct hs_sim *s, uint32_t i, int64_t ppm);
 int64_t clocks_when(const struct hs_sim *s, uint32_t i, hs_mono at);
 
+/* records.c. Free the store with hs_free(). NULL if out of memory. */
+struct hs_record_store *records_create(void);
+
 /* software.c */
 bool software_read(const char *word, enum software *software);
 enum software software_draw(struct hs_sim *s);
