@@ -1,18 +1,6 @@
 /* node_address.c - stores and compares the addresses of nodes. */
 #include "table/table.h"
 
-/* The IP address is padded with zeros. */
-struct address core_known_address(const struct hs_core *c, uint32_t ix)
-{
-    const struct short_address *s = &c->addresses[ix];
-    struct address a = {.port = s->port, .pport = s->pport, .cport = s->cport};
-
-    memcpy(a.ip, s->ip_head, IP_HEAD_LEN);
-    if (s->ip_head[IP_HEAD_LEN - 1] != '\0')
-        memcpy(a.ip + IP_HEAD_LEN, c->ip_tails[ix].text, sizeof(struct ip_tail));
-    return a;
-}
-
 /* Ignores the case of IPv6 hex digits. */
 static bool same_ip(const char *a, const char *b)
 {

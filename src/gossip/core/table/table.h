@@ -48,6 +48,18 @@ static inline struct hs_record_fields core_record_fields(const struct hs_core *c
     return f;
 }
 
+/* The IP address is padded with zeros. */
+static inline struct address core_known_address(const struct hs_core *c, uint32_t ix)
+{
+    const struct short_address *s = &c->addresses[ix];
+    struct address a = {.port = s->port, .pport = s->pport, .cport = s->cport};
+
+    memcpy(a.ip, s->ip_head, IP_HEAD_LEN);
+    if (s->ip_head[IP_HEAD_LEN - 1] != '\0')
+        memcpy(a.ip + IP_HEAD_LEN, c->ip_tails[ix].text, sizeof(struct ip_tail));
+    return a;
+}
+
 static inline bool core_mesh_is_enabled(const struct hs_core *c)
 {
     return c->opts.mesh_nodes != 0 && !c->conf.is_monitor;
@@ -189,7 +201,6 @@ void core_member_add(struct hs_core *c, uint16_t ix);
 void core_member_remove(struct hs_core *c, uint16_t ix);
 
 /* node_address.c */
-struct address core_known_address(const struct hs_core *c, uint32_t ix);
 bool core_node_address_is(const struct hs_core *c, uint16_t ix, const char *ip, uint16_t port,
                           uint16_t pport, uint16_t cport);
 void core_node_address(struct hs_core *c, uint16_t ix, const char *ip, uint16_t port,
