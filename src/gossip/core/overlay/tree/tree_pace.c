@@ -10,6 +10,9 @@ enum {
     WINDOW_MIN = 16 << 10, /* with a smaller send window, reports would outnumber messages */
     STRAGGLER_MS = 300,    /* time allowed to receive WINDOW_MAX / 4 bytes: about 1 MB/s */
     MEMBERS_PER_SLOW = 32, /* a publisher may outrun one slow node per this many members */
+    /* A checkpoint may come early by this part of its batch. A full batch is just under a quarter
+     * of the largest window, so checkpoints would otherwise be half a window apart. */
+    EARLY_PART = 4,
 };
 
 static void insert(uint64_t lows[HS_TREE_LOWS], uint64_t position)
@@ -89,9 +92,9 @@ bool tree_pace_published(struct hs_core *c, struct stream *s, uint32_t len)
     if (!s->has_tickets) {
         bool begins_turn = t->window.state == TURN_HELD && t->published == t->window.bytes_from;
         t->published += len + HS_RUN_COST;
+        uint64_t unmarked = t->published - t->published_at_mark[0];
         /* Always mark the first batch in a large window: its release needs a progress report. */
-        if (!begins_turn &&
-            t->published - t->published_at_mark[0] < hs_core_publish_window(c) / MARKS)
+        if (!begins_turn && unmarked + len / EARLY_PART < hs_core_publish_window(c) / MARKS)
             return false;
         memmove(t->published_at_mark + 1, t->published_at_mark, (MARKS - 1) * sizeof(t->published));
         t->published_at_mark[0] = t->published;

@@ -68,6 +68,27 @@ START_TEST(a_batch_becomes_runs_of_bounded_length)
 }
 END_TEST
 
+/* A batch has five messages of `len` bytes, and a quarter of the window is 256 KiB. */
+static const struct {
+    uint32_t len, batches_n;
+} SPACINGS[] = {{52000, 1}, {43000, 1}, {40000, 2}, {25000, 2}, {22000, 3}};
+
+START_TEST(a_batch_that_almost_completes_a_quarter_of_the_window_is_a_checkpoint)
+{
+    uint8_t *small = s.acts.bytes;
+
+    s.acts.bytes = run_frame;
+    s.acts.bytes_max = sizeof(run_frame);
+    publish(1, 10);
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH_WAITS, .epoch = MESSAGE});
+    ck_assert_uint_eq(hs_core_publish_window(s.core), WINDOW_MAX);
+    for (uint32_t i = 0; i < 4; i++)
+        publish(5, SPACINGS[_i].len);
+    s.acts.bytes = small;
+    ck_assert_uint_eq(own()->marks[0] - own()->marks[1], 5 * (uint64_t)SPACINGS[_i].batches_n);
+}
+END_TEST
+
 /* Before and after another node has asked for the first message. */
 START_TEST(an_earlier_process_with_a_later_clock_is_outbid)
 {
@@ -210,6 +231,8 @@ int main(void)
     tcase_add_checked_fixture(t, setup, teardown);
     tcase_add_test(t, a_node_that_never_hears_of_a_message_sends_no_tree_frame);
     tcase_add_test(t, a_batch_becomes_runs_of_bounded_length);
+    tcase_add_loop_test(t, a_batch_that_almost_completes_a_quarter_of_the_window_is_a_checkpoint, 0,
+                        sizeof(SPACINGS) / sizeof(SPACINGS[0]));
     tcase_add_loop_test(t, an_earlier_process_with_a_later_clock_is_outbid, 0, 2);
     tcase_add_test(t, the_publisher_waits_for_a_single_straggler_only_briefly);
     tcase_add_test(t, a_stalled_child_does_not_hold_the_publisher_for_its_subtree);
