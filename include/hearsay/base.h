@@ -168,8 +168,9 @@ void hs_free(void *p);
 void hs_forget(void *p, size_t n);
 /* Returns this thread's free heap memory to the kernel. Takes several microseconds. */
 void hs_forget_freed(void);
-/* Asks for huge pages in a part of hs_reserve() that is about to be filled. */
-void hs_prefer_huge_pages(void *p, size_t n);
+/* Makes the whole pages among n bytes resident, which is cheaper than a page fault for each. Keeps
+ * their contents. Does nothing before Linux 5.14. */
+void hs_prefault(void *p, size_t n);
 
 /* buckets[i] counts the values in (2^(i-1), 2^i], and the last bucket also counts all larger
  * values. Not thread-safe: other threads read a copy. */

@@ -162,11 +162,11 @@ void hs_free(void *p)
     give_back(&b);
 }
 
-void hs_prefer_huge_pages(void *p, size_t n)
+void hs_prefault(void *p, size_t n)
 {
     uintptr_t page = (uintptr_t)sysconf(_SC_PAGESIZE);
     uintptr_t from = ((uintptr_t)p + page - 1) / page * page, to = ((uintptr_t)p + n) / page * page;
 
     if (from < to)
-        madvise((void *)from, to - from, MADV_HUGEPAGE);
+        madvise((void *)from, to - from, MADV_POPULATE_WRITE);
 }

@@ -77,7 +77,6 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     o->followed = conf->followed;
     o->shutdown = conf->shutdown;
     o->shutdown_ctx = conf->shutdown_ctx;
-    o->runs.size = (size_t)conf->core.repair_mib * HS_FRAME_FLOOR;
     o->missed = conf->missed;
     o->missed_ctx = conf->missed_ctx;
     hs_conf_copy(&o->conf, &conf->conf);

@@ -99,9 +99,9 @@ uint64_t owner_caches_out(const struct owner_caches *p);
 
 struct owner_runs {
     struct hs_chunk blocks[HS_REPAIR_MIB + HS_LENT_BLOCKS_MAX];
-    size_t size;        /* bytes in the buffer, excluding spare blocks */
-    uint32_t store_off; /* destination offset of the last HS_ACT_STORE */
-    bool is_store_due, has_huge_pages;
+    uint32_t touched_off; /* the end of the highest batch that was ever stored */
+    uint32_t store_off;   /* destination offset of the last HS_ACT_STORE */
+    bool is_store_due;
 };
 
 /* Copies a received batch to the repair buffer. True if the frame went back to its reactor. */

@@ -12,7 +12,7 @@
 
 enum {
     DELEGATED_MIN = 8 * 1024, /* smaller batches are cheaper to copy on the owner thread */
-    BUSY_BYTES = 256 * 1024,  /* block fill level from which huge pages pay off */
+    PREFAULT_MIN = 16 * 1024, /* a smaller batch has too few pages to repay a system call */
 };
 
 /* Lends the block that contains this offset. Returns NULL if too many blocks are lent. */
@@ -53,6 +53,17 @@ bool owner_runs_borrow(struct hs_owner *o, uint32_t off, struct hs_out *out)
     return owner_chunks_copy(&o->chunks, hs_core_runs(o->core) + off, out);
 }
 
+/* The core fills the lowest free block, so only a batch beyond all earlier batches needs new pages.
+ * Huge pages would clear up to 2 MiB that a healthy cluster never uses. */
+static void prefault(struct hs_owner *o, uint32_t off, uint32_t len)
+{
+    if (off + len <= o->runs.touched_off)
+        return;
+    o->runs.touched_off = off + len;
+    if (len >= PREFAULT_MIN)
+        hs_prefault(hs_core_runs(o->core) + off, len);
+}
+
 /* With one reactor, the reactor does the copy: its queue is ordered, so the copy precedes any send.
  * Several reactors would have to wait for each other, so the owner thread copies instead. */
 bool owner_runs_store(struct hs_owner *o, const struct hs_in *in)
@@ -65,10 +76,7 @@ bool owner_runs_store(struct hs_owner *o, const struct hs_in *in)
                          .dial = (uint32_t)(in->view.frame - (const uint8_t *)in->frame)};
 
     o->runs.is_store_due = false;
-    if (!o->runs.has_huge_pages && out.off + out.len > BUSY_BYTES) {
-        o->runs.has_huge_pages = true;
-        hs_prefer_huge_pages(hs_core_runs(o->core), o->runs.size);
-    }
+    prefault(o, off, out.len);
     out.chunk = o->ports_n == 1 && out.len >= DELEGATED_MIN ? lend(o, off) : NULL;
     if (out.chunk != NULL && owner_port_push(&o->ports[0], &out)) {
         out.chunk->refs++;

@@ -1,0 +1,80 @@
+/* A received batch reaches the repair buffer, whose new pages are made resident in one call. */
+#include "owner_world.h"
+
+#include <sys/mman.h>
+#include <sys/prctl.h>
+
+enum { SMALL = 1000, LARGE = 256 * 1024 };
+
+static uint8_t frame[LARGE];
+
+static bool store(uint32_t off, uint32_t len)
+{
+    struct hs_in in = {.frame = (void *)frame, .view = {.frame = frame, .len = len}};
+
+    owner->runs.store_off = off;
+    return owner_runs_store(owner, &in);
+}
+
+static bool is_resident(uint8_t *p)
+{
+    uint8_t state = 0;
+
+    ck_assert_int_eq(mincore(p - (uintptr_t)p % (uintptr_t)sysconf(_SC_PAGESIZE), 1, &state), 0);
+    return (state & 1) != 0;
+}
+
+/* Old kernels refuse the request, and qemu ignores it. */
+static bool can_populate(void)
+{
+    uint8_t *p = mmap(NULL, 1, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    bool can = madvise(p, 1, MADV_POPULATE_WRITE) == 0 && is_resident(p);
+
+    munmap(p, 1);
+    return can;
+}
+
+START_TEST(the_owner_copies_a_small_batch)
+{
+    memset(frame, 7, SMALL);
+    ck_assert(!store(100, SMALL));
+    ck_assert_mem_eq(runs + 100, frame, SMALL);
+}
+END_TEST
+
+START_TEST(the_reactor_copies_a_large_batch_into_resident_pages)
+{
+    struct hs_out out;
+
+    ck_assert(!is_resident(runs + LARGE + LARGE / 2));
+    ck_assert(store(LARGE, LARGE));
+    ck_assert(is_resident(runs + LARGE + LARGE / 2) == can_populate());
+    ck_assert(!is_resident(runs + (size_t)2 * LARGE + LARGE / 2));
+    ck_assert(hs_out_ring_pop(&out_ring, &out));
+    ck_assert_int_eq(out.kind, HS_OUT_COPY);
+    ck_assert_ptr_eq(out.chunk->bytes + out.off, runs + LARGE);
+}
+END_TEST
+
+/* The lower part was never filled here, so a second call would make it resident. */
+START_TEST(a_batch_below_an_earlier_batch_costs_no_system_call)
+{
+    ck_assert(store(2 * LARGE, LARGE));
+    ck_assert(store(LARGE, LARGE));
+    ck_assert(!is_resident(runs + LARGE + LARGE / 2));
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("owner runs");
+    TCase *tc = tcase_create("runs");
+
+    prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0); /* a huge page would make the whole buffer resident */
+    tcase_add_checked_fixture(tc, setup, teardown);
+    tcase_add_test(tc, the_owner_copies_a_small_batch);
+    tcase_add_test(tc, the_reactor_copies_a_large_batch_into_resident_pages);
+    tcase_add_test(tc, a_batch_below_an_earlier_batch_costs_no_system_call);
+    suite_add_tcase(s, tc);
+    return hs_test_main(s);
+}
