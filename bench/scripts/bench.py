@@ -2,17 +2,15 @@
 """Measures hearsayd beside Redis and Valkey with hearsay-bench.
 
     report [CASE...]   measures and rewrites the table of docs/reference/performance.md; with
-                       case names, the other rows come from the previous report
+                       case names, the other rows stay as they are
     compare [CASE...]  prints a longer table, with the owner thread and an echo server as baseline
     scaling [PEERS]    prints throughput against the number of reactors, on this machine's cores
     grow [PEERS...]    prints cost against the number of peers
 
-The first round runs every server. Later rounds alternate between hearsayd and the best peer of the
-case, or with --all-peers run every server again. The table is saved after every round of a
-case, so an interrupted report keeps its results.
+Every round of a case runs each server once, so the servers alternate. The table is saved after
+every round of a case, so an interrupted report keeps its results.
 """
 import argparse
-import json
 import os
 import pathlib
 import re
@@ -24,13 +22,14 @@ from typing import Callable, NamedTuple, Sequence
 
 import bench_runs
 from bench_runs import BUILD, CORES, ECHO, HEARSAYD, ROOT, Failure, Load, Server
-from bench_table import (Measure, Rounds, best_peer, caveats, keep_unmeasured, row, spread, table,
-                         values)
+from bench_table import (Measure, Rounds, caveats, has_same_columns, keep_unmeasured, row, short,
+                         spread, table, values)
 
 PEER_PROGRAMS = ("redis-server", f"{ROOT}/peers/redis-8.8/redis-server",
                  f"{ROOT}/peers/valkey-9.1/valkey-server")
 BEGIN, END = "<!-- measured -->", "<!-- end -->"
 LARGEST = 9950  # peers whose two links fit under 20,000 descriptors, the usual hard limit
+BUSY_CORES = 0.2  # less foreign load is within the error of the kernel's accounting
 REACTORS = (1, 2, 3, 4, 6, 8, 12, 16)
 
 
@@ -66,8 +65,7 @@ class Case(NamedTuple):
     name: str
     title: str
     load: Load | Broadcast | None  # None: idle members of real clusters
-    measures: tuple[Measure, ...]  # the first one decides which peer is the best
-    is_repeated: bool = True
+    measures: tuple[Measure, ...]
 
 
 class Sizes(NamedTuple):
@@ -81,7 +79,7 @@ class Sizes(NamedTuple):
     members: int = 60
     settle_s: float = 25  # longer than a node timeout
     watch_s: float = 15
-    broadcast: Broadcast = Broadcast(100, 20000, 10)
+    broadcast: Broadcast = Broadcast(100, 12000, 10)
 
 
 MOMENT = ("--warmup", "100ms", "--duration", "200ms")
@@ -111,8 +109,7 @@ def all_cases(s: Sizes) -> list[Case]:
         Case("mesh", f"Normal heartbeat rate, {large:,} hearsayd peers",
              Load("steady", large, ("--peer-type", "hearsayd", *s.heartbeats), s.timeout_ms),
              (CORE._replace(baseline="none"), detail(PEAK, "none"),
-              detail(JOINED._replace(title="time to learn all peers, s"), "none")),
-             is_repeated=False),
+              detail(JOINED._replace(title="time to learn all peers, s"), "none"))),
         Case("publish", f"PUBLISH flood, {fanout:,} peers",
              Load("publish", fanout, ("--full-rate", *s.publish), 2000),
              (TAIL, CPU._replace(title="CPU per delivery, µs"))),
@@ -126,11 +123,10 @@ def all_cases(s: Sizes) -> list[Case]:
         Case("idle", f"Idle member among {s.members} real nodes", None,
              (Measure("private memory, MB", reported("private_mb")),
               detail(Measure("wake-ups per second", reported("wakes_per_s"))),
-              Measure("CPU, ms per second", reported("cpu_ms_per_s"))), is_repeated=False),
+              Measure("CPU, ms per second", reported("cpu_ms_per_s")))),
         *(Case(word.lower(), f"`CLUSTER {word}`, {shards:,} peers",
                Load("topology", shards, ("--command", word, *s.brief), s.timeout_ms),
-               (CPU._replace(title="CPU per reply, µs", is_on_page=word == "SLOTS"),),
-               is_repeated=False)
+               (CPU._replace(title="CPU per reply, µs", is_on_page=word == "SLOTS"),))
           for word in ("SLOTS", "SHARDS", "NODES"))]
 
 
@@ -150,30 +146,20 @@ def machine() -> str:
 class Results:
     """The rounds of all cases so far."""
 
-    def __init__(self, peers: Sequence[Server], sizes: Sizes, log: pathlib.Path,
-                 repeats_all: bool = False) -> None:
-        self.peers, self.sizes, self.log, self.repeats_all = peers, sizes, log, repeats_all
+    def __init__(self, peers: Sequence[Server], sizes: Sizes, log: pathlib.Path) -> None:
+        self.peers, self.sizes, self.log = peers, sizes, log
         self.names = [peer.name for peer in peers]
         self.rounds: dict[str, Rounds] = {}
         self.failures: dict[str, dict[str, str]] = {}
-        self.took_s: dict[tuple[str, str], float] = {}
+        self.foreign_cores: dict[str, list[float]] = {}  # per case and round
 
     def servers(self, case: Case) -> list[Server]:
         """Who runs in the next round of the case."""
-        first = {name: runs[:1] for name, runs in self.rounds.get(case.name, {}).items()}
         failed = self.failures.get(case.name, {})
         baselines = {measure.baseline for measure in case.measures}
-        best = best_peer(case.measures[0], first, self.names) if "peers" in baselines else None
-        peers = [p for p in self.peers
-                 if "peers" in baselines and (self.repeats_all or best in (None, p.name))]
+        peers = self.peers if "peers" in baselines else []
         servers = [HEARSAYD, *peers, *([ECHO] if "echo" in baselines else [])]
         return [server for server in servers if server.name not in failed]
-
-    def expected_s(self, case: Case) -> float:
-        """How long the next round will take, or a guess before the first round."""
-        first = self.sizes.settle_s + self.sizes.watch_s if case.load is None else 0
-        return first + sum(self.took_s.get((case.name, server.name), 4 / self.sizes.divisor)
-                           for server in self.servers(case))
 
     def measure(self, case: Case, group: list[Server]) -> list[bench_runs.Figures]:
         s = self.sizes
@@ -185,8 +171,8 @@ class Results:
 
     def run_round(self, case: Case) -> None:
         servers = self.servers(case)
+        began, foreign_s = time.monotonic(), bench_runs.foreign_cpu_s()
         for group in [servers] if case.load is None else [[server] for server in servers]:
-            began = time.monotonic()
             try:
                 runs = self.measure(case, group)
             except (Failure, OSError) as e:
@@ -194,7 +180,16 @@ class Results:
                 continue
             for server, figures in zip(group, runs):
                 self.rounds.setdefault(case.name, {}).setdefault(server.name, []).append(figures)
-                self.took_s[case.name, server.name] = time.monotonic() - began
+        self.foreign_cores.setdefault(case.name, []).append(
+            (bench_runs.foreign_cpu_s() - foreign_s) / (time.monotonic() - began))
+
+    def notes(self, case: Case) -> list[str]:
+        found = [f"{server} failed: {why.rstrip('.')}"
+                 for server, why in self.failures.get(case.name, {}).items()]
+        foreign = self.foreign_cores.get(case.name, [0])
+        if max(foreign) >= BUSY_CORES:
+            found.append(f"other processes used up to {short(max(foreign))} cores in a round")
+        return found + caveats(self.rounds.get(case.name, {}))
 
     def text(self, cases: Sequence[Case]) -> str:
         rows, notes = [], []
@@ -204,26 +199,15 @@ class Results:
             title = f"{case.title} ({runs_n} round{'' if runs_n == 1 else 's'})"
             rows += [["" if i else title, *row(measure, rounds, self.names)]
                      for i, measure in enumerate(case.measures)]
-            failed = [f"{server} failed: {why}"
-                      for server, why in self.failures.get(case.name, {}).items()]
-            notes += [f"- {case.title}: {note}." for note in failed + caveats(rounds)]
+            notes += [f"- {case.title}: {note}." for note in self.notes(case)]
         head = ["case", "measure", "hearsayd", *self.names, "ratio"]
         return "\n\n".join(filter(None, [machine(), table(head, rows), "\n".join(notes)]))
 
 
-def schedule(cases: Sequence[Case], rounds_n: int) -> list[Case]:
-    """One entry per round, with the most important first, because the time may run out."""
-    repeated = [case for case in cases if case.is_repeated]
-    single = [case for case in cases if not case.is_repeated]
-    return [*repeated, *(case for case in single if case.load is None),
-            *repeated * min(rounds_n - 1, 1), *(case for case in single if case.load is not None),
-            *repeated * (rounds_n - 2)]
-
-
 def write_page(page: pathlib.Path, text: str) -> None:
     head, _, rest = page.read_text().partition(BEGIN)
-    text = keep_unmeasured(text, rest)
-    page.write_text(f"{head}{BEGIN}\n\n{text}\n\n{END}{rest.partition(END)[2]}")
+    old, _, tail = rest.partition(END)
+    page.write_text(f"{head}{BEGIN}\n\n{keep_unmeasured(text, old)}\n\n{END}{tail}")
 
 
 def report(args: argparse.Namespace, results: Results) -> None:
@@ -231,23 +215,20 @@ def report(args: argparse.Namespace, results: Results) -> None:
     chosen = [case for case in cases if case.name in args.names or not args.names]
     if set(args.names) - {case.name for case in cases}:
         sys.exit(f"bench.py: the cases are {', '.join(case.name for case in cases)}")
-    saved = results.log.with_name("bench-report.json")
-    if args.verb == "report" and args.names and saved.exists():
-        results.rounds = {name: rounds for name, rounds in json.loads(saved.read_text()).items()
-                          if name not in args.names}
+    if args.verb == "report" and args.names and not has_same_columns(results.text(cases),
+                                                                     args.page.read_text()):
+        sys.exit(f"bench.py: the table in {args.page} has other servers. "
+                 "Report all cases, or print the chosen cases with compare.")
     began = time.monotonic()
     try:
-        for case in schedule(chosen, args.rounds):
-            if time.monotonic() - began + results.expected_s(case) > args.seconds:
-                print(f"No time for a round of {case.name}", flush=True)
-                continue
-            results.run_round(case)
-            if args.verb == "report":
-                saved.write_text(json.dumps(results.rounds))
-                write_page(args.page, results.text(cases))
-            print(f"{time.monotonic() - began:5.0f} s  {case.name}", flush=True)
+        for case in chosen:
+            for _ in range(args.rounds):
+                results.run_round(case)
+                if args.verb == "report":
+                    write_page(args.page, results.text(cases))
+                print(f"{time.monotonic() - began:5.0f} s  {case.name}", flush=True)
     finally:
-        print(results.text(cases if args.verb == "report" else chosen))
+        print(results.text(chosen))
 
 
 def grow(sizes: Sequence[int], results: Results) -> None:
@@ -298,13 +279,10 @@ def main() -> None:
     parser.add_argument("--peer", action="append", metavar="PROGRAM", help="a server to compare "
                         "with (default: redis-server, and Redis 8.8 and Valkey 9.1 in peers/)")
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--seconds", type=float, default=720,
-                        help="start no round that would end later (default 720)")
     parser.add_argument("--members", type=int, default=Sizes().members,
                         help="size of the idle clusters (default %(default)s)")
     parser.add_argument("--nodes", type=int, default=Sizes().broadcast.nodes,
                         help="size of the broadcast case's cluster (default %(default)s)")
-    parser.add_argument("--all-peers", action="store_true", help="run every server in every round")
     parser.add_argument("--alone", action="store_true", help="run no other server than hearsayd")
     parser.add_argument("--page", type=pathlib.Path, default=ROOT / "docs/reference/performance.md")
     parser.add_argument("--log", type=pathlib.Path, default=BUILD / "bench-all.log")
@@ -323,7 +301,7 @@ def main() -> None:
     programs = [] if args.verb == "scaling" or args.alone else args.peer or PEER_PROGRAMS
     sizes = Sizes(members=args.members, broadcast=Sizes().broadcast._replace(nodes=args.nodes))
     results = Results([bench_runs.peer_server(program) for program in programs],
-                      TINY if args.tiny else sizes, args.log, args.all_peers)
+                      TINY if args.tiny else sizes, args.log)
     if args.verb == "scaling":
         scaling(int(args.names[0]) if args.names else 1000, args.rounds, results)
     elif args.verb == "grow":

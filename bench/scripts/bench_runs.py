@@ -177,6 +177,13 @@ def activity(nodes: list[Node]) -> tuple[float, float, float]:
             sum(int((task / "schedstat").read_text().split()[0]) for task in tasks) / 1e6)
 
 
+def foreign_cpu_s() -> float:
+    """The machine's CPU time, without that of this process and its finished children."""
+    user, nice, system, _, _, irq, softirq = map(
+        int, pathlib.Path("/proc/stat").read_text().split()[1:8])
+    return (user + nice + system + irq + softirq) / os.sysconf("SC_CLK_TCK") - sum(os.times()[:4])
+
+
 def loopback_bytes() -> float:
     return field(pathlib.Path("/proc/net/dev").read_text(), r"\s*lo")
 
@@ -208,7 +215,7 @@ def measure_broadcast(server: Server, size: int, messages: int, settle_s: float,
             figures[f"cpu_us_{length}"] = 1000 * (activity(nodes)[2] - cpu_ms) / receipts
             figures[f"copies_{length}"] = wire / receipts / length
         # With several publishers, a node's count would include what it relays for the others.
-        timed, before = max(3 * messages // 200, 2), sent()
+        timed, before = max(messages // 40, 2), sent()
         run = publish(f"--publishers 1 --subscribers {size} --rate 20 --payload 100 "
                       f"--messages {timed}")
         figures.update(median_ms=run["reach_all_p50_us"] / 1000,

@@ -23,14 +23,38 @@ def table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
                       *("| " + " | ".join(row) + " |" for row in rows)])
 
 
-def keep_unmeasured(text: str, old: str) -> str:
-    """Takes the rows of each case without a round from an older table with the same columns."""
+def has_same_columns(text: str, old: str) -> bool:
     head = r"(?m)^\| case .*"
-    case = r"(?m)^\| (\S[^|]*) \((\d+) rounds?\).*(?:\n\|  \|.*)*"
-    if re.findall(head, text) != re.findall(head, old):
+    return re.findall(head, text) == re.findall(head, old)
+
+
+def notes_of(title: str, report: str) -> list[str]:
+    return re.findall(rf"(?m)^- {re.escape(title)}: .*", report)
+
+
+def kept_notes(title: str, text: str, old: str) -> list[str]:
+    """A case's older notes. They name the case's machine if the new report names another."""
+    notes, start = notes_of(title, old), f"- {title}: measured on "
+    machine = old.strip().splitlines()[0]
+    if not text.startswith(machine) and not any(note.startswith(start) for note in notes):
+        notes.append(start + machine)
+    return notes
+
+
+def keep_unmeasured(text: str, old: str) -> str:
+    """Takes the rows and notes of each case without a round from an older report."""
+    if not has_same_columns(text, old):
         return text
-    rows = {found[1]: found[0] for found in re.finditer(case, old)}
-    return re.sub(case, lambda m: rows.get(m[1], m[0]) if m[2] == "0" else m[0], text)
+    case = r"(?m)^\| (\S[^|]*) \((\d+) rounds?\).*(?:\n\|  \|.*)*"
+    rows = {found[1]: found[0] for found in re.finditer(case, old) if found[2] != "0"}
+    notes = []
+    for title, rounds_n in re.findall(case, text):
+        notes += notes_of(title, text)
+        if rounds_n == "0" and title in rows:
+            notes += kept_notes(title, text, old)
+    merged = re.sub(case, lambda m: rows.get(m[1], m[0]) if m[2] == "0" else m[0],
+                    text.partition("\n\n- ")[0])
+    return "\n\n".join(filter(None, [merged, "\n".join(notes)]))
 
 
 def short(value: float) -> str:
@@ -68,17 +92,15 @@ def row(measure: Measure, rounds: Rounds, peers: Sequence[str]) -> list[str]:
     other = {"peers": best_peer(measure, rounds, peers), "echo": ECHO.name,
              "none": None}[measure.baseline]
     theirs = values(measure, rounds, other) if other else []
-    # A peer that is best in this row, but not in the case's first row, ran only in the first round.
-    divisors = theirs * len(ours) if len(theirs) == 1 else theirs
-    ratios = [a / b for a, b in zip(ours, divisors) if b > 0]
-    cells = [median(values(measure, rounds, peer)) if measure.baseline == "peers" else ""
+    ratios = [a / b for a, b in zip(ours, theirs) if b > 0]
+    cells = [spread(values(measure, rounds, peer)) if measure.baseline == "peers" else ""
              for peer in peers]
     if other in peers and len(peers) > 1:
         cells[peers.index(other)] = f"**{cells[peers.index(other)]}**"
     title = measure.title
     if measure.baseline == "echo":
         title += f", beside an echo server's {median(theirs)}"
-    return [title, median(ours), *cells, "" if measure.baseline == "none" else spread(ratios)]
+    return [title, spread(ours), *cells, "" if measure.baseline == "none" else spread(ratios)]
 
 
 def caveats(rounds: Rounds) -> list[str]:

@@ -21,16 +21,13 @@ def runs(name, *values):
 
 class Rows(unittest.TestCase):
     def test_the_ratio_is_to_the_best_peer_of_each_row_round_by_round(self):
-        rounds = {"hearsayd": runs("cpu_us_each", 1, 3, 2), "A": runs("cpu_us_each", 40),
+        rounds = {"hearsayd": runs("cpu_us_each", 1, 3, 2), "A": runs("cpu_us_each", 40, 30, 50),
                   "B": runs("cpu_us_each", 10, 20, 10)}
         self.assertEqual(bench_table.row(bench.CPU, rounds, ["A", "B"])[1:],
-                         ["2.0", "40", "**10**", "0.15 (0.10 to 0.20)"])
+                         ["2.0 (1.0 to 3.0)", "40 (30 to 50)", "**10 (10 to 20)**",
+                          "0.15 (0.10 to 0.20)"])
         rates = {"A": runs("rate_per_s", 40), "B": runs("rate_per_s", 10)}
         self.assertEqual(bench_table.best_peer(bench.RATE, rates, ["A", "B"]), "A")
-
-    def test_a_peer_with_one_round_is_compared_with_all_of_ours(self):
-        rounds = {"hearsayd": runs("cpu_us_each", 1, 3, 4), "A": runs("cpu_us_each", 10)}
-        self.assertEqual(bench_table.row(bench.CPU, rounds, ["A"])[3], "0.30 (0.10 to 0.40)")
 
     def test_values_have_two_significant_digits(self):
         self.assertEqual([bench_table.short(v) for v in (0, 0.0359, 1.04, 9.96, 297, 169000)],
@@ -43,15 +40,35 @@ class Rows(unittest.TestCase):
         self.assertEqual(titles[1:],
                          [m.title for case in bench.page_cases(bench.TINY) for m in case.measures])
 
-    def test_later_rounds_run_only_the_best_peer(self):
+    def test_every_round_runs_every_server_that_has_not_failed(self):
         results = bench.Results([Server("A", "a"), Server("B", "b")], bench.TINY, None)
         flood = bench.all_cases(bench.TINY)[0]
+        results.rounds[flood.name] = {"A": runs("cpu_us_each", 9), "B": runs("cpu_us_each", 8)}
         self.assertEqual([s.name for s in results.servers(flood)],
                          ["hearsayd", "A", "B", "echo server"])
-        results.rounds[flood.name] = {"A": runs("cpu_us_each", 9), "B": runs("cpu_us_each", 8)}
+        results.failures[flood.name] = {"A": "it exited"}
         self.assertEqual([s.name for s in results.servers(flood)], ["hearsayd", "B", "echo server"])
-        results.repeats_all = True
-        self.assertIn("A", [s.name for s in results.servers(flood)])
+
+    def test_a_remeasured_case_replaces_only_its_own_rows_and_notes(self):
+        flood, other = (case._replace(measures=(bench.CPU,))
+                        for case in bench.page_cases(bench.TINY)[:2])
+
+        def report(cost, foreign_cores, *measured):
+            results = bench.Results([], bench.TINY, None)
+            for case in measured:
+                results.rounds[case.name] = {"hearsayd": runs("cpu_us_each", cost)}
+                results.foreign_cores[case.name] = [0, foreign_cores]
+            return results.text([flood, other])
+
+        old, new = report(11, 1.5, flood, other), report(22, 0.1, flood)
+        lines = bench_table.keep_unmeasured(new, old).splitlines()
+        self.assertEqual([line.split(" | ")[2] for line in lines[4:6]], ["22", "11"])
+        self.assertEqual(lines[6:],
+                         ["", f"- {other.title}: other processes used up to 1.5 cores in a round."])
+        moved = bench_table.keep_unmeasured(new, old.replace(bench.machine(), "Another machine."))
+        self.assertEqual(moved.splitlines(),
+                         [*lines, f"- {other.title}: measured on Another machine."])
+        self.assertEqual(bench_table.keep_unmeasured(new, moved), moved)
 
     def test_skipped_gossip_and_wrong_replies_are_noted(self):
         run = {"entries_to_target_per_s": 100, "measured_s": 2, "entries_examined": 200}
@@ -93,7 +110,6 @@ class Program(unittest.TestCase):
         self.assertNotIn("-", kept)
         self.assertEqual(self.ours()[-1], "-")
 
-        self.page.with_name("bench-report.json").unlink()  # as in a fresh clone
         subprocess.run([*self.command, "report", *(case.name for case in others)], check=True,
                        stdout=subprocess.DEVNULL, timeout=250)
         text = self.page.read_text()
@@ -101,6 +117,20 @@ class Program(unittest.TestCase):
         self.assertRegex(text, r"(?s)\Abefore\n.*\nafter\n\Z")
         for missing in ("| - |", "failed"):
             self.assertNotIn(missing, text)
+
+    def test_a_case_has_three_rounds_and_needs_a_table_of_the_same_servers(self):
+        command = [word for word in self.command if word not in ("--rounds", "1")]
+        done = subprocess.run([*command, "report", "slots"], capture_output=True, text=True,
+                              timeout=60, check=False)
+        self.assertIn("has other servers", done.stderr)
+        self.assertIn("\nold\n", self.page.read_text())
+
+        empty = bench.Results([bench.bench_runs.peer_server("redis-server")], bench.TINY, None)
+        bench.write_page(self.page, empty.text(bench.page_cases(bench.TINY)))
+        subprocess.run([*command, "report", "slots"], check=True, stdout=subprocess.DEVNULL,
+                       timeout=120)
+        self.assertRegex(self.page.read_text(),
+                         r"SLOTS.*\(3 rounds\) \|[^|]*(\| \S+ \(\S+ to \S+\) ){3}\|")
 
     def test_the_echo_server_is_timed_at_the_heartbeat_rate(self):
         case = next(case for case in bench.all_cases(bench.TINY) if case.name == "heartbeats")
