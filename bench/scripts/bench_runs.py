@@ -147,6 +147,8 @@ def measure(server: Server, load: Load, log: pathlib.Path, options: Sequence[str
                  "echo" if server == ECHO else load.mode, "--peers", str(load.peers),
                  "--node-timeout", str(load.timeout_ms), "--form-timeout", "40s", *load.options]
         figures = run_tool(server, words, load.tool_cores, log)
+        if load.mode != "steady" and figures["rate_per_s"] == 0:  # its cost would read as 0
+            raise Failure("no request was completed during the measurement")
         if server == HEARSAYD:
             figures["entries_examined"] = field(call(node.port, "INFO hearsay"),
                                                 "core_gossip_entries")

@@ -6,6 +6,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import unittest.mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "tests"), str(ROOT / "bench/scripts")]
@@ -131,6 +132,15 @@ class Program(unittest.TestCase):
                        timeout=120)
         self.assertRegex(self.page.read_text(),
                          r"SLOTS.*\(3 rounds\) \|[^|]*(\| \S+ \(\S+ to \S+\) ){3}\|")
+
+    def test_a_flood_without_a_reply_is_a_failure_and_not_a_cost_of_zero(self):
+        flood = bench.all_cases(bench.TINY)[0]
+        results = bench.Results([], bench.TINY, self.page.with_name("log"))
+        with unittest.mock.patch("bench_runs.run_tool",
+                                 return_value={"rate_per_s": 0, "cpu_us_each": 0}):
+            results.run_round(flood)
+        self.assertEqual(results.rounds, {})
+        self.assertIn("hearsayd failed: no request was completed", results.text([flood]))
 
     def test_the_echo_server_is_timed_at_the_heartbeat_rate(self):
         case = next(case for case in bench.all_cases(bench.TINY) if case.name == "heartbeats")
