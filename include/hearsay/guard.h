@@ -244,6 +244,7 @@ enum hs_guard_doubt_flag {
     HS_GUARD_DOUBT_ROLE = 4,  /* the server does not list this replica under its master */
     HS_GUARD_DOUBT_SLOTS = 8, /* this master's slots are older at a replica, or newer at a voter */
     HS_GUARD_DOUBT_MIGRATION = 16, /* the server migrates a slot to or from the node */
+    HS_GUARD_DOUBT_REPLICAS = 32,  /* it lists a replica of this master that the view lacks */
 };
 
 /* Where a server's CLUSTER NODES differs from the view in a way that matters to an election. A

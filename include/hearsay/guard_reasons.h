@@ -70,6 +70,9 @@ enum hs_guard_severity {
     X(UNACCOUNTED, "replica-unaccounted", "data", LEAVE, WARNING, false, \
       "a replica that is silent or has restarted may have confirmed writes that the others lack", \
       "Start the servers that are down") \
+    X(UNKNOWN, "replica-unknown", "data", LEAVE, WARNING, false, \
+      "a replica outside the shard confirms writes, which the shard's replicas may lack", \
+      "Read the master's INFO replication, and disconnect that replica") \
     X(LATE, "replica-late", "data", LEAVE, WARNING, false, \
       "a replica that may have more data is still busy", "") \
     X(NO_MEMORY, "replica-maxmemory", "stand-in", LEAVE, WARNING, false, \
@@ -94,9 +97,9 @@ enum hs_guard_severity {
     X(NO_DISK, "replica-persistence", "stand-in", WAIT, WARNING, false, \
       "the replica has less persistence than its master", \
       "Give the replica the master's appendonly and save") \
-    X(UNKNOWN, "replica-unknown", "data", WAIT, NOTICE, false, \
-      "a replica outside the cluster confirms writes, which the shard's replicas may lack", \
-      "Read the master's INFO replication, and disconnect that replica or count it in WAIT") \
+    X(UNREAD, "replica-unread", "data", WAIT, NOTICE, false, \
+      "a server that guards cannot read may have become a replica", \
+      "Give every master slots, or use monitor mode with a login on every server") \
     X(VERSION, "replica-version", "stand-in", WAIT, NOTICE, false, \
       "the replica runs another version than its master", "Finish the upgrade") \
     X(MODULES, "replica-modules", "stand-in", WAIT, NOTICE, false, \

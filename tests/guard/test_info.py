@@ -126,7 +126,7 @@ class State(Claims):
         replica.call("BGSAVE")
         cluster.wait(lambda: cluster.events("+guard-replaced"), 10, "the master is replaced")
 
-    def test_an_unknown_replica_that_confirms_writes_causes_a_wait(self):
+    def test_an_unknown_replica_that_confirms_writes_leaves_the_shard_to_the_servers(self):
         cluster = Guarded(self, timeout_ms=CALM_MS, conf=SAVES).start()
         master = cluster.masters[0]
         with master.connect() as outsider:
@@ -134,11 +134,12 @@ class State(Claims):
 
             def is_foretold():
                 outsider.sendall(b"REPLCONF ACK 1\r\n")
-                return all(any("outside the cluster" in line for line in guard.check("ok, but"))
+                return all(any("outside the shard" in line for line in guard.check("ok, but"))
                            for guard in cluster.guards)
-            cluster.wait(is_foretold, 30, "the guards announce a wait")
+            cluster.wait(is_foretold, 30, "the guards announce the hold")
             self.held(cluster, "replica-unknown")
-        cluster.wait(lambda: cluster.events("+guard-replaced"), 10, "the master is replaced")
+        cluster.wait(lambda: cluster.replicas[0].me().slots, 60, "the servers replace the master")
+        self.assertEqual(cluster.told(), 0)
 
     def test_acl_rules_are_compared_in_their_order(self):
         cluster = Guarded(self, timeout_ms=CALM_MS, conf=SAVES).start()

@@ -95,25 +95,6 @@ class Proofs(Claims):
         else:
             self.held(cluster, cluster.masters[0], "migrating", "operation")
 
-    def test_a_write_that_a_new_replica_confirmed_is_not_given_up(self):
-        cluster, spare = self.with_empty_master()
-        master, replica = cluster.shard(0)
-        master.call("CONFIG", "SET", "repl-diskless-sync", "no")
-        spare.call("CLUSTER", "REPLICATE", master.id)
-        cluster.wait(spare.in_sync, 10, "the new replica has synced")
-        if cluster.mode == "member":  # such guards log in to no master without slots
-            cluster.settle(3)  # one poll of the master, which counts its replicas
-        replica.pause()
-        master.call("CLIENT", "KILL", "TYPE", "replica")
-        with master.client() as client:
-            client.call("SET", cluster.key(0, "confirmed"), 1)
-            self.assertEqual(client.call("WAIT", 1, 10000), 1)
-        master.die()
-        replica.resume()
-        cluster.wait(lambda: cluster.events("+guard-held") + cluster.events("+guard-replaced"),
-                     10, "the guards decide")
-        self.assertEqual(replica.fields()["role"], "slave")
-
     def test_a_replica_without_its_masters_persistence_has_to_wait(self):
         cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE).start()
         cluster.replicas[0].call("CONFIG", "SET", "appendonly", "no")

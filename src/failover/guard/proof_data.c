@@ -168,6 +168,14 @@ static bool may_be_back(const struct promotion *p, const struct node *r)
             p->g->now - role->redialed_at < GUARD_SLOW_REPLY_MS);
 }
 
+/* A replica that refuses the guard is not away. A new replica may have connected after the master's
+ * last report, and a member guard does not log in to it before the next report. */
+static bool has_ceiling(const struct node *master, const struct node *r)
+{
+    bool is_new = master->report.info_at - r->changed_at < GUARD_LAG_MS && r->crashed_at == NEVER;
+    return r->replica.ceiling >= 0 && (r->contact == CONTACT_UP ? !r->report.is_denied : !is_new);
+}
+
 /* Whether another replica may have confirmed a write that the candidate lacks. Offsets can be
  * compared only after the master has stopped. */
 static enum hs_guard_hold judge_other_copy(const struct promotion *p, const struct node *r)
@@ -186,7 +194,7 @@ static enum hs_guard_hold judge_other_copy(const struct promotion *p, const stru
     /* The candidate has reached the offset of a fenced master, so no copy has more. */
     if (master->suspect.state == SUSPECT_REVOKED && master->suspect.fenced_offset >= 0)
         return HS_GUARD_FREE;
-    if (r->replica.ceiling < 0 || r->replica.ceiling > offset)
+    if (!has_ceiling(master, r) || r->replica.ceiling > offset)
         return HS_GUARD_UNACCOUNTED;
     return may_be_back(p, r) && !is_restarted(master) ? HS_GUARD_LATE : HS_GUARD_FREE;
 }
@@ -216,11 +224,10 @@ static enum hs_guard_hold judge_outsiders(const struct promotion *p)
     const struct hs_guard *g = p->g;
     int64_t began_at = p->master->suspect.began_at;
     for (const struct node *n = g->nodes; is_suspect(p->master) && n < g->nodes + g->nodes_n; n++) {
-        bool is_spare = guard_is_answering_spare(n);
-        if (!is_spare && !guard_is_polled_bystander(g, n))
+        if (n->report.is_denied || !(is_spare(n) || guard_is_polled_bystander(g, n)))
             continue;
-        if ((is_spare ? n->report.data_at : n->report.info_at) < began_at &&
-            g->now - began_at < (is_spare ? GUARD_SLOW_REPLY_MS : GUARD_REPLY_MS))
+        if ((is_spare(n) ? n->report.data_at : n->report.info_at) < began_at &&
+            g->now - began_at < (is_spare(n) ? GUARD_SLOW_REPLY_MS : GUARD_REPLY_MS))
             return HS_GUARD_LATE;
         if (!is_restarted(p->master) && is_ahead_in_stream(p, n))
             return HS_GUARD_AHEAD;
@@ -228,16 +235,31 @@ static enum hs_guard_hold judge_outsiders(const struct promotion *p)
     return HS_GUARD_FREE;
 }
 
+/* A server that guards cannot read may have joined the shard since the master's last report. The
+ * bus shows its role during the wait. The servers would elect that server, so the wait does not
+ * depend on the master's return. */
+enum hs_guard_hold guard_prove_known_roles(const struct promotion *p)
+{
+    const struct hs_guard *g = p->g;
+    const struct suspect *s = &p->master->suspect;
+    if (is_restarted(p->master) || s->is_displaced ||
+        (p->is_forecast ? p->is_host_lost : g->now - s->outage_at >= HS_GUARD_WAIT_MS))
+        return HS_GUARD_FREE;
+    for (const struct node *n = g->nodes; n < g->nodes + g->nodes_n; n++)
+        if ((is_spare(n) && n->report.is_denied) ||
+            (!p->is_forecast && n->report.listing_at >= s->began_at &&
+             (guard_doubts(g, n, p->master) & HS_GUARD_DOUBT_REPLICAS) != 0))
+            return HS_GUARD_UNREAD;
+    return HS_GUARD_FREE;
+}
+
 /* The master's count of acknowledgements may be newer than the view, or than a replica's report.
- * Every server that has followed its stream to the end accounts for one acknowledgement. An unknown
- * replica may have confirmed every write that the master reported. */
-enum hs_guard_hold guard_prove_known_replicas(const struct promotion *p)
+ * Every server that has followed its stream to the end accounts for one acknowledgement. Only the
+ * reports after a crash are recent enough for that count. */
+static bool has_unknown_replica(const struct promotion *p)
 {
     const struct hs_guard_info *m = &p->master->report.info;
     uint32_t known_n = 0, members_n = 0;
-    bool is_accounted = p->master->master.is_accounted;
-    if (is_accounted && m->attached_n <= m->confirming_n)
-        return HS_GUARD_FREE;
     for (const struct node *n = p->g->nodes; n < p->g->nodes + p->g->nodes_n; n++) {
         const struct hs_guard_info *i = &n->report.info;
         bool follows = i->is_replica && i->history == m->history;
@@ -246,10 +268,20 @@ enum hs_guard_hold guard_prove_known_replicas(const struct promotion *p)
         known_n += n->contact == CONTACT_UP && follows && i->offset > 0 &&
                    guard_has_true_offset(p->master, n) && !parted_early(p->master, n);
     }
-    if ((is_accounted || m->confirming_n <= known_n) && m->attached_n <= members_n)
-        return HS_GUARD_FREE;
-    bool is_behind = !p->is_forecast && p->replica->report.info.offset < m->offset;
-    return is_behind ? HS_GUARD_UNACCOUNTED : HS_GUARD_UNKNOWN;
+    return m->attached_n > members_n || (!p->is_forecast && m->confirming_n > known_n);
+}
+
+/* An unknown replica may have confirmed any write, also after the master's last report. No wait
+ * ends that doubt, so it stands while the master may return with such a write. */
+enum hs_guard_hold guard_prove_known_replicas(const struct promotion *p)
+{
+    const struct node *m = p->master;
+    bool is_unknown = has_unknown_replica(p);
+    if (is_unknown && guard_may_have_data(p))
+        return HS_GUARD_UNKNOWN;
+    int64_t confirmed = is_unknown ? m->report.info.offset : m->master.departed_offset;
+    bool is_behind = !p->is_forecast && p->replica->report.info.offset < confirmed;
+    return is_behind ? HS_GUARD_UNACCOUNTED : HS_GUARD_FREE;
 }
 
 enum hs_guard_hold guard_prove_data(const struct promotion *p)

@@ -8,19 +8,29 @@
  */
 #include "proofs.h"
 
-/* Whether the master may still return with its data within that time. A master whose host is lost
- * is not about to return, and an empty master has returned already. If another node has the
- * master's address, the replicas are about to copy that node. */
-static bool is_awaited(const struct promotion *p, int64_t ms)
+static bool has_exited(const struct promotion *p)
 {
     const struct node *m = p->master;
-    if (m->report.info.health.is_volatile || is_restarted(m) || m->suspect.is_displaced)
-        return false;
-    if (p->is_forecast)
-        return !p->is_host_lost && ms > 0;
-    HS_ASSERT(is_suspect(m));
-    return (m->master.is_idle_closed || m->suspect.state == SUSPECT_EXITED) &&
-           p->g->now - m->suspect.outage_at < ms;
+    HS_ASSERT(p->is_forecast || is_suspect(m));
+    return p->is_forecast ? !p->is_host_lost
+                          : m->master.is_idle_closed || m->suspect.state == SUSPECT_EXITED;
+}
+
+/* An empty master has returned already. If another node has the master's address, the replicas are
+ * about to copy that node. */
+bool guard_may_have_data(const struct promotion *p)
+{
+    const struct node *m = p->master;
+    return !is_restarted(m) && !m->suspect.is_displaced &&
+           !(m->report.info.health.is_volatile && has_exited(p));
+}
+
+/* Whether the master may still return with its data within that time. A master whose host is lost
+ * is not about to return. */
+static bool is_awaited(const struct promotion *p, int64_t ms)
+{
+    return guard_may_have_data(p) && has_exited(p) &&
+           (p->is_forecast ? 0 : p->g->now - p->master->suspect.outage_at) < ms;
 }
 
 /* A master without an AOF may return with an old snapshot. If no rescue could follow, a wait risks
@@ -30,6 +40,8 @@ static bool should_wait(const struct promotion *p, enum hs_guard_hold why)
     const struct hs_guard_health *m = &p->master->report.info.health;
     bool is_safe = m->has_aof || !(m->hides_snapshot_age || m->syncs_at_once);
     bool is_minor = why == HS_GUARD_DIFFERS && guard_data_difference(p) == NULL;
+    if (why == HS_GUARD_UNREAD) /* this wait is not for the master */
+        return true;
     return why != HS_GUARD_FREE && (is_safe || !is_minor) && is_awaited(p, HS_GUARD_WAIT_MS);
 }
 
@@ -55,6 +67,7 @@ static const struct check {
     {prove_no_operation, false},    /* it hides no moved keys */
     {guard_prove_best_copy, false}, /* a rescue gives up no better copy that it could still save */
     {guard_prove_known_replicas, true}, /* only the shard's replicas have confirmed writes */
+    {guard_prove_known_roles, true},    /* no unread server has just joined them */
     {guard_prove_identical, true},      /* it does not differ from its master */
     {guard_prove_voter_disks, true},    /* the vote endangers no other master */
 };
@@ -91,8 +104,9 @@ bool guard_objects(const struct hs_guard *g, const struct node *master, const st
     if (replica == NULL || is_restarted(master) || master->report.settings_at == NEVER ||
         replica->report.settings_at == NEVER)
         return false;
-    enum hs_guard_hold outside = guard_prove_known_replicas(&p);
     return guard_prove_same_data(&p) != HS_GUARD_FREE || !guard_has_memory(&p) ||
-           !guard_keeps_time(&p) || !takes_writes(replica) || outside == HS_GUARD_UNACCOUNTED ||
-           should_wait(&p, outside) || should_wait(&p, guard_prove_identical(&p));
+           !guard_keeps_time(&p) || !takes_writes(replica) ||
+           guard_prove_known_replicas(&p) != HS_GUARD_FREE ||
+           guard_prove_known_roles(&p) != HS_GUARD_FREE ||
+           should_wait(&p, guard_prove_identical(&p));
 }

@@ -29,6 +29,7 @@ enum hs_guard_hold guard_prove_fence(const struct promotion *p);
 enum hs_guard_hold guard_prove_data(const struct promotion *p);
 enum hs_guard_hold guard_prove_same_data(const struct promotion *p);
 enum hs_guard_hold guard_prove_known_replicas(const struct promotion *p);
+enum hs_guard_hold guard_prove_known_roles(const struct promotion *p);
 enum hs_guard_hold guard_prove_best_copy(const struct promotion *p);
 enum hs_guard_hold guard_prove_eligible(const struct promotion *p);
 enum hs_guard_hold guard_prove_service(const struct promotion *p);
@@ -39,6 +40,8 @@ enum hs_guard_hold guard_prove_no_migration(const struct promotion *p);
 enum hs_guard_hold guard_prove_identical(const struct promotion *p);
 enum hs_guard_hold guard_prove_voter_disks(const struct promotion *p);
 
+/* Whether the master may yet return with its data. */
+bool guard_may_have_data(const struct promotion *p);
 /* Whether the master has restarted and lost more data than the promotion would cost. */
 bool guard_is_rescue(const struct promotion *p);
 /* The first difference that has no reason of its own, or NULL. */

@@ -121,6 +121,20 @@ static void record_ceilings(struct hs_guard *g, struct node *master, bool is_new
     }
 }
 
+/* A replica that came and went between two reports shows only in the counts of syncs. If the only
+ * replica was a known one, it has whatever was confirmed. */
+static void record_departures(struct node *n, const struct hs_guard_info *old, bool is_new_process)
+{
+    const struct hs_guard_info *i = &n->report.info;
+    bool has_left =
+        i->attached_n < old->attached_n && (old->attached_n > 1 || !n->master.is_accounted);
+    if (is_new_process || i->is_replica)
+        n->master.departed_offset = 0;
+    else if (has_left || i->health.full_syncs_n != old->health.full_syncs_n ||
+             i->health.partial_syncs_n != old->health.partial_syncs_n)
+        n->master.departed_offset = i->offset;
+}
+
 /* The read offset also moves while a large command arrives. */
 static void record_stream(const struct hs_guard *g, struct node *n, const struct hs_guard_info *old)
 {
@@ -190,6 +204,7 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
     if (n->suspect.state == SUSPECT_REVOKED && n->suspect.fenced_offset < 0)
         n->suspect.fenced_offset = info->offset;
     record_stream(g, n, &old);
+    record_departures(n, &old, is_new_process);
     record_ceilings(g, n, is_new_process);
     sample_offset(g, &n->master, info->offset, is_new_process);
 }

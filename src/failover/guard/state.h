@@ -158,11 +158,12 @@ struct master_role {
     bool is_outage_reported;        /* an event has said that it does not answer */
     int64_t offset, offset_at;      /* replication offset, sampled every GUARD_LAG_MS */
     int64_t due_offset, due_at;     /* the previous sample, which replicas must have reached */
-    int64_t migrating_at;           /* when a slot to or from it was last opened or closed */
-    int64_t bus_at;                 /* when its bus port last accepted a connection */
-    bool is_accounted; /* replicas that answer sent all acknowledgements in its last INFO */
-    bool awaits_retry; /* its replica lost an election, and would follow another order */
-    bool is_stranded;  /* an event has named its survivor */
+    int64_t departed_offset; /* a replica that has left may have confirmed writes up to here */
+    int64_t migrating_at;    /* when a slot to or from it was last opened or closed */
+    int64_t bus_at;          /* when its bus port last accepted a connection */
+    bool is_accounted;       /* replicas that answer sent all acknowledgements in its last INFO */
+    bool awaits_retry;       /* its replica lost an election, and would follow another order */
+    bool is_stranded;        /* an event has named its survivor */
 };
 
 /* The last report of the agent on a server's host. */
@@ -337,10 +338,13 @@ static inline bool is_suspect(const struct node *n)
     return n->suspect.state != SUSPECT_NONE;
 }
 
-static inline bool guard_is_answering_spare(const struct node *n)
+/* A running server without slots. To a member guard, its reply to INFO tells it from a guard. */
+static inline bool is_spare(const struct node *n)
 {
-    return n->is.kind == HS_GUARD_SPARE && n->contact == CONTACT_UP && !n->is_failed &&
-           !n->report.is_denied;
+    bool is_server =
+        n->report.is_denied || (n->report.info_at != NEVER && !n->report.info.is_hearsayd);
+    return (n->is.kind == HS_GUARD_SPARE || (n->is.kind == HS_GUARD_OTHER && is_server)) &&
+           n->contact == CONTACT_UP && !n->is_failed;
 }
 
 /* A former master that has not synced since. It has the shard's data as of its replacement. */

@@ -184,7 +184,7 @@ void guard_poll_replicas(struct hs_guard *g, hs_ix ix, enum hs_guard_action_type
     struct node *n = &g->nodes[ix];
     struct suspect *s = &n->suspect;
     bool is_in_doubt = s->hold == HS_GUARD_NO_ROUTE || s->hold == HS_GUARD_TOO_NEW ||
-                       s->hold == HS_GUARD_MIGRATING;
+                       s->hold == HS_GUARD_MIGRATING || s->hold == HS_GUARD_UNREAD;
     bool with_settings =
         s->state != SUSPECT_UNRESPONSIVE && (g->now >= s->next_settings_at || is_in_doubt);
     if (with_settings)

@@ -33,6 +33,8 @@ static void change_kind(struct hs_guard *g, hs_ix ix, enum hs_guard_kind kind)
     }
     if (kind == HS_GUARD_REPLICA)
         n->replica.demoted_at = n->is_role_observed ? g->now : NEVER;
+    if (n->is.kind == HS_GUARD_OTHER) /* it has refused only a request without a login */
+        n->report.is_denied = false;
     if (kind != HS_GUARD_OTHER)
         guard_peer_remove(g, ix);
     else if (!g->has_view)

@@ -62,7 +62,8 @@ bool guard_is_polled_bystander(const struct hs_guard *g, const struct node *n)
            (n->is.master == HS_NIL || !is_suspect(&g->nodes[n->is.master]));
 }
 
-/* A large cluster takes several steps per round. */
+/* A large cluster takes several steps per round. A member guard does not trust a node without
+ * slots, and so does not read its listing. */
 void guard_ping_voters(struct hs_guard *g)
 {
     if (g->suspects_n == 0)
@@ -76,8 +77,9 @@ void guard_ping_voters(struct hs_guard *g)
         const struct node *n = &g->nodes[ix];
         bool is_voter = n->is.kind == HS_GUARD_MASTER && is_running(n);
         bool is_small = g->members_n <= LISTED_MEMBERS_MAX;
-        if (guard_is_answering_spare(n) || (is_voter && is_small))
-            guard_act(g, HS_GUARD_ACT_DATA, ix)->with_listing = is_small;
+        if ((is_spare(n) && !n->report.is_denied) || (is_voter && is_small))
+            guard_act(g, HS_GUARD_ACT_DATA, ix)->with_listing =
+                is_small && n->is.kind != HS_GUARD_OTHER;
         else if (is_voter)
             guard_act(g, HS_GUARD_ACT_PING, ix);
         else if (guard_is_polled_bystander(g, n))

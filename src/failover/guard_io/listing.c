@@ -57,6 +57,18 @@ static unsigned voters_doubts(const struct hs_guard *g, hs_ix ix, const struct h
     return n->kind == HS_GUARD_MASTER && line->config_epoch > n->epoch ? HS_GUARD_DOUBT_SLOTS : 0;
 }
 
+/* A running replica that the view has in another role, or not at all, may be new to its master. */
+static void doubt_master(const struct hs_guard *g, hs_ix ix, const struct hs_nodes_line *line,
+                         struct hs_guard_listing *out)
+{
+    bool is_replica =
+        line->has_master && (line->flags & (HS_NODE_SLAVE | HS_NODE_FAIL)) == HS_NODE_SLAVE;
+    hs_ix master = is_replica ? hs_guard_find(g, &line->master) : HS_NIL;
+    const struct hs_guard_node *n = ix != HS_NIL ? hs_guard_node(g, ix) : NULL;
+    if (master != HS_NIL && (n == NULL || n->kind != HS_GUARD_REPLICA || n->master != master))
+        doubt(out, master, HS_GUARD_DOUBT_REPLICAS, 0);
+}
+
 static uint64_t hash_marker(uint16_t slot, enum hs_slots_kind kind)
 {
     uint8_t marker[] = {(uint8_t)slot, (uint8_t)(slot >> 8), (uint8_t)kind};
@@ -92,6 +104,7 @@ static void compare(struct hs_guard_io *p, hs_ix source, const struct hs_reply *
         for (struct hs_nodes_slots s; hs_nodes_next_slots(&line, &s) && s.kind == HS_SLOTS_OWNED;)
             out->owners += hs_hash((uint64_t[]){s.first, s.last, hs_hash(line.id.hex, HS_ID_LEN)},
                                    3 * sizeof(uint64_t));
+        doubt_master(g, ix, &line, out);
         if (ix == HS_NIL)
             continue;
         p->lanes[ix].listed_in = p->listings_n;

@@ -147,7 +147,7 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
         l->status.replication.is_known = false;
         l->denied = l->wrong_user || hs_reply_is_denial(r);
         l->info.has_listing = false;
-        if (l->denied && !l->wrong_user)
+        if (l->denied && !l->wrong_user && guard_io_is_asked(l->kind))
             keep_refusal(p, c, r);
         guard_io_emit(p, c->node, l->denied ? HS_GUARD_EV_DENIED : HS_GUARD_EV_UNFIT);
         return;
@@ -281,6 +281,13 @@ static void dispatch(struct hs_guard_io *p, struct conn *c, const struct hs_sess
     }
 }
 
+/* A member guard meets the servers without slots when it looks for other guards. */
+static bool is_from_server(const struct hs_session_request *q, const struct hs_reply *r)
+{
+    return (q->kind == ASKED_HELLO || q->kind == ASKED_GUARD) && r->type == HS_REPLY_ERROR &&
+           (hs_reply_starts(r, "ERR unknown command") || hs_reply_starts(r, "NOAUTH"));
+}
+
 void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_session_request *q,
                     const struct hs_reply *r)
 {
@@ -296,5 +303,7 @@ void guard_io_reply(struct hs_guard_io *p, struct conn *c, const struct hs_sessi
     c->heard = p->now;
     guard_io_crash_remove(p, c->node);
     dispatch(p, c, q, r);
+    if (p->conf.monitored == NULL && is_from_server(q, r)) /* without a login */
+        guard_io_inquire(p, &(struct hs_guard_action){.type = HS_GUARD_ACT_INFO, .node = c->node});
     guard_io_publish(p, c->node);
 }

@@ -27,8 +27,6 @@ static const struct {
     {HS_GUARD_CLOCK,
      {.health = {CLOCK(0, 0)}},
      {.health = {CLOCK(5001, 5001), .has_expiry = true}}},
-    {HS_GUARD_UNKNOWN, {.outside_n = 1}, {0}},
-    {HS_GUARD_UNKNOWN, {.outside_n = 1, .health.syncs_at_once = true}, {0}},
     {HS_GUARD_FREE, {.health = LRU(50000000, 100000000)}, {.health = LRU(89000000, 100000000)}},
     {HS_GUARD_FREE, {.health = LRU(90000000, 100000000)}, {.health = LRU(99000000, 100000000)}},
     {HS_GUARD_DIFFERS, {.health = LRU(70000000, 100000000)}, {.health = LRU(95000000, 100000000)}},
@@ -82,7 +80,6 @@ static void start_pair(int row, bool is_volatile)
         w.servers[i].health.is_volatile = is_volatile;
         w.servers[i].settings = from->settings;
         w.servers[i].version = from->version;
-        w.servers[i].outside_n = from->outside_n;
     }
     world_run(&w, 5000);
 }
