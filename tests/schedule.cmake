@@ -31,7 +31,7 @@ label(ci
   "interop_(membership|migration|names|orders|pubsub|repair|replication|restart|slots|sparse)"
   "interop_(tls|votes|watcher)"
   "guard_(alive|check|compared|credentials|differences|hosts|limits|operation|outside|proxy)"
-  "guard_(restart|seen|settings|tls_stall|views)"
+  "guard_(newcomers|restart|seen|settings|tls_stall|views)"
   "ctl_(create|demo|guards)|dashboard_(fleet|many|page|status)|deploy_(peers|seccomp)"
   "discovery_(consul.*|consumers|faults|hosts)"
   "bench_(broadcast|echo.*|flood|join|remote|report|steady|storm.*|topology)"

@@ -85,6 +85,35 @@ START_TEST(listings_agree_only_if_every_slot_has_the_same_owner)
 }
 END_TEST
 
+START_TEST(a_listing_names_a_master_with_a_running_replica_that_the_view_lacks)
+{
+    static const struct {
+        char id;
+        const char *flags;
+        bool is_in_view, is_doubted;
+    } replicas[] = {
+        {'c', "slave", true, false},
+        {'c', "slave", false, true},
+        {'d', "slave", false, true},
+        {'d', "slave,fail", false, false},
+    };
+    char text[512], id[HS_ID_LEN + 1] = "";
+    topo->nodes[TARGET].master = replicas[_i].is_in_view ? SOURCE : HS_TOPO_NONE;
+    look();
+    struct conn c = {.node = hs_guard_find(p->guard, &topo->nodes[SOURCE].id)};
+    memset(id, replicas[_i].id, HS_ID_LEN);
+    int n = snprintf(text, sizeof(text),
+                     B " :1@2 myself,master - 0 0 0 connected 0-16383\n"
+                       "%s :3@4 %s " B " 0 0 0 connected\n",
+                     id, replicas[_i].flags);
+    guard_io_listing_reply(p, &c,
+                           &(struct hs_reply){.type = HS_REPLY_BULK, .text = text, .n = (size_t)n});
+    const struct hs_guard_listing *l = &p->lanes[c.node].info.listing;
+    ck_assert_uint_eq(l->doubts_n, replicas[_i].is_doubted);
+    ck_assert_uint_eq(l->doubts[0].flags, replicas[_i].is_doubted ? HS_GUARD_DOUBT_REPLICAS : 0);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("guard_io_redirects");
@@ -94,6 +123,8 @@ int main(void)
                         (int)(sizeof(rows) / sizeof(rows[0])));
     tcase_add_test(t, a_resharding_that_is_always_ahead_of_the_targets_listing_is_no_dead_end);
     tcase_add_loop_test(t, listings_agree_only_if_every_slot_has_the_same_owner, 0, 4);
+    tcase_add_loop_test(t, a_listing_names_a_master_with_a_running_replica_that_the_view_lacks, 0,
+                        4);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
