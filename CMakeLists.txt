@@ -91,7 +91,8 @@ hs_module(events USES base sync wire topo conf tls published)
 hs_module(discovery/checks USES base sync topo conf published LIBS ${CURL_LIB})
 hs_module(discovery/dns USES base sync topo conf published LIBS ${LDNS_LIB})
 hs_module(failover/lease USES base wire)
-hs_module(failover/lease_io HEADERS channel ledger USES base wire resp lease LIBS ${CRYPTO_LIB})
+hs_module(failover/lease_io HEADERS channel ledger USES base wire resp client lease
+          LIBS ${CRYPTO_LIB})
 hs_module(failover/guard HEADERS guard guard_reasons USES base wire topo lease)
 hs_module(failover/monitor USES base sync wire resp topo conf tls client published events)
 hs_module(failover/agent USES base sync wire resp topo conf tls client published events lease

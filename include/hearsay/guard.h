@@ -521,6 +521,8 @@ hs_ix hs_guard_survivor(const struct hs_guard *g, hs_ix master);
 bool hs_guard_is_empty(const struct hs_guard *g, hs_ix ix);
 /* Whether the server has answered this guard within the last second. */
 bool hs_guard_answers(const struct hs_guard *g, hs_ix ix);
+/* Whether that is the node's address, with its plain port or its TLS port. */
+bool hs_guard_is_at(const struct hs_guard_node *n, const char *ip, uint16_t port);
 /* The time since that server's count of CLUSTERDOWN replies last grew; huge if it never did. */
 int64_t hs_guard_refused_ms(const struct hs_guard *g, hs_ix ix);
 /* The agent that reported on that server last, however long ago; or HS_NIL. */

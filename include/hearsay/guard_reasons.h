@@ -171,7 +171,6 @@ struct hs_guard_reason {
 
 const struct hs_guard_reason *hs_guard_reason(enum hs_guard_hold h);
 const char *hs_guard_hold_name(enum hs_guard_hold h);
-const char *hs_guard_hold_text(enum hs_guard_hold h);
 /* "promote", "wait" or "leave". */
 const char *hs_guard_outcome_name(enum hs_guard_outcome o);
 

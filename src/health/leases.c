@@ -21,7 +21,8 @@ static void add_unleased(struct assessment *a, uint32_t ix, const struct hs_guar
     health_add(a, HS_HEALTH_UNLEASED, n, "", "master %s has no lease: %s%s%s%s", ADDRESS(n),
                c->cover == HS_LEASE_COVER_BROKEN ? hs_lease_flaw_text(c->state.flaw)
                                                  : hs_lease_cover_text(c->cover),
-               is_held ? " (" : "", is_held ? hs_guard_hold_text(c->hold) : "", is_held ? ")" : "");
+               is_held ? " (" : "", is_held ? hs_guard_reason(c->hold)->text : "",
+               is_held ? ")" : "");
 }
 
 /* A lost guard raises the quorum of all guards for as long as any guard remembers it. */

@@ -149,7 +149,7 @@ static void add_fenced(struct assessment *a, uint32_t ix, const struct hs_health
         "master %s has refused all clients for %" PRId64
         " s, because its lease expired. Without its agent, its ports open in %" PRId64 " s%s%s",
         ADDRESS(n), s->cover.closed_ms / 1000, (s->cover.opens_in_ms + 999) / 1000,
-        is_left ? ". No replica is promoted: " : "", is_left ? hs_guard_hold_text(s->hold) : "");
+        is_left ? ". No replica is promoted: " : "", is_left ? hs_guard_reason(s->hold)->text : "");
 }
 
 /* Returns whether a server that runs fails its clients. */

@@ -3,7 +3,6 @@
 
 #include <arpa/inet.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { V4_OFF = 12, V4_LEN = 4 };
 
@@ -55,17 +54,9 @@ int ip_bytes(const struct in6_addr *a, void *out)
 
 bool ip_is_local(const struct in6_addr *a)
 {
-    struct sockaddr_in v4 = {.sin_family = AF_INET};
-    struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_addr = *a};
-    bool is_v4 = IN6_IS_ADDR_V4MAPPED(a);
-    memcpy(&v4.sin_addr, a->s6_addr + V4_OFF, V4_LEN);
-    int fd = socket(is_v4 ? AF_INET : AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (fd < 0)
-        return true;
-    int err = is_v4 ? bind(fd, (struct sockaddr *)&v4, sizeof(v4))
-                    : bind(fd, (struct sockaddr *)&v6, sizeof(v6));
-    close(fd);
-    return err == 0;
+    char text[HS_IP_LEN];
+    ip_text(a, text);
+    return hs_address_is_local(text);
 }
 
 uint32_t addresses_find(const struct addresses *set, const struct in6_addr *a)

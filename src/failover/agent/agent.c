@@ -131,8 +131,7 @@ void hs_agent_destroy(struct hs_agent *a)
     fini_worker(&a->exits);
     fini_worker(&a->keeper);
     fini_worker(&a->routes);
-    if (a->lock != NULL)
-        hs_lock_destroy(a->lock);
+    hs_lock_destroy(a->lock);
     hs_free(a);
 }
 

@@ -3,17 +3,6 @@
 
 #include <string.h>
 
-/* Splits "ip:port", where an IPv6 address has colons of its own. Returns the port. */
-static struct hs_arg cut_port(struct hs_arg *address)
-{
-    const char *colon = memrchr(address->p, ':', address->n);
-    if (colon == NULL)
-        return (struct hs_arg){address->p, 0};
-    struct hs_arg port = {colon + 1, address->n - (size_t)(colon + 1 - address->p)};
-    address->n -= port.n + 1;
-    return port;
-}
-
 /* ---- INFO ---- */
 
 static void add_replica(struct info *out, struct hs_arg ip)
@@ -119,11 +108,13 @@ void replies_binds(const struct hs_reply *r, struct binds *binds)
 /* "ip:port" or "[ip]:port". */
 static bool parse_endpoint(struct hs_arg text, struct in6_addr *ip, uint16_t *port)
 {
-    int64_t n = hs_text_count(cut_port(&text));
-    if (text.n >= 2 && text.p[0] == '[')
-        text = (struct hs_arg){text.p + 1, text.n - 2};
-    *port = (uint16_t)n;
-    return n > 0 && n <= UINT16_MAX && ip_parse(text.p, text.n, ip);
+    char copy[HS_ENDPOINT_TEXT_LEN];
+    struct hs_endpoint e;
+    snprintf(copy, sizeof(copy), "%.*s", (int)text.n, text.p);
+    if (hs_endpoint_parse(copy, 0, &e) != NULL)
+        return false;
+    *port = e.port;
+    return ip_parse(e.host, strlen(e.host), ip);
 }
 
 bool replies_clients(const struct hs_reply *r, struct connections *out)

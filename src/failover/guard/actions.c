@@ -70,11 +70,6 @@ const char *hs_guard_hold_name(enum hs_guard_hold h)
     return hs_guard_reason(h)->name;
 }
 
-const char *hs_guard_hold_text(enum hs_guard_hold h)
-{
-    return hs_guard_reason(h)->text;
-}
-
 const char *hs_guard_outcome_name(enum hs_guard_outcome o)
 {
     return o == HS_GUARD_PROMOTE ? "promote" : o == HS_GUARD_WAIT ? "wait" : "leave";

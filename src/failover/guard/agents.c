@@ -126,28 +126,18 @@ static enum hs_lease_cover judge_voters(const struct hs_guard *g, const struct n
     return HS_LEASE_COVER_NO_FAILOVER;
 }
 
-static enum hs_guard_hold judge_failover(const struct hs_guard *g, hs_ix ix)
-{
-    enum hs_guard_hold hold =
-        g->conf.acts ? guard_policy_hold(g, &g->nodes[ix]) : HS_GUARD_OBSERVES;
-    if (hold == HS_GUARD_FREE && guard_guards_up(g) < guard_quorum(g))
-        hold = HS_GUARD_NO_GUARDS;
-    if (hold == HS_GUARD_FREE)
-        hs_guard_candidate(g, ix, &hold);
-    return hold;
-}
-
 /* Returns COVER_ARMING, with the terms, if this master should hold a lease. */
 static enum hs_lease_cover advise(const struct hs_guard *g, hs_ix ix, struct hs_lease_terms *t,
                                   enum hs_guard_hold *hold)
 {
     const struct node *m = &g->nodes[ix];
+    hs_ix replica;
     if (!has_agent(g, m) || m->agent.is_leaving)
         return HS_LEASE_COVER_NO_AGENT;
     if (m->agent.state.fence != HS_LEASE_FENCE_READY)
         return m->agent.state.fence == HS_LEASE_FENCE_NO ? HS_LEASE_COVER_NO_FENCE
                                                          : HS_LEASE_COVER_BROKEN;
-    *hold = judge_failover(g, ix);
+    *hold = g->conf.acts ? guard_hold(g, ix, true, &replica) : HS_GUARD_OBSERVES;
     if (*hold != HS_GUARD_FREE)
         return HS_LEASE_COVER_NO_FAILOVER;
     *t = (struct hs_lease_terms){

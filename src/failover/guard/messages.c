@@ -152,7 +152,7 @@ void guard_peer_event(struct hs_guard *g, const struct hs_guard_event *e)
         guard_peer_remove(g, e->node);
         return;
     }
-    g->nodes[e->node].report.is_denied = false; /* it is no server */
+    n->report.is_denied = false; /* it is no server */
     const struct hs_guard_answer *a = e->answer;
     struct peer *p = guard_peer(g, e->node);
     bool is_meet = e->verb == HS_GUARD_MEET;

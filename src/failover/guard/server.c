@@ -2,16 +2,16 @@
  */
 #include "guard_int.h"
 
-static bool has_address(const struct node *n, const struct hs_guard_info *i)
+bool hs_guard_is_at(const struct hs_guard_node *n, const char *ip, uint16_t port)
 {
-    return (n->is.port == i->master_port || n->is.tls_port == i->master_port) &&
-           strcmp(n->is.ip, i->master_ip) == 0;
+    return port != 0 && (n->port == port || n->tls_port == port) && strcmp(n->ip, ip) == 0;
 }
 
 static bool names_its_master(const struct hs_guard *g, const struct node *replica)
 {
+    const struct hs_guard_info *i = &replica->report.info;
     return replica->is.master != HS_NIL &&
-           has_address(&g->nodes[replica->is.master], &replica->report.info);
+           hs_guard_is_at(&g->nodes[replica->is.master].is, i->master_ip, i->master_port);
 }
 
 bool guard_is_linked(const struct hs_guard *g, const struct node *replica)
@@ -27,7 +27,7 @@ bool guard_has_moved(const struct hs_guard *g, const struct node *replica)
     if (i->master_port == 0 || replica->is.master == HS_NIL || names_its_master(g, replica))
         return false;
     for (hs_ix ix = 0; ix < g->nodes_n; ix++)
-        if (has_address(&g->nodes[ix], i))
+        if (hs_guard_is_at(&g->nodes[ix].is, i->master_ip, i->master_port))
             return true;
     return false;
 }

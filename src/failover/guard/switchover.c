@@ -7,9 +7,7 @@
 
 enum {
     POLL_MS = 10,
-    PREPARE_MS = 3000,         /* how long a temporary hold is waited out */
-    MANUAL_FAILOVER_MS = 5000, /* the servers' default timeout */
-    TIMEOUT_MARGIN_MS = 1000,
+    PREPARE_MS = 3000, /* how long a temporary hold is waited out */
 };
 
 static void report(struct hs_guard *g, enum hs_guard_note what, enum hs_guard_hold why)
@@ -137,13 +135,6 @@ static void prepare(struct hs_guard *g, hs_ix master, bool may_poll)
 
 /* Master and replica each give up after their own cluster-manual-failover-timeout. Until both
  * have, writers may be blocked and the switchover may still succeed. */
-static int64_t timeout_ms(const struct node *master, const struct node *replica)
-{
-    int64_t longest = hs_max(master->report.settings.manual_failover_ms,
-                             replica->report.settings.manual_failover_ms);
-    return hs_max(longest, MANUAL_FAILOVER_MS) + TIMEOUT_MARGIN_MS;
-}
-
 static void await_election(struct hs_guard *g, hs_ix master, bool may_poll)
 {
     const struct switchover *s = &g->switchover;
@@ -156,7 +147,8 @@ static void await_election(struct hs_guard *g, hs_ix master, bool may_poll)
         finish(g, HS_GUARD_REPLACED);
     else if (is_proven(&g->nodes[master]))
         finish(g, HS_GUARD_DEAD);
-    else if (g->now - s->ordered_at > timeout_ms(&g->nodes[master], r))
+    else if (g->now - s->ordered_at >
+             hs_max(guard_order_lifetime_ms(&g->nodes[master]), guard_order_lifetime_ms(r)))
         finish(g, HS_GUARD_TIMEOUT);
     else if (may_poll)
         poll(g, replica);

@@ -37,12 +37,10 @@ void guard_io_act(struct hs_guard_io *p, const struct hs_guard_action *a)
         break;
     case HS_GUARD_ACT_ORDER:
     case HS_GUARD_ACT_FAIL:
-        p->is_late = is_old(p);
+        p->is_late = is_old(p) || (a->type == HS_GUARD_ACT_ORDER && !guard_io_order(p, a->node));
         if (p->is_late)
             guard_io_emit(p, a->node, HS_GUARD_EV_LATE);
-        else if (a->type == HS_GUARD_ACT_ORDER)
-            guard_io_order(p, a->node);
-        else
+        else if (a->type == HS_GUARD_ACT_FAIL)
             guard_io_fail(p, a->master);
         break;
     case HS_GUARD_ACT_SWITCH:

@@ -270,7 +270,6 @@ void guard_io_push(struct hs_guard_io *p, struct conn *c);
 struct conn *guard_io_command_conn(const struct hs_guard_io *p, hs_ix node);
 
 /* ---- settings.c ---- */
-bool guard_io_permission_is_due(const struct hs_guard_io *p, const struct permission *m);
 void guard_io_permission_refused(const struct hs_guard_io *p, struct permission *m);
 /* Queues CLUSTER NODES, unless the server has refused it recently. */
 bool guard_io_listing_request(struct hs_guard_io *p, struct conn *c);
@@ -297,7 +296,8 @@ void guard_io_inquire(struct hs_guard_io *p, const struct hs_guard_action *a);
 void guard_io_ask_once(struct hs_guard_io *p, hs_ix node, enum asked what);
 /* What changes seldom: whether its user still is one, and whether it serves. */
 void guard_io_ask_again(struct hs_guard_io *p, hs_ix node);
-void guard_io_order(struct hs_guard_io *p, hs_ix replica);
+/* False if the replica has no connection. It may have died with its master, which is no refusal. */
+bool guard_io_order(struct hs_guard_io *p, hs_ix replica);
 void guard_io_switch(struct hs_guard_io *p, hs_ix replica);
 void guard_io_got_clock(struct hs_guard_io *p, hs_ix replica, const struct hs_reply *r);
 /* Gives up a replica that does not say its time. */

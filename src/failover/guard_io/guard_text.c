@@ -89,26 +89,21 @@ static void get_second_line(const char *p, const char *end, struct hs_guard_answ
 {
     for (uint32_t i = 0; i + 1 < HS_GUARD_ZONE_LEN && p < end && (uint8_t)*p > ' '; i++)
         a->zone[i] = *p++;
-    size_t left = (size_t)(end - p);
-    a->is_hindered = left == strlen(hindered) && memcmp(p, hindered, left) == 0;
-    size_t n = strlen(grace);
+    struct hs_arg remark = {p, (size_t)(end - p)};
     uint64_t ms;
-    if (left > n && memcmp(p, grace, n) == 0 &&
-        hs_text_number((struct hs_arg){p + n, left - n}, UINT32_MAX, &ms))
+    a->is_hindered = hs_text_is(remark, hindered);
+    if (hs_text_starts(remark, grace) &&
+        hs_text_number(hs_text_value(remark, ' ', "grace"), UINT32_MAX, &ms))
         a->restart_grace_ms = (uint32_t)ms;
 }
 
 bool guard_io_split(const char *text, size_t n, struct hs_arg args[QUESTION_ARGS])
 {
-    const char *p = text, *end = text + n;
-    for (uint32_t i = 0; i < QUESTION_ARGS; i++) {
-        const char *blank = i + 1 < QUESTION_ARGS ? memchr(p, ' ', (size_t)(end - p)) : end;
-        if (blank == NULL)
-            return false;
-        args[i] = (struct hs_arg){p, (size_t)(blank - p)};
-        p = blank < end ? blank + 1 : end;
-    }
-    return true;
+    struct hs_arg rest = {text, n};
+    for (uint32_t i = 0; i + 1 < QUESTION_ARGS; i++)
+        args[i] = hs_text_cut(&rest, ' ');
+    args[QUESTION_ARGS - 1] = rest;
+    return rest.p > args[QUESTION_ARGS - 2].p + args[QUESTION_ARGS - 2].n; /* it follows a blank */
 }
 
 bool guard_io_get_answer(const char *text, size_t n, struct hs_guard_answer *a)

@@ -37,8 +37,7 @@ static void ask_auth(struct hs_guard_io *p, struct conn *c, enum asked what)
     const struct lane *l = &p->lanes[c->node];
     const struct hs_guard_node *n = hs_guard_node(p->guard, c->node);
     if (!guard_io_is_asked(n->kind) || l->is_foreign || l->users_n != p->users_n ||
-        strcmp(l->ip, n->ip) != 0 || (l->port != n->port && l->port != n->tls_port) ||
-        guard_io_access(p, c->node) != HS_GUARD_IO_ACCESS_OK)
+        !hs_guard_is_at(n, l->ip, l->port) || guard_io_access(p, c->node) != HS_GUARD_IO_ACCESS_OK)
         return;
     if (hs_session_log_in(&c->session, (int)what, s->guard_auth_user, s->guard_auth_pass))
         guard_io_count_request(p, c, true);
@@ -120,13 +119,10 @@ void guard_io_ask_again(struct hs_guard_io *p, hs_ix node)
     guard_io_push(p, c);
 }
 
-/* A replica whose connection has just ended may have died with its master: that is no refusal. */
-void guard_io_order(struct hs_guard_io *p, hs_ix replica)
+bool guard_io_order(struct hs_guard_io *p, hs_ix replica)
 {
     static const char *const words[] = {"CLUSTER", "FAILOVER", "FORCE"};
-    p->is_late = !send_now(p, replica, ASKED_ORDER, words, 3);
-    if (p->is_late)
-        guard_io_emit(p, replica, HS_GUARD_EV_LATE);
+    return send_now(p, replica, ASKED_ORDER, words, 3);
 }
 
 /* ---- an operator's switchover ---- */

@@ -11,14 +11,14 @@ enum { RETRY_FIRST_MS = 30000, RETRY_MAX_MS = 3600000, RETRY_FACTOR = 4 };
  * every name that ends in neither "ass" nor "uth". Redis 6.2 takes one pattern per command. */
 static const char *const patterns[] = {"*[^sh]", "*[^s]s", "*[^a]ss", "*[^t]h", "*[^u]th"};
 
-bool guard_io_permission_is_due(const struct hs_guard_io *p, const struct permission *m)
+static bool is_due(const struct hs_guard_io *p, const struct permission *m)
 {
     return m->state != HS_GUARD_IO_REFUSED || p->now >= m->retry_at;
 }
 
 void guard_io_permission_refused(const struct hs_guard_io *p, struct permission *m)
 {
-    if (!guard_io_permission_is_due(p, m))
+    if (!is_due(p, m))
         return; /* another reply to the same batch */
     int64_t ms = m->state == HS_GUARD_IO_REFUSED ? m->retry_ms * RETRY_FACTOR : RETRY_FIRST_MS;
     m->state = HS_GUARD_IO_REFUSED;
@@ -29,8 +29,7 @@ void guard_io_permission_refused(const struct hs_guard_io *p, struct permission 
 bool guard_io_listing_request(struct hs_guard_io *p, struct conn *c)
 {
     const struct lane *l = &p->lanes[c->node];
-    if (l->wrong_user || !guard_io_permission_is_due(p, &l->listing) ||
-        hs_session_is_pending(&c->session, ASKED_NODES))
+    if (l->wrong_user || !is_due(p, &l->listing) || hs_session_is_pending(&c->session, ASKED_NODES))
         return false;
     c->session.transport.replies.max = GUARD_IO_LIST_MAX;
     return guard_io_send(p, c, ASKED_NODES, (const char *const[]){"CLUSTER", "NODES"}, 2);
@@ -41,7 +40,7 @@ void guard_io_settings_request(struct hs_guard_io *p, struct conn *c)
     const struct lane *l = &p->lanes[c->node];
     bool reads_all = p->settings.guard_auth_user[0] == '\0';
     size_t n = reads_all ? 1 : sizeof(patterns) / sizeof(patterns[0]);
-    if (l->wrong_user || !guard_io_permission_is_due(p, &l->config))
+    if (l->wrong_user || !is_due(p, &l->config))
         return;
     c->session.transport.replies.max = GUARD_IO_LIST_MAX;
     c->digest = c->login = 0;

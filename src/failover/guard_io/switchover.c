@@ -42,7 +42,7 @@ void guard_io_note_switched(struct hs_guard_io *p, const struct hs_guard_action 
                  a->after_ms);
     else
         snprintf(text, sizeof(text), "no switchover of %s: %s%s%s", m.address,
-                 hs_guard_hold_text(a->hold), said[0] != '\0' ? ": " : "", said);
+                 hs_guard_reason(a->hold)->text, said[0] != '\0' ? ": " : "", said);
     hs_log(ok ? HS_LOG_NOTICE : HS_LOG_WARNING, "Guard: %s", text);
     snprintf(event, sizeof(event),
              "node=%s name=- address=%s role=master replica=%s replica_address=%s result=%s "

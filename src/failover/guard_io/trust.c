@@ -35,16 +35,6 @@ void hs_guard_io_seed(struct hs_guard_io *p, const char *ip, uint16_t port)
     hs_lock_release(p->lock);
 }
 
-static bool has_port(const struct hs_guard_node *n, uint16_t port)
-{
-    return port != 0 && (n->port == port || n->tls_port == port);
-}
-
-static bool is_at(const struct hs_guard_node *n, const char *ip, uint16_t port)
-{
-    return has_port(n, port) && strcmp(n->ip, ip) == 0;
-}
-
 static bool is_trusted(const struct hs_guard_io *p, hs_ix node)
 {
     const struct hs_guard_node *n = hs_guard_node(p->guard, node);
@@ -91,7 +81,7 @@ void guard_io_trust_listing(struct hs_guard_io *p, hs_ix source, const struct hs
     struct hs_nodes_line line;
     /* Valkey can announce other addresses to clients than on the bus. Then only ids compare. */
     bool by_id = self->ip[0] != '\0' && is_numeric(self->ip) &&
-                 !is_at(hs_guard_node(p->guard, source), self->ip, self->port);
+                 !hs_guard_is_at(hs_guard_node(p->guard, source), self->ip, self->port);
     if (p->trust.unlisted_n == 0 || !is_trusted(p, source))
         return;
     p->trust.is_listing_refused = false;
@@ -102,8 +92,7 @@ void guard_io_trust_listing(struct hs_guard_io *p, hs_ix source, const struct hs
         if (ix == HS_NIL || p->lanes[ix].status.access != HS_GUARD_IO_ACCESS_UNLISTED)
             continue;
         const struct hs_guard_node *n = hs_guard_node(p->guard, ix);
-        if (by_id || is_at(n, line.ip, line.port) ||
-            (!is_numeric(line.ip) && has_port(n, line.port)))
+        if (by_id || hs_guard_is_at(n, is_numeric(line.ip) ? line.ip : n->ip, line.port))
             grant(p, ix);
     }
 }
@@ -119,7 +108,7 @@ static void trust_replicas(struct hs_guard_io *p, hs_ix master, const struct inf
         const struct hs_guard_node *n = hs_guard_node(p->guard, ix);
         if (n->kind != HS_GUARD_REPLICA || n->master != master)
             continue;
-        while (i < x->replicas_n && !is_at(n, x->replicas[i].ip, x->replicas[i].port))
+        while (i < x->replicas_n && !hs_guard_is_at(n, x->replicas[i].ip, x->replicas[i].port))
             i++;
         if (i < x->replicas_n) {
             matched_n++;
@@ -141,7 +130,8 @@ void guard_io_trust_info(struct hs_guard_io *p, hs_ix source, const struct info_
     if (n->kind == HS_GUARD_MASTER && !l->info.is_replica)
         trust_replicas(p, source, x);
     else if (n->kind == HS_GUARD_REPLICA && n->master != HS_NIL && l->info.link_up &&
-             is_at(hs_guard_node(p->guard, n->master), l->info.master_ip, l->info.master_port))
+             hs_guard_is_at(hs_guard_node(p->guard, n->master), l->info.master_ip,
+                            l->info.master_port))
         grant(p, n->master);
 }
 
@@ -151,10 +141,10 @@ static bool is_seed(const struct hs_guard_io *p, const struct hs_guard_node *n)
 {
     bool found = false;
     for (uint32_t i = 0; i < p->settings.join_n; i++)
-        found |= is_at(n, p->settings.join[i].name, p->settings.join[i].port);
+        found |= hs_guard_is_at(n, p->settings.join[i].name, p->settings.join[i].port);
     hs_lock_take(p->lock);
     for (uint32_t i = 0; i < p->trust.seeds_n; i++)
-        found |= is_at(n, p->trust.seeds[i].ip, p->trust.seeds[i].port);
+        found |= hs_guard_is_at(n, p->trust.seeds[i].ip, p->trust.seeds[i].port);
     hs_lock_release(p->lock);
     return found;
 }

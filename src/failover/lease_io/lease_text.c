@@ -12,6 +12,8 @@
  */
 #include "hearsay/channel.h"
 
+#include "hearsay/server_text.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -60,10 +62,7 @@ static struct hs_arg word(struct coder *c, struct hs_arg w)
         c->out[c->out_n++] = ' ';
         return w;
     }
-    const char *blank = memchr(c->in.p, ' ', c->in.n);
-    w = (struct hs_arg){c->in.p, blank != NULL ? (size_t)(blank - c->in.p) : c->in.n};
-    size_t used = w.n + (blank != NULL);
-    c->in = (struct hs_arg){c->in.p + used, c->in.n - used};
+    w = hs_text_cut(&c->in, ' ');
     c->is_invalid |= w.n == 0;
     return w;
 }
@@ -72,13 +71,7 @@ static uint64_t number(struct coder *c, uint64_t value, uint64_t max)
 {
     char digits[24];
     int n = snprintf(digits, sizeof(digits), "%" PRIu64, value);
-    struct hs_arg w = word(c, (struct hs_arg){digits, (size_t)n});
-    value = 0;
-    for (size_t i = 0; i < w.n; i++)
-        c->is_invalid |= w.p[i] < '0' || w.p[i] > '9' ||
-                         __builtin_mul_overflow(value, 10, &value) ||
-                         __builtin_add_overflow(value, w.p[i] - '0', &value);
-    c->is_invalid |= value > max;
+    c->is_invalid |= !hs_text_number(word(c, (struct hs_arg){digits, (size_t)n}), max, &value);
     return c->is_invalid ? 0 : value;
 }
 
@@ -96,7 +89,7 @@ static uint32_t choice(struct coder *c, uint32_t value, const char *const *names
     HS_ASSERT(value < names_n);
     struct hs_arg w = word(c, (struct hs_arg){names[value], strlen(names[value])});
     for (uint32_t i = 0; i < names_n; i++)
-        if (w.n == strlen(names[i]) && memcmp(w.p, names[i], w.n) == 0)
+        if (hs_text_is(w, names[i]))
             return i;
     c->is_invalid = true;
     return 0;
@@ -105,12 +98,10 @@ static uint32_t choice(struct coder *c, uint32_t value, const char *const *names
 /* An ID of zeros is written as "-". */
 static void node_id(struct coder *c, struct hs_node_id *id)
 {
+    struct hs_node_id old = *id; /* hs_text_id() must not copy an ID onto itself */
     struct hs_arg w =
-        word(c, id->hex[0] != '\0' ? (struct hs_arg){id->hex, HS_ID_LEN} : (struct hs_arg){"-", 1});
-    if (w.n == HS_ID_LEN && hs_wire_id_valid((const uint8_t *)w.p))
-        memmove(id->hex, w.p, HS_ID_LEN);
-    else
-        c->is_invalid |= w.n != 1 || w.p[0] != '-';
+        word(c, old.hex[0] != '\0' ? (struct hs_arg){old.hex, HS_ID_LEN} : (struct hs_arg){"-", 1});
+    c->is_invalid |= !hs_text_is(w, "-") && !hs_text_id(w, id);
 }
 
 static void terms(struct coder *c, struct hs_lease_terms *t)

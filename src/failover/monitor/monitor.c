@@ -62,8 +62,7 @@ void hs_monitor_destroy(struct hs_monitor *m)
     view_destroy(m->settings.zones);
     resolver_fini(&m->resolver);
     hs_wake_fini(&m->shared.wake);
-    if (m->shared.lock != NULL)
-        hs_lock_destroy(m->shared.lock);
+    hs_lock_destroy(m->shared.lock);
     hs_free(m);
 }
 

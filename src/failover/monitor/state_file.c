@@ -11,12 +11,9 @@
 #include "hearsay/file.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 enum {
     HEADER_LEN = 32 + HS_JOIN_MAX * ADDRESS_LEN,
@@ -56,30 +53,16 @@ static const char *restore(struct hs_monitor *m, const char *text, size_t n, cha
     return m->known == NULL ? why : NULL;
 }
 
-static const char *read_and_restore(struct hs_monitor *m, int fd, char why[VIEW_WHY_LEN])
-{
-    struct stat st;
-    if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode) || st.st_size > FILE_MAX)
-        return "not a regular file of at most 16 MiB";
-    char *text = hs_alloc((size_t)st.st_size + 1);
-    if (text == NULL)
-        return "out of memory";
-    ssize_t n = read(fd, text, (size_t)st.st_size);
-    const char *error = n < 0 ? strerror(errno) : restore(m, text, (size_t)n, why);
-    hs_free(text);
-    return error;
-}
-
 void state_file_load(struct hs_monitor *m)
 {
-    char why[VIEW_WHY_LEN];
+    char why[VIEW_WHY_LEN], *text = hs_reserve(FILE_MAX + 1);
     const char *path = m->wiring.state_file;
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (fd < 0 && errno == ENOENT)
+    ssize_t n = text != NULL ? hs_file_read(path, text, FILE_MAX) : -ENOMEM;
+    n = n == FILE_MAX ? -EFBIG : n;
+    const char *error = n < 0 ? strerror((int)-n) : restore(m, text, (size_t)n, why);
+    hs_free(text);
+    if (n == -ENOENT)
         return;
-    const char *error = fd < 0 ? strerror(errno) : read_and_restore(m, fd, why);
-    if (fd >= 0)
-        close(fd);
     if (error != NULL)
         hs_log(HS_LOG_WARNING, "Monitor: ignoring %s (%s). Starting from the seeds.", path, error);
     else

@@ -141,11 +141,6 @@ bool view_is_in_shard(const struct hs_topo *t, const struct hs_topo_node *n)
     return n->slots_n > 0 || (n->master != HS_TOPO_NONE && t->nodes[n->master].slots_n > 0);
 }
 
-static uint32_t smaller_size(const struct view *a, const struct view *b)
-{
-    return a->topo->nodes_n < b->topo->nodes_n ? a->topo->nodes_n : b->topo->nodes_n;
-}
-
 /* One shared ID proves nothing: CLUSTER RESET SOFT keeps the ID, and the node may then join
  * another cluster. */
 enum relation view_relation(const struct view *known, const struct view *v)
@@ -158,7 +153,7 @@ enum relation view_relation(const struct view *known, const struct view *v)
         return RELATION_RESET;
     bool is_member =
         v->self != HS_TOPO_NONE && view_find(known, &t->nodes[v->self].id) != HS_TOPO_NONE;
-    if (2 * shared > smaller_size(known, v) || (is_member && shared >= 2))
+    if (2 * shared > hs_min(known->topo->nodes_n, t->nodes_n) || (is_member && shared >= 2))
         return RELATION_SAME;
     return RELATION_FOREIGN;
 }
@@ -176,5 +171,6 @@ bool view_has_same_addresses(const struct view *known, const struct view *v)
     uint32_t shared = 0;
     for (uint32_t i = 0; i < v->topo->nodes_n; i++)
         shared += v->topo->nodes[i].ip[0] != '\0' && has_address(known->topo, &v->topo->nodes[i]);
-    return 2 * shared > smaller_size(known, v) && (shared >= 2 || known->topo->nodes_n == 1);
+    return 2 * shared > hs_min(known->topo->nodes_n, v->topo->nodes_n) &&
+           (shared >= 2 || known->topo->nodes_n == 1);
 }

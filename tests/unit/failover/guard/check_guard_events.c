@@ -159,8 +159,8 @@ static void check_status(void)
         if ((f.replica == HS_NIL) != (candidate == HS_NIL) ||
             (candidate == HS_NIL) == (why == HS_GUARD_FREE) ||
             (hs_guard_refused_ms(g, ix) <= now && g->nodes[ix].report.downs < 0))
-            ck_abort_msg("node %u: %s, %s", ix, hs_guard_hold_text(f.hold),
-                         hs_guard_hold_text(why));
+            ck_abort_msg("node %u: %s, %s", ix, hs_guard_reason(f.hold)->text,
+                         hs_guard_reason(why)->text);
     }
 }
 

@@ -38,7 +38,8 @@ START_TEST(a_replica_whose_connection_ended_has_not_refused_an_order)
 {
     look();
     hs_ix node = hs_guard_find(p->guard, &topo->nodes[MASTER].id);
-    guard_io_order(p, node);
+    p->decided = hs_clock().mono.ms;
+    guard_io_act(p, &(struct hs_guard_action){.type = HS_GUARD_ACT_ORDER, .node = node});
     ck_assert(was_told(HS_GUARD_EV_LATE));
     ck_assert(!was_told(HS_GUARD_EV_ORDERED));
     struct hs_guard_action note = {.type = HS_GUARD_ACT_NOTE, .note = HS_GUARD_NOTE_TOLD};
