@@ -10,16 +10,11 @@ static uint32_t hash(const struct hs_guard *g, const struct hs_node_id *id)
     return (uint32_t)(hs_hash(id->hex, HS_ID_LEN) >> 32) & (g->buckets_n - 1);
 }
 
-static bool is_id(const struct node *n, const struct hs_node_id *id)
-{
-    return memcmp(n->is.id.hex, id->hex, HS_ID_LEN) == 0;
-}
-
 /* The bucket that holds the ID, or the free bucket where it belongs. */
 static uint32_t bucket(const struct hs_guard *g, const struct hs_node_id *id)
 {
     uint32_t b = hash(g, id);
-    while (g->buckets[b] != HS_NIL && !is_id(&g->nodes[g->buckets[b]], id))
+    while (g->buckets[b] != HS_NIL && memcmp(&g->nodes[g->buckets[b]].is.id, id, HS_ID_LEN) != 0)
         b = (b + 1) & (g->buckets_n - 1);
     return b;
 }

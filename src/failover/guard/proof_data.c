@@ -168,6 +168,11 @@ static bool may_be_back(const struct promotion *p, const struct node *r)
             p->g->now - role->redialed_at < GUARD_SLOW_REPLY_MS);
 }
 
+static bool reports_behind_fence(const struct node *master)
+{
+    return master->suspect.state == SUSPECT_REVOKED && master->suspect.fenced_offset >= 0;
+}
+
 /* A replica that refuses the guard is not away. A new replica may have connected after the master's
  * last report, and a member guard does not log in to it before the next report. */
 static bool has_ceiling(const struct node *master, const struct node *r)
@@ -192,7 +197,7 @@ static enum hs_guard_hold judge_other_copy(const struct promotion *p, const stru
             return r->report.info.offset > offset ? HS_GUARD_AHEAD : HS_GUARD_FREE;
     }
     /* The candidate has reached the offset of a fenced master, so no copy has more. */
-    if (master->suspect.state == SUSPECT_REVOKED && master->suspect.fenced_offset >= 0)
+    if (reports_behind_fence(master))
         return HS_GUARD_FREE;
     if (!has_ceiling(master, r) || r->replica.ceiling > offset)
         return HS_GUARD_UNACCOUNTED;
@@ -272,12 +277,12 @@ static bool has_unknown_replica(const struct promotion *p)
 }
 
 /* An unknown replica may have confirmed any write, also after the master's last report. No wait
- * ends that doubt, so it stands while the master may return with such a write. */
+ * ends that doubt, unless the master has lost those writes or reports from behind its fence. */
 enum hs_guard_hold guard_prove_known_replicas(const struct promotion *p)
 {
     const struct node *m = p->master;
     bool is_unknown = has_unknown_replica(p);
-    if (is_unknown && guard_may_have_data(p))
+    if (is_unknown && guard_may_have_data(p) && !reports_behind_fence(m))
         return HS_GUARD_UNKNOWN;
     int64_t confirmed = is_unknown ? m->report.info.offset : m->master.departed_offset;
     bool is_behind = !p->is_forecast && p->replica->report.info.offset < confirmed;

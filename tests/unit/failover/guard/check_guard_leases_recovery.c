@@ -107,6 +107,29 @@ START_TEST(a_witness_names_the_lost_terms_after_all_guards_have_restarted)
 }
 END_TEST
 
+START_TEST(a_master_with_an_outside_replica_gets_no_lease)
+{
+    begin_leased(1);
+    w.servers[0].outside_n = 1;
+    hosts_run(&w, ARM_MS);
+    ck_assert_int_eq(hosts_cover(&w, w.first_guard, 0).hold, HS_GUARD_UNKNOWN);
+    ck_assert(hosts_is_open(&w, 0) && !is_leased(0));
+    end();
+}
+END_TEST
+
+START_TEST(a_fenced_master_that_answers_shows_what_an_outside_replica_has)
+{
+    begin_leased(1);
+    hosts_kill(&w, 0);
+    w.servers[0].outside_n = 1;
+    hosts_run(&w, 1000);
+    ck_assert_int_eq(w.failovers, 1);
+    ck_assert_int_eq(w.lost_writes, 0);
+    end();
+}
+END_TEST
+
 START_TEST(a_master_hands_over_when_all_agents_of_its_shard_are_lost)
 {
     begin_leased(1);
@@ -337,6 +360,8 @@ int main(void)
     tcase_add_loop_test(t, a_guard_reopens_a_master_that_was_not_replaced, 0, 2);
     tcase_add_test(t, an_agent_that_restarts_without_its_state_causes_no_failover);
     tcase_add_test(t, a_witness_names_the_lost_terms_after_all_guards_have_restarted);
+    tcase_add_test(t, a_master_with_an_outside_replica_gets_no_lease);
+    tcase_add_test(t, a_fenced_master_that_answers_shows_what_an_outside_replica_has);
     tcase_add_test(t, a_master_hands_over_when_all_agents_of_its_shard_are_lost);
     tcase_add_test(t, a_master_hands_over_after_the_guards_have_missed_the_time_for_an_order);
     tcase_add_test(t, a_former_master_is_not_promoted_while_its_port_is_closed);

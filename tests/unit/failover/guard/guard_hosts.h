@@ -42,6 +42,7 @@ struct redis {
     bool is_frozen; /* its node timeout does not run, so only the fence stops its writes */
     bool refuses_orders;
     bool is_migrating;
+    uint32_t outside_n; /* replicas outside the cluster that confirm its writes */
     int64_t busy_until;
     int64_t closed_ms; /* how long the fence has kept clients from it as the shard's master */
 

@@ -155,6 +155,7 @@ static struct hs_guard_info info_of(const struct hosts *w, const struct redis *s
         .heard_s = (w->now - s->heard_at) / 1000,
         .up_s = (w->now - s->started_at) / 1000,
         .run = s->run,
+        .history = 1 + (uint64_t)s->shard,
         .down_s = link_up || s->is_master ? -1 : 0,
         .keys = 1000,
         .changes = 1000,
@@ -162,11 +163,13 @@ static struct hs_guard_info info_of(const struct hosts *w, const struct redis *s
         .has_settings = with_settings,
         .has_listing = with_settings && s->is_migrating,
         .listing = {.open_slots = 1, .is_exporting = true},
+        .confirming_n = s->outside_n,
         .master_port = (uint16_t)(s->is_master ? 0 : 7000 + owner),
     };
     for (const struct redis *r = w->servers; r < w->servers + w->servers_n && s->is_master; r++)
         info.confirming_n +=
             r->shard == s->shard && !r->is_master && r->up && w->now - r->heard_at < 3000;
+    info.attached_n = info.confirming_n;
     snprintf(info.master_ip, sizeof(info.master_ip), "10.0.0.%d", w->servers[owner].host);
     return info;
 }
