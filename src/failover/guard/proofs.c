@@ -8,23 +8,6 @@
  */
 #include "proofs.h"
 
-static bool has_exited(const struct promotion *p)
-{
-    const struct node *m = p->master;
-    HS_ASSERT(p->is_forecast || is_suspect(m));
-    return p->is_forecast ? !p->is_host_lost
-                          : m->master.is_idle_closed || m->suspect.state == SUSPECT_EXITED;
-}
-
-/* An empty master has returned already. If another node has the master's address, the replicas are
- * about to copy that node. */
-bool guard_may_have_data(const struct promotion *p)
-{
-    const struct node *m = p->master;
-    return !is_restarted(m) && !m->suspect.is_displaced &&
-           !(m->report.info.health.is_volatile && has_exited(p));
-}
-
 /* Whether the master may still return with its data within that time. A master whose host is lost
  * is not about to return. */
 static bool is_awaited(const struct promotion *p, int64_t ms)

@@ -21,6 +21,23 @@ static inline bool is_resharding(const struct node *master)
     return moved_at != NEVER && master->report.listing_at - moved_at < GUARD_MIGRATION_MS;
 }
 
+static inline bool has_exited(const struct promotion *p)
+{
+    const struct node *m = p->master;
+    HS_ASSERT(p->is_forecast || is_suspect(m));
+    return p->is_forecast ? !p->is_host_lost
+                          : m->master.is_idle_closed || m->suspect.state == SUSPECT_EXITED;
+}
+
+/* Whether the master may yet return with its data. An empty master has returned already. If another
+ * node has the master's address, the replicas are about to copy that node. */
+static inline bool guard_may_have_data(const struct promotion *p)
+{
+    const struct node *m = p->master;
+    return !is_restarted(m) && !m->suspect.is_displaced &&
+           !(m->report.info.health.is_volatile && has_exited(p));
+}
+
 /* HS_GUARD_FREE if the replica may be promoted now, or else the reason. */
 enum hs_guard_hold guard_prove(const struct promotion *p);
 
@@ -40,8 +57,6 @@ enum hs_guard_hold guard_prove_no_migration(const struct promotion *p);
 enum hs_guard_hold guard_prove_identical(const struct promotion *p);
 enum hs_guard_hold guard_prove_voter_disks(const struct promotion *p);
 
-/* Whether the master may yet return with its data. */
-bool guard_may_have_data(const struct promotion *p);
 /* Whether the master has restarted and lost more data than the promotion would cost. */
 bool guard_is_rescue(const struct promotion *p);
 /* The first difference that has no reason of its own, or NULL. */
