@@ -68,7 +68,9 @@ class Proofs(Claims):
     @few
     def test_a_migration_that_began_a_moment_ago_holds_on_redis(self):
         cluster = Guarded(self, timeout_ms=CALM_MS).start()
-        operations.move_keys(cluster, cluster.key(0), cluster.masters[1])
+        key = "{b}"  # in the first shard; writers of a migrating slot would only get ASK
+        self.assertNotEqual(guarded.slot_of(key), guarded.slot_of(cluster.key(0)))
+        self.assertIs(operations.move_keys(cluster, key, cluster.masters[1]), cluster.masters[0])
         if Server.maker == "valkey":
             self.still_works(cluster, cluster.masters[0])
         else:
