@@ -21,6 +21,23 @@ static inline bool is_resharding(const struct node *master)
     return moved_at != NEVER && master->report.listing_at - moved_at < GUARD_MIGRATION_MS;
 }
 
+static inline bool has_exited(const struct promotion *p)
+{
+    const struct node *m = p->master;
+    HS_ASSERT(p->is_forecast || is_suspect(m));
+    return p->is_forecast ? !p->is_host_lost
+                          : m->master.is_idle_closed || m->suspect.state == SUSPECT_EXITED;
+}
+
+/* Whether the master may yet return with its data. An empty master has returned already. If another
+ * node has the master's address, the replicas are about to copy that node. */
+static inline bool guard_may_have_data(const struct promotion *p)
+{
+    const struct node *m = p->master;
+    return !is_restarted(m) && !m->suspect.is_displaced &&
+           !(m->report.info.health.is_volatile && has_exited(p));
+}
+
 /* HS_GUARD_FREE if the replica may be promoted now, or else the reason. */
 enum hs_guard_hold guard_prove(const struct promotion *p);
 
@@ -29,6 +46,7 @@ enum hs_guard_hold guard_prove_fence(const struct promotion *p);
 enum hs_guard_hold guard_prove_data(const struct promotion *p);
 enum hs_guard_hold guard_prove_same_data(const struct promotion *p);
 enum hs_guard_hold guard_prove_known_replicas(const struct promotion *p);
+enum hs_guard_hold guard_prove_known_roles(const struct promotion *p);
 enum hs_guard_hold guard_prove_best_copy(const struct promotion *p);
 enum hs_guard_hold guard_prove_eligible(const struct promotion *p);
 enum hs_guard_hold guard_prove_service(const struct promotion *p);

@@ -2,16 +2,16 @@
  */
 #include "guard_int.h"
 
-static bool has_address(const struct node *n, const struct hs_guard_info *i)
+bool hs_guard_is_at(const struct hs_guard_node *n, const char *ip, uint16_t port)
 {
-    return (n->is.port == i->master_port || n->is.tls_port == i->master_port) &&
-           strcmp(n->is.ip, i->master_ip) == 0;
+    return port != 0 && (n->port == port || n->tls_port == port) && strcmp(n->ip, ip) == 0;
 }
 
 static bool names_its_master(const struct hs_guard *g, const struct node *replica)
 {
+    const struct hs_guard_info *i = &replica->report.info;
     return replica->is.master != HS_NIL &&
-           has_address(&g->nodes[replica->is.master], &replica->report.info);
+           hs_guard_is_at(&g->nodes[replica->is.master].is, i->master_ip, i->master_port);
 }
 
 bool guard_is_linked(const struct hs_guard *g, const struct node *replica)
@@ -27,7 +27,7 @@ bool guard_has_moved(const struct hs_guard *g, const struct node *replica)
     if (i->master_port == 0 || replica->is.master == HS_NIL || names_its_master(g, replica))
         return false;
     for (hs_ix ix = 0; ix < g->nodes_n; ix++)
-        if (has_address(&g->nodes[ix], i))
+        if (hs_guard_is_at(&g->nodes[ix].is, i->master_ip, i->master_port))
             return true;
     return false;
 }
@@ -121,6 +121,20 @@ static void record_ceilings(struct hs_guard *g, struct node *master, bool is_new
     }
 }
 
+/* A replica that came and went between two reports shows only in the counts of syncs. If the only
+ * replica was a known one, it has whatever was confirmed. */
+static void record_departures(struct node *n, const struct hs_guard_info *old, bool is_new_process)
+{
+    const struct hs_guard_info *i = &n->report.info;
+    bool has_left =
+        i->attached_n < old->attached_n && (old->attached_n > 1 || !n->master.is_accounted);
+    if (is_new_process || i->is_replica)
+        n->master.departed_offset = 0;
+    else if (has_left || i->health.full_syncs_n != old->health.full_syncs_n ||
+             i->health.partial_syncs_n != old->health.partial_syncs_n)
+        n->master.departed_offset = i->offset;
+}
+
 /* The read offset also moves while a large command arrives. */
 static void record_stream(const struct hs_guard *g, struct node *n, const struct hs_guard_info *old)
 {
@@ -190,6 +204,7 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
     if (n->suspect.state == SUSPECT_REVOKED && n->suspect.fenced_offset < 0)
         n->suspect.fenced_offset = info->offset;
     record_stream(g, n, &old);
+    record_departures(n, &old, is_new_process);
     record_ceilings(g, n, is_new_process);
     sample_offset(g, &n->master, info->offset, is_new_process);
 }
