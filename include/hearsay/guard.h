@@ -281,15 +281,16 @@ struct hs_guard_info {
     char master_ip[HS_IP_LEN]; /* replicas only */
     uint16_t master_port;      /* 0: not reported */
     uint64_t history;          /* hash of master_replid; 0: not reported */
-    bool has_one_history;      /* master_replid2 is unset */
+    uint64_t former_history;   /* hash of master_replid2 */
+    int64_t former_offset;     /* where the server left that stream; negative if there is none */
     int64_t writes;            /* rdb_changes_since_last_save; valid whenever `changes` is */
     bool is_loading;           /* loading:1; valid whenever `changes` is */
     bool needs_replicas;       /* min_slaves_good_slaves is present: min-replicas-to-write is on */
     int64_t good_replicas;     /* the value of min_slaves_good_slaves */
     uint32_t confirming_n;     /* master: replicas that have acknowledged data recently */
-    uint32_t attached_n;       /* the same, and those that stall or have had nothing to confirm */
-    int64_t read_offset;       /* slave_read_repl_offset; 0: not reported */
-    bool has_settings;         /* the settings were requested together with this reply */
+    uint32_t attached_n; /* the same, and those that sync, stall or have had nothing to confirm */
+    int64_t read_offset; /* slave_read_repl_offset; 0: not reported */
+    bool has_settings;   /* the settings were requested together with this reply */
     struct hs_guard_settings settings;
     struct hs_guard_health health; /* valid whenever `keys` is */
     uint64_t version;              /* hash of the server's product and version; 0: unknown */

@@ -24,8 +24,8 @@ void guard_view(struct hs_guard *g, const struct hs_topo *servers, const struct 
 /* ---- server.c ---- */
 void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info *info);
 void guard_update_node_timeout(struct hs_guard *g);
-/* Whether the replica last reported a working link to the master that the view names. */
-bool guard_is_linked(const struct hs_guard *g, const struct node *replica);
+/* Whether the replica reports a link to its master in the view, or that master's replication ID. */
+bool guard_has_synced(const struct hs_guard *g, const struct node *replica);
 /* Whether the replica reports another known node as its master, so that the view is stale. */
 bool guard_has_moved(const struct hs_guard *g, const struct node *replica);
 /* Starts to observe anew whether data still arrives at the master's replicas. */

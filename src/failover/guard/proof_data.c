@@ -149,12 +149,13 @@ bool guard_has_true_offset(const struct node *master, const struct node *r)
 }
 
 /* The view can be seconds behind a CLUSTER REPLICATE. The replication ID shows at once that a
- * server follows the same master, whatever its role in the view. */
+ * server follows the same master, or followed it until a reset, whatever its role in the view. */
 static bool is_ahead_in_stream(const struct promotion *p, const struct node *other)
 {
     const struct hs_guard_info *i = &other->report.info, *own = &p->replica->report.info;
-    return is_suspect(p->master) && has_fresh_report(p->master, other) && i->is_replica &&
-           i->history != 0 && i->history == own->history && i->offset > own->offset;
+    return is_suspect(p->master) && has_fresh_report(p->master, other) && own->history != 0 &&
+           ((i->is_replica && i->history == own->history && i->offset > own->offset) ||
+            (i->former_history == own->history && i->former_offset > own->offset));
 }
 
 /* A ceiling holds only while the replica stays away, so its absence must be a fresh fact too. */

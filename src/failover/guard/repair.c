@@ -49,7 +49,7 @@ static bool has_left_its_stream(const struct node *n)
 {
     const struct hs_guard_info *i = &n->report.info;
     const struct hs_guard_link *old = &n->replica.damage.link;
-    return i->run == old->run && i->history != old->history && i->has_one_history;
+    return i->run == old->run && i->history != old->history && i->former_offset < 0;
 }
 
 /* If the master has granted no partial sync since the record, the new link began with a full one.

@@ -136,10 +136,9 @@ enum hs_guard_hold guard_prove_best_copy(const struct promotion *p)
 
 void guard_defer_rescue(struct hs_guard *g, hs_ix master)
 {
-    struct suspect *s = &g->nodes[master].suspect;
     const struct node *best = best_copy(g, &g->nodes[master]);
     if (best == NULL)
         return;
-    s->deferred_at = g->now;
-    s->better = (hs_ix)(best - g->nodes);
+    g->nodes[master].suspect.deferred_at = g->now;
+    g->nodes[master].suspect.better = (hs_ix)(best - g->nodes);
 }

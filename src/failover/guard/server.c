@@ -14,10 +14,14 @@ static bool names_its_master(const struct hs_guard *g, const struct node *replic
            hs_guard_is_at(&g->nodes[replica->is.master].is, i->master_ip, i->master_port);
 }
 
-bool guard_is_linked(const struct hs_guard *g, const struct node *replica)
+bool guard_has_synced(const struct hs_guard *g, const struct node *replica)
 {
-    return replica->report.info_at != NEVER && replica->report.info.link_up &&
-           names_its_master(g, replica);
+    const struct hs_guard_info *i = &replica->report.info;
+    if (replica->report.info_at == NEVER || !names_its_master(g, replica))
+        return false;
+    const struct node *m = &g->nodes[replica->is.master];
+    bool has_id = i->history == m->report.info.history || i->history == m->master.last_history;
+    return i->link_up || (i->was_synced && i->keys > 0 && i->history != 0 && has_id);
 }
 
 /* An unknown address may be the replica's own route to its master, as behind NAT. */
@@ -69,11 +73,9 @@ static void sample_offset(const struct hs_guard *g, struct master_role *m, int64
 
 static void record_downs(const struct hs_guard *g, struct report *r, int64_t downs)
 {
-    if (downs < 0)
-        return;
     if (r->downs >= 0 && downs > r->downs)
         r->refused_at = g->now;
-    r->downs = downs;
+    r->downs = downs >= 0 ? downs : r->downs;
 }
 
 /* A replica that turns to an address outside the view may follow a node that is new to the
@@ -86,7 +88,7 @@ static void record_link(const struct hs_guard *g, struct node *n, const struct h
         (old->master_port != i->master_port || strcmp(old->master_ip, i->master_ip) != 0);
     if (is_redirected && !names_its_master(g, n) && !guard_has_moved(g, n))
         n->replica.has_copy = false;
-    n->replica.has_copy |= i->link_up && !guard_has_moved(g, n);
+    n->replica.has_copy |= (i->link_up && !guard_has_moved(g, n)) || guard_has_synced(g, n);
     if (i->link_up || (i->was_synced && i->offset > old->offset)) /* it was linked meanwhile */
         n->replica.ceiling = -1;
     if (i->link_up && n->report.data_at == g->now) {

@@ -138,7 +138,7 @@ static void link_replicas(struct hs_guard *g, const struct hs_topo *t)
             n->changed_at = g->now;
         }
         n->is.master = master;
-        n->replica.has_copy |= guard_is_linked(g, n); /* its INFO was ahead of the view */
+        n->replica.has_copy |= guard_has_synced(g, n); /* its INFO was ahead of the view */
         if (master == HS_NIL)
             continue;
         n->replica.was_master = g->nodes[master].master.promoted_at != NEVER &&

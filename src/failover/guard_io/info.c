@@ -16,13 +16,15 @@ static int64_t item(struct hs_arg list, const char *key)
 }
 
 /* "ip=10.0.0.2,port=6379,state=online,offset=14,lag=0". A replica acknowledges every second. During
- * its full sync it has acknowledged offset 0. */
+ * its full sync it has acknowledged offset 0, but it can confirm writes before the next report. A
+ * backup tool has no port, and Valkey lists a replica's RDB channel separately. */
 static void take_replica(struct hs_arg list, struct hs_guard_info *i, struct info_extra *x)
 {
     struct hs_arg ip = hs_text_value(list, ',', "ip");
     bool has_confirmed = item(list, "offset") > 0, is_live = item(list, "lag") <= CONFIRMING_LAG_S;
     i->confirming_n += has_confirmed && is_live;
-    i->attached_n += has_confirmed || (is_live && hs_text_contains(list, "state=online"));
+    bool may_sync = item(list, "port") != 0 && !hs_text_contains(list, "type=rdb-channel");
+    i->attached_n += has_confirmed || (is_live && (may_sync || hs_text_contains(list, "=online")));
     if (x->replicas_n == GUARD_IO_REPLICAS_MAX || ip.n == 0)
         return;
     struct address *a = &x->replicas[x->replicas_n++];
@@ -123,7 +125,8 @@ static void take_replication(struct hs_arg t, bool is_replica, struct hs_guard_i
     i->offset = hs_info_number(t, is_replica ? "slave_repl_offset" : "master_repl_offset");
     i->read_offset = hs_info_number(t, "slave_read_repl_offset");
     i->history = hs_info_hash(t, "master_replid");
-    i->has_one_history = hs_info_number(t, "second_repl_offset") < 0;
+    i->former_history = hs_info_hash(t, "master_replid2");
+    i->former_offset = hs_text_integer(hs_info_find(t, "second_repl_offset"), 1) - 1;
     i->needs_replicas = hs_info_find(t, "min_slaves_good_slaves").n > 0;
     i->good_replicas = hs_info_number(t, "min_slaves_good_slaves");
     i->confirming_n = i->attached_n = 0;

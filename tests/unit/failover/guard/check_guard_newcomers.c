@@ -36,6 +36,33 @@ START_TEST(a_master_without_slots_is_read_after_the_crash)
 }
 END_TEST
 
+/* The newcomer has left the stream beyond replica 3 (0), or long before (1). */
+START_TEST(a_server_that_was_reset_shows_how_far_it_had_followed)
+{
+    start_with_empty_master(true, false);
+    w.servers[NEWCOMER].former_run = w.servers[0].run;
+    w.servers[NEWCOMER].former_offset = _i == 0 ? INT32_MAX : 2;
+    expect(_i == 0 ? HS_GUARD_AHEAD : HS_GUARD_FREE);
+}
+END_TEST
+
+/* No report shows the newcomer's link before the master loses its data. */
+START_TEST(a_rescue_promotes_a_better_copy_that_synced_between_two_polls)
+{
+    start(2);
+    world_run(&w, 500);
+    w.servers[7].master = 0;
+    w.servers[7].copied = w.servers[0].run;
+    w.servers[7].offset += 5000;
+    world_restart(&w, 0, 100, false);
+    world_show(&w, 50);
+    world_run(&w, 4000);
+    ck_assert_str_eq(w.broken, "");
+    ck_assert(w.servers[7].has_slots);
+    world_fini(&w);
+}
+END_TEST
+
 START_TEST(a_master_without_slots_that_has_not_joined_holds_nothing_up)
 {
     start_with_empty_master(_i, false);
@@ -178,6 +205,8 @@ int main(void)
     Suite *s = suite_create("guard newcomers");
     TCase *t = tcase_create("newcomers");
     tcase_add_loop_test(t, a_master_without_slots_is_read_after_the_crash, 0, 2);
+    tcase_add_loop_test(t, a_server_that_was_reset_shows_how_far_it_had_followed, 0, 2);
+    tcase_add_test(t, a_rescue_promotes_a_better_copy_that_synced_between_two_polls);
     tcase_add_loop_test(t, a_master_without_slots_that_has_not_joined_holds_nothing_up, 0, 2);
     tcase_add_loop_test(t, a_master_without_slots_that_refuses_the_guards_causes_a_wait, 0, 4);
     tcase_add_loop_test(t, a_new_replica_that_does_not_answer_may_have_confirmed_any_write, 0, 2);

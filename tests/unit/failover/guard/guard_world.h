@@ -33,6 +33,8 @@ struct server {
     int64_t keys, loaded; /* of them from its disk */
     uint64_t copied;      /* a replica: the run of its master that it follows */
     int64_t copied_at;
+    uint64_t former_run; /* the run that it followed until a reset, up to former_offset */
+    int64_t former_offset;
     int64_t parted;   /* a replica: since then its link is down, for a reason of its own */
     bool is_hearsayd; /* which keeps no data */
     bool copies;      /* it copies anew since then, as long as its master lives */

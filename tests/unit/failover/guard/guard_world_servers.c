@@ -300,6 +300,8 @@ static struct hs_guard_info info_of(const struct world *w, const struct server *
         .is_syncing = m != NULL && s->parted != 0 && s->copies && m->up,
         .run = s->run,
         .history = m != NULL ? s->copied : s->run, /* stands for the replication ID */
+        .former_history = s->former_run,
+        .former_offset = s->former_offset,
         .keys = data ? s->keys : -1,
         .changes = data ? s->loaded + s->writes : -1,
         .writes = s->writes,

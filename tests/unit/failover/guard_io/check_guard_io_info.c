@@ -153,11 +153,32 @@ START_TEST(versions_limits_and_acknowledgements_are_read)
     ck_assert(i.health.is_known && i.health.evicts);
     ck_assert_int_eq(i.health.memory, 800);
     ck_assert_uint_eq(i.confirming_n, 1);
-    ck_assert_uint_eq(i.attached_n, 2);
+    ck_assert_uint_eq(i.attached_n, 3);
     ck_assert_uint_eq(info("slave0:state=online,offset=0,lag=1\r\n").attached_n, 1);
     ck_assert_uint_eq(info("slave0:state=online,offset=0,lag=9\r\n").attached_n, 0);
     ck_assert_uint_ne(info("module:name=search,ver=1\r\n").health.modules,
                       info("module:name=search,ver=2\r\n").health.modules);
+}
+END_TEST
+
+START_TEST(a_syncing_replica_is_attached_once_and_a_backup_is_not)
+{
+    ck_assert_uint_eq(info("slave0:port=1,state=wait_bgsave,offset=0,lag=0\r\n").attached_n, 1);
+    ck_assert_uint_eq(info("slave0:port=0,state=wait_bgsave,offset=0,lag=0\r\n").attached_n, 0);
+    ck_assert_uint_eq(info("slave0:port=1,state=wait_bgsave,offset=0,lag=0,type=rdb-channel\r\n"
+                           "slave1:port=1,state=bg_transfer,offset=0,lag=0,type=main-channel\r\n")
+                          .attached_n,
+                      1);
+}
+END_TEST
+
+START_TEST(a_former_stream_ends_one_byte_before_the_second_offset)
+{
+    struct hs_guard_info i =
+        info("role:master\r\nmaster_replid:a\r\nmaster_replid2:a\r\nsecond_repl_offset:51\r\n");
+    ck_assert_uint_eq(i.former_history, i.history);
+    ck_assert_int_eq(i.former_offset, 50);
+    ck_assert_int_lt(info("role:master\r\nsecond_repl_offset:-1\r\n").former_offset, 0);
 }
 END_TEST
 
@@ -333,6 +354,8 @@ static Suite *suite(void)
 {
     Suite *s = suite_create("probe info");
     TCase *t = tcase_create("reply");
+    tcase_add_test(t, a_syncing_replica_is_attached_once_and_a_backup_is_not);
+    tcase_add_test(t, a_former_stream_ends_one_byte_before_the_second_offset);
     tcase_add_test(t, a_master_reports_its_replicas_its_history_and_min_replicas);
     tcase_add_test(t, an_empty_replica_is_told_from_a_full_one);
     tcase_add_test(t, what_a_master_has_written_compares_with_what_its_replica_has);
