@@ -223,6 +223,9 @@ def report(args: argparse.Namespace, results: Results) -> None:
     try:
         for case in chosen:
             for _ in range(args.rounds):
+                if time.monotonic() - began > args.seconds:
+                    print(f"No time for a round of {case.name}", flush=True)
+                    continue
                 results.run_round(case)
                 if args.verb == "report":
                     write_page(args.page, results.text(cases))
@@ -279,6 +282,8 @@ def main() -> None:
     parser.add_argument("--peer", action="append", metavar="PROGRAM", help="a server to compare "
                         "with (default: redis-server, and Redis 8.8 and Valkey 9.1 in peers/)")
     parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--seconds", type=float, default=float("inf"),
+                        help="start no round after this time (default: no limit)")
     parser.add_argument("--members", type=int, default=Sizes().members,
                         help="size of the idle clusters (default %(default)s)")
     parser.add_argument("--nodes", type=int, default=Sizes().broadcast.nodes,

@@ -133,6 +133,12 @@ class Program(unittest.TestCase):
         self.assertRegex(self.page.read_text(),
                          r"SLOTS.*\(3 rounds\) \|[^|]*(\| \S+ \(\S+ to \S+\) ){3}\|")
 
+    def test_no_round_starts_after_the_time_limit(self):
+        said = subprocess.check_output([*self.command, "--seconds", "0", "report"], text=True,
+                                       timeout=60)
+        self.assertEqual(said.count("No time for a round"), len(bench.page_cases(bench.TINY)))
+        self.assertIn("\nold\n", self.page.read_text())
+
     def test_a_flood_without_a_reply_is_a_failure_and_not_a_cost_of_zero(self):
         flood = bench.all_cases(bench.TINY)[0]
         results = bench.Results([], bench.TINY, self.page.with_name("log"))
