@@ -104,13 +104,14 @@ static void store_life(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
     }
     e->has_listed_us &= life->process == e->process;
     e->process = life->process;
-    e->reap_after_ms = life->reap_after_ms;
 }
 
 static void take_life(struct hs_core *c, struct source from, uint16_t ix, struct hs_life_ext life)
 {
     life.has_left =
         life.has_left && life.reap_after_ms != 0 && c->conf.cluster_name != 0 && !is_voter(c, ix);
+    /* A final record starts the reap timer, which needs the reap time also for a new member. */
+    c->mesh.entries[ix].reap_after_ms = life.reap_after_ms;
     if (is_fleet(c))
         core_fleet_record(c, ix, &life, from.status);
     else if (c->conf.cluster_name != 0)

@@ -185,6 +185,25 @@ START_TEST(a_join_spreads_one_record_and_equal_tables_need_no_summary)
 }
 END_TEST
 
+/* The joiner's first record of that member is the final record. */
+START_TEST(a_joiner_does_not_shorten_the_listing_of_a_member_that_has_left)
+{
+    world_command(&w, VICTIM, (struct hs_cmd){.type = HS_CMD_LEAVE, .hard = true});
+    world_run(&w, TIMEOUT_MS);
+    world_kill(&w, VICTIM);
+    start_joiner();
+    world_run(&w, 2 * TIMEOUT_MS);
+    for (int i = 0; i < w.n; i++) {
+        const struct hs_core *c = w.node[i].core;
+        if (i == VICTIM)
+            continue;
+        ck_assert_int_eq(state_of(i, VICTIM), MEMBER_LEFT);
+        ck_assert_int_le(c->now.mono.ms - past_of(c, index_of(i, VICTIM))->absent_at,
+                         3 * TIMEOUT_MS);
+    }
+}
+END_TEST
+
 START_TEST(a_joiner_pauses_after_an_overloaded_seed_has_shed_it)
 {
     w.node[0].sheds_after_ms = w.node[1].sheds_after_ms = 5000;
@@ -223,6 +242,7 @@ int main(void)
     tcase_add_test(t, a_hold_of_zero_is_off);
     tcase_add_test(t, an_address_spreads_without_a_disk_and_never_returns_to_loopback);
     tcase_add_test(t, a_join_spreads_one_record_and_equal_tables_need_no_summary);
+    tcase_add_test(t, a_joiner_does_not_shorten_the_listing_of_a_member_that_has_left);
     tcase_add_test(t, a_joiner_pauses_after_an_overloaded_seed_has_shed_it);
     tcase_add_test(t, a_hanging_seed_causes_no_pause);
     suite_add_tcase(s, t);
