@@ -35,6 +35,14 @@ hs_ix world_place(const struct world *w, int guard, int server)
     return place_of(w, guard, server, false);
 }
 
+bool world_is_in_view(const struct world *w, int guard, int replica)
+{
+    hs_ix ix = world_place(w, guard, replica);
+    const struct hs_guard_node *n = ix != HS_NIL ? hs_guard_node(w->guards[guard].g, ix) : NULL;
+    return n != NULL && n->kind == HS_GUARD_REPLICA &&
+           n->master == world_place(w, guard, w->servers[replica].master);
+}
+
 static void add_guards(const struct world *w, int guard, struct hs_topo *t)
 {
     for (int k = 0; k < w->guards_n; k++) {

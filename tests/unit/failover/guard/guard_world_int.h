@@ -65,6 +65,8 @@ void world_arrives(struct world *w, struct occurrence *o);
 void world_show(struct world *w, uint32_t within_ms);            /* a new view, to all guards */
 void world_look(struct world *w, int guard);                     /* it sees one */
 hs_ix world_place(const struct world *w, int guard, int server); /* its index at that guard */
+/* Whether the guard knows the replica under its present master. */
+bool world_is_in_view(const struct world *w, int guard, int replica);
 void world_step(struct world *w, int guard, struct hs_guard_event *e);
 void world_question(struct world *w, struct occurrence *o);
 void world_heard(struct world *w, struct occurrence *o);

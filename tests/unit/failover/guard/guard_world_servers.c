@@ -253,15 +253,6 @@ static void doubt(const struct world *w, int guard, struct hs_guard_listing *l, 
             (struct hs_guard_doubt){ix, flags, flags == HS_GUARD_DOUBT_MIGRATION};
 }
 
-/* Whether the guard knows the replica under its present master. */
-static bool is_in_view(const struct world *w, int guard, int replica)
-{
-    hs_ix ix = world_place(w, guard, replica);
-    const struct hs_guard_node *n = ix != HS_NIL ? hs_guard_node(w->guards[guard].g, ix) : NULL;
-    return n != NULL && n->kind == HS_GUARD_REPLICA &&
-           n->master == world_place(w, guard, w->servers[replica].master);
-}
-
 /* A broken link shows as a pending PING, as soon as the replica has sent one. */
 static struct hs_guard_listing listing_of(const struct world *w, const struct server *s, int guard)
 {
@@ -279,7 +270,7 @@ static struct hs_guard_listing listing_of(const struct world *w, const struct se
         if (!s->has_slots && other->has_slots && shows_cut)
             doubt(w, guard, &l, i, HS_GUARD_DOUBT_PING);
         if (other->master >= 0 && other->up && w->now >= other->known_at &&
-            !is_in_view(w, guard, i))
+            !world_is_in_view(w, guard, i))
             doubt(w, guard, &l, other->master, HS_GUARD_DOUBT_REPLICAS);
     }
     return l;
