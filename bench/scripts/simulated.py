@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Simulates fleets of several sizes, and rewrites a table of docs/reference/performance.md.
 
-    simulated.py 100 1000 3000 --plot docs/reference/fleet-scale.png     the plot needs gnuplot
+    simulated.py 100 1000 5000 --plot docs/reference/fleet-scale.png     the plot needs gnuplot
 
 Each fleet starts at once, rests, sees one member leave, replaces a tenth of its members each
 minute, and loses a zone with a third of its hosts. A run fails if a living member is marked FAIL,
@@ -11,6 +11,7 @@ import argparse
 import json
 import pathlib
 import resource
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -86,6 +87,8 @@ def main() -> None:
     options = p.parse_args()
     if min(options.sizes) < 12 or options.minutes < 1:
         p.error("use at least 12 members and one minute")
+    if options.plot and shutil.which("gnuplot") is None:
+        p.error("--plot needs gnuplot, which is not installed")
     results = {}
     for nodes in sorted(options.sizes):
         results[nodes] = simulate(nodes, options.minutes)
