@@ -20,8 +20,9 @@ def span(shard: int, shards: int) -> typing.Tuple[int, int]:
     return shard * SLOTS // shards, (shard + 1) * SLOTS // shards - 1
 
 
-def nodes_conf(members: typing.Sequence[Member], me: Member) -> str:
-    """The first member of a shard is its master, the others are its replicas."""
+def nodes_conf(members: typing.Sequence[Member], me: Member, with_shard_ids: bool = False) -> str:
+    """The first member of a shard is its master, the others are its replicas. Servers store shard
+    IDs from version 7.2 on. Without those IDs, some versions omit nodes from CLUSTER SHARDS."""
     lines = []
     shards = 1 + max(m.shard for m in members)
     for member in members:
@@ -29,6 +30,8 @@ def nodes_conf(members: typing.Sequence[Member], me: Member) -> str:
         first, last = span(member.shard, shards)
         role = f"slave {id_of(master.address)}" if member != master else "master -"
         slots = f" {first}-{last}" if member == master else ""
-        lines.append(f"{id_of(member.address)} {member.address} {'myself,' if member == me else ''}"
+        extras = f",,shard-id={id_of(str(member.shard))}" if with_shard_ids else ""
+        lines.append(f"{id_of(member.address)} {member.address}{extras} "
+                     f"{'myself,' if member == me else ''}"
                      f"{role} 0 0 {member.shard + 1} connected{slots}\n")
     return "".join(lines) + f"vars currentEpoch {shards} lastVoteEpoch 0\n"

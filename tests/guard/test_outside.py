@@ -20,8 +20,6 @@ class Outside(Claims):
             if server.version >= (7,):
                 shards = server.call("CLUSTER", "SHARDS")  # [slots, ..., nodes, [[id, ID, ...]]]
                 listed = {node[1] for shard in shards for node in shard[3]}
-                if server.version[:2] == (7, 4):  # its masters omit themselves, also without guards
-                    listed.add(server.id)
                 self.assertEqual(listed, ids)
 
     @few

@@ -27,8 +27,9 @@ class Cluster(harness.Cluster):
     def start(self) -> "Cluster":
         """Returns when all slots are served and all replicas are in sync."""
         members = [formed.Member(s.address, s.shard) for s in self.servers]
+        has_shard_ids = all(s.version >= (7, 2) for s in self.servers)
         for server, member in zip(self.servers, members):
-            server.nodes_conf.write_text(formed.nodes_conf(members, member))
+            server.nodes_conf.write_text(formed.nodes_conf(members, member, has_shard_ids))
             server.start(wait=False)
         for server in self.servers:
             server.wait_ready()
