@@ -177,7 +177,7 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
         n->master.awaits_retry = false;
         g->memory_version++;
     }
-    if (info->up_s * 1000 >= GUARD_VOTER_START_MS)
+    if ((info->up_s - 1) * 1000 >= GUARD_VOTER_START_MS) /* the uptime may be 1 s too high */
         n->returned_at = NEVER;
     r->info = *info;
     r->info_at = g->now;

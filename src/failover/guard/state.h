@@ -23,7 +23,7 @@ enum {
     GUARD_ELECTION_MS = 2000,    /* an election that takes longer counts as lost */
     GUARD_VANISHED_MS = 400,     /* a link that is silent this long has had a TCP retransmission */
     GUARD_RETRY_TIMEOUTS = 4,    /* node timeouts until a Redis replica starts another election */
-    GUARD_VOTER_START_MS = 2000, /* a restarted master does not vote for this long */
+    GUARD_VOTER_START_MS = 2300, /* a restarted master waits 2 s and a timer tick before it votes */
     GUARD_ATTEMPTS = 2,          /* consecutive failures per port that count as evidence */
     GUARD_KEY_BYTES_MIN = 7,     /* of the replication stream, to create or delete one key */
     GUARD_FLUSH_BYTES_MIN = 17,  /* FLUSHDB, which deletes any number of keys */

@@ -182,6 +182,19 @@ START_TEST(a_busy_master_is_no_voter)
 }
 END_TEST
 
+START_TEST(a_restarted_master_is_no_voter_until_its_start_delay_has_ended)
+{
+    start(1);
+    world_kill(&w, 0);
+    world_restart(&w, 1, 1000 + 100 * _i, true);
+    world_run(&w, 4500);
+    ck_assert_str_eq(w.broken, "");
+    ck_assert_int_eq(w.orders, 1);
+    ck_assert_int_eq(w.replaced, 1);
+    world_fini(&w);
+}
+END_TEST
+
 START_TEST(a_failed_save_of_a_voter_costs_a_wait)
 {
     start(1);
@@ -296,6 +309,7 @@ int main(void)
     tcase_add_loop_test(t, a_replica_must_persist_its_data_as_its_master_did, 0,
                         sizeof(disks) / sizeof(disks[0]));
     tcase_add_test(t, a_busy_master_is_no_voter);
+    tcase_add_loop_test(t, a_restarted_master_is_no_voter_until_its_start_delay_has_ended, 0, 10);
     tcase_add_test(t, a_failed_save_of_a_voter_costs_a_wait);
     tcase_add_loop_test(t, a_replica_is_told_when_its_links_to_the_voters_work, 0, 2);
     tcase_add_loop_test(t, after_a_second_crash_the_last_replica_waits_until_the_voters_know_it, 0,

@@ -4,15 +4,16 @@
 
 enum {
     LATE_MS = 700,
-    RETURN_MS = 5000, /* a master with a different replica gets this long to return */
-    SILENT_MS = 1100, /* a server that says nothing passes for a voter for so long */
-    LACKS_MS = 5000,  /* who parted so long before may not be told */
+    RETURN_MS = 5000,   /* a master with a different replica gets this long to return */
+    SILENT_MS = 1100,   /* a server that says nothing passes for a voter for so long */
+    LACKS_MS = 5000,    /* who parted so long before may not be told */
+    STARTING_MS = 2100, /* a started server waits 2 s, and then for a timer tick */
 };
 
 static bool can_vote(const struct world *w, const struct server *s)
 {
     return s->has_slots && !s->is_busy && s->up && !s->unplugged && w->now >= s->paused &&
-           w->now - s->since >= 2000;
+           w->now - s->since >= STARTING_MS;
 }
 
 /* seen: only those count that answer guards. */
