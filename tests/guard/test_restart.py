@@ -6,7 +6,7 @@ import time
 
 import guarded
 from claims import CALM_MS, Claims
-from guarded import Guarded, Server, few
+from guarded import Guarded, Server, few, harness
 from writers import Writers
 
 SYNC_DELAY_S = 5  # the default of repl-diskless-sync-delay
@@ -57,6 +57,7 @@ class Restart(Claims):
         self.restart(master)
         self.keeps(cluster, 2 * KEYS)
 
+    @harness.redis_is((7,), why="Redis 6.2 hides the age of a snapshot that lacks no keys")
     def test_killed_during_a_save_and_back_with_older_values_of_the_same_keys(self) -> None:
         cluster = self.filled()
         master, key = cluster.masters[0], cluster.key(0, "first1")
