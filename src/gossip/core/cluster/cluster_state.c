@@ -78,6 +78,8 @@ void core_state_update(struct hs_core *c)
         if (c->state.size == 0)
             core_reports_reset(c); /* reports from the slotless phase may be from non-voters */
         c->state.size = c->voters_n;
+        if (c->state.size == 0)
+            core_sync_withheld(c);
         core_changed(c);
     }
     if (i_am_master(c) && core_is_starting(c))

@@ -15,6 +15,8 @@ void core_node_account(struct hs_core *c, uint16_t ix, int sign)
         c->voters_n += one;
         if ((flags & (HS_NODE_PFAIL | HS_NODE_FAIL)) != 0)
             c->voters_down_n += one;
+        if (c->state.size == 0 && c->voters_n <= 1)
+            core_sync_withheld(c);
     }
     if ((flags & HS_NODE_FAIL) != 0)
         c->slots.failed_n += one * cold_of(c, ix)->slots_n;

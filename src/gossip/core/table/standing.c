@@ -16,6 +16,14 @@ void core_set_standing(struct hs_core *c, uint16_t ix, enum standing standing)
     core_node_changed(c, ix);
 }
 
+/* Updates the cached gossip entries of saved members, after is_slotless() may have changed. */
+void core_sync_withheld(struct hs_core *c)
+{
+    for (uint16_t i = 1; i < c->nodes_hi && c->roll.saved_n > 0; i++)
+        if (is_used(c, i) && cold_of(c, i)->standing == STANDING_SAVED)
+            core_cache_sync(c, i);
+}
+
 /* The next two functions return the length of the extension, or 0 if they write none. */
 uint32_t core_roll_put_questions(const struct hs_core *c, uint8_t *dst)
 {

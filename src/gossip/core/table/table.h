@@ -251,6 +251,7 @@ void core_close_slots(struct hs_core *c);
 
 /* standing.c */
 void core_set_standing(struct hs_core *c, uint16_t ix, enum standing standing);
+void core_sync_withheld(struct hs_core *c);
 uint32_t core_roll_put_questions(const struct hs_core *c, uint8_t *dst);
 uint32_t core_roll_put_answers(struct hs_core *c, const struct hs_view *ping, uint8_t *dst);
 
