@@ -174,6 +174,12 @@ static bool hides_old_snapshot(const struct server *s)
            !s->is->health.is_volatile && s->is->health.hides_snapshot_age;
 }
 
+static bool cuts_grace_short(const struct server *s)
+{
+    return s->is->settings.node_timeout_ms != 0 &&
+           s->is->settings.node_timeout_ms < s->conf->restart_grace_ms;
+}
+
 static bool refuses_acl(const struct server *s)
 {
     return s->is->users == HS_GUARD_IO_REFUSED;
@@ -271,8 +277,12 @@ static const struct finding {
      "Set hz 10 or more"},
     {HS_HEALTH_SERVER_SETTING, hides_old_snapshot,
      "guard-restart-grace is set, and Redis 6.2 runs without appendonly",
-     "Guards recognise a master that restarts from an old snapshot only if it has fewer keys. Set "
-     "appendonly yes, or upgrade"},
+     "Guards recognise a master that restarts from an old snapshot only if it has fewer keys "
+     "without an expiry. Set appendonly yes, or upgrade"},
+    {HS_HEALTH_SERVER_SETTING, cuts_grace_short,
+     "guard-restart-grace is longer than cluster-node-timeout",
+     "The servers replace a master soon after that timeout, whatever the grace. Raise the timeout "
+     "if a restart needs longer"},
     {HS_HEALTH_SERVER_SETTING, refuses_acl, "ACL LIST is refused",
      "Guards cannot compare a replica's users with its master's. Grant +acl|list, or create "
      "every user on all servers"},

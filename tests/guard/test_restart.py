@@ -39,6 +39,10 @@ class Restart(Claims):
         self.assertEqual({s.name: s.call("DBSIZE") for s in cluster.shard(0)},
                          {s.name: keys for s in cluster.shard(0)})
 
+    def test_a_grace_that_the_node_timeout_cuts_short_is_reported(self) -> None:
+        cluster = Guarded(self, guard_conf={"guard-restart-grace": 60000}).start()
+        cluster.wait_check("guard-restart-grace is longer than cluster-node-timeout", "ok, but")
+
     # ---- a child holds the old connections open ----
 
     @few
