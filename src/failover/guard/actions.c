@@ -1,5 +1,4 @@
-/* actions.c - the actions and notes that a step emits, and the words that users read in them.
- */
+/* actions.c - the actions and notes that a step emits, and the words that users read in them. */
 #include "guard_int.h"
 
 uint32_t guard_failover_votes(const struct hs_guard *g)

@@ -1,5 +1,4 @@
-/* candidate.c - which replica to promote: the best one for which every proof is given.
- */
+/* candidate.c - which replica to promote: the best one for which every proof is given. */
 #include "proofs.h"
 #include "revocation.h"
 

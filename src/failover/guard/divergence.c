@@ -9,6 +9,8 @@
  */
 #include "guard_int.h"
 
+#include <stdlib.h>
+
 enum {
     STEADY_MS = 2000,       /* a gradual deletion would narrow a gap within this time */
     STEADY_SHED_MS = 60000, /* after a slot has moved, because CLIENT PAUSE halts that deletion */
@@ -16,17 +18,12 @@ enum {
     UNSEEN_MS = 60000, /* under heavy writes, no count can refute an outdated gap */
 };
 
-static int64_t magnitude(int64_t n)
-{
-    return hs_max(n, -n);
-}
-
 /* By how many keys the counts miss that gap, beyond what writes to single keys explain. */
 static int64_t unexplained(const struct count *m, const struct count *r, int64_t gap)
 {
-    int64_t slack = magnitude(m->offset - r->offset) / GUARD_KEY_BYTES_MIN;
+    int64_t slack = llabs(m->offset - r->offset) / GUARD_KEY_BYTES_MIN;
     bool is_same_stream = m->history != 0 && m->history == r->history;
-    return is_same_stream ? hs_max(0, magnitude(m->keys - r->keys - gap) - slack) : 0;
+    return is_same_stream ? hs_max(0, llabs(m->keys - r->keys - gap) - slack) : 0;
 }
 
 /* Whether the count with fewer keys is later, by enough bytes for a flush. */
@@ -64,7 +61,7 @@ static void record_gap(struct hs_guard *g, const struct node *master, struct nod
                        int64_t keys)
 {
     struct gap *gap = &replica->replica.gap;
-    int64_t width = magnitude(master->report.count.keys - replica->report.count.keys);
+    int64_t width = llabs(master->report.count.keys - replica->report.count.keys);
     if (gap->keys == 0 || (gap->keys > 0) != (keys > 0))
         *gap = (struct gap){.began_at = g->now, .least = INT64_MAX};
     if (width < gap->least) {

@@ -142,7 +142,7 @@ static void request(struct hs_guard *g)
     bool is_fresh = refresh_candidate(g);
     bool has_quorum = guard_failover_votes(g) >= guard_quorum(g);
     bool is_slow = has_quorum || !have_all_replied(g);
-    if (has_quorum && is_fresh) {
+    if (has_quorum && is_fresh && (have_all_replied(g) || g->now - f->began_at >= GUARD_REPLY_MS)) {
         order(g, why);
     } else if (g->now - f->began_at > (is_slow ? GUARD_SLOW_REPLY_MS : REQUEST_MS)) {
         hold(g, f->master, has_quorum ? HS_GUARD_NO_ANSWER : HS_GUARD_NO_GUARDS);
@@ -165,9 +165,10 @@ void guard_failover_answer(struct hs_guard *g, struct peer *p, enum hs_guard_wor
     p->has_replied = true;
     if (word == HS_GUARD_WORD_AGREE) {
         p->has_granted = true;
-    } else if (word != HS_GUARD_WORD_UNSURE) {
-        if (word != HS_GUARD_WORD_TAKEN)
-            hold(g, master, word == HS_GUARD_WORD_ALIVE ? HS_GUARD_IS_ALIVE : HS_GUARD_NO_GUARDS);
+    } else if (word != HS_GUARD_WORD_UNSURE && word != HS_GUARD_WORD_TAKEN) {
+        hold(g, master, word == HS_GUARD_WORD_ALIVE ? HS_GUARD_IS_ALIVE : HS_GUARD_NO_GUARDS);
+        back_off(g);
+    } else if (word == HS_GUARD_WORD_TAKEN && guard_failover_votes(g) < guard_quorum(g)) {
         back_off(g);
     }
 }

@@ -1,5 +1,4 @@
-/* guard.c - one step: dispatch the event, then run whatever is due.
- */
+/* guard.c - one step: dispatch the event, then run whatever is due. */
 #include "guard_int.h"
 
 #include <stdalign.h>

@@ -18,7 +18,10 @@ static enum hs_guard_word opinion_on(struct hs_guard *g, hs_ix master, hs_ix rep
         return HS_GUARD_WORD_ALIVE;
     guard_suspect(g, master);
     /* The asker may have a shorter grace, know less, or run an older release. */
-    if (guard_objects(g, n, guard_node(g, replica, HS_GUARD_REPLICA)))
+    const struct node *r = guard_node(g, replica, HS_GUARD_REPLICA);
+    if (r != NULL && !is_restarted(n) && r->replica.damage.kind > HS_GUARD_DOUBTED)
+        return HS_GUARD_WORD_HOLD; /* no majority outweighs a proof */
+    if (guard_objects(g, n, r))
         return HS_GUARD_WORD_UNSURE;
     return guard_is_confirmed(g, master) ? HS_GUARD_WORD_AGREE : HS_GUARD_WORD_UNSURE;
 }

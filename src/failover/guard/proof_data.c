@@ -95,13 +95,17 @@ static bool parted_early(const struct node *master, const struct node *r)
     return !i->link_up && (r->replica.was_syncing || parted_at + GUARD_LAG_MS < master->alive_at);
 }
 
-/* While the master runs, only a report that came well after the sample can show lag. */
+/* While the master runs, only a report that came well after the sample can show lag. Keys that a
+ * migration has brought since the sample may have been confirmed in another shard. */
 static bool is_behind(const struct node *master, const struct node *r)
 {
     const struct master_role *m = &master->master;
     if (!is_suspect(master) && r->report.info_at < m->due_at + GUARD_LAG_MS)
         return false;
-    return r->report.info.offset < hs_max(m->due_offset, master->suspect.fenced_offset);
+    bool has_moves = master->report.listing.open_slots != 0 ||
+                     hs_max(m->migrating_at, master->changed_at) >= m->due_at;
+    int64_t due = is_suspect(master) && has_moves ? master->report.info.offset : m->due_offset;
+    return r->report.info.offset < hs_max(due, master->suspect.fenced_offset);
 }
 
 enum hs_guard_hold guard_prove_copy(const struct promotion *p)

@@ -52,8 +52,7 @@ static bool has_left_its_stream(const struct node *n)
     return i->run == old->run && i->history != old->history && i->former_offset < 0;
 }
 
-/* If the master has granted no partial sync since the record, the new link began with a full one.
- */
+/* If the master has granted no partial sync since the record, the link began with a full sync. */
 static void judge_new_link(struct hs_guard *g, const struct hs_guard_info *m, struct node *n)
 {
     const struct hs_guard_link *old = &n->replica.damage.link;

@@ -1,5 +1,4 @@
-/* server.c - what servers report about themselves.
- */
+/* server.c - what servers report about themselves. */
 #include "guard_int.h"
 
 bool hs_guard_is_at(const struct hs_guard_node *n, const char *ip, uint16_t port)
@@ -177,6 +176,10 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
         n->master.awaits_retry = false;
         g->memory_version++;
     }
+    /* A replica that has served partial syncs may have stood for election before guards ran. */
+    bool is_new = old.run == 0 && g->recalled.epoch == 0;
+    if (is_new && info->is_replica && info->health.partial_syncs_n > 0)
+        guard_bar(g, n);
     if ((info->up_s - 1) * 1000 >= GUARD_VOTER_START_MS) /* the uptime may be 1 s too high */
         n->returned_at = NEVER;
     r->info = *info;

@@ -1,5 +1,4 @@
-/* view.c - applies a topology snapshot: which nodes exist, and in which role.
- */
+/* view.c - applies a topology snapshot: which nodes exist, and in which role. */
 #include "guard_int.h"
 
 static void remove_node(struct hs_guard *g, hs_ix ix)

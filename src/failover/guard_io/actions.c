@@ -1,5 +1,4 @@
-/* actions.c - what the guard wants done.
- */
+/* actions.c - what the guard wants done. */
 #include "guard_io_int.h"
 
 /* A process that got no core meanwhile, or whose log could not be written, may know of a

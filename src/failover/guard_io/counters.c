@@ -1,5 +1,4 @@
-/* counters.c - the guard in numbers, once for HEARSAY GUARD and for metrics.
- */
+/* counters.c - the guard in numbers, once for HEARSAY GUARD and for metrics. */
 #include "guard_io_int.h"
 
 #include "hearsay/monitor.h"

@@ -1,5 +1,4 @@
-/* send.c - queues requests on a connection's session, and counts them.
- */
+/* send.c - queues requests on a connection's session, and counts them. */
 #include "guard_io_int.h"
 
 enum { REQUEST_OVERHEAD = 256 }; /* an upper bound of a signed command without its text */

@@ -246,6 +246,17 @@ START_TEST(restarted_guards_know_of_recent_elections)
 }
 END_TEST
 
+START_TEST(new_guards_bar_a_replica_that_has_been_a_master)
+{
+    start(1);
+    w.servers[3].health.partial_syncs_n = _i > 0;
+    for (int i = 0; i < 3; i++)
+        start_without_files(i);
+    world_run(&w, _i == 2 ? 5 * WORLD_TIMEOUT_MS : 5000);
+    expect(_i == 1 ? HS_GUARD_BARRED : HS_GUARD_FREE);
+}
+END_TEST
+
 START_TEST(a_restarted_guard_bars_a_replica_by_the_timeout_of_the_servers)
 {
     start(1);
@@ -293,6 +304,21 @@ START_TEST(a_migration_holds_unless_the_replica_knows_of_it)
 }
 END_TEST
 
+/* The replica lags by 1.9 s, which is acceptable unless keys may have moved meanwhile. */
+START_TEST(after_a_migration_the_replica_needs_the_last_offset_of_its_master)
+{
+    start(1);
+    w.valkey = true;
+    world_run(&w, 5000);
+    w.servers[0].is_migrating = _i > 0;
+    world_run(&w, 3000);
+    w.servers[0].is_migrating = false;
+    w.servers[3].offset -= 1900;
+    world_run(&w, _i == 2 ? 9000 : 2000);
+    expect(_i == 1 ? HS_GUARD_BEHIND : HS_GUARD_FREE);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("guard proofs");
@@ -322,6 +348,8 @@ int main(void)
                         sizeof(rooms) / sizeof(rooms[0]));
     tcase_add_test(t, a_replica_that_has_just_moved_in_may_be_ahead);
     tcase_add_test(t, a_restarted_guard_bars_a_replica_by_the_timeout_of_the_servers);
+    tcase_add_loop_test(t, new_guards_bar_a_replica_that_has_been_a_master, 0, 3);
+    tcase_add_loop_test(t, after_a_migration_the_replica_needs_the_last_offset_of_its_master, 0, 3);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

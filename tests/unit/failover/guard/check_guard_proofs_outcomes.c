@@ -178,15 +178,15 @@ START_TEST(an_identical_replica_is_preferred)
 END_TEST
 
 /* After CONFIG RESETSTAT, a new guard sees no trace of the failed command. */
-START_TEST(guards_that_saw_a_divergence_outvote_a_new_guard)
+START_TEST(any_guard_that_saw_a_divergence_stops_the_new_guards)
 {
     start(1);
     w.servers[3].health.rejected_n = w.servers[3].health.rejected_writes_n = 1;
     world_run(&w, 3000);
     w.servers[3].health = (struct hs_guard_health){0};
-    hs_free(w.guards[0].g);
-    w.guards[0].g = NULL; /* it has lost its files */
-    world_start_guard(&w, 0);
+    start_without_files(0);
+    if (_i > 0)
+        start_without_files(_i);
     world_run(&w, 5000);
     ck_assert_str_eq(forecast(0), "none");
     world_kill(&w, 0);
@@ -377,7 +377,7 @@ int main(void)
     tcase_add_test(t, an_awaited_master_does_not_bring_deleted_keys_back);
     tcase_add_loop_test(t, a_last_flush_is_a_doubt_only_if_clients_can_flush_the_replica, 0, 4);
     tcase_add_loop_test(t, an_identical_replica_is_preferred, 0, 4);
-    tcase_add_test(t, guards_that_saw_a_divergence_outvote_a_new_guard);
+    tcase_add_loop_test(t, any_guard_that_saw_a_divergence_stops_the_new_guards, 0, 3);
     tcase_add_loop_test(t, the_order_of_acl_rules_counts_if_the_server_keeps_it, 0, 2);
     tcase_add_loop_test(t, a_valkey_replica_must_list_the_slot_that_is_open, 0, 5);
     tcase_add_test(t, growth_and_flushes_are_no_divergence);

@@ -26,6 +26,13 @@ static void start(int replicas_n)
     world_run(&w, 5000);
 }
 
+static inline void start_without_files(int guard)
+{
+    hs_free(w.guards[guard].g);
+    w.guards[guard].g = NULL;
+    world_start_guard(&w, guard);
+}
+
 /* Kills the first master, unless it is dead. The guards must report that reason, and act on its
  * outcome. */
 static inline void expect(enum hs_guard_hold why)
