@@ -4,6 +4,7 @@ import os
 import shutil
 import signal
 import socket
+import time
 import unittest
 
 from daemon import HEARSAYD, free_port, run
@@ -92,6 +93,20 @@ class Fleet(FleetCase):
         self.wait(lambda: reaped not in states(seed))
         self.assertIn(kept, states(seed))
 
+    def test_a_stall_that_outlasts_the_reap_time_ends_the_list(self):
+        nodes = node, other = self.cluster(2, *FLEET, "--fleet-reap-after", "1s")
+        self.wait(lambda: all(ctl(each, "services").returncode == 0 for each in nodes))
+        for each in nodes:
+            each.process.send_signal(signal.SIGSTOP)
+            self.addCleanup(each.process.send_signal, signal.SIGCONT)
+        time.sleep(5)
+        node.process.send_signal(signal.SIGCONT)
+        self.wait(lambda: len(states(node)) == 1)
+        self.assertEqual(ctl(node, "services").returncode, 1)
+        other.process.send_signal(signal.SIGCONT)
+        self.settle(nodes)
+        self.wait(lambda: all(ctl(each, "services").returncode == 0 for each in nodes))
+
     def test_a_full_table_drops_the_oldest_departed_member(self):
         seed, = self.cluster(1, *FLEET, "--cluster-nodes-max", 6)
         ids = []
@@ -133,6 +148,16 @@ class Fleet(FleetCase):
         self.assertIn(["kept", "yes"], [m["tags"] for m in members(nodes[0])])
         nodes[3].stop()
         self.wait(lambda: "left" in states(nodes[0]).values())
+
+    def test_a_converted_node_gets_the_list_although_a_member_has_failed(self):
+        *nodes, crashed = self.cluster(4)
+        failed = my_id(crashed)
+        crashed.stop(signal.SIGKILL)
+        self.wait(lambda: all(states(node)[failed] == "fail" for node in nodes))
+        nodes[1].stop()
+        nodes[1].start(*FLEET, "--cluster-admit-unnamed", "yes")
+        self.wait(lambda: ctl(nodes[1], "services").returncode == 0, 30)
+        self.assertLessEqual(set(map(my_id, nodes)), set(states(nodes[1])))
 
     def test_contradictory_settings_are_refused(self):
         for words in (("--guard", "yes"), ("--cluster-mesh", "full"), ("--cluster-name", "")):

@@ -8,7 +8,7 @@
 enum {
     FOUNDING_MS = 5000,    /* time for an existing fleet to find seeds that have lost their files */
     GROWTH_MS_MAX = 30000, /* a new fleet that keeps growing gets its list after this time */
-    OLD_PEER_BEATS = 5,    /* version 1.4 does not mark the end of its table */
+    OLD_PEER_BEATS = 5,    /* only fleet members after version 1.4 mark the end of their table */
 };
 
 /* The contacts that were alive when last seen, and of which nothing is known since. */
@@ -38,6 +38,14 @@ void core_fleet_list_reset(struct hs_core *c)
     core_changed(c);
 }
 
+/* The hash of such a neighbour may never match, for example if it lists a member that failed before
+ * this node's conversion to a fleet. */
+static bool has_unmarked_table(const struct hs_core *c, const struct neighbour *n)
+{
+    return !c->links[n->link.ix].is_fleet_link && c->fleet.list.table_at != 0 &&
+           c->now.mono.ms >= c->fleet.growing_until;
+}
+
 /* Call after the items of each frame. The end of a table, or an equal hash, proves that this node
  * holds every record of the neighbour. */
 void core_fleet_list_compare(struct hs_core *c, struct neighbour *n, uint64_t hash)
@@ -57,7 +65,7 @@ void core_fleet_list_compare(struct hs_core *c, struct neighbour *n, uint64_t ha
     if ((n->flags & HS_MESH_NO_LIST) != 0)
         return;
     l->peer_until = later(l->peer_until, now + 2 * (int64_t)c->conf.node_timeout_ms);
-    if (has_table) {
+    if (has_table || has_unmarked_table(c, n)) {
         complete(c);
     } else if (l->table_at != 0 && now - l->asked_at >= core_mesh_beat_ms(c)) {
         l->asked_at = now;
