@@ -118,6 +118,7 @@ enum count {
     N_CLOSED,     /* links the target closed */
     N_TLS_FAILED, /* handshakes */
     N_UNSENT,     /* requests that were due, and that the tool could not send */
+    N_UNANSWERED, /* queries about services that got no reply, or an error */
     N_CHANGES,    /* of a fleet; joins in join mode */
     N_ACCUSED,    /* living members of a fleet that the target has suspected */
     N_REFERRED,   /* joiners that the target has sent to another member */

@@ -1,9 +1,27 @@
 /* main.c - hearsay-bench: measures one node among emulated peers, or a running cluster. */
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "bench.h"
+
+/* Finds a wrong path before the run, and leaves an existing file as it is. */
+static bool is_writable(const char *path)
+{
+    char copy[PATH_MAX];
+
+    if (path == NULL || access(path, W_OK) == 0)
+        return true;
+    snprintf(copy, sizeof(copy), "%s", path);
+    if (errno == ENOENT && access(dirname(copy), W_OK) == 0)
+        return true;
+    (void)refuse("cannot write %s: %s", path, strerror(errno));
+    return false;
+}
 
 static int run_once(const struct options *o)
 {
@@ -34,6 +52,11 @@ int main(int argc, char **argv)
     (void)signal(SIGPIPE, SIG_IGN);
     if (o.echo_port != 0)
         return echo_serve((uint16_t)o.echo_port, o.reply_len);
+    if (o.compare[0] != NULL && (o.json != NULL || o.plot != NULL))
+        fputs("hearsay-bench: --compare prints a table, and ignores --json and --plot\n", stderr);
+    else if ((o.json != NULL && strcmp(o.json, "-") != 0 && !is_writable(o.json)) ||
+             !is_writable(o.plot))
+        return 2;
     if (o.compare[0] != NULL || o.mode != MODE_ECHO)
         interrupt_catch();
     status = o.compare[0] != NULL       ? compare_run(&o)

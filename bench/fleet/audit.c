@@ -97,7 +97,7 @@ static void find_difference(struct fleet *f, char why[ERROR_TEXT_MAX])
 /* UDP may lose a query, so each one is repeated until it is answered. */
 static void ask_for_all_services(struct fleet *f, int64_t limit_ns)
 {
-    for (uint32_t service = 0; service < roster_services_n(&f->roster) && !is_interrupted;) {
+    for (uint32_t service = 0; service < roster_services_n(&f->roster) && !must_stop(f);) {
         uint64_t before = f->counts[N_REPLIES] + f->faults;
         int64_t again_ns = f->now_ns + QUERY_AGAIN_MS * NS_PER_MS;
         queries_ask(f, service, f->now_ns);
@@ -119,7 +119,7 @@ void audit_run(struct fleet *f)
     char why[ERROR_TEXT_MAX];
 
     schedule_stop(&f->schedule);
-    while ((schedule_has_verdicts(&f->schedule) || f->judge.awaited_n > 0) && !is_interrupted)
+    while ((schedule_has_verdicts(&f->schedule) || f->judge.awaited_n > 0) && !must_stop(f))
         loop_once(f, INT64_MAX);
     f->queries_began_ns = 0;
     int64_t limit_ns = f->now_ns + f->o->loss_ms * NS_PER_MS;

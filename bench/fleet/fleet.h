@@ -56,6 +56,7 @@ struct joiner {
 struct query {
     int64_t planned_ns, asked_ns; /* asked_ns is 0 once it is answered */
     uint32_t service;
+    bool is_measured;
 };
 
 struct fleet {
@@ -69,11 +70,13 @@ struct fleet {
     int epoll_fd;
     int64_t now_ns;
     bool is_measuring;
+    bool is_aborted; /* the reason has been printed */
     uint64_t counts[COUNTS], faults;
 
     LIST_HEAD(, link) links;
     struct link *relays[RELAYS];
     uint32_t relay_places[RELAYS], relays_n;
+    uint32_t connecting_n; /* links whose TCP or TLS handshake is under way */
     bool admits_by_record; /* the target is newer than version 1.4, and needs no MEET */
     uint64_t target_hash;  /* in its last frame */
     int64_t beat_ns, beat_gap_ns, summary_ns, flush_ns;
@@ -96,10 +99,17 @@ struct fleet {
     struct histogram replies;
 };
 
+static inline bool must_stop(const struct fleet *f)
+{
+    return is_interrupted || f->is_aborted;
+}
+
 /* ---- links.c ---- */
 
 /* Counts a wrong answer, and prints the first few. */
 void fleet_fault(struct fleet *f, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Aborts the run if the target's client port has closed. Blocks while the target stalls. */
+void fleet_check_target(struct fleet *f);
 struct link *link_dial(struct fleet *f, uint32_t place, enum link_role role);
 void links_accept(struct fleet *f, const struct listener *l);
 void link_close(struct fleet *f, struct link *l);
@@ -150,12 +160,14 @@ void queries_close(struct fleet *f);
 /* Asks for one service. The answer is judged now or in queries_receive(). */
 void queries_ask(struct fleet *f, uint32_t service, int64_t planned_ns);
 void queries_receive(struct fleet *f);
+/* Counts the queries that are still pending as unanswered. */
+void queries_give_up(struct fleet *f);
 /* Sends the due queries, and returns the time of the next one. */
 int64_t queries_tick(struct fleet *f);
 
 /* ---- loop.c ---- */
 
-/* Runs the members until the time has come. False if the run was interrupted. */
+/* Runs the members until the time has come. False if the run must stop. */
 bool loop_until(struct fleet *f, int64_t until_ns);
 /* Waits for one round of events, at most until that time. */
 void loop_once(struct fleet *f, int64_t until_ns);

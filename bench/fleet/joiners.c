@@ -13,6 +13,9 @@ enum {
     RETRY_MS = 15000, /* above the target's limit for a TLS handshake */
     REFUSED_RETRY_MS = 1000,
     SCAN_MS = 100,
+    /* One thread does the TLS work of all joiners. With more handshakes, it would miss the target's
+     * time limit for each of them. */
+    HANDSHAKES_MAX = 32,
 };
 
 static enum joiner_state first_state(const struct fleet *f)
@@ -33,6 +36,11 @@ static void dial(struct fleet *f, uint32_t place, enum joiner_state state)
         send_header(f, j->link, state == first_state(f) ? HS_MSG_PING : HS_MSG_MEET);
 }
 
+static bool may_dial(const struct fleet *f)
+{
+    return !f->result->is_bus_tls || f->connecting_n < HANDSHAKES_MAX;
+}
+
 static void retry_due(struct fleet *f)
 {
     f->retry_ns = f->now_ns + SCAN_MS * NS_PER_MS;
@@ -43,7 +51,7 @@ static void retry_due(struct fleet *f)
             continue;
         if (j->link == NULL && j->retry_ns > soon_ns)
             j->retry_ns = soon_ns;
-        if (f->now_ns >= j->retry_ns) {
+        if (f->now_ns >= j->retry_ns && may_dial(f)) {
             f->counts[N_RETRIES]++;
             dial(f, place, first_state(f));
         }
@@ -52,7 +60,8 @@ static void retry_due(struct fleet *f)
 
 void joiners_tick(struct fleet *f)
 {
-    while (f->joiners_begun < f->o->peers && f->joiners_begun - f->joined_n < f->o->links) {
+    while (f->joiners_begun < f->o->peers && f->joiners_begun - f->joined_n < f->o->links &&
+           may_dial(f)) {
         uint32_t place = f->joiners_begun++;
         roster_start(&f->roster, place);
         f->joiners[place] = (struct joiner){.began_ns = f->now_ns, .missing_n = f->joined_n + 1};

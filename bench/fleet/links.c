@@ -30,6 +30,14 @@ void fleet_fault(struct fleet *f, const char *fmt, ...)
     fprintf(stderr, "%swrong reply: %s\n", f->o->progress ? "\n" : "", text);
 }
 
+void fleet_check_target(struct fleet *f)
+{
+    if (must_stop(f) || TARGET_CALL(&f->target, "PING") != NULL)
+        return;
+    (void)refuse("the target has stopped answering: %s", f->target.error);
+    f->is_aborted = true;
+}
+
 static bool watch(const struct fleet *f, struct link *l, int op, uint32_t events)
 {
     struct epoll_event e = {.events = events, .data.ptr = l};
@@ -57,6 +65,7 @@ static struct link *adopt(struct fleet *f, int fd, uint32_t place, enum link_rol
                        .is_blocked = true,
                        .owed_place = HS_NIL};
     LIST_INSERT_HEAD(&f->links, l, all);
+    f->connecting_n++;
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
     if (target_secure_link(&f->target, &l->stream, is_server) &&
         watch(f, l, EPOLL_CTL_ADD, EPOLLIN | EPOLLOUT))
@@ -93,6 +102,7 @@ void link_close(struct fleet *f, struct link *l)
         return;
     stream_close(&l->stream);
     l->is_closed = true;
+    f->connecting_n -= l->is_connecting;
     for (uint32_t k = 0; k < RELAYS; k++)
         f->relays[k] = f->relays[k] == l ? NULL : f->relays[k];
     if (f->joiners != NULL && f->joiners[l->place].link == l)
@@ -145,6 +155,7 @@ static bool finish_connecting(struct fleet *f, struct link *l)
         (void)watch(f, l, EPOLL_CTL_MOD, (uint32_t)awaited);
     } else {
         f->counts[N_ACCEPTED]++;
+        f->connecting_n--;
     }
     l->is_connecting = awaited != 0;
     return !l->is_connecting;

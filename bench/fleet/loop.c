@@ -57,6 +57,6 @@ bool loop_until(struct fleet *f, int64_t until_ns)
 {
     do
         loop_once(f, until_ns);
-    while (f->now_ns < until_ns && !is_interrupted);
-    return !is_interrupted;
+    while (f->now_ns < until_ns && !must_stop(f));
+    return !must_stop(f);
 }

@@ -31,10 +31,14 @@ void neighbours_tick(struct fleet *f)
 {
     if (f->relays_n == 0 || f->now_ns < f->beat_ns)
         return;
-    for (uint32_t k = 0; k < f->relays_n; k++)
-        if (f->relays[k] == NULL &&
-            (f->relays[k] = link_dial(f, f->relay_places[k], LINK_RELAY)) != NULL)
+    for (uint32_t k = 0; k < f->relays_n; k++) {
+        if (f->relays[k] != NULL)
+            continue;
+        fleet_check_target(f);
+        f->relays[k] = link_dial(f, f->relay_places[k], LINK_RELAY);
+        if (f->relays[k] != NULL)
             send_header(f, f->relays[k], HS_MSG_PING);
+    }
     struct link *l = f->relays[f->beats_n++ % f->relays_n];
     if (l != NULL && l->is_neighbour && l->asked_ns == 0) {
         l->asked_ns = f->beat_ns;
@@ -140,8 +144,11 @@ static void read_header(struct fleet *f, struct link *l, const struct hs_view *v
 {
     if (memcmp(v->frame + HS_OFF_SENDER, f->roster.target_id.hex, HS_ID_LEN) != 0) {
         /* A real node must never hear from an emulated member. */
-        fleet_fault(f, "the node %.40s, which is not the target, has connected",
-                    (const char *)v->frame + HS_OFF_SENDER);
+        if (!f->is_aborted)
+            (void)refuse("the node %.40s is a real member, and has joined the target. Its fleet "
+                         "lists the emulated members until they have failed and are reaped.",
+                         (const char *)v->frame + HS_OFF_SENDER);
+        f->is_aborted = true;
         link_close(f, l);
         return;
     }

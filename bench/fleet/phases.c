@@ -56,12 +56,12 @@ static bool pass_time(struct fleet *f, const char *phase, uint32_t ms)
 {
     int64_t began_ns = f->now_ns;
 
-    for (uint32_t done = 0; done < ms && !is_interrupted;) {
+    for (uint32_t done = 0; done < ms && !must_stop(f);) {
         progress(f, phase, done / 1000, ms / 1000);
         done += ms - done < SAMPLE_MS ? ms - done : SAMPLE_MS;
         loop_until(f, began_ns + done * NS_PER_MS);
     }
-    return !is_interrupted;
+    return !must_stop(f);
 }
 
 /* ---- forming ---- */
@@ -75,12 +75,14 @@ static uint32_t count_listed(struct fleet *f)
 {
     const char *info = TARGET_CALL(&f->target, "CLUSTER", "INFO");
 
+    if (info == NULL)
+        fleet_check_target(f);
     return info == NULL ? 0 : (uint32_t)info_number(info, "cluster_known_nodes");
 }
 
 static int refuse_unformed(struct fleet *f)
 {
-    if (is_interrupted)
+    if (must_stop(f))
         return 2;
     if (f->counts[N_RX] == 0) {
         return refuse("the target did not connect to %s port %u. Check firewalls and its log.",
@@ -213,13 +215,13 @@ static int start_queries(struct fleet *f)
     judge_change(&f->judge, &c, false);
     neighbours_tell(f, &c);
     f->queries_began_ns = f->now_ns;
-    while (f->judge.awaited_n > 0 && !is_interrupted) {
+    while (f->judge.awaited_n > 0 && !must_stop(f)) {
         if (f->dns_fd >= 0 && f->counts[N_REPLY_BYTES] == 0 && f->now_ns > limit_ns)
             return refuse("the target's DNS does not answer. Check dns-bind, or use --queries 0.");
         loop_once(f, INT64_MAX);
     }
     judge_settle(&f->judge, f->now_ns);
-    return is_interrupted ? 2 : 0;
+    return must_stop(f) ? 2 : 0;
 }
 
 /* What the target spends on queries and heartbeats alone. */
@@ -275,7 +277,7 @@ static int measure_rush(struct fleet *f, struct joiner *joiners, struct sample *
                         .last_n = f->counts[N_CHANGES]};
     while (f->joined_n < f->o->peers) {
         r->formed = f->joined_n + 1;
-        if (is_interrupted || f->now_ns - m.began_ns > f->o->form_ms * NS_PER_MS)
+        if (must_stop(f) || f->now_ns - m.began_ns > f->o->form_ms * NS_PER_MS)
             return refuse_unformed(f);
         loop_once(f, INT64_MAX);
         if (f->now_ns - s.last_ns >= SAMPLE_MS * NS_PER_MS) {
@@ -306,6 +308,8 @@ int phases_run(struct fleet *f, struct joiner *joiners, struct sample *samples)
     f->is_measuring = false;
     progress(f, "checking members", f->o->peers, f->o->peers);
     audit_run(f);
+    queries_give_up(f);
+    r->counts[N_UNANSWERED] = f->counts[N_UNANSWERED];
     if (joiners != NULL)
         r->formed = count_listed(f);
     histogram_add(&latencies, joiners != NULL ? &f->joins : &f->judge.visible);
@@ -315,5 +319,5 @@ int phases_run(struct fleet *f, struct joiner *joiners, struct sample *samples)
     r->fleet.reply_p50_us = quantile_us(&f->replies, 0.5);
     r->fleet.reply_p99_us = quantile_us(&f->replies, 0.99);
     r->fleet.heartbeat_max_us = quantile_us(&f->heartbeats, 1);
-    return is_interrupted ? 2 : 0;
+    return must_stop(f) ? 2 : 0;
 }

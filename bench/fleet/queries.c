@@ -56,7 +56,7 @@ static bool take_answer(struct fleet *f, const struct query *q, uint32_t slots)
     char name[HS_SERVICE_NAME_SIZE];
 
     f->counts[N_REPLIES]++;
-    if (f->is_measuring)
+    if (q->is_measured)
         histogram_record(&f->replies, (uint64_t)(now_ns - q->planned_ns));
     if (v.wrong_place != HS_NIL) {
         static const char *const fates[] = {"reaped", "alive", "gone", "crashed", "lost"};
@@ -70,6 +70,21 @@ static bool take_answer(struct fleet *f, const struct query *q, uint32_t slots)
     return v.shown_n > 0;
 }
 
+/* Leaving such a query out of the latencies would hide a stall. */
+static void count_unanswered(struct fleet *f, const struct query *q)
+{
+    if (q->asked_ns == 0 || !q->is_measured)
+        return;
+    f->counts[N_UNANSWERED]++;
+    histogram_record(&f->replies, (uint64_t)(f->o->loss_ms * NS_PER_MS));
+}
+
+void queries_give_up(struct fleet *f)
+{
+    for (uint32_t id = 0; f->queries != NULL && id < DNS_IDS; id++)
+        count_unanswered(f, &f->queries[id]);
+}
+
 /* ---- the client port ---- */
 
 static void ask_client_port(struct fleet *f, const struct query *q, const char *name)
@@ -79,7 +94,7 @@ static void ask_client_port(struct fleet *f, const struct query *q, const char *
 
     links_flush(f); /* the call blocks, and must not hold back the change that it looks for */
     if (!TARGET_ASK(&f->target, &list, "HEARSAY", "SERVICES", name)) {
-        fleet_fault(f, "HEARSAY SERVICES %s failed: %s", name, f->target.error);
+        count_unanswered(f, q);
         return;
     }
     for (struct hs_reply instance; hs_reply_shift(&list, &instance);) {
@@ -111,6 +126,7 @@ static void ask_dns(struct fleet *f, const struct query *q, const char *service)
     if (is_sent) {
         ldns_pkt_set_id(packet, ++f->query_id);
         ldns_pkt_set_edns_udp_size(packet, DATAGRAM_MAX);
+        count_unanswered(f, &f->queries[f->query_id]);
         f->queries[f->query_id] = *q;
         is_sent =
             ldns_pkt2wire(&wire, packet, &n) == LDNS_STATUS_OK && send(f->dns_fd, wire, n, 0) > 0;
@@ -122,7 +138,7 @@ static void ask_dns(struct fleet *f, const struct query *q, const char *service)
 
 void queries_ask(struct fleet *f, uint32_t service, int64_t planned_ns)
 {
-    struct query q = {.planned_ns = planned_ns, .asked_ns = mono_ns(), .service = service};
+    struct query q = {planned_ns, mono_ns(), service, f->is_measuring};
     char name[HS_SERVICE_NAME_SIZE];
 
     roster_service_name(service, name);
@@ -156,6 +172,10 @@ static bool take_reply(struct fleet *f, const ldns_pkt *reply)
     uint32_t slots = 0;
 
     f->queries[ldns_pkt_id(reply)].asked_ns = 0;
+    if (code == LDNS_RCODE_SERVFAIL) { /* the target lacks the list, as after a long stall */
+        count_unanswered(f, &q);
+        return false;
+    }
     if (q.asked_ns == 0 || ldns_pkt_tc(reply) ||
         (code != LDNS_RCODE_NOERROR && code != LDNS_RCODE_NXDOMAIN)) {
         fleet_fault(f, "a DNS reply is unrequested, truncated or an error (RCODE %d)", code);

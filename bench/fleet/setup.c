@@ -79,6 +79,8 @@ static int prepare(struct fleet *f)
         return refuse("cannot connect to %s port %u: %s", o->host, o->port, t->error);
     if (!target_is_fleet(t) && t->error[0] == '\0')
         return refuse("fleet mode needs a hearsayd that was started with --fleet NAME");
+    if (o->mode == MODE_JOIN && o->links == 0)
+        return refuse("joining a fleet needs --links 1 or more");
     if (target_admit(t) != 0 || count_places(f) != 0)
         return 2;
     uint64_t files = OTHER_FILES + (o->mode == MODE_JOIN ? FILES_PER_JOINER * o->links : 0) +

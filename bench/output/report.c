@@ -176,6 +176,10 @@ static void text_churn(FILE *f, const struct options *o, const struct result *r)
                 per_s(r, N_ASKED), per_s(r, N_REPLIES), r->fleet.reply_p50_us,
                 r->fleet.reply_p99_us);
     }
+    if (r->counts[N_UNANSWERED] > 0) {
+        fprintf(f, "unanswered     %llu queries, each of which counts as --loss-timeout\n",
+                (unsigned long long)r->counts[N_UNANSWERED]);
+    }
     if (r->killed_n > 0) {
         fprintf(f, "mass failure   %llu members; the slowest heartbeat took %.1f ms\n",
                 (unsigned long long)r->killed_n, r->fleet.heartbeat_max_us / 1000);
@@ -325,6 +329,7 @@ static void json_fleet(FILE *f, const struct options *o, const struct result *r)
     json_number(f, "visible_p99_ms", r->p99_us / 1000);
     json_number(f, "queries", (double)r->counts[N_ASKED]);
     json_number(f, "replies", (double)r->counts[N_REPLIES]);
+    json_number(f, "unanswered", (double)r->counts[N_UNANSWERED]);
     json_number(f, "reply_p50_us", r->fleet.reply_p50_us);
     json_number(f, "reply_p99_us", r->fleet.reply_p99_us);
     json_number(f, "heartbeat_max_ms", r->fleet.heartbeat_max_us / 1000);

@@ -11,12 +11,14 @@
 
 enum { PROBE_MS = 5000 };
 
-static int refuse_used(const char *what)
+static int refuse_used(const struct target *t, const char *what)
 {
+    bool is_fleet = t->o->mode == MODE_FLEET;
+
     return refuse("the target %s. Nothing was changed.\nStart a fresh node for the benchmark:\n"
-                  "  hearsayd --port 7100 --dir \"$(mktemp -d)\" --daemonize yes\n"
-                  "  hearsay-bench --target localhost:7100 --mode flood",
-                  what);
+                  "  hearsayd --port 7100 --dir \"$(mktemp -d)\" --daemonize yes%s\n"
+                  "  hearsay-bench --target localhost:7100 --mode %s",
+                  what, is_fleet ? " --fleet test" : "", is_fleet ? "fleet" : "flood");
 }
 
 static int refuse_command(const struct target *t, const char *command)
@@ -40,7 +42,7 @@ static int check_members(struct target *t)
                       m->emulated_n, t->o->host, t->o->port);
     }
     if (m->real_n + m->handshake_n > 0 || m->has_master || m->has_slots)
-        return refuse_used("is already in a cluster");
+        return refuse_used(t, "is already in a cluster");
     return 0;
 }
 
@@ -62,9 +64,9 @@ static int check_info(struct target *t)
     if (info == NULL)
         return refuse_command(t, "INFO");
     if (strstr(info, ":keys=") != NULL || info_number(info, "loading") != 0)
-        return refuse_used("holds data");
+        return refuse_used(t, "holds data");
     if (info_number(info, "connected_slaves") != 0)
-        return refuse_used("has replicas");
+        return refuse_used(t, "has replicas");
     t->is_hearsay = strstr(info, "\nserver_name:hearsay\r") != NULL;
     t->pid = t->o->target_pid != 0 ? (pid_t)t->o->target_pid : find_process(t, info);
     return 0;
@@ -90,23 +92,29 @@ static int check_duties(struct target *t)
         if (strcmp(duties[i].directive, "guard") == 0)
             is_off = is_off || strcmp(value, "no") == 0 || t->o->answer;
         if (!is_off)
-            return refuse_used(duties[i].what);
+            return refuse_used(t, duties[i].what);
     }
     return 0;
 }
 
 /* A restarted fleet member lists nobody until it has found the members in its nodes.conf again. It
- * gives no answers meanwhile, unlike a new member. A member that was reset has left its fleet. */
+ * gives no answers meanwhile, unlike a new member. A member that was reset has left its fleet.
+ * After HEARSAY LEAVE, the fleet may still try the member as a seed. */
 static int check_contacts(struct target *t)
 {
     struct hs_reply status;
 
     if (!target_is_fleet(t) || TARGET_CALL(t, "HEARSAY", "SERVICES", "none") != NULL)
         return 0;
+    const char *calls = TARGET_CALL(t, "INFO", "commandstats");
+    if (calls == NULL)
+        return refuse_command(t, "INFO");
+    if (strstr(calls, "cmdstat_hearsay|leave:") != NULL)
+        return refuse_used(t, "has left a fleet that may still try to reach it");
     if (!TARGET_ASK(t, &status, "HEARSAY", "STATUS"))
         return refuse_command(t, "HEARSAY STATUS");
     struct hs_reply life = reply_value(status, "life");
-    return hs_reply_equals(&life, "left") ? 0 : refuse_used("is looking for its former fleet");
+    return hs_reply_equals(&life, "left") ? 0 : refuse_used(t, "is looking for its former fleet");
 }
 
 /* Sends an anonymous PING, from which a node learns nothing, and reads the reply's header. */

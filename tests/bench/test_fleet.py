@@ -64,6 +64,20 @@ class Fleet(Case):
         self.finish(bench, -signal.SIGINT)
         self.assert_fresh(node)
 
+    def test_a_run_ends_when_the_target_dies(self):
+        node = self.node(HEARSAYD, *FLEET, is_local=True)
+        bench = self.start(node.target, *CHURN, "--duration", "1000s")
+        until(lambda: node.info("known_nodes") > 200)
+        node.kill()
+        self.finish(bench, 2, "the target has stopped answering")
+
+    def test_a_run_ends_when_a_real_member_joins(self):
+        node, real = (self.node(HEARSAYD, *FLEET, is_local=True) for _ in range(2))
+        bench = self.start(node.target, *CHURN, "--duration", "1000s")
+        until(lambda: node.info("known_nodes") > 200)
+        real.call("CLUSTER", "MEET", "127.0.0.1", node.port)
+        self.finish(bench, 2, "is a real member")
+
     def refused(self, node, text, *options):
         before = node.call("CLUSTER", "MYID")
         self.finish(self.start(node.target, *CHURN, *options), 2, text)
@@ -75,6 +89,8 @@ class Fleet(Case):
         self.refused(self.node(HEARSAYD, *FLEET), "only --mode fleet", "--mode", "flood")
         self.refused(self.node(HEARSAYD, *FLEET), "omit --cluster-key-file", *key)
         self.refused(self.node(HEARSAYD, *FLEET, "--cluster-nodes-max", 100), "cluster-nodes-max")
+        self.refused(self.node(HEARSAYD, *FLEET), "--links 1", "--mode", "join", "--links", 0)
+        self.refused(self.node(HEARSAYD, *FLEET), "cannot write", "--json", "/missing/run.json")
         node = self.node(HEARSAYD, *FLEET, *key)
         self.refused(node, "needs --cluster-key-file")
         self.refused(node, "Check --cluster-key-file", *self.key())
@@ -85,6 +101,12 @@ class Fleet(Case):
         node.call("CLUSTER", "MEET", THERE4, other.port)
         until(lambda: other.call("CLUSTER", "MYID") in node.call("CLUSTER", "NODES"))
         self.refused(node, "already in a cluster")
+        third = self.node(HEARSAYD, *FLEET, "--join", f"{THERE4}:{other.port}")
+        until(lambda: third.info("known_nodes") == 3)
+        other.call("HEARSAY", "LEAVE")
+        until(lambda: other.info("known_nodes") == 1)
+        self.refused(other, "has left a fleet")
+        third.kill()
         node.call("CLUSTER", "SAVECONFIG")
         node.kill()
         other.kill()

@@ -23,8 +23,9 @@ class Planned(Case):
 
     def test_a_stall_of_three_seconds_in_ten_shows_in_every_paced_mode(self):
         nodes = [self.node(HEARSAYD, *options, is_local=True) for options in
-                 ((), (), ("--fleet", "test", "--cluster-node-timeout", 5000, "--dns-port", 8600))]
-        fleet = self.begin(nodes[2], "--mode", "fleet", "--peers", 500, "--churn", 50)
+                 ((), (), ("--fleet", "test", "--dns-port", 8600))]
+        fleet = self.begin(nodes[2], "--mode", "fleet", "--peers", 500, "--churn", 50,
+                           "--queries", 2000)
         until(lambda: nodes[2].info("known_nodes") > 500 and
               nodes[2].call("HEARSAY", "MEMBERS", "STATE", "left"))
         broadcast = self.begin(nodes[0], "--mode", "broadcast", "--window", 10, "--publishers", 1)
@@ -39,6 +40,9 @@ class Planned(Case):
         for name, run in (("broadcast", broadcast), ("steady", steady), ("fleet", fleet)):
             with self.subTest(name):
                 self.assertGreater(self.figures(*run)["latency_p90_us"], 1.3e6)
+        run = json.loads(fleet[1].read_text())
+        self.assertGreater(run["unanswered"], 1000)  # the kernel queues only a few hundred queries
+        self.assertGreater(run["reply_p99_us"], 2e6)
 
     def test_messages_that_were_due_and_not_sent_are_reported(self):
         node = self.node(HEARSAYD, is_local=True)
