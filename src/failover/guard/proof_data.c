@@ -251,14 +251,14 @@ static enum hs_guard_hold judge_outsiders(const struct promotion *p)
 enum hs_guard_hold guard_prove_known_roles(const struct promotion *p)
 {
     const struct hs_guard *g = p->g;
-    const struct suspect *s = &p->master->suspect;
-    if (is_restarted(p->master) || s->is_displaced ||
-        (p->is_forecast ? p->is_host_lost : g->now - s->outage_at >= HS_GUARD_WAIT_MS))
+    const struct node *m = p->master;
+    if (is_restarted(m) || m->suspect.is_displaced ||
+        (p->is_forecast ? p->is_host_lost : g->now - m->suspect.outage_at >= HS_GUARD_WAIT_MS))
         return HS_GUARD_FREE;
     for (const struct node *n = g->nodes; n < g->nodes + g->nodes_n; n++)
         if ((is_spare(n) && n->report.is_denied) ||
-            (!p->is_forecast && n->report.listing_at >= s->began_at &&
-             (guard_doubts(g, n, p->master) & HS_GUARD_DOUBT_REPLICAS) != 0))
+            (!p->is_forecast && n->report.listing_at >= m->suspect.began_at &&
+             ((guard_doubts(g, n, m) | guard_doubts(g, n, n)) & HS_GUARD_DOUBT_REPLICAS) != 0))
             return HS_GUARD_UNREAD;
     return HS_GUARD_FREE;
 }

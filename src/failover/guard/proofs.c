@@ -87,8 +87,10 @@ bool guard_objects(const struct hs_guard *g, const struct node *master, const st
     if (replica == NULL || is_restarted(master) || master->report.settings_at == NEVER ||
         replica->report.settings_at == NEVER)
         return false;
-    return guard_prove_same_data(&p) != HS_GUARD_FREE || !guard_has_memory(&p) ||
-           !guard_keeps_time(&p) || !takes_writes(replica) ||
+    enum hs_guard_hold data = guard_prove_data(&p);
+    return data == HS_GUARD_AHEAD || data == HS_GUARD_UNACCOUNTED || data == HS_GUARD_BEHIND ||
+           data == HS_GUARD_LATE || guard_prove_same_data(&p) != HS_GUARD_FREE ||
+           !guard_has_memory(&p) || !guard_keeps_time(&p) || !takes_writes(replica) ||
            guard_prove_known_replicas(&p) != HS_GUARD_FREE ||
            guard_prove_known_roles(&p) != HS_GUARD_FREE ||
            should_wait(&p, guard_prove_identical(&p));

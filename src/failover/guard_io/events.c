@@ -1,5 +1,4 @@
-/* events.c - what connections show, on its way into the guard; and the lock of its state.
- */
+/* events.c - what connections show, on its way into the guard; and the lock of its state. */
 #include "guard_io_int.h"
 
 #include "hearsay/monitor.h"

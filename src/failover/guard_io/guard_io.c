@@ -1,5 +1,4 @@
-/* guard_io.c - the loop: what connections show goes into the guard, what it wants is done.
- */
+/* guard_io.c - the loop: what connections show goes into the guard, what it wants is done. */
 #include "guard_io_int.h"
 
 #include <sys/epoll.h>

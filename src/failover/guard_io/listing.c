@@ -1,5 +1,4 @@
-/* listing.c - a server's CLUSTER NODES: who the server is, and where it disagrees with the view.
- */
+/* listing.c - a server's CLUSTER NODES: who the server is, and where it disagrees with the view. */
 #include "guard_io_int.h"
 
 static void doubt(struct hs_guard_listing *l, hs_ix node, unsigned flags, uint64_t open_slots)
@@ -105,6 +104,10 @@ static void compare(struct hs_guard_io *p, hs_ix source, const struct hs_reply *
             out->owners += hs_hash((uint64_t[]){s.first, s.last, hs_hash(line.id.hex, HS_ID_LEN)},
                                    3 * sizeof(uint64_t));
         doubt_master(g, ix, &line, out);
+        /* An unknown master without slots may be anybody's replica by now. */
+        unsigned role = line.flags & (HS_NODE_MASTER | HS_NODE_FAIL | HS_NODE_NOADDR);
+        if (ix == HS_NIL && line.slots_n == 0 && role == HS_NODE_MASTER)
+            doubt(out, source, HS_GUARD_DOUBT_REPLICAS, 0);
         if (ix == HS_NIL)
             continue;
         p->lanes[ix].listed_in = p->listings_n;

@@ -1,5 +1,4 @@
-/* log_lines.c - what the guard does, told to people: an event, a log line, a counter.
- */
+/* log_lines.c - what the guard does, told to people: an event, a log line, a counter. */
 #include "guard_io_int.h"
 
 #include "hearsay/events.h"

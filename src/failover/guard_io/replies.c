@@ -1,5 +1,4 @@
-/* replies.c - what replies mean to the guard.
- */
+/* replies.c - what replies mean to the guard. */
 #include "guard_io_int.h"
 
 #include <stdio.h>

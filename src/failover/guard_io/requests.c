@@ -1,5 +1,4 @@
-/* requests.c - what is asked of servers and of other guards.
- */
+/* requests.c - what is asked of servers and of other guards. */
 #include "guard_io_int.h"
 
 #include <inttypes.h>

@@ -139,6 +139,35 @@ START_TEST(a_server_reports_a_new_replica_that_is_too_slow_to_answer)
 }
 END_TEST
 
+/* A voter reports an unknown master without slots in the same way as its own unknown replica. */
+START_TEST(a_server_that_only_a_voter_knows_causes_a_wait)
+{
+    start(2);
+    w.servers[8].master = 1;
+    w.servers[8].copied = w.servers[1].run;
+    expect(HS_GUARD_UNREAD);
+}
+END_TEST
+
+/* The asker may not have heard of the newcomer. */
+START_TEST(a_guard_that_knows_a_better_copy_does_not_agree)
+{
+    struct hs_guard_answer a;
+    start_with_empty_master(_i, false);
+    w.lists = false;
+    join();
+    world_kill(&w, 0);
+    world_run(&w, 100);
+    const struct hs_guard *g = w.guards[0].g;
+    struct hs_guard_question q = {.verb = HS_GUARD_GRANT};
+    hs_guard_question(g, world_place(&w, 0, 0), world_place(&w, 0, 3), &q);
+    world_step(&w, 1,
+               &(struct hs_guard_event){.type = HS_GUARD_EV_ASKED, .question = &q, .answer = &a});
+    ck_assert_int_eq(a.word, HS_GUARD_WORD_UNSURE);
+    world_fini(&w);
+}
+END_TEST
+
 START_TEST(a_master_with_an_outside_replica_is_left_to_the_servers)
 {
     enum hs_guard_hold for_lost_host;
@@ -217,6 +246,8 @@ int main(void)
     tcase_add_test(t, an_outside_replica_blocks_no_rescue);
     tcase_add_test(t, an_outside_replica_delays_nothing_if_a_crash_loses_all_data);
     tcase_add_loop_test(t, a_replica_must_have_what_a_departed_one_may_have_confirmed, 0, 4);
+    tcase_add_test(t, a_server_that_only_a_voter_knows_causes_a_wait);
+    tcase_add_loop_test(t, a_guard_that_knows_a_better_copy_does_not_agree, 0, 2);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

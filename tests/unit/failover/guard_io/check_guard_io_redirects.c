@@ -92,10 +92,10 @@ START_TEST(a_listing_names_a_master_with_a_running_replica_that_the_view_lacks)
         const char *flags;
         bool is_in_view, is_doubted;
     } replicas[] = {
-        {'c', "slave", true, false},
-        {'c', "slave", false, true},
-        {'d', "slave", false, true},
-        {'d', "slave,fail", false, false},
+        {'c', "slave", true, false},        {'c', "slave", false, true},
+        {'d', "slave", false, true},        {'d', "slave,fail", false, false},
+        {'c', "master", false, false},      {'d', "master", false, true},
+        {'d', "master,fail", false, false},
     };
     char text[512], id[HS_ID_LEN + 1] = "";
     topo->nodes[TARGET].master = replicas[_i].is_in_view ? SOURCE : HS_TOPO_NONE;
@@ -104,8 +104,8 @@ START_TEST(a_listing_names_a_master_with_a_running_replica_that_the_view_lacks)
     memset(id, replicas[_i].id, HS_ID_LEN);
     int n = snprintf(text, sizeof(text),
                      B " :1@2 myself,master - 0 0 0 connected 0-16383\n"
-                       "%s :3@4 %s " B " 0 0 0 connected\n",
-                     id, replicas[_i].flags);
+                       "%s :3@4 %s %s 0 0 0 connected\n",
+                     id, replicas[_i].flags, replicas[_i].flags[0] == 's' ? B : "-");
     guard_io_listing_reply(p, &c,
                            &(struct hs_reply){.type = HS_REPLY_BULK, .text = text, .n = (size_t)n});
     const struct hs_guard_listing *l = &p->lanes[c.node].info.listing;
@@ -124,7 +124,7 @@ int main(void)
     tcase_add_test(t, a_resharding_that_is_always_ahead_of_the_targets_listing_is_no_dead_end);
     tcase_add_loop_test(t, listings_agree_only_if_every_slot_has_the_same_owner, 0, 4);
     tcase_add_loop_test(t, a_listing_names_a_master_with_a_running_replica_that_the_view_lacks, 0,
-                        4);
+                        7);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
