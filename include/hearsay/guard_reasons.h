@@ -111,7 +111,7 @@ enum hs_guard_severity {
     X(DIFFERS, "replica-differs", "stand-in", WAIT, NOTICE, false, \
       "the replica differs from its master", "Remove the difference to get an immediate failover") \
     X(BARRED, "replica-barred", "election", LEAVE, WARNING, false, \
-      "the replica stood for election less than four node timeouts ago, and would not stand " \
+      "the replica may have stood for election within four node timeouts, and would not stand " \
       "again", \
       "") \
     X(VOTER_DISK, "voter-disk", "election", WAIT, NOTICE, false, \
