@@ -12,6 +12,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import unittest
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 from ports import free_port  # noqa: E402  (after the path it is found on)
@@ -249,7 +250,10 @@ class StoppedThread:
         self.tid = thread(node, name)
 
     def __enter__(self):
-        ptrace(PTRACE_SEIZE, self.tid)
+        try:
+            ptrace(PTRACE_SEIZE, self.tid)
+        except PermissionError as error:
+            raise unittest.SkipTest("needs permission to trace a process") from error
         ptrace(PTRACE_INTERRUPT, self.tid)
         os.waitpid(self.tid, WALL)
 
