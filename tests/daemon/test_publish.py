@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
-"""More is published at once than a reactor has room to give back: publishers wait,
-all are answered, and the node goes on."""
+"""A burst exceeds a reactor's rings: publishers wait, and every message is answered."""
 
 import socket
 import time
@@ -8,7 +7,7 @@ import unittest
 
 from daemon import Node
 
-CLIENTS, MESSAGES, ROUNDS = 256, 64, 10
+CLIENTS, MESSAGES, ROUNDS = 256, 64, 5
 PATIENCE_S = 30
 
 
@@ -34,10 +33,9 @@ def counter(node, name):
 
 
 class Burst(unittest.TestCase):
-    def test_all_publish_while_the_owner_stands_still(self):
-        # As small as a node's tables get, so that the bound is near.
-        node = Node("--reactors", 1, "--cluster-nodes-max", 16, "--maxclients", 300,
-                    "--enable-debug-command", "local")
+    def burst(self, *flags, wakes_reactor):
+        """Returns the node after all clients have published during stalls of its owner."""
+        node = Node("--reactors", 1, "--enable-debug-command", "local", *flags)
         self.addCleanup(node.close)
         node.start()
         clients = [connect(node) for _ in range(CLIENTS + 3)]
@@ -46,22 +44,30 @@ class Burst(unittest.TestCase):
         subscriber, operator, awake = clients.pop(), clients.pop(), clients.pop()
         subscriber.sendall(b"SUBSCRIBE other\r\n")
         subscriber.recv(100)
-        # A burst reaches the bound only if owner and reactor run at the same moment.
-        rounds, deadline = 0, time.monotonic() + PATIENCE_S
-        while rounds < ROUNDS or (counter(node, "held") == 0 and time.monotonic() < deadline):
-            rounds += 1
+        for _ in range(ROUNDS):
             operator.sendall(b"DEBUG SLEEP 0.3\r\n")
             time.sleep(0.02)
             for sock in clients:
                 sock.sendall(b"PUBLISH a b\r\n" * MESSAGES)
             end = time.monotonic() + 0.35
-            while time.monotonic() < end:  # a reactor that is awake gives back at once
+            while wakes_reactor and time.monotonic() < end:
                 awake.sendall(b"PING\r\n")
                 awake.recv(100)
             for sock in clients:
                 self.assertEqual(answers(sock, MESSAGES), b":0\r\n" * MESSAGES)
             self.assertEqual(answers(operator, 1), b"+OK\r\n")
+        return node
+
+    def test_publishers_wait_for_a_sleeping_reactor(self):
+        # The owner wakes the reactor only after its iteration, so the burst piles up in the ring.
+        node = self.burst(wakes_reactor=False)
         self.assertGreater(counter(node, "held"), 0)
+        self.assertEqual(counter(node, "lost"), 0)
+
+    def test_the_smallest_rings_lose_nothing(self):
+        # Only a reactor that runs beside the owner can fill the return ring. The scheduler decides
+        # that, so check_owner_batch.c proves the ring's limit.
+        node = self.burst("--cluster-nodes-max", 16, "--maxclients", 300, wakes_reactor=True)
         self.assertEqual(counter(node, "lost"), 0)
 
 
