@@ -64,7 +64,7 @@ static void insert_id(struct hs_node_id *ids, uint32_t *n, uint32_t max,
 static bool guards_disagree(const struct hs_guard *g)
 {
     for (uint32_t i = 0; i < g->peers_n; i++)
-        if (g->peers[i].up && g->peers[i].guards_n != 1 + g->peers_n)
+        if (g->peers[i].is.up && g->peers[i].is.guards_n != 1 + g->peers_n)
             return true;
     return false;
 }
@@ -77,9 +77,9 @@ static void name_grantors(const struct hs_guard *g, const struct node *master,
     bool names_all = !guards_disagree(g);
     insert_id(t->grantors, &t->guards_n, HS_LEASE_GUARDS_MAX, &g->nodes[g->self].is.id);
     for (uint32_t i = 0; i < g->peers_n; i++)
-        if (names_all || g->peers[i].up)
+        if (names_all || g->peers[i].is.up)
             insert_id(t->grantors, &t->guards_n, HS_LEASE_GUARDS_MAX,
-                      &g->nodes[g->peers[i].node].is.id);
+                      &g->nodes[g->peers[i].is.node].is.id);
     for (hs_ix ix = master->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next) {
         const struct node *r = &g->nodes[ix];
         if (has_agent(g, r) && !r->agent.is_leaving && !has_same_agent(r, master))

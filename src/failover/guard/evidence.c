@@ -151,7 +151,7 @@ static void on_command_closed(struct hs_guard *g, hs_ix ix)
 {
     struct peer *p = guard_peer(g, ix);
     if (p != NULL)
-        p->up = false;
+        p->is.up = false;
     if (is_restarted(&g->nodes[ix])) /* it may be too young to have an idle connection */
         on_idle_closed(g, ix, false);
     guard_suspect(g, ix);

@@ -116,7 +116,7 @@ static bool refresh_candidate(struct hs_guard *g)
 static bool have_all_replied(const struct hs_guard *g)
 {
     for (uint32_t i = 0; i < g->peers_n; i++)
-        if (g->peers[i].up && !g->peers[i].has_replied)
+        if (g->peers[i].is.up && !g->peers[i].has_replied)
             return false;
     return true;
 }

@@ -139,9 +139,9 @@ void guard_peer_remove(struct hs_guard *g, hs_ix node)
 
 static void on_foreign_reply(struct hs_guard *g, struct peer *p)
 {
-    p->up = false;
+    p->is.up = false;
     if (++p->foreign_n == FOREIGN_REPLIES)
-        guard_peer_remove(g, p->node);
+        guard_peer_remove(g, p->is.node);
 }
 
 void guard_peer_event(struct hs_guard *g, const struct hs_guard_event *e)
@@ -167,15 +167,15 @@ void guard_peer_event(struct hs_guard *g, const struct hs_guard_event *e)
         on_foreign_reply(g, p);
         return;
     }
-    p->up = true;
+    p->is.up = true;
     p->heard_at = g->now;
-    p->acts = a->acts;
-    p->guards_n = a->guards;
+    p->is.acts = a->acts;
+    p->is.guards_n = a->guards;
     memcpy(p->zone, a->zone, sizeof(p->zone));
     guard_pause_merge(g, &a->pause);
     if (is_meet) {
-        p->is_hindered = a->is_hindered;
-        p->restart_grace_ms = a->restart_grace_ms;
+        p->is.is_hindered = a->is_hindered;
+        p->is.restart_grace_ms = a->restart_grace_ms;
         p->foreign_n = 0;
     } else if (e->verb == HS_GUARD_GRANT) {
         guard_fence_answer(g, (uint32_t)(p - g->peers), a->word, e->master);

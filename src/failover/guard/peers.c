@@ -17,7 +17,7 @@ enum {
 static uint32_t peer_ix(const struct hs_guard *g, hs_ix node)
 {
     uint32_t i = 0;
-    while (i < g->peers_n && g->peers[i].node != node)
+    while (i < g->peers_n && g->peers[i].is.node != node)
         i++;
     return i;
 }
@@ -32,7 +32,7 @@ struct peer *guard_peer_add(struct hs_guard *g, hs_ix node)
 {
     if (g->peers_n == HS_GUARDS_MAX)
         return NULL;
-    g->peers[g->peers_n] = (struct peer){.node = node, .heard_at = NEVER};
+    g->peers[g->peers_n] = (struct peer){.is.node = node, .heard_at = NEVER};
     return &g->peers[g->peers_n++];
 }
 
@@ -53,7 +53,7 @@ uint32_t guard_guards_up(const struct hs_guard *g)
 {
     uint32_t n = 1;
     for (uint32_t i = 0; i < g->peers_n; i++)
-        n += g->peers[i].up;
+        n += g->peers[i].is.up;
     return n;
 }
 
@@ -62,8 +62,8 @@ uint32_t guard_quorum(const struct hs_guard *g)
 {
     uint32_t known = 1 + g->peers_n;
     for (uint32_t i = 0; i < g->peers_n; i++)
-        if (g->peers[i].up && g->peers[i].guards_n > known)
-            known = g->peers[i].guards_n;
+        if (g->peers[i].is.up && g->peers[i].is.guards_n > known)
+            known = g->peers[i].is.guards_n;
     uint32_t majority = known < 3 ? 2 : known / 2 + 1;
     return g->conf.quorum > majority ? g->conf.quorum : majority;
 }
@@ -72,25 +72,25 @@ uint32_t guard_quorum(const struct hs_guard *g)
 bool guard_precedes_us(const struct hs_guard *g, const struct peer *p)
 {
     HS_ASSERT(g->self != HS_NIL);
-    if (p->acts != g->conf.acts)
-        return p->acts;
-    return memcmp(&g->nodes[p->node].is.id, &g->nodes[g->self].is.id, HS_ID_LEN) < 0;
+    if (p->is.acts != g->conf.acts)
+        return p->is.acts;
+    return memcmp(&g->nodes[p->is.node].is.id, &g->nodes[g->self].is.id, HS_ID_LEN) < 0;
 }
 
 uint32_t guard_rank(const struct hs_guard *g)
 {
     uint32_t n = 0;
     for (uint32_t i = 0; i < g->peers_n; i++)
-        n += g->peers[i].up && guard_precedes_us(g, &g->peers[i]);
+        n += g->peers[i].is.up && guard_precedes_us(g, &g->peers[i]);
     return n;
 }
 
 void guard_ask(struct hs_guard *g, const struct peer *p, enum hs_guard_verb verb, hs_ix master,
                hs_ix replica)
 {
-    if (!p->up)
+    if (!p->is.up)
         return;
-    struct hs_guard_action *a = guard_act(g, HS_GUARD_ACT_ASK, p->node);
+    struct hs_guard_action *a = guard_act(g, HS_GUARD_ACT_ASK, p->is.node);
     a->verb = verb;
     a->master = master;
     a->replica = replica;
@@ -116,14 +116,7 @@ bool hs_guard_is_guard(const struct hs_guard *g, hs_ix ix)
 uint32_t hs_guard_peers(const struct hs_guard *g, struct hs_guard_peer out[HS_GUARDS_MAX])
 {
     for (uint32_t i = 0; i < g->peers_n; i++)
-        out[i] = (struct hs_guard_peer){
-            .node = g->peers[i].node,
-            .up = g->peers[i].up,
-            .acts = g->peers[i].acts,
-            .restart_grace_ms = g->peers[i].restart_grace_ms,
-            .is_hindered = g->peers[i].is_hindered,
-            .guards_n = g->peers[i].guards_n,
-        };
+        out[i] = g->peers[i].is;
     return g->peers_n;
 }
 
@@ -195,8 +188,8 @@ static void meet_all(struct hs_guard *g)
 {
     hs_ix server = witness(g);
     for (uint32_t i = 0; i < g->peers_n && has_room(g, 1); i++)
-        if (g->nodes[g->peers[i].node].contact != CONTACT_DOWN)
-            meet(g, g->peers[i].node, server);
+        if (g->nodes[g->peers[i].is.node].contact != CONTACT_DOWN)
+            meet(g, g->peers[i].is.node, server);
     uint32_t left = MEET_OTHERS_MAX;
     for (uint32_t i = 0; i < g->nodes_n && left > 0 && has_room(g, 1); i++) {
         hs_ix ix = g->meet_cursor % g->nodes_n;
@@ -214,7 +207,7 @@ void guard_meet(struct hs_guard *g)
 {
     for (uint32_t i = 0; i < g->peers_n; i++)
         if (g->now - g->peers[i].heard_at > PEER_DOWN_MS)
-            g->peers[i].up = false;
+            g->peers[i].is.up = false;
     if (g->now >= g->next_meet_at) {
         g->next_meet_at = g->now + MEET_MS;
         report_zoning(g);

@@ -199,14 +199,11 @@ struct node {
 
 /* Another guard. */
 struct peer {
-    hs_ix node;
-    bool up, acts, is_hindered;
+    struct hs_guard_peer is;
     bool has_replied, has_granted; /* in the current failover */
     bool is_release_due;           /* it holds a lease for us that we no longer need */
     uint32_t foreign_n;            /* consecutive replies that it monitors another cluster */
     int64_t heard_at;
-    uint32_t guards_n; /* the number of guards that it knows */
-    uint32_t restart_grace_ms;
     char zone[HS_GUARD_ZONE_LEN];
 };
 

@@ -60,11 +60,11 @@ static void check_peers(const struct hs_guard *g)
     HS_ASSERT(2 * guard_quorum(g) > 1 + g->peers_n);
     for (uint32_t i = 0; i < g->peers_n; i++) {
         const struct peer *p = &g->peers[i];
-        HS_ASSERT(g->nodes[p->node].is.kind == HS_GUARD_OTHER);
+        HS_ASSERT(g->nodes[p->is.node].is.kind == HS_GUARD_OTHER);
         HS_ASSERT(p->has_replied || !p->has_granted);
         HS_ASSERT(g->failover.state != FAILOVER_IDLE || !p->has_replied);
         for (uint32_t k = 0; k < i; k++)
-            HS_ASSERT(g->peers[k].node != p->node);
+            HS_ASSERT(g->peers[k].is.node != p->is.node);
     }
 }
 
