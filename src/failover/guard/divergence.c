@@ -52,13 +52,12 @@ bool guard_has_other_keys(const struct node *master, const struct node *replica)
 /* A master that has stopped cannot narrow a gap any more. */
 bool guard_has_diverged(const struct node *master, const struct node *replica)
 {
-    const struct gap *gap = &replica->replica.gap;
-    return replica->replica.damage.kind > HS_GUARD_DOUBTED ||
-           (is_suspect(master) && gap->keys > 0 && !follows_lost_slot(master, gap));
+    const struct replica_role *r = &replica->replica;
+    return r->damage.kind > HS_GUARD_DOUBTED ||
+           (is_suspect(master) && r->gap.keys > r->shed && !follows_lost_slot(master, &r->gap));
 }
 
-static void record_gap(struct hs_guard *g, const struct node *master, struct node *replica,
-                       int64_t keys)
+static void record_gap(struct hs_guard *g, struct node *master, struct node *replica, int64_t keys)
 {
     struct gap *gap = &replica->replica.gap;
     int64_t width = llabs(master->report.count.keys - replica->report.count.keys);
@@ -73,11 +72,14 @@ static void record_gap(struct hs_guard *g, const struct node *master, struct nod
     int64_t steady_ms = follows_lost_slot(master, gap) ? STEADY_SHED_MS : STEADY_MS;
     gap->is_steady |=
         hs_min(master->report.data_at, replica->report.data_at) - gap->least_at >= steady_ms;
-    if (gap->is_steady && keys > 0 && replica->replica.damage.kind != HS_GUARD_LACKS_KEYS)
+    if (keys < 0 && follows_lost_slot(master, gap)) /* Redis 6.2 replicas keep that slot's keys */
+        master->replica.shed = width + (width + keys); /* the upper bound */
+    if (gap->is_steady && keys > replica->replica.shed &&
+        replica->replica.damage.kind != HS_GUARD_LACKS_KEYS)
         guard_record_damage(g, replica, HS_GUARD_LACKS_KEYS);
 }
 
-static void compare(struct hs_guard *g, const struct node *master, struct node *replica)
+static void compare(struct hs_guard *g, struct node *master, struct node *replica)
 {
     const struct count *m = &master->report.count, *r = &replica->report.count;
     struct gap *gap = &replica->replica.gap;
@@ -87,6 +89,8 @@ static void compare(struct hs_guard *g, const struct node *master, struct node *
     else if (keys == 0 && !is_suspect(master) &&
              (unexplained(m, r, gap->keys) > 0 || g->now - gap->seen_at > UNSEEN_MS))
         *gap = (struct gap){0};
+    if (keys == 0 && unexplained(m, r, replica->replica.shed) > 0)
+        replica->replica.shed = 0;
 }
 
 /* Evictions before the first report may be those of a master. Earlier rejections count, because

@@ -134,6 +134,7 @@ struct replica_role {
     bool has_copy;                   /* it has completed a sync with this shard */
     bool was_syncing;                /* it began a full sync and has not been linked since */
     bool no_failover;                /* from its settings or from the view, whichever is newer */
+    int64_t shed; /* keys that it dropped as a master, with a slot that moved away */
     struct gap gap;
     struct counters counters;
     struct hs_guard_damage damage;

@@ -134,6 +134,31 @@ START_TEST(a_gap_that_narrows_is_no_damage)
 }
 END_TEST
 
+/* A Redis 6.2 master deletes the keys of a slot that it gives away, and its replica keeps them. The
+ * former master later lacks those keys alone (0), or other keys too (1). */
+START_TEST(keys_that_a_master_gave_away_with_their_slot_are_no_damage)
+{
+    start(1);
+    for (int more = 1; more >= 0; more--) {
+        w.servers[0].more_slots = (uint16_t)more;
+        world_show(&w, 10);
+        world_run(&w, 3000);
+    }
+    w.servers[3].keys += 100000;
+    world_run(&w, 20000);
+    world_fail_over(&w, 3, 50);
+    w.servers[3].keys = w.servers[0].keys + (_i ? 200000 : 100000);
+    world_run(&w, 70000);
+    struct hs_guard_divergence d = hs_guard_divergence(w.guards[0].g, 0);
+    ck_assert_int_gt(d.missing_n, 0);
+    ck_assert_int_eq(d.damage, _i ? HS_GUARD_LACKS_KEYS : HS_GUARD_INTACT);
+    world_kill(&w, 3);
+    world_run(&w, 3000);
+    ck_assert_int_eq(w.hold, _i ? HS_GUARD_DIVERGED : HS_GUARD_DIFFERS);
+    world_fini(&w);
+}
+END_TEST
+
 START_TEST(a_gap_just_before_the_crash_holds_the_failover)
 {
     start(1);
@@ -153,6 +178,7 @@ int main(void)
     tcase_add_test(t, the_copy_of_a_promoted_replica_is_the_data);
     tcase_add_test(t, the_evictions_of_a_former_master_are_no_damage);
     tcase_add_loop_test(t, a_gap_that_narrows_is_no_damage, 0, 2);
+    tcase_add_loop_test(t, keys_that_a_master_gave_away_with_their_slot_are_no_damage, 0, 2);
     tcase_add_test(t, a_gap_just_before_the_crash_holds_the_failover);
     suite_add_tcase(s, t);
     return hs_test_main(s);

@@ -30,6 +30,7 @@ struct server {
     int64_t paused;   /* until then it accepts and says nothing */
     int master;       /* or -1 */
     bool has_slots, synced;
+    uint16_t more_slots;  /* beyond the first */
     int64_t keys, loaded; /* of them from its disk */
     uint64_t copied;      /* a replica: the run of its master that it follows */
     int64_t copied_at;

@@ -66,7 +66,7 @@ static void add_servers(const struct world *w, int guard, struct hs_topo *t)
         to->id.hex[0] = (char)('a' + w->guards[guard].cluster);
         strcpy(to->ip, WORLD_IP);
         to->port = (uint16_t)(FIRST_PORT + i);
-        to->slots_n = s->has_slots;
+        to->slots_n = s->has_slots ? 1 + s->more_slots : 0;
         to->config_epoch = 1 + (uint64_t)s->promoted;
         to->heard_to_ms = !w->monitors;
         to->master = s->master >= 0 && !w->strangers ? (uint16_t)(first + s->master) : HS_TOPO_NONE;
