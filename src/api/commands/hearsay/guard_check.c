@@ -47,6 +47,25 @@ static void pass(struct text *t, bool has_passed, const char *text)
         commands_text_printf(t, CHECK_OK "%s\r\n", text);
 }
 
+/* A failover waits until a quorum has passed its grace. Without a quorum, the own grace counts. */
+static uint32_t grace_in_force(const struct hs_health_guard *g)
+{
+    const struct hs_health_member *end = g->members + g->members_n;
+    uint32_t graces[HS_GUARDS_MAX + 1] = {g->state.conf.restart_grace_ms}, n = 1;
+    for (const struct hs_health_member *m = g->members; m < end; m++)
+        if (m->is_guard && !m->is_self && m->peer.up && !m->peer.is_hindered)
+            graces[n++] = m->peer.restart_grace_ms;
+    uint32_t least = n < g->state.quorum ? graces[0] : UINT32_MAX;
+    for (uint32_t i = 0; i < n; i++) {
+        uint32_t passed_n = 0;
+        for (uint32_t j = 0; j < n; j++)
+            passed_n += graces[j] <= graces[i];
+        if (passed_n >= g->state.quorum && graces[i] < least)
+            least = graces[i];
+    }
+    return least;
+}
+
 /* The other outcomes are problems. */
 static void put_ready_shards(struct text *t, const struct hs_commands_health *h)
 {
@@ -104,7 +123,7 @@ static void put_passed(struct text *t, const struct hs_commands_health *h)
          "every shard has a replica that can be promoted");
     if (v[HS_GUARD_IO_READY] != 0 && h->guard.mode == HS_GUARD_YES)
         put_ready_shards(t, h);
-    put_grace(t, h->guard.state.conf.restart_grace_ms);
+    put_grace(t, grace_in_force(&h->guard));
     pass(t, n[HS_HEALTH_PAUSED] == 0, "guards are not paused");
     pass(t, h->report.is_spread[HS_TOPO_HOSTS] && n[HS_HEALTH_SHARED_HOST] == 0,
          "no host has a whole shard, or half of the masters");

@@ -152,6 +152,29 @@ START_TEST(a_guard_that_could_not_agree_is_named)
 }
 END_TEST
 
+static void hear_grace(char digit, uint32_t ms)
+{
+    struct hs_guard_answer a = {.acts = true, .guards = 3, .restart_grace_ms = ms};
+    fake_id(&a.id, digit);
+    step((struct hs_guard_event){.type = HS_GUARD_EV_ANSWER,
+                                 .node = find(digit),
+                                 .verb = HS_GUARD_MEET,
+                                 .master = HS_NIL,
+                                 .answer = &a});
+}
+
+START_TEST(the_grace_in_force_is_that_of_a_quorum)
+{
+    meet();
+    hear_grace('2', 9000);
+    ck_assert(says("\r\nok   guard-restart-grace is 0: "));
+    hear_grace('3', 8000);
+    ck_assert(says("\r\nok   guard-restart-grace is 8000: "));
+    hear('3', HS_GUARD_EV_LOST, false);
+    ck_assert(says("\r\nok   guard-restart-grace is 9000: "));
+}
+END_TEST
+
 START_TEST(a_guard_that_reaches_no_master_lists_itself_as_hindered)
 {
     const struct hs_guard_info info = {.up_s = 60};
@@ -264,6 +287,7 @@ int main(void)
         zones_count_where_servers_name_them,
         of_a_cluster_on_one_host_nothing_is_said,
         a_guard_that_could_not_agree_is_named,
+        the_grace_in_force_is_that_of_a_quorum,
         a_guard_that_reaches_no_master_lists_itself_as_hindered,
         a_master_that_stands_still_is_named,
         a_master_that_could_not_be_replaced_is_named_with_the_reason,
