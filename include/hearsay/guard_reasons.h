@@ -131,8 +131,8 @@ enum hs_guard_severity {
     X(NO_RIGHTS, "no-rights", "data", LEAVE, ERROR, false, \
       "the replicas deny this guard the INFO command", \
       "Check guard-auth-user and its ACL permissions") \
-    X(NO_GUARDS, "no-guards", "-", LEAVE, ERROR, false, "too few guards agree to form a quorum", \
-      "Run HEARSAY GUARD CHECK on each guard") \
+    X(NO_GUARDS, "no-guards", "-", LEAVE, ERROR, false, \
+      "too few guards agree, or a guard objects", "Run HEARSAY GUARD CHECK on each guard") \
     X(REPLACED, "replaced", "-", LEAVE, ERROR, false, "a replica has already been promoted", "") \
     X(STALLED, "stalled", "-", LEAVE, ERROR, true, \
       "this guard stalled and is checking its evidence again", "Give the guard more CPU") \
