@@ -218,12 +218,15 @@ struct hs_guard_health {
     int64_t memory, memory_max; /* bytes that count toward maxmemory; that limit, or 0 */
     int64_t host_memory;        /* total_system_memory; 0: not reported */
     int64_t evicted_n;          /* evicted_keys */
+    bool had_evicted;           /* in an earlier report of this process */
     int64_t clients, clients_max;
     int64_t links;             /* replicas and bus links, which count toward maxclients too */
     bool refuses_clients;      /* the guard's last new connection was not admitted */
     int64_t errors_n;          /* replicated commands that failed: unexpected_error_replies */
     int64_t rejected_n;        /* those that may have been other commands than CLUSTER SETSLOT */
     int64_t rejected_writes_n; /* those that concerned neither a slot nor a function */
+    int64_t failed_slots_n, failed_functions_n; /* failed_calls of SETSLOT, and of FUNCTION */
+    bool has_failures; /* those two counts were read after the server was last a master */
     int64_t full_syncs_n, partial_syncs_n; /* granted to replicas */
     int64_t functions_n, arch_bits;
     bool has_expiry; /* some key or hash field has a time to live */
@@ -244,7 +247,9 @@ enum hs_guard_doubt_flag {
     HS_GUARD_DOUBT_ROLE = 4,  /* the server does not list this replica under its master */
     HS_GUARD_DOUBT_SLOTS = 8, /* this master's slots are older at a replica, or newer at a voter */
     HS_GUARD_DOUBT_MIGRATION = 16, /* the server migrates a slot to or from the node */
-    HS_GUARD_DOUBT_REPLICAS = 32,  /* it lists a replica of this master that the view lacks */
+    /* The server lists a replica of this master that the view lacks. On the server itself, the flag
+     * also means that it lists an unknown master without slots, which may be a replica by now. */
+    HS_GUARD_DOUBT_REPLICAS = 32,
 };
 
 /* Where a server's CLUSTER NODES differs from the view in a way that matters to an election. A

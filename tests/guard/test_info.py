@@ -172,6 +172,23 @@ class State(Claims):
         replica.start()
         self.foretold(cluster, "at once")
 
+    @harness.redis_is((7, 0), why="it has functions and counts rejected commands")
+    def test_an_old_error_of_a_client_does_not_excuse_a_rejected_write(self):
+        cluster = Guarded(self, timeout_ms=CALM_MS, conf=SAVES)
+        cluster.replicas[0].conf["rename-command"] = 'HSET ""'
+        _, replica = cluster.start().shard(0)
+        replica.call("CONFIG", "SET", "replica-read-only", "no")
+        self.assertIn("not found", replica.text("FUNCTION", "DELETE", "missing"))
+        replica.call("CONFIG", "SET", "replica-read-only", "yes")
+        for guard in cluster.guards:
+            guard.stop()
+            guard.start()
+        self.foretold(cluster, "at once")
+        cluster.settle(3)
+        self.confirm(cluster, "HMSET", cluster.key(0), "field", "old")
+        self.confirm(cluster, "HSET", cluster.key(0), "field", "new")
+        self.foretold(cluster, "left .*diverged")
+
     @ONLY_VALKEY
     def test_a_rejected_setslot_is_no_divergence(self):
         cluster = Guarded(self, timeout_ms=CALM_MS, conf=SAVES).start()

@@ -17,7 +17,7 @@ enum {
  * master was evicting at about the same size. */
 static bool evicts_alike(const struct hs_guard_health *m, const struct hs_guard_health *r)
 {
-    return (m->evicted_n > 0 || m->memory >= m->memory_max) &&
+    return (m->evicted_n > 0 || m->had_evicted || m->memory >= m->memory_max) &&
            r->memory <= m->memory + m->memory_max / HEADROOM_SHARE;
 }
 

@@ -82,21 +82,26 @@ bool guard_io_needs_commandstats(const struct hs_reply *r, const struct hs_guard
 }
 
 /* A replica rejects CLUSTER SETSLOT for a node that it has not met yet, and learns the slot's owner
- * by gossip. failed_calls also counts the commands of clients. If it exceeds the errors, it
- * therefore leaves a doubt. */
-static void take_rejections(struct hs_arg t, const struct hs_guard_health *old,
-                            struct hs_guard_info *i)
+ * by gossip. failed_calls also counts the commands of clients, so only its growth explains new
+ * errors. A growth that exceeds those errors leaves a doubt. */
+static void take_rejections(struct hs_arg t, struct hs_guard_health old, struct hs_guard_info *i)
 {
     struct hs_guard_health *h = &i->health;
+    bool is_listed = hs_text_contains(t, "# Commandstats");
     int64_t slots_n = i->knows_migrations ? failed_calls(t, "cmdstat_cluster|setslot") : 0;
     int64_t functions_n = failed_calls(t, "cmdstat_function|load") +
                           failed_calls(t, "cmdstat_function|delete") +
                           failed_calls(t, "cmdstat_function|restore");
-    bool is_known = h->errors_n == old->errors_n && !hs_text_contains(t, "# Commandstats");
-    h->rejected_n =
-        is_known ? old->rejected_n : h->errors_n - (slots_n <= h->errors_n ? slots_n : 0);
-    h->rejected_writes_n =
-        is_known ? old->rejected_writes_n : hs_max(0, h->errors_n - slots_n - functions_n);
+    bool has_fallen = slots_n < old.failed_slots_n || functions_n < old.failed_functions_n;
+    if (h->errors_n < old.errors_n || (is_listed && has_fallen)) /* CONFIG RESETSTAT */
+        old = (struct hs_guard_health){0};
+    h->has_failures = is_listed || (old.has_failures && hs_info_differs(t, "role", "master"));
+    h->failed_slots_n = is_listed ? slots_n : old.failed_slots_n;
+    h->failed_functions_n = is_listed ? functions_n : old.failed_functions_n;
+    int64_t new_n = h->errors_n - old.errors_n, slots = h->failed_slots_n - old.failed_slots_n;
+    int64_t writes_n = new_n - slots - (h->failed_functions_n - old.failed_functions_n);
+    h->rejected_n = old.rejected_n + new_n - (slots <= new_n ? slots : 0);
+    h->rejected_writes_n = old.rejected_writes_n + hs_max(0, writes_n);
 }
 
 static void take_server(const struct hs_server_info *server, struct hs_guard_info *i)
@@ -169,10 +174,12 @@ void guard_io_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
     struct hs_server_info server = hs_info_server(r);
     *extra = (struct info_extra){.ooms_n = -1, .port = server.port};
     if (hs_text_contains(t, "# Server")) {
-        struct hs_guard_health old = info->health;
+        struct hs_guard_health old =
+            server.run == info->run ? info->health : (struct hs_guard_health){0};
         take_server(&server, info);
         info->health = health(t, &server);
-        take_rejections(t, &old, info);
+        info->health.had_evicted = old.had_evicted || old.evicted_n > 0;
+        take_rejections(t, old, info);
         extra->clock_ms = clock_ms(t);
         extra->evicts_only_expiring =
             hs_text_starts(hs_info_find(t, "maxmemory_policy"), "volatile-");

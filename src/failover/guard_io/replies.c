@@ -153,7 +153,6 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
     }
     l->denied = false;
     if (guard_io_needs_commandstats(r, &l->info)) {
-        c->session.transport.replies.max = GUARD_IO_LIST_MAX;
         if (guard_io_send(p, c, what, (const char *const[]){"INFO", "all"}, 2))
             guard_io_push(p, c);
         return;

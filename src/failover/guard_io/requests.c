@@ -8,6 +8,7 @@
 static void ask_state(struct hs_guard_io *p, struct conn *c, bool with_data, bool with_settings)
 {
     const struct hs_guard_info *i = &p->lanes[c->node].info;
+    c->session.transport.replies.max = GUARD_IO_LIST_MAX;
     if (!i->health.has_disk_error || !i->is_replica || i->link_up)
         p->lanes[c->node].disk = HS_GUARD_DISK_UNTESTED;
     else if (with_settings && p->settings.guard == HS_GUARD_YES) /* this fails without an exit */
@@ -17,11 +18,10 @@ static void ask_state(struct hs_guard_io *p, struct conn *c, bool with_data, boo
         guard_io_users_request(p, c);
         guard_io_settings_request(p, c);
     }
-    if (with_data || with_settings)
-        guard_io_send(p, c, with_settings ? ASKED_INFO_SETTINGS : ASKED_INFO_ALL,
-                      (const char *const[]){"INFO"}, 1);
-    else
-        guard_io_send(p, c, ASKED_INFO, (const char *const[]){"INFO", "replication"}, 2);
+    bool with_failures = with_settings && i->is_replica && i->link_up && !i->health.has_failures;
+    enum asked what = with_settings ? ASKED_INFO_SETTINGS : with_data ? ASKED_INFO_ALL : ASKED_INFO;
+    const char *const words[] = {"INFO", with_failures ? "all" : "replication"};
+    guard_io_send(p, c, what, words, with_failures || what == ASKED_INFO ? 2 : 1);
 }
 
 /* Whether the order would be taken, asked before it is needed. No server knows the word: it says

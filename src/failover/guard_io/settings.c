@@ -42,7 +42,6 @@ void guard_io_settings_request(struct hs_guard_io *p, struct conn *c)
     size_t n = reads_all ? 1 : sizeof(patterns) / sizeof(patterns[0]);
     if (l->wrong_user || !is_due(p, &l->config))
         return;
-    c->session.transport.replies.max = GUARD_IO_LIST_MAX;
     c->digest = c->login = 0;
     c->has_config_error = false;
     for (size_t i = 0; i < (l->config.state == HS_GUARD_IO_GRANTED ? n : 1); i++)

@@ -118,6 +118,7 @@ static const struct {
     {LRU(100, 100), LRU(110, 100), true},
     {LRU(100, 100), LRU(111, 100), false},
     {{.memory = 99, .memory_max = 100, .policy = 1, .evicted_n = 1}, LRU(101, 100), true},
+    {{.memory = 99, .memory_max = 100, .policy = 1, .had_evicted = true}, LRU(101, 100), true},
     {{.memory = 60, .memory_max = 100, .policy = 1, .evicted_n = 1}, LRU(101, 100), false},
 };
 

@@ -217,6 +217,51 @@ START_TEST(rejected_commands_count_by_what_they_concern)
 }
 END_TEST
 
+START_TEST(earlier_failures_of_clients_explain_no_rejection)
+{
+    struct hs_guard_info i =
+        info(_i ? ERRORS(0) FAILED("function|load", 1) : ERRORS(0) FAILED("cluster|setslot", 1));
+    parse(ERRORS(0), &i);
+    parse(_i ? ERRORS(1) FAILED("function|load", 1) : ERRORS(1) FAILED("cluster|setslot", 1), &i);
+    ck_assert(i.health.rejected_n == 1 && i.health.rejected_writes_n == 1);
+    parse(_i ? ERRORS(2) FAILED("function|load", 2) : ERRORS(2) FAILED("cluster|setslot", 2), &i);
+    ck_assert_int_eq(i.health.rejected_n, _i ? 2 : 1);
+    ck_assert_int_eq(i.health.rejected_writes_n, 1);
+}
+END_TEST
+
+START_TEST(failures_count_from_zero_after_a_reset_or_a_restart)
+{
+    struct hs_guard_info i = info(ERRORS(0) FAILED("cluster|setslot", 2));
+    parse(_i ? ERRORS(2) "run_id:1e7c\r\n" FAILED("cluster|setslot", 2)
+             : ERRORS(1) FAILED("cluster|setslot", 1),
+          &i);
+    ck_assert(i.health.rejected_n == 0 && i.health.rejected_writes_n == 0);
+}
+END_TEST
+
+START_TEST(each_spell_as_a_replica_needs_its_own_count_of_failures)
+{
+    struct hs_guard_info i = info(ERRORS(0) "role:slave\r\n" FAILED("hset", 1));
+    parse(ERRORS(0) "role:slave\r\n", &i);
+    ck_assert(i.health.has_failures);
+    parse(ERRORS(0) "role:master\r\n", &i);
+    parse(ERRORS(0) "role:slave\r\n", &i);
+    ck_assert(!i.health.has_failures);
+}
+END_TEST
+
+START_TEST(a_reset_of_the_statistics_does_not_hide_that_a_server_evicts)
+{
+    struct hs_guard_info i = info("# Server\r\nevicted_keys:7\r\n");
+    parse("# Server\r\nevicted_keys:0\r\n", &i);
+    parse("# Server\r\nevicted_keys:0\r\n", &i);
+    ck_assert(i.health.had_evicted);
+    parse("# Server\r\nrun_id:1e7c\r\nevicted_keys:0\r\n", &i);
+    ck_assert(!i.health.had_evicted);
+}
+END_TEST
+
 START_TEST(the_clock_expiry_and_failed_rewrites_are_read)
 {
     ck_assert(
@@ -368,6 +413,10 @@ static Suite *suite(void)
     tcase_add_test(t, an_answer_is_understood_as_it_was_meant);
     tcase_add_test(t, versions_limits_and_acknowledgements_are_read);
     tcase_add_loop_test(t, rejected_commands_count_by_what_they_concern, 0, 5);
+    tcase_add_loop_test(t, earlier_failures_of_clients_explain_no_rejection, 0, 2);
+    tcase_add_loop_test(t, failures_count_from_zero_after_a_reset_or_a_restart, 0, 2);
+    tcase_add_test(t, each_spell_as_a_replica_needs_its_own_count_of_failures);
+    tcase_add_test(t, a_reset_of_the_statistics_does_not_hide_that_a_server_evicts);
     tcase_add_test(t, the_clock_expiry_and_failed_rewrites_are_read);
     tcase_add_loop_test(t, acl_rules_may_change_places_only_if_their_meaning_stays, 0, 5);
     tcase_add_loop_test(t, a_guard_names_its_grace_unless_it_is_hindered, 0, 2);
