@@ -38,7 +38,8 @@ static int read_boot(struct hs_store *s, int64_t now_ms, struct hs_topo **boot, 
         return 0;
     *boot = hs_nodesconf_parse(text, n, now_ms, &err);
     hs_free(text);
-    if (*boot != NULL && !store_kept_read(&s->kept, *boot)) {
+    if (*boot != NULL ? !store_kept_read(&s->kept, *boot)
+                      : strcmp(err.text, NODESCONF_NO_MEMORY) == 0) {
         snprintf(why, why_n, "%s: out of memory", s->file.path);
         return 2;
     }

@@ -279,7 +279,7 @@ static struct hs_topo *parse(struct nodesconf *p, const char *text, size_t n)
     bool ok =
         copy != NULL && p->t != NULL && p->line_seen != NULL && p->table != NULL && p->args != NULL;
     if (!ok) {
-        nodesconf_refuse(p, "out of memory");
+        nodesconf_refuse(p, NODESCONF_NO_MEMORY);
     } else {
         memcpy(copy, text, n);
         ok = all_lines(p, copy, n);
@@ -304,7 +304,7 @@ struct hs_topo *hs_nodesconf_parse(const char *text, size_t n, int64_t now_ms,
     }
     struct nodesconf *p = parser_create(text, n);
     if (p == NULL) {
-        snprintf(err->text, sizeof(err->text), "out of memory");
+        snprintf(err->text, sizeof(err->text), NODESCONF_NO_MEMORY);
         return NULL;
     }
     p->err = err;

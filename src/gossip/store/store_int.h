@@ -22,6 +22,9 @@ enum {
 /* The largest legal file is about 20 MiB: 16384 nodes, every slot on the move. */
 enum { NODESCONF_MAX = 64 << 20 };
 
+/* The only error of a parse that says nothing about the file. */
+#define NODESCONF_NO_MEMORY "out of memory"
+
 /* State of one parse. */
 struct nodesconf {
     struct hs_topo *t;

@@ -118,6 +118,31 @@ START_TEST(a_start_without_memory_is_refused_and_lets_go_of_the_file)
 }
 END_TEST
 
+START_TEST(a_cache_is_not_taken_for_damaged_when_memory_is_short)
+{
+    static const char text[] =
+        "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa 127.0.0.1:7000@17000 myself,master - 0 0 1 "
+        "connected\nvars currentEpoch 1 lastVoteEpoch 0 newer 1\n";
+    char path[] = "/tmp/check_store_XXXXXX", why[512];
+    struct hs_store *store = NULL;
+    struct hs_topo *boot = NULL;
+    int fd = mkstemp(path), code;
+
+    ck_assert_int_eq((int)write(fd, text, sizeof(text) - 1), sizeof(text) - 1);
+    close(fd);
+    for (int k = 0; store == NULL; k++) {
+        start(k);
+        store = hs_store_open_cache(path, 1, &boot, why, sizeof(why), &code);
+        ck_assert_int_eq(code, store == NULL ? 2 : 0);
+    }
+    ck_assert_msg(boot != NULL, "the intact file was set aside");
+    hs_topo_destroy(boot);
+    hs_store_close(store);
+    ck_assert_int_eq(held, 0);
+    unlink(path);
+}
+END_TEST
+
 START_TEST(a_save_without_memory_is_said_and_tried_again)
 {
     char path[] = "/tmp/check_store_XXXXXX", why[512];
@@ -153,6 +178,7 @@ int main(void)
     tcase_add_test(tc, reading_says_what_is_missing_and_keeps_nothing);
     tcase_add_test(tc, writing_makes_no_text_rather_than_half_of_one);
     tcase_add_test(tc, a_start_without_memory_is_refused_and_lets_go_of_the_file);
+    tcase_add_test(tc, a_cache_is_not_taken_for_damaged_when_memory_is_short);
     tcase_add_test(tc, a_save_without_memory_is_said_and_tried_again);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
