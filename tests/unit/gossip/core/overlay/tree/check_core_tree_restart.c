@@ -1,0 +1,172 @@
+/* A publisher's streams across restarts, and next to other processes with the same node ID. */
+#include "tree_steps.h"
+
+static void restart_with(struct hs_topo_stream saved)
+{
+    struct hs_topo *boot = solo_topo(NODES);
+
+    boot->last_stream = saved;
+    start_with_peers(boot, 1);
+}
+
+static void start_fleet_member(uint32_t contacts_n)
+{
+    s.conf.reap_after_ms = 3600000;
+    s.conf.cluster_name = 1;
+    s.conf.watch_only = true;
+    solo_start(&s, solo_topo(1 + contacts_n));
+}
+
+START_TEST(the_last_stream_has_the_count_and_the_times_of_its_messages_for_an_hour)
+{
+    start_with_peers(solo_topo(NODES), 1);
+    ck_assert_uint_eq(hs_core_last_stream(s.core).messages_n, 0);
+    int64_t first_ms = s.now.wall.ms;
+    publish(1);
+    pass_ms(30);
+    publish(1);
+    struct hs_topo_stream last = hs_core_last_stream(s.core);
+    ck_assert_uint_eq(last.incarnation, own_stream(tree())->incarnation);
+    ck_assert_uint_eq(last.messages_n, 2);
+    ck_assert_int_eq((int64_t)last.first_ms, first_ms);
+    ck_assert_int_eq((int64_t)last.last_ms, first_ms + 30);
+    solo_tick(&s, REMEMBER_MS);
+    ck_assert_uint_eq(hs_core_last_stream(s.core).messages_n, 0);
+}
+END_TEST
+
+START_TEST(a_saved_stream_is_announced_and_outbid_even_if_the_clock_was_set_back)
+{
+    uint64_t now_ms = (uint64_t)s.now.wall.ms, future = now_ms + 1000000;
+
+    restart_with((struct hs_topo_stream){future, 7, now_ms - 5000, now_ms - 1000});
+    ck_assert_uint_eq(announced_to(0).incarnation, future);
+    ck_assert_uint_eq(announced_to(0).next, 7);
+    ck_assert_uint_eq(announced_to(0).held_n, 0);
+    ck_assert_uint_eq(announced_to(0).age_ms, 5000);
+    publish(1);
+    ck_assert_uint_gt(own_stream(tree())->incarnation, future);
+}
+END_TEST
+
+static const struct {
+    uint64_t incarnation, messages_n, idle_ms;
+} unusable[] = {{1, HS_TREE_NUMBER_MAX, 0}, {HS_TREE_NUMBER_MAX - 1, 7, 0}, {1, 7, REMEMBER_MS}};
+
+START_TEST(an_impossible_or_expired_saved_stream_is_ignored)
+{
+    uint64_t last_ms = (uint64_t)s.now.wall.ms - unusable[_i].idle_ms;
+
+    restart_with((struct hs_topo_stream){unusable[_i].incarnation, unusable[_i].messages_n, last_ms,
+                                         last_ms});
+    ck_assert_uint_eq(tree()->streams_n, 0);
+}
+END_TEST
+
+START_TEST(an_incarnation_that_cannot_be_outbid_does_not_end_the_own_stream)
+{
+    start_with_peers(solo_topo(NODES), 1);
+    publish(1);
+    uint64_t incarnation = own_stream(tree())->incarnation;
+    announces(0,
+              (struct hs_announcement){.key = tree_key_of(s.core, SELF),
+                                       .incarnation = HS_TREE_NUMBER_MAX - 1},
+              0);
+    publish(1);
+    ck_assert_uint_eq(own_stream(tree())->incarnation, incarnation);
+    ck_assert_uint_eq(own_stream(tree())->next, 2);
+}
+END_TEST
+
+static const struct hs_announcement contradictions[] = {{.next = 2},
+                                                        {.next = 1, .flags = HS_TREE_ENDED}};
+
+START_TEST(a_peer_that_is_ahead_of_the_own_stream_or_has_ended_it_causes_a_new_stream)
+{
+    struct hs_announcement a = contradictions[_i];
+
+    start_with_peers(solo_topo(NODES), 1);
+    pass_ms(10);
+    publish(1);
+    a.key = own_stream(tree())->key;
+    a.incarnation = own_stream(tree())->incarnation;
+    announces(0, a, 0);
+    publish(1);
+    ck_assert_uint_gt(own_stream(tree())->incarnation, a.incarnation);
+    ck_assert_uint_eq(own_stream(tree())->next, 1);
+}
+END_TEST
+
+START_TEST(the_ticket_stream_of_an_earlier_process_is_outbid)
+{
+    bool is_shared = _i == 1;
+
+    start_with_peers(solo_topo(NODES), 1);
+    publish_waits(HS_PUBLISH_MAX);
+    const struct stream *tickets = source_of(tree(), true);
+    struct hs_announcement a = {
+        .flags = HS_TREE_TICKETS, .key = tickets->key, .incarnation = tickets->incarnation + 1000};
+    if (is_shared)
+        follows(0, tickets, 1);
+    announces(0, a, 0);
+    /* A stream that a peer already follows keeps its incarnation until the next ticket. */
+    ck_assert_int_eq(source_of(tree(), true)->incarnation > a.incarnation, !is_shared);
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_FLUSH});
+    ck_assert_uint_gt(source_of(tree(), true)->incarnation, a.incarnation);
+}
+END_TEST
+
+START_TEST(clones_that_publish_in_the_same_millisecond_have_different_incarnations)
+{
+    start_fleet_member(0);
+    publish(1);
+    uint64_t first = own_stream(tree())->incarnation;
+    solo_fini(&s);
+    configure();
+    s.opts.seed++;
+    start_fleet_member(0);
+    publish(1);
+    ck_assert_uint_ne(own_stream(tree())->incarnation, first);
+}
+END_TEST
+
+START_TEST(a_node_that_gives_up_its_id_ends_both_of_its_streams)
+{
+    start_with_peers(solo_topo(NODES), 1);
+    publish(1);
+    publish_waits(HS_PUBLISH_MAX);
+    const struct stream *messages = own_stream(tree()), *tickets = source_of(tree(), true);
+    core_tree_yield_id(s.core);
+    hs_core_check(s.core);
+    ck_assert(messages->has_ended && tickets->has_ended);
+    ck_assert_uint_lt(hs_core_publish_window(s.core), WINDOW_MAX);
+}
+END_TEST
+
+START_TEST(a_lone_fleet_member_waits_for_a_reader_only_if_it_has_contacts)
+{
+    start_fleet_member((uint32_t)_i);
+    publish(1);
+    ck_assert_int_eq(hs_core_is_flushed(s.core), _i == 0);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core_tree_restart");
+    TCase *tc = tcase_create("tree_restart");
+
+    tcase_add_checked_fixture(tc, configure, teardown);
+    tcase_add_test(tc, the_last_stream_has_the_count_and_the_times_of_its_messages_for_an_hour);
+    tcase_add_test(tc, a_saved_stream_is_announced_and_outbid_even_if_the_clock_was_set_back);
+    tcase_add_loop_test(tc, an_impossible_or_expired_saved_stream_is_ignored, 0, 3);
+    tcase_add_test(tc, an_incarnation_that_cannot_be_outbid_does_not_end_the_own_stream);
+    tcase_add_loop_test(
+        tc, a_peer_that_is_ahead_of_the_own_stream_or_has_ended_it_causes_a_new_stream, 0, 2);
+    tcase_add_loop_test(tc, the_ticket_stream_of_an_earlier_process_is_outbid, 0, 2);
+    tcase_add_test(tc, clones_that_publish_in_the_same_millisecond_have_different_incarnations);
+    tcase_add_test(tc, a_node_that_gives_up_its_id_ends_both_of_its_streams);
+    tcase_add_loop_test(tc, a_lone_fleet_member_waits_for_a_reader_only_if_it_has_contacts, 0, 2);
+    suite_add_tcase(suite, tc);
+    return hs_test_main(suite);
+}
