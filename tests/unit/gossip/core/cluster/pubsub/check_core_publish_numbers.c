@@ -1,0 +1,215 @@
+/* Direct copies of a PUBLISH next to the broadcast tree: who gets a copy, and who drops it. */
+#include "played_peer.h"
+
+enum { INCARNATION = 5 };
+
+static const uint8_t payload[HS_FRAME_FLOOR];
+static uint8_t frame[2 * HS_FRAME_FLOOR];
+
+static void start(uint32_t nodes_n, uint32_t mesh_nodes)
+{
+    s.opts.nodes_max = 64;
+    s.opts.repair_mib = 2;
+    s.opts.mesh_nodes = mesh_nodes;
+    solo_start(&s, solo_topo(nodes_n));
+}
+
+/* Publishes two messages. Returns the frames for the link, or NULL. */
+static const uint8_t *copies_on(struct hs_link l)
+{
+    const struct hs_publish two[] = {{payload, payload, 1, 1}, {payload, payload, 1, 2}};
+
+    command((struct hs_cmd){.type = HS_CMD_PUBLISH, .publish = two, .publish_n = 2});
+    for (const struct hs_action *a = s.acts.v; a < s.acts.v + s.acts.n; a++)
+        if (a->type == HS_ACT_SEND && !a->control && a->link.ix == l.ix)
+            return s.acts.bytes + a->off;
+    return NULL;
+}
+
+START_TEST(a_peer_that_has_not_answered_yet_gets_numbered_copies)
+{
+    s.conf.cluster_name = (uint32_t)_i;
+    start(2, HS_MESH_NODES);
+    const uint8_t *first = copies_on(solo_connect(&s, PEER));
+    const uint8_t *second = first + hs_get32(first + HS_OFF_TOTLEN);
+    ck_assert_uint_eq(hs_wire_publish_end(first), 1);
+    ck_assert_uint_eq(hs_wire_publish_end(second), 2);
+    ck_assert_uint_eq(hs_get64(second + HS_OFF_PUBLISH_INCARNATION),
+                      own_stream(s.core->mesh.tree)->incarnation);
+}
+END_TEST
+
+START_TEST(a_handshake_gets_no_copy)
+{
+    start(1, HS_MESH_NODES);
+    ck_assert_ptr_null(copies_on(solo_connect(&s, meet_stranger(false))));
+}
+END_TEST
+
+START_TEST(a_node_among_redis_servers_starts_no_stream)
+{
+    start(3, HS_MESH_NODES);
+    forget_node(PEER);
+    ck_assert_uint_eq(hs_wire_publish_end(copies_on(answers(2, header_of(2)))), 0);
+    ck_assert_uint_eq(s.core->mesh.tree->streams_n, 0);
+}
+END_TEST
+
+/* The peer is a version 1.3 node that reads light frames. */
+static struct hs_link connect_older_peer(void)
+{
+    struct hs_hdr h = header_of(PEER);
+
+    h.flags |= HS_NODE_LIGHT;
+    marks.mesh = HS_MESH_CAPABLE;
+    peer = pings(h);
+    return answers(PEER, h);
+}
+
+static const struct {
+    uint32_t nodes_n, mesh_nodes;
+    bool is_numbered;
+} sizes[] = {{3, HS_MESH_NODES, false}, {HS_MESH_NODES / 2, HS_MESH_NODES, true}, {3, 4, true}};
+
+START_TEST(an_older_peer_gets_light_copies_unless_it_may_soon_use_the_tree)
+{
+    start(sizes[_i].nodes_n, sizes[_i].mesh_nodes);
+    struct hs_link l = connect_older_peer();
+    meet_stranger(false); /* the fourth node starts the sparse mesh in the last case */
+    const uint8_t *copy = copies_on(l);
+    ck_assert_int_eq(hs_get32(copy + HS_OFF_TOTLEN) > HS_HDR_LEN, sizes[_i].is_numbered);
+}
+END_TEST
+
+START_TEST(a_mesh_neighbour_without_a_record_gets_no_copy)
+{
+    start(3, HS_MESH_NODES);
+    struct hs_link l = connect_older_peer();
+    status_arrives(2, HS_MESH_ALIVE, 0);
+    ck_assert_ptr_null(copies_on(l));
+}
+END_TEST
+
+START_TEST(the_marks_of_a_copy_are_folded_only_for_redis_in_an_unnamed_cluster)
+{
+    bool is_named = _i == 1;
+
+    s.conf.cluster_name = is_named;
+    start(3, HS_MESH_NODES);
+    struct hs_link redis = answers(2, header_of(2));
+    connect_older_peer();
+    ck_assert_int_eq(hs_get64(copies_on(redis) + HS_OFF_READS_FOLDED) != 0, is_named);
+}
+END_TEST
+
+/* A direct copy of message number `end` - 1 arrives. */
+static bool is_delivered(uint16_t type, uint64_t end, uint32_t message_len)
+{
+    struct hs_view v;
+
+    memcpy(frame, s.frame, build_header(HS_MSG_PING, header_of(PEER)));
+    uint32_t len = hs_wire_build_publish(
+        frame, type, &(struct hs_publish){payload, payload, 1, message_len}, false);
+    hs_put64(frame + HS_OFF_PUBLISH_INCARNATION, INCARNATION);
+    hs_put64(frame + HS_OFF_PUBLISH_END, end);
+    ck_assert_int_eq(hs_wire_check(frame, len, &v), HS_WIRE_OK);
+    solo_step(&s, &(struct hs_event){.type = HS_EV_RECV, .link = peer, .msg = &v});
+    return solo_count(&s, HS_ACT_DELIVER) == 1;
+}
+
+static const struct {
+    uint32_t mesh_nodes;
+    uint16_t type;
+    uint8_t mesh;
+} unnumbered[] = {{HS_MESH_NODES, HS_MSG_PUBLISHSHARD, HS_MESH_SPARSE},
+                  {HS_MESH_NODES, HS_MSG_PUBLISH, HS_MESH_CAPABLE},
+                  {0, HS_MSG_PUBLISH, HS_MESH_SPARSE}};
+
+START_TEST(a_copy_that_no_tree_carries_is_delivered_whatever_its_number)
+{
+    start(2, unnumbered[_i].mesh_nodes);
+    peer = solo_accept(&s);
+    marks.mesh = unnumbered[_i].mesh;
+    ck_assert(is_delivered(unnumbered[_i].type, 1, 1));
+    ck_assert(is_delivered(unnumbered[_i].type, 1, 1));
+}
+END_TEST
+
+START_TEST(the_numbered_copy_of_a_publisher_with_streams_is_left_to_the_tree)
+{
+    start(2, HS_MESH_NODES);
+    peer = solo_accept(&s);
+    marks = (struct hs_marks){.mesh = HS_MESH_SPARSE, .abilities = HS_ABLE_STREAMS};
+    ck_assert(!is_delivered(HS_MSG_PUBLISH, 1, 1));
+    ck_assert(is_delivered(HS_MSG_PUBLISH, 0, 1));
+}
+END_TEST
+
+START_TEST(a_copy_too_long_for_the_buffer_is_delivered_once_and_not_offered)
+{
+    start_sparse(solo_topo(2));
+    ck_assert(is_delivered(HS_MSG_PUBLISH, 1, BLOCK_BYTES));
+    ck_assert(!is_delivered(HS_MSG_PUBLISH, 1, BLOCK_BYTES));
+    ck_assert_uint_eq(s.core->mesh.tree->streams[0].oldest, 1);
+}
+END_TEST
+
+/* The peer asks to be a tree peer, and offers the first n messages of its own stream. */
+static void peer_offers(uint32_t n)
+{
+    struct hs_announcement a = {
+        .key = tree_key_of(s.core, PEER), .incarnation = INCARNATION, .next = n, .held_n = n};
+    uint32_t len = HS_TREE_HDR_LEN + hs_wire_put_announcement(s.frame + HS_TREE_HDR_LEN, &a);
+
+    hs_wire_finish_tree(s.frame, 0, HS_TREE_WANTED, len);
+    solo_frame(&s, peer, len);
+}
+
+START_TEST(a_copy_behind_a_gap_waits_for_the_parent)
+{
+    start_sparse(solo_topo(2));
+    peer_offers(3);
+    ck_assert(!is_delivered(HS_MSG_PUBLISH, 3, 1));
+    ck_assert(is_delivered(HS_MSG_PUBLISH, 1, 1));
+    ck_assert_uint_eq(s.core->counters[COUNT_mesh_relays_dropped], 0);
+}
+END_TEST
+
+START_TEST(a_node_outside_the_mesh_delivers_only_runs_without_a_direct_copy)
+{
+    bool is_sole_copy = _i == 1;
+
+    start(2, 0);
+    peer = pings(header_of(PEER));
+    peer_offers(1);
+    struct hs_run run = {.key = tree_key_of(s.core, PEER),
+                         .incarnation = INCARNATION,
+                         .messages_n = 1,
+                         .is_sole_copy = is_sole_copy};
+    solo_frame(&s, peer,
+               hs_wire_build_run(s.frame, &run, &(struct hs_publish){payload, payload, 1, 1}));
+    ck_assert_uint_eq(solo_count(&s, HS_ACT_DELIVER), is_sole_copy);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core_publish_numbers");
+    TCase *tc = tcase_create("publish_numbers");
+
+    tcase_add_checked_fixture(tc, setup, teardown);
+    tcase_add_loop_test(tc, a_peer_that_has_not_answered_yet_gets_numbered_copies, 0, 2);
+    tcase_add_test(tc, a_handshake_gets_no_copy);
+    tcase_add_test(tc, a_node_among_redis_servers_starts_no_stream);
+    tcase_add_loop_test(tc, an_older_peer_gets_light_copies_unless_it_may_soon_use_the_tree, 0, 3);
+    tcase_add_test(tc, a_mesh_neighbour_without_a_record_gets_no_copy);
+    tcase_add_loop_test(tc, the_marks_of_a_copy_are_folded_only_for_redis_in_an_unnamed_cluster, 0,
+                        2);
+    tcase_add_loop_test(tc, a_copy_that_no_tree_carries_is_delivered_whatever_its_number, 0, 3);
+    tcase_add_test(tc, the_numbered_copy_of_a_publisher_with_streams_is_left_to_the_tree);
+    tcase_add_test(tc, a_copy_too_long_for_the_buffer_is_delivered_once_and_not_offered);
+    tcase_add_test(tc, a_copy_behind_a_gap_waits_for_the_parent);
+    tcase_add_loop_test(tc, a_node_outside_the_mesh_delivers_only_runs_without_a_direct_copy, 0, 2);
+    suite_add_tcase(suite, tc);
+    return hs_test_main(suite);
+}
