@@ -91,7 +91,7 @@ static void set_names(struct hs_core *c, uint16_t ix, const struct ext_values *x
     set_text(c, ix, (struct text){NAME_NODE, n->nodename, sizeof(n->nodename)},
              hs_wire_nodename_valid(x->node) ? x->node : "");
     set_text(c, ix, (struct text){NAME_IPV4, n->client_ipv4, sizeof(n->client_ipv4)},
-             hs_wire_ip_valid(x->ipv4) ? x->ipv4 : "");
+             strlen(x->ipv4) < sizeof(n->client_ipv4) && hs_wire_ip_valid(x->ipv4) ? x->ipv4 : "");
     set_text(c, ix, (struct text){NAME_IPV6, n->client_ipv6, sizeof(n->client_ipv6)},
              hs_wire_ip_valid(x->ipv6) ? x->ipv6 : "");
     set_text(c, ix, (struct text){NAME_ZONE, n->zone, sizeof(n->zone)},

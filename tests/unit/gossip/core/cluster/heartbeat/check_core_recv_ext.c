@@ -52,6 +52,8 @@ START_TEST(names_come_and_go_with_the_extensions)
     ck_assert_str_eq(n->hostname, "one.exam");
     ck_assert_str_eq(n->nodename, "");
     ck_assert_str_eq(n->client_ipv4, "");
+    extended(1, "one.exam", "first", "2001:db8:1234:5678::1");
+    ck_assert_str_eq(n->client_ipv4, "");
     solo_ping(&s, l, HS_MSG_PING, &h, NULL);
     ck_assert_str_eq(n->hostname, "");
     ck_assert_int_eq(s.core->shards[1].hex[0], 'h');
