@@ -1,0 +1,273 @@
+/* check_core_definitions.c - whom the core asks for definitions, and how it carries the replies. */
+#include "scripted_fleet.h"
+
+/* MEMBER is no neighbour. SOURCE has delivered its record. */
+enum { OTHER = 1, SOURCE = 2, MEMBER = 3, STRANGER = 4, HASH = 0x1234 };
+enum { DIALLING_ATTEMPT = HS_DEFINITIONS_ATTEMPTS / 2 };
+enum { TRIES = 16 }; /* enough for a random choice to reach both neighbours */
+
+static void start_fleet(void)
+{
+    peers[MEMBER].host = HOST_SILENT;
+    start_with(SOURCE);
+    add_record(MEMBER);
+    mesh_frame(peers[SOURCE].in, 0);
+}
+
+static void ask(uint32_t i, uint32_t attempt)
+{
+    struct hs_definitions_message m = {.hash = HASH, .attempt = attempt};
+
+    command((struct hs_cmd){.type = HS_CMD_DEFINITIONS_ASK, .id = peers[i].id, .definitions = &m});
+}
+
+static void ask_often(uint32_t i, uint32_t attempt)
+{
+    for (int k = 0; k < TRIES; k++)
+        ask(i, attempt);
+}
+
+static uint32_t requests_to(uint32_t i)
+{
+    return peers[i].got_items[HS_ITEM_DEFINITIONS_WANTED];
+}
+
+/* The only item that the last step has sent. */
+static struct hs_item item_sent(void)
+{
+    struct hs_view v;
+    struct hs_item item;
+    uint32_t off = HS_MESH_HDR_LEN;
+
+    ck_assert_uint_eq(s.acts.n, 1);
+    ck_assert_int_eq(hs_wire_check(s.acts.bytes + s.acts.v[0].off, s.acts.v[0].len, &v),
+                     HS_WIRE_OK);
+    ck_assert(hs_wire_item_next(&v, &off, &item));
+    ck_assert_uint_eq(off, v.len);
+    return item;
+}
+
+START_TEST(only_a_member_with_a_summary_has_a_hash_of_definitions)
+{
+    char summary[HS_SERVICES_SIZE];
+
+    hs_services_put_summary(summary, &(struct hs_services_summary){.hash = HASH, .n = 1});
+    peers[MEMBER].services = summary;
+    peers[OTHER].services = "web 80 0\n";
+    start_fleet();
+    ck_assert_uint_eq(hs_core_definitions_of(s.core, &peers[MEMBER].id), HASH);
+    ck_assert_uint_eq(hs_core_definitions_of(s.core, &peers[OTHER].id), 0);
+    ck_assert_uint_eq(hs_core_definitions_of(s.core, &peers[STRANGER].id), 0);
+}
+END_TEST
+
+START_TEST(the_first_request_goes_to_the_neighbour_that_delivered_the_record)
+{
+    start_fleet();
+    ask_often(MEMBER, 0);
+    struct hs_item item = item_sent();
+
+    ck_assert_mem_eq(item.id, id_of(MEMBER), HS_ID_LEN);
+    ck_assert_uint_eq(item.number, HASH);
+    ck_assert_uint_eq(requests_to(SOURCE), TRIES);
+    ck_assert_uint_eq(COUNTER(definitions_asked), TRIES);
+}
+END_TEST
+
+START_TEST(another_neighbour_replaces_a_source_that_is_gone)
+{
+    start_fleet();
+    if (_i == 0)
+        closes(peers[SOURCE].in);
+    else
+        forget(SOURCE);
+    ask(MEMBER, 0);
+    ck_assert_uint_eq(requests_to(OTHER), 1);
+}
+END_TEST
+
+START_TEST(another_neighbour_replaces_a_member_that_introduced_itself_and_disconnected)
+{
+    start_fleet();
+    closes(peers[OTHER].in);
+    ask_often(OTHER, 0);
+    ck_assert_uint_eq(requests_to(SOURCE), TRIES);
+}
+END_TEST
+
+START_TEST(a_neighbour_is_asked_for_its_own_definitions_except_in_the_second_attempt)
+{
+    start_fleet();
+    ask_often(SOURCE, (uint32_t)_i);
+    ck_assert_uint_eq(requests_to(SOURCE) + requests_to(OTHER), TRIES);
+    ck_assert_int_eq(requests_to(OTHER) > 0, _i == 1);
+}
+END_TEST
+
+START_TEST(only_the_later_attempts_dial_the_member)
+{
+    start_fleet();
+    ask(MEMBER, (uint32_t)_i);
+    run(FLUSH_MS);
+    ck_assert_uint_eq(peers[MEMBER].dials_n, _i >= DIALLING_ATTEMPT);
+    ck_assert_uint_eq(requests_to(SOURCE) + requests_to(OTHER), 1);
+}
+END_TEST
+
+START_TEST(a_dialled_member_is_asked_once_it_is_a_neighbour)
+{
+    start_fleet();
+    ask(MEMBER, DIALLING_ATTEMPT);
+    run(FLUSH_MS);
+    accepts(MEMBER);
+    ask(MEMBER, DIALLING_ATTEMPT);
+    ck_assert_uint_eq(requests_to(MEMBER), 0);
+    peers[MEMBER].host = HOST_ANSWERS;
+    run(FLUSH_MS);
+    ask(MEMBER, DIALLING_ATTEMPT);
+    ck_assert_uint_eq(requests_to(MEMBER), 1);
+}
+END_TEST
+
+START_TEST(a_member_that_is_suspect_or_has_no_address_is_not_dialled)
+{
+    peers[MEMBER].ip = _i == 0 ? "" : peers[MEMBER].ip;
+    start_fleet();
+    if (_i == 1)
+        status_arrives(MEMBER, HS_MESH_SUSPECT);
+    ask(MEMBER, DIALLING_ATTEMPT);
+    run(FLUSH_MS);
+    ck_assert_uint_eq(peers[MEMBER].dials_n, 0);
+    ck_assert_uint_eq(COUNTER(definitions_asked), 1);
+}
+END_TEST
+
+START_TEST(a_node_without_neighbours_sends_no_request)
+{
+    start_fleet();
+    closes(peers[OTHER].in);
+    closes(peers[SOURCE].in);
+    ask(MEMBER, 0);
+    ck_assert_uint_eq(solo_count(&s, HS_ACT_SEND), 0);
+    ck_assert_uint_eq(COUNTER(definitions_asked), 0);
+}
+END_TEST
+
+START_TEST(nobody_is_asked_about_this_node_or_a_stranger)
+{
+    start_fleet();
+    ask(SELF, 0);
+    ask(STRANGER, 0);
+    ck_assert_uint_eq(requests_to(SOURCE) + requests_to(OTHER), 0);
+}
+END_TEST
+
+START_TEST(a_full_mesh_asks_the_member_itself_on_the_outbound_link)
+{
+    prepare_cluster(0, HS_MESH_NONE);
+    peers[2].host = HOST_SILENT;
+    start_from(nodes_conf(2));
+    run(BEAT_MS);
+    ask(1, (uint32_t)_i);
+    ask(2, (uint32_t)_i);
+    ck_assert_uint_eq(requests_to(1), 1);
+    ck_assert_uint_eq(COUNTER(definitions_asked), 1);
+}
+END_TEST
+
+START_TEST(a_sparse_cluster_dials_the_member_once)
+{
+    prepare_cluster(0, HS_MESH_SPARSE);
+    start_from(nodes_conf(1));
+    joins(1);
+    record_arrives(MEMBER);
+    ask_often(MEMBER, DIALLING_ATTEMPT);
+    ck_assert_uint_eq(peers[MEMBER].dials_n, 1);
+}
+END_TEST
+
+START_TEST(a_reply_carries_the_definitions_unless_its_link_has_closed)
+{
+    start_fleet();
+    struct hs_definitions_message m = {
+        .hash = HASH, .link = peers[OTHER].in, .fields = (const uint8_t *)"abc", .fields_n = 3};
+    struct hs_cmd send = {
+        .type = HS_CMD_DEFINITIONS_SEND, .id = peers[MEMBER].id, .definitions = &m};
+
+    command(send);
+    struct hs_item item = item_sent();
+
+    ck_assert_uint_eq(peers[OTHER].got_items[HS_ITEM_DEFINITIONS], 1);
+    ck_assert_uint_eq(item.data_len, 3);
+    ck_assert_mem_eq(item.data, "abc", 3);
+    closes(m.link);
+    command(send);
+    ck_assert_uint_eq(solo_count(&s, HS_ACT_SEND), 0);
+}
+END_TEST
+
+static const struct {
+    uint32_t member;
+    bool is_for_all, changes;
+} known[] = {{MEMBER, false, true}, {STRANGER, false, false}, {STRANGER, true, true}};
+
+START_TEST(new_definitions_of_a_member_change_the_topology_version)
+{
+    start_fleet();
+    uint64_t version = hs_core_version(s.core);
+
+    command((struct hs_cmd){.type = HS_CMD_DEFINITIONS_KNOWN,
+                            .id = peers[known[_i].member].id,
+                            .hard = known[_i].is_for_all,
+                            .definitions = &(struct hs_definitions_message){.hash = HASH}});
+    ck_assert_int_eq(hs_core_version(s.core) > version, known[_i].changes);
+}
+END_TEST
+
+/* The frame's request for a heartbeat reply is ignored. */
+START_TEST(a_request_or_reply_of_a_member_goes_to_the_caller_and_has_no_other_effect)
+{
+    struct hs_item item = {.type = _i == 0 ? HS_ITEM_DEFINITIONS_WANTED : HS_ITEM_DEFINITIONS,
+                           .id = id_of(MEMBER)};
+
+    start_fleet();
+    add_item(item);
+    mesh_frame(peers[OTHER].in, HS_MESH_ASK);
+    ck_assert_uint_eq(s.acts.n, 1);
+    ck_assert_uint_eq(solo_count(&s, HS_ACT_DEFINITIONS), 1);
+    hello(connects(STRANGER), HS_MSG_PING);
+    add_item(item);
+    mesh_frame(peers[STRANGER].in, 0);
+    ck_assert_uint_eq(solo_count(&s, HS_ACT_DEFINITIONS), 0);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core_definitions");
+    TCase *t = tcase_create("all");
+
+    tcase_add_checked_fixture(t, prepare_fleet, stop);
+    tcase_add_test(t, only_a_member_with_a_summary_has_a_hash_of_definitions);
+    tcase_add_test(t, the_first_request_goes_to_the_neighbour_that_delivered_the_record);
+    tcase_add_loop_test(t, another_neighbour_replaces_a_source_that_is_gone, 0, 2);
+    tcase_add_test(t, another_neighbour_replaces_a_member_that_introduced_itself_and_disconnected);
+    tcase_add_loop_test(t,
+                        a_neighbour_is_asked_for_its_own_definitions_except_in_the_second_attempt,
+                        0, HS_DEFINITIONS_ATTEMPTS);
+    tcase_add_loop_test(t, only_the_later_attempts_dial_the_member, 0, HS_DEFINITIONS_ATTEMPTS);
+    tcase_add_test(t, a_dialled_member_is_asked_once_it_is_a_neighbour);
+    tcase_add_loop_test(t, a_member_that_is_suspect_or_has_no_address_is_not_dialled, 0, 2);
+    tcase_add_test(t, a_node_without_neighbours_sends_no_request);
+    tcase_add_test(t, nobody_is_asked_about_this_node_or_a_stranger);
+    tcase_add_loop_test(t, a_full_mesh_asks_the_member_itself_on_the_outbound_link, 0,
+                        HS_DEFINITIONS_ATTEMPTS);
+    tcase_add_test(t, a_sparse_cluster_dials_the_member_once);
+    tcase_add_test(t, a_reply_carries_the_definitions_unless_its_link_has_closed);
+    tcase_add_loop_test(t, new_definitions_of_a_member_change_the_topology_version, 0,
+                        sizeof(known) / sizeof(known[0]));
+    tcase_add_loop_test(
+        t, a_request_or_reply_of_a_member_goes_to_the_caller_and_has_no_other_effect, 0, 2);
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}
