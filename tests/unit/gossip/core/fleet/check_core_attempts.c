@@ -1,0 +1,301 @@
+/* check_core_attempts.c - what a fleet member does with the node that answers at an address. */
+#include "scripted_fleet.h"
+
+enum { SEED = 9, SLOTS_MET_MS = 60000, ROUND_MS_MAX = 8000 };
+
+static void set_up(void)
+{
+    prepare_fleet();
+    s.conf.has_seeds = s.conf.admits_unnamed = true;
+}
+
+/* Connects a new node to a seed whose reactions the test writes. */
+static struct hs_link connect_to_seed(void)
+{
+    peers[SEED].host = HOST_SILENT;
+    start_with(0);
+    set_seed(SEED);
+    return accepts(SEED);
+}
+
+static bool has_own_record(uint32_t i)
+{
+    return peers[i].got_items[HS_ITEM_MEMBER] > 0;
+}
+
+static const struct {
+    bool is_stranger, is_unnamed, knows_slots, we_know_slots, is_met;
+} occupants[] = {
+    {.is_stranger = true, .is_met = true},
+    {.is_stranger = true, .is_unnamed = true},
+    {.is_stranger = true, .knows_slots = true},
+    {.is_stranger = true, .we_know_slots = true},
+    {.knows_slots = true, .we_know_slots = true, .is_met = true},
+};
+
+START_TEST(a_stranger_at_a_contact_is_met_only_with_the_same_name_and_without_slots)
+{
+    start_from(nodes_conf(1));
+    if (occupants[_i].is_stranger)
+        peers[1].id = peers[SEED].id;
+    if (occupants[_i].is_unnamed)
+        make_cluster_node(1, 0, HS_MESH_SPARSE);
+    if (occupants[_i].knows_slots)
+        peers[1].abilities = 0;
+    peers[2].has_slot = occupants[_i].we_know_slots;
+    joins(2);
+    run(FLUSH_MS);
+    ck_assert_uint_eq(peers[1].got[HS_MSG_PING], 1);
+    ck_assert_int_eq(is_listed(1), occupants[_i].is_met);
+}
+END_TEST
+
+START_TEST(a_second_seed_that_knows_slots_is_not_met_for_a_minute)
+{
+    peers[1].abilities = peers[2].abilities = 0;
+    start_with(0);
+    set_seed(1);
+    ck_assert(is_listed(1));
+    set_seed(2);
+    run(SLOTS_MET_MS - BEAT_MS);
+    ck_assert_uint_gt(peers[2].got[HS_MSG_PING], 0);
+    ck_assert(!has_own_record(2));
+    run(ROUND_MS_MAX);
+    ck_assert(is_listed(2));
+}
+END_TEST
+
+START_TEST(a_node_that_knows_slots_meets_no_stranger_that_knows_slots)
+{
+    peers[1].has_slot = true;
+    peers[SEED].abilities = 0;
+    start_with(1);
+    set_seed(SEED);
+    run(ROUND_MS_MAX);
+    ck_assert_uint_gt(peers[SEED].got[HS_MSG_PING], 0);
+    ck_assert(!has_own_record(SEED));
+}
+END_TEST
+
+START_TEST(a_seed_in_a_full_mesh_gets_one_handshake_with_meet)
+{
+    make_cluster_node(SEED, 0, HS_MESH_NONE);
+    struct hs_link l = connect_to_seed();
+
+    if (_i == 1)
+        meet(SEED, false);
+    hello(l, HS_MSG_PONG);
+    ck_assert(!is_up(l));
+    peers[SEED].host = HOST_ANSWERS;
+    run(2 * TICK_MS);
+    ck_assert_uint_eq(peers[SEED].got[HS_MSG_MEET], 1);
+    ck_assert(is_listed(SEED));
+    ck_assert(!has_own_record(SEED));
+}
+END_TEST
+
+static struct hs_gossip referral_to(uint32_t i)
+{
+    return (struct hs_gossip){
+        .id = peers[i].id, .ip = peers[i].ip, .port = 7000, .cport = (uint16_t)(CPORT + i)};
+}
+
+START_TEST(a_seed_without_the_fleet_mark_gets_meet_and_a_summary_and_refers_nobody)
+{
+    struct hs_gossip gossip = referral_to(1);
+
+    peers[SEED].fleet = 0;
+    peers[SEED].gossip = &gossip;
+    peers[SEED].gossip_n = 1;
+    hello(connect_to_seed(), HS_MSG_PONG);
+    run(FLUSH_MS);
+    ck_assert_uint_eq(peers[SEED].got[HS_MSG_MEET], 1);
+    ck_assert_uint_eq(peers[SEED].got_items[HS_ITEM_SUMMARY], 1);
+    ck_assert(has_own_record(SEED));
+    ck_assert_uint_eq(peers[1].dials_n, 0);
+}
+END_TEST
+
+START_TEST(the_first_three_referrals_with_a_valid_address_are_dialled)
+{
+    struct hs_gossip gossip[6];
+
+    for (uint32_t i = 1; i <= 6; i++) {
+        gossip[i - 1] = referral_to(i);
+        peers[i].host = HOST_REFUSES;
+    }
+    gossip[0].cport = 0;
+    gossip[1].ip = "host";
+    peers[SEED].gossip = gossip;
+    peers[SEED].gossip_n = 6;
+    hello(connect_to_seed(), HS_MSG_PONG);
+    run(FLUSH_MS);
+    for (uint32_t i = 1; i <= 6; i++)
+        ck_assert_uint_eq(peers[i].dials_n, i >= 3 && i <= 5);
+}
+END_TEST
+
+START_TEST(an_overloaded_referral_does_not_pause_the_seeds)
+{
+    struct hs_gossip gossip = referral_to(1);
+
+    peers[1].host = HOST_SILENT;
+    peers[SEED].gossip = &gossip;
+    peers[SEED].gossip_n = 1;
+    hello(connect_to_seed(), HS_MSG_PONG);
+    run(2000);
+    dial_fails(1, (struct hs_event){.is_busy = true});
+    run(1000);
+    ck_assert_uint_eq(peers[SEED].dials_n, 2);
+}
+END_TEST
+
+START_TEST(a_repeated_reply_causes_no_second_introduction)
+{
+    struct hs_link l = connect_to_seed();
+
+    hello(l, HS_MSG_PONG);
+    hello(l, HS_MSG_PONG);
+    ck_assert_uint_eq(peers[SEED].got_items[HS_ITEM_MEMBER], 1);
+}
+END_TEST
+
+enum { INVALID_ID, SEED_LEAVES, WE_LEAVE, REASONS };
+
+START_TEST(an_invalid_id_or_a_leave_on_either_side_ends_the_attempt)
+{
+    struct hs_link l = connect_to_seed();
+
+    if (_i == INVALID_ID)
+        peers[SEED].id.hex[0] = '!';
+    if (_i == SEED_LEAVES)
+        peers[SEED].abilities |= HS_NAMED_LEFT;
+    if (_i == WE_LEAVE)
+        command((struct hs_cmd){.type = HS_CMD_LEAVE, .hard = true});
+    hello(l, HS_MSG_PONG);
+    ck_assert(!is_up(l));
+    ck_assert(!has_own_record(SEED));
+    ck_assert(view()->seeds.has_failed[0]);
+}
+END_TEST
+
+START_TEST(a_seed_that_closes_the_connection_fails_without_a_timeout)
+{
+    closes(connect_to_seed());
+    run(FLUSH_MS);
+    ck_assert(view()->seeds.has_failed[0]);
+    ck_assert_uint_eq(COUNTER(handshake_timeouts), 0);
+}
+END_TEST
+
+START_TEST(a_seed_that_answers_without_admitting_this_node_postpones_a_new_list)
+{
+    bool answers = _i == 1;
+
+    s.conf.hold_ms = 5000;
+    struct hs_link l = connect_to_seed();
+
+    if (answers)
+        hello(l, HS_MSG_PONG);
+    run(2 * s.conf.hold_ms);
+    ck_assert_uint_eq(COUNTER(handshake_timeouts), 1);
+    ck_assert_int_eq(view()->has_list, !answers);
+}
+END_TEST
+
+START_TEST(a_seed_whose_record_arrives_by_relay_has_not_failed)
+{
+    struct hs_link l = connect_to_seed();
+
+    hello(l, HS_MSG_PONG);
+    closes(l);
+    joins(1);
+    record_arrives(SEED);
+    run(FLUSH_MS);
+    ck_assert_uint_eq(view()->nodes_n, 3);
+    ck_assert_uint_eq(view()->seeds.failures_n, 0);
+}
+END_TEST
+
+START_TEST(a_stub_of_the_seed_does_not_complete_the_attempt)
+{
+    hello(connect_to_seed(), HS_MSG_PONG);
+    joins(1);
+    peers[SEED].version++;
+    record_arrives(SEED);
+    run(TIMEOUT_MS + FLUSH_MS);
+    ck_assert_uint_eq(view()->seeds.failures_n, 1);
+}
+END_TEST
+
+START_TEST(a_seed_that_is_a_direct_member_does_not_take_over_the_connection)
+{
+    struct hs_link l = connect_to_seed();
+
+    joins(1);
+    peers[SEED].version++;
+    record_arrives(SEED);
+    hello(l, HS_MSG_PONG);
+    ck_assert(!is_up(l));
+    ck_assert_uint_eq(view()->seeds.failures_n, 0);
+}
+END_TEST
+
+START_TEST(a_failed_member_that_answers_as_a_seed_is_asked_to_be_a_neighbour)
+{
+    bool needs_meet = _i == 1;
+    struct hs_link l = connect_to_seed();
+
+    joins(1);
+    failed_record_arrives(SEED, 0);
+    peers[SEED].fleet = needs_meet ? 0 : HS_FLEET_MEMBER;
+    hello(l, HS_MSG_PONG);
+    ck_assert(is_up(l));
+    ck_assert_uint_eq(peers[SEED].asks_n, 1);
+    ck_assert_uint_eq(peers[SEED].got[HS_MSG_MEET], needs_meet);
+}
+END_TEST
+
+START_TEST(a_failed_tls_handshake_is_shown_only_until_the_node_has_joined)
+{
+    silence(SEED, SEED);
+    start_with(0);
+    set_seed(SEED);
+    dial_fails(SEED, (struct hs_event){.is_rejected = true});
+    ck_assert(view()->is_rejected);
+    run(BEAT_MS);
+    joins(1);
+    ck_assert(!view()->is_rejected);
+    ck_assert_uint_eq(peers[SEED].dials_n, 2);
+    dial_fails(SEED, (struct hs_event){.is_rejected = true});
+    ck_assert(!view()->is_rejected);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core_attempts");
+    TCase *t = tcase_create("all");
+
+    tcase_add_checked_fixture(t, set_up, stop);
+    tcase_add_loop_test(t, a_stranger_at_a_contact_is_met_only_with_the_same_name_and_without_slots,
+                        0, sizeof(occupants) / sizeof(occupants[0]));
+    tcase_add_test(t, a_second_seed_that_knows_slots_is_not_met_for_a_minute);
+    tcase_add_test(t, a_node_that_knows_slots_meets_no_stranger_that_knows_slots);
+    tcase_add_loop_test(t, a_seed_in_a_full_mesh_gets_one_handshake_with_meet, 0, 2);
+    tcase_add_test(t, a_seed_without_the_fleet_mark_gets_meet_and_a_summary_and_refers_nobody);
+    tcase_add_test(t, the_first_three_referrals_with_a_valid_address_are_dialled);
+    tcase_add_test(t, an_overloaded_referral_does_not_pause_the_seeds);
+    tcase_add_test(t, a_repeated_reply_causes_no_second_introduction);
+    tcase_add_loop_test(t, an_invalid_id_or_a_leave_on_either_side_ends_the_attempt, 0, REASONS);
+    tcase_add_test(t, a_seed_that_closes_the_connection_fails_without_a_timeout);
+    tcase_add_loop_test(t, a_seed_that_answers_without_admitting_this_node_postpones_a_new_list, 0,
+                        2);
+    tcase_add_test(t, a_seed_whose_record_arrives_by_relay_has_not_failed);
+    tcase_add_test(t, a_stub_of_the_seed_does_not_complete_the_attempt);
+    tcase_add_test(t, a_seed_that_is_a_direct_member_does_not_take_over_the_connection);
+    tcase_add_loop_test(t, a_failed_member_that_answers_as_a_seed_is_asked_to_be_a_neighbour, 0, 2);
+    tcase_add_test(t, a_failed_tls_handshake_is_shown_only_until_the_node_has_joined);
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}

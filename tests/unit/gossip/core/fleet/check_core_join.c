@@ -1,0 +1,212 @@
+/* check_core_join.c - when a fleet member tries its seeds and contacts, and founds a list. */
+#include "scripted_fleet.h"
+
+enum { SEED = 9, FOUNDING_MS = 5000, HOUR_MS = 3600000 };
+
+static void set_up(void)
+{
+    prepare_fleet();
+    s.conf.has_seeds = true;
+}
+
+static void set_seeds(const struct hs_seed *seeds, uint32_t n, bool are_resolved)
+{
+    command(
+        (struct hs_cmd){.type = HS_CMD_SEEDS, .seeds = seeds, .seeds_n = n, .hard = are_resolved});
+    run(2);
+}
+
+START_TEST(the_only_seed_founds_a_list_once_every_name_is_resolved)
+{
+    bool are_resolved = _i == 1;
+    struct hs_seed seed = seed_of(SEED);
+
+    silence(SEED, SEED);
+    start_with(0);
+    set_seeds(&seed, 1, are_resolved);
+    dial_fails(SEED, (struct hs_event){.is_self = true});
+    run(FOUNDING_MS - FLUSH_MS);
+    ck_assert_int_eq(view()->seeds.is_only_seed, are_resolved);
+    ck_assert(!view()->has_list);
+    run(2 * FLUSH_MS);
+    ck_assert_int_eq(view()->has_list, are_resolved);
+    ck_assert_uint_eq(view()->seeds.failures_n, 0);
+}
+END_TEST
+
+START_TEST(a_seed_without_an_address_is_not_dialled_and_may_be_another_node)
+{
+    start_with(0);
+    set_seeds(&(struct hs_seed){0}, 1, true);
+    run(FOUNDING_MS + BEAT_MS);
+    ck_assert_uint_eq(COUNTER(dials), 0);
+    ck_assert(!view()->seeds.is_only_seed);
+    ck_assert(!view()->has_list);
+}
+END_TEST
+
+START_TEST(two_seeds_with_one_address_share_an_attempt)
+{
+    struct hs_seed seeds[] = {seed_of(SEED), seed_of(SEED)};
+
+    silence(SEED, SEED);
+    start_with(0);
+    set_seeds(seeds, 2, true);
+    run(BEAT_MS);
+    ck_assert_uint_eq(peers[SEED].dials_n, 1);
+    ck_assert_uint_eq(COUNTER(handshakes_refused), 1);
+}
+END_TEST
+
+START_TEST(new_seeds_start_a_round_at_once_only_on_an_isolated_node)
+{
+    bool is_member = _i == 1;
+
+    peers[SEED].host = peers[SEED + 1].host = HOST_REFUSES;
+    start_with(is_member);
+    set_seed(SEED);
+    run(2 * FOUNDING_MS);
+    for (uint32_t dials_n = peers[SEED].dials_n; peers[SEED].dials_n == dials_n;)
+        run(FLUSH_MS);
+    set_seed(SEED + 1);
+    run(FLUSH_MS);
+    ck_assert_uint_eq(peers[SEED + 1].dials_n, !is_member);
+}
+END_TEST
+
+/* The pause grows to 10 s, and varies by half of its length. */
+START_TEST(an_isolated_node_dials_a_contact_less_and_less_often)
+{
+    peers[1].host = HOST_REFUSES;
+    start_from(nodes_conf(1));
+    run(2 * BEAT_MS);
+    ck_assert_uint_ge(peers[1].dials_n, 2);
+    run(20000);
+    peers[1].dials_n = 0;
+    run(32000);
+    ck_assert_uint_ge(peers[1].dials_n, 2);
+    ck_assert_uint_le(peers[1].dials_n, 7);
+}
+END_TEST
+
+START_TEST(a_member_drops_a_contact_after_72_hours)
+{
+    s.conf.reap_after_ms = peers[2].life.reap_after_ms = 100 * HOUR_MS;
+    peers[1].host = HOST_REFUSES;
+    start_from(nodes_conf(1));
+    joins(2);
+    run(FLUSH_MS);
+    stall((int64_t)(_i == 0 ? 71 : 73) * HOUR_MS);
+    run(FLUSH_MS);
+    ck_assert_int_eq(hs_topo_find(saved(), &peers[1].id) != HS_TOPO_NONE, _i == 0);
+}
+END_TEST
+
+START_TEST(nodes_conf_has_the_tls_port_of_a_contact_and_no_member_without_an_address)
+{
+    s.conf.tls_cluster = true;
+    peers[2].ip = "";
+    start_with(1);
+    record_arrives(2);
+    ck_assert(is_listed(2));
+    const struct hs_topo *t = saved();
+
+    ck_assert_uint_eq(t->nodes_n, 2);
+    ck_assert_uint_eq(t->nodes[1].tls_port, 7000);
+    ck_assert_uint_eq(t->nodes[1].port, 0);
+}
+END_TEST
+
+START_TEST(the_current_epoch_starts_no_lower_than_the_saved_config_epoch)
+{
+    struct hs_topo *boot = nodes_conf(0);
+
+    boot->current_epoch = 3;
+    boot->nodes[SELF].config_epoch = 5;
+    start_from(boot);
+    ck_assert_uint_eq(view()->current_epoch, 5);
+}
+END_TEST
+
+START_TEST(a_neighbour_that_marks_no_end_of_its_table_gets_five_heartbeats)
+{
+    peers[1].fleet = peers[1].flags = 0;
+    start_with(1);
+    run(4 * BEAT_MS);
+    ck_assert(!view()->has_list);
+    run(5 * BEAT_MS);
+    ck_assert(view()->has_list);
+}
+END_TEST
+
+START_TEST(a_new_node_waits_with_a_neighbour_that_misses_most_members)
+{
+    peers[1].flags = HS_MESH_NO_LIST | HS_MESH_MISSES_MOST;
+    start_with(1);
+    run(HOLD_MS - BEAT_MS);
+    ck_assert(!view()->has_list);
+    run(2 * BEAT_MS);
+    ck_assert(view()->has_list);
+}
+END_TEST
+
+START_TEST(an_equal_hash_completes_the_list_without_an_end_mark)
+{
+    peers[1].flags = 0;
+    start_with(1);
+    ck_assert(!view()->has_list);
+    mesh_frame_with(peers[1].in, (struct hs_mesh_hdr){.hash = s.core->mesh.hash});
+    ck_assert(view()->has_list);
+}
+END_TEST
+
+START_TEST(a_neighbour_that_gets_its_list_later_is_asked_for_its_table_once_per_beat)
+{
+    peers[1].flags = HS_MESH_NO_LIST | HS_MESH_TABLE_END;
+    start_with(1);
+    uint32_t summaries_n = peers[1].got_items[HS_ITEM_SUMMARY];
+
+    peers[1].flags = 0;
+    for (int k = 0; k < 3; k++) {
+        mesh_frame(peers[1].in, 0);
+        run(FLUSH_MS);
+    }
+    ck_assert_uint_eq(peers[1].got_items[HS_ITEM_SUMMARY], summaries_n + 1);
+    ck_assert(!view()->has_list);
+}
+END_TEST
+
+START_TEST(a_node_without_seeds_stops_waiting_for_contacts_that_refuse_connections)
+{
+    s.conf.has_seeds = false;
+    peers[1].host = peers[2].host = HOST_REFUSES;
+    start_from(nodes_conf(2));
+    run(FOUNDING_MS - FLUSH_MS);
+    ck_assert(!view()->has_list);
+    run(2 * FLUSH_MS);
+    ck_assert(view()->has_list);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core_join");
+    TCase *t = tcase_create("all");
+
+    tcase_add_checked_fixture(t, set_up, stop);
+    tcase_add_loop_test(t, the_only_seed_founds_a_list_once_every_name_is_resolved, 0, 2);
+    tcase_add_test(t, a_seed_without_an_address_is_not_dialled_and_may_be_another_node);
+    tcase_add_test(t, two_seeds_with_one_address_share_an_attempt);
+    tcase_add_loop_test(t, new_seeds_start_a_round_at_once_only_on_an_isolated_node, 0, 2);
+    tcase_add_test(t, an_isolated_node_dials_a_contact_less_and_less_often);
+    tcase_add_loop_test(t, a_member_drops_a_contact_after_72_hours, 0, 2);
+    tcase_add_test(t, nodes_conf_has_the_tls_port_of_a_contact_and_no_member_without_an_address);
+    tcase_add_test(t, the_current_epoch_starts_no_lower_than_the_saved_config_epoch);
+    tcase_add_test(t, a_neighbour_that_marks_no_end_of_its_table_gets_five_heartbeats);
+    tcase_add_test(t, a_new_node_waits_with_a_neighbour_that_misses_most_members);
+    tcase_add_test(t, an_equal_hash_completes_the_list_without_an_end_mark);
+    tcase_add_test(t, a_neighbour_that_gets_its_list_later_is_asked_for_its_table_once_per_beat);
+    tcase_add_test(t, a_node_without_seeds_stops_waiting_for_contacts_that_refuse_connections);
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}

@@ -1,0 +1,167 @@
+/* check_core_own_address.c - which address a fleet member puts into its record. */
+#include "scripted_fleet.h"
+
+static void choose(const char *ip, enum hs_address_source source)
+{
+    struct hs_cmd cmd = {.type = HS_CMD_ADDRESS, .source = source};
+
+    snprintf(cmd.ip, HS_IP_LEN, "%s", ip);
+    command(cmd);
+}
+
+static void start_at(const char *ip, enum hs_address_source source)
+{
+    start_with(0);
+    choose(ip, source);
+}
+
+/* The address in the record that the neighbours get. */
+static const char *announced(void)
+{
+    run(FLUSH_MS);
+    return script.own_ip;
+}
+
+START_TEST(the_configured_address_overrides_the_chosen_address_until_it_is_unset)
+{
+    strcpy(s.conf.announce_ip, "192.0.2.1");
+    start_at("10.0.0.5", HS_ADDRESS_BOUND);
+    joins(1);
+    ck_assert_str_eq(announced(), "192.0.2.1");
+    ck_assert_int_eq(view()->address_source, HS_ADDRESS_ANNOUNCED);
+    s.conf.announce_ip[0] = '\0';
+    command((struct hs_cmd){.type = HS_CMD_CONF, .conf = &s.conf});
+    ck_assert_str_eq(announced(), "10.0.0.5");
+    ck_assert_int_eq(view()->address_source, HS_ADDRESS_BOUND);
+}
+END_TEST
+
+START_TEST(an_address_that_has_left_the_host_stays_until_a_link_shows_another)
+{
+    start_at("10.0.0.5", HS_ADDRESS_BOUND);
+    joins(1);
+    choose("", HS_ADDRESS_NONE);
+    peers[2].local_ip = "";
+    joins(2);
+    ck_assert_str_eq(announced(), "10.0.0.5");
+    joins(3);
+    ck_assert_str_eq(announced(), peers[3].local_ip);
+    ck_assert_int_eq(view()->address_source, HS_ADDRESS_LINKED);
+}
+END_TEST
+
+START_TEST(a_loopback_address_may_replace_another_loopback_address)
+{
+    start_at("127.0.0.1", HS_ADDRESS_BOUND);
+    joins(1);
+    choose("127.0.0.2", HS_ADDRESS_BOUND);
+    ck_assert_str_eq(announced(), "127.0.0.2");
+}
+END_TEST
+
+START_TEST(a_link_from_the_network_replaces_a_loopback_address_unless_that_is_bound)
+{
+    start_at("127.0.0.1", _i == 0 ? HS_ADDRESS_ROUTED : HS_ADDRESS_BOUND);
+    joins(1);
+    ck_assert_str_eq(announced(), _i == 0 ? peers[1].local_ip : "127.0.0.1");
+}
+END_TEST
+
+START_TEST(a_routed_loopback_address_needs_no_proof)
+{
+    peers[1].local_ip = "127.0.0.1";
+    start_at("127.0.0.1", HS_ADDRESS_ROUTED);
+    joins(1);
+    run(4 * BEAT_MS);
+    ck_assert_uint_eq(peers[1].dials_n, 0);
+}
+END_TEST
+
+START_TEST(only_an_outbound_link_corrects_a_routed_address)
+{
+    start_at("10.0.0.5", HS_ADDRESS_ROUTED);
+    joins(1);
+    ck_assert_str_eq(announced(), "10.0.0.5");
+    run(4 * BEAT_MS);
+    ck_assert_uint_eq(peers[1].dials_n, 1);
+    ck_assert_str_eq(announced(), peers[1].local_ip);
+}
+END_TEST
+
+START_TEST(a_link_with_an_unknown_local_address_proves_nothing)
+{
+    peers[1].local_ip = "";
+    start_at("10.0.0.5", HS_ADDRESS_ROUTED);
+    set_seed(1);
+    ck_assert_str_eq(announced(), "10.0.0.5");
+}
+END_TEST
+
+START_TEST(an_inbound_link_restores_the_last_proven_address)
+{
+    start_at(peers[1].local_ip, HS_ADDRESS_ROUTED);
+    set_seed(1);
+    mesh_frame(peers[1].out, 0);
+    choose("10.0.0.5", HS_ADDRESS_ROUTED);
+    ck_assert_str_eq(view()->local_ip, "10.0.0.5");
+    joins(2);
+    ck_assert_str_eq(view()->local_ip, peers[1].local_ip);
+}
+END_TEST
+
+/* The core has chosen an IPv4 address, and joins peer 1 over IPv6. */
+static void join_over_ipv6(void)
+{
+    peers[1].link_ip = "fd00::9";
+    peers[1].local_ip = "fd00::1";
+    start_at("10.0.0.5", HS_ADDRESS_ROUTED);
+    set_seed(1);
+    ck_assert(is_listed(1));
+}
+
+START_TEST(a_link_in_the_other_family_replaces_a_routed_address_after_two_timeouts)
+{
+    peers[1].ip = "fd00::9";
+    join_over_ipv6();
+    run(2 * TIMEOUT_MS - 2 * FLUSH_MS);
+    ck_assert_str_eq(announced(), "10.0.0.5");
+    run(4 * BEAT_MS);
+    ck_assert_str_eq(announced(), "fd00::1");
+    ck_assert_uint_eq(peers[1].dials_n, 1);
+}
+END_TEST
+
+START_TEST(a_separate_connection_proves_the_address_if_the_link_is_in_the_other_family)
+{
+    bool is_proof = _i == 0;
+
+    join_over_ipv6();
+    peers[1].link_ip = NULL;
+    peers[1].local_ip = is_proof ? "10.0.0.5" : "10.0.0.6";
+    run(4 * TIMEOUT_MS);
+    ck_assert_uint_gt(peers[1].dials_n, 1);
+    ck_assert_str_eq(announced(), is_proof ? "10.0.0.5" : "fd00::1");
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core_own_address");
+    TCase *t = tcase_create("all");
+
+    tcase_add_checked_fixture(t, prepare_fleet, stop);
+    tcase_add_test(t, the_configured_address_overrides_the_chosen_address_until_it_is_unset);
+    tcase_add_test(t, an_address_that_has_left_the_host_stays_until_a_link_shows_another);
+    tcase_add_test(t, a_loopback_address_may_replace_another_loopback_address);
+    tcase_add_loop_test(t, a_link_from_the_network_replaces_a_loopback_address_unless_that_is_bound,
+                        0, 2);
+    tcase_add_test(t, a_routed_loopback_address_needs_no_proof);
+    tcase_add_test(t, only_an_outbound_link_corrects_a_routed_address);
+    tcase_add_test(t, a_link_with_an_unknown_local_address_proves_nothing);
+    tcase_add_test(t, an_inbound_link_restores_the_last_proven_address);
+    tcase_add_test(t, a_link_in_the_other_family_replaces_a_routed_address_after_two_timeouts);
+    tcase_add_loop_test(
+        t, a_separate_connection_proves_the_address_if_the_link_is_in_the_other_family, 0, 2);
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}

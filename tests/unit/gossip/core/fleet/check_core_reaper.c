@@ -1,0 +1,214 @@
+/* check_core_reaper.c - when a node removes members that are down. */
+#include "scripted_fleet.h"
+
+enum { TABLE = 16, CROWD = TABLE - 1 }; /* two places must stay free */
+
+/* Adds the peers from `first` on, until the table has members_n members. */
+static void fill_table(uint32_t first, uint32_t members_n)
+{
+    for (uint32_t i = first; view()->nodes_n < members_n; i++)
+        record_arrives(i);
+}
+
+START_TEST(a_crowded_table_loses_the_member_that_has_been_down_longest)
+{
+    s.opts.nodes_max = TABLE;
+    peers[5].life.reap_after_ms = 0;
+    start_with(1);
+    failed_record_arrives(2, 2000);
+    failed_record_arrives(3, 3000);
+    failed_record_arrives(4, 1000);
+    failed_record_arrives(5, 9000);
+    fill_table(6, CROWD - 1);
+    run(2 * TICK_MS);
+    ck_assert_uint_eq(COUNTER(reaped), 0);
+    fill_table(6, CROWD);
+    run(2 * TICK_MS);
+    ck_assert(!is_listed(3));
+    ck_assert_uint_eq(view()->nodes_n, CROWD - 1);
+    ck_assert_uint_eq(COUNTER(reaped_early), 1);
+}
+END_TEST
+
+START_TEST(a_full_table_keeps_its_living_members_and_refuses_a_new_member)
+{
+    s.opts.nodes_max = TABLE;
+    start_with(1);
+    fill_table(2, TABLE);
+    record_arrives(TABLE);
+    run(2 * TICK_MS);
+    ck_assert_uint_eq(view()->nodes_n, TABLE);
+    ck_assert(!is_listed(TABLE));
+    ck_assert_uint_eq(script.notes[HS_NOTE_TABLE_FULL], 1);
+}
+END_TEST
+
+START_TEST(a_member_that_is_down_does_not_crowd_the_table)
+{
+    s.opts.nodes_max = TABLE;
+    start_with(1);
+    fill_table(2, CROWD - 1);
+    failed_record_arrives(TABLE, 0);
+    ck_assert(!is_listed(TABLE));
+}
+END_TEST
+
+START_TEST(voters_replicas_their_masters_and_members_without_a_reap_time_stay)
+{
+    enum { VOTER = 2, MASTER, REPLICA, PERMANENT, PLAIN };
+
+    peers[VOTER].has_slot = true;
+    peers[REPLICA].master = MASTER;
+    peers[PERMANENT].life.reap_after_ms = 0;
+    start_with(1);
+    for (uint32_t i = VOTER; i <= PLAIN; i++)
+        failed_record_arrives(i, REAP_MS - 3 * TIMEOUT_MS);
+    ck_assert(is_listed(PLAIN));
+    run(3 * TIMEOUT_MS + BEAT_MS);
+    for (uint32_t i = VOTER; i <= PLAIN; i++)
+        ck_assert_int_eq(is_listed(i), i != PLAIN);
+}
+END_TEST
+
+START_TEST(a_member_in_service_gets_time_to_refute_an_old_verdict)
+{
+    bool refutes = _i == 1;
+
+    start_with(3);
+    add_status(2, HS_MESH_FAIL, REAP_MS);
+    mesh_frame(peers[1].in, 0);
+    run(BEAT_MS);
+    ck_assert_int_eq(state_of(2), HS_MEMBER_OK);
+    if (refutes) {
+        peers[2].version += 2;
+        record_arrives(2);
+    }
+    run(2 * BEAT_MS);
+    ck_assert_uint_eq(COUNTER(reaped), !refutes);
+}
+END_TEST
+
+START_TEST(a_step_reaps_at_most_100_members_and_the_next_step_continues)
+{
+    enum { DOWN = 130, LEFT_MS = 2 * TIMEOUT_MS + BEAT_MS };
+
+    s.opts.nodes_max = 2 * DOWN;
+    start_with(1);
+    for (uint32_t i = 0; i < DOWN; i++)
+        failed_record_arrives(2 + i, REAP_MS - LEFT_MS);
+    run(LEFT_MS - 1);
+    ck_assert_uint_eq(COUNTER(reaped), 0);
+    stall(2 * TICK_MS);
+    step((struct hs_event){.type = HS_EV_TICK});
+    ck_assert_uint_eq(COUNTER(reaped), 100);
+    step((struct hs_event){.type = HS_EV_TICK});
+    ck_assert_uint_eq(view()->nodes_n, 2);
+}
+END_TEST
+
+START_TEST(a_member_that_never_sent_a_record_is_reaped_as_soon_as_it_is_down)
+{
+    peers[2].mesh = HS_MESH_CAPABLE;
+    peers[2].fleet = 0;
+    silence(2, 2);
+    start_with(1);
+    meet(2, false);
+    run(2 * TICK_MS);
+    hello(accepts(2), HS_MSG_PONG);
+    run(BEAT_MS);
+    ck_assert(is_listed(2));
+    run(REAP_MS / 2);
+    ck_assert(!is_listed(2));
+}
+END_TEST
+
+START_TEST(a_short_stall_counts_as_down_time_for_a_status_that_has_waited)
+{
+    enum { STALL_MS = REAP_MS / 2 };
+
+    start_with(2);
+    stall(STALL_MS);
+    status_arrives(2, HS_MESH_FAIL);
+    run(REAP_MS - STALL_MS - BEAT_MS);
+    ck_assert_int_eq(state_of(2), HS_MEMBER_FAIL);
+    run(2 * BEAT_MS);
+    ck_assert(!is_listed(2));
+}
+END_TEST
+
+START_TEST(a_stall_as_long_as_the_reap_time_turns_members_into_contacts)
+{
+    start_with(2);
+    stall(REAP_MS);
+    step((struct hs_event){.type = HS_EV_TICK});
+    ck_assert(!is_listed(1) && !is_listed(2));
+    ck_assert(!view()->has_list);
+    run(BEAT_MS);
+    ck_assert(is_listed(1) && is_listed(2));
+}
+END_TEST
+
+/* ---- fleet members in a named cluster that is no fleet ---- */
+
+/* Peer 2 is a fleet member. */
+static void start_cluster(void)
+{
+    prepare_cluster(NAME, HS_MESH_SPARSE);
+    peers[2].life.reap_after_ms = REAP_MS;
+    silence(2, 3);
+    start_from(nodes_conf(3));
+    joins(1);
+    record_arrives(2);
+}
+
+static void final_record_arrives(uint32_t i)
+{
+    peers[i].life.has_left = true;
+    peers[i].version += 2;
+    record_arrives(i);
+}
+
+START_TEST(a_cluster_reaps_a_fleet_member_that_has_left_but_no_saved_member)
+{
+    start_cluster();
+    final_record_arrives(2);
+    run(REAP_MS - BEAT_MS);
+    ck_assert_int_eq(state_of(2), HS_MEMBER_LEFT);
+    run(2 * BEAT_MS);
+    ck_assert(!is_listed(2));
+    ck_assert(is_listed(3));
+}
+END_TEST
+
+START_TEST(a_voter_or_a_member_without_a_reap_time_cannot_leave)
+{
+    start_cluster();
+    if (_i == 0)
+        peers[2].has_slot = true;
+    else
+        peers[2].life.reap_after_ms = 0;
+    final_record_arrives(2);
+    ck_assert_int_eq(state_of(2), HS_MEMBER_OK);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core_reaper");
+    TCase *t = tcase_create("all");
+
+    tcase_add_checked_fixture(t, prepare_fleet, stop);
+    tcase_add_test(t, a_crowded_table_loses_the_member_that_has_been_down_longest);
+    tcase_add_test(t, a_full_table_keeps_its_living_members_and_refuses_a_new_member);
+    tcase_add_test(t, a_member_that_is_down_does_not_crowd_the_table);
+    tcase_add_test(t, voters_replicas_their_masters_and_members_without_a_reap_time_stay);
+    tcase_add_loop_test(t, a_member_in_service_gets_time_to_refute_an_old_verdict, 0, 2);
+    tcase_add_test(t, a_step_reaps_at_most_100_members_and_the_next_step_continues);
+    tcase_add_test(t, a_member_that_never_sent_a_record_is_reaped_as_soon_as_it_is_down);
+    tcase_add_test(t, a_short_stall_counts_as_down_time_for_a_status_that_has_waited);
+    tcase_add_test(t, a_stall_as_long_as_the_reap_time_turns_members_into_contacts);
+    tcase_add_test(t, a_cluster_reaps_a_fleet_member_that_has_left_but_no_saved_member);
+    tcase_add_loop_test(t, a_voter_or_a_member_without_a_reap_time_cannot_leave, 0, 2);
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}

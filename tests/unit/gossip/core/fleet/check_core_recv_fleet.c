@@ -1,0 +1,196 @@
+/* check_core_recv_fleet.c - how a member learns that it was removed, or that it has a clone. */
+#include "scripted_fleet.h"
+
+/* Makes the core dial a neighbour that has answered its heartbeats. */
+static struct hs_link reconnect(uint32_t i)
+{
+    run(4 * BEAT_MS);
+    silence(i, i);
+    closes(peers[i].in);
+    run(FLUSH_MS);
+    return accepts(i);
+}
+
+enum { SAME_PROCESS, RESTARTED, SUSPECT, UNLISTERS };
+
+START_TEST(a_node_starts_over_if_a_trusted_process_that_listed_it_no_longer_does)
+{
+    start_with(3);
+    struct hs_link l = reconnect(2);
+    uint64_t version = peers[SELF].version;
+
+    if (_i == RESTARTED)
+        peers[2].life.process++;
+    if (_i == SUSPECT)
+        status_arrives(2, HS_MESH_SUSPECT);
+    peers[2].abilities |= HS_NAMED_UNLISTED;
+    hello(l, HS_MSG_PONG);
+    ck_assert_int_eq(view()->was_removed, _i == SAME_PROCESS);
+    ck_assert_uint_eq(view()->nodes_n, _i == SAME_PROCESS ? 1 : 4);
+    peers[2].abilities = HS_ABLE_SLOTLESS;
+    run(BEAT_MS);
+    ck_assert_int_eq(view()->life, HS_LIFE_MEMBER);
+    ck_assert(!view()->was_removed);
+    ck_assert_uint_gt(peers[SELF].version, version);
+}
+END_TEST
+
+START_TEST(an_unsolicited_pong_does_not_unlist_this_node)
+{
+    start_with(1);
+    run(4 * BEAT_MS);
+    peers[1].abilities |= HS_NAMED_UNLISTED;
+    hello(peers[1].in, HS_MSG_PONG);
+    ck_assert(is_listed(1));
+    ck_assert_uint_eq(solo_count(&s, HS_ACT_SEND), 0);
+}
+END_TEST
+
+static const struct {
+    bool is_suspect, is_unlisted;
+} old_members[] = {{false, false}, {true, false}, {false, true}};
+
+START_TEST(a_member_without_the_fleet_mark_gets_meet_if_it_may_have_removed_this_node)
+{
+    peers[2].fleet = 0;
+    silence(2, 2);
+    start_with(1);
+    record_arrives(2);
+    while (peers[2].dials_n == 0)
+        run(FLUSH_MS);
+    if (old_members[_i].is_suspect)
+        status_arrives(2, HS_MESH_SUSPECT);
+    peers[2].abilities |= old_members[_i].is_unlisted ? HS_NAMED_UNLISTED : 0;
+    hello(accepts(2), HS_MSG_PONG);
+    ck_assert_uint_eq(peers[2].got[HS_MSG_MEET],
+                      old_members[_i].is_suspect || old_members[_i].is_unlisted);
+    ck_assert_uint_eq(peers[2].asks_n, 1);
+}
+END_TEST
+
+/* ---- clones ---- */
+
+enum { RIVAL = 4242 };
+
+/* Writes a record of another process with this node's ID, newer than this node's record. */
+static void write_rival_record(void)
+{
+    peers[SELF].life.process = RIVAL;
+    peers[SELF].version += 1000000;
+}
+
+static bool has_new_id(void)
+{
+    ck_assert_uint_eq(view()->clones_n, !is_listed(SELF));
+    return !is_listed(SELF);
+}
+
+enum { LIVING, HAS_LEFT, IS_SUSPECT, NEVER_EXPIRES, OWN_PROCESS, WE_LEAVE, RIVALS };
+
+START_TEST(a_young_process_yields_its_id_only_to_a_living_fleet_member)
+{
+    start_with(1);
+    uint32_t own_process = peers[SELF].life.process;
+
+    if (_i == WE_LEAVE)
+        command((struct hs_cmd){.type = HS_CMD_LEAVE});
+    write_rival_record();
+    peers[SELF].life.has_left = _i == HAS_LEFT;
+    if (_i == NEVER_EXPIRES)
+        peers[SELF].life.reap_after_ms = 0;
+    if (_i == OWN_PROCESS)
+        peers[SELF].life.process = own_process;
+    add_record(SELF);
+    if (_i == IS_SUSPECT)
+        add_status(SELF, HS_MESH_SUSPECT, 0);
+    mesh_frame(peers[1].in, 0);
+    ck_assert_int_eq(has_new_id(), _i == LIVING);
+}
+END_TEST
+
+START_TEST(an_old_process_outbids_a_rival_once_and_then_yields)
+{
+    start_with(1);
+    run(2 * TIMEOUT_MS);
+    write_rival_record();
+    uint64_t rival_version = peers[SELF].version;
+
+    record_arrives(SELF);
+    record_arrives(SELF); /* a duplicate is no reply to the new record */
+    run(FLUSH_MS);
+    ck_assert(!has_new_id());
+    ck_assert_uint_gt(peers[SELF].version, rival_version);
+    write_rival_record();
+    record_arrives(SELF);
+    ck_assert(has_new_id());
+}
+END_TEST
+
+START_TEST(an_older_record_of_another_process_is_no_clone)
+{
+    start_with(1);
+    peers[SELF].life.process = RIVAL;
+    peers[SELF].version -= 2;
+    record_arrives(SELF);
+    ck_assert(!has_new_id());
+}
+END_TEST
+
+START_TEST(two_records_of_a_rival_in_one_frame_cost_one_id)
+{
+    start_with(1);
+    write_rival_record();
+    add_record(SELF);
+    write_rival_record();
+    peers[SELF].life.has_left = true;
+    record_arrives(SELF);
+    ck_assert(has_new_id());
+}
+END_TEST
+
+START_TEST(two_different_records_with_one_version_make_the_member_suspect)
+{
+    start_with(2);
+    peers[2].services = "web 80 0\n";
+    record_arrives(2);
+    run(FLUSH_MS);
+    ck_assert_int_eq(peers[2].told_status, HS_MESH_SUSPECT);
+    ck_assert_str_eq(hs_topo_services(shown(2)), "");
+}
+END_TEST
+
+START_TEST(a_seed_with_the_same_id_is_a_clone_only_if_it_is_another_process)
+{
+    enum { SEED = 2 };
+    bool is_other_process = _i == 1;
+
+    start_with(1);
+    peers[SEED].id = peers[SELF].id;
+    peers[SEED].life.process = is_other_process ? RIVAL : peers[SELF].life.process;
+    set_seed(SEED);
+    ck_assert_uint_eq(peers[SEED].got[HS_MSG_PING], 1);
+    ck_assert_int_eq(has_new_id(), is_other_process);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core_recv_fleet");
+    TCase *t = tcase_create("all");
+
+    tcase_add_checked_fixture(t, prepare_fleet, stop);
+    tcase_add_loop_test(t, a_node_starts_over_if_a_trusted_process_that_listed_it_no_longer_does, 0,
+                        UNLISTERS);
+    tcase_add_test(t, an_unsolicited_pong_does_not_unlist_this_node);
+    tcase_add_loop_test(t,
+                        a_member_without_the_fleet_mark_gets_meet_if_it_may_have_removed_this_node,
+                        0, sizeof(old_members) / sizeof(old_members[0]));
+    tcase_add_loop_test(t, a_young_process_yields_its_id_only_to_a_living_fleet_member, 0, RIVALS);
+    tcase_add_test(t, an_old_process_outbids_a_rival_once_and_then_yields);
+    tcase_add_test(t, an_older_record_of_another_process_is_no_clone);
+    tcase_add_test(t, two_records_of_a_rival_in_one_frame_cost_one_id);
+    tcase_add_test(t, two_different_records_with_one_version_make_the_member_suspect);
+    tcase_add_loop_test(t, a_seed_with_the_same_id_is_a_clone_only_if_it_is_another_process, 0, 2);
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}
