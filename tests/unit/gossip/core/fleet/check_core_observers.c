@@ -1,0 +1,252 @@
+/* check_core_observers.c - how reports become a verdict, and what happens without a verdict.
+ *
+ * These are the rules 4 and 6 to 8 of docs/internals/fleet-detector.md. A suspect that keeps
+ * answering the core gets no report from the core, so the test supplies every report.
+ */
+#include "scripted_fleet.h"
+
+enum { SUSPECT = 2, MEMBERS = 9, STRANGER = 20 };
+
+static void start_with_suspect(uint32_t members_n)
+{
+    start_with(members_n);
+    status_arrives(SUSPECT, HS_MESH_SUSPECT);
+}
+
+static void report_arrives_in(uint64_t round, uint32_t by)
+{
+    add_item((struct hs_item){.type = HS_ITEM_TALLY,
+                              .id = id_of(SUSPECT),
+                              .number = round,
+                              .small = HS_TALLY_IDS,
+                              .data = id_of(by),
+                              .data_len = HS_ID_LEN});
+    mesh_frame(peers[1].in, 0);
+}
+
+static void report_arrives(uint32_t by)
+{
+    report_arrives_in(peers[SUSPECT].version, by);
+}
+
+static bool has_verdict(void)
+{
+    run(FLUSH_MS);
+    return peers[SUSPECT].told_status == HS_MESH_FAIL;
+}
+
+START_TEST(a_stranger_and_the_suspect_itself_cannot_report)
+{
+    start_with_suspect(MEMBERS);
+    report_arrives(3);
+    report_arrives(4);
+    report_arrives(STRANGER);
+    report_arrives(SUSPECT);
+    ck_assert(!has_verdict());
+    report_arrives(5);
+    ck_assert(has_verdict());
+}
+END_TEST
+
+START_TEST(a_report_counts_for_the_current_record_or_for_a_round_of_version_1_4)
+{
+    start_with_suspect(MEMBERS);
+    report_arrives_in(peers[SUSPECT].version - 2, 3);
+    report_arrives_in(UINT64_MAX, 4);
+    ck_assert_uint_eq(shown(SUSPECT)->reports_n, 0);
+    report_arrives_in(1, 5);
+    ck_assert_uint_eq(shown(SUSPECT)->reports_n, 1);
+}
+END_TEST
+
+/* Bit i stands for the member with the i-th lowest ID, which is peer i. */
+static const struct {
+    uint8_t bits[2];
+    uint32_t len;
+    bool has_same_members;
+    uint32_t reports_n;
+} bitmaps[] = {
+    {{1 << 3, 1 << 1}, 2, true, 2},
+    {{1 << 3, 1 << 1}, 1, true, 1},
+    {{1 << 3, 0xfc}, 2, true, 1}, /* the further bits stand for no member */
+    {{1 << 3, 1 << 1}, 2, false, 0},
+};
+
+START_TEST(a_bitmap_of_reporters_counts_only_if_the_member_lists_are_equal)
+{
+    start_with_suspect(MEMBERS);
+    add_item((struct hs_item){.type = HS_ITEM_TALLY,
+                              .id = id_of(SUSPECT),
+                              .number = 1,
+                              .small = HS_TALLY_BITMAP,
+                              .data = bitmaps[_i].bits,
+                              .data_len = bitmaps[_i].len});
+    mesh_frame_with(peers[1].in, (struct hs_mesh_hdr){.flags = bitmaps[_i].has_same_members
+                                                                   ? core_mesh_members(s.core)
+                                                                   : 0});
+    const struct hs_topo_node *n = shown(SUSPECT);
+
+    ck_assert_uint_eq(n->reports_n, bitmaps[_i].reports_n);
+    if (n->reports_n > 0)
+        ck_assert_mem_eq(&snapshot->nodes[n->accusers[0].node].id, id_of(3), HS_ID_LEN);
+}
+END_TEST
+
+START_TEST(a_short_buffer_gets_the_first_accuser_and_the_full_count)
+{
+    struct hs_accuser out[2] = {0};
+
+    start_with_suspect(MEMBERS);
+    report_arrives(3);
+    report_arrives(4);
+    ck_assert_uint_eq(hs_core_accusers(s.core, &peers[SUSPECT].id, s.now, out, 1), 2);
+    ck_assert_mem_eq(&out[0].id, id_of(3), HS_ID_LEN);
+    ck_assert_int_eq(out[1].since_ms, 0);
+    ck_assert_uint_eq(hs_core_accusers(s.core, &peers[SUSPECT].id, s.now, out, 2), 2);
+    ck_assert_mem_eq(&out[1].id, id_of(4), HS_ID_LEN);
+}
+END_TEST
+
+START_TEST(a_removed_reporter_is_no_accuser)
+{
+    start_with_suspect(MEMBERS);
+    report_arrives(3);
+    forget(3);
+    ck_assert_uint_eq(shown(SUSPECT)->accusers_n, 0);
+}
+END_TEST
+
+START_TEST(two_reports_make_a_verdict_in_a_fleet_of_three)
+{
+    start_with(2);
+    if (_i == 0)
+        crashes(SUSPECT);
+    else
+        silence(SUSPECT, SUSPECT);
+    run(3 * TIMEOUT_MS);
+    ck_assert(peers[SUSPECT].is_reported);
+    ck_assert(!has_verdict());
+    report_arrives(1);
+    ck_assert_int_eq(state_of(SUSPECT), HS_MEMBER_FAIL);
+}
+END_TEST
+
+START_TEST(two_reports_become_a_verdict_when_the_third_observer_leaves)
+{
+    start_with_suspect(3);
+    report_arrives(1);
+    report_arrives(3);
+    ck_assert(!has_verdict());
+    peers[3].life.has_left = true;
+    peers[3].version += 2;
+    record_arrives(3);
+    ck_assert(has_verdict());
+}
+END_TEST
+
+START_TEST(a_lone_survivor_drops_a_crashed_member_from_service_after_the_restart_timeout)
+{
+    start_with(1);
+    crashes(1);
+    run(RESTART_MS - FLUSH_MS);
+    ck_assert_int_eq(state_of(1), HS_MEMBER_OK);
+    run(2 * FLUSH_MS);
+    ck_assert_int_eq(state_of(1), HS_MEMBER_PFAIL);
+    ck_assert(!shown(1)->is_held);
+}
+END_TEST
+
+START_TEST(a_suspect_becomes_silent_after_one_timeout_in_a_fleet_of_two)
+{
+    start_with(1);
+    status_arrives(1, HS_MESH_SUSPECT);
+    run(TIMEOUT_MS - BEAT_MS);
+    ck_assert_int_eq(state_of(1), HS_MEMBER_OK);
+    run(BEAT_MS);
+    ck_assert_int_eq(state_of(1), HS_MEMBER_PFAIL);
+}
+END_TEST
+
+/* The core and peer 1 are cut off from the peers 3 to 5. */
+static void start_in_minority(void)
+{
+    start_with(5);
+    silence(3, 5);
+    for (uint32_t i = 3; i <= 5; i++)
+        status_arrives(i, HS_MESH_SUSPECT);
+}
+
+START_TEST(a_minority_reports_a_crash_but_no_silence)
+{
+    start_in_minority();
+    crashes(SUSPECT);
+    run(3 * TIMEOUT_MS);
+    ck_assert(peers[SUSPECT].is_reported);
+    ck_assert_int_eq(state_of(SUSPECT), HS_MEMBER_PFAIL);
+    ck_assert(!shown(SUSPECT)->is_held);
+    ck_assert(!peers[5].is_reported);
+    ck_assert(shown(5)->is_held);
+}
+END_TEST
+
+START_TEST(a_minority_keeps_silent_members_in_service_for_the_hold_time)
+{
+    start_in_minority();
+    crashes(SUSPECT);
+    run(HOLD_MS - BEAT_MS);
+    ck_assert_uint_eq(view()->held_n, 3);
+    run(2 * BEAT_MS);
+    ck_assert_uint_eq(view()->held_n, 0);
+    ck_assert_int_eq(state_of(5), HS_MEMBER_PFAIL);
+    ck_assert_uint_eq(script.notes[HS_NOTE_PFAIL], 4);
+}
+END_TEST
+
+START_TEST(a_short_restart_timeout_does_not_wait_for_the_backoff_of_the_dial)
+{
+    s.conf.restart_timeout_ms = 1;
+    start_with(3);
+    crashes(SUSPECT);
+    run(TICK_MS / 2);
+    ck_assert(peers[SUSPECT].is_reported);
+}
+END_TEST
+
+START_TEST(with_slots_the_observers_neither_report_nor_decide)
+{
+    peers[1].has_slot = true;
+    silence(SUSPECT, SUSPECT);
+    start_with_suspect(4);
+    report_arrives(3);
+    report_arrives(4);
+    run(2 * TIMEOUT_MS);
+    ck_assert(!peers[SUSPECT].is_reported);
+    ck_assert_int_eq(state_of(SUSPECT), HS_MEMBER_PFAIL);
+    ck_assert_uint_eq(view()->confirmations, 0);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core_observers");
+    TCase *t = tcase_create("all");
+
+    tcase_add_checked_fixture(t, prepare_fleet, stop);
+    tcase_add_test(t, a_stranger_and_the_suspect_itself_cannot_report);
+    tcase_add_test(t, a_report_counts_for_the_current_record_or_for_a_round_of_version_1_4);
+    tcase_add_loop_test(t, a_bitmap_of_reporters_counts_only_if_the_member_lists_are_equal, 0,
+                        sizeof(bitmaps) / sizeof(bitmaps[0]));
+    tcase_add_test(t, a_short_buffer_gets_the_first_accuser_and_the_full_count);
+    tcase_add_test(t, a_removed_reporter_is_no_accuser);
+    tcase_add_loop_test(t, two_reports_make_a_verdict_in_a_fleet_of_three, 0, 2);
+    tcase_add_test(t, two_reports_become_a_verdict_when_the_third_observer_leaves);
+    tcase_add_test(t,
+                   a_lone_survivor_drops_a_crashed_member_from_service_after_the_restart_timeout);
+    tcase_add_test(t, a_suspect_becomes_silent_after_one_timeout_in_a_fleet_of_two);
+    tcase_add_test(t, a_minority_reports_a_crash_but_no_silence);
+    tcase_add_test(t, a_minority_keeps_silent_members_in_service_for_the_hold_time);
+    tcase_add_test(t, a_short_restart_timeout_does_not_wait_for_the_backoff_of_the_dial);
+    tcase_add_test(t, with_slots_the_observers_neither_report_nor_decide);
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}

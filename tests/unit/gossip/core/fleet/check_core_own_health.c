@@ -1,0 +1,241 @@
+/* check_core_own_health.c - when a member refutes a suspicion, and holds itself down.
+ *
+ * These are the rules 3, 5 and 10 of docs/internals/fleet-detector.md.
+ */
+#include "scripted_fleet.h"
+
+enum {
+    HOLD_DOWN_MS = 5000,
+    MEMORY_MS = 10 * HOLD_DOWN_MS,
+    RECOVERY_MS = 4 * BEAT_MS,          /* three neighbours take the score from 8 to 0 */
+    STALL_MS = TIMEOUT_MS - BEAT_MS / 4 /* other members may have suspected this node meanwhile */
+};
+
+static void set_up(void)
+{
+    prepare_fleet();
+    s.conf.hold_down_ms = HOLD_DOWN_MS;
+}
+
+static void run_late(int64_t ms)
+{
+    stall(hs_core_next_tick(s.core).ms - s.now.mono.ms + ms);
+    run(0);
+}
+
+static bool refutes(enum hs_mesh_status status)
+{
+    uint64_t version = peers[SELF].version;
+
+    status_arrives(SELF, status);
+    run(FLUSH_MS);
+    return peers[SELF].version > version;
+}
+
+/* The verdict follows the suspicion by a beat, so the observers have not heard the refutation. */
+static void fail_once(void)
+{
+    struct hs_item verdict = {.type = HS_ITEM_STATUS,
+                              .id = id_of(SELF),
+                              .number = peers[SELF].version,
+                              .small = HS_MESH_FAIL};
+
+    status_arrives(SELF, HS_MESH_SUSPECT);
+    run(BEAT_MS);
+    add_item(verdict);
+    mesh_frame(peers[1].in, 0);
+    ck_assert(view()->is_unhealthy);
+}
+
+static void fail_twice(void)
+{
+    fail_once();
+    run(RECOVERY_MS);
+    fail_once();
+    run(FLUSH_MS);
+}
+
+static void neighbours_turn_unhealthy(uint32_t n)
+{
+    for (uint32_t i = 1; i <= n; i++) {
+        peers[i].flags |= HS_MESH_UNHEALTHY;
+        mesh_frame(peers[i].in, 0);
+    }
+}
+
+START_TEST(a_verdict_without_earlier_trouble_is_refuted_and_is_no_failure)
+{
+    start_with(3);
+    ck_assert(refutes(HS_MESH_FAIL));
+    ck_assert(!view()->is_unhealthy);
+}
+END_TEST
+
+START_TEST(a_verdict_on_a_record_from_the_future_is_no_failure)
+{
+    start_with(3);
+    run_late(STALL_MS);
+    peers[SELF].version += 1000000;
+    ck_assert(refutes(HS_MESH_FAIL));
+    ck_assert(!view()->is_unhealthy);
+}
+END_TEST
+
+START_TEST(the_status_alive_needs_no_refutation)
+{
+    start_with(3);
+    ck_assert(!refutes(HS_MESH_ALIVE));
+}
+END_TEST
+
+static const struct {
+    uint32_t members_n, neighbours_n, unhealthy_n;
+    bool refutes;
+} healths[] = {
+    {7, 7, 3, false}, /* fewer than half of the neighbours */
+    {7, 4, 2, false}, /* fewer than three neighbours */
+    {7, 6, 3, true},
+    {3, 3, 2, true}, /* half of a small fleet */
+};
+
+START_TEST(an_unhealthy_member_refutes_only_if_enough_neighbours_are_unhealthy_too)
+{
+    uint32_t n = healths[_i].neighbours_n;
+
+    start_with(n);
+    fail_once();
+    silence(1, healths[_i].members_n); /* no reply lowers the score */
+    for (uint32_t i = n + 1; i <= healths[_i].members_n; i++)
+        record_arrives(i);
+    neighbours_turn_unhealthy(healths[_i].unhealthy_n);
+    ck_assert_int_eq(refutes(HS_MESH_SUSPECT), healths[_i].refutes);
+}
+END_TEST
+
+START_TEST(unhealthy_neighbours_do_not_outweigh_a_verdict)
+{
+    start_with(3);
+    run_late(STALL_MS);
+    neighbours_turn_unhealthy(3);
+    silence(1, 3);
+    uint64_t version = peers[SELF].version;
+
+    status_arrives(SELF, HS_MESH_FAIL);
+    run(2 * BEAT_MS);
+    ck_assert_uint_eq(peers[SELF].version, version);
+}
+END_TEST
+
+START_TEST(after_a_failure_a_member_stops_refuting_at_a_lower_score)
+{
+    bool has_failed = _i == 1;
+
+    start_with(3);
+    if (has_failed)
+        fail_once();
+    run(RECOVERY_MS + 2 * TIMEOUT_MS);
+    silence(1, 3);
+    ck_assert(refutes(HS_MESH_SUSPECT));
+    ck_assert(refutes(HS_MESH_SUSPECT));
+    ck_assert_int_eq(refutes(HS_MESH_SUSPECT), !has_failed);
+    ck_assert(!view()->is_unhealthy);
+}
+END_TEST
+
+START_TEST(an_unhealthy_suspect_still_announces_its_leave)
+{
+    start_with(3);
+    fail_once();
+    ck_assert(!refutes(HS_MESH_SUSPECT));
+    command((struct hs_cmd){.type = HS_CMD_LEAVE});
+    run(FLUSH_MS);
+    ck_assert(peers[SELF].life.has_left);
+}
+END_TEST
+
+START_TEST(a_third_failure_extends_the_hold)
+{
+    start_with(3);
+    fail_twice();
+    ck_assert_uint_eq(peers[SELF].life.hold_s, HOLD_DOWN_MS / 1000);
+    run(RECOVERY_MS);
+    fail_once();
+    run(HOLD_DOWN_MS - FLUSH_MS);
+    ck_assert_uint_eq(script.notes[HS_NOTE_STEADY], 0);
+    ck_assert_uint_eq(COUNTER(fleet_holds), 1);
+    run(RECOVERY_MS);
+    ck_assert_uint_eq(peers[SELF].life.hold_s, 0);
+}
+END_TEST
+
+START_TEST(no_hold_starts_while_half_of_the_fleet_is_unstable)
+{
+    peers[1].life.hold_s = peers[2].life.hold_s = 60;
+    start_with(3);
+    fail_twice();
+    ck_assert_uint_eq(peers[SELF].life.hold_s, 0);
+}
+END_TEST
+
+START_TEST(turning_holds_off_ends_the_current_hold)
+{
+    start_with(3);
+    fail_twice();
+    run(RECOVERY_MS);
+    ck_assert(shown(SELF)->is_unstable);
+    s.conf.hold_down_ms = 0;
+    command((struct hs_cmd){.type = HS_CMD_CONF, .conf = &s.conf});
+    run(FLUSH_MS);
+    ck_assert(!shown(SELF)->is_unstable);
+}
+END_TEST
+
+START_TEST(a_partition_extends_a_hold_only_while_the_failure_is_remembered)
+{
+    for (uint32_t i = 1; i <= 3; i++)
+        peers[i].life.reap_after_ms = 10 * MEMORY_MS;
+    start_with(3);
+    fail_twice();
+    silence(1, 3);
+    run(MEMORY_MS - BEAT_MS);
+    ck_assert(shown(SELF)->is_unstable);
+    run(HOLD_DOWN_MS + 2 * BEAT_MS);
+    ck_assert(!shown(SELF)->is_unstable);
+}
+END_TEST
+
+START_TEST(stalls_extend_a_hold_for_as_long_as_they_recur)
+{
+    start_with(3);
+    fail_twice();
+    for (int64_t ms = 0; ms < MEMORY_MS + 2 * HOLD_DOWN_MS; ms += STALL_MS + BEAT_MS) {
+        run_late(STALL_MS);
+        run(BEAT_MS);
+    }
+    ck_assert(shown(SELF)->is_unstable);
+    ck_assert_uint_eq(script.notes[HS_NOTE_STEADY], 0);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core_own_health");
+    TCase *t = tcase_create("all");
+
+    tcase_add_checked_fixture(t, set_up, stop);
+    tcase_add_test(t, a_verdict_without_earlier_trouble_is_refuted_and_is_no_failure);
+    tcase_add_test(t, a_verdict_on_a_record_from_the_future_is_no_failure);
+    tcase_add_test(t, the_status_alive_needs_no_refutation);
+    tcase_add_loop_test(t, an_unhealthy_member_refutes_only_if_enough_neighbours_are_unhealthy_too,
+                        0, sizeof(healths) / sizeof(healths[0]));
+    tcase_add_test(t, unhealthy_neighbours_do_not_outweigh_a_verdict);
+    tcase_add_loop_test(t, after_a_failure_a_member_stops_refuting_at_a_lower_score, 0, 2);
+    tcase_add_test(t, an_unhealthy_suspect_still_announces_its_leave);
+    tcase_add_test(t, a_third_failure_extends_the_hold);
+    tcase_add_test(t, no_hold_starts_while_half_of_the_fleet_is_unstable);
+    tcase_add_test(t, turning_holds_off_ends_the_current_hold);
+    tcase_add_test(t, a_partition_extends_a_hold_only_while_the_failure_is_remembered);
+    tcase_add_test(t, stalls_extend_a_hold_for_as_long_as_they_recur);
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}

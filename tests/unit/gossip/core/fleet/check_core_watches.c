@@ -1,0 +1,233 @@
+/* check_core_watches.c - which failures of a link make a fleet member suspect its peer.
+ *
+ * These are the rules 1 to 3 of docs/internals/fleet-detector.md.
+ */
+#include "scripted_fleet.h"
+
+enum { PEER = 2 };
+
+static void run_until_dialled(uint32_t i)
+{
+    for (int k = 0; k < 100 && peers[i].dials_n == 0; k++)
+        run(FLUSH_MS);
+    ck_assert_uint_eq(peers[i].dials_n, 1);
+}
+
+/* PEER is no neighbour. In a fleet of three, the core wants a link to it. */
+static void start_with_distant_peer(void)
+{
+    silence(PEER, PEER);
+    start_with(1);
+    record_arrives(PEER);
+}
+
+static enum hs_mesh_status status_after(int64_t ms)
+{
+    run(ms);
+    return peers[PEER].told_status;
+}
+
+START_TEST(a_refused_connection_means_gone_unless_the_restart_timeout_is_off)
+{
+    s.conf.restart_timeout_ms = _i == 0 ? RESTART_MS : 0;
+    start_with(3);
+    crashes(PEER);
+    ck_assert_int_eq(status_after(FLUSH_MS), _i == 0 ? HS_MESH_GONE : HS_MESH_ALIVE);
+    ck_assert_int_eq(status_after(2 * BEAT_MS), _i == 0 ? HS_MESH_GONE : HS_MESH_SUSPECT);
+}
+END_TEST
+
+START_TEST(a_refused_connection_proves_nothing_about_a_neighbour)
+{
+    start_with_distant_peer();
+    run_until_dialled(PEER);
+    joins(PEER);
+    dial_fails(PEER, (struct hs_event){.refused = true});
+    ck_assert_int_eq(status_after(FLUSH_MS), HS_MESH_ALIVE);
+}
+END_TEST
+
+START_TEST(a_refusal_of_a_dial_from_before_the_first_record_proves_nothing)
+{
+    peers[PEER].version--;
+    start_with_distant_peer();
+    run_until_dialled(PEER);
+    peers[PEER].version++;
+    record_arrives(PEER);
+    dial_fails(PEER, (struct hs_event){.refused = true});
+    ck_assert_int_eq(status_after(FLUSH_MS), HS_MESH_ALIVE);
+}
+END_TEST
+
+START_TEST(only_the_first_dial_gets_extra_time_for_its_tls_handshake)
+{
+    bool has_failed_before = _i == 1;
+
+    s.conf.has_key = true;
+    start_with_distant_peer();
+    run_until_dialled(PEER);
+    if (has_failed_before) {
+        dial_fails(PEER, (struct hs_event){0});
+        peers[PEER].dials_n = 0;
+        run_until_dialled(PEER);
+    }
+    step((struct hs_event){.type = HS_EV_SECURING, .dial = peers[PEER].dial});
+    ck_assert_int_eq(status_after(TIMEOUT_MS), has_failed_before ? HS_MESH_SUSPECT : HS_MESH_ALIVE);
+}
+END_TEST
+
+START_TEST(a_successor_without_an_address_becomes_suspect_without_a_dial)
+{
+    peers[PEER].ip = "";
+    start_with_distant_peer();
+    ck_assert_int_eq(status_after(2 * TIMEOUT_MS), HS_MESH_SUSPECT);
+    ck_assert_uint_eq(peers[PEER].dials_n, 0);
+}
+END_TEST
+
+START_TEST(an_inbound_link_that_never_greets_does_not_replace_the_dial)
+{
+    start_with_distant_peer();
+    hello(connects(PEER), HS_MSG_PING);
+    run_until_dialled(PEER);
+    ck_assert(is_up(peers[PEER].in));
+}
+END_TEST
+
+START_TEST(only_the_dialler_may_ask_to_close_a_link)
+{
+    start_with(1);
+    joins(PEER);
+    mesh_frame(peers[PEER].in, HS_MESH_CLOSING);
+    ck_assert(!is_up(peers[PEER].in));
+    run_until_dialled(PEER);
+    hello(connects(PEER), HS_MSG_PING);
+    mesh_frame(peers[PEER].out, HS_MESH_CLOSING);
+    ck_assert(is_up(peers[PEER].out));
+    ck_assert(is_up(peers[PEER].in));
+}
+END_TEST
+
+START_TEST(a_successor_that_leaves_the_overlay_gets_the_heartbeats_of_a_full_mesh)
+{
+    peers[PEER].fleet = 0;
+    start_with_distant_peer();
+    run_until_dialled(PEER);
+    make_cluster_node(PEER, NAME, HS_MESH_NONE);
+    peers[PEER].host = HOST_ANSWERS;
+    accepts(PEER);
+    run(2 * TIMEOUT_MS);
+    ck_assert_int_eq(shown(PEER)->mesh, HS_TOPO_FULL_MESH);
+    ck_assert_int_eq(state_of(PEER), HS_MEMBER_OK);
+    ck_assert_uint_gt(peers[PEER].got[HS_MSG_PING], 2);
+    ck_assert_uint_eq(peers[PEER].asks_n, 0);
+}
+END_TEST
+
+/* Starts with nine neighbours, which stop answering. */
+static void become_unhealthy(void)
+{
+    start_with(9);
+    silence(1, 9);
+    for (int k = 0; k < 100 && !view()->is_unhealthy; k++)
+        run(FLUSH_MS);
+    ck_assert(view()->is_unhealthy);
+}
+
+START_TEST(an_unhealthy_node_spreads_a_suspicion_only_after_it_has_recovered)
+{
+    enum { LATE = 10 };
+
+    become_unhealthy();
+    peers[LATE].host = HOST_REFUSES;
+    joins(LATE);
+    closes(peers[LATE].in);
+    run(FLUSH_MS);
+    ck_assert_uint_gt(peers[LATE].dials_n, 0);
+    ck_assert_int_eq(peers[LATE].told_status, HS_MESH_ALIVE);
+    silence(LATE, LATE);
+    if (_i == 1)
+        joins(LATE); /* its frames arrive, but it answers no heartbeat */
+    for (uint32_t i = 1; i <= 9; i++) {
+        peers[i].host = HOST_ANSWERS;
+        peers[i].version += 2;
+        joins(i);
+    }
+    run(3 * TIMEOUT_MS);
+    ck_assert(!view()->is_unhealthy);
+    ck_assert_int_eq(peers[LATE].told_status, HS_MESH_SUSPECT);
+}
+END_TEST
+
+START_TEST(a_suspected_unstable_member_is_no_successor)
+{
+    peers[PEER].life.hold_s = 60;
+    silence(PEER, PEER);
+    start_with(7); /* the core is none of its observers */
+    closes(peers[PEER].in);
+    status_arrives(PEER, HS_MESH_SUSPECT);
+    run(TIMEOUT_MS);
+    ck_assert(shown(PEER)->is_unstable);
+    ck_assert(!fleet_is_successor(s.core, core_index_find(s.core, id_of(PEER))));
+}
+END_TEST
+
+START_TEST(a_new_record_with_an_old_verdict_leaves_a_member_time_to_refute)
+{
+    start_with(3);
+    peers[PEER].version += 2;
+    failed_record_arrives(PEER, TIMEOUT_MS);
+    run(BEAT_MS);
+    ck_assert_int_eq(state_of(PEER), HS_MEMBER_OK);
+    run(BEAT_MS);
+    ck_assert_int_eq(state_of(PEER), HS_MEMBER_FAIL);
+}
+END_TEST
+
+/* The core watches every member whose link has just closed. */
+START_TEST(a_full_table_of_watches_delays_new_links_and_loses_no_member)
+{
+    enum { EXTRA = WATCHES_MAX + 1, SEED };
+
+    s.opts.nodes_max = PEERS_MAX;
+    silence(1, SEED);
+    start_with(0);
+    set_seed(SEED);
+    script.skips_checks = true;
+    for (uint32_t i = 1; i <= WATCHES_MAX; i++) {
+        joins(i);
+        closes(peers[i].in);
+    }
+    script.skips_checks = false;
+    joins(EXTRA);
+    ck_assert_uint_eq(COUNTER(pings_delayed), 1);
+    add_record(SEED);
+    mesh_frame(peers[EXTRA].in, HS_MESH_REPLY | HS_MESH_CLOSING);
+    ck_assert(!is_up(peers[EXTRA].in));
+    hello(accepts(SEED), HS_MSG_PONG);
+    ck_assert(!is_up(peers[SEED].out));
+    ck_assert_uint_eq(view()->nodes_n, SEED + 1);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core_watches");
+    TCase *t = tcase_create("all");
+
+    tcase_add_checked_fixture(t, prepare_fleet, stop);
+    tcase_add_loop_test(t, a_refused_connection_means_gone_unless_the_restart_timeout_is_off, 0, 2);
+    tcase_add_test(t, a_refused_connection_proves_nothing_about_a_neighbour);
+    tcase_add_test(t, a_refusal_of_a_dial_from_before_the_first_record_proves_nothing);
+    tcase_add_loop_test(t, only_the_first_dial_gets_extra_time_for_its_tls_handshake, 0, 2);
+    tcase_add_test(t, a_successor_without_an_address_becomes_suspect_without_a_dial);
+    tcase_add_test(t, an_inbound_link_that_never_greets_does_not_replace_the_dial);
+    tcase_add_test(t, only_the_dialler_may_ask_to_close_a_link);
+    tcase_add_test(t, a_successor_that_leaves_the_overlay_gets_the_heartbeats_of_a_full_mesh);
+    tcase_add_loop_test(t, an_unhealthy_node_spreads_a_suspicion_only_after_it_has_recovered, 0, 2);
+    tcase_add_test(t, a_suspected_unstable_member_is_no_successor);
+    tcase_add_test(t, a_new_record_with_an_old_verdict_leaves_a_member_time_to_refute);
+    tcase_add_test(t, a_full_table_of_watches_delays_new_links_and_loses_no_member);
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}
