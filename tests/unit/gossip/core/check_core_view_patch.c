@@ -1,0 +1,122 @@
+/* check_core_view_patch.c - when a fleet's snapshot can be patched, and when it must be retaken. */
+#include "scripted_fleet.h"
+
+enum { ROOMY = 8 * HS_TOPO_NODE_TEXTS_MAX };
+
+static struct hs_core_places places;
+static struct hs_topo *placed;
+
+static void take_snapshot(uint32_t nodes_max, uint32_t strings_max)
+{
+    memset(&places, 0, sizeof(places));
+    placed = hs_topo_create(nodes_max, 0, strings_max);
+    ck_assert_ptr_nonnull(placed);
+    hs_core_topology_placed(s.core, s.now, &places, placed);
+}
+
+static bool patch(void)
+{
+    return hs_core_topology_patch(s.core, s.now, &places, placed);
+}
+
+static void tear_down(void)
+{
+    hs_topo_destroy(placed);
+    placed = NULL;
+    stop();
+}
+
+START_TEST(a_fleet_has_no_patches_once_it_knows_slots)
+{
+    peers[2].has_slot = true;
+    start_with(1);
+    ck_assert(hs_core_has_places(s.core));
+    record_arrives(2);
+    ck_assert(!hs_core_has_places(s.core));
+}
+END_TEST
+
+START_TEST(a_cluster_has_no_patches)
+{
+    prepare_cluster(NAME, HS_MESH_SPARSE);
+    start_with(0);
+    ck_assert(!hs_core_has_places(s.core));
+}
+END_TEST
+
+START_TEST(a_member_that_came_and_went_between_two_snapshots_changes_no_place)
+{
+    start_with(1);
+    take_snapshot(4, ROOMY);
+    record_arrives(2);
+    forget(2);
+    ck_assert(patch());
+    ck_assert_uint_eq(placed->nodes_n, 2);
+    ck_assert_uint_eq(placed->changed_n, 1); /* every patch has the local node */
+    ck_assert_uint_eq(placed->changed[0], 0);
+}
+END_TEST
+
+START_TEST(a_patch_fails_without_room_for_a_new_member)
+{
+    start_with(1);
+    take_snapshot(3, ROOMY);
+    record_arrives(2);
+    ck_assert(patch());
+    record_arrives(3);
+    ck_assert(!patch());
+}
+END_TEST
+
+START_TEST(a_patch_fails_without_room_for_the_longest_texts)
+{
+    start_with(1);
+    take_snapshot(2, HS_TOPO_NODE_TEXTS_MAX - 1);
+    ck_assert(!patch());
+}
+END_TEST
+
+START_TEST(a_patch_fails_after_every_member_was_marked_as_changed)
+{
+    start_with(1);
+    take_snapshot(2, ROOMY);
+    command((struct hs_cmd){.type = HS_CMD_DEFINITIONS_KNOWN,
+                            .hard = true,
+                            .definitions = &(struct hs_definitions_message){0}});
+    ck_assert(!patch());
+}
+END_TEST
+
+START_TEST(a_patch_fails_if_a_master_loses_the_place_that_its_replica_refers_to)
+{
+    enum { REPLICA = 2, REMOVED, MASTER };
+
+    start_with(MASTER);
+    peers[REPLICA].master = MASTER;
+    peers[REPLICA].version += 2;
+    record_arrives(REPLICA);
+    take_snapshot(MASTER + 1, ROOMY);
+    forget(REMOVED);
+    ck_assert(!patch());
+    hs_core_topology_placed(s.core, s.now, &places, placed);
+    ck_assert_uint_eq(placed->nodes[hs_topo_find(placed, &peers[REPLICA].id)].master,
+                      hs_topo_find(placed, &peers[MASTER].id));
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core_view_patch");
+    TCase *t = tcase_create("all");
+
+    tcase_add_checked_fixture(t, prepare_fleet, tear_down);
+    tcase_add_test(t, a_fleet_has_no_patches_once_it_knows_slots);
+    tcase_add_test(t, a_cluster_has_no_patches);
+    tcase_add_test(t, a_member_that_came_and_went_between_two_snapshots_changes_no_place);
+    tcase_add_test(t, a_patch_fails_without_room_for_a_new_member);
+    tcase_add_test(t, a_patch_fails_without_room_for_the_longest_texts);
+    tcase_add_test(t, a_patch_fails_after_every_member_was_marked_as_changed);
+    tcase_add_test(t, a_patch_fails_if_a_master_loses_the_place_that_its_replica_refers_to);
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}
