@@ -152,6 +152,7 @@ uint32_t fleet_quorum(const struct hs_core *c, uint16_t suspect);
 void core_fleet_read_reports(struct hs_core *c, uint16_t ix, struct neighbour *from,
                              const struct hs_item *item, uint64_t members);
 uint32_t core_fleet_put_reports(const struct hs_core *c, uint16_t ix, uint8_t *dst);
+void fleet_drop_reports_by(struct hs_core *c, uint16_t by);
 void fleet_review_suspects(struct hs_core *c);
 
 /* own_address.c */

@@ -85,6 +85,7 @@ static void add_report(struct hs_core *c, uint16_t ix, uint16_t by)
     if (by == NIL16 || by == ix || !is_open(c, ix) || has_reported(m, by))
         return;
     m->reporters[m->reporters_n++] = by;
+    c->fleet.members[by].is_reporter = true;
     COUNT(c, reports_added);
     if (m->reporters_n >= fleet_quorum(c, ix)) {
         core_mesh_raise(c, ix, HS_MESH_FAIL);
@@ -95,6 +96,17 @@ static void add_report(struct hs_core *c, uint16_t ix, uint16_t by)
         if (c->fleet.relay_at == 0)
             c->fleet.relay_at = c->now.mono.ms + 1 + hs_prng_below(&c->prng, RELAY_PAUSE_MS_MAX);
         fleet_is_due(c, c->fleet.relay_at);
+    }
+}
+
+/* Call when a member is removed, or the next node with its index would inherit its reports. */
+void fleet_drop_reports_by(struct hs_core *c, uint16_t by)
+{
+    for (uint16_t i = 1; c->fleet.members[by].is_reporter && i < c->nodes_hi; i++) {
+        struct member *m = &c->fleet.members[i];
+        for (uint32_t k = 0; k < m->reporters_n; k++)
+            if (m->reporters[k] == by)
+                m->reporters[k] = m->reporters[--m->reporters_n];
     }
 }
 
@@ -260,7 +272,7 @@ void core_fleet_show_reports(const struct hs_core *c, uint16_t ix, struct hs_top
     const struct member *m = &c->fleet.members[ix];
 
     for (uint32_t k = 0; k < m->reporters_n; k++)
-        if (m->reporters[k] != SELF && is_used(c, m->reporters[k]))
+        if (m->reporters[k] != SELF)
             n->accusers[n->accusers_n++] = (struct hs_topo_accuser){m->reporters[k], UINT16_MAX};
     n->reports_n = n->accusers_n;
 }

@@ -83,6 +83,7 @@ void core_fleet_node_leaves(struct hs_core *c, uint16_t ix)
     if (is_join_attempt(c, ix))
         fleet_attempt_removed(c, ix);
     fleet_unwatch(c, ix);
+    fleet_drop_reports_by(c, ix);
     fleet_member_event(c, ix, MEMBER_IS_DROPPED);
     f->members[ix] = (struct member){0};
     for (uint32_t k = 0; k < RINGS; k++)

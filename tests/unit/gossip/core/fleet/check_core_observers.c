@@ -116,6 +116,21 @@ START_TEST(a_removed_reporter_is_no_accuser)
 }
 END_TEST
 
+START_TEST(a_new_member_does_not_inherit_the_report_of_a_removed_member)
+{
+    start_with_suspect(MEMBERS);
+    report_arrives(3);
+    forget(3);
+    record_arrives(STRANGER);
+    report_arrives(4);
+    report_arrives(5);
+    ck_assert_uint_eq(shown(SUSPECT)->accusers_n, 2);
+    ck_assert(!has_verdict());
+    report_arrives(STRANGER);
+    ck_assert(has_verdict());
+}
+END_TEST
+
 START_TEST(two_reports_make_a_verdict_in_a_fleet_of_three)
 {
     start_with(2);
@@ -238,6 +253,7 @@ int main(void)
                         sizeof(bitmaps) / sizeof(bitmaps[0]));
     tcase_add_test(t, a_short_buffer_gets_the_first_accuser_and_the_full_count);
     tcase_add_test(t, a_removed_reporter_is_no_accuser);
+    tcase_add_test(t, a_new_member_does_not_inherit_the_report_of_a_removed_member);
     tcase_add_loop_test(t, two_reports_make_a_verdict_in_a_fleet_of_three, 0, 2);
     tcase_add_test(t, two_reports_become_a_verdict_when_the_third_observer_leaves);
     tcase_add_test(t,
