@@ -120,9 +120,9 @@ START_TEST(a_new_member_does_not_inherit_the_report_of_a_removed_member)
 {
     start_with_suspect(MEMBERS);
     report_arrives(3);
+    report_arrives(4);
     forget(3);
     record_arrives(STRANGER);
-    report_arrives(4);
     report_arrives(5);
     ck_assert_uint_eq(shown(SUSPECT)->accusers_n, 2);
     ck_assert(!has_verdict());
@@ -238,6 +238,7 @@ START_TEST(with_slots_the_observers_neither_report_nor_decide)
     ck_assert(!peers[SUSPECT].is_reported);
     ck_assert_int_eq(state_of(SUSPECT), HS_MEMBER_PFAIL);
     ck_assert_uint_eq(view()->confirmations, 0);
+    ck_assert_uint_eq(COUNTER(reports_added), 0);
 }
 END_TEST
 

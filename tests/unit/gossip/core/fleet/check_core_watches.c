@@ -159,16 +159,19 @@ START_TEST(an_unhealthy_node_spreads_a_suspicion_only_after_it_has_recovered)
 }
 END_TEST
 
-START_TEST(a_suspected_unstable_member_is_no_successor)
+START_TEST(an_unstable_member_is_a_successor_unless_it_is_suspected)
 {
+    bool is_suspected = _i == 1;
+
     peers[PEER].life.hold_s = 60;
-    silence(PEER, PEER);
-    start_with(7); /* the core is none of its observers */
-    closes(peers[PEER].in);
-    status_arrives(PEER, HS_MESH_SUSPECT);
-    run(TIMEOUT_MS);
-    ck_assert(shown(PEER)->is_unstable);
-    ck_assert(!fleet_is_successor(s.core, core_index_find(s.core, id_of(PEER))));
+    start_with_distant_peer();
+    if (is_suspected)
+        status_arrives(PEER, HS_MESH_SUSPECT);
+    else
+        peers[PEER].host = HOST_ANSWERS;
+    run(2 * TIMEOUT_MS);
+    ck_assert_int_eq(fleet_is_successor(s.core, core_index_find(s.core, id_of(PEER))),
+                     !is_suspected);
 }
 END_TEST
 
@@ -225,7 +228,7 @@ int main(void)
     tcase_add_test(t, only_the_dialler_may_ask_to_close_a_link);
     tcase_add_test(t, a_successor_that_leaves_the_overlay_gets_the_heartbeats_of_a_full_mesh);
     tcase_add_loop_test(t, an_unhealthy_node_spreads_a_suspicion_only_after_it_has_recovered, 0, 2);
-    tcase_add_test(t, a_suspected_unstable_member_is_no_successor);
+    tcase_add_loop_test(t, an_unstable_member_is_a_successor_unless_it_is_suspected, 0, 2);
     tcase_add_test(t, a_new_record_with_an_old_verdict_leaves_a_member_time_to_refute);
     tcase_add_test(t, a_full_table_of_watches_delays_new_links_and_loses_no_member);
     suite_add_tcase(suite, t);
