@@ -252,9 +252,9 @@ START_TEST(a_lease_is_renewed_at_its_grantor_after_another_peer_has_left)
 {
     start(_i, 1, 5);
     struct hs_guard *g = w.guards[0].g;
-    hs_ix leaver = g->peers[0].node, grantor = g->peers[3].node;
+    hs_ix leaver = g->peers[0].is.node, grantor = g->peers[3].is.node;
     w.guards[number_of_guard(g, leaver)].cut = true;
-    w.guards[number_of_guard(g, g->peers[1].node)].cut = true;
+    w.guards[number_of_guard(g, g->peers[1].is.node)].cut = true;
     world_kill(&w, 0);
     while (g->failover.state != FAILOVER_PROMOTING)
         world_run(&w, 1);
