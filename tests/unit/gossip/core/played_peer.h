@@ -19,6 +19,9 @@ static uint16_t extensions_n;
 
 static inline void setup(void)
 {
+    marks = (struct hs_marks){0};
+    snapshot = NULL;
+    extensions_len = extensions_n = 0;
     solo_init(&s);
     s.conf.node_timeout_ms = T;
 }

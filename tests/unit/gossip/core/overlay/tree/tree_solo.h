@@ -62,6 +62,8 @@ static inline void setup(void)
 static inline void teardown(void)
 {
     solo_fini(&s);
+    abilities = 0;
+    stable = 0;
 }
 
 /* Time passes without a late timer, which would stretch the periods. */
