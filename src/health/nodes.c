@@ -228,6 +228,7 @@ static bool judge_divergence(struct assessment *a, uint32_t ix)
     const struct hs_health_server *s = health_server(a, ix);
     const char *remedy = hs_guard_reason(HS_GUARD_DIVERGED)->remedy;
     static const char *const causes[HS_GUARD_DAMAGE_KINDS] = {
+        [HS_GUARD_REPORTED] = "another guard has proved that, and no full sync has followed",
         [HS_GUARD_EVICTED] = "it has evicted keys by itself (evicted_keys)",
         [HS_GUARD_REJECTED] = "replicated commands have failed (unexpected_error_replies)",
         [HS_GUARD_LACKS_KEYS] = "it has lacked keys, and has had no full sync since"};

@@ -5,7 +5,12 @@ static void add_outcome(struct assessment *a, const struct hs_topo_node *n,
                         const struct hs_health_server *s)
 {
     const struct hs_guard_reason *r = hs_guard_reason(s->hold);
-    if (r->severity == HS_GUARD_ERROR)
+    if (s->hold == HS_GUARD_NO_RIGHTS && a->facts->monitor == NULL)
+        health_add(a, HS_HEALTH_NO_CANDIDATE, n, r->remedy,
+                   "master %s would be replaced without any check, which can lose confirmed "
+                   "writes: %s",
+                   ADDRESS(n), r->text);
+    else if (r->severity == HS_GUARD_ERROR)
         health_add(a, HS_HEALTH_NO_CANDIDATE, n, r->remedy,
                    "master %s could not be replaced now: %s", ADDRESS(n), r->text);
     else if (r->outcome == HS_GUARD_LEAVE)

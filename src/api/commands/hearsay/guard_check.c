@@ -72,14 +72,19 @@ static void put_ready_shards(struct text *t, const struct hs_commands_health *h)
     const struct hs_topo *topo = h->facts.topo;
     char address[HS_HEALTH_ADDRESS_LEN];
     uint32_t n = 0;
+    bool has_grace = grace_in_force(&h->guard) > 0;
     for (uint32_t ix = 0; ix < topo->nodes_n; ix++) {
         const struct hs_health_server *s = &h->guard.servers[ix];
         if (!s->is_watched || topo->nodes[ix].slots_n == 0 ||
             (s->hold != HS_GUARD_FREE && s->hold != HS_GUARD_GRACE) || n++ >= HS_HEALTH_ALIKE_MAX)
             continue;
+        /* With a grace of its own, this guard has already judged the master's persistence. */
+        bool waits =
+            has_grace && (h->guard.state.conf.restart_grace_ms > 0 ? s->hold == HS_GUARD_GRACE
+                                                                   : !s->io.health.is_volatile);
         commands_text_printf(t, CHECK_OK "master %s would be replaced %s\r\n",
                              hs_health_address(&topo->nodes[ix], address),
-                             s->hold == HS_GUARD_FREE ? "at once" : "after guard-restart-grace");
+                             waits ? "after guard-restart-grace" : "at once");
     }
     if (n > HS_HEALTH_ALIKE_MAX)
         commands_text_printf(t, CHECK_OK "and %" PRIu32 " more like these\r\n",
