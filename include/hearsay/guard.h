@@ -69,6 +69,7 @@ void hs_guard_recall(struct hs_guard *g, const struct hs_guard_elections *e);
 enum hs_guard_damage_kind {
     HS_GUARD_INTACT,
     HS_GUARD_DOUBTED,    /* it rejected a command, possibly one without a key */
+    HS_GUARD_REPORTED,   /* another guard has one of the following proofs */
     HS_GUARD_EVICTED,    /* it evicted keys by itself */
     HS_GUARD_REJECTED,   /* it rejected a write */
     HS_GUARD_LACKS_KEYS, /* it had fewer keys than its master at the same offset */
@@ -157,7 +158,8 @@ struct hs_guard_pause {
 
 struct hs_guard_question {
     enum hs_guard_verb verb;
-    struct hs_node_id asker, master, replica; /* zeros where there is none */
+    /* Zeros where there is none. In MEET, `replica` is a replica that has diverged. */
+    struct hs_node_id asker, master, replica;
     struct hs_guard_pause pause;
 };
 
@@ -186,6 +188,7 @@ struct hs_guard_login {
 struct hs_guard_settings {
     bool knows_no_failover, no_failover; /* cluster-replica-no-failover */
     bool only_master_deletes; /* read-only replica that does not flush before a full sync */
+    bool replica_evicts;      /* replica-ignore-maxmemory no */
     bool knows_validity;
     uint32_t validity_factor;    /* cluster-replica-validity-factor; 0 disables the check */
     uint32_t ping_period_s;      /* repl-ping-replica-period */
@@ -206,6 +209,14 @@ struct hs_guard_settings {
 /* Whether a replica with a disk error could write its nodes.conf when the guard asked it to. */
 enum hs_guard_disk { HS_GUARD_DISK_UNTESTED, HS_GUARD_DISK_WORKS, HS_GUARD_DISK_FAILS };
 
+/* The replicated commands that have failed on a replica. */
+struct hs_guard_rejections {
+    int64_t errors_n;             /* unexpected_error_replies */
+    int64_t slots_n, functions_n; /* failed_calls of CLUSTER SETSLOT, and of FUNCTION */
+    int64_t n;                    /* the errors that may have been other commands than SETSLOT */
+    int64_t writes_n;             /* those that concerned neither a slot nor a function */
+};
+
 /* A server's capacity to serve as a master, from the complete INFO. */
 struct hs_guard_health {
     bool is_known;
@@ -220,13 +231,9 @@ struct hs_guard_health {
     int64_t evicted_n;          /* evicted_keys */
     bool had_evicted;           /* in an earlier report of this process */
     int64_t clients, clients_max;
-    int64_t links;             /* replicas and bus links, which count toward maxclients too */
-    bool refuses_clients;      /* the guard's last new connection was not admitted */
-    int64_t errors_n;          /* replicated commands that failed: unexpected_error_replies */
-    int64_t rejected_n;        /* those that may have been other commands than CLUSTER SETSLOT */
-    int64_t rejected_writes_n; /* those that concerned neither a slot nor a function */
-    int64_t failed_slots_n, failed_functions_n; /* failed_calls of SETSLOT, and of FUNCTION */
-    bool has_failures; /* those two counts were read after the server was last a master */
+    int64_t links;        /* replicas and bus links, which count toward maxclients too */
+    bool refuses_clients; /* the guard's last new connection was not admitted */
+    struct hs_guard_rejections rejections;
     int64_t full_syncs_n, partial_syncs_n; /* granted to replicas */
     int64_t functions_n, arch_bits;
     bool has_expiry; /* some key or hash field has a time to live */
@@ -247,9 +254,8 @@ enum hs_guard_doubt_flag {
     HS_GUARD_DOUBT_ROLE = 4,  /* the server does not list this replica under its master */
     HS_GUARD_DOUBT_SLOTS = 8, /* this master's slots are older at a replica, or newer at a voter */
     HS_GUARD_DOUBT_MIGRATION = 16, /* the server migrates a slot to or from the node */
-    /* The server lists a replica of this master that the view lacks. On the server itself, the flag
-     * also means that it lists an unknown master without slots, which may be a replica by now. */
-    HS_GUARD_DOUBT_REPLICAS = 32,
+    HS_GUARD_DOUBT_REPLICAS = 32,  /* it lists a replica of this master that the view lacks */
+    HS_GUARD_DOUBT_NEWCOMER = 64,  /* on the server itself: it lists an unknown empty master */
 };
 
 /* Where a server's CLUSTER NODES differs from the view in a way that matters to an election. A

@@ -27,7 +27,6 @@ static bool read_all(struct hs_reply_reader *r)
     struct hs_guard_question question;
     enum hs_reply_status status;
     while ((status = hs_reply_next(r, &one)) == HS_REPLY_OK) {
-        guard_io_needs_commandstats(&one, &info);
         guard_io_parse_info(&one, &info, &extra);
         guard_io_parse_users(&one, &settings);
         read_settings(one);

@@ -93,23 +93,26 @@ static void compare(struct hs_guard *g, struct node *master, struct node *replic
         replica->replica.shed = 0;
 }
 
-/* Evictions before the first report may be those of a master. Earlier rejections count, because
- * nothing proves that a full sync has followed them. */
+/* Counts from before the first report matter, because nothing proves that a full sync has followed
+ * them. Such evictions are a master's, unless the node was a replica or may evict as a replica. */
 static void record_counters(struct hs_guard *g, struct node *n)
 {
     const struct hs_guard_info *i = &n->report.info;
-    const struct hs_guard_health *h = &i->health;
-    struct counters old =
-        n->replica.counters.run == i->run ? n->replica.counters : (struct counters){0};
+    const struct hs_guard_rejections *r = &i->health.rejections;
+    struct counters old = n->replica.counters;
+    if (!i->is_replica && n->is.kind == HS_GUARD_REPLICA) /* it is starting, or has been promoted */
+        return;
+    if (old.run != i->run)
+        old = (struct counters){.is_replica = old.is_replica || n->report.settings.replica_evicts};
     n->replica.counters =
-        (struct counters){i->run, i->is_replica, h->rejected_n, h->rejected_writes_n, h->evicted_n};
+        (struct counters){i->run, i->is_replica, r->n, r->writes_n, i->health.evicted_n};
     if (!i->is_replica)
         return;
-    if (h->rejected_writes_n > old.rejected_writes_n)
+    if (r->writes_n > old.rejected_writes_n)
         guard_record_damage(g, n, HS_GUARD_REJECTED);
-    else if (old.is_replica && h->evicted_n > old.evicted_n)
+    else if (old.is_replica && i->health.evicted_n > old.evicted_n)
         guard_record_damage(g, n, HS_GUARD_EVICTED);
-    else if (h->rejected_n > old.rejected_n)
+    else if (r->n > old.rejected_n)
         guard_record_damage(g, n, HS_GUARD_DOUBTED);
 }
 

@@ -58,14 +58,9 @@ bool guard_is_rate_limited(const struct hs_guard *g)
     return guard_recent_failovers(g) >= hs_min(g->conf.failovers_max, GUARD_ACTS_MAX);
 }
 
-static void count_failover(struct hs_guard *g)
-{
-    g->acts[g->acts_n++ % GUARD_ACTS_MAX] = g->now;
-}
-
 void guard_record_retry(struct hs_guard *g, hs_ix master)
 {
-    count_failover(g);
+    g->acts[g->acts_n++ % GUARD_ACTS_MAX] = g->now;
     g->nodes[master].suspect.next_failover_at = g->now + RETRY_MS;
     g->nodes[master].master.awaits_retry = true;
 }
@@ -73,7 +68,7 @@ void guard_record_retry(struct hs_guard *g, hs_ix master)
 void guard_record_failover(struct hs_guard *g, hs_ix master, int64_t block_ms)
 {
     struct node *n = &g->nodes[master];
-    count_failover(g);
+    g->acts[g->acts_n++ % GUARD_ACTS_MAX] = g->now;
     guard_block(g, n, block_ms);
     n->master.is_restart_pending = false;
     guard_dismiss(g, master);

@@ -48,6 +48,8 @@ void guard_record_damage(struct hs_guard *g, struct node *n, enum hs_guard_damag
 void guard_review_repair(struct hs_guard *g, struct node *n, bool was_syncing);
 /* Gives a new node the damage that was on record before the guard's restart. */
 void guard_restore_damage(struct hs_guard *g, struct node *n);
+hs_ix guard_next_damaged(struct hs_guard *g);
+void guard_adopt_damage(struct hs_guard *g, struct node *n);
 
 /* ---- listing.c ---- */
 void guard_record_listing(struct hs_guard *g, struct node *n, const struct hs_guard_listing *l);

@@ -113,6 +113,8 @@ void guard_asked(struct hs_guard *g, const struct hs_guard_event *e)
         guard_pause_merge(g, &q->pause);
     if (is_meet) {
         a->is_hindered = !guard_has_voters(g);
+        if (guard_peer(g, asker) != NULL)
+            guard_adopt_damage(g, guard_node(g, hs_guard_find(g, &q->replica), HS_GUARD_REPLICA));
     } else if (q->verb == HS_GUARD_GRANT) {
         a->word = answer_grant(g, asker, master, &q->replica);
     } else {

@@ -175,21 +175,22 @@ static hs_ix witness(const struct hs_guard *g)
     return HS_NIL;
 }
 
-static void meet(struct hs_guard *g, hs_ix ix, hs_ix server)
+static void meet(struct hs_guard *g, hs_ix ix, hs_ix server, hs_ix damaged)
 {
     struct hs_guard_action *a = guard_act(g, HS_GUARD_ACT_ASK, ix);
     g->nodes[ix].met_at = g->now;
     a->verb = HS_GUARD_MEET;
     a->master = server;
+    a->replica = damaged;
 }
 
 /* Every peer is asked in every round. The other nodes, mostly agents, take turns. */
 static void meet_all(struct hs_guard *g)
 {
-    hs_ix server = witness(g);
+    hs_ix server = witness(g), damaged = guard_next_damaged(g);
     for (uint32_t i = 0; i < g->peers_n && has_room(g, 1); i++)
         if (g->nodes[g->peers[i].is.node].contact != CONTACT_DOWN)
-            meet(g, g->peers[i].is.node, server);
+            meet(g, g->peers[i].is.node, server, damaged);
     uint32_t left = MEET_OTHERS_MAX;
     for (uint32_t i = 0; i < g->nodes_n && left > 0 && has_room(g, 1); i++) {
         hs_ix ix = g->meet_cursor % g->nodes_n;
@@ -198,7 +199,7 @@ static void meet_all(struct hs_guard *g)
         if (n == NULL || n->contact == CONTACT_DOWN || guard_peer(g, ix) != NULL ||
             (!g->is_monitoring && g->now - n->met_at < MEET_OTHERS_MS))
             continue;
-        meet(g, ix, server);
+        meet(g, ix, server, HS_NIL);
         left--;
     }
 }

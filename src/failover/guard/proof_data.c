@@ -255,10 +255,15 @@ enum hs_guard_hold guard_prove_known_roles(const struct promotion *p)
     if (is_restarted(m) || m->suspect.is_displaced ||
         (p->is_forecast ? p->is_host_lost : g->now - m->suspect.outage_at >= HS_GUARD_WAIT_MS))
         return HS_GUARD_FREE;
+    /* A new server confirms nothing before its full sync, which starts at most 1 s early. */
+    const struct hs_guard_health *h = &m->report.info.health;
+    bool may_sync =
+        h->syncs_at_once || g->now - m->report.info_at >= 1000 * (h->sync_delay_s - 1LL);
     for (const struct node *n = g->nodes; n < g->nodes + g->nodes_n; n++)
         if ((is_spare(n) && n->report.is_denied) ||
             (!p->is_forecast && n->report.listing_at >= m->suspect.began_at &&
-             ((guard_doubts(g, n, m) | guard_doubts(g, n, n)) & HS_GUARD_DOUBT_REPLICAS) != 0))
+             ((guard_doubts(g, n, m) & HS_GUARD_DOUBT_REPLICAS) != 0 ||
+              (may_sync && (guard_doubts(g, n, n) & HS_GUARD_DOUBT_NEWCOMER) != 0))))
             return HS_GUARD_UNREAD;
     return HS_GUARD_FREE;
 }

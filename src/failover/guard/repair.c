@@ -16,6 +16,7 @@ static void store(struct hs_guard *g, struct node *n, const struct hs_guard_dama
 
 static void forget(struct hs_guard *g, struct node *n)
 {
+    n->replica.was_repaired |= n->replica.damage.kind != HS_GUARD_INTACT;
     store(g, n, &(struct hs_guard_damage){0});
     n->replica.gap = (struct gap){0};
 }
@@ -102,7 +103,24 @@ void guard_review_repair(struct hs_guard *g, struct node *n, bool was_syncing)
     }
 }
 
-/* ---- across the guard's restarts ---- */
+/* ---- across the guard's restarts and replacements ---- */
+
+/* Each round of MEET names the next damaged replica, so a proof outlasts the guards that saw it. */
+hs_ix guard_next_damaged(struct hs_guard *g)
+{
+    for (uint32_t i = 0; i < g->nodes_n; i++)
+        if (g->nodes[++g->damage_cursor % g->nodes_n].replica.damage.kind > HS_GUARD_DOUBTED)
+            return g->damage_cursor % g->nodes_n;
+    return HS_NIL;
+}
+
+/* The other guard may not have seen the repair yet. */
+void guard_adopt_damage(struct hs_guard *g, struct node *n)
+{
+    if (n != NULL && !n->replica.was_repaired && n->report.data_at != NEVER &&
+        n->replica.damage.kind < HS_GUARD_REPORTED)
+        guard_record_damage(g, n, HS_GUARD_REPORTED);
+}
 
 void hs_guard_recall_damage(struct hs_guard *g, const struct hs_guard_damaged *d)
 {

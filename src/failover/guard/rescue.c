@@ -86,10 +86,10 @@ int64_t guard_copy_rank(const struct node *master, const struct node *r)
         return INT64_MIN;
     if (!guard_has_diverged(master, r))
         return offset;
-    bool is_counted = r->replica.damage.kind == HS_GUARD_REJECTED && h->rejected_writes_n > 0 &&
+    bool is_counted = r->replica.damage.kind == HS_GUARD_REJECTED && h->rejections.writes_n > 0 &&
                       h->evicted_n == 0 && r->replica.gap.keys <= 0;
-    return offset -
-           (is_counted ? hs_min(h->rejected_writes_n, INT32_MAX) * REJECTION_BYTES : INT64_MAX / 2);
+    return offset - (is_counted ? hs_min(h->rejections.writes_n, INT32_MAX) * REJECTION_BYTES
+                                : INT64_MAX / 2);
 }
 
 /* The view may not list the copy under this master yet. A stalled replica's last report counts.

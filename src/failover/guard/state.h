@@ -133,6 +133,7 @@ struct replica_role {
     bool was_master;                 /* it was demoted by the promotion of its current master */
     bool has_copy;                   /* it has completed a sync with this shard */
     bool was_syncing;                /* it began a full sync and has not been linked since */
+    bool was_repaired;               /* this guard has seen its damage end */
     bool no_failover;                /* from its settings or from the view, whichever is newer */
     int64_t shed; /* keys that it dropped as a master, with a slot that moved away */
     struct gap gap;
@@ -294,7 +295,7 @@ struct hs_guard {
     struct hs_node_id remembered[HS_GUARDS_MAX]; /* the peers before the last restart */
     uint32_t remembered_n;
     int64_t next_meet_at;
-    hs_ix meet_cursor;
+    hs_ix meet_cursor, damage_cursor;
     enum hs_guard_zoning zoning, zoning_reported;
     uint32_t zoning_rounds_n; /* consecutive rounds with the same zoning */
 

@@ -86,8 +86,7 @@ void guard_io_tell(struct hs_guard_io *p, const struct event *e)
 
 void guard_io_emit(struct hs_guard_io *p, hs_ix node, enum hs_guard_event_type type)
 {
-    struct event e = {.e = {.type = type, .node = node}};
-    guard_io_tell(p, &e);
+    guard_io_tell(p, &(struct event){.e = {.type = type, .node = node}});
 }
 
 void guard_io_tried(struct hs_guard_io *p, hs_ix node, bool bus, enum hs_guard_tried how)

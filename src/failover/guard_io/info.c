@@ -49,7 +49,6 @@ static struct hs_guard_health health(struct hs_arg t, const struct hs_server_inf
         .clients = hs_info_number(t, "connected_clients"),
         .clients_max = hs_info_number(t, "maxclients"),
         .links = hs_info_number(t, "cluster_connections"),
-        .errors_n = hs_info_number(t, "unexpected_error_replies"),
         .full_syncs_n = hs_info_number(t, "sync_full"),
         .partial_syncs_n = hs_info_number(t, "sync_partial_ok"),
         .functions_n = hs_info_number(t, "number_of_functions"),
@@ -73,35 +72,28 @@ static int64_t failed_calls(struct hs_arg t, const char *name)
     return item(hs_info_find(t, name), "failed_calls");
 }
 
-bool guard_io_needs_commandstats(const struct hs_reply *r, const struct hs_guard_info *info)
-{
-    struct hs_arg t = hs_text_lines(r);
-    int64_t errors_n = hs_info_number(t, "unexpected_error_replies");
-    return errors_n > 0 && !hs_text_contains(t, "# Commandstats") &&
-           (errors_n != info->health.errors_n || hs_info_hash(t, "run_id") != info->run);
-}
-
 /* A replica rejects CLUSTER SETSLOT for a node that it has not met yet, and learns the slot's owner
- * by gossip. failed_calls also counts the commands of clients, so only its growth explains new
- * errors. A growth that exceeds those errors leaves a doubt. */
-static void take_rejections(struct hs_arg t, struct hs_guard_health old, struct hs_guard_info *i)
+ * by gossip. failed_calls also counts the commands of clients, so only its growth within the same
+ * poll explains new errors. A growth that exceeds those errors leaves a doubt. */
+static void take_rejections(struct hs_arg t, bool is_replica, struct hs_guard_info *i)
 {
-    struct hs_guard_health *h = &i->health;
-    bool is_listed = hs_text_contains(t, "# Commandstats");
+    struct hs_guard_rejections *r = &i->health.rejections;
+    int64_t errors_n = hs_info_number(t, "unexpected_error_replies");
     int64_t slots_n = i->knows_migrations ? failed_calls(t, "cmdstat_cluster|setslot") : 0;
     int64_t functions_n = failed_calls(t, "cmdstat_function|load") +
                           failed_calls(t, "cmdstat_function|delete") +
                           failed_calls(t, "cmdstat_function|restore");
-    bool has_fallen = slots_n < old.failed_slots_n || functions_n < old.failed_functions_n;
-    if (h->errors_n < old.errors_n || (is_listed && has_fallen)) /* CONFIG RESETSTAT */
-        old = (struct hs_guard_health){0};
-    h->has_failures = is_listed || (old.has_failures && hs_info_differs(t, "role", "master"));
-    h->failed_slots_n = is_listed ? slots_n : old.failed_slots_n;
-    h->failed_functions_n = is_listed ? functions_n : old.failed_functions_n;
-    int64_t new_n = h->errors_n - old.errors_n, slots = h->failed_slots_n - old.failed_slots_n;
-    int64_t writes_n = new_n - slots - (h->failed_functions_n - old.failed_functions_n);
-    h->rejected_n = old.rejected_n + new_n - (slots <= new_n ? slots : 0);
-    h->rejected_writes_n = old.rejected_writes_n + hs_max(0, writes_n);
+    if (!hs_text_contains(t, "# Commandstats")) { /* the view has this server as a master */
+        r->errors_n = is_replica ? r->errors_n : errors_n;
+        return;
+    }
+    if (errors_n < r->errors_n || slots_n < r->slots_n || functions_n < r->functions_n)
+        *r = (struct hs_guard_rejections){0}; /* CONFIG RESETSTAT */
+    int64_t new_n = errors_n - r->errors_n, slots = slots_n - r->slots_n;
+    int64_t writes = hs_max(0, new_n - slots - (functions_n - r->functions_n));
+    *r = (struct hs_guard_rejections){errors_n, slots_n, functions_n,
+                                      r->n + new_n - (slots <= new_n ? slots : 0),
+                                      r->writes_n + writes};
 }
 
 static void take_server(const struct hs_server_info *server, struct hs_guard_info *i)
@@ -179,7 +171,8 @@ void guard_io_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
         take_server(&server, info);
         info->health = health(t, &server);
         info->health.had_evicted = old.had_evicted || old.evicted_n > 0;
-        take_rejections(t, old, info);
+        info->health.rejections = old.rejections;
+        take_rejections(t, server.is_replica, info);
         extra->clock_ms = clock_ms(t);
         extra->evicts_only_expiring =
             hs_text_starts(hs_info_find(t, "maxmemory_policy"), "volatile-");

@@ -107,7 +107,7 @@ static void compare(struct hs_guard_io *p, hs_ix source, const struct hs_reply *
         /* An unknown master without slots may be anybody's replica by now. */
         unsigned role = line.flags & (HS_NODE_MASTER | HS_NODE_FAIL | HS_NODE_NOADDR);
         if (ix == HS_NIL && line.slots_n == 0 && role == HS_NODE_MASTER)
-            doubt(out, source, HS_GUARD_DOUBT_REPLICAS, 0);
+            doubt(out, source, HS_GUARD_DOUBT_NEWCOMER, 0);
         if (ix == HS_NIL)
             continue;
         p->lanes[ix].listed_in = p->listings_n;

@@ -58,9 +58,8 @@ static const struct {
     [HS_GUARD_BY_SILENCE] = {"silence", "is unreachable"},
 };
 
-static void told(struct hs_guard_io *p, const struct hs_guard_action *a)
+static void told(struct hs_guard_io *p, const struct hs_guard_action *a, struct who m, struct who r)
 {
-    struct who m = guard_io_who(p, a->master), r = guard_io_who(p, a->replica);
     const char *how = a->hold == HS_GUARD_NO_RIGHTS ? "how=fail" : "how=force";
     told_steps(p, a, HS_EVENTS_GUARD_TOLD, a->acts ? how : "how=observe");
     if (a->acts)
@@ -115,9 +114,8 @@ static void held(struct hs_guard_io *p, const struct hs_guard_action *a)
             m.address, best.address);
 }
 
-static void dead(struct hs_guard_io *p, const struct hs_guard_action *a)
+static void dead(struct hs_guard_io *p, const struct hs_guard_action *a, struct who m)
 {
-    struct who m = guard_io_who(p, a->master);
     guard_io_crash_add(p, a);
     if (a->evidence == HS_GUARD_BY_REVOCATION) {
         about(p, HS_EVENTS_GUARD_REVOKED, &m, "known_ms=%" PRId64, a->after_ms);
@@ -166,15 +164,13 @@ bool hs_guard_io_zones(struct hs_guard_io *p, char text[HS_GUARD_IO_ZONES_LEN])
     hs_guard_io_end(p);
     if (z.verdict == HS_GUARD_ZONES_UNSAID)
         snprintf(text, HS_GUARD_IO_ZONES_LEN,
-                 "%" PRIu32 " of %" PRIu32
-                 " guards have no guard-zone: set it to the failure domain "
-                 "of each guard",
+                 "%" PRIu32 " of %" PRIu32 " guards have no guard-zone: set it to the failure "
+                 "domain of each guard",
                  z.unsaid, s.guards);
     else if (z.verdict == HS_GUARD_ZONES_CROWDED)
         snprintf(text, HS_GUARD_IO_ZONES_LEN,
-                 "%" PRIu32 " of %" PRIu32
-                 " guards are in zone %s: if that zone fails, there is no "
-                 "quorum. Put each guard in a different zone",
+                 "%" PRIu32 " of %" PRIu32 " guards are in zone %s: if that zone fails, there "
+                 "is no quorum. Put each guard in a different zone",
                  z.crowd, s.guards, z.fullest);
     else
         snprintf(text, HS_GUARD_IO_ZONES_LEN, "no zone has a majority of the guards");
@@ -187,7 +183,7 @@ void guard_io_note(struct hs_guard_io *p, const struct hs_guard_action *a)
     struct who m = guard_io_who(p, a->master), r = guard_io_who(p, a->replica);
     switch (a->note) {
     case HS_GUARD_NOTE_DEAD:
-        dead(p, a);
+        dead(p, a, m);
         break;
     case HS_GUARD_NOTE_EMPTY:
         about(p, HS_EVENTS_GUARD_EMPTY, &m, "known_ms=%" PRId64, a->after_ms);
@@ -200,7 +196,7 @@ void guard_io_note(struct hs_guard_io *p, const struct hs_guard_action *a)
                a->after_ms);
         break;
     case HS_GUARD_NOTE_TOLD:
-        told(p, a);
+        told(p, a, m, r);
         break;
     case HS_GUARD_NOTE_REPLACED:
     case HS_GUARD_NOTE_LOST:

@@ -24,9 +24,6 @@ struct info_extra { /* what the guard thread needs of INFO, and the guard does n
     uint32_t replicas_n;
     struct address replicas[GUARD_IO_REPLICAS_MAX];
 };
-/* Whether the reply shows other rejected commands than *info, and does not say which they were.
- * Only INFO ALL does, so the reply must not be parsed. */
-bool guard_io_needs_commandstats(const struct hs_reply *r, const struct hs_guard_info *info);
 /* Updates *info with the sections of INFO that the reply has. */
 void guard_io_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
                          struct info_extra *extra);

@@ -152,11 +152,6 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
         return;
     }
     l->denied = false;
-    if (guard_io_needs_commandstats(r, &l->info)) {
-        if (guard_io_send(p, c, what, (const char *const[]){"INFO", "all"}, 2))
-            guard_io_push(p, c);
-        return;
-    }
     struct info_extra extra;
     struct hs_guard_info old = l->info;
     guard_io_parse_info(r, &l->info, &extra);

@@ -18,10 +18,11 @@ static void ask_state(struct hs_guard_io *p, struct conn *c, bool with_data, boo
         guard_io_users_request(p, c);
         guard_io_settings_request(p, c);
     }
-    bool with_failures = with_settings && i->is_replica && i->link_up && !i->health.has_failures;
     enum asked what = with_settings ? ASKED_INFO_SETTINGS : with_data ? ASKED_INFO_ALL : ASKED_INFO;
-    const char *const words[] = {"INFO", with_failures ? "all" : "replication"};
-    guard_io_send(p, c, what, words, with_failures || what == ASKED_INFO ? 2 : 1);
+    /* Only INFO ALL shows which commands a replica has rejected. */
+    const char *const words[] = {"INFO", what == ASKED_INFO ? "replication" : "all"};
+    bool is_replica = hs_guard_node(p->guard, c->node)->kind == HS_GUARD_REPLICA;
+    guard_io_send(p, c, what, words, is_replica || what == ASKED_INFO ? 2 : 1);
 }
 
 /* Whether the order would be taken, asked before it is needed. No server knows the word: it says

@@ -22,7 +22,7 @@ void guard_io_permission_refused(const struct hs_guard_io *p, struct permission 
         return; /* another reply to the same batch */
     int64_t ms = m->state == HS_GUARD_IO_REFUSED ? m->retry_ms * RETRY_FACTOR : RETRY_FIRST_MS;
     m->state = HS_GUARD_IO_REFUSED;
-    m->retry_ms = ms < RETRY_MAX_MS ? ms : RETRY_MAX_MS;
+    m->retry_ms = hs_min(ms, RETRY_MAX_MS);
     m->retry_at = p->now + m->retry_ms;
 }
 
@@ -67,6 +67,8 @@ static void take(struct lane *l, const struct hs_reply *name, const struct hs_re
         s->settings.validity_factor = number(value);
     } else if (hs_reply_equals(name, "replica-read-only")) {
         l->is_read_only = yes;
+    } else if (hs_reply_equals(name, "replica-ignore-maxmemory")) {
+        s->settings.replica_evicts = !yes;
     } else if (hs_reply_equals(name, "cluster-replica-priority")) {
         s->settings.priority = number(value);
     } else if (hs_reply_equals(name, "cluster-node-timeout")) {

@@ -28,10 +28,8 @@ enum {
     LAST_SAVE_MS = 2000,   /* shutdown waits this long for the disk */
 };
 
-static const char *const kinds[HS_GUARD_DAMAGE_KINDS] = {[HS_GUARD_DOUBTED] = "doubted",
-                                                         [HS_GUARD_EVICTED] = "evicted",
-                                                         [HS_GUARD_REJECTED] = "rejected",
-                                                         [HS_GUARD_LACKS_KEYS] = "lacks-keys"};
+static const char *const kinds[HS_GUARD_DAMAGE_KINDS] = {"intact",  "doubted",  "reported",
+                                                         "evicted", "rejected", "lacks-keys"};
 
 /* ---- reading, at start ---- */
 

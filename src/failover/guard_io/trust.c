@@ -51,15 +51,12 @@ static void grant(struct hs_guard_io *p, hs_ix node)
     p->trust.is_stale = true;
 }
 
-static bool has_credentials(const struct hs_conf *c)
-{
-    return c->guard_auth_user[0] != '\0' || c->guard_auth_pass[0] != '\0';
-}
-
 enum hs_guard_io_access guard_io_access(const struct hs_guard_io *p, hs_ix node)
 {
     const struct hs_guard_node *n = hs_guard_node(p->guard, node);
-    if (!guard_io_is_asked(n->kind) || !has_credentials(&p->settings))
+    bool has_login =
+        p->settings.guard_auth_user[0] != '\0' || p->settings.guard_auth_pass[0] != '\0';
+    if (!guard_io_is_asked(n->kind) || !has_login)
         return HS_GUARD_IO_ACCESS_OK; /* nothing secret is sent */
     if (!hs_conf_guard_auth_allows(&p->settings, n->ip))
         return HS_GUARD_IO_ACCESS_OUTSIDE;

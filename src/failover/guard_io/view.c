@@ -11,13 +11,12 @@
 
 static void conf_of(const struct hs_conf *c, struct hs_guard_conf *out)
 {
-    uint64_t block_ms = (uint64_t)c->guard_block_period_s * 1000;
     *out = (struct hs_guard_conf){
         .acts = c->guard == HS_GUARD_YES,
         .quorum = c->guard_quorum,
         .restart_grace_ms = c->guard_restart_grace_ms,
         .silent_after_ms = c->guard_silent_after_ms,
-        .block_ms = block_ms < UINT32_MAX ? (uint32_t)block_ms : UINT32_MAX, /* 49 days */
+        .block_ms = (uint32_t)hs_min(c->guard_block_period_s * 1000LL, UINT32_MAX), /* 49 days */
         .failovers_max = c->guard_max_failovers,
         .node_timeout_ms = c->node_timeout_ms,
         .has_fence = c->guard_fence_script[0] != '\0',

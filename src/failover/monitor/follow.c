@@ -45,11 +45,6 @@ static void explain_other(struct source *s, const struct view *v, bool is_reset)
         source_fail(s, false, "it is not part of a cluster with slots yet");
 }
 
-static bool is_at_seat(const struct source *s, const struct view *v)
-{
-    return memcmp(&v->topo->nodes[v->self].id, &s->id, sizeof(s->id)) == 0;
-}
-
 static bool has_views(const struct hs_monitor *m, const struct source *except)
 {
     for (uint32_t i = 0; i < m->sources_n; i++)
@@ -97,7 +92,8 @@ bool follow_view(struct hs_monitor *m, struct source *s, struct view *v)
     s->view = v;
     s->has_spoken_tls = s->has_spoken_tls || s->is_tls;
     monitor_count(m, HS_MONITOR_POLLS);
-    if (relation == RELATION_SAME && s->seed == NULL && !is_at_seat(s, v)) {
+    if (relation == RELATION_SAME && s->seed == NULL &&
+        memcmp(&v->topo->nodes[v->self].id, &s->id, sizeof(s->id)) != 0) {
         source_fail(s, false, "another member answers there now");
         address_doubt(m, &s->id);
         return false;

@@ -139,13 +139,25 @@ START_TEST(a_server_reports_a_new_replica_that_is_too_slow_to_answer)
 }
 END_TEST
 
-/* A voter reports an unknown master without slots in the same way as its own unknown replica. */
-START_TEST(a_server_that_only_a_voter_knows_causes_a_wait)
+/* The newcomer cannot have synced since the master's last report, if the master delays a sync. */
+START_TEST(a_server_that_only_a_voter_knows_causes_a_wait_unless_syncs_are_delayed)
+{
+    static const struct hs_guard_health masters[] = {
+        {0}, {.sync_delay_s = 5, .syncs_at_once = true}, {.sync_delay_s = 1}, {.sync_delay_s = 5}};
+    start(2);
+    w.servers[0].health = masters[_i];
+    w.servers[1].lists_newcomer = true;
+    world_run(&w, 3000);
+    expect(_i < 3 ? HS_GUARD_UNREAD : HS_GUARD_FREE);
+}
+END_TEST
+
+START_TEST(a_new_replica_of_another_shard_holds_nothing_up)
 {
     start(2);
     w.servers[8].master = 1;
     w.servers[8].copied = w.servers[1].run;
-    expect(HS_GUARD_UNREAD);
+    expect(HS_GUARD_FREE);
 }
 END_TEST
 
@@ -246,7 +258,9 @@ int main(void)
     tcase_add_test(t, an_outside_replica_blocks_no_rescue);
     tcase_add_test(t, an_outside_replica_delays_nothing_if_a_crash_loses_all_data);
     tcase_add_loop_test(t, a_replica_must_have_what_a_departed_one_may_have_confirmed, 0, 4);
-    tcase_add_test(t, a_server_that_only_a_voter_knows_causes_a_wait);
+    tcase_add_loop_test(t, a_server_that_only_a_voter_knows_causes_a_wait_unless_syncs_are_delayed,
+                        0, 4);
+    tcase_add_test(t, a_new_replica_of_another_shard_holds_nothing_up);
     tcase_add_loop_test(t, a_guard_that_knows_a_better_copy_does_not_agree, 0, 2);
     suite_add_tcase(s, t);
     return hs_test_main(s);

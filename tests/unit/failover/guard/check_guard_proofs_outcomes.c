@@ -1,4 +1,5 @@
 /* check_guard_proofs_outcomes.c - promote now, wait for the master, or leave it to the servers. */
+#include "guard_int.h"
 #include "proofs_fixture.h"
 
 #define LOGIN(user, password, has_keys) \
@@ -35,7 +36,9 @@ static const struct {
      {.health = {.memory = 95000000, .host_memory = 100000000}}},
     {HS_GUARD_DIFFERS, {.health.arch_bits = 64}, {.health.arch_bits = 32}},
     {HS_GUARD_DIFFERS, {.health.functions_n = 1}, {0}},
-    {HS_GUARD_FREE, {.health.errors_n = 0}, {.health.errors_n = 1}}, /* CLUSTER SETSLOT */
+    {HS_GUARD_FREE,
+     {.health.rejections.errors_n = 0},
+     {.health.rejections.errors_n = 1}}, /* CLUSTER SETSLOT */
     {HS_GUARD_DIFFERS, {0}, {.health.has_aof = true}},
     {HS_GUARD_DIFFERS, {.health.clients_max = 100}, {.health.clients_max = 200}},
     {HS_GUARD_DIFFERS,
@@ -45,7 +48,7 @@ static const struct {
     {HS_GUARD_VERSION, {.version = 2}, {.version = 1}},
     {HS_GUARD_MODULES, {0}, {.health.modules = 1}},
     {HS_GUARD_LOGIN, {.settings.login = 1}, {.settings.login = 2}},
-    {HS_GUARD_DIVERGED, {0}, {.health.rejected_writes_n = 1, .version = 1}},
+    {HS_GUARD_DIVERGED, {0}, {.health.rejections.writes_n = 1, .version = 1}},
     {HS_GUARD_NO_ROOM, {0}, {.health.refuses_clients = true}},
     {HS_GUARD_NO_ROOM, {0}, {.health = {.clients = 90, .links = 10, .clients_max = 100}}},
     {HS_GUARD_NO_ROOM,
@@ -177,17 +180,28 @@ START_TEST(an_identical_replica_is_preferred)
 }
 END_TEST
 
+/* The guard then behaves like release 1.4, which adopts no proof from another guard. */
+static void refuse_proofs(int guard)
+{
+    struct replica_role *r = &w.guards[guard].g->nodes[3].replica;
+    r->damage = (struct hs_guard_damage){0};
+    r->was_repaired = true;
+}
+
 /* After CONFIG RESETSTAT, a new guard sees no trace of the failed command. */
 START_TEST(any_guard_that_saw_a_divergence_stops_the_new_guards)
 {
     start(1);
-    w.servers[3].health.rejected_n = w.servers[3].health.rejected_writes_n = 1;
+    w.servers[3].health.rejections.n = w.servers[3].health.rejections.writes_n = 1;
     world_run(&w, 3000);
     w.servers[3].health = (struct hs_guard_health){0};
     start_without_files(0);
     if (_i > 0)
         start_without_files(_i);
     world_run(&w, 5000);
+    refuse_proofs(0);
+    refuse_proofs(_i);
+    world_run(&w, 2000);
     ck_assert_str_eq(forecast(0), "none");
     world_kill(&w, 0);
     world_run(&w, 8000);
@@ -285,7 +299,7 @@ END_TEST
 START_TEST(a_write_that_was_rejected_before_the_guards_started_counts)
 {
     start(1);
-    w.servers[3].health.rejected_n = w.servers[3].health.rejected_writes_n = 1;
+    w.servers[3].health.rejections.n = w.servers[3].health.rejections.writes_n = 1;
     for (int i = 0; i < 3; i++)
         world_start_guard(&w, i);
     world_run(&w, 5000);

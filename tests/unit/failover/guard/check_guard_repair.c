@@ -21,8 +21,8 @@ static enum hs_guard_hold damage(int cause)
     start(1);
     w.servers[0].health.full_syncs_n = 1;
     world_run(&w, 5000);
-    r->health.rejected_n = cause == REJECTS_WRITE || cause == REJECTS_FUNCTION;
-    r->health.rejected_writes_n = cause == REJECTS_WRITE;
+    r->health.rejections.n = cause == REJECTS_WRITE || cause == REJECTS_FUNCTION;
+    r->health.rejections.writes_n = cause == REJECTS_WRITE;
     r->health.evicted_n = cause == EVICTS;
     r->keys = cause == LACKS_KEYS ? 100 : r->keys;
     world_run(&w, 20000);
@@ -117,6 +117,48 @@ START_TEST(the_evictions_of_a_former_master_are_no_damage)
 }
 END_TEST
 
+START_TEST(evictions_just_after_a_restart_are_damage)
+{
+    start(1);
+    world_restart(&w, 3, 300, true);
+    world_run(&w, 100);
+    w.servers[3].health.evicted_n = 5;
+    world_run(&w, 8000);
+    expect(HS_GUARD_DIVERGED);
+}
+END_TEST
+
+START_TEST(evictions_before_the_guards_started_count_if_replicas_may_evict)
+{
+    start(1);
+    for (int i = 0; i < w.servers_n; i++)
+        w.servers[i].settings.replica_evicts = _i;
+    w.servers[3].health.evicted_n = 5;
+    for (int i = 0; i < 3; i++)
+        start_without_files(i);
+    world_run(&w, 8000);
+    expect(_i ? HS_GUARD_DIVERGED : HS_GUARD_FREE);
+}
+END_TEST
+
+/* The last guard is replaced after a full sync (1), or without one (0). */
+START_TEST(a_proof_outlasts_the_replacement_of_every_guard)
+{
+    damage(REJECTS_WRITE);
+    for (int i = 0; i < 3; i++) {
+        if (i == 2 && _i) {
+            world_restart(&w, 3, 300, true);
+            world_run(&w, 300);
+            w.servers[0].health.full_syncs_n++;
+            world_run(&w, 6000);
+        }
+        start_without_files(i);
+        world_run(&w, 8000);
+    }
+    expect(_i ? HS_GUARD_FREE : HS_GUARD_DIVERGED);
+}
+END_TEST
+
 /* The replica has dropped the keys of a moved slot at once (0), or its master has (1). */
 START_TEST(a_gap_that_narrows_is_no_damage)
 {
@@ -177,6 +219,9 @@ int main(void)
     tcase_add_test(t, a_full_sync_that_guards_watch_repairs_when_it_is_complete);
     tcase_add_test(t, the_copy_of_a_promoted_replica_is_the_data);
     tcase_add_test(t, the_evictions_of_a_former_master_are_no_damage);
+    tcase_add_test(t, evictions_just_after_a_restart_are_damage);
+    tcase_add_loop_test(t, evictions_before_the_guards_started_count_if_replicas_may_evict, 0, 2);
+    tcase_add_loop_test(t, a_proof_outlasts_the_replacement_of_every_guard, 0, 2);
     tcase_add_loop_test(t, a_gap_that_narrows_is_no_damage, 0, 2);
     tcase_add_loop_test(t, keys_that_a_master_gave_away_with_their_slot_are_no_damage, 0, 2);
     tcase_add_test(t, a_gap_just_before_the_crash_holds_the_failover);

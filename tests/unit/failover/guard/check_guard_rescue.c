@@ -77,7 +77,7 @@ END_TEST
 START_TEST(a_higher_offset_does_not_outrank_undamaged_data)
 {
     start_rescue();
-    w.servers[6].health.rejected_writes_n = 1;
+    w.servers[6].health.rejections.writes_n = 1;
     lose_data();
     expect_owner(1000, 3);
     world_fini(&w);
@@ -136,7 +136,7 @@ END_TEST
 START_TEST(one_rejected_command_does_not_outweigh_many_writes)
 {
     start_rescue();
-    w.servers[6].health.rejected_writes_n = _i ? 100 : 1;
+    w.servers[6].health.rejections.writes_n = _i ? 100 : 1;
     w.servers[6].offset += 20000;
     lose_data();
     expect_owner(1000, _i ? 3 : 6);

@@ -62,6 +62,7 @@ struct server {
     bool missed_setslot;          /* a Valkey replica that does not know its master's migration */
     uint32_t outside_n;           /* replicas outside the cluster that confirm its writes */
     uint64_t owners;              /* stands for the owners of the slots, as it knows them */
+    bool lists_newcomer;          /* an empty master that the guards' view lacks */
     bool imports;                 /* a slot from server 0 */
     bool closes_in_order;         /* its idle connections end with a FIN */
     int64_t known_at;             /* a replica: the voters know it under its master from then on */

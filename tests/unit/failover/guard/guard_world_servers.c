@@ -262,6 +262,8 @@ static struct hs_guard_listing listing_of(const struct world *w, const struct se
         .open_slots = s->imports ? 2 : exports, .owners = s->owners, .is_exporting = exports};
     if (s->imports)
         doubt(w, guard, &l, 0, HS_GUARD_DOUBT_MIGRATION);
+    if (s->lists_newcomer)
+        doubt(w, guard, &l, (int)(s - w->servers), HS_GUARD_DOUBT_NEWCOMER);
     bool shows_cut = w->now < s->cut_until && w->now - s->cut_since >= WORLD_PING_MS;
     for (int i = 0; i < w->servers_n; i++) {
         const struct server *other = &w->servers[i];

@@ -142,7 +142,9 @@ START_TEST(versions_limits_and_acknowledgements_are_read)
                       info("# Server\r\nredis_version:8.0.3\r\n").version);
     ck_assert_uint_ne(info("# Server\r\nredis_version:8.0.2\r\n").version,
                       info("# Server\r\nvalkey_version:8.0.2\r\n").version);
-    ck_assert_int_eq(info("# Server\r\nunexpected_error_replies:3\r\n").health.rejected_n, 3);
+    ck_assert_int_eq(
+        info("# Server\r\nunexpected_error_replies:3\r\n# Commandstats\r\n").health.rejections.n,
+        3);
     ck_assert_int_eq(info("# Server\r\ncluster_connections:10\r\n").health.links, 10);
     struct hs_guard_info i =
         info("# Server\r\n# Memory\r\nused_memory:900\r\nmaxmemory:1000\r\n"
@@ -185,12 +187,6 @@ END_TEST
 #define ERRORS(n) "# Server\r\nvalkey_version:8.1.1\r\nunexpected_error_replies:" #n "\r\n"
 #define FAILED(command, n) "# Commandstats\r\ncmdstat_" command ":calls=9,failed_calls=" #n "\r\n"
 
-static bool needs_commandstats(const char *text, const struct hs_guard_info *i)
-{
-    return guard_io_needs_commandstats(
-        &(struct hs_reply){.type = HS_REPLY_BULK, .text = text, .n = strlen(text)}, i);
-}
-
 START_TEST(rejected_commands_count_by_what_they_concern)
 {
     static const struct {
@@ -204,16 +200,12 @@ START_TEST(rejected_commands_count_by_what_they_concern)
         {ERRORS(3) FAILED("function|load", 3), 3, 0},
     };
     struct hs_guard_info i = info(ERRORS(0));
-    ck_assert(!needs_commandstats(ERRORS(0), &i) && needs_commandstats(ERRORS(3), &i));
-    ck_assert(!needs_commandstats(rows[_i].text, &i));
     parse(rows[_i].text, &i);
-    ck_assert(!needs_commandstats(ERRORS(3), &i) && needs_commandstats(ERRORS(4), &i));
-    ck_assert(needs_commandstats(ERRORS(3) "run_id:1e7c\r\n", &i));
     parse(ERRORS(3), &i);
-    ck_assert_int_eq(i.health.rejected_n, rows[_i].rejected_n);
-    ck_assert_int_eq(i.health.rejected_writes_n, rows[_i].writes_n);
-    parse(ERRORS(0), &i);
-    ck_assert(i.health.rejected_n == 0 && i.health.rejected_writes_n == 0);
+    ck_assert_int_eq(i.health.rejections.n, rows[_i].rejected_n);
+    ck_assert_int_eq(i.health.rejections.writes_n, rows[_i].writes_n);
+    parse(ERRORS(0) "# Commandstats\r\n", &i);
+    ck_assert(i.health.rejections.n == 0 && i.health.rejections.writes_n == 0);
 }
 END_TEST
 
@@ -223,10 +215,10 @@ START_TEST(earlier_failures_of_clients_explain_no_rejection)
         info(_i ? ERRORS(0) FAILED("function|load", 1) : ERRORS(0) FAILED("cluster|setslot", 1));
     parse(ERRORS(0), &i);
     parse(_i ? ERRORS(1) FAILED("function|load", 1) : ERRORS(1) FAILED("cluster|setslot", 1), &i);
-    ck_assert(i.health.rejected_n == 1 && i.health.rejected_writes_n == 1);
+    ck_assert(i.health.rejections.n == 1 && i.health.rejections.writes_n == 1);
     parse(_i ? ERRORS(2) FAILED("function|load", 2) : ERRORS(2) FAILED("cluster|setslot", 2), &i);
-    ck_assert_int_eq(i.health.rejected_n, _i ? 2 : 1);
-    ck_assert_int_eq(i.health.rejected_writes_n, 1);
+    ck_assert_int_eq(i.health.rejections.n, _i ? 2 : 1);
+    ck_assert_int_eq(i.health.rejections.writes_n, 1);
 }
 END_TEST
 
@@ -236,18 +228,16 @@ START_TEST(failures_count_from_zero_after_a_reset_or_a_restart)
     parse(_i ? ERRORS(2) "run_id:1e7c\r\n" FAILED("cluster|setslot", 2)
              : ERRORS(1) FAILED("cluster|setslot", 1),
           &i);
-    ck_assert(i.health.rejected_n == 0 && i.health.rejected_writes_n == 0);
+    ck_assert(i.health.rejections.n == 0 && i.health.rejections.writes_n == 0);
 }
 END_TEST
 
-START_TEST(each_spell_as_a_replica_needs_its_own_count_of_failures)
+/* Guards ask for Commandstats only once their view has the server as a replica. */
+START_TEST(errors_count_unless_a_report_as_a_master_had_them)
 {
-    struct hs_guard_info i = info(ERRORS(0) "role:slave\r\n" FAILED("hset", 1));
-    parse(ERRORS(0) "role:slave\r\n", &i);
-    ck_assert(i.health.has_failures);
-    parse(ERRORS(0) "role:master\r\n", &i);
-    parse(ERRORS(0) "role:slave\r\n", &i);
-    ck_assert(!i.health.has_failures);
+    struct hs_guard_info i = info(_i ? ERRORS(2) "role:slave\r\n" : ERRORS(2) "role:master\r\n");
+    parse(ERRORS(2) "role:slave\r\n" FAILED("hset", 2), &i);
+    ck_assert_int_eq(i.health.rejections.writes_n, _i ? 2 : 0);
 }
 END_TEST
 
@@ -415,7 +405,7 @@ static Suite *suite(void)
     tcase_add_loop_test(t, rejected_commands_count_by_what_they_concern, 0, 5);
     tcase_add_loop_test(t, earlier_failures_of_clients_explain_no_rejection, 0, 2);
     tcase_add_loop_test(t, failures_count_from_zero_after_a_reset_or_a_restart, 0, 2);
-    tcase_add_test(t, each_spell_as_a_replica_needs_its_own_count_of_failures);
+    tcase_add_loop_test(t, errors_count_unless_a_report_as_a_master_had_them, 0, 2);
     tcase_add_test(t, a_reset_of_the_statistics_does_not_hide_that_a_server_evicts);
     tcase_add_test(t, the_clock_expiry_and_failed_rewrites_are_read);
     tcase_add_loop_test(t, acl_rules_may_change_places_only_if_their_meaning_stays, 0, 5);

@@ -110,7 +110,9 @@ START_TEST(a_listing_names_a_master_with_a_running_replica_that_the_view_lacks)
                            &(struct hs_reply){.type = HS_REPLY_BULK, .text = text, .n = (size_t)n});
     const struct hs_guard_listing *l = &p->lanes[c.node].info.listing;
     ck_assert_uint_eq(l->doubts_n, replicas[_i].is_doubted);
-    ck_assert_uint_eq(l->doubts[0].flags, replicas[_i].is_doubted ? HS_GUARD_DOUBT_REPLICAS : 0);
+    unsigned flag =
+        replicas[_i].flags[0] == 's' ? HS_GUARD_DOUBT_REPLICAS : HS_GUARD_DOUBT_NEWCOMER;
+    ck_assert_uint_eq(l->doubts[0].flags, replicas[_i].is_doubted ? flag : 0);
 }
 END_TEST
 

@@ -64,14 +64,15 @@ END_TEST
 
 START_TEST(the_longest_list_of_damage_is_saved_again_whole)
 {
-    static const char *const kinds[] = {"doubted", "evicted", "rejected", "lacks-keys", "newer"};
+    static const char *const kinds[] = {"doubted",  "reported",   "evicted",
+                                        "rejected", "lacks-keys", "newer"};
     static struct hs_guard_damaged d;
     FILE *f = fopen(state_file, "w");
     ck_assert_ptr_nonnull(f);
     fputs("hearsay-guard 1\npause 0 0 \n", f);
     for (int i = 0; i <= HS_GUARD_DAMAGED_MAX; i++)
         fprintf(f, "damage %040d %s 1 %ju %ju %ju 1000000000000000 999999999999999\n", i,
-                kinds[i % 5], (uintmax_t)UINT64_MAX, (uintmax_t)UINT64_MAX - 1,
+                kinds[i % 6], (uintmax_t)UINT64_MAX, (uintmax_t)UINT64_MAX - 1,
                 (uintmax_t)UINT64_MAX - 2);
     ck_assert(fputs("end\n", f) >= 0 && fclose(f) == 0);
     for (int start = 0; start < 2; start++) {
@@ -82,7 +83,7 @@ START_TEST(the_longest_list_of_damage_is_saved_again_whole)
         ck_assert_uint_eq(d.n, HS_GUARD_DAMAGED_MAX);
         for (uint32_t i = 0; i < d.n; i++) {
             const struct hs_guard_link *l = &d.v[i].damage.link;
-            ck_assert_uint_eq(d.v[i].damage.kind, HS_GUARD_DOUBTED + i % 5 % 4);
+            ck_assert_uint_eq(d.v[i].damage.kind, HS_GUARD_DOUBTED + i % 6 % 5);
             ck_assert(d.v[i].damage.is_linked && l->run == UINT64_MAX && l->history == l->run - 1);
             ck_assert(l->master_run == l->run - 2 && l->full_n == l->partial_n + 1);
         }
