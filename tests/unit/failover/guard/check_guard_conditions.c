@@ -265,6 +265,21 @@ START_TEST(a_lease_is_renewed_at_its_grantor_after_another_peer_has_left)
 }
 END_TEST
 
+START_TEST(a_failover_ends_when_its_replica_leaves_the_view)
+{
+    start(_i, 1, 3);
+    struct hs_guard *g = w.guards[0].g;
+    world_kill(&w, 0);
+    while (g->failover.state != FAILOVER_PROMOTING)
+        world_run(&w, 1);
+    w.servers_n = 3;
+    world_look(&w, 0);
+    ck_assert_int_eq(g->failover.state, FAILOVER_IDLE);
+    ck_assert_int_eq(w.lost, 0);
+    end();
+}
+END_TEST
+
 START_TEST(a_rate_limit_above_the_history_is_capped)
 {
     start(_i, 1, 3);
@@ -331,6 +346,7 @@ int main(void)
     tcase_add_loop_test(t, only_a_member_falls_back_to_fail, 0, 2);
     tcase_add_loop_test(t, a_lagging_view_causes_no_second_order_and_no_hold, 0, 2);
     tcase_add_loop_test(t, a_lease_is_renewed_at_its_grantor_after_another_peer_has_left, 0, 2);
+    tcase_add_loop_test(t, a_failover_ends_when_its_replica_leaves_the_view, 0, 2);
     tcase_add_loop_test(t, a_rate_limit_above_the_history_is_capped, 0, 2);
     tcase_add_test(t, guards_of_another_cluster_share_neither_quorum_nor_pause);
     tcase_add_test(t, a_monitored_master_without_slots_is_not_a_guard);

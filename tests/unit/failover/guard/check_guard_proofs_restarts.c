@@ -184,7 +184,9 @@ START_TEST(a_survivor_that_nobody_will_promote_is_named)
     w.servers[3].synced = _i;
     w.servers[1].is_busy = true;
     world_kill(&w, 0);
-    world_run(&w, 5000);
+    world_run(&w, 2000);
+    ck_assert_uint_eq(hs_guard_survivor(w.guards[0].g, 0), HS_NIL); /* the master may restart */
+    world_run(&w, 3000);
     ck_assert_uint_eq(hs_guard_survivor(w.guards[0].g, 0), _i ? HS_NIL : 3);
     ck_assert_int_eq(w.stranded, _i ? 0 : 3);
     world_fini(&w);
