@@ -8,7 +8,7 @@ struct text {
     size_t field_n;
 };
 
-/* Stores a received name. "" clears the field. */
+/* Stores a received name. "" clears the field, and so does a name that does not fit. */
 static void set_text(struct hs_core *c, uint16_t ix, struct text t, const char *text)
 {
     uint8_t *bits = &edit_cold(c, ix)->name_bits;
@@ -16,6 +16,7 @@ static void set_text(struct hs_core *c, uint16_t ix, struct text t, const char *
 
     while (text[n] != '\0' && n < t.field_n - 1)
         n++;
+    n = text[n] == '\0' ? n : 0;
     if ((*bits & t.bit) == 0 && n == 0)
         return; /* avoid touching an unused page */
     if (memcmp(t.field, text, n) == 0 && t.field[n] == '\0')
@@ -91,7 +92,7 @@ static void set_names(struct hs_core *c, uint16_t ix, const struct ext_values *x
     set_text(c, ix, (struct text){NAME_NODE, n->nodename, sizeof(n->nodename)},
              hs_wire_nodename_valid(x->node) ? x->node : "");
     set_text(c, ix, (struct text){NAME_IPV4, n->client_ipv4, sizeof(n->client_ipv4)},
-             strlen(x->ipv4) < sizeof(n->client_ipv4) && hs_wire_ip_valid(x->ipv4) ? x->ipv4 : "");
+             hs_wire_ip_valid(x->ipv4) ? x->ipv4 : "");
     set_text(c, ix, (struct text){NAME_IPV6, n->client_ipv6, sizeof(n->client_ipv6)},
              hs_wire_ip_valid(x->ipv6) ? x->ipv6 : "");
     set_text(c, ix, (struct text){NAME_ZONE, n->zone, sizeof(n->zone)},
