@@ -104,13 +104,14 @@ static void record_counters(struct hs_guard *g, struct node *n)
         return;
     if (old.run != i->run)
         old = (struct counters){.is_replica = old.is_replica || n->report.settings.replica_evicts};
+    int64_t syncs_n = i->health.full_syncs_n + i->health.partial_syncs_n; /* only as a master */
     n->replica.counters =
-        (struct counters){i->run, i->is_replica, r->n, r->writes_n, i->health.evicted_n};
+        (struct counters){i->run, i->is_replica, r->n, r->writes_n, i->health.evicted_n, syncs_n};
     if (!i->is_replica)
         return;
     if (r->writes_n > old.rejected_writes_n)
         guard_record_damage(g, n, HS_GUARD_REJECTED);
-    else if (old.is_replica && i->health.evicted_n > old.evicted_n)
+    else if (old.is_replica && syncs_n <= old.syncs_n && i->health.evicted_n > old.evicted_n)
         guard_record_damage(g, n, HS_GUARD_EVICTED);
     else if (r->n > old.rejected_n)
         guard_record_damage(g, n, HS_GUARD_DOUBTED);

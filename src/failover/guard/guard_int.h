@@ -44,8 +44,8 @@ bool guard_has_other_keys(const struct node *master, const struct node *replica)
 /* ---- repair.c ---- */
 /* Records the damage with the replica's current link. A more serious kind on record stays. */
 void guard_record_damage(struct hs_guard *g, struct node *n, enum hs_guard_damage_kind kind);
-/* Call after each INFO. was_syncing: the node had begun a full sync before this report. */
-void guard_review_repair(struct hs_guard *g, struct node *n, bool was_syncing);
+/* Call after each INFO. has_synced: a replica had begun a full sync, or a master has served one. */
+void guard_review_repair(struct hs_guard *g, struct node *n, bool has_synced);
 /* Gives a new node the damage that was on record before the guard's restart. */
 void guard_restore_damage(struct hs_guard *g, struct node *n);
 hs_ix guard_next_damaged(struct hs_guard *g);

@@ -234,6 +234,9 @@ static enum hs_guard_hold judge_outsiders(const struct promotion *p)
     const struct hs_guard *g = p->g;
     int64_t began_at = p->master->suspect.began_at;
     for (const struct node *n = g->nodes; is_suspect(p->master) && n < g->nodes + g->nodes_n; n++) {
+        bool may_be_spare = n->is.kind == (g->is_monitoring ? HS_GUARD_SPARE : HS_GUARD_OTHER);
+        if (may_be_spare && n->answered_at == NEVER && g->now - n->changed_at < GUARD_SLOW_REPLY_MS)
+            return HS_GUARD_LATE; /* the view has just gained this node */
         if (n->report.is_denied || !(is_spare(n) || guard_is_polled_bystander(g, n)))
             continue;
         if ((is_spare(n) ? n->report.data_at : n->report.info_at) < began_at &&

@@ -85,16 +85,18 @@ static void review_replica(struct hs_guard *g, struct node *n, bool was_syncing)
 }
 
 /* A replica calls itself a master while it loads its snapshot, so the view must agree. */
-void guard_review_repair(struct hs_guard *g, struct node *n, bool was_syncing)
+void guard_review_repair(struct hs_guard *g, struct node *n, bool has_synced)
 {
     const struct hs_guard_info *i = &n->report.info;
     if (i->is_replica) {
-        review_replica(g, n, was_syncing);
+        review_replica(g, n, has_synced);
         return;
     }
+    if (has_synced) /* its copy is the shard's data now */
+        forget(g, n);
     if (n->is.kind != HS_GUARD_MASTER || n->report.data_at != g->now)
         return;
-    forget(g, n); /* its copy is the shard's data now */
+    n->replica.gap = (struct gap){0};
     for (hs_ix ix = n->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next) {
         struct node *r = &g->nodes[ix];
         if (r->replica.damage.kind != HS_GUARD_INTACT && r->contact == CONTACT_UP &&

@@ -202,7 +202,9 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
         guard_record_listing(g, n, &info->listing);
     r->is_unfit = r->info.is_loading;
     record_downs(g, r, info->downs);
-    guard_review_repair(g, n, n->replica.was_syncing && !is_new_process);
+    bool has_served = r->info.health.full_syncs_n > old.health.full_syncs_n;
+    guard_review_repair(g, n,
+                        info->is_replica ? n->replica.was_syncing && !is_new_process : has_served);
     record_link(g, n, &old);
     if (has_data)
         guard_record_count(g, n);

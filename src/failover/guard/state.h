@@ -102,7 +102,7 @@ struct gap {
 struct counters {
     uint64_t run;
     bool is_replica;
-    int64_t rejected_n, rejected_writes_n, evicted_n;
+    int64_t rejected_n, rejected_writes_n, evicted_n, syncs_n;
 };
 
 /* What a node last reported about itself. */

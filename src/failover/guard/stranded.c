@@ -5,11 +5,7 @@
  */
 #include "guard_int.h"
 
-enum {
-    LOOK_MS = 1000,
-    DEFAULT_VALIDITY_FACTOR = 10,
-    DEFAULT_PING_PERIOD_S = 10,
-};
+enum { LOOK_MS = 1000, DEFAULT_VALIDITY_FACTOR = 10, DEFAULT_PING_PERIOD_S = 10 };
 
 static int64_t validity_factor(const struct hs_guard_settings *s)
 {

@@ -36,6 +36,23 @@ START_TEST(a_master_without_slots_is_read_after_the_crash)
 }
 END_TEST
 
+/* The guards have had no time to connect to the newcomer. */
+START_TEST(a_server_that_has_just_entered_the_view_is_awaited)
+{
+    world_init(&w, 1, 3, 1, 3);
+    w.monitors = _i;
+    w.delay_max = 2;
+    world_run(&w, 5500);
+    w.servers[w.servers_n++] = (struct server){.up = true, .master = -1, .paused = w.now + 1000};
+    for (int i = 0; i < 3; i++)
+        world_look(&w, i);
+    world_kill(&w, 0);
+    world_run(&w, 250);
+    ck_assert_int_eq(w.orders, 0);
+    expect(HS_GUARD_FREE);
+}
+END_TEST
+
 /* The newcomer has left the stream beyond replica 3 (0), or long before (1). */
 START_TEST(a_server_that_was_reset_shows_how_far_it_had_followed)
 {
@@ -246,6 +263,7 @@ int main(void)
     Suite *s = suite_create("guard newcomers");
     TCase *t = tcase_create("newcomers");
     tcase_add_loop_test(t, a_master_without_slots_is_read_after_the_crash, 0, 2);
+    tcase_add_loop_test(t, a_server_that_has_just_entered_the_view_is_awaited, 0, 2);
     tcase_add_loop_test(t, a_server_that_was_reset_shows_how_far_it_had_followed, 0, 2);
     tcase_add_test(t, a_rescue_promotes_a_better_copy_that_synced_between_two_polls);
     tcase_add_loop_test(t, a_master_without_slots_that_has_not_joined_holds_nothing_up, 0, 2);

@@ -91,7 +91,7 @@ START_TEST(a_full_sync_that_guards_watch_repairs_when_it_is_complete)
 }
 END_TEST
 
-START_TEST(the_copy_of_a_promoted_replica_is_the_data)
+START_TEST(the_copy_of_a_promoted_replica_is_the_data_once_it_has_served_a_full_sync)
 {
     struct hs_guard_damaged d;
     damage(REJECTS_WRITE);
@@ -99,6 +99,11 @@ START_TEST(the_copy_of_a_promoted_replica_is_the_data)
     world_run(&w, 10000);
     ck_assert_uint_eq(hs_guard_memory_version(w.guards[0].g), version); /* nothing to save */
     world_fail_over(&w, 3, 50);
+    w.servers[3].health.partial_syncs_n++;
+    world_run(&w, 5000);
+    hs_guard_damaged(w.guards[0].g, &d);
+    ck_assert_uint_eq(d.n, 1);
+    w.servers[3].health.full_syncs_n++;
     world_run(&w, 5000);
     hs_guard_damaged(w.guards[0].g, &d);
     ck_assert_uint_eq(d.n, 0);
@@ -114,6 +119,29 @@ START_TEST(the_evictions_of_a_former_master_are_no_damage)
     world_run(&w, 10000);
     ck_assert_int_eq(hs_guard_divergence(w.guards[0].g, 0).damage, HS_GUARD_INTACT);
     world_fini(&w);
+}
+END_TEST
+
+START_TEST(damage_outlasts_a_failover_and_a_failback_with_partial_syncs)
+{
+    damage(REJECTS_WRITE);
+    for (int promoted = 3; promoted >= 0; promoted -= 3) {
+        world_fail_over(&w, promoted, 50);
+        w.servers[promoted].health.partial_syncs_n++;
+        world_run(&w, 70000);
+    }
+    expect(HS_GUARD_DIVERGED);
+}
+END_TEST
+
+/* The replica was a master between two polls, and served a sync then. */
+START_TEST(the_evictions_of_an_unseen_master_are_no_damage)
+{
+    start(1);
+    w.servers[3].health.evicted_n = 5;
+    w.servers[3].health.partial_syncs_n = 1;
+    world_run(&w, 5000);
+    expect(HS_GUARD_FREE);
 }
 END_TEST
 
@@ -217,8 +245,10 @@ int main(void)
     tcase_add_loop_test(t, damage_ends_only_with_a_full_sync, 0, CAUSES * 3 * EVENTS);
     tcase_add_test(t, an_earlier_partial_sync_does_not_hide_the_repair);
     tcase_add_test(t, a_full_sync_that_guards_watch_repairs_when_it_is_complete);
-    tcase_add_test(t, the_copy_of_a_promoted_replica_is_the_data);
+    tcase_add_test(t, the_copy_of_a_promoted_replica_is_the_data_once_it_has_served_a_full_sync);
     tcase_add_test(t, the_evictions_of_a_former_master_are_no_damage);
+    tcase_add_test(t, damage_outlasts_a_failover_and_a_failback_with_partial_syncs);
+    tcase_add_test(t, the_evictions_of_an_unseen_master_are_no_damage);
     tcase_add_test(t, evictions_just_after_a_restart_are_damage);
     tcase_add_loop_test(t, evictions_before_the_guards_started_count_if_replicas_may_evict, 0, 2);
     tcase_add_loop_test(t, a_proof_outlasts_the_replacement_of_every_guard, 0, 2);
