@@ -83,7 +83,7 @@ static bool has_missed_open_slot(const struct promotion *p)
 }
 
 /* Moved keys are at a master that imports their slot or owns it. This function shows that the
- * replica knows every owner. A member guard reads no listing of a master without slots. */
+ * replica knows every owner. A member guard may be unable to read a master without slots. */
 static bool knows_all_owners(const struct promotion *p)
 {
     const struct suspect *s = &p->master->suspect;

@@ -62,8 +62,7 @@ bool guard_is_polled_bystander(const struct hs_guard *g, const struct node *n)
            (n->is.master == HS_NIL || !is_suspect(&g->nodes[n->is.master]));
 }
 
-/* A large cluster takes several steps per round. A member guard does not trust a node without
- * slots, and so does not read its listing. */
+/* A large cluster takes several steps per round. */
 void guard_ping_voters(struct hs_guard *g)
 {
     if (g->suspects_n == 0)
@@ -78,8 +77,7 @@ void guard_ping_voters(struct hs_guard *g)
         bool is_voter = n->is.kind == HS_GUARD_MASTER && is_running(n);
         bool is_small = g->members_n <= LISTED_MEMBERS_MAX;
         if ((is_spare(n) && !n->report.is_denied) || (is_voter && is_small))
-            guard_act(g, HS_GUARD_ACT_DATA, ix)->with_listing =
-                is_small && n->is.kind != HS_GUARD_OTHER;
+            guard_act(g, HS_GUARD_ACT_DATA, ix)->with_listing = is_small;
         else if (is_voter)
             guard_act(g, HS_GUARD_ACT_PING, ix);
         else if (guard_is_polled_bystander(g, n))

@@ -129,7 +129,8 @@ void guard_io_listing_reply(struct hs_guard_io *p, struct conn *c, const struct 
     struct hs_nodes_line self;
     if (hs_reply_is_denial(r)) {
         guard_io_permission_refused(p, &l->listing);
-        p->trust.is_listing_refused |= !l->wrong_user && !hs_reply_starts(r, "NOAUTH");
+        if (l->kind != HS_GUARD_OTHER) /* any host can join the bus without slots */
+            p->trust.is_listing_refused |= !l->wrong_user && !hs_reply_starts(r, "NOAUTH");
         l->is_mistaken = false;
         l->status.dead_end.slots_n = 0;
     }

@@ -116,6 +116,19 @@ START_TEST(a_listing_names_a_master_with_a_running_replica_that_the_view_lacks)
 }
 END_TEST
 
+/* A refusal lets a member guard trust masters on first use, so a stranger must not cause one. */
+START_TEST(a_refused_listing_counts_only_from_a_shard_member)
+{
+    static const char denial[] = "NOPERM this user has no permissions";
+    look();
+    struct conn c = {.node = hs_guard_find(p->guard, &topo->nodes[SOURCE].id)};
+    p->lanes[c.node].kind = _i ? HS_GUARD_MASTER : HS_GUARD_OTHER;
+    guard_io_listing_reply(
+        p, &c, &(struct hs_reply){.type = HS_REPLY_ERROR, .text = denial, .n = strlen(denial)});
+    ck_assert_int_eq(p->trust.is_listing_refused, _i);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("guard_io_redirects");
@@ -127,6 +140,7 @@ int main(void)
     tcase_add_loop_test(t, listings_agree_only_if_every_slot_has_the_same_owner, 0, 4);
     tcase_add_loop_test(t, a_listing_names_a_master_with_a_running_replica_that_the_view_lacks, 0,
                         7);
+    tcase_add_loop_test(t, a_refused_listing_counts_only_from_a_shard_member, 0, 2);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
