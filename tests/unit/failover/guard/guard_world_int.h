@@ -59,6 +59,8 @@ void world_copy(struct world *w, int master, uint64_t run);
 void world_elected(struct world *w, int replica);
 void world_child_exits(struct world *w, int server);
 void world_missed(struct world *w, int master, uint64_t run);
+
+/* guard_world_replies.c */
 void world_arrives(struct world *w, struct occurrence *o);
 
 /* guard_world_guards.c */

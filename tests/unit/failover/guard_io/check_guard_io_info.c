@@ -1,4 +1,4 @@
-/* check_guard_io_info.c - the text of INFO, and of the messages between guards. */
+/* check_guard_io_info.c - the text of INFO and ACL LIST. */
 #include "guard_io_int.h"
 #include "hs_test.h"
 
@@ -300,91 +300,6 @@ START_TEST(acl_rules_may_change_places_only_if_their_meaning_stays)
 }
 END_TEST
 
-/* ---- between guards ---- */
-
-static struct hs_node_id id(char c)
-{
-    struct hs_node_id v;
-    memset(v.hex, c, sizeof(v.hex));
-    return v;
-}
-
-START_TEST(a_question_is_understood_as_it_was_meant)
-{
-    struct hs_guard_question to, from = {
-                                     .verb = HS_GUARD_GRANT,
-                                     .asker = id('a'),
-                                     .master = id('b'),
-                                     .pause = {.number = 7, .left_ms = 1500, .reason = "new disks"},
-                                 };
-    static const char *const words[QUESTION_ARGS] = {"grant",
-                                                     "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa",
-                                                     "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb",
-                                                     "-",
-                                                     "7",
-                                                     "1500",
-                                                     "new disks"};
-    char lines[2][HS_CHANNEL_TEXT_LEN];
-    struct hs_arg args[QUESTION_ARGS], again[QUESTION_ARGS];
-    ck_assert(guard_io_split(lines[0], guard_io_put_question(lines[0], &from), args));
-    ck_assert(guard_io_get_question(args, QUESTION_ARGS, &to));
-    ck_assert(guard_io_split(lines[1], guard_io_put_question(lines[1], &to), again));
-    for (size_t i = 0; i < QUESTION_ARGS; i++) {
-        ck_assert_uint_eq(args[i].n, strlen(words[i]));
-        ck_assert_mem_eq(args[i].p, words[i], args[i].n);
-        ck_assert_uint_eq(again[i].n, args[i].n);
-        ck_assert_mem_eq(again[i].p, words[i], again[i].n);
-    }
-    ck_assert(!guard_io_get_question(args, QUESTION_ARGS - 1, &to));
-    args[1].n--;
-    ck_assert(!guard_io_get_question(args, QUESTION_ARGS, &to));
-}
-END_TEST
-
-START_TEST(an_answer_is_understood_as_it_was_meant)
-{
-    char text[HS_CHANNEL_TEXT_LEN], again[HS_CHANNEL_TEXT_LEN];
-    struct hs_guard_answer to, from = {
-                                   .word = HS_GUARD_WORD_ALIVE,
-                                   .id = id('c'),
-                                   .acts = true,
-                                   .guards = 5,
-                                   .pause = {.number = 3, .left_ms = 9, .reason = "a b  c"},
-                                   .zone = "eu-1a",
-                               };
-    guard_io_put_answer(text, &from);
-    ck_assert_str_eq(text,
-                     "alive cccccccccccccccccccccccccccccccccccccccc acts 5 3 9 a b  c\neu-1a");
-    ck_assert(guard_io_get_answer(text, strlen(text), &to));
-    guard_io_put_answer(again, &to);
-    ck_assert_str_eq(again, text);
-    for (size_t n = 0; n < 50; n++)
-        ck_assert(!guard_io_get_answer(text, n, &to));
-    from.is_hindered = true;
-    guard_io_put_answer(text, &from);
-    ck_assert_str_eq(strchr(text, '\n'), "\neu-1a hindered");
-    ck_assert(!to.is_hindered && guard_io_get_answer(text, strlen(text), &to) && to.is_hindered);
-    ck_assert_str_eq(to.zone, "eu-1a");
-    *strchr(text, '\n') = '\0'; /* of a guard that does not tell its zone */
-    ck_assert(guard_io_get_answer(text, strlen(text), &to));
-    ck_assert_str_eq(to.zone, "");
-    ck_assert_str_eq(to.pause.reason, "a b  c");
-}
-END_TEST
-
-/* Release 1.2.1 compares all that follows the zone with " hindered". */
-START_TEST(a_guard_names_its_grace_unless_it_is_hindered)
-{
-    char text[HS_CHANNEL_TEXT_LEN];
-    struct hs_guard_answer sent = {.restart_grace_ms = 3000, .is_hindered = _i, .zone = "a"}, got;
-    memset(sent.id.hex, 'a', HS_ID_LEN);
-    guard_io_put_answer(text, &sent);
-    ck_assert_str_eq(strchr(text, '\n'), _i ? "\na hindered" : "\na grace=3000");
-    ck_assert(guard_io_get_answer(text, strlen(text), &got));
-    ck_assert_uint_eq(got.restart_grace_ms, _i ? 0 : 3000);
-}
-END_TEST
-
 static Suite *suite(void)
 {
     Suite *s = suite_create("probe info");
@@ -399,8 +314,6 @@ static Suite *suite(void)
     tcase_add_test(t, a_process_that_began_with_nothing_is_told_from_others);
     tcase_add_test(t, versions_that_begin_an_election_anew_are_known);
     tcase_add_test(t, a_hearsayd_is_known_by_its_name);
-    tcase_add_test(t, a_question_is_understood_as_it_was_meant);
-    tcase_add_test(t, an_answer_is_understood_as_it_was_meant);
     tcase_add_test(t, versions_limits_and_acknowledgements_are_read);
     tcase_add_loop_test(t, rejected_commands_count_by_what_they_concern, 0, 5);
     tcase_add_loop_test(t, earlier_failures_of_clients_explain_no_rejection, 0, 2);
@@ -409,7 +322,6 @@ static Suite *suite(void)
     tcase_add_test(t, a_reset_of_the_statistics_does_not_hide_that_a_server_evicts);
     tcase_add_test(t, the_clock_expiry_and_failed_rewrites_are_read);
     tcase_add_loop_test(t, acl_rules_may_change_places_only_if_their_meaning_stays, 0, 5);
-    tcase_add_loop_test(t, a_guard_names_its_grace_unless_it_is_hindered, 0, 2);
     suite_add_tcase(s, t);
     return s;
 }
