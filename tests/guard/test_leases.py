@@ -43,7 +43,7 @@ class Channel:
 class Leases(Claims):
     @few
     def test_a_report_counts_only_if_it_is_signed_and_new(self) -> None:
-        cluster = Guarded(self, timeout_ms=CALM_MS,
+        cluster = Guarded(self, timeout_ms=CALM_MS, mode="monitor",
                           guard_conf={"requirepass": KEY}).start()
         guard, master = cluster.guards[0], cluster.masters[0]
         text, channel = report(master.id), Channel(guard)
