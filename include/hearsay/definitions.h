@@ -38,6 +38,8 @@ const char *hs_fields_next(struct hs_fields *f, const char *prefix);
 const char *hs_fields_get(struct hs_fields f, const char *prefix, const char *otherwise);
 /* `otherwise` if the field is missing, and -1 if it is no number from 0 to INT32_MAX. */
 int64_t hs_fields_number(struct hs_fields f, const char *prefix, int64_t otherwise);
+/* The same for a duration of up to 10^13 ms, which is more than a client of Consul can express. */
+int64_t hs_fields_ms(struct hs_fields f, const char *prefix, int64_t otherwise);
 size_t hs_fields_count(struct hs_fields f, const char *prefix);
 /* Takes the fields from the next one with `prefix` up to the one after it with `prefix`. */
 bool hs_fields_shift(struct hs_fields *f, const char *prefix, struct hs_fields *section);
@@ -89,6 +91,8 @@ const char *hs_definition_read(struct hs_fields f, struct hs_definition *d);
 const char *hs_definitions_check(struct hs_fields f);
 /* The same, and fails if a field did not fit. */
 const char *hs_definitions_check_buffer(const struct hs_field_buffer *b);
+/* Whether that error is about a limit which all instances of a member share. */
+bool hs_definitions_is_full(const char *why);
 /* The part of that check which covers how one check is run. */
 const char *hs_check_fields_check(struct hs_fields f);
 /* Copies checked fields. NULL: no memory. */
@@ -105,8 +109,8 @@ enum { HS_PLAIN_FIELDS_SIZE = 4 * HS_SERVICE_NAME_SIZE + 64 };
 struct hs_fields hs_definition_of_plain(const char *list, uint32_t index,
                                         char buf[HS_PLAIN_FIELDS_SIZE]);
 
-/* The one result of an instance: maintenance, or else its worst check. `results` has an element for
- * each check of the member. */
+/* The one result of an instance: maintenance, or else its worst check. A damped check is the
+ * mildest failure. `results` has an element for each check of the member. */
 uint16_t hs_definition_result(const struct hs_definition *d, const uint16_t *results);
 
 /* ---- a member's definitions with their results ---- */

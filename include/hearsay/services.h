@@ -40,6 +40,9 @@ enum {
     HS_CHECK_WARNED = 13,
     HS_CHECK_FAILED = 14,
     HS_CHECK_MAINTENANCE = 15, /* of an instance, never of a single check */
+    HS_CHECK_WORSENS = 16,
+    HS_CHECK_NOT_SERVING = 17,
+    HS_CHECK_NOT_GRPC = 18,
     HS_CHECK_STATUS_MIN = 100, /* a result in this range is an HTTP status other than 2xx */
     HS_CHECK_STATUS_MAX = 999,
 };
@@ -47,7 +50,14 @@ enum {
 /* A failure that Consul's clients see as a warning. 429 is the HTTP status Too Many Requests. */
 static inline bool hs_services_is_warning(uint16_t result)
 {
-    return result == HS_CHECK_WARNED || result == 429;
+    return result == HS_CHECK_WARNED || result == HS_CHECK_WORSENS || result == 429;
+}
+
+/* The latest probe has succeeded, but flap damping withholds the recovery. An instance has this
+ * result if each of its checks passes or is damped. */
+static inline bool hs_services_is_damped(uint16_t result)
+{
+    return result == HS_CHECK_FLAPS;
 }
 
 struct hs_service {

@@ -57,9 +57,13 @@ void hs_checks_stop(struct hs_checks *k)
     hs_wake_force(&k->wake);
 }
 
-static void log_change(const struct check *c)
+/* A flapping check is logged once, until it passes again. */
+static void log_change(struct check *c)
 {
     char buf[HS_CHECK_ERROR_SIZE];
+    if (c->is_flapping && c->damping.announced != HS_CHECK_PASSED)
+        return;
+    c->is_flapping = hs_services_is_damped(c->damping.announced);
     if (c->damping.announced == HS_CHECK_PASSED)
         hs_log(HS_LOG_NOTICE, "The service %s on port %u is passing.", c->instance->name,
                c->instance->port);
@@ -88,7 +92,7 @@ static struct check *take_over(struct hs_checks *k, const char *id, uint16_t por
 static void redefine(struct hs_checks *k, struct check *c, const struct hs_definition *instance,
                      struct hs_fields f, int64_t default_interval_ms)
 {
-    int64_t interval_ms = hs_fields_number(f, "interval=", default_interval_ms);
+    int64_t interval_ms = hs_fields_ms(f, "interval=", default_interval_ms);
     uint16_t result = (uint16_t)hs_fields_number(f, "result=", HS_CHECK_PENDING);
     bool is_new = c->instance == NULL;
     if (is_new || c->interval_ms != interval_ms || c->fields.end - c->fields.p != f.end - f.p ||
@@ -101,13 +105,19 @@ static void redefine(struct hs_checks *k, struct check *c, const struct hs_defin
     c->fields = f;
     c->id = hs_fields_get(f, "check=", "");
     c->interval_ms = interval_ms;
-    c->ttl_ms = hs_fields_number(f, "ttl=", 0);
-    c->deregister_ms = hs_fields_number(f, "deregister-after=", 0);
+    c->ttl_ms = hs_fields_ms(f, "ttl=", 0);
+    c->deregister_ms = hs_fields_ms(f, "deregister-after=", 0);
+    c->thresholds = (struct thresholds){(uint32_t)hs_fields_number(f, "fall=", 0),
+                                        (uint32_t)hs_fields_number(f, "rise=", 0),
+                                        (uint32_t)hs_fields_number(f, "warn-after=", 0)};
     if (!is_new && (c->ttl_ms == 0 || c->damping.announced == result))
         return;
     c->damping = (struct damping){.announced = result};
+    c->is_flapping = false;
     if (!is_new)
         log_change(c);
+    if (c->ttl_ms != 0)
+        c->next_at = 0; /* so that the next pass notes the result */
 }
 
 /* Allocates a spare for each check first, so that a failure changes nothing. */
@@ -189,51 +199,72 @@ static bool read_address(const struct hs_checks *k, char ip[HS_IP_LEN])
     return is_known;
 }
 
-static void advance(struct hs_checks *k, struct check *c, bool is_ready, int64_t now)
+/* The time at which the instance is due for removal, or INT64_MAX. */
+static int64_t deadline_of(const struct check *c)
 {
-    const struct hs_definition *d = c->instance;
-    char ip[HS_IP_LEN];
-    uint16_t result = CHECK_RUNS;
-    if (c->probe.state != PROBE_IDLE) {
-        result = probe_continue(&c->probe, is_ready);
-        result = result == CHECK_RUNS && now >= c->timeout_at ? HS_CHECK_TIMED_OUT : result;
-    } else if (now >= c->next_at && c->ttl_ms != 0) {
-        c->next_at = registry_expire(k, c->id, c->ttl_ms, now);
-    } else if (now >= c->next_at && read_address(k, ip)) {
-        c->next_at = now + c->interval_ms;
-        c->timeout_at = now + hs_fields_number(c->fields, "timeout=", TIMEOUT_MS);
-        result = probe_start(&c->probe, &k->transfers, c->fields,
-                             d->address[0] != '\0' ? d->address : ip, d->port);
-    } else if (now >= c->next_at) {
-        c->next_at = now + ADDRESS_RETRY_MS;
-    }
-    if (result == CHECK_RUNS)
-        return;
+    return c->failing_at != 0 && c->deregister_ms != 0 ? c->failing_at + c->deregister_ms
+                                                       : INT64_MAX;
+}
+
+/* `seen_at` is the latest time at which `result` is known to be true. The mere passing of time
+ * removes no instance. */
+static void note_result(struct hs_checks *k, struct check *c, uint16_t result, int64_t seen_at,
+                        int64_t now)
+{
+    bool fails = damping_is_critical(result) && damping_is_critical(c->damping.announced);
+    c->failing_at = !fails ? 0 : c->failing_at != 0 ? c->failing_at : now;
+    if (seen_at >= deadline_of(c) && registry_reap(k, c->instance->id, c->id, &c->failing_at))
+        hs_log(HS_LOG_WARNING, "Deregistered the instance %s: its check %s has failed for %u s.",
+               c->instance->id, c->id, (unsigned)(c->deregister_ms / 1000));
+}
+
+static void end_probe(struct hs_checks *k, struct check *c, uint16_t result, int64_t now)
+{
     probe_close(&c->probe, &k->transfers);
     if (result == HS_CHECK_NO_RESOURCES && !c->is_starved)
         hs_log(HS_LOG_WARNING,
                "Cannot check the service %s: this node lacks file descriptors or memory. A passing "
                "instance stays in rotation. Raise 'ulimit -n'.",
-               d->name);
+               c->instance->name);
     c->is_starved = result == HS_CHECK_NO_RESOURCES;
-    if (damping_step(&c->damping, result)) {
+    if (damping_step(&c->damping, c->thresholds, result)) {
         log_change(c);
         k->must_announce = true;
     }
+    note_result(k, c, result, c->started_at, now);
+    c->next_at = hs_min(c->next_at, deadline_of(c));
 }
 
-/* Removes an instance whose check has failed for too long, if its registration asks for that. */
-static void reap(struct hs_checks *k, struct check *c, int64_t now)
+static uint16_t start_probe(struct hs_checks *k, struct check *c, int64_t now)
 {
-    uint16_t result = c->damping.announced;
-    bool fails = result != HS_CHECK_PASSED && !hs_services_is_warning(result) &&
-                 result != HS_CHECK_FLAPS && result != HS_CHECK_NO_RESOURCES;
-    c->failing_at = !fails || c->deregister_ms == 0 ? 0 : c->failing_at != 0 ? c->failing_at : now;
-    if (c->failing_at == 0 || now < c->failing_at + c->deregister_ms)
-        return;
-    if (registry_reap(k, c->instance->id, c->id, &c->failing_at))
-        hs_log(HS_LOG_WARNING, "Deregistered the instance %s: its check %s has failed for %u s.",
-               c->instance->id, c->id, (unsigned)(c->deregister_ms / 1000));
+    const struct hs_definition *d = c->instance;
+    char ip[HS_IP_LEN] = "";
+    if (d->address[0] == '\0' && probe_needs_host(c->fields) && !read_address(k, ip)) {
+        c->next_at = now + ADDRESS_RETRY_MS;
+        return CHECK_RUNS;
+    }
+    c->started_at = now;
+    c->next_at = now + c->interval_ms;
+    c->timeout_at = now + hs_fields_ms(c->fields, "timeout=", TIMEOUT_MS);
+    return probe_start(&c->probe, &k->transfers, c->fields, d->address[0] != '\0' ? d->address : ip,
+                       d->port);
+}
+
+static void advance(struct hs_checks *k, struct check *c, bool is_ready, int64_t now)
+{
+    uint16_t result = CHECK_RUNS;
+    if (c->ttl_ms != 0) {
+        if (now >= c->next_at)
+            c->next_at = registry_expire(k, c->id, c->ttl_ms, now);
+        note_result(k, c, c->damping.announced, now, now);
+    } else if (c->probe.state != PROBE_IDLE) {
+        result = probe_continue(&c->probe, is_ready);
+        result = result == CHECK_RUNS && now >= c->timeout_at ? HS_CHECK_TIMED_OUT : result;
+    } else if (now >= c->next_at) {
+        result = start_probe(k, c, now);
+    }
+    if (result != CHECK_RUNS)
+        end_probe(k, c, result, now);
 }
 
 static void announce(struct hs_checks *k)
@@ -278,8 +309,8 @@ static void wait_for_work(struct hs_checks *k, struct pollfd *fds, int64_t ms)
         bool is_connecting = c->probe.state == PROBE_CONNECTING;
         fds[i] = (struct pollfd){.fd = is_connecting ? c->probe.fd : -1, .events = POLLOUT};
         ms = hs_min(ms, (c->probe.state == PROBE_IDLE ? c->next_at : c->timeout_at) - now);
-        if (c->failing_at != 0)
-            ms = hs_min(ms, c->failing_at + c->deregister_ms - now);
+        if (c->ttl_ms != 0)
+            ms = hs_min(ms, deadline_of(c) - now);
     }
     fds[k->n] = (struct pollfd){.fd = k->wake.fd, .events = POLLIN};
     transfers_poll(&k->transfers, fds, k->n + 1, (int)hs_max(ms, 0));
@@ -297,10 +328,8 @@ void hs_checks_run(struct hs_checks *k)
         registry_file_advance(k, hs_clock().mono.ms);
         wait_for_work(k, fds, k->must_announce || !is_shown(k) ? OWNER_RETRY_MS : ms);
         int64_t now = hs_clock().mono.ms;
-        for (uint32_t i = 0; i < k->n; i++) {
+        for (uint32_t i = 0; i < k->n; i++)
             advance(k, k->v[i], fds[i].revents != 0, now);
-            reap(k, k->v[i], now);
-        }
     }
     registry_file_fini(k);
 }

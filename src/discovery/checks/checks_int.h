@@ -10,15 +10,22 @@
 
 /* ---- damping.c: pure ---- */
 
-struct damping {
-    uint16_t announced; /* HS_CHECK_PASSED, or why the service fails */
-    uint32_t age;       /* checks since `announced` last changed */
-    uint32_t streak;    /* consecutive checks that contradict passing or failing */
-    uint32_t flaps;     /* failures without a stable period between them */
+/* Probes in a row, or 0 for the default. A check with `fall` or `rise` is never damped. */
+struct thresholds {
+    uint32_t fall, rise, warn;
 };
 
-/* Applies the result of one check. Returns whether `announced` has changed. */
-bool damping_step(struct damping *d, uint16_t result);
+struct damping {
+    uint16_t announced;           /* HS_CHECK_PASSED, or why the service fails */
+    uint32_t age;                 /* probes since `announced` last changed */
+    uint32_t successes, failures; /* the latest probes in a row; one of the two is 0 */
+    uint32_t flaps;               /* failures without a stable period between them */
+};
+
+/* Applies the result of one probe. Returns whether `announced` has changed. */
+bool damping_step(struct damping *d, struct thresholds t, uint16_t result);
+/* Whether a result is a failure of the service: not a warning, and not a lack of evidence. */
+bool damping_is_critical(uint16_t result);
 
 /* ---- probe.c and transfer.c: one run of a check ---- */
 
@@ -46,6 +53,8 @@ struct probe {
 /* Both return the result, or CHECK_RUNS. `host` and `port` are those of the instance. */
 uint16_t probe_start(struct probe *p, struct transfers *all, struct hs_fields check,
                      const char *host, uint16_t port);
+/* Whether the check goes to the instance's host, and names no host itself. */
+bool probe_needs_host(struct hs_fields check);
 uint16_t probe_continue(struct probe *p, bool is_ready);
 void probe_close(struct probe *p, struct transfers *all);
 
@@ -117,10 +126,13 @@ struct check {
     struct hs_fields fields;
     const char *id;
     int64_t interval_ms, ttl_ms, deregister_ms; /* the last two are 0 for none */
+    struct thresholds thresholds;
     struct damping damping;
     struct probe probe;
     bool is_starved;                         /* the last run lacked descriptors or memory */
-    int64_t next_at, timeout_at, failing_at; /* mono ms; failing_at is 0 unless the check fails */
+    bool is_flapping;                        /* the log has said so since the check last passed */
+    int64_t started_at, next_at, timeout_at; /* mono ms */
+    int64_t failing_at; /* mono ms since which the check is critical and no probe succeeded, or 0 */
 };
 
 struct hs_checks {

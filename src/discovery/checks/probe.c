@@ -28,6 +28,12 @@ static void set_target(struct probe *p, const char *url)
     snprintf(p->target, sizeof(p->target), "%.*s", (int)(end - host), host);
 }
 
+bool probe_needs_host(struct hs_fields check)
+{
+    return hs_fields_get(check, "http=", "")[0] == '/' ||
+           hs_fields_get(check, "tcp=", "none")[0] == '\0';
+}
+
 uint16_t probe_start(struct probe *p, struct transfers *all, struct hs_fields check,
                      const char *host, uint16_t port)
 {

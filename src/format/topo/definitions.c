@@ -8,6 +8,7 @@
 #include <string.h>
 
 #define ALNUM "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+#define NODE_LIMIT "a node is limited to "
 
 enum { HOST_MAX = 253, META_KEY_MAX = 128 }; /* as in DNS; as in Consul */
 
@@ -66,7 +67,18 @@ const char *hs_definition_read(struct hs_fields f, struct hs_definition *d)
     return NULL;
 }
 
-/* Adds the bytes of the instance's tags and metadata to *member_n. */
+/* KEY=PORT ADDRESS */
+static bool is_tagged_address(const char *text)
+{
+    const char *port = strchr(text, '=');
+    if (port == NULL || port++ == text)
+        return false;
+    size_t n = strcspn(port, " ");
+    return port[n] == ' ' &&
+           (strncmp(port, "0 ", 2) == 0 || hs_port_parse(port, n, &(uint16_t){0}));
+}
+
+/* Adds the bytes of the instance's tags, metadata and tagged addresses to *member_n. */
 static const char *check_labels(struct hs_fields instance, size_t *member_n)
 {
     size_t n = 0;
@@ -79,19 +91,24 @@ static const char *check_labels(struct hs_fields instance, size_t *member_n)
         if (key_n == 0 || key_n > META_KEY_MAX || meta[key_n] != '=')
             return "a Meta key must have 1 to 128 letters, digits, hyphens or underscores";
     }
+    f = instance;
+    for (const char *tagged; (tagged = hs_fields_next(&f, "tagged.")) != NULL; n += strlen(tagged))
+        if (!is_tagged_address(tagged))
+            return "each of the TaggedAddresses needs a name, and a Port from 0 to 65535";
     *member_n += n;
     if (n > HS_INSTANCE_LABELS_MAX)
         return "an instance is limited to 4 KiB (4096 bytes) of Tags and Meta";
     if (*member_n > HS_MEMBER_LABELS_MAX)
-        return "a node is limited to 32 KiB (32768 bytes) of Tags and Meta";
+        return NODE_LIMIT "32 KiB (32768 bytes) of Tags and Meta";
     return NULL;
 }
 
 static bool is_public(const char *field)
 {
-    static const char *const prefixes[] = {
-        "service=", "id=",          "port=",  "address=",    "tag=",        "meta.",
-        "weight-",  "maintenance=", "check=", "check-name=", "check-notes="};
+    static const char *const prefixes[] = {"service=",     "id=",    "port=",       "address=",
+                                           "tag=",         "meta.",  "tagged.",     "weight-",
+                                           "maintenance=", "check=", "check-name=", "check-notes=",
+                                           "member-check="};
     for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++)
         if (strncmp(field, prefixes[i], strlen(prefixes[i])) == 0)
             return true;
@@ -108,8 +125,7 @@ static const char *check_fields(struct hs_fields f)
             return "every value must be UTF-8";
         public_n += is_public(field) ? strlen(field) + 1 : 0;
     }
-    return public_n > HS_DEFINITIONS_PUBLIC_MAX ? "a node is limited to 60 KiB of definitions"
-                                                : NULL;
+    return public_n > HS_DEFINITIONS_PUBLIC_MAX ? NODE_LIMIT "60 KiB of definitions" : NULL;
 }
 
 /* Adds an ID to the n IDs in the array, unless it is there already. */
@@ -128,7 +144,7 @@ static const char *check_checks(struct hs_fields f)
     size_t n = 0;
     for (const char *id; (id = hs_fields_next(&f, "check=")) != NULL;) {
         if (n == HS_CHECKS_MAX)
-            return "a node is limited to 128 Checks";
+            return NODE_LIMIT "128 Checks";
         if (!is_id(id, HS_CHECK_ID_SIZE))
             return "a CheckID must have 1 to 271 bytes of printable text";
         if (!add_unique(ids, &n, id))
@@ -144,7 +160,7 @@ const char *hs_definitions_check(struct hs_fields f)
     struct hs_definition d;
     for (struct hs_fields rest = f, one; why == NULL && hs_fields_shift(&rest, "service=", &one);) {
         if (n == HS_INSTANCES_MAX)
-            return "a node is limited to 64 instances of services";
+            return NODE_LIMIT "64 instances of services";
         why = hs_definition_read(one, &d);
         why = why != NULL ? why : check_labels(one, &labels_n);
         for (struct hs_fields check; why == NULL && hs_fields_shift(&one, "check=", &check);)
@@ -155,9 +171,14 @@ const char *hs_definitions_check(struct hs_fields f)
     return why != NULL ? why : check_checks(f);
 }
 
+bool hs_definitions_is_full(const char *why)
+{
+    return why != NULL && strncmp(why, NODE_LIMIT, strlen(NODE_LIMIT)) == 0;
+}
+
 const char *hs_definitions_check_buffer(const struct hs_field_buffer *b)
 {
-    return b->is_full ? "a node is limited to 96 KiB of definitions with their checks"
+    return b->is_full ? NODE_LIMIT "96 KiB of definitions with their checks"
                       : hs_definitions_check(hs_fields_of(b));
 }
 
@@ -193,12 +214,19 @@ void hs_definitions_put_plain(struct hs_field_buffer *b, const char *list)
         hs_fields_append(b, hs_definition_of_plain(list, i++, buf));
 }
 
+static int severity_of(uint16_t result)
+{
+    return result == HS_CHECK_PASSED        ? 0
+           : hs_services_is_damped(result)  ? 1
+           : hs_services_is_warning(result) ? 2
+                                            : 3;
+}
+
 uint16_t hs_definition_result(const struct hs_definition *d, const uint16_t *results)
 {
     uint16_t worst = d->maintenance != NULL ? HS_CHECK_MAINTENANCE : HS_CHECK_PASSED;
     for (uint32_t i = d->first_check; i < d->first_check + d->checks_n; i++)
-        if (results[i] != HS_CHECK_PASSED &&
-            (worst == HS_CHECK_PASSED || hs_services_is_warning(worst)))
+        if (severity_of(results[i]) > severity_of(worst))
             worst = results[i];
     return worst;
 }

@@ -24,15 +24,25 @@ const char *hs_fields_get(struct hs_fields f, const char *prefix, const char *ot
     return value != NULL ? value : otherwise;
 }
 
-int64_t hs_fields_number(struct hs_fields f, const char *prefix, int64_t otherwise)
+static int64_t read_number(struct hs_fields f, const char *prefix, int64_t otherwise, int64_t max)
 {
     const char *text = hs_fields_next(&f, prefix), *p = text;
     int64_t value = 0;
     if (text == NULL)
         return otherwise;
-    for (; *p >= '0' && *p <= '9' && value <= INT32_MAX; p++)
+    for (; *p >= '0' && *p <= '9' && value <= max; p++)
         value = value * 10 + (*p - '0');
-    return p == text || *p != '\0' || value > INT32_MAX ? -1 : value;
+    return p == text || *p != '\0' || value > max ? -1 : value;
+}
+
+int64_t hs_fields_number(struct hs_fields f, const char *prefix, int64_t otherwise)
+{
+    return read_number(f, prefix, otherwise, INT32_MAX);
+}
+
+int64_t hs_fields_ms(struct hs_fields f, const char *prefix, int64_t otherwise)
+{
+    return read_number(f, prefix, otherwise, INT64_C(10000000000000));
 }
 
 size_t hs_fields_count(struct hs_fields f, const char *prefix)

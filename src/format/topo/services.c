@@ -141,6 +141,9 @@ const char *hs_services_error(uint16_t result, char buf[HS_CHECK_ERROR_SIZE])
         [HS_CHECK_WARNED] = "the application reports a warning",
         [HS_CHECK_FAILED] = "the application reports a failure",
         [HS_CHECK_MAINTENANCE] = "in maintenance",
+        [HS_CHECK_WORSENS] = "the latest checks have failed",
+        [HS_CHECK_NOT_SERVING] = "the gRPC server does not report SERVING",
+        [HS_CHECK_NOT_GRPC] = "the reply is not a gRPC health status",
     };
     if (result < sizeof(texts) / sizeof(texts[0]))
         return texts[result];

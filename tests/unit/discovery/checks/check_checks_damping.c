@@ -1,28 +1,38 @@
-/* Which sequences of check results change what is announced. */
+/* Which sequences of probe results change what is announced. */
 #include "checks_int.h"
 #include "hs_test.h"
 
-/* '+' passed, 'r' refused, 't' timed out, '5' HTTP status 503, 'n' no resources. */
-static const char letters[] = "+rt5n";
-static const uint16_t results[] = {HS_CHECK_PASSED, HS_CHECK_REFUSED, HS_CHECK_TIMED_OUT, 503,
-                                   HS_CHECK_NO_RESOURCES};
+/* '+' passed, 'r' refused, 't' timed out, '5' HTTP status 503, 'n' no resources, 'd' damped,
+ * 'w' worsens. */
+static const char letters[] = "+rt5ndw";
+static const uint16_t results[] = {HS_CHECK_PASSED,       HS_CHECK_REFUSED, HS_CHECK_TIMED_OUT, 503,
+                                   HS_CHECK_NO_RESOURCES, HS_CHECK_FLAPS,   HS_CHECK_WORSENS};
+static const struct thresholds none;
 
 static const struct {
-    const char *checks, *announced;
+    const char *probes, *announced;
+    struct thresholds thresholds;
 } cases[] = {
-    {"t+r+5+", "t+r+5+"},
-    {"+t+t+tt+", "++++++t+"},
-    {"+r+r+r+r++r++++", "+r+r+rrrr+rrrr+"},
-    {"n+nnnn+r", "n++++++r"},
-    {"r5t5t5t5t5t5", "rrrrrrrrrrtt"},
+    {"t+r+5+", "t+r+5+", {0}},
+    {"+t+t+tt+", "++++++t+", {0}},
+    {"+r+r+r+r++r++++", "+r+r+rdrd+rddd+", {0}},
+    {"+r+r+r+t+n+", "+r+r+rdtdd+", {0}},
+    {"n+nnnn+r", "n++++++r", {0}},
+    {"r5t5t5t5t5t5", "rrrrrrrrrrtt", {0}},
+    {"+rr+r5t+", "++++++t+", {.fall = 3}},
+    {"+t+r+r+r+r+", "+t+r+r+r+r+", {.fall = 1}},
+    {"+r++r+++t+", "+rrrrrr+++", {.rise = 3}},
+    {"+r+r+r+r+", "+r+r+r+r+", {.rise = 1}},
+    {"r++rnr+", "rr+++rr", {.fall = 2, .rise = 2}},
+    {"+rr+rrnr+", "++w++wwr+", {.fall = 3, .warn = 2}},
 };
 
-static void play(struct damping *d, const char *checks, const char *announced)
+static void play(struct damping *d, struct thresholds t, const char *probes, const char *announced)
 {
-    for (size_t i = 0; checks[i] != '\0'; i++) {
+    for (size_t i = 0; probes[i] != '\0'; i++) {
         uint16_t before = d->announced;
-        bool changed = damping_step(d, results[strchr(letters, checks[i]) - letters]);
-        ck_assert_msg(d->announced == results[strchr(letters, announced[i]) - letters], "check %zu",
+        bool changed = damping_step(d, t, results[strchr(letters, probes[i]) - letters]);
+        ck_assert_msg(d->announced == results[strchr(letters, announced[i]) - letters], "probe %zu",
                       i);
         ck_assert(changed == (d->announced != before));
     }
@@ -30,7 +40,8 @@ static void play(struct damping *d, const char *checks, const char *announced)
 
 START_TEST(results_are_damped)
 {
-    play(&(struct damping){.announced = HS_CHECK_PENDING}, cases[_i].checks, cases[_i].announced);
+    play(&(struct damping){.announced = HS_CHECK_PENDING}, cases[_i].thresholds, cases[_i].probes,
+         cases[_i].announced);
 }
 END_TEST
 
@@ -39,16 +50,31 @@ START_TEST(the_penalty_is_bounded_and_ends_after_a_stable_period)
     struct damping d = {.announced = HS_CHECK_PASSED};
     int needed = 0;
     for (int flap = 0; flap < 100; flap++) {
-        play(&d, "r", "r");
+        play(&d, none, "r", "r");
         for (needed = 0; d.announced != HS_CHECK_PASSED; needed++) {
-            ck_assert_uint_eq(d.announced, needed < 10 ? HS_CHECK_REFUSED : HS_CHECK_FLAPS);
-            damping_step(&d, HS_CHECK_PASSED);
+            ck_assert(hs_services_is_damped(d.announced) == (needed > 0));
+            damping_step(&d, none, HS_CHECK_PASSED);
         }
     }
     ck_assert_int_eq(needed, 32);
-    for (int i = 0; i < 60; i++)
-        play(&d, "+", "+");
-    play(&d, "r+", "r+");
+    for (int i = 0; i < 58; i++)
+        play(&d, none, "+", "+");
+    struct damping too_early = d;
+    play(&too_early, none, "r+", "rd");
+    play(&d, none, "+r+", "+r+");
+}
+END_TEST
+
+START_TEST(an_instance_is_damped_only_if_no_check_is_worse)
+{
+    const struct hs_definition d = {.checks_n = 2};
+    const uint16_t by_severity[] = {HS_CHECK_PASSED, HS_CHECK_FLAPS, HS_CHECK_WARNED,
+                                    HS_CHECK_PENDING};
+    for (int a = 0; a < 4; a++)
+        for (int b = 0; b < 4; b++)
+            ck_assert_uint_eq(
+                hs_definition_result(&d, (uint16_t[]){by_severity[a], by_severity[b]}),
+                by_severity[a > b ? a : b]);
 }
 END_TEST
 
@@ -58,6 +84,7 @@ int main(void)
     TCase *t = tcase_create("all");
     tcase_add_loop_test(t, results_are_damped, 0, sizeof(cases) / sizeof(cases[0]));
     tcase_add_test(t, the_penalty_is_bounded_and_ends_after_a_stable_period);
+    tcase_add_test(t, an_instance_is_damped_only_if_no_check_is_worse);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
