@@ -137,6 +137,8 @@ struct hs_conf {
     uint16_t consul_port; /* 0: no Consul API */
     char consul_bind[HS_DNS_BIND_MAX * (HS_IP_LEN + 1)];
     bool consul_register;
+    struct hs_ranges consul_register_from;
+    char consul_token_file[HS_PATH_MAX], consul_service_dir[HS_PATH_MAX]; /* "" for none */
     /* guarding a cluster */
     struct hs_conf_host join[HS_JOIN_MAX];
     uint32_t join_n;
@@ -329,6 +331,13 @@ bool hs_conf_bus_allows(const struct hs_conf *c, const char *ip);
 /* Whether guard-auth-networks lets the servers' credentials go to this numeric address.
  * Loopback must be listed too, or be covered by 'private'. */
 bool hs_conf_guard_auth_allows(const struct hs_conf *c, const char *ip);
+
+/* Whether consul-register-from admits writes from this address. Loopback is always admitted. */
+bool hs_conf_consul_allows(const struct hs_conf *c, const char *ip);
+
+/* Whether an HTTP Host header has an IP address, localhost, or a name of this node. Any other name
+ * can belong to a web page that has made its name resolve to this host (DNS rebinding). */
+bool hs_conf_is_own_host(const struct hs_conf *c, const char *host);
 
 /* ---- CONFIG GET and SET ---- */
 

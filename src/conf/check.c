@@ -118,8 +118,6 @@ static int check_ports(const struct hs_conf *c, const struct complaint *to)
         return complain(to, "consul-port",
                         "consul-port %u is another port of this node too; they must differ",
                         c->consul_port);
-    if (c->consul_register && c->consul_port == 0)
-        return complain(to, "consul-register", "consul-register needs consul-port, such as 8500");
     if (c->announce_bus_port != 0 && c->announce_bus_port == c->announce_port) {
         return complain(to, "cluster-announce-bus-port",
                         "cluster-announce-bus-port %u is cluster-announce-port too; they must "
@@ -253,9 +251,23 @@ static int check_fleet(const struct hs_conf *c, const struct complaint *to)
     return 0;
 }
 
+static int check_consul(const struct hs_conf *c, const struct complaint *to)
+{
+    const struct hs_ranges *from = &c->consul_register_from;
+    if (c->consul_register && c->consul_port == 0)
+        return complain(to, "consul-register", "consul-register needs consul-port, such as 8500");
+    if (from->automatic)
+        return complain(to, "consul-register-from",
+                        "consul-register-from has no 'auto'; give networks such as 172.17.0.0/16");
+    if ((from->n > 0 || from->with_private) && !c->consul_register)
+        return complain(to, "consul-register-from",
+                        "consul-register-from needs 'consul-register yes'");
+    return 0;
+}
+
 static int check_values(const struct hs_conf *c, const struct complaint *to)
 {
-    if (check_supported(c, to) != 0 || check_ports(c, to) != 0)
+    if (check_supported(c, to) != 0 || check_ports(c, to) != 0 || check_consul(c, to) != 0)
         return -1;
     if (check_metrics_user(c, to) != 0 || check_agent(c, to) != 0 || check_fleet(c, to) != 0)
         return -1;

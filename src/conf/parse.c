@@ -143,8 +143,10 @@ static void warn_of_first(struct conf_loader *l, uint32_t i, const char *before)
 static bool check_not_empty(struct conf_loader *l, const struct conf_row *row, const char *value)
 {
     const char *effect = row->off == offsetof(struct hs_conf, key_file) ? "leaves the bus open"
-                         : row->off == offsetof(struct hs_conf, fleet)  ? "joins no fleet"
-                                                                        : NULL;
+                         : row->off == offsetof(struct hs_conf, consul_token_file)
+                             ? "takes writes without a token"
+                         : row->off == offsetof(struct hs_conf, fleet) ? "joins no fleet"
+                                                                       : NULL;
     if (effect == NULL || value[0] != '\0')
         return true;
     if (!l->is_rewritten)

@@ -1,4 +1,4 @@
-/* Lists of networks: the value of bus-allow and guard-auth-networks.
+/* Lists of networks: the value of bus-allow, consul-register-from and guard-auth-networks.
  *
  * IPv4 lives inside IPv6 as ::ffff:a.b.c.d, so one comparison of leading bits
  * serves both families, and 0.0.0.0/0 never means an IPv6 address.
@@ -169,20 +169,30 @@ void conf_ranges_text(const struct hs_ranges *r, char *buf, size_t n)
     }
 }
 
-bool hs_conf_bus_allows(const struct hs_conf *c, const char *ip)
+/* Loopback is always admitted. `is_authenticated` makes 'auto' admit any address. */
+static bool admits(const struct hs_ranges *r, const char *ip, bool is_authenticated)
 {
-    const struct hs_ranges *r = &c->bus_allow;
     uint8_t bytes[16];
     if (!parse_ip(ip, bytes))
         return false;
     if (any_has(loopback_ranges, sizeof(loopback_ranges) / sizeof(loopback_ranges[0]), bytes))
         return true;
-    if (r->automatic && (c->tls_cluster || hs_conf_has_key(c)))
-        return true; /* TLS authenticates the peer */
+    if (r->automatic && is_authenticated)
+        return true;
     if ((r->automatic || r->with_private) &&
         any_has(private_ranges, sizeof(private_ranges) / sizeof(private_ranges[0]), bytes))
         return true;
     return any_has(r->v, r->n, bytes);
+}
+
+bool hs_conf_bus_allows(const struct hs_conf *c, const char *ip)
+{
+    return admits(&c->bus_allow, ip, c->tls_cluster || hs_conf_has_key(c));
+}
+
+bool hs_conf_consul_allows(const struct hs_conf *c, const char *ip)
+{
+    return admits(&c->consul_register_from, ip, false);
 }
 
 bool hs_conf_guard_auth_allows(const struct hs_conf *c, const char *ip)

@@ -400,6 +400,15 @@ const struct conf_row conf_table[] = {
          "anyone who reaches it can read the services."),
     YES_NO(CONF_DISCOVERY, "consul-register", NULL, consul_register, "no", ONCE,
            "Let programs on this host register instances and report TTL checks on consul-port."),
+    OTHER(CONF_DISCOVERY, CONF_RANGES, "consul-register-from", consul_register_from, 0, 0, "",
+          "networks", ONCE,
+          "Networks that may write on consul-port besides loopback, such as a container bridge: "
+          "CIDR ranges or 'private'. Needs consul-register."),
+    TEXT(CONF_DISCOVERY, "consul-token-file", consul_token_file, NULL, "", ONCE,
+         "File with a token that every write on consul-port must send. SIGHUP reloads the file."),
+    TEXT(CONF_DISCOVERY, "consul-service-dir", consul_service_dir, NULL, "", ONCE,
+         "Directory of Consul's *.json files, whose service definitions become instances. SIGHUP "
+         "reloads the files."),
 
     YES_NO(CONF_TLS, "tls-cluster", NULL, tls_cluster, "no", ONCE,
            "Use mutual TLS on the cluster bus. Use the same value on all nodes."),

@@ -365,7 +365,8 @@ void conf_value_range(const struct conf_row *row, char *buf, size_t n)
         snprintf(buf, n, "KEY VALUE, up to %d bytes in total", HS_TAGS_BYTES_MAX);
         break;
     case CONF_RANGES:
-        snprintf(buf, n, "auto, private, or up to %d", HS_RANGES_MAX);
+        snprintf(buf, n, "%s or up to %d", row->initial[0] != '\0' ? "auto, private," : "private,",
+                 HS_RANGES_MAX);
         break;
     case CONF_OCTAL:
         snprintf(buf, n, "%" PRIo64 "-%" PRIo64, (uint64_t)row->min, (uint64_t)row->max);

@@ -8,25 +8,10 @@
 #include "consul_int.h"
 
 #include <arpa/inet.h>
-#include <strings.h>
-#include <unistd.h>
 
 static const char *header(struct MHD_Connection *c, const char *name)
 {
     return MHD_lookup_connection_value(c, MHD_HEADER_KIND, name);
-}
-
-static bool is_own_name(const char *host, const struct hs_topo_node *self)
-{
-    char name[HS_ENDPOINT_HOST_LEN], machine[HS_ENDPOINT_HOST_LEN] = "";
-    struct in6_addr ip;
-    bool in_brackets = host[0] == '[';
-    snprintf(name, sizeof(name), "%s", host + in_brackets);
-    name[strcspn(name, in_brackets ? "]" : ":")] = '\0';
-    return inet_pton(in_brackets ? AF_INET6 : AF_INET, name, &ip) == 1 ||
-           strcasecmp(name, "localhost") == 0 ||
-           (self->hostname != NULL && strcasecmp(name, self->hostname) == 0) ||
-           (gethostname(machine, sizeof(machine) - 1) == 0 && strcasecmp(name, machine) == 0);
 }
 
 static bool is_from_loopback(struct MHD_Connection *c)
@@ -51,7 +36,7 @@ bool access_allows(struct MHD_Connection *c, const struct hs_published *view, bo
     if (header(c, "Origin") != NULL || (site != NULL && (is_write || strcmp(site, "none") != 0)))
         return refuse(r, MHD_HTTP_FORBIDDEN, "requests from web pages are refused");
     if (host != NULL && (is_local || header(c, "Accept-Language") != NULL) &&
-        !is_own_name(host, &view->topo->nodes[0]))
+        !hs_conf_is_own_host(&view->conf, host))
         return refuse(r, MHD_HTTP_FORBIDDEN,
                       "unknown host name in the Host header: use localhost or an IP address");
     if (is_write && !view->conf.consul_register)

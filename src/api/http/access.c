@@ -7,48 +7,21 @@
  */
 #include "server.h"
 
-#include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <unistd.h>
-
-enum { NAME_MAX_N = 256 };
 
 static const char *header(struct MHD_Connection *c, const char *name)
 {
     return MHD_lookup_connection_value(c, MHD_HEADER_KIND, name);
 }
 
-/* ---- the name we are called by ---- */
-
-/* Host without its port, and without the brackets of an IPv6 address. False: it is too long. */
-static bool host_name(const char *host, char name[NAME_MAX_N])
-{
-    bool in_brackets = host[0] == '[';
-    size_t n = in_brackets ? strcspn(++host, "]") : strcspn(host, ":/");
-    if (n >= NAME_MAX_N)
-        return false;
-    memcpy(name, host, n);
-    name[n] = '\0';
-    return true;
-}
-
 static bool is_ours(struct hs_http *m, const char *host)
 {
-    char name[NAME_MAX_N], machine[NAME_MAX_N] = "";
-    struct in6_addr address;
-    if (!host_name(host, name))
-        return false;
-    if (inet_pton(AF_INET, name, &address) == 1 || inet_pton(AF_INET6, name, &address) == 1 ||
-        strcasecmp(name, "localhost") == 0)
-        return true;
-    if (gethostname(machine, sizeof(machine) - 1) == 0 && strcasecmp(name, machine) == 0)
-        return true;
     const struct hs_published *view = hs_snapshot_begin(m->conf.snapshot, m->conf.reader);
-    bool is_announced = strcasecmp(name, view->topo->nodes[0].hostname) == 0 && name[0] != '\0';
+    bool is_own = hs_conf_is_own_host(&view->conf, host);
     hs_snapshot_end(m->conf.snapshot, m->conf.reader);
-    return is_announced;
+    return is_own;
 }
 
 /* ---- reverse proxies ---- */
