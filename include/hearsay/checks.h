@@ -47,19 +47,32 @@ struct hs_checks_change {
     uint64_t number; /* for hs_checks_progress() */
 };
 
-/* Replaces the configured instances. A check whose ID and port stay the same keeps its state. */
+/* Replaces the configured instances. A check whose ID and port stay the same keeps its state. A
+ * section with an empty service name adds checks to the instance with its ID, or to the member. */
 struct hs_checks_change hs_checks_configure(struct hs_checks *k,
                                             const struct hs_conf_services *services);
 /* Adds the one instance in `fields`, or replaces the registered instance with its ID. The instance
- * keeps its maintenance, and its checks keep their results. Their TTLs and their times until
- * deregistration start again. */
+ * keeps its maintenance and the checks of hs_checks_add(). Its checks keep their results. The TTLs
+ * in `fields` and all times until deregistration start again. On a full member, the instance
+ * replaces the longest-critical instances of its service. */
 struct hs_checks_change hs_checks_register(struct hs_checks *k, struct hs_fields fields);
+/* The same, but removes the checks of hs_checks_add(). */
+struct hs_checks_change hs_checks_replace(struct hs_checks *k, struct hs_fields fields);
 struct hs_checks_change hs_checks_deregister(struct hs_checks *k, const char *id);
-/* Takes a registered instance out of rotation, or puts it back if `reason` is NULL. */
+/* Takes an instance out of rotation, or puts it back if `reason` is NULL. */
 struct hs_checks_change hs_checks_maintain(struct hs_checks *k, const char *id, const char *reason);
+/* Gives one check to an instance, or to the member if `instance_id` is "". A check of the member
+ * applies to every instance. Replaces a check with the same ID, and keeps its result. */
+struct hs_checks_change hs_checks_add(struct hs_checks *k, const char *instance_id,
+                                      struct hs_fields check);
+/* Removes any check that is not in the configuration. */
+struct hs_checks_change hs_checks_remove(struct hs_checks *k, const char *check_id);
 /* Sets the result of a TTL check, and restarts its TTL. */
 struct hs_checks_change hs_checks_report(struct hs_checks *k, const char *check_id,
                                          uint16_t result);
+
+/* The checks of the member as those of one definition, or NULL. The caller drops the listing. */
+struct hs_listing *hs_checks_of_member(struct hs_checks *k);
 
 enum hs_checks_progress {
     HS_CHANGE_PENDING,

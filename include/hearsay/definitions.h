@@ -20,6 +20,7 @@ enum {
     HS_CHECK_ID_SIZE = HS_INSTANCE_ID_SIZE + 16, /* "service:ID:NUMBER" */
     HS_INSTANCE_LABELS_MAX = 4 << 10,            /* bytes of tags and metadata */
     HS_RESULT_DIGITS = 3,                        /* in the field "result=" */
+    HS_GRPC_SERVICE_MAX = 255,
     HS_MEMBER_LABELS_MAX = 32 << 10,
     HS_DEFINITIONS_PUBLIC_MAX = 60 << 10, /* fits into one item of a mesh frame */
     HS_DEFINITIONS_MAX = 96 << 10,        /* with the fields that say how to check */
@@ -93,8 +94,15 @@ const char *hs_definitions_check(struct hs_fields f);
 const char *hs_definitions_check_buffer(const struct hs_field_buffer *b);
 /* Whether that error is about a limit which all instances of a member share. */
 bool hs_definitions_is_full(const char *why);
+/* The part of that check which covers the number and the IDs of the checks. */
+const char *hs_definitions_check_ids(struct hs_fields f);
 /* The part of that check which covers how one check is run. */
 const char *hs_check_fields_check(struct hs_fields f);
+#define HS_CHECK_DEFAULT_HOST "127.0.0.1" /* of a target without a host, as in Consul */
+struct hs_endpoint;
+/* Reads HOST:PORT. The host may be empty, and any host may be in brackets. Returns the rest of the
+ * text, which is empty or starts with '/'. NULL if the text is invalid. */
+const char *hs_check_target(const char *text, struct hs_endpoint *to);
 /* Copies checked fields. NULL: no memory. */
 struct hs_definitions *hs_definitions_create(struct hs_fields f);
 struct hs_definitions *hs_definitions_keep(struct hs_definitions *d);

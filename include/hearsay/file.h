@@ -23,6 +23,9 @@ struct hs_save;
 /* Replaces the file atomically. Copies the path and the text, and sets *out on success. When the
  * save has ended, its thread adds 1 to a duplicate of the eventfd `done_fd`, unless that is -1. */
 int hs_save_begin(struct hs_save **out, const char *path, const char *text, size_t n, int done_fd);
+/* The same, with a mode as for hs_file_replace(). */
+int hs_save_begin_with_mode(struct hs_save **out, const char *path, const char *text, size_t n,
+                            mode_t mode, int done_fd);
 /* Like hs_save_begin(), but overwrites part of an existing file: faster, and not atomic. */
 int hs_save_begin_at(struct hs_save **out, const char *path, size_t off, const char *text, size_t n,
                      int done_fd);

@@ -20,6 +20,7 @@ struct hs_save {
     int err, done_fd;
     char path[PATH_MAX];
     off_t off; /* -1: replace the file */
+    mode_t mode;
     size_t n;
     char text[];
 };
@@ -75,7 +76,7 @@ static int overwrite(const struct hs_save *s)
 static void run(void *arg)
 {
     struct hs_save *s = arg;
-    s->err = s->off < 0 ? hs_file_replace(s->path, ".tmp", s->text, s->n, 0) : overwrite(s);
+    s->err = s->off < 0 ? hs_file_replace(s->path, ".tmp", s->text, s->n, s->mode) : overwrite(s);
     atomic_store(&s->is_done, true);
     if (s->done_fd >= 0)
         eventfd_write(s->done_fd, 1);
@@ -83,7 +84,7 @@ static void run(void *arg)
 }
 
 static int begin(struct hs_save **out, const char *path, off_t off, const char *text, size_t n,
-                 int done_fd)
+                 mode_t mode, int done_fd)
 {
     if (strlen(path) >= PATH_MAX)
         return -ENAMETOOLONG;
@@ -93,6 +94,7 @@ static int begin(struct hs_save **out, const char *path, off_t off, const char *
     snprintf(s->path, sizeof(s->path), "%s", path);
     memcpy(s->text, text, n);
     s->off = off;
+    s->mode = mode;
     s->n = n;
     /* The thread may outlive the caller's descriptor. Without a duplicate, polling still works. */
     s->done_fd = done_fd >= 0 ? fcntl(done_fd, F_DUPFD_CLOEXEC, 0) : -1;
@@ -109,13 +111,19 @@ static int begin(struct hs_save **out, const char *path, off_t off, const char *
 
 int hs_save_begin(struct hs_save **out, const char *path, const char *text, size_t n, int done_fd)
 {
-    return begin(out, path, -1, text, n, done_fd);
+    return begin(out, path, -1, text, n, 0, done_fd);
+}
+
+int hs_save_begin_with_mode(struct hs_save **out, const char *path, const char *text, size_t n,
+                            mode_t mode, int done_fd)
+{
+    return begin(out, path, -1, text, n, mode, done_fd);
 }
 
 int hs_save_begin_at(struct hs_save **out, const char *path, size_t off, const char *text, size_t n,
                      int done_fd)
 {
-    return begin(out, path, (off_t)off, text, n, done_fd);
+    return begin(out, path, (off_t)off, text, n, 0, done_fd);
 }
 
 bool hs_save_collect(struct hs_save **s, int *err)

@@ -24,9 +24,14 @@ static bool is_url(const char *word)
     return starts_with(word, "http://") || starts_with(word, "https://");
 }
 
+static bool is_grpc(const char *word)
+{
+    return starts_with(word, "grpc://") || starts_with(word, "grpcs://");
+}
+
 static bool is_check(const char *word)
 {
-    return word[0] == '/' || is_url(word) || strchr(word, '=') == NULL;
+    return word[0] == '/' || is_url(word) || is_grpc(word) || strchr(word, '=') == NULL;
 }
 
 static const char *put_check(struct hs_field_buffer *b, const char *word)
@@ -42,9 +47,13 @@ static const char *put_check(struct hs_field_buffer *b, const char *word)
         hs_fields_put(b, "tcp=");
     else if (starts_with(word, "tcp://") && word[strlen("tcp://")] != '\0')
         hs_fields_put(b, "tcp=%s", word + strlen("tcp://"));
+    else if (is_grpc(word))
+        hs_fields_put(b, "grpc=%s", strstr(word, "//") + 2);
     else if (strcasecmp(word, "none") != 0)
         return "the check must be tcp, none, an HTTP path such as /health, or a URL that starts "
-               "with http://, https:// or tcp://";
+               "with http://, https://, tcp://, grpc:// or grpcs://";
+    if (starts_with(word, "grpcs://"))
+        hs_fields_put(b, "tls=yes");
     return NULL;
 }
 
@@ -52,6 +61,16 @@ static bool is_announced(const char *option)
 {
     return starts_with(option, "address=") || starts_with(option, "tag=") ||
            starts_with(option, "meta.");
+}
+
+static const char *put_authorities(struct hs_field_buffer *b, const char *check, const char *file)
+{
+    if (!starts_with(check, "https://") && !starts_with(check, "grpcs://"))
+        return "ca= needs an https:// or grpcs:// check";
+    if (file[0] == '\0')
+        return "ca= takes the name of a file";
+    hs_fields_put(b, "ca=%s", file);
+    return NULL;
 }
 
 static const char *put_check_option(struct hs_field_buffer *b, const char *check, const char *word)
@@ -63,13 +82,19 @@ static const char *put_check_option(struct hs_field_buffer *b, const char *check
         if (!hs_duration_parse(value, 0, &us))
             return "timeout= and interval= take a duration with a unit, such as 500ms or 5s";
         hs_fields_put(b, "%.*s%" PRId64, (int)(value - word), word, us / HS_US_PER_MS);
-    } else if (!starts_with(word, "host=") && !starts_with(word, "verify=")) {
-        return "the options are id=, address=, tag=, meta.KEY=, timeout=, interval=, host= and "
-               "verify=";
-    } else if (!is_http) {
-        return "host= and verify= need an HTTP check";
+    } else if (starts_with(word, "fall=") || starts_with(word, "rise=")) {
+        hs_fields_put(b, "%s", word);
+    } else if (starts_with(word, "ca=")) {
+        return put_authorities(b, check, value);
     } else if (starts_with(word, "host=")) {
+        if (!is_http)
+            return "host= needs an HTTP check";
         hs_fields_put(b, "header=Host: %s", value);
+    } else if (!starts_with(word, "verify=")) {
+        return "the options are id=, address=, tag=, meta.KEY=, timeout=, interval=, fall=, rise=, "
+               "host=, ca= and verify=";
+    } else if (!is_http && !starts_with(check, "grpcs://")) {
+        return "verify= needs an HTTP check or a grpcs:// check";
     } else if (strcasecmp(value, "no") == 0) {
         hs_fields_put(b, "verify=no");
     } else if (strcasecmp(value, "yes") != 0) {
@@ -108,23 +133,39 @@ static const char *put_instance(struct hs_field_buffer *b, const struct line *l)
     return why;
 }
 
-/* Without id=, the ID is the name, or NAME:PORT if an instance on another port has that ID. */
-static void choose_id(struct line *l, struct hs_fields all)
+static const char *option_of(const struct line *l, const char *prefix, const char *otherwise)
+{
+    for (int i = 0; i < l->options_n; i++)
+        if (starts_with(l->options[i].p, prefix))
+            return l->options[i].p + strlen(prefix);
+    return otherwise;
+}
+
+/* Whether an instance at another place has the line's ID. */
+static bool is_taken(const struct line *l, struct hs_fields all)
 {
     struct hs_fields same;
-    for (int i = 0; i < l->options_n; i++) {
-        if (starts_with(l->options[i].p, "id=")) {
-            snprintf(l->id, sizeof(l->id), "%s", l->options[i].p + strlen("id="));
-            return;
-        }
-    }
-    bool is_taken = hs_fields_find(all, "service=", "id=", l->name, &same) &&
-                    (hs_fields_number(same, "port=", 0) != l->port ||
-                     strcmp(hs_fields_get(same, "service=", ""), l->name) != 0);
-    if (is_taken)
-        snprintf(l->id, sizeof(l->id), "%s:%u", l->name, l->port);
-    else
-        snprintf(l->id, sizeof(l->id), "%s", l->name);
+    return hs_fields_find(all, "service=", "id=", l->id, &same) &&
+           (hs_fields_number(same, "port=", 0) != l->port ||
+            strcmp(hs_fields_get(same, "service=", ""), l->name) != 0 ||
+            strcasecmp(hs_fields_get(same, "address=", ""), option_of(l, "address=", "")) != 0);
+}
+
+/* Without id=, the ID is the name. If that is taken, the ID is NAME:PORT for another port, and
+ * NAME:ADDRESS:PORT for another address. */
+static void choose_id(struct line *l, struct hs_fields all)
+{
+    struct hs_fields first;
+    const char *id = option_of(l, "id=", NULL);
+    snprintf(l->id, sizeof(l->id), "%s", id != NULL ? id : l->name);
+    if (id != NULL || !is_taken(l, all))
+        return;
+    hs_fields_find(all, "service=", "id=", l->name, &first);
+    bool has_same_port = hs_fields_number(first, "port=", 0) == l->port &&
+                         strcmp(hs_fields_get(first, "service=", ""), l->name) == 0;
+    snprintf(l->id, sizeof(l->id), "%s:%u", l->name, l->port);
+    if (has_same_port || is_taken(l, all))
+        snprintf(l->id, sizeof(l->id), "%s:%s:%u", l->name, option_of(l, "address=", ""), l->port);
 }
 
 /* A later line with the same ID replaces the earlier line. */
@@ -200,12 +241,16 @@ void conf_services_text(const struct hs_conf_services *all, char *buf, size_t n)
     buf[0] = '\0';
     struct hs_fields rest = hs_fields_of(&all->fields), f;
     while (used < n && hs_fields_shift(&rest, "service=", &f)) {
-        const char *tcp = hs_fields_get(f, "tcp=", NULL);
-        const char *check = tcp == NULL ? hs_fields_get(f, "http=", "none") : "tcp";
-        bool has_target = tcp != NULL && tcp[0] != '\0';
+        const char *grpc = hs_fields_get(f, "grpc=", NULL);
+        const char *target = grpc != NULL ? grpc : hs_fields_get(f, "tcp=", NULL);
+        const char *check = target == NULL                    ? hs_fields_get(f, "http=", "none")
+                            : grpc == NULL                    ? "tcp"
+                            : hs_fields_count(f, "tls=") == 0 ? "grpc"
+                                                              : "grpcs";
+        bool has_target = target != NULL && target[0] != '\0';
         used += (size_t)snprintf(buf + used, n - used, "%s%s %s %s%s%s", used == 0 ? "" : " ",
                                  hs_fields_get(f, "service=", ""), hs_fields_get(f, "port=", ""),
                                  is_url(check) ? hs_redact(check, shown, sizeof(shown)) : check,
-                                 has_target ? "://" : "", has_target ? tcp : "");
+                                 has_target ? "://" : "", has_target ? target : "");
     }
 }

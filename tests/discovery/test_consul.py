@@ -229,7 +229,7 @@ class Registration(ConsulCase):
         self.assertIn("Deregistered the instance b", node.read_log())
         self.assertEqual(node.api.get("agent/service/a")["Tags"], ["x\ny"])
         node.stop()
-        for damaged, line in [(text.replace("s 1", "s 2"), 1), (text[:-4], 15),
+        for damaged, line in [(text.replace("s 1", "s 9"), 1), (text[:-4], 15),
                               (text.replace("port=1", "port=x"), 9)]:
             file.write_text(damaged)
             done = subprocess.run([HEARSAYD, "--dir", node.dir, "--fleet", "prod", "--bind",

@@ -27,75 +27,181 @@ bool damping_step(struct damping *d, struct thresholds t, uint16_t result);
 /* Whether a result is a failure of the service: not a warning, and not a lack of evidence. */
 bool damping_is_critical(uint16_t result);
 
-/* ---- probe.c and transfer.c: one run of a check ---- */
+/* ---- lookups.c: host names, resolved on threads of their own ---- */
+
+enum { LOOKUP_ADDRESSES_SIZE = 512 }; /* further addresses of a name are not tried */
+
+struct lookups;
+struct lookup;
+
+/* Joins the running look-up of that name, or begins one, which adds 1 to the eventfd when it ends.
+ * Creates *all if it is NULL. Returns NULL if resources are short. */
+struct lookup *lookups_join(struct lookups **all, const char *name, int wake_fd);
+/* CHECK_RUNS, a failure, or HS_CHECK_PASSED with a list of addresses for CURLOPT_RESOLVE. */
+uint16_t lookups_result(const struct lookup *l, const char **addresses);
+void lookups_leave(struct lookup *l);
+/* Does not wait for running look-ups. */
+void lookups_destroy(struct lookups *all);
+
+/* ---- grpc.c: pure ---- */
+
+enum { GRPC_REQUEST_MAX = HS_GRPC_SERVICE_MAX + 8, GRPC_REPLY_MAX = 64 };
+
+/* Writes the body of a health request, and returns its length. */
+size_t grpc_request(const char *service, uint8_t out[GRPC_REQUEST_MAX]);
+/* `status` is the value of the trailer grpc-status, or -1. */
+uint16_t grpc_result(long status, const uint8_t *body, size_t n);
+
+/* ---- probe.c, transfer.c and request.c: one run of a check ---- */
 
 /* The transfers of libcurl. Starts zeroed, and costs nothing before the first transfer. */
 struct transfers {
     void *multi;
+    struct lookups *lookups;
+    int wake_fd;
 };
 
 enum probe_state {
     PROBE_IDLE,
     PROBE_CONNECTING,   /* a TCP check of a numeric address, on `fd` */
-    PROBE_TRANSFERRING, /* any other check, in libcurl. A probe must not move meanwhile */
+    PROBE_RESOLVING,    /* any other check waits for `lookup`, if its host is a name */
+    PROBE_TRANSFERRING, /* and then runs in libcurl. A probe must not move meanwhile */
+};
+
+enum protocol { PROTOCOL_CONNECT, PROTOCOL_HTTP, PROTOCOL_GRPC };
+
+/* What has arrived for one request. */
+struct reply {
+    bool has_head; /* the headers have ended */
+    long grpc_status;
+    size_t body_n;
+    uint8_t body[GRPC_REPLY_MAX]; /* its first bytes */
 };
 
 struct probe {
     enum probe_state state;
+    enum protocol protocol;
     int fd;
-    uint16_t result; /* of a transfer, or CHECK_RUNS */
+    int code; /* the CURLcode of a transfer that has ended, or -1 */
+    uint32_t redirects_n;
+    bool is_get;      /* a redirect has dropped the method and the body */
+    bool is_foreign;  /* a redirect has led to another host */
+    bool uses_bundle; /* of authorities, instead of their directory. Outlasts the probe */
+    bool has_tried_both;
     size_t read_n;
+    struct reply reply;
+    struct lookup *lookup;
     void *easy;
-    struct curl_slist *headers;
-    char target[HS_ENDPOINT_TEXT_LEN]; /* the host and the port, for the log */
+    struct Curl_URL *url;
+    struct curl_slist *headers, *addresses, *route;
+    char host[HS_ENDPOINT_TEXT_LEN]; /* of the URL */
+    uint16_t port;
+    char target[HS_ENDPOINT_TEXT_LEN]; /* the host and the port of the check, for the log */
 };
 
 /* Both return the result, or CHECK_RUNS. `host` and `port` are those of the instance. */
 uint16_t probe_start(struct probe *p, struct transfers *all, struct hs_fields check,
                      const char *host, uint16_t port);
+uint16_t probe_continue(struct probe *p, struct transfers *all, struct hs_fields check,
+                        bool is_ready);
 /* Whether the check goes to the instance's host, and names no host itself. */
 bool probe_needs_host(struct hs_fields check);
-uint16_t probe_continue(struct probe *p, bool is_ready);
 void probe_close(struct probe *p, struct transfers *all);
 
-/* With `connects_only`, the check passes once the URL's host has accepted a connection. */
 uint16_t transfer_start(struct probe *p, struct transfers *all, struct hs_fields check,
-                        const char *url, bool connects_only);
+                        const char *url, enum protocol protocol);
+uint16_t transfer_continue(struct probe *p, struct transfers *all, struct hs_fields check);
 void transfer_close(struct probe *p, struct transfers *all);
-/* Like poll(). Also advances the transfers, and sets the result of each probe that has ended. */
+/* Like poll(). Also advances the transfers, and sets the code of each that has ended. */
 void transfers_poll(struct transfers *all, struct pollfd *fds, uint32_t n, int timeout_ms);
 void transfers_fini(struct transfers *all);
+
+/* Sets the options of p->easy. `addresses` are those of the host, or NULL if the host needs no
+ * look-up. False if out of memory. */
+bool request_prepare(struct probe *p, struct hs_fields check, const char *addresses);
 
 /* sockets.c */
 uint16_t sockets_result_of(int err); /* of the errno of a failed connection */
 bool sockets_is_loop(int fd);
 
+/* ---- sections.c: pure ---- */
+
+#define MEMBER "_member" /* the name of the definition that has the member's own checks */
+
+struct composition {
+    struct hs_field_buffer instances, member;
+};
+
+bool sections_find_instance(struct hs_fields all, const char *id, struct hs_fields *instance);
+bool sections_find_check(struct hs_fields all, const char *id, struct hs_fields *check);
+struct hs_fields sections_checks_of(struct hs_fields section);
+/* Copies the fields before the first check, with another maintenance or with none. */
+void sections_put_head(struct hs_field_buffer *b, struct hs_fields section,
+                       const char *maintenance);
+/* A check that is also among the sections `old` keeps its result from there. */
+void sections_put_checks(struct hs_field_buffer *b, struct hs_fields checks, struct hs_fields old);
+void sections_begin_attachment(struct hs_field_buffer *b, const char *id, const char *maintenance);
+/* Takes back the section at the offset `start` if it is an attachment without content. */
+void sections_end(struct hs_field_buffer *b, uint32_t start);
+void sections_compose(struct hs_fields all, struct composition *c);
+/* Composes the sections. Returns NULL, or why they are invalid. */
+const char *sections_check(const struct hs_field_buffer *all, struct composition *c);
+
 /* ---- registry.c: the instances that the node should have ---- */
+
+#define NO_CHECK "this node has no check with that ID"
 
 struct beat {
     uint64_t check;        /* a hash of the check's ID */
     int64_t at;            /* mono ms of the last report, or of the registration */
     int64_t registered_at; /* mono ms of the last registration; 0 for a restored check */
+    int64_t failing_at;    /* mono ms of the first of the latest failures, or 0 */
 };
 
-/* The lock protects all fields. */
+/* The lock protects all fields. Callers of the registry_ functions hold it, except for restoring.
+ */
 struct registry {
     struct hs_lock *lock;
     uint64_t changes_n, last_to_save; /* last_to_save: the last change of `registered` */
     uint32_t interval_ms;
     struct beat beats[HS_CHECKS_MAX];
     uint32_t beats_n;
+    struct hs_listing *member; /* as last announced */
     struct hs_field_buffer configured, registered, scratch;
+    struct composition composition;
 };
 
+struct hs_checks_change registry_refusal(const char *why, bool is_unknown);
+struct hs_checks_change registry_changed(struct hs_checks *k, bool must_save);
+struct hs_checks_change registry_deregister(struct hs_checks *k, const char *id);
+/* Replaces the registered sections with checked sections. */
+void registry_restore(struct hs_checks *k, struct hs_fields registered);
+
+/* ---- beats.c. The first three functions need the lock, and the others take it. ---- */
+
+/* Gives every check a beat. The TTL of a new check starts now. */
+void beats_renew(struct registry *r);
+/* Restarts the TTLs of these checks. Also restarts the times until deregistration, of these checks
+ * and of all checks of the instance, which may be NULL. */
+void beats_restart(struct registry *r, const char *instance_id, struct hs_fields checks);
+/* Lower for an instance that has been critical for longer. INT64_MAX if it is not critical. */
+int64_t beats_eviction_rank(struct registry *r, struct hs_fields instance);
+void beats_note(struct hs_checks *k, const char *check_id, int64_t failing_at);
 /* For a TTL check. Marks the check as expired if its time has come, and returns the mono ms at
  * which to ask again. */
-int64_t registry_expire(struct hs_checks *k, const char *check_id, int64_t ttl_ms, int64_t now);
-/* Removes the instance of a check that has failed since *failing_at. If the instance was registered
- * again meanwhile, moves *failing_at to that time instead. Returns whether it removed anything. */
-bool registry_reap(struct hs_checks *k, const char *id, const char *check_id, int64_t *failing_at);
-/* Replaces the registered instances. Returns NULL, or why they are invalid. */
-const char *registry_restore(struct hs_checks *k, struct hs_fields registered);
+int64_t beats_expire(struct hs_checks *k, const char *check_id, int64_t ttl_ms, int64_t now);
+/* Removes the instance of a check that has failed since *failing_at, and returns true. If the
+ * instance was registered again meanwhile, or is configured, moves *failing_at on instead. */
+bool beats_reap(struct hs_checks *k, const char *id, const char *check_id, int64_t *failing_at);
+
+/* ---- registry_text.c: pure ---- */
+
+#define REGISTRY_TEXT_SIZE(fields_n) (3 * (fields_n) + 64) /* with the first and the last line */
+
+size_t registry_text_write(struct hs_fields f, char *text);
+/* A NUL follows the n bytes. Returns NULL, or what is wrong at *line. Overwrites *c. */
+const char *registry_text_read(const char *text, size_t n, struct hs_field_buffer *b,
+                               struct composition *c, uint32_t *line);
 
 /* ---- registry_file.c ---- */
 
@@ -119,7 +225,7 @@ void registry_file_fini(struct hs_checks *k);
 void announcement_write(struct hs_checks_announcement *a, struct hs_definitions *public,
                         const uint16_t *results);
 
-/* ---- checks.c ---- */
+/* ---- checks.c and schedule.c ---- */
 
 struct check {
     const struct hs_definition *instance;
@@ -141,9 +247,9 @@ struct hs_checks {
     atomic_bool stop;
     _Atomic uint64_t shown; /* the last change that the snapshot has */
     /* The thread's own. */
-    struct hs_definitions *all, *public;
-    uint64_t adopted; /* the last change that `all` has */
-    struct check *v[HS_CHECKS_MAX];
+    struct hs_definitions *all, *public, *member;
+    uint64_t adopted;               /* the last change that `all` has */
+    struct check *v[HS_CHECKS_MAX]; /* those of the member come first; copies have no entry */
     uint32_t n;
     struct transfers transfers;
     bool must_announce;
@@ -152,5 +258,11 @@ struct hs_checks {
     struct registry_file file;
     struct registry registry;
 };
+
+void schedule_log(struct check *c);
+/* Starts, continues or ends the check's probe, or lets its TTL expire. */
+void schedule_advance(struct hs_checks *k, struct check *c, bool is_ready, int64_t now);
+/* The mono ms by which to call schedule_advance() again. */
+int64_t schedule_next_at(const struct check *c);
 
 #endif

@@ -19,13 +19,24 @@ static uint16_t start_connect(struct probe *p, const struct sockaddr_in6 *to, ui
     return CHECK_RUNS;
 }
 
-/* The host and the port of a URL, without any credentials. */
-static void set_target(struct probe *p, const char *url)
+/* libcurl refuses two forms that Consul accepts: an empty host, and brackets around any host. The
+ * target is the host and the port, without any credentials. */
+static uint16_t start_url(struct probe *p, struct transfers *all, struct hs_fields check,
+                          const char *given)
 {
-    const char *host = strstr(url, "//") + 2, *end = host + strcspn(host, "/?#");
+    char url[URL_SIZE];
+    const char *host = strstr(given, "//") + 2, *end = host + strcspn(host, "/?#");
     const char *at = memrchr(host, '@', (size_t)(end - host));
     host = at != NULL ? at + 1 : host;
-    snprintf(p->target, sizeof(p->target), "%.*s", (int)(end - host), host);
+    int n = (int)(end - host), name_n = (int)strcspn(host, ":]");
+    if (host[0] == '[' && name_n < n && host[name_n] == ']')
+        snprintf(p->target, sizeof(p->target), "%.*s%.*s", name_n - 1, host + 1, n - name_n - 1,
+                 host + name_n + 1);
+    else
+        snprintf(p->target, sizeof(p->target), "%s%.*s",
+                 host[0] == ':' ? HS_CHECK_DEFAULT_HOST : "", n, host);
+    snprintf(url, sizeof(url), "%.*s%s%s", (int)(host - given), given, p->target, end);
+    return transfer_start(p, all, check, url, PROTOCOL_HTTP);
 }
 
 bool probe_needs_host(struct hs_fields check)
@@ -38,35 +49,41 @@ uint16_t probe_start(struct probe *p, struct transfers *all, struct hs_fields ch
                      const char *host, uint16_t port)
 {
     const char *http = hs_fields_get(check, "http=", NULL);
-    const char *tcp = hs_fields_get(check, "tcp=", NULL);
+    const char *grpc = hs_fields_get(check, "grpc=", NULL);
+    const char *target = grpc != NULL ? grpc : hs_fields_get(check, "tcp=", NULL);
+    bool has_tls = hs_fields_get(check, "tls=", NULL) != NULL && http == NULL;
+    enum protocol protocol = http != NULL   ? PROTOCOL_HTTP
+                             : grpc != NULL ? PROTOCOL_GRPC
+                                            : PROTOCOL_CONNECT;
     struct hs_endpoint other;
     struct sockaddr_in6 to;
     char url[URL_SIZE];
     HS_ASSERT(p->state == PROBE_IDLE);
-    if (http == NULL && tcp == NULL)
+    if (http == NULL && target == NULL)
         return HS_CHECK_PASSED;
-    if (http != NULL && http[0] != '/') {
-        set_target(p, http);
-        return transfer_start(p, all, check, http, false);
-    }
-    if (tcp != NULL && tcp[0] != '\0' && hs_endpoint_parse(tcp, 0, &other) == NULL) {
+    if (http != NULL && http[0] != '/')
+        return start_url(p, all, check, http);
+    if (target != NULL && target[0] != '\0' && hs_check_target(target, &other) != NULL) {
         host = other.host;
         port = other.port;
     }
     hs_endpoint_text(host, port, p->target);
-    uint32_t len = tcp != NULL ? hs_socket_address(host, port, &to) : 0;
+    uint32_t len =
+        protocol == PROTOCOL_CONNECT && !has_tls ? hs_socket_address(host, port, &to) : 0;
     if (len > 0)
         return start_connect(p, &to, len);
-    snprintf(url, sizeof(url), "http://%s%s", p->target, http != NULL ? http : "");
-    return transfer_start(p, all, check, url, http == NULL);
+    const char *path = grpc != NULL ? "/grpc.health.v1.Health/Check" : http != NULL ? http : "";
+    snprintf(url, sizeof(url), "http%s://%s%s", has_tls ? "s" : "", p->target, path);
+    return transfer_start(p, all, check, url, protocol);
 }
 
-uint16_t probe_continue(struct probe *p, bool is_ready)
+uint16_t probe_continue(struct probe *p, struct transfers *all, struct hs_fields check,
+                        bool is_ready)
 {
     int err = 0;
     HS_ASSERT(p->state != PROBE_IDLE);
-    if (p->state == PROBE_TRANSFERRING)
-        return p->result;
+    if (p->state != PROBE_CONNECTING)
+        return transfer_continue(p, all, check);
     if (!is_ready)
         return CHECK_RUNS;
     getsockopt(p->fd, SOL_SOCKET, SO_ERROR, &err, &(socklen_t){sizeof(err)});
@@ -79,7 +96,7 @@ void probe_close(struct probe *p, struct transfers *all)
 {
     if (p->state == PROBE_CONNECTING)
         close(p->fd);
-    if (p->state == PROBE_TRANSFERRING)
+    else if (p->state != PROBE_IDLE)
         transfer_close(p, all);
     p->state = PROBE_IDLE;
 }

@@ -1,67 +1,37 @@
 /* registry.c - the configured and the registered instances, and the changes to them.
  *
  * A change builds the next state in a scratch buffer, and takes effect only if that state is valid
- * as a whole. The result of a TTL check is one of its fields, so the result is saved with the rest.
+ * as a whole. A check that was added on its own has the field "added=yes".
  */
 #include "checks_int.h"
 
 #define IN_CONFIGURATION \
-    "a 'service' line of the configuration defines this ID; edit that line, or drain the node"
+    "a 'service' line of the configuration or a file in consul-service-dir defines this ID; " \
+    "edit that definition"
+#define NO_INSTANCE "this node has no instance with that ID"
 
-static struct hs_checks_change refusal(const char *why, bool is_unknown)
+struct hs_checks_change registry_refusal(const char *why, bool is_unknown)
 {
     return (struct hs_checks_change){.why = why, .is_unknown = is_unknown};
 }
 
-static struct hs_checks_change no_change(const struct registry *r)
-{
-    return (struct hs_checks_change){.number = r->changes_n};
-}
-
-static struct hs_checks_change changed(struct hs_checks *k, bool must_save)
+struct hs_checks_change registry_changed(struct hs_checks *k, bool must_save)
 {
     struct registry *r = &k->registry;
     r->changes_n++;
     r->last_to_save = must_save ? r->changes_n : r->last_to_save;
     hs_wake_force(&k->wake);
-    return no_change(r);
+    return (struct hs_checks_change){.number = r->changes_n};
 }
 
-static bool find_instance(const struct hs_field_buffer *b, const char *id, struct hs_fields *f)
+static bool has_instance(const struct hs_field_buffer *b, const char *id)
 {
-    return hs_fields_find(hs_fields_of(b), "service=", "id=", id, f);
+    return sections_find_instance(hs_fields_of(b), id, &(struct hs_fields){0});
 }
 
-static bool find_check(struct hs_fields all, const char *id, struct hs_fields *check)
+static bool has_check(struct hs_fields all, const char *id)
 {
-    for (struct hs_fields instance; hs_fields_shift(&all, "service=", &instance);)
-        if (hs_fields_find(instance, "check=", "check=", id, check))
-            return true;
-    return false;
-}
-
-static struct beat *find_beat(struct registry *r, const char *check_id)
-{
-    uint64_t hash = hs_hash(check_id, strlen(check_id));
-    for (struct beat *b = r->beats; b < r->beats + r->beats_n; b++)
-        if (b->check == hash)
-            return b;
-    return NULL;
-}
-
-/* Gives every registered check a beat. The TTL of a new check starts now. */
-static void renew_beats(struct registry *r)
-{
-    struct beat beats[HS_CHECKS_MAX];
-    struct hs_fields f = hs_fields_of(&r->registered);
-    uint32_t n = 0;
-    for (const char *id; (id = hs_fields_next(&f, "check=")) != NULL;) {
-        const struct beat *old = find_beat(r, id);
-        beats[n++] =
-            old != NULL ? *old : (struct beat){hs_hash(id, strlen(id)), hs_clock().mono.ms, 0};
-    }
-    memcpy(r->beats, beats, n * sizeof(beats[0]));
-    r->beats_n = n;
+    return sections_find_check(all, id, &(struct hs_fields){0});
 }
 
 static bool assign(struct hs_field_buffer *b, const char *p, size_t n)
@@ -72,201 +42,307 @@ static bool assign(struct hs_field_buffer *b, const char *p, size_t n)
     return differs;
 }
 
-/* The scratch buffer has configured_n bytes of configured instances, and then the registered. */
+/* The scratch buffer has configured_n bytes of configured sections, and then the registered. */
 static struct hs_checks_change commit(struct hs_checks *k, uint32_t configured_n, bool is_forced)
 {
     struct registry *r = &k->registry;
-    const char *why = hs_definitions_check_buffer(&r->scratch);
+    const char *why = sections_check(&r->scratch, &r->composition);
     if (why != NULL)
-        return refusal(why, false);
+        return registry_refusal(why, false);
     bool must_save =
         assign(&r->registered, r->scratch.p + configured_n, r->scratch.n - configured_n);
     assign(&r->configured, r->scratch.p, configured_n);
-    renew_beats(r);
-    return must_save || is_forced ? changed(k, must_save) : no_change(r);
+    beats_renew(r);
+    return must_save || is_forced ? registry_changed(k, must_save)
+                                  : (struct hs_checks_change){.number = r->changes_n};
 }
 
-/* Fills the scratch buffer up to the registered instance `old`. */
-static void begin_replacing(struct registry *r, struct hs_fields old)
+static void begin(struct registry *r)
 {
     hs_fields_clear(&r->scratch);
     hs_fields_append(&r->scratch, hs_fields_of(&r->configured));
-    hs_fields_append(&r->scratch, (struct hs_fields){r->registered.p, old.p});
 }
 
-static struct hs_checks_change end_replacing(struct hs_checks *k, struct hs_fields old)
+/* Copies the checks of a section, except the added checks that `newer` defines again. */
+static void keep_checks(struct hs_field_buffer *b, struct hs_fields section, struct hs_fields newer,
+                        bool only_added)
 {
-    struct registry *r = &k->registry;
-    hs_fields_append(&r->scratch, (struct hs_fields){old.end, hs_fields_of(&r->registered).end});
-    return commit(k, r->configured.n, false);
+    for (struct hs_fields check; hs_fields_shift(&section, "check=", &check);)
+        if (hs_fields_count(check, "added=") > 0
+                ? !has_check(newer, hs_fields_get(check, "check=", ""))
+                : !only_added)
+            hs_fields_append(b, check);
 }
 
-/* Copies an instance with another maintenance, which comes before the checks. A check that has a
- * result keeps its result in `old`. */
-static void put_instance(struct hs_field_buffer *b, struct hs_fields f, struct hs_fields old,
-                         const char *maintenance)
+/* ---- the configuration ---- */
+
+/* The configuration wins over a registration with the same ID, which leaves an attachment. */
+static void put_beside(struct hs_field_buffer *b, struct hs_fields section,
+                       const struct hs_field_buffer *configured)
 {
-    struct hs_fields same = {old.p, old.p};
-    while (f.p < f.end) {
-        const char *field = hs_fields_next(&f, "");
-        bool is_check = strncmp(field, "check=", strlen("check=")) == 0;
-        if (is_check && !find_check(old, field + strlen("check="), &same))
-            same = (struct hs_fields){old.p, old.p};
-        if (strncmp(field, "result=", strlen("result=")) == 0)
-            hs_fields_put(b, "result=%s", hs_fields_get(same, "result=", strchr(field, '=') + 1));
-        else if (strncmp(field, "maintenance=", strlen("maintenance=")) != 0)
-            hs_fields_put(b, "%s", field);
-        if (maintenance != NULL && strncmp(field, "id=", strlen("id=")) == 0)
-            hs_fields_put(b, "maintenance=%s", maintenance);
-    }
+    const char *id = hs_fields_get(section, "id=", "");
+    const char *maintenance = hs_fields_get(section, "maintenance=", NULL);
+    bool is_configured = has_instance(configured, id);
+    uint32_t start = b->n;
+    if (is_configured || id[0] == '\0')
+        sections_begin_attachment(b, id, maintenance);
+    else if (hs_fields_get(section, "service=", "")[0] != '\0')
+        sections_put_head(b, section, maintenance);
+    else
+        return; /* the attachment goes with its instance */
+    keep_checks(b, section, hs_fields_of(configured), is_configured);
+    sections_end(b, start);
 }
 
-/* The configuration wins over a registration with the same ID. */
 struct hs_checks_change hs_checks_configure(struct hs_checks *k,
                                             const struct hs_conf_services *services)
 {
     struct registry *r = &k->registry;
+    struct hs_checks_change change = {0};
+    struct hs_fields f;
     hs_lock_take(r->lock);
-    struct hs_fields rest = hs_fields_of(&r->registered), f, same;
     hs_fields_clear(&r->scratch);
-    hs_fields_append(&r->scratch, hs_fields_of(&services->fields));
-    while (hs_fields_shift(&rest, "service=", &f))
-        if (!find_instance(&services->fields, hs_fields_get(f, "id=", ""), &same))
-            hs_fields_append(&r->scratch, f);
-    struct hs_checks_change change = commit(k, services->fields.n, true);
+    r->scratch.is_full = services->fields.is_full;
+    for (struct hs_fields rest = hs_fields_of(&services->fields);
+         hs_fields_shift(&rest, "service=", &f);) {
+        const char *id = hs_fields_get(f, "id=", "");
+        if (id[0] != '\0' && !has_instance(&services->fields, id))
+            change.why = "the ServiceID of a check names no instance of the configuration";
+        sections_put_head(&r->scratch, f, NULL);
+        sections_put_checks(&r->scratch, f, hs_fields_of(&r->configured));
+    }
+    uint32_t configured_n = r->scratch.n;
+    for (struct hs_fields rest = hs_fields_of(&r->registered);
+         hs_fields_shift(&rest, "service=", &f);)
+        put_beside(&r->scratch, f, &services->fields);
+    change = change.why == NULL ? commit(k, configured_n, true) : change;
     r->interval_ms = change.why == NULL ? services->interval_ms : r->interval_ms;
     hs_lock_release(r->lock);
     return change;
 }
 
-const char *registry_restore(struct hs_checks *k, struct hs_fields registered)
+void registry_restore(struct hs_checks *k, struct hs_fields registered)
 {
     struct registry *r = &k->registry;
-    const char *why = hs_definitions_check(registered);
-    if (why != NULL)
-        return why;
     hs_lock_take(r->lock);
     assign(&r->registered, registered.p, (size_t)(registered.end - registered.p));
-    renew_beats(r);
+    beats_renew(r);
     hs_lock_release(r->lock);
-    return NULL;
+}
+
+/* ---- instances ---- */
+
+struct registration {
+    struct hs_fields fields;
+    const char *id;
+    bool keeps_added;
+    uint32_t evicted_n;
+    char evicted[HS_INSTANCES_MAX][HS_INSTANCE_ID_SIZE];
+};
+
+static bool is_evicted(const struct registration *g, const char *id)
+{
+    for (uint32_t i = 0; i < g->evicted_n; i++)
+        if (strcmp(g->evicted[i], id) == 0)
+            return true;
+    return false;
+}
+
+static void put_registration(struct hs_field_buffer *b, const struct registration *g,
+                             struct hs_fields old)
+{
+    sections_put_head(b, g->fields, hs_fields_get(old, "maintenance=", NULL));
+    sections_put_checks(b, g->fields, old);
+    if (g->keeps_added)
+        keep_checks(b, old, g->fields, true);
+}
+
+static struct hs_checks_change try_registration(struct hs_checks *k, const struct registration *g)
+{
+    struct registry *r = &k->registry;
+    struct hs_fields rest = hs_fields_of(&r->registered), f;
+    begin(r);
+    while (hs_fields_shift(&rest, "service=", &f))
+        if (strcmp(hs_fields_get(f, "id=", ""), g->id) == 0)
+            put_registration(&r->scratch, g, f);
+        else if (!is_evicted(g, hs_fields_get(f, "id=", "")))
+            hs_fields_append(&r->scratch, f);
+    if (!has_instance(&r->registered, g->id))
+        put_registration(&r->scratch, g, rest);
+    return commit(k, r->configured.n, false);
+}
+
+/* Chooses the longest-critical other instance of the same service. False if there is none. */
+static bool evict_another(struct registry *r, struct registration *g)
+{
+    const char *name = hs_fields_get(g->fields, "service=", ""), *chosen = NULL;
+    int64_t best = INT64_MAX;
+    for (struct hs_fields rest = hs_fields_of(&r->registered), f;
+         hs_fields_shift(&rest, "service=", &f);) {
+        const char *id = hs_fields_get(f, "id=", "");
+        if (strcasecmp(hs_fields_get(f, "service=", ""), name) != 0 || strcmp(id, g->id) == 0 ||
+            is_evicted(g, id))
+            continue;
+        int64_t rank = beats_eviction_rank(r, f);
+        chosen = rank < best ? id : chosen;
+        best = hs_min(best, rank);
+    }
+    if (chosen != NULL)
+        snprintf(g->evicted[g->evicted_n++], HS_INSTANCE_ID_SIZE, "%s", chosen);
+    return chosen != NULL;
+}
+
+static struct hs_checks_change enrol(struct hs_checks *k, struct hs_fields fields, bool keeps_added)
+{
+    struct registry *r = &k->registry;
+    struct registration g = {fields, hs_fields_get(fields, "id=", ""), keeps_added, 0, {""}};
+    struct hs_checks_change change = registry_refusal(hs_definitions_check(fields), false);
+    hs_lock_take(r->lock);
+    if (has_instance(&r->configured, g.id))
+        change.why = IN_CONFIGURATION;
+    if (change.why == NULL)
+        do
+            change = try_registration(k, &g);
+        while (hs_definitions_is_full(change.why) && evict_another(r, &g));
+    if (change.why == NULL)
+        beats_restart(r, g.id, fields);
+    hs_lock_release(r->lock);
+    for (uint32_t i = 0; change.why == NULL && i < g.evicted_n; i++)
+        hs_log(HS_LOG_WARNING,
+               "This node is full, so the instance %s replaces %s, the longest-critical instance "
+               "of the service %s.",
+               g.id, g.evicted[i], hs_fields_get(fields, "service=", ""));
+    return change;
 }
 
 struct hs_checks_change hs_checks_register(struct hs_checks *k, struct hs_fields fields)
 {
-    struct registry *r = &k->registry;
-    const char *id = hs_fields_get(fields, "id=", "");
-    struct hs_checks_change change = refusal(IN_CONFIGURATION, false);
-    struct hs_fields old;
-    hs_lock_take(r->lock);
-    if (!find_instance(&r->configured, id, &old)) {
-        if (!find_instance(&r->registered, id, &old))
-            old.p = old.end = hs_fields_of(&r->registered).end;
-        begin_replacing(r, old);
-        put_instance(&r->scratch, fields, old, hs_fields_get(old, "maintenance=", NULL));
-        change = end_replacing(k, old);
-    }
-    while (change.why == NULL && (id = hs_fields_next(&fields, "check=")) != NULL) {
-        struct beat *b = find_beat(r, id);
-        HS_ASSERT(b != NULL);
-        b->at = b->registered_at = hs_clock().mono.ms;
-    }
-    hs_lock_release(r->lock);
-    return change;
+    return enrol(k, fields, true);
 }
 
-/* Removes a registered instance, or else sets its maintenance. */
-static struct hs_checks_change edit(struct hs_checks *k, const char *id, bool removes,
-                                    const char *maintenance)
+struct hs_checks_change hs_checks_replace(struct hs_checks *k, struct hs_fields fields)
+{
+    return enrol(k, fields, false);
+}
+
+struct hs_checks_change registry_deregister(struct hs_checks *k, const char *id)
 {
     struct registry *r = &k->registry;
-    struct hs_checks_change change = refusal("this node has no instance with that ID", true);
-    struct hs_fields old;
-    hs_lock_take(r->lock);
-    if (find_instance(&r->registered, id, &old)) {
-        begin_replacing(r, old);
-        if (!removes)
-            put_instance(&r->scratch, old, old, maintenance);
-        change = end_replacing(k, old);
-    } else if (find_instance(&r->configured, id, &old)) {
-        change = refusal(IN_CONFIGURATION, false);
-    }
-    hs_lock_release(r->lock);
-    return change;
+    struct hs_fields all = hs_fields_of(&r->registered), old;
+    if (has_instance(&r->configured, id))
+        return registry_refusal(IN_CONFIGURATION, false);
+    if (!sections_find_instance(all, id, &old))
+        return registry_refusal(NO_INSTANCE, true);
+    begin(r);
+    hs_fields_append(&r->scratch, (struct hs_fields){all.p, old.p});
+    hs_fields_append(&r->scratch, (struct hs_fields){old.end, all.end});
+    return commit(k, r->configured.n, false);
 }
 
 struct hs_checks_change hs_checks_deregister(struct hs_checks *k, const char *id)
 {
-    return edit(k, id, true, NULL);
+    hs_lock_take(k->registry.lock);
+    struct hs_checks_change change = registry_deregister(k, id);
+    hs_lock_release(k->registry.lock);
+    return change;
 }
 
-struct hs_checks_change hs_checks_maintain(struct hs_checks *k, const char *id, const char *reason)
+/* ---- maintenance and single checks ---- */
+
+struct edit {
+    const char *id; /* of the instance that changes; "" for the member; or NULL */
+    bool sets_maintenance;
+    const char *maintenance;
+    const char *check_id;   /* the check that leaves its present place, or NULL */
+    struct hs_fields check; /* the check that the instance gets; may be empty */
+};
+
+static void put_added(struct registry *r, struct hs_fields check)
 {
-    return edit(k, id, false, reason);
+    if (check.p == check.end)
+        return;
+    sections_put_checks(&r->scratch, check, hs_fields_of(&r->registered));
+    hs_fields_put(&r->scratch, "added=yes");
 }
 
-bool registry_reap(struct hs_checks *k, const char *id, const char *check_id, int64_t *failing_at)
+/* Returns whether the section is that of the edit. A replaced check keeps its place. */
+static bool put_edited(struct registry *r, struct hs_fields section, const struct edit *e)
+{
+    bool is_target = e->id != NULL && strcmp(hs_fields_get(section, "id=", ""), e->id) == 0;
+    bool is_placed = !is_target;
+    uint32_t start = r->scratch.n;
+    sections_put_head(&r->scratch, section,
+                      is_target && e->sets_maintenance
+                          ? e->maintenance
+                          : hs_fields_get(section, "maintenance=", NULL));
+    for (struct hs_fields check; hs_fields_shift(&section, "check=", &check);) {
+        if (e->check_id == NULL || strcmp(hs_fields_get(check, "check=", ""), e->check_id) != 0) {
+            hs_fields_append(&r->scratch, check);
+        } else if (!is_placed) {
+            put_added(r, e->check);
+            is_placed = true;
+        }
+    }
+    if (!is_placed)
+        put_added(r, e->check);
+    sections_end(&r->scratch, start);
+    return is_target;
+}
+
+static struct hs_checks_change refusal_of(const struct registry *r, const struct edit *e)
+{
+    bool is_member = e->id != NULL && e->id[0] == '\0' && !e->sets_maintenance;
+    if (e->id != NULL && !is_member && !has_instance(&r->registered, e->id) &&
+        !has_instance(&r->configured, e->id))
+        return registry_refusal(NO_INSTANCE, true);
+    if (e->check_id != NULL && has_check(hs_fields_of(&r->configured), e->check_id))
+        return registry_refusal(IN_CONFIGURATION, false);
+    if (e->id == NULL && !has_check(hs_fields_of(&r->registered), e->check_id))
+        return registry_refusal(NO_CHECK, true);
+    return registry_refusal(NULL, false);
+}
+
+static struct hs_checks_change apply(struct hs_checks *k, const struct edit *e)
 {
     struct registry *r = &k->registry;
-    struct hs_fields old;
     hs_lock_take(r->lock);
-    const struct beat *b = find_beat(r, check_id);
-    *failing_at = b != NULL && b->registered_at > *failing_at ? b->registered_at : 0;
-    bool removes = b != NULL && *failing_at == 0 && find_instance(&r->registered, id, &old);
-    if (removes) {
-        begin_replacing(r, old);
-        end_replacing(k, old);
+    struct hs_checks_change change = refusal_of(r, e);
+    if (change.why == NULL) {
+        bool is_done = e->id == NULL;
+        begin(r);
+        for (struct hs_fields rest = hs_fields_of(&r->registered), f;
+             hs_fields_shift(&rest, "service=", &f);)
+            is_done = put_edited(r, f, e) || is_done;
+        if (!is_done) {
+            uint32_t start = r->scratch.n;
+            sections_begin_attachment(&r->scratch, e->id, e->maintenance);
+            put_added(r, e->check);
+            sections_end(&r->scratch, start);
+        }
+        change = commit(k, r->configured.n, false);
     }
-    hs_lock_release(r->lock);
-    return removes;
-}
-
-/* A result has a fixed width, so it changes in place. */
-static struct hs_checks_change set_result(struct hs_checks *k, struct hs_fields check,
-                                          uint16_t result)
-{
-    struct hs_field_buffer *b = &k->registry.registered;
-    HS_ASSERT(result <= HS_CHECK_STATUS_MAX);
-    if (hs_fields_number(check, "result=", -1) == result)
-        return no_change(&k->registry);
-    snprintf(b->p + (hs_fields_get(check, "result=", NULL) - b->p), HS_RESULT_DIGITS + 1, "%03u",
-             result % (HS_CHECK_STATUS_MAX + 1U));
-    return changed(k, true);
-}
-
-struct hs_checks_change hs_checks_report(struct hs_checks *k, const char *check_id, uint16_t result)
-{
-    struct registry *r = &k->registry;
-    struct hs_checks_change change = refusal("this node has no check with that ID", true);
-    struct hs_fields check;
-    hs_lock_take(r->lock);
-    if (find_check(hs_fields_of(&r->registered), check_id, &check) ||
-        find_check(hs_fields_of(&r->configured), check_id, &check))
-        change = refusal("this check has no TTL", false);
-    if (!change.is_unknown && hs_fields_get(check, "ttl=", NULL) != NULL) {
-        find_beat(r, check_id)->at = hs_clock().mono.ms;
-        change = set_result(k, check, result);
-    }
+    if (change.why == NULL)
+        beats_restart(r, NULL, e->check);
     hs_lock_release(r->lock);
     return change;
 }
 
-int64_t registry_expire(struct hs_checks *k, const char *check_id, int64_t ttl_ms, int64_t now)
+struct hs_checks_change hs_checks_maintain(struct hs_checks *k, const char *id, const char *reason)
 {
-    struct registry *r = &k->registry;
-    struct hs_fields check;
-    int64_t at = now + ttl_ms;
-    hs_lock_take(r->lock);
-    if (find_check(hs_fields_of(&r->registered), check_id, &check) &&
-        hs_fields_number(check, "ttl=", 0) == ttl_ms) {
-        int64_t expires_at = find_beat(r, check_id)->at + ttl_ms;
-        if (now >= expires_at)
-            set_result(k, check, HS_CHECK_EXPIRED);
-        else
-            at = expires_at;
-    }
-    hs_lock_release(r->lock);
-    return at;
+    return apply(k, &(struct edit){.id = id, .sets_maintenance = true, .maintenance = reason});
+}
+
+struct hs_checks_change hs_checks_add(struct hs_checks *k, const char *instance_id,
+                                      struct hs_fields check)
+{
+    return apply(k, &(struct edit){.id = instance_id,
+                                   .check_id = hs_fields_get(check, "check=", ""),
+                                   .check = check});
+}
+
+struct hs_checks_change hs_checks_remove(struct hs_checks *k, const char *check_id)
+{
+    return apply(k, &(struct edit){.check_id = check_id});
 }
 
 enum hs_checks_progress hs_checks_progress(struct hs_checks *k, uint64_t number)

@@ -1,140 +1,126 @@
-/* transfer.c - the checks that libcurl runs: HTTP, HTTPS, and TCP to a host name.
+/* transfer.c - the checks that libcurl runs: HTTP, gRPC, and TCP to a host name or with TLS.
  *
- * All transfers share the thread, and none blocks it. libcurl resolves names on threads of its own.
+ * All transfers share the thread, and none blocks it. A transfer is a series of requests: each
+ * redirect starts another, so that every host name passes through lookups.c.
  */
 #include "checks_int.h"
 
 #include <curl/curl.h>
 #include <errno.h>
+#include <netinet/in.h>
 
-enum { REPLY_BYTES_MAX = 4 << 20, REDIRECTS_MAX = 10 };
+enum { REDIRECTS_MAX = 10 }; /* as in Consul */
 
-static size_t discard(char *bytes, size_t size, size_t n, void *probe)
+static void end_request(struct probe *p, struct transfers *all)
 {
-    struct probe *p = probe;
-    (void)bytes;
-    p->read_n += size * n;
-    return p->read_n <= REPLY_BYTES_MAX ? size * n : 0;
+    if (p->easy != NULL)
+        curl_multi_remove_handle(all->multi, p->easy);
+    curl_easy_cleanup(p->easy);
+    curl_slist_free_all(p->headers);
+    curl_slist_free_all(p->addresses);
+    curl_slist_free_all(p->route);
+    lookups_leave(p->lookup);
+    p->easy = NULL;
+    p->headers = p->addresses = p->route = NULL;
+    p->lookup = NULL;
 }
 
-static int note_socket(void *probe, curl_socket_t fd, curlsocktype purpose)
+static uint16_t send_request(struct probe *p, struct transfers *all, struct hs_fields check,
+                             const char *addresses)
 {
-    (void)purpose;
-    ((struct probe *)probe)->fd = fd;
-    return CURL_SOCKOPT_OK;
-}
-
-static int refuse_loop(void *probe, char *peer_ip, char *own_ip, int peer_port, int own_port)
-{
-    bool is_loop = peer_port == own_port && strcmp(peer_ip, own_ip) == 0 &&
-                   sockets_is_loop(((struct probe *)probe)->fd);
-    return is_loop ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
-}
-
-/* These three return false if out of memory. */
-static bool add_header(struct probe *p, const char *header)
-{
-    struct curl_slist *longer = curl_slist_append(p->headers, header);
-    p->headers = longer != NULL ? longer : p->headers;
-    return longer != NULL;
-}
-
-/* Servers may demand a Content-Length even for an empty body. libcurl turns only its own POST, and
- * no custom method, into a GET when a redirect asks for that. */
-static bool set_method(CURL *easy, struct hs_fields check)
-{
-    const char *method = hs_fields_get(check, "method=", "GET");
-    bool is_post = strcmp(method, "POST") == 0;
-    bool has_body = is_post || strcmp(method, "PUT") == 0 || strcmp(method, "PATCH") == 0;
-    const char *body = hs_fields_get(check, "body=", has_body ? "" : NULL);
-    curl_easy_setopt(easy, CURLOPT_NOBODY, (long)(strcmp(method, "HEAD") == 0));
-    return (is_post || curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, method) == CURLE_OK) &&
-           (body == NULL || curl_easy_setopt(easy, CURLOPT_COPYPOSTFIELDS, body) == CURLE_OK);
-}
-
-static bool set_request(struct probe *p, struct hs_fields check)
-{
-    bool follows = hs_fields_get(check, "redirects=", NULL) != NULL;
-    /* The empty header keeps libcurl from declaring a body as a form. */
-    bool ok = set_method(p->easy, check) && add_header(p, "Content-Type:");
-    for (const char *header; ok && (header = hs_fields_next(&check, "header=")) != NULL;)
-        ok = add_header(p, header);
-    curl_easy_setopt(p->easy, CURLOPT_HTTPHEADER, p->headers);
-    curl_easy_setopt(p->easy, CURLOPT_USERAGENT, "hearsay-check");
-    curl_easy_setopt(p->easy, CURLOPT_PATH_AS_IS, 1L);
-    curl_easy_setopt(p->easy, CURLOPT_FOLLOWLOCATION, (long)follows);
-    curl_easy_setopt(p->easy, CURLOPT_MAXREDIRS, (long)REDIRECTS_MAX);
-    return ok;
-}
-
-/* Parsing the bundle of all authorities would stop the thread for tens of ms in every check. The
- * directory has the same certificates, and only the needed certificate is read from there. */
-static void set_tls(CURL *easy, bool verifies)
-{
-    char *directory = NULL;
-    curl_easy_getinfo(easy, CURLINFO_CAPATH, &directory);
-    if (directory != NULL || !verifies)
-        curl_easy_setopt(easy, CURLOPT_CAINFO, (char *)NULL);
-    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, (long)verifies);
-    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, verifies ? 2L : 0L);
-}
-
-static void set_connection(struct probe *p, bool connects_only)
-{
-    curl_easy_setopt(p->easy, CURLOPT_PRIVATE, (void *)p);
-    curl_easy_setopt(p->easy, CURLOPT_CONNECT_ONLY, (long)connects_only);
-    curl_easy_setopt(p->easy, CURLOPT_FORBID_REUSE, (long)!connects_only);
-    curl_easy_setopt(p->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-    curl_easy_setopt(p->easy, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(p->easy, CURLOPT_QUICK_EXIT, 1L); /* never wait for a slow resolver */
-    curl_easy_setopt(p->easy, CURLOPT_DNS_CACHE_TIMEOUT, 0L);
-    curl_easy_setopt(p->easy, CURLOPT_WRITEFUNCTION, discard);
-    curl_easy_setopt(p->easy, CURLOPT_WRITEDATA, (void *)p);
-    curl_easy_setopt(p->easy, CURLOPT_HEADERFUNCTION, discard);
-    curl_easy_setopt(p->easy, CURLOPT_HEADERDATA, (void *)p);
-    curl_easy_setopt(p->easy, CURLOPT_SOCKOPTFUNCTION, note_socket);
-    curl_easy_setopt(p->easy, CURLOPT_SOCKOPTDATA, (void *)p);
-    curl_easy_setopt(p->easy, CURLOPT_PREREQFUNCTION, refuse_loop);
-    curl_easy_setopt(p->easy, CURLOPT_PREREQDATA, (void *)p);
-}
-
-uint16_t transfer_start(struct probe *p, struct transfers *all, struct hs_fields check,
-                        const char *url, bool connects_only)
-{
-    if (all->multi == NULL && curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK &&
-        (all->multi = curl_multi_init()) == NULL)
-        curl_global_cleanup();
-    if (all->multi == NULL || (p->easy = curl_easy_init()) == NULL)
-        return HS_CHECK_NO_RESOURCES;
     p->state = PROBE_TRANSFERRING;
-    p->result = CHECK_RUNS;
-    p->read_n = 0;
-    set_connection(p, connects_only);
-    set_tls(p->easy, strcmp(hs_fields_get(check, "verify=", ""), "no") != 0);
-    bool ok = set_request(p, check) && curl_easy_setopt(p->easy, CURLOPT_URL, url) == CURLE_OK &&
-              curl_easy_setopt(p->easy, CURLOPT_PROXY, "") == CURLE_OK &&
-              curl_easy_setopt(p->easy, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK &&
+    p->code = -1;
+    p->reply = (struct reply){.grpc_status = -1};
+    p->easy = curl_easy_init();
+    bool ok = p->easy != NULL && request_prepare(p, check, addresses) &&
               curl_multi_add_handle(all->multi, p->easy) == CURLM_OK;
     return ok ? CHECK_RUNS : HS_CHECK_NO_RESOURCES;
 }
 
-void transfer_close(struct probe *p, struct transfers *all)
+/* libcurl itself maps the names of localhost to the loopback addresses. */
+static bool needs_lookup(const char *host)
 {
-    curl_multi_remove_handle(all->multi, p->easy);
-    curl_easy_cleanup(p->easy);
-    curl_slist_free_all(p->headers);
-    p->headers = NULL;
+    const char *dot = strrchr(host, '.');
+    return host[0] != '[' && hs_socket_address(host, 1, &(struct sockaddr_in6){0}) == 0 &&
+           strcasecmp(dot != NULL ? dot + 1 : host, "localhost") != 0;
 }
 
-static uint16_t result_of(CURL *easy, CURLcode code)
+static uint16_t begin_request(struct probe *p, struct transfers *all, struct hs_fields check)
+{
+    end_request(p, all);
+    if (!needs_lookup(p->host))
+        return send_request(p, all, check, NULL);
+    p->state = PROBE_RESOLVING;
+    p->lookup = lookups_join(&all->lookups, p->host, all->wake_fd);
+    return p->lookup != NULL ? CHECK_RUNS : HS_CHECK_NO_RESOURCES;
+}
+
+static uint16_t go_to(struct probe *p, struct transfers *all, struct hs_fields check,
+                      const char *url)
+{
+    char *host = NULL, *port = NULL;
+    CURLUcode code = curl_url_set(p->url, CURLUPART_URL, url, CURLU_PATH_AS_IS);
+    code = code != CURLUE_OK ? code : curl_url_get(p->url, CURLUPART_HOST, &host, 0);
+    code =
+        code != CURLUE_OK ? code : curl_url_get(p->url, CURLUPART_PORT, &port, CURLU_DEFAULT_PORT);
+    bool is_valid = code == CURLUE_OK && hs_port_parse(port, strlen(port), &p->port);
+    if (is_valid) {
+        p->is_foreign = p->is_foreign || (p->redirects_n > 0 && strcasecmp(p->host, host) != 0);
+        snprintf(p->host, sizeof(p->host), "%s", host);
+    }
+    curl_free(host);
+    curl_free(port);
+    if (is_valid)
+        return begin_request(p, all, check);
+    return code == CURLUE_OUT_OF_MEMORY ? HS_CHECK_NO_RESOURCES : HS_CHECK_UNREACHABLE;
+}
+
+uint16_t transfer_start(struct probe *p, struct transfers *all, struct hs_fields check,
+                        const char *url, enum protocol protocol)
+{
+    if (all->multi == NULL && curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK &&
+        (all->multi = curl_multi_init()) == NULL)
+        curl_global_cleanup();
+    if (all->multi == NULL || (p->url = curl_url()) == NULL)
+        return HS_CHECK_NO_RESOURCES;
+    curl_multi_setopt(all->multi, CURLMOPT_PIPELINING, (long)CURLPIPE_NOTHING);
+    p->state = PROBE_TRANSFERRING;
+    p->protocol = protocol;
+    p->read_n = p->redirects_n = 0;
+    p->is_get = p->is_foreign = p->has_tried_both = false;
+    return go_to(p, all, check, url);
+}
+
+void transfer_close(struct probe *p, struct transfers *all)
+{
+    end_request(p, all);
+    curl_url_cleanup(p->url);
+    p->url = NULL;
+}
+
+/* A reply without a length ends with its connection. Many servers then omit TLS's close_notify,
+ * which some versions of libcurl report as an error. A reset remains an error. */
+static bool ends_with_connection(const struct probe *p, long err)
+{
+    struct curl_header *h;
+    return p->protocol == PROTOCOL_HTTP && p->reply.has_head && err != ECONNRESET &&
+           curl_easy_header(p->easy, "Content-Length", 0, CURLH_HEADER, -1, &h) != CURLHE_OK &&
+           curl_easy_header(p->easy, "Transfer-Encoding", 0, CURLH_HEADER, -1, &h) != CURLHE_OK;
+}
+
+static uint16_t result_of(const struct probe *p, CURLcode code)
 {
     long status = 0, err = 0;
-    curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
-    curl_easy_getinfo(easy, CURLINFO_OS_ERRNO, &err);
+    curl_easy_getinfo(p->easy, CURLINFO_RESPONSE_CODE, &status);
+    curl_easy_getinfo(p->easy, CURLINFO_OS_ERRNO, &err);
     if (status >= 300 && status <= HS_CHECK_STATUS_MAX)
         return (uint16_t)status;
+    if (code == CURLE_RECV_ERROR && status >= 200 && ends_with_connection(p, err))
+        return HS_CHECK_PASSED;
     switch (code) {
     case CURLE_OK:
+        if (p->protocol == PROTOCOL_GRPC)
+            return grpc_result(p->reply.grpc_status, p->reply.body, p->reply.body_n);
         return status == 0 || status >= 200 ? HS_CHECK_PASSED : HS_CHECK_NOT_HTTP;
     case CURLE_ABORTED_BY_CALLBACK:
         return HS_CHECK_REFUSED;
@@ -142,7 +128,9 @@ static uint16_t result_of(CURL *easy, CURLcode code)
         return HS_CHECK_TOO_LONG;
     case CURLE_UNSUPPORTED_PROTOCOL:
     case CURLE_WEIRD_SERVER_REPLY:
-        return HS_CHECK_NOT_HTTP;
+    case CURLE_HTTP2:
+    case CURLE_HTTP2_STREAM:
+        return p->protocol == PROTOCOL_GRPC ? HS_CHECK_NOT_GRPC : HS_CHECK_NOT_HTTP;
     case CURLE_GOT_NOTHING:
     case CURLE_PARTIAL_FILE:
     case CURLE_SEND_ERROR:
@@ -158,6 +146,42 @@ static uint16_t result_of(CURL *easy, CURLcode code)
         code == CURLE_SSL_CACERT_BADFILE)
         return HS_CHECK_TLS;
     return code == CURLE_COULDNT_RESOLVE_HOST ? HS_CHECK_UNRESOLVED : result;
+}
+
+/* As in Consul, only 307 and 308 repeat the method and the body. */
+static uint16_t follow_redirect(struct probe *p, struct transfers *all, struct hs_fields check,
+                                uint16_t status)
+{
+    char *url = NULL;
+    bool repeats = status == 307 || status == 308, becomes_get = status >= 301 && status <= 303;
+    if ((repeats || becomes_get) && p->protocol == PROTOCOL_HTTP &&
+        p->redirects_n < REDIRECTS_MAX && hs_fields_get(check, "redirects=", NULL) != NULL)
+        curl_easy_getinfo(p->easy, CURLINFO_REDIRECT_URL, &url);
+    if (url == NULL)
+        return status;
+    p->redirects_n++;
+    p->is_get = p->is_get || becomes_get;
+    p->has_tried_both = false;
+    return go_to(p, all, check, url);
+}
+
+uint16_t transfer_continue(struct probe *p, struct transfers *all, struct hs_fields check)
+{
+    const char *addresses;
+    if (p->state == PROBE_RESOLVING) {
+        uint16_t result = lookups_result(p->lookup, &addresses);
+        return result == HS_CHECK_PASSED ? send_request(p, all, check, addresses) : result;
+    }
+    if (p->code < 0)
+        return CHECK_RUNS;
+    bool is_untrusted =
+        p->code == CURLE_PEER_FAILED_VERIFICATION || p->code == CURLE_SSL_CACERT_BADFILE;
+    if (is_untrusted && !p->has_tried_both && hs_fields_get(check, "ca=", NULL) == NULL) {
+        p->has_tried_both = true;
+        p->uses_bundle = !p->uses_bundle;
+        return begin_request(p, all, check);
+    }
+    return follow_redirect(p, all, check, result_of(p, (CURLcode)p->code));
 }
 
 void transfers_poll(struct transfers *all, struct pollfd *fds, uint32_t n, int timeout_ms)
@@ -178,12 +202,13 @@ void transfers_poll(struct transfers *all, struct pollfd *fds, uint32_t n, int t
     for (const CURLMsg *m; (m = curl_multi_info_read(all->multi, &left)) != NULL;) {
         char *probe = NULL;
         curl_easy_getinfo(m->easy_handle, CURLINFO_PRIVATE, &probe);
-        ((struct probe *)(void *)probe)->result = result_of(m->easy_handle, m->data.result);
+        ((struct probe *)(void *)probe)->code = (int)m->data.result;
     }
 }
 
 void transfers_fini(struct transfers *all)
 {
+    lookups_destroy(all->lookups);
     if (all->multi == NULL)
         return;
     curl_multi_cleanup(all->multi);

@@ -105,10 +105,10 @@ static const char *check_labels(struct hs_fields instance, size_t *member_n)
 
 static bool is_public(const char *field)
 {
-    static const char *const prefixes[] = {"service=",     "id=",    "port=",       "address=",
-                                           "tag=",         "meta.",  "tagged.",     "weight-",
-                                           "maintenance=", "check=", "check-name=", "check-notes=",
-                                           "member-check="};
+    static const char *const prefixes[] = {
+        "service=", "id=",         "port=",         "address=",     "tag=",
+        "meta.",    "tagged.",     "tag-override=", "weight-",      "maintenance=",
+        "check=",   "check-name=", "check-notes=",  "member-check="};
     for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++)
         if (strncmp(field, prefixes[i], strlen(prefixes[i])) == 0)
             return true;
@@ -138,7 +138,7 @@ static bool add_unique(const char **ids, size_t *n, const char *id)
     return true;
 }
 
-static const char *check_checks(struct hs_fields f)
+const char *hs_definitions_check_ids(struct hs_fields f)
 {
     const char *ids[HS_CHECKS_MAX];
     size_t n = 0;
@@ -168,7 +168,7 @@ const char *hs_definitions_check(struct hs_fields f)
         if (why == NULL && !add_unique(ids, &n, d.id))
             return "two instances of this node have the same ID";
     }
-    return why != NULL ? why : check_checks(f);
+    return why != NULL ? why : hs_definitions_check_ids(f);
 }
 
 bool hs_definitions_is_full(const char *why)

@@ -1,0 +1,118 @@
+/* registry_text.c - the text of the file of registrations (docs/reference/consul.md). Pure.
+ *
+ * The file has a line with its version, a line for each field, and a last line, which shows that
+ * the file is whole. '%' and control characters are written as %XX.
+ */
+#include "checks_int.h"
+
+#define FORMAT "hearsay-services "
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+#define BLANKS " \t\r\n"
+
+/* Version 1.5 would refuse such a field without naming the cause, or would run another check. */
+static bool needs_version_2(struct hs_fields f)
+{
+    static const char *const prefixes[] = {
+        "grpc=", "tls=", "server-name=", "tcp=:", "http=http://:", "http=https://:"};
+    static const char *const durations[] = {"ttl=", "interval=", "timeout=", "deregister-after="};
+    for (struct hs_fields one = {f.p, f.p}; hs_fields_next(&f, "") != NULL; one.p = f.p) {
+        one.end = f.p;
+        if (strcmp(one.p, "service=") == 0)
+            return true;
+        for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++)
+            if (hs_fields_count(one, prefixes[i]) > 0)
+                return true;
+        for (size_t i = 0; i < sizeof(durations) / sizeof(durations[0]); i++)
+            if (hs_fields_ms(one, durations[i], 0) > INT32_MAX)
+                return true;
+    }
+    return false;
+}
+
+size_t registry_text_write(struct hs_fields f, char *text)
+{
+    char *p = stpcpy(text, needs_version_2(f) ? FORMAT "2\n" : FORMAT "1\n");
+    for (; f.p < f.end; f.p++)
+        if (*f.p == '\0')
+            *p++ = '\n';
+        else if (*f.p == '%' || (unsigned char)*f.p < ' ')
+            p += snprintf(p, sizeof("%XX"), "%%%02X", (unsigned char)*f.p);
+        else
+            *p++ = *f.p;
+    return (size_t)(stpcpy(p, "end\n") - text);
+}
+
+struct lines {
+    const char *p; /* the current line; "" at the end */
+    size_t n;
+    uint32_t number;
+};
+
+/* Moves to the next line that is neither blank nor a comment. */
+static void next_line(struct lines *l)
+{
+    for (l->p += l->n;; l->p += l->n) {
+        if (*l->p == '\r' || *l->p == '\n') {
+            l->p += strncmp(l->p, "\r\n", 2) == 0 ? 2 : 1;
+            l->number++;
+        }
+        l->p += strspn(l->p, " \t");
+        l->n = strcspn(l->p, "\r\n");
+        if (*l->p == '\0' || (l->n > 0 && *l->p != '#'))
+            return;
+    }
+}
+
+static bool line_is(const struct lines *l, const char *word)
+{
+    size_t n = strlen(word);
+    return strncmp(l->p, word, n) == 0 && n + strspn(l->p + n, BLANKS) >= l->n;
+}
+
+/* Checks the sections so far at the end of each, so that an error has a line. */
+static const char *read_sections(struct lines *l, struct hs_field_buffer *b, struct composition *c,
+                                 uint32_t *line)
+{
+    for (*line = l->number;; next_line(l)) {
+        bool is_last = line_is(l, "end");
+        if (is_last || strncmp(l->p, "service=", strlen("service=")) == 0) {
+            const char *why = sections_check(b, c);
+            if (why != NULL || is_last)
+                return why;
+            *line = l->number;
+        }
+        if (*l->p == '\0' || b->n + 1 >= sizeof(b->p)) {
+            *line = l->number;
+            return *l->p == '\0' ? "the file is cut off: its last line must be 'end'"
+                                 : "the file exceeds 96 KiB of definitions";
+        }
+        b->n += (uint32_t)hs_percent_decode(l->p, l->n, b->p + b->n, sizeof(b->p) - b->n) + 1;
+    }
+}
+
+const char *registry_text_read(const char *text, size_t n, struct hs_field_buffer *b,
+                               struct composition *c, uint32_t *line)
+{
+    struct lines l = {text, 0, 1};
+    *line = 1;
+    hs_fields_clear(b);
+    if (strlen(text) != n)
+        return "the file has NUL bytes: it is damaged, or was saved as UTF-16 instead of UTF-8";
+    if (strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0)
+        l.p += strlen(BYTE_ORDER_MARK);
+    next_line(&l);
+    *line = l.number;
+    if (*l.p == '\0')
+        return NULL;
+    if (strncmp(l.p, FORMAT, strlen(FORMAT)) != 0)
+        return "the first line must be 'hearsay-services 1'";
+    if (!line_is(&l, FORMAT "1") && !line_is(&l, FORMAT "2"))
+        return "this version of hearsayd reads only the formats 'hearsay-services 1' and 2";
+    next_line(&l);
+    const char *why = read_sections(&l, b, c, line);
+    if (why != NULL)
+        return why;
+    next_line(&l);
+    *line = l.number;
+    return *l.p != '\0' ? "text follows the line 'end', which must be the last" : NULL;
+}

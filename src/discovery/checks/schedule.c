@@ -1,0 +1,127 @@
+/* schedule.c - decides when one check is probed, and what follows from its results. */
+#include "checks_int.h"
+
+#include "hearsay/catalog.h"
+#include "hearsay/published.h"
+
+enum {
+    TIMEOUT_MS = 2000,
+    ADDRESS_RETRY_MS = 100, /* a joining node learns its address from the first peer */
+};
+
+/* A flapping check is logged once, until it passes again. */
+void schedule_log(struct check *c)
+{
+    char buf[HS_CHECK_ERROR_SIZE];
+    if (c->is_flapping && c->damping.announced != HS_CHECK_PASSED)
+        return;
+    c->is_flapping = hs_services_is_damped(c->damping.announced);
+    if (strcmp(c->instance->name, MEMBER) == 0 && c->damping.announced == HS_CHECK_PASSED)
+        hs_log(HS_LOG_NOTICE, "The check %s of this node is passing.", c->id);
+    else if (strcmp(c->instance->name, MEMBER) == 0)
+        hs_log(HS_LOG_WARNING, "The check %s of this node is failing for all instances: %s.", c->id,
+               hs_services_error(c->damping.announced, buf));
+    else if (c->damping.announced == HS_CHECK_PASSED)
+        hs_log(HS_LOG_NOTICE, "The service %s on port %u is passing.", c->instance->name,
+               c->instance->port);
+    else
+        hs_log(HS_LOG_WARNING, "The service %s at %s is failing: %s.", c->instance->name,
+               c->probe.target[0] != '\0' ? c->probe.target : c->id,
+               hs_services_error(c->damping.announced, buf));
+}
+
+/* A check uses the address that consumers get, so a service that listens elsewhere fails. If this
+ * host does not own that address, as behind NAT, the check must not reach the host that does. */
+static bool read_address(const struct hs_checks *k, char ip[HS_IP_LEN])
+{
+    const struct hs_published *p = hs_snapshot_begin(k->conf.snapshot, k->conf.reader);
+    bool is_known = p != NULL && (p->topo->has_list || p->topo->nodes[0].ip[0] != '\0');
+    if (is_known) {
+        const char *announced = hs_catalog_address(p->topo, 0), *local = p->topo->local_ip;
+        snprintf(ip, HS_IP_LEN, "%s",
+                 hs_address_is_local(announced) ? announced
+                 : hs_address_is_local(local)   ? local
+                                                : p->topo->lone_ip);
+    }
+    hs_snapshot_end(k->conf.snapshot, k->conf.reader);
+    return is_known;
+}
+
+/* The time at which the instance is due for removal, or INT64_MAX. */
+static int64_t deadline_of(const struct check *c)
+{
+    return c->failing_at != 0 && c->deregister_ms != 0 ? c->failing_at + c->deregister_ms
+                                                       : INT64_MAX;
+}
+
+/* `seen_at` is the latest time at which `result` is known to be true. The mere passing of time
+ * removes no instance. */
+static void note_result(struct hs_checks *k, struct check *c, uint16_t result, int64_t seen_at,
+                        int64_t now)
+{
+    bool fails = damping_is_critical(result) && damping_is_critical(c->damping.announced);
+    if (fails != (c->failing_at != 0)) {
+        c->failing_at = fails ? now : 0;
+        beats_note(k, c->id, c->failing_at);
+    }
+    if (seen_at >= deadline_of(c) && beats_reap(k, c->instance->id, c->id, &c->failing_at))
+        hs_log(HS_LOG_WARNING, "Deregistered the instance %s: its check %s has failed for %lld s.",
+               c->instance->id, c->id, (long long)(c->deregister_ms / 1000));
+}
+
+static void end_probe(struct hs_checks *k, struct check *c, uint16_t result, int64_t now)
+{
+    probe_close(&c->probe, &k->transfers);
+    if (result == HS_CHECK_NO_RESOURCES && !c->is_starved)
+        hs_log(HS_LOG_WARNING,
+               "Cannot check the service %s: this node lacks file descriptors or memory. A passing "
+               "instance stays in rotation. Raise 'ulimit -n'.",
+               c->instance->name);
+    c->is_starved = result == HS_CHECK_NO_RESOURCES;
+    if (damping_step(&c->damping, c->thresholds, result)) {
+        schedule_log(c);
+        k->must_announce = true;
+    }
+    note_result(k, c, result, c->started_at, now);
+    c->next_at = hs_min(c->next_at, deadline_of(c));
+}
+
+static uint16_t start_probe(struct hs_checks *k, struct check *c, int64_t now)
+{
+    const struct hs_definition *d = c->instance;
+    char ip[HS_IP_LEN] = "";
+    if (d->address[0] == '\0' && probe_needs_host(c->fields) && !read_address(k, ip)) {
+        c->next_at = now + ADDRESS_RETRY_MS;
+        return CHECK_RUNS;
+    }
+    c->started_at = now;
+    c->next_at = now + c->interval_ms;
+    c->timeout_at = now + hs_fields_ms(c->fields, "timeout=", TIMEOUT_MS);
+    return probe_start(&c->probe, &k->transfers, c->fields, d->address[0] != '\0' ? d->address : ip,
+                       d->port);
+}
+
+void schedule_advance(struct hs_checks *k, struct check *c, bool is_ready, int64_t now)
+{
+    uint16_t result = CHECK_RUNS;
+    if (c->ttl_ms != 0) {
+        if (now >= c->next_at)
+            c->next_at = beats_expire(k, c->id, c->ttl_ms, now);
+        note_result(k, c, c->damping.announced, now, now);
+    } else if (c->probe.state != PROBE_IDLE) {
+        result = probe_continue(&c->probe, &k->transfers, c->fields, is_ready);
+        if (result == CHECK_RUNS && now >= c->timeout_at)
+            result = c->probe.state == PROBE_RESOLVING ? HS_CHECK_UNRESOLVED : HS_CHECK_TIMED_OUT;
+    } else if (now >= c->next_at) {
+        result = start_probe(k, c, now);
+    }
+    if (result != CHECK_RUNS)
+        end_probe(k, c, result, now);
+}
+
+int64_t schedule_next_at(const struct check *c)
+{
+    if (c->ttl_ms != 0)
+        return hs_min(c->next_at, deadline_of(c));
+    return c->probe.state == PROBE_IDLE ? c->next_at : c->timeout_at;
+}

@@ -1,0 +1,153 @@
+/* sections.c - reads and writes the sections of the registry, and composes them into definitions.
+ *
+ * A section is an instance, or an attachment. An attachment has an empty service name. It adds
+ * checks or a maintenance to the configured instance with its ID. With an empty ID, it has the
+ * checks of the member. Each instance announces a copy of those, so that members of every version
+ * withdraw the instance when such a check fails.
+ */
+#include "checks_int.h"
+
+static bool is_attachment(struct hs_fields section)
+{
+    return strcmp(section.p, "service=") == 0;
+}
+
+static bool has_id(struct hs_fields section, const char *id)
+{
+    return strcmp(hs_fields_get(section, "id=", ""), id) == 0;
+}
+
+bool sections_find_instance(struct hs_fields all, const char *id, struct hs_fields *instance)
+{
+    while (hs_fields_shift(&all, "service=", instance))
+        if (!is_attachment(*instance) && has_id(*instance, id))
+            return true;
+    return false;
+}
+
+bool sections_find_check(struct hs_fields all, const char *id, struct hs_fields *check)
+{
+    for (struct hs_fields section; hs_fields_shift(&all, "service=", &section);)
+        if (hs_fields_find(section, "check=", "check=", id, check))
+            return true;
+    return false;
+}
+
+struct hs_fields sections_checks_of(struct hs_fields section)
+{
+    struct hs_fields rest = section, first;
+    section.p = hs_fields_shift(&rest, "check=", &first) ? first.p : section.end;
+    return section;
+}
+
+void sections_put_head(struct hs_field_buffer *b, struct hs_fields section, const char *maintenance)
+{
+    section.end = sections_checks_of(section).p;
+    for (const char *field; (field = hs_fields_next(&section, "")) != NULL;) {
+        if (strncmp(field, "maintenance=", strlen("maintenance=")) != 0)
+            hs_fields_put(b, "%s", field);
+        if (maintenance != NULL && strncmp(field, "id=", strlen("id=")) == 0)
+            hs_fields_put(b, "maintenance=%s", maintenance);
+    }
+}
+
+void sections_put_checks(struct hs_field_buffer *b, struct hs_fields checks, struct hs_fields old)
+{
+    for (struct hs_fields check, same; hs_fields_shift(&checks, "check=", &check);) {
+        if (!sections_find_check(old, hs_fields_get(check, "check=", ""), &same))
+            same = check;
+        for (const char *field; (field = hs_fields_next(&check, "")) != NULL;)
+            if (strncmp(field, "result=", strlen("result=")) == 0)
+                hs_fields_put(b, "result=%s",
+                              hs_fields_get(same, "result=", field + strlen("result=")));
+            else
+                hs_fields_put(b, "%s", field);
+    }
+}
+
+void sections_begin_attachment(struct hs_field_buffer *b, const char *id, const char *maintenance)
+{
+    hs_fields_put(b, "service=");
+    hs_fields_put(b, "id=%s", id);
+    if (maintenance != NULL)
+        hs_fields_put(b, "maintenance=%s", maintenance);
+}
+
+void sections_end(struct hs_field_buffer *b, uint32_t start)
+{
+    struct hs_fields section = {b->p + start, b->p + b->n};
+    if (b->n > start && is_attachment(section) && hs_fields_count(section, "check=") == 0 &&
+        hs_fields_count(section, "maintenance=") == 0)
+        b->n = start;
+}
+
+/* ---- composing ---- */
+
+static bool next_attachment(struct hs_fields *all, const char *id, struct hs_fields *section)
+{
+    while (hs_fields_shift(all, "service=", section))
+        if (is_attachment(*section) && has_id(*section, id))
+            return true;
+    return false;
+}
+
+static void put_copies(struct hs_field_buffer *b, struct hs_fields member, const char *instance_id)
+{
+    uint32_t ix = 0;
+    for (struct hs_fields check; hs_fields_shift(&member, "check=", &check);) {
+        hs_fields_put(b, "check=" MEMBER ":%u:%s", ++ix, instance_id);
+        hs_fields_put(b, "member-check=%s", hs_fields_get(check, "check=", ""));
+        for (const char *text; (text = hs_fields_next(&check, "check-")) != NULL;)
+            hs_fields_put(b, "check-%s", text);
+    }
+}
+
+static void put_attached_checks(struct hs_field_buffer *b, struct hs_fields all, const char *id)
+{
+    for (struct hs_fields section; next_attachment(&all, id, &section);)
+        hs_fields_append(b, sections_checks_of(section));
+}
+
+void sections_compose(struct hs_fields all, struct composition *c)
+{
+    hs_fields_clear(&c->instances);
+    hs_fields_clear(&c->member);
+    hs_fields_put(&c->member, "service=" MEMBER);
+    hs_fields_put(&c->member, "id=" MEMBER);
+    hs_fields_put(&c->member, "port=0");
+    put_attached_checks(&c->member, all, "");
+    for (struct hs_fields rest = all, f; hs_fields_shift(&rest, "service=", &f);) {
+        if (is_attachment(f))
+            continue;
+        const char *id = hs_fields_get(f, "id=", "");
+        const char *maintenance = hs_fields_get(f, "maintenance=", NULL);
+        for (struct hs_fields others = all, attached; next_attachment(&others, id, &attached);)
+            maintenance = hs_fields_get(attached, "maintenance=", maintenance);
+        sections_put_head(&c->instances, f, maintenance);
+        hs_fields_append(&c->instances, sections_checks_of(f));
+        put_attached_checks(&c->instances, all, id);
+        put_copies(&c->instances, hs_fields_of(&c->member), id);
+    }
+}
+
+/* The checks of an attachment are in no definitions until its instance is configured. */
+static const char *check_checks(struct hs_fields all)
+{
+    const char *why = hs_definitions_check_ids(all);
+    if (hs_fields_count(all, "member-check=") > 0)
+        return "only hearsayd itself writes the field member-check";
+    for (struct hs_fields section; hs_fields_shift(&all, "service=", &section);)
+        for (struct hs_fields check; why == NULL && hs_fields_shift(&section, "check=", &check);)
+            why = hs_check_fields_check(check);
+    return why;
+}
+
+const char *sections_check(const struct hs_field_buffer *all, struct composition *c)
+{
+    if (all->is_full || (all->n > 0 && strncmp(all->p, "service=", strlen("service=")) != 0))
+        return hs_definitions_check_buffer(all);
+    sections_compose(hs_fields_of(all), c);
+    const char *why = hs_definitions_check_buffer(&c->instances);
+    why = why != NULL ? why : hs_definitions_check_buffer(&c->member);
+    return why != NULL ? why : check_checks(hs_fields_of(all));
+}
