@@ -103,7 +103,7 @@ hs_module(health USES base wire topo conf lease guard monitor agent guard_io)
 hs_module(api/dashboard USES base wire topo lease guard monitor guard_io health)
 hs_module(api/commands USES base sync wire resp topo conf tls core published net owner events lease
           lease_io guard monitor agent guard_io health LIBS ${CRYPTO_LIB})
-hs_module(api/consul USES base sync wire topo conf published checks
+hs_module(api/consul USES base sync wire resp topo conf published checks
           LIBS ${MICROHTTPD_LIB} ${JANSSON_LIB})
 hs_module(api/http USES base sync wire topo conf tls core published net owner events monitor agent
           guard_io health dashboard commands dns consul LIBS ${MICROHTTPD_LIB})

@@ -2,8 +2,8 @@
  *
  * The server reads the catalog of the newest snapshot, and submits registrations to checks.h.
  *
- * Threads: hs_consul_run() needs its own thread. Any thread may call hs_consul_stop() and
- *          hs_consul_value().
+ * Threads: hs_consul_run() needs its own thread. Any thread may call hs_consul_stop(),
+ *          hs_consul_set_token(), hs_consul_value() and hs_consul_load_dir().
  * Bounds:  `connections_max` connections of 10 KiB each, 4 MiB of unfinished bodies, 64 MiB of
  *          replies that nobody awaits, and 64 MiB of outdated replies to slow readers.
  */
@@ -29,6 +29,14 @@ enum hs_consul_counter {
 
 struct hs_consul;
 
+/* What writes act on. */
+struct hs_consul_node {
+    struct hs_checks *checks; /* NULL: the node has no instances of its own */
+    uint64_t first_change;    /* the server lists nothing until the snapshot has this change */
+    bool (*drain)(void *ctx, bool is_drained); /* false if the order cannot be given */
+    void *ctx;
+};
+
 /* `snapshot` holds a struct hs_published whose catalog has names. NULL: no memory or descriptor. */
 struct hs_consul *hs_consul_create(struct hs_snapshot *snapshot, uint32_t reader,
                                    uint32_t connections_max);
@@ -37,12 +45,24 @@ void hs_consul_destroy(struct hs_consul *s);
 int hs_consul_listen(struct hs_consul *s, const char *ip, uint16_t port);
 /* Post this for each changed snapshot, and use it as hs_checks_conf.progress. */
 struct hs_wake *hs_consul_wake(struct hs_consul *s);
-/* Before the thread runs. The server gives no list until the snapshot has the change `first`, and
- * submits registrations to `checks` if consul-register is set. */
-void hs_consul_attach(struct hs_consul *s, struct hs_checks *checks, uint64_t first);
+/* Before the thread runs. */
+void hs_consul_attach(struct hs_consul *s, const struct hs_consul_node *node);
+/* With consul-token-file, writes need this token from now on. */
+void hs_consul_set_token(struct hs_consul *s, const char *token);
 void hs_consul_run(struct hs_consul *s);
 void hs_consul_stop(struct hs_consul *s);
 uint64_t hs_consul_value(const struct hs_consul *s, enum hs_consul_counter i);
 const char *hs_consul_counter_name(enum hs_consul_counter i);
+
+struct hs_consul_dir_report {
+    /* Gets each faulty file as an error, and each file that is skipped as a warning. */
+    void (*report)(void *ctx, bool is_error, const char *sentence);
+    void *ctx;
+};
+
+/* Appends the definitions in the directory's *.json files, for hs_checks_configure(). Blocks. After
+ * an error it returns false, and `fields` must not be used. */
+bool hs_consul_load_dir(const char *dir, struct hs_field_buffer *fields,
+                        const struct hs_consul_dir_report *to);
 
 #endif

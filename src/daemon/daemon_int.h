@@ -189,8 +189,20 @@ void daemon_announce_keys(struct daemon *d);
 int daemon_discovery_build(struct daemon *d);
 int daemon_discovery_start(struct daemon *d);
 void daemon_discovery_stop(struct daemon *d);
-/* Replaces the configured instances. Returns NULL, or why they stay as they are. */
-const char *daemon_reload_services(struct daemon *d, const struct hs_conf_services *services);
+/* Replaces the configured instances with these `service` lines and the definition files. On false,
+ * the instances stay as they are. */
+bool daemon_reload_services(struct daemon *d, const struct hs_conf_services *lines, char *why,
+                            size_t why_n);
+
+/* consul_files.c */
+enum { DAEMON_WHY_SIZE = 2 * HS_PATH_MAX };
+bool daemon_load_token(struct daemon *d, char *why, size_t why_n);
+/* The `service` lines with the definitions of consul-service-dir, or NULL. hs_free() them. */
+struct hs_conf_services *daemon_load_services(struct daemon *d,
+                                              const struct hs_conf_services *lines, char *why,
+                                              size_t why_n);
+/* Both of the above, for the start. */
+int daemon_load_consul_files(struct daemon *d, struct hs_conf_services **services);
 
 /* reload.c: everything that SIGHUP does. */
 void daemon_reload(struct daemon *d);

@@ -10,6 +10,11 @@ static bool announce(void *daemon, const struct hs_checks_announcement *a)
                                                      .own_definitions = a->definitions});
 }
 
+static bool drain(void *daemon, bool is_drained)
+{
+    return daemon_order(daemon, &(struct hs_cmd){.type = HS_CMD_DRAIN, .hard = is_drained});
+}
+
 static void *run_checks(void *checks)
 {
     hs_checks_run(checks);
@@ -43,10 +48,11 @@ static bool start_checks(struct daemon *d)
     return d->checks_started;
 }
 
-int daemon_discovery_build(struct daemon *d)
+static int build(struct daemon *d, const struct hs_conf_services *services)
 {
     char path[HS_PATH_MAX + 16], why[HS_PATH_MAX + 256];
-    if (d->conf.services.fields.n == 0 && !d->conf.consul_register)
+    if (services->fields.n == 0 && !d->conf.consul_register &&
+        d->conf.consul_service_dir[0] == '\0')
         return DAEMON_OK;
     if (!create_checks(d))
         return daemon_fail(d, DAEMON_REFUSED,
@@ -58,25 +64,55 @@ int daemon_discovery_build(struct daemon *d)
             "Cannot read the registered services (in dir '%s'): %s. Repair the file, "
             "or remove it and register the services again.",
             d->conf.dir, why);
-    struct hs_checks_change first = hs_checks_configure(d->checks, &d->conf.services);
+    struct hs_checks_change first = hs_checks_configure(d->checks, services);
     if (first.why != NULL)
-        return daemon_fail(d, DAEMON_BAD_CONF,
-                           "The 'service' lines do not fit beside the registered services in "
-                           "'%s': %s.",
-                           path, first.why);
+        return daemon_fail(
+            d, DAEMON_BAD_CONF,
+            "The configured services cannot be loaded beside the registered services in '%s': %s.",
+            path, first.why);
     if (d->consul != NULL)
-        hs_consul_attach(d->consul, d->checks, first.number);
+        hs_consul_attach(d->consul, &(struct hs_consul_node){d->checks, first.number, drain, d});
     return DAEMON_OK;
 }
 
-/* The thread starts with the first service. */
-const char *daemon_reload_services(struct daemon *d, const struct hs_conf_services *services)
+int daemon_discovery_build(struct daemon *d)
 {
+    struct hs_conf_services *services;
+    int code = daemon_load_consul_files(d, &services);
+    if (code == DAEMON_OK)
+        code = build(d, services);
+    hs_free(services);
+    return code;
+}
+
+/* The thread starts with the first service. */
+static const char *configure(struct daemon *d, const struct hs_conf_services *services)
+{
+    struct hs_fields f = hs_fields_of(&services->fields);
+    size_t n = 0;
     if (d->checks == NULL && services->fields.n == 0)
         return NULL;
     if (!create_checks(d) || !start_checks(d))
         return "the thread for the checks cannot start";
-    return hs_checks_configure(d->checks, services).why;
+    const char *why = hs_checks_configure(d->checks, services).why;
+    for (const char *name; (name = hs_fields_next(&f, "service=")) != NULL;)
+        n += name[0] != '\0'; /* a check that is defined on its own follows an empty name */
+    if (why == NULL)
+        hs_log(HS_LOG_NOTICE, "Reloaded the services; this node has %zu.", n);
+    return why;
+}
+
+bool daemon_reload_services(struct daemon *d, const struct hs_conf_services *lines, char *why,
+                            size_t why_n)
+{
+    struct hs_conf_services *services = daemon_load_services(d, lines, why, why_n);
+    if (services == NULL)
+        return false;
+    const char *wrong = configure(d, services);
+    hs_free(services);
+    if (wrong != NULL)
+        snprintf(why, why_n, "%s", wrong);
+    return wrong == NULL;
 }
 
 int daemon_discovery_start(struct daemon *d)

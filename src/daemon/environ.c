@@ -113,7 +113,7 @@ static uint64_t fds_for(const struct daemon *d, uint32_t nodes, uint32_t clients
            (d->conf.metrics_port != 0 ? FDS_METRICS : 0) + (d->conf.dns_port != 0 ? FDS_DNS : 0) +
            (d->conf.consul_port != 0 ? FDS_CONSUL : 0) +
            FDS_PER_CHECK *
-               (d->conf.consul_register
+               (d->conf.consul_register || d->conf.consul_service_dir[0] != '\0'
                     ? HS_CHECKS_MAX
                     : hs_fields_count(hs_fields_of(&d->conf.services.fields), "check="));
 }

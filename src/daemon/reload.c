@@ -1,4 +1,4 @@
-/* reload.c - SIGHUP: reopens the log, and reloads the keys, the services and the tags.
+/* reload.c - SIGHUP: reopens the log, and reloads the keys, the token, the services and the tags.
  *
  * The key files and the configuration succeed or fail independently. The health report shows the
  * outcome until the next reload.
@@ -72,6 +72,14 @@ static const char *apply_tags(struct daemon *d, char tags[HS_TAGS_SIZE], const c
     return NULL;
 }
 
+static void apply_services(struct daemon *d, const struct hs_conf_services *lines,
+                           struct hs_commands_reload *outcome)
+{
+    char why[DAEMON_WHY_SIZE];
+    if (!daemon_reload_services(d, lines, why, sizeof(why)))
+        fail(outcome, "The services stay as they are", why);
+}
+
 static void apply(struct daemon *d, const struct reload *r, struct hs_commands_reload *outcome)
 {
     char tags[HS_TAGS_SIZE];
@@ -88,21 +96,18 @@ static void apply(struct daemon *d, const struct reload *r, struct hs_commands_r
     const char *why = apply_tags(d, tags, r->written.announce_tags);
     if (why != NULL)
         fail(outcome, "The tags stay as they are", why);
-    why = daemon_reload_services(d, &r->written.services);
-    if (why != NULL)
-        fail(outcome, "The services stay as they are", why);
-    else if (d->checks != NULL)
-        hs_log(HS_LOG_NOTICE, "Reloaded the services; this node has %zu.",
-               hs_fields_count(hs_fields_of(&r->written.services.fields), "service="));
+    apply_services(d, &r->written.services, outcome);
 }
 
 static void reload_configuration(struct daemon *d, struct hs_commands_reload *outcome)
 {
-    if (d->loaded.files_n == 0)
-        return; /* only flags were given, and those cannot have changed */
-    if (d->loaded.is_from_pipe) {
+    if (d->loaded.is_from_pipe)
         hs_log(HS_LOG_WARNING, "The services and tags stay as they are: the configuration is not a "
                                "regular file, so it cannot be read again.");
+    /* Flags cannot have changed, but the definition files can. */
+    if (d->loaded.files_n == 0 || d->loaded.is_from_pipe) {
+        if (d->conf.consul_service_dir[0] != '\0')
+            apply_services(d, &d->conf.services, outcome);
         return;
     }
     struct reload *r = hs_reserve(sizeof(*r));
@@ -123,6 +128,8 @@ void daemon_reload(struct daemon *d)
         fail(&outcome, "TLS keeps its old certificates and keys", why);
     if (!daemon_reload_keyring(d, why, sizeof(why)))
         fail(&outcome, "The loaded keys stay in force", why);
+    if (!daemon_load_token(d, why, sizeof(why)))
+        fail(&outcome, "The loaded token stays in force", why);
     reload_configuration(d, &outcome);
     hs_commands_set_reload(d->admin, &outcome);
     if (d->metrics != NULL)

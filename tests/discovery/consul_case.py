@@ -2,6 +2,8 @@
 import concurrent.futures
 import http.client
 import json
+import pathlib
+import tempfile
 
 from discovery_case import DiscoveryCase, host
 
@@ -53,6 +55,12 @@ class ConsulCase(DiscoveryCase):
                            "--consul-register", "yes", *args, **more)
         node.api = Api(host(i))
         return node
+
+    def folder(self):
+        return pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def registrations(self, node):
+        return pathlib.Path(node.dir, "nodes.conf.services")
 
     def ready(self, *nodes):
         for node in nodes:

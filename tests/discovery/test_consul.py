@@ -1,10 +1,8 @@
 #!/usr/bin/env python3
 """Consul's HTTP API: reads, blocking queries, registration and refusals."""
 import json
-import pathlib
 import signal
 import subprocess
-import tempfile
 import time
 
 from consul_case import CONSUL_PORT, Api, ConsulCase
@@ -122,7 +120,7 @@ class Blocking(ConsulCase):
         first = self.later(one.api.indexed, path % ("60s", empty))
         two.api.register(Name="web", Port=80, Check=LONG)
         index, entries = first.result()
-        self.assertEqual((index > empty, index < 2 ** 53, len(entries)), (True, True, 1))
+        self.assertEqual((index > empty, index < 10 ** 14, len(entries)), (True, True, 1))
 
         start = time.monotonic()
         self.assertEqual(one.api.indexed(path % ("300ms", index))[0], index)
@@ -167,6 +165,21 @@ class Blocking(ConsulCase):
         self.assertEqual(content(one), seen[-1])
         self.becomes(lambda: content(two), seen[-1])
 
+    def test_an_index_of_version_1_5_hides_no_change_and_causes_no_busy_loop(self):
+        node = self.agent(1)
+        self.ready(node)
+        index, _ = node.api.indexed("health/service/web")
+        old = (1790000000 << 21) + index % 2 ** 21
+        for current in old, index + 1:
+            start = time.monotonic()
+            node.api.get(f"health/service/web?wait=200ms&index={current}")
+            self.assertGreaterEqual(time.monotonic() - start, 0.2)
+        node.api.register(Name="web")
+        start = time.monotonic()
+        for outdated in old, "3.7539020800000e%2B15", "3.75390208e+15":
+            self.assertEqual(len(node.api.get(f"health/service/web?index={outdated}")), 1)
+        self.assertGreaterEqual(time.monotonic() - start, 1)
+
     def test_a_member_without_a_list_answers_503(self):
         node = self.agent(2, "--service", "web", 1, "none", seed=1)
         for path in "health/service/web", "catalog/services", "health/state/any", "status/leader":
@@ -176,7 +189,7 @@ class Blocking(ConsulCase):
 
 class Registration(ConsulCase):
     def test_instances_survive_a_kill_and_a_reload_and_ttls_expire(self):
-        file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "node.conf")
+        file = self.folder() / "node.conf"
         file.write_text("")
         node = self.agent(1, file=[str(file)])
         self.ready(node)
@@ -220,7 +233,7 @@ class Registration(ConsulCase):
     def test_the_file_of_version_1_opens_and_a_damaged_file_is_named(self):
         node = self.agent(1)
         node.stop()
-        file = pathlib.Path(node.dir, "nodes.conf.services")
+        file = self.registrations(node)
         text = ("hearsay-services 1\nservice=web\nid=a\nport=80\ntag=x%0Ay\ncheck=c\nttl=3600000\n"
                 "result=000\nservice=web\nid=b\nport=1\ncheck=d\ntcp=\nderegister-after=200\nend\n")
         file.write_text(text)
@@ -242,7 +255,7 @@ class Registration(ConsulCase):
     def test_a_failed_save_is_reported_and_retried(self):
         node = self.agent(1)
         self.ready(node)
-        file = pathlib.Path(node.dir, "nodes.conf.services")
+        file = self.registrations(node)
         file.mkdir()
         self.assertEqual(node.api.call("PUT", "agent/service/register", {"Name": "web"})[0], 500)
         file.rmdir()
@@ -259,7 +272,7 @@ class Registration(ConsulCase):
                 ({"Address": "0.0.0.0"}, "wildcard"), ({"Address": "::"}, "wildcard"),
                 ({"Kind": "connect-proxy"}, "Kind"), ({"Connect": {"Native": True}}, "Connect"),
                 ({"Check": {"Args": ["true"], **every}}, "Args"),
-                ({"Check": {"GRPC": "localhost:1", **every}}, "GRPC"),
+                ({"Check": {"UDP": "localhost:1", **every}}, "UDP"),
                 ({"Check": {"HTTP": "ftp://localhost/", **every}}, "HTTP"),
                 ({"Check": {"HTTP": "http://localhost/", "Header": {"a": ["\n"]}, **every}},
                  "Header"),
@@ -277,6 +290,9 @@ class Registration(ConsulCase):
                 (403, "GET", "catalog/services", None, {"Host": "page.example:8500"}),
                 (403, "GET", "catalog/services", None, {"Sec-Fetch-Site": "cross-site"}),
                 (405, "POST", "agent/service/register", None, {}),
+                (405, "GET", "agent/service/deregister/web", None, {}),
+                (400, "PUT", "agent/maintenance", None, {}),
+                (400, "GET", "agent/members?wan=1", None, {}),
                 (404, "PUT", "agent/check/pass/none", None, {}),
                 (404, "GET", "kv/fabio/config?index=1&wait=10ms", None, {}),
                 *((501, "GET", path, None, {}) for path in ("kv/a", "session/list", "acl/tokens")),

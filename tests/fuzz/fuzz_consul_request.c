@@ -1,5 +1,6 @@
 /* Any bytes, as the requests of one connection, leave no connection, waiter or body behind. The
- * checks do not run, so a registration stays in the registry and nothing is contacted. */
+ * checks do not run, so a registration stays in the registry and nothing is contacted. The same
+ * bytes, as a definition file, give an error or valid instances. */
 #include "consul_int.h"
 
 #include <netinet/in.h>
@@ -14,7 +15,8 @@ static struct hs_published view;
 
 static struct hs_consul *create_server(void)
 {
-    static const char fields[] = "service=Web\0id=a\0port=1\0tag=v1\0meta.k=v\0check=c";
+    static const char fields[] = "service=Web\0id=a\0port=1\0tag=v1\0meta.k=v\0tagged.wan=1 b\0"
+                                 "check=c\0check=_member:1:a\0member-check=disk";
     struct hs_snapshot *snapshot = hs_snapshot_create(1, hs_published_destroy);
     struct hs_topo *t = view.topo = hs_topo_create(MEMBERS, 0, 0);
     HS_ASSERT(snapshot != NULL && t != NULL && hs_topo_add_listings(t));
@@ -24,16 +26,38 @@ static struct hs_consul *create_server(void)
         snprintf(n->ip, sizeof(n->ip), "127.0.0.%u", i + 1);
         n->nodename = i == 0 ? "" : "m";
         n->tags = "rack=r1\n";
-        n->services = i == 0 ? "#000000000000000100" : "web 80 0\nweb 81 2\n";
+        n->services = i == 0 ? "#00000000000000010000" : "web 80 0\nweb 81 2\n";
     }
     struct hs_definitions *d =
         hs_definitions_create((struct hs_fields){fields, fields + sizeof(fields)});
-    t->listings[0] = hs_listing_create(d, &(uint16_t){HS_CHECK_PASSED});
+    t->listings[0] = hs_listing_create(d, (uint16_t[]){HS_CHECK_PASSED, HS_CHECK_PASSED});
     t->has_list = view.conf.consul_register = true;
     view.keepers = 1;
     HS_ASSERT(hs_catalog_update(&t->catalog, NULL, t, true));
     HS_ASSERT(hs_snapshot_publish(snapshot, &view));
     return hs_consul_create(snapshot, 0, HS_CONSUL_SPARE_CONNECTIONS + 1);
+}
+
+static bool drain(void *topo, bool is_drained)
+{
+    ((struct hs_topo *)topo)->nodes[0].is_drained = is_drained;
+    return true;
+}
+
+static void load_as_file(struct hs_checks *checks, const uint8_t *data, size_t n)
+{
+    static struct hs_conf_services services = {.interval_ms = 1000};
+    static struct hs_field_buffer loose;
+    struct refusal r = {0};
+    hs_fields_clear(&services.fields);
+    hs_fields_clear(&loose);
+    if (!service_dir_parse((const char *)data, n, &services.fields, &loose, &r)) {
+        HS_ASSERT(r.why[0] != '\0');
+        return;
+    }
+    HS_ASSERT(hs_definitions_check_buffer(&services.fields) == NULL);
+    hs_fields_append(&services.fields, hs_fields_of(&loose));
+    hs_checks_configure(checks, &services);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
@@ -43,7 +67,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     struct hs_checks *checks = hs_checks_create(&(struct hs_checks_conf){.reader = 0});
     int fds[2];
     s = s != NULL ? s : create_server();
-    hs_consul_attach(s, checks, 0);
+    load_as_file(checks, data, n);
+    hs_consul_attach(s, &(struct hs_consul_node){checks, 0, drain, view.topo});
+    hs_consul_set_token(s, "token");
+    view.conf.consul_token_file[0] = n % 4 == 3 ? 't' : '\0';
+    drain(view.topo, false);
     view.published_ms = hs_clock().mono.ms;
     HS_ASSERT(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, fds) == 0);
     HS_ASSERT(MHD_add_connection(s->daemon, fds[0], (struct sockaddr *)&peer, sizeof(peer)) ==

@@ -1,49 +1,98 @@
-/* access.c - who may read, and who may register.
+/* access.c - who may read, and who may write.
  *
- * A web page can make the browser on this host send requests. Browsers mark such requests with
- * Origin or Sec-Fetch-Site, except for reads by a page whose own name resolves to this host (DNS
- * rebinding). Those reads have the page's name in Host. Programs on other hosts use any name, so
- * there an unknown name is refused only together with a header that every browser sends.
+ * A web page can make a browser send requests. Browsers mark such requests with Origin or
+ * Sec-Fetch-Site, except for reads by a page whose own name resolves to this host (DNS rebinding).
+ * Those reads have the page's name in Host. Programs on other hosts use any name, so there an
+ * unknown name is refused only if the other headers are a browser's.
  */
 #include "consul_int.h"
 
 #include <arpa/inet.h>
+#include <strings.h>
 
 static const char *header(struct MHD_Connection *c, const char *name)
 {
     return MHD_lookup_connection_value(c, MHD_HEADER_KIND, name);
 }
 
-static bool is_from_loopback(struct MHD_Connection *c)
+static bool starts_with(const char *text, const char *prefix)
+{
+    return text != NULL && strncasecmp(text, prefix, strlen(prefix)) == 0;
+}
+
+const char *access_peer(struct MHD_Connection *c, char ip[HS_IP_LEN])
 {
     const struct sockaddr *peer =
         MHD_get_connection_info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
-    struct sockaddr_in v4;
-    struct sockaddr_in6 v6;
-    if (peer->sa_family == AF_INET6) {
-        memcpy(&v6, peer, sizeof(v6));
-        return memcmp(&v6.sin6_addr, &in6addr_loopback, sizeof(v6.sin6_addr)) == 0;
-    }
-    memcpy(&v4, peer, sizeof(v4));
-    return ntohl(v4.sin_addr.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+    size_t off = peer->sa_family == AF_INET6 ? offsetof(struct sockaddr_in6, sin6_addr)
+                                             : offsetof(struct sockaddr_in, sin_addr);
+    return inet_ntop(peer->sa_family, (const char *)peer + off, ip, HS_IP_LEN);
 }
 
-bool access_allows(struct MHD_Connection *c, const struct hs_published *view, bool is_write,
+/* Every browser sends Accept-Language, and fetch() outside a browser sends "*". A page can do that
+ * too, but it can neither add Sec-Fetch-Mode, as Node does, nor remove Connection. */
+static bool may_be_browser(struct MHD_Connection *c)
+{
+    const char *language = header(c, "Accept-Language");
+    if (language == NULL || strcmp(language, "*") != 0)
+        return language != NULL;
+    return starts_with(header(c, "User-Agent"), "Mozilla/") ||
+           (header(c, "Sec-Fetch-Mode") == NULL && header(c, "Connection") != NULL);
+}
+
+/* Only hashes are compared, so the time of the comparison says nothing about the token. */
+void hs_consul_set_token(struct hs_consul *s, const char *token)
+{
+    hs_lock_take(s->token_lock);
+    hs_conf_hash(token, strlen(token), s->token_hash);
+    hs_lock_release(s->token_lock);
+}
+
+static bool is_token(struct hs_consul *s, const char *given)
+{
+    char hash[HS_HASH_LEN];
+    if (given == NULL)
+        return false;
+    hs_conf_hash(given, strlen(given), hash);
+    hs_lock_take(s->token_lock);
+    bool is_equal = memcmp(hash, s->token_hash, sizeof(hash)) == 0;
+    hs_lock_release(s->token_lock);
+    return is_equal;
+}
+
+static bool has_token(struct hs_consul *s, struct MHD_Connection *c)
+{
+    const char *login = header(c, "Authorization");
+    const char *bearer = starts_with(login, "Bearer ") ? login + strlen("Bearer ") : NULL;
+    return is_token(s, header(c, "X-Consul-Token")) ||
+           is_token(s, bearer != NULL ? bearer + strspn(bearer, " ") : NULL) ||
+           is_token(s, MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "token"));
+}
+
+bool access_allows(struct hs_consul *s, const struct request *q, const struct hs_conf *conf,
                    struct refusal *r)
 {
+    struct MHD_Connection *c = q->connection;
+    char ip[HS_IP_LEN];
     const char *host = header(c, "Host"), *site = header(c, "Sec-Fetch-Site");
-    bool is_local = is_from_loopback(c);
-    if (header(c, "Origin") != NULL || (site != NULL && (is_write || strcmp(site, "none") != 0)))
+    bool is_local = starts_with(access_peer(c, ip), "127.") || strcmp(ip, "::1") == 0;
+    if (header(c, "Origin") != NULL || (site != NULL && (q->is_write || strcmp(site, "none") != 0)))
         return refuse(r, MHD_HTTP_FORBIDDEN, "requests from web pages are refused");
-    if (host != NULL && (is_local || header(c, "Accept-Language") != NULL) &&
-        !hs_conf_is_own_host(&view->conf, host))
+    if (host != NULL && (is_local || may_be_browser(c)) && !hs_conf_is_own_host(conf, host))
         return refuse(r, MHD_HTTP_FORBIDDEN,
                       "unknown host name in the Host header: use localhost or an IP address");
-    if (is_write && !view->conf.consul_register)
+    if (!q->is_write)
+        return true;
+    if (!conf->consul_register)
         return refuse(r, MHD_HTTP_FORBIDDEN,
                       "registration is off: start hearsayd with 'consul-register yes'");
-    if (is_write && !is_local)
+    if (!hs_conf_consul_allows(conf, ip))
         return refuse(r, MHD_HTTP_FORBIDDEN,
-                      "only programs on this host may register: connect to a loopback address");
+                      "%s may not write: connect to a loopback address, or add the network to "
+                      "'consul-register-from'",
+                      ip);
+    if (conf->consul_token_file[0] != '\0' && !has_token(s, c))
+        return refuse(r, MHD_HTTP_FORBIDDEN,
+                      "Permission denied: a write needs the token of 'consul-token-file'");
     return true;
 }

@@ -1,68 +1,175 @@
-/* agent.c - the writes below /v1/agent/, each of which becomes one change of checks.h. */
-#include "consul_int.h"
+/* agent.c - the writes below /v1/agent/. Each becomes one change of checks.h, or a drain. */
+#include "reader.h"
 
-/* The rest of the path after the prefix, or NULL. */
-static const char *after(const char *path, const char *prefix)
-{
-    return strncmp(path, prefix, strlen(prefix)) == 0 ? path + strlen(prefix) : NULL;
-}
-
-static bool accept_change(struct request *q, const char *id, struct hs_checks_change change,
-                          struct refusal *r)
-{
-    q->change = change.number;
-    return change.why == NULL ||
-           refuse(r, change.is_unknown ? MHD_HTTP_NOT_FOUND : MHD_HTTP_BAD_REQUEST, "'%.128s': %s",
-                  id, change.why);
-}
-
-static bool submit_maintenance(struct hs_consul *s, struct request *q, const char *id,
-                               struct refusal *r)
-{
-    const char *reason =
-        MHD_lookup_connection_value(q->connection, MHD_GET_ARGUMENT_KIND, "reason");
-    int enable = query_flag(q->connection, "enable");
-    if (enable < 0 ||
-        MHD_lookup_connection_value(q->connection, MHD_GET_ARGUMENT_KIND, "enable") == NULL)
-        return refuse(r, MHD_HTTP_BAD_REQUEST, "'enable' must be true or false");
-    reason = reason != NULL ? reason : "";
-    return accept_change(q, id, hs_checks_maintain(s->checks, id, enable == 1 ? reason : NULL), r);
-}
-
-/* The body's Output is dropped, like the note of a heartbeat: it would change the record each time.
- */
-static int result_of_update(const struct request *q)
-{
-    json_t *update = json_loadb(q->body != NULL ? q->body : "", q->body_n, 0, NULL);
-    const char *status = json_string_value(registration_get(update, "Status"));
-    int result = status != NULL ? registration_result(status) : -1;
-    json_decref(update);
-    return result;
-}
-
-bool agent_submit(struct hs_consul *s, struct request *q, const char *path, struct refusal *r)
-{
-    const char *id;
+struct write {
+    struct hs_consul *server;
+    struct request *request;
+    const char *id; /* the rest of the path */
+    json_t *body;   /* an object, if the route takes a body */
     int result;
-    if (strcmp(path, "/v1/agent/service/register") == 0)
-        return registration_read(q->body != NULL ? q->body : "", q->body_n, &s->scratch, r) &&
-               accept_change(q, hs_fields_get(hs_fields_of(&s->scratch), "id=", ""),
-                             hs_checks_register(s->checks, hs_fields_of(&s->scratch)), r);
-    if ((id = after(path, "/v1/agent/service/deregister/")) != NULL)
-        return accept_change(q, id, hs_checks_deregister(s->checks, id), r);
-    if ((id = after(path, "/v1/agent/service/maintenance/")) != NULL)
-        return submit_maintenance(s, q, id, r);
-    if ((id = after(path, "/v1/agent/check/pass/")) != NULL)
-        result = HS_CHECK_PASSED;
-    else if ((id = after(path, "/v1/agent/check/warn/")) != NULL)
-        result = HS_CHECK_WARNED;
-    else if ((id = after(path, "/v1/agent/check/fail/")) != NULL)
-        result = HS_CHECK_FAILED;
-    else if ((id = after(path, "/v1/agent/check/update/")) != NULL)
-        result = result_of_update(q);
-    else
-        return query_refuse_path(path, r);
+    struct reader reader;
+};
+
+static void accept_change(const struct write *w, const char *id, struct hs_checks_change change)
+{
+    w->request->change = change.number;
+    if (change.why != NULL)
+        refuse(w->reader.refusal, change.is_unknown ? MHD_HTTP_NOT_FOUND : MHD_HTTP_BAD_REQUEST,
+               "'%.128s': %s", id, change.why);
+}
+
+static bool is_refused(const struct write *w)
+{
+    return w->reader.refusal->status != 0;
+}
+
+static const char *parameter(const struct write *w, const char *name)
+{
+    return MHD_lookup_connection_value(w->request->connection, MHD_GET_ARGUMENT_KIND, name);
+}
+
+static bool read_flag(const struct write *w, const char *name, bool is_needed)
+{
+    int flag = query_flag(w->request->connection, name);
+    if (flag < 0 || (is_needed && parameter(w, name) == NULL))
+        reader_complain(&w->reader, name, "must be true or false");
+    return flag == 1;
+}
+
+static void register_service(const struct write *w)
+{
+    struct hs_checks *checks = w->server->node.checks;
+    bool replaces_checks = read_flag(w, "replace-existing-checks", false);
+    service_json_put(&w->reader, w->body);
+    struct hs_fields f = hs_fields_of(w->reader.out);
+    if (!is_refused(w))
+        accept_change(w, hs_fields_get(f, "id=", ""),
+                      replaces_checks ? hs_checks_replace(checks, f)
+                                      : hs_checks_register(checks, f));
+}
+
+static void deregister_service(const struct write *w)
+{
+    accept_change(w, w->id, hs_checks_deregister(w->server->node.checks, w->id));
+}
+
+static void maintain_service(const struct write *w)
+{
+    const char *reason = parameter(w, "reason") != NULL ? parameter(w, "reason") : "";
+    bool enables = read_flag(w, "enable", true);
+    if (!is_refused(w))
+        accept_change(w, w->id,
+                      hs_checks_maintain(w->server->node.checks, w->id, enables ? reason : NULL));
+}
+
+static void maintain_member(const struct write *w)
+{
+    const struct hs_consul_node *node = &w->server->node;
+    bool enables = read_flag(w, "enable", true);
+    w->request->effect = enables ? EFFECT_DRAIN : EFFECT_UNDRAIN;
+    if (!is_refused(w) && !node->drain(node->ctx, enables))
+        refuse(w->reader.refusal, MHD_HTTP_SERVICE_UNAVAILABLE, "the owner thread is stalled");
+}
+
+static void register_check(const struct write *w)
+{
+    const char *instance = reader_text(&w->reader, w->body, "ServiceID");
+    check_json_put(&w->reader, w->body);
+    if (is_refused(w))
+        return;
+    struct hs_fields f = hs_fields_of(w->reader.out);
+    struct hs_checks_change change = hs_checks_add(w->server->node.checks, instance, f);
+    accept_change(w, change.is_unknown ? instance : hs_fields_get(f, "check=", ""), change);
+}
+
+static void deregister_check(const struct write *w)
+{
+    accept_change(w, w->id, hs_checks_remove(w->server->node.checks, w->id));
+}
+
+/* The note of a heartbeat and the Output of an update are dropped: they would change the member's
+ * record each time. */
+static void report(const struct write *w)
+{
+    int result =
+        w->body != NULL ? check_json_result(reader_text(&w->reader, w->body, "Status")) : w->result;
     if (result < 0)
-        return refuse(r, MHD_HTTP_BAD_REQUEST, "'Status' must be passing, warning or critical");
-    return accept_change(q, id, hs_checks_report(s->checks, id, (uint16_t)result), r);
+        reader_complain(&w->reader, "Status", "must be passing, warning or critical");
+    else
+        accept_change(w, w->id, hs_checks_report(w->server->node.checks, w->id, (uint16_t)result));
+}
+
+static const struct route {
+    const char *path; /* with a final slash if an ID follows */
+    void (*submit)(const struct write *w);
+    bool has_body;
+    int result;
+} routes[] = {
+    {"/v1/agent/service/register", register_service, true, 0},
+    {"/v1/agent/service/deregister/", deregister_service, false, 0},
+    {"/v1/agent/service/maintenance/", maintain_service, false, 0},
+    {"/v1/agent/maintenance", maintain_member, false, 0},
+    {"/v1/agent/check/register", register_check, true, 0},
+    {"/v1/agent/check/deregister/", deregister_check, false, 0},
+    {"/v1/agent/check/pass/", report, false, HS_CHECK_PASSED},
+    {"/v1/agent/check/warn/", report, false, HS_CHECK_WARNED},
+    {"/v1/agent/check/fail/", report, false, HS_CHECK_FAILED},
+    {"/v1/agent/check/update/", report, true, 0},
+};
+
+static const struct route *find_route(const char *path)
+{
+    for (const struct route *r = routes; r < routes + sizeof(routes) / sizeof(routes[0]); r++)
+        if (query_path_matches(path, r->path))
+            return r;
+    return NULL;
+}
+
+bool agent_has_route(const char *path)
+{
+    return find_route(path) != NULL;
+}
+
+/* .NET clients can begin the body with a byte order mark. */
+static json_t *read_body(const struct request *q, struct refusal *r)
+{
+    json_error_t error;
+    const char *text = q->body != NULL ? q->body : "";
+    size_t mark_n = hs_resp_text_mark(text, q->body_n);
+    json_t *body = json_loadb(text + mark_n, q->body_n - mark_n, 0, &error);
+    if (body == NULL)
+        refuse(r, MHD_HTTP_BAD_REQUEST, "the body is not JSON: %s at byte %d",
+               reader_syntax_error(&error), error.position);
+    else if (!json_is_object(body))
+        refuse(r, MHD_HTTP_BAD_REQUEST, "the body must be a JSON object");
+    return body;
+}
+
+void agent_submit(struct hs_consul *s, struct request *q, const char *path, struct refusal *r)
+{
+    const struct route *route = find_route(path);
+    if (route == NULL) {
+        query_refuse_path(path, r);
+        return;
+    }
+    const struct write w = {.server = s,
+                            .request = q,
+                            .id = path + strlen(route->path),
+                            .body = route->has_body ? read_body(q, r) : NULL,
+                            .result = route->result,
+                            .reader = {.out = &s->scratch, .refusal = r}};
+    hs_fields_clear(&s->scratch);
+    if (!is_refused(&w))
+        route->submit(&w);
+    json_decref(w.body);
+}
+
+enum hs_checks_progress agent_progress(const struct hs_consul *s, const struct request *q)
+{
+    if (q->effect == EFFECT_CHANGE)
+        return hs_checks_progress(s->node.checks, q->change);
+    const struct hs_published *view = consul_view(s);
+    bool is_done = view->topo->nodes[0].is_drained == (q->effect == EFFECT_DRAIN);
+    hs_published_drop(view);
+    return is_done ? HS_CHANGE_DONE : HS_CHANGE_PENDING;
 }

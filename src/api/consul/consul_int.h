@@ -1,9 +1,9 @@
 /* consul_int.h - the parts of the Consul API. All state belongs to the server's thread.
  *
- *     server -> requests -> query -> topics -> lists -> objects      a read
- *                        -> agent -> registration                    a write
- *                        -> waiters                                  a wait
- *            -> clients                                              a limit
+ *     server -> requests -> query -> topics -> lists, local -> objects      a read
+ *                        -> agent -> service_json, check_json               a write
+ *                        -> waiters                                         a wait
+ *            -> clients                                                     a limit
  */
 #ifndef CONSUL_INT_H
 #define CONSUL_INT_H
@@ -11,18 +11,17 @@
 #include "hearsay/catalog.h"
 #include "hearsay/consul.h"
 #include "hearsay/published.h"
+#include "hearsay/resp.h"
 
 #include <jansson.h>
 #include <microhttpd.h>
 #include <sys/queue.h>
 
 enum {
-    INDEX_HASH_BITS = 21, /* with 32 bits of seconds, an index is exact in JavaScript */
-    INDEX_HASH_MASK = (1 << INDEX_HASH_BITS) - 1,
     TOPIC_BUCKETS = 2048,
     CONNECTION_BYTES = 10 << 10, /* for the headers of a request and of its reply */
     BODY_MAX = 128 << 10,
-    WHY_SIZE = 320,
+    WHY_SIZE = 400,
 };
 
 /* An error status with its sentence, or a status of 0. */
@@ -30,6 +29,8 @@ struct refusal {
     unsigned status;
     char why[WHY_SIZE];
 };
+
+#define REPLY_TEXT_TYPE "text/plain; charset=utf-8"
 
 /* reply.c. refuse() returns false. */
 bool refuse(struct refusal *r, unsigned status, const char *fmt, ...)
@@ -41,10 +42,40 @@ struct MHD_Response *reply_create(char *body, size_t n, void (*release)(void *),
 enum MHD_Result reply_text(struct MHD_Connection *c, unsigned status, const char *text,
                            uint64_t index);
 
-/* ---- access.c ---- */
+/* ---- index.c ---- */
 
-bool access_allows(struct MHD_Connection *c, const struct hs_published *view, bool is_write,
-                   struct refusal *r);
+enum { INDEX_HASH_BITS = 21 };
+#define INDEX_LIMIT INT64_C(100000000000000) /* only indexes of version 1.5 are this high */
+#define INDEX_ROUNDED UINT64_MAX             /* such an index that has lost its last digits */
+
+/* The last change of all topics about one service, or of another topic. It outlives the topics, so
+ * that a new topic gets no lower index. Subjects that share an entry only raise its stamp. */
+struct last_index {
+    uint64_t hash;
+    int64_t at_s; /* Unix time, or later if changes come faster than one per second */
+};
+
+/* The index for the content with this hash. */
+uint64_t index_next(struct last_index *last, uint64_t hash, hs_wall now);
+/* Whether a client that sends `asked` has the current content. */
+bool index_is_current(uint64_t asked, uint64_t current);
+
+/* ---- refusals.c ---- */
+
+enum { REFUSALS_LOGGED_MAX = 8, REFUSALS_PERIOD_MS = 60000 };
+
+struct refusals {
+    uint64_t n;
+    struct logged_refusal {
+        uint64_t hash;
+        int64_t until_ms; /* mono */
+    } logged[REFUSALS_LOGGED_MAX];
+};
+
+/* Counts the refusal with this hash, and says whether to log it. */
+bool refusals_are_due(struct refusals *all, uint64_t hash, hs_mono now);
+void refusals_log(struct refusals *all, struct MHD_Connection *c, const char *path,
+                  const struct refusal *r);
 
 /* ---- query.c: what a read asks for ---- */
 
@@ -60,12 +91,16 @@ enum endpoint {
     CATALOG_NODES,
     CATALOG_NODE,
     /* These do not block. */
+    STATUS_LEADER,
+    STATUS_PEERS,
+    AGENT_MEMBERS,
+    /* These need no member list, but this member's instances. */
     AGENT_SERVICES,
     AGENT_SERVICE,
     AGENT_CHECKS,
-    STATUS_LEADER,
-    STATUS_PEERS,
-    /* These need no member list. */
+    AGENT_HEALTH_ID,
+    AGENT_HEALTH_NAME,
+    /* These need neither. */
     AGENT_SELF,
     CATALOG_DATACENTERS,
     FABIO_KEYS,
@@ -73,8 +108,8 @@ enum endpoint {
 
 struct query {
     enum endpoint endpoint;
-    /* All that selects the reply: "endpoint=", "name=", "passing=", and any number of "tag=" and
-     * "node-meta=". */
+    /* All that selects the reply: "endpoint=", "name=", "passing=", "text=", and any number of
+     * "tag=" and "node-meta=". */
     struct hs_fields key;
     uint64_t index;
     int64_t wait_ms;
@@ -87,14 +122,17 @@ bool query_read(struct MHD_Connection *c, const char *path, struct hs_field_buff
                 struct query *q, struct refusal *r);
 /* 1 or 0 for a Boolean parameter, or -1 if it is malformed. A parameter without a value is true. */
 int query_flag(struct MHD_Connection *c, const char *name);
+/* A route with a final slash matches every path below it. */
+bool query_path_matches(const char *path, const char *route);
 bool query_refuse_path(const char *path, struct refusal *r);
 
-/* ---- objects.c and lists.c: JSON. Each function returns NULL if out of memory. ---- */
+/* ---- objects.c, lists.c and local.c: JSON. Each function returns NULL if out of memory. ---- */
 
 struct source {
     const struct hs_topo *topo;
     const struct hs_conf *conf;
-    uint64_t namesakes; /* hs_catalog_namesakes() */
+    uint64_t namesakes;       /* hs_catalog_namesakes() */
+    struct hs_checks *checks; /* may be NULL */
 };
 
 enum { NODE_NAME_SIZE = 256 + 1 + HS_CATALOG_ID_LEN };
@@ -104,15 +142,36 @@ json_t *object_tags(const struct hs_definition *d);
 json_t *object_service(const struct hs_definition *d);
 json_t *object_catalog_entry(const struct source *from, uint32_t node,
                              const struct hs_definition *d);
+json_t *object_services(const struct source *from, uint32_t node);
+json_t *object_member(const struct source *from, uint32_t node);
 json_t *object_self(const struct source *from);
+/* Returns the container, or frees it and returns NULL after a failed call of Jansson. */
+json_t *object_unless_failed(json_t *container, int failures);
+
+/* Each instance carries a copy of its member's checks. */
+enum { OF_INSTANCE = 1, OF_MEMBER = 2 };
 /* These append to an array, and return false if out of memory. */
 bool object_add_node_checks(json_t *checks, const struct source *from, uint32_t node,
                             bool is_alive);
+bool object_add_drain(json_t *checks, const struct source *from, uint32_t node);
 bool object_add_checks(json_t *checks, const struct source *from, uint32_t node,
-                       const struct hs_description *about);
+                       const struct hs_description *about, unsigned owners);
+/* `l` is from hs_checks_of_member(). */
+bool object_add_own_member_checks(json_t *checks, const struct source *from,
+                                  const struct hs_listing *l);
 
-/* The reply's body, from hs_alloc(). */
-char *lists_render(const struct source *from, const struct query *q, size_t *n);
+/* For the endpoints from AGENT_SERVICES to AGENT_HEALTH_NAME. A string stands for a reply in plain
+ * text. May change *status. */
+json_t *local_value(const struct source *from, const struct query *q, unsigned *status);
+
+struct body {
+    char *text; /* from hs_alloc() */
+    size_t n;
+    unsigned status;
+    bool is_json;
+};
+
+struct body lists_render(const struct source *from, const struct query *q);
 
 /* ---- topics.c: the current reply and index of each distinct query ---- */
 
@@ -123,15 +182,10 @@ struct topic {
     uint64_t hash, index;
     size_t body_n;
     uint32_t waiters_n;
-    bool is_null; /* the body is JSON's null */
+    unsigned status;
+    int64_t old_index_at_ms; /* mono: until then, an index of version 1.5 counts as repeated */
     struct query query;
     char key[];
-};
-
-/* The last index of all topics about one service, or of another topic. It outlives the topics, so
- * that a new topic gets no lower index. Subjects that share an entry only raise its stamp. */
-struct last_index {
-    uint64_t hash, index;
 };
 
 struct topics {
@@ -147,17 +201,16 @@ uint64_t topics_state(const struct hs_topo *t);
 /* Finds or adds the topic, and may evict topics without waiters. NULL: no memory. */
 struct topic *topics_get(struct topics *all, const struct query *q);
 /* Brings the topic up to date. False if out of memory. */
-bool topics_refresh(struct topics *all, struct topic *t, const struct hs_published *view);
+bool topics_refresh(struct topics *all, struct topic *t, const struct hs_published *view,
+                    struct hs_checks *checks);
 void topics_evict(struct topics *all);
 
-/* ---- registration.c and agent.c: writes ---- */
+/* check_json.c. The result for "passing", "warning" or "critical", or -1. */
+int check_json_result(const char *status);
 
-/* Turns the JSON of a registration into the fields of one instance. */
-bool registration_read(const char *body, size_t n, struct hs_field_buffer *out, struct refusal *r);
-/* The result for "passing", "warning" or "critical", or -1. */
-int registration_result(const char *status);
-/* The value of a key in any case and with any underscores. NULL if it is missing or null. */
-json_t *registration_get(json_t *object, const char *key);
+/* service_dir.c. Appends the definitions in the text of one file. */
+bool service_dir_parse(const char *text, size_t n, struct hs_field_buffer *instances,
+                       struct hs_field_buffer *checks, struct refusal *r);
 
 /* ---- the server ---- */
 
@@ -168,6 +221,9 @@ enum request_state {
     REQUEST_ABANDONED, /* the client has gone, or the server stops */
 };
 
+/* What a write waits for. */
+enum effect { EFFECT_CHANGE, EFFECT_DRAIN, EFFECT_UNDRAIN };
+
 struct request {
     struct MHD_Connection *connection;
     enum request_state state;
@@ -176,7 +232,8 @@ struct request {
     int64_t until_ms;    /* mono */
     struct topic *topic; /* what a read waits for, with the index that the client has */
     uint64_t index;
-    uint64_t change; /* what a write waits for */
+    enum effect effect;
+    uint64_t change; /* of checks.h */
     char *body;      /* of a write */
     size_t body_n, body_max;
     TAILQ_ENTRY(request) link; /* in hs_consul.uploads, while it has a body */
@@ -200,8 +257,10 @@ struct hs_consul {
     atomic_bool stop;
     struct hs_snapshot *snapshot;
     uint32_t reader;
-    struct hs_checks *checks; /* NULL: the node has no instances of its own */
-    uint64_t first_change;    /* 0 once the snapshot has that change */
+    struct hs_consul_node node; /* first_change becomes 0 once the snapshot has that change */
+    struct hs_lock *token_lock;
+    char token_hash[HS_HASH_LEN];
+    struct refusals refusals;
     struct MHD_Daemon *daemon;
     int epoll_fd, listeners[HS_DNS_BIND_MAX];
     uint32_t listeners_n, connections_n, connections_max;
@@ -228,8 +287,16 @@ static inline const struct hs_published *consul_view(const struct hs_consul *s)
     return view;
 }
 
-/* agent.c. Sets q->change. */
-bool agent_submit(struct hs_consul *s, struct request *q, const char *path, struct refusal *r);
+/* access.c */
+bool access_allows(struct hs_consul *s, const struct request *q, const struct hs_conf *conf,
+                   struct refusal *r);
+/* The client's address. Returns ip. */
+const char *access_peer(struct MHD_Connection *c, char ip[HS_IP_LEN]);
+
+/* agent.c. agent_submit() sets what the request waits for, or else the refusal. */
+bool agent_has_route(const char *path);
+void agent_submit(struct hs_consul *s, struct request *q, const char *path, struct refusal *r);
+enum hs_checks_progress agent_progress(const struct hs_consul *s, const struct request *q);
 
 /* clients.c. clients_notify() is a callback of libmicrohttpd. */
 void clients_notify(void *server, struct MHD_Connection *c, void **client,

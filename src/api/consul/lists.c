@@ -105,7 +105,9 @@ static void put_instance(struct output *o, enum endpoint endpoint, uint32_t node
     json_t *checks = json_array();
     if (endpoint == HEALTH_SERVICE)
         require(o, object_add_node_checks(checks, o->from, node, is_alive));
-    require(o, object_add_checks(checks, o->from, node, about));
+    require(o,
+            object_add_checks(checks, o->from, node, about,
+                              endpoint == HEALTH_SERVICE ? OF_INSTANCE | OF_MEMBER : OF_INSTANCE));
     if (endpoint == HEALTH_CHECKS)
         put_checks(o, checks, "any");
     else
@@ -171,7 +173,7 @@ static bool is_listed(const struct hs_topo_node *n)
 }
 
 /* A member that is held down counts as alive while one of its instances is in rotation. */
-static json_t *checks_of_node(struct output *o, uint32_t node, bool with_state)
+static json_t *checks_of_node(struct output *o, uint32_t node)
 {
     const struct hs_topo *t = o->from->topo;
     json_t *checks = json_array();
@@ -181,21 +183,10 @@ static json_t *checks_of_node(struct output *o, uint32_t node, bool with_state)
     for (uint32_t i = 0; !is_alive && hs_catalog_instance_at(t, node, i, &s); i++)
         is_alive = hs_catalog_state(t, &t->nodes[node], &s) != HS_INSTANCE_DOWN;
     require(o, object_add_node_checks(checks, o->from, node, is_alive));
-    if (!with_state)
-        json_array_remove(checks, 0);
     for (uint32_t i = 0; hs_catalog_describe(t, node, i, &about); i++)
-        require(o, object_add_checks(checks, o->from, node, &about));
+        require(o, object_add_checks(checks, o->from, node, &about,
+                                     i == 0 ? OF_INSTANCE | OF_MEMBER : OF_INSTANCE));
     return checks;
-}
-
-static json_t *services_of_node(struct output *o, uint32_t node)
-{
-    json_t *services = json_object();
-    struct hs_description about;
-    for (uint32_t i = 0; hs_catalog_describe(o->from->topo, node, i, &about); i++)
-        require(o, json_object_set_new(services, about.definition.id,
-                                       object_service(&about.definition)) == 0);
-    return services;
 }
 
 static int compare_nodes(const void *left, const void *right)
@@ -215,15 +206,18 @@ static void put_nodes(struct output *o, enum endpoint endpoint)
     if (sorted == NULL)
         return;
     for (uint32_t i = 0; i < t->nodes_n; i++)
-        if (is_listed(&t->nodes[i]) && has_node_meta(o, i))
+        if ((is_listed(&t->nodes[i]) || (endpoint == AGENT_MEMBERS && t->nodes[i].has_left)) &&
+            has_node_meta(o, i))
             sorted[n++] = &t->nodes[i];
     qsort(sorted, n, sizeof(struct hs_topo_node *), compare_nodes);
     for (size_t i = 0; i < n; i++) {
         uint32_t node = (uint32_t)(sorted[i] - t->nodes);
         if (endpoint == CATALOG_NODES)
             put(o, object_node(o->from, node));
+        else if (endpoint == AGENT_MEMBERS)
+            put(o, object_member(o->from, node));
         else
-            put_checks(o, checks_of_node(o, node, true), o->name);
+            put_checks(o, checks_of_node(o, node), o->name);
     }
     hs_free(sorted);
 }
@@ -240,27 +234,6 @@ static uint32_t find_node(const struct output *o)
 }
 
 /* ---- the endpoints ---- */
-
-static json_t *own_checks(struct output *o)
-{
-    json_t *list = checks_of_node(o, 0, false), *by_id = json_object();
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        json_t *check = json_array_get(list, i);
-        const char *id = json_string_value(json_object_get(check, "CheckID"));
-        require(o, json_object_set(by_id, id, check) == 0);
-    }
-    json_decref(list);
-    return by_id;
-}
-
-static json_t *own_service(const struct output *o)
-{
-    struct hs_description about;
-    for (uint32_t i = 0; hs_catalog_describe(o->from->topo, 0, i, &about); i++)
-        if (strcmp(about.definition.id, o->name) == 0)
-            return object_service(&about.definition);
-    return json_null();
-}
 
 /* The answering member stands in for the leader. */
 static json_t *own_address(const struct output *o)
@@ -279,13 +252,7 @@ static json_t *value_of(struct output *o, enum endpoint endpoint)
     case CATALOG_NODE:
         return node == HS_NIL ? json_null()
                               : json_pack("{so so}", "Node", object_node(o->from, node), "Services",
-                                          services_of_node(o, node));
-    case AGENT_SERVICES:
-        return services_of_node(o, 0);
-    case AGENT_SERVICE:
-        return own_service(o);
-    case AGENT_CHECKS:
-        return own_checks(o);
+                                          object_services(o->from, node));
     case AGENT_SELF:
         return object_self(o->from);
     case STATUS_LEADER:
@@ -307,20 +274,35 @@ static void put_list(struct output *o, enum endpoint endpoint)
     else if (endpoint != HEALTH_NODE)
         put_nodes(o, endpoint);
     else if (node != HS_NIL)
-        put_checks(o, checks_of_node(o, node, true), "any");
+        put_checks(o, checks_of_node(o, node), "any");
     append("]", 1, o);
 }
 
-char *lists_render(const struct source *from, const struct query *q, size_t *n)
+static void put_local(struct output *o, const struct query *q, struct body *body)
+{
+    json_t *value = local_value(o->from, q, &body->status);
+    body->is_json = !json_is_string(value);
+    if (body->is_json) {
+        put(o, value);
+        return;
+    }
+    append(json_string_value(value), json_string_length(value), o);
+    json_decref(value);
+}
+
+struct body lists_render(const struct source *from, const struct query *q)
 {
     struct output o = {.from = from, .key = q->key, .name = hs_fields_get(q->key, "name=", "")};
-    if (q->endpoint <= HEALTH_NODE || q->endpoint == CATALOG_NODES)
+    struct body body = {.status = MHD_HTTP_OK, .is_json = true};
+    if (q->endpoint <= HEALTH_NODE || q->endpoint == CATALOG_NODES || q->endpoint == AGENT_MEMBERS)
         put_list(&o, q->endpoint);
+    else if (q->endpoint >= AGENT_SERVICES && q->endpoint <= AGENT_HEALTH_NAME)
+        put_local(&o, q, &body);
     else
         put(&o, value_of(&o, q->endpoint));
-    *n = o.n;
-    if (!o.has_failed)
-        return o.text;
-    hs_free(o.text);
-    return NULL;
+    if (o.has_failed)
+        hs_free(o.text);
+    body.text = o.has_failed ? NULL : o.text;
+    body.n = o.n;
+    return body;
 }

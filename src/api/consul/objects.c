@@ -6,6 +6,15 @@
 
 #include "hearsay/tags.h"
 
+#include <stdlib.h>
+
+/* What clients take for Consul's version. Nomad places a job with a service only from 1.8.0 on. A
+ * higher level would invite requests for features that are refused. */
+#define API_LEVEL "1.8.0"
+#define REVISION "hearsay-" HS_VERSION
+
+enum { SERF_ALIVE = 1, SERF_LEFT = 3, SERF_FAILED = 4 };
+
 /* Clients key nodes by name, so a member without a unique name also gets a prefix of its ID. */
 const char *object_node_name(const struct source *from, uint32_t node, char buf[NODE_NAME_SIZE])
 {
@@ -24,8 +33,7 @@ static json_t *uuid_of(const struct hs_topo_node *n)
     return json_sprintf("%.8s-%.4s-%.4s-%.4s-%.12s", p, p + 8, p + 12, p + 16, p + 20);
 }
 
-/* Returns the container, or frees it and returns NULL after a failed call of Jansson. */
-static json_t *unless_failed(json_t *container, int failures)
+json_t *object_unless_failed(json_t *container, int failures)
 {
     if (failures == 0)
         return container;
@@ -41,7 +49,7 @@ static json_t *node_meta(const struct hs_topo_node *n)
     for (const char *at = hs_topo_tags(n); hs_tags_next(&at, &tag);)
         failures +=
             json_object_setn_new(meta, tag.key, tag.key_n, json_stringn(tag.value, tag.value_n));
-    return unless_failed(meta, failures);
+    return object_unless_failed(meta, failures);
 }
 
 static json_t *node_with(const struct source *from, uint32_t node, const char *meta_key)
@@ -67,7 +75,7 @@ json_t *object_tags(const struct hs_definition *d)
     int failures = 0;
     for (const char *tag; (tag = hs_fields_next(&f, "tag=")) != NULL;)
         failures += json_array_append_new(tags, json_string(tag));
-    return unless_failed(tags, failures);
+    return object_unless_failed(tags, failures);
 }
 
 static json_t *meta_of(const struct hs_definition *d)
@@ -79,7 +87,7 @@ static json_t *meta_of(const struct hs_definition *d)
         size_t n = strcspn(pair, "=");
         failures += json_object_setn_new(meta, pair, n, json_string(pair + n + 1));
     }
-    return unless_failed(meta, failures);
+    return object_unless_failed(meta, failures);
 }
 
 static json_t *weights_of(const struct hs_definition *d)
@@ -88,34 +96,100 @@ static json_t *weights_of(const struct hs_definition *d)
                      "Warning", (int)hs_fields_number(d->fields, "weight-warning=", 1));
 }
 
+static bool overrides_tags(const struct hs_definition *d)
+{
+    return hs_fields_get(d->fields, "tag-override=", NULL) != NULL;
+}
+
+/* Takes over the object. As in Consul, an instance without tagged addresses lacks the key. */
+static json_t *with_tagged_addresses(json_t *object, const char *key, const struct hs_definition *d)
+{
+    struct hs_fields f = d->fields;
+    if (hs_fields_get(f, "tagged.", NULL) == NULL)
+        return object;
+    json_t *all = json_object();
+    int failures = 0;
+    for (const char *pair; (pair = hs_fields_next(&f, "tagged.")) != NULL;) {
+        size_t n = strcspn(pair, "=");
+        char *address;
+        int port = (int)strtol(pair + n + 1, &address, 10);
+        failures += json_object_setn_new(
+            all, pair, n, json_pack("{ss si}", "Address", address + 1, "Port", port));
+    }
+    return object_unless_failed(object, failures + json_object_set_new(object, key, all));
+}
+
 json_t *object_service(const struct hs_definition *d)
 {
-    return json_pack("{ss ss so ss so si so sb}", "ID", d->id, "Service", d->name, "Tags",
-                     object_tags(d), "Address", d->address, "Meta", meta_of(d), "Port", d->port,
-                     "Weights", weights_of(d), "EnableTagOverride", false);
+    json_t *service =
+        json_pack("{ss ss so ss so si so sb}", "ID", d->id, "Service", d->name, "Tags",
+                  object_tags(d), "Address", d->address, "Meta", meta_of(d), "Port", d->port,
+                  "Weights", weights_of(d), "EnableTagOverride", overrides_tags(d));
+    return with_tagged_addresses(service, "TaggedAddresses", d);
+}
+
+json_t *object_services(const struct source *from, uint32_t node)
+{
+    json_t *services = json_object();
+    struct hs_description about;
+    int failures = 0;
+    for (uint32_t i = 0; hs_catalog_describe(from->topo, node, i, &about); i++)
+        failures +=
+            json_object_set_new(services, about.definition.id, object_service(&about.definition));
+    return object_unless_failed(services, failures);
 }
 
 json_t *object_catalog_entry(const struct source *from, uint32_t node,
                              const struct hs_definition *d)
 {
     json_t *entry = node_with(from, node, "NodeMeta");
-    json_t *service = json_pack("{ss ss so ss so si so sb}", "ServiceID", d->id, "ServiceName",
-                                d->name, "ServiceTags", object_tags(d), "ServiceAddress",
-                                d->address, "ServiceMeta", meta_of(d), "ServicePort", d->port,
-                                "ServiceWeights", weights_of(d), "ServiceEnableTagOverride", false);
-    return unless_failed(entry, json_object_update_new(entry, service));
+    json_t *service = json_pack(
+        "{ss ss so ss so si so sb}", "ServiceID", d->id, "ServiceName", d->name, "ServiceTags",
+        object_tags(d), "ServiceAddress", d->address, "ServiceMeta", meta_of(d), "ServicePort",
+        d->port, "ServiceWeights", weights_of(d), "ServiceEnableTagOverride", overrides_tags(d));
+    service = with_tagged_addresses(service, "ServiceTaggedAddresses", d);
+    return object_unless_failed(entry, json_object_update_new(entry, service));
+}
+
+/* The consul command shows the tags `role`, `build` and `vsn` as Type, Build and Protocol. */
+json_t *object_member(const struct source *from, uint32_t node)
+{
+    const struct hs_topo_node *n = &from->topo->nodes[node];
+    char name[NODE_NAME_SIZE];
+    int status = n->has_left ? SERF_LEFT : hs_catalog_is_in_service(n) ? SERF_ALIVE : SERF_FAILED;
+    return json_pack("{ss ss si si s{ss so ss ss ss ss}}", "Name",
+                     object_node_name(from, node, name), "Addr",
+                     hs_catalog_address(from->topo, node), "Port", n->cport, "Status", status,
+                     "Tags", "dc", hs_conf_datacenter(from->conf), "id", uuid_of(n), "role", "node",
+                     "segment", "", "build", API_LEVEL ":hearsay", "vsn", "2");
+}
+
+/* Nomad warns of each setting that it does not find. Consul writes -1 for a closed port. */
+static json_t *settings_of(const struct hs_conf *conf)
+{
+    json_t *addresses = json_array();
+    char ip[HS_IP_LEN], text[HS_ENDPOINT_TEXT_LEN];
+    bool is_optional;
+    int failures = 0;
+    for (const char *at = conf->dns_bind;
+         conf->dns_port != 0 && hs_conf_next_address(&at, ip, &is_optional);) {
+        hs_endpoint_text(ip, conf->dns_port, text);
+        failures += json_array_append_new(addresses, json_sprintf("udp://%s", text));
+    }
+    return json_pack("{sb si si si so}", "ConnectEnabled", false, "GRPCPort", -1, "GRPCTLSPort", -1,
+                     "DNSPort", conf->dns_port != 0 ? conf->dns_port : -1, "DNSAddrs",
+                     object_unless_failed(addresses, failures));
 }
 
 json_t *object_self(const struct source *from)
 {
     const struct hs_topo_node *n = &from->topo->nodes[0];
-    char buf[NODE_NAME_SIZE];
-    const char *name = object_node_name(from, 0, buf);
-    return json_pack("{s{ss ss so sb ss} s{ss ss si si s{ss}} so s{}}", "Config", "Datacenter",
-                     hs_conf_datacenter(from->conf), "NodeName", name, "NodeID", uuid_of(n),
-                     "Server", false, "Version", HS_VERSION, "Member", "Name", name, "Addr",
-                     hs_catalog_address(from->topo, 0), "Port", n->cport, "Status", 1, "Tags", "dc",
-                     hs_conf_datacenter(from->conf), "Meta", node_meta(n), "DebugConfig");
+    char name[NODE_NAME_SIZE];
+    return json_pack("{s{ss ss so sb ss ss} so so so s{ss}}", "Config", "Datacenter",
+                     hs_conf_datacenter(from->conf), "NodeName", object_node_name(from, 0, name),
+                     "NodeID", uuid_of(n), "Server", false, "Version", API_LEVEL, "Revision",
+                     REVISION, "Member", object_member(from, 0), "Meta", node_meta(n),
+                     "DebugConfig", settings_of(from->conf), "Hearsay", "Version", HS_VERSION);
 }
 
 struct check {
@@ -134,16 +208,22 @@ static bool add_check(json_t *checks, const char *node, const struct hs_definiti
                                  d != NULL ? object_tags(d) : json_array())) == 0;
 }
 
-bool object_add_node_checks(json_t *checks, const struct source *from, uint32_t node, bool is_alive)
+bool object_add_drain(json_t *checks, const struct source *from, uint32_t node)
 {
-    char buf[NODE_NAME_SIZE];
-    const char *name = object_node_name(from, node, buf);
-    struct check state = {"serfHealth", "Serf Health Status", "", is_alive ? "passing" : "critical",
-                          is_alive ? "Agent alive and reachable" : "Agent not live or unreachable"};
+    char name[NODE_NAME_SIZE];
     struct check drain = {"_node_maintenance", "Node Maintenance Mode", "The member is drained",
                           "critical", ""};
-    return add_check(checks, name, NULL, state) &&
-           (!from->topo->nodes[node].is_drained || add_check(checks, name, NULL, drain));
+    return !from->topo->nodes[node].is_drained ||
+           add_check(checks, object_node_name(from, node, name), NULL, drain);
+}
+
+bool object_add_node_checks(json_t *checks, const struct source *from, uint32_t node, bool is_alive)
+{
+    char name[NODE_NAME_SIZE];
+    struct check state = {"serfHealth", "Serf Health Status", "", is_alive ? "passing" : "critical",
+                          is_alive ? "Agent alive and reachable" : "Agent not live or unreachable"};
+    return add_check(checks, object_node_name(from, node, name), NULL, state) &&
+           object_add_drain(checks, from, node);
 }
 
 static const char *status_of(uint16_t result)
@@ -153,23 +233,48 @@ static const char *status_of(uint16_t result)
                                             : "critical";
 }
 
+/* `d` is NULL for a check of the member itself. */
+static bool add_defined_check(json_t *checks, const char *node, const struct hs_definition *d,
+                              struct hs_fields f, uint16_t result)
+{
+    char title[HS_SERVICE_NAME_SIZE + 32], error[HS_CHECK_ERROR_SIZE];
+    const char *id = hs_fields_get(f, "member-check=", hs_fields_get(f, "check=", ""));
+    if (d != NULL)
+        snprintf(title, sizeof(title), "Service '%s' check", d->name);
+    return add_check(checks, node, d,
+                     (struct check){id, hs_fields_get(f, "check-name=", d != NULL ? title : id),
+                                    hs_fields_get(f, "check-notes=", ""), status_of(result),
+                                    hs_services_error(result, error)});
+}
+
 bool object_add_checks(json_t *checks, const struct source *from, uint32_t node,
-                       const struct hs_description *about)
+                       const struct hs_description *about, unsigned owners)
 {
     const struct hs_definition *d = &about->definition;
-    char buf[NODE_NAME_SIZE], text[HS_INSTANCE_ID_SIZE + 32], error[HS_CHECK_ERROR_SIZE];
+    char buf[NODE_NAME_SIZE], id[HS_INSTANCE_ID_SIZE + 32];
     const char *name = object_node_name(from, node, buf);
     const uint16_t *result = about->results;
-    snprintf(text, sizeof(text), "Service '%s' check", d->name);
     for (struct hs_fields rest = d->fields, f; hs_fields_shift(&rest, "check=", &f); result++) {
-        struct check c = {hs_fields_get(f, "check=", ""), hs_fields_get(f, "check-name=", text),
-                          hs_fields_get(f, "check-notes=", ""), status_of(*result),
-                          hs_services_error(*result, error)};
-        if (!add_check(checks, name, d, c))
+        unsigned owner = hs_fields_get(f, "member-check=", NULL) != NULL ? OF_MEMBER : OF_INSTANCE;
+        if ((owners & owner) != 0 &&
+            !add_defined_check(checks, name, owner == OF_INSTANCE ? d : NULL, f, *result))
             return false;
     }
-    snprintf(text, sizeof(text), "_service_maintenance:%s", d->id);
+    snprintf(id, sizeof(id), "_service_maintenance:%s", d->id);
     return d->maintenance == NULL || add_check(checks, name, d,
-                                               (struct check){text, "Service Maintenance Mode",
+                                               (struct check){id, "Service Maintenance Mode",
                                                               d->maintenance, "critical", ""});
+}
+
+bool object_add_own_member_checks(json_t *checks, const struct source *from,
+                                  const struct hs_listing *l)
+{
+    char buf[NODE_NAME_SIZE];
+    const char *name = object_node_name(from, 0, buf);
+    const uint16_t *result = l->results;
+    for (struct hs_fields rest = l->definitions->v[0].fields, f;
+         hs_fields_shift(&rest, "check=", &f); result++)
+        if (!add_defined_check(checks, name, NULL, f, *result))
+            return false;
+    return true;
 }

@@ -26,6 +26,9 @@ static const struct route {
     {"/v1/agent/services", AGENT_SERVICES, 0},
     {"/v1/agent/service/", AGENT_SERVICE, 0},
     {"/v1/agent/checks", AGENT_CHECKS, 0},
+    {"/v1/agent/members", AGENT_MEMBERS, 0},
+    {"/v1/agent/health/service/id/", AGENT_HEALTH_ID, 0},
+    {"/v1/agent/health/service/name/", AGENT_HEALTH_NAME, 0},
     {"/v1/status/leader", STATUS_LEADER, 0},
     {"/v1/status/peers", STATUS_PEERS, 0},
     {"/v1/kv/fabio/", FABIO_KEYS, 0},
@@ -52,10 +55,10 @@ int query_flag(struct MHD_Connection *c, const char *name)
 
 bool query_is_in_scope(struct MHD_Connection *c, const char *datacenter, struct refusal *r)
 {
-    static const char *const unsupported[] = {"filter", "peer", "sameness-group", "hash"};
+    static const char *const unsupported[] = {"filter", "peer", "sameness-group", "sg", "hash"};
     static const char *const scopes[][2] = {{"ns", "X-Consul-Namespace"},
                                             {"partition", "X-Consul-Partition"}};
-    const char *dc = parameter(c, "dc");
+    const char *dc = parameter(c, parameter(c, "dc")[0] != '\0' ? "dc" : "datacenter");
     if (dc[0] != '\0' && strcasecmp(dc, datacenter) != 0)
         return refuse(r, MHD_HTTP_BAD_REQUEST, "dc '%.64s' is unknown: the only datacenter is '%s'",
                       dc, datacenter);
@@ -102,13 +105,22 @@ static enum MHD_Result put_filter(void *filters, enum MHD_ValueKind kind, const 
     return MHD_YES;
 }
 
+/* Lua sends an index of version 1.5 as 3.7719e+15, and an unescaped '+' arrives as a blank. */
+static bool is_rounded(const char *index)
+{
+    const char *exponent = index + strspn(index, "0123456789.");
+    return exponent > index && (strcmp(exponent, "e+15") == 0 || strcmp(exponent, "e 15") == 0);
+}
+
 static bool read_blocking(struct MHD_Connection *c, struct query *q, struct refusal *r)
 {
     const char *index = parameter(c, "index"), *wait = parameter(c, "wait");
     int64_t us = 0;
     errno = 0;
     q->index = strtoull(index, NULL, 10);
-    if (index[strspn(index, "0123456789")] != '\0' || errno != 0)
+    if (is_rounded(index))
+        q->index = INDEX_ROUNDED;
+    else if (index[strspn(index, "0123456789")] != '\0' || errno != 0)
         return refuse(r, MHD_HTTP_BAD_REQUEST, "'index' must be a number");
     if (wait[0] != '\0' && strcmp(wait, "0") != 0 && !hs_duration_parse(wait, 0, &us))
         return refuse(r, MHD_HTTP_BAD_REQUEST, "'wait' must be a duration such as 30s");
@@ -116,14 +128,34 @@ static bool read_blocking(struct MHD_Connection *c, struct query *q, struct refu
     return true;
 }
 
+bool query_path_matches(const char *path, const char *route)
+{
+    size_t n = strlen(route);
+    return strncmp(path, route, n) == 0 && (route[n - 1] == '/' || path[n] == '\0');
+}
+
 static const struct route *find_route(const char *path)
 {
-    for (const struct route *r = routes; r < routes + sizeof(routes) / sizeof(routes[0]); r++) {
-        size_t n = strlen(r->path);
-        if (strncmp(path, r->path, n) == 0 && (r->path[n - 1] == '/' || path[n] == '\0'))
+    for (const struct route *r = routes; r < routes + sizeof(routes) / sizeof(routes[0]); r++)
+        if (query_path_matches(path, r->path))
             return r;
-    }
     return NULL;
+}
+
+static bool wants_text(struct MHD_Connection *c)
+{
+    const char *format = parameter(c, "format");
+    const char *accept = MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Accept");
+    if (format[0] != '\0' || accept == NULL)
+        return strcmp(format, "text") == 0;
+    return strncmp(accept, "text/plain", strlen("text/plain")) == 0;
+}
+
+/* A fleet has one pool of members. */
+static bool selects_all_members(struct MHD_Connection *c)
+{
+    const char *segment = parameter(c, "segment");
+    return query_flag(c, "wan") == 0 && (segment[0] == '\0' || strcmp(segment, "_all") == 0);
 }
 
 bool query_read(struct MHD_Connection *c, const char *path, struct hs_field_buffer *scratch,
@@ -136,16 +168,20 @@ bool query_read(struct MHD_Connection *c, const char *path, struct hs_field_buff
     int passing = (route->filters & BY_PASSING) != 0 ? query_flag(c, "passing") : 0;
     if (name[-1] == '/' && name[0] == '\0' && route->endpoint != FABIO_KEYS)
         return refuse(r, MHD_HTTP_BAD_REQUEST, "a name must follow %s", route->path);
-    if (route->endpoint == HEALTH_STATE && strcmp(name, "any") != 0 &&
-        registration_result(name) < 0)
+    if (route->endpoint == HEALTH_STATE && strcmp(name, "any") != 0 && check_json_result(name) < 0)
         return refuse(r, MHD_HTTP_BAD_REQUEST,
                       "the state must be any, passing, warning or critical");
     if (passing < 0)
         return refuse(r, MHD_HTTP_BAD_REQUEST, "'passing' must be true or false");
+    if (route->endpoint == AGENT_MEMBERS && !selects_all_members(c))
+        return refuse(r, MHD_HTTP_BAD_REQUEST,
+                      "the parameters 'wan' and 'segment' are not supported");
     hs_fields_clear(scratch);
     hs_fields_put(scratch, "endpoint=%u", (unsigned)route->endpoint);
     hs_fields_put(scratch, "name=%s", name);
     hs_fields_put(scratch, "passing=%d", passing);
+    if (route->endpoint == AGENT_HEALTH_ID || route->endpoint == AGENT_HEALTH_NAME)
+        hs_fields_put(scratch, "text=%d", wants_text(c));
     MHD_get_connection_values(c, MHD_GET_ARGUMENT_KIND, put_filter,
                               &(struct filters){scratch, route->filters});
     HS_ASSERT(!scratch->is_full); /* a whole request is far smaller */

@@ -44,9 +44,9 @@ enum MHD_Result reply_text(struct MHD_Connection *c, unsigned status, const char
     char *body = hs_alloc_raw(strlen(text) + 1);
     if (body != NULL)
         memcpy(body, text, strlen(text) + 1);
-    struct MHD_Response *r = body != NULL ? reply_create(body, strlen(text), hs_free, body,
-                                                         "text/plain; charset=utf-8", index)
-                                          : NULL;
+    struct MHD_Response *r =
+        body != NULL ? reply_create(body, strlen(text), hs_free, body, REPLY_TEXT_TYPE, index)
+                     : NULL;
     if (r == NULL)
         return MHD_NO;
     enum MHD_Result queued = MHD_queue_response(c, status, r);

@@ -11,10 +11,14 @@ enum {
     BODIES_MAX = 4 << 20, /* bytes in all unfinished writes */
     WRITE_WAIT_MS = 10000,
     JITTER_PART = 16, /* as in Consul */
+    OLD_INDEX_PAUSE_MS = 1000,
 };
 
-static enum MHD_Result send_refusal(const struct request *q, const struct refusal *r)
+static enum MHD_Result send_refusal(struct hs_consul *s, const struct request *q, const char *path,
+                                    const struct refusal *r)
 {
+    if (q->is_write)
+        refusals_log(&s->refusals, q->connection, path, r);
     return reply_text(q->connection, r->status, r->why, 0);
 }
 
@@ -50,19 +54,19 @@ static bool refuse_size(struct refusal *r)
 }
 
 /* Refuses what the headers already rule out, before any body is read. */
-static bool admit(const struct hs_consul *s, struct request *q, const char *path,
-                  const char *method, struct refusal *r)
+static bool admit(struct hs_consul *s, struct request *q, const char *path, const char *method,
+                  struct refusal *r)
 {
     const char *length =
         MHD_lookup_connection_value(q->connection, MHD_HEADER_KIND, "Content-Length");
     bool is_read = strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0;
-    q->is_write = strcmp(method, "PUT") == 0;
+    q->is_write = !is_read || agent_has_route(path);
     if (!is_read && strncmp(path, "/v1/agent/", strlen("/v1/agent/")) != 0)
         return query_refuse_path(path, r);
-    if (!is_read && !q->is_write)
-        return refuse(r, MHD_HTTP_METHOD_NOT_ALLOWED, "use GET to read, and PUT to register");
+    if (q->is_write && strcmp(method, "PUT") != 0)
+        return refuse(r, MHD_HTTP_METHOD_NOT_ALLOWED, "use GET to read, and PUT to write");
     const struct hs_published *view = consul_view(s);
-    bool ok = access_allows(q->connection, view, q->is_write, r) &&
+    bool ok = access_allows(s, q, &view->conf, r) &&
               query_is_in_scope(q->connection, hs_conf_datacenter(&view->conf), r);
     hs_published_drop(view);
     q->body_max = length != NULL ? strtoull(length, NULL, 10) : BODY_MAX;
@@ -109,8 +113,8 @@ static enum MHD_Result answer_write(struct hs_consul *s, struct request *q, cons
         agent_submit(s, q, path, &r);
     drop_body(s, q);
     if (r.status != 0)
-        return send_refusal(q, &r);
-    enum hs_checks_progress progress = hs_checks_progress(s->checks, q->change);
+        return send_refusal(s, q, path, &r);
+    enum hs_checks_progress progress = agent_progress(s, q);
     if (progress == HS_CHANGE_DONE)
         return reply_text(q->connection, MHD_HTTP_OK, "", 0);
     if (progress == HS_CHANGE_UNSAVED || q->state == REQUEST_WOKEN)
@@ -122,14 +126,30 @@ static enum MHD_Result answer_write(struct hs_consul *s, struct request *q, cons
     return MHD_YES;
 }
 
-static bool has_list(struct hs_consul *s, const struct hs_published *view)
+static bool can_answer(const struct hs_consul *s, enum endpoint endpoint,
+                       const struct hs_published *view)
 {
-    return view->topo->has_list && s->first_change == 0 &&
-           !hs_published_is_stale(view, hs_clock().mono);
+    bool has_own = s->node.first_change == 0 && !hs_published_is_stale(view, hs_clock().mono);
+    return endpoint >= AGENT_SELF ||
+           (has_own && (endpoint >= AGENT_SERVICES || view->topo->has_list));
 }
 
-static enum MHD_Result block(struct hs_consul *s, struct request *q, const struct query *query,
-                             struct topic *t)
+/* How long a read of the topic waits; -1 for not at all. A client that never lowers its index keeps
+ * sending an index of version 1.5, which is always outdated. Pauses keep it from spinning. */
+static int64_t wait_ms(const struct query *query, struct topic *t)
+{
+    int64_t now = hs_clock().mono.ms;
+    if (index_is_current(query->index, t->index))
+        return query->wait_ms;
+    if (query->index < INDEX_LIMIT)
+        return -1;
+    bool is_repeated = now < t->old_index_at_ms;
+    int64_t pause_ms = is_repeated ? hs_min(query->wait_ms, OLD_INDEX_PAUSE_MS) : -1;
+    t->old_index_at_ms = now + pause_ms + OLD_INDEX_PAUSE_MS;
+    return pause_ms;
+}
+
+static enum MHD_Result block(struct hs_consul *s, struct request *q, int64_t ms, struct topic *t)
 {
     if (s->waiters_n - s->writers_n >= s->connections_max - HS_CONSUL_SPARE_CONNECTIONS) {
         clients_count(s, HS_CONSUL_QUERIES);
@@ -138,8 +158,7 @@ static enum MHD_Result block(struct hs_consul *s, struct request *q, const struc
     }
     q->topic = t;
     q->index = t != NULL ? t->index : 0;
-    waiters_add(
-        s, q, query->wait_ms + hs_prng_below(&s->prng, (uint32_t)query->wait_ms / JITTER_PART + 1));
+    waiters_add(s, q, ms + hs_prng_below(&s->prng, (uint32_t)ms / JITTER_PART + 1));
     return MHD_YES;
 }
 
@@ -149,21 +168,18 @@ static enum MHD_Result answer_read(struct hs_consul *s, struct request *q,
     bool may_wait = q->state == REQUEST_READING && query->index != 0;
     /* Fabio always watches these keys, and pauses only after an error. */
     if (query->endpoint == FABIO_KEYS)
-        return may_wait ? block(s, q, query, NULL)
+        return may_wait ? block(s, q, query->wait_ms, NULL)
                         : reply_text(q->connection, MHD_HTTP_NOT_FOUND, "", 1);
-    if (query->endpoint < AGENT_SELF && !has_list(s, view))
+    if (!can_answer(s, query->endpoint, view))
         return reply_text(q->connection, MHD_HTTP_SERVICE_UNAVAILABLE, HS_CATALOG_NO_LIST, 0);
     struct topic *t = topics_get(&s->topics, query);
-    if (t == NULL || !topics_refresh(&s->topics, t, view))
+    if (t == NULL || !topics_refresh(&s->topics, t, view, s->node.checks))
         return reply_text(q->connection, MHD_HTTP_SERVICE_UNAVAILABLE, "out of memory", 0);
-    if (query->endpoint == AGENT_SERVICE && t->is_null)
-        return reply_text(q->connection, MHD_HTTP_NOT_FOUND,
-                          "this node has no instance with that ID", 0);
-    if (may_wait && query->endpoint < AGENT_SERVICES &&
-        ((query->index ^ t->index) & INDEX_HASH_MASK) == 0)
-        return block(s, q, query, t);
+    int64_t ms = may_wait && query->endpoint < STATUS_LEADER ? wait_ms(query, t) : -1;
+    if (ms >= 0)
+        return block(s, q, ms, t);
     clients_set_state(s, q->connection, CLIENT_RECEIVING);
-    return MHD_queue_response(q->connection, MHD_HTTP_OK, t->response);
+    return MHD_queue_response(q->connection, t->status, t->response);
 }
 
 enum MHD_Result requests_answer(void *server, struct MHD_Connection *c, const char *path,
@@ -180,7 +196,7 @@ enum MHD_Result requests_answer(void *server, struct MHD_Connection *c, const ch
             return MHD_NO;
         q->connection = c;
         clients_set_state(s, c, CLIENT_OPEN);
-        return admit(s, q, path, method, &r) ? MHD_YES : send_refusal(q, &r);
+        return admit(s, q, path, method, &r) ? MHD_YES : send_refusal(s, q, path, &r);
     }
     if (*part_n > 0) {
         size_t n = *part_n;
@@ -192,9 +208,10 @@ enum MHD_Result requests_answer(void *server, struct MHD_Connection *c, const ch
     if (q->is_write)
         return answer_write(s, q, path);
     if (!query_read(c, path, &s->scratch, &query, &r))
-        return send_refusal(q, &r);
-    if (s->first_change != 0 && hs_checks_progress(s->checks, s->first_change) != HS_CHANGE_PENDING)
-        s->first_change = 0;
+        return send_refusal(s, q, path, &r);
+    if (s->node.first_change != 0 &&
+        hs_checks_progress(s->node.checks, s->node.first_change) != HS_CHANGE_PENDING)
+        s->node.first_change = 0;
     const struct hs_published *view = consul_view(s);
     enum MHD_Result result = answer_read(s, q, &query, view);
     hs_published_drop(view);

@@ -43,6 +43,7 @@ struct hs_consul *hs_consul_create(struct hs_snapshot *snapshot, uint32_t reader
     s->connections_max = connections_max;
     hs_prng_seed(&s->prng, (uint64_t)hs_clock_ns());
     json_object_seed((uint32_t)hs_prng_next(&s->prng) | 1); /* or Jansson opens a file later */
+    s->token_lock = hs_lock_create();
     s->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     s->daemon = MHD_start_daemon(
         MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL,
@@ -50,7 +51,8 @@ struct hs_consul *hs_consul_create(struct hs_snapshot *snapshot, uint32_t reader
         MHD_OPTION_NOTIFY_CONNECTION, clients_notify, s, MHD_OPTION_CONNECTION_LIMIT,
         (unsigned)connections_max, MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_BYTES,
         MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_S, MHD_OPTION_END);
-    if (s->daemon != NULL && watch(s, EPOLL_CTL_ADD, s->wake.fd, EPOLLIN, &s->wake) &&
+    if (s->daemon != NULL && s->token_lock != NULL &&
+        watch(s, EPOLL_CTL_ADD, s->wake.fd, EPOLLIN, &s->wake) &&
         watch(s, EPOLL_CTL_ADD, MHD_get_daemon_info(s->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd,
               EPOLLIN, NULL))
         return s;
@@ -71,6 +73,7 @@ void hs_consul_destroy(struct hs_consul *s)
         close(s->listeners[i]);
     if (s->epoll_fd >= 0)
         close(s->epoll_fd);
+    hs_lock_destroy(s->token_lock);
     hs_wake_fini(&s->wake);
     hs_free(s);
 }
@@ -104,10 +107,9 @@ struct hs_wake *hs_consul_wake(struct hs_consul *s)
     return &s->wake;
 }
 
-void hs_consul_attach(struct hs_consul *s, struct hs_checks *checks, uint64_t first)
+void hs_consul_attach(struct hs_consul *s, const struct hs_consul_node *node)
 {
-    s->checks = checks;
-    s->first_change = first;
+    s->node = *node;
 }
 
 static void set_accepting(struct hs_consul *s, bool accepts)

@@ -1,10 +1,4 @@
 /* topics.c - renders the reply to each distinct query once per change, and gives it an index.
- *
- *     index = stamp << INDEX_HASH_BITS | hash of the content
- *
- * The stamp rises with each change, and is at least the Unix time in seconds. The hash is equal on
- * all members, and it alone decides whether a request waits. A client that changes members, or
- * whose member restarts, therefore gets a reply at once only if its content is outdated.
  */
 #include "consul_int.h"
 
@@ -37,18 +31,18 @@ static void release(void *rendering)
 }
 
 /* Takes over the body. NULL: no memory. */
-static struct MHD_Response *create_response(struct topics *all, char *body, size_t n,
-                                            uint64_t index)
+static struct MHD_Response *create_response(struct topics *all, struct body body, uint64_t index)
 {
     struct rendering *r = hs_alloc(sizeof(*r));
     if (r == NULL) {
-        hs_free(body);
+        hs_free(body.text);
         return NULL;
     }
-    *r = (struct rendering){.all = all, .body = body};
-    struct MHD_Response *response = reply_create(body, n, release, r, "application/json", index);
+    *r = (struct rendering){.all = all, .body = body.text};
+    struct MHD_Response *response = reply_create(
+        body.text, body.n, release, r, body.is_json ? "application/json" : REPLY_TEXT_TYPE, index);
     if (response != NULL)
-        r->n = n;
+        r->n = body.n;
     return response;
 }
 
@@ -143,44 +137,36 @@ static uint64_t subject_of(const struct query *q)
     return subject;
 }
 
-static uint64_t next_index(struct topics *all, const struct topic *t, uint64_t hash)
-{
-    struct last_index *last = &all->last[subject_of(&t->query) % TOPIC_BUCKETS];
-    int64_t stamp =
-        hs_max((int64_t)(last->index >> INDEX_HASH_BITS) + 1, hs_clock().wall.ms / 1000);
-    if (last->index == 0 || last->hash != hash)
-        *last = (struct last_index){hash,
-                                    (uint64_t)stamp << INDEX_HASH_BITS | (hash & INDEX_HASH_MASK)};
-    return last->index;
-}
-
-bool topics_refresh(struct topics *all, struct topic *t, const struct hs_published *view)
+bool topics_refresh(struct topics *all, struct topic *t, const struct hs_published *view,
+                    struct hs_checks *checks)
 {
     const struct hs_topo *topo = view->topo;
     bool is_service = t->query.endpoint <= CATALOG_SERVICE;
-    size_t n;
     if (all->state != topics_state(topo))
         all->namesakes = hs_catalog_namesakes(topo);
     all->state = topics_state(topo);
     uint64_t basis = is_service ? service_hash(all, t, topo) : all->state;
-    if (t->response != NULL && t->basis == basis)
+    /* agent/checks also has checks that are in no snapshot. */
+    if (t->response != NULL && t->basis == basis && t->query.endpoint != AGENT_CHECKS)
         return true;
-    char *body = lists_render(&(struct source){topo, &view->conf, all->namesakes}, &t->query, &n);
-    if (body == NULL)
+    struct body body =
+        lists_render(&(struct source){topo, &view->conf, all->namesakes, checks}, &t->query);
+    if (body.text == NULL)
         return false;
-    uint64_t hash = is_service ? basis : body_hash(t, topo, body, n);
-    uint64_t index = t->response != NULL && hash == t->hash ? t->index : next_index(all, t, hash);
-    bool is_null = n == strlen("null") && memcmp(body, "null", n) == 0;
-    struct MHD_Response *response = create_response(all, body, n, index);
+    uint64_t hash = is_service ? basis : body_hash(t, topo, body.text, body.n);
+    struct last_index *last = &all->last[subject_of(&t->query) % TOPIC_BUCKETS];
+    uint64_t index =
+        t->response != NULL && hash == t->hash ? t->index : index_next(last, hash, hs_clock().wall);
+    struct MHD_Response *response = create_response(all, body, index);
     if (response == NULL)
         return false;
     retire_response(all, t);
-    all->bytes += n;
+    all->bytes += body.n;
     t->response = response;
     t->basis = basis;
     t->hash = hash;
     t->index = index;
-    t->body_n = n;
-    t->is_null = is_null;
+    t->body_n = body.n;
+    t->status = body.status;
     return true;
 }

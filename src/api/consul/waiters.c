@@ -1,7 +1,8 @@
 /* waiters.c - requests that wait: a read for a change of its topic, a write for its effect.
  *
  * libmicrohttpd does not watch a suspended connection, so the server's own epoll set watches for
- * the client's close meanwhile.
+ * the client's close meanwhile. A client that has only closed its sending side after a write
+ * still gets the reply.
  */
 #include "consul_int.h"
 
@@ -26,7 +27,7 @@ void waiters_add(struct hs_consul *s, struct request *q, int64_t wait_ms)
         q->topic->waiters_n++;
     /* After a failure, only the timeout frees the request of a client that has gone. */
     (void)epoll_ctl(s->epoll_fd, EPOLL_CTL_ADD, socket_of(q),
-                    &(struct epoll_event){.events = EPOLLRDHUP, .data.ptr = q});
+                    &(struct epoll_event){.events = q->is_write ? 0 : EPOLLRDHUP, .data.ptr = q});
     clients_set_state(s, q->connection, CLIENT_EXEMPT);
     MHD_suspend_connection(q->connection);
 }
@@ -50,10 +51,10 @@ void waiters_wake(struct hs_consul *s, struct request *q, enum request_state sta
 static bool has_news(struct hs_consul *s, struct request *q, const struct hs_published *view)
 {
     if (q->is_write)
-        return hs_checks_progress(s->checks, q->change) != HS_CHANGE_PENDING;
+        return agent_progress(s, q) != HS_CHANGE_PENDING;
     if (q->topic == NULL || view == NULL)
         return false;
-    return !view->topo->has_list || !topics_refresh(&s->topics, q->topic, view) ||
+    return !view->topo->has_list || !topics_refresh(&s->topics, q->topic, view, s->node.checks) ||
            q->topic->index != q->index;
 }
 

@@ -1,0 +1,47 @@
+/* reader.h - turns Consul's JSON into the fields of definitions.h, which then checks the limits. */
+#ifndef CONSUL_READER_H
+#define CONSUL_READER_H
+
+#include "consul_int.h"
+
+/* After the first error, the remaining steps have no effect on the outcome. */
+struct reader {
+    struct hs_field_buffer *out;
+    struct refusal *refusal;
+    bool is_file; /* a definition file, which Consul reads a little differently from a request */
+};
+
+/* ---- reader.c ---- */
+
+void reader_complain(const struct reader *r, const char *key, const char *why);
+/* Jansson's message without its quotation of the input, which may hold a secret. */
+const char *reader_syntax_error(json_error_t *error);
+/* The value of a key in any case and with any underscores. NULL if it is missing or null. */
+json_t *reader_find(json_t *object, const char *key);
+bool reader_is_empty(json_t *v);
+/* Blanks separate the keys. The namespace and the partition "default" are accepted too. */
+void reader_refuse_others(const struct reader *r, json_t *object, const char *implemented,
+                          const char *ignored);
+/* Unwraps an array of one element in a file. Tools that convert HCL write each block that way. */
+json_t *reader_object(const struct reader *r, json_t *v);
+/* These complain of a value of another type. A missing key gives NULL, "", false or 0. */
+json_t *reader_get(const struct reader *r, json_t *object, const char *key, json_type type);
+const char *reader_text(const struct reader *r, json_t *object, const char *key);
+json_int_t reader_number(const struct reader *r, json_t *object, const char *key,
+                         json_int_t otherwise);
+bool reader_flag(const struct reader *r, json_t *object, const char *key);
+/* In ms, rounded up. A number counts nanoseconds. */
+int64_t reader_duration(const struct reader *r, json_t *object, const char *key);
+/* Writes the field unless the text is empty, and returns the text. */
+const char *reader_copy(const struct reader *r, json_t *object, const char *key, const char *field);
+
+/* ---- check_json.c and service_json.c. These append to r->out, and check what they append. ---- */
+
+/* The checks within the registration of the instance `id`. service_json_put() checks the fields. */
+void check_json_put_nested(const struct reader *r, json_t *service, const char *id);
+/* A check that is defined on its own. Its instance is named by "ServiceID". */
+void check_json_put(const struct reader *r, json_t *check);
+/* Also checks the limits of all instances in r->out together. */
+void service_json_put(const struct reader *r, json_t *service);
+
+#endif

@@ -1,0 +1,35 @@
+/* refusals.c - logs refused writes, because some clients hide the status.
+ *
+ * Each distinct refusal is logged once per period, so that a client that repeats itself does not
+ * hide the others. Beyond REFUSALS_LOGGED_MAX distinct refusals in a period, they are only counted.
+ */
+#include "consul_int.h"
+
+#include <inttypes.h>
+
+bool refusals_are_due(struct refusals *all, uint64_t hash, hs_mono now)
+{
+    struct logged_refusal *unused = NULL;
+    all->n++;
+    for (struct logged_refusal *l = all->logged; l < all->logged + REFUSALS_LOGGED_MAX; l++)
+        if (now.ms >= l->until_ms)
+            unused = l;
+        else if (l->hash == hash)
+            return false;
+    if (unused != NULL)
+        *unused = (struct logged_refusal){hash, now.ms + REFUSALS_PERIOD_MS};
+    return unused != NULL;
+}
+
+void refusals_log(struct refusals *all, struct MHD_Connection *c, const char *path,
+                  const struct refusal *r)
+{
+    char ip[HS_IP_LEN];
+    access_peer(c, ip);
+    uint64_t hash = hs_wire_mix(hs_hash(ip, strlen(ip)), hs_hash(r->why, strlen(r->why)));
+    if (refusals_are_due(all, hash, hs_clock().mono))
+        hs_log(HS_LOG_WARNING,
+               "consul-port refused a write from %s to %.200s with status %u (%" PRIu64
+               " so far): %s.",
+               ip, path, r->status, all->n, r->why);
+}

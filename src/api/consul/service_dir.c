@@ -1,0 +1,167 @@
+/* service_dir.c - reads Consul's service definition files.
+ *
+ * The files also hold the settings of Consul's agent, which are skipped. One faulty definition
+ * fails the whole directory, so that no instance is ever listed without one of its checks.
+ */
+#include "reader.h"
+
+#include "hearsay/file.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+enum { FILE_MAX = 1 << 20, ESCAPE_LEN = sizeof("\\u0000") - 1 };
+
+struct loader {
+    struct hs_field_buffer instances, checks; /* `checks`: those outside an instance */
+    char text[FILE_MAX + 1];
+    char narrowed[FILE_MAX / 2 * ESCAPE_LEN + 1];
+};
+
+/* Windows PowerShell writes UTF-16. Characters beyond ASCII occur only in strings, so they become
+ * escapes. Returns the length. */
+static size_t narrow(const uint8_t *text, size_t n, char *out)
+{
+    size_t low = text[0] == 0xfe || text[0] == '\0', out_n = 0;
+    for (size_t i = 0; i + 1 < n; i += 2) {
+        unsigned unit = text[i + low] | (unsigned)text[i + 1 - low] << 8;
+        if (unit < 0x80)
+            out[out_n++] = (char)unit;
+        else if (unit != 0xfeff)
+            out_n += (size_t)snprintf(out + out_n, ESCAPE_LEN + 1, "\\u%04x", unit);
+    }
+    return out_n;
+}
+
+static void put_check(const struct reader *r, json_t *check)
+{
+    hs_fields_put(r->out, "service=");
+    hs_fields_put(r->out, "id=%s", reader_text(r, check, "ServiceID"));
+    check_json_put(r, check);
+}
+
+/* The key may have one definition, or an array of them. */
+static void put_each(const struct reader *r, json_t *file, const char *key,
+                     void (*put)(const struct reader *, json_t *))
+{
+    json_t *v = reader_find(file, key);
+    size_t n = json_is_array(v) ? json_array_size(v) : !reader_is_empty(v);
+    for (size_t i = 0; i < n && r->refusal->status == 0; i++) {
+        json_t *one = json_is_array(v) ? json_array_get(v, i) : v;
+        const char *name = json_string_value(reader_find(one, "Name"));
+        if (json_is_object(one))
+            put(r, one);
+        else
+            reader_complain(r, key, "must be an object, or an array of objects");
+        if (r->refusal->status != 0 && name != NULL) {
+            struct refusal inner = *r->refusal;
+            refuse(r->refusal, inner.status, "%s '%.64s': %s",
+                   put == put_check ? "check" : "service", name, inner.why);
+        }
+    }
+}
+
+bool service_dir_parse(const char *text, size_t n, struct hs_field_buffer *instances,
+                       struct hs_field_buffer *checks, struct refusal *r)
+{
+    const struct reader to_instances = {instances, r, true}, to_checks = {checks, r, true};
+    json_error_t error;
+    size_t skipped_n = hs_resp_text_mark(text, n), blank_n = skipped_n;
+    while (blank_n < n && memchr(" \t\r\n", text[blank_n], strlen(" \t\r\n")) != NULL)
+        blank_n++;
+    if (blank_n == n)
+        return true;
+    json_t *file = json_loadb(text + skipped_n, n - skipped_n, 0, &error);
+    if (file == NULL)
+        return refuse(r, MHD_HTTP_BAD_REQUEST, "line %d is not JSON: %s", error.line,
+                      reader_syntax_error(&error));
+    if (!json_is_object(file))
+        refuse(r, MHD_HTTP_BAD_REQUEST, "the file must hold a JSON object");
+    else if (reader_find(file, "Name") != NULL)
+        refuse(r, MHD_HTTP_BAD_REQUEST, "a definition must stand within {\"service\": ...}");
+    put_each(&to_instances, file, "services", service_json_put);
+    put_each(&to_instances, file, "service", service_json_put);
+    put_each(&to_checks, file, "checks", put_check);
+    put_each(&to_checks, file, "check", put_check);
+    json_decref(file);
+    return r->status == 0;
+}
+
+static bool load_file(struct loader *l, const char *path, struct refusal *r)
+{
+    struct stat st;
+    if (stat(path, &st) == 0 && !S_ISREG(st.st_mode)) /* a pipe would block */
+        return S_ISDIR(st.st_mode) || refuse(r, MHD_HTTP_BAD_REQUEST, "not a regular file");
+    ssize_t n = hs_file_read(path, l->text, sizeof(l->text));
+    if (n < 0 || n > FILE_MAX)
+        return refuse(r, MHD_HTTP_BAD_REQUEST, "%s",
+                      n < 0 ? strerror((int)-n) : "the file exceeds the limit of 1 MiB");
+    if (!hs_resp_text_is_utf16(l->text, (size_t)n))
+        return service_dir_parse(l->text, (size_t)n, &l->instances, &l->checks, r);
+    return service_dir_parse(l->narrowed, narrow((const uint8_t *)l->text, (size_t)n, l->narrowed),
+                             &l->instances, &l->checks, r);
+}
+
+static bool has_suffix(const char *name, const char *suffix)
+{
+    return strlen(name) > strlen(suffix) &&
+           strcmp(strchr(name, '\0') - strlen(suffix), suffix) == 0;
+}
+
+/* A faulty file adds nothing, so that the errors of the later files are their own. */
+static bool load_entry(struct loader *l, const char *dir, const char *name,
+                       const struct hs_consul_dir_report *to)
+{
+    char path[HS_PATH_MAX + NAME_MAX + 2], sentence[sizeof(path) + WHY_SIZE + 2];
+    struct refusal r = {0};
+    uint32_t instances_n = l->instances.n, checks_n = l->checks.n;
+    snprintf(path, sizeof(path), "%s/%s", dir, name);
+    if (has_suffix(name, ".hcl")) {
+        snprintf(
+            sentence, sizeof(sentence),
+            "%s is not loaded, because hearsayd does not read HCL; convert its services to JSON",
+            path);
+        to->report(to->ctx, false, sentence);
+    }
+    /* Emacs locks a file with a dangling link named .#FILE. */
+    if (!has_suffix(name, ".json") || strncmp(name, ".#", 2) == 0 || load_file(l, path, &r))
+        return true;
+    l->instances.n = instances_n;
+    l->checks.n = checks_n;
+    l->instances.is_full = l->checks.is_full = false;
+    snprintf(sentence, sizeof(sentence), "%s: %s", path, r.why);
+    to->report(to->ctx, true, sentence);
+    return false;
+}
+
+bool hs_consul_load_dir(const char *dir, struct hs_field_buffer *fields,
+                        const struct hs_consul_dir_report *to)
+{
+    char sentence[HS_PATH_MAX + WHY_SIZE];
+    struct dirent **entries;
+    struct loader *l = hs_reserve(sizeof(*l));
+    int n = l != NULL ? scandir(dir, &entries, NULL, alphasort) : -1;
+    if (n < 0) {
+        snprintf(sentence, sizeof(sentence), "consul-service-dir %s: %s", dir,
+                 strerror(l != NULL ? errno : ENOMEM));
+        to->report(to->ctx, true, sentence);
+        hs_free(l);
+        return false;
+    }
+    bool ok = true;
+    hs_fields_append(&l->instances, hs_fields_of(fields));
+    for (int i = 0; i < n; i++) {
+        ok = load_entry(l, dir, entries[i]->d_name, to) && ok;
+        free(entries[i]);
+    }
+    free(entries);
+    hs_fields_clear(fields);
+    hs_fields_append(fields, hs_fields_of(&l->instances));
+    hs_fields_append(fields, hs_fields_of(&l->checks));
+    hs_free(l);
+    if (ok && fields->is_full)
+        to->report(to->ctx, true, "consul-service-dir exceeds the limit of 96 KiB of definitions");
+    return ok && !fields->is_full;
+}

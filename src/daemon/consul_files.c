@@ -1,0 +1,81 @@
+/* consul_files.c - loads consul-token-file and consul-service-dir, at the start and on SIGHUP. */
+#include "daemon_int.h"
+
+#include <ctype.h>
+
+bool daemon_load_token(struct daemon *d, char *why, size_t why_n)
+{
+    char token[HS_PASSWORD_LEN], path[2 * HS_PATH_MAX];
+    if (d->conf.consul_token_file[0] == '\0')
+        return true;
+    const char *wrong = hs_password_read(d->conf.consul_token_file, token);
+    /* HTTP drops the blanks around a header's value. */
+    for (size_t n = wrong == NULL ? strlen(token) : 0; n > 0 && isblank((uint8_t)token[n - 1]); n--)
+        token[n - 1] = '\0';
+    if (wrong == NULL && token[0] == '\0')
+        wrong = "the file is empty";
+    if (wrong != NULL) {
+        hs_conf_full_path(d->conf.consul_token_file, path, sizeof(path));
+        snprintf(why, why_n, "consul-token-file %.600s: %s", path, wrong);
+    } else if (d->consul != NULL) {
+        hs_consul_set_token(d->consul, token + strspn(token, " \t"));
+    }
+    return wrong == NULL;
+}
+
+struct problems {
+    struct daemon *daemon;
+    char *first_error;
+    size_t size;
+};
+
+/* The caller reports the first error. --check-config has no log. */
+static void report(void *problems, bool is_error, const char *sentence)
+{
+    struct problems *p = problems;
+    if (is_error && p->first_error[0] == '\0')
+        snprintf(p->first_error, p->size, "%s", sentence);
+    else if (p->daemon->loaded.mode == HS_CONF_CHECK)
+        fprintf(stderr, "hearsayd: %s.\n", sentence);
+    else
+        hs_log(HS_LOG_WARNING, "%s.", sentence);
+}
+
+struct hs_conf_services *daemon_load_services(struct daemon *d,
+                                              const struct hs_conf_services *lines, char *why,
+                                              size_t why_n)
+{
+    const char *dir = d->conf.consul_service_dir;
+    struct problems p = {d, why, why_n};
+    struct hs_conf_services *all = hs_reserve(sizeof(*all));
+    snprintf(why, why_n, "%s", all == NULL ? "out of memory" : "");
+    if (all == NULL)
+        return NULL;
+    all->interval_ms = lines->interval_ms;
+    hs_fields_append(&all->fields, hs_fields_of(&lines->fields));
+    if (dir[0] != '\0' &&
+        !hs_consul_load_dir(dir, &all->fields, &(struct hs_consul_dir_report){report, &p})) {
+        hs_free(all);
+        return NULL;
+    }
+    if (!d->conf.consul_register && hs_fields_count(hs_fields_of(&all->fields), "ttl=") > 0)
+        report(&p, false,
+               "consul-service-dir has a TTL check, to which no program can report without "
+               "'consul-register yes'");
+    return all;
+}
+
+int daemon_load_consul_files(struct daemon *d, struct hs_conf_services **services)
+{
+    const struct hs_ranges *from = &d->conf.consul_register_from;
+    char why[DAEMON_WHY_SIZE];
+    *services = NULL;
+    if (!daemon_load_token(d, why, sizeof(why)) ||
+        (*services = daemon_load_services(d, &d->conf.services, why, sizeof(why))) == NULL)
+        return daemon_fail(d, DAEMON_BAD_CONF, "%s.", why);
+    if ((from->n > 0 || from->with_private) && d->conf.consul_token_file[0] == '\0')
+        report(&(struct problems){.daemon = d}, false,
+               "Every program in the networks of consul-register-from can register instances and "
+               "drain this member without a token. Set consul-token-file");
+    return DAEMON_OK;
+}

@@ -1,0 +1,81 @@
+/* The index of blocking queries, and the rate limit on logged refusals. */
+#include "consul_int.h"
+#include "hs_test.h"
+
+static const hs_wall NOW = {INT64_C(1800000000000)};
+static const int64_t DAY_MS = 86400000;
+
+START_TEST(the_index_has_at_most_14_digits_at_any_time_and_falls_once_in_552_days)
+{
+    uint64_t before = 0;
+    int64_t fell_on = 0;
+    for (int64_t day = 0; day < 100000; day++) {
+        uint64_t index =
+            index_next(&(struct last_index){0}, UINT64_MAX, (hs_wall){day * DAY_MS + 1000});
+        ck_assert_uint_ge(index, 1 << INDEX_HASH_BITS);
+        ck_assert_uint_lt(index, INDEX_LIMIT);
+        ck_assert(index > before || fell_on == 0 || day - fell_on >= 551);
+        fell_on = index > before ? fell_on : day;
+        before = index;
+    }
+}
+END_TEST
+
+START_TEST(each_change_raises_the_index_even_if_the_clock_stands_or_goes_back)
+{
+    struct last_index last = {0};
+    uint64_t before = index_next(&last, 1000, NOW);
+    ck_assert_uint_eq(index_next(&last, 1000, (hs_wall){NOW.ms + DAY_MS}), before);
+    for (uint64_t hash = 999; hash > 0; hash--) {
+        uint64_t index = index_next(&last, hash, (hs_wall){NOW.ms - (int64_t)hash % 2 * DAY_MS});
+        ck_assert_uint_gt(index, before);
+        ck_assert(!index_is_current(before, index));
+        before = index;
+    }
+}
+END_TEST
+
+START_TEST(a_restart_one_second_later_gives_a_higher_index_and_keeps_current_clients_waiting)
+{
+    uint64_t before = index_next(&(struct last_index){0}, 7, NOW);
+    uint64_t after = index_next(&(struct last_index){0}, 7, (hs_wall){NOW.ms + 1000});
+    ck_assert_uint_gt(after, before);
+    ck_assert(index_is_current(before, after) && index_is_current(after, before));
+}
+END_TEST
+
+START_TEST(the_next_index_and_a_current_index_of_version_1_5_wait)
+{
+    const uint64_t hash = (1 << INDEX_HASH_BITS) - 1, old = UINT64_C(1800000000) << INDEX_HASH_BITS;
+    uint64_t index = index_next(&(struct last_index){0}, hash, NOW);
+    ck_assert(index_is_current(index + 1, index) && !index_is_current(index + 2, index));
+    ck_assert(index_is_current(old + hash, index) && !index_is_current(old + hash - 1, index));
+    ck_assert(!index_is_current(INDEX_ROUNDED, index));
+}
+END_TEST
+
+START_TEST(each_distinct_refusal_is_logged_once_per_period_up_to_the_limit)
+{
+    struct refusals all = {0};
+    for (uint64_t hash = 0; hash <= REFUSALS_LOGGED_MAX; hash++) {
+        ck_assert(refusals_are_due(&all, hash, (hs_mono){0}) == (hash < REFUSALS_LOGGED_MAX));
+        ck_assert(!refusals_are_due(&all, hash, (hs_mono){REFUSALS_PERIOD_MS - 1}));
+    }
+    ck_assert(refusals_are_due(&all, 0, (hs_mono){REFUSALS_PERIOD_MS}));
+    ck_assert_uint_eq(all.n, 2 * REFUSALS_LOGGED_MAX + 3);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("consul_index");
+    TCase *t = tcase_create("index");
+    tcase_add_test(t, the_index_has_at_most_14_digits_at_any_time_and_falls_once_in_552_days);
+    tcase_add_test(t, each_change_raises_the_index_even_if_the_clock_stands_or_goes_back);
+    tcase_add_test(
+        t, a_restart_one_second_later_gives_a_higher_index_and_keeps_current_clients_waiting);
+    tcase_add_test(t, the_next_index_and_a_current_index_of_version_1_5_wait);
+    tcase_add_test(t, each_distinct_refusal_is_logged_once_per_period_up_to_the_limit);
+    suite_add_tcase(s, t);
+    return hs_test_main(s);
+}

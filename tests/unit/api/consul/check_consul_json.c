@@ -1,0 +1,69 @@
+/* Consul's JSON becomes fields, or an error that names the key. */
+#include "consul_int.h"
+#include "hs_test.h"
+
+/* Single quotes stand for double quotes. The outcome has '|' between fields. */
+#define SERVICE(rest) "{'service': {'name': 'a', " rest "}}"
+#define CHECK(rest) SERVICE("'check': {" rest "}")
+
+static const struct {
+    const char *json, *outcome;
+} cases[] = {
+    {SERVICE("'kind': 'typical', 'namespace': 'default', 'meta': []"), "service=a|id=a|port=0|"},
+    {SERVICE("'namespace': 'b'"), "'namespace' is not supported"},
+    {SERVICE("'connect': {'sidecar_service': {}}"), "'Connect' is not supported"},
+    {SERVICE("'meta': [{'k': 'v'}], 'weights': {'passing': 3}"), "|meta.k=v|weight-passing=3|"},
+    {SERVICE("'weights': {'pasing': 3}"), "'pasing' is not supported"},
+    {SERVICE("'tagged_addresses': {'wan': {'address': 'b', 'port': 1}}"), "|tagged.wan=1 b|"},
+    {SERVICE("'tagged_addresses': {'wan': 'b'}"), "'TaggedAddresses' must"},
+    {SERVICE("'check': {'ttl': '1s'}, 'checks': [{'ttl': '2s'}]"), "|check=service:a:2|ttl=1000|"},
+    {CHECK("'ttl': '3.333333333s'"), "|ttl=3334|"},
+    {CHECK("'ttl': '2562047h47m16.854775807s'"), "|ttl=9223372036855|"},
+    {CHECK("'ttl': '876000h'"), "|ttl=3153600000000|"},
+    {CHECK("'ttl': 1e9"), "|ttl=1000|"},
+    {CHECK("'ttl': '-1s'"), "'TTL' must be a duration"},
+    {CHECK("'ttl': 1e300"), "'TTL' must be a duration"},
+    {CHECK("'http': 'http://:1/', 'method': 'get', 'interval': '1s'"), "|method=GET|"},
+    {CHECK("'http': 'https://b/', 'tls_skip_verify': 'true', 'interval': '1s'"),
+     "'TLSSkipVerify' must be true or false"},
+    {CHECK("'grpc': 'b:1/c', 'grpc_use_tls': true, 'interval': '1s', 'success_before_passing': 2, "
+           "'failures_before_critical': 3"),
+     "|grpc=b:1/c|interval=1000|timeout=10000|rise=2|fall=3|tls=yes|"},
+    {"{'checks': [{'name': 'c', 'ttl': '1s'}]}", "service=|id=|check=c|"},
+    {"{'check': {'name': 'c', 'args': ['b']}}", "check 'c': 'args' is not supported"},
+    {"{'check': {'ttl': '1s'}}", "'Name' is needed"},
+    {"{'services': [1]}", "'services' must be an object"},
+    {"{'name': 'a', 'port': 1}", "a definition must stand within"},
+};
+
+static void replace(char *text, size_t n, char from, char to)
+{
+    for (char *p = text; (p = memchr(p, from, n - (size_t)(p - text))) != NULL;)
+        *p++ = to;
+}
+
+START_TEST(a_definition_gives_its_fields_or_names_its_fault)
+{
+    static struct hs_field_buffer fields;
+    char json[512];
+    struct refusal r = {0};
+    size_t n = (size_t)snprintf(json, sizeof(json), "%s", cases[_i].json);
+    replace(json, n, '\'', '"');
+    hs_fields_clear(&fields);
+    bool ok = service_dir_parse(json, n, &fields, &fields, &r);
+    replace(fields.p, fields.n, '\0', '|');
+    fields.p[fields.n] = '\0';
+    ck_assert_msg(strstr(ok ? fields.p : r.why, cases[_i].outcome) != NULL, "%s: %s %s", json,
+                  fields.p, r.why);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("consul_json");
+    TCase *t = tcase_create("json");
+    tcase_add_loop_test(t, a_definition_gives_its_fields_or_names_its_fault, 0,
+                        sizeof(cases) / sizeof(cases[0]));
+    suite_add_tcase(s, t);
+    return hs_test_main(s);
+}
