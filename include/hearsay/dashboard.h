@@ -73,7 +73,6 @@ struct hs_dashboard_recording {
 /* Appends the changes since the last call. Recording stops at 64 MiB. */
 void hs_dashboard_recording_take(struct hs_dashboard_recording *f, const struct hs_topo *t,
                                  int64_t at_ms);
-void hs_dashboard_recording_free(struct hs_dashboard_recording *f);
 /* Writes a self-contained page that embeds the recording, followed by the HTML in `more`. */
 void hs_dashboard_put_recording(struct hs_dashboard_text *out,
                                 const struct hs_dashboard_recording *f, const char *more,

@@ -83,12 +83,6 @@ void hs_dashboard_recording_take(struct hs_dashboard_recording *f, const struct 
     f->nodes_n = t->nodes_n;
 }
 
-void hs_dashboard_recording_free(struct hs_dashboard_recording *f)
-{
-    hs_dashboard_text_free(&f->moments);
-    hs_dashboard_text_free(&f->last);
-}
-
 /* ---- the page in one piece ---- */
 
 /* The file that a line of the page loads, if it is one that does. */
