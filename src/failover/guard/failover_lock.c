@@ -58,9 +58,14 @@ bool guard_is_rate_limited(const struct hs_guard *g)
     return guard_recent_failovers(g) >= hs_min(g->conf.failovers_max, GUARD_ACTS_MAX);
 }
 
-void guard_record_retry(struct hs_guard *g, hs_ix master)
+static void count_failover(struct hs_guard *g)
 {
     g->acts[g->acts_n++ % GUARD_ACTS_MAX] = g->now;
+}
+
+void guard_record_retry(struct hs_guard *g, hs_ix master)
+{
+    count_failover(g);
     g->nodes[master].suspect.next_failover_at = g->now + RETRY_MS;
     g->nodes[master].master.awaits_retry = true;
 }
@@ -68,7 +73,7 @@ void guard_record_retry(struct hs_guard *g, hs_ix master)
 void guard_record_failover(struct hs_guard *g, hs_ix master, int64_t block_ms)
 {
     struct node *n = &g->nodes[master];
-    g->acts[g->acts_n++ % GUARD_ACTS_MAX] = g->now;
+    count_failover(g);
     guard_block(g, n, block_ms);
     n->master.is_restart_pending = false;
     guard_dismiss(g, master);

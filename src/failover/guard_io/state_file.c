@@ -28,8 +28,11 @@ enum {
     LAST_SAVE_MS = 2000,   /* shutdown waits this long for the disk */
 };
 
-static const char *const kinds[HS_GUARD_DAMAGE_KINDS] = {"intact",  "doubted",  "reported",
-                                                         "evicted", "rejected", "lacks-keys"};
+static const char *const kinds[HS_GUARD_DAMAGE_KINDS] = {
+    [HS_GUARD_INTACT] = "intact",     [HS_GUARD_DOUBTED] = "doubted",
+    [HS_GUARD_REPORTED] = "reported", [HS_GUARD_EVICTED] = "evicted",
+    [HS_GUARD_REJECTED] = "rejected", [HS_GUARD_LACKS_KEYS] = "lacks-keys",
+};
 
 /* ---- reading, at start ---- */
 
@@ -113,8 +116,8 @@ static bool take_damage(struct reading *r, struct hs_arg rest)
         !hs_text_number(hs_text_cut(&rest, ' '), UINT64_MAX, &link->master_run) ||
         !cut_number(&rest, &link->full_n) || !cut_number(&rest, &link->partial_n))
         return false;
-    for (int k = HS_GUARD_DOUBTED; k < HS_GUARD_DAMAGE_KINDS; k++)
-        if (hs_text_is(kind, kinds[k]))
+    for (int k = 0; k < HS_GUARD_DAMAGE_KINDS; k++)
+        if (k != HS_GUARD_INTACT && hs_text_is(kind, kinds[k]))
             v.damage.kind = (enum hs_guard_damage_kind)k;
     v.damage.is_linked = is_linked != 0;
     if (r->damaged.n < HS_GUARD_DAMAGED_MAX)

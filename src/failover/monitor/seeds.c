@@ -18,14 +18,18 @@ enum {
 
 /* A node with certificates tries TLS first, then plain text. There is no such fallback once TLS has
  * worked, or if tls-cluster says that the network is not to be trusted with the password. */
+static bool may_try_plain(const struct hs_monitor *m, const struct source *s)
+{
+    return !s->has_spoken_tls && !(m->own.conf.tls_cluster && source_sends_password(m, s->ip));
+}
+
 void seeds_failed(struct hs_monitor *m, struct source *s)
 {
     bool lacks_tls = s->session.transport.state == HS_TRANSPORT_HANDSHAKING;
     bool was_answering = s->view != NULL;
     if (s->state == SOURCE_IDLE) /* servers close idle clients; the next attempt tells more */
         s->why[0] = '\0';
-    s->tries_plain = lacks_tls && !s->has_spoken_tls &&
-                     !(m->own.conf.tls_cluster && source_sends_password(m, s->ip));
+    s->tries_plain = lacks_tls && may_try_plain(m, s);
     s->attempts += !was_answering && !s->tries_plain;
     s->failed_at = m->now.mono;
     m->is_stale = m->is_stale || s->attempts <= 1;
