@@ -65,6 +65,17 @@ void hs_guard_elections(const struct hs_guard *g, struct hs_guard_elections *out
 /* Restores the elections saved by this guard's previous process. Call before the first EV_VIEW. */
 void hs_guard_recall(struct hs_guard *g, const struct hs_guard_elections *e);
 
+/* The largest number of keys, clients or bytes in a report. No address space is that large, and a
+ * sum of several such numbers cannot overflow. */
+#define HS_GUARD_SIZE_MAX (INT64_C(1) << 60)
+
+/* The sum of two counters, which stops at the limits of their type. */
+static inline int64_t hs_guard_sum(int64_t a, int64_t b)
+{
+    int64_t sum;
+    return !__builtin_add_overflow(a, b, &sum) ? sum : b > 0 ? INT64_MAX : INT64_MIN;
+}
+
 /* What is known against a replica's copy. Every kind after DOUBTED is a proof. */
 enum hs_guard_damage_kind {
     HS_GUARD_INTACT,

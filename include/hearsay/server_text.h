@@ -26,17 +26,15 @@ struct hs_arg hs_text_lines(const struct hs_reply *reply);
 bool hs_info_next(struct hs_arg *rest, struct hs_arg *name, struct hs_arg *value);
 /* Empty if the field is missing. */
 struct hs_arg hs_info_find(struct hs_arg text, const char *name);
-/* Both are 0 if the field is missing. */
-int64_t hs_info_number(struct hs_arg text, const char *name);
+/* 0 if the field is missing. */
 uint64_t hs_info_hash(struct hs_arg text, const char *name);
 /* Whether the field is present, with another value. */
 bool hs_info_differs(struct hs_arg text, const char *name, const char *value);
 
 /* 0 unless the whole text is a decimal number below 10^12. */
 int64_t hs_text_count(struct hs_arg text);
-/* A decimal number, or else `otherwise`. Its magnitude is clamped to 10^15, so that sums and
- * conversions to milliseconds cannot overflow. */
-int64_t hs_text_integer(struct hs_arg text, int64_t otherwise);
+/* False, and *out is unchanged, unless the whole text is a decimal number from min to max. */
+bool hs_text_integer(struct hs_arg text, int64_t min, int64_t max, int64_t *out);
 /* "8.1.3" is 801; 0 if the text is no version. */
 uint32_t hs_text_version(struct hs_arg text);
 /* Whether a field's name is the prefix and a number, as in "slave0". */

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #define COUNT_MAX UINT64_C(999999999999) /* a number of seconds that fits as microseconds */
-#define INTEGER_MAX UINT64_C(1000000000000000)
 
 enum { MICROSECOND_DIGITS = 6 };
 
@@ -16,20 +15,19 @@ int64_t hs_text_count(struct hs_arg text)
     return hs_text_number(text, COUNT_MAX, &v) ? (int64_t)v : 0;
 }
 
-int64_t hs_text_integer(struct hs_arg text, int64_t otherwise)
+bool hs_text_integer(struct hs_arg text, int64_t min, int64_t max, int64_t *out)
 {
-    uint64_t v;
+    uint64_t magnitude;
     bool is_negative = hs_text_starts(text, "-");
     if (is_negative)
         hs_text_cut(&text, '-');
-    if (!hs_text_number(text, UINT64_MAX, &v))
-        return otherwise;
-    return (is_negative ? -1 : 1) * (int64_t)(v < INTEGER_MAX ? v : INTEGER_MAX);
-}
-
-int64_t hs_info_number(struct hs_arg text, const char *name)
-{
-    return hs_text_integer(hs_info_find(text, name), 0);
+    if (!hs_text_number(text, (uint64_t)INT64_MAX + is_negative, &magnitude))
+        return false;
+    int64_t v = (int64_t)(is_negative ? 0 - magnitude : magnitude);
+    if (v < min || v > max)
+        return false;
+    *out = v;
+    return true;
 }
 
 uint64_t hs_info_hash(struct hs_arg text, const char *name)

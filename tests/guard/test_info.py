@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Claims: every field of INFO has a class, and guards act on what those fields report."""
+import itertools
 import os
 import pathlib
 import re
@@ -66,6 +67,22 @@ class Fields(Claims):
         source = "".join((ROOT / path).read_text() for path in READERS)
         self.assertEqual([name for name, kind in classes().items() if kind != "ignored"
                           and '"' + re.sub(r"(?<![A-Z])N", "", name) + '"' not in source], [])
+
+    @few
+    @harness.redis_is((7, 0), why="INFO takes several sections")
+    def test_guards_ask_for_the_sections_that_they_use(self):
+        cluster = Guarded(self, timeout_ms=CALM_MS, conf=SAVES).start()
+        used = re.compile("|".join(pattern(n) for n, kind in classes().items() if kind != "ignored"))
+        for server in cluster.shard(0):
+            with server.connect() as monitor, monitor.makefile() as lines:
+                monitor.sendall(b"MONITOR\r\n")
+                words = next(line for line in itertools.islice(lines, 1000) if '"memory"' in line)
+            asked = server.call("INFO", *re.findall(r'"(\w+)"', words)[1:])
+            self.assertNotRegex(asked, "# (Latencystats|CPU|Cluster)")
+            self.assertIn("# Modules", asked)
+            self.assertEqual("# Commandstats" in asked, server in cluster.replicas)
+            self.assertEqual([name for name in server.fields("all")
+                              if used.fullmatch(name) and f"\n{name}:" not in asked], [])
 
 
 class State(Claims):

@@ -104,7 +104,8 @@ static void record_counters(struct hs_guard *g, struct node *n)
         return;
     if (old.run != i->run)
         old = (struct counters){.is_replica = old.is_replica || n->report.settings.replica_evicts};
-    int64_t syncs_n = i->health.full_syncs_n + i->health.partial_syncs_n; /* only as a master */
+    /* Only a master serves syncs. */
+    int64_t syncs_n = hs_guard_sum(i->health.full_syncs_n, i->health.partial_syncs_n);
     n->replica.counters =
         (struct counters){i->run, i->is_replica, r->n, r->writes_n, i->health.evicted_n, syncs_n};
     if (!i->is_replica)

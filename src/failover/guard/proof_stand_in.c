@@ -39,7 +39,8 @@ bool guard_has_memory(const struct promotion *p)
 static bool has_less_room(const struct promotion *p, int64_t master_max, int64_t replica_max)
 {
     const struct report *m = &p->master->report, *r = &p->replica->report;
-    int64_t newer = STREAM_FACTOR * hs_max(0, r->info.offset - m->count.offset);
+    int64_t stream = hs_max(0, r->info.offset - m->count.offset);
+    int64_t newer = STREAM_FACTOR * hs_min(stream, HS_GUARD_SIZE_MAX / STREAM_FACTOR);
     int64_t room = replica_max - r->info.health.memory, headroom = replica_max / HEADROOM_SHARE;
     return master_max > 0 && replica_max > 0 && room < headroom &&
            master_max - m->info.health.memory - newer > room + headroom;

@@ -21,7 +21,8 @@ static int64_t unsaved_writes(const struct promotion *p)
     const struct master_role *old = &p->master->master;
     int64_t loaded = p->master->report.info.offset, offset = p->replica->report.info.offset;
     int64_t unpolled = hs_max(0, offset - old->last_offset) / WRITE_BYTES;
-    return loaded > 0 ? hs_min(old->last_writes + unpolled, (offset - loaded) / GUARD_KEY_BYTES_MIN)
+    return loaded > 0 ? hs_min(hs_guard_sum(old->last_writes, unpolled),
+                               (offset - loaded) / GUARD_KEY_BYTES_MIN)
                       : 0;
 }
 
@@ -88,8 +89,8 @@ int64_t guard_copy_rank(const struct node *master, const struct node *r)
         return offset;
     bool is_counted = r->replica.damage.kind == HS_GUARD_REJECTED && h->rejections.writes_n > 0 &&
                       h->evicted_n == 0 && r->replica.gap.keys <= 0;
-    return offset - (is_counted ? hs_min(h->rejections.writes_n, INT32_MAX) * REJECTION_BYTES
-                                : INT64_MAX / 2);
+    return offset -
+           (is_counted ? hs_min(h->rejections.writes_n, INT32_MAX) * REJECTION_BYTES : INT64_MAX);
 }
 
 /* The view may not list the copy under this master yet. A stalled replica's last report counts.

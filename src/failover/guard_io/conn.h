@@ -29,7 +29,7 @@ enum asked {
     ASKED_ANONYMOUS, /* a PING to a server that may not receive the credentials */
     ASKED_INFO,
     ASKED_MORE,          /* an INFO section, reported with the next ASKED_INFO */
-    ASKED_INFO_ALL,      /* all default sections */
+    ASKED_INFO_ALL,      /* all sections that guards use */
     ASKED_INFO_SETTINGS, /* the same, and the settings were requested just before */
     ASKED_CONFIG,
     ASKED_CONFIG_LAST, /* completes a full set of settings */
@@ -55,6 +55,7 @@ struct conn {
     bool has_replied;
     uint64_t digest, login; /* of the settings in the replies so far */
     bool has_config_error;  /* in one of those replies */
+    uint32_t redis_version; /* 0 until a reply on this connection has shown the version */
     int64_t users_asked_at;
     int64_t asked_at; /* no request that awaits its reply was sent earlier */
     int64_t since;    /* it was dialed; then: it came up */

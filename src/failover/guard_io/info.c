@@ -1,5 +1,5 @@
-/* info.c - turns INFO into the guard's facts. A reply has all sections, or only Replication or
- * Errorstats. A section omits the fields that do not apply.
+/* info.c - turns INFO into the guard's facts. A reply has all sections that guards use, or only
+ * Replication or Errorstats. One number that cannot be read makes the whole reply unknown.
  *
  * tests/guard/info_fields.txt classifies every field, and says why the other fields are ignored.
  */
@@ -9,88 +9,144 @@
 
 enum { CONFIRMING_LAG_S = 2 };
 
-/* The number of a key in a list such as "offset=14,lag=0". */
-static int64_t item(struct hs_arg list, const char *key)
+/* The values that a server can report for each kind of number. */
+struct range {
+    int64_t min, max;
+};
+static const struct range COUNTER = {0, INT64_MAX}; /* also replication offsets */
+static const struct range SIGNED = {INT64_MIN, INT64_MAX};
+static const struct range SIZE = {0, HS_GUARD_SIZE_MAX};
+static const struct range PORT = {0, UINT16_MAX};
+/* A million years, which fit as milliseconds. A clock that was set back makes an age negative. */
+static const struct range SECONDS = {-(INT64_C(1) << 45), INT64_C(1) << 45};
+
+struct reading {
+    struct hs_arg text;
+    struct info_extra *extra;
+};
+
+static void mark_unreadable(struct reading *t, const char *name)
 {
-    return hs_text_integer(hs_text_value(list, ',', key), 0);
+    if (t->extra->unreadable == NULL)
+        t->extra->unreadable = name;
+}
+
+/* Servers omit the fields that do not apply, or that their version lacks. */
+static int64_t convert(struct reading *t, const char *name, struct hs_arg value, struct range range,
+                       int64_t if_omitted)
+{
+    int64_t n = if_omitted;
+    if (value.n > 0 && !hs_text_integer(value, range.min, range.max, &n))
+        mark_unreadable(t, name);
+    return n;
+}
+
+static int64_t field_or(struct reading *t, const char *name, struct range range, int64_t if_omitted)
+{
+    return convert(t, name, hs_info_find(t->text, name), range, if_omitted);
+}
+
+static int64_t field(struct reading *t, const char *name, struct range range)
+{
+    return field_or(t, name, range, 0);
+}
+
+/* The number of a key in a list such as "offset=14,lag=0". */
+static int64_t item(struct reading *t, struct hs_arg list, const char *key, struct range range)
+{
+    return convert(t, key, hs_text_value(list, ',', key), range, 0);
+}
+
+/* Operators may set any unsigned limit. Limits that no server can reach are all alike. */
+static int64_t limit(struct reading *t, const char *name)
+{
+    uint64_t n = 0;
+    struct hs_arg value = hs_info_find(t->text, name);
+    if (value.n > 0 && !hs_text_number(value, UINT64_MAX, &n))
+        mark_unreadable(t, name);
+    return n < HS_GUARD_SIZE_MAX ? (int64_t)n : HS_GUARD_SIZE_MAX;
 }
 
 /* "ip=10.0.0.2,port=6379,state=online,offset=14,lag=0". A replica acknowledges every second. During
  * its full sync it has acknowledged offset 0, but it can confirm writes before the next report. A
  * backup tool has no port, and Valkey lists a replica's RDB channel separately. */
-static void take_replica(struct hs_arg list, struct hs_guard_info *i, struct info_extra *x)
+static void take_replica(struct reading *t, struct hs_arg list, struct hs_guard_info *i)
 {
+    struct info_extra *x = t->extra;
     struct hs_arg ip = hs_text_value(list, ',', "ip");
-    bool has_confirmed = item(list, "offset") > 0, is_live = item(list, "lag") <= CONFIRMING_LAG_S;
+    bool has_confirmed = item(t, list, "offset", COUNTER) > 0;
+    bool is_live = item(t, list, "lag", SIGNED) <= CONFIRMING_LAG_S;
     i->confirming_n += has_confirmed && is_live;
-    bool may_sync = item(list, "port") != 0 && !hs_text_contains(list, "type=rdb-channel");
+    int64_t port = item(t, list, "port", SIGNED); /* a replica may announce any number */
+    bool may_sync = port != 0 && !hs_text_contains(list, "type=rdb-channel");
     i->attached_n += has_confirmed || (is_live && (may_sync || hs_text_contains(list, "=online")));
     if (x->replicas_n == GUARD_IO_REPLICAS_MAX || ip.n == 0)
         return;
     struct address *a = &x->replicas[x->replicas_n++];
     snprintf(a->ip, sizeof(a->ip), "%.*s", (int)ip.n, ip.p);
-    a->port = (uint16_t)item(list, "port");
+    a->port = port > 0 && port <= UINT16_MAX ? (uint16_t)port : 0;
 }
 
-static struct hs_guard_health health(struct hs_arg t, const struct hs_server_info *server)
+static struct hs_guard_health health(struct reading *t, const struct hs_server_info *server)
 {
-    int64_t memory =
-        hs_info_number(t, "used_memory") - hs_info_number(t, "mem_not_counted_for_evict");
+    int64_t memory = field(t, "used_memory", SIZE) - field(t, "mem_not_counted_for_evict", SIZE);
     return (struct hs_guard_health){
-        .is_known = hs_text_contains(t, "# Memory"),
+        .is_known = hs_text_contains(t->text, "# Memory"),
         .memory = hs_max(0, memory),
-        .memory_max = hs_info_number(t, "maxmemory"),
-        .evicts = hs_info_differs(t, "maxmemory_policy", "noeviction"),
-        .policy = hs_info_hash(t, "maxmemory_policy"),
-        .host_memory = hs_info_number(t, "total_system_memory"),
-        .evicted_n = hs_info_number(t, "evicted_keys"),
-        .refuses_writes = hs_info_differs(t, "paused_actions", "none") ||
-                          hs_info_find(t, "shutdown_in_milliseconds").n > 0,
-        .clients = hs_info_number(t, "connected_clients"),
-        .clients_max = hs_info_number(t, "maxclients"),
-        .links = hs_info_number(t, "cluster_connections"),
-        .full_syncs_n = hs_info_number(t, "sync_full"),
-        .partial_syncs_n = hs_info_number(t, "sync_partial_ok"),
-        .functions_n = hs_info_number(t, "number_of_functions"),
-        .arch_bits = hs_info_number(t, "arch_bits"),
-        .has_aof = hs_info_number(t, "aof_enabled") != 0,
-        .hz = (uint32_t)hs_info_number(t, "hz"),
-        .hides_snapshot_age = server->redis_version < 700,
+        .memory_max = limit(t, "maxmemory"),
+        .evicts = hs_info_differs(t->text, "maxmemory_policy", "noeviction"),
+        .policy = hs_info_hash(t->text, "maxmemory_policy"),
+        .host_memory = limit(t, "total_system_memory"),
+        .evicted_n = field(t, "evicted_keys", COUNTER),
+        .refuses_writes = hs_info_differs(t->text, "paused_actions", "none") ||
+                          hs_info_find(t->text, "shutdown_in_milliseconds").n > 0,
+        .clients = field(t, "connected_clients", SIZE),
+        .clients_max = limit(t, "maxclients"),
+        .links = field(t, "cluster_connections", SIZE),
+        .full_syncs_n = field(t, "sync_full", COUNTER),
+        .partial_syncs_n = field(t, "sync_partial_ok", COUNTER),
+        .functions_n = field(t, "number_of_functions", SIZE),
+        .arch_bits = field(t, "arch_bits", COUNTER),
+        .has_aof = field(t, "aof_enabled", COUNTER) != 0,
+        .hz = (uint32_t)field(t, "hz", (struct range){0, UINT32_MAX}),
+        .hides_snapshot_age = server->redis_version < GUARD_IO_REDIS_7,
     };
 }
 
-/* The value exceeds what hs_info_number() returns. */
-static int64_t clock_ms(struct hs_arg t)
+static int64_t statistic(struct reading *t, const char *name, const char *key)
 {
-    uint64_t us;
-    return hs_text_number(hs_info_find(t, "server_time_usec"), INT64_MAX, &us) ? (int64_t)us / 1000
-                                                                               : 0;
+    return convert(t, name, hs_text_value(hs_info_find(t->text, name), ',', key), COUNTER, 0);
 }
 
-static int64_t failed_calls(struct hs_arg t, const char *name)
+static int64_t failed_calls(struct reading *t, const char *name)
 {
-    return item(hs_info_find(t, name), "failed_calls");
+    return statistic(t, name, "failed_calls");
 }
 
 /* A replica rejects CLUSTER SETSLOT for a node that it has not met yet, and learns the slot's owner
  * by gossip. failed_calls also counts the commands of clients, so only its growth within the same
  * poll explains new errors. A growth that exceeds those errors leaves a doubt. */
-static void take_rejections(struct hs_arg t, bool is_replica, struct hs_guard_info *i)
+static void take_rejections(struct reading *t, const struct hs_server_info *server,
+                            struct hs_guard_info *i)
 {
     struct hs_guard_rejections *r = &i->health.rejections;
-    int64_t errors_n = hs_info_number(t, "unexpected_error_replies");
+    int64_t errors_n = field(t, "unexpected_error_replies", COUNTER);
     int64_t slots_n = i->knows_migrations ? failed_calls(t, "cmdstat_cluster|setslot") : 0;
-    int64_t functions_n = failed_calls(t, "cmdstat_function|load") +
-                          failed_calls(t, "cmdstat_function|delete") +
-                          failed_calls(t, "cmdstat_function|restore");
-    if (!hs_text_contains(t, "# Commandstats")) { /* the view has this server as a master */
-        r->errors_n = is_replica ? r->errors_n : errors_n;
+    int64_t functions_n = hs_guard_sum(failed_calls(t, "cmdstat_function|load"),
+                                       failed_calls(t, "cmdstat_function|delete"));
+    functions_n = hs_guard_sum(functions_n, failed_calls(t, "cmdstat_function|restore"));
+    bool lacks_such_commands =
+        server->redis_version != 0 && server->redis_version < GUARD_IO_REDIS_7;
+    bool is_complete =
+        hs_text_contains(t->text, "# Commandstats") || (server->is_replica && lacks_such_commands);
+    if (!is_complete) { /* the view has this server as a master */
+        r->errors_n = server->is_replica ? r->errors_n : errors_n;
         return;
     }
     if (errors_n < r->errors_n || slots_n < r->slots_n || functions_n < r->functions_n)
         *r = (struct hs_guard_rejections){0}; /* CONFIG RESETSTAT */
     int64_t new_n = errors_n - r->errors_n, slots = slots_n - r->slots_n;
-    int64_t writes = hs_max(0, new_n - slots - (functions_n - r->functions_n));
+    int64_t writes = hs_max(0, hs_max(0, new_n - slots) - (functions_n - r->functions_n));
     *r = (struct hs_guard_rejections){errors_n, slots_n, functions_n,
                                       r->n + new_n - (slots <= new_n ? slots : 0),
                                       r->writes_n + writes};
@@ -99,7 +155,6 @@ static void take_rejections(struct hs_arg t, bool is_replica, struct hs_guard_in
 static void take_server(const struct hs_server_info *server, struct hs_guard_info *i)
 {
     i->run = server->run;
-    i->up_s = server->uptime_s;
     i->version = server->release;
     i->is_hearsayd = server->is_hearsayd;
     i->is_valkey = server->valkey_version != 0;
@@ -108,50 +163,56 @@ static void take_server(const struct hs_server_info *server, struct hs_guard_inf
     i->restarts_a_vote = server->valkey_version >= 801;
 }
 
-static void take_replication(struct hs_arg t, bool is_replica, struct hs_guard_info *i)
+static void take_replication(struct reading *t, bool is_replica, struct hs_guard_info *i)
 {
-    struct hs_arg host = hs_info_find(t, "master_host");
+    struct hs_arg host = hs_info_find(t->text, "master_host");
     snprintf(i->master_ip, sizeof(i->master_ip), "%.*s", (int)host.n, host.p);
-    i->master_port = (uint16_t)hs_info_number(t, "master_port");
+    i->master_port = (uint16_t)field(t, "master_port", PORT);
     i->is_replica = is_replica;
-    i->link_up = hs_text_is(hs_info_find(t, "master_link_status"), "up");
-    i->is_syncing = hs_info_number(t, "master_sync_in_progress") != 0;
-    i->heard_s = hs_text_integer(hs_info_find(t, "master_last_io_seconds_ago"), -1);
-    i->down_s = hs_text_integer(hs_info_find(t, "master_link_down_since_seconds"), -1);
+    i->link_up = hs_text_is(hs_info_find(t->text, "master_link_status"), "up");
+    i->is_syncing = field(t, "master_sync_in_progress", COUNTER) != 0;
+    i->heard_s = field_or(t, "master_last_io_seconds_ago", SECONDS, -1);
+    i->down_s = field_or(t, "master_link_down_since_seconds", SECONDS, -1);
     i->was_synced = i->down_s >= 0;
-    i->offset = hs_info_number(t, is_replica ? "slave_repl_offset" : "master_repl_offset");
-    i->read_offset = hs_info_number(t, "slave_read_repl_offset");
-    i->history = hs_info_hash(t, "master_replid");
-    i->former_history = hs_info_hash(t, "master_replid2");
-    i->former_offset = hs_text_integer(hs_info_find(t, "second_repl_offset"), 1) - 1;
-    i->needs_replicas = hs_info_find(t, "min_slaves_good_slaves").n > 0;
-    i->good_replicas = hs_info_number(t, "min_slaves_good_slaves");
+    const char *offset = is_replica ? "slave_repl_offset" : "master_repl_offset";
+    i->offset = field_or(t, offset, COUNTER, -1);
+    if (i->offset < 0) /* every server reports its offset */
+        mark_unreadable(t, offset);
+    i->read_offset = field(t, "slave_read_repl_offset", COUNTER);
+    i->history = hs_info_hash(t->text, "master_replid");
+    i->former_history = hs_info_hash(t->text, "master_replid2");
+    i->former_offset = field_or(t, "second_repl_offset", (struct range){-1, INT64_MAX}, 1) - 1;
+    i->needs_replicas = hs_info_find(t->text, "min_slaves_good_slaves").n > 0;
+    i->good_replicas = field(t, "min_slaves_good_slaves", COUNTER);
     i->confirming_n = i->attached_n = 0;
 }
 
-static void take_persistence(struct hs_arg t, struct hs_guard_info *i, struct info_extra *x)
+static void take_persistence(struct reading *t, struct hs_guard_info *i)
 {
-    i->is_loading = hs_info_number(t, "loading") != 0;
-    i->writes = hs_info_number(t, "rdb_changes_since_last_save");
-    i->changes = i->is_loading + i->writes + hs_info_number(t, "rdb_last_load_keys_loaded") +
-                 hs_info_number(t, "rdb_last_load_keys_expired");
-    x->has_rdb_error = hs_info_differs(t, "rdb_last_bgsave_status", "ok");
-    x->has_aof_error = i->health.has_aof && hs_info_differs(t, "aof_last_write_status", "ok");
+    struct info_extra *x = t->extra;
+    i->is_loading = field(t, "loading", COUNTER) != 0;
+    i->writes = field(t, "rdb_changes_since_last_save", SIGNED);
+    int64_t loaded_n = hs_guard_sum(field(t, "rdb_last_load_keys_loaded", COUNTER),
+                                    field(t, "rdb_last_load_keys_expired", COUNTER));
+    i->changes = hs_guard_sum(hs_guard_sum(i->writes, i->is_loading), loaded_n);
+    x->has_rdb_error = hs_info_differs(t->text, "rdb_last_bgsave_status", "ok");
+    x->has_aof_error = i->health.has_aof && hs_info_differs(t->text, "aof_last_write_status", "ok");
     x->has_rewrite_error =
-        i->health.has_aof && hs_info_differs(t, "aof_last_bgrewrite_status", "ok");
+        i->health.has_aof && hs_info_differs(t->text, "aof_last_bgrewrite_status", "ok");
 }
 
 /* The fields that can occur more than once. */
-static void take_lists(struct hs_arg t, struct hs_guard_info *i, struct info_extra *x)
+static void take_lists(struct reading *t, struct hs_guard_info *i)
 {
-    for (struct hs_arg name, list; hs_info_next(&t, &name, &list);) {
+    for (struct hs_arg rest = t->text, name, list; hs_info_next(&rest, &name, &list);) {
         if (hs_info_is_item(name, "slave")) {
-            take_replica(list, i, x);
+            take_replica(t, list, i);
         } else if (hs_info_is_item(name, "db")) {
-            i->keys += item(list, "keys");
-            i->expiring += item(list, "expires");
-            i->health.has_expiry |= item(list, "expires") > 0 || item(list, "subexpiry") > 0 ||
-                                    item(list, "keys_with_volatile_items") > 0;
+            i->keys += item(t, list, "keys", (struct range){0, SIZE.max - i->keys});
+            i->expiring += item(t, list, "expires", (struct range){0, SIZE.max - i->expiring});
+            i->health.has_expiry |= item(t, list, "expires", SIZE) > 0 ||
+                                    item(t, list, "subexpiry", SIZE) > 0 ||
+                                    item(t, list, "keys_with_volatile_items", SIZE) > 0;
         } else if (hs_text_is(name, "module")) {
             i->health.modules += guard_io_hash_pair(hs_text_value(list, ',', "name"),
                                                     hs_text_value(list, ',', "ver"));
@@ -159,33 +220,44 @@ static void take_lists(struct hs_arg t, struct hs_guard_info *i, struct info_ext
     }
 }
 
-void guard_io_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
+static void take_health(struct reading *t, const struct hs_server_info *server,
+                        struct hs_guard_info *i)
+{
+    struct hs_guard_health old = server->run == i->run ? i->health : (struct hs_guard_health){0};
+    take_server(server, i);
+    i->up_s = field_or(t, "uptime_in_seconds", SECONDS, -1);
+    i->health = health(t, server);
+    i->health.had_evicted = old.had_evicted || old.evicted_n > 0;
+    i->health.rejections = old.rejections;
+    take_rejections(t, server, i);
+    t->extra->clock_ms = field(t, "server_time_usec", SIGNED) / 1000;
+    t->extra->evicts_only_expiring =
+        hs_text_starts(hs_info_find(t->text, "maxmemory_policy"), "volatile-");
+}
+
+bool guard_io_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
                          struct info_extra *extra)
 {
-    struct hs_arg t = hs_text_lines(r);
+    struct reading t = {hs_text_lines(r), extra};
     struct hs_server_info server = hs_info_server(r);
-    *extra = (struct info_extra){.ooms_n = -1, .port = server.port};
-    if (hs_text_contains(t, "# Server")) {
-        struct hs_guard_health old =
-            server.run == info->run ? info->health : (struct hs_guard_health){0};
-        take_server(&server, info);
-        info->health = health(t, &server);
-        info->health.had_evicted = old.had_evicted || old.evicted_n > 0;
-        info->health.rejections = old.rejections;
-        take_rejections(t, server.is_replica, info);
-        extra->clock_ms = clock_ms(t);
-        extra->evicts_only_expiring =
-            hs_text_starts(hs_info_find(t, "maxmemory_policy"), "volatile-");
-    }
+    struct hs_guard_info next = *info;
+    *extra = (struct info_extra){
+        .ooms_n = -1, .port = server.port, .redis_version = server.redis_version};
+    if (hs_text_contains(t.text, "# Server"))
+        take_health(&t, &server, &next);
     if (server.is_master || server.is_replica)
-        take_replication(t, server.is_replica, info);
-    if (hs_text_contains(t, "# Persistence"))
-        take_persistence(t, info, extra);
-    if (hs_text_contains(t, "# Errorstats")) {
-        info->downs = item(hs_info_find(t, "errorstat_CLUSTERDOWN"), "count");
-        extra->ooms_n = item(hs_info_find(t, "errorstat_OOM"), "count");
+        take_replication(&t, server.is_replica, &next);
+    if (hs_text_contains(t.text, "# Persistence"))
+        take_persistence(&t, &next);
+    if (hs_text_contains(t.text, "# Errorstats")) {
+        next.downs = statistic(&t, "errorstat_CLUSTERDOWN", "count");
+        extra->ooms_n = statistic(&t, "errorstat_OOM", "count");
     }
-    if (hs_text_contains(t, "# Keyspace"))
-        info->keys = info->expiring = 0;
-    take_lists(t, info, extra);
+    if (hs_text_contains(t.text, "# Keyspace"))
+        next.keys = next.expiring = 0;
+    take_lists(&t, &next);
+    if (extra->unreadable != NULL)
+        return false;
+    *info = next;
+    return true;
 }

@@ -15,17 +15,21 @@ struct address {
 
 /* ---- info.c ---- */
 enum { GUARD_IO_REPLICAS_MAX = 16 }; /* of one master; further ones are ignored */
-struct info_extra { /* what the guard thread needs of INFO, and the guard does not */
-    int64_t ooms_n; /* errorstat_OOM; -1: not reported */
-    uint16_t port;  /* tcp_port; 0 if the section lacks it */
+enum { GUARD_IO_REDIS_7 = 700 };     /* brought INFO with several sections, and functions */
+struct info_extra {         /* what the guard thread needs of INFO, and the guard does not */
+    int64_t ooms_n;         /* errorstat_OOM; -1: not reported */
+    uint16_t port;          /* tcp_port; 0 if the section lacks it */
+    uint32_t redis_version; /* 0 if the reply lacks it */
+    const char *unreadable; /* the first field whose number cannot be read, or NULL */
     bool has_rdb_error, has_aof_error, has_rewrite_error;
     int64_t clock_ms;          /* server_time_usec; 0: not reported */
     bool evicts_only_expiring; /* maxmemory_policy is volatile-* */
     uint32_t replicas_n;
     struct address replicas[GUARD_IO_REPLICAS_MAX];
 };
-/* Updates *info with the sections of INFO that the reply has. */
-void guard_io_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
+/* Updates *info with the sections of INFO that the reply has. If a number cannot be read, returns
+ * false and leaves *info unchanged. */
+bool guard_io_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
                          struct info_extra *extra);
 
 /* ---- guard_text.c: questions and answers between guards ---- */

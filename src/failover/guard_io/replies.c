@@ -135,6 +135,17 @@ static void count_master(struct hs_guard_io *p, hs_ix node)
                          &(struct hs_guard_action){.type = HS_GUARD_ACT_DATA, .node = n->master});
 }
 
+/* No proof may rest on a guessed number, so the server counts as one that cannot report now. */
+static void drop_report(struct hs_guard_io *p, hs_ix node, const char *field)
+{
+    struct lane *l = &p->lanes[node];
+    snprintf(l->status.error, sizeof(l->status.error), "INFO has no readable number for '%s'",
+             field);
+    l->status.replication.is_known = false;
+    l->info.has_listing = false;
+    guard_io_emit(p, node, HS_GUARD_EV_UNFIT);
+}
+
 static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
                      const struct hs_reply *r)
 {
@@ -154,7 +165,13 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
     l->denied = false;
     struct info_extra extra;
     struct hs_guard_info old = l->info;
-    guard_io_parse_info(r, &l->info, &extra);
+    bool is_readable = guard_io_parse_info(r, &l->info, &extra);
+    if (extra.redis_version != 0)
+        c->redis_version = extra.redis_version;
+    if (!is_readable) {
+        drop_report(p, c->node, extra.unreadable);
+        return;
+    }
     take_replication(p, c->node);
     take_ooms(p, l, extra.ooms_n);
     l->status.is_hearsayd = l->info.is_hearsayd;

@@ -4,6 +4,26 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+/* A report must be one reply, because its key count belongs to its offset. Redis 6.2 takes only one
+ * section name, so it sends its default sections, which have all that guards use of that version.
+ * Until a connection has shown the version, only "all" is sure to include Commandstats. */
+static void ask_report(struct hs_guard_io *p, struct conn *c, enum asked what)
+{
+    /* "modules" would also run each module's own report. Only replicas need the last section. */
+    static const char *const sections[] = {
+        "INFO",        "server",      "clients",    "memory",   "persistence",  "stats",
+        "replication", "module_list", "errorstats", "keyspace", "commandstats",
+    };
+    size_t words_n = sizeof(sections) / sizeof(sections[0]);
+    bool is_replica = hs_guard_node(p->guard, c->node)->kind == HS_GUARD_REPLICA;
+    if (c->redis_version >= GUARD_IO_REDIS_7)
+        guard_io_send(p, c, what, sections, is_replica ? words_n : words_n - 1);
+    else if (c->redis_version == 0 && is_replica)
+        guard_io_send(p, c, what, (const char *const[]){"INFO", "all"}, 2);
+    else
+        guard_io_send(p, c, what, (const char *const[]){"INFO"}, 1);
+}
+
 /* The reply to INFO comes last: it passes everything before it to the guard. */
 static void ask_state(struct hs_guard_io *p, struct conn *c, bool with_data, bool with_settings)
 {
@@ -18,11 +38,10 @@ static void ask_state(struct hs_guard_io *p, struct conn *c, bool with_data, boo
         guard_io_users_request(p, c);
         guard_io_settings_request(p, c);
     }
-    enum asked what = with_settings ? ASKED_INFO_SETTINGS : with_data ? ASKED_INFO_ALL : ASKED_INFO;
-    /* Only INFO ALL shows which commands a replica has rejected. */
-    const char *const words[] = {"INFO", what == ASKED_INFO ? "replication" : "all"};
-    bool is_replica = hs_guard_node(p->guard, c->node)->kind == HS_GUARD_REPLICA;
-    guard_io_send(p, c, what, words, is_replica || what == ASKED_INFO ? 2 : 1);
+    if (with_data || with_settings)
+        ask_report(p, c, with_settings ? ASKED_INFO_SETTINGS : ASKED_INFO_ALL);
+    else
+        guard_io_send(p, c, ASKED_INFO, (const char *const[]){"INFO", "replication"}, 2);
 }
 
 /* Whether the order would be taken, asked before it is needed. No server knows the word: it says
@@ -160,17 +179,18 @@ void guard_io_look_at_clock(struct hs_guard_io *p)
 void guard_io_got_clock(struct hs_guard_io *p, hs_ix replica, const struct hs_reply *r)
 {
     char until[24];
+    int64_t clock_ms = 0;
     guard_io_look_at_clock(p); /* this guard may have stood still, too */
     if (p->clock_of != replica)
         return;
     p->clock_of = HS_NIL;
-    p->runs_out = r->type == HS_REPLY_INTEGER;
+    p->runs_out = r->type == HS_REPLY_INTEGER &&
+                  hs_text_integer((struct hs_arg){r->text, r->n}, 0, INT64_MAX / 2, &clock_ms);
     if (!p->runs_out) { /* no scripts for this user, or for nobody */
         tell(p, replica, ASKED_SWITCH, (const char *const[]){"CLUSTER", "FAILOVER"}, 2);
         return;
     }
     int64_t left_ms = GUARD_IO_ORDER_MS - (p->now - p->clock_asked);
-    snprintf(until, sizeof(until), "%" PRId64,
-             hs_text_integer((struct hs_arg){r->text, r->n}, 0) + left_ms);
+    snprintf(until, sizeof(until), "%" PRId64, clock_ms + left_ms);
     tell(p, replica, ASKED_SWITCH, (const char *const[]){"EVAL", order_script, "0", until}, 4);
 }

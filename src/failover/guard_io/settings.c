@@ -51,8 +51,10 @@ void guard_io_settings_request(struct hs_guard_io *p, struct conn *c)
 
 static uint32_t number(const struct hs_reply *value)
 {
-    int64_t n = hs_text_integer((struct hs_arg){value->text, value->n}, 0);
-    return n < 0 ? 0 : n > INT32_MAX ? INT32_MAX : (uint32_t)n;
+    uint64_t n;
+    if (!hs_text_number((struct hs_arg){value->text, value->n}, UINT64_MAX, &n))
+        return 0;
+    return n > INT32_MAX ? INT32_MAX : (uint32_t)n;
 }
 
 static void take(struct lane *l, const struct hs_reply *name, const struct hs_reply *value)

@@ -23,7 +23,7 @@
 enum {
     LINE_LEN = 512,
     FILE_LEN = 2 * LINE_LEN + (HS_GUARDS_MAX + HS_GUARD_ELECTIONS_MAX) * (HS_ID_LEN + 56) +
-               HS_GUARD_DAMAGED_MAX * (HS_ID_LEN + 128),
+               HS_GUARD_DAMAGED_MAX * (HS_ID_LEN + 136),
     SAVE_AGAIN_MS = 10000, /* after a failure */
     LAST_SAVE_MS = 2000,   /* shutdown waits this long for the disk */
 };
@@ -45,10 +45,7 @@ struct reading {
 
 static bool cut_number(struct hs_arg *rest, int64_t *out)
 {
-    uint64_t v = 0;
-    bool ok = hs_text_number(hs_text_cut(rest, ' '), INT64_MAX / 4, &v);
-    *out = (int64_t)v;
-    return ok;
+    return hs_text_integer(hs_text_cut(rest, ' '), 0, INT64_MAX / 4, out);
 }
 
 static bool take_pause(struct hs_guard_io *p, struct hs_arg rest)
@@ -114,7 +111,8 @@ static bool take_damage(struct reading *r, struct hs_arg rest)
         !hs_text_number(hs_text_cut(&rest, ' '), UINT64_MAX, &link->run) ||
         !hs_text_number(hs_text_cut(&rest, ' '), UINT64_MAX, &link->history) ||
         !hs_text_number(hs_text_cut(&rest, ' '), UINT64_MAX, &link->master_run) ||
-        !cut_number(&rest, &link->full_n) || !cut_number(&rest, &link->partial_n))
+        !hs_text_integer(hs_text_cut(&rest, ' '), 0, INT64_MAX, &link->full_n) ||
+        !hs_text_integer(hs_text_cut(&rest, ' '), 0, INT64_MAX, &link->partial_n))
         return false;
     for (int k = 0; k < HS_GUARD_DAMAGE_KINDS; k++)
         if (k != HS_GUARD_INTACT && hs_text_is(kind, kinds[k]))

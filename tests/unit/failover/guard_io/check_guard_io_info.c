@@ -1,4 +1,4 @@
-/* check_guard_io_info.c - the text of INFO and ACL LIST. */
+/* check_guard_io_info.c - the text of INFO. */
 #include "guard_io_int.h"
 #include "hs_test.h"
 
@@ -7,11 +7,19 @@
 
 static struct info_extra extra;
 
+static bool is_readable(const char *text, struct hs_guard_info *i)
+{
+    struct hs_reply reply = {.type = HS_REPLY_BULK, .text = text, .n = strlen(text)};
+    return guard_io_parse_info(&reply, i, &extra);
+}
+
 static void parse(const char *text, struct hs_guard_info *i)
 {
-    guard_io_parse_info(&(struct hs_reply){.type = HS_REPLY_BULK, .text = text, .n = strlen(text)},
-                        i, &extra);
+    ck_assert_msg(is_readable(text, i), "%s", extra.unreadable);
 }
+
+#define MASTER "role:master\r\nmaster_repl_offset:1\r\n"
+#define REPLICA "role:slave\r\nslave_repl_offset:1\r\n"
 
 static struct hs_guard_info info(const char *text)
 {
@@ -50,17 +58,17 @@ START_TEST(a_server_says_how_many_clients_it_refused_for_a_cluster_that_is_down)
                                      "errorstat_CLUSTERDOWN:count=41\r\nerrorstat_ERR:count=7\r\n");
     ck_assert_int_eq(some.downs, 41);
     ck_assert_int_eq(info("# Errorstats\r\n").downs, 0);
-    ck_assert_int_eq(info("# Replication\r\nrole:master\r\n").downs, -1);
+    ck_assert_int_eq(info("# Replication\r\n" MASTER).downs, -1);
 }
 END_TEST
 
 START_TEST(a_replica_says_whom_it_follows)
 {
-    struct hs_guard_info i = info("# Replication\r\nrole:slave\r\nmaster_host:10.0.0.12\r\n"
+    struct hs_guard_info i = info("# Replication\r\n" REPLICA "master_host:10.0.0.12\r\n"
                                   "master_port:6379\r\nmaster_link_status:up\r\n");
     ck_assert_str_eq(i.master_ip, "10.0.0.12");
     ck_assert_uint_eq(i.master_port, 6379);
-    parse("# Replication\r\nrole:master\r\n", &i);
+    parse("# Replication\r\n" MASTER, &i);
     ck_assert_uint_eq(i.master_port, 0);
 }
 END_TEST
@@ -90,7 +98,7 @@ START_TEST(a_process_that_began_with_nothing_is_told_from_others)
         "# Persistence\r\nrdb_changes_since_last_save:9223372036854775807\r\nloading:1";
     ck_assert_int_gt(info(huge).changes, 0);
     ck_assert(info("# Server\r\nrun_id:1e7c\r\n").run != info("# Server\r\nrun_id:1e7d\r\n").run);
-    ck_assert_uint_eq(info("role:master\r\n").run, 0);
+    ck_assert_uint_eq(info(MASTER).run, 0);
 }
 END_TEST
 
@@ -120,7 +128,7 @@ END_TEST
 
 START_TEST(a_master_reports_its_replicas_its_history_and_min_replicas)
 {
-    struct hs_guard_info i = info("# Replication\r\nrole:master\r\nmin_slaves_good_slaves:1\r\n"
+    struct hs_guard_info i = info("# Replication\r\n" MASTER "min_slaves_good_slaves:1\r\n"
                                   "slave0:ip=10.0.0.2,port=6380,state=online\r\nslave1:port=1\r\n"
                                   "slave2:ip=::1,port=7\r\nmaster_replid:ab\r\n");
     ck_assert(i.needs_replicas && i.history != 0);
@@ -129,7 +137,7 @@ START_TEST(a_master_reports_its_replicas_its_history_and_min_replicas)
     ck_assert_uint_eq(extra.replicas[0].port, 6380);
     ck_assert_str_eq(extra.replicas[1].ip, "::1");
     uint64_t history = i.history;
-    parse("# Replication\r\nrole:master\r\nmaster_replid:ac\r\n", &i);
+    parse("# Replication\r\n" MASTER "master_replid:ac\r\n", &i);
     ck_assert(!i.needs_replicas && i.history != history);
     i = info("# Persistence\r\nloading:1\r\nrdb_changes_since_last_save:5\r\n");
     ck_assert(i.is_loading && i.writes == 5);
@@ -149,7 +157,7 @@ START_TEST(versions_limits_and_acknowledgements_are_read)
     struct hs_guard_info i =
         info("# Server\r\n# Memory\r\nused_memory:900\r\nmaxmemory:1000\r\n"
              "maxmemory_policy:allkeys-lru\r\nmem_not_counted_for_evict:100\r\n"
-             "# Replication\r\nrole:master\r\nslave0:ip=a,port=1,offset=9,lag=2\r\n"
+             "# Replication\r\n" MASTER "slave0:ip=a,port=1,offset=9,lag=2\r\n"
              "slave1:ip=a,port=2,offset=9,lag=3\r\nslave2:ip=a,port=3,offset=0,lag=0\r\n"
              "module:name=lua,ver=1\r\n");
     ck_assert(i.health.is_known && i.health.evicts);
@@ -177,10 +185,10 @@ END_TEST
 START_TEST(a_former_stream_ends_one_byte_before_the_second_offset)
 {
     struct hs_guard_info i =
-        info("role:master\r\nmaster_replid:a\r\nmaster_replid2:a\r\nsecond_repl_offset:51\r\n");
+        info(MASTER "master_replid:a\r\nmaster_replid2:a\r\nsecond_repl_offset:51\r\n");
     ck_assert_uint_eq(i.former_history, i.history);
     ck_assert_int_eq(i.former_offset, 50);
-    ck_assert_int_lt(info("role:master\r\nsecond_repl_offset:-1\r\n").former_offset, 0);
+    ck_assert_int_lt(info(MASTER "second_repl_offset:-1\r\n").former_offset, 0);
 }
 END_TEST
 
@@ -235,8 +243,8 @@ END_TEST
 /* Guards ask for Commandstats only once their view has the server as a replica. */
 START_TEST(errors_count_unless_a_report_as_a_master_had_them)
 {
-    struct hs_guard_info i = info(_i ? ERRORS(2) "role:slave\r\n" : ERRORS(2) "role:master\r\n");
-    parse(ERRORS(2) "role:slave\r\n" FAILED("hset", 2), &i);
+    struct hs_guard_info i = info(_i ? ERRORS(2) REPLICA : ERRORS(2) MASTER);
+    parse(ERRORS(2) REPLICA FAILED("hset", 2), &i);
     ck_assert_int_eq(i.health.rejections.writes_n, _i ? 2 : 0);
 }
 END_TEST
@@ -267,36 +275,55 @@ START_TEST(the_clock_expiry_and_failed_rewrites_are_read)
 }
 END_TEST
 
-/* ---- ACL LIST ---- */
-
-static struct hs_guard_settings user(const char *rules)
+START_TEST(redis_6_needs_no_command_statistics)
 {
-    char text[256];
-    struct hs_guard_settings s = {0};
-    struct hs_reply list = {.type = HS_REPLY_ARRAY, .text = text};
-    list.n = (size_t)snprintf(text, sizeof(text), "$%zu\r\nuser app on %s\r\n",
-                              strlen("user app on ") + strlen(rules), rules);
-    ck_assert_uint_eq(guard_io_parse_users(&list, &s), 1);
-    return s;
+    struct hs_guard_info i =
+        info("# Server\r\nredis_version:6.2.14\r\nunexpected_error_replies:2\r\n" REPLICA);
+    ck_assert_int_eq(i.health.rejections.writes_n, 2);
+    ck_assert_uint_eq(extra.redis_version, 602);
 }
+END_TEST
 
-START_TEST(acl_rules_may_change_places_only_if_their_meaning_stays)
+START_TEST(offsets_and_counters_keep_their_full_range)
+{
+    struct hs_guard_info i =
+        info("# Server\r\nevicted_keys:9223372036854775807\r\n"
+             "maxmemory:18446744073709551615\r\nuptime_in_seconds:-5\r\nrole:slave\r\n"
+             "slave_repl_offset:9223372036854775806\r\n"
+             "slave_read_repl_offset:9223372036854775807\r\n"
+             "second_repl_offset:2000000000000002\r\n");
+    ck_assert_int_eq(i.offset, INT64_MAX - 1);
+    ck_assert_int_eq(i.read_offset, INT64_MAX);
+    ck_assert_int_eq(i.former_offset, 2000000000000001);
+    ck_assert_int_eq(i.health.evicted_n, INT64_MAX);
+    ck_assert_int_eq(i.health.memory_max, HS_GUARD_SIZE_MAX);
+    ck_assert_int_eq(i.up_s, -5);
+}
+END_TEST
+
+START_TEST(a_number_that_cannot_be_read_changes_nothing)
 {
     static const struct {
-        const char *a, *b;
-        bool is_same_set, is_same;
+        const char *text, *field;
     } rows[] = {
-        {"~* +@all -@dangerous +keys", "~* +@all +keys -@dangerous", true, false},
-        {"~a ~b -@all +get +set", "~b ~a -@all +set +get", true, true},
-        {"-@all (~a -@all +get) (~b -@all +set)", "-@all (~b -@all +set) (~a -@all +get)", true,
-         true},
-        {"-@all (~a -@all +get) (~b -@all +set)", "-@all (~a -@all +set) (~b -@all +get)", false,
-         false},
-        {"sanitize-payload +@all", "+@all", true, true},
+        {"role:slave\r\nslave_repl_offset:9223372036854775808\r\n", "slave_repl_offset"},
+        {"role:slave\r\nslave_repl_offset:-7\r\n", "slave_repl_offset"},
+        {"role:master\r\nmaster_repl_offset:2e15\r\n", "master_repl_offset"},
+        {"role:master\r\n", "master_repl_offset"},
+        {MASTER "slave0:ip=a,port=1,offset=x,lag=0\r\n", "offset"},
+        {REPLICA "master_port:65536\r\n", "master_port"},
+        {REPLICA "master_link_down_since_seconds:9223372036854775807",
+         "master_link_down_since_seconds"},
+        {"# Server\r\nmaxmemory:1gb\r\n", "maxmemory"},
+        {"# Server\r\nunexpected_error_replies:-\r\n", "unexpected_error_replies"},
+        {"# Keyspace\r\ndb0:keys=1152921504606846976\r\ndb1:keys=1\r\n", "keys"},
     };
-    struct hs_guard_settings a = user(rows[_i].a), b = user(rows[_i].b);
-    ck_assert_int_eq(a.acl == b.acl, rows[_i].is_same_set);
-    ck_assert_int_eq(a.acl_order == b.acl_order, rows[_i].is_same);
+    for (size_t row = 0; row < sizeof(rows) / sizeof(rows[0]); row++) {
+        struct hs_guard_info i = {.offset = 77, .keys = 5};
+        ck_assert_msg(!is_readable(rows[row].text, &i), "%s", rows[row].text);
+        ck_assert_str_eq(extra.unreadable, rows[row].field);
+        ck_assert(i.offset == 77 && i.keys == 5 && !i.is_replica);
+    }
 }
 END_TEST
 
@@ -321,7 +348,9 @@ static Suite *suite(void)
     tcase_add_loop_test(t, errors_count_unless_a_report_as_a_master_had_them, 0, 2);
     tcase_add_test(t, a_reset_of_the_statistics_does_not_hide_that_a_server_evicts);
     tcase_add_test(t, the_clock_expiry_and_failed_rewrites_are_read);
-    tcase_add_loop_test(t, acl_rules_may_change_places_only_if_their_meaning_stays, 0, 5);
+    tcase_add_test(t, redis_6_needs_no_command_statistics);
+    tcase_add_test(t, offsets_and_counters_keep_their_full_range);
+    tcase_add_test(t, a_number_that_cannot_be_read_changes_nothing);
     suite_add_tcase(s, t);
     return s;
 }

@@ -1,0 +1,51 @@
+/* check_guard_io_users.c - the text of ACL LIST. */
+#include "guard_io_int.h"
+#include "hs_test.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static struct hs_guard_settings user(const char *rules)
+{
+    char text[256];
+    struct hs_guard_settings s = {0};
+    struct hs_reply list = {.type = HS_REPLY_ARRAY, .text = text};
+    list.n = (size_t)snprintf(text, sizeof(text), "$%zu\r\nuser app on %s\r\n",
+                              strlen("user app on ") + strlen(rules), rules);
+    ck_assert_uint_eq(guard_io_parse_users(&list, &s), 1);
+    return s;
+}
+
+START_TEST(acl_rules_may_change_places_only_if_their_meaning_stays)
+{
+    static const struct {
+        const char *a, *b;
+        bool is_same_set, is_same;
+    } rows[] = {
+        {"~* +@all -@dangerous +keys", "~* +@all +keys -@dangerous", true, false},
+        {"~a ~b -@all +get +set", "~b ~a -@all +set +get", true, true},
+        {"-@all (~a -@all +get) (~b -@all +set)", "-@all (~b -@all +set) (~a -@all +get)", true,
+         true},
+        {"-@all (~a -@all +get) (~b -@all +set)", "-@all (~a -@all +set) (~b -@all +get)", false,
+         false},
+        {"sanitize-payload +@all", "+@all", true, true},
+    };
+    struct hs_guard_settings a = user(rows[_i].a), b = user(rows[_i].b);
+    ck_assert_int_eq(a.acl == b.acl, rows[_i].is_same_set);
+    ck_assert_int_eq(a.acl_order == b.acl_order, rows[_i].is_same);
+}
+END_TEST
+
+static Suite *suite(void)
+{
+    Suite *s = suite_create("guard_io users");
+    TCase *t = tcase_create("reply");
+    tcase_add_loop_test(t, acl_rules_may_change_places_only_if_their_meaning_stays, 0, 5);
+    suite_add_tcase(s, t);
+    return s;
+}
+
+int main(void)
+{
+    return hs_test_main(suite());
+}
