@@ -1,21 +1,24 @@
 """Consul's own agents, beside the members of tests/discovery."""
 import json
 import pathlib
+import re
 import subprocess
 import sys
-import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "discovery"))
 from consul_case import Api, ConsulCase  # noqa: E402
-from discovery_case import ROOT, get, host, hosts, main  # noqa: E402
+from discovery_case import ROOT, answers, get, host, hosts, main  # noqa: E402
 
-__all__ = ["ROOT", "Api", "RealCase", "get", "host", "hosts", "main"]
+__all__ = ["ROOT", "Api", "RealCase", "answers", "blocks", "get", "host", "hosts", "main"]
+
+
+def blocks(language):
+    """The guide's recipes in this language."""
+    guide = (ROOT / "docs/guides/consul.md").read_text()
+    return re.findall(rf"^```{language}\n(.*?)^```", guide, re.M | re.S)
 
 
 class RealCase(ConsulCase):
-    def folder(self):
-        return pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-
     def consul(self, i, servers, **more):
         """The process of an agent, whose attribute `api` is a client."""
         folder = self.folder()

@@ -1,19 +1,13 @@
 #!/usr/bin/env python3
 """Unmodified clients of Consul, with the recipes of the guide."""
 import json
-import re
 import subprocess
 import sys
 
 import consul
-from real_consul import ROOT, RealCase, get, host, main
+from real_consul import ROOT, RealCase, blocks, get, host, main
 
-GUIDE = (ROOT / "docs/guides/consul.md").read_text()
 QUIET = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
-
-
-def blocks(language):
-    return re.findall(rf"^```{language}\n(.*?)^```", GUIDE, re.M | re.S)
 
 
 def fetched(url):
@@ -81,6 +75,20 @@ class Clients(RealCase):
 
     def test_npm_consul(self):
         subprocess.run(["node", ROOT / "tests/consul/npm_client.js"], check=True, timeout=60)
+
+    def test_nodes_fetch_writes_and_reads_by_name_from_another_address(self):
+        subprocess.run(["ip", "address", "add", "192.0.2.1", "dev", "lo"], check=True)
+        node = self.agent(2, "--consul-bind", host(2), "192.0.2.1", "--consul-register-from",
+                          "192.0.2.0/24")
+        script = """
+            require("dns").lookup = (name, options, done) =>
+                options.all ? done(null, [{address: "192.0.2.1", family: 4}])
+                            : done(null, "192.0.2.1", 4);
+            const url = "http://consul.example:8500/v1/agent/service";
+            fetch(url + "/register", {method: "PUT", body: '{"Name": "web"}'})
+                .then(() => fetch(url + "s")).then(reply => reply.text()).then(console.log);"""
+        text = subprocess.check_output(["node", "-e", script], text=True, timeout=60)
+        self.assertEqual(json.loads(text), {"web": node.api.get("agent/service/web")})
 
 
 if __name__ == "__main__":

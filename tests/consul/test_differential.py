@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """The same registrations and queries go to Consul and to hearsayd, and give the same fields."""
+import json
 import time
 
 from real_consul import RealCase, host, main
@@ -22,7 +23,9 @@ REGISTRATIONS = [
         {"TCP": f"{host(9)}:8080", "Interval": "1s", "CheckID": "port", "Name": "The port"}])]
 STEPS = ["check/pass/service:a", "check/warn/service%3Ab?note=x", "check/fail/service:a",
          "service/maintenance/b?enable=true&reason=x", "service/maintenance/b?enable=false",
-         "service/deregister/a"]
+         "maintenance?enable=true", "maintenance?enable=false", "check/pass/disk",
+         "check/deregister/disk", "service/deregister/a"]
+CHECKS = [dict(ID="sealed", Name="Sealed", ServiceID="a", TTL="1h"), dict(Name="disk", TTL="1h")]
 
 
 def pick(value, keys):
@@ -50,6 +53,15 @@ def services(by_id):
     return {key: pick(value, SERVICE) for key, value in by_id.items() if key != "consul"}
 
 
+def verdict(reply):
+    return reply["AggregatedStatus"], pick(reply["Service"], SERVICE), checks(reply["Checks"] or [])
+
+
+def seen(api, query, view):
+    code, _, text = api.call("GET", query)
+    return code, code != 404 and view(json.loads(text))
+
+
 QUERIES = {
     **{f"health/service/{query}": health for query in (
         "web", "WEB", "web?passing", "web?passing=false", "web?tag=v1&tag=v2", "web?tag=V2",
@@ -64,6 +76,10 @@ QUERIES = {
     "catalog/node/none": lambda reply: reply,
     "catalog/datacenters": lambda reply: reply,
     "agent/services": services,
+    "agent/checks": lambda reply: checks(reply.values()),
+    "agent/members": lambda reply: [pick(m, ["Name", "Addr", "Status"]) for m in reply],
+    "agent/health/service/id/b": verdict,
+    "agent/health/service/name/web": lambda reply: ordered(map(verdict, reply)),
     "agent/self": lambda reply: (pick(reply["Config"], ["NodeName"]), reply["Config"]["Datacenter"],
                                  {type(value) for value in reply.values()}),
     "status/leader": lambda reply: reply.rpartition(":")[0],
@@ -80,6 +96,7 @@ class Differential(RealCase):
         self.wait(theirs.is_listed)
         steps = [*(("service/register", body) for body in REGISTRATIONS),
                  ("check/update/service:a", {"Status": "warning", "Output": "x"}),
+                 *(("check/register", body) for body in CHECKS),
                  ("service/register", REGISTRATIONS[0]), *((path, None) for path in STEPS)]
         for path, body in steps:
             ours.api.put(path, body)
@@ -87,7 +104,7 @@ class Differential(RealCase):
             for query, view in QUERIES.items():
                 with self.subTest(step=path, query=query):
                     def both(query=query, view=view):
-                        return view(ours.api.get(query)), view(theirs.api.get(query))
+                        return seen(ours.api, query, view), seen(theirs.api, query, view)
                     try:  # Consul's agent and both sides' checks take a moment
                         self.wait(lambda both=both: (lambda a, b: a == b)(*both()), 10)
                     except AssertionError:

@@ -36,6 +36,7 @@ verb_consul() {
     fi
     need python3-consul2
     consul_programs traefik prometheus # Debian's Prometheus has no Consul discovery
+    consul_programs vault nomad
     npm_install $CONSUL_DIR/npm tests/consul/package.json
     export NODE_PATH=$ROOT/$CONSUL_DIR/npm/node_modules
     for file in tests/consul/test_*.py; do
