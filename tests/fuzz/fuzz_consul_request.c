@@ -47,17 +47,14 @@ static bool drain(void *topo, bool is_drained)
 static void load_as_file(struct hs_checks *checks, const uint8_t *data, size_t n)
 {
     static struct hs_conf_services services = {.interval_ms = 1000};
-    static struct hs_field_buffer loose;
     struct refusal r = {0};
     hs_fields_clear(&services.fields);
-    hs_fields_clear(&loose);
-    if (!service_dir_parse((const char *)data, n, &services.fields, &loose, &r)) {
-        HS_ASSERT(r.why[0] != '\0');
-        return;
+    if (service_dir_parse((const char *)data, n, PASS_INSTANCES, &services.fields, &r)) {
+        HS_ASSERT(hs_definitions_check_buffer(&services.fields) == NULL);
+        if (service_dir_parse((const char *)data, n, PASS_CHECKS, &services.fields, &r))
+            hs_checks_configure(checks, &services);
     }
-    HS_ASSERT(hs_definitions_check_buffer(&services.fields) == NULL);
-    hs_fields_append(&services.fields, hs_fields_of(&loose));
-    hs_checks_configure(checks, &services);
+    HS_ASSERT((r.status == 0) == (r.why[0] == '\0'));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)

@@ -5,6 +5,8 @@
 #include <inttypes.h>
 
 enum { TIMEOUT_MS = 10000, DEREGISTER_MIN_MS = 60000 }; /* as in Consul */
+/* Consul raises a short interval to 1 s. hearsayd does so below its own minimum. */
+enum { INTERVAL_MIN_MS = 50, INTERVAL_RAISED_MS = 1000 };
 
 static const char IMPLEMENTED[] =
     "CheckID ID Name Notes ServiceID Status HTTP Method Header Body DisableRedirects TCP "
@@ -71,7 +73,8 @@ static void put_probe(const struct reader *r, json_t *check)
         reader_complain(r, "HTTP", "must be a URL");
     if (interval_ms == 0 && ttl_ms == 0)
         reader_complain(r, "Interval", "is needed for an HTTP, TCP or GRPC check");
-    hs_fields_put(r->out, "interval=%" PRId64, interval_ms);
+    hs_fields_put(r->out, "interval=%" PRId64,
+                  interval_ms < INTERVAL_MIN_MS ? INTERVAL_RAISED_MS : interval_ms);
     hs_fields_put(r->out, "timeout=%" PRId64, timeout_ms != 0 ? timeout_ms : TIMEOUT_MS);
     put_threshold(r, check, "SuccessBeforePassing", "rise");
     put_threshold(r, check, "FailuresBeforeWarning", "warn-after");

@@ -208,9 +208,10 @@ void topics_evict(struct topics *all);
 /* check_json.c. The result for "passing", "warning" or "critical", or -1. */
 int check_json_result(const char *status);
 
-/* service_dir.c. Appends the definitions in the text of one file. */
-bool service_dir_parse(const char *text, size_t n, struct hs_field_buffer *instances,
-                       struct hs_field_buffer *checks, struct refusal *r);
+/* service_dir.c. Appends the instances in the text of one file, or the checks outside them. */
+enum dir_pass { PASS_INSTANCES, PASS_CHECKS };
+bool service_dir_parse(const char *text, size_t n, enum dir_pass pass, struct hs_field_buffer *out,
+                       struct refusal *r);
 
 /* ---- the server ---- */
 

@@ -156,7 +156,8 @@ json_t *object_member(const struct source *from, uint32_t node)
 {
     const struct hs_topo_node *n = &from->topo->nodes[node];
     char name[NODE_NAME_SIZE];
-    int status = n->has_left ? SERF_LEFT : hs_catalog_is_in_service(n) ? SERF_ALIVE : SERF_FAILED;
+    bool is_alive = node == 0 || hs_catalog_is_in_service(n);
+    int status = n->has_left ? SERF_LEFT : is_alive ? SERF_ALIVE : SERF_FAILED;
     return json_pack("{ss ss si si s{ss so ss ss ss ss}}", "Name",
                      object_node_name(from, node, name), "Addr",
                      hs_catalog_address(from->topo, node), "Port", n->cport, "Status", status,

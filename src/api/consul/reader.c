@@ -105,7 +105,11 @@ const char *reader_text(const struct reader *r, json_t *object, const char *key)
 json_int_t reader_number(const struct reader *r, json_t *object, const char *key,
                          json_int_t otherwise)
 {
-    json_t *v = reader_get(r, object, key, JSON_INTEGER);
+    json_t *v = reader_find(object, key);
+    double real = json_real_value(v);
+    if (json_is_real(v) && real >= 0 && real <= INT32_MAX && real == (double)(int32_t)real)
+        return (int32_t)real;
+    v = reader_get(r, object, key, JSON_INTEGER);
     return v != NULL ? json_integer_value(v) : otherwise;
 }
 

@@ -1,7 +1,8 @@
 /* service_dir.c - reads Consul's service definition files.
  *
  * The files also hold the settings of Consul's agent, which are skipped. One faulty definition
- * fails the whole directory, so that no instance is ever listed without one of its checks.
+ * fails the whole directory, so that no instance is ever listed without one of its checks. A
+ * check can refer to an instance in a later file, so the files are read in two passes.
  */
 #include "reader.h"
 
@@ -15,7 +16,10 @@
 enum { FILE_MAX = 1 << 20, ESCAPE_LEN = sizeof("\\u0000") - 1 };
 
 struct loader {
-    struct hs_field_buffer instances, checks; /* `checks`: those outside an instance */
+    const char *dir;
+    struct hs_field_buffer *fields;
+    const struct hs_consul_dir_report *to;
+    enum dir_pass pass;
     char text[FILE_MAX + 1];
     char narrowed[FILE_MAX / 2 * ESCAPE_LEN + 1];
 };
@@ -37,9 +41,16 @@ static size_t narrow(const uint8_t *text, size_t n, char *out)
 
 static void put_check(const struct reader *r, json_t *check)
 {
+    const char *instance = reader_text(r, check, "ServiceID");
+    struct hs_fields before = hs_fields_of(r->out), found;
+    if (instance[0] != '\0' && !hs_fields_find(before, "service=", "id=", instance, &found))
+        reader_complain(r, "ServiceID", "names no configured instance");
     hs_fields_put(r->out, "service=");
-    hs_fields_put(r->out, "id=%s", reader_text(r, check, "ServiceID"));
+    hs_fields_put(r->out, "id=%s", instance);
     check_json_put(r, check);
+    struct hs_fields added = {before.end, hs_fields_of(r->out).end};
+    if (hs_fields_find(before, "check=", "check=", hs_fields_get(added, "check=", ""), &found))
+        reader_complain(r, "ID", "is the ID of another check too");
 }
 
 /* The key may have one definition, or an array of them. */
@@ -63,10 +74,10 @@ static void put_each(const struct reader *r, json_t *file, const char *key,
     }
 }
 
-bool service_dir_parse(const char *text, size_t n, struct hs_field_buffer *instances,
-                       struct hs_field_buffer *checks, struct refusal *r)
+bool service_dir_parse(const char *text, size_t n, enum dir_pass pass, struct hs_field_buffer *out,
+                       struct refusal *r)
 {
-    const struct reader to_instances = {instances, r, true}, to_checks = {checks, r, true};
+    const struct reader reader = {out, r, true};
     json_error_t error;
     size_t skipped_n = hs_resp_text_mark(text, n), blank_n = skipped_n;
     while (blank_n < n && memchr(" \t\r\n", text[blank_n], strlen(" \t\r\n")) != NULL)
@@ -81,10 +92,13 @@ bool service_dir_parse(const char *text, size_t n, struct hs_field_buffer *insta
         refuse(r, MHD_HTTP_BAD_REQUEST, "the file must hold a JSON object");
     else if (reader_find(file, "Name") != NULL)
         refuse(r, MHD_HTTP_BAD_REQUEST, "a definition must stand within {\"service\": ...}");
-    put_each(&to_instances, file, "services", service_json_put);
-    put_each(&to_instances, file, "service", service_json_put);
-    put_each(&to_checks, file, "checks", put_check);
-    put_each(&to_checks, file, "check", put_check);
+    if (pass == PASS_INSTANCES) {
+        put_each(&reader, file, "services", service_json_put);
+        put_each(&reader, file, "service", service_json_put);
+    } else {
+        put_each(&reader, file, "checks", put_check);
+        put_each(&reader, file, "check", put_check);
+    }
     json_decref(file);
     return r->status == 0;
 }
@@ -99,9 +113,9 @@ static bool load_file(struct loader *l, const char *path, struct refusal *r)
         return refuse(r, MHD_HTTP_BAD_REQUEST, "%s",
                       n < 0 ? strerror((int)-n) : "the file exceeds the limit of 1 MiB");
     if (!hs_resp_text_is_utf16(l->text, (size_t)n))
-        return service_dir_parse(l->text, (size_t)n, &l->instances, &l->checks, r);
+        return service_dir_parse(l->text, (size_t)n, l->pass, l->fields, r);
     return service_dir_parse(l->narrowed, narrow((const uint8_t *)l->text, (size_t)n, l->narrowed),
-                             &l->instances, &l->checks, r);
+                             l->pass, l->fields, r);
 }
 
 static bool has_suffix(const char *name, const char *suffix)
@@ -111,28 +125,26 @@ static bool has_suffix(const char *name, const char *suffix)
 }
 
 /* A faulty file adds nothing, so that the errors of the later files are their own. */
-static bool load_entry(struct loader *l, const char *dir, const char *name,
-                       const struct hs_consul_dir_report *to)
+static bool load_entry(struct loader *l, const char *name)
 {
     char path[HS_PATH_MAX + NAME_MAX + 2], sentence[sizeof(path) + WHY_SIZE + 2];
     struct refusal r = {0};
-    uint32_t instances_n = l->instances.n, checks_n = l->checks.n;
-    snprintf(path, sizeof(path), "%s/%s", dir, name);
-    if (has_suffix(name, ".hcl")) {
+    uint32_t before_n = l->fields->n;
+    snprintf(path, sizeof(path), "%s/%s", l->dir, name);
+    if (l->pass == PASS_INSTANCES && has_suffix(name, ".hcl")) {
         snprintf(
             sentence, sizeof(sentence),
             "%s is not loaded, because hearsayd does not read HCL; convert its services to JSON",
             path);
-        to->report(to->ctx, false, sentence);
+        l->to->report(l->to->ctx, false, sentence);
     }
     /* Emacs locks a file with a dangling link named .#FILE. */
     if (!has_suffix(name, ".json") || strncmp(name, ".#", 2) == 0 || load_file(l, path, &r))
         return true;
-    l->instances.n = instances_n;
-    l->checks.n = checks_n;
-    l->instances.is_full = l->checks.is_full = false;
+    l->fields->n = before_n;
+    l->fields->is_full = false;
     snprintf(sentence, sizeof(sentence), "%s: %s", path, r.why);
-    to->report(to->ctx, true, sentence);
+    l->to->report(l->to->ctx, true, sentence);
     return false;
 }
 
@@ -151,17 +163,19 @@ bool hs_consul_load_dir(const char *dir, struct hs_field_buffer *fields,
         return false;
     }
     bool ok = true;
-    hs_fields_append(&l->instances, hs_fields_of(fields));
-    for (int i = 0; i < n; i++) {
-        ok = load_entry(l, dir, entries[i]->d_name, to) && ok;
+    l->dir = dir;
+    l->fields = fields;
+    l->to = to;
+    for (l->pass = PASS_INSTANCES; l->pass <= PASS_CHECKS; l->pass++)
+        for (int i = 0; i < n; i++)
+            if (!load_entry(l, entries[i]->d_name)) {
+                entries[i]->d_name[0] =
+                    '\0'; /* so that the second pass does not repeat the error */
+                ok = false;
+            }
+    for (int i = 0; i < n; i++)
         free(entries[i]);
-    }
     free(entries);
-    hs_fields_clear(fields);
-    hs_fields_append(fields, hs_fields_of(&l->instances));
-    hs_fields_append(fields, hs_fields_of(&l->checks));
     hs_free(l);
-    if (ok && fields->is_full)
-        to->report(to->ctx, true, "consul-service-dir exceeds the limit of 96 KiB of definitions");
-    return ok && !fields->is_full;
+    return ok;
 }

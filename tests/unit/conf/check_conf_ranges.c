@@ -137,6 +137,20 @@ START_TEST(credentials_go_anywhere_until_networks_are_named_and_loopback_is_no_e
 }
 END_TEST
 
+START_TEST(consul_writes_come_from_loopback_and_the_named_networks_only)
+{
+    const char *list = "172.17.0.0/16 fd00::/8", *name = "consul-register-from";
+    ck_assert(hs_conf_consul_allows(&conf, "::1") && !hs_conf_consul_allows(&conf, "172.17.0.2"));
+    ck_assert(conf_ranges_parse(&conf.consul_register_from, list, why, sizeof(why)));
+    ck_assert(hs_conf_consul_allows(&conf, "172.17.0.2") &&
+              hs_conf_consul_allows(&conf, "fd00::2"));
+    ck_assert(hs_conf_consul_allows(&conf, "127.0.0.2") &&
+              !hs_conf_consul_allows(&conf, "172.18.0.2"));
+    ck_assert_int_eq(hs_conf_check_values(&conf, why, sizeof(why)), -1);
+    ck_assert_ptr_nonnull(strstr(why, name));
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("conf_ranges");
@@ -151,6 +165,7 @@ int main(void)
     tcase_add_test(t, with_tls_auto_leaves_it_to_the_certificate_and_a_list_still_counts);
     tcase_add_test(t,
                    credentials_go_anywhere_until_networks_are_named_and_loopback_is_no_exception);
+    tcase_add_test(t, consul_writes_come_from_loopback_and_the_named_networks_only);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

@@ -32,6 +32,13 @@ static const struct {
     {"{'checks': [{'name': 'c', 'ttl': '1s'}]}", "service=|id=|check=c|"},
     {"{'check': {'name': 'c', 'args': ['b']}}", "check 'c': 'args' is not supported"},
     {"{'check': {'ttl': '1s'}}", "'Name' is needed"},
+    {"{'check': {'name': 'c', 'service_id': 'b', 'ttl': '1s'}}", "'ServiceID' names no"},
+    {"{'checks': [{'id': 'c', 'ttl': '1s'}, {'id': 'c', 'ttl': '1s'}]}",
+     "'ID' is the ID of another"},
+    {SERVICE("'port': 80.0"), "|port=80|"},
+    {SERVICE("'port': 80.5"), "'Port' must be a whole number"},
+    {CHECK("'tcp': ':1', 'interval': '49ms'"), "|interval=1000|"},
+    {CHECK("'tcp': ':1', 'interval': '50ms'"), "|interval=50|"},
     {"{'services': [1]}", "'services' must be an object"},
     {"{'name': 'a', 'port': 1}", "a definition must stand within"},
 };
@@ -50,7 +57,8 @@ START_TEST(a_definition_gives_its_fields_or_names_its_fault)
     size_t n = (size_t)snprintf(json, sizeof(json), "%s", cases[_i].json);
     replace(json, n, '\'', '"');
     hs_fields_clear(&fields);
-    bool ok = service_dir_parse(json, n, &fields, &fields, &r);
+    bool ok = service_dir_parse(json, n, PASS_INSTANCES, &fields, &r) &&
+              service_dir_parse(json, n, PASS_CHECKS, &fields, &r);
     replace(fields.p, fields.n, '\0', '|');
     fields.p[fields.n] = '\0';
     ck_assert_msg(strstr(ok ? fields.p : r.why, cases[_i].outcome) != NULL, "%s: %s %s", json,
