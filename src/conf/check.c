@@ -175,6 +175,23 @@ static int check_script(const struct complaint *to, const char *name, const char
     return 0;
 }
 
+/* A relative path starts at `dir`. */
+static int check_authorities(const struct hs_conf *c, const char *dir, const struct complaint *to)
+{
+    char path[2 * HS_PATH_MAX];
+    struct stat st;
+    struct hs_fields f = hs_fields_of(&c->services.fields);
+    for (const char *file; (file = hs_fields_next(&f, "ca=")) != NULL;) {
+        snprintf(path, sizeof(path), "%s%s%s", file[0] == '/' ? "" : dir, file[0] == '/' ? "" : "/",
+                 file);
+        if (access(path, R_OK) != 0 || stat(path, &st) != 0)
+            return complain(to, "service", "service: ca=%s: %s", path, strerror(errno));
+        if (S_ISDIR(st.st_mode))
+            return complain(to, "service", "service: ca=%s is a directory; give a PEM file", path);
+    }
+    return 0;
+}
+
 /* What is in the files is for the loader of keys to say. */
 static int check_tls(const struct hs_conf *c, const struct complaint *to)
 {
@@ -280,20 +297,25 @@ int hs_conf_check_values(const struct hs_conf *c, char *why, size_t why_n)
     return check_values(c, &to);
 }
 
+/* `dir` leads from the current directory to the node's directory. */
+static int check_all_but_dir(const struct hs_conf *c, const char *dir, const struct complaint *to)
+{
+    if (check_values(c, to) != 0 || check_tls(c, to) != 0 || check_authorities(c, dir, to) != 0 ||
+        check_script(to, "notification-script", c->notification_script) != 0)
+        return -1;
+    return check_script(to, "guard-fence-script", c->guard_fence_script);
+}
+
 int conf_check_again(const struct hs_conf *c, const struct hs_conf_result *r, char *why,
                      size_t why_n)
 {
-    struct complaint to = {r, why, why_n};
-    if (check_values(c, &to) != 0 || check_tls(c, &to) != 0 ||
-        check_script(&to, "notification-script", c->notification_script) != 0)
-        return -1;
-    return check_script(&to, "guard-fence-script", c->guard_fence_script);
+    return check_all_but_dir(c, ".", &(struct complaint){r, why, why_n});
 }
 
 int hs_conf_check(const struct hs_conf *c, const struct hs_conf_result *r, char *why, size_t why_n)
 {
     struct complaint to = {r, why, why_n};
-    return conf_check_again(c, r, why, why_n) != 0 ? -1 : check_dir(c, &to);
+    return check_all_but_dir(c, c->dir, &to) != 0 ? -1 : check_dir(c, &to);
 }
 
 void hs_conf_full_path(const char *path, char *buf, size_t n)

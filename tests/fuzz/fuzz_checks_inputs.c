@@ -1,0 +1,57 @@
+/* Any bytes, as a file of registrations, are refused or survive a save and every kind of change.
+ * As a gRPC reply, they give a result. */
+#include "checks_int.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
+
+static struct hs_field_buffer first, second;
+static struct composition composition;
+static char text[REGISTRY_TEXT_SIZE(HS_DEFINITIONS_MAX)];
+
+static void assert_loads(struct hs_fields f)
+{
+    uint32_t line;
+    size_t n = registry_text_write(f, text);
+    const char *why = registry_text_read(text, n, &second, &composition, &line);
+    HS_ASSERT(why == NULL);
+    HS_ASSERT(hs_fields_count(hs_fields_of(&second), "check=") == hs_fields_count(f, "check="));
+}
+
+static void change(struct hs_checks *k, struct hs_fields section, uint8_t choice)
+{
+    static struct hs_conf_services services;
+    const char *id = hs_fields_get(section, "id=", "");
+    hs_fields_clear(&services.fields);
+    if (choice & 1)
+        hs_fields_append(&services.fields, section);
+    hs_checks_configure(k, &services);
+    hs_checks_maintain(k, id, choice & 2 ? "reason" : NULL);
+    hs_checks_register(k, section);
+    for (struct hs_fields check; hs_fields_shift(&section, "check=", &check);) {
+        hs_checks_add(k, choice & 4 ? id : "", check);
+        hs_checks_report(k, hs_fields_get(check, "check=", ""), HS_CHECK_FAILED);
+        if (choice & 8)
+            hs_checks_remove(k, hs_fields_get(check, "check=", ""));
+    }
+    if (choice & 16)
+        hs_checks_deregister(k, id);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
+{
+    uint32_t line;
+    HS_ASSERT(grpc_result(0, data, n) != HS_CHECK_PASSED || n >= 7);
+    if (n >= sizeof(text))
+        return 0;
+    memcpy(text, data, n);
+    text[n] = '\0';
+    if (registry_text_read(text, n, &first, &composition, &line) != NULL)
+        return 0;
+    struct hs_checks *k = hs_checks_create(&(struct hs_checks_conf){0});
+    registry_restore(k, hs_fields_of(&first));
+    for (struct hs_fields rest = hs_fields_of(&first), f; hs_fields_shift(&rest, "service=", &f);)
+        change(k, f, (uint8_t)(f.end - f.p));
+    assert_loads(hs_fields_of(&k->registry.registered));
+    hs_checks_destroy(k);
+    return 0;
+}

@@ -1,0 +1,230 @@
+/* What the changes do to the registry, without the thread of the checks. '|' ends a field. */
+#include "checks_int.h"
+#include "hs_test.h"
+
+#include <stdarg.h>
+
+#define TTL "|ttl=1000|result=001"
+
+static struct hs_checks *k;
+static struct hs_conf_services services;
+
+static void set_up(void)
+{
+    k = hs_checks_create(&(struct hs_checks_conf){0});
+}
+
+static void tear_down(void)
+{
+    hs_checks_destroy(k);
+}
+
+/* Valid until the next call. */
+__attribute__((format(printf, 1, 2))) static struct hs_fields fields(const char *fmt, ...)
+{
+    static char text[1024];
+    va_list args;
+    va_start(args, fmt);
+    int n = vsnprintf(text, sizeof(text), fmt, args);
+    va_end(args);
+    for (int i = 0; i < n; i++)
+        text[i] = (char)(text[i] == '|' ? '\0' : text[i]);
+    return (struct hs_fields){text, text + n + (n > 0)};
+}
+
+static struct hs_checks_change configure(const char *text)
+{
+    hs_fields_clear(&services.fields);
+    hs_fields_append(&services.fields, fields("%s", text));
+    return hs_checks_configure(k, &services);
+}
+
+/* The values of the composed fields with that prefix. */
+static const char *composed(const char *prefix)
+{
+    static char text[4096];
+    struct registry *r = &k->registry;
+    hs_fields_clear(&r->scratch);
+    hs_fields_append(&r->scratch, hs_fields_of(&r->configured));
+    hs_fields_append(&r->scratch, hs_fields_of(&r->registered));
+    ck_assert_pstr_eq(sections_check(&r->scratch, &r->composition), NULL);
+    struct hs_fields f = hs_fields_of(&r->composition.instances);
+    size_t n = 0;
+    text[0] = '\0';
+    for (const char *value; (value = hs_fields_next(&f, prefix)) != NULL;)
+        n += (size_t)snprintf(text + n, sizeof(text) - n, "%s%s", n > 0 ? " " : "", value);
+    return text;
+}
+
+#define ACCEPTS(change) ck_assert_pstr_eq((change).why, NULL)
+
+START_TEST(an_added_check_outlasts_a_second_registration_but_not_its_instance)
+{
+    ck_assert(hs_checks_add(k, "a", fields("check=added" TTL)).is_unknown);
+    ACCEPTS(hs_checks_register(k, fields("service=web|id=a|port=1|check=own" TTL)));
+    ACCEPTS(hs_checks_add(k, "a", fields("check=added" TTL)));
+    ACCEPTS(hs_checks_report(k, "added", HS_CHECK_PASSED));
+    uint64_t number = k->registry.changes_n;
+    ck_assert_uint_eq(hs_checks_add(k, "a", fields("check=added" TTL)).number, number);
+    ACCEPTS(hs_checks_register(k, fields("service=web|id=a|port=1|check=next" TTL)));
+    ck_assert_str_eq(composed("check="), "next added");
+    ck_assert_str_eq(composed("result="), "001 000");
+    ACCEPTS(hs_checks_remove(k, "next"));
+    ck_assert(hs_checks_remove(k, "next").is_unknown);
+    ck_assert_str_eq(composed("check="), "added");
+    ACCEPTS(hs_checks_replace(k, fields("service=web|id=a|port=1")));
+    ck_assert_str_eq(composed("check="), "");
+    ACCEPTS(hs_checks_add(k, "a", fields("check=added" TTL)));
+    ACCEPTS(hs_checks_deregister(k, "a"));
+    ck_assert_uint_eq(k->registry.registered.n, 0);
+}
+END_TEST
+
+START_TEST(a_configured_instance_takes_checks_reports_and_maintenance)
+{
+    const char *db = "service=db|id=db|port=1|check=own" TTL;
+    ACCEPTS(configure(db));
+    ACCEPTS(hs_checks_add(k, "db", fields("check=added" TTL)));
+    ACCEPTS(hs_checks_report(k, "own", HS_CHECK_PASSED));
+    ACCEPTS(hs_checks_maintain(k, "db", "why"));
+    ACCEPTS(configure(db));
+    ck_assert_str_eq(composed("check="), "own added");
+    ck_assert_str_eq(composed("result="), "000 001");
+    ck_assert_str_eq(composed("maintenance="), "why");
+    ck_assert_ptr_nonnull(strstr(hs_checks_remove(k, "own").why, "configuration"));
+    ck_assert_ptr_nonnull(strstr(hs_checks_add(k, "", fields("check=own")).why, "configuration"));
+    ck_assert_ptr_nonnull(strstr(configure("service=|id=other|check=c").why, "ServiceID"));
+    ACCEPTS(configure(""));
+    ck_assert_uint_eq(k->registry.registered.n, 0);
+}
+END_TEST
+
+START_TEST(the_configuration_takes_over_an_instance_with_its_added_checks)
+{
+    ACCEPTS(hs_checks_register(k, fields("service=web|id=a|port=1|check=old")));
+    ACCEPTS(hs_checks_add(k, "a", fields("check=added")));
+    ACCEPTS(hs_checks_add(k, "", fields("check=new")));
+    ACCEPTS(configure("service=web|id=a|port=2|check=new"));
+    ck_assert_str_eq(composed("check="), "new added");
+}
+END_TEST
+
+START_TEST(a_check_of_the_member_applies_to_every_instance_up_to_the_limit)
+{
+    ACCEPTS(hs_checks_register(k, fields("service=web|id=a|port=1")));
+    ACCEPTS(hs_checks_add(k, "", fields("check=disk|check-name=Disk" TTL)));
+    ACCEPTS(hs_checks_register(k, fields("service=web|id=b|port=1|check=own")));
+    ck_assert_str_eq(composed("check="), "_member:1:a own _member:1:b");
+    ck_assert_str_eq(composed("member-check="), "disk disk");
+    ck_assert_str_eq(composed("check-name="), "Disk Disk");
+    ck_assert_ptr_nonnull(hs_checks_register(k, fields("service=x|id=x|port=1|check=disk")).why);
+    for (int i = 1; i < 63; i++)
+        ACCEPTS(hs_checks_add(k, "", fields("check=c%d", i)));
+    ck_assert_ptr_nonnull(strstr(hs_checks_add(k, "", fields("check=last")).why, "128 Checks"));
+    ACCEPTS(hs_checks_add(k, "a", fields("check=last")));
+}
+END_TEST
+
+START_TEST(a_full_member_gives_up_only_critical_instances_of_the_same_service)
+{
+    for (int i = 0; i < HS_INSTANCES_MAX; i++)
+        ACCEPTS(hs_checks_register(k, fields("service=%s|id=<%d>|port=1|check=c%d%s",
+                                             i == 0 ? "db" : "web", i, i, i == 1 ? TTL : "|tcp=")));
+    beats_note(k, "c0", 1);
+    beats_note(k, "c7", 3);
+    beats_note(k, "c9", 2);
+    const char *order[] = {"<9>", "<7>", "<1>"};
+    for (int i = 0; i < 3; i++) {
+        ck_assert_ptr_nonnull(
+            hs_checks_register(k, fields("service=web|id=x|port=1|check=c5")).why);
+        ck_assert_ptr_nonnull(strstr(composed("id="), order[i]));
+        ACCEPTS(hs_checks_register(k, fields("service=web|id=new%d|port=1", i)));
+        ck_assert_ptr_null(strstr(composed("id="), order[i]));
+    }
+    ck_assert(hs_definitions_is_full(hs_checks_register(k, fields("service=web|id=x|port=1")).why));
+    ck_assert_uint_eq(hs_fields_count(hs_fields_of(&k->registry.registered), "service="), 64);
+}
+END_TEST
+
+START_TEST(a_ttl_of_a_year_expires_on_time)
+{
+    const int64_t year_ms = INT64_C(365) * 86400 * 1000;
+    ACCEPTS(hs_checks_register(
+        k, fields("service=a|id=a|port=1|check=c|ttl=%lld|result=000", (long long)year_ms)));
+    int64_t at = k->registry.beats[0].at + year_ms;
+    ck_assert_int_eq(beats_expire(k, "c", year_ms, at - 1), at);
+    ck_assert_str_eq(composed("result="), "000");
+    beats_expire(k, "c", year_ms, at);
+    ck_assert_str_eq(composed("result="), "012");
+}
+END_TEST
+
+#define WEB "service=web\nid=a\nport=80\n"
+
+static const struct {
+    const char *text, *ids_or_cause;
+    uint32_t line; /* 0 for a file that loads */
+} files[] = {
+    {"", "", 0},
+    {"\xef\xbb\xbf\r\n", "", 0},
+    {"hearsay-services 1\n" WEB "end", "a", 0},
+    {"\xef\xbb\xbf"
+     "hearsay-services 1 \r\n\r\nservice=web\r\n# x\r\nid=a\r\nport=80\r\nend\r\n\n",
+     "a", 0},
+    {"hearsay-services 2\nservice=\nid=gone\ncheck=c\n" WEB "end\n", "a", 0},
+    {"hearsay-services 3\n" WEB "end\n", "reads only", 1},
+    {WEB "end\n", "first line", 1},
+    {"hearsay-services 1\n" WEB, "cut off", 5},
+    {"hearsay-services 1\nend\n\n" WEB, "follows", 4},
+    {"hearsay-services 1\r\n" WEB "\r\n" WEB "end\n", "same ID", 6},
+    {"hearsay-services 2\n" WEB "service=\nid=gone\ncheck=c\nttl=1000\nend\n", "result", 5},
+};
+
+START_TEST(a_file_loads_however_it_was_saved_or_its_fault_is_named)
+{
+    struct registry *r = &k->registry;
+    uint32_t line;
+    const char *why = registry_text_read(files[_i].text, strlen(files[_i].text), &r->registered,
+                                         &r->composition, &line);
+    if (files[_i].line == 0) {
+        ck_assert_pstr_eq(why, NULL);
+        ck_assert_str_eq(composed("id="), files[_i].ids_or_cause);
+    } else {
+        ck_assert_ptr_nonnull(strstr(why, files[_i].ids_or_cause));
+        ck_assert_uint_eq(line, files[_i].line);
+    }
+    why = registry_text_read("\xff\xfeh\0", 4, &r->registered, &r->composition, &line);
+    ck_assert_ptr_nonnull(strstr(why, "UTF-16"));
+}
+END_TEST
+
+START_TEST(the_file_has_version_2_only_if_version_1_would_be_misread)
+{
+    const char *checks[] = {
+        "tcp=a:1|fall=2|added=yes", "ttl=2147483647",  "ttl=2147483648", "grpc=a:1", "tcp=:1",
+        "http=http://:1",           "tcp=a:1|tls=yes", "service="};
+    char text[REGISTRY_TEXT_SIZE(128)];
+    for (size_t i = 0; i < sizeof(checks) / sizeof(checks[0]); i++) {
+        registry_text_write(fields("service=a|id=a|port=1|check=c|%s", checks[i]), text);
+        ck_assert_int_eq(text[strlen("hearsay-services ")], i < 2 ? '1' : '2');
+    }
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("registry");
+    TCase *t = tcase_create("all");
+    tcase_add_checked_fixture(t, set_up, tear_down);
+    tcase_add_test(t, an_added_check_outlasts_a_second_registration_but_not_its_instance);
+    tcase_add_test(t, a_configured_instance_takes_checks_reports_and_maintenance);
+    tcase_add_test(t, the_configuration_takes_over_an_instance_with_its_added_checks);
+    tcase_add_test(t, a_check_of_the_member_applies_to_every_instance_up_to_the_limit);
+    tcase_add_test(t, a_full_member_gives_up_only_critical_instances_of_the_same_service);
+    tcase_add_test(t, a_ttl_of_a_year_expires_on_time);
+    tcase_add_loop_test(t, a_file_loads_however_it_was_saved_or_its_fault_is_named, 0,
+                        sizeof(files) / sizeof(files[0]));
+    tcase_add_test(t, the_file_has_version_2_only_if_version_1_would_be_misread);
+    suite_add_tcase(s, t);
+    return hs_test_main(s);
+}
