@@ -60,6 +60,8 @@ install(FILES deploy/60-hearsay.conf deploy/seccomp.json deploy/prometheus-rules
 install(FILES deploy/hearsay.conf deploy/guard.conf deploy/agent.conf deploy/fleet.conf
               deploy/logrotate.conf
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hearsay/examples)
+install(FILES deploy/compose/compose.yaml deploy/compose/web.py
+        DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hearsay/examples/compose)
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hearsay RENAME copyright)
 install(FILES ${made}/changelog.gz ${made}/changelog.Debian.gz
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hearsay)

@@ -10,3 +10,8 @@ resources:
 fleet:
   name: prod
   keySecret: fleet-key
+
+dns:
+  port: 8600
+consul:
+  port: 8500

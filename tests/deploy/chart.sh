@@ -119,10 +119,19 @@ has fleet reload-keys 'shareProcessNamespace: true'
 lacks fleet meet-peers
 render keyless -f deploy/kubernetes/values-fleet.yaml --set fleet.keySecret=
 lacks keyless reload-keys
+lacks fleet consul-register
+render registering -f deploy/kubernetes/values-fleet.yaml -f - <<'YAML'
+dns: {domain: consul}
+consul: {registerFrom: [10.42.0.0/16, "fd00::/64"], tokenSecret: consul-token}
+YAML
+has registering 'consul-register-from 10.42.0.0/16 fd00::/64' 'secretName: consul-token' \
+    'consul-token-file /etc/hearsay-consul/token' 'mountPath: /etc/hearsay-consul' \
+    'dns-domain consul'
 tests/deploy/chart_rules.py "$WORK" "${HEARSAYD:-build-package/hearsayd}"
 
 refuses 'Use observe, yes or no' -f $GUARDS --set guard.mode=maybe
 refuses 'Use zone or host' -f $GUARDS --set guard.zoneFrom=rack
+refuses 'need consul.port' --set consul.tokenSecret=token
 refuses 'both set' -f $GUARDS --set guard.join=192.0.2.1:6379
 
 node "$WORK/validate.js" "$WORK"/*.out "$WORK/sidecar.yaml"
@@ -144,7 +153,7 @@ for one in yaml.safe_load_all(open(sys.argv[1], encoding="utf-8")):
     if one and one["kind"] == "ConfigMap":
         print(one["data"]["hearsay.conf"], one["data"].get("extra.conf", ""), sep="\n")
 PY
-    sed -i -E '/^(dir|include|cluster-key-file|pidfile) /d' "$out.conf"
+    sed -i -E '/^(dir|include|cluster-key-file|consul-token-file|pidfile) /d' "$out.conf"
     "${HEARSAYD:-build-package/hearsayd}" "$out.conf" --guard-zone '' --check-config
 done
 grep -qx 'cluster-announce-human-nodename "shown"' "$WORK/other.out.conf" ||

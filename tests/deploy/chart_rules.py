@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """chart_rules.py DIRECTORY HEARSAYD - checks the manifests that chart.sh has rendered: whom the
-NetworkPolicy admits to the bus port, and that the memory limit covers the worst case."""
+NetworkPolicy admits to the bus port, that the served ports are open, and that the memory limit
+covers the worst case."""
 import pathlib
 import re
 import subprocess
@@ -29,6 +30,18 @@ def admitted(name):
     return {peer for peer, labels in PEERS.items() if any(admits(r, labels) for r in rules)}
 
 
+def check_ports(name, expected):
+    """The pods, both Services and the policy agree on the ports of DNS and the Consul API."""
+    documents = [d for d in yaml.safe_load_all((WORK / f"{name}.out").read_text()) if d]
+    pod = manifest(name, "StatefulSet")["spec"]["template"]["spec"]
+    rules = manifest(name, "NetworkPolicy")["spec"]["ingress"]
+    for ports in (pod["containers"][0]["ports"],
+                  [port for rule in rules if "from" not in rule for port in rule["ports"]],
+                  *(d["spec"]["ports"] for d in documents if d["kind"] == "Service")):
+        found = {(p.get("port") or p["containerPort"], p.get("protocol", "TCP")) for p in ports}
+        assert {p for p in found if p[0] not in (6379, 16379, 9121)} == expected, (name, ports)
+
+
 def check_memory(name):
     conf = re.sub(r"(?m)^(dir|cluster-key-file) .*", "",
                   manifest(name, "ConfigMap")["data"]["hearsay.conf"])
@@ -49,3 +62,5 @@ for values, expected in (("defaults", {"release"}), ("observing", {"release"}),
     assert admitted(values) == expected, f"{values}: the bus port admits {admitted(values)}"
 for values in "defaults", "fleet":
     check_memory(values)
+check_ports("defaults", set())
+check_ports("fleet", {(8500, "TCP"), (8600, "TCP"), (8600, "UDP")})

@@ -138,7 +138,7 @@ deploy_chart() {
 
 # The role's syntax, and its configurations. Its fleet member must join the other deployments.
 deploy_ansible() {
-    local dir=$PACKAGE_DIR/ansible role=deploy/ansible/roles/hearsay
+    local dir=$PACKAGE_DIR/ansible role=deploy/ansible/roles/hearsay file
     mkdir -p $dir
     ansible-playbook -i deploy/ansible/hosts.example --syntax-check deploy/ansible/hearsay.yml
     ansible all -i localhost, -c local -m ansible.builtin.template -a \
@@ -157,6 +157,22 @@ deploy_ansible() {
         "src=$ROOT/$role/templates/hearsay.conf.j2 dest=$ROOT/$dir/fleet.conf" \
         -e "@$role/defaults/main.yml" -e ansible_host=192.0.2.12 -e hearsay_fleet=prod \
         -e hearsay_keys=k -e '{"hearsay_services": ["web 80"], "hearsay_join": ["192.0.2.11"]}'
+    ansible all -i localhost, -c local -m ansible.builtin.template -a \
+        "src=$ROOT/$role/templates/hearsay.conf.j2 dest=$ROOT/$dir/consul.conf" \
+        -e "@$role/defaults/main.yml" -e ansible_host=192.0.2.12 -e hearsay_fleet=prod \
+        -e hearsay_dns_port=8600 -e hearsay_dns_domain=consul -e hearsay_consul_port=8500 \
+        -e hearsay_consul_register=true -e hearsay_consul_token=t -e '{"hearsay_join": []}' \
+        -e '{"hearsay_consul_register_from": ["172.17.0.0/16"]}' \
+        -e hearsay_consul_service_dir=/etc/consul.d
+    [ "$(grep -cE '^(consul|dns)-' $dir/consul.conf)" = 9 ]
+    mkdir -p $dir/consul.d
+    echo t >$dir/consul.token
+    # The same directives, from the role and from the comments of the packaged file.
+    sed -E 's/^# ((consul|dns)-)/\1/' deploy/fleet.conf >$dir/packaged.conf
+    for file in consul packaged; do
+        $PACKAGE_DIR/hearsayd $dir/$file.conf --consul-token-file "$ROOT/$dir/consul.token" \
+            --consul-service-dir "$ROOT/$dir/consul.d" --check-config
+    done
     $PACKAGE_DIR/hearsayctl keygen >$dir/fleet.key
     helm_on_path
     helm template seeds deploy/kubernetes/chart -f deploy/kubernetes/values-fleet.yaml \
@@ -164,7 +180,11 @@ deploy_ansible() {
     tests/deploy/one_fleet.py $PACKAGE_DIR $dir
 }
 
-DEPLOY_STEPS="lintian chart prefix ansible boot"
+deploy_compose() {
+    HEARSAYD=$ROOT/$PACKAGE_DIR/hearsayd HS_BUILD=$ROOT/$PACKAGE_DIR tests/deploy/compose.py
+}
+
+DEPLOY_STEPS="lintian chart prefix ansible compose boot"
 DEPLOY_LONG="clone docker hosts" # only by name
 
 verb_deploy() {

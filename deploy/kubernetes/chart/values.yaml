@@ -11,6 +11,7 @@ port: 6379
 busPort: 16379
 metricsPort: 9121
 # Use "::" if pods have only IPv6 addresses. The Kubernetes probes connect to the metrics port.
+# The DNS server and the Consul API listen on the same address.
 metricsBind: 0.0.0.0
 clusterDomain: cluster.local
 
@@ -38,6 +39,21 @@ fleet:
   # Name of a Secret whose key `keys` is the cluster-key-file. Without a key, only pods with the
   # label hearsay-fleet: NAME can join.
   keySecret: ""
+
+# The DNS server, on both Services. 0: off. Every pod may send queries.
+dns:
+  port: 0
+  # Empty: hearsay. Consul's clients expect consul.
+  domain: ""
+
+# Consul's HTTP API, on both Services. 0: off. Every pod may read.
+consul:
+  port: 0
+  # The networks that may register, such as the pods' CIDR. Empty: the API is read-only. An instance
+  # belongs to one member, so its program must always call the same pod: RELEASE-0.RELEASE-nodes.
+  registerFrom: []
+  # Name of a Secret whose key `token` every write must send.
+  tokenSecret: ""
 
 # Guards for an existing Redis or Valkey cluster: see values-guard.yaml.
 guard:

@@ -17,3 +17,14 @@
 {{- define "hearsay.addresses" -}}
 {{- if kindIs "slice" . }}{{ join " " . }}{{ else }}{{ . }}{{ end -}}
 {{- end -}}
+
+{{/* The ports of the DNS server and of the Consul API, for a Service. */}}
+{{- define "hearsay.discoveryPorts" -}}
+{{- if (.Values.dns).port }}
+    - {name: dns, port: {{ .Values.dns.port }}, protocol: UDP}
+    - {name: dns-tcp, port: {{ .Values.dns.port }}}
+{{- end }}
+{{- if (.Values.consul).port }}
+    - {name: consul, port: {{ .Values.consul.port }}}
+{{- end }}
+{{- end -}}

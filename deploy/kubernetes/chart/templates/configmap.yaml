@@ -36,6 +36,26 @@ data:
     cluster-key-file /etc/hearsay-keys/keys
     pidfile /var/lib/hearsay/pid
 {{- end }}
+{{- if (.Values.dns).port }}
+    dns-port {{ .Values.dns.port }}
+    dns-bind {{ or .Values.metricsBind "0.0.0.0" }}
+{{- end }}
+{{- if (.Values.dns).domain }}
+    dns-domain {{ .Values.dns.domain }}
+{{- end }}
+{{- if (.Values.consul).port }}
+    consul-port {{ .Values.consul.port }}
+    consul-bind {{ or .Values.metricsBind "0.0.0.0" }}
+{{- else if or (.Values.consul).registerFrom (.Values.consul).tokenSecret }}
+{{- fail "consul.registerFrom and consul.tokenSecret need consul.port." }}
+{{- end }}
+{{- if (.Values.consul).registerFrom }}
+    consul-register yes
+    consul-register-from {{ include "hearsay.addresses" .Values.consul.registerFrom }}
+{{- end }}
+{{- if (.Values.consul).tokenSecret }}
+    consul-token-file /etc/hearsay-consul/token
+{{- end }}
 {{- if .Values.authSecret }}
     include /etc/hearsay-auth/auth.conf
 {{- else }}

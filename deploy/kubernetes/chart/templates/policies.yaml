@@ -61,3 +61,10 @@ spec:
     - ports:
         - port: {{ .Values.port }}
         - port: {{ .Values.metricsPort }}
+{{- if (.Values.dns).port }}
+        - {port: {{ .Values.dns.port }}, protocol: UDP}
+        - port: {{ .Values.dns.port }}
+{{- end }}
+{{- if (.Values.consul).port }}
+        - port: {{ .Values.consul.port }}
+{{- end }}

@@ -19,6 +19,7 @@ spec:
       port: {{ .Values.busPort }}
     - name: metrics
       port: {{ .Values.metricsPort }}
+{{- include "hearsay.discoveryPorts" . }}
 ---
 # Any node that is ready, for clients that ask for the topology.
 apiVersion: v1
@@ -36,3 +37,4 @@ spec:
     - name: client
       port: {{ .Values.port }}
       targetPort: client
+{{- include "hearsay.discoveryPorts" . }}

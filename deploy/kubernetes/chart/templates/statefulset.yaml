@@ -111,6 +111,13 @@ spec:
               containerPort: {{ .Values.busPort }}
             - name: metrics
               containerPort: {{ .Values.metricsPort }}
+{{- if (.Values.dns).port }}
+            - {name: dns, containerPort: {{ .Values.dns.port }}, protocol: UDP}
+            - {name: dns-tcp, containerPort: {{ .Values.dns.port }}}
+{{- end }}
+{{- if (.Values.consul).port }}
+            - {name: consul, containerPort: {{ .Values.consul.port }}}
+{{- end }}
           startupProbe:
             httpGet: {path: /healthz, port: metrics}
             periodSeconds: 2
@@ -150,6 +157,10 @@ spec:
 {{- if (.Values.fleet).keySecret }}
             - name: keys
               mountPath: /etc/hearsay-keys
+{{- end }}
+{{- if (.Values.consul).tokenSecret }}
+            - name: consul
+              mountPath: /etc/hearsay-consul
 {{- end }}
 {{- if .Values.authSecret }}
             - name: auth
@@ -203,6 +214,10 @@ spec:
 {{- if (.Values.fleet).keySecret }}
         - name: keys
           secret: {secretName: {{ .Values.fleet.keySecret }}, defaultMode: 0440}
+{{- end }}
+{{- if (.Values.consul).tokenSecret }}
+        - name: consul
+          secret: {secretName: {{ .Values.consul.tokenSecret }}, defaultMode: 0440}
 {{- end }}
 {{- if .Values.authSecret }}
         - name: auth

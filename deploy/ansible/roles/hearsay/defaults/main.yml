@@ -7,8 +7,22 @@ hearsay_address: "{{ ansible_host }}"
 hearsay_fleet: ""
 # The text of the key file, from `hearsayctl keygen`; keep it in a vault. A fleet needs a key.
 hearsay_keys: ""
-# This host's services, each as "NAME PORT [CHECK]".
+# This host's services, each as "NAME PORT [CHECK] [OPTION=VALUE...]".
 hearsay_services: []
+# The ports of the DNS server and of Consul's HTTP API, usually 8600 and 8500. 0: off.
+hearsay_dns_port: 0
+hearsay_consul_port: 0
+# The DNS domain. Empty: hearsay. Consul's clients expect consul.
+hearsay_dns_domain: ""
+# The addresses of both servers. Neither needs a login for reads.
+hearsay_discovery_bind: [127.0.0.1]
+# Whether programs may register through the API, and from which networks besides loopback.
+hearsay_consul_register: false
+hearsay_consul_register_from: []
+# The token that every write must send; keep it in a vault. Empty: writes need no token.
+hearsay_consul_token: ""
+# A directory with Consul's *.json service definitions, such as /etc/consul.d.
+hearsay_consul_service_dir: ""
 hearsay_node_timeout_ms: "{{ 3000 if hearsay_fleet else 15000 }}"
 # Whose cluster a new node joins: any of its members, HOST:PORT. By default the play's first 12 hosts.
 hearsay_join: "{{ ansible_play_hosts_all | map('extract', hostvars, 'ansible_host')

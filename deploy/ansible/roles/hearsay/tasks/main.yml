@@ -42,6 +42,17 @@
   when: hearsay_keys | length > 0
   notify: Reload the node
 
+- name: The token of the Consul API is in place
+  ansible.builtin.copy:
+    content: "{{ hearsay_consul_token }}\n"
+    dest: /etc/hearsay/consul.token
+    owner: root
+    group: hearsay
+    mode: "0640"
+  diff: false
+  when: hearsay_consul_token | string | length > 0
+  notify: Reload the node
+
 - name: The configuration is in place, if hearsayd takes it
   ansible.builtin.template:
     src: hearsay.conf.j2
