@@ -76,7 +76,7 @@ const struct hs_instance *hs_catalog_members(const struct hs_topo *t, const char
 
 static inline bool hs_catalog_is_in_service(const struct hs_topo_node *n)
 {
-    return hs_topo_member_state(n) == HS_MEMBER_OK || n->is_held;
+    return hs_topo_member_state(n) == HS_MEMBER_OK || n->is_kept;
 }
 
 static inline enum hs_instance_state hs_instance_state(const struct hs_catalog_service *s,

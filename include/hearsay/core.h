@@ -74,7 +74,7 @@ struct hs_core_conf {
     bool tls_cluster;
     bool has_key;                   /* the bus uses TLS with a shared key */
     bool has_seeds;                 /* `join` is set */
-    uint32_t hold_ms;               /* service-hold-time */
+    uint32_t keep_ms;               /* service-hold-time */
     uint32_t hold_down_ms;          /* fleet-hold-down */
     bool admits_unnamed;            /* also accept peers that have no cluster name */
     uint32_t cluster_name;          /* hash of the name, or 0; constant, like reap_after_ms */

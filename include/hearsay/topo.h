@@ -64,7 +64,7 @@ struct hs_topo_node {
     struct hs_topo_link link_to;
     int64_t repl_offset;
     uint8_t mesh; /* enum hs_topo_mesh */
-    bool is_held; /* silent, but kept in service because the local node is cut off */
+    bool is_kept; /* silent, but kept in service because the local node is cut off */
     bool has_rtt;
     uint32_t rtt_ms, rtt_min_ms, rtt_smooth_8; /* PING round trips; smooth_8 is in 1/8 ms */
     uint32_t reports_n;                        /* valid failure reports about this node */
@@ -203,7 +203,7 @@ struct hs_topo {
     uint32_t confirmations;   /* reports that FAIL needs in a slotless cluster; else 0 */
     bool has_list;            /* the local node has received the cluster's member list */
     bool has_services;        /* some member announces a service */
-    uint32_t held_n;          /* members with is_held */
+    uint32_t kept_n;          /* members with is_kept */
     char lone_ip[HS_IP_LEN];  /* the local node's address for services while nodes[0] has none */
     uint32_t slots_assigned, slots_ok, slots_pfail, slots_fail;
     uint64_t sent[HS_MSG_TYPES], received[HS_MSG_TYPES];

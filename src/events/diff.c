@@ -303,7 +303,7 @@ static void compare(struct hs_events *w, const struct look *k, const struct hs_t
     events_services(w, k, o, n);
 }
 
-/* Nodes have the same places in both, and only their links and is_held may differ. */
+/* Nodes have the same places in both, and only their links and is_kept may differ. */
 void events_moving(struct hs_events *w, const struct look *k)
 {
     HS_ASSERT(k->old->nodes_n == k->new->nodes_n);
@@ -313,7 +313,7 @@ void events_moving(struct hs_events *w, const struct look *k)
         const struct hs_topo_node *o = &k->old->nodes[i], *n = &k->new->nodes[i];
         if (is_member(n))
             links(w, k, o, n);
-        if (o->is_held != n->is_held || n->is_unstable)
+        if (o->is_kept != n->is_kept || n->is_unstable)
             events_services(w, k, o, n);
     }
 }

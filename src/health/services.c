@@ -7,12 +7,12 @@ void health_judge_services(struct assessment *a)
     if (a->facts->owes_list && !t->has_list)
         health_add(a, HS_HEALTH_NO_LIST, NULL, "Check the seeds and the network of this host",
                    HS_CATALOG_NO_LIST ", so DNS answers SERVFAIL");
-    if (t->held_n > 0)
+    if (t->kept_n > 0)
         health_add(
             a, HS_HEALTH_CUT_OFF, NULL, "Check the network of this host",
             "this node is cut off from most members, and keeps %u silent member%s in service "
             "until service-hold-time ends",
-            t->held_n, health_plural(t->held_n));
+            t->kept_n, health_plural(t->kept_n));
     uint32_t n;
     const struct hs_catalog_service *const *all = hs_catalog_select(t, NULL, &n);
     for (uint32_t i = 0; t->has_list && i < n; i++)

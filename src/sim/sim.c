@@ -59,7 +59,7 @@ static void choose(struct hs_sim *s, const struct hs_sim_opts *opts)
                                     .restart_timeout_ms = 1000,
                                     .has_seeds = o->reap_after_ms != 0,
                                     .hold_down_ms = 30000,
-                                    .hold_ms = o->reap_after_ms != 0 ? 300000 : 0,
+                                    .keep_ms = o->reap_after_ms != 0 ? 300000 : 0,
                                     .blacklist_ttl_s = 60,
                                     .migration_barrier = 1,
                                     .replica_validity_factor = 0, /* nobody here has data */

@@ -174,7 +174,7 @@ static void start(uint32_t i, uint32_t id)
                                 .node_timeout_ms = 1500,
                                 .restart_timeout_ms = 500,
                                 .hold_down_ms = 5000,
-                                .hold_ms = 10000,
+                                .keep_ms = 10000,
                                 .blacklist_ttl_s = 5,
                                 .port = 7000,
                                 .cport = (uint16_t)(PORT + i)};

@@ -12,7 +12,7 @@ enum {
 uint64_t topics_state(const struct hs_topo *t)
 {
     uint64_t state = hs_wire_mix(t->version, t->catalog != NULL ? t->catalog->version : 0);
-    return hs_wire_mix(state, 2 * (uint64_t)t->held_n + t->has_list) | 1;
+    return hs_wire_mix(state, 2 * (uint64_t)t->kept_n + t->has_list) | 1;
 }
 
 /* A body, which lives until its topic and its last reader have let it go. */

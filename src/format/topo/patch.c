@@ -52,7 +52,7 @@ void hs_topo_follow(struct hs_topo *to, const struct hs_topo *from)
     memcpy(to->strings + kept, from->strings + kept, from->strings_n - kept);
     to->strings_n = from->strings_n;
     to->nodes_n = from->nodes_n;
-    to->held_n = from->held_n;
+    to->kept_n = from->kept_n;
     to->has_services = from->has_services;
     to->client_ips = from->client_ips;
 }

@@ -140,7 +140,7 @@ void core_show_moving(const struct hs_core *c, uint32_t ix, struct hs_topo_node 
               : has_standing_link(c, ix) ? HS_TOPO_NEIGHBOUR
                                          : HS_TOPO_INDIRECT;
     if (!is_fleet(c))
-        n->is_held = false; /* core_list_show() sets it */
+        n->is_kept = false; /* core_list_show() sets it */
     n->has_rtt = cold->has_rtt;
     n->rtt_ms = cold->rtt_ms;
     n->rtt_min_ms = cold->rtt_min_ms;

@@ -146,7 +146,7 @@ void hs_owner_core_conf(const struct hs_conf *conf, struct hs_core_conf *out)
         .tls_cluster = conf->tls_cluster,
         .has_key = hs_conf_has_key(conf),
         .has_seeds = conf->join_n > 0,
-        .hold_ms = conf->service_hold_s * 1000,
+        .keep_ms = conf->service_hold_s * 1000,
         .hold_down_ms = conf->hold_down_s * 1000,
         .admits_unnamed = conf->admit_unnamed,
         .cluster_name = hs_conf_name_hash(conf),

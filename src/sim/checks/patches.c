@@ -53,7 +53,7 @@ static void publish(struct hs_sim *s, struct patches *p)
 static bool is_same(const struct hs_topo_node *a, const struct hs_topo_node *b)
 {
     return a->flags == b->flags && hs_topo_member_state(a) == hs_topo_member_state(b) &&
-           a->is_held == b->is_held && a->is_unstable == b->is_unstable &&
+           a->is_kept == b->is_kept && a->is_unstable == b->is_unstable &&
            a->is_drained == b->is_drained && a->port == b->port && a->cport == b->cport &&
            a->config_epoch == b->config_epoch && a->fail_ms == b->fail_ms &&
            a->pfail_ms == b->pfail_ms && memcmp(&a->keys, &b->keys, sizeof(a->keys)) == 0 &&

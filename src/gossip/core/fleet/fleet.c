@@ -133,7 +133,7 @@ void core_fleet_show(const struct hs_core *c, struct hs_topo *t)
     const struct fleet *f = &c->fleet;
 
     t->has_list = core_list_is_complete(c);
-    t->held_n = f->counts[MEMBER_KEPT];
+    t->kept_n = f->counts[MEMBER_KEPT];
     t->confirmations = is_slotless(c) ? fleet_quorum(c, SELF) : 0;
     t->seeds = f->join.results;
     t->is_unhealthy = f->health.is_unhealthy;

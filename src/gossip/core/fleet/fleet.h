@@ -23,7 +23,7 @@ struct member {
     uint16_t hold_s; /* from the member's record */
     uint8_t reporters_n;
     uint8_t state;         /* enum member_state */
-    bool was_gone : 1;     /* the member's host has refused a connection during this suspicion */
+    bool is_gone : 1;      /* the member's host has refused a connection during this suspicion */
     bool owes_reports : 1; /* reports of other observers wait to be relayed */
     bool is_reporter : 1;  /* the member may be in another member's `reporters` */
 };

@@ -94,7 +94,7 @@ void fleet_review_list(struct hs_core *c)
         l->founds_at = now + FOUNDING_MS;
     int64_t at = later(l->founds_at, sooner(f->growing_until, l->founds_at + GROWTH_MS_MAX));
 
-    at = sooner(at, l->started_at + later(c->conf.hold_ms, FOUNDING_MS));
+    at = sooner(at, l->started_at + later(c->conf.keep_ms, FOUNDING_MS));
     if (fleet_is_due(c, later(at, l->peer_until)))
         complete(c);
 }

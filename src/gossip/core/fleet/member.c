@@ -5,7 +5,7 @@ enum member_state member_next(enum member_state state, enum member_event event)
 {
     HS_ASSERT(state < MEMBER_STATES);
     HS_ASSERT(event <= MEMBER_IS_DROPPED || state != MEMBER_UNKNOWN); /* a record comes first */
-    HS_ASSERT(event <= MEMBER_IS_DROPPED || !member_is_gone(state));
+    HS_ASSERT(event <= MEMBER_IS_DROPPED || !member_has_ended(state));
     HS_ASSERT(event <= MEMBER_IS_SUSPECTED || state != MEMBER_ALIVE); /* a suspicion comes first */
     switch (event) {
     case MEMBER_IS_STEADY:

@@ -37,7 +37,7 @@ static inline bool member_is_in_service(enum member_state state)
 }
 
 /* Whether only a new record can change the state. */
-static inline bool member_is_gone(enum member_state state)
+static inline bool member_has_ended(enum member_state state)
 {
     return state == MEMBER_FAILED || state == MEMBER_LEFT;
 }

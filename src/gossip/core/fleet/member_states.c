@@ -7,7 +7,7 @@
 
 static uint16_t flags_of(enum member_state state)
 {
-    if (member_is_gone(state))
+    if (member_has_ended(state))
         return HS_NODE_FAIL;
     return state == MEMBER_KEPT || state == MEMBER_SILENT ? HS_NODE_PFAIL : 0;
 }
@@ -49,7 +49,7 @@ static void end_suspicion(struct hs_core *c, uint16_t ix)
     f->members[last].suspect = m->suspect;
     m->suspect = 0;
     edit_past(c, ix)->suspect_at = 0;
-    m->was_gone = false;
+    m->is_gone = false;
 }
 
 /* Every change of a member's state goes through here. */
@@ -75,7 +75,7 @@ void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event)
         if (old != MEMBER_SUSPECT ? state != MEMBER_SUSPECT : state != MEMBER_ALIVE)
             core_node_changed(c, ix);
     }
-    if (event <= MEMBER_IS_DROPPED || member_is_gone(state))
+    if (event <= MEMBER_IS_DROPPED || member_has_ended(state))
         end_suspicion(c, ix);
 }
 
@@ -110,7 +110,7 @@ int64_t fleet_verdict_at(const struct hs_core *c, uint16_t ix)
     if (!member_is_in_service(m->state))
         return 0;
     return past_of(c, ix)->suspect_at +
-           (m->was_gone ? sooner(beat_ms, c->conf.restart_timeout_ms) / 2 : beat_ms + beat_ms / 2);
+           (m->is_gone ? sooner(beat_ms, c->conf.restart_timeout_ms) / 2 : beat_ms + beat_ms / 2);
 }
 
 void core_fleet_entry_changed(struct hs_core *c, uint16_t ix)
@@ -120,11 +120,11 @@ void core_fleet_entry_changed(struct hs_core *c, uint16_t ix)
 
     if (m->state != MEMBER_UNKNOWN && !is_record_version(e->version))
         fleet_member_event(c, ix, MEMBER_IS_DROPPED);
-    if (e->status == HS_MESH_ALIVE || m->state == MEMBER_UNKNOWN || member_is_gone(m->state))
+    if (e->status == HS_MESH_ALIVE || m->state == MEMBER_UNKNOWN || member_has_ended(m->state))
         return;
     suspect(c, ix);
     core_fleet_down_since(c, ix, past_of(c, ix)->suspect_at);
-    m->was_gone = m->was_gone || e->status == HS_MESH_GONE;
+    m->is_gone = m->is_gone || e->status == HS_MESH_GONE;
     if (e->status == HS_MESH_FAIL && c->now.mono.ms >= fleet_verdict_at(c, ix))
         fleet_member_event(c, ix, MEMBER_HAS_FAILED);
 }
@@ -211,7 +211,7 @@ void core_fleet_show_member(const struct hs_core *c, uint16_t ix, struct hs_topo
     const struct member *m = &c->fleet.members[ix];
     uint16_t hold_s = ix == SELF ? c->own.hold_s : m->hold_s;
 
-    n->is_held = m->state == MEMBER_KEPT;
+    n->is_kept = m->state == MEMBER_KEPT;
     n->is_unstable = n->is_doubted = ix == SELF ? hold_s != 0 : m->state == MEMBER_UNSTABLE;
     /* A record's version is twice the Unix time at which its member wrote the record. */
     n->steady_ms =

@@ -33,9 +33,9 @@ static struct census take_census(const struct hs_core *c)
     for (uint32_t i = 0; i < f->suspects_n; i++) {
         const struct member *m = &f->members[f->suspects[i]];
         n.trusted_n -= m->state == MEMBER_UNSTABLE;
-        n.silent_n += !m->was_gone;
-        n.recent_n += !m->was_gone &&
-                      c->now.mono.ms - past_of(c, f->suspects[i])->suspect_at < c->conf.hold_ms;
+        n.silent_n += !m->is_gone;
+        n.recent_n += !m->is_gone &&
+                      c->now.mono.ms - past_of(c, f->suspects[i])->suspect_at < c->conf.keep_ms;
     }
     return n;
 }
@@ -48,7 +48,7 @@ uint32_t fleet_quorum(const struct hs_core *c, uint16_t suspect)
     if (f->counts[MEMBER_ALIVE] + 1 >= QUORUM)
         return QUORUM;
     struct census n = take_census(c);
-    bool is_silent = suspect != SELF && !f->members[suspect].was_gone;
+    bool is_silent = suspect != SELF && !f->members[suspect].is_gone;
 
     return n.trusted_n + n.silent_n - is_silent < QUORUM ? QUORUM - 1 : QUORUM;
 }
@@ -172,7 +172,7 @@ static void observe(struct hs_core *c, uint16_t ix)
     bool may_time_out = fleet_is_due(c, c->fleet.reports_at);
     int64_t from = probe_at(c, ix);
 
-    if (has_reported(m, SELF) || !(may_time_out || m->was_gone) || !fleet_is_due(c, from))
+    if (has_reported(m, SELF) || !(may_time_out || m->is_gone) || !fleet_is_due(c, from))
         return;
     c->counters[COUNT_mesh_probes] += m->watch == 0;
     const struct watch *w = fleet_want(c, ix, core_mesh_beat_ms(c) + TICK_MS);
@@ -188,7 +188,7 @@ static void observe(struct hs_core *c, uint16_t ix)
         later(asked_at + c->conf.node_timeout_ms / 2 + core_fleet_margin_ms(c),
               later(past_of(c, ix)->report_at, core_stall_guard_until(c, ix, asked_at)));
 
-    if ((m->was_gone && w->refused_at >= from) ||
+    if ((m->is_gone && w->refused_at >= from) ||
         (may_time_out && asked_at != 0 && fleet_is_due(c, silent_at)))
         add_report(c, ix, SELF);
 }
@@ -212,7 +212,7 @@ static int64_t overdue_at(const struct hs_core *c, uint16_t ix, const struct cen
     const struct member *m = &c->fleet.members[ix];
     int64_t timeout_ms = c->conf.node_timeout_ms;
 
-    if (m->was_gone && (n->trusted_n == 1 || n->silent_n >= n->trusted_n))
+    if (m->is_gone && (n->trusted_n == 1 || n->silent_n >= n->trusted_n))
         return sooner(past_of(c, ix)->report_at, probe_at(c, ix));
     int64_t lag_ms = fleet_lag_margin_ms(c);
 
@@ -235,8 +235,8 @@ static void review_suspect(struct hs_core *c, uint16_t ix, const struct census *
         core_mesh_raise(c, ix, HS_MESH_FAIL);
     } else if (m->state == MEMBER_KEPT || fleet_is_due(c, overdue_at(c, ix, n))) {
         int64_t kept_until =
-            sooner(c->fleet.keeps_until, past_of(c, ix)->suspect_at + c->conf.hold_ms);
-        bool is_kept = !m->was_gone && c->now.mono.ms < kept_until;
+            sooner(c->fleet.keeps_until, past_of(c, ix)->suspect_at + c->conf.keep_ms);
+        bool is_kept = !m->is_gone && c->now.mono.ms < kept_until;
 
         fleet_member_event(c, ix, is_kept ? MEMBER_IS_OUT_OF_SIGHT : MEMBER_IS_OVERDUE);
     }

@@ -109,10 +109,10 @@ void core_fleet_check(const struct hs_core *c)
         if (m->state == MEMBER_UNKNOWN)
             continue;
         counts[m->state]++;
-        HS_ASSERT(member_is_gone(m->state) == has_flag(c, i, HS_NODE_FAIL));
-        HS_ASSERT(!member_is_gone(m->state) || (e->status == HS_MESH_FAIL && m->suspect == 0));
-        HS_ASSERT(e->status == HS_MESH_ALIVE || m->suspect != 0 || member_is_gone(m->state));
-        HS_ASSERT(m->state == MEMBER_UNSTABLE || member_is_gone(m->state) ||
+        HS_ASSERT(member_has_ended(m->state) == has_flag(c, i, HS_NODE_FAIL));
+        HS_ASSERT(!member_has_ended(m->state) || (e->status == HS_MESH_FAIL && m->suspect == 0));
+        HS_ASSERT(e->status == HS_MESH_ALIVE || m->suspect != 0 || member_has_ended(m->state));
+        HS_ASSERT(m->state == MEMBER_UNSTABLE || member_has_ended(m->state) ||
                   (m->state == MEMBER_ALIVE) == (m->suspect == 0));
     }
     HS_ASSERT(memcmp(counts, f->counts, sizeof(counts)) == 0);

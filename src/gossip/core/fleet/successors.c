@@ -44,7 +44,7 @@ static bool is_usable(const struct hs_core *c, uint32_t ring, uint16_t ix)
 {
     enum member_state state = c->fleet.members[ix].state;
 
-    if (state == MEMBER_UNKNOWN || member_is_gone(state))
+    if (state == MEMBER_UNKNOWN || member_has_ended(state))
         return false;
     if (core_neighbour_of(c, ix) == NULL)
         return is_candidate(c, ix);

@@ -8,7 +8,7 @@ enum {
     TIMEOUT_MS = 3000,
     BEAT_MS = TIMEOUT_MS / 3, /* in a fleet */
     RESTART_MS = 1000,
-    HOLD_MS = 20000, /* service-hold-time */
+    KEEP_MS = 20000, /* service-hold-time */
     REAP_MS = 40000,
     FLUSH_MS = 100, /* enough for the core to send what it has queued */
     NAME = 7,
@@ -26,7 +26,7 @@ static inline void prepare_fleet(void)
     s.opts.mesh_nodes = HS_MESH_NODES;
     s.conf.node_timeout_ms = TIMEOUT_MS;
     s.conf.restart_timeout_ms = RESTART_MS;
-    s.conf.hold_ms = HOLD_MS;
+    s.conf.keep_ms = KEEP_MS;
     s.conf.reap_after_ms = REAP_MS;
     s.conf.cluster_name = NAME;
     s.conf.watch_only = true;

@@ -29,7 +29,7 @@ static void complete(struct hs_core *c)
 void core_list_no_seed(struct hs_core *c)
 {
     bool knows_members = c->members.n > 1 || c->contacts.n > 0;
-    int64_t wait_ms = knows_members ? c->conf.hold_ms : c->conf.has_seeds ? FOUNDING_MS : 0;
+    int64_t wait_ms = knows_members ? c->conf.keep_ms : c->conf.has_seeds ? FOUNDING_MS : 0;
 
     if (c->list.complete_at == NEVER && !core_is_departing(c))
         c->list.complete_at = c->now.mono.ms + wait_ms;
@@ -97,7 +97,7 @@ void core_list_step_end(struct hs_core *c)
     l->reach = reach;
     l->members_n = c->members.n;
     int64_t lasted_ms = now - l->reach_at;
-    bool is_overdue = now - l->started_at >= later(c->conf.hold_ms, FOUNDING_MS);
+    bool is_overdue = now - l->started_at >= later(c->conf.keep_ms, FOUNDING_MS);
     bool is_settled = reach == REACHES_MOST && (!c->mesh.is_sparse || lasted_ms >= FOUNDING_MS) &&
                       (now - l->grew_at >= QUIET_MS || lasted_ms >= GROWTH_MS_MAX);
 
@@ -105,11 +105,11 @@ void core_list_step_end(struct hs_core *c)
         complete(c);
 }
 
-static bool is_within_hold(const struct hs_core *c, uint16_t ix, int64_t now)
+static bool may_be_kept(const struct hs_core *c, uint16_t ix, int64_t now)
 {
     int64_t since = is_overlay(c, ix) ? c->mesh.entries[ix].since : c->hot[ix].ping_sent;
 
-    return now - since < c->conf.hold_ms;
+    return now - since < c->conf.keep_ms;
 }
 
 /* In the sparse mesh, a node needs many seconds to try most members. Its few links are a random
@@ -126,7 +126,7 @@ static bool is_cut_off(const struct hs_core *c, int64_t now)
         if (ix == SELF || !core_is_silent(c, ix)) {
             others_n++;
             live_links_n += ix != SELF && last_data_received(c, ix) > recently;
-        } else if (is_within_hold(c, ix, now)) {
+        } else if (may_be_kept(c, ix, now)) {
             silent_n++;
             dead_links_n += is_overlay(c, ix) && c->mesh.entries[ix].is_unanswered;
         } else {
@@ -142,14 +142,14 @@ static bool is_cut_off(const struct hs_core *c, int64_t now)
 void core_list_show(const struct hs_core *c, int64_t now, const uint16_t *place, struct hs_topo *t)
 {
     t->has_list = now >= c->list.complete_at;
-    t->held_n = 0;
+    t->kept_n = 0;
     for (uint16_t ix = 1; t->has_services && ix < c->nodes_hi; ix++) {
         if (!is_used(c, ix) || hs_topo_member_state(&t->nodes[place[ix]]) != HS_MEMBER_PFAIL ||
-            is_known_down(c, ix) || !is_within_hold(c, ix, now))
+            is_known_down(c, ix) || !may_be_kept(c, ix, now))
             continue;
-        if (t->held_n == 0 && !is_cut_off(c, now))
+        if (t->kept_n == 0 && !is_cut_off(c, now))
             return;
-        t->nodes[place[ix]].is_held = true;
-        t->held_n++;
+        t->nodes[place[ix]].is_kept = true;
+        t->kept_n++;
     }
 }

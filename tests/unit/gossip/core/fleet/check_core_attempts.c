@@ -192,12 +192,12 @@ START_TEST(a_seed_that_answers_without_admitting_this_node_postpones_a_new_list)
 {
     bool answers = _i == 1;
 
-    s.conf.hold_ms = 5000;
+    s.conf.keep_ms = 5000;
     struct hs_link l = connect_to_seed();
 
     if (answers)
         hello(l, HS_MSG_PONG);
-    run(2 * s.conf.hold_ms);
+    run(2 * s.conf.keep_ms);
     ck_assert_uint_eq(COUNTER(handshake_timeouts), 1);
     ck_assert_int_eq(view()->has_list, !answers);
 }

@@ -14,7 +14,7 @@ static void set_up(void)
     w.conf.watch_only = true;
     w.conf.restart_timeout_ms = 1000;
     w.conf.hold_down_ms = HOLD_MS;
-    w.conf.hold_ms = 300000;
+    w.conf.keep_ms = 300000;
     for (int i = 0; i < N; i++)
         world_add(&w);
     for (int i = 1; i < N; i++)

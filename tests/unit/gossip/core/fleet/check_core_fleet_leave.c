@@ -149,7 +149,7 @@ START_TEST(a_reset_member_has_no_list_and_no_contacts_and_ignores_its_fleet)
     start_with(2);
     command((struct hs_cmd){.type = HS_CMD_RESET});
     joins(3);
-    run(HOLD_MS + BEAT_MS);
+    run(KEEP_MS + BEAT_MS);
     ck_assert_uint_eq(peers[3].got[HS_MSG_PONG], 0);
     ck_assert(!view()->has_list);
     ck_assert_uint_eq(saved()->nodes_n, 1);

@@ -143,7 +143,7 @@ START_TEST(a_new_node_waits_with_a_neighbour_that_misses_most_members)
 {
     peers[1].flags = HS_MESH_NO_LIST | HS_MESH_MISSES_MOST;
     start_with(1);
-    run(HOLD_MS - BEAT_MS);
+    run(KEEP_MS - BEAT_MS);
     ck_assert(!view()->has_list);
     run(2 * BEAT_MS);
     ck_assert(view()->has_list);

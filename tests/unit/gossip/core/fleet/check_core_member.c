@@ -19,7 +19,7 @@ START_TEST(only_a_steady_member_returns_to_service)
 {
     enum member_state state = (enum member_state)_i;
     int last =
-        state == MEMBER_UNKNOWN || member_is_gone(state) ? MEMBER_IS_DROPPED : MEMBER_HAS_FAILED;
+        state == MEMBER_UNKNOWN || member_has_ended(state) ? MEMBER_IS_DROPPED : MEMBER_HAS_FAILED;
 
     for (int event = MEMBER_IS_STEADY; event <= last && !member_is_in_service(state); event++)
         ck_assert_int_eq(member_is_in_service(member_next(state, (enum member_event)event)),

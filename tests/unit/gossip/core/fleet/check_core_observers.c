@@ -167,7 +167,7 @@ START_TEST(a_lone_survivor_drops_a_crashed_member_from_service_after_the_restart
     ck_assert_int_eq(state_of(1), HS_MEMBER_OK);
     run(2 * FLUSH_MS);
     ck_assert_int_eq(state_of(1), HS_MEMBER_PFAIL);
-    ck_assert(!shown(1)->is_held);
+    ck_assert(!shown(1)->is_kept);
 }
 END_TEST
 
@@ -198,9 +198,9 @@ START_TEST(a_minority_reports_a_crash_but_no_silence)
     run(3 * TIMEOUT_MS);
     ck_assert(peers[SUSPECT].is_reported);
     ck_assert_int_eq(state_of(SUSPECT), HS_MEMBER_PFAIL);
-    ck_assert(!shown(SUSPECT)->is_held);
+    ck_assert(!shown(SUSPECT)->is_kept);
     ck_assert(!peers[5].is_reported);
-    ck_assert(shown(5)->is_held);
+    ck_assert(shown(5)->is_kept);
 }
 END_TEST
 
@@ -208,10 +208,10 @@ START_TEST(a_minority_keeps_silent_members_in_service_for_the_hold_time)
 {
     start_in_minority();
     crashes(SUSPECT);
-    run(HOLD_MS - BEAT_MS);
-    ck_assert_uint_eq(view()->held_n, 3);
+    run(KEEP_MS - BEAT_MS);
+    ck_assert_uint_eq(view()->kept_n, 3);
     run(2 * BEAT_MS);
-    ck_assert_uint_eq(view()->held_n, 0);
+    ck_assert_uint_eq(view()->kept_n, 0);
     ck_assert_int_eq(state_of(5), HS_MEMBER_PFAIL);
     ck_assert_uint_eq(script.notes[HS_NOTE_PFAIL], 4);
 }

@@ -35,7 +35,7 @@ START_TEST(a_node_that_was_reset_founds_no_list)
     start_from(nodes_conf(0));
     command((struct hs_cmd){.type = HS_CMD_RESET});
     command((struct hs_cmd){.type = HS_CMD_NO_SEED});
-    run(HOLD_MS + SLACK_MS);
+    run(KEEP_MS + SLACK_MS);
     ck_assert(!view()->has_list);
 }
 END_TEST
@@ -44,7 +44,7 @@ START_TEST(a_node_that_reaches_a_minority_waits_for_the_hold_time)
 {
     silence(1, 3);
     start_from(nodes_conf(4));
-    list_completes_after(HOLD_MS);
+    list_completes_after(KEEP_MS);
 }
 END_TEST
 
@@ -54,7 +54,7 @@ START_TEST(a_node_that_loses_its_last_link_waits_for_the_hold_time)
     start_from(nodes_conf(2));
     run(SLACK_MS);
     silence(1, 2);
-    list_completes_after(HOLD_MS - SLACK_MS);
+    list_completes_after(KEEP_MS - SLACK_MS);
 }
 END_TEST
 
@@ -73,7 +73,7 @@ END_TEST
 
 START_TEST(a_cluster_that_keeps_growing_gets_its_list_after_30_seconds)
 {
-    s.conf.hold_ms = 10 * GROWTH_MS;
+    s.conf.keep_ms = 10 * GROWTH_MS;
     start_from(nodes_conf(1));
     for (uint32_t i = 0; i < GROWTH_MS / 1500; i++) {
         meet(2 + i, false);
@@ -116,7 +116,7 @@ END_TEST
 START_TEST(no_timer_completes_the_list_while_a_neighbour_has_a_different_list)
 {
     start_sparse(1, 0);
-    run(HOLD_MS + SLACK_MS);
+    run(KEEP_MS + SLACK_MS);
     ck_assert(!view()->has_list);
 }
 END_TEST
@@ -131,7 +131,7 @@ END_TEST
 START_TEST(a_node_waits_with_a_neighbour_that_misses_most_members)
 {
     start_sparse(1, HS_MESH_NO_LIST | HS_MESH_MISSES_MOST);
-    list_completes_after(HOLD_MS);
+    list_completes_after(KEEP_MS);
 }
 END_TEST
 
@@ -157,8 +157,8 @@ START_TEST(silent_members_stay_in_service_only_while_they_are_the_majority)
     silence(1, silent_n);
     run(PFAIL_MS);
     ck_assert_int_eq(state_of(1), HS_MEMBER_PFAIL);
-    ck_assert_int_eq(shown(1)->is_held, silent_n == 4);
-    ck_assert_uint_eq(view()->held_n, silent_n == 4 ? 4 : 0);
+    ck_assert_int_eq(shown(1)->is_kept, silent_n == 4);
+    ck_assert_uint_eq(view()->kept_n, silent_n == 4 ? 4 : 0);
 }
 END_TEST
 
@@ -170,8 +170,8 @@ START_TEST(a_member_whose_host_refuses_connections_is_neither_held_nor_counted)
     silence(3, 5); /* three of the five that may still run */
     run(PFAIL_MS);
     ck_assert_int_eq(state_of(2), HS_MEMBER_PFAIL);
-    ck_assert(!shown(2)->is_held);
-    ck_assert_uint_eq(view()->held_n, 3);
+    ck_assert(!shown(2)->is_kept);
+    ck_assert_uint_eq(view()->kept_n, 3);
 }
 END_TEST
 
@@ -179,12 +179,12 @@ START_TEST(a_hold_ends_after_the_hold_time_and_its_members_then_support_no_other
 {
     start_with_service();
     silence(1, 4);
-    run(HOLD_MS - SLACK_MS);
-    ck_assert_uint_eq(view()->held_n, 4);
+    run(KEEP_MS - SLACK_MS);
+    ck_assert_uint_eq(view()->kept_n, 4);
     silence(5, 5);
     run(PFAIL_MS);
     ck_assert_int_eq(state_of(5), HS_MEMBER_PFAIL);
-    ck_assert_uint_eq(view()->held_n, 0);
+    ck_assert_uint_eq(view()->kept_n, 0);
 }
 END_TEST
 
@@ -200,10 +200,10 @@ START_TEST(a_hold_outlasts_the_partition_while_links_recover)
         hello(peers[i].out, HS_MSG_PONG);
     }
     run(SLACK_MS);
-    ck_assert(shown(1)->is_held);
-    ck_assert_uint_eq(view()->held_n, 1);
+    ck_assert(shown(1)->is_kept);
+    ck_assert_uint_eq(view()->kept_n, 1);
     run(2 * TIMEOUT_MS);
-    ck_assert_uint_eq(view()->held_n, 0);
+    ck_assert_uint_eq(view()->kept_n, 0);
 }
 END_TEST
 
@@ -224,10 +224,10 @@ START_TEST(dead_links_show_a_partition_before_most_members_of_a_sparse_mesh_are_
     status_arrives(MANY / 2, HS_MESH_SUSPECT);
     run(TIMEOUT_MS + SLACK_MS);
     ck_assert_int_eq(state_of(MANY / 2), HS_MEMBER_PFAIL);
-    ck_assert_uint_eq(view()->held_n, 0);
+    ck_assert_uint_eq(view()->kept_n, 0);
     silence(1, MANY);
     run(TIMEOUT_MS / 4);
-    ck_assert(shown(MANY / 2)->is_held);
+    ck_assert(shown(MANY / 2)->is_kept);
     ck_assert_uint_lt(s.core->mesh.down_n, MANY / 2);
 }
 END_TEST
