@@ -83,10 +83,12 @@ hs_module(client HEADERS client transport session server_text USES base wire res
           LIBS ${SSL_LIB} ${CRYPTO_LIB})
 hs_module(gossip/prefilter USES base wire)
 hs_module(gossip/core USES base wire topo prefilter)
+hs_module(gossip/viewer USES base wire topo core)
 hs_module(gossip/published USES base topo conf core)
 hs_module(gossip/store USES base sync wire resp topo)
 hs_module(gossip/net USES base sync wire tls prefilter LIBS ${URING_LIB})
-hs_module(gossip/owner USES base sync wire topo conf tls prefilter core published store net)
+hs_module(gossip/owner USES base sync wire topo conf tls prefilter core viewer published store
+          net)
 hs_module(events USES base sync wire topo conf tls published)
 hs_module(discovery/checks USES base sync topo conf published LIBS ${CURL_LIB})
 hs_module(discovery/dns USES base sync topo conf published LIBS ${LDNS_LIB})
@@ -107,7 +109,7 @@ hs_module(api/consul USES base sync wire resp topo conf published checks
           LIBS ${MICROHTTPD_LIB} ${JANSSON_LIB})
 hs_module(api/http USES base sync wire topo conf tls core published net owner events monitor agent
           guard_io health dashboard commands dns consul LIBS ${MICROHTTPD_LIB})
-hs_module(sim USES base wire topo prefilter core)
+hs_module(sim USES base wire topo prefilter core viewer)
 
 # The dashboard's sources become part of the program, so a change to them recompiles files.c.
 file(GLOB web_files CONFIGURE_DEPENDS src/api/dashboard/web/*)
@@ -124,7 +126,7 @@ target_link_libraries(hearsayd PRIVATE hs_http hs_commands hs_owner hs_net hs_st
 # In hearsayd they are optimised as one, which makes that way shorter. The archives keep their plain
 # code, too, for all other programs: a hundred such links would take too long.
 if(CMAKE_C_COMPILER_ID STREQUAL GNU AND NOT CMAKE_BUILD_TYPE STREQUAL Debug AND NOT HS_SANITIZE)
-  foreach(module base sync wire prefilter core published net owner)
+  foreach(module base sync wire prefilter core viewer published net owner)
     target_compile_options(hs_${module} PRIVATE -flto -ffat-lto-objects -fno-plt)
   endforeach()
   target_link_options(hearsayd PRIVATE -flto=auto)

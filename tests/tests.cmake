@@ -39,7 +39,7 @@ function(unit_test path module)
 endfunction()
 
 set(path_of_bench bench)
-set(without_threads wire prefilter resp topo core lease guard dashboard sim bench)
+set(without_threads wire prefilter resp topo core viewer lease guard dashboard sim bench)
 foreach(module ${modules} bench)
   if(HS_SANITIZE STREQUAL thread AND module IN_LIST without_threads)
     continue()

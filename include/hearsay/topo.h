@@ -204,6 +204,7 @@ struct hs_topo {
     bool has_list;            /* the local node has received the cluster's member list */
     bool has_services;        /* some member announces a service */
     uint32_t kept_n;          /* members with is_kept */
+    uint32_t outdated_n;      /* members in service whose newest definitions are overdue */
     char lone_ip[HS_IP_LEN];  /* the local node's address for services while nodes[0] has none */
     uint32_t slots_assigned, slots_ok, slots_pfail, slots_fail;
     uint64_t sent[HS_MSG_TYPES], received[HS_MSG_TYPES];

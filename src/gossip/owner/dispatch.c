@@ -130,7 +130,7 @@ static void act(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_acti
         o->deliver_skipped_n = (uint32_t)a->number;
         break;
     case HS_ACT_DEFINITIONS:
-        o->definitions.has_message = true;
+        o->has_definitions_frame = true;
         break;
     case HS_ACT_STORE:
         o->runs.is_store_due = true;

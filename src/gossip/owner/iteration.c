@@ -64,8 +64,10 @@ static void take_frame(struct hs_owner *o, struct owner_port *p, const struct hs
         .cannot_deliver = in->view.type == HS_MSG_RUN && !owner_can_deliver(o, in->view.len),
     };
     owner_step_unrelayed(o, &ev);
-    if (o->definitions.has_message)
-        owner_definitions_receive(o, ev.link, &in->view);
+    if (o->has_definitions_frame) {
+        o->has_definitions_frame = false;
+        hs_viewer_receive(o->viewer, o->now.mono, ev.link, &in->view);
+    }
     if (!owner_keep_frame(o, in))
         owner_give_back_frame(p, in->frame);
     owner_relay(o); /* last, because only a relay can be repeated if room runs out */
@@ -270,7 +272,8 @@ void owner_turn(struct hs_owner *o)
     tick(o);
     owner_pubsub_report(o);
     owner_save_if_due(o);
-    owner_definitions_advance(o);
+    if (hs_viewer_advance(o->viewer, o->now.mono))
+        o->published_stale = true;
     owner_publish_if_due(o);
     owner_answers_flush(o);
     owner_post_wakes(o);

@@ -27,7 +27,7 @@ void owner_order_take(struct hs_owner *o)
 {
     struct hs_event ev = {.type = HS_EV_COMMAND, .cmd = &o->order};
     if (o->order.own_definitions != NULL)
-        owner_definitions_add(o, o->order.own_definitions);
+        hs_viewer_add_own(o->viewer, o->now.mono, o->order.own_definitions);
     owner_step(o, &ev);
     atomic_store(&o->order_state, FREE);
 }

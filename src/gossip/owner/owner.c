@@ -59,6 +59,22 @@ static bool create_tables(struct hs_owner *o, const struct hs_owner_conf *conf)
     return true;
 }
 
+static bool may_step(void *o)
+{
+    return owner_may_step(o);
+}
+
+static void step(void *o, const struct hs_event *ev)
+{
+    owner_step(o, ev);
+}
+
+static bool create_viewer(struct hs_owner *o)
+{
+    o->viewer = hs_viewer_create(&(struct hs_viewer_conf){o->core, may_step, step, o});
+    return o->viewer != NULL;
+}
+
 struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
 {
     HS_ASSERT(conf->reactors > 0 && conf->reactors <= HS_REACTORS_MAX);
@@ -86,7 +102,7 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     o->started_ms = o->now.wall.ms;
     owner_caches_init(&o->caches, hs_core_cache_max(&conf->core));
     if (!owner_chunks_init(&o->chunks, hs_core_bytes_max(&conf->core)) || !create_tables(o, conf) ||
-        !create_core(o, conf)) {
+        !create_core(o, conf) || !create_viewer(o)) {
         hs_owner_destroy(o);
         return NULL;
     }
@@ -111,7 +127,7 @@ void hs_owner_destroy(struct hs_owner *o)
         owner_port_fini(&o->ports[r]);
     owner_caches_fini(&o->caches);
     owner_views_fini(o);
-    owner_definitions_fini(&o->definitions);
+    hs_viewer_destroy(o->viewer);
     owner_chunks_fini(&o->chunks);
     hs_free(o->ports);
     hs_free(o->closed);

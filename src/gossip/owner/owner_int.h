@@ -5,9 +5,8 @@
 #ifndef HEARSAY_OWNER_INT_H
 #define HEARSAY_OWNER_INT_H
 
-#include "definitions.h"
-
 #include "hearsay/owner.h"
+#include "hearsay/viewer.h"
 
 enum {
     OWNER_BATCH = 256,           /* entries per reactor and iteration, for fairness */
@@ -166,13 +165,14 @@ struct hs_owner {
     struct hs_store *store;
     struct hs_snapshot *snapshot;
     struct hs_wake *wake, *published, *followed;
-    struct owner_definitions definitions;
-    struct hs_now now;  /* sampled once per batch */
-    hs_mono ticked_at;  /* time of the core's last tick */
-    int64_t now_ns;     /* now.mono in nanoseconds */
-    int64_t forgot_ms;  /* when unused memory was last released */
-    int64_t stepped_ns; /* when the last step ended */
-    bool in_frames;     /* consecutive frames reuse stepped_ns, which saves a clock read */
+    struct hs_viewer *viewer;
+    bool has_definitions_frame; /* the frame of the last step is for the viewer */
+    struct hs_now now;          /* sampled once per batch */
+    hs_mono ticked_at;          /* time of the core's last tick */
+    int64_t now_ns;             /* now.mono in nanoseconds */
+    int64_t forgot_ms;          /* when unused memory was last released */
+    int64_t stepped_ns;         /* when the last step ended */
+    bool in_frames;             /* consecutive frames reuse stepped_ns, which saves a clock read */
     struct hs_actions acts;
     struct owner_chunks chunks;
     struct owner_caches caches;
@@ -213,9 +213,6 @@ struct hs_owner {
     struct hs_published *views[OWNER_VIEWS];
     struct hs_published *shown; /* the current snapshot */
     const struct hs_topo *seen; /* shown->topo, which supplies node names for the log */
-    struct hs_core_places places;
-    uint64_t serial, placed_serial; /* of the last topology; of the last one that used `places` */
-    uint32_t strings_limit; /* bytes of texts beyond which a patch gives way to a full snapshot */
     uint64_t published_version;
     bool published_stale; /* the snapshot is outdated although the core's version is unchanged */
     int64_t published_ns, publish_cost_ns;
@@ -351,10 +348,10 @@ void owner_publish_if_due(struct hs_owner *o);
 int64_t owner_publish_next_ns(const struct hs_owner *o);
 
 /* views.c */
-/* Returns an unpublished snapshot with the current topology. If out of memory, counts the failure
- * and returns NULL. */
 /* Whether a snapshot would need new memory only because a reader still has the last but one. */
 bool owner_views_are_busy(struct hs_owner *o);
+/* Returns an unpublished snapshot with the current topology. If out of memory, counts the failure
+ * and returns NULL. */
 struct hs_published *owner_view_renew(struct hs_owner *o);
 void owner_views_fini(struct hs_owner *o);
 /* The interval for waking snapshot consumers while only timestamps change. */

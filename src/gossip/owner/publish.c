@@ -70,9 +70,10 @@ static int64_t slack_ns(const struct hs_owner *o)
 static bool is_followed(const struct hs_owner *o)
 {
     const struct hs_conf *c = &o->conf;
-    bool is = c->guard != HS_GUARD_NO || hs_conf_is_outside(c) || c->metrics_port != 0 ||
-              c->dns_port != 0 || c->consul_port != 0 || c->notification_script[0] != '\0' ||
-              o->definitions.tree != NULL; /* only a snapshot notices missing definitions */
+    bool is =
+        c->guard != HS_GUARD_NO || hs_conf_is_outside(c) || c->metrics_port != 0 ||
+        c->dns_port != 0 || c->consul_port != 0 || c->notification_script[0] != '\0' ||
+        hs_viewer_has_definitions(o->viewer); /* only a snapshot notices missing definitions */
     for (uint32_t r = 0; r < o->ports_n && !is; r++)
         is = hs_net_has_subscribers(o->net, r);
     return is;

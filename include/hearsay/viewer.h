@@ -1,0 +1,62 @@
+/* viewer.h - turns the core's state into the topologies from which every answer is read.
+ *
+ * The viewer fills a topology from the core, attaches each member's instances, and updates the
+ * catalog. It also fetches the definitions that those instances need, and serves them to other
+ * members (docs/internals/services.md). It reads no clock and does no I/O, so the daemon's owner
+ * and the simulator run the same code.
+ *
+ * Threads: only the thread that steps the core.
+ * Errors:  by value.
+ * Memory:  at most 256 MiB of definitions. The caller owns the topologies.
+ */
+#ifndef HEARSAY_VIEWER_H
+#define HEARSAY_VIEWER_H
+
+#include "hearsay/catalog.h"
+#include "hearsay/core.h"
+
+enum { HS_VIEWER_DEFINITIONS_BYTES_MAX = 256 << 20 };
+
+struct hs_viewer;
+
+struct hs_viewer_conf {
+    struct hs_core *core;
+    bool (*may_step)(void *ctx); /* whether the caller has room for the actions of a step */
+    void (*step)(void *ctx, const struct hs_event *ev);
+    void *ctx;
+};
+
+/* NULL: no memory. */
+struct hs_viewer *hs_viewer_create(const struct hs_viewer_conf *conf);
+void hs_viewer_destroy(struct hs_viewer *v);
+
+/* ---- topologies ---- */
+
+struct hs_viewer_settings {
+    const char *lone_ip; /* for hs_topo.lone_ip */
+    bool has_names;      /* as in hs_catalog_update() */
+    uint32_t wait_ms;    /* the longest wait for the definitions of the first list */
+};
+
+/* Makes *t the successor of `seen`, the topology that readers have now. *t is an earlier topology
+ * that nobody reads, and is cheapest to update if it is the predecessor of `seen`. Either may be
+ * NULL. If out of memory, destroys *t, sets it to NULL and returns false. */
+bool hs_viewer_fill(struct hs_viewer *v, struct hs_now now, const struct hs_viewer_settings *s,
+                    const struct hs_topo *seen, struct hs_topo **t);
+
+/* ---- definitions. The first two functions may run steps. ---- */
+
+/* Takes the frame of a step that had the action HS_ACT_DEFINITIONS. */
+void hs_viewer_receive(struct hs_viewer *v, hs_mono now, struct hs_link from,
+                       const struct hs_view *frame);
+/* Does the timed work. Returns whether a new topology is due although the core has not changed. */
+bool hs_viewer_advance(struct hs_viewer *v, hs_mono now);
+/* When hs_viewer_advance() has work, in mono ms, or INT64_MAX. */
+int64_t hs_viewer_due_ms(const struct hs_viewer *v);
+/* Stores this node's own definitions. Call before the command that announces them. */
+void hs_viewer_add_own(struct hs_viewer *v, hs_mono now, struct hs_definitions *d);
+bool hs_viewer_has_definitions(const struct hs_viewer *v);
+/* How many definitions were malformed, or beyond a limit of the store. */
+uint64_t hs_viewer_refused(const struct hs_viewer *v);
+
+#endif

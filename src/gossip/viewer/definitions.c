@@ -1,0 +1,277 @@
+/* definitions.c - fetches, stores and serves the definitions that the members' summaries name.
+ *
+ * Definitions are stored by their hash, so members with equal definitions share one copy. An entry
+ * is wanted until its definitions arrive, and then held until no snapshot has used it for a while.
+ * A member that is asked for missing definitions wants them too, and answers once they arrive.
+ */
+#include "viewer_int.h"
+
+#include <search.h>
+#include <string.h>
+
+enum {
+    ASKING_MAX = 32, /* unanswered requests; bounds the replies that a link has to queue */
+    WANTED_MAX = 2 * HS_NODES_MAX,
+    PAUSE_DOUBLINGS_MAX = 6, /* between rounds of attempts: up to 16 s */
+    KEEP_MS = 10000,         /* slower members may still ask for replaced definitions */
+};
+
+static int compare(const void *left, const void *right)
+{
+    const struct stored *a = left, *b = right;
+    return (a->hash > b->hash) - (a->hash < b->hash);
+}
+
+static struct stored *find(const struct store *s, uint64_t hash)
+{
+    struct stored *const *found = tfind(&(struct stored){.hash = hash}, &s->tree, compare);
+    return found != NULL ? *found : NULL;
+}
+
+static size_t size_of(const struct hs_definitions *d)
+{
+    return (size_t)(d->fields.end - (const char *)d);
+}
+
+static void destroy(void *entry)
+{
+    struct stored *e = entry;
+    hs_definitions_drop(e->definitions);
+    hs_free(e->request);
+    hs_free(e);
+}
+
+static void forget(struct store *s, struct stored *e)
+{
+    s->bytes -= e->definitions != NULL ? size_of(e->definitions) : 0;
+    tdelete(e, &s->tree, compare);
+    destroy(e);
+}
+
+void definitions_fini(struct store *s)
+{
+    tdestroy(s->tree, destroy);
+}
+
+/* Finds the entry, or adds a wanted entry. NULL at the limit, or if out of memory. */
+struct stored *definitions_want(struct hs_viewer *v, uint64_t hash, const struct hs_node_id *member)
+{
+    struct store *s = &v->store;
+    struct stored *e = find(s, hash);
+    if (e != NULL)
+        return e;
+    e = s->wanted_n < WANTED_MAX ? hs_alloc(sizeof(*e)) : NULL;
+    if (e != NULL) {
+        e->hash = hash;
+        e->request = hs_alloc(sizeof(*e->request));
+    }
+    if (e == NULL || e->request == NULL || tsearch(e, &s->tree, compare) == NULL) {
+        v->store.refused_n++;
+        if (e != NULL)
+            destroy(e);
+        return NULL;
+    }
+    e->request->member = *member;
+    *(s->wanted != NULL ? &s->wanted_last->next : &s->wanted) = e;
+    s->wanted_last = e;
+    s->wanted_n++;
+    s->due_ms = v->now_ms;
+    return e;
+}
+
+static void fill(struct hs_viewer *v, struct stored *e, struct hs_definitions *d)
+{
+    e->definitions = d;
+    v->store.bytes += size_of(d);
+    v->store.due_ms = v->store.progress_ms = v->now_ms;
+}
+
+void hs_viewer_add_own(struct hs_viewer *v, hs_mono now, struct hs_definitions *d)
+{
+    v->now_ms = now.ms;
+    struct stored *e = definitions_want(v, d->hash, hs_core_node_id(v->conf.core, 0));
+    if (e != NULL && e->definitions == NULL)
+        fill(v, e, hs_definitions_keep(d));
+    if (e != NULL)
+        e->used_ms = v->now_ms;
+}
+
+/* ---- messages ---- */
+
+static void command(struct hs_viewer *v, enum hs_cmd_type type, const struct hs_node_id *member,
+                    bool is_shared, struct hs_definitions_message m)
+{
+    struct hs_cmd cmd = {.type = type, .id = *member, .hard = is_shared, .definitions = &m};
+    v->conf.step(v->conf.ctx, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
+}
+
+/* Without room, the asker has to ask again. */
+static void answer(struct hs_viewer *v, const struct stored *e, const struct hs_node_id *member,
+                   struct hs_link to)
+{
+    struct hs_fields f = e->definitions->fields;
+    if (v->conf.may_step(v->conf.ctx))
+        command(v, HS_CMD_DEFINITIONS_SEND, member, false,
+                (struct hs_definitions_message){.hash = e->hash,
+                                                .link = to,
+                                                .fields = (const uint8_t *)f.p,
+                                                .fields_n = (uint32_t)(f.end - f.p)});
+}
+
+static void take_request(struct hs_viewer *v, struct hs_link from, const struct hs_item *item)
+{
+    struct stored *e = find(&v->store, item->number);
+    struct hs_node_id member;
+    memcpy(member.hex, item->id, HS_ID_LEN);
+    if (e == NULL && hs_core_definitions_of(v->conf.core, &member) == item->number)
+        e = definitions_want(v, item->number, &member);
+    if (e != NULL && e->definitions != NULL)
+        answer(v, e, &member, from);
+    if (e == NULL || e->definitions != NULL)
+        return;
+    struct request *r = e->request;
+    for (uint32_t i = 0; i < r->askers_n; i++)
+        if (r->askers[i].ix == from.ix && r->askers[i].gen == from.gen)
+            return;
+    if (r->askers_n < ASKERS_MAX)
+        r->askers[r->askers_n++] = from;
+}
+
+static void take_reply(struct hs_viewer *v, const struct hs_item *item)
+{
+    struct stored *e = find(&v->store, item->number);
+    struct hs_fields f = {(const char *)item->data, (const char *)item->data + item->data_len};
+    if (e == NULL || e->definitions != NULL)
+        return;
+    bool is_valid =
+        v->store.bytes < HS_VIEWER_DEFINITIONS_BYTES_MAX && hs_definitions_check(f) == NULL;
+    struct hs_definitions *d = is_valid ? hs_definitions_create(f) : NULL;
+    if (d != NULL && d->hash == e->hash) {
+        fill(v, e, d);
+        return;
+    }
+    hs_definitions_drop(d);
+    v->store.refused_n++;
+}
+
+void hs_viewer_receive(struct hs_viewer *v, hs_mono now, struct hs_link from,
+                       const struct hs_view *frame)
+{
+    uint32_t off = HS_MESH_HDR_LEN;
+    struct hs_item item;
+    v->now_ms = now.ms;
+    hs_wire_item_next(frame, &off, &item);
+    if (item.type == HS_ITEM_DEFINITIONS)
+        take_reply(v, &item);
+    else
+        take_request(v, from, &item);
+}
+
+/* ---- timed work ---- */
+
+static void ask(struct hs_viewer *v, struct stored *e)
+{
+    struct request *r = e->request;
+    uint32_t attempt = r->attempts_n % HS_DEFINITIONS_ATTEMPTS;
+    int64_t rounds_n = ++r->attempts_n / HS_DEFINITIONS_ATTEMPTS;
+    bool ends_round = attempt == HS_DEFINITIONS_ATTEMPTS - 1;
+    r->asked_ms = v->now_ms;
+    r->due_ms = r->asked_ms +
+                ((int64_t)REPLY_MS << (ends_round ? hs_min(rounds_n - 1, PAUSE_DOUBLINGS_MAX) : 0));
+    command(v, HS_CMD_DEFINITIONS_ASK, &r->member, false,
+            (struct hs_definitions_message){.hash = e->hash, .attempt = attempt});
+}
+
+/* The definitions have arrived, or their member has replaced them. The next snapshot looks at the
+ * members with that hash again, and repeats the request if a member still needs that hash. */
+static void end_request(struct hs_viewer *v, struct stored *e)
+{
+    struct store *s = &v->store;
+    struct request *r = e->request;
+    command(v, HS_CMD_DEFINITIONS_KNOWN, &r->member, r->is_shared,
+            (struct hs_definitions_message){.hash = e->hash});
+    s->wanted_n--;
+    if (e->definitions == NULL) {
+        forget(s, e);
+        return;
+    }
+    for (uint32_t i = 0; i < r->askers_n; i++)
+        answer(v, e, &r->member, r->askers[i]);
+    hs_free(r);
+    e->request = NULL;
+    e->used_ms = v->now_ms;
+    e->next = s->held;
+    s->held = e;
+}
+
+static void advance_requests(struct hs_viewer *v)
+{
+    struct store *s = &v->store;
+    int64_t now = v->now_ms;
+    struct stored *before = NULL;
+    uint32_t asking_n = 0;
+    s->due_ms = now + REPLY_MS;
+    for (struct stored **at = &s->wanted, *e; (e = *at) != NULL && asking_n < ASKING_MAX;) {
+        struct request *r = e->request;
+        bool is_due = now >= r->due_ms;
+        if (!v->conf.may_step(v->conf.ctx))
+            return;
+        if (e->definitions != NULL ||
+            (is_due && hs_core_definitions_of(v->conf.core, &r->member) != e->hash)) {
+            *at = e->next;
+            s->wanted_last = s->wanted_last == e ? before : s->wanted_last;
+            end_request(v, e);
+            continue;
+        }
+        if (is_due)
+            ask(v, e);
+        asking_n += now < r->asked_ms + REPLY_MS;
+        s->due_ms = hs_min(s->due_ms, r->due_ms);
+        before = e;
+        at = &e->next;
+    }
+    s->due_ms = s->wanted != NULL ? s->due_ms : 0;
+}
+
+static void sweep(struct store *s, int64_t now)
+{
+    s->swept_ms = now;
+    for (struct stored **at = &s->held, *e; (e = *at) != NULL;) {
+        e->used_ms = atomic_load(&e->definitions->keepers) > 1 ? now : e->used_ms;
+        if (now - e->used_ms < KEEP_MS) {
+            at = &e->next;
+            continue;
+        }
+        *at = e->next;
+        forget(s, e);
+    }
+}
+
+bool hs_viewer_advance(struct hs_viewer *v, hs_mono at)
+{
+    struct store *s = &v->store;
+    int64_t now = v->now_ms = at.ms;
+    bool is_stale = false;
+    if (s->due_ms != 0 && now >= s->due_ms) {
+        advance_requests(v);
+        is_stale = !s->is_complete && now - s->progress_ms >= LIST_WAIT_MS;
+    }
+    if (s->held != NULL && now - s->swept_ms >= KEEP_MS)
+        sweep(s, now);
+    return is_stale;
+}
+
+int64_t hs_viewer_due_ms(const struct hs_viewer *v)
+{
+    return v->store.due_ms != 0 ? v->store.due_ms : INT64_MAX;
+}
+
+bool hs_viewer_has_definitions(const struct hs_viewer *v)
+{
+    return v->store.tree != NULL;
+}
+
+uint64_t hs_viewer_refused(const struct hs_viewer *v)
+{
+    return v->store.refused_n;
+}
