@@ -76,7 +76,7 @@ hs_module(sync USES base LIBS ${CK_LIB})
 hs_module(format/wire HEADERS wire wire_layout wire_read wire_write wire_mesh wire_tree
           wire_hash wire_marks)
 hs_module(format/resp)
-hs_module(format/topo HEADERS topo tags services definitions catalog USES base wire)
+hs_module(format/topo HEADERS topo tags services definitions catalog selection USES base wire)
 hs_module(conf USES base wire resp topo LIBS ${CRYPTO_LIB})
 hs_module(tls HEADERS tls keyring USES base sync wire resp conf LIBS ${SSL_LIB} ${CRYPTO_LIB})
 hs_module(client HEADERS client transport session server_text USES base wire resp tls
@@ -84,7 +84,7 @@ hs_module(client HEADERS client transport session server_text USES base wire res
 hs_module(gossip/prefilter USES base wire)
 hs_module(gossip/core USES base wire topo prefilter)
 hs_module(gossip/viewer USES base wire topo core)
-hs_module(gossip/published USES base topo conf core)
+hs_module(gossip/published USES base sync topo conf core)
 hs_module(gossip/store USES base sync wire resp topo)
 hs_module(gossip/net USES base sync wire tls prefilter LIBS ${URING_LIB})
 hs_module(gossip/owner USES base sync wire topo conf tls prefilter core viewer published store

@@ -1,8 +1,8 @@
 /* catalog.h - the service instances and the member names of a topology, sorted for look-up.
  *
- * DNS, the commands, the HTTP API, events and the health model all take an instance's state from
- * here. A catalog belongs to its topology, and refers to members by their index there. The owner
- * updates it in place before it publishes the topology, at a cost that depends on the changes.
+ * selection.h chooses among these instances. A catalog belongs to its topology, and refers to
+ * members by their index there. The owner updates it in place before it publishes the topology, at
+ * a cost that depends on the changes.
  *
  * Threads: immutable while its topology is shared. Memory: hs_topo_destroy() frees it.
  */
@@ -23,15 +23,23 @@ enum hs_instance_state {
     HS_INSTANCE_FAILING,
     HS_INSTANCE_DRAINED,
     HS_INSTANCE_DOWN, /* the member is not in service */
-    /* Only in hs_instance.state: the check passes, but the member is held down as unstable. A hold
-     * never empties a service, so the instance counts as passing if no other instance does. */
-    HS_INSTANCE_RESERVE,
+};
+
+/* What an instance's own member and result say. selection.h turns that into a state. */
+enum hs_standing {
+    HS_STANDING_READY,
+    HS_STANDING_HELD_DOWN, /* the check passes or is damped, but the member is held down */
+    HS_STANDING_DAMPED,    /* the last probe has succeeded, but the check has been flapping */
+    HS_STANDING_KEPT,      /* the check last passed, and the member is silent but kept in service */
+    HS_STANDING_FAILING,
+    HS_STANDING_DRAINED,
+    HS_STANDING_DOWN,
 };
 
 struct hs_instance {
     uint16_t node; /* an index into the topology's nodes */
     uint16_t port, result;
-    uint8_t state;        /* read it with hs_instance_state() */
+    uint8_t standing;     /* enum hs_standing */
     unsigned index : 6;   /* among the instances of its member */
     bool has_address : 1; /* of its own, in place of the member's */
     bool is_ipv6 : 1;
@@ -46,8 +54,8 @@ struct hs_instances {
 
 /* A service exists while it has an instance. Members that have left have no instances. */
 struct hs_catalog_service {
-    struct hs_instances instances; /* sorted by address, port and node ID */
-    uint32_t passing_n, reserve_n; /* by hs_instance.state */
+    struct hs_instances instances;       /* sorted by address, port and node ID */
+    uint32_t ready_n, reserve_n, kept_n; /* by standing */
     /* A hash of everything that is listed of its instances. Nodes that agree have equal digests. */
     uint64_t digest;
     uint64_t version; /* the serial of the topology in which the digest last changed */
@@ -79,19 +87,10 @@ static inline bool hs_catalog_is_in_service(const struct hs_topo_node *n)
     return hs_topo_member_state(n) == HS_MEMBER_OK || n->is_kept;
 }
 
-static inline enum hs_instance_state hs_instance_state(const struct hs_catalog_service *s,
-                                                       const struct hs_instance *in)
-{
-    if (in->state != HS_INSTANCE_RESERVE)
-        return (enum hs_instance_state)in->state;
-    return s->passing_n == 0 ? HS_INSTANCE_PASSING : HS_INSTANCE_DOWN;
-}
-
-static inline uint32_t hs_catalog_passing(const struct hs_catalog_service *s)
-{
-    return s->passing_n > 0 ? s->passing_n : s->reserve_n;
-}
-
+/* An instance's state in the selection of its whole service, and how many instances pass there. */
+enum hs_instance_state hs_instance_state(const struct hs_catalog_service *service,
+                                         const struct hs_instance *in);
+uint32_t hs_catalog_passing(const struct hs_catalog_service *service);
 /* hs_instance_state() for an entry in the service list of the member n of t. */
 enum hs_instance_state hs_catalog_state(const struct hs_topo *t, const struct hs_topo_node *n,
                                         const struct hs_service *s);
@@ -129,7 +128,9 @@ bool hs_catalog_describe(const struct hs_topo *t, uint32_t node, uint32_t index,
 
 /* Whether another member that is in service has the node's name. Needs a catalog with names. */
 bool hs_catalog_has_namesake(const struct hs_topo *t, uint32_t node);
-/* A hash of the IDs of all such nodes. Visits every member. */
+/* Whether the node is out of service, and such a member also has its address. */
+bool hs_catalog_is_replaced(const struct hs_topo *t, uint32_t node);
+/* A hash of the IDs of all nodes with a namesake. Visits every member. */
 uint64_t hs_catalog_namesakes(const struct hs_topo *t);
 
 /* ---- writing ---- */

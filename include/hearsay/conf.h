@@ -132,6 +132,7 @@ struct hs_conf {
     bool admit_unnamed;
     /* service discovery */
     uint32_t service_hold_s;
+    bool service_prefer_zone;
     uint16_t dns_port; /* 0: no DNS server */
     char dns_bind[HS_DNS_BIND_MAX * (HS_IP_LEN + 1)], dns_domain[128];
     uint16_t consul_port; /* 0: no Consul API */

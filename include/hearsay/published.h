@@ -9,6 +9,7 @@
 #include "hearsay/base.h"
 #include "hearsay/conf.h"
 #include "hearsay/core.h"
+#include "hearsay/sync.h"
 #include "hearsay/topo.h"
 
 #include <stdatomic.h>
@@ -56,8 +57,9 @@ struct hs_published {
     struct hs_histogram core_histograms[HS_CORE_HISTOGRAMS];
     struct hs_histogram owner_histograms[HS_OWNER_HISTOGRAMS];
     uint64_t save_failures;
-    int64_t save_waits_ms; /* monotonic start of the pending save; 0 if none */
-    int64_t published_ms;  /* monotonic */
+    int64_t save_waits_ms;            /* monotonic start of the pending save; 0 if none */
+    _Atomic int64_t awaited_until_ms; /* see hs_published_begin(); 0 at first */
+    int64_t published_ms;             /* monotonic */
     char save_error[128];
     int64_t started_ms; /* Unix ms */
     uint64_t version;   /* increases with every publication, even if only times changed */
@@ -69,6 +71,11 @@ static inline bool hs_published_is_stale(const struct hs_published *p, hs_mono n
 {
     return now.ms - p->published_ms > 5000;
 }
+
+/* Like hs_snapshot_begin(), but gives the publishing thread up to half a second to replace a stale
+ * snapshot. After a pause of the whole process, a reader may run before that thread. Nobody waits
+ * again for the same snapshot. */
+const struct hs_published *hs_published_begin(struct hs_snapshot *s, uint32_t reader);
 
 /* The destructor to pass to hs_snapshot_create(). */
 void hs_published_destroy(void *p);

@@ -386,6 +386,9 @@ const struct conf_row conf_table[] = {
     NUMBER(CONF_DISCOVERY, "service-hold-time", NULL, service_hold_s, 0, 86400, "300", "s", LIVE,
            "How long this node keeps serving the instances of silent members while it is cut off "
            "from most members."),
+    YES_NO(CONF_DISCOVERY, "service-prefer-zone", NULL, service_prefer_zone, "no", LIVE,
+           "Give only the instances of this node's availability-zone in DNS and to 'hearsayctl "
+           "watch', while that zone has at least half of its even share of the passing instances."),
     NUMBER(CONF_DISCOVERY, "dns-port", NULL, dns_port, 0, 65535, "0", "port", ONCE,
            "UDP and TCP port of the DNS server. 0 disables it."),
     TEXT(CONF_DISCOVERY, "dns-bind", dns_bind, conf_dns_bind, "127.0.0.1 -::1", ONCE,

@@ -313,7 +313,7 @@ void events_moving(struct hs_events *w, const struct look *k)
         const struct hs_topo_node *o = &k->old->nodes[i], *n = &k->new->nodes[i];
         if (is_member(n))
             links(w, k, o, n);
-        if (o->is_kept != n->is_kept || n->is_unstable)
+        if (o->is_kept != n->is_kept || flips_of(k->old) != flips_of(k->new))
             events_services(w, k, o, n);
     }
 }

@@ -56,6 +56,16 @@ static void emit(struct hs_events *w, enum hs_events_kind kind, struct member m,
     events_tell(w, &l);
 }
 
+/* Such an instance can change its state although its member has not changed. */
+static bool may_have_reserve(struct member m)
+{
+    struct hs_service s;
+    for (uint32_t i = 0; instance_at(m, i, &s); i++)
+        if (m.node->is_unstable || hs_services_is_damped(s.result))
+            return true;
+    return false;
+}
+
 void events_services(struct hs_events *w, const struct look *k, const struct hs_topo_node *o,
                      const struct hs_topo_node *n)
 {
@@ -64,7 +74,7 @@ void events_services(struct hs_events *w, const struct look *k, const struct hs_
     if (o != NULL && n != NULL && strcmp(hs_topo_services(o), hs_topo_services(n)) == 0 &&
         listing_of(before) == listing_of(after) && o->is_drained == n->is_drained &&
         hs_catalog_is_in_service(o) == hs_catalog_is_in_service(n) && !o->is_unstable &&
-        !n->is_unstable)
+        !may_have_reserve(after))
         return;
     for (uint32_t i = 0; instance_at(before, i, &s); i++)
         if (!find(after, &s, id_at(before, i), &other))

@@ -128,7 +128,7 @@ static char *render(struct hs_reply list)
     json_redirect(f);
     json_open(NULL, '[');
     for (struct hs_reply instance; hs_reply_shift(&list, &instance);)
-        if (instance_is_passing(instance))
+        if (instance_is_passing(instance) && reply_field(instance, "other-zone").number == 0)
             instance_json(instance);
     json_close(']');
     json_redirect(NULL);

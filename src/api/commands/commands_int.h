@@ -15,6 +15,7 @@
 
 #include "hearsay/commands.h"
 #include "hearsay/resp.h"
+#include "hearsay/selection.h"
 
 #include <stdalign.h>
 #include <stdatomic.h>
@@ -205,10 +206,11 @@ struct session {
     size_t queue_bytes;
     struct listening listening;
     struct tracking tracking;
-    struct commands_request *request; /* to hand to the owner at the end of this call */
-    struct commands_request *reads;   /* the same, once its files are read */
-    bool asked;                       /* there is one: what comes waits for its answer */
-    int64_t clock_ns, until_ns;       /* when its last command ended; when this call is to */
+    struct hs_zone_memory zone_memory; /* of the service that this client follows */
+    struct commands_request *request;  /* to hand to the owner at the end of this call */
+    struct commands_request *reads;    /* the same, once its files are read */
+    bool asked;                        /* there is one: what comes waits for its answer */
+    int64_t clock_ns, until_ns;        /* when its last command ended; when this call is to */
     /* Read by CLIENT LIST on other reactors. */
     char name[COMMANDS_NAME_MAX], lib_name[COMMANDS_NAME_MAX],
         lib_ver[COMMANDS_NAME_MAX]; /* locked */

@@ -153,7 +153,7 @@ static enum MHD_Result answer_services(struct hs_http *m, struct MHD_Connection 
 {
     struct hs_dashboard_text t = {.p = NULL};
     const char *name = MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "service");
-    const struct hs_published *view = hs_snapshot_begin(m->conf.snapshot, m->conf.reader);
+    const struct hs_published *view = hs_published_begin(m->conf.snapshot, m->conf.reader);
     const char *error = hs_published_is_stale(view, hs_clock().mono)
                             ? "this node's member list is out of date: its owner thread has stalled"
                         : !view->topo->has_list ? HS_CATALOG_NO_LIST

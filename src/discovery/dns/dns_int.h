@@ -45,6 +45,7 @@ struct hs_dns {
     ldns_buffer *reply;   /* the last reply */
     uint32_t clients_end; /* no client has this index or a higher index */
     struct client clients[HS_DNS_CLIENTS_MAX];
+    struct hs_zone_memory zone_memories[ZONE_MEMORIES];
 };
 
 static inline void dns_count(struct hs_dns *d, enum hs_dns_counter i)
@@ -58,12 +59,16 @@ struct reply {
     struct hs_dns *dns;
     ldns_buffer *out;  /* has the header and the question */
     ldns_rr_type type; /* of the question */
+    size_t name_off;   /* where the name starts that is being answered */
+    size_t alias_off;  /* where the target of that name's CNAME record starts, or 0 */
     size_t domain_off; /* where the domain starts in the question */
     size_t size_max;   /* of the reply without its OPT record */
+    struct hs_zone_memory *zone_memories; /* NULL without service-prefer-zone */
+    hs_mono now;
 };
 
 /* Answers the question from the entry, or with the SOA record if that gives no answer. */
-void records_add(struct reply *r, const struct zone_entry *e, bool is_apex);
+void records_add(struct reply *r, struct zone_entry *e, bool is_apex);
 
 /* ---- query.c ---- */
 

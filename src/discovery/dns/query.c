@@ -10,6 +10,7 @@ enum {
     BADVERS_HIGH_BITS = 1,
     EDNS_DO = 0x8000,
     RECORDS_MAX = 8, /* a query with more is not parsed */
+    ALIASES_MAX = 4, /* followed within the zone; also ends a loop of aliases */
 };
 
 /* A dot or a NUL inside a label becomes a blank, which matches no name. */
@@ -19,12 +20,12 @@ static char text_of(uint8_t byte)
 }
 
 /* Writes the labels before the domain as lower-case text. False if the name is in another zone. */
-static bool read_name(const ldns_rdf *name, const ldns_rdf *domain,
+static bool read_name(const uint8_t *p, size_t size, const ldns_rdf *domain,
                       char out[LDNS_MAX_DOMAINLEN + 1])
 {
-    const uint8_t *p = ldns_rdf_data(name), *end = p + ldns_rdf_size(name);
+    const uint8_t *end = p + size;
     size_t n = 0, domain_n = ldns_rdf_size(domain);
-    if (ldns_rdf_size(name) > LDNS_MAX_DOMAINLEN)
+    if (size > LDNS_MAX_DOMAINLEN)
         return false;
     for (; (size_t)(end - p) > domain_n; p += 1 + *p) {
         for (size_t i = 1; i <= *p; i++)
@@ -36,21 +37,41 @@ static bool read_name(const ldns_rdf *name, const ldns_rdf *domain,
            strncasecmp((const char *)p, (const char *)ldns_rdf_data(domain), domain_n) == 0;
 }
 
-static enum hs_dns_counter resolve(struct reply *r, const ldns_rr *question,
-                                   const struct hs_published *view)
+/* A stub resolver follows no alias itself, so the reply includes a target within the zone. */
+static void follow_aliases(struct reply *r, const struct hs_published *view)
 {
     char name[LDNS_MAX_DOMAINLEN + 1];
     struct zone_entry entry;
+    for (int i = 0; i < ALIASES_MAX && r->alias_off != 0; i++) {
+        r->name_off = r->alias_off;
+        r->alias_off = 0;
+        if (read_name(ldns_buffer_at(r->out, r->name_off),
+                      ldns_buffer_position(r->out) - r->name_off, r->dns->domain, name) &&
+            zone_find(view->topo, name, hs_conf_datacenter(&view->conf), &entry))
+            records_add(r, &entry, false);
+    }
+}
+
+static enum hs_dns_counter resolve(struct reply *r, const ldns_rr *question,
+                                   const struct hs_published *view)
+{
+    const ldns_rdf *owner = ldns_rr_owner(question);
+    char name[LDNS_MAX_DOMAINLEN + 1];
+    struct zone_entry entry;
     if (ldns_rr_get_class(question) != LDNS_RR_CLASS_IN || r->type == LDNS_RR_TYPE_AXFR ||
-        r->type == LDNS_RR_TYPE_IXFR || !read_name(ldns_rr_owner(question), r->dns->domain, name))
+        r->type == LDNS_RR_TYPE_IXFR ||
+        !read_name(ldns_rdf_data(owner), ldns_rdf_size(owner), r->dns->domain, name))
         return HS_DNS_REFUSED;
-    if (view == NULL || !view->topo->has_list || hs_published_is_stale(view, hs_clock().mono))
+    r->now = hs_clock().mono;
+    if (view == NULL || !view->topo->has_list || hs_published_is_stale(view, r->now))
         return HS_DNS_SERVFAIL;
     bool exists = zone_find(view->topo, name, hs_conf_datacenter(&view->conf), &entry);
-    r->domain_off =
-        LDNS_HEADER_SIZE + ldns_rdf_size(ldns_rr_owner(question)) - ldns_rdf_size(r->dns->domain);
+    r->name_off = LDNS_HEADER_SIZE;
+    r->domain_off = LDNS_HEADER_SIZE + ldns_rdf_size(owner) - ldns_rdf_size(r->dns->domain);
+    r->zone_memories = view->conf.service_prefer_zone ? r->dns->zone_memories : NULL;
     LDNS_AA_SET(ldns_buffer_begin(r->out));
     records_add(r, &entry, name[0] == '\0');
+    follow_aliases(r, view);
     return exists ? HS_DNS_NOERROR : HS_DNS_NXDOMAIN;
 }
 
@@ -78,7 +99,7 @@ static enum hs_dns_counter answer(struct hs_dns *d, const ldns_pkt *query, size_
     ldns_buffer_write_u16(r.out, (uint16_t)ldns_rr_get_class(question));
     if (ldns_pkt_edns_version(query) != 0)
         return HS_DNS_NOTIMP;
-    enum hs_dns_counter code = resolve(&r, question, hs_snapshot_begin(d->snapshot, d->reader));
+    enum hs_dns_counter code = resolve(&r, question, hs_published_begin(d->snapshot, d->reader));
     hs_snapshot_end(d->snapshot, d->reader);
     return code;
 }

@@ -60,7 +60,7 @@ static size_t address_of(const struct zone_entry *e, const struct hs_instance *i
         return LDNS_IP4ADDRLEN;
     if (in == &e->literal)
         memcpy(bytes, e->literal_ipv6, LDNS_IP6ADDRLEN);
-    else if (inet_pton(AF_INET6, hs_instance_address(e->topo, in), bytes) != 1)
+    else if (inet_pton(AF_INET6, hs_instance_address(e->query.topo, in), bytes) != 1)
         return 0;
     return LDNS_IP6ADDRLEN;
 }
@@ -90,10 +90,10 @@ static void read_target(const struct zone_entry *e, const struct hs_instance *in
     char hex[2 * LDNS_IP6ADDRLEN + 1];
     t->n = 0;
     if (!in->has_address) {
-        add_label(t, e->topo->nodes[in->node].id.hex, HS_CATALOG_ID_LEN);
+        add_label(t, e->query.topo->nodes[in->node].id.hex, HS_CATALOG_ID_LEN);
         add_label(t, "node", strlen("node"));
     } else if (has_host_name(in)) {
-        const char *host = hs_instance_address(e->topo, in);
+        const char *host = hs_instance_address(e->query.topo, in);
         for (size_t n; *host != '\0'; host += n + (host[n] == '.'))
             add_label(t, host, n = strcspn(host, "."));
     } else {
@@ -122,62 +122,99 @@ static bool add_address(struct reply *r, ldns_pkt_section section, const struct 
         return false;
     if (!is_answer)
         ldns_buffer_write(r->out, owner.labels, owner.n);
-    put_fields(r, is_answer ? LDNS_HEADER_SIZE : r->domain_off,
+    put_fields(r, is_answer ? r->name_off : r->domain_off,
                len == LDNS_IP4ADDRLEN ? LDNS_RR_TYPE_A : LDNS_RR_TYPE_AAAA, len);
     ldns_buffer_write(r->out, bytes, len);
     return true;
 }
 
-/* A name with an alias can have no other record, so this needs a host name in every target. */
-static void add_alias(struct reply *r, const struct zone_entry *e, uint32_t first)
+/* Visits the targets of an answer in the order of their ranks, and within a rank from `first` on.
+ */
+struct walk {
+    const struct zone_entry *entry;
+    bool by_address;
+    uint32_t first, visited_n;
+    enum hs_rank rank;
+};
+
+static const struct hs_instance *next_target(struct walk *w)
 {
+    const struct hs_selection *s = &w->entry->selection;
+    bool may_have_kept = s->query.service == NULL || s->query.service->kept_n > 0;
+    while (w->visited_n < s->n) {
+        uint32_t i = (w->first + w->visited_n++) % s->n;
+        bool has_rank = zone_rank(w->entry, i, w->by_address) == w->rank;
+        if (w->visited_n == s->n && w->rank == HS_RANK_REACHABLE && may_have_kept) {
+            w->rank = HS_RANK_KEPT;
+            w->visited_n = 0;
+        }
+        if (has_rank)
+            return &s->v[i];
+    }
+    return NULL;
+}
+
+/* Many clients use only the first address, so each reply starts at a random target. */
+static struct walk random_walk(struct reply *r, const struct zone_entry *e)
+{
+    struct walk w = {.entry = e, .by_address = true};
+    for (int i = 0; e->selection.n > 1 && i < DRAWS_MAX; i++) {
+        w.first = hs_prng_below(&r->dns->prng, e->selection.n);
+        if (zone_rank(e, w.first, true) == HS_RANK_REACHABLE)
+            break;
+    }
+    return w;
+}
+
+/* A name with an alias can have no other record, so this needs a host name in every target. */
+static void add_alias(struct reply *r, const struct zone_entry *e)
+{
+    struct walk w = random_walk(r, e);
     struct target host;
     host.n = 0;
-    for (uint32_t k = 0, i = first; k < e->n; k++, i = i + 1 < e->n ? i + 1 : 0) {
-        if (!zone_is_target(e, i, true))
-            continue;
-        if (!has_host_name(&e->v[i]))
+    for (const struct hs_instance *in; (in = next_target(&w)) != NULL;) {
+        if (!has_host_name(in))
             return;
         if (host.n == 0)
-            read_target(e, &e->v[i], &host);
+            read_target(e, in, &host);
     }
     if (host.n == 0 || !begin_record(r, LDNS_SECTION_ANSWER, POINTER_LEN + RECORD_LEN + host.n + 1))
         return;
-    put_fields(r, LDNS_HEADER_SIZE, LDNS_RR_TYPE_CNAME, host.n + 1);
+    put_fields(r, r->name_off, LDNS_RR_TYPE_CNAME, host.n + 1);
+    r->alias_off = ldns_buffer_position(r->out);
     ldns_buffer_write(r->out, host.labels, host.n);
     ldns_buffer_write_u8(r->out, 0);
 }
 
-static bool has_address(const struct reply *r, const struct zone_entry *e, uint32_t i)
+static void add_addresses(struct reply *r, struct zone_entry *e)
 {
-    return r->type != (e->v[i].is_ipv6 ? LDNS_RR_TYPE_A : LDNS_RR_TYPE_AAAA) &&
-           zone_is_target(e, i, true);
-}
-
-/* Many clients use only the first address, so each reply starts at a random target. */
-static void add_addresses(struct reply *r, const struct zone_entry *e)
-{
-    uint32_t first = hs_prng_below(&r->dns->prng, e->n);
-    for (int i = 0; i < DRAWS_MAX && !has_address(r, e, first); i++)
-        first = hs_prng_below(&r->dns->prng, e->n);
-    for (uint32_t k = 0, i = first; k < e->n; k++, i = i + 1 < e->n ? i + 1 : 0)
-        if (has_address(r, e, i) && !add_address(r, LDNS_SECTION_ANSWER, e, &e->v[i]))
+    enum zone_family family = r->type == LDNS_RR_TYPE_A      ? ZONE_IPV4
+                              : r->type == LDNS_RR_TYPE_AAAA ? ZONE_IPV6
+                                                             : ZONE_ANY;
+    size_t position = ldns_buffer_position(r->out);
+    zone_select(e, family, r->zone_memories, r->now);
+    struct walk w = random_walk(r, e);
+    for (const struct hs_instance *in; (in = next_target(&w)) != NULL;)
+        if (!add_address(r, LDNS_SECTION_ANSWER, e, in))
             return;
-    if (LDNS_ANCOUNT(ldns_buffer_begin(r->out)) == 0)
-        add_alias(r, e, first);
+    if (ldns_buffer_position(r->out) == position && e->query.service != NULL) {
+        zone_select(e, ZONE_ANY, r->zone_memories, r->now);
+        add_alias(r, e);
+    }
 }
 
 static bool has_same_target(const struct zone_entry *e, const struct hs_instance *a,
                             const struct hs_instance *b)
 {
     if (a->has_address && b->has_address)
-        return strcmp(hs_instance_address(e->topo, a), hs_instance_address(e->topo, b)) == 0;
+        return strcmp(hs_instance_address(e->query.topo, a),
+                      hs_instance_address(e->query.topo, b)) == 0;
     return a->has_address == b->has_address && a->node == b->node;
 }
 
 static uint16_t weight_of(const struct zone_entry *e, const struct hs_instance *in)
 {
-    const struct hs_listing *l = hs_topo_listing(e->topo, in->node);
+    const struct hs_listing *l = hs_topo_listing(e->query.topo, in->node);
     if (l == NULL)
         return SRV_WEIGHT;
     return (uint16_t)hs_fields_number(l->definitions->v[in->index].fields,
@@ -187,37 +224,34 @@ static uint16_t weight_of(const struct zone_entry *e, const struct hs_instance *
 /* HAProxy uses a truncated reply, and replaces its servers whenever that subset changes. The order
  * is therefore stable on one node, and differs between nodes. RFC 2782 forbids a pointer in the
  * target's name. */
-static void add_servers(struct reply *r, const struct zone_entry *e)
+static void add_servers(struct reply *r, struct zone_entry *e)
 {
     const ldns_rdf *domain = r->dns->domain;
     struct target target;
-    uint64_t first = hs_hash(&e->topo->nodes[0].id, HS_ID_LEN) % UINT16_MAX * e->n / UINT16_MAX;
-    for (uint32_t k = 0, i = (uint32_t)first; k < e->n; k++, i = i + 1 < e->n ? i + 1 : 0) {
-        if (!zone_is_target(e, i, false))
-            continue;
-        bool is_outside = has_host_name(&e->v[i]);
-        read_target(e, &e->v[i], &target);
+    zone_select(e, ZONE_ANY, r->zone_memories, r->now);
+    uint64_t place = hs_hash(&e->query.topo->nodes[0].id, HS_ID_LEN) % UINT16_MAX;
+    struct walk w = {.entry = e, .first = (uint32_t)(place * e->selection.n / UINT16_MAX)};
+    for (const struct hs_instance *in; (in = next_target(&w)) != NULL;) {
+        bool is_outside = has_host_name(in);
+        read_target(e, in, &target);
         size_t data_n = SRV_NUMBERS_LEN + target.n + (is_outside ? 1 : ldns_rdf_size(domain));
         if (!begin_record(r, LDNS_SECTION_ANSWER, POINTER_LEN + RECORD_LEN + data_n))
             return;
-        put_fields(r, LDNS_HEADER_SIZE, LDNS_RR_TYPE_SRV, data_n);
+        put_fields(r, r->name_off, LDNS_RR_TYPE_SRV, data_n);
         ldns_buffer_write_u16(r->out, SRV_PRIORITY);
-        ldns_buffer_write_u16(r->out, weight_of(e, &e->v[i]));
-        ldns_buffer_write_u16(r->out, e->v[i].port);
+        ldns_buffer_write_u16(r->out, weight_of(e, in));
+        ldns_buffer_write_u16(r->out, in->port);
         ldns_buffer_write(r->out, target.labels, target.n);
         if (is_outside)
             ldns_buffer_write_u8(r->out, 0);
         else
             ldns_buffer_write(r->out, ldns_rdf_data(domain), ldns_rdf_size(domain));
     }
-    const struct hs_instance *last = NULL;
-    for (uint32_t i = 0; i < e->n; i++) {
-        if ((last != NULL && has_same_target(e, last, &e->v[i])) || !zone_is_target(e, i, false))
-            continue;
-        last = &e->v[i];
-        if (!add_address(r, LDNS_SECTION_ADDITIONAL, e, last))
+    w = (struct walk){.entry = e};
+    for (const struct hs_instance *in, *last = NULL; (in = next_target(&w)) != NULL; last = in)
+        if ((last == NULL || !has_same_target(e, last, in)) &&
+            !add_address(r, LDNS_SECTION_ADDITIONAL, e, in))
             return;
-    }
 }
 
 /* Every node is the name server of its own copy of the zone. */
@@ -235,7 +269,7 @@ static void add_name_server(struct reply *r, const struct hs_topo *t)
     put_name_server(r, t);
     struct hs_instance own = {.node = 0};
     (void)inet_pton(AF_INET, hs_catalog_address(t, 0), &own.ipv4);
-    add_address(r, LDNS_SECTION_ADDITIONAL, &(struct zone_entry){.topo = t}, &own);
+    add_address(r, LDNS_SECTION_ADDITIONAL, &(struct zone_entry){.query.topo = t}, &own);
 }
 
 /* This record fits beside the longest question. */
@@ -255,18 +289,17 @@ static void add_soa(struct reply *r, ldns_pkt_section section, const struct hs_t
         ldns_buffer_write_u32(r->out, numbers[i]);
 }
 
-void records_add(struct reply *r, const struct zone_entry *e, bool is_apex)
+void records_add(struct reply *r, struct zone_entry *e, bool is_apex)
 {
     ldns_rr_type type = r->type;
-    if (e->n > 0 && type == LDNS_RR_TYPE_SRV && e->service != NULL)
+    if (type == LDNS_RR_TYPE_SRV && e->query.service != NULL)
         add_servers(r, e);
-    else if (e->n > 0 &&
-             (type == LDNS_RR_TYPE_A || type == LDNS_RR_TYPE_AAAA || type == LDNS_RR_TYPE_ANY))
+    else if (type == LDNS_RR_TYPE_A || type == LDNS_RR_TYPE_AAAA || type == LDNS_RR_TYPE_ANY)
         add_addresses(r, e);
     else if (is_apex && type == LDNS_RR_TYPE_NS)
-        add_name_server(r, e->topo);
+        add_name_server(r, e->query.topo);
     if (LDNS_ANCOUNT(ldns_buffer_begin(r->out)) == 0)
         add_soa(r,
                 is_apex && type == LDNS_RR_TYPE_SOA ? LDNS_SECTION_ANSWER : LDNS_SECTION_AUTHORITY,
-                e->topo);
+                e->query.topo);
 }

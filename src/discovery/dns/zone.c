@@ -1,7 +1,7 @@
 /* zone.c - maps names to the catalog.
  *
  *     SERVICE.service   _SERVICE._tcp.service   NAME.node   ID.node
- *     TAG.SERVICE.service   _SERVICE._TAG.service   HEX.addr
+ *     TAG.SERVICE.service   _SERVICE._TAG.service   HEX.addr   _SERVICE._TAG
  *
  * The name of the cluster may follow each of these, as a datacenter does in Consul's names.
  * Every ancestor of such a name exists too. A resolver that gets NXDOMAIN for an ancestor may
@@ -12,80 +12,106 @@
 #include <string.h>
 #include <strings.h>
 
-static bool has_tag(const struct zone_entry *e, const struct hs_instance *in)
+/* ---- the answer to a name ---- */
+
+static bool is_wanted(const void *entry, const struct hs_instance *in)
 {
-    const struct hs_listing *l = hs_topo_listing(e->topo, in->node);
-    if (l == NULL)
-        return false;
-    struct hs_fields f = l->definitions->v[in->index].fields;
-    for (const char *tag; (tag = hs_fields_next(&f, "tag=")) != NULL;)
-        if (strncasecmp(tag, e->tag, e->tag_n) == 0 && tag[e->tag_n] == '\0')
-            return true;
-    return false;
+    const struct zone_entry *e = entry;
+    return (e->family == ZONE_ANY || (e->family == ZONE_IPV4 ? in->ipv4 != 0 : in->is_ipv6)) &&
+           (e->tag_n == 0 || hs_instance_has_tag(e->query.topo, in, e->tag, e->tag_n));
 }
 
-static bool is_in_service(const struct zone_entry *e, uint32_t i)
+void zone_select(struct zone_entry *e, enum zone_family family, struct hs_zone_memory *memories,
+                 hs_mono now)
 {
-    if (e->service == NULL)
-        return e->v == &e->literal || hs_catalog_is_in_service(&e->topo->nodes[e->v[i].node]);
-    return hs_instance_state(e->service, &e->v[i]) == HS_INSTANCE_PASSING &&
-           (e->tag_n == 0 || has_tag(e, &e->v[i]));
+    struct hs_query *q = &e->query;
+    e->family = family;
+    q->filter = family != ZONE_ANY || e->tag_n > 0 ? is_wanted : NULL;
+    q->ctx = e;
+    if (memories != NULL && q->service != NULL) {
+        q->key = hs_wire_mix(hs_hash(q->service->name, strlen(q->service->name)) + family,
+                             e->tag_n > 0 ? hs_hash(e->tag, e->tag_n) : 0);
+        q->zone_memory = &memories[q->key % ZONE_MEMORIES];
+        q->now = now;
+    }
+    e->selection = hs_select(q);
 }
 
-static bool has_same_address(const struct zone_entry *e, const struct hs_instance *a,
+static bool has_same_address(const struct hs_topo *t, const struct hs_instance *a,
                              const struct hs_instance *b)
 {
-    return a->ipv4 == b->ipv4 && (a->ipv4 != 0 || strcmp(hs_instance_address(e->topo, a),
-                                                         hs_instance_address(e->topo, b)) == 0);
+    return a->ipv4 == b->ipv4 &&
+           (a->ipv4 != 0 || strcmp(hs_instance_address(t, a), hs_instance_address(t, b)) == 0);
 }
 
 /* The candidates are sorted by address and port, so a duplicate follows its original. */
-bool zone_is_target(const struct zone_entry *e, uint32_t i, bool by_address)
+enum hs_rank zone_rank(const struct zone_entry *e, uint32_t i, bool by_address)
 {
-    if (!is_in_service(e, i))
-        return false;
-    for (uint32_t k = i; k-- > 0 && (by_address || e->v[k].port == e->v[i].port) &&
-                         has_same_address(e, &e->v[k], &e->v[i]);)
-        if (is_in_service(e, k))
-            return false;
-    return true;
+    const struct hs_instance *v = e->selection.v;
+    if (v == &e->literal)
+        return is_wanted(e, v) ? HS_RANK_REACHABLE : HS_RANK_OMITTED;
+    enum hs_rank rank = hs_selection_rank(&e->selection, &v[i]);
+    for (uint32_t k = i; rank != HS_RANK_OMITTED && k-- > 0 &&
+                         (by_address || v[k].port == v[i].port) &&
+                         has_same_address(e->query.topo, &v[k], &v[i]);)
+        if (hs_selection_rank(&e->selection, &v[k]) != HS_RANK_OMITTED)
+            return HS_RANK_OMITTED;
+    return rank;
+}
+
+/* ---- from a name to its candidates ---- */
+
+/* Whether the entry's tag is a tag of the instance, or the labels after a dot in such a tag. */
+static bool ends_a_tag(const struct zone_entry *e, const struct hs_instance *in)
+{
+    struct hs_fields at = {NULL, NULL};
+    for (const char *tag; (tag = hs_instance_next_tag(e->query.topo, in, &at)) != NULL;) {
+        size_t n = strlen(tag);
+        if ((n == e->tag_n || (n > e->tag_n && tag[n - e->tag_n - 1] == '.')) &&
+            strncasecmp(tag + n - e->tag_n, e->tag, e->tag_n) == 0)
+            return true;
+    }
+    return false;
 }
 
 /* The name of a tag exists while some instance has the tag, in whatever state. */
 static bool find_service(struct zone_entry *e, const char *name, size_t name_n)
 {
     char label[HS_SERVICE_NAME_SIZE] = "";
-    memcpy(label, name, hs_services_is_label(name, name_n) ? name_n : 0);
-    e->service = hs_catalog_find(e->topo, label);
-    if (e->service == NULL)
+    if (name_n >= sizeof(label) || memchr(name, '.', name_n) != NULL)
         return false;
-    const struct hs_instances *all = &e->service->instances;
-    bool exists = e->tag_n == 0;
-    for (uint32_t i = 0; i < all->n && !exists; i++)
-        exists = has_tag(e, &all->v[i]);
-    e->v = all->v;
-    e->n = exists && hs_catalog_passing(e->service) > 0 ? all->n : 0;
+    memcpy(label, name, name_n);
+    const struct hs_catalog_service *s = hs_catalog_find(e->query.topo, label);
+    bool exists = s != NULL && e->tag_n == 0;
+    for (uint32_t i = 0; s != NULL && i < s->instances.n && !exists; i++)
+        exists = ends_a_tag(e, &s->instances.v[i]);
+    e->query.service = exists ? s : NULL;
     return exists;
+}
+
+/* _SERVICE._TAG as in RFC 2782, or its ancestor _TAG. */
+static bool find_underscored(struct zone_entry *e, const char *name, size_t n)
+{
+    const char *dot = memchr(name, '.', n);
+    if (name[0] != '_' || dot == NULL)
+        return name[0] == '_';
+    if (dot[1] != '_' || dot + 2 >= name + n)
+        return false;
+    e->tag = dot + 2;
+    e->tag_n = (size_t)(name + n - e->tag);
+    if (e->tag_n == strlen("tcp") && memcmp(e->tag, "tcp", e->tag_n) == 0)
+        e->tag_n = 0;
+    return find_service(e, name + 1, (size_t)(dot - name - 1));
 }
 
 /* The n bytes of `name` are the labels before ".service". */
 static bool find_tagged(struct zone_entry *e, const char *name, size_t n)
 {
-    const char *dot = memrchr(name, '.', n), *end = name + n;
-    if (dot == NULL)
-        return name[0] == '_' || find_service(e, name, n); /* _TAG.service is an ancestor */
-    if (name[0] != '_' || dot[1] != '_') {
-        e->tag = name;
-        e->tag_n = (size_t)(dot - name);
-        return find_service(e, dot + 1, (size_t)(end - dot - 1));
-    }
-    e->tag = dot + 2;
-    e->tag_n = (size_t)(end - e->tag);
-    if (e->tag_n == 0)
-        return false;
-    if (e->tag_n == strlen("tcp") && memcmp(e->tag, "tcp", e->tag_n) == 0)
-        e->tag_n = 0;
-    return find_service(e, name + 1, (size_t)(dot - name - 1));
+    const char *dot = memrchr(name, '.', n), *service = dot != NULL ? dot + 1 : name;
+    e->tag = name;
+    e->tag_n = dot != NULL ? (size_t)(dot - name) : 0;
+    return find_service(e, service, (size_t)(name + n - service)) ||
+           (service[0] == '_' && find_underscored(e, name, n));
 }
 
 /* SRV records name an instance's own address by its hexadecimal digits. */
@@ -101,9 +127,9 @@ static bool find_literal(struct zone_entry *e, const char *name, size_t n)
     e->literal.is_ipv6 = n != 2 * sizeof(uint32_t);
     if (!e->literal.is_ipv6)
         memcpy(&e->literal.ipv4, bytes, sizeof(uint32_t));
-    e->v = &e->literal;
-    e->n = 1;
-    return e->literal.is_ipv6 || e->literal.ipv4 != 0;
+    e->query.members = &e->literal;
+    e->query.members_n = e->literal.is_ipv6 || e->literal.ipv4 != 0;
+    return e->query.members_n > 0;
 }
 
 /* Removes the last label from the *n bytes of the name, if that label is `label`. */
@@ -125,9 +151,9 @@ static bool find(struct zone_entry *e, const char *name, size_t n)
     if (strip(name, &n, "addr"))
         return n == 0 || find_literal(e, name, n);
     if (!strip(name, &n, "node"))
-        return exists;
+        return exists || find_underscored(e, name, n);
     if (n > 0)
-        e->v = hs_catalog_members(e->topo, name, n, &e->n, &exists);
+        e->query.members = hs_catalog_members(e->query.topo, name, n, &e->query.members_n, &exists);
     return n == 0 || exists;
 }
 
@@ -135,9 +161,9 @@ bool zone_find(const struct hs_topo *t, const char *name, const char *datacenter
                struct zone_entry *e)
 {
     size_t n = strlen(name);
-    *e = (struct zone_entry){.topo = t};
+    *e = (struct zone_entry){.query.topo = t};
     if (find(e, name, n))
         return true;
-    *e = (struct zone_entry){.topo = t};
+    *e = (struct zone_entry){.query.topo = t};
     return strip(name, &n, datacenter) && find(e, name, n);
 }

@@ -2,16 +2,18 @@
 #ifndef DNS_ZONE_H
 #define DNS_ZONE_H
 
-#include "hearsay/catalog.h"
+#include "hearsay/selection.h"
 
-/* The candidates for an answer, sorted by address. They lie in the topology's catalog. */
+/* The addresses that a reply can carry. */
+enum zone_family { ZONE_ANY, ZONE_IPV4, ZONE_IPV6 };
+
+/* A name, and the candidates for its answer. They lie in the topology's catalog. */
 struct zone_entry {
-    const struct hs_topo *topo;
-    const struct hs_catalog_service *service; /* NULL for the name of a member */
-    const struct hs_instance *v;
-    uint32_t n;
-    const char *tag;            /* only the candidates with this tag count; it lies in the name */
-    size_t tag_n;               /* 0 for all candidates */
+    struct hs_query query;
+    struct hs_selection selection; /* from zone_select() */
+    const char *tag; /* only the candidates with this tag count; it lies in the name */
+    size_t tag_n;    /* 0 for all candidates */
+    enum zone_family family;
     struct hs_instance literal; /* the one candidate of HEX.addr */
     uint8_t literal_ipv6[16];
 };
@@ -20,8 +22,15 @@ struct zone_entry {
  * without the domain, as in "web.service". */
 bool zone_find(const struct hs_topo *t, const char *name, const char *datacenter,
                struct zone_entry *e);
-/* Whether candidate i is in service, and repeats no earlier target. With `by_address`, targets that
- * differ only in their port count once. */
-bool zone_is_target(const struct zone_entry *e, uint32_t i, bool by_address);
+
+enum { ZONE_MEMORIES = 4096 }; /* queries that share a place forget each other's shortages */
+
+/* Chooses among the candidates with an address of that family. `memories` is NULL unless the node
+ * prefers its own availability zone. */
+void zone_select(struct zone_entry *e, enum zone_family family, struct hs_zone_memory *memories,
+                 hs_mono now);
+/* The rank of candidate i, which is omitted if it repeats an earlier target. With `by_address`,
+ * targets that differ only in their port count once. */
+enum hs_rank zone_rank(const struct zone_entry *e, uint32_t i, bool by_address);
 
 #endif

@@ -134,26 +134,28 @@ const struct hs_catalog_service *hs_catalog_find(const struct hs_topo *t, const 
     return n > 0 ? found[0] : NULL;
 }
 
-enum hs_instance_state catalog_own_state(const struct hs_topo_node *n, uint16_t result)
+enum hs_standing catalog_member_standing(const struct hs_topo_node *n)
 {
-    bool is_drained = n->is_drained || result == HS_CHECK_MAINTENANCE;
-    enum hs_instance_state state = is_drained                  ? HS_INSTANCE_DRAINED
-                                   : result == HS_CHECK_PASSED ? HS_INSTANCE_PASSING
-                                                               : HS_INSTANCE_FAILING;
-    if (hs_catalog_is_in_service(n))
-        return state;
-    bool is_held_down = n->is_unstable && hs_topo_member_state(n) == HS_MEMBER_PFAIL;
-    return is_held_down && state == HS_INSTANCE_PASSING ? HS_INSTANCE_RESERVE : HS_INSTANCE_DOWN;
+    enum hs_member_state state = hs_topo_member_state(n);
+    if (state == HS_MEMBER_OK)
+        return HS_STANDING_READY;
+    if (n->is_kept)
+        return HS_STANDING_KEPT;
+    return n->is_unstable && state == HS_MEMBER_PFAIL ? HS_STANDING_HELD_DOWN : HS_STANDING_DOWN;
 }
 
-enum hs_instance_state hs_catalog_state(const struct hs_topo *t, const struct hs_topo_node *n,
-                                        const struct hs_service *s)
+enum hs_standing catalog_standing(const struct hs_topo_node *n, uint16_t result)
 {
-    struct hs_instance in = {.state = (uint8_t)catalog_own_state(n, s->result)};
-    if (in.state != HS_INSTANCE_RESERVE)
-        return (enum hs_instance_state)in.state;
-    const struct hs_catalog_service *service = hs_catalog_find(t, s->name);
-    return service != NULL ? hs_instance_state(service, &in) : HS_INSTANCE_DOWN;
+    enum hs_standing member = catalog_member_standing(n);
+    bool is_drained = n->is_drained || result == HS_CHECK_MAINTENANCE;
+    bool is_damped = !is_drained && hs_services_is_damped(result);
+    if (!is_drained && result == HS_CHECK_PASSED)
+        return member;
+    if (is_damped && member != HS_STANDING_KEPT)
+        return member == HS_STANDING_READY ? HS_STANDING_DAMPED : member;
+    if (!hs_catalog_is_in_service(n))
+        return HS_STANDING_DOWN;
+    return is_drained ? HS_STANDING_DRAINED : HS_STANDING_FAILING;
 }
 
 const char *hs_catalog_state_name(enum hs_instance_state state)
@@ -267,16 +269,30 @@ const struct hs_instance *hs_catalog_members(const struct hs_topo *t, const char
     return t->catalog->names.v + first;
 }
 
-bool hs_catalog_has_namesake(const struct hs_topo *t, uint32_t node)
+static bool has_namesake(const struct hs_topo *t, uint32_t node, bool at_same_address)
 {
-    const char *name = t->nodes[node].nodename;
+    const struct hs_topo_node *own = &t->nodes[node];
     uint32_t n;
     bool exists;
-    const struct hs_instance *v = hs_catalog_members(t, name, strlen(name), &n, &exists);
-    for (uint32_t i = 0; i < n; i++)
-        if (v[i].node != node && hs_catalog_is_in_service(&t->nodes[v[i].node]))
+    const struct hs_instance *v =
+        hs_catalog_members(t, own->nodename, strlen(own->nodename), &n, &exists);
+    for (uint32_t i = 0; i < n; i++) {
+        const struct hs_topo_node *other = &t->nodes[v[i].node];
+        if (other != own && hs_catalog_is_in_service(other) &&
+            (!at_same_address || (strcmp(other->ip, own->ip) == 0 && other->cport == own->cport)))
             return true;
+    }
     return false;
+}
+
+bool hs_catalog_has_namesake(const struct hs_topo *t, uint32_t node)
+{
+    return has_namesake(t, node, false);
+}
+
+bool hs_catalog_is_replaced(const struct hs_topo *t, uint32_t node)
+{
+    return !hs_catalog_is_in_service(&t->nodes[node]) && has_namesake(t, node, true);
 }
 
 uint64_t hs_catalog_namesakes(const struct hs_topo *t)

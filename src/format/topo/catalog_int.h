@@ -14,8 +14,26 @@ catalog_order catalog_order_instances, catalog_order_names;
 uint32_t catalog_bisect(const struct hs_catalog *c, uint32_t low, const char *name, size_t n);
 /* Like strcmp(s->name, name), for a name that is not terminated. */
 int catalog_compare_name(const struct hs_catalog_service *s, const char *name, size_t n);
-/* The value for hs_instance.state. */
-enum hs_instance_state catalog_own_state(const struct hs_topo_node *n, uint16_t result);
+/* The standing of an instance with that result, and of the member itself. */
+enum hs_standing catalog_standing(const struct hs_topo_node *n, uint16_t result);
+enum hs_standing catalog_member_standing(const struct hs_topo_node *n);
+
+static inline const char *catalog_zone(const struct hs_topo_node *n)
+{
+    return n->zone != NULL ? n->zone : "";
+}
+
+static inline bool catalog_is_reserve(enum hs_standing standing)
+{
+    return standing == HS_STANDING_HELD_DOWN || standing == HS_STANDING_DAMPED;
+}
+
+/* Whether a selection without a filter and a zone lists the service's reserve. */
+static inline bool catalog_lists_reserve(const struct hs_catalog_service *s)
+{
+    return s->reserve_n > s->ready_n;
+}
+
 /* A service without instances. NULL: no memory. */
 struct hs_catalog_service *catalog_service_create(const char *name, size_t n);
 void catalog_service_destroy(struct hs_catalog_service *s);

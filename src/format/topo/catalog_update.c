@@ -101,14 +101,15 @@ static void edit_instances(struct update *u, const struct hs_topo *t, uint32_t n
         return;
     uint64_t member = hash_text(hs_wire_id_hash(0, n->id.hex), hs_catalog_address(t, node));
     member = hash_text(hash_text(member, n->nodename), hs_topo_tags(n)) + n->is_drained;
+    member = hash_text(member, catalog_zone(n));
     for (uint32_t i = 0;
          l != NULL ? hs_catalog_instance_at(t, node, i, &s) : hs_services_next(&at, &s);
          i++, line = at) {
         struct hs_instance in = instance_at(t, node, s.port);
         in.index = i % HS_INSTANCES_MAX;
         in.result = s.result;
-        in.state = (uint8_t)catalog_own_state(n, s.result);
-        uint64_t own = (uint64_t)in.state << 32 | (uint64_t)in.result << 16 | in.port;
+        in.standing = (uint8_t)catalog_standing(n, s.result);
+        uint64_t own = (uint64_t)in.standing << 32 | (uint64_t)in.result << 16 | in.port;
         struct edit e = {line, hs_wire_mix(member, own), in, (uint8_t)strlen(s.name), is_added};
         if (l != NULL)
             add_definition(&e, l);
@@ -129,7 +130,8 @@ static bool has_same_instances(const struct hs_topo_node *a, const struct hs_top
 {
     return strcmp(hs_topo_services(a), hs_topo_services(b)) == 0 &&
            strcmp(hs_topo_tags(a), hs_topo_tags(b)) == 0 && a->is_drained == b->is_drained &&
-           catalog_own_state(a, HS_CHECK_PASSED) == catalog_own_state(b, HS_CHECK_PASSED);
+           strcmp(catalog_zone(a), catalog_zone(b)) == 0 &&
+           catalog_member_standing(a) == catalog_member_standing(b);
 }
 
 static void edit_member(struct update *u, uint32_t node)
@@ -252,16 +254,18 @@ static bool edit_service(struct update *u, struct hs_catalog_service *s, const s
                          uint32_t n)
 {
     uint64_t digest = s->digest;
-    bool had_passing = s->passing_n > 0, had_reserve = s->reserve_n > 0;
+    bool was_listed = catalog_lists_reserve(s), had_reserve = s->reserve_n > 0;
     for (const struct edit *e = edits; e < edits + n; e++) {
         uint32_t step = e->is_added ? 1 : UINT32_MAX;
         s->digest += e->is_added ? e->digest : 0 - e->digest;
-        s->passing_n += e->in.state == HS_INSTANCE_PASSING ? step : 0;
-        s->reserve_n += e->in.state == HS_INSTANCE_RESERVE ? step : 0;
+        s->ready_n += e->in.standing == HS_STANDING_READY ? step : 0;
+        s->reserve_n += catalog_is_reserve((enum hs_standing)e->in.standing) ? step : 0;
+        s->kept_n += e->in.standing == HS_STANDING_KEPT ? step : 0;
     }
     if (s->digest != digest)
         s->version = u->catalog->version = u->after->serial;
-    u->catalog->flips_n += had_reserve && s->reserve_n > 0 && had_passing != (s->passing_n > 0);
+    u->catalog->flips_n +=
+        had_reserve && s->reserve_n > 0 && was_listed != catalog_lists_reserve(s);
     return merge(u, &s->instances, edits, n);
 }
 

@@ -1,5 +1,31 @@
-/* published.c - the reference count of a snapshot. */
+/* published.c - access to a snapshot, and its reference count. */
 #include "hearsay/published.h"
+
+#include <poll.h>
+
+enum { AWAIT_MS = 500, AWAIT_STEP_MS = 2 };
+
+static bool is_worth_awaiting(const struct hs_published *p)
+{
+    hs_mono now = hs_clock().mono;
+    int64_t until_ms = 0;
+    if (p == NULL || !hs_published_is_stale(p, now))
+        return false;
+    struct hs_published *shared = (struct hs_published *)(uintptr_t)p;
+    return atomic_compare_exchange_strong(&shared->awaited_until_ms, &until_ms,
+                                          now.ms + AWAIT_MS) ||
+           now.ms < until_ms;
+}
+
+const struct hs_published *hs_published_begin(struct hs_snapshot *s, uint32_t reader)
+{
+    const struct hs_published *p;
+    while (is_worth_awaiting(p = hs_snapshot_begin(s, reader))) {
+        hs_snapshot_end(s, reader);
+        poll(NULL, 0, AWAIT_STEP_MS);
+    }
+    return p;
+}
 
 const struct hs_published *hs_published_keep(const struct hs_published *p)
 {

@@ -1,7 +1,7 @@
 /* services.c - HEARSAY SERVICES, DRAIN and UNDRAIN. */
 #include "report.h"
 
-#include "hearsay/catalog.h"
+#include "hearsay/selection.h"
 
 #include <inttypes.h>
 
@@ -23,31 +23,52 @@ static void put_definition(struct hs_resp_sink *out, const struct hs_definition 
     }
 }
 
-static void put_instance(struct hs_resp_sink *out, const struct hs_topo *t,
-                         const struct hs_catalog_service *s, const struct hs_instance *in)
+static void put_instance(struct hs_resp_sink *out, const struct hs_selection *s,
+                         const struct hs_instance *in)
 {
+    const struct hs_topo *t = s->query.topo;
     const struct hs_topo_node *n = &t->nodes[in->node];
     char buf[HS_CHECK_ERROR_SIZE];
     struct hs_description about;
     hs_catalog_describe(t, in->node, in->index, &about);
-    hs_resp_map(out, INSTANCE_PAIRS);
-    report_text(out, "service", s->name);
+    bool is_listed = hs_selection_rank(s, in) != HS_RANK_OMITTED;
+    enum hs_instance_state state =
+        is_listed ? HS_INSTANCE_PASSING : hs_instance_state(s->query.service, in);
+    bool is_elsewhere = state == HS_INSTANCE_PASSING && !is_listed;
+    hs_resp_map(out, INSTANCE_PAIRS + (size_t)is_elsewhere);
+    report_text(out, "service", s->query.service->name);
     report_text(out, "member", n->nodename);
     report_id(out, "id", &n->id);
     report_text(out, "address", hs_instance_address(t, in));
     report_number(out, "port", in->port);
-    report_text(out, "state", hs_catalog_state_name(hs_instance_state(s, in)));
+    report_text(out, "state", hs_catalog_state_name(state));
     report_text(out, "error", hs_services_error(in->result, buf));
     report_tags(out, n);
     put_definition(out, &about.definition);
+    if (is_elsewhere)
+        report_number(out, "other-zone", 1);
+}
+
+/* Only a client that follows one service gets this node's preference for its zone. */
+static struct hs_selection select_for(struct call *c, const struct hs_catalog_service *service,
+                                      bool follows)
+{
+    struct hs_query q = {.topo = c->view->topo, .service = service};
+    if (service != NULL && follows && c->view->conf.service_prefer_zone) {
+        q.zone_memory = &c->s->zone_memory;
+        q.key = hs_hash(service->name, strlen(service->name));
+        q.now = hs_clock().mono;
+    }
+    return hs_select(&q);
 }
 
 /* The reply to UNLESS starts with the service's digest. Returns false if the caller has that list
  * already, so that a poll costs a look-up instead of the list. */
-static bool put_digest(struct call *c, const struct hs_catalog_service *s)
+static bool put_digest(struct call *c, const struct hs_selection *s)
 {
     char digest[2 * sizeof(uint64_t) + 1];
-    snprintf(digest, sizeof(digest), "%016" PRIx64, s != NULL ? s->digest : 0);
+    uint64_t zone = s->zone != NULL ? hs_hash(s->zone, strlen(s->zone)) : 0;
+    snprintf(digest, sizeof(digest), "%016" PRIx64, s->n > 0 ? s->query.service->digest + zone : 0);
     bool is_known = commands_arg_is(&c->argv[4], digest);
     hs_resp_array(c->out, is_known ? 1 : 2);
     hs_resp_bulk_str(c->out, digest);
@@ -73,14 +94,18 @@ void commands_hearsay_services(struct call *c)
     size_t instances_n = 0;
     const struct hs_catalog_service *const *all =
         hs_catalog_select(t, c->argc >= 3 ? name : NULL, &n);
-    if (has_unless && !put_digest(c, n > 0 ? all[0] : NULL))
+    struct hs_selection s = select_for(c, n > 0 ? all[0] : NULL, has_unless);
+    if (has_unless && !put_digest(c, &s))
         return;
     for (uint32_t i = 0; i < n; i++)
         instances_n += all[i]->instances.n;
     hs_resp_array(c->out, instances_n);
-    for (uint32_t i = 0; i < n; i++)
-        for (uint32_t k = 0; k < all[i]->instances.n; k++)
-            put_instance(c->out, t, all[i], &all[i]->instances.v[k]);
+    for (uint32_t i = 0; i < n; i++) {
+        if (i > 0)
+            s = select_for(c, all[i], false);
+        for (uint32_t k = 0; k < s.n; k++)
+            put_instance(c->out, &s, &s.v[k]);
+    }
 }
 
 static void answer_drain(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
