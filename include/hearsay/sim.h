@@ -39,6 +39,8 @@ struct hs_sim_opts {
     uint32_t redis_percent;   /* share of nodes that emulate Redis */
     uint32_t check_every;     /* steps between invariant checks; 0: by cluster size */
     uint32_t reap_after_ms;   /* not 0: the nodes are a fleet */
+    uint32_t keep_ms;         /* service-hold-time in a fleet; 0: as in hearsayd */
+    uint32_t zones_n;         /* not 0: host i is in the availability zone i % zones_n */
     uint32_t handshake_us;    /* not 0: links use TLS, which costs each end this CPU time */
     bool is_slotless;         /* the nodes meet, and get no slots and no replicas */
     bool alone;               /* the nodes start without meeting each other */

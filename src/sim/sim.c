@@ -40,6 +40,7 @@ static void choose(struct hs_sim *s, const struct hs_sim_opts *opts)
     s->n = o->nodes;
     o->masters = hs_sim_masters(o);
     o->node_timeout_ms = o->node_timeout_ms == 0 ? 15000 : o->node_timeout_ms;
+    o->keep_ms = o->keep_ms == 0 ? 300000 : o->keep_ms;
     if (o->check_every == 0)
         o->check_every = s->n <= SMALL ? 64 : 4096;
     s->end_at = o->run_ms == 0 ? (int64_t)RUN_MS * MS : o->run_ms * MS;
@@ -59,7 +60,7 @@ static void choose(struct hs_sim *s, const struct hs_sim_opts *opts)
                                     .restart_timeout_ms = 1000,
                                     .has_seeds = o->reap_after_ms != 0,
                                     .hold_down_ms = 30000,
-                                    .keep_ms = o->reap_after_ms != 0 ? 300000 : 0,
+                                    .keep_ms = o->reap_after_ms != 0 ? o->keep_ms : 0,
                                     .blacklist_ttl_s = 60,
                                     .migration_barrier = 1,
                                     .replica_validity_factor = 0, /* nobody here has data */
@@ -131,6 +132,7 @@ void hs_sim_destroy(struct hs_sim *s)
     if (s == NULL)
         return;
     for (uint32_t i = 0; s->nodes != NULL && i < s->n; i++) {
+        snapshots_fini(&s->nodes[i].snapshots);
         hs_free(s->nodes[i].mem);
         hs_free(s->nodes[i].cache);
         hs_free(s->nodes[i].table);
@@ -162,7 +164,7 @@ void hs_sim_destroy(struct hs_sim *s)
     hs_free(s->fleet_ids);
     hs_free(s->steadiness.hosts);
     hs_free(s->id_keys);
-    patches_destroy(s);
+    answers_fini(&s->answers);
     hs_topo_destroy(s->scratch);
     hs_free(s->samples);
     hs_free(s->killed);

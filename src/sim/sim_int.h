@@ -8,6 +8,7 @@
 #ifndef HEARSAY_SIM_INT_H
 #define HEARSAY_SIM_INT_H
 
+#include "checks/answers.h"
 #include "checks/checks.h"
 #include "checks/pubsub.h"
 #include "checks/steadiness.h"
@@ -188,6 +189,7 @@ struct node {
     struct publisher publisher;
     struct disk disk;
     struct fleet_host fleet;
+    struct snapshots snapshots;
     struct hs_node_id id;
     char shard_id[HS_ID_LEN]; /* it was born with */
     uint64_t sick;            /* faults in force on it */
@@ -241,10 +243,11 @@ struct hs_sim {
     struct hs_node_id *id_keys;
     uint32_t ids_mask;
     struct identities known;
-    struct patches *patches;
+    uint32_t patched_node; /* whose snapshots patches.c checks */
+    struct answers answers;
     struct fleet_id *fleet_ids;
     struct rule rules[RULES_MAX];
-    uint32_t rules_n;
+    uint32_t rules_n, rule_changes_n;
     struct step steps[HS_SIM_STEPS_MAX];
     uint32_t steps_n;
     int64_t end_at;
@@ -377,7 +380,6 @@ uint32_t view_known(const struct hs_sim *s, uint32_t i);
 
 /* patches.c */
 void patches_check(struct hs_sim *s, uint32_t i);
-void patches_destroy(struct hs_sim *s);
 
 /* tags.c */
 bool tags_command(const struct words *w, uint32_t at, struct hs_cmd *cmd, char text[HS_TAGS_SIZE]);

@@ -9,7 +9,7 @@ enum {
     DETECTION_TIMEOUTS = 5, /* that a cut-off node may need to suspect every other member */
 };
 
-static struct fleet_id *id_of(struct hs_sim *s, const struct hs_node_id *id)
+struct fleet_id *fleet_id_of(struct hs_sim *s, const struct hs_node_id *id)
 {
     uint64_t key = hs_hash(id->hex, HS_ID_LEN) | 1;
     uint32_t k = (uint32_t)(key >> 32) % IDS_MAX;
@@ -27,7 +27,7 @@ static struct fleet_id *id_of(struct hs_sim *s, const struct hs_node_id *id)
 
 void fleet_seen(struct hs_sim *s, uint32_t i)
 {
-    struct fleet_id *id = id_of(s, &s->nodes[i].id);
+    struct fleet_id *id = fleet_id_of(s, &s->nodes[i].id);
 
     id->seen_at = s->now;
     id->node = i;
@@ -36,7 +36,7 @@ void fleet_seen(struct hs_sim *s, uint32_t i)
 /* The running node with this ID, or NULL. */
 static const struct node *holder_of(struct hs_sim *s, const struct hs_node_id *id)
 {
-    const struct node *n = &s->nodes[id_of(s, id)->node];
+    const struct node *n = &s->nodes[fleet_id_of(s, id)->node];
 
     return n->running && memcmp(&n->id, id, HS_ID_LEN) == 0 ? n : NULL;
 }
@@ -50,11 +50,11 @@ uint32_t fleet_host_of(struct hs_sim *s, const struct hs_node_id *id)
 
 static void check_return(struct hs_sim *s, uint32_t i, const struct hs_node_id *id)
 {
-    int64_t gone_ms = (s->now - id_of(s, id)->seen_at) / MS;
+    int64_t gone_ms = (s->now - fleet_id_of(s, id)->seen_at) / MS;
 
     if (gone_ms > s->opts.reap_after_ms + DETECTION_TIMEOUTS * (int64_t)s->opts.node_timeout_ms)
         violation(s, i, "adds member %.8s of host %u, which stopped %lld ms ago", id->hex,
-                  id_of(s, id)->node, (long long)gone_ms);
+                  fleet_id_of(s, id)->node, (long long)gone_ms);
 }
 
 void fleet_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
@@ -89,7 +89,7 @@ static bool list_holds(struct hs_sim *s, uint32_t i, uint32_t running_n, bool is
                            : state != HS_MEMBER_OK && !is_reaped)
             continue;
         snprintf(why, n, "node %u lists the %s member %.8s of host %u as %s at '%s'", i,
-                 holder != NULL ? "running" : "stopped", m->id.hex, id_of(s, &m->id)->node,
+                 holder != NULL ? "running" : "stopped", m->id.hex, fleet_id_of(s, &m->id)->node,
                  hs_member_state_name(state), m->ip);
         return false;
     }

@@ -31,7 +31,7 @@ enum {
     FIXED_MS = 3000, /* a few slots are open at most, and a fix takes milliseconds for each */
 };
 
-static const uint64_t CHURN_FROM = 30000000000000000;
+static const uint64_t CHURN_FROM = 30000000000000000, ANSWERS_FROM = 35800000000000000;
 static const uint64_t GRAY_FROM = 35000000000000000, HOSTS_FROM = 35500000000000000;
 static const uint64_t RESHARDS_FROM = 10000000000000, SPARSE_FROM = 100000000000000,
                       LARGE_FROM = 1000000000000000, BROADCAST_FROM = 10000000000000000,
@@ -310,38 +310,24 @@ static void sparse_story(struct writer *w, uint64_t seed)
 void hs_sim_random_story(uint64_t seed, char *out, size_t n)
 {
     static const uint32_t timeouts_ms[] = {500, 1000, 2000, 5000};
+    const struct {
+        uint64_t from;
+        void (*write)(struct writer *w, uint64_t seed);
+    } subjects[] = {
+        {ANSWERS_FROM, random_answers_scenario}, {HOSTS_FROM, random_hosts_scenario},
+        {GRAY_FROM, random_gray_scenario},       {CHURN_FROM, random_churn_scenario},
+        {STREAMS_FROM, random_streams_scenario}, {BROADCAST_FROM, random_broadcast_scenario},
+        {LARGE_FROM, random_large_scenario},     {SPARSE_FROM, sparse_story}};
     struct writer w = {.out = out, .n = n, .at_ms = FIRST_S * 1000};
     uint32_t timeout_ms, faults_n, masters;
     bool reshards = seed >= RESHARDS_FROM;
 
     hs_prng_seed(&w.prng, ~seed);
-    if (seed >= HOSTS_FROM) {
-        random_hosts_scenario(&w, seed);
-        return;
-    }
-    if (seed >= GRAY_FROM) {
-        random_gray_scenario(&w, seed);
-        return;
-    }
-    if (seed >= CHURN_FROM) {
-        random_churn_scenario(&w, seed);
-        return;
-    }
-    if (seed >= STREAMS_FROM) {
-        random_streams_scenario(&w, seed);
-        return;
-    }
-    if (seed >= BROADCAST_FROM) {
-        random_broadcast_scenario(&w, seed);
-        return;
-    }
-    if (seed >= LARGE_FROM) {
-        random_large_scenario(&w, seed);
-        return;
-    }
-    if (seed >= SPARSE_FROM) {
-        sparse_story(&w, seed);
-        return;
+    for (size_t k = 0; k < sizeof(subjects) / sizeof(subjects[0]); k++) {
+        if (seed >= subjects[k].from) {
+            subjects[k].write(&w, seed);
+            return;
+        }
     }
     w.nodes = NODES_MIN + writer_below(&w, NODES_SPREAD);
     masters = 3 + writer_below(&w, w.nodes / 2 - 1);

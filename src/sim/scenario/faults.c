@@ -192,6 +192,8 @@ bool faults_apply(struct hs_sim *s, struct words *w)
         known = on_nodes(s, w, set);
     } else if (fleet_is_statement(verb)) {
         known = fleet_apply(s, w, set);
+    } else if (instances_is_statement(verb)) {
+        known = instances_apply(s, w, set);
     } else if (is(verb, "clock")) {
         known = on_clocks(s, w, set);
     } else if (is(verb, "move")) {

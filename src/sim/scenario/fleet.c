@@ -1,8 +1,5 @@
 /* fleet.c - what happens to the hosts of a fleet. */
-#include "hearsay/services.h"
 #include "sim_int.h"
-
-#define STEP_US (100 * MS)
 
 static void announce_address(struct hs_sim *s, uint32_t i)
 {
@@ -13,18 +10,16 @@ static void announce_address(struct hs_sim *s, uint32_t i)
     world_command(s, i, &cmd);
 }
 
-static void announce_service(struct hs_sim *s, uint32_t i)
+void fleet_started(struct hs_sim *s, uint32_t i, const struct hs_topo *boot)
 {
-    struct fleet_host *h = &s->nodes[i].fleet;
-    struct hs_service web = {"web", 80,
-                             h->service == SERVICE_PASSES ? HS_CHECK_PASSED : HS_CHECK_REFUSED};
-    char list[HS_SERVICES_SIZE] = "";
+    struct node *n = &s->nodes[i];
 
-    if (h->service == SERVICE_NONE || !s->nodes[i].running)
-        return;
-    hs_services_append(list, &web);
-    h->changed_at = s->now;
-    world_command(s, i, &(struct hs_cmd){.type = HS_CMD_SERVICES, .services = list});
+    n->id = boot->nodes[0].id;
+    n->fleet = (struct fleet_host){
+        .backup = n->fleet.backup, .started_at = s->now, .waits_since = s->now, .due_since = NEVER};
+    for (uint32_t k = 1; k < boot->nodes_n; k++)
+        n->fleet.remembered_n += (boot->nodes[k].flags & HS_NODE_FAIL) == 0;
+    fleet_seen(s, i);
 }
 
 /* Tells a new process its address and its seeds, as src/daemon/join does. */
@@ -38,10 +33,24 @@ static void configure(struct hs_sim *s, uint32_t i)
     }
     s->nodes[i].fleet.is_configured = true;
     announce_address(s, i);
-    announce_service(s, i);
+    instances_announce(s, i);
     world_command(s, i,
                   &(struct hs_cmd){
                       .type = HS_CMD_SEEDS, .seeds = seeds, .seeds_n = FLEET_SEEDS, .hard = true});
+}
+
+static void serve_answers(struct hs_sim *s)
+{
+    for (uint32_t i = 0; i < s->n; i++) {
+        struct node *n = &s->nodes[i];
+        if (!n->running || s->now <= n->paused_until)
+            continue;
+        if (n->fleet.owes_instances)
+            instances_announce(s, i);
+        n->fleet.owes_instances = false;
+        snapshots_turn(s, i);
+    }
+    answers_check(s);
 }
 
 void fleet_next(struct hs_sim *s)
@@ -56,11 +65,12 @@ void fleet_next(struct hs_sim *s)
         if (n->fleet.has_left)
             world_stop(s, i, false);
         else if (!n->fleet.is_configured && s->now > n->paused_until &&
-                 s->now >= i / FIRST_STARTS_PER_STEP * STEP_US)
+                 s->now >= i / FIRST_STARTS_PER_STEP * FLEET_STEP_US)
             configure(s, i);
     }
-    answers_check(s);
-    event_push(s, event_take(s, EV_JOIN, HS_NIL), s->now + STEP_US);
+    if (s->answers.hosts != NULL)
+        serve_answers(s);
+    event_push(s, event_take(s, EV_JOIN, HS_NIL), s->now + FLEET_STEP_US);
 }
 
 /* ---- statements ---- */
@@ -112,9 +122,6 @@ static void apply_to(struct hs_sim *s, const char *verb, uint32_t i, uint32_t so
         }
     } else if (is(verb, "renumber")) {
         renumber(s, i);
-    } else if (is(verb, "pass") || is(verb, "flunk")) {
-        n->fleet.service = is(verb, "pass") ? SERVICE_PASSES : SERVICE_FAILS;
-        announce_service(s, i);
     } else if (is(verb, "backup")) {
         hs_topo_destroy(n->fleet.backup);
         n->fleet.backup = read_disk(s, i);
@@ -132,8 +139,7 @@ static void apply_to(struct hs_sim *s, const char *verb, uint32_t i, uint32_t so
 bool fleet_is_statement(const char *verb)
 {
     return is(verb, "leave") || is(verb, "wipe") || is(verb, "replace") || is(verb, "backup") ||
-           is(verb, "restore") || is(verb, "clone") || is(verb, "blame") || is(verb, "renumber") ||
-           is(verb, "pass") || is(verb, "flunk");
+           is(verb, "restore") || is(verb, "clone") || is(verb, "blame") || is(verb, "renumber");
 }
 
 /* "VERB SET", or "clone NODE to SET". */

@@ -9,14 +9,20 @@ struct words;
 
 enum { FLEET_SEEDS = 3 }; /* the first addresses are in every member's `join` */
 
-enum fleet_service { SERVICE_NONE, SERVICE_PASSES, SERVICE_FAILS };
+#define FLEET_STEP_US INT64_C(100000) /* between two calls of fleet_next() */
 
+/* Everything but the backup ends with the process. */
 struct fleet_host {
-    enum fleet_service service; /* outlasts the process */
-    uint64_t checked;           /* a hash of the inputs of the last check of its answer */
-    int64_t blocked_at;         /* when some host last could not connect to this host */
-    int64_t changed_at;         /* of the process, its address or its service */
+    int64_t started_at;
+    int64_t changed_at;    /* of the process or its address */
+    uint32_t remembered_n; /* members that were alive according to nodes.conf */
     bool is_configured, is_leaving, has_left;
+    bool owes_instances; /* they have changed during a pause */
+    /* For checks/answers.c: */
+    uint64_t checked;       /* a hash of the inputs of the last check */
+    int64_t check_at;       /* when a time passes that the last check has looked at */
+    int64_t waits_since;    /* for its list; NEVER while it has one */
+    int64_t due_since;      /* when it began to reach enough members for a list, or NEVER */
     struct hs_topo *backup; /* of nodes.conf, or NULL */
 };
 
@@ -25,17 +31,17 @@ struct fleet_id {
     uint64_t key; /* 0 if the place is free */
     int64_t seen_at;
     uint32_t node;
+    uint32_t member; /* its index in answers.members + 1, or 0 */
 };
 
 /* fleet.c */
+void fleet_started(struct hs_sim *s, uint32_t i, const struct hs_topo *boot);
 void fleet_next(struct hs_sim *s);
 bool fleet_is_statement(const char *verb);
 bool fleet_apply(struct hs_sim *s, const struct words *w, uint8_t *set);
 
-/* answers.c */
-void answers_check(struct hs_sim *s);
-
 /* fleet_checks.c */
+struct fleet_id *fleet_id_of(struct hs_sim *s, const struct hs_node_id *id);
 void fleet_seen(struct hs_sim *s, uint32_t i);
 /* The host on which a process with this ID runs, or HS_NIL. */
 uint32_t fleet_host_of(struct hs_sim *s, const struct hs_node_id *id);

@@ -41,6 +41,36 @@ static bool read_percent(const char *word, uint32_t *percent)
     return end != word && is(end, "%") && n <= 100;
 }
 
+/* The part of option() for the options of a fleet. */
+static bool fleet_option(const struct words *w, struct hs_sim_opts *o, const char **wanted,
+                         bool *good)
+{
+    const char *name = w->w[0], *value = w->w[1];
+    int64_t n = 0;
+
+    if (is(name, "fleet")) {
+        *good = words_time(value, &n) && n >= SECOND && n / MS <= UINT32_MAX;
+        *wanted = "the reap time, such as 1h";
+        o->reap_after_ms = (uint32_t)(n / MS);
+        o->is_slotless = true;
+    } else if (is(name, "handshake")) {
+        *good = words_time(value, &n) && n >= 1 && n <= SECOND;
+        *wanted = "the CPU time of a TLS handshake, at most 1s";
+        o->handshake_us = (uint32_t)n;
+    } else if (is(name, "keep")) {
+        *good = words_time(value, &n) && n >= SECOND && n / MS <= UINT32_MAX;
+        *wanted = "the service-hold-time, such as 40s";
+        o->keep_ms = (uint32_t)(n / MS);
+    } else if (is(name, "zones")) {
+        *good = words_number(value, &n) && n >= 1 && n <= HS_SIM_NODES_MAX;
+        *wanted = "a number, 1 to 8192";
+        o->zones_n = (uint32_t)n;
+    } else {
+        return false;
+    }
+    return true;
+}
+
 /* An option's line. False if it is none; *wanted is what its value has to be where
  * it is not, or NULL. */
 static bool option(const struct words *w, struct hs_sim_opts *o, const char **wanted)
@@ -76,15 +106,6 @@ static bool option(const struct words *w, struct hs_sim_opts *o, const char **wa
         good = words_time(value, &n) && n >= 10 * MS;
         *wanted = "10ms or more, such as 15s";
         o->node_timeout_ms = (uint32_t)(n / MS);
-    } else if (is(name, "fleet")) {
-        good = words_time(value, &n) && n >= SECOND && n / MS <= UINT32_MAX;
-        *wanted = "the reap time, such as 1h";
-        o->reap_after_ms = (uint32_t)(n / MS);
-        o->is_slotless = true;
-    } else if (is(name, "handshake")) {
-        good = words_time(value, &n) && n >= 1 && n <= SECOND;
-        *wanted = "the CPU time of a TLS handshake, at most 1s";
-        o->handshake_us = (uint32_t)n;
     } else if (strcmp(name, "for") == 0) {
         good = words_time(value, &n);
         *wanted = "a time such as 200ms, 20s, 10m or 1h";
@@ -95,7 +116,7 @@ static bool option(const struct words *w, struct hs_sim_opts *o, const char **wa
         o->is_slotless = true;
     } else if (is(name, "differential")) {
         o->is_differential = true;
-    } else {
+    } else if (!fleet_option(w, o, wanted, &good)) {
         return false;
     }
     if (good) {

@@ -9,6 +9,8 @@ void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot)
     struct hs_core_conf conf = s->conf;
 
     software_configure(n->software, &o, &conf);
+    if (s->opts.zones_n > 0)
+        snprintf(conf.zone, sizeof(conf.zone), "zone%u", i % s->opts.zones_n);
     o.seed = hs_prng_next(&s->prng);
     n->mem = hs_reserve(hs_core_size(&o));
     HS_ASSERT(n->mem != NULL);
@@ -20,9 +22,7 @@ void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot)
     n->life++;
     n->tick_at = NEVER;
     if (s->opts.reap_after_ms != 0) {
-        n->id = boot->nodes[0].id;
-        n->fleet = (struct fleet_host){.backup = n->fleet.backup, .service = n->fleet.service};
-        fleet_seen(s, i);
+        fleet_started(s, i, boot);
         disk_save_first(s, i);
     }
     checks_started(s, i);
@@ -77,6 +77,7 @@ void world_stop(struct hs_sim *s, uint32_t i, bool power)
         disk_crash(s, i, power);
         n->unplugged = power;
         net_drop_all(s, i, power);
+        snapshots_fini(&n->snapshots);
         hs_free(n->mem);
         hs_free(n->cache);
         hs_free(n->table);

@@ -359,5 +359,6 @@ void net_heal(struct hs_sim *s)
         hs_free(r->to);
     }
     s->rules_n = 0;
+    s->rule_changes_n++;
     net_release(s);
 }

@@ -85,6 +85,7 @@ bool net_rule(struct hs_sim *s, const struct rule *rule)
     }
     struct rule *r = &s->rules[s->rules_n++];
     *r = *rule;
+    s->rule_changes_n++;
     r->from = hs_alloc(s->n);
     r->to = hs_alloc(s->n);
     HS_ASSERT(r->from != NULL && r->to != NULL);

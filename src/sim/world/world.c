@@ -185,7 +185,7 @@ static void act_all(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
         case HS_ACT_DELIVER:
             pubsub_delivered(s, i, ev->msg, (uint32_t)a->number);
             break;
-        case HS_ACT_DEFINITIONS: /* simulated members have plain lists */
+        case HS_ACT_DEFINITIONS: /* world_step() does this last, because it runs further steps */
             break;
         case HS_ACT_STORE:
             memcpy(hs_core_runs(s->nodes[i].core) + a->off, ev->msg->frame, ev->msg->len);
@@ -224,6 +224,14 @@ static void step_core(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
     }
 }
 
+static bool has_action(const struct hs_sim *s, enum hs_action_type type)
+{
+    for (uint32_t k = 0; k < s->acts.n; k++)
+        if (s->acts.v[k].type == type)
+            return true;
+    return false;
+}
+
 void world_step(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
 {
     struct node *n = &s->nodes[i];
@@ -241,6 +249,8 @@ void world_step(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
     patches_check(s, i);
     act_all(s, i, ev);
     world_schedule_tick(s, i);
+    if (has_action(s, HS_ACT_DEFINITIONS))
+        snapshots_receive(s, i, ev);
 }
 
 enum hs_cmd_err world_command(struct hs_sim *s, uint32_t i, struct hs_cmd *cmd)

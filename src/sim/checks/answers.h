@@ -1,0 +1,109 @@
+/* answers.h - the truth against which a fleet's answers are checked: the instances that each host
+ * runs (scenario/instances.c), and which members each host can reach (reach.c). */
+#ifndef HEARSAY_SIM_ANSWERS_H
+#define HEARSAY_SIM_ANSWERS_H
+
+#include "hearsay/selection.h"
+#include "hearsay/viewer.h"
+
+struct hs_sim;
+struct words;
+
+/* ---- snapshots.c ---- */
+
+struct snapshots {
+    struct hs_sim *sim;
+    uint32_t node;
+    struct hs_viewer *viewer; /* NULL until the process needs it */
+    struct hs_topo *seen, *spare;
+    bool is_stale;
+};
+
+struct hs_viewer *snapshots_viewer(struct hs_sim *s, uint32_t i);
+void snapshots_fini(struct snapshots *p);
+bool snapshots_publish(struct hs_sim *s, uint32_t i);
+void snapshots_turn(struct hs_sim *s, uint32_t i);
+void snapshots_receive(struct hs_sim *s, uint32_t i, const struct hs_event *ev);
+
+/* ---- instances.c ---- */
+
+/* An instance's port is FIRST_PORT plus its slot. Jobs take the remaining slots in turn. */
+enum { SLOT_WEB, SLOT_DB, SLOT_JOBS, INSTANCE_SLOTS = 256, FIRST_PORT = 8000, JOBS_MAX = 3 };
+
+enum instance_state { INSTANCE_ABSENT, INSTANCE_FAILS, INSTANCE_DAMPED, INSTANCE_PASSES };
+
+struct instance {
+    enum instance_state state;
+    const char *tag;    /* or NULL */
+    int64_t changed_at; /* of the state or the tag */
+    int64_t works_at;   /* the same, without the changes between damped and passing */
+};
+
+enum { QUERIES = 5, MASS_LOSSES_MAX = 64 };
+
+/* The instances outlast the process. */
+struct answers_host {
+    struct instance instances[INSTANCE_SLOTS];
+    uint32_t jobs_n; /* ever started */
+    /* When this host lost most of the members that it had reached: a ring. */
+    int64_t mass_losses[MASS_LOSSES_MAX];
+    uint32_t mass_losses_n;
+    struct hs_zone_memory zone_memories[QUERIES];
+};
+
+bool instances_is_statement(const char *verb);
+bool instances_apply(struct hs_sim *s, const struct words *w, uint8_t *set);
+void instances_announce(struct hs_sim *s, uint32_t i);
+const char *instances_service(uint32_t slot);
+/* Writes the slots that may have an instance now, and returns their number. */
+uint32_t instances_slots(const struct answers_host *h, uint32_t slots[SLOT_JOBS + JOBS_MAX]);
+
+/* ---- reach.c ---- */
+
+/* Hosts that are lost within this time of each other count as lost together. */
+#define TOGETHER_US INT64_C(15000000)
+
+enum reach_kind {
+    REACH_NEVER,
+    REACH_DIRECT,
+    REACH_PARTIAL, /* some paths work and others do not, so the promises do not apply */
+    REACH_LOST,
+};
+
+struct reach {
+    int64_t since;
+    enum reach_kind kind;
+};
+
+/* A member is a node ID. A host runs several members in turn. */
+struct answers_member {
+    struct hs_node_id id;
+    uint32_t host;
+};
+
+struct answers {
+    struct answers_host *hosts; /* NULL until a statement has given some host an instance */
+    struct answers_member *members;
+    uint32_t members_n, members_max;
+    struct reach *reaches; /* [host][member] */
+    uint64_t faults_hash;  /* of everything that `reaches` depends on */
+    uint64_t version;      /* counts the changes of the truth */
+    uint32_t *place;       /* scratch, by member: its index in the topology that is checked */
+    uint32_t *member_at;   /* the reverse */
+    uint64_t *listed_in;   /* scratch, [host][slot]: the last answer that had the instance */
+    uint64_t checked_n;    /* answers */
+};
+
+void reach_update(struct hs_sim *s);
+struct reach reach_of(const struct hs_sim *s, uint32_t host, uint32_t member);
+/* HS_NIL if the truth does not know the ID yet. */
+uint32_t reach_member(struct hs_sim *s, const struct hs_node_id *id);
+bool reach_lost_most(const struct hs_sim *s, uint32_t host, int64_t at);
+
+/* ---- answers.c ---- */
+
+void answers_start(struct hs_sim *s);
+void answers_fini(struct answers *a);
+void answers_check(struct hs_sim *s);
+
+#endif

@@ -1,0 +1,152 @@
+/* reach.c - which members each host can reach, and since when.
+ *
+ * The running hosts form islands, between which no packet passes. In a whole island, every host
+ * reaches every other host. In any other island, a member may be failed for some hosts and alive
+ * for others, so reach there counts as partial.
+ */
+#include "sim_int.h"
+
+struct island {
+    uint32_t first; /* the lowest host of the island; HS_NIL for a host that is stopped or paused */
+    bool is_broken; /* of the first host: the island is not whole */
+    bool is_walled; /* a firewall drops some host's connections to this host */
+};
+
+static bool is_awake(const struct hs_sim *s, uint32_t i)
+{
+    return s->nodes[i].running && s->now >= s->nodes[i].paused_until;
+}
+
+static bool is_open(const struct hs_sim *s, uint32_t a, uint32_t b)
+{
+    return !net_blocked(s, a, b) && !net_blocked(s, b, a);
+}
+
+static void spread(const struct hs_sim *s, struct island *all, uint32_t *queue, uint32_t first)
+{
+    uint32_t queued_n = 0;
+
+    queue[queued_n++] = all[first].first = first;
+    for (uint32_t k = 0; k < queued_n; k++)
+        for (uint32_t b = first + 1; b < s->n; b++)
+            if (all[b].first == HS_NIL && is_awake(s, b) &&
+                (!net_blocked(s, queue[k], b) || !net_blocked(s, b, queue[k]))) {
+                all[b].first = first;
+                queue[queued_n++] = b;
+            }
+}
+
+static struct island *find_islands(const struct hs_sim *s)
+{
+    struct island *all = hs_alloc(s->n * sizeof(*all));
+    uint32_t *queue = hs_alloc(s->n * sizeof(*queue));
+
+    HS_ASSERT(all != NULL && queue != NULL);
+    for (uint32_t i = 0; i < s->n; i++)
+        all[i].first = HS_NIL;
+    for (uint32_t i = 0; i < s->n; i++)
+        if (all[i].first == HS_NIL && is_awake(s, i))
+            spread(s, all, queue, i);
+    for (uint32_t a = 0; s->rules_n > 0 && a < s->n; a++) {
+        for (uint32_t b = 0; all[a].first != HS_NIL && b < s->n; b++) {
+            all[all[a].first].is_broken |=
+                a != b && all[a].first == all[b].first && !is_open(s, a, b);
+            all[b].is_walled |= a != b && net_amount(s, RULE_FIREWALL, a, b) != 0;
+        }
+    }
+    hs_free(queue);
+    return all;
+}
+
+/* A stopped host goes on reaching members, so the first list of its next process must be true. */
+static enum reach_kind kind_of(const struct hs_sim *s, const struct island *all, uint32_t i,
+                               const struct answers_member *m)
+{
+    const struct node *n = &s->nodes[m->host];
+    const struct island *to = &all[m->host];
+
+    if (to->first == HS_NIL || memcmp(&n->id, &m->id, HS_ID_LEN) != 0)
+        return REACH_LOST;
+    if (is_awake(s, i) ? all[i].first != to->first : !is_open(s, i, m->host))
+        return REACH_LOST;
+    bool is_paused = s->nodes[i].running && !is_awake(s, i);
+
+    return is_paused || all[to->first].is_broken || to->is_walled || !n->fleet.is_configured ||
+                   n->fleet.is_leaving
+               ? REACH_PARTIAL
+               : REACH_DIRECT;
+}
+
+static void update_host(struct hs_sim *s, const struct island *all, uint32_t i)
+{
+    struct answers *a = &s->answers;
+    struct answers_host *h = &a->hosts[i];
+    uint32_t reached_n = 0, lost_n = 0;
+
+    for (uint32_t m = 0; m < a->members_n; m++) {
+        struct reach *r = &a->reaches[(size_t)i * a->members_max + m];
+        enum reach_kind kind = kind_of(s, all, i, &a->members[m]);
+        if (kind != r->kind && (r->kind != REACH_NEVER || kind != REACH_LOST))
+            *r = (struct reach){s->now, kind};
+        reached_n += r->kind == REACH_DIRECT || r->kind == REACH_PARTIAL;
+        lost_n += r->kind == REACH_LOST && s->now - r->since <= TOGETHER_US;
+    }
+    if (lost_n > reached_n)
+        h->mass_losses[h->mass_losses_n++ % MASS_LOSSES_MAX] = s->now;
+}
+
+uint32_t reach_member(struct hs_sim *s, const struct hs_node_id *id)
+{
+    return fleet_id_of(s, id)->member - 1;
+}
+
+static uint64_t hash_faults(const struct hs_sim *s)
+{
+    uint64_t hash = s->rule_changes_n;
+
+    for (const struct node *n = s->nodes; n < s->nodes + s->n; n++)
+        hash = hs_wire_mix(hs_wire_mix(hash, hs_hash(&n->id, HS_ID_LEN)),
+                           (uint64_t)n->life << 3 | (uint64_t)(s->now < n->paused_until) << 2 |
+                               (uint64_t)n->fleet.is_configured << 1 | n->fleet.is_leaving);
+    return hash;
+}
+
+void reach_update(struct hs_sim *s)
+{
+    struct answers *a = &s->answers;
+    uint64_t hash = hash_faults(s);
+
+    if (hash == a->faults_hash)
+        return;
+    a->faults_hash = hash;
+    a->version++;
+    for (uint32_t i = 0; i < s->n; i++) {
+        if (reach_member(s, &s->nodes[i].id) == HS_NIL) {
+            HS_ASSERT(a->members_n < a->members_max);
+            a->members[a->members_n].id = s->nodes[i].id;
+            fleet_id_of(s, &s->nodes[i].id)->member = ++a->members_n;
+        }
+        a->members[reach_member(s, &s->nodes[i].id)].host = i;
+    }
+    struct island *all = find_islands(s);
+
+    for (uint32_t i = 0; i < s->n; i++)
+        update_host(s, all, i);
+    hs_free(all);
+}
+
+struct reach reach_of(const struct hs_sim *s, uint32_t host, uint32_t member)
+{
+    return s->answers.reaches[(size_t)host * s->answers.members_max + member];
+}
+
+/* Whether the host lost most members together with a member that it lost at that time. */
+bool reach_lost_most(const struct hs_sim *s, uint32_t host, int64_t at)
+{
+    const struct answers_host *h = &s->answers.hosts[host];
+
+    for (uint32_t k = 0; k < h->mass_losses_n && k < MASS_LOSSES_MAX; k++)
+        if (h->mass_losses[k] >= at - TOGETHER_US && h->mass_losses[k] <= at + TOGETHER_US)
+            return true;
+    return false;
+}

@@ -1,0 +1,77 @@
+/* snapshots.c - a fleet member's published topology, made by the shipped viewer as in the daemon.
+ */
+#include "sim_int.h"
+
+static bool may_step(void *ctx)
+{
+    (void)ctx;
+    return true;
+}
+
+static void step(void *ctx, const struct hs_event *ev)
+{
+    const struct snapshots *p = ctx;
+
+    world_step(p->sim, p->node, ev);
+}
+
+struct hs_viewer *snapshots_viewer(struct hs_sim *s, uint32_t i)
+{
+    struct snapshots *p = &s->nodes[i].snapshots;
+
+    if (p->viewer == NULL) {
+        *p = (struct snapshots){.sim = s, .node = i};
+        p->viewer = hs_viewer_create(&(struct hs_viewer_conf){s->nodes[i].core, may_step, step, p});
+        HS_ASSERT(p->viewer != NULL);
+    }
+    return p->viewer;
+}
+
+void snapshots_fini(struct snapshots *p)
+{
+    hs_topo_destroy(p->seen);
+    hs_topo_destroy(p->spare);
+    hs_viewer_destroy(p->viewer);
+    *p = (struct snapshots){0};
+}
+
+/* Returns whether the member has a new topology. */
+bool snapshots_publish(struct hs_sim *s, uint32_t i)
+{
+    struct hs_viewer *viewer = snapshots_viewer(s, i);
+    struct snapshots *p = &s->nodes[i].snapshots;
+    struct hs_viewer_settings settings = {"", .has_names = s->answers.hosts != NULL,
+                                          .wait_ms = s->conf.keep_ms};
+    struct hs_topo *t = p->spare;
+
+    if (p->seen != NULL && !p->is_stale && p->seen->version == hs_core_version(s->nodes[i].core))
+        return false;
+    bool is_filled = hs_viewer_fill(viewer, clocks_now(s, i), &settings, p->seen, &t);
+
+    HS_ASSERT(is_filled);
+    p->spare = p->seen;
+    p->seen = t;
+    p->is_stale = false;
+    return true;
+}
+
+static void advance(struct hs_sim *s, uint32_t i)
+{
+    if (hs_viewer_advance(snapshots_viewer(s, i), clocks_now(s, i).mono))
+        s->nodes[i].snapshots.is_stale = true;
+}
+
+/* One turn of the daemon's owner. A new topology can start requests for definitions. */
+void snapshots_turn(struct hs_sim *s, uint32_t i)
+{
+    advance(s, i);
+    if (snapshots_publish(s, i))
+        advance(s, i);
+}
+
+/* Call after the step of a frame that has caused HS_ACT_DEFINITIONS. */
+void snapshots_receive(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
+{
+    hs_viewer_receive(snapshots_viewer(s, i), clocks_now(s, i).mono, ev->link, ev->msg);
+    advance(s, i);
+}
