@@ -7,6 +7,11 @@ void health_judge_services(struct assessment *a)
     if (a->facts->owes_list && !t->has_list)
         health_add(a, HS_HEALTH_NO_LIST, NULL, "Check the seeds and the network of this host",
                    HS_CATALOG_NO_LIST ", so DNS answers SERVFAIL");
+    if (t->has_list && t->outdated_n > 0)
+        health_add(a, HS_HEALTH_OUTDATED_LIST, NULL, "Check the network between the members",
+                   "the newest instances of %u member%s have not arrived, so answers may lack "
+                   "instances or have old check results",
+                   t->outdated_n, health_plural(t->outdated_n));
     if (t->kept_n > 0)
         health_add(
             a, HS_HEALTH_CUT_OFF, NULL, "Check the network of this host",

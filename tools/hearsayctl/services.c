@@ -1,5 +1,6 @@
 /* services.c - the commands services, drain and undrain. */
 #include "membership.h"
+#include "standing.h"
 
 #include <inttypes.h>
 
@@ -91,10 +92,17 @@ enum exit_status run_services(const struct options *o)
     struct server s;
     struct table t;
     server_open(&s, o, NULL, 0);
+    int64_t outdated_n = standing_ask(&s).outdated_n;
+    if (outdated_n > 0)
+        warn("the list may be incomplete, because %s lacks the newest instances of %" PRId64
+             " member%s",
+             s.address, outdated_n, outdated_n == 1 ? "" : "s");
     struct hs_reply list = server_call(&s, words, 2 + (size_t)o->args_n), instance;
     if (output_is_json()) {
         json_open(NULL, '{');
         json_bool("ok", true);
+        if (outdated_n > 0)
+            json_bool("complete", false);
         json_open("instances", '[');
         while (hs_reply_shift(&list, &instance))
             instance_json(instance);

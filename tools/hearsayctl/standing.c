@@ -13,6 +13,7 @@ struct standing standing_ask(struct server *s)
     struct hs_reply problems = reply_field(reply_field(status, "health"), "problems");
     standing.is_fleet = reply_field(status, "fleet").n > 0;
     standing.has_list = has_list.type == HS_REPLY_NIL || has_list.number != 0;
+    standing.outdated_n = reply_field(status, "outdated-members").number;
     while (hs_reply_shift(&problems, &problem)) {
         struct hs_reply code = reply_field(problem, "code");
         struct hs_reply evidence = reply_field(problem, "evidence");

@@ -6,6 +6,7 @@
 
 struct standing {
     bool is_fleet, has_list;
+    int64_t outdated_n;                  /* members whose newest instances the node lacks */
     char not_joined[HS_HEALTH_TEXT_LEN]; /* why the node is no member, or "" */
 };
 

@@ -2,7 +2,8 @@
  *
  * Definitions are stored by their hash, so members with equal definitions share one copy. An entry
  * is wanted until its definitions arrive, and then held until no snapshot has used it for a while.
- * A member that is asked for missing definitions wants them too, and answers once they arrive.
+ * A member that is asked for missing definitions wants them too, and answers once they arrive. That
+ * also holds for definitions that have been replaced, because a distant asker is always behind.
  */
 #include "viewer_int.h"
 
@@ -10,10 +11,23 @@
 #include <string.h>
 
 enum {
+    ASKERS_MAX = 16, /* further members ask again */
     ASKING_MAX = 32, /* unanswered requests; bounds the replies that a link has to queue */
     WANTED_MAX = 2 * HS_NODES_MAX,
-    PAUSE_DOUBLINGS_MAX = 6, /* between rounds of attempts: up to 16 s */
-    KEEP_MS = 10000,         /* slower members may still ask for replaced definitions */
+    REPLY_MS = 250,
+    PAUSE_DOUBLINGS_MAX = 3, /* between rounds of attempts: up to 2 s */
+    FUTILE_ROUNDS = 16,      /* after which the pause is FUTILE_PAUSE_MS */
+    FUTILE_PAUSE_MS = 16000,
+    RELAY_MS = 5000, /* how long a reply is awaited for other members alone */
+    KEEP_MS = 10000, /* slower members may still ask for replaced definitions */
+};
+
+struct request {
+    struct hs_node_id member; /* whose summary has the hash */
+    bool is_shared;           /* other members have the same hash */
+    uint32_t attempts_n, askers_n;
+    int64_t asked_ms, due_ms, relays_until_ms;
+    struct hs_link askers[ASKERS_MAX];
 };
 
 static int compare(const void *left, const void *right)
@@ -26,6 +40,12 @@ static struct stored *find(const struct store *s, uint64_t hash)
 {
     struct stored *const *found = tfind(&(struct stored){.hash = hash}, &s->tree, compare);
     return found != NULL ? *found : NULL;
+}
+
+struct hs_definitions *definitions_find(const struct store *s, uint64_t hash)
+{
+    const struct stored *e = find(s, hash);
+    return e != NULL ? e->definitions : NULL;
 }
 
 static size_t size_of(const struct hs_definitions *d)
@@ -53,11 +73,12 @@ void definitions_fini(struct store *s)
     tdestroy(s->tree, destroy);
 }
 
-/* Finds the entry, or adds a wanted entry. NULL at the limit, or if out of memory. */
 struct stored *definitions_want(struct hs_viewer *v, uint64_t hash, const struct hs_node_id *member)
 {
     struct store *s = &v->store;
     struct stored *e = find(s, hash);
+    if (e != NULL && e->request != NULL && memcmp(&e->request->member, member, HS_ID_LEN) != 0)
+        e->request->is_shared = true;
     if (e != NULL)
         return e;
     e = s->wanted_n < WANTED_MAX ? hs_alloc(sizeof(*e)) : NULL;
@@ -79,11 +100,22 @@ struct stored *definitions_want(struct hs_viewer *v, uint64_t hash, const struct
     return e;
 }
 
+/* A pause between rounds ends when the member changes, because it may just have returned. */
+void definitions_redirect(struct hs_viewer *v, struct stored *e, const struct hs_node_id *member)
+{
+    struct request *r = e->request;
+    if (r == NULL)
+        return;
+    r->member = *member;
+    r->due_ms = hs_min(r->due_ms, r->asked_ms + REPLY_MS);
+    v->store.due_ms = v->now_ms;
+}
+
 static void fill(struct hs_viewer *v, struct stored *e, struct hs_definitions *d)
 {
     e->definitions = d;
     v->store.bytes += size_of(d);
-    v->store.due_ms = v->store.progress_ms = v->now_ms;
+    v->store.due_ms = v->now_ms;
 }
 
 void hs_viewer_add_own(struct hs_viewer *v, hs_mono now, struct hs_definitions *d)
@@ -105,6 +137,11 @@ static void command(struct hs_viewer *v, enum hs_cmd_type type, const struct hs_
     v->conf.step(v->conf.ctx, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
 }
 
+void definitions_revisit(struct hs_viewer *v, const struct hs_node_id *member)
+{
+    command(v, HS_CMD_DEFINITIONS_KNOWN, member, false, (struct hs_definitions_message){0});
+}
+
 /* Without room, the asker has to ask again. */
 static void answer(struct hs_viewer *v, const struct stored *e, const struct hs_node_id *member,
                    struct hs_link to)
@@ -123,13 +160,14 @@ static void take_request(struct hs_viewer *v, struct hs_link from, const struct 
     struct stored *e = find(&v->store, item->number);
     struct hs_node_id member;
     memcpy(member.hex, item->id, HS_ID_LEN);
-    if (e == NULL && hs_core_definitions_of(v->conf.core, &member) == item->number)
+    if (e == NULL && hs_core_definitions_of(v->conf.core, &member) != 0)
         e = definitions_want(v, item->number, &member);
     if (e != NULL && e->definitions != NULL)
         answer(v, e, &member, from);
     if (e == NULL || e->definitions != NULL)
         return;
     struct request *r = e->request;
+    r->relays_until_ms = v->now_ms + RELAY_MS;
     for (uint32_t i = 0; i < r->askers_n; i++)
         if (r->askers[i].ix == from.ix && r->askers[i].gen == from.gen)
             return;
@@ -169,32 +207,44 @@ void hs_viewer_receive(struct hs_viewer *v, hs_mono now, struct hs_link from,
 
 /* ---- timed work ---- */
 
+static int64_t pause_ms(uint32_t attempts_n)
+{
+    uint32_t rounds_n = attempts_n / HS_DEFINITIONS_ATTEMPTS;
+    if (attempts_n % HS_DEFINITIONS_ATTEMPTS != 0)
+        return REPLY_MS;
+    return rounds_n >= FUTILE_ROUNDS
+               ? FUTILE_PAUSE_MS
+               : (int64_t)REPLY_MS << hs_min(rounds_n - 1, PAUSE_DOUBLINGS_MAX);
+}
+
+/* Only this node's own need repeats a request. The askers repeat theirs. */
 static void ask(struct hs_viewer *v, struct stored *e)
 {
     struct request *r = e->request;
     uint32_t attempt = r->attempts_n % HS_DEFINITIONS_ATTEMPTS;
-    int64_t rounds_n = ++r->attempts_n / HS_DEFINITIONS_ATTEMPTS;
-    bool ends_round = attempt == HS_DEFINITIONS_ATTEMPTS - 1;
+    if (e->waiters_n == 0 && r->attempts_n > 0) {
+        r->due_ms = r->relays_until_ms;
+        return;
+    }
     r->asked_ms = v->now_ms;
-    r->due_ms = r->asked_ms +
-                ((int64_t)REPLY_MS << (ends_round ? hs_min(rounds_n - 1, PAUSE_DOUBLINGS_MAX) : 0));
+    r->due_ms = r->asked_ms + pause_ms(++r->attempts_n);
     command(v, HS_CMD_DEFINITIONS_ASK, &r->member, false,
             (struct hs_definitions_message){.hash = e->hash, .attempt = attempt});
 }
 
-/* The definitions have arrived, or their member has replaced them. The next snapshot looks at the
- * members with that hash again, and repeats the request if a member still needs that hash. */
+/* The definitions have arrived, or nobody needs them any more. */
 static void end_request(struct hs_viewer *v, struct stored *e)
 {
     struct store *s = &v->store;
     struct request *r = e->request;
-    command(v, HS_CMD_DEFINITIONS_KNOWN, &r->member, r->is_shared,
-            (struct hs_definitions_message){.hash = e->hash});
     s->wanted_n--;
     if (e->definitions == NULL) {
         forget(s, e);
         return;
     }
+    if (e->waiters_n > 0)
+        command(v, HS_CMD_DEFINITIONS_KNOWN, &r->member, r->is_shared,
+                (struct hs_definitions_message){.hash = e->hash});
     for (uint32_t i = 0; i < r->askers_n; i++)
         answer(v, e, &r->member, r->askers[i]);
     hs_free(r);
@@ -216,8 +266,7 @@ static void advance_requests(struct hs_viewer *v)
         bool is_due = now >= r->due_ms;
         if (!v->conf.may_step(v->conf.ctx))
             return;
-        if (e->definitions != NULL ||
-            (is_due && hs_core_definitions_of(v->conf.core, &r->member) != e->hash)) {
+        if (e->definitions != NULL || (is_due && e->waiters_n == 0 && now >= r->relays_until_ms)) {
             *at = e->next;
             s->wanted_last = s->wanted_last == e ? before : s->wanted_last;
             end_request(v, e);
@@ -237,7 +286,8 @@ static void sweep(struct store *s, int64_t now)
 {
     s->swept_ms = now;
     for (struct stored **at = &s->held, *e; (e = *at) != NULL;) {
-        e->used_ms = atomic_load(&e->definitions->keepers) > 1 ? now : e->used_ms;
+        e->used_ms =
+            e->waiters_n > 0 || atomic_load(&e->definitions->keepers) > 1 ? now : e->used_ms;
         if (now - e->used_ms < KEEP_MS) {
             at = &e->next;
             continue;
@@ -247,23 +297,13 @@ static void sweep(struct store *s, int64_t now)
     }
 }
 
-bool hs_viewer_advance(struct hs_viewer *v, hs_mono at)
+void definitions_advance(struct hs_viewer *v)
 {
     struct store *s = &v->store;
-    int64_t now = v->now_ms = at.ms;
-    bool is_stale = false;
-    if (s->due_ms != 0 && now >= s->due_ms) {
+    if (s->due_ms != 0 && v->now_ms >= s->due_ms)
         advance_requests(v);
-        is_stale = !s->is_complete && now - s->progress_ms >= LIST_WAIT_MS;
-    }
-    if (s->held != NULL && now - s->swept_ms >= KEEP_MS)
-        sweep(s, now);
-    return is_stale;
-}
-
-int64_t hs_viewer_due_ms(const struct hs_viewer *v)
-{
-    return v->store.due_ms != 0 ? v->store.due_ms : INT64_MAX;
+    if (s->held != NULL && v->now_ms - s->swept_ms >= KEEP_MS)
+        sweep(s, v->now_ms);
 }
 
 bool hs_viewer_has_definitions(const struct hs_viewer *v)

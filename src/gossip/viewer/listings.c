@@ -1,7 +1,146 @@
-/* listings.c - gives each member of a topology its instances. */
+/* listings.c - gives each member of a topology its instances, with the results of their checks.
+ *
+ * A summary's results fit only the definitions that the summary names. A member that changes faster
+ * than its definitions arrive therefore has a backlog of summaries. The member is listed with the
+ * newest summary whose definitions have arrived, so its results are late by one fetch at most.
+ */
 #include "viewer_int.h"
 
+#include <search.h>
 #include <string.h>
+
+enum {
+    /* In a full backlog, a new summary replaces the last. The older summaries thus survive until
+     * their definitions arrive, however often the member changes. */
+    BACKLOG_MAX = 8,
+    REPLACED_MS = 10000, /* the member has dropped replaced definitions after this time */
+    OUTDATED_MS = 3000,  /* several rounds of requests, after which a list says what it lacks */
+    REVIEW_MS = 500,
+    STALLED_MS = 5000, /* without progress, after which a first list is given as it is */
+};
+
+struct waiting {
+    struct waiting *next; /* newer */
+    struct stored *entry;
+    int64_t since_ms;
+    uint32_t n;
+    uint16_t results[];
+};
+
+struct backlog {
+    struct hs_node_id member; /* first, because it is the key of the tree */
+    struct backlog *next;
+    struct waiting *oldest; /* NULL if the backlog is over, or if a request was refused */
+    int64_t since_ms;       /* when the member's listing became outdated */
+    bool is_over, is_reachable, has_listing;
+};
+
+/* ---- backlogs ---- */
+
+static int compare(const void *left, const void *right)
+{
+    return memcmp(left, right, HS_ID_LEN);
+}
+
+static struct backlog *find(const struct listings *l, const struct hs_node_id *member)
+{
+    struct backlog *const *found = tfind(member, &l->tree, compare);
+    return found != NULL ? *found : NULL;
+}
+
+static void drop(struct waiting **at)
+{
+    struct waiting *w = *at;
+    *at = w->next;
+    w->entry->waiters_n--;
+    hs_free(w);
+}
+
+/* The next review frees the backlog. */
+static void end(struct backlog *b)
+{
+    while (b->oldest != NULL)
+        drop(&b->oldest);
+    b->is_over = true;
+}
+
+static void destroy(void *backlog)
+{
+    end(backlog);
+    hs_free(backlog);
+}
+
+void listings_fini(struct listings *l)
+{
+    tdestroy(l->tree, destroy);
+}
+
+/* NULL: no memory. */
+static struct backlog *begin(struct hs_viewer *v, const struct hs_node_id *member)
+{
+    struct listings *l = &v->listings;
+    struct backlog *b = find(l, member);
+    if (b == NULL) {
+        if ((b = hs_alloc(sizeof(*b))) == NULL)
+            return NULL;
+        *b = (struct backlog){.member = *member, .next = l->backlogs, .is_over = true};
+        if (tsearch(b, &l->tree, compare) == NULL) {
+            hs_free(b);
+            return NULL;
+        }
+        l->backlogs = b;
+    }
+    if (b->is_over)
+        b->since_ms = v->now_ms;
+    b->is_over = false;
+    return b;
+}
+
+/* Appends the member's newest summary, and requests its definitions. False if out of memory. */
+static bool append(struct hs_viewer *v, struct backlog *b, const struct hs_services_summary *s)
+{
+    struct waiting **at = &b->oldest;
+    struct waiting *w = hs_alloc(sizeof(*w) + s->n * sizeof(s->results[0]));
+    if (w == NULL)
+        return false;
+    w->since_ms = v->now_ms;
+    w->n = s->n;
+    memcpy(w->results, s->results, s->n * sizeof(s->results[0]));
+    for (uint32_t n = 1; *at != NULL;) {
+        struct waiting *old = *at;
+        bool has_expired = old->next != NULL && v->now_ms - old->next->since_ms >= REPLACED_MS;
+        if (old->entry->hash == s->hash || n == BACKLOG_MAX || has_expired) {
+            drop(at);
+        } else {
+            at = &old->next;
+            n++;
+        }
+    }
+    if ((w->entry = definitions_want(v, s->hash, &b->member)) == NULL) {
+        hs_free(w);
+        return true;
+    }
+    w->entry->waiters_n++;
+    *at = w;
+    if (b->is_reachable)
+        definitions_redirect(v, w->entry, &b->member);
+    return true;
+}
+
+/* Drops the summaries before the newest whose definitions have arrived, and returns that summary.
+ */
+static struct waiting *newest_arrived(struct backlog *b)
+{
+    struct waiting *found = NULL;
+    for (struct waiting *w = b->oldest; w != NULL; w = w->next)
+        if (w->entry->definitions != NULL && w->entry->definitions->checks_n == w->n)
+            found = w;
+    while (found != NULL && b->oldest != found)
+        drop(&b->oldest);
+    return found;
+}
+
+/* ---- the listings of a topology ---- */
 
 static struct hs_listing *listing_of_plain(const char *list)
 {
@@ -20,7 +159,7 @@ static struct hs_listing *listing_of_plain(const char *list)
     return l;
 }
 
-/* While its new definitions are missing, a member keeps the instances of the last snapshot. */
+/* Until any newer definitions arrive, a member keeps the instances of the last topology. */
 static void keep_last(const struct hs_topo *seen, struct hs_topo *t, uint32_t node)
 {
     const struct hs_node_id *id = &t->nodes[node].id;
@@ -32,69 +171,141 @@ static void keep_last(const struct hs_topo *seen, struct hs_topo *t, uint32_t no
         t->listings[node] = listing_of_plain(hs_topo_services(&seen->nodes[was]));
 }
 
-/* Prefers to ask a member that can answer. */
-static void note_member(struct hs_viewer *v, struct request *r, const struct hs_topo_node *n)
+static bool list(struct hs_listing **place, struct hs_definitions *d, const uint16_t *results)
 {
-    r->is_shared = r->is_shared || memcmp(&r->member, &n->id, HS_ID_LEN) != 0;
-    if (hs_topo_member_state(n) != HS_MEMBER_OK)
-        return;
-    r->member = n->id;
-    r->due_ms = hs_min(r->due_ms, r->asked_ms + REPLY_MS);
-    v->store.due_ms = v->now_ms;
+    const struct hs_listing *old = *place;
+    if (old != NULL && old->definitions == d &&
+        memcmp(old->results, results, d->checks_n * sizeof(results[0])) == 0)
+        return true;
+    hs_listing_drop(*place);
+    *place = hs_listing_create(d, results);
+    return *place != NULL;
+}
+
+static bool attach_late(struct hs_viewer *v, const struct hs_topo *seen, struct hs_topo *t,
+                        uint32_t node, const struct hs_services_summary *summary)
+{
+    const struct hs_topo_node *n = &t->nodes[node];
+    struct backlog *b = begin(v, &n->id);
+    if (b == NULL)
+        return false;
+    b->is_reachable = hs_topo_member_state(n) == HS_MEMBER_OK || n->is_unstable;
+    struct waiting *w = newest_arrived(b);
+    if (w == NULL) {
+        keep_last(seen, t, node);
+    } else {
+        if (!list(&t->listings[node], w->entry->definitions, w->results))
+            return false;
+        drop(&b->oldest);
+        b->since_ms = b->oldest != NULL ? b->oldest->since_ms : v->now_ms;
+    }
+    b->has_listing = t->listings[node] != NULL;
+    return append(v, b, summary);
 }
 
 static bool attach(struct hs_viewer *v, const struct hs_topo *seen, struct hs_topo *t,
                    uint32_t node)
 {
     struct hs_services_summary summary;
-    if (node >= t->nodes_n ||
-        !hs_services_read_summary(hs_topo_services(&t->nodes[node]), &summary)) {
-        if (t->listings != NULL && node < t->nodes_max)
-            hs_listing_assign(&t->listings[node], NULL);
-        return true;
+    struct hs_definitions *d = NULL;
+    if (node < t->nodes_n &&
+        hs_services_read_summary(hs_topo_services(&t->nodes[node]), &summary)) {
+        if (t->listings == NULL && !hs_topo_add_listings(t))
+            return false;
+        d = definitions_find(&v->store, summary.hash);
+        if (d == NULL || d->checks_n != summary.n)
+            return attach_late(v, seen, t, node, &summary);
     }
-    if (t->listings == NULL && !hs_topo_add_listings(t))
+    struct backlog *b = node < t->nodes_n ? find(&v->listings, &t->nodes[node].id) : NULL;
+    if (b != NULL)
+        end(b);
+    if (d != NULL)
+        return list(&t->listings[node], d, summary.results);
+    if (t->listings != NULL && node < t->nodes_max)
+        hs_listing_assign(&t->listings[node], NULL);
+    return true;
+}
+
+static bool copy_listings(const struct hs_topo *seen, struct hs_topo *t, bool follows)
+{
+    struct hs_topo_changes changes = {NULL, t->nodes_max};
+    if (follows && seen->is_patch && t->listings != NULL)
+        changes = (struct hs_topo_changes){seen->changed, seen->changed_n};
+    if (seen != NULL && seen->listings != NULL && t->listings == NULL && !hs_topo_add_listings(t))
         return false;
-    struct stored *e = definitions_want(v, summary.hash, &t->nodes[node].id);
-    struct hs_definitions *d = e != NULL ? e->definitions : NULL;
-    const struct hs_listing *old = t->listings[node];
-    if (e != NULL && d == NULL)
-        note_member(v, e->request, &t->nodes[node]);
-    if (d == NULL || d->checks_n != summary.n) {
-        keep_last(seen, t, node);
-    } else if (old == NULL || old->definitions != d ||
-               memcmp(old->results, summary.results, summary.n * sizeof(old->results[0])) != 0) {
-        hs_listing_drop(t->listings[node]);
-        t->listings[node] = hs_listing_create(d, summary.results);
-        return t->listings[node] != NULL;
+    for (uint32_t k = 0; t->listings != NULL && k < changes.n; k++) {
+        uint32_t i = hs_topo_changed(changes, k);
+        struct hs_listing *l = seen != NULL && i < seen->nodes_n ? hs_topo_listing(seen, i) : NULL;
+        if (i < t->nodes_max && t->listings[i] != l)
+            hs_listing_assign(&t->listings[i], l);
     }
     return true;
 }
 
-/* A list without the first definitions would lack instances, so the node does not have it yet. */
-static void await_first_list(struct hs_viewer *v, struct hs_topo *t)
-{
-    struct store *s = &v->store;
-    if (!t->has_list || s->progress_ms == 0)
-        s->progress_ms = t->has_list ? v->now_ms : 0;
-    s->is_complete = t->has_list && (s->is_complete || s->wanted_n == 0 ||
-                                     v->now_ms - s->progress_ms >= LIST_WAIT_MS);
-    t->has_list = s->is_complete;
-}
-
-bool listings_attach(struct hs_viewer *v, const struct hs_topo *seen, struct hs_topo *t)
+bool listings_attach(struct hs_viewer *v, const struct hs_topo *seen, struct hs_topo *t,
+                     bool follows)
 {
     struct hs_topo_changes changes = hs_topo_changes(seen, t);
-    if (seen != NULL && seen->listings != NULL && t->listings == NULL && !hs_topo_add_listings(t))
+    if (!copy_listings(seen, t, follows))
         return false;
-    for (uint32_t i = 0; t->listings != NULL && i < t->nodes_max; i++) {
-        struct hs_listing *l = seen != NULL && i < seen->nodes_n ? hs_topo_listing(seen, i) : NULL;
-        if (t->listings[i] != l)
-            hs_listing_assign(&t->listings[i], l);
-    }
     for (uint32_t i = 0; (t->has_services || t->listings != NULL) && i < changes.n; i++)
         if (!attach(v, seen, t, hs_topo_changed(changes, i)))
             return false;
-    await_first_list(v, t);
+    t->outdated_n = v->listings.outdated_n;
     return true;
+}
+
+/* ---- what a list lacks ---- */
+
+/* Only a member's first instances count as progress, so a busy member cannot prolong the wait. */
+void listings_await_first(struct hs_viewer *v, struct hs_topo *t, uint32_t wait_ms)
+{
+    struct listings *l = &v->listings;
+    uint32_t unlisted_n = 0;
+    if (!t->has_list)
+        l->first_list = FIRST_LIST_MISSING;
+    if (!t->has_list || l->first_list == FIRST_LIST_COMPLETE)
+        return;
+    for (const struct backlog *b = l->backlogs; b != NULL; b = b->next)
+        unlisted_n += !b->is_over && b->is_reachable && !b->has_listing;
+    if (l->first_list == FIRST_LIST_MISSING)
+        l->started_ms = v->now_ms;
+    if (l->first_list == FIRST_LIST_MISSING || unlisted_n < l->unlisted_min) {
+        l->unlisted_min = unlisted_n;
+        l->progress_ms = v->now_ms;
+    }
+    t->has_list = unlisted_n == 0 || v->now_ms - l->progress_ms >= STALLED_MS ||
+                  v->now_ms - l->started_ms >= hs_max(wait_ms, STALLED_MS);
+    l->first_list = t->has_list ? FIRST_LIST_COMPLETE : FIRST_LIST_FETCHING;
+}
+
+/* A topology does not show the removal of a member, nor a request that was refused. */
+static void review_backlog(struct hs_viewer *v, struct backlog *b)
+{
+    if (hs_core_definitions_of(v->conf.core, &b->member) == 0)
+        end(b);
+    else if (!b->is_over && b->oldest == NULL && v->conf.may_step(v->conf.ctx))
+        definitions_revisit(v, &b->member);
+}
+
+bool listings_review(struct hs_viewer *v)
+{
+    struct listings *l = &v->listings;
+    uint32_t was_n = l->outdated_n;
+    if (l->backlogs == NULL || v->now_ms < l->review_ms)
+        return false;
+    l->review_ms = v->now_ms + REVIEW_MS;
+    l->outdated_n = 0;
+    for (struct backlog **at = &l->backlogs, *b; (b = *at) != NULL;) {
+        review_backlog(v, b);
+        if (b->is_over) {
+            *at = b->next;
+            tdelete(b, &l->tree, compare);
+            hs_free(b);
+            continue;
+        }
+        l->outdated_n += b->is_reachable && v->now_ms - b->since_ms >= OUTDATED_MS;
+        at = &b->next;
+    }
+    return l->outdated_n != was_n || l->first_list == FIRST_LIST_FETCHING;
 }

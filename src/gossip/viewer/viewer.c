@@ -22,8 +22,22 @@ void hs_viewer_destroy(struct hs_viewer *v)
 {
     if (v == NULL)
         return;
+    listings_fini(&v->listings);
     definitions_fini(&v->store);
     hs_free(v);
+}
+
+bool hs_viewer_advance(struct hs_viewer *v, hs_mono now)
+{
+    v->now_ms = now.ms;
+    definitions_advance(v);
+    return listings_review(v);
+}
+
+int64_t hs_viewer_due_ms(const struct hs_viewer *v)
+{
+    return hs_min(v->store.due_ms != 0 ? v->store.due_ms : INT64_MAX,
+                  v->listings.backlogs != NULL ? v->listings.review_ms : INT64_MAX);
 }
 
 /* Adds 25% headroom, so that a growing cluster rarely reallocates. */
@@ -55,10 +69,15 @@ static bool make_room(const struct hs_core *core, struct hs_topo **place)
     return *place != NULL;
 }
 
+static bool precedes(const struct hs_topo *t, const struct hs_topo *seen)
+{
+    return t != NULL && seen != NULL && t->serial != 0 && t->serial == seen->base_serial;
+}
+
 /* Makes t's catalog equal to that of `seen`. Reads t's old nodes. */
 static bool follow_catalog(const struct hs_topo *seen, struct hs_topo *t, bool has_names)
 {
-    if (seen != NULL && t->serial != 0 && t->serial == seen->base_serial)
+    if (precedes(t, seen))
         return hs_catalog_update(&t->catalog, t, seen, has_names);
     hs_catalog_destroy(t->catalog);
     t->catalog = NULL;
@@ -102,6 +121,7 @@ static bool fill_nodes(struct hs_viewer *v, struct hs_now now, const struct hs_t
 bool hs_viewer_fill(struct hs_viewer *v, struct hs_now now, const struct hs_viewer_settings *s,
                     const struct hs_topo *seen, struct hs_topo **t)
 {
+    bool follows = precedes(*t, seen);
     v->now_ms = now.mono.ms;
     v->serial++;
     if ((*t != NULL || make_room(v->conf.core, t)) && follow_catalog(seen, *t, s->has_names) &&
@@ -109,9 +129,11 @@ bool hs_viewer_fill(struct hs_viewer *v, struct hs_now now, const struct hs_view
         (*t)->serial = v->serial;
         (*t)->base_serial = seen != NULL ? seen->serial : 0;
         snprintf((*t)->lone_ip, HS_IP_LEN, "%s", s->lone_ip);
-        if (listings_attach(v, seen, *t) &&
-            hs_catalog_update(&(*t)->catalog, seen, *t, s->has_names))
+        if (listings_attach(v, seen, *t, follows) &&
+            hs_catalog_update(&(*t)->catalog, seen, *t, s->has_names)) {
+            listings_await_first(v, *t, s->wait_ms);
             return true;
+        }
     }
     hs_topo_destroy(*t); /* half of it may be new */
     *t = NULL;

@@ -5,20 +5,15 @@
 
 #include "hearsay/viewer.h"
 
-enum { ASKERS_MAX = 16 }; /* further members ask again */
+struct request;
+struct backlog;
 
-struct request {
-    struct hs_node_id member; /* whose summary has the hash */
-    bool is_shared;           /* other members have the same hash */
-    uint32_t attempts_n, askers_n;
-    int64_t asked_ms, due_ms;
-    struct hs_link askers[ASKERS_MAX];
-};
-
+/* An entry stays in the store while it has waiters. */
 struct stored {
     uint64_t hash;
     struct hs_definitions *definitions; /* NULL until they arrive */
     struct request *request;            /* NULL once the entry is in the list `held` */
+    uint32_t waiters_n;                 /* summaries in the members' backlogs */
     int64_t used_ms;
     struct stored *next;
 };
@@ -30,27 +25,55 @@ struct store {
     uint32_t wanted_n;
     uint64_t refused_n;
     int64_t due_ms, swept_ms; /* due_ms is 0 if nothing is due */
-    int64_t progress_ms;      /* when the member list or some definitions last arrived */
-    bool is_complete;         /* the definitions of the first member list have been awaited */
+};
+
+/* The wait for the instances of the first member list. */
+enum first_list { FIRST_LIST_MISSING, FIRST_LIST_FETCHING, FIRST_LIST_COMPLETE };
+
+struct listings {
+    void *tree; /* of struct backlog, by member */
+    struct backlog *backlogs;
+    int64_t review_ms;
+    uint32_t outdated_n;
+    enum first_list first_list;
+    uint32_t unlisted_min;           /* the fewest members without instances during the wait */
+    int64_t started_ms, progress_ms; /* of the wait; when unlisted_min last fell */
 };
 
 struct hs_viewer {
     struct hs_viewer_conf conf;
     int64_t now_ms;
     struct store store;
+    struct listings listings;
     uint64_t serial, placed_serial; /* of the last topology, and of the last that used `places` */
     uint32_t strings_limit;         /* patches may fill the string area this far */
     struct hs_core_places places;
 };
 
-/* definitions.c */
-enum { REPLY_MS = 250, LIST_WAIT_MS = 3000 };
+/* ---- definitions.c ---- */
+
 void definitions_fini(struct store *s);
+/* NULL unless the definitions have arrived. */
+struct hs_definitions *definitions_find(const struct store *s, uint64_t hash);
+/* Finds the entry, or requests it. NULL at the limit, or if out of memory. */
 struct stored *definitions_want(struct hs_viewer *v, uint64_t hash,
                                 const struct hs_node_id *member);
+/* Directs the entry's request, if it has one, to a member that can answer. */
+void definitions_redirect(struct hs_viewer *v, struct stored *e, const struct hs_node_id *member);
+/* Makes the next topology look at the member again. Runs a step, so the caller needs room. */
+void definitions_revisit(struct hs_viewer *v, const struct hs_node_id *member);
+void definitions_advance(struct hs_viewer *v);
 
-/* listings.c */
-/* Gives the nodes of t their listings, and asks for missing definitions. False if out of memory. */
-bool listings_attach(struct hs_viewer *v, const struct hs_topo *seen, struct hs_topo *t);
+/* ---- listings.c ---- */
+
+void listings_fini(struct listings *l);
+/* Gives the nodes of t their listings, and asks for missing definitions. `follows` says that t has
+ * the listings of the topology before `seen`. False if out of memory. */
+bool listings_attach(struct hs_viewer *v, const struct hs_topo *seen, struct hs_topo *t,
+                     bool follows);
+/* Clears t->has_list until the members of the first list have their instances. */
+void listings_await_first(struct hs_viewer *v, struct hs_topo *t, uint32_t wait_ms);
+/* Returns whether a new topology is due. */
+bool listings_review(struct hs_viewer *v);
 
 #endif

@@ -6,7 +6,7 @@
 
 #include <inttypes.h>
 
-enum { NODE_FIELDS = 16, STATUS_PAIRS = 18 + REPORT_PAIRS };
+enum { NODE_FIELDS = 16, STATUS_PAIRS = 19 + REPORT_PAIRS };
 
 struct report {
     const struct hs_topo *topo; /* the cluster that is described */
@@ -133,6 +133,7 @@ static void put_status(struct call *c, const struct report *r)
     }
     report_number(out, "has-list", c->view->topo->has_list);
     report_number(out, "drained", c->view->topo->nodes[0].is_drained);
+    report_number(out, "outdated-members", c->view->topo->outdated_n);
     put_nodes(out, r); /* last, as in earlier releases */
 }
 

@@ -1,0 +1,278 @@
+/* check_viewer_listings.c - which instances a member has while its definitions are on their way.
+ *
+ * The test plays the core: it announces summaries, records requests, and delivers replies.
+ */
+#include "hs_test.h"
+#include "viewer_int.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { VERSIONS = 40, REPLY_MS = 250, OUTDATED_MS = 3000, STALLED_MS = 5000, WAIT_MS = 8000 };
+enum { MEMBERS = 4, BACKLOG_MAX = 8, RELAY_MS = 5000 };
+
+static struct hs_viewer *v;
+static struct hs_topo *seen;
+static struct hs_definitions
+    *versions[VERSIONS]; /* one instance each, with the port 1000 + index */
+static char summaries[MEMBERS][HS_SERVICES_SIZE];
+static uint32_t asked_n[VERSIONS], sent_n[VERSIONS];
+static bool is_failed[MEMBERS];
+
+static struct hs_node_id id_of(uint32_t member)
+{
+    struct hs_node_id id;
+    memset(id.hex, 'a' + (int)member, HS_ID_LEN);
+    return id;
+}
+
+uint64_t hs_core_definitions_of(struct hs_core *c, const struct hs_node_id *id)
+{
+    struct hs_services_summary s;
+    (void)c;
+    return hs_services_read_summary(summaries[id->hex[0] - 'a'], &s) ? s.hash : 0;
+}
+
+const struct hs_node_id *hs_core_node_id(const struct hs_core *c, hs_ix node)
+{
+    static struct hs_node_id id;
+    (void)c;
+    id = id_of(node);
+    return &id;
+}
+
+static bool may_step(void *ctx)
+{
+    (void)ctx;
+    return true;
+}
+
+static void step(void *ctx, const struct hs_event *ev)
+{
+    (void)ctx;
+    for (uint32_t k = 0; k < VERSIONS; k++) {
+        bool is_it = ev->cmd->definitions->hash == versions[k]->hash;
+        asked_n[k] += is_it && ev->cmd->type == HS_CMD_DEFINITIONS_ASK;
+        sent_n[k] += is_it && ev->cmd->type == HS_CMD_DEFINITIONS_SEND;
+    }
+}
+
+static void set_up(void)
+{
+    static struct hs_field_buffer fields;
+    for (uint32_t k = 0; k < VERSIONS; k++) {
+        hs_fields_clear(&fields);
+        hs_fields_put(&fields, "service=web");
+        hs_fields_put(&fields, "id=web");
+        hs_fields_put(&fields, "port=%u", 1000 + k);
+        hs_fields_put(&fields, "check=service:web");
+        ck_assert_ptr_nonnull(versions[k] = hs_definitions_create(hs_fields_of(&fields)));
+        asked_n[k] = sent_n[k] = 0;
+    }
+    memset(summaries, 0, sizeof(summaries));
+    memset(is_failed, 0, sizeof(is_failed));
+    ck_assert_ptr_nonnull(v = hs_alloc(sizeof(*v)));
+    v->conf = (struct hs_viewer_conf){.may_step = may_step, .step = step};
+    v->now_ms = 1000000;
+    seen = NULL;
+}
+
+static void tear_down(void)
+{
+    hs_topo_destroy(seen);
+    listings_fini(&v->listings);
+    definitions_fini(&v->store);
+    hs_free(v);
+    for (uint32_t k = 0; k < VERSIONS; k++)
+        hs_definitions_drop(versions[k]);
+}
+
+static void publish(void)
+{
+    struct hs_topo *t = hs_topo_create(MEMBERS, 0, MEMBERS * HS_SERVICES_SIZE);
+    ck_assert_ptr_nonnull(t);
+    for (uint32_t i = 0; i < MEMBERS; i++)
+        t->nodes[t->nodes_n++] = (struct hs_topo_node){.id = id_of(i),
+                                                       .flags = is_failed[i] ? HS_NODE_FAIL : 0,
+                                                       .services = hs_topo_string(t, summaries[i])};
+    t->has_services = t->has_list = true;
+    ck_assert(listings_attach(v, seen, t, false));
+    listings_await_first(v, t, WAIT_MS);
+    hs_topo_destroy(seen);
+    seen = t;
+    definitions_advance(v);
+}
+
+/* Reviews at the end too, so that a deadline is exact. */
+static void run(int64_t ms)
+{
+    for (int64_t end = v->now_ms + ms; v->now_ms < end;) {
+        if (++v->now_ms == end)
+            v->listings.review_ms = 0;
+        definitions_advance(v);
+        if (listings_review(v))
+            publish();
+    }
+}
+
+static void announce(uint32_t member, uint32_t version, uint16_t result)
+{
+    struct hs_services_summary s = {.hash = versions[version]->hash, .n = 1, .results = {result}};
+    hs_services_put_summary(summaries[member], &s);
+    publish();
+}
+
+static void receive(struct hs_item item)
+{
+    uint8_t frame[1024] = {0};
+    struct hs_node_id id = id_of(1);
+    item.id = (const uint8_t *)id.hex;
+    uint32_t len = HS_MESH_HDR_LEN + hs_wire_put_item(frame + HS_MESH_HDR_LEN, &item);
+    hs_viewer_receive(v, (hs_mono){v->now_ms}, (struct hs_link){1, 1},
+                      &(struct hs_view){.frame = frame, .len = len, .type = HS_MSG_MESH});
+    definitions_advance(v);
+    publish();
+}
+
+static void arrives(uint32_t version)
+{
+    struct hs_fields f = versions[version]->fields;
+    receive((struct hs_item){.type = HS_ITEM_DEFINITIONS,
+                             .number = versions[version]->hash,
+                             .data = (const uint8_t *)f.p,
+                             .data_len = (uint32_t)(f.end - f.p)});
+}
+
+static void ck_lists(uint32_t member, uint32_t version, uint16_t result)
+{
+    struct hs_service s;
+    ck_assert(hs_catalog_instance_at(seen, member, 0, &s));
+    ck_assert_uint_eq(s.port, 1000 + version);
+    ck_assert_uint_eq(s.result, result);
+}
+
+START_TEST(late_definitions_are_listed_with_their_own_last_results)
+{
+    announce(1, 0, HS_CHECK_PASSED);
+    arrives(0);
+    announce(1, 1, HS_CHECK_PASSED);
+    announce(1, 1, HS_CHECK_REFUSED);
+    announce(1, 2, HS_CHECK_TIMED_OUT);
+    announce(1, 3, HS_CHECK_CLOSED);
+    run(4 * REPLY_MS);
+    ck_lists(1, 0, HS_CHECK_PASSED);
+    arrives(1);
+    ck_lists(1, 1, HS_CHECK_REFUSED);
+    arrives(3);
+    arrives(2);
+    ck_lists(1, 3, HS_CHECK_CLOSED);
+}
+END_TEST
+
+START_TEST(a_full_backlog_keeps_its_oldest_summaries)
+{
+    for (uint32_t k = 0; k < VERSIONS; k++)
+        announce(1, k, HS_CHECK_REFUSED);
+    arrives(BACKLOG_MAX - 1);
+    ck_assert_ptr_null(hs_topo_listing(seen, 1));
+    arrives(BACKLOG_MAX - 2);
+    ck_lists(1, BACKLOG_MAX - 2, HS_CHECK_REFUSED);
+}
+END_TEST
+
+START_TEST(a_request_is_repeated_until_nobody_needs_it)
+{
+    announce(1, 0, HS_CHECK_PASSED);
+    run(REPLY_MS - 1);
+    ck_assert_uint_eq(asked_n[0], 1);
+    run(1);
+    ck_assert_uint_eq(asked_n[0], 2);
+    summaries[1][0] = '\0'; /* the member is removed */
+    run(2 * REPLY_MS);
+    uint32_t before_n = asked_n[0];
+    run(10 * REPLY_MS);
+    ck_assert_uint_eq(asked_n[0], before_n);
+    ck_assert(!hs_viewer_has_definitions(v));
+}
+END_TEST
+
+START_TEST(replaced_definitions_are_fetched_once_for_a_distant_asker)
+{
+    bool is_late = _i == 1;
+    announce(1, 1, HS_CHECK_PASSED);
+    arrives(1);
+    receive((struct hs_item){.type = HS_ITEM_DEFINITIONS_WANTED, .number = versions[0]->hash});
+    run(RELAY_MS - !is_late);
+    arrives(0);
+    ck_assert_uint_eq(asked_n[0], 1);
+    ck_assert_uint_eq(sent_n[0], !is_late);
+    ck_lists(1, 1, HS_CHECK_PASSED);
+}
+END_TEST
+
+START_TEST(a_list_says_that_it_lacks_the_instances_of_a_reachable_member)
+{
+    publish();
+    is_failed[2] = true;
+    announce(1, 0, HS_CHECK_PASSED);
+    announce(2, 1, HS_CHECK_PASSED);
+    run(OUTDATED_MS - 1);
+    ck_assert_uint_eq(seen->outdated_n, 0);
+    run(1);
+    ck_assert_uint_eq(seen->outdated_n, 1);
+    arrives(0);
+    run(1);
+    ck_assert_uint_eq(seen->outdated_n, 0);
+}
+END_TEST
+
+START_TEST(a_first_list_needs_some_instances_of_each_member_and_not_the_newest)
+{
+    announce(1, 0, HS_CHECK_PASSED);
+    announce(1, 1, HS_CHECK_PASSED);
+    ck_assert(!seen->has_list);
+    arrives(0);
+    ck_assert(seen->has_list);
+}
+END_TEST
+
+/* Member 3 never gets its definitions. */
+static const struct {
+    bool has_progress;
+    int64_t ms;
+} waits[] = {{false, STALLED_MS}, {true, WAIT_MS}};
+
+START_TEST(only_a_first_listing_prolongs_the_wait_for_the_first_list)
+{
+    enum { ARRIVAL_MS = STALLED_MS - 1000 };
+    struct hs_services_summary s = {.hash = versions[2]->hash, .n = 1};
+    hs_services_put_summary(summaries[2], &s);
+    announce(3, 3, HS_CHECK_PASSED);
+    announce(1, 0, HS_CHECK_PASSED);
+    arrives(0);
+    run(ARRIVAL_MS);
+    announce(1, 1, HS_CHECK_PASSED);
+    arrives(waits[_i].has_progress ? 2 : 1);
+    run(waits[_i].ms - ARRIVAL_MS - 1);
+    ck_assert(!seen->has_list);
+    run(1);
+    ck_assert(seen->has_list);
+    ck_assert_uint_eq(seen->outdated_n, 2);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("viewer listings");
+    TCase *t = tcase_create("all");
+    tcase_add_checked_fixture(t, set_up, tear_down);
+    tcase_add_test(t, late_definitions_are_listed_with_their_own_last_results);
+    tcase_add_test(t, a_full_backlog_keeps_its_oldest_summaries);
+    tcase_add_test(t, a_request_is_repeated_until_nobody_needs_it);
+    tcase_add_loop_test(t, replaced_definitions_are_fetched_once_for_a_distant_asker, 0, 2);
+    tcase_add_test(t, a_list_says_that_it_lacks_the_instances_of_a_reachable_member);
+    tcase_add_test(t, a_first_list_needs_some_instances_of_each_member_and_not_the_newest);
+    tcase_add_loop_test(t, only_a_first_listing_prolongs_the_wait_for_the_first_list, 0, 2);
+    suite_add_tcase(s, t);
+    return hs_test_main(s);
+}
