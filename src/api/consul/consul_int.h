@@ -148,8 +148,9 @@ json_t *object_self(const struct source *from);
 /* Returns the container, or frees it and returns NULL after a failed call of Jansson. */
 json_t *object_unless_failed(json_t *container, int failures);
 
-/* Each instance carries a copy of its member's checks. */
-enum { OF_INSTANCE = 1, OF_MEMBER = 2 };
+/* Each instance carries a copy of its member's checks. Clients take an instance's health from its
+ * checks, so with AS_LISTED, a damped check of an instance in the answer is shown as passing. */
+enum { OF_INSTANCE = 1, OF_MEMBER = 2, AS_LISTED = 4 };
 /* These append to an array, and return false if out of memory. */
 bool object_add_node_checks(json_t *checks, const struct source *from, uint32_t node,
                             bool is_alive);
@@ -283,7 +284,7 @@ struct hs_consul {
 /* Drop it with hs_published_drop(). */
 static inline const struct hs_published *consul_view(const struct hs_consul *s)
 {
-    const struct hs_published *view = hs_published_keep(hs_snapshot_begin(s->snapshot, s->reader));
+    const struct hs_published *view = hs_published_keep(hs_published_begin(s->snapshot, s->reader));
     hs_snapshot_end(s->snapshot, s->reader);
     return view;
 }

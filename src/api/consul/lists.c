@@ -1,6 +1,7 @@
 /* lists.c - the body of each read. A long list is written one element at a time. */
 #include "consul_int.h"
 
+#include "hearsay/selection.h"
 #include "hearsay/tags.h"
 
 #include <stdlib.h>
@@ -67,18 +68,14 @@ static bool has_node_meta(const struct output *o, uint32_t node)
     return true;
 }
 
-static bool has_tags(const struct output *o, const struct hs_definition *d)
+static bool is_wanted(const void *output, const struct hs_instance *in)
 {
+    const struct output *o = output;
     struct hs_fields f = o->key;
-    for (const char *wanted, *tag; (wanted = hs_fields_next(&f, "tag=")) != NULL;) {
-        struct hs_fields own = d->fields;
-        do
-            tag = hs_fields_next(&own, "tag=");
-        while (tag != NULL && strcasecmp(tag, wanted) != 0);
-        if (tag == NULL)
+    for (const char *tag; (tag = hs_fields_next(&f, "tag=")) != NULL;)
+        if (!hs_instance_has_tag(o->from->topo, in, tag, strlen(tag)))
             return false;
-    }
-    return true;
+    return has_node_meta(o, in->node);
 }
 
 /* ---- one service ---- */
@@ -96,18 +93,18 @@ static void put_checks(struct output *o, json_t *checks, const char *status)
 }
 
 static void put_instance(struct output *o, enum endpoint endpoint, uint32_t node,
-                         const struct hs_description *about, bool is_alive)
+                         const struct hs_description *about, enum hs_instance_state state)
 {
+    unsigned shown = OF_INSTANCE | (state == HS_INSTANCE_PASSING ? AS_LISTED : 0);
     if (endpoint == CATALOG_SERVICE) {
         put(o, object_catalog_entry(o->from, node, &about->definition));
         return;
     }
     json_t *checks = json_array();
     if (endpoint == HEALTH_SERVICE)
-        require(o, object_add_node_checks(checks, o->from, node, is_alive));
-    require(o,
-            object_add_checks(checks, o->from, node, about,
-                              endpoint == HEALTH_SERVICE ? OF_INSTANCE | OF_MEMBER : OF_INSTANCE));
+        require(o, object_add_node_checks(checks, o->from, node, state != HS_INSTANCE_DOWN));
+    require(o, object_add_checks(checks, o->from, node, about,
+                                 endpoint == HEALTH_SERVICE ? shown | OF_MEMBER : shown));
     if (endpoint == HEALTH_CHECKS)
         put_checks(o, checks, "any");
     else
@@ -115,18 +112,35 @@ static void put_instance(struct output *o, enum endpoint endpoint, uint32_t node
                          object_service(&about->definition), "Checks", checks));
 }
 
+enum { PLACE_KEPT = 1, PLACE_FAR = 2, PLACES = 4 };
+
+/* With near=_agent, this node's zone comes first. Kept instances follow the others. */
+static unsigned place_of(const struct hs_selection *s, const struct hs_instance *in, bool is_near)
+{
+    const struct hs_topo_node *nodes = s->query.topo->nodes;
+    return (is_near && strcmp(nodes[in->node].zone, nodes[0].zone) != 0 ? PLACE_FAR : 0U) |
+           (in->standing == HS_STANDING_KEPT ? PLACE_KEPT : 0U);
+}
+
 static void put_instances(struct output *o, enum endpoint endpoint)
 {
-    const struct hs_catalog_service *s = hs_catalog_find(o->from->topo, o->name);
+    const struct hs_topo *t = o->from->topo;
+    struct hs_selection s = hs_select(&(struct hs_query){
+        .topo = t, .service = hs_catalog_find(t, o->name), .filter = is_wanted, .ctx = o});
     bool only_passing = hs_fields_number(o->key, "passing=", 0) == 1;
+    bool is_near = hs_fields_number(o->key, "near=", 0) == 1;
     struct hs_description about;
-    for (uint32_t i = 0; s != NULL && i < s->instances.n; i++) {
-        const struct hs_instance *in = &s->instances.v[i];
-        enum hs_instance_state state = hs_instance_state(s, in);
-        hs_catalog_describe(o->from->topo, in->node, in->index, &about);
-        if ((state == HS_INSTANCE_PASSING || !only_passing) && has_node_meta(o, in->node) &&
-            has_tags(o, &about.definition))
-            put_instance(o, endpoint, in->node, &about, state != HS_INSTANCE_DOWN);
+    for (unsigned place = 0; place < PLACES; place++) {
+        for (uint32_t i = 0; i < s.n; i++) {
+            const struct hs_instance *in = &s.v[i];
+            enum hs_instance_state state = hs_selection_state(&s, in);
+            if (place_of(&s, in, is_near) != place || !is_wanted(o, in) ||
+                (only_passing && state != HS_INSTANCE_PASSING) ||
+                (state == HS_INSTANCE_DOWN && hs_catalog_is_replaced(t, in->node)))
+                continue;
+            hs_catalog_describe(t, in->node, in->index, &about);
+            put_instance(o, endpoint, in->node, &about, state);
+        }
     }
 }
 
@@ -183,9 +197,13 @@ static json_t *checks_of_node(struct output *o, uint32_t node)
     for (uint32_t i = 0; !is_alive && hs_catalog_instance_at(t, node, i, &s); i++)
         is_alive = hs_catalog_state(t, &t->nodes[node], &s) != HS_INSTANCE_DOWN;
     require(o, object_add_node_checks(checks, o->from, node, is_alive));
-    for (uint32_t i = 0; hs_catalog_describe(t, node, i, &about); i++)
+    for (uint32_t i = 0; hs_catalog_describe(t, node, i, &about); i++) {
+        bool is_passing =
+            hs_catalog_state(t, &t->nodes[node], &about.service) == HS_INSTANCE_PASSING;
         require(o, object_add_checks(checks, o->from, node, &about,
-                                     i == 0 ? OF_INSTANCE | OF_MEMBER : OF_INSTANCE));
+                                     OF_INSTANCE | (i == 0 ? OF_MEMBER : 0U) |
+                                         (is_passing ? AS_LISTED : 0U)));
+    }
     return checks;
 }
 

@@ -257,8 +257,9 @@ bool object_add_checks(json_t *checks, const struct source *from, uint32_t node,
     const uint16_t *result = about->results;
     for (struct hs_fields rest = d->fields, f; hs_fields_shift(&rest, "check=", &f); result++) {
         unsigned owner = hs_fields_get(f, "member-check=", NULL) != NULL ? OF_MEMBER : OF_INSTANCE;
+        uint16_t shown = (owners & AS_LISTED) != 0 ? HS_CHECK_PASSED : *result;
         if ((owners & owner) != 0 &&
-            !add_defined_check(checks, name, owner == OF_INSTANCE ? d : NULL, f, *result))
+            !add_defined_check(checks, name, owner == OF_INSTANCE ? d : NULL, f, shown))
             return false;
     }
     snprintf(id, sizeof(id), "_service_maintenance:%s", d->id);

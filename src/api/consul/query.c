@@ -180,6 +180,8 @@ bool query_read(struct MHD_Connection *c, const char *path, struct hs_field_buff
     hs_fields_put(scratch, "endpoint=%u", (unsigned)route->endpoint);
     hs_fields_put(scratch, "name=%s", name);
     hs_fields_put(scratch, "passing=%d", passing);
+    if ((route->filters & BY_TAG) != 0 && strcmp(parameter(c, "near"), "_agent") == 0)
+        hs_fields_put(scratch, "near=1");
     if (route->endpoint == AGENT_HEALTH_ID || route->endpoint == AGENT_HEALTH_NAME)
         hs_fields_put(scratch, "text=%d", wants_text(c));
     MHD_get_connection_values(c, MHD_GET_ARGUMENT_KIND, put_filter,

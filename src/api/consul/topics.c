@@ -95,7 +95,8 @@ static uint64_t service_hash(const struct topics *all, const struct topic *t,
 {
     const struct hs_catalog_service *s =
         hs_catalog_find(topo, hs_fields_get(t->query.key, "name=", ""));
-    return hs_wire_mix(s != NULL ? s->digest : 0, all->namesakes + 1);
+    const char *zone = hs_fields_number(t->query.key, "near=", 0) == 1 ? topo->nodes[0].zone : "";
+    return hs_wire_mix(s != NULL ? s->digest : 0, all->namesakes + hs_hash(zone, strlen(zone)));
 }
 
 /* Unlike the service's digest, this hash ignores the results of checks. */

@@ -1,0 +1,175 @@
+/* check_topo_selection.c - the rule that chooses an answer: filter, reserve, kept members, zone.
+ *
+ * Each letter of a text describes one member with one instance:
+ *
+ *     r ready   h held down   d damped   k kept   f failing   x failed
+ *
+ * A blank starts the next zone, and the first member asks. An answer has '+' for a reachable
+ * instance, 'k' for a kept instance and '-' for an omitted instance.
+ */
+#include "hearsay/selection.h"
+#include "hs_test.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+enum { MEMBERS_MAX = 32 };
+
+static struct hs_zone_memory memory;
+static int64_t now_ms;
+static bool is_upper[MEMBERS_MAX];
+
+static void set_up(void)
+{
+    memory = (struct hs_zone_memory){0};
+    now_ms = 1000;
+}
+
+static struct hs_topo *fleet_of(const char *text)
+{
+    static const char *const zones[] = {"a", "b", "c"};
+    struct hs_topo *t = hs_topo_create(MEMBERS_MAX, 0, 0);
+    ck_assert_ptr_nonnull(t);
+    for (const char *const *zone = zones; *text != '\0'; text++) {
+        int kind = tolower(*text);
+        if (kind == ' ') {
+            zone++;
+            continue;
+        }
+        struct hs_topo_node *n = &t->nodes[t->nodes_n];
+        is_upper[t->nodes_n] = kind != *text;
+        *n = (struct hs_topo_node){.nodename = "twin",
+                                   .zone = *zone,
+                                   .services = kind == 'd'   ? "web 80 9\n"
+                                               : kind == 'f' ? "web 80 2\n"
+                                                             : "web 80 0\n",
+                                   .flags = kind == 'k'   ? HS_NODE_PFAIL
+                                            : kind == 'x' ? HS_NODE_FAIL
+                                                          : 0,
+                                   .is_kept = kind == 'k',
+                                   .is_unstable = kind == 'h',
+                                   .is_doubted = kind == 'h'};
+        memset(n->id.hex, 'A' + (int)t->nodes_n, HS_ID_LEN);
+        snprintf(n->ip, sizeof(n->ip), "10.0.0.%u", 100 + t->nodes_n++);
+    }
+    ck_assert(hs_catalog_update(&t->catalog, NULL, t, true));
+    return t;
+}
+
+static bool accepts_upper_case(const void *ctx, const struct hs_instance *in)
+{
+    (void)ctx;
+    return is_upper[in->node];
+}
+
+enum asked { ALL, UPPER_CASE, OWN_ZONE, BY_NAME };
+
+static const char *answer(const char *text, enum asked asked)
+{
+    static char out[MEMBERS_MAX];
+    struct hs_topo *t = fleet_of(text);
+    struct hs_query q = {.topo = t,
+                         .filter = asked == UPPER_CASE ? accepts_upper_case : NULL,
+                         .zone_memory = asked == OWN_ZONE ? &memory : NULL,
+                         .now = {now_ms}};
+    bool exists;
+    if (asked == BY_NAME)
+        q.members = hs_catalog_members(t, "twin", strlen("twin"), &q.members_n, &exists);
+    else
+        q.service = hs_catalog_find(t, "web");
+    struct hs_selection s = hs_select(&q);
+    uint32_t listed_n = 0;
+    snprintf(out, sizeof(out), "%s", text);
+    for (uint32_t i = 0, at = 0; i < s.n; i++) {
+        at += text[at] == ' ';
+        out[at++] = "+k-"[hs_selection_rank(&s, &s.v[i])];
+        listed_n += out[at - 1] != '-';
+    }
+    if (asked == ALL)
+        ck_assert_uint_eq(hs_catalog_passing(q.service), listed_n);
+    hs_topo_destroy(t);
+    return out;
+}
+
+static const struct {
+    const char *fleet;
+    enum asked asked;
+    const char *answer;
+} cases[] = {
+    {"rfx", ALL, "+--"},
+    {"rh", ALL, "+-"},
+    {"rhd", ALL, "+++"},
+    {"rrhd", ALL, "++--"},
+    {"fd", ALL, "-+"},
+    {"hkkk", ALL, "+kkk"},
+    {"rhk", ALL, "+-k"},
+    {"rH", UPPER_CASE, "-+"},
+    {"RHhh", UPPER_CASE, "+---"},
+    {"rrrRDH", UPPER_CASE, "---+++"},
+    {"h", BY_NAME, "+"},
+    {"hfkx", BY_NAME, "-+k-"},
+    /* Half of the even share is 1 of 6 in three zones, and 1 of 4 in two. */
+    {"rf rrr rr", OWN_ZONE, "+- --- --"},
+    {"rf rrr rrr", OWN_ZONE, "+- +++ +++"},
+    {"r rrr fx", OWN_ZONE, "+ --- --"},
+    {"r rrrr fx", OWN_ZONE, "+ ++++ --"},
+    {"fk r", OWN_ZONE, "-k +"},
+    {"rk kkkk", OWN_ZONE, "+k ----"},
+    {"h rr", OWN_ZONE, "- ++"},
+    {"h hh", OWN_ZONE, "+ --"},
+    {"rhh rrr", OWN_ZONE, "+++ ---"},
+};
+
+START_TEST(an_answer_follows_the_rule)
+{
+    ck_assert_str_eq(answer(cases[_i].fleet, cases[_i].asked), cases[_i].answer);
+}
+END_TEST
+
+START_TEST(an_answer_widens_at_once_and_narrows_after_ten_steady_seconds)
+{
+    ck_assert_str_eq(answer("rr rrrr", OWN_ZONE), "++ ----");
+    for (int flap = 0; flap < 3; flap++) {
+        ck_assert_str_eq(answer("rf rrrr", OWN_ZONE), "+- ++++");
+        now_ms += HS_ZONE_RETURN_MS - 1;
+        ck_assert_str_eq(answer("rr rrrr", OWN_ZONE), "++ ++++");
+    }
+    now_ms++;
+    ck_assert_str_eq(answer("rr rrrr", OWN_ZONE), "++ ----");
+}
+END_TEST
+
+START_TEST(a_node_without_a_zone_prefers_none)
+{
+    struct hs_topo *t = fleet_of("r r");
+    t->nodes[0].zone = "";
+    struct hs_query q = {.topo = t, .service = hs_catalog_find(t, "web"), .zone_memory = &memory};
+    ck_assert_ptr_null(hs_select(&q).zone);
+    hs_topo_destroy(t);
+}
+END_TEST
+
+START_TEST(a_failed_member_is_replaced_by_a_namesake_at_its_address)
+{
+    struct hs_topo *t = fleet_of("rx");
+    ck_assert(!hs_catalog_is_replaced(t, 1));
+    memcpy(t->nodes[1].ip, t->nodes[0].ip, HS_IP_LEN);
+    ck_assert(hs_catalog_is_replaced(t, 1));
+    ck_assert(!hs_catalog_is_replaced(t, 0));
+    hs_topo_destroy(t);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("topo selection");
+    TCase *t = tcase_create("all");
+    tcase_add_checked_fixture(t, set_up, NULL);
+    tcase_add_loop_test(t, an_answer_follows_the_rule, 0, sizeof(cases) / sizeof(cases[0]));
+    tcase_add_test(t, an_answer_widens_at_once_and_narrows_after_ten_steady_seconds);
+    tcase_add_test(t, a_node_without_a_zone_prefers_none);
+    tcase_add_test(t, a_failed_member_is_replaced_by_a_namesake_at_its_address);
+    suite_add_tcase(s, t);
+    return hs_test_main(s);
+}
