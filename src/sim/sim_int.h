@@ -248,6 +248,7 @@ struct hs_sim {
     struct fleet_id *fleet_ids;
     struct rule rules[RULES_MAX];
     uint32_t rules_n, rule_changes_n;
+    int64_t healed_at; /* the last `heal` of the network */
     struct step steps[HS_SIM_STEPS_MAX];
     uint32_t steps_n;
     int64_t end_at;

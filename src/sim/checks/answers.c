@@ -8,6 +8,7 @@
 #define WORKS_US (10 * SECOND)
 #define FAILED_LEAVES_US (10 * SECOND)
 #define LOST_LEAVES_US (15 * SECOND)
+#define SEARCH_US (250 * MS) /* per host of a mass loss, as a member tries a few at a time */
 #define AVAILABLE_US (15 * SECOND)
 
 static const struct query {
@@ -65,21 +66,25 @@ static bool has_lasted(const struct look *k, int64_t since, int64_t us)
     return k->s->now >= since + us;
 }
 
+/* A new process takes its list from another member, for which a partition may have just healed. */
 static bool is_reached_for(const struct look *k, uint32_t member, int64_t us)
 {
     struct reach r = reach_of(k->s, k->host, member);
     const struct node *n = &k->s->nodes[k->s->answers.members[member].host];
+    int64_t source_at = hs_min(k->s->nodes[k->host].fleet.started_at, k->s->healed_at);
 
-    return r.kind == REACH_DIRECT && has_lasted(k, hs_max(r.since, n->fleet.changed_at), us);
+    return r.kind == REACH_DIRECT &&
+           has_lasted(k, hs_max(r.since, hs_max(n->fleet.changed_at, source_at)), us);
 }
 
-/* A member can notice a loss only while it runs itself. */
+/* A member can notice a loss only while it runs itself. Later news of the lost member, from across
+ * a healed partition, restarts the time to notice. */
 static bool is_lost_for(const struct look *k, uint32_t member, int64_t us)
 {
     struct reach r = reach_of(k->s, k->host, member);
     const struct node *own = &k->s->nodes[k->host];
 
-    return r.kind == REACH_LOST &&
+    return r.kind == REACH_LOST && has_lasted(k, r.heard_at, LOST_LEAVES_US) &&
            has_lasted(k, hs_max(r.since, hs_max(own->paused_until, own->fleet.started_at)), us);
 }
 
@@ -115,10 +120,12 @@ static bool resolves(const struct look *k, uint32_t node)
 
 static void check_lost(const struct look *k, uint32_t member, const char *what)
 {
-    bool may_be_kept = is_lost_for(k, member, LOST_LEAVES_US) &&
-                       reach_lost_most(k->s, k->host, reach_of(k->s, k->host, member).since);
+    if (!is_lost_for(k, member, LOST_LEAVES_US))
+        return;
+    uint32_t lost_n = reach_lost_most(k->s, k->host, reach_of(k->s, k->host, member).since);
 
-    if (is_lost_for(k, member, LOST_LEAVES_US + (may_be_kept ? k->s->conf.keep_ms * MS : 0)))
+    if (lost_n == 0 ||
+        is_lost_for(k, member, LOST_LEAVES_US + lost_n * SEARCH_US + k->s->conf.keep_ms * MS))
         fail(k, "nothing dead", what, k->s->answers.members[member].host);
 }
 
@@ -135,6 +142,8 @@ static void check_names(const struct look *k, bool *has_name)
         has_name[node] = member != HS_NIL && resolves(k, node);
         if (member != HS_NIL)
             a->place[member] = node;
+        if (member != HS_NIL && node > 0)
+            a->members[a->member_at[0]].has_joined = true;
         if (has_name[node])
             check_lost(k, member, "has the lost address");
     }

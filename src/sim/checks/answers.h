@@ -41,13 +41,19 @@ struct instance {
 
 enum { QUERIES = 5, MASS_LOSSES_MAX = 64 };
 
+struct mass_loss {
+    int64_t at;
+    uint32_t lost_n;
+};
+
 /* The instances outlast the process. */
 struct answers_host {
     struct instance instances[INSTANCE_SLOTS];
     uint32_t jobs_n; /* ever started */
     /* When this host lost most of the members that it had reached: a ring. */
-    int64_t mass_losses[MASS_LOSSES_MAX];
+    struct mass_loss mass_losses[MASS_LOSSES_MAX];
     uint32_t mass_losses_n;
+    bool was_awake; /* at the last update of reach.c */
     struct hs_zone_memory zone_memories[QUERIES];
 };
 
@@ -72,6 +78,8 @@ enum reach_kind {
 
 struct reach {
     int64_t since;
+    int64_t
+        heard_at; /* when the host, or a host that it has reached since, last heard the member */
     enum reach_kind kind;
 };
 
@@ -79,6 +87,7 @@ struct reach {
 struct answers_member {
     struct hs_node_id id;
     uint32_t host;
+    bool has_joined; /* it has listed another member */
 };
 
 struct answers {
@@ -98,7 +107,7 @@ void reach_update(struct hs_sim *s);
 struct reach reach_of(const struct hs_sim *s, uint32_t host, uint32_t member);
 /* HS_NIL if the truth does not know the ID yet. */
 uint32_t reach_member(struct hs_sim *s, const struct hs_node_id *id);
-bool reach_lost_most(const struct hs_sim *s, uint32_t host, int64_t at);
+uint32_t reach_lost_most(const struct hs_sim *s, uint32_t host, int64_t at);
 
 /* ---- answers.c ---- */
 

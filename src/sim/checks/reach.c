@@ -9,6 +9,7 @@
 struct island {
     uint32_t first; /* the lowest host of the island; HS_NIL for a host that is stopped or paused */
     bool is_broken; /* of the first host: the island is not whole */
+    bool has_seed;  /* of the first host */
     bool is_walled; /* a firewall drops some host's connections to this host */
 };
 
@@ -47,6 +48,9 @@ static struct island *find_islands(const struct hs_sim *s)
     for (uint32_t i = 0; i < s->n; i++)
         if (all[i].first == HS_NIL && is_awake(s, i))
             spread(s, all, queue, i);
+    for (uint32_t i = 0; i < s->n; i++)
+        if (all[i].first != HS_NIL && s->nodes[i].addr < FLEET_SEEDS)
+            all[all[i].first].has_seed = true;
     for (uint32_t a = 0; s->rules_n > 0 && a < s->n; a++) {
         for (uint32_t b = 0; all[a].first != HS_NIL && b < s->n; b++) {
             all[all[a].first].is_broken |=
@@ -59,7 +63,7 @@ static struct island *find_islands(const struct hs_sim *s)
 }
 
 /* A stopped host goes on reaching members, so the first list of its next process must be true. */
-static enum reach_kind kind_of(const struct hs_sim *s, const struct island *all, uint32_t i,
+static enum reach_kind kind_of(struct hs_sim *s, const struct island *all, uint32_t i,
                                const struct answers_member *m)
 {
     const struct node *n = &s->nodes[m->host];
@@ -70,9 +74,12 @@ static enum reach_kind kind_of(const struct hs_sim *s, const struct island *all,
     if (is_awake(s, i) ? all[i].first != to->first : !is_open(s, i, m->host))
         return REACH_LOST;
     bool is_paused = s->nodes[i].running && !is_awake(s, i);
+    bool may_meet =
+        all[to->first].has_seed ||
+        (m->has_joined && s->answers.members[reach_member(s, &s->nodes[i].id)].has_joined);
 
-    return is_paused || all[to->first].is_broken || to->is_walled || !n->fleet.is_configured ||
-                   n->fleet.is_leaving
+    return is_paused || !may_meet || all[to->first].is_broken || to->is_walled ||
+                   !n->fleet.is_configured || n->fleet.is_leaving
                ? REACH_PARTIAL
                : REACH_DIRECT;
 }
@@ -86,13 +93,32 @@ static void update_host(struct hs_sim *s, const struct island *all, uint32_t i)
     for (uint32_t m = 0; m < a->members_n; m++) {
         struct reach *r = &a->reaches[(size_t)i * a->members_max + m];
         enum reach_kind kind = kind_of(s, all, i, &a->members[m]);
+        if (h->was_awake && (r->kind == REACH_DIRECT || r->kind == REACH_PARTIAL))
+            r->heard_at = s->now;
         if (kind != r->kind && (r->kind != REACH_NEVER || kind != REACH_LOST))
-            *r = (struct reach){s->now, kind};
+            *r = (struct reach){s->now, r->heard_at, kind};
         reached_n += r->kind == REACH_DIRECT || r->kind == REACH_PARTIAL;
         lost_n += r->kind == REACH_LOST && s->now - r->since <= TOGETHER_US;
     }
     if (lost_n > reached_n)
-        h->mass_losses[h->mass_losses_n++ % MASS_LOSSES_MAX] = s->now;
+        h->mass_losses[h->mass_losses_n++ % MASS_LOSSES_MAX] = (struct mass_loss){s->now, lost_n};
+    h->was_awake = is_awake(s, i);
+}
+
+/* When two islands join, each learns what the other has last heard of a lost member. */
+static void share_news(const struct hs_sim *s, const struct island *all)
+{
+    const struct answers *a = &s->answers;
+
+    for (uint32_t pass = 0; pass < 2; pass++) {
+        for (uint32_t i = 0; i < s->n; i++) {
+            for (uint32_t m = 0; all[i].first != HS_NIL && m < a->members_n; m++) {
+                struct reach *own = &a->reaches[(size_t)i * a->members_max + m];
+                struct reach *first = &a->reaches[(size_t)all[i].first * a->members_max + m];
+                own->heard_at = first->heard_at = hs_max(own->heard_at, first->heard_at);
+            }
+        }
+    }
 }
 
 uint32_t reach_member(struct hs_sim *s, const struct hs_node_id *id)
@@ -116,6 +142,8 @@ void reach_update(struct hs_sim *s)
     struct answers *a = &s->answers;
     uint64_t hash = hash_faults(s);
 
+    for (uint32_t m = 0; m < a->members_n; m++)
+        hash += a->members[m].has_joined;
     if (hash == a->faults_hash)
         return;
     a->faults_hash = hash;
@@ -132,6 +160,7 @@ void reach_update(struct hs_sim *s)
 
     for (uint32_t i = 0; i < s->n; i++)
         update_host(s, all, i);
+    share_news(s, all);
     hs_free(all);
 }
 
@@ -140,13 +169,15 @@ struct reach reach_of(const struct hs_sim *s, uint32_t host, uint32_t member)
     return s->answers.reaches[(size_t)host * s->answers.members_max + member];
 }
 
-/* Whether the host lost most members together with a member that it lost at that time. */
-bool reach_lost_most(const struct hs_sim *s, uint32_t host, int64_t at)
+/* How many members the host lost together with a member that it lost at that time. 0 unless those
+ * were most members. */
+uint32_t reach_lost_most(const struct hs_sim *s, uint32_t host, int64_t at)
 {
     const struct answers_host *h = &s->answers.hosts[host];
+    uint32_t lost_n = 0;
 
     for (uint32_t k = 0; k < h->mass_losses_n && k < MASS_LOSSES_MAX; k++)
-        if (h->mass_losses[k] >= at - TOGETHER_US && h->mass_losses[k] <= at + TOGETHER_US)
-            return true;
-    return false;
+        if (h->mass_losses[k].at >= at - TOGETHER_US && h->mass_losses[k].at <= at + TOGETHER_US)
+            lost_n = (uint32_t)hs_max(lost_n, h->mass_losses[k].lost_n);
+    return lost_n;
 }

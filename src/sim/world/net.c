@@ -360,5 +360,6 @@ void net_heal(struct hs_sim *s)
     }
     s->rules_n = 0;
     s->rule_changes_n++;
+    s->healed_at = s->now;
     net_release(s);
 }

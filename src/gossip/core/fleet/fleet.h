@@ -13,19 +13,21 @@ enum {
     WATCHES_MAX = NEIGHBOURS_MAX + 128, /* further probes wait */
     ATTEMPTS_MAX = 8,                   /* further seeds and contacts wait for the next round */
     REFERRALS_MAX = 3,
+    UNCONFIRMED_TIMEOUTS = 3, /* a suspicion without a verdict lasts this long */
 };
 
 /* Another member, by node index. The times of a suspicion are in struct past. */
 struct member {
-    uint16_t suspect; /* index into fleet.suspects + 1; 0 for none */
-    uint16_t watch;   /* index into fleet.watches + 1; 0 for none */
+    uint16_t watch; /* index into fleet.watches + 1; 0 for none */
     uint16_t reporters[QUORUM];
     uint16_t hold_s; /* from the member's record */
     uint8_t reporters_n;
-    uint8_t state;         /* enum member_state */
-    bool is_gone : 1;      /* the member's host has refused a connection during this suspicion */
-    bool owes_reports : 1; /* reports of other observers wait to be relayed */
-    bool is_reporter : 1;  /* the member may be in another member's `reporters` */
+    uint8_t state;           /* enum member_state */
+    bool is_suspected : 1;   /* the member is in fleet.suspects */
+    bool is_gone : 1;        /* the member's host has refused a connection during this suspicion */
+    bool is_verdict_old : 1; /* the verdict has probably crossed a healed partition */
+    bool owes_reports : 1;   /* reports of other observers wait to be relayed */
+    bool is_reporter : 1;    /* the member may be in another member's `reporters` */
 };
 
 /* A member with which this node has a link, or wants a link. */
@@ -96,19 +98,22 @@ struct successor {
 
 struct fleet {
     struct member *members;
-    uint16_t *suspects; /* the suspected members, in any order */
+    uint16_t *suspects; /* the suspected members, by ascending past.lost_at */
     struct watch *watches;
     uint32_t suspects_n, watches_n;
     uint32_t counts[MEMBER_STATES];
-    bool is_split; /* at least half of the members are silent */
+    bool is_split;           /* at least half of the members are silent */
+    bool doubts_await_table; /* see fleet_drop_doubts() */
     int64_t review_at, reviewed_at;
-    int64_t heard_at;      /* the last frame from any member */
-    int64_t cohort_at;     /* the first of several suspicions in quick succession */
-    int64_t asked_all_at;  /* when every neighbour was last sent a heartbeat */
-    int64_t many_since;    /* since when many members are silent */
-    int64_t reports_at;    /* no silence is reported before this time */
-    int64_t relay_at;      /* when the waiting reports are relayed, or 0 */
-    int64_t keeps_until;   /* silent members stay in service until this time */
+    int64_t heard_at;     /* the last frame from any member */
+    int64_t cohort_at;    /* the first of several suspicions in quick succession */
+    int64_t asked_all_at; /* when every neighbour was last sent a heartbeat */
+    int64_t many_since;   /* since when many members are silent */
+    int64_t reports_at;   /* while many fall silent, none is reported before this time */
+    int64_t relay_at;     /* when the waiting reports are relayed, or 0 */
+    int64_t keeps_until;  /* an unhealthy node keeps silent members until this time */
+    int64_t
+        heals_until; /* after a start, a split or bad health, old verdicts may arrive until then */
     int64_t growing_until; /* the member table grows quickly, so links are not chosen yet */
     int64_t rebalance_at;
     uint32_t size_at_beat, size_at_rebalance;

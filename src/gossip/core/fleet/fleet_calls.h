@@ -29,13 +29,19 @@ static inline bool fleet_is_trusted(const struct hs_core *c, uint16_t ix)
 {
     const struct member *m = &c->fleet.members[ix];
 
-    return m->state == MEMBER_ALIVE || (m->state == MEMBER_UNSTABLE && m->suspect == 0);
+    return m->state == MEMBER_ALIVE || (m->state == MEMBER_UNSTABLE && !m->is_suspected);
 }
 
 /* Whether this node suspects the member without having told other nodes. */
 static inline bool fleet_is_doubted(const struct hs_core *c, uint16_t ix)
 {
-    return c->fleet.members[ix].suspect != 0 && c->mesh.entries[ix].status == HS_MESH_ALIVE;
+    return c->fleet.members[ix].is_suspected && c->mesh.entries[ix].status == HS_MESH_ALIVE;
+}
+
+/* Whether a dial has recently failed, so that the member is no successor of this node. */
+static inline bool fleet_is_shunned(const struct hs_core *c, uint16_t ix)
+{
+    return c->now.mono.ms < past_of(c, ix)->shunned_until;
 }
 
 static inline bool fleet_is_successor(const struct hs_core *c, uint16_t ix)
@@ -115,6 +121,12 @@ void fleet_attempt_answered(struct hs_core *c, struct hs_link l, uint16_t sender
                             const struct message *m);
 void fleet_review_attempts(struct hs_core *c);
 
+/* census.c */
+uint32_t fleet_trusted_n(const struct hs_core *c);
+uint32_t fleet_quorum(const struct hs_core *c, uint16_t suspect);
+void fleet_take_census(struct hs_core *c);
+int64_t fleet_reports_at(const struct hs_core *c, uint16_t ix);
+
 /* fleet.c */
 void core_fleet_leave(struct hs_core *c, bool is_stopping);
 void core_fleet_step_end(struct hs_core *c);
@@ -133,6 +145,7 @@ void fleet_review_join(struct hs_core *c);
 
 /* list.c */
 void core_fleet_list_reset(struct hs_core *c);
+bool fleet_has_table(const struct hs_core *c, const struct neighbour *n, uint64_t hash);
 void core_fleet_list_compare(struct hs_core *c, struct neighbour *n, uint64_t hash);
 void fleet_review_list(struct hs_core *c);
 
@@ -141,18 +154,23 @@ void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event)
 int64_t fleet_verdict_at(const struct hs_core *c, uint16_t ix);
 void core_fleet_entry_changed(struct hs_core *c, uint16_t ix);
 void fleet_doubt(struct hs_core *c, uint16_t ix);
-void fleet_resolve_doubts(struct hs_core *c, bool are_true);
+void fleet_share_doubts(struct hs_core *c);
+void fleet_drop_doubts(struct hs_core *c, uint16_t replier);
 void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life,
                        const struct hs_item *status);
 void core_fleet_show_member(const struct hs_core *c, uint16_t ix, struct hs_topo_node *n);
 void core_fleet_show_reports(const struct hs_core *c, uint16_t ix, struct hs_topo_node *n);
 
 /* observers.c */
-uint32_t fleet_quorum(const struct hs_core *c, uint16_t suspect);
+int64_t fleet_probe_at(const struct hs_core *c, uint16_t ix);
 void core_fleet_read_reports(struct hs_core *c, uint16_t ix, struct neighbour *from,
                              const struct hs_item *item, uint64_t members);
 uint32_t core_fleet_put_reports(const struct hs_core *c, uint16_t ix, uint8_t *dst);
 void fleet_drop_reports_by(struct hs_core *c, uint16_t by);
+void fleet_observe_predecessors(struct hs_core *c);
+void fleet_relay_reports(struct hs_core *c);
+
+/* overdue.c */
 void fleet_review_suspects(struct hs_core *c);
 
 /* own_address.c */

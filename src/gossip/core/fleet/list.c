@@ -8,7 +8,8 @@
 enum {
     FOUNDING_MS = 5000,    /* time for an existing fleet to find seeds that have lost their files */
     GROWTH_MS_MAX = 30000, /* a new fleet that keeps growing gets its list after this time */
-    OLD_PEER_BEATS = 5,    /* only fleet members after version 1.4 mark the end of their table */
+    PEER_WAIT_MS_MIN = 15000, /* a peer gets this long to send its list, whatever the hold time */
+    OLD_PEER_BEATS = 5,       /* only fleet members after version 1.4 mark the end of their table */
 };
 
 /* The contacts that were alive when last seen, and of which nothing is known since. */
@@ -46,13 +47,19 @@ static bool has_unmarked_table(const struct hs_core *c, const struct neighbour *
            c->now.mono.ms >= c->fleet.growing_until;
 }
 
-/* Call after the items of each frame. The end of a table, or an equal hash, proves that this node
- * holds every record of the neighbour. */
+/* The end of a table, or an equal hash, proves that this node holds every record of the neighbour.
+ */
+bool fleet_has_table(const struct hs_core *c, const struct neighbour *n, uint64_t hash)
+{
+    return (n->flags & HS_MESH_TABLE_END) != 0 || hash == c->mesh.hash;
+}
+
+/* Call after the items of each frame. */
 void core_fleet_list_compare(struct hs_core *c, struct neighbour *n, uint64_t hash)
 {
     struct list_wait *l = &c->fleet.list;
     int64_t now = c->now.mono.ms;
-    bool has_table = (n->flags & HS_MESH_TABLE_END) != 0 || hash == c->mesh.hash;
+    bool has_table = fleet_has_table(c, n, hash);
 
     if (has_table && l->table_at == 0) {
         l->table_at = now;
@@ -74,6 +81,14 @@ void core_fleet_list_compare(struct hs_core *c, struct neighbour *n, uint64_t ha
     }
 }
 
+/* The members that are present count against the members that this node remembers. */
+static bool misses_most(const struct hs_core *c)
+{
+    uint32_t missed_n = count_awaited(c), present_n = fleet_trusted_n(c) - 1;
+
+    return missed_n > present_n && 2 * missed_n > c->fleet.list.awaited_n;
+}
+
 void fleet_review_list(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;
@@ -86,7 +101,7 @@ void fleet_review_list(struct hs_core *c)
         l->table_at = now;
     if (core_list_is_complete(c) || core_is_departing(c))
         return;
-    c->list.reach = 2 * count_awaited(c) > l->awaited_n ? REACHES_FEW : REACHES_MOST;
+    c->list.reach = misses_most(c) ? REACHES_FEW : REACHES_MOST;
     if (c->list.reach == REACHES_FEW ||
         !(is_linked || f->join.results.is_only_seed || !c->conf.has_seeds))
         l->founds_at = NEVER;
@@ -95,6 +110,7 @@ void fleet_review_list(struct hs_core *c)
     int64_t at = later(l->founds_at, sooner(f->growing_until, l->founds_at + GROWTH_MS_MAX));
 
     at = sooner(at, l->started_at + later(c->conf.keep_ms, FOUNDING_MS));
-    if (fleet_is_due(c, later(at, l->peer_until)))
+    at = sooner(later(at, l->peer_until), l->started_at + later(c->conf.keep_ms, PEER_WAIT_MS_MIN));
+    if (fleet_is_due(c, at))
         complete(c);
 }

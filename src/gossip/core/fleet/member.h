@@ -36,6 +36,12 @@ static inline bool member_is_in_service(enum member_state state)
     return state == MEMBER_ALIVE || state == MEMBER_SUSPECT || state == MEMBER_KEPT;
 }
 
+/* Whether an answer may have the member's instances, if only as a reserve. */
+static inline bool member_may_be_listed(enum member_state state)
+{
+    return member_is_in_service(state) || state == MEMBER_UNSTABLE;
+}
+
 /* Whether only a new record can change the state. */
 static inline bool member_has_ended(enum member_state state)
 {

@@ -41,15 +41,18 @@ static void end_suspicion(struct hs_core *c, uint16_t ix)
     struct fleet *f = &c->fleet;
     struct member *m = &f->members[ix];
 
-    if (m->suspect == 0)
+    if (!m->is_suspected)
         return;
-    uint16_t last = f->suspects[--f->suspects_n];
+    struct past *p = edit_past(c, ix);
+    uint32_t place = --f->suspects_n;
 
-    f->suspects[m->suspect - 1] = last;
-    f->members[last].suspect = m->suspect;
-    m->suspect = 0;
-    edit_past(c, ix)->suspect_at = 0;
-    m->is_gone = false;
+    while (f->suspects[place] != ix)
+        place--;
+    memmove(f->suspects + place, f->suspects + place + 1,
+            (f->suspects_n - place) * sizeof(f->suspects[0]));
+    p->suspect_at = p->lost_at = p->split_at = p->outnumbered_at = 0;
+    m->is_suspected = false;
+    m->is_gone = m->is_verdict_old = false;
 }
 
 /* Every change of a member's state goes through here. */
@@ -81,19 +84,24 @@ void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event)
 
 /* Hosts that fail together are found within a beat of each other. Their deadlines are drawn closer,
  * so that consumers see one change. */
-static void suspect(struct hs_core *c, uint16_t ix)
+static void suspect(struct hs_core *c, uint16_t ix, int64_t lost_at)
 {
     struct fleet *f = &c->fleet;
     struct member *m = &f->members[ix];
     int64_t now = c->now.mono.ms, beat_ms = core_mesh_beat_ms(c);
 
     fleet_review_soon(c);
-    if (m->suspect != 0)
+    if (m->is_suspected)
         return;
     if (c->mesh.entries[ix].status <= HS_MESH_SUSPECT && now - f->cohort_at > 2 * beat_ms)
         f->cohort_at = now;
-    f->suspects[f->suspects_n++] = ix;
-    m->suspect = (uint16_t)f->suspects_n;
+    uint32_t place = f->suspects_n++;
+
+    for (; place > 0 && past_of(c, f->suspects[place - 1])->lost_at > lost_at; place--)
+        f->suspects[place] = f->suspects[place - 1];
+    f->suspects[place] = ix;
+    m->is_suspected = true;
+    edit_past(c, ix)->lost_at = lost_at;
     edit_past(c, ix)->suspect_at = now;
     edit_past(c, ix)->report_at =
         later(f->cohort_at + beat_ms / 2, now) + c->conf.node_timeout_ms - beat_ms;
@@ -101,14 +109,17 @@ static void suspect(struct hs_core *c, uint16_t ix)
 }
 
 /* A verdict that arrives with its suspicion may have crossed a partition that has just healed. A
- * member in service therefore gets time to refute the verdict (rule 7). */
+ * member in service therefore gets time to refute the verdict (rule 7). If this node was cut off
+ * itself, the member was on its side, and refutes only once it is healthy again. */
 int64_t fleet_verdict_at(const struct hs_core *c, uint16_t ix)
 {
     const struct member *m = &c->fleet.members[ix];
     int64_t beat_ms = core_mesh_beat_ms(c);
 
-    if (!member_is_in_service(m->state))
+    if (!member_may_be_listed(m->state))
         return 0;
+    if (m->is_verdict_old)
+        return past_of(c, ix)->suspect_at + UNCONFIRMED_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
     return past_of(c, ix)->suspect_at +
            (m->is_gone ? sooner(beat_ms, c->conf.restart_timeout_ms) / 2 : beat_ms + beat_ms / 2);
 }
@@ -122,11 +133,15 @@ void core_fleet_entry_changed(struct hs_core *c, uint16_t ix)
         fleet_member_event(c, ix, MEMBER_IS_DROPPED);
     if (e->status == HS_MESH_ALIVE || m->state == MEMBER_UNKNOWN || member_has_ended(m->state))
         return;
-    suspect(c, ix);
+    suspect(c, ix, c->now.mono.ms);
     core_fleet_down_since(c, ix, past_of(c, ix)->suspect_at);
     m->is_gone = m->is_gone || e->status == HS_MESH_GONE;
-    if (e->status == HS_MESH_FAIL && c->now.mono.ms >= fleet_verdict_at(c, ix))
+    if (e->status != HS_MESH_FAIL)
+        return;
+    if (c->now.mono.ms >= fleet_verdict_at(c, ix))
         fleet_member_event(c, ix, MEMBER_HAS_FAILED);
+    else
+        m->is_verdict_old = !m->is_gone && c->now.mono.ms < c->fleet.heals_until;
 }
 
 /* Suspects the member without telling other nodes. A doubted member is reaped early, or this node
@@ -137,7 +152,7 @@ void fleet_doubt(struct hs_core *c, uint16_t ix)
         return;
     struct past *p = edit_past(c, ix);
 
-    suspect(c, ix);
+    suspect(c, ix, c->now.mono.ms);
     p->down_at = later(c->now.mono.ms - core_mesh_timeout_ms(c), 1);
     p->absent_at = NEVER;
     core_fleet_down_since(
@@ -145,7 +160,9 @@ void fleet_doubt(struct hs_core *c, uint16_t ix)
         c->now.mono.ms - life_skew_ms(c->mesh.entries[ix].reap_after_ms, c->conf.node_timeout_ms));
 }
 
-/* A member that returns gets its links back, or the links would stop being a random sample. */
+/* A member that returns gets its links back, or the links would stop being a random sample. A
+ * shunned member that refutes is dialled once, because nobody may watch it in the next partition.
+ */
 static void revive(struct hs_core *c, uint16_t ix)
 {
     struct member *m = &c->fleet.members[ix];
@@ -153,6 +170,8 @@ static void revive(struct hs_core *c, uint16_t ix)
 
     if (returns)
         edit_past(c, ix)->shunned_until = 0;
+    if (m->is_suspected && fleet_is_shunned(c, ix))
+        fleet_want(c, ix, core_mesh_beat_ms(c));
     fleet_member_event(c, ix, m->hold_s != 0 ? MEMBER_IS_UNSTEADY : MEMBER_IS_STEADY);
     for (uint32_t k = 0; k < (returns ? RINGS : 1); k++) {
         struct successor *s = &c->fleet.rings[k];
@@ -164,17 +183,30 @@ static void revive(struct hs_core *c, uint16_t ix)
 }
 
 /* Doubts stand or fall together, because they have one likely cause: this node. */
-void fleet_resolve_doubts(struct hs_core *c, bool are_true)
+void fleet_share_doubts(struct hs_core *c)
 {
-    for (uint32_t i = c->fleet.suspects_n; i-- > 0;) {
-        uint16_t ix = c->fleet.suspects[i];
+    for (uint32_t i = c->fleet.suspects_n; i-- > 0;)
+        if (fleet_is_doubted(c, c->fleet.suspects[i]))
+            core_mesh_raise(c, c->fleet.suspects[i], HS_MESH_SUSPECT);
+}
+
+/* A doubted member has replied, or with SELF, a healthy neighbour's table has arrived. A member
+ * that has left the answers may have failed meanwhile, so only its own reply or that table revives
+ * it. */
+void fleet_drop_doubts(struct hs_core *c, uint16_t replier)
+{
+    struct fleet *f = &c->fleet;
+
+    f->doubts_await_table = false;
+    for (uint32_t i = f->suspects_n; i-- > 0;) {
+        uint16_t ix = f->suspects[i];
         if (!fleet_is_doubted(c, ix))
             continue;
-        if (are_true) {
-            core_mesh_raise(c, ix, HS_MESH_SUSPECT);
-        } else {
+        if (replier == SELF || replier == ix || member_may_be_listed(f->members[ix].state)) {
             edit_past(c, ix)->shunned_until = 0;
             revive(c, ix);
+        } else {
+            f->doubts_await_table = true;
         }
     }
 }
@@ -196,11 +228,11 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
         fleet_member_event(c, ix, MEMBER_LEAVES);
         core_mesh_raise(c, ix, HS_MESH_FAIL); /* acknowledges the leave */
         fleet_review_soon(c);
-    } else if (status != NULL && !member_is_in_service(m->state) &&
+    } else if (status != NULL && !member_may_be_listed(m->state) &&
                (status->small == HS_MESH_FAIL || status->down_ms >= c->conf.node_timeout_ms)) {
         edit_past(c, ix)->down_at = later(c->now.mono.ms - status->down_ms, 1);
         fleet_member_event(c, ix, MEMBER_WAS_DOWN);
-        suspect(c, ix);
+        suspect(c, ix, c->now.mono.ms - status->down_ms);
     } else {
         revive(c, ix);
     }

@@ -1,4 +1,4 @@
-/* observers.c - turns suspicions into reports and verdicts (rules 4 and 6 to 8).
+/* observers.c - turns suspicions into reports and verdicts (rule 4).
  *
  * The observers of a suspect are the trusted members that follow it in the order of IDs. Version
  * 1.4 chooses the same members, and reads the reports as a tally.
@@ -6,58 +6,18 @@
 #include "fleet/fleet_calls.h"
 
 enum {
-    OBSERVERS = 5, /* two of them may be slow or unhealthy */
-    /* With one silent member for every two trusted members, further suspicions may yet show that
-     * this node is in a minority. Reports then wait until the successors have been tried. */
-    MANY_PART = 2,
-    MANY_MIN = 3,
-    UNCONFIRMED_TIMEOUTS = 6, /* a suspicion without a verdict lasts this long, as in Lifeguard */
-    RECOVERY_TIMEOUTS = 2,    /* after a partition, links need this long to return */
+    OBSERVERS = 5,            /* two of them may be slow or unhealthy */
     RELAY_PAUSE_MS_MAX = 100, /* several times what a verdict needs to cross a local network */
 };
 
 /* Version 1.4 numbers its own rounds from 1, and later rounds are record versions. */
 static const uint64_t OLD_ROUNDS_MAX = UINT32_MAX;
 
-/* The members that may still run, including this node. */
-struct census {
-    uint32_t trusted_n, silent_n;
-    uint32_t recent_n; /* silent members within service-hold-time */
-};
-
-static struct census take_census(const struct hs_core *c)
-{
-    const struct fleet *f = &c->fleet;
-    struct census n = {.trusted_n = 1 + f->counts[MEMBER_ALIVE] + f->counts[MEMBER_UNSTABLE]};
-
-    for (uint32_t i = 0; i < f->suspects_n; i++) {
-        const struct member *m = &f->members[f->suspects[i]];
-        n.trusted_n -= m->state == MEMBER_UNSTABLE;
-        n.silent_n += !m->is_gone;
-        n.recent_n += !m->is_gone &&
-                      c->now.mono.ms - past_of(c, f->suspects[i])->suspect_at < c->conf.keep_ms;
-    }
-    return n;
-}
-
-/* Two reports are enough only if no third member could report. */
-uint32_t fleet_quorum(const struct hs_core *c, uint16_t suspect)
-{
-    const struct fleet *f = &c->fleet;
-
-    if (f->counts[MEMBER_ALIVE] + 1 >= QUORUM)
-        return QUORUM;
-    struct census n = take_census(c);
-    bool is_silent = suspect != SELF && !f->members[suspect].is_gone;
-
-    return n.trusted_n + n.silent_n - is_silent < QUORUM ? QUORUM - 1 : QUORUM;
-}
-
 static bool is_open(const struct hs_core *c, uint16_t ix)
 {
     uint8_t status = c->mesh.entries[ix].status;
 
-    return c->fleet.members[ix].suspect != 0 &&
+    return c->fleet.members[ix].is_suspected &&
            (status == HS_MESH_SUSPECT || status == HS_MESH_GONE);
 }
 
@@ -110,7 +70,7 @@ void fleet_drop_reports_by(struct hs_core *c, uint16_t by)
     }
 }
 
-static void relay_reports(struct hs_core *c)
+void fleet_relay_reports(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;
 
@@ -158,7 +118,7 @@ uint32_t core_fleet_put_reports(const struct hs_core *c, uint16_t ix, uint8_t *d
 }
 
 /* A crashed member gets the restart timeout, and a silent member half a beat to refute. */
-static int64_t probe_at(const struct hs_core *c, uint16_t ix)
+int64_t fleet_probe_at(const struct hs_core *c, uint16_t ix)
 {
     if (c->mesh.entries[ix].status == HS_MESH_GONE)
         return c->mesh.entries[ix].since + c->conf.restart_timeout_ms;
@@ -169,8 +129,8 @@ static int64_t probe_at(const struct hs_core *c, uint16_t ix)
 static void observe(struct hs_core *c, uint16_t ix)
 {
     const struct member *m = &c->fleet.members[ix];
-    bool may_time_out = fleet_is_due(c, c->fleet.reports_at);
-    int64_t from = probe_at(c, ix);
+    bool may_time_out = fleet_is_due(c, fleet_reports_at(c, ix));
+    int64_t from = fleet_probe_at(c, ix);
 
     if (has_reported(m, SELF) || !(may_time_out || m->is_gone) || !fleet_is_due(c, from))
         return;
@@ -193,7 +153,7 @@ static void observe(struct hs_core *c, uint16_t ix)
         add_report(c, ix, SELF);
 }
 
-static void observe_predecessors(struct hs_core *c)
+void fleet_observe_predecessors(struct hs_core *c)
 {
     uint32_t rank = core_member_rank(c, SELF), n = c->members.n;
 
@@ -203,67 +163,6 @@ static void observe_predecessors(struct hs_core *c)
         if (is_open(c, ix))
             observe(c, ix);
     }
-}
-
-/* When to stop waiting for a verdict. A node that reaches exactly half of the members waits another
- * timeout, because it may yet turn out to be in a minority. */
-static int64_t overdue_at(const struct hs_core *c, uint16_t ix, const struct census *n)
-{
-    const struct member *m = &c->fleet.members[ix];
-    int64_t timeout_ms = c->conf.node_timeout_ms;
-
-    if (m->is_gone && (n->trusted_n == 1 || n->silent_n >= n->trusted_n))
-        return sooner(past_of(c, ix)->report_at, probe_at(c, ix));
-    int64_t lag_ms = fleet_lag_margin_ms(c);
-
-    if (n->silent_n == n->trusted_n && n->trusted_n > 1)
-        return past_of(c, ix)->report_at + timeout_ms + lag_ms;
-    if (n->silent_n >= n->trusted_n || !is_slotless(c) ||
-        (fleet_is_doubted(c, ix) && c->fleet.health.is_unhealthy))
-        return past_of(c, ix)->report_at + lag_ms;
-    return past_of(c, ix)->suspect_at + UNCONFIRMED_TIMEOUTS * timeout_ms + lag_ms;
-}
-
-static void review_suspect(struct hs_core *c, uint16_t ix, const struct census *n)
-{
-    const struct member *m = &c->fleet.members[ix];
-
-    if (c->mesh.entries[ix].status == HS_MESH_FAIL) {
-        if (fleet_is_due(c, fleet_verdict_at(c, ix)))
-            fleet_member_event(c, ix, MEMBER_HAS_FAILED);
-    } else if (m->reporters_n == QUORUM - 1 && fleet_quorum(c, ix) < QUORUM) {
-        core_mesh_raise(c, ix, HS_MESH_FAIL);
-    } else if (m->state == MEMBER_KEPT || fleet_is_due(c, overdue_at(c, ix, n))) {
-        int64_t kept_until =
-            sooner(c->fleet.keeps_until, past_of(c, ix)->suspect_at + c->conf.keep_ms);
-        bool is_kept = !m->is_gone && c->now.mono.ms < kept_until;
-
-        fleet_member_event(c, ix, is_kept ? MEMBER_IS_OUT_OF_SIGHT : MEMBER_IS_OVERDUE);
-    }
-}
-
-/* With slots, only the voters may decide, because a verdict starts a failover. */
-void fleet_review_suspects(struct hs_core *c)
-{
-    struct fleet *f = &c->fleet;
-    int64_t now = c->now.mono.ms, timeout_ms = c->conf.node_timeout_ms;
-
-    struct census n = take_census(c);
-
-    f->is_split = n.silent_n >= n.trusted_n;
-    if (f->is_split)
-        f->reports_at = now + timeout_ms;
-    else if (n.silent_n >= MANY_MIN && MANY_PART * n.silent_n >= n.trusted_n)
-        f->reports_at = later(f->reports_at, f->many_since + timeout_ms + core_mesh_beat_ms(c) / 2);
-    else
-        f->many_since = now;
-    if (n.recent_n > n.trusted_n || f->health.is_unhealthy)
-        f->keeps_until = now + RECOVERY_TIMEOUTS * timeout_ms;
-    if (f->suspects_n > 0 && !f->health.is_unhealthy && is_slotless(c))
-        observe_predecessors(c);
-    for (uint32_t i = f->suspects_n; i-- > 0;)
-        review_suspect(c, f->suspects[i], &n);
-    relay_reports(c);
 }
 
 /* Lists the other members that report the suspect. A report does not record its age. */

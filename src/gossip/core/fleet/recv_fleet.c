@@ -92,6 +92,9 @@ void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, con
         n->flags = flags;
         n->owes_summary = n->owes_summary && hash != c->mesh.hash;
         core_fleet_list_compare(c, n, hash);
+        if (c->fleet.doubts_await_table && (flags & HS_MESH_UNHEALTHY) == 0 &&
+            fleet_has_table(c, n, hash))
+            fleet_drop_doubts(c, SELF);
     }
     if (!core_fleet_covers(c, ix))
         return;

@@ -40,7 +40,11 @@ static void review(struct hs_core *c)
     if (f->cohort_at > f->asked_all_at)
         fleet_ask_neighbours(c, true);
     fleet_review_join(c);
+    fleet_take_census(c);
+    if (f->suspects_n > 0 && !f->health.is_unhealthy && is_slotless(c))
+        fleet_observe_predecessors(c); /* with slots, only the voters may start a failover */
     fleet_review_suspects(c);
+    fleet_relay_reports(c);
     fleet_review_watches(c, fleet_review_successors(c));
     fleet_review_list(c);
 }
@@ -99,21 +103,25 @@ void core_fleet_check(const struct hs_core *c)
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
         const struct member *m = &f->members[i];
         const struct entry *e = &c->mesh.entries[i];
-        suspects_n += m->suspect != 0;
+        suspects_n += m->is_suspected;
         watches_n += m->watch != 0;
         down_n += e->status != HS_MESH_ALIVE;
         HS_ASSERT((m->state != MEMBER_UNKNOWN) == (e->record_len > 0));
-        HS_ASSERT(m->suspect == 0 || f->suspects[m->suspect - 1] == i);
         HS_ASSERT(m->watch == 0 || f->watches[m->watch - 1].node == i);
         HS_ASSERT(m->watch == 0 || c->details[i].cold != SHARED_PLACE);
         if (m->state == MEMBER_UNKNOWN)
             continue;
         counts[m->state]++;
         HS_ASSERT(member_has_ended(m->state) == has_flag(c, i, HS_NODE_FAIL));
-        HS_ASSERT(!member_has_ended(m->state) || (e->status == HS_MESH_FAIL && m->suspect == 0));
-        HS_ASSERT(e->status == HS_MESH_ALIVE || m->suspect != 0 || member_has_ended(m->state));
+        HS_ASSERT(!member_has_ended(m->state) || (e->status == HS_MESH_FAIL && !m->is_suspected));
+        HS_ASSERT(e->status == HS_MESH_ALIVE || m->is_suspected || member_has_ended(m->state));
         HS_ASSERT(m->state == MEMBER_UNSTABLE || member_has_ended(m->state) ||
-                  (m->state == MEMBER_ALIVE) == (m->suspect == 0));
+                  (m->state == MEMBER_ALIVE) != m->is_suspected);
+    }
+    for (uint32_t i = 0; i < f->suspects_n; i++) {
+        HS_ASSERT(f->members[f->suspects[i]].is_suspected);
+        HS_ASSERT(i == 0 ||
+                  past_of(c, f->suspects[i - 1])->lost_at <= past_of(c, f->suspects[i])->lost_at);
     }
     HS_ASSERT(memcmp(counts, f->counts, sizeof(counts)) == 0);
     HS_ASSERT(suspects_n == f->suspects_n && watches_n == f->watches_n);

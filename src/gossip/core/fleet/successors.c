@@ -20,7 +20,7 @@ enum {
 
 static bool is_candidate(const struct hs_core *c, uint16_t ix)
 {
-    return fleet_is_trusted(c, ix) && c->now.mono.ms >= past_of(c, ix)->shunned_until;
+    return fleet_is_trusted(c, ix) && !fleet_is_shunned(c, ix);
 }
 
 /* The nearest candidate behind `after` on the ring, or SELF. */

@@ -113,7 +113,7 @@ void core_fleet_answered(struct hs_core *c, uint16_t ix)
         fleet_score(c, SCORE_ANSWERED);
     edit_past(c, ix)->shunned_until = 0;
     if (fleet_is_doubted(c, ix))
-        fleet_resolve_doubts(c, false);
+        fleet_drop_doubts(c, ix);
     if (w == NULL)
         return;
     w->has_missed = false;
@@ -185,13 +185,15 @@ static void miss(struct hs_core *c, struct watch *w, bool is_healthy)
     bool has_link = core_neighbour_of(c, ix) != NULL;
 
     w->has_missed = true;
+    if (!has_link && fleet_is_shunned(c, ix) && fleet_is_trusted(c, ix))
+        return; /* the member has refuted this node's last suspicion, so only the path is bad */
     if (!has_link)
         shun(c, ix);
     if (fleet_is_trusted(c, ix) || (fleet_is_doubted(c, ix) && has_link))
         fleet_score(c, SCORE_MISSED);
     if (fleet_is_doubted(c, ix)) {
         if (is_healthy && fleet_has_working_link(c))
-            fleet_resolve_doubts(c, true);
+            fleet_share_doubts(c);
     } else if (fleet_is_trusted(c, ix) && is_healthy) {
         COUNT(c, mesh_suspicions);
         core_mesh_raise(c, ix, HS_MESH_SUSPECT);

@@ -1,0 +1,88 @@
+/* census.c - compares each silence with the members that were reachable when it began (rule 6).
+ *
+ * Those members are the trusted members, and the members that have fallen silent with the suspect
+ * or after it. Earlier losses do not count: they may never return.
+ */
+#include "fleet/fleet_calls.h"
+
+enum {
+    TOGETHER_TIMEOUTS = 2,      /* to find the hosts of one loss, */
+    TOGETHER_PER_TIMEOUT = 100, /* and one more for this many, as a node tries a few at a time */
+    /* With one silent member for every two trusted members, further suspicions may yet show that
+     * this node is in a minority. Reports then wait until the successors have been tried. */
+    MANY_PART = 2,
+    MANY_MIN = 3,
+};
+
+/* Counts silent members from the newest loss backwards. */
+struct count {
+    uint32_t next; /* the suspects from this place on are counted */
+    uint32_t silent_n;
+};
+
+/* Extends the count to the members that were lost with or after a loss at that time. */
+static uint32_t count_since(const struct hs_core *c, struct count *n, int64_t lost_at)
+{
+    const struct fleet *f = &c->fleet;
+    int64_t timeout_ms = c->conf.node_timeout_ms;
+    int64_t from = lost_at - TOGETHER_TIMEOUTS * timeout_ms - fleet_lag_margin_ms(c) -
+                   f->suspects_n * timeout_ms / TOGETHER_PER_TIMEOUT;
+
+    while (n->next > 0 && past_of(c, f->suspects[n->next - 1])->lost_at >= from)
+        n->silent_n += !f->members[f->suspects[--n->next]].is_gone;
+    return n->silent_n;
+}
+
+/* Includes this node. */
+uint32_t fleet_trusted_n(const struct hs_core *c)
+{
+    const struct fleet *f = &c->fleet;
+    uint32_t n = 1 + f->counts[MEMBER_ALIVE] + f->counts[MEMBER_UNSTABLE];
+
+    for (uint32_t i = 0; f->counts[MEMBER_UNSTABLE] > 0 && i < f->suspects_n; i++)
+        n -= f->members[f->suspects[i]].state == MEMBER_UNSTABLE;
+    return n;
+}
+
+/* Two reports are enough only if no third member could report. SELF stands for a new suspect. */
+uint32_t fleet_quorum(const struct hs_core *c, uint16_t suspect)
+{
+    const struct fleet *f = &c->fleet;
+
+    if (f->counts[MEMBER_ALIVE] + 1 >= QUORUM)
+        return QUORUM;
+    int64_t lost_at = suspect != SELF ? past_of(c, suspect)->lost_at : c->now.mono.ms;
+    uint32_t silent_n = count_since(c, &(struct count){.next = f->suspects_n}, lost_at);
+    bool is_silent = suspect != SELF && !f->members[suspect].is_gone;
+
+    return fleet_trusted_n(c) + silent_n - is_silent < QUORUM ? QUORUM - 1 : QUORUM;
+}
+
+/* Marks the suspects that are part of a split: at least half of the members fell silent. */
+void fleet_take_census(struct hs_core *c)
+{
+    struct fleet *f = &c->fleet;
+    struct count n = {.next = f->suspects_n};
+    int64_t now = c->now.mono.ms;
+    uint32_t trusted_n = fleet_trusted_n(c), newly_silent_n = count_since(c, &n, now);
+
+    if (newly_silent_n >= MANY_MIN && MANY_PART * newly_silent_n >= trusted_n)
+        f->reports_at = f->many_since + c->conf.node_timeout_ms + core_mesh_beat_ms(c) / 2;
+    else
+        f->many_since = now;
+    for (uint32_t i = f->suspects_n; i-- > 0;) {
+        struct past *p = edit_past(c, f->suspects[i]);
+        uint32_t silent_n = count_since(c, &n, p->lost_at);
+        p->split_at = silent_n >= trusted_n ? now : p->split_at;
+        p->outnumbered_at = silent_n > trusted_n ? now : p->outnumbered_at;
+    }
+    f->is_split = n.silent_n >= trusted_n;
+}
+
+/* The suspect's silence is not reported before this time. */
+int64_t fleet_reports_at(const struct hs_core *c, uint16_t ix)
+{
+    int64_t split_at = past_of(c, ix)->split_at;
+
+    return later(c->fleet.reports_at, split_at != 0 ? split_at + c->conf.node_timeout_ms : 0);
+}
