@@ -92,13 +92,14 @@ if(TARGET hearsay-sim)
   add_test(NAME sim_churn COMMAND hearsay-sim --many 20 --seed-from 30000000000000000 --whole)
   add_test(NAME sim_gray COMMAND hearsay-sim --many 7 --seed-from 35000000000000000 --whole)
   add_test(NAME sim_hosts COMMAND hearsay-sim --many 20 --seed-from 35500000000000000 --whole)
+  add_test(NAME sim_answers COMMAND hearsay-sim --many 20 --seed-from 35800000000000000 --whole)
   add_test(NAME sim_broadcasts COMMAND hearsay-sim --many 4 --seed-from 10000000000000001 --whole)
   add_test(NAME sim_streams COMMAND hearsay-sim --many 4 --seed-from 20000000000000001 --whole)
   add_test(NAME sim_golden COMMAND ${CMAKE_SOURCE_DIR}/tests/sim/golden.sh
                                    $<TARGET_FILE:hearsay-sim>)
   add_test(NAME sim_tool COMMAND ${CMAKE_SOURCE_DIR}/tests/sim/tool.sh $<TARGET_FILE:hearsay-sim>)
   set_tests_properties(sim_seeds sim_days sim_reshards sim_broadcasts sim_streams sim_golden
-                       sim_tool sim_churn sim_gray sim_hosts
+                       sim_tool sim_churn sim_gray sim_hosts sim_answers
                        PROPERTIES LABELS sim TIMEOUT 600)
 endif()
 

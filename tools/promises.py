@@ -26,7 +26,7 @@ from pathlib import Path
 
 from mutate import FLAGS, HEALTH, LIBS, layout
 
-ROOMS = ("base", "wire", "resp", "topo", "prefilter", "core", "sim", "dashboard", "lease")
+ROOMS = ("base", "wire", "resp", "topo", "prefilter", "core", "viewer", "sim", "dashboard", "lease")
 RUN_S = 300
 GUARD_SEEDS = 1000  # the rarest seeded bug of the guard shows in about one scenario of 200
 NO_CHECKERS = ("scenario", "command", "faults", "network_rules")  # they report faults of the input

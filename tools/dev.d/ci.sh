@@ -118,6 +118,7 @@ verb_ci() {
     ci_background churn "$dev" sim --many 300 --seed-from 30000000000001000
     ci_background gray "$dev" sim --many 70 --seed-from 35000000000001000
     ci_background answers "$dev" sim --many 200 --seed-from 35500000000001000
+    ci_background sites "$dev" sim --many 200 --seed-from 35800000000001000
     ci_background mesh "$dev" sim --many 100 --seed-from 100000000000000
     ci_step tsan.waiting "$dev" tsan --quick waiting
     ci_collect
@@ -148,6 +149,7 @@ verb_nightly() {
     ci_step churn "$dev" sim --many $((100 * percent)) --seed-from "3000${day}00000"
     ci_step gray "$dev" sim --many $((20 * percent)) --seed-from "3500${day}00000"
     ci_step answers "$dev" sim --many $((100 * percent)) --seed-from "3550${day}00000"
+    ci_step sites "$dev" sim --many $((100 * percent)) --seed-from "3580${day}00000"
     ci_step large "$dev" sim --many "$percent" --seed-from "100${day}00000"
     ci_step broadcast "$dev" sim --many "$percent" --seed-from "1000${day}00000"
     ci_step streams "$dev" sim --many "$percent" --seed-from "2000${day}00000"
@@ -159,6 +161,8 @@ verb_nightly() {
         --scenario tests/sim/long/pauses-and-losses-2000-nodes.scn --for 65s
     ci_step stalls build/hearsay-sim --quiet --seed "$day" \
         --scenario tests/sim/long/fleet-1000-stalls.scn
+    ci_step thousand build/hearsay-sim --quiet --seed "$day" \
+        --scenario tests/sim/long/fleet-1000-answers.scn
     ci_step fleet bench/scripts/churn.py 300 --key --changes $((12 * percent)) --pause 1 \
         --args="--fleet-reap-after 30s"
     ci_step crowd-tls bench/scripts/crowd.py 300 --tls

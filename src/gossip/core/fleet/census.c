@@ -9,7 +9,8 @@ enum {
     TOGETHER_TIMEOUTS = 2,      /* to find the hosts of one loss, */
     TOGETHER_PER_TIMEOUT = 100, /* and one more for this many, as a node tries a few at a time */
     /* With one silent member for every two trusted members, further suspicions may yet show that
-     * this node is in a minority. Reports then wait until the successors have been tried. */
+     * this node is in a minority. Reports then wait until the successors have been tried (rule 14).
+     */
     MANY_PART = 2,
     MANY_MIN = 3,
 };

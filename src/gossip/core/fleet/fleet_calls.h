@@ -38,7 +38,7 @@ static inline bool fleet_is_doubted(const struct hs_core *c, uint16_t ix)
     return c->fleet.members[ix].is_suspected && c->mesh.entries[ix].status == HS_MESH_ALIVE;
 }
 
-/* Whether a dial has recently failed, so that the member is no successor of this node. */
+/* Whether a dial has recently failed, so that the member is no successor of this node (rule 15). */
 static inline bool fleet_is_shunned(const struct hs_core *c, uint16_t ix)
 {
     return c->now.mono.ms < past_of(c, ix)->shunned_until;

@@ -83,7 +83,7 @@ void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event)
 }
 
 /* Hosts that fail together are found within a beat of each other. Their deadlines are drawn closer,
- * so that consumers see one change. */
+ * so that consumers see one change (rule 13). */
 static void suspect(struct hs_core *c, uint16_t ix, int64_t lost_at)
 {
     struct fleet *f = &c->fleet;
@@ -182,7 +182,7 @@ static void revive(struct hs_core *c, uint16_t ix)
     }
 }
 
-/* Doubts stand or fall together, because they have one likely cause: this node. */
+/* Doubts stand or fall together, because they have one likely cause: this node (rule 11). */
 void fleet_share_doubts(struct hs_core *c)
 {
     for (uint32_t i = c->fleet.suspects_n; i-- > 0;)

@@ -6,7 +6,7 @@
 
 enum { REVIEWED_PER_MS = 100 }; /* suspects; paces the reviews during a mass failure */
 
-/* A node that hears nobody need not try every member to learn that it reaches none. */
+/* A node that hears nobody need not try every member to learn that it reaches none (rule 12). */
 static void notice_isolation(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;

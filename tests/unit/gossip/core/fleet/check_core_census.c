@@ -7,6 +7,14 @@
 
 enum { RECOVERY_MS = 2 * TIMEOUT_MS, UNCONFIRMED_MS = 3 * TIMEOUT_MS };
 
+/* A rush of joins extends every deadline until that delay has faded. */
+static void start_calm(uint32_t n)
+{
+    start_with(n);
+    run(40 * BEAT_MS);
+    ck_assert_int_eq(fleet_lag_margin_ms(s.core), 0);
+}
+
 /* The peers keep answering the core, so the core stays healthy and reports nobody. */
 static void suspect(uint32_t first, uint32_t last)
 {
@@ -24,7 +32,7 @@ static void refute(uint32_t first, uint32_t last)
 
 START_TEST(a_suspect_without_a_verdict_leaves_after_three_timeouts)
 {
-    start_with(9);
+    start_calm(9);
     suspect(2, 2);
     run(UNCONFIRMED_MS - 1);
     ck_assert_int_eq(state_of(2), HS_MEMBER_OK);
@@ -40,7 +48,7 @@ START_TEST(a_silence_counts_with_a_mass_loss_only_if_it_begins_soon_after)
     enum { TOGETHER_MS = 2 * TIMEOUT_MS + 6 * TIMEOUT_MS / 100 };
     bool is_later = _i == 1;
 
-    start_with(8);
+    start_calm(8);
     suspect(4, 8);
     run(TOGETHER_MS + is_later);
     suspect(2, 2);
@@ -53,7 +61,7 @@ END_TEST
 
 START_TEST(a_loss_after_a_mass_loss_is_reported_and_needs_only_the_remaining_observers)
 {
-    start_with(7);
+    start_calm(7);
     suspect(3, 7);
     run(3 * TIMEOUT_MS);
     silence(2, 2);
@@ -68,7 +76,7 @@ END_TEST
 
 START_TEST(a_joiner_dates_a_loss_by_the_time_that_its_neighbour_gives)
 {
-    start_with(3);
+    start_calm(3);
     for (uint32_t i = 4; i <= 8; i++) {
         peers[i].host = HOST_SILENT;
         add_record(i);
@@ -76,7 +84,7 @@ START_TEST(a_joiner_dates_a_loss_by_the_time_that_its_neighbour_gives)
         mesh_frame(peers[1].in, 0);
     }
     suspect(2, 2);
-    run(UNCONFIRMED_MS);
+    run(UNCONFIRMED_MS + TIMEOUT_MS);
     ck_assert_int_eq(state_of(2), HS_MEMBER_PFAIL);
     ck_assert(!shown(2)->is_kept);
 }
@@ -84,7 +92,7 @@ END_TEST
 
 START_TEST(a_kept_member_leaves_two_timeouts_after_most_members_have_returned)
 {
-    start_with(8);
+    start_calm(8);
     suspect(4, 8);
     run(TIMEOUT_MS);
     refute(4, 7);
@@ -99,8 +107,7 @@ START_TEST(a_verdict_that_has_crossed_a_partition_waits_for_the_refutation)
 {
     bool was_cut_off = _i == 1;
 
-    start_with(8);
-    run(2 * RECOVERY_MS);
+    start_calm(8);
     if (was_cut_off) {
         suspect(4, 8);
         run(TIMEOUT_MS);
