@@ -55,8 +55,9 @@ class Classes(RealCase):
         # Go stores texts without separators, so other text can follow a path.
         texts = GoProgram(shutil.which("consul")).texts("(?=/v1/((?:agent|health)/[a-z/-]*))")
         self.assertGreater(len(texts), 25)
-        self.assertEqual([text for text in texts if not any(
-            text.startswith(path) or path.startswith(text.removesuffix("/v")) for path in known)], [])
+        for text in texts:
+            self.assertTrue(any(text.startswith(path) or path.startswith(text.removesuffix("/v"))
+                                for path in known), text)
 
     def test_routes_behave_as_their_class_says(self):
         node = self.agent(1)

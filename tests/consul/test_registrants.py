@@ -11,7 +11,7 @@ import urllib.request
 
 from real_consul import RealCase, answers, blocks, host, main
 
-NOBODY = 65534  # as root, Nomad would change the host's cgroups
+NOBODY = 65534  # Nomad changes the host's cgroups if it sees itself as root
 JOB = """job "web" {
   update { min_healthy_time = "1s" }
   group "web" {

@@ -142,7 +142,8 @@ class Access(ConsulCase):
         self.assertEqual([self.write(BRIDGE, f"?token={t}") for t in ("", "one")], [403, 200])
         file.write_text("two")
         node.process.send_signal(signal.SIGHUP)
-        self.becomes(lambda: [self.write(BRIDGE, f"?token={t}") for t in ("one", "two")], [403, 200])
+        self.becomes(lambda: [self.write(BRIDGE, f"?token={t}") for t in ("one", "two")],
+                     [403, 200])
         self.assertNotIn("without a token", node.read_log())
 
     def test_a_page_cannot_pass_for_a_program(self):
@@ -163,7 +164,8 @@ class DefinitionFiles(ConsulCase):
         db = {"Services": [{"Name": "db", "Tags": ["\u00e9\U0001f600"]}]}
         (folder / "web.json").write_text(json.dumps(web, indent=1), "utf-8-sig", newline="\r\n")
         (folder / "db.json").write_text(json.dumps(db, ensure_ascii=False), "utf-16")
-        (folder / "check.json").write_text('{"check": {"name": "d", "service_id": "db", "ttl": "1h"}}')
+        (folder / "check.json").write_text(
+            '{"check": {"name": "d", "service_id": "db", "ttl": "1h"}}')
         for name in "empty.json", "old.hcl", "web.json.bak":
             (folder / name).touch()
         node = self.agent(1, "--consul-service-dir", folder, "--service", "line", 1, "none")
@@ -198,6 +200,16 @@ class DefinitionFiles(ConsulCase):
                          "c.json: service 'line': two instances"):
                 self.assertIn(text, done.stdout + done.stderr)
             self.assertNotIn("secret", done.stdout + done.stderr)
+
+    def test_a_directory_has_at_most_1024_files(self):
+        folder = self.folder()
+        for n, code in (1024, 0), (1025, 1):
+            for i in range(n):
+                (folder / f"{i}.json").touch()
+            done = subprocess.run([HEARSAYD, "--check-config", "--dir", folder,
+                                   "--consul-service-dir", "."],
+                                  capture_output=True, text=True, timeout=60, check=False)
+            self.assertEqual((done.returncode, "limit of 1024" in done.stderr), (code, code == 1))
 
 
 if __name__ == "__main__":

@@ -13,15 +13,17 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-enum { FILE_MAX = 1 << 20, ESCAPE_LEN = sizeof("\\u0000") - 1 };
+/* Both limits are far beyond what the 64 instances of a member need. */
+enum { FILE_MAX = 1 << 20, FILES_MAX = 1024, ESCAPE_LEN = sizeof("\\u0000") - 1 };
 
 struct loader {
     const char *dir;
     struct hs_field_buffer *fields;
     const struct hs_consul_dir_report *to;
     enum dir_pass pass;
+    size_t names_n;
+    char names[FILES_MAX][NAME_MAX + 1];
     char text[FILE_MAX + 1];
-    char narrowed[FILE_MAX / 2 * ESCAPE_LEN + 1];
 };
 
 /* Windows PowerShell writes UTF-16. Characters beyond ASCII occur only in strings, so they become
@@ -74,7 +76,7 @@ static void put_each(const struct reader *r, json_t *file, const char *key,
     }
 }
 
-bool service_dir_parse(const char *text, size_t n, enum dir_pass pass, struct hs_field_buffer *out,
+static bool parse_utf8(const char *text, size_t n, enum dir_pass pass, struct hs_field_buffer *out,
                        struct refusal *r)
 {
     const struct reader reader = {out, r, true};
@@ -103,6 +105,19 @@ bool service_dir_parse(const char *text, size_t n, enum dir_pass pass, struct hs
     return r->status == 0;
 }
 
+bool service_dir_parse(const char *text, size_t n, enum dir_pass pass, struct hs_field_buffer *out,
+                       struct refusal *r)
+{
+    if (!hs_resp_text_is_utf16(text, n))
+        return parse_utf8(text, n, pass, out, r);
+    char *narrowed = hs_alloc_raw(n / 2 * ESCAPE_LEN + 1);
+    if (narrowed == NULL)
+        return refuse(r, MHD_HTTP_SERVICE_UNAVAILABLE, "out of memory");
+    bool ok = parse_utf8(narrowed, narrow((const uint8_t *)text, n, narrowed), pass, out, r);
+    hs_free(narrowed);
+    return ok;
+}
+
 static bool load_file(struct loader *l, const char *path, struct refusal *r)
 {
     struct stat st;
@@ -112,10 +127,7 @@ static bool load_file(struct loader *l, const char *path, struct refusal *r)
     if (n < 0 || n > FILE_MAX)
         return refuse(r, MHD_HTTP_BAD_REQUEST, "%s",
                       n < 0 ? strerror((int)-n) : "the file exceeds the limit of 1 MiB");
-    if (!hs_resp_text_is_utf16(l->text, (size_t)n))
-        return service_dir_parse(l->text, (size_t)n, l->pass, l->fields, r);
-    return service_dir_parse(l->narrowed, narrow((const uint8_t *)l->text, (size_t)n, l->narrowed),
-                             l->pass, l->fields, r);
+    return service_dir_parse(l->text, (size_t)n, l->pass, l->fields, r);
 }
 
 static bool has_suffix(const char *name, const char *suffix)
@@ -138,8 +150,7 @@ static bool load_entry(struct loader *l, const char *name)
             path);
         l->to->report(l->to->ctx, false, sentence);
     }
-    /* Emacs locks a file with a dangling link named .#FILE. */
-    if (!has_suffix(name, ".json") || strncmp(name, ".#", 2) == 0 || load_file(l, path, &r))
+    if (!has_suffix(name, ".json") || load_file(l, path, &r))
         return true;
     l->fields->n = before_n;
     l->fields->is_full = false;
@@ -148,16 +159,42 @@ static bool load_entry(struct loader *l, const char *name)
     return false;
 }
 
+static int compare_names(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+/* Returns NULL, or the error. Emacs locks a file with a dangling link named .#FILE. */
+static const char *list_files(struct loader *l, const char *path)
+{
+    const char *why = NULL;
+    DIR *dir = opendir(path);
+    if (dir == NULL)
+        return strerror(errno);
+    errno = 0;
+    for (const struct dirent *e; why == NULL && (e = readdir(dir)) != NULL;) {
+        if (!(has_suffix(e->d_name, ".json") || has_suffix(e->d_name, ".hcl")) ||
+            strncmp(e->d_name, ".#", 2) == 0)
+            continue;
+        if (l->names_n == FILES_MAX)
+            why = "the directory exceeds the limit of 1024 definition files";
+        else
+            snprintf(l->names[l->names_n++], sizeof(l->names[0]), "%s", e->d_name);
+    }
+    why = why == NULL && errno != 0 ? strerror(errno) : why;
+    closedir(dir);
+    qsort(l->names, l->names_n, sizeof(l->names[0]), compare_names);
+    return why;
+}
+
 bool hs_consul_load_dir(const char *dir, struct hs_field_buffer *fields,
                         const struct hs_consul_dir_report *to)
 {
     char sentence[HS_PATH_MAX + WHY_SIZE];
-    struct dirent **entries;
     struct loader *l = hs_reserve(sizeof(*l));
-    int n = l != NULL ? scandir(dir, &entries, NULL, alphasort) : -1;
-    if (n < 0) {
-        snprintf(sentence, sizeof(sentence), "consul-service-dir %s: %s", dir,
-                 strerror(l != NULL ? errno : ENOMEM));
+    const char *why = l != NULL ? list_files(l, dir) : "out of memory";
+    if (why != NULL) {
+        snprintf(sentence, sizeof(sentence), "consul-service-dir %s: %s", dir, why);
         to->report(to->ctx, true, sentence);
         hs_free(l);
         return false;
@@ -167,15 +204,11 @@ bool hs_consul_load_dir(const char *dir, struct hs_field_buffer *fields,
     l->fields = fields;
     l->to = to;
     for (l->pass = PASS_INSTANCES; l->pass <= PASS_CHECKS; l->pass++)
-        for (int i = 0; i < n; i++)
-            if (!load_entry(l, entries[i]->d_name)) {
-                entries[i]->d_name[0] =
-                    '\0'; /* so that the second pass does not repeat the error */
+        for (size_t i = 0; i < l->names_n; i++)
+            if (!load_entry(l, l->names[i])) {
+                l->names[i][0] = '\0'; /* so that the second pass does not repeat the error */
                 ok = false;
             }
-    for (int i = 0; i < n; i++)
-        free(entries[i]);
-    free(entries);
     hs_free(l);
     return ok;
 }
