@@ -98,7 +98,7 @@ class Checks(ConsulCase):
 
     def expect_lines(self, lines):
         node = self.member(1, *(f"--service={name} 1 {how}" for name, (how, _) in lines.items()))
-        self.becomes(lambda: instances(node), {f"{name}:1": end for name, (_, end) in lines.items()})
+        self.becomes(lambda: instances(node), {f"{n}:1": end for n, (_, end) in lines.items()})
 
     def restored(self, fields, *args, **more):
         """A member that starts with these registrations."""
@@ -137,11 +137,12 @@ class Checks(ConsulCase):
             "not-bundled": ("https://localhost:9001/" + own, UNTRUSTED),
             "not-hashed": ("https://localhost:9002/" + own, UNTRUSTED),
             "misnamed": ("https://127.0.0.1:9003/" + own, UNTRUSTED),
-            "cut": ("https://localhost:9003/cut" + own, "connection closed before the reply ended")})
+            "cut": ("https://localhost:9003/cut" + own,
+                    "connection closed before the reply ended")})
 
     def test_consuls_forms_of_targets_and_redirects(self):
         self.serve(9000, Redirects)
-        self.serve(9001, Page, self.certified("web.example"))
+        self.serve(9001, Redirects, self.certified("web.example"))
         base = "method=PUT body=x header=Authorization:s redirects=yes http=http://127.0.0.1:9000"
         named = f"ca={self.folder}/web.example server-name="
         checks = {
@@ -153,7 +154,8 @@ class Checks(ConsulCase):
             "foreign": (base + "/308/http://localhost:9000/want/PUT,x,", "passing"),
             "closed": (base + "/302/http://127.0.0.1:1/", "connection refused"),
             "endless": (base + "/302/", "HTTP status 302"),
-            "named": (f"http=https://127.0.0.1:9001/ {named}web.example", "passing"),
+            "named": ("http=https://127.0.0.1:9001/302//want/GET,, redirects=yes "
+                      f"{named}web.example", "passing"),
             "handshake": (f"tcp=:9001 tls=yes {named}web.example", "passing"),
             "misnamed": (f"tcp=:9001 tls=yes {named}other.example", UNTRUSTED)}
         node = self.restored(" ".join(f"service={name} id={name} port=1 check={name} {how}"

@@ -86,7 +86,7 @@ static void redefine(struct hs_checks *k, struct check *c, const struct hs_defin
         c->next_at = 0;
     }
     if (c->failing_at != 0) /* a check that was removed and added again has a new beat */
-        beats_note(k, hs_fields_get(f, "check=", ""), c->failing_at);
+        reports_note(k, hs_fields_get(f, "check=", ""), c->failing_at);
     c->instance = instance;
     c->fields = f;
     c->id = hs_fields_get(f, "check=", "");

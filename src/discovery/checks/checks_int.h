@@ -177,8 +177,10 @@ struct hs_checks_change registry_deregister(struct hs_checks *k, const char *id)
 /* Replaces the registered sections with checked sections. */
 void registry_restore(struct hs_checks *k, struct hs_fields registered);
 
-/* ---- beats.c. The first three functions need the lock, and the others take it. ---- */
+/* ---- beats.c: the caller holds the lock ---- */
 
+struct beat *beats_find(struct registry *r, const char *check_id);
+bool beats_is_failing(const struct beat *b, struct hs_fields check);
 /* Gives every check a beat. The TTL of a new check starts now. */
 void beats_renew(struct registry *r);
 /* Restarts the TTLs of these checks. Also restarts the times until deregistration, of these checks
@@ -186,13 +188,16 @@ void beats_renew(struct registry *r);
 void beats_restart(struct registry *r, const char *instance_id, struct hs_fields checks);
 /* Lower for an instance that has been critical for longer. INT64_MAX if it is not critical. */
 int64_t beats_eviction_rank(struct registry *r, struct hs_fields instance);
-void beats_note(struct hs_checks *k, const char *check_id, int64_t failing_at);
+
+/* ---- reports.c: these functions take the lock ---- */
+
+void reports_note(struct hs_checks *k, const char *check_id, int64_t failing_at);
 /* For a TTL check. Marks the check as expired if its time has come, and returns the mono ms at
  * which to ask again. */
-int64_t beats_expire(struct hs_checks *k, const char *check_id, int64_t ttl_ms, int64_t now);
+int64_t reports_expire(struct hs_checks *k, const char *check_id, int64_t ttl_ms, int64_t now);
 /* Removes the instance of a check that has failed since *failing_at, and returns true. If the
  * instance was registered again meanwhile, or is configured, moves *failing_at on instead. */
-bool beats_reap(struct hs_checks *k, const char *id, const char *check_id, int64_t *failing_at);
+bool reports_reap(struct hs_checks *k, const char *id, const char *check_id, int64_t *failing_at);
 
 /* ---- registry_text.c: pure ---- */
 

@@ -62,9 +62,9 @@ static void note_result(struct hs_checks *k, struct check *c, uint16_t result, i
     bool fails = damping_is_critical(result) && damping_is_critical(c->damping.announced);
     if (fails != (c->failing_at != 0)) {
         c->failing_at = fails ? now : 0;
-        beats_note(k, c->id, c->failing_at);
+        reports_note(k, c->id, c->failing_at);
     }
-    if (seen_at >= deadline_of(c) && beats_reap(k, c->instance->id, c->id, &c->failing_at))
+    if (seen_at >= deadline_of(c) && reports_reap(k, c->instance->id, c->id, &c->failing_at))
         hs_log(HS_LOG_WARNING, "Deregistered the instance %s: its check %s has failed for %lld s.",
                c->instance->id, c->id, (long long)(c->deregister_ms / 1000));
 }
@@ -106,7 +106,7 @@ void schedule_advance(struct hs_checks *k, struct check *c, bool is_ready, int64
     uint16_t result = CHECK_RUNS;
     if (c->ttl_ms != 0) {
         if (now >= c->next_at)
-            c->next_at = beats_expire(k, c->id, c->ttl_ms, now);
+            c->next_at = reports_expire(k, c->id, c->ttl_ms, now);
         note_result(k, c, c->damping.announced, now, now);
     } else if (c->probe.state != PROBE_IDLE) {
         result = probe_continue(&c->probe, &k->transfers, c->fields, is_ready);

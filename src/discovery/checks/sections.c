@@ -138,7 +138,9 @@ static const char *check_checks(struct hs_fields all)
         return "only hearsayd itself writes the field member-check";
     for (struct hs_fields section; hs_fields_shift(&all, "service=", &section);)
         for (struct hs_fields check; why == NULL && hs_fields_shift(&section, "check=", &check);)
-            why = hs_check_fields_check(check);
+            why = hs_fields_count(check, "id=") + hs_fields_count(check, "port=") > 0
+                      ? "id= and port= must come before the first check of their instance"
+                      : hs_check_fields_check(check);
     return why;
 }
 

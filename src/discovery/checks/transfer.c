@@ -55,17 +55,25 @@ static uint16_t begin_request(struct probe *p, struct transfers *all, struct hs_
     return p->lookup != NULL ? CHECK_RUNS : HS_CHECK_NO_RESOURCES;
 }
 
+/* `url` may be relative to the last URL, whose host may be the check's server name. */
 static uint16_t go_to(struct probe *p, struct transfers *all, struct hs_fields check,
                       const char *url)
 {
     char *host = NULL, *port = NULL;
-    CURLUcode code = curl_url_set(p->url, CURLUPART_URL, url, CURLU_PATH_AS_IS);
-    code = code != CURLUE_OK ? code : curl_url_get(p->url, CURLUPART_HOST, &host, 0);
-    code =
-        code != CURLUE_OK ? code : curl_url_get(p->url, CURLUPART_PORT, &port, CURLU_DEFAULT_PORT);
+    bool is_first = p->redirects_n == 0;
+    CURLUcode code =
+        curl_url_set(p->url, CURLUPART_URL, url,
+                     is_first ? CURLU_PATH_AS_IS : CURLU_ALLOW_SPACE | CURLU_URLENCODE);
+    if (code == CURLUE_OK)
+        code = curl_url_get(p->url, CURLUPART_HOST, &host, 0);
+    if (code == CURLUE_OK)
+        code = curl_url_get(p->url, CURLUPART_PORT, &port, CURLU_DEFAULT_PORT);
     bool is_valid = code == CURLUE_OK && hs_port_parse(port, strlen(port), &p->port);
-    if (is_valid) {
-        p->is_foreign = p->is_foreign || (p->redirects_n > 0 && strcasecmp(p->host, host) != 0);
+    bool stays = is_valid && !is_first && !p->is_foreign &&
+                 (strcasecmp(host, p->host) == 0 ||
+                  strcasecmp(host, hs_fields_get(check, "server-name=", "")) == 0);
+    if (is_valid && !stays) {
+        p->is_foreign = !is_first;
         snprintf(p->host, sizeof(p->host), "%s", host);
     }
     curl_free(host);
@@ -152,17 +160,16 @@ static uint16_t result_of(const struct probe *p, CURLcode code)
 static uint16_t follow_redirect(struct probe *p, struct transfers *all, struct hs_fields check,
                                 uint16_t status)
 {
-    char *url = NULL;
+    struct curl_header *location;
     bool repeats = status == 307 || status == 308, becomes_get = status >= 301 && status <= 303;
-    if ((repeats || becomes_get) && p->protocol == PROTOCOL_HTTP &&
-        p->redirects_n < REDIRECTS_MAX && hs_fields_get(check, "redirects=", NULL) != NULL)
-        curl_easy_getinfo(p->easy, CURLINFO_REDIRECT_URL, &url);
-    if (url == NULL)
+    if (!(repeats || becomes_get) || p->protocol != PROTOCOL_HTTP ||
+        p->redirects_n == REDIRECTS_MAX || hs_fields_get(check, "redirects=", NULL) == NULL ||
+        curl_easy_header(p->easy, "Location", 0, CURLH_HEADER, -1, &location) != CURLHE_OK)
         return status;
     p->redirects_n++;
     p->is_get = p->is_get || becomes_get;
     p->has_tried_both = false;
-    return go_to(p, all, check, url);
+    return go_to(p, all, check, location->value);
 }
 
 uint16_t transfer_continue(struct probe *p, struct transfers *all, struct hs_fields check)

@@ -130,9 +130,9 @@ START_TEST(a_full_member_gives_up_only_critical_instances_of_the_same_service)
     for (int i = 0; i < HS_INSTANCES_MAX; i++)
         ACCEPTS(hs_checks_register(k, fields("service=%s|id=<%d>|port=1|check=c%d%s",
                                              i == 0 ? "db" : "web", i, i, i == 1 ? TTL : "|tcp=")));
-    beats_note(k, "c0", 1);
-    beats_note(k, "c7", 3);
-    beats_note(k, "c9", 2);
+    reports_note(k, "c0", 1);
+    reports_note(k, "c7", 3);
+    reports_note(k, "c9", 2);
     const char *order[] = {"<9>", "<7>", "<1>"};
     for (int i = 0; i < 3; i++) {
         ck_assert_ptr_nonnull(
@@ -152,9 +152,9 @@ START_TEST(a_ttl_of_a_year_expires_on_time)
     ACCEPTS(hs_checks_register(
         k, fields("service=a|id=a|port=1|check=c|ttl=%lld|result=000", (long long)year_ms)));
     int64_t at = k->registry.beats[0].at + year_ms;
-    ck_assert_int_eq(beats_expire(k, "c", year_ms, at - 1), at);
+    ck_assert_int_eq(reports_expire(k, "c", year_ms, at - 1), at);
     ck_assert_str_eq(composed("result="), "000");
-    beats_expire(k, "c", year_ms, at);
+    reports_expire(k, "c", year_ms, at);
     ck_assert_str_eq(composed("result="), "012");
 }
 END_TEST
@@ -173,6 +173,7 @@ static const struct {
      "a", 0},
     {"hearsay-services 2\nservice=\nid=gone\ncheck=c\n" WEB "end\n", "a", 0},
     {"hearsay-services 3\n" WEB "end\n", "reads only", 1},
+    {"hearsay-services 1\nservice=web\nport=80\ncheck=c\nid=a\nend\n", "before the first check", 2},
     {WEB "end\n", "first line", 1},
     {"hearsay-services 1\n" WEB, "cut off", 5},
     {"hearsay-services 1\nend\n\n" WEB, "follows", 4},
