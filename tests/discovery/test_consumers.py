@@ -19,8 +19,8 @@ PROXY = "http://127.0.0.1:8000/"
 BACKENDS, AT_A_TIME = 20, 5
 
 
-def block(language):
-    return re.search(rf"^```{language}\n(.*?)^```", GUIDE, re.M | re.S)[1]
+def block(language, number=0):
+    return re.findall(rf"^```{language}\n(.*?)^```", GUIDE, re.M | re.S)[number]
 
 
 def reached(requests=20):
@@ -109,6 +109,25 @@ class Consumers(DiscoveryCase):
         web.stop()
         self.resolves(self.local, 3)
         self.assertEqual(forwarded(), hosts(3))
+
+    def test_dnsmasq_forwards_to_another_region_by_the_name_of_its_fleet(self):
+        self.backend(2)
+        far = [self.member(i, "--fleet", "us", "--service", "web", 8080, "none", seed=3)
+               for i in (3, 4)]
+        lines = block("dnsmasq", 1).replace("10.2.0.1", host(3)).replace("10.2.0.2", host(4))
+        self.spawn("dnsmasq", "--no-daemon", "--no-resolv", "--port=5353", "--stop-dns-rebind",
+                   f"--conf-file={self.file(lines)}", stderr=subprocess.DEVNULL)
+
+        def forwarded(*words):
+            return sorted(dig("127.0.0.1", "+short", "+time=1", "+tries=3", *words,
+                              port=5353).splitlines())
+
+        self.becomes(lambda: forwarded(WEB), hosts(2))
+        self.becomes(lambda: forwarded("web.service.us.hearsay"), hosts(3, 4))
+        additional = forwarded("+noshort", "+noall", "+additional", "web.service.us.hearsay", "SRV")
+        self.assertEqual(sorted(line.split()[-1] for line in additional), hosts(3, 4))
+        far[0].stop()
+        self.becomes(lambda: forwarded("web.service.us.hearsay"), hosts(4))
 
     def test_prometheus_scrapes_all_instances_and_alerts_on_a_service(self):
         (first, _), (second, _) = self.backend(2), self.backend(3)
