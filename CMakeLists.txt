@@ -77,6 +77,7 @@ hs_module(format/wire HEADERS wire wire_layout wire_read wire_write wire_mesh wi
           wire_hash wire_marks)
 hs_module(format/resp)
 hs_module(format/topo HEADERS topo tags services definitions catalog selection USES base wire)
+hs_module(host USES base wire topo LIBS ${MNL_LIB})
 hs_module(conf USES base wire resp topo LIBS ${CRYPTO_LIB})
 hs_module(tls HEADERS tls keyring USES base sync wire resp conf LIBS ${SSL_LIB} ${CRYPTO_LIB})
 hs_module(client HEADERS client transport session server_text USES base wire resp tls
@@ -120,7 +121,7 @@ file(GLOB_RECURSE daemon_sources CONFIGURE_DEPENDS src/daemon/*.c)
 add_executable(hearsayd ${daemon_sources})
 target_include_directories(hearsayd PRIVATE src/daemon)
 target_link_libraries(hearsayd PRIVATE hs_http hs_commands hs_owner hs_net hs_store hs_conf hs_core
-                                       hs_client hs_checks hs_consul Threads::Threads)
+                                       hs_client hs_host hs_checks hs_consul Threads::Threads)
 
 # A heartbeat passes through these modules after a sleep, when none of their code is in a cache.
 # In hearsayd they are optimised as one, which makes that way shorter. The archives keep their plain

@@ -238,6 +238,10 @@ struct sockaddr_in6;
 /* Parses a numeric IPv4 or IPv6 address, with an optional scope (fe80::1%eth0). Returns the length
  * of the socket address, or 0 if the text is invalid. */
 uint32_t hs_socket_address(const char *ip, uint16_t port, struct sockaddr_in6 *out);
+/* Makes connections start from a stable IPv6 address, also where temporary ones are preferred. */
+void hs_socket_avoid_temporary(int fd, int family);
+/* TCP segments of this size fit every IPv6 link, and every common tunnel. */
+enum { HS_SMALL_SEGMENT = 1220 };
 /* Writes the source address that the routing table chooses for `peer`. Returns false if there is
  * no route. */
 bool hs_address_towards(const char *peer, char ip[46]);

@@ -35,6 +35,7 @@ struct hs_remote_conf {
     const char *socket_path; /* a Unix socket, instead of host and port */
     struct ssl_ctx_st *tls;  /* NULL: plain text */
     const char *source_ip;   /* NULL or "": any */
+    bool has_small_segments; /* of HS_SMALL_SEGMENT bytes */
     const char *sni;         /* may be NULL */
     int64_t connect_ms;      /* connect timeout per address; also the TLS handshake timeout */
     int64_t handshake_ms;    /* TLS handshake timeout, if longer than connect_ms */
@@ -44,6 +45,7 @@ struct hs_remote_conf {
 };
 
 struct hs_remote {
+    bool was_accepted; /* the TCP connection came up, even if TLS failed */
     struct hs_transport conn;
     int64_t reply_ms; /* may be changed between operations */
     int64_t until_ms; /* deadline of the current operation, on the monotonic clock */

@@ -146,7 +146,7 @@ enum hs_cmd_type {
     HS_CMD_DRAIN,         /* hard: true to drain, false to undrain; the reply waits for the disk */
     HS_CMD_NO_SEED,       /* `join` has found that this node is its only seed */
     HS_CMD_SEEDS,         /* in a fleet: seeds; hard: every name in `join` is resolved */
-    HS_CMD_ADDRESS,       /* in a fleet: ip, source */
+    HS_CMD_ADDRESS,       /* in a fleet: ip, routed_ip, source; hard: the old ip still works */
     /* These three have `definitions`, and the id of a member with that hash. They get no reply. */
     HS_CMD_DEFINITIONS_ASK,
     HS_CMD_DEFINITIONS_SEND,
@@ -180,6 +180,7 @@ struct hs_cmd {
     struct hs_node_id id;
     char shard_id[HS_ID_LEN];
     char ip[HS_IP_LEN];
+    char routed_ip[HS_IP_LEN]; /* another address of the host, from which connections start */
     uint16_t port, cport;
     uint16_t slot;
     bool hard;

@@ -173,7 +173,7 @@ enum { HS_SEEDS_MAX = 128 };
 struct hs_topo_seeds {
     uint32_t failures_n;           /* attempts in total */
     bool has_failed[HS_SEEDS_MAX]; /* the last attempt */
-    bool is_only_seed;             /* the last round found no seed but the local node */
+    bool is_only_seed;             /* the last round found no seed to wait for */
 };
 
 struct hs_topo {

@@ -48,10 +48,11 @@ struct hs_transport_conf {
     struct ssl_ctx_st *tls_ctx; /* alternative to `tls`, from hs_remote_tls_create() */
     const char *sni;            /* TLS server name; only used with tls_ctx */
     const char *source_ip;
-    uint16_t source_port;  /* several connections may share it; implies resets_on_close */
-    int priority;          /* SO_PRIORITY */
-    bool resets_on_close;  /* leaves no TIME_WAIT socket behind */
-    int unacknowledged_ms; /* the connection fails if sent bytes stay unacknowledged that long */
+    bool has_small_segments; /* of HS_SMALL_SEGMENT bytes */
+    uint16_t source_port;    /* several connections may share it; implies resets_on_close */
+    int priority;            /* SO_PRIORITY */
+    bool resets_on_close;    /* leaves no TIME_WAIT socket behind */
+    int unacknowledged_ms;   /* the connection fails if sent bytes stay unacknowledged that long */
 };
 
 void hs_transport_init(struct hs_transport *c, size_t reply_max);

@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <linux/in6.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -42,6 +43,14 @@ uint32_t hs_socket_address(const char *ip, uint16_t port, struct sockaddr_in6 *o
     return 0;
 }
 
+void hs_socket_avoid_temporary(int fd, int family)
+{
+    int preference = IPV6_PREFER_SRC_PUBLIC;
+
+    if (family == AF_INET6)
+        setsockopt(fd, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &preference, sizeof(preference));
+}
+
 /* Returns 0 or a negative errno. Connecting a UDP socket sends nothing, but looks up the route. */
 static int find_route(const char *from, const char *to, struct sockaddr_in6 *source)
 {
@@ -52,6 +61,7 @@ static int find_route(const char *from, const char *to, struct sockaddr_in6 *sou
 
     if (fd < 0)
         return len == 0 ? -EINVAL : -errno;
+    hs_socket_avoid_temporary(fd, target.sin6_family);
     if ((from != NULL && (hs_socket_address(from, 0, source) != len ||
                           bind(fd, (struct sockaddr *)source, len) != 0)) ||
         connect(fd, (struct sockaddr *)&target, len) != 0 ||
@@ -73,11 +83,16 @@ bool hs_address_towards(const char *peer, char ip[46])
                      ip, INET6_ADDRSTRLEN) != NULL;
 }
 
-/* Binding alone proves nothing where ip_nonlocal_bind is set. */
+/* Binding proves nothing where ip_nonlocal_bind is set. IPv4 then still refuses to connect from a
+ * foreign address. IPv6 does not, but it reaches each of its own addresses from that address. */
 bool hs_address_is_local(const char *ip)
 {
-    struct sockaddr_in6 source;
-    int err = find_route(ip, ip, &source);
+    struct sockaddr_in6 source = {0}, target = {0};
+    bool is_ipv6 = hs_socket_address(ip, 0, &target) == sizeof(target) &&
+                   !IN6_IS_ADDR_V4MAPPED(&target.sin6_addr);
+    int err = find_route(is_ipv6 ? NULL : ip, ip, &source);
 
+    if (err == 0 && is_ipv6)
+        return memcmp(&source.sin6_addr, &target.sin6_addr, sizeof(target.sin6_addr)) == 0;
     return err == 0 || err == -EMFILE || err == -ENFILE || err == -ENOBUFS || err == -ENOMEM;
 }

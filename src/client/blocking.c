@@ -98,13 +98,14 @@ static int dial(struct hs_remote *r, const struct hs_remote_conf *conf, const ch
 {
     hs_remote_close(r);
     set_deadline(r, conf->connect_ms);
-    int err =
-        hs_transport_dial(&r->conn, &(struct hs_transport_conf){.ip = ip,
-                                                                .port = conf->port,
-                                                                .socket_path = conf->socket_path,
-                                                                .tls_ctx = conf->tls,
-                                                                .source_ip = conf->source_ip,
-                                                                .sni = conf->sni});
+    int err = hs_transport_dial(
+        &r->conn, &(struct hs_transport_conf){.ip = ip,
+                                              .port = conf->port,
+                                              .socket_path = conf->socket_path,
+                                              .tls_ctx = conf->tls,
+                                              .source_ip = conf->source_ip,
+                                              .has_small_segments = conf->has_small_segments,
+                                              .sni = conf->sni});
     if (err == 0)
         err = await(r, POLLOUT);
     return explain(r, err == 0 ? hs_transport_complete(&r->conn) : err);
@@ -134,6 +135,7 @@ int hs_remote_open(struct hs_remote *r, const struct hs_remote_conf *conf)
     *r = (struct hs_remote){.reply_ms = conf->reply_ms, .stop = conf->stop};
     hs_transport_init(&r->conn, conf->reply_max);
     int err = conf->socket_path != NULL ? dial(r, conf, NULL) : dial_host(r, conf);
+    r->was_accepted = err == 0;
     set_deadline(r, conf->handshake_ms != 0 ? conf->handshake_ms : conf->connect_ms);
     if (err == 0)
         err = explain(r, shake_hands(r));

@@ -51,6 +51,8 @@ static int dial_address(struct hs_transport *c, const struct hs_transport_conf *
         return -errno;
     c->state = HS_TRANSPORT_CONNECTING;
     set_option(c->fd, IPPROTO_TCP, TCP_NODELAY, 1);
+    if (to->has_small_segments)
+        set_option(c->fd, IPPROTO_TCP, TCP_MAXSEG, HS_SMALL_SEGMENT);
     if (to->priority != 0)
         set_option(c->fd, SOL_SOCKET, SO_PRIORITY, to->priority);
     if (to->unacknowledged_ms > 0)

@@ -138,16 +138,17 @@ static void warn_of_first(struct conf_loader *l, uint32_t i, const char *before)
             row->name, (unsigned)l->line, is_list(row) ? ". List all values on one line" : "");
 }
 
-/* An unset shell variable must not turn a protection off. Release 1.4 accepted the empty values,
- * so a file from its CONFIG REWRITE only gets a warning. */
+/* An unset shell variable must not turn a protection off. Earlier releases accepted the empty
+ * values, so a file from their CONFIG REWRITE only gets a warning. */
 static bool check_not_empty(struct conf_loader *l, const struct conf_row *row, const char *value)
 {
     const char *effect = row->off == offsetof(struct hs_conf, key_file) ? "leaves the bus open"
                          : row->off == offsetof(struct hs_conf, consul_token_file)
                              ? "takes writes without a token"
+                         : row->off == offsetof(struct hs_conf, join)  ? "has no seeds"
                          : row->off == offsetof(struct hs_conf, fleet) ? "joins no fleet"
                                                                        : NULL;
-    if (effect == NULL || value[0] != '\0')
+    if (effect == NULL || value[strspn(value, " \t\r\n")] != '\0')
         return true;
     if (!l->is_rewritten)
         return conf_refuse(l, "%s is empty; give a value, or leave the directive out", row->name);

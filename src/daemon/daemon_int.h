@@ -242,10 +242,8 @@ void daemon_join_start(struct daemon *d, uint32_t reader);
 void daemon_join_stop(struct daemon *d);
 /* Refuses `monitor` with the nodes.conf of a cluster member. Returns an exit code. */
 int daemon_join_check(const struct daemon *d);
-/* own_address.c. Writes the address of this host that a fleet member should use towards the n
- * peers, and returns how it was chosen. HS_ADDRESS_NONE leaves `ip` empty. */
-enum hs_address_source daemon_choose_address(const struct daemon *d, const struct hs_seed *peers,
-                                             uint32_t n, char ip[HS_IP_LEN]);
+/* own_address.c: whether an address of `bind` stands for all addresses of its family. */
+bool daemon_is_wildcard(const char *ip);
 /* The source address of connections on the bus, or "" for any. */
 const char *daemon_source_address(const struct daemon *d);
 /* For a node without `join` that needs other nodes. */

@@ -217,6 +217,7 @@ static int build_net(struct daemon *d)
         .epoll = d->epoll,
         .backlog = (int)c->tcp_backlog,
         .tls = d->tls,
+        .has_small_segments = hs_conf_is_fleet(c),
         .bus_tls = c->tls_cluster || d->keyring != NULL,
         .keyring = d->keyring,
     };

@@ -110,8 +110,8 @@ class Start(Files):
             code, said = self.check("--fleet", "prod", "--cluster-announce-ip", address)
             self.assertEqual((code, "wildcard" in said), (expected, bool(expected)), said)
 
-    def test_an_empty_key_path_or_fleet_name_is_refused_unless_a_rewrite_wrote_it(self):
-        for name in "cluster-key-file", "fleet":
+    def test_an_empty_key_path_fleet_name_or_join_is_refused_unless_a_rewrite_wrote_it(self):
+        for name in "cluster-key-file", "fleet", "join":
             self.file.write_text(f'{name} ""\n')
             for args in [f"--{name}", ""], [f"--{name}="], [self.file]:
                 code, said = self.check(*args)

@@ -158,7 +158,7 @@ class Hosts(DiscoveryCase):
             self.assertNotIn("fd00::2", nodes[0].addresses())
             time.sleep(0.2)
 
-    def test_the_address_changes_only_when_it_leaves_the_host(self):
+    def test_the_address_ignores_a_new_route_and_returns_to_its_host(self):
         nodes = self.fleet(1, 2, 3)
         inside = self.hosts[3].inside
         ip("route replace 10.0.0.0/24 dev eth0 src 10.0.0.103", inside=inside)
@@ -166,6 +166,65 @@ class Hosts(DiscoveryCase):
         self.all_answer(nodes, first(1, 2, 3, 4))
         ip("address delete 10.0.0.3/24 dev eth0", inside=inside)
         self.all_answer(nodes, [*first(1, 2, 4), "10.0.0.103"])
+        back_at = time.monotonic()
+        ip("address add 10.0.0.3/24 dev eth0", inside=inside)
+        self.all_answer(nodes, first(1, 2, 3, 4))
+        self.assertGreater(time.monotonic() - back_at, 10)
+
+    def test_temporary_and_floating_addresses_are_not_announced(self):
+        self.hosts[2].run("sysctl", "net.ipv6.conf.eth0.use_tempaddr=2")
+        ip("address change fd00::2/64 dev eth0 mngtmpaddr nodad", inside=self.hosts[2].inside)
+        ip("address delete fd00::3/64 dev eth0", "address add fd00::3:3/64 dev eth0 nodad",
+           "address add fd00::33/64 dev eth0 nodad", inside=self.hosts[3].inside)
+        self.wait(lambda: self.hosts[2].run("ip", "address", "show", "temporary", "-tentative")
+                  .count("temporary"))
+        for node in [self.start(i, seeds="fd00::1") for i in (1, 2, 3)]:
+            self.becomes(node.addresses, ["fd00::1", "fd00::2", "fd00::3:3"])
+            self.assertNotIn("fd00::33", node.read_log())
+
+    def test_nonlocal_bind_hides_no_lost_address(self):
+        self.hosts[2].run("sysctl", "net.ipv6.ip_nonlocal_bind=1")
+        nodes = [self.start(i, seeds="fd00::1") for i in (1, 2)]
+        self.becomes(nodes[0].addresses, ["fd00::1", "fd00::2"])
+        ip("address add fd00::22/64 dev eth0 nodad", "address delete fd00::2/64 dev eth0",
+           inside=self.hosts[2].inside)
+        self.becomes(nodes[0].addresses, ["fd00::1", "fd00::22"])
+
+    def drop_large_packets(self, i, size):
+        for host in self.hosts.values():
+            ip("link set eth0 gso_max_segs 1", inside=host.inside)
+        self.nft(i, "filter hook input priority 0", f"ip daddr 10.0.0.{i} ip length > {size} drop")
+
+    def test_members_join_through_a_tunnel_that_drops_large_packets(self):
+        for i in (1, 3):
+            self.drop_large_packets(i, 1280)
+        self.fleet(1, 3)
+
+    def test_a_failed_join_names_the_mtu_if_only_small_packets_arrive(self):
+        self.drop_large_packets(1, 200)
+        for i in (1, 3):  # without a key, whose handshakes take 10 s to fail
+            node = Member(self.hosts[i], "--fleet", "prod", "--join", "10.0.0.1")
+            self.addCleanup(node.close)
+            node.start()
+        self.wait(lambda: "MTU" in node.read_log(), 60)
+
+    def test_members_find_the_successors_of_all_seeds_before_those_found_a_list(self):
+        names = self.folder / "hosts"
+        names.write_text("10.0.0.1 seeds\n")
+        self.mount("--bind", names, "/etc/hosts")
+        began_at = time.monotonic()
+        seed, *others = self.fleet(1, 2, 3, seeds="seeds")
+        time.sleep(max(0, began_at + 17 - time.monotonic()))  # the next look-up is 15 s away
+        seed.stop()
+        names.write_text("10.0.0.4 seeds\n")
+        successor = self.start(4, seeds="seeds")
+        self.wait(lambda: successor.dns() != "SERVFAIL")
+        self.assertLessEqual(set(first(2, 3)), set(successor.dns()))
+        self.all_answer([*others, successor], first(2, 3, 4))
+
+    def test_a_seed_does_not_wait_for_another_seed_that_refuses_connections(self):
+        """The deadline of all_answer() is a fifth of service-hold-time."""
+        self.fleet(1)
 
     def test_a_host_that_has_lost_its_addresses_never_takes_loopback(self):
         nodes = self.fleet(1, 3, seeds="10.0.0.1 127.0.0.1")

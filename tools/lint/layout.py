@@ -10,6 +10,7 @@ FOLDER_USES = {
     "base": "",
     "sync": "base",
     "format": "base",
+    "host": "base format",
     "conf": "base format",
     "tls": "base sync format conf",
     "client": "base format tls",

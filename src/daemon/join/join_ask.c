@@ -13,7 +13,8 @@
 
 enum {
     CONNECT_MS = 2000,
-    BUSY_SEED_MS = 10000, /* an abandoned TLS handshake only adds to a seed's load */
+    BUSY_SEED_MS = 10000,               /* an abandoned TLS handshake only adds to a seed's load */
+    HUNG_SEED_MS = BUSY_SEED_MS - 1000, /* the seed's own timeout may end the handshake first */
     ANSWER_MS = 5000,
     NODES_REPLY_MAX = 16 << 20, /* of CLUSTER NODES; the rest is not read */
     PONG_MAX = 4 << 20,
@@ -30,6 +31,7 @@ static int dial(struct hs_remote *r, const struct join_asker *a, const char *ip,
                                     .port = port,
                                     .tls = tls,
                                     .source_ip = a->source_ip,
+                                    .has_small_segments = hs_conf_is_fleet(a->conf),
                                     .connect_ms = CONNECT_MS,
                                     .handshake_ms = a->probe != NULL ? BUSY_SEED_MS : 0,
                                     .reply_ms = ANSWER_MS,
@@ -153,15 +155,29 @@ static void explain_closed_bus(struct seed *s, const char *error, const char *no
                  (unsigned)s->port, (unsigned)(s->port - BUS_PORT_OFFSET));
 }
 
+/* The small packets of the TCP handshake have arrived, and the first large ones may not have. */
+static void explain_silent_bus(struct seed *s)
+{
+    snprintf(s->why, sizeof(s->why),
+             "bus port %u accepts the connection, but does not answer. The seed hangs, or the path "
+             "drops large packets: check the MTU of tunnels",
+             (unsigned)s->cport);
+}
+
 static bool ask_bus(const struct join_asker *a, struct seed *s, const char *note)
 {
     struct hs_remote r;
     bool is_named = a->conf->cluster_name[0] != '\0', is_listed = !is_named && note[0] == '\0';
-    if (dial(&r, a, s->ip, s->cport, a->probe != NULL ? a->probe : a->tls) != 0) {
-        explain_closed_bus(s, r.error, note);
+    int64_t began_at = hs_clock().mono.ms;
+    int err = dial(&r, a, s->ip, s->cport, a->probe != NULL ? a->probe : a->tls);
+    if (err != 0) {
+        if (r.was_accepted && (err == -ETIMEDOUT || hs_clock().mono.ms - began_at >= HUNG_SEED_MS))
+            explain_silent_bus(s);
+        else
+            explain_closed_bus(s, r.error, note);
         return false;
     }
-    int err = ping(a, &r, s, is_listed);
+    err = ping(a, &r, s, is_listed);
     bool needs_samples =
         !is_listed && !s->is_monitor && (!is_named || join_view_has_slots(&s->view));
     for (int i = 1; err == 0 && i < SAMPLES && needs_samples; i++)
@@ -174,6 +190,8 @@ static bool ask_bus(const struct join_asker *a, struct seed *s, const char *note
                  "'cluster-key-file' are the same on both "
                  "nodes, and that the seed's 'bus-allow' includes this host",
                  (unsigned)s->cport);
+    else if (err == -ETIMEDOUT)
+        explain_silent_bus(s);
     else if (err != 0)
         snprintf(s->why, sizeof(s->why), "bus port %u does not answer a PING: %.200s",
                  (unsigned)s->cport, r.error[0] != '\0' ? r.error : strerror(-err));

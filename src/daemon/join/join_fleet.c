@@ -11,25 +11,70 @@
 enum {
     LOOKUP_STEP_MS = 10, /* doubles while a look-up is under way */
     ISOLATED_STEP_MS = 250,
-    MEMBER_STEP_MS = 5000, /* also bounds the time to notice that the address has left the host */
     ISOLATED_PAUSE_MS_MAX = 5000, /* between two look-ups of the names, or two diagnoses */
     MEMBER_PAUSE_MS = 20000,
-    PEERS_MAX = 16, /* members whose routes are tried if no seed has a route */
+    /* New seeds found a list after 5 s, so the members must find them sooner. While a seed is
+     * missing, a fleet of up to 40 members makes two look-ups per second in total. */
+    SEARCH_PAUSE_MS_PER_MEMBER = 500,
+    WATCH_STEP_MS_PER_MEMBER = 250, /* between two checks whether a named seed is missing */
+    WATCH_STEP_MS_MIN = 1000,
 };
 
 struct fleet_join {
     struct hs_topo_seeds results;
-    bool is_member, has_address;
-    char ip[HS_IP_LEN];
-    struct hs_seed peers[PEERS_MAX];
-    uint32_t peers_n;
+    bool is_member;
+    bool has_departed_seed;
+    uint32_t alive_n; /* members, including this node */
+    struct join_address address;
 
     const struct hs_seed *given; /* the core's seeds, or NULL */
     uint32_t given_n, lists_n;
     bool given_is_complete;
     uint32_t diagnosed_n; /* results.failures_n at the last diagnosis */
-    int64_t lookup_at, diagnosis_at, pause_ms;
+    int64_t lookup_at, search_at, diagnosis_at, address_at, pause_ms;
 };
+
+static bool is_alive(const struct hs_topo_node *n)
+{
+    return hs_topo_member_state(n) == HS_MEMBER_OK;
+}
+
+/* Whether the members at the seed's address are all down, or have left. */
+static bool has_departed(const struct hs_topo *t, const struct hs_seed *s)
+{
+    bool is_listed = false;
+    for (const struct hs_topo_node *n = t->nodes; n < t->nodes + t->nodes_n; n++) {
+        if (n->cport != s->cport || strcmp(n->ip, s->ip) != 0)
+            continue;
+        if (is_alive(n))
+            return false;
+        is_listed = true;
+    }
+    return is_listed;
+}
+
+static bool has_names(const struct join *j)
+{
+    for (uint32_t i = 0; i < j->d->conf.join_n; i++)
+        if (!hs_wire_ip_valid(j->d->conf.join[i].name))
+            return true;
+    return false;
+}
+
+/* A member that has lost its address may suspect all others, so any member's route may serve. */
+static void read_members(const struct hs_topo *t, struct fleet_join *f)
+{
+    struct join_address *a = &f->address;
+    f->alive_n = 1;
+    a->peers_n = 0;
+    for (uint32_t i = 1; i < t->nodes_n; i++) {
+        f->alive_n += is_alive(&t->nodes[i]);
+        if (a->peers_n < JOIN_PEERS_MAX && is_alive(&t->nodes[i]))
+            memcpy(a->peers[a->peers_n++].ip, t->nodes[i].ip, HS_IP_LEN);
+    }
+    for (uint32_t i = 1; i < t->nodes_n && f->alive_n == 1 && a->peers_n < JOIN_PEERS_MAX; i++)
+        memcpy(a->peers[a->peers_n++].ip, t->nodes[i].ip, HS_IP_LEN);
+}
 
 static void read_view(struct join *j, struct fleet_join *f)
 {
@@ -39,43 +84,34 @@ static void read_view(struct join *j, struct fleet_join *f)
         hs_log(HS_LOG_NOTICE, "join: joined the cluster '%s'.", j->d->conf.cluster_name);
     f->is_member = t->life == HS_LIFE_MEMBER;
     f->results = t->seeds;
-    f->has_address = t->address_source != HS_ADDRESS_NONE && t->local_ip[0] != '\0';
-    memcpy(f->ip, t->local_ip, HS_IP_LEN);
-    for (f->peers_n = 0; f->peers_n < PEERS_MAX && f->peers_n + 1 < t->nodes_n; f->peers_n++)
-        memcpy(f->peers[f->peers_n].ip, t->nodes[f->peers_n + 1].ip, HS_IP_LEN);
+    f->address.source = t->address_source;
+    memcpy(f->address.ip, t->local_ip, HS_IP_LEN);
+    read_members(t, f);
+    f->has_departed_seed = false;
+    for (uint32_t i = 0; i < f->given_n && !f->has_departed_seed && has_names(j); i++)
+        f->has_departed_seed = has_departed(t, &f->given[i]);
     hs_snapshot_end(j->d->snapshot, j->d->join_reader);
-}
-
-/* An address stays for as long as the host has it. Only loopback gives way to a network address. */
-static void choose_address(struct join *j, struct fleet_join *f, const struct hs_seed *seeds)
-{
-    struct hs_cmd cmd = {.type = HS_CMD_ADDRESS};
-    bool is_valid = f->has_address && hs_address_is_local(f->ip);
-    if (is_valid && !hs_wire_ip_is_loopback(f->ip))
-        return;
-    cmd.source = daemon_choose_address(j->d, seeds, j->seeds_n, cmd.ip);
-    if (f->ip[0] != '\0' && !is_valid && (cmd.ip[0] == '\0' || hs_wire_ip_is_loopback(cmd.ip)))
-        cmd.source = daemon_choose_address(j->d, f->peers, f->peers_n, cmd.ip);
-    if (is_valid ? cmd.ip[0] != '\0' && !hs_wire_ip_is_loopback(cmd.ip)
-                 : f->has_address || cmd.ip[0] != '\0')
-        join_order(j, &cmd);
 }
 
 /* The address goes first, because the first record has to contain it. */
 static void update_core(struct join *j, struct fleet_join *f, bool is_complete)
 {
-    struct hs_seed seeds[HS_SEEDS_MAX] = {0};
+    struct join_address *a = &f->address;
+    size_t size = j->seeds_n * sizeof(a->seeds[0]);
+    int64_t now = hs_clock().mono.ms;
     for (uint32_t i = 0; i < j->seeds_n; i++) {
-        memcpy(seeds[i].ip, j->seeds[i].ip, HS_IP_LEN);
-        seeds[i].port = j->seeds[i].port;
-        seeds[i].cport = j->seeds[i].cport;
+        memcpy(a->seeds[i].ip, j->seeds[i].ip, HS_IP_LEN);
+        a->seeds[i].port = j->seeds[i].port;
+        a->seeds[i].cport = j->seeds[i].cport;
     }
-    choose_address(j, f, seeds);
-    if (f->given != NULL && f->given_n == j->seeds_n && f->given_is_complete == is_complete &&
-        memcmp(f->given, seeds, j->seeds_n * sizeof(seeds[0])) == 0)
+    a->has_new_seeds =
+        f->given == NULL || f->given_n != j->seeds_n || memcmp(f->given, a->seeds, size) != 0;
+    if (a->has_new_seeds || !f->is_member || now >= f->address_at)
+        f->address_at = now + join_address_review(j, a);
+    if (!a->has_new_seeds && f->given_is_complete == is_complete)
         return;
     /* The owner has taken every command but the last, so it has finished with the other list. */
-    f->given = memcpy(j->d->seed_lists[f->lists_n++ % 2], seeds, j->seeds_n * sizeof(seeds[0]));
+    f->given = memcpy(j->d->seed_lists[f->lists_n++ % 2], a->seeds, size);
     f->given_n = j->seeds_n;
     f->given_is_complete = is_complete;
     memset(f->results.has_failed, 0, sizeof(f->results.has_failed));
@@ -83,6 +119,31 @@ static void update_core(struct join *j, struct fleet_join *f, bool is_complete)
                                    .seeds = f->given,
                                    .seeds_n = f->given_n,
                                    .hard = is_complete});
+}
+
+static bool has_failed_seed(const struct fleet_join *f)
+{
+    return memchr(f->results.has_failed, true, f->given_n) != NULL;
+}
+
+/* Whether to look up the names early, because they may soon lead to a seed's successor. */
+static bool should_search(struct join *j, struct fleet_join *f, int64_t now)
+{
+    bool is_missing = f->has_departed_seed || has_failed_seed(f) || !f->given_is_complete;
+    if (!is_missing || !has_names(j) || now < f->search_at)
+        return false;
+    uint32_t pause_ms = f->alive_n * SEARCH_PAUSE_MS_PER_MEMBER;
+    f->search_at = now + pause_ms / 2 + hs_prng_below(&j->prng, pause_ms);
+    return true;
+}
+
+static int64_t longest_step_ms(const struct join *j, const struct fleet_join *f)
+{
+    if (!f->is_member && f->pause_ms < ISOLATED_PAUSE_MS_MAX)
+        return ISOLATED_STEP_MS;
+    int64_t ms = f->address_at - hs_clock().mono.ms;
+    int64_t watch_ms = hs_max(WATCH_STEP_MS_MIN, (int64_t)f->alive_n * WATCH_STEP_MS_PER_MEMBER);
+    return hs_max(LOOKUP_STEP_MS, has_names(j) ? hs_min(ms, watch_ms) : ms);
 }
 
 /* The core cannot dial a seed whose bus port is unknown, so that seed is met from here. */
@@ -102,7 +163,7 @@ static void diagnose(struct join *j, struct fleet_join *f)
         f->diagnosed_n = f->results.failures_n;
         join_round(j);
         f->diagnosis_at = hs_clock().mono.ms + f->pause_ms;
-    } else if (f->is_member || f->results.is_only_seed) {
+    } else if (f->is_member || (f->results.is_only_seed && !has_failed_seed(f))) {
         hs_commands_set_join_error(j->d->admin, "");
     }
 }
@@ -116,18 +177,20 @@ void join_fleet_run(struct join *j)
         read_view(j, &f);
         int64_t pause_ms_max = f.is_member ? MEMBER_PAUSE_MS : ISOLATED_PAUSE_MS_MAX;
         f.pause_ms = f.pause_ms < pause_ms_max ? f.pause_ms : pause_ms_max;
-        if (now >= f.lookup_at + f.pause_ms) {
-            join_names_look_up(j);
+        bool is_due = now >= f.lookup_at + f.pause_ms;
+        if (is_due) {
             f.lookup_at = now;
             f.pause_ms *= 2;
+        }
+        if (is_due || (f.is_member && should_search(j, &f, now))) {
+            join_names_look_up(j);
             step_ms = LOOKUP_STEP_MS / 2;
         }
         bool is_done = join_names_collect(j);
         was_complete = was_complete || is_done;
         update_core(j, &f, was_complete && j->reports.warning[0] == '\0');
         diagnose(j, &f);
-        int step_ms_max =
-            f.is_member || f.pause_ms >= ISOLATED_PAUSE_MS_MAX ? MEMBER_STEP_MS : ISOLATED_STEP_MS;
+        int step_ms_max = (int)longest_step_ms(j, &f);
         step_ms = is_done || 2 * step_ms > step_ms_max ? step_ms_max : 2 * step_ms;
     }
 }

@@ -5,6 +5,7 @@
 #include "daemon_int.h"
 
 #include "hearsay/client.h"
+#include "hearsay/host.h"
 
 enum {
     JOIN_SEEDS_MAX =
@@ -118,6 +119,8 @@ struct join {
     struct lookup *lookups[HS_JOIN_MAX]; /* join_names.c */
     uint32_t seeds_n;
     struct seed seeds[JOIN_SEEDS_MAX];
+    struct hs_host_memory addresses; /* join_address.c, like `host` */
+    struct hs_host_addresses host;
 };
 
 /* join_self.c: reads the snapshot, and marks the seeds that are members. */
@@ -143,6 +146,22 @@ void join_names_release(struct join *j);
 void join_order(const struct join *j, const struct hs_cmd *cmd);
 /* Asks j->seeds. Returns how many are still to become members, or HS_NIL if it is time to stop. */
 uint32_t join_round(struct join *j);
+
+/* ---- join_address.c ---- */
+
+enum { JOIN_PEERS_MAX = 4 }; /* members whose routes are tried if no seed has a route */
+
+/* What the choice of a fleet member's address needs from the view. */
+struct join_address {
+    char ip[HS_IP_LEN];
+    enum hs_address_source source;
+    struct hs_seed seeds[JOIN_SEEDS_MAX], peers[JOIN_PEERS_MAX];
+    uint32_t peers_n;
+    bool has_new_seeds;
+};
+
+/* Orders another address if the host calls for one. Returns the time until the next call. */
+int64_t join_address_review(struct join *j, const struct join_address *a);
 
 /* join_fleet.c: returns when it is time to stop. */
 void join_fleet_run(struct join *j);

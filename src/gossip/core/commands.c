@@ -248,7 +248,7 @@ static enum hs_cmd_err simple(struct hs_core *c, const struct hs_cmd *cmd)
         core_fleet_set_seeds(c, cmd);
         return HS_CMD_OK;
     case HS_CMD_ADDRESS:
-        core_fleet_set_address(c, cmd->ip, cmd->source);
+        core_fleet_take_address(c, cmd);
         return HS_CMD_OK;
     case HS_CMD_KILL_LINK:
         return kill_link(c, cmd);

@@ -6,6 +6,7 @@
 #include "net_int.h"
 
 #include <errno.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -29,12 +30,16 @@ static int bind_source(const struct hs_reactor *r, int fd, int family)
     return bind(fd, (struct sockaddr *)&source, len) == 0 ? 0 : -errno;
 }
 
-static int open_socket(const struct hs_reactor *r, int family)
+static int open_socket(const struct hs_reactor *r, int family, const char *ip)
 {
     int fd = socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
     if (fd < 0)
         return -errno;
+    hs_socket_avoid_temporary(fd, family);
+    /* The SYN announces the size, so it limits both directions. */
+    if (r->net->conf.has_small_segments && !hs_wire_ip_is_loopback(ip))
+        setsockopt(fd, IPPROTO_TCP, TCP_MAXSEG, &(int){HS_SMALL_SEGMENT}, sizeof(int));
     int rc = bind_source(r, fd, family);
     if (rc < 0) {
         close(fd);
@@ -53,7 +58,7 @@ static int start(struct hs_reactor *r, const char *ip, uint16_t port, uint32_t d
         return -EINVAL;
     if (r->phase != RUNNING)
         return -ESHUTDOWN;
-    int fd = open_socket(r, addr.sin6_family);
+    int fd = open_socket(r, addr.sin6_family, ip);
     if (fd < 0)
         return fd;
     struct conn *c = conn_link_room(r) ? conn_open(r, fd, CONN_DIALING) : NULL;

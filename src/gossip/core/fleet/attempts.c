@@ -10,10 +10,11 @@ enum {
     RETRY_MS = 15000,      /* longer than the pause between an isolated node's rounds */
     SLOTS_MET_MS = 60000,  /* time to learn the slots of a cluster that this node has met */
     SHED_PAUSE_FACTOR = 3, /* so a joiner spends at most a quarter of its time in queues */
-    ROUND_TRIPS = 3,       /* until the peer's reply: TCP, TLS and the PING */
+    HUNG_MS = TLS_HANDSHAKE_MS - 1000, /* an overloaded seed closes the connection much sooner */
+    ROUND_TRIPS = 3,                   /* until the peer's reply: TCP, TLS and the PING */
 };
 
-enum outcome { FOUND_MEMBER, FOUND_SELF, FOUND_NOTHING, FOUND_BUSY };
+enum outcome { FOUND_MEMBER, FOUND_SELF, FOUND_NOTHING, FOUND_BUSY, FOUND_HUNG, FOUND_GONE };
 
 static bool has_answered(const struct attempt *a)
 {
@@ -58,13 +59,33 @@ bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum t
     return true;
 }
 
+/* Whether the last member that this node knew at the address has left, or is down. */
+bool fleet_has_departed(const struct hs_core *c, const struct hs_seed *target)
+{
+    bool is_known = false;
+
+    for (uint32_t i = 0; i < c->contacts.n; i++) {
+        if (!is_target(target, c->contacts.v[i].ip, c->contacts.v[i].cport))
+            continue;
+        if (c->contacts.v[i].is_awaited)
+            return false;
+        is_known = true;
+    }
+    return is_known;
+}
+
 static void end(struct hs_core *c, struct attempt *a, enum outcome outcome)
 {
     struct join *j = &c->fleet.join;
+    bool has_failed = outcome == FOUND_NOTHING || outcome == FOUND_HUNG || outcome == FOUND_GONE;
+    bool is_gone = outcome == FOUND_GONE || (outcome == FOUND_NOTHING && !has_answered(a) &&
+                                             fleet_has_departed(c, &a->target));
 
-    if (a->kind != TARGET_CONTACT && outcome != FOUND_SELF)
+    if (a->kind != TARGET_CONTACT && outcome == FOUND_SELF)
+        j->is_seed = true;
+    else if (a->kind != TARGET_CONTACT && !is_gone)
         j->has_other_seed = true;
-    for (uint32_t i = 0; i < j->seeds_n && outcome == FOUND_NOTHING; i++) {
+    for (uint32_t i = 0; i < j->seeds_n && has_failed; i++) {
         if (is_target(&j->seeds[i], a->target.ip, a->target.cport)) {
             j->results.has_failed[i] = true;
             j->results.failures_n++;
@@ -104,12 +125,16 @@ static void pause_seeds(struct hs_core *c, int64_t waited_ms)
 void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, bool is_refused, bool is_busy)
 {
     struct attempt *a = attempt_of(c, ix);
+    int64_t waited_ms = c->now.mono.ms - a->started_at;
 
     if (is_refused)
         stop_awaiting(c, a);
     if (is_busy && a->kind == TARGET_SEED)
-        pause_seeds(c, c->now.mono.ms - a->started_at);
-    end(c, a, is_busy ? FOUND_BUSY : FOUND_NOTHING);
+        pause_seeds(c, waited_ms);
+    if (is_busy)
+        end(c, a, waited_ms >= HUNG_MS ? FOUND_HUNG : FOUND_BUSY);
+    else
+        end(c, a, is_refused ? FOUND_GONE : FOUND_NOTHING);
 }
 
 /* With a key, a node refuses its own handshake, so no header shows that the seed is this node. */
@@ -242,9 +267,9 @@ void fleet_attempt_answered(struct hs_core *c, struct hs_link l, uint16_t sender
         if (!c->links[l.ix].is_fleet_link)
             fleet_send_hello(c, l, HS_MSG_MEET, 0, 0);
         adopt(c, a, sender);
-    } else if (!hs_wire_id_valid(m->sender) || core_is_departing(c) ||
-               (hs_wire_marks(m->view->frame).abilities & HS_NAMED_LEFT) != 0 ||
-               !is_safe_to_meet(c, a, m)) {
+    } else if ((hs_wire_marks(m->view->frame).abilities & HS_NAMED_LEFT) != 0) {
+        end(c, a, FOUND_GONE);
+    } else if (!hs_wire_id_valid(m->sender) || core_is_departing(c) || !is_safe_to_meet(c, a, m)) {
         end(c, a, FOUND_NOTHING);
     } else {
         meet_stranger(c, l, a, m);

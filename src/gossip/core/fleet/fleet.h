@@ -70,7 +70,8 @@ struct join {
     uint32_t seeds_n, referrals_n;
     bool knows_seeds; /* every name in `join` is resolved */
     struct hs_topo_seeds results;
-    bool has_other_seed;         /* the current round has found a seed other than this node */
+    bool has_other_seed;         /* the current round has found a seed to wait for */
+    bool is_seed;                /* the current round has found this node */
     uint32_t seed_ix, untried_n; /* the current round */
     uint32_t contact_ix;
     int64_t round_at, round_pause_ms, contacts_at, contacts_pause_ms;
@@ -136,6 +137,7 @@ struct fleet {
     enum hs_address_source source; /* of `ip` */
     char ip[HS_IP_LEN];            /* the address of this host that the node has chosen */
     int64_t chosen_at;             /* when `ip` last changed */
+    char routed_ip[HS_IP_LEN];     /* a link from this address of the host proves `ip` too */
     char proven_ip[HS_IP_LEN];     /* the last such address that a member's frames have reached */
 };
 

@@ -111,6 +111,7 @@ static inline bool core_table_is_crowded(const struct hs_core *c, uint32_t membe
 }
 
 /* attempts.c */
+bool fleet_has_departed(const struct hs_core *c, const struct hs_seed *target);
 bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum target_kind kind);
 void fleet_attempt_removed(struct hs_core *c, uint16_t ix);
 void core_fleet_attempt_found_self(struct hs_core *c, uint16_t ix);
@@ -175,7 +176,7 @@ void fleet_review_suspects(struct hs_core *c);
 
 /* own_address.c */
 void core_fleet_conf_address(struct hs_core *c);
-void core_fleet_set_address(struct hs_core *c, const char *ip, enum hs_address_source source);
+void core_fleet_take_address(struct hs_core *c, const struct hs_cmd *cmd);
 bool fleet_is_address_unproven(const struct hs_core *c);
 bool fleet_is_address_test_blocked(const struct hs_core *c, uint16_t ix);
 void fleet_prove_address(struct hs_core *c, const struct link *link);

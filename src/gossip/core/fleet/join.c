@@ -21,11 +21,31 @@ enum {
     CONTACT_MS = 72 * 60 * 60 * 1000,   /* a partition over a weekend heals without a seed */
 };
 
+static bool has_new_seed(const struct join *j, const struct hs_cmd *cmd)
+{
+    for (const struct hs_seed *s = cmd->seeds; s < cmd->seeds + cmd->seeds_n; s++) {
+        uint32_t i = 0;
+
+        while (i < j->seeds_n &&
+               (j->seeds[i].cport != s->cport || strcmp(j->seeds[i].ip, s->ip) != 0))
+            i++;
+        if (i == j->seeds_n)
+            return true;
+    }
+    return false;
+}
+
+/* A new seed must be found before it founds a list. The members spread their rounds, so that the
+ * seed gets about five connections per second. */
 void core_fleet_set_seeds(struct hs_core *c, const struct hs_cmd *cmd)
 {
     struct join *j = &c->fleet.join;
 
     HS_ASSERT(cmd->seeds_n <= HS_SEEDS_MAX);
+    if (c->own.life == HS_LIFE_MEMBER && has_new_seed(j, cmd)) {
+        uint32_t spread_ms = (c->fleet.counts[MEMBER_ALIVE] + 1) * LARGE_PAUSE_MS_PER_MEMBER;
+        j->round_at = sooner(j->round_at, c->now.mono.ms + hs_prng_below(&c->prng, spread_ms));
+    }
     j->seeds_n = cmd->seeds_n;
     for (uint32_t i = 0; i < cmd->seeds_n; i++)
         j->seeds[i] = cmd->seeds[i];
@@ -82,10 +102,13 @@ static void try_next_seed(struct hs_core *c)
     const struct hs_seed *s = &j->seeds[j->seed_ix++ % j->seeds_n];
 
     j->untried_n--;
-    if (s->cport == c->conf.cport && strcmp(s->ip, c->conf.announce_ip) == 0)
+    if (s->cport == c->conf.cport && strcmp(s->ip, c->conf.announce_ip) == 0) {
+        j->is_seed = true;
         return;
+    }
     j->results.has_failed[s - j->seeds] = false;
-    if (s->cport == 0 || is_listed(c, s) || !fleet_attempt_start(c, s, TARGET_SEED))
+    if (s->cport == 0 || is_listed(c, s) ||
+        (!fleet_attempt_start(c, s, TARGET_SEED) && !fleet_has_departed(c, s)))
         j->has_other_seed = true;
 }
 
@@ -102,7 +125,7 @@ static void try_seeds(struct hs_core *c)
         return;
     if (j->round_at != NEVER && j->seeds_n > 0 && fleet_is_due(c, j->round_at)) {
         j->round_at = NEVER;
-        j->has_other_seed = false;
+        j->has_other_seed = j->is_seed = false;
         j->untried_n = j->seeds_n;
         j->seed_ix = hs_prng_below(&c->prng, j->seeds_n);
     }
@@ -114,7 +137,10 @@ static void try_seeds(struct hs_core *c)
     is_waiting(c, &is_running);
     if (j->round_at != NEVER || is_running)
         return;
-    if (j->results.is_only_seed != (j->knows_seeds && !j->has_other_seed)) {
+    /* A running fleet finds its seeds and its former members, but no other new node. */
+    bool can_be_found = j->is_seed || c->contacts.n > 0;
+
+    if (j->results.is_only_seed != (j->knows_seeds && !j->has_other_seed && can_be_found)) {
         j->results.is_only_seed = !j->results.is_only_seed;
         core_changed(c);
     }

@@ -16,7 +16,7 @@ void core_fleet_conf_address(struct hs_core *c)
 }
 
 /* `ip` has HS_IP_LEN bytes. HS_ADDRESS_NONE keeps the address until a link shows a better one. */
-void core_fleet_set_address(struct hs_core *c, const char *ip, enum hs_address_source source)
+static void set_address(struct hs_core *c, const char *ip, enum hs_address_source source)
 {
     struct fleet *f = &c->fleet;
     struct address own = core_known_address(c, SELF);
@@ -50,7 +50,7 @@ void fleet_learn_address(struct hs_core *c, const struct link *link)
                      f->source != HS_ADDRESS_BOUND;
 
     if (local[0] != '\0' && (f->source == HS_ADDRESS_NONE || is_better))
-        core_fleet_set_address(c, local, HS_ADDRESS_LINKED);
+        set_address(c, local, HS_ADDRESS_LINKED);
 }
 
 static bool is_ipv6(const char *ip)
@@ -58,6 +58,21 @@ static bool is_ipv6(const char *ip)
     while (*ip != '\0' && *ip != ':')
         ip++;
     return *ip == ':';
+}
+
+/* After a move, the old links still work, and must not lead back to the old address. Only a move to
+ * the other family needs a proof, because a firewall may block that family. */
+void core_fleet_take_address(struct hs_core *c, const struct hs_cmd *cmd)
+{
+    struct fleet *f = &c->fleet;
+    bool keeps_family = is_ipv6(cmd->ip) == is_ipv6(f->ip);
+
+    set_address(c, cmd->ip, cmd->source);
+    memcpy(f->routed_ip, cmd->routed_ip, HS_IP_LEN);
+    if (cmd->hard && keeps_family)
+        memcpy(f->proven_ip, f->ip, HS_IP_LEN);
+    else if (cmd->hard)
+        f->proven_ip[0] = '\0';
 }
 
 /* The route towards a seed may lead nowhere, or to a virtual address of this host. An address from
@@ -96,8 +111,10 @@ void fleet_prove_address(struct hs_core *c, const struct link *link)
         c->now.mono.ms - f->chosen_at >=
             FAMILY_TIMEOUTS * (int64_t)c->conf.node_timeout_ms + fleet_lag_margin_ms(c);
 
-    if (strcmp(local, f->proven_ip) == 0 || (link->outbound && is_acceptable)) {
-        core_fleet_set_address(c, local, HS_ADDRESS_ROUTED);
+    if (link->outbound && strcmp(local, f->routed_ip) == 0) {
+        memcpy(f->proven_ip, f->ip, HS_IP_LEN);
+    } else if (strcmp(local, f->proven_ip) == 0 || (link->outbound && is_acceptable)) {
+        set_address(c, local, HS_ADDRESS_ROUTED);
         memcpy(f->proven_ip, f->ip, HS_IP_LEN);
     }
 }

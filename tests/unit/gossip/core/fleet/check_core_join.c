@@ -58,7 +58,7 @@ START_TEST(two_seeds_with_one_address_share_an_attempt)
 }
 END_TEST
 
-START_TEST(new_seeds_start_a_round_at_once_only_on_an_isolated_node)
+START_TEST(a_new_seed_is_dialled_within_200_ms_per_member)
 {
     bool is_member = _i == 1;
 
@@ -69,8 +69,54 @@ START_TEST(new_seeds_start_a_round_at_once_only_on_an_isolated_node)
     for (uint32_t dials_n = peers[SEED].dials_n; peers[SEED].dials_n == dials_n;)
         run(FLUSH_MS);
     set_seed(SEED + 1);
-    run(FLUSH_MS);
-    ck_assert_uint_eq(peers[SEED + 1].dials_n, !is_member);
+    run(is_member ? 400 : FLUSH_MS);
+    ck_assert_uint_eq(peers[SEED + 1].dials_n, 1);
+}
+END_TEST
+
+START_TEST(a_refusal_ends_the_wait_for_a_seed_only_on_a_node_that_the_fleet_can_find)
+{
+    bool is_seed = _i != 0, is_refused = _i != 1;
+    struct hs_seed seeds[] = {seed_of(SEED), {.ip = "10.0.0.5", .cport = s.conf.cport}};
+
+    strcpy(s.conf.announce_ip, "10.0.0.5");
+    peers[SEED].host = HOST_REFUSES;
+    if (!is_refused)
+        silence(SEED, SEED);
+    start_with(0);
+    set_seeds(seeds, is_seed ? 2 : 1, true);
+    if (!is_refused)
+        dial_fails(SEED, (struct hs_event){0});
+    run(FOUNDING_MS - FLUSH_MS);
+    ck_assert(!view()->has_list);
+    run(2 * FLUSH_MS);
+    ck_assert_int_eq(view()->has_list, is_seed && is_refused);
+}
+END_TEST
+
+START_TEST(a_restarted_member_waits_for_no_silent_seed_that_had_departed)
+{
+    bool has_departed = _i == 1;
+    struct hs_topo *boot = nodes_conf(1);
+
+    boot->nodes[1].flags |= HS_NODE_FAIL;
+    silence(1, 2);
+    start_from(boot);
+    set_seed(has_departed ? 1 : 2);
+    dial_fails(has_departed ? 1 : 2, (struct hs_event){0});
+    run(FOUNDING_MS + 2 * BEAT_MS);
+    ck_assert_int_eq(view()->has_list, has_departed);
+}
+END_TEST
+
+START_TEST(a_handshake_that_hangs_for_nine_seconds_counts_as_a_failure)
+{
+    silence(SEED, SEED);
+    start_with(0);
+    set_seed(SEED);
+    run(_i == 0 ? 9000 - FLUSH_MS : 9000);
+    dial_fails(SEED, (struct hs_event){.is_busy = true});
+    ck_assert_uint_eq(view()->seeds.failures_n, _i == 1);
 }
 END_TEST
 
@@ -197,7 +243,11 @@ int main(void)
     tcase_add_loop_test(t, the_only_seed_founds_a_list_once_every_name_is_resolved, 0, 2);
     tcase_add_test(t, a_seed_without_an_address_is_not_dialled_and_may_be_another_node);
     tcase_add_test(t, two_seeds_with_one_address_share_an_attempt);
-    tcase_add_loop_test(t, new_seeds_start_a_round_at_once_only_on_an_isolated_node, 0, 2);
+    tcase_add_loop_test(t, a_new_seed_is_dialled_within_200_ms_per_member, 0, 2);
+    tcase_add_loop_test(
+        t, a_refusal_ends_the_wait_for_a_seed_only_on_a_node_that_the_fleet_can_find, 0, 3);
+    tcase_add_loop_test(t, a_restarted_member_waits_for_no_silent_seed_that_had_departed, 0, 2);
+    tcase_add_loop_test(t, a_handshake_that_hangs_for_nine_seconds_counts_as_a_failure, 0, 2);
     tcase_add_test(t, an_isolated_node_dials_a_contact_less_and_less_often);
     tcase_add_loop_test(t, a_member_drops_a_contact_after_72_hours, 0, 2);
     tcase_add_test(t, nodes_conf_has_the_tls_port_of_a_contact_and_no_member_without_an_address);

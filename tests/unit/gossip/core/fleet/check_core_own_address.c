@@ -109,6 +109,33 @@ START_TEST(an_inbound_link_restores_the_last_proven_address)
 }
 END_TEST
 
+START_TEST(a_link_from_the_routed_address_proves_the_chosen_address)
+{
+    struct hs_cmd cmd = {.type = HS_CMD_ADDRESS, .source = HS_ADDRESS_ROUTED, .ip = "10.0.0.5"};
+
+    snprintf(cmd.routed_ip, HS_IP_LEN, "%s", peers[1].local_ip);
+    start_with(0);
+    command(cmd);
+    set_seed(1);
+    run(4 * BEAT_MS);
+    ck_assert(is_listed(1));
+    ck_assert_str_eq(announced(), "10.0.0.5");
+}
+END_TEST
+
+START_TEST(the_old_links_do_not_undo_a_move)
+{
+    start_at(peers[1].local_ip, HS_ADDRESS_ROUTED);
+    set_seed(1);
+    mesh_frame(peers[1].out, 0);
+    command((struct hs_cmd){
+        .type = HS_CMD_ADDRESS, .source = HS_ADDRESS_ROUTED, .ip = "10.0.0.5", .hard = true});
+    joins(2);
+    run(4 * TIMEOUT_MS);
+    ck_assert_str_eq(announced(), "10.0.0.5");
+}
+END_TEST
+
 /* The core has chosen an IPv4 address, and joins peer 1 over IPv6. */
 static void join_over_ipv6(void)
 {
@@ -159,6 +186,8 @@ int main(void)
     tcase_add_test(t, only_an_outbound_link_corrects_a_routed_address);
     tcase_add_test(t, a_link_with_an_unknown_local_address_proves_nothing);
     tcase_add_test(t, an_inbound_link_restores_the_last_proven_address);
+    tcase_add_test(t, a_link_from_the_routed_address_proves_the_chosen_address);
+    tcase_add_test(t, the_old_links_do_not_undo_a_move);
     tcase_add_test(t, a_link_in_the_other_family_replaces_a_routed_address_after_two_timeouts);
     tcase_add_loop_test(
         t, a_separate_connection_proves_the_address_if_the_link_is_in_the_other_family, 0, 2);

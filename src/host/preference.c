@@ -1,0 +1,143 @@
+/* preference.c - ranks the addresses that a fleet member could announce. Pure.
+ *
+ * A specific address in `bind` comes first, and then the route towards the seeds. That route only
+ * selects a network. The kernel's source address there may be temporary or floating, so the host's
+ * oldest stable address in the network takes its place.
+ */
+#include "host_int.h"
+
+#include <arpa/inet.h>
+#include <stdio.h>
+#include <string.h>
+
+enum { IPV4_BITS = 32, IPV6_BITS = 128, IPV6_NETWORK_BITS = 64 };
+
+static bool is_ipv6(const char *ip)
+{
+    return strchr(ip, ':') != NULL;
+}
+
+static bool is_wildcard(const char *ip)
+{
+    return ip[strspn(ip, "0.:")] == '\0';
+}
+
+static bool is_single(const struct hs_host_address *a)
+{
+    return a->prefix_n == (is_ipv6(a->ip) ? IPV6_BITS : IPV4_BITS);
+}
+
+const struct hs_host_address *host_find(const struct hs_host_addresses *host, const char *ip)
+{
+    for (uint32_t i = 0; i < host->n; i++)
+        if (strcmp(host->v[i].ip, ip) == 0)
+            return &host->v[i];
+    return NULL;
+}
+
+static bool shares_prefix(const char *a, const char *b, unsigned bits_n)
+{
+    uint8_t x[sizeof(struct in6_addr)], y[sizeof(x)];
+    int family = is_ipv6(a) ? AF_INET6 : AF_INET;
+    if (inet_pton(family, a, x) != 1 || inet_pton(family, b, y) != 1)
+        return false;
+    unsigned whole_n = bits_n / 8, rest_n = bits_n % 8;
+    return memcmp(x, y, whole_n) == 0 &&
+           (rest_n == 0 || (x[whole_n] ^ y[whole_n]) >> (8 - rest_n) == 0);
+}
+
+/* DHCPv6 assigns single addresses, whose network is still their first 64 bits. A floating address
+ * is often a single address on another interface. */
+static bool can_stand_for(const struct hs_host_address *a, const struct hs_host_address *other)
+{
+    if (a->interface != other->interface)
+        return is_single(other) && shares_prefix(a->ip, other->ip, a->prefix_n);
+    bool is_assigned_alone = is_ipv6(a->ip) && is_single(a);
+    return shares_prefix(a->ip, other->ip, is_assigned_alone ? IPV6_NETWORK_BITS : a->prefix_n);
+}
+
+/* A lower number is better. */
+static uint64_t seniority(const struct hs_host_memory *m, const struct hs_host_address *a)
+{
+    uint32_t created_cs = a->created_cs, used_ix = 0;
+    while (used_ix < m->used_n && strcmp(m->used[used_ix].ip, a->ip) != 0)
+        used_ix++;
+    if (used_ix < m->used_n && m->used[used_ix].created_cs < created_cs)
+        created_cs = m->used[used_ix].created_cs;
+    return (uint64_t)a->is_deprecated << 48 | (uint64_t)created_cs << 8 | used_ix;
+}
+
+const char *host_stable(const struct hs_host_memory *m, const struct hs_host_addresses *host,
+                        const char *ip)
+{
+    const struct hs_host_address *given = host_find(host, ip), *best = NULL;
+    if (given == NULL)
+        return ip;
+    for (const struct hs_host_address *a = host->v; a < host->v + host->n; a++)
+        if (!a->is_temporary && can_stand_for(a, given) &&
+            (best == NULL || seniority(m, a) < seniority(m, best)))
+            best = a;
+    return best != NULL ? best->ip : "";
+}
+
+static bool is_bound(const struct hs_host_facts *f, const char *ip, bool by_wildcard)
+{
+    for (uint32_t i = 0; i < f->bound_n; i++)
+        if (by_wildcard ? is_wildcard(f->bound[i]) && is_ipv6(f->bound[i]) == is_ipv6(ip)
+                        : strcmp(f->bound[i], ip) == 0)
+            return true;
+    return false;
+}
+
+struct candidate {
+    const char *ip, *routed;
+    enum hs_address_source source;
+    bool is_source; /* of connections, by bind-source-addr or by a route */
+    bool is_virtual;
+};
+
+/* 0 for an address that other hosts cannot use. */
+static int rank(const struct candidate *c)
+{
+    if (is_wildcard(c->ip) || !hs_wire_ip_valid(c->ip) || strncmp(c->ip, "fe80:", 5) == 0)
+        return 0;
+    return 1 + 16 * !hs_wire_ip_is_loopback(c->ip) + 8 * (c->source == HS_ADDRESS_BOUND) +
+           4 * !c->is_virtual + 2 * !is_ipv6(c->ip) + c->is_source;
+}
+
+/* Among equals, the first address wins. */
+static void consider(struct candidate *best, struct candidate c)
+{
+    if (rank(&c) > rank(best))
+        *best = c;
+}
+
+static struct candidate by_route(const struct hs_host_memory *m, const struct hs_host_facts *f,
+                                 const struct hs_host_route *r)
+{
+    if (is_bound(f, r->source, false))
+        return (struct candidate){r->source, "", HS_ADDRESS_BOUND, true, false};
+    const char *ip = is_bound(f, r->source, true) ? host_stable(m, f->host, r->source) : "";
+    const struct hs_host_address *a = host_find(f->host, ip);
+    bool is_virtual = strcmp(ip, r->peer) == 0 && a != NULL && is_single(a);
+    return (struct candidate){ip, strcmp(ip, r->source) != 0 ? r->source : "", HS_ADDRESS_ROUTED,
+                              true, is_virtual};
+}
+
+struct hs_host_choice host_prefer(const struct hs_host_memory *m, const struct hs_host_facts *f,
+                                  const struct hs_host_route *routes, uint32_t routes_n,
+                                  bool *is_virtual)
+{
+    struct candidate best = {"", "", HS_ADDRESS_NONE, false, false};
+    if (is_bound(f, f->bind_source, false) || is_bound(f, f->bind_source, true))
+        consider(&best, (struct candidate){f->bind_source, "", HS_ADDRESS_BOUND, true, false});
+    for (uint32_t i = 0; i < routes_n; i++)
+        consider(&best, by_route(m, f, &routes[i]));
+    for (uint32_t i = 0; i < f->bound_n; i++)
+        consider(&best, (struct candidate){f->bound[i], "", HS_ADDRESS_BOUND, false, false});
+    struct hs_host_choice choice = {.source = best.source};
+    snprintf(choice.ip, HS_IP_LEN, "%s", best.ip);
+    snprintf(choice.routed, HS_IP_LEN, "%s", best.routed);
+    *is_virtual = best.is_virtual;
+    return choice;
+}
