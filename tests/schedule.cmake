@@ -33,7 +33,7 @@ label(ci
   "guard_(alive|check|compared|credentials|differences|hosts|limits|operation|outside|proxy)"
   "guard_(newcomers|restart|seen|settings|tls_stall|views)"
   "ctl_(create|demo|guards)|dashboard_(fleet|many|page|status)|deploy_(peers|seccomp)"
-  "discovery_(consul.*|consumers|faults|hosts)"
+  "discovery_(consul.*|consumers|faults|hosts|promises)"
   "bench_(broadcast|echo.*|flood|join|remote|report|steady|storm.*|topology)"
   "check_core_(election|mesh)|check_guard_(choice|days|leases_random)|sim_(seeds|streams)"
   "lint_test_.*|monitor_access|models|hosts_.*|episodes_played|docs_commands")
@@ -49,7 +49,7 @@ label(sanitized_nightly
   "interop_(calm|chaos|debug|digests|events|failover|failure|form|large|membership|migration)"
   "interop_(names|orders|repair|replication|restart|slots|sparse|votes|watcher)"
   "guard_(alive|compared|differences|hosts|limits|operation|outside|seen|tls_stall|views)"
-  "hosts_(outlives|proxies)|ctl_(create|demo)|discovery_consumers|dashboard_fleet"
+  "hosts_(outlives|proxies)|ctl_(create|demo)|discovery_(consumers|promises)|dashboard_fleet"
   "check_guard_(choice|days|leases_random|notes)|check_core_prefilter_table")
 if(HS_SANITIZE STREQUAL thread) # other tests exercise the same threads
   label(sanitized_nightly

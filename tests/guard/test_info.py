@@ -72,7 +72,8 @@ class Fields(Claims):
     @harness.redis_is((7, 0), why="INFO takes several sections")
     def test_guards_ask_for_the_sections_that_they_use(self):
         cluster = Guarded(self, timeout_ms=CALM_MS, conf=SAVES).start()
-        used = re.compile("|".join(pattern(n) for n, kind in classes().items() if kind != "ignored"))
+        used = re.compile("|".join(pattern(n) for n, kind in classes().items()
+                                   if kind != "ignored"))
         for server in cluster.shard(0):
             with server.connect() as monitor, monitor.makefile() as lines:
                 monitor.sendall(b"MONITOR\r\n")

@@ -136,6 +136,12 @@ class LossySwitch:
         self.relay = multiprocessing.Process(target=self._forward, daemon=True)
         self.relay.start()
 
+    def travel_s(self, packet):
+        """The packet's delay, or None if it is lost. Runs in the relay's process."""
+        if random.random() < self.loss:
+            return None
+        return self.delay_s + random.uniform(-self.jitter_s, self.jitter_s)
+
     def _forward(self):
         with contextlib.suppress(PermissionError):  # busy hosts do not slow a real network down
             os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
@@ -144,8 +150,7 @@ class LossySwitch:
             wait_s = max(0, queue[0][0] - time.monotonic()) if queue else None
             for device in select.select(self.devices.values(), [], [], wait_s)[0]:
                 packet = os.read(device, 65536)
-                delay_s = self.delay_s + random.uniform(-self.jitter_s, self.jitter_s)
-                if packet[16:20] in self.devices and random.random() >= self.loss:
+                if packet[16:20] in self.devices and (delay_s := self.travel_s(packet)) is not None:
                     heapq.heappush(queue, (time.monotonic() + delay_s, next(order), packet))
             while queue and queue[0][0] <= time.monotonic():
                 packet = heapq.heappop(queue)[2]

@@ -165,6 +165,10 @@ verb_nightly() {
         --scenario tests/sim/long/fleet-1000-answers.scn
     ci_step fleet bench/scripts/churn.py 300 --key --changes $((12 * percent)) --pause 1 \
         --args="--fleet-reap-after 30s"
+    for first in 1 2 3; do
+        ci_step "promises-$first" env HS_SEED="$day$first" HS_SECONDS=$((45 + 3 * percent)) \
+            tests/discovery/test_promises.py
+    done
     ci_step crowd-tls bench/scripts/crowd.py 300 --tls
     ci_step days env GUARD_SEED="${day}00000" GUARD_DAYS=$((100 * percent)) CK_DEFAULT_TIMEOUT=0 \
         build/check_guard_days

@@ -2,12 +2,25 @@
 # previous: the tests of the previous release, against this tree's programs.
 
 PREVIOUS_RELEASE=f006c1fa53985c074223c60a8601f5f27b2cb839 # 1.4.0; update it after each release
+FLEET_RELEASE=1e79218142f6675a9351dfb18e1655b53dc7709c # 1.5.0, the first with tags on instances
 PREVIOUS_LABELS='^(daemon|interop|monitor|ctl|dashboard)$'
 PREVIOUS_LEFT_OUT='^(ctl_manual|daemon_test_(help|install))$' # they compare with the old manual
 
 metric_names() {
     grep -oE '^\| .(hearsay|redis)_[a-z_0-9]+' "$1"
 }
+
+# Members of that release and of this tree give right answers during an upgrade and a downgrade.
+previous_fleet() (
+    local dir=build/previous-fleet
+    rm -rf $dir
+    mkdir -p $dir
+    git archive $FLEET_RELEASE | tar -x -C $dir ||
+        die "this clone lacks the release $FLEET_RELEASE; run 'git fetch --unshallow'"
+    cd $dir && configure build && cmake --build build --target hearsayd -- --quiet &&
+        HEARSAYD=$ROOT/build/hearsayd HS_OTHER_HEARSAYD=$PWD/build/hearsayd \
+            "$ROOT"/tests/discovery/test_promises.py
+)
 
 # A failure means that a promise is broken, or that the changelog and tests/previous.patch must name
 # the change.
@@ -17,6 +30,7 @@ verb_previous() {
     need "${CONSUMER_PACKAGES[@]}"
     build_to_try
     compile build hearsay-sim
+    previous_fleet || die "a fleet of two releases gives wrong answers"
     rm -rf $dir
     mkdir -p $dir
     git archive $PREVIOUS_RELEASE | tar -x -C $dir ||
