@@ -220,6 +220,8 @@ int daemon_listen(struct daemon *d)
     if (code == DAEMON_OK)
         code = listen_on_all(d, &bus);
     if (code == DAEMON_OK)
+        hs_net_dial_from(d->net, daemon_source_address(d));
+    if (code == DAEMON_OK)
         code = listen_unix(d);
     if (code == DAEMON_OK)
         code = listen_dns(d);

@@ -363,10 +363,8 @@ int daemon_build(struct daemon *d)
         code = build_net(d);
     if (code == DAEMON_OK)
         code = daemon_listen(d);
-    if (code == DAEMON_OK) {
-        hs_net_dial_from(d->net, daemon_source_address(d));
+    if (code == DAEMON_OK)
         code = build_owner(d);
-    }
     return code == DAEMON_OK ? save_first(d) : code;
 }
 
