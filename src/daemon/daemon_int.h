@@ -161,6 +161,9 @@ void daemon_write_pidfile(struct daemon *d);
 /* Tells whoever waits for our start how it went. */
 void daemon_report(struct daemon *d, int code);
 
+/* identity.c: NULL without memory or entropy. */
+struct hs_topo *daemon_fresh_topo(void);
+
 /* wiring.c */
 int daemon_build(struct daemon *d);
 void daemon_demolish(struct daemon *d);

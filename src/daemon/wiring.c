@@ -28,37 +28,6 @@ static bool draw(void *p, size_t n)
     return getrandom(p, n, 0) == (ssize_t)n;
 }
 
-static bool draw_id(char hex[HS_ID_LEN])
-{
-    static const char digits[] = "0123456789abcdef";
-    uint8_t bytes[HS_ID_LEN];
-    if (!draw(bytes, sizeof(bytes)))
-        return false;
-    for (int i = 0; i < HS_ID_LEN; i++)
-        hex[i] = digits[bytes[i] & 15];
-    return true;
-}
-
-/* What a node knows that was never started before: a name for itself. */
-static struct hs_topo *fresh_topo(void)
-{
-    struct hs_topo *t = hs_topo_create(1, 0, 0);
-    if (t == NULL)
-        return NULL;
-    struct hs_topo_node *self = &t->nodes[0];
-    t->nodes_n = 1;
-    self->flags = HS_NODE_MYSELF | HS_NODE_MASTER;
-    self->master = HS_TOPO_NONE;
-    self->hostname = "";
-    self->nodename = "";
-    self->client_ipv4 = "";
-    self->client_ipv6 = self->zone = "";
-    if (draw_id(self->id.hex) && draw_id(self->shard_id))
-        return t;
-    hs_topo_destroy(t);
-    return NULL;
-}
-
 static int no_memory(const struct daemon *d, const char *what)
 {
     return daemon_fail(d, DAEMON_REFUSED,
@@ -85,7 +54,7 @@ static int open_store(struct daemon *d)
             "member, stop it and restore the file, or run CLUSTER FORGET for its old ID.",
             d->conf.cluster_config_file, d->conf.dir);
     if (d->is_fresh)
-        d->boot = fresh_topo();
+        d->boot = daemon_fresh_topo();
     if (d->boot == NULL)
         return daemon_fail(d, DAEMON_REFUSED,
                            "Cannot generate a node ID: out of memory, or getrandom() failed.");
