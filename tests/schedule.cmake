@@ -33,7 +33,7 @@ label(ci
   "guard_(alive|check|compared|credentials|differences|hosts|limits|operation|outside|proxy)"
   "guard_(newcomers|restart|seen|settings|tls_stall|views)"
   "ctl_(create|demo|guards)|dashboard_(fleet|many|page|status)|deploy_(peers|seccomp)"
-  "discovery_(consul.*|consumers|faults|hosts|promises)"
+  "discovery_(consul.*|consumers|faults|hosts|promises|selection)"
   "bench_(broadcast|echo.*|flood|join|remote|report|steady|storm.*|topology)"
   "check_core_(election|mesh)|check_guard_(choice|days|leases_random)|sim_(seeds|streams)"
   "lint_test_.*|monitor_access|models|hosts_.*|episodes_played|docs_commands")
@@ -64,7 +64,7 @@ endif()
 #   nightly   a slow test of the load tool or of a deployment script, which CI leaves out
 select("bench_(flood|remote|report|storm_silent|topology)|deploy_peers")
 set(nightly ${selected})
-select("check_(wire|prefilter|resp|topo|core|guard|sim|conf)(_.*)?" "sim_.*|lint_.*|models")
+select("check_(wire|prefilter|resp|topo|core|viewer|guard|sim|conf)(_.*)?" "sim_.*|lint_.*|models")
 list(FILTER selected EXCLUDE REGEX "^check_guard_io")
 foreach(name ${all_tests})
   get_test_property(${name} RUN_SERIAL is_serial)
@@ -85,7 +85,7 @@ endforeach()
 set(idle
     "interop_(debug|digests|events|failover|failure|frames|intruder|membership|migration|pubsub)"
     "interop_(replication|restart|slots|votes|watcher)|daemon_test_(events|metrics|names)"
-    "discovery_(dns|faults|services|terminal)")
+    "discovery_(dns|faults|selection|services|terminal)")
 assign(PROCESSORS 6 ".*")
 if(HS_SANITIZE)
   assign(PROCESSORS 3 ${idle})

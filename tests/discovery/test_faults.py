@@ -4,7 +4,7 @@ import signal
 import subprocess
 import urllib.error
 
-from discovery_case import (WEB, DiscoveryCase, answers, api, ctl, hosts, main, status)
+from discovery_case import (WEB, DiscoveryCase, answers, api, ctl, dig, hosts, main, status)
 from daemon import StoppedThread
 
 SERVES = ("--service", "web", 80, "none")
@@ -47,6 +47,8 @@ class Faults(DiscoveryCase):
             return len(node.call("HEARSAY", "MEMBERS", "STATE", "pfail")) == n
 
         self.wait(lambda: has_suspects(4))
+        for _ in range(8):  # a client that uses only the first address gets the reachable member
+            self.assertEqual(dig(node.address, "+short", WEB).split()[0], node.address)
         self.assertIn("keeps 4 silent members", ctl(node, "status").stdout)
         self.resolves(others[0], 1, 2, 3, 4)
         node.call("CONFIG", "SET", "service-hold-time", "1s")

@@ -83,7 +83,14 @@ static void add_label(struct target *t, const char *label, size_t n)
     t->n += 1 + n;
 }
 
-/* ID.node for a member's address, HEX.addr for an instance's own address, or its host name. */
+static void add_labels(struct target *t, const char *name)
+{
+    for (size_t n; *name != '\0'; name += n + (name[n] == '.'))
+        add_label(t, name, n = strcspn(name, "."));
+}
+
+/* ID.node for a member's address, HEX.addr for an instance's own address, or its host name. A query
+ * with the datacenter may come from another region, whose resolver forwards only such names. */
 static void read_target(const struct zone_entry *e, const struct hs_instance *in, struct target *t)
 {
     uint8_t bytes[LDNS_IP6ADDRLEN];
@@ -93,9 +100,7 @@ static void read_target(const struct zone_entry *e, const struct hs_instance *in
         add_label(t, e->query.topo->nodes[in->node].id.hex, HS_CATALOG_ID_LEN);
         add_label(t, "node", strlen("node"));
     } else if (has_host_name(in)) {
-        const char *host = hs_instance_address(e->query.topo, in);
-        for (size_t n; *host != '\0'; host += n + (host[n] == '.'))
-            add_label(t, host, n = strcspn(host, "."));
+        add_labels(t, hs_instance_address(e->query.topo, in));
     } else {
         size_t len = address_of(e, in, bytes);
         for (size_t i = 0; i < len; i++)
@@ -103,6 +108,8 @@ static void read_target(const struct zone_entry *e, const struct hs_instance *in
         add_label(t, hex, 2 * len);
         add_label(t, "addr", strlen("addr"));
     }
+    if (e->datacenter != NULL && !has_host_name(in))
+        add_labels(t, e->datacenter);
 }
 
 /* Skips an instance without a numeric address. False if the reply is full. */

@@ -164,6 +164,6 @@ bool zone_find(const struct hs_topo *t, const char *name, const char *datacenter
     *e = (struct zone_entry){.query.topo = t};
     if (find(e, name, n))
         return true;
-    *e = (struct zone_entry){.query.topo = t};
+    *e = (struct zone_entry){.query.topo = t, .datacenter = datacenter};
     return strip(name, &n, datacenter) && find(e, name, n);
 }

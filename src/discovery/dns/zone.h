@@ -11,8 +11,9 @@ enum zone_family { ZONE_ANY, ZONE_IPV4, ZONE_IPV6 };
 struct zone_entry {
     struct hs_query query;
     struct hs_selection selection; /* from zone_select() */
-    const char *tag; /* only the candidates with this tag count; it lies in the name */
-    size_t tag_n;    /* 0 for all candidates */
+    const char *tag;        /* only the candidates with this tag count; it lies in the name */
+    size_t tag_n;           /* 0 for all candidates */
+    const char *datacenter; /* NULL unless the name includes it */
     enum zone_family family;
     struct hs_instance literal; /* the one candidate of HEX.addr */
     uint8_t literal_ipv6[16];
