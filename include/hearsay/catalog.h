@@ -56,6 +56,7 @@ struct hs_instances {
 struct hs_catalog_service {
     struct hs_instances instances;       /* sorted by address, port and node ID */
     uint32_t ready_n, reserve_n, kept_n; /* by standing */
+    bool needs_reserve;                  /* it has a reserve, and hs_topo.doubts_reach is set */
     /* A hash of everything that is listed of its instances. Nodes that agree have equal digests. */
     uint64_t digest;
     uint64_t version; /* the serial of the topology in which the digest last changed */
@@ -67,6 +68,7 @@ struct hs_catalog {
     uint64_t flips_n; /* how often reserve instances have begun or ceased to count as passing */
     struct hs_catalog_service **services; /* sorted by name */
     uint32_t services_n;
+    bool doubts_reach;         /* as in the topology */
     struct hs_instances names; /* see hs_catalog_members() */
 };
 

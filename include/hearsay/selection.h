@@ -7,6 +7,7 @@
  *             is damped                                              larger than the ready group
  *   kept      the check last passed, but the member is silent        listed last, and never counted
  *
+ * A node that cannot tell which members it reaches (hs_topo.doubts_reach) always lists the reserve.
  * With a preferred zone, the answer is narrowed to that zone while the zone has enough instances.
  * docs/reference/discovery.md states what this rule promises.
  *

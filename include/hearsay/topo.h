@@ -198,6 +198,9 @@ struct hs_topo {
     uint32_t clones_n; /* how often the local node has yielded its ID to a clone */
     struct hs_topo_seeds seeds; /* of a fleet member */
     bool is_unhealthy;          /* the local fleet member misses many replies, and accuses nobody */
+    /* The local fleet member is held down, and members fall silent. Its link has probably failed
+     * again, so it may not reach the members that are still `ok`. */
+    bool doubts_reach;
     enum hs_address_source address_source; /* of a fleet member's own address */
     char local_ip[HS_IP_LEN]; /* the host's address that a fleet member has chosen, or "" */
     uint32_t confirmations;   /* reports that FAIL needs in a slotless cluster; else 0 */

@@ -31,7 +31,7 @@ static inline bool catalog_is_reserve(enum hs_standing standing)
 /* Whether a selection without a filter and a zone lists the service's reserve. */
 static inline bool catalog_lists_reserve(const struct hs_catalog_service *s)
 {
-    return s->reserve_n > s->ready_n;
+    return s->needs_reserve || s->reserve_n > s->ready_n;
 }
 
 /* A service without instances. NULL: no memory. */

@@ -250,8 +250,8 @@ static bool merge(const struct update *u, struct hs_instances *list, const struc
     return true;
 }
 
-static bool edit_service(struct update *u, struct hs_catalog_service *s, const struct edit *edits,
-                         uint32_t n)
+static void count_edits(struct update *u, struct hs_catalog_service *s, const struct edit *edits,
+                        uint32_t n)
 {
     uint64_t digest = s->digest;
     bool was_listed = catalog_lists_reserve(s), had_reserve = s->reserve_n > 0;
@@ -262,10 +262,19 @@ static bool edit_service(struct update *u, struct hs_catalog_service *s, const s
         s->reserve_n += catalog_is_reserve((enum hs_standing)e->in.standing) ? step : 0;
         s->kept_n += e->in.standing == HS_STANDING_KEPT ? step : 0;
     }
+    s->digest -= s->needs_reserve;
+    s->needs_reserve = u->after->doubts_reach && s->reserve_n > 0;
+    s->digest += s->needs_reserve;
     if (s->digest != digest)
         s->version = u->catalog->version = u->after->serial;
     u->catalog->flips_n +=
         had_reserve && s->reserve_n > 0 && was_listed != catalog_lists_reserve(s);
+}
+
+static bool edit_service(struct update *u, struct hs_catalog_service *s, const struct edit *edits,
+                         uint32_t n)
+{
+    count_edits(u, s, edits, n);
     return merge(u, &s->instances, edits, n);
 }
 
@@ -336,6 +345,16 @@ static bool apply(struct update *u)
     return ok;
 }
 
+/* Every service with a reserve may change, although none of its members has. */
+static void apply_doubt(struct update *u)
+{
+    static const struct edit none;
+    struct hs_catalog *c = u->catalog;
+    for (uint32_t i = 0; c->doubts_reach != u->after->doubts_reach && i < c->services_n; i++)
+        count_edits(u, c->services[i], &none, 0);
+    c->doubts_reach = u->after->doubts_reach;
+}
+
 bool hs_catalog_update(struct hs_catalog **c, const struct hs_topo *before,
                        const struct hs_topo *after, bool has_names)
 {
@@ -349,7 +368,9 @@ bool hs_catalog_update(struct hs_catalog **c, const struct hs_topo *before,
         edit_member(&u, hs_topo_changed(changes, i));
     bool ok = u.catalog != NULL && !u.has_failed && (u.edits_n == 0 || apply(&u));
     hs_free(u.edits);
-    if (!ok) {
+    if (ok) {
+        apply_doubt(&u);
+    } else {
         hs_catalog_destroy(*c);
         *c = NULL;
     }

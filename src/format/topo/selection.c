@@ -57,7 +57,7 @@ static bool is_reserve_larger(const struct hs_selection *s)
     const struct hs_catalog_service *service = s->query.service;
     uint32_t reserve_max = service != NULL ? service->reserve_n : s->n;
     uint32_t ready_n = 0, reserve_n = 0;
-    if (service != NULL && s->query.filter == NULL && s->zone == NULL)
+    if (service != NULL && (service->needs_reserve || (s->query.filter == NULL && s->zone == NULL)))
         return catalog_lists_reserve(service);
     for (const struct hs_instance *in = s->v; in < s->v + s->n && ready_n < reserve_max; in++) {
         enum hs_standing standing = standing_of(s, in);

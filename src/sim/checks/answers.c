@@ -118,15 +118,14 @@ static bool resolves(const struct look *k, uint32_t node)
            hs_selection_rank(&answer, &answer.v[0]) != HS_RANK_OMITTED;
 }
 
-static void check_lost(const struct look *k, uint32_t member, const char *what)
+/* Whether a lost member should have been found silent, and then been kept for `kept_us`. */
+static bool is_overdue(const struct look *k, uint32_t member, int64_t kept_us)
 {
     if (!is_lost_for(k, member, LOST_LEAVES_US))
-        return;
+        return false;
     uint32_t lost_n = reach_lost_most(k->s, k->host, reach_of(k->s, k->host, member).since);
 
-    if (lost_n == 0 ||
-        is_lost_for(k, member, LOST_LEAVES_US + lost_n * SEARCH_US + k->s->conf.keep_ms * MS))
-        fail(k, "nothing dead", what, k->s->answers.members[member].host);
+    return lost_n == 0 || is_lost_for(k, member, LOST_LEAVES_US + lost_n * SEARCH_US + kept_us);
 }
 
 /* Also maps the topology's nodes to members. Sets has_name for each node. */
@@ -144,8 +143,8 @@ static void check_names(const struct look *k, bool *has_name)
             a->place[member] = node;
         if (member != HS_NIL && node > 0)
             a->members[a->member_at[0]].has_joined = true;
-        if (has_name[node])
-            check_lost(k, member, "has the lost address");
+        if (has_name[node] && is_overdue(k, member, k->s->conf.keep_ms * MS))
+            fail(k, "nothing dead", "has the lost address", a->members[member].host);
     }
 }
 
@@ -194,7 +193,7 @@ static uint32_t check_listed(const struct look *k, const struct hs_selection *an
             fail(k, "nothing dead", "has the failing instance", host);
         if (is_reached)
             a->listed_in[(size_t)host * INSTANCE_SLOTS + slot] = a->checked_n;
-        good_n += !is_lost_for(k, member, LOST_LEAVES_US);
+        good_n += !is_overdue(k, member, 0) && !k->topo->nodes[in->node].is_kept;
     }
     return good_n;
 }

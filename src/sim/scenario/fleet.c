@@ -10,18 +10,6 @@ static void announce_address(struct hs_sim *s, uint32_t i)
     world_command(s, i, &cmd);
 }
 
-void fleet_started(struct hs_sim *s, uint32_t i, const struct hs_topo *boot)
-{
-    struct node *n = &s->nodes[i];
-
-    n->id = boot->nodes[0].id;
-    n->fleet = (struct fleet_host){
-        .backup = n->fleet.backup, .started_at = s->now, .waits_since = s->now, .due_since = NEVER};
-    for (uint32_t k = 1; k < boot->nodes_n; k++)
-        n->fleet.remembered_n += (boot->nodes[k].flags & HS_NODE_FAIL) == 0;
-    fleet_seen(s, i);
-}
-
 /* Tells a new process its address and its seeds, as src/daemon/join does. */
 static void configure(struct hs_sim *s, uint32_t i)
 {

@@ -35,7 +35,6 @@ struct fleet_id {
 };
 
 /* fleet.c */
-void fleet_started(struct hs_sim *s, uint32_t i, const struct hs_topo *boot);
 void fleet_next(struct hs_sim *s);
 bool fleet_is_statement(const char *verb);
 bool fleet_apply(struct hs_sim *s, const struct words *w, uint8_t *set);

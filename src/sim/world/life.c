@@ -2,6 +2,18 @@
  */
 #include "sim_int.h"
 
+static void start_member(struct hs_sim *s, uint32_t i, const struct hs_topo *boot)
+{
+    struct node *n = &s->nodes[i];
+
+    n->id = boot->nodes[0].id;
+    n->fleet = (struct fleet_host){
+        .backup = n->fleet.backup, .started_at = s->now, .waits_since = s->now, .due_since = NEVER};
+    for (uint32_t k = 1; k < boot->nodes_n; k++)
+        n->fleet.remembered_n += (boot->nodes[k].flags & HS_NODE_FAIL) == 0;
+    fleet_seen(s, i);
+}
+
 void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot)
 {
     struct node *n = &s->nodes[i];
@@ -22,7 +34,7 @@ void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot)
     n->life++;
     n->tick_at = NEVER;
     if (s->opts.reap_after_ms != 0) {
-        fleet_started(s, i, boot);
+        start_member(s, i, boot);
         disk_save_first(s, i);
     }
     checks_started(s, i);

@@ -13,6 +13,7 @@ enum {
      */
     MANY_PART = 2,
     MANY_MIN = 3,
+    RECOVERY_TIMEOUTS = 2, /* after a partition, links need this long to return */
 };
 
 /* Counts silent members from the newest loss backwards. */
@@ -21,17 +22,23 @@ struct count {
     uint32_t silent_n;
 };
 
-/* Extends the count to the members that were lost with or after a loss at that time. */
-static uint32_t count_since(const struct hs_core *c, struct count *n, int64_t lost_at)
+static uint32_t count_from(const struct hs_core *c, struct count *n, int64_t from)
 {
     const struct fleet *f = &c->fleet;
-    int64_t timeout_ms = c->conf.node_timeout_ms;
-    int64_t from = lost_at - TOGETHER_TIMEOUTS * timeout_ms - fleet_lag_margin_ms(c) -
-                   f->suspects_n * timeout_ms / TOGETHER_PER_TIMEOUT;
 
     while (n->next > 0 && past_of(c, f->suspects[n->next - 1])->lost_at >= from)
         n->silent_n += !f->members[f->suspects[--n->next]].is_gone;
     return n->silent_n;
+}
+
+/* Extends the count to the members that were lost with or after a loss at that time. */
+static uint32_t count_since(const struct hs_core *c, struct count *n, int64_t lost_at)
+{
+    int64_t timeout_ms = c->conf.node_timeout_ms;
+    int64_t together_ms = TOGETHER_TIMEOUTS * timeout_ms + fleet_lag_margin_ms(c) +
+                          c->fleet.suspects_n * timeout_ms / TOGETHER_PER_TIMEOUT;
+
+    return count_from(c, n, lost_at - together_ms);
 }
 
 /* Includes this node. */
@@ -59,25 +66,51 @@ uint32_t fleet_quorum(const struct hs_core *c, uint16_t suspect)
     return fleet_trusted_n(c) + silent_n - is_silent < QUORUM ? QUORUM - 1 : QUORUM;
 }
 
-/* Marks the suspects that are part of a split: at least half of the members fell silent. */
+/* Most of these suspicions are refuted, above all those that have crossed a healed partition. */
+static uint32_t count_fresh(const struct hs_core *c)
+{
+    struct count n = {.next = c->fleet.suspects_n};
+
+    return count_from(c, &n, c->now.mono.ms - core_mesh_beat_ms(c));
+}
+
+/* Bad health explains only the silences that began with it or during it. */
+static bool is_explained_by_health(const struct hs_core *c, const struct past *p)
+{
+    return c->fleet.health.is_unhealthy &&
+           c->now.mono.ms < later(p->keeps_until, p->suspect_at + c->conf.node_timeout_ms);
+}
+
+/* Marks the suspects that are part of a split, and those whose silence may be this node's fault. */
 void fleet_take_census(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;
     struct count n = {.next = f->suspects_n};
-    int64_t now = c->now.mono.ms;
+    int64_t now = c->now.mono.ms, timeout_ms = c->conf.node_timeout_ms;
+    int64_t recovered_at = now + RECOVERY_TIMEOUTS * timeout_ms;
     uint32_t trusted_n = fleet_trusted_n(c), newly_silent_n = count_since(c, &n, now);
+    uint32_t fresh_n = count_fresh(c);
+    bool doubts_reach = c->own.hold_s != 0 && newly_silent_n > 0;
+    bool is_new = f->list.table_at == 0; /* and may have started inside a partition */
 
     if (newly_silent_n >= MANY_MIN && MANY_PART * newly_silent_n >= trusted_n)
-        f->reports_at = f->many_since + c->conf.node_timeout_ms + core_mesh_beat_ms(c) / 2;
+        f->reports_at = f->many_since + timeout_ms + core_mesh_beat_ms(c) / 2;
     else
         f->many_since = now;
     for (uint32_t i = f->suspects_n; i-- > 0;) {
         struct past *p = edit_past(c, f->suspects[i]);
         uint32_t silent_n = count_since(c, &n, p->lost_at);
-        p->split_at = silent_n >= trusted_n ? now : p->split_at;
-        p->outnumbered_at = silent_n > trusted_n ? now : p->outnumbered_at;
+        if (silent_n >= trusted_n)
+            p->split_at = now;
+        if (silent_n - fresh_n > trusted_n + fresh_n || is_explained_by_health(c, p))
+            p->keeps_until = recovered_at;
     }
     f->is_split = n.silent_n >= trusted_n;
+    if (f->is_split || f->health.is_unhealthy || is_new)
+        f->heals_until = recovered_at;
+    if (doubts_reach != f->doubts_reach)
+        core_changed(c);
+    f->doubts_reach = doubts_reach;
 }
 
 /* The suspect's silence is not reported before this time. */

@@ -137,6 +137,7 @@ void core_fleet_show(const struct hs_core *c, struct hs_topo *t)
     t->confirmations = is_slotless(c) ? fleet_quorum(c, SELF) : 0;
     t->seeds = f->join.results;
     t->is_unhealthy = f->health.is_unhealthy;
+    t->doubts_reach = f->doubts_reach;
     t->address_source = f->is_ip_announced ? HS_ADDRESS_ANNOUNCED : f->source;
     memcpy(t->local_ip, f->ip, HS_IP_LEN);
 }

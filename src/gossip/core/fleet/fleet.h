@@ -104,6 +104,7 @@ struct fleet {
     uint32_t suspects_n, watches_n;
     uint32_t counts[MEMBER_STATES];
     bool is_split;           /* at least half of the members are silent */
+    bool doubts_reach;       /* see hs_topo.doubts_reach */
     bool doubts_await_table; /* see fleet_drop_doubts() */
     int64_t review_at, reviewed_at;
     int64_t heard_at;     /* the last frame from any member */
@@ -112,7 +113,6 @@ struct fleet {
     int64_t many_since;   /* since when many members are silent */
     int64_t reports_at;   /* while many fall silent, none is reported before this time */
     int64_t relay_at;     /* when the waiting reports are relayed, or 0 */
-    int64_t keeps_until;  /* an unhealthy node keeps silent members until this time */
     int64_t
         heals_until; /* after a start, a split or bad health, old verdicts may arrive until then */
     int64_t growing_until; /* the member table grows quickly, so links are not chosen yet */

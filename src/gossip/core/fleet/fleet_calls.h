@@ -225,11 +225,13 @@ void core_contacts_show(const struct hs_core *c, struct hs_topo *t);
 bool fleet_review_successors(struct hs_core *c);
 void fleet_successors_beat(struct hs_core *c);
 
-/* watches.c */
+/* watch_table.c */
 struct watch *fleet_watch(struct hs_core *c, uint16_t ix);
+struct watch *fleet_want(struct hs_core *c, uint16_t ix, int64_t ms);
+
+/* watches.c */
 bool fleet_has_working_link(const struct hs_core *c);
 void fleet_unwatch(struct hs_core *c, uint16_t ix);
-struct watch *fleet_want(struct hs_core *c, uint16_t ix, int64_t ms);
 void fleet_linger(struct hs_core *c, uint16_t ix);
 void fleet_ask(struct hs_core *c, uint16_t ix);
 void fleet_greet(struct hs_core *c, uint16_t ix);

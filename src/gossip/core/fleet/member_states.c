@@ -50,7 +50,7 @@ static void end_suspicion(struct hs_core *c, uint16_t ix)
         place--;
     memmove(f->suspects + place, f->suspects + place + 1,
             (f->suspects_n - place) * sizeof(f->suspects[0]));
-    p->suspect_at = p->lost_at = p->split_at = p->outnumbered_at = 0;
+    p->suspect_at = p->lost_at = p->split_at = p->keeps_until = 0;
     m->is_suspected = false;
     m->is_gone = m->is_verdict_old = false;
 }

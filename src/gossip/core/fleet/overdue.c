@@ -4,20 +4,14 @@
  */
 #include "fleet/fleet_calls.h"
 
-enum { RECOVERY_TIMEOUTS = 2 }; /* after a partition, links need this long to return */
-
-static int64_t recovery_ms(const struct hs_core *c)
-{
-    return RECOVERY_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
-}
-
 /* When to stop waiting for a verdict. */
 static int64_t overdue_at(const struct hs_core *c, uint16_t ix, bool is_alone)
 {
     const struct past *p = past_of(c, ix);
     int64_t timeout_ms = c->conf.node_timeout_ms, lag_ms = fleet_lag_margin_ms(c);
     bool is_split = p->split_at == c->now.mono.ms;
-    bool is_even_split = is_split && p->outnumbered_at != c->now.mono.ms && !is_alone;
+    bool is_pair = is_alone && c->fleet.suspects_n == 1;
+    bool is_even_split = is_split && c->now.mono.ms >= p->keeps_until && !is_pair;
     bool is_untold = fleet_is_doubted(c, ix) && c->fleet.health.is_unhealthy;
     bool lacks_observers = is_split || is_untold || !is_slotless(c);
 
@@ -30,15 +24,12 @@ static int64_t overdue_at(const struct hs_core *c, uint16_t ix, bool is_alone)
     return p->suspect_at + UNCONFIRMED_TIMEOUTS * timeout_ms + lag_ms;
 }
 
-/* Whether the silence may be this node's fault. */
 static bool may_keep(const struct hs_core *c, uint16_t ix)
 {
     const struct past *p = past_of(c, ix);
-    int64_t now = c->now.mono.ms;
-    bool is_in_minority = p->outnumbered_at != 0 && now < p->outnumbered_at + recovery_ms(c);
 
-    return !c->fleet.members[ix].is_gone && now < p->suspect_at + c->conf.keep_ms &&
-           (is_in_minority || now < c->fleet.keeps_until);
+    return !c->fleet.members[ix].is_gone &&
+           c->now.mono.ms < sooner(p->keeps_until, p->suspect_at + c->conf.keep_ms);
 }
 
 static void review_suspect(struct hs_core *c, uint16_t ix, bool is_alone)
@@ -59,12 +50,7 @@ void fleet_review_suspects(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;
     bool is_alone = fleet_trusted_n(c) == 1;
-    bool is_new = f->list.table_at == 0; /* and may have started inside a partition */
 
-    if (f->health.is_unhealthy)
-        f->keeps_until = c->now.mono.ms + recovery_ms(c);
-    if (f->health.is_unhealthy || f->is_split || is_new)
-        f->heals_until = c->now.mono.ms + recovery_ms(c);
     for (uint32_t i = f->suspects_n; i-- > 0;)
         review_suspect(c, f->suspects[i], is_alone);
 }

@@ -10,25 +10,6 @@ enum {
     BACKOFF_STEPS_MAX = 5,
 };
 
-/* Returns NULL if the table is full. */
-struct watch *fleet_watch(struct hs_core *c, uint16_t ix)
-{
-    struct fleet *f = &c->fleet;
-    struct member *m = &f->members[ix];
-
-    if (m->watch == 0) {
-        if (f->watches_n == WATCHES_MAX) {
-            COUNT(c, pings_delayed);
-            return NULL;
-        }
-        edit_cold(c, ix); /* a review keeps pointers to the `cold` of watched members */
-        f->watches[f->watches_n++] = (struct watch){.node = ix};
-        m->watch = (uint16_t)f->watches_n;
-        fleet_review_soon(c);
-    }
-    return &f->watches[m->watch - 1];
-}
-
 bool fleet_has_working_link(const struct hs_core *c)
 {
     for (const struct watch *w = c->fleet.watches; w < c->fleet.watches + c->fleet.watches_n; w++)
@@ -55,16 +36,6 @@ void fleet_unwatch(struct hs_core *c, uint16_t ix)
     *w = f->watches[--f->watches_n];
     f->members[w->node].watch = f->members[ix].watch;
     f->members[ix].watch = 0;
-}
-
-/* Keeps a link to the member for at least `ms`, and dials the member if necessary. */
-struct watch *fleet_want(struct hs_core *c, uint16_t ix, int64_t ms)
-{
-    struct watch *w = fleet_watch(c, ix);
-
-    if (w != NULL)
-        w->wanted_until = later(w->wanted_until, c->now.mono.ms + ms);
-    return w;
 }
 
 void fleet_linger(struct hs_core *c, uint16_t ix)

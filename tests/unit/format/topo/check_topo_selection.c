@@ -140,6 +140,22 @@ START_TEST(an_answer_widens_at_once_and_narrows_after_ten_steady_seconds)
 }
 END_TEST
 
+START_TEST(a_node_that_doubts_its_reach_lists_the_reserve_and_changes_the_digest)
+{
+    struct hs_topo *t = fleet_of("hrr"), *next = fleet_of("hrr");
+    const struct hs_catalog_service *web = hs_catalog_find(next, "web");
+    for (int doubts = 1; doubts >= 0; doubts--) {
+        next->doubts_reach = doubts;
+        ck_assert(hs_catalog_update(&next->catalog, t, next, true));
+        ck_assert_uint_eq(hs_catalog_passing(web), doubts ? 3 : 2);
+        ck_assert_int_eq(web->digest != hs_catalog_find(t, "web")->digest, doubts);
+    }
+    ck_assert_uint_eq(next->catalog->flips_n, 2);
+    hs_topo_destroy(t);
+    hs_topo_destroy(next);
+}
+END_TEST
+
 START_TEST(a_node_without_a_zone_prefers_none)
 {
     struct hs_topo *t = fleet_of("r r");
@@ -168,6 +184,7 @@ int main(void)
     tcase_add_checked_fixture(t, set_up, NULL);
     tcase_add_loop_test(t, an_answer_follows_the_rule, 0, sizeof(cases) / sizeof(cases[0]));
     tcase_add_test(t, an_answer_widens_at_once_and_narrows_after_ten_steady_seconds);
+    tcase_add_test(t, a_node_that_doubts_its_reach_lists_the_reserve_and_changes_the_digest);
     tcase_add_test(t, a_node_without_a_zone_prefers_none);
     tcase_add_test(t, a_failed_member_is_replaced_by_a_namesake_at_its_address);
     suite_add_tcase(s, t);

@@ -1,0 +1,31 @@
+/* watch_table.c - adds members to the table of watches. watches.c then keeps their links. */
+#include "fleet/fleet_calls.h"
+
+/* Returns NULL if the table is full. */
+struct watch *fleet_watch(struct hs_core *c, uint16_t ix)
+{
+    struct fleet *f = &c->fleet;
+    struct member *m = &f->members[ix];
+
+    if (m->watch == 0) {
+        if (f->watches_n == WATCHES_MAX) {
+            COUNT(c, pings_delayed);
+            return NULL;
+        }
+        edit_cold(c, ix); /* a review keeps pointers to the `cold` of watched members */
+        f->watches[f->watches_n++] = (struct watch){.node = ix};
+        m->watch = (uint16_t)f->watches_n;
+        fleet_review_soon(c);
+    }
+    return &f->watches[m->watch - 1];
+}
+
+/* Keeps a link to the member for at least `ms`, and dials the member if necessary. */
+struct watch *fleet_want(struct hs_core *c, uint16_t ix, int64_t ms)
+{
+    struct watch *w = fleet_watch(c, ix);
+
+    if (w != NULL)
+        w->wanted_until = later(w->wanted_until, c->now.mono.ms + ms);
+    return w;
+}
