@@ -35,7 +35,7 @@ NO_CHECKERS = ("scenario", "command", "faults", "network_rules")  # they report 
 class Simulator:
     """Built once; with a patch only the files that it changes are compiled."""
 
-    module = "core"  # the one that patches change
+    module = "core"  # names the directory of the build
     rooms = ROOMS
     drivers = ("tools/sim/hearsay-sim.c", "tools/sim/sim_*.c", *HEALTH)
 
@@ -64,10 +64,10 @@ class Simulator:
     def without(self, patch):
         """The program that a patch makes of it."""
         here = self.work / patch.stem
-        folder = "src" / self.modules[self.module].path
-        shutil.copytree(self.root / folder, here / folder)
-        subprocess.run(["patch", "-s", "-f", "-p1", "-d", here, "-i", patch], check=True)
         changed = re.findall(r"^\+\+\+ b/(\S+)", patch.read_text(), re.MULTILINE)
+        for folder in {Path(name).parent for name in changed}:
+            shutil.copytree(self.root / folder, here / folder, dirs_exist_ok=True)
+        subprocess.run(["patch", "-s", "-f", "-p1", "-d", here, "-i", patch], check=True)
         return self.link(self.objects | {self.root / name: self.compile(here / name, here)
                                          for name in changed}, here)
 
