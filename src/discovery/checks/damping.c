@@ -6,6 +6,9 @@
  *     damped  -> passing   after up to 32 successes
  *     damped  -> failing   after one failure
  *
+ * As in Consul, HTTP status 429 is a success. The check then announces a warning in place of
+ * passing, and moves between those two at once.
+ *
  * Consumers get a damped instance only as a reserve, so a flapping service rarely changes answers.
  */
 #include "checks_int.h"
@@ -31,20 +34,26 @@ static bool is_definite(uint16_t result)
            result >= HS_CHECK_STATUS_MIN;
 }
 
-/* As in Consul, the first probe of a check decides alone. */
-static uint16_t after_success(const struct damping *d, struct thresholds t)
+static bool is_success(uint16_t result)
 {
-    if (d->announced == HS_CHECK_PASSED || d->announced == HS_CHECK_PENDING)
-        return HS_CHECK_PASSED;
+    return result == HS_CHECK_PASSED ||
+           (hs_services_is_warning(result) && result != HS_CHECK_WORSENS);
+}
+
+/* As in Consul, the first probe of a check decides alone. */
+static uint16_t after_success(const struct damping *d, struct thresholds t, uint16_t result)
+{
+    if (is_success(d->announced) || d->announced == HS_CHECK_PENDING)
+        return result;
     if (t.fall != 0 || t.rise != 0)
-        return d->successes >= t.rise ? HS_CHECK_PASSED : d->announced;
+        return d->successes >= t.rise ? result : d->announced;
     bool is_withheld = d->flaps > FLAPS_FREE && d->successes < 1U << (d->flaps - FLAPS_FREE);
-    return is_withheld ? HS_CHECK_FLAPS : HS_CHECK_PASSED;
+    return is_withheld ? HS_CHECK_FLAPS : result;
 }
 
 static uint16_t after_failure(const struct damping *d, struct thresholds t, uint16_t result)
 {
-    if (d->announced == HS_CHECK_PASSED || d->announced == HS_CHECK_WORSENS) {
+    if (is_success(d->announced) || d->announced == HS_CHECK_WORSENS) {
         uint32_t fall = t.fall != 0 ? t.fall : is_definite(result) ? 1 : DOUBTS_MAX;
         if (d->failures >= fall)
             return result;
@@ -59,16 +68,16 @@ bool damping_step(struct damping *d, struct thresholds t, uint16_t result)
     HS_ASSERT(result <= HS_CHECK_STATUS_MAX);
     uint16_t before = d->announced;
     bool is_in_use =
-        before == HS_CHECK_PASSED || before == HS_CHECK_WORSENS || hs_services_is_damped(before);
+        is_success(before) || before == HS_CHECK_WORSENS || hs_services_is_damped(before);
     if (result == HS_CHECK_NO_RESOURCES && is_in_use)
         return false; /* this says nothing about the service */
     d->age += d->age < STABLE_CHECKS;
-    d->successes = result == HS_CHECK_PASSED ? d->successes + (d->successes < UINT32_MAX) : 0;
-    d->failures = result != HS_CHECK_PASSED ? d->failures + (d->failures < UINT32_MAX) : 0;
-    d->announced = result == HS_CHECK_PASSED ? after_success(d, t) : after_failure(d, t, result);
-    if (d->announced == before)
-        return false;
-    if (before == HS_CHECK_PASSED) {
+    d->successes = is_success(result) ? d->successes + (d->successes < UINT32_MAX) : 0;
+    d->failures = !is_success(result) ? d->failures + (d->failures < UINT32_MAX) : 0;
+    d->announced = is_success(result) ? after_success(d, t, result) : after_failure(d, t, result);
+    if (d->announced == before || (is_success(before) && is_success(d->announced)))
+        return d->announced != before;
+    if (is_success(before)) {
         d->flaps = d->age == STABLE_CHECKS ? 0 : d->flaps;
         d->flaps += d->flaps < FLAPS_FREE + DOUBLINGS_MAX;
     }

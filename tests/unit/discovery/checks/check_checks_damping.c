@@ -3,10 +3,11 @@
 #include "hs_test.h"
 
 /* '+' passed, 'r' refused, 't' timed out, '5' HTTP status 503, 'n' no resources, 'd' damped,
- * 'w' worsens. */
-static const char letters[] = "+rt5ndw";
+ * 'w' worsens, '4' HTTP status 429, 'W' registered with a warning. */
+static const char letters[] = "+rt5ndw4W";
 static const uint16_t results[] = {HS_CHECK_PASSED,       HS_CHECK_REFUSED, HS_CHECK_TIMED_OUT, 503,
-                                   HS_CHECK_NO_RESOURCES, HS_CHECK_FLAPS,   HS_CHECK_WORSENS};
+                                   HS_CHECK_NO_RESOURCES, HS_CHECK_FLAPS,   HS_CHECK_WORSENS,   429,
+                                   HS_CHECK_WARNED};
 static const struct thresholds none;
 
 static const struct {
@@ -25,6 +26,10 @@ static const struct {
     {"+r+r+r+r+", "+r+r+r+r+", {.rise = 1}},
     {"r++rnr+", "rr+++rr", {.fall = 2, .rise = 2}},
     {"+rr+rrnr+", "++w++wwr+", {.fall = 3, .warn = 2}},
+    {"+4r4n4tt4r4", "+4r4444t4rd", {0}},
+    {"+4+4+4+4+4+", "+4+4+4+4+4+", {0}},
+    {"+44r+4rrr", "+444+444r", {.fall = 3}},
+    {"+4+r4+4", "+4+rrr4", {.rise = 3}},
 };
 
 static void play(struct damping *d, struct thresholds t, const char *probes, const char *announced)
@@ -65,6 +70,16 @@ START_TEST(the_penalty_is_bounded_and_ends_after_a_stable_period)
 }
 END_TEST
 
+START_TEST(a_warning_hides_no_failure_and_interrupts_no_stable_period)
+{
+    struct damping d = {.announced = HS_CHECK_WARNED};
+    play(&d, none, "tt+r+r++", "Wt+r+rd+");
+    for (int i = 0; i < 30; i++)
+        play(&d, none, "4+", "4+");
+    play(&d, none, "r+", "r+");
+}
+END_TEST
+
 START_TEST(an_instance_is_damped_only_if_no_check_is_worse)
 {
     const struct hs_definition d = {.checks_n = 2};
@@ -84,6 +99,7 @@ int main(void)
     TCase *t = tcase_create("all");
     tcase_add_loop_test(t, results_are_damped, 0, sizeof(cases) / sizeof(cases[0]));
     tcase_add_test(t, the_penalty_is_bounded_and_ends_after_a_stable_period);
+    tcase_add_test(t, a_warning_hides_no_failure_and_interrupts_no_stable_period);
     tcase_add_test(t, an_instance_is_damped_only_if_no_check_is_worse);
     suite_add_tcase(s, t);
     return hs_test_main(s);
