@@ -211,6 +211,20 @@ class Registration(ConsulCase):
         node.api.put("service/deregister/a%20b")
         self.assertEqual(list(node.api.get("agent/services")), ["db"])
 
+    def test_no_output_keeps_a_report_from_counting(self):
+        node = self.agent(1)
+        self.ready(node)
+        node.api.register(Name="a", Check={"TTL": "1h"})
+        # The client sends a text as Latin-1.
+        for output in r"a\u0000b", r"\udce9", "caf\xe9", r'\"\n\\' * 100000:
+            for status in UP, DOWN:
+                node.api.put("check/update/service:a",
+                             f'{{"Output": "{output}", "Status": "{status}"}}')
+                self.assertEqual(node.api.health("a"), {"a": [UP, status]})
+        code, _, text = node.api.call("PUT", "agent/check/update/service:a", "",
+                                      {"Content-Length": (4 << 20) + 1})
+        self.assertEqual((code, "4 MiB" in text), (400, True))
+
     def test_a_second_registration_restarts_the_ttl(self):
         node = self.agent(1)
         self.ready(node)

@@ -130,6 +130,12 @@ bool agent_has_route(const char *path)
     return find_route(path) != NULL;
 }
 
+bool agent_is_report(const char *path)
+{
+    const struct route *route = find_route(path);
+    return route != NULL && route->submit == report;
+}
+
 /* .NET clients can begin the body with a byte order mark. */
 static json_t *read_body(const struct request *q, struct refusal *r)
 {

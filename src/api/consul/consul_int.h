@@ -77,6 +77,17 @@ bool refusals_are_due(struct refusals *all, uint64_t hash, hs_mono now);
 void refusals_log(struct refusals *all, struct MHD_Connection *c, const char *path,
                   const struct refusal *r);
 
+/* ---- abridger.c ---- */
+
+/* Starts zeroed. */
+struct abridger {
+    enum { ABRIDGER_OUTSIDE, ABRIDGER_STRING, ABRIDGER_ESCAPE } state;
+    uint32_t kept_n; /* of the present string */
+};
+
+/* Takes the next byte of a JSON text. Returns the byte to keep in its place, or -1. */
+int abridger_step(struct abridger *a, uint8_t byte);
+
 /* ---- query.c: what a read asks for ---- */
 
 enum endpoint {
@@ -237,7 +248,9 @@ struct request {
     enum effect effect;
     uint64_t change; /* of checks.h */
     char *body;      /* of a write */
-    size_t body_n, body_max;
+    size_t body_n, body_max, received_n;
+    bool is_abridged; /* the body, which is then shorter than what was received */
+    struct abridger abridger;
     TAILQ_ENTRY(request) link; /* in hs_consul.uploads, while it has a body */
 };
 
@@ -297,6 +310,7 @@ const char *access_peer(struct MHD_Connection *c, char ip[HS_IP_LEN]);
 
 /* agent.c. agent_submit() sets what the request waits for, or else the refusal. */
 bool agent_has_route(const char *path);
+bool agent_is_report(const char *path);
 void agent_submit(struct hs_consul *s, struct request *q, const char *path, struct refusal *r);
 enum hs_checks_progress agent_progress(const struct hs_consul *s, const struct request *q);
 

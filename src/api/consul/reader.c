@@ -19,6 +19,8 @@ void reader_complain(const struct reader *r, const char *key, const char *why)
 const char *reader_syntax_error(json_error_t *error)
 {
     char *quotation = strstr(error->text, " near '");
+    if (json_error_code(error) == json_error_null_character)
+        return "a string has a NUL character";
     if (quotation != NULL)
         *quotation = '\0';
     return error->text;

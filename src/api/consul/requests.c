@@ -70,6 +70,11 @@ static bool admit(struct hs_consul *s, struct request *q, const char *path, cons
               query_is_in_scope(q->connection, hs_conf_datacenter(&view->conf), r);
     hs_published_drop(view);
     q->body_max = length != NULL ? strtoull(length, NULL, 10) : BODY_MAX;
+    q->is_abridged = agent_is_report(path);
+    if (ok && q->is_abridged && q->body_max > BODIES_MAX)
+        return refuse(r, MHD_HTTP_BAD_REQUEST, "the report exceeds the limit of 4 MiB");
+    if (q->is_abridged && q->body_max > BODY_MAX)
+        q->body_max = BODY_MAX;
     return ok && (q->body_max <= BODY_MAX || refuse_size(r));
 }
 
@@ -86,16 +91,28 @@ static void begin_body(struct hs_consul *s, struct request *q)
     s->bodies_n += q->body_max;
 }
 
+static void keep(struct request *q, const void *bytes, size_t n)
+{
+    if (q->body != NULL && q->body_n + n <= q->body_max)
+        memcpy(q->body + q->body_n, bytes, n);
+    q->body_n += n;
+}
+
 /* No reply can be sent while a body arrives, so a body that cannot be kept is counted and dropped.
  * False if it has gone on for too long even for that. */
 static bool take_part(struct hs_consul *s, struct request *q, const char *part, size_t n)
 {
-    if (q->is_write && q->body_n == 0 && n <= q->body_max)
+    if (q->is_write && q->received_n == 0 && q->body_max > 0)
         begin_body(s, q);
-    if (q->body != NULL && q->body_n + n <= q->body_max)
-        memcpy(q->body + q->body_n, part, n);
-    q->body_n += n;
-    return q->body_n <= BODIES_MAX;
+    if (!q->is_abridged)
+        keep(q, part, n);
+    for (size_t i = 0; q->is_abridged && i < n; i++) {
+        int byte = abridger_step(&q->abridger, (uint8_t)part[i]);
+        if (byte >= 0)
+            keep(q, &(uint8_t){(uint8_t)byte}, 1);
+    }
+    q->received_n += n;
+    return q->received_n <= BODIES_MAX;
 }
 
 /* The reply waits until the local catalog and the disk have the change. */
