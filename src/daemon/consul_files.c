@@ -65,6 +65,16 @@ struct hs_conf_services *daemon_load_services(struct daemon *d,
     return all;
 }
 
+/* The checks of the member count once for each instance, which only the registry works out. */
+static const char *try_services(const struct hs_conf_services *services)
+{
+    struct hs_checks *k = hs_checks_create(&(struct hs_checks_conf){0});
+    const char *why =
+        k != NULL ? hs_checks_configure(k, services).why : "out of memory or file descriptors";
+    hs_checks_destroy(k);
+    return why;
+}
+
 int daemon_load_consul_files(struct daemon *d, struct hs_conf_services **services)
 {
     const struct hs_ranges *from = &d->conf.consul_register_from;
@@ -73,6 +83,10 @@ int daemon_load_consul_files(struct daemon *d, struct hs_conf_services **service
     if (!daemon_load_token(d, why, sizeof(why)) ||
         (*services = daemon_load_services(d, &d->conf.services, why, sizeof(why))) == NULL)
         return daemon_fail(d, DAEMON_BAD_CONF, "%s.", why);
+    const char *wrong = d->loaded.mode == HS_CONF_CHECK ? try_services(*services) : NULL;
+    if (wrong != NULL)
+        return daemon_fail(d, DAEMON_BAD_CONF, "The configured services cannot be loaded: %s.",
+                           wrong);
     if ((from->n > 0 || from->with_private) && d->conf.consul_token_file[0] == '\0')
         report(&(struct problems){.daemon = d}, false,
                "Every program in the networks of consul-register-from can register instances and "

@@ -66,10 +66,8 @@ static int build(struct daemon *d, const struct hs_conf_services *services)
             d->conf.dir, why);
     struct hs_checks_change first = hs_checks_configure(d->checks, services);
     if (first.why != NULL)
-        return daemon_fail(
-            d, DAEMON_BAD_CONF,
-            "The configured services cannot be loaded beside the registered services in '%s': %s.",
-            path, first.why);
+        return daemon_fail(d, DAEMON_BAD_CONF, "The configured services cannot be loaded: %s.",
+                           first.why);
     if (d->consul != NULL)
         hs_consul_attach(d->consul, &(struct hs_consul_node){d->checks, first.number, drain, d});
     return DAEMON_OK;

@@ -17,7 +17,7 @@ struct thresholds {
 
 struct damping {
     uint16_t announced;           /* HS_CHECK_PASSED, or why the service fails */
-    uint32_t age;                 /* probes since `announced` last changed */
+    uint32_t age;                 /* probes since `announced` last changed, not counting 429 */
     uint32_t successes, failures; /* the latest probes in a row; one of the two is 0 */
     uint32_t flaps;               /* failures without a stable period between them */
 };
@@ -188,6 +188,12 @@ void beats_renew(struct registry *r);
 void beats_restart(struct registry *r, const char *instance_id, struct hs_fields checks);
 /* Lower for an instance that has been critical for longer. INT64_MAX if it is not critical. */
 int64_t beats_eviction_rank(struct registry *r, struct hs_fields instance);
+
+/* ---- conflicts.c: the caller holds the lock ---- */
+
+/* The scratch buffer has valid configured sections. Appends what can stay of the registered
+ * sections, and logs what cannot. */
+void conflicts_put_registered(struct registry *r);
 
 /* ---- reports.c: these functions take the lock ---- */
 

@@ -63,36 +63,7 @@ static void begin(struct registry *r)
     hs_fields_append(&r->scratch, hs_fields_of(&r->configured));
 }
 
-/* Copies the checks of a section, except the added checks that `newer` defines again. */
-static void keep_checks(struct hs_field_buffer *b, struct hs_fields section, struct hs_fields newer,
-                        bool only_added)
-{
-    for (struct hs_fields check; hs_fields_shift(&section, "check=", &check);)
-        if (hs_fields_count(check, "added=") > 0
-                ? !has_check(newer, hs_fields_get(check, "check=", ""))
-                : !only_added)
-            hs_fields_append(b, check);
-}
-
 /* ---- the configuration ---- */
-
-/* The configuration wins over a registration with the same ID, which leaves an attachment. */
-static void put_beside(struct hs_field_buffer *b, struct hs_fields section,
-                       const struct hs_field_buffer *configured)
-{
-    const char *id = hs_fields_get(section, "id=", "");
-    const char *maintenance = hs_fields_get(section, "maintenance=", NULL);
-    bool is_configured = has_instance(configured, id);
-    uint32_t start = b->n;
-    if (is_configured || id[0] == '\0')
-        sections_begin_attachment(b, id, maintenance);
-    else if (hs_fields_get(section, "service=", "")[0] != '\0')
-        sections_put_head(b, section, maintenance);
-    else
-        return; /* the attachment goes with its instance */
-    keep_checks(b, section, hs_fields_of(configured), is_configured);
-    sections_end(b, start);
-}
 
 struct hs_checks_change hs_checks_configure(struct hs_checks *k,
                                             const struct hs_conf_services *services)
@@ -112,11 +83,12 @@ struct hs_checks_change hs_checks_configure(struct hs_checks *k,
         sections_put_checks(&r->scratch, f, hs_fields_of(&r->configured));
     }
     uint32_t configured_n = r->scratch.n;
-    for (struct hs_fields rest = hs_fields_of(&r->registered);
-         hs_fields_shift(&rest, "service=", &f);)
-        put_beside(&r->scratch, f, &services->fields);
-    change = change.why == NULL ? commit(k, configured_n, true) : change;
-    r->interval_ms = change.why == NULL ? services->interval_ms : r->interval_ms;
+    change.why = change.why != NULL ? change.why : sections_check(&r->scratch, &r->composition);
+    if (change.why == NULL) {
+        conflicts_put_registered(r);
+        change = commit(k, configured_n, true);
+        r->interval_ms = services->interval_ms;
+    }
     hs_lock_release(r->lock);
     return change;
 }
@@ -153,8 +125,10 @@ static void put_registration(struct hs_field_buffer *b, const struct registratio
 {
     sections_put_head(b, g->fields, hs_fields_get(old, "maintenance=", NULL));
     sections_put_checks(b, g->fields, old);
-    if (g->keeps_added)
-        keep_checks(b, old, g->fields, true);
+    for (struct hs_fields check; g->keeps_added && hs_fields_shift(&old, "check=", &check);)
+        if (hs_fields_count(check, "added=") > 0 &&
+            !has_check(g->fields, hs_fields_get(check, "check=", "")))
+            hs_fields_append(b, check);
 }
 
 static struct hs_checks_change try_registration(struct hs_checks *k, const struct registration *g)

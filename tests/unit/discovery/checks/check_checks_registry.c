@@ -109,6 +109,49 @@ START_TEST(the_configuration_takes_over_an_instance_with_its_added_checks)
 }
 END_TEST
 
+START_TEST(an_instance_goes_with_a_check_whose_id_the_configuration_takes)
+{
+    ACCEPTS(hs_checks_register(k, fields("service=web|id=a|port=1|check=own")));
+    ACCEPTS(hs_checks_register(k, fields("service=web|id=b|port=1")));
+    ACCEPTS(hs_checks_add(k, "b", fields("check=added")));
+    ACCEPTS(hs_checks_register(k, fields("service=web|id=c|port=1|check=other")));
+    ck_assert_ptr_nonnull(configure("service=db|id=db|port=1|check=own|check=own").why);
+    ck_assert_str_eq(composed("id="), "a b c");
+    ACCEPTS(configure("service=db|id=db|port=1|check=own|check=added"));
+    ck_assert_str_eq(composed("id="), "db c");
+}
+END_TEST
+
+START_TEST(the_configuration_displaces_critical_and_then_old_instances_of_a_full_member)
+{
+    char text[256] = "";
+    for (int i = 0; i < HS_INSTANCES_MAX; i++)
+        ACCEPTS(
+            hs_checks_register(k, fields("service=%s|id=<%d>|port=1|check=c%d|ttl=1000|result=000",
+                                         i == 0 ? "db" : "web", i, i)));
+    ACCEPTS(hs_checks_report(k, "c9", HS_CHECK_EXPIRED));
+    const char *order[] = {"<9>", "<1>", "<2>"};
+    for (int i = 0; i < 3; i++) {
+        ck_assert_ptr_nonnull(strstr(composed("id="), order[i]));
+        snprintf(strchr(text, '\0'), 64, "%sservice=x|id=x%d|port=1", i > 0 ? "|" : "", i);
+        ACCEPTS(configure(text));
+        ck_assert_ptr_null(strstr(composed("id="), order[i]));
+    }
+    ck_assert_uint_eq(hs_fields_count(hs_fields_of(&k->registry.registered), "service="), 61);
+    ck_assert_ptr_nonnull(strstr(composed("id="), "x2 <0> <3> <4>"));
+}
+END_TEST
+
+START_TEST(the_configuration_displaces_only_the_checks_of_the_member_that_exceed_the_limit)
+{
+    for (int i = 0; i < 65; i++)
+        ACCEPTS(hs_checks_add(k, "", fields("check=c%d", i)));
+    ACCEPTS(configure("service=a|id=a|port=1|service=b|id=b|port=1"));
+    ck_assert(hs_checks_remove(k, "c64").is_unknown);
+    ACCEPTS(hs_checks_remove(k, "c63"));
+}
+END_TEST
+
 START_TEST(a_check_of_the_member_applies_to_every_instance_up_to_the_limit)
 {
     ACCEPTS(hs_checks_register(k, fields("service=web|id=a|port=1")));
@@ -220,6 +263,10 @@ int main(void)
     tcase_add_test(t, an_added_check_outlasts_a_second_registration_but_not_its_instance);
     tcase_add_test(t, a_configured_instance_takes_checks_reports_and_maintenance);
     tcase_add_test(t, the_configuration_takes_over_an_instance_with_its_added_checks);
+    tcase_add_test(t, an_instance_goes_with_a_check_whose_id_the_configuration_takes);
+    tcase_add_test(t, the_configuration_displaces_critical_and_then_old_instances_of_a_full_member);
+    tcase_add_test(t,
+                   the_configuration_displaces_only_the_checks_of_the_member_that_exceed_the_limit);
     tcase_add_test(t, a_check_of_the_member_applies_to_every_instance_up_to_the_limit);
     tcase_add_test(t, a_full_member_gives_up_only_critical_instances_of_the_same_service);
     tcase_add_test(t, a_ttl_of_a_year_expires_on_time);
