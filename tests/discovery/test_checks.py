@@ -147,6 +147,8 @@ class Checks(ConsulCase):
         named = f"ca={self.folder}/web.example server-name="
         checks = {
             "bare": ("tcp=:9000", "passing"),
+            "any": ("tcp=[::]:9000", "passing"),
+            "any-http": ("http=http://[::]:9000/want/GET,,", "passing"),
             "empty": ("http=http://:9000/want/GET,,", "passing"),
             "brackets": ("http=http://[127.0.0.1]:9000/want/GET,,", "passing"),
             "see-other": (base + "/303//want/GET,,s", "passing"),

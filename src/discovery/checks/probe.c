@@ -68,8 +68,8 @@ uint16_t probe_start(struct probe *p, struct transfers *all, struct hs_fields ch
         port = other.port;
     }
     hs_endpoint_text(host, port, p->target);
-    uint32_t len =
-        protocol == PROTOCOL_CONNECT && !has_tls ? hs_socket_address(host, port, &to) : 0;
+    bool is_bare = protocol == PROTOCOL_CONNECT && !has_tls && strcmp(host, "::") != 0;
+    uint32_t len = is_bare ? hs_socket_address(host, port, &to) : 0;
     if (len > 0)
         return start_connect(p, &to, len);
     const char *path = grpc != NULL ? "/grpc.health.v1.Health/Check" : http != NULL ? http : "";

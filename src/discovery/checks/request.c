@@ -128,20 +128,22 @@ static bool set_tls(struct probe *p, struct hs_fields check)
            curl_easy_setopt(p->easy, CURLOPT_CAPATH, file == NULL ? directory : NULL) == CURLE_OK;
 }
 
-/* With a server name, the URL has that name, and the connection still goes to the check's host. */
+/* With a server name, the URL has that name, and the connection still goes to the check's host.
+ * As in Consul, the host [::] stands for both loopback addresses. */
 static bool set_url(struct probe *p, struct hs_fields check, const char *addresses)
 {
     const char *name = p->is_foreign ? NULL : hs_fields_get(check, "server-name=", NULL);
     char text[HS_ENDPOINT_TEXT_LEN + LOOKUP_ADDRESSES_SIZE + 16], *url = NULL;
-    bool ok = true;
+    bool ok = true, is_any = strcmp(p->host, "[::]") == 0;
     if (addresses != NULL) {
         snprintf(text, sizeof(text), "+%s:%u:%s", p->host, p->port, addresses);
         ok = append(&p->addresses, text);
     }
-    if (ok && name != NULL) {
-        snprintf(text, sizeof(text), "::%s:%u", p->host, p->port);
-        ok = append(&p->route, text) && curl_url_set(p->url, CURLUPART_HOST, name, 0) == CURLUE_OK;
+    if (ok && (name != NULL || is_any)) {
+        snprintf(text, sizeof(text), "::%s:%u", is_any ? "localhost" : p->host, p->port);
+        ok = append(&p->route, text);
     }
+    ok = ok && (name == NULL || curl_url_set(p->url, CURLUPART_HOST, name, 0) == CURLUE_OK);
     ok = ok && curl_url_get(p->url, CURLUPART_URL, &url, 0) == CURLUE_OK &&
          curl_easy_setopt(p->easy, CURLOPT_URL, url) == CURLE_OK;
     curl_free(url);
