@@ -69,24 +69,74 @@ static bool line_is(const struct lines *l, const char *word)
     return strncmp(l->p, word, n) == 0 && n + strspn(l->p + n, BLANKS) >= l->n;
 }
 
+static bool has_key(const char *field, const char *keys)
+{
+    for (size_t n; (n = strcspn(keys, " ")) > 0; keys += n + (keys[n] == ' '))
+        if (strncmp(field, keys, n) == 0)
+            return true;
+    return false;
+}
+
+/* A check that has lost its target to a misspelt key would always pass. */
+static const char *check_key(const char *field, bool is_in_check)
+{
+    if (has_key(field, "service= id= port= address= tag= meta. tagged. tag-override= "
+                       "weight-passing= weight-warning= maintenance= check="))
+        return NULL;
+    if (!has_key(field, "check-name= check-notes= http= tcp= grpc= ttl= interval= timeout= fall= "
+                        "rise= warn-after= method= header= body= redirects= tls= verify= ca= "
+                        "server-name= deregister-after= added= result="))
+        return "the line must be KEY=VALUE with a known key";
+    return is_in_check ? NULL : "this key must follow a line check=ID";
+}
+
+/* `l` is the first line of the section. Returns that line, or the line of a check from which on
+ * the check has the fault `why`. */
+static uint32_t line_of_fault(struct lines l, struct hs_fields section, const char *why)
+{
+    uint32_t first = l.number, found = 0;
+    const char *check = NULL;
+    for (const char *field; (field = hs_fields_next(&section, "")) != NULL; next_line(&l)) {
+        if (has_key(field, "check=") && found != 0)
+            break;
+        check = has_key(field, "check=") ? field : check;
+        if (check == NULL || hs_check_fields_check((struct hs_fields){check, section.p}) != why)
+            found = 0;
+        else if (found == 0)
+            found = l.number;
+    }
+    return found != 0 ? found : first;
+}
+
 /* Checks the sections so far at the end of each, so that an error has a line. */
 static const char *read_sections(struct lines *l, struct hs_field_buffer *b, struct composition *c,
                                  uint32_t *line)
 {
-    for (*line = l->number;; next_line(l)) {
+    struct lines first = *l;
+    struct hs_fields section = hs_fields_of(b);
+    for (bool is_in_check = false;; next_line(l)) {
+        const char *why;
+        char *field = b->p + b->n;
         bool is_last = line_is(l, "end");
-        if (is_last || strncmp(l->p, "service=", strlen("service=")) == 0) {
-            const char *why = sections_check(b, c);
+        if (is_last || has_key(l->p, "service=")) {
+            section.end = field;
+            if ((why = sections_check(b, c)) != NULL)
+                *line = line_of_fault(first, section, why);
             if (why != NULL || is_last)
                 return why;
-            *line = l->number;
+            first = *l;
+            section.p = field;
         }
-        if (*l->p == '\0' || b->n + 1 >= sizeof(b->p)) {
-            *line = l->number;
+        *line = l->number;
+        if (*l->p == '\0' || b->n + 1 >= sizeof(b->p))
             return *l->p == '\0' ? "the file is cut off: its last line must be 'end'"
                                  : "the file exceeds 96 KiB of definitions";
-        }
-        b->n += (uint32_t)hs_percent_decode(l->p, l->n, b->p + b->n, sizeof(b->p) - b->n) + 1;
+        size_t n = hs_percent_decode(l->p, l->n, field, sizeof(b->p) - b->n);
+        b->n += (uint32_t)n + 1;
+        is_in_check = has_key(field, "check=") || (is_in_check && !has_key(field, "service="));
+        why = strlen(field) == n ? check_key(field, is_in_check) : "a value cannot have %00";
+        if (why != NULL)
+            return why;
     }
 }
 
