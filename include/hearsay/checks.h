@@ -52,11 +52,11 @@ struct hs_checks_change {
 struct hs_checks_change hs_checks_configure(struct hs_checks *k,
                                             const struct hs_conf_services *services);
 /* Adds the one instance in `fields`, or replaces the registered instance with its ID. The instance
- * keeps its maintenance and the checks of hs_checks_add(). Its checks keep their results. The TTLs
- * in `fields` and all times until deregistration start again. On a full member, the instance
- * replaces the longest-critical instances of its service. */
+ * keeps its maintenance and the checks of hs_checks_add(), or all checks if `fields` has none. Its
+ * checks keep their results. The TTLs in `fields` and all times until deregistration start again.
+ * On a full member, the instance replaces the longest-critical instances of its service. */
 struct hs_checks_change hs_checks_register(struct hs_checks *k, struct hs_fields fields);
-/* The same, but removes the checks of hs_checks_add(). */
+/* The same, but keeps only the checks in `fields`. */
 struct hs_checks_change hs_checks_replace(struct hs_checks *k, struct hs_fields fields);
 struct hs_checks_change hs_checks_deregister(struct hs_checks *k, const char *id);
 /* Takes an instance out of rotation, or puts it back if `reason` is NULL. */

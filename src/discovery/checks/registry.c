@@ -107,7 +107,7 @@ void registry_restore(struct hs_checks *k, struct hs_fields registered)
 struct registration {
     struct hs_fields fields;
     const char *id;
-    bool keeps_added;
+    bool keeps_checks;
     uint32_t evicted_n;
     char evicted[HS_INSTANCES_MAX][HS_INSTANCE_ID_SIZE];
 };
@@ -120,13 +120,15 @@ static bool is_evicted(const struct registration *g, const char *id)
     return false;
 }
 
+/* An update of the tags alone must not let a dead instance pass, so it keeps all checks. */
 static void put_registration(struct hs_field_buffer *b, const struct registration *g,
                              struct hs_fields old)
 {
     sections_put_head(b, g->fields, hs_fields_get(old, "maintenance=", NULL));
     sections_put_checks(b, g->fields, old);
-    for (struct hs_fields check; g->keeps_added && hs_fields_shift(&old, "check=", &check);)
-        if (hs_fields_count(check, "added=") > 0 &&
+    bool has_own = hs_fields_count(g->fields, "check=") > 0;
+    for (struct hs_fields check; g->keeps_checks && hs_fields_shift(&old, "check=", &check);)
+        if ((!has_own || hs_fields_count(check, "added=") > 0) &&
             !has_check(g->fields, hs_fields_get(check, "check=", "")))
             hs_fields_append(b, check);
 }
@@ -166,10 +168,11 @@ static bool evict_another(struct registry *r, struct registration *g)
     return chosen != NULL;
 }
 
-static struct hs_checks_change enrol(struct hs_checks *k, struct hs_fields fields, bool keeps_added)
+static struct hs_checks_change enrol(struct hs_checks *k, struct hs_fields fields,
+                                     bool keeps_checks)
 {
     struct registry *r = &k->registry;
-    struct registration g = {fields, hs_fields_get(fields, "id=", ""), keeps_added, 0, {""}};
+    struct registration g = {fields, hs_fields_get(fields, "id=", ""), keeps_checks, 0, {""}};
     struct hs_checks_change change = registry_refusal(hs_definitions_check(fields), false);
     hs_lock_take(r->lock);
     if (has_instance(&r->configured, g.id))

@@ -69,6 +69,8 @@ START_TEST(an_added_check_outlasts_a_second_registration_but_not_its_instance)
     ACCEPTS(hs_checks_register(k, fields("service=web|id=a|port=1|check=next" TTL)));
     ck_assert_str_eq(composed("check="), "next added");
     ck_assert_str_eq(composed("result="), "001 000");
+    ACCEPTS(hs_checks_register(k, fields("service=web|id=a|port=1|tag=new")));
+    ck_assert_str_eq(composed("check="), "next added");
     ACCEPTS(hs_checks_remove(k, "next"));
     ck_assert(hs_checks_remove(k, "next").is_unknown);
     ck_assert_str_eq(composed("check="), "added");
