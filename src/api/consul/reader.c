@@ -38,10 +38,14 @@ static bool is_key(const char *given, const char *key)
 
 json_t *reader_find(json_t *object, const char *key)
 {
-    for (void *it = json_object_iter(object); it != NULL; it = json_object_iter_next(object, it))
-        if (is_key(json_object_iter_key(it), key) && !json_is_null(json_object_iter_value(it)))
-            return json_object_iter_value(it);
-    return NULL;
+    json_t *found = NULL;
+    for (void *it = json_object_iter(object); it != NULL; it = json_object_iter_next(object, it)) {
+        json_t *v = json_object_iter_value(it);
+        if (is_key(json_object_iter_key(it), key) && !json_is_null(v) &&
+            (found == NULL || !reader_is_empty(v)))
+            found = v;
+    }
+    return found;
 }
 
 /* Jansson limits the depth of a value, and so of this recursion. */
@@ -54,18 +58,38 @@ bool reader_is_empty(json_t *v)
            json_integer_value(v) == 0 && !json_is_real(v);
 }
 
+static const char *next_key(const char *keys)
+{
+    keys += strcspn(keys, " ");
+    return keys + (*keys == ' ');
+}
+
 static bool is_among(const char *given, const char *keys)
 {
-    while (*keys != '\0' && !is_key(given, keys)) {
-        keys += strcspn(keys, " ");
-        keys += *keys == ' ';
-    }
+    while (*keys != '\0' && !is_key(given, keys))
+        keys = next_key(keys);
     return *keys != '\0';
+}
+
+void reader_refuse_twins(const struct reader *r, json_t *object, const char *keys)
+{
+    for (; *keys != '\0'; keys = next_key(keys)) {
+        json_t *found = reader_find(object, keys);
+        for (void *it = json_object_iter(object); it != NULL;
+             it = json_object_iter_next(object, it)) {
+            json_t *v = json_object_iter_value(it);
+            if (is_key(json_object_iter_key(it), keys) && !reader_is_empty(v) &&
+                !json_equal(v, found))
+                reader_complain(r, json_object_iter_key(it),
+                                "occurs again in another spelling, with another value");
+        }
+    }
 }
 
 void reader_refuse_others(const struct reader *r, json_t *object, const char *implemented,
                           const char *ignored)
 {
+    reader_refuse_twins(r, object, implemented);
     for (void *it = json_object_iter(object); it != NULL; it = json_object_iter_next(object, it)) {
         const char *key = json_object_iter_key(it);
         json_t *v = json_object_iter_value(it);

@@ -19,7 +19,10 @@ const char *reader_syntax_error(json_error_t *error);
 /* The value of a key in any case and with any underscores. NULL if it is missing or null. */
 json_t *reader_find(json_t *object, const char *key);
 bool reader_is_empty(json_t *v);
-/* Blanks separate the keys. The namespace and the partition "default" are accepted too. */
+/* Refuses two spellings of a key with different values, unless one is empty. Blanks separate the
+ * keys. */
+void reader_refuse_twins(const struct reader *r, json_t *object, const char *keys);
+/* Also refuses twins. The namespace and the partition "default" are accepted too. */
 void reader_refuse_others(const struct reader *r, json_t *object, const char *implemented,
                           const char *ignored);
 /* Unwraps an array of one element in a file. Tools that convert HCL write each block that way. */

@@ -94,6 +94,7 @@ static bool parse_utf8(const char *text, size_t n, enum dir_pass pass, struct hs
         refuse(r, MHD_HTTP_BAD_REQUEST, "the file must hold a JSON object");
     else if (reader_find(file, "Name") != NULL)
         refuse(r, MHD_HTTP_BAD_REQUEST, "a definition must stand within {\"service\": ...}");
+    reader_refuse_twins(&reader, file, "service services check checks");
     if (pass == PASS_INSTANCES) {
         put_each(&reader, file, "services", service_json_put);
         put_each(&reader, file, "service", service_json_put);

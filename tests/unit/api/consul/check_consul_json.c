@@ -39,6 +39,10 @@ static const struct {
     {SERVICE("'port': 80.5"), "'Port' must be a whole number"},
     {CHECK("'tcp': ':1', 'interval': '49ms'"), "|interval=1000|"},
     {CHECK("'tcp': ':1', 'interval': '50ms'"), "|interval=50|"},
+    {SERVICE("'Checks': [], 'checks': [{'ttl': '1s'}], 'CHECKS': []"), "|ttl=1000|"},
+    {SERVICE("'Name': 'a'"), "service=a|"},
+    {SERVICE("'check': {'ttl': '1s'}, 'Check': {'ttl': '2s'}"), "'check' occurs again"},
+    {"{'service': {'name': 'a'}, 'Service': {'name': 'b'}}", "'service' occurs again"},
     {"{'services': [1]}", "'services' must be an object"},
     {"{'name': 'a', 'port': 1}", "a definition must stand within"},
 };
