@@ -41,6 +41,20 @@ static size_t narrow(const uint8_t *text, size_t n, char *out)
     return out_n;
 }
 
+/* Reads each byte that is not UTF-8 as Latin-1. Returns the length. */
+static size_t escape_latin1(const char *text, size_t n, char *out)
+{
+    size_t out_n = 0;
+    for (size_t i = 0; i < n;) {
+        size_t len = (uint8_t)text[i] < 0x80 ? 1 : hs_utf8_len(text + i, n - i);
+        if (len == 0)
+            out_n += (size_t)snprintf(out + out_n, ESCAPE_LEN + 1, "\\u%04x", (uint8_t)text[i++]);
+        for (; len > 0; len--)
+            out[out_n++] = text[i++];
+    }
+    return out_n;
+}
+
 static void put_check(const struct reader *r, json_t *check)
 {
     const char *instance = reader_text(r, check, "ServiceID");
@@ -109,13 +123,13 @@ static bool parse_utf8(const char *text, size_t n, enum dir_pass pass, struct hs
 bool service_dir_parse(const char *text, size_t n, enum dir_pass pass, struct hs_field_buffer *out,
                        struct refusal *r)
 {
-    if (!hs_resp_text_is_utf16(text, n))
-        return parse_utf8(text, n, pass, out, r);
-    char *narrowed = hs_alloc_raw(n / 2 * ESCAPE_LEN + 1);
-    if (narrowed == NULL)
+    char *utf8 = hs_alloc_raw(n * ESCAPE_LEN + 1);
+    if (utf8 == NULL)
         return refuse(r, MHD_HTTP_SERVICE_UNAVAILABLE, "out of memory");
-    bool ok = parse_utf8(narrowed, narrow((const uint8_t *)text, n, narrowed), pass, out, r);
-    hs_free(narrowed);
+    n = hs_resp_text_is_utf16(text, n) ? narrow((const uint8_t *)text, n, utf8)
+                                       : escape_latin1(text, n, utf8);
+    bool ok = parse_utf8(utf8, n, pass, out, r);
+    hs_free(utf8);
     return ok;
 }
 

@@ -43,6 +43,7 @@ static const struct {
     {SERVICE("'Name': 'a'"), "service=a|"},
     {SERVICE("'check': {'ttl': '1s'}, 'Check': {'ttl': '2s'}"), "'check' occurs again"},
     {"{'service': {'name': 'a'}, 'Service': {'name': 'b'}}", "'service' occurs again"},
+    {SERVICE("'tags': ['\xe9', '\xc3\xa9']"), "|tag=\xc3\xa9|tag=\xc3\xa9|"},
     {"{'services': [1]}", "'services' must be an object"},
     {"{'name': 'a', 'port': 1}", "a definition must stand within"},
 };
