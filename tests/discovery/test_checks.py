@@ -55,6 +55,7 @@ class Redirects(http.server.BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
         _, step, rest = self.path.split("/", 2)
         got = f"{self.command},{body},{self.headers.get('Authorization', '')}"
+        got += ",empty" if self.headers.get("X-E") == "" else ""
         self.send_response(int(step) if step != "want" else 200 if got == rest else 400)
         self.send_header("Location", urllib.parse.unquote(rest) or self.path)
         self.end_headers()
@@ -149,6 +150,7 @@ class Checks(ConsulCase):
             "bare": ("tcp=:9000", "passing"),
             "any": ("tcp=[::]:9000", "passing"),
             "any-http": ("http=http://[::]:9000/want/GET,,", "passing"),
+            "header": ("header=X-E:%20 http=http://:9000/want/GET,,,empty", "passing"),
             "empty": ("http=http://:9000/want/GET,,", "passing"),
             "brackets": ("http=http://[127.0.0.1]:9000/want/GET,,", "passing"),
             "see-other": (base + "/303//want/GET,,s", "passing"),

@@ -2,6 +2,7 @@
 #include "checks_int.h"
 
 #include <curl/curl.h>
+#include <curl/mprintf.h>
 #include <stdlib.h>
 
 enum {
@@ -84,12 +85,24 @@ static bool outlasts_redirects(const struct probe *p, const char *header)
     return !(p->is_foreign && is_private) && !(p->is_get && is_header(header, "Content-"));
 }
 
+/* libcurl removes the header "NAME:", and sends "NAME;" with an empty value. */
+static bool append_header(struct probe *p, const char *header)
+{
+    size_t name_n = strcspn(header, ":");
+    if (header[name_n + 1 + strspn(header + name_n + 1, " ")] != '\0' || is_header(header, "Host:"))
+        return append(&p->headers, header);
+    char *empty = curl_maprintf("%.*s;", (int)name_n, header);
+    bool ok = empty != NULL && append(&p->headers, empty);
+    curl_free(empty);
+    return ok;
+}
+
 static bool set_http(struct probe *p, struct hs_fields check)
 {
     /* The empty header keeps libcurl from declaring a body as a form. */
     bool ok = set_method(p, check) && append(&p->headers, "Content-Type:");
     for (const char *header; ok && (header = hs_fields_next(&check, "header=")) != NULL;)
-        ok = !outlasts_redirects(p, header) || append(&p->headers, header);
+        ok = !outlasts_redirects(p, header) || append_header(p, header);
     curl_easy_setopt(p->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     return ok;
 }
