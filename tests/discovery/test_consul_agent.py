@@ -97,6 +97,7 @@ class Reads(ConsulCase):
         own = node.api.get("agent/self")
         self.assertEqual((own["Config"]["Version"], own["Member"]["Tags"]["build"]),
                          ("1.8.0", "1.8.0:hearsay"))
+        self.assertEqual(own["Stats"], {"build": {"version": "1.8.0"}})
         self.assertIn(f"hearsayd {own['Hearsay']['Version']} started", node.read_log())
 
 

@@ -186,11 +186,12 @@ json_t *object_self(const struct source *from)
 {
     const struct hs_topo_node *n = &from->topo->nodes[0];
     char name[NODE_NAME_SIZE];
-    return json_pack("{s{ss ss so sb ss ss} so so so s{ss}}", "Config", "Datacenter",
+    return json_pack("{s{ss ss so sb ss ss} so so so s{ss} s{s{ss}}}", "Config", "Datacenter",
                      hs_conf_datacenter(from->conf), "NodeName", object_node_name(from, 0, name),
                      "NodeID", uuid_of(n), "Server", false, "Version", API_LEVEL, "Revision",
                      REVISION, "Member", object_member(from, 0), "Meta", node_meta(n),
-                     "DebugConfig", settings_of(from->conf), "Hearsay", "Version", HS_VERSION);
+                     "DebugConfig", settings_of(from->conf), "Hearsay", "Version", HS_VERSION,
+                     "Stats", "build", "version", API_LEVEL);
 }
 
 struct check {
