@@ -80,10 +80,23 @@ static void apply_services(struct daemon *d, const struct hs_conf_services *line
         fail(outcome, "The services stay as they are", why);
 }
 
+/* The log already has the warnings of the start. */
+static void log_new_warnings(const struct hs_conf_result *old, const struct hs_conf_result *loaded)
+{
+    for (uint32_t i = 0; i < loaded->warnings_n; i++) {
+        bool is_new = true;
+        for (uint32_t j = 0; j < old->warnings_n; j++)
+            is_new = is_new && strcmp(old->warnings[j], loaded->warnings[i]) != 0;
+        if (is_new)
+            hs_log(HS_LOG_WARNING, "%s", loaded->warnings[i]);
+    }
+}
+
 static void apply(struct daemon *d, const struct reload *r, struct hs_commands_reload *outcome)
 {
     char tags[HS_TAGS_SIZE];
     uint32_t reader = daemon_reader(d, READER_MAIN);
+    log_new_warnings(&d->loaded, &r->loaded);
     const struct hs_published *view = hs_snapshot_begin(d->snapshot, reader);
     snprintf(tags, sizeof(tags), "%s", hs_topo_tags(&view->topo->nodes[0]));
     hs_conf_report_changes(&(struct hs_conf_changes){.started = &d->started,
