@@ -87,6 +87,16 @@ class Reads(ConsulCase):
         node.api.put("maintenance?enable=false")
         self.assertEqual(verdict("id/a"), (200, UP))
 
+    def test_a_member_that_has_left_does_not_deny_its_instances(self):
+        seed, node = self.agent(1), self.agent(2)
+        self.ready(seed, node)
+        node.call("CLUSTER", "RESET", "SOFT")
+        node.api.register(Name="web", Check=LONG)
+        self.becomes(lambda: node.api.call("GET", "agent/services")[0], 503)
+        node.call("CLUSTER", "MEET", host(1), 7000)
+        self.becomes(lambda: seed.api.health("web"), {"web": [UP, UP]})
+        self.assertEqual(list(node.api.get("agent/services")), ["web"])
+
     def test_members_and_versions(self):
         node, leaver, victim = self.agent(1), self.agent(2), self.agent(3)
         self.ready(node, leaver, victim)

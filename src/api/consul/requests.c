@@ -143,10 +143,12 @@ static enum MHD_Result answer_write(struct hs_consul *s, struct request *q, cons
     return MHD_YES;
 }
 
+/* The snapshot hides the instances of a member that has left. */
 static bool can_answer(const struct hs_consul *s, enum endpoint endpoint,
                        const struct hs_published *view)
 {
-    bool has_own = s->node.first_change == 0 && !hs_published_is_stale(view, hs_clock().mono);
+    bool has_own = s->node.first_change == 0 && !view->topo->nodes[0].has_left &&
+                   !hs_published_is_stale(view, hs_clock().mono);
     return endpoint >= AGENT_SELF ||
            (has_own && (endpoint >= AGENT_SERVICES || view->topo->has_list));
 }
