@@ -218,10 +218,10 @@ class Registration(ConsulCase):
         node.api.register(Name="a", Check={"TTL": "1h"})
         # The client sends a text as Latin-1.
         for output in r"a\u0000b", r"\udce9", "caf\xe9", r'\"\n\\' * 100000:
-            for status in UP, DOWN:
+            for word in UP, DOWN:
                 node.api.put("check/update/service:a",
-                             f'{{"Output": "{output}", "Status": "{status}"}}')
-                self.assertEqual(node.api.health("a"), {"a": [UP, status]})
+                             f'{{"Output": "{output}", "Status": "{word}"}}')
+                self.assertEqual(node.api.health("a"), {"a": [UP, word]})
         code, _, text = node.api.call("PUT", "agent/check/update/service:a", "",
                                       {"Content-Length": (4 << 20) + 1})
         self.assertEqual((code, "4 MiB" in text), (400, True))

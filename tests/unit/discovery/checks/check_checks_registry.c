@@ -226,7 +226,7 @@ static const struct {
     {"hearsay-services 2\n" WEB "service=\nid=gone\ncheck=c\nttl=1000\nend\n", "result", 8},
     {"hearsay-services 1\n" WEB "check=c\nhttps=https://a\nend\n", "known key", 6},
     {"hearsay-services 1\n" WEB "check=c\nttl =1000\nend\n", "known key", 6},
-    {"hearsay-services 1\n" WEB "chek=c\ntcp=\nend\n", "known key", 5},
+    {"hearsay-services 1\n" WEB "checks=c\ntcp=\nend\n", "known key", 5},
     {"hearsay-services 1\n" WEB "check=c\n" WEB "tcp=\nend\n", "must follow", 9},
     {"hearsay-services 1\n" WEB "check=c\ntcp=\n\ninterval=1s\nfall=2\ncheck=d\nend\n", "Interval",
      8},
