@@ -209,17 +209,25 @@ class Hosts(DiscoveryCase):
         self.wait(lambda: "MTU" in node.read_log(), 60)
 
     def test_members_find_the_successors_of_all_seeds_before_those_found_a_list(self):
+        self.replace_seed(stops_first=True)
+
+    def test_members_find_a_new_seed_while_the_old_seed_still_runs(self):
+        self.replace_seed(stops_first=False)
+
+    def replace_seed(self, stops_first):
         names = self.folder / "hosts"
         names.write_text("10.0.0.1 seeds\n")
         self.mount("--bind", names, "/etc/hosts")
         began_at = time.monotonic()
         seed, *others = self.fleet(1, 2, 3, seeds="seeds")
-        time.sleep(max(0, began_at + 17 - time.monotonic()))  # the next look-up is 15 s away
-        seed.stop()
+        time.sleep(max(0, began_at + 17 - time.monotonic()))  # the pauses have reached 20 s
+        if stops_first:
+            seed.stop()
         names.write_text("10.0.0.4 seeds\n")
         successor = self.start(4, seeds="seeds")
         self.wait(lambda: successor.dns() != "SERVFAIL")
         self.assertLessEqual(set(first(2, 3)), set(successor.dns()))
+        seed.stop()
         self.all_answer([*others, successor], first(2, 3, 4))
 
     def test_a_seed_does_not_wait_for_another_seed_that_refuses_connections(self):

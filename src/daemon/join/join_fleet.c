@@ -13,17 +13,14 @@ enum {
     ISOLATED_STEP_MS = 250,
     ISOLATED_PAUSE_MS_MAX = 5000, /* between two look-ups of the names, or two diagnoses */
     MEMBER_PAUSE_MS = 20000,
-    /* New seeds found a list after 5 s, so the members must find them sooner. While a seed is
-     * missing, a fleet of up to 40 members makes two look-ups per second in total. */
+    /* New seeds found a list after 5 s, so the members must find them sooner, even while the old
+     * seeds still run. A fleet of up to 40 members makes two look-ups per second in total. */
     SEARCH_PAUSE_MS_PER_MEMBER = 500,
-    WATCH_STEP_MS_PER_MEMBER = 250, /* between two checks whether a named seed is missing */
-    WATCH_STEP_MS_MIN = 1000,
 };
 
 struct fleet_join {
     struct hs_topo_seeds results;
     bool is_member;
-    bool has_departed_seed;
     uint32_t alive_n; /* members, including this node */
     struct join_address address;
 
@@ -37,20 +34,6 @@ struct fleet_join {
 static bool is_alive(const struct hs_topo_node *n)
 {
     return hs_topo_member_state(n) == HS_MEMBER_OK;
-}
-
-/* Whether the members at the seed's address are all down, or have left. */
-static bool has_departed(const struct hs_topo *t, const struct hs_seed *s)
-{
-    bool is_listed = false;
-    for (const struct hs_topo_node *n = t->nodes; n < t->nodes + t->nodes_n; n++) {
-        if (n->cport != s->cport || strcmp(n->ip, s->ip) != 0)
-            continue;
-        if (is_alive(n))
-            return false;
-        is_listed = true;
-    }
-    return is_listed;
 }
 
 static bool has_names(const struct join *j)
@@ -87,9 +70,6 @@ static void read_view(struct join *j, struct fleet_join *f)
     f->address.source = t->address_source;
     memcpy(f->address.ip, t->local_ip, HS_IP_LEN);
     read_members(t, f);
-    f->has_departed_seed = false;
-    for (uint32_t i = 0; i < f->given_n && !f->has_departed_seed && has_names(j); i++)
-        f->has_departed_seed = has_departed(t, &f->given[i]);
     hs_snapshot_end(j->d->snapshot, j->d->join_reader);
 }
 
@@ -126,11 +106,9 @@ static bool has_failed_seed(const struct fleet_join *f)
     return memchr(f->results.has_failed, true, f->given_n) != NULL;
 }
 
-/* Whether to look up the names early, because they may soon lead to a seed's successor. */
 static bool should_search(struct join *j, struct fleet_join *f, int64_t now)
 {
-    bool is_missing = f->has_departed_seed || has_failed_seed(f) || !f->given_is_complete;
-    if (!is_missing || !has_names(j) || now < f->search_at)
+    if (!has_names(j) || now < f->search_at)
         return false;
     uint32_t pause_ms = f->alive_n * SEARCH_PAUSE_MS_PER_MEMBER;
     f->search_at = now + pause_ms / 2 + hs_prng_below(&j->prng, pause_ms);
@@ -141,9 +119,9 @@ static int64_t longest_step_ms(const struct join *j, const struct fleet_join *f)
 {
     if (!f->is_member && f->pause_ms < ISOLATED_PAUSE_MS_MAX)
         return ISOLATED_STEP_MS;
-    int64_t ms = f->address_at - hs_clock().mono.ms;
-    int64_t watch_ms = hs_max(WATCH_STEP_MS_MIN, (int64_t)f->alive_n * WATCH_STEP_MS_PER_MEMBER);
-    return hs_max(LOOKUP_STEP_MS, has_names(j) ? hs_min(ms, watch_ms) : ms);
+    bool searches = f->is_member && has_names(j);
+    int64_t at = searches ? hs_min(f->address_at, f->search_at) : f->address_at;
+    return hs_max(LOOKUP_STEP_MS, at - hs_clock().mono.ms);
 }
 
 /* The core cannot dial a seed whose bus port is unknown, so that seed is met from here. */
