@@ -42,6 +42,12 @@ static void set_address(struct hs_core *c, const char *ip, enum hs_address_sourc
     core_want_save(c);
 }
 
+/* A link-local address is useless to other hosts, because an answer cannot carry its scope. */
+static bool may_announce(const char *ip)
+{
+    return ip[0] != '\0' && memcmp(ip, "fe80:", sizeof("fe80:") - 1) != 0;
+}
+
 void fleet_learn_address(struct hs_core *c, const struct link *link)
 {
     const struct fleet *f = &c->fleet;
@@ -49,7 +55,7 @@ void fleet_learn_address(struct hs_core *c, const struct link *link)
     bool is_better = hs_wire_ip_is_loopback(f->ip) && !hs_wire_ip_is_loopback(local) &&
                      f->source != HS_ADDRESS_BOUND;
 
-    if (local[0] != '\0' && (f->source == HS_ADDRESS_NONE || is_better))
+    if (may_announce(local) && (f->source == HS_ADDRESS_NONE || is_better))
         set_address(c, local, HS_ADDRESS_LINKED);
 }
 
@@ -104,7 +110,7 @@ void fleet_prove_address(struct hs_core *c, const struct link *link)
     struct fleet *f = &c->fleet;
     const char *local = c->local_ips[link->local];
 
-    if (!fleet_is_address_unproven(c) || local[0] == '\0' || hs_wire_ip_is_loopback(local))
+    if (!fleet_is_address_unproven(c) || !may_announce(local) || hs_wire_ip_is_loopback(local))
         return;
     bool is_acceptable =
         is_ipv6(local) == is_ipv6(f->ip) ||

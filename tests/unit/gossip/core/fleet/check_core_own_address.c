@@ -41,7 +41,7 @@ START_TEST(an_address_that_has_left_the_host_stays_until_a_link_shows_another)
     start_at("10.0.0.5", HS_ADDRESS_BOUND);
     joins(1);
     choose("", HS_ADDRESS_NONE);
-    peers[2].local_ip = "";
+    peers[2].local_ip = _i == 0 ? "" : "fe80::1";
     joins(2);
     ck_assert_str_eq(announced(), "10.0.0.5");
     joins(3);
@@ -88,9 +88,9 @@ START_TEST(only_an_outbound_link_corrects_a_routed_address)
 }
 END_TEST
 
-START_TEST(a_link_with_an_unknown_local_address_proves_nothing)
+START_TEST(a_link_with_an_unknown_or_link_local_address_proves_nothing)
 {
-    peers[1].local_ip = "";
+    peers[1].local_ip = _i == 0 ? "" : "fe80::1";
     start_at("10.0.0.5", HS_ADDRESS_ROUTED);
     set_seed(1);
     ck_assert_str_eq(announced(), "10.0.0.5");
@@ -178,13 +178,14 @@ int main(void)
 
     tcase_add_checked_fixture(t, prepare_fleet, stop);
     tcase_add_test(t, the_configured_address_overrides_the_chosen_address_until_it_is_unset);
-    tcase_add_test(t, an_address_that_has_left_the_host_stays_until_a_link_shows_another);
+    tcase_add_loop_test(t, an_address_that_has_left_the_host_stays_until_a_link_shows_another, 0,
+                        2);
     tcase_add_test(t, a_loopback_address_may_replace_another_loopback_address);
     tcase_add_loop_test(t, a_link_from_the_network_replaces_a_loopback_address_unless_that_is_bound,
                         0, 2);
     tcase_add_test(t, a_routed_loopback_address_needs_no_proof);
     tcase_add_test(t, only_an_outbound_link_corrects_a_routed_address);
-    tcase_add_test(t, a_link_with_an_unknown_local_address_proves_nothing);
+    tcase_add_loop_test(t, a_link_with_an_unknown_or_link_local_address_proves_nothing, 0, 2);
     tcase_add_test(t, an_inbound_link_restores_the_last_proven_address);
     tcase_add_test(t, a_link_from_the_routed_address_proves_the_chosen_address);
     tcase_add_test(t, the_old_links_do_not_undo_a_move);
