@@ -38,7 +38,8 @@ class Faults(DiscoveryCase):
         self.becomes(lambda: status(node, WEB), "SERVFAIL")
 
     def test_a_cut_off_node_holds_silent_members_and_the_majority_does_not(self):
-        *others, node = [self.member(i, *SERVES) for i in range(1, 6)]
+        others = [self.member(i, *SERVES, "--service", "mixed", 1, "none") for i in range(1, 5)]
+        node = self.member(5, *SERVES, "--service", "mixed", 1, "none", "address=near.example")
         self.resolves(node, 1, 2, 3, 4, 5)
         self.cut(5)
 
@@ -49,6 +50,7 @@ class Faults(DiscoveryCase):
         self.wait(lambda: has_suspects(4))
         for _ in range(8):  # a client that uses only the first address gets the reachable member
             self.assertEqual(dig(node.address, "+short", WEB).split()[0], node.address)
+        self.assertEqual(answers(node, "mixed.service.hearsay"), ["near.example."])
         self.assertIn("keeps 4 silent members", ctl(node, "status").stdout)
         self.resolves(others[0], 1, 2, 3, 4)
         node.call("CONFIG", "SET", "service-hold-time", "1s")

@@ -50,7 +50,7 @@ class Selection(ConsulCase):
         node = self.agent(1, *fast, *SERVES, "tag=replica")
         self.member(2, *fast)
         self.member(3, *fast)
-        primary = self.member(4, *fast, *SERVES, "tag=primary")
+        primary = self.member(4, *fast, *SERVES, "tag=primary", "--service", "solo", 1, "none")
         self.resolves(node, 1, 4)
 
         def state():
@@ -68,6 +68,9 @@ class Selection(ConsulCase):
         target = answers(node, f"primary.{WEB}", "SRV")[0].split()[-1]
         self.assertEqual(answers(node, target), hosts(4))
         self.assertEqual(node.api.health("web", "?passing&tag=primary"), {"web": ["passing"] * 2})
+        self.assertEqual({c["CheckID"]: c["Status"] for c in node.api.get("health/node/m4")},
+                         {"serfHealth": "passing", "service:solo": "passing",
+                          "service:web": "critical"})
 
     def test_names_that_consul_answers(self):
         node = self.agent(1)

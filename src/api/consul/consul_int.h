@@ -161,7 +161,7 @@ json_t *object_unless_failed(json_t *container, int failures);
 
 /* Each instance carries a copy of its member's checks. Clients take an instance's health from its
  * checks, so with AS_LISTED, a damped check of an instance in the answer is shown as passing. */
-enum { OF_INSTANCE = 1, OF_MEMBER = 2, AS_LISTED = 4 };
+enum { OF_INSTANCE = 1, OF_MEMBER = 2, AS_LISTED = 4, AS_HELD_DOWN = 8 };
 /* These append to an array, and return false if out of memory. */
 bool object_add_node_checks(json_t *checks, const struct source *from, uint32_t node,
                             bool is_alive);

@@ -112,9 +112,9 @@ static void put_instance(struct output *o, enum endpoint endpoint, uint32_t node
                          object_service(&about->definition), "Checks", checks));
 }
 
-enum { PLACE_KEPT = 1, PLACE_FAR = 2, PLACES = 4 };
+enum { PLACE_FAR = 1, PLACE_KEPT = 2, PLACES = 4 };
 
-/* With near=_agent, this node's zone comes first. Kept instances follow the others. */
+/* Kept instances follow all others. With near=_agent, this node's zone comes first. */
 static unsigned place_of(const struct hs_selection *s, const struct hs_instance *in, bool is_near)
 {
     const struct hs_topo_node *nodes = s->query.topo->nodes;
@@ -186,7 +186,8 @@ static bool is_listed(const struct hs_topo_node *n)
     return !n->has_left && (n->flags & HS_NODE_HANDSHAKE) == 0;
 }
 
-/* A member that is held down counts as alive while one of its instances is in rotation. */
+/* A member that is held down counts as alive while one of its instances is in rotation. The checks
+ * of its other instances then have to fail. */
 static json_t *checks_of_node(struct output *o, uint32_t node)
 {
     const struct hs_topo *t = o->from->topo;
@@ -198,11 +199,12 @@ static json_t *checks_of_node(struct output *o, uint32_t node)
         is_alive = hs_catalog_state(t, &t->nodes[node], &s) != HS_INSTANCE_DOWN;
     require(o, object_add_node_checks(checks, o->from, node, is_alive));
     for (uint32_t i = 0; hs_catalog_describe(t, node, i, &about); i++) {
-        bool is_passing =
-            hs_catalog_state(t, &t->nodes[node], &about.service) == HS_INSTANCE_PASSING;
+        enum hs_instance_state state = hs_catalog_state(t, &t->nodes[node], &about.service);
+        unsigned shown = state == HS_INSTANCE_PASSING            ? AS_LISTED
+                         : state == HS_INSTANCE_DOWN && is_alive ? AS_HELD_DOWN
+                                                                 : 0U;
         require(o, object_add_checks(checks, o->from, node, &about,
-                                     OF_INSTANCE | (i == 0 ? OF_MEMBER : 0U) |
-                                         (is_passing ? AS_LISTED : 0U)));
+                                     OF_INSTANCE | (i == 0 ? OF_MEMBER : 0U) | shown));
     }
     return checks;
 }

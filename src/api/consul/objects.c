@@ -259,6 +259,8 @@ bool object_add_checks(json_t *checks, const struct source *from, uint32_t node,
     for (struct hs_fields rest = d->fields, f; hs_fields_shift(&rest, "check=", &f); result++) {
         unsigned owner = hs_fields_get(f, "member-check=", NULL) != NULL ? OF_MEMBER : OF_INSTANCE;
         uint16_t shown = (owners & AS_LISTED) != 0 ? HS_CHECK_PASSED : *result;
+        if ((owners & AS_HELD_DOWN) != 0 && owner == OF_INSTANCE && shown == HS_CHECK_PASSED)
+            shown = HS_CHECK_FLAPS;
         if ((owners & owner) != 0 &&
             !add_defined_check(checks, name, owner == OF_INSTANCE ? d : NULL, f, shown))
             return false;

@@ -135,6 +135,11 @@ static bool add_address(struct reply *r, ldns_pkt_section section, const struct 
     return true;
 }
 
+static bool is_kept(const struct hs_instance *in)
+{
+    return in->standing == HS_STANDING_KEPT;
+}
+
 /* Visits the targets of an answer in the order of their ranks, and within a rank from `first` on.
  */
 struct walk {
@@ -173,41 +178,43 @@ static struct walk random_walk(struct reply *r, const struct zone_entry *e)
     return w;
 }
 
-/* A name with an alias can have no other record, so this needs a host name in every target. */
-static void add_alias(struct reply *r, const struct zone_entry *e)
+/* A name with an alias can have no other record, so this needs a host name in every target of the
+ * best rank. Returns whether the name is an alias. */
+static bool add_alias(struct reply *r, struct zone_entry *e)
 {
+    zone_select(e, ZONE_ANY, r->zone_memories, r->now);
     struct walk w = random_walk(r, e);
+    const struct hs_instance *first = next_target(&w);
     struct target host;
-    host.n = 0;
-    for (const struct hs_instance *in; (in = next_target(&w)) != NULL;) {
+    for (const struct hs_instance *in = first; in != NULL && is_kept(in) == is_kept(first);
+         in = next_target(&w))
         if (!has_host_name(in))
-            return;
-        if (host.n == 0)
-            read_target(e, in, &host);
-    }
-    if (host.n == 0 || !begin_record(r, LDNS_SECTION_ANSWER, POINTER_LEN + RECORD_LEN + host.n + 1))
-        return;
+            return false;
+    if (first == NULL)
+        return false;
+    read_target(e, first, &host);
+    if (!begin_record(r, LDNS_SECTION_ANSWER, POINTER_LEN + RECORD_LEN + host.n + 1))
+        return true;
     put_fields(r, r->name_off, LDNS_RR_TYPE_CNAME, host.n + 1);
     r->alias_off = ldns_buffer_position(r->out);
     ldns_buffer_write(r->out, host.labels, host.n);
     ldns_buffer_write_u8(r->out, 0);
+    return true;
 }
 
 static void add_addresses(struct reply *r, struct zone_entry *e)
 {
+    struct zone_entry whole = *e;
     enum zone_family family = r->type == LDNS_RR_TYPE_A      ? ZONE_IPV4
                               : r->type == LDNS_RR_TYPE_AAAA ? ZONE_IPV6
-                                                             : ZONE_ANY;
-    size_t position = ldns_buffer_position(r->out);
+                                                             : ZONE_NUMERIC;
     zone_select(e, family, r->zone_memories, r->now);
     struct walk w = random_walk(r, e);
-    for (const struct hs_instance *in; (in = next_target(&w)) != NULL;)
-        if (!add_address(r, LDNS_SECTION_ANSWER, e, in))
-            return;
-    if (ldns_buffer_position(r->out) == position && e->query.service != NULL) {
-        zone_select(e, ZONE_ANY, r->zone_memories, r->now);
-        add_alias(r, e);
-    }
+    const struct hs_instance *in = next_target(&w);
+    if (e->query.service != NULL && (in == NULL || is_kept(in)) && add_alias(r, &whole))
+        return;
+    while (in != NULL && add_address(r, LDNS_SECTION_ANSWER, e, in))
+        in = next_target(&w);
 }
 
 static bool has_same_target(const struct zone_entry *e, const struct hs_instance *a,

@@ -17,7 +17,8 @@
 static bool is_wanted(const void *entry, const struct hs_instance *in)
 {
     const struct zone_entry *e = entry;
-    return (e->family == ZONE_ANY || (e->family == ZONE_IPV4 ? in->ipv4 != 0 : in->is_ipv6)) &&
+    enum zone_family family = in->ipv4 != 0 ? ZONE_IPV4 : in->is_ipv6 ? ZONE_IPV6 : ZONE_HOST;
+    return (e->family & family) != 0 &&
            (e->tag_n == 0 || hs_instance_has_tag(e->query.topo, in, e->tag, e->tag_n));
 }
 

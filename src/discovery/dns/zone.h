@@ -5,7 +5,7 @@
 #include "hearsay/selection.h"
 
 /* The addresses that a reply can carry. */
-enum zone_family { ZONE_ANY, ZONE_IPV4, ZONE_IPV6 };
+enum zone_family { ZONE_IPV4 = 1, ZONE_IPV6 = 2, ZONE_NUMERIC = 3, ZONE_HOST = 4, ZONE_ANY = 7 };
 
 /* A name, and the candidates for its answer. They lie in the topology's catalog. */
 struct zone_entry {
