@@ -17,16 +17,17 @@ enum {
 };
 
 /* The delay is jittered by a factor of 0.5 to 1.5, to spread the saves of members that share a
- * disk. */
+ * disk. A fleet member awaits no quiet, because its next start waits for members saved as alive. */
 static void defer(struct hs_owner *o)
 {
     uint32_t nodes = o->saved_nodes_n < DEFER_NODES_MAX ? o->saved_nodes_n : DEFER_NODES_MAX;
-    uint32_t average_ms = hs_conf_is_fleet(&o->conf) ? FLEET_DEFER_MS : nodes * DEFER_MS_PER_NODE;
+    bool is_fleet = hs_conf_is_fleet(&o->conf);
+    uint32_t average_ms = is_fleet ? FLEET_DEFER_MS : nodes * DEFER_MS_PER_NODE;
     struct hs_prng prng;
     hs_prng_seed(&prng, (uint64_t)o->save_ns);
     int64_t quiet_ns = (average_ms / 2 + hs_prng_below(&prng, average_ms)) * OWNER_NS_PER_MS;
     if (o->save_deferred_ns == 0)
-        o->save_latest_ns = o->now_ns + DEFERRALS_MAX * quiet_ns;
+        o->save_latest_ns = o->now_ns + (is_fleet ? 1 : DEFERRALS_MAX) * quiet_ns;
     o->save_deferred_ns = o->now_ns + quiet_ns;
     if (o->save_deferred_ns > o->save_latest_ns)
         o->save_deferred_ns = o->save_latest_ns;
