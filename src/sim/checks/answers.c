@@ -8,7 +8,6 @@
 #define WORKS_US (10 * SECOND)
 #define FAILED_LEAVES_US (10 * SECOND)
 #define LOST_LEAVES_US (15 * SECOND)
-#define SEARCH_US (250 * MS) /* per host of a mass loss, as a member tries a few at a time */
 #define AVAILABLE_US (15 * SECOND)
 
 static const struct query {
@@ -29,7 +28,7 @@ void answers_start(struct hs_sim *s)
     enum { REPLACEMENTS_MAX = 4096 };
     struct answers *a = &s->answers;
 
-    if (a->hosts != NULL)
+    if (a->hosts != NULL || s->opts.reap_after_ms == 0)
         return;
     a->members_max = 2 * s->n + REPLACEMENTS_MAX;
     a->hosts = hs_reserve(s->n * sizeof(*a->hosts));
@@ -118,14 +117,26 @@ static bool resolves(const struct look *k, uint32_t node)
            hs_selection_rank(&answer, &answer.v[0]) != HS_RANK_OMITTED;
 }
 
-/* Whether a lost member should have been found silent, and then been kept for `kept_us`. */
+static bool was_lost_with_most_anywhere(const struct hs_sim *s, uint32_t member)
+{
+    for (uint32_t host = 0; host < s->n; host++)
+        if (reach_lost_most(s, host, reach_of(s, host, member).since) > 0)
+            return true;
+    return false;
+}
+
+/* Whether a lost member should have been found silent, and then been kept for `kept_us`. A node
+ * that was cut off has told nobody of its losses, so a healed partition restarts the times for
+ * those. */
 static bool is_overdue(const struct look *k, uint32_t member, int64_t kept_us)
 {
     if (!is_lost_for(k, member, LOST_LEAVES_US))
         return false;
     uint32_t lost_n = reach_lost_most(k->s, k->host, reach_of(k->s, k->host, member).since);
+    int64_t us = LOST_LEAVES_US + (lost_n > 0 ? lost_n * SEARCH_US + kept_us : 0);
 
-    return lost_n == 0 || is_lost_for(k, member, LOST_LEAVES_US + lost_n * SEARCH_US + kept_us);
+    return is_lost_for(k, member, us) &&
+           (has_lasted(k, k->s->healed_at, us) || !was_lost_with_most_anywhere(k->s, member));
 }
 
 /* Also maps the topology's nodes to members. Sets has_name for each node. */

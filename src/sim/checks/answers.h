@@ -68,6 +68,8 @@ uint32_t instances_slots(const struct answers_host *h, uint32_t slots[SLOT_JOBS 
 
 /* Hosts that are lost within this time of each other count as lost together. */
 #define TOGETHER_US INT64_C(15000000)
+/* Finding the hosts of a mass loss takes this long per host, as a member tries a few at a time. */
+#define SEARCH_US INT64_C(250000)
 
 enum reach_kind {
     REACH_NEVER,

@@ -88,7 +88,6 @@ static void update_host(struct hs_sim *s, const struct island *all, uint32_t i)
 {
     struct answers *a = &s->answers;
     struct answers_host *h = &a->hosts[i];
-    uint32_t reached_n = 0, lost_n = 0;
 
     for (uint32_t m = 0; m < a->members_n; m++) {
         struct reach *r = &a->reaches[(size_t)i * a->members_max + m];
@@ -97,12 +96,25 @@ static void update_host(struct hs_sim *s, const struct island *all, uint32_t i)
             r->heard_at = s->now;
         if (kind != r->kind && (r->kind != REACH_NEVER || kind != REACH_LOST))
             *r = (struct reach){s->now, r->heard_at, kind};
-        reached_n += r->kind == REACH_DIRECT || r->kind == REACH_PARTIAL;
-        lost_n += r->kind == REACH_LOST && s->now - r->since <= TOGETHER_US;
+    }
+    h->was_awake = is_awake(s, i);
+}
+
+/* A member that has not joined is no evidence for anybody. */
+static void note_mass_loss(struct hs_sim *s, uint32_t i)
+{
+    const struct answers *a = &s->answers;
+    struct answers_host *h = &a->hosts[i];
+    uint32_t reached_n = 0, lost_n = 0;
+
+    for (uint32_t m = 0; m < a->members_n; m++) {
+        struct reach r = reach_of(s, i, m);
+        reached_n +=
+            (r.kind == REACH_DIRECT || r.kind == REACH_PARTIAL) && a->members[m].has_joined;
+        lost_n += r.kind == REACH_LOST && s->now - hs_max(r.since, r.heard_at) <= TOGETHER_US;
     }
     if (lost_n > reached_n)
         h->mass_losses[h->mass_losses_n++ % MASS_LOSSES_MAX] = (struct mass_loss){s->now, lost_n};
-    h->was_awake = is_awake(s, i);
 }
 
 /* When two islands join, each learns what the other has last heard of a lost member. */
@@ -161,6 +173,8 @@ void reach_update(struct hs_sim *s)
     for (uint32_t i = 0; i < s->n; i++)
         update_host(s, all, i);
     share_news(s, all);
+    for (uint32_t i = 0; i < s->n; i++)
+        note_mass_loss(s, i);
     hs_free(all);
 }
 
@@ -177,7 +191,8 @@ uint32_t reach_lost_most(const struct hs_sim *s, uint32_t host, int64_t at)
     uint32_t lost_n = 0;
 
     for (uint32_t k = 0; k < h->mass_losses_n && k < MASS_LOSSES_MAX; k++)
-        if (h->mass_losses[k].at >= at - TOGETHER_US && h->mass_losses[k].at <= at + TOGETHER_US)
+        if (h->mass_losses[k].at + h->mass_losses[k].lost_n * SEARCH_US >= at - TOGETHER_US &&
+            h->mass_losses[k].at <= at + TOGETHER_US)
             lost_n = (uint32_t)hs_max(lost_n, h->mass_losses[k].lost_n);
     return lost_n;
 }

@@ -193,6 +193,7 @@ bool faults_apply(struct hs_sim *s, struct words *w)
     } else if (fleet_is_statement(verb)) {
         known = fleet_apply(s, w, set);
     } else if (instances_is_statement(verb)) {
+        answers_start(s);
         known = instances_apply(s, w, set);
     } else if (is(verb, "clock")) {
         known = on_clocks(s, w, set);
@@ -206,6 +207,8 @@ bool faults_apply(struct hs_sim *s, struct words *w)
     } else {
         known = paths_apply(s, w, set, set + s->n);
     }
+    if (s->answers.hosts != NULL)
+        reach_update(s);
     hs_free(set);
     return known;
 }

@@ -125,7 +125,6 @@ bool instances_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
     if (s->opts.reap_after_ms == 0 ||
         !sets_read(s, w->w + 1, w->n - (is(w->w[0], "register") ? 3 : 1), set))
         return false;
-    answers_start(s);
     s->answers.version++;
     for (uint32_t i = 0; i < s->n; i++) {
         struct node *n = &s->nodes[i];

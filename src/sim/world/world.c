@@ -188,6 +188,7 @@ static void act_all(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
         case HS_ACT_DEFINITIONS: /* world_step() does this last, because it runs further steps */
             break;
         case HS_ACT_STORE:
+            HS_ASSERT(ev->msg != NULL);
             memcpy(hs_core_runs(s->nodes[i].core) + a->off, ev->msg->frame, ev->msg->len);
             break;
         case HS_ACT_RELAY:

@@ -87,11 +87,9 @@ void fleet_take_census(struct hs_core *c)
     struct fleet *f = &c->fleet;
     struct count n = {.next = f->suspects_n};
     int64_t now = c->now.mono.ms, timeout_ms = c->conf.node_timeout_ms;
-    int64_t recovered_at = now + RECOVERY_TIMEOUTS * timeout_ms;
     uint32_t trusted_n = fleet_trusted_n(c), newly_silent_n = count_since(c, &n, now);
     uint32_t fresh_n = count_fresh(c);
     bool doubts_reach = c->own.hold_s != 0 && newly_silent_n > 0;
-    bool is_new = f->list.table_at == 0; /* and may have started inside a partition */
 
     if (newly_silent_n >= MANY_MIN && MANY_PART * newly_silent_n >= trusted_n)
         f->reports_at = f->many_since + timeout_ms + core_mesh_beat_ms(c) / 2;
@@ -102,12 +100,12 @@ void fleet_take_census(struct hs_core *c)
         uint32_t silent_n = count_since(c, &n, p->lost_at);
         if (silent_n >= trusted_n)
             p->split_at = now;
-        if (silent_n - fresh_n > trusted_n + fresh_n || is_explained_by_health(c, p))
-            p->keeps_until = recovered_at;
+        if (silent_n - fresh_n > trusted_n + fresh_n)
+            p->keeps_until = now + RECOVERY_TIMEOUTS * timeout_ms;
+        else if (is_explained_by_health(c, p))
+            p->keeps_until = later(p->keeps_until, now + timeout_ms);
     }
     f->is_split = n.silent_n >= trusted_n;
-    if (f->is_split || f->health.is_unhealthy || is_new)
-        f->heals_until = recovered_at;
     if (doubts_reach != f->doubts_reach)
         core_changed(c);
     f->doubts_reach = doubts_reach;

@@ -22,12 +22,12 @@ struct member {
     uint16_t reporters[QUORUM];
     uint16_t hold_s; /* from the member's record */
     uint8_t reporters_n;
-    uint8_t state;           /* enum member_state */
-    bool is_suspected : 1;   /* the member is in fleet.suspects */
-    bool is_gone : 1;        /* the member's host has refused a connection during this suspicion */
-    bool is_verdict_old : 1; /* the verdict has probably crossed a healed partition */
-    bool owes_reports : 1;   /* reports of other observers wait to be relayed */
-    bool is_reporter : 1;    /* the member may be in another member's `reporters` */
+    uint8_t state;         /* enum member_state */
+    bool is_suspected : 1; /* the member is in fleet.suspects */
+    bool is_gone : 1;      /* the member's host has refused a connection during this suspicion */
+    bool is_verdict_sudden : 1; /* the verdict came with the suspicion, or just after it */
+    bool owes_reports : 1;      /* reports of other observers wait to be relayed */
+    bool is_reporter : 1;       /* the member may be in another member's `reporters` */
 };
 
 /* A member with which this node has a link, or wants a link. */

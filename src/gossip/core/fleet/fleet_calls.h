@@ -5,7 +5,13 @@
 #include "lifecycle.h"
 #include "overlay/overlay.h"
 
-enum score_change { SCORE_ANSWERED = -1, SCORE_REFUTED = 1, SCORE_MISSED = 2, SCORE_FAILED = 8 };
+enum score_change {
+    SCORE_ANSWERED_BY_ALL = -3, /* the only trusted member stands in for three links */
+    SCORE_ANSWERED = -1,
+    SCORE_REFUTED = 1,
+    SCORE_MISSED = 2,
+    SCORE_FAILED = 8
+};
 
 static inline bool is_fleet(const struct hs_core *c)
 {
@@ -234,6 +240,7 @@ bool fleet_has_working_link(const struct hs_core *c);
 void fleet_unwatch(struct hs_core *c, uint16_t ix);
 void fleet_linger(struct hs_core *c, uint16_t ix);
 void fleet_ask(struct hs_core *c, uint16_t ix);
+void fleet_ask_again(struct hs_core *c, uint16_t ix);
 void fleet_greet(struct hs_core *c, uint16_t ix);
 void core_fleet_answered(struct hs_core *c, uint16_t ix);
 void core_fleet_closing(struct hs_core *c, uint16_t ix);

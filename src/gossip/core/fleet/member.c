@@ -23,6 +23,8 @@ enum member_state member_next(enum member_state state, enum member_event event)
     case MEMBER_IS_OVERDUE:
         return MEMBER_SILENT;
     case MEMBER_IS_OUT_OF_SIGHT:
+        if (state == MEMBER_UNSTABLE)
+            return state; /* it stays in the reserve */
         return member_is_in_service(state) ? MEMBER_KEPT : MEMBER_SILENT;
     case MEMBER_HAS_FAILED:
         return MEMBER_FAILED;

@@ -52,7 +52,7 @@ static void end_suspicion(struct hs_core *c, uint16_t ix)
             (f->suspects_n - place) * sizeof(f->suspects[0]));
     p->suspect_at = p->lost_at = p->split_at = p->keeps_until = 0;
     m->is_suspected = false;
-    m->is_gone = m->is_verdict_old = false;
+    m->is_gone = m->is_verdict_sudden = false;
 }
 
 /* Every change of a member's state goes through here. */
@@ -108,20 +108,23 @@ static void suspect(struct hs_core *c, uint16_t ix, int64_t lost_at)
     fleet_member_event(c, ix, MEMBER_IS_SUSPECTED);
 }
 
-/* A verdict that arrives with its suspicion may have crossed a partition that has just healed. A
- * member in service therefore gets time to refute the verdict (rule 7). If this node was cut off
- * itself, the member was on its side, and refutes only once it is healthy again. */
+/* A member gets time to refute a verdict (rule 7). If the observers have suspected the member for
+ * longer than this node, the verdict has probably crossed a healed partition. The member was then
+ * on this node's side, and refutes only once it is healthy again. */
 int64_t fleet_verdict_at(const struct hs_core *c, uint16_t ix)
 {
     const struct member *m = &c->fleet.members[ix];
+    const struct past *p = past_of(c, ix);
     int64_t beat_ms = core_mesh_beat_ms(c);
+    bool has_crossed = m->is_verdict_sudden && p->suspect_at - p->absent_at > beat_ms;
 
     if (!member_may_be_listed(m->state))
         return 0;
-    if (m->is_verdict_old)
-        return past_of(c, ix)->suspect_at + UNCONFIRMED_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
-    return past_of(c, ix)->suspect_at +
-           (m->is_gone ? sooner(beat_ms, c->conf.restart_timeout_ms) / 2 : beat_ms + beat_ms / 2);
+    if (m->is_gone)
+        return p->suspect_at + sooner(beat_ms, c->conf.restart_timeout_ms) / 2;
+    if (has_crossed)
+        return p->suspect_at + UNCONFIRMED_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
+    return p->suspect_at + beat_ms + beat_ms / 2;
 }
 
 void core_fleet_entry_changed(struct hs_core *c, uint16_t ix)
@@ -141,7 +144,7 @@ void core_fleet_entry_changed(struct hs_core *c, uint16_t ix)
     if (c->now.mono.ms >= fleet_verdict_at(c, ix))
         fleet_member_event(c, ix, MEMBER_HAS_FAILED);
     else
-        m->is_verdict_old = !m->is_gone && c->now.mono.ms < c->fleet.heals_until;
+        m->is_verdict_sudden = !m->is_gone;
 }
 
 /* Suspects the member without telling other nodes. A doubted member is reaped early, or this node
@@ -171,7 +174,7 @@ static void revive(struct hs_core *c, uint16_t ix)
     if (returns)
         edit_past(c, ix)->shunned_until = 0;
     if (m->is_suspected && fleet_is_shunned(c, ix))
-        fleet_want(c, ix, core_mesh_beat_ms(c));
+        fleet_want(c, ix, c->conf.node_timeout_ms);
     fleet_member_event(c, ix, m->hold_s != 0 ? MEMBER_IS_UNSTEADY : MEMBER_IS_STEADY);
     for (uint32_t k = 0; k < (returns ? RINGS : 1); k++) {
         struct successor *s = &c->fleet.rings[k];

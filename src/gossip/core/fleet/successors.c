@@ -142,7 +142,7 @@ static void heal(struct hs_core *c)
             fleet_want(c, ix, TICK_MS);
             break;
         }
-        fleet_ask(c, ix); /* only a reply ends a doubt, and a neighbour that talks is never asked */
+        fleet_ask_again(c, ix); /* only a reply ends a doubt; a neighbour that talks is not asked */
     }
 }
 

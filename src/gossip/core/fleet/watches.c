@@ -57,6 +57,17 @@ void fleet_ask(struct hs_core *c, uint16_t ix)
     c->fleet.review_at = sooner(c->fleet.review_at, c->now.mono.ms + core_mesh_timeout_ms(c));
 }
 
+/* The pending request may have been a dial, which a link from the member does not answer. */
+void fleet_ask_again(struct hs_core *c, uint16_t ix)
+{
+    const struct neighbour *n = core_neighbour_of(c, ix);
+
+    if (n != NULL && c->hot[ix].ping_sent != 0)
+        core_mesh_send(c, n->link, HS_MESH_ASK, HS_MESH_HDR_LEN);
+    else
+        fleet_ask(c, ix);
+}
+
 /* Asks the peer of a new outbound link to become a neighbour. */
 void fleet_greet(struct hs_core *c, uint16_t ix)
 {
@@ -80,11 +91,15 @@ void core_fleet_answered(struct hs_core *c, uint16_t ix)
     struct watch *w = fleet_watch(c, ix);
     int64_t ms = core_node_answered(c, ix);
 
-    if (ms >= 0 && ms <= core_mesh_beat_ms(c))
-        fleet_score(c, SCORE_ANSWERED);
+    c->fleet.rings[0].is_due |= fleet_is_shunned(c, ix); /* it may be the nearest member */
     edit_past(c, ix)->shunned_until = 0;
     if (fleet_is_doubted(c, ix))
         fleet_drop_doubts(c, ix);
+    bool is_timely = ms >= 0 && ms <= core_mesh_beat_ms(c);
+    bool is_only_peer = c->fleet.counts[MEMBER_ALIVE] + c->fleet.counts[MEMBER_UNSTABLE] <= 1;
+
+    if (is_timely)
+        fleet_score(c, is_only_peer ? SCORE_ANSWERED_BY_ALL : SCORE_ANSWERED);
     if (w == NULL)
         return;
     w->has_missed = false;

@@ -108,12 +108,8 @@ START_TEST(a_verdict_that_has_crossed_a_partition_waits_for_the_refutation)
     bool was_cut_off = _i == 1;
 
     start_calm(8);
-    if (was_cut_off) {
-        suspect(4, 8);
-        run(TIMEOUT_MS);
-        refute(4, 8);
-    }
-    status_arrives(2, HS_MESH_FAIL);
+    add_status(2, HS_MESH_FAIL, BEAT_MS + was_cut_off);
+    mesh_frame(peers[1].in, 0);
     run((was_cut_off ? UNCONFIRMED_MS : BEAT_MS + BEAT_MS / 2) - 1);
     ck_assert_int_eq(state_of(2), HS_MEMBER_OK);
     run(1);

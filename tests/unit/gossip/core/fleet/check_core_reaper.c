@@ -83,7 +83,7 @@ START_TEST(a_member_in_service_gets_time_to_refute_an_old_verdict)
         peers[2].version += 2;
         record_arrives(2);
     }
-    run(2 * BEAT_MS);
+    run(3 * TIMEOUT_MS);
     ck_assert_uint_eq(COUNTER(reaped), !refutes);
 }
 END_TEST

@@ -180,9 +180,9 @@ START_TEST(a_new_record_with_an_old_verdict_leaves_a_member_time_to_refute)
     start_with(3);
     peers[PEER].version += 2;
     failed_record_arrives(PEER, TIMEOUT_MS);
-    run(BEAT_MS);
+    run(3 * TIMEOUT_MS - 1);
     ck_assert_int_eq(state_of(PEER), HS_MEMBER_OK);
-    run(BEAT_MS);
+    run(1);
     ck_assert_int_eq(state_of(PEER), HS_MEMBER_FAIL);
 }
 END_TEST
