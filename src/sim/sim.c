@@ -106,6 +106,7 @@ struct hs_sim *hs_sim_create(const struct hs_sim_opts *opts)
     if (s == NULL)
         return NULL;
     choose(s, opts);
+    s->step = world_step;
     hs_prng_seed(&s->prng, opts->seed);
     s->r = (struct hs_sim_result){.joined_ms = -1,
                                   .fault_ms = -1,

@@ -6,6 +6,8 @@
  */
 #include "sim_int.h"
 
+#define AFTERMATH_US (10 * SECOND) /* a silence counts with those that were found just before */
+
 struct island {
     uint32_t first; /* the lowest host of the island; HS_NIL for a host that is stopped or paused */
     bool is_broken; /* of the first host: the island is not whole */
@@ -111,7 +113,9 @@ static void note_mass_loss(struct hs_sim *s, uint32_t i)
         struct reach r = reach_of(s, i, m);
         reached_n +=
             (r.kind == REACH_DIRECT || r.kind == REACH_PARTIAL) && a->members[m].has_joined;
-        lost_n += r.kind == REACH_LOST && s->now - hs_max(r.since, r.heard_at) <= TOGETHER_US;
+        int64_t lost_at = hs_max(r.since, r.heard_at);
+        lost_n += (r.kind == REACH_LOST || r.kind == REACH_NEVER) && lost_at > 0 &&
+                  s->now - lost_at <= TOGETHER_US;
     }
     if (lost_n > reached_n)
         h->mass_losses[h->mass_losses_n++ % MASS_LOSSES_MAX] = (struct mass_loss){s->now, lost_n};
@@ -190,9 +194,11 @@ uint32_t reach_lost_most(const struct hs_sim *s, uint32_t host, int64_t at)
     const struct answers_host *h = &s->answers.hosts[host];
     uint32_t lost_n = 0;
 
-    for (uint32_t k = 0; k < h->mass_losses_n && k < MASS_LOSSES_MAX; k++)
-        if (h->mass_losses[k].at + h->mass_losses[k].lost_n * SEARCH_US >= at - TOGETHER_US &&
-            h->mass_losses[k].at <= at + TOGETHER_US)
-            lost_n = (uint32_t)hs_max(lost_n, h->mass_losses[k].lost_n);
+    for (uint32_t k = 0; k < h->mass_losses_n && k < MASS_LOSSES_MAX; k++) {
+        struct mass_loss loss = h->mass_losses[k];
+        int64_t found_at = loss.at + TOGETHER_US + loss.lost_n * SEARCH_US;
+        if (at >= loss.at - TOGETHER_US && at <= found_at + AFTERMATH_US)
+            lost_n = (uint32_t)hs_max(lost_n, loss.lost_n);
+    }
     return lost_n;
 }

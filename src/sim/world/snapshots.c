@@ -12,7 +12,7 @@ static void step(void *ctx, const struct hs_event *ev)
 {
     const struct snapshots *p = ctx;
 
-    world_step(p->sim, p->node, ev);
+    p->sim->step(p->sim, p->node, ev);
 }
 
 struct hs_viewer *snapshots_viewer(struct hs_sim *s, uint32_t i)

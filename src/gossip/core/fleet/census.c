@@ -89,7 +89,6 @@ void fleet_take_census(struct hs_core *c)
     int64_t now = c->now.mono.ms, timeout_ms = c->conf.node_timeout_ms;
     uint32_t trusted_n = fleet_trusted_n(c), newly_silent_n = count_since(c, &n, now);
     uint32_t fresh_n = count_fresh(c);
-    bool doubts_reach = c->own.hold_s != 0 && newly_silent_n > 0;
 
     if (newly_silent_n >= MANY_MIN && MANY_PART * newly_silent_n >= trusted_n)
         f->reports_at = f->many_since + timeout_ms + core_mesh_beat_ms(c) / 2;
@@ -102,10 +101,13 @@ void fleet_take_census(struct hs_core *c)
             p->split_at = now;
         if (silent_n - fresh_n > trusted_n + fresh_n)
             p->keeps_until = now + RECOVERY_TIMEOUTS * timeout_ms;
-        else if (is_explained_by_health(c, p))
+        else if (is_explained_by_health(c, p) &&
+                 silent_n + trusted_n > 2) /* a pair has no majority */
             p->keeps_until = later(p->keeps_until, now + timeout_ms);
     }
     f->is_split = n.silent_n >= trusted_n;
+    bool doubts_reach = c->own.hold_s != 0 && n.silent_n > 0;
+
     if (doubts_reach != f->doubts_reach)
         core_changed(c);
     f->doubts_reach = doubts_reach;

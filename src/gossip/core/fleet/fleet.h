@@ -25,6 +25,7 @@ struct member {
     uint8_t state;         /* enum member_state */
     bool is_suspected : 1; /* the member is in fleet.suspects */
     bool is_gone : 1;      /* the member's host has refused a connection during this suspicion */
+    bool is_shared : 1;    /* the suspicion is the status of the entry, and no mere doubt */
     bool is_verdict_sudden : 1; /* the verdict came with the suspicion, or just after it */
     bool owes_reports : 1;      /* reports of other observers wait to be relayed */
     bool is_reporter : 1;       /* the member may be in another member's `reporters` */

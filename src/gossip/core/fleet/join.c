@@ -7,7 +7,7 @@
 
 enum {
     FIRST_PAUSE_MS = 250,
-    ISOLATED_PAUSE_MS_MAX = 5000,
+    ISOLATED_PAUSE_MS_MAX = 3000, /* a host is listed within 10 s of reaching a seed */
     /* A seed that has lost its file must be found before it founds a list. A small fleet therefore
      * makes two rounds per second in total, and a large fleet five. */
     MEMBER_PAUSE_MS_MIN = 4000,

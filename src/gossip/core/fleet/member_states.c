@@ -52,7 +52,7 @@ static void end_suspicion(struct hs_core *c, uint16_t ix)
             (f->suspects_n - place) * sizeof(f->suspects[0]));
     p->suspect_at = p->lost_at = p->split_at = p->keeps_until = 0;
     m->is_suspected = false;
-    m->is_gone = m->is_verdict_sudden = false;
+    m->is_gone = m->is_shared = m->is_verdict_sudden = false;
 }
 
 /* Every change of a member's state goes through here. */
@@ -139,6 +139,9 @@ void core_fleet_entry_changed(struct hs_core *c, uint16_t ix)
     suspect(c, ix, c->now.mono.ms);
     core_fleet_down_since(c, ix, past_of(c, ix)->suspect_at);
     m->is_gone = m->is_gone || e->status == HS_MESH_GONE;
+    if (e->status == HS_MESH_FAIL && !m->is_shared) /* the member could not refute a doubt */
+        edit_past(c, ix)->suspect_at = c->now.mono.ms;
+    m->is_shared = true;
     if (e->status != HS_MESH_FAIL)
         return;
     if (c->now.mono.ms >= fleet_verdict_at(c, ix))
@@ -173,6 +176,9 @@ static void revive(struct hs_core *c, uint16_t ix)
 
     if (returns)
         edit_past(c, ix)->shunned_until = 0;
+    if (returns && cold_of(c, ix)->link_state == LINK_NONE &&
+        cold_of(c, ix)->reconnect_at > c->now.mono.ms) /* the wait would count as a miss */
+        edit_cold(c, ix)->reconnect_at = c->now.mono.ms;
     if (m->is_suspected && fleet_is_shunned(c, ix))
         fleet_want(c, ix, c->conf.node_timeout_ms);
     fleet_member_event(c, ix, m->hold_s != 0 ? MEMBER_IS_UNSTEADY : MEMBER_IS_STEADY);

@@ -130,8 +130,8 @@ static bool is_at_fault(const struct hs_core *c)
 {
     uint32_t all_n = 0, unhealthy_n = 0;
 
-    if (c->fleet.is_split && fleet_trusted_n(c) > 1)
-        return false; /* the members on this side of the split need the refutation */
+    if (c->fleet.is_split && c->fleet.health.steady_at != 0)
+        return false; /* its own side needs the record, and the hold prevents a flap */
     for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {
         all_n += c->mesh.neighbours[i].node != SELF;
         unhealthy_n += (c->mesh.neighbours[i].flags & HS_MESH_UNHEALTHY) != 0;

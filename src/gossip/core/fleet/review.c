@@ -40,7 +40,11 @@ static void review(struct hs_core *c)
     if (f->cohort_at > f->asked_all_at)
         fleet_ask_neighbours(c, true);
     fleet_review_join(c);
+    bool was_split = f->is_split;
+
     fleet_take_census(c);
+    if (f->is_split && !was_split)
+        fleet_end_shunning(c);
     if (f->suspects_n > 0 && !f->health.is_unhealthy && is_slotless(c))
         fleet_observe_predecessors(c); /* with slots, only the voters may start a failover */
     fleet_review_suspects(c);

@@ -23,6 +23,17 @@ static bool is_candidate(const struct hs_core *c, uint16_t ix)
     return fleet_is_trusted(c, ix) && !fleet_is_shunned(c, ix);
 }
 
+/* After a split, the members that this node shuns may have no other watcher on its side. */
+void fleet_end_shunning(struct hs_core *c)
+{
+    for (uint16_t i = 1; i < c->nodes_hi; i++) {
+        if (fleet_is_trusted(c, i) && fleet_is_shunned(c, i)) {
+            edit_past(c, i)->shunned_until = 0;
+            c->fleet.rings[0].is_due = true;
+        }
+    }
+}
+
 /* The nearest candidate behind `after` on the ring, or SELF. */
 static uint16_t find_next(const struct hs_core *c, uint32_t ring, uint16_t after)
 {
