@@ -61,6 +61,36 @@ enum hs_rank hs_selection_rank(const struct hs_selection *s, const struct hs_ins
 enum hs_instance_state hs_selection_state(const struct hs_selection *s,
                                           const struct hs_instance *in);
 
+/* Why a candidate is or is not in the answer. A fault takes precedence over the filter and the
+ * zone, and a fault of the member over a fault of the instance. */
+enum hs_reason {
+    HS_REASON_READY,
+    HS_REASON_RESERVE,
+    HS_REASON_KEPT, /* the last reason of a listed candidate */
+    HS_REASON_FILTERED,
+    HS_REASON_OTHER_ZONE,
+    HS_REASON_MAINTENANCE,
+    HS_REASON_MEMBER_DRAINED,
+    HS_REASON_NOT_CHECKED,
+    HS_REASON_DAMPED,
+    HS_REASON_CHECK_WARNS,
+    HS_REASON_CHECK_FAILS,
+    HS_REASON_MEMBER_UNSTABLE,
+    HS_REASON_MEMBER_SUSPECTED,
+    HS_REASON_MEMBER_FAILED,
+    HS_REASONS
+};
+
+enum hs_reason hs_selection_reason(const struct hs_selection *s, const struct hs_instance *in);
+/* A stable name such as "check-fails", and one sentence for the user. */
+const char *hs_reason_name(enum hs_reason reason);
+const char *hs_reason_text(enum hs_reason reason);
+
+static inline bool hs_reason_is_listed(enum hs_reason reason)
+{
+    return reason <= HS_REASON_KEPT;
+}
+
 /* For filters: the next tag of the instance after *at, or NULL. Start with a zeroed *at. */
 const char *hs_instance_next_tag(const struct hs_topo *t, const struct hs_instance *in,
                                  struct hs_fields *at);

@@ -2,7 +2,8 @@
  *
  * Each letter of a text describes one member with one instance:
  *
- *     r ready   h held down   d damped   k kept   f failing   x failed
+ *     r ready   h held down   d damped   k kept   f failing   x failed   s suspected
+ *     n not checked   w warning   m in maintenance   e drained
  *
  * A blank starts the next zone, and the first member asks. An answer has '+' for a reachable
  * instance, 'k' for a kept instance and '-' for an omitted instance.
@@ -19,6 +20,7 @@ enum { MEMBERS_MAX = 32 };
 static struct hs_zone_memory memory;
 static int64_t now_ms;
 static bool is_upper[MEMBERS_MAX];
+static enum hs_reason reasons[MEMBERS_MAX]; /* of the last answer */
 
 static void set_up(void)
 {
@@ -43,10 +45,14 @@ static struct hs_topo *fleet_of(const char *text)
                                    .zone = *zone,
                                    .services = kind == 'd'   ? "web 80 9\n"
                                                : kind == 'f' ? "web 80 2\n"
+                                               : kind == 'n' ? "web 80 1\n"
+                                               : kind == 'w' ? "web 80 429\n"
+                                               : kind == 'm' ? "web 80 15\n"
                                                              : "web 80 0\n",
-                                   .flags = kind == 'k'   ? HS_NODE_PFAIL
-                                            : kind == 'x' ? HS_NODE_FAIL
-                                                          : 0,
+                                   .is_drained = kind == 'e',
+                                   .flags = kind == 'k' || kind == 's' ? HS_NODE_PFAIL
+                                            : kind == 'x'              ? HS_NODE_FAIL
+                                                                       : 0,
                                    .is_kept = kind == 'k',
                                    .is_unstable = kind == 'h',
                                    .is_doubted = kind == 'h'};
@@ -85,6 +91,8 @@ static const char *answer(const char *text, enum asked asked)
         at += text[at] == ' ';
         out[at++] = "+k-"[hs_selection_rank(&s, &s.v[i])];
         listed_n += out[at - 1] != '-';
+        reasons[i] = hs_selection_reason(&s, &s.v[i]);
+        ck_assert(hs_reason_is_listed(reasons[i]) == (out[at - 1] != '-'));
     }
     if (asked == ALL)
         ck_assert_uint_eq(hs_catalog_passing(q.service), listed_n);
@@ -124,6 +132,44 @@ static const struct {
 START_TEST(an_answer_follows_the_rule)
 {
     ck_assert_str_eq(answer(cases[_i].fleet, cases[_i].asked), cases[_i].answer);
+}
+END_TEST
+
+static const struct {
+    const char *fleet; /* the reason is that of the first member */
+    enum asked asked;
+    const char *reason;
+} causes[] = {
+    {"r", ALL, "ready"},
+    {"h", ALL, "reserve"},
+    {"d", ALL, "reserve"},
+    {"k", ALL, "kept"},
+    {"rR", UPPER_CASE, "filtered"},
+    {"fR", UPPER_CASE, "check-fails"},
+    {"m", ALL, "maintenance"},
+    {"e", ALL, "member-drained"},
+    {"n", ALL, "not-checked"},
+    {"dr", ALL, "damped"},
+    {"w", ALL, "check-warns"},
+    {"hr", ALL, "member-unstable"},
+    {"s", ALL, "member-suspected"},
+    {"x", ALL, "member-failed"},
+    {"x", BY_NAME, "member-failed"},
+};
+
+START_TEST(the_reason_names_the_cause)
+{
+    answer(causes[_i].fleet, causes[_i].asked);
+    ck_assert_str_eq(hs_reason_name(reasons[0]), causes[_i].reason);
+    ck_assert_str_ne(hs_reason_text(reasons[0]), "");
+}
+END_TEST
+
+START_TEST(a_preferred_zone_is_the_reason_only_for_a_healthy_instance)
+{
+    ck_assert_str_eq(answer("rr rf", OWN_ZONE), "++ --");
+    ck_assert_str_eq(hs_reason_name(reasons[2]), "other-zone");
+    ck_assert_str_eq(hs_reason_name(reasons[3]), "check-fails");
 }
 END_TEST
 
@@ -183,6 +229,8 @@ int main(void)
     TCase *t = tcase_create("all");
     tcase_add_checked_fixture(t, set_up, NULL);
     tcase_add_loop_test(t, an_answer_follows_the_rule, 0, sizeof(cases) / sizeof(cases[0]));
+    tcase_add_loop_test(t, the_reason_names_the_cause, 0, sizeof(causes) / sizeof(causes[0]));
+    tcase_add_test(t, a_preferred_zone_is_the_reason_only_for_a_healthy_instance);
     tcase_add_test(t, an_answer_widens_at_once_and_narrows_after_ten_steady_seconds);
     tcase_add_test(t, a_node_that_doubts_its_reach_lists_the_reserve_and_changes_the_digest);
     tcase_add_test(t, a_node_without_a_zone_prefers_none);
