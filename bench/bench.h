@@ -113,17 +113,18 @@ enum count {
     N_REPLY_BYTES,
     N_ASKED, /* commands on the client ports of peers */
     N_ACCEPTED,
-    N_FORMED,     /* peers the target has connected to and pinged */
-    N_LINKED,     /* outbound links that got a reply */
-    N_CLOSED,     /* links the target closed */
-    N_TLS_FAILED, /* handshakes */
-    N_UNSENT,     /* requests that were due, and that the tool could not send */
-    N_UNANSWERED, /* queries about services that got no reply, or an error */
-    N_CHANGES,    /* of a fleet; joins in join mode */
-    N_ACCUSED,    /* living members of a fleet that the target has suspected */
-    N_REFERRED,   /* joiners that the target has sent to another member */
-    N_RETRIES,    /* of joins */
-    N_CPU_NS,     /* of the worker's thread */
+    N_FORMED,      /* peers the target has connected to and pinged */
+    N_LINKED,      /* outbound links that got a reply */
+    N_CLOSED,      /* links the target closed */
+    N_TLS_FAILED,  /* handshakes */
+    N_UNSENT,      /* requests that were due, and that the tool could not send */
+    N_UNANSWERED,  /* queries about services that got no reply, or an error */
+    N_CHANGES,     /* of a fleet; joins in join mode */
+    N_DEFINITIONS, /* requests for them that members have answered */
+    N_ACCUSED,     /* living members of a fleet that the target has suspected */
+    N_REFERRED,    /* joiners that the target has sent to another member */
+    N_RETRIES,     /* of joins */
+    N_CPU_NS,      /* of the worker's thread */
     COUNTS,
 };
 

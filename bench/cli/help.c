@@ -82,7 +82,11 @@ static const char broadcast[] =
     "                       reply (default 10s).\n";
 
 static const char fleet[] =
-    "  --services N         In a fleet, service instances per peer, 0 to 16 (default 3).\n"
+    "  --services N         In a fleet, service instances per peer, 0 to 64 (default 3).\n"
+    "  --instance-tags N    In a fleet, tags per instance, 0 to 16 (default 0). With tags, or "
+    "with\n"
+    "                       more than 16 instances, peers announce definitions. Registrations\n"
+    "                       and deregistrations are then among the changes.\n"
     "  --churn N            In fleet mode, changes per second: joins, leaves, crashes, lost\n"
     "                       hosts, check results and tags (default 10).\n"
     "  --queries N          In fleet mode, DNS queries per second, if the target has dns-port\n"

@@ -1,7 +1,7 @@
 /* options.c - parses the command line from one table. */
 #include "options.h"
 
-#include "hearsay/services.h"
+#include "hearsay/definitions.h"
 #include "os/sys.h"
 
 #include <errno.h>
@@ -15,6 +15,7 @@
 enum {
     BROADCAST_PAYLOAD_MAX = 1000000,
     BROADCAST_WINDOW_MAX = 8192, /* half of the messages that the tool remembers */
+    INSTANCE_TAGS_MAX = 16,      /* 64 such instances stay within a member's limit for tags */
     ROW_FIRST = 256, /* getopt_long() returns this plus the row, above every short option */
 };
 
@@ -87,7 +88,8 @@ static const struct row {
     {"rate", NUMBER, AT(rate), 0, 100000000},
     {"messages", NUMBER, AT(messages), 1, INT32_MAX},
     {"loss-timeout", TIME, AT(loss_ms), 1, 0},
-    {"services", NUMBER, AT(services), 0, HS_SERVICES_MAX},
+    {"services", NUMBER, AT(services), 0, HS_INSTANCES_MAX},
+    {"instance-tags", NUMBER, AT(instance_tags), 0, INSTANCE_TAGS_MAX},
     {"churn", NUMBER, AT(churn), 0, 100000},
     {"queries", NUMBER, AT(queries), 0, 1000000},
     {"clients", NUMBER, AT(clients), 1, 10000},

@@ -100,7 +100,7 @@ static void ask_for_all_services(struct fleet *f, int64_t limit_ns)
     for (uint32_t service = 0; service < roster_services_n(&f->roster) && !must_stop(f);) {
         uint64_t before = f->counts[N_REPLIES] + f->faults;
         int64_t again_ns = f->now_ns + QUERY_AGAIN_MS * NS_PER_MS;
-        queries_ask(f, service, f->now_ns);
+        queries_ask(f, (struct question){service, TRACK_ANY}, f->now_ns);
         do
             loop_once(f, f->dns_fd >= 0 ? again_ns : 0);
         while (f->counts[N_REPLIES] + f->faults == before && f->now_ns < again_ns);

@@ -55,7 +55,7 @@ struct joiner {
 
 struct query {
     int64_t planned_ns, asked_ns; /* asked_ns is 0 once it is answered */
-    uint32_t service;
+    struct question question;
     bool is_measured;
 };
 
@@ -132,6 +132,8 @@ void send_header(struct fleet *f, struct link *l, uint16_t type);
 void send_heartbeat(struct fleet *f, struct link *l, uint64_t flags);
 void send_entry(struct fleet *f, struct link *l, uint32_t place, bool has_record);
 void send_verdict(struct fleet *f, struct link *l, uint32_t place);
+/* Answers a request for definitions, if the roster has them. */
+void send_definitions(struct fleet *f, struct link *l, const struct hs_item *request);
 void send_summary(struct fleet *f, struct link *l, const uint32_t buckets[HS_MESH_BUCKETS]);
 /* Continues the answers to summaries, at the pace of a real neighbour. */
 void send_owed(struct fleet *f);
@@ -158,7 +160,7 @@ void neighbours_tick(struct fleet *f);
 int queries_open(struct fleet *f);
 void queries_close(struct fleet *f);
 /* Asks for one service. The answer is judged now or in queries_receive(). */
-void queries_ask(struct fleet *f, uint32_t service, int64_t planned_ns);
+void queries_ask(struct fleet *f, struct question question, int64_t planned_ns);
 void queries_receive(struct fleet *f);
 /* Counts the queries that are still pending as unanswered. */
 void queries_give_up(struct fleet *f);

@@ -82,6 +82,27 @@ void send_verdict(struct fleet *f, struct link *l, uint32_t place)
     finish_mesh(f, l, p, 0, len);
 }
 
+void send_definitions(struct fleet *f, struct link *l, const struct hs_item *request)
+{
+    uint32_t place = roster_find(&f->roster, request->id);
+    const struct hs_definitions *d =
+        place == HS_NIL ? NULL : roster_definitions(&f->roster, place, request->number);
+
+    if (d == NULL)
+        return;
+    struct hs_item item = {.type = HS_ITEM_DEFINITIONS,
+                           .id = request->id,
+                           .number = d->hash,
+                           .data = (const uint8_t *)d->fields.p,
+                           .data_len = (uint32_t)(d->fields.end - d->fields.p)};
+    uint8_t *p = link_room(f, l, HS_MESH_HDR_LEN + HS_ITEM_MAX + item.data_len);
+
+    if (p == NULL)
+        return;
+    f->counts[N_DEFINITIONS]++;
+    finish_mesh(f, l, p, 0, HS_MESH_HDR_LEN + hs_wire_put_item(p + HS_MESH_HDR_LEN, &item));
+}
+
 void send_summary(struct fleet *f, struct link *l, const uint32_t buckets[HS_MESH_BUCKETS])
 {
     uint8_t data[HS_MESH_BUCKETS * 4], *p = link_room(f, l, HS_MESH_HDR_LEN + HS_ITEM_MAX);

@@ -26,14 +26,25 @@ static void set_certainty(struct judge *j, struct expectation *e, enum certainty
     e->since_ns = at_ns;
 }
 
+/* Which of the member's instances shows the change in answers, or HS_NIL. */
+static uint32_t witness_of(const struct roster *r, const struct change *c)
+{
+    /* An instance that was failing is absent before and after its member's departure. */
+    uint32_t first_passing = r->members[c->place].is_failing ? 1 : 0;
+
+    if (c->kind == CHANGE_CHECK || c->kind == CHANGE_REGISTRATION)
+        return c->kind == CHANGE_CHECK ? 0 : r->services_each - 1;
+    return c->kind != CHANGE_TAG && first_passing < roster_instances_n(r, c->place) ? first_passing
+                                                                                    : HS_NIL;
+}
+
 void judge_change(struct judge *j, const struct change *c, bool is_timed)
 {
     const struct roster *r = j->roster;
     struct expectation *e = &j->expected[c->place];
-    bool is_hidden = r->members[c->place].is_failing && c->kind != CHANGE_CHECK;
+    uint32_t witness = witness_of(r, c);
 
-    /* An instance that was failing is absent before and after its member's departure. */
-    if (c->kind == CHANGE_TAG || (is_hidden ? 1U : 0U) >= r->services_each)
+    if (witness == HS_NIL)
         return;
     if (e->certainty == AWAITED || e->certainty == BLURRED) {
         if (e->certainty == AWAITED && e->is_timed) /* the change took at least this long */
@@ -46,27 +57,31 @@ void judge_change(struct judge *j, const struct change *c, bool is_timed)
         return;
     }
     set_certainty(j, e, AWAITED, c->planned_ns);
-    e->service = roster_first_service(r, c->place) + (is_hidden ? r->groups_n : 0);
+    e->service = roster_service(r, c->place, witness);
     e->is_timed = is_timed && c->kind != CHANGE_VERDICT;
     if (!e->is_queued)
         j->queue[j->tail++ % r->places_n] = c->place;
     e->is_queued = true;
 }
 
-struct verdict judge_answer(struct judge *j, uint32_t service, uint32_t slots, int64_t asked_ns,
+struct verdict judge_answer(struct judge *j, struct question q, uint32_t slots, int64_t asked_ns,
                             int64_t now_ns)
 {
     struct verdict v = {.wrong_place = HS_NIL};
 
-    for (uint32_t slot = 0, place; (place = roster_instance(j->roster, service, slot)) != HS_NIL;
+    for (uint32_t slot = 0, place; (place = roster_instance(j->roster, q.service, slot)) != HS_NIL;
          slot++) {
         struct expectation *e = &j->expected[place];
-        bool agrees = roster_is_passing(j->roster, service, place) == ((slots >> slot & 1) != 0);
-        if (asked_ns < e->since_ns)
+        bool is_listed = (slots >> slot & 1) != 0;
+        bool is_selected = (roster_track_slots(q.track) >> slot & 1) != 0;
+        bool agrees = roster_is_passing(j->roster, q.service, place) == is_listed;
+        if (is_listed && !is_selected)
+            v.wrong_place = place;
+        if (!is_selected || asked_ns < e->since_ns)
             continue;
         if (e->certainty == SURE && !agrees)
             v.wrong_place = place;
-        if (e->certainty != AWAITED || e->service != service || !agrees)
+        if (e->certainty != AWAITED || e->service != q.service || !agrees)
             continue;
         if (e->is_timed)
             histogram_record(&j->visible, (uint64_t)(now_ns - e->since_ns));

@@ -33,6 +33,11 @@ struct judge {
     struct histogram visible;
 };
 
+struct question {
+    uint32_t service;
+    enum track track;
+};
+
 struct verdict {
     uint32_t shown_n;     /* awaited changes that the answer shows */
     uint32_t wrong_place; /* a member that the answer has wrong, or HS_NIL */
@@ -44,7 +49,7 @@ bool judge_init(struct judge *j, const struct roster *r);
 void judge_fini(struct judge *j);
 void judge_change(struct judge *j, const struct change *c, bool is_timed);
 /* `slots` has a bit for each instance in the answer to a query that was sent at asked_ns. */
-struct verdict judge_answer(struct judge *j, uint32_t service, uint32_t slots, int64_t asked_ns,
+struct verdict judge_answer(struct judge *j, struct question q, uint32_t slots, int64_t asked_ns,
                             int64_t now_ns);
 /* Each call returns the next place with an awaited change, in turn. HS_NIL if there is none. */
 uint32_t judge_next_awaited(struct judge *j);

@@ -82,6 +82,8 @@ static void read_item(struct fleet *f, struct link *l, const struct hs_item *ite
         memset(l->owed, 0, sizeof(l->owed));
         read_summary(f, l, item->data);
     }
+    if (item->type == HS_ITEM_DEFINITIONS_WANTED)
+        send_definitions(f, l, item);
     if (item->type != HS_ITEM_MEMBER && item->type != HS_ITEM_STATUS)
         return;
     uint32_t place = roster_find(r, item->id);

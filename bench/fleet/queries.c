@@ -48,25 +48,37 @@ void queries_close(struct fleet *f)
     free(f->queries);
 }
 
+static void report_wrong(struct fleet *f, struct question q, uint32_t place)
+{
+    static const char *const fates[] = {"reaped", "alive", "gone", "crashed", "lost"};
+    const struct roster *r = &f->roster;
+    const struct member *m = &r->members[place];
+    bool has_tag = q.track == TRACK_ANY || q.track == roster_track(r, place);
+    bool is_wanted = has_tag && roster_is_passing(r, q.service, place);
+    bool is_registered = q.service / r->groups_n < roster_instances_n(r, place);
+    char name[HS_SERVICE_NAME_SIZE];
+
+    roster_service_name(q.service, name);
+    fleet_fault(f, "the answer for %s%s %s the member %.12s, which is %s%s", name,
+                q.track == TRACK_ANY ? "" : " by tag", is_wanted ? "lacks" : "has", m->id.hex,
+                fates[m->fate],
+                m->fate != FATE_ALIVE || is_wanted ? ""
+                : !has_tag                         ? " without that tag"
+                : !is_registered                   ? " without that instance"
+                                                   : " with a failing check");
+}
+
 /* Returns whether the answer shows an awaited change. */
 static bool take_answer(struct fleet *f, const struct query *q, uint32_t slots)
 {
     int64_t now_ns = mono_ns();
-    struct verdict v = judge_answer(&f->judge, q->service, slots, q->asked_ns, now_ns);
-    char name[HS_SERVICE_NAME_SIZE];
+    struct verdict v = judge_answer(&f->judge, q->question, slots, q->asked_ns, now_ns);
 
     f->counts[N_REPLIES]++;
     if (q->is_measured)
         histogram_record(&f->replies, (uint64_t)(now_ns - q->planned_ns));
-    if (v.wrong_place != HS_NIL) {
-        static const char *const fates[] = {"reaped", "alive", "gone", "crashed", "lost"};
-        const struct member *m = &f->roster.members[v.wrong_place];
-        bool is_passing = roster_is_passing(&f->roster, q->service, v.wrong_place);
-        roster_service_name(q->service, name);
-        fleet_fault(f, "the answer for %s %s the member %.12s, which is %s%s", name,
-                    is_passing ? "lacks" : "has", m->id.hex, fates[m->fate],
-                    m->fate == FATE_ALIVE && !is_passing ? " with a failing check" : "");
-    }
+    if (v.wrong_place != HS_NIL)
+        report_wrong(f, q->question, v.wrong_place);
     return v.shown_n > 0;
 }
 
@@ -87,6 +99,14 @@ void queries_give_up(struct fleet *f)
 
 /* ---- the client port ---- */
 
+static bool is_on_track(struct hs_reply instance, enum track track)
+{
+    struct hs_reply tags = reply_value(instance, "service_tags"), first;
+
+    return track == TRACK_ANY ||
+           (hs_reply_shift(&tags, &first) && hs_reply_equals(&first, roster_track_tag(track)));
+}
+
 static void ask_client_port(struct fleet *f, const struct query *q, const char *name)
 {
     struct hs_reply list;
@@ -99,7 +119,7 @@ static void ask_client_port(struct fleet *f, const struct query *q, const char *
     }
     for (struct hs_reply instance; hs_reply_shift(&list, &instance);) {
         struct hs_reply state = reply_value(instance, "state");
-        if (hs_reply_equals(&state, "passing"))
+        if (hs_reply_equals(&state, "passing") && is_on_track(instance, q->question.track))
             slots |= 1U << roster_slot_of_port((uint32_t)reply_value(instance, "port").number);
     }
     (void)take_answer(f, q, slots);
@@ -119,8 +139,11 @@ static void ask_dns(struct fleet *f, const struct query *q, const char *service)
     ldns_pkt *packet = NULL;
     uint8_t *wire = NULL;
     size_t n;
+    bool has_tag = q->question.track != TRACK_ANY;
 
-    snprintf(name, sizeof(name), "%s.service.%s", service, f->domain);
+    snprintf(name, sizeof(name), "%s%s%s.service.%s",
+             has_tag ? roster_track_tag(q->question.track) : "", has_tag ? "." : "", service,
+             f->domain);
     bool is_sent = ldns_pkt_query_new_frm_str(&packet, name, query_type(f), LDNS_RR_CLASS_IN, 0) ==
                    LDNS_STATUS_OK;
     if (is_sent) {
@@ -136,12 +159,12 @@ static void ask_dns(struct fleet *f, const struct query *q, const char *service)
     ldns_pkt_free(packet);
 }
 
-void queries_ask(struct fleet *f, uint32_t service, int64_t planned_ns)
+void queries_ask(struct fleet *f, struct question question, int64_t planned_ns)
 {
-    struct query q = {planned_ns, mono_ns(), service, f->is_measuring};
+    struct query q = {planned_ns, mono_ns(), question, f->is_measuring};
     char name[HS_SERVICE_NAME_SIZE];
 
-    roster_service_name(service, name);
+    roster_service_name(question.service, name);
     f->counts[N_ASKED]++;
     if (f->dns_fd >= 0)
         ask_dns(f, &q, name);
@@ -182,7 +205,7 @@ static bool take_reply(struct fleet *f, const ldns_pkt *reply)
         return false;
     }
     for (size_t i = 0; i < ldns_rr_list_rr_count(records); i++) {
-        uint32_t slot = slot_of(f, q.service, ldns_rr_list_rr(records, i));
+        uint32_t slot = slot_of(f, q.question.service, ldns_rr_list_rr(records, i));
         if (slot == HS_NIL || (slots >> slot & 1) != 0)
             fleet_fault(f, "a DNS answer has a record twice, or a record of another service");
         else
@@ -204,7 +227,7 @@ static bool ask_awaited(struct fleet *f, int64_t planned_ns)
                     f->roster.members[place].id.hex);
         judge_give_up(&f->judge, place);
     }
-    queries_ask(f, e->service, planned_ns);
+    queries_ask(f, (struct question){e->service, roster_track(&f->roster, place)}, planned_ns);
     return true;
 }
 
@@ -224,6 +247,15 @@ void queries_receive(struct fleet *f)
     }
 }
 
+static struct question draw_question(struct fleet *f)
+{
+    struct question q = {hs_prng_below(&f->prng, roster_services_n(&f->roster)), TRACK_ANY};
+
+    if (f->roster.instance_tags_n > 0)
+        q.track = (enum track)hs_prng_below(&f->prng, TRACKS);
+    return q;
+}
+
 int64_t queries_tick(struct fleet *f)
 {
     if (f->queries_began_ns == 0)
@@ -241,6 +273,6 @@ int64_t queries_tick(struct fleet *f)
         if (f->queries_ahead > 0)
             f->queries_ahead--;
         else
-            queries_ask(f, hs_prng_below(&f->prng, roster_services_n(&f->roster)), at_ns);
+            queries_ask(f, draw_question(f), at_ns);
     }
 }

@@ -24,6 +24,10 @@ bool roster_init(struct roster *r, uint64_t seed)
 
 void roster_fini(struct roster *r)
 {
+    for (uint32_t place = 0; r->members != NULL && place < r->places_n; place++) {
+        hs_definitions_drop(r->members[place].definitions);
+        hs_definitions_drop(r->members[place].replaced);
+    }
     free(r->members);
 }
 
@@ -58,6 +62,8 @@ void roster_start(struct roster *r, uint32_t place)
     m->process = (uint32_t)hs_prng_next(&r->prng) | 1;
     m->release = 1;
     m->is_failing = false;
+    m->revision = 0;
+    roster_define(r, place);
     r->alive_n++;
 }
 
@@ -136,32 +142,6 @@ uint32_t roster_predecessor(const struct roster *r, uint32_t ring)
     return found;
 }
 
-/* ---- services ---- */
-
-uint32_t roster_instance(const struct roster *r, uint32_t service, uint32_t slot)
-{
-    uint32_t place = service % r->groups_n + slot * r->groups_n;
-
-    return slot < SERVICE_SLOTS && place < r->places_n ? place : HS_NIL;
-}
-
-bool roster_is_passing(const struct roster *r, uint32_t service, uint32_t place)
-{
-    const struct member *m = &r->members[place];
-
-    return m->fate == FATE_ALIVE && !(m->is_failing && service < r->groups_n);
-}
-
-uint32_t roster_slot_of_port(uint32_t port)
-{
-    return (port - FIRST_SERVICE_PORT) % SERVICE_SLOTS;
-}
-
-void roster_service_name(uint32_t service, char name[HS_SERVICE_NAME_SIZE])
-{
-    snprintf(name, HS_SERVICE_NAME_SIZE, "app-%u", service);
-}
-
 void roster_member_name(const struct roster *r, uint32_t place, char name[MEMBER_NAME_SIZE])
 {
     snprintf(name, MEMBER_NAME_SIZE, "host-%.8s", r->members[place].id.hex);
@@ -200,15 +180,9 @@ static uint32_t put_tags(const struct roster *r, uint32_t place, uint8_t *dst)
     char data[HS_TAGS_SIZE + 1 + HS_SERVICES_SIZE] = "";
 
     roster_tags(r, place, data);
-    char *list = data + strlen(data) + 2;
-    for (uint32_t k = 0; k < r->services_each; k++) {
-        struct hs_service s = {
-            .port = (uint16_t)(FIRST_SERVICE_PORT + k * SERVICE_SLOTS + place / r->groups_n),
-            .result = k == 0 && r->members[place].is_failing ? HS_CHECK_REFUSED : HS_CHECK_PASSED};
-        roster_service_name(k * r->groups_n + place % r->groups_n, s.name);
-        hs_services_append(list, &s);
-    }
-    return hs_wire_put_ext_tags(dst, data, (uint32_t)(list + strlen(list) + 1 - data));
+    size_t n = strlen(data) + 2;
+
+    return hs_wire_put_ext_tags(dst, data, (uint32_t)n + roster_put_services(r, place, data + n));
 }
 
 static uint32_t put_record(const struct roster *r, uint32_t place, uint8_t *dst)

@@ -8,7 +8,7 @@
 #define HEARSAY_BENCH_ROSTER_H
 
 #include "hearsay/base.h"
-#include "hearsay/services.h"
+#include "hearsay/definitions.h"
 #include "hearsay/tags.h"
 #include "hearsay/wire.h"
 
@@ -21,6 +21,9 @@ enum {
 
 enum fate { FATE_NONE, FATE_ALIVE, FATE_LEFT, FATE_CRASHED, FATE_LOST };
 
+/* The first tag of an instance. The instances of a service alternate between the two tracks. */
+enum track { TRACK_ANY, TRACK_BLUE, TRACK_GREEN, TRACKS };
+
 struct entry { /* what the mesh hashes */
     uint64_t key, version;
     uint8_t status; /* enum hs_mesh_status */
@@ -31,9 +34,11 @@ struct member {
     struct entry entry; /* key is 0 while the member is not in the table */
     enum fate fate;     /* FATE_NONE: the place is free */
     uint32_t process;
-    uint32_t release; /* the value of its tag "release" */
-    bool is_failing;  /* its first check fails */
-    bool is_relay;    /* it carries the news to the target, and never departs */
+    uint32_t release;                              /* the value of its tag "release" */
+    uint32_t revision;                             /* odd while its last instance is deregistered */
+    struct hs_definitions *definitions, *replaced; /* NULL for a plain list */
+    bool is_failing;                               /* its first check fails */
+    bool is_relay; /* it carries the news to the target, and never departs */
     int64_t down_ns, status_ns, changed_ns;
     char ip[HS_IP_LEN];
     uint16_t bus_port;
@@ -42,7 +47,7 @@ struct member {
 struct roster {
     struct member *members; /* by place */
     uint32_t places_n, alive_n;
-    uint32_t services_each, groups_n;
+    uint32_t services_each, instance_tags_n, groups_n;
     uint32_t cluster_name, reap_after_ms;
     struct hs_key_ids keys;
     uint64_t first_version;
@@ -78,17 +83,37 @@ static inline uint32_t roster_services_n(const struct roster *r)
     return r->services_each * r->groups_n;
 }
 
-static inline uint32_t roster_first_service(const struct roster *r, uint32_t place)
+/* The service of the member's instance number k. */
+static inline uint32_t roster_service(const struct roster *r, uint32_t place, uint32_t k)
 {
-    return place % r->groups_n;
+    return k * r->groups_n + place % r->groups_n;
 }
 
+/* Whether a plain list cannot describe the instances of a member. */
+static inline bool roster_has_definitions(const struct roster *r)
+{
+    return r->services_each > (r->instance_tags_n > 0 ? 0 : HS_SERVICES_MAX);
+}
+
+uint32_t roster_instances_n(const struct roster *r, uint32_t place);
 /* HS_NIL if the service has no such slot. */
 uint32_t roster_instance(const struct roster *r, uint32_t service, uint32_t slot);
 bool roster_is_passing(const struct roster *r, uint32_t service, uint32_t place);
 /* The slot of the instance that listens on this port. */
 uint32_t roster_slot_of_port(uint32_t port);
 void roster_service_name(uint32_t service, char name[HS_SERVICE_NAME_SIZE]);
+/* TRACK_ANY if instances have no tags. */
+enum track roster_track(const struct roster *r, uint32_t place);
+const char *roster_track_tag(enum track track);
+/* A bit for each slot that a query for the track selects. */
+uint32_t roster_track_slots(enum track track);
+/* Writes the definitions of the member's revision, and keeps those that they replace. */
+void roster_define(struct roster *r, uint32_t place);
+/* NULL unless the member's present or previous definitions have this hash. */
+const struct hs_definitions *roster_definitions(const struct roster *r, uint32_t place,
+                                                uint64_t hash);
+/* Writes the member's plain list and any summary. Returns their size. */
+uint32_t roster_put_services(const struct roster *r, uint32_t place, char dst[HS_SERVICES_SIZE]);
 void roster_member_name(const struct roster *r, uint32_t place, char name[MEMBER_NAME_SIZE]);
 void roster_tags(const struct roster *r, uint32_t place, char tags[HS_TAGS_SIZE]);
 

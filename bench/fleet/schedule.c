@@ -2,6 +2,7 @@
  *
  * Of ten changes, four are check results, two are tags, two are joins and one is a leave. The tenth
  * is a crash or a lost host. A change for which no member qualifies becomes a change of a tag.
+ * With definitions, two registrations or deregistrations replace one check result and one tag.
  */
 #include "schedule.h"
 
@@ -145,9 +146,24 @@ static bool flip_check(struct schedule *s, struct change *c)
 
     c->kind = CHANGE_CHECK;
     c->place = draw_rested(s, s->flaky_n, c->planned_ns);
-    if (c->place == HS_NIL || r->services_each == 0)
+    if (c->place == HS_NIL || roster_instances_n(r, c->place) == 0)
         return false;
     r->members[c->place].is_failing = !r->members[c->place].is_failing;
+    roster_renew(r, c->place);
+    return true;
+}
+
+/* Few members take part, so that registrations soon become as frequent as deregistrations. */
+static bool flip_registration(struct schedule *s, struct change *c)
+{
+    struct roster *r = s->roster;
+
+    c->kind = CHANGE_REGISTRATION;
+    c->place = draw_rested(s, s->flaky_n / FLAKY_PER_RATE + 1, c->planned_ns);
+    if (c->place == HS_NIL || (r->services_each == 1 && r->members[c->place].is_failing))
+        return false;
+    r->members[c->place].revision++;
+    roster_define(r, c->place);
     roster_renew(r, c->place);
     return true;
 }
@@ -167,9 +183,12 @@ static void change_tag(struct schedule *s, struct change *c)
 static void plan(struct schedule *s, struct change *c)
 {
     uint32_t tenth = hs_prng_below(&s->prng, 10);
+    bool registers = roster_has_definitions(s->roster) && (tenth == 0 || tenth == 9);
 
     s->planned_n++;
-    if (tenth < 4 ? flip_check(s, c) : tenth < 8 && s->has_turnover && turn_over(s, c))
+    if (registers   ? flip_registration(s, c)
+        : tenth < 4 ? flip_check(s, c)
+                    : tenth < 8 && s->has_turnover && turn_over(s, c))
         s->roster->members[c->place].changed_ns = c->planned_ns;
     else
         change_tag(s, c);

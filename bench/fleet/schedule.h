@@ -15,6 +15,7 @@ enum change_kind {
     CHANGE_LOSS,
     CHANGE_CHECK,
     CHANGE_TAG,
+    CHANGE_REGISTRATION, /* or a deregistration, of the member's last instance */
     CHANGES_PLANNED,
     CHANGE_VERDICT = CHANGES_PLANNED, /* the observers declare a crashed or lost member failed */
 };

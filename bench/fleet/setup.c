@@ -46,6 +46,7 @@ static bool create_members(struct fleet *f)
     f->beat_gap_ns = (beat_ms > SAMPLE_MS ? beat_ms : SAMPLE_MS) * NS_PER_MS;
     hs_prng_seed(&f->prng, f->o->seed + 2);
     r->services_each = f->o->services;
+    r->instance_tags_n = f->o->instance_tags;
     r->cluster_name = f->target.cluster_name;
     r->reap_after_ms =
         REAP_TIMEOUTS * timeout_ms > REAP_MS_MIN ? REAP_TIMEOUTS * timeout_ms : REAP_MS_MIN;

@@ -180,6 +180,10 @@ static void text_churn(FILE *f, const struct options *o, const struct result *r)
         fprintf(f, "unanswered     %llu queries, each of which counts as --loss-timeout\n",
                 (unsigned long long)r->counts[N_UNANSWERED]);
     }
+    if (r->counts[N_DEFINITIONS] > 0) {
+        fprintf(f, "definitions    %llu fetched by the target, with %u tags per instance\n",
+                (unsigned long long)r->counts[N_DEFINITIONS], o->instance_tags);
+    }
     if (r->killed_n > 0) {
         fprintf(f, "mass failure   %llu members; the slowest heartbeat took %.1f ms\n",
                 (unsigned long long)r->killed_n, r->fleet.heartbeat_max_us / 1000);
@@ -320,6 +324,8 @@ static void json_fleet(FILE *f, const struct options *o, const struct result *r)
 {
     json_number(f, "members", (double)r->formed);
     json_number(f, "services", o->services);
+    json_number(f, "instance_tags", o->instance_tags);
+    json_number(f, "definitions_sent", (double)r->counts[N_DEFINITIONS]);
     json_number(f, "changes", (double)r->counts[N_CHANGES]);
     json_number(f, "cpu_per_change_us", result_cost_us(o, r));
     json_number(f, "cpu_cores", r->target_cpu_s / r->measured_s);

@@ -20,7 +20,9 @@ class Fleet(Case):
     def test_changes_reach_dns_and_the_target_is_fresh_afterwards(self):
         key, plot = self.key(), self.directory() / "svg"
         node = self.node(HEARSAYD, *FLEET, *key, "--dns-port", "{next}", is_local=True)
-        run = self.measure(node.target, *CHURN, *key, "--kill", 33, "--plot", plot)
+        run = self.measure(node.target, *CHURN, *key, "--kill", 33, "--plot", plot,
+                           "--services", 20, "--instance-tags", 3)
+        self.assertGreater(run["definitions_sent"], 20)
         self.assertEqual((run["members"], run["wrong_answers"], run["unsent"]), (201, 0, 0))
         self.assertGreater(run["killed"], 50)
         self.assertGreaterEqual(run["changes"] - run["killed"], 190)
@@ -33,7 +35,8 @@ class Fleet(Case):
         for text, *options in (("change to DNS", "--dns-port", "{next}", "--dns-bind", THERE4),
                                ("change to list",)):
             with self.subTest(text):
-                run = self.measure(self.node(HEARSAYD, *FLEET, *options).target, *CHURN)
+                run = self.measure(self.node(HEARSAYD, *FLEET, *options).target, *CHURN,
+                                   "--instance-tags", 0 if options else 1)
                 self.assertIn(text, run["text"])
 
     def test_a_rush_of_joiners_is_measured_twice_on_one_seed(self):
