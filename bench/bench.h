@@ -24,6 +24,7 @@
 #include "hearsay/wire.h"
 #include "os/sys.h"
 #include "output/histogram.h"
+#include "output/units.h"
 #include "target/target.h"
 
 enum {
@@ -156,7 +157,11 @@ struct bench {
     struct world world;
     struct target target;
     struct endpoints endpoints;
+    /* In publish mode, a further worker has all links that the peers dial, and no other work. The
+     * flood on the target's links then delays no heartbeat in this tool. */
     struct worker *workers;
+    uint32_t workers_n;
+    atomic_bool *formed; /* by peer: the target has connected to it */
     atomic_int phase;
     _Atomic int64_t killed_at_ns; /* storm: 0 until the crash */
     _Atomic int64_t last_fail_ns;
@@ -191,14 +196,16 @@ struct worker {
     _Atomic uint64_t faults[FAULTS];
     char fault_text[FAULTS][ERROR_TEXT_MAX]; /* the first of each kind; read after the join */
     struct histogram latency;
-    struct board *board; /* the newest; older ones stay until the end */
-    uint32_t *seen;      /* by peer: serial of the message that named it last */
+    struct histogram lateness; /* of heartbeats, from their planned time until they are sent */
+    uint32_t dials_from, dials_step; /* the peers whose links it dials; none if the step is 0 */
+    struct board *board;             /* the newest; older ones stay until the end */
+    uint32_t *seen;                  /* by peer: serial of the message that named it last */
     uint32_t serial;
     uint8_t *buf;               /* what recv() fills */
     struct conn **out;          /* by peer: our link to the target, or NULL */
     LIST_HEAD(, conn) conns;    /* all links of its peers, in both directions */
     pthread_mutex_t conns_lock; /* on loopback, the first worker accepts links for all workers */
-    bool *formed, *linked;      /* by peer */
+    bool *linked;               /* by peer */
     struct conn *dirty;         /* links with unsent messages */
     struct client **clients;
     uint32_t clients_n;
@@ -218,7 +225,7 @@ uint64_t faults_sum(const struct bench *b);
 
 static inline bool owns(const struct worker *w, uint32_t peer)
 {
-    return peer % w->b->o->threads == w->ix;
+    return w->dials_step > 0 && peer % w->dials_step == w->dials_from;
 }
 
 /* ---- links (conn.c) ---- */
@@ -316,7 +323,7 @@ bool worker_start(struct worker *w);
 void worker_join(struct worker *w);
 void worker_fini(struct worker *w); /* after all workers were joined */
 
-/* ---- results (report.c, svg.c, measure.c) and runs (run.c, echo.c, compare.c) ---- */
+/* ---- results (result.c, report.c, svg.c) and runs (measure.c, run.c, compare.c) ---- */
 
 #define NEAR_LIMIT 0.85 /* of a core: above this, the load generator may limit the result */
 
@@ -333,14 +340,16 @@ struct result {
     uint64_t counts[COUNTS], faults;
     uint64_t formed, linked, accept_max, failed_n, suspected_n, killed_n, told_n;
     double p50_us, p90_us, p99_us, p999_us, max_us;
+    double late_p999_us, late_max_us; /* of this tool's heartbeats */
     double target_cpu_s, target_user_s, target_system_s, own_cpu_s, busiest, others;
     double form_cpu_s, owner_cpu_s;
     uint64_t rss_kb, peak_kb;
     uint32_t samples_n;
     bool is_fleet; /* the latencies are those of changes or joins */
     struct {
-        double rest_cores; /* the target's CPU use without changes */
-        double reply_p50_us, reply_p99_us, heartbeat_max_us;
+        double rest_s, rest_cores; /* a period without changes, and the target's CPU use in it */
+        double reply_p50_us, reply_p99_us, heartbeat_p50_us, heartbeat_max_us;
+        double change_late_p99_us;
         uint64_t timed_n;
         uint32_t node_timeout_ms;
         bool has_dns;
@@ -366,6 +375,8 @@ bool report_svg(const struct options *o, const struct result *r, const struct sa
 const char *result_unit(const struct options *o, const struct result *r);
 double result_rate(const struct options *o, const struct result *r);
 double result_cost_us(const struct options *o, const struct result *r);
+/* Whether more than 1 % of the queries stayed unanswered, which fails the run. */
+bool result_lacks_answers(const struct result *r);
 void result_set_latencies(struct result *r, const struct histogram_copy *h);
 /* Sets the CPU times of a period of r->measured_s. busy_s is the time of all cores. */
 void result_set_usage(struct result *r, const struct usage *before, const struct usage *after,

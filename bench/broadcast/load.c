@@ -97,8 +97,8 @@ static void sample(struct broadcast *b, struct period *p, int64_t now_ns)
     if (b->result.samples_n < SAMPLES_MAX)
         b->samples[b->result.samples_n++] = s;
     if (b->o->progress)
-        fprintf(stderr, "%-10s %6.1f s %9.0f deliveries/s, p99 %8.0f us\r", p->name, (double)s.at_s,
-                (double)s.rate, (double)s.p99_us);
+        fprintf(stderr, "%-10s %6.1f s %9.0f deliveries/s, p99 %8s\r", p->name, (double)s.at_s,
+                (double)s.rate, TIME_TEXT(s.p99_us));
 }
 
 /* Resets the rates and latencies. The faults of the warm-up still count. */

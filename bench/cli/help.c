@@ -54,7 +54,8 @@ static const char load[] =
     "  --warmup TIME        Time before measuring (default 2s; with --full-rate, half a\n"
     "                       node timeout plus 1s; 6s in fleet mode).\n"
     "  --duration TIME      Time to measure (default 10s). By default a storm runs until all\n"
-    "                       crashes are detected, at most five node timeouts plus 10s.\n"
+    "                       crashes are detected, at most five node timeouts plus 10s. Fleet mode\n"
+    "                       first measures half as long without changes, at most 5s.\n"
     "  --node-timeout TIME  The target's cluster-node-timeout (default 15s).\n"
     "  --form-timeout TIME  Limit for the target to connect to all peers (default 120s).\n"
     "  --full-rate          Omit timestamps from gossip, so that the target must PING every\n"
@@ -90,7 +91,9 @@ static const char fleet[] =
     "  --churn N            In fleet mode, changes per second: joins, leaves, crashes, lost\n"
     "                       hosts, check results and tags (default 10).\n"
     "  --queries N          In fleet mode, DNS queries per second, if the target has dns-port\n"
-    "                       (default 100). With 0, the delay of changes is not measured.\n";
+    "                       (default 100). With 0, the delay of changes is not measured.\n"
+    "  --heartbeats N       In fleet mode, timed heartbeats per second, 1 to 1000 (default 10,\n"
+    "                       or 200 with --kill).\n";
 
 static const char general[] =
     "  --seed N             Seed for node IDs, gossip, crashed peers and churn (default 1).\n"
@@ -122,7 +125,8 @@ static const char notes[] =
     "  hearsay-bench --mode flood --compare 'hearsayd --port {port}' \\\n"
     "      'redis-server --port {port} --cluster-enabled yes'\n"
     "\n"
-    "Exit status: 0 all replies were correct, 1 some were wrong, 2 the benchmark could not run.\n";
+    "Exit status: 0 all replies were correct, 1 some were wrong, 2 the benchmark could not run.\n"
+    "Fleet mode also exits with 1 if more than 1 % of its queries stay unanswered.\n";
 
 void help_print(void)
 {

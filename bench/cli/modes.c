@@ -6,6 +6,8 @@
 enum {
     TOPOLOGY_CLIENTS = 16,
     FLEET_WARMUP_MS = 6000, /* until the first members are reaped, with the default node timeout */
+    HEARTBEATS = 10,        /* per second; each one wakes the target */
+    KILL_HEARTBEATS = 200,  /* these find the longest pause of the target's owner */
     PAYLOAD_MAX = 4000,     /* two commands fit into a client's send buffer */
 };
 
@@ -24,6 +26,8 @@ void mode_apply_defaults(struct options *o)
         o->duration_ms = DAY_MS;
     if (o->kill_percent == UNSET)
         o->kill_percent = o->mode == MODE_FLEET ? 0 : 33;
+    if (o->heartbeats == UNSET)
+        o->heartbeats = o->kill_percent > 0 ? KILL_HEARTBEATS : HEARTBEATS;
     if (o->warmup_ms == UNSET && o->mode == MODE_FLEET)
         o->warmup_ms = FLEET_WARMUP_MS;
     if (o->links == UNSET)
@@ -64,7 +68,7 @@ const char *mode_conflict(const struct options *o)
     if (o->compare[0] != NULL && o->json != NULL && strcmp(o->json, "-") == 0)
         return "--compare prints a table, and no JSON";
     if (o->mode == MODE_FLEET && o->threads > 1)
-        return "fleet mode uses one thread";
+        return "fleet mode does not support --threads";
     if (o->suspect_percent > 0 && o->mode != MODE_FLOOD)
         return "--suspect needs --mode flood";
     if (o->is_overlay &&

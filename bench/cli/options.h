@@ -51,7 +51,7 @@ struct options {
     uint32_t publishers, subscribers, loss_ms; /* broadcast */
     uint32_t rate, messages;                   /* broadcast; 0: no limit */
     uint32_t services, churn, queries;         /* fleet */
-    uint32_t instance_tags;                    /* fleet */
+    uint32_t instance_tags, heartbeats;        /* fleet */
     const char *key_file;                      /* the shared key of the bus */
     uint64_t seed;
     bool full_rate, silent, fragmented, light, answer, progress;

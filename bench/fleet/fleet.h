@@ -1,14 +1,15 @@
 /* fleet.h - fleet mode, and join mode with a fleet: hollow members against one real member.
  *
- * One thread runs everything, so one clock times both ends of a change. The members share one
- * roster, and only those that talk to the target have sockets. The sections below are in call
- * order. Functions that return an int return 0, or the exit status 2 after printing the reason.
+ * One thread runs all but the timed heartbeats. The members share one roster, and only those that
+ * talk to the target have sockets. The sections below are in call order. Functions that return an
+ * int return 0, or the exit status 2 after printing the reason.
  */
 #ifndef HEARSAY_BENCH_FLEET_H
 #define HEARSAY_BENCH_FLEET_H
 
 #include "bench.h"
 #include "judge.h"
+#include "pulse.h"
 
 #define NS_PER_MS INT64_C(1000000)
 
@@ -38,7 +39,7 @@ struct link {
     bool is_connecting, is_blocked, is_closed;
     bool is_neighbour; /* mesh frames flow in both directions */
     struct bytes in, out;
-    int64_t asked_ns; /* the planned time of the unanswered heartbeat, or 0 */
+    bool is_asking; /* a heartbeat is unanswered */
     /* The answer to the target's summary: the buckets that differ, and the next place to send. */
     uint8_t owed[HS_MESH_BUCKETS / 8];
     uint32_t owed_place; /* HS_NIL: nothing is owed */
@@ -81,7 +82,8 @@ struct fleet {
     uint64_t target_hash;  /* in its last frame */
     int64_t beat_ns, beat_gap_ns, summary_ns, flush_ns;
     uint64_t beats_n;
-    struct histogram heartbeats;
+    struct pulse pulse;
+    struct histogram lateness; /* of the changes */
 
     struct joiner *joiners; /* by place; NULL in fleet mode */
     uint32_t joiners_begun, joined_n;

@@ -16,6 +16,8 @@ static int64_t do_due_work(struct fleet *f)
     f->now_ns = mono_ns();
     for (struct change c; schedule_next(&f->schedule, f->now_ns, &c);) {
         f->counts[N_CHANGES] += c.kind < CHANGES_PLANNED;
+        if (f->is_measuring)
+            histogram_record(&f->lateness, (uint64_t)(f->now_ns - c.planned_ns));
         if (f->queries_began_ns != 0)
             judge_change(&f->judge, &c, f->is_measuring);
         neighbours_tell(f, &c);

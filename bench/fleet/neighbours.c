@@ -29,6 +29,8 @@ void neighbours_tell(struct fleet *f, const struct change *c)
 
 void neighbours_tick(struct fleet *f)
 {
+    atomic_store(&f->pulse.hash, f->roster.hash);
+    atomic_store(&f->pulse.members_hash, f->roster.members_hash);
     if (f->relays_n == 0 || f->now_ns < f->beat_ns)
         return;
     for (uint32_t k = 0; k < f->relays_n; k++) {
@@ -40,8 +42,8 @@ void neighbours_tick(struct fleet *f)
             send_header(f, f->relays[k], HS_MSG_PING);
     }
     struct link *l = f->relays[f->beats_n++ % f->relays_n];
-    if (l != NULL && l->is_neighbour && l->asked_ns == 0) {
-        l->asked_ns = f->beat_ns;
+    if (l != NULL && l->is_neighbour && !l->is_asking) {
+        l->is_asking = true;
         send_heartbeat(f, l, HS_MESH_ASK);
     }
     /* Beats that the tool has slept through are skipped, or its lag would add up. */
@@ -104,11 +106,8 @@ static void read_item(struct fleet *f, struct link *l, const struct hs_item *ite
 
 static void read_heartbeat(struct fleet *f, struct link *l, uint64_t flags)
 {
-    if ((flags & HS_MESH_REPLY) != 0 && l->asked_ns != 0) {
-        if (f->is_measuring)
-            histogram_record(&f->heartbeats, (uint64_t)(f->now_ns - l->asked_ns));
-        l->asked_ns = 0;
-    }
+    if ((flags & HS_MESH_REPLY) != 0)
+        l->is_asking = false;
     if ((flags & HS_MESH_ASK) != 0) {
         f->counts[N_PINGED]++;
         send_heartbeat(f, l, HS_MESH_REPLY);

@@ -11,7 +11,7 @@ enum {
     POLL_MS = 20,
     REST_MS = 1000,       /* for the work that follows the formation */
     KILL_AFTER_MS = 1000, /* of measuring, so that the plot shows a healthy fleet first */
-    KILL_BEAT_MS = 5,     /* frequent heartbeats find the longest pause of the target's owner */
+    CALM_MS_MAX = 5000,   /* of the measurement without changes */
 };
 
 /* The counters at the start of a period. */
@@ -132,6 +132,22 @@ static void choose_relays(struct fleet *f)
     f->beat_ns = f->now_ns;
 }
 
+/* A second link of a relay would replace its first link, so the smallest fleets have no pulse. */
+static int start_pulse(struct fleet *f)
+{
+    struct pulse *p = &f->pulse;
+
+    p->place = roster_predecessor(&f->roster, 0);
+    if (p->place == HS_NIL)
+        return 0;
+    f->roster.members[p->place].is_relay = true;
+    p->target = &f->target;
+    p->endpoints = &f->endpoints;
+    p->gap_ns = 1000 * NS_PER_MS / f->o->heartbeats;
+    roster_put_header(&f->roster, p->place, HS_MSG_PING, p->greeting);
+    return pulse_start(p) ? 0 : refuse("cannot start a thread");
+}
+
 /* The changes made while the relays had no links reach the target through summaries. */
 static int await_agreement(struct fleet *f)
 {
@@ -198,8 +214,6 @@ static void crash_many(struct fleet *f)
             judge_change(&f->judge, &c, false);
         neighbours_tell(f, &c);
     }
-    f->beat_gap_ns = KILL_BEAT_MS * NS_PER_MS;
-    f->beat_ns = f->now_ns;
 }
 
 /* Answers can lag behind the target's entries. Once they show one further change, they have all
@@ -233,9 +247,10 @@ static int measure_rest(struct fleet *f)
     if (f->o->queries > 0 && f->o->services > 0 && start_queries(f) != 0)
         return 2;
     meter_start(f, &m);
-    if (!pass_time(f, "no changes, s", f->o->duration_ms / 2))
+    if (!pass_time(f, "no changes, s", (uint32_t)hs_min(f->o->duration_ms / 2, CALM_MS_MAX)))
         return 2;
     meter_read(f, &m, &rest);
+    f->result->fleet.rest_s = rest.measured_s;
     f->result->fleet.rest_cores = rest.target_cpu_s / rest.measured_s;
     return 0;
 }
@@ -250,7 +265,7 @@ static int measure_churn(struct fleet *f, struct sample *samples)
     meter_start(f, &m);
     struct sampler s = {&f->judge.visible, samples, .began_ns = m.began_ns, .last_ns = m.began_ns,
                         .last_n = f->counts[N_CHANGES]};
-    f->is_measuring = true;
+    f->is_measuring = f->pulse.is_measuring = true;
     for (uint32_t ms = SAMPLE_MS; ms < f->o->duration_ms + SAMPLE_MS; ms += SAMPLE_MS) {
         progress(f, "measuring, s", ms / 1000, f->o->duration_ms / 1000);
         if (!loop_until(f, m.began_ns + ms * NS_PER_MS))
@@ -260,6 +275,7 @@ static int measure_churn(struct fleet *f, struct sample *samples)
             crash_many(f);
     }
     meter_read(f, &m, f->result);
+    f->pulse.is_measuring = false;
     return 0;
 }
 
@@ -302,13 +318,15 @@ int phases_run(struct fleet *f, struct joiner *joiners, struct sample *samples)
     choose_relays(f);
     if (await_agreement(f) != 0)
         return 2;
-    if (joiners != NULL ? measure_rush(f, joiners, samples) != 0
-                        : measure_rest(f) != 0 || measure_churn(f, samples) != 0)
+    if (joiners != NULL
+            ? measure_rush(f, joiners, samples) != 0
+            : start_pulse(f) != 0 || measure_rest(f) != 0 || measure_churn(f, samples) != 0)
         return 2;
     f->is_measuring = false;
     progress(f, "checking members", f->o->peers, f->o->peers);
     audit_run(f);
     queries_give_up(f);
+    pulse_stop(&f->pulse);
     r->counts[N_UNANSWERED] = f->counts[N_UNANSWERED];
     if (joiners != NULL)
         r->formed = count_listed(f);
@@ -318,6 +336,10 @@ int phases_run(struct fleet *f, struct joiner *joiners, struct sample *samples)
     r->fleet.has_dns = f->dns_fd >= 0;
     r->fleet.reply_p50_us = quantile_us(&f->replies, 0.5);
     r->fleet.reply_p99_us = quantile_us(&f->replies, 0.99);
-    r->fleet.heartbeat_max_us = quantile_us(&f->heartbeats, 1);
+    r->fleet.heartbeat_p50_us = quantile_us(&f->pulse.replies, 0.5);
+    r->fleet.heartbeat_max_us = quantile_us(&f->pulse.replies, 1);
+    r->fleet.change_late_p99_us = quantile_us(&f->lateness, 0.99);
+    r->late_p999_us = quantile_us(&f->pulse.lateness, 0.999);
+    r->late_max_us = quantile_us(&f->pulse.lateness, 1);
     return must_stop(f) ? 2 : 0;
 }

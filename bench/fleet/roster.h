@@ -38,7 +38,7 @@ struct member {
     uint32_t revision;                             /* odd while its last instance is deregistered */
     struct hs_definitions *definitions, *replaced; /* NULL for a plain list */
     bool is_failing;                               /* its first check fails */
-    bool is_relay; /* it carries the news to the target, and never departs */
+    bool is_relay; /* it carries news or timed heartbeats, and never departs */
     int64_t down_ns, status_ns, changed_ns;
     char ip[HS_IP_LEN];
     uint16_t bus_port;

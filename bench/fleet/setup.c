@@ -106,6 +106,7 @@ static void stop_members(struct fleet *f)
 {
     if (f->o->progress)
         fprintf(stderr, "\r%*s\r", 60, "");
+    pulse_stop(&f->pulse);
     for (struct link *l = LIST_FIRST(&f->links); l != NULL; l = LIST_NEXT(l, all))
         link_close(f, l);
     links_flush(f);
@@ -130,7 +131,7 @@ static int benchmark(struct fleet *f, struct joiner *joiners, struct sample *sam
         return 2;
     r->faults = f->faults;
     r->is_complete = true;
-    return r->faults > 0 ? 1 : 0;
+    return r->faults > 0 || result_lacks_answers(r) ? 1 : 0;
 }
 
 int fleet_run(const struct options *o, struct result *r, struct sample *samples)

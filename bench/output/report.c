@@ -5,57 +5,6 @@
 
 #include "bench.h"
 
-enum count result_counts(const struct options *o, const struct result *r)
-{
-    return r->is_fleet                                            ? N_CHANGES
-           : o->mode == MODE_TOPOLOGY                             ? N_REPLIES
-           : o->mode == MODE_PUBLISH || o->mode == MODE_BROADCAST ? N_PUBLISHED
-                                                                  : N_ANSWERED;
-}
-
-const char *result_unit(const struct options *o, const struct result *r)
-{
-    if (r->is_fleet)
-        return o->mode == MODE_JOIN ? "joins" : "changes";
-    return o->mode == MODE_TOPOLOGY                               ? "replies"
-           : o->mode == MODE_PUBLISH || o->mode == MODE_BROADCAST ? "deliveries"
-                                                                  : "PINGs answered";
-}
-
-void result_set_usage(struct result *r, const struct usage *before, const struct usage *after,
-                      double own_s, double busy_s)
-{
-    r->target_cpu_s = after->cpu_s - before->cpu_s;
-    r->target_user_s = after->user_s - before->user_s;
-    r->target_system_s = after->system_s - before->system_s;
-    r->owner_cpu_s = after->owner_s - before->owner_s;
-    r->own_cpu_s = own_s;
-    r->others = (busy_s - own_s - (r->is_from_info ? 0 : r->target_cpu_s)) / r->measured_s;
-    r->others = r->others < 0 ? 0 : r->others;
-}
-
-void result_set_latencies(struct result *r, const struct histogram_copy *h)
-{
-    r->p50_us = histogram_quantile(h, 0.5) / 1000;
-    r->p90_us = histogram_quantile(h, 0.9) / 1000;
-    r->p99_us = histogram_quantile(h, 0.99) / 1000;
-    r->p999_us = histogram_quantile(h, 0.999) / 1000;
-    r->max_us = histogram_quantile(h, 1) / 1000;
-}
-
-double result_rate(const struct options *o, const struct result *r)
-{
-    return r->measured_s > 0 ? (double)r->counts[result_counts(o, r)] / r->measured_s : 0;
-}
-
-double result_cost_us(const struct options *o, const struct result *r)
-{
-    double n = (double)r->counts[result_counts(o, r)];
-    double cpu_s = r->target_cpu_s - r->fleet.rest_cores * r->measured_s;
-
-    return n > 0 && cpu_s > 0 ? cpu_s * 1e6 / n : 0;
-}
-
 static double per_s(const struct result *r, enum count c)
 {
     return r->measured_s > 0 ? (double)r->counts[c] / r->measured_s : 0;
@@ -68,8 +17,9 @@ static double owner_share(const struct result *r)
 
 void report_latency(FILE *f, const char *title, const struct result *r)
 {
-    fprintf(f, "%-14s p50 %.0f  p90 %.0f  p99 %.0f  p99.9 %.0f  max %.0f us\n", title, r->p50_us,
-            r->p90_us, r->p99_us, r->p999_us, r->max_us);
+    fprintf(f, "%-14s p50 %s  p90 %s  p99 %s  p99.9 %s  max %s\n", title, TIME_TEXT(r->p50_us),
+            TIME_TEXT(r->p90_us), TIME_TEXT(r->p99_us), TIME_TEXT(r->p999_us),
+            TIME_TEXT(r->max_us));
 }
 
 void report_unsent(FILE *f, const struct result *r)
@@ -89,6 +39,13 @@ static void text_limits(FILE *f, const struct result *r)
     fprintf(f,
             "generator CPU  %.0f %% of a core (busiest thread %.0f %%); other processes %.0f %%\n",
             r->own_cpu_s / r->measured_s * 100, r->busiest * 100, r->others * 100);
+    if (r->late_max_us > 0) {
+        fprintf(f, "generator late p99.9 %s  max %s for heartbeats", TIME_TEXT(r->late_p999_us),
+                TIME_TEXT(r->late_max_us));
+        if (r->is_fleet)
+            fprintf(f, "; p99 %s for changes", TIME_TEXT(r->fleet.change_late_p99_us));
+        fputs("\n", f);
+    }
     if (r->busiest > NEAR_LIMIT) {
         fputs("               The load generator is saturated, so the target may be faster.\n", f);
         if (!r->is_fleet)
@@ -152,7 +109,7 @@ static void text_measured(FILE *f, const struct options *o, const struct result 
 static void text_ending(FILE *f, const struct result *r)
 {
     if (r->target_known) {
-        fprintf(f, "target memory  %.1f MB, peak %.1f MB%s\n", (double)r->rss_kb / 1024,
+        fprintf(f, "target memory  %.1f MiB, peak %.1f MiB%s\n", (double)r->rss_kb / 1024,
                 (double)r->peak_kb / 1024, r->is_from_info ? " (CPU and memory from INFO)" : "");
     } else {
         fputs("The target's CPU time and memory could not be read.\n", f);
@@ -172,13 +129,19 @@ static void text_churn(FILE *f, const struct options *o, const struct result *r)
     if (r->fleet.timed_n > 0)
         report_latency(f, r->fleet.has_dns ? "change to DNS" : "change to list", r);
     if (r->fleet.has_dns) {
-        fprintf(f, "DNS            %.0f queries/s, %.0f replies/s, p50 %.0f  p99 %.0f us\n",
-                per_s(r, N_ASKED), per_s(r, N_REPLIES), r->fleet.reply_p50_us,
-                r->fleet.reply_p99_us);
+        fprintf(f, "DNS            %.0f queries/s, %.0f replies/s, p50 %s  p99 %s\n",
+                per_s(r, N_ASKED), per_s(r, N_REPLIES), TIME_TEXT(r->fleet.reply_p50_us),
+                TIME_TEXT(r->fleet.reply_p99_us));
     }
     if (r->counts[N_UNANSWERED] > 0) {
         fprintf(f, "unanswered     %llu queries, each of which counts as --loss-timeout\n",
                 (unsigned long long)r->counts[N_UNANSWERED]);
+    }
+    if (result_lacks_answers(r))
+        fputs("               The run has failed, because that is more than 1 % of them.\n", f);
+    if (r->fleet.heartbeat_max_us > 0) {
+        fprintf(f, "heartbeats     p50 %s  max %s\n", TIME_TEXT(r->fleet.heartbeat_p50_us),
+                TIME_TEXT(r->fleet.heartbeat_max_us));
     }
     if (r->counts[N_DEFINITIONS] > 0) {
         fprintf(f, "definitions    %llu fetched by the target, with %u tags per instance\n",
@@ -191,9 +154,11 @@ static void text_churn(FILE *f, const struct options *o, const struct result *r)
     fprintf(f, "bus traffic    %.1f kB/s to the target, %.1f kB/s from it\n",
             per_s(r, N_TX_BYTES) / 1000, per_s(r, N_RX_BYTES) / 1000);
     if (r->target_known) {
-        fprintf(
-            f, "target CPU     %.2f %% of a core, %.2f %% without changes, %.0f us per change\n",
-            r->target_cpu_s / r->measured_s * 100, r->fleet.rest_cores * 100, result_cost_us(o, r));
+        fprintf(f,
+                "target CPU     %.2f %% of a core, %.2f %% in %.1f s without changes, %.0f us per "
+                "change\n",
+                r->target_cpu_s / r->measured_s * 100, r->fleet.rest_cores * 100, r->fleet.rest_s,
+                result_cost_us(o, r));
     }
 }
 
@@ -270,7 +235,7 @@ void report_text(FILE *f, const struct options *o, const struct result *r)
 
 static void json_number(FILE *f, const char *name, double v)
 {
-    fprintf(f, ",\n  \"%s\": %.6g", name, v);
+    fprintf(f, ",\n  \"%s\": %.9g", name, v);
 }
 
 void report_json_latency(FILE *f, const char *prefix, const struct result *r)
@@ -279,7 +244,7 @@ void report_json_latency(FILE *f, const char *prefix, const struct result *r)
     const double us[] = {r->p50_us, r->p90_us, r->p99_us, r->p999_us, r->max_us};
 
     for (size_t i = 0; i < sizeof(us) / sizeof(us[0]); i++)
-        fprintf(f, ",\n  \"%s_%s_us\": %.6g", prefix, names[i], us[i]);
+        fprintf(f, ",\n  \"%s_%s_us\": %.9g", prefix, names[i], us[i]);
 }
 
 static void json_numbers(FILE *f, const struct options *o, const struct result *r)
@@ -316,6 +281,8 @@ static void json_numbers(FILE *f, const struct options *o, const struct result *
     json_number(f, "last_fail_s", r->last_fail_s);
     json_number(f, "own_cpu_s", r->own_cpu_s);
     json_number(f, "own_busiest_thread", r->busiest);
+    json_number(f, "own_lateness_p999_us", r->late_p999_us);
+    json_number(f, "own_lateness_max_us", r->late_max_us);
     json_number(f, "others_cpu_cores", r->others);
     json_number(f, "wrong_answers", (double)r->faults);
 }
@@ -339,6 +306,7 @@ static void json_fleet(FILE *f, const struct options *o, const struct result *r)
     json_number(f, "reply_p50_us", r->fleet.reply_p50_us);
     json_number(f, "reply_p99_us", r->fleet.reply_p99_us);
     json_number(f, "heartbeat_max_ms", r->fleet.heartbeat_max_us / 1000);
+    json_number(f, "own_change_lateness_p99_us", r->fleet.change_late_p99_us);
     json_number(f, "bus_bytes_from_target_per_s", per_s(r, N_RX_BYTES));
     json_number(f, "connections", (double)r->counts[N_ACCEPTED]);
     json_number(f, "referred", (double)r->counts[N_REFERRED]);

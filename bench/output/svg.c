@@ -33,7 +33,7 @@ static double y_of(const struct panel *p, double v)
 static void rule(const struct panel *p, double v)
 {
     fprintf(p->f,
-            "<path d='M%d %.1fH%d' stroke='#ddd'/><text x='%d' y='%.1f' text-anchor='end'>%g"
+            "<path d='M%d %.1fH%d' stroke='#ddd'/><text x='%d' y='%.1f' text-anchor='end'>%.10g"
             "</text>\n",
             LEFT, y_of(p, v), WIDTH - RIGHT, LEFT - 6, y_of(p, v) + 4, v);
 }
@@ -100,13 +100,13 @@ bool report_svg(const struct options *o, const struct result *r, const struct sa
         f,
         "<svg xmlns='http://www.w3.org/2000/svg' width='%d' height='%d' font-family='sans-serif'"
         " font-size='12'>\n<rect width='100%%' height='100%%' fill='white'/>\n"
-        "<text x='%d' y='22' font-size='15'>%s, %u peers: %.0f %s/s, p99 %.0f us</text>\n"
+        "<text x='%d' y='22' font-size='15'>%s, %u peers: %.0f %s/s, p99 %s</text>\n"
         "<text x='%d' y='42'>%s per second</text>\n"
         "<text x='%d' y='%d'>microseconds: <tspan fill='#06c'>p50</tspan> "
         "<tspan fill='#c30'>p99</tspan></text>\n"
         "<text x='%d' y='%d' text-anchor='end'>%.1f s</text>\n",
         WIDTH, HEIGHT, LEFT, mode_name(o->mode), o->peers, result_rate(o, r), result_unit(o, r),
-        r->p99_us, LEFT, result_unit(o, r), LEFT, TOP + PANEL + GAP - 8, WIDTH - RIGHT,
+        TIME_TEXT(r->p99_us), LEFT, result_unit(o, r), LEFT, TOP + PANEL + GAP - 8, WIDTH - RIGHT,
         TOP + 2 * PANEL + GAP + 18, end_s);
     rules(&rate);
     curve(&rate, samples, n, 0, "#093");

@@ -17,7 +17,8 @@ static void meet(struct worker *w, uint32_t peer)
 {
     struct conn *c = w->out[peer];
 
-    if (c != NULL && !w->formed[peer] && w->now_ns - c->opened_at_ns > MEET_AGAIN_MS * 1000000ll) {
+    if (c != NULL && !w->b->formed[peer] &&
+        w->now_ns - c->opened_at_ns > MEET_AGAIN_MS * 1000000ll) {
         conn_close(w, c, true);
         c = NULL;
     }
@@ -27,7 +28,7 @@ static void meet(struct worker *w, uint32_t peer)
         return;
     c->greeted = true;
     c->flight[(c->flight_head + c->flight_n++) % WINDOW_MAX] = w->now_ns;
-    conn_send(w, c, w->formed[peer] ? HS_MSG_PING : HS_MSG_MEET, HS_NIL);
+    conn_send(w, c, w->b->formed[peer] ? HS_MSG_PING : HS_MSG_MEET, HS_NIL);
 }
 
 /* Sends consecutive gossip windows, which name all peers in few messages. */
@@ -51,7 +52,7 @@ static void form(struct worker *w)
         if (!owns(w, peer))
             continue;
         meet(w, peer);
-        if (gossip && w->formed[peer] && w->out[peer] != NULL && w->out[peer]->greeted)
+        if (gossip && w->b->formed[peer] && w->out[peer] != NULL && w->out[peer]->greeted)
             spread(w, w->out[peer]);
     }
 }
@@ -59,7 +60,7 @@ static void form(struct worker *w)
 /* Opens missing links, including those that the target has closed. */
 static void link_up(struct worker *w)
 {
-    uint32_t links = w->b->o->links, most = LOOKS_PER_TICK * w->b->o->threads;
+    uint32_t links = w->b->o->links, most = LOOKS_PER_TICK * w->dials_step;
     uint32_t looks = links < most ? links : most;
 
     for (uint32_t peer = links; peer < SEEDS_MAX && peer < w->b->world.peers_n; peer++)
@@ -91,7 +92,9 @@ static bool is_beating(const struct worker *w)
 
 static uint32_t owned_links(const struct worker *w)
 {
-    return (w->b->o->links + w->b->o->threads - 1 - w->ix) / w->b->o->threads;
+    return w->dials_step == 0
+               ? 0
+               : (w->b->o->links + w->dials_step - 1 - w->dials_from) / w->dials_step;
 }
 
 /* The scheduled end of the given number of heartbeats. */
@@ -112,10 +115,12 @@ void beat_due(struct worker *w)
     if (w->beat_from_ns == 0)
         w->beat_from_ns = w->now_ns;
     for (; w->beat_from_ns + beats_end_ns(w, w->beats + 1) <= w->now_ns; w->beats++) {
-        uint32_t peer = (uint32_t)(w->beats % owned) * w->b->o->threads + w->ix;
+        uint32_t peer = (uint32_t)(w->beats % owned) * w->dials_step + w->dials_from;
         struct conn *c = w->out[peer];
-        bool is_sent = c != NULL && !c->connecting &&
-                       conn_ping(w, c, w->beat_from_ns + beats_end_ns(w, w->beats + 1));
+        int64_t planned_ns = w->beat_from_ns + beats_end_ns(w, w->beats + 1);
+        bool is_sent = c != NULL && !c->connecting && conn_ping(w, c, planned_ns);
+        if (is_sent && atomic_load(&w->b->phase) == PHASE_MEASURE)
+            histogram_record(&w->lateness, (uint64_t)(w->now_ns - planned_ns));
         if (!is_sent && atomic_load(&w->b->suspected[peer]) == ALIVE)
             count_add(w, N_UNSENT, 1);
     }

@@ -29,16 +29,15 @@ static bool watch(struct worker *w, struct conn *c, int op, uint32_t events)
     return epoll_ctl(w->epoll_fd, op, c->stream.fd, &ev) == 0;
 }
 
-/* Gives the socket to the worker that owns the peer. Closes the socket on failure. */
-static struct conn *conn_new(struct bench *b, int fd, uint32_t peer, bool inbound)
+/* Gives the socket to the worker. Closes the socket on failure. */
+static struct conn *conn_new(struct worker *w, int fd, uint32_t peer, bool inbound)
 {
-    struct worker *w = &b->workers[peer % b->o->threads];
     struct stream stream = {.fd = fd};
     struct conn *c = calloc(1, sizeof(*c));
     int one = 1;
 
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
-    bool ok = c != NULL && target_secure_link(&b->target, &stream, inbound);
+    bool ok = c != NULL && target_secure_link(&w->b->target, &stream, inbound);
     if (ok) {
         c->handle.kind = HANDLE_CONN;
         c->stream = stream;
@@ -65,7 +64,7 @@ struct conn *conn_dial(struct worker *w, uint32_t peer)
 
     if (fd < 0)
         return NULL;
-    w->out[peer] = conn_new(w->b, fd, peer, false);
+    w->out[peer] = conn_new(w, fd, peer, false);
     return w->out[peer];
 }
 
@@ -91,7 +90,7 @@ void conn_accept_all(struct worker *w, const struct listener *l)
         if (peer == HS_NIL || has_crashed(w->b, peer)) {
             reset_on_close(fd);
             close(fd);
-        } else if (conn_new(w->b, fd, peer, true) != NULL) {
+        } else if (conn_new(&w->b->workers[peer % w->b->o->threads], fd, peer, true) != NULL) {
             count_add(w, N_ACCEPTED, 1);
         }
     }

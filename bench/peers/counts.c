@@ -15,7 +15,7 @@ uint64_t count_sum(const struct bench *b, enum count c)
 {
     uint64_t sum = 0;
 
-    for (uint32_t i = 0; i < b->o->threads; i++)
+    for (uint32_t i = 0; i < b->workers_n; i++)
         sum += atomic_load_explicit(&b->workers[i].counts[c], memory_order_relaxed);
     return sum;
 }
@@ -60,7 +60,7 @@ uint64_t faults_sum(const struct bench *b)
 {
     uint64_t sum = 0;
 
-    for (uint32_t i = 0; i < b->o->threads; i++)
+    for (uint32_t i = 0; i < b->workers_n; i++)
         for (uint32_t f = 0; f < FAULTS; f++)
             sum += atomic_load_explicit(&b->workers[i].faults[f], memory_order_relaxed);
     return sum;

@@ -35,8 +35,8 @@ static void pong(struct worker *w, struct conn *c)
 static void ping(struct worker *w, struct conn *c)
 {
     count_add(w, N_PINGED, 1);
-    if (c->inbound && !w->formed[c->peer]) {
-        w->formed[c->peer] = true;
+    if (c->inbound && !w->b->formed[c->peer]) {
+        w->b->formed[c->peer] = true;
         count_add(w, N_FORMED, 1);
     }
     conn_send(w, c, HS_MSG_PONG, HS_NIL);

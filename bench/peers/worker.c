@@ -90,19 +90,20 @@ bool worker_init(struct bench *b, uint32_t ix)
 
     w->b = b;
     w->ix = ix;
+    w->dials_from = ix % b->o->threads;
+    w->dials_step = b->workers_n == b->o->threads ? b->o->threads : ix == b->o->threads;
     pthread_mutex_init(&w->conns_lock, NULL);
     hs_prng_seed(&w->prng, b->o->seed + ix + 1);
     w->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     w->seen = calloc(n, sizeof(*w->seen));
     w->buf = malloc(FRAME_MAX + RECV_MAX);
     w->out = calloc(n, sizeof(*w->out));
-    w->formed = calloc(n, sizeof(*w->formed));
     w->linked = calloc(n, sizeof(*w->linked));
     w->now_ns = mono_ns();
     if (w->epoll_fd < 0 || w->seen == NULL || w->buf == NULL || w->out == NULL ||
-        w->formed == NULL || w->linked == NULL || !board_renew(w))
+        w->linked == NULL || !board_renew(w))
         return false;
-    for (uint32_t i = ix; i < e->listeners_n; i += b->o->threads)
+    for (uint32_t i = ix; ix < b->o->threads && i < e->listeners_n; i += b->o->threads)
         if (!watch_listener(w, &e->listeners[i]))
             return false;
     return ix != 0 || e->client.port == 0 || watch_listener(w, &e->client);
@@ -132,7 +133,6 @@ void worker_fini(struct worker *w)
     free(w->buf);
     free(w->out);
     pthread_mutex_destroy(&w->conns_lock);
-    free(w->formed);
     free(w->linked);
     close(w->epoll_fd);
 }

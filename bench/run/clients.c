@@ -246,7 +246,7 @@ void clients_start(struct worker *w)
 {
     const struct options *o = w->b->o;
     enum phase phase = (enum phase)atomic_load(&w->b->phase);
-    uint32_t wanted = (o->clients + o->threads - 1 - w->ix) / o->threads;
+    uint32_t wanted = w->ix < o->threads ? (o->clients + o->threads - 1 - w->ix) / o->threads : 0;
 
     if (phase < PHASE_WARM || phase == PHASE_STOP || w->clients_n == wanted)
         return;

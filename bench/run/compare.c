@@ -208,8 +208,9 @@ static void line(const char *name, const struct figures *f, uint32_t rounds, siz
     qsort(v[0], rounds, sizeof(double), by_size);
     qsort(v[1], rounds, sizeof(double), by_size);
     qsort(ratio, rounds, sizeof(double), by_size);
-    printf("%-16s %12.4g %12.4g   %8.3f (%.3f to %.3f)\n", name, v[0][rounds / 2], v[1][rounds / 2],
-           ratio[rounds / 2], ratio[0], ratio[rounds - 1]);
+    double a = v[0][rounds / 2], b = v[1][rounds / 2];
+    printf("%-16s %12.*f %12.*f   %8.3f (%.3f to %.3f)\n", name, units_decimals(a), a,
+           units_decimals(b), b, ratio[rounds / 2], ratio[0], ratio[rounds - 1]);
 }
 
 int compare_run(const struct options *o)
@@ -230,8 +231,8 @@ int compare_run(const struct options *o)
     line("p50 us", f, o->rounds, offsetof(struct figures, p50_us));
     line("p99 us", f, o->rounds, offsetof(struct figures, p99_us));
     line("p99.9 us", f, o->rounds, offsetof(struct figures, p999_us));
-    line("memory MB", f, o->rounds, offsetof(struct figures, rss_mb));
-    line("peak MB", f, o->rounds, offsetof(struct figures, peak_mb));
+    line("memory MiB", f, o->rounds, offsetof(struct figures, rss_mb));
+    line("peak MiB", f, o->rounds, offsetof(struct figures, peak_mb));
     line("joined s", f, o->rounds, offsetof(struct figures, joined_s));
     if (o->mode == MODE_STORM)
         line("last FAIL s", f, o->rounds, offsetof(struct figures, failed_s));

@@ -67,7 +67,7 @@ static bool wait_for(struct watch *w, enum count c, uint64_t n, uint32_t limit_m
 static void latencies(const struct bench *b, struct histogram_copy *h)
 {
     *h = (struct histogram_copy){0};
-    for (uint32_t i = 0; i < b->o->threads; i++)
+    for (uint32_t i = 0; i < b->workers_n; i++)
         histogram_add(h, &b->workers[i].latency);
 }
 
@@ -134,10 +134,10 @@ static void sampling(struct watch *w)
         if (storm && steps % 10 == 0 && count_sum(w->b, N_FAILS) == w->b->world.killed_n)
             break;
         if (steps % 10 == 0 && o->progress && w->r->samples_n > 0) {
-            fprintf(stderr, "\r%5.1f s  %10.0f /s   p99 %8.0f us   ",
+            fprintf(stderr, "\r%5.1f s  %10.0f /s   p99 %8s   ",
                     (double)w->samples[w->r->samples_n - 1].at_s,
                     (double)w->samples[w->r->samples_n - 1].rate,
-                    (double)w->samples[w->r->samples_n - 1].p99_us);
+                    TIME_TEXT(w->samples[w->r->samples_n - 1].p99_us));
         }
     }
 }
@@ -148,13 +148,13 @@ static void measure(struct watch *w)
     struct bench *b = w->b;
     struct result *r = w->r;
     struct usage before = {0}, after = {0};
-    uint64_t counts[COUNTS], cpu[THREADS_MAX];
+    uint64_t counts[COUNTS], cpu[THREADS_MAX + 1];
     bool has_before = target_usage(&b->target, &before);
     double own = proc_own_cpu_s(), busy = proc_busy_s();
 
     for (uint32_t c = 0; c < COUNTS; c++)
         counts[c] = count_sum(b, (enum count)c);
-    for (uint32_t i = 0; i < b->o->threads; i++)
+    for (uint32_t i = 0; i < b->workers_n; i++)
         cpu[i] = atomic_load(&b->workers[i].counts[N_CPU_NS]);
     w->from_ns = w->last_ns = mono_ns();
     w->last_n = counts[result_counts(b->o, r)];
@@ -165,7 +165,7 @@ static void measure(struct watch *w)
     r->measured_s = (double)(mono_ns() - w->from_ns) / 1e9;
     for (uint32_t c = 0; c < COUNTS; c++)
         r->counts[c] = count_sum(b, (enum count)c) - counts[c];
-    for (uint32_t i = 0; i < b->o->threads; i++) {
+    for (uint32_t i = 0; i < b->workers_n; i++) {
         double share = (double)(atomic_load(&b->workers[i].counts[N_CPU_NS]) - cpu[i]) / 1e9;
         r->busiest = share / r->measured_s > r->busiest ? share / r->measured_s : r->busiest;
     }
@@ -250,5 +250,10 @@ int measure_run(struct bench *b, struct result *r, struct sample *samples)
         measure(&w);
     latencies(b, &last);
     result_set_latencies(r, &last);
+    last = (struct histogram_copy){0};
+    for (uint32_t i = 0; i < b->workers_n; i++)
+        histogram_add(&last, &b->workers[i].lateness);
+    r->late_p999_us = histogram_quantile(&last, 0.999) / 1000;
+    r->late_max_us = histogram_quantile(&last, 1) / 1000;
     return is_interrupted ? 2 : 0;
 }

@@ -42,11 +42,14 @@ static int prepare(struct bench *b)
     if (target_admit(&b->target) != 0 || check_files(b) != 0 ||
         endpoints_open(&b->endpoints, &b->target, o->peers) != 0)
         return 2;
-    b->workers = calloc(o->threads, sizeof(*b->workers));
+    b->workers_n = o->threads + (o->mode == MODE_PUBLISH ? 1 : 0);
+    b->formed = calloc(o->peers, sizeof(*b->formed));
+    b->workers = calloc(b->workers_n, sizeof(*b->workers));
     b->suspected = calloc(o->peers, sizeof(*b->suspected));
-    if (b->workers == NULL || b->suspected == NULL || !world_create(&b->world, o, &b->endpoints))
+    if (b->workers == NULL || b->formed == NULL || b->suspected == NULL ||
+        !world_create(&b->world, o, &b->endpoints))
         return refuse("not enough memory for %u peers", o->peers);
-    for (uint32_t i = 0; i < o->threads; i++)
+    for (uint32_t i = 0; i < b->workers_n; i++)
         if (!worker_init(b, i))
             return refuse("cannot prepare the peers: %s", strerror(errno));
     return is_interrupted ? 2 : 0;
@@ -58,7 +61,7 @@ static int benchmark(struct bench *b, struct result *r, struct sample *samples)
 
     r->is_from_info = b->target.pid == 0;
     r->is_bus_tls = b->target.is_bus_tls;
-    for (uint32_t i = 0; i < b->o->threads; i++)
+    for (uint32_t i = 0; i < b->workers_n; i++)
         if (!worker_start(&b->workers[i]))
             return refuse("cannot start a thread");
     if (measure_run(b, r, samples) != 0)
@@ -74,7 +77,7 @@ static int benchmark(struct bench *b, struct result *r, struct sample *samples)
 
 static void print_faults(const struct bench *b)
 {
-    for (uint32_t i = 0; i < b->o->threads; i++) {
+    for (uint32_t i = 0; i < b->workers_n; i++) {
         for (uint32_t f = 0; f < FAULTS; f++) {
             uint64_t n = atomic_load(&b->workers[i].faults[f]);
             if (n > 0) {
@@ -92,14 +95,15 @@ static void stop_peers(struct bench *b)
     if (b->o->progress)
         fprintf(stderr, "\r%*s\r", 60, "");
     if (b->workers != NULL) {
-        for (uint32_t i = 0; i < b->o->threads; i++)
+        for (uint32_t i = 0; i < b->workers_n; i++)
             worker_join(&b->workers[i]);
-        for (uint32_t i = 0; i < b->o->threads; i++)
+        for (uint32_t i = 0; i < b->workers_n; i++)
             worker_fini(&b->workers[i]);
         print_faults(b);
     }
     endpoints_close(&b->endpoints);
     free(b->workers);
+    free((void *)b->formed);
     free((void *)b->suspected);
     world_destroy(&b->world);
 }

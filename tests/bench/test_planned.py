@@ -17,8 +17,8 @@ class Planned(Case):
         path = self.directory() / "json"
         return self.start(node.target, *RUN, *options, "--json", path), path
 
-    def figures(self, bench, path):
-        self.finish(bench, 0)
+    def figures(self, bench, path, *outcome):
+        self.finish(bench, *outcome)
         return json.loads(path.read_text())
 
     def test_a_stall_of_three_seconds_in_ten_shows_in_every_paced_mode(self):
@@ -37,12 +37,26 @@ class Planned(Case):
         time.sleep(3)
         for node in nodes:
             node.process.send_signal(signal.SIGCONT)
-        for name, run in (("broadcast", broadcast), ("steady", steady), ("fleet", fleet)):
+        for name, *run in (("broadcast", *broadcast, 0), ("steady", *steady, 0),
+                           ("fleet", *fleet, 1, "more than 1 %")):
             with self.subTest(name):
                 self.assertGreater(self.figures(*run)["latency_p90_us"], 1.3e6)
         run = json.loads(fleet[1].read_text())
         self.assertGreater(run["unanswered"], 1000)  # the kernel queues only a few hundred queries
         self.assertGreater(run["reply_p99_us"], 2e6)
+        self.assertGreater(run["heartbeat_max_ms"], 2500)
+        self.assertLess(run["own_lateness_max_us"], 2.5e6)
+
+    def test_a_stall_of_the_tool_is_reported_as_its_own_lateness(self):
+        node = self.node(HEARSAYD, is_local=True)
+        bench, path = self.begin(node, "--mode", "publish", "--clients", 1, "--window", 1,
+                                 "--node-timeout", 1000, "--duration", "3s")
+        until(lambda: "publish_sent" in node.call("CLUSTER", "INFO"))
+        time.sleep(0.2)
+        bench.send_signal(signal.SIGSTOP)
+        time.sleep(1)
+        bench.send_signal(signal.SIGCONT)
+        self.assertGreater(self.figures(bench, path, 0)["own_lateness_max_us"], 0.9e6)
 
     def test_messages_that_were_due_and_not_sent_are_reported(self):
         node = self.node(HEARSAYD, is_local=True)

@@ -23,7 +23,8 @@ static uint16_t frame_type;
 static void set_up_peers(uint32_t peers)
 {
     options = (struct options){.peers = peers, .threads = 1, .seed = 1, .node_timeout_ms = 1000};
-    bench = (struct bench){.o = &options, .workers = &worker, .phase = PHASE_MEASURE};
+    bench =
+        (struct bench){.o = &options, .workers = &worker, .workers_n = 1, .phase = PHASE_MEASURE};
     memset(&worker, 0, sizeof(worker));
     worker.b = &bench;
     worker.seen = calloc(peers, sizeof(*worker.seen));

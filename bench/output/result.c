@@ -1,0 +1,58 @@
+/* result.c - the figures that follow from the counters of a run. */
+#include "bench.h"
+
+enum count result_counts(const struct options *o, const struct result *r)
+{
+    return r->is_fleet                                            ? N_CHANGES
+           : o->mode == MODE_TOPOLOGY                             ? N_REPLIES
+           : o->mode == MODE_PUBLISH || o->mode == MODE_BROADCAST ? N_PUBLISHED
+                                                                  : N_ANSWERED;
+}
+
+const char *result_unit(const struct options *o, const struct result *r)
+{
+    if (r->is_fleet)
+        return o->mode == MODE_JOIN ? "joins" : "changes";
+    return o->mode == MODE_TOPOLOGY                               ? "replies"
+           : o->mode == MODE_PUBLISH || o->mode == MODE_BROADCAST ? "deliveries"
+                                                                  : "PINGs answered";
+}
+
+void result_set_usage(struct result *r, const struct usage *before, const struct usage *after,
+                      double own_s, double busy_s)
+{
+    r->target_cpu_s = after->cpu_s - before->cpu_s;
+    r->target_user_s = after->user_s - before->user_s;
+    r->target_system_s = after->system_s - before->system_s;
+    r->owner_cpu_s = after->owner_s - before->owner_s;
+    r->own_cpu_s = own_s;
+    r->others = (busy_s - own_s - (r->is_from_info ? 0 : r->target_cpu_s)) / r->measured_s;
+    r->others = r->others < 0 ? 0 : r->others;
+}
+
+void result_set_latencies(struct result *r, const struct histogram_copy *h)
+{
+    r->p50_us = histogram_quantile(h, 0.5) / 1000;
+    r->p90_us = histogram_quantile(h, 0.9) / 1000;
+    r->p99_us = histogram_quantile(h, 0.99) / 1000;
+    r->p999_us = histogram_quantile(h, 0.999) / 1000;
+    r->max_us = histogram_quantile(h, 1) / 1000;
+}
+
+double result_rate(const struct options *o, const struct result *r)
+{
+    return r->measured_s > 0 ? (double)r->counts[result_counts(o, r)] / r->measured_s : 0;
+}
+
+double result_cost_us(const struct options *o, const struct result *r)
+{
+    double n = (double)r->counts[result_counts(o, r)];
+    double cpu_s = r->target_cpu_s - r->fleet.rest_cores * r->measured_s;
+
+    return n > 0 && cpu_s > 0 ? cpu_s * 1e6 / n : 0;
+}
+
+bool result_lacks_answers(const struct result *r)
+{
+    return 100 * r->counts[N_UNANSWERED] > r->counts[N_ASKED];
+}
