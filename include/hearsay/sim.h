@@ -68,6 +68,12 @@ enum hs_sim_limit { HS_SIM_NO_LIMIT, HS_SIM_MOVE_RACED, HS_SIM_SHARD_VOTED_TWICE
 /* Whether hits_n in runs_n susceptible runs is within the limit's documented rate. */
 bool hs_sim_limit_is_rare(enum hs_sim_limit limit, uint64_t hits_n, uint64_t runs_n);
 
+/* The time until all members of a fleet have a record. */
+struct hs_sim_spread {
+    uint32_t records_n;
+    int64_t median_ms, p99_ms;
+};
+
 struct hs_sim_result {
     uint64_t hash; /* a hash of all delivered events */
     uint64_t events, steps;
@@ -79,10 +85,11 @@ struct hs_sim_result {
     int64_t at_ms;
     int64_t joined_ms; /* when all nodes first agreed, with replicas in place; -1: never */
     int64_t fault_ms;  /* the first kill or unplug of the story; -1 none */
-    int64_t first_fail_ms, all_fail_ms; /* after fault_ms; -1 if never */
-    int64_t last_won_ms, all_ok_ms;     /* last election won; all nodes ok; -1 if never */
-    int64_t last_news_ms;               /* a node last learned of a join, a leave or a failure */
-    uint32_t false_fails;               /* FAIL verdicts about healthy nodes */
+    int64_t first_fail_ms, all_fail_ms;  /* after fault_ms; -1 if never */
+    int64_t last_won_ms, all_ok_ms;      /* last election won; all nodes ok; -1 if never */
+    int64_t last_news_ms;                /* a node last learned of a join, a leave or a failure */
+    struct hs_sim_spread changes, joins; /* since the statement `measure` */
+    uint32_t false_fails;                /* FAIL verdicts about healthy nodes */
     uint32_t verdicts, suspicions, elections_won;
     enum hs_sim_limit known_limit; /* the protocol limit that explains a failed run */
     uint64_t bytes_max_in_flight;

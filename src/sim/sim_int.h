@@ -11,6 +11,7 @@
 #include "checks/answers.h"
 #include "checks/checks.h"
 #include "checks/pubsub.h"
+#include "checks/spread.h"
 #include "checks/steadiness.h"
 #include "hearsay/core.h"
 #include "hearsay/sim.h"
@@ -262,6 +263,7 @@ struct hs_sim {
     uint32_t fail_cursor, agree_cursor;
     struct checks checks;
     struct steadiness steadiness;
+    struct spread spread;
     int64_t sample_us;
     struct hs_sim_sample *samples;
     uint32_t samples_max;

@@ -118,6 +118,8 @@ void stats_sample(struct hs_sim *s)
         p->ok += s->nodes[i].running && s->nodes[i].ok;
     }
     steadiness_sample(s);
+    s->r.changes = spread_of(s, false);
+    s->r.joins = spread_of(s, true);
     if (s->opts.reap_after_ms != 0)
         return; /* the milestones are about slots */
     p->agree = view_agree(s);

@@ -16,6 +16,13 @@ static double per_node_second(const struct tool *t, const struct hs_sim_result *
     return r->at_ms == 0 ? 0 : (double)sum * 1000 / (double)r->at_ms / t->sim.nodes;
 }
 
+static void print_spread(FILE *out, const char *what, struct hs_sim_spread s)
+{
+    if (s.records_n > 0)
+        fprintf(out, "%-22s median %lld ms, p99 %lld ms, of %u records\n", what,
+                (long long)s.median_ms, (long long)s.p99_ms, s.records_n);
+}
+
 void print_result(FILE *out, const struct tool *t, const struct hs_sim_result *r, double wall_s)
 {
     fprintf(out, "%-22s %u, seed %llu, %.3f s of cluster time\n", "nodes", t->sim.nodes,
@@ -25,6 +32,8 @@ void print_result(FILE *out, const struct tool *t, const struct hs_sim_result *r
     moment(out, "FAIL everywhere after", r->all_fail_ms, r->fault_ms);
     moment(out, "last election won after", r->last_won_ms, r->fault_ms < 0 ? 0 : r->fault_ms);
     moment(out, "converged after", r->all_ok_ms, r->fault_ms);
+    print_spread(out, "changes everywhere", r->changes);
+    print_spread(out, "joins everywhere", r->joins);
     fprintf(out, "%-22s %.2f messages, %.0f bytes\n", "per node and second",
             per_node_second(t, r, r->messages), per_node_second(t, r, r->bytes));
     fprintf(out, "%-22s %llu (", "messages", (unsigned long long)r->messages);
@@ -63,6 +72,8 @@ void print_json(FILE *out, const struct tool *t, const struct hs_sim_result *r, 
             (unsigned long long)r->bytes, per_node_second(t, r, r->messages),
             per_node_second(t, r, r->bytes), (unsigned long long)r->events, wall_s,
             (unsigned long long)r->hash);
+    fprintf(out, " \"changes_p99_ms\":%lld,\"joins_p99_ms\":%lld,\n", (long long)r->changes.p99_ms,
+            (long long)r->joins.p99_ms);
     fprintf(out,
             " \"links_per_node\":%.1f,\"links_max\":%u,\"links_peak\":%u,\"connections\":%llu,\n"
             " \"samples\":[",

@@ -93,6 +93,12 @@ bool steadiness_holds(const struct hs_sim *s, const struct words *w, bool *known
         snprintf(why, n, "%.1f were opened per node", (double)s->r.connections / s->n);
         return s->r.connections < (uint64_t)limit * s->n;
     }
+    if (is(w->w[0], "spread") || is(w->w[0], "joins")) {
+        struct hs_sim_spread spread = spread_of(s, is(w->w[0], "joins"));
+        snprintf(why, n, "the p99 of %u records is %lld ms", spread.records_n,
+                 (long long)spread.p99_ms);
+        return spread.records_n > 0 && spread.p99_ms < limit;
+    }
     if (m->hosts == NULL) {
         snprintf(why, n, "no `blame` statement has started the measurement");
         return false;

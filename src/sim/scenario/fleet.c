@@ -127,12 +127,17 @@ static void apply_to(struct hs_sim *s, const char *verb, uint32_t i, uint32_t so
 bool fleet_is_statement(const char *verb)
 {
     return is(verb, "leave") || is(verb, "wipe") || is(verb, "replace") || is(verb, "backup") ||
-           is(verb, "restore") || is(verb, "clone") || is(verb, "blame") || is(verb, "renumber");
+           is(verb, "restore") || is(verb, "clone") || is(verb, "blame") || is(verb, "renumber") ||
+           is(verb, "measure");
 }
 
 /* "VERB SET", or "clone NODE to SET". */
 bool fleet_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
 {
+    if (is(w->w[0], "measure")) {
+        spread_start(s);
+        return s->opts.reap_after_ms != 0 && w->n == 1;
+    }
     uint32_t skipped_n = is(w->w[0], "clone") ? 3 : 1;
     int64_t source = 0;
 

@@ -31,7 +31,8 @@ struct fleet_id {
     uint64_t key; /* 0 if the place is free */
     int64_t seen_at;
     uint32_t node;
-    uint32_t member; /* its index in answers.members + 1, or 0 */
+    uint32_t last_news; /* an index into spread.news + 1, or 0 */
+    uint32_t member;    /* its index in answers.members + 1, or 0 */
 };
 
 /* fleet.c */
