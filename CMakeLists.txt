@@ -76,7 +76,7 @@ hs_module(sync USES base LIBS ${CK_LIB})
 hs_module(format/wire HEADERS wire wire_layout wire_read wire_write wire_mesh wire_tree
           wire_hash wire_marks)
 hs_module(format/resp)
-hs_module(format/topo HEADERS topo tags services definitions catalog selection USES base wire)
+hs_module(format/topo HEADERS topo tags services definitions offer catalog selection USES base wire)
 hs_module(host USES base wire topo LIBS ${MNL_LIB})
 hs_module(conf USES base wire resp topo LIBS ${CRYPTO_LIB})
 hs_module(tls HEADERS tls keyring USES base sync wire resp conf LIBS ${SSL_LIB} ${CRYPTO_LIB})

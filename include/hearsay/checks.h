@@ -10,22 +10,17 @@
 #define HEARSAY_CHECKS_H
 
 #include "hearsay/conf.h"
+#include "hearsay/offer.h"
 #include "hearsay/sync.h"
 
 struct hs_checks;
-
-struct hs_checks_announcement {
-    char services[HS_SERVICES_SIZE];    /* a plain list, or a summary (services.h) */
-    char fallback[HS_SERVICES_SIZE];    /* with a summary: the plain list for version 1.4 */
-    struct hs_definitions *definitions; /* those of the summary, or NULL */
-};
 
 struct hs_checks_conf {
     struct hs_snapshot *snapshot; /* holds a struct hs_published with this node's address */
     uint32_t reader;
     /* The announcement stays valid until a later call returns true. If the callback returns false,
      * it is called again soon. */
-    bool (*announce)(void *ctx, const struct hs_checks_announcement *a);
+    bool (*announce)(void *ctx, const struct hs_offer *a);
     void *ctx;
     struct hs_wake *progress; /* posted when hs_checks_progress() has news; may be NULL */
 };

@@ -129,6 +129,7 @@ struct hs_conf {
     char cluster_name[64], fleet[64], key_file[HS_PATH_MAX];
     uint32_t reap_after_s;
     uint32_t hold_down_s;
+    uint32_t change_rate;
     bool admit_unnamed;
     /* service discovery */
     uint32_t service_hold_s;

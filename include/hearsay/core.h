@@ -18,6 +18,7 @@
 #define HEARSAY_CORE_H
 
 #include "hearsay/base.h"
+#include "hearsay/offer.h"
 #include "hearsay/topo.h"
 #include "hearsay/wire.h"
 
@@ -76,6 +77,7 @@ struct hs_core_conf {
     bool has_seeds;                 /* `join` is set */
     uint32_t keep_ms;               /* service-hold-time */
     uint32_t hold_down_ms;          /* fleet-hold-down */
+    uint32_t change_rate;           /* fleet-change-rate; 0 outside a fleet */
     bool admits_unnamed;            /* also accept peers that have no cluster name */
     uint32_t cluster_name;          /* hash of the name, or 0; constant, like reap_after_ms */
     uint32_t reap_after_ms;         /* delay before down members are removed; 0 outside a fleet */
@@ -142,7 +144,7 @@ enum hs_cmd_type {
     HS_CMD_FLUSH,         /* the process is about to stop: see hs_core_is_flushed() */
     HS_CMD_LEAVE,         /* hard: the process is stopping. HS_NOTE_LEFT follows. */
     HS_CMD_KEYS,          /* keys: the shared keys that this node has loaded */
-    HS_CMD_SERVICES,      /* services, fallback; gets no reply */
+    HS_CMD_SERVICES,      /* offer, remaining, only_adds; gets no reply */
     HS_CMD_DRAIN,         /* hard: true to drain, false to undrain; the reply waits for the disk */
     HS_CMD_NO_SEED,       /* `join` has found that this node is its only seed */
     HS_CMD_SEEDS,         /* in a fleet: seeds; hard: every name in `join` is resolved */
@@ -195,10 +197,12 @@ struct hs_cmd {
     uint32_t ranges_n;
     bool ranges_bad;
     const struct hs_core_conf *conf;
-    const char *tags;     /* a valid set (tags.h) */
-    const char *services; /* a valid list or summary (services.h) */
-    const char *fallback; /* with a summary: a list for version 1.4; both fit HS_SERVICES_SIZE */
-    struct hs_definitions *own_definitions; /* those of the summary; only the owner reads this */
+    const char *tags; /* a valid set (tags.h) */
+    const struct hs_offer *offer;
+    /* For a node that is over its budget: the announced instances without those that `offer`
+     * withdraws, or NULL if it withdraws none; and hs_listing_only_adds(). */
+    const struct hs_offer *remaining;
+    bool only_adds;
     const struct hs_definitions_message *definitions;
     const struct hs_publish *publish; /* each at most HS_PUBLISH_MAX */
     uint32_t publish_n;
@@ -326,7 +330,9 @@ enum hs_note {
     HS_NOTE_CLONED,      /* id: the new ID of this node */
     HS_NOTE_GHOST,       /* id: a member from nodes.conf that the cluster has removed */
     HS_NOTE_UNSTABLE,    /* node, which may be this node; number: seconds of its hold */
-    HS_NOTE_STEADY,      /* the hold of this node has ended */
+    HS_NOTE_THROTTLED,   /* this node's changes begin to wait; number: fleet-change-rate */
+    HS_NOTE_UNTHROTTLED,
+    HS_NOTE_STEADY, /* the hold of this node has ended */
     HS_NOTES,
 };
 
@@ -459,6 +465,10 @@ bool hs_core_is_overloaded(const struct hs_core *c);
 /* The time until which the caller may batch mesh updates, because this node would not relay them
  * earlier. They must be delivered before the next tick. Heartbeats never wait. */
 hs_mono hs_core_news_at(const struct hs_core *c);
+/* Whether this node has used up fleet-change-rate, so that its next change may have to wait. */
+bool hs_core_is_over_budget(const struct hs_core *c, hs_mono now);
+/* The plain list or the summary that this node announces. Valid until the next step. */
+const char *hs_core_announced(const struct hs_core *c);
 
 /* The vars line of nodes.conf. */
 void hs_core_epochs(const struct hs_core *c, uint64_t *current, uint64_t *last_vote);
@@ -515,8 +525,9 @@ const char *hs_core_counter_name(uint32_t i);
 uint32_t hs_core_counters_n(void);
 
 enum hs_core_histogram {
-    HS_CORE_PONG_MS,  /* time from a PING to its PONG */
-    HS_CORE_AGREE_MS, /* time from the local PFAIL to FAIL, whichever node decides */
+    HS_CORE_PONG_MS,       /* time from a PING to its PONG */
+    HS_CORE_AGREE_MS,      /* time from the local PFAIL to FAIL, whichever node decides */
+    HS_CORE_CHANGE_AGE_MS, /* from the writing of a listed fleet member's record to its arrival */
     HS_CORE_HISTOGRAMS,
 };
 const struct hs_histogram *hs_core_histogram(const struct hs_core *c, enum hs_core_histogram which);

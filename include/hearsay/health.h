@@ -147,6 +147,7 @@ enum hs_health_severity {
     X(FENCE_BROKEN, "fence-broken", ADVICE, "A local server has no working fence") \
     X(SHARED_HOST, "shared-host", ADVICE, "Too much depends on one host") \
     X(SHARED_ZONE, "shared-zone", ADVICE, "Too much depends on one zone") \
+    X(THROTTLED, "member-throttled", ADVICE, "changes too often") \
     X(SAVE_FAILS, "save-fails", ADVICE, "This node cannot save its state") \
     X(RESTART_NEEDED, "restart-needed", ADVICE, "Changed settings are not in effect") \
     X(MONITOR, "monitor", ADVICE, "Monitor") \

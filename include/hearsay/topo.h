@@ -101,6 +101,7 @@ struct hs_topo_node {
     bool has_left;    /* left its fleet; implies HS_NODE_FAIL, except for the local node */
     bool is_doubted;  /* slotless cluster: not known to be alive, but not yet PFAIL */
     bool is_unstable; /* a fleet member that is held down because it keeps failing; implies pfail */
+    bool is_throttled; /* a fleet member whose changes wait for its fleet-change-rate */
     struct hs_key_ids keys;
     int64_t steady_ms; /* Unix ms before which an unstable member does not return, by its clock */
 };

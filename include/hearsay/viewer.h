@@ -44,8 +44,10 @@ struct hs_viewer_settings {
 bool hs_viewer_fill(struct hs_viewer *v, struct hs_now now, const struct hs_viewer_settings *s,
                     const struct hs_topo *seen, struct hs_topo **t);
 
-/* ---- definitions. The first two functions may run steps. ---- */
+/* ---- definitions. The first three functions may run steps. ---- */
 
+/* Sets this node's instances. The caller must have room for a step. */
+void hs_viewer_announce(struct hs_viewer *v, hs_mono now, const struct hs_offer *a);
 /* Takes the frame of a step that had the action HS_ACT_DEFINITIONS. */
 void hs_viewer_receive(struct hs_viewer *v, hs_mono now, struct hs_link from,
                        const struct hs_view *frame);
@@ -53,8 +55,6 @@ void hs_viewer_receive(struct hs_viewer *v, hs_mono now, struct hs_link from,
 bool hs_viewer_advance(struct hs_viewer *v, hs_mono now);
 /* When hs_viewer_advance() has work, in mono ms, or INT64_MAX. */
 int64_t hs_viewer_due_ms(const struct hs_viewer *v);
-/* Stores this node's own definitions. Call before the command that announces them. */
-void hs_viewer_add_own(struct hs_viewer *v, hs_mono now, struct hs_definitions *d);
 bool hs_viewer_has_definitions(const struct hs_viewer *v);
 /* How many definitions were malformed, or beyond a limit of the store. */
 uint64_t hs_viewer_refused(const struct hs_viewer *v);

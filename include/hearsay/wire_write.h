@@ -57,7 +57,8 @@ struct hs_life_ext {
     uint32_t cluster_name;  /* as at HS_OFF_CLUSTER_NAME */
     bool is_invited;        /* the member was invited by a cluster with slots */
     bool has_left;
-    uint16_t hold_s; /* the member is unstable, and stays so for at least this long; or 0 */
+    bool is_throttled; /* the member's changes wait for its fleet-change-rate */
+    uint16_t hold_s;   /* the member is unstable, and stays so for at least this long; or 0 */
     struct hs_key_ids keys;
 };
 

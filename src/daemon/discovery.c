@@ -1,13 +1,10 @@
 /* discovery.c - starts and stops the service checks, the DNS server and the Consul API. */
 #include "daemon_int.h"
 
-static bool announce(void *daemon, const struct hs_checks_announcement *a)
+static bool announce(void *daemon, const struct hs_offer *a)
 {
     const struct daemon *d = daemon;
-    return hs_owner_order(d->owner, &(struct hs_cmd){.type = HS_CMD_SERVICES,
-                                                     .services = a->services,
-                                                     .fallback = a->fallback,
-                                                     .own_definitions = a->definitions});
+    return hs_owner_order(d->owner, &(struct hs_cmd){.type = HS_CMD_SERVICES, .offer = a});
 }
 
 static bool drain(void *daemon, bool is_drained)

@@ -178,6 +178,16 @@ static bool judge_service(struct assessment *a, uint32_t ix, const struct hs_hea
     return true;
 }
 
+static void add_throttled(struct assessment *a, const struct hs_topo_node *n)
+{
+    health_add(a, HS_HEALTH_THROTTLED, n,
+               "Find the program that keeps changing its instances or tags, or raise its "
+               "fleet-change-rate",
+               "member %s is throttled: its changes exceed fleet-change-rate, and reach the other "
+               "members late. Its withdrawals do not wait",
+               n->nodename[0] != '\0' ? n->nodename : ADDRESS(n));
+}
+
 static void judge_node(struct assessment *a, uint32_t ix)
 {
     struct hs_health_node *h = &a->report->nodes[ix];
@@ -196,6 +206,8 @@ static void judge_node(struct assessment *a, uint32_t ix)
     if (h->state > HS_HEALTH_NODE_REFUSING && h->state != HS_HEALTH_NODE_UNKNOWN &&
         h->state != HS_HEALTH_NODE_LEFT)
         add_down(a, ix);
+    else if (a->topo->nodes[ix].is_throttled && h->state != HS_HEALTH_NODE_LEFT)
+        add_throttled(a, &a->topo->nodes[ix]);
 }
 
 static void add_unreplicated(struct assessment *a, uint32_t ix)

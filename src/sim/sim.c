@@ -60,6 +60,7 @@ static void choose(struct hs_sim *s, const struct hs_sim_opts *opts)
                                     .restart_timeout_ms = 1000,
                                     .has_seeds = o->reap_after_ms != 0,
                                     .hold_down_ms = 30000,
+                                    .change_rate = o->reap_after_ms != 0 ? 7000 : 0,
                                     .keep_ms = o->reap_after_ms != 0 ? o->keep_ms : 0,
                                     .blacklist_ttl_s = 60,
                                     .migration_barrier = 1,
@@ -164,6 +165,7 @@ void hs_sim_destroy(struct hs_sim *s)
     hs_free(s->ids);
     hs_free(s->fleet_ids);
     hs_free(s->steadiness.hosts);
+    spread_fini(&s->spread);
     hs_free(s->id_keys);
     answers_fini(&s->answers);
     hs_topo_destroy(s->scratch);

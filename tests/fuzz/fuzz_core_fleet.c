@@ -230,12 +230,14 @@ static void operate(uint32_t i, const uint8_t *in)
     static const enum hs_cmd_type types[] = {HS_CMD_LEAVE,  HS_CMD_MEET,  HS_CMD_FORGET,
                                              HS_CMD_RESET,  HS_CMD_DRAIN, HS_CMD_SERVICES,
                                              HS_CMD_ADDRESS};
+    static const struct hs_offer offers[] = {{.services = "web 80 2\n"},
+                                             {.services = "web 80 0\n"}};
     struct hs_cmd cmd = {.type = types[in[2] % (sizeof(types) / sizeof(types[0]))],
                          .hard = in[3] % 2 != 0,
                          .port = 7000,
                          .cport = (uint16_t)(PORT + in[3] % (HOSTS + 1)),
                          .source = in[3] < 224 ? HS_ADDRESS_ROUTED : HS_ADDRESS_NONE,
-                         .services = in[3] % 2 != 0 ? "web 80 0\n" : "web 80 2\n"};
+                         .offer = &offers[in[3] % 2]};
 
     snprintf(cmd.ip, sizeof(cmd.ip), "10.0.0.%u", 1U + in[3] % 3U);
     memset(cmd.id.hex, (cmd.type == HS_CMD_RESET ? 'm' : 'a') + in[3] % HOSTS, HS_ID_LEN);

@@ -221,13 +221,13 @@ static void collect_results(const struct hs_checks *k, uint16_t *results)
 
 static void announce(struct hs_checks *k)
 {
-    struct hs_checks_announcement *a = &k->announcements[k->free_ix];
+    struct hs_offer *a = &k->announcements[k->free_ix];
     uint16_t results[HS_CHECKS_MAX];
     if (!list_member(k))
         return;
     collect_results(k, results);
     hs_definitions_drop(a->definitions);
-    announcement_write(a, k->public, results);
+    hs_offer_write(a, k->public, results);
     if (a->definitions != NULL)
         hs_definitions_keep(a->definitions);
     k->must_announce = !k->conf.announce(k->conf.ctx, a);

@@ -229,13 +229,6 @@ void registry_file_advance(struct hs_checks *k, int64_t now);
 /* Gives unsaved changes a moment to reach the disk. */
 void registry_file_fini(struct hs_checks *k);
 
-/* ---- announcement.c: pure ---- */
-
-/* `public` has the public fields of all instances, and `results` one element for each check. The
- * announcement borrows `public`, and only if a plain list cannot describe the instances. */
-void announcement_write(struct hs_checks_announcement *a, struct hs_definitions *public,
-                        const uint16_t *results);
-
 /* ---- checks.c and schedule.c ---- */
 
 struct check {
@@ -264,7 +257,7 @@ struct hs_checks {
     uint32_t n;
     struct transfers transfers;
     bool must_announce;
-    struct hs_checks_announcement announcements[2]; /* the receiver may still read the last one */
+    struct hs_offer announcements[2]; /* the receiver may still read the last one */
     uint32_t free_ix;
     struct registry_file file;
     struct registry registry;

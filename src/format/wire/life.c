@@ -4,7 +4,7 @@
 #include <string.h>
 
 enum { L_REAP_AFTER = 0, L_PROCESS = 4, L_FLAGS = 8, L_NAME = 12, L_KEYS = 16 };
-enum { KEY_LEN = 4, FLAG_LEFT = 1, FLAG_INVITED = 2, HOLD_SHIFT = 16 };
+enum { KEY_LEN = 4, FLAG_LEFT = 1, FLAG_INVITED = 2, FLAG_THROTTLED = 4, HOLD_SHIFT = 16 };
 
 /* Writes the header and the padding of an extension. Returns its whole length. */
 static uint32_t finish(uint8_t *dst, uint16_t type, uint32_t data_len)
@@ -34,9 +34,9 @@ uint32_t hs_wire_put_ext_life(uint8_t *dst, const struct hs_life_ext *life)
     hs_put32(data + L_REAP_AFTER, life->reap_after_ms);
     hs_put32(data + L_PROCESS, life->process);
     hs_put32(data + L_NAME, life->cluster_name);
-    hs_put32(data + L_FLAGS, (life->has_left ? FLAG_LEFT : 0U) |
-                                 (life->is_invited ? FLAG_INVITED : 0U) |
-                                 (uint32_t)life->hold_s << HOLD_SHIFT);
+    hs_put32(data + L_FLAGS,
+             (life->has_left ? FLAG_LEFT : 0U) | (life->is_invited ? FLAG_INVITED : 0U) |
+                 (life->is_throttled ? FLAG_THROTTLED : 0U) | (uint32_t)life->hold_s << HOLD_SHIFT);
     for (uint32_t i = 0; i < HS_KEYS_MAX && life->keys.v[i] != 0; i++, len += KEY_LEN)
         hs_put32(data + len, life->keys.v[i]);
     return finish(dst, HS_EXT_LIFE, len);
@@ -53,6 +53,7 @@ struct hs_life_ext wire_life_of(struct hs_ext ext)
     life.cluster_name = hs_get32(ext.data + L_NAME);
     life.is_invited = (hs_get32(ext.data + L_FLAGS) & FLAG_INVITED) != 0;
     life.has_left = (hs_get32(ext.data + L_FLAGS) & FLAG_LEFT) != 0;
+    life.is_throttled = (hs_get32(ext.data + L_FLAGS) & FLAG_THROTTLED) != 0;
     life.hold_s = (uint16_t)(hs_get32(ext.data + L_FLAGS) >> HOLD_SHIFT);
     for (size_t i = 0; i < HS_KEYS_MAX && L_KEYS + (i + 1) * KEY_LEN <= ext.len; i++)
         life.keys.v[i] = hs_get32(ext.data + L_KEYS + i * KEY_LEN);

@@ -72,6 +72,11 @@ static int64_t batch_delay_ms(const struct hs_core *c)
     return is_fleet(c) ? c->fleet.health.lag_ms : core_lag_margin_ms(c) / 2;
 }
 
+static bool paces_routine(const struct hs_core *c)
+{
+    return !is_fleet(c) || core_fleet_has_rush(c);
+}
+
 static void mark_header(const struct hs_core *c, uint8_t *header)
 {
     hs_put32(header + HS_OFF_TAGS_STAMP, core_tags_stamp(c, SELF));
@@ -98,6 +103,7 @@ const struct above *core_above(void)
         .entry_changed = entry_changed,
         .margin_ms = margin_ms,
         .batch_delay_ms = batch_delay_ms,
+        .paces_routine = paces_routine,
         .mark_header = mark_header,
         .put_tally = put_tally,
     };

@@ -42,6 +42,8 @@ static enum hs_cmd_err configure(struct hs_core *c, const struct hs_core_conf *c
 
     if (conf->node_timeout_ms != c->conf.node_timeout_ms)
         core_reports_reset(c);
+    if (conf->change_rate != c->conf.change_rate)
+        core_budget_reset(c);
     c->conf = *conf;
     if (is_fleet(c))
         core_fleet_conf_address(c);

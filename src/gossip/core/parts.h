@@ -176,8 +176,9 @@ struct contacts {
 /* What a node with a cluster name tells its peers about itself. Times are mono ms. */
 struct own {
     enum hs_life life;
-    uint32_t process; /* random ID of this process; see HS_OFF_PROCESS */
-    uint16_t hold_s;  /* as in struct hs_life_ext */
+    uint32_t process;  /* random ID of this process; see HS_OFF_PROCESS */
+    uint16_t hold_s;   /* as in struct hs_life_ext */
+    bool is_throttled; /* likewise */
     int64_t invited_until, accepts_at, deferred_until; /* see invitations.c */
     struct hs_node_id inviter;
 };

@@ -120,15 +120,24 @@ static void take_life(struct hs_core *c, struct source from, uint16_t ix, struct
         store_life(c, ix, &life);
 }
 
-/* A fleet reads the texts from the record that is about to replace the member's last record. */
-static void replace_texts(struct hs_core *c, uint16_t ix, const struct hs_record_fields *fields)
+/* A record's version is twice the Unix time at which its member wrote the record. */
+static void note_age(struct hs_core *c, uint64_t version)
 {
-    struct member_texts before = core_texts_of(c, ix), after = core_texts_of_record(fields);
+    int64_t age_ms = later(c->now.wall.ms - (int64_t)(version / 2), 0);
 
-    c->counters[COUNT_tags_refused] += after.is_malformed;
-    core_services_replace(c, before.services, after.services,
-                          before.is_drained != after.is_drained);
+    hs_histogram_add(&c->histograms[HS_CORE_CHANGE_AGE_MS], (uint64_t)age_ms);
+}
+
+/* A fleet reads a member's texts from its record. Only a member's first record may be paced. */
+static void note_fleet_record(struct hs_core *c, uint16_t ix, uint64_t version,
+                              const struct hs_record_fields *fields)
+{
+    c->counters[COUNT_tags_refused] += core_texts_of_record(fields).is_malformed;
     core_node_changed(c, ix);
+    if (c->mesh.entries[ix].record_len == 0)
+        return;
+    core_hurry_all(c);
+    note_age(c, version);
 }
 
 static void take_record(struct hs_core *c, struct source from, uint16_t ix, struct hs_item *item)
@@ -141,7 +150,7 @@ static void take_record(struct hs_core *c, struct source from, uint16_t ix, stru
 
     hs_wire_record_read(item->data, item->data_len, &fields);
     if (is_fleet(c))
-        replace_texts(c, ix, &fields);
+        note_fleet_record(c, ix, item->number, &fields);
     if (!core_entry_store(c, ix, item->data, item->data_len))
         return;
     e->has_texts = is_fleet(c);

@@ -26,14 +26,10 @@ void core_cmd_tags(struct hs_core *c, const struct hs_cmd *cmd)
 /* A drain takes effect at once, also on a full disk. Only its reply waits for the save. */
 void core_cmd_services(struct hs_core *c, const struct hs_cmd *cmd)
 {
-    const struct member_services *own = core_services_of(c, SELF);
     bool drains = cmd->type == HS_CMD_DRAIN;
 
-    if (!drains && hs_services_is_summary(cmd->services))
-        core_services_set_fallback(c, cmd->fallback);
     if (drains && !core_reply_when_saved(c, cmd->token))
         core_reply(c, cmd->token, HS_CMD_ERR_SAVES_WAITING, 0);
-    else if (drains ? core_services_set_own(c, own->text, cmd->hard)
-                    : core_services_set_own(c, cmd->services, own->is_drained))
+    else if (drains ? core_services_set_drained(c, cmd->hard) : core_services_set_own(c, cmd))
         core_announce_unsaved(c);
 }

@@ -25,10 +25,10 @@ bool owner_order_waits(struct hs_owner *o)
 
 void owner_order_take(struct hs_owner *o)
 {
-    struct hs_event ev = {.type = HS_EV_COMMAND, .cmd = &o->order};
-    if (o->order.own_definitions != NULL)
-        hs_viewer_add_own(o->viewer, o->now.mono, o->order.own_definitions);
-    owner_step(o, &ev);
+    if (o->order.type == HS_CMD_SERVICES)
+        hs_viewer_announce(o->viewer, o->now.mono, o->order.offer);
+    else
+        owner_step(o, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &o->order});
     atomic_store(&o->order_state, FREE);
 }
 

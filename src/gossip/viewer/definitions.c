@@ -118,9 +118,10 @@ static void fill(struct hs_viewer *v, struct stored *e, struct hs_definitions *d
     v->store.due_ms = v->now_ms;
 }
 
-void hs_viewer_add_own(struct hs_viewer *v, hs_mono now, struct hs_definitions *d)
+void definitions_add_own(struct hs_viewer *v, struct hs_definitions *d)
 {
-    v->now_ms = now.ms;
+    if (d == NULL)
+        return;
     struct stored *e = definitions_want(v, d->hash, hs_core_node_id(v->conf.core, 0));
     if (e != NULL && e->definitions == NULL)
         fill(v, e, hs_definitions_keep(d));

@@ -142,7 +142,7 @@ static struct waiting *newest_arrived(struct backlog *b)
 
 /* ---- the listings of a topology ---- */
 
-static struct hs_listing *listing_of_plain(const char *list)
+struct hs_listing *listings_of_plain(const char *list)
 {
     struct hs_field_buffer fields;
     uint16_t results[HS_SERVICES_MAX];
@@ -151,7 +151,7 @@ static struct hs_listing *listing_of_plain(const char *list)
     hs_definitions_put_plain(&fields, list);
     for (uint32_t i = 0; hs_services_next(&list, &s); i++)
         results[i] = s.result;
-    struct hs_definitions *d = fields.n > 0 && hs_definitions_check_buffer(&fields) == NULL
+    struct hs_definitions *d = hs_definitions_check_buffer(&fields) == NULL
                                    ? hs_definitions_create(hs_fields_of(&fields))
                                    : NULL;
     struct hs_listing *l = d != NULL ? hs_listing_create(d, results) : NULL;
@@ -167,8 +167,9 @@ static void keep_last(const struct hs_topo *seen, struct hs_topo *t, uint32_t no
                    : memcmp(&seen->nodes[node].id, id, HS_ID_LEN) == 0 ? node
                                                                        : hs_topo_find(seen, id);
     hs_listing_assign(&t->listings[node], was != HS_TOPO_NONE ? hs_topo_listing(seen, was) : NULL);
-    if (was != HS_TOPO_NONE && t->listings[node] == NULL)
-        t->listings[node] = listing_of_plain(hs_topo_services(&seen->nodes[was]));
+    const char *plain = was != HS_TOPO_NONE ? hs_topo_services(&seen->nodes[was]) : "";
+    if (t->listings[node] == NULL && plain[0] != '\0' && !hs_services_is_summary(plain))
+        t->listings[node] = listings_of_plain(plain);
 }
 
 static bool list(struct hs_listing **place, struct hs_definitions *d, const uint16_t *results)

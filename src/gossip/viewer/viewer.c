@@ -23,6 +23,7 @@ void hs_viewer_destroy(struct hs_viewer *v)
     if (v == NULL)
         return;
     listings_fini(&v->listings);
+    hs_definitions_drop(v->announced);
     definitions_fini(&v->store);
     hs_free(v);
 }

@@ -45,14 +45,17 @@ struct hs_viewer {
     int64_t now_ms;
     struct store store;
     struct listings listings;
-    uint64_t serial, placed_serial; /* of the last topology, and of the last that used `places` */
-    uint32_t strings_limit;         /* patches may fill the string area this far */
+    struct hs_definitions *announced; /* by this node, or NULL */
+    uint64_t serial, placed_serial;   /* of the last topology, and of the last that used `places` */
+    uint32_t strings_limit;           /* patches may fill the string area this far */
     struct hs_core_places places;
 };
 
 /* ---- definitions.c ---- */
 
 void definitions_fini(struct store *s);
+/* Stores definitions that this node is about to announce. `d` may be NULL. */
+void definitions_add_own(struct hs_viewer *v, struct hs_definitions *d);
 /* NULL unless the definitions have arrived. */
 struct hs_definitions *definitions_find(const struct store *s, uint64_t hash);
 /* Finds the entry, or requests it. NULL at the limit, or if out of memory. */
@@ -67,6 +70,8 @@ void definitions_advance(struct hs_viewer *v);
 /* ---- listings.c ---- */
 
 void listings_fini(struct listings *l);
+/* The instances of a plain list. NULL if out of memory, or if the list repeats an instance. */
+struct hs_listing *listings_of_plain(const char *list);
 /* Gives the nodes of t their listings, and asks for missing definitions. `follows` says that t has
  * the listings of the topology before `seen`. False if out of memory. */
 bool listings_attach(struct hs_viewer *v, const struct hs_topo *seen, struct hs_topo *t,

@@ -35,25 +35,28 @@ static uint16_t result_of(const struct instance *in)
 
 static void put_fields(struct hs_field_buffer *fields, const struct instance *in, uint32_t slot)
 {
+    char id[HS_SERVICE_NAME_SIZE] = "web"; /* as in a plain list */
+
+    if (slot != SLOT_WEB)
+        snprintf(id, sizeof(id), "%s-%u", instances_service(slot), slot);
     hs_fields_put(fields, "service=%s", instances_service(slot));
-    hs_fields_put(fields, "id=%s-%u", instances_service(slot), slot);
+    hs_fields_put(fields, "id=%s", id);
     hs_fields_put(fields, "port=%u", FIRST_PORT + slot);
     if (in->tag != NULL)
         hs_fields_put(fields, "tag=%s", in->tag);
-    hs_fields_put(fields, "check=service:%s-%u", instances_service(slot), slot);
+    hs_fields_put(fields, "check=service:%s", id);
 }
 
 void instances_announce(struct hs_sim *s, uint32_t i)
 {
     struct hs_field_buffer fields;
-    struct hs_services_summary summary = {0};
-    char text[HS_SERVICES_SIZE] = "";
+    struct hs_offer offer;
+    uint16_t results[SLOT_JOBS + JOBS_MAX], results_n = 0;
     uint32_t slots[SLOT_JOBS + JOBS_MAX];
 
     if (s->answers.hosts == NULL || !s->nodes[i].running)
         return;
     const struct answers_host *h = &s->answers.hosts[i];
-    const struct instance *web = &h->instances[SLOT_WEB];
 
     hs_fields_clear(&fields);
     for (uint32_t k = 0, n = instances_slots(h, slots); k < n; k++) {
@@ -61,21 +64,15 @@ void instances_announce(struct hs_sim *s, uint32_t i)
         if (in->state == INSTANCE_ABSENT)
             continue;
         put_fields(&fields, in, slots[k]);
-        summary.results[summary.n++] = result_of(in);
+        results[results_n++] = result_of(in);
     }
-    if (summary.n > (web->state != INSTANCE_ABSENT ? 1U : 0U)) {
-        HS_ASSERT(hs_definitions_check_buffer(&fields) == NULL);
-        struct hs_definitions *d = hs_definitions_create(hs_fields_of(&fields));
-        HS_ASSERT(d != NULL);
-        summary.hash = d->hash;
-        hs_services_put_summary(text, &summary);
-        hs_viewer_add_own(snapshots_viewer(s, i), clocks_now(s, i).mono, d);
-        hs_definitions_drop(d);
-    } else if (summary.n > 0) {
-        hs_services_append(text, &(struct hs_service){"web", FIRST_PORT, result_of(web)});
-    }
-    world_command(s, i,
-                  &(struct hs_cmd){.type = HS_CMD_SERVICES, .services = text, .fallback = ""});
+    HS_ASSERT(hs_definitions_check_buffer(&fields) == NULL);
+    struct hs_definitions *d = hs_definitions_create(hs_fields_of(&fields));
+
+    HS_ASSERT(d != NULL);
+    hs_offer_write(&offer, d, results);
+    hs_viewer_announce(snapshots_viewer(s, i), clocks_now(s, i).mono, &offer);
+    hs_definitions_drop(d);
 }
 
 static void set_state(struct hs_sim *s, struct instance *in, enum instance_state state,

@@ -11,6 +11,11 @@ static const struct hs_histogram *agree_time(const struct hs_published *v)
     return &v->core_histograms[HS_CORE_AGREE_MS];
 }
 
+static const struct hs_histogram *change_age(const struct hs_published *v)
+{
+    return &v->core_histograms[HS_CORE_CHANGE_AGE_MS];
+}
+
 static const struct hs_histogram *settle_time(const struct hs_published *v)
 {
     return &v->owner_histograms[HS_OWNER_SETTLE_MS];
@@ -29,6 +34,12 @@ static const struct hs_histogram *step_time(const struct hs_published *v)
 static const struct hs_histogram *in_depth(const struct hs_published *v)
 {
     return &v->owner_histograms[HS_OWNER_IN_DEPTH];
+}
+
+static void put_throttled(struct metrics_text *t, const struct metrics_row *row,
+                          const struct metrics_now *now)
+{
+    metrics_printf(t, "%s %d\n", row->name, now->cluster->topo->nodes[0].is_throttled);
 }
 
 static const struct metrics_row rows[] = {
@@ -60,6 +71,13 @@ static const struct metrics_row rows[] = {
                "Saves that messages waited for."),
 
     /* Fleets. */
+    DISTRIBUTION("hearsay_fleet_change_age_seconds", "seconds", change_age, 3, 15, 1e-3, "core",
+                 "Age of a listed member's change when it arrives. Includes the difference between "
+                 "the two hosts' clocks."),
+    FAMILY(GAUGE, "hearsay_fleet_throttled", put_throttled, "",
+           "1 while this member's changes wait for fleet-change-rate."),
+    COUNTER_OF(CORE, "hearsay_core_fleet_changes_delayed_total", "", "", "fleet_changes_delayed", 0,
+               "Changes of this member's tags and instances that exceeded fleet-change-rate."),
     COUNTER_OF(CORE, "hearsay_core_other_cluster_total", "", "", "other_cluster", 0,
                "Heartbeats that were refused for their cluster name."),
     COUNTER_OF(CORE, "hearsay_core_reaped_total", "", "", "reaped", 0,

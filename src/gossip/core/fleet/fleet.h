@@ -28,6 +28,7 @@ struct member {
     bool is_shared : 1;    /* the suspicion is the status of the entry, and no mere doubt */
     bool is_verdict_sudden : 1; /* the verdict came with the suspicion, or just after it */
     bool owes_reports : 1;      /* reports of other observers wait to be relayed */
+    bool is_throttled : 1;      /* from the member's record */
     bool is_reporter : 1;       /* the member may be in another member's `reporters` */
 };
 
@@ -117,6 +118,7 @@ struct fleet {
     int64_t
         heals_until; /* after a start, a split or bad health, old verdicts may arrive until then */
     int64_t growing_until; /* the member table grows quickly, so links are not chosen yet */
+    int64_t rush_until;    /* see core_fleet_has_rush() */
     int64_t rebalance_at;
     uint32_t size_at_beat, size_at_rebalance;
     struct successor rings[RINGS];

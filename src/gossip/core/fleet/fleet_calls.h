@@ -230,6 +230,7 @@ void core_contacts_show(const struct hs_core *c, struct hs_topo *t);
 /* successors.c */
 void fleet_end_shunning(struct hs_core *c);
 bool fleet_review_successors(struct hs_core *c);
+bool core_fleet_has_rush(const struct hs_core *c);
 void fleet_successors_beat(struct hs_core *c);
 
 /* watch_table.c */

@@ -232,6 +232,7 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
     if (life->hold_s != 0 || m->hold_s != 0)
         core_node_changed(c, ix);
     m->hold_s = life->hold_s;
+    m->is_throttled = life->is_throttled;
     m->reporters_n = 0;
     if (life->has_left) {
         fleet_member_event(c, ix, MEMBER_LEAVES);
@@ -253,6 +254,7 @@ void core_fleet_show_member(const struct hs_core *c, uint16_t ix, struct hs_topo
     uint16_t hold_s = ix == SELF ? c->own.hold_s : m->hold_s;
 
     n->is_kept = m->state == MEMBER_KEPT;
+    n->is_throttled = ix == SELF ? c->own.is_throttled : m->is_throttled;
     n->is_unstable = n->is_doubted = ix == SELF ? hold_s != 0 : m->state == MEMBER_UNSTABLE;
     /* A record's version is twice the Unix time at which its member wrote the record. */
     n->steady_ms =

@@ -69,6 +69,7 @@ void core_fleet_tick(struct hs_core *c)
         beat(c);
     if (is_beat || now >= review_at(c))
         review(c);
+    core_budget_tick(c);
     if (now >= fleet_record_at(c))
         fleet_write_record(c);
     if (now >= core_mesh_flush_at(c))
@@ -79,6 +80,7 @@ int64_t core_fleet_tick_at(const struct hs_core *c)
 {
     int64_t at = sooner(sooner(c->mesh.beat_at, review_at(c)), fleet_record_at(c));
 
+    at = sooner(at, core_budget_tick_at(c));
     at = sooner(at, fleet_awaits_release(c) ? c->fleet.released_at : NEVER);
     return later(sooner(at, core_mesh_flush_at(c)), c->now.mono.ms);
 }

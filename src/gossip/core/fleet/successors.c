@@ -11,6 +11,7 @@ enum {
     GROWTH_MIN = 8,             /* and more than this many members */
     RUSH_PART = 256,            /* a rush adds more than 1/256 of the members within a beat, */
     RUSH_MIN = 3,               /* and more than this many */
+    RUSH_BEATS = 5,             /* for which a rush lasts; paced records arrive in waves */
     REBALANCE_MS = 60000,       /* on average between two replacements of a working link */
     REBALANCE_GROWTH_PART = 16, /* no link is replaced if the fleet gained more meanwhile */
     HEAL_SAMPLES = 2,           /* so each down member gets two dials per beat from the fleet */
@@ -178,14 +179,20 @@ static bool has_grown(const struct hs_core *c, uint32_t part, uint32_t min)
            c->members.n > f->size_at_beat + later(f->size_at_beat / part, min);
 }
 
+/* Whether so many members join that their first records must share frames. */
+bool core_fleet_has_rush(const struct hs_core *c)
+{
+    return c->now.mono.ms < c->fleet.rush_until || has_grown(c, RUSH_PART, RUSH_MIN);
+}
+
 void fleet_successors_beat(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;
 
     if (has_grown(c, GROWTH_PART, GROWTH_MIN))
         f->growing_until = c->now.mono.ms + core_mesh_beat_ms(c) + TICK_MS;
-    if (has_grown(c, RUSH_PART, RUSH_MIN)) /* the seeds lag, even if this node does not */
-        core_fleet_lagged(c, core_mesh_beat_ms(c) * 2 / 5);
+    if (has_grown(c, RUSH_PART, RUSH_MIN))
+        f->rush_until = c->now.mono.ms + RUSH_BEATS * core_mesh_beat_ms(c);
     f->size_at_beat = c->members.n;
     if (c->now.mono.ms >= f->rebalance_at)
         rebalance(c);

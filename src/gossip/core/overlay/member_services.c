@@ -25,14 +25,6 @@ static bool has_passing(const char *list)
     return hs_services_is_summary(list);
 }
 
-/* Consumers may be sending traffic to an instance that is gone. */
-void core_services_replace(struct hs_core *c, const char *before, const char *after,
-                           bool changes_drain)
-{
-    if (c->mesh.is_sparse && (changes_drain || strcmp(before, after) != 0) && has_passing(before))
-        core_hurry_all(c);
-}
-
 /* Returns whether anything has changed. `text` may be the stored list itself. */
 static bool store(struct hs_core *c, uint16_t ix, const char *text, bool is_drained)
 {
@@ -42,7 +34,8 @@ static bool store(struct hs_core *c, uint16_t ix, const char *text, bool is_drai
 
     if (old->is_drained == is_drained && strcmp(old->text, text) == 0)
         return false;
-    core_services_replace(c, old->text, text, old->is_drained != is_drained);
+    if (c->mesh.is_sparse && has_passing(old->text))
+        core_hurry_all(c); /* consumers may be sending traffic to an instance that is gone */
     while (size < HS_SERVICES_SIZE && text[size - 1] != '\0')
         size++;
     core_tags_reserve(c, ix);
@@ -51,16 +44,6 @@ static bool store(struct hs_core *c, uint16_t ix, const char *text, bool is_drai
     s->is_drained = is_drained;
     edit_past(c, ix)->has_services = is_drained || size > 1;
     core_node_changed(c, ix);
-    return true;
-}
-
-bool core_services_set_own(struct hs_core *c, const char *text, bool is_drained)
-{
-    HS_ASSERT(hs_services_valid(text, HS_SERVICES_SIZE));
-    if (!store(c, SELF, text, is_drained))
-        return false;
-    core_tags_restamp(c);
-    c->mesh.must_refute |= c->mesh.is_sparse && c->hdr_due; /* do not wait for the pending save */
     return true;
 }
 
@@ -73,29 +56,74 @@ static uint32_t list_size(const char *list)
     return size;
 }
 
-/* The list follows from the summary, so it changes only together with the summary. */
-void core_services_set_fallback(struct hs_core *c, const char *list)
+static struct own_instances instances_of(const struct hs_offer *a)
 {
-    HS_ASSERT(hs_services_valid(list, HS_SERVICES_SIZE));
-    memcpy(c->mesh.fallback, list, list_size(list));
+    const struct hs_definitions *d = a->definitions;
+    struct own_instances in = {
+        .hash = d != NULL ? d->hash : 0,
+        .definitions_bytes = d != NULL ? (uint32_t)(d->fields.end - d->fields.p) : 0,
+    };
+
+    HS_ASSERT(hs_services_valid(a->services, HS_SERVICES_SIZE));
+    HS_ASSERT(hs_services_valid(a->fallback, HS_SERVICES_SIZE));
+    memcpy(in.services, a->services, list_size(a->services));
+    memcpy(in.fallback, a->fallback, list_size(a->fallback));
+    return in;
 }
 
-/* Writes the extension with this node's tags and services, and returns its length. */
+static void announce(struct hs_core *c, bool only_adds, const struct own_instances *remaining)
+{
+    core_budget_change(c, only_adds, remaining);
+    c->mesh.must_refute |= c->mesh.is_sparse && c->hdr_due; /* do not wait for the pending save */
+}
+
+bool core_services_set_own(struct hs_core *c, const struct hs_cmd *cmd)
+{
+    struct own_instances remaining;
+
+    if (!store(c, SELF, cmd->offer->services, core_services_of(c, SELF)->is_drained))
+        return false;
+    c->mesh.instances = instances_of(cmd->offer);
+    if (cmd->remaining != NULL)
+        remaining = instances_of(cmd->remaining);
+    announce(c, cmd->only_adds, cmd->remaining != NULL ? &remaining : NULL);
+    return true;
+}
+
+bool core_services_set_drained(struct hs_core *c, bool is_drained)
+{
+    if (!store(c, SELF, core_services_of(c, SELF)->text, is_drained))
+        return false;
+    announce(c, false, NULL);
+    return true;
+}
+
+static bool announces_services(const struct announced *a)
+{
+    return a->is_drained || a->instances.services[0] != '\0';
+}
+
+bool core_has_tags_to_put(const struct hs_core *c)
+{
+    return c->mesh.announced.tags[0] != '\0' || announces_services(&c->mesh.announced);
+}
+
+/* Writes the extension with this node's announced tags and services, and returns its length. */
 uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst)
 {
-    const struct member_services *own = core_services_of(c, SELF);
+    const struct announced *a = &c->mesh.announced;
+    const struct own_instances *in = &a->instances;
     char data[HS_TAGS_SIZE + 1 + HS_SERVICES_SIZE];
-    uint32_t n = core_tags_size(c, SELF);
+    uint32_t n = a->tags_size, size = list_size(in->services);
+    uint32_t fallback_size = hs_services_is_summary(in->services) ? list_size(in->fallback) : 0;
 
-    memcpy(data, core_tags_of(c, SELF), n);
-    data[n] = own->is_drained ? SERVICES_DRAINED : 0;
-    uint32_t fallback_size = hs_services_is_summary(own->text) ? list_size(c->mesh.fallback) : 0;
-
-    HS_ASSERT(fallback_size + own->size <= HS_SERVICES_SIZE);
-    memcpy(data + n + 1, c->mesh.fallback, fallback_size);
-    memcpy(data + n + 1 + fallback_size, own->text, own->size);
-    return hs_wire_put_ext_tags(
-        dst, data, n + (past_of(c, SELF)->has_services ? 1U + fallback_size + own->size : 0));
+    HS_ASSERT(fallback_size + size <= HS_SERVICES_SIZE);
+    memcpy(data, a->tags, n);
+    data[n] = a->is_drained ? SERVICES_DRAINED : 0;
+    memcpy(data + n + 1, in->fallback, fallback_size);
+    memcpy(data + n + 1 + fallback_size, in->services, size);
+    return hs_wire_put_ext_tags(dst, data,
+                                n + (announces_services(a) ? 1U + fallback_size + size : 0));
 }
 
 /* Reads the n bytes that follow a member's tags. A malformed list counts as an empty list. */

@@ -60,7 +60,7 @@ void core_tags_set_own(struct hs_core *c, const char *text)
     if (strcmp(text, core_tags_of(c, SELF)) == 0)
         return;
     core_tags_store(c, SELF, text, core_tags_stamp(c, SELF));
-    core_tags_restamp(c);
+    core_budget_change(c, false, NULL);
 }
 
 /* Sets NAME_TAGS, also for a member without tags. */

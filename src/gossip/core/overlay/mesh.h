@@ -8,6 +8,7 @@
 
 #include <hearsay/core.h>
 #include <hearsay/services.h>
+#include <hearsay/tags.h>
 #include <hearsay/wire.h>
 
 #include <stdbool.h>
@@ -97,6 +98,29 @@ struct flush_timer {
     bool is_due;
 };
 
+/* This node's instances, as in struct hs_offer. */
+struct own_instances {
+    char services[HS_SERVICES_SIZE], fallback[HS_SERVICES_SIZE];
+    uint64_t hash; /* of the definitions; 0 for a plain list */
+    uint32_t definitions_bytes;
+};
+
+/* What this node tells other nodes about itself (budget.c). */
+struct announced {
+    char tags[HS_TAGS_SIZE];
+    uint32_t tags_size; /* with the NUL */
+    bool is_drained;
+    struct own_instances instances;
+};
+
+struct budget {
+    int64_t paid_at;     /* mono ms at which the rate has paid for all records */
+    int64_t waits_since; /* mono ms of the oldest change that is not announced, or NEVER */
+    int64_t wait_max_ms;
+    uint64_t paid_hash; /* the definitions that the other members have fetched last */
+    bool is_unpaid;     /* the next record announces a change */
+};
+
 struct ring {
     uint16_t first;    /* this node's successor on the ring; SELF for none */
     uint8_t misses;    /* successors in a row whose hosts were out of reach */
@@ -145,10 +169,12 @@ struct mesh {
     uint8_t *tally_bits;
     uint64_t *voted; /* a ring of VOTED_MAX epochs */
     uint32_t *buckets;
-    uint8_t *own;                    /* this node's own record */
-    struct tree *tree;               /* tree/tree.h */
-    uint16_t sources[SOURCES_MAX];   /* the sender of each record, by node index % SOURCES_MAX */
-    char fallback[HS_SERVICES_SIZE]; /* the plain list that precedes this node's summary */
+    uint8_t *own;                  /* this node's own record */
+    struct tree *tree;             /* tree/tree.h */
+    uint16_t sources[SOURCES_MAX]; /* the sender of each record, by node index % SOURCES_MAX */
+    struct own_instances instances;
+    struct announced announced;
+    struct budget budget;
 };
 
 #endif

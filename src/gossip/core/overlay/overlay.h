@@ -41,15 +41,20 @@ void core_blacklist_add(struct hs_core *c, const void *id, int64_t ttl_ms);
 bool core_blacklisted(struct hs_core *c, const void *id);
 bool core_blacklist_outlives(struct hs_core *c, const void *id, uint64_t version);
 
+/* budget.c */
+void core_budget_change(struct hs_core *c, bool only_adds, const struct own_instances *remaining);
+void core_budget_charge(struct hs_core *c);
+void core_budget_reset(struct hs_core *c);
+int64_t core_budget_tick_at(const struct hs_core *c);
+void core_budget_tick(struct hs_core *c);
+
 /* member_services.c */
 enum { SERVICES_DRAINED = 1 }; /* in the byte of flags before the list */
-/* Relays the member's next record at once if an instance in `before` may have ended. */
-void core_services_replace(struct hs_core *c, const char *before, const char *after,
-                           bool changes_drain);
 const struct member_services *core_services_of(const struct hs_core *c, uint32_t ix);
-/* Returns whether anything has changed. */
-bool core_services_set_own(struct hs_core *c, const char *text, bool is_drained);
-void core_services_set_fallback(struct hs_core *c, const char *list);
+/* Both return whether anything has changed. */
+bool core_services_set_own(struct hs_core *c, const struct hs_cmd *cmd);
+bool core_services_set_drained(struct hs_core *c, bool is_drained);
+bool core_has_tags_to_put(const struct hs_core *c);
 uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst);
 void core_services_read(struct hs_core *c, uint16_t ix, const char *p, uint32_t n);
 

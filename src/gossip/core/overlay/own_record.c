@@ -14,7 +14,7 @@ static uint32_t pack_own(const struct hs_core *c, uint8_t *dst, uint64_t ask_epo
 
     memcpy(pong, c->hdr, HS_HDR_LEN);
     memcpy(pong + HS_HDR_LEN, c->ext.bytes, ext_len);
-    if (core_tags_of(c, SELF)[0] != '\0' || past_of(c, SELF)->has_services) {
+    if (core_has_tags_to_put(c)) {
         ext_len += core_tags_put(c, pong + HS_HDR_LEN + ext_len);
         ext_n++;
     }
@@ -55,6 +55,7 @@ bool core_record_publish(struct hs_core *c, uint64_t ask_epoch, bool is_forced)
     core_entry_set(c, SELF, version > by_clock ? version : by_clock, HS_MESH_ALIVE);
     core_hurry_all(c);
     m->urgent.at = sooner(m->urgent.at, c->now.mono.ms); /* own_at already limits the rate */
+    core_budget_charge(c);
     COUNT(c, mesh_records_written);
     return !is_same;
 }

@@ -57,6 +57,7 @@ uint32_t core_life_put(const struct hs_core *c, uint8_t *dst)
                  .cluster_name = c->conf.cluster_name,
                  .has_left = c->conf.reap_after_ms != 0 && core_is_departing(c),
                  .is_invited = is_slotless(c) && c->now.mono.ms < c->own.invited_until,
+                 .is_throttled = c->own.is_throttled,
                  .hold_s = c->own.hold_s,
                  .keys = past_of(c, SELF)->keys,
              });

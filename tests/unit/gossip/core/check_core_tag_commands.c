@@ -82,11 +82,10 @@ END_TEST
 
 START_TEST(a_record_with_a_summary_has_the_list_for_version_1_4_first)
 {
-    char summary[HS_SERVICES_SIZE];
+    struct hs_offer offer = {.fallback = "web 80 0\n"};
 
-    hs_services_put_summary(summary, &(struct hs_services_summary){.hash = 1, .n = 1});
-    command(
-        (struct hs_cmd){.type = HS_CMD_SERVICES, .services = summary, .fallback = "web 80 0\n"});
+    hs_services_put_summary(offer.services, &(struct hs_services_summary){.hash = 1, .n = 1});
+    command((struct hs_cmd){.type = HS_CMD_SERVICES, .offer = &offer});
     run(FLUSH_MS);
     struct hs_record_fields f;
 
@@ -94,7 +93,7 @@ START_TEST(a_record_with_a_summary_has_the_list_for_version_1_4_first)
     const char *list = f.tags + 2; /* after the empty tags and the flags */
 
     ck_assert_str_eq(list, "web 80 0\n");
-    ck_assert_str_eq(list + strlen(list) + 1, summary);
+    ck_assert_str_eq(list + strlen(list) + 1, offer.services);
 }
 END_TEST
 

@@ -88,7 +88,8 @@ END_TEST
 START_TEST(a_summary_follows_the_plain_list_that_older_versions_read)
 {
     start_sparse(solo_topo(3));
-    submit((struct hs_cmd){.type = HS_CMD_SERVICES, .services = SUMMARY, .fallback = PASSING});
+    submit((struct hs_cmd){.type = HS_CMD_SERVICES,
+                           .offer = &(struct hs_offer){.services = SUMMARY, .fallback = PASSING}});
     struct member_texts texts = own_record_texts();
     ck_assert_str_eq(texts.services, SUMMARY);
     ck_assert_str_eq(texts.tags + strlen(texts.tags) + 2, PASSING);

@@ -144,7 +144,8 @@ static void start_with_service(void)
     start_from(nodes_conf(MEMBERS));
     for (uint32_t i = 1; i <= MEMBERS; i++)
         hello(connects(i), HS_MSG_PING);
-    command((struct hs_cmd){.type = HS_CMD_SERVICES, .services = "web 80 0\n"});
+    command((struct hs_cmd){.type = HS_CMD_SERVICES,
+                            .offer = &(struct hs_offer){.services = "web 80 0\n"}});
     run(TIMEOUT_MS);
 }
 
@@ -218,7 +219,8 @@ START_TEST(dead_links_show_a_partition_before_most_members_of_a_sparse_mesh_are_
     joins(1);
     for (uint32_t i = 2; i <= MANY; i++)
         record_arrives(i);
-    command((struct hs_cmd){.type = HS_CMD_SERVICES, .services = "web 80 0\n"});
+    command((struct hs_cmd){.type = HS_CMD_SERVICES,
+                            .offer = &(struct hs_offer){.services = "web 80 0\n"}});
     run(TIMEOUT_MS);
     silence(MANY / 2, MANY / 2);
     status_arrives(MANY / 2, HS_MESH_SUSPECT);

@@ -1,10 +1,12 @@
-/* announcement.c - turns this node's instances and results into the texts of its record.
+/* offer.c - turns this node's instances and results into the texts of its record.
  *
  * A plain list is announced whenever it says everything, so such a node sends no definitions.
  * Otherwise the record has a summary. Version 1.4 then gets a plain list of the instances that it
  * can serve correctly, as far as they fit beside the summary.
  */
-#include "checks_int.h"
+#include "hearsay/offer.h"
+
+#include <string.h>
 
 /* Writes at most `size` bytes. */
 static void put_plain(char *list, size_t size, const struct hs_definitions *all,
@@ -43,8 +45,7 @@ static bool says_everything(const char *list, const struct hs_definitions *all)
     return true;
 }
 
-void announcement_write(struct hs_checks_announcement *a, struct hs_definitions *public,
-                        const uint16_t *results)
+void hs_offer_write(struct hs_offer *a, struct hs_definitions *public, const uint16_t *results)
 {
     struct hs_services_summary summary = {.hash = public->hash, .n = public->checks_n};
     put_plain(a->services, HS_SERVICES_SIZE, public, results);

@@ -1,0 +1,106 @@
+/* withdrawals.c - separates the changes of a member's instances that may wait from those that may
+ * not.
+ *
+ * A withdrawal never waits for the member's budget. It must not bring the member's other changes
+ * along, or each new instance would earn the next free record with its own withdrawal.
+ */
+#include "hearsay/offer.h"
+
+#include <string.h>
+
+enum presence { UNLISTED, IN_RESERVE, LISTED };
+
+static enum presence presence_of(const struct hs_listing *l, const struct hs_definition *d)
+{
+    uint16_t result = hs_definition_result(d, l->results);
+    return result == HS_CHECK_PASSED       ? LISTED
+           : hs_services_is_damped(result) ? IN_RESERVE
+                                           : UNLISTED;
+}
+
+/* The instance in `l` that consumers take for `d`, or NULL. */
+static const struct hs_definition *find_same(const struct hs_listing *l,
+                                             const struct hs_definition *d)
+{
+    const struct hs_definitions *all = l->definitions;
+    for (const struct hs_definition *e = all->v; e < all->v + all->n; e++)
+        if (e->port == d->port && strcmp(e->id, d->id) == 0 && strcmp(e->key, d->key) == 0 &&
+            strcmp(e->address, d->address) == 0)
+            return e;
+    return NULL;
+}
+
+bool hs_listing_only_adds(const struct hs_listing *was, const struct hs_listing *now)
+{
+    const struct hs_definitions *all = was->definitions;
+    for (const struct hs_definition *d = all->v; d < all->v + all->n; d++) {
+        const struct hs_definition *e = find_same(now, d);
+        if (e == NULL || e->hash != d->hash)
+            return false;
+        for (uint32_t i = 0; i < d->checks_n; i++) {
+            uint16_t old = was->results[d->first_check + i], new = now->results[e->first_check + i];
+            if (new != old &&new != HS_CHECK_PASSED && old != HS_CHECK_PENDING)
+                return false;
+        }
+    }
+    return true;
+}
+
+struct remainder {
+    struct hs_field_buffer fields;
+    uint16_t results[2 * HS_CHECKS_MAX]; /* from both listings */
+    uint32_t results_n;
+    bool has_lost; /* an answer loses an instance */
+};
+
+static bool has_field(struct hs_fields f, const char *wanted)
+{
+    for (const char *field; (field = hs_fields_next(&f, "")) != NULL;)
+        if (strcmp(field, wanted) == 0)
+            return true;
+    return false;
+}
+
+/* Appends the instance `d` of `l`, without the tags that `current` lacks. */
+static void keep(struct remainder *r, const struct hs_listing *l, const struct hs_definition *d,
+                 const struct hs_definition *current)
+{
+    struct hs_fields f = d->fields;
+    for (const char *field; (field = hs_fields_next(&f, "")) != NULL;)
+        if (strncmp(field, "tag=", strlen("tag=")) != 0 || has_field(current->fields, field))
+            hs_fields_append(&r->fields, (struct hs_fields){field, f.p});
+        else
+            r->has_lost = true;
+    memcpy(r->results + r->results_n, l->results + d->first_check, d->checks_n * sizeof(uint16_t));
+    r->results_n += d->checks_n;
+}
+
+struct hs_listing *hs_listing_withdraw(struct hs_listing *was, const struct hs_listing *now)
+{
+    const struct hs_definitions *all = was->definitions;
+    struct hs_listing *rest = NULL;
+    struct remainder r;
+    hs_fields_clear(&r.fields);
+    r.results_n = 0;
+    r.has_lost = false;
+    for (const struct hs_definition *d = all->v; d < all->v + all->n; d++) {
+        const struct hs_definition *current = find_same(now, d);
+        enum presence before = presence_of(was, d);
+        bool has_sunk = (current != NULL ? presence_of(now, current) : UNLISTED) < before;
+        r.has_lost = r.has_lost || has_sunk;
+        if (current != NULL && has_sunk)
+            keep(&r, now, current, d);
+        else if (current != NULL)
+            keep(&r, was, d, before == UNLISTED ? d : current);
+    }
+    if (!r.has_lost) {
+        hs_listing_assign(&rest, was);
+        return rest;
+    }
+    struct hs_definitions *d = hs_definitions_check_buffer(&r.fields) == NULL
+                                   ? hs_definitions_create(hs_fields_of(&r.fields))
+                                   : NULL;
+    rest = d != NULL ? hs_listing_create(d, r.results) : NULL;
+    hs_definitions_drop(d);
+    return rest;
+}
