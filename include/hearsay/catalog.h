@@ -45,7 +45,24 @@ struct hs_instance {
     bool is_ipv6 : 1;
     /* In network order, or 0 for none. With this copy, an A answer reads no member's entry. */
     uint32_t ipv4;
+    uint32_t tag_bits; /* a Bloom filter, so that a query by tag reads few definitions */
 };
+
+/* A hash of the tag's last label, in any case. A tag and its endings after a dot have one key. */
+uint64_t hs_tag_key(const char *tag, size_t n);
+
+/* Three of 32 bits. They differ between members, or two tags could collide in a whole service. */
+static inline uint32_t hs_tag_bits(uint64_t key, uint32_t node)
+{
+    uint64_t bits = key * (2 * node + 1);
+    return 1U << (bits >> 59) | 1U << (bits >> 54 & 31) | 1U << (bits >> 49 & 31);
+}
+
+/* False if an instance of the catalog has no tag with that key. */
+static inline bool hs_instance_may_have_tag(const struct hs_instance *in, uint64_t key)
+{
+    return (hs_tag_bits(key, in->node) & ~in->tag_bits) == 0;
+}
 
 struct hs_instances {
     struct hs_instance *v;

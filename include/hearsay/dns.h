@@ -1,7 +1,7 @@
 /* dns.h - an authoritative DNS server for the cluster's services and members, over UDP and TCP.
  *
- * Threads: hs_dns_run() has a thread of its own, which only reads the snapshot. hs_dns_stop() and
- *          hs_dns_value() may be called from any thread.
+ * Threads: one for each UDP socket, and one for TCP. They only read the snapshot, and take turns as
+ *          one reader. hs_dns_stop() and hs_dns_value() may be called from any thread.
  * Bounds:  queries of 1,232 bytes; HS_DNS_CLIENTS_MAX TCP clients, each with one pending reply.
  * Errors:  negative errno.
  */
@@ -12,6 +12,8 @@
 #include "hearsay/sync.h"
 
 enum { HS_DNS_CLIENTS_MAX = 64 }; /* a further client displaces the longest-idle client */
+
+enum { HS_DNS_THREADS_MAX = HS_DNS_BIND_MAX + 1 };
 
 enum hs_dns_counter {
     HS_DNS_NOERROR, /* the first six count replies; each value equals its DNS RCODE */
@@ -33,6 +35,8 @@ struct hs_dns *hs_dns_create(const char *domain, struct hs_snapshot *snapshot, u
 void hs_dns_destroy(struct hs_dns *d);
 /* Binds UDP and TCP. Call it up to HS_DNS_BIND_MAX times, before hs_dns_run(). */
 int hs_dns_listen(struct hs_dns *d, const char *ip, uint16_t port);
+/* The number of threads that must call hs_dns_run(). Each call returns after hs_dns_stop(). */
+uint32_t hs_dns_threads(const struct hs_dns *d);
 void hs_dns_run(struct hs_dns *d);
 void hs_dns_stop(struct hs_dns *d);
 

@@ -99,8 +99,10 @@ struct daemon {
     uint32_t reactors_started;
     bool owner_started, store_started, events_started, script_started, guard_io_started,
         metrics_started;
-    pthread_t monitor_thread, checks_thread, dns_thread, consul_thread;
-    bool monitor_started, checks_started, dns_started, consul_started;
+    pthread_t monitor_thread, checks_thread, consul_thread;
+    bool monitor_started, checks_started, consul_started;
+    pthread_t dns_threads[HS_DNS_THREADS_MAX];
+    uint32_t dns_threads_n;
     pthread_t join_thread;
     bool join_started;
     struct hs_wake join_wake; /* while the thread runs */

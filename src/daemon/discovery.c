@@ -113,9 +113,9 @@ bool daemon_reload_services(struct daemon *d, const struct hs_conf_services *lin
 int daemon_discovery_start(struct daemon *d)
 {
     int code = d->checks == NULL || start_checks(d) ? DAEMON_OK : DAEMON_REFUSED;
-    if (code == DAEMON_OK && d->dns != NULL) {
-        code = daemon_start_thread(d, &d->dns_thread, "dns", run_dns, d->dns);
-        d->dns_started = code == DAEMON_OK;
+    while (code == DAEMON_OK && d->dns != NULL && d->dns_threads_n < hs_dns_threads(d->dns)) {
+        code = daemon_start_thread(d, &d->dns_threads[d->dns_threads_n], "dns", run_dns, d->dns);
+        d->dns_threads_n += code == DAEMON_OK;
     }
     if (code == DAEMON_OK && d->consul != NULL) {
         code = daemon_start_thread(d, &d->consul_thread, "consul", run_consul, d->consul);
@@ -134,8 +134,8 @@ void daemon_discovery_stop(struct daemon *d)
         hs_checks_stop(d->checks);
         pthread_join(d->checks_thread, NULL);
     }
-    if (d->dns_started) {
+    if (d->dns_threads_n > 0)
         hs_dns_stop(d->dns);
-        pthread_join(d->dns_thread, NULL);
-    }
+    for (uint32_t i = 0; i < d->dns_threads_n; i++)
+        pthread_join(d->dns_threads[i], NULL);
 }

@@ -11,7 +11,7 @@ enum {
     RUN_INDEX_MIB = 2,      /* of the repair buffer */
     CLIENT_BYTES = 4 << 10, /* of an idle connection */
     TLS_BYTES = 50 << 10,   /* of a busy session */
-    DNS_MIB = 6,            /* a pending reply for each TCP client, and the index */
+    DNS_MIB = 8,            /* the pending replies of TCP clients and UDP sockets, and the index */
     CONSUL_MIB = 180,       /* 4,096 connections, the cached replies and unfinished bodies */
     HTTP_MIB = 32,          /* 128 connections with the largest request */
 };

@@ -1,4 +1,5 @@
-/* Any query gets a well-formed reply within the size that its sender accepts. */
+/* Any query gets a well-formed reply within the size that its sender accepts. A query that is
+ * read in place means the same to ldns. */
 #include "dns_int.h"
 
 #include "hearsay/published.h"
@@ -29,6 +30,20 @@ static struct hs_dns *create_server(void)
     return hs_dns_create("hearsay", snapshot, 0);
 }
 
+static void compare_parsers(const uint8_t *data, size_t n)
+{
+    struct query a, b;
+    if (!parse_in_place(data, n, &a))
+        return;
+    ldns_pkt *packet = parse_with_ldns(data, n, &b);
+    HS_ASSERT(packet != NULL && b.is_question);
+    HS_ASSERT(a.name_n == b.name_n && memcmp(a.name, b.name, a.name_n) == 0);
+    HS_ASSERT(a.type == b.type && a.class == b.class && a.has_edns == b.has_edns);
+    HS_ASSERT(a.udp_size == b.udp_size && a.version == b.version);
+    HS_ASSERT(a.wants_dnssec == b.wants_dnssec);
+    ldns_pkt_free(packet);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
     static struct hs_dns *d;
@@ -39,6 +54,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     HS_ASSERT((len > 0) == (n >= LDNS_HEADER_SIZE && LDNS_QR_WIRE(data) == 0));
     if (len == 0)
         return 0;
+    compare_parsers(data, n);
     HS_ASSERT(ldns_wire2pkt(&reply, ldns_buffer_begin(d->reply), len) == LDNS_STATUS_OK);
     HS_ASSERT(ldns_pkt_id(reply) == LDNS_ID_WIRE(data));
     HS_ASSERT(len <= REPLY_PLAIN_MAX || (ldns_wire2pkt(&query, data, n) == LDNS_STATUS_OK &&

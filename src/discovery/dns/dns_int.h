@@ -1,5 +1,5 @@
 /* dns_int.h - the DNS server's state. A query flows from udp.c or tcp.c through query.c, which
- * asks zone.c for targets and records.c for their records. */
+ * has parse.c read it, and asks zone.c for targets and records.c for their records. */
 #ifndef DNS_INT_H
 #define DNS_INT_H
 
@@ -17,6 +17,8 @@ enum {
     REPLY_LOOPBACK_MAX = 8192, /* the most that HAProxy accepts */
     REPLY_TCP_MAX = 65535,
     TCP_PREFIX_LEN = 2,
+    OPT_LEN = 11, /* without options */
+    EDNS_DO = 0x8000,
 };
 
 enum client_state { CLIENT_FREE, CLIENT_READING, CLIENT_WRITING };
@@ -31,27 +33,52 @@ struct client {
     uint8_t query[TCP_PREFIX_LEN + QUERY_MAX];
 };
 
+struct listener {
+    int udp, tcp;
+    struct udp_batch *batch;
+};
+
 struct hs_dns {
+    struct hs_wake stop;
+    atomic_bool is_stopping;
+    atomic_uint running_n; /* calls of hs_dns_run() */
+    _Atomic uint64_t counters[HS_DNS_COUNTERS];
+    struct listener listeners[HS_DNS_BIND_MAX];
+    uint32_t listeners_n;
+    ldns_rdf *domain; /* in lower case */
+    /* All threads answer under this lock, so they share one memory of the zones. */
+    struct hs_lock *lock;
     struct hs_snapshot *snapshot;
     uint32_t reader;
-    struct hs_wake stop;
-    _Atomic uint64_t counters[HS_DNS_COUNTERS];
-    struct {
-        int udp, tcp;
-    } listeners[HS_DNS_BIND_MAX];
-    uint32_t listeners_n;
     struct hs_prng prng;
-    ldns_rdf *domain;     /* in lower case */
-    ldns_buffer *reply;   /* the last reply */
+    ldns_buffer *reply; /* the last reply */
+    struct hs_zone_memory zone_memories[ZONE_MEMORIES];
+    /* Of the TCP thread. */
     uint32_t clients_end; /* no client has this index or a higher index */
     struct client clients[HS_DNS_CLIENTS_MAX];
-    struct hs_zone_memory zone_memories[ZONE_MEMORIES];
 };
 
 static inline void dns_count(struct hs_dns *d, enum hs_dns_counter i)
 {
     atomic_fetch_add_explicit(&d->counters[i], 1, memory_order_relaxed);
 }
+
+/* ---- parse.c. A message has at least a header. ---- */
+
+struct query {
+    bool is_question; /* it has one question, and at most one additional record */
+    const uint8_t *name;
+    size_t name_n;
+    uint16_t type, class;
+    bool has_edns, wants_dnssec;
+    uint8_t version;
+    uint16_t udp_size;
+};
+
+/* False unless the message has the form that resolvers send. The name lies in the message. */
+bool parse_in_place(const uint8_t *p, size_t n, struct query *q);
+/* The name lies in the result, which the caller frees. NULL, with *q empty, if malformed. */
+ldns_pkt *parse_with_ldns(const uint8_t *p, size_t n, struct query *q);
 
 /* ---- records.c ---- */
 
@@ -73,12 +100,18 @@ void records_add(struct reply *r, struct zone_entry *e, bool is_apex);
 /* ---- query.c ---- */
 
 /* Writes the reply to d->reply and returns its length, or 0 if the message gets no reply.
- * reply_max is the transport's REPLY_*_MAX. Reads only the header if n exceeds QUERY_MAX. */
+ * reply_max is the transport's REPLY_*_MAX. Reads only the header if n exceeds QUERY_MAX.
+ * The caller holds d->lock. */
 size_t query_answer(struct hs_dns *d, const uint8_t *query, size_t n, size_t reply_max);
 
-/* ---- udp.c, tcp.c. Each call does a bounded amount of work. ---- */
+/* ---- udp.c ---- */
 
-void udp_serve(struct hs_dns *d, int fd);
+struct udp_batch *udp_batch_create(void); /* NULL: no memory. hs_free() frees it */
+/* Returns after hs_dns_stop(). */
+void udp_run(struct hs_dns *d, const struct listener *l);
+
+/* ---- tcp.c. Each call does a bounded amount of work. ---- */
+
 void tcp_accept(struct hs_dns *d, int fd);
 void tcp_serve(struct hs_dns *d, struct client *c);
 /* Closes idle clients, and fills fds up to d->clients_end. */

@@ -1,22 +1,19 @@
-/* query.c - validates a query, and turns it into its reply. ldns parses the query. */
+/* query.c - validates a query, and turns it into its reply. */
 #include "dns_int.h"
 
 #include "hearsay/published.h"
 
-#include <ctype.h>
-
 enum {
-    OPT_LEN = 11,
     BADVERS_HIGH_BITS = 1,
-    EDNS_DO = 0x8000,
-    RECORDS_MAX = 8, /* a query with more is not parsed */
     ALIASES_MAX = 4, /* followed within the zone; also ends a loop of aliases */
 };
 
 /* A dot or a NUL inside a label becomes a blank, which matches no name. */
 static char text_of(uint8_t byte)
 {
-    return (char)(byte == '.' || byte == '\0' ? ' ' : tolower(byte));
+    return (char)(byte == '.' || byte == '\0'  ? ' '
+                  : byte >= 'A' && byte <= 'Z' ? byte - 'A' + 'a'
+                                               : byte);
 }
 
 /* Writes the labels before the domain as lower-case text. False if the name is in another zone. */
@@ -52,22 +49,20 @@ static void follow_aliases(struct reply *r, const struct hs_published *view)
     }
 }
 
-static enum hs_dns_counter resolve(struct reply *r, const ldns_rr *question,
+static enum hs_dns_counter resolve(struct reply *r, const struct query *q,
                                    const struct hs_published *view)
 {
-    const ldns_rdf *owner = ldns_rr_owner(question);
     char name[LDNS_MAX_DOMAINLEN + 1];
     struct zone_entry entry;
-    if (ldns_rr_get_class(question) != LDNS_RR_CLASS_IN || r->type == LDNS_RR_TYPE_AXFR ||
-        r->type == LDNS_RR_TYPE_IXFR ||
-        !read_name(ldns_rdf_data(owner), ldns_rdf_size(owner), r->dns->domain, name))
+    if (q->class != LDNS_RR_CLASS_IN || r->type == LDNS_RR_TYPE_AXFR ||
+        r->type == LDNS_RR_TYPE_IXFR || !read_name(q->name, q->name_n, r->dns->domain, name))
         return HS_DNS_REFUSED;
-    r->now = hs_clock().mono;
+    r->now = (hs_mono){hs_clock_ns() / 1000000};
     if (view == NULL || !view->topo->has_list || hs_published_is_stale(view, r->now))
         return HS_DNS_SERVFAIL;
     bool exists = zone_find(view->topo, name, hs_conf_datacenter(&view->conf), &entry);
     r->name_off = LDNS_HEADER_SIZE;
-    r->domain_off = LDNS_HEADER_SIZE + ldns_rdf_size(owner) - ldns_rdf_size(r->dns->domain);
+    r->domain_off = LDNS_HEADER_SIZE + q->name_n - ldns_rdf_size(r->dns->domain);
     r->zone_memories = view->conf.service_prefer_zone ? r->dns->zone_memories : NULL;
     LDNS_AA_SET(ldns_buffer_begin(r->out));
     records_add(r, &entry, name[0] == '\0');
@@ -75,31 +70,28 @@ static enum hs_dns_counter resolve(struct reply *r, const ldns_rr *question,
     return exists ? HS_DNS_NOERROR : HS_DNS_NXDOMAIN;
 }
 
-static size_t size_limit(const ldns_pkt *query, size_t reply_max)
+static size_t size_limit(const struct query *q, size_t reply_max)
 {
-    size_t offered = ldns_pkt_edns_udp_size(query);
+    size_t offered = q->udp_size;
     if (reply_max == REPLY_TCP_MAX || offered > reply_max)
         return reply_max;
     return offered > REPLY_PLAIN_MAX ? offered : REPLY_PLAIN_MAX;
 }
 
 /* Repeats the question, which preserves the case of its name. */
-static enum hs_dns_counter answer(struct hs_dns *d, const ldns_pkt *query, size_t reply_max)
+static enum hs_dns_counter answer(struct hs_dns *d, const struct query *q, size_t reply_max)
 {
-    const ldns_rr *question = ldns_rr_list_rr(ldns_pkt_question(query), 0);
-    const ldns_rdf *name = ldns_rr_owner(question);
     struct reply r = {.dns = d,
                       .out = d->reply,
-                      .type = ldns_rr_get_type(question),
-                      .size_max =
-                          size_limit(query, reply_max) - (ldns_pkt_edns(query) ? OPT_LEN : 0)};
+                      .type = q->type,
+                      .size_max = size_limit(q, reply_max) - (q->has_edns ? OPT_LEN : 0)};
     ldns_buffer_write_u16_at(r.out, LDNS_QDCOUNT_OFF, 1);
-    ldns_buffer_write(r.out, ldns_rdf_data(name), ldns_rdf_size(name));
-    ldns_buffer_write_u16(r.out, (uint16_t)r.type);
-    ldns_buffer_write_u16(r.out, (uint16_t)ldns_rr_get_class(question));
-    if (ldns_pkt_edns_version(query) != 0)
+    ldns_buffer_write(r.out, q->name, q->name_n);
+    ldns_buffer_write_u16(r.out, q->type);
+    ldns_buffer_write_u16(r.out, q->class);
+    if (q->version != 0)
         return HS_DNS_NOTIMP;
-    enum hs_dns_counter code = resolve(&r, question, hs_published_begin(d->snapshot, d->reader));
+    enum hs_dns_counter code = resolve(&r, q, hs_published_begin(d->snapshot, d->reader));
     hs_snapshot_end(d->snapshot, d->reader);
     return code;
 }
@@ -114,7 +106,7 @@ static void put_header(ldns_buffer *out, const uint8_t *query)
 }
 
 /* Every reply to a query with EDNS has this record, also an error (RFC 6891, section 7). */
-static void put_opt(ldns_buffer *out, const ldns_pkt *query, bool is_bad_version)
+static void put_opt(ldns_buffer *out, const struct query *q, bool is_bad_version)
 {
     ldns_buffer_write_u16_at(out, LDNS_ARCOUNT_OFF,
                              (uint16_t)(LDNS_ARCOUNT(ldns_buffer_begin(out)) + 1));
@@ -123,18 +115,8 @@ static void put_opt(ldns_buffer *out, const ldns_pkt *query, bool is_bad_version
     ldns_buffer_write_u16(out, QUERY_MAX);
     ldns_buffer_write_u8(out, is_bad_version ? BADVERS_HIGH_BITS : 0);
     ldns_buffer_write_u8(out, 0);
-    ldns_buffer_write_u16(out, ldns_pkt_edns_do(query) ? EDNS_DO : 0);
+    ldns_buffer_write_u16(out, q->wants_dnssec ? EDNS_DO : 0);
     ldns_buffer_write_u16(out, 0);
-}
-
-/* NULL if the query is malformed. The counts are checked first, which bounds the work of ldns. */
-static ldns_pkt *parse(const uint8_t *p, size_t n)
-{
-    ldns_pkt *query = NULL;
-    int records_n = LDNS_QDCOUNT(p) + LDNS_ANCOUNT(p) + LDNS_NSCOUNT(p) + LDNS_ARCOUNT(p);
-    bool is_parsed =
-        n <= QUERY_MAX && records_n <= RECORDS_MAX && ldns_wire2pkt(&query, p, n) == LDNS_STATUS_OK;
-    return is_parsed ? query : NULL;
 }
 
 size_t query_answer(struct hs_dns *d, const uint8_t *query, size_t n, size_t reply_max)
@@ -144,18 +126,19 @@ size_t query_answer(struct hs_dns *d, const uint8_t *query, size_t n, size_t rep
         dns_count(d, HS_DNS_DROPPED);
         return 0;
     }
-    ldns_pkt *parsed = parse(query, n);
+    struct query q = {0};
+    ldns_pkt *parsed =
+        n > QUERY_MAX || parse_in_place(query, n, &q) ? NULL : parse_with_ldns(query, n, &q);
     enum hs_dns_counter code = HS_DNS_FORMERR;
     put_header(d->reply, query);
-    if (parsed != NULL && LDNS_QDCOUNT(query) == 1 && LDNS_ANCOUNT(query) == 0 &&
-        LDNS_NSCOUNT(query) == 0 && LDNS_ARCOUNT(query) <= 1)
-        code = LDNS_OPCODE_WIRE(query) == LDNS_PACKET_QUERY ? answer(d, parsed, reply_max)
-                                                            : HS_DNS_NOTIMP;
-    bool is_bad_version = code == HS_DNS_NOTIMP && ldns_pkt_edns_version(parsed) != 0;
+    if (q.is_question)
+        code =
+            LDNS_OPCODE_WIRE(query) == LDNS_PACKET_QUERY ? answer(d, &q, reply_max) : HS_DNS_NOTIMP;
+    bool is_bad_version = code == HS_DNS_NOTIMP && q.version != 0;
     uint8_t *header = ldns_buffer_begin(d->reply);
     header[3] |= is_bad_version ? 0 : (uint8_t)code;
-    if (parsed != NULL && ldns_pkt_edns(parsed))
-        put_opt(d->reply, parsed, is_bad_version);
+    if (q.has_edns)
+        put_opt(d->reply, &q, is_bad_version);
     ldns_pkt_free(parsed);
     HS_ASSERT(ldns_buffer_position(d->reply) <= reply_max);
     dns_count(d, code);

@@ -44,11 +44,13 @@ static bool begin_record(struct reply *r, ldns_pkt_section section, size_t size)
 /* Ends the owner with a pointer to that offset, and writes the fields up to the data. */
 static void put_fields(struct reply *r, size_t owner_off, ldns_rr_type type, size_t data_n)
 {
-    ldns_buffer_write_u16(r->out, (uint16_t)(POINTER | owner_off));
-    ldns_buffer_write_u16(r->out, (uint16_t)type);
-    ldns_buffer_write_u16(r->out, LDNS_RR_CLASS_IN);
-    ldns_buffer_write_u32(r->out, 0);
-    ldns_buffer_write_u16(r->out, (uint16_t)data_n);
+    enum { CLASS_OFF = 2, DATA_LEN_OFF = 8 }; /* the TTL lies between them */
+    uint8_t fields[POINTER_LEN + RECORD_LEN] = {0};
+    hs_put16(fields, (uint16_t)(POINTER | owner_off));
+    hs_put16(fields + POINTER_LEN, (uint16_t)type);
+    hs_put16(fields + POINTER_LEN + CLASS_OFF, LDNS_RR_CLASS_IN);
+    hs_put16(fields + POINTER_LEN + DATA_LEN_OFF, (uint16_t)data_n);
+    ldns_buffer_write(r->out, fields, sizeof(fields));
 }
 
 /* Writes the instance's address, and returns its length: 0 for a host name or for no address. */
@@ -154,8 +156,10 @@ static const struct hs_instance *next_target(struct walk *w)
     const struct hs_selection *s = &w->entry->selection;
     bool may_have_kept = s->query.service == NULL || s->query.service->kept_n > 0;
     while (w->visited_n < s->n) {
-        uint32_t i = (w->first + w->visited_n++) % s->n;
-        bool has_rank = zone_rank(w->entry, i, w->by_address) == w->rank;
+        uint32_t i = w->first + w->visited_n++;
+        i -= i >= s->n ? s->n : 0;
+        bool has_rank =
+            zone_may_want(w->entry, &s->v[i]) && zone_rank(w->entry, i, w->by_address) == w->rank;
         if (w->visited_n == s->n && w->rank == HS_RANK_REACHABLE && may_have_kept) {
             w->rank = HS_RANK_KEPT;
             w->visited_n = 0;

@@ -86,14 +86,17 @@ static void read_query(struct hs_dns *d, struct client *c)
     }
     if (!read_up_to(d, c, TCP_PREFIX_LEN + n))
         return;
+    hs_lock_take(d->lock);
     n = query_answer(d, c->query + TCP_PREFIX_LEN, n, REPLY_TCP_MAX);
     c->reply = n > 0 ? hs_alloc(TCP_PREFIX_LEN + n) : NULL;
+    if (c->reply != NULL)
+        memcpy(c->reply + TCP_PREFIX_LEN, ldns_buffer_begin(d->reply), n);
+    hs_lock_release(d->lock);
     if (c->reply == NULL) {
         tcp_close(c);
         return;
     }
     ldns_write_uint16(c->reply, (uint16_t)n);
-    memcpy(c->reply + TCP_PREFIX_LEN, ldns_buffer_begin(d->reply), n);
     c->reply_n = TCP_PREFIX_LEN + n;
     c->done_n = 0;
     c->active_ns = hs_clock_ns();

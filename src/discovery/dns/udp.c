@@ -1,4 +1,7 @@
-/* udp.c - queries over UDP. Under a flood, the kernel drops what the socket's buffer cannot hold.
+/* udp.c - queries over UDP, in batches of what has arrived.
+ *
+ * Each socket has a thread that sleeps in the receive call, so a batch costs two system calls.
+ * Under a flood, the kernel drops what the socket's buffer cannot hold.
  */
 #include "dns_int.h"
 
@@ -11,6 +14,24 @@ union peer {
     struct sockaddr_in v4;
     struct sockaddr_in6 v6;
 };
+
+struct datagram {
+    union peer peer;
+    struct iovec data; /* the query, and then its reply */
+    alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct in6_pktinfo))];
+    uint8_t query[QUERY_MAX];
+};
+
+struct udp_batch {
+    struct mmsghdr queries[BATCH_MAX], replies[BATCH_MAX];
+    struct datagram datagrams[BATCH_MAX];
+    uint8_t reply_bytes[BATCH_MAX * REPLY_LOOPBACK_MAX]; /* without gaps, to touch few pages */
+};
+
+struct udp_batch *udp_batch_create(void)
+{
+    return hs_reserve(sizeof(struct udp_batch));
+}
 
 static bool is_loopback(const union peer *p)
 {
@@ -30,27 +51,62 @@ static void clear_interface(struct msghdr *m)
                0, sizeof(int));
 }
 
-void udp_serve(struct hs_dns *d, int fd)
+/* Makes the first n places ready to receive. */
+static void prepare(struct udp_batch *b, int n)
 {
-    uint8_t query[QUERY_MAX];
-    alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct in6_pktinfo))] = {0};
-    for (int i = 0; i < BATCH_MAX; i++) {
-        union peer peer = {0};
-        struct iovec data = {query, sizeof(query)};
-        struct msghdr m = {.msg_name = &peer,
-                           .msg_namelen = sizeof(peer),
-                           .msg_iov = &data,
-                           .msg_iovlen = 1,
-                           .msg_control = control,
-                           .msg_controllen = sizeof(control)};
-        ssize_t n = recvmsg(fd, &m, MSG_TRUNC); /* returns the length of an oversized datagram */
-        if (n < 0)
-            return;
-        data.iov_len = query_answer(d, query, (size_t)n,
-                                    is_loopback(&peer) ? REPLY_LOOPBACK_MAX : REPLY_REMOTE_MAX);
-        data.iov_base = ldns_buffer_begin(d->reply);
-        clear_interface(&m);
-        if (data.iov_len > 0 && sendmsg(fd, &m, 0) < 0)
+    for (int i = 0; i < n; i++) {
+        struct datagram *g = &b->datagrams[i];
+        g->data = (struct iovec){g->query, sizeof(g->query)};
+        b->queries[i].msg_hdr = (struct msghdr){.msg_name = &g->peer,
+                                                .msg_namelen = sizeof(g->peer),
+                                                .msg_iov = &g->data,
+                                                .msg_iovlen = 1,
+                                                .msg_control = g->control,
+                                                .msg_controllen = sizeof(g->control)};
+    }
+}
+
+/* Returns the number of replies. */
+static unsigned answer_all(struct hs_dns *d, struct udp_batch *b, int n)
+{
+    uint8_t *end = b->reply_bytes;
+    unsigned replies_n = 0;
+    hs_lock_take(d->lock);
+    for (int i = 0; i < n; i++) {
+        struct datagram *g = &b->datagrams[i];
+        size_t len = query_answer(d, g->query, b->queries[i].msg_len,
+                                  is_loopback(&g->peer) ? REPLY_LOOPBACK_MAX : REPLY_REMOTE_MAX);
+        if (len == 0)
+            continue;
+        g->data = (struct iovec){memcpy(end, ldns_buffer_begin(d->reply), len), len};
+        end += len;
+        clear_interface(&b->queries[i].msg_hdr);
+        b->replies[replies_n++] = b->queries[i];
+    }
+    hs_lock_release(d->lock);
+    return replies_n;
+}
+
+/* The kernel stops at a reply that it cannot send. That reply must not cost the later ones. */
+static void send_all(struct hs_dns *d, int fd, struct mmsghdr *replies, unsigned n)
+{
+    for (unsigned done = 0; done < n;) {
+        int sent = sendmmsg(fd, replies + done, n - done, MSG_DONTWAIT);
+        if (sent <= 0)
             dns_count(d, HS_DNS_DROPPED);
+        done += sent > 0 ? (unsigned)sent : 1;
+    }
+}
+
+void udp_run(struct hs_dns *d, const struct listener *l)
+{
+    struct udp_batch *b = l->batch;
+    for (int n = BATCH_MAX;;) {
+        prepare(b, n);
+        /* With MSG_TRUNC, an oversized datagram shows its whole length. */
+        n = recvmmsg(l->udp, b->queries, BATCH_MAX, MSG_WAITFORONE | MSG_TRUNC, NULL);
+        if (atomic_load(&d->is_stopping))
+            return;
+        send_all(d, l->udp, b->replies, answer_all(d, b, n));
     }
 }

@@ -17,8 +17,7 @@
 static bool is_wanted(const void *entry, const struct hs_instance *in)
 {
     const struct zone_entry *e = entry;
-    enum zone_family family = in->ipv4 != 0 ? ZONE_IPV4 : in->is_ipv6 ? ZONE_IPV6 : ZONE_HOST;
-    return (e->family & family) != 0 &&
+    return zone_may_want(e, in) &&
            (e->tag_n == 0 || hs_instance_has_tag(e->query.topo, in, e->tag, e->tag_n));
 }
 
@@ -84,8 +83,10 @@ static bool find_service(struct zone_entry *e, const char *name, size_t name_n)
     memcpy(label, name, name_n);
     const struct hs_catalog_service *s = hs_catalog_find(e->query.topo, label);
     bool exists = s != NULL && e->tag_n == 0;
+    e->tag_key = hs_tag_key(e->tag, e->tag_n);
     for (uint32_t i = 0; s != NULL && i < s->instances.n && !exists; i++)
-        exists = ends_a_tag(e, &s->instances.v[i]);
+        exists = hs_instance_may_have_tag(&s->instances.v[i], e->tag_key) &&
+                 ends_a_tag(e, &s->instances.v[i]);
     e->query.service = exists ? s : NULL;
     return exists;
 }

@@ -11,13 +11,21 @@ enum zone_family { ZONE_IPV4 = 1, ZONE_IPV6 = 2, ZONE_NUMERIC = 3, ZONE_HOST = 4
 struct zone_entry {
     struct hs_query query;
     struct hs_selection selection; /* from zone_select() */
-    const char *tag;        /* only the candidates with this tag count; it lies in the name */
-    size_t tag_n;           /* 0 for all candidates */
+    const char *tag; /* only the candidates with this tag count; it lies in the name */
+    size_t tag_n;    /* 0 for all candidates */
+    uint64_t tag_key;
     const char *datacenter; /* NULL unless the name includes it */
     enum zone_family family;
     struct hs_instance literal; /* the one candidate of HEX.addr */
     uint8_t literal_ipv6[16];
 };
+
+/* Rules out most candidates that the query does not want, and reads nothing but the candidate. */
+static inline bool zone_may_want(const struct zone_entry *e, const struct hs_instance *in)
+{
+    enum zone_family family = in->ipv4 != 0 ? ZONE_IPV4 : in->is_ipv6 ? ZONE_IPV6 : ZONE_HOST;
+    return (e->family & family) != 0 && (e->tag_n == 0 || hs_instance_may_have_tag(in, e->tag_key));
+}
 
 /* Returns whether the name exists, which it can do without candidates. `name` is in lower case and
  * without the domain, as in "web.service". */

@@ -86,6 +86,9 @@ static void add_definition(struct edit *e, const struct hs_listing *l)
     e->in.has_address = d->address[0] != '\0';
     if (e->in.has_address)
         set_address(&e->in, d->address);
+    struct hs_fields rest = d->fields;
+    for (const char *tag; e->is_added && (tag = hs_fields_next(&rest, "tag=")) != NULL;)
+        e->in.tag_bits |= hs_tag_bits(hs_tag_key(tag, strlen(tag)), e->in.node);
     e->digest = hs_wire_mix(e->digest, d->hash);
     for (uint32_t i = 0; i < d->checks_n; i++)
         e->digest = hs_wire_mix(e->digest, l->results[d->first_check + i]);

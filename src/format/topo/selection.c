@@ -10,6 +10,15 @@ enum { ZONES_MAX = 64 }; /* further zones do not lower a zone's share */
 
 /* ---- filters ---- */
 
+uint64_t hs_tag_key(const char *tag, size_t n)
+{
+    enum { LOWER_CASE_BIT = 0x20, FACTOR = 131 };
+    uint64_t key = 0;
+    while (n > 0 && tag[--n] != '.')
+        key = key * FACTOR + ((uint8_t)tag[n] | LOWER_CASE_BIT);
+    return hs_wire_mix(key, FACTOR);
+}
+
 const char *hs_instance_next_tag(const struct hs_topo *t, const struct hs_instance *in,
                                  struct hs_fields *at)
 {

@@ -1,0 +1,163 @@
+/* check_dns_query.c - a common query allocates nothing, and tags select exactly in a large service.
+ */
+#include "dns_int.h"
+#include "hs_test.h"
+
+#include "hearsay/published.h"
+
+enum { MEMBERS = 2000, RARE = 1234 };
+
+static struct hs_published view;
+static struct hs_dns *d;
+static volatile size_t allocations_n;
+
+/* ldns allocates with malloc(). A sanitizer has its own malloc(), and calls a hook. */
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+#ifdef HS_SANITIZE
+void __sanitizer_malloc_hook(const volatile void *p, size_t n);
+void __sanitizer_malloc_hook(const volatile void *p, size_t n)
+{
+    (void)p, (void)n;
+    allocations_n++;
+}
+#else
+void *__libc_malloc(size_t n);
+void *malloc(size_t n)
+{
+    allocations_n++;
+    return __libc_malloc(n);
+}
+#endif
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
+static void add_member(struct hs_topo *t, uint32_t i)
+{
+    static struct hs_field_buffer b;
+    struct hs_topo_node *n = &t->nodes[t->nodes_n++];
+    char id[HS_ID_LEN + 1];
+
+    snprintf(id, sizeof(id), "%012u%028u", i, 0U);
+    memcpy(n->id.hex, id, HS_ID_LEN);
+    snprintf(n->ip, sizeof(n->ip), "10.0.%u.%u", i / 256, i % 256);
+    n->nodename = "";
+    n->services = "#";
+    hs_fields_clear(&b);
+    hs_fields_put(&b, "service=web%cid=web%cport=80%ctag=common", 0, 0, 0);
+    hs_fields_put(&b, "tag=Shard-%u", i);
+    hs_fields_put(&b, "tag=%s", i == RARE ? "v2.canary.Example" : "stable");
+    struct hs_definitions *definitions = hs_definitions_create(hs_fields_of(&b));
+    t->listings[i] = hs_listing_create(definitions, &(uint16_t){0});
+    hs_definitions_drop(definitions);
+}
+
+static void keep_view(void *p)
+{
+    (void)p;
+}
+
+static void start(void)
+{
+    struct hs_snapshot *snapshot = hs_snapshot_create(1, keep_view);
+    struct hs_topo *t = view.topo = hs_topo_create(MEMBERS, 0, 0);
+
+    ck_assert(hs_topo_add_listings(t));
+    for (uint32_t i = 0; i < MEMBERS; i++)
+        add_member(t, i);
+    t->has_list = true;
+    ck_assert(hs_catalog_update(&t->catalog, NULL, t, true));
+    ck_assert(hs_snapshot_publish(snapshot, &view));
+    d = hs_dns_create("hearsay", snapshot, 0);
+}
+
+static void stop(void)
+{
+    hs_snapshot_destroy(d->snapshot);
+    hs_dns_destroy(d);
+    hs_topo_destroy(view.topo);
+}
+
+/* Returns the reply, and leaves its allocations in allocations_n. */
+static const uint8_t *ask(const char *name, ldns_rr_type type, uint16_t udp_size, size_t padding_n)
+{
+    uint8_t query[QUERY_MAX] = {0}, *wire;
+    ldns_pkt *packet;
+    size_t n;
+
+    ck_assert(ldns_pkt_query_new_frm_str(&packet, name, type, LDNS_RR_CLASS_IN, 0) == 0);
+    ldns_pkt_set_edns_udp_size(packet, udp_size);
+    ck_assert(ldns_pkt2wire(&wire, packet, &n) == 0);
+    memcpy(query, wire, n);
+    free(wire);
+    ldns_pkt_free(packet);
+    view.published_ms = hs_clock().mono.ms;
+    allocations_n = 0;
+    query_answer(d, query, n + padding_n, REPLY_LOOPBACK_MAX);
+    return ldns_buffer_begin(d->reply);
+}
+
+START_TEST(only_an_unusual_query_allocates)
+{
+    static const char *const names[] = {"web.service.hearsay", "stable.web.service.hearsay",
+                                        "000000000007.node.hearsay", "none.hearsay", "example"};
+    static const ldns_rr_type types[] = {LDNS_RR_TYPE_A, LDNS_RR_TYPE_AAAA, LDNS_RR_TYPE_SRV};
+    size_t total = 0;
+
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        for (size_t k = 0; k < 2 * sizeof(types) / sizeof(types[0]); k++) {
+            ask(names[i], types[k / 2], k % 2 == 0 ? 0 : QUERY_MAX, 0);
+            total += allocations_n;
+        }
+    }
+    ck_assert_uint_eq(total, 0);
+    const uint8_t *reply = ask("shard-7.web.service.hearsay", LDNS_RR_TYPE_A, 0, 1);
+    total = allocations_n;
+    ck_assert_uint_gt(total, 0);
+    ck_assert_uint_eq(LDNS_ANCOUNT(reply), 1);
+}
+END_TEST
+
+START_TEST(every_tag_finds_its_instance_and_no_other)
+{
+    char name[64];
+
+    for (uint32_t i = 0; i < MEMBERS; i++) {
+        snprintf(name, sizeof(name), "sHARD-%u.web.service.hearsay", i);
+        const uint8_t *reply = ask(name, LDNS_RR_TYPE_A, 0, 0);
+        ck_assert_uint_eq(LDNS_ANCOUNT(reply), 1);
+        ck_assert_uint_eq(hs_get16(ldns_buffer_current(d->reply) - 2), i);
+    }
+    const uint8_t *reply = ask("v2.canary.example.web.service.hearsay", LDNS_RR_TYPE_A, 0, 0);
+    ck_assert_uint_eq(LDNS_ANCOUNT(reply), 1);
+    reply = ask("canary.example.web.service.hearsay", LDNS_RR_TYPE_A, 0, 0);
+    ck_assert(LDNS_RCODE_WIRE(reply) == LDNS_RCODE_NOERROR && LDNS_ANCOUNT(reply) == 0);
+    reply = ask("canary.web.service.hearsay", LDNS_RR_TYPE_A, 0, 0);
+    ck_assert_uint_eq(LDNS_RCODE_WIRE(reply), LDNS_RCODE_NXDOMAIN);
+}
+END_TEST
+
+START_TEST(a_rare_tag_rules_out_most_instances_unread)
+{
+    const struct hs_instances *all = &hs_catalog_find(view.topo, "web")->instances;
+    char tag[32];
+
+    for (uint32_t k = 0; k < 200; k++) {
+        uint64_t key = hs_tag_key(tag, (size_t)snprintf(tag, sizeof(tag), "shard-%u", k));
+        uint32_t read_n = 0;
+        for (uint32_t i = 0; i < all->n; i++)
+            read_n += hs_instance_may_have_tag(&all->v[i], key);
+        ck_assert_uint_lt(read_n, MEMBERS / 20);
+    }
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("dns query");
+    TCase *tc = tcase_create("query");
+    tcase_add_checked_fixture(tc, start, stop);
+    tcase_add_test(tc, only_an_unusual_query_allocates);
+    tcase_add_test(tc, every_tag_finds_its_instance_and_no_other);
+    tcase_add_test(tc, a_rare_tag_rules_out_most_instances_unread);
+    suite_add_tcase(suite, tc);
+    return hs_test_main(suite);
+}
