@@ -1,0 +1,60 @@
+#!/usr/bin/env python3
+"""What other members see of a member that exceeds fleet-change-rate."""
+import itertools
+
+from consul_case import ConsulCase
+from discovery_case import ctl, main, metric
+
+THROTTLED = "hearsay_fleet_throttled"
+AGES = "hearsay_fleet_change_age_seconds_count"
+
+
+class Budget(ConsulCase):
+    def start_both(self, *args):
+        self.busy, self.other = self.agent(1, *args), self.agent(2)
+        self.ready(self.busy, self.other)
+
+    def seen(self, name, query=""):
+        return sorted(self.other.api.health(name, query))
+
+    def test_64_large_instances_at_once_are_not_throttled(self):
+        self.start_both()
+        for i in range(64):
+            self.busy.api.register(Name="web", ID=f"web-{i}", Port=80, Meta={"m": f"{i:0500}"})
+            self.becomes(lambda: len(self.seen("web")), i + 1)
+        self.assertEqual(metric(self.busy, "hearsay_core_fleet_changes_delayed_total"), 0)
+        self.assertGreaterEqual(metric(self.other, AGES), 64)
+
+    def test_withdrawals_overtake_the_changes_that_wait(self):
+        # At this rate, a single record costs more time than the test has.
+        self.start_both("--fleet-change-rate", 0)
+        self.busy.api.register(Name="db", Port=81, Tags=["primary", "sql"])
+        self.busy.api.register(Name="old", Port=82)
+        self.becomes(lambda: self.seen("old"), ["old"])
+        self.busy.call("CONFIG", "SET", "fleet-change-rate", "1")
+        turns = itertools.count()
+
+        def change():
+            self.busy.api.register(Name="old", Port=82, Meta={"turn": str(next(turns))})
+            return metric(self.busy, THROTTLED)
+
+        self.becomes(change, 1)
+        self.becomes(lambda: "member-throttled" in ctl(self.other, "status", "--json").stdout,
+                     True)
+        self.busy.api.register(Name="new", Port=83)
+        self.assertEqual(list(self.busy.api.health("new")), ["new"])
+
+        self.busy.api.put("service/deregister/old")
+        self.becomes(lambda: self.seen("old"), [])
+        self.busy.api.register(Name="db", Port=81, Tags=["replica", "sql"])
+        self.becomes(lambda: self.seen("db", "?tag=primary"), [])
+        self.assertEqual(self.seen("db", "?tag=sql"), ["db"])
+        self.assertEqual(self.seen("new") + self.seen("db", "?tag=replica"), [])
+
+        self.busy.call("CONFIG", "SET", "fleet-change-rate", "0")
+        self.becomes(lambda: self.seen("new") + self.seen("db", "?tag=replica"), ["new", "db"])
+        self.becomes(lambda: metric(self.busy, THROTTLED), 0)
+
+
+if __name__ == "__main__":
+    main()
