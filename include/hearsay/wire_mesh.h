@@ -46,13 +46,6 @@ enum {
     HS_TALLY_MAX = 64 + HS_TALLY_IDS_MAX * HS_ID_LEN,
 };
 
-/* A mesh frame that is neither a heartbeat nor its reply. */
-static inline bool hs_view_is_news(const struct hs_view *v)
-{
-    return v->type == HS_MSG_MESH && (v->marks & HS_VIEW_LIGHT) != 0 &&
-           (hs_get64(v->frame + HS_OFF_MESH_FLAGS) & (HS_MESH_ASK | HS_MESH_REPLY)) == 0;
-}
-
 enum hs_item_type {
     HS_ITEM_MEMBER = 1,  /* id, number: version, ip, ports, data: the record */
     HS_ITEM_STATUS,      /* id, number: version, small: status, age_ms, other: FAIL's author */
@@ -92,6 +85,9 @@ void hs_wire_finish_mesh(uint8_t *dst, const struct hs_mesh_hdr *h, uint32_t tot
 uint32_t hs_wire_put_item(uint8_t *dst, const struct hs_item *item);
 /* Walks the items of a checked mesh frame; *off starts as HS_MESH_HDR_LEN. False after the last. */
 bool hs_wire_item_next(const struct hs_view *v, uint32_t *off, struct hs_item *item);
+/* A mesh frame that may wait for the next batch: no heartbeat, no request for definitions, and no
+ * reply to either. */
+bool hs_view_is_news(const struct hs_view *v);
 
 /* Condenses a PONG without gossip into a record and returns the record's length. The PONG has at
  * most HS_RECORD_EXT_MAX bytes of extensions. A replica's slots are kept only if it asks for votes.

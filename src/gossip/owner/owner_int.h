@@ -217,6 +217,7 @@ struct hs_owner {
     bool published_stale; /* the snapshot is outdated although the core's version is unchanged */
     int64_t published_ns, publish_cost_ns;
     int64_t postponed_ns; /* since when a due snapshot has waited for its memory, or 0 */
+    int64_t gap_ns;       /* the pause after a large fleet's last snapshot */
     int64_t shown_ns;     /* when snapshot consumers were last woken */
 
     uint64_t save_seq, saved_seq;

@@ -5,8 +5,8 @@
  * changes, a snapshot per second refreshes the ping times. The cost is measured in CPU time;
  * otherwise one second of preemption would delay the next snapshot by 20 seconds.
  *
- * A fleet's snapshot costs only what has changed. A large fleet publishes at most every GAP_MS, and
- * waits briefly for readers instead of filling a third snapshot, which would cost O(nodes).
+ * A fleet's snapshot costs only what has changed. A large fleet publishes once per batch of news,
+ * and waits briefly for readers instead of filling a third snapshot, which would cost O(nodes).
  *
  * In a large cluster, most members have no reader except the event journal, and publish on demand:
  * a client requests a snapshot if the current one is outdated by the rules above. Unrequested
@@ -98,10 +98,12 @@ static bool is_large_fleet(const struct hs_owner *o)
 /* The time at which the current snapshot becomes too old for readers. */
 static int64_t outdated_ns(const struct hs_owner *o)
 {
-    int64_t pace =
-        later(OWNER_PACE * o->publish_cost_ns, is_large_fleet(o) ? GAP_MS * OWNER_NS_PER_MS : 0);
-    if (hs_core_has_places(o->core) && pace > FLEET_PACE_MS_MAX * OWNER_NS_PER_MS)
-        pace = FLEET_PACE_MS_MAX * OWNER_NS_PER_MS;
+    const int64_t max_ns = FLEET_PACE_MS_MAX * OWNER_NS_PER_MS;
+    int64_t pace = OWNER_PACE * o->publish_cost_ns;
+    if (hs_core_has_places(o->core) && pace > max_ns)
+        pace = max_ns;
+    else if (is_large_fleet(o))
+        pace = hs_core_has_places(o->core) ? o->gap_ns : later(pace, o->gap_ns);
     return o->published_ns + (is_stale(o) ? pace : later(pace, OWNER_REFRESH_MS * OWNER_NS_PER_MS));
 }
 
@@ -127,9 +129,17 @@ static void set_refresh_time(struct hs_owner *o)
         atomic_store_explicit(&o->shown->refresh_at_ms, at_ms, memory_order_relaxed);
 }
 
+/* Ends with the batch of news, so that one turn reads the news, relays it and publishes it. */
+static int64_t gap_ns(const struct hs_owner *o)
+{
+    int64_t batch_ns = hs_core_news_at(o->core).ms * OWNER_NS_PER_MS - o->published_ns;
+    return hs_min(later(batch_ns, GAP_MS * OWNER_NS_PER_MS), FLEET_PACE_MS_MAX * OWNER_NS_PER_MS);
+}
+
 static void publish(struct hs_owner *o, int64_t from)
 {
     bool changed = is_stale(o);
+    owner_post_wakes(o); /* replies and relays do not wait for the snapshot */
     int64_t cpu_from = hs_clock_cpu_ns();
     struct hs_published *p = build(o, from);
     if (p == NULL) {
@@ -160,6 +170,7 @@ static void publish(struct hs_owner *o, int64_t from)
 
     o->published_ns = hs_clock_ns();
     o->publish_cost_ns = hs_clock_cpu_ns() - cpu_from;
+    o->gap_ns = gap_ns(o);
     o->postponed_ns = 0;
     o->counters[HS_OWNER_PUBLICATIONS]++;
     if ((uint64_t)o->publish_cost_ns > o->counters[HS_OWNER_PUBLISH_NS_MAX])

@@ -75,10 +75,12 @@ int64_t core_mesh_flush_at(const struct hs_core *c)
                   m->routine.is_due ? m->routine.at : NEVER);
 }
 
-/* No batching while this node awaits votes, or if the pause is too short to save a wake-up. */
+/* News could not be relayed before the next flush anyway. Outside a fleet, a failover may depend on
+ * the news, so it waits only during a long pause, and never while this node awaits votes. */
 hs_mono hs_core_news_at(const struct hs_core *c)
 {
     const struct flush_timer *p = &c->mesh.urgent;
+    bool waits = hs_core_has_places(c) || p->pause_ms >= TICK_MS;
 
-    return (hs_mono){p->pause_ms >= TICK_MS && c->mesh.own_ask == 0 ? p->at : 0};
+    return (hs_mono){waits && c->mesh.own_ask == 0 ? p->at : 0};
 }
