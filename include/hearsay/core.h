@@ -455,8 +455,7 @@ hs_mono hs_core_next_tick(const struct hs_core *c);
 
 /* Increases with every change of the topology, except timestamps and new inbound links. */
 uint64_t hs_core_version(const struct hs_core *c);
-/* The hash in the member's summary (services.h), or 0. */
-uint64_t hs_core_definitions_of(struct hs_core *c, const struct hs_node_id *id);
+bool hs_core_has_member(struct hs_core *c, const struct hs_node_id *id);
 
 /* Whether this member of a large cluster has recently been short of CPU time. The caller should
  * then postpone the work that nothing waits for. */

@@ -70,10 +70,10 @@ void hs_fields_append(struct hs_field_buffer *b, struct hs_fields f);
 struct hs_definition {
     struct hs_fields fields;
     const char *name, *id;
-    const char *address;            /* "" for the member's address */
-    const char *maintenance;        /* the reason, or NULL if the instance is in rotation */
-    char key[HS_SERVICE_NAME_SIZE]; /* the name in lower case */
-    uint64_t hash;                  /* of the fields */
+    const char *address;     /* "" for the member's address */
+    const char *maintenance; /* the reason, or NULL if the instance is in rotation */
+    const char *key;         /* the name in lower case */
+    uint64_t hash;           /* of the fields */
     uint16_t port;
     uint16_t first_check, checks_n; /* among the checks of the member */
 };
@@ -86,7 +86,8 @@ struct hs_definitions {
     struct hs_definition v[];
 };
 
-/* Reads the fields of one instance, and leaves first_check and hash at 0. */
+/* Reads the fields of one instance, and leaves first_check and hash at 0. The key is the name as
+ * it is written. */
 const char *hs_definition_read(struct hs_fields f, struct hs_definition *d);
 /* Checks all instances of a member, which may come from a peer, and the limits of a member. */
 const char *hs_definitions_check(struct hs_fields f);

@@ -95,6 +95,8 @@ void hs_services_put_summary(char text[HS_SERVICES_SIZE], const struct hs_servic
 /* On the bus, a summary follows the plain list that version 1.4 reads. Returns the summary in those
  * `size` bytes, or else the list. NULL if either is malformed. */
 const char *hs_services_from_wire(const char *p, size_t size);
+/* The same for bytes that hs_services_from_wire() has accepted. */
+const char *hs_services_in_wire(const char *p, size_t size);
 
 enum { HS_CHECK_ERROR_SIZE = 32 };
 /* The result as a phrase for the user, or "" for a passed check. May use `buf`. */

@@ -94,7 +94,9 @@ static void add_definition(struct edit *e, const struct hs_listing *l)
         e->digest = hs_wire_mix(e->digest, l->results[d->first_check + i]);
 }
 
-static void edit_instances(struct update *u, const struct hs_topo *t, uint32_t node, bool is_added)
+/* Leaves out the instances whose bit is set in `unchanged`. */
+static void edit_instances(struct update *u, const struct hs_topo *t, uint32_t node, bool is_added,
+                           uint64_t unchanged)
 {
     const struct hs_topo_node *n = &t->nodes[node];
     const struct hs_listing *l = hs_topo_listing(t, node);
@@ -102,13 +104,16 @@ static void edit_instances(struct update *u, const struct hs_topo *t, uint32_t n
     struct hs_service s;
     if (line[0] == '\0')
         return;
+    struct hs_instance in = instance_at(t, node, 0);
     uint64_t member = hash_text(hs_wire_id_hash(0, n->id.hex), hs_catalog_address(t, node));
     member = hash_text(hash_text(member, n->nodename), hs_topo_tags(n)) + n->is_drained;
     member = hash_text(member, catalog_zone(n));
     for (uint32_t i = 0;
          l != NULL ? hs_catalog_instance_at(t, node, i, &s) : hs_services_next(&at, &s);
          i++, line = at) {
-        struct hs_instance in = instance_at(t, node, s.port);
+        if ((unchanged >> i & 1) != 0)
+            continue;
+        in.port = s.port;
         in.index = i % HS_INSTANCES_MAX;
         in.result = s.result;
         in.standing = (uint8_t)catalog_standing(n, s.result);
@@ -129,12 +134,34 @@ static void edit_names(struct update *u, const struct hs_topo *t, uint32_t node,
         add_edit(u, (struct edit){"", 0, instance_at(t, node, NAME_BY_NAME), 0, is_added});
 }
 
-static bool has_same_instances(const struct hs_topo_node *a, const struct hs_topo_node *b)
+/* Whether two states of a member give its instances the same properties. */
+static bool is_same_host(const struct hs_topo_node *a, const struct hs_topo_node *b)
 {
-    return strcmp(hs_topo_services(a), hs_topo_services(b)) == 0 &&
-           strcmp(hs_topo_tags(a), hs_topo_tags(b)) == 0 && a->is_drained == b->is_drained &&
+    return strcmp(hs_topo_tags(a), hs_topo_tags(b)) == 0 && a->is_drained == b->is_drained &&
            strcmp(catalog_zone(a), catalog_zone(b)) == 0 &&
            catalog_member_standing(a) == catalog_member_standing(b);
+}
+
+/* A bit for each instance that has kept its index, its definition and its results. */
+static uint64_t find_unchanged(const struct update *u, uint32_t node)
+{
+    _Static_assert(HS_INSTANCES_MAX <= 64, "each instance has a bit");
+    const struct hs_topo_node *was = &u->before->nodes[node], *is = &u->after->nodes[node];
+    const struct hs_listing *a = hs_topo_listing(u->before, node);
+    const struct hs_listing *b = hs_topo_listing(u->after, node);
+    uint64_t bits = 0;
+    if (!is_same_host(was, is))
+        return 0;
+    if (a == b && (a != NULL || strcmp(hs_topo_services(was), hs_topo_services(is)) == 0))
+        return UINT64_MAX;
+    for (uint32_t i = 0; a != NULL && b != NULL && i < a->definitions->n && i < b->definitions->n;
+         i++) {
+        const struct hs_definition *d = &a->definitions->v[i], *e = &b->definitions->v[i];
+        if (d->hash == e->hash && memcmp(a->results + d->first_check, b->results + e->first_check,
+                                         d->checks_n * sizeof(a->results[0])) == 0)
+            bits |= UINT64_C(1) << i;
+    }
+    return bits;
 }
 
 static void edit_member(struct update *u, uint32_t node)
@@ -145,13 +172,13 @@ static void edit_member(struct update *u, uint32_t node)
                    memcmp(&before->nodes[node].id, &after->nodes[node].id, HS_ID_LEN) == 0 &&
                    strcmp(hs_catalog_address(before, node), hs_catalog_address(after, node)) == 0 &&
                    strcmp(before->nodes[node].nodename, after->nodes[node].nodename) == 0;
-    if (is_same && hs_topo_listing(before, node) == hs_topo_listing(after, node) &&
-        has_same_instances(&before->nodes[node], &after->nodes[node]))
+    uint64_t unchanged = is_same ? find_unchanged(u, node) : 0;
+    if (unchanged == UINT64_MAX)
         return;
     if (was)
-        edit_instances(u, before, node, false);
+        edit_instances(u, before, node, false, unchanged);
     if (is)
-        edit_instances(u, after, node, true);
+        edit_instances(u, after, node, true, unchanged);
     if (was && !is_same)
         edit_names(u, before, node, false);
     if (is && !is_same)

@@ -20,6 +20,8 @@ static bool consists_of(const char *text, const char *allowed, size_t n_max)
 
 static bool is_text(const char *p, size_t (*char_len)(const char *, size_t))
 {
+    while (*p >= ' ' && *p <= '~')
+        p++;
     for (size_t n = strlen(p), len; n > 0; p += len, n -= len)
         if ((len = char_len(p, n)) == 0)
             return false;
@@ -61,8 +63,7 @@ const char *hs_definition_read(struct hs_fields f, struct hs_definition *d)
         return "the Port must be a number from 0 to 65535";
     if (d->address[0] != '\0' && !is_host(d->address))
         return "the Address must be an IP address or a host name";
-    for (size_t i = 0; d->name[i] != '\0'; i++)
-        d->key[i] = (char)tolower((unsigned char)d->name[i]);
+    d->key = d->name;
     d->checks_n = (uint16_t)hs_fields_count(f, "check=");
     return NULL;
 }
@@ -120,10 +121,11 @@ static const char *check_fields(struct hs_fields f)
     size_t public_n = 0;
     if (f.p < f.end && (f.end[-1] != '\0' || strncmp(f.p, "service=", strlen("service=")) != 0))
         return "the fields must start with a service, and must be terminated";
+    bool is_long = f.end - f.p > HS_DEFINITIONS_PUBLIC_MAX;
     for (const char *field; (field = hs_fields_next(&f, "")) != NULL;) {
         if (!is_text(field, hs_utf8_len))
             return "every value must be UTF-8";
-        public_n += is_public(field) ? strlen(field) + 1 : 0;
+        public_n += is_long && is_public(field) ? strlen(field) + 1 : 0;
     }
     return public_n > HS_DEFINITIONS_PUBLIC_MAX ? NODE_LIMIT "60 KiB of definitions" : NULL;
 }
@@ -233,13 +235,33 @@ uint16_t hs_definition_result(const struct hs_definition *d, const uint16_t *res
 
 /* ---- shared copies ---- */
 
+static bool has_capitals(const char *name)
+{
+    while (*name != '\0' && (*name < 'A' || *name > 'Z'))
+        name++;
+    return *name != '\0';
+}
+
+/* Returns the byte after the key. */
+static char *put_key(char *key, const char *name)
+{
+    do
+        *key++ = (char)tolower((unsigned char)*name);
+    while (*name++ != '\0');
+    return key;
+}
+
+/* One block has the instances, the keys that differ from their names, and the fields. */
 struct hs_definitions *hs_definitions_create(struct hs_fields f)
 {
-    size_t n = hs_fields_count(f, "service="), size = (size_t)(f.end - f.p);
-    struct hs_definitions *all = hs_alloc(sizeof(*all) + n * sizeof(all->v[0]) + size);
+    size_t n = 0, keys_size = 0, size = (size_t)(f.end - f.p);
+    struct hs_fields rest = f;
+    for (const char *name; (name = hs_fields_next(&rest, "service=")) != NULL; n++)
+        keys_size += has_capitals(name) ? strlen(name) + 1 : 0;
+    struct hs_definitions *all = hs_alloc(sizeof(*all) + n * sizeof(all->v[0]) + keys_size + size);
     if (all == NULL)
         return NULL;
-    char *copy = memcpy(&all->v[n], f.p, size);
+    char *keys = (char *)&all->v[n], *copy = memcpy(keys + keys_size, f.p, size);
     atomic_init(&all->keepers, 1);
     all->hash = hs_hash(copy, size) | 1;
     f = all->fields = (struct hs_fields){copy, copy + size};
@@ -247,6 +269,10 @@ struct hs_definitions *hs_definitions_create(struct hs_fields f)
         struct hs_definition *d = &all->v[all->n++];
         const char *why = hs_definition_read(one, d);
         HS_ASSERT(why == NULL);
+        if (has_capitals(d->name)) {
+            d->key = keys;
+            keys = put_key(keys, d->name);
+        }
         d->hash = hs_hash(one.p, (size_t)(one.end - one.p));
         d->first_check = (uint16_t)all->checks_n;
         all->checks_n += d->checks_n;

@@ -6,14 +6,16 @@
 #include <stdarg.h>
 #include <string.h>
 
+/* Most fields differ from the prefix in the first byte, so a loop is faster than strncmp(). */
 const char *hs_fields_next(struct hs_fields *f, const char *prefix)
 {
-    size_t n = strlen(prefix);
     while (f->p < f->end) {
-        const char *field = f->p;
-        f->p += strlen(field) + 1;
-        if (strncmp(field, prefix, n) == 0)
-            return field + n;
+        const char *at = f->p, *wanted = prefix;
+        for (; *wanted != '\0' && *at == *wanted; at++)
+            wanted++;
+        f->p = at + strlen(at) + 1;
+        if (*wanted == '\0')
+            return at;
     }
     return NULL;
 }

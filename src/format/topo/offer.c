@@ -22,7 +22,7 @@ static void put_plain(char *list, size_t size, const struct hs_definitions *all,
         if (d->address[0] != '\0' || d->port == 0 || !hs_services_is_label(d->key, name_n) ||
             names_n + name_n > HS_SERVICE_NAMES_MAX || used + line_n >= size)
             continue;
-        memcpy(s.name, d->key, sizeof(s.name));
+        memcpy(s.name, d->key, name_n + 1);
         hs_services_append(list, &s);
         used += line_n;
         names_n += name_n;

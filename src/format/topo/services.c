@@ -92,14 +92,18 @@ void hs_services_put_summary(char text[HS_SERVICES_SIZE], const struct hs_servic
     *text = '\0';
 }
 
+const char *hs_services_in_wire(const char *p, size_t size)
+{
+    size_t list_size = strlen(p) + 1;
+    return list_size < size && hs_services_is_summary(p + list_size) ? p + list_size : p;
+}
+
 const char *hs_services_from_wire(const char *p, size_t size)
 {
     if (!hs_services_valid(p, size))
         return NULL;
-    size_t list_size = strlen(p) + 1;
-    if (list_size == size || !hs_services_is_summary(p + list_size))
-        return p;
-    return hs_services_valid(p + list_size, size - list_size) ? p + list_size : NULL;
+    const char *text = hs_services_in_wire(p, size);
+    return text == p || hs_services_valid(text, size - (size_t)(text - p)) ? text : NULL;
 }
 
 bool hs_services_valid(const char *text, size_t size)

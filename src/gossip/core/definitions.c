@@ -9,14 +9,9 @@
 
 enum { LINK_MS = 2000 }; /* how long a link to the member is wanted for one request */
 
-uint64_t hs_core_definitions_of(struct hs_core *c, const struct hs_node_id *id)
+bool hs_core_has_member(struct hs_core *c, const struct hs_node_id *id)
 {
-    uint16_t ix = core_index_find(c, id->hex);
-    struct hs_services_summary summary;
-
-    return ix != NIL16 && hs_services_read_summary(core_texts_of(c, ix).services, &summary)
-               ? summary.hash
-               : 0;
+    return core_index_find(c, id->hex) != NIL16;
 }
 
 static const struct hs_link *link_to(struct hs_core *c, uint16_t ix)

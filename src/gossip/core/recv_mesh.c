@@ -132,9 +132,12 @@ static void note_age(struct hs_core *c, uint64_t version)
 static void note_fleet_record(struct hs_core *c, uint16_t ix, uint64_t version,
                               const struct hs_record_fields *fields)
 {
-    c->counters[COUNT_tags_refused] += core_texts_of_record(fields).is_malformed;
+    struct entry *e = &c->mesh.entries[ix];
+
+    e->texts_fault = (uint8_t)core_texts_check(fields);
+    c->counters[COUNT_tags_refused] += e->texts_fault != TEXTS_ARE_VALID;
     core_node_changed(c, ix);
-    if (c->mesh.entries[ix].record_len == 0)
+    if (!is_record_version(e->version))
         return;
     core_hurry_all(c);
     note_age(c, version);
@@ -149,10 +152,10 @@ static void take_record(struct hs_core *c, struct source from, uint16_t ix, stru
     struct hs_record_fields fields;
 
     hs_wire_record_read(item->data, item->data_len, &fields);
-    if (is_fleet(c))
-        note_fleet_record(c, ix, item->number, &fields);
     if (!core_entry_store(c, ix, item->data, item->data_len))
         return;
+    if (is_fleet(c))
+        note_fleet_record(c, ix, item->number, &fields);
     e->has_texts = is_fleet(c);
     c->mesh.sources[ix % SOURCES_MAX] = from.ix;
     core_entry_set(c, ix, item->number, HS_MESH_ALIVE);

@@ -79,12 +79,14 @@ static void list_place(struct hs_core_places *v, uint32_t place, struct hs_topo 
     t->changed[t->changed_n++] = (uint16_t)place;
 }
 
-/* Compares the unversioned fields of the next n nodes. */
+/* Compares the unversioned fields of the next n nodes. Only a link or a suspicion changes them. */
 static void refresh(const struct hs_core *c, struct hs_core_places *v, uint32_t n,
                     struct hs_topo *t)
 {
     for (uint32_t i = 0; i < n; i++) {
         uint32_t place = v->refresh_ix = v->refresh_ix + 1 < v->n ? v->refresh_ix + 1 : 0;
+        if (!core_has_own_details(c, v->node[place]))
+            continue;
         struct hs_topo_node *node = &t->nodes[place];
         uint8_t was[UNVERSIONED_LEN];
         memcpy(was, node, sizeof(was));

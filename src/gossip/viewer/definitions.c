@@ -7,7 +7,6 @@
  */
 #include "viewer_int.h"
 
-#include <search.h>
 #include <string.h>
 
 enum {
@@ -30,16 +29,17 @@ struct request {
     struct hs_link askers[ASKERS_MAX];
 };
 
-static int compare(const void *left, const void *right)
+static uint32_t bucket_of(uint64_t hash)
 {
-    const struct stored *a = left, *b = right;
-    return (a->hash > b->hash) - (a->hash < b->hash);
+    return (uint32_t)(hash >> 1) % BUCKETS; /* the lowest bit is always set */
 }
 
 static struct stored *find(const struct store *s, uint64_t hash)
 {
-    struct stored *const *found = tfind(&(struct stored){.hash = hash}, &s->tree, compare);
-    return found != NULL ? *found : NULL;
+    struct stored *e = s->buckets[bucket_of(hash)];
+    while (e != NULL && e->hash != hash)
+        e = e->in_bucket;
+    return e;
 }
 
 struct hs_definitions *definitions_find(const struct store *s, uint64_t hash)
@@ -53,9 +53,8 @@ static size_t size_of(const struct hs_definitions *d)
     return (size_t)(d->fields.end - (const char *)d);
 }
 
-static void destroy(void *entry)
+static void destroy(struct stored *e)
 {
-    struct stored *e = entry;
     hs_definitions_drop(e->definitions);
     hs_free(e->request);
     hs_free(e);
@@ -63,14 +62,23 @@ static void destroy(void *entry)
 
 static void forget(struct store *s, struct stored *e)
 {
+    struct stored **at = &s->buckets[bucket_of(e->hash)];
     s->bytes -= e->definitions != NULL ? size_of(e->definitions) : 0;
-    tdelete(e, &s->tree, compare);
+    while (*at != e)
+        at = &(*at)->in_bucket;
+    *at = e->in_bucket;
     destroy(e);
 }
 
 void definitions_fini(struct store *s)
 {
-    tdestroy(s->tree, destroy);
+    struct stored *lists[] = {s->wanted, s->held};
+    for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+        for (struct stored *e = lists[i], *next; e != NULL; e = next) {
+            next = e->next;
+            destroy(e);
+        }
+    }
 }
 
 struct stored *definitions_want(struct hs_viewer *v, uint64_t hash, const struct hs_node_id *member)
@@ -86,13 +94,15 @@ struct stored *definitions_want(struct hs_viewer *v, uint64_t hash, const struct
         e->hash = hash;
         e->request = hs_alloc(sizeof(*e->request));
     }
-    if (e == NULL || e->request == NULL || tsearch(e, &s->tree, compare) == NULL) {
+    if (e == NULL || e->request == NULL) {
         v->store.refused_n++;
         if (e != NULL)
             destroy(e);
         return NULL;
     }
     e->request->member = *member;
+    e->in_bucket = s->buckets[bucket_of(hash)];
+    s->buckets[bucket_of(hash)] = e;
     *(s->wanted != NULL ? &s->wanted_last->next : &s->wanted) = e;
     s->wanted_last = e;
     s->wanted_n++;
@@ -161,7 +171,7 @@ static void take_request(struct hs_viewer *v, struct hs_link from, const struct 
     struct stored *e = find(&v->store, item->number);
     struct hs_node_id member;
     memcpy(member.hex, item->id, HS_ID_LEN);
-    if (e == NULL && hs_core_definitions_of(v->conf.core, &member) != 0)
+    if (e == NULL && hs_core_has_member(v->conf.core, &member))
         e = definitions_want(v, item->number, &member);
     if (e != NULL && e->definitions != NULL)
         answer(v, e, &member, from);
@@ -309,7 +319,7 @@ void definitions_advance(struct hs_viewer *v)
 
 bool hs_viewer_has_definitions(const struct hs_viewer *v)
 {
-    return v->store.tree != NULL;
+    return v->store.wanted != NULL || v->store.held != NULL;
 }
 
 uint64_t hs_viewer_refused(const struct hs_viewer *v)

@@ -6,7 +6,6 @@
  */
 #include "viewer_int.h"
 
-#include <search.h>
 #include <string.h>
 
 enum {
@@ -28,8 +27,8 @@ struct waiting {
 };
 
 struct backlog {
-    struct hs_node_id member; /* first, because it is the key of the tree */
-    struct backlog *next;
+    struct hs_node_id member;
+    struct backlog *next, *in_bucket;
     struct waiting *oldest; /* NULL if the backlog is over, or if a request was refused */
     int64_t since_ms;       /* when the member's listing became outdated */
     bool is_over, is_reachable, has_listing;
@@ -37,15 +36,13 @@ struct backlog {
 
 /* ---- backlogs ---- */
 
-static int compare(const void *left, const void *right)
+/* The link that refers to the member's backlog, or else the end of its bucket. */
+static struct backlog **place_of(struct listings *l, const struct hs_node_id *member)
 {
-    return memcmp(left, right, HS_ID_LEN);
-}
-
-static struct backlog *find(const struct listings *l, const struct hs_node_id *member)
-{
-    struct backlog *const *found = tfind(member, &l->tree, compare);
-    return found != NULL ? *found : NULL;
+    struct backlog **at = &l->buckets[hs_wire_id_hash(0, member->hex) % BUCKETS];
+    while (*at != NULL && memcmp(&(*at)->member, member, HS_ID_LEN) != 0)
+        at = &(*at)->in_bucket;
+    return at;
 }
 
 static void drop(struct waiting **at)
@@ -64,31 +61,25 @@ static void end(struct backlog *b)
     b->is_over = true;
 }
 
-static void destroy(void *backlog)
-{
-    end(backlog);
-    hs_free(backlog);
-}
-
 void listings_fini(struct listings *l)
 {
-    tdestroy(l->tree, destroy);
+    for (struct backlog *b = l->backlogs, *next; b != NULL; b = next) {
+        next = b->next;
+        end(b);
+        hs_free(b);
+    }
 }
 
 /* NULL: no memory. */
 static struct backlog *begin(struct hs_viewer *v, const struct hs_node_id *member)
 {
     struct listings *l = &v->listings;
-    struct backlog *b = find(l, member);
+    struct backlog **at = place_of(l, member), *b = *at;
     if (b == NULL) {
         if ((b = hs_alloc(sizeof(*b))) == NULL)
             return NULL;
         *b = (struct backlog){.member = *member, .next = l->backlogs, .is_over = true};
-        if (tsearch(b, &l->tree, compare) == NULL) {
-            hs_free(b);
-            return NULL;
-        }
-        l->backlogs = b;
+        l->backlogs = *at = b;
     }
     if (b->is_over)
         b->since_ms = v->now_ms;
@@ -217,7 +208,7 @@ static bool attach(struct hs_viewer *v, const struct hs_topo *seen, struct hs_to
         if (d == NULL || d->checks_n != summary.n)
             return attach_late(v, seen, t, node, &summary);
     }
-    struct backlog *b = node < t->nodes_n ? find(&v->listings, &t->nodes[node].id) : NULL;
+    struct backlog *b = node < t->nodes_n ? *place_of(&v->listings, &t->nodes[node].id) : NULL;
     if (b != NULL)
         end(b);
     if (d != NULL)
@@ -283,7 +274,7 @@ void listings_await_first(struct hs_viewer *v, struct hs_topo *t, uint32_t wait_
 /* A topology does not show the removal of a member, nor a request that was refused. */
 static void review_backlog(struct hs_viewer *v, struct backlog *b)
 {
-    if (hs_core_definitions_of(v->conf.core, &b->member) == 0)
+    if (!hs_core_has_member(v->conf.core, &b->member))
         end(b);
     else if (!b->is_over && b->oldest == NULL && v->conf.may_step(v->conf.ctx))
         definitions_revisit(v, &b->member);
@@ -301,7 +292,7 @@ bool listings_review(struct hs_viewer *v)
         review_backlog(v, b);
         if (b->is_over) {
             *at = b->next;
-            tdelete(b, &l->tree, compare);
+            *place_of(l, &b->member) = b->in_bucket;
             hs_free(b);
             continue;
         }

@@ -5,6 +5,8 @@
 
 #include "hearsay/viewer.h"
 
+enum { BUCKETS = 4096 }; /* of a hash table; the largest fleet has four entries in each */
+
 struct request;
 struct backlog;
 
@@ -15,11 +17,11 @@ struct stored {
     struct request *request;            /* NULL once the entry is in the list `held` */
     uint32_t waiters_n;                 /* summaries in the members' backlogs */
     int64_t used_ms;
-    struct stored *next;
+    struct stored *next, *in_bucket;
 };
 
 struct store {
-    void *tree; /* of struct stored, by hash */
+    struct stored *buckets[BUCKETS]; /* by hash */
     struct stored *wanted, *wanted_last, *held;
     size_t bytes;
     uint32_t wanted_n;
@@ -31,7 +33,7 @@ struct store {
 enum first_list { FIRST_LIST_MISSING, FIRST_LIST_FETCHING, FIRST_LIST_COMPLETE };
 
 struct listings {
-    void *tree; /* of struct backlog, by member */
+    struct backlog *buckets[BUCKETS]; /* by member */
     struct backlog *backlogs;
     int64_t review_ms;
     uint32_t outdated_n;

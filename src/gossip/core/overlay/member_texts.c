@@ -5,8 +5,30 @@
  */
 #include "overlay/overlay.h"
 
+static uint32_t size_of(const char *text)
+{
+    uint32_t size = 1;
+
+    while (text[size - 1] != '\0')
+        size++;
+    return size;
+}
+
+enum texts_fault core_texts_check(const struct hs_record_fields *f)
+{
+    if (f->tags == NULL)
+        return TEXTS_ARE_VALID;
+    if (!hs_tags_valid(f->tags, f->tags_len))
+        return TAGS_ARE_MALFORMED;
+    uint32_t size = size_of(f->tags), rest_n = f->tags_len - size;
+
+    return rest_n <= 1 || hs_services_from_wire(f->tags + size + 1, rest_n - 1) != NULL
+               ? TEXTS_ARE_VALID
+               : SERVICES_ARE_MALFORMED;
+}
+
 /* Malformed tags count as an empty set, and malformed services as an empty list. */
-struct member_texts core_texts_of_record(const struct hs_record_fields *f)
+struct member_texts core_texts_of_record(const struct hs_record_fields *f, enum texts_fault fault)
 {
     struct member_texts t = {.hostname = f->hostname,
                              .nodename = f->nodename,
@@ -19,21 +41,16 @@ struct member_texts core_texts_of_record(const struct hs_record_fields *f)
                              .services = "",
                              .client_port = f->client_port,
                              .client_tls_port = f->client_tls_port};
-    uint32_t size = 1;
 
-    t.is_malformed = f->tags != NULL && !hs_tags_valid(f->tags, f->tags_len);
-    if (f->tags == NULL || t.is_malformed)
+    if (f->tags == NULL || fault == TAGS_ARE_MALFORMED)
         return t;
+    uint32_t size = size_of(f->tags), rest_n = f->tags_len - size;
+
     t.tags = f->tags;
-    while (t.tags[size - 1] != '\0')
-        size++;
-    if (f->tags_len - size <= 1)
+    if (rest_n <= 1 || fault == SERVICES_ARE_MALFORMED)
         return t;
-    const char *services = hs_services_from_wire(t.tags + size + 1, f->tags_len - size - 1);
-
-    t.is_malformed = services == NULL;
-    t.services = t.is_malformed ? "" : services;
-    t.is_drained = !t.is_malformed && (t.tags[size] & SERVICES_DRAINED) != 0;
+    t.services = hs_services_in_wire(t.tags + size + 1, rest_n - 1);
+    t.is_drained = (t.tags[size] & SERVICES_DRAINED) != 0;
     return t;
 }
 
@@ -43,7 +60,7 @@ struct member_texts core_texts_of(const struct hs_core *c, uint32_t ix)
 
     if (core_texts_are_in_record(c, ix)) {
         struct hs_record_fields f = core_record_fields(c, ix);
-        return core_texts_of_record(&f);
+        return core_texts_of_record(&f, (enum texts_fault)c->mesh.entries[ix].texts_fault);
     }
     /* This node's names come from the configuration, and do not set name_bits. */
     const struct names *n =

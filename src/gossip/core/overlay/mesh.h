@@ -34,6 +34,8 @@ enum {
 
 enum tally_kind { TALLY_REPORTS, TALLY_VOTES, TALLY_KINDS };
 
+enum texts_fault { TEXTS_ARE_VALID, SERVICES_ARE_MALFORMED, TAGS_ARE_MALFORMED };
+
 struct entry {
     uint64_t key; /* a hash of the ID; 0 for an unused entry */
     uint64_t version;
@@ -46,6 +48,7 @@ struct entry {
     uint16_t tally[TALLY_KINDS];     /* index into mesh.tallies + 1; 0 for none */
     uint8_t status;                  /* enum hs_mesh_status */
     uint8_t wants;
+    uint8_t texts_fault; /* enum texts_fault of the record, if has_texts */
     bool is_overlay : 1;
     bool has_texts : 1;     /* see core_texts_are_in_record() */
     bool is_unsettled : 1;  /* a part of the record could not be applied yet */

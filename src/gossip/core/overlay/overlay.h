@@ -65,10 +65,10 @@ struct member_texts {
     struct hs_key_ids keys;
     uint16_t client_port, client_tls_port;
     bool is_drained;
-    bool is_malformed; /* the record's tags or services were refused */
 };
 
-struct member_texts core_texts_of_record(const struct hs_record_fields *f);
+enum texts_fault core_texts_check(const struct hs_record_fields *f);
+struct member_texts core_texts_of_record(const struct hs_record_fields *f, enum texts_fault fault);
 struct member_texts core_texts_of(const struct hs_core *c, uint32_t ix);
 
 /* member_tags.c */

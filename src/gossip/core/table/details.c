@@ -45,10 +45,14 @@ static bool is_equal(const void *a, const void *b, size_t len)
 /* Gives up each of the node's copies that equals the shared copy. */
 void core_details_share(struct hs_core *c, uint16_t ix)
 {
+    if (!core_has_own_details(c, ix))
+        return;
     if (is_equal(cold_of(c, ix), &c->colds[SHARED_PLACE], sizeof(struct cold)))
         give_back(&c->cold_pool, &c->details[ix].cold);
     if (is_equal(past_of(c, ix), &c->pasts[SHARED_PLACE], sizeof(struct past)))
         give_back(&c->past_pool, &c->details[ix].past);
+    if (!core_has_own_details(c, ix))
+        core_node_changed(c, ix); /* snapshots no longer refresh its link times */
 }
 
 /* Discards the node's own copies. */

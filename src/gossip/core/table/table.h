@@ -124,6 +124,12 @@ void core_contact_add(struct hs_core *c, uint16_t ix, bool is_urgent);
 void core_contacts_load(struct hs_core *c, const struct hs_topo *boot);
 bool core_is_contact(const struct hs_core *c, const uint8_t *id);
 
+/* False for a fleet member without a link or a past of its own. */
+static inline bool core_has_own_details(const struct hs_core *c, uint32_t ix)
+{
+    return c->details[ix].cold != SHARED_PLACE || c->details[ix].past != SHARED_PLACE;
+}
+
 /* details.c */
 void core_details_init(struct hs_core *c);
 void core_details_share(struct hs_core *c, uint16_t ix);

@@ -47,7 +47,7 @@ static struct hs_item item_sent(void)
     return item;
 }
 
-START_TEST(only_a_member_with_a_summary_has_a_hash_of_definitions)
+START_TEST(the_core_shows_a_summary_and_knows_its_members)
 {
     char summary[HS_SERVICES_SIZE];
 
@@ -55,9 +55,9 @@ START_TEST(only_a_member_with_a_summary_has_a_hash_of_definitions)
     peers[MEMBER].services = summary;
     peers[OTHER].services = "web 80 0\n";
     start_fleet();
-    ck_assert_uint_eq(hs_core_definitions_of(s.core, &peers[MEMBER].id), HASH);
-    ck_assert_uint_eq(hs_core_definitions_of(s.core, &peers[OTHER].id), 0);
-    ck_assert_uint_eq(hs_core_definitions_of(s.core, &peers[STRANGER].id), 0);
+    ck_assert_str_eq(hs_topo_services(shown(MEMBER)), summary);
+    ck_assert(hs_core_has_member(s.core, &peers[MEMBER].id));
+    ck_assert(!hs_core_has_member(s.core, &peers[STRANGER].id));
 }
 END_TEST
 
@@ -248,7 +248,7 @@ int main(void)
     TCase *t = tcase_create("all");
 
     tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_test(t, only_a_member_with_a_summary_has_a_hash_of_definitions);
+    tcase_add_test(t, the_core_shows_a_summary_and_knows_its_members);
     tcase_add_test(t, the_first_request_goes_to_the_neighbour_that_delivered_the_record);
     tcase_add_loop_test(t, another_neighbour_replaces_a_source_that_is_gone, 0, 2);
     tcase_add_test(t, another_neighbour_replaces_a_member_that_introduced_itself_and_disconnected);

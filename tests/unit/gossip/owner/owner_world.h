@@ -152,11 +152,24 @@ hs_mono hs_core_next_tick(const struct hs_core *c)
 }
 
 /* No member of this world has definitions. */
-uint64_t hs_core_definitions_of(struct hs_core *c, const struct hs_node_id *id)
+bool hs_core_has_member(struct hs_core *c, const struct hs_node_id *id)
 {
     (void)c;
     (void)id;
-    return 0;
+    return false;
+}
+
+bool hs_core_is_over_budget(const struct hs_core *c, hs_mono now)
+{
+    (void)c;
+    (void)now;
+    return false;
+}
+
+const char *hs_core_announced(const struct hs_core *c)
+{
+    (void)c;
+    return "";
 }
 
 uint64_t hs_core_version(const struct hs_core *c)

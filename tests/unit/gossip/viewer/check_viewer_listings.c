@@ -26,11 +26,10 @@ static struct hs_node_id id_of(uint32_t member)
     return id;
 }
 
-uint64_t hs_core_definitions_of(struct hs_core *c, const struct hs_node_id *id)
+bool hs_core_has_member(struct hs_core *c, const struct hs_node_id *id)
 {
-    struct hs_services_summary s;
     (void)c;
-    return hs_services_read_summary(summaries[id->hex[0] - 'a'], &s) ? s.hash : 0;
+    return summaries[id->hex[0] - 'a'][0] != '\0';
 }
 
 const struct hs_node_id *hs_core_node_id(const struct hs_core *c, hs_ix node)

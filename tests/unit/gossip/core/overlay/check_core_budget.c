@@ -24,7 +24,7 @@ static struct member_texts in_record(void)
     struct hs_record_fields f;
 
     hs_wire_record_read(s.core->mesh.own, s.core->mesh.own_len, &f);
-    return core_texts_of_record(&f);
+    return core_texts_of_record(&f, core_texts_check(&f));
 }
 
 /* Changes until the next change would wait, and ends with `web`. Returns the number of records. */

@@ -24,7 +24,7 @@ static struct member_texts own_record_texts(void)
     solo_saved(&s);
     pass_ms(500);
     hs_wire_record_read(s.core->mesh.own, s.core->mesh.own_len, &fields);
-    return core_texts_of_record(&fields);
+    return core_texts_of_record(&fields, core_texts_check(&fields));
 }
 
 START_TEST(a_members_drain_and_services_follow_its_records)
@@ -79,7 +79,7 @@ START_TEST(a_drain_reaches_the_record_before_the_save_ends)
     ck_assert_uint_eq(solo_count(&s, HS_ACT_REPLY), 0);
     pass_ms(500);
     hs_wire_record_read(s.core->mesh.own, s.core->mesh.own_len, &fields);
-    ck_assert(core_texts_of_record(&fields).is_drained);
+    ck_assert(core_texts_of_record(&fields, core_texts_check(&fields)).is_drained);
     submit((struct hs_cmd){.type = HS_CMD_DRAIN});
     ck_assert(!own_record_texts().is_drained);
 }
@@ -113,7 +113,7 @@ START_TEST(a_direct_member_gets_the_drain_with_the_tags_that_it_asks_for)
     for (uint32_t off = pong.ext_off; hs_wire_ext_next(&pong, &off, &ext);)
         if (ext.type == HS_EXT_TAGS)
             fields = (struct hs_record_fields){.tags = (const char *)ext.data, .tags_len = ext.len};
-    ck_assert(core_texts_of_record(&fields).is_drained);
+    ck_assert(core_texts_of_record(&fields, core_texts_check(&fields)).is_drained);
 }
 END_TEST
 
@@ -132,13 +132,13 @@ static const struct {
 
 START_TEST(a_record_without_a_valid_list_has_no_services_and_no_drain)
 {
-    struct member_texts texts = core_texts_of_record(
-        &(struct hs_record_fields){.tags = records[_i].data, .tags_len = records[_i].len});
+    struct hs_record_fields f = {.tags = records[_i].data, .tags_len = records[_i].len};
+    struct member_texts texts = core_texts_of_record(&f, core_texts_check(&f));
 
     ck_assert_str_eq(texts.tags, records[_i].tags);
     ck_assert_str_eq(texts.services, "");
     ck_assert(!texts.is_drained);
-    ck_assert_int_eq(texts.is_malformed, records[_i].is_malformed);
+    ck_assert_int_eq(core_texts_check(&f) != TEXTS_ARE_VALID, records[_i].is_malformed);
 }
 END_TEST
 
