@@ -91,6 +91,18 @@ void hs_forget_freed(void)
 
 #else
 
+/* mimalloc 2 returns freed pages after 10 to 25 ms. Send buffers are freed between the bursts of a
+ * broadcast, and faulting their pages in again took a twentieth of its CPU time. */
+__attribute__((constructor)) static void keep_freed_pages(void)
+{
+    enum { KEEP_MS = 250 };
+#if MI_MALLOC_VERSION >= 200 && MI_MALLOC_VERSION < 210
+    mi_option_set_default(mi_option_decommit_delay, KEEP_MS);
+#elif MI_MALLOC_VERSION >= 210
+    mi_option_set_default(mi_option_purge_delay, KEEP_MS);
+#endif
+}
+
 static void *take(size_t n, size_t map_from, bool zeroes, struct block *b)
 {
     if (n < map_from || !map(n, b)) /* the heap may have what others have freed */

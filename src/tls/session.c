@@ -14,7 +14,10 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { OUT_FIRST = 4096 };
+enum {
+    OUT_FIRST = 4096,     /* holds a handshake or a few small frames */
+    OUT_BULK = 96 * 1024, /* holds a whole send, so bulk output is not copied as it grows */
+};
 
 /* ---- what OpenSSL takes for a socket ---- */
 
@@ -35,10 +38,10 @@ static int bio_read(BIO *b, char *to, size_t n, size_t *got)
 
 static bool grow(struct buffer *b, size_t need)
 {
-    size_t cap = b->cap == 0 ? OUT_FIRST : b->cap;
+    size_t cap = need <= OUT_FIRST ? OUT_FIRST : OUT_BULK;
     while (cap < need)
         cap *= 2;
-    uint8_t *larger = hs_alloc(cap);
+    uint8_t *larger = hs_alloc_raw(cap);
     if (larger == NULL)
         return false;
     if (b->len > 0)

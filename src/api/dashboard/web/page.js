@@ -2,28 +2,21 @@
 /* The page: what it is to show stands in its address, and is drawn from there. So every state of it
  * can be sent to somebody, and "back" goes back. */
 
-const asOpened = {node: null, at: null, show: 'main', group: '', service: '', tag: '', reason: '', q: '', sort: 'state', from: 0, services_from: 0};
-const page = {state: {...asOpened}, present: null, entries: STORY_STEP, isDue: false, drawnAt: 0, timer: 0};
-const DRAW_GAP_MS = 250; // between two drawings that the user did not cause
-const SORTS = /^-?(state|name|address|zone|services|tags|id)$/;
+const asOpened = {node: null, at: null, show: 'main', group: '', service: '', q: '', sort: 'state', from: 0};
+const page = {state: {...asOpened}, present: null, entries: STORY_STEP, isDue: false};
 
 /* ---- its address ---- */
 
 function addressWith(changes) {
-  const parts = [];
-  for (const key in asOpened) {
-    const value = key in changes ? changes[key] : page.state[key];
-    if (value !== asOpened[key])
-      parts.push(/^[\w.-]*$/.test(value) ? `${key}=${value}` : new URLSearchParams({[key]: value}));
-  }
-  return '#' + parts.join('&');
+  const values = Object.entries({...page.state, ...changes}).filter(([key, value]) => value !== asOpened[key]);
+  return '#' + new URLSearchParams(values);
 }
 
 function readAddress() {
   const words = new URLSearchParams(location.hash.slice(1));
   if (location.hash && !location.hash.includes('='))
     return; // an anchor of the page
-  const before = page.state, position = (key) => /^\d{1,9}$/.test(words.get(key)) ? +words.get(key) : 0;
+  const before = page.state.node;
   page.state = {
     node: words.get('node'),
     at: /^\d+$/.test(words.get('at')) ? +words.get('at') : null,
@@ -31,20 +24,12 @@ function readAddress() {
     group: /^(zone|host|none|tag:.+)$/.test(words.get('group')) ? words.get('group') : asOpened.group,
     service: words.get('service') || '',
     q: words.get('q') || '',
-    tag: words.get('tag') || '',
-    reason: words.get('reason') || '',
-    sort: SORTS.test(words.get('sort')) ? words.get('sort') : asOpened.sort,
-    from: position('from'),
-    services_from: position('services_from'),
+    sort: words.get('sort') || asOpened.sort,
+    from: +words.get('from') || 0,
   };
   page.entries = STORY_STEP;
-  if (byId('filter').value !== page.state.q)
-    byId('filter').value = page.state.q;
-  if (page.state.service !== before.service)
-    scrollTo(0, 0);
-  if (!followAddress())
-    draw();
-  if (page.state.node !== before.node)
+  draw();
+  if (page.state.node !== before)
     askDetail();
 }
 
@@ -68,20 +53,11 @@ function draw() {
   });
 }
 
-/* For news from the node, which may come hundreds of times a second. */
-function drawSoon() {
-  page.timer ||= setTimeout(() => {
-    page.timer = 0;
-    draw();
-  }, page.drawnAt + DRAW_GAP_MS - performance.now());
-}
-
 function drawAll() {
   const {state, present} = page, atMs = state.at ?? Infinity;
   const view = state.at === null ? present : viewAt(present, state.at);
-  const main = view.instances && !view.past ? 'instances' : isPaged(view) ? 'members' : 'shards';
-  const heirs = heirsAt(state.at), shards = main === 'shards' ? shardsOf(view, heirs) : [];
-  page.drawnAt = performance.now();
+  const showsMembers = isFleet(view) && !state.group; // a link with group= still shows the grid
+  const heirs = heirsAt(state.at), shards = showsMembers ? [] : shardsOf(view, heirs);
   const node = view.nodes.get(state.node), hasZones = [...view.nodes.values()].some(({zone}) => zone);
   const group = state.group || (hasZones ? 'zone' : 'none');
   document.body.classList.toggle('past', state.at !== null);
@@ -91,10 +67,8 @@ function drawAll() {
   drawCards(view, heirs);
   drawPeers(view);
   drawServices(view);
-  chooseLayout(main, view);
-  if (main === 'instances')
-    drawInstances(view);
-  else if (main === 'members')
+  chooseLayout(showsMembers);
+  if (showsMembers)
     drawMembers(view);
   else
     drawGrid(view, shards, heirs, group);
@@ -111,14 +85,10 @@ function drawAll() {
     tiles.get(shard.id).element.classList.add('chosen');
 }
 
-function chooseLayout(main, view) {
-  for (const id of ['instances', 'members', 'shards'])
-    byId(id).hidden = id !== main;
-  byId('find').hidden = main !== 'shards';
-  byId('filter').hidden = main === 'shards' || Boolean(view.past);
-  if (main === 'instances' || view.asked?.q) // the results come first
-    for (const id of ['last', 'trouble', 'peers', 'advice'])
-      byId(id).hidden = true;
+function chooseLayout(showsMembers) {
+  const main = showsMembers ? 'members' : 'shards';
+  byId('members').hidden = !showsMembers;
+  byId('shards').hidden = byId('find').hidden = showsMembers;
   Object.assign(document.querySelector('.skip'), {href: `#${main}`, textContent: `Skip to the ${main}`});
 }
 
@@ -175,7 +145,7 @@ function onKey(event) {
 
 function onClick(event) {
   const button = event.target.closest('button');
-  if (event.target.closest('tbody a.who'))
+  if (event.target.closest('#member-rows a'))
     afterDrawing(() => afterDrawing(() => byId('panel').focus())); // the panel may be far above the row
   if (!button)
     return;
@@ -196,7 +166,7 @@ function start() {
   listenToGrid(byId('grid'));
   listenToFind(byId('find'), byId('query'), byId('found'));
   listenToTime();
-  byId('filter').addEventListener('input', ({target}) => go({q: target.value, from: 0, services_from: 0}, true));
+  listenToMembers();
   byId('group').addEventListener('change', (event) => go({group: event.target.value}));
   byId('show').addEventListener('change', (event) => go({show: event.target.value}));
   byId('older').addEventListener('click', () => {
@@ -207,9 +177,8 @@ function start() {
   document.addEventListener('click', onClick);
   addEventListener('popstate', readAddress);
   addEventListener('hashchange', readAddress);
-  const film = byId('film');
-  page.isFilm = Boolean(film);
   readAddress();
+  const film = byId('film');
   if (film)
     playFilm(JSON.parse(film.textContent));
   else
