@@ -72,12 +72,12 @@ def listens(port: int) -> bool:
         return s.connect_ex(("127.0.0.1", port)) == 0
 
 
-def until(condition: Callable[[], bool], what: str) -> None:
+def until(condition: Callable[[], bool], what: str, pause_s: float = 0.02) -> None:
     deadline = time.monotonic() + 60
     while not condition():
         if time.monotonic() > deadline:
             raise Failure(f"timed out waiting for {what}")
-        time.sleep(0.02)
+        time.sleep(pause_s)
 
 
 def free_ports() -> Iterator[int]:
@@ -155,9 +155,11 @@ def measure(server: Server, load: Load, log: pathlib.Path, options: Sequence[str
         return figures
 
 
-def form(stack: contextlib.ExitStack, server: Server, size: int) -> list[Node]:
+def form(stack: contextlib.ExitStack, server: Server, size: int,
+         our_options: Sequence[str] = ()) -> list[Node]:
     """Starts a cluster of masters with equal shares of the slots."""
-    options = ("--reactors", "1") if server == HEARSAYD else ("--maxclients", str(4 * size + 200))
+    options = (("--reactors", "1", *our_options) if server == HEARSAYD
+               else ("--maxclients", str(4 * size + 200)))
     nodes = [stack.enter_context(started(server, 15000, CORES, options)) for _ in range(size)]
     for i, node in enumerate(nodes):
         call(node.port, f"CLUSTER SET-CONFIG-EPOCH {i + 1}")
@@ -208,7 +210,9 @@ def measure_broadcast(server: Server, size: int, messages: int, settle_s: float,
 
     figures, receipts = {}, messages * (size - 1)
     with contextlib.ExitStack() as stack:
-        nodes = form(stack, server, size)
+        key = stack.enter_context(tempfile.NamedTemporaryFile())
+        subprocess.run([BUILD / "hearsayctl", "keygen"], stdout=key, check=True)
+        nodes = form(stack, server, size, ("--cluster-key-file", key.name))
         time.sleep(settle_s)
         for length in (1000, 100):
             cpu_ms, wire = activity(nodes)[2], loopback_bytes()

@@ -31,6 +31,7 @@ SAMPLE = 8  # nodes that are polled; polling all would be most of the load
 WINDOW_S = 10
 PATIENCE_S = 120
 Reply = typing.Any
+Self = typing.TypeVar("Self")
 
 
 class Failed(Exception):
@@ -154,6 +155,12 @@ class Crowd:
         for i in self.dead:
             self.processes.pop(i).wait()
         return began
+
+    def __enter__(self: Self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.end()
 
     def end(self) -> None:
         """Stopped first, so that the survivors do not react to each exit."""

@@ -1,12 +1,10 @@
 #!/usr/bin/env python3
 """Measures service discovery in a fleet of real processes with default settings.
 
-Prints how fast another member's DNS follows each change, an idle member's cost, and the CPU time
-per DNS answer beside dnsmasq. Needs Debian's dnsperf and dnsmasq-base.
+Prints how fast another member's DNS follows each change, and an idle member's cost.
 """
 import argparse
 import pathlib
-import re
 import socket
 import statistics
 import subprocess
@@ -16,13 +14,12 @@ import time
 import typing
 
 from churn import SEEDS, Fleet
-from crowd import Failed, call, enter_namespaces, host, number, report
+from crowd import Failed, call, enter_namespaces, host, report
 
-DNS_PORT, CONTROL_PORT, WEB_PORT = 8600, 5353, 8080
+DNS_PORT, WEB_PORT = 8600, 8080
 OBSERVER, WEBS = SEEDS, range(SEEDS + 1, SEEDS + 4)
-NAME = "web.service.hearsay"
 QUERY = b"\0\1\0\0\0\1\0\0\0\0\0\0\3web\7service\7hearsay\0\0\1\0\1"
-ROUNDS, CALM_S = 3, 2
+CALM_S = 2
 
 
 def listed() -> list[int]:
@@ -37,11 +34,6 @@ def spread(values: list[float]) -> str:
     return f"{statistics.median(values):.2f} ({min(values):.2f} to {max(values):.2f})"
 
 
-def cpu_ns(pid: int) -> int:
-    tasks = pathlib.Path(f"/proc/{pid}").glob("task/*/schedstat")
-    return sum(number(str(task), r"(\d+)") for task in tasks)
-
-
 def listen(i: int) -> socket.socket:
     return socket.create_server((host(i), WEB_PORT), backlog=4096)
 
@@ -51,8 +43,7 @@ class Discovery(Fleet):
 
     def spawn(self, i: int, command: list[str]) -> None:
         service = f"web {WEB_PORT}" if i in WEBS else f"other-{i % 50} 80 none"
-        port = DNS_PORT if i == OBSERVER or i in WEBS or not self.options.dns_only else 0
-        super().spawn(i, [*command, f"--service={service}", f"--dns-port={port}",
+        super().spawn(i, [*command, f"--service={service}", f"--dns-port={DNS_PORT}",
                           f"--dns-bind={host(i)}"])
 
     def await_all(self) -> None:
@@ -80,34 +71,6 @@ class Discovery(Fleet):
         self.time_removal(name, lambda i: call(i, "HEARSAY DRAIN"),
                           lambda i: call(i, "HEARSAY UNDRAIN"))
 
-    def flood(self, pid: int, port: int) -> float:
-        """CPU time per answer, in microseconds."""
-        before = cpu_ns(pid)
-        output = subprocess.check_output(["dnsperf", "-s", host(OBSERVER), "-p", str(port), "-l2",
-                                          "-d", self.folder / "queries"], text=True)
-        answered = re.search(r"NOERROR (\d+) \(100", output)
-        if answered is None:
-            raise Failed(f"dnsperf got errors from port {port}:\n{output}")
-        return (cpu_ns(pid) - before) / 1000 / int(answered[1])
-
-    def compare_with_dnsmasq(self) -> None:
-        (self.folder / "queries").write_text(f"{NAME} A\n" * 1000)
-        with subprocess.Popen(["/usr/sbin/dnsmasq", "--no-daemon", "--conf-file=/dev/null",
-                               "--no-resolv", f"--port={CONTROL_PORT}",
-                               *(f"--host-record={NAME},{host(i)}" for i in WEBS)],
-                              stderr=subprocess.DEVNULL) as control:
-            try:
-                rounds = [(self.flood(self.processes[OBSERVER].pid, DNS_PORT),
-                           self.flood(control.pid, CONTROL_PORT)) for _ in range(ROUNDS)]
-            finally:
-                control.kill()
-        report("CPU per answer, us", spread([ours for ours, _ in rounds]))
-        report("relative to dnsmasq", spread([ours / theirs for ours, theirs in rounds]))
-
-    def suspicions(self) -> int:
-        return sum(int(call(i, "INFO hearsay").partition("core_mesh_suspicions:")[2].split()[0])
-                   for i in self.processes)
-
     def run(self) -> None:
         webs = {i: listen(i) for i in WEBS}
         for i in range(self.n):
@@ -117,11 +80,6 @@ class Discovery(Fleet):
         time.sleep(self.options.calm)
         seconds, (cpu_ms, *_) = self.measure(lambda: time.sleep(10))
         self.report_sizes(f"idle, {cpu_ms / seconds:.2f} ms of CPU a second")
-        before = self.suspicions()
-        self.compare_with_dnsmasq()
-        report("suspicions during the floods", str(self.suspicions() - before))
-        if self.options.dns_only:
-            return
         self.time_removal("a service stops", lambda i: webs[i].close(),
                           lambda i: webs.update({i: listen(i)}))
         self.time_drain("drain")
@@ -136,8 +94,6 @@ def main() -> None:
     p = argparse.ArgumentParser(description=__doc__)
     p.add_argument("nodes", type=int, help="at least 10")
     p.add_argument("--build", default="build", metavar="DIR", help="has the programs (build)")
-    p.add_argument("--dns-only", action="store_true",
-                   help="do not time the changes, and run only four DNS servers")
     p.set_defaults(calm=15, reserve=1, key=False, args="")
     options = p.parse_args()
     if options.nodes < 10:

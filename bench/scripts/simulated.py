@@ -18,7 +18,7 @@ import tempfile
 
 from bench_runs import BUILD, ROOT, Figures
 from bench_table import short, table
-from fleets import write_page
+from rounds import write_page
 
 REST_S, LEAVE_S, CHURN_S = 40, 60, 70  # when these phases begin
 SETTLE_S = 30

@@ -154,18 +154,23 @@ class Program(unittest.TestCase):
         self.assertLess(0, figures["latency_p50_us"])
         self.assertLessEqual(figures["latency_p50_us"], figures["latency_p999_us"])
 
-    def test_fleets_are_measured_in_two_sizes_and_beside_serf(self):
-        for verb, sizes, row in (("sizes", ("100", "200"), "CPU, % of a core"),
-                                 ("serf", ("12",), "A lost host is detected, s")):
+    def test_every_measurement_of_fleets_fills_its_table(self):
+        for verb, sizes, row, cells_n, *programs in (
+                ("sizes", ("100", "200"), "During a listing: slowest heartbeat, ms", 3),
+                ("news", ("12",), "Five joins a second: slowest, s", 1),
+                ("serf", ("12",), "A lost host is detected, s", 3, "serf", "nft"),
+                ("nats", ("12",), "Messages per second", 3, "/usr/sbin/nats-server"),
+                ("dns", (), "CPU per answer at saturation, µs", 3, "/usr/sbin/gdnsd", "dnsperf")):
             with self.subTest(verb):
-                if verb == "serf" and not (shutil.which("serf") and shutil.which("nft")):
-                    self.skipTest("serf or nft is not installed")
+                if not all(map(shutil.which, programs)):
+                    self.skipTest(f"needs {' and '.join(programs)}")
                 self.page.write_text(f"before\n<!-- {verb} -->old<!-- end {verb} -->\nafter\n")
                 subprocess.run([sys.executable, ROOT / "bench/scripts/fleets.py", verb, *sizes,
                                 "--tiny", "--rounds", "1", "--page", self.page, "--log",
                                 self.page.with_name("log")], check=True, timeout=200)
+                cells = rf"( \| [\d.,]+){{{cells_n}}}"
                 self.assertRegex(self.page.read_text(),
-                                 rf"(?s)\Abefore\n.*\| {row}( \| [\d.]+){{3}} \|.*\nafter\n\Z")
+                                 rf"(?s)\Abefore\n.*\| {row}{cells} \|.*\nafter\n\Z")
 
     def test_simulated_fleets_have_a_column_for_each_size(self):
         self.page.write_text("<!-- simulated fleets -->old<!-- end simulated fleets -->\n")
