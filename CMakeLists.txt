@@ -103,7 +103,8 @@ hs_module(failover/agent USES base sync wire resp topo conf tls client published
 hs_module(failover/guard_io USES base sync wire resp topo conf tls client published events lease
           lease_io guard monitor)
 hs_module(health USES base wire topo conf lease guard monitor agent guard_io)
-hs_module(api/dashboard USES base wire topo lease guard monitor guard_io health)
+hs_module(api/dashboard HEADERS dashboard dashboard_view USES base wire topo lease guard monitor
+          guard_io health)
 hs_module(api/commands USES base sync wire resp topo conf tls core published net owner events lease
           lease_io guard monitor agent guard_io health LIBS ${CRYPTO_LIB})
 hs_module(api/consul USES base sync wire resp topo conf published checks

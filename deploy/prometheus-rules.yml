@@ -1,8 +1,10 @@
 # Alerts for hearsay nodes. Run the commands in capitals with redis-cli against the node in the
 # alert. "docs" names a page of the manual. The rules select nodes by their metrics, so any job name
-# works. HearsayViewsDiffer expects one cluster per job, namespace and service.
+# works. The rules that compare nodes expect one cluster or fleet per job, namespace and service.
 # The rules about health select codes of the node's own health report (docs/reference/health.md).
 # An agent that monitors no cluster knows only guards and agents, so HearsayViewsDiffer leaves it out.
+# The group hearsay-fleet replaces the rules about failed nodes for the members of a fleet. It raises
+# one alert for the fleet where every member would raise the same.
 groups:
   - name: hearsay
     rules:
@@ -23,7 +25,7 @@ groups:
           runbook: "Check the host's load and steal time, then restart the node."
           docs: "docs/guides/troubleshooting.md#runbook"
       - alert: HearsayClusterDown
-        expr: hearsay_health{verdict=~"down|unknown"} == 1
+        expr: hearsay_health{verdict=~"down|unknown"} == 1 unless on (job, instance) hearsay_fleet_members
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -44,10 +46,10 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The service {{ $labels.name }} has no passing instance"
-          runbook: "Run hearsayctl services on any member. It gives the state and the error of each instance."
+          runbook: "Open the service on any member's dashboard, or run hearsayctl services NAME. Both give the reason for each instance."
           docs: "docs/reference/discovery.md#instances"
       - alert: HearsayDegraded
-        expr: hearsay_problems{impact="impaired"} > 0
+        expr: hearsay_problems{impact="impaired"} > 0 unless (hearsay_problems{code=~"node-down|no-member-list|outdated-instances|cut-off"} and on (job, instance) hearsay_fleet_members)
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -79,7 +81,7 @@ groups:
           runbook: "List the slots with redis-cli --cluster check, and assign them with redis-cli --cluster fix."
           docs: "docs/guides/troubleshooting.md#runbook"
       - alert: HearsayNodesSuspected
-        expr: hearsay_nodes{state="pfail"} > 0
+        expr: hearsay_nodes{state="pfail"} > 0 unless on (job, instance) hearsay_fleet_members
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -87,7 +89,7 @@ groups:
           runbook: "This is a partition or a lost majority. HEARSAY WHY <node> shows the failure reports."
           docs: "docs/guides/troubleshooting.md#network-and-membership"
       - alert: HearsayNodesFailed
-        expr: hearsay_nodes{state="fail"} > 0
+        expr: hearsay_nodes{state="fail"} > 0 unless on (job, instance) hearsay_fleet_members
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -95,7 +97,7 @@ groups:
           runbook: "Restart them, or run CLUSTER FORGET on every node to remove them permanently."
           docs: "docs/guides/troubleshooting.md#failed-nodes"
       - alert: HearsayViewsDiffer
-        expr: max by (job, namespace, service) (redis_cluster_known_nodes and on (job, instance) hearsay_build_info unless on (job, instance) (hearsay_agent_servers unless on (job, instance) hearsay_monitor_up)) - min by (job, namespace, service) (redis_cluster_known_nodes and on (job, instance) hearsay_build_info unless on (job, instance) (hearsay_agent_servers unless on (job, instance) hearsay_monitor_up)) > 0
+        expr: max by (job, namespace, service) (redis_cluster_known_nodes and on (job, instance) hearsay_build_info unless on (job, instance) (hearsay_agent_servers unless on (job, instance) hearsay_monitor_up)) - min by (job, namespace, service) (redis_cluster_known_nodes and on (job, instance) hearsay_build_info unless on (job, instance) (hearsay_agent_servers unless on (job, instance) hearsay_monitor_up)) > 0 unless on (job, namespace, service) hearsay_fleet_members
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -308,3 +310,92 @@ groups:
           summary: "The metrics port of {{ $labels.instance }} refuses requests at its {{ $labels.limit }} limit"
           runbook: "The log names the client address. Close unused dashboards, or spread them over several nodes."
           docs: "docs/guides/monitoring.md#limits"
+  - name: hearsay-fleet
+    rules:
+      - alert: HearsayMemberNotJoined
+        expr: hearsay_problems{code="not-joined"} > 0 and on (job, instance) hearsay_fleet_members
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is not a member of its fleet"
+          runbook: "Run hearsayctl status on that host. It names the cause, such as an unreachable seed, a missing address or another key."
+          docs: "docs/guides/troubleshooting.md#fleets"
+      - alert: HearsayNoMemberList
+        expr: hearsay_problems{code="no-member-list"} > 0 and on (job, instance) hearsay_fleet_members
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has no member list, so its DNS answers SERVFAIL"
+          runbook: "Check the seeds and the network of that host. The member answers as soon as it reaches a member with a list."
+          docs: "docs/reference/discovery.md#starts-and-partitions"
+      - alert: HearsayListIncomplete
+        expr: hearsay_problems{code="outdated-instances"} > 0 and on (job, instance) hearsay_fleet_members
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} lacks the newest instances of some members"
+          runbook: "Its answers may lack instances. Check the network between the members, and run hearsayctl status on that host."
+          docs: "docs/reference/discovery.md#starts-and-partitions"
+      - alert: HearsayMemberCutOff
+        expr: hearsay_problems{code="cut-off"} > 0 and on (job, instance) hearsay_fleet_members
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is cut off from most of its fleet"
+          runbook: "Check the network of that host. It keeps the silent members in its answers until service-hold-time ends."
+          docs: "docs/reference/discovery.md#starts-and-partitions"
+      - alert: HearsayMembersFailed
+        expr: max by (job, namespace, service) (hearsay_fleet_members{state="failed"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} members of {{ $labels.job }} have failed"
+          runbook: "List them with hearsayctl members --state fail. Start them, or remove them with hearsayctl forget."
+          docs: "docs/guides/troubleshooting.md#fleets"
+      - alert: HearsayMembersSuspected
+        expr: max by (job, namespace, service) (hearsay_fleet_members{state="suspected"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} members of {{ $labels.job }} stay suspected"
+          runbook: "Some members cannot reach them, but too few agree for a verdict. Run hearsayctl why on such a member, and check the network."
+          docs: "docs/guides/troubleshooting.md#fleets"
+      - alert: HearsayMembersUnstable
+        expr: max by (job, namespace, service) (avg_over_time(hearsay_fleet_members{state="unstable"}[15m])) > 0.1
+        labels: {severity: warning}
+        annotations:
+          summary: "Members of {{ $labels.job }} keep failing, and are unstable"
+          runbook: "The dashboard and hearsayctl events name the unstable members. Check the load and the network of their hosts."
+          docs: "docs/reference/members.md#unstable-members"
+      - alert: HearsayManyMembersLost
+        expr: min by (job, namespace, service) (sum without (state) (hearsay_fleet_members{state=~"failed|suspected"}) / sum without (state) (hearsay_fleet_members{state!="left"})) > 1 / 3
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the members of {{ $labels.job }} are lost"
+          runbook: "Run hearsayctl members, and look for a zone or a network that the lost members share."
+          docs: "docs/guides/troubleshooting.md#fleets"
+      - alert: HearsayFleetSplit
+        expr: min by (job, namespace, service) (hearsay_fleet_members{state="ok"}) < 0.9 * max by (job, namespace, service) (hearsay_fleet_members{state="ok"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A member of {{ $labels.job }} reaches only {{ $value }} members, far fewer than the others do"
+          runbook: "Find that member by its hearsay_fleet_members. Check its join setting, its fleet name and the network between the sites."
+          docs: "docs/guides/troubleshooting.md#fleets"
+      - alert: HearsayMemberThrottled
+        expr: avg_over_time(hearsay_fleet_throttled[10m]) > 0.5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The changes of {{ $labels.instance }} exceed fleet-change-rate, and reach the fleet late"
+          runbook: "Find the program on that host that keeps changing its instances or tags, or raise fleet-change-rate."
+          docs: "docs/reference/configuration.md#fleet-change-rate"
+      - alert: HearsayChangesSlow
+        expr: histogram_quantile(0.9, sum by (job, namespace, service, le) (rate(hearsay_fleet_change_age_seconds_bucket[10m]))) > 2
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A tenth of the changes in {{ $labels.job }} need more than 2 s to arrive"
+          runbook: "The age includes the difference between the hosts' clocks, so check their time service first. Then check the members' CPU time and packet loss."
+          docs: "docs/guides/troubleshooting.md#fleets"

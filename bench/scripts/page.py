@@ -3,6 +3,7 @@
 
     page.py first [LOADS]    how soon 5,000 nodes are drawn, a change is seen, a scroll answered
     page.py pings [ROUNDS]   PING answers with ten pages open and with none, in turn
+    page.py fleet [ROUNDS]   what the page of 16,000 changing members costs; 3 rounds take 3 minutes
 """
 
 import contextlib
@@ -22,6 +23,7 @@ BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build"))
 os.environ.setdefault("HEARSAYD", str(BUILD / "hearsayd"))
 sys.path.append(str(ROOT / "tests" / "dashboard"))
 # After the path that they are found on.
+from page_fleet import fleet  # noqa: E402
 from cluster import Browser, Node, free_port, until  # type: ignore  # noqa: E402
 
 PEERS, SMALL, PAGES = 5000, 1000, 10
@@ -182,8 +184,9 @@ def pings(rounds: int) -> None:
 
 def main() -> int:
     """The exit status."""
-    verbs = {"first": first, "pings": pings}
-    verb, times = (sys.argv[1:] + ["5"])[:2] if len(sys.argv) > 1 else ("", "")
+    verbs = {"first": first, "pings": pings, "fleet": fleet}
+    verb, times = (sys.argv[1:] + ["3" if "fleet" in sys.argv else "5"])[:2] \
+        if len(sys.argv) > 1 else ("", "")
     if verb not in verbs or not times.isdigit() or times == "0" or len(sys.argv) > 3:
         print(__doc__, file=sys.stderr)
         return 2

@@ -66,7 +66,8 @@ class Metrics(unittest.TestCase):
         page = self.scrape()
         self.assertEqual(documented, page.types)
         self.assertEqual(set(page.types) - set(page.metric_of.values()),
-                         {"hearsay_guard_master_unleased", "hearsay_service_passing_instances"})
+                         {"hearsay_guard_master_unleased", "hearsay_service_passing_instances",
+                          "hearsay_fleet_members"})
         for name, kind in page.types.items():
             self.assertEqual(name.endswith("_total"), kind == "counter", name)
 

@@ -1,17 +1,63 @@
 #!/usr/bin/env python3
-"""picture.py FILE.png - the page as the README shows it: three guards beside a Redis cluster, whose
-master has just died and been replaced. HS_HEARSAYD names the program.
-It needs a network namespace of its own, as the tests of tests/guard do.
+"""picture.py FILE.png - the dashboard as the README shows it: a fleet of twelve members, in which
+one host has crashed and one instance fails its check. HEARSAYD names the program.
+It runs in a network namespace of its own.
 """
 
-import pathlib
+import contextlib
+import os
+import signal
+import socket
+import subprocess
 import sys
-import time
+from typing import Dict, Iterator, List
 
-from browser import Browser
+from cluster import HERE, Browser, Node
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "guard"))
-import guarded  # noqa: E402  (after the path it is found on)
+sys.path.append(os.path.join(HERE, ".."))
+from alone import alone  # noqa: E402  (after the path it is found on)
+
+URL = "http://127.0.0.1:9379/"
+# The role of a host: how many there are, and their services with port and tags.
+ROLES = {"web": (4, [("web", 8080, "v2")]),
+         "api": (4, [("api", 9000, "v7"), ("search", 9200, "v3")]),
+         "db": (2, [("postgres", 5432, "pg16")]),
+         "cache": (2, [("cache", 11211, "lru")])}
+
+
+def service_options(role: str, number: int) -> List[object]:
+    return [word for name, port, tag in ROLES[role][1]
+            for word in ("--service", name, port, f"id={name}-{number}", f"tag={tag}",
+                         *(["tag=canary"] if number == 4 else []))]
+
+
+@contextlib.contextmanager
+def troubled_fleet(browser: Browser) -> Iterator[Dict[str, Node]]:
+    """The members by name, once the browser shows both faults."""
+    hosts = [(role, i + 1) for role, (n, _) in ROLES.items() for i in range(n)]
+    members, servers = {}, {}
+    with contextlib.ExitStack() as stack:
+        for i, (role, number) in enumerate(hosts):
+            name, address = f"{role}-{number}", f"10.20.0.{11 + i}"
+            subprocess.run(["ip", "address", "add", address, "dev", "lo"], check=True)
+            for service, port, _ in ROLES[role][1]:
+                servers[service, number] = stack.enter_context(
+                    socket.create_server((address, port), backlog=1024))
+            members[name] = Node("--fleet", "prod", "--name", name, "--join", "10.20.0.11:6379",
+                                 "--availability-zone", f"zone-{'abc'[i % 3]}", "--tag",
+                                 f"role={role}", *service_options(role, number),
+                                 *(["--metrics-port", 9379, "--dns-port", 8600] if i == 0 else []),
+                                 port=6379, address=address)
+            stack.callback(members[name].close)
+            members[name].start()
+        browser.open(URL)
+        browser.until("page.present.has_list && page.present.totals.instances === 16 && "
+                      "page.present.services.rows.every(({failing}) => !failing)")
+        servers["search", 2].close()
+        members["web-3"].stop(signal.SIGKILL)
+        browser.until("['web-3 has failed', 'refused'].every("
+                      "(text) => byId('story').innerText.includes(text))")
+        yield members
 
 
 def main() -> int:
@@ -19,20 +65,8 @@ def main() -> int:
     if len(sys.argv) != 2:
         print(__doc__, file=sys.stderr)
         return 2
-    guarded.alone()
-    with guarded.Run() as run:
-        cluster = guarded.Guarded(run, replicas=2, timeout_ms=15000)
-        for guard, zone in zip(cluster.guards, "abc"):
-            guard.conf["cluster-announce-human-nodename"] = f"guard-{zone}"
-        cluster.guards[0].conf["metrics-port"] = 9121
-        cluster.start()
-        browser = Browser(width=1280, height=780)
-        run.addCleanup(browser.close)
-        browser.open("http://127.0.0.1:9121/")
-        browser.until("byId('verdict').className === 'good'")
-        cluster.masters[1].die()
-        browser.until("byId('last').innerText.includes('ordered the failover')")
-        time.sleep(5)  # the other replica has found its new master
+    alone()
+    with contextlib.closing(Browser(width=1280, height=780)) as browser, troubled_fleet(browser):
         browser.screenshot(sys.argv[1])
     return 0
 

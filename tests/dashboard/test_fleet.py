@@ -2,21 +2,19 @@
 """The page of a fleet. HS_SHOTS names a directory for screenshots."""
 import os
 import signal
+import subprocess
+import time
 import unittest
 
 from cluster import Node, PageTest, free_port
 
+PROGRAMS = os.path.dirname(os.environ["HEARSAYD"])
 ROWS = "[...byId('member-rows').rows].map((row) => row.cells[0].textContent).join()"
 CARDS = "[...byId('service-list').children].map((card) => card.textContent).join()"
-# Stops the updates, and multiplies one member.
-GROW = """(() => {
-  const [node] = page.present.nodes.values();
-  page.present.nodes = new Map(Array.from({length: 5000}, (_, i) =>
-    [`id${i}`, {...node, id: `id${i}`, name: `m-${i}`, tags: {rack: `r${i % 250}.`}}]));
-  const grown = page.present;
-  Object.defineProperty(page, 'present', {get: () => grown, set: () => {}});
-  drawAll();
-})()"""
+INSTANCES = """[...byId('instance-rows').rows].map((row) =>
+  `${row.cells[0].firstChild.data}: ${row.cells[1].innerText.replace(/\\n+/, '. ')}`).join(' | ')"""
+ANSWER = "byId('answer').querySelector('p')?.textContent"
+MARKUP = "<img src=x onerror=document.title=1></script>&amp;\"'#%41"
 
 
 class Fleet(PageTest):
@@ -33,18 +31,25 @@ class Fleet(PageTest):
     def shows(self, script, text):
         self.page.until(f"{script} === {text!r}")
 
-    def cpu_ms(self):
-        metrics = self.page.call("Performance.getMetrics")["metrics"]
-        return next(m["value"] for m in metrics if m["name"] == "ThreadTime") * 1000
+    def click(self, selector, text):
+        self.page.until(f"""[...document.querySelectorAll({selector!r})].some((link) =>
+            link.textContent.includes({text!r}) && !link.click())""")
+
+    def type(self, text):
+        self.page.run("byId('filter').focus(); byId('filter').select()")
+        self.page.call("Input.insertText", text=text)
 
     def look(self, name):
         self.assertNotRegex(self.page.run("document.body.innerText").lower(),
-                            "slot|master|epoch|shard")
+                            "slot|master|epoch|shard|undefined|null")
+        self.assertEqual(self.page.run("document.images.length"), 0)
+        self.assertEqual(self.page.run("document.documentElement.scrollWidth"),
+                         self.page.run("document.documentElement.clientWidth"))
         self.assertEqual(self.page.errors, [])
         if "HS_SHOTS" in os.environ:
             self.page.screenshot(f"{os.environ['HS_SHOTS']}/{name}.png")
 
-    def test_services_members_and_events(self):
+    def test_services_members_events_and_commands(self):
         self.open("--service", "db", free_port(), "--tag", "note=<img src=x> a=b",
                   "--tag", "long=" + "x" * 300)
         webs = [self.member(f"web-{i}", "--join", f"127.0.0.1:{self.seed.port}", "--tag", "zone=a",
@@ -52,49 +57,114 @@ class Fleet(PageTest):
         self.shows(CARDS, "db0 of 1 passing1 failing,web4 of 4 passing")
         webs[0].stop()
         webs[1].call("HEARSAY", "DRAIN")
+        calm_ms = int(time.time() * 1000)
         webs[2].stop(signal.SIGKILL)
         self.shows(CARDS, "db0 of 1 passing1 failing,web1 of 3 passing1 down, 1 drained")
         self.shows(ROWS, "web-3,lb,web-2,web-10,web-1")
         self.page.until("byId('story').textContent.includes('web-3 has failed')")
         self.assertIn("db has no passing instance", self.page.run("byId('verdict').textContent"))
-        self.assertEqual(self.page.run("document.images.length"), 0)
         self.shows("byId('cluster-name').textContent", "prod")
-        self.assertGreater(self.page.run("byId('member-head').cells[3].offsetWidth"), 200)
-        self.page.run("document.querySelectorAll('#member-rows a')[1].click()")
+        self.click("#member-rows a", "lb")
         self.shows("document.querySelector('.pill')?.textContent", "up, but 1 service failing")
         self.look("fleet")
         self.page.run("go({show: 'all'}); drawAll()")
         self.look("events")
-        self.page.run("document.querySelector('#member-rows a').click()")
-        self.shows("byId('panel-title')?.textContent", "web-3")
-        self.page.run("document.querySelector('#member-head a').click()")
+        self.click("#member-head a", "Member")
         self.shows(ROWS, "lb,web-1,web-2,web-3,web-10")
-        self.page.run("document.querySelectorAll('#service-list a')[1].click()")
-        self.shows(ROWS, "web-2,web-3,web-10")
-        self.look("member")
         self.page.resize(390, 800)
         self.page.run("go({node: null}); drawAll()")
-        self.assertLessEqual(self.page.run("document.documentElement.scrollWidth"), 390)
         self.look("phone")
 
-    def test_five_thousand_members_are_paged_searched_and_counted(self):
-        self.open("--service", "web", 80, "none")
-        self.shows(CARDS, "web1 of 1 passing")
-        self.page.run(GROW)
-        self.page.call("Performance.enable")
-        began_ms = self.cpu_ms()
-        self.page.run("for (let i = 0; i < 5; i++) { drawAll(); document.body.offsetHeight; }")
-        draw_ms = (self.cpu_ms() - began_ms) / 5
-        print(f"5,000 members are drawn in {draw_ms:.0f} ms of CPU time")
-        self.assertLess(draw_ms, 500)
-        self.shows(ROWS, ",".join(f"m-{i}" for i in range(100)))
-        self.page.run("byId('pager').lastChild.click()")
-        self.shows(ROWS, ",".join(f"m-{i}" for i in range(100, 200)))
+        self.page.run(f"go({{at: {calm_ms}}})")
+        self.shows("byId('member-count').textContent", "0 members were down.")
+        self.page.run("go({at: Date.now()})")
+        self.shows(ROWS, "web-3")
+        self.page.run("go({at: null})")
+
+        self.click("#member-rows a", "web-3")
+        self.shows("document.querySelectorAll('.command').length", 2)
+        why, forget = (subprocess.run(f"{PROGRAMS}/{command}".split(), capture_output=True,
+                                      text=True, timeout=60, check=False)
+                       for command in self.page.run("""[...document.querySelectorAll(
+                           '.command code')].map((code) => code.textContent)"""))
+        self.assertIn("web-3", why.stdout, why.stderr)
+        self.assertEqual(forget.returncode, 0, forget.stderr)
+        self.shows("byId('panel-title').textContent", "No such node")
+
+    def test_a_service_explains_each_instance_and_keeps_text_as_text(self):
+        self.open("--dns-port", free_port(), "--availability-zone", "east",
+                  "--service", "shop", 80, "none", "id=shop-7", "tag=canary", "address=127.0.0.77",
+                  "--service", "shop", free_port(), "id=shop-8", "tag=stable")
+        other = self.member("web", "--join", f"127.0.0.1:{self.seed.port}", "--service", "shop", 81,
+                            "none", f"id={MARKUP}", f"tag={MARKUP}", f"meta.note={MARKUP}")
+        self.shows(CARDS, "shop2 of 3 passing1 failing")
+        for word, member in ("CANARY", "lb"), ("shop-7", "lb"), ("127.0.0.77", "lb"), ("onerror", "web"):
+            self.type(word)
+            self.page.until(f"page.present.asked.q === {word!r} && {ROWS} === {member!r} && "
+                            f"byId('member-rows').innerText.includes({word.lower()!r})")
+        self.look("found")
+        self.click("#member-count a", "Show all")
+        self.shows(ROWS, "lb,web")
+
+        self.click("#service-list a", "shop")
+        self.shows(ANSWER, "2 of 3 instances are in this node's answer for shop.service.hearsay.")
+        self.shows(INSTANCES, "shop-8: not in the answer. A check fails. | "
+                              f"{MARKUP}: in the answer | shop-7: in the answer")
+        self.page.until("['connection refused', 'east', '127.0.0.77:80', 'note=<img'].every("
+                        "(text) => byId('instance-rows').innerText.includes(text))")
+        self.look("service")
+        self.click("#reasons a", "check fails")
+        self.shows(INSTANCES, "shop-8: not in the answer. A check fails.")
+
+        self.page.run("history.back()")
+        self.click("#instance-rows a.tag", MARKUP)
+        self.shows(INSTANCES, f"{MARKUP}: in the answer")
+        other.call("HEARSAY", "DRAIN")
+        self.page = self.browse(self.page.run("location.href"), width=390)
+        self.shows(INSTANCES, f"{MARKUP}: not in the answer. The member is drained.")
+        self.shows("byId('trail').textContent", f"Overview / shop / tag {MARKUP}")
+        self.click("#instance-rows a.who", "web")
+        self.page.until(f"byId('panel').innerText.includes({MARKUP!r})")
+        self.look("service-phone")
+        self.page.run(f"go({{node: null, tag: '', service: {MARKUP!r}}})")
+        self.shows(ANSWER, "No member announces this service.")
+        self.look("no-service")
+
+    def test_an_old_view_and_a_refused_filter_are_told(self):
+        self.open()
+        self.shows(ROWS, "lb")
+        self.seed.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.seed.process.send_signal, signal.SIGCONT)
+        self.page.until("/^This view is [\\d.]+ s old/.test(byId('notice').innerText) && "
+                        "document.body.classList.contains('stale')")
+        self.seed.process.send_signal(signal.SIGCONT)
+        self.page.until("byId('notice').hidden && !document.body.classList.contains('stale')")
+        self.type("1 2 3 4 5 6 7 8 9")
+        self.page.until("byId('notice').innerText.includes('at most 8 words')")
+        self.type("lb")
+        self.page.until("byId('notice').hidden && page.present.asked.q === 'lb'")
+
+    def test_a_large_fleet_is_fetched_one_page_at_a_time(self):
+        self.open()
+        bench = subprocess.Popen(
+            [f"{PROGRAMS}/hearsay-bench", "--mode", "fleet", "--target", f"127.0.0.1:{self.seed.port}",
+             "--peers", "1000", "--services", "16", "--instance-tags", "3", "--churn", "0",
+             "--queries", "0", "--warmup", "250s"], stdout=subprocess.DEVNULL)
+        self.addCleanup(bench.wait)
+        self.addCleanup(bench.kill)
+        self.shows("page.present.totals.instances", 16000)
+        self.shows("byId('member-count').textContent", "1,001 members")
+        self.page.run("go({sort: 'name', from: 950})")
+        self.shows("byId('pager').children[1].textContent", "951 to 1,000")
+        self.click("#pager a", "Next")
+        self.shows("byId('member-rows').rows.length", 1)
+        self.click("#service-pager a", "Next")
+        self.shows("byId('service-pager').children[1].textContent", "16 to 30")
         self.look("many")
-        self.page.press("/")
-        self.page.call("Input.insertText", text="RACK=r7. ok")
-        self.shows(ROWS, ",".join(f"m-{i}" for i in range(7, 5000, 250)))
-        self.shows("byId('member-count').firstChild.data", "20 of 5,000 members match. ")
+        paths, last_size = self.page.run("""((all) => [all.map(({name}) => new URL(name).pathname),
+            all.at(-1).decodedBodySize])(performance.getEntriesByType('resource'))""")
+        self.assertEqual({path for path in paths if path.startswith("/api/")}, {"/api/view"})
+        self.assertLess(last_size, 50000)
 
 
 if __name__ == "__main__":

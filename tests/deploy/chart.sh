@@ -117,6 +117,7 @@ render fleet -f deploy/kubernetes/values-fleet.yaml
 has fleet 'fleet prod' 'cluster-key-file /etc/hearsay-keys/keys' 'secretName: fleet-key'
 has fleet reload-keys 'shareProcessNamespace: true'
 lacks fleet meet-peers
+has fleet '- {port: 8600, protocol: UDP}' '- port: 8600' '- port: 8500' # in the network policy
 render keyless -f deploy/kubernetes/values-fleet.yaml --set fleet.keySecret=
 lacks keyless reload-keys
 lacks fleet consul-register

@@ -22,6 +22,45 @@ RULES = ROOT / "deploy/prometheus-rules.yml"
 PATIENCE_S = 60
 
 
+def members(**counts):
+    return {f'hearsay_fleet_members{{state="{state}"}}': n for state, n in counts.items()}
+
+
+def problem(code, impact="impaired"):
+    return {f'hearsay_problems{{code="{code}",impact="{impact}"}}': 1}
+
+
+def down(state):
+    """What the rules for other clusters see of a fleet's lost member."""
+    return {**problem("node-down"), f'hearsay_nodes{{state="{state}"}}': 1}
+
+
+def changes(slow_n):
+    """Of 100 changes a minute, so many are slow."""
+    return {f'hearsay_fleet_change_age_seconds_bucket{{le="{bound}"}}': f"0+{n}"
+            for bound, n in (("0.512", 100 - slow_n), ("4.096", 100 - slow_n), ("+Inf", 100))}
+
+
+CALM_FLEET = {**members(ok=30, suspected=0, unstable=0, failed=0, left=40), **changes(9),
+              "hearsay_build_info{}": 1, "redis_cluster_known_nodes{}": 70}
+# The series of all three scraped members, those of only the first, and the alerts.
+FLEET_FAULTS = {
+    "churn": ({}, {**members(ok=28), "redis_cluster_known_nodes{}": 68}, {}),
+    "a third failed": ({**members(ok=20, failed=10), **down("fail")}, {}, {"MembersFailed": 1}),
+    "more failed": (members(ok=19, failed=11), {}, {"MembersFailed": 1, "ManyMembersLost": 1}),
+    "unstable": ({**members(unstable=1), **down("pfail")}, {}, {"MembersUnstable": 1}),
+    "cut off": ({}, {**members(ok=1, suspected=29), **problem("cut-off")},
+                {"MemberCutOff": 1, "MembersSuspected": 1, "FleetSplit": 1}),
+    "not joined": ({}, {**problem("not-joined", "outage"), 'hearsay_health{verdict="down"}': 1},
+                   {"MemberNotJoined": 1}),
+    "no list": ({}, problem("no-member-list"), {"NoMemberList": 1}),
+    "incomplete list": ({}, problem("outdated-instances"), {"ListIncomplete": 1}),
+    "failed reload": ({}, problem("reload-failed"), {"Degraded": 1}),
+    "throttled": ({}, {"hearsay_fleet_throttled{}": 1}, {"MemberThrottled": 1}),
+    "slow changes": (changes(11), {}, {"ChangesSlow": 1}),
+}
+
+
 def promtool(*words, stdin=None):
     done = subprocess.run(["promtool", *words], input=stdin, capture_output=True, timeout=60,
                           check=False)
@@ -56,9 +95,35 @@ class Prometheus(unittest.TestCase):
                   if value is not None]
         series.append({"series": 'hearsay_problems{job="j",instance="agent",code="port-closed"}',
                        "values": "0x10 1x5"})
-        fenced = {"labels": '{alertname="HearsayMasterFenced",alertstate="firing"}', "value": 1}
+        self.assert_alerts(series, {"10m": {}, "11m": {"MasterFenced": 1}})
+
+    def test_a_fault_of_a_fleet_raises_its_own_alert_and_no_other(self):
+        for name, (everywhere, on_one, alerts) in FLEET_FAULTS.items():
+            series = [{"series": metric.replace("{", f'{{job="j",instance="m{i}",'),
+                       "values": f"{value}x40"} for i in range(3)
+                      for metric, value in {**CALM_FLEET, **everywhere,
+                                            **(on_one if i == 0 else {})}.items()]
+            with self.subTest(name):
+                self.assert_alerts(series, {"30m": alerts})
+
+    def test_a_fleet_member_has_the_series_of_its_alerts(self):
+        port = free_port()
+        member = Node("--fleet", "prod", "--metrics-port", port)
+        self.addCleanup(member.close)
+        member.start()
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=30) as answer:
+            page = answer.read().decode()
+        for everywhere, on_one, _ in FLEET_FAULTS.values():
+            for metric in {**CALM_FLEET, **everywhere, **on_one}:
+                self.assertIn("\n" + metric.removesuffix("{}"), page)
+        self.assertIn('hearsay_fleet_members{state="ok"} 1\n', page)
+
+    def assert_alerts(self, series, wanted):
+        """`wanted` has the number of each alert at each time. No alert may be pending then."""
         checks = [{"expr": "count by (alertname, alertstate) (ALERTS)", "eval_time": at,
-                   "exp_samples": samples} for at, samples in (("10m", []), ("11m", [fenced]))]
+                   "exp_samples": [{"labels": f'{{alertname="Hearsay{name}",alertstate="firing"}}',
+                                    "value": n} for name, n in alerts.items()]}
+                  for at, alerts in wanted.items()]
         with tempfile.NamedTemporaryFile("w", suffix=".json") as file:
             json.dump({"rule_files": [str(RULES)], "tests": [
                 {"interval": "1m", "input_series": series, "promql_expr_test": checks}]}, file)

@@ -4,7 +4,8 @@
 PREVIOUS_RELEASE=f006c1fa53985c074223c60a8601f5f27b2cb839 # 1.4.0; update it after each release
 FLEET_RELEASE=1e79218142f6675a9351dfb18e1655b53dc7709c # 1.5.0, the first with tags on instances
 PREVIOUS_LABELS='^(daemon|interop|monitor|ctl|dashboard)$'
-PREVIOUS_LEFT_OUT='^(ctl_manual|daemon_test_(help|install))$' # they compare with the old manual
+# These compare with the old manual, or change the variables of the old dashboard's script.
+PREVIOUS_LEFT_OUT='^(ctl_manual|daemon_test_(help|install)|dashboard_fleet)$'
 
 metric_names() {
     grep -oE '^\| .(hearsay|redis)_[a-z_0-9]+' "$1"

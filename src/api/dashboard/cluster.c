@@ -11,6 +11,7 @@ struct view {
     const struct hs_topo *topo;
     const struct hs_dashboard_about *about;
     uint16_t top; /* the master whose shard is shown; HS_TOPO_NONE: all are */
+    bool without_services;
 };
 
 static uint16_t master_of(const struct hs_topo *t, uint16_t node)
@@ -105,13 +106,9 @@ static void put_doubts(struct hs_dashboard_text *out, const struct view *v,
     json_close(out, ']');
 }
 
-static void put_node(struct hs_dashboard_text *out, const struct view *v, uint16_t ix)
+static void put_node_keys(struct hs_dashboard_text *out, const struct view *v, uint16_t ix)
 {
     const struct hs_topo_node *n = &v->topo->nodes[ix];
-    if (out->n > 0 && out->p[out->n - 1] == '}')
-        hs_dashboard_put(out, ",", 1);
-    hs_dashboard_put(out, "\n", 1); /* a node a line, for who reads it */
-    json_open(out, '{');
     json_key(out, "id");
     json_id(out, &n->id);
     json_put_text(out, "name", n->nodename);
@@ -127,7 +124,8 @@ static void put_node(struct hs_dashboard_text *out, const struct view *v, uint16
     put_flags(out, n->flags);
     if (hs_topo_tags(n)[0] != '\0')
         json_put_tags(out, n);
-    dashboard_put_node_services(out, v->topo, n);
+    if (!v->without_services)
+        dashboard_put_node_services(out, v->topo, n);
     json_put_number(out, "epoch", (int64_t)hs_topo_epoch(v->topo, ix));
     put_doubts(out, v, n);
     if (v->topo->is_monitored && n->link_to_ms == 0)
@@ -139,7 +137,22 @@ static void put_node(struct hs_dashboard_text *out, const struct view *v, uint16
         if ((n->flags & HS_NODE_MYSELF) == 0 && !v->topo->is_monitored)
             put_link(out, v, n);
     }
+}
+
+static void put_node(struct hs_dashboard_text *out, const struct view *v, uint16_t ix)
+{
+    if (out->n > 0 && out->p[out->n - 1] == '}')
+        hs_dashboard_put(out, ",", 1);
+    hs_dashboard_put(out, "\n", 1); /* a node a line, for who reads it */
+    json_open(out, '{');
+    put_node_keys(out, v, ix);
     json_close(out, '}');
+}
+
+void dashboard_put_node_keys(struct hs_dashboard_text *out, const struct hs_topo *t,
+                             const struct hs_dashboard_about *about, uint16_t ix)
+{
+    put_node_keys(out, &(struct view){.topo = t, .about = about, .without_services = true}, ix);
 }
 
 /* Who has which, as [first, last, id]. */
@@ -211,14 +224,17 @@ static void put_self(struct hs_dashboard_text *out, const struct hs_dashboard_ab
     json_close(out, '}');
 }
 
-void hs_dashboard_put_cluster(struct hs_dashboard_text *out, const struct hs_topo *t,
-                              const struct hs_dashboard_about *about)
+static struct view view_of(const struct hs_topo *t, const struct hs_dashboard_about *about)
 {
-    struct view v = {.topo = t, .about = about, .top = HS_TOPO_NONE};
     uint16_t only = about->only == NULL ? HS_TOPO_NONE : hs_topo_find(t, about->only);
-    if (only != HS_TOPO_NONE)
-        v.top = master_of(t, only);
-    json_open(out, '{');
+    return (struct view){
+        .topo = t, .about = about, .top = only != HS_TOPO_NONE ? master_of(t, only) : HS_TOPO_NONE};
+}
+
+void dashboard_put_cluster_keys(struct hs_dashboard_text *out, const struct hs_topo *t,
+                                const struct hs_dashboard_about *about)
+{
+    const struct view v = view_of(t, about);
     if (!about->still) {
         json_put_number(out, "version", (int64_t)t->version);
         json_put_number(out, "events", (int64_t)about->events);
@@ -237,6 +253,14 @@ void hs_dashboard_put_cluster(struct hs_dashboard_text *out, const struct hs_top
     put_slots(out, &v);
     put_open_slots(out, &v, "migrating", t->migrating, t->migrating_n);
     put_open_slots(out, &v, "importing", t->importing, t->importing_n);
+}
+
+void hs_dashboard_put_cluster(struct hs_dashboard_text *out, const struct hs_topo *t,
+                              const struct hs_dashboard_about *about)
+{
+    const struct view v = view_of(t, about);
+    json_open(out, '{');
+    dashboard_put_cluster_keys(out, t, about);
     if (!about->still && about->only == NULL) {
         put_crowd(out, t, "one_host", HS_TOPO_HOSTS);
         put_crowd(out, t, "one_zone", HS_TOPO_ZONES);

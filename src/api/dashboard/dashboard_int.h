@@ -21,6 +21,12 @@ void json_put_bool(struct hs_dashboard_text *out, const char *key, bool v);
 void json_put_address(struct hs_dashboard_text *out, const struct hs_topo_node *n);
 void json_put_tags(struct hs_dashboard_text *out, const struct hs_topo_node *n);
 
+/* cluster.c. The keys of the cluster without its nodes, and of a node without its services. */
+void dashboard_put_cluster_keys(struct hs_dashboard_text *out, const struct hs_topo *t,
+                                const struct hs_dashboard_about *about);
+void dashboard_put_node_keys(struct hs_dashboard_text *out, const struct hs_topo *t,
+                             const struct hs_dashboard_about *about, uint16_t ix);
+
 /* services.c. Writes nothing for a node without services. */
 void dashboard_put_node_services(struct hs_dashboard_text *out, const struct hs_topo *t,
                                  const struct hs_topo_node *n);

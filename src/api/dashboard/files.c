@@ -15,13 +15,17 @@
     SOURCE("words.js") \
     SOURCE("verdict.js") \
     SOURCE("grid.js") \
+    SOURCE("table.js") \
     SOURCE("services.js") \
+    SOURCE("instances.js") \
     SOURCE("members.js") \
+    SOURCE("commands.js") \
     SOURCE("panel.js") \
     SOURCE("problems.js") \
     SOURCE("story.js") \
     SOURCE("time.js") \
     SOURCE("find.js") \
+    SOURCE("fleet.js") \
     SOURCE("source.js") \
     SOURCE("film.js") \
     SOURCE("page.js")

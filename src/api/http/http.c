@@ -198,6 +198,7 @@ void hs_http_destroy(struct hs_http *m)
     if (m->server != NULL)
         MHD_stop_daemon(m->server);
     metrics_forget(m);
+    hs_view_cache_destroy(m->view_cache);
     https_free(&m->keys);
     if (m->fd >= 0)
         close(m->fd);

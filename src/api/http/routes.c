@@ -65,6 +65,11 @@ static enum MHD_Result answer_once(struct MHD_Connection *c, struct MHD_Response
     return queued;
 }
 
+enum MHD_Result http_answer_json(struct MHD_Connection *c, struct hs_dashboard_text *t)
+{
+    return answer_once(c, json_response(t));
+}
+
 static struct MHD_Response *render_view(struct hs_http *m, const struct hs_node_id *only,
                                         bool without_links)
 {
@@ -214,6 +219,8 @@ static enum MHD_Result answer_get(struct hs_http *m, struct MHD_Connection *c, c
         return answer_services(m, c, false);
     if (strcmp(url, "/api/prometheus-sd") == 0)
         return answer_services(m, c, true);
+    if (strcmp(url, "/api/view") == 0)
+        return view_answer(m, c);
     if (strcmp(url, "/api/events") == 0)
         return is_head ? stream_head(c) : stream_open(m, c);
     if (hs_dashboard_file(url, &file))

@@ -5,6 +5,8 @@
 
 #include "http_int.h"
 
+#include "hearsay/dashboard_view.h"
+
 #include <microhttpd.h>
 #include <netinet/in.h>
 
@@ -72,6 +74,7 @@ struct hs_http {
     struct shared metrics, cluster, without_links;
     struct listener *listeners[LISTENERS_MAX];
     struct limits limits;
+    struct hs_view_cache *view_cache; /* NULL until a dashboard asks */
     uint64_t told;   /* the newest event of which all listeners know that it is there */
     int64_t beat_ms; /* mono: when they are next written to, news or not */
 };
@@ -93,8 +96,14 @@ enum MHD_Result http_answer_text(struct MHD_Connection *c, unsigned status, cons
 enum MHD_Result http_answer(void *ctx, struct MHD_Connection *c, const char *url,
                             const char *method, const char *version, const char *body,
                             size_t *body_n, void **request);
+/* Takes over the text. */
+enum MHD_Result http_answer_json(struct MHD_Connection *c, struct hs_dashboard_text *t);
 /* Renderings that were kept. */
 void metrics_forget(struct hs_http *m);
+
+/* ---- view.c: /api/view ---- */
+
+enum MHD_Result view_answer(struct hs_http *m, struct MHD_Connection *c);
 
 /* ---- access.c: who may read ---- */
 

@@ -23,7 +23,7 @@ static const struct {
     [HS_REASON_CHECK_WARNS] = {"check-warns", "A check reports a warning."},
     [HS_REASON_CHECK_FAILS] = {"check-fails", "A check fails."},
     [HS_REASON_MEMBER_UNSTABLE] = {"member-unstable",
-                                   "The member keeps failing, and must stay up for longer."},
+                                   "The member is unstable, and must stay up for longer."},
     [HS_REASON_MEMBER_SUSPECTED] = {"member-suspected", "The member does not answer."},
     [HS_REASON_MEMBER_FAILED] = {"member-failed", "The member has failed."},
 };

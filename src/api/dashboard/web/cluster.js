@@ -21,6 +21,7 @@ const isFenced = (node) => node.fenced_since_ms !== undefined;
 
 const hasShards = (view) => (view.health?.scope || 'slots') === 'slots';
 const isFleet = (view) => view.health?.scope === 'membership'; // or any other cluster without slots
+const isPaged = (view) => Boolean(view.totals); // it has only the nodes that the page shows
 const tagsOf = (node) => new Map(Object.entries(node.tags || {}));
 
 const LOOKS = {fail: 'failed', crashed: 'failed', pfail: 'suspected', unreachable: 'suspected', refusing: 'suspected'};
@@ -33,6 +34,8 @@ function stateOf({health, flags}) {
 const isUnreplicated = (node) => Boolean(node.replication) && node.replication !== 'streaming';
 
 function stateWord(node) {
+  if (node.status === 'unstable' || node.status === 'left')
+    return node.status;
   if (node.state === 'well')
     return isStale() ? 'unknown' : isUnreplicated(node) ? 'not replicating' : 'healthy';
   if (node.state === 'suspected')

@@ -7,10 +7,28 @@ const byId = (id) => document.getElementById(id);
  * left out. */
 function el(tag, attributes = {}, ...children) {
   const element = document.createElement(tag);
-  for (const [name, value] of Object.entries(attributes))
-    if (value !== null && value !== undefined && value !== false)
-      element.setAttribute(name, value === true ? '' : value);
-  element.append(...children.flat().filter((child) => child !== null && child !== undefined && child !== false));
+  for (const name in attributes)
+    if (isGiven(attributes[name]))
+      element.setAttribute(name, attributes[name] === true ? '' : attributes[name]);
+  appendAll(element, children);
+  return element;
+}
+
+const isGiven = (value) => value !== null && value !== undefined && value !== false;
+
+function appendAll(element, children) {
+  for (const child of children)
+    if (Array.isArray(child))
+      appendAll(element, child);
+    else if (isGiven(child))
+      element.append(child);
+}
+
+function svg(tag, attributes, ...children) {
+  const element = document.createElementNS('http://www.w3.org/2000/svg', tag);
+  for (const name in attributes)
+    element.setAttribute(name, attributes[name]);
+  appendAll(element, children);
   return element;
 }
 
@@ -63,11 +81,11 @@ function patch(old, wanted) {
       there.replaceWith(child);
     else if (there.nodeType === Node.TEXT_NODE)
       there.data === child.data || (there.data = child.data);
-    else {
-      for (const {name} of [...there.attributes])
+    else if (!there.isEqualNode(child)) {
+      for (const name of there.getAttributeNames())
         child.hasAttribute(name) || there.removeAttribute(name);
-      for (const {name, value} of child.attributes)
-        there.getAttribute(name) === value || there.setAttribute(name, value);
+      for (const name of child.getAttributeNames())
+        there.getAttribute(name) === child.getAttribute(name) || there.setAttribute(name, child.getAttribute(name));
       patch(there, child);
     }
   });

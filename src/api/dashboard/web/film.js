@@ -72,7 +72,6 @@ function textOfSlots(slots) {
 }
 
 function playFilm(moments) {
-  page.isFilm = true;
   let view = null;
   for (const {at_ms, whole, view: rest, nodes} of moments) {
     const next = {...view, ...rest, taken_ms: at_ms, nodes: new Map(whole || !view ? [] : view.nodes)};

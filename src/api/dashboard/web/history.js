@@ -11,6 +11,8 @@ const past = {
   told: 0, // in all
   wasUp: false, // whether the cluster state has changed since the node started
   heirs: new Map(), // dead master -> who took its place
+  names: new Map(), // of the nodes in these events, which a paged view may lack
+  gaps: [], // [from, to] in Unix ms: the node skipped events of these times
   states: new Map(), // of each node, as the events so far tell it
 };
 
@@ -45,9 +47,18 @@ function remember(event) {
   inherit(heirs, event);
   event.order = past.told++;
   events.push(event);
-  if (events.length > EVENTS_MAX * 1.1)
+  rememberName(event);
+  if (events.length > EVENTS_MAX * 1.1) {
     events.splice(0, events.length - EVENTS_MAX);
+    past.names.clear();
+    events.forEach(rememberName);
+    past.states = new Map([...states].filter(([, state]) => state !== 'well').slice(-EVENTS_MAX));
+    past.gaps = past.gaps.filter(([, toMs]) => toMs >= events[0].at_ms);
+  }
 }
+
+const rememberName = (e) => e.node && past.names.set(e.node, e.name || clientAddress(e.address || ''));
+const hasGap = (fromMs, toMs) => past.gaps.some((gap) => gap[0] <= toMs && gap[1] >= fromMs);
 
 const undo = {
   '+node': (view, e) => view.nodes.delete(e.node),
@@ -98,8 +109,15 @@ function viewAt(present, atMs) {
     owners: Array(SLOTS).fill(null)};
   for (const [first, last, id] of present.slots)
     view.owners.fill(id, first, last + 1);
-  for (let i = past.events.length - 1; i >= 0 && past.events[i].at_ms > atMs; i--)
-    undo[past.events[i].event]?.(view, past.events[i]);
+  const later = past.events.slice(past.events.findLastIndex((e) => e.at_ms <= atMs) + 1);
+  if (isPaged(present)) {
+    for (const e of later.filter(({node}) => node && !view.nodes.has(node)))
+      undo['-node'](view, {address: '', ...e, slots: 0});
+    for (const [id, node] of view.nodes)
+      view.nodes.set(id, {...node, status: undefined});
+  }
+  for (const e of later.reverse())
+    undo[e.event]?.(view, e);
   view.slots = runsOf(view.owners);
   view.taken_ms = atMs;
   view.past = true;

@@ -1,81 +1,64 @@
 'use strict';
-/* The member table of a cluster without slots. All members are searched and sorted, and one page
- * of rows is drawn. */
-/* global addressWith, byId, clientAddress, count, el, go, instancesOf, isStale, link, many, nameOf, page, show, tagsOf */
-/* exported drawMembers, listenToMembers, memberState, tagElements */
+/* The member table of a cluster without slots: the page of rows that the node has sent. */
+/* global addressWith, badge, byId, clientAddress, count, drawPager, el, endpointOf, hasGap, headings, isStale,
+   labelElements, link, many, nameOf, page, serviceAddress, show, tagElements, PAGE_ROWS */
+/* exported drawMembers */
 
-const PAGE_ROWS = 100;
-const MEMBER_RANKS = {fail: 0, pfail: 1, unknown: 3, ok: 3, left: 4}; // 2: ok, with an instance that does not pass
+const MEMBER_COLUMNS = [['Member', 'name'], ['State', 'state'], ['Address', 'address'], ['Zone', 'zone'], ['Instances', 'services'], ['Tags', 'tags']];
+const MEMBER_TONES = {failed: 'bad', suspected: 'warn', unstable: 'warn', ok: 'good'};
 
-/* The same words as `hearsayctl members`. */
-const memberState = (node) => node.health === 'left' ? 'left'
-  : {failed: 'fail', suspected: 'pfail'}[node.state] || (isStale() ? 'unknown' : 'ok');
+const isSought = (text) => page.present.asked.q.toLowerCase().split(/\s+/).some((word) => word && text.toLowerCase().includes(word));
 
-const tagTexts = (node) => [...tagsOf(node)].map((pair) => pair.join('='));
-const tagElements = (node) => tagTexts(node).map((text) => el('code', {class: 'tag'}, text));
-const serviceText = (node) => (node.services || []).map(({service, port, state, error}) => `${service}:${port} ${state} ${error}`).join(' ');
-const hasUnusedInstance = (node) => node.services?.some(({state}) => state !== 'passing');
-
-/* column: [heading, the text that it sorts by] */
-const MEMBER_COLUMNS = {
-  name: ['Member', nameOf],
-  address: ['Address', (node) => node.address],
-  state: ['State', (node) => `${Math.min(MEMBER_RANKS[memberState(node)], hasUnusedInstance(node) ? 2 : Infinity)}`],
-  services: ['Services', serviceText],
-  tags: ['Tags', (node) => tagTexts(node).join(' ')],
-};
-
-/* Padded numbers sort web-2 before web-10, much faster than a collator does. */
-const sortKey = (text) => text.toLowerCase().replace(/\d+/g, (digits) => digits.padStart(12, '0'));
-
-function sortedMembers(nodes, column, isDescending) {
-  const rows = nodes.map((node) => ({node, key: sortKey(`${MEMBER_COLUMNS[column][1](node)}\n${nameOf(node)}\n`) + node.id}));
-  rows.sort((a, b) => (a.key < b.key) === isDescending ? 1 : -1);
-  return rows.map(({node}) => node);
+/* The member's own state explains the instances that are down. An instance that the filter has
+ * found comes with the tags that match. */
+function instanceElement(one) {
+  const {service, port, instance, address, state, error, service_tags: tags, meta} = one;
+  const tone = {failing: 'bad', drained: 'warn'}[state] || state;
+  return el('span', {class: `instance ${tone}${tags ? ' found' : ''}`},
+    el('a', {href: serviceAddress(service)}, `${service}:${port}`), ' ',
+    instance !== service && (tags || tone !== state) && `${instance} `, tags && address && `${endpointOf(one)} `,
+    tone !== state && el('em', {}, state === 'failing' ? `${error} ` : `${state} `),
+    labelElements({service, service_tags: tags?.filter(isSought), meta: meta?.filter(isSought)}));
 }
 
-function memberMatches(node, words) {
-  const text = [node.name, node.hostname, clientAddress(node.address), memberState(node), serviceText(node), ...tagTexts(node)].join('\n').toLowerCase();
-  return words.every((word) => text.includes(word) || (word.length >= 4 && node.id.startsWith(word)));
+function instanceElements({id, shown = [], instances = 0, unused, status}) {
+  const more = instances - shown.length, hidden = unused - shown.filter(({state}) => state !== 'passing').length;
+  return [...shown.map(instanceElement), more > 0 && el('a', {class: 'who soft', href: addressWith({node: id})},
+    `${count(more)}\u00a0more${status === 'ok' && hidden > 0 ? `, ${count(hidden)} not passing` : ''}`)];
 }
 
-function memberRow(node, view) {
+function memberRow(node) {
+  const status = node.status === 'ok' && isStale() ? 'unknown' : node.status || node.state;
   return el('tr', {class: node.id === page.state.node ? 'chosen' : null},
-    el('th', {scope: 'row'}, view.nodes.has(node.id) ? link(node.id, nameOf(node)) : nameOf(node)),
-    el('td', {}, clientAddress(node.address)), el('td', {class: `state ${memberState(node)}`}, memberState(node)),
-    el('td', {}, instancesOf(node)), el('td', {}, tagElements(node)));
+    el('th', {scope: 'row'}, link(node.id, nameOf(node))), el('td', {}, badge(MEMBER_TONES[status] || 'plain', status)),
+    el('td', {}, clientAddress(node.address)), el('td', {class: 'soft zone'}, node.zone),
+    el('td', {}, instanceElements(node)), el('td', {}, tagElements(node)));
 }
 
-function memberHeadings(sorted, isDescending) {
-  return Object.entries(MEMBER_COLUMNS).map(([column, [heading]]) =>
-    el('th', {scope: 'col', 'aria-sort': column === sorted && (isDescending ? 'descending' : 'ascending')},
-      el('a', {href: addressWith({sort: column === sorted && !isDescending ? `-${column}` : column, from: 0})}, heading)));
+/* The events tell only which members were down. */
+function drawPastMembers(view) {
+  const down = [...view.nodes.values()].filter(({state}) => state !== 'well'), {failed, suspected, unstable} = view.totals;
+  const isPartial = hasGap(view.taken_ms, Infinity) || failed + suspected + unstable > PAGE_ROWS;
+  show(byId('member-count'), `${many(down.length, 'member')} ${down.length === 1 ? 'was' : 'were'} down.`,
+    isPartial && ' The list may be incomplete, because this page has not read every event.');
+  byId('pager').hidden = true;
+  show(byId('member-head'), ...headings(MEMBER_COLUMNS.slice(0, 4).map(([heading]) => [heading])));
+  return down.slice(0, PAGE_ROWS).map(({id, name, hostname, address, zone, state}) => ({id, name, hostname, address, zone, state}));
 }
 
-function drawPager(from, n) {
-  const step = (text, to) => el('a', {href: to >= 0 && to < n && addressWith({from: to})}, text);
-  byId('pager').hidden = n <= PAGE_ROWS;
-  show(byId('pager'), step('Previous', from - PAGE_ROWS),
-    el('span', {}, `Rows ${count(from + 1)} to ${count(Math.min(n, from + PAGE_ROWS))}`), step('Next', from + PAGE_ROWS));
+function drawPresentMembers(view) {
+  const {members, totals: {ok, failed, suspected, unstable, left}, asked} = view, all = ok + failed + suspected + unstable;
+  show(byId('member-count'), ...asked.q ? [`${count(members.all)} of ${many(all + left, 'member')} match. `,
+    el('a', {href: addressWith({q: '', from: 0, services_from: 0})}, 'Show all')]
+    : [many(all, 'member'), left > 0 && `, and ${count(left)} that left`]);
+  drawPager(byId('pager'), members, 'from', PAGE_ROWS);
+  show(byId('member-head'), ...headings(MEMBER_COLUMNS));
+  return members.rows.map(({id}) => view.nodes.get(id));
 }
 
 function drawMembers(view) {
-  const {service, sort, q} = page.state, words = q.toLowerCase().split(/\s+/).filter(Boolean);
-  const isDescending = sort.startsWith('-'), column = Object.keys(MEMBER_COLUMNS).find((name) => sort.endsWith(name)) || 'state';
-  const all = [...view.nodes.values(), ...view.past ? [] : view.left];
-  const found = all.filter((node) => (!service || view.past || node.services?.some((instance) => instance.service === service)) &&
-    (words.length === 0 || memberMatches(node, words)));
-  const from = PAGE_ROWS * Math.floor(Math.max(0, Math.min(page.state.from, found.length - 1)) / PAGE_ROWS);
-  show(byId('member-count'), ...service || q ? [`${count(found.length)} of ${many(all.length, 'member')} match. `,
-    el('a', {href: addressWith({service: '', q: '', from: 0})}, 'Show all')]
-    : [many(view.nodes.size, 'member'), all.length > view.nodes.size && `, and ${count(all.length - view.nodes.size)} that left`]);
-  show(byId('member-head'), ...memberHeadings(column, isDescending));
-  show(byId('member-rows'), ...sortedMembers(found, column, isDescending).slice(from, from + PAGE_ROWS).map((node) => memberRow(node, view)));
-  drawPager(from, found.length);
-  if (byId('filter').value !== q)
-    byId('filter').value = q;
-}
-
-function listenToMembers() {
-  byId('filter').addEventListener('input', ({target}) => go({q: target.value, from: 0}, true));
+  const rows = view.past ? drawPastMembers(view) : drawPresentMembers(view);
+  byId('member-table').hidden = rows.length === 0;
+  byId('member-table').classList.toggle('no-zones', !rows.some(({zone}) => zone) && !page.state.sort.endsWith('zone'));
+  show(byId('member-rows'), ...rows.map(memberRow));
 }

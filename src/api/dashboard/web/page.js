@@ -2,21 +2,28 @@
 /* The page: what it is to show stands in its address, and is drawn from there. So every state of it
  * can be sent to somebody, and "back" goes back. */
 
-const asOpened = {node: null, at: null, show: 'main', group: '', service: '', q: '', sort: 'state', from: 0};
-const page = {state: {...asOpened}, present: null, entries: STORY_STEP, isDue: false};
+const asOpened = {node: null, at: null, show: 'main', group: '', service: '', tag: '', reason: '', q: '', sort: 'state', from: 0, services_from: 0};
+const page = {state: {...asOpened}, present: null, entries: STORY_STEP, isDue: false, drawnAt: 0, timer: 0};
+const DRAW_GAP_MS = 250; // between two drawings that the user did not cause
+const SORTS = /^-?(state|name|address|zone|services|tags|id)$/;
 
 /* ---- its address ---- */
 
 function addressWith(changes) {
-  const values = Object.entries({...page.state, ...changes}).filter(([key, value]) => value !== asOpened[key]);
-  return '#' + new URLSearchParams(values);
+  const parts = [];
+  for (const key in asOpened) {
+    const value = key in changes ? changes[key] : page.state[key];
+    if (value !== asOpened[key])
+      parts.push(/^[\w.-]*$/.test(value) ? `${key}=${value}` : new URLSearchParams({[key]: value}));
+  }
+  return '#' + parts.join('&');
 }
 
 function readAddress() {
   const words = new URLSearchParams(location.hash.slice(1));
   if (location.hash && !location.hash.includes('='))
     return; // an anchor of the page
-  const before = page.state.node;
+  const before = page.state, position = (key) => /^\d{1,9}$/.test(words.get(key)) ? +words.get(key) : 0;
   page.state = {
     node: words.get('node'),
     at: /^\d+$/.test(words.get('at')) ? +words.get('at') : null,
@@ -24,12 +31,20 @@ function readAddress() {
     group: /^(zone|host|none|tag:.+)$/.test(words.get('group')) ? words.get('group') : asOpened.group,
     service: words.get('service') || '',
     q: words.get('q') || '',
-    sort: words.get('sort') || asOpened.sort,
-    from: +words.get('from') || 0,
+    tag: words.get('tag') || '',
+    reason: words.get('reason') || '',
+    sort: SORTS.test(words.get('sort')) ? words.get('sort') : asOpened.sort,
+    from: position('from'),
+    services_from: position('services_from'),
   };
   page.entries = STORY_STEP;
-  draw();
-  if (page.state.node !== before)
+  if (byId('filter').value !== page.state.q)
+    byId('filter').value = page.state.q;
+  if (page.state.service !== before.service)
+    scrollTo(0, 0);
+  if (!followAddress())
+    draw();
+  if (page.state.node !== before.node)
     askDetail();
 }
 
@@ -53,11 +68,20 @@ function draw() {
   });
 }
 
+/* For news from the node, which may come hundreds of times a second. */
+function drawSoon() {
+  page.timer ||= setTimeout(() => {
+    page.timer = 0;
+    draw();
+  }, page.drawnAt + DRAW_GAP_MS - performance.now());
+}
+
 function drawAll() {
   const {state, present} = page, atMs = state.at ?? Infinity;
   const view = state.at === null ? present : viewAt(present, state.at);
-  const showsMembers = isFleet(view) && !state.group; // a link with group= still shows the grid
-  const heirs = heirsAt(state.at), shards = showsMembers ? [] : shardsOf(view, heirs);
+  const main = view.instances && !view.past ? 'instances' : isPaged(view) ? 'members' : 'shards';
+  const heirs = heirsAt(state.at), shards = main === 'shards' ? shardsOf(view, heirs) : [];
+  page.drawnAt = performance.now();
   const node = view.nodes.get(state.node), hasZones = [...view.nodes.values()].some(({zone}) => zone);
   const group = state.group || (hasZones ? 'zone' : 'none');
   document.body.classList.toggle('past', state.at !== null);
@@ -67,8 +91,10 @@ function drawAll() {
   drawCards(view, heirs);
   drawPeers(view);
   drawServices(view);
-  chooseLayout(showsMembers);
-  if (showsMembers)
+  chooseLayout(main, view);
+  if (main === 'instances')
+    drawInstances(view);
+  else if (main === 'members')
     drawMembers(view);
   else
     drawGrid(view, shards, heirs, group);
@@ -85,10 +111,14 @@ function drawAll() {
     tiles.get(shard.id).element.classList.add('chosen');
 }
 
-function chooseLayout(showsMembers) {
-  const main = showsMembers ? 'members' : 'shards';
-  byId('members').hidden = !showsMembers;
-  byId('shards').hidden = byId('find').hidden = showsMembers;
+function chooseLayout(main, view) {
+  for (const id of ['instances', 'members', 'shards'])
+    byId(id).hidden = id !== main;
+  byId('find').hidden = main !== 'shards';
+  byId('filter').hidden = main === 'shards' || Boolean(view.past);
+  if (main === 'instances' || view.asked?.q) // the results come first
+    for (const id of ['last', 'trouble', 'peers', 'advice'])
+      byId(id).hidden = true;
   Object.assign(document.querySelector('.skip'), {href: `#${main}`, textContent: `Skip to the ${main}`});
 }
 
@@ -145,7 +175,7 @@ function onKey(event) {
 
 function onClick(event) {
   const button = event.target.closest('button');
-  if (event.target.closest('#member-rows a'))
+  if (event.target.closest('tbody a.who'))
     afterDrawing(() => afterDrawing(() => byId('panel').focus())); // the panel may be far above the row
   if (!button)
     return;
@@ -166,7 +196,7 @@ function start() {
   listenToGrid(byId('grid'));
   listenToFind(byId('find'), byId('query'), byId('found'));
   listenToTime();
-  listenToMembers();
+  byId('filter').addEventListener('input', ({target}) => go({q: target.value, from: 0, services_from: 0}, true));
   byId('group').addEventListener('change', (event) => go({group: event.target.value}));
   byId('show').addEventListener('change', (event) => go({show: event.target.value}));
   byId('older').addEventListener('click', () => {
@@ -177,8 +207,9 @@ function start() {
   document.addEventListener('click', onClick);
   addEventListener('popstate', readAddress);
   addEventListener('hashchange', readAddress);
-  readAddress();
   const film = byId('film');
+  page.isFilm = Boolean(film);
+  readAddress();
   if (film)
     playFilm(JSON.parse(film.textContent));
   else

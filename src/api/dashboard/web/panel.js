@@ -1,36 +1,6 @@
 'use strict';
 /* All there is to know of one node, and what one would do next. */
 
-const PLAIN_ID = /^[0-9a-f]{40}$/, PLAIN_ADDRESS = /^([0-9a-fA-F.:]+):(\d+)@\d+$/;
-
-/* A command for a shell holds nothing that a peer could have chosen freely. */
-function cli(node, ...words) {
-  const where = PLAIN_ADDRESS.exec(node.address);
-  return where && where[2] !== '0' ? ['redis-cli', '-h', where[1], '-p', where[2], ...words].join(' ') : null;
-}
-
-/* [what it is for, command] */
-function commandsFor(node, view) {
-  const {self} = view, member = [...view.nodes.values()].find((other) => other.state === 'well');
-  const id = PLAIN_ID.test(node.id) ? node.id : null;
-  const replicas = [...view.nodes.values()].filter((other) => other.master === node.id && other.state === 'well');
-  const commands = [];
-  if (node.state !== 'well' && id && self)
-    commands.push(['Explain its state', cli(self, 'hearsay', 'why', id)]);
-  if (node.role === 'master' && node.slots > 0 && node.state === 'failed')
-    commands.push(...replicas.slice(0, 1).map((replica) => [
-      `Promote ${nameOf(replica)} now (unreplicated writes are lost)`, cli(replica, 'cluster', 'failover', 'force')]));
-  if (node.role === 'replica' && node.state === 'well' && !isUnreplicated(node))
-    commands.push(['Switch over to this replica (no writes are lost)', cli(node, 'cluster', 'failover')]);
-  if (node.state === 'failed' && node.slots === 0 && id && member)
-    commands.push([`Remove it permanently${isFleet(view) ? '' : ' (run this on every node)'}`, cli(member, 'cluster', 'forget', id)]);
-  if (node.guard && node.state === 'well')
-    commands.push(['Show the state of this guard', cli(node, 'hearsay', 'guard')]);
-  if (node.state === 'well')
-    commands.push(['Show its view of the cluster', cli(node, isFleet(view) ? 'hearsay members' : 'cluster nodes')]);
-  return commands.filter(([, command]) => command);
-}
-
 const copyable = (text, label) =>
   [el('code', {}, text), el('button', {type: 'button', class: 'copy', 'aria-label': `Copy ${label}`}, 'Copy')];
 
@@ -90,6 +60,10 @@ function drawPanel(view, shards, node) {
   if (panel.hidden)
     return;
   const close = el('button', {type: 'button', class: 'close', 'aria-label': 'Close', title: 'Close (Esc)'}, '\u00d7');
+  if (isPaged(view) && !view.past && view.asked.node !== page.state.node) {
+    show(panel, close, el('h2', {id: 'panel-title'}, node ? nameOf(node) : 'Loading'));
+    return;
+  }
   if (!node) {
     show(panel, close, el('h2', {id: 'panel-title'}, 'No such node'),
       el('p', {}, view.past ? 'The node was not a member at that time.' : 'The node is not a member of the cluster.'));
@@ -102,15 +76,14 @@ function drawPanel(view, shards, node) {
     headingOf(node),
     el('h2', {id: 'panel-title'}, nameOf(node)),
     el('p', {class: 'why'}, ...view.past ? [`As it was at ${clock(view.taken_ms)}.`] : explain(node, view)),
-    ...view.past ? [] : evidenceAbout(node, view).map((text) => el('p', {class: 'why'}, text)),
+    ...view.past ? [] : node.status === 'unstable' ? [] : evidenceAbout(node, view).map((text) => el('p', {class: 'why'}, text)),
     rows([
       ...isFleet(view) ? [] : [['Role', node.guard ? guardWords : node.role === 'replica' ? ['replica of ', link(node.master)] : 'master']],
-      ...node.services ? [['Services', instancesOf(node)]] : [],
       ...node.role === 'replica' || node.guard || isFleet(view) ? [] : [['Slots', node.slots ? `${count(node.slots)}: ${textOfRanges(ranges, 8)}` : 'none']],
       ...members.length ? [['Same shard', members.map((other, i) => [i ? ', ' : '', link(other.id), other.state === 'well' ? '' : ` (${stateWord(other)})`])]] : [],
       ...node.lease && !view.past ? [['Lease', node.lease === 'leased' ? 'held: a loss of the host fails over at once' : `none: ${node.lease_text}`]] : [],
       ...node.replication ? [['Replication', node.replication + (node.lag_bytes === undefined ? '' : `, ${many(node.lag_bytes, 'byte')} behind`)]] : [],
-      ...node.tags ? [['Tags', isFleet(view) ? tagElements(node) : textOfTags(node)]] : [],
+      ...tagsOf(node).size ? [['Tags', isFleet(view) ? tagElements(node) : textOfTags(node)]] : [],
       ['Address', node.address],
       ...node.hostname ? [['Host name', node.hostname]] : [],
       ...node.zone ? [['Zone', node.zone]] : [],
@@ -118,6 +91,7 @@ function drawPanel(view, shards, node) {
       ...view.past || (isFleet(view) && !node.link?.to_up_ms && !node.link?.from_up_ms) ? [] : linkRows(node),
       ['ID', el('span', {class: 'copies'}, copyable(node.id, 'the ID'))],
     ]),
+    ...node.services?.length ? [el('h3', {}, many(node.services.length, 'instance')), instancesOf(node, view)] : [],
     ...view.past ? [] : commandsFor(node, view).map(([what, command]) =>
       el('div', {class: 'command'}, el('p', {}, what), el('div', {class: 'copies'}, copyable(command, 'the command')))));
 }

@@ -20,8 +20,11 @@ function peerName(view, id) {
 
 const subjectOf = (view, id) => view.nodes.has(id) ? link(id) : peerName(view, id);
 
+const MEMBER_TITLES = {failed: 'has failed', suspected: 'is suspected', unstable: 'is unstable'};
+const titleOf = ({code, node, title}, view) => (code === 'node-down' && MEMBER_TITLES[view.nodes.get(node)?.status]) || title;
+
 function singleCard(problem, view, heirs) {
-  const {code, severity, node, title, evidence, remedy} = problem;
+  const {code, severity, node, evidence, remedy} = problem, title = titleOf(problem, view);
   const heading = node ? [subjectOf(view, node), ` ${title}`] : [title];
   if (code === 'node-down' && heirs.has(node))
     heading.push(' and was replaced');
@@ -29,9 +32,10 @@ function singleCard(problem, view, heirs) {
 }
 
 function foldedCard(problems, view) {
-  const [{severity, node, title, evidence, remedy, count: all}] = problems;
+  const [{severity, node, evidence, remedy, count: all}] = problems, title = titleOf(problems[0], view);
   const others = problems.slice(1, NAMED_MAX).map((problem) => problem.node).filter((id) => view.nodes.has(id));
-  return card(CARD_TONES[severity], node ? [subjectOf(view, node), ` ${title}, like ${count(all - 1)} more`] : [`${title} (${count(all)})`],
+  return card(CARD_TONES[severity], node ? [subjectOf(view, node), 
+    title === problems[0].title ? ` ${title}, like ${count(all - 1)} more` : ` ${title}, and ${count(all - 1)} more members are not ok`] : [`${title} (${count(all)})`],
     [asSentence(evidence), asSentence(remedy), ...others.length ? ['Also ', ...several(others, all - 1), '.'] : []]);
 }
 

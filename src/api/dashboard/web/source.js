@@ -1,20 +1,24 @@
 'use strict';
-/* Where the page has what it shows: the node that served it. Its events come as they happen;
- * each makes the view be asked for anew, but not more often than it costs little. */
+/* Where the page has what it shows: the node that served it. A fleet's node is polled for one page
+ * (fleet.js). The events of another cluster come as they happen; each makes the view be asked for
+ * anew, but not more often than it costs little. */
 
 const SOON_MS = 30;
 const PACE = 4, GAP_MS = 150, GAP_MAX_MS = 600; // between two views: four times what the last one took, within these
+const BAD_REQUEST = 400;
 const DETAIL_MS = 2000, RETRY_MS = 2000, TIMEOUT_MS = 10000;
+const OLD_MS = 3000, AGE_CHECK_MS = 500; // from this age on, the page says how old its view is
 
 /* A view can go stale without an event. Large ones are fetched less often. */
 const quietMs = () => Math.min(30000, Math.max(2000, 6 * page.present.nodes.size));
 
-const source = {newest: 0, stream: null, asking: false, timer: 0, gapMs: GAP_MS, askedAt: 0, lostAt: 0};
+const source = {newest: 0, stream: null, asking: false, timer: 0, gapMs: GAP_MS, askedAt: 0, lostAt: 0,
+  freshAt: 0, isOld: false, refusal: '', access: null};
 
 async function ask(path) {
   const answer = await fetch(path, {cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT_MS)});
   if (!answer.ok)
-    throw new Error(`${answer.status}: ${(await answer.text()).trim()}`);
+    throw new Error((await answer.text()).trim(), {cause: answer.status});
   return answer.json();
 }
 
@@ -31,9 +35,15 @@ function askSoon(afterMs = dueAfterMs()) {
 
 /* A view has no links, which would be most of it. The panel's node has them from askDetail(). */
 async function askView() {
+  if (wantsPage()) {
+    const paged = await askPage();
+    if (paged)
+      return paged;
+  }
   const view = readView(await ask('api/cluster?links=no')), shown = page.present?.nodes.get(page.state.node);
   if (shown?.link && view.nodes.has(shown.id))
     view.nodes.get(shown.id).link = shown.link;
+  source.freshAt = source.askedAt;
   return view;
 }
 
@@ -44,22 +54,31 @@ async function askCluster() {
   source.asking = true;
   const begun = source.askedAt = performance.now();
   try {
-    const isFirst = !page.present;
+    const isFirst = !page.present, wasPaged = !isFirst && isPaged(page.present);
     page.present = await askView();
     source.gapMs = Math.min(GAP_MAX_MS, Math.max(GAP_MS, PACE * (performance.now() - begun)));
     found();
-    if (isFirst) { // the picture before its history, of which there may be thousands of events
+    if (isPaged(page.present)) {
+      stopListening();
+      draw();
+      askSoon(pageDueAfterMs());
+      return;
+    }
+    if (isFirst || wasPaged) { // the picture before its history, of which there may be thousands of events
       drawAll();
       afterDrawing(listen);
       askDetail();
     } else {
       listen();
-      draw();
+      drawSoon();
     }
-    askSoon(page.present.events < source.newest ? dueAfterMs() : quietMs());
+    askSoon(page.present.events < source.newest || wantsPage() ? dueAfterMs() : quietMs());
   } catch (error) {
-    lost(error);
-    askSoon(RETRY_MS);
+    if (error.cause === BAD_REQUEST)
+      refused(error);
+    else
+      lost(error);
+    askSoon(hasMoved() ? 0 : RETRY_MS);
   } finally {
     source.asking = false;
   }
@@ -68,9 +87,11 @@ async function askCluster() {
 /* The panel's node, with its links as they are now. */
 async function askDetail() {
   const {node, at} = page.state;
-  if (node && at === null && !document.hidden && !source.lostAt && !page.isFilm && page.present?.nodes.has(node))
+  if (node && at === null && !document.hidden && !source.lostAt && !page.isFilm && page.present?.nodes.has(node) && !isPaged(page.present))
     try {
       const view = readView(await ask(`api/cluster?node=${encodeURIComponent(node)}`));
+      if (isPaged(page.present))
+        return;
       for (const [id, fresh] of view.nodes)
         page.present.nodes.set(id, fresh);
       page.present.taken_ms = view.taken_ms;
@@ -81,7 +102,7 @@ async function askDetail() {
 }
 
 function listen() {
-  if (source.stream || document.hidden)
+  if (source.stream || document.hidden || isPaged(page.present))
     return;
   source.stream = new EventSource(`api/events?since=${source.newest}`);
   source.stream.onmessage = ({data, lastEventId}) => {
@@ -89,7 +110,7 @@ function listen() {
     remember({...JSON.parse(data), seq: source.newest});
     if (source.newest > page.present.events)
       askSoon();
-    draw();
+    drawSoon();
   };
   source.stream.onopen = () => askSoon();
   source.stream.onerror = () => {
@@ -109,21 +130,42 @@ function lost(error) {
 
 function found() {
   source.lostAt = 0;
-  tell('');
+  source.refusal = '';
+  tellAge();
+}
+
+function refused(error) {
+  source.lostAt = 0;
+  source.refusal = `The node refuses the request: ${error.message}.`;
+  tellAge();
+}
+
+/* Events keep the view of a whole cluster current, so that view is old only while a request waits. */
+function tellAge() {
+  if (source.lostAt || document.hidden)
+    return;
+  const now = performance.now(), ageMs = now - source.freshAt;
+  source.isOld = Boolean(page.present) && (isPaged(page.present) ? ageMs > OLD_MS : source.asking && now - source.askedAt > OLD_MS);
+  document.body.classList.toggle('stale', source.isOld || Boolean(page.present && isStale()));
+  tell(source.refusal || (source.isOld ? `This view is ${span(ageMs)} old. Waiting for the node.` : ''));
+}
+
+function stopListening() {
+  source.stream?.close();
+  source.stream = null;
 }
 
 /* A browser has six connections for a node, whatever the number of its tabs. */
 function rest() {
-  if (document.hidden) {
-    source.stream?.close();
-    source.stream = null;
-  } else {
+  if (document.hidden)
+    stopListening();
+  else
     askSoon(0);
-  }
 }
 
 function startSource() {
   document.addEventListener('visibilitychange', rest);
   setInterval(askDetail, DETAIL_MS);
+  setInterval(tellAge, AGE_CHECK_MS);
   askCluster();
 }

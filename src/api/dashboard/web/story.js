@@ -86,13 +86,21 @@ const shownKinds = {
   all: () => true,
 };
 
+const HOLD_LOOK = 4;
+
+/* An unstable member is also flagged as suspected, although it answers. */
+const isEchoOfHold = (e, i) => /^([+-]pfail|-fail)$/.test(e.event) && past.events.slice(Math.max(0, i - HOLD_LOOK), i + HOLD_LOOK)
+  .some((other) => other.node === e.node && other.event.endsWith('unstable') && Math.abs(other.at_ms - e.at_ms) < 100);
+
 /* Of a failover the new roles and the slots are said already; who joins or restarts tells its name
  * a moment later. */
-const isEcho = (e) => e.event === '+role' || (e.event === '+slots' && (e.isStartup || past.heirs.get(e.old) === e.new)) ||
-  (e.event === '+service' && (e.state === 'down' || isUnchecked(e))) ||
+const isEcho = (e, i) => isEchoOfHold(e, i) || e.event === '+role' || (e.event === '+slots' && (e.isStartup || past.heirs.get(e.old) === e.new)) ||
+  (e.event === '+service' && ((e.state === 'down' && (page.state.node || !page.state.service)) || isUnchecked(e))) ||
   (e.event === '+name' && (!e.old || !e.new)) || (e.event === '+address' && e.old.startsWith(':'));
 
 const TOGETHER_MS = 3000, TOGETHER_LOOK = 8;
+const STORM_MAX_MS = 30000; // the events of a large fleet never pause
+const STORM_SHARE = 4; // fewer entries are shown during a storm, because each stands for hundreds of events
 
 /* In a storm one entry stands for all of a kind that came together, whatever came between. */
 function entriesOf(kind, ids, atMs, max) {
@@ -100,14 +108,17 @@ function entriesOf(kind, ids, atMs, max) {
   for (let i = past.events.length - 1; i >= 0; i--) {
     const e = past.events[i], about = sentenceKind(e);
     // An event that is newer than the view waits for the next view, so that their counts agree.
-    if (e.at_ms > atMs || e.seq > page.present.events || !shownKinds[kind](about) || (kind === 'main' && isEcho(e)))
+    if (e.at_ms > atMs || e.seq > page.present.events || !shownKinds[kind](about) || (kind === 'main' && isEcho(e, i)))
       continue;
     if (isFleet(page.present) && /epoch|state/.test(e.event))
       continue;
     if (ids && !ids.has(e.node) && !ids.has(e.old) && !ids.has(e.new) && !ids.has(e.other))
       continue;
+    if (!ids && page.state.service && e.service !== page.state.service)
+      continue;
     const group = !ids && entries.slice(-TOGETHER_LOOK).find((others) =>
-      others[0].event === e.event && others[0].state === e.state && others.at(-1).at_ms - e.at_ms < TOGETHER_MS);
+      others[0].event === e.event && others[0].state === e.state && others.at(-1).at_ms - e.at_ms < TOGETHER_MS &&
+      others[0].at_ms - e.at_ms < STORM_MAX_MS);
     if (group) {
       group.push(e);
       continue;
@@ -136,8 +147,9 @@ function entry(group) {
   const ids = [...new Set(group.map((one) => one.node || one.new))];
   const words = e.isStartup && e.event === '+node' ? 'nodes were discovered'
     : e.event === '+service' ? `instances are ${e.state}` : groupWords[e.event] || `times ${e.event}`;
-  const recovered = e.event === '+fail' ? ids.filter((id) => page.present.nodes.get(id)?.state !== 'failed').length : 0;
-  return entryElement(e, tone, [`${count(words.startsWith('nodes') ? ids.length : group.length)} ${words}`],
+  const recovered = e.event === '+fail' && !isPaged(page.present) ? ids.filter((id) => page.present.nodes.get(id)?.state !== 'failed').length : 0;
+  return entryElement(e, tone, [`${hasGap(group.at(-1).at_ms, e.at_ms) ? 'At least ' : ''}${count(words.startsWith('nodes') ? ids.length : group.length)} `,
+    isFleet(page.present) ? words.replace('nodes', 'members') : words],
     [...several(ids.slice(0, GROUP_NAMES), ids.length), recovered ? `; ${count(recovered)} since recovered or removed` : '']);
 }
 
@@ -146,6 +158,7 @@ const groupWords = {
   '+switch-master': 'shards have new masters', '+node': 'nodes joined', '-node': 'nodes were removed',
   '+role': 'nodes have new roles', '+slots': 'slot moves', '+epoch': 'nodes have new epochs',
   '+left': 'nodes have left', '-left': 'nodes have joined again', '+tags': 'nodes have new tags', '-service': 'instances were removed',
+  '+unstable': 'nodes are unstable', '-unstable': 'nodes are no longer unstable',
   '+link': 'connections came up', '-link': 'connections closed', '+name': 'nodes were renamed', '+address': 'nodes moved',
 };
 
@@ -160,8 +173,9 @@ const subjectWord = () => isFleet(page.present) ? 'member' : 'shard';
 function drawStory(node, shards, atMs, max) {
   const shard = node && shards.find(({id, others}) => id === node.id || others.includes(node));
   const ids = page.state.node ? new Set([page.state.node, ...shard ? [shard.id, ...shard.others.map(({id}) => id)] : []]) : null;
-  const [entries, more] = entriesOf(page.state.show, ids, atMs, max);
-  byId('events-title').textContent = ids ? `Events of this ${subjectWord()}` : 'Events';
+  const [entries, more] = entriesOf(page.state.show, ids, atMs, hasGap(page.present.taken_ms, Infinity) && !ids ? max / STORM_SHARE : max);
+  byId('events-title').textContent = ids ? `Events of this ${subjectWord()}` : page.state.service ? 'Events of this service' : 'Events';
+  byId('skipped').hidden = Boolean(ids || page.state.service) || !hasGap(page.present.taken_ms - STORM_MAX_MS, Infinity) || past.gaps.at(-1)[0] === 0;
   byId('older').hidden = !more;
   const items = entries.flatMap((group) => group.length < GROUP_MIN ? group.map((e) => [e]) : [group])
     .sort(([a], [b]) => b.order - a.order).map(entry);
@@ -169,5 +183,7 @@ function drawStory(node, shards, atMs, max) {
 }
 
 function nothing(ids) {
+  if (isPaged(page.present))
+    return 'No such events among the recent ones.';
   return ids ? `No events for this ${subjectWord()} since hearsay started.` : 'No such events since hearsay started.';
 }

@@ -9,7 +9,11 @@ const POINTS_MAX = 2000, STRIP = 10000; // events on it, and its width in steps
 const strip = {points: [], key: ''};
 
 function eventsOnStrip() {
-  return past.events.filter((e) => sentenceKind(e) !== 'links').slice(-POINTS_MAX);
+  const events = [];
+  for (let i = past.events.length - 1; i >= 0 && events.length < POINTS_MAX; i--)
+    if (sentenceKind(past.events[i]) !== 'links')
+      events.push(past.events[i]);
+  return events.reverse();
 }
 
 /* It begins at the start of the node, unless earlier events are missing. */
@@ -58,24 +62,21 @@ function drawStrip(view, atMs) {
   byId('step-on').disabled = atMs === null;
 }
 
-const SVG = 'http://www.w3.org/2000/svg', heights = {bad: 1, new: 0.8, warn: 0.6, good: 0.45, plain: 0.3};
+const heights = {bad: 1, new: 0.8, warn: 0.6, good: 0.45, plain: 0.3};
+
+const tones = new WeakMap(); // of events, because a sentence is slow to make
 
 function drawMarks() {
   const drawn = new Map(); // column -> tone, the highest wins
   eventsOnStrip().forEach((e, i) => {
-    const column = Math.round(strip.points[i + 1][1] / STRIP * 400), tone = sentence(e)[1];
+    const column = Math.round(strip.points[i + 1][1] / STRIP * 400), tone = tones.get(e) || tones.set(e, sentence(e)[1]).get(e);
     if (heights[tone] > (heights[drawn.get(column)] || 0))
       drawn.set(column, tone);
   });
   const marks = byId('marks');
   marks.setAttribute('viewBox', '0 0 400 1');
-  marks.replaceChildren(...[...drawn].map(([column, tone]) => {
-    const mark = document.createElementNS(SVG, 'rect');
-    const shape = {x: Math.min(column, 399), y: 1 - heights[tone], width: 1, height: heights[tone], class: tone};
-    for (const [name, value] of Object.entries(shape))
-      mark.setAttribute(name, value);
-    return mark;
-  }));
+  show(marks, ...Object.entries(heights).map(([tone, height]) => svg('path', {class: tone,
+    d: [...drawn].filter((mark) => mark[1] === tone).map(([column]) => `M${Math.min(column, 399)} 1v-${height}h1V1z`).join('')})));
 }
 
 /* To the moment of the next event, or the one before; past the last is now. */

@@ -26,6 +26,13 @@ function recollection(view) {
     : `${many(down.length, 'node')}${slots ? ` with ${many(slots, 'slot')}` : ''} ${down.length === 1 ? 'was' : 'were'} down`];
 }
 
+/* "2 members have failed, 1 is unstable" */
+function troubleOfMembers(totals) {
+  const phrases = {failed: ['has failed', 'have failed'], suspected: ['is suspected', 'are suspected'], unstable: ['is unstable', 'are unstable']};
+  return Object.entries(phrases).filter(([status]) => totals[status] > 0).map(([status, [one, more]], i) =>
+    `${i ? count(totals[status]) : many(totals[status], 'member')} ${totals[status] === 1 ? one : more}`).join(', ');
+}
+
 /* [tone, text] */
 function verdictOf(view) {
   if (isStale())
@@ -34,6 +41,8 @@ function verdictOf(view) {
     return recollection(view);
   const {verdict, scope, summary, problems, masters, masters_up: up, slots_served: served} = view.health;
   const worst = problems[0]?.severity, tone = worst === 'outage' ? 'bad' : worst && worst !== 'advice' ? 'warn' : 'good';
+  if (isPaged(view) && isFleet(view) && problems[0]?.code === 'node-down')
+    return [tone, troubleOfMembers(view.totals)];
   if (scope !== 'slots')
     return [tone, verdict !== 'healthy' ? capital(summary) : scope === 'host' ? 'This agent works' : 'All members are up'];
   if (verdict === 'down')
@@ -44,9 +53,16 @@ function verdictOf(view) {
   return [tone, tone === 'bad' ? capital(summary) : 'All slots are served'];
 }
 
+/* A paged view of the past knows only the nodes that were down. */
+function totalsOf(view, nodes) {
+  if (isPaged(view) && !view.past)
+    return {...view.totals, all: view.totals.ok + view.totals.failed + view.totals.suspected + view.totals.unstable};
+  const countOf = (state) => nodes.filter((node) => node.state === state).length;
+  return {all: isPaged(view) ? null : nodes.length, failed: countOf('failed'), suspected: countOf('suspected')};
+}
+
 function drawVerdict(view, shards) {
-  const nodes = [...view.nodes.values()], failed = nodes.filter((node) => node.state === 'failed').length;
-  const suspected = nodes.filter((node) => node.state === 'suspected').length;
+  const nodes = [...view.nodes.values()], {all, failed, suspected, unstable, services, instances} = totalsOf(view, nodes);
   const guards = view.monitor ? view.guards?.known : nodes.filter((node) => node.guard).length;
   const [tone, text] = verdictOf(view), slotted = shards.filter((shard) => shard.master.slots > 0).length;
   const self = view.self || nodes.find((node) => node.flags.includes('myself'));
@@ -55,13 +71,15 @@ function drawVerdict(view, shards) {
   byId('verdict-text').textContent = view.past ? `${text} at ${clock(view.taken_ms)}` : text;
   byId('shards-title').textContent = hasShards(view) ? 'Shards' : 'Members';
   byId('version').textContent = view.self?.version || '';
-  document.body.classList.toggle('stale', isStale());
+  document.body.classList.toggle('stale', isStale() || source.isOld);
   show(byId('figures'), ...[
-    [count(nodes.length), (isFleet(view) ? 'member' : 'node') + (nodes.length === 1 ? '' : 's'), ''],
-    ...hasShards(view) ? [[count(slotted), slotted === 1 ? 'shard' : 'shards', '']] : [],
+    ...all === null ? [] : [[count(all), (isFleet(view) ? 'member' : 'node') + (all === 1 ? '' : 's'), '']],
+    ...services ? [[count(instances), instances === 1 ? 'instance' : 'instances', '']] : [],
+    ...hasShards(view) && !isPaged(view) ? [[count(slotted), slotted === 1 ? 'shard' : 'shards', '']] : [],
     ...guards ? [[count(guards), guards === 1 ? 'guard' : 'guards', '']] : [],
     ...nodes.some((node) => node.lease) && !view.past ? [[count(nodes.filter((node) => node.lease === 'leased').length), 'leased', '']] : [],
     ...isStale() ? [] : [[count(failed), 'failed', failed ? 'bad' : ''], [count(suspected), 'suspected', suspected ? 'warn' : '']],
+    ...unstable && !isStale() ? [[count(unstable), 'unstable', 'warn']] : [],
   ].map(([n, word, mark]) => el('li', {class: mark || null}, el('b', {}, n), ` ${word}`)),
   self && el('li', {class: 'self'}, ...name ? [el('b', {id: 'cluster-name'}, name), ', '] : [], ...view.monitor ? [self.name ? `monitored by ${self.name}` : 'monitor mode'] : ['seen by ', link(self.id)]));
   document.title = `${tone === 'warn' && failed ? `${count(failed)} failed` : text} \u2013 ${name ? `${name} \u2013 ` : ''}hearsay${self?.name ? ` ${self.name}` : ''}`;

@@ -4,13 +4,14 @@
 /* A node as a link to its panel; what a peer chose for a name is shown as it is. */
 function link(id, text) {
   const node = page.present && page.present.nodes.get(id);
-  const shown = text || (node ? nameOf(node) : id ? id.slice(0, 8) : 'unassigned');
-  return id ? el('a', {href: addressWith({node: id}), 'data-node': id, class: 'who'}, shown) : shown;
+  const shown = text || (node ? nameOf(node) : id ? past.names.get(id) || id.slice(0, 8) : 'unassigned');
+  return id ? el('a', {href: addressWith({node: id, ...page.present && !isFleet(page.present) && {service: ''}}), 'data-node': id, class: 'who'}, shown) : shown;
 }
 
 const who = (e) => link(e.node, e.name || clientAddress(e.address || ''));
 const roleWord = (role) => isFleet(page.present) ? 'member' : role;
 const isUnchecked = (e) => e.error === 'not checked yet';
+const instanceOf = (e) => el('a', {href: serviceAddress(e.service)}, e.instance && e.instance !== e.service ? e.instance : `${e.service}:${e.port}`);
 const ofSlots = (n) => n > 0 ? ` of ${many(+n, 'slot')}` : '';
 
 /* "a, b and 830 more", of those an event or a node names and those that are only counted. */
@@ -46,18 +47,18 @@ function outageOf(change) {
 
 /* event: [category, tone, title, detail]. Tones: bad, warn, new, good, plain. */
 const sentences = {
-  '+fail': (e) => ['failures', 'bad', [who(e), ' has failed'], [`a ${roleWord(e.role)}${ofSlots(e.slots)}; `, ...whyFailed(e)]],
+  '+fail': (e) => ['failures', 'bad', [who(e), ' has failed'], [isFleet(page.present) ? '' : `a ${e.role}${ofSlots(e.slots)}; `, ...whyFailed(e)]],
   '-fail': (e) => ['failures', 'good', [who(e), ' is back'], lasted(e)],
   '+pfail': (e) => ['failures', 'warn', [who(e), ' does not answer'],
     [+e.silent_ms > 0 ? `for ${span(+e.silent_ms)}` : 'suspected', ...reportedBy(e).length ? ['; ', ...reportedBy(e)] : []]],
   '-pfail': (e) => ['failures', 'good', [who(e), ' answers again'], lasted(e)],
   '+left': (e) => ['changes', 'plain', [who(e), ' has left the fleet'], []],
-  '+unstable': (e) => ['failures', 'warn', [who(e), ' is unstable, and is held down'], [`it can return in ${span(e.left_s * 1000)}`]],
-  '-unstable': (e) => ['failures', e.state === 'ok' ? 'good' : 'plain', [who(e), ' is no longer held down'], [`its state is ${e.state}`]],
+  '+unstable': (e) => ['failures', 'warn', [who(e), ' is unstable'], [`it keeps failing, and can return in ${span(e.left_s * 1000)}`]],
+  '-unstable': (e) => ['failures', e.state === 'ok' ? 'good' : 'plain', [who(e), ' is no longer unstable'], [`its state is ${e.state}`]],
   '-left': (e) => ['changes', 'good', [who(e), ' has joined again'], lasted(e)],
   '+service': (e) => ['failures', {passing: 'good', drained: 'plain'}[e.state] || (isUnchecked(e) ? 'plain' : 'bad'),
-    [`${e.service}:${e.port} on `, who(e), ` is ${e.state}`], e.state === 'failing' ? [e.error] : []],
-  '-service': (e) => ['changes', 'plain', [`${e.service}:${e.port} on `, who(e), ' was removed'], []],
+    [instanceOf(e), ' on ', who(e), ` is ${e.state}`], e.state === 'failing' ? [e.error] : []],
+  '-service': (e) => ['changes', 'plain', [instanceOf(e), ' on ', who(e), ' was removed'], []],
   '+tags': (e) => ['changes', 'plain', [who(e), ' has new tags'],
     [Object.entries(e).filter(([key]) => key.startsWith('tag.')).map(([key, value]) => `${key.slice(4)}=${value}`).join(', ') || 'none']],
   '+switch-master': (e) => ['failures', 'new', [link(e.new, e.name || clientAddress(e.new_address)), ' is the new master'],
@@ -169,6 +170,10 @@ const SILENT_MS = 1000; // a second without an answer is worth telling
 function explain(node, view) {
   if (node.flags.includes('myself'))
     return ['This node serves the dashboard.'];
+  if (node.status === 'left')
+    return ['It has left the fleet.'];
+  if (node.status === 'unstable')
+    return [`It keeps failing, so its instances are only a reserve. It can return in ${span(node.hold_left_s * 1000)}.`];
   const forHow = (ms) => ms ? ` for ${span(ms)}` : '';
   const voter = hasShards(view) ? 'master' : 'member';
   const stale = isStale() ? ['The view is stale. '] : [];

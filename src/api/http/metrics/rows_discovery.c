@@ -1,6 +1,8 @@
 /* rows_discovery.c - metrics of the services, the DNS server and the Consul API. */
 #include "rows.h"
 
+#include "hearsay/dashboard_view.h"
+
 enum { SERVICES_SHOWN_MAX = 512 }; /* with passing instances, and as many without */
 
 static void put_passing(struct metrics_text *t, const struct metrics_row *row,
@@ -24,7 +26,22 @@ static void put_passing(struct metrics_text *t, const struct metrics_row *row,
     COUNTER_OF(CONSUL, "hearsay_consul_limited_total", "", "limit=\"" limit "\"", limit, 0, \
                "Clients of consul-port that got status 429 or were disconnected, by limit.")
 
+/* Only fleet members have these series, so an alert can tell them from other nodes. */
+static void put_members(struct metrics_text *t, const struct metrics_row *row,
+                        const struct metrics_now *now)
+{
+    const struct hs_topo *topo = now->cluster->topo;
+    uint32_t counts[HS_VIEW_STATES + 1] = {0};
+    for (uint32_t i = 0; topo->is_fleet && i < topo->nodes_n; i++)
+        counts[hs_view_state(&topo->nodes[i], &now->health->report.nodes[i])]++;
+    for (enum hs_view_state state = 0; topo->is_fleet && state < HS_VIEW_STATES; state++)
+        metrics_printf(t, "%s{state=\"%s\"} %u\n", row->name, hs_view_state_name(state),
+                       counts[state]);
+}
+
 static const struct metrics_row rows[] = {
+    FAMILY(GAUGE, "hearsay_fleet_members", put_members, "state",
+           "Members by state: ok, suspected, unstable, failed or left. Only in a fleet."),
     FAMILY(GAUGE, "hearsay_service_passing_instances", put_passing, "name",
            "Passing instances of each service in the cluster. At most 512 services with such "
            "instances are listed, and 512 without."),

@@ -1,0 +1,135 @@
+/* members.c - one page of the member table, and the member that the user has chosen. */
+#include "view.h"
+
+/* A row only counts its further instances. Those that the filter has found come with their tags. */
+enum { ROW_INSTANCES_MAX = 3, ROW_FOUND_MAX = 2 };
+
+void members_put_brief(struct hs_dashboard_text *out, const struct survey *s, uint32_t node)
+{
+    const struct hs_topo_node *n = &s->topo->nodes[node];
+    enum hs_view_state state = s->members[node].state;
+    json_key(out, "id");
+    json_id(out, &n->id);
+    json_put_text(out, "name", n->nodename);
+    json_put_address(out, n);
+    json_put_text(out, "status",
+                  hs_view_state_name(state == HS_VIEW_STATES ? HS_VIEW_SUSPECTED : state));
+    if (n->zone != NULL && n->zone[0] != '\0')
+        json_put_text(out, "zone", n->zone);
+}
+
+static uint32_t count_instances(const struct hs_topo *t, uint32_t node)
+{
+    const struct hs_listing *l = hs_topo_listing(t, node);
+    if (l != NULL && !t->nodes[node].has_left)
+        return l->definitions->n;
+    uint32_t n = 0;
+    struct hs_service service;
+    for (const char *at = hs_topo_services(&t->nodes[node]); hs_services_next(&at, &service);)
+        n++;
+    return n;
+}
+
+static void open_instance(struct hs_dashboard_text *out, const struct survey *s, uint32_t node,
+                          const struct hs_description *d)
+{
+    json_open(out, '{');
+    instances_put_brief(out, d);
+    json_put_text(
+        out, "state",
+        hs_catalog_state_name(hs_catalog_state(s->topo, &s->topo->nodes[node], &d->service)));
+}
+
+/* Shows the instances for which the filter has found the member, or else the unused ones first. */
+static void put_row_instances(struct hs_dashboard_text *out, const struct survey *s, uint32_t node)
+{
+    const struct view_member *m = &s->members[node];
+    bool is_found_by_instance = m->words != s->all_words;
+    uint64_t wanted = is_found_by_instance ? m->matches : UINT64_MAX;
+    const uint64_t groups[] = {wanted & m->unused, wanted & ~m->unused};
+    uint32_t n = count_instances(s->topo, node), shown_n = 0;
+    uint32_t shown_max = is_found_by_instance ? ROW_FOUND_MAX : ROW_INSTANCES_MAX;
+    struct hs_description d;
+    json_put_number(out, "instances", n);
+    json_put_number(out, "unused", __builtin_popcountll(m->unused));
+    json_key(out, "shown");
+    json_open(out, '[');
+    for (size_t g = 0; g < sizeof(groups) / sizeof(groups[0]); g++) {
+        for (uint32_t i = 0; i < n && shown_n < shown_max; i++) {
+            if ((groups[g] & view_bit(i)) == 0 || !hs_catalog_describe(s->topo, node, i, &d))
+                continue;
+            open_instance(out, s, node, &d);
+            if (is_found_by_instance)
+                instances_put_labels(out, &d);
+            json_close(out, '}');
+            shown_n++;
+        }
+    }
+    json_close(out, ']');
+}
+
+static struct view_row row_of(const struct survey *s, uint32_t node)
+{
+    const struct hs_topo_node *n = &s->topo->nodes[node];
+    const struct view_member *m = &s->members[node];
+    struct view_row row = {.name = n->nodename[0] != '\0' ? n->nodename : n->ip, .index = node};
+    enum hs_view_column sort = s->query->sort;
+    if (sort == HS_VIEW_BY_STATE)
+        row.rank = 2U * m->state + (m->state == HS_VIEW_OK && m->unused == 0);
+    else if (sort == HS_VIEW_BY_ADDRESS)
+        row.text = n->ip;
+    else if (sort == HS_VIEW_BY_ZONE)
+        row.text = n->zone;
+    else if (sort == HS_VIEW_BY_SERVICES)
+        row.rank = count_instances(s->topo, node);
+    else if (sort == HS_VIEW_BY_TAGS)
+        row.text = n->tags;
+    return row;
+}
+
+void members_put_page(struct hs_dashboard_text *out, const struct survey *s)
+{
+    struct view_row *rows = hs_alloc_raw((s->topo->nodes_n + 1) * sizeof(*rows));
+    uint32_t n = 0;
+    if (rows == NULL) {
+        out->failed = true;
+        return;
+    }
+    for (uint32_t node = 0; node < s->topo->nodes_n; node++) {
+        const struct view_member *m = &s->members[node];
+        if (m->state != HS_VIEW_STATES && (m->words == s->all_words || m->matches != 0))
+            rows[n++] = row_of(s, node);
+    }
+    struct view_page page =
+        order_page(rows, n, s->query->from, HS_VIEW_ROWS, s->query->is_descending);
+    view_open_page(out, "members", page);
+    for (const struct view_row *row = page.v; row < page.v + page.n; row++) {
+        json_open(out, '{');
+        members_put_brief(out, s, row->index);
+        json_put_tags(out, &s->topo->nodes[row->index]);
+        put_row_instances(out, s, row->index);
+        json_close(out, '}');
+    }
+    view_close_page(out);
+    hs_free(rows);
+}
+
+void members_put_chosen(struct hs_dashboard_text *out, const struct survey *s)
+{
+    const struct hs_topo_node *n = &s->topo->nodes[s->chosen];
+    struct hs_description d;
+    json_key(out, "chosen");
+    json_open(out, '{');
+    dashboard_put_node_keys(out, s->topo, s->source->about, s->chosen);
+    json_put_number(out, "hold_left_s", hs_topo_hold_left_s(n, s->topo->taken_ms));
+    json_key(out, "services");
+    json_open(out, '[');
+    for (uint32_t i = 0; !n->has_left && hs_catalog_describe(s->topo, s->chosen, i, &d); i++) {
+        open_instance(out, s, s->chosen, &d);
+        instances_put_labels(out, &d);
+        json_put_text(out, "reason", hs_reason_name(s->chosen_reasons[i]));
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+    json_close(out, '}');
+}

@@ -1,0 +1,205 @@
+/* search.c - finds a word in the instances' names, IDs, ports, addresses, tags and metadata.
+ *
+ * A large fleet has tens of megabytes of definitions, and a dashboard repeats its search every
+ * second. The results are therefore cached for each word and member, under the definitions' hash.
+ */
+#include "view.h"
+
+#include <string.h>
+#include <strings.h>
+
+enum { CASE_BIT = 0x20 };
+
+typedef uint8_t block __attribute__((vector_size(16)));
+
+struct needle {
+    const char *text;
+    size_t n;
+    size_t host_n; /* of a word that has the form NAME:PORT or ADDRESS:PORT */
+    uint16_t port; /* 0 for any other word */
+};
+
+/* ---- the cache ---- */
+
+struct hs_view_cache *hs_view_cache_create(void)
+{
+    return hs_alloc(sizeof(struct hs_view_cache));
+}
+
+void hs_view_cache_destroy(struct hs_view_cache *c)
+{
+    for (uint32_t i = 0; c != NULL && i < VIEW_CACHED_WORDS; i++)
+        hs_free(c->words[i].hits);
+    hs_free(c);
+}
+
+static bool is_word(const struct view_word *w, const char *text, size_t n)
+{
+    return strncasecmp(w->text, text, n) == 0 && w->text[n] == '\0';
+}
+
+struct view_word *search_word(struct hs_view_cache *c, const struct hs_topo *t, const char *text,
+                              size_t n)
+{
+    HS_ASSERT(n > 0 && n <= HS_VIEW_FILTER_MAX);
+    struct view_word *w = c->words;
+    for (uint32_t i = 1; i < VIEW_CACHED_WORDS && !is_word(w, text, n); i++)
+        if (is_word(&c->words[i], text, n) || c->words[i].turn < w->turn)
+            w = &c->words[i];
+    if (!is_word(w, text, n) || w->hits_n < t->nodes_n) {
+        uint32_t hits_n = t->nodes_n + t->nodes_n / 4 + 1;
+        hs_free(w->hits);
+        *w = (struct view_word){.hits = hs_alloc(hits_n * sizeof(*w->hits))};
+        if (w->hits == NULL)
+            return NULL;
+        w->hits_n = hits_n;
+        w->n = n;
+        memcpy(w->text, text, n);
+    }
+    w->turn = ++c->turns;
+    return w;
+}
+
+/* ---- one text ---- */
+
+/* Whether the needle's first and last byte fit at one of the 16 positions from p on. */
+static bool may_start_in_block(const char *p, const struct needle *w)
+{
+    block first, last;
+    uint64_t halves[2];
+    memcpy(&first, p, sizeof(first));
+    memcpy(&last, p + w->n - 1, sizeof(last));
+    block fits = (block)(((first | CASE_BIT) == (uint8_t)(w->text[0] | CASE_BIT)) &
+                         ((last | CASE_BIT) == (uint8_t)(w->text[w->n - 1] | CASE_BIT)));
+    memcpy(halves, &fits, sizeof(halves));
+    return (halves[0] | halves[1]) != 0;
+}
+
+static bool starts_at(const char *p, const struct needle *w)
+{
+    return ((p[0] ^ w->text[0]) & ~CASE_BIT) == 0 &&
+           ((p[w->n - 1] ^ w->text[w->n - 1]) & ~CASE_BIT) == 0 &&
+           strncasecmp(p, w->text, w->n) == 0;
+}
+
+/* Like memmem() in any case. strcasestr() would stop after each field, and is ten times slower. */
+static const char *find(const char *p, const char *end, const struct needle *w)
+{
+    while ((size_t)(end - p) >= w->n) {
+        size_t starts_n = (size_t)(end - p) - w->n + 1;
+        size_t step = starts_n < sizeof(block) ? starts_n : sizeof(block);
+        if (step < sizeof(block) || may_start_in_block(p, w))
+            for (size_t i = 0; i < step; i++)
+                if (starts_at(p + i, w))
+                    return p + i;
+        p += step;
+    }
+    return NULL;
+}
+
+bool search_finds(const struct view_word *w, const char *text, size_t n)
+{
+    return find(text, text + n, &(struct needle){.text = w->text, .n = w->n}) != NULL;
+}
+
+/* Whether the byte `at` is in a value that the dashboard shows. Metadata is shown with its key. */
+static bool is_shown(struct hs_fields f, const char *at)
+{
+    static const char *const keys[] = {"tag=", "id=", "service=", "address=", "port=", "meta."};
+    const char *field = memrchr(f.p, '\0', (size_t)(at - f.p));
+    field = field != NULL ? field + 1 : f.p;
+    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
+        if (strncmp(field, keys[i], strlen(keys[i])) == 0)
+            return at >= field + strlen(keys[i]);
+    return false;
+}
+
+static bool ends_with_host(const char *text, const struct needle *w)
+{
+    size_t n = strlen(text);
+    return n >= w->host_n && strncasecmp(text + n - w->host_n, w->text, w->host_n) == 0;
+}
+
+static bool is_endpoint(const struct needle *w, const char *name, const char *address,
+                        uint16_t port)
+{
+    return w->port != 0 && w->port == port &&
+           (ends_with_host(name, w) || ends_with_host(address, w));
+}
+
+/* ---- one member ---- */
+
+static uint64_t search_definitions(const struct hs_definitions *all, const char *address,
+                                   const struct needle *w)
+{
+    uint64_t found = 0;
+    for (uint32_t i = 0; i < all->n; i++) {
+        const struct hs_definition *d = &all->v[i];
+        const char *at = find(d->fields.p, d->fields.end, w);
+        while (at != NULL && !is_shown(d->fields, at))
+            at = find(at + 1, d->fields.end, w);
+        if (at != NULL ||
+            (w->port != 0 &&
+             is_endpoint(w, d->name, d->address[0] != '\0' ? d->address : address, d->port)))
+            found |= view_bit(i);
+    }
+    return found;
+}
+
+static uint64_t search_plain(const char *list, const char *address, const struct needle *w)
+{
+    uint64_t found = 0;
+    const char *line = list;
+    struct hs_service s;
+    for (uint32_t i = 0; hs_services_next(&list, &s); i++, line = list) {
+        const char *result = memrchr(line, ' ', (size_t)(list - line));
+        if (find(line, result, w) != NULL || is_endpoint(w, s.name, address, s.port))
+            found |= view_bit(i);
+    }
+    return found;
+}
+
+static struct needle needle_of(const char *text)
+{
+    struct needle w = {.text = text, .n = strlen(text)};
+    const char *colon = strrchr(text, ':');
+    if (colon != NULL && hs_port_parse(colon + 1, strlen(colon + 1), &w.port))
+        w.host_n = (size_t)(colon - text);
+    else
+        w.port = 0;
+    return w;
+}
+
+static void fetch_ahead(const struct hs_topo *t, uint32_t node)
+{
+    if (node + 2 * VIEW_AHEAD >= t->nodes_n)
+        return;
+    const struct hs_listing *near = hs_topo_listing(t, node + VIEW_AHEAD);
+    __builtin_prefetch(hs_topo_listing(t, node + 2 * VIEW_AHEAD));
+    __builtin_prefetch(near != NULL ? near->definitions : NULL);
+}
+
+bool search_update(struct view_word *w, const struct hs_topo *t, size_t *budget)
+{
+    const struct needle needle = needle_of(w->text);
+    HS_ASSERT(w->hits_n >= t->nodes_n);
+    for (uint32_t node = 0; node < t->nodes_n; node++) {
+        fetch_ahead(t, node);
+        const struct hs_listing *l = hs_topo_listing(t, node);
+        const struct hs_definitions *d = l != NULL ? l->definitions : NULL;
+        const char *list = d != NULL ? "" : hs_topo_services(&t->nodes[node]);
+        const char *address = needle.port != 0 ? hs_catalog_address(t, node) : "";
+        uint64_t key = hs_wire_mix(d != NULL ? d->hash : hs_hash(list, strlen(list)),
+                                   hs_hash(address, strlen(address))) |
+                       1;
+        if (w->hits[node].key == key)
+            continue;
+        if (*budget == 0)
+            return false;
+        size_t size = d != NULL ? (size_t)(d->fields.end - d->fields.p) : strlen(list);
+        *budget -= size < *budget ? size : *budget;
+        w->hits[node] = (struct view_hits){key, d != NULL ? search_definitions(d, address, &needle)
+                                                          : search_plain(list, address, &needle)};
+    }
+    return true;
+}

@@ -1,0 +1,148 @@
+/* view.c - a view as one JSON object: the totals, the services, and one page of rows. */
+#include "view.h"
+
+void view_open_page(struct hs_dashboard_text *out, const char *key, struct view_page page)
+{
+    json_key(out, key);
+    json_open(out, '{');
+    json_put_number(out, "from", page.from);
+    json_put_number(out, "all", page.all_n);
+    json_key(out, "rows");
+    json_open(out, '[');
+}
+
+void view_close_page(struct hs_dashboard_text *out)
+{
+    json_close(out, ']');
+    json_close(out, '}');
+}
+
+void hs_view_put_string(struct hs_dashboard_text *out, const char *text)
+{
+    json_str(out, text);
+}
+
+/* The service with the smallest share of passing instances comes first. Drained instances are no
+ * fault, unless no instance passes. */
+static uint32_t rank_of(const struct view_service *v)
+{
+    enum { SHARES = 1 << 20 };
+    uint64_t passing = v->by_state[HS_INSTANCE_PASSING];
+    uint64_t broken = v->by_state[HS_INSTANCE_FAILING] + v->by_state[HS_INSTANCE_DOWN];
+    return passing == 0 ? 0 : (uint32_t)(1 + SHARES * passing / (passing + broken));
+}
+
+static void put_services(struct hs_dashboard_text *out, const struct survey *s)
+{
+    struct view_row *rows = hs_alloc_raw((s->services_n + 1) * sizeof(*rows));
+    uint32_t n = 0;
+    if (rows == NULL) {
+        out->failed = true;
+        return;
+    }
+    for (uint32_t i = 0; i < s->services_n; i++)
+        if (s->words_n == 0 || s->services[i].matches_n > 0)
+            rows[n++] = (struct view_row){.rank = rank_of(&s->services[i]), .index = i};
+    struct view_page page = order_page(rows, n, s->query->services_from, HS_VIEW_CARDS, false);
+    view_open_page(out, "services", page);
+    for (const struct view_row *row = page.v; row < page.v + page.n; row++) {
+        const struct view_service *v = &s->services[row->index];
+        json_open(out, '{');
+        json_put_text(out, "name", v->service->name);
+        for (enum hs_instance_state state = 0; state <= HS_INSTANCE_DOWN; state++)
+            json_put_number(out, hs_catalog_state_name(state), v->by_state[state]);
+        json_put_number(out, "matches", v->matches_n);
+        json_close(out, '}');
+    }
+    view_close_page(out);
+    hs_free(rows);
+}
+
+static void put_totals(struct hs_dashboard_text *out, const struct survey *s)
+{
+    uint32_t services_n, instances_n = 0;
+    const struct hs_catalog_service *const *all = hs_catalog_select(s->topo, NULL, &services_n);
+    for (uint32_t i = 0; i < services_n; i++)
+        instances_n += all[i]->instances.n;
+    json_key(out, "totals");
+    json_open(out, '{');
+    for (enum hs_view_state state = 0; state < HS_VIEW_STATES; state++)
+        json_put_number(out, hs_view_state_name(state), s->by_state[state]);
+    json_put_number(out, "services", services_n);
+    json_put_number(out, "instances", instances_n);
+    json_close(out, '}');
+}
+
+static void put_reasons(struct hs_dashboard_text *out)
+{
+    json_key(out, "reasons");
+    json_open(out, '{');
+    for (enum hs_reason reason = 0; reason < HS_REASONS; reason++) {
+        json_key(out, hs_reason_name(reason));
+        json_open(out, '{');
+        json_put_bool(out, "listed", hs_reason_is_listed(reason));
+        json_put_text(out, "text", hs_reason_text(reason));
+        json_close(out, '}');
+    }
+    json_close(out, '}');
+}
+
+static void put_mention(struct hs_dashboard_text *out, const struct survey *s, uint32_t node)
+{
+    json_open(out, '{');
+    members_put_brief(out, s, node);
+    json_close(out, '}');
+}
+
+/* The members to which the health report and the chosen member refer. */
+static void put_mentioned(struct hs_dashboard_text *out, const struct survey *s)
+{
+    const struct hs_health_report *r = s->source->about->report;
+    const struct hs_topo_node *nodes = s->topo->nodes;
+    json_key(out, "mentioned");
+    json_open(out, '[');
+    put_mention(out, s, 0);
+    for (const struct hs_health_problem *p = r->problems; p < r->problems + r->problems_n; p++)
+        if (p->subject != NULL)
+            put_mention(out, s, (uint32_t)(p->subject - nodes));
+    if (s->chosen != HS_TOPO_NONE) {
+        put_mention(out, s, s->chosen);
+        for (uint32_t i = 0; i < nodes[s->chosen].accusers_n; i++)
+            put_mention(out, s, nodes[s->chosen].accusers[i].node);
+    }
+    json_close(out, ']');
+}
+
+static void put_view(struct hs_dashboard_text *out, const struct survey *s)
+{
+    json_open(out, '{');
+    dashboard_put_cluster_keys(out, s->topo, s->source->about);
+    json_put_bool(out, "has_list", s->topo->has_list);
+    put_totals(out, s);
+    put_mentioned(out, s);
+    if (s->query->service != NULL || s->chosen != HS_TOPO_NONE)
+        put_reasons(out);
+    if (s->chosen != HS_TOPO_NONE)
+        members_put_chosen(out, s);
+    if (s->query->service != NULL) {
+        instances_put_page(out, s);
+    } else {
+        put_services(out, s);
+        members_put_page(out, s);
+    }
+    json_close(out, '}');
+}
+
+bool hs_view_put(struct hs_dashboard_text *out, const struct hs_view_source *source,
+                 const struct hs_view_query *q)
+{
+    struct survey s;
+    HS_ASSERT(!source->topo->is_monitored);
+    enum survey_result result = survey_init(&s, source, q);
+    if (result == SURVEY_DONE)
+        put_view(out, &s);
+    else if (result == SURVEY_NO_MEMORY)
+        out->failed = true;
+    survey_fini(&s);
+    return result != SURVEY_SEARCHING;
+}
