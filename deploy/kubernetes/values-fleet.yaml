@@ -5,7 +5,7 @@ replicas: 3
 nodeTimeoutMs: 3000
 nodesMax: 5000
 resources:
-  memoryLimit: 512Mi # above the worst case that `hearsayd --explain` prints for nodesMax members
+  memoryLimit: 768Mi # above the worst case that `hearsayd --explain` prints for nodesMax members
 
 fleet:
   name: prod
