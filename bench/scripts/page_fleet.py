@@ -19,20 +19,23 @@ PHASES = {"overview": "q: '', service: ''", "filter": "q: 'track-is-blue', servi
 TARGETS = {"main thread, % busy": 30, "slowest filter, ms": 300, "oldest view, s": 2,
            "traffic, kB/s": 100, "member, % of a core": 3}
 
-# Samples the age of the drawn view by the time of its snapshot, and counts the bytes of all replies.
+# Samples the age of the drawn view by the time of its snapshot, and counts the replies' bytes.
 WATCH = """window.watched = {oldestMs: 0, bytes: 0};
 const drawUnwatched = drawAll;
 drawAll = () => { drawUnwatched(); window.drawn = page.present; };
-setInterval(() => { watched.oldestMs = Math.max(watched.oldestMs, Date.now() - drawn.taken_ms); }, 50);
-new PerformanceObserver((list) => list.getEntries().forEach((entry) => { watched.bytes += entry.transferSize; }))
-  .observe({type: 'resource'});
+setInterval(() => {
+  watched.oldestMs = Math.max(watched.oldestMs, Date.now() - drawn.taken_ms);
+}, 50);
+new PerformanceObserver((list) => {
+  list.getEntries().forEach((entry) => { watched.bytes += entry.transferSize; });
+}).observe({type: 'resource'});
 drawAll()"""
 
 # From the input of a new word until the frame with its result is painted.
 FILTER = """new Promise((done) => {
   const began = performance.now(), input = Object.assign(byId('filter'), {value: %r});
-  const poll = () => drawn.asked.q === input.value ? setTimeout(() => done(performance.now() - began))
-    : requestAnimationFrame(poll);
+  const poll = () => drawn.asked.q === input.value
+    ? setTimeout(() => done(performance.now() - began)) : requestAnimationFrame(poll);
   input.dispatchEvent(new Event('input'));
   poll();
 })"""
@@ -80,9 +83,11 @@ def measure(browser: Any, pid: int) -> Dict[str, float]:
     time.sleep(PHASE_S)
     seconds, busy, http, others = (b - a for a, b in zip(before, counters()))
     watched = browser.run("watched")
-    return {"main thread, % busy": 100 * busy / seconds, "oldest view, s": watched["oldestMs"] / 1e3,
+    return {"main thread, % busy": 100 * busy / seconds,
+            "oldest view, s": watched["oldestMs"] / 1e3,
             "traffic, kB/s": watched["bytes"] / 1e3 / seconds,
-            "member, % of a core": 100 * http / seconds, "its other threads, %": 100 * others / seconds}
+            "member, % of a core": 100 * http / seconds,
+            "its other threads, %": 100 * others / seconds}
 
 
 def unwatched_percent(browser: Any, pid: int) -> float:

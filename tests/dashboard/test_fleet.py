@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
 """The page of a fleet. HS_SHOTS names a directory for screenshots."""
+import json
 import os
 import signal
 import subprocess
 import time
 import unittest
+import urllib.error
+import urllib.request
 
-from cluster import Node, PageTest, free_port
+from cluster import Node, PageTest, free_port, until
 
 PROGRAMS = os.path.dirname(os.environ["HEARSAYD"])
 ROWS = "[...byId('member-rows').rows].map((row) => row.cells[0].textContent).join()"
@@ -98,7 +101,8 @@ class Fleet(PageTest):
         other = self.member("web", "--join", f"127.0.0.1:{self.seed.port}", "--service", "shop", 81,
                             "none", f"id={MARKUP}", f"tag={MARKUP}", f"meta.note={MARKUP}")
         self.shows(CARDS, "shop2 of 3 passing1 failing")
-        for word, member in ("CANARY", "lb"), ("shop-7", "lb"), ("127.0.0.77", "lb"), ("onerror", "web"):
+        finds = {"CANARY": "lb", "shop-7": "lb", "127.0.0.77": "lb", "onerror": "web"}
+        for word, member in finds.items():
             self.type(word)
             self.page.until(f"page.present.asked.q === {word!r} && {ROWS} === {member!r} && "
                             f"byId('member-rows').innerText.includes({word.lower()!r})")
@@ -144,12 +148,41 @@ class Fleet(PageTest):
         self.type("lb")
         self.page.until("byId('notice').hidden && page.present.asked.q === 'lb'")
 
+    def test_a_view_has_the_newest_events_and_counts_the_others(self):
+        http = free_port()
+        node = self.member("lb", "--metrics-port", http)
+
+        def view(query):
+            with urllib.request.urlopen(f"http://127.0.0.1:{http}/api/view?{query}",
+                                        timeout=30) as reply:
+                return json.load(reply)
+
+        def tags(reply):
+            return [event["tag.n"] for _, event in reply["events"] if event["event"] == "+tags"]
+
+        until(lambda: view("")["view"]["has_list"])
+        since = view("")["view"]["events"]
+        for n in range(45):
+            node.call("HEARSAY", "TAG", "SET", "n", n)
+            until(lambda n=n: str(n) in tags(view(f"since={since}")))
+        reply = view(f"since={since}")
+        self.assertEqual((tags(reply), reply["skipped"]), ([str(n) for n in range(5, 45)], 5))
+        chosen = f"since={reply['view']['events']}&node={node.call('CLUSTER', 'MYID')}"
+        self.assertEqual(tags(view(chosen)), [])
+        self.assertEqual(len(tags(view(f"{chosen}&recall=yes"))), 45)
+        for query in "since=x", "since", "from=-1", "sort=size":
+            with self.assertRaises(urllib.error.HTTPError) as refusal:
+                view(query)
+            with refusal.exception as error:
+                self.assertEqual(error.code, 400)
+                self.assertIn(query.split("=")[0], error.read().decode())
+
     def test_a_large_fleet_is_fetched_one_page_at_a_time(self):
         self.open()
         bench = subprocess.Popen(
-            [f"{PROGRAMS}/hearsay-bench", "--mode", "fleet", "--target", f"127.0.0.1:{self.seed.port}",
-             "--peers", "1000", "--services", "16", "--instance-tags", "3", "--churn", "0",
-             "--queries", "0", "--warmup", "250s"], stdout=subprocess.DEVNULL)
+            [f"{PROGRAMS}/hearsay-bench", "--mode", "fleet", "--peers", "1000", "--services", "16",
+             "--instance-tags", "3", "--churn", "0", "--queries", "0", "--warmup", "250s",
+             "--target", f"127.0.0.1:{self.seed.port}"], stdout=subprocess.DEVNULL)
         self.addCleanup(bench.wait)
         self.addCleanup(bench.kill)
         self.shows("page.present.totals.instances", 16000)

@@ -92,6 +92,23 @@ class Page(PageTest):
         self.assertEqual(browser.run("document.images.length"), 0)
         self.assertEqual(browser.errors, [])
 
+    def test_a_cluster_with_slots_has_a_view_of_each_service_and_commands_that_work(self) -> None:
+        cluster = Cluster(["alpha", "beta"], 2, "--service", "web", 80, "none")
+        self.addCleanup(cluster.close)
+        browser = self.browse(cluster.url())
+        browser.until(f"{TILES} === 2 && ({text('#services')}).includes('2 of 2 passing')")
+        browser.run("document.querySelector('#service-list a').click()")
+        browser.until(f"({text('#answer')}).includes('2 of 2 instances are in')")
+        browser.run("document.querySelector('#instance-rows a.who').click()")
+        browser.until(f"({text('#grid')}).includes('alpha') && "
+                      f"({text('#panel')}).includes('redis-cli -h 127.0.0.1 -p')")
+        # Protected mode would refuse a client from another host.
+        self.assertEqual(browser.run("""commandsFor({name: 'far', address: '192.0.2.1:7000@17000',
+            state: 'well'}, page.present)"""), [
+            ["Show its view of the cluster, on the host of far",
+             "redis-cli -p 7000 cluster nodes"]])
+        self.assertEqual(browser.errors, [])
+
     def test_it_can_be_used_by_keyboard_and_read_by_a_screen_reader(self) -> None:
         cluster = self.cluster()
         browser = self.browse(cluster.url())

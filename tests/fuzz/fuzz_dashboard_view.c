@@ -1,6 +1,6 @@
 /* Any parameters, one KEY=VALUE to a line, give an error or a view. A search that is cached, or
  * that takes many calls, gives the same view as a fresh search. */
-#include "unit/api/dashboard/sample_fleet.h"
+#include "sample_fleet.h"
 
 #include <stdlib.h>
 
@@ -27,7 +27,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     static struct sample_fleet fleet;
     struct hs_view_query q = {.filter = NULL};
     const char *error = NULL;
-    char *text = strndup((const char *)data, n), *rest = text;
+    char *text = calloc(n + 1, 1), *rest = text;
+    HS_ASSERT(text != NULL);
+    memcpy(text, data, n);
     if (fleet.topo == NULL)
         sample_fleet_init(&fleet);
     for (char *value; error == NULL && (value = strsep(&rest, "\n")) != NULL;) {

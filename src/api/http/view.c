@@ -84,7 +84,7 @@ static void put_events(struct hs_dashboard_text *out, struct hs_events *w, const
         if (group == GROUPS)
             continue;
         if (left[group]-- > (wants_past ? PAST_EVENTS_MAX : NEW_EVENTS_MAX)) {
-            skipped_n++;
+            skipped_n += seq > r->since;
             continue;
         }
         hs_dashboard_printf(out, "%s[%" PRIu64 ",", written_n++ > 0 ? "," : "", seq);

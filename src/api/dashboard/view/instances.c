@@ -66,7 +66,7 @@ static void put_row(struct hs_dashboard_text *out, const struct survey *s,
     json_put_text(out, "reason", hs_reason_name(hs_selection_reason(answer, in)));
     json_key(out, "member");
     json_open(out, '{');
-    members_put_brief(out, s, in->node);
+    view_put_member(out, s, in->node);
     json_close(out, '}');
     json_close(out, '}');
 }

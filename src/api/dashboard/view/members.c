@@ -4,20 +4,6 @@
 /* A row only counts its further instances. Those that the filter has found come with their tags. */
 enum { ROW_INSTANCES_MAX = 3, ROW_FOUND_MAX = 2 };
 
-void members_put_brief(struct hs_dashboard_text *out, const struct survey *s, uint32_t node)
-{
-    const struct hs_topo_node *n = &s->topo->nodes[node];
-    enum hs_view_state state = s->members[node].state;
-    json_key(out, "id");
-    json_id(out, &n->id);
-    json_put_text(out, "name", n->nodename);
-    json_put_address(out, n);
-    json_put_text(out, "status",
-                  hs_view_state_name(state == HS_VIEW_STATES ? HS_VIEW_SUSPECTED : state));
-    if (n->zone != NULL && n->zone[0] != '\0')
-        json_put_text(out, "zone", n->zone);
-}
-
 static uint32_t count_instances(const struct hs_topo *t, uint32_t node)
 {
     const struct hs_listing *l = hs_topo_listing(t, node);
@@ -105,7 +91,7 @@ void members_put_page(struct hs_dashboard_text *out, const struct survey *s)
     view_open_page(out, "members", page);
     for (const struct view_row *row = page.v; row < page.v + page.n; row++) {
         json_open(out, '{');
-        members_put_brief(out, s, row->index);
+        view_put_member(out, s, row->index);
         json_put_tags(out, &s->topo->nodes[row->index]);
         put_row_instances(out, s, row->index);
         json_close(out, '}');

@@ -1,27 +1,6 @@
 /* view.c - a view as one JSON object: the totals, the services, and one page of rows. */
 #include "view.h"
 
-void view_open_page(struct hs_dashboard_text *out, const char *key, struct view_page page)
-{
-    json_key(out, key);
-    json_open(out, '{');
-    json_put_number(out, "from", page.from);
-    json_put_number(out, "all", page.all_n);
-    json_key(out, "rows");
-    json_open(out, '[');
-}
-
-void view_close_page(struct hs_dashboard_text *out)
-{
-    json_close(out, ']');
-    json_close(out, '}');
-}
-
-void hs_view_put_string(struct hs_dashboard_text *out, const char *text)
-{
-    json_str(out, text);
-}
-
 /* The service with the smallest share of passing instances comes first. Drained instances are no
  * fault, unless no instance passes. */
 static uint32_t rank_of(const struct view_service *v)
@@ -90,7 +69,7 @@ static void put_reasons(struct hs_dashboard_text *out)
 static void put_mention(struct hs_dashboard_text *out, const struct survey *s, uint32_t node)
 {
     json_open(out, '{');
-    members_put_brief(out, s, node);
+    view_put_member(out, s, node);
     json_close(out, '}');
 }
 

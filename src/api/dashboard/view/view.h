@@ -103,13 +103,16 @@ struct view_page {
 struct view_page order_page(struct view_row *rows, uint32_t n, uint32_t from, uint32_t page_max,
                             bool is_descending);
 
-/* ---- members.c and instances.c: keys of the view ---- */
+/* ---- parts.c ---- */
 
 /* Opens an object with the page's position, and in it the array "rows". */
 void view_open_page(struct hs_dashboard_text *out, const char *key, struct view_page page);
 void view_close_page(struct hs_dashboard_text *out);
 /* The keys that identify a member and give its state. */
-void members_put_brief(struct hs_dashboard_text *out, const struct survey *s, uint32_t node);
+void view_put_member(struct hs_dashboard_text *out, const struct survey *s, uint32_t node);
+
+/* ---- members.c and instances.c: keys of the view ---- */
+
 void members_put_page(struct hs_dashboard_text *out, const struct survey *s);
 void members_put_chosen(struct hs_dashboard_text *out, const struct survey *s);
 

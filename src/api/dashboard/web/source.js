@@ -136,6 +136,7 @@ function found() {
 
 function refused(error) {
   source.lostAt = 0;
+  byId('filter').hidden = false; // the filter is the cause, also before any view has arrived
   source.refusal = `The node refuses the request: ${error.message}.`;
   tellAge();
 }

@@ -174,6 +174,8 @@ function explain(node, view) {
     return ['It has left the fleet.'];
   if (node.status === 'unstable')
     return [`It keeps failing, so its instances are only a reserve. It can return in ${span(node.hold_left_s * 1000)}.`];
+  if (node.status === 'suspected' && !node.flags.includes('fail?'))
+    return ['This node cannot confirm that it is alive.'];
   const forHow = (ms) => ms ? ` for ${span(ms)}` : '';
   const voter = hasShards(view) ? 'master' : 'member';
   const stale = isStale() ? ['The view is stale. '] : [];
