@@ -105,8 +105,10 @@ __attribute__((constructor)) static void keep_freed_pages(void)
 
 static void *take(size_t n, size_t map_from, bool zeroes, struct block *b)
 {
+    size_t lines = (n + LINE - 1) / LINE * LINE; /* any other size is padded for its alignment */
+
     if (n < map_from || !map(n, b)) /* the heap may have what others have freed */
-        b->start = zeroes ? mi_zalloc_aligned(n, LINE) : mi_malloc_aligned(n, LINE);
+        b->start = zeroes ? mi_zalloc_aligned(lines, LINE) : mi_malloc_aligned(lines, LINE);
     return b->start;
 }
 
