@@ -77,6 +77,11 @@ static bool paces_routine(const struct hs_core *c)
     return !is_fleet(c) || core_fleet_has_rush(c);
 }
 
+static bool batches_news(const struct hs_core *c)
+{
+    return is_fleet(c) && is_slotless(c);
+}
+
 static void mark_header(const struct hs_core *c, uint8_t *header)
 {
     hs_put32(header + HS_OFF_TAGS_STAMP, core_tags_stamp(c, SELF));
@@ -104,6 +109,7 @@ const struct above *core_above(void)
         .margin_ms = margin_ms,
         .batch_delay_ms = batch_delay_ms,
         .paces_routine = paces_routine,
+        .batches_news = batches_news,
         .mark_header = mark_header,
         .put_tally = put_tally,
     };

@@ -86,7 +86,7 @@
     X(contacts_full) \
     X(fleet_unhealthy) \
     X(fleet_holds) \
-    X(fleet_changes_delayed) \
+    X(changes_delayed) \
     X(definitions_asked) \
     X(definitions_sent) \
     X(fleet_referrals)

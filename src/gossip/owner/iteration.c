@@ -225,23 +225,6 @@ static void tick(struct hs_owner *o)
     owner_step(o, &ev);
 }
 
-/* A stale value is harmless, because a reactor that waits for frames also polls. */
-static bool waits_for_frames(const struct owner_port *p)
-{
-    return atomic_load_explicit(p->ends.waits, memory_order_relaxed);
-}
-
-void owner_post_wakes(struct hs_owner *o)
-{
-    for (uint32_t r = 0; r < o->ports_n; r++) {
-        struct owner_port *p = &o->ports[r];
-        owner_port_flush(p);
-        if (p->dirty || (p->gave_back && waits_for_frames(p)))
-            hs_wake_post(p->ends.wake);
-        p->dirty = p->gave_back = false;
-    }
-}
-
 static void forget_unused(struct hs_owner *o)
 {
     if (o->now.mono.ms - o->forgot_ms < OWNER_FORGET_MS)

@@ -130,6 +130,8 @@ bool owner_port_push(struct owner_port *p, const struct hs_out *out);
 void owner_port_reply(struct owner_port *p, struct hs_request *req);
 /* Moves queued entries and replies into the ring until it is full. */
 void owner_port_flush(struct owner_port *p);
+/* Flushes the overflow queues, and wakes every reactor that has new work. */
+void owner_post_wakes(struct hs_owner *o);
 /* Records that the reactor returned a chunk reference. */
 void owner_port_took_back(struct owner_port *p);
 /* Whether the reactor's backlog and outstanding references are low enough for more pub/sub. */
@@ -262,8 +264,6 @@ void owner_look_at_clocks(struct hs_owner *o);
 void owner_turn(struct hs_owner *o);
 void owner_take_back_chunks(struct hs_owner *o);
 void owner_give_back_frame(struct owner_port *p, struct hs_frame *frame);
-/* Flushes the overflow queues, and wakes every reactor that has new work. */
-void owner_post_wakes(struct hs_owner *o);
 
 /* idle.c */
 /* Sleeps until work arrives or a deadline is due. */

@@ -119,3 +119,20 @@ bool owner_port_is_blocked(const struct owner_port *p)
 {
     return p->queue_n > 0 || p->replies != NULL;
 }
+
+/* A stale value is harmless, because a reactor that waits for frames also polls. */
+static bool waits_for_frames(const struct owner_port *p)
+{
+    return atomic_load_explicit(p->ends.waits, memory_order_relaxed);
+}
+
+void owner_post_wakes(struct hs_owner *o)
+{
+    for (uint32_t r = 0; r < o->ports_n; r++) {
+        struct owner_port *p = &o->ports[r];
+        owner_port_flush(p);
+        if (p->dirty || (p->gave_back && waits_for_frames(p)))
+            hs_wake_post(p->ends.wake);
+        p->dirty = p->gave_back = false;
+    }
+}

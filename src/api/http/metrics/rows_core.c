@@ -76,7 +76,7 @@ static const struct metrics_row rows[] = {
                  "the two hosts' clocks."),
     FAMILY(GAUGE, "hearsay_fleet_throttled", put_throttled, "",
            "1 while this member's changes wait for fleet-change-rate."),
-    COUNTER_OF(CORE, "hearsay_core_fleet_changes_delayed_total", "", "", "fleet_changes_delayed", 0,
+    COUNTER_OF(CORE, "hearsay_core_fleet_changes_delayed_total", "", "", "changes_delayed", 0,
                "Changes of this member's tags and instances that exceeded fleet-change-rate."),
     COUNTER_OF(CORE, "hearsay_core_other_cluster_total", "", "", "other_cluster", 0,
                "Heartbeats that were refused for their cluster name."),

@@ -65,7 +65,7 @@ void core_budget_change(struct hs_core *c, bool only_adds, const struct own_inst
         announce_all(c);
         return;
     }
-    COUNT(c, fleet_changes_delayed);
+    COUNT(c, changes_delayed);
     set_throttled(c, true);
     c->mesh.budget.waits_since = sooner(c->mesh.budget.waits_since, c->now.mono.ms);
     a->is_drained = a->is_drained || drains;

@@ -17,6 +17,7 @@ struct above {
     int64_t (*margin_ms)(const struct hs_core *c); /* what local health adds to every timeout */
     int64_t (*batch_delay_ms)(const struct hs_core *c); /* extends the pause between flushes */
     bool (*paces_routine)(const struct hs_core *c);     /* whether routine flushes back off */
+    bool (*batches_news)(const struct hs_core *c);      /* see hs_core_news_at() */
     void (*mark_header)(const struct hs_core *c, uint8_t *header);
     uint32_t (*put_tally)(struct hs_core *c, uint16_t ix, enum tally_kind kind, bool lists_ids,
                           uint8_t *dst);

@@ -58,6 +58,15 @@ START_TEST(a_rush_delays_no_change_of_a_listed_member)
 }
 END_TEST
 
+START_TEST(news_waits_only_for_the_flush_that_would_relay_it)
+{
+    ck_assert_int_le(hs_core_news_at(s.core).ms, s.now.mono.ms);
+    peers[3].version += 2;
+    ck_assert(is_relayed_within(3, 0));
+    ck_assert_int_eq(hs_core_news_at(s.core).ms, s.now.mono.ms + BATCH_MS);
+}
+END_TEST
+
 START_TEST(a_rush_extends_no_timeout)
 {
     rush();
@@ -91,6 +100,7 @@ int main(void)
     tcase_add_test(t, a_rush_paces_the_records_of_new_members);
     tcase_add_test(t, steady_joins_are_not_paced);
     tcase_add_test(t, a_rush_delays_no_change_of_a_listed_member);
+    tcase_add_test(t, news_waits_only_for_the_flush_that_would_relay_it);
     tcase_add_test(t, a_rush_extends_no_timeout);
     tcase_add_test(t, the_age_of_a_listed_members_change_is_measured);
     suite_add_tcase(suite, t);

@@ -66,7 +66,7 @@ START_TEST(changes_beyond_the_burst_coalesce_until_the_rate_has_paid)
     offer(&none, NULL, false);
     offer(&both, NULL, true);
     ck_assert_str_eq(hs_topo_services(shown(SELF)), both.services);
-    ck_assert_uint_eq(COUNTER(fleet_changes_delayed), 2);
+    ck_assert_uint_eq(COUNTER(changes_delayed), 2);
     run(wait_ms - 1);
     ck_assert_str_eq(in_record().services, web.services);
     ck_assert(peers[SELF].life.is_throttled && shown(SELF)->is_throttled);
