@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """Simulates fleets of several sizes, and rewrites a table of docs/reference/performance.md.
 
-    simulated.py 100 1000 5000 --plot docs/reference/fleet-scale.png     the plot needs gnuplot
+    simulated.py 100 500 2000 --plot docs/reference/fleet-scale.png     the plot needs gnuplot
 
 Each fleet starts at once, rests, sees one member leave, replaces a tenth of its members each
-minute, and loses a zone with a third of its hosts. A run fails if a living member is marked FAIL,
-or if any list is wrong after a phase. Time and memory grow with the square of the size.
+minute while tags change, and loses a zone with a third of its hosts. Hosts are at least 1 ms apart.
+A run fails if a living member is marked FAIL, or if any list is wrong after a phase.
+Time and memory grow with the square of the size.
 """
 import argparse
 import json
@@ -22,7 +23,7 @@ from rounds import write_page
 
 REST_S, LEAVE_S, CHURN_S = 40, 60, 70  # when these phases begin
 SETTLE_S = 30
-BATCHES_PER_MINUTE = 20
+TAGGERS = 5  # members that each change a tag once per TAGGERS seconds
 PANELS = {"s": "Time until every member knows", "kB/s": "Traffic per member"}
 
 
@@ -31,11 +32,15 @@ def phases(nodes: int, churn_end_s: int) -> list[str]:
     def until(end_s: int) -> str:
         return f"at {end_s - 1}s expect listed; expect no false failures"
 
-    batch = max(1, nodes // 10 // BATCHES_PER_MINUTE)
-    return [f"nodes {nodes}; fleet 1m; timeout 3s; {until(LEAVE_S)}",
+    def repeat(from_s: int, period_ms: int) -> str:
+        return f"at {from_s}s every {period_ms}ms until {churn_end_s - 1}s"
+
+    tags = (f"{repeat(CHURN_S + i, 2000 * TAGGERS)} command {i % TAGGERS * nodes // TAGGERS} "
+            f"tag turn {i}" for i in range(2 * TAGGERS))
+    return [f"nodes {nodes}; fleet 1m; timeout 3s; at 0s slow all by 850us; {until(LEAVE_S)}",
             f"at {LEAVE_S}s leave {nodes - 1}; {until(CHURN_S)}",
-            f"at {CHURN_S}s every {600000 * batch // nodes}ms until {churn_end_s - 1}s "
-            f"replace {batch} nodes; {until(churn_end_s + SETTLE_S)}",
+            f"at {CHURN_S}s measure; {repeat(CHURN_S, 600000 // nodes)} replace 1 nodes; "
+            f"{'; '.join(tags)}; {until(churn_end_s + SETTLE_S)}",
             f"at {churn_end_s + SETTLE_S}s unplug zone 1; {until(churn_end_s + 2 * SETTLE_S)}"]
 
 
@@ -46,8 +51,8 @@ def simulate(nodes: int, minutes: int) -> Figures:
         subprocess.run([BUILD / "hearsay-sim", "--quiet", "--in-turn", "--json", f"{folder}/run",
                         "--story", first, *(word for text in rest for word in ("--then", text))],
                        check=True)
-        start, leave, _, zone = (json.loads(path.read_text())
-                                 for path in sorted(pathlib.Path(folder).iterdir()))
+        start, leave, churn, zone = (json.loads(path.read_text())
+                                     for path in sorted(pathlib.Path(folder).iterdir()))
 
     def traffic(from_s: int, to_s: int) -> float:
         sent: int = sum(row[2] for row in zone["samples"] if from_s < row[0] / 1000 <= to_s)
@@ -55,6 +60,8 @@ def simulate(nodes: int, minutes: int) -> Figures:
 
     return {"The fleet has formed, s": start["last_news_ms"] / 1000,
             "A member has left, s": leave["last_news_ms"] / 1000 - LEAVE_S,
+            "A change under churn (p99), s": churn["changes_p99_ms"] / 1000,
+            "A join under churn (p99), s": churn["joins_p99_ms"] / 1000,
             "A zone has failed, s": zone["last_news_ms"] / 1000 - churn_end_s - SETTLE_S,
             "At rest, kB/s": traffic(REST_S, LEAVE_S),
             "During replacements, kB/s": traffic(CHURN_S, churn_end_s),
@@ -81,7 +88,7 @@ def main() -> None:
     p = argparse.ArgumentParser(description=__doc__,
                                 formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("sizes", type=int, nargs="+", metavar="MEMBERS")
-    p.add_argument("--minutes", type=int, default=10, help="of replacements (10)")
+    p.add_argument("--minutes", type=int, default=1, help="of replacements (1)")
     p.add_argument("--page", type=pathlib.Path, default=ROOT / "docs/reference/performance.md")
     p.add_argument("--plot", type=pathlib.Path, metavar="FILE.png")
     options = p.parse_args()

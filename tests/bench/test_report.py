@@ -177,6 +177,8 @@ class Program(unittest.TestCase):
         subprocess.run([sys.executable, ROOT / "bench/scripts/simulated.py", "30", "60",
                         "--minutes", "1", "--page", self.page], check=True, timeout=200)
         self.assertRegex(self.page.read_text(), r"\| A zone has failed, s( \| [3-9]\.\d){2} \|")
+        self.assertRegex(self.page.read_text(),
+                         r"\| A change under churn \(p99\), s( \| 0\.0\d+){2} \|")
 
     def test_scaling_has_a_row_for_each_number_of_reactors(self):
         text = subprocess.check_output([*self.command, "scaling", "20"], text=True, timeout=120)
