@@ -265,7 +265,8 @@ static int measure_churn(struct fleet *f, struct sample *samples)
     meter_start(f, &m);
     struct sampler s = {&f->judge.visible, samples, .began_ns = m.began_ns, .last_ns = m.began_ns,
                         .last_n = f->counts[N_CHANGES]};
-    f->is_measuring = f->pulse.is_measuring = true;
+    f->is_measuring = true;
+    atomic_store(&f->pulse.is_measuring, true);
     for (uint32_t ms = SAMPLE_MS; ms < f->o->duration_ms + SAMPLE_MS; ms += SAMPLE_MS) {
         progress(f, "measuring, s", ms / 1000, f->o->duration_ms / 1000);
         if (!loop_until(f, m.began_ns + ms * NS_PER_MS))
@@ -275,7 +276,7 @@ static int measure_churn(struct fleet *f, struct sample *samples)
             crash_many(f);
     }
     meter_read(f, &m, f->result);
-    f->pulse.is_measuring = false;
+    atomic_store(&f->pulse.is_measuring, false);
     return 0;
 }
 

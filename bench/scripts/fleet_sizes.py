@@ -92,7 +92,7 @@ class Size(typing.NamedTuple):
     def costs(self) -> Figures:
         with self.member() as node:
             run = self.play(node, *(("--warmup", "0", "--duration", "2s") if self.options.tiny
-                                    else ("--duration", "8s")))
+                                    else ("--duration", "10s")))
         return {"Resident memory, MiB": run["target_rss_kb"] / 1024,
                 "CPU per change, µs": run["cpu_per_change_us"],
                 "CPU, % of a core": 100 * run["cpu_cores"],

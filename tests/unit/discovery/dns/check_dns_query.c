@@ -1,15 +1,19 @@
-/* check_dns_query.c - a common query allocates nothing, and tags select exactly in a large service.
- */
+/* check_dns_query.c - a common query allocates nothing, tags select exactly in a large service, and
+ * each datagram of a batch gets its own reply. */
 #include "dns_int.h"
 #include "hs_test.h"
 
 #include "hearsay/published.h"
 
-enum { MEMBERS = 2000, RARE = 1234 };
+#include <netinet/in.h>
+#include <pthread.h>
+#include <unistd.h>
+
+enum { MEMBERS = 2000, RARE = 1234, CLIENTS = 6, QUERIES = 90 };
 
 static struct hs_published view;
 static struct hs_dns *d;
-static volatile size_t allocations_n;
+static atomic_size_t allocations_n;
 
 /* ldns allocates with malloc(). A sanitizer has its own malloc(), and calls a hook. */
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
@@ -76,10 +80,9 @@ static void stop(void)
     hs_topo_destroy(view.topo);
 }
 
-/* Returns the reply, and leaves its allocations in allocations_n. */
-static const uint8_t *ask(const char *name, ldns_rr_type type, uint16_t udp_size, size_t padding_n)
+static size_t put_query(uint8_t *query, const char *name, ldns_rr_type type, uint16_t udp_size)
 {
-    uint8_t query[QUERY_MAX] = {0}, *wire;
+    uint8_t *wire;
     ldns_pkt *packet;
     size_t n;
 
@@ -89,6 +92,15 @@ static const uint8_t *ask(const char *name, ldns_rr_type type, uint16_t udp_size
     memcpy(query, wire, n);
     free(wire);
     ldns_pkt_free(packet);
+    return n;
+}
+
+/* Returns the reply, and leaves its allocations in allocations_n. */
+static const uint8_t *ask(const char *name, ldns_rr_type type, uint16_t udp_size, size_t padding_n)
+{
+    uint8_t query[QUERY_MAX] = {0};
+    size_t n = put_query(query, name, type, udp_size);
+
     view.published_ms = hs_clock().mono.ms;
     allocations_n = 0;
     query_answer(d, query, n + padding_n, REPLY_LOOPBACK_MAX);
@@ -150,6 +162,56 @@ START_TEST(a_rare_tag_rules_out_most_instances_unread)
 }
 END_TEST
 
+static void *serve(void *arg)
+{
+    hs_dns_run(arg);
+    return NULL;
+}
+
+static int connect_to(const struct listener *l)
+{
+    struct sockaddr_in address;
+    socklen_t len = sizeof(address);
+    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+    ck_assert_int_eq(getsockname(l->udp, (struct sockaddr *)&address, &len), 0);
+    ck_assert_int_eq(connect(fd, (struct sockaddr *)&address, len), 0);
+    return fd;
+}
+
+/* The queries wait in the sockets before the threads start, so they arrive in full batches. */
+START_TEST(replies_of_a_batch_skip_junk_and_reach_their_own_clients)
+{
+    pthread_t threads[HS_DNS_THREADS_MAX];
+    uint8_t message[QUERY_MAX];
+    char name[64];
+    int fds[CLIENTS];
+
+    ck_assert(hs_dns_listen(d, "127.0.0.1", 0) == 0 && hs_dns_listen(d, "127.0.0.2", 0) == 0);
+    for (uint32_t k = 0; k < CLIENTS; k++)
+        fds[k] = connect_to(&d->listeners[k % 2]);
+    for (uint32_t i = 0; i < QUERIES; i++) {
+        snprintf(name, sizeof(name), "shard-%u.web.service.hearsay", i);
+        size_t n = put_query(message, name, LDNS_RR_TYPE_A, 0);
+        ck_assert_int_eq(send(fds[i % CLIENTS], message, i % 2, 0), i % 2);
+        ck_assert_int_eq(send(fds[i % CLIENTS], message, n, 0), n);
+    }
+    view.published_ms = hs_clock().mono.ms + 3600 * 1000; /* stays fresh on a slow machine */
+    for (uint32_t k = 0; k < hs_dns_threads(d); k++)
+        ck_assert_int_eq(pthread_create(&threads[k], NULL, serve, d), 0);
+    for (uint32_t i = 0; i < QUERIES; i++) {
+        ssize_t n = recv(fds[i % CLIENTS], message, sizeof(message), 0);
+        ck_assert(n > LDNS_HEADER_SIZE && LDNS_ANCOUNT(message) == 1 && message[n - 1] == i);
+    }
+    hs_dns_stop(d);
+    for (uint32_t k = 0; k < hs_dns_threads(d); k++)
+        pthread_join(threads[k], NULL);
+    for (uint32_t k = 0; k < CLIENTS; k++)
+        close(fds[k]);
+    ck_assert_uint_eq(hs_dns_value(d, HS_DNS_DROPPED), QUERIES);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("dns query");
@@ -158,6 +220,7 @@ int main(void)
     tcase_add_test(tc, only_an_unusual_query_allocates);
     tcase_add_test(tc, every_tag_finds_its_instance_and_no_other);
     tcase_add_test(tc, a_rare_tag_rules_out_most_instances_unread);
+    tcase_add_test(tc, replies_of_a_batch_skip_junk_and_reach_their_own_clients);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }
