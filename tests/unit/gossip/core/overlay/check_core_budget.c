@@ -3,6 +3,7 @@
 #include "scripted_fleet.h"
 
 enum { RATE = 7000, BURST_MS = 60000, WAIT_MS_MAX = 8000, CALM_MS = 5000, SPACING_MS = 40 };
+enum { THROTTLED_SPACING_MS = 100 };
 
 static const struct hs_offer web = {.services = "web 80 0\n"}, api = {.services = "api 81 0\n"},
                              both = {.services = "web 80 0\napi 81 0\n"}, none;
@@ -108,6 +109,20 @@ START_TEST(a_withdrawal_does_not_wait_and_brings_no_other_change)
 }
 END_TEST
 
+START_TEST(a_series_of_withdrawals_shares_records)
+{
+    start_with(2);
+    use_up_burst();
+    offer(&both, &api, false);
+    run(0);
+    offer(&none, &none, false);
+    run(THROTTLED_SPACING_MS - 1);
+    ck_assert_str_eq(in_record().services, api.services);
+    run(1);
+    ck_assert_str_eq(in_record().services, "");
+}
+END_TEST
+
 START_TEST(a_drain_does_not_wait_but_its_end_does)
 {
     start_with(2);
@@ -200,6 +215,7 @@ START_TEST(turning_the_limit_off_announces_what_waits)
     offer(&api, NULL, false);
     s.conf.change_rate = 0;
     command((struct hs_cmd){.type = HS_CMD_CONF, .conf = &s.conf});
+    run(THROTTLED_SPACING_MS);
     for (int i = 0; i < 500; i++) {
         run(SPACING_MS);
         ck_assert_str_eq(in_record().services, i % 2 == 0 ? api.services : web.services);
@@ -231,6 +247,7 @@ int main(void)
     tcase_add_test(t, changes_beyond_the_burst_coalesce_until_the_rate_has_paid);
     tcase_add_test(t, a_member_that_changes_without_pause_stays_within_the_rate);
     tcase_add_test(t, a_withdrawal_does_not_wait_and_brings_no_other_change);
+    tcase_add_test(t, a_series_of_withdrawals_shares_records);
     tcase_add_test(t, a_drain_does_not_wait_but_its_end_does);
     tcase_add_test(t, a_refutation_and_a_leave_do_not_wait);
     tcase_add_test(t, withdrawals_cannot_delay_another_change_beyond_the_limit);
