@@ -103,7 +103,7 @@ def run_round(browser: Any, pid: int, url: str, number: int) -> Dict[str, Dict[s
     """The figures of each phase."""
     figures = {}
     browser.open(url)
-    browser.until(f"page.present.has_list && page.present.totals.ok > {MEMBERS * 0.9}", 180)
+    browser.until(f"page.present.has_list && page.present.members.all >= {MEMBERS}", 180)
     browser.run(WATCH)
     for i, (phase, address) in enumerate(PHASES.items()):
         browser.run(f"go({{{address}}})")

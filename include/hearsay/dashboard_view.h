@@ -14,7 +14,7 @@
 #include "hearsay/selection.h"
 
 enum {
-    HS_VIEW_ROWS = 50,  /* members or instances on a page */
+    HS_VIEW_ROWS = 25,  /* members or instances on a page */
     HS_VIEW_CARDS = 15, /* services on a page */
     HS_VIEW_WORDS_MAX = 8,
     HS_VIEW_FILTER_MAX = 512, /* bytes; two instance IDs of the greatest length */

@@ -83,6 +83,7 @@ class Fleet(PageTest):
         self.page.run("go({at: Date.now()})")
         self.shows(ROWS, "web-3")
         self.page.run("go({at: null})")
+        self.shows(ROWS, "lb,web-1,web-2,web-3,web-10")
 
         self.click("#member-rows a", "web-3")
         self.shows("document.querySelectorAll('.command').length", 2)
@@ -187,8 +188,8 @@ class Fleet(PageTest):
         self.addCleanup(bench.kill)
         self.shows("page.present.totals.instances", 16000)
         self.shows("byId('member-count').textContent", "1,001 members")
-        self.page.run("go({sort: 'name', from: 950})")
-        self.shows("byId('pager').children[1].textContent", "951 to 1,000")
+        self.page.run("go({sort: 'name', from: 975})")
+        self.shows("byId('pager').children[1].textContent", "976 to 1,000")
         self.click("#pager a", "Next")
         self.shows("byId('member-rows').rows.length", 1)
         self.click("#service-pager a", "Next")

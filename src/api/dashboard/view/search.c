@@ -5,6 +5,8 @@
  */
 #include "view.h"
 
+#include <endian.h>
+#include <limits.h>
 #include <string.h>
 #include <strings.h>
 
@@ -62,8 +64,9 @@ struct view_word *search_word(struct hs_view_cache *c, const struct hs_topo *t, 
 
 /* ---- one text ---- */
 
-/* Whether the needle's first and last byte fit at one of the 16 positions from p on. */
-static bool may_start_in_block(const char *p, const struct needle *w)
+/* The needle at one of the 16 positions from p on, or NULL. Its first and last byte are compared at
+ * all positions at once. */
+static inline const char *find_in_block(const char *p, const struct needle *w)
 {
     block first, last;
     uint64_t halves[2];
@@ -72,28 +75,28 @@ static bool may_start_in_block(const char *p, const struct needle *w)
     block fits = (block)(((first | CASE_BIT) == (uint8_t)(w->text[0] | CASE_BIT)) &
                          ((last | CASE_BIT) == (uint8_t)(w->text[w->n - 1] | CASE_BIT)));
     memcpy(halves, &fits, sizeof(halves));
-    return (halves[0] | halves[1]) != 0;
+    if ((halves[0] | halves[1]) == 0)
+        return NULL;
+    for (size_t half = 0; half < 2; half++) {
+        uint64_t bits = le64toh(halves[half]) & UINT64_C(0x0101010101010101);
+        for (; bits != 0; bits &= bits - 1) {
+            const char *at = p + half * sizeof(bits) + __builtin_ctzll(bits) / CHAR_BIT;
+            if (strncasecmp(at, w->text, w->n) == 0)
+                return at;
+        }
+    }
+    return NULL;
 }
 
-static bool starts_at(const char *p, const struct needle *w)
-{
-    return ((p[0] ^ w->text[0]) & ~CASE_BIT) == 0 &&
-           ((p[w->n - 1] ^ w->text[w->n - 1]) & ~CASE_BIT) == 0 &&
-           strncasecmp(p, w->text, w->n) == 0;
-}
-
-/* Like memmem() in any case. strcasestr() would stop after each field, and is ten times slower. */
+/* Like memmem() in any case. strcasestr() would stop after each field, and is far slower. */
 static const char *find(const char *p, const char *end, const struct needle *w)
 {
-    while ((size_t)(end - p) >= w->n) {
-        size_t starts_n = (size_t)(end - p) - w->n + 1;
-        size_t step = starts_n < sizeof(block) ? starts_n : sizeof(block);
-        if (step < sizeof(block) || may_start_in_block(p, w))
-            for (size_t i = 0; i < step; i++)
-                if (starts_at(p + i, w))
-                    return p + i;
-        p += step;
-    }
+    for (const char *at; (size_t)(end - p) >= w->n - 1 + sizeof(block); p += sizeof(block))
+        if ((at = find_in_block(p, w)) != NULL)
+            return at;
+    for (; (size_t)(end - p) >= w->n; p++)
+        if (((p[0] ^ w->text[0]) & ~CASE_BIT) == 0 && strncasecmp(p, w->text, w->n) == 0)
+            return p;
     return NULL;
 }
 
@@ -129,18 +132,23 @@ static bool is_endpoint(const struct needle *w, const char *name, const char *ad
 
 /* ---- one member ---- */
 
+/* The instances' fields follow each other, so one search covers all. */
 static uint64_t search_definitions(const struct hs_definitions *all, const char *address,
                                    const struct needle *w)
 {
     uint64_t found = 0;
-    for (uint32_t i = 0; i < all->n; i++) {
+    const char *at = all->fields.p;
+    for (uint32_t i = 0; all->n > 0 && (at = find(at, all->fields.end, w)) != NULL;) {
+        while (i + 1 < all->n && at >= all->v[i + 1].fields.p)
+            i++;
+        struct hs_fields own = all->v[i].fields;
+        bool is_hit = at >= own.p && at < own.end && is_shown(own, at);
+        found |= is_hit ? view_bit(i) : 0;
+        at = is_hit ? own.end : at + 1;
+    }
+    for (uint32_t i = 0; w->port != 0 && i < all->n; i++) {
         const struct hs_definition *d = &all->v[i];
-        const char *at = find(d->fields.p, d->fields.end, w);
-        while (at != NULL && !is_shown(d->fields, at))
-            at = find(at + 1, d->fields.end, w);
-        if (at != NULL ||
-            (w->port != 0 &&
-             is_endpoint(w, d->name, d->address[0] != '\0' ? d->address : address, d->port)))
+        if (is_endpoint(w, d->name, d->address[0] != '\0' ? d->address : address, d->port))
             found |= view_bit(i);
     }
     return found;
@@ -179,6 +187,16 @@ static void fetch_ahead(const struct hs_topo *t, uint32_t node)
     __builtin_prefetch(near != NULL ? near->definitions : NULL);
 }
 
+/* A new word needs the definitions of every member. */
+static void fetch_fields(const struct hs_topo *t, uint32_t node)
+{
+    enum { LINE = 64, BYTES_MAX = 4096 };
+    const struct hs_listing *l = node < t->nodes_n ? hs_topo_listing(t, node) : NULL;
+    size_t n = l != NULL ? (size_t)(l->definitions->fields.end - l->definitions->fields.p) : 0;
+    for (size_t at = 0; at < n && at < BYTES_MAX; at += LINE)
+        __builtin_prefetch(l->definitions->fields.p + at);
+}
+
 bool search_update(struct view_word *w, const struct hs_topo *t, size_t *budget)
 {
     const struct needle needle = needle_of(w->text);
@@ -196,6 +214,7 @@ bool search_update(struct view_word *w, const struct hs_topo *t, size_t *budget)
             continue;
         if (*budget == 0)
             return false;
+        fetch_fields(t, node + 1);
         size_t size = d != NULL ? (size_t)(d->fields.end - d->fields.p) : strlen(list);
         *budget -= size < *budget ? size : *budget;
         w->hits[node] = (struct view_hits){key, d != NULL ? search_definitions(d, address, &needle)

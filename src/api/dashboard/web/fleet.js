@@ -4,7 +4,8 @@
 /* global ask, askSoon, isFleet, isPaged, page, past, readView, remember, source, tellAge */
 /* exported askPage, followAddress, hasMoved, pageDueAfterMs, wantsPage */
 
-const POLL_MS = 900; // a node's snapshot can be another second old
+// The view of a large fleet costs its node more. Its age must still stay below two seconds.
+const POLL_MIN_MS = 700, POLL_MAX_MS = 1250, POLL_MS_PER_MEMBER = 0.04;
 const EAGER_TRIES = 20; // requests without a pause while the node searches
 
 const fleet = {asked: '', choice: '', first: null, takenMs: 0};
@@ -12,12 +13,13 @@ const fleet = {asked: '', choice: '', first: null, takenMs: 0};
 /* A view of the past starts from the members that are down now. */
 function pageQuery() {
   const {node, at, group, service, tag, reason, q, sort, from, services_from} = page.state;
-  const query = at === null ? {node, service, tag, reason, q, sort, from, services_from} : {};
+  const query = at === null ? {node, service, tag, reason, q, sort, from, services_from} : {node};
   return Object.fromEntries(Object.entries({...query, grid: group}).filter(([, value]) => value));
 }
 
 const hasMoved = () => wantsPage() && fleet.asked !== JSON.stringify(pageQuery());
-const pageDueAfterMs = () => hasMoved() ? 0 : source.askedAt + POLL_MS - performance.now();
+const pollMs = () => Math.min(POLL_MAX_MS, POLL_MIN_MS + POLL_MS_PER_MEMBER * page.present.totals.ok);
+const pageDueAfterMs = () => hasMoved() ? 0 : source.askedAt + pollMs() - performance.now();
 
 /* The first reply tells which kind of cluster this is. A link with group= shows a fleet as a grid. */
 function wantsPage() {
@@ -85,6 +87,6 @@ async function askPage() {
       return null;
     tellAge();
     if (tries > EAGER_TRIES)
-      await new Promise((resume) => setTimeout(resume, POLL_MS));
+      await new Promise((resume) => setTimeout(resume, POLL_MAX_MS));
   }
 }

@@ -16,7 +16,7 @@ function instanceElement(one) {
   const tone = {failing: 'bad', drained: 'warn'}[state] || state;
   return el('span', {class: `instance ${tone}${tags ? ' found' : ''}`},
     el('a', {href: serviceAddress(service)}, `${service}:${port}`), ' ',
-    instance !== service && (tags || tone !== state) && `${instance} `, tags && address && `${endpointOf(one)} `,
+    instance !== service && (tags || tone !== state) && el('span', {}, instance), ' ', tags && address && `${endpointOf(one)} `,
     tone !== state && el('em', {}, state === 'failing' ? `${error} ` : `${state} `),
     labelElements({service, service_tags: tags?.filter(isSought), meta: meta?.filter(isSought)}));
 }

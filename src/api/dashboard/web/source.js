@@ -60,7 +60,8 @@ async function askCluster() {
     found();
     if (isPaged(page.present)) {
       stopListening();
-      draw();
+      if (!hasMoved()) // otherwise the drawing would only delay the view that the user waits for
+        draw();
       askSoon(pageDueAfterMs());
       return;
     }

@@ -3,7 +3,7 @@
 /* global addressWith, count, el, page, show, tagsOf */
 /* exported badge, drawPager, headings, labelElements, serviceAddress, tagElements, PAGE_ROWS */
 
-const PAGE_ROWS = 50; // as the node pages
+const PAGE_ROWS = 25; // as the node pages
 
 const badge = (tone, text) => el('span', {class: `badge ${tone}`}, el('i', {class: 'mark', 'aria-hidden': 'true'}), text);
 const chip = (text) => el('code', {class: 'tag', title: text}, text);

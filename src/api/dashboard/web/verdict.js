@@ -22,8 +22,9 @@ function staleVerdict(view) {
 function recollection(view) {
   const down = [...view.nodes.values()].filter((node) => node.state !== 'well');
   const slots = down.reduce((sum, node) => sum + node.slots, 0);
-  return ['unknown', down.length === 0 ? 'No node was known to be down'
-    : `${many(down.length, 'node')}${slots ? ` with ${many(slots, 'slot')}` : ''} ${down.length === 1 ? 'was' : 'were'} down`];
+  const noun = isFleet(view) ? 'member' : 'node';
+  return ['unknown', down.length === 0 ? `No ${noun} was known to be down`
+    : `${many(down.length, noun)}${slots ? ` with ${many(slots, 'slot')}` : ''} ${down.length === 1 ? 'was' : 'were'} down`];
 }
 
 /* "2 members have failed, 1 is unstable" */
