@@ -71,8 +71,8 @@ function(hs_module path)
   set(modules ${modules} ${name} PARENT_SCOPE)
 endfunction()
 
-hs_module(base HEADERS base file LIBS ${MIMALLOC_LIB})
-hs_module(sync USES base LIBS ${CK_LIB})
+hs_module(base HEADERS base file growth LIBS ${MIMALLOC_LIB})
+hs_module(sync HEADERS sync renderer USES base LIBS ${CK_LIB})
 hs_module(format/wire HEADERS wire wire_layout wire_read wire_write wire_mesh wire_tree
           wire_hash wire_marks)
 hs_module(format/resp)

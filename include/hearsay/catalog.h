@@ -162,5 +162,7 @@ bool hs_catalog_update(struct hs_catalog **c, const struct hs_topo *before,
 /* NULL: no memory. */
 struct hs_catalog *hs_catalog_clone(const struct hs_catalog *c);
 void hs_catalog_destroy(struct hs_catalog *c);
+/* A copy of a published topology with its catalog, which shares the listings. NULL: no memory. */
+struct hs_topo *hs_topo_clone(const struct hs_topo *t);
 
 #endif

@@ -27,6 +27,7 @@ struct hs_commands_conf {
     struct hs_snapshot *monitored; /* the monitored cluster; NULL without `monitor` */
     struct hs_monitor *monitor;    /* NULL without `monitor` */
     uint32_t reactors;
+    uint32_t render_reader;  /* the snapshot reader of the thread that renders large replies */
     uint32_t clients_max;    /* the table size, and so the upper limit of maxclients */
     const char *config_file; /* absolute path, "" if none */
     const char *executable;
@@ -60,6 +61,8 @@ void hs_commands_set_reload(struct hs_commands *a, const struct hs_commands_relo
 void hs_commands_check_users(const struct hs_conf *conf, struct hs_conf_result *r);
 
 struct hs_commands *hs_commands_create(const struct hs_commands_conf *conf);
+/* Ends the thread that renders large replies. Call before destroying anything that `conf` names. */
+void hs_commands_stop(struct hs_commands *a);
 void hs_commands_destroy(struct hs_commands *a);
 struct hs_client_ops hs_commands_ops(struct hs_commands *a);
 
@@ -74,12 +77,13 @@ enum hs_commands_counter {
     HS_COMMANDS_CHANNELS,
     HS_COMMANDS_PATTERNS,
     HS_COMMANDS_SHARD_CHANNELS,
-    HS_COMMANDS_RENDERS, /* six fields of INFO hearsay start here */
+    HS_COMMANDS_RENDERS, /* seven fields of INFO hearsay start here */
     HS_COMMANDS_PINNED_BYTES,
     HS_COMMANDS_READERS_CUT,
     HS_COMMANDS_EVENTS_LOST,
     HS_COMMANDS_EVENTS_FORGED,
     HS_COMMANDS_LOG_LINES_LOST,
+    HS_COMMANDS_REPLIES_REFUSED,
     HS_COMMANDS_RSS,
     HS_COMMANDS_RSS_PEAK,
     HS_COMMANDS_CPU_SYS_US,
@@ -109,16 +113,18 @@ struct hs_commands_health {
     struct hs_health_member *members;
     struct hs_guard_io_crash crashes[HS_GUARD_IO_CRASHES_MAX];
     struct hs_guard_io_order orders[HS_GUARD_IO_ORDERS_MAX];
-    struct hs_snapshot *monitored;
-    uint32_t reader;
+    const struct hs_published *monitored; /* kept; NULL without `monitor` */
 };
 
-/* Any thread. Until hs_commands_health_end(), `own` must stay valid and the monitored snapshot is
- * held as `reader`. Returns NULL if out of memory. */
+/* Any thread. Until hs_commands_health_end(), `own` must stay valid. `reader` is the calling
+ * thread's. Returns NULL if out of memory. */
 struct hs_commands_health *hs_commands_health_begin(const struct hs_commands *a,
                                                     const struct hs_published *own,
                                                     uint32_t reader);
 void hs_commands_health_end(struct hs_commands_health *h);
+/* The number of nodes that such a report would describe. */
+uint32_t hs_commands_cluster_size(const struct hs_commands *a, const struct hs_published *own,
+                                  uint32_t reader);
 
 /* Error replies are counted by their first word. The last code counts all unlisted words. */
 enum { HS_COMMANDS_ERROR_CODES = 13 };

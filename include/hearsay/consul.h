@@ -5,7 +5,8 @@
  * Threads: hs_consul_run() needs its own thread. Any thread may call hs_consul_stop(),
  *          hs_consul_set_token(), hs_consul_value() and hs_consul_load_dir().
  * Bounds:  `connections_max` connections of 10 KiB each, 4 MiB of unfinished bodies, 64 MiB of
- *          replies that nobody awaits, and 64 MiB of outdated replies to slow readers.
+ *          replies that nobody awaits, and 64 MiB of outdated replies to slow readers. Long
+ *          lists have the limit of renderer.h.
  */
 #ifndef HEARSAY_CONSUL_H
 #define HEARSAY_CONSUL_H
@@ -35,6 +36,7 @@ struct hs_consul_node {
     uint64_t first_change;    /* the server lists nothing until the snapshot has this change */
     bool (*drain)(void *ctx, bool is_drained); /* false if the order cannot be given */
     void *ctx;
+    uint32_t render_reader; /* the snapshot reader of the thread that renders long lists */
 };
 
 /* `snapshot` holds a struct hs_published whose catalog has names. NULL: no memory or descriptor. */

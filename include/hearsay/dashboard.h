@@ -8,6 +8,8 @@
 #define HEARSAY_DASHBOARD_H
 
 #include "hearsay/base.h"
+#include "hearsay/definitions.h"
+#include "hearsay/growth.h"
 #include "hearsay/health.h"
 #include "hearsay/topo.h"
 
@@ -17,6 +19,7 @@ struct hs_dashboard_text {
     char *p; /* not terminated; NULL for none */
     size_t n, max;
     bool failed;
+    struct hs_quota *quota; /* may be NULL */
 };
 
 void hs_dashboard_put(struct hs_dashboard_text *out, const char *p, size_t n);
@@ -44,10 +47,11 @@ struct hs_dashboard_about {
  * output is valid JSON and safe to embed in HTML. */
 void hs_dashboard_put_cluster(struct hs_dashboard_text *out, const struct hs_topo *t,
                               const struct hs_dashboard_about *about);
-/* An array of the instances of the service `name`, or of all services if name is NULL.
- * for_prometheus selects the http_sd format. */
+/* An array of the instances of the service `name`, or of all services if name is NULL. The
+ * instances have all `tags`, which are NUL-terminated. for_prometheus selects the http_sd format.
+ */
 void hs_dashboard_put_services(struct hs_dashboard_text *out, const struct hs_topo *t,
-                               const char *name, bool for_prometheus);
+                               const char *name, struct hs_fields tags, bool for_prometheus);
 /* Writes an event as a JSON object: its name, its time and the fields of its line. */
 void hs_dashboard_put_event(struct hs_dashboard_text *out, const char *name, int64_t at_ms,
                             const char *line);

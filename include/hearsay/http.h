@@ -4,7 +4,8 @@
  *
  * Threads: hs_http_run() needs its own thread, which is a snapshot reader.
  * Bounds:  128 connections of 256 KiB each, 32 event streams, and 10 s without progress
- *          (src/api/http/limits.c). A response is cached for 100 ms, or 10 times its render time.
+ *          (src/api/http/limits.c). A short response is cached for 100 ms, or 10 times its render
+ *          time. Long listings have the limit of renderer.h.
  * Errors:  negative errno.
  */
 #ifndef HEARSAY_HTTP_H
@@ -31,6 +32,7 @@ struct hs_http_conf {
     struct hs_snapshot *monitored; /* the monitored cluster; NULL without `monitor` */
     struct hs_monitor *monitor;    /* NULL without `monitor` */
     uint32_t reader;               /* the HTTP thread's snapshot reader index */
+    uint32_t render_reader;        /* that of the thread that renders large replies */
     const struct hs_net *net;
     struct hs_commands *admin;
     struct hs_tls *tls; /* NULL without TLS */

@@ -178,7 +178,8 @@ void hs_outbuf_put(struct hs_outbuf *b, const void *p, size_t n);
 struct hs_shared {
     const void *bytes;
     uint32_t len, refs;
-    uint32_t queued_n; /* references held by output buffers; initially 0 */
+    uint32_t queued_n;  /* references held by output buffers; initially 0 */
+    bool has_own_limit; /* counts neither as a client's memory, nor towards client_outbuf_max */
     void (*last)(struct hs_shared *s);
 };
 void hs_shared_hold(struct hs_shared *s);

@@ -48,8 +48,10 @@ struct hs_published {
     /* The monotonic time from which a client command must first send HS_REQ_REFRESH. The owner
      * moves it earlier when the state changes. 0: the owner republishes without a request. */
     _Atomic int64_t refresh_at_ms;
+    _Atomic int64_t awaited_until_ms; /* see hs_published_begin(); 0 at first */
     struct hs_topo *topo;
     struct hs_conf conf;
+    /* The fields from here on are plain values. */
     uint64_t conf_n; /* number of configuration changes */
     uint64_t core_counters[128];
     uint32_t core_counters_n;
@@ -57,9 +59,8 @@ struct hs_published {
     struct hs_histogram core_histograms[HS_CORE_HISTOGRAMS];
     struct hs_histogram owner_histograms[HS_OWNER_HISTOGRAMS];
     uint64_t save_failures;
-    int64_t save_waits_ms;            /* monotonic start of the pending save; 0 if none */
-    _Atomic int64_t awaited_until_ms; /* see hs_published_begin(); 0 at first */
-    int64_t published_ms;             /* monotonic */
+    int64_t save_waits_ms; /* monotonic start of the pending save; 0 if none */
+    int64_t published_ms;  /* monotonic */
     char save_error[128];
     int64_t started_ms; /* Unix ms */
     uint64_t version;   /* increases with every publication, even if only times changed */
@@ -83,5 +84,10 @@ void hs_published_destroy(void *p);
  * soon, on any thread, because the owner must allocate another snapshot meanwhile. */
 const struct hs_published *hs_published_keep(const struct hs_published *p);
 void hs_published_drop(const struct hs_published *p); /* NULL is allowed */
+/* Exchanges a reference for one that may be held for long. A fleet's snapshot is copied, because
+ * the owner needs its memory back for the next patch. NULL, and p is dropped, if out of memory. */
+const struct hs_published *hs_published_detach(const struct hs_published *p);
+/* The current snapshot, detached. */
+const struct hs_published *hs_published_take(struct hs_snapshot *s, uint32_t reader);
 
 #endif

@@ -6,7 +6,7 @@
  * backs only what is touched, and has them back at once. A line before each block says
  * where it came from.
  */
-#include "hearsay/base.h"
+#include "base_int.h"
 
 #include <stdalign.h>
 #include <stdlib.h>
@@ -174,6 +174,31 @@ void hs_free(void *p)
 
     head->mark = 0;
     give_back(&b);
+}
+
+/* A mapping moves without a copy, so a large buffer never exists twice. The thread sanitizer does
+ * not follow such a move. */
+void *base_enlarge(void *p, size_t used, size_t n)
+{
+#ifndef HS_SANITIZE
+    struct block *head = p != NULL ? (struct block *)p - 1 : NULL;
+    if (head != NULL && head->mapped != 0) {
+        head = mremap(head->start, head->mapped, n + LINE, MREMAP_MAYMOVE);
+        if (head == MAP_FAILED)
+            return NULL;
+        head->mapped = n + LINE;
+        head->start = head;
+        return head + 1;
+    }
+#endif
+    void *larger = hs_alloc_raw(n);
+
+    if (larger == NULL)
+        return NULL;
+    if (used > 0)
+        memcpy(larger, p, used);
+    hs_free(p);
+    return larger;
 }
 
 void hs_prefault(void *p, size_t n)

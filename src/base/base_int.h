@@ -37,6 +37,9 @@ int base_syslog_open(const char *path, const char *ident, int facility);
 /* A log line's text, n bytes; nothing if syslog is not open. */
 void base_syslog_put(enum hs_log_level level, const struct tm *local, const char *text, size_t n);
 
+/* alloc.c. Like realloc() for a larger size, but keeps only the first `used` bytes. */
+void *base_enlarge(void *p, size_t used, size_t n);
+
 /* ---- sink.c ---- */
 
 /* Whether log lines go to a file, so that standard error would not repeat them. */

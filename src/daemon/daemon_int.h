@@ -127,6 +127,9 @@ enum daemon_reader {
     READER_DNS,
     READER_CONSUL,
     READER_MAIN,
+    READER_RENDER_CLIENTS,
+    READER_RENDER_HTTP,
+    READER_RENDER_CONSUL,
     READER_AGENT,
     READER_SERVER_POLLERS, /* the first of agent_for_n; the agent counts on from its own number */
 };

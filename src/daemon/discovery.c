@@ -66,7 +66,9 @@ static int build(struct daemon *d, const struct hs_conf_services *services)
         return daemon_fail(d, DAEMON_BAD_CONF, "The configured services cannot be loaded: %s.",
                            first.why);
     if (d->consul != NULL)
-        hs_consul_attach(d->consul, &(struct hs_consul_node){d->checks, first.number, drain, d});
+        hs_consul_attach(d->consul,
+                         &(struct hs_consul_node){d->checks, first.number, drain, d,
+                                                  daemon_reader(d, READER_RENDER_CONSUL)});
     return DAEMON_OK;
 }
 

@@ -179,6 +179,7 @@ static int listen_metrics(struct daemon *d)
     struct hs_http_conf conf = {.conf = c,
                                 .snapshot = d->snapshot,
                                 .reader = daemon_reader(d, READER_HTTP),
+                                .render_reader = daemon_reader(d, READER_RENDER_HTTP),
                                 .net = d->net,
                                 .admin = d->admin,
                                 .tls = d->tls,

@@ -197,6 +197,7 @@ static int build_net(struct daemon *d)
         .monitored = d->monitored,
         .monitor = d->monitor,
         .reactors = d->reactors_n,
+        .render_reader = daemon_reader(d, READER_RENDER_CLIENTS),
         .clients_max = c->maxclients,
         .config_file = d->loaded.file,
         .executable = d->executable,
@@ -339,6 +340,8 @@ int daemon_build(struct daemon *d)
 
 void daemon_demolish(struct daemon *d)
 {
+    if (d->admin != NULL)
+        hs_commands_stop(d->admin);
     hs_http_destroy(d->metrics);
     d->metrics = NULL; /* a CONFIG SET that nobody answers any more would wake it */
     hs_owner_destroy(d->owner);

@@ -28,6 +28,11 @@ void hs_outbuf_share(struct hs_outbuf *b, struct hs_shared *s)
     hs_outbuf_put(b, s->bytes, s->len);
 }
 
+void hs_shared_hold(struct hs_shared *s)
+{
+    s->refs++;
+}
+
 void hs_shared_release(struct hs_shared *s)
 {
     if (--s->refs == 0)

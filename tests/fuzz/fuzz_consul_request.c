@@ -65,7 +65,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     int fds[2];
     s = s != NULL ? s : create_server();
     load_as_file(checks, data, n);
-    hs_consul_attach(s, &(struct hs_consul_node){checks, 0, drain, view.topo});
+    hs_consul_attach(s,
+                     &(struct hs_consul_node){.checks = checks, .drain = drain, .ctx = view.topo});
     hs_consul_set_token(s, "token");
     view.conf.consul_token_file[0] = n % 4 == 3 ? 't' : '\0';
     drain(view.topo, false);

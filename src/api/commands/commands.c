@@ -2,7 +2,7 @@
  *
  * Nothing here runs per command: it makes what the sessions share, and hands
  * net the functions that feed them. */
-#include "commands_int.h"
+#include "session/listing.h"
 
 #include <stdlib.h>
 #include <sys/random.h>
@@ -81,7 +81,15 @@ struct hs_commands *hs_commands_create(const struct hs_commands_conf *conf)
     for (uint32_t r = 0; r < conf->reactors; r++)
         channels_init(&reactors[r].channels, random_seed());
     make_run_id(a->run_id);
-    return a;
+    if (commands_listings_init(a))
+        return a;
+    hs_commands_destroy(a);
+    return NULL;
+}
+
+void hs_commands_stop(struct hs_commands *a)
+{
+    hs_renderer_stop(a->renderer);
 }
 
 void hs_commands_destroy(struct hs_commands *a)
@@ -89,6 +97,7 @@ void hs_commands_destroy(struct hs_commands *a)
     if (a == NULL)
         return;
     HS_ASSERT(a->clients_n == 0);
+    hs_renderer_destroy(a->renderer);
     for (uint32_t r = 0; r < a->conf.reactors; r++) {
         channels_fini(&a->reactors[r].channels);
         commands_rendered_fini(&a->reactors[r]);

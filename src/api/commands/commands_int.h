@@ -14,6 +14,7 @@
 #include "session/cmdstats.h"
 
 #include "hearsay/commands.h"
+#include "hearsay/renderer.h"
 #include "hearsay/resp.h"
 #include "hearsay/selection.h"
 
@@ -22,6 +23,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/queue.h>
 
 enum {
     COMMANDS_NAME_MAX = 256,                /* client and library names; longer ones are refused */
@@ -78,7 +80,8 @@ struct commands_cmd {
 struct text {
     char *p;
     size_t n, cap;
-    bool failed; /* out of memory: what is there is incomplete */
+    struct hs_quota *quota; /* may be NULL */
+    bool failed;            /* out of memory: what is there is incomplete */
 };
 
 void commands_text_put(struct text *t, const void *p, size_t n);
@@ -113,7 +116,9 @@ struct reactor {
     struct rendering *oldest;      /* superseded, and not read yet by somebody */
     _Atomic uint64_t pinned_bytes; /* memory of these */
     _Atomic uint64_t readers_cut;  /* clients closed so that it could be given back */
-    _Atomic uint64_t commands, bytes_in, connections, renders;
+    _Atomic uint64_t commands, bytes_in, connections, renders, replies_refused;
+    LIST_HEAD(, delivery) deliveries; /* listings that its clients wait for or read */
+    atomic_bool has_renderings;       /* the renderer has news */
     _Atomic uint64_t errors[HS_COMMANDS_ERROR_CODES];
     struct cmdstat *stats;                       /* per command, then per subcommand */
     uint32_t *stats_subs;                        /* per command: where its subcommands' begin */
@@ -151,6 +156,7 @@ struct hs_commands {
      * with every subscription and never for a message. */
     struct hs_lock *directory_lock;
     struct channels directory;
+    struct hs_renderer *renderer;
     struct slowlog *slowlog;
     struct acl_log *acl_log;
     struct sample samples[2];     /* the older one first; under clients_lock */
@@ -209,6 +215,8 @@ struct session {
     struct hs_zone_memory zone_memory; /* of the service that this client follows */
     struct commands_request *request;  /* to hand to the owner at the end of this call */
     struct commands_request *reads;    /* the same, once its files are read */
+    struct delivery *delivery;         /* the listing that it waits for, or NULL */
+    struct rendering **rendered;       /* the cache entry of its last topology command */
     bool asked;                        /* there is one: what comes waits for its answer */
     int64_t clock_ns, until_ns;        /* when its last command ended; when this call is to */
     /* Read by CLIENT LIST on other reactors. */

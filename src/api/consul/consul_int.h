@@ -1,6 +1,7 @@
 /* consul_int.h - the parts of the Consul API. All state belongs to the server's thread.
  *
  *     server -> requests -> query -> topics -> lists, local -> objects      a read
+ *                        -> renders -> topics, lists                        a long read
  *                        -> agent -> service_json, check_json               a write
  *                        -> waiters                                         a wait
  *            -> clients                                                     a limit
@@ -11,6 +12,7 @@
 #include "hearsay/catalog.h"
 #include "hearsay/consul.h"
 #include "hearsay/published.h"
+#include "hearsay/renderer.h"
 #include "hearsay/resp.h"
 
 #include <jansson.h>
@@ -183,17 +185,30 @@ struct body {
     bool is_json;
 };
 
-struct body lists_render(const struct source *from, const struct query *q);
+/* The quota may be NULL. */
+struct body lists_render(const struct source *from, const struct query *q, struct hs_quota *quota);
 
 /* ---- topics.c: the current reply and index of each distinct query ---- */
 
+/* What a reply shows. */
+struct edition {
+    uint64_t version; /* of the snapshot from which the reply was rendered */
+    uint64_t basis;   /* equal in snapshots that give the same reply */
+    uint64_t hash;    /* behind the index */
+};
+
 struct topic {
     struct topic *next;
-    struct MHD_Response *response;
-    uint64_t basis; /* of the snapshot from which the reply was rendered */
-    uint64_t hash, index;
+    struct MHD_Response *response;  /* NULL before the first reply, and while next_text is set */
+    struct hs_rendering *text;      /* the body of the response, if the renderer has written it */
+    struct hs_rendering *next_text; /* under way, or NULL */
+    struct edition edition;
+    uint64_t index;       /* 0 before the first reply */
+    int64_t render_at_ms; /* mono: a change starts no rendering before this time */
+    uint64_t failures_n;  /* of renderings; `error` is about the last one */
+    char error[WHY_SIZE];
     size_t body_n;
-    uint32_t waiters_n;
+    uint32_t requests_n; /* that wait for it, or have waited and are not answered yet */
     unsigned status;
     int64_t old_index_at_ms; /* mono: until then, an index of version 1.5 counts as repeated */
     struct query query;
@@ -210,12 +225,26 @@ struct topics {
 
 /* Differs between two snapshots if any reply may differ. */
 uint64_t topics_state(const struct hs_topo *t);
-/* Finds or adds the topic, and may evict topics without waiters. NULL: no memory. */
+/* Finds or adds the topic, and may evict topics without requests. NULL: no memory. */
 struct topic *topics_get(struct topics *all, const struct query *q);
-/* Brings the topic up to date. False if out of memory. */
-bool topics_refresh(struct topics *all, struct topic *t, const struct hs_published *view,
-                    struct hs_checks *checks);
+/* Whether the topic's index is that of this snapshot. */
+bool topics_is_current(struct topics *all, const struct topic *t, const struct hs_topo *topo);
+/* Renders the reply on this thread. False if out of memory. */
+bool topics_render(struct topics *all, struct topic *t, const struct hs_published *view,
+                   struct hs_checks *checks);
+/* Makes a finished rendering the topic's reply, and keeps it. False if out of memory. */
+bool topics_install_rendering(struct topics *all, struct topic *t, struct hs_rendering *x,
+                              struct edition edition);
+/* Lets go of the reply. The index stays. */
+void topics_retire(struct topics *all, struct topic *t);
+/* A request no longer needs the topic. */
+void topics_release(struct topics *all, struct topic *t);
 void topics_evict(struct topics *all);
+/* Retires the replies that the renderer has written, when it needs their memory. */
+void topics_retire_rendered(struct topics *all);
+/* Any thread. */
+struct edition edition_of(const struct query *q, const struct hs_published *view,
+                          uint64_t namesakes, const struct body *body);
 
 /* check_json.c. The result for "passing", "warning" or "critical", or -1. */
 int check_json_result(const char *status);
@@ -241,10 +270,14 @@ struct request {
     struct MHD_Connection *connection;
     enum request_state state;
     bool is_write;
-    uint32_t place;      /* in hs_consul.waiters */
-    int64_t until_ms;    /* mono */
-    struct topic *topic; /* what a read waits for, with the index that the client has */
-    uint64_t index;
+    uint32_t place;            /* in hs_consul.waiters */
+    int64_t until_ms;          /* mono */
+    bool has_blocked;          /* it has waited for a change, and does not wait for another */
+    struct topic *topic;       /* what a read waits for, with the index that the client has */
+    uint64_t index;            /* 0 while it waits for a rendering */
+    uint64_t version;          /* of the snapshot at its arrival; the reply is not older */
+    uint64_t failures_n;       /* of the topic when the wait began */
+    struct hs_rendering *text; /* what it is being sent, if the renderer has written that */
     enum effect effect;
     uint64_t change; /* of checks.h */
     char *body;      /* of a write */
@@ -265,6 +298,7 @@ struct client {
     TAILQ_ENTRY(client) link;
     enum client_state state;
     int fd;
+    const struct hs_rendering *text; /* what it receives from the renderer, or NULL */
 };
 
 struct hs_consul {
@@ -291,6 +325,8 @@ struct hs_consul {
     int64_t review_at_ms, due_at_ms; /* mono: the earliest next review; the earliest timeout */
     struct request *waiters[HS_CONSUL_CONNECTIONS_MAX];
     struct topics topics;
+    struct hs_renderer *renderer;
+    atomic_bool has_renderings; /* the renderer has news */
     struct hs_field_buffer scratch;
 };
 
@@ -323,14 +359,26 @@ void clients_count(struct hs_consul *s, enum hs_consul_counter limit);
 /* Each frees one connection by the next turn. clients_make_room() is false if all clients wait. */
 bool clients_make_room(struct hs_consul *s);
 void clients_drop_slowest_reader(struct hs_consul *s);
+/* The client receives a topic's reply. `text` is NULL, or stays valid until the next state. */
+void clients_set_receiving(struct hs_consul *s, struct MHD_Connection *c,
+                           const struct hs_rendering *text);
+void clients_drop_overdue_readers(struct hs_consul *s);
 /* Answers a new socket with 429, and closes it. */
 void clients_turn_away(struct hs_consul *s, int fd);
+
+/* renders.c. Each false result of the first two means that there is no memory. */
+bool renders_init(struct hs_consul *s);
+/* Makes sure that a rendering of the topic is under way. */
+bool renders_start(struct hs_consul *s, struct topic *t);
+bool renders_is_long(const struct query *q, const struct hs_topo *t);
+/* Takes the result of the topic's rendering, if that is done. */
+void renders_collect(struct hs_consul *s, struct topic *t);
 
 /* waiters.c */
 void waiters_add(struct hs_consul *s, struct request *q, int64_t wait_ms);
 void waiters_wake(struct hs_consul *s, struct request *q, enum request_state state);
 /* Wakes the requests that can be answered. */
-void waiters_review(struct hs_consul *s);
+void waiters_review(struct hs_consul *s, bool has_renderings);
 /* The mono ms at which a review is due; INT64_MAX for never. */
 int64_t waiters_due_ms(const struct hs_consul *s);
 

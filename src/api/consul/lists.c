@@ -13,6 +13,7 @@ struct output {
     const char *name;
     char *text;
     size_t n, max;
+    struct hs_quota *quota;
     bool has_element, has_failed;
 };
 
@@ -25,17 +26,9 @@ static void require(struct output *o, bool has_succeeded)
 static int append(const char *p, size_t n, void *output)
 {
     struct output *o = output;
-    if (o->n + n > o->max) {
-        char *larger = hs_alloc_raw(2 * (o->n + n));
-        require(o, larger != NULL);
-        if (larger == NULL)
-            return -1;
-        if (o->n > 0)
-            memcpy(larger, o->text, o->n);
-        hs_free(o->text);
-        o->text = larger;
-        o->max = 2 * (o->n + n);
-    }
+    require(o, !o->has_failed && hs_grow(&o->text, &o->max, o->n, o->n + n, o->quota));
+    if (o->has_failed)
+        return -1;
     if (n > 0)
         memcpy(o->text + o->n, p, n);
     o->n += n;
@@ -131,7 +124,7 @@ static void put_instances(struct output *o, enum endpoint endpoint)
     bool is_near = hs_fields_number(o->key, "near=", 0) == 1;
     struct hs_description about;
     for (unsigned place = 0; place < PLACES; place++) {
-        for (uint32_t i = 0; i < s.n; i++) {
+        for (uint32_t i = 0; i < s.n && !o->has_failed; i++) {
             const struct hs_instance *in = &s.v[i];
             enum hs_instance_state state = hs_selection_state(&s, in);
             if (place_of(&s, in, is_near) != place || !is_wanted(o, in) ||
@@ -230,7 +223,7 @@ static void put_nodes(struct output *o, enum endpoint endpoint)
             has_node_meta(o, i))
             sorted[n++] = &t->nodes[i];
     qsort(sorted, n, sizeof(struct hs_topo_node *), compare_nodes);
-    for (size_t i = 0; i < n; i++) {
+    for (size_t i = 0; i < n && !o->has_failed; i++) {
         uint32_t node = (uint32_t)(sorted[i] - t->nodes);
         if (endpoint == CATALOG_NODES)
             put(o, object_node(o->from, node));
@@ -310,9 +303,10 @@ static void put_local(struct output *o, const struct query *q, struct body *body
     json_decref(value);
 }
 
-struct body lists_render(const struct source *from, const struct query *q)
+struct body lists_render(const struct source *from, const struct query *q, struct hs_quota *quota)
 {
-    struct output o = {.from = from, .key = q->key, .name = hs_fields_get(q->key, "name=", "")};
+    struct output o = {
+        .from = from, .quota = quota, .key = q->key, .name = hs_fields_get(q->key, "name=", "")};
     struct body body = {.status = MHD_HTTP_OK, .is_json = true};
     if (q->endpoint <= HEALTH_NODE || q->endpoint == CATALOG_NODES || q->endpoint == AGENT_MEMBERS)
         put_list(&o, q->endpoint);

@@ -12,6 +12,7 @@ enum {
     WRITE_WAIT_MS = 10000,
     JITTER_PART = 16, /* as in Consul */
     OLD_INDEX_PAUSE_MS = 1000,
+    RENDER_WAIT_MS = 60000, /* after which a request looks at its topic again */
 };
 
 static enum MHD_Result send_refusal(struct hs_consul *s, const struct request *q, const char *path,
@@ -32,6 +33,16 @@ static void drop_body(struct hs_consul *s, struct request *q)
     q->body = NULL;
 }
 
+/* The topic is not evicted while a request refers to it. NULL ends the reference. */
+static void refer(struct hs_consul *s, struct request *q, struct topic *t)
+{
+    if (t != NULL)
+        t->requests_n++;
+    if (q->topic != NULL)
+        topics_release(&s->topics, q->topic);
+    q->topic = t;
+}
+
 void requests_end(void *server, struct MHD_Connection *c, void **request,
                   enum MHD_RequestTerminationCode code)
 {
@@ -42,6 +53,8 @@ void requests_end(void *server, struct MHD_Connection *c, void **request,
     HS_ASSERT(q->state != REQUEST_WAITING);
     clients_set_state(server, c, CLIENT_OPEN);
     drop_body(server, q);
+    refer(server, q, NULL);
+    hs_rendering_drop(q->text);
     hs_free(q);
     *request = NULL;
 }
@@ -168,37 +181,81 @@ static int64_t wait_ms(const struct query *query, struct topic *t)
     return pause_ms;
 }
 
-static enum MHD_Result block(struct hs_consul *s, struct request *q, int64_t ms, struct topic *t)
+/* With an index of 0, the request waits for its topic's rendering instead of a change. */
+static enum MHD_Result block(struct hs_consul *s, struct request *q, int64_t ms, uint64_t index)
 {
     if (s->waiters_n - s->writers_n >= s->connections_max - HS_CONSUL_SPARE_CONNECTIONS) {
         clients_count(s, HS_CONSUL_QUERIES);
         return reply_text(q->connection, MHD_HTTP_TOO_MANY_REQUESTS,
                           "the limit of blocking queries on consul-port is reached", 0);
     }
-    q->topic = t;
-    q->index = t != NULL ? t->index : 0;
+    q->index = index;
+    q->has_blocked = q->has_blocked || index != 0;
     waiters_add(s, q, ms + hs_prng_below(&s->prng, (uint32_t)ms / JITTER_PART + 1));
     return MHD_YES;
+}
+
+static enum MHD_Result send_unavailable(const struct request *q, const char *why)
+{
+    return reply_text(q->connection, MHD_HTTP_SERVICE_UNAVAILABLE, why, 0);
+}
+
+static enum MHD_Result await_rendering(struct hs_consul *s, struct request *q)
+{
+    return renders_start(s, q->topic) ? block(s, q, RENDER_WAIT_MS, 0)
+                                      : send_unavailable(q, HS_RENDER_NO_MEMORY);
+}
+
+static enum MHD_Result send_topic(struct hs_consul *s, struct request *q)
+{
+    const struct topic *t = q->topic;
+    q->text = t->text != NULL ? hs_rendering_keep(t->text) : NULL;
+    clients_set_receiving(s, q->connection, q->text);
+    enum MHD_Result result = MHD_queue_response(q->connection, t->status, t->response);
+    refer(s, q, NULL);
+    return result;
+}
+
+/* A long list changes faster than it is rendered, so it need only be newer than the request. */
+static enum MHD_Result answer_topic(struct hs_consul *s, struct request *q,
+                                    const struct query *query, const struct hs_published *view)
+{
+    struct topic *t = q->topic;
+    bool is_long = renders_is_long(query, view->topo);
+    bool is_current = topics_is_current(&s->topics, t, view->topo);
+    if (is_long && !is_current && (t->index == 0 || t->edition.version < q->version))
+        return await_rendering(s, q);
+    if (!is_long && (!is_current || t->response == NULL) &&
+        !topics_render(&s->topics, t, view, s->node.checks))
+        return send_unavailable(q, HS_RENDER_NO_MEMORY);
+    bool may_wait = !q->has_blocked && query->index != 0 && query->endpoint < STATUS_LEADER;
+    int64_t ms = may_wait ? wait_ms(query, t) : -1;
+    if (ms >= 0 && is_long && !is_current)
+        s->reviewed = 0; /* the last review may have seen the change, but not this request */
+    if (ms >= 0)
+        return block(s, q, ms, t->index);
+    return t->response != NULL ? send_topic(s, q) : await_rendering(s, q);
 }
 
 static enum MHD_Result answer_read(struct hs_consul *s, struct request *q,
                                    const struct query *query, const struct hs_published *view)
 {
-    bool may_wait = q->state == REQUEST_READING && query->index != 0;
     /* Fabio always watches these keys, and pauses only after an error. */
     if (query->endpoint == FABIO_KEYS)
-        return may_wait ? block(s, q, query->wait_ms, NULL)
-                        : reply_text(q->connection, MHD_HTTP_NOT_FOUND, "", 1);
+        return !q->has_blocked && query->index != 0
+                   ? block(s, q, query->wait_ms, query->index)
+                   : reply_text(q->connection, MHD_HTTP_NOT_FOUND, "", 1);
     if (!can_answer(s, query->endpoint, view))
-        return reply_text(q->connection, MHD_HTTP_SERVICE_UNAVAILABLE, HS_CATALOG_NO_LIST, 0);
-    struct topic *t = topics_get(&s->topics, query);
-    if (t == NULL || !topics_refresh(&s->topics, t, view, s->node.checks))
-        return reply_text(q->connection, MHD_HTTP_SERVICE_UNAVAILABLE, "out of memory", 0);
-    int64_t ms = may_wait && query->endpoint < STATUS_LEADER ? wait_ms(query, t) : -1;
-    if (ms >= 0)
-        return block(s, q, ms, t);
-    clients_set_state(s, q->connection, CLIENT_RECEIVING);
-    return MHD_queue_response(q->connection, t->status, t->response);
+        return send_unavailable(q, HS_CATALOG_NO_LIST);
+    if (q->topic == NULL) {
+        refer(s, q, topics_get(&s->topics, query));
+        if (q->topic == NULL)
+            return send_unavailable(q, HS_RENDER_NO_MEMORY);
+        q->version = view->version;
+        q->failures_n = q->topic->failures_n;
+    }
+    return q->failures_n == q->topic->failures_n ? answer_topic(s, q, query, view)
+                                                 : send_unavailable(q, q->topic->error);
 }
 
 enum MHD_Result requests_answer(void *server, struct MHD_Connection *c, const char *path,

@@ -51,7 +51,7 @@ struct hs_consul *hs_consul_create(struct hs_snapshot *snapshot, uint32_t reader
         MHD_OPTION_NOTIFY_CONNECTION, clients_notify, s, MHD_OPTION_CONNECTION_LIMIT,
         (unsigned)connections_max, MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_BYTES,
         MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_S, MHD_OPTION_END);
-    if (s->daemon != NULL && s->token_lock != NULL &&
+    if (s->daemon != NULL && s->token_lock != NULL && renders_init(s) &&
         watch(s, EPOLL_CTL_ADD, s->wake.fd, EPOLLIN, &s->wake) &&
         watch(s, EPOLL_CTL_ADD, MHD_get_daemon_info(s->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd,
               EPOLLIN, NULL))
@@ -69,6 +69,7 @@ void hs_consul_destroy(struct hs_consul *s)
     if (s->daemon != NULL)
         MHD_stop_daemon(s->daemon);
     topics_evict(&s->topics);
+    hs_renderer_destroy(s->renderer);
     for (uint32_t i = 0; i < s->listeners_n; i++)
         close(s->listeners[i]);
     if (s->epoll_fd >= 0)
@@ -152,7 +153,12 @@ static int sleep_ms(const struct hs_consul *s, int max_ms)
 void server_turn(struct hs_consul *s, int max_ms)
 {
     struct epoll_event events[EVENTS_MAX];
-    waiters_review(s);
+    bool has_renderings = atomic_exchange(&s->has_renderings, false);
+    if (has_renderings && hs_renderer_is_short(s->renderer)) {
+        topics_retire_rendered(&s->topics);
+        clients_drop_overdue_readers(s);
+    }
+    waiters_review(s, has_renderings);
     MHD_run(s->daemon);
     if (s->topics.bytes_outdated > OUTDATED_BYTES_MAX)
         clients_drop_slowest_reader(s);

@@ -46,25 +46,47 @@ static struct MHD_Response *create_response(struct topics *all, struct body body
     return response;
 }
 
-static void retire_response(struct topics *all, const struct topic *t)
+void topics_retire(struct topics *all, struct topic *t)
 {
     all->bytes -= t->body_n;
-    all->bytes_outdated += t->body_n;
+    all->bytes_outdated += t->text == NULL ? t->body_n : 0;
     if (t->response != NULL)
         MHD_destroy_response(t->response);
+    t->response = NULL;
+    t->text = NULL;
+    t->body_n = 0;
+}
+
+/* A reply that is too large for the cache is rendered again for the next request. */
+void topics_release(struct topics *all, struct topic *t)
+{
+    if (--t->requests_n > 0)
+        return;
+    hs_rendering_drop(t->next_text);
+    t->next_text = NULL;
+    if (t->body_n > SPARE_BYTES_MAX)
+        topics_retire(all, t);
+}
+
+void topics_retire_rendered(struct topics *all)
+{
+    for (size_t i = 0; i < TOPIC_BUCKETS; i++)
+        for (struct topic *t = all->buckets[i]; t != NULL; t = t->next)
+            if (t->text != NULL)
+                topics_retire(all, t);
 }
 
 void topics_evict(struct topics *all)
 {
     for (size_t i = 0; i < TOPIC_BUCKETS; i++) {
         for (struct topic **at = &all->buckets[i], *t; (t = *at) != NULL;) {
-            if (t->waiters_n > 0) {
+            if (t->requests_n > 0) {
                 at = &t->next;
                 continue;
             }
             *at = t->next;
             all->bytes -= TOPIC_BYTES;
-            retire_response(all, t);
+            topics_retire(all, t);
             hs_free(t);
         }
     }
@@ -90,13 +112,11 @@ struct topic *topics_get(struct topics *all, const struct query *q)
 }
 
 /* All queries about one service share their hash, whatever their filters. */
-static uint64_t service_hash(const struct topics *all, const struct topic *t,
-                             const struct hs_topo *topo)
+static uint64_t service_hash(const struct query *q, const struct hs_topo *topo, uint64_t namesakes)
 {
-    const struct hs_catalog_service *s =
-        hs_catalog_find(topo, hs_fields_get(t->query.key, "name=", ""));
-    const char *zone = hs_fields_number(t->query.key, "near=", 0) == 1 ? topo->nodes[0].zone : "";
-    return hs_wire_mix(s != NULL ? s->digest : 0, all->namesakes + hs_hash(zone, strlen(zone)));
+    const struct hs_catalog_service *s = hs_catalog_find(topo, hs_fields_get(q->key, "name=", ""));
+    const char *zone = hs_fields_number(q->key, "near=", 0) == 1 ? topo->nodes[0].zone : "";
+    return hs_wire_mix(s != NULL ? s->digest : 0, namesakes + hs_hash(zone, strlen(zone)));
 }
 
 /* Unlike the service's digest, this hash ignores the results of checks. */
@@ -115,15 +135,15 @@ static uint64_t definitions_hash(const struct hs_topo *topo, const struct hs_ins
 
 /* Clients wait for changes that the body does not show, such as an instance's new port: Fabio on
  * health/state, and Spring Cloud on catalog/services. */
-static uint64_t body_hash(const struct topic *t, const struct hs_topo *topo, const char *body,
+static uint64_t body_hash(const struct query *q, const struct hs_topo *topo, const char *body,
                           size_t n)
 {
     uint64_t hash = hs_hash(body, n);
     uint32_t services_n;
     const struct hs_catalog_service *const *services = hs_catalog_select(topo, NULL, &services_n);
-    for (uint32_t i = 0; t->query.endpoint == HEALTH_STATE && i < services_n; i++)
+    for (uint32_t i = 0; q->endpoint == HEALTH_STATE && i < services_n; i++)
         hash += services[i]->digest;
-    for (uint32_t i = 0; t->query.endpoint == CATALOG_SERVICES && i < services_n; i++)
+    for (uint32_t i = 0; q->endpoint == CATALOG_SERVICES && i < services_n; i++)
         hash += definitions_hash(topo, &services[i]->instances);
     return hs_wire_mix(hash, 1);
 }
@@ -138,36 +158,87 @@ static uint64_t subject_of(const struct query *q)
     return subject;
 }
 
-bool topics_refresh(struct topics *all, struct topic *t, const struct hs_published *view,
-                    struct hs_checks *checks)
+static uint64_t basis_of(const struct query *q, const struct hs_topo *topo, uint64_t namesakes)
 {
-    const struct hs_topo *topo = view->topo;
-    bool is_service = t->query.endpoint <= CATALOG_SERVICE;
+    return q->endpoint <= CATALOG_SERVICE ? service_hash(q, topo, namesakes) : topics_state(topo);
+}
+
+struct edition edition_of(const struct query *q, const struct hs_published *view,
+                          uint64_t namesakes, const struct body *body)
+{
+    struct edition e = {.version = view->version, .basis = basis_of(q, view->topo, namesakes)};
+    e.hash = q->endpoint <= CATALOG_SERVICE || body->text == NULL
+                 ? e.basis
+                 : body_hash(q, view->topo, body->text, body->n);
+    return e;
+}
+
+static uint64_t namesakes_of(struct topics *all, const struct hs_topo *topo)
+{
     if (all->state != topics_state(topo))
         all->namesakes = hs_catalog_namesakes(topo);
     all->state = topics_state(topo);
-    uint64_t basis = is_service ? service_hash(all, t, topo) : all->state;
-    /* agent/checks also has checks that are in no snapshot. */
-    if (t->response != NULL && t->basis == basis && t->query.endpoint != AGENT_CHECKS)
-        return true;
-    struct body body =
-        lists_render(&(struct source){topo, &view->conf, all->namesakes, checks}, &t->query);
-    if (body.text == NULL)
-        return false;
-    uint64_t hash = is_service ? basis : body_hash(t, topo, body.text, body.n);
+    return all->namesakes;
+}
+
+/* agent/checks also has checks that are in no snapshot. */
+bool topics_is_current(struct topics *all, const struct topic *t, const struct hs_topo *topo)
+{
+    return t->index != 0 && t->query.endpoint != AGENT_CHECKS &&
+           t->edition.basis == basis_of(&t->query, topo, namesakes_of(all, topo));
+}
+
+static uint64_t index_for(struct topics *all, const struct topic *t, struct edition e)
+{
     struct last_index *last = &all->last[subject_of(&t->query) % TOPIC_BUCKETS];
-    uint64_t index =
-        t->response != NULL && hash == t->hash ? t->index : index_next(last, hash, hs_clock().wall);
-    struct MHD_Response *response = create_response(all, body, index);
+    return t->index != 0 && e.hash == t->edition.hash ? t->index
+                                                      : index_next(last, e.hash, hs_clock().wall);
+}
+
+static bool install(struct topics *all, struct topic *t, struct MHD_Response *response,
+                    size_t body_n, struct edition e, uint64_t index)
+{
     if (response == NULL)
         return false;
-    retire_response(all, t);
-    all->bytes += body.n;
+    topics_retire(all, t);
+    all->bytes += body_n;
     t->response = response;
-    t->basis = basis;
-    t->hash = hash;
+    t->edition = e;
     t->index = index;
-    t->body_n = body.n;
+    t->body_n = body_n;
+    return true;
+}
+
+bool topics_render(struct topics *all, struct topic *t, const struct hs_published *view,
+                   struct hs_checks *checks)
+{
+    struct source from = {view->topo, &view->conf, namesakes_of(all, view->topo), checks};
+    struct body body = lists_render(&from, &t->query, NULL);
+    if (body.text == NULL)
+        return false;
+    hs_rendering_drop(t->next_text); /* the list has become short */
+    t->next_text = NULL;
+    struct edition e = edition_of(&t->query, view, from.namesakes, &body);
+    uint64_t index = index_for(all, t, e);
     t->status = body.status;
+    return install(all, t, create_response(all, body, index), body.n, e, index);
+}
+
+static void release_rendering(void *rendering)
+{
+    hs_rendering_drop(rendering);
+}
+
+bool topics_install_rendering(struct topics *all, struct topic *t, struct hs_rendering *x,
+                              struct edition edition)
+{
+    const struct hs_rendered *text = hs_rendering_result(x);
+    uint64_t index = index_for(all, t, edition);
+    struct MHD_Response *response = reply_create(text->text, text->n, release_rendering,
+                                                 hs_rendering_keep(x), "application/json", index);
+    if (!install(all, t, response, text->n, edition, index))
+        return false;
+    t->text = x;
+    t->status = MHD_HTTP_OK;
     return true;
 }

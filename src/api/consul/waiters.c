@@ -8,7 +8,11 @@
 
 #include <sys/epoll.h>
 
-enum { PACE = 3 }; /* reviews pause for this multiple of their cost, so a mass change is batched */
+enum {
+    PACE = 3, /* reviews pause for this multiple of their cost, so a mass change is batched */
+    HOLD_MS =
+        10, /* a longer review goes on with a copy of the snapshot, which the owner needs back */
+};
 
 static int socket_of(const struct request *q)
 {
@@ -23,8 +27,6 @@ void waiters_add(struct hs_consul *s, struct request *q, int64_t wait_ms)
     s->due_at_ms = s->waiters_n == 0 ? q->until_ms : hs_min(s->due_at_ms, q->until_ms);
     s->waiters[q->place = s->waiters_n++] = q;
     s->writers_n += q->is_write;
-    if (q->topic != NULL)
-        q->topic->waiters_n++;
     /* After a failure, only the timeout frees the request of a client that has gone. */
     (void)epoll_ctl(s->epoll_fd, EPOLL_CTL_ADD, socket_of(q),
                     &(struct epoll_event){.events = q->is_write ? 0 : EPOLLRDHUP, .data.ptr = q});
@@ -39,48 +41,84 @@ void waiters_wake(struct hs_consul *s, struct request *q, enum request_state sta
     s->waiters[q->place] = s->waiters[--s->waiters_n];
     s->waiters[q->place]->place = q->place;
     s->writers_n -= q->is_write;
-    if (q->topic != NULL)
-        q->topic->waiters_n--;
-    q->topic = NULL;
     (void)epoll_ctl(s->epoll_fd, EPOLL_CTL_DEL, socket_of(q), NULL);
     clients_set_state(s, q->connection, CLIENT_OPEN);
     MHD_resume_connection(q->connection);
 }
 
-/* `view` is NULL if topics are not to be refreshed now. */
-static bool has_news(struct hs_consul *s, struct request *q, const struct hs_published *view)
+/* Starts a rendering for a topic that has changed, or makes a later review due. */
+static bool has_long_news(struct hs_consul *s, struct request *q, const struct hs_topo *topo)
 {
-    if (q->is_write)
-        return agent_progress(s, q) != HS_CHANGE_PENDING;
-    if (q->topic == NULL || view == NULL)
-        return false;
-    return !view->topo->has_list || !topics_refresh(&s->topics, q->topic, view, s->node.checks) ||
-           q->topic->index != q->index;
+    struct topic *t = q->topic;
+    if (t->index != q->index || t->next_text != NULL || topics_is_current(&s->topics, t, topo))
+        return t->index != q->index;
+    if (hs_clock().mono.ms >= t->render_at_ms)
+        return !renders_start(s, t);
+    s->due_at_ms = hs_min(s->due_at_ms, t->render_at_ms);
+    return false;
 }
 
-void waiters_review(struct hs_consul *s)
+/* Short topics are rendered only if `has_changed`. */
+static bool has_news(struct hs_consul *s, struct request *q, const struct hs_published *view,
+                     bool has_changed)
+{
+    struct topic *t = q->topic;
+    if (q->is_write)
+        return agent_progress(s, q) != HS_CHANGE_PENDING;
+    if (t == NULL)
+        return false;
+    renders_collect(s, t);
+    if (t->failures_n != q->failures_n)
+        return true;
+    if (q->index == 0)
+        return t->next_text == NULL || t->edition.version >= q->version;
+    if (!view->topo->has_list)
+        return true;
+    if (!has_changed && t->render_at_ms == 0)
+        return false;
+    if (renders_is_long(&t->query, view->topo))
+        return has_long_news(s, q, view->topo);
+    return (!topics_is_current(&s->topics, t, view->topo) &&
+            !topics_render(&s->topics, t, view, s->node.checks)) ||
+           t->index != q->index;
+}
+
+static void review_all(struct hs_consul *s, const struct hs_published *view, bool has_changed)
+{
+    int64_t now = hs_clock().mono.ms, copy_at_ms = now + HOLD_MS;
+    s->due_at_ms = INT64_MAX;
+    for (uint32_t i = s->waiters_n; i-- > 0;) {
+        struct request *q = s->waiters[i];
+        if (now >= q->until_ms || view == NULL || has_news(s, q, view, has_changed))
+            waiters_wake(s, q, REQUEST_WOKEN);
+        else
+            s->due_at_ms = hs_min(s->due_at_ms, q->until_ms);
+        if (i > 0 && copy_at_ms != 0 && hs_clock().mono.ms >= copy_at_ms) {
+            view = hs_published_detach(view);
+            copy_at_ms = 0;
+        }
+    }
+    hs_published_drop(view);
+}
+
+void waiters_review(struct hs_consul *s, bool has_renderings)
 {
     if (s->waiters_n == 0)
         return;
     const struct hs_published *view = consul_view(s);
     int64_t now = hs_clock().mono.ms;
-    bool has_changed = topics_state(view->topo) != s->reviewed && now >= s->review_at_ms;
-    if (has_changed || s->writers_n > 0 || now >= s->due_at_ms) {
-        int64_t cpu_ns = hs_clock_cpu_ns();
-        s->due_at_ms = INT64_MAX;
-        for (uint32_t i = s->waiters_n; i-- > 0;) {
-            struct request *q = s->waiters[i];
-            if (now >= q->until_ms || has_news(s, q, has_changed ? view : NULL))
-                waiters_wake(s, q, REQUEST_WOKEN);
-            else
-                s->due_at_ms = hs_min(s->due_at_ms, q->until_ms);
-        }
-        if (has_changed) {
-            s->reviewed = topics_state(view->topo);
-            s->review_at_ms = now + PACE * ((hs_clock_cpu_ns() - cpu_ns) / 1000000);
-        }
+    uint64_t state = topics_state(view->topo);
+    bool has_changed = state != s->reviewed && now >= s->review_at_ms;
+    if (!has_changed && !has_renderings && s->writers_n == 0 && now < s->due_at_ms) {
+        hs_published_drop(view);
+        return;
     }
-    hs_published_drop(view);
+    int64_t cpu_ns = hs_clock_cpu_ns();
+    review_all(s, view, has_changed);
+    if (has_changed) {
+        s->reviewed = state;
+        s->review_at_ms = now + PACE * ((hs_clock_cpu_ns() - cpu_ns) / 1000000);
+    }
 }
 
 int64_t waiters_due_ms(const struct hs_consul *s)

@@ -1,7 +1,7 @@
 /* services.c - service instances as JSON: for the dashboard, for programs and for Prometheus. */
 #include "dashboard_int.h"
 
-#include "hearsay/catalog.h"
+#include "hearsay/selection.h"
 #include "hearsay/tags.h"
 
 #include <ctype.h>
@@ -71,10 +71,10 @@ void dashboard_put_node_services(struct hs_dashboard_text *out, const struct hs_
 }
 
 static void put_instance(struct hs_dashboard_text *out, const struct hs_topo *t,
-                         const struct hs_catalog_service *s, const struct hs_instance *in)
+                         const struct hs_selection *s, const struct hs_instance *in)
 {
     const struct hs_topo_node *n = &t->nodes[in->node];
-    put_service(out, s->name, in->port, hs_instance_state(s, in), in->result);
+    put_service(out, s->query.service->name, in->port, hs_selection_state(s, in), in->result);
     json_put_text(out, "member", n->nodename);
     json_key(out, "id");
     json_id(out, &n->id);
@@ -83,6 +83,7 @@ static void put_instance(struct hs_dashboard_text *out, const struct hs_topo *t,
     struct hs_description about;
     hs_catalog_describe(t, in->node, in->index, &about);
     put_definition(out, &about.definition);
+    json_put_text(out, "reason", hs_reason_name(hs_selection_reason(s, in)));
 }
 
 static char label_char(char c)
@@ -159,7 +160,7 @@ static void put_definition_labels(struct hs_dashboard_text *out, const struct hs
 
 /* Prometheus drops __meta labels after relabelling, so a new state starts no new series. */
 static void put_target_group(struct hs_dashboard_text *out, const struct hs_topo *t,
-                             const struct hs_catalog_service *s, const struct hs_instance *in)
+                             const struct hs_selection *s, const struct hs_instance *in)
 {
     const struct hs_topo_node *n = &t->nodes[in->node];
     char target[HS_ENDPOINT_TEXT_LEN];
@@ -171,8 +172,8 @@ static void put_target_group(struct hs_dashboard_text *out, const struct hs_topo
     json_close(out, ']');
     json_key(out, "labels");
     json_open(out, '{');
-    json_put_text(out, LABEL "service", s->name);
-    json_put_text(out, LABEL "state", hs_catalog_state_name(hs_instance_state(s, in)));
+    json_put_text(out, LABEL "service", s->query.service->name);
+    json_put_text(out, LABEL "state", hs_catalog_state_name(hs_selection_state(s, in)));
     json_put_text(out, LABEL "member", n->nodename);
     json_key(out, LABEL "id");
     json_id(out, &n->id);
@@ -183,17 +184,38 @@ static void put_target_group(struct hs_dashboard_text *out, const struct hs_topo
     json_close(out, '}');
 }
 
-void hs_dashboard_put_services(struct hs_dashboard_text *out, const struct hs_topo *t,
-                               const char *name, bool for_prometheus)
+struct filter {
+    const struct hs_topo *topo;
+    struct hs_fields tags;
+};
+
+static bool has_tags(const void *filter, const struct hs_instance *in)
 {
+    const struct filter *f = filter;
+    for (const char *tag = f->tags.p; tag != f->tags.end; tag += strlen(tag) + 1)
+        if (!hs_instance_has_tag(f->topo, in, tag, strlen(tag)))
+            return false;
+    return true;
+}
+
+void hs_dashboard_put_services(struct hs_dashboard_text *out, const struct hs_topo *t,
+                               const char *name, struct hs_fields tags, bool for_prometheus)
+{
+    const struct filter f = {t, tags};
     uint32_t n;
     const struct hs_catalog_service *const *all = hs_catalog_select(t, name, &n);
     json_open(out, '[');
     for (uint32_t i = 0; i < n; i++) {
-        for (uint32_t k = 0; k < all[i]->instances.n; k++) {
+        struct hs_selection s =
+            hs_select(&(struct hs_query){.topo = t,
+                                         .service = all[i],
+                                         .filter = tags.p != tags.end ? has_tags : NULL,
+                                         .ctx = &f});
+        for (uint32_t k = 0; k < s.n && !out->failed; k++) {
+            if (!has_tags(&f, &s.v[k]))
+                continue;
             json_open(out, '{');
-            (for_prometheus ? put_target_group : put_instance)(out, t, all[i],
-                                                               &all[i]->instances.v[k]);
+            (for_prometheus ? put_target_group : put_instance)(out, t, &s, &s.v[k]);
             json_close(out, '}');
         }
     }

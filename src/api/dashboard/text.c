@@ -1,30 +1,17 @@
-/* text.c - text that grows by doubling. */
+/* text.c - text that grows. */
 #include "dashboard_int.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-enum { FIRST = 4096, LINE_MAX_N = 512 };
+enum { LINE_MAX_N = 512 };
 
 static bool has_room(struct hs_dashboard_text *out, size_t n)
 {
-    if (out->failed || n <= out->max - out->n)
-        return !out->failed;
-    size_t max = out->max == 0 ? FIRST : out->max;
-    while (max - out->n < n)
-        max *= 2;
-    char *p = hs_alloc(max);
-    if (p == NULL) {
-        out->failed = true;
-        return false;
-    }
-    if (out->n > 0)
-        memcpy(p, out->p, out->n);
-    hs_free(out->p);
-    out->p = p;
-    out->max = max;
-    return true;
+    if (!out->failed && n > out->max - out->n)
+        out->failed = !hs_grow(&out->p, &out->max, out->n, out->n + n, out->quota);
+    return !out->failed;
 }
 
 void hs_dashboard_put(struct hs_dashboard_text *out, const char *p, size_t n)

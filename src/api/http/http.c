@@ -55,8 +55,10 @@ struct hs_http *hs_http_create(const struct hs_http_conf *conf, int *err)
         hs_free(m);
         return NULL;
     }
-    *err = listen_on(conf->conf->metrics_bind, conf->conf->metrics_port);
+    *err =
+        listings_init(m) ? listen_on(conf->conf->metrics_bind, conf->conf->metrics_port) : -ENOMEM;
     if (*err < 0) {
+        hs_renderer_destroy(m->renderer);
         hs_wake_fini(&m->wake);
         hs_free(m);
         return NULL;
@@ -109,8 +111,9 @@ static struct MHD_Daemon *serve(struct hs_http *m, int fd)
     return MHD_start_daemon(
         flags, 0, NULL, NULL, http_answer, m, MHD_OPTION_LISTEN_SOCKET, fd,
         MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS_MAX, MHD_OPTION_NOTIFY_CONNECTION,
-        limits_track, &m->limits, MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)REQUEST_MAX,
-        MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_S, MHD_OPTION_ARRAY, more, MHD_OPTION_END);
+        limits_track, &m->limits, MHD_OPTION_NOTIFY_COMPLETED, listings_end_request, m,
+        MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)REQUEST_MAX, MHD_OPTION_CONNECTION_TIMEOUT,
+        (unsigned)IDLE_S, MHD_OPTION_ARRAY, more, MHD_OPTION_END);
 }
 
 void hs_http_renew(struct hs_http *m)
@@ -154,6 +157,7 @@ static void renew(struct hs_http *m)
     m->server = after;
     close(MHD_quiesce_daemon(before));
     stream_end(m);
+    listings_go_on(m, true);
     MHD_stop_daemon(before);
     https_free(&old);
 }
@@ -176,6 +180,7 @@ void hs_http_run(struct hs_http *m)
         if (atomic_exchange(&m->renew, false))
             renew(m);
         stream_go_on(m);
+        listings_go_on(m, false);
         m->limits.has_closed = false;
         MHD_run(m->server);
         /* At its connection limit the library stops accepting, and resumes only in its next run. */
@@ -183,6 +188,7 @@ void hs_http_run(struct hs_http *m)
             wait(m);
     }
     stream_end(m);
+    listings_go_on(m, true);
 }
 
 void hs_http_stop(struct hs_http *m)
@@ -199,6 +205,7 @@ void hs_http_destroy(struct hs_http *m)
         MHD_stop_daemon(m->server);
     metrics_forget(m);
     hs_view_cache_destroy(m->view_cache);
+    hs_renderer_destroy(m->renderer);
     https_free(&m->keys);
     if (m->fd >= 0)
         close(m->fd);

@@ -9,7 +9,7 @@
 enum { VALUES_MAX = 128 }; /* of one source; asserted */
 
 /* Why the HTTP server refused a request. */
-enum http_limit { LIMIT_LISTENERS, LIMIT_CONNECTIONS, LIMIT_HEADERS, HTTP_LIMITS };
+enum http_limit { LIMIT_LISTENERS, LIMIT_CONNECTIONS, LIMIT_HEADERS, LIMIT_REPLIES, HTTP_LIMITS };
 
 /* ---- values.c: where values come from ---- */
 

@@ -31,6 +31,8 @@ static const struct {
                            "the limit of 64 connections per address, or 96 in total, is reached"},
     [LIMIT_HEADERS] = {MHD_HTTP_REQUEST_HEADER_FIELDS_TOO_LARGE,
                        "the request headers exceed 64 KiB or 256 lines"},
+    [LIMIT_REPLIES] = {MHD_HTTP_SERVICE_UNAVAILABLE,
+                       "the memory limit for large replies is reached"},
 };
 
 static struct in6_addr address_of(const struct sockaddr *peer)
@@ -75,6 +77,17 @@ static void count(struct limits *l, enum http_limit which, const struct in6_addr
            ip, refusals[which].text, l->refused[which]);
 }
 
+void limits_count(struct limits *l, struct MHD_Connection *c, enum http_limit which)
+{
+    struct in6_addr peer = peer_of(c);
+    count(l, which, &peer);
+}
+
+void limits_disconnect(struct MHD_Connection *c)
+{
+    shutdown(MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd, SHUT_RDWR);
+}
+
 /* Closes the connection that has gone longest without a request; of this address, unless that is
  * NULL. Event streams stay, and are too few to fill either limit. */
 static void displace(struct limits *l, const struct in6_addr *address)
@@ -87,9 +100,7 @@ static void displace(struct limits *l, const struct in6_addr *address)
     if (oldest == NULL)
         return;
     count(l, LIMIT_CONNECTIONS, &oldest->address);
-    shutdown(
-        MHD_get_connection_info(oldest->connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd,
-        SHUT_RDWR);
+    limits_disconnect(oldest->connection);
     *oldest = l->peers[--l->peers_n];
 }
 
@@ -147,8 +158,7 @@ enum http_limit limits_exceeded(const struct limits *l, struct MHD_Connection *c
 
 enum MHD_Result limits_refuse(struct limits *l, struct MHD_Connection *c, enum http_limit which)
 {
-    struct in6_addr peer = peer_of(c);
-    count(l, which, &peer);
+    limits_count(l, c, which);
     struct MHD_Response *r = http_text_response(refusals[which].text);
     if (r == NULL)
         return MHD_NO;

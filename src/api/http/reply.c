@@ -9,6 +9,14 @@ enum MHD_Result http_queue(struct MHD_Connection *c, unsigned status, struct MHD
     return queued; /* MHD_NO: no memory, the connection is closed */
 }
 
+enum MHD_Result http_answer_once(struct MHD_Connection *c, struct MHD_Response *r)
+{
+    enum MHD_Result queued = http_queue(c, MHD_HTTP_OK, r);
+    if (r != NULL)
+        MHD_destroy_response(r);
+    return queued;
+}
+
 /* What no answer of ours is for: other sites, frames, guessing of types. */
 void http_guard_headers(struct MHD_Response *r)
 {

@@ -44,64 +44,62 @@ static struct MHD_Response *render_metrics(struct hs_http *m)
     return response_of(t.p, t.n, "text/plain; version=0.0.4; charset=utf-8");
 }
 
-/* Takes over the text. NULL: no memory. */
-static struct MHD_Response *json_response(struct hs_dashboard_text *t)
-{
-    if (t->failed) {
-        hs_dashboard_text_free(t);
-        return NULL;
-    }
-    struct MHD_Response *r = response_of(t->p, t->n, "application/json");
-    if (r != NULL)
-        MHD_add_response_header(r, "Cache-Control", "no-store");
-    return r;
-}
+struct cluster_question {
+    struct hs_node_id node;
+    bool has_node, without_links;
+};
 
-static enum MHD_Result answer_once(struct MHD_Connection *c, struct MHD_Response *r)
+static const char *put_cluster(struct hs_dashboard_text *out, const struct http_source *from,
+                               const void *args)
 {
-    enum MHD_Result queued = http_queue(c, MHD_HTTP_OK, r);
-    if (r != NULL)
-        MHD_destroy_response(r);
-    return queued;
-}
-
-enum MHD_Result http_answer_json(struct MHD_Connection *c, struct hs_dashboard_text *t)
-{
-    return answer_once(c, json_response(t));
-}
-
-static struct MHD_Response *render_view(struct hs_http *m, const struct hs_node_id *only,
-                                        bool without_links)
-{
-    struct hs_dashboard_text t = {.p = NULL};
-    const struct metrics_now *now = &m->now;
-    uint64_t events = hs_events_newest(m->conf.watch); /* before the view that has them */
-    if (!metrics_begin(&m->conf, &m->now))
-        return NULL;
+    const struct cluster_question *q = args;
+    struct hs_commands_health *h =
+        hs_commands_health_begin(from->conf->admin, from->view, from->reader);
+    if (h == NULL)
+        return HS_RENDER_NO_MEMORY;
+    int64_t now_ms = hs_clock().wall.ms; /* after the views' own times */
     const struct hs_dashboard_about about = {
-        .events = events,
-        .node_timeout_ms = now->cluster->conf.node_timeout_ms,
-        .only = only,
-        .facts = &now->health->facts,
-        .report = &now->health->report,
-        .self = &now->view->topo->nodes[0],
-        .uptime_ms = now->now.wall.ms - now->view->started_ms,
-        .now_ms = now->now.wall.ms,
-        .without_links = without_links,
+        .events = from->events,
+        .node_timeout_ms = h->cluster->conf.node_timeout_ms,
+        .only = q->has_node ? &q->node : NULL,
+        .facts = &h->facts,
+        .report = &h->report,
+        .self = &from->view->topo->nodes[0],
+        .uptime_ms = now_ms - from->view->started_ms,
+        .now_ms = now_ms,
+        .without_links = q->without_links,
     };
-    hs_dashboard_put_cluster(&t, now->cluster->topo, &about);
-    metrics_end(&m->conf, &m->now);
-    return json_response(&t);
+    hs_dashboard_put_cluster(out, h->cluster->topo, &about);
+    hs_commands_health_end(h);
+    return NULL;
+}
+
+static struct MHD_Response *render_view(struct hs_http *m, bool without_links)
+{
+    struct hs_rendered text = http_render_listing(
+        m, put_cluster, &(struct cluster_question){.without_links = without_links});
+    if (text.error == NULL)
+        return http_json_response(text.text, text.n, hs_free, text.text);
+    hs_free(text.text);
+    return NULL;
 }
 
 static struct MHD_Response *render_cluster(struct hs_http *m)
 {
-    return render_view(m, NULL, false);
+    return render_view(m, false);
 }
 
 static struct MHD_Response *render_without_links(struct hs_http *m)
 {
-    return render_view(m, NULL, true);
+    return render_view(m, true);
+}
+
+static size_t count_nodes(const struct hs_http *m)
+{
+    const struct hs_published *view = hs_snapshot_begin(m->conf.snapshot, m->conf.reader);
+    size_t n = hs_commands_cluster_size(m->conf.admin, view, m->conf.reader);
+    hs_snapshot_end(m->conf.snapshot, m->conf.reader);
+    return n;
 }
 
 /* A connection that is still being sent the old one keeps it alive. */
@@ -139,37 +137,20 @@ static enum MHD_Result answer_cluster(struct hs_http *m, struct MHD_Connection *
     if (links != NULL && strcmp(links, "no") != 0)
         return http_answer_text(c, MHD_HTTP_BAD_REQUEST, "the only value of links= is no", NULL,
                                 NULL);
-    if (node == NULL)
-        return links == NULL ? answer_shared(m, c, &m->cluster, render_cluster)
-                             : answer_shared(m, c, &m->without_links, render_without_links);
-    struct hs_node_id id;
-    if (strlen(node) != HS_ID_LEN)
+    if (node != NULL && strlen(node) != HS_ID_LEN)
         return http_answer_text(c, MHD_HTTP_BAD_REQUEST, "node= must be a node ID of 40 characters",
                                 NULL, NULL);
-    memcpy(id.hex, node, HS_ID_LEN);
-    return answer_once(c, render_view(m, &id, links != NULL));
+    struct cluster_question q = {.has_node = node != NULL, .without_links = links != NULL};
+    size_t items_n = node != NULL ? 1 : count_nodes(m) + http_count_instances(m, NULL);
+    if (node != NULL)
+        memcpy(q.node.hex, node, HS_ID_LEN);
+    else if (items_n <= HS_RENDER_INLINE_MAX)
+        return links == NULL ? answer_shared(m, c, &m->cluster, render_cluster)
+                             : answer_shared(m, c, &m->without_links, render_without_links);
+    return http_answer_listing(m, c, items_n, put_cluster, &q, sizeof(q));
 }
 
 /* ---- the others ---- */
-
-/* After an error, Prometheus keeps its targets. An empty list would remove them. */
-static enum MHD_Result answer_services(struct hs_http *m, struct MHD_Connection *c,
-                                       bool for_prometheus)
-{
-    struct hs_dashboard_text t = {.p = NULL};
-    const char *name = MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "service");
-    const struct hs_published *view = hs_published_begin(m->conf.snapshot, m->conf.reader);
-    const char *error = hs_published_is_stale(view, hs_clock().mono)
-                            ? "this node's member list is out of date: its owner thread has stalled"
-                        : !view->topo->has_list ? HS_CATALOG_NO_LIST
-                                                : NULL;
-    if (error == NULL)
-        hs_dashboard_put_services(&t, view->topo, name, for_prometheus);
-    hs_snapshot_end(m->conf.snapshot, m->conf.reader);
-    if (error != NULL)
-        return http_answer_text(c, MHD_HTTP_SERVICE_UNAVAILABLE, error, NULL, NULL);
-    return answer_once(c, json_response(&t));
-}
 
 static enum MHD_Result answer_verdict(struct hs_http *m, struct MHD_Connection *c,
                                       bool (*judge)(const struct hs_commands_health *, char *,
@@ -200,7 +181,7 @@ static enum MHD_Result answer_file(struct MHD_Connection *c, const struct hs_das
     MHD_add_response_header(r, "Content-Security-Policy", policy);
     MHD_add_response_header(r, "Cache-Control", "no-cache");
     http_guard_headers(r);
-    return answer_once(c, r);
+    return http_answer_once(c, r);
 }
 
 static enum MHD_Result answer_get(struct hs_http *m, struct MHD_Connection *c, const char *url,
@@ -216,9 +197,9 @@ static enum MHD_Result answer_get(struct hs_http *m, struct MHD_Connection *c, c
     if (strcmp(url, "/api/cluster") == 0)
         return answer_cluster(m, c);
     if (strcmp(url, "/api/services") == 0)
-        return answer_services(m, c, false);
+        return http_answer_services(m, c, false);
     if (strcmp(url, "/api/prometheus-sd") == 0)
-        return answer_services(m, c, true);
+        return http_answer_services(m, c, true);
     if (strcmp(url, "/api/view") == 0)
         return view_answer(m, c);
     if (strcmp(url, "/api/events") == 0)
@@ -265,6 +246,9 @@ enum MHD_Result http_answer(void *ctx, struct MHD_Connection *c, const char *url
         *body_n = 0;
         return MHD_YES;
     }
+    enum MHD_Result result;
+    if (listings_continue(m, c, &result))
+        return result;
     struct target target = target_of(c, url);
     limits_touch(&m->limits, c, false);
     enum http_limit limit = limits_exceeded(&m->limits, c, target.is_probe);

@@ -6,6 +6,7 @@
 #include "http_int.h"
 
 #include "hearsay/dashboard_view.h"
+#include "hearsay/renderer.h"
 
 #include <microhttpd.h>
 #include <netinet/in.h>
@@ -59,8 +60,19 @@ void limits_track(void *ctx, struct MHD_Connection *c, void **socket_ctx,
 void limits_touch(struct limits *l, struct MHD_Connection *c, bool is_stream);
 /* The limit that this request exceeds, or HTTP_LIMITS for none. */
 enum http_limit limits_exceeded(const struct limits *l, struct MHD_Connection *c, bool is_probe);
+/* Counts and logs that the client has met a limit. */
+void limits_count(struct limits *l, struct MHD_Connection *c, enum http_limit which);
+/* The library closes the connection when it sees the hang-up. */
+void limits_disconnect(struct MHD_Connection *c);
 /* Counts and logs the refusal, answers it and closes the connection. */
 enum MHD_Result limits_refuse(struct limits *l, struct MHD_Connection *c, enum http_limit which);
+
+/* A request whose reply comes from the renderer. */
+struct delivery {
+    struct MHD_Connection *connection;
+    struct hs_rendering *rendering;
+    enum { DELIVERY_WAITING, DELIVERY_SENDING, DELIVERY_CUT } state;
+};
 
 struct hs_http {
     struct hs_http_conf conf;
@@ -75,6 +87,9 @@ struct hs_http {
     struct listener *listeners[LISTENERS_MAX];
     struct limits limits;
     struct hs_view_cache *view_cache; /* NULL until a dashboard asks */
+    struct hs_renderer *renderer;
+    struct delivery deliveries[CONNECTIONS_MAX];
+    uint32_t deliveries_n;
     uint64_t told;   /* the newest event of which all listeners know that it is there */
     int64_t beat_ms; /* mono: when they are next written to, news or not */
 };
@@ -82,6 +97,8 @@ struct hs_http {
 /* ---- reply.c ---- */
 
 enum MHD_Result http_queue(struct MHD_Connection *c, unsigned status, struct MHD_Response *r);
+/* Queues the response with status 200, and releases it. */
+enum MHD_Result http_answer_once(struct MHD_Connection *c, struct MHD_Response *r);
 /* Headers that every answer has. */
 void http_guard_headers(struct MHD_Response *r);
 /* One line of text. NULL: no memory. */
@@ -90,14 +107,55 @@ struct MHD_Response *http_text_response(const char *text);
 enum MHD_Result http_answer_text(struct MHD_Connection *c, unsigned status, const char *text,
                                  const char *header, const char *value);
 
+/* ---- listings.c: JSON that grows with the cluster ---- */
+
+enum { HTTP_LISTING_ARGS_MAX = 5 << 10 };
+
+/* All that a listing may read, because it may run on another thread. */
+struct http_source {
+    const struct hs_http_conf *conf;
+    uint64_t events; /* the view reflects all events up to this one */
+    const struct hs_published *view;
+    uint32_t reader; /* of the thread that it runs on */
+};
+
+/* Returns NULL, or the sentence for status 503. */
+typedef const char *http_listing(struct hs_dashboard_text *out, const struct http_source *from,
+                                 const void *args);
+
+/* items_n counts the members and instances. Requests with equal bytes in `args` share a reply. */
+enum MHD_Result http_answer_listing(struct hs_http *m, struct MHD_Connection *c, size_t items_n,
+                                    http_listing *put, const void *args, size_t args_n);
+/* Writes a short listing on this thread. The caller frees the text, also after an error. */
+struct hs_rendered http_render_listing(struct hs_http *m, http_listing *put, const void *args);
+/* Calls release(owner) when the text is no longer needed. NULL: no memory. */
+struct MHD_Response *http_json_response(char *text, size_t n, void (*release)(void *), void *owner);
+/* Takes over the text. */
+enum MHD_Result http_answer_json(struct MHD_Connection *c, struct hs_dashboard_text *t);
+/* False: no memory. */
+bool listings_init(struct hs_http *m);
+/* False unless the request has waited for the renderer. */
+bool listings_continue(struct hs_http *m, struct MHD_Connection *c, enum MHD_Result *result);
+/* A callback for MHD_start_daemon(). */
+void listings_end_request(void *http, struct MHD_Connection *c, void **request,
+                          enum MHD_RequestTerminationCode code);
+/* Resumes the requests whose listing is done, or all before the library stops. Disconnects overdue
+ * readers. */
+void listings_go_on(struct hs_http *m, bool is_last);
+
+/* ---- service_lists.c ---- */
+
+enum MHD_Result http_answer_services(struct hs_http *m, struct MHD_Connection *c,
+                                     bool for_prometheus);
+/* Of one service, or of all if name is NULL. */
+size_t http_count_instances(const struct hs_http *m, const char *name);
+
 /* ---- routes.c ---- */
 
 /* For MHD_start_daemon(). */
 enum MHD_Result http_answer(void *ctx, struct MHD_Connection *c, const char *url,
                             const char *method, const char *version, const char *body,
                             size_t *body_n, void **request);
-/* Takes over the text. */
-enum MHD_Result http_answer_json(struct MHD_Connection *c, struct hs_dashboard_text *t);
 /* Renderings that were kept. */
 void metrics_forget(struct hs_http *m);
 

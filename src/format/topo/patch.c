@@ -3,7 +3,7 @@
  * A patch appends to the string area and never moves a text. Two topologies that hold the same
  * nodes therefore have each text at the same offset.
  */
-#include "hearsay/topo.h"
+#include "hearsay/catalog.h"
 
 #include <string.h>
 
@@ -55,6 +55,49 @@ void hs_topo_follow(struct hs_topo *to, const struct hs_topo *from)
     to->kept_n = from->kept_n;
     to->has_services = from->has_services;
     to->client_ips = from->client_ips;
+}
+
+/* Gives `to` the fields of `from` that point to no memory of a topology. */
+static void copy_totals(struct hs_topo *to, const struct hs_topo *from)
+{
+    struct hs_topo own = *to;
+    *to = *from;
+    to->nodes = own.nodes;
+    to->nodes_max = own.nodes_max;
+    to->migrating = own.migrating;
+    to->importing = own.importing;
+    to->strings = own.strings;
+    to->strings_max = own.strings_max;
+    to->changed = own.changed;
+    to->changed_n = 0;
+    to->is_patch = false;
+    to->kept_vars = to->configured_tags = NULL;
+    to->catalog = NULL;
+    to->listings = NULL;
+}
+
+struct hs_topo *hs_topo_clone(const struct hs_topo *t)
+{
+    struct hs_topo *copy = hs_topo_create(t->nodes_n, t->open_max, t->strings_n);
+    if (copy == NULL)
+        return NULL;
+    copy_totals(copy, t);
+    if ((t->catalog != NULL && (copy->catalog = hs_catalog_clone(t->catalog)) == NULL) ||
+        (t->listings != NULL && !hs_topo_add_listings(copy))) {
+        hs_topo_destroy(copy);
+        return NULL;
+    }
+    hs_prefault(copy->nodes, t->nodes_n * sizeof(t->nodes[0]));
+    memcpy(copy->migrating, t->migrating, t->migrating_n * sizeof(t->migrating[0]));
+    memcpy(copy->importing, t->importing, t->importing_n * sizeof(t->importing[0]));
+    memcpy(copy->strings, t->strings, t->strings_n);
+    for (uint32_t i = 0; i < t->nodes_n; i++) {
+        copy_node(copy, t, i);
+        copy->nodes[i].kept = NULL;
+        if (t->listings != NULL)
+            hs_listing_assign(&copy->listings[i], t->listings[i]);
+    }
+    return copy;
 }
 
 void hs_topo_reuse_texts(struct hs_topo *t, struct hs_topo_node *n, struct hs_topo_node old,

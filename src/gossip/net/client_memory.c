@@ -28,8 +28,10 @@ uint64_t client_memory_total(struct hs_reactor *r)
 static size_t size_of(const struct conn *c)
 {
     const struct client *cl = c->client;
+    size_t output_n =
+        cl->out.len - cl->out.exempt_n + cl->fly.len - cl->fly.exempt_n + cl->held.len;
 
-    return cl->evicted_bytes > 0 ? 0 : cl->session_bytes + cl->out.len + cl->fly.len + cl->held.len;
+    return cl->evicted_bytes > 0 ? 0 : cl->session_bytes + output_n;
 }
 
 void client_memory_evict(struct hs_reactor *r, struct conn *c, const char *why)

@@ -48,7 +48,7 @@ static void charge(struct hs_outbuf *b)
 
 static void drop_shared(struct hs_outbuf *b, struct hs_shared *s)
 {
-    if (--s->queued_n == 0)
+    if (--s->queued_n == 0 && !s->has_own_limit)
         meter_add(b, -(int64_t)s->len);
     hs_shared_release(s);
 }
@@ -58,7 +58,7 @@ size_t outbuf_share_of_memory(const struct hs_outbuf *b)
     size_t bytes = b->charged;
 
     for (uint32_t i = b->first; i < b->pieces_n; i++)
-        if (b->pieces[i].shared != NULL)
+        if (b->pieces[i].shared != NULL && !b->pieces[i].shared->has_own_limit)
             bytes += b->pieces[i].shared->len / b->pieces[i].shared->queued_n;
     return bytes;
 }
@@ -112,7 +112,7 @@ static bool room_for_piece(struct hs_outbuf *b)
  * stream. */
 static bool has_room(struct hs_outbuf *b, size_t n)
 {
-    b->over = b->over || n > b->max - b->len;
+    b->over = b->over || n > b->max - (b->len - b->exempt_n);
     return !b->over && n > 0;
 }
 
@@ -140,7 +140,7 @@ void hs_outbuf_share(struct hs_outbuf *b, struct hs_shared *s)
         hs_outbuf_put(b, s->bytes, s->len);
         return;
     }
-    if (!has_room(b, s->len))
+    if (s->has_own_limit ? b->over : !has_room(b, s->len))
         return;
     if (!room_for_piece(b)) {
         b->over = true;
@@ -149,7 +149,8 @@ void hs_outbuf_share(struct hs_outbuf *b, struct hs_shared *s)
     hs_shared_hold(s);
     b->pieces[b->pieces_n++] = (struct piece){.shared = s, .len = s->len};
     b->len += s->len;
-    if (s->queued_n++ == 0)
+    b->exempt_n += s->has_own_limit ? s->len : 0;
+    if (s->queued_n++ == 0 && !s->has_own_limit)
         meter_add(b, s->len);
     charge(b);
 }
@@ -183,6 +184,7 @@ void outbuf_advance(struct hs_outbuf *b, uint32_t sent)
         p->off += n;
         p->len -= n;
         sent -= n;
+        b->exempt_n -= p->shared != NULL && p->shared->has_own_limit ? n : 0;
         if (p->len > 0)
             return;
         b->first++;

@@ -18,9 +18,10 @@ struct hs_outbuf {
     struct piece *pieces;
     uint32_t first, pieces_n, pieces_cap; /* `first` is the first unsent piece */
     uint32_t len;                         /* total unsent bytes */
-    uint32_t max;     /* limit on len; an overflow sets `over` and drops output */
-    uint32_t charged; /* bytes added to *meter for `bytes` and `pieces` */
-    uint64_t *meter;  /* the reactor's memory counter, or NULL; shared bytes count once */
+    uint32_t exempt_n; /* the part of len in shared bytes that have their own limit */
+    uint32_t max;      /* limit on the rest of len; an overflow sets `over` and drops output */
+    uint32_t charged;  /* bytes added to *meter for `bytes` and `pieces` */
+    uint64_t *meter;   /* the reactor's memory counter, or NULL; shared bytes count once */
     bool over;
 };
 

@@ -1,7 +1,10 @@
 /* published.c - access to a snapshot, and its reference count. */
 #include "hearsay/published.h"
 
+#include "hearsay/catalog.h"
+
 #include <poll.h>
+#include <string.h>
 
 enum { AWAIT_MS = 500, AWAIT_STEP_MS = 2 };
 
@@ -41,6 +44,36 @@ void hs_published_drop(const struct hs_published *p)
         return;
     hs_topo_destroy(kept->topo);
     hs_free(kept);
+}
+
+static struct hs_published *clone_of(const struct hs_published *p)
+{
+    const size_t from = offsetof(struct hs_published, conf_n);
+    struct hs_published *copy = hs_reserve(sizeof(*copy));
+    if (copy == NULL || (copy->topo = hs_topo_clone(p->topo)) == NULL) {
+        hs_free(copy);
+        return NULL;
+    }
+    atomic_store_explicit(&copy->keepers, 1, memory_order_relaxed);
+    hs_conf_copy(&copy->conf, &p->conf);
+    memcpy((char *)copy + from, (const char *)p + from, sizeof(*p) - from);
+    return copy;
+}
+
+const struct hs_published *hs_published_detach(const struct hs_published *p)
+{
+    if (!p->topo->is_fleet)
+        return p;
+    const struct hs_published *copy = clone_of(p);
+    hs_published_drop(p);
+    return copy;
+}
+
+const struct hs_published *hs_published_take(struct hs_snapshot *s, uint32_t reader)
+{
+    const struct hs_published *p = hs_published_keep(hs_published_begin(s, reader));
+    hs_snapshot_end(s, reader);
+    return hs_published_detach(p);
 }
 
 void hs_published_destroy(void *ptr)

@@ -1,6 +1,6 @@
 /* cluster_read.c - CLUSTER subcommands that only look, and that differ by their
  * arguments or are short; rendered.c has the others. */
-#include "commands_int.h"
+#include "session/listing.h"
 
 static void out_of_memory(struct call *c)
 {
@@ -18,13 +18,13 @@ void commands_cluster_info(struct call *c)
     commands_text_free(&out);
 }
 
-static void put_link(struct call *c, const struct hs_topo_node *n, bool to)
+static void put_link(const struct listing *l, const struct hs_topo_node *n, bool to)
 {
     struct hs_conn_id id = {.ix = n->link_from.ix, .gen = n->link_from.gen};
     if (to)
         id = (struct hs_conn_id){.ix = n->link_to.ix, .gen = n->link_to.gen};
-    int64_t unsent = (int64_t)hs_net_unsent(*c->a->conf.net, id);
-    struct hs_resp_sink *out = c->out;
+    int64_t unsent = (int64_t)hs_net_unsent(*l->a->conf.net, id);
+    struct hs_resp_sink *out = l->out;
     hs_resp_map(out, 6);
     hs_resp_bulk_str(out, "direction");
     hs_resp_bulk_str(out, to ? "to" : "from");
@@ -40,19 +40,22 @@ static void put_link(struct call *c, const struct hs_topo_node *n, bool to)
     hs_resp_int(out, unsent);
 }
 
-void commands_cluster_links(struct call *c)
+static const char *put_links(const struct listing *l)
 {
-    const struct hs_topo *t = c->view->topo;
-    size_t n = 0;
-    for (uint32_t i = 0; i < t->nodes_n; i++)
-        n += (t->nodes[i].link_to_ms != 0) + (size_t)(t->nodes[i].link_from_ms != 0);
-    hs_resp_array(c->out, n);
+    const struct hs_topo *t = l->view->topo;
+    hs_resp_array(l->out, hs_topo_links(t));
     for (uint32_t i = 0; i < t->nodes_n; i++) {
         if (t->nodes[i].link_to_ms != 0)
-            put_link(c, &t->nodes[i], true);
+            put_link(l, &t->nodes[i], true);
         if (t->nodes[i].link_from_ms != 0)
-            put_link(c, &t->nodes[i], false);
+            put_link(l, &t->nodes[i], false);
     }
+    return NULL;
+}
+
+void commands_cluster_links(struct call *c)
+{
+    commands_list(c, hs_topo_links(c->view->topo), put_links);
 }
 
 static void put_replicas(struct call *c, uint16_t master, const struct ranges *r)

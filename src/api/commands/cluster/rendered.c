@@ -1,6 +1,6 @@
 /* rendered.c - CLUSTER NODES, SLOTS and SHARDS, formatted once per reactor, form
  * (protocol, TLS and family of the reader) and published version, and sent from there to whoever
- * asks.
+ * asks. In a large cluster, the renderer does the formatting (listing.h).
  *
  * A reply is not copied: the connection refers to the rendering until the kernel
  * has taken its last byte. So a newer version does not overwrite the older one but
@@ -9,7 +9,7 @@
  * Bounds: a client holds no more than its output buffer may have; all together
  * PINNED_MAX bytes of superseded renderings per reactor. At that the oldest go: the
  * clients that have still not read them are closed, and counted. */
-#include "commands_int.h"
+#include "session/listing.h"
 
 enum { PINNED_MAX = 64 << 20 }; /* the most one client may leave unread */
 
@@ -95,77 +95,98 @@ static struct rendering *renew(struct hs_commands *a, struct reactor *r, struct 
     return *place;
 }
 
-static bool format(struct hs_resp_sink *out, const struct hs_published *view, enum render what,
-                   struct reader to)
+static const char *put_nodes(const struct listing *l)
 {
     struct text plain = {0};
-    bool ok = false;
-    switch (what) {
-    case RENDER_NODES:
-        ok = commands_nodes_text(&plain, view->topo, to);
-        if (ok)
-            hs_resp_verbatim(out, plain.p, plain.n);
-        break;
-    case RENDER_SLOTS:
-        ok = commands_slots_reply(out, view->topo, to);
-        break;
-    case RENDER_SHARDS:
-        ok = commands_shards_reply(out, view->topo, to);
-        break;
-    case RENDERS:
-        break;
-    }
+    bool ok = commands_nodes_text(&plain, l->view->topo, l->to);
+    if (ok)
+        hs_resp_verbatim(l->out, plain.p, plain.n);
     commands_text_free(&plain);
-    return ok;
+    return ok ? NULL : HS_RENDER_NO_MEMORY;
 }
 
-/* NULL if there is no memory. */
-static struct rendering *current(struct call *c, enum render what)
+static const char *put_slots(const struct listing *l)
 {
-    struct reactor *r = c->s->reactor;
-    struct reader to = commands_reader(c->s, c->view);
-    int form = (c->out->proto < 3 ? 0 : 1) + (to.tls ? 2 : 0) + (to.ipv6 ? 4 : 0);
-    struct rendering **place = &r->rendered[what][form], *x = *place;
-    if (x != NULL && x->text.n > 0 && x->version == c->view->version)
-        return x;
-    x = renew(c->a, r, place);
-    if (x == NULL)
-        return NULL;
-    x->text.failed = false;
-    struct hs_resp_sink sink = commands_text_sink(&x->text, c->out->proto);
-    if (!format(&sink, c->view, what, to) || x->text.failed) {
+    return commands_slots_reply(l->out, l->view->topo, l->to) ? NULL : HS_RENDER_NO_MEMORY;
+}
+
+static const char *put_shards(const struct listing *l)
+{
+    return commands_shards_reply(l->out, l->view->topo, l->to) ? NULL : HS_RENDER_NO_MEMORY;
+}
+
+static bool is_current(const struct rendering *x, uint64_t version)
+{
+    return x != NULL && x->text.n > 0 && x->version >= version;
+}
+
+/* Makes the text that was just written the rendering of that version. */
+static void finish(struct rendering *x, uint64_t version)
+{
+    if (x->text.failed)
         x->text.n = 0;
-        return NULL;
-    }
+    x->text.failed = false;
     x->shared.bytes = x->text.p;
     x->shared.len = (uint32_t)x->text.n;
-    x->version = c->view->version;
-    atomic_fetch_add_explicit(&r->renders, 1, memory_order_relaxed);
-    return x;
+    x->version = version;
+    atomic_fetch_add_explicit(&x->reactor->renders, 1, memory_order_relaxed);
 }
 
-static void reply(struct call *c, enum render what)
+static void send_cached(struct session *s, size_t limit)
 {
-    struct rendering *x = current(c, what);
-    if (x == NULL)
-        commands_error(c->s, "ERR out of memory");
-    else if (c->s->reply == REPLY_ON)
-        hs_outbuf_share(c->s->out, &x->shared);
+    struct rendering *x = *s->rendered;
+    if (x == NULL || x->text.n == 0)
+        commands_error(s, "ERR out of memory");
+    else if (commands_reply_fits(s, x->text.n, limit) && s->reply == REPLY_ON)
+        hs_outbuf_share(s->out, &x->shared);
+}
+
+/* The cache takes a copy, so that the renderer's memory is free for other listings. */
+static void send_rendered(struct session *s, const struct hs_rendered *text, uint64_t version,
+                          size_t limit)
+{
+    if (!is_current(*s->rendered, version) && renew(s->admin, s->reactor, s->rendered) != NULL) {
+        commands_text_put(&(*s->rendered)->text, text->text, text->n);
+        finish(*s->rendered, version);
+    }
+    send_cached(s, limit);
+}
+
+static void reply(struct call *c, enum render what, size_t items_n, listing_put *put)
+{
+    struct listing l = commands_listing_of(c);
+    int form = (c->out->proto < 3 ? 0 : 1) + (l.to.tls ? 2 : 0) + (l.to.ipv6 ? 4 : 0);
+    struct rendering **place = c->s->rendered = &c->s->reactor->rendered[what][form];
+    bool is_cached = is_current(*place, c->view->version);
+    if (!is_cached && items_n > HS_RENDER_INLINE_MAX) {
+        commands_list_later(c, put, send_rendered);
+        return;
+    }
+    if (!is_cached && renew(c->a, c->s->reactor, place) != NULL) {
+        struct hs_resp_sink sink = commands_text_sink(&(*place)->text, c->out->proto);
+        l.out = &sink;
+        if (put(&l) != NULL)
+            (*place)->text.failed = true;
+        finish(*place, c->view->version);
+    }
+    send_cached(c->s, commands_reply_limit(&c->view->conf));
 }
 
 void commands_cluster_nodes(struct call *c)
 {
-    reply(c, RENDER_NODES);
+    reply(c, RENDER_NODES, c->view->topo->nodes_n, put_nodes);
 }
 
+/* The reply lists only nodes that serve slots. */
 void commands_cluster_slots(struct call *c)
 {
-    reply(c, RENDER_SLOTS);
+    const struct hs_topo *t = c->view->topo;
+    reply(c, RENDER_SLOTS, t->is_fleet && t->slots_assigned == 0 ? 0 : t->nodes_n, put_slots);
 }
 
 void commands_cluster_shards(struct call *c)
 {
-    reply(c, RENDER_SHARDS);
+    reply(c, RENDER_SHARDS, c->view->topo->nodes_n, put_shards);
 }
 
 void commands_rendered_fini(struct reactor *r)

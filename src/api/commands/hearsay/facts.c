@@ -159,11 +159,13 @@ struct hs_commands_health *hs_commands_health_begin(const struct hs_commands *a,
     struct hs_commands_health *h = hs_alloc(sizeof(*h));
     if (h == NULL)
         return NULL;
-    h->monitored = conf->monitored;
-    h->reader = reader;
     if (conf->monitor != NULL) /* first, because the monitor publishes before it reports */
         hs_monitor_status(conf->monitor, &h->monitor);
-    h->cluster = h->monitored != NULL ? hs_snapshot_begin(h->monitored, reader) : own;
+    if (conf->monitored != NULL) {
+        h->monitored = hs_published_keep(hs_snapshot_begin(conf->monitored, reader));
+        hs_snapshot_end(conf->monitored, reader);
+    }
+    h->cluster = h->monitored != NULL ? h->monitored : own;
     add_process(h, own);
     hs_lock_take(a->join_lock);
     h->facts.join_error = memcpy(h->join_error, a->join_error, sizeof(h->join_error));
@@ -183,6 +185,17 @@ struct hs_commands_health *hs_commands_health_begin(const struct hs_commands *a,
     return h;
 }
 
+uint32_t hs_commands_cluster_size(const struct hs_commands *a, const struct hs_published *own,
+                                  uint32_t reader)
+{
+    if (a->conf.monitored == NULL)
+        return own->topo->nodes_n;
+    const struct hs_published *cluster = hs_snapshot_begin(a->conf.monitored, reader);
+    uint32_t n = cluster->topo->nodes_n;
+    hs_snapshot_end(a->conf.monitored, reader);
+    return n;
+}
+
 void hs_commands_set_join_error(struct hs_commands *a, const char *text)
 {
     hs_lock_take(a->join_lock);
@@ -192,8 +205,7 @@ void hs_commands_set_join_error(struct hs_commands *a, const char *text)
 
 void hs_commands_health_end(struct hs_commands_health *h)
 {
-    if (h->monitored != NULL)
-        hs_snapshot_end(h->monitored, h->reader);
+    hs_published_drop(h->monitored);
     hs_free(h->report.nodes);
     hs_free(h->servers);
     hs_free(h->members);

@@ -40,3 +40,24 @@ void commands_hearsay_leave(struct call *c)
     r->base.cmd.type = HS_CMD_LEAVE;
     r->answer = answer_ok;
 }
+
+static void answer_drain(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
+{
+    if (r->base.err == HS_CMD_OK)
+        hs_resp_simple(out, "OK");
+    else if (r->base.err == HS_CMD_ERR_NOT_SAVED)
+        commands_error(s, "ERR The change is in effect, but a restart would undo it: nodes.conf "
+                          "cannot be saved. See hearsay_save_error in INFO persistence");
+    else
+        commands_error(s, "ERR Nothing has changed: too many commands are waiting for the disk");
+}
+
+void commands_hearsay_drain(struct call *c)
+{
+    struct commands_request *r = commands_request_new(c, HS_REQ_COMMAND);
+    if (r == NULL)
+        return;
+    r->base.cmd.type = HS_CMD_DRAIN;
+    r->base.cmd.hard = commands_arg_is(&c->argv[1], "drain");
+    r->answer = answer_drain;
+}

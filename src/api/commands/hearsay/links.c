@@ -51,18 +51,24 @@ void links_put(struct hs_resp_sink *out, const struct hs_topo_node *n, int64_t n
     report_text(out, "one-way", one_way[hs_topo_one_way(n, now_ms, timeout_ms)]);
 }
 
-void commands_hearsay_links(struct call *c)
+static const char *put_links(const struct listing *l)
 {
-    const struct hs_topo *t = c->view->topo;
+    const struct hs_topo *t = l->view->topo;
     size_t n = 0;
     for (uint32_t i = 1; i < t->nodes_n; i++)
         n += (t->nodes[i].flags & HS_NODE_HANDSHAKE) == 0;
-    hs_resp_array(c->out, n);
+    hs_resp_array(l->out, n);
     for (uint32_t i = 1; i < t->nodes_n; i++) {
         if ((t->nodes[i].flags & HS_NODE_HANDSHAKE) != 0)
             continue;
-        hs_resp_map(c->out, 3 + LINK_PAIRS);
-        links_put_node(c->out, &t->nodes[i]);
-        links_put(c->out, &t->nodes[i], t->taken_ms, c->view->conf.node_timeout_ms);
+        hs_resp_map(l->out, 3 + LINK_PAIRS);
+        links_put_node(l->out, &t->nodes[i]);
+        links_put(l->out, &t->nodes[i], t->taken_ms, l->view->conf.node_timeout_ms);
     }
+    return NULL;
+}
+
+void commands_hearsay_links(struct call *c)
+{
+    commands_list(c, c->view->topo->nodes_n, put_links);
 }

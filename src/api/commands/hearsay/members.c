@@ -15,6 +15,7 @@ struct filters {
     struct hs_tag tags[FILTERS_MAX];
     size_t tags_n;
     enum hs_member_state state; /* HS_MEMBER_STATES for any */
+    bool is_unstable;
 };
 
 static enum hs_member_state state_named(const struct hs_arg *name)
@@ -27,19 +28,23 @@ static enum hs_member_state state_named(const struct hs_arg *name)
 }
 
 /* NULL, or the error. */
-static const char *read_filters(const struct call *c, struct filters *f)
+static const char *read_filters(const struct listing *l, struct filters *f)
 {
     _Static_assert(FILTERS_MAX == 128, "an error names the limit");
-    for (const struct hs_arg *a = c->argv + 2, *end = c->argv + c->argc; a < end;) {
+    f->tags_n = 0;
+    f->state = HS_MEMBER_STATES;
+    f->is_unstable = false;
+    for (const struct hs_arg *a = l->argv + 2, *end = l->argv + l->argc; a < end;) {
         if (commands_arg_is(a, "tag") && end - a >= 3) {
             if (f->tags_n == FILTERS_MAX)
                 return "at most 128 TAG filters are allowed";
             f->tags[f->tags_n++] = (struct hs_tag){a[1].p, a[2].p, a[1].n, a[2].n};
             a += 3;
         } else if (commands_arg_is(a, "state") && end - a >= 2 && f->state == HS_MEMBER_STATES) {
-            f->state = state_named(&a[1]);
+            f->is_unstable = commands_arg_is(&a[1], "unstable");
+            f->state = f->is_unstable ? HS_MEMBER_PFAIL : state_named(&a[1]);
             if (f->state == HS_MEMBER_STATES)
-                return "the state must be ok, pfail, fail or left";
+                return "the state must be ok, pfail, fail, left or unstable";
             a += 2;
         } else {
             return "syntax error: use HEARSAY MEMBERS [TAG key value]... [STATE state]";
@@ -48,9 +53,14 @@ static const char *read_filters(const struct call *c, struct filters *f)
     return NULL;
 }
 
+static bool is_unstable(const struct hs_topo_node *n)
+{
+    return n->is_unstable && hs_topo_member_state(n) == HS_MEMBER_PFAIL;
+}
+
 static bool matches(const struct hs_topo_node *n, const struct filters *f)
 {
-    if ((n->flags & HS_NODE_HANDSHAKE) != 0 ||
+    if ((n->flags & HS_NODE_HANDSHAKE) != 0 || (f->is_unstable && !is_unstable(n)) ||
         (f->state != HS_MEMBER_STATES && f->state != hs_topo_member_state(n)))
         return false;
     for (size_t i = 0; i < f->tags_n; i++)
@@ -78,7 +88,7 @@ static void put_member(struct hs_resp_sink *out, const struct hs_topo_node *n, b
 {
     char address[HS_ENDPOINT_TEXT_LEN];
     hs_endpoint_text(n->ip, n->port != 0 ? n->port : n->tls_port, address);
-    hs_resp_map(out, MEMBER_PAIRS + (size_t)has_keys + (size_t)!has_list);
+    hs_resp_map(out, MEMBER_PAIRS + (size_t)has_keys + (size_t)!has_list + (size_t)is_unstable(n));
     hs_resp_bulk_str(out, "id");
     hs_resp_bulk(out, n->id.hex, HS_ID_LEN);
     report_text(out, "name", n->nodename);
@@ -92,22 +102,40 @@ static void put_member(struct hs_resp_sink *out, const struct hs_topo_node *n, b
         put_keys(out, &n->keys);
     if (!has_list)
         report_text(out, "warning", HS_CATALOG_NO_LIST);
+    if (is_unstable(n))
+        report_number(out, "unstable", 1);
 }
 
+static size_t count(const struct hs_topo *t, const struct filters *f)
+{
+    size_t n = 0;
+    for (uint32_t i = 0; i < t->nodes_n; i++)
+        n += matches(&t->nodes[i], f);
+    return n;
+}
+
+static const char *put_members(const struct listing *l)
+{
+    const struct hs_topo *t = l->view->topo;
+    struct filters f;
+    const char *wrong = read_filters(l, &f);
+    if (wrong != NULL)
+        return wrong;
+    hs_resp_array(l->out, count(t, &f));
+    for (uint32_t i = 0; i < t->nodes_n; i++)
+        if (matches(&t->nodes[i], &f))
+            put_member(l->out, &t->nodes[i], hs_conf_has_key(&l->view->conf), t->has_list);
+    return NULL;
+}
+
+/* A few members of a large fleet make a short listing. */
 void commands_hearsay_members(struct call *c)
 {
     const struct hs_topo *t = c->view->topo;
-    struct filters f = {.state = HS_MEMBER_STATES};
-    const char *wrong = read_filters(c, &f);
-    size_t n = 0;
-    if (wrong != NULL) {
-        commands_error(c->s, "ERR %s", wrong);
-        return;
-    }
-    for (uint32_t i = 0; i < t->nodes_n; i++)
-        n += matches(&t->nodes[i], &f);
-    hs_resp_array(c->out, n);
-    for (uint32_t i = 0; i < t->nodes_n; i++)
-        if (matches(&t->nodes[i], &f))
-            put_member(c->out, &t->nodes[i], hs_conf_has_key(&c->view->conf), t->has_list);
+    struct listing l = commands_listing_of(c);
+    struct filters f;
+    size_t n = t->nodes_n;
+    if (n > HS_RENDER_INLINE_MAX && c->argc > 2)
+        n = read_filters(&l, &f) == NULL ? count(t, &f) : 0;
+    commands_list(c, n, put_members);
 }

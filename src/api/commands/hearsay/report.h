@@ -2,7 +2,7 @@
 #ifndef COMMANDS_REPORT_H
 #define COMMANDS_REPORT_H
 
-#include "commands_int.h"
+#include "session/listing.h"
 
 static inline void report_text(struct hs_resp_sink *out, const char *key, const char *value)
 {

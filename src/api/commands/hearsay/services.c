@@ -1,11 +1,113 @@
-/* services.c - HEARSAY SERVICES, DRAIN and UNDRAIN. */
+/* services.c - HEARSAY SERVICES: the instances of services, or their numbers. */
 #include "report.h"
-
-#include "hearsay/selection.h"
 
 #include <inttypes.h>
 
-enum { INSTANCE_PAIRS = 11 };
+enum { INSTANCE_PAIRS = 12, STATES = HS_INSTANCE_DOWN + 1 };
+enum { FILTERS_MAX = 32 }; /* bounds the work per instance */
+
+struct question {
+    const struct hs_topo *topo;
+    const struct hs_catalog_service *const *services;
+    uint32_t services_n;
+    const struct hs_arg *tags[FILTERS_MAX];
+    size_t tags_n;
+    const struct hs_arg *unless; /* NULL unless the client follows the service */
+    int state;                   /* enum hs_instance_state, or STATES for any */
+    bool wants_summary;
+};
+
+/* One service as DNS would answer it, and the same without a preferred zone. */
+struct answer {
+    struct hs_selection near, all;
+};
+
+/* ---- the question ---- */
+
+static int state_named(const struct hs_arg *name)
+{
+    int state = 0;
+    while (state < STATES &&
+           !commands_arg_is(name, hs_catalog_state_name((enum hs_instance_state)state)))
+        state++;
+    return state;
+}
+
+/* NULL, or the error. */
+static const char *read_question(const struct listing *l, struct question *q)
+{
+    char name[HS_SERVICE_NAME_SIZE] = "";
+    bool is_named = l->argc > 2 && !commands_arg_is(&l->argv[2], "*");
+    _Static_assert(FILTERS_MAX == 32, "an error names the limit");
+    *q = (struct question){.topo = l->view->topo, .state = STATES};
+    for (size_t i = 3; i < l->argc; i++) {
+        const struct hs_arg *a = &l->argv[i];
+        bool has_value = i + 1 < l->argc;
+        if (commands_arg_is(a, "tag") && has_value) {
+            if (q->tags_n == FILTERS_MAX)
+                return "at most 32 TAG filters are allowed";
+            q->tags[q->tags_n++] = &l->argv[++i];
+        } else if (commands_arg_is(a, "state") && has_value && q->state == STATES) {
+            if ((q->state = state_named(&l->argv[++i])) == STATES)
+                return "the state must be passing, failing, drained or down";
+        } else if (commands_arg_is(a, "unless") && has_value && is_named && q->unless == NULL) {
+            q->unless = &l->argv[++i];
+        } else if (commands_arg_is(a, "summary")) {
+            q->wants_summary = true;
+        } else {
+            return "wrong number of arguments for 'hearsay|services' command";
+        }
+    }
+    if (is_named && l->argv[2].n < sizeof(name))
+        memcpy(name, l->argv[2].p, l->argv[2].n);
+    q->services = hs_catalog_select(q->topo, is_named ? name : NULL, &q->services_n);
+    return q->topo->has_list ? NULL : HS_CATALOG_NO_LIST;
+}
+
+static bool has_tags(const void *question, const struct hs_instance *in)
+{
+    const struct question *q = question;
+    for (size_t i = 0; i < q->tags_n; i++)
+        if (memchr(q->tags[i]->p, '\0', q->tags[i]->n) != NULL ||
+            !hs_instance_has_tag(q->topo, in, q->tags[i]->p, q->tags[i]->n))
+            return false;
+    return true;
+}
+
+/* ---- the answer ---- */
+
+/* Only a client that follows one service has a memory of its zone's shortages. */
+static struct answer select_for(const struct listing *l, const struct question *q, uint32_t i,
+                                struct hs_zone_memory *scratch)
+{
+    struct hs_query query = {.topo = q->topo,
+                             .service = i < q->services_n ? q->services[i] : NULL,
+                             .filter = q->tags_n > 0 ? has_tags : NULL,
+                             .ctx = q};
+    struct answer a = {.all = hs_select(&query)};
+    a.near = a.all;
+    if (query.service == NULL || !l->view->conf.service_prefer_zone)
+        return a;
+    *scratch = (struct hs_zone_memory){0};
+    query.zone_memory = q->unless != NULL ? l->zone_memory : scratch;
+    query.key = hs_hash(query.service->name, strlen(query.service->name));
+    for (size_t k = 0; k < q->tags_n; k++)
+        query.key = hs_wire_mix(query.key, hs_hash(q->tags[k]->p, q->tags[k]->n));
+    query.now = hs_clock().mono;
+    a.near = hs_select(&query);
+    return a;
+}
+
+static enum hs_instance_state state_of(const struct answer *a, const struct hs_instance *in)
+{
+    bool is_near = a->near.zone != NULL && hs_selection_rank(&a->near, in) != HS_RANK_OMITTED;
+    return is_near ? HS_INSTANCE_PASSING : hs_selection_state(&a->all, in);
+}
+
+static bool is_shown(const struct question *q, const struct answer *a, const struct hs_instance *in)
+{
+    return (q->state == STATES || q->state == (int)state_of(a, in)) && has_tags(q, in);
+}
 
 static void put_definition(struct hs_resp_sink *out, const struct hs_definition *d)
 {
@@ -23,23 +125,22 @@ static void put_definition(struct hs_resp_sink *out, const struct hs_definition 
     }
 }
 
-static void put_instance(struct hs_resp_sink *out, const struct hs_selection *s,
+static void put_instance(struct hs_resp_sink *out, const struct question *q, const struct answer *a,
                          const struct hs_instance *in)
 {
-    const struct hs_topo *t = s->query.topo;
-    const struct hs_topo_node *n = &t->nodes[in->node];
+    const struct hs_topo_node *n = &q->topo->nodes[in->node];
     char buf[HS_CHECK_ERROR_SIZE];
     struct hs_description about;
-    hs_catalog_describe(t, in->node, in->index, &about);
-    bool is_listed = hs_selection_rank(s, in) != HS_RANK_OMITTED;
-    enum hs_instance_state state =
-        is_listed ? HS_INSTANCE_PASSING : hs_instance_state(s->query.service, in);
-    bool is_elsewhere = state == HS_INSTANCE_PASSING && !is_listed;
+    hs_catalog_describe(q->topo, in->node, in->index, &about);
+    enum hs_instance_state state = state_of(a, in);
+    enum hs_reason reason =
+        hs_selection_reason(state == HS_INSTANCE_PASSING ? &a->near : &a->all, in);
+    bool is_elsewhere = q->unless != NULL && reason == HS_REASON_OTHER_ZONE;
     hs_resp_map(out, INSTANCE_PAIRS + (size_t)is_elsewhere);
-    report_text(out, "service", s->query.service->name);
+    report_text(out, "service", a->all.query.service->name);
     report_text(out, "member", n->nodename);
     report_id(out, "id", &n->id);
-    report_text(out, "address", hs_instance_address(t, in));
+    report_text(out, "address", hs_instance_address(q->topo, in));
     report_number(out, "port", in->port);
     report_text(out, "state", hs_catalog_state_name(state));
     report_text(out, "error", hs_services_error(in->result, buf));
@@ -47,84 +148,96 @@ static void put_instance(struct hs_resp_sink *out, const struct hs_selection *s,
     put_definition(out, &about.definition);
     if (is_elsewhere)
         report_number(out, "other-zone", 1);
+    report_text(out, "reason", hs_reason_name(reason));
 }
 
-/* Only a client that follows one service gets this node's preference for its zone. */
-static struct hs_selection select_for(struct call *c, const struct hs_catalog_service *service,
-                                      bool follows)
+/* Returns the number of a service's instances that are shown, and adds them up by state. */
+static uint32_t count(const struct question *q, const struct answer *a, uint32_t by_state[STATES])
 {
-    struct hs_query q = {.topo = c->view->topo, .service = service};
-    if (service != NULL && follows && c->view->conf.service_prefer_zone) {
-        q.zone_memory = &c->s->zone_memory;
-        q.key = hs_hash(service->name, strlen(service->name));
-        q.now = hs_clock().mono;
+    uint32_t n = 0;
+    for (const struct hs_instance *in = a->all.v; in < a->all.v + a->all.n; in++) {
+        if (is_shown(q, a, in)) {
+            by_state[state_of(a, in)]++;
+            n++;
+        }
     }
-    return hs_select(&q);
+    return n;
 }
 
-/* The reply to UNLESS starts with the service's digest. Returns false if the caller has that list
- * already, so that a poll costs a look-up instead of the list. */
-static bool put_digest(struct call *c, const struct hs_selection *s)
+static void put_summary(struct hs_resp_sink *out, const struct question *q, const struct answer *a)
 {
-    char digest[2 * sizeof(uint64_t) + 1];
-    uint64_t zone = s->zone != NULL ? hs_hash(s->zone, strlen(s->zone)) : 0;
-    snprintf(digest, sizeof(digest), "%016" PRIx64, s->n > 0 ? s->query.service->digest + zone : 0);
-    bool is_known = commands_arg_is(&c->argv[4], digest);
-    hs_resp_array(c->out, is_known ? 1 : 2);
-    hs_resp_bulk_str(c->out, digest);
-    return !is_known;
+    uint32_t by_state[STATES] = {0}, n = count(q, a, by_state);
+    if (n == 0)
+        return;
+    hs_resp_map(out, 2 + STATES);
+    report_text(out, "service", a->all.query.service->name);
+    report_number(out, "instances", n);
+    for (int state = 0; state < STATES; state++)
+        report_number(out, hs_catalog_state_name((enum hs_instance_state)state), by_state[state]);
+}
+
+static size_t count_elements(const struct listing *l, const struct question *q)
+{
+    struct hs_zone_memory scratch;
+    size_t elements_n = 0;
+    for (uint32_t i = 0; i < q->services_n; i++) {
+        uint32_t n = q->services[i]->instances.n;
+        if (q->tags_n > 0 || q->state != STATES) {
+            struct answer a = select_for(l, q, i, &scratch);
+            n = count(q, &a, (uint32_t[STATES]){0});
+        }
+        elements_n += q->wants_summary ? n > 0 : n;
+    }
+    return elements_n;
+}
+
+enum { DIGEST_SIZE = 2 * sizeof(uint64_t) + 1 };
+
+/* Whether the client has the list already, so that a poll costs a look-up instead of the list. */
+static bool is_known(const struct listing *l, const struct question *q, char digest[DIGEST_SIZE])
+{
+    struct hs_zone_memory scratch;
+    struct hs_selection s = select_for(l, q, 0, &scratch).near;
+    uint64_t zone = s.zone != NULL ? hs_hash(s.zone, strlen(s.zone)) : 0;
+    snprintf(digest, DIGEST_SIZE, "%016" PRIx64, s.n > 0 ? s.query.service->digest + zone : 0);
+    return commands_arg_is(q->unless, digest);
+}
+
+static const char *put_services(const struct listing *l)
+{
+    struct question q;
+    struct hs_zone_memory scratch;
+    char digest[DIGEST_SIZE];
+    const char *error = read_question(l, &q);
+    if (error != NULL)
+        return error;
+    if (q.unless != NULL) {
+        bool has_list = is_known(l, &q, digest);
+        hs_resp_array(l->out, has_list ? 1 : 2);
+        hs_resp_bulk_str(l->out, digest);
+        if (has_list)
+            return NULL;
+    }
+    hs_resp_array(l->out, count_elements(l, &q));
+    for (uint32_t i = 0; i < q.services_n; i++) {
+        struct answer a = select_for(l, &q, i, &scratch);
+        if (q.wants_summary)
+            put_summary(l->out, &q, &a);
+        for (uint32_t k = 0; !q.wants_summary && k < a.all.n; k++)
+            if (is_shown(&q, &a, &a.all.v[k]))
+                put_instance(l->out, &q, &a, &a.all.v[k]);
+    }
+    return NULL;
 }
 
 void commands_hearsay_services(struct call *c)
 {
-    const struct hs_topo *t = c->view->topo;
-    char name[HS_SERVICE_NAME_SIZE] = "";
-    bool has_unless = c->argc == 5 && commands_arg_is(&c->argv[3], "unless");
-    if (c->argc > 3 && !has_unless) {
-        commands_wrong_arity(c);
-        return;
-    }
-    if (!t->has_list) {
-        commands_error(c->s, "ERR " HS_CATALOG_NO_LIST);
-        return;
-    }
-    if (c->argc >= 3 && c->argv[2].n < sizeof(name))
-        memcpy(name, c->argv[2].p, c->argv[2].n);
-    uint32_t n;
+    struct listing l = commands_listing_of(c);
+    struct question q;
+    char digest[DIGEST_SIZE];
     size_t instances_n = 0;
-    const struct hs_catalog_service *const *all =
-        hs_catalog_select(t, c->argc >= 3 ? name : NULL, &n);
-    struct hs_selection s = select_for(c, n > 0 ? all[0] : NULL, has_unless);
-    if (has_unless && !put_digest(c, &s))
-        return;
-    for (uint32_t i = 0; i < n; i++)
-        instances_n += all[i]->instances.n;
-    hs_resp_array(c->out, instances_n);
-    for (uint32_t i = 0; i < n; i++) {
-        if (i > 0)
-            s = select_for(c, all[i], false);
-        for (uint32_t k = 0; k < s.n; k++)
-            put_instance(c->out, &s, &s.v[k]);
-    }
-}
-
-static void answer_drain(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
-{
-    if (r->base.err == HS_CMD_OK)
-        hs_resp_simple(out, "OK");
-    else if (r->base.err == HS_CMD_ERR_NOT_SAVED)
-        commands_error(s, "ERR The change is in effect, but a restart would undo it: nodes.conf "
-                          "cannot be saved. See hearsay_save_error in INFO persistence");
-    else
-        commands_error(s, "ERR Nothing has changed: too many commands are waiting for the disk");
-}
-
-void commands_hearsay_drain(struct call *c)
-{
-    struct commands_request *r = commands_request_new(c, HS_REQ_COMMAND);
-    if (r == NULL)
-        return;
-    r->base.cmd.type = HS_CMD_DRAIN;
-    r->base.cmd.hard = commands_arg_is(&c->argv[1], "drain");
-    r->answer = answer_drain;
+    if (read_question(&l, &q) == NULL && (q.unless == NULL || !is_known(&l, &q, digest)))
+        for (uint32_t i = 0; i < q.services_n; i++)
+            instances_n += q.services[i]->instances.n;
+    commands_list(c, instances_n, put_services);
 }

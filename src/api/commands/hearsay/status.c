@@ -94,27 +94,27 @@ static void put_guard(struct hs_resp_sink *out, const struct hs_health_guard *g)
     report_number(out, "paused-s", (int64_t)g->values[HS_GUARD_IO_PAUSED_S]);
 }
 
-static void put_status(struct call *c, const struct report *r)
+static void put_status(const struct listing *l, const struct report *r)
 {
     const struct hs_commands_health *h = r->health;
     const struct hs_topo *t = r->topo;
-    struct hs_resp_sink *out = c->out;
+    struct hs_resp_sink *out = l->out;
     bool is_stale = t == h->facts.topo ? h->report.verdict == HS_HEALTH_UNKNOWN
                                        : h->report.counts[HS_HEALTH_OWNER_STALLED] > 0;
     char hash[17];
     snprintf(hash, sizeof(hash), "%016" PRIx64, hs_topo_hash(t));
     hs_resp_map(out, STATUS_PAIRS + (t->is_fleet ? 4U : 0U));
     report_text(out, "state", is_stale ? "unknown" : t->ok ? "ok" : "fail");
-    report_number(out, "monitors", c->a->conf.monitor != NULL);
-    report_number(out, "watch-only", hs_conf_watches_only(&c->view->conf));
-    report_number(out, "port", c->view->conf.port);
-    report_number(out, "tls-port", c->view->conf.tls_port);
-    report_number(out, "bus-port", hs_conf_bus_port(&c->view->conf));
+    report_number(out, "monitors", l->a->conf.monitor != NULL);
+    report_number(out, "watch-only", hs_conf_watches_only(&l->view->conf));
+    report_number(out, "port", l->view->conf.port);
+    report_number(out, "tls-port", l->view->conf.tls_port);
+    report_number(out, "bus-port", hs_conf_bus_port(&l->view->conf));
     report_number(out, "epoch", (int64_t)t->current_epoch);
     report_text(out, "hash", hash);
     report_number(out, "open-slots", (int64_t)t->migrating_n + t->importing_n);
-    report_number(out, "events-oldest", (int64_t)hs_events_oldest(c->a->conf.watch));
-    report_number(out, "events-newest", (int64_t)hs_events_newest(c->a->conf.watch));
+    report_number(out, "events-oldest", (int64_t)hs_events_oldest(l->a->conf.watch));
+    report_number(out, "events-newest", (int64_t)hs_events_newest(l->a->conf.watch));
     put_problems(out, &h->monitor);
     put_guard(out, h->facts.guard);
     report_put(out, h);
@@ -126,35 +126,41 @@ static void put_status(struct call *c, const struct report *r)
                                               [HS_ADDRESS_BOUND] = "bind",
                                               [HS_ADDRESS_ROUTED] = "route",
                                               [HS_ADDRESS_LINKED] = "link"};
-        report_text(out, "fleet", c->view->conf.cluster_name);
+        report_text(out, "fleet", l->view->conf.cluster_name);
         report_text(out, "life", lives[t->life]);
         report_text(out, "ip", t->nodes[0].ip);
         report_text(out, "ip-source", sources[t->address_source]);
     }
-    report_number(out, "has-list", c->view->topo->has_list);
-    report_number(out, "drained", c->view->topo->nodes[0].is_drained);
-    report_number(out, "outdated-members", c->view->topo->outdated_n);
+    report_number(out, "has-list", l->view->topo->has_list);
+    report_number(out, "drained", l->view->topo->nodes[0].is_drained);
+    report_number(out, "outdated-members", l->view->topo->outdated_n);
     put_nodes(out, r); /* last, as in earlier releases */
+}
+
+static const char *put_reply(const struct listing *l)
+{
+    bool only_myself = l->argc == 3;
+    struct hs_commands_health *h = hs_commands_health_begin(l->a, l->view, l->reader);
+    if (h == NULL)
+        return HS_RENDER_NO_MEMORY;
+    struct report r = {.topo = only_myself ? l->view->topo : h->facts.topo,
+                       .health = h,
+                       .only_myself = only_myself};
+    bool has_memory = commands_ranges_init(&r.ranges, r.topo);
+    if (has_memory) {
+        put_status(l, &r);
+        commands_ranges_fini(&r.ranges);
+    }
+    hs_commands_health_end(h);
+    return has_memory ? NULL : HS_RENDER_NO_MEMORY;
 }
 
 void commands_hearsay_status(struct call *c)
 {
-    bool only_myself = c->argc == 3 && commands_arg_is(&c->argv[2], "myself");
-    if (c->argc > 2 && !only_myself) {
+    if (c->argc == 2)
+        commands_list(c, hs_commands_cluster_size(c->a, c->view, c->s->info.reactor), put_reply);
+    else if (c->argc == 3 && commands_arg_is(&c->argv[2], "myself"))
+        commands_list(c, 1, put_reply);
+    else
         commands_sub_syntax(c);
-        return;
-    }
-    struct hs_commands_health *h = report_begin(c->s, c->view);
-    if (h == NULL)
-        return;
-    struct report r = {.topo = only_myself ? c->view->topo : h->facts.topo,
-                       .health = h,
-                       .only_myself = only_myself};
-    if (commands_ranges_init(&r.ranges, r.topo)) {
-        put_status(c, &r);
-        commands_ranges_fini(&r.ranges);
-    } else {
-        commands_error(c->s, "ERR out of memory");
-    }
-    hs_commands_health_end(h);
 }

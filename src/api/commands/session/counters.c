@@ -20,6 +20,7 @@ static const char *const names[HS_COMMANDS_COUNTERS] = {
     [HS_COMMANDS_EVENTS_LOST] = "admin_events_lost",
     [HS_COMMANDS_EVENTS_FORGED] = "admin_events_forged",
     [HS_COMMANDS_LOG_LINES_LOST] = "log_lines_lost",
+    [HS_COMMANDS_REPLIES_REFUSED] = "admin_replies_refused",
     [HS_COMMANDS_RSS] = "used_memory_rss",
     [HS_COMMANDS_RSS_PEAK] = "used_memory_peak",
     [HS_COMMANDS_CPU_SYS_US] = "used_cpu_sys",
@@ -91,6 +92,8 @@ void hs_commands_counters(struct hs_commands *a, uint64_t values[HS_COMMANDS_COU
             atomic_load_explicit(&r->pinned_bytes, memory_order_relaxed);
         values[HS_COMMANDS_READERS_CUT] +=
             atomic_load_explicit(&r->readers_cut, memory_order_relaxed);
+        values[HS_COMMANDS_REPLIES_REFUSED] +=
+            atomic_load_explicit(&r->replies_refused, memory_order_relaxed);
         values[HS_COMMANDS_RENDERS] += atomic_load_explicit(&r->renders, memory_order_relaxed);
     }
     for (uint32_t e = 0; e < HS_COMMANDS_ERROR_CODES; e++)

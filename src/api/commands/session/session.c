@@ -1,13 +1,13 @@
 /* session.c - one client: its bytes in, its replies out, in order.
  *
  * Commands are taken from the parser one after the other. One that needs the
- * owner stops the session until the answer is there; what the client sent
+ * owner or the renderer stops the session until the answer is there; what the client sent
  * meanwhile waits in the parser, so replies never overtake each other. Only
  * more of the same may go along with a PUBLISH (batch.c). One whose time is over
  * leaves the rest there, too, also between the commands of an EXEC. The
  * published view is taken once per call from net and given back before it
  * returns. */
-#include "commands_int.h"
+#include "listing.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -142,7 +142,8 @@ size_t commands_session_bytes(void *session, size_t *unread_n, size_t *missing_n
     size_t end = p->bulk_len < 0 ? 0 : p->off + (size_t)p->bulk_len;
     *missing_n = end > p->len ? end - p->len : 0;
     return (p->len > p->cap / 2 ? p->len : p->cap / 2) + p->args_cap * sizeof(p->args[0]) +
-           s->queue_bytes + s->subscriptions_bytes + s->tracking.prefixes.cap;
+           s->queue_bytes + s->subscriptions_bytes + s->tracking.prefixes.cap +
+           commands_listing_bytes(s);
 }
 
 size_t commands_request_bytes(void *request)
@@ -158,6 +159,7 @@ void commands_close(void *session)
     commands_unsubscribe_all(s);
     commands_tracking_off(s);
     commands_config_forget(s);
+    commands_listing_forget(s);
     hs_resp_fini(&s->parser);
     commands_multi_free(s);
     hs_free(s);
@@ -250,7 +252,8 @@ enum hs_client_verdict commands_feed(void *session, const uint8_t *p, size_t n, 
     }
     s->out = NULL;
     atomic_store_explicit(&s->used_ms, commands_now_ms(), memory_order_relaxed);
-    bool is_for_owner = s->request != s->reactor->switchover && s->request != s->reads;
+    bool is_for_owner =
+        s->request != s->reactor->switchover && s->request != s->reads && s->delivery == NULL;
     *request = is_for_owner ? s->request : NULL;
     s->asked = s->request != NULL;
     s->request = NULL;
@@ -293,6 +296,7 @@ void commands_turn(void *ctx, uint32_t reactor)
     commands_events_deliver(a, reactor);
     commands_switchover_answer(a, reactor);
     commands_config_read(a, reactor);
+    commands_listings_turn(a, reactor);
     if (atomic_exchange(&a->reactors[reactor].kills, false))
         commands_client_close_killed(a, reactor);
     if (atomic_exchange(&a->reactors[reactor].judges, false))

@@ -7,27 +7,12 @@
 #include <stdarg.h>
 #include <stdlib.h>
 
-enum { TEXT_MIN = 1024 };
-
 /* Room for n bytes and one more, so that an empty text has an address too. */
 static bool reserve(struct text *t, size_t n)
 {
-    size_t cap = t->cap < TEXT_MIN ? TEXT_MIN : t->cap;
-    while (cap <= t->n + n)
-        cap *= 2;
-    if (cap == t->cap)
-        return true;
-    char *grown = hs_alloc(cap);
-    if (grown == NULL) {
-        t->failed = true;
-        return false;
-    }
-    if (t->n > 0)
-        memcpy(grown, t->p, t->n);
-    hs_free(t->p);
-    t->p = grown;
-    t->cap = cap;
-    return true;
+    if (!t->failed && t->cap <= t->n + n)
+        t->failed = !hs_grow(&t->p, &t->cap, t->n, t->n + n + 1, t->quota);
+    return !t->failed;
 }
 
 void commands_text_put(struct text *t, const void *p, size_t n)

@@ -19,13 +19,15 @@ const struct commands_cmd commands_hearsay_subs[] = {
         ": each peer's round-trip times and last traffic in each direction",
         commands_hearsay_links),
     CMD("members", -2, READ | LOADING | STALE, "hearsay", "7.2.0",
-        "[TAG <key> <value>]... [STATE ok|pfail|fail|left]: the members that match all filters",
+        "[TAG <key> <value>]... [STATE ok|pfail|fail|left|unstable]: the members that match all "
+        "filters",
         commands_hearsay_members),
     CMD("offset", 3, ADMIN | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
         "<n>: sets the replication offset of the store that this node represents",
         commands_hearsay_offset),
     CMD("services", -2, READ | LOADING | STALE, "hearsay", "7.2.0",
-        "[<name> [UNLESS <digest>]]: the instances of all services, or of one service",
+        "[<name>|* [TAG <tag>]... [STATE <state>] [SUMMARY] [UNLESS <digest>]]: the instances of "
+        "services",
         commands_hearsay_services),
     CMD("status", -2, READ | LOADING | STALE, "hearsay", "7.2.0",
         "[MYSELF]: the state of the cluster and of each node, for hearsayctl",

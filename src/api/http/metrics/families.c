@@ -35,7 +35,8 @@ void metrics_put_http_refused(struct metrics_text *t, const struct metrics_row *
 {
     static const char *const names[HTTP_LIMITS] = {[LIMIT_LISTENERS] = "listeners",
                                                    [LIMIT_CONNECTIONS] = "connections",
-                                                   [LIMIT_HEADERS] = "headers"};
+                                                   [LIMIT_HEADERS] = "headers",
+                                                   [LIMIT_REPLIES] = "replies"};
     for (uint32_t i = 0; i < HTTP_LIMITS; i++)
         metrics_printf(t, "%s{limit=\"%s\"} %" PRIu64 "\n", row->name, names[i],
                        now->http_refused[i]);

@@ -171,15 +171,18 @@ static const struct metrics_row rows[] = {
 
     /* Clients and the log. */
     FAMILY(COUNTER, "hearsay_http_refused_total", metrics_put_http_refused, "limit",
-           "HTTP requests refused at a limit: listeners, connections or headers."),
+           "HTTP requests refused at a limit: listeners, connections, headers or replies."),
     FAMILY(COUNTER, "hearsay_error_replies_total", metrics_put_errors, "code",
            "Error replies to clients, by their first word."),
     COUNTER_OF(CLIENTS, "hearsay_admin_renders_total", "", "", "admin_renders", 0,
                "Topology replies rendered. Other requests were served from the cache."),
     GAUGE_OF(CLIENTS, "hearsay_admin_pinned_bytes", "bytes", "", "admin_pinned_bytes", 0,
              "Memory of outdated replies that slow clients have not read yet."),
-    COUNTER_OF(CLIENTS, "hearsay_admin_readers_cut_total", "", "", "admin_readers_cut", 0,
-               "Clients closed because they kept an outdated reply in memory for too long."),
+    COUNTER_OF(
+        CLIENTS, "hearsay_admin_readers_cut_total", "", "", "admin_readers_cut", 0,
+        "Clients closed because they kept an outdated or large reply in memory for too long."),
+    COUNTER_OF(CLIENTS, "hearsay_admin_replies_refused_total", "", "", "admin_replies_refused", 0,
+               "Commands that got an error because their reply exceeded a memory limit."),
     COUNTER_OF(OWNER, "hearsay_log_lines_dropped_total", "", "", "notes_dropped", 0,
                "Log lines about nodes dropped by the rate limit."),
     COUNTER_OF(CLIENTS, "hearsay_log_lines_lost_total", "", "", "log_lines_lost", 0,

@@ -68,6 +68,11 @@ void hs_outbuf_share(struct hs_outbuf *b, struct hs_shared *s)
     fake.shared[fake.shared_n++] = s;
 }
 
+void hs_shared_hold(struct hs_shared *s)
+{
+    s->refs++;
+}
+
 void hs_shared_release(struct hs_shared *s)
 {
     ck_assert_uint_gt(s->refs, 0);
