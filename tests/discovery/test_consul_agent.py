@@ -35,6 +35,18 @@ class Checks(ConsulCase):
             node.api.put(path, body)
             self.assertEqual(node.api.health("web"), {"web": [UP]})
 
+    def test_registrations_that_version_1_5_accepted_still_work(self):
+        node = self.agent(1)
+        self.ready(node)
+        probe = {"HTTP": f"https://{host(9)}/", "Interval": "1h"}
+        for more in ({"Connect": {"SidecarService": {}}}, {"Weights": {"Passing": 1, "Other": 2}},
+                     {"EnableTagOverride": "false", "Kind": 0, "TaggedAddresses": {"lan": None}},
+                     {"Check": {**probe, "TLSSkipVerify": "true", "GRPC": False}},
+                     {"Check": {**probe, "SuccessBeforePassing": "2", "FailuresBeforeCritical": -1,
+                                "FailuresBeforeWarning": 5}}):
+            node.api.put("service/register?replace-existing-checks=maybe", {"Name": "web", **more})
+        self.assertNotRegex(self.registrations(node).read_text(), "verify=|rise=|fall=|warn-after=")
+
     def test_a_check_without_a_service_applies_to_every_instance(self):
         node, far = self.agent(1), self.agent(2)
         self.ready(node, far)

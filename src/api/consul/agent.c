@@ -28,10 +28,10 @@ static const char *parameter(const struct write *w, const char *name)
     return MHD_lookup_connection_value(w->request->connection, MHD_GET_ARGUMENT_KIND, name);
 }
 
-static bool read_flag(const struct write *w, const char *name, bool is_needed)
+static bool read_flag(const struct write *w, const char *name)
 {
     int flag = query_flag(w->request->connection, name);
-    if (flag < 0 || (is_needed && parameter(w, name) == NULL))
+    if (flag < 0 || parameter(w, name) == NULL)
         reader_complain(&w->reader, name, "must be true or false");
     return flag == 1;
 }
@@ -39,7 +39,7 @@ static bool read_flag(const struct write *w, const char *name, bool is_needed)
 static void register_service(const struct write *w)
 {
     struct hs_checks *checks = w->server->node.checks;
-    bool replaces_checks = read_flag(w, "replace-existing-checks", false);
+    bool replaces_checks = query_flag(w->request->connection, "replace-existing-checks") == 1;
     service_json_put(&w->reader, w->body);
     struct hs_fields f = hs_fields_of(w->reader.out);
     if (!is_refused(w))
@@ -56,7 +56,7 @@ static void deregister_service(const struct write *w)
 static void maintain_service(const struct write *w)
 {
     const char *reason = parameter(w, "reason") != NULL ? parameter(w, "reason") : "";
-    bool enables = read_flag(w, "enable", true);
+    bool enables = read_flag(w, "enable");
     if (!is_refused(w))
         accept_change(w, w->id,
                       hs_checks_maintain(w->server->node.checks, w->id, enables ? reason : NULL));
@@ -65,7 +65,7 @@ static void maintain_service(const struct write *w)
 static void maintain_member(const struct write *w)
 {
     const struct hs_consul_node *node = &w->server->node;
-    bool enables = read_flag(w, "enable", true);
+    bool enables = read_flag(w, "enable");
     w->request->effect = enables ? EFFECT_DRAIN : EFFECT_UNDRAIN;
     if (!is_refused(w) && !node->drain(node->ctx, enables))
         refuse(w->reader.refusal, MHD_HTTP_SERVICE_UNAVAILABLE, "the owner thread is stalled");

@@ -7,6 +7,7 @@
 enum { TIMEOUT_MS = 10000, DEREGISTER_MIN_MS = 60000 }; /* as in Consul */
 /* Consul raises a short interval to 1 s. hearsayd does so below its own minimum. */
 enum { INTERVAL_MIN_MS = 50, INTERVAL_RAISED_MS = 1000 };
+enum { THRESHOLD_MAX = 1000000 }; /* as in hs_check_fields_check() */
 
 static const char IMPLEMENTED[] =
     "CheckID ID Name Notes ServiceID Status HTTP Method Header Body DisableRedirects TCP "
@@ -32,7 +33,7 @@ static void put_request(const struct reader *r, json_t *check)
     for (size_t i = start + strlen("method="); i < r->out->n; i++)
         r->out->p[i] = (char)toupper((unsigned char)r->out->p[i]);
     reader_copy(r, check, "Body", "body");
-    if (!reader_flag(r, check, "DisableRedirects"))
+    if (!reader_lax_flag(r, check, "DisableRedirects"))
         hs_fields_put(r->out, "redirects=yes");
     for (void *it = json_object_iter(headers); it != NULL;
          it = json_object_iter_next(headers, it)) {
@@ -47,11 +48,25 @@ static void put_request(const struct reader *r, json_t *check)
     }
 }
 
-static void put_threshold(const struct reader *r, json_t *check, const char *key, const char *field)
+/* A request's invalid threshold has no effect, because version 1.5 took any value. Returns the
+ * threshold, or 0 for none. */
+static json_int_t put_threshold(const struct reader *r, json_t *check, const char *key,
+                                const char *field, json_int_t max)
 {
-    json_int_t n = reader_number(r, check, key, 0);
-    if (n != 0)
-        hs_fields_put(r->out, "%s=%lld", field, n);
+    struct refusal ignored = {0};
+    json_int_t n =
+        reader_number(r->is_file ? r : &(struct reader){.refusal = &ignored}, check, key, 0);
+    if (n == 0 || (!r->is_file && (n < 0 || n > max)))
+        return 0;
+    hs_fields_put(r->out, "%s=%lld", field, n);
+    return n;
+}
+
+static void put_thresholds(const struct reader *r, json_t *check)
+{
+    put_threshold(r, check, "SuccessBeforePassing", "rise", THRESHOLD_MAX);
+    json_int_t fall = put_threshold(r, check, "FailuresBeforeCritical", "fall", THRESHOLD_MAX);
+    put_threshold(r, check, "FailuresBeforeWarning", "warn-after", fall);
 }
 
 static void put_probe(const struct reader *r, json_t *check)
@@ -76,14 +91,12 @@ static void put_probe(const struct reader *r, json_t *check)
     hs_fields_put(r->out, "interval=%" PRId64,
                   interval_ms < INTERVAL_MIN_MS ? INTERVAL_RAISED_MS : interval_ms);
     hs_fields_put(r->out, "timeout=%" PRId64, timeout_ms != 0 ? timeout_ms : TIMEOUT_MS);
-    put_threshold(r, check, "SuccessBeforePassing", "rise");
-    put_threshold(r, check, "FailuresBeforeWarning", "warn-after");
-    put_threshold(r, check, "FailuresBeforeCritical", "fall");
+    put_thresholds(r, check);
     bool uses_tls = (is_tcp && reader_flag(r, check, "TCPUseTLS")) ||
                     (is_grpc && reader_flag(r, check, "GRPCUseTLS"));
     if (uses_tls)
         hs_fields_put(r->out, "tls=yes");
-    if ((uses_tls || http[0] != '\0') && reader_flag(r, check, "TLSSkipVerify"))
+    if ((uses_tls || http[0] != '\0') && reader_lax_flag(r, check, "TLSSkipVerify"))
         hs_fields_put(r->out, "verify=no");
     if (uses_tls || http[0] != '\0')
         reader_copy(r, check, "TLSServerName", "server-name");

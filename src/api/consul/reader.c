@@ -109,6 +109,8 @@ json_t *reader_object(const struct reader *r, json_t *v)
 json_t *reader_get(const struct reader *r, json_t *object, const char *key, json_type type)
 {
     json_t *v = reader_find(object, key);
+    if (is_among(key, "Kind TaggedAddresses GRPC TLSServerName") && reader_is_empty(v))
+        return NULL; /* version 1.5 took an empty value of any type for these keys */
     v = type == JSON_OBJECT ? reader_object(r, v) : v;
     if (v == NULL || json_typeof(v) == type)
         return v;
@@ -145,6 +147,11 @@ bool reader_flag(const struct reader *r, json_t *object, const char *key)
     if (!json_is_boolean(v) && !reader_is_empty(v))
         reader_complain(r, key, "must be true or false");
     return json_is_true(v);
+}
+
+bool reader_lax_flag(const struct reader *r, json_t *object, const char *key)
+{
+    return r->is_file ? reader_flag(r, object, key) : json_is_true(reader_find(object, key));
 }
 
 const char *reader_copy(const struct reader *r, json_t *object, const char *key, const char *field)

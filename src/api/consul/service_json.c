@@ -53,7 +53,8 @@ static void put_weights(const struct reader *r, json_t *service)
         return;
     json_int_t passing = reader_number(r, weights, "Passing", r->is_file);
     json_int_t warning = reader_number(r, weights, "Warning", r->is_file);
-    reader_refuse_others(r, weights, "Passing Warning", "");
+    if (r->is_file)
+        reader_refuse_others(r, weights, "Passing Warning", "");
     if (passing < 1 || passing > WEIGHT_MAX || warning < 0 || warning > WEIGHT_MAX)
         reader_complain(r, "Weights", "needs Passing from 1 to 65535, and Warning from 0 to 65535");
     if (passing != 1)
@@ -62,13 +63,14 @@ static void put_weights(const struct reader *r, json_t *service)
         hs_fields_put(r->out, "weight-warning=%lld", warning);
 }
 
-/* An empty SidecarService asks for a sidecar with the default settings. */
+/* In a file, an empty SidecarService asks for a sidecar with the default settings. In a request,
+ * it is how some libraries write an unused field. */
 static void refuse_mesh(const struct reader *r, json_t *service)
 {
     const char *kind = reader_text(r, service, "Kind");
     if (kind[0] != '\0' && strcmp(kind, "typical") != 0)
         reader_complain(r, "Kind", "is not supported, except for 'typical'");
-    if (reader_find(reader_find(service, "Connect"), "SidecarService") != NULL)
+    if (r->is_file && reader_find(reader_find(service, "Connect"), "SidecarService") != NULL)
         reader_complain(r, "Connect", "is not supported");
 }
 
@@ -88,7 +90,7 @@ void service_json_put(const struct reader *r, json_t *service)
     put_labels(r, service);
     put_tagged_addresses(r, service);
     /* Only listed. Nomad registers an instance again and again if the listing differs. */
-    if (reader_flag(r, service, "EnableTagOverride"))
+    if (reader_lax_flag(r, service, "EnableTagOverride"))
         hs_fields_put(r->out, "tag-override=yes");
     put_weights(r, service);
     check_json_put_nested(r, service, id);
