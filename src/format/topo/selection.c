@@ -6,8 +6,6 @@
 #include <string.h>
 #include <strings.h>
 
-enum { ZONES_MAX = 64 }; /* further zones do not lower a zone's share */
-
 /* ---- filters ---- */
 
 uint64_t hs_tag_key(const char *tag, size_t n)
@@ -78,24 +76,38 @@ static bool is_reserve_larger(const struct hs_selection *s)
 
 /* ---- the zone ---- */
 
+/* A hash set of zones, each of which is given by one of its members. */
+struct zones {
+    uint32_t n, mask;
+    uint16_t members[HS_TOPO_NONE + 1]; /* more places than a topology has nodes */
+};
+
+static void add_zone(const struct hs_selection *s, struct zones *z, uint16_t node)
+{
+    const char *zone = zone_of(s, node);
+    uint32_t at = (uint32_t)hs_wire_mix(hs_hash(zone, strlen(zone)), 0) & z->mask;
+    while (z->members[at] != HS_TOPO_NONE && strcmp(zone_of(s, z->members[at]), zone) != 0)
+        at = (at + 1) & z->mask;
+    z->n += z->members[at] == HS_TOPO_NONE;
+    z->members[at] = node;
+}
+
 /* Whether the zone has less than half of its even share of the reachable, listed instances. */
 static bool is_short(const struct hs_selection *s, const char *own)
 {
-    const char *zones[ZONES_MAX];
-    uint32_t zones_n = 0, all_n = 0, own_n = 0;
+    struct zones z;
+    uint32_t all_n = 0, own_n = 0;
+    for (z.n = 0, z.mask = 1; z.mask < 2 * s->n && z.mask < HS_TOPO_NONE;)
+        z.mask = 2 * z.mask + 1;
+    memset(z.members, 0xff, (z.mask + 1) * sizeof(z.members[0]));
     for (const struct hs_instance *in = s->v; in < s->v + s->n; in++) {
         if (hs_selection_rank(s, in) != HS_RANK_REACHABLE)
             continue;
-        const char *zone = zone_of(s, in->node);
-        uint32_t k = 0;
-        while (k < zones_n && strcmp(zones[k], zone) != 0)
-            k++;
-        if (k == zones_n && k < ZONES_MAX)
-            zones[zones_n++] = zone;
+        add_zone(s, &z, in->node);
         all_n++;
-        own_n += strcmp(zone, own) == 0;
+        own_n += strcmp(zone_of(s, in->node), own) == 0;
     }
-    return own_n == 0 || 2 * (uint64_t)own_n * zones_n < all_n;
+    return own_n == 0 || 2 * (uint64_t)own_n * z.n < all_n;
 }
 
 /* A shortage widens the answer at once. The answer narrows again only after a time without a

@@ -212,6 +212,32 @@ START_TEST(a_node_without_a_zone_prefers_none)
 }
 END_TEST
 
+/* One of 600 instances is half of an even share among 300 zones, but not among 299. */
+START_TEST(a_zones_share_counts_any_number_of_zones)
+{
+    static char zones[300][8];
+    uint32_t zones_n = 300 - (uint32_t)_i;
+    struct hs_topo *t = hs_topo_create(600, 0, 0);
+    ck_assert_ptr_nonnull(t);
+    for (uint32_t i = 0; i < zones_n; i++)
+        snprintf(zones[i], sizeof(zones[i]), "z%u", i % 1000);
+    for (uint32_t i = 0; i < 600; i++) {
+        struct hs_topo_node *n = &t->nodes[t->nodes_n++];
+        *n = (struct hs_topo_node){.nodename = "",
+                                   .zone = zones[i == 0 ? 0 : 1 + i % (zones_n - 1)],
+                                   .services = "web 80 0\n"};
+        snprintf(n->id.hex, HS_ID_LEN, "%u", i);
+        snprintf(n->ip, sizeof(n->ip), "10.0.%u.%u", i / 256, i % 256);
+    }
+    t->has_services = true;
+    ck_assert(hs_catalog_update(&t->catalog, NULL, t, false));
+    struct hs_query q = {.topo = t, .service = hs_catalog_find(t, "web"), .zone_memory = &memory};
+    ck_assert_ptr_nonnull(q.service);
+    ck_assert_pstr_eq(hs_select(&q).zone, zones_n == 300 ? "z0" : NULL);
+    hs_topo_destroy(t);
+}
+END_TEST
+
 START_TEST(a_failed_member_is_replaced_by_a_namesake_at_its_address)
 {
     struct hs_topo *t = fleet_of("rx");
@@ -233,6 +259,7 @@ int main(void)
     tcase_add_test(t, a_preferred_zone_is_the_reason_only_for_a_healthy_instance);
     tcase_add_test(t, an_answer_widens_at_once_and_narrows_after_ten_steady_seconds);
     tcase_add_test(t, a_node_that_doubts_its_reach_lists_the_reserve_and_changes_the_digest);
+    tcase_add_loop_test(t, a_zones_share_counts_any_number_of_zones, 0, 2);
     tcase_add_test(t, a_node_without_a_zone_prefers_none);
     tcase_add_test(t, a_failed_member_is_replaced_by_a_namesake_at_its_address);
     suite_add_tcase(s, t);
