@@ -193,14 +193,14 @@ enum { HS_REAL_PATH_MAX = 4096 }; /* the kernel's PATH_MAX */
 enum { HS_CONF_WARNINGS_MAX = 64, HS_CONF_WARNING_LEN = 800 };
 enum { HS_CONF_FILES_MAX = 16, HS_CONF_FILE_LEN = 512, HS_CONF_ROWS_MAX = 160 };
 
-/* The outcome of hs_conf_load(). */
 /* What --explain assumes of a fleet. The defaults are those of hearsay-bench. */
 struct hs_conf_workload {
-    uint32_t services;       /* instances per member */
-    uint32_t churn, queries; /* changes in the fleet, and DNS queries to this member, per second */
-    bool is_given;
+    double services, tags; /* instances per member, and tags per instance */
+    double churn, queries; /* changes in the fleet, and DNS queries to this member, per second */
+    bool is_given, has_queries; /* on the command line: any of these, and `queries` */
 };
 
+/* The outcome of hs_conf_load(). */
 struct hs_conf_result {
     enum hs_conf_mode mode;
     uint32_t explain_nodes;

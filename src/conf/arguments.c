@@ -1,7 +1,6 @@
 /* arguments.c - the command line: what to do, and directives that win over the file's. */
 #include "conf_int.h"
 
-#include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -61,38 +60,46 @@ static int option(struct conf_loader *l, int argc, char **argv)
     return conf_load_words(l, args, n) ? used : 0;
 }
 
-static bool explain_number(struct conf_loader *l, const char *name, const char *text, uint32_t min,
-                           uint32_t max, uint32_t *to)
+struct explain_row {
+    const char *name;
+    double min, max, *to;
+    bool is_whole;
+};
+
+static bool explain_number(struct conf_loader *l, const struct explain_row *row, const char *text)
 {
     char *end;
-    errno = 0;
-    unsigned long v = text == NULL ? 0 : strtoul(text, &end, 10);
-    if (text == NULL || errno != 0 || end == text || *end != '\0' || v < min || v > max)
-        return conf_refuse(l, "%s takes a number from %u to %u", name, min, max);
-    *to = (uint32_t)v;
+    double v = strtod(text, &end);
+    if (end == text || *end != '\0' || !(v >= row->min && v <= row->max) ||
+        (row->is_whole && v != (uint32_t)v))
+        return conf_refuse(l, "%s takes a number from %.0f to %.0f", row->name, row->min, row->max);
+    *row->to = v;
     return true;
 }
 
-/* The options of --explain, with the result of mode(). Their limits are those of hearsay-bench. */
+/* The options of --explain, with the result of mode(). Their names and limits are those of
+ * hearsay-bench. */
 static int explain_option(struct conf_loader *l, int argc, char **argv)
 {
     struct hs_conf_workload *w = &l->r->workload;
-    const struct {
-        const char *name;
-        uint32_t min, max, *to;
-    } rows[] = {{"--nodes", 2, HS_SLOTS, &l->r->explain_nodes},
-                {"--services", 0, HS_SERVICES_MAX, &w->services},
-                {"--churn", 0, 100000, &w->churn},
-                {"--queries", 0, 1000000, &w->queries}};
+    double nodes = l->r->explain_nodes;
+    const struct explain_row rows[] = {{"--nodes", 2, HS_SLOTS, &nodes, true},
+                                       {"--peers", 2, HS_SLOTS, &nodes, true},
+                                       {"--services", 0, HS_INSTANCES_MAX, &w->services, false},
+                                       {"--instance-tags", 0, 16, &w->tags, false},
+                                       {"--churn", 0, 100000, &w->churn, false},
+                                       {"--queries", 0, 1000000, &w->queries, false}};
     size_t n = strcspn(argv[0], "=");
     bool has_value = argv[0][n] == '=';
-    const char *text = has_value ? argv[0] + n + 1 : argc > 1 ? argv[1] : NULL;
+    const char *text = has_value ? argv[0] + n + 1 : argc > 1 ? argv[1] : "";
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         if (strlen(rows[i].name) != n || strncmp(argv[0], rows[i].name, n) != 0)
             continue;
-        if (!explain_number(l, rows[i].name, text, rows[i].min, rows[i].max, rows[i].to))
+        if (!explain_number(l, &rows[i], text))
             return -1;
-        w->is_given = w->is_given || i > 0;
+        l->r->explain_nodes = (uint32_t)nodes;
+        w->is_given = w->is_given || rows[i].to != &nodes;
+        w->has_queries = w->has_queries || rows[i].to == &w->queries;
         return has_value ? 1 : 2;
     }
     return 0;
@@ -138,8 +145,8 @@ static bool options(struct conf_loader *l, int argc, char **argv)
         return conf_refuse(
             l, "--nodes goes with --explain; to size a running node, set cluster-nodes-max");
     if (l->r->mode == HS_CONF_RUN && l->r->workload.is_given)
-        return conf_refuse(l, "--services, --churn and --queries go with --explain; to announce a "
-                              "service, use --service");
+        return conf_refuse(l, "--instance-tags, --services, --churn and --queries go with "
+                              "--explain; to announce a service, use --service");
     return true;
 }
 

@@ -38,9 +38,11 @@ enum {
  * times are those of an AMD EPYC in a virtual machine. */
 enum {
     FLEET_PROCESS_BYTES = 11 << 20,
-    KEY_BYTES = 4 << 20,  /* the pages of OpenSSL */
-    MEMBER_BYTES = 1400,  /* its table entry and its record, and its part of two snapshots */
-    INSTANCE_BYTES = 190, /* its line in the record and the snapshots, and two catalogs */
+    KEY_BYTES = 4 << 20,    /* the pages of OpenSSL */
+    MEMBER_BYTES = 1400,    /* its table entry and its record, and its part of two snapshots */
+    INSTANCE_BYTES = 190,   /* its line in the record and the snapshots, and two catalogs */
+    DEFINITION_BYTES = 270, /* of a registered instance, with its ID, a check and metadata */
+    TAG_BYTES = 30,
     CHANGE_BYTES = 305,
     SERVICE_BYTES = 15,
     IDLE_US = 300, /* per second */
@@ -144,19 +146,20 @@ static void print_sparse(const struct hs_conf *c, uint32_t nodes)
  * share of a frame's header. */
 static double change_bytes(const struct hs_conf_workload *w)
 {
-    return CHANGE_BYTES + (double)w->services * SERVICE_BYTES;
+    return CHANGE_BYTES + w->services * SERVICE_BYTES;
 }
 
 static void print_fleet_costs(const struct hs_conf *c, uint32_t nodes,
                               const struct hs_conf_workload *w, double heartbeats)
 {
     double links = at_most(nodes - 1.0, FLEET_LINKS), queries = c->dns_port != 0 ? w->queries : 0;
-    double cpu_us =
-        IDLE_US + heartbeats * HEARTBEAT_US + (double)w->churn * CHANGE_US + queries * QUERY_US;
+    double cpu_us = IDLE_US + heartbeats * HEARTBEAT_US + w->churn * CHANGE_US + queries * QUERY_US;
     double reactors = c->reactors != 0 ? c->reactors : 1;
+    double instance_bytes =
+        INSTANCE_BYTES + (w->tags > 0 ? DEFINITION_BYTES + w->tags * TAG_BYTES : 0);
     double memory = FLEET_PROCESS_BYTES + (hs_conf_has_key(c) ? KEY_BYTES : 0) +
                     (reactors - 1) * REACTOR_BYTES +
-                    nodes * (MEMBER_BYTES + (double)w->services * INSTANCE_BYTES);
+                    nodes * (MEMBER_BYTES + w->services * instance_bytes);
 
     printf("  CPU time                     about %.2f %% of a core\n", cpu_us / 1e4);
     printf("  memory                       about %.1f MiB\n", memory / (1 << 20));
@@ -174,7 +177,8 @@ static void print_fleet(const struct hs_conf *c, uint32_t nodes, const struct hs
 
     printf("A fleet of %u members, cluster-node-timeout %u ms, as one member sees it.\n", nodes,
            c->node_timeout_ms);
-    printf("Instances per member: %u. Changes per second: %u. DNS queries per second: %u.\n\n",
+    printf("Instances per member: %.10g. Changes per second: %.10g. DNS queries per second: "
+           "%.10g.\n\n",
            w->services, w->churn, c->dns_port != 0 ? w->queries : 0);
     print_fleet_costs(c, nodes, w, heartbeats);
     printf("  heartbeats per second        about %.1f, of %d bytes each\n", heartbeats,
@@ -223,6 +227,12 @@ void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes,
         print_fleet(c, nodes, w);
     else
         print_cluster(c, nodes);
+    if (!hs_conf_is_fleet(c) && w->is_given)
+        printf("\nThis estimate ignores --services, --instance-tags, --churn and --queries, "
+               "because they "
+               "apply only with --fleet.\n");
+    else if (w->has_queries && c->dns_port == 0)
+        printf("\nThis estimate ignores --queries, because no --dns-port is set.\n");
     if (nodes > c->nodes_max)
         printf("\nThis node cannot hold that many nodes: cluster-nodes-max is %u.\n", c->nodes_max);
 }

@@ -81,7 +81,9 @@ void hs_conf_print_help(void)
         "  --user NAME RULES    define an ACL user, as in redis.conf\n"
         "  --check-config       validate the configuration and exit\n"
         "  --explain --nodes N  estimate the cost of this configuration in a cluster of N nodes\n"
+        "  --peers N            the same as --nodes\n"
         "  --services N         with --explain and --fleet, the instances per member (default 3)\n"
+        "  --instance-tags N    likewise, the tags of each registered instance (default 0)\n"
         "  --churn N            likewise, the changes per second in the fleet (default 10)\n"
         "  --queries N          likewise, the DNS queries per second to one member (default "
         "100)\n");

@@ -2,6 +2,9 @@
  */
 #include "daemon_int.h"
 
+#include "hearsay/renderer.h"
+#include "hearsay/viewer.h"
+
 #include <stdio.h>
 
 enum {
@@ -16,10 +19,44 @@ enum {
     HTTP_MIB = 32,          /* 128 connections with the largest request */
 };
 
+/* These depend on the workload. Any instance may be a registered one, with TAGS_MIN tags or more.
+ */
+enum {
+    TAGS_MIN = 3,
+    TAG_BYTES = 35,
+    CATALOG_BYTES = 300,    /* per instance, in the owner's four snapshots */
+    DEFINITION_BYTES = 300, /* per instance, without tags */
+    COPY_NODE_BYTES = 800,  /* a renderer's copy of the snapshot */
+    COPY_INSTANCE_BYTES = 40,
+    REPLY_BYTES = 500, /* per member and per instance in the longest listing, without tags */
+};
+
 static double print_part(const char *name, double mib)
 {
     printf("  %-28s %.0f MiB\n", name, mib);
     return mib;
+}
+
+/* Returns the MiB of a fleet's instances, and of the listings that the renderers write. */
+static double print_instances(const struct hs_conf *c, double nodes,
+                              const struct hs_conf_workload *w)
+{
+    const double mib = 1 << 20, instances = hs_conf_is_fleet(c) ? nodes * w->services : 0;
+    double tag_bytes = (w->tags > TAGS_MIN ? w->tags : TAGS_MIN) * TAG_BYTES, sum = 0;
+    /* Replaced definitions stay for a few seconds. */
+    double definitions = 2 * instances * (DEFINITION_BYTES + tag_bytes);
+    if (definitions > HS_VIEWER_DEFINITIONS_BYTES_MAX)
+        definitions = HS_VIEWER_DEFINITIONS_BYTES_MAX;
+    if (instances > 0)
+        sum += print_part("instances and definitions",
+                          (instances * CATALOG_BYTES + definitions) / mib);
+    double ports = 1 + (c->metrics_port != 0) + (c->consul_port != 0);
+    size_t reply = (size_t)(nodes * REPLY_BYTES + instances * (REPLY_BYTES + tag_bytes));
+    double copy = nodes * COPY_NODE_BYTES + instances * COPY_INSTANCE_BYTES;
+    if (nodes + instances > HS_RENDER_INLINE_MAX)
+        sum += print_part("readers of long listings",
+                          ports * ((double)hs_render_allowance(reply) + copy) / mib);
+    return sum;
 }
 
 void daemon_print_worst_case(const struct daemon *d)
@@ -31,6 +68,7 @@ void daemon_print_worst_case(const struct daemon *d)
     printf(
         "\nWith every buffer at its limit at once, and without the kernel's socket buffers:\n\n");
     sum += print_part("process and member tables", PROCESS_MIB + nodes * NODE_BYTES / mib);
+    sum += print_instances(c, nodes, &d->loaded.workload);
     sum += print_part("receive buffers (reactors)", (double)d->reactors_n * REACTOR_MIB);
     sum += print_part("send buffers of the bus", HS_OWNER_SEND_BYTES / mib);
     sum +=

@@ -71,6 +71,18 @@ class Explain(unittest.TestCase):
                 self.assertAlmostEqual(number(ours, predicted), measured, delta=measured / 4,
                                        msg=f"{ours}, {peers} members")
 
+    def test_the_load_tools_flags_apply_or_are_named_as_ignored(self):
+        fleet = ("--fleet", "test", "--nodes", "16000", "--services", "16")
+        self.assertEqual(explain("--peers", "50"), explain("--nodes", "50"))
+        self.assertIn("Changes per second: 0.1.", explain(*fleet, "--churn", "0.1"))
+        self.assertIn("ignores --queries", explain(*fleet, "--queries", "5"))
+        self.assertIn("apply only with --fleet", explain("--nodes", "50", "--churn", "5"))
+        self.assertNotIn("ignores", explain(*fleet, "--queries", "5", "--dns-port", "8600"))
+        plain, tagged = explain(*fleet), explain(*fleet, "--instance-tags", "8")
+        for part in "memory", "instances and definitions", "worst case":
+            self.assertGreater(number(part, tagged), number(part, plain), part)
+        self.assertGreater(number("long listings", explain(*fleet, "--metrics-port", "9379")), 512)
+
     def test_a_full_mesh_has_no_sparse_prediction(self):
         self.assertNotIn("sparse", explain("--nodes", "63"))
         self.assertNotIn("sparse", explain("--nodes", "64", "--cluster-mesh", "full"))
