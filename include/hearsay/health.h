@@ -110,7 +110,7 @@ enum hs_health_severity {
     X(LEASE_EXPIRED, "lease-expired", OUTAGE, "is fenced") \
     X(PORT_CLOSED, "port-closed", OUTAGE, "A local server is fenced") \
     X(SERVICE_DOWN, "service-down", OUTAGE, "A service has no passing instance") \
-    X(NO_LIST, "no-member-list", IMPAIRED, "This node cannot answer DNS queries") \
+    X(NO_LIST, "no-member-list", IMPAIRED, "This node lacks the member list") \
     X(OUTDATED_LIST, "outdated-instances", IMPAIRED, "This node lacks some instances") \
     X(CUT_OFF, "cut-off", IMPAIRED, "This node is cut off") \
     X(SLOTS_UNASSIGNED, "slots-unassigned", IMPAIRED, "Slots are not assigned") \

@@ -231,9 +231,11 @@ static void health(struct hs_events *w, const struct look *k, const struct hs_to
     if ((on & HS_NODE_FAIL) != 0) {
         begin(&l, HS_EVENTS_FAIL, n);
         line_int(&l, "slots", n->slots_n);
-        line_int(&l, "reports", n->reports_n);
+        /* A verdict proves a quorum, and usually overtakes the reports that it rests on. */
+        line_int(&l, "reports", hs_max(n->reports_n, hs_topo_quorum(k->new)));
         line_int(&l, "quorum", hs_topo_quorum(k->new));
         accusers(&l, k->new, n);
+        line_int(&l, "reports_seen", n->reports_n);
         events_tell(w, &l);
     }
 }

@@ -27,24 +27,37 @@ static const char *id_at(struct member m, uint32_t i)
     return listing_of(m) != NULL ? listing_of(m)->definitions->v[i].id : NULL;
 }
 
-/* Finds the instance with the name and the port of `wanted`, and with its ID if both have one. */
-static bool find(struct member m, const struct hs_service *wanted, const char *id,
+/* "" for the member's address. */
+static const char *address_at(struct member m, uint32_t i)
+{
+    return listing_of(m) != NULL ? listing_of(m)->definitions->v[i].address : "";
+}
+
+/* Finds the i-th instance of `of` in m: with its name, port and address, and with its ID if both
+ * have one. */
+static bool find(struct member m, struct member of, uint32_t i, const struct hs_service *wanted,
                  struct hs_service *found)
 {
-    for (uint32_t i = 0; instance_at(m, i, found); i++) {
-        const char *other = id_at(m, i);
+    const char *id = id_at(of, i);
+    for (uint32_t k = 0; instance_at(m, k, found); k++) {
+        const char *other = id_at(m, k);
         if (found->port == wanted->port && strcmp(found->name, wanted->name) == 0 &&
-            (id == NULL || other == NULL || strcmp(id, other) == 0))
+            (id == NULL || other == NULL || strcmp(id, other) == 0) &&
+            strcmp(address_at(m, k), address_at(of, i)) == 0)
             return true;
     }
     return false;
 }
 
-static void emit(struct hs_events *w, enum hs_events_kind kind, struct member m,
-                 const struct hs_service *s)
+static void emit(struct hs_events *w, enum hs_events_kind kind, struct member m, uint32_t i)
 {
     char buf[HS_CHECK_ERROR_SIZE];
+    uint32_t node = (uint32_t)(m.node - m.topo->nodes);
+    struct hs_description about;
     struct line l;
+    hs_catalog_describe(m.topo, node, i, &about);
+    const struct hs_service *s = &about.service;
+    const char *address = about.definition.address;
     line_begin(&l, kind);
     line_node(&l, m.node);
     line_text(&l, "service", s->name);
@@ -53,6 +66,9 @@ static void emit(struct hs_events *w, enum hs_events_kind kind, struct member m,
         line_text(&l, "state", hs_catalog_state_name(hs_catalog_state(m.topo, m.node, s)));
         line_text(&l, "error", hs_services_error(s->result, buf));
     }
+    line_text(&l, "instance", about.definition.id);
+    line_text(&l, "instance_address",
+              address[0] != '\0' ? address : hs_catalog_address(m.topo, node));
     events_tell(w, &l);
 }
 
@@ -77,10 +93,10 @@ void events_services(struct hs_events *w, const struct look *k, const struct hs_
         !may_have_reserve(after))
         return;
     for (uint32_t i = 0; instance_at(before, i, &s); i++)
-        if (!find(after, &s, id_at(before, i), &other))
-            emit(w, HS_EVENTS_SERVICE_GONE, before, &s);
+        if (!find(after, before, i, &s, &other))
+            emit(w, HS_EVENTS_SERVICE_GONE, before, i);
     for (uint32_t i = 0; instance_at(after, i, &s); i++)
-        if (!find(before, &s, id_at(after, i), &other) || other.result != s.result ||
+        if (!find(before, after, i, &s, &other) || other.result != s.result ||
             hs_catalog_state(k->old, o, &other) != hs_catalog_state(k->new, n, &s))
-            emit(w, HS_EVENTS_SERVICE, after, &s);
+            emit(w, HS_EVENTS_SERVICE, after, i);
 }

@@ -20,20 +20,23 @@ static const struct hs_events_row rows[HS_EVENTS_KINDS] = {
     [HS_EVENTS_PFAIL_OVER] =
         {"-pfail", ABOUT "slots after_ms", true,
          "A suspected node answers again, or a member from `nodes.conf` is first heard."},
-    [HS_EVENTS_FAIL] = {"+fail", ABOUT "slots reports quorum accusers", true,
-                        "A majority of the masters, or enough members of a cluster without slots, "
-                        "agree that a node has failed (FAIL)."},
+    [HS_EVENTS_FAIL] =
+        {"+fail", ABOUT "slots reports quorum accusers reports_seen", true,
+         "A majority of the masters, or enough members of a cluster without slots, "
+         "agree that a node has failed (FAIL). The verdict rests on at least `reports` reports, of "
+         "which `reports_seen` from other nodes have reached this node."},
     [HS_EVENTS_FAIL_OVER] = {"-fail", ABOUT "slots after_ms", true,
                              "A node's FAIL flag was cleared."},
     [HS_EVENTS_LEFT] = {"+left", ABOUT "was", true,
                         "A member has left its fleet. `was` is its previous state."},
     [HS_EVENTS_LEFT_OVER] = {"-left", ABOUT "slots after_ms", true,
                              "A member that had left has joined again."},
-    [HS_EVENTS_UNSTABLE] = {"+unstable", ABOUT "left_s", true,
-                            "A fleet member keeps failing, and is held down. `left_s` is the "
-                            "earliest end of the hold."},
+    [HS_EVENTS_UNSTABLE] =
+        {"+unstable", ABOUT "left_s", true,
+         "A fleet member keeps failing, and is held down as unstable. `left_s` is the "
+         "earliest end of the hold."},
     [HS_EVENTS_UNSTABLE_OVER] = {"-unstable", ABOUT "state", true,
-                                 "A member is no longer held down. `state` is its new state."},
+                                 "A member is no longer unstable. `state` is its new state."},
     [HS_EVENTS_SWITCH_MASTER] = {"+switch-master",
                                  ABOUT "old old_address new new_address slots epoch no_master_ms "
                                        "silent_ms",
@@ -50,11 +53,13 @@ static const struct hs_events_row rows[HS_EVENTS_KINDS] = {
                         "A node's announced name or host name changed."},
     [HS_EVENTS_TAGS] = {"+tags", ABOUT "tag.KEY", false,
                         "A node's tags changed or became known. The event lists all its tags."},
-    [HS_EVENTS_SERVICE] = {"+service", ABOUT "service port state error", false,
+    [HS_EVENTS_SERVICE] = {"+service", ABOUT "service port state error instance instance_address",
+                           false,
                            "A service instance became known, or its state or error changed. The "
                            "states are passing, failing, drained and down."},
-    [HS_EVENTS_SERVICE_GONE] = {"-service", ABOUT "service port", false,
-                                "A service instance was removed, or its member has left."},
+    [HS_EVENTS_SERVICE_GONE] =
+        {"-service", ABOUT "service port instance instance_address", false,
+         "A service instance was removed or has a new address or port, or its member has left."},
     [HS_EVENTS_LINK] = {"+link", ABOUT "direction", false,
                         "A bus link came up: 'to' is outbound and 'from' is inbound."},
     [HS_EVENTS_LINK_OVER] = {"-link", ABOUT "direction after_ms", false, "A bus link was closed."},

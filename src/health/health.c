@@ -161,6 +161,18 @@ static void summarise_slots(const struct assessment *a, char *text, size_t n)
         snprintf(text, n, "all %d slots are served", HS_SLOTS);
 }
 
+static void summarise_members(const struct assessment *a, uint32_t down_n, char *text, size_t n)
+{
+    uint32_t unstable_n = 0;
+    for (uint32_t ix = 0; ix < a->topo->nodes_n; ix++)
+        unstable_n +=
+            a->topo->nodes[ix].is_unstable && a->report->nodes[ix].state == HS_HEALTH_NODE_PFAIL;
+    snprintf(text, n, "%u member%s %s", down_n, down_n == 1 ? " is" : "s are",
+             unstable_n == down_n ? "unstable"
+             : unstable_n > 0     ? "down, unreachable or unstable"
+                                  : "down or unreachable");
+}
+
 static void summarise(const struct assessment *a, char *text, size_t n)
 {
     const struct hs_health_report *r = a->report;
@@ -173,7 +185,7 @@ static void summarise(const struct assessment *a, char *text, size_t n)
         summarise_slots(a, text, n);
     else if (r->verdict == HS_HEALTH_DEGRADED && down_n > 0 &&
              r->problems[0].code == HS_HEALTH_NODE_DOWN)
-        snprintf(text, n, "%u member%s down or unreachable", down_n, down_n == 1 ? " is" : "s are");
+        summarise_members(a, down_n, text, n);
     else if (r->verdict != HS_HEALTH_HEALTHY)
         snprintf(text, n, "%s", r->problems[0].evidence);
     else if (a->topo->is_fleet)

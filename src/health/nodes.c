@@ -90,6 +90,19 @@ static void judge_replication(const struct assessment *a, uint32_t ix, struct hs
         h->lag = m->io.replication.offset > r->offset ? m->io.replication.offset - r->offset : 0;
 }
 
+enum { LABEL_LEN = HS_HEALTH_ADDRESS_LEN + 72 };
+
+/* The operator of a fleet knows its members by name. */
+static const char *label_of(const struct assessment *a, const struct hs_topo_node *n,
+                            char out[LABEL_LEN])
+{
+    if (a->topo->is_fleet && n->nodename[0] != '\0')
+        snprintf(out, LABEL_LEN, "%.64s at %s", n->nodename, ADDRESS(n));
+    else
+        snprintf(out, LABEL_LEN, "%s", ADDRESS(n));
+    return out;
+}
+
 static void describe_down(const struct assessment *a, uint32_t ix, char *out, size_t n)
 {
     const struct hs_health_node *h = &a->report->nodes[ix];
@@ -113,7 +126,7 @@ static void describe_down(const struct assessment *a, uint32_t ix, char *out, si
              node->slots_n > 0                    ? "master"
              : (node->flags & HS_NODE_SLAVE) != 0 ? "replica"
                                                   : "node",
-             ADDRESS(node), text);
+             label_of(a, node, (char[LABEL_LEN]){0}), text);
 }
 
 static void add_down(struct assessment *a, uint32_t ix)
@@ -126,7 +139,7 @@ static void add_down(struct assessment *a, uint32_t ix)
         health_add(a, HS_HEALTH_NODE_DOWN, n, "Check the load and the network of its host",
                    "node %s is unstable: it has failed repeatedly, and is held down until it has "
                    "been steady for fleet-hold-down. It can return in %" PRId64 " s",
-                   ADDRESS(n), hs_topo_hold_left_s(n, a->topo->taken_ms));
+                   label_of(a, n, (char[LABEL_LEN]){0}), hs_topo_hold_left_s(n, a->topo->taken_ms));
     else if (n->slots_n == 0)
         health_add(a, HS_HEALTH_NODE_DOWN, n,
                    a->topo->is_fleet

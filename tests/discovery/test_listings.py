@@ -19,7 +19,7 @@ class Listings(LargeFleetCase):
         node = self.large_fleet(PEERS, 2, *LOAD)
         for check in (self.replies_keep_their_order, self.limits_are_named,
                       self.every_list_has_a_new_instance, self.a_blocking_query_sees_a_change,
-                      self.clients_may_leave_at_any_time):
+                      self.a_stalled_reader_gives_way, self.clients_may_leave_at_any_time):
             with self.subTest(check.__name__):
                 check(node)
         node.load.kill()
@@ -75,6 +75,11 @@ class Listings(LargeFleetCase):
             self.assertGreater(later, index)
             self.assertGreater(len(checks), 1024)
             index = later
+
+    def a_stalled_reader_gives_way(self, node):
+        self.stalled_reader(node.address, node.port, 40 * request("HEARSAY", "SERVICES"))
+        self.wait(lambda: metric(node, "hearsay_admin_readers_cut_total") == 1)
+        self.assertGreater(len(node.call("HEARSAY", "SERVICES")), 1024)
 
     def clients_may_leave_at_any_time(self, node):
         """The member's clean exit, after the test, shows that the stalled readers are released."""

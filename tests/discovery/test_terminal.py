@@ -1,17 +1,21 @@
 #!/usr/bin/env python3
 """hearsayctl in a fleet: watch, forget and the tables."""
 import json
+import os
 import pathlib
+import pty
 import signal
 import subprocess
 import tempfile
+import termios
 
-from discovery_case import PORT, ROOT, DiscoveryCase, ctl, ctl_command, host, hosts, main
+from consul_case import ConsulCase
+from discovery_case import PORT, ROOT, api, ctl, ctl_command, host, hosts, main
 
 SERVES = ("--service", "web", 80, "none")
 
 
-class Terminal(DiscoveryCase):
+class Terminal(ConsulCase):
     def setUp(self):
         self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.log = self.home / "runs"
@@ -78,7 +82,58 @@ class Terminal(DiscoveryCase):
     def test_members_names_protected_mode(self):
         subprocess.run(["ip", "address", "add", "10.0.0.1/32", "dev", "lo"], check=True)
         node = self.node("--fleet", "prod", address="10.0.0.1", port=PORT).start()
-        self.assertIn("protected mode", ctl(node, "members").stderr)
+        for words in ["members"], ["-a", "unused", "members"]:
+            self.assertRegex(ctl(node, *words).stderr, "^.{,80}protected mode.{,130}$")
+
+    def test_an_operator_finds_the_instance_that_dns_lacks(self):
+        node, other = self.agent(1), self.member(2, "--service", "db", 1, "none")
+        for i, tag in enumerate(("blue", "blue", "green", "green")):
+            node.api.register(Name="web", ID=f"web-{i}", Address=host(10 + i), Port=80, Tags=[tag],
+                              Check={"TTL": "1h", "Status": "passing"})
+        self.resolves(other, 10, 11, 12, 13)
+        self.watch(other, "cat >> runs", "--tag", "BLUE")
+        self.becomes(self.runs, [hosts(10, 11)])
+        node.api.put("service/maintenance/web-2?enable=true")
+        node.api.put("check/fail/service:web-1")
+        self.resolves(other, 10, 13)
+        self.becomes(self.runs, [hosts(10, 11), hosts(10)])
+
+        def rows(*words):
+            return [line.split() for line in ctl(other, "services", *words).stdout.splitlines()[1:]]
+
+        self.assertEqual(rows("--summary"), [["db", "1", "1", "0", "0", "0"],
+                                             ["web", "4", "2", "1", "1", "0"]])
+        self.assertEqual([row[-3:] for row in rows("web", "--state", "failing")],
+                         [["web-1", "blue", "check-fails"]])
+        self.assertEqual([row[-1] for row in rows("--tag", "green")], ["maintenance", "green"])
+        self.assertEqual([(row["instance"], row["reason"]) for row in api(other, "services?tag=blue")],
+                         [("web-0", "ready"), ("web-1", "check-fails")])
+        self.assertEqual(json.loads(ctl(other, "--json", "services", "--summary", "--tag", "blue",
+                                        "--state", "passing").stdout)["services"],
+                         [dict(service="web", instances=1, passing=1, failing=0, drained=0, down=0)])
+        self.assertEqual(ctl(other, "services", "--tag", "red").stdout, "No instance matches\n")
+        self.assertIn("passing, failing", ctl(other, "services", "--state", "ok").stderr)
+        self.wait(lambda: any(" state=failing " in line
+                              and line.endswith(f" instance=web-1 instance_address={host(11)}")
+                              for line in other.call("HEARSAY", "EVENTS", "LAST", 99).splitlines()))
+        self.assertIn(f"Instance: web-1 at {host(11)}, port 80", node.read_log())
+        self.assertIn("Fleet:    prod, as the member m2", ctl(other, "status").stdout)
+
+    def test_the_verdict_stays_on_a_short_terminal(self):
+        node = self.member(1)
+        self.wait(lambda: ctl(node, "status").returncode == 0)
+        screen, terminal = pty.openpty()
+        self.addCleanup(os.close, screen)
+        self.addCleanup(os.close, terminal)
+        termios.tcsetwinsize(terminal, (6, 40))
+        self.spawn(*ctl_command(node, "status", "--watch", "--interval", "1h"), stdout=terminal,
+                   env={**os.environ, "TERM": "xterm", "NO_COLOR": "1"})
+        text = ""
+        while "more lines" not in text:
+            text += os.read(screen, 4096).decode()
+        lines = text.rpartition("\033[2J")[2].split("\r\n")
+        self.assertIn("healthy", lines[1])
+        self.assertLessEqual(sum((len(line) + 39) // 40 or 1 for line in lines), 6, lines)
 
     def test_the_example_consumer_follows_tags(self):
         node = self.member(1, "--tag", "service=web", "--tag", "port=80")

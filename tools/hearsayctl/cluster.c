@@ -25,7 +25,7 @@ static enum node_state parse_state(const struct hs_reply *name)
 /* Releases up to 1.2.1 do not send these fields. */
 static void parse_optional_fields(struct node *n, struct hs_reply row)
 {
-    struct hs_reply name, bus_port, offset, replication, lag;
+    struct hs_reply name, bus_port, offset, replication, lag, unstable;
     if (!hs_reply_shift(&row, &name) || !hs_reply_shift(&row, &bus_port) ||
         !hs_reply_shift(&row, &offset))
         return;
@@ -36,6 +36,7 @@ static void parse_optional_fields(struct node *n, struct hs_reply row)
         return;
     reply_copy(&replication, n->replication, sizeof(n->replication));
     n->lag = lag.number;
+    n->is_unstable = hs_reply_shift(&row, &unstable) && unstable.number != 0;
 }
 
 static void parse_node(struct node *n, const struct server *s, struct hs_reply row)
@@ -76,7 +77,8 @@ static void parse_guard(struct cluster *c, struct hs_reply guard)
 void cluster_parse(struct cluster *c, const struct server *s, struct hs_reply reply)
 {
     struct hs_reply state = reply_field(reply, "state"), nodes = reply_field(reply, "nodes");
-    struct hs_reply hash = reply_field(reply, "hash");
+    struct hs_reply hash = reply_field(reply, "hash"), fleet = reply_field(reply, "fleet");
+    struct hs_reply has_list = reply_field(reply, "has-list");
     struct hs_reply ip = reply_field(reply, "ip"), ip_source = reply_field(reply, "ip-source");
     struct hs_reply problems = reply_field(reply, "problems"), item;
     if (nodes.type != HS_REPLY_ARRAY || nodes.number > UINT16_MAX)
@@ -86,7 +88,8 @@ void cluster_parse(struct cluster *c, const struct server *s, struct hs_reply re
                  : hs_reply_equals(&state, "fail") ? CLUSTER_FAIL
                                                    : CLUSTER_UNKNOWN,
         .monitors = reply_field(reply, "monitors").number != 0,
-        .is_fleet = reply_field(reply, "fleet").n > 0,
+        .is_fleet = fleet.n > 0,
+        .lacks_list = has_list.type == HS_REPLY_INTEGER && has_list.number == 0,
         .is_drained = reply_field(reply, "drained").number != 0,
         .is_watch_only = reply_field(reply, "watch-only").number != 0,
         .own_port =
@@ -100,6 +103,7 @@ void cluster_parse(struct cluster *c, const struct server *s, struct hs_reply re
         .events_newest = reply_field(reply, "events-newest").number,
         .nodes = allocate((size_t)nodes.number, sizeof(*c->nodes)),
     };
+    reply_copy(&fleet, c->fleet, sizeof(c->fleet));
     reply_copy(&hash, c->hash, sizeof(c->hash));
     reply_copy(&ip, c->ip, sizeof(c->ip));
     reply_copy(&ip_source, c->ip_source, sizeof(c->ip_source));

@@ -34,6 +34,7 @@ struct node {
     uint16_t bus_port;         /* 0 if unknown */
     uint16_t admin_port;       /* where its hearsayd listens, once member_locate() has found it */
     bool is_replica;
+    bool is_unstable; /* its state is then pfail */
     enum node_state state;
     int64_t epoch, offset;
     char replication[WORD_LEN]; /* "" if it is not reported */
@@ -46,7 +47,8 @@ enum cluster_state { CLUSTER_OK, CLUSTER_FAIL, CLUSTER_UNKNOWN };
 
 struct cluster {
     enum cluster_state state;
-    bool is_fleet, is_drained;
+    bool is_fleet, is_drained, lacks_list;
+    char fleet[NAME_LEN];
     char ip[HS_IP_LEN], ip_source[16]; /* of a fleet member; "" before version 1.5 */
     bool monitors, is_watch_only;      /* of the node that answered */
     uint16_t own_port, own_bus_port;   /* on which that node listens; 0 if unknown */

@@ -30,22 +30,26 @@ const struct command commands[] = {
      "of hearsayd nodes needs no guard. The command waits for the result.",
      "switchover 127.0.0.1:7001"},
     {"members", "", "GXwM", 0, 0, run_members, "List the members and their tags.",
-     "The members must match all filters. The states are ok, pfail, fail and left. With a guard,\n"
-     "the members are the guards and agents. A warning on standard error says if the node has not\n"
-     "joined, or if its list may be incomplete.",
+     "The members must match all filters. The states are ok, pfail, fail and left. --state\n"
+     "unstable selects the pfail members that keep failing. With a guard, the members are the\n"
+     "guards and agents. A warning on standard error says if the node has not joined, or if its\n"
+     "list may be incomplete.",
      "members --tag service=web --state ok"},
     {"tag", " set|del TAG...", "", 2, INT_MAX, run_tag, "Change the tags of the node.",
      "Use 'set KEY=VALUE...' or 'del KEY...'. A node has up to 512 bytes of keys and values, and\n"
      "keeps them over a restart.",
      "tag set service=web version=2"},
-    {"services", " [NAME]", "wM", 0, 1, run_services, "List the instances of the services.",
-     "The states are passing, failing, drained and down. Only a passing instance gets traffic.",
-     "services web"},
+    {"services", " [NAME]", "GXYwM", 0, 1, run_services, "List the instances of the services.",
+     "The states are passing, failing, drained and down. Only a passing instance gets traffic.\n"
+     "The column REASON says why an instance is missing from DNS. With --tag, the states are "
+     "those\n"
+     "of the name TAG.NAME.service.",
+     "services web --state failing"},
     {"drain", "", "", 0, 0, run_drain, "Take the node's services out of rotation.",
      "The services stay drained until 'undrain', also across a restart of the node.", "drain"},
     {"undrain", "", "", 0, 0, run_drain, "Put the node's services back into rotation.",
      "A service gets traffic again if its check passes.", "undrain"},
-    {"watch", " NAME -- COMMAND", "", 2, INT_MAX, run_service_watch,
+    {"watch", " NAME -- COMMAND", "G", 2, INT_MAX, run_service_watch,
      "Run a command whenever a service's instances change.",
      "The command reads the passing instances as a JSON array on standard input. It runs at the\n"
      "start and after each change, one run at a time and without a shell. A failed run is "

@@ -26,7 +26,7 @@ struct options {
     const char *tags[FILTERS_MAX]; /* each --tag */
     uint32_t tags_n;
     const char *state;
-    bool use_tls, all, yes, follow, watch;
+    bool use_tls, all, yes, follow, watch, summary;
     int64_t replicas, nodes, last, wait_ms, interval_ms;
     const struct command *command;
     char **args; /* the words after the command */
@@ -74,6 +74,7 @@ enum { ADDRESS_LEN = 272 };
 struct server {
     struct hs_remote remote;
     char address[ADDRESS_LEN];
+    bool has_answered; /* on this connection */
 };
 
 /* Connects and authenticates. host NULL: the node named on the command line. */

@@ -37,15 +37,16 @@ static const struct {
     const char *words, *text;
 } command_options[] = {
     {'A', "--all", "For status and create, list every node and problem."},
-    {'w', "-w, --watch", "For status, why and check, repeat until interrupted."},
+    {'w', "-w, --watch", "Repeat until interrupted, and show what fits the terminal."},
     {'M', "--interval DURATION", "With --watch, the time between rounds (default 1s)."},
     {'R', "--replicas N", "For create, the replicas per master (default 0)."},
     {'N', "--nodes N", "For create, first wait until N nodes have joined."},
     {'W', "--wait DURATION", "For create, the limit for each wait on gossip (default 2m)."},
     {'y', "-y, --yes", "Do not ask for confirmation. Only create asks."},
     {'O', "--to NODE", "For switchover, the replica to promote."},
-    {'G', "--tag KEY=VALUE", "For members, only those with this tag. Can be repeated."},
-    {'X', "--state STATE", "For members, only those in this state."},
+    {'G', "--tag TAG", "For members (KEY=VALUE), services and watch, a filter. Can be repeated."},
+    {'X', "--state STATE", "For members and services, only those in this state."},
+    {'Y', "--summary", "For services, count the instances of each service by state."},
     {'L', "--last N", "For events, how many past events to show (default 20)."},
     {'f', "-f, --follow", "For events, keep printing new events."},
 };

@@ -63,6 +63,8 @@ static void print_json(const struct member *m)
 {
     json_open(NULL, '{');
     member_json(m->reply, WORDS("address", "id", "name", "ip", "hostname", "role", "state"));
+    if (reply_field(m->reply, "unstable").number != 0)
+        json_bool("unstable", true);
     json_close('}');
 }
 
@@ -98,11 +100,13 @@ static void add_row(struct table *t, const struct member *m, bool is_fleet)
         table_add(t, PLAIN, "%.*s", REPLY_TEXT(role));
     table_add(t, colour, "%.*s", REPLY_TEXT(state));
     table_add(t, PLAIN, "%s", tags);
+    table_add(t, YELLOW, "%s", reply_field(m->reply, "unstable").number != 0 ? "unstable" : "");
 }
 
 static void print_members(const struct member *members, size_t n, const struct standing *standing)
 {
-    static const char *const headings[] = {"ID", "NAME", "ADDRESS", "ROLE", "STATE", "TAGS"};
+    static const char *const headings[] = {"ID",    "NAME", "ADDRESS", "ROLE",
+                                           "STATE", "TAGS", "NOTE"};
     struct table t;
     if (output_is_json()) {
         json_open(NULL, '{');

@@ -7,7 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { REPLY_MAX = 64 << 20, EVENTS_MAX = 4096, NODES_MAX = 65535 };
+enum { REPLY_MAX = 256 << 20 }; /* a node's own limit for a listing */
+enum { EVENTS_MAX = 4096, NODES_MAX = 65535 };
 
 /* An option without a short form is identified by a capital letter. */
 static const struct option long_options[] = {
@@ -20,6 +21,7 @@ static const struct option long_options[] = {
     {"to", 1, NULL, 'O'},
     {"tag", 1, NULL, 'G'},
     {"state", 1, NULL, 'X'},
+    {"summary", 0, NULL, 'Y'},
     {"socket", 1, NULL, 's'},
     {"pass", 1, NULL, 'a'},
     {"user", 1, NULL, 'U'},
@@ -45,7 +47,7 @@ static const struct option long_options[] = {
     {0},
 };
 static const char short_options[] = ":h:u:p:s:a:t:yfw";
-static const char command_options[] = "ARNWyLfwMOGX", tls_options[] = "CDEKSI";
+static const char command_options[] = "ARNWyLfwMOGXY", tls_options[] = "CDEKSI";
 
 /* What the options say, before the environment and URLs are considered. */
 struct given {
@@ -233,6 +235,7 @@ void options_parse(struct options *o, int argc, char **argv)
     o->use_tls = g.has['T'];
     o->tls.is_insecure = g.has['I'];
     o->all = g.has['A'];
+    o->summary = g.has['Y'];
     o->yes = g.has['y'];
     o->follow = g.has['f'];
     o->watch = g.has['w'];

@@ -7,11 +7,20 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 enum { TEXT_MAX = 2048 };
 
 static bool is_json, has_colour;
+
+/* The text since say_new_screen(). */
+static struct {
+    size_t rows, columns; /* of the terminal; 0 if the text may scroll */
+    size_t row, line_n;   /* where the present line began, and its bytes */
+    size_t hidden_n;      /* lines */
+    bool is_full;
+} screen;
 
 static bool is_terminal(int fd)
 {
@@ -41,11 +50,32 @@ static void format(char text[TEXT_MAX], const char *fmt, va_list ap)
     hs_make_printable(text);
 }
 
+/* The last row is kept for a notice. */
+static bool fits_screen(size_t n)
+{
+    if (screen.rows == 0 || screen.is_full)
+        return !screen.is_full;
+    size_t wraps_n = screen.line_n + n > 0 ? (screen.line_n + n - 1) / screen.columns : 0;
+    screen.is_full = screen.row + wraps_n + 1 >= screen.rows;
+    if (screen.is_full && screen.line_n > 0)
+        putchar('\n');
+    screen.line_n += n;
+    return !screen.is_full;
+}
+
+static void end_screen(void)
+{
+    if (screen.hidden_n > 0)
+        printf("... %zu more line%s", screen.hidden_n, plural(screen.hidden_n));
+}
+
 static void put(enum colour colour, const char *text)
 {
     static const char *const codes[] = {
         [BOLD] = "1", [GREEN] = "32", [YELLOW] = "33", [RED] = "31"};
     progress_clear();
+    if (!fits_screen(strlen(text)))
+        return;
     if (has_colour && colour != PLAIN)
         printf("\033[%sm%s\033[0m", codes[colour], text);
     else
@@ -75,11 +105,23 @@ void say_line(enum colour colour, const char *fmt, ...)
 
 void say_end(void)
 {
+    if (!fits_screen(0)) {
+        screen.hidden_n++;
+        return;
+    }
     putchar('\n');
+    screen.row += screen.line_n > 0 ? (screen.line_n - 1) / screen.columns + 1 : 1;
+    screen.line_n = 0;
 }
 
 void say_new_screen(void)
 {
+    struct winsize size;
+    if (is_terminal(STDOUT_FILENO) && ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 &&
+        size.ws_col > 0 && atexit(end_screen) == 0) {
+        screen.rows = size.ws_row;
+        screen.columns = size.ws_col;
+    }
     fputs(is_terminal(STDOUT_FILENO) ? "\033[H\033[2J" : "\n", stdout);
 }
 

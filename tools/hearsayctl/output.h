@@ -24,7 +24,8 @@ bool output_is_json(void);
 void say(enum colour colour, const char *fmt, ...) PRINTF(2);
 void say_line(enum colour colour, const char *fmt, ...) PRINTF(2);
 void say_end(void);
-/* Clears a terminal. Elsewhere, prints an empty line. */
+/* Clears a terminal, and leaves out the text that would scroll it. Elsewhere, prints an empty line.
+ */
 void say_new_screen(void);
 /* Prints the outcome of an order, as text or JSON, and returns its exit status. */
 enum exit_status say_outcome(bool ok, const char *message);
@@ -39,7 +40,7 @@ const char *quoted(const char *value);
 /* "" or "s". */
 const char *plural(size_t n);
 
-enum { TABLE_COLUMNS_MAX = 11 };
+enum { TABLE_COLUMNS_MAX = 12 };
 
 struct table {
     struct cell *cells;

@@ -66,6 +66,7 @@ void rows_arrange(struct rows *r, const struct cluster *c)
     for (uint32_t i = 0; i < c->nodes_n; i++) {
         const struct node *n = r->v[i].node = &c->nodes[i];
         r->states[n->state]++;
+        r->unstable += n->is_unstable;
         r->replicas += n->is_replica;
         r->spares += !n->is_replica && n->slots_n == 0;
         r->masters += n->slots_n > 0;

@@ -13,7 +13,7 @@ struct row {
 struct rows {
     struct row *v; /* one per node, grouped by shard, problems first; the caller frees them */
     uint32_t slots_assigned;
-    uint32_t masters, replicas, spares; /* spares are masters without slots */
+    uint32_t masters, replicas, spares, unstable; /* spares are masters without slots */
     uint32_t states[NODE_STATES];
 };
 

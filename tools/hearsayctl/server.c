@@ -9,10 +9,15 @@
 
 static void require_reply(const struct server *s, int err)
 {
-    bool may_want_tls = s->remote.conn.tls == NULL && (err == -ECONNRESET || err == -EPROTO);
+    const char *advice = "";
+    if (err == -ETIMEDOUT && s->has_answered)
+        advice = ". A long list may need a higher --timeout.";
+    else if (err == -ECONNRESET && s->has_answered)
+        advice = ". The node's log may have the reason.";
+    else if (s->remote.conn.tls == NULL && (err == -ECONNRESET || err == -EPROTO))
+        advice = ". Check that this is a client port, and whether it needs --tls.";
     if (err != 0)
-        die(EXIT_CANNOT_ASK, "no reply from %s: %s%s", s->address, s->remote.error,
-            may_want_tls ? ". Check that this is a client port, and whether it needs --tls." : "");
+        die(EXIT_CANNOT_ASK, "no reply from %s: %s%s", s->address, s->remote.error, advice);
 }
 
 /* REDISCLI_AUTH is often set for other servers. A node without a password needs none. */
@@ -31,6 +36,7 @@ static bool has_outer_space(const char *text)
 static int connect_to(struct server *s, const struct options *o, const char *host, uint16_t port)
 {
     struct hs_remote_conf conf = o->remote;
+    s->has_answered = false;
     conf.host = host;
     conf.port = port;
     if (host != NULL) {
@@ -63,9 +69,21 @@ static void connect_to_entry(struct server *s, const struct options *o)
         err == -ECONNREFUSED ? ". Name a running node with -h and -p, or in HEARSAY_ADDR." : "");
 }
 
+/* Redis's own words for this fill a screen. */
+static void require_admission(const struct server *s, const struct hs_reply *reply)
+{
+    if (reply->type == HS_REPLY_ERROR && hs_reply_starts(reply, "DENIED ") &&
+        memmem(reply->text, reply->n, "is running in protected mode", 28) != NULL)
+        die(EXIT_CANNOT_ASK,
+            "%s denied access: in protected mode, it accepts clients only from its own host. Run "
+            "hearsayctl there, or set 'requirepass' on that node.",
+            s->address);
+}
+
 void server_require_login(const struct server *s, const struct options *o,
                           const struct hs_reply *reply)
 {
+    require_admission(s, reply);
     /* A server that does not know AUTH quotes the arguments in its error. */
     if (reply_is_unknown_command(reply))
         die(EXIT_CANNOT_ASK, "%s rejected the login: it has no AUTH command", s->address);
@@ -115,6 +133,7 @@ void server_require_access(const struct server *s, const struct hs_reply *reply)
     if (hs_reply_starts(reply, "NOAUTH"))
         die(EXIT_CANNOT_ASK, "%s requires a password: set REDISCLI_AUTH or use --pass-file",
             s->address);
+    require_admission(s, reply);
     for (size_t i = 0; i < sizeof(denials) / sizeof(denials[0]); i++)
         if (hs_reply_starts(reply, denials[i]))
             die(EXIT_CANNOT_ASK, "%s denied access: %.*s", s->address, REPLY_TEXT(*reply));
@@ -124,6 +143,7 @@ struct hs_reply server_try(struct server *s, const char *const *words, size_t wo
 {
     struct hs_reply reply;
     require_reply(s, hs_remote_call(&s->remote, words, words_n, &reply));
+    s->has_answered = true;
     server_require_access(s, &reply);
     return reply;
 }

@@ -58,23 +58,27 @@ static bool is_temporary(const struct hs_reply *reply)
 {
     return hs_reply_starts(reply, "ERR " HS_CATALOG_NO_LIST) ||
            hs_reply_starts(reply, "ERR max number of clients") ||
-           hs_reply_starts(reply, "ERR out of memory");
+           hs_reply_starts(reply, "ERR out of memory") ||
+           hs_reply_starts(reply, "ERR replies that other clients have not read");
 }
 
 static int call(struct watcher *w, struct hs_reply *reply)
 {
     struct hs_remote *r = &w->server.remote;
-    const char *name = w->options->args[0];
+    const char *words[SERVICES_WORDS_MAX];
+    size_t n = services_request(w->options, words);
     if (!w->is_connected)
         w->lacks_digests = false;
     if (!w->lacks_digests) {
-        int err = HS_REMOTE_CALL(r, reply, "HEARSAY", "SERVICES", name, "UNLESS", w->digest);
+        words[n] = "UNLESS";
+        words[n + 1] = w->digest;
+        int err = hs_remote_call(r, words, n + 2, reply);
         w->lacks_digests = err == 0 && hs_reply_starts(reply, "ERR wrong number of arguments");
         if (!w->lacks_digests)
             return err;
     }
     w->digest[0] = '\0';
-    return HS_REMOTE_CALL(r, reply, "HEARSAY", "SERVICES", name);
+    return hs_remote_call(r, words, n, reply);
 }
 
 /* Leaves only the list in the reply. False if the reply has none, because nothing has changed. */
@@ -108,6 +112,7 @@ static bool ask(struct watcher *w, struct hs_reply *list)
         return false;
     }
     server_require_access(s, list);
+    services_require_filters(s, list);
     server_require_success(s, list);
     if (list->type != HS_REPLY_ARRAY)
         die(EXIT_CANNOT_ASK, "%s sent a malformed reply to HEARSAY SERVICES", s->address);

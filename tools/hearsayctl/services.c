@@ -2,7 +2,11 @@
 #include "membership.h"
 #include "standing.h"
 
+#include "hearsay/selection.h"
+
 #include <inttypes.h>
+
+#define COLUMNS "SERVICE", "ID", "MEMBER", "ADDRESS", "PORT", "STATE", "ERROR"
 
 bool instance_is_passing(struct hs_reply instance)
 {
@@ -62,12 +66,17 @@ static void add_details(struct table *t, struct hs_reply instance)
     table_add(t, PLAIN, "%s%s", text, n < sizeof(text) ? "" : "...");
 }
 
-void instance_json(struct hs_reply instance)
+static void fields_json(struct hs_reply instance)
 {
-    json_open(NULL, '{');
     member_json(instance, WORDS("service", "member", "id", "address", "state", "error"));
     json_number("port", reply_field(instance, "port").number);
     definition_json(instance);
+}
+
+void instance_json(struct hs_reply instance)
+{
+    json_open(NULL, '{');
+    fields_json(instance);
     json_close('}');
 }
 
@@ -86,41 +95,139 @@ static void add_row(struct table *t, struct hs_reply instance)
     table_add(t, PLAIN, "%.*s", REPLY_TEXT(error));
 }
 
+/* The column is left out while all instances are ready. */
+static void add_reason(struct table *t, struct hs_reply instance)
+{
+    struct hs_reply reason = reply_field(instance, "reason");
+    if (hs_reply_equals(&reason, hs_reason_name(HS_REASON_READY)))
+        reason.n = 0;
+    table_add(t, PLAIN, "%.*s", REPLY_TEXT(reason));
+}
+
+static void print_instances(struct hs_reply list)
+{
+    struct table t;
+    bool has_details = needs_details(list);
+    if (has_details)
+        table_init(&t, WORDS(COLUMNS, "INSTANCE", "TAGS", "REASON"));
+    else
+        table_init(&t, WORDS(COLUMNS, "REASON"));
+    for (struct hs_reply instance; hs_reply_shift(&list, &instance);) {
+        add_row(&t, instance);
+        if (has_details)
+            add_details(&t, instance);
+        add_reason(&t, instance);
+    }
+    table_print(&t);
+}
+
+static void json_instances(struct hs_reply list)
+{
+    json_open("instances", '[');
+    for (struct hs_reply instance; hs_reply_shift(&list, &instance);) {
+        struct hs_reply reason = reply_field(instance, "reason");
+        json_open(NULL, '{');
+        fields_json(instance);
+        if (reason.n > 0)
+            json_text("reason", reason.text, reason.n);
+        json_close('}');
+    }
+    json_close(']');
+}
+
+/* ---- the summary ---- */
+
+static const struct {
+    const char *key;
+    enum colour colour; /* of a number above 0 */
+} counts[] = {
+    {"instances", PLAIN}, {"passing", GREEN}, {"failing", RED}, {"drained", YELLOW}, {"down", RED}};
+
+static void print_summary(struct hs_reply list)
+{
+    struct table t;
+    table_init(&t, WORDS("SERVICE", "INSTANCES", "PASSING", "FAILING", "DRAINED", "DOWN"));
+    for (struct hs_reply row; hs_reply_shift(&list, &row);) {
+        struct hs_reply service = reply_field(row, "service");
+        table_add(&t, reply_field(row, "passing").number > 0 ? PLAIN : RED, "%.*s",
+                  REPLY_TEXT(service));
+        for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
+            int64_t n = reply_field(row, counts[i].key).number;
+            table_add(&t, n > 0 ? counts[i].colour : PLAIN, "%" PRId64, n);
+        }
+    }
+    table_print(&t);
+}
+
+static void json_summary(struct hs_reply list)
+{
+    json_open("services", '[');
+    for (struct hs_reply row; hs_reply_shift(&list, &row);) {
+        struct hs_reply service = reply_field(row, "service");
+        json_open(NULL, '{');
+        json_text("service", service.text, service.n);
+        for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++)
+            json_number(counts[i].key, reply_field(row, counts[i].key).number);
+        json_close('}');
+    }
+    json_close(']');
+}
+
+/* ---- the commands ---- */
+
+size_t services_request(const struct options *o, const char *words[SERVICES_WORDS_MAX])
+{
+    size_t n = 0;
+    words[n++] = "HEARSAY";
+    words[n++] = "SERVICES";
+    if (o->args_n > 0 || o->tags_n > 0 || o->state != NULL || o->summary)
+        words[n++] = o->args_n > 0 ? o->args[0] : "*";
+    for (uint32_t i = 0; i < o->tags_n; i++) {
+        words[n++] = "TAG";
+        words[n++] = o->tags[i];
+    }
+    if (o->state != NULL) {
+        words[n++] = "STATE";
+        words[n++] = o->state;
+    }
+    if (o->summary)
+        words[n++] = "SUMMARY";
+    return n;
+}
+
+void services_require_filters(const struct server *s, const struct hs_reply *reply)
+{
+    if (hs_reply_starts(reply, "ERR wrong number of arguments"))
+        die(EXIT_CANNOT_ASK, "the hearsayd at %s is too old for --tag, --state and --summary",
+            s->address);
+}
+
 enum exit_status run_services(const struct options *o)
 {
-    const char *words[] = {"HEARSAY", "SERVICES", o->args[0]};
+    const char *words[SERVICES_WORDS_MAX];
     struct server s;
-    struct table t;
     server_open(&s, o, NULL, 0);
     int64_t outdated_n = standing_ask(&s).outdated_n;
     if (outdated_n > 0)
         warn("the list may be incomplete, because %s lacks the newest instances of %" PRId64
              " member%s",
              s.address, outdated_n, outdated_n == 1 ? "" : "s");
-    struct hs_reply list = server_call(&s, words, 2 + (size_t)o->args_n), instance;
+    struct hs_reply list = server_try(&s, words, services_request(o, words));
+    services_require_filters(&s, &list);
+    server_require_success(&s, &list);
     if (output_is_json()) {
         json_open(NULL, '{');
         json_bool("ok", true);
         if (outdated_n > 0)
             json_bool("complete", false);
-        json_open("instances", '[');
-        while (hs_reply_shift(&list, &instance))
-            instance_json(instance);
-        json_close(']');
+        (o->summary ? json_summary : json_instances)(list);
         json_close('}');
-    } else if (list.number == 0) {
-        say_line(PLAIN, "No member announces %s", o->args_n > 0 ? o->args[0] : "a service");
+    } else if (list.number > 0) {
+        (o->summary ? print_summary : print_instances)(list);
+    } else if (o->tags_n > 0 || o->state != NULL) {
+        say_line(PLAIN, "No instance matches");
     } else {
-        static const char *const columns[] = {"SERVICE", "ID",    "MEMBER",   "ADDRESS", "PORT",
-                                              "STATE",   "ERROR", "INSTANCE", "TAGS"};
-        bool has_details = needs_details(list);
-        table_init(&t, columns, sizeof(columns) / sizeof(columns[0]) - (has_details ? 0 : 2));
-        while (hs_reply_shift(&list, &instance)) {
-            add_row(&t, instance);
-            if (has_details)
-                add_details(&t, instance);
-        }
-        table_print(&t);
+        say_line(PLAIN, "No member announces %s", o->args_n > 0 ? o->args[0] : "a service");
     }
     server_close(&s);
     return EXIT_OK;

@@ -7,6 +7,7 @@ struct standing standing_ask(struct server *s)
     struct hs_reply status, problem;
     if (HS_REMOTE_CALL(&s->remote, &status, "HEARSAY", "STATUS", "MYSELF") != 0)
         return standing; /* the next call reports the broken connection */
+    s->has_answered = true;
     if (!hs_reply_starts(&status, "NOPERM"))
         server_require_access(s, &status);
     struct hs_reply has_list = reply_field(status, "has-list");

@@ -45,6 +45,8 @@ static void print_counts(const struct cluster *c, const struct rows *h)
             say(PLAIN, ", ");
             say(state_colours[state], "%u %s", h->states[state], node_state_names[state]);
         }
+        if (state == NODE_PFAIL && h->unstable > 0)
+            say(YELLOW, " (%u unstable)", h->unstable);
     }
     say_end();
 }
@@ -97,9 +99,16 @@ static void print_header(const struct server *s, const struct cluster *c, const 
     if (c->guard.is_present)
         print_guards(c);
     say_line(PLAIN, "Seen by:  %s%s", s->address, c->monitors ? " (monitor mode)" : "");
+    if (c->is_fleet && c->nodes[0].name[0] != '\0')
+        say_line(PLAIN, "Fleet:    %s, as the member %s", c->fleet, c->nodes[0].name);
+    else if (c->is_fleet)
+        say_line(PLAIN, "Fleet:    %s", c->fleet);
     print_address(c);
     peers_print_failover(c, "Failover: ", NULL);
     print_problems(c, all);
+    if (c->lacks_list && !c->monitors && !is_agent && r->verdict == HS_HEALTH_HEALTHY)
+        say_line(YELLOW, "Note:     this node has not received the member list yet, so the verdict "
+                         "covers only the nodes that it knows");
     if (c->is_drained)
         say_line(PLAIN,
                  "Note:     this node is drained: its services get no traffic until 'undrain'");
@@ -156,6 +165,7 @@ static void add_row(struct table *t, const struct cluster *c, const struct row *
     add_replication(t, n);
     table_add(t, PLAIN, "%s", n->zone);
     table_add(t, PLAIN, "%s", n->hostname);
+    table_add(t, YELLOW, "%s", n->is_unstable ? "unstable" : "");
 }
 
 static void print_nodes(const struct cluster *c, const struct rows *h, bool all)
@@ -163,7 +173,7 @@ static void print_nodes(const struct cluster *c, const struct rows *h, bool all)
     struct table t;
     uint32_t shown = all || c->nodes_n <= ROWS_SHOWN + 2 ? c->nodes_n : ROWS_SHOWN, unwell = 0;
     table_init(&t, WORDS("NODE", "NAME", "ADDRESS", "ROLE", "STATE", "SLOTS", "REPLICA OF",
-                         "REPLICATION", "LAG", "ZONE", "HOSTNAME"));
+                         "REPLICATION", "LAG", "ZONE", "HOSTNAME", "NOTE"));
     for (uint32_t i = 0; i < shown; i++)
         add_row(&t, c, &h->v[i]);
     say_end();
@@ -205,6 +215,8 @@ static void json_node(const struct node *n)
         json_close(']');
     }
     json_close(']');
+    if (n->is_unstable)
+        json_bool("unstable", true);
     json_close('}');
 }
 
@@ -239,6 +251,8 @@ static void json_status(const struct cluster *c, const struct rows *h)
         json_string("ip", c->ip);
         json_string("ip_source", c->ip_source);
     }
+    if (c->is_fleet)
+        json_string("fleet", c->fleet);
     json_number("epoch", c->epoch);
     json_number("masters", h->masters);
     json_number("replicas", h->replicas);

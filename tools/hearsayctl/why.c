@@ -67,9 +67,10 @@ static void print_accusers(struct hs_reply accusers, const struct cluster *c)
 {
     struct table t;
     struct hs_reply accuser;
-    table_init(&t, WORDS("REPORTED BY", "ADDRESS", "FOR"));
+    table_init(&t, WORDS("REPORTED BY", "ADDRESS", "FOR", "NAME"));
     for (int i = 0; i < ACCUSERS_SHOWN && hs_reply_shift(&accusers, &accuser); i++) {
         struct hs_reply id = reply_field(accuser, "node"), since = reply_field(accuser, "since-ms");
+        struct hs_reply name = reply_field(accuser, "name");
         const char *address = "";
         for (uint32_t k = 0; k < c->nodes_n; k++)
             address = hs_reply_equals(&id, c->nodes[k].id) ? c->nodes[k].address : address;
@@ -77,6 +78,7 @@ static void print_accusers(struct hs_reply accusers, const struct cluster *c)
         table_add(&t, PLAIN, "%s", address);
         table_add(&t, PLAIN, "%s",
                   since.type == HS_REPLY_INTEGER ? duration_text(since.number) : "");
+        table_add(&t, PLAIN, "%.*s", REPLY_TEXT(name));
     }
     say_end();
     table_print(&t);
@@ -92,6 +94,7 @@ static void print_why(struct hs_reply why, const struct report *r, const struct 
     struct hs_reply role = reply_field(why, "role"), state = reply_field(why, "state");
     struct hs_reply reason = reply_field(why, "why"), rtt = reply_field(link, "rtt-ms");
     int64_t reports = reply_field(why, "accusations").number;
+    int64_t quorum = reply_field(why, "quorum").number;
     say_line(PLAIN, "Node:            %.*s", REPLY_TEXT(id));
     if (n != NULL && n->name[0] != '\0')
         say_line(PLAIN, "Name:            %s", n->name);
@@ -99,7 +102,8 @@ static void print_why(struct hs_reply why, const struct report *r, const struct 
     if (!c->is_fleet)
         say_line(PLAIN, "Role:            %.*s", REPLY_TEXT(role));
     say(PLAIN, "State:           ");
-    say_line(ok ? GREEN : RED, "%.*s", REPLY_TEXT(state));
+    say_line(ok ? GREEN : RED, "%.*s%s", REPLY_TEXT(state),
+             n != NULL && n->is_unstable ? " (unstable)" : "");
     say_line(PLAIN, "Explanation:     %.*s", REPLY_TEXT(reason));
     if (n != NULL && n->replication[0] != '\0')
         say_line(PLAIN, "Replication:     %s", n->replication);
@@ -120,12 +124,16 @@ static void print_why(struct hs_reply why, const struct report *r, const struct 
     print_time(link, "unanswered-ms", "Unanswered for:", "");
     if (rtt.type != HS_REPLY_NIL)
         say_line(PLAIN, "Round trip:      %.*s ms", REPLY_TEXT(rtt));
-    if (reports > 0 && reply_field(why, "voters").number == 0)
-        say_line(PLAIN, "Reports:         %" PRId64 " (quorum %" PRId64 ")", reports,
-                 reply_field(why, "quorum").number);
+    if (reports > 0 && reports < quorum && hs_reply_equals(&state, "fail"))
+        say_line(PLAIN,
+                 "Reports:         at least %" PRId64
+                 " led to the verdict, of which this node has %" PRId64,
+                 quorum, reports);
+    else if (reports > 0 && reply_field(why, "voters").number == 0)
+        say_line(PLAIN, "Reports:         %" PRId64 " (quorum %" PRId64 ")", reports, quorum);
     else if (reports > 0)
         say_line(PLAIN, "Reports:         %" PRId64 " of %" PRId64 " masters (quorum %" PRId64 ")",
-                 reports, reply_field(why, "voters").number, reply_field(why, "quorum").number);
+                 reports, reply_field(why, "voters").number, quorum);
     if (accusers.type == HS_REPLY_ARRAY && accusers.number > 0)
         print_accusers(accusers, c);
 }

@@ -13,6 +13,8 @@ enum {
 void schedule_log(struct check *c)
 {
     char buf[HS_CHECK_ERROR_SIZE];
+    const struct hs_definition *d = c->instance;
+    const char *address = d->address[0] != '\0' ? d->address : "this node's address";
     if (c->is_flapping && c->damping.announced != HS_CHECK_PASSED)
         return;
     c->is_flapping = hs_services_is_damped(c->damping.announced);
@@ -22,12 +24,12 @@ void schedule_log(struct check *c)
         hs_log(HS_LOG_WARNING, "The check %s of this node is failing for all instances: %s.", c->id,
                hs_services_error(c->damping.announced, buf));
     else if (c->damping.announced == HS_CHECK_PASSED)
-        hs_log(HS_LOG_NOTICE, "The service %s on port %u is passing.", c->instance->name,
-               c->instance->port);
+        hs_log(HS_LOG_NOTICE, "The service %s on port %u is passing. Instance: %s at %s.", d->name,
+               d->port, d->id, address);
     else
-        hs_log(HS_LOG_WARNING, "The service %s at %s is failing: %s.", c->instance->name,
-               c->probe.target[0] != '\0' ? c->probe.target : c->id,
-               hs_services_error(c->damping.announced, buf));
+        hs_log(HS_LOG_WARNING, "The service %s at %s is failing: %s. Instance: %s at %s, port %u.",
+               d->name, c->probe.target[0] != '\0' ? c->probe.target : c->id,
+               hs_services_error(c->damping.announced, buf), d->id, address, d->port);
 }
 
 /* A check uses the address that consumers get, so a service that listens elsewhere fails. If this
@@ -74,9 +76,9 @@ static void end_probe(struct hs_checks *k, struct check *c, uint16_t result, int
     probe_close(&c->probe, &k->transfers);
     if (result == HS_CHECK_NO_RESOURCES && !c->is_starved)
         hs_log(HS_LOG_WARNING,
-               "Cannot check the service %s: this node lacks file descriptors or memory. A passing "
-               "instance stays in rotation. Raise 'ulimit -n'.",
-               c->instance->name);
+               "Cannot check the service %s (instance %s): this node lacks file descriptors or "
+               "memory. A passing instance stays in rotation. Raise 'ulimit -n'.",
+               c->instance->name, c->instance->id);
     c->is_starved = result == HS_CHECK_NO_RESOURCES;
     if (damping_step(&c->damping, c->thresholds, result)) {
         schedule_log(c);

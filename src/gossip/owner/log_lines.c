@@ -94,10 +94,11 @@ static const struct note_text texts[HS_NOTES] = {
                         "Another process runs with a copy of this node's nodes.conf. This node "
                         "takes the new ID %n.",
                         NULL},
-    [HS_NOTE_UNSTABLE] = {HS_LOG_NOTICE,
-                          "Node %n keeps failing, and is held down until it has been steady for "
-                          "fleet-hold-down.",
-                          NULL},
+    [HS_NOTE_UNSTABLE] =
+        {HS_LOG_NOTICE,
+         "Node %n is unstable: it keeps failing, and is held down until it has been steady for "
+         "fleet-hold-down.",
+         NULL},
     [HS_NOTE_THROTTLED] =
         {HS_LOG_WARNING,
          "This node is throttled: its changes exceed fleet-change-rate (%d bytes "

@@ -25,7 +25,8 @@ START_TEST(suspicion_and_verdict_are_told_with_their_slots_and_quorum)
     new->nodes[1].accusers[0].node = 2;
     new->nodes[1].accusers[1].node = 3;
     look();
-    ck_told(HS_EVENTS_FAIL, ABOUT_B " slots=4096 reports=2 quorum=3 accusers=" C "," D);
+    ck_told(HS_EVENTS_FAIL,
+            ABOUT_B " slots=4096 reports=3 quorum=3 accusers=" C "," D " reports_seen=2");
     old->nodes[1].flags = HS_NODE_MASTER | HS_NODE_FAIL;
     old->nodes[1].fail_ms = new->taken_ms - 5000;
     new->nodes[1].flags = HS_NODE_MASTER;
@@ -337,7 +338,8 @@ START_TEST(a_held_down_instance_that_becomes_the_last_one_is_told)
     look();
     ck_told(HS_EVENTS_SERVICE,
             "node=eeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeee name=- address=10.0.0.4:7004@17004 "
-            "role=master service=web port=80 state=passing error=-");
+            "role=master service=web port=80 state=passing error=- instance=web "
+            "instance_address=10.0.0.4");
     ck_told(HS_EVENTS_SERVICE, NULL);
     ck_no_more();
 }

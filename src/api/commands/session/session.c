@@ -64,6 +64,12 @@ static const char protected_mode[] =
     "password for the default user. NOTE: You only need to do one of the above things in order "
     "for the server to start accepting connections from the outside.\r\n";
 
+/* No client takes a fleet member for a Redis server. */
+static const char protected_member[] =
+    "-DENIED hearsay is running in protected mode, and accepts clients only from its own host. Run "
+    "the command there. To admit other hosts, set 'requirepass', or 'protected-mode no' on a "
+    "trusted network.\r\n";
+
 static bool is_protected_from(const struct hs_published *view, const struct hs_client_info *info)
 {
     return view->conf.protected_mode && commands_needs_no_password(&view->conf) &&
@@ -92,7 +98,9 @@ static const char *refusal(const struct hs_published *view, const struct hs_clie
 {
     if (view == NULL)
         return "-LOADING hearsay is starting, try again in a moment\r\n";
-    return is_protected_from(view, info) && !is_guest(view, info) ? protected_mode : NULL;
+    if (!is_protected_from(view, info) || is_guest(view, info))
+        return NULL;
+    return hs_conf_is_fleet(&view->conf) ? protected_member : protected_mode;
 }
 
 void *commands_open(void *ctx, const struct hs_client_info *info, struct hs_outbuf *out)

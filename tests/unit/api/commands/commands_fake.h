@@ -6,6 +6,7 @@
 #include "commands_int.h"
 #include "hs_test.h"
 
+#include <poll.h>
 #include <stdarg.h>
 
 enum { FAKE_OUT_MAX = 4 * 1024 * 1024 };
@@ -50,8 +51,9 @@ struct fake {
     struct hs_net *net; /* never looked into */
     bool has_subscribers;
     uint32_t pushed_to[FAKE_PUSHES_MAX], pushes_n; /* connections, by ix */
-    uint32_t killed[FAKE_KILLS_MAX], killed_n, wakes_n;
-    bool slow; /* clients do not read what is shared with them */
+    uint32_t killed[FAKE_KILLS_MAX], killed_n;
+    _Atomic uint32_t wakes_n; /* the renderer wakes too */
+    bool slow;                /* clients do not read what is shared with them */
     struct hs_shared *shared[FAKE_SHARED_MAX];
     uint32_t shared_n, cut_n; /* not read; and whose readers were closed */
 };
@@ -226,13 +228,15 @@ static void fake_setup(void)
     fake.topo = fake_topo();
     fake.view.topo = fake.topo;
     fake.view.version = 1;
+    fake.view.keepers = 1;
     hs_conf_defaults(&fake.view.conf);
-    fake.snapshot = hs_snapshot_create(1, fake_publish_free);
+    fake.snapshot = hs_snapshot_create(2, fake_publish_free);
     hs_snapshot_publish(fake.snapshot, &fake.view);
     fake.watch = hs_events_create(
         &(struct hs_events_conf){.snapshot = fake.snapshot, .reader = 0, .nodes_max = 8});
     fake.admin = hs_commands_create(&(struct hs_commands_conf){.snapshot = fake.snapshot,
                                                                .reactors = 1,
+                                                               .render_reader = 1,
                                                                .clients_max = 10000,
                                                                .config_file = "",
                                                                .executable = "hearsayd",
@@ -283,6 +287,16 @@ static void fake_take(struct commands_request *r)
         fake_publish(&r->base);
 }
 
+static void fake_await_listing(void)
+{
+    const struct session *s = fake.session;
+    ck_assert_ptr_nonnull(s->delivery);
+    while (s->delivery != NULL) {
+        poll(NULL, 0, 1);
+        fake.ops.turn(fake.ops.ctx, 0);
+    }
+}
+
 /* Feeds bytes, answering requests as they come. */
 static void fake_feed(const char *p, size_t n)
 {
@@ -290,7 +304,11 @@ static void fake_feed(const char *p, size_t n)
     fake.verdict =
         fake.ops.feed(fake.session, (const uint8_t *)p, n, FAKE_TIME_NS, &fake.out, &request);
     while (fake.verdict == HS_CLIENT_WAIT) {
-        ck_assert_ptr_nonnull(request);
+        if (request == NULL) {
+            fake_await_listing();
+            fake.verdict = fake.ops.feed(fake.session, NULL, 0, FAKE_TIME_NS, &fake.out, &request);
+            continue;
+        }
         fake_take(request);
         if (fake.hold) {
             fake.held = request;

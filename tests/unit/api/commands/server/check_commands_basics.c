@@ -199,6 +199,11 @@ START_TEST(protected_mode_turns_strangers_away)
     fake.view.conf.protected_mode = true;
     ck_assert_ptr_null(fake.ops.open(fake.ops.ctx, &info, &fake.out));
     ck_assert_int_eq(strncmp(fake.out.p, "-DENIED Redis is running in protected mode", 42), 0);
+    fake.out.n = 0;
+    strcpy(fake.view.conf.fleet, "prod");
+    ck_assert_ptr_null(fake.ops.open(fake.ops.ctx, &info, &fake.out));
+    ck_assert_int_eq(strncmp(fake.out.p, "-DENIED hearsay is running in protected mode", 44), 0);
+    ck_assert_uint_lt(fake.out.n, 240);
     strcpy(fake.view.conf.requirepass, "secret");
     void *session = fake.ops.open(fake.ops.ctx, &info, &fake.out);
     ck_assert_ptr_nonnull(session);
