@@ -16,7 +16,7 @@ enum {
     TLS_BYTES = 50 << 10,   /* of a busy session */
     DNS_MIB = 8,            /* the pending replies of TCP clients and UDP sockets, and the index */
     CONSUL_MIB = 180,       /* 4,096 connections, the cached replies and unfinished bodies */
-    HTTP_MIB = 32,          /* 128 connections with the largest request */
+    HTTP_MIB = 37,          /* 128 connections with the largest request; the dashboard's cache */
 };
 
 /* These depend on the workload. Any instance may be a registered one, with TAGS_MIN tags or more.

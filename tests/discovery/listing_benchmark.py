@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """What each listing costs a member of a large, changing fleet. Prints one line of JSON per listing,
 and then the slowest heartbeat of the whole run. HS_PEERS sets the size (default 16000)."""
+import collections
 import http.client
 import json
 import os
@@ -50,6 +51,13 @@ def memory_mib(node, field):
     return int(re.search(field + r":\s+(\d+)", text)[1]) / 1024
 
 
+def cpu_ms(node):
+    """By the name of the thread."""
+    return collections.Counter({
+        (task / "comm").read_text().strip(): int((task / "schedstat").read_text().split()[0]) / 1e6
+        for task in pathlib.Path(f"/proc/{node.process.pid}/task").iterdir()})
+
+
 class Listings(LargeFleetCase):
     def measure(self, node, name, read):
         is_done, probes = threading.Event(), []
@@ -60,6 +68,8 @@ class Listings(LargeFleetCase):
                 fetch(node, HTTP_PORT, "/healthz")
                 probes.append(time.monotonic() - start)
 
+        time.sleep(0.2)  # the member frees the last reply
+        cpu = cpu_ms(node)
         pathlib.Path(f"/proc/{node.process.pid}/clear_refs").write_text("5")
         before, start = memory_mib(node, "VmRSS"), time.monotonic()
         prober = self.later(probe)
@@ -71,7 +81,10 @@ class Listings(LargeFleetCase):
         print(json.dumps({"listing": name, "seconds": round(time.monotonic() - start, 2),
                           "reply_mib": size and round(size / 2**20, 1),
                           "extra_mib": round(memory_mib(node, "VmHWM") - before, 1),
-                          "healthz_max_ms": round(1000 * max(probes, default=0))}), flush=True)
+                          "healthz_max_ms": round(1000 * max(probes, default=0)),
+                          "cpu_ms": {name: round(ms - cpu[name])
+                                     for name, ms in cpu_ms(node).items()
+                                     if ms - cpu[name] >= 5}}), flush=True)
 
     def test_listings(self):
         node = self.large_fleet(PEERS, 16, "--warmup", "1s", "--duration", f"{DURATION_S}s",

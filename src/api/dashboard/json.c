@@ -42,13 +42,26 @@ void json_int(struct hs_dashboard_text *out, int64_t v)
     hs_dashboard_printf(out, "%" PRId64, v);
 }
 
+/* The length of the leading ASCII text that needs no escape. */
+static size_t plain_length(const char *s, size_t n)
+{
+    size_t i = 0;
+    while (i < n && s[i] >= ' ' && s[i] <= '~' && s[i] != '"' && s[i] != '\\' && s[i] != '<' &&
+           s[i] != '>' && s[i] != '&')
+        i++;
+    return i;
+}
+
 void json_text(struct hs_dashboard_text *out, const char *s, size_t n)
 {
     char escaped[HS_JSON_CHAR_MAX];
     separate(out);
     hs_dashboard_put(out, "\"", 1);
     for (size_t i = 0, taken; i < n; i += taken)
-        hs_dashboard_put(out, escaped, hs_json_char(s + i, n - i, true, escaped, &taken));
+        if ((taken = plain_length(s + i, n - i)) > 0)
+            hs_dashboard_put(out, s + i, taken);
+        else
+            hs_dashboard_put(out, escaped, hs_json_char(s + i, n - i, true, escaped, &taken));
     hs_dashboard_put(out, "\"", 1);
 }
 
