@@ -70,7 +70,7 @@ struct hs_health_facts {
     const char *cluster_name;   /* for display; NULL or "" for none */
     int64_t node_timeout_ms;
     bool expects_slots; /* this node is a guard or a sidecar */
-    bool owes_list;     /* this node serves DNS and should have the member list by now */
+    bool owes_list;     /* this fleet member or DNS server should have the list by now */
     int64_t silent_ms, save_waits_ms;   /* age of the snapshot; age of the pending save, or 0 */
     const char *save_file, *save_error; /* save_error is NULL while saves succeed */
     const char *join_error; /* why the last `join` attempt failed; NULL or "" for none */

@@ -188,6 +188,8 @@ static void summarise(const struct assessment *a, char *text, size_t n)
         summarise_members(a, down_n, text, n);
     else if (r->verdict != HS_HEALTH_HEALTHY)
         snprintf(text, n, "%s", r->problems[0].evidence);
+    else if (a->topo->is_fleet && !a->topo->has_list)
+        snprintf(text, n, "this node has just started, and still waits for the member list");
     else if (a->topo->is_fleet)
         snprintf(text, n, "all members of the fleet are up");
     else if (r->scope == HS_HEALTH_MEMBERSHIP)

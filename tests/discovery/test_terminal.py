@@ -106,11 +106,13 @@ class Terminal(ConsulCase):
         self.assertEqual([row[-3:] for row in rows("web", "--state", "failing")],
                          [["web-1", "blue", "check-fails"]])
         self.assertEqual([row[-1] for row in rows("--tag", "green")], ["maintenance", "green"])
-        self.assertEqual([(row["instance"], row["reason"]) for row in api(other, "services?tag=blue")],
+        blue = api(other, "services?tag=blue")
+        self.assertEqual([(row["instance"], row["reason"]) for row in blue],
                          [("web-0", "ready"), ("web-1", "check-fails")])
         self.assertEqual(json.loads(ctl(other, "--json", "services", "--summary", "--tag", "blue",
                                         "--state", "passing").stdout)["services"],
-                         [dict(service="web", instances=1, passing=1, failing=0, drained=0, down=0)])
+                         [dict(service="web", instances=1, passing=1, failing=0, drained=0,
+                               down=0)])
         self.assertEqual(ctl(other, "services", "--tag", "red").stdout, "No instance matches\n")
         self.assertIn("passing, failing", ctl(other, "services", "--state", "ok").stderr)
         self.wait(lambda: any(" state=failing " in line

@@ -106,7 +106,8 @@ static void print_header(const struct server *s, const struct cluster *c, const 
     print_address(c);
     peers_print_failover(c, "Failover: ", NULL);
     print_problems(c, all);
-    if (c->lacks_list && !c->monitors && !is_agent && r->verdict == HS_HEALTH_HEALTHY)
+    if (c->lacks_list && !c->is_fleet && !c->monitors && !is_agent &&
+        r->verdict == HS_HEALTH_HEALTHY)
         say_line(YELLOW, "Note:     this node has not received the member list yet, so the verdict "
                          "covers only the nodes that it knows");
     if (c->is_drained)

@@ -76,8 +76,8 @@ static void end_probe(struct hs_checks *k, struct check *c, uint16_t result, int
     probe_close(&c->probe, &k->transfers);
     if (result == HS_CHECK_NO_RESOURCES && !c->is_starved)
         hs_log(HS_LOG_WARNING,
-               "Cannot check the service %s (instance %s): this node lacks file descriptors or "
-               "memory. A passing instance stays in rotation. Raise 'ulimit -n'.",
+               "Cannot check the service %s: this node lacks file descriptors or memory. A passing "
+               "instance stays in rotation. Raise 'ulimit -n'. Instance: %s.",
                c->instance->name, c->instance->id);
     c->is_starved = result == HS_CHECK_NO_RESOURCES;
     if (damping_step(&c->damping, c->thresholds, result)) {

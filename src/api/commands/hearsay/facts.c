@@ -142,7 +142,7 @@ static void add_process(struct hs_commands_health *h, const struct hs_published 
         .cluster_name = h->cluster == own ? c->cluster_name : NULL,
         .node_timeout_ms = h->cluster->conf.node_timeout_ms,
         .expects_slots = c->guard != HS_GUARD_NO || is_sidecar,
-        .owes_list = c->dns_port != 0 && h->cluster == own &&
+        .owes_list = (c->dns_port != 0 || own->topo->is_fleet) && h->cluster == own &&
                      own->topo->taken_ms - own->started_ms > JOIN_MS,
         .other_port = hs_conf_port_unlike_seed(c),
         .silent_ms = now_ms - own->published_ms,

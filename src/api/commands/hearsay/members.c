@@ -44,7 +44,8 @@ static const char *read_filters(const struct listing *l, struct filters *f)
             f->is_unstable = commands_arg_is(&a[1], "unstable");
             f->state = f->is_unstable ? HS_MEMBER_PFAIL : state_named(&a[1]);
             if (f->state == HS_MEMBER_STATES)
-                return "the state must be ok, pfail, fail, left or unstable";
+                return "the state must be ok, pfail, fail or left; unstable selects a part of "
+                       "pfail";
             a += 2;
         } else {
             return "syntax error: use HEARSAY MEMBERS [TAG key value]... [STATE state]";
