@@ -14,7 +14,7 @@ from rounds import alternate, scratch
 DNS_PORT, HTTP_PORT, CONSUL_PORT = 8600, 9100, 8500
 LOAD = ("--services", "16", "--instance-tags", "3", "--churn", "100", "--queries", "1000")
 ROUTES = ((HTTP_PORT, "/api/prometheus-sd"), (HTTP_PORT, "/api/services"),
-          (HTTP_PORT, "/api/cluster"), (CONSUL_PORT, "/v1/catalog/nodes"),
+          (HTTP_PORT, "/api/cluster"), (HTTP_PORT, "/api/view"), (CONSUL_PORT, "/v1/catalog/nodes"),
           (CONSUL_PORT, "/v1/catalog/services"), (CONSUL_PORT, "/v1/health/state/any"))
 COMMANDS = ("HEARSAY MEMBERS", "HEARSAY SERVICES", "CLUSTER NODES")
 PROBE_GAP_S = 0.005
@@ -68,7 +68,7 @@ def list_all(node: Node, pool: concurrent.futures.Executor) -> Figures:
     return {"During a listing: slowest `/healthz`, ms": max(probes),
             "Extra memory for a listing, beyond its reply, MiB": max(extras),
             "Largest reply, MiB": max(sizes),
-            f"Listings refused at a limit, of {len(rows)}": sum(refusals)}
+            f"Listings refused, of {len(rows)}": sum(refusals)}
 
 
 class Size(typing.NamedTuple):
@@ -102,8 +102,10 @@ class Size(typing.NamedTuple):
     def listings(self) -> Figures:
         """The listings must lie within the period in which the tool times heartbeats."""
         def has_begun() -> bool:
-            return tool.done() or not fetch(
-                node.port, b"HEARSAY MEMBERS STATE left\r\nQUIT\r\n")[0].startswith(b"*0")
+            """The member has its list, and the tool has begun to make members leave."""
+            replies = b"".join(fetch(node.port, request + b"\r\nQUIT\r\n")[0][:2] for request in (
+                b"HEARSAY SERVICES none", b"HEARSAY MEMBERS STATE left"))
+            return tool.done() or (replies.startswith(b"*0*") and replies != b"*0*0")
 
         seconds = 3 + self.options.listing_seconds * self.peers / 16000
         with concurrent.futures.ThreadPoolExecutor() as pool, self.member(

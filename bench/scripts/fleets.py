@@ -38,8 +38,8 @@ def main() -> None:
     p.add_argument("--nats", default="/usr/sbin/nats-server", metavar="PROGRAM")
     p.add_argument("--gdnsd", default="/usr/sbin/gdnsd", metavar="PROGRAM")
     p.add_argument("--rounds", type=int, default=3)
-    p.add_argument("--listing-seconds", type=float, default=12, metavar="S",
-                   help="the time for all listings among 16,000 members (12)")
+    p.add_argument("--listing-seconds", type=float, default=25, metavar="S",
+                   help="the time for all listings among 16,000 members (25)")
     p.add_argument("--page", type=pathlib.Path, default=ROOT / "docs/reference/performance.md")
     p.add_argument("--log", type=pathlib.Path, default=BUILD / "bench-fleets.log")
     p.add_argument("--tiny", action="store_true", help="use short runs, to test this program")
