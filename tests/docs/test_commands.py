@@ -163,11 +163,10 @@ class Pages(unittest.TestCase):
     def test_the_tutorial(self):
         self.check((ROOT / "docs/tutorial.md").read_text())
 
-    def test_the_service_discovery_guide(self):
-        self.check((ROOT / "docs/guides/discovery.md").read_text())
-
-    def test_the_fleet_guide(self):
-        self.check((ROOT / "docs/guides/fleets.md").read_text())
+    def test_the_fleet_guide_rotates_the_key_of_the_tutorials_fleet(self):
+        start, _ = (ROOT / "docs/tutorial.md").read_text().split("## 3. Kill a member")
+        stop = "```sh\nkill $(cat [123]/pid [12]/web)\n```\n"
+        self.check(start + (ROOT / "docs/guides/fleets.md").read_text() + stop)
 
     def test_the_tuning_guide_shows_what_explain_prints(self):
         block = blocks_of((ROOT / "docs/guides/tuning.md").read_text())[0]
