@@ -127,6 +127,7 @@ class Fleet(PageTest):
         other.call("HEARSAY", "DRAIN")
         self.page = self.browse(self.page.run("location.href"), width=390)
         self.shows(INSTANCES, f"{MARKUP}: not in the answer. The member is drained.")
+        self.page.until(f"byId('story').textContent.includes({MARKUP + ' (shop) on web'!r})")
         self.shows("byId('trail').textContent", f"Overview / shop / tag {MARKUP}")
         self.click("#instance-rows a.who", "web")
         self.page.until(f"byId('panel').innerText.includes({MARKUP!r})")

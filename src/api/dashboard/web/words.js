@@ -11,7 +11,9 @@ function link(id, text) {
 const who = (e) => link(e.node, e.name || clientAddress(e.address || ''));
 const roleWord = (role) => isFleet(page.present) ? 'member' : role;
 const isUnchecked = (e) => e.error === 'not checked yet';
-const instanceOf = (e) => el('a', {href: serviceAddress(e.service)}, e.instance && e.instance !== e.service ? e.instance : `${e.service}:${e.port}`);
+/* An ID need not name its service. */
+const instanceOf = ({service, port, instance = service}) => el('a', {href: serviceAddress(service)},
+  instance === service ? `${service}:${port}` : instance.includes(service) ? instance : `${instance} (${service})`);
 const ofSlots = (n) => n > 0 ? ` of ${many(+n, 'slot')}` : '';
 
 /* "a, b and 830 more", of those an event or a node names and those that are only counted. */
