@@ -15,9 +15,9 @@ def request(*words):
 
 
 class LargeFleetCase(ConsulCase):
-    def large_fleet(self, peers, services, *load):
+    def large_fleet(self, peers, services, *load, node_timeout="3s"):
         """Returns the member once it has the list. Its attribute `load` is the load tool."""
-        node = self.agent(1, "--cluster-nodes-max", 16384)
+        node = self.agent(1, "--cluster-nodes-max", 16384, "--cluster-node-timeout", node_timeout)
         node.load = self.spawn(BENCH, "--mode", "fleet", "--target", f"{node.address}:{node.port}",
                                "--peers", peers, "--services", services, "--instance-tags", 3,
                                "--churn", 100, "--queries", 0, *load,

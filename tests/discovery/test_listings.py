@@ -16,7 +16,7 @@ def read_all(s):
 
 class Listings(LargeFleetCase):
     def test_long_listings_of_a_changing_fleet(self):
-        node = self.large_fleet(PEERS, 2, *LOAD)
+        node = self.large_fleet(PEERS, 2, *LOAD, node_timeout="30s")
         for check in (self.replies_keep_their_order, self.limits_are_named,
                       self.every_list_has_a_new_instance, self.a_blocking_query_sees_a_change,
                       self.a_stalled_reader_gives_way, self.clients_may_leave_at_any_time):

@@ -8,6 +8,8 @@
 
 #define COLUMNS "SERVICE", "ID", "MEMBER", "ADDRESS", "PORT", "STATE", "ERROR"
 
+enum { LONG_LIST_MS = 30000 }; /* the list of a large fleet has over 100 MiB */
+
 bool instance_is_passing(struct hs_reply instance)
 {
     struct hs_reply state = reply_field(instance, "state");
@@ -212,6 +214,8 @@ enum exit_status run_services(const struct options *o)
         warn("the list may be incomplete, because %s lacks the newest instances of %" PRId64
              " member%s",
              s.address, outdated_n, outdated_n == 1 ? "" : "s");
+    if (s.has_answered)
+        s.remote.reply_ms += LONG_LIST_MS;
     struct hs_reply list = server_try(&s, words, services_request(o, words));
     services_require_filters(&s, &list);
     server_require_success(&s, &list);
