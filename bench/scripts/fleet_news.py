@@ -116,15 +116,14 @@ class News(Fleet):
         received = (field(call(i, "INFO hearsay"), "net_bytes_in") for i in self.sample)
         return [super().costs()[0], statistics.mean(received) / 1000]
 
-    async def rates(self) -> list[float]:
+    async def rates(self, seconds: float) -> list[float]:
         """The CPU time and the traffic of a member, per second."""
-        seconds, costs = await asyncio.to_thread(
-            self.measure, lambda: time.sleep(self.options.phase_s * 2 / 3))
+        seconds, costs = await asyncio.to_thread(self.measure, lambda: time.sleep(seconds))
         return [cost / seconds for cost in costs]
 
     async def beside(self, disturbance: Work, work: Work) -> Figures:
         task = asyncio.create_task(disturbance)
-        await asyncio.sleep(self.options.phase_s / 2)  # a burst of changes is used up meanwhile
+        await asyncio.sleep(self.options.phase_s / 3)
         figures: Figures = await work
         if task.done():
             task.result()
@@ -132,8 +131,14 @@ class News(Fleet):
         return figures
 
     async def time_busy(self, idle: list[float]) -> Figures:
-        busy = await self.rates()
-        return {**await self.time_changes("Beside a busy member"),
+        """The times include the member's burst. The costs are those after the burst."""
+        def count_delayed() -> float:
+            return field(call(BUSY, "INFO hearsay"), "core_changes_delayed")
+
+        times, before = await self.time_changes("Beside a busy member"), count_delayed()
+        await asyncio.to_thread(self.wait, lambda: count_delayed() > before, "the burst ends")
+        busy = await self.rates(self.options.phase_s * 4 / 3)  # the longest wait of a change
+        return {**times,
                 "The busy member costs each other member, ms/s": busy[0] - idle[0],
                 "The busy member costs each other member, kB/s received": busy[1] - idle[1]}
 
@@ -147,7 +152,7 @@ class News(Fleet):
 
     async def run_round(self) -> Figures:
         await asyncio.sleep(self.options.phase_s)
-        idle = await self.rates()
+        idle = await self.rates(self.options.phase_s / 2)
         figures = await self.time_changes("Quiet")
         figures |= await self.beside(self.keep_busy(), self.time_busy(idle))
         figures |= await self.time_final_state()

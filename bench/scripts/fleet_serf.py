@@ -13,6 +13,7 @@ from crowd import call, host
 from rounds import alternate, scratch
 
 SERF_KEY = base64.b64encode(secrets.token_bytes(16)).decode()  # AES-128, as in hearsay
+CALM_KB_PER_S = 0.6  # twice what a member of either program sends at rest
 
 
 class Members(Fleet):
@@ -34,11 +35,15 @@ class Members(Fleet):
         finally:
             subprocess.run(["nft", "delete table ip lost"], check=True)
 
+    def is_calm(self) -> bool:
+        seconds, (_, sent_kb, _) = self.measure(lambda: time.sleep(self.options.calm / 3))
+        return sent_kb / seconds < CALM_KB_PER_S
+
     def compare(self) -> Figures:
         for i in range(self.n):
             self.start(i)
         self.settle()
-        time.sleep(self.options.calm)
+        self.wait(self.is_calm, "the traffic of the start has ended", 300)
         idle_s, idle = self.measure(lambda: time.sleep(self.options.calm))
         busy_s, busy = self.measure(self.replace_members)
         self.settle()

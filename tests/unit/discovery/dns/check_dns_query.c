@@ -26,10 +26,10 @@ void __sanitizer_malloc_hook(const volatile void *p, size_t n)
 }
 #else
 void *__libc_malloc(size_t n);
-void *malloc(size_t n)
+void *malloc(size_t size)
 {
     allocations_n++;
-    return __libc_malloc(n);
+    return __libc_malloc(size);
 }
 #endif
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
