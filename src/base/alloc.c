@@ -195,7 +195,7 @@ void *base_enlarge(void *p, size_t used, size_t n)
 
     if (larger == NULL)
         return NULL;
-    if (used > 0)
+    if (p != NULL)
         memcpy(larger, p, used);
     hs_free(p);
     return larger;

@@ -40,6 +40,8 @@ static const char *read_question(const struct listing *l, struct question *q)
     bool is_named = l->argc > 2 && !commands_arg_is(&l->argv[2], "*");
     _Static_assert(FILTERS_MAX == 32, "an error names the limit");
     *q = (struct question){.topo = l->view->topo, .state = STATES};
+    if (is_named && l->argv[2].n < sizeof(name))
+        memcpy(name, l->argv[2].p, l->argv[2].n);
     for (size_t i = 3; i < l->argc; i++) {
         const struct hs_arg *a = &l->argv[i];
         bool has_value = i + 1 < l->argc;
@@ -58,8 +60,6 @@ static const char *read_question(const struct listing *l, struct question *q)
             return "wrong number of arguments for 'hearsay|services' command";
         }
     }
-    if (is_named && l->argv[2].n < sizeof(name))
-        memcpy(name, l->argv[2].p, l->argv[2].n);
     q->services = hs_catalog_select(q->topo, is_named ? name : NULL, &q->services_n);
     return q->topo->has_list ? NULL : HS_CATALOG_NO_LIST;
 }
