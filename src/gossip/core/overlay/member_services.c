@@ -26,7 +26,7 @@ static bool has_passing(const char *list)
 }
 
 /* Returns whether anything has changed. `text` may be the stored list itself. */
-static bool store(struct hs_core *c, uint16_t ix, const char *text, bool is_drained)
+bool core_services_store(struct hs_core *c, uint16_t ix, const char *text, bool is_drained)
 {
     const struct member_services *old = core_services_of(c, ix);
     struct member_services *s = &c->services[ix];
@@ -54,48 +54,6 @@ static uint32_t list_size(const char *list)
     while (list[size - 1] != '\0')
         size++;
     return size;
-}
-
-static struct own_instances instances_of(const struct hs_offer *a)
-{
-    const struct hs_definitions *d = a->definitions;
-    struct own_instances in = {
-        .hash = d != NULL ? d->hash : 0,
-        .definitions_bytes = d != NULL ? (uint32_t)(d->fields.end - d->fields.p) : 0,
-    };
-
-    HS_ASSERT(hs_services_valid(a->services, HS_SERVICES_SIZE));
-    HS_ASSERT(hs_services_valid(a->fallback, HS_SERVICES_SIZE));
-    memcpy(in.services, a->services, list_size(a->services));
-    memcpy(in.fallback, a->fallback, list_size(a->fallback));
-    return in;
-}
-
-static void announce(struct hs_core *c, bool only_adds, const struct own_instances *remaining)
-{
-    core_budget_change(c, only_adds, remaining);
-    c->mesh.must_refute |= c->mesh.is_sparse && c->hdr_due; /* do not wait for the pending save */
-}
-
-bool core_services_set_own(struct hs_core *c, const struct hs_cmd *cmd)
-{
-    struct own_instances remaining;
-
-    if (!store(c, SELF, cmd->offer->services, core_services_of(c, SELF)->is_drained))
-        return false;
-    c->mesh.instances = instances_of(cmd->offer);
-    if (cmd->remaining != NULL)
-        remaining = instances_of(cmd->remaining);
-    announce(c, cmd->only_adds, cmd->remaining != NULL ? &remaining : NULL);
-    return true;
-}
-
-bool core_services_set_drained(struct hs_core *c, bool is_drained)
-{
-    if (!store(c, SELF, core_services_of(c, SELF)->text, is_drained))
-        return false;
-    announce(c, false, NULL);
-    return true;
 }
 
 static bool announces_services(const struct announced *a)
@@ -134,5 +92,5 @@ void core_services_read(struct hs_core *c, uint16_t ix, const char *p, uint32_t 
 
     if (n > 1 && !is_valid)
         COUNT(c, tags_refused);
-    store(c, ix, is_valid ? text : "", is_valid && (p[0] & SERVICES_DRAINED) != 0);
+    core_services_store(c, ix, is_valid ? text : "", is_valid && (p[0] & SERVICES_DRAINED) != 0);
 }

@@ -55,14 +55,6 @@ void core_tags_restamp(struct hs_core *c)
     c->mesh.is_own_due = true;
 }
 
-void core_tags_set_own(struct hs_core *c, const char *text)
-{
-    if (strcmp(text, core_tags_of(c, SELF)) == 0)
-        return;
-    core_tags_store(c, SELF, text, core_tags_stamp(c, SELF));
-    core_budget_change(c, false, NULL);
-}
-
 /* Sets NAME_TAGS, also for a member without tags. */
 void core_tags_reserve(struct hs_core *c, uint16_t ix)
 {

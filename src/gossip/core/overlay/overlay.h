@@ -51,9 +51,7 @@ void core_budget_tick(struct hs_core *c);
 /* member_services.c */
 enum { SERVICES_DRAINED = 1 }; /* in the byte of flags before the list */
 const struct member_services *core_services_of(const struct hs_core *c, uint32_t ix);
-/* Both return whether anything has changed. */
-bool core_services_set_own(struct hs_core *c, const struct hs_cmd *cmd);
-bool core_services_set_drained(struct hs_core *c, bool is_drained);
+bool core_services_store(struct hs_core *c, uint16_t ix, const char *text, bool is_drained);
 bool core_has_tags_to_put(const struct hs_core *c);
 uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst);
 void core_services_read(struct hs_core *c, uint16_t ix, const char *p, uint32_t n);
@@ -77,7 +75,6 @@ uint32_t core_tags_size(const struct hs_core *c, uint32_t ix); /* with the NUL *
 uint32_t core_tags_stamp(const struct hs_core *c, uint32_t ix);
 void core_tags_store(struct hs_core *c, uint16_t ix, const char *text, uint32_t stamp);
 void core_tags_restamp(struct hs_core *c);
-void core_tags_set_own(struct hs_core *c, const char *text);
 void core_tags_reserve(struct hs_core *c, uint16_t ix);
 
 /* mesh_entries.c */
@@ -123,6 +120,11 @@ int64_t core_stall_guard_until(const struct hs_core *c, uint16_t ix, int64_t sin
 void core_mesh_flushed(struct hs_core *c, bool is_routine);
 void core_mesh_review_soon(struct hs_core *c);
 int64_t core_mesh_flush_at(const struct hs_core *c);
+
+/* own_changes.c. The results say whether anything has changed. */
+void core_tags_set_own(struct hs_core *c, const char *text);
+bool core_services_set_own(struct hs_core *c, const struct hs_cmd *cmd);
+bool core_services_set_drained(struct hs_core *c, bool is_drained);
 
 /* own_record.c */
 bool core_record_publish(struct hs_core *c, uint64_t ask_epoch, bool is_forced);

@@ -1,0 +1,53 @@
+/* own_changes.c - stores a change of this node's tags, instances or drain, and hands it to the
+ * budget. */
+#include "overlay/overlay.h"
+
+void core_tags_set_own(struct hs_core *c, const char *text)
+{
+    if (strcmp(text, core_tags_of(c, SELF)) == 0)
+        return;
+    core_tags_store(c, SELF, text, core_tags_stamp(c, SELF));
+    core_budget_change(c, false, NULL);
+}
+
+static struct own_instances instances_of(const struct hs_offer *a)
+{
+    const struct hs_definitions *d = a->definitions;
+    struct own_instances in = {
+        .hash = d != NULL ? d->hash : 0,
+        .definitions_bytes = d != NULL ? (uint32_t)(d->fields.end - d->fields.p) : 0,
+    };
+
+    HS_ASSERT(hs_services_valid(a->services, HS_SERVICES_SIZE));
+    HS_ASSERT(hs_services_valid(a->fallback, HS_SERVICES_SIZE));
+    memcpy(in.services, a->services, sizeof(in.services));
+    memcpy(in.fallback, a->fallback, sizeof(in.fallback));
+    return in;
+}
+
+static void announce(struct hs_core *c, bool only_adds, const struct own_instances *remaining)
+{
+    core_budget_change(c, only_adds, remaining);
+    c->mesh.must_refute |= c->mesh.is_sparse && c->hdr_due; /* do not wait for the pending save */
+}
+
+bool core_services_set_own(struct hs_core *c, const struct hs_cmd *cmd)
+{
+    struct own_instances remaining;
+
+    if (!core_services_store(c, SELF, cmd->offer->services, core_services_of(c, SELF)->is_drained))
+        return false;
+    c->mesh.instances = instances_of(cmd->offer);
+    if (cmd->remaining != NULL)
+        remaining = instances_of(cmd->remaining);
+    announce(c, cmd->only_adds, cmd->remaining != NULL ? &remaining : NULL);
+    return true;
+}
+
+bool core_services_set_drained(struct hs_core *c, bool is_drained)
+{
+    if (!core_services_store(c, SELF, core_services_of(c, SELF)->text, is_drained))
+        return false;
+    announce(c, false, NULL);
+    return true;
+}
