@@ -379,8 +379,9 @@ const struct conf_row conf_table[] = {
 
     OTHER(CONF_DISCOVERY, CONF_SERVICES, "service", services, 0, 0, "", "", ONCE,
           "An instance of a service. CHECK is tcp (the default), none, an HTTP path that must "
-          "answer with 2xx, or a URL with http://, https:// or tcp://. The options are id=, "
-          "address=, tag=, meta.KEY=, timeout=, interval=, host= and verify=. Repeat the directive "
+          "answer with 2xx, or a URL with http://, https://, tcp://, grpc:// or grpcs://. The "
+          "options are id=, address=, tag=, meta.KEY=, timeout=, interval=, fall=, rise=, host=, "
+          "verify= and ca=. Repeat the directive "
           "for more instances. SIGHUP reloads them. CONFIG GET shows those of the start without "
           "their options, and CONFIG REWRITE leaves the lines alone."),
     NUMBER(CONF_DISCOVERY, "service-check-interval", NULL, services.interval_ms, 50, 3600000,

@@ -1,189 +1,12 @@
 /* catalog_update.c - applies the difference between two topologies to a catalog.
  *
- * A changed member becomes edits: its old instances go, and its new instances come. The edits are
- * sorted, and then merged into each list that they touch in one pass. One change therefore costs a
- * few binary searches, and a mass change is not quadratic.
+ * The edits of all changed members are sorted, and then merged into each list that they touch in
+ * one pass. One change therefore costs a few binary searches, and a mass change is not quadratic.
  */
-#include "catalog_int.h"
+#include "catalog_edits.h"
 
-#include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
-
-enum { EDITS_MIN = 32 };
-
-struct edit {
-    const char *service; /* not terminated; "" for an edit of the names */
-    uint64_t digest;
-    struct hs_instance in;
-    uint8_t service_n;
-    bool is_added;
-};
-
-struct update {
-    const struct hs_topo *before, *after;
-    struct hs_catalog *catalog;
-    bool has_names, has_failed;
-    struct edit *edits;
-    uint32_t edits_n, edits_max;
-};
-
-/* ---- from changed members to edits ---- */
-
-static void add_edit(struct update *u, struct edit e)
-{
-    if (u->edits_n == u->edits_max) {
-        uint32_t max = u->edits_max > 0 ? 2 * u->edits_max : EDITS_MIN;
-        struct edit *more = hs_alloc_raw(max * sizeof(*more));
-        u->has_failed = u->has_failed || more == NULL;
-        if (more == NULL)
-            return;
-        if (u->edits_n > 0)
-            memcpy(more, u->edits, u->edits_n * sizeof(*more));
-        hs_free(u->edits);
-        u->edits = more;
-        u->edits_max = max;
-    }
-    u->edits[u->edits_n++] = e;
-}
-
-static uint64_t hash_text(uint64_t hash, const char *text)
-{
-    return hs_wire_mix(hash, hs_hash(text, strlen(text)));
-}
-
-static void set_address(struct hs_instance *in, const char *address)
-{
-    in->is_ipv6 = strchr(address, ':') != NULL;
-    in->ipv4 = 0;
-    (void)inet_pton(AF_INET, address, &in->ipv4);
-}
-
-static struct hs_instance instance_at(const struct hs_topo *t, uint32_t node, uint16_t port)
-{
-    struct hs_instance in = {.node = (uint16_t)node, .port = port};
-    set_address(&in, hs_catalog_address(t, node));
-    return in;
-}
-
-/* Whether a line of a plain list says as much. */
-static bool is_plain(const struct hs_definition *d)
-{
-    enum { PLAIN_FIELDS = 4 }; /* service, id, port and check */
-    return strcmp(d->name, d->key) == 0 && strcmp(d->id, d->key) == 0 &&
-           strcmp(hs_fields_get(d->fields, "check=service:", ""), d->id) == 0 &&
-           hs_fields_count(d->fields, "") == PLAIN_FIELDS;
-}
-
-/* Adds what a definition says beyond the name and the port. A plain instance keeps its digest when
- * another instance makes its member switch to definitions. */
-static void add_definition(struct edit *e, const struct hs_listing *l)
-{
-    const struct hs_definition *d = &l->definitions->v[e->in.index];
-    e->service = d->key;
-    if (is_plain(d))
-        return;
-    e->in.has_address = d->address[0] != '\0';
-    if (e->in.has_address)
-        set_address(&e->in, d->address);
-    struct hs_fields rest = d->fields;
-    for (const char *tag; e->is_added && (tag = hs_fields_next(&rest, "tag=")) != NULL;)
-        e->in.tag_bits |= hs_tag_bits(hs_tag_key(tag, strlen(tag)), e->in.node);
-    e->digest = hs_wire_mix(e->digest, d->hash);
-    for (uint32_t i = 0; i < d->checks_n; i++)
-        e->digest = hs_wire_mix(e->digest, l->results[d->first_check + i]);
-}
-
-/* Leaves out the instances whose bit is set in `unchanged`. */
-static void edit_instances(struct update *u, const struct hs_topo *t, uint32_t node, bool is_added,
-                           uint64_t unchanged)
-{
-    const struct hs_topo_node *n = &t->nodes[node];
-    const struct hs_listing *l = hs_topo_listing(t, node);
-    const char *line = hs_topo_services(n), *at = line;
-    struct hs_service s;
-    if (line[0] == '\0')
-        return;
-    struct hs_instance in = instance_at(t, node, 0);
-    uint64_t member = hash_text(hs_wire_id_hash(0, n->id.hex), hs_catalog_address(t, node));
-    member = hash_text(hash_text(member, n->nodename), hs_topo_tags(n)) + n->is_drained;
-    member = hash_text(member, catalog_zone(n));
-    for (uint32_t i = 0;
-         l != NULL ? hs_catalog_instance_at(t, node, i, &s) : hs_services_next(&at, &s);
-         i++, line = at) {
-        if ((unchanged >> i & 1) != 0)
-            continue;
-        in.port = s.port;
-        in.index = i % HS_INSTANCES_MAX;
-        in.result = s.result;
-        in.standing = (uint8_t)catalog_standing(n, s.result);
-        uint64_t own = (uint64_t)in.standing << 32 | (uint64_t)in.result << 16 | in.port;
-        struct edit e = {line, hs_wire_mix(member, own), in, (uint8_t)strlen(s.name), is_added};
-        if (l != NULL)
-            add_definition(&e, l);
-        add_edit(u, e);
-    }
-}
-
-static void edit_names(struct update *u, const struct hs_topo *t, uint32_t node, bool is_added)
-{
-    if (!u->has_names)
-        return;
-    add_edit(u, (struct edit){"", 0, instance_at(t, node, NAME_BY_ID), 0, is_added});
-    if (t->nodes[node].nodename[0] != '\0')
-        add_edit(u, (struct edit){"", 0, instance_at(t, node, NAME_BY_NAME), 0, is_added});
-}
-
-/* Whether two states of a member give its instances the same properties. */
-static bool is_same_host(const struct hs_topo_node *a, const struct hs_topo_node *b)
-{
-    return strcmp(hs_topo_tags(a), hs_topo_tags(b)) == 0 && a->is_drained == b->is_drained &&
-           strcmp(catalog_zone(a), catalog_zone(b)) == 0 &&
-           catalog_member_standing(a) == catalog_member_standing(b);
-}
-
-/* A bit for each instance that has kept its index, its definition and its results. */
-static uint64_t find_unchanged(const struct update *u, uint32_t node)
-{
-    _Static_assert(HS_INSTANCES_MAX <= 64, "each instance has a bit");
-    const struct hs_topo_node *was = &u->before->nodes[node], *is = &u->after->nodes[node];
-    const struct hs_listing *a = hs_topo_listing(u->before, node);
-    const struct hs_listing *b = hs_topo_listing(u->after, node);
-    uint64_t bits = 0;
-    if (!is_same_host(was, is))
-        return 0;
-    if (a == b && (a != NULL || strcmp(hs_topo_services(was), hs_topo_services(is)) == 0))
-        return UINT64_MAX;
-    for (uint32_t i = 0; a != NULL && b != NULL && i < a->definitions->n && i < b->definitions->n;
-         i++) {
-        const struct hs_definition *d = &a->definitions->v[i], *e = &b->definitions->v[i];
-        if (d->hash == e->hash && memcmp(a->results + d->first_check, b->results + e->first_check,
-                                         d->checks_n * sizeof(a->results[0])) == 0)
-            bits |= UINT64_C(1) << i;
-    }
-    return bits;
-}
-
-static void edit_member(struct update *u, uint32_t node)
-{
-    const struct hs_topo *before = u->before, *after = u->after;
-    bool was = before != NULL && node < before->nodes_n, is = node < after->nodes_n;
-    bool is_same = was && is &&
-                   memcmp(&before->nodes[node].id, &after->nodes[node].id, HS_ID_LEN) == 0 &&
-                   strcmp(hs_catalog_address(before, node), hs_catalog_address(after, node)) == 0 &&
-                   strcmp(before->nodes[node].nodename, after->nodes[node].nodename) == 0;
-    uint64_t unchanged = is_same ? find_unchanged(u, node) : 0;
-    if (unchanged == UINT64_MAX)
-        return;
-    if (was)
-        edit_instances(u, before, node, false, unchanged);
-    if (is)
-        edit_instances(u, after, node, true, unchanged);
-    if (was && !is_same)
-        edit_names(u, before, node, false);
-    if (is && !is_same)
-        edit_names(u, after, node, true);
-}
 
 static int compare_services(const struct edit *a, const struct edit *b)
 {
@@ -395,7 +218,7 @@ bool hs_catalog_update(struct hs_catalog **c, const struct hs_topo *before,
     struct hs_topo_changes changes = hs_topo_changes(u.before, after);
     u.catalog = *c = *c != NULL ? *c : hs_alloc(sizeof(**c));
     for (uint32_t i = 0; u.catalog != NULL && i < changes.n; i++)
-        edit_member(&u, hs_topo_changed(changes, i));
+        catalog_edit_member(&u, hs_topo_changed(changes, i));
     bool ok = u.catalog != NULL && !u.has_failed && (u.edits_n == 0 || apply(&u));
     hs_free(u.edits);
     if (ok) {

@@ -1,0 +1,26 @@
+/* catalog_edits.h - the edits that turn one catalog into the next. */
+#ifndef HEARSAY_CATALOG_EDITS_H
+#define HEARSAY_CATALOG_EDITS_H
+
+#include "catalog_int.h"
+
+struct edit {
+    const char *service; /* not terminated; "" for an edit of the names */
+    uint64_t digest;
+    struct hs_instance in;
+    uint8_t service_n;
+    bool is_added;
+};
+
+struct update {
+    const struct hs_topo *before, *after;
+    struct hs_catalog *catalog;
+    bool has_names, has_failed;
+    struct edit *edits;
+    uint32_t edits_n, edits_max;
+};
+
+/* Appends the edits of the member at that index, in both topologies. */
+void catalog_edit_member(struct update *u, uint32_t node);
+
+#endif
