@@ -17,7 +17,7 @@ from discovery_case import HTTP_PORT, ctl_command, main
 from large_fleet import LargeFleetCase, request
 
 PEERS = int(os.environ.get("HS_PEERS", "16000"))
-DURATION_S = int(os.environ.get("HS_DURATION_S", "40"))
+DURATION_S = int(os.environ.get("HS_DURATION_S", "60"))
 COMMANDS = ("HEARSAY SERVICES", "HEARSAY SERVICES * SUMMARY", "HEARSAY MEMBERS", "HEARSAY STATUS",
             "HEARSAY LINKS", "CLUSTER NODES", "CLUSTER SHARDS", "CLUSTER SLOTS", "CLUSTER LINKS")
 PAGES = ("/api/prometheus-sd", "/api/services", "/api/cluster", "/metrics")
