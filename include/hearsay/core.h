@@ -144,7 +144,7 @@ enum hs_cmd_type {
     HS_CMD_FLUSH,         /* the process is about to stop: see hs_core_is_flushed() */
     HS_CMD_LEAVE,         /* hard: the process is stopping. HS_NOTE_LEFT follows. */
     HS_CMD_KEYS,          /* keys: the shared keys that this node has loaded */
-    HS_CMD_SERVICES,      /* offer, remaining, only_adds; gets no reply */
+    HS_CMD_SERVICES,      /* offer, and the four fields after it; gets no reply */
     HS_CMD_DRAIN,         /* hard: true to drain, false to undrain; the reply waits for the disk */
     HS_CMD_NO_SEED,       /* `join` has found that this node is its only seed */
     HS_CMD_SEEDS,         /* in a fleet: seeds; hard: every name in `join` is resolved */
@@ -199,10 +199,11 @@ struct hs_cmd {
     const struct hs_core_conf *conf;
     const char *tags; /* a valid set (tags.h) */
     const struct hs_offer *offer;
-    /* For a node that is over its budget: the announced instances without those that `offer`
-     * withdraws, or NULL if it withdraws none; and hs_listing_only_adds(). */
-    const struct hs_offer *remaining;
-    bool only_adds;
+    uint32_t short_lived_n; /* instances that the offer lacks, and that had only just begun */
+    /* These three are for a node that is over its budget. */
+    const struct hs_offer *remaining; /* the announced instances after the withdrawals, or NULL */
+    const struct hs_offer *settled;   /* the offer without its young instances, or NULL */
+    bool only_adds;                   /* see hs_listing_only_adds() */
     const struct hs_definitions_message *definitions;
     const struct hs_publish *publish; /* each at most HS_PUBLISH_MAX */
     uint32_t publish_n;
@@ -464,8 +465,10 @@ bool hs_core_is_overloaded(const struct hs_core *c);
 /* The time until which the caller may batch mesh updates, because this node would not relay them
  * earlier. They must be delivered before the next tick. Heartbeats never wait. */
 hs_mono hs_core_news_at(const struct hs_core *c);
-/* Whether this node has used up fleet-change-rate, so that its next change may have to wait. */
-bool hs_core_is_over_budget(const struct hs_core *c, hs_mono now);
+
+/* The state of fleet-change-rate. Once it is used up, the next change may have to wait. */
+enum hs_budget { HS_BUDGET_LEFT, HS_BUDGET_USED_UP, HS_BUDGET_THROTTLED };
+enum hs_budget hs_core_budget(const struct hs_core *c, hs_mono now);
 /* The plain list or the summary that this node announces. Valid until the next step. */
 const char *hs_core_announced(const struct hs_core *c);
 

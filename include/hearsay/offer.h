@@ -20,6 +20,10 @@ void hs_offer_write(struct hs_offer *a, struct hs_definitions *public, const uin
 
 /* ---- the offers of a member that has used up fleet-change-rate ---- */
 
+/* The instance in `l` that consumers take for `d`, or NULL. */
+const struct hs_definition *hs_listing_find(const struct hs_listing *l,
+                                            const struct hs_definition *d);
+
 /* Whether `now` only has further instances, first results or checks that have begun to pass. The
  * number of such changes in a row is limited. */
 bool hs_listing_only_adds(const struct hs_listing *was, const struct hs_listing *now);
@@ -28,5 +32,7 @@ bool hs_listing_only_adds(const struct hs_listing *was, const struct hs_listing 
  * Returns a new reference, which is to `was` if nothing is withdrawn. NULL if out of memory, or if
  * the result would exceed a limit of a member. */
 struct hs_listing *hs_listing_withdraw(struct hs_listing *was, const struct hs_listing *now);
+/* A new listing without the instances whose bit is set. NULL: no memory. */
+struct hs_listing *hs_listing_without(const struct hs_listing *l, uint64_t bits);
 
 #endif

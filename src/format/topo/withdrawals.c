@@ -18,9 +18,8 @@ static enum presence presence_of(const struct hs_listing *l, const struct hs_def
                                            : UNLISTED;
 }
 
-/* The instance in `l` that consumers take for `d`, or NULL. */
-static const struct hs_definition *find_same(const struct hs_listing *l,
-                                             const struct hs_definition *d)
+const struct hs_definition *hs_listing_find(const struct hs_listing *l,
+                                            const struct hs_definition *d)
 {
     const struct hs_definitions *all = l->definitions;
     for (const struct hs_definition *e = all->v; e < all->v + all->n; e++)
@@ -34,7 +33,7 @@ bool hs_listing_only_adds(const struct hs_listing *was, const struct hs_listing 
 {
     const struct hs_definitions *all = was->definitions;
     for (const struct hs_definition *d = all->v; d < all->v + all->n; d++) {
-        const struct hs_definition *e = find_same(now, d);
+        const struct hs_definition *e = hs_listing_find(now, d);
         if (e == NULL || e->hash != d->hash)
             return false;
         for (uint32_t i = 0; i < d->checks_n; i++) {
@@ -52,6 +51,23 @@ struct remainder {
     uint32_t results_n;
     bool has_lost; /* an answer loses an instance */
 };
+
+static void begin(struct remainder *r)
+{
+    hs_fields_clear(&r->fields);
+    r->results_n = 0;
+    r->has_lost = false;
+}
+
+static struct hs_listing *finish(const struct remainder *r)
+{
+    struct hs_definitions *d = hs_definitions_check_buffer(&r->fields) == NULL
+                                   ? hs_definitions_create(hs_fields_of(&r->fields))
+                                   : NULL;
+    struct hs_listing *l = d != NULL ? hs_listing_create(d, r->results) : NULL;
+    hs_definitions_drop(d);
+    return l;
+}
 
 static bool has_field(struct hs_fields f, const char *wanted)
 {
@@ -80,11 +96,9 @@ struct hs_listing *hs_listing_withdraw(struct hs_listing *was, const struct hs_l
     const struct hs_definitions *all = was->definitions;
     struct hs_listing *rest = NULL;
     struct remainder r;
-    hs_fields_clear(&r.fields);
-    r.results_n = 0;
-    r.has_lost = false;
+    begin(&r);
     for (const struct hs_definition *d = all->v; d < all->v + all->n; d++) {
-        const struct hs_definition *current = find_same(now, d);
+        const struct hs_definition *current = hs_listing_find(now, d);
         enum presence before = presence_of(was, d);
         bool has_sunk = (current != NULL ? presence_of(now, current) : UNLISTED) < before;
         r.has_lost = r.has_lost || has_sunk;
@@ -97,10 +111,15 @@ struct hs_listing *hs_listing_withdraw(struct hs_listing *was, const struct hs_l
         hs_listing_assign(&rest, was);
         return rest;
     }
-    struct hs_definitions *d = hs_definitions_check_buffer(&r.fields) == NULL
-                                   ? hs_definitions_create(hs_fields_of(&r.fields))
-                                   : NULL;
-    rest = d != NULL ? hs_listing_create(d, r.results) : NULL;
-    hs_definitions_drop(d);
-    return rest;
+    return finish(&r);
+}
+
+struct hs_listing *hs_listing_without(const struct hs_listing *l, uint64_t bits)
+{
+    struct remainder r;
+    begin(&r);
+    for (uint32_t i = 0; i < l->definitions->n; i++)
+        if ((bits >> i & 1) == 0)
+            keep(&r, l, &l->definitions->v[i], &l->definitions->v[i]);
+    return finish(&r);
 }

@@ -1,9 +1,14 @@
 /* own_instances.c - hands this node's instances to the core, which announces them.
  *
  * The core cannot read definitions. While the node is over its budget, the viewer therefore tells
- * the core what kind of change it has, and which part of the change must not wait.
+ * the core what kind of change it has, and which part of the change must not wait. The viewer also
+ * holds back young instances then, because each would soon cost a withdrawal that cannot wait.
  */
 #include "viewer_int.h"
+
+#include <string.h>
+
+enum { YOUNG_MS = 2000 };
 
 /* NULL: no memory. */
 static struct hs_listing *listing_of(const struct hs_viewer *v, const char *services)
@@ -15,48 +20,121 @@ static struct hs_listing *listing_of(const struct hs_viewer *v, const char *serv
     return d != NULL ? hs_listing_create(d, summary.results) : NULL;
 }
 
-/* Returns the instances that are left after the withdrawals, or NULL. If the withdrawals cannot be
- * told from the other changes, nothing waits. */
-static struct hs_listing *classify(struct hs_viewer *v, struct hs_cmd *cmd,
-                                   struct hs_offer *remaining)
+/* Records when each instance began. Returns how many instances have ended young. */
+static uint32_t follow_ages(struct hs_viewer *v, const struct hs_listing *now)
 {
-    struct hs_listing *was = listing_of(v, hs_core_announced(v->conf.core));
-    struct hs_listing *now = listing_of(v, cmd->offer->services);
-    struct hs_listing *rest = was != NULL && now != NULL ? hs_listing_withdraw(was, now) : NULL;
-    if (rest == NULL) {
-        cmd->remaining = cmd->offer;
-    } else if (rest == was) {
-        cmd->only_adds = hs_listing_only_adds(was, now);
-    } else {
-        hs_offer_write(remaining, rest->definitions, rest->results);
-        definitions_add_own(v, remaining->definitions);
-        cmd->remaining = remaining;
+    struct own_state *own = &v->own;
+    int64_t since_ms[HS_INSTANCES_MAX];
+    uint32_t ended_n = 0;
+    for (uint32_t i = 0; i < now->definitions->n; i++)
+        since_ms[i] = v->now_ms;
+    for (uint32_t i = 0; own->listing != NULL && i < own->listing->definitions->n; i++) {
+        const struct hs_definition *d = hs_listing_find(now, &own->listing->definitions->v[i]);
+        if (d != NULL)
+            since_ms[d - now->definitions->v] = own->since_ms[i];
+        ended_n += d == NULL && v->now_ms - own->since_ms[i] < YOUNG_MS;
     }
-    hs_listing_drop(was);
-    hs_listing_drop(now);
-    return rest;
+    memcpy(own->since_ms, since_ms, now->definitions->n * sizeof(since_ms[0]));
+    return ended_n;
 }
 
-/* No snapshot of this node has the announced definitions while newer definitions wait. */
-static void keep_announced(struct hs_viewer *v)
+/* A bit for each young instance that other members do not have. Sets the time to look again. */
+static uint64_t find_young(struct hs_viewer *v, const struct hs_listing *announced)
+{
+    struct own_state *own = &v->own;
+    const struct hs_definitions *all = own->listing->definitions;
+    uint64_t bits = 0;
+    for (uint32_t i = 0; i < all->n; i++) {
+        int64_t old_ms = own->since_ms[i] + YOUNG_MS;
+        if (v->now_ms >= old_ms || hs_listing_find(announced, &all->v[i]) != NULL)
+            continue;
+        own->due_ms = bits == 0 ? old_ms : hs_min(own->due_ms, old_ms);
+        bits |= UINT64_C(1) << i;
+    }
+    return bits;
+}
+
+static const struct hs_offer *offer_of(struct hs_viewer *v, const struct hs_listing *l,
+                                       struct hs_offer *offer)
+{
+    hs_offer_write(offer, l->definitions, l->results);
+    definitions_add_own(v, offer->definitions);
+    return offer;
+}
+
+static void step(struct hs_viewer *v, const struct hs_cmd *cmd)
+{
+    v->conf.step(v->conf.ctx, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = cmd});
+}
+
+/* No snapshot of this node has the definitions that wait, nor those that other members have. */
+static void keep(struct hs_viewer *v, struct hs_definitions **place, const char *services)
 {
     struct hs_services_summary summary;
-    struct hs_definitions *d = hs_services_read_summary(hs_core_announced(v->conf.core), &summary)
+    struct hs_definitions *d = hs_services_read_summary(services, &summary)
                                    ? definitions_find(&v->store, summary.hash)
                                    : NULL;
-    hs_definitions_drop(v->announced); /* the store has a reference too */
-    v->announced = d != NULL ? hs_definitions_keep(d) : NULL;
+    hs_definitions_drop(*place); /* the store has a reference too */
+    *place = d != NULL ? hs_definitions_keep(d) : NULL;
 }
 
-void hs_viewer_announce(struct hs_viewer *v, hs_mono now, const struct hs_offer *a)
+/* If the withdrawals cannot be told from the other changes, nothing waits. */
+static void offer_over_budget(struct hs_viewer *v, struct hs_cmd cmd, bool is_throttled)
 {
-    struct hs_cmd cmd = {.type = HS_CMD_SERVICES, .offer = a};
-    struct hs_offer remaining;
-    v->now_ms = now.ms;
-    definitions_add_own(v, a->definitions);
-    struct hs_listing *rest =
-        hs_core_is_over_budget(v->conf.core, now) ? classify(v, &cmd, &remaining) : NULL;
-    v->conf.step(v->conf.ctx, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
+    const struct hs_listing *now = v->own.listing;
+    struct hs_listing *was = listing_of(v, hs_core_announced(v->conf.core)), *settled = NULL;
+    struct hs_listing *rest = was != NULL && now != NULL ? hs_listing_withdraw(was, now) : NULL;
+    struct hs_offer offers[2];
+    if (rest == NULL) {
+        cmd.remaining = cmd.offer;
+    } else {
+        cmd.only_adds = hs_listing_only_adds(was, now);
+        cmd.remaining = rest != was ? offer_of(v, rest, &offers[0]) : NULL;
+        uint64_t young = is_throttled || !cmd.only_adds ? find_young(v, was) : 0;
+        settled = young != 0 ? hs_listing_without(now, young) : NULL;
+        cmd.settled = settled != NULL ? offer_of(v, settled, &offers[1]) : NULL;
+    }
+    step(v, &cmd);
+    keep(v, &v->own.settled, cmd.settled != NULL ? cmd.settled->services : "");
+    hs_listing_drop(settled);
     hs_listing_drop(rest);
-    keep_announced(v);
+    hs_listing_drop(was);
+}
+
+static void offer(struct hs_viewer *v, uint32_t short_lived_n)
+{
+    struct hs_cmd cmd = {
+        .type = HS_CMD_SERVICES, .offer = &v->own.offer, .short_lived_n = short_lived_n};
+    enum hs_budget budget = hs_core_budget(v->conf.core, (hs_mono){v->now_ms});
+    v->own.due_ms = 0;
+    if (budget == HS_BUDGET_LEFT)
+        step(v, &cmd);
+    else
+        offer_over_budget(v, cmd, budget == HS_BUDGET_THROTTLED);
+    keep(v, &v->own.announced, hs_core_announced(v->conf.core));
+}
+
+void hs_viewer_announce(struct hs_viewer *v, hs_mono now, const struct hs_offer *o)
+{
+    v->now_ms = now.ms;
+    definitions_add_own(v, o->definitions);
+    struct hs_listing *l = listing_of(v, o->services);
+    uint32_t short_lived_n = l != NULL ? follow_ages(v, l) : 0;
+    hs_listing_drop(v->own.listing);
+    v->own.listing = l;
+    v->own.offer = *o;
+    offer(v, short_lived_n);
+}
+
+void own_instances_advance(struct hs_viewer *v)
+{
+    if (v->own.due_ms != 0 && v->now_ms >= v->own.due_ms && v->conf.may_step(v->conf.ctx))
+        offer(v, 0);
+}
+
+void own_instances_fini(struct own_state *own)
+{
+    hs_listing_drop(own->listing);
+    hs_definitions_drop(own->settled);
+    hs_definitions_drop(own->announced);
 }

@@ -23,7 +23,7 @@ void hs_viewer_destroy(struct hs_viewer *v)
     if (v == NULL)
         return;
     listings_fini(&v->listings);
-    hs_definitions_drop(v->announced);
+    own_instances_fini(&v->own);
     definitions_fini(&v->store);
     hs_free(v);
 }
@@ -31,14 +31,16 @@ void hs_viewer_destroy(struct hs_viewer *v)
 bool hs_viewer_advance(struct hs_viewer *v, hs_mono now)
 {
     v->now_ms = now.ms;
+    own_instances_advance(v);
     definitions_advance(v);
     return listings_review(v);
 }
 
 int64_t hs_viewer_due_ms(const struct hs_viewer *v)
 {
-    return hs_min(v->store.due_ms != 0 ? v->store.due_ms : INT64_MAX,
-                  v->listings.backlogs != NULL ? v->listings.review_ms : INT64_MAX);
+    int64_t due_ms = hs_min(v->store.due_ms != 0 ? v->store.due_ms : INT64_MAX,
+                            v->own.due_ms != 0 ? v->own.due_ms : INT64_MAX);
+    return hs_min(due_ms, v->listings.backlogs != NULL ? v->listings.review_ms : INT64_MAX);
 }
 
 /* Adds 25% headroom, so that a growing cluster rarely reallocates. */

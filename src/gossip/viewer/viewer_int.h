@@ -42,14 +42,23 @@ struct listings {
     int64_t started_ms, progress_ms; /* of the wait; when unlisted_min last fell */
 };
 
+/* This node's instances. */
+struct own_state {
+    struct hs_offer offer;      /* its definitions are those of the listing */
+    struct hs_listing *listing; /* NULL before the first offer, or if out of memory */
+    int64_t since_ms[HS_INSTANCES_MAX];
+    int64_t due_ms; /* when an instance that is held back is old enough, or 0 */
+    struct hs_definitions *settled, *announced; /* of the offers that the core has, or NULL */
+};
+
 struct hs_viewer {
     struct hs_viewer_conf conf;
     int64_t now_ms;
     struct store store;
     struct listings listings;
-    struct hs_definitions *announced; /* by this node, or NULL */
-    uint64_t serial, placed_serial;   /* of the last topology, and of the last that used `places` */
-    uint32_t strings_limit;           /* patches may fill the string area this far */
+    struct own_state own;
+    uint64_t serial, placed_serial; /* of the last topology, and of the last that used `places` */
+    uint32_t strings_limit;         /* patches may fill the string area this far */
     struct hs_core_places places;
 };
 
@@ -68,6 +77,11 @@ void definitions_redirect(struct hs_viewer *v, struct stored *e, const struct hs
 /* Makes the next topology look at the member again. Runs a step, so the caller needs room. */
 void definitions_revisit(struct hs_viewer *v, const struct hs_node_id *member);
 void definitions_advance(struct hs_viewer *v);
+
+/* ---- own_instances.c ---- */
+
+void own_instances_advance(struct hs_viewer *v);
+void own_instances_fini(struct own_state *own);
 
 /* ---- listings.c ---- */
 

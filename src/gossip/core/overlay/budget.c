@@ -7,16 +7,19 @@
 #include "overlay/overlay.h"
 
 enum {
-    BURST_MS = 60000,   /* the node may spend this much time's budget at once */
-    WAIT_MS_MAX = 8000, /* unless one record takes longer; answers are complete within 10 s */
-    CALM_MS = 5000,     /* within the budget, after which the node is no longer throttled */
-    RECORD_COPIES = 3,  /* a member receives a record from half of its neighbours */
-    FRAME_BYTES = 2048, /* the frames around those copies, and the request for definitions */
+    BURST_MS = 60000,        /* the node may spend this much time's budget at once */
+    WAIT_MS_MAX = 6000,      /* unless one record takes longer; answers are complete within 10 s */
+    CALM_MS = 5000,          /* within the budget, after which the node is no longer throttled */
+    RECORD_COPIES = 3,       /* a member receives a record from half of its neighbours */
+    FRAME_BYTES = 2048,      /* the frames around those copies, and the request for definitions */
+    SHORT_LIFE_BYTES = 8192, /* a loop of registrations uses up the burst before it costs much */
 };
 
-bool hs_core_is_over_budget(const struct hs_core *c, hs_mono now)
+enum hs_budget hs_core_budget(const struct hs_core *c, hs_mono now)
 {
-    return c->mesh.budget.paid_at - now.ms > BURST_MS;
+    if (c->mesh.budget.paid_at - now.ms <= BURST_MS)
+        return HS_BUDGET_LEFT;
+    return c->own.is_throttled ? HS_BUDGET_THROTTLED : HS_BUDGET_USED_UP;
 }
 
 const char *hs_core_announced(const struct hs_core *c)
@@ -59,9 +62,10 @@ static void set_throttled(struct hs_core *c, bool is_throttled)
 void core_budget_change(struct hs_core *c, bool only_adds, const struct own_instances *remaining)
 {
     struct announced *a = &c->mesh.announced;
+    enum hs_budget budget = hs_core_budget(c, c->now.mono);
     bool drains = core_services_of(c, SELF)->is_drained && !a->is_drained;
 
-    if (!hs_core_is_over_budget(c, c->now.mono) || (only_adds && !c->own.is_throttled)) {
+    if (budget == HS_BUDGET_LEFT || (budget == HS_BUDGET_USED_UP && only_adds)) {
         announce_all(c);
         return;
     }
@@ -75,29 +79,48 @@ void core_budget_change(struct hs_core *c, bool only_adds, const struct own_inst
         note_announced(c);
 }
 
-/* Call after each new record. The debt is limited, because withdrawals cannot be refused. */
+static int64_t wait_max_ms(const struct budget *b)
+{
+    return later(b->record_ms, WAIT_MS_MAX);
+}
+
+/* The debt is limited, because withdrawals cannot be refused. */
+static void spend(struct hs_core *c, int64_t cost_ms)
+{
+    struct budget *b = &c->mesh.budget;
+    int64_t now = c->now.mono.ms;
+
+    b->paid_at = sooner(later(b->paid_at, now) + cost_ms, now + BURST_MS + wait_max_ms(b));
+}
+
+void core_budget_charge_short_lives(struct hs_core *c, uint32_t n)
+{
+    if (n > 0 && c->conf.change_rate != 0)
+        spend(c, (int64_t)n * SHORT_LIFE_BYTES * 1000 / c->conf.change_rate);
+}
+
+/* Call after each new record. */
 void core_budget_charge(struct hs_core *c)
 {
     struct budget *b = &c->mesh.budget;
     const struct own_instances *in = &c->mesh.announced.instances;
-    int64_t now = c->now.mono.ms;
 
     if (!b->is_unpaid || c->conf.change_rate == 0)
         return;
     int64_t bytes = FRAME_BYTES + RECORD_COPIES * (int64_t)c->mesh.own_len +
                     (in->hash != b->paid_hash ? in->definitions_bytes : 0);
-    int64_t cost_ms = bytes * 1000 / c->conf.change_rate;
 
     b->is_unpaid = false;
     b->paid_hash = in->hash;
-    b->wait_max_ms = later(cost_ms, WAIT_MS_MAX);
-    b->paid_at = sooner(later(b->paid_at, now) + cost_ms, now + BURST_MS + b->wait_max_ms);
+    b->record_ms = bytes * 1000 / c->conf.change_rate;
+    spend(c, b->record_ms);
 }
 
 /* A new rate starts with a whole burst. */
 void core_budget_reset(struct hs_core *c)
 {
     c->mesh.budget.paid_at = c->now.mono.ms;
+    c->mesh.budget.record_ms = 0;
 }
 
 int64_t core_budget_tick_at(const struct hs_core *c)
@@ -105,7 +128,7 @@ int64_t core_budget_tick_at(const struct hs_core *c)
     const struct budget *b = &c->mesh.budget;
 
     if (b->waits_since != NEVER)
-        return sooner(b->paid_at - BURST_MS, b->waits_since + b->wait_max_ms);
+        return sooner(b->paid_at - BURST_MS, b->waits_since + wait_max_ms(b));
     return c->own.is_throttled ? b->paid_at - BURST_MS + CALM_MS : NEVER;
 }
 

@@ -119,9 +119,9 @@ struct announced {
 struct budget {
     int64_t paid_at;     /* mono ms at which the rate has paid for all records */
     int64_t waits_since; /* mono ms of the oldest change that is not announced, or NEVER */
-    int64_t wait_max_ms;
-    uint64_t paid_hash; /* the definitions that the other members have fetched last */
-    bool is_unpaid;     /* the next record announces a change */
+    int64_t record_ms;   /* the cost of the last record that was charged */
+    uint64_t paid_hash;  /* the definitions that the other members have fetched last */
+    bool is_unpaid;      /* the next record announces a change */
 };
 
 struct ring {
@@ -172,10 +172,10 @@ struct mesh {
     uint8_t *tally_bits;
     uint64_t *voted; /* a ring of VOTED_MAX epochs */
     uint32_t *buckets;
-    uint8_t *own;                  /* this node's own record */
-    struct tree *tree;             /* tree/tree.h */
-    uint16_t sources[SOURCES_MAX]; /* the sender of each record, by node index % SOURCES_MAX */
-    struct own_instances instances;
+    uint8_t *own;                   /* this node's own record */
+    struct tree *tree;              /* tree/tree.h */
+    uint16_t sources[SOURCES_MAX];  /* the sender of each record, by node index % SOURCES_MAX */
+    struct own_instances instances; /* to be announced */
     struct announced announced;
     struct budget budget;
 };

@@ -33,14 +33,18 @@ static void announce(struct hs_core *c, bool only_adds, const struct own_instanc
 
 bool core_services_set_own(struct hs_core *c, const struct hs_cmd *cmd)
 {
+    struct own_instances next = instances_of(cmd->settled != NULL ? cmd->settled : cmd->offer);
     struct own_instances remaining;
 
-    if (!core_services_store(c, SELF, cmd->offer->services, core_services_of(c, SELF)->is_drained))
+    if (!core_services_store(c, SELF, cmd->offer->services,
+                             core_services_of(c, SELF)->is_drained) &&
+        strcmp(next.services, c->mesh.instances.services) == 0)
         return false;
-    c->mesh.instances = instances_of(cmd->offer);
+    c->mesh.instances = next;
     if (cmd->remaining != NULL)
         remaining = instances_of(cmd->remaining);
     announce(c, cmd->only_adds, cmd->remaining != NULL ? &remaining : NULL);
+    core_budget_charge_short_lives(c, cmd->short_lived_n);
     return true;
 }
 

@@ -159,11 +159,11 @@ bool hs_core_has_member(struct hs_core *c, const struct hs_node_id *id)
     return false;
 }
 
-bool hs_core_is_over_budget(const struct hs_core *c, hs_mono now)
+enum hs_budget hs_core_budget(const struct hs_core *c, hs_mono now)
 {
     (void)c;
     (void)now;
-    return false;
+    return HS_BUDGET_LEFT;
 }
 
 const char *hs_core_announced(const struct hs_core *c)

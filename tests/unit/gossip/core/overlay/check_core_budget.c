@@ -2,7 +2,7 @@
  */
 #include "scripted_fleet.h"
 
-enum { RATE = 7000, BURST_MS = 60000, WAIT_MS_MAX = 8000, CALM_MS = 5000, SPACING_MS = 40 };
+enum { RATE = 7000, BURST_MS = 60000, WAIT_MS_MAX = 6000, CALM_MS = 5000, SPACING_MS = 40 };
 enum { THROTTLED_SPACING_MS = 100 };
 
 static const struct hs_offer web = {.services = "web 80 0\n"}, api = {.services = "api 81 0\n"},
@@ -33,7 +33,8 @@ static uint32_t use_up_burst(void)
 {
     uint32_t n = 0;
 
-    for (; !hs_core_is_over_budget(s.core, (hs_mono){s.now.mono.ms + 2 * SPACING_MS}); n++) {
+    for (; hs_core_budget(s.core, (hs_mono){s.now.mono.ms + 2 * SPACING_MS}) == HS_BUDGET_LEFT;
+         n++) {
         offer(n % 2 == 0 ? &api : &web, NULL, true);
         run(SPACING_MS);
     }
@@ -174,6 +175,29 @@ START_TEST(withdrawals_cannot_delay_another_change_beyond_the_limit)
 }
 END_TEST
 
+START_TEST(short_lives_use_up_the_burst_without_records)
+{
+    start_with(2);
+    command((struct hs_cmd){.type = HS_CMD_SERVICES, .offer = &web, .short_lived_n = 51});
+    ck_assert_int_eq(hs_core_budget(s.core, s.now.mono), HS_BUDGET_LEFT);
+    command((struct hs_cmd){.type = HS_CMD_SERVICES, .offer = &api, .short_lived_n = 1});
+    ck_assert_int_eq(hs_core_budget(s.core, s.now.mono), HS_BUDGET_USED_UP);
+}
+END_TEST
+
+START_TEST(only_settled_instances_are_announced)
+{
+    start_with(2);
+    use_up_burst();
+    command((struct hs_cmd){.type = HS_CMD_SERVICES, .offer = &both, .settled = &web});
+    run(WAIT_MS_MAX);
+    ck_assert_str_eq(in_record().services, web.services);
+    offer(&both, NULL, true);
+    run(FLUSH_MS);
+    ck_assert_str_eq(in_record().services, both.services);
+}
+END_TEST
+
 START_TEST(definitions_are_paid_once_and_by_their_size)
 {
     static char fields[RATE];
@@ -251,6 +275,8 @@ int main(void)
     tcase_add_test(t, a_drain_does_not_wait_but_its_end_does);
     tcase_add_test(t, a_refutation_and_a_leave_do_not_wait);
     tcase_add_test(t, withdrawals_cannot_delay_another_change_beyond_the_limit);
+    tcase_add_test(t, short_lives_use_up_the_burst_without_records);
+    tcase_add_test(t, only_settled_instances_are_announced);
     tcase_add_test(t, definitions_are_paid_once_and_by_their_size);
     tcase_add_test(t, throttling_ends_after_five_calm_seconds);
     tcase_add_test(t, turning_the_limit_off_announces_what_waits);

@@ -1,0 +1,151 @@
+/* check_viewer_own_instances.c - what the viewer tells the core about this node's instances.
+ *
+ * The test plays the core. Each instance is in a plain list.
+ */
+#include "hs_test.h"
+#include "viewer_int.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { YOUNG_MS = 2000 };
+
+#define WEB "web 80 0\n"
+#define JOB "job 81 0\n"
+#define NONE "-"
+
+static struct hs_viewer *v;
+static enum hs_budget budget;
+static struct {
+    char remaining[HS_SERVICES_SIZE], settled[HS_SERVICES_SIZE];
+    uint32_t short_lived_n, commands_n;
+    bool only_adds;
+} got;
+
+enum hs_budget hs_core_budget(const struct hs_core *c, hs_mono now)
+{
+    (void)c;
+    (void)now;
+    return budget;
+}
+
+const char *hs_core_announced(const struct hs_core *c)
+{
+    (void)c;
+    return WEB;
+}
+
+bool hs_core_has_member(struct hs_core *c, const struct hs_node_id *id)
+{
+    (void)c;
+    (void)id;
+    return false;
+}
+
+const struct hs_node_id *hs_core_node_id(const struct hs_core *c, hs_ix node)
+{
+    static const struct hs_node_id id;
+    (void)c;
+    (void)node;
+    return &id;
+}
+
+static bool may_step(void *ctx)
+{
+    (void)ctx;
+    return true;
+}
+
+static void step(void *ctx, const struct hs_event *ev)
+{
+    const struct hs_cmd *cmd = ev->cmd;
+    (void)ctx;
+    snprintf(got.remaining, HS_SERVICES_SIZE, "%s",
+             cmd->remaining != NULL ? cmd->remaining->services : NONE);
+    snprintf(got.settled, HS_SERVICES_SIZE, "%s",
+             cmd->settled != NULL ? cmd->settled->services : NONE);
+    got.short_lived_n = cmd->short_lived_n;
+    got.only_adds = cmd->only_adds;
+    got.commands_n++;
+}
+
+static void offer(const char *list)
+{
+    struct hs_offer o = {0};
+    snprintf(o.services, sizeof(o.services), "%s", list);
+    hs_viewer_announce(v, (hs_mono){v->now_ms}, &o);
+}
+
+static void run(int64_t ms)
+{
+    v->now_ms += ms;
+    own_instances_advance(v);
+}
+
+static void set_up(void)
+{
+    ck_assert_ptr_nonnull(v = hs_alloc(sizeof(*v)));
+    v->conf = (struct hs_viewer_conf){.may_step = may_step, .step = step};
+    v->now_ms = 1000000;
+    budget = HS_BUDGET_LEFT;
+    offer(WEB);
+    got.commands_n = 0;
+}
+
+static void tear_down(void)
+{
+    own_instances_fini(&v->own);
+    hs_free(v);
+}
+
+START_TEST(an_instance_is_short_lived_for_two_seconds)
+{
+    offer(WEB JOB);
+    run(YOUNG_MS - 1);
+    offer(JOB);
+    ck_assert_uint_eq(got.short_lived_n, 1);
+    run(1);
+    offer("");
+    ck_assert_uint_eq(got.short_lived_n, 0);
+}
+END_TEST
+
+START_TEST(a_throttled_node_holds_back_a_new_instance_for_two_seconds)
+{
+    budget = HS_BUDGET_THROTTLED;
+    offer(JOB WEB);
+    ck_assert_str_eq(got.settled, WEB); /* which is young too, but announced */
+    ck_assert_str_eq(got.remaining, NONE);
+    run(YOUNG_MS - 1);
+    ck_assert_uint_eq(got.commands_n, 1);
+    run(1);
+    ck_assert_str_eq(got.settled, NONE);
+    run(YOUNG_MS);
+    ck_assert_uint_eq(got.commands_n, 2);
+}
+END_TEST
+
+START_TEST(additions_are_not_held_back_before_the_node_is_throttled)
+{
+    budget = HS_BUDGET_USED_UP;
+    offer(WEB JOB);
+    ck_assert(got.only_adds);
+    ck_assert_str_eq(got.settled, NONE);
+    offer(JOB);
+    ck_assert(!got.only_adds);
+    ck_assert_str_eq(got.remaining, "");
+    ck_assert_str_eq(got.settled, "");
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("viewer_own_instances");
+    TCase *t = tcase_create("all");
+    tcase_add_checked_fixture(t, set_up, tear_down);
+    tcase_add_test(t, an_instance_is_short_lived_for_two_seconds);
+    tcase_add_test(t, a_throttled_node_holds_back_a_new_instance_for_two_seconds);
+    tcase_add_test(t, additions_are_not_held_back_before_the_node_is_throttled);
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}
