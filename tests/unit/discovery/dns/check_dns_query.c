@@ -194,7 +194,7 @@ START_TEST(replies_of_a_batch_skip_junk_and_reach_their_own_clients)
         snprintf(name, sizeof(name), "shard-%u.web.service.hearsay", i);
         size_t n = put_query(message, name, LDNS_RR_TYPE_A, 0);
         ck_assert_int_eq(send(fds[i % CLIENTS], message, i % 2, 0), i % 2);
-        ck_assert_int_eq(send(fds[i % CLIENTS], message, n, 0), n);
+        ck_assert_int_eq(send(fds[i % CLIENTS], message, n, 0), (ssize_t)n);
     }
     view.published_ms = hs_clock().mono.ms + 3600 * 1000; /* stays fresh on a slow machine */
     for (uint32_t k = 0; k < hs_dns_threads(d); k++)
