@@ -3,6 +3,7 @@
 
 import json
 import os
+import pathlib
 import re
 import subprocess
 import unittest
@@ -90,7 +91,9 @@ class Explain(unittest.TestCase):
     def test_the_worst_case_fits_into_the_limit_of_the_helm_chart(self):
         chart = ("--nodes", "1000", "--cluster-nodes-max", "1000", "--maxclients", "1000",
                  "--reactors", "1", "--metrics-port", "9121")
-        self.assertLess(number("worst case", explain(*chart)), 256)
+        values = pathlib.Path(__file__).parents[2] / "deploy/kubernetes/chart/values.yaml"
+        limit = int(re.search(r"memoryLimit: (\d+)Mi", values.read_text())[1])
+        self.assertLess(number("worst case", explain(*chart)), limit)
         self.assertGreater(number("worst case", explain(*chart, "--maxmemory-clients", "1g")), 1000)
         self.assertIn("unlimited", explain(*chart, "--maxmemory-clients", "0"))
 

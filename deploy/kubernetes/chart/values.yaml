@@ -79,7 +79,7 @@ authSecret: ""
 resources:
   cpu: 100m
   memory: 64Mi
-  memoryLimit: 256Mi
+  memoryLimit: 320Mi
 
 # The volume holds only state files, a few hundred bytes for each node.
 storage:
