@@ -28,6 +28,10 @@ const struct hs_definition *hs_listing_find(const struct hs_listing *l,
  * number of such changes in a row is limited. */
 bool hs_listing_only_adds(const struct hs_listing *was, const struct hs_listing *now);
 
+/* Whether some answer has the instance `d` of `was`, and must lose it because of `now`. */
+bool hs_listing_withdraws(const struct hs_listing *was, const struct hs_definition *d,
+                          const struct hs_listing *now);
+
 /* Takes from `was` whatever answers must lose because of `now`, and adds nothing to any answer.
  * Returns a new reference, which is to `was` if nothing is withdrawn. NULL if out of memory, or if
  * the result would exceed a limit of a member. */

@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """What other members see of a member that exceeds fleet-change-rate."""
 import itertools
+import time
 
 from consul_case import ConsulCase
 from discovery_case import ctl, main, metric
 
 THROTTLED = "hearsay_fleet_throttled"
+STEADY_S = 2  # after which a withdrawal takes the other changes along
 AGES = "hearsay_fleet_change_age_seconds_count"
 
 
@@ -25,7 +27,7 @@ class Budget(ConsulCase):
         self.assertEqual(metric(self.busy, "hearsay_core_fleet_changes_delayed_total"), 0)
         self.assertGreaterEqual(metric(self.other, AGES), 64)
 
-    def test_withdrawals_overtake_the_changes_that_wait(self):
+    def test_changes_wait_until_a_withdrawal_takes_them_along(self):
         # At this rate, a single record costs more time than the test has.
         self.start_both("--fleet-change-rate", 0)
         self.busy.api.register(Name="db", Port=81, Tags=["primary", "sql"])
@@ -44,15 +46,18 @@ class Budget(ConsulCase):
         self.busy.api.register(Name="new", Port=83)
         self.assertEqual(list(self.busy.api.health("new")), ["new"])
 
+        time.sleep(STEADY_S)
+        self.assertEqual(self.seen("new"), [])
         self.busy.api.put("service/deregister/old")
-        self.becomes(lambda: self.seen("old"), [])
+        self.becomes(lambda: self.seen("old") + self.seen("new"), ["new"])
+
         self.busy.api.register(Name="db", Port=81, Tags=["replica", "sql"])
         self.becomes(lambda: self.seen("db", "?tag=primary"), [])
-        self.assertEqual(self.seen("db", "?tag=sql"), ["db"])
-        self.assertEqual(self.seen("new") + self.seen("db", "?tag=replica"), [])
+        self.assertEqual(self.seen("db", "?tag=replica"), ["db"])
 
+        self.busy.api.register(Name="last", Port=84)
         self.busy.call("CONFIG", "SET", "fleet-change-rate", "0")
-        self.becomes(lambda: self.seen("new") + self.seen("db", "?tag=replica"), ["new", "db"])
+        self.becomes(lambda: self.seen("last"), ["last"])
         self.becomes(lambda: metric(self.busy, THROTTLED), 0)
 
 

@@ -1,8 +1,8 @@
 /* withdrawals.c - separates the changes of a member's instances that may wait from those that may
  * not.
  *
- * A withdrawal never waits for the member's budget. It must not bring the member's other changes
- * along, or each new instance would earn the next free record with its own withdrawal.
+ * A withdrawal never waits for the member's budget. If each withdrawal brought the member's other
+ * changes along, each new instance would earn the next free record with its own withdrawal.
  */
 #include "hearsay/offer.h"
 
@@ -45,18 +45,44 @@ bool hs_listing_only_adds(const struct hs_listing *was, const struct hs_listing 
     return true;
 }
 
+static bool has_field(struct hs_fields f, const char *wanted)
+{
+    for (const char *field; (field = hs_fields_next(&f, "")) != NULL;)
+        if (strcmp(field, wanted) == 0)
+            return true;
+    return false;
+}
+
+static bool is_lost_tag(const char *field, const struct hs_definition *current)
+{
+    return strncmp(field, "tag=", strlen("tag=")) == 0 && !has_field(current->fields, field);
+}
+
+bool hs_listing_withdraws(const struct hs_listing *was, const struct hs_definition *d,
+                          const struct hs_listing *now)
+{
+    const struct hs_definition *current = hs_listing_find(now, d);
+    struct hs_fields f = d->fields;
+    if (presence_of(was, d) == UNLISTED)
+        return false;
+    if (current == NULL || presence_of(now, current) < presence_of(was, d))
+        return true;
+    for (const char *field; current->hash != d->hash && (field = hs_fields_next(&f, "")) != NULL;)
+        if (is_lost_tag(field, current))
+            return true;
+    return false;
+}
+
 struct remainder {
     struct hs_field_buffer fields;
     uint16_t results[2 * HS_CHECKS_MAX]; /* from both listings */
     uint32_t results_n;
-    bool has_lost; /* an answer loses an instance */
 };
 
 static void begin(struct remainder *r)
 {
     hs_fields_clear(&r->fields);
     r->results_n = 0;
-    r->has_lost = false;
 }
 
 static struct hs_listing *finish(const struct remainder *r)
@@ -69,24 +95,14 @@ static struct hs_listing *finish(const struct remainder *r)
     return l;
 }
 
-static bool has_field(struct hs_fields f, const char *wanted)
-{
-    for (const char *field; (field = hs_fields_next(&f, "")) != NULL;)
-        if (strcmp(field, wanted) == 0)
-            return true;
-    return false;
-}
-
 /* Appends the instance `d` of `l`, without the tags that `current` lacks. */
 static void keep(struct remainder *r, const struct hs_listing *l, const struct hs_definition *d,
                  const struct hs_definition *current)
 {
     struct hs_fields f = d->fields;
     for (const char *field; (field = hs_fields_next(&f, "")) != NULL;)
-        if (strncmp(field, "tag=", strlen("tag=")) != 0 || has_field(current->fields, field))
+        if (!is_lost_tag(field, current))
             hs_fields_append(&r->fields, (struct hs_fields){field, f.p});
-        else
-            r->has_lost = true;
     memcpy(r->results + r->results_n, l->results + d->first_check, d->checks_n * sizeof(uint16_t));
     r->results_n += d->checks_n;
 }
@@ -95,19 +111,19 @@ struct hs_listing *hs_listing_withdraw(struct hs_listing *was, const struct hs_l
 {
     const struct hs_definitions *all = was->definitions;
     struct hs_listing *rest = NULL;
+    bool has_lost = false;
     struct remainder r;
     begin(&r);
     for (const struct hs_definition *d = all->v; d < all->v + all->n; d++) {
         const struct hs_definition *current = hs_listing_find(now, d);
         enum presence before = presence_of(was, d);
-        bool has_sunk = (current != NULL ? presence_of(now, current) : UNLISTED) < before;
-        r.has_lost = r.has_lost || has_sunk;
-        if (current != NULL && has_sunk)
+        has_lost = has_lost || hs_listing_withdraws(was, d, now);
+        if (current != NULL && presence_of(now, current) < before)
             keep(&r, now, current, d);
         else if (current != NULL)
             keep(&r, was, d, before == UNLISTED ? d : current);
     }
-    if (!r.has_lost) {
+    if (!has_lost) {
         hs_listing_assign(&rest, was);
         return rest;
     }

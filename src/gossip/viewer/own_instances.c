@@ -3,6 +3,9 @@
  * The core cannot read definitions. While the node is over its budget, the viewer therefore tells
  * the core what kind of change it has, and which part of the change must not wait. The viewer also
  * holds back young instances then, because each would soon cost a withdrawal that cannot wait.
+ *
+ * The withdrawal of a steady instance takes all other changes along. Otherwise a deployment could
+ * withdraw an instance while its replacement waits.
  */
 #include "viewer_int.h"
 
@@ -20,22 +23,32 @@ static struct hs_listing *listing_of(const struct hs_viewer *v, const char *serv
     return d != NULL ? hs_listing_create(d, summary.results) : NULL;
 }
 
-/* Records when each instance began. Returns how many instances have ended young. */
-static uint32_t follow_ages(struct hs_viewer *v, const struct hs_listing *now)
+struct losses {
+    uint32_t short_lived_n;
+    bool has_steady; /* an instance that was neither new nor withdrawn for YOUNG_MS */
+};
+
+static struct losses follow_ages(struct hs_viewer *v, const struct hs_listing *now)
 {
     struct own_state *own = &v->own;
-    int64_t since_ms[HS_INSTANCES_MAX];
-    uint32_t ended_n = 0;
+    struct age ages[HS_INSTANCES_MAX];
+    struct losses losses = {0};
     for (uint32_t i = 0; i < now->definitions->n; i++)
-        since_ms[i] = v->now_ms;
+        ages[i] = (struct age){v->now_ms, v->now_ms};
     for (uint32_t i = 0; own->listing != NULL && i < own->listing->definitions->n; i++) {
-        const struct hs_definition *d = hs_listing_find(now, &own->listing->definitions->v[i]);
+        const struct hs_definition *old = &own->listing->definitions->v[i];
+        const struct hs_definition *d = hs_listing_find(now, old);
+        struct age age = own->ages[i];
+        if (hs_listing_withdraws(own->listing, old, now)) {
+            losses.has_steady = losses.has_steady || v->now_ms - age.withdrawn_ms >= YOUNG_MS;
+            age.withdrawn_ms = v->now_ms;
+        }
         if (d != NULL)
-            since_ms[d - now->definitions->v] = own->since_ms[i];
-        ended_n += d == NULL && v->now_ms - own->since_ms[i] < YOUNG_MS;
+            ages[d - now->definitions->v] = age;
+        losses.short_lived_n += d == NULL && v->now_ms - age.began_ms < YOUNG_MS;
     }
-    memcpy(own->since_ms, since_ms, now->definitions->n * sizeof(since_ms[0]));
-    return ended_n;
+    memcpy(own->ages, ages, now->definitions->n * sizeof(ages[0]));
+    return losses;
 }
 
 /* A bit for each young instance that other members do not have. Sets the time to look again. */
@@ -45,7 +58,7 @@ static uint64_t find_young(struct hs_viewer *v, const struct hs_listing *announc
     const struct hs_definitions *all = own->listing->definitions;
     uint64_t bits = 0;
     for (uint32_t i = 0; i < all->n; i++) {
-        int64_t old_ms = own->since_ms[i] + YOUNG_MS;
+        int64_t old_ms = own->ages[i].began_ms + YOUNG_MS;
         if (v->now_ms >= old_ms || hs_listing_find(announced, &all->v[i]) != NULL)
             continue;
         own->due_ms = bits == 0 ? old_ms : hs_min(own->due_ms, old_ms);
@@ -79,13 +92,14 @@ static void keep(struct hs_viewer *v, struct hs_definitions **place, const char 
 }
 
 /* If the withdrawals cannot be told from the other changes, nothing waits. */
-static void offer_over_budget(struct hs_viewer *v, struct hs_cmd cmd, bool is_throttled)
+static void offer_over_budget(struct hs_viewer *v, struct hs_cmd cmd, bool is_throttled,
+                              bool has_steady_loss)
 {
     const struct hs_listing *now = v->own.listing;
     struct hs_listing *was = listing_of(v, hs_core_announced(v->conf.core)), *settled = NULL;
     struct hs_listing *rest = was != NULL && now != NULL ? hs_listing_withdraw(was, now) : NULL;
     struct hs_offer offers[2];
-    if (rest == NULL) {
+    if (rest == NULL || (rest != was && has_steady_loss)) {
         cmd.remaining = cmd.offer;
     } else {
         cmd.only_adds = hs_listing_only_adds(was, now);
@@ -101,16 +115,16 @@ static void offer_over_budget(struct hs_viewer *v, struct hs_cmd cmd, bool is_th
     hs_listing_drop(was);
 }
 
-static void offer(struct hs_viewer *v, uint32_t short_lived_n)
+static void offer(struct hs_viewer *v, struct losses losses)
 {
     struct hs_cmd cmd = {
-        .type = HS_CMD_SERVICES, .offer = &v->own.offer, .short_lived_n = short_lived_n};
+        .type = HS_CMD_SERVICES, .offer = &v->own.offer, .short_lived_n = losses.short_lived_n};
     enum hs_budget budget = hs_core_budget(v->conf.core, (hs_mono){v->now_ms});
     v->own.due_ms = 0;
     if (budget == HS_BUDGET_LEFT)
         step(v, &cmd);
     else
-        offer_over_budget(v, cmd, budget == HS_BUDGET_THROTTLED);
+        offer_over_budget(v, cmd, budget == HS_BUDGET_THROTTLED, losses.has_steady);
     keep(v, &v->own.announced, hs_core_announced(v->conf.core));
 }
 
@@ -119,17 +133,17 @@ void hs_viewer_announce(struct hs_viewer *v, hs_mono now, const struct hs_offer 
     v->now_ms = now.ms;
     definitions_add_own(v, o->definitions);
     struct hs_listing *l = listing_of(v, o->services);
-    uint32_t short_lived_n = l != NULL ? follow_ages(v, l) : 0;
+    struct losses losses = l != NULL ? follow_ages(v, l) : (struct losses){0};
     hs_listing_drop(v->own.listing);
     v->own.listing = l;
     v->own.offer = *o;
-    offer(v, short_lived_n);
+    offer(v, losses);
 }
 
 void own_instances_advance(struct hs_viewer *v)
 {
     if (v->own.due_ms != 0 && v->now_ms >= v->own.due_ms && v->conf.may_step(v->conf.ctx))
-        offer(v, 0);
+        offer(v, (struct losses){0});
 }
 
 void own_instances_fini(struct own_state *own)

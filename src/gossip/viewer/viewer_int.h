@@ -42,11 +42,16 @@ struct listings {
     int64_t started_ms, progress_ms; /* of the wait; when unlisted_min last fell */
 };
 
+struct age {
+    int64_t began_ms;
+    int64_t withdrawn_ms; /* the last withdrawal of the instance, or else began_ms */
+};
+
 /* This node's instances. */
 struct own_state {
     struct hs_offer offer;      /* its definitions are those of the listing */
     struct hs_listing *listing; /* NULL before the first offer, or if out of memory */
-    int64_t since_ms[HS_INSTANCES_MAX];
+    struct age ages[HS_INSTANCES_MAX];
     int64_t due_ms; /* when an instance that is held back is old enough, or 0 */
     struct hs_definitions *settled, *announced; /* of the offers that the core has, or NULL */
 };

@@ -138,6 +138,29 @@ START_TEST(additions_are_not_held_back_before_the_node_is_throttled)
 }
 END_TEST
 
+START_TEST(the_withdrawal_of_a_steady_instance_takes_its_replacement_along)
+{
+    budget = HS_BUDGET_THROTTLED;
+    run(YOUNG_MS - 1 + _i);
+    offer(WEB JOB);
+    offer(JOB);
+    ck_assert_str_eq(got.remaining, _i == 0 ? "" : JOB);
+    ck_assert_str_eq(got.settled, _i == 0 ? "" : NONE);
+}
+END_TEST
+
+START_TEST(an_instance_that_has_just_failed_is_not_steady)
+{
+    run(YOUNG_MS);
+    offer("web 80 2\n");
+    offer(WEB);
+    budget = HS_BUDGET_THROTTLED;
+    run(YOUNG_MS - 1 + _i);
+    offer(JOB);
+    ck_assert_str_eq(got.remaining, _i == 0 ? "" : JOB);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("viewer_own_instances");
@@ -146,6 +169,8 @@ int main(void)
     tcase_add_test(t, an_instance_is_short_lived_for_two_seconds);
     tcase_add_test(t, a_throttled_node_holds_back_a_new_instance_for_two_seconds);
     tcase_add_test(t, additions_are_not_held_back_before_the_node_is_throttled);
+    tcase_add_loop_test(t, the_withdrawal_of_a_steady_instance_takes_its_replacement_along, 0, 2);
+    tcase_add_loop_test(t, an_instance_that_has_just_failed_is_not_steady, 0, 2);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }
