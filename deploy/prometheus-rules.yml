@@ -182,7 +182,8 @@ groups:
           runbook: "Compare the load with hearsayd --explain --nodes N. Give the process a dedicated core, and check steal time."
           docs: "docs/guides/tuning.md"
       - alert: HearsayPaused
-        expr: increase(hearsay_core_resumed_total[15m]) > 1
+        # increase() extrapolates one stall to more than 1.
+        expr: increase(hearsay_core_resumed_total[15m]) >= 2
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has stalled more than once"
@@ -368,7 +369,8 @@ groups:
           runbook: "The dashboard and hearsayctl events name the unstable members. Check the load and the network of their hosts."
           docs: "docs/reference/members.md#unstable-members"
       - alert: HearsayManyMembersLost
-        expr: min by (job, namespace, service) (sum without (state) (hearsay_fleet_members{state=~"failed|suspected"}) / sum without (state) (hearsay_fleet_members{state!="left"})) > 1 / 3
+        # All scraped members must agree, except a member that knows only itself.
+        expr: min by (job, namespace, service) (sum without (state) (hearsay_fleet_members{state=~"failed|suspected"}) / (sum without (state) (hearsay_fleet_members{state!="left"}) > 1)) > 1 / 3
         for: 1m
         labels: {severity: critical}
         annotations:

@@ -48,6 +48,8 @@ FLEET_FAULTS = {
     "churn": ({}, {**members(ok=28), "redis_cluster_known_nodes{}": 68}, {}),
     "a third failed": ({**members(ok=20, failed=10), **down("fail")}, {}, {"MembersFailed": 1}),
     "more failed": (members(ok=19, failed=11), {}, {"MembersFailed": 1, "ManyMembersLost": 1}),
+    "more failed, and one is alone": (members(ok=19, failed=11), members(ok=1, failed=0),
+                                      {"ManyMembersLost": 1, "MembersFailed": 1, "FleetSplit": 1}),
     "unstable": ({**members(unstable=1), **down("pfail")}, {}, {"MembersUnstable": 1}),
     "cut off": ({}, {**members(ok=1, suspected=29), **problem("cut-off")},
                 {"MemberCutOff": 1, "MembersSuspected": 1, "FleetSplit": 1}),
@@ -96,6 +98,13 @@ class Prometheus(unittest.TestCase):
         series.append({"series": 'hearsay_problems{job="j",instance="agent",code="port-closed"}',
                        "values": "0x10 1x5"})
         self.assert_alerts(series, {"10m": {}, "11m": {"MasterFenced": 1}})
+
+    def test_only_a_second_stall_raises_an_alert(self):
+        series = [{"series": 'hearsay_core_resumed_total{job="j",instance="m"}',
+                   "values": "0x20 1x5 2x5"}]
+        self.assert_alerts(series, {"23m": {}, "29m": {"Paused": 1}})
+        series[0]["values"] = "0x20 1 1"  # the window reaches beyond the last sample
+        self.assert_alerts(series, {"23m": {}})
 
     def test_a_fault_of_a_fleet_raises_its_own_alert_and_no_other(self):
         for name, (everywhere, on_one, alerts) in FLEET_FAULTS.items():
