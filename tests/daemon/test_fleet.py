@@ -32,11 +32,15 @@ class Fleet(FleetCase):
         self.wait(lambda: [states(seed)[i] for i in ids] == ["left", "left"])
         self.assertEqual(ctl(seed, "status").returncode, 0)
         self.expect_problem(told, "has left")
+        why = ctl(seed, "why", ids[0]).stdout
+        self.assertIn("has left on purpose", why)
+        self.assertNotRegex(why, "FAIL|Suspected|Marked failed|Reports")
         stopped.start()
         told.call("CLUSTER", "MEET", "127.0.0.1", seed.port)
         self.settle(nodes)
         self.assertEqual([my_id(stopped), my_id(told)], ids)
         self.wait(lambda: events(seed).count("-left") == 2)
+        self.wait(lambda: seed.read_log().count("has joined the fleet again") == 2)
         self.assertFalse({"+pfail", "+fail"} & set(events(seed)))
 
     def test_a_leaving_member_delivers_what_it_has_acknowledged(self):

@@ -93,7 +93,8 @@ static void print_why(struct hs_reply why, const struct report *r, const struct 
     struct hs_reply id = reply_field(why, "node"), address = reply_field(why, "address");
     struct hs_reply role = reply_field(why, "role"), state = reply_field(why, "state");
     struct hs_reply reason = reply_field(why, "why"), rtt = reply_field(link, "rtt-ms");
-    int64_t reports = reply_field(why, "accusations").number;
+    bool has_left = hs_reply_equals(&state, "left"); /* the bus flags a departure as a failure */
+    int64_t reports = has_left ? 0 : reply_field(why, "accusations").number;
     int64_t quorum = reply_field(why, "quorum").number;
     say_line(PLAIN, "Node:            %.*s", REPLY_TEXT(id));
     if (n != NULL && n->name[0] != '\0')
@@ -116,8 +117,9 @@ static void print_why(struct hs_reply why, const struct report *r, const struct 
     if (n != NULL)
         peers_print_failover(c, "Ordered by:      ", n->id);
     print_time(why, "crashed-ms", "Crashed:", " ago");
-    print_time(why, "pfail-since-ms", "Suspected:", " ago");
-    print_time(why, "fail-since-ms", "Marked failed:", " ago");
+    if (!has_left)
+        print_time(why, "pfail-since-ms", "Suspected:", " ago");
+    print_time(why, "fail-since-ms", has_left ? "Left:" : "Marked failed:", " ago");
     print_time(why, "switched-ms", "Last failover:", " ago");
     print_time(why, "no-master-ms", "Outage:", "");
     print_time(link, "heard-to-ms", "Last reply:", " ago");
@@ -134,7 +136,7 @@ static void print_why(struct hs_reply why, const struct report *r, const struct 
     else if (reports > 0)
         say_line(PLAIN, "Reports:         %" PRId64 " of %" PRId64 " masters (quorum %" PRId64 ")",
                  reports, reply_field(why, "voters").number, quorum);
-    if (accusers.type == HS_REPLY_ARRAY && accusers.number > 0)
+    if (!has_left && accusers.type == HS_REPLY_ARRAY && accusers.number > 0)
         print_accusers(accusers, c);
 }
 

@@ -36,10 +36,12 @@ static void explain_fail(const struct question *q, struct text *t)
     if (q->topo->is_monitored)
         commands_text_printf(t, "FAIL: a majority of the masters agreed that the node is down. The "
                                 "servers clear the flag after it answers again");
+    else if (node->has_left)
+        commands_text_printf(t, "the member has left on purpose, which is not a failure. It stays "
+                                "listed until it is reaped, and a restart joins it again");
     else if (q->topo->is_fleet && q->topo->size == 0)
         commands_text_printf(t, "FAIL stays until the member announces that it is alive. %s",
-                             node->has_left ? "The member has left the fleet"
-                             : node->steady_ms != 0
+                             node->steady_ms != 0
                                  ? "The member is unstable, and has failed again while held down"
                                  : "Its observers could not reach it");
     else if (answers && is_voter(node) && left_ms > 0)
@@ -159,6 +161,11 @@ static void explain(const struct question *q, struct text *t)
         commands_text_printf(t, "%s", p->evidence);
     else if (state != HS_HEALTH_NODE_UNKNOWN)
         explain_ok(q, t);
+    if (q->node->is_drained && !q->node->has_left)
+        commands_text_printf(t,
+                             "%sThe member is drained, so its instances are out of rotation. Run "
+                             "'hearsayctl undrain' on that member",
+                             t->n > 0 ? ". " : "");
 }
 
 static void put_accuser(struct hs_resp_sink *out, const struct question *q,

@@ -31,8 +31,9 @@ static void note_change(struct hs_core *c, uint16_t ix, enum member_state old)
         core_note(c, HS_NOTE_PFAIL, ix, HS_NIL, c->now.mono.ms - past_of(c, ix)->down_at);
     } else if (has == 0 && (had != 0 || old == MEMBER_UNSTABLE)) {
         c->counters[had == HS_NODE_FAIL ? COUNT_fail_cleared : COUNT_pfail_cleared]++;
-        core_note(c, had == HS_NODE_FAIL ? HS_NOTE_FAIL_CLEARED : HS_NOTE_PFAIL_CLEARED, ix, HS_NIL,
-                  0);
+        /* A member that has left is also the other node, because it ends its own absence. */
+        core_note(c, had == HS_NODE_FAIL ? HS_NOTE_FAIL_CLEARED : HS_NOTE_PFAIL_CLEARED, ix,
+                  old == MEMBER_LEFT ? ix : HS_NIL, 0);
     }
 }
 

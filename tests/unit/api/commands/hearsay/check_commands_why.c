@@ -108,6 +108,19 @@ START_TEST(why_of_the_unknown_the_sound_and_oneself)
 }
 END_TEST
 
+START_TEST(why_names_a_drain_and_a_departure)
+{
+    ck_assert(!says(why(B, 0), "drained"));
+    fake.topo->nodes[1].is_drained = true;
+    ck_assert(says(why(B, 0), "no failure reports. The member is drained"));
+    fake.topo->nodes[1].has_left = true;
+    fake.topo->nodes[1].flags |= HS_NODE_FAIL;
+    const char *reply = why(B, 0);
+    ck_assert(says(reply, "has left on purpose"));
+    ck_assert(!says(reply, "FAIL stays") && !says(reply, "drained"));
+}
+END_TEST
+
 START_TEST(why_says_how_long_there_was_no_master)
 {
     static const char none[] = "$11\r\nswitched-ms\r\n$-1\r\n$12\r\nno-master-ms\r\n$-1\r\n";
@@ -142,6 +155,7 @@ int main(void)
         why_names_accusers_and_what_is_missing,
         why_tells_what_keeps_a_verdict,
         why_of_the_unknown_the_sound_and_oneself,
+        why_names_a_drain_and_a_departure,
         why_takes_an_address_too,
         why_says_how_long_there_was_no_master,
     };
