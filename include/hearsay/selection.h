@@ -66,7 +66,8 @@ enum hs_instance_state hs_selection_state(const struct hs_selection *s,
 enum hs_reason {
     HS_REASON_READY,
     HS_REASON_RESERVE,
-    HS_REASON_KEPT, /* the last reason of a listed candidate */
+    HS_REASON_DOTTED_NAME, /* replaces the rank: the selection lists it, but DNS has no name */
+    HS_REASON_KEPT,        /* the last reason of a listed candidate */
     HS_REASON_FILTERED,
     HS_REASON_OTHER_ZONE,
     HS_REASON_MAINTENANCE,

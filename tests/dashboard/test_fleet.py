@@ -136,6 +136,38 @@ class Fleet(PageTest):
         self.shows(ANSWER, "No member announces this service.")
         self.look("no-service")
 
+    def test_a_member_without_a_list_claims_no_answer(self):
+        self.open("--join", f"127.0.0.1:{free_port()}", "--service", "web", 80, "none")
+        self.click("#service-list a", "web")
+        self.shows(INSTANCES, "web: not in the answer. This node has no member list.")
+        self.shows("byId('reasons').textContent", "")
+        self.page.run("go({service: 'db'})")
+        self.shows("byId('answer').textContent",
+                   "dbThis node gives no answer until it has the member list.")
+
+    def test_unusual_names_and_addresses_are_shown_and_found(self):
+        consul = free_port()
+        self.open("--consul-port", consul, "--consul-register", "yes", "--service", "web", 81,
+                  "none", "tag=" + "x" * 64,
+                  "--service", "web", 80, "none", "address=fd00::1", "tag=\u202eevil")
+        urllib.request.urlopen(urllib.request.Request(
+            f"http://127.0.0.1:{consul}/v1/agent/service/register", b'{"Name": "a.b", "Port": 4}',
+            method="PUT"), timeout=30).close()
+        self.click("#service-list a", "a.b")
+        self.page.until(f"{INSTANCES}.startsWith('a.b: not in DNS. The service')")
+        self.page.run("go({service: 'web', tag: 'x'.repeat(64)})")
+        self.page.until(f"{ANSWER}?.endsWith('DNS has no name for this tag.')")
+        self.page.run("go({service: 'WEB', tag: '', q: '[fd00::1]:80'})")
+        self.shows(INSTANCES, "web:80: in the answer")
+        self.shows("byId('instance-rows').querySelector('.tag').textContent", "\\u202eevil")
+        self.seed.call("HEARSAY", "DRAIN")
+        self.page.until("byId('story').textContent.includes('drained')")
+        address = self.page.run("location.href")
+        self.page.run("document.querySelector('.skip').click()")
+        self.assertEqual(self.page.run("[location.href, document.activeElement.id]"),
+                         [address, "instances"])
+        self.look("unusual")
+
     def test_an_old_view_and_a_refused_filter_are_told(self):
         self.open()
         self.shows(ROWS, "lb")

@@ -11,6 +11,8 @@ static const struct {
     [HS_REASON_READY] = {"ready", "The checks pass, and the member is reachable."},
     [HS_REASON_RESERVE] = {"reserve", "The member is unstable or a check flaps, but too few other "
                                       "instances are ready."},
+    [HS_REASON_DOTTED_NAME] = {"dotted-name", "The service's name has a dot, so only HTTP and the "
+                                              "Consul API list the instance."},
     [HS_REASON_KEPT] = {"kept",
                         "The member is silent, but this node may be the one that is cut off."},
     [HS_REASON_FILTERED] = {"filtered", "The instance does not match the query."},
@@ -73,6 +75,8 @@ enum hs_reason hs_selection_reason(const struct hs_selection *s, const struct hs
     if (rank == HS_RANK_OMITTED)
         return s->zone != NULL && strcmp(catalog_zone(n), s->zone) != 0 ? HS_REASON_OTHER_ZONE
                                                                         : HS_REASON_FILTERED;
+    if (s->query.service != NULL && strchr(s->query.service->name, '.') != NULL)
+        return HS_REASON_DOTTED_NAME;
     if (rank == HS_RANK_KEPT)
         return HS_REASON_KEPT;
     enum hs_standing standing =

@@ -17,7 +17,8 @@ typedef uint8_t block __attribute__((vector_size(16)));
 struct needle {
     const char *text;
     size_t n;
-    size_t host_n; /* of a word that has the form NAME:PORT or ADDRESS:PORT */
+    const char *host; /* of a word that has the form NAME:PORT, ADDRESS:PORT or [ADDRESS]:PORT */
+    size_t host_n;
     uint16_t port; /* 0 for any other word */
 };
 
@@ -120,7 +121,7 @@ static bool is_shown(struct hs_fields f, const char *at)
 static bool ends_with_host(const char *text, const struct needle *w)
 {
     size_t n = strlen(text);
-    return n >= w->host_n && strncasecmp(text + n - w->host_n, w->text, w->host_n) == 0;
+    return n >= w->host_n && strncasecmp(text + n - w->host_n, w->host, w->host_n) == 0;
 }
 
 static bool is_endpoint(const struct needle *w, const char *name, const char *address,
@@ -169,12 +170,16 @@ static uint64_t search_plain(const char *list, const char *address, const struct
 
 static struct needle needle_of(const char *text)
 {
-    struct needle w = {.text = text, .n = strlen(text)};
+    struct needle w = {.text = text, .n = strlen(text), .host = text};
     const char *colon = strrchr(text, ':');
     if (colon != NULL && hs_port_parse(colon + 1, strlen(colon + 1), &w.port))
         w.host_n = (size_t)(colon - text);
     else
         w.port = 0;
+    if (w.host_n > 2 && text[0] == '[' && text[w.host_n - 1] == ']') {
+        w.host++;
+        w.host_n -= 2;
+    }
     return w;
 }
 

@@ -16,12 +16,16 @@ function el(tag, attributes = {}, ...children) {
 
 const isGiven = (value) => value !== null && value !== undefined && value !== false;
 
+/* These characters would reorder the text around them, so their codes are shown instead. */
+const BIDI_CONTROLS = /[\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]/g;
+const legible = (text) => text.replace(BIDI_CONTROLS, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
 function appendAll(element, children) {
   for (const child of children)
     if (Array.isArray(child))
       appendAll(element, child);
     else if (isGiven(child))
-      element.append(child);
+      element.append(typeof child === 'string' ? legible(child) : child);
 }
 
 function svg(tag, attributes, ...children) {

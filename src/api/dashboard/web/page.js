@@ -199,6 +199,10 @@ function start() {
   byId('filter').addEventListener('input', ({target}) => go({q: target.value, from: 0, services_from: 0}, true));
   byId('group').addEventListener('change', (event) => go({group: event.target.value}));
   byId('show').addEventListener('change', (event) => go({show: event.target.value}));
+  document.querySelector('.skip').addEventListener('click', (event) => {
+    event.preventDefault(); // the anchor would replace the page's state in the address
+    byId(event.target.hash.slice(1)).focus();
+  });
   byId('older').addEventListener('click', () => {
     page.entries += STORY_STEP;
     draw();

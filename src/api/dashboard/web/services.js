@@ -53,7 +53,7 @@ function drawServices(view) {
   byId('services').hidden = Boolean(view.past) || !services || (all === 0 && !isFleet(view));
   if (byId('services').hidden)
     return;
-  byId('no-services').hidden = all > 0;
+  byId('no-services').hidden = all > 0 || view.has_list === false;
   byId('service-count').textContent = all === 0 ? '' : filter ? `${count(services.all)} of ${many(all, 'service')}` : many(all, 'service');
   drawPager(byId('service-pager'), services, 'services_from', PAGE_CARDS);
   show(byId('service-list'), ...services.rows.map((service) => serviceCard(service, filter)));

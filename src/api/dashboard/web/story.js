@@ -114,7 +114,7 @@ function entriesOf(kind, ids, atMs, max) {
       continue;
     if (ids && !ids.has(e.node) && !ids.has(e.old) && !ids.has(e.new) && !ids.has(e.other))
       continue;
-    if (!ids && page.state.service && e.service !== page.state.service)
+    if (!ids && page.state.service && e.service !== page.state.service.toLowerCase())
       continue;
     const group = !ids && entries.slice(-TOGETHER_LOOK).find((others) =>
       others[0].event === e.event && others[0].state === e.state && others.at(-1).at_ms - e.at_ms < TOGETHER_MS &&
