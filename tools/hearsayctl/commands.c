@@ -41,9 +41,8 @@ const struct command commands[] = {
      "tag set service=web version=2"},
     {"services", " [NAME]", "GXYwM", 0, 1, run_services, "List the instances of the services.",
      "The states are passing, failing, drained and down. Only a passing instance gets traffic.\n"
-     "The column REASON says why an instance is missing from DNS. With --tag, the states are "
-     "those\n"
-     "of the name TAG.NAME.service.",
+     "The column REASON says why an instance is missing from DNS, or is listed despite a fault.\n"
+     "With --tag, the states are those of the name TAG.NAME.service.",
      "services web --state failing"},
     {"drain", "", "", 0, 0, run_drain, "Take the node's services out of rotation.",
      "The services stay drained until 'undrain', also across a restart of the node.", "drain"},

@@ -12,13 +12,28 @@
 
 enum { FOLLOW_MS = 100, LINE_LEN = HS_EVENTS_TEXT_MAX, EVENT_LEN = 64 };
 
+/* The number of node IDs in a list with commas, or 0 for any other value. */
+static size_t count_ids(const char *value)
+{
+    for (size_t n = 1;; n++, value += HS_ID_LEN + 1) {
+        if (strcspn(value, ",") != HS_ID_LEN || !hs_wire_id_valid((const uint8_t *)value))
+            return 0;
+        if (value[HS_ID_LEN] == '\0')
+            return n;
+    }
+}
+
 static void print_field(const char *key, const char *value)
 {
-    bool is_id = strlen(value) == HS_ID_LEN && hs_wire_id_valid((const uint8_t *)value);
-    if (output_is_json())
+    if (output_is_json()) {
         json_string(key, value);
-    else if (value[0] != '\0')
-        say(PLAIN, " %s=%.*s", key, is_id ? SHORT_ID : LINE_LEN, quoted(value));
+    } else if (value[0] != '\0') {
+        size_t ids_n = count_ids(value);
+        say(PLAIN, " %s=%.*s", key, ids_n > 0 ? SHORT_ID : LINE_LEN,
+            ids_n > 0 ? value : quoted(value));
+        for (size_t i = 1; i < ids_n; i++)
+            say(PLAIN, ",%.*s", SHORT_ID, value + i * (HS_ID_LEN + 1));
+    }
 }
 
 /* These events and fields mean nothing in a fleet. JSON output keeps them. */
