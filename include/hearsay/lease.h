@@ -253,6 +253,8 @@ const struct hs_lease_saved *hs_lease_holder_saved(const struct hs_lease_holder 
 enum hs_lease_state hs_lease_holder_state(const struct hs_lease_holder *h);
 /* As of the last step: the fence is in force, and no ticket holds the port open. */
 bool hs_lease_holder_is_closed(const struct hs_lease_holder *h);
+/* The earliest time at which a held lease lets the port close, or 0 in any other state. */
+hs_mono hs_lease_holder_closes_at(const struct hs_lease_holder *h);
 /* As of the last step: the master may have been replaced, so its next process will be fenced. */
 bool hs_lease_holder_is_in_doubt(const struct hs_lease_holder *h);
 const char *hs_lease_state_name(enum hs_lease_state s); /* "idle", "offering", "held", ... */

@@ -3,13 +3,21 @@
 
 The times here only tell a lease from the node timeout. figures.py measures them.
 """
+import contextlib
 import os
+import pathlib
+import sys
+import time
+import types
 
 import failures
 import lab
 import network
 from lab import Lab, guarded
-from traffic import Traffic
+from traffic import Route, Traffic
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "daemon"))
+from daemon import StoppedThread  # noqa: E402
 
 PROMPT_S = 5 if os.environ.get("HS_SANITIZED") else 3
 DROP_CONNECTS = """table inet pod {
@@ -45,6 +53,25 @@ class LostHost(Case):
     @few
     def test_the_kernel_closes_the_port_while_the_agent_is_stopped(self):
         self.play(failures.partition_agent_stopped)
+
+    def test_a_held_reply_ends_although_the_lease_thread_resumes_last(self):
+        """The reply is due after the port has closed, and TCP keeps retransmitting it."""
+        lease_s = 4  # the fence holds replies back for this long after the port has closed
+        cluster = Lab(self)
+        for agent in cluster.agents:
+            agent.conf["agent-lease"] = 1000 * lease_s
+        traffic = Traffic(self, cluster.start())
+        agent = types.SimpleNamespace(process=cluster.agent_of(traffic.old).proc)
+        client = self.enterContext(Route(cluster.near, traffic.old).connect(lease_s))
+        client.sendall(f"BLPOP {traffic.tag}empty {lease_s + 0.1}\r\n".encode())
+        with StoppedThread(agent, "agent-lease"):
+            cluster.switch.partition(traffic.old.place, cluster.near)
+            traffic.wait_promoted()
+            cluster.switch.heal(traffic.old.place, cluster.near)
+            cluster.wait(lambda: not cluster.is_master(traffic.old), "the old master is a replica")
+            time.sleep(1)  # for the agent's other thread to read the new role
+        with contextlib.suppress(ConnectionResetError, TimeoutError):
+            self.assertEqual(client.recv(99), b"")
 
     @few
     def test_a_partition_with_ipv6_and_two_servers_per_host(self):

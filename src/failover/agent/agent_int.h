@@ -55,9 +55,10 @@ struct server {
     struct hs_node_id saved_id; /* of the last lease in the state file, or zeros */
     int64_t saved_until;        /* when the fence of that lease would have timed out */
     struct worker observer;
-    atomic_bool is_closing;   /* the lease has expired or is ending */
-    atomic_bool wants_shard;  /* CLUSTER NODES should be read again */
-    _Atomic int64_t asked_at; /* when the unanswered command was sent; 0: there is none */
+    atomic_bool is_closing;    /* the lease has expired or is ending */
+    _Atomic int64_t closes_at; /* mono ms from which the fence may hold replies back; 0: no fence */
+    atomic_bool wants_shard;   /* CLUSTER NODES should be read again */
+    _Atomic int64_t asked_at;  /* when the unanswered command was sent; 0: there is none */
     /* Under the agent's lock. */
     struct facts facts;
     char error[HS_AGENT_ERROR_LEN]; /* only the observer writes it */

@@ -133,6 +133,7 @@ static void step(struct holder *h, const struct hs_lease_event *e)
     hs_lease_holder_step(h->machine, e, hs_clock().mono, &h->actions);
     h->done_n = 0;
     perform_all(h);
+    atomic_store(&h->server->closes_at, hs_lease_holder_closes_at(h->machine).ms);
     lease_status_port(h->server, hs_lease_holder_is_closed(h->machine));
 }
 

@@ -161,11 +161,18 @@ static bool has_fence(const struct observer *o)
     return o->session.server->agent->fence != NULL;
 }
 
+/* The kernel closes the port by itself. After a stall, the lease thread may not know that yet. */
+static bool may_hold_replies(struct server *s)
+{
+    int64_t closes_at = atomic_load(&s->closes_at);
+    return atomic_load(&s->is_closing) || (closes_at != 0 && hs_clock().mono.ms >= closes_at);
+}
+
 /* The PING makes sure that the server has written all replies from its time as a master. */
 static bool end_held_replies(struct observer *o)
 {
     struct hs_reply r;
-    if (!atomic_load(&o->session.server->is_closing))
+    if (!may_hold_replies(o->session.server))
         return true;
     if (!SESSION_CALL(&o->session, &r, "PING"))
         return false;

@@ -208,3 +208,9 @@ bool hs_lease_holder_is_closed(const struct hs_lease_holder *h)
 {
     return is_fenced(h) && h->now >= h->open_until;
 }
+
+hs_mono hs_lease_holder_closes_at(const struct hs_lease_holder *h)
+{
+    enum { EARLY_PART = 5 }; /* the kernel's tickets can end a fifth of the lease early */
+    return (hs_mono){h->phase == HOLDER_HELD ? h->open_until - h->conf.lease_ms / EARLY_PART : 0};
+}
