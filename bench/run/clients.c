@@ -248,7 +248,7 @@ void clients_start(struct worker *w)
     enum phase phase = (enum phase)atomic_load(&w->b->phase);
     uint32_t wanted = w->ix < o->threads ? (o->clients + o->threads - 1 - w->ix) / o->threads : 0;
 
-    if (phase < PHASE_WARM || phase == PHASE_STOP || w->clients_n == wanted)
+    if (phase < PHASE_WARM || phase == PHASE_STOP || w->clients_n >= wanted)
         return;
     if (w->clients == NULL && (w->clients = calloc(wanted, sizeof(struct client *))) == NULL)
         return;

@@ -47,7 +47,7 @@ bool hs_viewer_fill(struct hs_viewer *v, struct hs_now now, const struct hs_view
 /* ---- definitions. The first three functions may run steps. ---- */
 
 /* Sets this node's instances. The caller must have room for a step. */
-void hs_viewer_announce(struct hs_viewer *v, hs_mono now, const struct hs_offer *a);
+void hs_viewer_announce(struct hs_viewer *v, hs_mono now, const struct hs_offer *o);
 /* Takes the frame of a step that had the action HS_ACT_DEFINITIONS. */
 void hs_viewer_receive(struct hs_viewer *v, hs_mono now, struct hs_link from,
                        const struct hs_view *frame);
