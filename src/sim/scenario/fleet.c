@@ -93,6 +93,8 @@ static void renumber(struct hs_sim *s, uint32_t i)
 
     if (!n->running || s->addrs_n + HS_SIM_STEPS_MAX >= s->addrs_max)
         return;
+    if (s->now > n->paused_until)
+        deliver_held_news(s, i); /* the owner reads its rings before it takes a new address */
     s->addr_node[n->addr] = HS_NIL;
     n->addr = addr_new(s, i);
     net_break_all(s, i);

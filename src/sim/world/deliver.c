@@ -36,7 +36,7 @@ static bool hold_news(struct hs_sim *s, uint32_t ev)
 }
 
 /* Delivers what waits, in order. The news of an earlier process is dropped. */
-static void release_news(struct hs_sim *s, uint32_t i)
+void deliver_held_news(struct hs_sim *s, uint32_t i)
 {
     struct node *n = &s->nodes[i];
     uint32_t held_n = n->news_n;
@@ -102,7 +102,7 @@ void world_deliver(struct hs_sim *s, struct heap_entry entry)
     if (hold_news(s, entry.ev))
         return;
     if (e.type != EV_SYN && e.type != EV_FLUSH)
-        release_news(s, e.node);
+        deliver_held_news(s, e.node);
     switch ((enum event_type)e.type) {
     case EV_TICK:
         world_tick(s, e.node);
