@@ -339,6 +339,7 @@ void cpu_charge(struct hs_sim *s, struct event *e);
 void cpu_recover(struct hs_sim *s);
 
 /* life.c, world.c, deliver.c */
+void deliver_held_news(struct hs_sim *s, uint32_t i);
 void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot);
 struct hs_topo *world_fresh_topo(struct hs_sim *s);
 void world_fresh(struct hs_sim *s, uint32_t i);
