@@ -129,7 +129,8 @@ static void set_refresh_time(struct hs_owner *o)
         atomic_store_explicit(&o->shown->refresh_at_ms, at_ms, memory_order_relaxed);
 }
 
-/* Ends with the batch of news, so that one turn reads the news, relays it and publishes it. */
+/* The pause before the next snapshot. The pause ends when the next batch of news is due, so that
+ * one turn reads, relays and publishes that batch. */
 static int64_t gap_ns(const struct hs_owner *o)
 {
     int64_t batch_ns = hs_core_news_at(o->core).ms * OWNER_NS_PER_MS - o->published_ns;

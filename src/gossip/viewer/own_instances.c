@@ -91,7 +91,9 @@ static void keep(struct hs_viewer *v, struct hs_definitions **place, const char 
     *place = d != NULL ? hs_definitions_keep(d) : NULL;
 }
 
-/* If the withdrawals cannot be told from the other changes, nothing waits. */
+/* Splits a change into withdrawals, which are announced at once, and changes that wait. The whole
+ * offer is announced at once if a steady instance is withdrawn. That is also the fallback if the
+ * split fails, for lack of memory or because the remaining instances would exceed a limit. */
 static void offer_over_budget(struct hs_viewer *v, struct hs_cmd cmd, bool is_throttled,
                               bool has_steady_loss)
 {

@@ -1,7 +1,7 @@
 'use strict';
-/* Where the page has what it shows: the node that served it. A fleet's node is polled for one page
- * (fleet.js). The events of another cluster come as they happen; each makes the view be asked for
- * anew, but not more often than it costs little. */
+/* Fetches the page's data from the node that served the page. In a fleet, the script polls for one
+ * page of results (fleet.js). In other clusters, each streamed event triggers a request for the view.
+ * The pause between two such requests grows with the duration of the last request. */
 
 const SOON_MS = 30;
 const PACE = 4, GAP_MS = 150, GAP_MAX_MS = 600; // between two views: four times what the last one took, within these

@@ -7,12 +7,12 @@
 #include "overlay/overlay.h"
 
 enum {
-    BURST_MS = 60000,        /* the node may spend this much time's budget at once */
-    WAIT_MS_MAX = 6000,      /* unless one record takes longer; answers are complete within 10 s */
-    CALM_MS = 5000,          /* within the budget, after which the node is no longer throttled */
+    BURST_MS = 60000,        /* the burst equals the budget of this period */
+    WAIT_MS_MAX = 6000,      /* longest delay of a change, unless one record costs more time */
+    CALM_MS = 5000,          /* throttling ends after this time within the budget */
     RECORD_COPIES = 3,       /* a member receives a record from half of its neighbours */
     FRAME_BYTES = 2048,      /* the frames around those copies, and the request for definitions */
-    SHORT_LIFE_BYTES = 8192, /* a loop of registrations uses up the burst before it costs much */
+    SHORT_LIFE_BYTES = 8192, /* charge per short-lived instance; throttles a busy loop early */
 };
 
 enum hs_budget hs_core_budget(const struct hs_core *c, hs_mono now)
