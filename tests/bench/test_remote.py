@@ -1,3 +1,4 @@
+# test: group=waiting load=100 jobs=nightly
 """hearsay-bench drives a node on another host, and leaves it ready for the next run."""
 import signal
 import socket

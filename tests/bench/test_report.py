@@ -1,3 +1,4 @@
+# test: group=waiting load=100 jobs=nightly
 """bench/scripts/bench.py picks the right baseline, fills every row, and keeps partial results."""
 import pathlib
 import shutil

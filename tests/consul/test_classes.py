@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: jobs=consul
 """Every field and route in Consul's programs has a class in the reference, and behaves that way.
 
 Consul gives the fields of its server. Nomad contains a much newer version of Consul's client.

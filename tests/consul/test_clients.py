@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: jobs=consul
 """Unmodified clients of Consul, with the recipes of the guide."""
 import json
 import subprocess

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: jobs=consul
 """The same registrations and queries go to Consul and to hearsayd, and give the same fields."""
 import json
 import time

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: jobs=consul
 """Members of version 1.4 keep their view of services, and need not relay definitions."""
 import os
 

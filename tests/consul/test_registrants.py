@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: jobs=consul
 """Unmodified Vault, Nomad and the consul command, with the recipes of the guide.
 
 The network namespace has no route to any other host. Update checks and cloud probes are off too.

@@ -1,3 +1,4 @@
+# test: group=waiting load=50 jobs=rest,asan
 """hearsayctl with three guards beside a real Redis cluster."""
 import subprocess
 import unittest

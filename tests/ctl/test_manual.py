@@ -1,3 +1,4 @@
+# test: group=waiting load=50 jobs=quick,asan
 """The pages about hearsayctl and hearsay-bench match the programs."""
 import re
 import subprocess

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=50 jobs=quick,asan
 """Tags, a cluster without slots, and leaving a cluster, with real hearsayd processes."""
 import pathlib
 import subprocess

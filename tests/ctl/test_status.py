@@ -1,3 +1,4 @@
+# test: group=waiting load=50 jobs=quick,asan
 """hearsayctl status, why and events, and how the tool connects."""
 import json
 import os

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=alone jobs=rest,asan-nightly,tsan-nightly
 """The wall clock of a running node jumps: nobody is suspected for it, views stay
 equal, and the times it shows and saves stay times."""
 

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=50 jobs=quick,asan,tsan-nightly
 """What --explain predicts is what a node uses."""
 
 import json

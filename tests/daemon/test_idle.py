@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=50 jobs=quick,asan-nightly,tsan-nightly
 """What a member of a small, quiet cluster costs: it sleeps but for heartbeats, and has memory
 of its own only for the nodes there are, whatever it is prepared for."""
 

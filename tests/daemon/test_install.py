@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=50 jobs=quick,asan-nightly,tsan-nightly
 """What is installed below a directory is all there, and runs from there."""
 
 import functools

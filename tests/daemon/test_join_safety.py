@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=50 jobs=quick,asan,tsan-nightly
 """`join` never merges two clusters, and keeps monitors and cluster members apart."""
 
 import os

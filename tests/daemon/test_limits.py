@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=alone jobs=rest,asan,tsan-nightly
 """A machine without memory or descriptors: a start says what is missing and ends
 with 2; a running node goes on with what it has, says so, and recovers."""
 

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=50 jobs=rest,asan,tsan
 """The log in its three formats, for people and for machines."""
 
 import json

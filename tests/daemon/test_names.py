@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=25 jobs=rest,asan-nightly,tsan-nightly
 """Named clusters, shared keys, and the member lists of clusters without slots."""
 import json
 import os

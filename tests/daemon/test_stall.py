@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=alone jobs=rest,asan-nightly,tsan-nightly
 """A node, or one thread of it, stands still for longer than the node timeout. It
 is replaced or suspected meanwhile, accuses nobody afterwards, and finds back."""
 

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=100 jobs=quick
 """/api/cluster and /api/events, and who gets them."""
 
 import http.client

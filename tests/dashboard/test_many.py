@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=100 jobs=rest
 """The page of a cluster of 5,000 nodes, which the load tool plays."""
 
 import os

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=100 jobs=quick
 """Requests as reverse proxies and login proxies send them, over plain sockets."""
 
 import re

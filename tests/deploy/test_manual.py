@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=50 jobs=quick
 """Man pages and completions say what --help says, and their readers accept them."""
 import os
 import pathlib

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=50 jobs=nightly
 """What the pods of the chart run beside hearsayd: they find each other by name, also after all
 have moved, and hand over before they stop."""
 import os

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=50 jobs=quick
 """The state files that release 1.2.1 wrote open whole.
 
 A guard and an agent of one installation wrote them, after the guards had revoked a lease and an

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=100 jobs=rest,asan,tsan
 """Consul's agent API: checks of their own, local reads, remote writes and definition files."""
 import codecs
 import json

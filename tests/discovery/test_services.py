@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=25 jobs=quick,asan,tsan
 """Checks, drains and reloads, as other members see them."""
 import base64
 import os

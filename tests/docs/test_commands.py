@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=alone jobs=rest
 """The commands of the README, the tutorial and several guides work as printed.
 
 The `sh` blocks of a page run in order in one shell, in a private network namespace. Every command

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=50 jobs=quick
 """The reference pages match the programs. --write updates the generated pages."""
 import contextlib
 import os

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=alone jobs=rest
 """A few episodes on real servers, played at once. tests/episodes/run.py plays any others."""
 import concurrent.futures
 import unittest

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: jobs=trials
 """Claims: a rescue promotes the best copy that can win its election."""
 import guarded
 from claims import CALM_MS, Claims

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: jobs=trials
 """Claims: a master whose host is silent is replaced before its node timeout only where an
 operator allows it, by a time or by a script that says that the host is off."""
 import pathlib

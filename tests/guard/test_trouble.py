@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: jobs=trials
 """Claim: whatever befalls servers and guards, one after the other and at random, a master that
 lives keeps its place, one that dies loses it, and no acknowledged write is lost.
 

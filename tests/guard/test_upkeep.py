@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: jobs=trials
 """Claims: what operators do to servers and guards that work costs no writes and leaves no master
 without its guards; nor does a guard's disk that is full. What is to be mended is told."""
 import pathlib

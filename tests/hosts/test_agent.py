@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=100 jobs=rest,asan,tsan
 """The agent on its host: start-up, finding the server, taking over and leaving."""
 import os
 import pathlib

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: jobs=trials
 """A second fault meets a lease that has expired."""
 import time
 

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: jobs=trials
 """GUARD CHECK, the metrics and the dashboard show which masters a lease protects."""
 import json
 import re

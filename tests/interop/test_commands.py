@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=50 jobs=quick,asan
 """Claims: every command on keys that the other server has is known here, with the same
 keys at the same places, and leads to the node that has them.
 

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=50 jobs=rest,asan-nightly
 """Claims: what nodes tell of themselves in extensions arrives, in both directions:
 host names, names for people, addresses for clients, and which nodes are one shard."""
 import harness

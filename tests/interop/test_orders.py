@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=50 jobs=rest,asan-nightly
 """Claim: whatever operators order and whatever befalls the processes, a cluster of servers of
 several versions, hearsayds with slots, a watcher and guards that is left alone again is of one
 mind; orders alone lose no acknowledged write; each kind reads the other's nodes.conf.

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=50 jobs=quick,asan
 """Tags and the rule for FAIL without slots do not affect a server that knows neither."""
 import harness
 import process

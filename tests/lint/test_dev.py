@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=compute jobs=rest
 """tools/dev counts what ctest ran, and touches only processes of its own."""
 import pathlib
 import shutil

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=compute jobs=rest
 """The dashboard and the alerts in deploy/ ask for metrics and labels that there are."""
 import json
 import pathlib

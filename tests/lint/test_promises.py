@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=compute jobs=rest
 """Every seeded bug still applies. Only the nightly job builds and runs the patched programs."""
 import pathlib
 import subprocess

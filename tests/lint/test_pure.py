@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=compute jobs=rest
 """pure.sh tells an archive that computes from one that acts."""
 import pathlib
 import subprocess

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=compute jobs=rest
 """Every rule of rooms.py is seen to fire, and to stay silent where it should."""
 import pathlib
 import subprocess

@@ -1,3 +1,4 @@
+# test: group=waiting load=50 jobs=rest,asan,tsan-nightly
 """How a monitor reaches real servers: names, IPv6, TLS, passwords and permissions."""
 import socket
 import subprocess

@@ -1,5 +1,6 @@
 /* Clients that have more to do than fits into a turn: they wait for their next one, in
  * order, lose nothing, and keep nobody else waiting. What they do is counted, not timed. */
+/* test: group=alone jobs=rest,asan-nightly,tsan-nightly */
 #include "net_toy.h"
 
 enum {

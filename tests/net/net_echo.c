@@ -1,4 +1,5 @@
 /* Frames that come in reach the owner unchanged and in order; what it sends leaves so. */
+/* test: group=alone jobs=quick,asan,tsan */
 #include "net_fixture.h"
 
 enum { BIG = 700000 };

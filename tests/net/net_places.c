@@ -1,4 +1,5 @@
 /* Who gets a place when there are many: clients as many as are allowed, and peers theirs. */
+/* test: group=alone jobs=quick,asan,tsan */
 #include "net_toy.h"
 
 static void setup(void)

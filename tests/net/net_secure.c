@@ -1,5 +1,6 @@
 /* TLS handshakes on sockets: who gives way when there are too many, and what there
  * is of a client before it has one. */
+/* test: group=alone jobs=rest,asan,tsan */
 #include "hs_certs.h"
 #include "net_toy.h"
 

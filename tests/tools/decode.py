@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test: group=waiting load=100 jobs=quick
 """hearsay-decode on captured frames: as hex, raw, and in captures made here.
 
 usage: decode.py PATH_OF_HEARSAY_DECODE

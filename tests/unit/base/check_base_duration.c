@@ -1,4 +1,5 @@
 /* The grammar of durations. */
+/* test: group=waiting load=100 jobs=quick,asan,tsan */
 #include "hs_test.h"
 
 #include "hearsay/base.h"

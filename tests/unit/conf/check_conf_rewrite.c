@@ -1,4 +1,5 @@
 /* CONFIG REWRITE: what is kept, what is replaced, what is added. */
+/* test: group=compute jobs=quick,asan,tsan-nightly */
 #include "conf_int.h"
 #include "hs_test.h"
 

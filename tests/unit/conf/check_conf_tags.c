@@ -1,4 +1,5 @@
 /* check_conf_tags.c - the lines of cluster-announce-tag add up, and survive CONFIG REWRITE. */
+/* test: group=compute jobs=quick,asan,tsan-nightly */
 #include "conf_int.h"
 #include "hs_test.h"
 

@@ -1,4 +1,5 @@
 /* What a disk holds, and what a node finds on it. */
+/* test: group=compute jobs=quick,asan */
 #include "hs_test.h"
 #include "sim_int.h"
 

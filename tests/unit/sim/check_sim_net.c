@@ -1,4 +1,5 @@
 /* The virtual world's own rules: order, time, blocked ways, crashes. */
+/* test: group=compute jobs=quick,asan */
 #include "hs_test.h"
 #include "sim_int.h"
 

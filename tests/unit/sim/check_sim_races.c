@@ -1,4 +1,5 @@
 /* A failure counts as a known limit of the protocol only if a race explains it. */
+/* test: group=compute jobs=quick,asan */
 #include "hs_test.h"
 
 #include "hearsay/sim.h"

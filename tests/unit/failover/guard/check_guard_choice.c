@@ -1,4 +1,5 @@
 /* check_guard_choice.c - which replica is told, when, and how often. */
+/* test: group=compute jobs=rest,asan-nightly */
 #include "guard_world.h"
 #include "hs_test.h"
 

@@ -2,6 +2,7 @@
  *
  * Length: the random scenarios share their liveness checkers with the tests of those checkers.
  */
+/* test: group=compute jobs=rest,asan-nightly */
 #include "guard_world.h"
 #include "guard_world_int.h"
 #include "hs_test.h"

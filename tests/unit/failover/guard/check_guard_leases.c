@@ -2,6 +2,7 @@
  *
  * Length: one short scenario for each failure, all on the same fixture.
  */
+/* test: group=compute jobs=quick,asan */
 #include "guard_hosts.h"
 #include "hs_test.h"
 

@@ -3,6 +3,7 @@
  * Safety is checked after every event. Liveness is checked after the faults have been repaired.
  * LEASE_SEED and LEASE_RUNS select other scenarios, and GUARD_TRACE=1 logs them.
  */
+/* test: group=compute jobs=rest,asan-nightly */
 #include "guard_hosts.h"
 #include "hs_test.h"
 

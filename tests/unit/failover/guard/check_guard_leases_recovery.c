@@ -1,4 +1,5 @@
 /* check_guard_leases_recovery.c - the fence after a silent grantor, a reload or a restart. */
+/* test: group=compute jobs=quick,asan */
 #include "guard_hosts.h"
 #include "hs_test.h"
 

@@ -1,4 +1,5 @@
 /* check_guard_many_agents.c - guards find and keep each other among hundreds of agents. */
+/* test: group=compute jobs=quick,asan */
 #include "hs_test.h"
 
 #include "hearsay/guard.h"

@@ -1,4 +1,5 @@
 /* check_guard_notes.c - operators are told why nothing is done, when nothing is done. */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "guard_world.h"
 #include "hs_test.h"
 

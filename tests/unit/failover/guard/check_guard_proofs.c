@@ -1,4 +1,5 @@
 /* check_guard_proofs.c - a promotion needs every proof. */
+/* test: group=compute jobs=quick,asan */
 #include "proofs_fixture.h"
 
 /* ---- the replica has the data ---- */

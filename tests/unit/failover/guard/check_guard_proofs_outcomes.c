@@ -1,4 +1,5 @@
 /* check_guard_proofs_outcomes.c - promote now, wait for the master, or leave it to the servers. */
+/* test: group=compute jobs=quick,asan */
 #include "guard_int.h"
 #include "proofs_fixture.h"
 

@@ -1,4 +1,5 @@
 /* check_guard_proofs_slots.c - crashes during and just after a slot migration. */
+/* test: group=compute jobs=quick,asan */
 #include "guard_int.h"
 #include "proofs_fixture.h"
 

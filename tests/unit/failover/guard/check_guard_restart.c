@@ -1,4 +1,5 @@
 /* check_guard_restart.c - a master that came back without its data gives way, and no other. */
+/* test: group=compute jobs=quick,asan */
 #include "guard_world.h"
 #include "guard_world_int.h"
 #include "hs_test.h"

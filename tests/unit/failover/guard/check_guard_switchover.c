@@ -2,6 +2,7 @@
  *
  * Length: the cases share one scripted cluster.
  */
+/* test: group=compute jobs=quick,asan */
 #include "guard_invariants.h"
 #include "guard_world.h"
 #include "hs_test.h"

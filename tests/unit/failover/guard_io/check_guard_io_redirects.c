@@ -1,4 +1,5 @@
 /* check_guard_io_redirects.c - which disagreements about a slot leave clients without a server. */
+/* test: group=waiting load=100 jobs=quick,asan,tsan */
 #include "guard_io_world.h"
 
 #define B "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"

@@ -1,5 +1,6 @@
 /* Client bytes into commands: the same however they are cut, within the limits,
  * with the stock server's words for what is wrong. */
+/* test: group=compute jobs=quick,asan */
 #include "hearsay/resp.h"
 #include "hs_test.h"
 

@@ -1,4 +1,5 @@
 /* The reply reader: the same replies however the bytes are split, within its limit. */
+/* test: group=compute jobs=quick,asan */
 #include "hearsay/resp.h"
 #include "hs_test.h"
 

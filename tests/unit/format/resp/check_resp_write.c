@@ -1,4 +1,5 @@
 /* Replies in both protocols, and the words of a line. */
+/* test: group=compute jobs=quick,asan */
 #include "hearsay/resp.h"
 #include "hs_test.h"
 

@@ -1,4 +1,5 @@
 /* One topology with room for 4 nodes, 2 open slots and 16 bytes of strings. */
+/* test: group=compute jobs=quick,asan */
 #include "hearsay/topo.h"
 #include "hs_test.h"
 

@@ -1,5 +1,6 @@
 /* check_topo_catalog.c - an updated catalog equals a new one, and a hold never empties a service.
  */
+/* test: group=compute jobs=quick,asan */
 #include "hearsay/catalog.h"
 #include "hs_test.h"
 

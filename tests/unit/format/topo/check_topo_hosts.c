@@ -1,4 +1,5 @@
 /* check_topo_hosts.c - what goes with one host is found from where the servers stand. */
+/* test: group=compute jobs=quick,asan */
 #include "hearsay/topo.h"
 #include "hs_test.h"
 

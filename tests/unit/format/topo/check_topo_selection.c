@@ -8,6 +8,7 @@
  * A blank starts the next zone, and the first member asks. An answer has '+' for a reachable
  * instance, 'k' for a kept instance and '-' for an omitted instance.
  */
+/* test: group=compute jobs=quick,asan */
 #include "hearsay/selection.h"
 #include "hs_test.h"
 

@@ -1,4 +1,5 @@
 /* check_topo_tags.c - a set of tags keeps its form and its limits through every change. */
+/* test: group=compute jobs=quick,asan */
 #include "hearsay/tags.h"
 #include "hs_test.h"
 

@@ -1,4 +1,5 @@
 /* check_topo_withdrawals.c - which part of a change of instances a throttled member announces. */
+/* test: group=compute jobs=quick,asan */
 #include "hearsay/offer.h"
 #include "hs_test.h"
 

@@ -2,6 +2,7 @@
  * is left unwritten, too long a text is cut, and nothing goes out that a stock
  * server would read past.
  */
+/* test: group=compute jobs=quick,asan */
 #include "hearsay/wire.h"
 #include "hs_test.h"
 

@@ -3,6 +3,7 @@
  * The bytes must be those of the real server, to the last zero of padding:
  * what we send cannot be told from what it sends.
  */
+/* test: group=compute jobs=quick,asan */
 #include "golden.h"
 #include "hs_test.h"
 

@@ -3,6 +3,7 @@
  * A frame under test lives in memory of exactly its length, so a sanitizer
  * sees the first byte read past it; whatever passes is walked by every reader.
  */
+/* test: group=compute jobs=quick,asan */
 #include "golden.h"
 #include "hs_test.h"
 #include "wire_walk.h"

@@ -3,6 +3,7 @@
  * Whatever the verdict, neither check nor any reader may leave the frame, which
  * lives in memory of exactly its length so that a sanitizer sees it.
  */
+/* test: group=compute jobs=quick,asan */
 #include "golden.h"
 #include "hs_test.h"
 #include "wire_walk.h"

@@ -1,6 +1,7 @@
 /* check_wire_check_digest.c - the extension about all members: what is written of it passes
  * the check, and nothing passes whose entries would be read past their end.
  */
+/* test: group=compute jobs=quick,asan */
 #include "hearsay/wire.h"
 #include "hs_test.h"
 #include "wire_walk.h"

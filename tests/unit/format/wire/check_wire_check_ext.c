@@ -2,6 +2,7 @@
  *
  * As in check_wire_check.c, a frame lives in memory of its length, and is walked.
  */
+/* test: group=compute jobs=quick,asan */
 #include "golden.h"
 #include "hs_test.h"
 #include "wire_walk.h"

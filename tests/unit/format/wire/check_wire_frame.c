@@ -1,4 +1,5 @@
 /* check_wire_frame.c - framing: where a frame ends, and what closes a link. */
+/* test: group=compute jobs=quick,asan */
 #include "hearsay/wire.h"
 #include "hs_test.h"
 

@@ -2,6 +2,7 @@
  *
  * The differences tried are those of real life: a slot claimed, a slot moved.
  */
+/* test: group=compute jobs=quick,asan */
 #include "hearsay/wire.h"
 #include "hs_test.h"
 

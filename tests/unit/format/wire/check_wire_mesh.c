@@ -1,4 +1,5 @@
 /* Mesh and relay frames have the layout of docs/internals/protocol.md, and damage is refused. */
+/* test: group=compute jobs=quick,asan */
 #include "wire_int.h"
 #include "wire_walk.h"
 

@@ -1,4 +1,5 @@
 /* Edge cases of the marks, extensions and items that only hearsayd nodes exchange. */
+/* test: group=compute jobs=quick,asan */
 #include "wire_walk.h"
 
 #define ID_A ((const uint8_t *)"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa")

@@ -1,4 +1,5 @@
 /* check_wire_read.c - ids, addresses and names: what may be stored. */
+/* test: group=compute jobs=quick,asan */
 #include "hearsay/wire.h"
 #include "hs_test.h"
 

@@ -4,6 +4,7 @@
  * parsed and compared with what our readers say; a line that nobody compares
  * is a failure. check_wire_build_golden.c goes the other way.
  */
+/* test: group=compute jobs=quick,asan */
 #include "golden.h"
 #include "hs_test.h"
 

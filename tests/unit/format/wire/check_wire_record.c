@@ -1,4 +1,5 @@
 /* A record expands to the PONG that it was made from, and a damaged record is refused. */
+/* test: group=compute jobs=quick,asan */
 #include "wire_int.h"
 #include "wire_walk.h"
 

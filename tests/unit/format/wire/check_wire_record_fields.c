@@ -1,4 +1,5 @@
 /* The fields of a record are read in place. An invalid name reads as absent. */
+/* test: group=compute jobs=quick,asan */
 #include "wire_walk.h"
 
 static uint8_t pong[HS_HDR_LEN + HS_RECORD_EXT_MAX], record[HS_RECORD_MAX];

@@ -1,4 +1,5 @@
 /* check_wire_text.c - the one-line dumps, word for word, and their bounds. */
+/* test: group=compute jobs=quick,asan */
 #include "golden.h"
 #include "hs_test.h"
 

@@ -1,4 +1,5 @@
 /* Runs and tree frames have the layout of docs/internals/protocol.md, and damage is refused. */
+/* test: group=compute jobs=quick,asan */
 #include "wire_walk.h"
 
 #define BYTES(text) ((const uint8_t *)(text))

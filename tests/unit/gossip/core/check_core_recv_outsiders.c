@@ -1,4 +1,5 @@
 /* Nodes that must not become members, and servers that announce a host name. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,4 +1,5 @@
 /* What waits for the disk: a new role is announced when it is saved, once. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

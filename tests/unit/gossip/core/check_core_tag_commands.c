@@ -1,4 +1,5 @@
 /* check_core_tag_commands.c - how changes of tags and services reach the disk and the peers. */
+/* test: group=compute jobs=quick,asan */
 #include "scripted_fleet.h"
 
 #include "hearsay/tags.h"

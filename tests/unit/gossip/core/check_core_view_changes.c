@@ -1,4 +1,5 @@
 /* What changes in the core shows: in our next header, in the next view, on disk. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

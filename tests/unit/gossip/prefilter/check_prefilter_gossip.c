@@ -1,4 +1,5 @@
 /* Which entries of a gossip section the parsing stage leaves to the owner. */
+/* test: group=compute jobs=quick,asan */
 #include "hearsay/base.h"
 #include "hearsay/prefilter.h"
 #include "hs_test.h"

@@ -1,4 +1,5 @@
 /* An outline yields its frame from any offset and up to any limit. */
+/* test: group=compute jobs=quick,asan */
 #include "hearsay/prefilter.h"
 #include "hs_test.h"
 

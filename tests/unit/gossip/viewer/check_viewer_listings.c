@@ -2,6 +2,7 @@
  *
  * The test plays the core: it announces summaries, records requests, and delivers replies.
  */
+/* test: group=compute jobs=quick,asan */
 #include "hs_test.h"
 #include "viewer_int.h"
 

@@ -2,6 +2,7 @@
  *
  * The test plays the core. Each instance is in a plain list.
  */
+/* test: group=compute jobs=quick,asan */
 #include "hs_test.h"
 #include "viewer_int.h"
 

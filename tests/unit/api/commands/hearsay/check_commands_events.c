@@ -1,4 +1,5 @@
 /* Events on channels and as pushes. */
+/* test: group=waiting load=100 jobs=quick,asan,tsan */
 #include "commands_fake.h"
 
 #include <time.h>

@@ -1,4 +1,5 @@
 /* check_core_fleet_leave.c - how a member leaves its fleet, and what brings it back. */
+/* test: group=compute jobs=quick,asan */
 #include "scripted_fleet.h"
 
 enum { DRAIN_MS = 2000, LEAVE_MS = 2 * TIMEOUT_MS, LINGER_MS = 100 };

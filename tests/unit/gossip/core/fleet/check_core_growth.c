@@ -1,4 +1,5 @@
 /* check_core_growth.c - a growing fleet delays only the first records of new members. */
+/* test: group=compute jobs=quick,asan */
 #include "scripted_fleet.h"
 
 enum { BATCH_MS = 20, FIRST_JOINER = 4, RUSH_JOINS = 20, RUSH_STEP_MS = 10 };

@@ -1,4 +1,5 @@
 /* check_core_join.c - when a fleet member tries its seeds and contacts, and founds a list. */
+/* test: group=compute jobs=quick,asan */
 #include "scripted_fleet.h"
 
 enum { SEED = 9, FOUNDING_MS = 5000, HOUR_MS = 3600000 };

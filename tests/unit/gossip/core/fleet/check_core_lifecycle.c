@@ -1,4 +1,5 @@
 /* check_core_lifecycle.c - the decisions of the life cycle, at their boundaries. */
+/* test: group=compute jobs=quick,asan */
 #include "fleet/lifecycle.h"
 #include "hs_test.h"
 

@@ -1,4 +1,5 @@
 /* check_core_member.c - the transition function of another member's state. */
+/* test: group=compute jobs=quick,asan */
 #include "fleet/member.h"
 #include "hs_test.h"
 

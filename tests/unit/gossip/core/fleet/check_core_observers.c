@@ -3,6 +3,7 @@
  * These are the rules 4 and 6 to 8 of docs/internals/fleet-detector.md. A suspect that keeps
  * answering the core gets no report from the core, so the test supplies every report.
  */
+/* test: group=compute jobs=quick,asan */
 #include "scripted_fleet.h"
 
 enum { SUSPECT = 2, MEMBERS = 9, STRANGER = 20 };

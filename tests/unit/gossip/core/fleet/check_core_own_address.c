@@ -1,4 +1,5 @@
 /* check_core_own_address.c - which address a fleet member puts into its record. */
+/* test: group=compute jobs=quick,asan */
 #include "scripted_fleet.h"
 
 static void choose(const char *ip, enum hs_address_source source)

@@ -2,6 +2,7 @@
  *
  * These are the rules 3, 5 and 10 of docs/internals/fleet-detector.md.
  */
+/* test: group=compute jobs=quick,asan */
 #include "scripted_fleet.h"
 
 enum {

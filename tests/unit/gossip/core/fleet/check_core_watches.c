@@ -2,6 +2,7 @@
  *
  * These are the rules 1 to 3 of docs/internals/fleet-detector.md.
  */
+/* test: group=compute jobs=quick,asan */
 #include "scripted_fleet.h"
 
 enum { PEER = 2 };

@@ -1,5 +1,6 @@
 /* check_core_budget.c - which changes of a fleet member wait for fleet-change-rate, and how long.
  */
+/* test: group=compute jobs=quick,asan */
 #include "scripted_fleet.h"
 
 enum { RATE = 7000, BURST_MS = 60000, WAIT_MS_MAX = 6000, CALM_MS = 5000, SPACING_MS = 40 };

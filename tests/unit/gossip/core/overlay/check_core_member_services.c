@@ -1,4 +1,5 @@
 /* Services and the drain travel behind the tags, and malformed lists count as empty. */
+/* test: group=compute jobs=quick,asan */
 #include "played_peer.h"
 
 #define TAGS "a=1\n"

@@ -1,4 +1,5 @@
 /* check_core_member_tags.c - tags are fetched once per change, and only over our own connection. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 
 static struct solo s;

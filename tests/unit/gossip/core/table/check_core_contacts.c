@@ -1,4 +1,5 @@
 /* A fleet member takes the other nodes of its nodes.conf as contacts. */
+/* test: group=compute jobs=quick,asan */
 #include "played_peer.h"
 
 static const struct contacts *start(struct hs_topo *boot)

@@ -1,4 +1,5 @@
 /* The gossip entries that we have of others. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

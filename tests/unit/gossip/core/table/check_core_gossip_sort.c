@@ -1,4 +1,5 @@
 /* The gossip cache in the order of ids, and how sections are looked up along it. */
+/* test: group=compute jobs=quick,asan */
 #include "core_world.h"
 #include "hs_test.h"
 

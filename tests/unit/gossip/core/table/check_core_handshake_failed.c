@@ -1,4 +1,5 @@
 /* Handshakes that failed here and not there: the other end takes itself for a member. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

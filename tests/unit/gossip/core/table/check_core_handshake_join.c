@@ -1,4 +1,5 @@
 /* Meeting, learning of each other, and settling who is who. */
+/* test: group=compute jobs=quick,asan */
 #include "core_world.h"
 #include "hs_test.h"
 

@@ -1,4 +1,5 @@
 /* Peers that accept a connection, but are slow to finish the TLS handshake. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

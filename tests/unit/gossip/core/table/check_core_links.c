@@ -1,4 +1,5 @@
 /* Which connection belongs to which node. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,4 +1,5 @@
 /* check_core_node_address.c - addresses on both sides of the length that is stored in place. */
+/* test: group=compute jobs=quick,asan */
 #include "core_world.h"
 
 static const char *const ips[] = {

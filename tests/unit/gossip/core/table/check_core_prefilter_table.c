@@ -1,4 +1,5 @@
 /* The parsing stage beside the core: tables of any age change nothing but the owner's work. */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "split_step.h"
 

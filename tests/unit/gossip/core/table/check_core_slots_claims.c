@@ -2,6 +2,7 @@
  *
  * Length: slots, epochs and votes share one cluster.
  */
+/* test: group=compute jobs=quick,asan */
 #include "core_world.h"
 #include "hs_test.h"
 

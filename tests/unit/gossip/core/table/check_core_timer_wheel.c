@@ -1,4 +1,5 @@
 /* The timer wheel against a search through all nodes. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

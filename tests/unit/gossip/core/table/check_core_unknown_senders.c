@@ -1,4 +1,5 @@
 /* Whoever sends and is no member. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

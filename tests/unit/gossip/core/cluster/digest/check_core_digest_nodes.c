@@ -1,4 +1,5 @@
 /* How large a cluster has to be for digests. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,4 +1,5 @@
 /* Many masters failed at once, and their replicas ask for votes at the same time. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,4 +1,5 @@
 /* An epoch stands for what was decided under it: an election, a vote. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,4 +1,5 @@
 /* Ten masters failed at once: their replicas ask for votes one after the other. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

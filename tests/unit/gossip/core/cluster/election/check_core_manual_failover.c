@@ -1,4 +1,5 @@
 /* Which requests and positions count in manual failovers. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

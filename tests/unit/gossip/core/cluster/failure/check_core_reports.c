@@ -1,4 +1,5 @@
 /* Failure reports of more nodes than a square of them holds, beside a model of them. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

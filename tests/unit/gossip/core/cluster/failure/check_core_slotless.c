@@ -1,4 +1,5 @@
 /* check_core_slotless.c - whose reports count without slots, and where such a verdict stops. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 
 enum { NODES = 7, SUSPECT = 6 };

@@ -1,4 +1,5 @@
 /* From silence to PFAIL, from opinions to FAIL, and back. */
+/* test: group=compute jobs=quick,asan */
 #include "core_world.h"
 #include "hs_test.h"
 

@@ -1,4 +1,5 @@
 /* Gossip entries that are odd, late, or about somebody who is known otherwise. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

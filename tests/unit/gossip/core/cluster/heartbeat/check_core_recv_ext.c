@@ -1,4 +1,5 @@
 /* Names, shards and forgotten nodes in the extensions of a message. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

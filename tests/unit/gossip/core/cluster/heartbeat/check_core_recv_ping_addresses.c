@@ -1,4 +1,5 @@
 /* Addresses that a PING, PONG or MEET tells, of its sender and of us. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,4 +1,5 @@
 /* A node that is heard from another address than the one we have: moved, or there twice. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,4 +1,5 @@
 /* A known node appears with other ports, or at a second address while the table is full. */
+/* test: group=compute jobs=quick,asan */
 #include "played_peer.h"
 
 static struct hs_hdr elsewhere(uint32_t node)

@@ -1,4 +1,5 @@
 /* Who is told of our own slots, when, and how often. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,4 +1,5 @@
 /* A restarted node of a cluster without slots asks its peers about the members in nodes.conf. */
+/* test: group=compute jobs=quick,asan */
 #include "played_peer.h"
 
 enum { SAVED = 2, STRANGER = 20 };

@@ -1,4 +1,5 @@
 /* Twelve cores on a sparse mesh: four masters, each with two replicas. */
+/* test: group=compute jobs=rest,asan */
 #include "core_world.h"
 #include "hs_test.h"
 

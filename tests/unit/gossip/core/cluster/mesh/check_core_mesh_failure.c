@@ -1,4 +1,5 @@
 /* When a voter among hundreds suspects and probes a member. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

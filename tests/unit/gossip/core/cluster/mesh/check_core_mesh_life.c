@@ -1,4 +1,5 @@
 /* A named cluster with slots follows the departures and restarts of members that expire. */
+/* test: group=compute jobs=quick,asan */
 #include "played_peer.h"
 
 enum { MEMBER = 3, REAP_MS = 3600000, PROCESS = 5 };

@@ -1,4 +1,5 @@
 /* Records that arrive out of order or are unusable, and the limits on records and votes. */
+/* test: group=compute jobs=quick,asan */
 #include "played_peer.h"
 
 enum { VOTER = 2, MEMBER = 3, LATE = 4, ALL_REAPPLIED_MS = 5 * BEAT_MS_MAX };

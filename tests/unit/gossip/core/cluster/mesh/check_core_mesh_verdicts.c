@@ -1,4 +1,5 @@
 /* Statuses and failure reports from the mesh: late verdicts, direct members and damaged sets. */
+/* test: group=compute jobs=quick,asan */
 #include "played_peer.h"
 
 enum { VOTER = 2, MEMBER = 3, JUDGE = 4, NODES = 5 };

@@ -1,4 +1,5 @@
 /* What our messages say, and on which connection: epochs, flags, extensions, votes. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

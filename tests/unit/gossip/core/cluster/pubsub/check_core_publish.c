@@ -1,4 +1,5 @@
 /* Whom a message of pub/sub goes to, in which form, and what DEBUG drops. */
+/* test: group=compute jobs=quick,asan */
 #include "core_world.h"
 #include "hs_test.h"
 

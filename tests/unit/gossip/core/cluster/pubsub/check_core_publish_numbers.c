@@ -1,4 +1,5 @@
 /* Direct copies of a PUBLISH next to the broadcast tree: who gets a copy, and who drops it. */
+/* test: group=compute jobs=quick,asan */
 #include "played_peer.h"
 
 enum { INCARNATION = 5 };

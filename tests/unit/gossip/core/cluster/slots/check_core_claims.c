@@ -1,4 +1,5 @@
 /* Slots that headers claim, compared with our view; and who is told of a newer owner. */
+/* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,4 +1,5 @@
 /* Imports, and the claims that compete with an import or take a shard's last slot. */
+/* test: group=compute jobs=quick,asan */
 #include "played_peer.h"
 
 /* As three_voters_among(): SOURCE owns the slot with its number, and so does PEER. */

@@ -1,4 +1,5 @@
 /* A publisher's streams across restarts, and next to other processes with the same node ID. */
+/* test: group=compute jobs=quick,asan */
 #include "tree_steps.h"
 
 static void restart_with(struct hs_topo_stream saved)

@@ -1,4 +1,5 @@
 /* The table of streams: which streams a node records, passes on and forgets. */
+/* test: group=compute jobs=quick,asan */
 #include "tree_steps.h"
 
 enum { OTHER = 9, FIRST_FILLER = 1000, MANY = 520 };

@@ -1,4 +1,5 @@
 /* A publisher's turn for the large window, its stalled peers, and its flush before a stop. */
+/* test: group=compute jobs=quick,asan */
 #include "tree_steps.h"
 
 enum { MESSAGE = 30000, RIVAL = NODES - 1 };
