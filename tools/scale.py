@@ -149,7 +149,6 @@ def run_real(kind, nodes, timeout_s=TIMEOUT_S):
     path = OUT / f"{kind}-{nodes}-{timeout_s}.json"
     OUT.mkdir(parents=True, exist_ok=True)
     env = dict(os.environ)
-    env.setdefault("HS_PORTS", "12000-14000")  # bus ports stay below the ephemeral ones
     faults = [f"stop:{n}" if name == SILENT else str(n)
               for name, _, n in faults_to_play(masters_of(nodes), timeout_s) if name in REAL_FAULTS]
     subprocess.run([sys.executable, str(ROOT / "tests" / "interop" / "scale.py"), kind, str(nodes),

@@ -20,7 +20,6 @@ from typing import Any, Dict, Iterator, List, Optional
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build"))
-os.environ.setdefault("HEARSAYD", str(BUILD / "hearsayd"))
 sys.path.append(str(ROOT / "tests" / "dashboard"))
 # After the path that they are found on.
 from page_fleet import fleet  # noqa: E402

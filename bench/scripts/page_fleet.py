@@ -10,6 +10,7 @@ import time
 from typing import Any, Dict, Iterator, List
 
 from cluster import Browser, Node, free_port  # type: ignore
+from lib import BENCH  # type: ignore
 
 MEMBERS, INSTANCES, TAGS, CHANGES = 16000, 16, 3, 100
 PHASE_S, SETTLE_S = 8, 1.5
@@ -53,7 +54,7 @@ def played_fleet(http: int) -> Iterator[Any]:
                    "services": INSTANCES, "instance-tags": TAGS, "churn": CHANGES, "queries": 0,
                    "warmup": "30min", "duration": "100ms"}
         node.player = subprocess.Popen(
-            [pathlib.Path(os.environ["HEARSAYD"]).with_name("hearsay-bench"),
+            [BENCH,
              *(f"--{key}={value}" for key, value in options.items())], stdout=subprocess.DEVNULL)
         stack.callback(node.player.wait)
         stack.callback(node.player.kill)

@@ -3,11 +3,11 @@
 A veth pair joins them. Names resolve only through a hosts file in the test's own mount namespace.
 HS_REDIS_SERVER names the Redis or Valkey server to test with.
 """
+import functools
 import json
 import os
 import pathlib
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
@@ -15,13 +15,9 @@ from typing import Any, Callable
 
 import redis
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests"))
-from alone import alone  # noqa: E402
+import lib
+from lib import BUILD, HEARSAYD, REDIS, ROOT  # noqa: F401
 
-BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build")).resolve()
-HEARSAYD = str(BUILD / "hearsayd")
-REDIS = os.environ.get("HS_REDIS_SERVER", "redis-server")
 HERE4, THERE4, HERE6, THERE6 = "10.9.0.1", "10.9.0.2", "fd00:9::1", "fd00:9::2"
 NAME4, NAME6 = "node4.test", "node6.test"
 ENV = {k: v for k, v in os.environ.items() if k != "REDISCLI_AUTH"}
@@ -41,26 +37,23 @@ def sh(line: str, prefix: list[str] | None = None) -> None:
     subprocess.run([*(prefix or []), "sh", "-ec", line], check=True)
 
 
-def main() -> None:
-    alone()
-    if os.environ.get("HS_MOUNTS") != "1":
-        os.execvpe("unshare", ["unshare", "--mount", sys.executable, *sys.argv],
-                   {**os.environ, "HS_MOUNTS": "1"})
-    with tempfile.TemporaryDirectory() as etc, subprocess.Popen(
-            [*TIED, "unshare", "--net", "sh", "-c", "echo && exec cat"],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE) as host:
-        for name, text in (("hosts", f"127.0.0.1 localhost\n{THERE4} {NAME4}\n{THERE6} {NAME6}\n"),
-                           ("nsswitch.conf", "hosts: files\npasswd: files\n")):
-            pathlib.Path(etc, name).write_text(text)
-            sh(f"mount --bind {etc}/{name} /etc/{name}")
-        assert host.stdout is not None
-        host.stdout.readline()
-        there.extend(["nsenter", f"--net=/proc/{host.pid}/ns/net"])
-        sh(f"ip link add wire type veth peer name wire netns {host.pid}")
-        for prefix, v4, v6 in (([], HERE4, HERE6), (there, THERE4, THERE6)):
-            sh(f"ip link set lo up; ip link set wire up; ip addr add {v4}/24 dev wire;"
-               f"ip addr add {v6}/64 dev wire nodad", prefix)
-        unittest.main(verbosity=2)
+@functools.cache
+def build_hosts() -> None:
+    lib.own_mounts()
+    etc = unittest.enterModuleContext(tempfile.TemporaryDirectory())
+    host = unittest.enterModuleContext(subprocess.Popen(
+        [*TIED, "unshare", "--net", "sh", "-c", "echo && exec cat"],
+        stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+    for name, text in (("hosts", f"127.0.0.1 localhost\n{THERE4} {NAME4}\n{THERE6} {NAME6}\n"),
+                       ("nsswitch.conf", "hosts: files\npasswd: files\n")):
+        pathlib.Path(etc, name).write_text(text)
+        sh(f"mount --bind {etc}/{name} /etc/{name}")
+    host.stdout.readline()
+    there.extend(["nsenter", f"--net=/proc/{host.pid}/ns/net"])
+    sh(f"ip link add wire type veth peer name wire netns {host.pid}")
+    for prefix, v4, v6 in (([], HERE4, HERE6), (there, THERE4, THERE6)):
+        sh(f"ip link set lo up; ip link set wire up; ip addr add {v4}/24 dev wire;"
+           f"ip addr add {v6}/64 dev wire nodad", prefix)
 
 
 class Node:
@@ -110,6 +103,10 @@ class Node:
 
 
 class Case(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls) -> None:
+        build_hosts()
+
     def directory(self) -> pathlib.Path:
         held = tempfile.TemporaryDirectory()
         self.addCleanup(held.cleanup)

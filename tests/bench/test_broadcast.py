@@ -2,14 +2,12 @@
 """Broadcast mode measures running clusters on another host, and reports their faults."""
 import json
 import signal
-import sys
 import xml.etree.ElementTree as tree
 
 import hosts
+import lib
 from hosts import HEARSAYD, REDIS, until
-
-sys.path.append(str(hosts.ROOT / "tests/interop"))
-import certs  # noqa: E402
+from lib import certs
 
 FAULTS = ("lost", "duplicated", "out_of_order", "clients_failed")
 
@@ -105,4 +103,4 @@ class Broadcast(hosts.Case):
 
 
 if __name__ == "__main__":
-    hosts.main()
+    lib.main(needs_namespace=True)

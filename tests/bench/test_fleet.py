@@ -5,7 +5,8 @@ import signal
 import subprocess
 import xml.etree.ElementTree as tree
 
-from hosts import BUILD, HEARSAYD, THERE4, Case, main, until
+import lib
+from hosts import BUILD, HEARSAYD, THERE4, Case, until
 
 FLEET = ("--fleet", "test", "--cluster-node-timeout", 2000)
 CHURN = ("--mode", "fleet", "--peers", 200, "--churn", 100, "--warmup", 0, "--duration", "2s")
@@ -118,4 +119,4 @@ class Fleet(Case):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

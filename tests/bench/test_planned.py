@@ -8,7 +8,8 @@ import json
 import signal
 import time
 
-from hosts import HEARSAYD, Case, main, until
+import lib
+from hosts import HEARSAYD, Case, until
 
 RUN = ("--warmup", 0, "--duration", "10s")
 
@@ -70,4 +71,4 @@ class Planned(Case):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

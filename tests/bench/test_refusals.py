@@ -2,7 +2,8 @@
 """hearsay-bench refuses a node that somebody depends on, and leaves that node unchanged."""
 import signal
 
-from hosts import HEARSAYD, REDIS, THERE4, Case, main, until
+import lib
+from hosts import HEARSAYD, REDIS, THERE4, Case, until
 
 
 class Refusals(Case):
@@ -81,4 +82,4 @@ class Refusals(Case):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

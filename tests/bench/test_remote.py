@@ -2,12 +2,10 @@
 """hearsay-bench drives a node on another host, and leaves it ready for the next run."""
 import signal
 import socket
-import sys
 
-from hosts import HEARSAYD, HERE4, NAME4, NAME6, REDIS, ROOT, Case, main, sh, there, until
-
-sys.path.insert(0, str(ROOT / "tests/interop"))
-from certs import Authority  # noqa: E402
+import lib
+from hosts import HEARSAYD, HERE4, NAME4, NAME6, REDIS, Case, sh, there, until
+from lib.certs import Authority
 
 FLOOD = ("--mode", "flood")
 
@@ -113,4 +111,4 @@ class Remote(Case):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

@@ -9,11 +9,12 @@ import tempfile
 import unittest
 import unittest.mock
 
+import lib
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests"), str(ROOT / "bench/scripts")]
+sys.path.insert(0, str(ROOT / "bench/scripts"))
 import bench  # noqa: E402
 import bench_table  # noqa: E402
-from alone import alone  # noqa: E402
 from bench_runs import Server  # noqa: E402
 
 
@@ -188,5 +189,4 @@ class Program(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    alone()
-    unittest.main(verbosity=2)
+    lib.main(needs_namespace=True)

@@ -9,6 +9,8 @@ import subprocess
 import sys
 import threading
 
+import lib
+
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "interop"))
 import harness  # noqa: E402
@@ -119,4 +121,4 @@ class NodeClients(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

@@ -12,7 +12,8 @@ import socket
 import statistics
 import time
 
-from real_consul import RealCase, host, main
+import lib
+from real_consul import RealCase, host
 from discovery_case import HEARSAYD, HTTP_PORT, PORT, WEB_PORT, metric
 
 ROUNDS = int(os.environ.get("HS_ROUNDS", "3"))
@@ -164,4 +165,4 @@ class Benchmark(RealCase):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

@@ -7,9 +7,9 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "discovery"))
 from consul_case import Api, ConsulCase  # noqa: E402
-from discovery_case import ROOT, answers, get, host, hosts, main  # noqa: E402
+from discovery_case import ROOT, answers, get, host, hosts  # noqa: E402
 
-__all__ = ["ROOT", "Api", "RealCase", "answers", "blocks", "get", "host", "hosts", "main"]
+__all__ = ["ROOT", "Api", "RealCase", "answers", "blocks", "get", "host", "hosts"]
 
 
 def blocks(language):

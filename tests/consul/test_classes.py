@@ -7,8 +7,9 @@ Consul gives the fields of its server. Nomad contains a much newer version of Co
 import re
 import shutil
 
+import lib
 from go_program import GoProgram
-from real_consul import ROOT, RealCase, host, main
+from real_consul import ROOT, RealCase, host
 
 PAGE = (ROOT / "docs/reference/consul.md").read_text()
 CLASSES = {(owner, field): kind for owner, kind, fields in
@@ -94,4 +95,4 @@ class Classes(RealCase):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

@@ -6,7 +6,8 @@ import subprocess
 import sys
 
 import consul
-from real_consul import ROOT, RealCase, blocks, get, host, main
+import lib
+from real_consul import ROOT, RealCase, blocks, get, host
 
 QUIET = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
 
@@ -93,4 +94,4 @@ class Clients(RealCase):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

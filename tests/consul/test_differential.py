@@ -4,7 +4,8 @@
 import json
 import time
 
-from real_consul import RealCase, host, main
+import lib
+from real_consul import RealCase, host
 
 NODE = "Node Address Datacenter Meta".split()
 SERVICE = "ID Service Tags Address Port Meta Weights".split()
@@ -126,4 +127,4 @@ class Differential(RealCase):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

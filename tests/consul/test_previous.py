@@ -3,7 +3,8 @@
 """Members of version 1.4 keep their view of services, and need not relay definitions."""
 import os
 
-from real_consul import RealCase, host, main
+import lib
+from real_consul import RealCase, host
 from discovery_case import PORT, instances
 
 
@@ -31,4 +32,4 @@ class Previous(RealCase):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

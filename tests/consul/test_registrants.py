@@ -10,7 +10,8 @@ import re
 import subprocess
 import urllib.request
 
-from real_consul import RealCase, answers, blocks, host, main
+import lib
+from real_consul import RealCase, answers, blocks, host
 
 NOBODY = 65534  # Nomad changes the host's cgroups if it sees itself as root
 JOB = """job "web" {
@@ -157,4 +158,4 @@ class Registrants(RealCase):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

@@ -5,7 +5,6 @@ import pathlib
 import socket
 import socketserver
 import subprocess
-import sys
 import tempfile
 import threading
 import time
@@ -13,10 +12,7 @@ import unittest
 
 import redis
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build")).resolve()
-sys.path.insert(0, str(ROOT / "tests"))
-from ports import free_port  # noqa: E402
+from lib import BUILD, ROOT, free_port  # noqa: F401
 
 ENV = {k: v for k, v in os.environ.items()
        if k not in ("HEARSAY_ADDR", "REDISCLI_AUTH", "NO_COLOR")}

@@ -2,8 +2,8 @@
 """hearsayctl create: placement, resuming, and the clusters that it must leave alone."""
 import collections
 import os
-import unittest
 
+import lib
 from rig import Case, ctl, free_port, report, until
 
 
@@ -130,4 +130,4 @@ class Switchover(Case):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

@@ -10,8 +10,10 @@ import sys
 import tempfile
 import unittest
 
+import lib
+
 DEMO = pathlib.Path(__file__).resolve().parents[2] / "tools/demo_cluster.py"
-PORT = int(os.environ.get("HS_PORTS", "7300").split("-")[0])
+PORT = lib.free_port(30)
 
 
 class Demo(unittest.TestCase):
@@ -50,4 +52,4 @@ class Demo(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

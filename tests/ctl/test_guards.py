@@ -1,8 +1,8 @@
 # test: group=waiting load=50 jobs=rest,asan
 """hearsayctl with three guards beside a real Redis cluster."""
 import subprocess
-import unittest
 
+import lib
 from rig import Case, ctl, free_port, report, until
 
 
@@ -68,4 +68,4 @@ class Guards(Case):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

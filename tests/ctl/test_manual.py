@@ -2,8 +2,8 @@
 """The pages about hearsayctl and hearsay-bench match the programs."""
 import re
 import subprocess
-import unittest
 
+import lib
 from rig import BUILD, ROOT, Case, report
 
 
@@ -43,4 +43,4 @@ class Manual(Case):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

@@ -1,14 +1,15 @@
 #!/usr/bin/env python3
 # test: group=waiting load=50 jobs=quick,asan
 """Tags, a cluster without slots, and leaving a cluster, with real hearsayd processes."""
-import pathlib
 import subprocess
 import sys
 
+import lib
 from rig import command, ctl, report
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
-import lib  # noqa: E402  (after the path it is found on)
+sys.path.append(str(lib.ROOT / "tests/interop"))
+import harness  # noqa: E402  (after the path it is found on)
+import process  # noqa: E402
 
 WAIT_S = 60
 
@@ -22,9 +23,9 @@ def event_names(node):
     return [line.split()[1] for line in node.call("HEARSAY", "EVENTS", "LAST", 4096).splitlines()]
 
 
-class Members(lib.Case):
+class Members(harness.Case):
     def node(self, conf=None):
-        node = lib.process.Hearsay(f"n{len(self.owned_nodes)}", lib.harness.CALM_MS, conf)
+        node = process.Hearsay(f"n{len(self.owned_nodes)}", harness.CALM_MS, conf)
         self.owned_nodes.append(node)
         return node.start()
 
@@ -37,7 +38,7 @@ class Members(lib.Case):
         return nodes
 
     def wait(self, condition, what):
-        return lib.wait_until(condition, WAIT_S, what, self.owned_nodes)
+        return harness.wait_until(condition, WAIT_S, what, self.owned_nodes)
 
     def expect(self, done, status, text=""):
         self.assertEqual(done.returncode, status, done)

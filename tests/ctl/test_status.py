@@ -5,8 +5,8 @@ import os
 import pty
 import socket
 import subprocess
-import unittest
 
+import lib
 from rig import ENV, Case, command, ctl, encode, free_port, report, until
 
 
@@ -192,4 +192,4 @@ class Connections(Case):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

@@ -14,12 +14,12 @@ import tempfile
 import time
 import unittest
 
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-from ports import free_port  # noqa: E402  (after the path it is found on)
+import lib
+from lib import HEARSAYD, ROOT, free_port
+
+sys.path.append(str(ROOT / "tests"))
 from written import await_log  # noqa: E402
 
-# Whole, as some tests start it in other directories.
-HEARSAYD = os.path.abspath(os.environ.get("HEARSAYD", "build/hearsayd"))
 # What every node is told, so that all tests can run with either.
 IO_BACKEND = ["--io-backend", os.environ["HS_IO_BACKEND"]] if "HS_IO_BACKEND" in os.environ else []
 # Generous: the machine may be busy, or wait for a name server that is not there.
@@ -47,7 +47,7 @@ class Preload:
 
     def __init__(self, name):
         self.file = tempfile.NamedTemporaryFile(prefix="hearsay-told-")
-        library = os.path.join(os.path.dirname(HEARSAYD), f"lib{name}.so")
+        library = str(lib.BUILD / f"lib{name}.so")
         self.env = dict(os.environ, LD_PRELOAD=library, HS_TOLD=self.file.name)
         self.tell(0)
 

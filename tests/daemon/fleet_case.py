@@ -1,12 +1,10 @@
 """What the tests of fleets, names and keys share."""
-import os
 import subprocess
 import time
 import unittest
 
-from daemon import HEARSAYD, Node
-
-CTL = os.path.join(os.path.dirname(HEARSAYD), "hearsayctl")
+from daemon import Node
+from lib import CTL
 
 
 def ctl(node, *words):

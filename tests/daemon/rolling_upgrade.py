@@ -9,8 +9,8 @@ import subprocess
 import sys
 import tempfile
 import time
-import unittest
 
+import lib
 from daemon import HEARSAYD
 from fleet_case import CTL, FleetCase, events, join, my_id, states
 
@@ -68,4 +68,4 @@ class RollingUpgrade(FleetCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

@@ -8,6 +8,7 @@ import time
 import unittest
 import urllib.request
 
+import lib
 from daemon import MEET_S, Node, free_port, has_io_uring, meet, refuse_io_uring, run
 
 
@@ -86,4 +87,4 @@ class Backend(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

@@ -7,6 +7,7 @@ import time
 import unittest
 
 import daemon
+import lib
 from daemon import Node, Preload
 
 TIMEOUT_S = 2  # a link is made anew when its peer is late by half of it
@@ -72,4 +73,4 @@ class Jumps(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

@@ -5,6 +5,7 @@
 import time
 import unittest
 
+import lib
 from daemon import Node, meet
 
 AGREE_S = 30
@@ -73,4 +74,4 @@ class Cluster(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

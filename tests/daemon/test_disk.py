@@ -7,6 +7,7 @@ import pathlib
 import time
 import unittest
 
+import lib
 from daemon import WALL, Node, StoppedThread, with_mounts
 from fleet_case import FleetCase, join, my_id, states
 
@@ -133,4 +134,4 @@ class FleetDisk(FleetCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

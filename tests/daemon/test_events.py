@@ -12,6 +12,7 @@ import subprocess
 import time
 import unittest
 
+import lib
 from daemon import HEARSAYD, Node, free_port, meet, read_reply, run, with_mounts
 
 MOUNT = 'mount -t tmpfs -o size=64k none "$1"'
@@ -227,4 +228,4 @@ class Certificate(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

@@ -9,6 +9,7 @@ import re
 import subprocess
 import unittest
 
+import lib
 from daemon import HEARSAYD, Node, sanitized
 
 PEERS = 1000
@@ -115,4 +116,4 @@ class Explain(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

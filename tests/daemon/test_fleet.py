@@ -6,8 +6,8 @@ import shutil
 import signal
 import socket
 import time
-import unittest
 
+import lib
 from daemon import HEARSAYD, free_port, run
 from fleet_case import FleetCase, ctl, events, join, members, my_id, states
 
@@ -172,4 +172,4 @@ class Fleet(FleetCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 import unittest
 
+import lib
 from daemon import Node, read_reply
 
 DOCS = os.path.join(os.path.dirname(__file__), "../../docs/guides/troubleshooting.md")
@@ -121,4 +122,4 @@ class Help(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

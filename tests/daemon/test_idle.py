@@ -9,6 +9,7 @@ import statistics
 import time
 import unittest
 
+import lib
 from daemon import Node, meet, refuse_no_iowait, sanitized
 
 NODES = 4
@@ -97,4 +98,4 @@ class Idle(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

@@ -11,8 +11,9 @@ import tempfile
 import unittest
 
 import daemon
+import lib
 
-BUILD = os.path.dirname(daemon.HEARSAYD)
+BUILD = str(lib.BUILD)
 
 
 class Install(unittest.TestCase):
@@ -70,4 +71,4 @@ class Install(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

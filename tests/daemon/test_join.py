@@ -10,6 +10,7 @@ import threading
 import time
 import unittest
 
+import lib
 from daemon import Node, free_port, meet
 
 JOIN_S = 60
@@ -231,4 +232,4 @@ class Join(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

@@ -8,6 +8,7 @@ import tempfile
 import time
 import unittest
 
+import lib
 from daemon import HEARSAYD, Node, free_port
 from test_join import CALM, JOIN_S, Redis, members
 
@@ -128,4 +129,4 @@ class Safety(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

@@ -13,6 +13,7 @@ import threading
 import time
 import unittest
 
+import lib
 from daemon import HEARSAYD, STOP_S, Node, run, with_mounts
 
 
@@ -261,4 +262,4 @@ class Life(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

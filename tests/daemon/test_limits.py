@@ -12,6 +12,7 @@ import time
 import unittest
 
 import daemon
+import lib
 from daemon import Node, with_limit
 
 PATIENCE_S = 30
@@ -176,4 +177,4 @@ def value(sock, key):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

@@ -1,21 +1,20 @@
 #!/usr/bin/env python3
 # test: group=waiting load=50 jobs=quick,asan,tsan
 """bind takes an address that only counts on one interface, as stock servers do: fe80::1%eth0."""
-import os
 import socket
 import subprocess
-import sys
 import unittest
 
+import lib
 from daemon import Node, free_port, meet, run
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-from alone import alone, own_network  # noqa: E402  (after the path it is found on)
 
 SCOPED = "fe80::1%lo"
 
 
-@unittest.skipUnless(own_network(), "this user may have no network namespace here")
+def setUpModule():
+    subprocess.run(["ip", "addr", "add", "fe80::1/64", "dev", "lo", "nodad"], check=True)
+
+
 class LinkLocal(unittest.TestCase):
     def node(self, *args):
         node = Node(*args)
@@ -42,7 +41,4 @@ class LinkLocal(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if own_network():
-        alone()
-        subprocess.run(["ip", "addr", "add", "fe80::1/64", "dev", "lo", "nodad"], check=True)
-    unittest.main()
+    lib.main(needs_namespace=True)

@@ -7,6 +7,7 @@ import socket
 import time
 import unittest
 
+import lib
 from daemon import Node, read_reply
 
 PATIENCE_S = 30
@@ -180,4 +181,4 @@ class Live(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

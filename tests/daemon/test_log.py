@@ -8,6 +8,7 @@ import re
 import time
 import unittest
 
+import lib
 from daemon import Node, free_port, meet
 
 PAIR = re.compile(r'([a-z_]+)=("(?:[^"\\]|\\.)*"|\S+)(?: |$)')
@@ -96,4 +97,4 @@ class Log(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

@@ -9,8 +9,9 @@ import socket
 import time
 import unittest
 
+import lib
 from daemon import HEARSAYD, Node, StoppedThread, free_port, run
-from alone import own_network
+from lib import own_network
 from exposition import Page
 
 DOCS = os.path.join(os.path.dirname(__file__), "../../docs/reference/metrics.md")
@@ -301,4 +302,4 @@ class Metrics(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

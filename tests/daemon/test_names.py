@@ -8,8 +8,8 @@ import re
 import signal
 import subprocess
 import tempfile
-import unittest
 
+import lib
 from fleet_case import CTL, FleetCase, ctl, events, join, my_id, states
 
 NAMED = ("--cluster-name", "one")
@@ -183,4 +183,4 @@ class Keys(FleetCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

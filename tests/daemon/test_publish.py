@@ -6,6 +6,7 @@ import socket
 import time
 import unittest
 
+import lib
 from daemon import Node
 
 CLIENTS, MESSAGES, ROUNDS = 256, 64, 5
@@ -73,4 +74,4 @@ class Burst(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

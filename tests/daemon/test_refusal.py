@@ -4,6 +4,7 @@
 import socket
 import unittest
 
+import lib
 from daemon import ANSWER_S, Node
 
 SIZE = 64 << 20
@@ -22,4 +23,4 @@ class Refusal(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

@@ -7,12 +7,11 @@ import pathlib
 import signal
 import subprocess
 import tempfile
-import unittest
 
+import lib
 from daemon import HEARSAYD, run
 from fleet_case import CTL, FleetCase, ctl, join, members, my_id
-from alone import alone
-from ports import free_port
+from lib import free_port
 
 
 class Files(FleetCase):
@@ -146,5 +145,4 @@ class Start(Files):
 
 
 if __name__ == "__main__":
-    alone()  # a test uses the default port
-    unittest.main()
+    lib.main(needs_namespace=True)

@@ -13,6 +13,7 @@ import time
 import unittest
 
 import daemon
+import lib
 from daemon import Node
 
 WAIT_S = 30
@@ -142,4 +143,4 @@ class Dumps(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

@@ -10,6 +10,7 @@ import time
 import unittest
 
 import daemon
+import lib
 from daemon import Node, Preload
 
 PATIENCE_S = 30
@@ -90,4 +91,4 @@ class Saves(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

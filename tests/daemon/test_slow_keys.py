@@ -9,6 +9,7 @@ import threading
 import time
 import unittest
 
+import lib
 from daemon import START_S, Node, free_port, read_reply
 
 
@@ -84,4 +85,4 @@ class SlowKeys(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

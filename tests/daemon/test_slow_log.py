@@ -10,6 +10,7 @@ import time
 import unittest
 from typing import Callable
 
+import lib
 from daemon import HEARSAYD, Node, Preload, run, sanitized
 
 PATIENCE_S = 60
@@ -117,4 +118,4 @@ class SlowDisk(Slow):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

@@ -3,7 +3,6 @@
 """A node, or one thread of it, stands still for longer than the node timeout. It
 is replaced or suspected meanwhile, accuses nobody afterwards, and finds back."""
 
-import os
 import re
 import resource
 import signal
@@ -11,6 +10,7 @@ import socket
 import time
 import unittest
 
+import lib
 from daemon import Node, StoppedThread, meet, read_reply
 
 TIMEOUT_S = 2  # a link is made anew when its peer is late by half of it
@@ -199,4 +199,4 @@ def epoch_of(node):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

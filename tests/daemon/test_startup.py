@@ -13,6 +13,7 @@ import threading
 import time
 import unittest
 
+import lib
 from daemon import HEARSAYD, START_S, Node, free_port, limit_files, refuse_io_uring, run
 
 ID = "a" * 40
@@ -315,4 +316,4 @@ class Startup(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

@@ -11,6 +11,7 @@ import time
 import types
 import unittest
 
+import lib
 from daemon import Error, Node, free_port, meet
 
 PROGRAM = pathlib.Path(__file__).resolve().parents[2] / "docs/guides/sidecar/store.py"
@@ -101,4 +102,4 @@ class Store(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

@@ -12,6 +12,7 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+import lib
 from daemon import Node
 
 PATIENCE_S = 90
@@ -190,4 +191,4 @@ class ClientMemory(Case):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

@@ -9,7 +9,7 @@ from typing import Any, Callable, List
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.append(os.path.join(HERE, "../daemon"))
 from daemon import Node, meet  # noqa: E402  (after the path it is found on)
-from ports import free_port  # noqa: E402
+from lib import free_port  # noqa: E402
 from browser import Browser, find  # noqa: E402,F401
 
 SLOTS = 16384

@@ -5,17 +5,14 @@ It runs in a network namespace of its own.
 """
 
 import contextlib
-import os
 import signal
 import socket
 import subprocess
 import sys
 from typing import Dict, Iterator, List
 
-from cluster import HERE, Browser, Node
-
-sys.path.append(os.path.join(HERE, ".."))
-from alone import alone  # noqa: E402  (after the path it is found on)
+import lib
+from cluster import Browser, Node
 
 URL = "http://127.0.0.1:9379/"
 # The role of a host: how many there are, and their services with port and tags.
@@ -65,7 +62,7 @@ def main() -> int:
     if len(sys.argv) != 2:
         print(__doc__, file=sys.stderr)
         return 2
-    alone()
+    lib.alone()
     with contextlib.closing(Browser(width=1280, height=780)) as browser, troubled_fleet(browser):
         browser.screenshot(sys.argv[1])
     return 0

@@ -12,6 +12,7 @@ import tempfile
 import unittest
 from typing import Any, Dict, List, Optional, Tuple
 
+import lib
 from cluster import Cluster, Node, free_port, until
 
 ODD = b"b\xff`/\xe2\x80\xae-\xc3"  # as odd as a name may be
@@ -246,4 +247,4 @@ class Api(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

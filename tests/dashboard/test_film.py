@@ -5,14 +5,14 @@
 import os
 import subprocess
 import tempfile
-import unittest
 
+import lib
 from cluster import PageTest
 
 
 class Film(PageTest):
     def test_a_simulated_failover_is_watched_step_by_step(self) -> None:
-        sim = os.path.join(os.path.dirname(os.environ["HEARSAYD"]), "hearsay-sim")
+        sim = lib.BUILD / "hearsay-sim"
         with tempfile.TemporaryDirectory() as directory:
             path = os.path.join(directory, "report.html")
             subprocess.run([sim, "--quiet", "--nodes", "12", "--node-timeout", "2000", "--seed",
@@ -40,4 +40,4 @@ class Film(PageTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

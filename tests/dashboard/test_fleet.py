@@ -6,13 +6,12 @@ import os
 import signal
 import subprocess
 import time
-import unittest
 import urllib.error
 import urllib.request
 
+import lib
 from cluster import Node, PageTest, free_port, until
 
-PROGRAMS = os.path.dirname(os.environ["HEARSAYD"])
 ROWS = "[...byId('member-rows').rows].map((row) => row.cells[0].textContent).join()"
 CARDS = "[...byId('service-list').children].map((card) => card.textContent).join()"
 INSTANCES = """[...byId('instance-rows').rows].map((row) =>
@@ -88,7 +87,7 @@ class Fleet(PageTest):
 
         self.click("#member-rows a", "web-3")
         self.shows("document.querySelectorAll('.command').length", 2)
-        why, forget = (subprocess.run(f"{PROGRAMS}/{command}".split(), capture_output=True,
+        why, forget = (subprocess.run(f"{lib.BUILD}/{command}".split(), capture_output=True,
                                       text=True, timeout=60, check=False)
                        for command in self.page.run("""[...document.querySelectorAll(
                            '.command code')].map((code) => code.textContent)"""))
@@ -215,7 +214,7 @@ class Fleet(PageTest):
     def test_a_large_fleet_is_fetched_one_page_at_a_time(self):
         self.open()
         bench = subprocess.Popen(
-            [f"{PROGRAMS}/hearsay-bench", "--mode", "fleet", "--peers", "1000", "--services", "16",
+            [lib.BENCH, "--mode", "fleet", "--peers", "1000", "--services", "16",
              "--instance-tags", "3", "--churn", "0", "--queries", "0", "--warmup", "250s",
              "--target", f"127.0.0.1:{self.seed.port}"], stdout=subprocess.DEVNULL)
         self.addCleanup(bench.wait)
@@ -236,4 +235,4 @@ class Fleet(PageTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

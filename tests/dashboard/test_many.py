@@ -2,10 +2,9 @@
 # test: group=waiting load=100 jobs=rest
 """The page of a cluster of 5,000 nodes, which the load tool plays."""
 
-import os
 import subprocess
-import unittest
 
+import lib
 from cluster import Node, PageTest, free_port, until
 
 PEERS = 5000
@@ -19,7 +18,7 @@ class Many(PageTest):
         self.addCleanup(node.close)
         node.start()
         bench = subprocess.Popen(
-            [os.path.join(os.path.dirname(os.environ["HEARSAYD"]), "hearsay-bench"),
+            [lib.BENCH,
              "--target", f"127.0.0.1:{node.port}", "--peers", str(PEERS), "--node-timeout", "30000",
              "--duration", "250s"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self.addCleanup(bench.wait)
@@ -57,4 +56,4 @@ class Many(PageTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

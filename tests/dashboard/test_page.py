@@ -3,8 +3,8 @@
 """The page in a browser, of a cluster that lives, dies in part, and comes back."""
 
 import time
-import unittest
 
+import lib
 from cluster import Cluster, Node, PageTest, free_port, until
 
 TILES = "document.querySelectorAll('.tile').length"
@@ -171,4 +171,4 @@ class Page(PageTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

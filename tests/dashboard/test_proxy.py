@@ -6,6 +6,7 @@ import re
 import socket
 import unittest
 
+import lib
 from cluster import Node, free_port
 
 PATHS = ("/", "/page.js", "/api/cluster", "/metrics", "/healthz")
@@ -102,4 +103,4 @@ class Proxy(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

@@ -9,10 +9,10 @@ import shutil
 import signal
 import subprocess
 import tempfile
-import unittest
 import urllib.error
 import urllib.request
 
+import lib
 from cluster import HERE, SLOTS, Node, PageTest, free_port, until
 from exposition import Page
 
@@ -155,4 +155,4 @@ class Status(PageTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Runs the commands of deploy/compose/compose.yaml on the hosts of one bridge, with the addresses
-of that file. Only paths are replaced. No container engine takes part. HEARSAYD names the server."""
+of that file. Only paths are replaced. No container engine takes part."""
 import ipaddress
 import pathlib
 import subprocess
@@ -9,9 +9,11 @@ import tempfile
 
 import yaml
 
+import lib
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/discovery"))
-from discovery_case import HEARSAYD, DiscoveryCase, dig, main  # noqa: E402
+sys.path[:0] = [str(ROOT / "tests/discovery"), str(ROOT / "tests")]
+from discovery_case import HEARSAYD, DiscoveryCase, dig  # noqa: E402
 from machines import Machines  # noqa: E402
 
 EXAMPLE = ROOT / "deploy/compose"
@@ -55,4 +57,4 @@ class Compose(DiscoveryCase):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

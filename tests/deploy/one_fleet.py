@@ -12,12 +12,13 @@ import time
 
 import yaml
 
+import lib
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests"))
-from alone import alone  # noqa: E402
 from machines import Machines  # noqa: E402
 
-alone()
+lib.alone()
 BUILD, WORK = (pathlib.Path(word).resolve() for word in sys.argv[1:])
 CHART, ROLE, PACKAGE, README = "192.0.2.11", "192.0.2.12", "192.0.2.13", "192.0.2.14"
 chart = next(d for d in yaml.safe_load_all((WORK / "chart.yaml").read_text())

@@ -1,15 +1,16 @@
 #!/usr/bin/env python3
 # test: group=waiting load=50 jobs=quick
 """Man pages and completions say what --help says, and their readers accept them."""
-import os
 import pathlib
 import re
 import subprocess
 import tempfile
 import unittest
 
+import lib
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build"))
+BUILD = lib.BUILD
 PROGRAMS = ("hearsayd", "hearsayctl", "hearsay-bench", "hearsay-sim", "hearsay-decode")
 
 
@@ -94,4 +95,4 @@ class Manual(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

@@ -11,10 +11,10 @@ import tempfile
 import time
 import unittest
 
+import lib
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SCRIPTS = ROOT / "deploy/kubernetes"
-os.environ.setdefault("HEARSAYD", str(pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build"))
-                                      / "hearsayd"))
 sys.path.insert(0, str(ROOT / "tests/daemon"))
 from daemon import Node  # noqa: E402  (after the path it is found on)
 
@@ -197,4 +197,4 @@ class BesideStores(Scripts):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

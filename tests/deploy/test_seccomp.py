@@ -15,9 +15,9 @@ import urllib.request
 
 import seccomp
 
+import lib
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-os.environ.setdefault("HEARSAYD", str(pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build"))
-                                      / "hearsayd"))
 sys.path.insert(0, str(ROOT / "tests/daemon"))
 from daemon import Node, free_port, meet  # noqa: E402  (after the path it is found on)
 
@@ -140,4 +140,4 @@ class Profile(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

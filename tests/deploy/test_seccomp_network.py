@@ -3,25 +3,17 @@
 """Under the seccomp profile, guards resolve names through DNS and use TLS, as in the chart.
 
 The test has its own network and mounts, and is its own name server."""
-import ctypes
-import os
 import pathlib
 import signal
 import socketserver
 import subprocess
-import sys
 import tempfile
 import threading
 import unittest
 
 import seccomp
-from test_seccomp import PROFILE, ROOT, Node, under
-
-sys.path.append(str(ROOT / "tests"))
-import lib  # noqa: E402  (after the path it is found on)
-
-CLONE_NEWNS = 0x20000
-CTL = pathlib.Path(os.environ["HEARSAYD"]).with_name("hearsayctl")
+import lib
+from test_seccomp import PROFILE, Node, under
 
 
 class NameServer(socketserver.BaseRequestHandler):
@@ -36,14 +28,12 @@ class NameServer(socketserver.BaseRequestHandler):
         sock.sendto(header + query[12:end] + answer, self.client_address)
 
 
-@unittest.skipUnless("HS_NAMESPACE" in os.environ, "this user may have no network namespace")
 class Network(unittest.TestCase):
     def setUp(self):
         held = tempfile.TemporaryDirectory()
         self.addCleanup(held.cleanup)
         self.dir = pathlib.Path(held.name)
-        self.assertEqual(ctypes.CDLL(None).unshare(CLONE_NEWNS), 0)
-        subprocess.run(["mount", "--make-rprivate", "/"], check=True)
+        lib.own_mounts()
         for name, text in (("resolv.conf", "nameserver 127.0.0.1"),
                            ("nsswitch.conf", "hosts: dns")):
             (self.dir / name).write_text(text + "\n")
@@ -72,7 +62,7 @@ class Network(unittest.TestCase):
                   for port in (7100, 7101)]
 
         def ctl(*words):
-            return subprocess.run([CTL, "-u", "rediss://guards.test:7101", "--cacert",
+            return subprocess.run([lib.CTL, "-u", "rediss://guards.test:7101", "--cacert",
                                    authority.crt, "--cert", crt, "--key", key, *words], text=True,
                                   capture_output=True, timeout=60, check=False, **confined)
 
@@ -87,12 +77,10 @@ class Network(unittest.TestCase):
             self.assertEqual(guard.stop(), 0, guard.read_log())
 
     def test_the_resolver_runs_under_the_filter(self):
-        done = subprocess.run([CTL, "-h", "guards.test", "status"], timeout=60, check=False,
+        done = subprocess.run([lib.CTL, "-h", "guards.test", "status"], timeout=60, check=False,
                               preexec_fn=under(PROFILE, seccomp.KILL_PROCESS, ("sendmmsg",)))
         self.assertEqual(done.returncode, -signal.SIGSYS)
 
 
 if __name__ == "__main__":
-    if lib.own_network() is not None:
-        lib.alone()
-    unittest.main(verbosity=2)
+    lib.main(needs_namespace=True)

@@ -6,7 +6,6 @@ A guard and an agent of one installation wrote them, after the guards had revoke
 operator had paused the guards. check_agent_terms_golden reads the lease file. The files name
 addresses in 10.0.0.0/24, so the test needs a network of its own."""
 import gzip
-import os
 import pathlib
 import re
 import shutil
@@ -14,10 +13,10 @@ import sys
 import time
 import unittest
 
+import lib
+
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-os.environ.setdefault("HEARSAYD", os.environ.get("HS_BUILD", "build") + "/hearsayd")
-sys.path += [str(TESTS), str(TESTS / "daemon")]
-import lib  # noqa: E402  (after the path it is found on)
+sys.path.append(str(TESTS / "daemon"))
 from daemon import Node  # noqa: E402
 
 FILES = TESTS / "golden/state-1.2.1"
@@ -30,7 +29,6 @@ def peers(text):
             for words in map(str.split, text.splitlines()) if len(words) >= 8}
 
 
-@unittest.skipUnless("HS_NAMESPACE" in os.environ, "this user may have no network namespace")
 class Release121(unittest.TestCase):
     def node(self, role, *args):
         node = Node("--join", "10.0.0.11:19010", *args)
@@ -66,6 +64,4 @@ class Release121(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if lib.own_network() is not None:
-        lib.alone()
-    unittest.main(verbosity=2)
+    lib.main(needs_namespace=True)

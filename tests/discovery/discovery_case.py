@@ -2,19 +2,17 @@
 the address 127.0.1.i and fixed ports."""
 import http.server
 import json
-import pathlib
 import socket
 import socketserver
 import subprocess
 import sys
 import threading
 import time
-import unittest
 import urllib.request
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests"), str(ROOT / "tests/daemon")]
-from alone import alone  # noqa: E402
+from lib import ROOT
+
+sys.path.insert(0, str(ROOT / "tests/daemon"))
 from daemon import HEARSAYD  # noqa: E402
 from fleet_case import CTL, FleetCase  # noqa: E402
 
@@ -158,8 +156,3 @@ class DiscoveryCase(FleetCase):
 
     def resolves(self, node, *numbers):
         self.becomes(lambda: answers(node, WEB), hosts(*numbers))
-
-
-def main():
-    alone()
-    unittest.main()

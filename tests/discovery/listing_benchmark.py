@@ -12,8 +12,9 @@ import subprocess
 import threading
 import time
 
+import lib
 from consul_case import CONSUL_PORT
-from discovery_case import HTTP_PORT, ctl_command, main
+from discovery_case import HTTP_PORT, ctl_command
 from large_fleet import LargeFleetCase, request
 
 PEERS = int(os.environ.get("HS_PEERS", "16000"))
@@ -103,4 +104,4 @@ class Listings(LargeFleetCase):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

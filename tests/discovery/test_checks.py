@@ -14,8 +14,9 @@ import time
 import unittest.mock
 import urllib.parse
 
+import lib
 from consul_case import ConsulCase
-from discovery_case import HEARSAYD, Page, host, instances, main
+from discovery_case import HEARSAYD, Page, host, instances
 
 UNTRUSTED = "the TLS handshake or the certificate check failed"
 NOT_SERVING = "the gRPC server does not report SERVING"
@@ -245,4 +246,4 @@ class Checks(ConsulCase):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

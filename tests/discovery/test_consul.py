@@ -6,8 +6,9 @@ import signal
 import subprocess
 import time
 
+import lib
 from consul_case import CONSUL_PORT, Api, ConsulCase
-from discovery_case import HEARSAYD, answers, api, ctl, host, main, metric, status
+from discovery_case import HEARSAYD, answers, api, ctl, host, metric, status
 
 UP, DOWN = "passing", "critical"
 LONG = {"TTL": "1h", "Status": "passing"}
@@ -330,4 +331,4 @@ class Registration(ConsulCase):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

@@ -7,8 +7,9 @@ import signal
 import socket
 import subprocess
 
+import lib
 from consul_case import CONSUL_PORT, Api, ConsulCase
-from discovery_case import HEARSAYD, answers, host, main
+from discovery_case import HEARSAYD, answers, host
 
 UP, DOWN = "passing", "critical"
 LONG = {"TTL": "1h", "Status": "passing"}
@@ -237,4 +238,4 @@ class DefinitionFiles(ConsulCase):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

@@ -4,8 +4,9 @@
 import itertools
 import time
 
+import lib
 from consul_case import ConsulCase
-from discovery_case import ctl, main, metric
+from discovery_case import ctl, metric
 
 THROTTLED = "hearsay_fleet_throttled"
 STEADY_S = 2  # after which a withdrawal takes the other changes along
@@ -63,4 +64,4 @@ class Budget(ConsulCase):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

@@ -8,8 +8,9 @@ import socket
 import threading
 import time
 
+import lib
 from consul_case import CONSUL_PORT, ConsulCase
-from discovery_case import WEB, answers, host, hosts, main, metric
+from discovery_case import WEB, answers, host, hosts, metric
 
 QUERIES_MAX, CONNECTIONS_MAX = 4096, 4128
 LONG = {"TTL": "1h", "Status": "passing"}
@@ -133,4 +134,4 @@ class Limits(ConsulCase):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

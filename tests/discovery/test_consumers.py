@@ -13,7 +13,8 @@ import threading
 import time
 import urllib.parse
 
-from discovery_case import ROOT, WEB, DiscoveryCase, ctl, dig, get, host, hosts, main
+import lib
+from discovery_case import ROOT, WEB, DiscoveryCase, ctl, dig, get, host, hosts
 
 GUIDE = (ROOT / "docs/guides/discovery.md").read_text()
 PROXY = "http://127.0.0.1:8000/"
@@ -153,4 +154,4 @@ class Consumers(DiscoveryCase):
 
 if __name__ == "__main__":
     os.environ["PATH"] += ":/usr/sbin"
-    main()
+    lib.main(needs_namespace=True)

@@ -6,8 +6,9 @@ import select
 import socket
 import struct
 
+import lib
 from discovery_case import (DNS_PORT, WEB, DiscoveryCase, answers, dig, host, hosts, instances,
-                            main, metric, status)
+                            metric, status)
 
 HEADER = struct.pack(">6H", 7, 0, 1, 0, 0, 0)
 QUERY = HEADER + b"\3web\7service\7hearsay\0\0\1\0\1"
@@ -110,4 +111,4 @@ class Dns(DiscoveryCase):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

@@ -5,7 +5,8 @@ import signal
 import subprocess
 import urllib.error
 
-from discovery_case import (WEB, DiscoveryCase, answers, api, ctl, dig, hosts, main, status)
+import lib
+from discovery_case import WEB, DiscoveryCase, answers, api, ctl, dig, hosts, status
 from daemon import StoppedThread
 
 SERVES = ("--service", "web", 80, "none")
@@ -110,4 +111,4 @@ class Faults(DiscoveryCase):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

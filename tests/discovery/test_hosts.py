@@ -4,19 +4,16 @@
 Host i is a network namespace with 10.0.0.i, 10.0.0.(100 + i) and fd00::i. Members get the README's
 flags, so they choose their own addresses. Every test has its own hosts, so tests run side by side.
 """
-import concurrent.futures
-import os
 import pathlib
 import socket
 import subprocess
 import sys
 import tempfile
 import time
-import unittest
 
+import lib
 from discovery_case import (CTL, DNS_PORT, HEARSAYD, HTTP_PORT, ROOT, WEB, WEB_PORT, DiscoveryCase,
                             Web)
-from alone import SKIPPED, own_network
 from daemon import Node
 from fleet_case import members
 
@@ -57,6 +54,7 @@ class Member(Node):
 
 class Hosts(DiscoveryCase):
     def setUp(self):
+        lib.own_mounts()
         folder = tempfile.TemporaryDirectory(prefix="hearsay-")
         self.addCleanup(folder.cleanup)
         self.folder = pathlib.Path(folder.name)
@@ -311,22 +309,5 @@ class Hosts(DiscoveryCase):
         self.all_answer(nodes, first(1, 2))
 
 
-def main():
-    """Runs each test in a process with its own network and mount namespaces."""
-    if os.environ.get("HS_HOSTS") == "1":
-        unittest.main()
-    command = own_network()
-    if command is None:
-        print("skipped: this user may have no network namespace here", file=sys.stderr)
-        sys.exit(SKIPPED)
-    names = sys.argv[1:] or unittest.TestLoader().getTestCaseNames(Hosts)
-
-    def run(name):
-        return subprocess.call([*command, "unshare", "--mount", sys.executable, __file__,
-                                f"Hosts.{name}"], env=dict(os.environ, HS_HOSTS="1"))
-    with concurrent.futures.ThreadPoolExecutor(SIDE_BY_SIDE) as pool:
-        sys.exit(any(list(pool.map(run, names))))
-
-
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True, side_by_side=SIDE_BY_SIDE)

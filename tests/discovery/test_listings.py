@@ -3,8 +3,9 @@
 import json
 import socket
 
+import lib
 from consul_case import CONSUL_PORT
-from discovery_case import HTTP_PORT, api, ctl, main, metric
+from discovery_case import HTTP_PORT, api, ctl, metric
 from large_fleet import LargeFleetCase, request
 
 PEERS = 1200
@@ -98,4 +99,4 @@ class Listings(LargeFleetCase):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

@@ -16,7 +16,8 @@ import tempfile
 import time
 import unittest
 
-from discovery_case import CTL, HEARSAYD, WEB, WEB_PORT, DiscoveryCase, main
+import lib
+from discovery_case import CTL, HEARSAYD, WEB, WEB_PORT, DiscoveryCase
 from faulty_fleet import A, DATABASES, DB_PORT, HOLD_S, JOB_PORTS, PERMANENT, SRV, FaultyFleet
 from promises import Judge
 
@@ -181,4 +182,4 @@ class Bounds(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

@@ -6,9 +6,9 @@ import signal
 import socket
 import subprocess
 
+import lib
 from consul_case import ConsulCase
-from discovery_case import (DNS_PORT, WEB, answers, api, ctl_command, dig, host, hosts, main,
-                            status)
+from discovery_case import DNS_PORT, WEB, answers, api, ctl_command, dig, host, hosts, status
 from test_dns import QUERY
 
 SERVES = ("--service", "web", 80, "none")
@@ -117,4 +117,4 @@ class Selection(ConsulCase):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

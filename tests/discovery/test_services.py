@@ -11,7 +11,8 @@ import subprocess
 import tempfile
 import urllib.error
 
-from discovery_case import HEARSAYD, DiscoveryCase, Web, api, ctl, host, instances, main, metric
+import lib
+from discovery_case import HEARSAYD, DiscoveryCase, Web, api, ctl, host, instances, metric
 
 
 class Services(DiscoveryCase):
@@ -180,4 +181,4 @@ class Services(DiscoveryCase):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

@@ -10,8 +10,9 @@ import subprocess
 import tempfile
 import termios
 
+import lib
 from consul_case import ConsulCase
-from discovery_case import PORT, ROOT, api, ctl, ctl_command, host, hosts, main
+from discovery_case import PORT, ROOT, api, ctl, ctl_command, host, hosts
 
 SERVES = ("--service", "web", 80, "none")
 
@@ -152,4 +153,4 @@ class Terminal(ConsulCase):
 
 
 if __name__ == "__main__":
-    main()
+    lib.main(needs_namespace=True)

@@ -22,12 +22,13 @@ import time
 import typing
 import unittest
 
+import lib
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests"))
-from alone import alone  # noqa: E402
 from machines import Machines  # noqa: E402
 
-BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build"))
+BUILD = lib.BUILD
 PROGRAMS = ("hearsayd", "hearsayctl", "hearsay-bench")
 PAGE_TIMEOUT_S, EXIT_TIMEOUT_S = 120, 10
 PR_SET_CHILD_SUBREAPER = 36
@@ -97,6 +98,11 @@ def kill_children():
         for pid in pids:
             os.kill(pid, signal.SIGKILL)
             os.waitpid(pid, 0)
+
+
+def setUpModule():
+    if ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) != 0:
+        raise OSError("prctl(PR_SET_CHILD_SUBREAPER) failed")
 
 
 class Pages(unittest.TestCase):
@@ -196,7 +202,4 @@ class Pages(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    alone()
-    if ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) != 0:
-        sys.exit("prctl(PR_SET_CHILD_SUBREAPER) failed")
-    unittest.main()
+    lib.main(needs_namespace=True)

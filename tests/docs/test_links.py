@@ -8,6 +8,8 @@ import re
 import tempfile
 import unittest
 
+import lib
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SOURCES = ("bench", "deploy", "docs", "include", "src", "tests", "tools", ".ci")
 # Captured data, and tests that name pages which deliberately do not exist.
@@ -158,4 +160,4 @@ class Checker(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

@@ -2,7 +2,6 @@
 # test: group=waiting load=50 jobs=quick
 """The reference pages match the programs. --write updates the generated pages."""
 import contextlib
-import os
 import pathlib
 import re
 import subprocess
@@ -10,15 +9,15 @@ import sys
 import unittest
 
 import generated
+import lib
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build"))
+BUILD = lib.BUILD
 CONFIGURATION = ROOT / "docs/reference/configuration.md"
 COMMANDS = ROOT / "docs/reference/commands.md"
 COMMAND_LIST = ROOT / "docs/reference/command-list.md"
 METRICS = ROOT / "docs/reference/metrics.md"
 
-os.environ.setdefault("HEARSAYD", str(BUILD / "hearsayd"))
 sys.path.append(str(ROOT / "tests/daemon"))
 from daemon import Node  # noqa: E402  (after the path it is found on)
 
@@ -85,4 +84,4 @@ if __name__ == "__main__":
     if sys.argv[1:] == ["--write"]:
         write_pages()
     else:
-        unittest.main(verbosity=2)
+        lib.main()

@@ -60,7 +60,7 @@ class Actions:
             # A note after the signal could be later than the signal's effects.
             self.note(node.name, "killed" if number == signal.SIGKILL else "stopped")
             if number == signal.SIGKILL:
-                lib.nodes.kill_with_children(proc)
+                nodes.kill_with_children(proc)
             else:
                 proc.send_signal(number)
         for _, proc in running:

@@ -18,7 +18,7 @@ from episode import KEYS, SHARDS, Episode, Setup
 from lag import LagMeter
 from record import PACE_S, Entry, Failure, Record, Remains
 from schedule import Fault
-from stage import KEYS_SLOT, LOG_TAGS, READY_S, Stage, lib
+from stage import KEYS_SLOT, LOG_TAGS, READY_S, Stage, lib, nodes, process
 from workload import Writer
 
 WARM_UP_S = 1.5  # a loss of all writes must stand out from a loss of the last second
@@ -108,7 +108,7 @@ class Side:
         claims = []
         for server in self.stage.servers:
             with contextlib.suppress(*Refusal):
-                me = lib.process.parse_nodes(ask(server, "CLUSTER", "NODES"))[server.id]
+                me = process.parse_nodes(ask(server, "CLUSTER", "NODES"))[server.id]
                 if "master" in me.flags and lib.owns(me, slot):
                     ask(server, "CONFIG", "SET", "cluster-allow-reads-when-down", "yes")
                     claims.append((me.epoch, server))
@@ -153,7 +153,7 @@ def is_in_sync(server: typing.Any) -> bool:
 
 def play(episode: Episode, setup: Setup, with_hearsay: bool) -> typing.Union[Record, Failure]:
     # A process dies with the thread that started it, so the threads outlive the processes.
-    with concurrent.futures.ThreadPoolExecutor(len(episode.faults)) as threads, lib.Run() as run:
+    with concurrent.futures.ThreadPoolExecutor(len(episode.faults)) as threads, nodes.Run() as run:
         stage = Stage(run, episode, setup, with_hearsay)
         run.addCleanup(lambda: end(stage))
         meter = LagMeter(stage.nodes, stage.masters[-1])
@@ -168,7 +168,7 @@ def end(stage: Stage) -> None:
     """A clean shutdown would only cost time."""
     for node in stage.nodes:
         if node.proc:
-            lib.nodes.kill_with_children(node.proc)
+            nodes.kill_with_children(node.proc)
             node.kill()
 
 

@@ -21,7 +21,7 @@ import runner
 import schedule
 from episode import Episode, Setup
 from judge import Verdict
-from stage import lib
+from stage import lib, nodes, process
 
 PEERS = lib.ROOT / "peers"
 INCONCLUSIVE_SHARE = 0.25  # a run with more inconclusive episodes fails
@@ -49,11 +49,11 @@ def parser() -> argparse.ArgumentParser:
     add("--suite", choices=schedule.SUITES, default="guards",
         help="guards: three guards, and mostly faults of servers (default). fence: agents too, and "
         "mostly faults of the network, the firewalls and hearsay itself")
-    add("--server", default=lib.process.Redis.binary, help="a program, or a version from "
+    add("--server", default=process.Redis.binary, help="a program, or a version from "
         "`tools/dev peers` such as valkey-9.1 (default: $HS_REDIS_SERVER or redis-server)")
     add("--other-server", metavar="SERVER", help="the second version in mixed clusters (default: "
         "one from `tools/dev peers` with the same maker)")
-    add("--hearsayd", default=lib.process.Hearsay.binary, metavar="PATH",
+    add("--hearsayd", default=process.Hearsay.binary, metavar="PATH",
         help="default: $HS_HEARSAYD or build/hearsayd")
     for role, example in (("guard", "guard-restart-grace=10000"), ("agent", "agent-lease=1000")):
         add(f"--{role}", type=directive, action="append", default=[], metavar="DIRECTIVE=VALUE",
@@ -80,7 +80,7 @@ def program(name: str) -> str:
 
 def other_version(server: str) -> str:
     """The newest supported version of that maker, or an older one if `server` is the newest."""
-    maker, number = lib.nodes.version_of(server)
+    maker, number = nodes.version_of(server)
     if maker == "valkey":
         return "valkey-8.1" if number >= (9,) else "valkey-9.1"
     return "redis-7.4" if number >= (8, 8) else "redis-8.8"

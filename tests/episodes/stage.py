@@ -12,6 +12,9 @@ from episode import KEYS, SHARDS, Episode, Setup
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path += [str(TESTS), str(TESTS / "hosts"), str(TESTS / "guard")]
 import lib  # noqa: E402  (after the path it is found on)
+from guarded import formed, process  # noqa: E402, F401
+import nodes  # noqa: E402
+import shards  # noqa: E402
 import differences  # noqa: E402
 import lab  # noqa: E402
 import network  # noqa: E402
@@ -27,7 +30,7 @@ SOCKET_BUFFERS = "4096 32768 65536"
 
 def tag(shard: int, number: int) -> str:
     """The shard's hash tag with that number. Different tags are in different slots."""
-    first, last = lib.formed.span(shard, SHARDS)
+    first, last = formed.span(shard, SHARDS)
     tags = (f"{{{n}}}" for n in itertools.count() if first <= lib.slot_of(str(n)) <= last)
     return next(itertools.islice(tags, number, None))
 
@@ -37,8 +40,8 @@ KEYS_TAG = tag(0, 1)  # where the keys are; resharding moves this slot
 KEYS_SLOT = lib.slot_of(KEYS_TAG)
 
 
-class Stage(lib.Cluster):
-    def __init__(self, run: lib.Run, episode: Episode, setup: Setup, with_hearsay: bool) -> None:
+class Stage(shards.Cluster):
+    def __init__(self, run: nodes.Run, episode: Episode, setup: Setup, with_hearsay: bool) -> None:
         self.episode, self.setup, self.settings = episode, setup, episode.settings
         self.switch = network.Switch()
         self.hosts = {name: self.switch.host() for name in (
@@ -54,9 +57,9 @@ class Stage(lib.Cluster):
     def _server(self, name: str) -> lab.Server:
         binary, place = self.setup.server, self.hosts[name]
         if self.settings.handicap == "newer-version":
-            older, newer = sorted((binary, self.setup.other_server), key=lib.nodes.version_of)
+            older, newer = sorted((binary, self.setup.other_server), key=nodes.version_of)
             binary = newer if name == self.settings.unfit else older
-        version = lib.nodes.version_of(binary)
+        version = nodes.version_of(binary)
         server = lab.Server(int(name[1:]), place, lab.SERVER_PORT, {
             "bind": f"{place.address} 127.0.0.1",
             "cluster-node-timeout": self.setup.node_timeout_ms,
@@ -69,7 +72,7 @@ class Stage(lib.Cluster):
                 pathlib.Path(f"/proc/sys/net/ipv4/tcp_{direction}mem").write_text(SOCKET_BUFFERS)
         return server
 
-    def _hearsayd(self, name: str, place: network.Host, conf: lib.Conf) -> lab.Hearsayd:
+    def _hearsayd(self, name: str, place: network.Host, conf: nodes.Conf) -> lab.Hearsayd:
         guards = (lab.endpoint(self.hosts[f"g{i}"], lab.HEARSAY_PORT) for i in range(GUARDS))
         node = lab.Hearsayd(name, place, {"join": " ".join(guards), "reactors": 1, **conf})
         node.binary = self.setup.hearsayd
@@ -77,7 +80,7 @@ class Stage(lib.Cluster):
 
     def _guard(self, index: int) -> lab.Hearsayd:
         return self._hearsayd(f"g{index}", self.hosts[f"g{index}"], {
-            "guard": "yes", "guard-zone": "abc"[index], "monitor": lib.endpoints(self.masters),
+            "guard": "yes", "guard-zone": "abc"[index], "monitor": nodes.endpoints(self.masters),
             **self.setup.guard_conf})
 
     def _agent(self, server: lab.Server) -> lab.Hearsayd:

@@ -11,7 +11,7 @@ from episode import Episode, Setup
 from judge import Verdict
 from schedule import Fault
 from settings import Settings
-from stage import lib
+from stage import lib, process
 
 SEEDS = (("guards", 19), ("guards", 81), ("fence", 28))  # short, and with one server version
 PARTITION = Episode("fence", 0, Settings(sync_delay_s=0), (Fault("isolate", "s0", 8),))
@@ -20,8 +20,8 @@ UNSAFE = {"guard_conf": {"guard-silent-after": 1000}, "agent_conf": {"agent-fenc
 
 
 def play(played, conf):
-    server = lib.process.Redis.binary
-    setup = Setup(server, server, lib.process.Hearsay.binary,
+    server = process.Redis.binary
+    setup = Setup(server, server, process.Hearsay.binary,
                   episode.NODE_TIMEOUT_MS[played.suite], **conf)
     outcome = runner.Runner(setup).play(played)
     print(report.describe(outcome), flush=True)
@@ -49,5 +49,4 @@ class Played(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    lib.alone()
-    lib.main()
+    lib.main(needs_namespace=True)

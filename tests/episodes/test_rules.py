@@ -5,6 +5,7 @@ import unittest
 
 import episode
 import judge
+import lib
 import measure
 import schedule
 from actions import Actions
@@ -195,4 +196,4 @@ class Judging(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

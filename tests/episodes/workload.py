@@ -7,7 +7,7 @@ import time
 import typing
 
 from record import PACE_S, Write
-from stage import LOG_TAGS, lib
+from stage import LOG_TAGS, lib, nodes
 
 CONNECT_S = 0.2
 PATIENCE_S = 0.5
@@ -52,14 +52,14 @@ class Writer(threading.Thread):
                and time.time() < due + IDLE_S):
             time.sleep(PACE_S)
 
-    def _connect(self) -> lib.Client:
+    def _connect(self) -> nodes.Client:
         host = "127.0.0.1" if self.is_local else self.server.host
         with self.source.entered():
             sock = socket.create_connection((host, self.server.port), CONNECT_S)
         sock.settimeout(None if self.is_local else PATIENCE_S)
-        return lib.Client(sock)
+        return nodes.Client(sock)
 
-    def _write(self, client: lib.Client) -> None:
+    def _write(self, client: nodes.Client) -> None:
         """SET ... GET tells which server took the previous write that this server knows of."""
         tag, name, value = LOG_TAGS[self.server.shard], self.server.name, next(self._values)
         sent = time.time()

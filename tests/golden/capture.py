@@ -9,7 +9,6 @@ and writes nothing.
 """
 import collections
 import functools
-import os
 import pathlib
 import re
 import socket
@@ -20,9 +19,10 @@ from collections.abc import Callable
 from typing import Any, NamedTuple
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parent))
-from lib import process, wait_until  # noqa: E402  (after the path it is found on)
-import bus  # noqa: E402
+sys.path.append(str(HERE.parent / "interop"))
+import bus  # noqa: E402  (after the path it is found on)
+import process  # noqa: E402
+from harness import wait_until  # noqa: E402
 
 TIMEOUT_MS = 2000
 PATIENCE_S = 60
@@ -365,5 +365,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    os.environ.setdefault("HS_PORTS", "11500-12000")
     main()

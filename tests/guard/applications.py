@@ -6,7 +6,7 @@ import time
 import typing
 
 from guarded import Guarded, Server
-import resp
+from lib import resp
 
 PACE_S = 0.01
 PATIENCE_S = 0.5  # a write that is not answered within this time has failed

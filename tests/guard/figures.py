@@ -19,6 +19,7 @@ import time
 import typing
 
 import guarded
+import lib
 from guarded import Conf, Guarded, Run, Server
 from writers import Writers
 import process
@@ -132,9 +133,9 @@ def main() -> None:
     if servers:  # each in a process of its own: it is asked for its version once
         for server in servers:
             subprocess.run([sys.executable, __file__, *names], check=True,
-                           env={**os.environ, "HS_REDIS_SERVER": server, "HS_NAMESPACE": "0"})
+                           env={**os.environ, "HS_REDIS_SERVER": server})
         return
-    guarded.alone()
+    lib.alone()
     maker, version = process.Redis.maker, ".".join(map(str, process.Redis.version))
     guards = f"{guarded.MODE} mode" if guarded.GUARDED else "no guards"
     print(f"== {maker.capitalize()} {version}, {guards},"

@@ -1,6 +1,6 @@
 """A cluster of real servers with guards beside it, each at an address of its own.
 
-Everything runs in a network namespace that the file makes for itself (alone()), so
+Everything runs in a network namespace that the file makes for itself, so
 that ports never collide and rules between two addresses cut what hosts would lose.
 Server i is 127.0.1.I+1:700I, guard g is 127.0.2.G+1:710G. Clients come from 127.0.0.1.
 
@@ -12,26 +12,28 @@ Environment:
     HS_GUARDS=0    no guards, which shows what a situation costs with the servers alone
 """
 import os
-import pathlib
 import re
 import sys
 import time
 import typing
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
-import lib  # noqa: E402  (after the path it is found on)
-from lib import (ROOT, SLOTS, SYNC_S, Case, Client, Conf, Hosted, Run, Server,  # noqa: E402, F401
-                 alone, endpoints, formed, harness, owns, process, resp, slot_of)
+from lib import ROOT, SLOTS, few, owns, resp, slot_of  # noqa: F401
+
+sys.path += [str(ROOT / "tests" / "interop"), str(ROOT / "tools")]
+import formed  # noqa: E402, F401  (after the path it is found on)
+import harness  # noqa: E402, F401
+import process  # noqa: E402, F401
+from harness import Case  # noqa: E402, F401
+from nodes import Client, Conf, Hearsayd, Hosted, Run, Server, endpoints  # noqa: E402, F401
+from shards import SYNC_S, Cluster  # noqa: E402
 
 GUARDED = os.environ.get("HS_GUARDS") != "0"
 MODE = os.environ.get("HS_GUARD_MODE", "monitor")
-FEW = os.environ.get("HS_FEW") == "1"
 TIMEOUT_MS = 5000
 # The servers alone, with that timeout: 7 to 11 s. An order that was wasted costs 20 s or more.
 SERVERS_S = 17.5
 BOTH_S = 0.25  # so long two servers take writes for one slot where servers are left alone
 
-Test = typing.TypeVar("Test", bound=typing.Callable[..., None])
 # Whatever it acknowledged is there after a SIGKILL; "everysec" may keep writes back for 2 s.
 DURABLE: Conf = {"appendonly": "yes", "appendfsync": "always"}
 UNWATCHED = "this guard has no connection to the bus port"
@@ -41,7 +43,7 @@ if MODE not in ("monitor", "member"):
     sys.exit(f"HS_GUARD_MODE must be monitor or member, not '{MODE}'")
 
 
-class Guard(lib.Hearsayd):
+class Guard(Hearsayd):
     """A hearsayd that replaces dead masters."""
 
     def __init__(self, index: int, timeout_ms: int, conf: Conf) -> None:
@@ -84,7 +86,7 @@ class Guard(lib.Hearsayd):
         return int(self.says()["guard_told"])
 
 
-class Guarded(lib.Cluster):
+class Guarded(Cluster):
     """shards masters with so many replicas each, in sync and served, and guards."""
 
     def __init__(self, case: typing.Any, shards: int = 3, replicas: int = 1, guards: int = 3,
@@ -165,27 +167,3 @@ class Guarded(lib.Cluster):
 def tell(what: str) -> None:
     """A measured line, for whoever reads the run."""
     print(f"\n  = {what}", flush=True)
-
-
-def few(test: Test) -> Test:
-    """Marks what `tools/dev test` runs too (HS_FEW=1)."""
-    setattr(test, "few", True)
-    return test
-
-
-def names(module: object) -> typing.List[str]:
-    """Class.test of all that the module has, or of the marked ones."""
-    found = []
-    for case in vars(module).values():
-        if isinstance(case, type) and issubclass(case, Case) and case is not Case:
-            found += [f"{case.__name__}.{name}" for name in vars(case) if name.startswith("test_")
-                      and (not FEW or hasattr(vars(case)[name], "few"))]
-    return found
-
-
-def main() -> None:
-    """Runs the file's tests."""
-    alone()
-    if len(sys.argv) == 1:
-        sys.argv += names(sys.modules["__main__"])
-    harness.main()

@@ -5,6 +5,7 @@ and where guards cannot tell, the servers decide as if there were none."""
 import time
 
 import guarded
+import lib
 from claims import CALM_MS, Claims
 from faults import DROP, RESET, Crowd, Starved, Wall
 from guarded import Guarded, few
@@ -126,4 +127,4 @@ class Alive(Claims):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

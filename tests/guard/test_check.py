@@ -3,6 +3,7 @@
 """Claims: HEARSAY GUARD CHECK names what would prevent or delay a failover, and guards work with
 the minimal ACL without filling the servers' ACL LOG."""
 import guarded
+import lib
 from faults import Wall
 from guarded import Guarded, few
 
@@ -58,4 +59,4 @@ class Check(guarded.Case):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

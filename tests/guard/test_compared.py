@@ -15,12 +15,12 @@ import subprocess
 import sys
 import typing
 
-import guarded  # it knows where alone and harness are
+import guarded  # it knows where harness is
 import player
 from guarded import Case, few
 from player import Seen
-import alone
 import harness
+import lib
 
 FIRST_SEED = int(os.environ.get("HS_SEED", "1"))
 SEEDS = int(os.environ.get("HS_SEEDS", "1"))
@@ -42,7 +42,7 @@ class Settings(typing.NamedTuple):
 class Compared(Case):
     def start_side(self, guards: int, settings: Settings) -> "subprocess.Popen[str]":
         return subprocess.Popen(
-            ["setpriv", "--pdeathsig", "KILL", *(alone.own_network() or []), sys.executable,
+            ["setpriv", "--pdeathsig", "KILL", *lib.own_network(), sys.executable,
              player.__file__, str(guards), *map(str, settings)],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
 
@@ -127,4 +127,4 @@ def describe(seen: Seen) -> str:
 
 if __name__ == "__main__":
     harness.WATCHDOG_S += SEED_S * SEEDS
-    guarded.main()
+    lib.main(needs_namespace=True)

@@ -6,6 +6,7 @@ import socket
 import threading
 
 import guarded
+import lib
 from guarded import Guarded, Server, few
 
 SERVERS = {"requirepass": "server-secret", "masterauth": "server-secret"}
@@ -118,4 +119,4 @@ class Credentials(guarded.Case):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

@@ -12,6 +12,7 @@ from claims import Claims
 from guarded import Guarded, few
 from writers import Writers
 import harness
+import lib
 
 
 class Death(Claims):
@@ -164,4 +165,4 @@ class Death(Claims):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

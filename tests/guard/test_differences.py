@@ -7,6 +7,7 @@ import time
 
 import guarded
 import differences
+import lib
 from claims import CALM_MS, Claims
 from guarded import Guarded, few
 
@@ -143,4 +144,4 @@ class Differences(Claims):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

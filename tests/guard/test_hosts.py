@@ -9,6 +9,7 @@ import subprocess
 import typing
 
 import guarded
+import lib
 from guarded import Case, Server, few, formed, harness, process
 
 SHARDS = 3
@@ -114,4 +115,4 @@ class Hosts(Case):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

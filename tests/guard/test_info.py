@@ -10,6 +10,7 @@ import struct
 import unittest
 
 import guarded
+import lib
 import operations
 from claims import CALM_MS, Claims
 from guarded import ROOT, Guarded, Server, few, harness
@@ -278,4 +279,4 @@ class State(Claims):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

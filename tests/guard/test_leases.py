@@ -8,9 +8,10 @@ import socket
 import struct
 
 import guarded
+import lib
 from claims import CALM_MS, Claims
 from guarded import Guard, Guarded, few
-import resp
+from lib import resp
 
 KEY, AGENT, NONCE = "secret", "a" * 40, "0" * 32
 
@@ -66,4 +67,4 @@ class Leases(Claims):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

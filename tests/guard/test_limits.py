@@ -9,6 +9,7 @@ import signal
 import time
 
 import guarded
+import lib
 from claims import CALM_MS, Claims
 from guarded import Guarded, few
 from writers import Writers
@@ -164,4 +165,4 @@ class Limits(Claims):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

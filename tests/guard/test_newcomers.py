@@ -4,6 +4,7 @@
 import re
 
 import guarded
+import lib
 import operations
 from claims import CALM_MS, Claims
 from guarded import Guarded, Server, few
@@ -84,4 +85,4 @@ class Newcomers(Claims):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

@@ -9,11 +9,12 @@ import tempfile
 import time
 
 import guarded  # it knows where certs is
+import lib
 from claims import CALM_MS, Claims
 from faults import Wall, behind_proxy
 from guarded import Guarded, few
+from lib import certs
 from writers import Writers
-import certs
 
 RIGHTS = "resetkeys resetchannels -@all +ping +info +cluster|failover +cluster|nodes +config|get"
 REFUSED = guarded.SERVER_ADDRESS + r".*WRONGPASS"
@@ -207,4 +208,4 @@ class Operation(Claims):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

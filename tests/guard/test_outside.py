@@ -3,6 +3,7 @@
 """Claims: guards in monitor mode are invisible to the cluster, follow it through every change,
 and can replace member guards without a restart of any server."""
 import guarded
+import lib
 import operations
 from claims import CALM_MS, Claims
 from guarded import Guard, Guarded, Server, few
@@ -162,4 +163,4 @@ class Outside(Claims):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

@@ -3,6 +3,7 @@
 """Claims: guards leave a shard to the servers while a proof for the promotion is missing, and
 GUARD CHECK says so in advance."""
 import guarded
+import lib
 import operations
 from claims import CALM_MS, Claims
 from guarded import Guarded, Server, few
@@ -200,4 +201,4 @@ class Proofs(Claims):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

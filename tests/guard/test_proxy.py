@@ -5,6 +5,7 @@ makes them replace a master that is alive."""
 import time
 
 import guarded
+import lib
 from claims import CALM_MS, Claims
 from faults import behind_proxy
 from guarded import Guarded, few
@@ -66,4 +67,4 @@ class Proxies(Claims):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # test: jobs=trials
 """Claims: a rescue promotes the best copy that can win its election."""
-import guarded
+import lib
 from claims import CALM_MS, Claims
 from guarded import Guarded
 
@@ -62,4 +62,4 @@ class Rescue(Claims):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

@@ -6,6 +6,7 @@ import shutil
 import time
 
 import guarded
+import lib
 from claims import CALM_MS, Claims
 from guarded import Guarded, Server, few, harness
 from writers import Writers
@@ -168,4 +169,4 @@ class Restart(Claims):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

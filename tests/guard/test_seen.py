@@ -5,7 +5,7 @@ and how long that took; the pages of the other guards tell it as far as they kno
 import pathlib
 import sys
 
-import guarded
+import lib
 from guarded import Case, Guarded, few
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "dashboard"))
@@ -36,4 +36,4 @@ class Seen(Case):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

@@ -9,6 +9,7 @@ from claims import CALM_MS, Claims
 from guarded import Guarded, Server, few
 from writers import Writers
 import harness
+import lib
 import process
 
 
@@ -180,4 +181,4 @@ class Settings(Claims):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

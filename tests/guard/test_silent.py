@@ -7,6 +7,7 @@ import tempfile
 import time
 
 import guarded
+import lib
 from claims import CALM_MS, Claims
 from faults import Wall
 from guarded import Conf, Guarded
@@ -54,4 +55,4 @@ class Silent(Claims):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

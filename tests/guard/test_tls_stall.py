@@ -5,10 +5,10 @@ import pathlib
 import tempfile
 import time
 
-import guarded  # adds the path of certs
+import lib
 from claims import CALM_MS, Claims
 from guarded import Guarded, few
-import certs
+from lib import certs
 
 
 def runnable_s(pid):
@@ -38,4 +38,4 @@ class TlsStall(Claims):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

@@ -16,6 +16,7 @@ from faults import Troubles
 from guarded import Guarded, Server
 from writers import Writers
 import harness
+import lib
 
 TROUBLE_S = float(os.environ.get("HS_TROUBLE_S", "60"))
 AGAIN_S = 61  # guards leave a node alone for so long after it was replaced
@@ -64,4 +65,4 @@ class Trouble(Claims):
 
 if __name__ == "__main__":
     harness.WATCHDOG_S += int(TROUBLE_S)
-    guarded.main()
+    lib.main(needs_namespace=True)

@@ -6,6 +6,7 @@ import pathlib
 import time
 
 import guarded
+import lib
 from claims import CALM_MS, Claims
 from guarded import Guard, Guarded
 from writers import Writers
@@ -116,4 +117,4 @@ class Upkeep(Claims):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

@@ -14,8 +14,9 @@ import urllib.error
 import urllib.request
 
 import guarded
+import lib
 from guarded import Case, Guarded, few, harness, process
-import certs
+from lib import certs
 
 sys.path.append(str(guarded.ROOT / "tests" / "dashboard"))
 from browser import Browser  # noqa: E402  (after the path it is found on)
@@ -248,4 +249,4 @@ class Views(Case):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

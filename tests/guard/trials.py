@@ -58,6 +58,8 @@ def run(path: pathlib.Path, name: str, server: str, version: str, guards: bool) 
     text = log.read_text(errors="replace")
     told = re.findall(r"^  = (.*)", text, re.M)
     verdict = "FAILED" if status else "n/a" if "OK (skipped=" in text else "passed"
+    if verdict == "n/a" and "skipped 'another version: " not in text:
+        verdict = "FAILED"
     return Outcome(verdict, time.monotonic() - begun, [line.strip() for line in told])
 
 

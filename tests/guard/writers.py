@@ -11,8 +11,8 @@ import threading
 import time
 import typing
 
-import resp
 from guarded import Guarded, Server
+from lib import resp
 
 PACE_S = 0.002
 CONNECT_S = 0.25

@@ -19,6 +19,7 @@ import time
 
 import failures
 import lab
+import lib
 import network
 from lab import Lab, guarded, process
 from traffic import Traffic, tag_of
@@ -136,7 +137,7 @@ def main():
         sys.exit(max(subprocess.run([sys.executable, __file__, *names], check=False,
                                     env={**os.environ, "HS_REDIS_SERVER": server}).returncode
                      for server in servers))
-    guarded.alone()
+    lib.alone()
     print("==", process.Redis.maker.capitalize(), ".".join(map(str, process.Redis.version)),
           flush=True)
     sys.exit(not all([others[name]() if name in others else play(name) for name in names]))

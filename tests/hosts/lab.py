@@ -6,11 +6,12 @@ import pathlib
 import socket
 import sys
 
+from lib import certs
+
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "guard"))
 import guarded  # noqa: E402  (after the path it is found on)
 import network  # noqa: E402
 from guarded import formed, harness, process  # noqa: E402
-import certs  # noqa: E402
 
 TIMEOUT_MS = 15000
 LEASE_S = 0.5

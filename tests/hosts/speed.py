@@ -5,6 +5,7 @@ Other tests allow seconds for one failover on a loaded machine. A median permits
 import statistics
 
 import failures
+import lib
 from lab import SHARDS, Lab, guarded
 from traffic import Traffic
 
@@ -37,4 +38,4 @@ class Speed(guarded.Case):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

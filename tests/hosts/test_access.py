@@ -5,6 +5,7 @@ import socket
 
 import failures
 import lab
+import lib
 from lab import Lab, guarded
 from test_lost_host import PROMPT_S
 from traffic import Traffic
@@ -82,4 +83,4 @@ class Access(Case):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

@@ -9,6 +9,7 @@ import subprocess
 import time
 
 import lab
+import lib
 import network
 from lab import Hearsayd, Lab, Server, guarded, harness, process
 from traffic import Traffic
@@ -234,4 +235,4 @@ class InACluster(Case):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

@@ -13,6 +13,7 @@ import types
 
 import failures
 import lab
+import lib
 import network
 from lab import Lab, guarded
 from traffic import Route, Traffic
@@ -107,4 +108,4 @@ class LostHost(Case):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

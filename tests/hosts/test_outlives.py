@@ -5,6 +5,7 @@ open to clients."""
 import time
 
 import lab
+import lib
 from lab import guarded
 from watched import REOPEN_S, WATCH_S, Watched
 
@@ -121,4 +122,4 @@ class Outlives(Watched):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

@@ -5,6 +5,7 @@ import subprocess
 import time
 
 import lab
+import lib
 import network
 from lab import Lab, guarded
 from traffic import Traffic
@@ -128,4 +129,4 @@ class Proxies(Case):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

@@ -4,7 +4,7 @@
 import time
 
 import lab
-from lab import guarded
+import lib
 from watched import REOPEN_S, WATCH_S, Watched
 
 VOTE_REQUEST = 5  # the type of a bus message, at byte 12
@@ -193,4 +193,4 @@ class SecondFault(Watched):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

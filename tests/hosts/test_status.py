@@ -8,6 +8,7 @@ import sys
 import urllib.request
 
 import failures
+import lib
 import network
 from lab import Lab, guarded
 from traffic import Traffic
@@ -103,4 +104,4 @@ class Status(guarded.Case):
 
 
 if __name__ == "__main__":
-    guarded.main()
+    lib.main(needs_namespace=True)

@@ -5,24 +5,23 @@ something to them, and waits for a claim to become true. Every wait is bounded
 and explains itself when it fails: what was waited for, what every node's view
 is, and the last lines of every log. Every process ends with its test.
 
-Environment: HS_HEARSAYD (default build/hearsayd), HS_REDIS_SERVER, HS_REDIS_CLI (default:
-the one beside that server), HS_CHOSEN=1 (only the claims that CI asks of every version),
+Environment, besides that of tests/lib: HS_REDIS_CLI (default: the one beside the server),
 HS_NODE_TIMEOUT (ms), HS_ALL_REDIS=1 (Redis plays hearsay too: a claim that fails
-then is a wrong claim), HS_PORTS=FIRST-END, HS_KEEP=1 (keep the nodes' directories).
+then is a wrong claim), HS_KEEP=1 (keep the nodes' directories).
 HS_REDIS_SERVER may be a Redis or Valkey of another version than Debian's; claims that
 versions differ in say which ones they are about.
 """
 import faulthandler
+import functools
 import os
 import resource
 import subprocess
-import sys
 import time
 import unittest
 
 import bus
 import process
-import resp
+from lib import resp
 
 ALL_REDIS = os.environ.get("HS_ALL_REDIS") == "1"
 TIMEOUT_MS = int(os.environ.get("HS_NODE_TIMEOUT", "1500"))
@@ -238,24 +237,18 @@ def redis_is(since=(0,), below=(99,), why="", valkey=True):
                                OTHER_VERSION + why)
 
 
-def every_version(test):
-    """For the claims that CI asks of every version there is, not only of Debian's."""
-    test.chosen = True
-    return test
-
-
-class Chosen(unittest.TestLoader):
-    """Finds only those."""
-
-    def getTestCaseNames(self, case):
-        return [name for name in super().getTestCaseNames(case)
-                if hasattr(getattr(case, name), "chosen")]
-
-
 def redis_tls(test):
     """For claims about TLS between kinds; Debian's server has it."""
     return unittest.skipUnless(process.Redis.tls,
                                OTHER_VERSION + "this server was built without TLS")(test)
+
+
+@functools.cache
+def prepare_process():
+    """A file that hangs prints its stacks and ends."""
+    faulthandler.dump_traceback_later(WATCHDOG_S, exit=True)
+    _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
 
 
 class Case(unittest.TestCase):
@@ -265,6 +258,7 @@ class Case(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
+        prepare_process()
         cls.owned_nodes = cls.class_nodes = []
         try:
             cls.set_up_clusters()
@@ -294,40 +288,13 @@ class Case(unittest.TestCase):
         if odd:
             self.fail(odd)
 
+    def describe_nodes(self, error):
+        """For lib.main(). The error of a wait has the description already."""
+        if "end of its log" in str(error):
+            return ""
+        return report([*self.class_nodes, *self.owned_nodes])
+
     def peer(self, **fields):
         p = bus.BusPeer(process.free_port(), **fields)
         self.peers.append(p)
         return p
-
-
-class Result(unittest.TextTestResult):
-    """Prints what the nodes say while they still run, if a test failed for any
-    reason but a wait, which has said it already."""
-
-    def addFailure(self, test, err):
-        super().addFailure(test, err)
-        self._report(test, err)
-
-    def addError(self, test, err):
-        super().addError(test, err)
-        self._report(test, err)
-
-    def _report(self, test, err):
-        if isinstance(test, Case) and "end of its log" not in str(err[1]):
-            self.stream.writeln(report(list(test.class_nodes) + test.owned_nodes))
-
-
-def main():
-    """Runs the file. A skipped test is a failed run, except where Redis plays all, or
-    for claims about other versions of it."""
-    faulthandler.dump_traceback_later(WATCHDOG_S, exit=True)
-    _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
-    outcome = unittest.main(
-        module="__main__", exit=False,
-        testLoader=Chosen() if os.environ.get("HS_CHOSEN") == "1" else unittest.defaultTestLoader,
-        testRunner=unittest.TextTestRunner(verbosity=2, resultclass=Result)).result
-    skipped = [why for _, why in outcome.skipped if not why.startswith(OTHER_VERSION)]
-    if skipped and not ALL_REDIS:
-        print(f"FAILED: {len(skipped)} tests were skipped")
-    sys.exit(not outcome.wasSuccessful() or bool(skipped and not ALL_REDIS))

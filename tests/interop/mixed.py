@@ -16,8 +16,8 @@ import typing
 
 import harness
 import process
-import resp
-from alone import own_network
+from lib import own_network
+from lib import resp
 
 TIMEOUT_MS = 2000
 SLOTS = harness.SLOTS

@@ -15,16 +15,13 @@ import sys
 import tempfile
 import time
 
-import resp
+from lib import HEARSAYD, REDIS, ROOT, SANITIZED, free_port, resp  # noqa: F401
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "tests"))
-from ports import free_port  # noqa: E402  (after the path it is found on)
 from written import await_log  # noqa: E402
 
 READY_S = 60
 STOP_S = 60
-SANITIZED = os.environ.get("HS_SANITIZED") == "1"  # memory and speed are not the program's own
 
 NodeView = collections.namedtuple("NodeView", "ip port cport flags master epoch slots")
 
@@ -267,7 +264,7 @@ def client_of(binary):
 class Redis(Node):
     """The other server: Redis or Valkey, of any version that has the commands asked for."""
 
-    kind, binary = "redis", os.environ.get("HS_REDIS_SERVER", "redis-server")
+    kind, binary = "redis", REDIS
     maker, version = version_of(binary)
     tls = has_tls(binary)
     refused_by_lock = 1
@@ -286,7 +283,7 @@ CLI = os.environ.get("HS_REDIS_CLI") or client_of(Redis.binary)
 
 
 class Hearsay(Node):
-    kind, binary = "hearsay", os.environ.get("HS_HEARSAYD", str(ROOT / "build" / "hearsayd"))
+    kind, binary = "hearsay", HEARSAYD
     refused_by_lock = 2
     own = {"io-backend": os.environ["HS_IO_BACKEND"]} if "HS_IO_BACKEND" in os.environ else {}
 

@@ -18,7 +18,7 @@ import sys
 import time
 
 import process
-import resp
+from lib import resp
 
 SLOTS = 16384
 STEADY_S = int(os.environ.get("HS_STEADY_S", "60"))

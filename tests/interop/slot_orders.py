@@ -6,7 +6,7 @@ import time
 import typing
 
 import process
-import resp
+from lib import resp
 from mixed import DATA_SLOTS, Mixed, slots_of
 from writes import data_keys, slot_of
 

@@ -6,6 +6,7 @@ import os
 import time
 
 import harness
+import lib
 from harness import Case, Cluster
 
 # How soon, and for how long. HS_CALM_S=60 HS_NODE_TIMEOUT=2000 is what a release is held to, on a
@@ -33,7 +34,7 @@ class Calm(Case):
                 for c in self.clusters for n in c.nodes for id_, v in n.view().items()
                 for flag in v.flags & {"fail", "fail?"}}
 
-    @harness.every_version
+    @lib.every_version
     def test_views_are_equal_soon_and_nobody_is_suspected(self):
         for c in self.clusters:
             c.wait_equal(EQUAL_S, "MEET")
@@ -46,4 +47,4 @@ class Calm(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

@@ -13,8 +13,9 @@ import sys
 import time
 
 import harness
-import resp
+import lib
 from harness import Case, Cluster
+from lib import resp
 
 TIMEOUT_MS = 1000
 CALM_S = 60  # two missed elections and the time a FAIL stands
@@ -174,4 +175,4 @@ class Chaos(Case):
 if __name__ == "__main__":
     WANTED, rest = OPTIONS.parse_known_args()
     sys.argv[1:] = rest
-    harness.main()
+    lib.main()

@@ -3,10 +3,10 @@
 """Claims: redis clients of any make find at the client port what they know: both
 protocols, inline commands, pipelines, and the commands they begin with."""
 import harness
+import lib
 import process
-import resp
 from harness import CALM_MS, Case, Cluster
-
+from lib import resp
 
 HAS_SHARDS = process.Redis.version >= (7, 0)  # CLUSTER SHARDS and LINKS
 
@@ -227,4 +227,4 @@ class PythonRedis(Port):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

@@ -7,10 +7,10 @@ The other server's own COMMAND is the list. What is missing here is printed as t
 that src/api/commands/tables/table_data.c should have."""
 from typing import Any
 
-import harness
+import lib
 import process
-import resp
 from harness import CALM_MS, Case, Cluster
+from lib import resp
 
 # MIGRATE finds no key here and says so; PFDEBUG is the server's own test. STRALGO exists only in
 # Redis 6, and docs/reference/compatibility.md lists it as unknown.
@@ -96,4 +96,4 @@ class Keys(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

@@ -2,7 +2,7 @@
 # test: group=waiting load=50 jobs=quick,asan
 """Claims: CONFIG REWRITE keeps the file's own lines and order, and a restart
 finds the values that were set."""
-import harness
+import lib
 from harness import Case, Cluster
 
 
@@ -37,4 +37,4 @@ class Rewrite(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

@@ -3,6 +3,7 @@
 """Claims: what DEBUG does to a node's links and messages is what its peers see,
 and is over when it is taken back. HEARSAY OFFSET is what peers are told."""
 import harness
+import lib
 from harness import Case, Cluster
 
 PING, ALL = 0, -2
@@ -106,4 +107,4 @@ class Offset(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

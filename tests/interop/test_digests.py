@@ -2,7 +2,7 @@
 # test: group=waiting load=25 jobs=rest,asan-nightly
 """Claims: nodes of ours tell each other of all members at once also beside stock servers,
 which see nothing of it; and who dies, fails over or is back is known as without."""
-import harness
+import lib
 from harness import Case, Cluster, TIMEOUT_MS
 
 T = TIMEOUT_MS / 1000
@@ -41,4 +41,4 @@ class Digests(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

@@ -4,8 +4,9 @@
 the order it happened and with old and new values, and explained when asked."""
 import bus
 import harness
-import resp
+import lib
 from harness import Case, Cluster, TIMEOUT_MS, hearsay_only
+from lib import resp
 
 T = TIMEOUT_MS / 1000
 PREFIX = "__hearsay__:"
@@ -349,4 +350,4 @@ def counter(node, name):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

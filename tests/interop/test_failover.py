@@ -4,6 +4,7 @@
 kind, when it fails and when they are told to; and in all of it a hearsay node
 sends every type of message that a stock node would."""
 import harness
+import lib
 from harness import Case, Cluster, TIMEOUT_MS, master_of
 
 T = TIMEOUT_MS / 1000
@@ -35,7 +36,7 @@ class Elections(Case):
         c.wait_equal(2 * T + 4, "the old master returned")
         return c, replica
 
-    @harness.every_version
+    @lib.every_version
     def test_hearsay_voters_elect_a_redis_replica(self):
         c, replica = self.elect("hhrr", ["h0", "h1", "r0"], "r1", "r0")
         for voter in c.h:
@@ -43,7 +44,7 @@ class Elections(Case):
             self.assertGreaterEqual(received(voter, "auth-req"), 1)
         self.assertEqual(received(replica, "auth-ack"), 2)
 
-    @harness.every_version
+    @lib.every_version
     def test_redis_voters_elect_a_hearsay_replica(self):
         c, replica = self.elect("hrrr", ["r0", "r1", "r2"], "h0", "r0")
         self.assertGreaterEqual(sent(replica, "auth-req"), 2)
@@ -72,7 +73,7 @@ class Manual(Case):
         c.wait_equal(10, "the failover")
         return c, replica, old
 
-    @harness.every_version
+    @lib.every_version
     def test_a_hearsay_replica_takes_over_from_redis_in_agreement(self):
         _, replica, old = self.take_over("hrrr", ["r0", "r1", "r2"], "h0", "r0")
         self.assertEqual(sent(replica, "mfstart"), 1)
@@ -86,7 +87,7 @@ class Manual(Case):
         _, replica, _ = self.take_over("hrrr", ["r0", "r1", "r2"], "h0", "r0", "TAKEOVER")
         self.assertEqual(sent(replica, "auth-req"), 0)
 
-    @harness.every_version
+    @lib.every_version
     def test_a_redis_replica_takes_over_with_votes_of_hearsay(self):
         c, _, _ = self.take_over("hhrr", ["h0", "h1", "r0"], "r1", "r0")
         self.assertEqual([sent(voter, "auth-ack") for voter in c.h], [1, 1])
@@ -140,4 +141,4 @@ class Manual(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

@@ -5,6 +5,7 @@ return is accepted by the clearing rules, and a minority knows that it is one.""
 import time
 
 import harness
+import lib
 from harness import Case, Cluster, TIMEOUT_MS
 
 T = TIMEOUT_MS / 1000
@@ -40,7 +41,7 @@ class DeathAndReturn(Case):
         for c in self.clusters:
             c.wait_formed()
 
-    @harness.every_version
+    @lib.every_version
     def test_a_killed_node_is_fail_in_every_view_and_rejoins_with_all_it_had(self):
         before = [victim.me() for _, victim in self.pairs]
         for _, victim in self.pairs:
@@ -151,4 +152,4 @@ class Reports(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

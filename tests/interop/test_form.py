@@ -5,6 +5,7 @@ are spread, and redis-cli's own tools agree that it is one."""
 import re
 
 import harness
+import lib
 from harness import Case, Cluster, redis_cli
 
 T = 5000  # a handshake is given up after that, and MEET is said once
@@ -42,11 +43,11 @@ class MeetFromEitherSide(Case):
             self.assertEqual(v.ip, "127.0.0.1")
             self.assertEqual(len(v.slots), 1)
 
-    @harness.every_version
+    @lib.every_version
     def test_hearsay_meets_everybody(self):
         self.check(self.by_h)
 
-    @harness.every_version
+    @lib.every_version
     def test_redis_meets_everybody(self):
         self.check(self.by_r)
 
@@ -116,10 +117,10 @@ class RedisCliCluster(Case):
         c = self.create(["r0", "r1", "r2", "h0", "h1", "h2"], 1)
         self.assertEqual({n.me().flags for n in c.h}, {frozenset({"slave"})})
 
-    @harness.every_version
+    @lib.every_version
     def test_create_makes_pairs_of_mixed_kinds(self):
         self.create(["h0", "r0", "h1", "r1", "h2", "r2"], 1)
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

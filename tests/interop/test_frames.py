@@ -8,6 +8,7 @@ import time
 
 import bus
 import harness
+import lib
 from bus import EXT_DATA, MEET, PING, PONG
 from harness import Case, Cluster, hearsay_only
 from test_failover import ELECTED, master_of
@@ -198,4 +199,4 @@ class EveryType(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

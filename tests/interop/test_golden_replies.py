@@ -8,6 +8,7 @@ import json
 import re
 
 import harness
+import lib
 import process
 from harness import Case, Cluster
 
@@ -234,4 +235,4 @@ class Replies(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

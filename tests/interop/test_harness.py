@@ -7,8 +7,9 @@ from unittest import mock
 
 import bus
 import harness
+import lib
 import process
-import resp
+from lib import resp
 from test_frames import complaints
 
 GOLDEN = process.ROOT / "tests" / "golden"
@@ -98,4 +99,4 @@ class Processes(harness.Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

@@ -11,6 +11,7 @@ import time
 
 import bus
 import harness
+import lib
 import process
 from bus import Frame, Link, FAIL, MEET, PING, PONG, UPDATE
 from harness import Case, Cluster, hearsay_only
@@ -340,4 +341,4 @@ class TrustedLiar(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

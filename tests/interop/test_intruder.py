@@ -17,8 +17,7 @@ import time
 
 import bus
 import harness
-import process
-from alone import alone
+import lib
 from bus import Frame, FAIL, MEET, PING, PUBLISH, UPDATE, AUTH_REQUEST
 from harness import PATIENCE_S, hearsay_only
 from test_tls import Tls, conf, tls_port
@@ -261,13 +260,11 @@ class Cluster(harness.Cluster):
             self.form().wait_formed()
 
 
-def addresses():
+def setUpModule():
     for words in (f"addr add {HERE}/24 dev lo", f"addr add {THERE}/24 dev lo",
                   "addr add 203.0.113.3/24 dev lo", "addr add 10.9.0.2/8 dev lo"):
         subprocess.run(["ip", *words.split()], check=True)
 
 
 if __name__ == "__main__":
-    alone()
-    addresses()
-    harness.main()
+    lib.main(needs_namespace=True)

@@ -12,6 +12,7 @@ import time
 
 import bus
 import harness
+import lib
 import process
 from bus import MEET, PING, PONG, Frame
 from harness import Case
@@ -194,4 +195,4 @@ class Large(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

@@ -5,6 +5,7 @@ by the same rules whichever kind the node and its observers are."""
 import time
 
 import harness
+import lib
 import process
 from harness import Case, Cluster, TIMEOUT_MS, hearsay_only
 
@@ -45,7 +46,7 @@ class Forget(Case):
         harness.holds(lambda: all(gone.id not in n.view() for n in c.nodes), 2 * T,
                       "and it stays away", c.nodes)
 
-    @harness.every_version
+    @lib.every_version
     @harness.redis_is(since=(7, 2), why="7.0 does not spread a FORGET")
     def test_a_forget_spreads_between_kinds(self):
         for kinds in ("hrhr", "rhrh"):
@@ -193,4 +194,4 @@ class OddMeets(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

@@ -3,6 +3,7 @@
 """Claims: replicas go where one is missing, and none stays the replica of a replica,
 whatever kinds they and their masters are."""
 import harness
+import lib
 from harness import Case, Cluster, TIMEOUT_MS
 
 T = TIMEOUT_MS / 1000
@@ -46,4 +47,4 @@ class Migration(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

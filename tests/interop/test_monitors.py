@@ -3,8 +3,9 @@
 """Claim: what monitoring tools, GUIs and client libraries ask every node of a cluster
 is answered as a stock server with nothing to tell answers it."""
 import harness
-import resp
+import lib
 from harness import CALM_MS, Case, Cluster
+from lib import resp
 
 NEVER_US = 60_000_000  # a busy machine makes any command slow
 WORDED_SO = "other versions word some of this otherwise"
@@ -223,4 +224,4 @@ class Monitors(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

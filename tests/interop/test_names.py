@@ -3,6 +3,7 @@
 """Claims: what nodes tell of themselves in extensions arrives, in both directions:
 host names, names for people, addresses for clients, and which nodes are one shard."""
 import harness
+import lib
 from harness import Case, Cluster
 
 SHARDS_ON_BUS = (7, 2)
@@ -53,7 +54,7 @@ class Names(Case):
         cls.c.replicate(cls.c.node("h1"), cls.c.node("r0"))
         cls.c.replicate(cls.c.node("r1"), cls.c.node("h0"))
 
-    @harness.every_version
+    @lib.every_version
     @harness.redis_is(since=(7, 0), why="6.2 has no host names")
     def test_hostnames_are_seen_by_the_other_kind_and_taken_back(self):
         for suffix in (".example", ".other.example", ""):
@@ -127,7 +128,7 @@ class Names(Case):
             if not is_valkey:
                 self.assertEqual({r0.view()[h0.id].ip}, {"127.0.0.1"})
 
-    @harness.every_version
+    @lib.every_version
     @harness.redis_is(since=(7, 0), why="6.2 has no CLUSTER SHARDS")
     def test_shards_are_a_master_and_its_replicas_of_either_kind(self):
         h0, h1, r0, r1 = (n.id for n in self.c.nodes)
@@ -149,4 +150,4 @@ class Names(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

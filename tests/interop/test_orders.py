@@ -17,8 +17,8 @@ import sys
 import time
 
 import harness
+import lib
 import process
-from alone import alone
 from mixed import Mixed, may_mix, stock_servers
 from orders import GENTLE, ROUGH, Orders, mend
 from writes import Writer
@@ -102,8 +102,7 @@ def add_test(seed: int) -> None:
 
 if __name__ == "__main__":
     WANTED, rest = OPTIONS.parse_known_args()
-    alone()
     sys.argv[1:] = rest
     for number in range(WANTED.seed, WANTED.seed + WANTED.seeds):
         add_test(number)
-    harness.main()
+    lib.main(needs_namespace=True)

@@ -7,8 +7,9 @@ import select
 import socket
 
 import harness
-import resp
+import lib
 from harness import CALM_MS, Case, Cluster
+from lib import resp
 
 BURST = 8000  # as many as a link may have waiting, should its peer not get to read
 # With a node timeout shorter than CALM_MS links are reset when a process was stopped, and
@@ -68,7 +69,7 @@ class Mixed(Case):
         cls.cluster = Cluster(cls, "hhrr", CALM_MS, own={"reactors": 2}).form().wait_formed()
         wait_heard(cls.cluster)
 
-    @harness.every_version
+    @lib.every_version
     def test_a_message_reaches_the_subscribers_of_every_node(self):
         c = self.cluster
         subs = [Subscriber(self, n, "SUBSCRIBE", "news", proto=p)
@@ -97,7 +98,7 @@ class Mixed(Case):
         self.cluster.wait(lambda: node.call("PUBSUB", "NUMPAT") == 0, 5, "nobody counts it again")
         return tuple(sorted(got))
 
-    @harness.every_version
+    @lib.every_version
     def test_a_burst_arrives_whole_and_in_order_in_both_directions(self):
         c = self.cluster
         for source, word in ((c.h[0], "from hearsay"), (c.r[0], "from redis")):
@@ -233,7 +234,7 @@ class Sharded(Case):
         return next(f"c{i}" for i in range(1000)
                     if first <= node.call("CLUSTER", "KEYSLOT", f"c{i}") <= last)
 
-    @harness.every_version
+    @lib.every_version
     def test_a_sharded_message_reaches_master_and_replica_and_nobody_else(self):
         c = self.cluster
         for master, replica in ((c.h[0], c.r[1]), (c.r[0], c.h[1])):
@@ -340,4 +341,4 @@ class Slow(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

@@ -3,6 +3,7 @@
 """Claims: redis-cli --cluster grows, shrinks, reshapes and mends a mixed cluster,
 whichever kind the node is that it acts on or is told to begin with."""
 import harness
+import lib
 from harness import CALM_MS, Case, Cluster, redis_cli
 
 
@@ -52,7 +53,7 @@ class Repair(Case):
                "hearsay is seen as replica")
         self.checked(c)
 
-    @harness.every_version
+    @lib.every_version
     def test_reshard_moves_slots_in_both_directions(self):
         c = Cluster(self, "hrr", CALM_MS).form().wait_formed()
         for source, target in ((c.h[0], c.r[0]), (c.r[1], c.h[0])):
@@ -113,4 +114,4 @@ def address(node):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

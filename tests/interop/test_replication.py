@@ -6,6 +6,7 @@ data never takes the place of a master that has some, unless it is told to."""
 import time
 
 import harness
+import lib
 from harness import Case, Cluster, TIMEOUT_MS, master_of
 
 T = TIMEOUT_MS / 1000
@@ -69,4 +70,4 @@ class Replication(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

@@ -6,6 +6,7 @@ import signal
 import subprocess
 
 import harness
+import lib
 import process
 from harness import CALM_MS, Case, Cluster, TIMEOUT_MS, hearsay_only
 
@@ -17,7 +18,7 @@ class Restart(Case):
         super().setUp()
         self.c = Cluster(self, "hhrr").form().wait_formed()
 
-    @harness.every_version
+    @lib.every_version
     def test_a_killed_node_remembers_identity_epochs_slots_and_peers(self):
         for n in (self.c.h[0], self.c.r[0]):
             self.c.wait_equal(10, "nobody is suspected any more")
@@ -51,7 +52,7 @@ class Restart(Case):
             self.assertEqual(n.proc.wait(process.STOP_S), 0, n.name)
             n.proc = None
 
-    @harness.every_version
+    @lib.every_version
     def test_each_kind_loads_the_file_of_the_other(self):
         """Stop one kind, start the other on the same directory and ports."""
         n, other_kind = self.c.h[0], process.Redis
@@ -170,4 +171,4 @@ class Damaged(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

@@ -4,6 +4,7 @@
 clients are sent to the owner, across kinds."""
 import bus
 import harness
+import lib
 from harness import CALM_MS, Case, Cluster, TIMEOUT_MS, hearsay_only, redis_cli
 
 T = TIMEOUT_MS / 1000
@@ -52,7 +53,7 @@ class Ownership(Case):
             taker.call("CLUSTER", "ADDSLOTS", slot)
         return owner_of(taker, slot) == taker.id
 
-    @harness.every_version
+    @lib.every_version
     def test_an_import_finished_by_setslot_bumps_the_epoch_and_moves_the_slot(self):
         for source, target in ((self.r1, self.h0), (self.h1, self.r0)):
             slot = self.owned(source)[0]
@@ -128,7 +129,7 @@ class Collision(Case):
 
 
 class StaleReturn(Case):
-    @harness.every_version
+    @lib.every_version
     def test_an_old_master_that_returns_is_told_who_has_its_slots_now(self):
         c = Cluster(self, "hhhrrr").form().wait_formed()
         taken = {}
@@ -240,4 +241,4 @@ class Down(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

@@ -9,11 +9,11 @@ import subprocess
 import tempfile
 
 import bus
-import certs
 import harness
+import lib
 import process
-import resp
 from harness import CALM_MS, Case, Cluster, hearsay_only
+from lib import certs, resp
 from test_events import Listener
 from test_tls import conf as tls_conf
 
@@ -245,4 +245,4 @@ class WithTls(Sparse):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

@@ -2,6 +2,7 @@
 # test: group=waiting load=50 jobs=quick,asan
 """Tags and the rule for FAIL without slots do not affect a server that knows neither."""
 import harness
+import lib
 import process
 
 LARGEST = ("k", "é" * 255)
@@ -54,4 +55,4 @@ class Tags(harness.Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

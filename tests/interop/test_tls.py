@@ -13,11 +13,11 @@ import subprocess
 import tempfile
 
 import bus
-import certs
 import harness
+import lib
 import process
-import resp
 from harness import Case, Cluster, hearsay_only
+from lib import certs, resp
 
 EXPIRED = {"since": "20200101000000Z", "until": "20210101000000Z"}
 
@@ -352,4 +352,4 @@ class Start(Tls):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

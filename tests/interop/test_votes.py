@@ -3,7 +3,7 @@
 """Claims: hearsay masters vote as stock masters do, so a Redis replica gets its
 dead master's slots, and nobody gets two votes."""
 import bus
-import harness
+import lib
 from harness import Case, Cluster, TIMEOUT_MS
 
 T = TIMEOUT_MS / 1000
@@ -93,4 +93,4 @@ class Rules(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

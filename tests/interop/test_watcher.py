@@ -8,7 +8,7 @@ import shutil
 import tempfile
 import typing
 
-import harness
+import lib
 import process
 from harness import CALM_MS, SLOTS, Case, Cluster, redis_cli
 
@@ -155,4 +155,4 @@ class Unsaid(Case):
 
 
 if __name__ == "__main__":
-    harness.main()
+    lib.main()

@@ -8,8 +8,8 @@ import time
 import typing
 
 import process
-import resp
 from lib import owns, slot_of
+from lib import resp
 from mixed import DATA_SLOTS
 
 KEYS = 48

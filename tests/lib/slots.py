@@ -1,8 +1,7 @@
 """Keys and hash slots."""
 import binascii
 import re
-
-import process
+import typing
 
 SLOTS = 16384
 
@@ -12,7 +11,8 @@ def slot_of(key: str) -> int:
     return binascii.crc_hqx((tag[1] if tag else key).encode(), 0) % SLOTS
 
 
-def owns(view: process.NodeView, slot: int) -> bool:
+def owns(view: typing.Any, slot: int) -> bool:
+    """Whether a parsed line of CLUSTER NODES has the slot."""
     for span in view.slots:
         first, _, last = span.partition("-")
         if int(first) <= slot <= int(last or first):

@@ -6,6 +6,8 @@ import pathlib
 import re
 import unittest
 
+import lib
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # What stands in an expression besides metrics.
 WORDS = set("""abs and avg avg_over_time by clamp_max count histogram_quantile increase irate
@@ -89,4 +91,4 @@ class Observe(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

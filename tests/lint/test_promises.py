@@ -5,6 +5,8 @@ import pathlib
 import subprocess
 import unittest
 
+import lib
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
@@ -20,4 +22,4 @@ class SeededBugs(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

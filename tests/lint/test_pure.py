@@ -6,6 +6,8 @@ import subprocess
 import tempfile
 import unittest
 
+import lib
+
 PURE = pathlib.Path(__file__).resolve().parents[2] / "tools/lint/pure.sh"
 
 
@@ -72,4 +74,4 @@ class Pure(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

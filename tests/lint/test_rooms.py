@@ -7,6 +7,8 @@ import sys
 import tempfile
 import unittest
 
+import lib
+
 ROOMS = pathlib.Path(__file__).resolve().parents[2] / "tools/lint/rooms.py"
 CMAKE = """
 hs_module(base LIBS mimalloc)
@@ -230,4 +232,4 @@ class Rooms(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

@@ -7,6 +7,8 @@ import sys
 import tempfile
 import unittest
 
+import lib
+
 TIDY = pathlib.Path(__file__).resolve().parents[2] / "tools/lint/tidy.py"
 HEAD = "/* a.c - a file. */\n"
 
@@ -156,4 +158,4 @@ class Tidy(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

@@ -1,20 +1,16 @@
 """Real servers and a monitoring hearsayd on loopback, for the tests of monitor mode."""
 import json
-import os
 import pathlib
 import shutil
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 import urllib.request
 from typing import Any, Callable
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from ports import free_port  # noqa: E402
+from lib import HEARSAYD, REDIS, free_port
 
-SERVER = os.environ.get("HS_REDIS_SERVER", "redis-server")
 NODE_TIMEOUT_MS = 1500
 
 
@@ -96,7 +92,7 @@ class Case(unittest.TestCase):
         port = port or free_port()
         ports = ["--port", 0, "--tls-port", port] if tls else ["--port", port]
         server = Process(self.dir / str(port), port, [
-            SERVER, *ports, "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--save", "",
+            REDIS, *ports, "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--save", "",
             "--cluster-node-timeout", NODE_TIMEOUT_MS, "--repl-diskless-sync-delay", 0, *options
         ], list(client))
         self.addCleanup(server.kill)
@@ -110,7 +106,7 @@ class Case(unittest.TestCase):
     def monitor(self, seeds: list[Process], *options: Any, host: str = "127.0.0.1") -> Monitor:
         port, http_port = free_port(), free_port()
         monitor = Monitor(self.dir / str(port), port, [
-            os.environ["HEARSAYD"], "--port", port, "--bind", "127.0.0.1", "--metrics-port",
+            HEARSAYD, "--port", port, "--bind", "127.0.0.1", "--metrics-port",
             http_port, "--monitor", *(f"{host}:{seed.port}" for seed in seeds), *options], [])
         monitor.http_port = http_port
         self.addCleanup(monitor.kill)

@@ -2,8 +2,8 @@
 """How a monitor reaches real servers: names, IPv6, TLS, passwords and permissions."""
 import socket
 import subprocess
-import unittest
 
+import lib
 from monitored import NODE_TIMEOUT_MS, Case, until
 
 PASSWORD = "correct-horse"
@@ -77,4 +77,4 @@ class Access(Case):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

@@ -1,8 +1,8 @@
 # test: group=waiting load=50 jobs=quick,asan,tsan
 """A monitor follows real servers through changes, and never mixes two clusters."""
 import re
-import unittest
 
+import lib
 from monitored import NODE_TIMEOUT_MS, Case, form, free_port, until
 
 
@@ -122,4 +122,4 @@ class Follow(Case):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

@@ -14,6 +14,8 @@ import unittest
 import urllib.parse
 import urllib.request
 
+import lib
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/daemon"))
 from daemon import Node, free_port  # noqa: E402
@@ -200,4 +202,4 @@ class Prometheus(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    lib.main()

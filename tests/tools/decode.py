@@ -14,6 +14,8 @@ import sys
 import tempfile
 import unittest
 
+import lib
+
 GOLDEN = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "golden")
 DECODE = None
 SYN, ACK = 2, 16
@@ -377,4 +379,4 @@ if __name__ == "__main__":
     if len(sys.argv) < 2:
         sys.exit(__doc__)
     DECODE = sys.argv.pop(1)
-    unittest.main()
+    lib.main()

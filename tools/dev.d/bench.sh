@@ -50,7 +50,7 @@ verb_bench() {
     failover)
         need_test
         verb_build
-        HS_HEARSAYD=$ROOT/build/hearsayd /usr/bin/python3 tests/hosts/speed.py
+        /usr/bin/python3 tests/hosts/speed.py
         return
         ;;
     members)

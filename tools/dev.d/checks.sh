@@ -38,7 +38,7 @@ verb_fmt() {
 verb_observe() {
     need "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}" "${OBSERVE_PACKAGES[@]}"
     verb_build
-    HEARSAYD=$ROOT/build/hearsayd python3 tests/observe/scrape.py
+    python3 tests/observe/scrape.py
 }
 
 # Their versions are those that run on Debian 12's Node.js.
@@ -47,7 +47,7 @@ verb_clients() {
     need "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
     verb_build
     npm_install $dir tests/clients/{package.json,clients.js}
-    HS_NODE_MODULES=$ROOT/$dir HS_HEARSAYD=$ROOT/build/hearsayd tests/clients/node_clients.py
+    HS_NODE_MODULES=$ROOT/$dir tests/clients/node_clients.py
 }
 
 verb_docs() {

@@ -26,7 +26,6 @@ verb_consul() {
     local file
     need_test
     build_to_try
-    export HEARSAYD=$ROOT/build/hearsayd
     consul_programs consul
     build_previous_hearsayd
     export HS_PREVIOUS_HEARSAYD=$ROOT/$CONSUL_DIR/$PREVIOUS_RELEASE/build/hearsayd

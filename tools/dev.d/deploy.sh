@@ -181,7 +181,7 @@ deploy_ansible() {
 }
 
 deploy_compose() {
-    HEARSAYD=$ROOT/$PACKAGE_DIR/hearsayd HS_BUILD=$ROOT/$PACKAGE_DIR tests/deploy/compose.py
+    HS_BUILD=$ROOT/$PACKAGE_DIR tests/deploy/compose.py
 }
 
 DEPLOY_STEPS="lintian chart prefix ansible compose boot"

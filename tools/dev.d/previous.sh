@@ -19,7 +19,7 @@ previous_fleet() (
     git archive $FLEET_RELEASE | tar -x -C $dir ||
         die "this clone lacks the release $FLEET_RELEASE; run 'git fetch --unshallow'"
     cd $dir && configure build && cmake --build build --target hearsayd -- --quiet &&
-        HEARSAYD=$ROOT/build/hearsayd HS_OTHER_HEARSAYD=$PWD/build/hearsayd \
+        HS_OTHER_HEARSAYD=$PWD/build/hearsayd \
             "$ROOT"/tests/discovery/test_promises.py
 )
 
@@ -43,7 +43,7 @@ verb_previous() {
     cd $dir || return
     configure build
     cmake --build build --target clock_jump exec_probe save_fault slow_log hearsayd -- --quiet
-    HEARSAYD=$ROOT/build/hearsayd "$ROOT"/tests/daemon/rolling_upgrade.py "$PWD/build/hearsayd" ||
+    "$ROOT"/tests/daemon/rolling_upgrade.py "$PWD/build/hearsayd" ||
         die "a fleet cannot be upgraded from the previous release"
     cp "$ROOT"/build/{hearsayd,hearsayctl,hearsay-bench,hearsay-sim} build
     names=$(IFS='|' && echo "$*")

@@ -10,7 +10,6 @@ HS_GUARD_MODE choose the server and the mode, as in tests/guard.
 import argparse
 import json
 import math
-import os
 import pathlib
 import shutil
 import statistics
@@ -22,6 +21,7 @@ import typing
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.append(str(HERE.parents[1] / "guard"))
+import lib  # noqa: E402
 import guarded  # noqa: E402  (after the path it is found on)
 
 NODE_DIR = guarded.ROOT / "build" / "clients-failover"
@@ -133,9 +133,9 @@ def main() -> None:
     missing = [program for program in ("node", "npm", "ruby") if not shutil.which(program)]
     if missing:
         sys.exit(f"{', '.join(missing)} not found: install nodejs, npm and ruby-redis")
-    if os.environ.get("HS_NAMESPACE") != "1":
+    if not lib.is_alone():
         install()  # the namespace has no route to the registry
-    guarded.alone()
+    lib.alone()
     chosen = libraries(args.redis_py)
     beside, alone = (zip(*[play(chosen, guards) for _ in range(args.runs)]) for guards in (3, 0))
     print("| Library | Options | With guards: median | worst | errors"

@@ -1,6 +1,6 @@
 """Servers and hearsayd processes, each at a loopback address of its own.
 
-Their ports are fixed, so a test that uses them calls alone() first.
+Their ports are fixed, so a test that uses them needs a network namespace.
 """
 import contextlib
 import functools
@@ -17,7 +17,7 @@ import typing
 import urllib.parse
 
 import process
-import resp
+from lib import resp
 
 Conf = typing.Dict[str, object]
 

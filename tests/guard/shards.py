@@ -4,8 +4,8 @@ import typing
 
 import formed
 import harness
-from lib.nodes import Conf, Server
-from lib.slots import SLOTS, owns, slot_of
+from lib import SLOTS, owns, slot_of
+from nodes import Conf, Server
 
 SYNC_S = 60  # the longest wait for a sync on a busy machine
 

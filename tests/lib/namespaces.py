@@ -1,0 +1,57 @@
+"""A network namespace for a test: all ports are free, and the test may add any address."""
+import ctypes
+import functools
+import os
+import subprocess
+import sys
+import typing
+
+CLONE_NEWNS = 0x20000
+SKIPPED = 77  # CTest's exit code for a test that cannot run here
+NEEDS_NETWORK = "needs a network namespace"
+
+
+@functools.cache
+def own_network(as_root: bool = True) -> typing.Optional[typing.List[str]]:
+    """The prefix that runs a command in a new network namespace. None if namespaces are denied.
+
+    Another user than root needs a user namespace too, and is root in that namespace. Without
+    `as_root` the command gets the user's own ID back, so that file permissions apply as usual.
+    """
+    prefix = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
+    if os.geteuid() != 0:
+        prefix.insert(1, "--map-root-user")
+        if not as_root:
+            prefix += ["unshare", f"--map-user={os.geteuid()}", f"--map-group={os.getegid()}"]
+    try:
+        subprocess.run([*prefix, "true"], check=True, capture_output=True)
+    except (FileNotFoundError, subprocess.CalledProcessError):
+        return None
+    return prefix
+
+
+def is_alone() -> bool:
+    """Whether this process has got its own namespace. A test file that it starts gets another."""
+    return os.environ.get("HS_NAMESPACE") == str(os.getpid())
+
+
+def try_alone(as_root: bool) -> None:
+    """Starts this program again in its own network namespace, unless namespaces are denied."""
+    if not is_alone() and (prefix := own_network(as_root)):
+        os.execvpe(prefix[0], [*prefix, sys.executable, *sys.orig_argv[1:]],
+                   {**os.environ, "HS_NAMESPACE": str(os.getpid())})
+
+
+def alone() -> None:
+    """Starts this program again as root of its own network namespace, or ends it as skipped."""
+    try_alone(as_root=True)
+    if not is_alone():
+        print(f"skipped: {NEEDS_NETWORK}", file=sys.stderr)
+        sys.exit(SKIPPED)
+
+
+def own_mounts() -> None:
+    """From here on, only this thread and its children see its mounts. Call alone() first."""
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS) != 0:
+        raise OSError(ctypes.get_errno(), "unshare(CLONE_NEWNS)")
+    subprocess.run(["mount", "--make-rprivate", "/"], check=True)

@@ -1,0 +1,87 @@
+"""The entry point of every test file.
+
+    HS_FEW=1     runs only the tests marked @few, which is CTest's share of a slow file
+    HS_CHOSEN=1  runs only the tests marked @every_version, which CI runs with every server version
+"""
+import concurrent.futures
+import os
+import subprocess
+import sys
+import typing
+import unittest
+
+from lib import namespaces
+
+Test = typing.TypeVar("Test", bound=typing.Callable[..., None])
+NO_TEST = "FAILED: no test has run"
+MARK = next((mark for variable, mark in (("HS_FEW", "few"), ("HS_CHOSEN", "every_version"))
+             if os.environ.get(variable) == "1"), None)
+
+
+def few(test: Test) -> Test:
+    setattr(test, "few", True)
+    return test
+
+
+def every_version(test: Test) -> Test:
+    setattr(test, "every_version", True)
+    return test
+
+
+class Loader(unittest.TestLoader):
+    def getTestCaseNames(self, case: type) -> typing.List[str]:
+        return [name for name in super().getTestCaseNames(case)
+                if MARK is None or hasattr(getattr(case, name), MARK)]
+
+
+class Result(unittest.TextTestResult):
+    """A case may have a method describe_nodes(error), which is called while its nodes run."""
+
+    def addFailure(self, test: unittest.TestCase, err: typing.Any) -> None:
+        super().addFailure(test, err)
+        self._describe(test, err[1])
+
+    def addError(self, test: unittest.TestCase, err: typing.Any) -> None:
+        super().addError(test, err)
+        self._describe(test, err[1])
+
+    def _describe(self, test: unittest.TestCase, error: BaseException) -> None:
+        if hasattr(test, "describe_nodes"):
+            self.stream.writeln(test.describe_nodes(error))
+
+
+def run_apart(count: int) -> typing.NoReturn:
+    """Starts the file once for each test, `count` at a time."""
+    def run(name: str) -> int:
+        done = subprocess.run([sys.executable, sys.argv[0], name], stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True, errors="replace", check=False)
+        sys.stderr.write(done.stdout)
+        return done.returncode
+
+    names = [test.id().removeprefix("__main__.")
+             for case in Loader().loadTestsFromModule(sys.modules["__main__"]) for test in case]
+    with concurrent.futures.ThreadPoolExecutor(count) as pool:
+        statuses = list(pool.map(run, names))
+    sys.exit(any(statuses) if names else NO_TEST)
+
+
+def main(needs_namespace: bool = False, side_by_side: int = 1) -> typing.NoReturn:
+    """Runs the file's tests in a network namespace of their own.
+
+    Where namespaces are denied, the tests run on the host's loopback and rely on free_port(). A
+    file with fixed ports, hosts, firewall rules or mounts passes `needs_namespace`, and is then
+    skipped. The program starts again in the namespace, so setup belongs in setUpModule().
+
+    With `side_by_side`, that many tests run at once, each in its own process and namespace.
+    """
+    if needs_namespace:
+        namespaces.alone()
+    else:
+        namespaces.try_alone(as_root=False)
+    if side_by_side > 1 and len(sys.argv) == 1:
+        run_apart(side_by_side)
+    runner = unittest.TextTestRunner(verbosity=2, resultclass=Result)
+    result = unittest.main("__main__", testRunner=runner, testLoader=Loader(), exit=False).result
+    if not result.testsRun and not result.skipped and MARK != "every_version":
+        sys.exit(NO_TEST)
+    sys.exit(not result.wasSuccessful())
