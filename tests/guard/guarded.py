@@ -17,7 +17,7 @@ import sys
 import time
 import typing
 
-from lib import ROOT, SLOTS, few, owns, resp, slot_of  # noqa: F401
+from lib import FEW, ROOT, SLOTS, few, owns, resp, slot_of  # noqa: F401
 
 sys.path += [str(ROOT / "tests" / "interop"), str(ROOT / "tools")]
 import formed  # noqa: E402, F401  (after the path it is found on)

@@ -16,6 +16,7 @@ Test = typing.TypeVar("Test", bound=typing.Callable[..., None])
 NO_TEST = "FAILED: no test has run"
 MARK = next((mark for variable, mark in (("HS_FEW", "few"), ("HS_CHOSEN", "every_version"))
              if os.environ.get(variable) == "1"), None)
+FEW = MARK == "few"
 
 
 def few(test: Test) -> Test:
