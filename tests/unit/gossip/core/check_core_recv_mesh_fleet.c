@@ -17,7 +17,7 @@ static void start_with_placeholder(void)
 
 static void fail_message_arrives(struct hs_link l, uint32_t about)
 {
-    put_header(s.frame, script.links[l.ix].peer);
+    put_hello(s.frame, script.links[l.ix].peer, HS_MSG_PING, header_of(script.links[l.ix].peer));
     frame_arrives(l, hs_wire_build_fail(s.frame, &peers[about].id));
 }
 
@@ -116,7 +116,7 @@ START_TEST(the_mesh_type_with_a_full_header_is_an_unknown_type)
     start_with(1);
     uint64_t pongs_n = view()->received[HS_MSG_PONG];
 
-    put_header(s.frame, 1);
+    put_hello(s.frame, 1, HS_MSG_PING, header_of(1));
     hs_wire_finish(s.frame, HS_MSG_MESH, 0, 0, HS_HDR_LEN);
     frame_arrives(peers[1].in, HS_HDR_LEN);
     ck_assert_uint_eq(COUNTER(unknown_type), 1);

@@ -91,7 +91,7 @@ struct hs_topo *solo_replica(void)
     return t;
 }
 
-void solo_start(struct solo *s, struct hs_topo *boot)
+void solo_create(struct solo *s, struct hs_topo *boot)
 {
     size_t size = (hs_core_size(&s->opts) + 63) & ~(size_t)63;
     void *mem = aligned_alloc(64, size);
@@ -105,6 +105,11 @@ void solo_start(struct solo *s, struct hs_topo *boot)
     s->core = hs_core_init(mem, &s->opts, &s->conf, boot, s->now);
     hs_core_check(s->core);
     hs_topo_destroy(boot);
+}
+
+void solo_start(struct solo *s, struct hs_topo *boot)
+{
+    solo_create(s, boot);
     solo_tick(s, 0);
     solo_saved(s);
 }
@@ -119,7 +124,10 @@ void solo_fini(struct solo *s)
 void solo_step(struct solo *s, const struct hs_event *ev)
 {
     hs_core_step(s->core, ev, s->now, &s->acts);
-    hs_core_check(s->core);
+    if (!s->skips_checks)
+        hs_core_check(s->core);
+    if (s->after_step != NULL)
+        s->after_step();
 }
 
 void solo_tick(struct solo *s, int64_t later_ms)

@@ -1,4 +1,4 @@
-/* core_solo.h - one core whose peers are played by the test, frame by frame.
+/* core_solo.h - steps one core with single frames. scripted_peers.h adds peers with a state.
  *
  * Node 0 is the core, with the letter 'a' as its id and shard; the others are
  * 'b', 'c', ... All invariants are walked after every step.
@@ -18,8 +18,10 @@ struct solo {
     struct hs_core_conf conf;
     struct hs_now now;
     struct hs_core *core;
-    struct hs_actions acts; /* of the last step */
-    uint32_t links_n;       /* places given to connections so far */
+    struct hs_actions acts;   /* of the last step */
+    uint32_t links_n;         /* places given to connections so far */
+    bool skips_checks;        /* for a large set-up: each check walks the whole table */
+    void (*after_step)(void); /* may be NULL */
     uint8_t frame[SOLO_FRAME_MAX];
 };
 
@@ -34,7 +36,9 @@ struct hs_topo *solo_voters(uint32_t n);
 struct hs_topo *solo_shards(uint16_t master);
 /* We are a replica of node 1, which owns slot 1; node 2 owns slot 2. */
 struct hs_topo *solo_replica(void);
-void solo_start(struct solo *s, struct hs_topo *boot); /* takes boot */
+/* Both take `boot`. solo_start() also runs the first tick and completes the first save. */
+void solo_create(struct solo *s, struct hs_topo *boot);
+void solo_start(struct solo *s, struct hs_topo *boot);
 /* Starts it as the owner of slot 0; nodes 1 and 2 own a slot each, 3 is a replica of 2. Returns
  * the connection of node 1, which has said that it is there. */
 struct hs_link solo_members(struct solo *s);

@@ -193,16 +193,16 @@ START_TEST(a_full_table_of_watches_delays_new_links_and_loses_no_member)
 {
     enum { EXTRA = WATCHES_MAX + 1, SEED };
 
-    s.opts.nodes_max = PEERS_MAX;
+    s.opts.nodes_max = SCRIPTED_MAX;
     silence(1, SEED);
     start_with(0);
     set_seed(SEED);
-    script.skips_checks = true;
+    s.skips_checks = true;
     for (uint32_t i = 1; i <= WATCHES_MAX; i++) {
         joins(i);
         closes(peers[i].in);
     }
-    script.skips_checks = false;
+    s.skips_checks = false;
     joins(EXTRA);
     ck_assert_uint_eq(COUNTER(pings_delayed), 1);
     add_record(SEED);

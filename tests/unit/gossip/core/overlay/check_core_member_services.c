@@ -1,6 +1,6 @@
 /* Services and the drain travel behind the tags, and malformed lists count as empty. */
 /* test: group=compute jobs=quick,asan */
-#include "played_peer.h"
+#include "scripted_cluster.h"
 
 #define TAGS "a=1\n"
 #define PASSING "web 80 0\n"
@@ -15,7 +15,7 @@ static void services_arrive(const char *list, uint8_t flags)
     data[sizeof(TAGS)] = (char)flags;
     int n = snprintf(data + sizeof(TAGS) + 1, 64, "%s", list);
     extend(hs_wire_put_ext_tags(next_extension(), data, (uint32_t)sizeof(TAGS) + 2 + (uint32_t)n));
-    record_arrives(header_of(2), version += 2);
+    relays_record(header_of(2), version += 2);
 }
 
 static struct member_texts own_record_texts(void)
@@ -76,12 +76,12 @@ START_TEST(a_drain_reaches_the_record_before_the_save_ends)
     struct hs_record_fields fields;
 
     start_sparse(solo_topo(3));
-    submit((struct hs_cmd){.type = HS_CMD_DRAIN, .hard = true});
+    command((struct hs_cmd){.type = HS_CMD_DRAIN, .hard = true});
     ck_assert_uint_eq(solo_count(&s, HS_ACT_REPLY), 0);
     pass_ms(500);
     hs_wire_record_read(s.core->mesh.own, s.core->mesh.own_len, &fields);
     ck_assert(core_texts_of_record(&fields, core_texts_check(&fields)).is_drained);
-    submit((struct hs_cmd){.type = HS_CMD_DRAIN});
+    command((struct hs_cmd){.type = HS_CMD_DRAIN});
     ck_assert(!own_record_texts().is_drained);
 }
 END_TEST
@@ -89,8 +89,8 @@ END_TEST
 START_TEST(a_summary_follows_the_plain_list_that_older_versions_read)
 {
     start_sparse(solo_topo(3));
-    submit((struct hs_cmd){.type = HS_CMD_SERVICES,
-                           .offer = &(struct hs_offer){.services = SUMMARY, .fallback = PASSING}});
+    command((struct hs_cmd){.type = HS_CMD_SERVICES,
+                            .offer = &(struct hs_offer){.services = SUMMARY, .fallback = PASSING}});
     struct member_texts texts = own_record_texts();
     ck_assert_str_eq(texts.services, SUMMARY);
     ck_assert_str_eq(texts.tags + strlen(texts.tags) + 2, PASSING);
@@ -103,9 +103,10 @@ START_TEST(a_direct_member_gets_the_drain_with_the_tags_that_it_asks_for)
     struct hs_record_fields fields = {0};
     struct hs_ext ext;
 
-    solo_start(&s, solo_topo(2));
-    submit((struct hs_cmd){.type = HS_CMD_DRAIN, .hard = true});
-    marks = (struct hs_marks){.reads_folded = true, .tags_stamp = HS_STAMP_ASKS};
+    start_cluster(solo_topo(2));
+    command((struct hs_cmd){.type = HS_CMD_DRAIN, .hard = true});
+    peers[PEER].reads_folded = true;
+    peers[PEER].tags_stamp = HS_STAMP_ASKS;
     pings(h);
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_PONG, 0).ext_n, 0); /* the PING showed no extensions */
     h.mflags = HS_MFLAG_EXT_DATA;
@@ -148,7 +149,7 @@ int main(void)
     Suite *suite = suite_create("core_member_services");
     TCase *tc = tcase_create("member_services");
 
-    tcase_add_checked_fixture(tc, setup, teardown);
+    tcase_add_checked_fixture(tc, prepare_masters, stop);
     tcase_add_test(tc, a_members_drain_and_services_follow_its_records);
     tcase_add_test(tc, a_malformed_list_counts_as_empty_and_keeps_the_tags);
     tcase_add_loop_test(tc, only_the_end_of_a_passing_instance_is_relayed_at_once, 0, 3);

@@ -1,6 +1,6 @@
 /* A fleet member takes the other nodes of its nodes.conf as contacts. */
 /* test: group=compute jobs=quick,asan */
-#include "played_peer.h"
+#include "scripted_cluster.h"
 
 static const struct contacts *start(struct hs_topo *boot)
 {
@@ -8,7 +8,7 @@ static const struct contacts *start(struct hs_topo *boot)
     s.conf.reap_after_ms = 3600000;
     s.conf.cluster_name = 1;
     s.conf.watch_only = true;
-    solo_start(&s, boot);
+    start_cluster(boot);
     return &s.core->contacts;
 }
 
@@ -59,7 +59,7 @@ int main(void)
     Suite *suite = suite_create("core_contacts");
     TCase *tc = tcase_create("contacts");
 
-    tcase_add_checked_fixture(tc, setup, teardown);
+    tcase_add_checked_fixture(tc, prepare_masters, stop);
     tcase_add_test(tc, a_node_without_an_address_is_no_contact);
     tcase_add_test(tc, the_later_of_two_nodes_at_one_address_is_the_contact);
     tcase_add_test(tc, a_contact_of_a_tls_cluster_has_the_tls_port);

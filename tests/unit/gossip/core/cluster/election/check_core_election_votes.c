@@ -1,7 +1,6 @@
 /* Which votes and requests count in elections. */
 /* test: group=compute jobs=quick,asan */
 #include "core_solo.h"
-#include "hs_test.h"
 
 static struct solo s;
 

@@ -1,6 +1,6 @@
 /* A known node appears with other ports, or at a second address while the table is full. */
 /* test: group=compute jobs=quick,asan */
-#include "played_peer.h"
+#include "scripted_cluster.h"
 
 static struct hs_hdr elsewhere(uint32_t node)
 {
@@ -12,7 +12,7 @@ static struct hs_hdr elsewhere(uint32_t node)
 
 static struct hs_link start_connected(void)
 {
-    solo_start(&s, solo_topo(2));
+    start_cluster(solo_topo(2));
     return answers(PEER, header_of(PEER));
 }
 
@@ -50,7 +50,7 @@ START_TEST(a_reply_confirms_the_second_address_only_if_all_ports_match)
     pings(elsewhere(PEER));
     if (!matches)
         ++*ports[_i];
-    header_arrives(outbound, HS_MSG_PONG, reply);
+    hello_with(outbound, HS_MSG_PONG, reply);
     ck_assert_str_eq(shown(PEER)->ip, matches ? "127.0.0.5" : "127.0.0.1");
 }
 END_TEST
@@ -66,11 +66,11 @@ START_TEST(a_second_address_that_gossip_has_confirmed_is_no_twin)
     struct hs_topo *boot = solo_topo(3);
 
     boot->nodes[PEER].flags |= HS_NODE_FAIL; /* gossip may move a failed node */
-    solo_start(&s, boot);
-    peer = pings(elsewhere(PEER));
+    start_cluster(boot);
+    pings(elsewhere(PEER));
     ck_assert_uint_eq(s.core->second_addresses_n, 1);
-    solo_ping(&s, solo_accept(&s), HS_MSG_PING, &third, &entry);
-    header_arrives(peer, HS_MSG_PING, elsewhere(PEER));
+    solo_ping(&s, connects(2), HS_MSG_PING, &third, &entry);
+    hello_with(peers[PEER].in, HS_MSG_PING, elsewhere(PEER));
     ck_assert_uint_eq(s.core->second_addresses_n, 0);
     ck_assert_str_eq(shown(PEER)->ip, "127.0.0.5");
 }
@@ -81,7 +81,7 @@ START_TEST(a_full_table_accepts_a_move_without_a_probe)
     enum { LAST = HS_TOPO_SECOND_MAX + 1 };
 
     s.opts.nodes_max = s.opts.links_max = LAST + 1;
-    solo_start(&s, solo_topo(LAST + 1));
+    start_cluster(solo_topo(LAST + 1));
     for (uint32_t node = 1; node <= LAST; node++)
         pings(elsewhere(node));
     ck_assert_str_eq(shown(LAST - 1)->ip, "127.0.0.1");
@@ -94,13 +94,13 @@ static void client_ports_arrive(uint16_t port, uint16_t tls_port)
 {
     extend(hs_wire_put_ext_port(next_extension(), HS_EXT_CLIENT_PORT, port));
     extend(hs_wire_put_ext_port(next_extension(), HS_EXT_CLIENT_TLS_PORT, tls_port));
-    header_arrives(peer, HS_MSG_PING, header_of(PEER));
+    hello(peers[PEER].in, HS_MSG_PING);
 }
 
 START_TEST(announced_client_ports_cause_a_save_only_when_they_change)
 {
-    solo_start(&s, solo_topo(2));
-    peer = solo_accept(&s);
+    start_cluster(solo_topo(2));
+    connects(PEER);
     client_ports_arrive(0, 6380);
     ck_assert_uint_eq(shown(PEER)->client_tls_port, 6380);
     uint64_t version = hs_core_version(s.core);
@@ -125,10 +125,10 @@ START_TEST(gossip_moves_an_overlay_member_only_without_a_live_record)
     boot->nodes[MEMBER].flags |= HS_NODE_FAIL; /* a voter keeps FAIL despite its record */
     start_sparse(boot);
     if (_i != NO_RECORD)
-        record_arrives(claim_of(MEMBER, 3, 2, 2), VERSION);
+        relays_record(claim_of(MEMBER, 3, 2, 2), VERSION);
     if (_i == SUSPECT)
-        status_arrives(MEMBER, HS_MESH_SUSPECT, 0);
-    solo_ping(&s, solo_accept(&s), HS_MSG_PING, &redis, &entry);
+        relays_status(MEMBER, HS_MESH_SUSPECT, 0);
+    solo_ping(&s, connects(3), HS_MSG_PING, &redis, &entry);
     ck_assert_str_eq(shown(MEMBER)->ip, _i == ALIVE ? "127.0.0.1" : "127.0.0.5");
 }
 END_TEST
@@ -138,7 +138,7 @@ int main(void)
     Suite *suite = suite_create("core_addresses_ports");
     TCase *tc = tcase_create("addresses_ports");
 
-    tcase_add_checked_fixture(tc, setup, teardown);
+    tcase_add_checked_fixture(tc, prepare_masters, stop);
     tcase_add_test(tc, a_new_client_port_is_taken_at_once_and_keeps_the_link);
     tcase_add_test(tc, a_new_bus_port_causes_a_probe_of_the_old_port);
     tcase_add_loop_test(tc, a_reply_confirms_the_second_address_only_if_all_ports_match, 0, 4);

@@ -1,6 +1,6 @@
 /* Empty seeds of a named cluster accept the automatic MEET of only one cluster with slots. */
 /* test: group=compute jobs=quick,asan */
-#include "played_peer.h"
+#include "scripted_cluster.h"
 
 /* The lifetime of an invitation, and the time for the other seeds to hear of it. */
 enum { INVITATION_MS = 60000, NOTICE_MS = 2000 };
@@ -9,17 +9,17 @@ enum { FIRST = 10, SECOND = 11 }; /* two strangers of different clusters */
 static void start(struct hs_topo *boot)
 {
     s.conf.cluster_name = 1;
-    solo_start(&s, boot);
+    start_cluster(boot);
 }
 
 /* Returns whether the core answers the node's automatic MEET. */
-static bool accepts(uint32_t node, uint8_t abilities)
+static bool admits(uint32_t node, uint8_t abilities)
 {
-    struct hs_link l = solo_accept(&s);
+    struct hs_link l = connects(node);
 
-    marks.abilities = HS_NAMED_AUTOMATIC | abilities;
-    header_arrives(l, HS_MSG_MEET, header_of(node));
-    marks.abilities = 0;
+    peers[node].abilities = HS_NAMED_AUTOMATIC | abilities;
+    hello(l, HS_MSG_MEET);
+    peers[node].abilities = 0;
     return solo_sent(&s, HS_MSG_PONG) == 1;
 }
 
@@ -42,12 +42,12 @@ static struct hs_life_ext life_told_to_peer(void)
 START_TEST(a_lone_seed_accepts_only_the_first_inviter_until_the_invitation_expires)
 {
     start(solo_topo(1));
-    ck_assert(accepts(FIRST, 0));
-    ck_assert(!accepts(SECOND, 0));
-    ck_assert(accepts(FIRST, 0));
+    ck_assert(admits(FIRST, 0));
+    ck_assert(!admits(SECOND, 0));
+    ck_assert(admits(FIRST, 0));
     solo_tick(&s, INVITATION_MS);
     pass_ms(T); /* the handshake with the first inviter ends */
-    ck_assert(accepts(SECOND, 0));
+    ck_assert(admits(SECOND, 0));
 }
 END_TEST
 
@@ -55,20 +55,20 @@ START_TEST(a_seed_tells_its_members_before_it_accepts)
 {
     start(solo_topo(2));
     ck_assert(!life_told_to_peer().is_invited);
-    ck_assert(!accepts(FIRST, 0));
+    ck_assert(!admits(FIRST, 0));
     ck_assert(life_told_to_peer().is_invited);
     solo_tick(&s, NOTICE_MS - 1);
-    ck_assert(!accepts(FIRST, 0));
+    ck_assert(!admits(FIRST, 0));
     solo_tick(&s, 1);
-    ck_assert(accepts(FIRST, 0));
+    ck_assert(admits(FIRST, 0));
 }
 END_TEST
 
 START_TEST(a_member_and_a_stranger_without_slots_need_no_invitation)
 {
     start(solo_topo(2));
-    ck_assert(accepts(FIRST, HS_ABLE_SLOTLESS));
-    ck_assert(accepts(PEER, 0));
+    ck_assert(admits(FIRST, HS_ABLE_SLOTLESS));
+    ck_assert(admits(PEER, 0));
     ck_assert(!life_told_to_peer().is_invited);
 }
 END_TEST
@@ -77,8 +77,8 @@ START_TEST(a_cluster_with_slots_accepts_every_automatic_meet)
 {
     start(three_voters_among(3));
     peer_is_invited(claim_of(PEER, 2, 1, 1));
-    ck_assert(accepts(FIRST, 0));
-    ck_assert(accepts(SECOND, 0));
+    ck_assert(admits(FIRST, 0));
+    ck_assert(admits(SECOND, 0));
     ck_assert(!life_told_to_peer().is_invited);
 }
 END_TEST
@@ -86,10 +86,10 @@ END_TEST
 START_TEST(a_seed_that_gets_slots_during_the_notice_refuses_the_inviter)
 {
     start(solo_topo(2));
-    ck_assert(!accepts(FIRST, 0));
+    ck_assert(!admits(FIRST, 0));
     pings(claim_of(PEER, 2, 1, 1));
     solo_tick(&s, NOTICE_MS);
-    ck_assert(!accepts(FIRST, 0));
+    ck_assert(!admits(FIRST, 0));
 }
 END_TEST
 
@@ -97,9 +97,9 @@ START_TEST(a_seed_defers_to_a_member_that_was_invited_before)
 {
     start(solo_topo(2));
     peer_is_invited(header_of(PEER));
-    ck_assert(!accepts(FIRST, 0));
+    ck_assert(!admits(FIRST, 0));
     solo_tick(&s, NOTICE_MS);
-    ck_assert(!accepts(FIRST, 0));
+    ck_assert(!admits(FIRST, 0));
     ck_assert(!life_told_to_peer().is_invited);
 }
 END_TEST
@@ -111,10 +111,10 @@ START_TEST(of_two_invited_seeds_the_lower_id_goes_ahead)
 
     boot->nodes[0].id = solo_id(has_lower_id ? 0 : PEER + 1);
     start(boot);
-    ck_assert(!accepts(FIRST, 0));
+    ck_assert(!admits(FIRST, 0));
     peer_is_invited(header_of(PEER));
     solo_tick(&s, NOTICE_MS);
-    ck_assert_int_eq(accepts(FIRST, 0), has_lower_id);
+    ck_assert_int_eq(admits(FIRST, 0), has_lower_id);
 }
 END_TEST
 
@@ -124,7 +124,8 @@ START_TEST(a_meet_says_whether_it_is_automatic_and_whether_unnamed_nodes_are_adm
 
     s.conf.admits_unnamed = is_set;
     start(solo_topo(1));
-    solo_connect(&s, meet_stranger(is_set));
+    meet_stranger(is_set);
+    is_dialled(MET);
     uint8_t abilities = hs_wire_marks(solo_msg(&s, HS_MSG_MEET, 0).frame).abilities;
     ck_assert_int_eq((abilities & HS_NAMED_AUTOMATIC) != 0, is_set);
     ck_assert_int_eq((abilities & HS_NAMED_ADMITS) != 0, is_set);
@@ -137,12 +138,12 @@ START_TEST(an_unnamed_cluster_with_a_shared_key_reads_the_key_ids_of_its_members
     uint64_t version = 0;
 
     s.conf.has_key = true;
-    solo_start(&s, solo_topo(2));
-    peer = solo_accept(&s);
+    start_cluster(solo_topo(2));
+    connects(PEER);
     for (int i = 0; i < 2; i++) {
         version = hs_core_version(s.core);
         extend(hs_wire_put_ext_life(next_extension(), &life));
-        header_arrives(peer, HS_MSG_PING, header_of(PEER));
+        hello(peers[PEER].in, HS_MSG_PING);
     }
     ck_assert_mem_eq(&shown(PEER)->keys, &life.keys, sizeof(life.keys));
     ck_assert_uint_eq(hs_core_version(s.core), version); /* the repetition is no change */
@@ -153,7 +154,7 @@ START_TEST(the_record_of_an_unnamed_node_with_a_shared_key_has_its_key_ids)
 {
     s.conf.has_key = true;
     start_sparse(solo_topo(2));
-    command((struct hs_cmd){.type = HS_CMD_KEYS, .keys = {{7}}});
+    command_succeeds((struct hs_cmd){.type = HS_CMD_KEYS, .keys = {{7}}});
     solo_saved(&s);
     pass_ms(500);
     struct hs_record_fields fields;
@@ -167,7 +168,7 @@ int main(void)
     Suite *suite = suite_create("core_invitations");
     TCase *tc = tcase_create("invitations");
 
-    tcase_add_checked_fixture(tc, setup, teardown);
+    tcase_add_checked_fixture(tc, prepare_masters, stop);
     tcase_add_test(tc, a_lone_seed_accepts_only_the_first_inviter_until_the_invitation_expires);
     tcase_add_test(tc, a_seed_tells_its_members_before_it_accepts);
     tcase_add_test(tc, a_member_and_a_stranger_without_slots_need_no_invitation);

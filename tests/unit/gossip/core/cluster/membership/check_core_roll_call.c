@@ -1,18 +1,17 @@
 /* A restarted node of a cluster without slots asks its peers about the members in nodes.conf. */
 /* test: group=compute jobs=quick,asan */
-#include "played_peer.h"
+#include "scripted_cluster.h"
 
 enum { SAVED = 2, STRANGER = 20 };
 enum { FIRST_ROUND_MS = T / 3 + 3000 }; /* the first round has ended by then */
 
-static struct hs_link outbound;
-
 static void start(struct hs_topo *boot)
 {
-    solo_start(&s, boot);
-    marks = (struct hs_marks){.abilities = HS_ABLE_SLOTLESS, .reads_folded = true};
-    peer = pings(header_of(PEER));
-    outbound = answers(PEER, header_of(PEER));
+    start_cluster(boot);
+    peers[PEER].abilities = HS_ABLE_SLOTLESS;
+    peers[PEER].reads_folded = true;
+    pings(header_of(PEER));
+    answers(PEER, header_of(PEER));
 }
 
 static void answer_arrives(uint32_t node, enum hs_roll_answer answer)
@@ -22,7 +21,7 @@ static void answer_arrives(uint32_t node, enum hs_roll_answer answer)
     memcpy(entry, solo_id(node).hex, HS_ID_LEN);
     entry[HS_ID_LEN] = (uint8_t)answer;
     extend(hs_wire_finish_roll_call(next_extension(), 1));
-    header_arrives(outbound, HS_MSG_PONG, header_of(PEER));
+    hello(peers[PEER].out, HS_MSG_PONG);
 }
 
 /* Lets time pass while the peer answers each PING. Returns the size of the last question. */
@@ -42,7 +41,7 @@ static uint32_t asked_within(int64_t ms, struct hs_node_id *first)
             }
         }
         while (pings_n-- > 0)
-            header_arrives(outbound, HS_MSG_PONG, header_of(PEER));
+            hello(peers[PEER].out, HS_MSG_PONG);
     }
     return asked_n;
 }
@@ -56,7 +55,7 @@ static void first_round_ends(void)
 
 static bool is_withheld(uint16_t node)
 {
-    return shown(node) != NULL && core_is_withheld(s.core, node);
+    return is_listed(node) && core_is_withheld(s.core, node);
 }
 
 START_TEST(answers_about_strangers_and_heard_members_are_ignored)
@@ -64,7 +63,7 @@ START_TEST(answers_about_strangers_and_heard_members_are_ignored)
     start(solo_topo(3));
     answer_arrives(STRANGER, HS_ROLL_LISTED);
     answer_arrives(PEER, HS_ROLL_LISTED);
-    ck_assert_ptr_null(shown(STRANGER));
+    ck_assert(!is_listed(STRANGER));
     ck_assert_uint_eq(cold_of(s.core, PEER)->standing, STANDING_HEARD);
 }
 END_TEST
@@ -76,7 +75,7 @@ START_TEST(the_next_round_asks_only_about_the_members_that_are_left)
     start(solo_topo(4));
     answer_arrives(SAVED, HS_ROLL_UNKNOWN);
     first_round_ends();
-    ck_assert_ptr_null(shown(SAVED));
+    ck_assert(!is_listed(SAVED));
     ck_assert_uint_eq(asked_within(3000, &first), 1);
     ck_assert_mem_eq(first.hex, solo_id(3).hex, HS_ID_LEN);
 }
@@ -107,7 +106,7 @@ START_TEST(a_member_in_the_peers_files_is_listed_if_nobody_objects_and_most_were
     answer_arrives(SAVED, HS_ROLL_SAVED);
     answer_arrives(SAVED, rounds[_i].second);
     first_round_ends();
-    ck_assert_ptr_nonnull(shown(SAVED));
+    ck_assert(is_listed(SAVED));
     ck_assert_int_eq(is_withheld(SAVED), !rounds[_i].is_listed);
 }
 END_TEST
@@ -127,7 +126,7 @@ START_TEST(the_first_slot_ends_the_withholding_of_saved_members)
     start(solo_topo(4));
     forget_node(SAVED);
     ck_assert(is_withheld(3));
-    command((struct hs_cmd){
+    command_succeeds((struct hs_cmd){
         .type = HS_CMD_ADDSLOTS, .ranges = &(struct hs_slot_range){0, 0}, .ranges_n = 1});
     ck_assert(!is_withheld(3));
 }
@@ -143,7 +142,7 @@ START_TEST(a_member_that_is_first_gossiped_as_suspect_counts_as_unheard)
     struct hs_hdr h = header_of(PEER);
 
     start(solo_topo(2));
-    solo_ping(&s, peer, HS_MSG_PING, &h, &entry);
+    solo_ping(&s, peers[PEER].in, HS_MSG_PING, &h, &entry);
     ck_assert_uint_eq(cold_of(s.core, SAVED)->standing, STANDING_UNHEARD);
 }
 END_TEST
@@ -153,7 +152,7 @@ int main(void)
     Suite *suite = suite_create("core_roll_call");
     TCase *tc = tcase_create("roll_call");
 
-    tcase_add_checked_fixture(tc, setup, teardown);
+    tcase_add_checked_fixture(tc, prepare_masters, stop);
     tcase_add_test(tc, answers_about_strangers_and_heard_members_are_ignored);
     tcase_add_test(tc, the_next_round_asks_only_about_the_members_that_are_left);
     tcase_add_test(tc, the_own_master_stays_although_no_peer_knows_it);

@@ -1,6 +1,6 @@
 /* A named cluster with slots follows the departures and restarts of members that expire. */
 /* test: group=compute jobs=quick,asan */
-#include "played_peer.h"
+#include "scripted_cluster.h"
 
 enum { MEMBER = 3, REAP_MS = 3600000, PROCESS = 5 };
 
@@ -11,12 +11,12 @@ static uint64_t version;
 static void life_arrives(struct hs_life_ext life)
 {
     extend(hs_wire_put_ext_life(next_extension(), &life));
-    record_arrives(header_of(MEMBER), version += 2);
+    relays_record(header_of(MEMBER), version += 2);
 }
 
 static void start(void)
 {
-    setup();
+    prepare_masters();
     s.conf.cluster_name = 1;
     start_sparse(three_voters_among(4));
     version = VERSION;
@@ -64,7 +64,7 @@ START_TEST(only_a_new_process_clears_a_failed_probe)
     struct hs_life_ext life = running;
     bool has_restarted = _i == 1;
 
-    status_arrives(MEMBER, HS_MESH_SUSPECT, 0);
+    relays_status(MEMBER, HS_MESH_SUSPECT, 0);
     for (int ms = 0; ms < 3 * T && !has_flag(s.core, MEMBER, HS_NODE_PFAIL); ms += TICK_MS)
         solo_tick(&s, TICK_MS);
     ck_assert(has_flag(s.core, MEMBER, HS_NODE_PFAIL));
@@ -80,12 +80,12 @@ START_TEST(only_a_new_process_drops_the_reports_and_restarts_a_running_probe)
     struct hs_life_ext life = running;
     bool has_restarted = _i == 1;
 
-    status_arrives(MEMBER, HS_MESH_SUSPECT, 0);
-    item_arrives((struct hs_item){.type = HS_ITEM_TALLY,
-                                  .id = id_of(MEMBER),
-                                  .number = 1,
-                                  .data = &reporters,
-                                  .data_len = 1});
+    relays_status(MEMBER, HS_MESH_SUSPECT, 0);
+    relays_item((struct hs_item){.type = HS_ITEM_TALLY,
+                                 .id = id_of(MEMBER),
+                                 .number = 1,
+                                 .data = &reporters,
+                                 .data_len = 1});
     pass_ms(T / 3);
     int64_t probed_at = s.core->hot[MEMBER].ping_sent;
     ck_assert(probed_at != 0 && probed_at < s.now.mono.ms);
@@ -107,16 +107,11 @@ START_TEST(two_records_with_one_version_make_the_member_suspect)
 }
 END_TEST
 
-static struct hs_link process_greets(uint32_t process)
+static struct hs_link process_greets(struct hs_link l, uint16_t type, uint32_t process)
 {
-    struct hs_link l = solo_accept(&s);
-    uint32_t len = build_header(HS_MSG_PING, header_of(MEMBER));
-
-    hs_put32(s.frame + HS_OFF_PROCESS, process);
-    solo_frame(&s, l, len);
-    hs_wire_finish_mesh(s.frame, &(struct hs_mesh_hdr){.flags = HS_MESH_NEIGHBOUR},
-                        HS_MESH_HDR_LEN);
-    solo_frame(&s, l, HS_MESH_HDR_LEN);
+    peers[MEMBER].life.process = process;
+    hello(l, type);
+    mesh_frame(l, HS_MESH_NEIGHBOUR);
     return l;
 }
 
@@ -124,15 +119,9 @@ START_TEST(updates_move_to_a_second_link_only_if_another_process_has_opened_it)
 {
     bool is_clone = _i == 1;
 
-    status_arrives(MEMBER, HS_MESH_SUSPECT, 0); /* a voter dials a suspect */
-    struct hs_link first = solo_connect(&s, MEMBER);
-    uint32_t len = build_header(HS_MSG_PONG, header_of(MEMBER));
-    hs_put32(s.frame + HS_OFF_PROCESS, PROCESS);
-    solo_frame(&s, first, len);
-    hs_wire_finish_mesh(s.frame, &(struct hs_mesh_hdr){.flags = HS_MESH_NEIGHBOUR},
-                        HS_MESH_HDR_LEN);
-    solo_frame(&s, first, HS_MESH_HDR_LEN);
-    struct hs_link second = process_greets(PROCESS + is_clone);
+    relays_status(MEMBER, HS_MESH_SUSPECT, 0); /* a voter dials a suspect */
+    struct hs_link first = process_greets(is_dialled(MEMBER), HS_MSG_PONG, PROCESS);
+    struct hs_link second = process_greets(connects(MEMBER), HS_MSG_PING, PROCESS + is_clone);
     ck_assert_uint_eq(core_neighbour_of(s.core, MEMBER)->link.ix, is_clone ? second.ix : first.ix);
 }
 END_TEST
@@ -142,7 +131,7 @@ int main(void)
     Suite *suite = suite_create("core_mesh_life");
     TCase *tc = tcase_create("mesh_life");
 
-    tcase_add_checked_fixture(tc, start, teardown);
+    tcase_add_checked_fixture(tc, start, stop);
     tcase_add_test(tc, a_member_that_leaves_is_failed_without_reports_until_it_returns);
     tcase_add_test(tc, a_member_that_has_left_is_not_dialled);
     tcase_add_test(tc, a_member_that_does_not_expire_cannot_leave);

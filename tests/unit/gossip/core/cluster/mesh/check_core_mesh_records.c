@@ -1,6 +1,6 @@
 /* Records that arrive out of order or are unusable, and the limits on records and votes. */
 /* test: group=compute jobs=quick,asan */
-#include "played_peer.h"
+#include "scripted_cluster.h"
 
 enum { VOTER = 2, MEMBER = 3, LATE = 4, ALL_REAPPLIED_MS = 5 * BEAT_MS_MAX };
 
@@ -12,10 +12,12 @@ static void start(void)
 START_TEST(a_replica_is_attached_once_its_masters_record_arrives)
 {
     start();
-    request_arrives(as_replica(header_of(MEMBER), LATE), VERSION, 9);
+    add_record_with(as_replica(header_of(MEMBER), LATE), VERSION,
+                    (struct hs_record){.ask_epoch = 9});
+    relays();
     ck_assert_uint_eq(cold_of(s.core, MEMBER)->master, NIL16);
     ck_assert_uint_eq(s.core->vote.last_epoch, 0);
-    record_arrives(header_of(LATE), VERSION);
+    relays_record(header_of(LATE), VERSION);
     pass_ms(500);
     ck_assert_uint_eq(cold_of(s.core, MEMBER)->master, LATE);
 }
@@ -24,7 +26,7 @@ END_TEST
 START_TEST(a_record_with_an_impossible_epoch_never_wins_a_slot)
 {
     start();
-    record_arrives(claim_of(MEMBER, EPOCH_MAX + 1, 100, 100), VERSION);
+    relays_record(claim_of(MEMBER, EPOCH_MAX + 1, 100, 100), VERSION);
     pass_ms(ALL_REAPPLIED_MS);
     ck_assert_uint_eq(s.core->counters[COUNT_epochs_refused], 1);
     ck_assert_uint_eq(s.core->slots.owner[100], NIL16);
@@ -37,8 +39,8 @@ START_TEST(a_master_without_slots_can_become_a_replica_with_a_lower_epoch)
 
     start();
     h.config_epoch = 9;
-    record_arrives(h, VERSION);
-    record_arrives(as_replica(header_of(MEMBER), VOTER), VERSION + 2);
+    relays_record(h, VERSION);
+    relays_record(as_replica(header_of(MEMBER), VOTER), VERSION + 2);
     ck_assert_uint_eq(cold_of(s.core, MEMBER)->master, VOTER);
 }
 END_TEST
@@ -49,8 +51,8 @@ START_TEST(a_record_without_slots_abandons_the_members_slots)
 
     start();
     h.config_epoch = 3;
-    record_arrives(h, VERSION);
-    record_arrives(claim_of(MEMBER, 0, VOTER, VOTER), VERSION); /* the lowest epoch suffices */
+    relays_record(h, VERSION);
+    relays_record(claim_of(MEMBER, 0, VOTER, VOTER), VERSION); /* the lowest epoch suffices */
     ck_assert_uint_eq(s.core->slots.owner[VOTER], MEMBER);
 }
 END_TEST
@@ -70,7 +72,7 @@ START_TEST(the_promoted_replica_of_an_empty_shard_is_followed_only_if_it_behaves
     start_sparse(boot);
     promoted.config_epoch = 9;
     promoted.flags |= is_valkey ? HS_NODE_LIGHT : 0;
-    record_arrives(promoted, VERSION);
+    relays_record(promoted, VERSION);
     ck_assert_uint_eq(cold_of(s.core, SELF)->master, is_valkey ? LATE : MEMBER);
 }
 END_TEST
@@ -79,8 +81,8 @@ START_TEST(a_record_cannot_make_this_node_forget_a_member)
 {
     start();
     extend(hs_wire_put_ext_forgotten(next_extension(), &s.core->hot[VOTER].id, 60));
-    record_arrives(header_of(MEMBER), VERSION);
-    ck_assert_ptr_nonnull(shown(VOTER));
+    relays_record(header_of(MEMBER), VERSION);
+    ck_assert(is_listed(VOTER));
 }
 END_TEST
 
@@ -89,11 +91,11 @@ START_TEST(a_member_that_was_forgotten_without_a_record_may_return_after_the_ban
     s.conf.blacklist_ttl_s = 1;
     start();
     forget_node(MEMBER);
-    record_arrives(header_of(MEMBER), VERSION);
-    ck_assert_ptr_null(shown(MEMBER));
+    relays_record(header_of(MEMBER), VERSION);
+    ck_assert(!is_listed(MEMBER));
     pass_ms(1000);
-    record_arrives(header_of(MEMBER), VERSION);
-    ck_assert_ptr_nonnull(shown(MEMBER));
+    relays_record(header_of(MEMBER), VERSION);
+    ck_assert(is_listed(MEMBER));
 }
 END_TEST
 
@@ -107,7 +109,7 @@ static uint32_t items_within(int64_t ms, uint16_t type)
         for (const struct hs_action *a = s.acts.v; a < s.acts.v + s.acts.n; a++) {
             struct hs_item item;
             struct hs_view v;
-            if (a->type != HS_ACT_SEND || a->link.ix != peer.ix ||
+            if (a->type != HS_ACT_SEND || a->link.ix != peers[PEER].in.ix ||
                 hs_wire_check(s.acts.bytes + a->off, a->len, &v) != HS_WIRE_OK ||
                 v.type != HS_MSG_MESH)
                 continue;
@@ -122,7 +124,7 @@ START_TEST(an_expired_ban_is_not_passed_on)
 {
     s.conf.blacklist_ttl_s = 2;
     start();
-    status_arrives(VOTER, HS_MESH_ALIVE, 0); /* the peer becomes a neighbour */
+    relays_status(VOTER, HS_MESH_ALIVE, 0); /* the peer becomes a neighbour */
     forget_node(MEMBER);
     ck_assert_uint_eq(items_within(2000, HS_ITEM_FORGET), 1);
     forget_node(VOTER);
@@ -137,7 +139,7 @@ START_TEST(a_table_larger_than_one_flush_reaches_the_neighbour_completely)
 
     s.opts.nodes_max = MEMBERS;
     start_sparse(solo_voters(MEMBERS));
-    item_arrives((struct hs_item){.type = HS_ITEM_SUMMARY, .data = empty});
+    relays_item((struct hs_item){.type = HS_ITEM_SUMMARY, .data = empty});
     ck_assert_uint_ge(items_within(1000, HS_ITEM_MEMBER), MEMBERS);
     ck_assert_uint_eq(core_neighbour_of(s.core, PEER)->owed_n, 0);
 }
@@ -182,7 +184,7 @@ START_TEST(a_monitor_never_joins_the_sparse_mesh)
 {
     s.conf.is_monitor = true;
     s.opts.mesh_nodes = 2;
-    solo_start(&s, solo_topo(4));
+    start_cluster(solo_topo(4));
     ck_assert(!s.core->mesh.is_sparse);
 }
 END_TEST
@@ -190,8 +192,8 @@ END_TEST
 START_TEST(a_reset_member_without_a_record_becomes_direct_until_it_joins)
 {
     start();
-    status_arrives(MEMBER, HS_MESH_SUSPECT, 0); /* a voter dials a suspect */
-    marks.mesh = HS_MESH_CAPABLE;
+    relays_status(MEMBER, HS_MESH_SUSPECT, 0); /* a voter dials a suspect */
+    peers[MEMBER].mesh = HS_MESH_CAPABLE;
     answers(MEMBER, header_of(MEMBER));
     ck_assert(!is_overlay(s.core, MEMBER));
     ck_assert_uint_eq(s.core->mesh.entries[MEMBER].version, 0);
@@ -203,7 +205,7 @@ int main(void)
     Suite *suite = suite_create("core_mesh_records");
     TCase *tc = tcase_create("mesh_records");
 
-    tcase_add_checked_fixture(tc, setup, teardown);
+    tcase_add_checked_fixture(tc, prepare_masters, stop);
     tcase_add_test(tc, a_replica_is_attached_once_its_masters_record_arrives);
     tcase_add_test(tc, a_record_with_an_impossible_epoch_never_wins_a_slot);
     tcase_add_test(tc, a_master_without_slots_can_become_a_replica_with_a_lower_epoch);

@@ -1,6 +1,6 @@
 /* Statuses and failure reports from the mesh: late verdicts, direct members and damaged sets. */
 /* test: group=compute jobs=quick,asan */
-#include "played_peer.h"
+#include "scripted_cluster.h"
 
 enum { VOTER = 2, MEMBER = 3, JUDGE = 4, NODES = 5 };
 enum { OLD_MS = UINT16_MAX, REFUTATION_MS = 4000 }; /* two mesh timeouts, and a margin */
@@ -8,14 +8,15 @@ enum { OLD_MS = UINT16_MAX, REFUTATION_MS = 4000 }; /* two mesh timeouts, and a 
 static void start(void)
 {
     start_sparse(three_voters_among(NODES));
-    record_arrives(header_of(MEMBER), VERSION);
+    relays_record(header_of(MEMBER), VERSION);
 }
 
 /* The member runs Redis, and so is outside the mesh. */
 static void start_with_direct_member(bool is_linked)
 {
     start_sparse(three_voters_among(NODES));
-    marks = (struct hs_marks){0};
+    peers[MEMBER].mesh = HS_MESH_NONE;
+    peers[MEMBER].reads_folded = false;
     pings(header_of(MEMBER));
     ck_assert(!is_overlay(s.core, MEMBER));
     if (is_linked)
@@ -29,8 +30,8 @@ static bool is_failed(void)
 
 static void fail_message_arrives(void)
 {
-    build_header(HS_MSG_PING, claim_of(PEER, 2, PEER, PEER));
-    solo_frame(&s, peer, hs_wire_build_fail(s.frame, &s.core->hot[MEMBER].id));
+    put_hello(s.frame, PEER, HS_MSG_PING, claim_of(PEER, 2, PEER, PEER));
+    solo_frame(&s, peers[PEER].in, hs_wire_build_fail(s.frame, &s.core->hot[MEMBER].id));
 }
 
 START_TEST(an_old_verdict_spares_a_direct_member_with_a_working_link)
@@ -38,7 +39,7 @@ START_TEST(an_old_verdict_spares_a_direct_member_with_a_working_link)
     bool is_linked = _i == 1;
 
     start_with_direct_member(is_linked);
-    status_arrives(MEMBER, HS_MESH_FAIL, OLD_MS);
+    relays_status(MEMBER, HS_MESH_FAIL, OLD_MS);
     ck_assert(!is_failed());
     pass_ms(REFUTATION_MS);
     ck_assert_int_eq(is_failed(), !is_linked);
@@ -48,8 +49,8 @@ END_TEST
 START_TEST(an_old_verdict_applies_once_the_linked_direct_member_is_silent)
 {
     start_with_direct_member(false);
-    solo_connect(&s, MEMBER);
-    status_arrives(MEMBER, HS_MESH_FAIL, OLD_MS);
+    is_dialled(MEMBER);
+    relays_status(MEMBER, HS_MESH_FAIL, OLD_MS);
     pass_ms(T - 1000);
     ck_assert(!is_failed());
     pass_ms(2000);
@@ -60,7 +61,7 @@ END_TEST
 START_TEST(a_fail_message_replaces_a_pending_old_verdict)
 {
     start();
-    status_arrives(MEMBER, HS_MESH_FAIL, OLD_MS);
+    relays_status(MEMBER, HS_MESH_FAIL, OLD_MS);
     fail_message_arrives();
     pass_ms(REFUTATION_MS);
     ck_assert(is_failed());
@@ -71,12 +72,12 @@ END_TEST
 START_TEST(an_old_verdict_outlives_the_removal_of_its_judge)
 {
     start();
-    item_arrives((struct hs_item){.type = HS_ITEM_STATUS,
-                                  .id = id_of(MEMBER),
-                                  .number = VERSION,
-                                  .small = HS_MESH_FAIL,
-                                  .age_ms = OLD_MS,
-                                  .other = id_of(JUDGE)});
+    relays_item((struct hs_item){.type = HS_ITEM_STATUS,
+                                 .id = id_of(MEMBER),
+                                 .number = VERSION,
+                                 .small = HS_MESH_FAIL,
+                                 .age_ms = OLD_MS,
+                                 .other = id_of(JUDGE)});
     forget_node(JUDGE);
     pass_ms(REFUTATION_MS);
     ck_assert(is_failed());
@@ -89,13 +90,13 @@ static void start_with_failed_voter(void)
 
     boot->nodes[VOTER].flags |= HS_NODE_FAIL;
     start_sparse(boot);
-    record_arrives(claim_of(VOTER, 3, VOTER, VOTER), VERSION);
+    relays_record(claim_of(VOTER, 3, VOTER, VOTER), VERSION);
 }
 
 START_TEST(a_verdict_on_a_node_that_has_the_flag_already_is_no_new_failure)
 {
     start_with_failed_voter();
-    status_arrives(VOTER, HS_MESH_FAIL, 0);
+    relays_status(VOTER, HS_MESH_FAIL, 0);
     ck_assert_uint_eq(s.core->mesh.entries[VOTER].status, HS_MESH_FAIL);
     ck_assert_uint_eq(notes_of(HS_NOTE_FAIL), 0);
 }
@@ -104,7 +105,7 @@ END_TEST
 START_TEST(a_suspect_that_still_has_the_fail_flag_gets_the_verdict_after_the_node_timeout)
 {
     start_with_failed_voter();
-    status_arrives(VOTER, HS_MESH_SUSPECT, 0);
+    relays_status(VOTER, HS_MESH_SUSPECT, 0);
     pass_ms(T - 1000);
     ck_assert_uint_eq(s.core->mesh.entries[VOTER].status, HS_MESH_SUSPECT);
     pass_ms(2000);
@@ -115,7 +116,7 @@ END_TEST
 START_TEST(a_suspicion_about_a_direct_member_causes_no_probe)
 {
     start_with_direct_member(true);
-    status_arrives(MEMBER, HS_MESH_SUSPECT, 0);
+    relays_status(MEMBER, HS_MESH_SUSPECT, 0);
     struct review r = {.next_at = NEVER, .probes_max = 1};
     s.core->now.mono.ms += T;
     ck_assert(!core_mesh_judge(s.core, MEMBER, &r));
@@ -126,7 +127,7 @@ START_TEST(a_refused_connection_marks_a_member_as_gone_only_with_a_restart_timeo
 {
     s.conf.restart_timeout_ms = _i == 0 ? 0 : 1000;
     start();
-    status_arrives(MEMBER, HS_MESH_SUSPECT, 0);
+    relays_status(MEMBER, HS_MESH_SUSPECT, 0);
     for (int ms = 0; ms < T && !is_dialling(s.core, MEMBER); ms += TICK_MS)
         solo_tick(&s, TICK_MS);
     solo_step(&s, &(struct hs_event){.type = HS_EV_DIAL_FAILED,
@@ -145,7 +146,7 @@ START_TEST(without_a_restart_timeout_a_gone_member_gets_the_ordinary_time_to_ref
     start_sparse(three_voters_among(MEMBER + RINGS + 1));
     while (!is_indirect(s.core, member)) /* a ring successor is being probed already */
         member++;
-    status_arrives(member, HS_MESH_GONE, 0);
+    relays_status(member, HS_MESH_GONE, 0);
     s.core->now.mono.ms += core_mesh_timeout_ms(s.core) - 1;
     ck_assert(!core_mesh_judge(s.core, member, &r));
     s.core->now.mono.ms++;
@@ -155,12 +156,12 @@ END_TEST
 
 static void reports_arrive(uint16_t about, enum hs_tally_form form, const void *set, uint32_t len)
 {
-    item_arrives((struct hs_item){.type = HS_ITEM_TALLY,
-                                  .id = id_of(about),
-                                  .number = 1,
-                                  .small = (uint8_t)form,
-                                  .data = set,
-                                  .data_len = len});
+    relays_item((struct hs_item){.type = HS_ITEM_TALLY,
+                                 .id = (const uint8_t *)s.core->hot[about].id.hex,
+                                 .number = 1,
+                                 .small = (uint8_t)form,
+                                 .data = set,
+                                 .data_len = len});
 }
 
 static const struct {
@@ -201,7 +202,7 @@ static void gossips_suspect(uint16_t by, uint16_t suspect)
                               .flags = HS_NODE_MASTER | HS_NODE_PFAIL};
     struct hs_hdr h = claim_of(by, by + 1U, by, by);
 
-    solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, &entry);
+    solo_ping(&s, connects(by), HS_MSG_PING, &h, &entry);
 }
 
 START_TEST(a_voter_counts_once_whether_it_reports_by_gossip_or_in_the_tally)
@@ -221,7 +222,7 @@ START_TEST(accusers_are_not_listed_long_after_their_reports)
 {
     struct hs_accuser accuser;
 
-    solo_start(&s, three_voters_among(NODES));
+    start_cluster(three_voters_among(NODES));
     gossips_suspect(VOTER, MEMBER);
     struct hs_now now = s.now;
     ck_assert_uint_eq(hs_core_accusers(s.core, &s.core->hot[MEMBER].id, now, &accuser, 1), 1);
@@ -235,7 +236,7 @@ int main(void)
     Suite *suite = suite_create("core_mesh_verdicts");
     TCase *tc = tcase_create("mesh_verdicts");
 
-    tcase_add_checked_fixture(tc, setup, teardown);
+    tcase_add_checked_fixture(tc, prepare_masters, stop);
     tcase_add_loop_test(tc, an_old_verdict_spares_a_direct_member_with_a_working_link, 0, 2);
     tcase_add_test(tc, an_old_verdict_applies_once_the_linked_direct_member_is_silent);
     tcase_add_test(tc, a_fail_message_replaces_a_pending_old_verdict);

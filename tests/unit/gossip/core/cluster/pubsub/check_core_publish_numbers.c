@@ -1,6 +1,7 @@
 /* Direct copies of a PUBLISH next to the broadcast tree: who gets a copy, and who drops it. */
 /* test: group=compute jobs=quick,asan */
-#include "played_peer.h"
+#include "overlay/tree/tree.h"
+#include "scripted_cluster.h"
 
 enum { INCARNATION = 5 };
 
@@ -12,7 +13,7 @@ static void start(uint32_t nodes_n, uint32_t mesh_nodes)
     s.opts.nodes_max = 64;
     s.opts.repair_mib = 2;
     s.opts.mesh_nodes = mesh_nodes;
-    solo_start(&s, solo_topo(nodes_n));
+    start_cluster(solo_topo(nodes_n));
 }
 
 /* Publishes two messages. Returns the frames for the link, or NULL. */
@@ -20,7 +21,7 @@ static const uint8_t *copies_on(struct hs_link l)
 {
     const struct hs_publish two[] = {{payload, payload, 1, 1}, {payload, payload, 1, 2}};
 
-    command((struct hs_cmd){.type = HS_CMD_PUBLISH, .publish = two, .publish_n = 2});
+    command_succeeds((struct hs_cmd){.type = HS_CMD_PUBLISH, .publish = two, .publish_n = 2});
     for (const struct hs_action *a = s.acts.v; a < s.acts.v + s.acts.n; a++)
         if (a->type == HS_ACT_SEND && !a->control && a->link.ix == l.ix)
             return s.acts.bytes + a->off;
@@ -31,7 +32,7 @@ START_TEST(a_peer_that_has_not_answered_yet_gets_numbered_copies)
 {
     s.conf.cluster_name = (uint32_t)_i;
     start(2, HS_MESH_NODES);
-    const uint8_t *first = copies_on(solo_connect(&s, PEER));
+    const uint8_t *first = copies_on(is_dialled(PEER));
     const uint8_t *second = first + hs_get32(first + HS_OFF_TOTLEN);
     ck_assert_uint_eq(hs_wire_publish_end(first), 1);
     ck_assert_uint_eq(hs_wire_publish_end(second), 2);
@@ -43,7 +44,8 @@ END_TEST
 START_TEST(a_handshake_gets_no_copy)
 {
     start(1, HS_MESH_NODES);
-    ck_assert_ptr_null(copies_on(solo_connect(&s, meet_stranger(false))));
+    meet_stranger(false);
+    ck_assert_ptr_null(copies_on(is_dialled(MET)));
 }
 END_TEST
 
@@ -62,8 +64,8 @@ static struct hs_link connect_older_peer(void)
     struct hs_hdr h = header_of(PEER);
 
     h.flags |= HS_NODE_LIGHT;
-    marks.mesh = HS_MESH_CAPABLE;
-    peer = pings(h);
+    peers[PEER].mesh = HS_MESH_CAPABLE;
+    pings(h);
     return answers(PEER, h);
 }
 
@@ -86,7 +88,7 @@ START_TEST(a_mesh_neighbour_without_a_record_gets_no_copy)
 {
     start(3, HS_MESH_NODES);
     struct hs_link l = connect_older_peer();
-    status_arrives(2, HS_MESH_ALIVE, 0);
+    relays_status(2, HS_MESH_ALIVE, 0);
     ck_assert_ptr_null(copies_on(l));
 }
 END_TEST
@@ -108,13 +110,13 @@ static bool is_delivered(uint16_t type, uint64_t end, uint32_t message_len)
 {
     struct hs_view v;
 
-    memcpy(frame, s.frame, build_header(HS_MSG_PING, header_of(PEER)));
+    put_hello(frame, PEER, HS_MSG_PING, header_of(PEER));
     uint32_t len = hs_wire_build_publish(
         frame, type, &(struct hs_publish){payload, payload, 1, message_len}, false);
     hs_put64(frame + HS_OFF_PUBLISH_INCARNATION, INCARNATION);
     hs_put64(frame + HS_OFF_PUBLISH_END, end);
     ck_assert_int_eq(hs_wire_check(frame, len, &v), HS_WIRE_OK);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_RECV, .link = peer, .msg = &v});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_RECV, .link = peers[PEER].in, .msg = &v});
     return solo_count(&s, HS_ACT_DELIVER) == 1;
 }
 
@@ -129,8 +131,8 @@ static const struct {
 START_TEST(a_copy_that_no_tree_carries_is_delivered_whatever_its_number)
 {
     start(2, unnumbered[_i].mesh_nodes);
-    peer = solo_accept(&s);
-    marks.mesh = unnumbered[_i].mesh;
+    connects(PEER);
+    peers[PEER].mesh = unnumbered[_i].mesh;
     ck_assert(is_delivered(unnumbered[_i].type, 1, 1));
     ck_assert(is_delivered(unnumbered[_i].type, 1, 1));
 }
@@ -139,8 +141,9 @@ END_TEST
 START_TEST(the_numbered_copy_of_a_publisher_with_streams_is_left_to_the_tree)
 {
     start(2, HS_MESH_NODES);
-    peer = solo_accept(&s);
-    marks = (struct hs_marks){.mesh = HS_MESH_SPARSE, .abilities = HS_ABLE_STREAMS};
+    connects(PEER);
+    peers[PEER].mesh = HS_MESH_SPARSE;
+    peers[PEER].abilities = HS_ABLE_STREAMS;
     ck_assert(!is_delivered(HS_MSG_PUBLISH, 1, 1));
     ck_assert(is_delivered(HS_MSG_PUBLISH, 0, 1));
 }
@@ -163,7 +166,7 @@ static void peer_offers(uint32_t n)
     uint32_t len = HS_TREE_HDR_LEN + hs_wire_put_announcement(s.frame + HS_TREE_HDR_LEN, &a);
 
     hs_wire_finish_tree(s.frame, 0, HS_TREE_WANTED, len);
-    solo_frame(&s, peer, len);
+    solo_frame(&s, peers[PEER].in, len);
 }
 
 START_TEST(a_copy_behind_a_gap_waits_for_the_parent)
@@ -181,13 +184,13 @@ START_TEST(a_node_outside_the_mesh_delivers_only_runs_without_a_direct_copy)
     bool is_sole_copy = _i == 1;
 
     start(2, 0);
-    peer = pings(header_of(PEER));
+    pings(header_of(PEER));
     peer_offers(1);
     struct hs_run run = {.key = tree_key_of(s.core, PEER),
                          .incarnation = INCARNATION,
                          .messages_n = 1,
                          .is_sole_copy = is_sole_copy};
-    solo_frame(&s, peer,
+    solo_frame(&s, peers[PEER].in,
                hs_wire_build_run(s.frame, &run, &(struct hs_publish){payload, payload, 1, 1}));
     ck_assert_uint_eq(solo_count(&s, HS_ACT_DELIVER), is_sole_copy);
 }
@@ -198,7 +201,7 @@ int main(void)
     Suite *suite = suite_create("core_publish_numbers");
     TCase *tc = tcase_create("publish_numbers");
 
-    tcase_add_checked_fixture(tc, setup, teardown);
+    tcase_add_checked_fixture(tc, prepare_masters, stop);
     tcase_add_loop_test(tc, a_peer_that_has_not_answered_yet_gets_numbered_copies, 0, 2);
     tcase_add_test(tc, a_handshake_gets_no_copy);
     tcase_add_test(tc, a_node_among_redis_servers_starts_no_stream);

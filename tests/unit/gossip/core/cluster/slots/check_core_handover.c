@@ -1,6 +1,6 @@
 /* Imports, and the claims that compete with an import or take a shard's last slot. */
 /* test: group=compute jobs=quick,asan */
-#include "played_peer.h"
+#include "scripted_cluster.h"
 
 /* As three_voters_among(): SOURCE owns the slot with its number, and so does PEER. */
 enum { SOURCE = 2, SLOT = 2, REPLICA = 3, HIGH_EPOCH = 50 };
@@ -17,7 +17,7 @@ static struct hs_topo *with_replica_of(uint16_t master)
 
 static void set_slot(enum hs_cmd_type type, uint16_t slot, uint32_t node)
 {
-    submit((struct hs_cmd){.type = type, .slot = slot, .id = solo_id(node)});
+    command((struct hs_cmd){.type = type, .slot = slot, .id = solo_id(node)});
     solo_saved(&s);
 }
 
@@ -35,7 +35,7 @@ static uint16_t import_source(uint16_t slot)
 
 START_TEST(a_late_claim_from_the_sources_shard_is_outbid)
 {
-    solo_start(&s, with_replica_of(SOURCE));
+    start_cluster(with_replica_of(SOURCE));
     forget_node(PEER);
     import_slot();
     pings(claim_of(_i == 0 ? SOURCE : REPLICA, HIGH_EPOCH, SLOT, SLOT));
@@ -46,12 +46,12 @@ END_TEST
 
 START_TEST(a_claim_after_the_sources_release_wins)
 {
-    solo_start(&s, three_voters_among(3));
+    start_cluster(three_voters_among(3));
     forget_node(PEER);
     import_slot();
     struct hs_link l = answers(SOURCE, header_of(SOURCE));
     ck_assert(!s.core->slots.has_unreleased);
-    header_arrives(l, HS_MSG_PONG, claim_of(SOURCE, HIGH_EPOCH, SLOT, SLOT));
+    hello_with(l, HS_MSG_PONG, claim_of(SOURCE, HIGH_EPOCH, SLOT, SLOT));
     ck_assert_uint_eq(s.core->slots.owner[SLOT], SOURCE);
 }
 END_TEST
@@ -63,12 +63,12 @@ START_TEST(an_importer_that_may_have_been_replaced_takes_no_new_epoch)
     if (is_relayed)
         start_sparse(with_replica_of(SELF));
     else
-        solo_start(&s, with_replica_of(SELF));
+        start_cluster(with_replica_of(SELF));
     import_slot();
     uint64_t epoch = cold_of(s.core, SELF)->config_epoch;
     solo_tick(&s, 2 * (int64_t)T); /* a stall */
     if (is_relayed)
-        record_arrives(claim_of(SOURCE, HIGH_EPOCH, SLOT, SLOT), VERSION);
+        relays_record(claim_of(SOURCE, HIGH_EPOCH, SLOT, SLOT), VERSION);
     else
         pings(claim_of(SOURCE, HIGH_EPOCH, SLOT, SLOT));
     ck_assert_uint_eq(cold_of(s.core, SELF)->config_epoch, epoch);
@@ -79,7 +79,7 @@ END_TEST
 
 START_TEST(an_import_continues_when_its_source_wins_the_slot)
 {
-    solo_start(&s, three_voters_among(3));
+    start_cluster(three_voters_among(3));
     set_slot(HS_CMD_SETSLOT_IMPORTING, PEER, SOURCE);
     pings(claim_of(SOURCE, HIGH_EPOCH, PEER, SLOT));
     ck_assert_uint_eq(s.core->slots.owner[PEER], SOURCE);
@@ -91,7 +91,7 @@ START_TEST(a_relayed_claim_of_a_third_shard_does_not_end_an_import)
 {
     start_sparse(three_voters_among(4));
     set_slot(HS_CMD_SETSLOT_IMPORTING, SLOT, SOURCE);
-    record_arrives(claim_of(3, HIGH_EPOCH, SLOT, SLOT), VERSION);
+    relays_record(claim_of(3, HIGH_EPOCH, SLOT, SLOT), VERSION);
     ck_assert_uint_eq(s.core->slots.owner[SLOT], 3);
     ck_assert_uint_eq(import_source(SLOT), SOURCE);
 }
@@ -112,7 +112,7 @@ END_TEST
 
 START_TEST(a_migration_follows_the_shard_of_a_demoted_target)
 {
-    solo_start(&s, with_replica_of(SOURCE));
+    start_cluster(with_replica_of(SOURCE));
     set_slot(HS_CMD_SETSLOT_MIGRATING, 0, SOURCE);
     pings(as_replica(claim_of(SOURCE, 2, SLOT, SLOT), REPLICA)); /* with an outdated epoch */
     pings(claim_of(REPLICA, 3, SLOT, SLOT));
@@ -123,7 +123,7 @@ END_TEST
 START_TEST(without_replica_migration_a_master_does_not_follow_a_larger_shard)
 {
     s.conf.allow_replica_migration = false;
-    solo_start(&s, three_voters_among(3));
+    start_cluster(three_voters_among(3));
     pings(claim_of(PEER, HIGH_EPOCH, 0, PEER));
     ck_assert_uint_eq(s.core->slots.owner[0], PEER);
     ck_assert(i_am_master(s.core));
@@ -133,8 +133,8 @@ END_TEST
 START_TEST(a_watch_only_master_may_keep_its_slot_and_follows_nobody_after_losing_it)
 {
     s.conf.watch_only = true;
-    solo_start(&s, three_voters_among(3));
-    command((struct hs_cmd){.type = HS_CMD_SETSLOT_NODE, .slot = 0, .id = solo_id(SELF)});
+    start_cluster(three_voters_among(3));
+    command_succeeds((struct hs_cmd){.type = HS_CMD_SETSLOT_NODE, .slot = 0, .id = solo_id(SELF)});
     pings(claim_of(PEER, HIGH_EPOCH, 0, PEER));
     ck_assert_uint_eq(s.core->slots.owner[0], PEER);
     ck_assert(i_am_master(s.core));
@@ -143,21 +143,21 @@ END_TEST
 
 START_TEST(turning_watch_only_cancels_every_import)
 {
-    solo_start(&s, three_voters_among(3));
+    start_cluster(three_voters_among(3));
     set_slot(HS_CMD_SETSLOT_IMPORTING, SLOT, SOURCE);
     set_slot(HS_CMD_SETSLOT_IMPORTING, HS_SLOTS - 1, SOURCE);
     s.conf.watch_only = true;
-    command((struct hs_cmd){.type = HS_CMD_CONF, .conf = &s.conf});
+    command_succeeds((struct hs_cmd){.type = HS_CMD_CONF, .conf = &s.conf});
     ck_assert_uint_eq(s.core->slots.importing_n, 0);
 }
 END_TEST
 
 START_TEST(an_import_is_confirmed_at_once_if_too_many_replies_wait_for_the_disk)
 {
-    solo_start(&s, three_voters_among(3));
+    start_cluster(three_voters_among(3));
     for (int i = 0; i < SAVECONFIGS_MAX; i++)
-        submit((struct hs_cmd){.type = HS_CMD_SAVECONFIG});
-    submit((struct hs_cmd){.type = HS_CMD_SETSLOT_IMPORTING, .slot = SLOT, .id = solo_id(SOURCE)});
+        command((struct hs_cmd){.type = HS_CMD_SAVECONFIG});
+    command((struct hs_cmd){.type = HS_CMD_SETSLOT_IMPORTING, .slot = SLOT, .id = solo_id(SOURCE)});
     ck_assert_uint_eq(solo_count(&s, HS_ACT_REPLY), 1);
     ck_assert_uint_eq(import_source(SLOT), SOURCE);
 }
@@ -178,7 +178,7 @@ START_TEST(a_replica_resumes_a_promotion_only_for_an_epoch_that_is_new)
     boot->nodes[PEER].config_epoch = promotions[_i].master_epoch;
     boot->nodes[REPLICA].config_epoch = promotions[_i].sender_epoch;
     boot->nodes[SOURCE].config_epoch = HIGH_EPOCH + 1;
-    solo_start(&s, boot);
+    start_cluster(boot);
     pings(as_replica(claim_of(REPLICA, HIGH_EPOCH, PEER, SLOT), SELF));
     ck_assert_int_eq(i_am_master(s.core), promotions[_i].resumes);
     ck_assert_uint_eq(s.core->slots.owner[PEER], promotions[_i].resumes ? SELF : PEER);
@@ -188,10 +188,10 @@ END_TEST
 
 START_TEST(an_update_about_a_handshake_is_ignored)
 {
-    solo_start(&s, three_voters_among(3));
-    peer = pings(claim_of(PEER, 2, PEER, PEER));
+    start_cluster(three_voters_among(3));
+    pings(claim_of(PEER, 2, PEER, PEER));
     uint16_t placeholder = meet_stranger(false);
-    solo_frame(&s, peer,
+    solo_frame(&s, peers[PEER].in,
                hs_wire_build_update(s.frame, HIGH_EPOCH, &s.core->hot[placeholder].id,
                                     claim_of(PEER, 0, SLOT, SLOT).slots));
     ck_assert_uint_eq(s.core->slots.owner[SLOT], SOURCE);
@@ -203,7 +203,7 @@ int main(void)
     Suite *suite = suite_create("core_handover");
     TCase *tc = tcase_create("handover");
 
-    tcase_add_checked_fixture(tc, setup, teardown);
+    tcase_add_checked_fixture(tc, prepare_masters, stop);
     tcase_add_loop_test(tc, a_late_claim_from_the_sources_shard_is_outbid, 0, 2);
     tcase_add_test(tc, a_claim_after_the_sources_release_wins);
     tcase_add_loop_test(tc, an_importer_that_may_have_been_replaced_takes_no_new_epoch, 0, 2);

@@ -45,7 +45,7 @@ START_TEST(announcements_reach_every_peer_and_then_the_timer_stops)
 
     run_arrives(0, 2, 1, 1);
     for (int ms = 0; ms < PEERS * 160; ms += 10) {
-        pass_ms(10);
+        pass_calm_ms(10);
         for (uint32_t k = 0; k < PEERS; k++)
             told |= announced_to(k).next == 3 ? peer_bit(k) : 0;
     }
@@ -80,12 +80,12 @@ END_TEST
 START_TEST(a_silent_parent_is_replaced_after_the_repair_period)
 {
     holds(1, 0, 9);
-    pass_ms(REPAIR_MS - 10);
+    pass_calm_ms(REPAIR_MS - 10);
     ck_assert_uint_eq(stream()->parent, 0);
-    pass_ms(200);
+    pass_calm_ms(200);
     ck_assert_uint_eq(stream()->parent, 1);
     ck_assert_uint_eq(counted(COUNT_tree_repairs), 1);
-    pass_ms(3000);
+    pass_calm_ms(3000);
     ck_assert_uint_le(counted(COUNT_tree_repairs), 4);
 }
 END_TEST
@@ -94,9 +94,9 @@ START_TEST(messages_that_no_peer_holds_are_skipped_and_counted)
 {
     ck_assert_uint_eq(run_arrives(0, 20, 1, 1), 0);
     holds(1, 10, 21);
-    pass_ms(500);
+    pass_calm_ms(500);
     ck_assert_uint_eq(counted(COUNT_mesh_relays_dropped), 0);
-    pass_ms(300);
+    pass_calm_ms(300);
     ck_assert_uint_eq(stream()->parent, 1);
     ck_assert_uint_eq(run_arrives(1, 12, 1, 1), 1);
     ck_assert_uint_eq(counted(COUNT_mesh_relays_dropped), 10);
@@ -136,7 +136,7 @@ START_TEST(a_link_takes_runs_only_as_far_as_they_are_acknowledged)
     ck_assert_uint_eq(relayed_to(1), 0);
     announces(1, (struct hs_announcement){.flags = HS_TREE_PARENT, .next = 3}, LARGE);
     ck_assert_uint_eq(relayed_to(1), 1);
-    pass_ms(2000);
+    pass_calm_ms(2000);
     grafts(1, 3); /* the runs were dropped on their way */
     ck_assert_uint_eq(relayed_to(1), 3);
 }
@@ -169,7 +169,7 @@ END_TEST
 
 START_TEST(a_full_table_forgets_the_idlest_stream)
 {
-    pass_ms(10);
+    pass_calm_ms(10);
     for (uint64_t key = 100; key < 100 + tree()->streams_max; key++)
         announces(0, (struct hs_announcement){.key = key}, 0);
     ck_assert_uint_eq(counted(COUNT_tree_streams_evicted), 1);
@@ -192,7 +192,7 @@ START_TEST(a_peer_that_starts_afresh_is_no_child_and_hears_everything_again)
 {
     grafts(1, 2);
     hs_wire_finish_tree(s.frame, 0, true, HS_TREE_HDR_LEN);
-    solo_frame(&s, links[1], HS_TREE_HDR_LEN);
+    solo_frame(&s, link_of(1), HS_TREE_HDR_LEN);
     ck_assert_uint_eq(announced_to(1).next, 2);
     ck_assert_uint_eq(stream()->children, 0);
 }
@@ -212,7 +212,7 @@ static int64_t reported_within(int64_t ms, const struct hs_node_id *publisher)
     int64_t n = 0;
 
     for (; ms > 0; ms -= 10) {
-        pass_ms(10);
+        pass_calm_ms(10);
         for (const struct hs_action *a = s.acts.v; a < s.acts.v + s.acts.n; a++)
             if (a->type == HS_ACT_NOTE && a->note == HS_NOTE_MISSED &&
                 memcmp(&a->id, publisher, sizeof(a->id)) == 0)
@@ -249,7 +249,7 @@ END_TEST
 
 START_TEST(a_new_member_is_offered_the_messages_since_it_joined)
 {
-    pass_ms(100);
+    pass_calm_ms(100);
     run_arrives(0, 2, 3, 1);
     abilities = HS_ABLE_STREAMS;
     connect_peer(PEERS);
@@ -268,7 +268,7 @@ START_TEST(a_backlog_withholds_acknowledgements_until_it_ends)
 {
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_BACKLOG, .hard = true});
     run_arrives(0, 2, 1, LARGE);
-    pass_ms(1000);
+    pass_calm_ms(1000);
     ck_assert_uint_gt(tree()->peers[0].received, LARGE);
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_BACKLOG});
     ck_assert_uint_eq(tree()->peers[0].received, 0);
@@ -289,12 +289,13 @@ START_TEST(a_slow_link_costs_one_repair_while_bytes_arrive)
     holds(0, 0, 9);
     holds(1, 0, 9);
     for (int i = 0; i < 50; i++) {
-        solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING, .link = links[stream()->parent]});
+        solo_step(&s,
+                  &(struct hs_event){.type = HS_EV_RECEIVING, .link = link_of(stream()->parent)});
         ck_assert_uint_ge(solo_count(&s, HS_ACT_SEND), 1);
-        pass_ms(100);
+        pass_calm_ms(100);
     }
     ck_assert_uint_eq(counted(COUNT_tree_repairs), 1);
-    pass_ms(1200);
+    pass_calm_ms(1200);
     ck_assert_uint_eq(counted(COUNT_tree_repairs), 2);
 }
 END_TEST
@@ -304,8 +305,9 @@ START_TEST(other_traffic_does_not_delay_a_repair_until_the_message_expires)
     holds(0, 0, 9);
     holds(1, 0, 9);
     for (int ms = 0; ms < RETENTION_MS * 2 / 3; ms += 500) {
-        solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING, .link = links[stream()->parent]});
-        pass_ms(500);
+        solo_step(&s,
+                  &(struct hs_event){.type = HS_EV_RECEIVING, .link = link_of(stream()->parent)});
+        pass_calm_ms(500);
     }
     ck_assert_uint_eq(counted(COUNT_tree_repairs), 2);
 }

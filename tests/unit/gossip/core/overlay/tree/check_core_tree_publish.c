@@ -44,7 +44,7 @@ static uint32_t publish_until_held(void)
 
 START_TEST(a_node_that_never_hears_of_a_message_sends_no_tree_frame)
 {
-    pass_ms(2000);
+    pass_calm_ms(2000);
     close_peer(0);
     connect_peer(0);
     ck_assert_uint_eq(counted(COUNT_tree_frames_sent), 0);
@@ -116,7 +116,7 @@ START_TEST(the_publisher_waits_for_a_single_straggler_only_briefly)
     ck_assert(!hs_core_may_publish(s.core, 0));
     reports(1, IN_WINDOW, IN_WINDOW);
     ck_assert(!hs_core_may_publish(s.core, 0));
-    pass_ms(300 + tree_slack_ms(s.core) + 50);
+    pass_calm_ms(300 + tree_slack_ms(s.core) + 50);
     ck_assert(hs_core_may_publish(s.core, 0));
 }
 END_TEST
@@ -126,9 +126,9 @@ START_TEST(a_stalled_child_does_not_hold_the_publisher_for_its_subtree)
     publish(1, 10);
     reports(0, 0, 0);
     publish_until_held();
-    pass_ms(REPAIR_MS - 10);
+    pass_calm_ms(REPAIR_MS - 10);
     ck_assert(!hs_core_may_publish(s.core, 0));
-    pass_ms(320 + tree_slack_ms(s.core)); /* it counts as a single straggler */
+    pass_calm_ms(320 + tree_slack_ms(s.core)); /* it counts as a single straggler */
     ck_assert(hs_core_may_publish(s.core, 0));
 }
 END_TEST
@@ -139,10 +139,10 @@ START_TEST(stalled_children_hold_the_publisher_for_two_seconds)
     reports(0, 0, 0);
     reports(1, 0, 0);
     publish_until_held();
-    pass_ms(1990);
+    pass_calm_ms(1990);
     ck_assert(!hs_core_may_publish(s.core, 0));
     ck_assert_int_le(hs_core_next_tick(s.core).ms, s.now.mono.ms + 150);
-    pass_ms(10 + tree_slack_ms(s.core));
+    pass_calm_ms(10 + tree_slack_ms(s.core));
     ck_assert(hs_core_may_publish(s.core, 0));
 }
 END_TEST
@@ -170,16 +170,16 @@ START_TEST(a_large_message_waits_for_its_turn)
     announces(0, (struct hs_announcement){.flags = HS_TREE_TICKETS, .next = 1, .held_n = 1}, 0);
     stream()->ticket = tree()->window.highest_ticket = 1;
     solo_command(&s, waits);
-    pass_ms(9000);
+    pass_calm_ms(9000);
     ck_assert(hs_core_may_publish(s.core, MESSAGE));
     ck_assert(!hs_core_may_publish(s.core, HS_PUBLISH_MAX));
     solo_command(&s, waits);
     if (_i == 0)
         ck_assert_uint_eq(run_arrives(0, 0, 1, sizeof(uint64_t)), 0);
     else
-        pass_ms(1500);
+        pass_calm_ms(1500);
     ck_assert(hs_core_may_publish(s.core, HS_PUBLISH_MAX));
-    pass_ms(5200);
+    pass_calm_ms(5200);
     ck_assert_uint_eq(source_of(tree(), true)->ticket, 0);
 }
 END_TEST
@@ -187,7 +187,7 @@ END_TEST
 START_TEST(a_clone_ends_the_stream_and_its_lost_messages_are_counted)
 {
     publish(2, 10);
-    pass_ms(100);
+    pass_calm_ms(100);
     const struct stream *first = own();
     struct hs_announcement a = {.flags = HS_TREE_ENDED,
                                 .key = first->key,

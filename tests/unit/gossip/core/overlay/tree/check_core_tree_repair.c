@@ -6,16 +6,7 @@ enum { LARGE = 500 * 1000, BLOCKS = 8, BLOCKS_HEALTHY = 5 };
 
 static void receiving(uint32_t k)
 {
-    solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING, .link = links[k]});
-}
-
-/* The member opens a link with a header, but does not ask to be a neighbour. */
-static void connect_without_greeting(uint32_t k)
-{
-    links[k] = solo_accept(&s);
-    solo_header(&s, k + 1);
-    s.frame[HS_OFF_MESH] = HS_MESH_SPARSE;
-    solo_frame(&s, links[k], hs_wire_build_plain(s.frame, HS_MSG_PING));
+    solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING, .link = link_of(k)});
 }
 
 START_TEST(a_run_needs_an_announced_stream_and_a_peer)
@@ -44,9 +35,7 @@ START_TEST(a_new_peer_whose_tree_frame_was_dropped_is_asked_to_start_again)
     connect_without_greeting(PEERS);
     holds(PEERS, 0, 1);
     ck_assert_uint_eq(tree()->streams_n, 0);
-    hs_wire_finish_mesh(s.frame, &(struct hs_mesh_hdr){.flags = HS_MESH_NEIGHBOUR},
-                        HS_MESH_HDR_LEN);
-    solo_frame(&s, links[PEERS], HS_MESH_HDR_LEN);
+    mesh_frame(link_of(PEERS), HS_MESH_NEIGHBOUR);
     ck_assert_uint_eq(tree_flags_to(PEERS), HS_TREE_RESET);
 }
 END_TEST
@@ -54,10 +43,10 @@ END_TEST
 START_TEST(a_run_that_cannot_be_delivered_is_requested_again)
 {
     holds(0, 0, 1);
-    ck_assert(!is_run_delivered((struct hs_event){.link = links[0], .cannot_deliver = true},
+    ck_assert(!is_run_delivered((struct hs_event){.link = link_of(0), .cannot_deliver = true},
                                 (struct hs_run){.key = KEY}, zeros, 1));
     ck_assert_uint_eq(counted(COUNT_tree_runs_refused), 1);
-    pass_ms(2 * (int64_t)REPAIR_MS);
+    pass_calm_ms(2 * (int64_t)REPAIR_MS);
     ck_assert_uint_eq(counted(COUNT_tree_repairs), 1);
     ck_assert_uint_eq(run_arrives(0, 0, 1, 1), 1);
 }
@@ -67,7 +56,7 @@ START_TEST(a_node_with_a_backlog_does_not_blame_its_parent)
 {
     holds(0, 0, 9);
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_BACKLOG, .hard = true});
-    pass_ms(1000);
+    pass_calm_ms(1000);
     ck_assert_uint_eq(counted(COUNT_tree_repairs), 0);
 }
 END_TEST
@@ -105,7 +94,7 @@ START_TEST(messages_that_the_parent_has_dropped_are_skipped)
 {
     holds(0, 0, 9);
     holds(0, 4, 9);
-    pass_ms(1000);
+    pass_calm_ms(1000);
     ck_assert_uint_eq(counted(COUNT_mesh_relays_dropped), 4);
     ck_assert_uint_eq(run_arrives(0, 4, 1, 1), 1);
 }
@@ -132,7 +121,7 @@ END_TEST
 START_TEST(the_buffer_grows_after_a_peer_was_lost)
 {
     holds(0, 0, 0);
-    pass_ms(2 * (int64_t)REPAIR_MS);
+    pass_calm_ms(2 * (int64_t)REPAIR_MS);
     close_peer(2);
     stream_flows(KEY);
     ck_assert_uint_eq(tree()->blocks_n, BLOCKS);
@@ -180,7 +169,7 @@ START_TEST(a_member_that_joined_over_a_minute_ago_is_offered_the_whole_buffer)
 {
     holds(0, 0, 1);
     run_arrives(0, 0, 1, 1);
-    pass_ms(10);
+    pass_calm_ms(10);
     abilities = HS_ABLE_STREAMS;
     connect_peer(PEERS);
     solo_tick(&s, RETENTION_MS + 1);

@@ -24,7 +24,7 @@ START_TEST(the_last_stream_has_the_count_and_the_times_of_its_messages_for_an_ho
     ck_assert_uint_eq(hs_core_last_stream(s.core).messages_n, 0);
     int64_t first_ms = s.now.wall.ms;
     publish(1);
-    pass_ms(30);
+    pass_calm_ms(30);
     publish(1);
     struct hs_topo_stream last = hs_core_last_stream(s.core);
     ck_assert_uint_eq(last.incarnation, own_stream(tree())->incarnation);
@@ -87,7 +87,7 @@ START_TEST(a_peer_that_is_ahead_of_the_own_stream_or_has_ended_it_causes_a_new_s
     struct hs_announcement a = contradictions[_i];
 
     start_with_peers(solo_topo(NODES), 1);
-    pass_ms(10);
+    pass_calm_ms(10);
     publish(1);
     a.key = own_stream(tree())->key;
     a.incarnation = own_stream(tree())->incarnation;

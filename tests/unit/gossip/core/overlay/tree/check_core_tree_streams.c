@@ -21,7 +21,7 @@ static bool knows(uint64_t key)
 
 static void fill_until_one_is_evicted(void)
 {
-    pass_ms(10);
+    pass_calm_ms(10);
     for (uint32_t i = 0; i <= tree()->streams_max && counted(COUNT_tree_streams_evicted) == 0; i++)
         hears_of(FIRST_FILLER + i, 0);
     ck_assert_uint_eq(counted(COUNT_tree_streams_evicted), 1);
@@ -52,7 +52,7 @@ START_TEST(a_dispensable_stream_is_evicted_first_once_it_has_been_idle_for_a_min
     start();
     uint64_t dispensable = tree_key_of(s.core, NODES - 1);
     hears_of(KEY, 0);
-    pass_ms(10);
+    pass_calm_ms(10);
     hears_of(dispensable, flags[_i / 2]);
     if (_i / 2 == FORGOTTEN)
         forget_node(NODES - 1);
@@ -68,9 +68,9 @@ START_TEST(eviction_spares_the_own_stream_and_a_stream_with_a_recent_message)
     start();
     publish(1);
     holds(0, 0, 1);
-    pass_ms(10);
+    pass_calm_ms(10);
     hears_of(OTHER, 0);
-    pass_ms(10);
+    pass_calm_ms(10);
     run_arrives(0, 0, 1, 1);
     fill_until_one_is_evicted();
     ck_assert(knows(KEY) && !knows(OTHER));
@@ -140,10 +140,10 @@ START_TEST(a_peer_that_knows_an_earlier_end_is_told_the_later_end)
     abilities = HS_ABLE_STREAMS;
     start_with_peers(solo_topo(NODES), 1);
     announces(0, (struct hs_announcement){.flags = HS_TREE_ENDED, .next = 9}, 0);
-    pass_ms(500);
+    pass_calm_ms(500);
     announces(0, (struct hs_announcement){.flags = HS_TREE_ENDED, .next = 4}, 0);
     for (int ms = 0; ms < 200 && told == 0; ms += 10) {
-        pass_ms(10);
+        pass_calm_ms(10);
         told = announced_to(0).next;
     }
     ck_assert_uint_eq(told, 9);
@@ -175,7 +175,7 @@ static void start_with_many_streams(struct hs_announcement a)
         len += hs_wire_put_announcement(s.frame + len, &a);
         if (a.key % 100 == 1) {
             hs_wire_finish_tree(s.frame, 0, 0, len);
-            solo_frame(&s, links[0], len);
+            solo_frame(&s, link_of(0), len);
             len = HS_TREE_HDR_LEN;
         }
     }
@@ -195,7 +195,7 @@ static uint32_t announcements_to(uint32_t k)
     for (const struct hs_action *a = s.acts.v; a < s.acts.v + s.acts.n; a++) {
         struct hs_announcement found;
         struct hs_view v;
-        if (a->type != HS_ACT_SEND || a->link.ix != links[k].ix ||
+        if (a->type != HS_ACT_SEND || a->link.ix != link_of(k).ix ||
             hs_wire_check(s.acts.bytes + a->off, a->len, &v) != HS_WIRE_OK || v.type != HS_MSG_TREE)
             continue;
         for (uint32_t off = HS_TREE_HDR_LEN; hs_wire_announcement_next(&v, &off, &found);)

@@ -19,7 +19,7 @@ static void rival_draws_ticket(uint32_t len, bool cannot_deliver)
         0, (struct hs_announcement){.flags = HS_TREE_TICKETS, .key = key, .next = 1, .held_n = 1},
         0);
     ck_assert(
-        !is_run_delivered((struct hs_event){.link = links[0], .cannot_deliver = cannot_deliver},
+        !is_run_delivered((struct hs_event){.link = link_of(0), .cannot_deliver = cannot_deliver},
                           (struct hs_run){.key = key}, ticket, len));
 }
 
@@ -28,10 +28,10 @@ START_TEST(the_ticket_of_a_forgotten_member_frees_its_turn)
     start_with_peers(solo_topo(NODES), PEERS);
     rival_draws_ticket(8, false);
     publish_waits(HS_PUBLISH_MAX);
-    pass_ms(200);
+    pass_calm_ms(200);
     ck_assert(!has_large_window());
     forget_node(RIVAL);
-    pass_ms(200);
+    pass_calm_ms(200);
     ck_assert(has_large_window());
 }
 END_TEST
@@ -89,7 +89,7 @@ START_TEST(a_stop_returns_the_ticket)
     ck_assert(!hs_core_is_flushed(s.core));
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_FLUSH});
     ck_assert_uint_eq(source_of(tree(), true)->ticket, 0);
-    pass_ms(200);
+    pass_calm_ms(200);
     ck_assert(hs_core_is_flushed(s.core));
 }
 END_TEST
@@ -103,7 +103,7 @@ START_TEST(a_stopping_publisher_asks_again_only_while_a_peer_lacks_a_message)
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_FLUSH});
     follows(0, own_stream(tree()), has_all ? 1 : 0);
     uint64_t sent_n = counted(COUNT_tree_frames_sent);
-    pass_ms(200);
+    pass_calm_ms(200);
     ck_assert_int_eq(counted(COUNT_tree_frames_sent) == sent_n, has_all);
 }
 END_TEST
@@ -126,9 +126,9 @@ START_TEST(a_silent_peer_counts_as_one_stall_unless_it_is_receiving_a_long_frame
         publish(MESSAGE);
     ck_assert_uint_eq(hs_core_publish_stalls(s.core), 0);
     for (int ms = 0; ms < STUCK_MS; ms += 100) {
-        pass_ms(100);
+        pass_calm_ms(100);
         hs_wire_finish_tree(s.frame, 0, HS_TREE_RECEIVING, HS_TREE_HDR_LEN);
-        solo_frame(&s, links[0], HS_TREE_HDR_LEN);
+        solo_frame(&s, link_of(0), HS_TREE_HDR_LEN);
     }
     ck_assert_uint_eq(hs_core_publish_stalls(s.core), PEERS - 1);
 }
@@ -141,7 +141,7 @@ START_TEST(a_node_without_a_repair_buffer_never_delays_a_publisher_or_a_stop)
     uint64_t ignored_n = counted(COUNT_unknown_sender);
     holds(0, 0, 9);
     ck_assert_uint_eq(counted(COUNT_unknown_sender), ignored_n + 1);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING, .link = links[0]});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING, .link = link_of(0)});
     ck_assert_uint_eq(s.acts.n, 0);
     publish(1);
     ck_assert(hs_core_may_publish(s.core, HS_PUBLISH_MAX));

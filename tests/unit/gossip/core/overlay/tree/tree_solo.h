@@ -1,19 +1,17 @@
-/* tree_solo.h - one sparse core whose neighbours are played by the test, in tree frames and runs.
+/* tree_solo.h - the tree frames and runs of scripted peers that are neighbours in a sparse mesh.
  *
  * Peer k is node k + 1. The stream belongs to a publisher that is no member.
  */
 #ifndef TREE_SOLO_H
 #define TREE_SOLO_H
 
-#include "core_solo.h"
 #include "overlay/tree/tree.h"
+#include "scripted_cluster.h"
 
 enum { KEY = 77, INCARNATION = 5, PEERS = 3, NODES = PEERS_MAX + 2 };
 
-static struct solo s;
 static uint8_t abilities; /* of the peers that connect from now on; 0 for version 1.3 */
 static uint64_t stable;   /* of the runs that arrive from now on */
-static struct hs_link links[NODES];
 static uint8_t run_frame[HS_FRAME_FLOOR];
 
 static inline struct tree *tree(void)
@@ -26,48 +24,62 @@ static inline uint64_t counted(enum counter which)
     return s.core->counters[which];
 }
 
+static inline struct hs_link link_of(uint32_t k)
+{
+    return peers[k + 1].in;
+}
+
+/* The member opens a link with a header, but does not ask to be a neighbour. */
+static inline void connect_without_greeting(uint32_t k)
+{
+    peers[k + 1].mesh = HS_MESH_SPARSE;
+    peers[k + 1].abilities = abilities;
+    pings(header_of(k + 1));
+}
+
 static inline void connect_peer(uint32_t k)
 {
-    struct hs_hdr h = solo_hdr(k + 1);
-
-    links[k] = solo_accept(&s);
-    hs_wire_build_hdr(s.frame, &h);
-    s.frame[HS_OFF_MESH] = HS_MESH_SPARSE;
-    s.frame[HS_OFF_ABILITIES] = abilities;
-    solo_frame(&s, links[k], hs_wire_build_plain(s.frame, HS_MSG_PING));
-    hs_wire_finish_mesh(s.frame, &(struct hs_mesh_hdr){.flags = HS_MESH_NEIGHBOUR},
-                        HS_MESH_HDR_LEN);
-    solo_frame(&s, links[k], HS_MESH_HDR_LEN);
+    connect_without_greeting(k);
+    mesh_frame(link_of(k), HS_MESH_NEIGHBOUR);
 }
 
 static inline void close_peer(uint32_t k)
 {
-    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = links[k]});
+    closes(link_of(k));
 }
 
-static inline void setup(void)
+/* Sets the options of setup(), which a test may change before start_with_peers(). */
+static inline void configure(void)
 {
-    solo_init(&s);
+    prepare_masters();
     s.opts.mesh_nodes = 2;
     s.opts.nodes_max = 2 * NODES;
     s.opts.links_max = 4 * NODES;
     s.opts.repair_mib = 8;
-    s.conf.node_timeout_ms = 15000;
-    solo_start(&s, solo_topo(NODES));
-    solo_saved(&s);
-    for (uint32_t k = 0; k < PEERS; k++)
+}
+
+static inline void start_with_peers(struct hs_topo *boot, uint32_t peers_n)
+{
+    start_cluster(boot);
+    for (uint32_t k = 0; k < peers_n; k++)
         connect_peer(k);
+}
+
+static inline void setup(void)
+{
+    configure();
+    start_with_peers(solo_topo(NODES), PEERS);
 }
 
 static inline void teardown(void)
 {
-    solo_fini(&s);
+    stop();
     abilities = 0;
     stable = 0;
 }
 
 /* Time passes without a late timer, which would stretch the periods. */
-static inline void pass_ms(int64_t ms)
+static inline void pass_calm_ms(int64_t ms)
 {
     for (; ms > 0; ms -= 10)
         solo_tick(&s, 10);
@@ -80,7 +92,7 @@ static inline void announces(uint32_t k, struct hs_announcement a, uint32_t rece
     uint32_t len = HS_TREE_HDR_LEN + hs_wire_put_announcement(s.frame + HS_TREE_HDR_LEN, &a);
 
     hs_wire_finish_tree(s.frame, received, a.has_key_sum ? HS_TREE_KEY_SUMS : 0, len);
-    solo_frame(&s, links[k], len);
+    solo_frame(&s, link_of(k), len);
 }
 
 static inline void holds(uint32_t k, uint64_t oldest, uint64_t next)
@@ -107,7 +119,7 @@ static inline uint32_t run_arrives(uint32_t k, uint64_t first, uint16_t n, uint3
         messages[i] = (struct hs_publish){payload, payload, 0, len};
     ck_assert_int_eq(hs_wire_check(run_frame, hs_wire_build_run(run_frame, &run, messages), &v),
                      HS_WIRE_OK);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_RECV, .link = links[k], .msg = &v});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_RECV, .link = link_of(k), .msg = &v});
     for (uint32_t i = 0; i < s.acts.n; i++)
         if (s.acts.v[i].type == HS_ACT_DELIVER)
             return n - (uint32_t)s.acts.v[i].number;
@@ -120,7 +132,7 @@ static inline uint32_t relayed_to(uint32_t k)
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < s.acts.n; i++)
-        if (s.acts.v[i].type == HS_ACT_RELAY && s.acts.v[i].link.ix == links[k].ix)
+        if (s.acts.v[i].type == HS_ACT_RELAY && s.acts.v[i].link.ix == link_of(k).ix)
             n += (uint32_t)s.acts.v[i].number;
     return n;
 }
@@ -134,7 +146,7 @@ static inline struct hs_announcement announced_to(uint32_t k)
         const struct hs_action *a = &s.acts.v[i];
         uint32_t off = HS_TREE_HDR_LEN;
         struct hs_view v;
-        if (a->type == HS_ACT_SEND && a->link.ix == links[k].ix &&
+        if (a->type == HS_ACT_SEND && a->link.ix == link_of(k).ix &&
             hs_wire_check(s.acts.bytes + a->off, a->len, &v) == HS_WIRE_OK && v.type == HS_MSG_TREE)
             hs_wire_announcement_next(&v, &off, &found);
     }

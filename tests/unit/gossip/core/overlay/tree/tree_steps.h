@@ -1,29 +1,10 @@
-/* tree_steps.h - further steps for tree_solo.h: other start-ups, publishing, and any stream's runs.
- */
+/* tree_steps.h - further steps for tree_solo.h: publishing, and any stream's runs. */
 #ifndef TREE_STEPS_H
 #define TREE_STEPS_H
 
 #include "tree_solo.h"
 
 static const uint8_t zeros[HS_PUBLISH_MAX];
-
-/* Sets the options of setup(), which a test may change before start_with_peers(). */
-static inline void configure(void)
-{
-    solo_init(&s);
-    s.opts.mesh_nodes = 2;
-    s.opts.nodes_max = 2 * NODES;
-    s.opts.links_max = 4 * NODES;
-    s.opts.repair_mib = 8;
-    s.conf.node_timeout_ms = 15000;
-}
-
-static inline void start_with_peers(struct hs_topo *boot, uint32_t peers_n)
-{
-    solo_start(&s, boot);
-    for (uint32_t k = 0; k < peers_n; k++)
-        connect_peer(k);
-}
 
 static inline void publish(uint32_t len)
 {
@@ -35,12 +16,6 @@ static inline void publish(uint32_t len)
 static inline void publish_waits(uint32_t len)
 {
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH_WAITS, .epoch = len});
-}
-
-static inline void forget_node(uint16_t node)
-{
-    ck_assert_int_eq(solo_command(&s, (struct hs_cmd){.type = HS_CMD_FORGET, .id = solo_id(node)}),
-                     HS_CMD_OK);
 }
 
 /* The peer becomes a child in one of the core's own streams, at position `next`. */
@@ -73,7 +48,7 @@ static inline bool is_run_delivered(struct hs_event ev, struct hs_run run, const
 
 static inline struct hs_event from_peer(uint32_t k)
 {
-    return (struct hs_event){.link = links[k]};
+    return (struct hs_event){.link = link_of(k)};
 }
 
 /* The flags of all tree frames that the last step sent to the peer. */
@@ -83,7 +58,7 @@ static inline uint8_t tree_flags_to(uint32_t k)
 
     for (const struct hs_action *a = s.acts.v; a < s.acts.v + s.acts.n; a++) {
         struct hs_view v;
-        if (a->type == HS_ACT_SEND && a->link.ix == links[k].ix &&
+        if (a->type == HS_ACT_SEND && a->link.ix == link_of(k).ix &&
             hs_wire_check(s.acts.bytes + a->off, a->len, &v) == HS_WIRE_OK && v.type == HS_MSG_TREE)
             flags |= v.frame[HS_OFF_TREE_FLAGS];
     }

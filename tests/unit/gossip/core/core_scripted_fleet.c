@@ -1,0 +1,128 @@
+/* core_scripted_fleet.c - see scripted_fleet.h. */
+#include "scripted_fleet.h"
+
+void prepare_fleet(void)
+{
+    prepare_script();
+    s.opts.links_max = LINKS_MAX;
+    s.opts.mesh_nodes = HS_MESH_NODES;
+    s.conf.node_timeout_ms = TIMEOUT_MS;
+    s.conf.restart_timeout_ms = RESTART_MS;
+    s.conf.keep_ms = KEEP_MS;
+    s.conf.reap_after_ms = REAP_MS;
+    s.conf.cluster_name = NAME;
+    s.conf.watch_only = true;
+    for (uint32_t i = 0; i < SCRIPTED_MAX; i++) {
+        char id[HS_ID_LEN + 1];
+        peers[i] = (struct scripted_peer){
+            .ip = "10.0.0.9",
+            .local_ip = "10.0.0.1",
+            .version = 2 * (uint64_t)s.now.wall.ms,
+            .life = {.reap_after_ms = REAP_MS, .process = 1000 + i, .cluster_name = NAME},
+            .mesh = HS_MESH_SPARSE,
+            .fleet = HS_FLEET_MEMBER,
+            .abilities = HS_ABLE_SLOTLESS,
+            .reads_folded = true,
+            .is_light = true,
+            .flags = HS_MESH_TABLE_END};
+        snprintf(id, sizeof(id), "a%039u", i);
+        memcpy(peers[i].id.hex, id, HS_ID_LEN);
+    }
+}
+
+void make_cluster_node(uint32_t i, uint32_t name, enum hs_wire_mesh mesh)
+{
+    peers[i].life.cluster_name = name;
+    peers[i].life.reap_after_ms = 0;
+    peers[i].fleet = peers[i].flags = 0;
+    peers[i].mesh = (uint8_t)mesh;
+}
+
+void prepare_cluster(uint32_t name, enum hs_wire_mesh mesh)
+{
+    prepare_fleet();
+    s.opts.mesh_nodes = mesh == HS_MESH_SPARSE ? 1 : 0;
+    s.conf.reap_after_ms = 0;
+    s.conf.cluster_name = name;
+    for (uint32_t i = 1; i < SCRIPTED_MAX; i++)
+        make_cluster_node(i, name, mesh);
+}
+
+struct hs_topo *nodes_conf(uint32_t n)
+{
+    struct hs_topo *t = solo_topo(n + 1);
+
+    for (uint16_t i = 0; i <= n; i++) {
+        t->nodes[i].id = peers[i].id;
+        snprintf(t->nodes[i].ip, HS_IP_LEN, "%s", i == SELF ? "" : peers[i].ip);
+        if (peers[i].has_slot) {
+            t->owner[i] = i;
+            t->nodes[i].config_epoch = i;
+        }
+    }
+    return t;
+}
+
+void joins(uint32_t i)
+{
+    hello(connects(i), HS_MSG_PING);
+    add_record(i);
+    mesh_frame(peers[i].in, HS_MESH_ASK | HS_MESH_NEIGHBOUR);
+}
+
+void start_with(uint32_t n)
+{
+    start_from(nodes_conf(0));
+    for (uint32_t i = 1; i <= n; i++)
+        joins(i);
+    run(FLUSH_MS);
+}
+
+void record_arrives(uint32_t i)
+{
+    add_record(i);
+    mesh_frame(peers[1].in, 0);
+}
+
+void status_arrives(uint32_t i, enum hs_mesh_status status)
+{
+    add_status(i, status, 0);
+    mesh_frame(peers[1].in, 0);
+}
+
+void failed_record_arrives(uint32_t i, uint32_t down_ms)
+{
+    peers[i].host = HOST_SILENT;
+    add_record(i);
+    add_status(i, HS_MESH_FAIL, down_ms);
+    mesh_frame(peers[1].in, 0);
+}
+
+void crashes(uint32_t i)
+{
+    peers[i].host = HOST_REFUSES;
+    closes(peers[i].in);
+    closes(peers[i].out);
+}
+
+void silence(uint32_t first, uint32_t last)
+{
+    for (uint32_t i = first; i <= last; i++)
+        peers[i].host = HOST_SILENT;
+}
+
+struct hs_seed seed_of(uint32_t i)
+{
+    struct hs_seed seed = {.port = 7000, .cport = (uint16_t)(CPORT + i)};
+
+    snprintf(seed.ip, HS_IP_LEN, "%s", peers[i].ip);
+    return seed;
+}
+
+void set_seed(uint32_t i)
+{
+    struct hs_seed seed = seed_of(i);
+
+    command((struct hs_cmd){.type = HS_CMD_SEEDS, .seeds = &seed, .seeds_n = 1, .hard = true});
+    run(2);
+}
