@@ -42,6 +42,8 @@ int64_t hs_fields_number(struct hs_fields f, const char *prefix, int64_t otherwi
 /* The same for a duration of up to 10^13 ms, which is more than a client of Consul can express. */
 int64_t hs_fields_ms(struct hs_fields f, const char *prefix, int64_t otherwise);
 size_t hs_fields_count(struct hs_fields f, const char *prefix);
+bool hs_fields_start_with(struct hs_fields f, struct hs_fields start);
+bool hs_fields_equal(struct hs_fields a, struct hs_fields b);
 /* Takes the fields from the next one with `prefix` up to the one after it with `prefix`. */
 bool hs_fields_shift(struct hs_fields *f, const char *prefix, struct hs_fields *section);
 /* Finds the section whose first field starts with `prefix`, and whose field `key` has `value`. */
@@ -70,13 +72,20 @@ void hs_fields_append(struct hs_field_buffer *b, struct hs_fields f);
 struct hs_definition {
     struct hs_fields fields;
     const char *name, *id;
-    const char *address;     /* "" for the member's address */
-    const char *maintenance; /* the reason, or NULL if the instance is in rotation */
-    const char *key;         /* the name in lower case */
-    uint64_t hash;           /* of the fields */
-    uint16_t port;
-    uint16_t first_check, checks_n; /* among the checks of the member */
+    const char *address; /* "" for the member's address */
+    uint16_t port, checks_n;
+    uint8_t first_check;        /* among the checks of the member */
+    bool is_in_maintenance : 1; /* the field "maintenance=" has the reason */
+    unsigned key_distance : 23; /* see hs_definition_key() */
 };
+
+_Static_assert(sizeof(struct hs_definition) <= 48, "every member stores one for each instance");
+
+/* The name in lower case. A key that differs from the name lies before the member's fields. */
+static inline const char *hs_definition_key(const struct hs_definition *d)
+{
+    return d->name - d->key_distance;
+}
 
 struct hs_definitions {
     _Atomic uint32_t keepers;
@@ -86,8 +95,8 @@ struct hs_definitions {
     struct hs_definition v[];
 };
 
-/* Reads the fields of one instance, and leaves first_check and hash at 0. The key is the name as
- * it is written. */
+/* Reads the fields of one instance, and leaves first_check at 0. The key is the name as it is
+ * written. */
 const char *hs_definition_read(struct hs_fields f, struct hs_definition *d);
 /* Checks all instances of a member, which may come from a peer, and the limits of a member. */
 const char *hs_definitions_check(struct hs_fields f);

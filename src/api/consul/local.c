@@ -48,7 +48,7 @@ static enum verdict verdict_of(json_t *checks, const struct source *from,
                                const struct hs_definition *d)
 {
     enum verdict worst = PASSING;
-    if (d->maintenance != NULL || from->topo->nodes[0].is_drained)
+    if (d->is_in_maintenance || from->topo->nodes[0].is_drained)
         return MAINTENANCE;
     for (size_t i = 0; i < json_array_size(checks); i++)
         for (enum verdict v = worst; v <= CRITICAL; v++)

@@ -266,9 +266,10 @@ bool object_add_checks(json_t *checks, const struct source *from, uint32_t node,
             return false;
     }
     snprintf(id, sizeof(id), "_service_maintenance:%s", d->id);
-    return d->maintenance == NULL || add_check(checks, name, d,
-                                               (struct check){id, "Service Maintenance Mode",
-                                                              d->maintenance, "critical", ""});
+    const char *reason = hs_fields_get(d->fields, "maintenance=", NULL);
+    return reason == NULL ||
+           add_check(checks, name, d,
+                     (struct check){id, "Service Maintenance Mode", reason, "critical", ""});
 }
 
 bool object_add_own_member_checks(json_t *checks, const struct source *from,

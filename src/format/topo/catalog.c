@@ -174,7 +174,8 @@ bool hs_catalog_instance_at(const struct hs_topo *t, uint32_t node, uint32_t ind
     if (index >= l->definitions->n)
         return false;
     const struct hs_definition *d = &l->definitions->v[index];
-    memcpy(s->name, d->key, strlen(d->key) + 1);
+    const char *key = hs_definition_key(d);
+    memcpy(s->name, key, strlen(key) + 1);
     s->port = d->port;
     s->result = hs_definition_result(d, l->results);
     return true;

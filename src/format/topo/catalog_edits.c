@@ -46,7 +46,7 @@ static struct hs_instance instance_at(const struct hs_topo *t, uint32_t node, ui
 static bool is_plain(const struct hs_definition *d)
 {
     enum { PLAIN_FIELDS = 4 }; /* service, id, port and check */
-    return strcmp(d->name, d->key) == 0 && strcmp(d->id, d->key) == 0 &&
+    return hs_definition_key(d) == d->name && strcmp(d->id, d->name) == 0 &&
            strcmp(hs_fields_get(d->fields, "check=service:", ""), d->id) == 0 &&
            hs_fields_count(d->fields, "") == PLAIN_FIELDS;
 }
@@ -56,7 +56,7 @@ static bool is_plain(const struct hs_definition *d)
 static void add_definition(struct edit *e, const struct hs_listing *l)
 {
     const struct hs_definition *d = &l->definitions->v[e->in.index];
-    e->service = d->key;
+    e->service = hs_definition_key(d);
     if (is_plain(d))
         return;
     e->in.has_address = d->address[0] != '\0';
@@ -65,7 +65,7 @@ static void add_definition(struct edit *e, const struct hs_listing *l)
     struct hs_fields rest = d->fields;
     for (const char *tag; e->is_added && (tag = hs_fields_next(&rest, "tag=")) != NULL;)
         e->in.tag_bits |= hs_tag_bits(hs_tag_key(tag, strlen(tag)), e->in.node);
-    e->digest = hs_wire_mix(e->digest, d->hash);
+    e->digest = hs_wire_mix(e->digest, hs_hash(d->fields.p, (size_t)(d->fields.end - d->fields.p)));
     for (uint32_t i = 0; i < d->checks_n; i++)
         e->digest = hs_wire_mix(e->digest, l->results[d->first_check + i]);
 }
@@ -133,8 +133,9 @@ static uint64_t find_unchanged(const struct update *u, uint32_t node)
     for (uint32_t i = 0; a != NULL && b != NULL && i < a->definitions->n && i < b->definitions->n;
          i++) {
         const struct hs_definition *d = &a->definitions->v[i], *e = &b->definitions->v[i];
-        if (d->hash == e->hash && memcmp(a->results + d->first_check, b->results + e->first_check,
-                                         d->checks_n * sizeof(a->results[0])) == 0)
+        if (hs_fields_equal(d->fields, e->fields) &&
+            memcmp(a->results + d->first_check, b->results + e->first_check,
+                   d->checks_n * sizeof(a->results[0])) == 0)
             bits |= UINT64_C(1) << i;
     }
     return bits;

@@ -11,6 +11,11 @@
 #define NODE_LIMIT "a node is limited to "
 
 enum { HOST_MAX = 253, META_KEY_MAX = 128 }; /* as in DNS; as in Consul */
+enum { KEY_DISTANCES = 1 << 23 };            /* that hs_definition has bits for */
+
+_Static_assert(HS_DEFINITIONS_MAX + HS_INSTANCES_MAX * HS_SERVICE_NAME_SIZE < KEY_DISTANCES,
+               "every key is within reach of its name");
+_Static_assert(HS_CHECKS_MAX <= UINT8_MAX, "first_check fits");
 
 static bool consists_of(const char *text, const char *allowed, size_t n_max)
 {
@@ -53,7 +58,7 @@ const char *hs_definition_read(struct hs_fields f, struct hs_definition *d)
                                 .name = hs_fields_get(f, "service=", ""),
                                 .id = hs_fields_get(f, "id=", ""),
                                 .address = hs_fields_get(f, "address=", ""),
-                                .maintenance = hs_fields_get(f, "maintenance=", NULL),
+                                .is_in_maintenance = hs_fields_get(f, "maintenance=", NULL) != NULL,
                                 .port = (uint16_t)port};
     if (!hs_services_is_name(d->name))
         return "the Name must have 1 to 63 letters, digits or characters of -_.:";
@@ -63,7 +68,6 @@ const char *hs_definition_read(struct hs_fields f, struct hs_definition *d)
         return "the Port must be a number from 0 to 65535";
     if (d->address[0] != '\0' && !is_host(d->address))
         return "the Address must be an IP address or a host name";
-    d->key = d->name;
     d->checks_n = (uint16_t)hs_fields_count(f, "check=");
     return NULL;
 }
@@ -226,7 +230,7 @@ static int severity_of(uint16_t result)
 
 uint16_t hs_definition_result(const struct hs_definition *d, const uint16_t *results)
 {
-    uint16_t worst = d->maintenance != NULL ? HS_CHECK_MAINTENANCE : HS_CHECK_PASSED;
+    uint16_t worst = d->is_in_maintenance ? HS_CHECK_MAINTENANCE : HS_CHECK_PASSED;
     for (uint32_t i = d->first_check; i < d->first_check + d->checks_n; i++)
         if (severity_of(results[i]) > severity_of(worst))
             worst = results[i];
@@ -270,11 +274,10 @@ struct hs_definitions *hs_definitions_create(struct hs_fields f)
         const char *why = hs_definition_read(one, d);
         HS_ASSERT(why == NULL);
         if (has_capitals(d->name)) {
-            d->key = keys;
+            d->key_distance = (unsigned)(d->name - keys) % KEY_DISTANCES;
             keys = put_key(keys, d->name);
         }
-        d->hash = hs_hash(one.p, (size_t)(one.end - one.p));
-        d->first_check = (uint16_t)all->checks_n;
+        d->first_check = (uint8_t)all->checks_n;
         all->checks_n += d->checks_n;
     }
     return all;

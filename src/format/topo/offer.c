@@ -16,13 +16,14 @@ static void put_plain(char *list, size_t size, const struct hs_definitions *all,
     list[0] = '\0';
     for (const struct hs_definition *d = all->v; d < all->v + all->n && n < HS_SERVICES_MAX; d++) {
         struct hs_service s = {.port = d->port, .result = hs_definition_result(d, results)};
-        size_t name_n = strlen(d->key);
+        const char *key = hs_definition_key(d);
+        size_t name_n = strlen(key);
         /* Room for the longest result keeps the choice of instances independent of the results. */
         size_t line_n = name_n + strlen(" 65535 999\n");
-        if (d->address[0] != '\0' || d->port == 0 || !hs_services_is_label(d->key, name_n) ||
+        if (d->address[0] != '\0' || d->port == 0 || !hs_services_is_label(key, name_n) ||
             names_n + name_n > HS_SERVICE_NAMES_MAX || used + line_n >= size)
             continue;
-        memcpy(s.name, d->key, name_n + 1);
+        memcpy(s.name, key, name_n + 1);
         hs_services_append(list, &s);
         used += line_n;
         names_n += name_n;
@@ -36,12 +37,9 @@ static bool says_everything(const char *list, const struct hs_definitions *all)
     struct hs_service s;
     if (all->n > 0 && !hs_services_at(list, all->n - 1, &s))
         return false;
-    for (uint32_t i = 0; i < all->n; i++) {
-        struct hs_fields plain = hs_definition_of_plain(list, i, buf), own = all->v[i].fields;
-        if (plain.end - plain.p != own.end - own.p ||
-            memcmp(plain.p, own.p, (size_t)(own.end - own.p)) != 0)
+    for (uint32_t i = 0; i < all->n; i++)
+        if (!hs_fields_equal(hs_definition_of_plain(list, i, buf), all->v[i].fields))
             return false;
-    }
     return true;
 }
 

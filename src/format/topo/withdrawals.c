@@ -23,7 +23,8 @@ const struct hs_definition *hs_listing_find(const struct hs_listing *l,
 {
     const struct hs_definitions *all = l->definitions;
     for (const struct hs_definition *e = all->v; e < all->v + all->n; e++)
-        if (e->port == d->port && strcmp(e->id, d->id) == 0 && strcmp(e->key, d->key) == 0 &&
+        if (e->port == d->port && strcmp(e->id, d->id) == 0 &&
+            strcmp(hs_definition_key(e), hs_definition_key(d)) == 0 &&
             strcmp(e->address, d->address) == 0)
             return e;
     return NULL;
@@ -34,7 +35,7 @@ bool hs_listing_only_adds(const struct hs_listing *was, const struct hs_listing 
     const struct hs_definitions *all = was->definitions;
     for (const struct hs_definition *d = all->v; d < all->v + all->n; d++) {
         const struct hs_definition *e = hs_listing_find(now, d);
-        if (e == NULL || e->hash != d->hash)
+        if (e == NULL || !hs_fields_equal(e->fields, d->fields))
             return false;
         for (uint32_t i = 0; i < d->checks_n; i++) {
             uint16_t old = was->results[d->first_check + i], new = now->results[e->first_check + i];
@@ -67,7 +68,9 @@ bool hs_listing_withdraws(const struct hs_listing *was, const struct hs_definiti
         return false;
     if (current == NULL || presence_of(now, current) < presence_of(was, d))
         return true;
-    for (const char *field; current->hash != d->hash && (field = hs_fields_next(&f, "")) != NULL;)
+    if (hs_fields_equal(current->fields, d->fields))
+        return false;
+    for (const char *field; (field = hs_fields_next(&f, "")) != NULL;)
         if (is_lost_tag(field, current))
             return true;
     return false;

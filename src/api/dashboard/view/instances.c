@@ -61,8 +61,8 @@ static void put_row(struct hs_dashboard_text *out, const struct survey *s,
         json_put_text(out, "address", hs_instance_address(s->topo, in));
     instances_put_labels(out, &d);
     put_checks(out, &d);
-    if (d.definition.maintenance != NULL)
-        json_put_text(out, "maintenance", d.definition.maintenance);
+    if (d.definition.is_in_maintenance)
+        json_put_text(out, "maintenance", hs_fields_get(d.definition.fields, "maintenance=", ""));
     json_put_text(out, "reason", hs_reason_name(hs_selection_reason(answer, in)));
     json_key(out, "member");
     json_open(out, '{');
