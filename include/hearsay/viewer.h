@@ -48,8 +48,9 @@ bool hs_viewer_fill(struct hs_viewer *v, struct hs_now now, const struct hs_view
 
 /* Sets this node's instances. The caller must have room for a step. */
 void hs_viewer_announce(struct hs_viewer *v, hs_mono now, const struct hs_offer *o);
-/* Takes the frame of a step that had the action HS_ACT_DEFINITIONS. */
-void hs_viewer_receive(struct hs_viewer *v, hs_mono now, struct hs_link from,
+/* Takes the frame of a step that had the action HS_ACT_DEFINITIONS. Returns whether the frame has
+ * definitions that a member's listing waits for. */
+bool hs_viewer_receive(struct hs_viewer *v, hs_mono now, struct hs_link from,
                        const struct hs_view *frame);
 /* Does the timed work. Returns whether a new topology is due although the core has not changed. */
 bool hs_viewer_advance(struct hs_viewer *v, hs_mono now);

@@ -66,7 +66,8 @@ static void take_frame(struct hs_owner *o, struct owner_port *p, const struct hs
     owner_step_unrelayed(o, &ev);
     if (o->has_definitions_frame) {
         o->has_definitions_frame = false;
-        hs_viewer_receive(o->viewer, o->now.mono, ev.link, &in->view);
+        if (hs_viewer_receive(o->viewer, o->now.mono, ev.link, &in->view))
+            owner_publish_soon(o);
     }
     if (!owner_keep_frame(o, in))
         owner_give_back_frame(p, in->frame);

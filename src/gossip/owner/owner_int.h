@@ -345,6 +345,8 @@ void owner_save_last(struct hs_owner *o);
 
 /* publish.c */
 void owner_publish_if_due(struct hs_owner *o);
+/* Lets a large fleet's next snapshot precede the next batch of news. */
+void owner_publish_soon(struct hs_owner *o);
 /* Returns when the next snapshot or save is due. */
 int64_t owner_publish_next_ns(const struct hs_owner *o);
 

@@ -21,6 +21,7 @@ enum {
     SHORT_NS = 200000, /* cost below which a refresh is cheap: a few hundred nodes */
     LARGE_FLEET_NODES = 512,
     GAP_MS = 10, /* changes that follow each other closely share the wake-ups of readers */
+    SOON_MS = 5, /* the readers have usually left the older snapshot by then */
     FLEET_PACE_MS_MAX = 30, /* a longer pause saves nothing: the changes only add up */
     POSTPONE_MS = 40,       /* the longest wait for a reader of the last snapshot but one */
     POSTPONE_STEP_MS = 2,
@@ -135,6 +136,12 @@ static int64_t gap_ns(const struct hs_owner *o)
 {
     int64_t batch_ns = hs_core_news_at(o->core).ms * OWNER_NS_PER_MS - o->published_ns;
     return hs_min(later(batch_ns, GAP_MS * OWNER_NS_PER_MS), FLEET_PACE_MS_MAX * OWNER_NS_PER_MS);
+}
+
+/* Only a snapshot notices missing definitions, so their change has already waited for one batch. */
+void owner_publish_soon(struct hs_owner *o)
+{
+    o->gap_ns = hs_min(o->gap_ns, SOON_MS * OWNER_NS_PER_MS);
 }
 
 static void publish(struct hs_owner *o, int64_t from)

@@ -186,24 +186,26 @@ static void take_request(struct hs_viewer *v, struct hs_link from, const struct 
         r->askers[r->askers_n++] = from;
 }
 
-static void take_reply(struct hs_viewer *v, const struct hs_item *item)
+/* Returns whether a listing waits for the reply. */
+static bool take_reply(struct hs_viewer *v, const struct hs_item *item)
 {
     struct stored *e = find(&v->store, item->number);
     struct hs_fields f = {(const char *)item->data, (const char *)item->data + item->data_len};
     if (e == NULL || e->definitions != NULL)
-        return;
+        return false;
     bool is_valid =
         v->store.bytes < HS_VIEWER_DEFINITIONS_BYTES_MAX && hs_definitions_check(f) == NULL;
     struct hs_definitions *d = is_valid ? hs_definitions_create(f) : NULL;
     if (d != NULL && d->hash == e->hash) {
         fill(v, e, d);
-        return;
+        return e->waiters_n > 0;
     }
     hs_definitions_drop(d);
     v->store.refused_n++;
+    return false;
 }
 
-void hs_viewer_receive(struct hs_viewer *v, hs_mono now, struct hs_link from,
+bool hs_viewer_receive(struct hs_viewer *v, hs_mono now, struct hs_link from,
                        const struct hs_view *frame)
 {
     uint32_t off = HS_MESH_HDR_LEN;
@@ -211,9 +213,9 @@ void hs_viewer_receive(struct hs_viewer *v, hs_mono now, struct hs_link from,
     v->now_ms = now.ms;
     hs_wire_item_next(frame, &off, &item);
     if (item.type == HS_ITEM_DEFINITIONS)
-        take_reply(v, &item);
-    else
-        take_request(v, from, &item);
+        return take_reply(v, &item);
+    take_request(v, from, &item);
+    return false;
 }
 
 /* ---- timed work ---- */

@@ -158,6 +158,24 @@ START_TEST(a_followed_view_is_kept_current)
 }
 END_TEST
 
+START_TEST(arrived_definitions_do_not_wait_for_the_next_batch_of_news)
+{
+    enum { BATCH_MS = 20, SOON_MS = 5 };
+
+    owner->conf.metrics_port = 1;
+    atomic_store(&news_at_ms, hs_clock().mono.ms + 1000000);
+    grow(LARGE);
+    atomic_store(&news_at_ms, 0);
+    owner->shown->topo->is_fleet = true;
+    owner->publish_cost_ns = 0;
+    atomic_fetch_add(&version, 1);
+    ck_assert_int_ge(owner_publish_next_ns(owner) - owner->published_ns,
+                     BATCH_MS * OWNER_NS_PER_MS);
+    owner_publish_soon(owner);
+    ck_assert_int_eq(owner_publish_next_ns(owner) - owner->published_ns, SOON_MS * OWNER_NS_PER_MS);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("owner_publish_large");
@@ -171,6 +189,7 @@ int main(void)
     tcase_add_loop_test(t, a_failed_save_of_a_vote_ends_the_deferral, 0, 2);
     tcase_add_test(t, without_readers_a_change_is_published_on_request);
     tcase_add_loop_test(t, a_followed_view_is_kept_current, 0, 4);
+    tcase_add_test(t, arrived_definitions_do_not_wait_for_the_next_batch_of_news);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

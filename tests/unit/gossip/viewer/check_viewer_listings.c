@@ -122,25 +122,28 @@ static void announce(uint32_t member, uint32_t version, uint16_t result)
     publish();
 }
 
-static void receive(struct hs_item item)
+/* Returns whether a listing has waited for the item. */
+static bool receive(struct hs_item item)
 {
     uint8_t frame[1024] = {0};
     struct hs_node_id id = id_of(1);
     item.id = (const uint8_t *)id.hex;
     uint32_t len = HS_MESH_HDR_LEN + hs_wire_put_item(frame + HS_MESH_HDR_LEN, &item);
-    hs_viewer_receive(v, (hs_mono){v->now_ms}, (struct hs_link){1, 1},
-                      &(struct hs_view){.frame = frame, .len = len, .type = HS_MSG_MESH});
+    bool is_awaited =
+        hs_viewer_receive(v, (hs_mono){v->now_ms}, (struct hs_link){1, 1},
+                          &(struct hs_view){.frame = frame, .len = len, .type = HS_MSG_MESH});
     definitions_advance(v);
     publish();
+    return is_awaited;
 }
 
-static void arrives(uint32_t version)
+static bool arrives(uint32_t version)
 {
     struct hs_fields f = versions[version]->fields;
-    receive((struct hs_item){.type = HS_ITEM_DEFINITIONS,
-                             .number = versions[version]->hash,
-                             .data = (const uint8_t *)f.p,
-                             .data_len = (uint32_t)(f.end - f.p)});
+    return receive((struct hs_item){.type = HS_ITEM_DEFINITIONS,
+                                    .number = versions[version]->hash,
+                                    .data = (const uint8_t *)f.p,
+                                    .data_len = (uint32_t)(f.end - f.p)});
 }
 
 static void ck_lists(uint32_t member, uint32_t version, uint16_t result)
@@ -261,6 +264,18 @@ START_TEST(only_a_first_listing_prolongs_the_wait_for_the_first_list)
 }
 END_TEST
 
+START_TEST(only_definitions_that_a_listing_waits_for_hasten_a_snapshot)
+{
+    struct hs_item request = {.type = HS_ITEM_DEFINITIONS_WANTED, .number = versions[1]->hash};
+    announce(1, 0, HS_CHECK_PASSED);
+    ck_assert(arrives(0));
+    ck_assert(!arrives(0));
+    ck_assert(!receive(request));
+    ck_assert(!arrives(1));
+    ck_assert_uint_eq(sent_n[1], 1);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("viewer listings");
@@ -273,6 +288,7 @@ int main(void)
     tcase_add_test(t, a_list_says_that_it_lacks_the_instances_of_a_reachable_member);
     tcase_add_test(t, a_first_list_needs_some_instances_of_each_member_and_not_the_newest);
     tcase_add_loop_test(t, only_a_first_listing_prolongs_the_wait_for_the_first_list, 0, 2);
+    tcase_add_test(t, only_definitions_that_a_listing_waits_for_hasten_a_snapshot);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
