@@ -69,6 +69,8 @@ const char *mode_conflict(const struct options *o)
         return "--compare prints a table, and no JSON";
     if (o->mode == MODE_FLEET && o->threads > 1)
         return "fleet mode does not support --threads";
+    if (o->instance_tags > 0 && o->services == 0)
+        return "--instance-tags needs --services of at least 1";
     if (o->suspect_percent > 0 && o->mode != MODE_FLOOD)
         return "--suspect needs --mode flood";
     if (o->is_overlay &&
