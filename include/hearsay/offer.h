@@ -24,8 +24,8 @@ void hs_offer_write(struct hs_offer *a, struct hs_definitions *public, const uin
 const struct hs_definition *hs_listing_find(const struct hs_listing *l,
                                             const struct hs_definition *d);
 
-/* Whether `now` only has further instances, first results or checks that have begun to pass. The
- * number of such changes in a row is limited. */
+/* Whether `now` only has further instances or checks, first results, or checks that have begun to
+ * pass. The number of such changes in a row is limited. */
 bool hs_listing_only_adds(const struct hs_listing *was, const struct hs_listing *now);
 
 /* Whether some answer has the instance `d` of `was`, and must lose it because of `now`. */

@@ -30,12 +30,18 @@ const struct hs_definition *hs_listing_find(const struct hs_listing *l,
     return NULL;
 }
 
+static bool only_gains_checks(const struct hs_definition *was, const struct hs_definition *now)
+{
+    return now->checks_n > was->checks_n ? hs_fields_start_with(now->fields, was->fields)
+                                         : hs_fields_equal(now->fields, was->fields);
+}
+
 bool hs_listing_only_adds(const struct hs_listing *was, const struct hs_listing *now)
 {
     const struct hs_definitions *all = was->definitions;
     for (const struct hs_definition *d = all->v; d < all->v + all->n; d++) {
         const struct hs_definition *e = hs_listing_find(now, d);
-        if (e == NULL || !hs_fields_equal(e->fields, d->fields))
+        if (e == NULL || !only_gains_checks(d, e))
             return false;
         for (uint32_t i = 0; i < d->checks_n; i++) {
             uint16_t old = was->results[d->first_check + i], new = now->results[e->first_check + i];

@@ -39,11 +39,12 @@ static enum hs_cmd_err configure(struct hs_core *c, const struct hs_core_conf *c
     bool retime = conf->node_timeout_ms != c->conf.node_timeout_ms ||
                   conf->ping_interval_ms != c->conf.ping_interval_ms;
     bool had_ip = c->conf.announce_ip[0] != '\0';
+    struct ext names = c->ext;
 
     if (conf->node_timeout_ms != c->conf.node_timeout_ms)
         core_reports_reset(c);
     if (conf->change_rate != c->conf.change_rate)
-        core_budget_reset(c);
+        core_budget_convert(c, conf->change_rate);
     c->conf = *conf;
     if (is_fleet(c))
         core_fleet_conf_address(c);
@@ -52,6 +53,8 @@ static enum hs_cmd_err configure(struct hs_core *c, const struct hs_core_conf *c
         c->own_ip_learned = false;
     }
     core_conf_apply(c);
+    if (c->conf.change_rate != 0 && memcmp(&names, &c->ext, sizeof(names)) != 0)
+        core_budget_change(c, false, NULL);
     for (uint16_t i = 1; retime && i < c->nodes_hi; i++)
         if (is_used(c, i))
             core_reschedule(c, i);

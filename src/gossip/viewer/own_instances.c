@@ -101,10 +101,10 @@ static void offer_over_budget(struct hs_viewer *v, struct hs_cmd cmd, bool is_th
     struct hs_listing *was = listing_of(v, hs_core_announced(v->conf.core)), *settled = NULL;
     struct hs_listing *rest = was != NULL && now != NULL ? hs_listing_withdraw(was, now) : NULL;
     struct hs_offer offers[2];
+    cmd.only_adds = rest != NULL && hs_listing_only_adds(was, now);
     if (rest == NULL || (rest != was && has_steady_loss)) {
         cmd.remaining = cmd.offer;
     } else {
-        cmd.only_adds = hs_listing_only_adds(was, now);
         cmd.remaining = rest != was ? offer_of(v, rest, &offers[0]) : NULL;
         uint64_t young = is_throttled || !cmd.only_adds ? find_young(v, was) : 0;
         settled = young != 0 ? hs_listing_without(now, young) : NULL;

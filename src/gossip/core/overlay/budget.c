@@ -2,7 +2,8 @@
  *
  * Every member pays for each such change, so fleet-change-rate limits them. The node's own answers
  * show a change at once. Its record has the announced state, which lags while the node is over its
- * budget. A refutation or a leave repeats the announced state, and neither waits nor costs.
+ * budget. A refutation or a leave repeats the announced state, and neither waits nor costs. A
+ * new name or zone costs, but goes with the next record.
  */
 #include "overlay/overlay.h"
 
@@ -116,11 +117,26 @@ void core_budget_charge(struct hs_core *c)
     spend(c, b->record_ms);
 }
 
-/* A new rate starts with a whole burst. */
-void core_budget_reset(struct hs_core *c)
+/* Call after the change that offers an instance which was held back. The time for which it was held
+ * back counts towards its wait. */
+void core_budget_release(struct hs_core *c)
 {
-    c->mesh.budget.paid_at = c->now.mono.ms;
-    c->mesh.budget.record_ms = 0;
+    struct budget *b = &c->mesh.budget;
+
+    if (b->waits_since != NEVER)
+        b->waits_since = sooner(b->waits_since, b->changed_at);
+}
+
+/* Call before the rate changes. The bytes that are owed stay owed, unless the limit ends. */
+void core_budget_convert(struct hs_core *c, uint32_t new_rate)
+{
+    struct budget *b = &c->mesh.budget;
+    int64_t debt = later(b->paid_at - c->now.mono.ms, 0) * c->conf.change_rate;
+
+    b->paid_at = c->now.mono.ms;
+    b->record_ms = new_rate != 0 ? b->record_ms * c->conf.change_rate / new_rate : 0;
+    if (new_rate != 0)
+        spend(c, (debt + new_rate - 1) / new_rate);
 }
 
 int64_t core_budget_tick_at(const struct hs_core *c)

@@ -35,15 +35,19 @@ bool core_services_set_own(struct hs_core *c, const struct hs_cmd *cmd)
 {
     struct own_instances next = instances_of(cmd->settled != NULL ? cmd->settled : cmd->offer);
     struct own_instances remaining;
+    bool is_new =
+        core_services_store(c, SELF, cmd->offer->services, core_services_of(c, SELF)->is_drained);
 
-    if (!core_services_store(c, SELF, cmd->offer->services,
-                             core_services_of(c, SELF)->is_drained) &&
-        strcmp(next.services, c->mesh.instances.services) == 0)
+    if (!is_new && strcmp(next.services, c->mesh.instances.services) == 0)
         return false;
     c->mesh.instances = next;
     if (cmd->remaining != NULL)
         remaining = instances_of(cmd->remaining);
     announce(c, cmd->only_adds, cmd->remaining != NULL ? &remaining : NULL);
+    if (is_new)
+        c->mesh.budget.changed_at = c->now.mono.ms;
+    else
+        core_budget_release(c);
     core_budget_charge_short_lives(c, cmd->short_lived_n);
     return true;
 }

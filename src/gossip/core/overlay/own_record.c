@@ -1,7 +1,7 @@
 /* own_record.c - writes this node's record. */
 #include "overlay/overlay.h"
 
-enum { THROTTLED_SPACING_MS = 100 }; /* a series of withdrawals then shares a few records */
+enum { THROTTLED_SPACING_MS = 200 }; /* a series of withdrawals then shares a few records */
 
 _Static_assert(sizeof(((struct ext *)0)->bytes) + HS_EXT_TAGS_MAX + HS_EXT_LIFE_MAX <=
                    HS_RECORD_EXT_MAX,

@@ -23,11 +23,14 @@ static const struct {
     {{"", {0}}, {WEB API, {PASS, PASS}}, {NULL, {0}}, true},
     {{WEB, {FAIL}}, {API WEB, {FAIL, PASS}}, {NULL, {0}}, true},
     {{WEB, {HS_CHECK_PENDING}}, {WEB, {FAIL}}, {NULL, {0}}, true},
+    {{WEB, {PASS}}, {WEB "check=z ", {PASS, PASS}}, {NULL, {0}}, true},
     /* Changes that take nothing from an answer. */
     {{WEB, {FAIL}}, {WEB, {HS_CHECK_TIMED_OUT}}, {NULL, {0}}, false},
     {{WEB API, {FAIL, PASS}}, {API, {PASS}}, {NULL, {0}}, false},
     {{DB("meta.v=1 "), {0}}, {DB("meta.v=2 "), {0}}, {NULL, {0}}, false},
     {{DB("tag=x "), {0}}, {DB("tag=y tag=x "), {0}}, {NULL, {0}}, false},
+    {{DB("tag=x "), {0}}, {DB("tag=x tag=y "), {0}}, {NULL, {0}}, false},
+    {{DB("meta.v=1 "), {0}}, {DB("meta.v=2 check=c "), {PASS}}, {NULL, {0}}, false},
     {{DB("tag=x check=c "), {FAIL}}, {DB("check=c "), {FAIL}}, {NULL, {0}}, false},
     /* Withdrawals. */
     {{WEB, {PASS}}, {API, {PASS}}, {"", {0}}, false},
@@ -36,7 +39,7 @@ static const struct {
     {{WEB, {PASS}}, {WEB, {DAMP}}, {WEB, {DAMP}}, false},
     {{DB("tag=x tag=primary "), {0}}, {DB("tag=x tag=replica "), {0}}, {DB("tag=x "), {0}}, false},
     {{DB(""), {0}}, {DB("maintenance=m "), {0}}, {DB("maintenance=m "), {0}}, false},
-    {{DB(""), {0}}, {DB("check=c ") WEB, {FAIL, PASS}}, {DB("check=c "), {FAIL}}, false},
+    {{DB(""), {0}}, {DB("check=c ") WEB, {FAIL, PASS}}, {DB("check=c "), {FAIL}}, true},
     {{DB(""), {0}}, {DB("address=10.0.0.2 "), {0}}, {"", {0}}, false},
     {{DB(""), {0}}, {"service=db id=c port=83 ", {0}}, {"", {0}}, false},
     {{DB(""), {0}}, {"service=kv id=c port=82 ", {0}}, {"", {0}}, false},

@@ -17,6 +17,7 @@ enum { YOUNG_MS = 2000 };
 
 static struct hs_viewer *v;
 static enum hs_budget budget;
+static char announced[HS_SERVICES_SIZE];
 static struct {
     char remaining[HS_SERVICES_SIZE], settled[HS_SERVICES_SIZE];
     uint32_t short_lived_n, commands_n;
@@ -33,7 +34,7 @@ enum hs_budget hs_core_budget(const struct hs_core *c, hs_mono now)
 const char *hs_core_announced(const struct hs_core *c)
 {
     (void)c;
-    return WEB;
+    return announced;
 }
 
 bool hs_core_has_member(struct hs_core *c, const struct hs_node_id *id)
@@ -89,6 +90,7 @@ static void set_up(void)
     v->conf = (struct hs_viewer_conf){.may_step = may_step, .step = step};
     v->now_ms = 1000000;
     budget = HS_BUDGET_LEFT;
+    snprintf(announced, sizeof(announced), WEB);
     offer(WEB);
     got.commands_n = 0;
 }
@@ -162,6 +164,18 @@ START_TEST(an_instance_that_has_just_failed_is_not_steady)
 }
 END_TEST
 
+/* The split fails because the store lacks the definitions that other members have. */
+START_TEST(a_change_that_cannot_be_split_is_announced_whole)
+{
+    budget = HS_BUDGET_THROTTLED;
+    hs_services_put_summary(announced, &(struct hs_services_summary){.hash = 1});
+    offer(JOB);
+    ck_assert_str_eq(got.remaining, JOB);
+    ck_assert_str_eq(got.settled, NONE);
+    ck_assert(!got.only_adds);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("viewer_own_instances");
@@ -172,6 +186,7 @@ int main(void)
     tcase_add_test(t, additions_are_not_held_back_before_the_node_is_throttled);
     tcase_add_loop_test(t, the_withdrawal_of_a_steady_instance_takes_its_replacement_along, 0, 2);
     tcase_add_loop_test(t, an_instance_that_has_just_failed_is_not_steady, 0, 2);
+    tcase_add_test(t, a_change_that_cannot_be_split_is_announced_whole);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

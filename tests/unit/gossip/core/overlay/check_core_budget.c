@@ -4,7 +4,7 @@
 #include "scripted_fleet.h"
 
 enum { RATE = 7000, BURST_MS = 60000, WAIT_MS_MAX = 6000, CALM_MS = 5000, SPACING_MS = 40 };
-enum { THROTTLED_SPACING_MS = 100 };
+enum { THROTTLED_SPACING_MS = 200 };
 
 static const struct hs_offer web = {.services = "web 80 0\n"}, api = {.services = "api 81 0\n"},
                              both = {.services = "web 80 0\napi 81 0\n"}, none;
@@ -64,6 +64,7 @@ START_TEST(changes_beyond_the_burst_coalesce_until_the_rate_has_paid)
 {
     start_with(2);
     use_up_burst();
+    core_budget_charge_short_lives(s.core, 1); /* the wait outlasts the spacing of records */
     int64_t wait_ms = within_budget_in_ms();
 
     offer(&none, NULL, false);
@@ -165,11 +166,11 @@ START_TEST(withdrawals_cannot_delay_another_change_beyond_the_limit)
 {
     start_with(2);
     use_up_burst();
-    for (int i = 0; i < (WAIT_MS_MAX - 1) / FLUSH_MS; i++) {
+    for (int i = 0; i < (WAIT_MS_MAX - 1) / THROTTLED_SPACING_MS; i++) {
         offer(i % 2 == 0 ? &api : &both, i % 2 == 0 ? &none : &web, false);
-        run(FLUSH_MS);
+        run(THROTTLED_SPACING_MS);
     }
-    run(FLUSH_MS - 1);
+    run(THROTTLED_SPACING_MS - 1);
     ck_assert_str_eq(in_record().services, "");
     run(1);
     ck_assert_str_eq(in_record().services, api.services);
@@ -222,6 +223,7 @@ START_TEST(throttling_ends_after_five_calm_seconds)
 {
     start_with(2);
     use_up_burst();
+    core_budget_charge_short_lives(s.core, 1); /* the wait outlasts the spacing of records */
     offer(&api, NULL, false);
     run(within_budget_in_ms());
     run(within_budget_in_ms() + CALM_MS - 1);
@@ -247,6 +249,65 @@ START_TEST(turning_the_limit_off_announces_what_waits)
         offer(i % 2 == 0 ? &web : &api, NULL, false);
     }
     ck_assert(!shown(SELF)->is_throttled);
+}
+END_TEST
+
+START_TEST(a_new_rate_keeps_the_debt)
+{
+    start_with(2);
+    use_up_burst();
+    int64_t debt_ms = within_budget_in_ms() + BURST_MS;
+
+    s.conf.change_rate = 2 * RATE;
+    command((struct hs_cmd){.type = HS_CMD_CONF, .conf = &s.conf});
+    ck_assert_int_eq(within_budget_in_ms() + BURST_MS, (debt_ms + 1) / 2);
+    s.conf.change_rate = RATE;
+    command((struct hs_cmd){.type = HS_CMD_CONF, .conf = &s.conf});
+    ck_assert_int_eq(hs_core_budget(s.core, s.now.mono), HS_BUDGET_USED_UP);
+    s.conf.change_rate = 1;
+    command((struct hs_cmd){.type = HS_CMD_CONF, .conf = &s.conf});
+    ck_assert_int_gt(within_budget_in_ms(), WAIT_MS_MAX);
+}
+END_TEST
+
+START_TEST(new_names_use_up_the_budget_and_then_share_records)
+{
+    enum { SECONDS = 10, STEP_MS = 10, STEPS = SECONDS * 1000 / STEP_MS };
+    char *name = _i == 0 ? s.conf.nodename : _i == 1 ? s.conf.hostname : s.conf.zone;
+    uint64_t before_n = 0;
+
+    start_with(2);
+    for (uint32_t i = 0; i < 2 * STEPS; i++) {
+        before_n = i == STEPS ? COUNTER(mesh_records_written) : before_n;
+        snprintf(name, HS_HOSTNAME_MAX, "n%u", i);
+        command((struct hs_cmd){.type = HS_CMD_CONF, .conf = &s.conf});
+        run(STEP_MS);
+    }
+    ck_assert(shown(SELF)->is_throttled);
+    ck_assert_uint_le(COUNTER(mesh_records_written) - before_n,
+                      SECONDS * 1000 / THROTTLED_SPACING_MS);
+    run(THROTTLED_SPACING_MS);
+    struct member_texts t = in_record();
+
+    ck_assert_str_eq(_i == 0 ? t.nodename : _i == 1 ? t.hostname : t.zone, name);
+}
+END_TEST
+
+START_TEST(the_time_for_which_an_instance_is_held_back_counts_towards_its_wait)
+{
+    enum { HELD_MS = 2000 };
+
+    start_with(2);
+    use_up_burst();
+    command((struct hs_cmd){.type = HS_CMD_SERVICES, .offer = &both, .settled = &web});
+    run(HELD_MS);
+    ck_assert_int_eq(s.core->mesh.budget.waits_since, NEVER);
+    core_budget_charge_short_lives(s.core, 100);
+    offer(&both, NULL, true);
+    run(WAIT_MS_MAX - HELD_MS - 1);
+    ck_assert_str_eq(in_record().services, web.services);
+    run(1);
+    ck_assert_str_eq(in_record().services, both.services);
 }
 END_TEST
 
@@ -281,6 +342,9 @@ int main(void)
     tcase_add_test(t, definitions_are_paid_once_and_by_their_size);
     tcase_add_test(t, throttling_ends_after_five_calm_seconds);
     tcase_add_test(t, turning_the_limit_off_announces_what_waits);
+    tcase_add_test(t, a_new_rate_keeps_the_debt);
+    tcase_add_loop_test(t, new_names_use_up_the_budget_and_then_share_records, 0, 3);
+    tcase_add_test(t, the_time_for_which_an_instance_is_held_back_counts_towards_its_wait);
     tcase_add_test(t, other_members_show_who_is_throttled);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
