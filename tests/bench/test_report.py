@@ -104,7 +104,7 @@ class Program(unittest.TestCase):
 
     def test_an_interrupted_report_is_completed_by_naming_the_other_cases(self):
         first, *others = bench.page_cases(bench.TINY)
-        with subprocess.Popen([*self.command, "report"], stdout=subprocess.PIPE, text=True) as p:
+        with lib.spawn(*self.command, "report", stdout=subprocess.PIPE, text=True) as p:
             self.assertIn(first.name, p.stdout.readline())
             p.send_signal(signal.SIGINT)
             p.communicate(timeout=60)

@@ -23,8 +23,8 @@ class NodeClient:
     """A client in a process of its own; one that does not answer in time is ended."""
 
     def __init__(self, kind, port):
-        self.process = subprocess.Popen(
-            ["node", os.path.join(os.environ["HS_NODE_MODULES"], "clients.js"), kind, str(port)],
+        self.process = lib.spawn(
+            "node", os.path.join(os.environ["HS_NODE_MODULES"], "clients.js"), kind, port,
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
     def call(self, *command):

@@ -1,17 +1,9 @@
 """Real hearsayd and Redis processes, scripted servers, and a way to run hearsayctl on them."""
 import json
 import os
-import pathlib
-import socket
-import socketserver
 import subprocess
-import tempfile
-import threading
-import time
-import unittest
 
-import redis
-
+import lib
 from lib import BUILD, ROOT, free_port  # noqa: F401
 
 ENV = {k: v for k, v in os.environ.items()
@@ -20,7 +12,7 @@ ENV = {k: v for k, v in os.environ.items()
 
 def command(port, *words):
     """port None: without -p."""
-    return [str(word) for word in (BUILD / "hearsayctl", *(("-p", port) if port else ()), *words)]
+    return [str(word) for word in (lib.CTL, *(("-p", port) if port else ()), *words)]
 
 
 def ctl(port, *words, stdin="", **env):
@@ -35,12 +27,8 @@ def report(port, *words):
     return result
 
 
-def until(condition, seconds=60):
-    deadline = time.monotonic() + seconds
-    while not (result := condition()):
-        assert time.monotonic() < deadline, "the condition did not become true"
-        time.sleep(0.05)
-    return result
+def until(condition):
+    return lib.wait_until(condition, 60)
 
 
 def encode(value):
@@ -54,67 +42,25 @@ def encode(value):
     return b"$%d\r\n%s\r\n" % (len(data), data)
 
 
-class Node:
-    def __init__(self, program, directory, host, options):
-        self.host, self.port, self.dir = host, free_port(), directory
-        self.address = f"{host}:{self.port}"
-        with open(directory / "log", "wb") as log:
-            self.process = subprocess.Popen(
-                ["setpriv", "--pdeathsig", "KILL", *map(str, [
-                    program, "--port", self.port, "--bind", host, "--dir", directory,
-                    "--cluster-enabled", "yes", "--cluster-announce-ip", host,
-                    "--cluster-node-timeout", 3000, *options])], stdout=log, stderr=log)
-
-    def listens(self):
-        assert self.process.poll() is None, (self.dir / "log").read_text()
-        with socket.socket() as s:
-            return s.connect_ex((self.host, self.port)) == 0
-
-    def call(self, *words):
-        connection = redis.Connection(self.host, self.port, decode_responses=True)
-        try:
-            connection.send_command(*words)
-            return connection.read_response()
-        finally:
-            connection.disconnect()
-
-    def kill(self):
-        self.process.kill()
-        self.process.wait()
+class Node(lib.Server):
+    def __init__(self, program, host, options):
+        super().__init__(os.path.basename(program))
+        self.host, self.address = host, f"{host}:{self.port}"
+        self.args = [program, "--port", self.port, "--bind", host, "--dir", self.dir,
+                     "--cluster-enabled", "yes", "--cluster-announce-ip", host,
+                     "--cluster-node-timeout", 3000, *options]
 
 
-class Case(unittest.TestCase):
-    def directory(self):
-        held = tempfile.TemporaryDirectory()
-        self.addCleanup(held.cleanup)
-        return pathlib.Path(held.name)
-
-    def node(self, *options, host="127.0.0.1", program=BUILD / "hearsayd"):
-        node = Node(program, self.directory(), host, options)
-        self.addCleanup(node.kill)
-        until(node.listens)
-        return node
+class Case(lib.Case):
+    def node(self, *options, host="127.0.0.1", program=lib.HEARSAYD):
+        return self.keep(Node(program, host, options)).start()
 
     def redis(self):
-        return self.node("--save", "", "--repl-diskless-sync-delay", 0, program="redis-server")
+        return self.node("--save", "", "--repl-diskless-sync-delay", 0, program=lib.REDIS)
 
     def joined(self, n):
         first = self.node()
         return [first] + [self.node("--join", first.address) for _ in range(n - 1)]
-
-    def scripted(self, *replies):
-        """The port of a server that sends these replies in turn on each connection."""
-        class Handler(socketserver.BaseRequestHandler):
-            def handle(self):
-                for reply in replies:
-                    self.request.recv(65536)
-                    self.request.sendall(reply)
-
-        server = socketserver.TCPServer(("127.0.0.1", 0), Handler)
-        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
-        return server.server_address[1]
 
     def expect(self, done, status, text=""):
         self.assertEqual(done.returncode, status, done)

@@ -8,7 +8,6 @@ import socket
 import subprocess
 import sys
 import tempfile
-import unittest
 
 import lib
 
@@ -16,13 +15,12 @@ DEMO = pathlib.Path(__file__).resolve().parents[2] / "tools/demo_cluster.py"
 PORT = lib.free_port(30)
 
 
-class Demo(unittest.TestCase):
+class Demo(lib.Case):
     def start(self, **env):
         self.scratch = self.enterContext(tempfile.TemporaryDirectory())
-        return self.enterContext(subprocess.Popen(
-            ["prlimit", "--nofile=1024", sys.executable, DEMO, "20", "--port", str(PORT)],
-            env={**os.environ, "TMPDIR": self.scratch, **env}, text=True, stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT))
+        return self.spawn("prlimit", "--nofile=1024", sys.executable, DEMO, 20, "--port", PORT,
+                          env={**os.environ, "TMPDIR": self.scratch, **env}, text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
 
     def assert_nothing_is_left(self):
         self.assertEqual(os.listdir(self.scratch), [])

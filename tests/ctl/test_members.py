@@ -147,8 +147,8 @@ class Members(harness.Case):
         master, replica, spare = self.shard_and_spare()
         spare.pause()  # leave waits for a member after it has read the replica's role
         master.pause()
-        with subprocess.Popen(command(replica.port, "-t", "5m", "leave"),
-                              stdout=subprocess.PIPE, text=True) as leave:
+        with lib.spawn(*command(replica.port, "-t", "5m", "leave"),
+                       stdout=subprocess.PIPE, text=True) as leave:
             try:
                 self.wait(lambda: "cmdstat_hearsay|status" in replica.server_info(), "the role")
                 replica.call("CLUSTER", "FAILOVER", "TAKEOVER")

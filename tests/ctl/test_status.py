@@ -33,8 +33,8 @@ class Status(Case):
         for alias in (name, name[:8], victim.address, f"localhost:{victim.port}"):
             self.assertEqual(report(port, "why", alias)["node"], name)
         self.expect(ctl(port, "why", "127.0.0.1:1"), 1, "no node matches")
-        with subprocess.Popen(command(port, "--json", "events", "--follow"), env=ENV, text=True,
-                              stdout=subprocess.PIPE) as follower:
+        with lib.spawn(*command(port, "--json", "events", "--follow"), env=ENV, text=True,
+                       stdout=subprocess.PIPE) as follower:
             try:
                 follower.stdout.readline()
                 victim.kill()
@@ -73,7 +73,7 @@ class Status(Case):
         port = self.scripted(view(nodes))
         start = sum(os.times()[2:4])  # CPU time of finished children
         lines = self.expect(ctl(port, "status"), 1, "1 fail").splitlines()
-        self.assertLess(sum(os.times()[2:4]) - start, 5 if "HS_SANITIZED" in os.environ else 1)
+        self.assertLess(sum(os.times()[2:4]) - start, 5 if lib.SANITIZED else 1)
         self.assertLessEqual(len(lines), 25)
         self.assertIn("12000-12005", lines[lines.index("") + 2])
         self.assertEqual(ctl(port, "status", "--all").stdout.count("\n00000000  "), 5000)
@@ -142,8 +142,8 @@ class Connections(Case):
 
     def test_watch_outlives_the_node_and_ends_with_its_reader(self):
         node = self.node()
-        with subprocess.Popen(command(node.port, "--json", "status", "-w", "--interval", "20ms"),
-                              env=ENV, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as watch:
+        with lib.spawn(*command(node.port, "--json", "status", "-w", "--interval", "20ms"),
+                       env=ENV, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as watch:
             try:
                 rounds = map(json.loads, watch.stdout)
                 self.assertEqual(next(rounds)["slots_assigned"], 0)

@@ -4,41 +4,22 @@ import ctypes
 import errno
 import os
 import resource
-import shutil
-import signal
-import socket
 import struct
 import subprocess
-import sys
 import tempfile
-import time
 import unittest
 
 import lib
-from lib import HEARSAYD, ROOT, free_port
-
-sys.path.append(str(ROOT / "tests"))
-from written import await_log  # noqa: E402
+from lib import HEARSAYD, free_port, resp  # noqa: F401
 
 # What every node is told, so that all tests can run with either.
 IO_BACKEND = ["--io-backend", os.environ["HS_IO_BACKEND"]] if "HS_IO_BACKEND" in os.environ else []
-# Generous: the machine may be busy, or wait for a name server that is not there.
-START_S = 60
-STOP_S = 60
-ANSWER_S = 30
+START_S, STOP_S = lib.Server.start_s, lib.Server.stop_s
 MEET_S, MEET_AGAIN_S = 60, 10
 
 PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
 WALL = 0x40000000
 SYS_IO_URING_SETUP, SYS_IO_URING_ENTER = 425, 426
-
-
-def sanitized():
-    """Sanitizers want to be the first library that is loaded, and reserve more address space
-    than a test could leave them."""
-    with open(HEARSAYD, "rb") as f:
-        program = f.read()
-    return b"__asan_init" in program or b"__tsan_init" in program
 
 
 class Preload:
@@ -129,112 +110,54 @@ def with_mounts(script, *words):
             *words, HEARSAYD)
 
 
-class Node:
-    """One hearsayd. Its directory outlives a restart, and goes with close()."""
+class Node(lib.Server):
+    """One hearsayd on loopback, with a node timeout of 2 s."""
 
     def __init__(self, *args, port=None, program=(HEARSAYD,), address="127.0.0.1", **popen):
-        self.dir = tempfile.mkdtemp(prefix="hearsay-")
-        self.address = address
-        self.port = port or free_port()
+        super().__init__("hearsayd", str(lib.scratch()), port, **popen)
+        self.address, self.program, self.more = address, program, ()
         self.args = ["--port", self.port, "--bind", address, "--dir", self.dir,
                      "--cluster-node-timeout", "2000",
                      *(IO_BACKEND if HEARSAYD in program else ()), *args]
-        self.program = program
-        self.popen = popen
-        self.process = None
-        self.output = ""
+
+    @property
+    def host(self):
+        return self.address
+
+    def command(self):
+        return [*self.program, *self.args, *self.more]
 
     def start(self, *more):
-        """Starts, and waits until the ports are served."""
-        log = open(os.path.join(self.dir, "out"), "w", encoding="utf-8")
-        with log:
-            self.process = subprocess.Popen([*self.program, *map(str, self.args), *map(str, more)],
-                                            stdin=subprocess.DEVNULL, stdout=log,
-                                            stderr=subprocess.STDOUT, **self.popen)
-        end = time.monotonic() + START_S
-        while time.monotonic() < end:
-            if self.process.poll() is not None:
-                raise RuntimeError(f"ended with {self.process.returncode}: {self.read_log()}")
-            if "Ready to accept connections:" in self.read_log():
-                return self
-            time.sleep(0.02)
-        raise RuntimeError("not ready in time: " + self.read_log())
+        """Starts with these further flags, and waits until the ports are served."""
+        self.more = more
+        return super().start()
 
-    def read_log(self):
-        """All that it has logged so far."""
-        if self.process is not None:
-            await_log(self.process.pid)
-        with open(os.path.join(self.dir, "out"), encoding="utf-8", errors="replace") as f:
-            return f.read()
-
-    def stop(self, how=signal.SIGTERM):
-        """Returns the exit code."""
-        if self.process is None:
-            return None
-        if self.process.poll() is None:
-            self.process.send_signal(how)
-        try:
-            code = self.process.wait(STOP_S)
-        except subprocess.TimeoutExpired:
-            self.process.kill()
-            self.process.wait()
-            raise
-        self.process = None
-        self.check_reports()
-        return code
-
-    def close(self):
-        if self.process is not None:
-            if self.process.poll() is None:
-                self.process.kill()
-            self.process.wait()
-        try:
-            self.check_reports()
-        finally:
-            shutil.rmtree(self.dir, ignore_errors=True)
-
-    def check_reports(self):
-        """What a sanitizer said in this process is a failure, whatever the test looks at."""
-        path = os.path.join(self.dir, "out")
-        if not os.path.exists(path):
-            return  # it was never started
-        with open(path, encoding="utf-8", errors="replace") as f:
-            before, said, report = f.read().partition("Sanitizer:")
-        if said:
-            raise AssertionError(before.rpartition("\n")[2] + said + report[:10000])
+    def is_up(self):
+        return "Ready to accept connections:" in self.read_log()
 
     def conf(self, name="nodes.conf"):
         with open(os.path.join(self.dir, name), encoding="utf-8") as f:
             return f.read()
 
     def call(self, *words):
-        """One command; the reply as a string, list, int, None or Error."""
-        with socket.create_connection((self.address, self.port), timeout=ANSWER_S) as s:
-            parts = [b"*%d\r\n" % len(words)]
-            for word in words:
-                raw = str(word).encode()
-                parts.append(b"$%d\r\n%s\r\n" % (len(raw), raw))
-            s.sendall(b"".join(parts))
-            with s.makefile("rb") as f:
-                return read_reply(f)
+        """One command. An error reply is returned as resp.ErrorText."""
+        with self.client() as client:
+            client.send(resp.encode(*words))
+            return resp.read_plain(client.file)
 
 
 def meet(nodes, done):
     """The first one is told to meet the others, until done(). Now and then it is told again,
     as an operator would do: a handshake ends with the node timeout, and a busy machine may
     stop a process for longer."""
-    begun = again = time.monotonic()
-    while not done():
-        now = time.monotonic()
-        if now > begun + MEET_S:
-            raise AssertionError("\n".join(n.call("CLUSTER", "NODES") for n in nodes))
-        if now >= again:
-            again = now + MEET_AGAIN_S
-            for node in nodes[1:]:
-                said = nodes[0].call("CLUSTER", "MEET", node.address, node.port)
-                if said != "OK":
-                    raise AssertionError(said)
-        time.sleep(0.05)
+    def tell():
+        for node in nodes[1:]:
+            said = nodes[0].call("CLUSTER", "MEET", node.address, node.port)
+            if said != "OK":
+                raise AssertionError(said)
+    tell_again = lib.every(MEET_AGAIN_S, tell)
+    lib.wait_until(lambda: done() or tell_again(), MEET_S,
+                   lambda: "\n".join(n.call("CLUSTER", "NODES") for n in nodes))
 
 
 def ptrace(request, tid):
@@ -270,26 +193,3 @@ def thread(node, name):
             if f.read().strip() == name:
                 found.append(int(tid))
     return found[-1]
-
-
-class Error(str):
-    """A -ERR reply."""
-
-
-def read_reply(f):
-    line = f.readline()
-    if not line.endswith(b"\r\n"):
-        raise ConnectionError("closed before a whole reply")
-    kind, rest = line[:1], line[1:-2]
-    if kind == b"+":
-        return rest.decode()
-    if kind == b"-":
-        return Error(rest.decode())
-    if kind == b":":
-        return int(rest)
-    if kind == b"$":
-        n = int(rest)
-        return None if n < 0 else f.read(n + 2)[:-2].decode(errors="replace")
-    if kind == b"*":
-        return [read_reply(f) for _ in range(int(rest))]
-    raise ValueError(f"unexpected reply {line!r}")

@@ -1,8 +1,7 @@
 """What the tests of fleets, names and keys share."""
 import subprocess
-import time
-import unittest
 
+import lib
 from daemon import Node
 from lib import CTL
 
@@ -32,11 +31,13 @@ def join(*seeds):
     return ["--join", *(f"127.0.0.1:{seed.port}" for seed in seeds)]
 
 
-class FleetCase(unittest.TestCase):
+class FleetCase(lib.Case):
+    patience_s = 90
+
     def node(self, *args, **more):
         node = Node("--reactors", 1, "--cluster-node-timeout", 3000, "--cluster-nodes-max", 100,
                     *args, **more)
-        self.addCleanup(node.close)
+        self.keep(node)
         return node
 
     def cluster(self, n, *args, **more):
@@ -46,12 +47,6 @@ class FleetCase(unittest.TestCase):
             node.start()
         self.settle(nodes)
         return nodes
-
-    def wait(self, condition, seconds=90):
-        end = time.monotonic() + seconds
-        while not condition():
-            self.assertLess(time.monotonic(), end, "timed out")
-            time.sleep(0.05)
 
     def settle(self, nodes):
         """Until each of the nodes lists exactly these nodes as ok."""

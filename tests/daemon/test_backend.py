@@ -4,7 +4,6 @@
 other; where only something runs out, the start says what."""
 import errno
 import functools
-import time
 import unittest
 import urllib.request
 
@@ -16,11 +15,9 @@ def refusing(error):
     return functools.partial(refuse_io_uring, error)
 
 
-class Backend(unittest.TestCase):
+class Backend(lib.Case):
     def node(self, *args, **popen):
-        node = Node(*args, **popen)
-        self.addCleanup(node.close)
-        return node
+        return self.keep(Node(*args, **popen))
 
     def backend(self, node):
         fields = dict(line.split(":", 1) for line in node.call("info", "everything").split("\r\n")
@@ -56,11 +53,8 @@ class Backend(unittest.TestCase):
         self.assertEqual([self.backend(n) for n in nodes], ["epoll"] * 3)
         self.assertEqual(store.call("cluster", "addslotsrange", 0, 16383), "OK")
         self.assertEqual(store.call("hearsay", "offset", 1234), "OK")
-        end = time.monotonic() + MEET_S
-        while not all("cluster_state:ok" in info and "cluster_known_nodes:3" in info
-                      for info in (n.call("cluster", "info") for n in nodes)):
-            self.assertLess(time.monotonic(), end, guard.read_log())
-            time.sleep(0.05)
+        self.wait(lambda: all("cluster_state:ok" in info and "cluster_known_nodes:3" in info
+                              for info in (n.call("cluster", "info") for n in nodes)), MEET_S)
         self.assertIn("BAD", guard.call("hearsay", "guard", "check"))  # one guard is not enough
         for path, said in (("", "<title>"), ("api/cluster", '"nodes"'),
                            ("metrics", "\nhearsay_io_epoll 1\n")):

@@ -12,27 +12,20 @@ from daemon import Node, Preload
 
 TIMEOUT_S = 2  # a link is made anew when its peer is late by half of it
 YEAR_S = 365 * 86400
-PATIENCE_S = 30
 
 
-@unittest.skipIf(daemon.sanitized(), "a sanitizer allows no library before its own")
-class Jumps(unittest.TestCase):
+@unittest.skipIf(lib.SANITIZED, "a sanitizer allows no library before its own")
+class Jumps(lib.Case):
     def setUp(self):
         self.clock = Preload("clock_jump")
         self.addCleanup(self.clock.close)
         self.nodes = [Node("--cluster-node-timeout", TIMEOUT_S * 1000, **popen)
                       for popen in ({"env": self.clock.env}, {}, {})]
         for node, slots in zip(self.nodes, ((0, 5460), (5461, 10922), (10923, 16383))):
-            self.addCleanup(node.close)
+            self.keep(node)
             node.start()
             self.assertEqual(node.call("CLUSTER", "ADDSLOTSRANGE", *slots), "OK")
         daemon.meet(self.nodes, self.all_well)
-
-    def wait(self, condition, what):
-        end = time.monotonic() + PATIENCE_S
-        while not condition():
-            self.assertLess(time.monotonic(), end, what)
-            time.sleep(0.05)
 
     def lines(self):
         return [line.split() for n in self.nodes
@@ -59,17 +52,15 @@ class Jumps(unittest.TestCase):
             self.clock.tell(offset_s)
             now = int(self.nodes[0].call("TIME")[0])
             self.assertAlmostEqual(now, time.time() + offset_s, delta=60)
-            end = time.monotonic() + 1.5 * TIMEOUT_S
-            while time.monotonic() < end:
+            for _ in lib.during(1.5 * TIMEOUT_S, pause_s=0.1):
                 self.assertTrue(self.none_fails(), f"{offset_s}: {self.lines()}")
-                time.sleep(0.1)
         self.assertEqual(self.counted("core_pfail"), suspicions)
         for node in self.nodes[1:]:  # what the one with the wrong clock told them is bounded
             for f in map(str.split, node.call("CLUSTER", "NODES").splitlines()):
                 self.assertLess(int(f[5]) / 1000, time.time() + TIMEOUT_S + 1)
         self.assertEqual(self.nodes[0].stop(), 0)
         self.nodes[0].start()
-        self.wait(self.all_well, "it comes back from what it saved")
+        self.wait(self.all_well, what="it comes back from what it saved")
 
 
 if __name__ == "__main__":

@@ -2,9 +2,6 @@
 # test: group=waiting load=50 jobs=rest,asan,tsan
 """Three nodes find each other, agree, stop, and find each other again."""
 
-import time
-import unittest
-
 import lib
 from daemon import Node, meet
 
@@ -22,11 +19,11 @@ def view(node):
     return seen
 
 
-class Cluster(unittest.TestCase):
+class Cluster(lib.Case):
     def setUp(self):
         self.nodes = [Node() for _ in range(3)]
         for node in self.nodes:
-            self.addCleanup(node.close)
+            self.keep(node)
             node.start()
 
     def agreed(self):
@@ -37,11 +34,7 @@ class Cluster(unittest.TestCase):
         return views[0] if equal and well else None
 
     def wait_for_agreement(self):
-        end = time.monotonic() + AGREE_S
-        while (seen := self.agreed()) is None:
-            self.assertLess(time.monotonic(), end, "\n".join(str(view(n)) for n in self.nodes))
-            time.sleep(0.1)
-        return seen
+        return self.wait(self.agreed, AGREE_S, lambda: [view(n) for n in self.nodes])
 
     def form(self):
         for node, (first, last) in zip(self.nodes, ((0, 5460), (5461, 10922), (10923, 16383))):
@@ -65,10 +58,8 @@ class Cluster(unittest.TestCase):
         dead = c.call("cluster", "myid")
         c.process.kill()
         c.process.wait()
-        end = time.monotonic() + AGREE_S  # how soon is the simulator's to say
-        while not all("fail" in view(n)[dead][0].split(",") for n in (a, b)):
-            self.assertLess(time.monotonic(), end, a.call("cluster", "nodes"))
-            time.sleep(0.1)
+        # How soon is the simulator's to say.
+        self.wait(lambda: all("fail" in view(n)[dead][0].split(",") for n in (a, b)), AGREE_S)
         c.start()
         self.wait_for_agreement()
 

@@ -4,8 +4,6 @@
 
 import os
 import pathlib
-import time
-import unittest
 
 import lib
 from daemon import WALL, Node, StoppedThread, with_mounts
@@ -14,10 +12,9 @@ from fleet_case import FleetCase, join, my_id, states
 MOUNT = 'mount -t tmpfs -o size=64k none "$1"'
 
 
-class FullDisk(unittest.TestCase):
+class FullDisk(lib.Case):
     def node(self):
-        node = Node()
-        self.addCleanup(node.close)
+        node = self.keep(Node())
         node.program = with_mounts(MOUNT, node.dir)
         if node.program is None:
             self.skipTest("needs a mount namespace")
@@ -27,18 +24,12 @@ class FullDisk(unittest.TestCase):
         return dict(line.split(":", 1) for line in node.call("INFO", "persistence").splitlines()
                     if ":" in line)
 
-    def wait(self, node, condition):
-        end = time.monotonic() + 30
-        while not condition():
-            self.assertLess(time.monotonic(), end, node.read_log())
-            time.sleep(0.05)
-
     def test_a_running_node_goes_on_says_so_once_and_recovers(self):
         node = self.node().start()
         node.call("CLUSTER", "SAVECONFIG")  # a save in progress would free space
         inside = f"/proc/{node.process.pid}/root{node.dir}"
         # The node closes the replaced file after its reply, which frees a block too.
-        self.wait(node, lambda: (disk := os.statvfs(inside)).f_blocks - disk.f_bfree == 1)
+        self.wait(lambda: (disk := os.statvfs(inside)).f_blocks - disk.f_bfree == 1)
         with open(os.path.join(inside, "ballast"), "wb", buffering=0) as ballast:
             try:
                 while ballast.write(b"x" * 4096):
@@ -47,7 +38,7 @@ class FullDisk(unittest.TestCase):
                 pass
         self.assertEqual(self.info(node)["hearsay_save_error"], "")
         self.assertEqual(node.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383), "OK")
-        self.wait(node, lambda: int(self.info(node)["hearsay_save_failures"]) >= 3)
+        self.wait(lambda: int(self.info(node)["hearsay_save_failures"]) >= 3)
         self.assertEqual(self.info(node)["hearsay_save_error"], "write: No space left on device")
         self.assertEqual(self.info(node)["rdb_last_bgsave_status"], "ok")
         self.assertEqual(node.read_log().count("Cannot save"), 1, node.read_log())
@@ -57,8 +48,8 @@ class FullDisk(unittest.TestCase):
             self.assertNotIn("0-16383", f.read())
 
         os.unlink(os.path.join(inside, "ballast"))
-        self.wait(node, lambda: self.info(node)["hearsay_save_error"] == "")
-        self.wait(node, lambda: "again." in node.read_log())  # said a moment later
+        self.wait(lambda: self.info(node)["hearsay_save_error"] == "")
+        self.wait(lambda: "again." in node.read_log())  # said a moment later
         with open(os.path.join(inside, "nodes.conf"), encoding="utf-8") as f:
             self.assertIn("0-16383", f.read())
         self.assertEqual(node.read_log().count("again."), 1, node.read_log())

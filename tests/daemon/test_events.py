@@ -10,27 +10,18 @@ import socket
 import stat
 import subprocess
 import time
-import unittest
 
 import lib
-from daemon import HEARSAYD, Node, free_port, meet, read_reply, run, with_mounts
+from daemon import HEARSAYD, Node, free_port, meet, run, with_mounts
+from lib import resp
 
 MOUNT = 'mount -t tmpfs -o size=64k none "$1"'
 WAIT_S = 30
 
 
-def wait(case, predicate, why):
-    end = time.monotonic() + WAIT_S
-    while not predicate():
-        case.assertLess(time.monotonic(), end, why() if callable(why) else why)
-        time.sleep(0.05)
-
-
-class Script(unittest.TestCase):
+class Script(lib.Case):
     def node(self, *args):
-        node = Node(*args)
-        self.addCleanup(node.close)
-        return node
+        return self.keep(Node(*args))
 
     def script(self, node, body):
         path = os.path.join(node.dir, "script")
@@ -55,10 +46,10 @@ class Script(unittest.TestCase):
         node.start("--notification-script",
                    self.script(node, 'echo "$# $1 $2" >>told; exit 2'))
         self.assertEqual(node.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383), "OK")
-        wait(self, lambda: any(" +state " in line for line in self.lines(node)), node.read_log)
+        self.wait(lambda: any(" +state " in line for line in self.lines(node)))
         told = next(line for line in self.lines(node) if " +state " in line)
         self.assertTrue(told.startswith("2 +state old=fail new=ok slots_ok=16384 "), told)
-        wait(self, lambda: self.counter(node, "watch_script_failures") == 1, node.read_log)
+        self.wait(lambda: self.counter(node, "watch_script_failures") == 1)
         self.assertIn("not retrying; exit code 2,", node.read_log())
         self.assertEqual(self.counter(node, "watch_script_retries"), 0)
         self.assertEqual(node.stop(), 0)
@@ -74,7 +65,7 @@ class Script(unittest.TestCase):
                    self.script(node, 'printf "%s\\n" "$#:$1:$2" >>told; ls >files'))
         meet((other, node), lambda: "-rf/../.." in str(node.call("HEARSAY", "LINKS")))
         other.stop()
-        wait(self, lambda: any(":+pfail:" in line for line in self.lines(node)), node.read_log)
+        self.wait(lambda: any(":+pfail:" in line for line in self.lines(node)))
         told = next(line for line in self.lines(node) if ":+pfail:" in line)
         self.assertTrue(told.startswith("2:+pfail:node="), told)
         self.assertIn(" name=-rf/../.. address=", told)
@@ -84,10 +75,10 @@ class Script(unittest.TestCase):
         node = self.node()
         node.start("--notification-script", self.script(node, 'echo $$ >>told; exec sleep 987'))
         node.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
-        wait(self, lambda: self.lines(node), node.read_log)
+        self.wait(lambda: self.lines(node))
         child = int(self.lines(node)[0])
         self.assertTrue(os.path.exists(f"/proc/{child}"))
-        wait(self, lambda: self.counter(node, "watch_script_running_now") == 1, node.read_log)
+        self.wait(lambda: self.counter(node, "watch_script_running_now") == 1)
         self.assertEqual(node.stop(), 0)
         self.assertFalse(os.path.exists(f"/proc/{child}"))
 
@@ -105,7 +96,7 @@ class Script(unittest.TestCase):
             self.assertRegex(out + err, "notification-script '.*'.*" + why)
 
 
-class FirstProcess(unittest.TestCase):
+class FirstProcess(lib.Case):
     """In a container the node may be process 1, and every orphan becomes its child."""
 
     def children(self, pid):
@@ -125,8 +116,7 @@ class FirstProcess(unittest.TestCase):
         if subprocess.run([*own, "true"], check=False, capture_output=True).returncode != 0:
             self.skipTest("needs a process namespace")
         for script in (None, "sleep 0.3 & sleep 0.1 & exit 0"):
-            node = Node(program=(*own, HEARSAYD))
-            self.addCleanup(node.close)
+            node = self.keep(Node(program=(*own, HEARSAYD)))
             if script:
                 path = os.path.join(node.dir, "script")
                 with open(path, "w", encoding="utf-8") as f:
@@ -138,29 +128,27 @@ class FirstProcess(unittest.TestCase):
             try:
                 if script:
                     node.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
-                    wait(self, lambda n=node: "watch_script_ok:1" in n.call("INFO", "hearsay"),
-                         node.read_log)
+                    self.wait(lambda n=node: "watch_script_ok:1" in n.call("INFO", "hearsay"))
                 else:
                     subprocess.run(["nsenter", "-t", str(pid), "-p", "sh", "-c",
                                     "sleep 0.3 & sleep 0.1 &"], check=True)
-                wait(self, lambda p=pid: not self.children(p), "a zombie is left")
+                self.wait(lambda p=pid: not self.children(p), what="a zombie is left")
             finally:
                 os.kill(pid, signal.SIGTERM)
             self.assertEqual(node.process.wait(WAIT_S), 0)
 
 
-class FullDisk(unittest.TestCase):
+class FullDisk(lib.Case):
     def test_it_is_told_once_and_so_is_its_end(self):
-        node = Node()
-        self.addCleanup(node.close)
+        node = self.keep(Node())
         node.program = with_mounts(MOUNT, node.dir)
         if node.program is None:
             self.skipTest("needs a mount namespace")
         node.start()
         node.call("CLUSTER", "SAVECONFIG")  # a save in progress would fail early, or free space
         inside = f"/proc/{node.process.pid}/root{node.dir}"
-        wait(self, lambda: (disk := os.statvfs(inside)).f_blocks - disk.f_bfree == 1,
-             lambda: "the replaced nodes.conf still takes a block")
+        self.wait(lambda: (disk := os.statvfs(inside)).f_blocks - disk.f_bfree == 1,
+                  what="the replaced nodes.conf still takes a block")
         with open(os.path.join(inside, "ballast"), "wb", buffering=0) as ballast:
             try:
                 while ballast.write(b"x" * 4096):
@@ -172,22 +160,22 @@ class FullDisk(unittest.TestCase):
         replies = listener.makefile("rb")
         self.addCleanup(replies.close)
         listener.sendall(b"PSUBSCRIBE __hearsay__:?disk\r\n")
-        self.assertEqual(read_reply(replies)[0], "psubscribe")
+        self.assertEqual(resp.read_plain(replies)[0], "psubscribe")
         node.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
-        message = read_reply(replies)
+        message = resp.read_plain(replies)
         self.assertEqual(message[2], "__hearsay__:+disk")
         self.assertIn("error=write:%20No%20space%20left%20on%20device", message[3])
         self.assertIn("watch_disk_now:1", node.call("INFO", "hearsay"))
-        wait(self, lambda: "Cannot save" in node.read_log(), node.read_log)
+        self.wait(lambda: "Cannot save" in node.read_log())
         self.assertEqual(node.read_log().count("Cannot save"), 1)
         os.unlink(os.path.join(inside, "ballast"))
-        message = read_reply(replies)
+        message = resp.read_plain(replies)
         self.assertEqual(message[2], "__hearsay__:-disk")
         self.assertIn("watch_disk_now:0", node.call("INFO", "hearsay"))
         self.assertEqual(node.stop(), 0)
 
 
-class Certificate(unittest.TestCase):
+class Certificate(lib.Case):
     CA = "[ca]\ndefault_ca=d\n[d]\nnew_certs_dir=.\ndatabase=index\nserial=serial\n" \
          "default_md=sha256\npolicy=p\n[p]\ncommonName=supplied\n"
 
@@ -207,20 +195,17 @@ class Certificate(unittest.TestCase):
                 "-out", "cert", "-notext", "-startdate", "20200101000000Z", "-enddate", end)
 
     def test_its_end_is_told_before_and_when_it_comes(self):
-        node = Node()
-        self.addCleanup(node.close)
+        node = self.keep(Node())
         self.make(node.dir, 15)  # a node that starts slowly still sees it good
         at = node.dir + "/"
         node.start("--tls-port", free_port(), "--tls-cert-file", at + "cert", "--tls-key-file",
                    at + "key", "--tls-ca-cert-file", at + "cert")
         version = node.call("HEARSAY", "TOPOLOGY", "SINCE", 0)[1]
-        wait(self, lambda: "watch_certificate_ends_now:1" in node.call("INFO", "hearsay"),
-             node.read_log)
+        self.wait(lambda: "watch_certificate_ends_now:1" in node.call("INFO", "hearsay"))
         self.assertIn("watch_certificate_expired:0", node.call("INFO", "hearsay"))
-        wait(self, lambda: "watch_certificate_expired_now:1" in node.call("INFO", "hearsay"),
-             node.read_log)
-        wait(self, lambda: "watch_certificate_ends_now:0" in node.call("INFO", "hearsay"),
-             node.read_log)  # a moment later
+        self.wait(lambda: "watch_certificate_expired_now:1" in node.call("INFO", "hearsay"))
+        # A moment later:
+        self.wait(lambda: "watch_certificate_ends_now:0" in node.call("INFO", "hearsay"))
         self.assertEqual(node.read_log().count("+certificate-expired "), 1)
         told = str(node.call("HEARSAY", "TOPOLOGY", "SINCE", version))
         self.assertEqual(told.count("'+certificate-expired'"), 1)

@@ -10,7 +10,7 @@ import subprocess
 import unittest
 
 import lib
-from daemon import HEARSAYD, Node, sanitized
+from daemon import HEARSAYD, Node
 
 PEERS = 1000
 
@@ -23,7 +23,7 @@ def explain(*options):
     return subprocess.check_output([HEARSAYD, "--explain", *options], text=True)
 
 
-class Explain(unittest.TestCase):
+class Explain(lib.Case):
     def test_the_sparse_mesh_is_predicted_as_simulated(self):
         predicted = explain("--nodes", "64", "--cluster-node-timeout", "2000")
         simulated = subprocess.check_output(
@@ -57,13 +57,12 @@ class Explain(unittest.TestCase):
             expected = number(theirs, simulated)
             self.assertAlmostEqual(number(ours, predicted), expected, delta=expected / 4, msg=ours)
 
-    @unittest.skipIf(sanitized(), "a sanitizer's memory is not the program's")
+    @unittest.skipIf(lib.SANITIZED, "a sanitizer's memory is not the program's")
     def test_a_fleets_memory_and_traffic_are_within_a_quarter_of_the_load_tools(self):
         for peers, services in (500, 1), (4000, 8):
             load = ("--services", str(services), "--churn", "50")
             predicted = explain("--fleet", "test", "--nodes", str(peers), *load)
-            node = Node("--fleet", "test")
-            self.addCleanup(node.close)
+            node = self.keep(Node("--fleet", "test"))
             node.start()
             run = json.loads(subprocess.check_output(
                 [os.path.join(os.path.dirname(HEARSAYD), "hearsay-bench"), "--mode", "fleet",
@@ -99,12 +98,11 @@ class Explain(unittest.TestCase):
         self.assertGreater(number("worst case", explain(*chart, "--maxmemory-clients", "1g")), 1000)
         self.assertIn("unlimited", explain(*chart, "--maxmemory-clients", "0"))
 
-    @unittest.skipIf(sanitized(), "a sanitizer's memory is not the program's")
+    @unittest.skipIf(lib.SANITIZED, "a sanitizer's memory is not the program's")
     def test_the_estimate_is_within_a_third_of_the_resident_memory(self):
         options = ("--reactors", "1", "--cluster-node-timeout", "15s")
         estimate = number("memory", explain("--nodes", str(PEERS), *options))
-        node = Node(*options)
-        self.addCleanup(node.close)
+        node = self.keep(Node(*options))
         node.start()
         bench = os.path.join(os.path.dirname(HEARSAYD), "hearsay-bench")
         text = subprocess.check_output([bench, "--target", f"127.0.0.1:{node.port}", "--peers",

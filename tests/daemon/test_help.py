@@ -7,10 +7,10 @@ import re
 import socket
 import subprocess
 import tempfile
-import unittest
 
 import lib
-from daemon import Node, read_reply
+from daemon import Node
+from lib import resp
 
 DOCS = os.path.join(os.path.dirname(__file__), "../../docs/guides/troubleshooting.md")
 
@@ -87,7 +87,7 @@ def without_secrets(path):
     return done.stdout
 
 
-class Help(unittest.TestCase):
+class Help(lib.Case):
     def without(self, text):
         with tempfile.NamedTemporaryFile(prefix="hearsay-", suffix=".conf") as f:
             f.write(text)
@@ -102,7 +102,7 @@ class Help(unittest.TestCase):
         node = Node("--requirepass", "SECRET", "--guard", "observe", "--guard-auth-pass", "SECRET",
                     "--metrics-user", "me", "--metrics-password", "SECRET",
                     "--user", "me", "on", ">SECRET", "+@all")
-        self.addCleanup(node.close)
+        self.keep(node)
         node.start()
         asked = re.findall(r'"(.*?)"', re.search(r"for what in (.*?); do", block()).group(1))
         self.assertIn("info everything", asked)
@@ -112,7 +112,7 @@ class Help(unittest.TestCase):
                              "slowlog get", "acl log", *asked]:
                     f.write(what.encode() + b"\n")
                     f.flush()
-                    self.assertNotIn("SECRET", str(read_reply(f)), what)
+                    self.assertNotIn("SECRET", str(resp.read_plain(f)), what)
         self.assertNotIn("SECRET", node.read_log())
         for name in ("out", "nodes.conf"):
             with open(os.path.join(node.dir, name), "rb") as f:

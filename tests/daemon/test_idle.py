@@ -10,7 +10,7 @@ import time
 import unittest
 
 import lib
-from daemon import Node, meet, refuse_no_iowait, sanitized
+from daemon import Node, meet, refuse_no_iowait
 
 NODES = 4
 WATCHED_S = 5
@@ -54,26 +54,26 @@ def waiting_for_io() -> int:
     return min(samples)
 
 
-class Neighbour(unittest.TestCase):
+class Neighbour(lib.Case):
     def test_sleeping_reactors_do_not_count_as_waiting_for_io(self) -> None:
         for kernel in (None, refuse_no_iowait):
             with self.subTest(is_before_6_15=kernel is not None):
                 before = waiting_for_io()
                 node = Node("--reactors", REACTORS, "--cluster-nodes-max", 64, "--maxclients", 64,
                             preexec_fn=kernel)
-                self.addCleanup(node.close)
+                self.keep(node)
                 self.assertEqual(node.start().call("ping"), "PONG")
                 self.assertLess(waiting_for_io() - before, REACTORS / 2)
                 self.assertIn("net_submit_errors:0", node.call("info", "everything"))
                 self.assertEqual(node.stop(), 0)
 
 
-@unittest.skipIf(sanitized(), "a sanitizer has memory and a thread of its own")
-class Idle(unittest.TestCase):
+@unittest.skipIf(lib.SANITIZED, "a sanitizer has memory and a thread of its own")
+class Idle(lib.Case):
     def setUp(self) -> None:
         self.nodes = [Node("--cluster-node-timeout", 15000) for _ in range(NODES)]
         for epoch, node in enumerate(self.nodes, 1):
-            self.addCleanup(node.close)
+            self.keep(node)
             # Equal epochs would collide, and cause saves, whenever two nodes first ping each other.
             self.assertEqual(node.start().call("cluster", "set-config-epoch", epoch), "OK")
         self.assertEqual(self.nodes[0].call("cluster", "addslotsrange", 0, 16383), "OK")

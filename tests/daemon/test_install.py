@@ -16,7 +16,7 @@ import lib
 BUILD = str(lib.BUILD)
 
 
-class Install(unittest.TestCase):
+class Install(lib.Case):
     @unittest.skipUnless(os.path.isdir(BUILD + "/deploy"), "nobody installs these programs")
     def test_nothing_is_outside_the_prefix_and_a_node_runs_from_it(self) -> None:
         with tempfile.TemporaryDirectory(prefix="hearsay-") as prefix:
@@ -30,8 +30,7 @@ class Install(unittest.TestCase):
             program, conf = prefix + "/bin/hearsayd", prefix + "/etc/hearsay/hearsay.conf"
             with open(prefix + "/lib/systemd/system/hearsayd.service", encoding="utf-8") as f:
                 self.assertIn(f"ExecStart={program} {conf} ", f.read())
-            node = daemon.Node(program=(program, conf))
-            self.addCleanup(node.close)
+            node = self.keep(daemon.Node(program=(program, conf)))
             self.assertIn(f"configuration {conf}", node.start().read_log())
 
     @unittest.skipUnless(os.path.isdir(BUILD + "/deploy"), "nobody installs these programs")

@@ -7,15 +7,12 @@ import datetime
 import os
 import socket
 import threading
-import time
-import unittest
 
 import lib
 from daemon import Node, free_port, meet
 
 JOIN_S = 60
 CALM = ("--cluster-node-timeout", "12000")  # so long may a busy machine hold up a handshake
-REDIS = os.environ.get("HS_REDIS_SERVER", "redis-server")
 
 
 class Redis(Node):
@@ -24,11 +21,11 @@ class Redis(Node):
     def __init__(self, clustered: str = "yes") -> None:
         self.bus_port = free_port()
         super().__init__("--cluster-enabled", clustered, "--cluster-port", self.bus_port,
-                         "--save", "", *CALM, program=(REDIS,))
+                         "--save", "", *CALM, program=(lib.REDIS,))
 
-    def read_log(self) -> str:
-        """Its words to say that it is up have changed over time."""
-        return str(super().read_log()).replace("accept connections", "accept connections:")
+    def is_up(self) -> bool:
+        """The words after these differ between versions."""
+        return "accept connections" in self.read_log()
 
 
 def members(node: Node) -> set[str]:
@@ -37,17 +34,12 @@ def members(node: Node) -> set[str]:
     return {f[0] for f in lines if not {"handshake", "fail", "fail?"} & set(f[2].split(","))}
 
 
-class Join(unittest.TestCase):
-    def keep(self, node: Node) -> Node:
-        self.addCleanup(node.close)
-        return node
+class Join(lib.Case):
+    patience_s = JOIN_S
 
     def wait_for(self, nodes: list[Node]) -> None:
         ids = {str(n.call("CLUSTER", "MYID")) for n in nodes}
-        end = time.monotonic() + JOIN_S
-        while any(members(n) != ids for n in nodes):
-            self.assertLess(time.monotonic(), end, "\n".join(n.read_log() for n in nodes))
-            time.sleep(0.05)
+        self.wait(lambda: all(members(n) == ids for n in nodes))
 
     def test_three_nodes_join_a_cluster_of_stock_servers(self) -> None:
         stock = [self.keep(Redis()).start() for _ in range(3)]
@@ -88,10 +80,7 @@ class Join(unittest.TestCase):
         start(second, 13)
         start(guard, 14, "--join", f"{first.address}:{port}")
         self.assertEqual(second.call("CLUSTER", "MEET", first.address, port), "OK")
-        end = time.monotonic() + JOIN_S
-        while not see_each_other():
-            self.assertLess(time.monotonic(), end, "\n".join(n.read_log() for n in nodes))
-            time.sleep(0.05)
+        self.wait(see_each_other)
         self.assertIn("the cluster in nodes.conf does not answer",
                       guard.read_log())
 
@@ -110,10 +99,7 @@ class Join(unittest.TestCase):
             node.address = f"127.0.0.{12 + k}"
             node.start("--bind", node.address, "--bind-source-addr", node.address,
                        *(("--join", f"{nodes[0].address}:{port}") if k else ()))
-        end = time.monotonic() + JOIN_S
-        while "meeting" not in nodes[1].read_log():
-            self.assertLess(time.monotonic(), end, nodes[1].read_log())
-            time.sleep(0.05)
+        self.wait(lambda: "meeting" in nodes[1].read_log())
         began, met = (datetime.datetime.strptime(line.split()[4], "%H:%M:%S.%f")
                       for line in nodes[1].read_log().splitlines()
                       if "old addresses" in line or "meeting" in line)
@@ -127,10 +113,7 @@ class Join(unittest.TestCase):
             node.stop()
         stranger = self.keep(Node("--requirepass", "secret")).start()
         nodes[0].start("--join", f"127.0.0.1:{stranger.port}")
-        end = time.monotonic() + JOIN_S
-        while "is not in a cluster with slots yet" not in nodes[0].read_log():
-            self.assertLess(time.monotonic(), end, nodes[0].read_log())
-            time.sleep(0.05)
+        self.wait(lambda: "is not in a cluster with slots yet" in nodes[0].read_log())
         self.assertNotIn("meeting", nodes[0].read_log())
 
     def test_nodes_that_name_each_other_form_one_cluster(self) -> None:
@@ -138,11 +121,8 @@ class Join(unittest.TestCase):
         names = [f"127.0.0.1:{port}" for port in ports]
         nodes = [self.keep(Node("--join", *names, *CALM, port=port)) for port in ports]
         first = nodes[0].start()
-        end = time.monotonic() + JOIN_S
         refused = f"join 127.0.0.1: 127.0.0.1: client port {ports[1]}: Connection refused."
-        while refused not in first.read_log():
-            self.assertLess(time.monotonic(), end, first.read_log())
-            time.sleep(0.05)
+        self.wait(lambda: refused in first.read_log())
         for node in nodes[1:]:
             node.start()
         self.wait_for(nodes)
@@ -150,55 +130,25 @@ class Join(unittest.TestCase):
     def test_a_server_that_wants_a_password_is_met_where_its_bus_usually_is(self) -> None:
         other = self.keep(Node("--requirepass", "secret", *CALM)).start()
         node = self.keep(Node("--join", f"127.0.0.1:{other.port}", *CALM)).start()
-        end = time.monotonic() + JOIN_S
-        while len(members(node)) != 2:
-            self.assertLess(time.monotonic(), end, node.read_log())
-            time.sleep(0.05)
+        self.wait(lambda: len(members(node)) == 2)
         self.assertIn("assumed, because CLUSTER NODES failed with 'NOAUTH", node.read_log())
 
     def test_a_server_without_a_cluster_is_quoted(self) -> None:
         alone = self.keep(Redis(clustered="no")).start()
         node = self.keep(Node("--join", f"127.0.0.1:{alone.port}")).start()
-        end = time.monotonic() + JOIN_S
-        while "'ERR This instance has cluster support disabled'" not in node.read_log():
-            self.assertLess(time.monotonic(), end, node.read_log())
-            time.sleep(0.05)
-
-    def serve(self, *answers: tuple[socket.socket, bytes]) -> None:
-        """Whoever comes is given the answer, and hung up on."""
-        def answer_all(listener: socket.socket, answer: bytes) -> None:
-            with contextlib.suppress(OSError):  # once the test is over
-                while True:
-                    with listener.accept()[0] as s:
-                        if answer:
-                            s.recv(1000)
-                            s.sendall(answer)
-
-        for listener, answer in answers:
-            self.addCleanup(listener.close)
-            self.addCleanup(listener.shutdown, socket.SHUT_RDWR)
-            threading.Thread(target=answer_all, args=(listener, answer), daemon=True).start()
+        self.wait(lambda: "'ERR This instance has cluster support disabled'" in node.read_log())
 
     def test_a_server_that_wants_tls_is_told_from_a_silent_one(self) -> None:
         """OpenSSL closes a connection that does not begin with TLS, and says nothing."""
-        client = socket.create_server(("127.0.0.1", free_port()))
-        self.serve((client, b""))
-        node = self.keep(Node("--join", f"127.0.0.1:{client.getsockname()[1]}")).start()
-        end = time.monotonic() + JOIN_S
-        while "closes the connection, as a TLS port does" not in node.read_log():
-            self.assertLess(time.monotonic(), end, node.read_log())
-            time.sleep(0.05)
+        node = self.keep(Node("--join", f"127.0.0.1:{self.scripted()}")).start()
+        self.wait(lambda: "closes the connection, as a TLS port does" in node.read_log())
 
     def test_a_server_that_turns_us_away_is_named(self) -> None:
         """Its client port answers, and its bus port closes whatever comes."""
-        client, bus = (socket.create_server(("127.0.0.1", free_port())) for _ in range(2))
-        said = f"{'a' * 40} 127.0.0.1:1@{bus.getsockname()[1]} myself,master - 0 0 0 connected\n"
-        self.serve((client, f"${len(said)}\r\n{said}\r\n".encode()), (bus, b""))
-        node = self.keep(Node("--join", f"127.0.0.1:{client.getsockname()[1]}")).start()
-        end = time.monotonic() + JOIN_S
-        while "the seed's 'bus-allow' includes this host" not in node.read_log():
-            self.assertLess(time.monotonic(), end, node.read_log())
-            time.sleep(0.05)
+        said = f"{'a' * 40} 127.0.0.1:1@{self.scripted()} myself,master - 0 0 0 connected\n"
+        port = self.scripted(f"${len(said)}\r\n{said}\r\n".encode())
+        node = self.keep(Node("--join", f"127.0.0.1:{port}")).start()
+        self.wait(lambda: "the seed's 'bus-allow' includes this host" in node.read_log())
 
     def test_a_guard_that_was_not_told_of_a_cluster_says_what_is_missing(self) -> None:
         guard = self.keep(Node("--guard", "observe")).start()

@@ -5,8 +5,6 @@
 import os
 import subprocess
 import tempfile
-import time
-import unittest
 
 import lib
 from daemon import HEARSAYD, Node, free_port
@@ -19,31 +17,23 @@ def at(*nodes):
     return [f"127.0.0.1:{n.port}" for n in nodes]
 
 
-class Safety(unittest.TestCase):
+class Safety(lib.Case):
+    patience_s = JOIN_S
+
     def node(self, *args, **more):
-        node = Node(*args, **more)
-        self.addCleanup(node.close)
-        return node
+        return self.keep(Node(*args, **more))
 
     def redis(self):
-        node = Redis()
-        self.addCleanup(node.close)
-        return node.start()
+        return self.keep(Redis()).start()
 
     def monitor(self, *args, **more):
         return self.node("--monitor", f"127.0.0.1:{free_port()}", *CALM, *args, **more)
 
-    def until(self, is_true, *nodes):
-        end = time.monotonic() + JOIN_S
-        while not is_true():
-            self.assertLess(time.monotonic(), end, "\n".join(n.read_log() for n in nodes))
-            time.sleep(0.05)
-
     def logs(self, node, text):
-        self.until(lambda: text in node.read_log(), node)
+        self.wait(lambda: text in node.read_log())
 
     def formed(self, *nodes):
-        self.until(lambda: all(len(members(n)) == len(nodes) for n in nodes), *nodes)
+        self.wait(lambda: all(len(members(n)) == len(nodes) for n in nodes))
 
     def served(self, node):
         self.assertEqual(node.call("CLUSTER", "ADDSLOTS", *range(16384)), "OK")
@@ -55,7 +45,7 @@ class Safety(unittest.TestCase):
             node = self.node("--join", *at(a, b), *options).start()
             self.logs(node, "belong to different clusters")
             event = f"+join-refused address=127.0.0.1:{a.port} "
-            self.until(lambda n=node: event in str(n.call("HEARSAY", "EVENTS", "LAST")), node)
+            self.wait(lambda n=node: event in str(n.call("HEARSAY", "EVENTS", "LAST")))
             self.assertNotIn("meeting", node.read_log())
         self.assertEqual((len(members(a)), len(members(b))), (1, 1))
 
@@ -71,7 +61,7 @@ class Safety(unittest.TestCase):
         ours, other = self.served(self.redis()), self.served(self.redis())
         node = self.node(*WATCHER).start()
         node.call("CLUSTER", "MEET", "127.0.0.1", ours.port, ours.bus_port)
-        self.until(lambda: "slots_assigned:16384" in str(node.call("CLUSTER", "INFO")), node)
+        self.wait(lambda: "slots_assigned:16384" in str(node.call("CLUSTER", "INFO")))
         node.stop()
         ours.stop()
         node.start("--cluster-node-timeout", "500", "--join", *at(other))

@@ -11,7 +11,6 @@ import socket
 import tempfile
 import threading
 import time
-import unittest
 
 import lib
 from daemon import HEARSAYD, STOP_S, Node, run, with_mounts
@@ -26,11 +25,9 @@ def read(path):
         return ""
 
 
-class Life(unittest.TestCase):
+class Life(lib.Case):
     def node(self, *args, **popen):
-        node = Node(*args, **popen)
-        self.addCleanup(node.close)
-        return node
+        return self.keep(Node(*args, **popen))
 
     def test_sigterm_ends_cleanly_and_a_restart_has_the_same_id(self):
         node = self.node().start()
@@ -55,10 +52,7 @@ class Life(unittest.TestCase):
         self.assertEqual(node.stop(), 0)
         self.assertIn(" 0-16383", node.conf())
         node.start()
-        for _ in range(300):
-            if "cluster_state:ok" in node.call("cluster", "info"):
-                break
-            time.sleep(0.1)
+        self.wait(lambda: "cluster_state:ok" in node.call("cluster", "info"))
         self.assertIn("cluster_slots_assigned:16384", node.call("cluster", "info"))
         self.assertIn("cluster_state:ok", node.call("cluster", "info"))
 
@@ -84,10 +78,7 @@ class Life(unittest.TestCase):
             self.assertEqual(read_output(), "")  # the log goes to the file
             os.rename(log, log + ".1")
             node.process.send_signal(signal.SIGHUP)
-            for _ in range(600):
-                if os.path.exists(log):
-                    break
-                time.sleep(0.05)
+            self.wait(lambda: os.path.exists(log))
             self.assertEqual(node.stop(), 0)
             self.assertIn("bye", read(log))
 
@@ -252,8 +243,7 @@ class Life(unittest.TestCase):
             os.makedirs(deep)
             path = os.path.join(deep, "hearsayd")
             shutil.copy(HEARSAYD, path)
-            node = Node(program=(path,))
-            self.addCleanup(node.close)
+            node = self.keep(Node(program=(path,)))
             self.assertIn(f"\r\nexecutable:{path}\r\n", node.start().call("INFO", "server"))
 
     def test_an_abort_ends_with_three(self):

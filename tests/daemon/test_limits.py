@@ -14,13 +14,14 @@ import unittest
 import daemon
 import lib
 from daemon import Node, with_limit
+from lib import resp
 
 PATIENCE_S = 30
 ENOUGH_MB = 576  # of address space for two reactors; they need between 528 and 544 MB
 
 
-class Starts(unittest.TestCase):
-    @unittest.skipIf(daemon.sanitized(), "a sanitizer needs the whole address space")
+class Starts(lib.Case):
+    @unittest.skipIf(lib.SANITIZED, "a sanitizer needs the whole address space")
     def test_whatever_the_limit_a_start_succeeds_or_says_what_is_missing(self):
         refused = 0
         for megabytes in (32, 40, 48, 56, 64, 96, 128, 160, 192, 256,
@@ -43,34 +44,28 @@ class Starts(unittest.TestCase):
         self.assertGreater(refused, 0)
 
 
-class Running(unittest.TestCase):
+class Running(lib.Case):
     def pair(self):
         nodes = [Node() for _ in range(2)]
         for node in nodes:
-            self.addCleanup(node.close)
+            self.keep(node)
             node.start()
         daemon.meet(nodes, lambda: all(map(connected, nodes)))
         return nodes
 
-    def wait(self, condition, what):
-        end = time.monotonic() + PATIENCE_S
-        while not condition():
-            self.assertLess(time.monotonic(), end, what)
-            time.sleep(0.05)
-
     def send_until_refused(self, hoard, node, size):
         """A refusal that is slow to come still ends it."""
-        answers, end = select.poll(), time.monotonic() + PATIENCE_S
-        while True:
+        answers = select.poll()
+
+        def is_refused():
             s = send_half_a_request(hoard, node, size)
             if s is None:
-                return
+                return True
             answers.register(s, select.POLLIN)
-            if answers.poll(20):
-                return
-            self.assertLess(time.monotonic(), end, f"{size} bytes are never too much")
+            return answers.poll(20)
+        lib.wait_until(is_refused, PATIENCE_S, f"{size} bytes are too much", pause_s=0)
 
-    @unittest.skipIf(daemon.sanitized(), "a sanitizer needs the whole address space")
+    @unittest.skipIf(lib.SANITIZED, "a sanitizer needs the whole address space")
     def test_without_memory_it_keeps_its_links_refuses_clients_and_recovers(self):
         a, b = self.pair()
         had = resource.prlimit(a.process.pid, resource.RLIMIT_AS)
@@ -80,10 +75,10 @@ class Running(unittest.TestCase):
                 self.send_until_refused(hoard, a, size)
             time.sleep(3)  # longer than the node timeout
             self.assertNotIn("fail", b.call("cluster", "nodes"))
-        self.wait(lambda: answers(a), "memory that clients had is there for others")
+        self.wait(lambda: answers(a), what="memory that clients had is there for others")
         self.assertNotIn("fail", a.call("cluster", "nodes"))
         self.assertEqual(a.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383), "OK")
-        self.wait(lambda: "0-16383" in a.conf(), "the slots are saved")
+        self.wait(lambda: "0-16383" in a.conf(), what="the slots are saved")
         self.assertEqual(a.stop(), 0)
 
     def test_without_descriptors_it_keeps_its_links_and_recovers(self):
@@ -96,14 +91,14 @@ class Running(unittest.TestCase):
         resource.prlimit(a.process.pid, resource.RLIMIT_NOFILE, (free, had[1]))
         try:
             self.assertEqual(ask(known, "CLUSTER ADDSLOTSRANGE 0 16383"), "OK")
-            self.wait(lambda: value(known, "hearsay_save_failures") > 0, "a save is refused")
+            self.wait(lambda: value(known, "hearsay_save_failures") > 0, what="a save is refused")
             time.sleep(3)  # longer than the node timeout
             self.assertNotIn("fail", ask(known, "CLUSTER NODES"))
             self.assertNotIn("fail", b.call("cluster", "nodes"))
         finally:
             resource.prlimit(a.process.pid, resource.RLIMIT_NOFILE, had)
         self.assertEqual(a.call("PING"), "PONG")
-        self.wait(lambda: "0-16383" in a.conf(), "the slots are saved")
+        self.wait(lambda: "0-16383" in a.conf(), what="the slots are saved")
         self.assertIn("Too many open files", a.read_log())
         self.assertLess(len(a.read_log().splitlines()), 60, a.read_log())
 
@@ -112,13 +107,14 @@ class Running(unittest.TestCase):
         limits = (256, min(4096, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
         node = Node("--reactors", 8, "--cluster-nodes-max", 16, "--maxclients", 50, preexec_fn=(
             lambda: resource.setrlimit(resource.RLIMIT_NOFILE, limits)))
-        self.addCleanup(node.close)
+        self.keep(node)
         node.start()
         with contextlib.ExitStack() as strangers:
             for i in range(480):
                 strangers.enter_context(socket.create_connection(
                     ("127.0.0.1", node.port + 10000), PATIENCE_S, (f"127.0.0.{2 + i % 12}", 0)))
-            self.wait(lambda: len(os.listdir(f"/proc/{node.process.pid}/fd")) > 250, "they are in")
+            self.wait(lambda: len(os.listdir(f"/proc/{node.process.pid}/fd")) > 250,
+                      what="they are in")
             self.assertEqual(node.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383), "OK")
             self.assertEqual(node.call("CLUSTER", "SAVECONFIG"), "OK")
         self.assertNotIn("Too many open files", node.read_log())
@@ -166,7 +162,7 @@ def connected(node):
 def ask(sock, line):
     sock.sendall(line.encode() + b"\r\n")
     with sock.makefile("rb") as f:
-        return daemon.read_reply(f)
+        return resp.read_plain(f)
 
 
 def value(sock, key):

@@ -3,7 +3,6 @@
 """bind takes an address that only counts on one interface, as stock servers do: fe80::1%eth0."""
 import socket
 import subprocess
-import unittest
 
 import lib
 from daemon import Node, free_port, meet, run
@@ -15,11 +14,9 @@ def setUpModule():
     subprocess.run(["ip", "addr", "add", "fe80::1/64", "dev", "lo", "nodad"], check=True)
 
 
-class LinkLocal(unittest.TestCase):
+class LinkLocal(lib.Case):
     def node(self, *args):
-        node = Node(*args)
-        self.addCleanup(node.close)
-        return node.start()
+        return self.keep(Node(*args)).start()
 
     def test_both_ports_are_served_there_and_others_are_told_another_address(self):
         node = self.node("--bind", "127.0.0.1", SCOPED, "--protected-mode", "no")

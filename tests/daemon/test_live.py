@@ -5,28 +5,20 @@
 import os
 import socket
 import time
-import unittest
 
 import lib
-from daemon import Node, read_reply
+from daemon import Node
+from lib import resp
 
 PATIENCE_S = 30
 
 
-class Client:
+class Client(resp.Client):
     """A connection that stays, for what must survive or end on its own."""
 
-    def __init__(self, port):
-        self.sock = socket.create_connection(("127.0.0.1", port), timeout=PATIENCE_S)
-        self.file = self.sock.makefile("rb")
-
-    def close(self):
-        self.file.close()
-        self.sock.close()
-
     def call(self, line):
-        self.sock.sendall(line.encode() + b"\r\n")
-        return read_reply(self.file)
+        self.send(line.encode() + b"\r\n")
+        return resp.read_plain(self.file)
 
     def seconds_until_closed(self):
         """None if it is still open after all patience."""
@@ -43,24 +35,19 @@ class Client:
 def keepalive_s(port, client):
     """Seconds until the server's side of the connection probes; None if it never does."""
     pair = [f"0100007F:{p:04X}" for p in (port, client.sock.getsockname()[1])]
-    end = time.monotonic() + PATIENCE_S
-    while time.monotonic() < end:
+
+    def timer():
+        """Another timer than these two runs for a reply that is not acknowledged yet."""
         with open("/proc/net/tcp", encoding="ascii") as f:
-            found = [fields[5] for fields in map(str.split, f) if fields[1:3] == pair]
-        timer, _, when = found[0].partition(":") if found else ("", "", "")
-        if timer == "00":
-            return None
-        if timer == "02":
-            return int(when, 16) / os.sysconf("SC_CLK_TCK")
-        time.sleep(0.02)  # a reply of which nobody knows yet that it arrived
-    raise AssertionError("no such connection")
+            return next((fields[5].split(":") for fields in map(str.split, f)
+                         if fields[1:3] == pair and fields[5][:2] in ("00", "02")), None)
+    kind, when = lib.wait_until(timer, PATIENCE_S, "the connection is idle")
+    return int(when, 16) / os.sysconf("SC_CLK_TCK") if kind == "02" else None
 
 
-class Live(unittest.TestCase):
+class Live(lib.Case):
     def node(self, *args):
-        node = Node("--reactors", "2", *args)
-        self.addCleanup(node.close)
-        return node.start()
+        return self.keep(Node("--reactors", "2", *args)).start()
 
     def client(self, node):
         client = Client(node.port)
@@ -81,10 +68,7 @@ class Live(unittest.TestCase):
         # A reactor that nobody wakes takes a second for each of its own; one may be late.
         self.assertLess(sum(took), 3, took)
         # A client sees its end a moment before the node has forgotten it.
-        end = time.monotonic() + PATIENCE_S
-        while (left := killer.call("CLIENT KILL TYPE normal")) != 0:
-            self.assertLess(time.monotonic(), end, left)
-            time.sleep(0.02)
+        self.wait(lambda: killer.call("CLIENT KILL TYPE normal") == 0)
         self.assertEqual(killer.call("CLIENT KILL TYPE normal SKIPME no"), 1)
         self.assertIsNotNone(killer.seconds_until_closed())
 
@@ -95,21 +79,16 @@ class Live(unittest.TestCase):
         its_id = gone.call("CLIENT ID")
         much = b"x" * (20 << 20)  # more than sockets hold
         gone.sock.sendall(b"*2\r\n$4\r\nECHO\r\n$%d\r\n%b\r\nQUIT\r\n" % (len(much), much))
-        end = time.monotonic() + PATIENCE_S
-        while "cmd=quit" not in killer.call(f"CLIENT LIST ID {its_id}"):
-            self.assertLess(time.monotonic(), end)
-            time.sleep(0.02)
+        self.wait(lambda: "cmd=quit" in killer.call(f"CLIENT LIST ID {its_id}"))
         self.assertEqual(killer.call(f"CLIENT KILL ID {its_id}"), 1)
-        while killer.call(f"CLIENT KILL ID {its_id}") != 0:
-            self.assertLess(time.monotonic(), end)
-            time.sleep(0.02)
+        self.wait(lambda: killer.call(f"CLIENT KILL ID {its_id}") == 0)
 
     def test_who_kills_itself_reads_the_replies_first(self):
         client = self.client(self.node())
         its_id = client.call("CLIENT ID")
         client.sock.sendall(b"MULTI\r\nCLIENT KILL ID %d SKIPME no\r\nECHO last\r\nEXEC\r\n"
                             b"ECHO never\r\n" % its_id)
-        self.assertEqual([read_reply(client.file) for _ in range(4)],
+        self.assertEqual([resp.read_plain(client.file) for _ in range(4)],
                          ["OK", "QUEUED", "QUEUED", [1, "last"]])
         self.assertIsNotNone(client.seconds_until_closed())
 
@@ -157,11 +136,8 @@ class Live(unittest.TestCase):
         bus_port = node.port + 10000
         link = Client(bus_port)
         self.addCleanup(link.close)
-        end = time.monotonic() + PATIENCE_S
-        while (left_s := keepalive_s(bus_port, link)) is None:  # not accepted yet
-            self.assertLess(time.monotonic(), end)
-            time.sleep(0.02)
-        self.assertLessEqual(left_s, 8)
+        self.wait(lambda: keepalive_s(bus_port, link) is not None, what="the link is accepted")
+        self.assertLessEqual(keepalive_s(bus_port, link), 8)
 
     def test_loglevel_is_live(self):
         node = self.node()

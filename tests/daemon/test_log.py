@@ -5,8 +5,6 @@
 import json
 import os
 import re
-import time
-import unittest
 
 import lib
 from daemon import Node, free_port, meet
@@ -26,11 +24,9 @@ def logfmt(line):
     return found
 
 
-class Log(unittest.TestCase):
+class Log(lib.Case):
     def node(self, *args, **popen):
-        node = Node("--enable-debug-command", "yes", *args, **popen)
-        self.addCleanup(node.close)
-        return node
+        return self.keep(Node("--enable-debug-command", "yes", *args, **popen))
 
     def lines(self, node):
         self.assertEqual(node.stop(), 0)
@@ -87,10 +83,7 @@ class Log(unittest.TestCase):
         port, bus = free_port(), free_port()
         self.assertEqual(node.call("cluster", "meet", "127.0.0.1", port, bus), "OK")
         told = f"CLUSTER MEET 127.0.0.1 {port} reached no node: tried its cluster bus at port {bus}"
-        until = time.monotonic() + 60
-        while told not in node.read_log():
-            self.assertLess(time.monotonic(), until, node.read_log())
-            time.sleep(0.1)
+        self.wait(lambda: told in node.read_log(), 60)
         line = next(x for x in node.read_log().splitlines() if told in x)
         self.assertIn(": Connection refused. ", line)
         self.assertIn("third argument", line)

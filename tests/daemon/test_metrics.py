@@ -7,7 +7,6 @@ import os
 import re
 import socket
 import time
-import unittest
 
 import lib
 from daemon import HEARSAYD, Node, StoppedThread, free_port, run
@@ -23,12 +22,11 @@ def pages_names():
                           re.MULTILINE)
 
 
-class Metrics(unittest.TestCase):
+class Metrics(lib.Case):
     def node(self, *args):
         self.port = free_port()
         node = Node("--metrics-port", self.port, "--enable-debug-command", "yes", *args)
-        self.addCleanup(node.close)
-        return node.start()
+        return self.keep(node).start()
 
     def get(self, path, method="GET", body=None):
         http_port = http.client.HTTPConnection("127.0.0.1", self.port, timeout=30)
@@ -45,13 +43,6 @@ class Metrics(unittest.TestCase):
         self.assertEqual(answer.headers["Content-Type"],
                          "text/plain; version=0.0.4; charset=utf-8")
         return Page(body)
-
-    def until(self, what, seconds=30):
-        """Polls until it is true."""
-        end = time.monotonic() + seconds
-        while not what():
-            self.assertLess(time.monotonic(), end, "not in time")
-            time.sleep(0.05)
 
     def ready(self):
         status, body, _ = self.get("/readyz")
@@ -79,7 +70,7 @@ class Metrics(unittest.TestCase):
         for _ in range(5):
             self.assertEqual(node.call("PING"), "PONG")
         node.call("NO-SUCH-COMMAND")
-        self.until(lambda: self.scrape()["redis_connections_received_total"] -
+        self.wait(lambda: self.scrape()["redis_connections_received_total"] -
                    before["redis_connections_received_total"] >= 6)
         after = self.scrape()
         for key, value in before.values.items():
@@ -96,7 +87,7 @@ class Metrics(unittest.TestCase):
         started = time.monotonic()
         node = self.node()
         self.assertEqual(node.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383), "OK")
-        self.until(lambda: self.scrape()["redis_cluster_state"] == 1)
+        self.wait(lambda: self.scrape()["redis_cluster_state"] == 1)
         names = pages_names()
         info = dict(line.split(":", 1) for line in
                     (node.call("CLUSTER", "INFO") + node.call("INFO", "everything")).split("\r\n")
@@ -128,21 +119,21 @@ class Metrics(unittest.TestCase):
         self.assertIn("knows no other", why)
         self.assertIn("16384 of 16384 slots", why)
         self.assertEqual(node.call("CLUSTER", "ADDSLOTSRANGE", 0, 16382), "OK")
-        self.until(lambda: "1 of 16384 slots" in self.ready()[1])
+        self.wait(lambda: "1 of 16384 slots" in self.ready()[1])
         self.assertEqual(node.call("CLUSTER", "ADDSLOTS", 16383), "OK")
-        self.until(lambda: self.ready() == (200, "ok, 1 nodes known\n"))
+        self.wait(lambda: self.ready() == (200, "ok, 1 nodes known\n"))
 
     def test_an_owner_that_stands_still_is_unhealthy_and_a_silent_connection_is_closed(self):
         node = self.node()
         with socket.create_connection(("127.0.0.1", self.port), timeout=30) as silent:
-            self.until(lambda: self.get("/healthz")[:2] == (200, b"ok\n"))
+            self.wait(lambda: self.get("/healthz")[:2] == (200, b"ok\n"))
             with StoppedThread(node, "owner"):
-                self.until(lambda: self.get("/healthz")[0] == 503)
+                self.wait(lambda: self.get("/healthz")[0] == 503)
                 self.assertRegex(self.get("/healthz")[1].decode(),
                                  r"^the owner thread has published nothing for \d+ ms\n$")
                 self.assertEqual(self.get("/readyz")[0], 503)
                 self.assertGreater(self.scrape()["hearsay_view_age_seconds"], 5)
-            self.until(lambda: self.get("/healthz")[0] == 200)
+            self.wait(lambda: self.get("/healthz")[0] == 200)
             self.assertEqual(silent.recv(1), b"")
 
     def test_only_what_there_is_is_answered(self):
@@ -194,8 +185,8 @@ class Metrics(unittest.TestCase):
         self.assertRegex(held[-1].recv(100), rb"^HTTP/1.. 200")
         for s in held:
             s.close()
-        self.until(lambda: self.answers())
-        self.until(lambda: self.scrape().of("hearsay_http_refused_total", limit="connections") >= 2)
+        self.wait(lambda: self.answers())
+        self.wait(lambda: self.scrape().of("hearsay_http_refused_total", limit="connections") >= 2)
         self.assertEqual(node.read_log().count("refused a request from 127.0.0.1"), 1)
 
     def test_unfinished_requests_do_not_keep_a_probe_out(self):
@@ -231,10 +222,10 @@ class Metrics(unittest.TestCase):
 
         keep.connect()
         first = keep.sock
-        self.until(pair)
+        self.wait(pair)
         self.assertIs(keep.sock, first)
         before = self.get("/metrics")[1]
-        self.until(lambda: self.get("/metrics")[1] != before)
+        self.wait(lambda: self.get("/metrics")[1] != before)
 
     def test_a_port_in_use_is_named(self):
         port = free_port()
@@ -257,8 +248,7 @@ class Metrics(unittest.TestCase):
         self.assertIn("'metrics-bind'", err)
 
     def empty_dir(self):
-        node = Node()
-        self.addCleanup(node.close)
+        node = self.keep(Node())
         return node.dir
 
     def test_a_port_that_others_reach_without_password_or_tls_is_warned_of(self):
@@ -275,7 +265,7 @@ class Metrics(unittest.TestCase):
                 port = free_port()
                 node = Node("--metrics-port", port, "--metrics-bind", bind, *more,
                             program=[*command, HEARSAYD])
-                self.addCleanup(node.close)
+                self.keep(node)
                 log = node.start().read_log()
                 if told:
                     self.assertIn(f"Anyone who can reach {bind} port {port} {told}", log)

@@ -147,9 +147,7 @@ class Keys(FleetCase):
     def test_the_helper_of_the_chart_reloads_a_changed_key_file(self):
         node = self.keyed(self.old, "--fleet", "one", "--pidfile", "pid")
         script = pathlib.Path(__file__).resolve().parents[2] / "deploy/kubernetes/reload-keys"
-        helper = subprocess.Popen([script, "keys", "pid"], cwd=node.dir, stdout=subprocess.DEVNULL)
-        self.addCleanup(helper.wait)
-        self.addCleanup(helper.terminate)
+        self.spawn(script, "keys", "pid", cwd=node.dir, stdout=subprocess.DEVNULL)
         self.wait(lambda: node.read_log().count("Loaded 1 key") == 2)
         pathlib.Path(node.dir, "keys").write_text(self.old + self.new, encoding="ascii")
         self.wait(lambda: "Loaded 2 keys" in node.read_log())

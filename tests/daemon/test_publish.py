@@ -2,21 +2,12 @@
 # test: group=waiting load=50 jobs=quick,asan,tsan
 """A burst exceeds a reactor's rings: publishers wait, and every message is answered."""
 
-import socket
 import time
-import unittest
 
 import lib
 from daemon import Node
 
 CLIENTS, MESSAGES, ROUNDS = 256, 64, 5
-PATIENCE_S = 30
-
-
-def connect(node):
-    sock = socket.create_connection(("127.0.0.1", node.port), timeout=PATIENCE_S)
-    sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-    return sock
 
 
 def answers(sock, n):
@@ -34,13 +25,12 @@ def counter(node, name):
     return int(node.call("INFO", "hearsay").split(f"owner_publishes_{name}:")[1].split()[0])
 
 
-class Burst(unittest.TestCase):
+class Burst(lib.Case):
     def burst(self, *flags, wakes_reactor):
         """Returns the node after all clients have published during stalls of its owner."""
-        node = Node("--reactors", 1, "--enable-debug-command", "local", *flags)
-        self.addCleanup(node.close)
+        node = self.keep(Node("--reactors", 1, "--enable-debug-command", "local", *flags))
         node.start()
-        clients = [connect(node) for _ in range(CLIENTS + 3)]
+        clients = [node.connect() for _ in range(CLIENTS + 3)]
         for sock in clients:
             self.addCleanup(sock.close)
         subscriber, operator, awake = clients.pop(), clients.pop(), clients.pop()
@@ -51,8 +41,7 @@ class Burst(unittest.TestCase):
             time.sleep(0.02)
             for sock in clients:
                 sock.sendall(b"PUBLISH a b\r\n" * MESSAGES)
-            end = time.monotonic() + 0.35
-            while wakes_reactor and time.monotonic() < end:
+            for _ in lib.during(0.35 if wakes_reactor else 0):
                 awake.sendall(b"PING\r\n")
                 awake.recv(100)
             for sock in clients:

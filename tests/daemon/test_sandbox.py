@@ -9,14 +9,12 @@ import os
 import resource
 import signal
 import tempfile
-import time
 import unittest
 
 import daemon
 import lib
 from daemon import Node
 
-WAIT_S = 30
 LANDLOCK_CREATE_RULESET, VERSION_ONLY = 444, 1
 
 
@@ -25,7 +23,7 @@ def kernel_has_landlock():
 
 
 @unittest.skipUnless(kernel_has_landlock(), "this kernel has no Landlock")
-class Sandbox(unittest.TestCase):
+class Sandbox(lib.Case):
     def node(self, *args):
         """A node whose files are all in directories of their own."""
         tmp = tempfile.TemporaryDirectory(prefix="hearsay-")
@@ -38,7 +36,7 @@ class Sandbox(unittest.TestCase):
             f.write("maxclients 100\n")
         node = Node("--logfile", self.at["log"], "--pidfile", self.at["pid"], "--unixsocket",
                     self.at["sock"], *args)
-        self.addCleanup(node.close)
+        self.keep(node)
         node.args.insert(0, self.at["conf"])
         node.read_log = lambda: self.text("log")
         return node.start()
@@ -49,12 +47,6 @@ class Sandbox(unittest.TestCase):
                 return f.read()
         except FileNotFoundError:
             return ""
-
-    def until(self, condition, what):
-        end = time.monotonic() + WAIT_S
-        while not condition():
-            self.assertLess(time.monotonic(), end, what)
-            time.sleep(0.02)
 
     def lead_the_log_elsewhere(self, node):
         """Its name now leads out of its directory."""
@@ -73,32 +65,31 @@ class Sandbox(unittest.TestCase):
             old = self.at["log"] + ".1"
             os.rename(self.at["log"], old)
             node.process.send_signal(signal.SIGHUP)
-            self.until(lambda: os.path.exists(self.at["log"]), "a rotated log is opened anew")
+            self.wait(lambda: os.path.exists(self.at["log"]), what="a rotated log is opened anew")
             self.assertEqual(node.call("CLUSTER", "ADDSLOTS", 1), "OK")
-            self.until(lambda n=node: n.conf().count(" 1\n") == 1, "nodes.conf is saved")
+            self.wait(lambda n=node: n.conf().count(" 1\n") == 1, what="nodes.conf is saved")
             self.assertEqual(node.call("CONFIG", "SET", "maxclients", 77), "OK")
             self.assertEqual(node.call("CONFIG", "REWRITE"), "OK")
             self.assertIn("maxclients 77", self.text("conf"))
             self.lead_the_log_elsewhere(node)
             if allowed:
-                self.until(lambda: os.path.exists(self.at["elsewhere"]), "nothing stops it")
+                self.wait(lambda: os.path.exists(self.at["elsewhere"]), what="nothing stops it")
             else:
-                self.until(self.refused, "the kernel refuses")
+                self.wait(self.refused, what="the kernel refuses")
                 self.assertFalse(os.path.exists(self.at["elsewhere"]))
             self.assertEqual(node.stop(), 0)
             for name in ("pid", "sock"):
                 self.assertFalse(os.path.exists(self.at[name]), name)
 
-    @unittest.skipIf(daemon.sanitized(), "a sanitizer allows no library before its own")
+    @unittest.skipIf(lib.SANITIZED, "a sanitizer allows no library before its own")
     def test_it_starts_no_program(self):
         probe = daemon.Preload("exec_probe")
         self.addCleanup(probe.close)
         for sandbox, code in (("yes", errno.EACCES), ("no", 0)):
-            node = Node("--sandbox", sandbox, env=probe.env)
-            self.addCleanup(node.close)
+            node = self.keep(Node("--sandbox", sandbox, env=probe.env))
             node.start()
             node.process.send_signal(signal.SIGUSR1)
-            self.until(lambda n=node: "exec: " in n.read_log(), "it tried")
+            self.wait(lambda n=node: "exec: " in n.read_log(), what="it tried")
             self.assertIn(f"exec: {code}\n", node.read_log())
             self.assertEqual(node.stop(), 0)
 
@@ -116,7 +107,7 @@ class Sandbox(unittest.TestCase):
             warned = f"cannot allow writes in '{os.path.dirname(pidfile)}'" in self.text("log")
             self.assertEqual(warned, name == "loop")
             self.lead_the_log_elsewhere(node)
-            self.until(self.refused, "the kernel refuses elsewhere")
+            self.wait(self.refused, what="the kernel refuses elsewhere")
             self.assertEqual(node.stop(), 0)
 
     def test_with_a_notification_script_there_is_none_and_the_log_says_so(self):
@@ -124,11 +115,10 @@ class Sandbox(unittest.TestCase):
         self.assertIn("sandbox would prevent notification-script", self.text("log"))
 
 
-class Dumps(unittest.TestCase):
+class Dumps(lib.Case):
     def most(self, *args):
         """How large a core of such a node may be."""
-        node = Node(*args)
-        self.addCleanup(node.close)
+        node = self.keep(Node(*args))
         pid = node.start().process.pid
         with open(f"/proc/{pid}/limits", encoding="utf-8") as f:
             return next(line.split()[5] for line in f if line.startswith("Max core file size"))

@@ -6,7 +6,6 @@ than it has told; one whose directory can no longer be written goes on, and save
 import errno
 import os
 import signal
-import time
 import unittest
 
 import daemon
@@ -17,8 +16,8 @@ PATIENCE_S = 30
 STEPS = ("open", "write", "fsync", "rename", "open of the directory", "fsync of the directory")
 
 
-@unittest.skipIf(daemon.sanitized(), "a sanitizer allows no library before its own")
-class Saves(unittest.TestCase):
+@unittest.skipIf(lib.SANITIZED, "a sanitizer allows no library before its own")
+class Saves(lib.Case):
     def setUp(self):
         self.disk = Preload("save_fault")
         self.addCleanup(self.disk.close)
@@ -26,15 +25,7 @@ class Saves(unittest.TestCase):
         self.id = self.node.call("cluster", "myid")
 
     def start(self, **popen):
-        node = Node("--cluster-ping-interval", 50, **popen)
-        self.addCleanup(node.close)
-        return node.start()
-
-    def wait(self, condition, what):
-        end = time.monotonic() + PATIENCE_S
-        while not condition():
-            self.assertLess(time.monotonic(), end, what)
-            time.sleep(0.01)
+        return self.keep(Node("--cluster-ping-interval", 50, **popen)).start()
 
     def epoch(self, nodes):
         """That of the node, in a file or as somebody sees it; 0 for none."""
@@ -43,12 +34,13 @@ class Saves(unittest.TestCase):
     def let_it_be_second_to(self, other):
         """The other one has the latest epoch, and the node has to take a later one to pass it."""
         self.wait(lambda: self.epoch(other.call("cluster", "nodes")) ==
-                  self.epoch(self.node.call("cluster", "nodes")), "the other one knows its epoch")
+                  self.epoch(self.node.call("cluster", "nodes")),
+                  what="the other one knows its epoch")
         other.call("cluster", "bumpepoch")
         latest = next(line for line in other.call("cluster", "info").splitlines()
                       if line.startswith("cluster_current_epoch:"))
         self.wait(lambda: latest in self.node.call("cluster", "info").splitlines(),
-                  "it knows the other one's")
+                  what="it knows the other one's")
 
     def test_killed_at_any_step_it_comes_back_with_all_it_has_told(self):
         node, other = self.node, self.start()
@@ -78,13 +70,13 @@ class Saves(unittest.TestCase):
         self.disk.tell(-errno.EROFS)
         self.assertEqual(node.call("cluster", "addslotsrange", 0, 16383), "OK")
         self.wait(lambda: "hearsay_save_failures:2" in node.call("info", "persistence"),
-                  "it tries again")
+                  what="it tries again")
         self.assertIn("hearsay_save_error:open: Read-only file system\r",
                       node.call("info", "persistence"))
         self.assertIn("cluster_slots_assigned:16384", node.call("cluster", "info"))
         self.assertNotIn("0-16383", node.conf())
         self.disk.tell(0)
-        self.wait(lambda: "again." in node.read_log(), "it saves")
+        self.wait(lambda: "again." in node.read_log(), what="it saves")
         self.assertIn("0-16383", node.conf())
         self.assertEqual(node.read_log().count("Cannot save nodes.conf (open:"), 1)
         self.assertEqual(node.stop(), 0)

@@ -6,17 +6,16 @@ import os
 import socket
 import subprocess
 import threading
-import time
-import unittest
 
 import lib
-from daemon import START_S, Node, free_port, read_reply
+from daemon import START_S, Node, free_port
+from lib import resp
 
 
-class SlowKeys(unittest.TestCase):
+class SlowKeys(lib.Case):
     def setUp(self):
         self.node = Node("--reactors", "1", "--tls-port", free_port(), "--tls-auth-clients", "no")
-        self.addCleanup(self.node.close)
+        self.keep(self.node)
         self.cert, key = (os.path.join(self.node.dir, name) for name in ("own.crt", "own.key"))
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
                         "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=own", "-days", "2",
@@ -35,9 +34,8 @@ class SlowKeys(unittest.TestCase):
         """A client whose CONFIG SET waits for the pipe, and what it sent behind that."""
         s = self.client()
         s.sendall(f"CONFIG SET tls-cert-file {self.pipe} timeout 77\r\nPING\r\n".encode())
-        end = time.monotonic() + START_S
-        while "still being read" not in self.node.call("config", "set", "tls-cert-file", self.cert):
-            self.assertLess(time.monotonic(), end)
+        self.wait(lambda: "still being read" in self.node.call("config", "set", "tls-cert-file",
+                                                               self.cert), START_S)
         return s
 
     def let_go(self):
@@ -51,11 +49,11 @@ class SlowKeys(unittest.TestCase):
         self.assertEqual(self.node.call("config", "set", "timeout", "5"), "OK")
         self.let_go()
         with s.makefile("rb") as f:
-            said = read_reply(f)
+            said = resp.read_plain(f)
             self.assertIn("(possibly related to argument 'tls-cert-file') - Unable to update TLS",
                           said)
             self.assertIn(self.pipe, said)
-            self.assertEqual(read_reply(f), "PONG")
+            self.assertEqual(resp.read_plain(f), "PONG")
         self.assertEqual(self.node.call("config", "get", "timeout"), ["timeout", "5"])
         self.assertEqual(self.node.call("config", "set", "tls-cert-file", self.cert), "OK")
 
@@ -64,7 +62,7 @@ class SlowKeys(unittest.TestCase):
         s.sendall(f"MULTI\r\nCONFIG SET tls-cert-file {self.cert}\r\nPING\r\n"
                   "CONFIG SET tls-cert-file /none\r\nECHO z\r\nEXEC\r\nECHO last\r\n".encode())
         with s.makefile("rb") as f:
-            replies = [read_reply(f) for _ in range(7)]
+            replies = [resp.read_plain(f) for _ in range(7)]
         self.assertEqual(replies[:5], ["OK"] + 4 * ["QUEUED"])
         ok, pong, failed, echo = replies[5]
         self.assertEqual((ok, pong, echo, replies[6]), ("OK", "PONG", "z", "last"))
@@ -73,11 +71,12 @@ class SlowKeys(unittest.TestCase):
     def test_who_leaves_meanwhile_is_forgotten(self):
         self.hang().close()
         threading.Timer(0.3, self.let_go).start()
-        end = time.monotonic() + START_S
-        while (said := self.node.call("config", "set", "tls-cert-file", self.cert)) != "OK":
-            self.assertIn("still being read", said)
-            self.assertLess(time.monotonic(), end)
-            time.sleep(0.02)
+
+        def is_accepted():
+            said = self.node.call("config", "set", "tls-cert-file", self.cert)
+            self.assertRegex(said, "^OK$|still being read")
+            return said == "OK"
+        self.wait(is_accepted, START_S)
 
     def test_a_node_stops_while_it_waits(self):
         self.hang()

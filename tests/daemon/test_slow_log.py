@@ -6,12 +6,10 @@ no line of a start, a stop or a crash."""
 import os
 import re
 import signal
-import time
 import unittest
-from typing import Callable
 
 import lib
-from daemon import HEARSAYD, Node, Preload, run, sanitized
+from daemon import HEARSAYD, Node, Preload, run
 
 PATIENCE_S = 60
 MANY = 300  # with LONG more than terminal and queue hold together
@@ -24,19 +22,15 @@ def read(path: str) -> str:
         return f.read()
 
 
-class Slow(unittest.TestCase):
-    def wait(self, condition: Callable[[], bool], what: str) -> None:
-        end = time.monotonic() + PATIENCE_S
-        while not condition():
-            self.assertLess(time.monotonic(), end, what)
-            time.sleep(0.05)
+class Slow(lib.Case):
+    patience_s = PATIENCE_S
 
     def assert_lives(self, node: Node) -> None:
         """While its log takes nothing its reactor logs much, its owner a little, and both go on."""
         for _ in range(MANY):
             self.assertEqual(node.call("DEBUG", "LOG", LONG), "OK")
         self.assertEqual(node.call("cluster", "addslotsrange", 0, 16383), "OK")
-        self.wait(lambda: "cluster_state:ok" in str(node.call("cluster", "info")), "its state")
+        self.wait(lambda: "cluster_state:ok" in str(node.call("cluster", "info")), what="its state")
         self.assertEqual(node.call("PING"), "PONG")
 
     def assert_told(self, node: Node) -> None:
@@ -45,7 +39,7 @@ class Slow(unittest.TestCase):
             log = node.read_log()
             return log.count(f"DEBUG LOG: {LONG}") + sum(
                 int(n) for n in re.findall(r"# (\d+) log lines were dropped", log))
-        self.wait(lambda: known() >= MANY, "what was lost")
+        self.wait(lambda: known() >= MANY, what="what was lost")
         self.assertIn("log lines were dropped", node.read_log())
 
 
@@ -57,7 +51,7 @@ class Terminal(Slow):
         node = Node("--enable-debug-command", "yes",
                     program=("sh", "-c", 'tty=$1; shift; exec "$@" >"$tty"', "sh",
                              os.ttyname(terminal), HEARSAYD))
-        self.addCleanup(node.close)
+        self.keep(node)
         said = []
 
         def read_terminal() -> str:
@@ -75,14 +69,14 @@ class Terminal(Slow):
         os.close(terminal)
 
 
-@unittest.skipIf(sanitized(), "a sanitizer allows no library before its own")
+@unittest.skipIf(lib.SANITIZED, "a sanitizer allows no library before its own")
 class SlowDisk(Slow):
     def setUp(self) -> None:
         self.disk = Preload("slow_log")
         self.addCleanup(self.disk.close)
         self.node = Node("--logfile", "slow.log", "--enable-debug-command", "yes",
                          env=self.disk.env)
-        self.addCleanup(self.node.close)
+        self.keep(self.node)
         self.path = os.path.join(self.node.dir, "slow.log")
         self.node.read_log = lambda: read(self.path) if os.path.exists(self.path) else ""
 
@@ -114,7 +108,7 @@ class SlowDisk(Slow):
         self.assertIn("Ready to accept connections", self.node.read_log())
         self.disk.tell(0)
         os.kill(int(read(pidfile)), signal.SIGTERM)
-        self.wait(lambda: not os.path.exists(pidfile), "it ends")
+        self.wait(lambda: not os.path.exists(pidfile), what="it ends")
 
 
 if __name__ == "__main__":

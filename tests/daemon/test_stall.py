@@ -11,7 +11,8 @@ import time
 import unittest
 
 import lib
-from daemon import Node, StoppedThread, meet, read_reply
+from daemon import Node, StoppedThread, meet
+from lib import resp
 
 TIMEOUT_S = 2  # a link is made anew when its peer is late by half of it
 STILL_S = 2.5 * TIMEOUT_S
@@ -34,12 +35,12 @@ def info(node, section):
                 if ":" in line)
 
 
-class Stall(unittest.TestCase):
+class Stall(lib.Case):
     def setUp(self):
         self.nodes = [Node("--reactors", 2, "--cluster-node-timeout", TIMEOUT_S * 1000)
                       for _ in range(3)]
         for node in self.nodes:
-            self.addCleanup(node.close)
+            self.keep(node)
             node.start()
             node.id = node.call("cluster", "myid")
         slots = ((0, 5460), (5461, 10922), (10923, 16383))
@@ -48,13 +49,7 @@ class Stall(unittest.TestCase):
             # Epochs that collide are mended in any order; the first has the lowest here.
             self.assertEqual(node.call("cluster", "set-config-epoch", epoch), "OK")
         meet(self.nodes, self.all_well)
-        self.wait(lambda: {epoch_of(n) for n in self.nodes} == {3}, "all know the epochs")
-
-    def wait(self, condition, what):
-        end = time.monotonic() + PATIENCE_S
-        while not condition():
-            self.assertLess(time.monotonic(), end, what)
-            time.sleep(0.05)
+        self.wait(lambda: {epoch_of(n) for n in self.nodes} == {3}, what="all know the epochs")
 
     def all_well(self):
         return all("cluster_state:ok" in n.call("cluster", "info") and len(flags_of(n)) == 3 and
@@ -68,7 +63,7 @@ class Stall(unittest.TestCase):
 
     def assert_accuses_nobody(self, node, before):
         """None of the others was ever suspected by it, nor held for failed by anybody."""
-        self.wait(self.all_well, "all is well again")
+        self.wait(self.all_well, what="all is well again")
         self.assertEqual(info(node, "hearsay")["core_pfail"], before, node.read_log())
         for other in self.nodes:
             for third in self.nodes:
@@ -89,13 +84,13 @@ class Stall(unittest.TestCase):
         for other in others:
             other.process.send_signal(signal.SIGSTOP)
         try:
-            self.wait(lambda: self.waits_for_all(node), "it has asked both")
+            self.wait(lambda: self.waits_for_all(node), what="it has asked both")
             node.process.send_signal(signal.SIGSTOP)
         finally:
             for other in others:
                 other.process.send_signal(signal.SIGCONT)
         try:
-            self.wait(lambda: self.held_for_failed(node), "the others fail it")
+            self.wait(lambda: self.held_for_failed(node), what="the others fail it")
         finally:
             with StoppedThread(node, "reactor-0"):  # the owner looks before they are read
                 node.process.send_signal(signal.SIGCONT)
@@ -107,7 +102,7 @@ class Stall(unittest.TestCase):
         node = self.nodes[0]
         before = info(node, "hearsay")["core_pfail"]
         with StoppedThread(node, "owner"):
-            self.wait(lambda: self.held_for_failed(node), "the others fail it")
+            self.wait(lambda: self.held_for_failed(node), what="the others fail it")
             self.assertEqual(node.call("PING"), "PONG")  # the reactors go on
             self.assertIn(node.id, node.call("cluster", "nodes"))
         self.assert_accuses_nobody(node, before)
@@ -125,7 +120,7 @@ class Stall(unittest.TestCase):
                 time.sleep(STILL_S)
             for c in clients:
                 with c, c.makefile("rb") as f:
-                    self.assertEqual({read_reply(f) for _ in range(1000)}, {"PONG"})
+                    self.assertEqual({resp.read_plain(f) for _ in range(1000)}, {"PONG"})
             self.assert_accuses_nobody(node, before)
             self.assertGreater(int(info(node, "hearsay")["core_resumed"]), resumed)
 
@@ -141,19 +136,18 @@ class Stall(unittest.TestCase):
                     self.assertFalse(any("fail" in f for f in flags_of(n).values()))
                 before = {epoch_of(n) for n in self.nodes[1:]}
                 self.assertEqual(before, {3})  # nobody was told of what is not on disk
-        self.wait(self.all_well, "all is well again")
-        self.wait(lambda: {epoch_of(n) for n in self.nodes} == {4}, "all know the new epoch")
+        self.wait(self.all_well, what="all is well again")
+        self.wait(lambda: {epoch_of(n) for n in self.nodes} == {4}, what="all know the new epoch")
 
 
-class Crowd(unittest.TestCase):
+class Crowd(lib.Case):
     """More than a reactor's ring has room for. Linux 6.18 hands over a few at a time, so that
     none is kept back here; tests/net/net_overflow.c has a ring small enough for that."""
     CLIENTS_N = 4500
 
     @unittest.skipIf(allow_many_files() < 4 * CLIENTS_N, "needs 18,000 descriptors")
     def test_thousands_that_ask_while_a_reactor_stands_still_are_all_answered(self):
-        node = Node("--reactors", 1).start()
-        self.addCleanup(node.close)
+        node = self.keep(Node("--reactors", 1).start())
         clients = [socket.create_connection(("127.0.0.1", node.port), timeout=PATIENCE_S)
                    for _ in range(self.CLIENTS_N)]
         with StoppedThread(node, "reactor-0"):
@@ -164,14 +158,13 @@ class Crowd(unittest.TestCase):
                 self.assertEqual(c.recv(100), b"+PONG\r\n")
 
 
-class Busy(unittest.TestCase):
+class Busy(lib.Case):
     """Clients that ask for seconds of work at once. What was done is counted, not timed."""
     CLIENTS_N, COMMANDS_N = 40, 50
     DONE_S = 150  # five seconds of CPU under a sanitizer
 
     def test_clients_that_pipeline_much_leave_others_their_turn(self):
-        node = Node("--reactors", 1).start()
-        self.addCleanup(node.close)
+        node = self.keep(Node("--reactors", 1).start())
         busy = [socket.create_connection(("127.0.0.1", node.port), timeout=self.DONE_S)
                 for _ in range(self.CLIENTS_N)]
         with socket.create_connection(("127.0.0.1", node.port), timeout=self.DONE_S) as s, \
@@ -181,7 +174,7 @@ class Busy(unittest.TestCase):
                     c.sendall(b"CLIENT REPLY OFF\r\n" + b"COMMAND\r\n" * self.COMMANDS_N +
                               b"CLIENT REPLY ON\r\n")
                 s.sendall(b"INFO commandstats\r\n")
-            stats = read_reply(replies)
+            stats = resp.read_plain(replies)
         done = re.search(r"cmdstat_command:calls=(\d+)", stats)
         self.assertLess(int(done[1]) if done else 0, self.CLIENTS_N * self.COMMANDS_N / 10)
         for c in busy:

@@ -10,7 +10,6 @@ import socket
 import subprocess
 import tempfile
 import threading
-import time
 import unittest
 
 import lib
@@ -22,7 +21,7 @@ SELF = (f"{ID} 127.0.0.1:7000@17000,,shard-id={SHARD} myself,master - 0 0 1 conn
         "vars currentEpoch 1 lastVoteEpoch 0\n")
 
 
-class Startup(unittest.TestCase):
+class Startup(lib.Case):
     def setUp(self):
         self.tmp = tempfile.TemporaryDirectory(prefix="hearsay-")
         self.dir = self.tmp.name
@@ -82,7 +81,7 @@ class Startup(unittest.TestCase):
                     f"{path}:1: 'rename-command' has no effect here", "with 'user' lines")
         node = Node(port=self.port)
         node.args.insert(0, path)
-        self.addCleanup(node.close)
+        self.keep(node)
         log = node.start().read_log()
         self.assertRegex(log, rf" # {path}:1: 'rename-command' has no effect here")
         self.assertRegex(log, r" \* Accepted and ignored, .*: appendonly\n")
@@ -94,7 +93,7 @@ class Startup(unittest.TestCase):
         path = self.write("r.conf", "user viewer on >secret +@read +cluster|nodes # looks\n")
         node = Node(port=self.port)
         node.args.insert(0, path)
-        self.addCleanup(node.close)
+        self.keep(node)
 
         def cli(*words):
             done = subprocess.run(["redis-cli", "-p", str(self.port), *words], text=True,
@@ -135,8 +134,7 @@ class Startup(unittest.TestCase):
                     f"(in dir '{self.dir}')")
 
     def test_the_log_says_where_the_node_is_kept(self):
-        node = Node(port=self.port)
-        self.addCleanup(node.close)
+        node = self.keep(Node(port=self.port))
         where = os.path.join(node.dir, "nodes.conf")
         self.assertRegex(node.start().read_log(), rf"Node \w{{40}}, new, kept in {where}, 1 nodes")
         node.stop()
@@ -173,8 +171,7 @@ class Startup(unittest.TestCase):
         s.bind(("127.0.0.1", self.port))
         s.listen()
         threading.Timer(0.3, s.close).start()
-        node = Node(port=self.port)
-        self.addCleanup(node.close)
+        node = self.keep(Node(port=self.port))
         node.start()
 
     def test_bus_port_in_use(self):
@@ -191,14 +188,12 @@ class Startup(unittest.TestCase):
             self.expect(self.start(), 2, "nodes.conf")
 
     def test_a_copy_of_the_nodes_conf_of_a_running_node(self):
-        node = Node("--cluster-announce-ip", "127.0.0.1")
-        self.addCleanup(node.close)
+        node = self.keep(Node("--cluster-announce-ip", "127.0.0.1"))
         shutil.copy(os.path.join(node.start().dir, "nodes.conf"), self.dir)
         self.expect(self.start(), 2, f"{self.dir}/nodes.conf is the file of a node that is running",
                     node.call("CLUSTER", "MYID"), f"127.0.0.1, bus port {node.port + 10000}")
         node.stop()
-        moved = Node(port=self.port)
-        self.addCleanup(moved.close)
+        moved = self.keep(Node(port=self.port))
         shutil.copy(os.path.join(self.dir, "nodes.conf"), moved.dir)
         moved.start()
 
@@ -252,7 +247,7 @@ class Startup(unittest.TestCase):
         path = self.write("r.conf", f"port {self.port}\n")
         node = Node(port=self.port, preexec_fn=limit_files(256))
         node.args.insert(0, path)
-        self.addCleanup(node.close)
+        self.keep(node)
         node.start()
         self.assertEqual(node.call("CONFIG", "REWRITE"), "OK")
         with open(path, encoding="utf-8") as f:
@@ -261,21 +256,20 @@ class Startup(unittest.TestCase):
     def test_few_descriptors_lower_the_clients_with_a_warning(self):
         node = Node("--cluster-nodes-max", "32",
                     preexec_fn=limit_files(512))
-        self.addCleanup(node.close)
+        self.keep(node)
         node.start()
         self.assertRegex(node.read_log(), r"maxclients lowered from \d+ to \d+")
         self.assertEqual(node.stop(), 0)
 
     def test_few_descriptors_lower_the_default_cluster_size_with_a_warning(self):
-        node = Node(preexec_fn=limit_files(256))
-        self.addCleanup(node.close)
+        node = self.keep(Node(preexec_fn=limit_files(256)))
         node.start()
         self.assertRegex(node.read_log(), r"cluster-nodes-max lowered from \d+ to \d+")
         self.assertEqual(node.stop(), 0)
 
     def test_the_largest_fleet_needs_no_descriptors_for_members_without_links(self):
         node = Node("--fleet", "test", "--cluster-nodes-max", "16384", preexec_fn=limit_files(8192))
-        self.addCleanup(node.close)
+        self.keep(node)
         node.start()
         self.assertNotIn("cluster-nodes-max lowered", node.read_log())
         self.assertEqual(node.stop(), 0)
@@ -303,11 +297,7 @@ class Startup(unittest.TestCase):
             pid = int(f.read())
         socket.create_connection(("127.0.0.1", self.port), timeout=30).close()
         os.kill(pid, signal.SIGTERM)
-        for _ in range(600):
-            if not os.path.exists(pidfile):
-                break
-            time.sleep(0.05)
-        self.assertFalse(os.path.exists(pidfile))
+        lib.wait_until(lambda: not os.path.exists(pidfile), 30, "the pid file is removed")
 
     def test_standard_output_that_is_full_is_no_success(self):
         with open("/dev/full", "w", encoding="utf-8") as full:

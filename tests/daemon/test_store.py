@@ -7,12 +7,9 @@ import binascii
 import pathlib
 import subprocess
 import sys
-import time
-import types
-import unittest
 
 import lib
-from daemon import Error, Node, free_port, meet
+from daemon import Node, free_port, meet
 
 PROGRAM = pathlib.Path(__file__).resolve().parents[2] / "docs/guides/sidecar/store.py"
 PATIENCE_S = 120
@@ -25,14 +22,9 @@ class Pair:
 
     def __init__(self, test):
         self.port = free_port()
-        self.node = Node("--cluster-announce-port", self.port, "--cluster-node-timeout", 15000)
-        test.addCleanup(self.node.close)
-        self.node.start()
-        self.store = subprocess.Popen(
-            [sys.executable, PROGRAM, "127.0.0.1", str(self.port), str(self.node.port)],
-            stdin=subprocess.DEVNULL)
-        test.addCleanup(self.store.wait)
-        test.addCleanup(self.store.kill)
+        self.node = test.keep(Node("--cluster-announce-port", self.port,
+                                   "--cluster-node-timeout", 15000)).start()
+        self.store = test.spawn(sys.executable, PROGRAM, "127.0.0.1", self.port, self.node.port)
         self.id = self.node.call("cluster", "myid")
 
     def kill(self):
@@ -44,24 +36,17 @@ class Pair:
 def ask(port, *words):
     """A client of the cluster: it goes where it is sent."""
     for _ in range(5):
-        said = Node.call(types.SimpleNamespace(address="127.0.0.1", port=port), *words)
-        if not (isinstance(said, Error) and said.startswith("MOVED ")):
+        with lib.resp.Client(port) as client:
+            said = client.text(*words)
+        if not str(said).startswith("-MOVED "):
             return said
         port = int(said.rpartition(":")[2])
     raise AssertionError(f"{words}: {said}")
 
 
-class Store(unittest.TestCase):
-    def until(self, what):
-        end = time.monotonic() + PATIENCE_S
-        while True:
-            try:
-                if what():
-                    return
-            except OSError:  # a store is not there yet
-                pass
-            self.assertLess(time.monotonic(), end)
-            time.sleep(0.05)
+class Store(lib.Case):
+    def until(self, condition):
+        lib.wait_until(condition, PATIENCE_S, tolerated=(OSError,))  # a store is not there yet
 
     def agree(self, pairs):
         self.until(lambda: len({p.node.call("hearsay", "topology", "hash") for p in pairs}) == 1

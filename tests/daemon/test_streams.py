@@ -8,19 +8,14 @@ import re
 import signal
 import socket
 import threading
-import time
-import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 import lib
 from daemon import Node
+from lib.resp import encode
 
 PATIENCE_S = 90
 LARGE = 1000 * 1000
-
-
-def command(*words):
-    return b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%s\r\n" % (len(w), w) for w in words)
 
 
 def counter(node, name):
@@ -33,7 +28,7 @@ class Subscriber(threading.Thread):
     def __init__(self, sock):
         super().__init__(daemon=True)
         self.numbers, self.missed, self.file = [], [], sock.makefile("rb")
-        sock.sendall(command(b"SUBSCRIBE", b"c", b"__hearsay__:+missed"))
+        sock.sendall(encode(b"SUBSCRIBE", b"c", b"__hearsay__:+missed"))
         while self.file.readline() not in (b":2\r\n", b""):
             pass
         self.start()
@@ -47,17 +42,11 @@ class Subscriber(threading.Thread):
                     self.missed.append((event[1].decode(), int(event[2])))
 
 
-class Case(unittest.TestCase):
-    def wait(self, condition):
-        end = time.monotonic() + PATIENCE_S
-        while not condition():
-            self.assertLess(time.monotonic(), end)
-            time.sleep(0.05)
+class Case(lib.Case):
+    patience_s = PATIENCE_S
 
     def node(self, *args):
-        node = Node("--enable-debug-command", "local", *args)
-        self.addCleanup(node.close)
-        return node.start()
+        return self.keep(Node("--enable-debug-command", "local", *args)).start()
 
     def connect(self, node):
         sock = socket.create_connection(("127.0.0.1", node.port), timeout=PATIENCE_S)
@@ -67,7 +56,7 @@ class Case(unittest.TestCase):
     def publish(self, node, numbers, size=0, channel=b"c"):
         sock = self.connect(node)
         for number in numbers:
-            sock.sendall(command(b"PUBLISH", channel, b"#%08d" % number + b"." * size))
+            sock.sendall(encode(b"PUBLISH", channel, b"#%08d" % number + b"." * size))
             self.assertEqual(sock.recv(100)[:1], b":")
 
 
@@ -129,7 +118,7 @@ class ClientMemory(Case):
         reader = Subscriber(self.connect(node))
         for k in range(3):
             sock = self.connect(node)
-            sock.sendall(command(b"SUBSCRIBE", b"%d" % k))
+            sock.sendall(encode(b"SUBSCRIBE", b"%d" % k))
             sock.recv(100)
             self.publish(node, range(250), LARGE // 10, b"%d" % k)
             self.publish(node, [k])
@@ -152,7 +141,7 @@ class ClientMemory(Case):
 
     def test_many_pipelining_publishers_wait_in_their_sockets(self):
         def pipeline(sock):
-            sock.sendall(command(b"PUBLISH", b"c", b"." * 60000) * 3)
+            sock.sendall(encode(b"PUBLISH", b"c", b"." * 60000) * 3)
             with sock.makefile("rb") as replies:
                 return replies.read(12)
 
@@ -164,7 +153,7 @@ class ClientMemory(Case):
 
     def upload(self, node, sent):
         """Sends a part of a large PUBLISH. Returns the socket and the rest."""
-        sock, data = self.connect(node), command(b"PUBLISH", b"c", b"." * LARGE)
+        sock, data = self.connect(node), encode(b"PUBLISH", b"c", b"." * LARGE)
         sock.sendall(data[:sent])
         return sock, data[sent:]
 

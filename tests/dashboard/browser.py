@@ -11,6 +11,8 @@ import tempfile
 import time
 from typing import Any, Dict, List, Optional
 
+import lib
+
 ANSWER_S = 60.0
 # It is to ask the node and nobody else.
 QUIET = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-sync",
@@ -48,10 +50,9 @@ class Browser:
 
         sandbox = ["--no-sandbox"] if os.geteuid() == 0 else []
         with open(os.path.join(self.profile, "log"), "wb") as log:
-            self.process = subprocess.Popen(
-                [program, *QUIET, *sandbox, f"--user-data-dir={self.profile}", "about:blank"],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log, close_fds=False,
-                preexec_fn=connect, start_new_session=True)
+            self.process = lib.spawn(
+                program, *QUIET, *sandbox, f"--user-data-dir={self.profile}", "about:blank",
+                stdout=log, stderr=log, close_fds=False, preexec_fn=connect, start_new_session=True)
         os.close(to_it)
         os.close(from_it)
         self.unread = b""
@@ -136,20 +137,10 @@ class Browser:
 
     def until(self, script: str, seconds: float = ANSWER_S) -> Any:
         """Waits until it is true, and returns what it was."""
-        end = time.monotonic() + seconds
-        while True:
-            try:
-                value = self.run(script)
-            except RuntimeError as error:  # the page is not there yet
-                value = None
-                if time.monotonic() > end:
-                    raise AssertionError(f"not in time: {script}") from error
-            if value:
-                return value
-            if time.monotonic() > end:
-                raise AssertionError(f"not in time: {script}; the page says "
-                                     f"{self.run('document.body.innerText')[:2000]}")
-            time.sleep(0.03)
+        return lib.wait_until(
+            lambda: self.run(script), seconds,
+            lambda: f"{script}; the page says {self.run('document.body.innerText')[:2000]}",
+            pause_s=0.03, tolerated=(RuntimeError,))  # the page is not there yet
 
     def heap(self) -> int:
         """Bytes that the page's scripts hold."""

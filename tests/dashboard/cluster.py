@@ -2,9 +2,9 @@
 
 import os
 import sys
-import time
-import unittest
 from typing import Any, Callable, List
+
+import lib
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.append(os.path.join(HERE, "../daemon"))
@@ -16,12 +16,7 @@ SLOTS = 16384
 
 
 def until(what: Callable[[], Any], seconds: float = 60) -> None:
-    """Polls until it is true."""
-    end = time.monotonic() + seconds
-    while not what():
-        if time.monotonic() > end:
-            raise AssertionError("not in time")
-        time.sleep(0.05)
+    lib.wait_until(what, seconds)
 
 
 class Cluster:
@@ -63,7 +58,7 @@ class Cluster:
             node.close()
 
 
-class PageTest(unittest.TestCase):
+class PageTest(lib.Case):
     """With a browser; a page that complains of anything has failed."""
 
     def setUp(self) -> None:

@@ -213,12 +213,10 @@ class Fleet(PageTest):
 
     def test_a_large_fleet_is_fetched_one_page_at_a_time(self):
         self.open()
-        bench = subprocess.Popen(
-            [lib.BENCH, "--mode", "fleet", "--peers", "1000", "--services", "16",
-             "--instance-tags", "3", "--churn", "0", "--queries", "0", "--warmup", "250s",
-             "--target", f"127.0.0.1:{self.seed.port}"], stdout=subprocess.DEVNULL)
-        self.addCleanup(bench.wait)
-        self.addCleanup(bench.kill)
+        self.spawn(lib.BENCH, "--mode", "fleet", "--peers", 1000, "--services", 16,
+                   "--instance-tags", 3, "--churn", 0, "--queries", 0, "--warmup", "250s",
+                   "--target", f"127.0.0.1:{self.seed.port}", end=signal.SIGKILL,
+                   stdout=subprocess.DEVNULL)
         self.shows("page.present.totals.instances", 16000)
         self.shows("byId('member-count').textContent", "1,001 members")
         self.page.run("go({sort: 'name', from: 975})")

@@ -2,6 +2,7 @@
 # test: group=waiting load=100 jobs=rest
 """The page of a cluster of 5,000 nodes, which the load tool plays."""
 
+import signal
 import subprocess
 
 import lib
@@ -17,12 +18,9 @@ class Many(PageTest):
         node = Node("--metrics-port", http, "--cluster-node-timeout", "30000")
         self.addCleanup(node.close)
         node.start()
-        bench = subprocess.Popen(
-            [lib.BENCH,
-             "--target", f"127.0.0.1:{node.port}", "--peers", str(PEERS), "--node-timeout", "30000",
-             "--duration", "250s"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        self.addCleanup(bench.wait)
-        self.addCleanup(bench.kill)
+        self.spawn(lib.BENCH, "--target", f"127.0.0.1:{node.port}", "--peers", PEERS,
+                   "--node-timeout", 30000, "--duration", "250s", end=signal.SIGKILL,
+                   stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         known = f"cluster_known_nodes:{PEERS + 1}"
         until(lambda: known in node.call("CLUSTER", "INFO"), 120)
         browser = self.browse(f"http://127.0.0.1:{http}/")

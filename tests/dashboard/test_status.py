@@ -5,10 +5,7 @@
 import json
 import os
 import re
-import shutil
 import signal
-import subprocess
-import tempfile
 import urllib.error
 import urllib.request
 
@@ -20,43 +17,32 @@ HEADLINE = "byId('verdict').className + ' ' + byId('verdict-text').textContent"
 CHAIN = "byId('last').innerText.replaceAll('\\n', ' ')"
 
 
-class Server:
+class Server(lib.Server):
     """A redis-server in cluster mode."""
 
     def __init__(self, timeout_ms):
-        self.port, self.dir = free_port(), tempfile.mkdtemp(prefix="hearsay-status-")
+        super().__init__()
         self.address = f"127.0.0.1:{self.port}"
-        self.process = subprocess.Popen(
-            ["redis-server", "--port", str(self.port), "--bind", "127.0.0.1", "--dir", self.dir,
-             "--cluster-enabled", "yes", "--cluster-node-timeout", str(timeout_ms), "--save", "",
-             "--repl-diskless-sync-delay", "0"], stdout=subprocess.DEVNULL)
-        until(lambda: self.call("PING") == "PONG")
+        self.args = [lib.REDIS, "--port", self.port, "--bind", "127.0.0.1", "--dir", self.dir,
+                     "--cluster-enabled", "yes", "--cluster-node-timeout", timeout_ms, "--save", "",
+                     "--repl-diskless-sync-delay", 0]
+
+    def is_up(self):
         self.id = self.call("CLUSTER", "MYID")
-
-    def call(self, *words):
-        return subprocess.run(["redis-cli", "-p", str(self.port), *map(str, words)], text=True,
-                              capture_output=True, timeout=30, check=False).stdout.strip()
-
-    def close(self):
-        self.process.kill()
-        self.process.wait()
-        shutil.rmtree(self.dir)
+        return True
 
 
 class Status(PageTest):
     def cluster(self, timeout_ms):
         """Three masters; the first has a replica."""
-        servers = self.servers = []
-        for _ in range(4):
-            servers.append(Server(timeout_ms))
-            self.addCleanup(servers[-1].close)
+        servers = self.servers = [self.keep(Server(timeout_ms)).start() for _ in range(4)]
         for i, server in enumerate(servers[:3]):
             server.call("CLUSTER", "ADDSLOTSRANGE", SLOTS * i // 3, SLOTS * (i + 1) // 3 - 1)
             server.call("CLUSTER", "SET-CONFIG-EPOCH", i + 1)
         for i, server in enumerate(servers):
             for other in servers[:i]:
                 server.call("CLUSTER", "MEET", "127.0.0.1", other.port)
-        until(lambda: servers[3].call("CLUSTER", "REPLICATE", servers[0].id) == "OK")
+        until(lambda: servers[3].text("CLUSTER", "REPLICATE", servers[0].id) == "OK")
         until(lambda: all("cluster_state:ok" in s.call("CLUSTER", "INFO") and
                           " slave " in s.call("CLUSTER", "NODES").replace(",", " ")
                           for s in servers))

@@ -12,9 +12,8 @@ import yaml
 import lib
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests/discovery"), str(ROOT / "tests")]
+sys.path.insert(0, str(ROOT / "tests/discovery"))
 from discovery_case import HEARSAYD, DiscoveryCase, dig  # noqa: E402
-from machines import Machines  # noqa: E402
 
 EXAMPLE = ROOT / "deploy/compose"
 
@@ -26,7 +25,9 @@ class Compose(DiscoveryCase):
         address = member["networks"]["default"]["ipv4_address"]
         pool = ipaddress.ip_network(compose["networks"]["default"]["ipam"]["config"][0]["ip_range"])
         containers = [str(pool[i + 1]) for i in range(web["deploy"]["replicas"])]
-        hosts = self.enterContext(Machines(address, *containers))
+        switch = self.enterContext(lib.network.Switch())
+        hosts = {container: switch.host(container) for container in containers}
+        switch.attach(address)
         home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (home / "consul-token").write_text("right\n")
 
@@ -36,7 +37,7 @@ class Compose(DiscoveryCase):
 
         def web_command(container):
             variables = (f"{key}={placed(value)}" for key, value in web["environment"].items())
-            return [*hosts.on(container), "env", *variables, *map(placed, web["command"])]
+            return [*hosts[container].inside, "env", *variables, *map(placed, web["command"])]
 
         def listed():
             return sorted(dig(address, "+short", "web.service.consul").split())

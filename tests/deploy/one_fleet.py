@@ -7,16 +7,12 @@ import pathlib
 import re
 import subprocess
 import sys
-import tempfile
-import time
 
 import yaml
 
 import lib
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests"))
-from machines import Machines  # noqa: E402
 
 lib.alone()
 BUILD, WORK = (pathlib.Path(word).resolve() for word in sys.argv[1:])
@@ -32,24 +28,23 @@ FILES = {
 }
 
 
-def members_ok(machines, address):
-    port = "7380" if address == PACKAGE else "6379"
-    return subprocess.run([*machines.on(address), BUILD / "hearsayctl", "-p", port, "members"],
+def members_ok(host):
+    port = "7380" if host.address == PACKAGE else "6379"
+    return subprocess.run([*host.inside, BUILD / "hearsayctl", "-p", port, "members"],
                           capture_output=True, text=True, check=False).stdout.count(" ok")
 
 
 with contextlib.ExitStack() as stack:
-    hosts = stack.enter_context(Machines(*FILES))
-    for host, text in FILES.items():
-        home = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        (home / "conf").write_text(re.sub(r"(?m)^(dir|pidfile) .*", "", text))
-        node = subprocess.Popen([*hosts.on(host), BUILD / "hearsayd", home / "conf", "--dir", home,
-                                 "--cluster-key-file", WORK / "fleet.key",
-                                 "--logfile", WORK / f"{host}.log"])
-        stack.callback(node.wait)
-        stack.callback(node.terminate)
-    deadline = time.monotonic() + 60
-    while (counts := {host: members_ok(hosts, host) for host in FILES}) != dict.fromkeys(FILES, 4):
-        assert time.monotonic() < deadline, f"the members list {counts}; the logs are in {WORK}"
-        time.sleep(0.2)
+    switch = stack.enter_context(lib.network.Switch())
+    for address, text in FILES.items():
+        node = lib.Server(address)
+        stack.callback(node.close)
+        (node.dir / "conf").write_text(re.sub(r"(?m)^(dir|pidfile) .*", "", text))
+        node.inside = switch.host(address).inside
+        node.args = [BUILD / "hearsayd", node.dir / "conf", "--dir", node.dir,
+                     "--cluster-key-file", WORK / "fleet.key", "--logfile", WORK / f"{address}.log"]
+        node.start(wait=False)
+    lib.wait_until(lambda: all(members_ok(host) == 4 for host in switch.hosts), 60,
+                   lambda: f"the members list {list(map(members_ok, switch.hosts))}; "
+                           f"the logs are in {WORK}")
     print("The four deployments form one fleet.")

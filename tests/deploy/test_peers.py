@@ -8,8 +8,6 @@ import random
 import subprocess
 import sys
 import tempfile
-import time
-import unittest
 
 import lib
 
@@ -23,7 +21,9 @@ NODES, AGREE_S = 3, 40
 GETENT = '#!/bin/sh\necho >>"$LOOKS"; [ "$*" = "ahosts nodes.test" ] && cat "$NAMES"\n'
 
 
-class Scripts(unittest.TestCase):
+class Scripts(lib.Case):
+    patience_s = AGREE_S
+
     def setUp(self):
         held = tempfile.TemporaryDirectory()
         self.addCleanup(held.cleanup)
@@ -37,13 +37,6 @@ class Scripts(unittest.TestCase):
         return dict(os.environ, PATH=f"{self.dir}:{os.environ['PATH']}", NAMES=str(self.names),
                     LOOKS=str(self.looks), HEARSAY_HOST=node.address, HEARSAY_PORT=str(node.port),
                     HEARSAY_PAUSE="0.3", **more)
-
-    def wait(self, good):
-        end = time.monotonic() + AGREE_S
-        while not good():
-            if time.monotonic() > end:
-                self.fail("\n".join(n.call("cluster", "nodes") for n in self.nodes if n.process))
-            time.sleep(0.1)
 
     def view(self, node):
         return {f[0]: f for f in map(str.split, node.call("cluster", "nodes").splitlines())}
@@ -64,7 +57,7 @@ class Peers(Scripts):
         for i in range(NODES):
             node = Node(port=self.port, address=self.net + str(1 + i))
             self.port = node.port
-            self.addCleanup(node.close)
+            self.keep(node)
             self.nodes.append(node)
         self.addCleanup(self.stop_helpers)
 
@@ -75,9 +68,8 @@ class Peers(Scripts):
             node.start("--bind", node.address, "--cluster-announce-ip", node.address)
         self.names.write_text("".join(f"{n.address}  STREAM\n" for n in self.nodes))
         for node in self.nodes:
-            self.helpers.append(subprocess.Popen(
-                [SCRIPTS / "meet-peers", "nodes.test"], env=self.env(node),
-                stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL))
+            self.helpers.append(lib.spawn(SCRIPTS / "meet-peers", "nodes.test", env=self.env(node),
+                                          stdout=subprocess.DEVNULL))
 
     def stop_helpers(self):
         for helper in self.helpers:
@@ -126,11 +118,11 @@ class Peers(Scripts):
 class Watchers(Scripts):
     def test_a_node_that_is_never_to_stand_is_met_no_more_often_than_others(self):
         node = Node("--cluster-replica-no-failover", "yes", "--cluster-announce-ip", "127.0.0.1")
-        self.addCleanup(node.close)
+        self.keep(node)
         node.start()
         self.names.write_text("127.0.0.1  STREAM\n")
-        with subprocess.Popen([SCRIPTS / "meet-peers", "nodes.test"], env=self.env(node), text=True,
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE) as helper:
+        with lib.spawn(SCRIPTS / "meet-peers", "nodes.test", env=self.env(node), text=True,
+                       stdout=subprocess.PIPE) as helper:
             self.wait(lambda: self.looks.exists() and self.looks.read_text().count("\n") > 2)
             helper.terminate()
             self.assertEqual(helper.communicate(timeout=10)[0], "")
@@ -144,11 +136,10 @@ class BesideStores(Scripts):
         super().setUp()
         self.stores = []
         for _ in range(NODES):
-            store = Node()
-            self.addCleanup(store.close)
+            store = self.keep(Node())
             self.stores.append(store.start())
             node = Node("--cluster-announce-port", store.port, "--cluster-announce-ip", "127.0.0.1")
-            self.addCleanup(node.close)
+            self.keep(node)
             self.nodes.append(node.start())
 
     def meet_peers(self, node, other):
@@ -156,9 +147,8 @@ class BesideStores(Scripts):
         self.names.write_text("127.0.0.1  STREAM\n")
         out = self.dir / "out"
         with open(out, "w", encoding="utf-8") as f:
-            helper = subprocess.Popen(
-                [SCRIPTS / "meet-peers", "nodes.test", str(other.port + 10000)],
-                env=self.env(node), stdin=subprocess.DEVNULL, stdout=f)
+            helper = lib.spawn(SCRIPTS / "meet-peers", "nodes.test", other.port + 10000,
+                               env=self.env(node), stdout=f)
         try:
             self.wait(lambda: other.call("cluster", "myid") in self.view(node))
             met, looks = out.read_text().count("meeting"), self.looks.stat().st_size

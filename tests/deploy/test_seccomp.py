@@ -9,8 +9,6 @@ import signal
 import subprocess
 import sys
 import tempfile
-import time
-import unittest
 import urllib.request
 
 import seccomp
@@ -35,15 +33,13 @@ def under(profile, default, without=()):
     return rules.load
 
 
-class Profile(unittest.TestCase):
+class Profile(lib.Case):
     def setUp(self):
         self.held = tempfile.TemporaryDirectory()
         self.addCleanup(self.held.cleanup)
 
     def node(self, *args, **how):
-        node = Node(*args, preexec_fn=under(PROFILE, seccomp.KILL_PROCESS, **how))
-        self.addCleanup(node.close)
-        return node
+        return self.keep(Node(*args, preexec_fn=under(PROFILE, seccomp.KILL_PROCESS, **how)))
 
     def test_it_is_a_profile_as_container_runtimes_read_it(self):
         self.assertEqual(PROFILE["defaultAction"], "SCMP_ACT_ERRNO")
@@ -89,8 +85,7 @@ class Profile(unittest.TestCase):
         self.assertNotIn("not permitted", "".join(log))
 
     def test_probe_and_hand_over_run_under_it_too(self):
-        node = Node()
-        self.addCleanup(node.close)
+        node = self.keep(Node())
         env = dict(os.environ, HEARSAY_PORT=str(node.start().port))
         self.assertEqual(node.call("cluster", "addslots", 1), "OK")
         for words, says in ((["deploy/alive"], ""),
@@ -102,8 +97,7 @@ class Profile(unittest.TestCase):
             self.assertIn(says, done.stdout)
 
     def test_alive_is_false_when_nobody_answers(self):
-        node = Node()
-        self.addCleanup(node.close)
+        node = self.keep(Node())
         done = subprocess.run([ROOT / "deploy/alive"], timeout=60, capture_output=True,
                               env=dict(os.environ, HEARSAY_PORT=str(node.port)), check=False)
         self.assertEqual(done.returncode, 1)
@@ -118,18 +112,14 @@ class Profile(unittest.TestCase):
             self.assertEqual(node.call("cluster", "addslots", i), "OK")
         meet(nodes, lambda: all("cluster_size:3" in n.call("cluster", "info") for n in nodes))
         nodes[2].stop(signal.SIGKILL)
-        end = time.monotonic() + FAIL_S
-        while "+fail" not in said.read_text():
-            self.assertLess(time.monotonic(), end, nodes[0].read_log())
-            time.sleep(0.1)
+        self.wait(lambda: "+fail" in said.read_text(), FAIL_S)
         for node in nodes[:2]:
             self.assertEqual(node.stop(), 0, node.read_log())
 
     def test_without_io_uring_in_it_a_node_runs_on_epoll(self):
         for error in (errno.EPERM, errno.ENOSYS):  # Docker answers with one, Podman the other
             refuse = under(PROFILE, seccomp.ERRNO(error), without=("io_uring_setup",))
-            node = Node(preexec_fn=refuse)
-            self.addCleanup(node.close)
+            node = self.keep(Node(preexec_fn=refuse))
             self.assertIn("; epoll (no io_uring: ", node.start().read_log())
             self.assertEqual(node.stop(), 0, node.read_log())
 

@@ -9,7 +9,6 @@ import socketserver
 import subprocess
 import tempfile
 import threading
-import unittest
 
 import seccomp
 import lib
@@ -28,7 +27,7 @@ class NameServer(socketserver.BaseRequestHandler):
         sock.sendto(header + query[12:end] + answer, self.client_address)
 
 
-class Network(unittest.TestCase):
+class Network(lib.Case):
     def setUp(self):
         held = tempfile.TemporaryDirectory()
         self.addCleanup(held.cleanup)
@@ -45,9 +44,7 @@ class Network(unittest.TestCase):
         self.addCleanup(names.shutdown)
 
     def node(self, *args, **how):
-        node = Node(*args, **how)
-        self.addCleanup(node.close)
-        return node
+        return self.keep(Node(*args, **how))
 
     def test_guards_find_their_servers_and_each_other_by_name_over_tls(self):
         authority = lib.certs.Authority(self.dir / "authority")

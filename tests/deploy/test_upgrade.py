@@ -11,7 +11,6 @@ import re
 import shutil
 import sys
 import time
-import unittest
 
 import lib
 
@@ -29,10 +28,9 @@ def peers(text):
             for words in map(str.split, text.splitlines()) if len(words) >= 8}
 
 
-class Release121(unittest.TestCase):
+class Release121(lib.Case):
     def node(self, role, *args):
-        node = Node("--join", "10.0.0.11:19010", *args)
-        self.addCleanup(node.close)
+        node = self.keep(Node("--join", "10.0.0.11:19010", *args))
         shutil.copytree(FILES / role, node.dir, dirs_exist_ok=True)
         for packed in pathlib.Path(node.dir).glob("*.gz"):
             packed.with_suffix("").write_bytes(gzip.decompress(packed.read_bytes()))

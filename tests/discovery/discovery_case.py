@@ -142,17 +142,8 @@ class DiscoveryCase(FleetCase):
         self.addCleanup(server.stop)
         return server
 
-    def spawn(self, *command, **popen):
-        process = subprocess.Popen(list(map(str, command)), stdin=subprocess.DEVNULL, **popen)
-        self.addCleanup(process.communicate)
-        self.addCleanup(process.terminate)
-        return process
-
     def becomes(self, read, expected):
-        try:
-            self.wait(lambda: read() == expected, 60)
-        except AssertionError:
-            self.fail(f"timed out: {read()!r} instead of {expected!r}")
+        self.wait(lambda: read() == expected, 60, lambda: f"{read()!r} becomes {expected!r}")
 
     def resolves(self, node, *numbers):
         self.becomes(lambda: answers(node, WEB), hosts(*numbers))

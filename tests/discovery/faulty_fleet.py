@@ -9,15 +9,12 @@ import os
 import signal
 import socket
 import struct
-import sys
 import urllib.request
 
-from discovery_case import DNS_PORT, ROOT, WEB_PORT
+from discovery_case import DNS_PORT, WEB_PORT
 from consul_case import CONSUL_PORT
 from daemon import Node
-
-sys.path.append(str(ROOT / "tests/hosts"))
-from network import LossySwitch  # noqa: E402
+from lib.network import LossySwitch
 
 PERMANENT, FAR, WORKERS = (1, 2, 3, 4, 5, 6), (5, 6), (7, 8, 9, 10, 11, 12, 13)
 DATABASES, DB_PORT, JOB_PORTS = {3: "primary", 4: "replica"}, 5432, range(9000, 9004)
@@ -58,7 +55,7 @@ class Machine(Node):
 
     def __init__(self, number, host, binary, key):
         super().__init__(port=6379)
-        self.number, self.host, self.binary = number, host, binary
+        self.number, self.place, self.binary = number, host, binary
         self.servers, self.passing, self.is_paused = {}, {}, False
         self.args = ["--dir", self.dir, "--fleet", "prod", "--name", f"m{number}",
                      "--cluster-key-file", key, "--join", *(f"10.0.0.{i}" for i in PERMANENT),
@@ -74,7 +71,7 @@ class Machine(Node):
         self.resolver.settimeout(30)
 
     def start(self, *more):
-        self.program = (*self.host.inside, self.binary)
+        self.inside, self.program = self.place.inside, (self.binary,)
         return super().start(*more)
 
     def close(self):
@@ -85,7 +82,7 @@ class Machine(Node):
     def serve(self, port, is_up):
         self.passing[port] = is_up
         if is_up:
-            with self.host.entered():
+            with self.place.entered():
                 self.servers[port] = socket.create_server(("", port))
             self.servers[port].setblocking(False)
         else:
@@ -102,7 +99,7 @@ class Machine(Node):
         body = json.dumps({"Name": "job", "ID": f"job{port}", "Port": port}).encode()
         request = urllib.request.Request(f"http://127.0.0.1:{CONSUL_PORT}/v1/agent/service/{path}",
                                          body if is_registered else b"", method="PUT")
-        with self.host.entered():
+        with self.place.entered():
             urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request).close()
         self.passing[port] = is_registered
 

@@ -1,17 +1,9 @@
 """One real member among the emulated members of hearsay-bench."""
-import pathlib
 import socket
 import subprocess
 
 from consul_case import ConsulCase
-from discovery_case import HEARSAYD
-
-BENCH = pathlib.Path(HEARSAYD).with_name("hearsay-bench")
-
-
-def request(*words):
-    return b"".join([b"*%d\r\n" % len(words),
-                     *(b"$%d\r\n%s\r\n" % (len(word), word.encode()) for word in words)])
+from lib import BENCH
 
 
 class LargeFleetCase(ConsulCase):

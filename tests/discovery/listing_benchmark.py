@@ -15,7 +15,8 @@ import time
 import lib
 from consul_case import CONSUL_PORT
 from discovery_case import HTTP_PORT, ctl_command
-from large_fleet import LargeFleetCase, request
+from large_fleet import LargeFleetCase
+from lib.resp import encode
 
 PEERS = int(os.environ.get("HS_PEERS", "16000"))
 DURATION_S = int(os.environ.get("HS_DURATION_S", "60"))
@@ -37,7 +38,7 @@ def fetch(node, port, path):
 
 def call(node, command):
     with socket.create_connection((node.address, node.port), timeout=120) as s:
-        s.sendall(request(*command.split()) + request("QUIT"))
+        s.sendall(encode(*command.split()) + encode("QUIT"))
         assert s.recv(1) != b"-", s.recv(1000)
         return sum(map(len, iter(lambda: s.recv(1 << 20), b"")))
 

@@ -114,8 +114,7 @@ class Limits(ConsulCase):
             for node in self.server, *peers:
                 self.resolves(node, *numbers)
             self.assertLess(time.monotonic() - start, STEP_MAX_S)
-        end = time.monotonic() + FLOOD_S
-        while time.monotonic() < end:
+        for _ in lib.during(FLOOD_S):
             self.api.register(Name="web", Checks=[
                 {"HTTP": f"http://{host(9)}:8080/", "Interval": "100ms"}, {"TTL": "1h"}])
             self.api.put("check/update/service:web:2", {"Status": "passing"})

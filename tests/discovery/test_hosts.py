@@ -7,18 +7,14 @@ flags, so they choose their own addresses. Every test has its own hosts, so test
 import pathlib
 import socket
 import subprocess
-import sys
 import tempfile
 import time
 
 import lib
-from discovery_case import (CTL, DNS_PORT, HEARSAYD, HTTP_PORT, ROOT, WEB, WEB_PORT, DiscoveryCase,
-                            Web)
+from discovery_case import CTL, DNS_PORT, HTTP_PORT, WEB, WEB_PORT, DiscoveryCase, Web
 from daemon import Node
 from fleet_case import members
-
-sys.path.append(str(ROOT / "tests/hosts"))
-from network import Switch, ip  # noqa: E402
+from lib.network import Switch, ip
 
 PORT, BUS_PORT = 6379, 16379
 SEEDS = "10.0.0.1 10.0.0.2"
@@ -32,18 +28,18 @@ def first(*numbers):
 class Member(Node):
     """A node on a host. Unlike other test nodes, it has no `bind` and the default timeouts."""
 
-    def __init__(self, host, *args):
-        super().__init__(port=PORT, program=(*host.inside, HEARSAYD))
-        self.host, self.args = host, ["--dir", self.dir, *args]
+    def __init__(self, place, *args):
+        super().__init__(port=PORT)
+        self.place, self.inside, self.args = place, place.inside, ["--dir", self.dir, *args]
 
-    def call(self, *words):
-        with self.host.entered():
-            return super().call(*words)
+    def client(self):
+        with self.place.entered():
+            return super().client()
 
     def dns(self, kind="A"):
         """The sorted addresses of the web service, or the status of a refusal."""
-        reply = self.host.run("dig", "@127.0.0.1", "-p", str(DNS_PORT), "+tries=1", "+time=20",
-                              "+noall", "+comments", "+answer", WEB, kind)
+        reply = self.place.run("dig", "@127.0.0.1", "-p", str(DNS_PORT), "+tries=1", "+time=20",
+                               "+noall", "+comments", "+answer", WEB, kind)
         status = reply.partition("status: ")[2].partition(",")[0]
         found = sorted(line.split()[-1] for line in reply.splitlines() if line[:1] not in ";")
         return found if status == "NOERROR" else status
@@ -76,7 +72,7 @@ class Hosts(DiscoveryCase):
         node = Member(self.hosts[i], "--fleet", "prod", "--cluster-key-file", self.key,
                       "--join", seeds, "--service", "web", WEB_PORT, "/", "--dns-port", DNS_PORT,
                       "--metrics-port", HTTP_PORT, *args)
-        self.addCleanup(node.close)
+        self.keep(node)
         return node.start()
 
     def fleet(self, *numbers, seeds=SEEDS):
@@ -152,10 +148,9 @@ class Hosts(DiscoveryCase):
         nodes = [self.start(1, "--bind", "10.0.0.1 fd00::1 127.0.0.1", seeds="10.0.0.1"),
                  self.start(2, seeds="fd00::1 10.0.0.3")]
         self.becomes(nodes[0].addresses, first(1, 2))
-        end = time.monotonic() + 12  # twice the time that IPv4 gets to connect
-        while time.monotonic() < end:
+        # Twice the time that IPv4 gets to connect.
+        for _ in lib.during(12, pause_s=0.2):
             self.assertNotIn("fd00::2", nodes[0].addresses())
-            time.sleep(0.2)
 
     def test_the_address_ignores_a_new_route_and_returns_to_its_host(self):
         nodes = self.fleet(1, 2, 3)
@@ -203,7 +198,7 @@ class Hosts(DiscoveryCase):
         self.drop_large_packets(1, 200)
         for i in (1, 3):  # without a key, whose handshakes take 10 s to fail
             node = Member(self.hosts[i], "--fleet", "prod", "--join", "10.0.0.1")
-            self.addCleanup(node.close)
+            self.keep(node)
             node.start()
         self.wait(lambda: "MTU" in node.read_log(), 60)
 
@@ -236,10 +231,9 @@ class Hosts(DiscoveryCase):
     def test_a_host_that_has_lost_its_addresses_never_takes_loopback(self):
         nodes = self.fleet(1, 3, seeds="10.0.0.1 127.0.0.1")
         ip("address flush dev eth0", inside=self.hosts[3].inside)
-        end = time.monotonic() + 8  # several rounds of `join`, which chooses the address
-        while time.monotonic() < end:
+        # Several rounds of `join`, which chooses the address.
+        for _ in lib.during(8, pause_s=0.2):
             self.assertEqual(sorted(m["ip"] for m in members(nodes[1])), first(1, 3))
-            time.sleep(0.2)
         ip("address add 10.0.0.33/24 dev eth0", inside=self.hosts[3].inside)
         self.all_answer(nodes, first(1, 33))
 
@@ -269,12 +263,11 @@ class Hosts(DiscoveryCase):
         self.nft(4, "filter hook output priority 0", f"tcp dport {BUS_PORT} drop")
         self.nft(5, "filter hook input priority 0", f"tcp dport {BUS_PORT} drop")
         cut_off, unreachable = self.start(4), self.start(5)
-        end = time.monotonic() + 10  # twice the time after which a lone node founds a list
-        while time.monotonic() < end:
+        # Twice the time after which a lone node founds a list.
+        for _ in lib.during(10, pause_s=0.2):
             self.assertEqual(cut_off.dns(), "SERVFAIL")
             if (answer := unreachable.dns()) != "SERVFAIL":
                 self.assertLessEqual(set(first(1, 2, 3)), set(answer))
-            time.sleep(0.2)
         unreachable.stop()
         self.hosts[4].run("nft", "flush", "ruleset")
         self.all_answer([*nodes, cut_off], first(1, 2, 3, 4))

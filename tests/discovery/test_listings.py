@@ -6,7 +6,8 @@ import socket
 import lib
 from consul_case import CONSUL_PORT
 from discovery_case import HTTP_PORT, api, ctl, metric
-from large_fleet import LargeFleetCase, request
+from large_fleet import LargeFleetCase
+from lib.resp import encode
 
 PEERS = 1200
 LOAD = ("--warmup", "600s", "--duration", "100ms")
@@ -30,13 +31,13 @@ class Listings(LargeFleetCase):
     def replies_keep_their_order(self, node):
         commands = ("HEARSAY SERVICES", "HEARSAY MEMBERS", "HEARSAY STATUS", "HEARSAY LINKS",
                     "CLUSTER NODES", "CLUSTER SHARDS")
-        listings = b"".join(request(*command.split()) + request("ECHO", f"<{i}>")
+        listings = b"".join(encode(*command.split()) + encode("ECHO", f"<{i}>")
                             for i, command in enumerate(commands))
-        skipped = request("CLIENT", "REPLY", "SKIP") + request("HEARSAY", "MEMBERS")
+        skipped = encode("CLIENT", "REPLY", "SKIP") + encode("HEARSAY", "MEMBERS")
         for data, start in ((skipped + listings, b"*"),
-                            (request("MULTI") + listings + request("EXEC"), b"+OK")):
+                            (encode("MULTI") + listings + encode("EXEC"), b"+OK")):
             with socket.create_connection((node.address, node.port), timeout=60) as s:
-                s.sendall(data + request("QUIT"))
+                s.sendall(data + encode("QUIT"))
                 text = read_all(s)
             self.assertTrue(text.startswith(start) and text.endswith(b"<5>\r\n+OK\r\n"))
             for i, mark in enumerate((b"service_tags", b"hostname", b"events-newest", b"one-way",
@@ -79,13 +80,13 @@ class Listings(LargeFleetCase):
             index = later
 
     def a_stalled_reader_gives_way(self, node):
-        self.stalled_reader(node.address, node.port, 40 * request("HEARSAY", "SERVICES"))
+        self.stalled_reader(node.address, node.port, 40 * encode("HEARSAY", "SERVICES"))
         self.wait(lambda: metric(node, "hearsay_admin_readers_cut_total") == 1)
         self.assertGreater(len(node.call("HEARSAY", "SERVICES")), 1024)
 
     def clients_may_leave_at_any_time(self, node):
         """The member's clean exit, after the test, shows that the stalled readers are released."""
-        for port, data in ((node.port, request("HEARSAY", "SERVICES")),
+        for port, data in ((node.port, encode("HEARSAY", "SERVICES")),
                            (HTTP_PORT, b"GET /api/services HTTP/1.0\r\n\r\n"),
                            (CONSUL_PORT, b"GET /v1/health/state/any HTTP/1.0\r\n\r\n")):
             readers = [self.stalled_reader(node.address, port, data) for _ in range(12)]

@@ -16,18 +16,13 @@ import shlex
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
-import time
 import typing
 import unittest
 
 import lib
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests"))
-from machines import Machines  # noqa: E402
-
 BUILD = lib.BUILD
 PROGRAMS = ("hearsayd", "hearsayctl", "hearsay-bench")
 PAGE_TIMEOUT_S, EXIT_TIMEOUT_S = 120, 10
@@ -132,7 +127,7 @@ class Pages(unittest.TestCase):
         self.assertEqual(status, 0, f"in:\n{blocks[len(outputs) - 1].commands}{outputs[-1]}")
         return outputs
 
-    def across_hosts(self, block, machines):
+    def across_hosts(self, block, others):
         """Each other host has its own directory, and keeps the variable `web` between blocks."""
         if block.commands.startswith(ANY_HOST):
             return block._replace(commands=block.commands + FLEET_WORKS)
@@ -141,24 +136,24 @@ class Pages(unittest.TestCase):
         script = shlex.quote(f"touch shell; . ./shell\n{block.commands}declare -p web >shell")
         return block._replace(commands=block.commands + "".join(
             f"mkdir -p {host}; cp -p fleet.key {host}; ln -sfn ../build {host}/build\n"
-            f"{shlex.join(machines.on(host))} env -C {host} bash -ec {script}\n"
-            for host in machines.holders))
+            f"{shlex.join(inside)} env -C {host} bash -ec {script}\n"
+            for host, inside in others.items()))
 
     def check(self, text):
         """Runs a page, and returns all its output."""
         blocks = [b for b in blocks_of(text) if not b.commands.startswith(tuple(NOT_RUN))]
         with contextlib.ExitStack() as stack:
             if EACH_HOST in text:
-                machines = stack.enter_context(Machines("10.0.0.1", "10.0.0.2", "10.0.0.3"))
-                blocks = [self.across_hosts(block, machines) for block in blocks]
+                switch = stack.enter_context(lib.network.Switch())
+                others = {host: switch.host(host).inside for host in ("10.0.0.2", "10.0.0.3")}
+                switch.attach("10.0.0.1")
+                blocks = [self.across_hosts(block, others) for block in blocks]
             outputs = self.run_blocks(blocks)
         for block, output in zip(blocks, outputs):
             for line in block.shown:
                 self.assertTrue(is_shown_in(line, output), f"no line {line!r} in:\n{output}")
-        deadline = time.monotonic() + EXIT_TIMEOUT_S
-        while running_children() and time.monotonic() < deadline:
-            time.sleep(0.05)
-        self.assertEqual(running_children(), [], "the page leaves processes running")
+        lib.wait_until(lambda: not running_children(), EXIT_TIMEOUT_S,
+                       lambda: f"the page's processes {running_children()} have ended")
         return "".join(outputs)
 
     def test_the_readme(self):

@@ -53,14 +53,14 @@ class Actions:
 
     def _end(self, nodes: Nodes, number: int) -> None:
         """SIGKILL also ends a server's children, as the kill of a container does."""
-        running = [(node, node.proc) for node in nodes if node.alive()]
+        running = [(node, node.process) for node in nodes if node.alive()]
         self.before_exit([node for node, _ in running if node in self.stage.guards])
         for node, proc in running:
             self.ended.add(proc)
             # A note after the signal could be later than the signal's effects.
             self.note(node.name, "killed" if number == signal.SIGKILL else "stopped")
             if number == signal.SIGKILL:
-                nodes.kill_with_children(proc)
+                lib.kill_with_children(proc)
             else:
                 proc.send_signal(number)
         for _, proc in running:

@@ -33,7 +33,7 @@ class LagMeter(threading.Thread):
             if client:
                 client.text("PING")
             self.worst_s = max(self.worst_s, time.monotonic() - due)
-        for proc in filter(None, [node.proc for node in self.nodes]):
+        for proc in filter(None, [node.process for node in self.nodes]):
             with contextlib.suppress(OSError):  # it has ended
                 fields = pathlib.Path(f"/proc/{proc.pid}/schedstat").read_text().split()
                 total_s = int(fields[1]) / 10**9

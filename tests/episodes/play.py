@@ -99,7 +99,7 @@ class Side:
         timeline.sort(key=lambda entry: entry.at)
         exits = [f"{node.name} {node.state()}: {node.log_tail(5)}"
                  for node in (*stage.guards, *stage.agents)
-                 if not node.alive() and node.proc not in self.actions.ended]
+                 if not node.alive() and node.process not in self.actions.ended]
         return Record(writes, timeline, shards, keys_lost,
                       {s.id: s.name for s in stage.servers}, ended, lag_s, exits)
 
@@ -167,8 +167,8 @@ def play(episode: Episode, setup: Setup, with_hearsay: bool) -> typing.Union[Rec
 def end(stage: Stage) -> None:
     """A clean shutdown would only cost time."""
     for node in stage.nodes:
-        if node.proc:
-            nodes.kill_with_children(node.proc)
+        if node.process:
+            lib.kill_with_children(node.process)
             node.kill()
 
 

@@ -31,7 +31,6 @@ class Outcome(typing.NamedTuple):
 class Runner:
     def __init__(self, setup: Setup) -> None:
         self.setup = setup
-        self._command = ["setpriv", "--pdeathsig", "KILL", *lib.own_network(), sys.executable, PLAY]
         self._sides: typing.Set["subprocess.Popen[bytes]"] = set()
 
     def play_all(self, episodes: typing.Iterable[Episode], jobs: int) -> typing.Iterator[Outcome]:
@@ -60,8 +59,9 @@ class Runner:
         env = {**os.environ, "TMPDIR": scratch.name, "HS_REDIS_SERVER": self.setup.server}
         # Linux may share the CPUs between sessions. All sides in one session would then get no
         # more time than a single compiler in another.
-        with scratch, subprocess.Popen(self._command, env=env, start_new_session=True,
-                                       stdin=PIPE, stdout=PIPE, stderr=PIPE) as side:
+        with scratch, lib.spawn(sys.executable, PLAY, inside=lib.own_network(), env=env,
+                                start_new_session=True, stdin=PIPE, stdout=PIPE,
+                                stderr=PIPE) as side:
             self._sides.add(side)
             try:
                 result, errors = side.communicate(

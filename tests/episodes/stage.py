@@ -6,18 +6,18 @@ import random
 import sys
 import typing
 
+import lib
 import settings
 from episode import KEYS, SHARDS, Episode, Setup
+from lib import network
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS), str(TESTS / "hosts"), str(TESTS / "guard")]
-import lib  # noqa: E402  (after the path it is found on)
+sys.path += [str(TESTS / "hosts"), str(TESTS / "guard")]
 from guarded import formed, process  # noqa: E402, F401
 import nodes  # noqa: E402
 import shards  # noqa: E402
 import differences  # noqa: E402
 import lab  # noqa: E402
-import network  # noqa: E402
 
 GUARDS = 3
 VALUE_BYTES = 2000

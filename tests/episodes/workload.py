@@ -1,5 +1,6 @@
 """The clients. Every server has writers of its own, which follow no redirect. They therefore find
 a new master at once, and also an old master that still takes writes."""
+import contextlib
 import itertools
 import socket
 import threading
@@ -7,7 +8,7 @@ import time
 import typing
 
 from record import PACE_S, Write
-from stage import LOG_TAGS, lib, nodes
+from stage import LOG_TAGS, lib
 
 CONNECT_S = 0.2
 PATIENCE_S = 0.5
@@ -48,18 +49,18 @@ class Writer(threading.Thread):
     def _rest(self, due: float) -> None:
         """A refused writer saves CPU time while another server takes the shard's writes."""
         time.sleep(max(0, due - time.time()))
-        while (self.refusals[-1][1] and self.is_served(self.server.shard)
-               and time.time() < due + IDLE_S):
-            time.sleep(PACE_S)
+        with contextlib.suppress(lib.TimedOut):
+            lib.wait_until(lambda: not (self.refusals[-1][1] and self.is_served(self.server.shard)),
+                           due + IDLE_S - time.time(), pause_s=PACE_S)
 
-    def _connect(self) -> nodes.Client:
+    def _connect(self) -> lib.resp.Client:
         host = "127.0.0.1" if self.is_local else self.server.host
         with self.source.entered():
             sock = socket.create_connection((host, self.server.port), CONNECT_S)
         sock.settimeout(None if self.is_local else PATIENCE_S)
-        return nodes.Client(sock)
+        return lib.resp.Client.over(sock)
 
-    def _write(self, client: nodes.Client) -> None:
+    def _write(self, client: lib.resp.Client) -> None:
         """SET ... GET tells which server took the previous write that this server knows of."""
         tag, name, value = LOG_TAGS[self.server.shard], self.server.name, next(self._values)
         sent = time.time()

@@ -111,7 +111,7 @@ def together(dead: int, shards: int) -> None:
         writers = Writers(cluster, range(dead), pace_s=0.01)
         since = time.monotonic()
         for master in masters:
-            master.proc.kill()
+            master.process.kill()
         took = [writers.wait_taken(m.shard, m, since, PATIENCE_S) for m in masters]
         for master in masters:
             master.reap()

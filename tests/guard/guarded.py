@@ -17,14 +17,14 @@ import sys
 import time
 import typing
 
-from lib import FEW, ROOT, SLOTS, few, owns, resp, slot_of  # noqa: F401
+from lib import ROOT, SLOTS, few, owns, resp, slot_of  # noqa: F401
 
 sys.path += [str(ROOT / "tests" / "interop"), str(ROOT / "tools")]
 import formed  # noqa: E402, F401  (after the path it is found on)
 import harness  # noqa: E402, F401
 import process  # noqa: E402, F401
 from harness import Case  # noqa: E402, F401
-from nodes import Client, Conf, Hearsayd, Hosted, Run, Server, endpoints  # noqa: E402, F401
+from nodes import Conf, Hearsayd, Hosted, Run, Server, endpoints  # noqa: E402, F401
 from shards import SYNC_S, Cluster  # noqa: E402
 
 GUARDED = os.environ.get("HS_GUARDS") != "0"

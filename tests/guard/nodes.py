@@ -4,32 +4,17 @@ Their ports are fixed, so a test that uses them needs a network namespace.
 """
 import contextlib
 import functools
-import os
-import pathlib
 import re
 import shutil
-import signal
-import socket
-import ssl
-import subprocess
 import time
 import typing
 import urllib.parse
 
 import process
-from lib import resp
 
 Conf = typing.Dict[str, object]
 
 version_of = functools.cache(process.version_of)
-
-
-class Client(resp.Client):
-    """A connection that somebody else has opened."""
-
-    def __init__(self, sock: socket.socket) -> None:
-        self.sock = sock
-        self.file = sock.makefile("rb")
 
 
 class Hosted:
@@ -38,25 +23,14 @@ class Hosted:
     host: str
     port: int
     conf: Conf
-    tls: typing.Optional[ssl.SSLContext] = None
 
-    def connect(self, timeout: float = 30.0) -> socket.socket:
-        sock = socket.create_connection((self.host, self.port), timeout)
-        sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        if self.tls:
-            sock = self.tls.wrap_socket(sock)
-        if "requirepass" in self.conf:
-            sock.sendall(resp.encode("AUTH", self.conf["requirepass"]))
-            if sock.recv(5) != b"+OK\r\n":
-                raise ConnectionError("the password is refused")
-        return sock
+    @property
+    def password(self) -> object:
+        return self.conf.get("requirepass")
 
     @property
     def endpoint(self) -> str:
         return f"{self.host}:{self.port}"
-
-    def client(self) -> resp.Client:
-        return Client(self.connect())
 
 
 class Server(Hosted, process.Redis):
@@ -101,16 +75,9 @@ class Server(Hosted, process.Redis):
 
     def die(self) -> float:
         """SIGKILL; the moment of it."""
-        self._forget_connection()
         at = time.monotonic()
-        self.proc.kill()
-        self._reap()
+        self.kill()
         return at
-
-    def reap(self) -> None:
-        """It was told to end."""
-        self._forget_connection()
-        self._reap()
 
     def empty(self) -> None:
         """Stops it and takes its data away; it stays a member."""
@@ -180,14 +147,3 @@ class Run:
 
 def endpoints(nodes: typing.Sequence[Hosted]) -> str:
     return " ".join(node.endpoint for node in nodes)
-
-
-def kill_with_children(proc: "subprocess.Popen[bytes]") -> None:
-    """Sends SIGKILL to a server and to the children that it has forked to save."""
-    if proc.poll() is not None:
-        return
-    proc.send_signal(signal.SIGSTOP)  # it must neither reap a child nor fork one meanwhile
-    with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-        for pid in pathlib.Path(f"/proc/{proc.pid}/task/{proc.pid}/children").read_text().split():
-            os.kill(int(pid), signal.SIGKILL)
-    proc.kill()

@@ -41,10 +41,9 @@ class Settings(typing.NamedTuple):
 
 class Compared(Case):
     def start_side(self, guards: int, settings: Settings) -> "subprocess.Popen[str]":
-        return subprocess.Popen(
-            ["setpriv", "--pdeathsig", "KILL", *lib.own_network(), sys.executable,
-             player.__file__, str(guards), *map(str, settings)],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
+        return lib.spawn(sys.executable, player.__file__, guards, *settings,
+                         inside=lib.own_network(), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                         text=True, bufsize=1)
 
     def answer(self, side: "subprocess.Popen[str]") -> str:
         line = side.stdout.readline()

@@ -52,9 +52,9 @@ class Death(Claims):
         master.configure("crash-memcheck-enabled", "no")
         master.call("SETRANGE", cluster.key(0, "large"), 100_000_000, "x")
         cluster.wait_streaming()
-        resource.prlimit(master.proc.pid, resource.RLIMIT_CORE, (0, 0))
+        resource.prlimit(master.process.pid, resource.RLIMIT_CORE, (0, 0))
         since = time.monotonic()
-        master.proc.send_signal(signal.SIGSEGV)
+        master.process.send_signal(signal.SIGSEGV)
         self.replaced(cluster, writers, master, since)
         master.reap()
         self.unharmed(writers, [master], lost=1)
@@ -65,7 +65,7 @@ class Death(Claims):
         master, writers = cluster.masters[1], Writers(cluster)
         master.fill(cluster.key(1, "fill"))
         master.fork(key_us=20000)  # its sleeps grow under load, so the test ends the child
-        with open(f"/proc/{master.proc.pid}/task/{master.proc.pid}/children") as children:
+        with open(f"/proc/{master.process.pid}/task/{master.process.pid}/children") as children:
             child = int(children.read())
         time.sleep(0.2)
         since = master.die()
@@ -83,7 +83,7 @@ class Death(Claims):
         writers = Writers(cluster)
         replica.pause()
         time.sleep(0.3)
-        master.proc.terminate()
+        master.process.terminate()
         time.sleep(1)
         self.assertTrue(master.alive(), "it waits")
         since = time.monotonic()

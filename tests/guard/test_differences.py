@@ -45,10 +45,10 @@ class Differences(Claims):
 
     @few
     def test_each_setting_of_the_server_changes_the_forecast(self):
-        cluster = Guarded(self, shards=3 if guarded.FEW else 8, timeout_ms=CALM_MS,
+        cluster = Guarded(self, shards=3 if lib.FEW else 8, timeout_ms=CALM_MS,
                           conf=SAVES).start()
         before = [differences.read(replica) for replica in cluster.replicas]
-        names = iter(differences.names(cluster.replicas[0])[::20 if guarded.FEW else 1])
+        names = iter(differences.names(cluster.replicas[0])[::20 if lib.FEW else 1])
         count = 0
         while changed := {shard: name for shard, replica in enumerate(cluster.replicas)
                           if (name := next((n for n in names if differences.change(replica, n)),
@@ -61,7 +61,7 @@ class Differences(Claims):
                 cluster.replicas[shard].call("CONFIG", "SET", name, before[shard][name])
             count += len(changed)
         guarded.tell(f"{count} of {len(before[0])} settings were changed")
-        self.assertGreater(count, 3 if guarded.FEW else 100)
+        self.assertGreater(count, 3 if lib.FEW else 100)
 
     def test_a_different_replica_is_promoted_after_the_wait(self):
         cluster = Guarded(self, timeout_ms=CALM_MS, conf=SAVES).start()

@@ -5,45 +5,18 @@ master. Loopback would hide what only strangers are refused, and addresses that 
 right where they were found.
 
 Each host is a network namespace of its own, on a bridge of the test's."""
-import subprocess
 import typing
 
 import guarded
 import lib
 from guarded import Case, Server, few, formed, harness, process
+from lib.network import Host, Switch
 
 SHARDS = 3
 PORT = 6379
 # As README.md and docs/guides/failover-guards.md have it, but for the zone.
 COMMAND = {"monitor": "--monitor 10.0.0.1:6379 --join 10.0.0.101 10.0.0.102 10.0.0.103",
            "member": "--join 10.0.0.1:6379"}[guarded.MODE] + " --guard yes --guard-zone"
-
-
-def run(command: str) -> None:
-    subprocess.run(command.split(), check=True)
-
-
-class Host:
-    """One address, which others reach over the bridge. It lasts as long as its process."""
-
-    def __init__(self, number: int) -> None:
-        self.address = f"10.0.0.{number}"
-        self.proc = subprocess.Popen(
-            ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "sh", "-c",
-             "ip link set lo up && echo && exec sleep 600"], stdout=subprocess.PIPE)
-        assert self.proc.stdout
-        self.proc.stdout.readline()
-        self.inside = ["nsenter", f"--net=/proc/{self.proc.pid}/ns/net"]
-        run(f"ip link add host{number} type veth peer name eth0 netns {self.proc.pid}")
-        run(f"ip link set host{number} master bridge0 up")
-        run(" ".join([*self.inside, f"ip address add {self.address}/24 dev eth0"]))
-        run(" ".join([*self.inside, "ip link set eth0 up"]))
-
-    def end(self) -> None:
-        self.proc.kill()
-        self.proc.wait()
-        assert self.proc.stdout
-        self.proc.stdout.close()
 
 
 class FarServer(Server):
@@ -63,15 +36,15 @@ class FarGuard(process.Hearsay):
 
     def __init__(self, index: int, host: Host) -> None:
         super().__init__(f"g{index}", 15000, port=PORT)
-        self.inside = host.inside
+        self.place, self.inside = host, host.inside
         self.zone = "abc"[index]
 
     def command(self) -> typing.List[str]:
         return [self.binary, *COMMAND.split(), self.zone]
 
     def says(self) -> typing.Dict[str, str]:
-        text = subprocess.run([*self.inside, process.CLI, "hearsay", "guard"], check=False,
-                              text=True, stdout=subprocess.PIPE).stdout
+        with self.place.entered():
+            text = self.call("HEARSAY", "GUARD")
         return dict(line.split(":", 1) for line in text.splitlines() if ":" in line)
 
     def is_ready(self) -> bool:
@@ -82,18 +55,12 @@ class FarGuard(process.Hearsay):
 
 
 class Hosts(Case):
-    def host(self, number: int) -> Host:
-        host = Host(number)
-        self.addCleanup(host.end)
-        return host
-
     @few
     def test_guards_on_hosts_of_their_own_replace_a_dead_master(self) -> None:
-        run("ip link add bridge0 type bridge")
-        run("ip address add 10.0.0.254/24 dev bridge0")
-        run("ip link set bridge0 up")
-        servers = [FarServer(i, self.host(i + 1)) for i in range(2 * SHARDS)]
-        guards = [FarGuard(i, self.host(i + 101)) for i in range(3)]
+        switch = self.enterContext(Switch())
+        servers = [FarServer(i, switch.host()) for i in range(2 * SHARDS)]
+        guards = [FarGuard(i, switch.host(f"10.0.0.{i + 101}")) for i in range(3)]
+        switch.attach("10.0.0.254")
         self.owned_nodes += [*servers, *guards]
         members = [formed.Member(s.address, s.shard) for s in servers]
         for server, member in zip(servers, members):

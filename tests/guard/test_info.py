@@ -3,7 +3,6 @@
 """Claims: every field of INFO has a class, and guards act on what those fields report."""
 import itertools
 import os
-import pathlib
 import re
 import shutil
 import struct
@@ -106,7 +105,7 @@ class State(Claims):
         cluster = Guarded(self, timeout_ms=CALM_MS, conf=SAVES)
         replica, told = cluster.replicas[0], cluster.replicas[0].dir / "told"
         told.write_bytes(struct.pack("q", 0))
-        library = pathlib.Path(guarded.process.Hearsay.binary).with_name("libclock_jump.so")
+        library = lib.BUILD / "libclock_jump.so"
         replica.inside = ["env", f"LD_PRELOAD={library}", f"HS_TOLD={told}"]
         cluster.start()
         self.confirm(cluster, "SET", cluster.key(0), 1, "EX", 1800)

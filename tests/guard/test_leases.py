@@ -7,7 +7,6 @@ import hmac
 import socket
 import struct
 
-import guarded
 import lib
 from claims import CALM_MS, Claims
 from guarded import Guard, Guarded, few
@@ -24,7 +23,7 @@ class Channel:
     """The signed requests of include/hearsay/channel.h, on a connection that has not logged in."""
 
     def __init__(self, guard: Guard) -> None:
-        self.client = guarded.Client(socket.create_connection((guard.host, guard.port)))
+        self.client = lib.resp.Client.over(socket.create_connection((guard.host, guard.port)))
         self.prefix = "hearsay guard 1\0" + AGENT + guard.id + NONCE
         self.prefix += self.client.call("HEARSAY", "GUARD", "HELLO", AGENT, NONCE)
         self.sequence = 0

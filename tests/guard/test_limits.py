@@ -50,7 +50,7 @@ class Limits(Claims):
         replica.start()
         cluster.wait(lambda: replica.fields()["master_sync_in_progress"] == "1", 30, "it copies")
         cluster.settle(0.5)
-        child = int(re.findall(r"started by pid (\d+)", master.log_text())[-1])
+        child = int(re.findall(r"started by pid (\d+)", master.read_log())[-1])
         master.die()
         time.sleep(2)
         self.assertEqual(cluster.told(), 0, "an empty replica was told to take over")

@@ -50,7 +50,7 @@ class Operation(Claims):
             self.assertFalse(guard.is_ready())
             self.assertRegex(guard.call("HEARSAY", "GUARD", "CHECK"), REFUSED)
             self.assertTrue(guard.check("BAD"))
-            self.assertRegex(guard.log_text(), "WRONGPASS")
+            self.assertRegex(guard.read_log(), "WRONGPASS")
         self.assertLess(self.killed(cluster), guarded.SERVERS_S)
 
     def test_member_guards_without_a_password_use_the_bus(self) -> None:

@@ -159,7 +159,7 @@ class Proofs(Claims):
         state = guard.dir / "nodes.conf.guard"
         state.write_text(state.read_text().removesuffix("end\n"))
         guard.start()
-        cluster.wait(lambda: "nodes.conf.guard' is damaged" in guard.log_text(), 10, "a warning")
+        cluster.wait(lambda: "nodes.conf.guard' is damaged" in guard.read_log(), 10, "a warning")
 
     def test_a_master_that_returns_within_the_grace_keeps_its_role(self):
         cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE,

@@ -158,7 +158,7 @@ class Restart(Claims):
     def test_a_restart_of_the_whole_cluster_keeps_all_data(self) -> None:
         cluster = self.filled(conf=guarded.DURABLE)
         for server in cluster.servers:
-            server.proc.terminate()
+            server.process.terminate()
         for server in cluster.servers:
             server.reap()
         for server in reversed(cluster.servers):

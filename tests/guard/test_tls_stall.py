@@ -28,7 +28,7 @@ class TlsStall(Claims):
         cluster = Guarded(self, timeout_ms=CALM_MS, conf=conf, guard_conf=conf)
         for node in cluster.nodes:
             node.tls = authority.context(pair)
-        pid = cluster.start().guards[0].proc.pid
+        pid = cluster.start().guards[0].process.pid
         before = runnable_s(pid)
         cluster.masters[0].pause()
         time.sleep(6)  # the measurement: the guard redials within the first 2 s

@@ -32,8 +32,7 @@ class Trouble(Claims):
         self.took: typing.List[float] = []
         deaths = [0] * len(self.cluster.masters)
         story: typing.List[str] = []
-        end = time.monotonic() + TROUBLE_S
-        while time.monotonic() < end:
+        for _ in lib.during(TROUBLE_S):
             shard = rng.randrange(len(deaths))
             master = self.cluster.master(shard)
             if rng.random() < 0.4 and time.monotonic() - self.killed[master] > AGAIN_S:

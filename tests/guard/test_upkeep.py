@@ -35,7 +35,7 @@ def disk(guard: Guard) -> pathlib.Path:
 
 
 def fill(guard: Guard, home: pathlib.Path) -> None:
-    with open(f"/proc/{guard.proc.pid}/root{home}/ballast", "wb", buffering=0) as ballast:
+    with open(f"/proc/{guard.process.pid}/root{home}/ballast", "wb", buffering=0) as ballast:
         try:
             while ballast.write(b"x" * 4096):
                 pass

@@ -15,14 +15,14 @@ import urllib.request
 
 import guarded
 import lib
-from guarded import Case, Guarded, few, harness, process
+from guarded import Case, Guarded, few, harness
 from lib import certs
 
 sys.path.append(str(guarded.ROOT / "tests" / "dashboard"))
 from browser import Browser  # noqa: E402  (after the path it is found on)
 
 URL = "http://127.0.0.1:9121"
-CTL = pathlib.Path(process.Hearsay.binary).with_name("hearsayctl")
+CTL = lib.CTL
 TONES = {"outage": "bad", "impaired": "warn", "unprotected": "warn"}
 PATIENCE_S = 60
 AT_MOST_S = 6  # until the views show a fault; checked only outside CI
@@ -58,7 +58,7 @@ class Views(Case):
         self.guard.conf["metrics-port"] = 9121
         self.cluster.start()
         self.browser = None
-        if not guarded.FEW:
+        if not lib.FEW:
             self.browser = Browser()
             self.addCleanup(self.browser.close)
             self.browser.open(URL)
@@ -106,17 +106,18 @@ class Views(Case):
     def shows(self, verdict, code=None, node=None, quoting=""):
         """Waits until every view has that verdict and problem. Returns the status."""
         began = time.monotonic()
-        seen_s = None
-        while True:
+        seen_s = wrong = status = None
+
+        def agree():
+            nonlocal seen_s, wrong, status
             asked_s = time.monotonic() - began
             wrong, status = self.disagreements(verdict, code, node)
             if seen_s is None and (status["health"] != "healthy" or verdict == "healthy"):
                 seen_s = asked_s
-            if not wrong and quoting in json.dumps(status["problems"]):
-                break
-            self.assertLess(asked_s, PATIENCE_S, f"{wrong} disagree: {status['problems']}")
-            time.sleep(0.1)
-        if not guarded.FEW:
+            return not wrong and quoting in json.dumps(status["problems"])
+        lib.wait_until(agree, PATIENCE_S, lambda: f"{wrong} disagree: {status['problems']}",
+                       pause_s=0.1)
+        if not lib.FEW:
             self.assertLess(seen_s, AT_MOST_S, code)
         return status
 

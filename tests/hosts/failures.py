@@ -63,7 +63,7 @@ def kill(cluster, traffic, saving=False):
         time.sleep(0.3)
         assert traffic.old.fields("persistence")["rdb_bgsave_in_progress"] == "1"
         traffic.started = time.monotonic()  # the fork itself stalls a large master
-    traffic.old.proc.kill()
+    traffic.old.process.kill()
     return _finish(traffic, [traffic.old])
 
 

@@ -20,8 +20,8 @@ import time
 import failures
 import lab
 import lib
-import network
 from lab import Lab, guarded, process
+from lib import network
 from traffic import Traffic, tag_of
 
 RUNS = int(os.environ.get("HS_RUNS", "10"))
@@ -66,12 +66,12 @@ def play(name):
 
 
 def cpu_s(node):
-    tasks = pathlib.Path(f"/proc/{node.proc.pid}/task").iterdir()
+    tasks = pathlib.Path(f"/proc/{node.process.pid}/task").iterdir()
     return sum(int((task / "schedstat").read_text().split()[0]) for task in tasks) / 1e9
 
 
 def own_mb(node):
-    status = pathlib.Path(f"/proc/{node.proc.pid}/status").read_text()
+    status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
     return int(re.search(r"RssAnon:\s*(\d+)", status)[1]) / 1024
 
 
@@ -111,15 +111,15 @@ def soak():
         for shard, master in enumerate(masters):
             failures.fill(master, tag_of(shard), 0.1)
         for _ in range(int(os.environ.get("HS_BURNERS", os.cpu_count()))):
-            burner = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "sh", "-c",
-                                       "while :; do :; done"])
+            burner = lib.spawn("sh", "-c", "while :; do :; done")
             run.addCleanup(burner.wait)
             run.addCleanup(burner.kill)
         traffic = [Traffic(run, cluster, shard, pace_s=0.1) for shard in range(lab.SHARDS)]
         end = time.monotonic() + SOAK_S
-        while time.monotonic() < end and all(map(cluster.is_master, masters)):
+        for _ in lib.during(SOAK_S, pause_s=10):
+            if not all(map(cluster.is_master, masters)):
+                break
             random.choice(masters).text(*random.choice([("BGSAVE",), ("EVAL", BUSY_SCRIPT, 0)]))
-            time.sleep(10)
         replaced = sum(not cluster.is_master(master) for master in masters)
         lost = sum(t.outcome().lost for t in traffic)
         print(f"soak of {SOAK_S - max(0, end - time.monotonic()):.0f} s: {replaced} failovers,"

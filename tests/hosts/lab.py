@@ -3,14 +3,14 @@
 The test reaches a server through its Unix socket, so neither a fault nor a fence stops it.
 """
 import pathlib
-import socket
 import sys
 
+import lib
 from lib import certs
+from lib import network
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "guard"))
 import guarded  # noqa: E402  (after the path it is found on)
-import network  # noqa: E402
 from guarded import formed, harness, process  # noqa: E402
 
 TIMEOUT_MS = 15000
@@ -34,14 +34,7 @@ class Server(guarded.Server):
         self.address = f"{self.host}:{self.port}@{self.cport}"
 
     def client(self):
-        sock = socket.socket(socket.AF_UNIX)
-        sock.settimeout(120)
-        try:
-            sock.connect(str(self.conf["unixsocket"]))
-        except OSError:
-            sock.close()
-            raise
-        return guarded.Client(sock)
+        return lib.resp.Client.unix(self.conf["unixsocket"], 120)
 
 
 class Hearsayd(guarded.Guard):
@@ -92,8 +85,8 @@ class Lab:
         self.switch.start()
 
     def _use_tls(self, case):
-        directory = process.scratch()
-        case.addCleanup(process.discard, directory)
+        directory = lib.scratch()
+        case.addCleanup(lib.discard, directory)
         authority = certs.Authority(directory / "authority")
         pair = authority.sign("node")
         self.tls = authority.context(pair)
@@ -137,7 +130,7 @@ class Lab:
         """Sends SIGKILL to the host's processes, and returns them for reaping."""
         nodes = [n for n in reversed(self.nodes) if n.place is place and n.alive()]
         for node in nodes:
-            node.proc.kill()
+            node.process.kill()
         return nodes
 
     def is_master(self, server):

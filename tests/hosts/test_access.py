@@ -15,7 +15,7 @@ Case, few = guarded.Case, guarded.few
 
 def local_client(node):
     with node.place.entered():
-        return guarded.Client(socket.create_connection(("127.0.0.1", node.port), 30))
+        return lib.resp.Client.over(socket.create_connection(("127.0.0.1", node.port), 30))
 
 
 class Access(Case):

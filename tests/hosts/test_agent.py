@@ -6,12 +6,13 @@ import pathlib
 import re
 import signal
 import subprocess
+import sys
 import time
 
 import lab
 import lib
-import network
-from lab import Hearsayd, Lab, Server, guarded, harness, process
+from lab import Hearsayd, Lab, Server, guarded, harness
+from lib import network
 from traffic import Traffic
 
 Case, few = guarded.Case, guarded.few
@@ -28,7 +29,7 @@ class OneHost(Case):
 
     def own(self, node, *wrapper):
         node.inside = [*node.inside, *wrapper]
-        self.addCleanup(process.discard, node.dir)
+        self.addCleanup(lib.discard, node.dir)
         self.addCleanup(lambda: node.alive() and node.kill())
         return node
 
@@ -40,12 +41,12 @@ class OneHost(Case):
         return self.own(Hearsayd("agent", self.place, conf), *wrapper)
 
     def wait_log(self, node, pattern, times=1):
-        harness.wait_until(lambda: len(re.findall(pattern, node.log_text())) >= times, 30, pattern,
+        harness.wait_until(lambda: len(re.findall(pattern, node.read_log())) >= times, 30, pattern,
                            [node])
 
     def refusal(self, node):
         self.assertEqual(node.spawn().wait(30), 2)
-        return node.log_text()
+        return node.read_log()
 
     @few
     def test_a_fence_needs_cap_net_admin_and_nothing_else(self):
@@ -70,10 +71,10 @@ class OneHost(Case):
         self.wait_log(agent, "is node")
         other.kill()
         server.call("DEBUG", "SLEEP", 0.3)
-        self.assertNotIn("has exited", agent.log_text())
+        self.assertNotIn("has exited", agent.read_log())
         for run in (1, 2):
             self.wait_log(agent, "is node", run)
-            with open(f"/proc/{server.proc.pid}/task/{server.proc.pid}/children") as children:
+            with open(f"/proc/{server.process.pid}/task/{server.process.pid}/children") as children:
                 pid = int(children.read())
             os.kill(pid, signal.SIGKILL)
             self.wait_log(agent, rf"\(pid {pid}\) has exited")
@@ -94,7 +95,7 @@ class OneHost(Case):
         self.wait_log(agent, "has a Unix socket, whose clients are not fenced")
         server.kill()
         self.wait_log(agent, "is not running")
-        self.assertNotIn("has exited", agent.log_text())
+        self.assertNotIn("has exited", agent.read_log())
 
     @few
     def test_a_damaged_state_file_is_named(self):
@@ -115,18 +116,19 @@ class OneHost(Case):
         agent = self.agent().start()
         self.wait_log(agent, "is node")
         server.call("DEBUG", "POPULATE", 1000, "key", 1000000)
-        server.proc.send_signal(signal.SIGSEGV)
+        server.process.send_signal(signal.SIGSEGV)
         self.wait_log(agent, "the kernel is writing its core dump")
 
     def test_a_server_behind_a_proxy_is_not_taken_for_fenced(self):
         far = self.switch.host()
         self.own(Server(0, far, lab.SERVER_PORT, {})).start()
-        proxy = subprocess.Popen([*self.place.inside, "python3", "-c", f"""if True:
+        proxy = lib.spawn(sys.executable, "-c", f"""if True:
             import select, socket
             near, _ = socket.create_server(("127.0.0.1", 6379)).accept()
             far = socket.create_connection(("{far.address}", 6379))
             while data := (ready := select.select([near, far], [], [])[0][0]).recv(65536):
-                (far if ready is near else near).sendall(data)"""], stderr=subprocess.DEVNULL)
+                (far if ready is near else near).sendall(data)""",
+                          inside=self.place.inside, stderr=subprocess.DEVNULL)
         self.addCleanup(proxy.wait)
         self.addCleanup(proxy.kill)
         self.wait_log(self.agent().start(), "is behind a proxy or a published port")
@@ -169,7 +171,7 @@ class InACluster(Case):
     def test_an_agent_with_a_damaged_state_file_gets_the_terms_from_the_guards(self):
         cluster = self.reopen_after_restart(
             lambda agent: next(agent.dir.glob("*.lease-6379")).write_text("lease disarm"))
-        self.assertRegex(cluster.agents[0].log_text(), r"lease-6379': the file is damaged")
+        self.assertRegex(cluster.agents[0].read_log(), r"lease-6379': the file is damaged")
 
     def test_an_agent_without_a_fence_removes_the_fence_of_its_predecessor(self):
         cluster = self.reopen_after_restart(lambda agent: agent.conf.update({"agent-fence": "no"}))
@@ -193,7 +195,7 @@ class InACluster(Case):
             agent.conf |= {key: guard.conf[key] for key in ("guard", "guard-zone", "monitor")}
             agent.conf |= {"join": joined, "requirepass": "secret", "protected-mode": "yes"}
             cluster.nodes.remove(guard)
-            process.discard(guard.dir)
+            lib.discard(guard.dir)
         cluster.guards, cluster.agents = cluster.agents, []
         traffic = Traffic(self, cluster.start())
         cluster.switch.partition(traffic.old.place)
@@ -207,12 +209,12 @@ class InACluster(Case):
         master.conf["port"] = 6378
         agent.conf["agent-for"] = "6378 6379"
         cluster.start()
-        cluster.wait(lambda: "port 6378 holds a lease" in agent.log_text(), "the first port holds")
+        cluster.wait(lambda: "port 6378 holds a lease" in agent.read_log(), "the first port holds")
         time.sleep(2 * lab.LEASE_S)
         cluster.wait_leased(lab.SHARDS)
         enforced = master.place.run("nft", "list", "set", "inet", "hearsay_6378", "enforced")
         self.assertEqual(sorted(re.findall(r"(\d+) timeout", enforced)), ["6378", "6379"])
-        log = agent.log_text()  # the second port may have answered first
+        log = agent.read_log()  # the second port may have answered first
         self.assertEqual(log.count("6379 holds a lease"), log.count("6379 has no lease"))
 
     def test_agents_that_are_gone_are_forgotten_and_guards_are_not(self):

@@ -5,23 +5,21 @@
 The times here only tell a lease from the node timeout. figures.py measures them.
 """
 import contextlib
-import os
 import pathlib
 import sys
 import time
-import types
 
 import failures
 import lab
 import lib
-import network
 from lab import Lab, guarded
+from lib import network
 from traffic import Route, Traffic
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "daemon"))
 from daemon import StoppedThread  # noqa: E402
 
-PROMPT_S = 5 if os.environ.get("HS_SANITIZED") else 3
+PROMPT_S = 5 if lib.SANITIZED else 3
 DROP_CONNECTS = """table inet pod {
     chain input { type filter hook input priority 0; tcp flags syn drop; }
 }
@@ -63,7 +61,7 @@ class LostHost(Case):
         for agent in cluster.agents:
             agent.conf["agent-lease"] = 1000 * lease_s
         traffic = Traffic(self, cluster.start())
-        agent = types.SimpleNamespace(process=cluster.agent_of(traffic.old).proc)
+        agent = cluster.agent_of(traffic.old)
         client = self.enterContext(Route(cluster.near, traffic.old).connect(lease_s))
         client.sendall(f"BLPOP {traffic.tag}empty {lease_s + 0.1}\r\n".encode())
         with StoppedThread(agent, "agent-lease"):

@@ -112,7 +112,7 @@ class Outlives(Watched):
         self.begin()
         nodes = [*self.cluster.agents, *self.cluster.guards]
         for node in nodes:
-            node.proc.kill()
+            node.process.kill()
         for node in nodes:
             node.kill()
         self.traffic.wait_writes(time.monotonic() + WATCH_S)

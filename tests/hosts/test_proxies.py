@@ -2,12 +2,13 @@
 # test: group=waiting load=100 jobs=rest,asan-nightly
 """A master behind a proxy or address translation is either fenced or has no lease."""
 import subprocess
+import sys
 import time
 
 import lab
 import lib
-import network
 from lab import Lab, guarded
+from lib import network
 from traffic import Traffic
 
 Case, few = guarded.Case, guarded.few
@@ -30,8 +31,8 @@ while True:
 
 class Proxies(Case):
     def proxy(self, place, *words):
-        proxy = subprocess.Popen([*place.inside, "python3", "-c", PROXY, *map(str, words)],
-                                 stdout=subprocess.PIPE)
+        proxy = lib.spawn(sys.executable, "-c", PROXY, *words, inside=place.inside,
+                          stdout=subprocess.PIPE)
         self.addCleanup(proxy.communicate)
         self.addCleanup(proxy.kill)
         proxy.stdout.readline()
@@ -79,7 +80,7 @@ class Proxies(Case):
 
     def assert_unleased(self, cluster, reason):
         cluster.start(leased=lab.SHARDS - 1)
-        cluster.wait(lambda: reason in cluster.agents[0].log_text(), "the agent gives the reason")
+        cluster.wait(lambda: reason in cluster.agents[0].read_log(), "the agent gives the reason")
         self.assertEqual(cluster.guards[0].says()["guard_masters_leased"], "2")
 
     @few

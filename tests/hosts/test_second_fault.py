@@ -39,7 +39,7 @@ class SecondFault(Watched):
         self.begin()
         nodes = [*self.cluster.guards, self.cluster.agents[lab.SHARDS]]
         for node in nodes:
-            node.proc.kill()
+            node.process.kill()
         for node in nodes:
             node.kill()
         self.cluster.wait(lambda: self.agent.events("+agent-fenced"), "the port closes")
@@ -70,14 +70,14 @@ class SecondFault(Watched):
         self.begin()
         nodes = [*self.cluster.guards, *self.cluster.agents]
         for node in nodes:
-            node.proc.kill()
+            node.process.kill()
         for node in nodes:
             node.kill()
         next(self.agent.dir.glob("*.lease-*")).unlink()
         for node in nodes:
             node.start()
         self.traffic.wait_writes(time.monotonic() + WATCH_S, seconds=2 * REOPEN_S)
-        self.assertIn("the master was not replaced", self.agent.log_text())
+        self.assertIn("the master was not replaced", self.agent.read_log())
 
     def test_a_replaced_master_that_reboots_into_the_partition_is_closed(self):
         self.begin()
@@ -106,7 +106,7 @@ class SecondFault(Watched):
         self.master.start(wait=False)
         self.cluster.wait(lambda: self.agent.events("+agent-fenced"), "the port closes", 20)
         time.sleep(4)  # a master accepts writes 2 s after its start
-        self.assertIn("refuses INFO", self.agent.log_text())
+        self.assertIn("refuses INFO", self.agent.read_log())
         self.master.kill()  # it would refuse the test's INFO too
         self.assertLess(self.traffic.outcome().overlap_s, 0)
 
@@ -119,7 +119,7 @@ class SecondFault(Watched):
         self.cluster.switch.partition(self.master.place, self.cluster.near)
         self.traffic.wait_promoted()
         self.master.kill()
-        self.cluster.wait(lambda: "ignoring the server" in self.agent.log_text(), "the agent looks")
+        self.cluster.wait(lambda: "ignoring the server" in self.agent.read_log(), "the agent looks")
         self.master.start()
         time.sleep(4)  # a master accepts writes 2 s after its start
         self.assertLess(self.traffic.outcome().overlap_s, 0)
@@ -149,7 +149,7 @@ class SecondFault(Watched):
 
     def test_a_master_hands_over_when_all_agents_of_its_shard_are_killed(self):
         self.begin()
-        self.cluster.agents[lab.SHARDS].proc.kill()
+        self.cluster.agents[lab.SHARDS].process.kill()
         self.agent.kill()
         self.cluster.agents[lab.SHARDS].kill()
         self.traffic.wait_promoted()
@@ -158,7 +158,7 @@ class SecondFault(Watched):
 
     def test_a_flush_without_an_agent_causes_no_failover(self):
         self.begin()
-        self.agent.proc.kill()
+        self.agent.process.kill()
         self.master.place.run("nft", "flush", "ruleset")
         self.agent.kill()
         self.assert_undisturbed()
@@ -167,7 +167,7 @@ class SecondFault(Watched):
         self.begin()
         nodes = [self.agent, *self.cluster.guards]
         for node in nodes:
-            node.proc.kill()
+            node.process.kill()
         for node in nodes:
             node.kill()
         next(self.agent.dir.glob("*.lease-*")).unlink()

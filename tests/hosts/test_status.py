@@ -9,8 +9,8 @@ import urllib.request
 
 import failures
 import lib
-import network
 from lab import Lab, guarded
+from lib import network
 from traffic import Traffic
 
 sys.path.append(str(guarded.ROOT / "tests" / "dashboard"))
@@ -95,7 +95,7 @@ class Status(guarded.Case):
         browser = Browser()
         self.addCleanup(browser.close)
         browser.open(f"http://{guard.host}:9121")
-        cluster.agent_of(master).proc.kill()
+        cluster.agent_of(master).process.kill()
         for node in (*cluster.kill_all_on(replica.place), cluster.agent_of(master)):
             node.kill()
         cluster.wait(lambda: any(master.endpoint in line and "has refused all clients" in line

@@ -12,6 +12,8 @@ import struct
 import threading
 import time
 
+import lib
+
 PING, PONG, MEET, FAIL, PUBLISH, AUTH_REQUEST, AUTH_ACK, UPDATE, MFSTART, MODULE = range(10)
 HEADER = struct.Struct(">4sIHHHHQQQ40s2048s40s46sH30sHHHB3s")
 GOSSIP = struct.Struct(">40sII46sHHHHH")
@@ -219,15 +221,11 @@ class BusPeer:
     def join(self, node):
         """The node MEETs us and knows us by id when this returns our link to it."""
         link = self.dial(node)
-        begun = again = time.monotonic()
-        while self.id not in node.view():
-            now = time.monotonic()
-            if now > begun + PATIENCE_S:
-                raise AssertionError(f"{node.name} did not finish the handshake with a peer")
-            if now >= again:  # a busy machine may stop one of them for longer than it lasts
-                again = now + MEET_AGAIN_S
-                node.call("CLUSTER", "MEET", self.ip, self.port, self.cport)
-            time.sleep(0.05)
+        # A busy machine may stop one of them for longer than a handshake lasts.
+        meet = lib.every(MEET_AGAIN_S,
+                         lambda: node.call("CLUSTER", "MEET", self.ip, self.port, self.cport))
+        lib.wait_until(lambda: self.id in node.view() or meet(), PATIENCE_S,
+                       f"{node.name} finishes the handshake with a peer")
         if not link.answers(self.frame(PING)):
             raise AssertionError(f"{node.name} did not answer the PING of a peer it knows")
         return link

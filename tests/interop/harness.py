@@ -7,7 +7,7 @@ is, and the last lines of every log. Every process ends with its test.
 
 Environment, besides that of tests/lib: HS_REDIS_CLI (default: the one beside the server),
 HS_NODE_TIMEOUT (ms), HS_ALL_REDIS=1 (Redis plays hearsay too: a claim that fails
-then is a wrong claim), HS_KEEP=1 (keep the nodes' directories).
+then is a wrong claim).
 HS_REDIS_SERVER may be a Redis or Valkey of another version than Debian's; claims that
 versions differ in say which ones they are about.
 """
@@ -20,6 +20,7 @@ import time
 import unittest
 
 import bus
+import lib
 import process
 from lib import resp
 
@@ -36,33 +37,18 @@ OTHER_VERSION = "another version: "
 def wait_until(predicate, timeout, what, nodes=()):
     """Polls until predicate() is true, and returns its value. Connections that
     fail, replies that are errors and nodes not yet known only mean "not yet"."""
-    timeout = max(timeout, PATIENCE_S)
-    deadline = time.monotonic() + timeout
-    last = None
-    while True:
-        try:
-            value = predicate()
-            if value:
-                return value
-            last = None
-        except (OSError, resp.Error, KeyError) as e:
-            last = e
-        if time.monotonic() > deadline:
-            break
-        time.sleep(0.05)
-    raise AssertionError(f"not within {timeout:.1f} s: {what}"
-                         + (f" (last: {last!r})" if last else "") + "\n" + report(nodes))
+    return lib.wait_until(predicate, max(timeout, PATIENCE_S), lambda: f"{what}\n{report(nodes)}",
+                          tolerated=(OSError, resp.Error, KeyError))
 
 
 def holds(predicate, seconds, what, nodes=()):
     """The opposite of waiting: predicate() must stay true all that time. What it says after
     the end, since a busy machine kept it waiting, is not about that time."""
     deadline = time.monotonic() + seconds
-    while time.monotonic() < deadline:
+    for _ in lib.during(seconds, pause_s=0.1):
         if not predicate() and time.monotonic() < deadline:
             raise AssertionError(f"did not stay true for {seconds:.1f} s: {what}\n"
                                  + report(nodes))
-        time.sleep(0.1)
 
 
 def report(nodes):
@@ -124,14 +110,12 @@ class Cluster:
         return self.form([self.node(name) for name in owners])
 
     def wait_met(self, timeout=20):
-        again = [time.monotonic() + timeout / 2]
+        # Where one was stopped for longer than a handshake lasts, the other has given
+        # up, and is known without knowing: MEET is said again, as an operator would.
+        meet_again = lib.every(timeout / 2, lambda: self.meet(self.first), first_s=timeout / 2)
 
         def formed():
-            # Where one was stopped for longer than a handshake lasts, the other has given
-            # up, and is known without knowing: MEET is said again, as an operator would.
-            if time.monotonic() > again[0]:
-                again[0] += timeout / 2
-                self.meet(self.first)
+            meet_again()
             return self.equal(self.nodes)
         self.wait_views(formed, timeout, f"{len(self.nodes)} nodes know each other", self.nodes)
 
@@ -239,7 +223,7 @@ def redis_is(since=(0,), below=(99,), why="", valkey=True):
 
 def redis_tls(test):
     """For claims about TLS between kinds; Debian's server has it."""
-    return unittest.skipUnless(process.Redis.tls,
+    return unittest.skipUnless(process.Redis.has_tls,
                                OTHER_VERSION + "this server was built without TLS")(test)
 
 

@@ -4,20 +4,15 @@ of another version, hearsayds with slots and as replicas, a watcher, and guards.
 Only servers of one version have keys, since an older one cannot read a newer one's. What holds
 no key may go to anybody.
 """
-import contextlib
-import os
-import pathlib
 import random
 import re
 import shutil
-import socket
 import time
 import typing
 
 import harness
 import process
-from lib import own_network
-from lib import resp
+from lib import own_network, resp
 
 TIMEOUT_MS = 2000
 SLOTS = harness.SLOTS
@@ -289,15 +284,12 @@ class Mixed(harness.Cluster):
             node.call("CLUSTER", "SAVECONFIG")
             shutil.copy(node.nodes_conf, reader.nodes_conf)
         text = reader.nodes_conf.read_text()
-        reader.proc = reader.spawn()
+        reader.client = lambda: resp.Client.unix(reader.dir / "sock", reader.start_s)
         try:
-            with contextlib.closing(Local(reader.dir / "sock", reader)) as client:
-                found = process.parse_nodes(client.call("CLUSTER", "NODES"))
+            found = reader.start().view()
         finally:
-            reader.proc.kill()
-            reader.proc.wait()
             said = reader.log_tail(8)
-            process.discard(reader.dir)
+            reader.close()
         if found.keys() != wanted.keys():
             return f"{reader.binary} reads {len(found)} nodes of {len(wanted)}\n{text}\n{said}"
         for i, seen in found.items():
@@ -306,22 +298,3 @@ class Mixed(harness.Cluster):
                         seen.slots and seen.epoch != wanted[i].epoch):
                 return f"{reader.binary} reads {seen}\nof {wanted[i]}\n{text}\n{said}"
         return ""
-
-
-class Local(resp.Client):
-    """A connection to a process by a socket in its directory, once it is there."""
-
-    def __init__(self, path: pathlib.Path, node: process.Node) -> None:
-        self.sock = socket.socket(socket.AF_UNIX)
-        self.sock.settimeout(process.READY_S)
-        deadline = time.monotonic() + process.READY_S
-        while True:
-            try:
-                self.sock.connect(os.fspath(path))
-                break
-            except OSError as e:
-                if node.proc.poll() is not None or time.monotonic() > deadline:
-                    raise AssertionError(f"{node.binary} does not start on this nodes.conf: "
-                                         f"{node.state()}\n{node.log_tail()}") from e
-                time.sleep(0.02)
-        self.file = self.sock.makefile("rb")

@@ -3,10 +3,12 @@
 GENTLE orders may cost no acknowledged write. ROUGH ones are failures, and orders that skip the
 vote.
 """
+import contextlib
 import time
 import typing
 
 import harness
+import lib
 import process
 from mixed import Mixed
 from slot_orders import Node, Slots, Told, gist
@@ -226,7 +228,7 @@ class Orders(Slots):
         if node.paused and node.alive():
             node.resume()
             return f"{node.name} goes on"
-        node.proc = None
+        node.process = None
         node.start(wait=False)
         return f"{node.name} is started"
 
@@ -249,15 +251,13 @@ class Orders(Slots):
 
     def meet_again(self) -> None:
         """A handshake that was cut off is over after a node timeout, and nobody says it again."""
-        deadline = time.monotonic() + 2 * self.c.timeout_ms / 1000
         first = self.c.nodes[0]
-        while time.monotonic() < deadline:
-            strangers = [n for n in self.c.nodes if n.id not in first.view()
-                         or first.id not in n.view()]
-            if not strangers:
-                return
-            time.sleep(0.1)
-        for n in strangers:
+
+        def strangers() -> typing.List[process.Node]:
+            return [n for n in self.c.nodes if n.id not in first.view() or first.id not in n.view()]
+        with contextlib.suppress(lib.TimedOut):
+            lib.wait_until(lambda: not strangers(), 2 * self.c.timeout_ms / 1000, pause_s=0.1)
+        for n in strangers():
             self.tell(f"{first.name} meets {n.name} again: {self.c.meet_one(first, n)}")
 
 

@@ -1,27 +1,15 @@
-"""A server process: its directory, its ports, its log, and how it ends.
-
-Both kinds start from the same redis.conf, which is a claim in itself. Nodes are
-ended by their pid; should the test process die first, the kernel ends them
-(setpriv --pdeathsig).
-"""
+"""The nodes of the interoperability and guard tests. Both kinds start from the same redis.conf,
+which is a claim in itself."""
 import collections
 import os
 import pathlib
 import re
-import shutil
-import signal
 import subprocess
-import sys
-import tempfile
-import time
 
-from lib import HEARSAYD, REDIS, ROOT, SANITIZED, free_port, resp  # noqa: F401
+import lib
+from lib import HEARSAYD, REDIS, ROOT, free_port, resp  # noqa: F401
 
-sys.path.append(str(ROOT / "tests"))
-from written import await_log  # noqa: E402
-
-READY_S = 60
-STOP_S = 60
+READY_S, STOP_S = lib.Server.start_s, lib.Server.stop_s
 
 NodeView = collections.namedtuple("NodeView", "ip port cport flags master epoch slots")
 
@@ -38,30 +26,20 @@ def parse_nodes(text):
     return view
 
 
-def scratch():
-    return pathlib.Path(tempfile.mkdtemp(prefix="hearsay-interop-"))
-
-
-def discard(directory):
-    if os.environ.get("HS_KEEP") != "1":
-        shutil.rmtree(directory, ignore_errors=True)
-
-
-class Node:
+class Node(lib.Server):
     """Base of both kinds. A node keeps its directory over stop and start."""
 
     kind = binary = None
     own = {}  # directives that only this kind has
-    inside = ()  # the command that takes it to where it is to run, if not here
+    log_name = "log"
     refused_by_lock = None  # exit status when another process holds nodes.conf
 
     def __init__(self, name, timeout_ms, conf=None, directory=None, port=None):
-        self.name, self.timeout_ms = name, timeout_ms
-        self.dir = directory or scratch()
-        self.move(port or free_port())
-        self.conf = dict(conf or {})
-        self.proc = self.id = self._client = None
-        self.paused = False
+        super().__init__(name, directory, port)
+        self.popen["cwd"] = self.dir
+        self.timeout_ms, self.conf = timeout_ms, dict(conf or {})
+        self.move(self.port)
+        self.id = self._client = None
 
     def move(self, port):
         """From the next start on."""
@@ -87,77 +65,15 @@ class Node:
     def command(self):
         return [self.binary, str(self.write_config())]
 
-    def spawn(self):
-        """A process of this node's binary on its config; nobody waits for it."""
-        with open(self.dir / "stderr", "ab") as err:
-            return subprocess.Popen(
-                [*self.inside, "setpriv", "--pdeathsig", "KILL", *self.command()],
-                stdin=subprocess.DEVNULL, stdout=err, stderr=err, cwd=self.dir)
+    def is_up(self):
+        self.id = self.call("CLUSTER", "MYID")
+        return True
 
-    def start(self, wait=True):
-        if self.alive():
-            raise AssertionError(f"{self.name} is running already")
-        self.proc, self.paused = self.spawn(), False
-        if wait:
-            self.wait_ready()
-        return self
-
-    def wait_ready(self):
-        deadline = time.monotonic() + READY_S
-        while True:
-            try:
-                self.id = self.call("CLUSTER", "MYID")
-                return
-            except (OSError, resp.Error) as e:
-                last = e
-            if not self.alive() or time.monotonic() > deadline:
-                state = self.state()
-                if not self.alive():
-                    self.proc = None  # said here, and not a second time when all are ended
-                raise AssertionError(f"{self.name} did not start: {state}, {last!r}\n"
-                                     f"{self.log_tail()}")
-            time.sleep(0.02)
-
-    def alive(self):
-        return self.proc is not None and self.proc.poll() is None
-
-    def stop(self):
-        """SIGTERM; returns the exit status."""
+    def reap(self):
         self._forget_connection()
-        self.proc.terminate()
-        self.await_stop()
-        return self._reap()
-
-    def await_stop(self):
-        """After SIGTERM; returns the exit status."""
-        return self.proc.wait(STOP_S)
-
-    def kill(self):
-        self._forget_connection()
-        self.proc.kill()
-        return self._reap()
-
-    def _reap(self):
-        status = self.proc.wait(STOP_S)
-        self.proc = None
-        return status
-
-    def pause(self):
-        self.paused = True
-        self.proc.send_signal(signal.SIGSTOP)
-
-    def wait_until_paused(self):
-        """The other threads run on until one thread has taken the signal of pause()."""
-        os.waitid(os.P_PID, self.proc.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
-
-    def resume(self):
-        self.paused = False
-        self.proc.send_signal(signal.SIGCONT)
+        return super().reap()
 
     # ---- questions ----
-
-    def client(self):
-        return resp.Client(self.port)
 
     def call(self, *args):
         if self.paused:
@@ -169,12 +85,6 @@ class Node:
         except (OSError, resp.ProtocolError):
             self._forget_connection()
             raise
-
-    def text(self, *args):
-        try:
-            return self.call(*args)
-        except resp.Error as e:
-            return "-" + str(e)
 
     def _forget_connection(self):
         if self._client:
@@ -200,7 +110,7 @@ class Node:
                     if ":" in line)
 
     def rss_kb(self):
-        status = pathlib.Path(f"/proc/{self.proc.pid}/status").read_text()
+        status = pathlib.Path(f"/proc/{self.process.pid}/status").read_text()
         return int(status.split("VmRSS:")[1].split()[0])
 
     def add_slots(self, first, last):
@@ -212,32 +122,11 @@ class Node:
 
     # ---- for reports ----
 
-    def state(self):
-        if self.proc is None:
-            return "stopped"
-        status = self.proc.poll()
-        return "running" if status is None else f"ended by itself with status {status}"
-
     def peek(self, *args):
         try:
             return self.call(*args)
         except (OSError, resp.Error, resp.ProtocolError) as e:
             return f"({e!r})"
-
-    def log_text(self):
-        """All that it has logged so far."""
-        if self.proc is not None:
-            await_log(self.proc.pid)
-        return (self.dir / "log").read_text(errors="replace")
-
-    def log_tail(self, lines=15):
-        parts = []
-        for name in ("log", "stderr"):
-            path = self.dir / name
-            if path.exists():
-                text = path.read_text(errors="replace").splitlines()
-                parts += [x for x in text if "WARNING Memory overcommit" not in x][-lines:]
-        return "\n".join(parts) or "(no log)"
 
 
 def version_of(binary):
@@ -266,17 +155,17 @@ class Redis(Node):
 
     kind, binary = "redis", REDIS
     maker, version = version_of(binary)
-    tls = has_tls(binary)
+    has_tls = has_tls(binary)
     refused_by_lock = 1
 
     def await_stop(self):
         """A replica ignores SIGTERM while it writes its first AOF, so the signal is repeated."""
         for _ in range(STOP_S - 1):
             try:
-                return self.proc.wait(1)
+                return self.process.wait(1)
             except subprocess.TimeoutExpired:
-                self.proc.terminate()
-        return self.proc.wait(1)
+                self.process.terminate()
+        return self.process.wait(1)
 
 
 CLI = os.environ.get("HS_REDIS_CLI") or client_of(Redis.binary)
@@ -293,23 +182,23 @@ def end(nodes):
     a node that ended by itself, or a hearsayd that did not stop with status 0."""
     odd, running = [], []
     for n in nodes:
-        if n.proc is not None and not n.alive():
+        if n.process is not None and not n.alive():
             odd.append(f"{n.name}: {n.state()}\n{n.log_tail(40)}")
-        elif n.proc is not None:
+        elif n.process is not None:
             n.resume()
-            n.proc.terminate()
+            n.process.terminate()
             running.append(n)
     for n in running:
         try:
             status = n.await_stop()
         except subprocess.TimeoutExpired:
-            n.proc.kill()
-            n.proc.wait()
+            n.process.kill()
+            n.process.wait()
             status = f"none: SIGTERM did not end it within {STOP_S} s"
         if isinstance(n, Hearsay) and status != 0:
             odd.append(f"{n.name}: SIGTERM, exit status {status}\n{n.log_tail(40)}")
     for n in nodes:
         n._forget_connection()
-        n.proc = None
-        discard(n.dir)
+        n.process = None
+        lib.discard(n.dir)
     return "\n".join(odd)

@@ -1,10 +1,12 @@
 """Whoever gives orders to a cluster, and the orders about slots."""
+import contextlib
 import random
 import re
 import subprocess
 import time
 import typing
 
+import lib
 import process
 from lib import resp
 from mixed import DATA_SLOTS, Mixed, slots_of
@@ -119,12 +121,14 @@ class Slots(Operator):
         said = [source.text("CLUSTER", "DELSLOTS", *slots)]
         said += self.everybody("CLUSTER", "DELSLOTS", *slots, but=[source])
         given = target.text("CLUSTER", "ADDSLOTS", *slots)
-        for _ in range(40):
-            if given == "OK":
-                break
-            time.sleep(0.05)  # it heard of the old owner in between
+
+        def give_again() -> bool:  # it has heard of the old owner in between
+            nonlocal given
             target.text("CLUSTER", "DELSLOTS", *slots)
             given = target.text("CLUSTER", "ADDSLOTS", *slots)
+            return given == "OK"
+        with contextlib.suppress(lib.TimedOut):
+            lib.wait_until(lambda: given == "OK" or give_again(), 2)
         return (f"{len(slots)} slots from {slots[0]} are taken from {source.name} and given to"
                 f" {target.name}: {said[0]}, {given}")
 
@@ -152,11 +156,10 @@ class Slots(Operator):
         target = self.pick(n for n in self.masters(view) if n is not source and (
             not self.has_keys(view[source.id]) or n.name[0] == source.name[0] == "s"))
         entry, count = self.pick(self.up()), self.rng.choice((1, 20, 150))
-        self.shard = subprocess.Popen(
-            [process.CLI, "--cluster", "reshard", f"127.0.0.1:{entry.port}", "--cluster-from",
-             source.id, "--cluster-to", target.id, "--cluster-slots", str(count),
-             "--cluster-yes"], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT, text=True, errors="replace")
+        self.shard = lib.spawn(
+            process.CLI, "--cluster", "reshard", f"127.0.0.1:{entry.port}", "--cluster-from",
+            source.id, "--cluster-to", target.id, "--cluster-slots", count, "--cluster-yes",
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace")
         return f"redis-cli moves {count} slots from {source.name} to {target.name}"
 
     def busy(self) -> bool:

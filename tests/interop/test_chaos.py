@@ -82,7 +82,7 @@ class Round:
                 n.resume()
             if not n.alive():
                 self.tell("start", n)
-                n.proc = None
+                n.process = None
                 n.start(wait=False)
 
 

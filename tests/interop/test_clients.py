@@ -151,7 +151,7 @@ class Commands(Port):
             self.assertEqual((mode, info["cluster_enabled"], info["role"], info["tcp_port"]),
                              ("cluster", "1", "master", str(n.port)))
             self.assertRegex(info["redis_version"], r"^\d+\.\d+\.\d+$")
-            self.assertEqual(int(info["process_id"]), n.proc.pid)
+            self.assertEqual(int(info["process_id"]), n.process.pid)
             self.assertGreaterEqual(int(info["connected_clients"]), 1)
         only = self.client.call("INFO", "cluster")
         self.assertEqual(only.strip().splitlines(), ["# Cluster", "cluster_enabled:1"])

@@ -30,7 +30,7 @@ class Debug(Case):
     def test_log_writes_a_line(self):
         node = self.cluster.h[0]
         self.assertEqual(node.call("DEBUG", "LOG", "here\nwe are"), "OK")
-        self.assertIn(" # DEBUG LOG: here?we are\n", node.log_text())
+        self.assertIn(" # DEBUG LOG: here?we are\n", node.read_log())
 
     def test_killed_links_come_back(self):
         c = self.cluster

@@ -117,7 +117,7 @@ class Failover(Case):
         self.assertEqual((fail["slots"], fail["quorum"]), ("5461", "2"))
         self.assertIsNotNone(pushes.find("+pfail", node=r0.id), pushes.events)
         # As an operator finds it: one line, one counter.
-        log = h0.log_text()
+        log = h0.read_log()
         who = rf"{r0.id} \(127\.0\.0\.1:{r0.port}\)"  # it has no name
         self.assertRegex(log, rf"Marking node {who} as failing \(quorum reached\)\."
                               rf"|FAIL message received from \S+ .* about {who}")
@@ -212,7 +212,7 @@ class Checker(Case):
         self.assertEqual(self.log().count(f" -{condition} "), 1)
 
     def log(self):
-        return self.node.log_text()
+        return self.node.read_log()
 
     def test_a_peer_that_is_heard_but_does_not_answer_is_a_one_way_link(self):
         peer = self.peer()

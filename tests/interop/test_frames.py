@@ -88,10 +88,8 @@ class Listening(Case):
         peer = self.peer(**fields)
         link = peer.join(speaker)
         since = peer.inbox.mark()
-        deadline = time.monotonic() + seconds
-        while time.monotonic() < deadline:
+        for _ in lib.during(seconds, pause_s=0.3):
             self.assertTrue(link.answers(peer.frame(PING)))
-            time.sleep(0.3)
         return peer, [f for _, f in peer.inbox.frames[since:] if f.sender == speaker.id]
 
     def test_every_frame_is_well_formed_and_says_the_truth(self):

@@ -77,7 +77,7 @@ class Processes(harness.Case):
         n = process.Redis("short-lived", harness.TIMEOUT_MS).start()
         with self.assertRaises(ConnectionError):
             n.call("SHUTDOWN", "NOSAVE")
-        n.proc.wait(process.STOP_S)
+        n.process.wait(process.STOP_S)
         self.assertIn("short-lived: ended by itself with status 0", process.end([n]))
         self.assertFalse(n.dir.exists())
 

@@ -12,13 +12,12 @@ import time
 import bus
 import harness
 import lib
-import process
 from bus import Frame, Link, FAIL, MEET, PING, PONG, UPDATE
 from harness import Case, Cluster, hearsay_only
 
 T = 2
 CALM = 4  # who is beside a crowd may be late for a while
-SLACK = 8 if process.SANITIZED else 1
+SLACK = 8 if lib.SANITIZED else 1
 RSS_GROWTH_KB = 32 * 1024 * SLACK
 EXT = bytes((bus.EXT_DATA, 0, 0))
 
@@ -236,9 +235,7 @@ class Frames(Case):
             self.assertIsNotNone(link.expect(PONG), n.name)
             link.send(raw + raw + raw[:100])
             self.assertTrue(link.answers(raw[100:]), n.name)
-            deadline = time.monotonic() + bus.PATIENCE_S
-            while len(link.inbox.frames) < 4 and time.monotonic() < deadline:
-                time.sleep(0.02)
+            lib.wait_until(lambda: len(link.inbox.frames) >= 4, bus.PATIENCE_S, n.name)
             self.assertEqual([f.kind for _, f in link.inbox.frames], [PONG] * 4, n.name)
 
     def test_a_peer_that_vanishes_inside_a_frame_is_nothing(self):

@@ -105,7 +105,7 @@ class WithoutTls(Intruder):
         line = harness.wait_until(
             lambda: re.search(rf"Refused a cluster bus connection from {THERE}: .*"
                               r"(CONFIG SET bus-allow \"[^\"]*\")",
-                              c.h[0].log_text()),
+                              c.h[0].read_log()),
             5, "the refusal is in the log", c.nodes)
         c.h[0].call(*shlex.split(line[1]))
         self.assertEqual(c.h[0].call("CONFIG", "GET", "bus-allow")[1], f"private {THERE}/32")
@@ -123,7 +123,7 @@ class WithoutTls(Intruder):
                 pass
         harness.wait_until(lambda: self.counter(c.h[0], "owner_bus_denied") >= 300, 10,
                            "300 refusals are counted", c.nodes)
-        lines = c.h[0].log_text().count("Refused a cluster bus connection")
+        lines = c.h[0].read_log().count("Refused a cluster bus connection")
         self.assertTrue(1 <= lines <= 150, f"{lines} lines")
 
     def test_an_address_has_its_share_of_connections_and_loopback_more(self):
@@ -137,7 +137,7 @@ class WithoutTls(Intruder):
             harness.wait_until(lambda x=name: self.counter(n, x) == 3, 5, name, c.nodes)
             for s in held:
                 s.close()
-        log = n.log_text()
+        log = n.read_log()
         for words in (f"Refused a client from {THERE}: this address has 20 already",
                       f"Refused a cluster bus connection from {THERE}: this address has 5 already"):
             self.assertIn(words, log)

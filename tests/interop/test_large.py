@@ -158,13 +158,11 @@ class Large(Case):
         swarm.dial()
         self.formed("a table from nodes.conf")
         harness.wait_until(lambda: node.info()["cluster_state"] == "ok", FORMED_S, "state ok")
-        end = time.monotonic() + QUIET_S
-        while time.monotonic() < end:
+        for _ in lib.during(QUIET_S, pause_s=1):
             info = node.info()
             self.assertEqual((info["cluster_state"], info["cluster_slots_pfail"],
                               info["cluster_known_nodes"]), ("ok", "0", str(PEERS + 1)))
             self.assertNotIn("fail", node.call("CLUSTER", "NODES"))
-            time.sleep(1)
         print(f"  {swarm.pongs} PONGs for {swarm.pings} PINGs, {node.rss_kb()} kB resident")
         self.assertEqual(swarm.lost, 0, "links were lost")
         self.assertEqual(max(swarm.accepted.values()), 1, "a peer was dialled twice")

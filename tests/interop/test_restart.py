@@ -39,9 +39,9 @@ class Restart(Case):
             self.assertEqual(n.stop(), 0, n.name)
             n.start()
             self.assertEqual(n.view(), before)
-            n.proc.send_signal(signal.SIGINT)
-            self.assertEqual(n.proc.wait(process.STOP_S), 0, n.name)
-            n.proc = None
+            n.process.send_signal(signal.SIGINT)
+            self.assertEqual(n.process.wait(process.STOP_S), 0, n.name)
+            n.process = None
             n.start()
             self.assertEqual(n.view(), before)
 
@@ -49,8 +49,8 @@ class Restart(Case):
         for n in (self.c.h[0], self.c.r[0]):
             with self.assertRaises(ConnectionError):
                 n.call("SHUTDOWN")
-            self.assertEqual(n.proc.wait(process.STOP_S), 0, n.name)
-            n.proc = None
+            self.assertEqual(n.process.wait(process.STOP_S), 0, n.name)
+            n.process = None
 
     @lib.every_version
     def test_each_kind_loads_the_file_of_the_other(self):
@@ -101,7 +101,7 @@ class Locked(Case):
         c = Cluster(self, "h")
         n = c.nodes[0]
         second = type(n)("second", n.timeout_ms, port=n.port, conf={"logfile": '""'})
-        self.addCleanup(process.discard, second.dir)
+        self.addCleanup(lib.discard, second.dir)
         done = run_once(second)
         self.assertEqual(done.returncode, n.refused_by_lock, done.stdout)
         self.assertIn(str(n.port), done.stdout)
@@ -137,7 +137,7 @@ CUT_SHORT = {  # stock servers accept or ignore these, and would forget somethin
 class Damaged(Case):
     def refused(self, kind, what, text, line):
         n = kind("damaged", TIMEOUT_MS, conf={"logfile": '""'})
-        self.addCleanup(process.discard, n.dir)
+        self.addCleanup(lib.discard, n.dir)
         n.nodes_conf.write_text(text)
         with self.subTest(kind=kind.kind, what=what):
             done = run_once(n)

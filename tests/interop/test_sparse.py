@@ -2,7 +2,6 @@
 # test: group=waiting load=50 jobs=rest,asan-nightly
 """Claims: just above the size at which hearsayd nodes stop linking to everybody, a cluster looks
 and behaves as a small one does: alone, with Redis members, and with TLS on the bus."""
-import os
 import pathlib
 import shutil
 import subprocess
@@ -100,7 +99,7 @@ class Alone(Sparse):
         self.assertEqual((why["state"], pairs(why["link"])["one-way"]), ("ok", "no"))
         far.call("CLUSTER", "SAVECONFIG")
         self.assertRegex(far.nodes_conf.read_text(), rf"(?m)^{node.id} .* connected")
-        ctl = os.path.join(os.path.dirname(process.Hearsay.binary), "hearsayctl")
+        ctl = lib.CTL
         done = subprocess.run([ctl, "-p", str(far.port), "status"], capture_output=True, text=True,
                               check=False, timeout=60)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)

@@ -36,7 +36,7 @@ class Tags(harness.Case):
         server, a, b = self.mixed(2)
         self.wait(lambda: tags_of(a, b) == list(LARGEST), "the tags arrive")
         self.assertEqual(tags_of(a, server), [])
-        self.assertNotRegex(server.log_text(), "(?i)extension|invalid packet")
+        self.assertNotRegex(server.read_log(), "(?i)extension|invalid packet")
 
     def test_a_server_takes_over_the_file_of_a_tagged_node(self):
         _, a, b = self.mixed(2)

@@ -45,7 +45,7 @@ class Tls(Case):
         super().setUpClass()
 
     def log_has(self, node, *words, timeout=10):
-        harness.wait_until(lambda: all(w in node.log_text() for w in words),
+        harness.wait_until(lambda: all(w in node.read_log() for w in words),
                            timeout, f"the log of {node.name} has {words}", [node])
 
     def refused(self, cport, context=None, source=None):
@@ -95,7 +95,7 @@ class Mixed(Tls):
     @hearsay_only("the words are ours")
     def test_hearsayctl_always_reports_why_the_server_refuses(self):
         """The server's alert and its reset race with the first command."""
-        ctl = os.path.join(os.path.dirname(process.Hearsay.binary), "hearsayctl")
+        ctl = lib.CTL
         for _ in range(20):
             done = subprocess.run([ctl, "-p", str(tls_port(self.r)), "status", "--tls", "--cacert",
                                    self.ca.crt], capture_output=True, text=True, check=False)
@@ -161,7 +161,7 @@ class Mixed(Tls):
             # A line a second at most is written, so it may take another try.
             harness.wait_until(
                 lambda c=context, w=words: self.refused(self.h.cport, c)
-                and w in self.h.log_text(), 10, words, [self.h])
+                and w in self.h.read_log(), 10, words, [self.h])
         self.assertEqual(self.h.call("CLUSTER", "NODES").count("\n"), before)
         self.assertGreaterEqual(int(self.h.server_info()["net_tls_failed"]), 4)
 
@@ -262,12 +262,12 @@ class Reload(Tls):
         self.addCleanup(old.close)
 
         self.install(self.ca.sign("second"), files)
-        n.proc.send_signal(signal.SIGHUP)
+        n.process.send_signal(signal.SIGHUP)
         self.log_has(n, "TLS certificates and keys loaded again")
         harness.wait_until(lambda: self.shown(n) == "second", 5, "they are shown", [n])
 
         self.install((files[0], self.ca.sign("third")[1]), files)
-        n.proc.send_signal(signal.SIGHUP)
+        n.process.send_signal(signal.SIGHUP)
         self.log_has(n, "TLS keeps its old certificates and keys: tls-key-file", "mismatch")
         self.assertIn("key values mismatch", n.text("CONFIG", "SET", "tls-cert-file", files[0]))
         self.assertEqual(self.shown(n), "second")
@@ -327,7 +327,7 @@ class Start(Tls):
     def test_a_process_with_keys_dumps_no_core_and_gains_no_privileges(self):
         c = Cluster(self, "h", conf=conf(self.ca, self.pair))
         for node, secret in ((c.h[0], True), (Cluster(self, "h").h[0], False)):
-            proc = pathlib.Path(f"/proc/{node.proc.pid}")
+            proc = pathlib.Path(f"/proc/{node.process.pid}")
             self.assertIn("NoNewPrivs:\t1", (proc / "status").read_text())
             limit = next(x for x in (proc / "limits").read_text().splitlines() if "core" in x)
             self.assertEqual(limit.split()[4:6] == ["0", "0"], secret, limit)
@@ -343,7 +343,7 @@ class Start(Tls):
                                "has expired: it was valid until Jan  1 00:00:00 2021")):
             n = process.Hearsay("bad", 1000, {**conf(self.ca, self.pair), **change,
                                               "logfile": '""'})
-            self.addCleanup(process.discard, n.dir)
+            self.addCleanup(lib.discard, n.dir)
             for more in ((), ("--check-config",)):
                 done = subprocess.run([n.binary, str(n.write_config()), *more], text=True,
                                       timeout=process.READY_S, check=False, capture_output=True)

@@ -40,7 +40,7 @@ class Watched(Case):
             owner.call("SET", f"k{i}", "v")
 
     def log(self) -> str:
-        return self.h.log_text()
+        return self.h.read_log()
 
     def slots_n(self, node: process.Node) -> int:
         """As the first master sees it."""

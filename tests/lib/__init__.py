@@ -1,12 +1,27 @@
-"""What Python tests share. Each directory of tests has a symbolic link to this package."""
-from lib import certs, resp
+"""What all Python tests share. Each directory of tests has a symbolic link to this package.
+
+    runner      main(), the entry point of every test file
+    case        Case, which owns a test's processes and directories
+    launcher    Server and spawn(), which start every process and add no flags
+    waits       wait_until(), the only wait loop
+    network     hosts as network namespaces on a switch
+    namespaces  a network namespace and private mounts for the test itself
+    ports       free_port()
+    programs    the paths of the programs under test
+    resp, certs, slots
+                a RESP client, certificates, and hash slots
+"""
+from lib import certs, network, resp
+from lib.case import Case
+from lib.launcher import Server, discard, kill_with_children, scratch, spawn
 from lib.namespaces import alone, is_alone, own_mounts, own_network
 from lib.ports import free_port
 from lib.programs import BENCH, BUILD, CTL, HEARSAYD, REDIS, ROOT, SANITIZED
 from lib.runner import FEW, every_version, few, main
 from lib.slots import SLOTS, owns, slot_of
-from lib.waits import during, wait_until
+from lib.waits import TimedOut, during, every, wait_until
 
-__all__ = ["BENCH", "BUILD", "CTL", "FEW", "HEARSAYD", "REDIS", "ROOT", "SANITIZED",
-           "SLOTS", "alone", "certs", "during", "every_version", "few", "free_port", "is_alone",
-           "main", "own_mounts", "own_network", "owns", "resp", "slot_of", "wait_until"]
+__all__ = ["BENCH", "BUILD", "CTL", "FEW", "HEARSAYD", "REDIS", "ROOT", "SANITIZED", "SLOTS",
+           "Case", "Server", "TimedOut", "alone", "certs", "discard", "during", "every",
+           "every_version", "few", "free_port", "is_alone", "kill_with_children", "main", "network",
+           "own_mounts", "own_network", "owns", "resp", "scratch", "slot_of", "spawn", "wait_until"]

@@ -51,7 +51,7 @@ def alone() -> None:
 
 
 def own_mounts() -> None:
-    """From here on, only this thread and its children see its mounts. Call alone() first."""
+    """From here on, only this thread and its children see its mounts. Needs `needs_namespace`."""
     if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS) != 0:
         raise OSError(ctypes.get_errno(), "unshare(CLONE_NEWNS)")
     subprocess.run(["mount", "--make-rprivate", "/"], check=True)

@@ -6,9 +6,15 @@ and whatever is not RESP is a ProtocolError.
 """
 import socket
 
+ANSWER_S = 30.0
+
 
 class Error(Exception):
     """An error reply; str() is the text after the leading '-'."""
+
+
+class ErrorText(str):
+    """An error reply as plain text, for tests that expect errors as often as results."""
 
 
 class ProtocolError(Exception):
@@ -31,49 +37,22 @@ def encode(*args):
     return b"".join(parts)
 
 
-class Client:
-    """One connection. call() raises Error, text() returns it as '-TEXT'."""
+def connect(port, host="127.0.0.1", timeout=ANSWER_S):
+    sock = socket.create_connection((host, port), timeout)
+    sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    return sock
 
-    def __init__(self, port, host="127.0.0.1", timeout=30.0):
-        self.sock = socket.create_connection((host, port), timeout)
-        self.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        self.file = self.sock.makefile("rb")
 
-    def close(self):
-        self.file.close()
-        self.sock.close()
+def read_plain(file):
+    """The next reply in a file, with each error as an ErrorText."""
+    return Reader(file, ErrorText).read()
 
-    def __enter__(self):
-        return self
 
-    def __exit__(self, *_):
-        self.close()
+class Reader:
+    """Replies from a binary file. `error` is the class of error replies."""
 
-    def call(self, *args):
-        self.send(encode(*args))
-        reply = self.read()
-        if isinstance(reply, Error):
-            raise reply
-        return reply
-
-    def text(self, *args):
-        try:
-            return self.call(*args)
-        except Error as e:
-            return "-" + str(e)
-
-    def send(self, raw):
-        self.sock.sendall(raw)
-
-    def at_eof(self, timeout=30.0):
-        """True if the server closes the connection without another byte."""
-        self.sock.settimeout(timeout)
-        try:
-            return self.sock.recv(1) == b""
-        except ConnectionResetError:
-            return True
-        except TimeoutError:
-            return False
+    def __init__(self, file, error=Error):
+        self.file, self.error = file, error
 
     def read(self):
         """The next reply; an error reply is returned, not raised."""
@@ -117,7 +96,7 @@ class Client:
 
     _READERS = {
         b"+": lambda self, rest: rest,
-        b"-": lambda self, rest: Error(rest),
+        b"-": lambda self, rest: self.error(rest),
         b":": lambda self, rest: int(rest),
         b"$": _blob,
         b"*": _array,
@@ -129,5 +108,61 @@ class Client:
         b"#": _boolean,
         b",": lambda self, rest: float(rest),
         b"(": lambda self, rest: int(rest),
-        b"!": lambda self, rest: Error(self._blob(rest)),
+        b"!": lambda self, rest: self.error(self._blob(rest)),
     }
+
+
+class Client(Reader):
+    """One connection. call() raises Error, text() returns it as '-TEXT'."""
+
+    def __init__(self, port, host="127.0.0.1", timeout=ANSWER_S, sock=None):
+        self.sock = sock or connect(port, host, timeout)
+        super().__init__(self.sock.makefile("rb"))
+
+    @classmethod
+    def over(cls, sock):
+        """A client on a connection that the caller has opened."""
+        return cls(None, sock=sock)
+
+    @classmethod
+    def unix(cls, path, timeout=ANSWER_S):
+        with socket.socket(socket.AF_UNIX) as sock:
+            sock.settimeout(timeout)
+            sock.connect(str(path))
+            return cls.over(sock.dup())
+
+    def close(self):
+        self.file.close()
+        self.sock.close()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.close()
+
+    def call(self, *args):
+        self.send(encode(*args))
+        reply = self.read()
+        if isinstance(reply, Error):
+            raise reply
+        return reply
+
+    def text(self, *args):
+        try:
+            return self.call(*args)
+        except Error as e:
+            return "-" + str(e)
+
+    def send(self, raw):
+        self.sock.sendall(raw)
+
+    def at_eof(self, timeout=30.0):
+        """True if the server closes the connection without another byte."""
+        self.sock.settimeout(timeout)
+        try:
+            return self.sock.recv(1) == b""
+        except ConnectionResetError:
+            return True
+        except TimeoutError:
+            return False

@@ -1,66 +1,42 @@
 """Real servers and a monitoring hearsayd on loopback, for the tests of monitor mode."""
 import json
-import pathlib
 import shutil
-import subprocess
-import tempfile
-import time
-import unittest
+import ssl
 import urllib.request
 from typing import Any, Callable
 
+import lib
 from lib import HEARSAYD, REDIS, free_port
 
 NODE_TIMEOUT_MS = 1500
 
 
-def until(condition: Callable[[], Any], seconds: float = 30) -> Any:
-    deadline = time.monotonic() + seconds
-    while not (result := condition()):
-        if time.monotonic() > deadline:
-            raise AssertionError(f"not true within {seconds} s")
-        time.sleep(0.03)
-    return result
+def until(condition: Callable[[], Any]) -> Any:
+    return lib.wait_until(condition, 30)
 
 
-class Process:
-    """A server or a hearsayd. `client` holds the options that redis-cli needs for it."""
+class Process(lib.Server):
+    """A server or a hearsayd."""
 
-    def __init__(self, directory: pathlib.Path, port: int, command: list[Any],
-                 client: list[Any]) -> None:
-        self.dir, self.port, self.client = directory, port, client
-        self.command = [*command, "--dir", directory, "--logfile", directory / "log"]
-        self.start()
+    log_name = "log"
+    start_s, stop_s = 30, 20
 
-    def start(self) -> None:
-        self.dir.mkdir(exist_ok=True)
-        self.process = subprocess.Popen([str(word) for word in self.command])
-        until(lambda: self.call("ping") == "PONG")
-
-    def kill(self) -> None:
-        self.process.kill()
-        self.process.wait()
+    def command(self) -> list[Any]:
+        return [*self.args, "--dir", self.dir, "--logfile", self.dir / "log"]
 
     def move(self, port: int) -> None:
         """Restarts the server on another port, with its files."""
         self.kill()
-        self.port = self.command[self.command.index("--port") + 1] = port
+        self.port = self.args[self.args.index("--port") + 1] = port
         self.start()
 
     def wipe(self) -> None:
         self.kill()
         shutil.rmtree(self.dir)
-
-    def call(self, *words: Any) -> str:
-        command = ["redis-cli", "-p", self.port, *self.client, *words]
-        return subprocess.run([str(word) for word in command], capture_output=True, text=True,
-                              timeout=20, check=False).stdout.strip()
+        self.dir.mkdir()
 
     def id(self) -> str:
         return self.call("cluster", "myid")
-
-    def log(self) -> str:
-        return (self.dir / "log").read_text()
 
 
 class Monitor(Process):
@@ -78,53 +54,44 @@ class Monitor(Process):
         return self.call("hearsay", "events", "last", 1000)
 
     def stop(self) -> None:
-        self.process.terminate()
-        assert self.process.wait(20) == 0, self.log()
+        assert super().stop() in (0, None), self.read_log()
 
 
-class Case(unittest.TestCase):
-    def setUp(self) -> None:
-        self.dir = pathlib.Path(tempfile.mkdtemp())
-        self.addCleanup(shutil.rmtree, self.dir)
-
-    def server(self, *options: Any, client: tuple[Any, ...] = (), port: int = 0,
-               tls: bool = False) -> Process:
-        port = port or free_port()
-        ports = ["--port", 0, "--tls-port", port] if tls else ["--port", port]
-        server = Process(self.dir / str(port), port, [
+class Case(lib.Case):
+    def server(self, *options: Any, host: str = "127.0.0.1", password: str | None = None,
+               tls: ssl.SSLContext | None = None) -> Process:
+        """The keywords say how the test reaches the server."""
+        server = self.keep(Process("server"))
+        server.host, server.password, server.tls = host, password, tls
+        ports = ["--port", 0, "--tls-port", server.port] if tls else ["--port", server.port]
+        server.args = [
             REDIS, *ports, "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--save", "",
-            "--cluster-node-timeout", NODE_TIMEOUT_MS, "--repl-diskless-sync-delay", 0, *options
-        ], list(client))
-        self.addCleanup(server.kill)
-        return server
+            "--cluster-node-timeout", NODE_TIMEOUT_MS, "--repl-diskless-sync-delay", 0, *options]
+        return server.start()
 
-    def cluster(self, n: int, *options: Any, ip: str = "127.0.0.1", **how: Any) -> list[Process]:
+    def cluster(self, n: int, *options: Any, **how: Any) -> list[Process]:
         servers = [self.server(*options, **how) for _ in range(n)]
-        form(servers, ip)
+        form(servers)
         return servers
 
     def monitor(self, seeds: list[Process], *options: Any, host: str = "127.0.0.1") -> Monitor:
-        port, http_port = free_port(), free_port()
-        monitor = Monitor(self.dir / str(port), port, [
-            HEARSAYD, "--port", port, "--bind", "127.0.0.1", "--metrics-port",
-            http_port, "--monitor", *(f"{host}:{seed.port}" for seed in seeds), *options], [])
-        monitor.http_port = http_port
-        self.addCleanup(monitor.kill)
+        monitor = self.keep(Monitor("monitor"))
+        monitor.http_port = free_port()
+        monitor.args = [
+            HEARSAYD, "--port", monitor.port, "--bind", "127.0.0.1", "--metrics-port",
+            monitor.http_port, "--monitor", *(f"{host}:{seed.port}" for seed in seeds), *options]
         self.addCleanup(monitor.stop)
-        return monitor
+        return monitor.start()
 
     def follows(self, monitor: Monitor, servers: list[Process]) -> None:
         self.shows(monitor, {server.id() for server in servers})
 
     def shows(self, monitor: Monitor, ids: set[str]) -> None:
-        try:
-            until(lambda: set(monitor.nodes()) == ids, 20)
-        except AssertionError:
-            self.fail(f"{monitor.nodes()} are not {ids}\n{monitor.log()}")
+        self.wait(lambda: set(monitor.nodes()) == ids, 20, lambda: f"{monitor.nodes()} are {ids}")
         until((monitor.dir / "nodes.conf.monitor").exists)
 
 
-def form(servers: list[Process], ip: str = "127.0.0.1") -> None:
+def form(servers: list[Process]) -> None:
     """Up to three masters; the other servers replicate the first."""
     masters = servers[:3]
     for i, server in enumerate(servers):
@@ -134,7 +101,7 @@ def form(servers: list[Process], ip: str = "127.0.0.1") -> None:
                     *range(16384 * i // len(masters), 16384 * (i + 1) // len(masters)))
     for i, server in enumerate(servers):
         for other in servers[:i]:
-            server.call("cluster", "meet", ip, other.port)
+            server.call("cluster", "meet", other.host, other.port)
     ids = [server.id() for server in servers]
     until(lambda: all(id in s.call("cluster", "nodes") for s in servers for id in ids))
     until(lambda: all("slots_assigned:16384" in s.call("cluster", "info") for s in servers))

@@ -1,14 +1,12 @@
 # test: group=waiting load=50 jobs=rest,asan,tsan-nightly
 """How a monitor reaches real servers: names, IPv6, TLS, passwords and permissions."""
 import socket
-import subprocess
 
 import lib
 from monitored import NODE_TIMEOUT_MS, Case, until
 
 PASSWORD = "correct-horse"
 PROTECTED = ("--requirepass", PASSWORD)
-LOGIN = ("-a", PASSWORD)
 
 
 class Access(Case):
@@ -28,41 +26,38 @@ class Access(Case):
             self.assertTrue(node["address"].startswith("127.0.0.1:"), node)
 
     def test_ipv6(self):
-        servers = self.cluster(3, "--bind", "::1", ip="::1", client=("-h", "::1"))
+        servers = self.cluster(3, "--bind", "::1", host="::1")
         self.polls_members(self.monitor(servers[:1], host="[::1]"), servers)
 
     def test_certificates_are_enough_for_tls_and_do_not_exclude_plain_servers(self):
-        key, crt = self.dir / "key", self.dir / "crt"
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
-                        "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=test", "-keyout", key,
-                        "-out", crt], check=True, capture_output=True)
-        files = ("--tls-cert-file", crt, "--tls-key-file", key, "--tls-ca-cert-file", crt)
-        servers = self.cluster(3, *files, "--tls-cluster", "yes", tls=True,
-                               client=("--tls", "--cacert", crt, "--cert", crt, "--key", key))
+        authority = lib.certs.Authority(self.directory() / "authority")
+        crt, key = pair = authority.sign("node")
+        files = ("--tls-cert-file", crt, "--tls-key-file", key, "--tls-ca-cert-file", authority.crt)
+        servers = self.cluster(3, *files, "--tls-cluster", "yes", tls=authority.context(pair))
         plain = self.cluster(1)
         without, unneeded = self.monitor(servers[:1]), self.monitor(plain, *files)
-        until(lambda: "set tls-cert-file" in without.log())
+        until(lambda: "set tls-cert-file" in without.read_log())
         self.polls_members(self.monitor(servers[:1], *files), servers)
         self.follows(unneeded, plain)
 
     def test_each_login_problem_is_named_and_can_be_fixed_live(self):
-        [server] = self.cluster(1, *PROTECTED, client=LOGIN)
+        [server] = self.cluster(1, *PROTECTED, password=PASSWORD)
         server.call("acl", "setuser", "guard", "on", ">secret", "+ping")
         monitor = self.monitor([server])
-        until(lambda: "Set guard-auth-pass" in monitor.log())
+        until(lambda: "Set guard-auth-pass" in monitor.read_log())
         monitor.call("config", "set", "guard-auth-user", "guard", "guard-auth-pass", "wrong")
-        until(lambda: "WRONGPASS" in monitor.log())
+        until(lambda: "WRONGPASS" in monitor.read_log())
         monitor.call("config", "set", "guard-auth-networks", "10.0.0.0/8")
-        until(lambda: "guard-auth-networks does not include 127.0.0.1" in monitor.log())
+        until(lambda: "guard-auth-networks does not include 127.0.0.1" in monitor.read_log())
         monitor.call("config", "set", "guard-auth-networks", "auto", "guard-auth-pass", "secret")
-        until(lambda: "+cluster|nodes" in monitor.log())
+        until(lambda: "+cluster|nodes" in monitor.read_log())
         server.call("acl", "setuser", "guard", "+cluster|nodes")
         self.follows(monitor, [server])
-        until(lambda: "+config|get" in monitor.log())
+        until(lambda: "+config|get" in monitor.read_log())
         self.assertNotEqual(monitor.cluster()["node_timeout_ms"], NODE_TIMEOUT_MS)
 
     def test_a_stranger_at_a_remembered_address_gets_no_password(self):
-        servers = self.cluster(3, *PROTECTED, client=LOGIN)
+        servers = self.cluster(3, *PROTECTED, password=PASSWORD)
         ids = {s.id() for s in servers}
         monitor = self.monitor(servers[:1], "--guard-auth-pass", PASSWORD)
         self.follows(monitor, servers)

@@ -16,8 +16,8 @@ class Follow(Case):
         for server in servers:
             self.assertEqual(set(re.findall("[0-9a-f]{40}", server.call("cluster", "nodes"))),
                              set(ids))
-            shards = server.call("cluster", "shards")  # Redis 6.2 lacks it
-            self.assertEqual(shards.split().count("endpoint"), 0 if "ERR" in shards else 4)
+            shards = str(server.text("cluster", "shards"))  # Redis 6.2 lacks it
+            self.assertEqual(shards.count("'endpoint'"), 0 if "ERR" in shards else 4)
             self.assertIn("cluster_known_nodes:4", server.call("cluster", "info"))
 
         slots = monitor.nodes()[b_id]["slots"]
@@ -33,7 +33,7 @@ class Follow(Case):
             added.call("cluster", "meet", "127.0.0.1", server.port)
         self.follows(monitor, [*servers, added])
         for server in servers:
-            until(lambda: server.call("cluster", "forget", added.id()) == "OK" or
+            until(lambda: server.text("cluster", "forget", added.id()) == "OK" or
                   added.id() not in server.call("cluster", "nodes"))
         self.follows(monitor, servers)
 
@@ -86,7 +86,7 @@ class Follow(Case):
         servers[0].start()
         form([servers[0], self.server()])
         until(lambda: "+monitor-foreign" in monitor.events())
-        until(lambda: "belongs to another cluster" in monitor.log())
+        until(lambda: "belongs to another cluster" in monitor.read_log())
         self.assertEqual(set(monitor.nodes()), ids)
         monitor.stop()
         monitor.start()
@@ -94,14 +94,14 @@ class Follow(Case):
 
     def test_seeds_that_disagree_are_not_followed(self):
         monitor = self.monitor(self.cluster(1) + self.cluster(1))
-        until(lambda: "belong to different clusters" in monitor.log())
+        until(lambda: "belong to different clusters" in monitor.read_log())
         self.assertEqual(monitor.nodes(), {})
 
     def test_wrong_seeds_are_explained_until_one_becomes_a_cluster(self):
         empty, alone = self.server(), self.server("--cluster-enabled", "no")
         monitor = self.monitor([empty, alone, self.monitor([empty])])
         for reason in ("with slots yet", "not in cluster mode", "is a hearsayd node"):
-            until(lambda: reason in monitor.log())
+            until(lambda: reason in monitor.read_log())
         form([empty])
         self.follows(monitor, [empty])
 
@@ -110,7 +110,7 @@ class Follow(Case):
         monitor = self.monitor(one)
         self.follows(monitor, one)
         monitor.stop()
-        monitor.command[monitor.command.index("--monitor") + 1] = f"127.0.0.1:{other[0].port}"
+        monitor.args[monitor.args.index("--monitor") + 1] = f"127.0.0.1:{other[0].port}"
         monitor.start()
         self.follows(monitor, other)
         monitor.stop()
@@ -118,7 +118,7 @@ class Follow(Case):
         file.write_text(file.read_text()[:-40])
         monitor.start()
         self.follows(monitor, other)
-        self.assertRegex(monitor.log(), r"(?s)ignoring .*other seeds.*ignoring .*line 1")
+        self.assertRegex(monitor.read_log(), r"(?s)ignoring .*other seeds.*ignoring .*line 1")
 
 
 if __name__ == "__main__":

@@ -3,14 +3,11 @@
 the rules. Run by `tools/dev observe`."""
 
 import json
-import os
 import pathlib
 import shutil
 import subprocess
 import sys
 import tempfile
-import time
-import unittest
 import urllib.parse
 import urllib.request
 
@@ -71,11 +68,12 @@ def promtool(*words, stdin=None):
     return done.returncode, (done.stdout + done.stderr).decode()
 
 
-class Prometheus(unittest.TestCase):
+class Prometheus(lib.Case):
+    patience_s = PATIENCE_S
+
     def setUp(self):
         self.metrics_port = free_port()
-        self.node = Node("--metrics-port", self.metrics_port)
-        self.addCleanup(self.node.close)
+        self.node = self.keep(Node("--metrics-port", self.metrics_port))
         self.node.start()
 
     def test_promtool_has_nothing_against_the_page(self):
@@ -119,8 +117,7 @@ class Prometheus(unittest.TestCase):
 
     def test_a_fleet_member_has_the_series_of_its_alerts(self):
         port = free_port()
-        member = Node("--fleet", "prod", "--metrics-port", port)
-        self.addCleanup(member.close)
+        member = self.keep(Node("--fleet", "prod", "--metrics-port", port))
         member.start()
         with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=30) as answer:
             page = answer.read().decode()
@@ -153,13 +150,8 @@ class Prometheus(unittest.TestCase):
                           f"    static_configs: [{{targets: ['127.0.0.1:{self.metrics_port}']}}]\n",
                           encoding="utf-8")
         self.port = free_port()
-        with open(os.path.join(work, "log"), "wb") as log:
-            process = subprocess.Popen(
-                ["prometheus", f"--config.file={config}", f"--storage.tsdb.path={work}/data",
-                 f"--web.listen-address=127.0.0.1:{self.port}"],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        self.addCleanup(process.wait, 30)
-        self.addCleanup(process.terminate)
+        self.spawn("prometheus", f"--config.file={config}", f"--storage.tsdb.path={work}/data",
+                   f"--web.listen-address=127.0.0.1:{self.port}", stderr=subprocess.DEVNULL)
 
     def ask(self, what, **query):
         """The data of an answer of its API, None if there is none yet."""
@@ -170,34 +162,28 @@ class Prometheus(unittest.TestCase):
         except OSError:
             return None
 
-    def until(self, what):
-        end = time.monotonic() + PATIENCE_S
-        while not what():
-            self.assertLess(time.monotonic(), end, "not in time")
-            time.sleep(0.2)
-
     def value(self, expr):
         data = self.ask("query", query=expr)
         return float(data["result"][0]["value"][1]) if data and data["result"] else None
 
     def test_a_node_is_scraped_and_the_rules_are_loaded_and_fire(self):
         self.prometheus()
-        self.until(lambda: self.value("up") == 1)
-        self.until(lambda: self.value("redis_cluster_state") == 0)
+        self.wait(lambda: self.value("up") == 1)
+        self.wait(lambda: self.value("redis_cluster_state") == 0)
         self.assertGreater(self.value("count({__name__=~'redis_.*|hearsay_.*'})"), 300)
         groups = self.ask("rules")["groups"]
         rules = [rule for group in groups for rule in group["rules"]]
         self.assertEqual(len(rules), RULES.read_text(encoding="utf-8").count("- alert:"))
-        self.until(lambda: all(rule["health"] == "ok" for group in self.ask("rules")["groups"]
+        self.wait(lambda: all(rule["health"] == "ok" for group in self.ask("rules")["groups"]
                                for rule in group["rules"]))
         # A new node has no slots: the alert for that is on its way.
-        self.until(lambda: "HearsayClusterDown" in
+        self.wait(lambda: "HearsayClusterDown" in
                    [a["labels"]["alertname"] for a in self.ask("alerts")["alerts"]])
         self.assertEqual(self.node.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383), "OK")
-        self.until(lambda: self.value("redis_cluster_state") == 1)
-        self.until(lambda: not self.ask("alerts")["alerts"])
+        self.wait(lambda: self.value("redis_cluster_state") == 1)
+        self.wait(lambda: not self.ask("alerts")["alerts"])
         self.node.stop()
-        self.until(lambda: "HearsayNodeGone" in
+        self.wait(lambda: "HearsayNodeGone" in
                    [a["labels"]["alertname"] for a in self.ask("alerts")["alerts"]])
 
 

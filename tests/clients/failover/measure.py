@@ -8,6 +8,7 @@ Needs Node.js 20 or later with npm, and Debian's python3-redis and ruby-redis. H
 HS_GUARD_MODE choose the server and the mode, as in tests/guard.
 """
 import argparse
+import contextlib
 import json
 import math
 import pathlib
@@ -67,9 +68,8 @@ class Writer(threading.Thread):
         self.version = ""
         self.acks: typing.List[float] = []
         self.errors: typing.List[float] = []
-        self.process = subprocess.Popen(
-            ["setpriv", "--pdeathsig", "KILL", *library.command, seed.host, str(seed.port), key,
-             json.dumps(library.options)], stdout=subprocess.PIPE, text=True)
+        self.process = lib.spawn(*library.command, seed.host, seed.port, key,
+                                 json.dumps(library.options), stdout=subprocess.PIPE, text=True)
         self.start()
 
     def run(self) -> None:
@@ -101,9 +101,8 @@ def play(chosen: typing.Sequence[Library], guards: int) -> typing.List[Seen]:
                    for i, library in enumerate(chosen)]
         cluster.wait(lambda: all(w.has_recovered(0) for w in writers), 60, "all libraries write")
         since = cluster.masters[0].die()
-        while (time.monotonic() < since + PATIENCE_S
-               and not all(w.has_recovered(since) for w in writers)):
-            time.sleep(0.2)
+        with contextlib.suppress(lib.TimedOut):  # a library that does not recover is a result
+            lib.wait_until(lambda: all(w.has_recovered(since) for w in writers), PATIENCE_S)
         return [writer.finish(since) for writer in writers]
 
 

@@ -1,6 +1,6 @@
 """Hosts as network namespaces, on a switch that can lose power, partition and delete them.
 
-Call these from inside the test's own namespace (alone()), which holds the switch.
+Call these from inside the test's own namespace (`needs_namespace`), which holds the switch.
 """
 import contextlib
 import ctypes
@@ -16,6 +16,8 @@ import struct
 import subprocess
 import time
 
+from lib.launcher import spawn
+
 CLONE_NEWNET = 0x40000000
 TUNSETIFF, IFF_TUN_NO_PI = 0x400454CA, 0x1001
 LIBC = ctypes.CDLL(None, use_errno=True)
@@ -23,6 +25,10 @@ LIBC = ctypes.CDLL(None, use_errno=True)
 
 def ip(*commands, inside=()):
     subprocess.run([*inside, "ip", "-batch", "-"], input="\n".join(commands), text=True, check=True)
+
+
+def add_address(address, device="eth0"):
+    return f"address add {address}/{'64 nodad' if ':' in address else '24'} dev {device}"
 
 
 def setns(fd):
@@ -35,9 +41,9 @@ class Host:
 
     def __init__(self, number, address):
         self.port, self.address = f"host{number}", address
-        self.holder = subprocess.Popen(
-            ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "sh", "-c",
-             "ip link set lo up && echo && exec sleep infinity"], stdout=subprocess.PIPE)
+        self.holder = spawn("unshare", "--net", "sh", "-c",
+                            "ip link set lo up && echo && exec sleep infinity",
+                            stdout=subprocess.PIPE)
         self.holder.stdout.readline()
         self.holder.stdout.close()
         path = f"/proc/{self.holder.pid}/ns/net"
@@ -72,16 +78,27 @@ class Switch:
         self.ipv6, self.hosts = ipv6, []
         ip("link add majority up type bridge", "link add minority up type bridge")
         # Starting `ip` takes longer than some of the faults do.
-        self.shell = subprocess.Popen(["ip", "-batch", "-"], stdin=subprocess.PIPE, text=True)
+        self.shell = spawn("ip", "-batch", "-", stdin=subprocess.PIPE, text=True)
 
-    def host(self):
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.close()
+
+    def attach(self, *addresses):
+        """Puts the test's own namespace on the switch too."""
+        ip(*(add_address(address, "majority") for address in addresses))
+
+    def host(self, *addresses):
+        """Without addresses, host N has 10.0.0.N or fd00::N."""
         number = len(self.hosts) + 1
-        host = Host(number, f"fd00::{number:x}" if self.ipv6 else f"10.0.0.{number}")
+        addresses = addresses or [f"fd00::{number:x}" if self.ipv6 else f"10.0.0.{number}"]
+        host = Host(number, addresses[0])
         self.hosts.append(host)
         ip(f"link add {host.port} type veth peer name eth0 netns {host.holder.pid}",
            f"link set {host.port} master majority up")
-        prefix = "64 nodad" if self.ipv6 else "24"
-        ip(f"address add {host.address}/{prefix} dev eth0", "link set eth0 up", inside=host.inside)
+        ip(*map(add_address, addresses), "link set eth0 up", inside=host.inside)
         return host
 
     def start(self):
@@ -129,7 +146,7 @@ class LossySwitch:
             device = os.open("/dev/net/tun", os.O_RDWR)
         fcntl.ioctl(device, TUNSETIFF, struct.pack("16sH", b"eth0", IFF_TUN_NO_PI))
         self.devices[socket.inet_aton(host.address)] = device
-        ip(f"address add {host.address}/24 dev eth0", "link set eth0 up", inside=host.inside)
+        ip(add_address(host.address), "link set eth0 up", inside=host.inside)
         return host
 
     def start(self):
