@@ -3,8 +3,6 @@
 
     scale.py sim [NODES[:STEADY_S[:NODE_TIMEOUT_S]]...]   in virtual time
     scale.py full [NODES[:STEADY_S[:NODE_TIMEOUT_S]]...]  the same with cluster-mesh full
-    scale.py real KIND [NODES[:NODE_TIMEOUT_S]]   real processes (hearsay or redis) on loopback
-    scale.py take FILE                         what tests/interop/scale.py wrote elsewhere
     scale.py page                              the table again, from what is there
 
 Every run's figures are a line of docs/reference/scale/runs.jsonl; a run replaces the line of an
@@ -33,7 +31,6 @@ HEAL_S = 20
 TIMEOUT_S = 15
 FAULTS = ("one", "10 %", "33 %", "50 % less one")
 SILENT = "33 %, hosts vanish"
-REAL_FAULTS = (*FAULTS[:3], SILENT)  # more of them would leave no master that has all its replicas
 
 
 def masters_of(nodes):
@@ -145,27 +142,6 @@ def summary(nodes, masters, steady_s, out, faults, cost):
             "date": time.strftime("%Y-%m-%d"), **cost}
 
 
-def run_real(kind, nodes, timeout_s=TIMEOUT_S):
-    path = OUT / f"{kind}-{nodes}-{timeout_s}.json"
-    OUT.mkdir(parents=True, exist_ok=True)
-    env = dict(os.environ)
-    faults = [f"stop:{n}" if name == SILENT else str(n)
-              for name, _, n in faults_to_play(masters_of(nodes), timeout_s) if name in REAL_FAULTS]
-    subprocess.run([sys.executable, str(ROOT / "tests" / "interop" / "scale.py"), kind, str(nodes),
-                    str(timeout_s), str(path), *faults], check=True, env=env)
-    take_real(path)
-
-
-def take_real(path):
-    run = json.loads(pathlib.Path(path).read_text())
-    names = [name for name, _, _ in faults_to_play(masters_of(run["nodes"]), key_of(run)[2])
-             if name in REAL_FAULTS]
-    for fault, name in zip(run["faults"], names):
-        fault["fault"] = name
-        fault.setdefault("all_fail_s")  # it was not seen
-    keep({**run, "date": time.strftime("%Y-%m-%d")})
-
-
 # ---- the page ----
 
 def number(value, form="{:.1f}"):
@@ -179,7 +155,7 @@ def table(head, rows):
 
 def row_of(run):
     recovered = {f["fault"]: f["all_ok_s"] for f in run["faults"]}
-    bytes_s = run.get("wire_bytes_node_s", run.get("bytes_node_s"))
+    bytes_s = run["bytes_node_s"]
     false_fails = run.get("false_fails", 0) + sum(f["false_fails"] for f in run["faults"])
     return [f"{run['nodes']:,}", str(key_of(run)[2]), number(run["joined_s"]),
             number(bytes_s and bytes_s / 1000, "{:.2f}"), number(recovered.get("33 %")),
@@ -207,10 +183,6 @@ def main():
         for size in args[1:] or SIZES:
             nodes, *given = map(int, size.split(":"))
             run_sim(args[0], nodes, *given, *(60, TIMEOUT_S)[len(given):])
-    elif args[:1] == ["real"] and len(args) in (2, 3) and args[1] in ("hearsay", "redis"):
-        run_real(args[1], *map(int, args[2].split(":") if len(args) == 3 else [100]))
-    elif args[:1] == ["take"] and len(args) == 2:
-        take_real(args[1])
     elif args != ["page"]:
         sys.exit(__doc__)
     page()

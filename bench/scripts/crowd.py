@@ -3,7 +3,7 @@
 
     crowd.py 1000                     form, rest, kill a tenth
     crowd.py 300 --tls                the same with tls-cluster and a 2,048-bit RSA key
-    crowd.py 100 --serf serf          the same work with Serf agents
+    crowd.py 100 --serf serf          the same work with Serf agents; --redis runs Redis or Valkey
     crowd.py 300 --upgrade-from OLD   a rolling upgrade from that hearsayd, and back
 
 A third of the nodes are masters, and the others are their replicas. Everything runs in network and
@@ -61,14 +61,13 @@ def call(i: int, *words: object) -> Reply:
         return read_reply(stream)
 
 
-def fields(i: int, *words: object) -> typing.Dict[str, Reply]:
-    reply = call(i, *words)
-    return dict(zip(reply[::2], reply[1::2]))
-
-
 def number(path: str, pattern: str) -> int:
     found = re.search(pattern, pathlib.Path(path).read_text())
     return int(found[1]) if found else 0
+
+
+def epoch_in(info: str) -> int:
+    return int(re.findall(r"cluster_current_epoch:(\d+)", info)[0])
 
 
 def memory_mb(key: str) -> float:
@@ -172,10 +171,12 @@ class Crowd:
 
 
 class Hearsay(Crowd):
+    flags = ["--reactors", "1"]
+
     def start(self, i: int, binary: str) -> None:
         self.spawn(i, [binary, "--port", str(PORT), "--bind", host(i), "--bind-source-addr",
                        host(i), "--protected-mode", "no", "--dir", str(self.folder / str(i)),
-                       "--cluster-node-timeout", str(self.options.timeout), "--reactors", "1",
+                       "--cluster-node-timeout", str(self.options.timeout), *self.flags,
                        *self.tls_options()])
 
     def tls_options(self) -> typing.List[str]:
@@ -220,33 +221,34 @@ class Hearsay(Crowd):
         self.agree()
         report("replicas known, on every node", f"{time.monotonic() - began:.1f} s")
 
+    def view(self, i: int) -> Reply:
+        return call(i, "HEARSAY", "TOPOLOGY", "HASH")
+
     def agree(self) -> None:
-        def view(i: int) -> Reply:
-            return call(i, "HEARSAY", "TOPOLOGY", "HASH")
-        wanted = [view(0)]
+        wanted = [self.view(0)]
 
         def agrees(i: int) -> bool:
-            if view(i) == wanted[0]:
+            if self.view(i) == wanted[0]:
                 return True
-            wanted[0] = view(0)
+            wanted[0] = self.view(0)
             return False
         self.wait_each(self.processes, agrees, "all views are equal")
 
     def failed_at(self, i: int, node: int) -> float:
         """When node i marked that node FAIL, by its own clock."""
-        since_ms = fields(i, "HEARSAY", "WHY", self.ids[node])["fail-since-ms"]
+        why = call(i, "HEARSAY", "WHY", self.ids[node])
+        since_ms = dict(zip(why[::2], why[1::2]))["fail-since-ms"]
         if since_ms is None:
             raise Failed(f"node {i} does not hold node {node} for failed")
         return time.monotonic() - int(since_ms) / 1000
 
     def is_repaired(self, i: int) -> bool:
         info = call(i, "CLUSTER", "INFO")
-        epoch = int(re.findall(r"cluster_current_epoch:(\d+)", info)[0])
-        return (epoch > self.epoch and f"cluster_slots_ok:{SLOTS}" in info
+        return (epoch_in(info) > self.epoch and f"cluster_slots_ok:{SLOTS}" in info
                 and call(i, "CLUSTER", "NODES").count("master,fail ") == len(self.dead))
 
     def measure_failure(self) -> None:
-        self.epoch = fields(0, "HEARSAY", "STATUS", "MYSELF")["epoch"]
+        self.epoch = epoch_in(call(0, "CLUSTER", "INFO"))
         cpu_ms = self.cpu_ms(without=self.dead)
         began = self.kill_a_tenth()
         self.wait_each(self.sample, self.is_repaired, "every shard has a master again")
@@ -285,7 +287,7 @@ class Hearsay(Crowd):
 
     def run(self) -> None:
         old = self.options.upgrade_from
-        self.form(old or self.options.hearsayd)
+        self.form(old or self.options.redis or self.options.hearsayd)
         if old is None:
             self.measure_rest()
             self.measure_failure()
@@ -298,6 +300,23 @@ class Hearsay(Crowd):
         report("elections", str(elections))
         if elections > 0:
             raise Failed("the restarts caused an election")
+
+
+class Redis(Hearsay):
+    """A server has no hash of its view, and does not say when it marked a node FAIL."""
+    flags = ["--cluster-enabled", "yes", "--save", "", "--repl-diskless-sync-delay", "0"]
+
+    def view(self, i: int) -> Reply:
+        lines = map(str.split, call(i, "CLUSTER", "NODES").replace("myself,", "").splitlines())
+        return sorted((*f[:4], *f[8:]) for f in lines)
+
+    def measure_failure(self) -> None:
+        self.wait_each(range(self.masters, self.n),
+                       lambda i: "link_status:up" in call(i, "INFO"), "the replicas are in sync")
+        self.epoch = epoch_in(call(0, "CLUSTER", "INFO"))
+        began = self.kill_a_tenth()
+        self.wait_each(self.sample, self.is_repaired, "every shard has a master again")
+        report("every shard has a master after", f"{time.monotonic() - began:.1f} s")
 
 
 class Serf(Crowd):
@@ -332,6 +351,7 @@ def parse_options() -> argparse.Namespace:
     p.add_argument("--hearsayd", default="build/hearsayd", metavar="PATH")
     kind = p.add_mutually_exclusive_group()
     kind.add_argument("--serf", metavar="PATH", help="measure Serf instead")
+    kind.add_argument("--redis", metavar="PATH", help="measure Redis or Valkey instead")
     kind.add_argument("--upgrade-from", metavar="PATH", help="an older hearsayd")
     kind.add_argument("--tls", action="store_true", help="use TLS on the cluster bus")
     p.add_argument("--args", default="", help="more options for every process")
@@ -365,8 +385,8 @@ def main() -> None:
     with tempfile.TemporaryDirectory(prefix="hearsay-crowd-") as scratch:
         folder = pathlib.Path(options.keep or scratch).resolve()
         folder.mkdir(exist_ok=True)
-        crowd: typing.Union[Serf, Hearsay]
-        crowd = Serf(options, folder) if options.serf else Hearsay(options, folder)
+        kind = Redis if options.redis else Hearsay
+        crowd = Serf(options, folder) if options.serf else kind(options, folder)
         try:
             crowd.run()
         except (Failed, OSError) as e:

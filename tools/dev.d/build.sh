@@ -142,12 +142,11 @@ verb_interop() {
 }
 
 # Clusters in virtual time; a run of many seeds takes all cores.
-# --scale: the large runs of docs/reference/performance.md; --scale-real: real processes.
+# --scale: the large runs of docs/reference/performance.md.
 verb_sim() {
     verb_build
     case ${1:-} in
     --scale) tools/scale.py sim "${@:2}" ;;
-    --scale-real) tools/scale.py real "${@:2}" ;;
     *) build/hearsay-sim --jobs $((JOBS < 64 ? JOBS : 64)) "$@" ;; # it has no more
     esac
 }
