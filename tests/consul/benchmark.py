@@ -134,7 +134,7 @@ class Benchmark(RealCase):
 
     def test_members_without_the_api(self):
         """All fleets of a round run at the same time, so that they share the machine's noise."""
-        programs = {"previous": os.environ["HS_PREVIOUS_HEARSAYD"], "current": HEARSAYD}
+        programs = {"previous": os.environ["HS_OTHER_HEARSAYD"], "current": HEARSAYD}
         kinds = [(version, check) for check in (None, "tcp", "/") for version in programs]
 
         def means(fleets, read):

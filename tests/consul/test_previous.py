@@ -13,7 +13,7 @@ class Previous(RealCase):
         return self.node("--fleet", "prod", "--bind-source-addr", host(i), "--protected-mode", "no",
                          "--join", f"{host(1)}:{PORT}", "--service", "old", i, "none",
                          address=host(i),
-                         port=PORT, program=(os.environ["HS_PREVIOUS_HEARSAYD"],)).start()
+                         port=PORT, program=(os.environ["HS_OTHER_HEARSAYD"],)).start()
 
     def test_a_few_new_members_among_many_old_members(self):
         old = [self.old(i) for i in range(1, 21)]

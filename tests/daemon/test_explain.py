@@ -3,7 +3,6 @@
 """What --explain predicts is what a node uses."""
 
 import json
-import os
 import pathlib
 import re
 import subprocess
@@ -27,7 +26,7 @@ class Explain(lib.Case):
     def test_the_sparse_mesh_is_predicted_as_simulated(self):
         predicted = explain("--nodes", "64", "--cluster-node-timeout", "2000")
         simulated = subprocess.check_output(
-            [os.path.join(os.path.dirname(HEARSAYD), "hearsay-sim"), "--story",
+            [lib.BUILD / "hearsay-sim", "--story",
              "nodes 64; masters 21; timeout 2s; for 40s; at 35s unplug 1 masters"], text=True)
         for ours, theirs in (("heartbeats per second", "per node and second"),
                              ("links to other nodes", "links per node"),
@@ -40,7 +39,7 @@ class Explain(lib.Case):
                            explain("--nodes", "30", "--fleet", "prod"))
         early, late = (20 + factor * predicted for factor in (0.75, 1.3))
         subprocess.run(
-            [os.path.join(os.path.dirname(HEARSAYD), "hearsay-sim"), "--quiet", "--story",
+            [lib.BUILD / "hearsay-sim", "--quiet", "--story",
              f"nodes 30; fleet 1h; timeout 3s; at 20s blame 9; unplug 9; "
              f"at {early * 1000:.0f}ms expect changes below 1; "
              f"at {late * 1000:.0f}ms expect listed"],
@@ -49,7 +48,7 @@ class Explain(lib.Case):
     def test_a_fleets_links_and_crashes_are_predicted_as_simulated(self):
         predicted = explain("--fleet", "test", "--nodes", "60")
         simulated = subprocess.check_output(
-            [os.path.join(os.path.dirname(HEARSAYD), "hearsay-sim"), "--story",
+            [lib.BUILD / "hearsay-sim", "--story",
              "nodes 60; fleet 1h; timeout 3s; for 200s; at 190s kill 7"], text=True)
         for ours, theirs in (("heartbeats per second", "per node and second"),
                              ("links to other nodes", "links per node"),
@@ -65,7 +64,7 @@ class Explain(lib.Case):
             node = self.keep(Node("--fleet", "test"))
             node.start()
             run = json.loads(subprocess.check_output(
-                [os.path.join(os.path.dirname(HEARSAYD), "hearsay-bench"), "--mode", "fleet",
+                [lib.BENCH, "--mode", "fleet",
                  "--target", f"127.0.0.1:{node.port}", "--peers", str(peers), *load,
                  "--warmup", "2s", "--duration", "4s", "--json", "-"], timeout=200))
             for ours, measured in (("memory", run["target_rss_kb"] / 1024),
@@ -104,8 +103,7 @@ class Explain(lib.Case):
         estimate = number("memory", explain("--nodes", str(PEERS), *options))
         node = self.keep(Node(*options))
         node.start()
-        bench = os.path.join(os.path.dirname(HEARSAYD), "hearsay-bench")
-        text = subprocess.check_output([bench, "--target", f"127.0.0.1:{node.port}", "--peers",
+        text = subprocess.check_output([lib.BENCH, "--target", f"127.0.0.1:{node.port}", "--peers",
                                         str(PEERS), "--mode", "steady", "--duration", "2s"],
                                        text=True, timeout=200)
         with open(f"/proc/{node.process.pid}/status", encoding="ascii") as f:

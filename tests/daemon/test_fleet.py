@@ -138,8 +138,8 @@ class Fleet(FleetCase):
         self.settle(nodes)
 
     def test_a_membership_cluster_becomes_a_fleet_one_node_at_a_time(self):
-        """HS_RELEASED_HEARSAYD may name an earlier release to start from."""
-        nodes = self.cluster(4, program=(os.environ.get("HS_RELEASED_HEARSAYD", HEARSAYD),))
+        """HS_OTHER_HEARSAYD may name an earlier release to start from."""
+        nodes = self.cluster(4, program=(os.environ.get("HS_OTHER_HEARSAYD", HEARSAYD),))
         nodes[1].call("HEARSAY", "TAG", "SET", "kept", "yes")
         ids = set(map(my_id, nodes))
         for node in nodes:

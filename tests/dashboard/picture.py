@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """picture.py FILE.png - the dashboard as the README shows it: a fleet of twelve members, in which
-one host has crashed and one instance fails its check. HEARSAYD names the program.
+one host has crashed and one instance fails its check.
 It runs in a network namespace of its own.
 """
 

@@ -122,8 +122,7 @@ class Promises(DiscoveryCase):
         """Runs the lanes side by side, until one ends or the time is over."""
         order, began_at = itertools.count(), time.monotonic()
         due = [(0, next(order), one) for one in (*lanes, self.samples())]
-        ends_at = began_at + seconds
-        while time.monotonic() < ends_at:
+        for _ in lib.during(seconds):
             at, _, one = heapq.heappop(due)
             time.sleep(max(0, began_at + at - time.monotonic()))
             if (pause_s := next(one, None)) is None:

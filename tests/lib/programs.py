@@ -4,6 +4,8 @@
     HS_SANITIZED=1   that build has a sanitizer, so its memory and speed are not the program's own
     HS_HEARSAYD      another hearsayd than the build's
     HS_REDIS_SERVER  another Redis or Valkey than the redis-server on PATH
+
+The tests of upgrades read HS_OTHER_HEARSAYD, which names the hearsayd of an earlier release.
 """
 import os
 import pathlib

@@ -141,6 +141,21 @@ class Tidy(unittest.TestCase):
     def test_package_hosts(self):
         self.refuses("from https://pypi.org/x\n", "package host", name="docs/a.md", head="")
 
+    def test_python_tests_launch_wait_and_build_hosts_only_through_the_library(self):
+        for text, complaint in (
+                ('subprocess.Popen(["hearsayd"])', "a launcher"),
+                ("unittest.main()", "an entry point"),
+                ("while not up():\n    time.sleep(1)", "a wait loop"),
+                ("while time.monotonic() < end:\n    look()\n    time.sleep(1)", "a wait loop"),
+                ("while not up():\n    self.assertLess(time.monotonic(), end)\n    time.sleep(1)",
+                 "a wait loop"),
+                ('run(["unshare", "--net", "cat"])', "a network namespace")):
+            with self.subTest(text=text):
+                self.refuses(text + "\n", complaint, name="tests/daemon/a.py", head="")
+                self.accepts(text + "\n", name="tests/lib/a.py", head="")
+        self.accepts("while not ended:\n    write()\n    time.sleep(PACE_S)\n",
+                     name="tests/guard/a.py", head="")
+
     def test_build_trees_are_not_ours(self):
         self.accepts("strcpy(a, b); \n", name="build/a.c")
         self.accepts("line \n", name="tests/golden/a.txt")

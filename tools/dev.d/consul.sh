@@ -28,7 +28,7 @@ verb_consul() {
     build_to_try
     consul_programs consul
     build_previous_hearsayd
-    export HS_PREVIOUS_HEARSAYD=$ROOT/$CONSUL_DIR/$PREVIOUS_RELEASE/build/hearsayd
+    export HS_OTHER_HEARSAYD=$ROOT/$CONSUL_DIR/$PREVIOUS_RELEASE/build/hearsayd
     if [ "${1:-}" = bench ]; then
         /usr/bin/python3 tests/consul/benchmark.py "${@:2}"
         return

@@ -4,6 +4,7 @@
 Each rule is one function from a file to complaints. What a machine can settle
 is settled here, so that a review can be about the rest (docs/internals/style.md).
 """
+import ast
 import os
 import pathlib
 import re
@@ -47,6 +48,8 @@ HOST_NAME = re.compile(
     r"\b(pypi\.org|pythonhosted\.org|registry\.npmjs\.org|crates\.io|proxy\.golang\.org"
     r"|docker\.io(?=/)|ghcr\.io|quay\.io|deb\.debian\.org|archive\.ubuntu\.com)\b")
 UNFINISHED = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b")
+NEW_NETWORK = re.compile(r"\bunshare\b.*(--net\b|[ \"]-n\b)|\bnetns add\b")
+DEADLINE = re.compile(r"monotonic\(\)( [<>]|, \w+[,)])|[<>]=? time\.monotonic\(\)")
 VLA = re.compile(
     r"^\s+(?!return\b|goto\b|case\b|else\b|typedef\b)(?:[a-z_]\w*\s+)+\**\w+\[([^\]]+)\]\s*[;=]")
 TYPE_WORDS = {"const", "unsigned", "signed", "char", "short", "int", "long", "float", "double",
@@ -200,8 +203,32 @@ def mixed_operators(src):
         del before[:-64]
 
 
+def own_harness(src):
+    """Python tests start processes, wait and build hosts only through tests/lib."""
+    if src.rel.suffix != ".py" or src.rel.parts[0] != "tests" or src.rel.parts[1] == "lib":
+        return
+    for node in ast.walk(ast.parse(src.text)):
+        if isinstance(node, ast.Call):
+            name = ast.unparse(node.func)
+            if name in ("subprocess.Popen", "Popen"):
+                yield node.lineno, "a launcher outside tests/lib; use lib.Server or lib.spawn()"
+            elif name == "unittest.main":
+                yield node.lineno, "an entry point outside tests/lib; use lib.main()"
+        elif isinstance(node, ast.While) and is_polling(node):
+            yield node.lineno, "a wait loop outside tests/lib; use lib.wait_until() or lib.during()"
+    for n, line in enumerate(src.lines, 1):
+        if NEW_NETWORK.search(line):
+            yield n, "a network namespace outside tests/lib; use lib.network"
+
+
+def is_polling(loop):
+    """A loop that sleeps, and that either does nothing else or has a deadline of its own."""
+    sleeps = [s for s in loop.body if ast.unparse(s).startswith("time.sleep(")]
+    return bool(sleeps) and (len(loop.body) == 1 or bool(DEADLINE.search(ast.unparse(loop))))
+
+
 RULES = (long_lines, trailing_space, foreign_names, unfinished, banned_calls, vla, long_functions,
-         long_file, head_comment, header_guard, header_alone, mixed_operators)
+         long_file, head_comment, header_guard, header_alone, mixed_operators, own_harness)
 
 
 def fuzz_corpora(root):
