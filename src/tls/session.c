@@ -170,6 +170,13 @@ static enum hs_tls_result result(struct hs_tls_session *s, int rc)
     }
 }
 
+/* ERR_clear_error() resets all 16 entries of the queue, even if the queue is empty. */
+static void clear_errors(void)
+{
+    if (ERR_peek_error() != 0)
+        ERR_clear_error();
+}
+
 static enum hs_tls_result already_failed(size_t *used)
 {
     *used = 0;
@@ -203,7 +210,7 @@ enum hs_tls_result hs_tls_read(struct hs_tls_session *s, const uint8_t *in, size
     *got = 0;
     if (s->failed)
         return already_failed(used);
-    ERR_clear_error();
+    clear_errors();
     s->in = in;
     s->in_n = n;
     int rc = SSL_read_ex(s->ssl, out, out_n, got);
@@ -218,7 +225,7 @@ bool hs_tls_write(struct hs_tls_session *s, const uint8_t *p, size_t n)
     HS_ASSERT(n <= HS_TLS_RECORD_MAX);
     if (s->failed || n == 0)
         return !s->failed;
-    ERR_clear_error();
+    clear_errors();
     int rc = SSL_write_ex(s->ssl, p, n, &done);
     if (rc == 1) {
         HS_ASSERT(done == n); /* no partial writes: the sink takes all or fails */
