@@ -39,10 +39,13 @@ static bool find(struct member m, struct member of, uint32_t i, const struct hs_
                  struct hs_service *found)
 {
     const char *id = id_at(of, i);
-    for (uint32_t k = 0; instance_at(m, k, found); k++) {
-        const char *other = id_at(m, k);
+    const struct hs_listing *l = m.node != NULL ? listing_of(m) : NULL;
+    for (uint32_t k = 0; k < (l != NULL ? l->definitions->n : HS_SERVICES_MAX); k++) {
+        if (l != NULL && id != NULL && strcmp(id, id_at(m, k)) != 0)
+            continue; /* the cheapest comparison comes first */
+        if (!instance_at(m, k, found))
+            return false;
         if (found->port == wanted->port && strcmp(found->name, wanted->name) == 0 &&
-            (id == NULL || other == NULL || strcmp(id, other) == 0) &&
             strcmp(address_at(m, k), address_at(of, i)) == 0)
             return true;
     }

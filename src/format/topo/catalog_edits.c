@@ -28,6 +28,14 @@ static uint64_t hash_text(uint64_t hash, const char *text)
     return hs_wire_mix(hash, hs_hash(text, strlen(text)));
 }
 
+/* Takes a word at a time, because one removal moves all later instances of its member. */
+static uint64_t hash_fields(uint64_t hash, struct hs_fields f)
+{
+    for (; f.end - f.p >= (ptrdiff_t)sizeof(hash); f.p += sizeof(hash))
+        hash = hs_wire_mix(hash, hs_get64((const uint8_t *)f.p));
+    return hs_wire_mix(hash, hs_hash(f.p, (size_t)(f.end - f.p)));
+}
+
 static void set_address(struct hs_instance *in, const char *address)
 {
     in->is_ipv6 = strchr(address, ':') != NULL;
@@ -65,7 +73,7 @@ static void add_definition(struct edit *e, const struct hs_listing *l)
     struct hs_fields rest = d->fields;
     for (const char *tag; e->is_added && (tag = hs_fields_next(&rest, "tag=")) != NULL;)
         e->in.tag_bits |= hs_tag_bits(hs_tag_key(tag, strlen(tag)), e->in.node);
-    e->digest = hs_wire_mix(e->digest, hs_hash(d->fields.p, (size_t)(d->fields.end - d->fields.p)));
+    e->digest = hash_fields(e->digest, d->fields);
     for (uint32_t i = 0; i < d->checks_n; i++)
         e->digest = hs_wire_mix(e->digest, l->results[d->first_check + i]);
 }
