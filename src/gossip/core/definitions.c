@@ -80,12 +80,13 @@ void core_cmd_definitions(struct hs_core *c, const struct hs_cmd *cmd)
 {
     const struct hs_definitions_message *m = cmd->definitions;
     uint16_t ix = core_index_find(c, cmd->id.hex);
-    struct hs_item item = {.id = (const uint8_t *)cmd->id.hex, .number = m->hash};
+    struct hs_item item = {.id = (const uint8_t *)cmd->id.hex,
+                           .number = m->hash,
+                           .data = m->fields,
+                           .data_len = m->fields_n};
 
     if (cmd->type == HS_CMD_DEFINITIONS_SEND) {
         item.type = HS_ITEM_DEFINITIONS;
-        item.data = m->fields;
-        item.data_len = m->fields_n;
         send_item(c, m->link, &item);
         COUNT(c, definitions_sent);
     } else if (cmd->type == HS_CMD_DEFINITIONS_KNOWN) {

@@ -4,6 +4,9 @@
  * is wanted until its definitions arrive, and then held until no snapshot has used it for a while.
  * A member that is asked for missing definitions wants them too, and answers once they arrive. That
  * also holds for definitions that have been replaced, because a distant asker is always behind.
+ *
+ * A first request names the member's last definitions as a base, and may get a delta. A repeated
+ * request names no base.
  */
 #include "viewer_int.h"
 
@@ -21,12 +24,18 @@ enum {
     KEEP_MS = 10000, /* slower members may still ask for replaced definitions */
 };
 
+struct asker {
+    struct hs_link link;
+    uint64_t base; /* 0: none */
+};
+
 struct request {
     struct hs_node_id member; /* whose summary has the hash */
     bool is_shared;           /* other members have the same hash */
+    uint64_t base;
     uint32_t attempts_n, askers_n;
     int64_t asked_ms, due_ms, relays_until_ms;
-    struct hs_link askers[ASKERS_MAX];
+    struct asker askers[ASKERS_MAX];
 };
 
 static uint32_t bucket_of(uint64_t hash)
@@ -111,11 +120,13 @@ struct stored *definitions_want(struct hs_viewer *v, uint64_t hash, const struct
 }
 
 /* A pause between rounds ends when the member changes, because it may just have returned. */
-void definitions_redirect(struct hs_viewer *v, struct stored *e, const struct hs_node_id *member)
+void definitions_redirect(struct hs_viewer *v, struct stored *e, const struct hs_node_id *member,
+                          uint64_t base)
 {
     struct request *r = e->request;
     if (r == NULL)
         return;
+    r->base = base;
     r->member = *member;
     r->due_ms = hs_min(r->due_ms, r->asked_ms + REPLY_MS);
     v->store.due_ms = v->now_ms;
@@ -155,13 +166,17 @@ void definitions_revisit(struct hs_viewer *v, const struct hs_node_id *member)
 
 /* Without room, the asker has to ask again. */
 static void answer(struct hs_viewer *v, const struct stored *e, const struct hs_node_id *member,
-                   struct hs_link to)
+                   struct asker to)
 {
+    const struct hs_definitions *base = definitions_find(&v->store, to.base);
     struct hs_fields f = e->definitions->fields;
+    struct hs_field_buffer delta;
+    if (base != NULL && deltas_write(&delta, base, e->definitions))
+        f = hs_fields_of(&delta);
     if (v->conf.may_step(v->conf.ctx))
         command(v, HS_CMD_DEFINITIONS_SEND, member, false,
                 (struct hs_definitions_message){.hash = e->hash,
-                                                .link = to,
+                                                .link = to.link,
                                                 .fields = (const uint8_t *)f.p,
                                                 .fields_n = (uint32_t)(f.end - f.p)});
 }
@@ -169,21 +184,26 @@ static void answer(struct hs_viewer *v, const struct stored *e, const struct hs_
 static void take_request(struct hs_viewer *v, struct hs_link from, const struct hs_item *item)
 {
     struct stored *e = find(&v->store, item->number);
+    struct asker asker = {from, item->data_len >= sizeof(asker.base) ? hs_get64(item->data) : 0};
     struct hs_node_id member;
     memcpy(member.hex, item->id, HS_ID_LEN);
     if (e == NULL && hs_core_has_member(v->conf.core, &member))
         e = definitions_want(v, item->number, &member);
     if (e != NULL && e->definitions != NULL)
-        answer(v, e, &member, from);
+        answer(v, e, &member, asker);
     if (e == NULL || e->definitions != NULL)
         return;
     struct request *r = e->request;
     r->relays_until_ms = v->now_ms + RELAY_MS;
-    for (uint32_t i = 0; i < r->askers_n; i++)
-        if (r->askers[i].ix == from.ix && r->askers[i].gen == from.gen)
-            return;
-    if (r->askers_n < ASKERS_MAX)
-        r->askers[r->askers_n++] = from;
+    r->base = r->base != 0 ? r->base : asker.base;
+    uint32_t i = 0;
+    while (i < r->askers_n &&
+           (r->askers[i].link.ix != from.ix || r->askers[i].link.gen != from.gen))
+        i++;
+    if (i == ASKERS_MAX)
+        return;
+    r->askers[i] = asker;
+    r->askers_n += i == r->askers_n;
 }
 
 /* Returns whether a listing waits for the reply. */
@@ -193,6 +213,10 @@ static bool take_reply(struct hs_viewer *v, const struct hs_item *item)
     struct hs_fields f = {(const char *)item->data, (const char *)item->data + item->data_len};
     if (e == NULL || e->definitions != NULL)
         return false;
+    const struct hs_definitions *base = definitions_find(&v->store, deltas_base(f));
+    struct hs_field_buffer whole;
+    if (base != NULL && deltas_apply(&whole, base->fields, f))
+        f = hs_fields_of(&whole); /* any other delta fails the check */
     bool is_valid =
         v->store.bytes < HS_VIEWER_DEFINITIONS_BYTES_MAX && hs_definitions_check(f) == NULL;
     struct hs_definitions *d = is_valid ? hs_definitions_create(f) : NULL;
@@ -239,10 +263,16 @@ static void ask(struct hs_viewer *v, struct stored *e)
         r->due_ms = r->relays_until_ms;
         return;
     }
+    bool has_base = r->attempts_n == 0 && definitions_find(&v->store, r->base) != NULL;
+    uint8_t base[sizeof(r->base)];
+    hs_put64(base, r->base);
     r->asked_ms = v->now_ms;
     r->due_ms = r->asked_ms + pause_ms(++r->attempts_n);
     command(v, HS_CMD_DEFINITIONS_ASK, &r->member, false,
-            (struct hs_definitions_message){.hash = e->hash, .attempt = attempt});
+            (struct hs_definitions_message){.hash = e->hash,
+                                            .attempt = attempt,
+                                            .fields = base,
+                                            .fields_n = has_base ? sizeof(base) : 0});
 }
 
 /* The definitions have arrived, or nobody needs them any more. */

@@ -31,7 +31,8 @@ struct backlog {
     struct backlog *next, *in_bucket;
     struct waiting *oldest; /* NULL if the backlog is over, or if a request was refused */
     int64_t since_ms;       /* when the member's listing became outdated */
-    bool is_over, is_reachable, has_listing;
+    uint64_t listed_hash;   /* of the definitions in the member's listing, or 0 without one */
+    bool is_over, is_reachable;
 };
 
 /* ---- backlogs ---- */
@@ -114,7 +115,7 @@ static bool append(struct hs_viewer *v, struct backlog *b, const struct hs_servi
     w->entry->waiters_n++;
     *at = w;
     if (b->is_reachable)
-        definitions_redirect(v, w->entry, &b->member);
+        definitions_redirect(v, w->entry, &b->member, b->listed_hash);
     return true;
 }
 
@@ -191,7 +192,7 @@ static bool attach_late(struct hs_viewer *v, const struct hs_topo *seen, struct 
         drop(&b->oldest);
         b->since_ms = b->oldest != NULL ? b->oldest->since_ms : v->now_ms;
     }
-    b->has_listing = t->listings[node] != NULL;
+    b->listed_hash = t->listings[node] != NULL ? t->listings[node]->definitions->hash : 0;
     return append(v, b, summary);
 }
 
@@ -259,7 +260,7 @@ void listings_await_first(struct hs_viewer *v, struct hs_topo *t, uint32_t wait_
     if (!t->has_list || l->first_list == FIRST_LIST_COMPLETE)
         return;
     for (const struct backlog *b = l->backlogs; b != NULL; b = b->next)
-        unlisted_n += !b->is_over && b->is_reachable && !b->has_listing;
+        unlisted_n += !b->is_over && b->is_reachable && b->listed_hash == 0;
     if (l->first_list == FIRST_LIST_MISSING)
         l->started_ms = v->now_ms;
     if (l->first_list == FIRST_LIST_MISSING || unlisted_n < l->unlisted_min) {

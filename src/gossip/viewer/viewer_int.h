@@ -77,11 +77,23 @@ struct hs_definitions *definitions_find(const struct store *s, uint64_t hash);
 /* Finds the entry, or requests it. NULL at the limit, or if out of memory. */
 struct stored *definitions_want(struct hs_viewer *v, uint64_t hash,
                                 const struct hs_node_id *member);
-/* Directs the entry's request, if it has one, to a member that can answer. */
-void definitions_redirect(struct hs_viewer *v, struct stored *e, const struct hs_node_id *member);
+/* Directs the entry's request, if it has one, to a member that can answer. `base` is the hash of
+ * the definitions that the member is listed with, or 0. */
+void definitions_redirect(struct hs_viewer *v, struct stored *e, const struct hs_node_id *member,
+                          uint64_t base);
 /* Makes the next topology look at the member again. Runs a step, so the caller needs room. */
 void definitions_revisit(struct hs_viewer *v, const struct hs_node_id *member);
 void definitions_advance(struct hs_viewer *v);
+
+/* ---- deltas.c ---- */
+
+/* Returns whether the delta is shorter than the fields of `all`. */
+bool deltas_write(struct hs_field_buffer *out, const struct hs_definitions *base,
+                  const struct hs_definitions *all);
+/* The hash of the base, or 0 if the bytes are no delta. */
+uint64_t deltas_base(struct hs_fields f);
+/* Writes unchecked fields. False if the delta is malformed, or exceeds the limit of a member. */
+bool deltas_apply(struct hs_field_buffer *out, struct hs_fields base, struct hs_fields delta);
 
 /* ---- own_instances.c ---- */
 

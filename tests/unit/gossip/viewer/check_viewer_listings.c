@@ -14,11 +14,11 @@ enum { MEMBERS = 4, BACKLOG_MAX = 8, RELAY_MS = 5000 };
 
 static struct hs_viewer *v;
 static struct hs_topo *seen;
-static struct hs_definitions
-    *versions[VERSIONS]; /* one instance each, with the port 1000 + index */
+static struct hs_definitions *versions[VERSIONS]; /* the first instance has the port 1000 + index */
 static char summaries[MEMBERS][HS_SERVICES_SIZE];
 static uint32_t asked_n[VERSIONS], sent_n[VERSIONS];
 static bool is_failed[MEMBERS];
+static struct hs_field_buffer last_data; /* of a request or a reply */
 
 static struct hs_node_id id_of(uint32_t member)
 {
@@ -49,9 +49,14 @@ static bool may_step(void *ctx)
 
 static void step(void *ctx, const struct hs_event *ev)
 {
+    const struct hs_definitions_message *m = ev->cmd->definitions;
     (void)ctx;
+    if (ev->cmd->type != HS_CMD_DEFINITIONS_KNOWN) {
+        last_data.n = m->fields_n;
+        memcpy(last_data.p, m->fields, m->fields_n);
+    }
     for (uint32_t k = 0; k < VERSIONS; k++) {
-        bool is_it = ev->cmd->definitions->hash == versions[k]->hash;
+        bool is_it = m->hash == versions[k]->hash;
         asked_n[k] += is_it && ev->cmd->type == HS_CMD_DEFINITIONS_ASK;
         sent_n[k] += is_it && ev->cmd->type == HS_CMD_DEFINITIONS_SEND;
     }
@@ -66,6 +71,9 @@ static void set_up(void)
         hs_fields_put(&fields, "id=web");
         hs_fields_put(&fields, "port=%u", 1000 + k);
         hs_fields_put(&fields, "check=service:web");
+        hs_fields_put(&fields, "service=unchanged");
+        hs_fields_put(&fields, "id=unchanged");
+        hs_fields_put(&fields, "port=1");
         ck_assert_ptr_nonnull(versions[k] = hs_definitions_create(hs_fields_of(&fields)));
         asked_n[k] = sent_n[k] = 0;
     }
@@ -276,6 +284,64 @@ START_TEST(only_definitions_that_a_listing_waits_for_hasten_a_snapshot)
 }
 END_TEST
 
+static bool data_arrives(enum hs_item_type type, uint32_t version, const void *data, uint32_t n)
+{
+    return receive((struct hs_item){
+        .type = type, .number = versions[version]->hash, .data = data, .data_len = n});
+}
+
+START_TEST(only_a_first_request_names_the_listed_definitions)
+{
+    announce(1, 0, HS_CHECK_PASSED);
+    ck_assert_uint_eq(last_data.n, 0);
+    arrives(0);
+    announce(1, 1, HS_CHECK_PASSED);
+    ck_assert_uint_eq(last_data.n, sizeof(uint64_t));
+    ck_assert_uint_eq(hs_get64((const uint8_t *)last_data.p), versions[0]->hash);
+    run(REPLY_MS);
+    ck_assert_uint_eq(asked_n[1], 2);
+    ck_assert_uint_eq(last_data.n, 0);
+}
+END_TEST
+
+/* Version 2 is not in the store, and version 3 is not what the summary names. */
+static const struct {
+    uint32_t base, result;
+} deltas[] = {{0, 1}, {2, 1}, {0, 3}};
+
+START_TEST(a_delta_needs_its_base_and_must_give_the_wanted_hash)
+{
+    static struct hs_field_buffer delta;
+    announce(1, 0, HS_CHECK_PASSED);
+    arrives(0);
+    announce(1, 1, HS_CHECK_PASSED);
+    ck_assert(deltas_write(&delta, versions[deltas[_i].base], versions[deltas[_i].result]));
+    data_arrives(HS_ITEM_DEFINITIONS, 1, delta.p, delta.n);
+    ck_lists(1, _i == 0, HS_CHECK_PASSED);
+    ck_assert_uint_eq(hs_viewer_refused(v), _i != 0);
+}
+END_TEST
+
+/* The asker names a stored base, an unknown base or none, before or after the arrival. */
+START_TEST(only_an_asker_with_a_known_base_gets_a_delta)
+{
+    uint8_t base[sizeof(uint64_t)];
+    bool is_early = _i / 3 == 1;
+    hs_put64(base, versions[_i % 3 == 1 ? 2 : 0]->hash);
+    announce(1, 0, HS_CHECK_PASSED);
+    arrives(0);
+    announce(1, 1, HS_CHECK_PASSED);
+    if (!is_early)
+        arrives(1);
+    data_arrives(HS_ITEM_DEFINITIONS_WANTED, 1, base, _i % 3 == 2 ? 0 : sizeof(base));
+    if (is_early)
+        arrives(1);
+    ck_assert_uint_eq(sent_n[1], 1);
+    ck_assert_uint_eq(deltas_base(hs_fields_of(&last_data)), _i % 3 == 0 ? versions[0]->hash : 0);
+    ck_assert(hs_fields_equal(hs_fields_of(&last_data), versions[1]->fields) == (_i % 3 != 0));
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("viewer listings");
@@ -289,6 +355,9 @@ int main(void)
     tcase_add_test(t, a_first_list_needs_some_instances_of_each_member_and_not_the_newest);
     tcase_add_loop_test(t, only_a_first_listing_prolongs_the_wait_for_the_first_list, 0, 2);
     tcase_add_test(t, only_definitions_that_a_listing_waits_for_hasten_a_snapshot);
+    tcase_add_test(t, only_a_first_request_names_the_listed_definitions);
+    tcase_add_loop_test(t, a_delta_needs_its_base_and_must_give_the_wanted_hash, 0, 3);
+    tcase_add_loop_test(t, only_an_asker_with_a_known_base_gets_a_delta, 0, 6);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

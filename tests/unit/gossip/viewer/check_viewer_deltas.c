@@ -1,0 +1,102 @@
+/* check_viewer_deltas.c - a delta restores its definitions, and a damaged delta stays in bounds. */
+/* test: group=compute jobs=quick,asan */
+#include "hs_test.h"
+#include "viewer_int.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { HEAD = 9, PIECE = 6, INSTANCE = 128 };
+
+static struct hs_field_buffer delta, restored;
+
+/* Each letter stands for an instance of INSTANCE bytes. */
+static struct hs_definitions *definitions_of(const char *letters)
+{
+    static struct hs_field_buffer b;
+    hs_fields_clear(&b);
+    for (; *letters != '\0'; letters++) {
+        hs_fields_put(&b, "service=web");
+        hs_fields_put(&b, "id=%c", *letters);
+        hs_fields_put(&b, "port=80");
+        hs_fields_put(&b, "tag=%098d", 0);
+    }
+    struct hs_definitions *d = hs_definitions_create(hs_fields_of(&b));
+    ck_assert_ptr_nonnull(d);
+    return d;
+}
+
+static const struct {
+    const char *base, *now;
+    uint32_t pieces_n, new_n;
+    bool is_shorter;
+} changes[] = {
+    {"abcd", "abXd", 2, 1, true},  {"abcd", "bcd", 1, 0, true},   {"abcd", "abc", 1, 0, true},
+    {"abcd", "bcda", 2, 0, true},  {"abcd", "Xabcd", 2, 1, true}, {"abcd", "abcdXY", 1, 2, true},
+    {"abcd", "aXbcd", 2, 1, true}, {"abcd", "dcba", 4, 0, true},  {"abcd", "XY", 1, 2, false},
+    {"", "ab", 1, 2, false},       {"abcd", "", 0, 0, false},
+};
+
+START_TEST(a_delta_has_only_the_new_instances_and_restores_all)
+{
+    struct hs_definitions *base = definitions_of(changes[_i].base);
+    struct hs_definitions *now = definitions_of(changes[_i].now);
+    ck_assert(deltas_write(&delta, base, now) == changes[_i].is_shorter);
+    ck_assert_uint_eq(delta.n, HEAD + PIECE * changes[_i].pieces_n + INSTANCE * changes[_i].new_n);
+    ck_assert_uint_eq(deltas_base(hs_fields_of(&delta)), base->hash);
+    ck_assert_uint_eq(deltas_base(now->fields), 0);
+    ck_assert(deltas_apply(&restored, base->fields, hs_fields_of(&delta)));
+    ck_assert(hs_fields_equal(hs_fields_of(&restored), now->fields));
+    hs_definitions_drop(base);
+    hs_definitions_drop(now);
+}
+END_TEST
+
+/* Applies a delta of pieces with these three numbers, and `extra` further bytes. The delta and the
+ * base have blocks of their exact sizes, for the sanitizer. */
+static bool applies(const uint16_t numbers[3], size_t pieces_n, size_t extra)
+{
+    size_t n = HEAD + pieces_n * PIECE + extra;
+    char *bytes = calloc(1, n), *base = calloc(1, INSTANCE);
+    ck_assert_ptr_nonnull(bytes);
+    ck_assert_ptr_nonnull(base);
+    for (size_t i = 0; i < 3 * pieces_n; i++)
+        hs_put16((uint8_t *)bytes + HEAD + 2 * i, numbers[i % 3]);
+    bool ok = deltas_apply(&restored, (struct hs_fields){base, base + INSTANCE},
+                           (struct hs_fields){bytes, bytes + n});
+    free(bytes);
+    free(base);
+    return ok;
+}
+
+START_TEST(a_piece_must_lie_within_the_base_and_the_delta)
+{
+    static const uint16_t edges[] = {0, 1, 2, INSTANCE - 1, INSTANCE, INSTANCE + 1, UINT16_MAX};
+    const size_t n = sizeof(edges) / sizeof(edges[0]);
+    for (size_t i = 0; i < n * n * n; i++) {
+        const uint16_t v[] = {edges[i % n], edges[i / n % n], edges[i / n / n]};
+        for (size_t extra = 0; extra < PIECE; extra++)
+            ck_assert(applies(v, 1, extra) == (v[0] + v[1] <= INSTANCE && v[2] == extra));
+    }
+}
+END_TEST
+
+START_TEST(a_delta_cannot_exceed_the_limit_of_definitions)
+{
+    const uint16_t whole_base[] = {0, INSTANCE, 0};
+    ck_assert(applies(whole_base, HS_DEFINITIONS_PUBLIC_MAX / INSTANCE, 0));
+    ck_assert(!applies(whole_base, HS_DEFINITIONS_PUBLIC_MAX / INSTANCE + 1, 0));
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("viewer_deltas");
+    TCase *t = tcase_create("all");
+    tcase_add_loop_test(t, a_delta_has_only_the_new_instances_and_restores_all, 0,
+                        sizeof(changes) / sizeof(changes[0]));
+    tcase_add_test(t, a_piece_must_lie_within_the_base_and_the_delta);
+    tcase_add_test(t, a_delta_cannot_exceed_the_limit_of_definitions);
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}
