@@ -5,9 +5,11 @@
  */
 #include "guard_int.h"
 
+#include "hearsay/wire_hash.h"
+
 static uint32_t hash(const struct hs_guard *g, const struct hs_node_id *id)
 {
-    return (uint32_t)(hs_hash(id->hex, HS_ID_LEN) >> 32) & (g->buckets_n - 1);
+    return (uint32_t)(hs_wire_id_hash(0, id->hex) >> 32) & (g->buckets_n - 1);
 }
 
 /* The bucket that holds the ID, or the free bucket where it belongs. */

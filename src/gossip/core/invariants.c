@@ -102,29 +102,38 @@ static void check_members(const struct hs_core *c)
         HS_ASSERT(is_used(c, c->members.newest[i]));
 }
 
-/* Checks four slots at a time, and skips a group that repeats the previous owners. */
+enum { BLOCK = 128 };
+
+static uint32_t count_open(const uint16_t *slots)
+{
+    static const uint16_t none[HS_SLOTS];
+    uint32_t n = 0;
+
+    if (memcmp(slots, none, sizeof(none)) != 0)
+        for (uint32_t s = 0; s < HS_SLOTS; s++)
+            n += slots[s] != 0;
+    return n;
+}
+
+/* A block of slots that repeats the previous block's owners is not checked again. */
 static void check_slots(const struct hs_core *c)
 {
-    uint32_t owned_n = 0, migrating_n = 0, importing_n = 0, of_four = 0;
+    uint32_t owned_n = 0, in_block = 0;
 
-    for (uint32_t s = 0; s < HS_SLOTS; s += 4) {
-        if (s > 0 && load_four(&c->slots.owner[s]) == load_four(&c->slots.owner[s - 4]) &&
-            (load_four(&c->slots.migrating[s]) | load_four(&c->slots.importing[s])) == 0) {
-            owned_n += of_four;
-            continue;
+    for (uint32_t s = 0; s < HS_SLOTS; s += BLOCK) {
+        const uint16_t *owner = &c->slots.owner[s];
+        if (s == 0 || memcmp(owner, owner - BLOCK, BLOCK * sizeof(*owner)) != 0) {
+            in_block = 0;
+            for (uint32_t k = 0; k < BLOCK; k++) {
+                HS_ASSERT(owner[k] == NIL16 || is_used(c, owner[k]));
+                in_block += owner[k] != NIL16;
+            }
         }
-        of_four = 0;
-        for (uint32_t k = s; k < s + 4; k++) {
-            HS_ASSERT(c->slots.owner[k] == NIL16 || is_used(c, c->slots.owner[k]));
-            of_four += c->slots.owner[k] != NIL16;
-            migrating_n += c->slots.migrating[k] != 0;
-            importing_n += c->slots.importing[k] != 0;
-        }
-        owned_n += of_four;
+        owned_n += in_block;
     }
     HS_ASSERT(owned_n == c->slots.assigned_n);
-    HS_ASSERT(migrating_n == c->slots.migrating_n);
-    HS_ASSERT(importing_n == c->slots.importing_n);
+    HS_ASSERT(count_open(c->slots.migrating) == c->slots.migrating_n);
+    HS_ASSERT(count_open(c->slots.importing) == c->slots.importing_n);
 }
 
 static void check_replicas(const struct hs_core *c)

@@ -251,15 +251,6 @@ static inline bool links_ended(const struct hs_core *c, uint32_t ix)
     return ended_at != 0 && ended_at >= last_data_received(c, ix);
 }
 
-/* Loads four array elements as one word, for a single comparison. */
-static inline uint64_t load_four(const uint16_t *p)
-{
-    uint64_t v;
-
-    memcpy(&v, p, sizeof(v));
-    return v;
-}
-
 static inline int64_t later(int64_t a, int64_t b)
 {
     return a > b ? a : b;

@@ -206,18 +206,16 @@ static void show_open_slots(const struct hs_core *c, const uint16_t *place, stru
 /* Owners come in long runs, so most blocks of slots have a single owner. */
 static void show_slots(const struct hs_core *c, const uint16_t *place, struct hs_topo *t)
 {
-    enum { BLOCK = 16 };
+    enum { BLOCK = 128, BYTES = BLOCK * sizeof(uint16_t) };
 
     for (uint32_t s = 0; s < HS_SLOTS; s += BLOCK) {
         const uint16_t *from = &c->slots.owner[s];
         uint16_t *to = &t->owner[s];
-        uint16_t first = from[0] == NIL16 ? HS_TOPO_NONE : place[from[0]], differs = 0;
-        for (uint32_t k = 0; k < BLOCK; k++)
-            differs |= from[k] ^ from[0];
-        for (uint32_t k = 0; k < BLOCK; k++)
-            to[k] = first;
-        for (uint32_t k = 1; differs != 0 && k < BLOCK; k++)
-            to[k] = from[k] == NIL16 ? HS_TOPO_NONE : place[from[k]];
+        if (s > 0 && memcmp(from, from - BLOCK, BYTES) == 0)
+            memcpy(to, to - BLOCK, BYTES);
+        else
+            for (uint32_t k = 0; k < BLOCK; k++)
+                to[k] = from[k] == NIL16 ? HS_TOPO_NONE : place[from[k]];
     }
     if (c->slots.migrating_n > 0 || c->slots.importing_n > 0)
         show_open_slots(c, place, t);

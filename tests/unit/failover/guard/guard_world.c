@@ -26,25 +26,29 @@ void world_push(struct world *w, struct occurrence o, int64_t delay)
         world_breach(w, "the world's queue is full", 0);
         return;
     }
-    o.at = w->now + delay;
-    o.seq = w->seq++;
+    struct occurrence *kept = w->spare != NULL ? w->spare : malloc(sizeof(*kept));
+    if (w->spare != NULL)
+        w->spare = w->spare->next_spare;
+    *kept = o;
+    kept->at = w->now + delay;
+    kept->seq = w->seq++;
     uint32_t i = w->heap_n++;
-    for (; i > 0 && before(&o, &w->heap[(i - 1) / 2]); i = (i - 1) / 2)
+    for (; i > 0 && before(kept, w->heap[(i - 1) / 2]); i = (i - 1) / 2)
         w->heap[i] = w->heap[(i - 1) / 2];
-    w->heap[i] = o;
+    w->heap[i] = kept;
 }
 
-static struct occurrence pop(struct world *w)
+static struct occurrence *pop(struct world *w)
 {
-    struct occurrence first = w->heap[0], last = w->heap[--w->heap_n];
+    struct occurrence *first = w->heap[0], *last = w->heap[--w->heap_n];
     uint32_t i = 0;
     for (;;) {
         uint32_t c = 2 * i + 1;
         if (c >= w->heap_n)
             break;
-        if (c + 1 < w->heap_n && before(&w->heap[c + 1], &w->heap[c]))
+        if (c + 1 < w->heap_n && before(w->heap[c + 1], w->heap[c]))
             c++;
-        if (!before(&w->heap[c], &last))
+        if (!before(w->heap[c], last))
             break;
         w->heap[i] = w->heap[c];
         i = c;
@@ -117,11 +121,13 @@ static void happen(struct world *w, struct occurrence *o)
 void world_run(struct world *w, int64_t ms)
 {
     int64_t until = w->now + ms;
-    while (w->heap_n > 0 && w->heap[0].at <= until) {
-        struct occurrence o = pop(w);
-        w->now = o.at;
+    while (w->heap_n > 0 && w->heap[0]->at <= until) {
+        struct occurrence *o = pop(w);
+        w->now = o->at;
         world_remember(w);
-        happen(w, &o);
+        happen(w, o);
+        o->next_spare = w->spare;
+        w->spare = o;
     }
     w->now = until;
     world_remember(w);
@@ -133,7 +139,7 @@ void world_init(struct world *w, uint64_t seed, int masters, int replicas, int g
         .now = 1000000, .candidate = -1, .emptied = -1, .guards_n = guards, .sync_delay_ms = 5000};
     hs_prng_seed(&w->prng, seed);
     w->trace = getenv("GUARD_TRACE") != NULL;
-    w->heap = hs_alloc(WORLD_EVENTS * sizeof(*w->heap));
+    w->heap = hs_reserve(WORLD_EVENTS * sizeof(*w->heap));
     w->servers_n = masters * (1 + replicas);
     w->conf = (struct hs_guard_conf){
         .acts = true,
@@ -161,5 +167,9 @@ void world_fini(struct world *w)
 {
     for (int i = 0; i < w->guards_n; i++)
         hs_free(w->guards[i].g);
+    while (w->heap_n > 0)
+        free(w->heap[--w->heap_n]);
+    for (struct occurrence *o; (o = w->spare) != NULL; free(o))
+        w->spare = o->next_spare;
     hs_free(w->heap);
 }

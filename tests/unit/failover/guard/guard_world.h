@@ -103,7 +103,7 @@ struct world {
     int servers_n, guards_n;
     struct server servers[WORLD_NODES];
     struct sentry guards[WORLD_GUARDS];
-    struct occurrence *heap;
+    struct occurrence **heap, *spare;
     uint32_t heap_n;
     uint64_t seq;
     int delay_max;         /* ms, of each message */

@@ -11,10 +11,11 @@ enum { RECONNECT_MS = 1000, POLL_MS = 1000, QUIET_MS = 990 };
 
 static struct hs_node_id id_of(int node, bool is_guard)
 {
-    char text[HS_ID_LEN + 1];
     struct hs_node_id id;
-    snprintf(text, sizeof(text), "%c%039d", is_guard ? 'f' : 'a', node);
-    memcpy(id.hex, text, HS_ID_LEN);
+    memset(id.hex, '0', HS_ID_LEN);
+    id.hex[0] = is_guard ? 'f' : 'a';
+    for (int at = HS_ID_LEN - 1; node > 0; node /= 10)
+        id.hex[at--] = (char)('0' + node % 10);
     return id;
 }
 

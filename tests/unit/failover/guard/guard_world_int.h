@@ -25,6 +25,7 @@ enum happening {
 struct occurrence {
     int64_t at;
     uint64_t seq;
+    struct occurrence *next_spare;
     enum happening what;
     int guard, node; /* node: a server, or another guard */
     struct hs_guard_event event;

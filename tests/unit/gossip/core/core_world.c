@@ -23,16 +23,26 @@ static struct world_event *post(struct world *w, int to, int64_t delay_ms, enum 
     return e;
 }
 
+/* Reuses the spare view if it is large enough, because page faults would dominate a step. */
 static struct hs_topo *topology(struct world *w, int i)
 {
     uint32_t nodes, open, strings;
-    struct hs_topo *t;
+    struct hs_topo *t = w->spare;
 
     hs_core_topo_need(w->node[i].core, &nodes, &open, &strings);
-    t = hs_topo_create(nodes, open, strings);
+    if (t == NULL || t->nodes_max < nodes || t->open_max < open || t->strings_max < strings)
+        t = hs_topo_create(nodes, open, strings);
+    else
+        w->spare = NULL;
     ck_assert_ptr_nonnull(t);
     hs_core_topology(w->node[i].core, now_of(w, i), t);
     return t;
+}
+
+static void retire(struct world *w, struct hs_topo *t)
+{
+    hs_topo_destroy(w->spare);
+    w->spare = t;
 }
 
 static struct hs_link take_link(struct world *w, int i, int peer)
@@ -204,14 +214,14 @@ static void check_view(struct world *w, int i)
     struct hs_topo *fresh = topology(w, i), *seen = w->node[i].seen;
 
     if (seen == NULL || seen->version != fresh->version) {
-        hs_topo_destroy(seen);
+        retire(w, seen);
         w->node[i].seen = fresh;
         return;
     }
     hs_core_topology_again(w->node[i].core, now_of(w, i), seen);
     const char *field = other_in_topo(seen, fresh);
     ck_assert_msg(field == NULL, "the view of node %d is outdated: %s", i, field);
-    hs_topo_destroy(fresh);
+    retire(w, fresh);
 }
 
 static void step(struct world *w, int i, const struct hs_event *ev)
@@ -317,13 +327,11 @@ static void start(struct world *w, int i, const struct hs_topo *boot)
                              .seed = (uint64_t)i + 1 + w->seq};
     struct hs_core_conf conf = w->conf;
     struct world_node *n = &w->node[i];
-    size_t size = (hs_core_size(&o) + 63) & ~(size_t)63;
 
     conf.port = (uint16_t)(7000 + i);
     conf.cport = (uint16_t)(17000 + i);
-    n->mem = aligned_alloc(64, size);
+    n->mem = hs_reserve(hs_core_size(&o));
     ck_assert_ptr_nonnull(n->mem);
-    memset(n->mem, 0, size);
     n->core = hs_core_init(n->mem, &o, &conf, boot, now_of(w, i));
     n->running = true;
     n->life++;
@@ -358,7 +366,7 @@ void world_kill(struct world *w, int i)
             drop_link(w, i, (struct hs_link){k, n->links[k].gen});
     n->running = false;
     n->life++;
-    free(n->mem);
+    hs_free(n->mem);
     n->mem = NULL;
     n->core = NULL;
 }
@@ -374,7 +382,7 @@ void world_restart(struct world *w, int i)
 void world_fini(struct world *w)
 {
     for (int i = 0; i < w->n; i++) {
-        free(w->node[i].mem);
+        hs_free(w->node[i].mem);
         hs_topo_destroy(w->node[i].disk);
         hs_topo_destroy(w->node[i].seen);
     }
@@ -383,6 +391,7 @@ void world_fini(struct world *w)
         free(w->queue[k]->bytes);
         free(w->queue[k]);
     }
+    hs_topo_destroy(w->spare);
     free(w->acts.v);
     free(w->acts.bytes);
 }
@@ -450,7 +459,7 @@ bool world_agrees(struct world *w)
             continue;
         }
         same = same_view(first, t);
-        hs_topo_destroy(t);
+        retire(w, t);
     }
     hs_topo_destroy(first);
     return same;

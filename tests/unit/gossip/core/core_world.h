@@ -63,6 +63,7 @@ struct world {
     struct world_event *queue[WORLD_QUEUE];
     uint32_t queue_n;
     struct hs_actions acts;
+    struct hs_topo *spare;
     uint64_t sent_n;
     int64_t last_number; /* of the last note */
     void (*tap)(struct world *w, int from, int to, const struct hs_view *v);
