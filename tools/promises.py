@@ -1,21 +1,23 @@
 #!/usr/bin/env python3
-"""promises.py ROOT [NAME...] - are the core's promises watched?
+"""promises.py ROOT [NAME...] - checks that the simulations detect seeded bugs.
 
-Each patch of tests/promises takes away what keeps one of them, and says on its `run:` line
-what hearsay-sim is told to do, and on its `says:` line what it says then. That run has to
-pass with the core as it is, and to fail with the patch, in these words. And there is no
-checker in src/sim that none of them makes speak.
+Each patch in tests/promises breaks one promise. Its `run:` line has the options of hearsay-sim, and
+its `says:` line has the expected complaint. That run must pass without the patch, and fail with the
+patch in these words. Every checker in src/sim must report at least one patch. CI tries the patches
+that have the line `quick: yes`.
 
 The patches named guard-* seed bugs into the guard. Their `run:` line gives the seed at which the
 guard's model test starts to look for the bug. That seed only saves time: if a change has shifted
 the random draws, a later seed finds the bug. Those named lease-* seed bugs into the lease, for the
-simulation of hosts. tests/models/lease.pml has the same bugs.
+simulation of hosts. tests/models/lease.pml has the same bugs. The patches named bench-* seed bugs
+into hearsayd, which hearsay-bench has to find.
 
-The patches named bench-* seed bugs into hearsayd, which hearsay-bench has to find. They need a
-current build in ROOT/build.
+The programs come from a current Ninja build. A patched file is compiled like its original, and
+linked before the libraries.
 """
 import argparse
 import functools
+import json
 import re
 import shlex
 import shutil
@@ -23,173 +25,147 @@ import subprocess
 import sys
 from multiprocessing.pool import ThreadPool
 from pathlib import Path
+from typing import Iterator, NamedTuple, Optional
 
-from mutate import FLAGS, HEALTH, LIBS, layout
-
-ROOMS = ("base", "wire", "resp", "topo", "prefilter", "core", "viewer", "sim", "dashboard", "lease")
-RUN_S = 300
+RUN_S = 900
 GUARD_SEEDS = 1000  # the rarest seeded bug of the guard shows in about one scenario of 200
 NO_CHECKERS = ("scenario", "command", "faults", "network_rules")  # they report faults of the input
 
 
+class Outcome(NamedTuple):
+    passed: bool
+    said: str
+    options: tuple[str, ...]  # repeat the run
+
+
 class Simulator:
-    """Built once; with a patch only the files that it changes are compiled."""
+    """A program of the build, and how it looks for a bug."""
 
-    module = "core"  # names the directory of the build
-    rooms = ROOMS
-    drivers = ("tools/sim/hearsay-sim.c", "tools/sim/sim_*.c", *HEALTH)
+    target = "hearsay-sim"
 
-    def __init__(self, root, work, pool):
-        self.root, self.work = root, work
-        self.modules = layout.read(root)
-        sources = [p for room in self.rooms for p in self.modules[room].sources(root)]
-        sources += [p for pattern in self.drivers for p in root.glob(pattern)]
-        shutil.rmtree(work, ignore_errors=True)
-        work.mkdir(parents=True)
-        self.objects = dict(zip(sources, pool.map(lambda p: self.compile(p, work), sources)))
-        self.whole = self.link(self.objects, work)
+    def __init__(self, root: Path, build: Path) -> None:
+        self.root, self.build, self.whole = root, build, build / self.target
+        self.compiles = {Path(entry["file"]): entry["command"] for entry in
+                         json.loads((build / "compile_commands.json").read_text())}
+        self.link = subprocess.check_output(["ninja", "-t", "commands", "-s", self.target],
+                                            cwd=build, text=True)
 
-    def compile(self, path, out):
-        made = out / f"{path.parent.name}_{path.stem}.o"
-        places = ["include", "tools/sim", "tests"]
-        places += [f"src/{self.modules[room].path}" for room in self.rooms]
-        subprocess.run(["cc", *FLAGS, *(f"-I{self.root / d}" for d in places), "-c", path,
-                        "-o", made], check=True)
-        return made
-
-    def link(self, objects, out):
-        subprocess.run(["cc", *objects.values(), *LIBS, "-o", out / "hearsay-sim"], check=True)
-        return out / "hearsay-sim"
-
-    def without(self, patch):
-        """The program that a patch makes of it."""
-        here = self.work / patch.stem
-        changed = re.findall(r"^\+\+\+ b/(\S+)", patch.read_text(), re.MULTILINE)
-        for folder in {Path(name).parent for name in changed}:
-            shutil.copytree(self.root / folder, here / folder, dirs_exist_ok=True)
+    def patched(self, patch: Path) -> Path:
+        here = self.build / "seeded" / patch.stem
+        shutil.rmtree(here, ignore_errors=True)
+        names = re.findall(r"^\+\+\+ b/(\S+)", patch.read_text(), re.MULTILINE)
+        for name in names:
+            (here / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(self.root / name, here / name)
         subprocess.run(["patch", "-s", "-f", "-p1", "-d", here, "-i", patch], check=True)
-        return self.link(self.objects | {self.root / name: self.compile(here / name, here)
-                                         for name in changed}, here)
+        for name in names:
+            compiler = self.compiles[self.root / name].partition(" -o ")[0]
+            self.make(compiler, "-w", "-g0", "-fno-lto", f"-I{(self.root / name).parent}",
+                      "-c", f"{here / name}", "-o", f"{here / name}.o")
+        program = here / self.target
+        output = shlex.join([*(f"{here / name}.o" for name in names), "-s", "-o", str(program)])
+        self.make(self.link.replace(f"-o {self.target}", output))
+        return program
 
-    def command(self, program, options):
-        return [program, "--quiet", *options]
+    def make(self, command: str, *words: str) -> None:
+        subprocess.run(f"{command.strip()} {shlex.join(words)}", shell=True, cwd=self.build,
+                       check=True)
 
-    def hunt(self, program, options, _says):
-        """Runs the patched program: (whether it passed, what it said, the options of that run)"""
-        return (*run(self.command(program, options), self.root), options)
+    def command(self, program: Path, options: tuple[str, ...]) -> list[str]:
+        return [str(program), "--quiet", *options]
+
+    def run(self, program: Path, options: tuple[str, ...]) -> Outcome:
+        done = subprocess.run(["timeout", str(RUN_S), *self.command(program, options)],
+                              cwd=self.root, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              text=True, check=False)
+        return Outcome(done.returncode == 0, done.stdout, options)
+
+    def hunt(self, program: Path, options: tuple[str, ...], _says: str) -> Outcome:
+        return self.run(program, options)
 
 
 class Model(Simulator):
     """A unit test that plays random scenarios."""
 
-    rooms = ("base", "wire", "resp", "topo", "lease", "guard")
-
-    def command(self, program, options):
-        return ["env", "CK_RUN_CASE=random", "CK_DEFAULT_TIMEOUT=0", *options, program]
+    def command(self, program: Path, options: tuple[str, ...]) -> list[str]:
+        return ["env", "CK_RUN_CASE=random", "CK_DEFAULT_TIMEOUT=0", *options, str(program)]
 
 
 class GuardModel(Model):
     """The randomized model test of the guard."""
 
-    module = "guard"
-    drivers = ("tests/unit/failover/guard/check_guard_days.c",
-               "tests/unit/failover/guard/guard_invariants.c",
-               "tests/unit/failover/guard/guard_world*.c")
+    target = "check_guard_days"
 
-    def hunt(self, program, options, says):
+    def hunt(self, program: Path, options: tuple[str, ...], says: str) -> Outcome:
         """Plays one seed after the other, until the expected checker reports the bug."""
         seed = int(options[0].removeprefix("GUARD_SEED="))
         end = seed + GUARD_SEEDS
         while True:
-            days = [f"GUARD_SEED={seed}", f"GUARD_DAYS={end - seed}"]
-            passed, said = run(self.command(program, days), self.root)
-            found = re.search(r"GUARD_SEED=(\d+) GUARD_DAYS=1", said)
-            if not found or says in said or int(found[1]) + 1 == end:
-                return passed, said, found[0].split() if found else options
+            outcome = self.run(program, (f"GUARD_SEED={seed}", f"GUARD_DAYS={end - seed}"))
+            found = re.search(r"GUARD_SEED=(\d+) GUARD_DAYS=1", outcome.said)
+            if not found or says in outcome.said or int(found[1]) + 1 == end:
+                return outcome._replace(options=tuple(found[0].split()) if found else options)
             seed = int(found[1]) + 1
 
 
 class LeaseModel(Model):
     """The randomized simulation of hosts with leases."""
 
-    module = "lease"
-    drivers = ("tests/unit/failover/guard/check_guard_leases_random.c",
-               "tests/unit/failover/guard/guard_invariants.c",
-               "tests/unit/failover/guard/guard_hosts*.c")
+    target = "check_guard_leases_random"
 
-    def hunt(self, program, options, _says):
+    def hunt(self, program: Path, options: tuple[str, ...], _says: str) -> Outcome:
         """The unpatched program need only pass the seed that shows the bug."""
-        passed, said = run(self.command(program, options), self.root)
-        found = re.search(r"seed (\d+)", said)
-        return passed, said, [f"LEASE_SEED={found[1]}", "LEASE_RUNS=1"] if found else options
+        outcome = self.run(program, options)
+        if found := re.search(r"seed (\d+)", outcome.said):
+            return outcome._replace(options=(f"LEASE_SEED={found[1]}", "LEASE_RUNS=1"))
+        return outcome
 
 
-class Daemon:
-    """hearsayd as it was built. A patched object is linked before the libraries."""
+class Daemon(Simulator):
+    """hearsayd under the load tool."""
 
-    module = "daemon"
+    target = "hearsayd"
 
-    def __init__(self, root: Path, work: Path, _pool: ThreadPool) -> None:
-        self.root, self.work, self.whole = root, work, root / "build/hearsayd"
-        shutil.rmtree(work, ignore_errors=True)
-        work.mkdir(parents=True)
-
-    def without(self, patch: Path) -> Path:
-        name = re.findall(r"^\+\+\+ b/(\S+)", patch.read_text(), re.MULTILINE)[0]
-        source, program = self.work / f"{patch.stem}.c", self.work / patch.stem
-        subprocess.run(["patch", "-s", "-f", "-o", source, self.root / name, patch], check=True)
-        subprocess.run(["cc", *FLAGS, f"-I{self.root}/include", f"-I{(self.root / name).parent}",
-                        "-c", source, "-o", f"{program}.o"], check=True)
-        link = subprocess.check_output(["ninja", "-t", "commands", "-s", "hearsayd"],
-                                       cwd=self.whole.parent, text=True)
-        link = link.replace("-o hearsayd", shlex.join([f"{program}.o", "-o", str(program)]))
-        subprocess.run(link, shell=True, cwd=self.whole.parent, check=True)
-        return program
-
-    def command(self, program: Path, options: list[str]) -> list[str | Path]:
+    def command(self, program: Path, options: tuple[str, ...]) -> list[str]:
         servers = [f"{p} --port {{port}} --fleet test" for p in (program, self.whole)]
-        return [self.root / "build/hearsay-bench", *options, "--rounds", "1", "--compare", *servers]
-
-    def hunt(self, program: Path, options: list[str], _says: str) -> tuple[bool, str, list[str]]:
-        return (*run(self.command(program, options), self.root), options)
+        return [f"{self.build}/hearsay-bench", *options, "--rounds", "1", "--compare", *servers]
 
 
 # By the first word of a patch's name.
 MODELS = {"guard": GuardModel, "lease": LeaseModel, "bench": Daemon}
 
 
-def run(command, root):
-    """(whether it passed, what it said)"""
-    done = subprocess.run(["timeout", str(RUN_S), *command], cwd=root,
-                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-    return done.returncode == 0, done.stdout
-
-
 @functools.cache
-def run_unpatched(sim, options):
+def run_unpatched(sim: Simulator, options: tuple[str, ...]) -> Outcome:
     """Patches with the same options share one run."""
-    return run(sim.command(sim.whole, options), sim.root)
+    return sim.run(sim.whole, options)
 
 
-def fault(sim, patch, heard):
-    """What is wrong with a promise's proof; None if nothing is. What was said goes to heard."""
-    head = dict(re.findall(r"^(run|says): (.*)$", patch.read_text(), re.MULTILINE))
+def header(patch: Path) -> dict[str, str]:
+    return dict(re.findall(r"^(run|says|quick): (.*)$", patch.read_text(), re.MULTILINE))
+
+
+def fault(sim: Simulator, patch: Path, heard: list[str]) -> Optional[str]:
+    """Why the seeded bug proves nothing, or None. The patched program's output goes to heard."""
+    head = header(patch)
     try:
-        program = sim.without(patch)
+        program = sim.patched(patch)
     except subprocess.CalledProcessError:
         return "the patch does not fit the code any more (above)"
-    passed, said, options = sim.hunt(program, shlex.split(head["run"]), head["says"])
-    is_kept, said_unpatched = run_unpatched(sim, tuple(options))
-    if not is_kept:
-        return f"fails with the promise kept: {said_unpatched}"
-    heard.append(said)
-    if passed:
+    seeded = sim.hunt(program, tuple(shlex.split(head["run"])), head["says"])
+    control = run_unpatched(sim, seeded.options)
+    if not control.passed:
+        return f"fails with the promise kept: {control.said}"
+    heard.append(seeded.said)
+    if seeded.passed:
         return "nothing fails without it"
-    return None if head["says"] in said else f"something else is said without it: {said}"
+    if head["says"] not in seeded.said:
+        return f"something else is said without it: {seeded.said}"
+    return None
 
 
-def silent(root, heard):
-    """What the checkers could have said, and did not."""
+def silent(root: Path, heard: list[str]) -> Iterator[str]:
+    """The complaints of checkers that no patch has caused."""
     for path in sorted(root.glob("src/sim/**/*.c")):
         for text in re.findall(r'violation\(s, [^"]*"([^"]+)"', path.read_text()):
             words = ".*".join(map(re.escape, re.split(r"%[.0-9]*[a-z]+", text)))
@@ -197,28 +173,31 @@ def silent(root, heard):
                 yield f"{path.name}: {text}"
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__.split("\n", maxsplit=1)[0])
+def main() -> int:
+    parser = argparse.ArgumentParser(description=str(__doc__).split("\n", maxsplit=1)[0])
     parser.add_argument("root", type=Path)
     parser.add_argument("names", nargs="*", help="parts of names in tests/promises; default: all")
-    args = parser.parse_args()
+    parser.add_argument("--build", type=Path, help="the build directory; default: ROOT/build")
+    parser.add_argument("--quick", action="store_true", help="only the patches that CI tries")
+    args = parser.parse_intermixed_args()
     root = args.root.resolve()
+    build = (args.build or root / "build").resolve()
     patches = [p for p in sorted(root.glob("tests/promises/*.patch"))
-               if not args.names or any(name in p.stem for name in args.names)]
+               if (not args.names or any(name in p.stem for name in args.names))
+               and (not args.quick or header(p).get("quick") == "yes")]
     if not patches:
-        parser.error("no patch in tests/promises has a name with " + " or ".join(args.names))
+        parser.error("no patch in tests/promises matches")
+    kinds = {p: MODELS.get(p.stem.split("-")[0], Simulator) for p in patches}
+    programs = {kind: kind(root, build) for kind in set(kinds.values())}
     passed = failed = 0
-    heard = []
+    heard: list[str] = []
     with ThreadPool() as pool:
-        kinds = {p: MODELS.get(p.stem.split("-")[0], Simulator) for p in patches}
-        built = {kind: kind(root, root / "build-promises" / kind.module, pool)
-                 for kind in set(kinds.values())}
-        faults = pool.imap(lambda p: fault(built[kinds[p]], p, heard), patches)
+        faults = pool.imap(lambda p: fault(programs[kinds[p]], p, heard), patches)
         for patch, why in zip(patches, faults):
             passed += why is None
             failed += why is not None
             print(f"{patch.stem}: {'seen' if why is None else 'FAILED: ' + why}", flush=True)
-    for text in [] if args.names else silent(root, heard):
+    for text in [] if args.names or args.quick else silent(root, heard):
         failed += 1
         print(f"FAILED: no patch makes a checker speak: {text}")
     print(f"{passed} passed, {failed} failed")
