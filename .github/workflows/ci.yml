@@ -1,4 +1,4 @@
-# CI for every push and pull request, and the nightly job.
+# The jobs of .ci/run for every push and pull request, and those of .ci/nightly every night.
 name: CI
 
 on:
@@ -12,10 +12,30 @@ on:
 permissions:
   contents: read
 
+env:
+  SCRIPT: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && '.ci/run' || '.ci/nightly' }}
+
 jobs:
-  check:
+  list:
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 60 || 360 }}
+    timeout-minutes: 5
+    outputs:
+      jobs: ${{ steps.list.outputs.jobs }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: echo "jobs=$("$SCRIPT" --list | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+
+  check:
+    name: ${{ matrix.job }}
+    needs: list
+    strategy:
+      fail-fast: false
+      matrix:
+        job: ${{ fromJSON(needs.list.outputs.jobs) }}
+    runs-on: ubuntu-latest
+    # Each script ends its job earlier, so that the summary and the log are kept.
+    timeout-minutes: 120
     container:
       image: debian:12
       # The tests need io_uring, network namespaces, nftables and systemd-nspawn.
@@ -26,20 +46,17 @@ jobs:
         with:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$PWD"
-      # Redis 6.2, 7.4 and 8.8 come from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
-      - if: github.event_name == 'push' || github.event_name == 'pull_request'
-        run: .ci/run
+      # Other versions of Redis, Consul and Helm come from conda-forge.
+      - if: env.SCRIPT == '.ci/nightly'
+        uses: mamba-org/setup-micromamba@v2
+      - run: '"$SCRIPT" ${{ matrix.job }}'
         env:
           HS_ANALYZE_SINCE: ${{ github.event.pull_request.base.sha || github.event.before }}
-      # A hosted job may take six hours, which is less than a whole night.
-      - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-        run: tools/dev nightly 50
-      - if: failure()
+      - if: always()
         uses: actions/upload-artifact@v4
         with:
-          name: logs
+          name: logs-${{ matrix.job }}
           path: |
-            build/ci-*.log
+            build/logs
             build/trials
             build-fuzz/*-crash-*

@@ -1,18 +1,29 @@
 #!/usr/bin/env python3
 # test: group=compute jobs=rest
 """tools/dev counts what ctest ran, and touches only processes of its own."""
+import os
 import pathlib
+import re
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 
-TOOLS = pathlib.Path(__file__).resolve().parents[2] / "tools"
-CMAKE = "cmake_minimum_required(VERSION 3.25)\nproject(x NONE)\nenable_testing()\n"
-PASSES = "add_test(NAME {} COMMAND true)\n"
-FAILS = "add_test(NAME {} COMMAND false)\n"
-SKIPS = "add_test(NAME {0} COMMAND true)\nset_tests_properties({0} PROPERTIES SKIP_RETURN_CODE 0)\n"
-UNBUILT = "add_test(NAME {} COMMAND no-such-program-here)\n"
+import lib
+
+TOOLS = lib.ROOT / "tools"
+CMAKE = ("cmake_minimum_required(VERSION 3.25)\nproject(x NONE)\nenable_testing()\n"
+         f"include({lib.ROOT}/tests/declaration.cmake)\n")
+TEST = 'hs_test({} x AS "group=compute jobs=quick" COMMAND %s)\n'
+PASSES = TEST % "true"
+FAILS = TEST % "false"
+SKIPS = TEST % 'sh -c "exit 77"'
+UNBUILT = TEST % "no-such-program-here"
+DECLARED = "# test: group=waiting load=10 jobs=quick\n"
+SKIPS_A_CASE = ("import unittest\nclass T(unittest.TestCase):\n"
+                "    def test_a(self): print('x' * 5000)\n"
+                "    def test_b(self): self.skipTest('needs root')\nunittest.main(verbosity={})\n")
 
 
 class Dev(unittest.TestCase):
@@ -24,10 +35,22 @@ class Dev(unittest.TestCase):
         shutil.copy(TOOLS / "dev", self.root / "tools/dev")
         shutil.copy(TOOLS / "interop.py", self.root / "tools/interop.py")
         shutil.copytree(TOOLS / "dev.d", self.root / "tools/dev.d")
+        shutil.copytree(lib.ROOT / ".ci", self.root / ".ci")
 
     def dev(self, *args):
         return subprocess.run([self.root / "tools/dev", *args], capture_output=True, text=True,
-                              check=False, timeout=300, stdin=subprocess.DEVNULL)
+                              check=False, timeout=600, stdin=subprocess.DEVNULL,
+                              env={**os.environ, "HS_SKIPS": ""})
+
+    def one_file(self, text):
+        (self.root / "t.py").write_text(text)
+        (self.root / "CMakeLists.txt").write_text(
+            CMAKE + PASSES.format("a") + f"hs_test(t x FILE {self.root}/t.py "
+            f"COMMAND {sys.executable} -u {self.root}/t.py)\n")
+
+    def replace(self, functions):
+        with open(self.root / "tools/dev.d/on.sh", "a", encoding="utf-8") as last:
+            last.write(functions + "\n")
 
     def summary(self, tests, *names):
         (self.root / "CMakeLists.txt").write_text(CMAKE + tests)
@@ -44,13 +67,12 @@ class Dev(unittest.TestCase):
         self.assertEqual(self.summary(tests, "wire", "core"), (0, "2 passed, 0 failed"))
 
     def test_what_is_left_to_ci_runs_when_asked_for(self):
-        labels = "set_tests_properties({} PROPERTIES LABELS \"{}\")\n"
-        tests = "".join(PASSES.format(name) for name in ("x_a", "x_b", "x_c"))
-        tests += labels.format("x_b", "page;ci") + labels.format("x_c", "net;ci")
+        tests = "".join(PASSES.format(f"x_{i}").replace("quick", jobs)
+                        for i, jobs in enumerate(("quick,asan", "rest", "rest", "nightly")))
         self.assertEqual(self.summary(tests), (0, "1 passed, 0 failed"))
         self.assertEqual(self.summary(tests, "--rest"), (0, "2 passed, 0 failed"))
-        self.assertEqual(self.summary(tests, "--rest", "net"), (0, "1 passed, 0 failed"))
-        self.assertEqual(self.summary(tests, "x_"), (0, "3 passed, 0 failed"))
+        self.assertEqual(self.summary(tests, "--nightly"), (0, "1 passed, 0 failed"))
+        self.assertEqual(self.summary(tests, "x_"), (0, "4 passed, 0 failed"))
 
     def test_nothing_ran_is_a_failure(self):
         self.assertEqual(self.summary(""), (1, "0 passed, 0 failed"))
@@ -65,54 +87,102 @@ class Dev(unittest.TestCase):
         self.assertEqual(self.summary(tests), (0, "1 passed, 0 failed, 1 skipped"))
 
     def test_skipped_cases_inside_a_test_are_counted_and_named(self):
-        (self.root / "t.py").write_text(
-            "import unittest\nclass T(unittest.TestCase):\n"
-            "    def test_a(self): print('x' * 5000)\n"
-            "    def test_b(self): self.skipTest('needs root')\nunittest.main(verbosity=2)\n")
-        (self.root / "CMakeLists.txt").write_text(
-            CMAKE + f"add_test(NAME a COMMAND python3 -u {self.root}/t.py)\n")
-        done = self.dev("ci", "test")
-        self.assertIn("a: SKIPPED 1 of its cases: needs root", done.stdout)
-        self.assertEqual(done.stdout.splitlines()[-1], "1 passed, 0 failed, 1 skipped")
+        self.one_file(DECLARED + SKIPS_A_CASE.format(2))
+        done = self.dev("test")
+        self.assertIn("t: SKIPPED 1 of its cases: needs root", done.stderr)
+        self.assertEqual((done.returncode, done.stdout.splitlines()[-1]),
+                         (0, "2 passed, 0 failed, 1 skipped"))
 
-    def test_the_background_step_counts_like_any_other(self):
+    def test_ci_accepts_only_declared_skips(self):
+        whole = "print('skipped: needs root'); exit(77)\n"
+        for allowed, body, status in (("needs root", SKIPS_A_CASE.format(2), 0),
+                                      ("needs ro", SKIPS_A_CASE.format(2), 1),
+                                      ("needs root", SKIPS_A_CASE.format(1), 1),
+                                      ("needs root", whole, 0),
+                                      ("needs a disk", whole, 1),
+                                      ("needs a disk", "print('skipped: needs root')\n", 1),
+                                      ("needs root", "exit(77)\n", 1)):
+            with self.subTest(allowed=allowed, body=body):
+                self.one_file(f"{DECLARED}# may skip: {allowed}\n{body}")
+                done = self.dev("ci", "test")
+                self.assertEqual(done.returncode, status, done.stdout)
+                self.assertEqual("t: FAILED: undeclared skip" in done.stdout, status == 1)
+
+    def test_a_missing_or_wrong_declaration_is_refused(self):
+        for line, complaint in (("", "needs one line"), (DECLARED * 2, "needs one line"),
+                                ("# test: group=fast jobs=quick\n", "cannot read"),
+                                ("# test: group=waiting jobs=quick\n", "cannot read"),
+                                ("# test: group=alone jobs=quick,never\n", "no job 'never'")):
+            with self.subTest(line):
+                self.one_file(line)
+                done = self.dev("test")
+                self.assertEqual(done.returncode, 1)
+                self.assertRegex(" ".join(done.stderr.split()), rf"t\.py.*{complaint}")
+
+    def test_no_waiting_test_runs_beside_one_that_runs_alone(self):
+        test = 'hs_test({} x AS "group={} jobs=quick" COMMAND flock -n {} lock sleep 0.2)\n'
+        tests = "".join(test.format(f"alone{i}", "alone", "-x") +
+                        test.format(f"waits{i}", "waiting load=1", "-s") for i in range(3))
+        self.assertEqual(self.summary(tests), (0, "6 passed, 0 failed"))
+
+    def test_a_job_is_counted_with_or_without_a_summary(self):
         for body, status, line in (("summary 9 0 0", 0, "9 passed, 0 failed"),
                                    ("summary 8 1 0; false", 1, "8 passed, 1 failed"),
+                                   ("summary 8 0 0; false", 1, "8 passed, 1 failed"),
                                    ("false", 1, "0 passed, 1 failed")):
-            with open(self.root / "tools/dev.d/checks.sh", "a", encoding="utf-8") as checks:
-                checks.write(f"verb_lint() {{ {body}; }}\n")
-            done = self.dev("ci", "lint")
-            self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (status, line))
+            self.replace(f"verb_lint() {{ {body}; }}")
+            for verb in ("ci", "nightly"):
+                done = self.dev(verb, "lint")
+                self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (status, line))
+
+    def test_ci_runs_and_times_every_job_although_one_fails(self):
+        self.replace('[ "$1" = ci ] || { echo "ran $*"; [ "$*" != test ]; exit; }')
+        done = self.dev("ci")
+        self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (1, "4 passed, 1 failed"))
+        self.assertEqual(re.findall("^ran (.*)", done.stdout, re.M),
+                         ["test", "test --rest", "asan --quick", "tsan --quick", "lint"])
+        self.assertEqual(re.findall(r"^(\w+) .* \d+ s$", done.stdout, re.M),
+                         [*self.listed("run"), "total"])
+        self.assertEqual((self.root / "build/logs/tsan.log").read_text(), "ran tsan --quick\n")
+
+    def listed(self, script):
+        return subprocess.check_output([self.root / ".ci" / script, "--list"], text=True).split()
+
+    def test_a_job_that_hangs_ends_with_a_summary(self):
+        script = self.root / ".ci/nightly"
+        script.write_text(re.sub(r"JOB_S=\d+", "JOB_S=1", script.read_text()))
+        self.replace("verb_lint() { sleep 900; }")
+        done = self.dev("nightly", "lint")
+        self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (1, "0 passed, 1 failed"))
+        self.assertIn("lint: timeout: sending signal TERM", done.stdout)
 
     def test_the_nightly_job_has_the_steps_that_ci_leaves_out(self):
-        with open(self.root / "tools/dev.d/on.sh", "a", encoding="utf-8") as last:
-            last.write('verb_build() { :; }; ci_background() { ci_step "$@"; }\n'
-                       'ci_step() { ! ci_is_chosen "$1" || echo "${*:3}"; }\n')
-        ci, nightly = (set(self.dev(verb).stdout.splitlines()) for verb in ("ci", "nightly"))
-        groups = {f"{run} {group}" for run in ("test --rest", "asan --quick", "tsan --quick")
-                  for group in ("compute", "waiting", "alone")} - {"tsan --quick compute"}
-        self.assertLessEqual({"bench failover", *groups}, ci)
-        self.assertIn("tsan --quick alone", self.dev("ci", "tsan").stdout)
-        self.assertLessEqual({"asan", "tsan", "other-builds", "promises", "fuzz all 0", "deploy",
-                              "observe", "interop chosen", "clients", "previous",
-                              "test --rest nightly"}, nightly - ci)
-        self.assertIn("other-builds", self.dev("ci", "builds").stdout)
+        with open(self.root / ".ci/steps.sh", "a", encoding="utf-8") as steps:
+            steps.write('step() { echo "${*:2}"; }\n')
+        nightly = {line.removeprefix("tools/dev ")
+                   for line in self.dev("nightly").stdout.splitlines()}
+        self.assertLessEqual({"asan", "tsan", "other-builds", "promises", "fuzz all 400", "deploy",
+                              "observe", "interop chosen", "clients", "previous", "cover",
+                              "test --nightly"}, nightly)
+        self.assertEqual(sorted(log.stem for log in self.root.glob("build/logs/nightly/*")),
+                         sorted(self.listed("nightly")))
 
     def test_an_unknown_step_is_refused(self):
-        done = self.dev("ci", "dance")
-        self.assertEqual(done.returncode, 1)
-        self.assertIn("no step 'dance'", done.stderr)
+        for verb in ("ci", "nightly"):
+            done = self.dev(verb, "dance")
+            self.assertEqual(done.returncode, 1)
+            self.assertIn("no job 'dance'", done.stderr)
 
     def test_what_failed_is_named_at_the_end_with_the_reason(self):
         (self.root / "CMakeLists.txt").write_text(
             CMAKE + PASSES.format("a") + FAILS.format("b") +
-            "add_test(NAME c COMMAND sh -c \"echo x.c:7:F:t:u:0: why; seq 3000; exit 1\")\n")
-        lines = self.dev("test").stderr.splitlines()
+            (TEST % 'sh -c "echo x.c:7:F:t:u:0: why && seq 3000 && exit 1"').format("c"))
+        lines = sorted(self.dev("test").stderr.splitlines()[-2:])
         self.assertEqual(lines[-2][:10], "b: FAILED:")
         self.assertEqual(lines[-1], "c: FAILED: x.c:7:F:t:u:0: why")
 
     def test_a_test_that_would_pass_on_a_retry_fails(self):
-        flaky = "add_test(NAME b COMMAND sh -c \"rm b || { touch b; exit 1; }\")\n"
+        flaky = (TEST % 'sh -c "rm b || ! touch b"').format("b")
         self.assertEqual(self.summary(PASSES.format("a") + flaky), (1, "1 passed, 1 failed"))
 
     def test_interop_fails_when_a_supported_server_is_missing(self):
@@ -145,7 +215,7 @@ class Dev(unittest.TestCase):
         self.assertEqual(code, 0, lines)
         self.assertEqual(lines[-5:], ["| tests | redis-6.2.16 | valkey-8.0.1 |", "|---|---|---|",
                                       "| x | 2 | 2 |", "", "4 passed, 0 failed"])
-        self.assertEqual(lines.count("1 passed, 0 failed"), 2)
+        self.assertEqual(lines.count("1 passed, 0 failed, 1 skipped"), 2)
 
     def test_interop_fails_when_one_version_does(self):
         code, lines = self.interop(
@@ -211,4 +281,4 @@ class Dev(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

@@ -64,6 +64,12 @@ static inline bool fix_has_uring(void)
     return child > 0 && waitpid(child, &status, 0) == child && status == 0;
 }
 
+static inline int fix_skip_without_uring(void)
+{
+    puts("skipped: needs io_uring");
+    return FIX_SKIPPED;
+}
+
 /* Reactors use what HS_IO_BACKEND says, or io_uring if there is one. */
 static inline void fix_conf(void)
 {

@@ -79,7 +79,7 @@ END_TEST
 int main(void)
 {
     if (!fix_has_uring())
-        return FIX_SKIPPED;
+        return fix_skip_without_uring();
     Suite *s = suite_create("net old kernel");
     TCase *tc = tcase_create("receives");
 

@@ -15,19 +15,18 @@ configure() {
     fi
 }
 
-# compile DIRECTORY [TARGET]
+# compile DIRECTORY [TARGET...]
 compile() {
-    cmake --build "$1" -j "$JOBS" --target "${2:-all}" -- --quiet ||
-        die "the build in $1 failed (above)"
+    local dir=$1
+    shift
+    cmake --build "$dir" -j "$JOBS" --target "${@:-all}" -- --quiet ||
+        die "the build in $dir failed (above)"
 }
 
 # The programs that the README and the tutorial use, without the tests.
 build_to_try() {
-    local program
     configure build
-    for program in hearsayd hearsayctl hearsay-bench; do
-        compile build $program
-    done
+    compile build hearsayd hearsayctl hearsay-bench
 }
 
 verb_build() {
@@ -42,17 +41,18 @@ verb_build() {
 }
 
 # run_tests DIRECTORY CTEST_ARGUMENTS...: ends with a line for each skipped or failed test, and the
-# summary. It fails if a test failed or if none ran. No test is ever retried.
+# summary. It fails if a test failed or if none ran. No test is ever retried. The pools of
+# tests/declaration.cmake decide how many tests run at once.
 run_tests() {
     local dir=$1 passed=0 failed=0 skipped=0 status=0
     shift
     rm -f "$dir/ctest.xml"
     # The report needs the whole output, because unittest lists skipped cases throughout.
-    ctest --test-dir "$dir" --output-on-failure --output-junit ctest.xml -j $((6 * JOBS)) \
+    ctest --test-dir "$dir" --output-on-failure --output-junit ctest.xml -j $((16 * JOBS)) \
         --test-output-size-passed 1000000 --test-output-size-failed 1000000 "$@" </dev/null ||
         status=$?
     if [ -s "$dir/ctest.xml" ]; then
-        read -r passed failed skipped <<<"$(tools/dev.d/results.py "$dir/ctest.xml")"
+        read -r passed failed skipped <<<"$("$ROOT"/tools/dev.d/results.py "$dir")"
     fi
     if [ $((passed + failed)) = 0 ]; then
         say "No test ran."
@@ -74,19 +74,19 @@ need_for() {
     [[ ! $* =~ --rest|discovery|consumers ]] || need "${CONSUMER_PACKAGES[@]}"
 }
 
-# --rest [GROUP]: the tests that a plain run leaves out; see tests/schedule.cmake.
+# --rest and --nightly run the tests that declare those jobs, in place of the job `quick`.
 verb_test() {
     need_for "$@"
     verb_build
-    if [ "${1:-}" = --rest ]; then
-        run_tests build -L '^ci$' ${2:+-L "^$2\$"}
+    if [[ ${1:-} =~ ^--(rest|nightly)$ ]]; then
+        run_tests build -L "^${1#--}\$"
     elif [ $# -gt 0 ]; then
         run_tests build -R "$(
             IFS='|'
             echo "$*"
         )"
     else
-        run_tests build -LE '^ci$'
+        run_tests build -L '^quick$'
     fi
 }
 

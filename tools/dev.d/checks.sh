@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # fmt, lint, sanitizers, fuzzing and coverage.
 
-SANITIZED_TESTS='^(unit|net|daemon|interop|monitor|ctl|memory)$'
-THREAD_TESTS='^(unit|net|daemon|monitor|threads)$'
 COVERED=(src/gossip/{core,store} src/format/{wire,resp} src/failover/{lease,guard})
 LINTERS="format shell spelling layers pure house python javascript clang_tidy"
 
@@ -69,15 +67,15 @@ newer_files() {
 
 # clang_tidy [OPTION...]: checks the files that standard input lists.
 clang_tidy() {
-    xargs -r -P "$JOBS" -n 1 clang-tidy -p build --quiet "$@" \
-        --extra-arg=-Wno-ignored-optimization-argument 2> >(grep -v 'warnings\? generated' >&2)
+    xargs -r -P "$JOBS" -n 8 clang-tidy -p build --quiet "$@" \
+        2> >(grep -v 'warnings\? generated' >&2)
 }
 
 # The static analyzer takes most of clang-tidy's time. If HS_ANALYZE_SINCE names a commit, the files
 # that are unchanged since then get only the other checks.
 lint_clang_tidy() {
     local all unchanged='' since=${HS_ANALYZE_SINCE:-}
-    verb_build
+    configure build
     all=$(newer_files '*.c' c src tools bench tests | sort)
     if git rev-parse --quiet --verify "$since^{commit}" >/dev/null 2>&1; then
         unchanged=$(comm -23 <(git ls-files | sort) <(git diff --name-only "$since" | sort))
@@ -94,7 +92,7 @@ lint_javascript() {
 }
 
 lint_shell() {
-    shellcheck -x tools/dev .ci/run
+    shellcheck -x tools/dev .ci/{run,nightly,steps.sh}
     files_of '*.sh' tools tests | grep -v '^tools/dev.d/' | xargs -r shellcheck
 }
 
@@ -109,7 +107,8 @@ lint_layers() {
 }
 
 lint_pure() {
-    verb_build
+    configure build
+    compile build hs_{wire,prefilter,core,lease,guard}
     tools/lint/pure.sh build/libhs_{wire,prefilter,core,lease,guard}.a
 }
 
@@ -153,25 +152,28 @@ verb_lint() {
 # configure_sanitized DIRECTORY SANITIZERS: line tables are enough for a sanitizer's reports.
 configure_sanitized() {
     CC=clang configure "$1" -DHS_SANITIZE="$2" -DCMAKE_BUILD_TYPE=RelWithDebInfo \
-        -DCMAKE_C_FLAGS_RELWITHDEBINFO='-O2 -g1 -DNDEBUG'
+        -DCMAKE_C_FLAGS_RELWITHDEBINFO='-O0 -g1 -DNDEBUG'
 }
 
-# sanitized DIRECTORY SANITIZERS LABELS [--build | --quick [GROUP]]
+# sanitized JOB SANITIZERS [--quick]: builds and runs the tests that declare that job. Without
+# --quick, it adds those that declare JOB-nightly.
 sanitized() {
-    need_dev
-    configure_sanitized "$1" "$2"
-    compile "$1"
-    case ${4:-} in
-    --build) ;;
-    --quick) run_tests "$1" -L "$3" -LE '^sanitized_nightly$' ${5:+-L "^$5\$"} ;;
-    *) run_tests "$1" -L "$3" ;;
+    local dir=build-$1 jobs=("$1" "$1-nightly")
+    case ${3:-} in
+    "") ;;
+    --quick) jobs=("$1") ;;
+    *) die "$1 takes nothing or --quick, not '$3'" ;;
     esac
+    need_dev
+    configure_sanitized "$dir" "$2"
+    compile "$dir" "${jobs[@]/#/tests-}"
+    run_tests "$dir" -L "^($(IFS='|' && echo "${jobs[*]}"))\$"
 }
 
 verb_asan() {
     export ASAN_OPTIONS=detect_stack_use_after_return=1:strict_string_checks=1
     export UBSAN_OPTIONS=print_stacktrace=1
-    sanitized build-asan address,undefined "$SANITIZED_TESTS" "$@"
+    sanitized asan address,undefined "$@"
 }
 
 # The thread sanitizer of clang 14 does not know the address-space layout of
@@ -185,7 +187,7 @@ verb_tsan() {
         HS_NO_RANDOM=1 exec setarch -R "$ROOT/tools/dev" tsan "$@"
     fi
     export TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1
-    sanitized build-tsan thread "$THREAD_TESTS" "$@"
+    sanitized tsan thread "$@"
 }
 
 fuzz_one() {
@@ -254,9 +256,10 @@ verb_cover() {
     tools/cover.py build-cover/all.json
 }
 
-# Two minutes: the simulator is built once, and for each patch a file of the core.
 verb_promises() {
     need "${BUILD_PACKAGES[@]}" patch
+    configure build
+    compile build hearsay-sim hearsayd hearsay-bench check_guard_{days,leases_random}
     tools/promises.py . "$@"
 }
 

@@ -19,9 +19,11 @@ DEV_PACKAGES=(clang clang-format clang-tidy llvm libclang-rt-14-dev shellcheck c
 OBSERVE_PACKAGES=(prometheus) # promtool is in it
 
 missing_packages() {
-    local p
+    local p installed
+    installed=$(dpkg-query -W -f='${db:Status-Status} ${Package} ${Package}:${Architecture} \n' \
+        "$@" 2>/dev/null | grep '^installed ') || true
     for p in "$@"; do
-        [ "$(dpkg-query -W -f='${db:Status-Status}' "$p" 2>/dev/null)" = installed ] || echo "$p"
+        [[ $installed == *" $p "* ]] || echo "$p"
     done
 }
 

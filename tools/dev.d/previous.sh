@@ -47,5 +47,7 @@ verb_previous() {
         die "a fleet cannot be upgraded from the previous release"
     cp "$ROOT"/build/{hearsayd,hearsayctl,hearsay-bench,hearsay-sim} build
     names=$(IFS='|' && echo "$*")
-    run_tests build -L "$PREVIOUS_LABELS" -E "$PREVIOUS_LEFT_OUT" ${names:+-R "$names"}
+    # That release declares no skips, and gives its tests up to six slots each.
+    HS_SKIPS='' run_tests build -j $((6 * JOBS)) -L "$PREVIOUS_LABELS" -E "$PREVIOUS_LEFT_OUT" \
+        ${names:+-R "$names"}
 }

@@ -1,15 +1,20 @@
 #!/usr/bin/env python3
-"""Summarises ctest's JUnit report: results.py REPORT
+"""Summarises the last run of CTest: results.py BUILD_DIRECTORY
 
 Prints the numbers of passed, failed and skipped tests. Standard error gets one line for each failed
 test with the reason, and one for each test that was skipped as a whole or in part. Every skipped
 case inside a test counts as one skipped test. A test that could not be started counts as failed.
+
+With HS_SKIPS=declared, a test fails if it skips for a reason that it has not declared.
 """
+import os
 import re
 import sys
 import xml.etree.ElementTree as tree
+from pathlib import Path
 
 LINE_MAX = 300
+NO_REASON = "the test gives no reason"
 # What tells most comes first: a sanitizer's verdict, an assertion of Check's, the end of a Python
 # traceback, which begins in the first column.
 TELLING = (r"^SUMMARY: \w+Sanitizer: .*", r"^.*: runtime error: .*", r"^\S+\.[ch]:\d+:[FE]:.*",
@@ -35,12 +40,14 @@ def why(case: tree.Element) -> str:
     return ": ".join(w.strip() for w in words if w)[:LINE_MAX]
 
 
-def skipped_cases(case: tree.Element) -> tuple[int, str]:
-    """How many cases Python's unittest skipped, and the reasons that it printed."""
+def skips(case: tree.Element) -> list[str]:
+    """One reason for each skip: unittest's verbose report, or a line `skipped: REASON`."""
     said = case.findtext("system-out") or ""
-    count = sum(map(int, re.findall(r"^(?:OK|FAILED) \(.*\bskipped=(\d+)", said, re.M)))
-    reasons = dict.fromkeys(re.findall(r"\bskipped ['\"](.*)['\"]$", said, re.M))
-    return count, "; ".join(reasons)
+    reasons = re.findall(r"(?:^|\.\.\. )skipped ['\"](.*)['\"]$", said, re.M)
+    counted = sum(map(int, re.findall(r"^(?:OK|FAILED) \(.*\bskipped=(\d+)", said, re.M)))
+    reasons += [NO_REASON] * (counted - len(reasons))
+    reasons += re.findall(r"^skipped: (.*)$", said, re.M)
+    return reasons or [NO_REASON] * is_skipped(case)
 
 
 def tell(case: tree.Element, what: str, reason: str) -> None:
@@ -48,19 +55,27 @@ def tell(case: tree.Element, what: str, reason: str) -> None:
 
 
 def main() -> None:
+    build = Path(sys.argv[1])
+    is_strict = os.environ.get("HS_SKIPS") == "declared"
+    allowed = (build / "allowed-skips.txt").read_text().splitlines() if is_strict else []
     passed = skipped = 0
     failed = []
-    for case in tree.parse(sys.argv[1]).getroot().findall("testcase"):
-        count, reasons = (1, why(case)) if is_skipped(case) else skipped_cases(case)
-        if count > 0:
-            skipped += count
-            tell(case, "SKIPPED" if is_skipped(case) else f"SKIPPED {count} of its cases", reasons)
-        if case.get("status") == "run":
-            passed += 1
+    for case in tree.parse(build / "ctest.xml").getroot().findall("testcase"):
+        reasons = skips(case)
+        distinct = list(dict.fromkeys(reasons))
+        undeclared = [r for r in distinct if is_strict and f"{case.get('name')}: {r}" not in allowed]
+        skipped += len(reasons)
+        if reasons:
+            what = "SKIPPED" if is_skipped(case) else f"SKIPPED {len(reasons)} of its cases"
+            tell(case, what, "; ".join(distinct))
+        if case.get("status") != "run" and not is_skipped(case):
+            failed.append((case, why(case)))
+        elif undeclared:
+            failed.append((case, "undeclared skip: " + "; ".join(undeclared)))
         elif not is_skipped(case):
-            failed.append(case)
-    for case in failed:
-        tell(case, "FAILED", why(case))
+            passed += 1
+    for case, reason in failed:
+        tell(case, "FAILED", reason)
     print(passed, len(failed), skipped)
 
 

@@ -1,0 +1,93 @@
+# hs_test() registers a test as its declaration says. docs/internals/testing.md has the format.
+
+set(test_jobs quick rest nightly asan asan-nightly tsan tsan-nightly)
+set(other_runners trials consul) # commands of tools/dev that find their files without CTest
+
+# Two pools limit how many tests run at once. `compute` has one slot per core. `load` is the share
+# of the cores, in percent, that waiting tests may use. Sanitized programs need more of it.
+include(ProcessorCount)
+ProcessorCount(cores)
+if(HS_SANITIZE)
+  math(EXPR load_max "${cores} * 75")
+else()
+  math(EXPR load_max "${cores} * 100")
+endif()
+set(CTEST_RESOURCE_SPEC_FILE ${CMAKE_BINARY_DIR}/test-pools.json)
+file(WRITE ${CTEST_RESOURCE_SPEC_FILE} "{\"version\": {\"major\": 1, \"minor\": 0}, \"local\": [{
+  \"compute\": [{\"id\": \"0\", \"slots\": ${cores}}],
+  \"load\": [{\"id\": \"0\", \"slots\": ${load_max}}]}]}\n")
+
+set(allowed_skips ${CMAKE_BINARY_DIR}/allowed-skips.txt) # for tools/dev.d/results.py
+file(WRITE ${allowed_skips} "")
+
+foreach(job ${test_jobs})
+  add_custom_target(tests-${job}) # builds only what that job runs
+endforeach()
+
+# read_declaration(NAME PATH) sets `declaration`, and records the skips that the file allows.
+function(read_declaration name path)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path})
+  file(STRINGS ${path} lines REGEX "^(#|/\\*) (test|may skip): ")
+  set(found "")
+  foreach(line IN LISTS lines)
+    string(REGEX REPLACE "^(#|/\\*) | \\*/$" "" line "${line}")
+    if(line MATCHES "^may skip: (.*)")
+      file(APPEND ${allowed_skips} "${name}: ${CMAKE_MATCH_1}\n")
+    else()
+      list(APPEND found "${line}")
+    endif()
+  endforeach()
+  list(LENGTH found count)
+  if(NOT count EQUAL 1)
+    message(FATAL_ERROR "${path} needs one line such as 'test: group=compute jobs=quick,asan' "
+                        "in a comment; see docs/internals/testing.md")
+  endif()
+  set(declaration "${found}" PARENT_SCOPE)
+endfunction()
+
+# hs_test(NAME SUITE {FILE PATH | AS DECLARATION} COMMAND... [NEEDS TARGET...] [ENV NAME=VALUE...])
+function(hs_test name suite)
+  cmake_parse_arguments(PARSE_ARGV 2 T "" "FILE;AS" "COMMAND;NEEDS;ENV")
+  set(declaration "test: ${T_AS}")
+  if(T_FILE)
+    read_declaration(${name} ${T_FILE})
+  endif()
+  if(declaration MATCHES "^test: jobs=([a-z]+)$" AND CMAKE_MATCH_1 IN_LIST other_runners)
+    return()
+  endif()
+  if(NOT declaration MATCHES
+     "^test: group=(compute|alone|waiting load=([1-9][0-9]?|100)) jobs=([a-z,-]+)$")
+    message(FATAL_ERROR "${name} ${T_FILE}: cannot read '${declaration}'; "
+                        "see docs/internals/testing.md")
+  endif()
+  set(load ${CMAKE_MATCH_2})
+  string(REPLACE "," ";" jobs ${CMAKE_MATCH_3})
+  string(REGEX REPLACE " .*" "" group ${CMAKE_MATCH_1})
+  foreach(job ${jobs})
+    if(NOT job IN_LIST test_jobs)
+      message(FATAL_ERROR "${name} ${T_FILE}: there is no job '${job}'; there are ${test_jobs}")
+    elseif(T_NEEDS)
+      add_dependencies(tests-${job} ${T_NEEDS})
+    endif()
+  endforeach()
+
+  # Check gives each case 4 s, which is little under a sanitizer on a busy machine.
+  if(group STREQUAL compute) # it gets only the CPU time that the other tests leave
+    add_test(NAME ${name} COMMAND chrt --idle 0 ${T_COMMAND})
+    set_tests_properties(${name} PROPERTIES RESOURCE_GROUPS compute:1 TIMEOUT 1200 COST 1)
+    list(APPEND T_ENV CK_DEFAULT_TIMEOUT=1200)
+  else()
+    if(group STREQUAL alone OR load GREATER load_max)
+      set(load ${load_max})
+    endif()
+    # Light tests wait longest, so they start first. Tests that run alone come last.
+    math(EXPR cost "${load_max} - ${load} + 2")
+    add_test(NAME ${name} COMMAND ${T_COMMAND})
+    set_tests_properties(${name} PROPERTIES RESOURCE_GROUPS load:${load} TIMEOUT 300 COST ${cost})
+    if(suite STREQUAL unit)
+      list(APPEND T_ENV CK_DEFAULT_TIMEOUT=120)
+    endif()
+  endif()
+  set_tests_properties(${name} PROPERTIES LABELS "${suite};${group};${jobs}" SKIP_RETURN_CODE 77
+                                          ENVIRONMENT "${T_ENV}")
+endfunction()
