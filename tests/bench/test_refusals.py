@@ -77,6 +77,10 @@ class Refusals(Case):
         self.finish(bench, -signal.SIGINT, "was not reset")
         self.assertIn(real, node.call("CLUSTER", "NODES"))
 
+    def test_tags_without_instances(self):
+        self.finish(self.start("nowhere.test:7000", "--mode", "fleet", "--instance-tags", "1",
+                               "--services", "0"), 2, "--instance-tags needs --services")
+
     def test_an_unknown_host_name(self):
         self.finish(self.start("nowhere.test:7000"), 2, "cannot connect to nowhere.test port 7000")
 
