@@ -18,7 +18,8 @@ def own_network(as_root: bool = True) -> typing.Optional[typing.List[str]]:
     Another user than root needs a user namespace too, and is root in that namespace. Without
     `as_root` the command gets the user's own ID back, so that file permissions apply as usual.
     """
-    prefix = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
+    prefix = ["unshare", "--net", "sh", "-c",
+              'ip link set lo up && export HS_NAMESPACE=$$ && exec "$@"', "sh"]
     if os.geteuid() != 0:
         prefix.insert(1, "--map-root-user")
         if not as_root:
@@ -38,8 +39,7 @@ def is_alone() -> bool:
 def try_alone(as_root: bool) -> None:
     """Starts this program again in its own network namespace, unless namespaces are denied."""
     if not is_alone() and (prefix := own_network(as_root)):
-        os.execvpe(prefix[0], [*prefix, sys.executable, *sys.orig_argv[1:]],
-                   {**os.environ, "HS_NAMESPACE": str(os.getpid())})
+        os.execvp(prefix[0], [*prefix, sys.executable, *sys.orig_argv[1:]])
 
 
 def alone() -> None:

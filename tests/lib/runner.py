@@ -51,10 +51,10 @@ class Result(unittest.TextTestResult):
             self.stream.writeln(test.describe_nodes(error))
 
 
-def run_apart(count: int) -> typing.NoReturn:
+def run_apart(count: int, prefix: typing.List[str]) -> typing.NoReturn:
     """Starts the file once for each test, `count` at a time."""
     def run(name: str) -> int:
-        done = subprocess.run([sys.executable, sys.argv[0], name], stdout=subprocess.PIPE,
+        done = subprocess.run([*prefix, sys.executable, sys.argv[0], name], stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True, errors="replace", check=False)
         sys.stderr.write(done.stdout)
         return done.returncode
@@ -80,7 +80,7 @@ def main(needs_namespace: bool = False, side_by_side: int = 1) -> typing.NoRetur
     else:
         namespaces.try_alone(as_root=False)
     if side_by_side > 1 and len(sys.argv) == 1:
-        run_apart(side_by_side)
+        run_apart(side_by_side, namespaces.own_network(as_root=needs_namespace) or [])
     runner = unittest.TextTestRunner(verbosity=2, resultclass=Result)
     result = unittest.main("__main__", testRunner=runner, testLoader=Loader(), exit=False).result
     if not result.testsRun and not result.skipped and MARK != "every_version":

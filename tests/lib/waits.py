@@ -7,7 +7,7 @@ T = typing.TypeVar("T")
 Text = typing.Union[str, typing.Callable[[], object]]
 Errors = typing.Tuple[typing.Type[Exception], ...]
 FIRST_PAUSE_S = 0.005
-# A condition that starts a program is asked less often, so that it takes a fifth of a core.
+# A costly condition is asked less often, so that it takes only a fifth of a core.
 PAUSE_PER_CPU, COSTLY_PAUSE_MAX_S = 4, 0.2
 
 
@@ -25,7 +25,7 @@ def wait_until(condition: typing.Callable[[], T], seconds: float, what: Text = "
     deadline = time.monotonic() + seconds
     next_pause_s = min(FIRST_PAUSE_S, pause_s)
     while True:
-        last, cpu_s = "", _children_cpu_s()
+        last, cpu_s = "", _cpu_s()
         try:
             if value := condition():
                 return value
@@ -34,7 +34,7 @@ def wait_until(condition: typing.Callable[[], T], seconds: float, what: Text = "
         if time.monotonic() > deadline:
             text = what() if callable(what) else what or "the condition is true"
             raise TimedOut(f"not within {seconds:.1f} s{last}: {text}")
-        costly_s = min(PAUSE_PER_CPU * (_children_cpu_s() - cpu_s), COSTLY_PAUSE_MAX_S)
+        costly_s = min(PAUSE_PER_CPU * (_cpu_s() - cpu_s), COSTLY_PAUSE_MAX_S)
         time.sleep(min(max(next_pause_s, costly_s), max(deadline - time.monotonic(), 0)))
         next_pause_s = min(2 * next_pause_s, pause_s)
 
@@ -61,6 +61,7 @@ def every(seconds: float, action: typing.Callable[[], object],
     return if_due
 
 
-def _children_cpu_s() -> float:
+def _cpu_s() -> float:
+    """Of this thread, and of the children that have ended."""
     used = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return used.ru_utime + used.ru_stime
+    return time.thread_time() + used.ru_utime + used.ru_stime
