@@ -72,8 +72,9 @@ def listens(port: int) -> bool:
         return s.connect_ex(("127.0.0.1", port)) == 0
 
 
-def until(condition: Callable[[], bool], what: str, pause_s: float = 0.02) -> None:
-    deadline = time.monotonic() + 60
+def until(condition: Callable[[], bool], what: str, pause_s: float = 0.02,
+          patience_s: float = 60) -> None:
+    deadline = time.monotonic() + patience_s
     while not condition():
         if time.monotonic() > deadline:
             raise Failure(f"timed out waiting for {what}")
@@ -169,7 +170,8 @@ def form(stack: contextlib.ExitStack, server: Server, size: int,
         call(node.port, f"CLUSTER MEET 127.0.0.1 {nodes[0].port}")
     for node in nodes:
         until(lambda: field(call(node.port, "CLUSTER INFO"), "cluster_slots_ok") == SLOTS
-              and " disconnected" not in call(node.port, "CLUSTER NODES"), "the cluster to form")
+              and " disconnected" not in call(node.port, "CLUSTER NODES"), "the cluster to form",
+              pause_s=size / 400, patience_s=RUN_S)
     return nodes
 
 
@@ -205,7 +207,7 @@ def measure_broadcast(server: Server, size: int, messages: int, settle_s: float,
         return run
 
     def sent() -> float:
-        time.sleep(min(settle_s, 1))  # for fresh statistics
+        time.sleep(min(settle_s, 2))  # statistics can be 1.5 s old
         return field(call(nodes[0].port, "CLUSTER INFO"), "cluster_stats_messages_publish_sent")
 
     figures, receipts = {}, messages * (size - 1)
