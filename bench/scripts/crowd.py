@@ -385,6 +385,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory(prefix="hearsay-crowd-") as scratch:
         folder = pathlib.Path(options.keep or scratch).resolve()
         folder.mkdir(exist_ok=True)
+        crowd: typing.Union[Serf, Hearsay]
         kind = Redis if options.redis else Hearsay
         crowd = Serf(options, folder) if options.serf else kind(options, folder)
         try:

@@ -70,11 +70,15 @@ class Side:
     def await_recovery(self) -> None:
         """A cluster that does not recover is a result, so this wait cannot fail."""
         broken_at = time.time()
-        limit = broken_at + RECOVERY_TIMEOUTS * self.stage.setup.node_timeout_ms / 1000
-        while time.time() < min(limit, broken_at + CALM_S):
-            time.sleep(LOOK_S)
+
+        def is_calm() -> bool:
+            nonlocal broken_at
             if not self.is_whole():
                 broken_at = time.time()
+            return time.time() >= broken_at + CALM_S
+        with contextlib.suppress(lib.TimedOut):
+            lib.wait_until(is_calm, RECOVERY_TIMEOUTS * self.stage.setup.node_timeout_ms / 1000,
+                           pause_s=LOOK_S)
 
     def is_whole(self) -> bool:
         since = time.time() - LOOK_S
