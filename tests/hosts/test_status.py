@@ -10,7 +10,6 @@ import urllib.request
 import failures
 import lib
 from lab import Lab, guarded
-from lib import network
 from traffic import Traffic
 
 sys.path.append(str(guarded.ROOT / "tests" / "dashboard"))
@@ -34,7 +33,7 @@ class Status(guarded.Case):
         cluster = Lab(self, guard_conf=METRICS)
         cluster.agents[0].conf |= METRICS
         cluster.start()
-        network.ip("address add 10.0.0.254/24 dev majority")
+        cluster.switch.attach("10.0.0.254")
         self.url = f"http://{cluster.agents[0].host}:9121"
         manual = (guarded.ROOT / "docs/reference/metrics.md").read_text()
         self.assertEqual(set(re.findall(r"(?m)^hearsay_agent_\w+", self.get("/metrics"))),
@@ -66,7 +65,7 @@ class Status(guarded.Case):
         cluster = Lab(self)
         cluster.agents[0].conf |= METRICS
         cluster.start()
-        network.ip("address add 10.0.0.254/24 dev majority")
+        cluster.switch.attach("10.0.0.254")
         self.url = f"http://{cluster.agents[0].host}:9121"
         server = cluster.servers[0]
 
@@ -90,7 +89,7 @@ class Status(guarded.Case):
 
     def test_a_closed_port_is_bad_in_the_check_and_on_the_dashboard(self):
         cluster = Lab(self, guard_conf=METRICS).start()
-        network.ip("address add 10.0.0.254/24 dev majority")
+        cluster.switch.attach("10.0.0.254")
         guard, master, replica = cluster.guards[0], cluster.servers[0], cluster.servers[3]
         browser = Browser()
         self.addCleanup(browser.close)

@@ -2,6 +2,8 @@
 # test: group=waiting load=25 jobs=rest,asan-nightly
 """Claims: what happens in a cluster with real Redis nodes is told by a hearsay node, in
 the order it happened and with old and new values, and explained when asked."""
+import io
+
 import bus
 import harness
 import lib
@@ -67,21 +69,12 @@ class Listener:
 def parse(data):
     """(list of strings, rest) of one array or push of bulk strings; (None, data) if more
     has to come."""
-    lines = data.split(b"\r\n", 1)
-    if len(lines) < 2 or data[:1] not in (b"*", b">"):
-        assert data == b"" or data[:1] in (b"*", b">"), data
+    assert data[:1] in (b"", b"*", b">"), data
+    whole_lines = io.BytesIO(b"".join(data.rpartition(b"\r\n")[:2]))
+    try:
+        return resp.Reader(whole_lines).read(), data[whole_lines.tell():]
+    except ConnectionError:
         return None, data
-    n, rest, items = int(lines[0][1:]), lines[1], []
-    for _ in range(n):
-        head = rest.split(b"\r\n", 1)
-        if len(head) < 2:
-            return None, data
-        size = int(head[0][1:])
-        if len(head[1]) < size + 2:
-            return None, data
-        items.append(head[1][:size].decode())
-        rest = head[1][size + 2:]
-    return items, rest
 
 
 @hearsay_only("events are ours")
