@@ -13,8 +13,8 @@ import urllib.request
 from lib import ROOT
 
 sys.path.insert(0, str(ROOT / "tests/daemon"))
-from daemon import HEARSAYD  # noqa: E402
-from fleet_case import CTL, FleetCase  # noqa: E402
+from daemon import HEARSAYD, Node  # noqa: E402
+from fleet_case import CTL, FleetCase, members  # noqa: E402
 
 PORT, DNS_PORT, HTTP_PORT, WEB_PORT = 7000, 8600, 9379, 8080
 WEB = "web.service.hearsay"
@@ -124,6 +124,29 @@ class Web(socketserver.ThreadingTCPServer):
     def stop(self):
         self.shutdown()
         self.server_close()
+
+
+class Member(Node):
+    """A node on a host. Unlike other test nodes, it has the default `bind`, port and timeouts."""
+
+    def __init__(self, place, *args):
+        super().__init__(port=6379)
+        self.place, self.inside, self.args = place, place.inside, ["--dir", self.dir, *args]
+
+    def client(self):
+        with self.place.entered():
+            return super().client()
+
+    def dns(self, kind="A"):
+        """The sorted addresses of the web service, or the status of a refusal."""
+        reply = self.place.run("dig", "@127.0.0.1", "-p", str(DNS_PORT), "+tries=1", "+time=20",
+                               "+noall", "+comments", "+answer", WEB, kind)
+        status = reply.partition("status: ")[2].partition(",")[0]
+        found = sorted(line.split()[-1] for line in reply.splitlines() if line[:1] not in ";")
+        return found if status == "NOERROR" else status
+
+    def addresses(self):
+        return sorted(m["ip"] for m in members(self) if m["state"] == "ok")
 
 
 class DiscoveryCase(FleetCase):

@@ -11,41 +11,17 @@ import tempfile
 import time
 
 import lib
-from discovery_case import CTL, DNS_PORT, HTTP_PORT, WEB, WEB_PORT, DiscoveryCase, Web
-from daemon import Node
+from discovery_case import CTL, DNS_PORT, HTTP_PORT, WEB_PORT, DiscoveryCase, Member, Web
 from fleet_case import members
 from lib.network import Switch, ip
 
-PORT, BUS_PORT = 6379, 16379
+BUS_PORT = 16379
 SEEDS = "10.0.0.1 10.0.0.2"
 SIDE_BY_SIDE = 5  # tests, with up to five members each
 
 
 def first(*numbers):
     return sorted(f"10.0.0.{i}" for i in numbers)
-
-
-class Member(Node):
-    """A node on a host. Unlike other test nodes, it has no `bind` and the default timeouts."""
-
-    def __init__(self, place, *args):
-        super().__init__(port=PORT)
-        self.place, self.inside, self.args = place, place.inside, ["--dir", self.dir, *args]
-
-    def client(self):
-        with self.place.entered():
-            return super().client()
-
-    def dns(self, kind="A"):
-        """The sorted addresses of the web service, or the status of a refusal."""
-        reply = self.place.run("dig", "@127.0.0.1", "-p", str(DNS_PORT), "+tries=1", "+time=20",
-                               "+noall", "+comments", "+answer", WEB, kind)
-        status = reply.partition("status: ")[2].partition(",")[0]
-        found = sorted(line.split()[-1] for line in reply.splitlines() if line[:1] not in ";")
-        return found if status == "NOERROR" else status
-
-    def addresses(self):
-        return sorted(m["ip"] for m in members(self) if m["state"] == "ok")
 
 
 class Hosts(DiscoveryCase):
