@@ -287,7 +287,7 @@ END_TEST
 static bool data_arrives(enum hs_item_type type, uint32_t version, const void *data, uint32_t n)
 {
     return receive((struct hs_item){
-        .type = type, .number = versions[version]->hash, .data = data, .data_len = n});
+        .type = (uint16_t)type, .number = versions[version]->hash, .data = data, .data_len = n});
 }
 
 START_TEST(only_a_first_request_names_the_listed_definitions)
