@@ -187,14 +187,15 @@ static int refuse_unreachable(const struct bench *b)
                   address_ip(&first, ip), endpoint_port(e, 0), endpoint_port(e, e->peers_n - 1));
 }
 
-/* A sparse target connects to few peers, so its own count shows which peers it knows. */
+/* A sparse target connects to few peers, so its own count shows which peers it knows. Topology
+ * replies also need that count, because a target shows a peer only some time after it connects. */
 static uint64_t wait_for_members(struct watch *w, uint32_t limit_ms)
 {
     struct bench *b = w->b;
     int64_t until = mono_ns() + (int64_t)limit_ms * 1000000;
     uint64_t known = 0;
 
-    if (!b->o->is_overlay) {
+    if (!b->o->is_overlay && b->o->mode != MODE_TOPOLOGY) {
         (void)wait_for(w, N_FORMED, b->o->peers, limit_ms, "joined");
         return count_sum(b, N_FORMED);
     }
