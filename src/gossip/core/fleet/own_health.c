@@ -175,6 +175,8 @@ void fleet_write_record(struct hs_core *c)
         fleet_troubled(c);
     if (c->now.mono.ms >= h->steady_at || c->conf.hold_down_ms == 0)
         h->steady_at = 0;
+    /* The end of a hold counts from the version, so an equal record must be written again. */
+    c->mesh.must_refute |= is_hold_news(c);
     h->announced_at = h->steady_at;
     c->own.hold_s =
         (uint16_t)sooner(later(h->steady_at - c->now.mono.ms + 999, 0) / 1000, UINT16_MAX);
