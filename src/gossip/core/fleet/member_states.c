@@ -230,8 +230,6 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
 
     if (life->process != c->mesh.entries[ix].process)
         edit_past(c, ix)->shunned_until = 0;
-    if (life->hold_s != 0 || m->hold_s != 0)
-        core_node_changed(c, ix);
     m->hold_s = life->hold_s;
     m->is_throttled = life->is_throttled;
     m->reporters_n = 0;
