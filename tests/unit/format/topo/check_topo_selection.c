@@ -250,6 +250,66 @@ START_TEST(a_failed_member_is_replaced_by_a_namesake_at_its_address)
 }
 END_TEST
 
+START_TEST(a_node_that_doubts_its_reach_lists_the_reserve_of_a_filtered_query_too)
+{
+    struct hs_topo *t = fleet_of("HRR"), *next = fleet_of("HRR");
+    next->doubts_reach = true;
+    ck_assert(hs_catalog_update(&next->catalog, t, next, true));
+    struct hs_query q = {
+        .topo = next, .service = hs_catalog_find(next, "web"), .filter = accepts_upper_case};
+    ck_assert(hs_select(&q).has_reserve);
+    hs_topo_destroy(t);
+    hs_topo_destroy(next);
+}
+END_TEST
+
+START_TEST(another_query_does_not_inherit_a_shortage)
+{
+    struct hs_topo *t = fleet_of("r R");
+    struct hs_query q = {.topo = t, .service = hs_catalog_find(t, "web"), .zone_memory = &memory};
+    q.filter = accepts_upper_case;
+    ck_assert_ptr_null(hs_select(&q).zone);
+    q.filter = NULL;
+    q.key++;
+    ck_assert_pstr_eq(hs_select(&q).zone, "a");
+    hs_topo_destroy(t);
+}
+END_TEST
+
+START_TEST(a_held_instance_is_shown_as_passing_while_its_service_needs_the_reserve)
+{
+    struct hs_topo *t = fleet_of(_i == 0 ? "hf" : "hr");
+    ck_assert_int_eq(hs_catalog_state(t, &t->nodes[0], &(struct hs_service){.name = "web"}),
+                     _i == 0 ? HS_INSTANCE_PASSING : HS_INSTANCE_DOWN);
+    hs_topo_destroy(t);
+}
+END_TEST
+
+START_TEST(an_instance_has_each_of_its_whole_tags_in_any_case)
+{
+    static const char fields[] = "name=web\0tag=Blue\0port=80\0tag=v2";
+    struct hs_definitions *d = calloc(1, sizeof(*d) + sizeof(d->v[0]));
+    ck_assert_ptr_nonnull(d);
+    d->v[0].fields = (struct hs_fields){fields, fields + sizeof(fields)};
+    struct hs_listing listing = {.definitions = d}, *listings[] = {&listing, NULL};
+    struct hs_topo t = {.listings = listings};
+    struct hs_instance tagged = {.node = 0}, plain = {.node = 1};
+    ck_assert(hs_instance_has_tag(&t, &tagged, "bLUE.web", 4));
+    ck_assert(hs_instance_has_tag(&t, &tagged, "v2", 2));
+    ck_assert(!hs_instance_has_tag(&t, &tagged, "blu", 3));
+    ck_assert(!hs_instance_has_tag(&t, &tagged, "web", 3));
+    ck_assert(!hs_instance_has_tag(&t, &plain, "v2", 2));
+    free(d);
+}
+END_TEST
+
+START_TEST(a_tags_key_depends_only_on_its_last_label_in_any_case)
+{
+    ck_assert_uint_eq(hs_tag_key("eu.Blue", 7), hs_tag_key("blue", 4));
+    ck_assert_uint_ne(hs_tag_key("blue", 4), hs_tag_key("glue", 4));
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("topo selection");
@@ -263,6 +323,12 @@ int main(void)
     tcase_add_loop_test(t, a_zones_share_counts_any_number_of_zones, 0, 2);
     tcase_add_test(t, a_node_without_a_zone_prefers_none);
     tcase_add_test(t, a_failed_member_is_replaced_by_a_namesake_at_its_address);
+    tcase_add_test(t, a_node_that_doubts_its_reach_lists_the_reserve_of_a_filtered_query_too);
+    tcase_add_test(t, another_query_does_not_inherit_a_shortage);
+    tcase_add_loop_test(t, a_held_instance_is_shown_as_passing_while_its_service_needs_the_reserve,
+                        0, 2);
+    tcase_add_test(t, an_instance_has_each_of_its_whole_tags_in_any_case);
+    tcase_add_test(t, a_tags_key_depends_only_on_its_last_label_in_any_case);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

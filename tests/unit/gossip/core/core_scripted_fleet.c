@@ -123,6 +123,86 @@ void set_seed(uint32_t i)
 {
     struct hs_seed seed = seed_of(i);
 
-    command((struct hs_cmd){.type = HS_CMD_SEEDS, .seeds = &seed, .seeds_n = 1, .hard = true});
+    set_seeds(&seed, 1, true);
     run(2);
+}
+
+void set_seeds(const struct hs_seed *seeds, uint32_t n, bool are_resolved)
+{
+    command(
+        (struct hs_cmd){.type = HS_CMD_SEEDS, .seeds = seeds, .seeds_n = n, .hard = are_resolved});
+}
+
+void start_calm(uint32_t n)
+{
+    start_with(n);
+    run_past_beat((int64_t)6 * BEAT_MS);
+    ck_assert_int_eq(core_fleet_margin_ms(s.core), 0);
+}
+
+void run_past_beat(int64_t ms)
+{
+    run(later(s.core->mesh.beat_at - s.now.mono.ms, 0) + ms);
+}
+
+void stall_past_tick(int64_t ms)
+{
+    stall(hs_core_next_tick(s.core).ms - s.now.mono.ms + ms);
+}
+
+void lag(void)
+{
+    core_fleet_lagged(s.core, 60);
+}
+
+void records_arrive(uint32_t first, uint32_t last)
+{
+    for (uint32_t i = first; i <= last; i++)
+        record_arrives(i);
+}
+
+void suspect(uint32_t first, uint32_t last)
+{
+    for (uint32_t i = first; i <= last; i++)
+        status_arrives(i, HS_MESH_SUSPECT);
+}
+
+void refute(uint32_t first, uint32_t last)
+{
+    for (uint32_t i = first; i <= last; i++)
+        peers[i].version += 2;
+    records_arrive(first, last);
+}
+
+void leaves(uint32_t i)
+{
+    peers[i].life.has_left = true;
+    refute(i, i);
+}
+
+uint16_t ix_of(uint32_t i)
+{
+    uint16_t ix = core_index_find(s.core, id_of(i));
+
+    ck_assert_uint_ne(ix, NIL16);
+    return ix;
+}
+
+uint32_t successor(uint32_t ring)
+{
+    return peer_with(&s.core->hot[s.core->fleet.rings[ring].node].id);
+}
+
+uint32_t first_non_successor(void)
+{
+    uint32_t i = 2;
+
+    while (fleet_is_successor(s.core, ix_of(i)))
+        i++;
+    return i;
+}
+
+uint8_t extra_abilities(uint32_t i)
+{
+    return peers[i].got_abilities & (uint8_t) ~(HS_ABLE_SLOTLESS | HS_ABLE_STREAMS);
 }

@@ -5,6 +5,7 @@ struct solo s;
 struct scripted_peer peers[SCRIPTED_MAX];
 struct script script;
 struct hs_topo *snapshot;
+static struct hs_topo *patched;
 
 /* ---- the core's actions ---- */
 
@@ -29,9 +30,11 @@ static void record_item(const struct hs_item *item)
     }
     if (item->type == HS_ITEM_STATUS)
         about->told_status = (enum hs_mesh_status)item->small;
-    if (item->type == HS_ITEM_TALLY && item->small == HS_TALLY_IDS)
-        for (uint32_t off = 0; off < item->data_len; off += HS_ID_LEN)
-            about->is_reported |= memcmp(item->data + off, id_of(SELF), HS_ID_LEN) == 0;
+    if (item->type != HS_ITEM_TALLY || item->small != HS_TALLY_IDS)
+        return;
+    about->told_reporters_n = item->data_len / HS_ID_LEN;
+    for (uint32_t off = 0; off < item->data_len; off += HS_ID_LEN)
+        about->is_reported |= memcmp(item->data + off, id_of(SELF), HS_ID_LEN) == 0;
 }
 
 static void record_frame(const struct hs_action *a)
@@ -54,6 +57,7 @@ static void record_frame(const struct hs_action *a)
     r.to = REACT_ASK;
     r.flags = p->got_flags = (uint8_t)hs_get64(v.frame + HS_OFF_MESH_FLAGS);
     p->asks_n += (r.flags & HS_MESH_ASK) != 0;
+    script.asks_n += (r.flags & HS_MESH_ASK) != 0;
     p->closings_n += (r.flags & HS_MESH_CLOSING) != 0;
     if ((r.flags & HS_MESH_ASK) != 0)
         expect_reaction(r);
@@ -71,11 +75,16 @@ static void record_actions(void)
             ck_assert_uint_lt(i, SCRIPTED_MAX);
             peers[i].dial = a->dial;
             peers[i].dials_n++;
+            memcpy(peers[i].dialled_ip, s.acts.bytes + a->off, HS_IP_LEN);
+            script.dials_n++;
+            script.dialled = i;
             expect_reaction((struct reaction){.to = REACT_DIAL, .peer = i, .dial = a->dial});
         } else if (a->type == HS_ACT_SEND && a->control) {
             record_frame(a);
         } else if (a->type == HS_ACT_CLOSE) {
             script.links[a->link.ix].is_up = false;
+        } else if (a->type == HS_ACT_SAVE) {
+            script.saves_n++;
         } else if (a->type == HS_ACT_NOTE) {
             script.notes[a->note]++;
             script.last_notes[a->note] = *a;
@@ -103,7 +112,8 @@ void stop(void)
 {
     solo_fini(&s);
     hs_topo_destroy(snapshot);
-    snapshot = NULL;
+    hs_topo_destroy(patched);
+    snapshot = patched = NULL;
 }
 
 void step(struct hs_event ev)
@@ -193,6 +203,24 @@ void run_one_tick(void)
     run(ms);
 }
 
+uint32_t next_dial(void)
+{
+    uint32_t dials_n = script.dials_n;
+
+    RUN_UNTIL(script.dials_n > dials_n);
+    return script.dialled;
+}
+
+bool was_drawn(struct hs_prng dice, int64_t value, int64_t bound)
+{
+    for (; memcmp(&dice, &s.core->prng, sizeof(dice)) != 0; hs_prng_next(&dice)) {
+        struct hs_prng copy = dice;
+        if (hs_prng_below(&copy, (uint32_t)bound) == value)
+            return true;
+    }
+    return false;
+}
+
 /* ---- what the core shows ---- */
 
 const struct hs_topo *view(void)
@@ -211,6 +239,31 @@ const struct hs_topo *saved(void)
     ck_assert_ptr_nonnull(snapshot);
     hs_core_saved_topology(s.core, s.now, snapshot);
     return snapshot;
+}
+
+const struct hs_topo *published(void)
+{
+    static struct hs_core_places places;
+    static uint64_t version;
+
+    if (patched == NULL) {
+        patched = hs_topo_create(s.opts.nodes_max, 0, s.opts.nodes_max * HS_TOPO_NODE_TEXTS_MAX);
+        ck_assert_ptr_nonnull(patched);
+        memset(&places, 0, sizeof(places));
+        hs_core_topology_placed(s.core, s.now, &places, patched);
+    } else if (version != hs_core_version(s.core)) {
+        ck_assert(hs_core_topology_patch(s.core, s.now, &places, patched));
+    }
+    version = hs_core_version(s.core);
+    return patched;
+}
+
+const struct hs_topo_node *published_node(uint32_t i)
+{
+    uint16_t ix = hs_topo_find(published(), &peers[i].id);
+
+    ck_assert_uint_ne(ix, HS_TOPO_NONE);
+    return &patched->nodes[ix];
 }
 
 bool is_listed(uint32_t i)

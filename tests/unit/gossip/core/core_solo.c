@@ -93,11 +93,9 @@ struct hs_topo *solo_replica(void)
 
 void solo_create(struct solo *s, struct hs_topo *boot)
 {
-    size_t size = (hs_core_size(&s->opts) + 63) & ~(size_t)63;
-    void *mem = aligned_alloc(64, size);
+    void *mem = hs_reserve(hs_core_size(&s->opts));
 
     ck_assert_ptr_nonnull(mem);
-    memset(mem, 0, size);
     s->acts.max = hs_core_actions_max(&s->opts);
     s->acts.v = calloc(s->acts.max, sizeof(s->acts.v[0]));
     s->acts.bytes = malloc(hs_core_bytes_max(&s->opts));
@@ -116,7 +114,7 @@ void solo_start(struct solo *s, struct hs_topo *boot)
 
 void solo_fini(struct solo *s)
 {
-    free(s->core);
+    hs_free(s->core);
     free(s->acts.v);
     free(s->acts.bytes);
 }

@@ -42,12 +42,14 @@ struct scripted_peer {
     /* What the core has done to the peer. */
     struct hs_link in, out; /* as the core sees them */
     struct hs_dial dial;
+    char dialled_ip[HS_IP_LEN];
     uint32_t dials_n, asks_n, closings_n;
     uint32_t got[HS_MSG_TYPES], got_items[HS_ITEM_DEFINITIONS + 1];
     uint8_t got_abilities, got_fleet; /* of the last header */
     uint8_t got_flags;                /* of the last mesh frame */
     /* What the core has told any peer about this peer. */
     enum hs_mesh_status told_status;
+    uint32_t told_reporters_n;
     bool is_reported; /* by the core itself */
 };
 
@@ -73,6 +75,8 @@ struct script {
     uint32_t notes[HS_NOTES];
     struct hs_action last_notes[HS_NOTES];
     uint32_t replies[HS_CMD_ERR_STOPPING + 1];
+    uint32_t dials_n, dialled; /* of all peers, and the peer of the last dial */
+    uint32_t asks_n, saves_n;
     char own_ip[HS_IP_LEN];
     int64_t waited_ms; /* in the last RUN_UNTIL */
 };
@@ -113,14 +117,24 @@ void run_one_tick(void);
         ck_assert_int_eq(script.waited_ms, ms); \
     } while (0)
 
+/* Runs until the core dials a peer, and returns that peer. */
+uint32_t next_dial(void);
+/* Whether the core's generator has given `value`, as a number below `bound`, since it had the state
+ * `dice`. That proves the range of a random pause without thousands of samples. */
+bool was_drawn(struct hs_prng dice, int64_t value, int64_t bound);
+
 /* What the core shows. Each result is valid until the next call. */
 const struct hs_topo *view(void);
 const struct hs_topo *saved(void); /* the content of nodes.conf */
+/* What readers see: a fleet's snapshot that follows only the changes that the core has marked. */
+const struct hs_topo *published(void);
+const struct hs_topo_node *published_node(uint32_t i);
 bool is_listed(uint32_t i);
 const struct hs_topo_node *shown(uint32_t i);
 enum hs_member_state state_of(uint32_t i);
 uint32_t notes_of(enum hs_note note); /* in the last step */
 
+#define ROWS(table) ((int)(sizeof(table) / sizeof((table)[0])))
 #define COUNTER(name) (s.core->counters[COUNT_##name])
 
 /* ---- connections and frames (core_scripted_frames.c) ---- */

@@ -111,6 +111,7 @@ START_TEST(a_seed_without_the_fleet_mark_gets_meet_and_a_summary_and_refers_nobo
     hello(connect_to_seed(), HS_MSG_PONG);
     run(FLUSH_MS);
     ck_assert_uint_eq(peers[SEED].got[HS_MSG_MEET], 1);
+    ck_assert_uint_eq(extra_abilities(SEED), HS_NAMED_AUTOMATIC | HS_NAMED_ADMITS);
     ck_assert_uint_eq(peers[SEED].got_items[HS_ITEM_SUMMARY], 1);
     ck_assert(has_own_record(SEED));
     ck_assert_uint_eq(peers[1].dials_n, 0);
@@ -254,6 +255,8 @@ START_TEST(a_failed_member_that_answers_as_a_seed_is_asked_to_be_a_neighbour)
     ck_assert(is_up(l));
     ck_assert_uint_eq(peers[SEED].asks_n, 1);
     ck_assert_uint_eq(peers[SEED].got[HS_MSG_MEET], needs_meet);
+    ck_assert_uint_eq(extra_abilities(SEED),
+                      HS_NAMED_ADMITS | (needs_meet ? HS_NAMED_AUTOMATIC : 0));
 }
 END_TEST
 

@@ -8,29 +8,6 @@
 
 enum { RECOVERY_MS = 2 * TIMEOUT_MS, UNCONFIRMED_MS = 3 * TIMEOUT_MS };
 
-/* A rush of joins extends every deadline until that delay has faded. */
-static void start_calm(uint32_t n)
-{
-    start_with(n);
-    run(40 * BEAT_MS);
-    ck_assert_int_eq(fleet_lag_margin_ms(s.core), 0);
-}
-
-/* The peers keep answering the core, so the core stays healthy and reports nobody. */
-static void suspect(uint32_t first, uint32_t last)
-{
-    for (uint32_t i = first; i <= last; i++)
-        status_arrives(i, HS_MESH_SUSPECT);
-}
-
-static void refute(uint32_t first, uint32_t last)
-{
-    for (uint32_t i = first; i <= last; i++) {
-        peers[i].version += 2;
-        record_arrives(i);
-    }
-}
-
 START_TEST(a_suspect_without_a_verdict_leaves_after_three_timeouts)
 {
     start_calm(9);
@@ -140,6 +117,169 @@ START_TEST(present_members_count_against_remembered_members)
 }
 END_TEST
 
+/* Every suspect keeps answering the core. */
+static const struct {
+    uint32_t members_n, suspects_n;
+    int64_t ms;
+    bool is_kept, has_crashed_member;
+    int64_t lag_ms; /* a beat at the deadline takes a sixth off the delay */
+} waits[] = {{9, 1, 9000, .lag_ms = 96},
+             {7, 4, 5500, .lag_ms = 120},
+             {1, 1, 2500, .lag_ms = 120},
+             {8, 5, 2500, .is_kept = true, .lag_ms = 120},
+             {2, 1, 5500, .has_crashed_member = true, .lag_ms = 120}};
+
+START_TEST(the_wait_for_a_verdict_depends_on_the_census_and_grows_with_a_delay)
+{
+    int row = _i / 2, has_lag = _i % 2;
+
+    start_calm(waits[row].members_n);
+    if (waits[row].has_crashed_member)
+        status_arrives(2, HS_MESH_GONE);
+    suspect(1, waits[row].suspects_n);
+    run(waits[row].ms - 1);
+    if (has_lag)
+        lag();
+    ASSERT_AFTER(1 + has_lag * waits[row].lag_ms, state_of(1) == HS_MEMBER_PFAIL);
+    ck_assert_int_eq(shown(1)->is_kept, waits[row].is_kept);
+}
+END_TEST
+
+START_TEST(a_suspicion_counts_towards_a_minority_only_after_a_beat)
+{
+    start_calm(8);
+    suspect(5, 8);
+    run(4499 + _i);
+    suspect(4, 4);
+    ASSERT_AFTER(1001 - _i, state_of(8) == HS_MEMBER_PFAIL);
+    ck_assert_int_eq(shown(8)->is_kept, _i == 0);
+}
+END_TEST
+
+START_TEST(a_kept_member_leaves_the_answers_when_the_hold_time_ends)
+{
+    start_calm(8);
+    suspect(4, 8);
+    run(TIMEOUT_MS);
+    int64_t pfail_ms = shown(8)->pfail_ms;
+
+    ASSERT_AFTER(KEEP_MS - TIMEOUT_MS, !published_node(8)->is_kept);
+    ck_assert_int_eq(shown(8)->pfail_ms, pfail_ms);
+}
+END_TEST
+
+static const struct {
+    uint32_t members_n, silent_n;
+    int64_t report_ms;
+} losses[] = {{8, 3, 3500 + 1500}, {9, 3, 2500}, {4, 2, 2500}};
+
+/* After the wait of 3500 ms, a new probe takes half a timeout. */
+START_TEST(reports_wait_while_three_members_and_a_third_of_the_fleet_fall_silent)
+{
+    uint32_t last = losses[_i].members_n, first = last + 1 - losses[_i].silent_n;
+
+    start_calm(last);
+    silence(first, last);
+    suspect(first, last);
+    ASSERT_AFTER(losses[_i].report_ms, peers[last].is_reported);
+}
+END_TEST
+
+static uint32_t confirmations_after(int64_t ms)
+{
+    run(ms);
+    step((struct hs_event){.type = HS_EV_TICK});
+    return view()->confirmations;
+}
+
+START_TEST(a_silent_member_counts_as_a_possible_observer_for_two_timeouts_and_the_delay)
+{
+    start_calm(2);
+    suspect(2, 2);
+    ck_assert_uint_eq(confirmations_after(2 * TIMEOUT_MS + TIMEOUT_MS / 100), 3);
+    ck_assert_uint_eq(confirmations_after(1), 2);
+    lag();
+    ck_assert_uint_eq(confirmations_after(119), 3);
+    ck_assert_uint_eq(confirmations_after(1), 2);
+}
+END_TEST
+
+START_TEST(an_unstable_member_is_a_possible_observer_unless_it_is_suspected)
+{
+    peers[1].life.hold_s = 60;
+    start_with(1);
+    ck_assert_uint_eq(view()->confirmations, 2);
+    joins(2);
+    ck_assert_uint_eq(view()->confirmations, 3);
+    suspect(1, 1);
+    ck_assert_uint_eq(fleet_trusted_n(s.core), 2);
+    refute(1, 1);
+    ck_assert_uint_eq(fleet_trusted_n(s.core), 3);
+    suspect(2, 2);
+    ck_assert_uint_eq(fleet_trusted_n(s.core), 2);
+}
+END_TEST
+
+START_TEST(old_losses_that_arrive_in_any_order_are_no_possible_observers)
+{
+    static const uint32_t down_ms[] = {8000, 10000, 9000, 12000, 7000, 11000};
+
+    start_calm(1);
+    for (uint32_t k = 0; k < ROWS(down_ms); k++) {
+        add_record(2 + k);
+        add_status(2 + k, HS_MESH_SUSPECT, down_ms[k]);
+        mesh_frame(peers[1].in, 0);
+    }
+    ck_assert_uint_eq(view()->confirmations, 2);
+}
+END_TEST
+
+/* ---- nodes.conf ---- */
+
+static bool is_saved_as_failed(uint32_t i)
+{
+    uint16_t ix = hs_topo_find(saved(), &peers[i].id);
+
+    ck_assert_uint_ne(ix, HS_TOPO_NONE);
+    return (snapshot->nodes[ix].flags & HS_NODE_FAIL) != 0;
+}
+
+START_TEST(nodes_conf_has_the_16_living_members_that_follow_this_node)
+{
+    start_with(1);
+    failed_record_arrives(2, 0);
+    records_arrive(3, 20);
+    const struct hs_topo *t = saved();
+
+    ck_assert_uint_eq(t->nodes_n, 17);
+    for (uint32_t k = 1; k <= 16; k++)
+        ck_assert_uint_eq(peer_with(&t->nodes[k].id), k == 1 ? 1 : k + 1);
+    ck_assert_str_eq(t->nodes[1].ip, "10.0.0.9");
+    ck_assert(t->nodes[1].port == 7000 && t->nodes[1].tls_port == 0);
+}
+END_TEST
+
+START_TEST(nodes_conf_counts_a_kept_member_as_alive)
+{
+    start_calm(8);
+    failed_record_arrives(9, 0);
+    suspect(4, 8);
+    run(TIMEOUT_MS);
+    ck_assert(shown(8)->is_kept);
+    ck_assert(!is_saved_as_failed(1) && !is_saved_as_failed(8) && is_saved_as_failed(9));
+}
+END_TEST
+
+START_TEST(nodes_conf_counts_a_contact_as_alive_until_the_list_is_complete)
+{
+    silence(1, 1);
+    start_from(nodes_conf(1));
+    ck_assert(!is_saved_as_failed(1));
+    joins(2);
+    ck_assert(is_saved_as_failed(1));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_census");
@@ -153,6 +293,18 @@ int main(void)
     tcase_add_test(t, a_kept_member_leaves_two_timeouts_after_most_members_have_returned);
     tcase_add_loop_test(t, a_verdict_that_has_crossed_a_partition_waits_for_the_refutation, 0, 2);
     tcase_add_loop_test(t, present_members_count_against_remembered_members, 0, 2);
+    tcase_add_loop_test(t, the_wait_for_a_verdict_depends_on_the_census_and_grows_with_a_delay, 0,
+                        2 * ROWS(waits));
+    tcase_add_loop_test(t, a_suspicion_counts_towards_a_minority_only_after_a_beat, 0, 2);
+    tcase_add_test(t, a_kept_member_leaves_the_answers_when_the_hold_time_ends);
+    tcase_add_loop_test(t, reports_wait_while_three_members_and_a_third_of_the_fleet_fall_silent, 0,
+                        ROWS(losses));
+    tcase_add_test(t, a_silent_member_counts_as_a_possible_observer_for_two_timeouts_and_the_delay);
+    tcase_add_test(t, an_unstable_member_is_a_possible_observer_unless_it_is_suspected);
+    tcase_add_test(t, old_losses_that_arrive_in_any_order_are_no_possible_observers);
+    tcase_add_test(t, nodes_conf_has_the_16_living_members_that_follow_this_node);
+    tcase_add_test(t, nodes_conf_counts_a_kept_member_as_alive);
+    tcase_add_test(t, nodes_conf_counts_a_contact_as_alive_until_the_list_is_complete);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

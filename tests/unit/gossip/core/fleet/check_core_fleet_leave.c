@@ -1,5 +1,6 @@
 /* check_core_fleet_leave.c - how a member leaves its fleet, and what brings it back. */
 /* test: group=compute jobs=quick,asan */
+#include "overlay/tree/tree.h"
 #include "scripted_fleet.h"
 
 enum { DRAIN_MS = 2000, LEAVE_MS = 2 * TIMEOUT_MS, LINGER_MS = 100 };
@@ -14,8 +15,7 @@ static void leave_and_be_released(bool is_stopping)
     leave(is_stopping);
     run(FLUSH_MS);
     status_arrives(SELF, HS_MESH_FAIL);
-    run(LINGER_MS);
-    ck_assert_int_eq(view()->life, HS_LIFE_LEFT);
+    ASSERT_AFTER(LINGER_MS, view()->life == HS_LIFE_LEFT);
 }
 
 START_TEST(a_released_member_drops_its_members_unless_its_process_is_stopping)
@@ -58,8 +58,7 @@ START_TEST(a_member_waits_two_seconds_for_a_neighbour_to_take_its_messages)
     ck_assert(hs_core_is_leaving(s.core));
     ck_assert_int_eq(view()->life, HS_LIFE_DRAINING);
     ck_assert(!peers[SELF].life.has_left);
-    run(DRAIN_MS);
-    ck_assert(peers[SELF].life.has_left);
+    ASSERT_AFTER(DRAIN_MS - FLUSH_MS, peers[SELF].life.has_left);
 }
 END_TEST
 
@@ -157,6 +156,42 @@ START_TEST(a_reset_member_has_no_list_and_no_contacts_and_ignores_its_fleet)
 }
 END_TEST
 
+START_TEST(a_leave_without_a_release_ends_after_two_timeouts_and_at_most_10_s)
+{
+    s.conf.node_timeout_ms = _i == 0 ? 3000 : 6000;
+    start_with(1);
+    leave(true);
+    ck_assert_int_eq(published()->life, HS_LIFE_LEAVING);
+    ASSERT_AFTER(_i == 0 ? 6000 : 10000, published()->life == HS_LIFE_LEFT);
+}
+END_TEST
+
+START_TEST(a_member_that_has_left_keeps_no_published_message)
+{
+    struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"m", 1, 1};
+
+    peers[1].abilities |= HS_ABLE_STREAMS;
+    start_with(1);
+    command((struct hs_cmd){.type = HS_CMD_PUBLISH, .publish = &p, .publish_n = 1});
+    ck_assert_uint_eq(s.core->mesh.tree->streams_n, 1);
+    leave(false);
+    RUN_UNTIL(view()->life == HS_LIFE_LEFT);
+    ck_assert_uint_eq(s.core->mesh.tree->streams_n, 0);
+}
+END_TEST
+
+START_TEST(a_member_whose_only_neighbour_is_down_joins_again_with_the_same_record)
+{
+    start_calm(1);
+    uint64_t version = peers[SELF].version;
+
+    suspect(1, 1);
+    ASSERT_AFTER(2500, view()->life == HS_LIFE_JOINING);
+    run(FLUSH_MS);
+    ck_assert_uint_eq(peers[SELF].version, version);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_fleet_leave");
@@ -176,6 +211,10 @@ int main(void)
                         sizeof(meets) / sizeof(meets[0]));
     tcase_add_test(t, a_stopping_process_answers_a_meet_without_returning);
     tcase_add_test(t, a_reset_member_has_no_list_and_no_contacts_and_ignores_its_fleet);
+    tcase_add_loop_test(t, a_leave_without_a_release_ends_after_two_timeouts_and_at_most_10_s, 0,
+                        2);
+    tcase_add_test(t, a_member_that_has_left_keeps_no_published_message);
+    tcase_add_test(t, a_member_whose_only_neighbour_is_down_joins_again_with_the_same_record);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

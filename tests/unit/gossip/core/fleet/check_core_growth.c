@@ -1,4 +1,4 @@
-/* check_core_growth.c - a growing fleet delays only the first records of new members. */
+/* check_core_growth.c - what slows a member down: a rush of joins, its score, and delays. */
 /* test: group=compute jobs=quick,asan */
 #include "scripted_fleet.h"
 
@@ -92,6 +92,68 @@ START_TEST(the_age_of_a_listed_members_change_is_measured)
 }
 END_TEST
 
+START_TEST(more_than_three_joins_in_a_beat_start_a_rush_that_lasts_five_beats)
+{
+    run_past_beat(0);
+    records_arrive(FIRST_JOINER, FIRST_JOINER + 2);
+    ck_assert(!core_fleet_has_rush(s.core));
+    record_arrives(FIRST_JOINER + 3);
+    ASSERT_AFTER(BEAT_MS + 5000, !core_fleet_has_rush(s.core));
+}
+END_TEST
+
+START_TEST(a_neighbour_gets_no_summary_once_its_hash_is_equal)
+{
+    run(5 * BEAT_MS);
+    silence(1, 3);
+    s.core->mesh.summary_at = 0;
+    peers[1].got_items[HS_ITEM_SUMMARY] = 0;
+    mesh_frame(peers[1].in, HS_MESH_ASK);
+    mesh_frame_with(peers[1].in, (struct hs_mesh_hdr){.hash = s.core->mesh.hash + (_i == 0)});
+    run(FLUSH_MS);
+    ck_assert_uint_eq(peers[1].got_items[HS_ITEM_SUMMARY], _i == 0);
+}
+END_TEST
+
+/* ---- the score and the delay, which extend every timeout ---- */
+
+static uint8_t flags_of_reply(void)
+{
+    mesh_frame(peers[1].in, HS_MESH_ASK);
+    return peers[1].got_flags & (HS_MESH_ASK | HS_MESH_UNHEALTHY);
+}
+
+START_TEST(a_member_is_unhealthy_from_a_score_of_5_until_the_score_is_1)
+{
+    for (int64_t k = 1; k <= 9; k++) {
+        fleet_score(s.core, SCORE_REFUTED);
+        ck_assert_int_eq(core_fleet_margin_ms(s.core), 250 * sooner(k, 8));
+        ck_assert_int_eq(published()->is_unhealthy, k >= 5);
+        ck_assert_uint_eq(flags_of_reply(), k >= 5 ? HS_MESH_UNHEALTHY : 0);
+    }
+    for (int score = 7; score >= 0; score--) {
+        fleet_score(s.core, SCORE_ANSWERED);
+        ck_assert_int_eq(published()->is_unhealthy, score > 1);
+        ck_assert_uint_eq(flags_of_reply(), score > 1 ? HS_MESH_UNHEALTHY : 0);
+    }
+    ck_assert_uint_eq(COUNTER(fleet_unhealthy), 1);
+}
+END_TEST
+
+static const struct {
+    int64_t late_ms, margin_ms;
+} delays[] = {{50, 0}, {650, 7200}, {2000, 18000}};
+
+START_TEST(a_delay_of_50_ms_to_half_a_timeout_counts_twelve_times_and_fades_by_a_sixth_per_beat)
+{
+    stall_past_tick(delays[_i].late_ms);
+    mesh_frame(peers[1].in, 0);
+    ck_assert_int_eq(core_fleet_margin_ms(s.core), delays[_i].margin_ms);
+    run_past_beat(0);
+    ck_assert_int_eq(core_fleet_margin_ms(s.core), delays[_i].margin_ms / 6 * 5);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_growth");
@@ -104,6 +166,12 @@ int main(void)
     tcase_add_test(t, news_waits_only_for_the_flush_that_would_relay_it);
     tcase_add_test(t, a_rush_extends_no_timeout);
     tcase_add_test(t, the_age_of_a_listed_members_change_is_measured);
+    tcase_add_test(t, more_than_three_joins_in_a_beat_start_a_rush_that_lasts_five_beats);
+    tcase_add_loop_test(t, a_neighbour_gets_no_summary_once_its_hash_is_equal, 0, 2);
+    tcase_add_test(t, a_member_is_unhealthy_from_a_score_of_5_until_the_score_is_1);
+    tcase_add_loop_test(
+        t, a_delay_of_50_ms_to_half_a_timeout_counts_twelve_times_and_fades_by_a_sixth_per_beat, 0,
+        ROWS(delays));
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

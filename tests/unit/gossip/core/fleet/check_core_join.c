@@ -10,13 +10,6 @@ static void set_up(void)
     s.conf.has_seeds = true;
 }
 
-static void set_seeds(const struct hs_seed *seeds, uint32_t n, bool are_resolved)
-{
-    command(
-        (struct hs_cmd){.type = HS_CMD_SEEDS, .seeds = seeds, .seeds_n = n, .hard = are_resolved});
-    run(2);
-}
-
 START_TEST(the_only_seed_founds_a_list_once_every_name_is_resolved)
 {
     bool are_resolved = _i == 1;
@@ -25,7 +18,11 @@ START_TEST(the_only_seed_founds_a_list_once_every_name_is_resolved)
     silence(SEED, SEED);
     start_with(0);
     set_seeds(&seed, 1, are_resolved);
+    run(2);
     dial_fails(SEED, (struct hs_event){.is_self = true});
+    ck_assert(!published()->seeds.is_only_seed);
+    run(0);
+    ck_assert_int_eq(published()->seeds.is_only_seed, are_resolved);
     run(FOUNDING_MS - FLUSH_MS);
     ck_assert_int_eq(view()->seeds.is_only_seed, are_resolved);
     ck_assert(!view()->has_list);
@@ -39,6 +36,7 @@ START_TEST(a_seed_without_an_address_is_not_dialled_and_may_be_another_node)
 {
     start_with(0);
     set_seeds(&(struct hs_seed){0}, 1, true);
+    run(2);
     run(FOUNDING_MS + BEAT_MS);
     ck_assert_uint_eq(COUNTER(dials), 0);
     ck_assert(!view()->seeds.is_only_seed);
@@ -53,6 +51,7 @@ START_TEST(two_seeds_with_one_address_share_an_attempt)
     silence(SEED, SEED);
     start_with(0);
     set_seeds(seeds, 2, true);
+    run(2);
     run(BEAT_MS);
     ck_assert_uint_eq(peers[SEED].dials_n, 1);
     ck_assert_uint_eq(COUNTER(handshakes_refused), 1);
@@ -86,6 +85,7 @@ START_TEST(a_refusal_ends_the_wait_for_a_seed_only_on_a_node_that_the_fleet_can_
         silence(SEED, SEED);
     start_with(0);
     set_seeds(seeds, is_seed ? 2 : 1, true);
+    run(2);
     if (!is_refused)
         dial_fails(SEED, (struct hs_event){0});
     run(FOUNDING_MS - FLUSH_MS);
@@ -107,17 +107,6 @@ START_TEST(a_restarted_member_waits_for_no_silent_seed_that_had_departed)
     dial_fails(has_departed ? 1 : 2, (struct hs_event){0});
     run(FOUNDING_MS + 2 * BEAT_MS);
     ck_assert_int_eq(view()->has_list, has_departed);
-}
-END_TEST
-
-START_TEST(a_handshake_that_hangs_for_nine_seconds_counts_as_a_failure)
-{
-    silence(SEED, SEED);
-    start_with(0);
-    set_seed(SEED);
-    run(_i == 0 ? 9000 - FLUSH_MS : 9000);
-    dial_fails(SEED, (struct hs_event){.is_busy = true});
-    ck_assert_uint_eq(view()->seeds.failures_n, _i == 1);
 }
 END_TEST
 
@@ -143,8 +132,8 @@ START_TEST(a_member_drops_a_contact_after_72_hours)
     start_from(nodes_conf(1));
     joins(2);
     run(FLUSH_MS);
-    stall((int64_t)(_i == 0 ? 71 : 73) * HOUR_MS);
-    run(FLUSH_MS);
+    stall((int64_t)72 * HOUR_MS - FLUSH_MS + _i);
+    run(0);
     ck_assert_int_eq(hs_topo_find(saved(), &peers[1].id) != HS_TOPO_NONE, _i == 0);
 }
 END_TEST
@@ -207,22 +196,6 @@ START_TEST(an_equal_hash_completes_the_list_without_an_end_mark)
 }
 END_TEST
 
-START_TEST(a_neighbour_that_gets_its_list_later_is_asked_for_its_table_once_per_beat)
-{
-    peers[1].flags = HS_MESH_NO_LIST | HS_MESH_TABLE_END;
-    start_with(1);
-    uint32_t summaries_n = peers[1].got_items[HS_ITEM_SUMMARY];
-
-    peers[1].flags = 0;
-    for (int k = 0; k < 3; k++) {
-        mesh_frame(peers[1].in, 0);
-        run(FLUSH_MS);
-    }
-    ck_assert_uint_eq(peers[1].got_items[HS_ITEM_SUMMARY], summaries_n + 1);
-    ck_assert(!view()->has_list);
-}
-END_TEST
-
 START_TEST(a_node_without_seeds_stops_waiting_for_contacts_that_refuse_connections)
 {
     s.conf.has_seeds = false;
@@ -232,6 +205,95 @@ START_TEST(a_node_without_seeds_stops_waiting_for_contacts_that_refuse_connectio
     ck_assert(!view()->has_list);
     run(2 * FLUSH_MS);
     ck_assert(view()->has_list);
+}
+END_TEST
+
+START_TEST(a_neighbour_that_gets_its_list_later_is_asked_for_its_table_once_per_beat)
+{
+    peers[1].flags = HS_MESH_NO_LIST | HS_MESH_TABLE_END;
+    start_with(1);
+    uint32_t summaries_n = peers[1].got_items[HS_ITEM_SUMMARY];
+
+    peers[1].flags = 0;
+    silence(1, 1);
+    for (int k = 0; k < 3; k++) {
+        mesh_frame(peers[1].in, 0);
+        run(FLUSH_MS);
+    }
+    ck_assert_uint_eq(peers[1].got_items[HS_ITEM_SUMMARY], summaries_n + 1);
+    run(BEAT_MS - 3 * FLUSH_MS - 1 + _i);
+    mesh_frame(peers[1].in, 0);
+    run(FLUSH_MS);
+    ck_assert_uint_eq(peers[1].got_items[HS_ITEM_SUMMARY], summaries_n + 1 + (_i == 1));
+    ck_assert(!view()->has_list);
+}
+END_TEST
+
+START_TEST(a_neighbour_that_has_a_list_postpones_a_new_list_by_two_timeouts)
+{
+    peers[1].flags = HS_MESH_NO_LIST;
+    start_with(1);
+    run(2000);
+    uint32_t summaries_n = peers[1].got_items[HS_ITEM_SUMMARY];
+
+    peers[1].flags = 0;
+    mesh_frame(peers[1].in, 0);
+    peers[1].flags = HS_MESH_NO_LIST;
+    run(FLUSH_MS);
+    ck_assert_uint_eq(peers[1].got_items[HS_ITEM_SUMMARY],
+                      summaries_n); /* its table is on the way */
+    ASSERT_AFTER(6000 - FLUSH_MS, published()->has_list);
+}
+END_TEST
+
+START_TEST(more_than_eight_new_members_in_a_beat_postpone_a_new_list)
+{
+    for (uint32_t i = 1; i <= 10; i++)
+        peers[i].flags |= HS_MESH_NO_LIST;
+    start_with(0);
+    run_past_beat(500);
+    joins(1);
+    run(4000);
+    records_arrive(2, 9 + (uint32_t)_i);
+    ASSERT_AFTER(_i == 0 ? 1000 : 500 + BEAT_MS + TICK_MS, view()->has_list);
+}
+END_TEST
+
+START_TEST(a_node_waits_for_its_silent_contacts_only_if_they_are_more_than_half)
+{
+    s.conf.has_seeds = false;
+    for (uint32_t i = 1; i <= 4; i++)
+        peers[i].host = i <= 2 + (uint32_t)_i ? HOST_SILENT : HOST_REFUSES;
+    start_from(nodes_conf(4));
+    RUN_UNTIL(view()->has_list);
+    ck_assert_int_eq(script.waited_ms, _i == 0 ? FOUNDING_MS + 1 : KEEP_MS);
+}
+END_TEST
+
+START_TEST(a_refusal_or_a_stranger_ends_the_wait_for_the_only_contact)
+{
+    s.conf.has_seeds = false;
+    silence(1, 1);
+    start_from(nodes_conf(1));
+    run(10);
+    peers[1].id = peers[SEED].id;
+    peers[1].abilities = 0; /* the stranger knows slots, so it is not met */
+    if (_i == 0)
+        dial_fails(1, (struct hs_event){.refused = true});
+    else
+        hello(accepts(1), HS_MSG_PONG);
+    ASSERT_AFTER(FOUNDING_MS, view()->has_list);
+}
+END_TEST
+
+START_TEST(a_seed_that_is_being_dialled_as_a_living_contact_is_awaited)
+{
+    silence(1, 1);
+    start_from(nodes_conf(1));
+    next_dial();
+    set_seed(1);
+    run(BEAT_MS);
+    ck_assert(!view()->seeds.is_only_seed);
 }
 END_TEST
 
@@ -248,7 +310,6 @@ int main(void)
     tcase_add_loop_test(
         t, a_refusal_ends_the_wait_for_a_seed_only_on_a_node_that_the_fleet_can_find, 0, 3);
     tcase_add_loop_test(t, a_restarted_member_waits_for_no_silent_seed_that_had_departed, 0, 2);
-    tcase_add_loop_test(t, a_handshake_that_hangs_for_nine_seconds_counts_as_a_failure, 0, 2);
     tcase_add_test(t, an_isolated_node_dials_a_contact_less_and_less_often);
     tcase_add_loop_test(t, a_member_drops_a_contact_after_72_hours, 0, 2);
     tcase_add_test(t, nodes_conf_has_the_tls_port_of_a_contact_and_no_member_without_an_address);
@@ -256,8 +317,15 @@ int main(void)
     tcase_add_test(t, a_neighbour_that_marks_no_end_of_its_table_gets_five_heartbeats);
     tcase_add_test(t, a_new_node_waits_with_a_neighbour_that_misses_most_members);
     tcase_add_test(t, an_equal_hash_completes_the_list_without_an_end_mark);
-    tcase_add_test(t, a_neighbour_that_gets_its_list_later_is_asked_for_its_table_once_per_beat);
     tcase_add_test(t, a_node_without_seeds_stops_waiting_for_contacts_that_refuse_connections);
+    tcase_add_loop_test(
+        t, a_neighbour_that_gets_its_list_later_is_asked_for_its_table_once_per_beat, 0, 2);
+    tcase_add_test(t, a_neighbour_that_has_a_list_postpones_a_new_list_by_two_timeouts);
+    tcase_add_loop_test(t, more_than_eight_new_members_in_a_beat_postpone_a_new_list, 0, 2);
+    tcase_add_loop_test(t, a_node_waits_for_its_silent_contacts_only_if_they_are_more_than_half, 0,
+                        2);
+    tcase_add_loop_test(t, a_refusal_or_a_stranger_ends_the_wait_for_the_only_contact, 0, 2);
+    tcase_add_test(t, a_seed_that_is_being_dialled_as_a_living_contact_is_awaited);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

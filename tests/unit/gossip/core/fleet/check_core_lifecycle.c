@@ -31,7 +31,8 @@ START_TEST(a_member_that_others_may_have_reaped_is_not_trusted)
     ck_assert(life_admits_down(53999, 60000, 3000) && !life_admits_down(54000, 60000, 3000));
     ck_assert(life_admits_down(499, 1000, 3000) && !life_admits_down(500, 1000, 3000));
     ck_assert(!life_outlasts(53999, 60000, 3000) && life_outlasts(54000, 60000, 3000));
-    ck_assert(!life_outlasts(2999, 1000, 3000));
+    ck_assert(!life_outlasts(2999, 1000, 3000) && life_outlasts(3000, 1000, 3000));
+    ck_assert(life_admits_down(8999, 15000, 3000) && !life_admits_down(9000, 15000, 3000));
 }
 END_TEST
 

@@ -43,6 +43,7 @@ START_TEST(a_stranger_and_the_suspect_itself_cannot_report)
     report_arrives(4);
     report_arrives(STRANGER);
     report_arrives(SUSPECT);
+    report_arrives(3); /* nor can a member report twice */
     ck_assert(!has_verdict());
     report_arrives(5);
     ck_assert(has_verdict());
@@ -57,6 +58,8 @@ START_TEST(a_report_counts_for_the_current_record_or_for_a_round_of_version_1_4)
     ck_assert_uint_eq(shown(SUSPECT)->reports_n, 0);
     report_arrives_in(1, 5);
     ck_assert_uint_eq(shown(SUSPECT)->reports_n, 1);
+    report_arrives_in(UINT32_MAX, 6);
+    ck_assert_uint_eq(shown(SUSPECT)->reports_n, 2);
 }
 END_TEST
 
@@ -67,8 +70,7 @@ static const struct {
     bool has_same_members;
     uint32_t reports_n;
 } bitmaps[] = {
-    {{1 << 3, 1 << 1}, 2, true, 2},
-    {{1 << 3, 1 << 1}, 1, true, 1},
+    {{1 << 3, 1 << 1}, 2, true, 2},  {{1 << 3, 1}, 2, true, 2}, {{1 << 3, 1 << 1}, 1, true, 1},
     {{1 << 3, 0xfc}, 2, true, 1}, /* the further bits stand for no member */
     {{1 << 3, 1 << 1}, 2, false, 0},
 };
@@ -243,6 +245,79 @@ START_TEST(with_slots_the_observers_neither_report_nor_decide)
 }
 END_TEST
 
+static void reports_arrive(uint32_t about, const struct hs_node_id *by, uint32_t n)
+{
+    add_item((struct hs_item){.type = HS_ITEM_TALLY,
+                              .id = id_of(about),
+                              .number = peers[about].version,
+                              .small = HS_TALLY_IDS,
+                              .data = (const uint8_t *)by,
+                              .data_len = n * HS_ID_LEN});
+    mesh_frame(peers[1].in, 0);
+}
+
+START_TEST(reports_are_relayed_together_and_once_after_a_pause_of_up_to_100_ms)
+{
+    s.opts.seed = (uint64_t)_i;
+    start_calm(12);
+    suspect(2, 3);
+    run(200);
+    for (uint32_t about = 2; about <= 3; about++) {
+        struct hs_prng dice = s.core->prng;
+        reports_arrive(about, (struct hs_node_id[]){peers[4].id, peers[5].id}, 2);
+        RUN_UNTIL(peers[about].told_reporters_n > 0);
+        ck_assert(was_drawn(dice, script.waited_ms - 1, 100));
+        ck_assert_uint_eq(peers[about].told_reporters_n, 2);
+        run(200);
+        ck_assert_uint_eq(peers[6].got_items[HS_ITEM_TALLY], about - 1);
+    }
+}
+END_TEST
+
+START_TEST(reports_that_a_refutation_overtakes_are_not_relayed)
+{
+    start_calm(MEMBERS);
+    run(200);
+    suspect(MEMBERS, MEMBERS);
+    silence(MEMBERS, MEMBERS);
+    run(2490);
+    refute(3, 3); /* its flush delays the next flush */
+    RUN_UNTIL(COUNTER(reports_added) > 0);
+    refute(MEMBERS, MEMBERS);
+    run(FLUSH_MS);
+    ck_assert_uint_eq(peers[1].got_items[HS_ITEM_TALLY], 0);
+}
+END_TEST
+
+START_TEST(a_neighbour_that_sends_all_pending_reports_is_not_sent_them)
+{
+    start_calm(MEMBERS);
+    run(200);
+    suspect(MEMBERS, MEMBERS);
+    silence(MEMBERS, MEMBERS);
+    run(2490);
+    refute(3, 3);
+    RUN_UNTIL(COUNTER(reports_added) > 0);
+    reports_arrive(MEMBERS, &peers[SELF].id, 1);
+    run(FLUSH_MS);
+    ck_assert_uint_eq(peers[1].got_items[HS_ITEM_TALLY], 0);
+    ck_assert_uint_eq(peers[2].got_items[HS_ITEM_TALLY], 1);
+}
+END_TEST
+
+START_TEST(the_first_member_of_the_table_loses_the_report_of_a_removed_member_and_keeps_the_other)
+{
+    start_with(MEMBERS);
+    suspect(1, 1);
+    reports_arrive(1, (struct hs_node_id[]){peers[4].id, peers[5].id}, 2);
+    forget(4);
+    ck_assert_uint_eq(shown(1)->accusers_n, 1);
+    uint16_t accuser = shown(1)->accusers[0].node;
+
+    ck_assert_uint_eq(peer_with(&snapshot->nodes[accuser].id), 5);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_observers");
@@ -265,6 +340,12 @@ int main(void)
     tcase_add_test(t, a_minority_keeps_silent_members_in_service_for_the_hold_time);
     tcase_add_test(t, a_short_restart_timeout_does_not_wait_for_the_backoff_of_the_dial);
     tcase_add_test(t, with_slots_the_observers_neither_report_nor_decide);
+    tcase_add_loop_test(t, reports_are_relayed_together_and_once_after_a_pause_of_up_to_100_ms, 0,
+                        3);
+    tcase_add_test(t, reports_that_a_refutation_overtakes_are_not_relayed);
+    tcase_add_test(t, a_neighbour_that_sends_all_pending_reports_is_not_sent_them);
+    tcase_add_test(
+        t, the_first_member_of_the_table_loses_the_report_of_a_removed_member_and_keeps_the_other);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

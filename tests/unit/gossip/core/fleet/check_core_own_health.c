@@ -20,7 +20,7 @@ static void set_up(void)
 
 static void run_late(int64_t ms)
 {
-    stall(hs_core_next_tick(s.core).ms - s.now.mono.ms + ms);
+    stall_past_tick(ms);
     run(0);
 }
 
@@ -218,6 +218,130 @@ START_TEST(stalls_extend_a_hold_for_as_long_as_they_recur)
 }
 END_TEST
 
+static const struct {
+    int64_t stall_ms, later_ms;
+    bool is_failure;
+} troubles[] = {{2499, 0, false}, {2500, 0, true}, {2500, 5999, true}, {2500, 6000, false}};
+
+START_TEST(a_sudden_verdict_is_a_failure_for_two_timeouts_after_a_stall_of_2500_ms)
+{
+    start_with(3);
+    run_late(troubles[_i].stall_ms);
+    run(troubles[_i].later_ms);
+    status_arrives(SELF, HS_MESH_FAIL);
+    ck_assert_int_eq(view()->is_unhealthy, troubles[_i].is_failure);
+    status_arrives(SELF, HS_MESH_FAIL);
+    ck_assert_uint_eq(COUNTER(fleet_holds), 0); /* a verdict counts once */
+}
+END_TEST
+
+START_TEST(a_sudden_verdict_is_a_failure_from_the_second_beat_of_a_split)
+{
+    start_calm(3);
+    suspect(2, 3);
+    run(1999 + _i);
+    status_arrives(SELF, HS_MESH_FAIL);
+    ck_assert_int_eq(view()->is_unhealthy, _i == 1);
+}
+END_TEST
+
+START_TEST(a_verdict_less_than_a_beat_after_the_suspicion_is_no_failure)
+{
+    start_with(3);
+    uint64_t suspected = peers[SELF].version;
+
+    status_arrives(SELF, HS_MESH_SUSPECT);
+    run(BEAT_MS - 1);
+    peers[SELF].version = suspected;
+    status_arrives(SELF, HS_MESH_FAIL);
+    ck_assert(!view()->is_unhealthy);
+}
+END_TEST
+
+START_TEST(a_failure_is_remembered_for_ten_holds_also_on_a_host_that_has_just_booted)
+{
+    s.now.mono.ms = 1000;
+    start_with(3);
+    fail_once();
+    run(MEMORY_MS - BEAT_MS - 1 + _i);
+    ck_assert_uint_eq(COUNTER(fleet_holds), 0);
+    fail_once();
+    ck_assert_uint_eq(COUNTER(fleet_holds), _i == 0);
+}
+END_TEST
+
+START_TEST(members_that_have_ended_do_not_count_towards_a_stable_fleet)
+{
+    peers[2].life.hold_s = 60;
+    start_with(3);
+    if (_i == 1)
+        leaves(3);
+    if (_i == 2)
+        status_arrives(3, HS_MESH_FAIL);
+    fail_twice();
+    ck_assert_uint_eq(COUNTER(fleet_holds), _i == 0);
+}
+END_TEST
+
+START_TEST(a_hold_of_a_second_or_an_hour_is_announced_noted_and_published)
+{
+    s.conf.hold_down_ms = _i == 0 ? 1000 : 3600000;
+    start_with(9);
+    ck_assert(!published_node(SELF)->is_unstable);
+    fail_twice();
+    ck_assert_uint_eq(peers[SELF].life.hold_s, _i == 0 ? 1 : 3600);
+    ck_assert(published_node(SELF)->is_unstable);
+    ck_assert_uint_eq(script.notes[HS_NOTE_UNSTABLE], 1);
+    if (_i == 0)
+        ASSERT_AFTER(1000 - FLUSH_MS, !published_node(SELF)->is_unstable);
+    ck_assert_uint_eq(script.notes[HS_NOTE_STEADY], _i == 0);
+}
+END_TEST
+
+START_TEST(an_extension_of_a_hold_is_announced_if_it_exceeds_half_of_the_hold)
+{
+    start_with(9);
+    fail_twice();
+    run(2500 - FLUSH_MS + _i);
+    uint64_t version = peers[SELF].version;
+
+    step((struct hs_event){.type = HS_EV_TICK});
+    fleet_troubled(s.core);
+    run(FLUSH_MS);
+    ck_assert_int_eq(peers[SELF].version > version, _i == 1);
+}
+END_TEST
+
+START_TEST(only_a_held_member_with_a_silent_peer_doubts_its_reach)
+{
+    start_with(9);
+    if (_i == 1)
+        fail_twice();
+    run(BEAT_MS);
+    ck_assert(!published()->doubts_reach);
+    suspect(2, 2);
+    run(2);
+    ck_assert_int_eq(published()->doubts_reach, _i == 1);
+}
+END_TEST
+
+START_TEST(an_unhealthy_member_refutes_during_a_split_if_it_is_held)
+{
+    bool is_held = (_i & 1) != 0, is_split = (_i & 2) != 0;
+
+    start_with(3);
+    (is_held ? fail_twice : fail_once)();
+    silence(1, 3);
+    suspect(2, is_split ? 3 : 2);
+    run(2);
+    uint64_t version = peers[SELF].version;
+
+    status_arrives(SELF, HS_MESH_SUSPECT);
+    run(BEAT_MS);
+    ck_assert_int_eq(peers[SELF].version > version, is_held && is_split);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_own_health");
@@ -237,6 +361,18 @@ int main(void)
     tcase_add_test(t, turning_holds_off_ends_the_current_hold);
     tcase_add_test(t, a_partition_extends_a_hold_only_while_the_failure_is_remembered);
     tcase_add_test(t, stalls_extend_a_hold_for_as_long_as_they_recur);
+    tcase_add_loop_test(t, a_sudden_verdict_is_a_failure_for_two_timeouts_after_a_stall_of_2500_ms,
+                        0, ROWS(troubles));
+    tcase_add_loop_test(t, a_sudden_verdict_is_a_failure_from_the_second_beat_of_a_split, 0, 2);
+    tcase_add_test(t, a_verdict_less_than_a_beat_after_the_suspicion_is_no_failure);
+    tcase_add_loop_test(
+        t, a_failure_is_remembered_for_ten_holds_also_on_a_host_that_has_just_booted, 0, 2);
+    tcase_add_loop_test(t, members_that_have_ended_do_not_count_towards_a_stable_fleet, 0, 3);
+    tcase_add_loop_test(t, a_hold_of_a_second_or_an_hour_is_announced_noted_and_published, 0, 2);
+    tcase_add_loop_test(t, an_extension_of_a_hold_is_announced_if_it_exceeds_half_of_the_hold, 0,
+                        2);
+    tcase_add_loop_test(t, only_a_held_member_with_a_silent_peer_doubts_its_reach, 0, 2);
+    tcase_add_loop_test(t, an_unhealthy_member_refutes_during_a_split_if_it_is_held, 0, 4);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

@@ -193,6 +193,87 @@ START_TEST(a_voter_or_a_member_without_a_reap_time_cannot_leave)
 }
 END_TEST
 
+START_TEST(a_member_that_is_down_may_take_the_last_spare_place)
+{
+    s.opts.nodes_max = TABLE;
+    start_with(1);
+    fill_table(2, CROWD - 2);
+    failed_record_arrives(TABLE, 0);
+    ck_assert(is_listed(TABLE));
+}
+END_TEST
+
+START_TEST(a_crowded_table_may_lose_its_first_member)
+{
+    s.opts.nodes_max = TABLE;
+    start_with(2);
+    fill_table(3, CROWD);
+    leaves(1);
+    run(BEAT_MS);
+    ck_assert(!is_listed(1));
+}
+END_TEST
+
+START_TEST(a_member_is_reaped_on_time_and_stays_a_contact_unless_it_has_left)
+{
+    bool has_left = _i == 1;
+
+    start_calm(3);
+    run(100);
+    if (has_left)
+        leaves(1);
+    crashes(1);
+    run(REAP_MS - 1);
+    step((struct hs_event){.type = HS_EV_TICK});
+    ck_assert(is_listed(1));
+    run(1);
+    step((struct hs_event){.type = HS_EV_TICK});
+    ck_assert(!is_listed(1));
+    ck_assert_int_eq(hs_topo_find(saved(), &peers[1].id) != HS_TOPO_NONE, !has_left);
+}
+END_TEST
+
+static int64_t next_sweep_ms(void)
+{
+    s.core->fleet.sweep_at = 0;
+    step((struct hs_event){.type = HS_EV_TICK});
+    return s.core->fleet.sweep_at - s.now.mono.ms;
+}
+
+START_TEST(sweeps_are_between_100_ms_and_10_s_apart_and_a_member_in_service_is_retried_each_beat)
+{
+    start_with(3);
+    ck_assert_int_eq(next_sweep_ms(), 10000);
+    add_status(2, HS_MESH_SUSPECT, REAP_MS - 1);
+    mesh_frame(peers[1].in, 0);
+    ck_assert_int_eq(next_sweep_ms(), 100);
+    run(1);
+    ck_assert_int_eq(next_sweep_ms(), BEAT_MS);
+}
+END_TEST
+
+START_TEST(a_stall_that_drops_only_failed_members_leaves_the_list_complete)
+{
+    s.conf.has_seeds = true;
+    peers[2].life.reap_after_ms = 10000;
+    start_with(1);
+    failed_record_arrives(2, 0);
+    stall_past_tick(10000);
+    mesh_frame(peers[1].in, HS_MESH_NO_LIST);
+    ck_assert(!is_listed(2));
+    ck_assert(view()->has_list);
+}
+END_TEST
+
+START_TEST(only_a_stall_of_a_whole_timeout_counts_as_down_time)
+{
+    start_with(2);
+    stall_past_tick(2999 + _i);
+    status_arrives(2, HS_MESH_FAIL);
+    ck_assert_int_eq(s.now.mono.ms - past_of(s.core, ix_of(2))->absent_at, _i == 0 ? 0 : 3000);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_reaper");
@@ -210,6 +291,13 @@ int main(void)
     tcase_add_test(t, a_stall_as_long_as_the_reap_time_turns_members_into_contacts);
     tcase_add_test(t, a_cluster_reaps_a_fleet_member_that_has_left_but_no_saved_member);
     tcase_add_loop_test(t, a_voter_or_a_member_without_a_reap_time_cannot_leave, 0, 2);
+    tcase_add_test(t, a_member_that_is_down_may_take_the_last_spare_place);
+    tcase_add_test(t, a_crowded_table_may_lose_its_first_member);
+    tcase_add_loop_test(t, a_member_is_reaped_on_time_and_stays_a_contact_unless_it_has_left, 0, 2);
+    tcase_add_test(
+        t, sweeps_are_between_100_ms_and_10_s_apart_and_a_member_in_service_is_retried_each_beat);
+    tcase_add_test(t, a_stall_that_drops_only_failed_members_leaves_the_list_complete);
+    tcase_add_loop_test(t, only_a_stall_of_a_whole_timeout_counts_as_down_time, 0, 2);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

@@ -66,6 +66,7 @@ START_TEST(a_member_without_the_fleet_mark_gets_meet_if_it_may_have_removed_this
     ck_assert_uint_eq(peers[2].got[HS_MSG_MEET],
                       old_members[_i].is_suspect || old_members[_i].is_unlisted);
     ck_assert_uint_eq(peers[2].asks_n, 1);
+    ck_assert_uint_eq(extra_abilities(2), _i == 0 ? 0 : HS_NAMED_AUTOMATIC);
 }
 END_TEST
 
@@ -170,7 +171,87 @@ START_TEST(a_seed_with_the_same_id_is_a_clone_only_if_it_is_another_process)
     peers[SEED].life.process = is_other_process ? RIVAL : peers[SELF].life.process;
     set_seed(SEED);
     ck_assert_uint_eq(peers[SEED].got[HS_MSG_PING], 1);
+    ck_assert(!is_up(peers[SEED].out));
     ck_assert_int_eq(has_new_id(), is_other_process);
+}
+END_TEST
+
+START_TEST(a_clone_closes_all_links_and_saves_its_new_id_and_shard_at_once)
+{
+    start_with(0);
+    struct hs_link stranger = connects(2);
+    struct hs_topo_node old = view()->nodes[0];
+    uint64_t key = s.core->mesh.entries[SELF].key, syncs_n = COUNTER(saves_sync);
+
+    joins(1);
+    run(FLUSH_MS);
+    write_rival_record();
+    record_arrives(SELF);
+    ck_assert(!is_up(stranger));
+    ck_assert_mem_ne(view()->nodes[0].shard_id, old.shard_id, HS_ID_LEN);
+    ck_assert(hs_wire_id_valid((const uint8_t *)snapshot->nodes[0].shard_id));
+    ck_assert_uint_eq(COUNTER(saves_sync), syncs_n + 1);
+    ck_assert_uint_ne(s.core->mesh.entries[SELF].key, key); /* a new place on the rings */
+    hello(connects(2), HS_MSG_PING);
+    ck_assert_mem_eq(solo_msg(&s, HS_MSG_PONG, 0).frame + HS_OFF_SENDER, &snapshot->nodes[0].id,
+                     HS_ID_LEN);
+}
+END_TEST
+
+START_TEST(an_old_process_outbids_a_rival_record_with_its_own_version)
+{
+    start_calm(1);
+    uint64_t version = peers[SELF].version;
+
+    peers[SELF].life.process = RIVAL;
+    record_arrives(SELF);
+    run(FLUSH_MS);
+    ck_assert_uint_gt(peers[SELF].version, version);
+}
+END_TEST
+
+/* ---- refutations ---- */
+
+static const struct {
+    uint32_t hold_down_ms;
+    int64_t calm_ms, wait_ms;
+} refutations[] = {{5000, 5999, 1000}, {5000, 6000, 0}, {0, 1000, 0}};
+
+START_TEST(for_two_timeouts_after_a_stall_a_refutation_waits_a_beat_for_the_verdict)
+{
+    s.conf.hold_down_ms = refutations[_i].hold_down_ms;
+    start_with(3);
+    stall_past_tick(2500);
+    run(refutations[_i].calm_ms);
+    uint64_t version = peers[SELF].version;
+
+    status_arrives(SELF, HS_MESH_SUSPECT);
+    stall(refutations[_i].wait_ms / 100);
+    status_arrives(SELF, HS_MESH_SUSPECT); /* a repetition does not extend the wait */
+    ASSERT_AFTER(refutations[_i].wait_ms / 100 * 99, peers[SELF].version > version);
+}
+END_TEST
+
+/* ---- relayed records ---- */
+
+START_TEST(a_member_without_any_version_is_not_added)
+{
+    start_with(1);
+    peers[2].version = (uint64_t)_i;
+    record_arrives(2);
+    ck_assert_int_eq(is_listed(2), _i == 1);
+}
+END_TEST
+
+START_TEST(the_lowest_hash_of_a_name_is_a_name_like_any_other)
+{
+    s.conf.cluster_name = peers[1].life.cluster_name = peers[2].life.cluster_name = 1;
+    s.conf.admits_unnamed = true;
+    start_with(1);
+    ck_assert_int_eq(view()->life, HS_LIFE_MEMBER);
+    failed_record_arrives(2, REAP_MS - 2 * TIMEOUT_MS);
+    record_arrives(3);
+    ck_assert(!is_listed(2) && !is_listed(3));
 }
 END_TEST
 
@@ -192,6 +273,12 @@ int main(void)
     tcase_add_test(t, two_records_of_a_rival_in_one_frame_cost_one_id);
     tcase_add_test(t, two_different_records_with_one_version_make_the_member_suspect);
     tcase_add_loop_test(t, a_seed_with_the_same_id_is_a_clone_only_if_it_is_another_process, 0, 2);
+    tcase_add_test(t, a_clone_closes_all_links_and_saves_its_new_id_and_shard_at_once);
+    tcase_add_test(t, an_old_process_outbids_a_rival_record_with_its_own_version);
+    tcase_add_loop_test(t, for_two_timeouts_after_a_stall_a_refutation_waits_a_beat_for_the_verdict,
+                        0, ROWS(refutations));
+    tcase_add_loop_test(t, a_member_without_any_version_is_not_added, 0, 2);
+    tcase_add_test(t, the_lowest_hash_of_a_name_is_a_name_like_any_other);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }
