@@ -22,12 +22,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import mutants
+from lint import layout
 from mutants import Mutant
-
-sys.path.insert(0, str(Path(__file__).resolve().parent / "lint"))
-import layout  # noqa: E402
-
-__all__ = ["FLAGS", "HEALTH", "LIBS", "layout"]  # for promises.py
 
 THRESHOLD_PERCENT = 80
 PURE = ("wire", "resp", "topo", "prefilter", "core", "viewer", "lease", "guard")
@@ -38,7 +34,7 @@ LIBS = ["-lcheck", "-lsubunit", "-lmimalloc", "-lm", "-lrt", "-lpthread"]
 # The simulator's recordings include a health report, which needs these files and the lease module.
 HEALTH = ("src/health/*.c", "src/failover/guard/actions.c", "src/failover/monitor/names.c")
 SIMULATOR = ("src/sim/**/*.c", "src/api/dashboard/*.c", "tools/sim/*.c", *HEALTH)
-# The fleet's random days, as in tests/tests.cmake: churn, gray failures, hosts and answers.
+# The fleet's random days: churn, gray failures, hosts and answers.
 FLEET_DAYS = ((20, 30 * 10**15), (7, 35 * 10**15), (20, 355 * 10**14), (20, 358 * 10**14))
 
 # A test counts as looping once it has used this multiple of its usual CPU time, and a margin.
