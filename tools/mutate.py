@@ -72,7 +72,6 @@ class Test:
     directory: Path  # the directory of src that the test's directory mirrors
     program: str  # a target of the build
     command: tuple[str, ...]
-    forks: bool = False  # Check runs faster without forks, but cannot expect a signal then
 
 
 class Bench:
@@ -84,6 +83,7 @@ class Bench:
         self.pure = [self.modules[name] for name in PURE if name in self.modules]
         self.tests: list[Test] = []
         self.cost_s: dict[Test, float] = {}
+        self.forking: set[Test] = set()
         self.kills: Counter[tuple[Path, Test]] = Counter()
         self.rules = [RULES, f"libs = {' '.join(LIBS)}"]
         shared = [m for m in self.modules.values() if m in self.pure or m.name == "base"]
@@ -120,8 +120,7 @@ class Bench:
         for path in sorted((units / module.path).rglob("check_*.c")):
             self.add_program(path.stem, [self.add_object(path, "-O0"), archive])
             self.tests.append(Test(path.stem, module.name, "src" / path.parent.relative_to(units),
-                                   path.stem, (f"./{path.stem}",),
-                                   "raise_signal" in path.read_text()))
+                                   path.stem, (f"./{path.stem}",)))
 
     def add_simulator(self) -> None:
         guard = self.modules["guard"].sources(self.root)
@@ -157,7 +156,7 @@ class Bench:
             resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
 
         env = {**os.environ, "LD_LIBRARY_PATH": f"{directory}:{self.work}",
-               "CK_DEFAULT_TIMEOUT": "0", "CK_FORK": "yes" if test.forks else "no"}
+               "CK_DEFAULT_TIMEOUT": "0", "CK_FORK": "yes" if test in self.forking else "no"}
         return subprocess.run(test.command, cwd=self.work, env=env, preexec_fn=limit,
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
                               check=False).returncode == 0
@@ -169,7 +168,10 @@ class Bench:
         for test in new:
             before_s = children_cpu_s()
             if not self.passes(test, self.work, FIRST_RUN_S):
-                raise BrokenError(f"{test.name} fails without any mutant")
+                # Check is faster without forks, but some cases need a process of their own.
+                self.forking.add(test)
+                if not self.passes(test, self.work, FIRST_RUN_S):
+                    raise BrokenError(f"{test.name} fails without any mutant")
             self.cost_s[test] = children_cpu_s() - before_s
 
     def rounds(self, path: Path) -> list[list[Test]]:
