@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 # test: group=alone jobs=rest,asan-nightly,tsan-nightly
+# may skip: a sanitizer allows no library before its own
 """The wall clock of a running node jumps: nobody is suspected for it, views stay
 equal, and the times it shows and saves stay times."""
 

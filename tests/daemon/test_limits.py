@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 # test: group=alone jobs=rest,asan,tsan-nightly
+# may skip: a sanitizer needs the whole address space
 """A machine without memory or descriptors: a start says what is missing and ends
 with 2; a running node goes on with what it has, says so, and recovers."""
 

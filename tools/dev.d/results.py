@@ -63,7 +63,8 @@ def main() -> None:
     for case in tree.parse(build / "ctest.xml").getroot().findall("testcase"):
         reasons = skips(case)
         distinct = list(dict.fromkeys(reasons))
-        undeclared = [r for r in distinct if is_strict and f"{case.get('name')}: {r}" not in allowed]
+        name = case.get("name")
+        undeclared = [r for r in distinct if is_strict and f"{name}: {r}" not in allowed]
         skipped += len(reasons)
         if reasons:
             what = "SKIPPED" if is_skipped(case) else f"SKIPPED {len(reasons)} of its cases"
