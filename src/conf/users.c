@@ -224,15 +224,24 @@ const char *hs_user_rule(struct hs_user *u, const char *rule, size_t n)
 
 /* ---- all users ---- */
 
+/* As strcspn(), but AddressSanitizer does not read the lines of all later users for each call. */
+static size_t len_before(const char *p, char end)
+{
+    size_t n = 0;
+    while (p[n] != end && p[n] != '\0')
+        n++;
+    return n;
+}
+
 static size_t line_len(const char *line)
 {
-    return strcspn(line, "\n") + 1;
+    return len_before(line, '\n') + 1;
 }
 
 /* Where the line of a user begins, or the end of all. */
 static char *find_line(char *users, const char *name, size_t n)
 {
-    while (*users != '\0' && (strcspn(users, " ") != n || memcmp(users, name, n) != 0))
+    while (*users != '\0' && (len_before(users, ' ') != n || memcmp(users, name, n) != 0))
         users += line_len(users);
     return users;
 }

@@ -6,11 +6,6 @@
 
 static uint8_t frame[1 << 20];
 
-static void setup(void)
-{
-    fix_conf();
-}
-
 static void start(void)
 {
     fix_create();
@@ -379,7 +374,7 @@ int main(void)
     Suite *s = suite_create("net bounds");
     TCase *tc = tcase_create("bounds");
 
-    tcase_add_checked_fixture(tc, setup, NULL);
+    tcase_add_checked_fixture(tc, fix_conf, NULL);
     tcase_set_timeout(tc, 120);
     tcase_add_test(tc, garbage_is_counted_and_its_link_closed);
     tcase_add_test(tc, a_frame_that_is_only_wrong_inside_is_dropped_and_the_link_kept);
