@@ -8,7 +8,7 @@ set(other_runners trials consul) # commands of tools/dev that find their files w
 include(ProcessorCount)
 ProcessorCount(cores)
 if(HS_SANITIZE)
-  math(EXPR load_max "${cores} * 75")
+  math(EXPR load_max "${cores} * 60")
 else()
   math(EXPR load_max "${cores} * 100")
 endif()

@@ -1,4 +1,4 @@
-# test: group=waiting load=100 jobs=quick
+# test: group=waiting load=25 jobs=quick
 """Fleet mode and join mode load one fleet member, check its answers, and leave it fresh."""
 import json
 import signal

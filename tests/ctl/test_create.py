@@ -1,4 +1,4 @@
-# test: group=waiting load=50 jobs=rest,asan-nightly
+# test: group=waiting load=25 jobs=rest,asan-nightly
 """hearsayctl create: placement, resuming, and the clusters that it must leave alone."""
 import collections
 import os

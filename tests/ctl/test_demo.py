@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=rest,asan-nightly
+# test: group=waiting load=100 jobs=rest,asan-nightly
 """`tools/dev demo cluster` reports its steps, skips busy ports, and leaves nothing behind."""
 import os
 import pathlib

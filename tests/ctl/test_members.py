@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=quick,asan
+# test: group=waiting load=25 jobs=quick,asan
 """Tags, a cluster without slots, and leaving a cluster, with real hearsayd processes."""
 import subprocess
 import sys

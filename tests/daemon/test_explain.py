@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=quick,asan,tsan-nightly
+# test: group=waiting load=15 jobs=quick,asan,tsan-nightly
 # may skip: a sanitizer's memory is not the program's
 """What --explain predicts is what a node uses."""
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=quick,asan,tsan
+# test: group=waiting load=25 jobs=quick,asan,tsan
 """The life cycle of fleet members, with real processes."""
 import os
 import shutil

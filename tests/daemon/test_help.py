@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=quick,asan,tsan
+# test: group=waiting load=100 jobs=quick,asan,tsan
 """The diagnostics script in docs/guides/troubleshooting.md removes every password and keeps
 everything else."""
 import os

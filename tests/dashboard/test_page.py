@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=rest
+# test: group=waiting load=50 jobs=rest
 """The page in a browser, of a cluster that lives, dies in part, and comes back."""
 
 import time

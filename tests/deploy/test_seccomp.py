@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=rest
+# test: group=waiting load=25 jobs=rest
 """The seccomp profile is loaded into the kernel, and a node lives its whole life under it."""
 import errno
 import json

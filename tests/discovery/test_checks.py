@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=quick,asan,tsan
+# test: group=waiting load=75 jobs=quick,asan,tsan
 """What probes send and accept, and what their results do to an instance."""
 import http.server
 import pathlib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=rest,asan-nightly,tsan-nightly
+# test: group=waiting load=50 jobs=rest,asan-nightly,tsan-nightly
 """Debian's HAProxy, nginx, dnsmasq and Prometheus, configured with the lines of the guide."""
 import concurrent.futures
 import json

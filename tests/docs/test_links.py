@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=quick
+# test: group=compute jobs=quick
 """Every link in the manual, and every page named in the source, leads somewhere."""
 import collections
 import os

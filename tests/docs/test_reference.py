@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=quick
+# test: group=compute jobs=quick
 """The reference pages match the programs. --write updates the generated pages."""
 import contextlib
 import pathlib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=quick
+# test: group=compute jobs=quick
 """Drawing, measuring and judging, on made-up records. No server runs."""
 import unittest
 

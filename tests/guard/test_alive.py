@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=rest,asan-nightly
+# test: group=waiting load=50 jobs=rest,asan-nightly
 """Claims: a master that lives is never replaced by a guard, however dead it looks to some;
 and where guards cannot tell, the servers decide as if there were none."""
 import time

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=rest,asan
+# test: group=waiting load=35 jobs=rest,asan
 """Claims: HEARSAY GUARD CHECK names what would prevent or delay a failover, and guards work with
 the minimal ACL without filling the servers' ACL LOG."""
 import guarded

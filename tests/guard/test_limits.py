@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=rest,asan-nightly
+# test: group=waiting load=50 jobs=rest,asan-nightly
 """Claims: who cannot be replaced at once is not made worse by the attempt: the servers do what
 they would have done, and no later."""
 import contextlib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=rest,asan-nightly
+# test: group=waiting load=50 jobs=rest,asan-nightly
 """Claims: guards act with the rights and certificates they are given, say so when these do not
 do, leave it to the servers then, and go on when one of them fails in the middle."""
 import pathlib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=rest,asan-nightly
+# test: group=waiting load=50 jobs=rest,asan-nightly
 """Claims: guards in monitor mode are invisible to the cluster, follow it through every change,
 and can replace member guards without a restart of any server."""
 import guarded

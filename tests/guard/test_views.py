@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=rest,asan-nightly
+# test: group=waiting load=50 jobs=rest,asan-nightly
 """Claims: in each fault, all views on a guard agree with each other and with what clients get."""
 import contextlib
 import json

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=rest,asan-nightly
+# test: group=waiting load=15 jobs=rest,asan-nightly
 """Claim: whatever is killed, paused, restarted or failed over, and in whatever order,
 a mixed cluster that is left alone again has one owner for every slot, an epoch of
 its own for every master, and one view.

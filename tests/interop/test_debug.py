@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan-nightly
+# test: group=waiting load=15 jobs=rest,asan-nightly
 """Claims: what DEBUG does to a node's links and messages is what its peers see,
 and is over when it is taken back. HEARSAY OFFSET is what peers are told."""
 import harness

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan-nightly
+# test: group=waiting load=15 jobs=rest,asan-nightly
 """Claims: nodes of ours tell each other of all members at once also beside stock servers,
 which see nothing of it; and who dies, fails over or is back is known as without."""
 import lib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan-nightly
+# test: group=waiting load=15 jobs=rest,asan-nightly
 """Claims: replicas of either kind take their master's place by votes of either
 kind, when it fails and when they are told to; and in all of it a hearsay node
 sends every type of message that a stock node would."""

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan-nightly
+# test: group=waiting load=15 jobs=rest,asan-nightly
 """Claims: whatever kind a node is, its death is agreed on by all in time, its
 return is accepted by the clearing rules, and a minority knows that it is one."""
 import time

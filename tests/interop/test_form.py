@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=rest,asan-nightly
+# test: group=waiting load=25 jobs=rest,asan-nightly
 """Claims: hearsay and Redis form one cluster, whoever says MEET, however roles
 are spread, and redis-cli's own tools agree that it is one."""
 import re

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan-nightly
+# test: group=waiting load=15 jobs=rest,asan-nightly
 # may skip: another version: 7.0 does not spread a FORGET
 """Claims: nodes come, go, move and change their identity, and every view follows
 by the same rules whichever kind the node and its observers are."""

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan-nightly
+# test: group=waiting load=15 jobs=rest,asan-nightly
 """Claims: replicas go where one is missing, and none stays the replica of a replica,
 whatever kinds they and their masters are."""
 import harness

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=rest,asan-nightly
+# test: group=waiting load=25 jobs=rest,asan-nightly
 """Claims: redis-cli --cluster grows, shrinks, reshapes and mends a mixed cluster,
 whichever kind the node is that it acts on or is told to begin with."""
 import harness

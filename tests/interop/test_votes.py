@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan-nightly
+# test: group=waiting load=15 jobs=rest,asan-nightly
 """Claims: hearsay masters vote as stock masters do, so a Redis replica gets its
 dead master's slots, and nobody gets two votes."""
 import bus

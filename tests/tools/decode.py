@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=quick
+# test: group=compute jobs=quick
 """hearsay-decode on captured frames: as hex, raw, and in captures made here.
 
 usage: decode.py PATH_OF_HEARSAY_DECODE

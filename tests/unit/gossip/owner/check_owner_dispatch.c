@@ -1,6 +1,6 @@
 /* Where the core's actions go when a reactor takes nothing, what becomes of dials, and who is let
  * in at the bus. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=25 jobs=quick,asan,tsan */
 #include "owner_world.h"
 
 #include <fcntl.h>

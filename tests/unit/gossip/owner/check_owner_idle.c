@@ -1,5 +1,5 @@
 /* What the owner thread does after it has slept. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=25 jobs=quick,asan,tsan */
 #include "owner_world.h"
 
 static uint64_t views(void)

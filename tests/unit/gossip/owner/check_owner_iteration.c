@@ -1,6 +1,6 @@
 /* A turn of the owner: a frame becomes a step, and what the step sends leaves in order, from
  * memory that is bounded. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=25 jobs=quick,asan,tsan */
 #include "owner_world.h"
 
 static void send_two(const struct hs_event *ev, struct hs_actions *out)

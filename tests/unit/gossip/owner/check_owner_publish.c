@@ -1,5 +1,5 @@
 /* Copies of the core, for readers and for the disk: when they are made, and who waits for them. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=25 jobs=quick,asan,tsan */
 #include "owner_world.h"
 
 static uint64_t view_version(void)

@@ -1,7 +1,7 @@
 /* The store thread against a disk that fails on demand: it never gives up,
  * newest wins, and what is reported saved is on disk.
  */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=25 jobs=quick,asan,tsan */
 #include "hs_test.h"
 #include "store_int.h"
 
