@@ -263,9 +263,8 @@ verb_promises() {
     tools/promises.py . "$@"
 }
 
-# Half an hour or more: several hundred builds of the core and runs of its tests.
 verb_mutate() {
-    need_dev
+    need_build
     tools/mutate.py . "$@"
 }
 
