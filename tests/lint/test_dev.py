@@ -40,7 +40,7 @@ class Dev(unittest.TestCase):
     def dev(self, *args):
         return subprocess.run([self.root / "tools/dev", *args], capture_output=True, text=True,
                               check=False, timeout=600, stdin=subprocess.DEVNULL,
-                              env={**os.environ, "HS_SKIPS": ""})
+                              env={**os.environ, "HS_SKIPS": "", "HS_BUILD": ""})
 
     def one_file(self, text):
         (self.root / "t.py").write_text(text)
@@ -240,9 +240,12 @@ class Dev(unittest.TestCase):
 
     def test_unknown_verbs_and_arguments_are_refused(self):
         self.assertEqual(self.dev("dance").returncode, 2)
-        for args in (("up", "0"), ("up", "101"), ("up", "six"), ("build", "Fast"), ("deps", "all")):
+        for args in (("up", "0"), ("up", "2001"), ("up", "six"), ("build", "Fast"),
+                     ("deps", "all"), ("asan", "--slow")):
             with self.subTest(args=args):
-                self.assertEqual(self.dev(*args).returncode, 1)
+                done = self.dev(*args)
+                self.assertEqual(done.returncode, 1)
+                self.assertIn(f"'{args[1]}'", done.stderr)
 
     def test_an_older_name_of_a_verb_is_still_known(self):
         self.assertNotIn("no command", self.dev("guards").stderr)
