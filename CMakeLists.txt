@@ -135,10 +135,10 @@ if(CMAKE_C_COMPILER_ID STREQUAL GNU AND NOT CMAKE_BUILD_TYPE STREQUAL Debug AND 
   add_link_options(-fno-lto)
 endif()
 
-# tools/dev compiles sanitized builds without optimisation, which takes a quarter of the time. The
-# tests spend their time in these modules, so optimising them pays.
-if(HS_SANITIZE AND NOT HS_FUZZ)
-  foreach(module base wire resp topo prefilter core lease guard)
+# tools/dev compiles sanitized builds without optimisation, which takes a quarter of the time. Under
+# AddressSanitizer the tests spend their time in these modules, so optimising them pays.
+if(HS_SANITIZE MATCHES address AND NOT HS_FUZZ)
+  foreach(module base wire resp topo conf prefilter core lease guard)
     target_compile_options(hs_${module} PRIVATE -O1)
   endforeach()
 endif()

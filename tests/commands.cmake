@@ -38,7 +38,13 @@ sim_batch(batch_mesh batch rest 100 100000000000000)
 compute_test(models lint rest ${tests}/models/run.sh)
 compute_test(seeded_bugs lint rest ${CMAKE_SOURCE_DIR}/tools/promises.py ${CMAKE_SOURCE_DIR}
              --build ${CMAKE_BINARY_DIR} --quick)
+set_tests_properties(models batch_sim batch_gray batch_sites PROPERTIES COST 2) # the longest
 
+# `tools/dev lint` as tests, so that the linters use the cores while other tests wait.
+foreach(name format shell spelling house python javascript clang_tidy)
+  compute_test(lint_${name} linters rest ${CMAKE_SOURCE_DIR}/tools/dev lint-one ${name})
+endforeach()
+set_tests_properties(lint_clang_tidy PROPERTIES COST 1.5 TIMEOUT 1800)
 compute_test(lint_layers lint quick ${CMAKE_SOURCE_DIR}/tools/lint/rooms.py ${CMAKE_SOURCE_DIR})
 if(NOT HS_SANITIZE AND NOT HS_COVERAGE)
   compute_test(lint_pure lint quick ${CMAKE_SOURCE_DIR}/tools/lint/pure.sh $<TARGET_FILE:hs_core>

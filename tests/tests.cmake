@@ -88,8 +88,11 @@ foreach(path ${paths})
   if(suite MATCHES "^(guard|hosts)$") # `tools/dev trials` runs the tests that are not marked @few
     list(APPEND env HS_FEW=1)
   endif()
-  hs_test(${name} ${suite} FILE ${path} COMMAND ${HS_PYTHON} ${path} ENV ${env}
-          NEEDS hearsayd hearsayctl hearsay-bench ${preloads})
+  set(programs hearsayd hearsayctl hearsay-bench ${preloads})
+  if(name STREQUAL daemon_test_explain) # compares its predictions with simulations
+    list(APPEND programs hearsay-sim)
+  endif()
+  hs_test(${name} ${suite} FILE ${path} COMMAND ${HS_PYTHON} ${path} ENV ${env} NEEDS ${programs})
 endforeach()
 hs_test(tool_decode tools FILE ${tests}/tools/decode.py NEEDS hearsay-decode
         COMMAND ${HS_PYTHON} ${tests}/tools/decode.py $<TARGET_FILE:hearsay-decode>)

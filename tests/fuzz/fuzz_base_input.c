@@ -64,8 +64,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     int64_t us;
     if (n > INPUT_MAX)
         return 0;
-    char *text = strndup((const char *)data, n);
+    const uint8_t *end = memchr(data, '\0', n);
+    size_t text_n = end != NULL ? (size_t)(end - data) : n;
+    char *text = calloc(1, text_n + 1);
     require(text != NULL);
+    memcpy(text, data, text_n);
     check_addresses(text, 6379);
     check_addresses(text, 0);
     check_redaction(text);

@@ -130,17 +130,17 @@ class Dev(unittest.TestCase):
                                    ("summary 8 1 0; false", 1, "8 passed, 1 failed"),
                                    ("summary 8 0 0; false", 1, "8 passed, 1 failed"),
                                    ("false", 1, "0 passed, 1 failed")):
-            self.replace(f"verb_lint() {{ {body}; }}")
+            self.replace(f"verb_asan() {{ {body}; }}")
             for verb in ("ci", "nightly"):
-                done = self.dev(verb, "lint")
+                done = self.dev(verb, "asan")
                 self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (status, line))
 
     def test_ci_runs_and_times_every_job_although_one_fails(self):
         self.replace('[ "$1" = ci ] || { echo "ran $*"; [ "$*" != test ]; exit; }')
         done = self.dev("ci")
-        self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (1, "4 passed, 1 failed"))
+        self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (1, "3 passed, 1 failed"))
         self.assertEqual(re.findall("^ran (.*)", done.stdout, re.M),
-                         ["test", "test --rest", "asan --quick", "tsan --quick", "lint"])
+                         ["test", "test --rest", "asan --quick", "tsan --quick"])
         self.assertEqual(re.findall(r"^(\w+) .* \d+ s$", done.stdout, re.M),
                          [*self.listed("run"), "total"])
         self.assertEqual((self.root / "build/logs/tsan.log").read_text(), "ran tsan --quick\n")

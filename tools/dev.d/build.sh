@@ -71,7 +71,8 @@ need_for() {
     else
         need_test
     fi
-    [[ ! $* =~ --rest|discovery|consumers ]] || need "${CONSUMER_PACKAGES[@]}"
+    [[ ! $* =~ --rest|lint ]] || need_dev
+    [[ ! $* =~ discovery|consumers ]] || need "${CONSUMER_PACKAGES[@]}"
 }
 
 # --rest and --nightly run the tests that declare those jobs, in place of the job `quick`.

@@ -75,7 +75,6 @@ clang_tidy() {
 # that are unchanged since then get only the other checks.
 lint_clang_tidy() {
     local all unchanged='' since=${HS_ANALYZE_SINCE:-}
-    configure build
     all=$(newer_files '*.c' c src tools bench tests | sort)
     if git rev-parse --quiet --verify "$since^{commit}" >/dev/null 2>&1; then
         unchanged=$(comm -23 <(git ls-files | sort) <(git diff --name-only "$since" | sort))
@@ -107,7 +106,6 @@ lint_layers() {
 }
 
 lint_pure() {
-    configure build
     compile build hs_{wire,prefilter,core,lease,guard}
     tools/lint/pure.sh build/libhs_{wire,prefilter,core,lease,guard}.a
 }
@@ -130,6 +128,7 @@ verb_lint-one() {
 verb_lint() {
     local passed=0 failed=0 name started
     need_dev
+    configure build
     # shellcheck disable=SC2086 # a list of words
     [ $# -gt 0 ] || set -- $LINTERS
     for name in "$@"; do

@@ -1,5 +1,5 @@
 /* check_base_file.c - a save signals its end, and a failed save keeps the previous file. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "hs_test.h"
 
 #include "hearsay/file.h"

@@ -1,5 +1,5 @@
 /* A line is a line: the stock server's form, whole, and in the file that is open. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "hs_test.h"
 
 #include "hearsay/base.h"

@@ -1,5 +1,5 @@
 /* The queue of log lines: whole, in order, and nobody waits at either end. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "hs_test.h"
 
 #include "base_int.h"

@@ -1,7 +1,7 @@
 /* check_bench_check.c - a wrong answer of the target is seen as one: each test
  * spoils one field of a right message.
  */
-/* test: group=waiting load=100 jobs=quick,asan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "bench.h"
 
 #include <stdlib.h>

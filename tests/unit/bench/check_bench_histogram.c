@@ -1,5 +1,5 @@
 /* check_bench_histogram.c - quantiles are right to a 32nd, for any value. */
-/* test: group=waiting load=100 jobs=quick,asan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "output/histogram.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 /* check_bench_judge.c - the schedule of a fleet is seeded, and a lost change cannot pass. */
-/* test: group=waiting load=100 jobs=quick,asan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "fleet/judge.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* The command line of hearsay-bench: what is taken, and what is refused. */
-/* test: group=waiting load=100 jobs=quick,asan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "bench.h"
 
 #include <stdlib.h>

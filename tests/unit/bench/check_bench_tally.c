@@ -1,5 +1,5 @@
 /* check_bench_tally.c - each kind of faulty delivery is counted exactly. */
-/* test: group=waiting load=100 jobs=quick,asan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "broadcast/tally.h"
 #include "hs_test.h"
 

@@ -1,6 +1,6 @@
 /* The notification script: called with an event as it is, retried by its exit
  * code, killed at its limit with all it started, and never left behind. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "hs_test.h"
 #include "script_int.h"
 

@@ -1,5 +1,5 @@
 /* check_sync_renderer.c - the renderer's queue, its shared results and its memory limit. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "hearsay/renderer.h"
 #include "hearsay/sync.h"
 #include "hs_test.h"

@@ -1,5 +1,5 @@
 /* The door between threads: nothing lost, nothing reordered, no missed wake. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "hs_test.h"
 
 #include "hearsay/sync.h"

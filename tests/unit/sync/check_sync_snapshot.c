@@ -3,7 +3,7 @@
  * A destroyed snapshot is poisoned before its memory goes, so that a reader
  * that still holds it notices even where no sanitizer watches.
  */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "hs_test.h"
 
 #include "hearsay/sync.h"

@@ -1,5 +1,5 @@
 /* A wake is not lost, does not flood, and costs nothing while the other is awake. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "hs_test.h"
 
 #include "hearsay/sync.h"

@@ -1,6 +1,6 @@
 /* Keys that a thread of their own reads: whoever asked goes on, also when the disk does not. A
  * pipe is such a disk: who opens it waits for somebody at the other end. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "tls_ends.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* Whatever a node is called, what comes out is JSON, and nothing in it ends a script. */
-/* test: group=waiting load=100 jobs=quick,asan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "dashboard_int.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* check_dashboard_view.c - a view has exactly the rows that its query asks for, in their order. */
-/* test: group=waiting load=100 jobs=quick,asan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 #include "sample_fleet.h"
 #include "view/view.h"

@@ -1,6 +1,6 @@
 /* check_dns_query.c - a common query allocates nothing, tags select exactly in a large service, and
  * each datagram of a batch gets its own reply. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "dns_int.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* Identifying a process and seeing its exit, with a child that stands in for the server. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "hs_test.h"
 #include "process.h"
 

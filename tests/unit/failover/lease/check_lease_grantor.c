@@ -1,5 +1,5 @@
 /* check_lease_grantor.c - the grantor's rules, at their boundaries. */
-/* test: group=waiting load=100 jobs=quick,asan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 #include "lease_fixture.h"
 

@@ -1,5 +1,5 @@
 /* check_lease_holder.c - the holder's actions, and their order. */
-/* test: group=waiting load=100 jobs=quick,asan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 #include "lease_fixture.h"
 

@@ -1,6 +1,6 @@
 /* check_lease_io_ledger.c - a revocation is confirmed only when it is on disk, and survives a
  * restart and a torn write. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "hs_test.h"
 
 #include "hearsay/ledger.h"

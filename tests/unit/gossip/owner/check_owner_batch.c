@@ -1,6 +1,6 @@
 /* What one client publishes at once: in how many steps, who counts as a receiver of
  * what, and what makes it wait without holding up anything else. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "owner_world.h"
 
 enum { MESSAGES_MAX = 40 };

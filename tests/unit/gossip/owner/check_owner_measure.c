@@ -1,5 +1,5 @@
 /* What the owner measures: turns, bursts of changes, a disk that hangs. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "owner_world.h"
 
 static uint64_t count(enum hs_owner_histogram which)

@@ -1,5 +1,5 @@
 /* A message between a client, the core, and the reactors that have subscribers. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "owner_world.h"
 
 static struct hs_publish message = {.channel = (const uint8_t *)"chan",

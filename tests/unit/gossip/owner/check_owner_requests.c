@@ -1,5 +1,5 @@
 /* CONFIG SET and REWRITE: what a new configuration changes, and that the newest is written. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "owner_world.h"
 
 START_TEST(silent_links_are_probed_after_two_node_timeouts_in_whole_seconds)

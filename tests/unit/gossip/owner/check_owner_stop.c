@@ -1,5 +1,5 @@
 /* The end of the owner: what is saved, who is told, and that nobody is left without an answer. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "owner_world.h"
 
 START_TEST(a_stop_saves_once_more_and_tells_the_reactors)

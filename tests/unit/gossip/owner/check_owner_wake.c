@@ -1,6 +1,6 @@
 /* For what the owner wakes a reactor: each wake-up costs a switch of threads, and in a
  * calm cluster those are a good part of what a heartbeat costs. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "owner_world.h"
 
 static bool sleeps(struct hs_wake *w)

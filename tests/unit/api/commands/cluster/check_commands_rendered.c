@@ -1,6 +1,6 @@
 /* Replies that are sent from where they were formatted: how long they live, and what
  * their memory is bounded by. */
-/* test: group=waiting load=100 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan,tsan */
 #include "commands_fake.h"
 
 static uint64_t counter(enum hs_commands_counter which)
