@@ -1,11 +1,13 @@
 """The mutants of a C file, and the list of those that change no behaviour."""
 import re
+import sys
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from lint import csource
+sys.path.insert(0, str(Path(__file__).resolve().parent / "lint"))
+import csource  # noqa: E402
 
 SWAPS = {"<": "<=", "<=": "<", ">": ">=", ">=": ">", "==": "!=", "!=": "==", "&&": "||",
          "||": "&&", "+": "-", "-": "+", "true": "false", "false": "true"}

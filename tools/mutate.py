@@ -22,8 +22,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import mutants
-from lint import layout
 from mutants import Mutant
+
+sys.path.insert(0, str(Path(__file__).resolve().parent / "lint"))
+import layout  # noqa: E402
 
 THRESHOLD_PERCENT = 80
 PURE = ("wire", "resp", "topo", "prefilter", "core", "viewer", "lease", "guard")
