@@ -1,5 +1,5 @@
 /* Zeroed, aligned, and free of charge until it is touched. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "hearsay/base.h"

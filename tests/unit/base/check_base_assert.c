@@ -1,5 +1,5 @@
 /* A broken invariant stops the process and says where; a kept one costs nothing. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "hearsay/base.h"

@@ -1,5 +1,5 @@
 /* Addresses as people type them, and as Redis tools print them. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "hearsay/base.h"

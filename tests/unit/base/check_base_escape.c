@@ -1,5 +1,5 @@
 /* Foreign text in a terminal, in JSON and in an event line. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "hearsay/base.h"

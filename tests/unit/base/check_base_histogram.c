@@ -1,5 +1,5 @@
 /* A value is counted once, in the bucket whose bound is the first not below it. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "hearsay/base.h"

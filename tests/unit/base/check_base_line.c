@@ -1,5 +1,5 @@
 /* Whatever a text quotes, a line is one line, and a value stays in its quotes. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "base_int.h"

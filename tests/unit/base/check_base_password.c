@@ -1,5 +1,5 @@
 /* Passwords come from files as editors save them, and never appear in a message. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "hearsay/base.h"

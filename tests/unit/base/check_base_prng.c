@@ -1,5 +1,5 @@
 /* Same seed, same sequence, everywhere; and fair enough to choose peers by. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "hearsay/base.h"

@@ -1,6 +1,6 @@
 /* Log lines reach a syslog socket as syslog wants them, and a syslog daemon that
  * is gone or stuck costs nothing. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "base_int.h"

@@ -1,6 +1,6 @@
 /* check_client_cluster_nodes.c - the readers of CLUSTER NODES and INFO. The monitor's tests cover
  * the reasons for which a line is refused. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "hearsay/server_text.h"

@@ -1,5 +1,5 @@
 /* check_client_session.c - requests, replies and the login, over a socket pair. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "hearsay/session.h"

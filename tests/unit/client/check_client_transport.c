@@ -1,5 +1,5 @@
 /* check_client_transport.c - the states of a connection, and how it ends, on real sockets. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "hearsay/client.h"

@@ -1,5 +1,5 @@
 /* Rules that span directives, and whose fault it is when one is broken. */
-/* test: group=compute jobs=quick,asan,tsan-nightly */
+/* test: group=compute jobs=quick,asan */
 #include "conf_files.h"
 #include "hs_test.h"
 

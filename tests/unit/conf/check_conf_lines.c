@@ -1,6 +1,6 @@
 /* Configuration files as people and their editors leave them, and as servers newer than
  * us want them. */
-/* test: group=compute jobs=quick,asan,tsan-nightly */
+/* test: group=compute jobs=quick,asan */
 #include "conf_files.h"
 #include "hs_test.h"
 

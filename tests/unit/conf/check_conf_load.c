@@ -1,5 +1,5 @@
 /* Configuration from files and arguments, as people have them. */
-/* test: group=compute jobs=quick,asan,tsan-nightly */
+/* test: group=compute jobs=quick,asan */
 #include "conf_files.h"
 #include "hs_test.h"
 

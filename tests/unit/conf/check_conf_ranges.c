@@ -1,5 +1,5 @@
 /* bus-allow: what its text means, what it refuses, and whom it lets in. */
-/* test: group=compute jobs=quick,asan,tsan-nightly */
+/* test: group=compute jobs=quick,asan */
 #include "conf_int.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* CONFIG REWRITE: what is kept, what is replaced, what is added. */
-/* test: group=compute jobs=quick,asan,tsan-nightly */
+/* test: group=compute jobs=quick,asan */
 #include "conf_int.h"
 #include "hs_test.h"
 

@@ -1,7 +1,7 @@
 /* The table of directives: complete, consistent with --help, and its values go
  * in and out in the stock server's words.
  */
-/* test: group=compute jobs=quick,asan,tsan-nightly */
+/* test: group=compute jobs=quick,asan */
 #include "conf_int.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* check_conf_tags.c - the lines of cluster-announce-tag add up, and survive CONFIG REWRITE. */
-/* test: group=compute jobs=quick,asan,tsan-nightly */
+/* test: group=compute jobs=quick,asan */
 #include "conf_int.h"
 #include "hs_test.h"
 

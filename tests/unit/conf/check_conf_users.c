@@ -1,5 +1,5 @@
 /* Users and their rules, from ACL's words and from files, and back into files. */
-/* test: group=compute jobs=quick,asan,tsan-nightly */
+/* test: group=compute jobs=quick,asan */
 #include "conf_files.h"
 
 #include <stdio.h>

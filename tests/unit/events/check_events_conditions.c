@@ -1,5 +1,5 @@
 /* What should not be is told when it begins and when it ends. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "events_views.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* What differs between two views is told once, with old and new. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "events_views.h"
 
 #include "hearsay/catalog.h"

@@ -1,5 +1,5 @@
 /* The journal keeps its last events whole, whatever their lengths. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "events_int.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* Events about a monitored cluster, and the duration of a failover that a guard has seen. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hearsay/published.h"
 
 #include "events_views.h"

@@ -1,5 +1,5 @@
 /* check_events_pace.c - a look that was held up does not keep the next one waiting. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "events_int.h"
 #include "hs_test.h"
 

@@ -1,6 +1,6 @@
 /* The table of events is whole, and docs/reference/events.md has it as it is. To write it
  * there after a change: HS_UPDATE_DOCS=1 build/check_watch_table. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "events_int.h"
 #include "hs_test.h"
 

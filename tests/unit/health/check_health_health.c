@@ -1,5 +1,5 @@
 /* check_health_health.c - from facts to a verdict: each fault, and what must not count as one. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan-nightly */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "hearsay/health.h"

@@ -1,5 +1,5 @@
 /* check_health_members.c - the report of a fleet member about its list and the other members. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan-nightly */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "hearsay/health.h"

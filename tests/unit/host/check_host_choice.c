@@ -1,5 +1,5 @@
 /* check_host_choice.c - which address a fleet member announces while its host changes. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hearsay/host.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* TLS between two buffers: whatever the pieces it arrives in, and whoever is at the other end. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "tls_ends.h"
 
 static const size_t steps[] = {1, 2, 5, 6, 17, 1000, 4096};

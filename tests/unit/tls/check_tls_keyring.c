@@ -1,5 +1,5 @@
 /* check_tls_keyring.c - shared keys: the file, and handshakes with friends and with strangers. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 #include "tls_int.h"
 

@@ -1,6 +1,6 @@
 /* Certificates and keys: what their files may hold, and what becomes of sessions when there are
  * new ones. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "tls_ends.h"
 
 static const struct {

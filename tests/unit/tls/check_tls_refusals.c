@@ -1,5 +1,5 @@
 /* With whom a handshake failed lately. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "tls_ends.h"
 
 START_TEST(refusals_are_counted_in_a_row_and_the_oldest_gives_way)

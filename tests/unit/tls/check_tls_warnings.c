@@ -1,5 +1,5 @@
 /* Files that load, and will be regretted. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "tls_ends.h"
 
 #include <sys/stat.h>

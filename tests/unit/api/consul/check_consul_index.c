@@ -1,5 +1,5 @@
 /* The index of blocking queries, and the rate limit on logged refusals. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "consul_int.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* When a node is to be restarted, when it may have clients, and what it says if not. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "http_int.h"

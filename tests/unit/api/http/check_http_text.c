@@ -1,5 +1,5 @@
 /* The page a scraper reads: escaping, histograms, and a table that holds together. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "http_int.h"

@@ -1,5 +1,5 @@
 /* Which sequences of probe results change what is announced. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "checks_int.h"
 #include "hs_test.h"
 

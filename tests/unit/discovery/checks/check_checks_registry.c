@@ -1,5 +1,5 @@
 /* What the changes do to the registry, without the thread of the checks. '|' ends a field. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "checks_int.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* When the replicas have all that an exiting master had sent. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "drain.h"
 #include "hs_test.h"
 

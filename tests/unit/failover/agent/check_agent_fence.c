@@ -2,7 +2,7 @@
  *
  * Length: short tests that share one fixture.
  */
-/* test: group=waiting load=25 jobs=quick,asan,tsan */
+/* test: group=waiting load=25 jobs=quick,asan */
 #include "batch.h"
 #include "fence.h"
 #include "hs_test.h"

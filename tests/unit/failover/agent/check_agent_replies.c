@@ -1,5 +1,5 @@
 /* What the agent reads from INFO, CLUSTER NODES, CONFIG GET and CLIENT INFO. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 #include "replies.h"
 

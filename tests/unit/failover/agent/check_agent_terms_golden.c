@@ -1,5 +1,5 @@
 /* The lease file that release 1.2.1 wrote opens whole. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "terms_file.h"

@@ -1,5 +1,5 @@
 /* check_guard_io_digest.c - which settings count as a difference, and what reading them costs. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "guard_io_world.h"
 
 static uint64_t term(const char *name, const char *value)

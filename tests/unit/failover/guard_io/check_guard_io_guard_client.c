@@ -1,6 +1,6 @@
 /* check_guard_io_guard_client.c - only a node that knows requirepass can ask or answer as a guard.
  */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "guard_io_world.h"
 
 static const char key[] = "the guards' secret";

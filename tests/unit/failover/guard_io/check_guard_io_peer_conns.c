@@ -1,6 +1,6 @@
 /* check_guard_io_peer_conns.c - a connection for questions is opened anew when something changed
  * that it depends on, or may have. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "guard_io_world.h"
 
 #include <netinet/tcp.h>

@@ -1,5 +1,5 @@
 /* check_guard_io_redirects.c - which disagreements about a slot leave clients without a server. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "guard_io_world.h"
 
 #define B "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"

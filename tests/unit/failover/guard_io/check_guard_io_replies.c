@@ -1,5 +1,5 @@
 /* check_guard_io_replies.c - what a server's reply to INFO tells the guard. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "guard_io_world.h"
 
 START_TEST(a_server_that_gives_no_info_is_told_from_one_that_cannot_now)

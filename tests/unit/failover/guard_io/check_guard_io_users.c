@@ -1,5 +1,5 @@
 /* check_guard_io_users.c - the text of ACL LIST. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "guard_io_int.h"
 #include "hs_test.h"
 

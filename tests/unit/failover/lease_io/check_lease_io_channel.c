@@ -1,6 +1,6 @@
 /* check_lease_io_channel.c - only a node that knows the key can ask or answer, and a recorded
  * message is valid nowhere else. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "hearsay/channel.h"

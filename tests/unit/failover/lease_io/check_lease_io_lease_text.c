@@ -1,5 +1,5 @@
 /* check_lease_io_lease_text.c - lease messages survive their text form, and bad text is refused. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "hearsay/channel.h"

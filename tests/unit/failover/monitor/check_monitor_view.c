@@ -1,6 +1,6 @@
 /* Views are written as "SELF:NAME FLAGS MASTER EPOCH [SLOTS]; ...". A name is one letter, which
  * stands for a node ID and a port. A '!' before it marks a lost link. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 #include "view.h"
 

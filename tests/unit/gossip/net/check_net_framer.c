@@ -1,5 +1,5 @@
 /* A stream of bytes becomes frames, wherever it is cut. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "framer.h"

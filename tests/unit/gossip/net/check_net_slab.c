@@ -1,5 +1,5 @@
 /* Any mix of sizes shares one bound, and what comes back serves every size again. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "slab.h"

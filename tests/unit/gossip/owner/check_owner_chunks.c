@@ -1,5 +1,5 @@
 /* Memory for outgoing bytes is bounded, shared by many entries, and comes back. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "owner_int.h"

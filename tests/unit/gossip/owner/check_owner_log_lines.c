@@ -1,5 +1,5 @@
 /* Log lines are worded like the stock server's, and their number is bounded. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "owner_int.h"

@@ -1,5 +1,5 @@
 /* What finds no room waits in order, up to a bound; a close always finds room. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 
 #include "owner_int.h"

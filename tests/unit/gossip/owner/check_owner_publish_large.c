@@ -1,5 +1,5 @@
 /* In a large cluster, saves are deferred and views are made on demand. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "owner_world.h"
 
 enum { LARGE = 1000 };

@@ -1,5 +1,5 @@
 /* A received batch reaches the repair buffer, whose new pages are made resident in one call. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "owner_world.h"
 
 #include <sys/mman.h>

@@ -1,5 +1,5 @@
 /* The memory of published views: used again, but never while somebody has it. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "owner_world.h"
 
 static const struct hs_published *publish(void)

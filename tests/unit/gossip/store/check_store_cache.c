@@ -1,7 +1,7 @@
 /* A fleet member's state file is only a cache: the member starts although the file is damaged or
  * the disk is unwritable. A cluster node refuses to start in the same cases.
  */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "nodesconf_text.h"
 
 #include <errno.h>

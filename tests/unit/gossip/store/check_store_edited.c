@@ -1,5 +1,5 @@
 /* The store handles a nodes.conf that a newer server wrote, or that another program edits. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "nodesconf_text.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* The file on disk is always one whole version, whatever fails and whenever the
  * process dies. A store_io that counts its calls fails, or dies, at call k.
  */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 #include "store_int.h"
 

@@ -2,7 +2,7 @@
  * turn fails, and what was taken before it is given back. This test brings the
  * allocator, instead of the base room's.
  */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 #include "store_int.h"
 

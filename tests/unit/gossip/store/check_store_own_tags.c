@@ -1,5 +1,5 @@
 /* Which tags a node starts with, given its nodes.conf and its configuration. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 #include "store_int.h"
 

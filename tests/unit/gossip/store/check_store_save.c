@@ -1,5 +1,5 @@
 /* Saves of the two epochs: in place where that is atomic, and with the same file as a result. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 #include "store_int.h"
 

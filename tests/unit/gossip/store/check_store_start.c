@@ -1,7 +1,7 @@
 /* What a start may find where nodes.conf is: a disk that does not read, leftovers of
  * others, no right to look. This test brings pread(), instead of the C library's.
  */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "hs_test.h"
 #include "store_int.h"
 

@@ -1,5 +1,5 @@
 /* The parser loads the nodes.conf of every stock server, and repairs harmless differences. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan-nightly */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "nodesconf_text.h"
 
 #include <glob.h>

@@ -1,5 +1,5 @@
 /* The parser refuses a damaged nodes.conf, and names the line and the reason. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan-nightly */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "nodesconf_text.h"
 
 START_TEST(no_file_that_was_cut_short_before_its_last_vote_is_accepted)

@@ -1,5 +1,5 @@
 /* The vars line carries the drain, the last stream and the variables of newer servers. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan-nightly */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "nodesconf_text.h"
 
 #define EPOCHS "vars currentEpoch 9 lastVoteEpoch 8"

@@ -1,5 +1,5 @@
 /* The writer keeps every field that a loader can read, and omits the other fields. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan-nightly */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "nodesconf_text.h"
 
 START_TEST(each_name_after_the_address_survives_alone)

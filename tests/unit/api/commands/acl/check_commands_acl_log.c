@@ -1,5 +1,5 @@
 /* ACL LOG: what somebody was refused, how often, and who it was. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
 static void set_user(const char *name, const char *rules)

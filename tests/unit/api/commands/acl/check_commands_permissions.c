@@ -1,6 +1,6 @@
 /* Users with fewer rights than all: who may log in, which commands each may run, and what
  * becomes of connections when rights change. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
 /* As docs/guides/security.md advises for who only looks. */

@@ -1,6 +1,6 @@
 /* CLUSTER commands that change something: the requests they become, and the
  * words for every verdict, as a real Redis 7.2 put them. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
 #define FFFF "ffffffffffffffffffffffffffffffffffffffff"

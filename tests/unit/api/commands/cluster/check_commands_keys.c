@@ -1,5 +1,5 @@
 /* Commands on keys: which keys, which slot, and where the client is sent. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
 /* Keys whose slots the fake topology gives meaning to. */

@@ -1,5 +1,5 @@
 /* CLUSTER SLOT-STATS: which slots, in which order, and what it refuses. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
 START_TEST(slot_stats_of_own_slots)

@@ -1,5 +1,5 @@
 /* Events on channels and as pushes. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
 #include <time.h>

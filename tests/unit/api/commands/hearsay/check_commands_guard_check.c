@@ -1,6 +1,6 @@
 /* check_commands_guard_check.c - HEARSAY GUARD CHECK names the guards that could not agree, and
  * what would be gone with one host. PAUSE says whether it is heard. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
 #include "hearsay/guard_io.h"

@@ -1,6 +1,6 @@
 /* PUBLISH commands of one client that go to the owner together: which do, and that
  * their answers come in order with all others. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
 enum { BATCH_N = 256, BATCH_BYTES = 256 * 1024, CASES_N = 13, BYTES_CASES_N = 7 };

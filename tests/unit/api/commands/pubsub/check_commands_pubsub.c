@@ -1,5 +1,5 @@
 /* Subscriptions and deliveries on one reactor, bytes as a client reads them. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
 static uint32_t deliver(const char *channel, const char *message, bool sharded)

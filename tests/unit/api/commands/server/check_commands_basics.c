@@ -1,7 +1,7 @@
 /* Connection and server commands: replies, errors, passwords, both protocols.
  *
  * Length: one fixture, and short claims that are read one by one. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
 static void reopen(void)

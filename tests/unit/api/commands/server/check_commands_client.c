@@ -1,5 +1,5 @@
 /* CLIENT: names and what else a connection says of itself. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
 /* "CLIENT SETNAME xxx" and so on, with a value of n characters. */

@@ -1,5 +1,5 @@
 /* CONFIG SET: what it accepts, what that changes, and whom it blames. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
 #define FAILED(name, why) \

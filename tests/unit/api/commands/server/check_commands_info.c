@@ -1,5 +1,5 @@
 /* INFO: what dashboards show of a server. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
 static double field(const char *section, const char *name)

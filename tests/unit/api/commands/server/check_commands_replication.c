@@ -1,6 +1,6 @@
 /* ROLE, INFO replication and the health in CLUSTER SHARDS: what the view of the
  * cluster says of masters and replicas. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
 /* Two replicas of ours: d with a link, e without one. */

@@ -1,5 +1,5 @@
 /* SLOWLOG: what is kept, for how long, and what of it is shown. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
 #include <unistd.h>

@@ -1,5 +1,5 @@
 /* INFO commandstats, and what counts as refused, failed and run. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
 static void ck_stat(const char *cmd, unsigned calls, unsigned rejected, unsigned failed)

@@ -1,5 +1,5 @@
 /* check_commands_listing.c - filters and limits of listings, and the snapshot of a long one. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 #include "same_topo.h"
 

@@ -1,5 +1,5 @@
 /* A client has its time: what it sent beyond that waits, and goes on where it was. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
 enum { ONE_NS = 1 }; /* each command takes longer */

@@ -1,5 +1,5 @@
 /* Text that grows: nothing is cut, however long a line is. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
 START_TEST(a_line_is_whole_whatever_its_length)

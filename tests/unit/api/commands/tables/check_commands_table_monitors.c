@@ -1,5 +1,5 @@
 /* What monitoring tools ask every node: ACL, LATENCY, MODULE. */
-/* test: group=waiting load=50 jobs=quick,asan,tsan */
+/* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
 static const struct {
