@@ -54,7 +54,7 @@ endif()
 compute_test(lint_metrics_page lint quick sh -c
   "$<TARGET_FILE:metrics-page> | diff -u ${CMAKE_SOURCE_DIR}/docs/reference/metrics.md -")
 
-hs_test(failover_speed hosts AS "group=alone jobs=rest" COMMAND ${HS_PYTHON} ${tests}/hosts/speed.py
+hs_test(failover_speed speed AS "group=alone jobs=rest" COMMAND ${HS_PYTHON} ${tests}/hosts/speed.py
         ENV HS_BUILD=${CMAKE_BINARY_DIR})
 
 # The load tool gets only right answers from hearsayd, from Redis and from its own echo server.

@@ -7,6 +7,9 @@ set(other_runners trials consul) # commands of tools/dev that find their files w
 # of the cores, in percent, that waiting tests may use. Sanitized programs need more of it.
 include(ProcessorCount)
 ProcessorCount(cores)
+if(cores EQUAL 0)
+  set(cores 1)
+endif()
 if(HS_SANITIZE)
   math(EXPR load_max "${cores} * 75")
 else()
@@ -16,6 +19,12 @@ set(CTEST_RESOURCE_SPEC_FILE ${CMAKE_BINARY_DIR}/test-pools.json)
 file(WRITE ${CTEST_RESOURCE_SPEC_FILE} "{\"version\": {\"major\": 1, \"minor\": 0}, \"local\": [{
   \"compute\": [{\"id\": \"0\", \"slots\": ${cores}}],
   \"load\": [{\"id\": \"0\", \"slots\": ${load_max}}]}]}\n")
+
+set(at_idle_priority chrt --idle 0)
+execute_process(COMMAND ${at_idle_priority} true RESULT_VARIABLE status ERROR_QUIET)
+if(NOT status EQUAL 0) # some sandboxes have only one scheduling policy
+  set(at_idle_priority nice -n 19)
+endif()
 
 set(allowed_skips ${CMAKE_BINARY_DIR}/allowed-skips.txt) # for tools/dev.d/results.py
 file(WRITE ${allowed_skips} "")
@@ -73,12 +82,12 @@ function(hs_test name suite)
 
   # Check gives each case 4 s, which is little under a sanitizer on a busy machine.
   if(group STREQUAL compute) # it gets only the CPU time that the other tests leave
-    add_test(NAME ${name} COMMAND chrt --idle 0 ${T_COMMAND})
+    add_test(NAME ${name} COMMAND ${at_idle_priority} ${T_COMMAND})
     set_tests_properties(${name} PROPERTIES RESOURCE_GROUPS compute:1 TIMEOUT 1200 COST 1)
     list(APPEND T_ENV CK_DEFAULT_TIMEOUT=1200)
   else()
-    # Tests that run alone start first, while compute tests are left to use the idle cores. Light
-    # tests follow, because they wait longest.
+    # Tests that run alone start first, while compute tests are left to use the idle cores. The
+    # heaviest tests follow, and then the lightest, which wait longest.
     if(group STREQUAL alone)
       set(load ${load_max})
       set(cost 1000)
@@ -87,6 +96,9 @@ function(hs_test name suite)
         set(load ${load_max})
       endif()
       math(EXPR cost "200 - ${load}")
+      if(load GREATER 50)
+        set(cost 200)
+      endif()
     endif()
     add_test(NAME ${name} COMMAND ${T_COMMAND})
     set_tests_properties(${name} PROPERTIES RESOURCE_GROUPS load:${load} TIMEOUT 300 COST ${cost})

@@ -7,6 +7,7 @@ find_library(SUBUNIT_LIB subunit REQUIRED)
 # Debian's own Python, because it finds Debian's python3-redis.
 find_program(HS_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 set(tests ${CMAKE_SOURCE_DIR}/tests)
+set(emulator ${CMAKE_CROSSCOMPILING_EMULATOR})
 
 # Hundreds of test programs take longer to build than the product. They are therefore compiled
 # without optimisation, and linked by a faster linker if one is installed.
@@ -34,7 +35,7 @@ function(c_test path suite module)
   target_link_options(${name} PRIVATE ${test_link})
   target_link_libraries(${name} PRIVATE hs_${module} ${CHECK_LIB} ${SUBUNIT_LIB} m rt
                                         Threads::Threads)
-  hs_test(${name} ${suite} FILE ${path} COMMAND $<TARGET_FILE:${name}> NEEDS ${name})
+  hs_test(${name} ${suite} FILE ${path} COMMAND ${emulator} $<TARGET_FILE:${name}> NEEDS ${name})
 endfunction()
 
 # tests/unit mirrors src. A file check_MODULE_WHAT.c links its module and may include the module's
@@ -63,10 +64,10 @@ foreach(path ${paths})
 endforeach()
 # These programs run again with epoll in place of io_uring.
 hs_test(net_echo_epoll net AS "group=alone jobs=rest,asan,tsan" NEEDS net_echo
-        COMMAND $<TARGET_FILE:net_echo> ENV HS_IO_BACKEND=epoll)
+        COMMAND ${emulator} $<TARGET_FILE:net_echo> ENV HS_IO_BACKEND=epoll)
 foreach(name net_clients net_links net_secure)
   hs_test(${name}_epoll net AS "group=alone jobs=rest,asan-nightly,tsan-nightly" NEEDS ${name}
-          COMMAND $<TARGET_FILE:${name}> ENV HS_IO_BACKEND=epoll)
+          COMMAND ${emulator} $<TARGET_FILE:${name}> ENV HS_IO_BACKEND=epoll)
 endforeach()
 
 # tests/SUITE/test_WHAT.py is the test SUITE_WHAT. tests/lib finds the programs through HS_BUILD.

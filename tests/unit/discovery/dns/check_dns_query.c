@@ -17,7 +17,7 @@ static struct hs_dns *d;
 static atomic_size_t allocations_n;
 
 /* ldns allocates with malloc(). A sanitizer has its own malloc(), and calls a hook. */
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+/* NOLINTBEGIN(clang-diagnostic-reserved-identifier) */
 #ifdef HS_SANITIZE
 void __sanitizer_malloc_hook(const volatile void *p, size_t n);
 void __sanitizer_malloc_hook(const volatile void *p, size_t n)
@@ -33,7 +33,7 @@ void *malloc(size_t size)
     return __libc_malloc(size);
 }
 #endif
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+/* NOLINTEND(clang-diagnostic-reserved-identifier) */
 
 static void add_member(struct hs_topo *t, uint32_t i)
 {
