@@ -18,7 +18,7 @@ NO_REASON = "the test gives no reason"
 # What tells most comes first: a sanitizer's verdict, an assertion of Check's, the end of a Python
 # traceback, which begins in the first column.
 TELLING = (r"^SUMMARY: \w+Sanitizer: .*", r"^.*: runtime error: .*", r"^\S+\.[ch]:\d+:[FE]:.*",
-           r"^(?!Traceback)[A-Za-z_.]+(?:Error|Exception|Expired|Interrupt)\b.*",
+           r"^(?!Traceback)[A-Za-z_.]+(?:Error|Exception|Expired|Interrupt|TimedOut|Failed)\b.*",
            r"^.*(?i:assert|failed|error).*")
 
 

@@ -113,7 +113,7 @@ void core_fleet_step_end(struct hs_core *c)
     if (f->is_cloned) {
         take_new_id(c);
     } else if (f->is_unlisted) {
-        f->was_removed = true;
+        f->was_removed = f->was_ever_removed = true;
         core_note(c, HS_NOTE_UNLISTED, HS_NIL, HS_NIL, 0);
         drop_members(c);
     }

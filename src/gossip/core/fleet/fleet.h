@@ -129,6 +129,7 @@ struct fleet {
     uint32_t rival; /* the last other process seen using this node's ID */
     uint32_t clones_n;
     bool was_removed;            /* the fleet removed this node, which has not rejoined yet */
+    bool was_ever_removed;       /* as was_removed, but a rejoin does not clear it */
     bool is_rejected;            /* a TLS handshake has failed since this node last joined */
     bool is_stopping;            /* the process exits once it has left the fleet */
     bool is_unlisted, is_cloned; /* removed by the fleet; duplicate ID. Handled at step end. */

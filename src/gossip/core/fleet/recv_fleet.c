@@ -17,8 +17,9 @@ static void read_own_standing(struct hs_core *c, uint16_t sender, const struct m
     if ((hs_wire_marks(frame).abilities & HS_NAMED_UNLISTED) == 0)
         return;
     /* Peers that forgot this node reject its old record. A joiner is unlisted too, but its
-     * record is new. */
-    if ((sender != NIL16 && c->mesh.entries[sender].has_listed_us) ||
+     * record is new. A record that follows a removal may have overtaken the ban, and is then
+     * rejected too. */
+    if (c->fleet.was_ever_removed || (sender != NIL16 && c->mesh.entries[sender].has_listed_us) ||
         c->now.mono.ms - c->mesh.entries[SELF].since > 4 * (int64_t)c->conf.node_timeout_ms)
         c->mesh.must_refute = true;
     if (sender != NIL16 && c->mesh.entries[sender].has_listed_us && fleet_is_trusted(c, sender) &&
