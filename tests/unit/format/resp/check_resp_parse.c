@@ -121,6 +121,9 @@ static const struct {
     {"*1\r\n$-1\r\n", "Protocol error: invalid bulk length", false},
     {"*1\r\n$536870913\r\n", "Protocol error: invalid bulk length", false},
     {"*1\r\n$99999999999999999999\r\n", "Protocol error: invalid bulk length", false},
+    {"*-\r\n", "Protocol error: invalid multibulk length", false},
+    {"*-0\r\n", "Protocol error: invalid multibulk length", false},
+    {"*-1000000000000000000\r\n", "Protocol error: invalid multibulk length", false},
     {"*11\r\n", "Protocol error: unauthenticated multibulk length", true},
     {"*1\r\n$16385\r\n", "Protocol error: unauthenticated bulk length", true},
     {"ping \"a\r\n", "Protocol error: unbalanced quotes in request", false},
@@ -189,7 +192,8 @@ END_TEST
 
 START_TEST(what_is_no_error_has_no_text)
 {
-    const enum hs_resp_err none[] = {HS_RESP_OK, HS_RESP_MORE, (enum hs_resp_err)99};
+    const enum hs_resp_err none[] = {HS_RESP_OK, HS_RESP_MORE, HS_RESP_ERR_QUERY_LIMIT + 1,
+                                     (enum hs_resp_err)99};
     char text[8] = "old";
 
     for (size_t i = 0; i < sizeof(none) / sizeof(none[0]); i++) {
@@ -259,6 +263,78 @@ START_TEST(an_error_is_given_again_and_nothing_after_it)
 }
 END_TEST
 
+START_TEST(a_command_may_reach_the_query_limit)
+{
+    parser.query_max = 4 + 7 + 9; /* two lines and the last argument */
+    ck_assert_int_eq(
+        feed_text("*-999999999999999999\r\nping\n*2\r\n$1\r\na\r\n$9\r\n123456789\r\n"),
+        HS_RESP_MORE);
+    ck_assert_str_eq(seen, "[ping];[a][123456789];");
+    ck_assert_int_eq(feed_text("*2\r\n$1\r\na\r\n$10\r\n"), HS_RESP_ERR_QUERY_LIMIT);
+}
+END_TEST
+
+START_TEST(the_buffer_doubles_only_when_the_kept_bytes_do_not_fit)
+{
+    static const size_t steps[][2] = {{512, 512}, {1, 1024}, {1535, 2048}};
+    static char line[2048];
+    memset(line, 'x', sizeof(line));
+    ck_assert(hs_resp_feed(&parser, "", 0) && parser.buf == NULL);
+    ck_assert_int_eq(feed_text("ping\nx"), HS_RESP_MORE);
+    const char *first = parser.buf;
+    ck_assert_int_eq(feed(line, 511), HS_RESP_MORE);
+    ck_assert(parser.buf == first && parser.len == 512);
+    hs_resp_fini(&parser);
+    for (size_t i = 0; i < 3; i++) {
+        ck_assert_int_eq(feed(line, steps[i][0]), HS_RESP_MORE);
+        ck_assert_uint_eq(parser.cap, steps[i][1]);
+    }
+}
+END_TEST
+
+/* A buffer of 4096 bytes shrinks if the kept bytes and 512 more need less than a quarter. */
+START_TEST(trimming_frees_or_shrinks_a_mostly_consumed_buffer)
+{
+    static const size_t cases[][2] = {{0, 0}, {1, 513}, {511, 1023}, {512, 4096}};
+    static char line[3000];
+    memset(line, 'x', sizeof(line));
+    ck_assert(hs_resp_feed(&parser, line, sizeof(line)) && hs_resp_feed(&parser, "\n", 1));
+    ck_assert(hs_resp_feed(&parser, line, cases[_i][0]));
+    ck_assert_int_eq(hs_resp_next(&parser), HS_RESP_OK);
+    hs_resp_trim(&parser);
+    ck_assert_uint_eq(parser.cap, cases[_i][1]);
+    feed_text("y\n");
+    ck_assert_uint_eq(strlen(seen), cases[_i][0] + strlen("[y];"));
+}
+END_TEST
+
+START_TEST(trimming_keeps_an_error)
+{
+    ck_assert(hs_resp_feed(&parser, "ping\n", 5));
+    ck_assert_int_eq(hs_resp_next(&parser), HS_RESP_OK);
+    parser.err = HS_RESP_ERR_MEMORY;
+    hs_resp_trim(&parser);
+    ck_assert_int_eq(hs_resp_next(&parser), HS_RESP_ERR_MEMORY);
+}
+END_TEST
+
+START_TEST(a_command_may_have_any_number_of_one_letter_words)
+{
+    for (size_t n = 1; n <= 40; n++) {
+        char head[16];
+        snprintf(head, sizeof(head), "*%zu\r\n", n);
+        feed_text(_i == 0 ? "" : head);
+        for (size_t k = 1; k < n; k++)
+            feed_text(_i == 0 ? "a " : "$1\r\na\r\n");
+        ck_assert(hs_resp_feed(&parser, _i == 0 ? "z\n" : "$1\r\nz\r\n", _i == 0 ? 2 : 7));
+        ck_assert_int_eq(hs_resp_next(&parser), HS_RESP_OK);
+        ck_assert(parser.args_n == n && parser.args[n - 1].p[0] == 'z');
+        ck_assert(parser.args_cap >= n && parser.args_cap <= (n <= 8 ? 8 : 2 * n - 2));
+        ck_assert_int_eq(hs_resp_next(&parser), HS_RESP_MORE);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("resp_parse");
@@ -279,6 +355,11 @@ int main(void)
     tcase_add_test(t, limited_survives_being_idle);
     tcase_add_test(t, a_command_that_was_put_back_comes_again_whatever_is_fed_meanwhile);
     tcase_add_test(t, an_error_is_given_again_and_nothing_after_it);
+    tcase_add_test(t, a_command_may_reach_the_query_limit);
+    tcase_add_test(t, the_buffer_doubles_only_when_the_kept_bytes_do_not_fit);
+    tcase_add_loop_test(t, trimming_frees_or_shrinks_a_mostly_consumed_buffer, 0, 4);
+    tcase_add_test(t, trimming_keeps_an_error);
+    tcase_add_loop_test(t, a_command_may_have_any_number_of_one_letter_words, 0, 2);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

@@ -83,6 +83,10 @@ static const struct {
     {"$536870913\r\n", "invalid"},
     {"*2147483648\r\n", "invalid"},
     {"%1\r\n", "invalid"},
+    {"*2147483647\r\n", ""},
+    {":00000000000000000001\r\n:0\r\n", ":1 :0 "},
+    {":-9223372036854775809\r\n", "invalid"},
+    {":1\rx", "invalid"},
 };
 
 START_TEST(replies_do_not_depend_on_how_bytes_arrive)
@@ -138,6 +142,27 @@ START_TEST(the_scanner_stops_at_the_end_of_each_reply)
 }
 END_TEST
 
+START_TEST(a_reader_keeps_at_least_64_bytes_and_its_limit_for_the_next_connection)
+{
+    static const size_t limits[][2] = {{0, 64}, {65, 65}, {100000, 8192}};
+    struct hs_reply_reader r;
+    struct hs_reply reply, element;
+    size_t n;
+    hs_reply_init(&r, limits[_i][0]);
+    for (int connection = 0; connection < 2; connection++) {
+        ck_assert_int_eq(hs_reply_next(&r, &reply), HS_REPLY_MORE);
+        memcpy(hs_reply_room(&r, &n), "$4\r\n:1\r\n\r\n*2\r\n", 14);
+        ck_assert_uint_eq(n, limits[_i][1]);
+        hs_reply_add(&r, 14);
+        ck_assert_int_eq(hs_reply_next(&r, &reply), HS_REPLY_OK);
+        ck_assert(hs_reply_equals(&reply, ":1\r\n") && !hs_reply_equals(&reply, ":2\r\n"));
+        ck_assert(!hs_reply_starts(&reply, ":1\r\n\r") && !hs_reply_shift(&reply, &element));
+        ck_assert_int_eq(hs_reply_next(&r, &reply), HS_REPLY_MORE);
+        hs_reply_fini(&r);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("resp_reply");
@@ -146,6 +171,8 @@ int main(void)
     tcase_add_test(t, the_buffer_grows_with_received_bytes_only);
     tcase_add_test(t, an_endless_line_is_invalid);
     tcase_add_test(t, the_scanner_stops_at_the_end_of_each_reply);
+    tcase_add_loop_test(t, a_reader_keeps_at_least_64_bytes_and_its_limit_for_the_next_connection,
+                        0, 3);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

@@ -1,4 +1,4 @@
-/* Replies in both protocols, and the words of a line. */
+/* Replies in both protocols, the lines of a file, and the words of a line. */
 /* test: group=compute jobs=quick,asan */
 #include "hearsay/resp.h"
 #include "hs_test.h"
@@ -11,6 +11,7 @@ static char out[2048];
 static void put(void *ctx, const void *p, size_t n)
 {
     (void)ctx;
+    ck_assert_ptr_null(memchr(p, '\0', n));
     strncat(out, p, n);
 }
 
@@ -72,7 +73,7 @@ START_TEST(an_endless_error_is_cut_and_stays_one_line)
     text[sizeof(text) - 1] = '\0';
     out[0] = '\0';
     hs_resp_error(&s, "ERR %s", text);
-    ck_assert_uint_lt(strlen(out), strlen(text));
+    ck_assert_uint_eq(strlen(out), 1 + 1023 + 2);
     ck_assert_str_eq(out + strlen(out) - 3, "x\r\n");
 }
 END_TEST
@@ -92,6 +93,8 @@ static const struct {
     {"\"\\r\\t\\b\\a\"", 1, "\r\t\b\a"},
     {"\"\\x6a\\x4B\\x7F\"", 1, "jK\x7f"},
     {"\"\\xg1\\x1g\\x/1\\x:1\\x@1\\x`1\"", 1, "xg1x1gx/1x:1x@1x`1"},
+    {"\"\\x90\\xaf\\xAF\\x09\"", 1, "\x90\xaf\xaf\t"},
+    {"a\rb\tc", 3, "a|b|c"},
     {"'a'b", -1, ""},
     {"'it\\'s \\x41'", 1, "it's \\x41"},
     {"pre\"fix\"", 1, "prefix"},
@@ -119,6 +122,65 @@ START_TEST(lines_split_into_words)
 }
 END_TEST
 
+START_TEST(short_values_and_commands_are_written_whole)
+{
+    struct hs_resp_sink s = {.put = put, .proto = 3};
+    out[0] = '\0';
+    hs_resp_int(&s, 0);
+    hs_resp_int(&s, 10);
+    hs_resp_int(&s, INT64_MIN);
+    hs_resp_verbatim(&s, NULL, 0);
+    hs_resp_bulk(&s, NULL, 0);
+    hs_resp_error(&s, "%s", "");
+    hs_resp_error(&s, "\nx");
+    hs_resp_command(&s, (const char *const[]){"GET", "k", "unused"}, 2);
+    ck_assert_str_eq(out,
+                     ":0\r\n:10\r\n:-9223372036854775808\r\n=4\r\ntxt:\r\n$0\r\n\r\n-\r\n- x\r\n"
+                     "*2\r\n$3\r\nGET\r\n$1\r\nk\r\n");
+}
+END_TEST
+
+/* The bytes after the first n are not part of the file. */
+static const struct {
+    const char *text;
+    size_t n, mark_n, line_n;
+    bool is_utf16;
+} files[] = {
+    {"\n", 0, 0, 0, false},
+    {"\xef\xbb\xbfx", 3, 3, 3, false},
+    {"\xef\xbb\xbfx", 4, 3, 4, false},
+    {"\xef\xbb\xbf", 2, 0, 2, false},
+    {"\xef\xbb\xbe", 3, 0, 3, false},
+    {"\xff\xfex", 2, 0, 2, true},
+    {"\xfe\xffx", 3, 0, 3, true},
+    {"\xff\xfe", 1, 0, 1, false},
+    {"a\0b\0", 4, 0, 4, true},
+    {"\0a\0b", 4, 0, 4, true},
+    {"a\0b\0", 3, 0, 3, false},
+    {"a\0bc", 4, 0, 4, false},
+    {"a\0\0\0", 4, 0, 4, false},
+    {"\0\0\0\0", 4, 0, 4, false},
+    {"\nab", 3, 0, 1, false},
+    {"ab\nc", 4, 0, 3, false},
+    {"ab\rc", 4, 0, 3, false},
+    {"ab\r\nc", 5, 0, 4, false},
+    {"a\r\n", 3, 0, 3, false},
+    {"a\r\n", 2, 0, 2, false},
+    {"ab\n", 2, 0, 2, false},
+};
+
+START_TEST(a_file_has_a_mark_an_encoding_and_a_first_line)
+{
+    for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+        const char *text = files[i].text;
+        ck_assert_msg(hs_resp_text_mark(text, files[i].n) == files[i].mark_n &&
+                          hs_resp_text_line(text, files[i].n) == files[i].line_n &&
+                          hs_resp_text_is_utf16(text, files[i].n) == files[i].is_utf16,
+                      "file %zu", i);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("resp_write");
@@ -128,6 +190,8 @@ int main(void)
     tcase_add_test(t, numbers_that_are_none_and_false_have_shapes_too);
     tcase_add_test(t, an_endless_error_is_cut_and_stays_one_line);
     tcase_add_loop_test(t, lines_split_into_words, 0, (int)(sizeof(lines) / sizeof(lines[0])));
+    tcase_add_test(t, short_values_and_commands_are_written_whole);
+    tcase_add_test(t, a_file_has_a_mark_an_encoding_and_a_first_line);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

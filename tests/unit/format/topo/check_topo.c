@@ -1,6 +1,6 @@
 /* One topology with room for 4 nodes, 2 open slots and 16 bytes of strings. */
 /* test: group=compute jobs=quick,asan */
-#include "hearsay/topo.h"
+#include "hearsay/catalog.h"
 #include "hs_test.h"
 
 #include <stdlib.h>
@@ -157,7 +157,8 @@ static const struct {
     {3000, 10, 1500, HS_ONE_WAY_NO},   /* not for long enough */
     {3000, 3000, 9000, HS_ONE_WAY_NO}, /* it is down */
     {10, 5999, -1, HS_ONE_WAY_NO},     {10, 6000, -1, HS_ONE_WAY_FROM},
-    {10, -1, -1, HS_ONE_WAY_FROM},
+    {10, -1, -1, HS_ONE_WAY_FROM},     {3000, 10, 1501, HS_ONE_WAY_TO},
+    {3000, 10, -1, HS_ONE_WAY_NO},
 };
 
 START_TEST(one_way_is_heard_in_one_direction_for_long_enough)
@@ -192,11 +193,118 @@ static const struct {
     {{.mesh = HS_TOPO_INDIRECT, .flags = HS_NODE_FAIL}, false},
     {{.mesh = HS_TOPO_NEIGHBOUR, .link_from_ms = 1, .ping_sent_ms = 1}, true},
     {{.mesh = HS_TOPO_NEIGHBOUR, .ping_sent_ms = 1}, false},
+    {{.mesh = HS_TOPO_NEIGHBOUR}, true},
+    {{.mesh = HS_TOPO_INDIRECT, .ping_sent_ms = 1}, true},
+    {{.mesh = HS_TOPO_FULL_MESH, .flags = HS_NODE_MYSELF}, true},
 };
 
 START_TEST(a_healthy_member_of_a_sparse_mesh_needs_no_link)
 {
     ck_assert_int_eq(hs_topo_is_connected(&connections[_i].node), connections[_i].is_connected);
+}
+END_TEST
+
+START_TEST(the_hash_tells_the_three_ports_apart)
+{
+    uint64_t seen[5] = {hs_topo_hash(t)};
+    uint16_t *ports[] = {&t->nodes[0].port, &t->nodes[0].tls_port, &t->nodes[0].cport};
+    for (int i = 0; i < 3; i++) {
+        *ports[i] = 1;
+        seen[i + 1] = hs_topo_hash(t);
+        *ports[i] = 0;
+    }
+    give(0, 0, 0);
+    seen[4] = hs_topo_hash(t);
+    for (int i = 0; i < 5; i++)
+        for (int j = 0; j < i; j++)
+            ck_assert_uint_ne(seen[i], seen[j]);
+}
+END_TEST
+
+START_TEST(each_direction_counts_as_a_link)
+{
+    ck_assert_uint_eq(hs_topo_links(t), 0);
+    t->nodes[0].link_to_ms = t->nodes[2].link_to_ms = t->nodes[2].link_from_ms = 5;
+    t->nodes[3].link_to_ms = 5;
+    ck_assert_uint_eq(hs_topo_links(t), 3);
+}
+END_TEST
+
+START_TEST(a_frame_is_recent_for_at_least_two_seconds)
+{
+    ck_assert_int_eq(hs_topo_recent_ms(1999), 2000);
+    ck_assert_int_eq(hs_topo_recent_ms(2001), 2001);
+}
+END_TEST
+
+START_TEST(a_follower_takes_only_the_changed_nodes_of_a_patch)
+{
+    struct hs_topo *to = hs_topo_create(4, 2, 16);
+    t->nodes[0].zone = hs_topo_string(t, "eu");
+    t->nodes[0].hostname = "";
+    give(1, 5, 5);
+    to->migrating_n = to->importing_n = 1;
+    hs_topo_follow(to, t);
+    ck_assert(to->nodes_n == 3 && to->owner[5] == 1 && to->nodes[3].config_epoch == 0);
+    ck_assert(to->migrating_n == 0 && to->importing_n == 0);
+    ck_assert_ptr_eq(to->nodes[0].zone, to->strings);
+    ck_assert_ptr_eq(to->nodes[0].hostname, t->nodes[0].hostname);
+    ck_assert_str_eq(to->nodes[0].zone, "eu");
+    t->nodes[0].config_epoch = t->nodes[1].config_epoch = t->nodes[2].config_epoch = 99;
+    t->nodes[1].services = hs_topo_string(t, "web 80 0\n");
+    t->strings[0] = 'X';
+    t->changed[t->changed_n++] = 1;
+    t->changed[t->changed_n++] = 2;
+    t->nodes_n = 2;
+    t->is_patch = true;
+    hs_topo_follow(to, t);
+    ck_assert(to->nodes_n == 2 && to->strings_n == 13);
+    ck_assert(to->nodes[0].config_epoch == 10 && to->nodes[2].config_epoch == 12);
+    ck_assert_uint_eq(to->nodes[1].config_epoch, 99);
+    ck_assert_str_eq(to->nodes[0].zone, "eu");
+    ck_assert_ptr_eq(to->nodes[1].services, to->strings + 3);
+    ck_assert_str_eq(to->nodes[1].services, "web 80 0\n");
+    hs_topo_destroy(to);
+}
+END_TEST
+
+START_TEST(a_clone_has_its_own_texts_and_is_no_patch)
+{
+    t->nodes[2].zone = hs_topo_string(t, "eu");
+    t->nodes[2].kept = t->kept_vars = "kept";
+    t->migrating[t->migrating_n++] = (struct hs_topo_open){5, 1};
+    t->importing[t->importing_n++] = (struct hs_topo_open){6, 2};
+    t->changed[t->changed_n++] = 2;
+    t->is_patch = true;
+    t->current_epoch = 77;
+    struct hs_topo *copy = hs_topo_clone(t);
+    t->strings[0] = 'X';
+    ck_assert_str_eq(copy->nodes[2].zone, "eu");
+    ck_assert(copy->nodes_n == 3 && copy->nodes_max == 3 && copy->current_epoch == 77);
+    ck_assert_uint_eq(hs_topo_hash(copy), hs_topo_hash(t));
+    ck_assert(copy->migrating[0].slot == 5 && copy->importing[0].slot == 6);
+    ck_assert(!copy->is_patch && copy->changed_n == 0);
+    ck_assert(copy->nodes[2].kept == NULL && copy->kept_vars == NULL);
+    ck_assert(copy->catalog == NULL && copy->listings == NULL);
+    hs_topo_destroy(copy);
+}
+END_TEST
+
+START_TEST(a_replaced_node_keeps_the_texts_that_have_not_changed)
+{
+    struct hs_topo_node *n = &t->nodes[0];
+    n->hostname = hs_topo_string(t, "h");
+    n->zone = hs_topo_string(t, "eu");
+    struct hs_topo_node old = *n;
+    n->hostname = hs_topo_string(t, "h");
+    n->zone = hs_topo_string(t, "us");
+    n->services = hs_topo_string(t, "s");
+    hs_topo_reuse_texts(t, n, old, 5);
+    ck_assert_ptr_eq(n->hostname, old.hostname);
+    ck_assert_str_eq(n->zone, "us");
+    ck_assert_str_eq(n->services, "s");
+    ck_assert_ptr_null(n->tags);
+    ck_assert_uint_eq(t->strings_n, 10);
 }
 END_TEST
 
@@ -217,6 +325,12 @@ int main(void)
                         (int)(sizeof(ways) / sizeof(ways[0])));
     tcase_add_loop_test(tc, a_healthy_member_of_a_sparse_mesh_needs_no_link, 0,
                         (int)(sizeof(connections) / sizeof(connections[0])));
+    tcase_add_test(tc, the_hash_tells_the_three_ports_apart);
+    tcase_add_test(tc, each_direction_counts_as_a_link);
+    tcase_add_test(tc, a_frame_is_recent_for_at_least_two_seconds);
+    tcase_add_test(tc, a_follower_takes_only_the_changed_nodes_of_a_patch);
+    tcase_add_test(tc, a_clone_has_its_own_texts_and_is_no_patch);
+    tcase_add_test(tc, a_replaced_node_keeps_the_texts_that_have_not_changed);
     suite_add_tcase(s, tc);
     SRunner *r = srunner_create(s);
     srunner_run_all(r, CK_NORMAL);

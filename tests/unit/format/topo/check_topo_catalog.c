@@ -1,48 +1,11 @@
-/* check_topo_catalog.c - an updated catalog equals a new one, and a hold never empties a service.
- */
+/* check_topo_catalog.c - an updated catalog equals a new one, and look-ups find what it has. */
 /* test: group=compute jobs=quick,asan */
-#include "hearsay/catalog.h"
-#include "hs_test.h"
+#include "catalog_int.h"
+#include "sample_catalog.h"
 
-#include <stdio.h>
-#include <string.h>
-
-enum { NODES = 60, ROUNDS = 1500 };
+enum { ROUNDS = 1500 };
 
 static struct hs_prng prng;
-
-static struct hs_topo_node member(uint32_t number, const char *services)
-{
-    struct hs_topo_node n = {.nodename = "", .services = services};
-    memset(n.id.hex, 'a', HS_ID_LEN);
-    snprintf(n.id.hex, HS_CATALOG_ID_LEN, "%08x", number);
-    n.id.hex[8] = 'b';
-    snprintf(n.ip, sizeof(n.ip), "10.0.0.%u", number % 16);
-    return n;
-}
-
-/* A copy of t, or an empty topology, as the next patch. */
-static struct hs_topo *successor(const struct hs_topo *t)
-{
-    struct hs_topo *next = hs_topo_create(NODES, 0, 0);
-    ck_assert_ptr_nonnull(next);
-    if (t != NULL)
-        hs_topo_follow(next, t);
-    next->base_serial = t != NULL ? t->serial : 0;
-    next->serial = next->base_serial + 1;
-    next->has_services = true;
-    return next;
-}
-
-/* Moves the catalog on to `next`, and returns `next`. */
-static struct hs_topo *publish(struct hs_topo *t, struct hs_topo *next)
-{
-    if (t != NULL && t->catalog != NULL)
-        ck_assert_ptr_nonnull(next->catalog = hs_catalog_clone(t->catalog));
-    ck_assert(hs_catalog_update(&next->catalog, t, next, true));
-    hs_topo_destroy(t);
-    return next;
-}
 
 static void change_randomly(struct hs_topo *t, uint32_t ix)
 {
@@ -70,28 +33,6 @@ static void change_randomly(struct hs_topo *t, uint32_t ix)
     }
     if (what == 5)
         snprintf(n->ip, sizeof(n->ip), "fd00::%u", draw % 4);
-}
-
-static void ck_same_list(const struct hs_instances *a, const struct hs_instances *b)
-{
-    ck_assert_uint_eq(a->n, b->n);
-    ck_assert(a->n == 0 || memcmp(a->v, b->v, a->n * sizeof(a->v[0])) == 0);
-}
-
-static void ck_equals_a_new_catalog(const struct hs_topo *t)
-{
-    struct hs_catalog *fresh = NULL;
-    ck_assert(hs_catalog_update(&fresh, NULL, t, true));
-    ck_same_list(&fresh->names, &t->catalog->names);
-    ck_assert_uint_eq(fresh->services_n, t->catalog->services_n);
-    for (uint32_t i = 0; i < fresh->services_n; i++) {
-        const struct hs_catalog_service *a = fresh->services[i], *b = t->catalog->services[i];
-        ck_assert(b == hs_catalog_find(t, a->name) && a->digest == b->digest &&
-                  a->ready_n == b->ready_n && a->kept_n == b->kept_n &&
-                  a->reserve_n == b->reserve_n);
-        ck_same_list(&a->instances, &b->instances);
-    }
-    hs_catalog_destroy(fresh);
 }
 
 START_TEST(any_sequence_of_changes_gives_the_catalog_of_the_result)
@@ -177,14 +118,196 @@ START_TEST(a_hold_never_empties_a_service)
 }
 END_TEST
 
+static const struct {
+    uint32_t number;
+    const char *ip, *services;
+} hosts[] = {
+    {9, "9.0.0.200", "web 90 0\n"}, {8, "10.0.0.9", "web 81 0\nweb 79 0\n"},
+    {7, "10.0.0.9", "web 80 0\n"},  {1, "10.0.0.10", "web 70 0\nweb 70 2\n"},
+    {2, "10.0.0.10", "web 70 0\n"}, {6, "fd00::9", "web 60 0\n"},
+    {5, "fd00::10", "web 50 0\n"},
+};
+
+START_TEST(instances_are_sorted_by_address_port_and_id)
+{
+    struct hs_topo *t = successor(NULL);
+    char order[64] = "";
+    for (t->nodes_n = 0; t->nodes_n < 7; t->nodes_n++) {
+        uint32_t k = t->nodes_n * (uint32_t)_i % 7; /* one of six permutations */
+        t->nodes[t->nodes_n] = member(hosts[k].number, hosts[k].services);
+        snprintf(t->nodes[t->nodes_n].ip, HS_IP_LEN, "%s", hosts[k].ip);
+    }
+    t = publish(NULL, t);
+    const struct hs_instances *all = &hs_catalog_find(t, "web")->instances;
+    for (const struct hs_instance *in = all->v; in < all->v + all->n; in++)
+        snprintf(order + strlen(order), 8, "%c.%d ", t->nodes[in->node].id.hex[7], in->index);
+    ck_assert_str_eq(order, "9.0 8.1 7.0 8.0 1.0 1.1 2.0 6.0 5.0 ");
+    hs_topo_destroy(t);
+}
+END_TEST
+
+START_TEST(a_service_is_found_by_its_whole_name_in_any_case)
+{
+    static const char *const unknown[] = {"", "a", "w", "web-", "web-22", "zz"};
+    struct hs_topo *t = successor(NULL);
+    char longest[128];
+    uint32_t n = 7;
+    ck_assert(hs_catalog_select(t, NULL, &n) == NULL && n == 0);
+    snprintf(longest, sizeof(longest), "%s 1 0\n", letters(63));
+    t->nodes[t->nodes_n++] = member(1, "web-2 1 0\nwe 1 0\nweb 1 0\ndb 1 0\n");
+    t->nodes[t->nodes_n++] = member(2, longest);
+    t = publish(NULL, t);
+    const struct hs_catalog_service *const *all = hs_catalog_select(t, NULL, &n);
+    ck_assert_uint_eq(n, 5);
+    ck_assert_ptr_eq(hs_catalog_find(t, "DB"), all[0]);
+    ck_assert_ptr_eq(hs_catalog_find(t, "we"), all[1]);
+    ck_assert_ptr_eq(hs_catalog_find(t, "wEb"), all[2]);
+    ck_assert_ptr_eq(hs_catalog_find(t, "web-2"), all[3]);
+    ck_assert_ptr_eq(hs_catalog_find(t, letters(63)), all[4]);
+    ck_assert_ptr_null(hs_catalog_find(t, letters(64)));
+    for (size_t i = 0; i < sizeof(unknown) / sizeof(unknown[0]); i++)
+        ck_assert_ptr_null(hs_catalog_find(t, unknown[i]));
+    hs_topo_destroy(t);
+}
+END_TEST
+
+/* A letter for each result: Ready, Held down, damPed, Kept, Failing, draiNed, Down. */
+static const struct {
+    struct hs_topo_node node;
+    const char *standings; /* when passed, damped, refused and in maintenance */
+} standings[] = {
+    {{.flags = 0}, "RPFN"},
+    {{.is_drained = true}, "NNNN"},
+    {{.is_doubted = true}, "DDDD"},
+    {{.is_doubted = true, .is_kept = true}, "KFFN"},
+    {{.is_doubted = true, .is_unstable = true}, "HHDD"},
+    {{.is_doubted = true, .is_unstable = true, .is_drained = true}, "DDDD"},
+    {{.flags = HS_NODE_FAIL, .is_unstable = true}, "DDDD"},
+};
+
+START_TEST(a_standing_follows_from_the_member_and_the_result)
+{
+    static const uint16_t results[] = {HS_CHECK_PASSED, HS_CHECK_FLAPS, HS_CHECK_REFUSED,
+                                       HS_CHECK_MAINTENANCE};
+    char got[5] = "";
+    for (size_t k = 0; k < 4; k++)
+        got[k] = "RHPKFND"[catalog_standing(&standings[_i].node, results[k])];
+    ck_assert_str_eq(got, standings[_i].standings);
+}
+END_TEST
+
+START_TEST(an_instance_is_described_from_a_plain_list_or_from_definitions)
+{
+    struct hs_topo *t = two_members();
+    struct hs_description d;
+    t->nodes[0].services = "db 1 0\nweb 80 3\n";
+    ck_assert(hs_catalog_describe(t, 0, 1, &d));
+    ck_assert_str_eq(text_of(d.definition.fields), "service=web|id=web|port=80|check=service:web|");
+    ck_assert(d.definition.port == 80 && d.results[0] == 3);
+    ck_assert(!hs_catalog_describe(t, 0, 2, &d));
+    define(t, 1, "service=longer|id=a|port=1|check=a|service=Web|id=b|port=81|check=b|check=c|",
+           (const uint16_t[]){2, 0, 4});
+    ck_assert(hs_catalog_describe(t, 1, 0, &d) && hs_catalog_describe(t, 1, 1, &d));
+    ck_assert_str_eq(d.service.name, "web");
+    ck_assert_str_eq(d.definition.name, "Web");
+    ck_assert(d.service.port == 81 && d.service.result == 4);
+    ck_assert(d.results[0] == 0 && d.results[1] == 4);
+    ck_assert(!hs_catalog_describe(t, 1, 2, &d));
+    hs_topo_destroy(t);
+}
+END_TEST
+
+static const struct {
+    const char *name, *nodes;
+    bool exists;
+} lookups[] = {
+    {"a", "3 0 1 ", true},        {"b.a", "2 ", true},   {"x-eu", "4 ", true},
+    {"h.rack.eu", "5 ", true},    {"rack.eu", "", true}, {"eu", "", true},
+    {"00000007baaa", "7 ", true}, {"u", "", false},      {"ack.eu", "", false},
+    {"00000007baa", "", false},   {"c.a", "", false},    {"zz", "", false},
+    {"rack.et", "", false},       {"us", "", true},      {"ur", "", false},
+    {"x.h.rack.eu", "", false},
+};
+
+START_TEST(members_are_found_by_name_or_id_and_a_parent_domain_exists)
+{
+    static const char *const nodenames[] = {"a", "A", "b.a", "a", "x-eu", "H.Rack.eu", "y.us", ""};
+    const char *name = lookups[_i].name;
+    struct hs_topo *t = successor(NULL);
+    char got[32] = "";
+    uint32_t n = 7;
+    bool exists = true;
+    ck_assert(hs_catalog_members(t, name, strlen(name), &n, &exists) == NULL && n == 0 && !exists);
+    for (; t->nodes_n < 8; t->nodes_n++) {
+        t->nodes[t->nodes_n] = member(t->nodes_n, "");
+        t->nodes[t->nodes_n].nodename = nodenames[t->nodes_n];
+    }
+    snprintf(t->nodes[0].ip, HS_IP_LEN, "%s", t->nodes[1].ip);
+    snprintf(t->nodes[3].ip, HS_IP_LEN, "10.0.0.0");
+    t = publish(NULL, t);
+    ck_assert_uint_eq(t->catalog->names.n, 15);
+    const struct hs_instance *v = hs_catalog_members(t, name, strlen(name), &n, &exists);
+    for (uint32_t i = 0; i < n; i++)
+        snprintf(got + strlen(got), 8, "%u ", v[i].node);
+    ck_assert_str_eq(got, lookups[_i].nodes);
+    ck_assert_int_eq(exists, lookups[_i].exists);
+    hs_topo_destroy(t);
+}
+END_TEST
+
+/* Members 0 and 2 have one name, and member 1 has another. */
+static const struct {
+    uint16_t own_flags, other_flags, other_cport;
+    bool shares_ip, has_namesake, is_namesake, is_replaced;
+} twins[] = {
+    {0, 0, 0, true, true, true, false},
+    {0, HS_NODE_FAIL, 0, true, false, true, false},
+    {HS_NODE_FAIL, HS_NODE_FAIL, 0, true, false, false, false},
+    {HS_NODE_FAIL, 0, 0, true, true, false, true},
+    {HS_NODE_FAIL, 0, 1, true, true, false, false},
+    {HS_NODE_FAIL, 0, 0, false, true, false, false},
+};
+
+START_TEST(a_namesake_is_in_service_and_replaces_a_member_at_its_own_address)
+{
+    struct hs_topo *t = successor(NULL);
+    for (; t->nodes_n < 3; t->nodes_n++) {
+        t->nodes[t->nodes_n] = member(twins[_i].shares_ip ? 16 * t->nodes_n : t->nodes_n, "");
+        t->nodes[t->nodes_n].nodename = t->nodes_n == 1 ? "other" : "twin";
+    }
+    t->nodes[0].flags = twins[_i].own_flags;
+    t->nodes[2].flags = twins[_i].other_flags;
+    t->nodes[2].cport = twins[_i].other_cport;
+    t = publish(NULL, t);
+    ck_assert_int_eq(hs_catalog_has_namesake(t, 0), twins[_i].has_namesake);
+    ck_assert_int_eq(hs_catalog_has_namesake(t, 2), twins[_i].is_namesake);
+    ck_assert(!hs_catalog_has_namesake(t, 1));
+    ck_assert_int_eq(hs_catalog_is_replaced(t, 0), twins[_i].is_replaced);
+    ck_assert_uint_eq(hs_catalog_namesakes(t),
+                      twins[_i].has_namesake * hs_wire_id_hash(0, t->nodes[0].id.hex) +
+                          twins[_i].is_namesake * hs_wire_id_hash(0, t->nodes[2].id.hex));
+    hs_topo_destroy(t);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("topo catalog");
     TCase *tc = tcase_create("catalog");
     tcase_set_timeout(tc, 60);
+    tcase_add_checked_fixture(tc, NULL, ck_heap_is_empty);
     tcase_add_loop_test(tc, any_sequence_of_changes_gives_the_catalog_of_the_result, 1, 3);
     tcase_add_test(tc, a_version_changes_only_with_its_service);
     tcase_add_loop_test(tc, a_hold_never_empties_a_service, 0, sizeof(holds) / sizeof(holds[0]));
+    tcase_add_loop_test(tc, instances_are_sorted_by_address_port_and_id, 1, 7);
+    tcase_add_test(tc, a_service_is_found_by_its_whole_name_in_any_case);
+    tcase_add_loop_test(tc, a_standing_follows_from_the_member_and_the_result, 0,
+                        sizeof(standings) / sizeof(standings[0]));
+    tcase_add_test(tc, an_instance_is_described_from_a_plain_list_or_from_definitions);
+    tcase_add_loop_test(tc, members_are_found_by_name_or_id_and_a_parent_domain_exists, 0,
+                        sizeof(lookups) / sizeof(lookups[0]));
+    tcase_add_loop_test(tc, a_namesake_is_in_service_and_replaces_a_member_at_its_own_address, 0,
+                        sizeof(twins) / sizeof(twins[0]));
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }

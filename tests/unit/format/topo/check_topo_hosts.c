@@ -95,12 +95,82 @@ START_TEST(the_first_shards_are_named_and_all_are_counted)
 }
 END_TEST
 
+/* Each of the 4^6 placements of six masters is compared with a plain count. */
+START_TEST(a_place_with_half_of_the_masters_is_found_in_any_order)
+{
+    struct hs_topo *t = standing("a a a a a a", HS_TOPO_HOSTS);
+    for (uint32_t code = 0; code < 4096; code++) {
+        uint32_t counts[4] = {0}, most = 0;
+        struct hs_topo_crowd c;
+        for (uint32_t i = 0; i < 6; i++) {
+            uint32_t place = code >> 2 * i & 3;
+            t->nodes[i + 1].ip[0] = (char)('a' + place);
+            most = ++counts[place] > most ? counts[place] : most;
+        }
+        hs_topo_crowd(t, HS_TOPO_HOSTS, &c);
+        ck_assert_int_eq(c.is_spread, most < 6);
+        ck_assert_uint_eq(c.voters_n, most < 6 ? 6 : 0);
+        ck_assert_uint_eq(c.masters_n, most >= 3 && most < 6 ? most : 0);
+        if (c.masters_n > 0)
+            ck_assert_uint_eq(counts[t->nodes[c.master].ip[0] - 'a'], most);
+    }
+    hs_topo_destroy(t);
+}
+END_TEST
+
+START_TEST(a_shard_is_found_at_any_index)
+{
+    enum { SHARDS = 100 };
+    struct hs_topo *t = hs_topo_create(2 * SHARDS + 1, 0, 0);
+    for (uint32_t i = 0; i < 2 * SHARDS + 1; i++) { /* the last node is not in the topology */
+        t->nodes[i].slots_n = i < SHARDS || i == 2 * SHARDS;
+        t->nodes[i].master = i < SHARDS ? HS_TOPO_NONE : (uint16_t)(i % SHARDS);
+        snprintf(t->nodes[i].ip, HS_IP_LEN, "%u", i);
+    }
+    t->nodes_n = 2 * SHARDS;
+    for (uint32_t master = 0; master < SHARDS; master++) {
+        struct hs_topo_crowd c;
+        snprintf(t->nodes[SHARDS + master].ip, HS_IP_LEN, "%u", master);
+        hs_topo_crowd(t, HS_TOPO_HOSTS, &c);
+        ck_assert(c.shards_n == 1 && c.shards[0] == master && c.voters_n == SHARDS);
+        snprintf(t->nodes[SHARDS + master].ip, HS_IP_LEN, "elsewhere");
+    }
+    hs_topo_destroy(t);
+}
+END_TEST
+
+START_TEST(only_servers_count_and_the_first_node_may_be_one)
+{
+    struct hs_topo_crowd c;
+    struct hs_topo *t = standing("a a", HS_TOPO_HOSTS);
+    t->nodes[0].ip[0] = 'b';
+    t->nodes[3] = (struct hs_topo_node){.ip = "a", .slots_n = 1}; /* not in the topology */
+    hs_topo_crowd(t, HS_TOPO_HOSTS, &c);
+    ck_assert(!c.is_spread);
+    t->nodes[0].slots_n = 1;
+    hs_topo_crowd(t, HS_TOPO_HOSTS, &c);
+    ck_assert(c.is_spread && c.voters_n == 3 && c.masters_n == 2);
+    t->nodes[0].ip[0] = 'a';
+    t->nodes[1].ip[0] = 'b';
+    hs_topo_crowd(t, HS_TOPO_HOSTS, &c);
+    ck_assert(c.is_spread && c.voters_n == 3 && c.masters_n == 2);
+    t->nodes[0].slots_n = 0;
+    t->nodes[0].master = 2;
+    hs_topo_crowd(t, HS_TOPO_HOSTS, &c);
+    ck_assert(c.shards_n == 1 && c.shards[0] == 2);
+    hs_topo_destroy(t);
+}
+END_TEST
+
 static Suite *suite(void)
 {
     Suite *s = suite_create("topo hosts");
     TCase *t = tcase_create("hosts");
     tcase_add_test(t, whole_shards_and_half_of_the_masters_are_told);
     tcase_add_test(t, the_first_shards_are_named_and_all_are_counted);
+    tcase_add_test(t, a_place_with_half_of_the_masters_is_found_in_any_order);
+    tcase_add_test(t, a_shard_is_found_at_any_index);
+    tcase_add_test(t, only_servers_count_and_the_first_node_may_be_one);
     suite_add_tcase(s, t);
     return s;
 }

@@ -103,6 +103,18 @@ START_TEST(only_the_difference_of_two_sets_is_followed)
 }
 END_TEST
 
+START_TEST(a_key_may_have_any_letter_or_digit_and_five_signs)
+{
+    static const char allowed[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:/";
+    for (int c = 1; c < 256; c++) {
+        char tags[HS_TAGS_SIZE] = "";
+        ck_assert_int_eq(put(tags, (char[]){(char)c, '\0'}, "v"),
+                         strchr(allowed, c) != NULL ? HS_TAGS_OK : HS_TAGS_BAD_KEY);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("topo tags");
@@ -113,6 +125,7 @@ int main(void)
     tcase_add_test(t, the_largest_set_fills_its_buffer);
     tcase_add_test(t, malformed_texts_are_no_sets);
     tcase_add_test(t, only_the_difference_of_two_sets_is_followed);
+    tcase_add_test(t, a_key_may_have_any_letter_or_digit_and_five_signs);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

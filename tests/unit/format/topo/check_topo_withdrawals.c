@@ -1,7 +1,7 @@
 /* check_topo_withdrawals.c - which part of a change of instances a throttled member announces. */
 /* test: group=compute jobs=quick,asan */
+#include "counted_heap.h"
 #include "hearsay/offer.h"
-#include "hs_test.h"
 
 #include <string.h>
 
@@ -91,13 +91,28 @@ START_TEST(a_remainder_with_a_repeated_check_is_refused)
 }
 END_TEST
 
+START_TEST(a_listing_without_some_instances_keeps_the_results_of_the_others)
+{
+    struct hs_listing *all = listing_of((struct instances){WEB DB("") API, {DAMP, FAIL}});
+    struct hs_listing *last = hs_listing_without(all, 3), *first = hs_listing_without(all, 6);
+    ck_assert(last->definitions->n == 1 && last->definitions->v[0].port == 81);
+    ck_assert(first->definitions->n == 1 && first->definitions->v[0].port == 80);
+    ck_assert(last->results[0] == FAIL && first->results[0] == DAMP);
+    hs_listing_drop(all);
+    hs_listing_drop(last);
+    hs_listing_drop(first);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("topo_withdrawals");
     TCase *t = tcase_create("all");
+    tcase_add_checked_fixture(t, NULL, ck_heap_is_empty);
     tcase_add_loop_test(t, only_withdrawals_remain_of_a_change, 0,
                         sizeof(changes) / sizeof(changes[0]));
     tcase_add_test(t, a_remainder_with_a_repeated_check_is_refused);
+    tcase_add_test(t, a_listing_without_some_instances_keeps_the_results_of_the_others);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

@@ -82,6 +82,9 @@ static const struct {
     {NOW_S - DAY_S, 0, NOW_S - DAY_S + 1, HS_NODE_MASTER, true}, /* beyond the exact range */
     {NOW_S + DAY_S, 0, NOW_S + DAY_S + 1, HS_NODE_MASTER, true},
     {NOW_S + DAY_S, 0, NOW_S, HS_NODE_MASTER, false},
+    {NOW_S + DAY_S, 0, NOW_S + 1, HS_NODE_MASTER, true},
+    {NOW_S - 65533, 0, NOW_S - 65533, HS_NODE_MASTER, false}, /* the oldest exact time */
+    {NOW_S - 65534, 0, NOW_S - 65534, HS_NODE_MASTER, true},
 };
 
 START_TEST(an_entry_is_marked_unless_it_is_known_healthy_and_no_newer)
@@ -142,6 +145,72 @@ START_TEST(without_a_table_the_result_has_no_generation)
     append(0, HS_NODE_MASTER, NOW_S);
     hs_prefilter_gossip(NULL, &view, &parsed);
     ck_assert_uint_eq(parsed.generation, 0);
+    ck_assert_uint_eq(parsed.per_mark, 1);
+}
+END_TEST
+
+START_TEST(a_section_may_have_no_entry_or_only_suspects)
+{
+    publish(1, NOW_S);
+    ck_assert_uint_eq(parse(NULL), 0);
+    ck_assert_uint_eq(parsed.generation, 0);
+    view.frame += HS_GOSSIP_LEN; /* the bytes before the section look like a suspect too */
+    append(0, HS_NODE_PFAIL, 0);
+    append(0, HS_NODE_PFAIL, 0);
+    view.gossip_n = 1;
+    ck_assert_uint_eq(parse(NULL), 0);
+    ck_assert(parsed.generation == GENERATION && parsed.suspects_from == 0);
+    ck_assert_uint_eq(parsed.suspects_hash,
+                      hs_prefilter_id_hash(SEED, (const uint8_t *)id_of(0).hex));
+}
+END_TEST
+
+START_TEST(each_entry_of_a_short_section_has_its_own_mark)
+{
+    publish(1, NOW_S - 1);
+    for (uint32_t i = 0; i < 383; i++)
+        append(0, HS_NODE_MASTER, 0);
+    for (uint32_t i = 0; i < 383; i++) {
+        uint8_t *pong = frame + HS_HDR_LEN + i * HS_GOSSIP_LEN + HS_G_PONG_RECEIVED;
+        struct hs_entries e = {0};
+        hs_put32(pong, NOW_S);
+        hs_prefilter_gossip(table, &view, &parsed);
+        ck_assert(hs_prefilter_next(&parsed, &e) && e.from == i && e.n == 1);
+        ck_assert(!hs_prefilter_next(&parsed, &e));
+        hs_put32(pong, 0);
+    }
+}
+END_TEST
+
+START_TEST(a_result_for_all_entries_has_one_run)
+{
+    for (uint16_t n = 0; n <= 400; n++) {
+        struct hs_entries e = {0};
+        parsed = hs_prefilter_all(n);
+        ck_assert(parsed.per_mark == (n > 0 ? n : 1) && parsed.marks[0] == (n > 0));
+        ck_assert_int_eq(hs_prefilter_next(&parsed, &e), n > 0);
+        ck_assert(e.from == 0 && e.n == n && !hs_prefilter_next(&parsed, &e));
+    }
+}
+END_TEST
+
+START_TEST(a_table_has_a_power_of_two_of_at_least_three_slots_for_each_node)
+{
+    static const uint32_t sizes[][2] = {{0, 1}, {1, 4}, {5, 16}, {6, 32}, {16384, 65536}};
+    for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++)
+        ck_assert_uint_eq(hs_prefilter_table_size(sizes[i][0]), 24 + 8 * sizes[i][1]);
+}
+END_TEST
+
+START_TEST(a_reused_table_forgets_its_nodes_and_works_near_the_epoch)
+{
+    publish(2, NOW_S);
+    hs_prefilter_table_init(table, &(struct hs_prefilter_table_opts){2, GENERATION, 100, SEED});
+    hs_prefilter_table_add(table, hs_prefilter_id_hash(SEED, (const uint8_t *)id_of(0).hex), 1);
+    append(0, HS_NODE_MASTER, 1);
+    ck_assert_uint_eq(parse(NULL), 0);
+    append(1, HS_NODE_MASTER, 0);
+    ck_assert_uint_eq(parse(NULL), 1);
 }
 END_TEST
 
@@ -157,6 +226,11 @@ int main(void)
                         sizeof(lengths) / sizeof(lengths[0]));
     tcase_add_test(tc, the_suspects_at_the_end_are_hashed_in_any_order);
     tcase_add_test(tc, without_a_table_the_result_has_no_generation);
+    tcase_add_test(tc, a_section_may_have_no_entry_or_only_suspects);
+    tcase_add_test(tc, each_entry_of_a_short_section_has_its_own_mark);
+    tcase_add_test(tc, a_result_for_all_entries_has_one_run);
+    tcase_add_test(tc, a_table_has_a_power_of_two_of_at_least_three_slots_for_each_node);
+    tcase_add_test(tc, a_reused_table_forgets_its_nodes_and_works_near_the_epoch);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }

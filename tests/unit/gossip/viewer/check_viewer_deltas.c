@@ -89,6 +89,14 @@ START_TEST(a_delta_cannot_exceed_the_limit_of_definitions)
 }
 END_TEST
 
+START_TEST(a_delta_begins_with_a_nul_and_the_whole_hash_of_its_base)
+{
+    static const char head[] = "\0\1\2\3\4\5\6\7\x08";
+    ck_assert_uint_eq(deltas_base((struct hs_fields){head, head + HEAD}), 0x0102030405060708);
+    ck_assert_uint_eq(deltas_base((struct hs_fields){head, head + HEAD - 1}), 0);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("viewer_deltas");
@@ -97,6 +105,7 @@ int main(void)
                         sizeof(changes) / sizeof(changes[0]));
     tcase_add_test(t, a_piece_must_lie_within_the_base_and_the_delta);
     tcase_add_test(t, a_delta_cannot_exceed_the_limit_of_definitions);
+    tcase_add_test(t, a_delta_begins_with_a_nul_and_the_whole_hash_of_its_base);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

@@ -1,166 +1,6 @@
-/* check_viewer_listings.c - which instances a member has while its definitions are on their way.
- *
- * The test plays the core: it announces summaries, records requests, and delivers replies.
- */
+/* check_viewer_listings.c - which instances a member has while its definitions are on their way. */
 /* test: group=compute jobs=quick,asan */
-#include "hs_test.h"
-#include "viewer_int.h"
-
-#include <stdio.h>
-#include <string.h>
-
-enum { VERSIONS = 40, REPLY_MS = 250, OUTDATED_MS = 3000, STALLED_MS = 5000, WAIT_MS = 8000 };
-enum { MEMBERS = 4, BACKLOG_MAX = 8, RELAY_MS = 5000 };
-
-static struct hs_viewer *v;
-static struct hs_topo *seen;
-static struct hs_definitions *versions[VERSIONS]; /* the first instance has the port 1000 + index */
-static char summaries[MEMBERS][HS_SERVICES_SIZE];
-static uint32_t asked_n[VERSIONS], sent_n[VERSIONS];
-static bool is_failed[MEMBERS];
-static struct hs_field_buffer last_data; /* of a request or a reply */
-
-static struct hs_node_id id_of(uint32_t member)
-{
-    struct hs_node_id id;
-    memset(id.hex, 'a' + (int)member, HS_ID_LEN);
-    return id;
-}
-
-bool hs_core_has_member(struct hs_core *c, const struct hs_node_id *id)
-{
-    (void)c;
-    return summaries[id->hex[0] - 'a'][0] != '\0';
-}
-
-const struct hs_node_id *hs_core_node_id(const struct hs_core *c, hs_ix node)
-{
-    static struct hs_node_id id;
-    (void)c;
-    id = id_of(node);
-    return &id;
-}
-
-static bool may_step(void *ctx)
-{
-    (void)ctx;
-    return true;
-}
-
-static void step(void *ctx, const struct hs_event *ev)
-{
-    const struct hs_definitions_message *m = ev->cmd->definitions;
-    (void)ctx;
-    if (ev->cmd->type != HS_CMD_DEFINITIONS_KNOWN) {
-        last_data.n = m->fields_n;
-        memcpy(last_data.p, m->fields, m->fields_n);
-    }
-    for (uint32_t k = 0; k < VERSIONS; k++) {
-        bool is_it = m->hash == versions[k]->hash;
-        asked_n[k] += is_it && ev->cmd->type == HS_CMD_DEFINITIONS_ASK;
-        sent_n[k] += is_it && ev->cmd->type == HS_CMD_DEFINITIONS_SEND;
-    }
-}
-
-static void set_up(void)
-{
-    static struct hs_field_buffer fields;
-    for (uint32_t k = 0; k < VERSIONS; k++) {
-        hs_fields_clear(&fields);
-        hs_fields_put(&fields, "service=web");
-        hs_fields_put(&fields, "id=web");
-        hs_fields_put(&fields, "port=%u", 1000 + k);
-        hs_fields_put(&fields, "check=service:web");
-        hs_fields_put(&fields, "service=unchanged");
-        hs_fields_put(&fields, "id=unchanged");
-        hs_fields_put(&fields, "port=1");
-        ck_assert_ptr_nonnull(versions[k] = hs_definitions_create(hs_fields_of(&fields)));
-        asked_n[k] = sent_n[k] = 0;
-    }
-    memset(summaries, 0, sizeof(summaries));
-    memset(is_failed, 0, sizeof(is_failed));
-    ck_assert_ptr_nonnull(v = hs_alloc(sizeof(*v)));
-    v->conf = (struct hs_viewer_conf){.may_step = may_step, .step = step};
-    v->now_ms = 1000000;
-    seen = NULL;
-}
-
-static void tear_down(void)
-{
-    hs_topo_destroy(seen);
-    listings_fini(&v->listings);
-    definitions_fini(&v->store);
-    hs_free(v);
-    for (uint32_t k = 0; k < VERSIONS; k++)
-        hs_definitions_drop(versions[k]);
-}
-
-static void publish(void)
-{
-    struct hs_topo *t = hs_topo_create(MEMBERS, 0, MEMBERS * HS_SERVICES_SIZE);
-    ck_assert_ptr_nonnull(t);
-    for (uint32_t i = 0; i < MEMBERS; i++)
-        t->nodes[t->nodes_n++] = (struct hs_topo_node){.id = id_of(i),
-                                                       .flags = is_failed[i] ? HS_NODE_FAIL : 0,
-                                                       .services = hs_topo_string(t, summaries[i])};
-    t->has_services = t->has_list = true;
-    ck_assert(listings_attach(v, seen, t, false));
-    listings_await_first(v, t, WAIT_MS);
-    hs_topo_destroy(seen);
-    seen = t;
-    definitions_advance(v);
-}
-
-/* Reviews at the end too, so that a deadline is exact. */
-static void run(int64_t ms)
-{
-    for (int64_t end = v->now_ms + ms; v->now_ms < end;) {
-        if (++v->now_ms == end)
-            v->listings.review_ms = 0;
-        definitions_advance(v);
-        if (listings_review(v))
-            publish();
-    }
-}
-
-static void announce(uint32_t member, uint32_t version, uint16_t result)
-{
-    struct hs_services_summary s = {.hash = versions[version]->hash, .n = 1, .results = {result}};
-    hs_services_put_summary(summaries[member], &s);
-    publish();
-}
-
-/* Returns whether a listing has waited for the item. */
-static bool receive(struct hs_item item)
-{
-    uint8_t frame[1024] = {0};
-    struct hs_node_id id = id_of(1);
-    item.id = (const uint8_t *)id.hex;
-    uint32_t len = HS_MESH_HDR_LEN + hs_wire_put_item(frame + HS_MESH_HDR_LEN, &item);
-    bool is_awaited =
-        hs_viewer_receive(v, (hs_mono){v->now_ms}, (struct hs_link){1, 1},
-                          &(struct hs_view){.frame = frame, .len = len, .type = HS_MSG_MESH});
-    definitions_advance(v);
-    publish();
-    return is_awaited;
-}
-
-static bool arrives(uint32_t version)
-{
-    struct hs_fields f = versions[version]->fields;
-    return receive((struct hs_item){.type = HS_ITEM_DEFINITIONS,
-                                    .number = versions[version]->hash,
-                                    .data = (const uint8_t *)f.p,
-                                    .data_len = (uint32_t)(f.end - f.p)});
-}
-
-static void ck_lists(uint32_t member, uint32_t version, uint16_t result)
-{
-    struct hs_service s;
-    ck_assert(hs_catalog_instance_at(seen, member, 0, &s));
-    ck_assert_uint_eq(s.port, 1000 + version);
-    ck_assert_uint_eq(s.result, result);
-}
+#include "played_core.h"
 
 START_TEST(late_definitions_are_listed_with_their_own_last_results)
 {
@@ -284,12 +124,6 @@ START_TEST(only_definitions_that_a_listing_waits_for_hasten_a_snapshot)
 }
 END_TEST
 
-static bool data_arrives(enum hs_item_type type, uint32_t version, const void *data, uint32_t n)
-{
-    return receive((struct hs_item){
-        .type = (uint16_t)type, .number = versions[version]->hash, .data = data, .data_len = n});
-}
-
 START_TEST(only_a_first_request_names_the_listed_definitions)
 {
     announce(1, 0, HS_CHECK_PASSED);
@@ -342,6 +176,154 @@ START_TEST(only_an_asker_with_a_known_base_gets_a_delta)
 }
 END_TEST
 
+START_TEST(a_summary_expires_ten_seconds_after_it_was_replaced)
+{
+    announce(1, 0, HS_CHECK_PASSED);
+    run(100);
+    announce(1, 1, HS_CHECK_PASSED);
+    v->now_ms += 9999 + _i;
+    announce(1, 2, HS_CHECK_PASSED);
+    ck_assert_int_eq(arrives(0), _i == 0);
+    ck_assert(arrives(1));
+}
+END_TEST
+
+START_TEST(a_waiting_member_keeps_its_last_instances_at_a_new_index)
+{
+    struct hs_service s;
+    if (_i == 0) {
+        snprintf(summaries[1], HS_SERVICES_SIZE, "web 1000 2\ndb 1 3\n");
+        publish();
+    } else {
+        announce(1, 0, HS_CHECK_REFUSED);
+        arrives(0);
+    }
+    order[1] = 2;
+    order[2] = 1;
+    announce(1, 1, HS_CHECK_PASSED);
+    ck_lists(2, 0, HS_CHECK_REFUSED);
+    ck_assert(hs_catalog_instance_at(seen, 2, 1, &s));
+    ck_assert_uint_eq(s.result, _i == 0 ? 3 : 0);
+    ck_assert_ptr_null(hs_topo_listing(seen, 1));
+}
+END_TEST
+
+START_TEST(a_listing_is_replaced_only_if_its_definitions_or_results_change)
+{
+    announce(1, 0, HS_CHECK_PASSED);
+    arrives(0);
+    const struct hs_listing *l = hs_topo_listing(seen, 1);
+    publish();
+    ck_assert_ptr_eq(hs_topo_listing(seen, 1), l);
+    announce(1, 0, HS_CHECK_REFUSED);
+    ck_lists(1, 0, HS_CHECK_REFUSED);
+    snprintf(summaries[1], HS_SERVICES_SIZE, "web 1005 0\n");
+    publish();
+    ck_lists(1, 5, HS_CHECK_PASSED);
+}
+END_TEST
+
+START_TEST(a_summary_with_the_wrong_number_of_results_is_not_listed)
+{
+    struct hs_services_summary s = {.hash = versions[0]->hash, .n = 2};
+    hs_services_put_summary(summaries[1], &s);
+    publish();
+    arrives(0);
+    publish();
+    ck_assert_ptr_null(hs_topo_listing(seen, 1));
+}
+END_TEST
+
+START_TEST(a_late_listing_is_outdated_from_the_next_summary_on)
+{
+    publish();
+    is_unstable[1] = true; /* which still answers */
+    announce(1, 0, HS_CHECK_PASSED);
+    run(1000);
+    announce(1, 1, HS_CHECK_PASSED);
+    run(1000);
+    arrives(0);
+    run(OUTDATED_MS - 1000 - 1);
+    ck_assert_uint_eq(seen->outdated_n, 0);
+    run(1);
+    ck_assert_uint_eq(seen->outdated_n, 1);
+}
+END_TEST
+
+START_TEST(backlogs_are_reviewed_twice_a_second_and_report_only_changes)
+{
+    publish();
+    announce(1, 0, HS_CHECK_PASSED);
+    v->now_ms += OUTDATED_MS - 1;
+    ck_assert(!listings_review(v));
+    v->now_ms += 499;
+    ck_assert(!listings_review(v));
+    v->now_ms += 1;
+    ck_assert(listings_review(v));
+    v->now_ms += 500;
+    ck_assert(!listings_review(v));
+    ck_assert_uint_eq(known_n, 0);
+}
+END_TEST
+
+START_TEST(a_member_whose_request_was_refused_is_looked_at_again)
+{
+    publish();
+    v->store.wanted_n = 2 * HS_NODES_MAX;
+    announce(1, 0, HS_CHECK_PASSED);
+    ck_assert_uint_eq(hs_viewer_refused(v), 1);
+    has_room = false;
+    run(1);
+    ck_assert_uint_eq(known_n, 0);
+    has_room = true;
+    run(1);
+    ck_assert(known_n == 1 && last_cmd.id.hex[0] == 'b' && !last_cmd.hard);
+    summaries[1][0] = '\0';
+    run(1);
+    ck_assert(known_n == 1 && v->listings.backlogs == NULL);
+}
+END_TEST
+
+START_TEST(the_first_list_is_awaited_again_after_the_list_was_lost)
+{
+    publish();
+    announce(1, 0, HS_CHECK_PASSED);
+    ck_assert(seen->has_list);
+    has_list = false;
+    publish();
+    run(WAIT_MS);
+    has_list = true;
+    publish();
+    run(STALLED_MS - 1);
+    ck_assert(!seen->has_list);
+    run(1);
+    ck_assert(seen->has_list);
+}
+END_TEST
+
+START_TEST(a_first_list_does_not_wait_for_a_failed_member)
+{
+    is_failed[1] = true;
+    announce(1, 0, HS_CHECK_PASSED);
+    ck_assert(seen->has_list);
+}
+END_TEST
+
+/* The listings of the topology, a backlog and its summary each need memory. A request that has no
+ * memory is only refused. */
+START_TEST(a_topology_fails_without_memory_for_a_backlog)
+{
+    struct hs_services_summary s = {.hash = versions[0]->hash, .n = 1};
+    hs_services_put_summary(summaries[1], &s);
+    struct hs_topo *t = next_topology();
+    heap.fails_in = (uint32_t)_i + 1;
+    ck_assert_int_eq(listings_attach(v, NULL, t, false), _i >= 3);
+    ck_assert(heap_has_failed());
+    ck_assert_uint_eq(hs_viewer_refused(v), _i >= 3);
+    hs_topo_destroy(t);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("viewer listings");
@@ -358,6 +340,16 @@ int main(void)
     tcase_add_test(t, only_a_first_request_names_the_listed_definitions);
     tcase_add_loop_test(t, a_delta_needs_its_base_and_must_give_the_wanted_hash, 0, 3);
     tcase_add_loop_test(t, only_an_asker_with_a_known_base_gets_a_delta, 0, 6);
+    tcase_add_loop_test(t, a_summary_expires_ten_seconds_after_it_was_replaced, 0, 2);
+    tcase_add_loop_test(t, a_waiting_member_keeps_its_last_instances_at_a_new_index, 0, 2);
+    tcase_add_test(t, a_listing_is_replaced_only_if_its_definitions_or_results_change);
+    tcase_add_test(t, a_summary_with_the_wrong_number_of_results_is_not_listed);
+    tcase_add_test(t, a_late_listing_is_outdated_from_the_next_summary_on);
+    tcase_add_test(t, backlogs_are_reviewed_twice_a_second_and_report_only_changes);
+    tcase_add_test(t, a_member_whose_request_was_refused_is_looked_at_again);
+    tcase_add_test(t, the_first_list_is_awaited_again_after_the_list_was_lost);
+    tcase_add_test(t, a_first_list_does_not_wait_for_a_failed_member);
+    tcase_add_loop_test(t, a_topology_fails_without_memory_for_a_backlog, 0, 5);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

@@ -1,0 +1,192 @@
+/* check_topo_offer.c - the plain lists and summaries with which a member offers its instances. */
+/* test: group=compute jobs=quick,asan */
+#include "hearsay/offer.h"
+#include "written_fields.h"
+
+#include <stdio.h>
+
+#define PLAIN(name, port) "service=" name "|id=" name "|port=" port "|check=service:" name "|"
+#define HASH "#0123456789abcdef"
+
+static bool is_valid(const char *text)
+{
+    return hs_services_valid(text, strlen(text) + 1);
+}
+
+START_TEST(a_list_has_labels_ports_and_results_within_their_ranges)
+{
+    static const char *const good[] = {"", "a 1 0\n", "a-z09 65535 999\n0 9 0\n", HASH,
+                                       "#0123456789abcdef00OO"};
+    static const char *const bad[] = {"a",
+                                      "a 1 0",
+                                      " 1 0\n",
+                                      "-a 1 0\n",
+                                      "a- 1 0\n",
+                                      "A 1 0\n",
+                                      "a_b 1 0\n",
+                                      "a 0 0\n",
+                                      "a 65536 0\n",
+                                      "a 1 1000\n",
+                                      "a 1 \n",
+                                      "a 1\n0\n",
+                                      "a 655350 0\n",
+                                      "a 1 0\nb",
+                                      "#0123456789abcde",
+                                      "#0123456789abcdef0",
+                                      "#0123456789abcdefP0",
+                                      "#0123456789abcdef0P"};
+    for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++)
+        ck_assert_msg(is_valid(good[i]), "%s", good[i]);
+    for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
+        ck_assert_msg(!is_valid(bad[i]), "%s", bad[i]);
+    ck_assert(!hs_services_valid("a 1 0\n", 6));
+    ck_assert(hs_services_is_label(letters(63), 63) && !hs_services_is_label(letters(64), 64));
+}
+END_TEST
+
+START_TEST(a_list_has_at_most_16_services)
+{
+    char list[HS_SERVICES_SIZE] = "";
+    struct hs_service s = {"web", 0, 503};
+    for (s.port = 1; s.port <= 17; s.port++) {
+        ck_assert(is_valid(list));
+        hs_services_append(list, &s);
+    }
+    ck_assert(!is_valid(list));
+    memset(&s, 'x', sizeof(s));
+    ck_assert(hs_services_at(list, 16, &s) && s.port == 17 && s.result == 503);
+    ck_assert_str_eq(s.name, "web");
+    ck_assert(!hs_services_at(list, 17, &s));
+}
+END_TEST
+
+START_TEST(a_summary_has_a_hash_and_two_characters_for_each_of_128_results)
+{
+    struct hs_services_summary s = {.hash = 0x0123456789abcdef, .n = 3, .results = {0, 33, 999}};
+    char text[HS_SERVICES_SIZE];
+    hs_services_put_summary(text, &s);
+    ck_assert_str_eq(text, HASH "0011O7");
+    memset(&s, 0xff, sizeof(s));
+    ck_assert(hs_services_read_summary(text, &s) && s.hash == 0x0123456789abcdef && s.n == 3);
+    ck_assert(s.results[0] == 0 && s.results[1] == 33 && s.results[2] == 999);
+    ck_assert(!hs_services_read_summary("a0123456789abcdef", &s));
+    snprintf(text, sizeof(text), HASH "%0256d", 0);
+    ck_assert(hs_services_read_summary(text, &s) && s.n == 128);
+    snprintf(text, sizeof(text), HASH "%0258d", 0);
+    ck_assert(!hs_services_read_summary(text, &s));
+}
+END_TEST
+
+START_TEST(on_the_bus_a_summary_follows_the_plain_list)
+{
+    static const char both[] = "a 1 0\n\0" HASH, other[] = "a 1 0\n\0b", bad[] = "a\0" HASH;
+    ck_assert_ptr_eq(hs_services_from_wire(both, sizeof(both)), both + 7);
+    ck_assert_ptr_null(hs_services_from_wire(both, sizeof(both) - 1));
+    ck_assert_ptr_eq(hs_services_from_wire(both, 7), both);
+    ck_assert_ptr_eq(hs_services_from_wire(other, sizeof(other)), other);
+    ck_assert_ptr_null(hs_services_from_wire(bad, sizeof(bad)));
+}
+END_TEST
+
+START_TEST(every_result_has_a_phrase)
+{
+    char buf[HS_CHECK_ERROR_SIZE];
+    ck_assert_str_eq(hs_services_error(0, buf), "");
+    ck_assert_str_eq(hs_services_error(18, buf), "the reply is not a gRPC health status");
+    ck_assert_str_eq(hs_services_error(19, buf), "check error 19");
+    ck_assert_str_eq(hs_services_error(99, buf), "check error 99");
+    ck_assert_str_eq(hs_services_error(100, buf), "HTTP status 100");
+}
+END_TEST
+
+static struct hs_offer offer;
+
+/* Returns whether the offer has a summary, which must name the definitions and all results. */
+static bool write_offer(const char *text, const uint16_t *results)
+{
+    struct hs_definitions *d = definitions_of(text);
+    struct hs_services_summary s;
+    memset(&offer, 'x', sizeof(offer));
+    hs_offer_write(&offer, d, results);
+    bool has_summary = hs_services_read_summary(offer.services, &s);
+    ck_assert_ptr_eq(offer.definitions, has_summary ? d : NULL);
+    if (has_summary) {
+        ck_assert(s.hash == d->hash && s.n == d->checks_n);
+        ck_assert_mem_eq(s.results, results, s.n * sizeof(results[0]));
+    } else {
+        ck_assert_str_eq(offer.fallback, "");
+    }
+    hs_definitions_drop(d);
+    return has_summary;
+}
+
+static const struct {
+    const char *definitions, *list;
+    bool has_summary;
+} offers[] = {
+    {"", "", false},
+    {PLAIN("long", "1") PLAIN("db", "2"), "long 1 2\ndb 2 3\n", false},
+    {PLAIN("web", "80") "tag=a|", "web 80 2\n", true},
+    {PLAIN("db", "1") PLAIN("Web", "80"), "db 1 2\nweb 80 3\n", true},
+    {PLAIN("web", "80") "address=host|", "", true},
+    {PLAIN("web", "0") PLAIN("db", "1"), "db 1 3\n", true},
+    {PLAIN("db", "1") PLAIN("a_b", "80"), "db 1 2\n", true},
+};
+
+START_TEST(a_summary_is_offered_only_if_a_plain_list_does_not_say_everything)
+{
+    for (size_t i = 0; i < sizeof(offers) / sizeof(offers[0]); i++) {
+        bool has_summary = write_offer(offers[i].definitions, (const uint16_t[]){2, 3});
+        ck_assert_int_eq(has_summary, offers[i].has_summary);
+        ck_assert_str_eq(has_summary ? offer.fallback : offer.services, offers[i].list);
+    }
+}
+END_TEST
+
+/* All names have name_n characters, except for the last. A summary takes 17 bytes and two for each
+ * check, a line takes 11 bytes besides its name, and both texts have 497 bytes with their NULs. */
+static const struct {
+    uint32_t n;
+    int name_n, last_n;
+    bool has_tag, has_summary;
+    uint32_t listed_n;
+} crowds[] = {
+    {16, 20, 20, false, false, 16}, {17, 2, 2, false, true, 16},  {6, 60, 20, false, false, 6},
+    {6, 60, 21, false, true, 5},    {16, 17, 15, true, true, 16}, {16, 17, 16, true, true, 15},
+};
+
+START_TEST(a_plain_list_has_the_instances_that_fit)
+{
+    static const uint16_t results[17];
+    for (size_t i = 0; i < sizeof(crowds) / sizeof(crowds[0]); i++) {
+        char text[4096];
+        struct hs_service s;
+        size_t used = 0;
+        for (uint32_t k = 0; k < crowds[i].n; k++) {
+            int n = k + 1 < crowds[i].n ? crowds[i].name_n : crowds[i].last_n;
+            used += (size_t)snprintf(text + used, sizeof(text) - used, PLAIN("%0*u", "80") "%s", n,
+                                     k, n, k, n, k, crowds[i].has_tag ? "tag=a|" : "");
+        }
+        ck_assert_int_eq(write_offer(text, results), crowds[i].has_summary);
+        const char *list = crowds[i].has_summary ? offer.fallback : offer.services;
+        ck_assert(hs_services_at(list, crowds[i].listed_n - 1, &s));
+        ck_assert(!hs_services_at(list, crowds[i].listed_n, &s));
+    }
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("topo offer");
+    TCase *tc = tcase_create("all");
+    tcase_set_timeout(tc, 60);
+    tcase_add_test(tc, a_list_has_labels_ports_and_results_within_their_ranges);
+    tcase_add_test(tc, a_list_has_at_most_16_services);
+    tcase_add_test(tc, a_summary_has_a_hash_and_two_characters_for_each_of_128_results);
+    tcase_add_test(tc, on_the_bus_a_summary_follows_the_plain_list);
+    tcase_add_test(tc, every_result_has_a_phrase);
+    tcase_add_test(tc, a_summary_is_offered_only_if_a_plain_list_does_not_say_everything);
+    tcase_add_test(tc, a_plain_list_has_the_instances_that_fit);
+    suite_add_tcase(s, tc);
+    return hs_test_main(s);
+}
