@@ -249,6 +249,9 @@ START_TEST(a_repeated_name_in_a_plain_list_gets_its_port_into_the_id)
     ck_assert_str_eq(text_of(hs_fields_of(&buffer)),
                      "service=a|id=a|port=1|check=service:a|service=b|id=b|port=2|check=service:b|"
                      "service=a|id=a:65535|port=65535|check=service:a:65535|");
+    hs_fields_clear(&buffer);
+    hs_definitions_put_plain(&buffer, "b 1 0\na 2 0\n");
+    ck_assert_ptr_nonnull(strstr(text_of(hs_fields_of(&buffer)), "|id=a|"));
 }
 END_TEST
 

@@ -23,6 +23,8 @@ START_TEST(every_part_of_the_frame_can_be_assembled)
             size_t len =
                 hs_prefilter_assemble(pieces, hs_prefilter_gather(&o, skip, pieces), got, max);
             ck_assert_uint_eq(len, max < 8 - skip ? max : 8 - skip);
+            ck_assert_int_eq(hs_prefilter_gather(&o, skip, pieces),
+                             (skip < 1) + (skip < 3) + (skip < 8));
             ck_assert_mem_eq(got, frame + skip, len);
             ck_assert_uint_eq(got[len], 0);
         }
