@@ -6,6 +6,7 @@
 . tools/dev.d/common.sh
 
 export HS_SKIPS=declared # a skip that the test has not declared is a failure
+trap 'exit 130' INT      # an interrupted job must not start the next job
 LOGS=build/logs
 PASSED=0 FAILED=0 SKIPPED=0 TABLE='' WHY='' CHOSEN=() KNOWN=()
 
@@ -48,15 +49,22 @@ job() {
     logged "$1" "$LOGS/$1.log" timeout --verbose --kill-after 30 "${@:2}"
 }
 
+# choose SCRIPT [JOB... | --list]: refuses an unknown job before any job runs.
+choose() {
+    local name known
+    CHOSEN=("${@:2}")
+    [[ ${#CHOSEN[@]} != 0 && ${CHOSEN[*]} != --list ]] || return 0
+    known=$("$1" --list | paste -sd ' ')
+    for name in "${CHOSEN[@]}"; do
+        [[ " $known " == *" $name "* ]] || die "there is no job '$name'; there are $known"
+    done
+}
+
 finish() {
-    local name
     if [ "${CHOSEN[*]}" = --list ]; then
         printf '%s\n' "${KNOWN[@]}"
         return
     fi
-    for name in "${CHOSEN[@]}"; do
-        [[ " ${KNOWN[*]} " == *" $name "* ]] || die "there is no job '$name'; there are ${KNOWN[*]}"
-    done
     printf '%s\n%-14s %46d s%s\n' "$TABLE" total "$SECONDS" "$WHY"
     summary $PASSED $FAILED $SKIPPED
     [ $FAILED = 0 ]

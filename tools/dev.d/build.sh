@@ -113,6 +113,7 @@ servers_in() {
 verb_interop() {
     local dir=${1:-} server servers=() arguments page=() status=0
     REPORTS=()
+    need_test
     arguments=(-E interop_large) # no stock server takes part in it
     case $dir in
     "" | chosen)
