@@ -1,7 +1,8 @@
 # hs_test() registers a test as its declaration says. docs/internals/testing.md has the format.
 
 set(test_jobs quick rest nightly asan asan-nightly tsan tsan-nightly)
-set(other_runners trials consul) # commands of tools/dev that find their files without CTest
+# `tools/dev trials` and `tools/dev consul` find the files of these suites without CTest.
+set(other_runners "guard: trials" "hosts: trials" "consul: consul")
 
 # Two pools limit how many tests run at once. `compute` has one slot per core. `load` is the share
 # of the cores, in percent, that waiting tests may use. Sanitized programs need more of it.
@@ -36,7 +37,8 @@ endforeach()
 # read_declaration(NAME PATH) sets `declaration`, and records the skips that the file allows.
 function(read_declaration name path)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path})
-  file(STRINGS ${path} lines REGEX "^(#|/\\*) (test|may skip): ")
+  set_property(GLOBAL APPEND PROPERTY declared_files ${path})
+  file(STRINGS ${path} lines ENCODING UTF-8 REGEX "^(#|/\\*) (test|may skip): ")
   set(found "")
   foreach(line IN LISTS lines)
     string(REGEX REPLACE "^(#|/\\*) | \\*/$" "" line "${line}")
@@ -61,11 +63,12 @@ function(hs_test name suite)
   if(T_FILE)
     read_declaration(${name} ${T_FILE})
   endif()
-  if(declaration MATCHES "^test: jobs=([a-z]+)$" AND CMAKE_MATCH_1 IN_LIST other_runners)
+  string(REPLACE "test: jobs=" "${suite}: " runner "${declaration}")
+  if(runner IN_LIST other_runners)
     return()
   endif()
   if(NOT declaration MATCHES
-     "^test: group=(compute|alone|waiting load=([1-9][0-9]?|100)) jobs=([a-z,-]+)$")
+     "^test: group=(compute|alone|waiting load=([1-9][0-9]?|100)) jobs=([a-z][a-z,-]*)$")
     message(FATAL_ERROR "${name} ${T_FILE}: cannot read '${declaration}'; "
                         "see docs/internals/testing.md")
   endif()
@@ -108,4 +111,17 @@ function(hs_test name suite)
   endif()
   set_tests_properties(${name} PROPERTIES LABELS "${suite};${group};${jobs}" SKIP_RETURN_CODE 77
                                           ENVIRONMENT "${T_ENV}")
+endfunction()
+
+# Call last. Refuses a file that looks like a test, but that no rule has found.
+function(refuse_stray_tests directory)
+  file(GLOB_RECURSE paths CONFIGURE_DEPENDS ${directory}/*.py ${directory}/*.c)
+  get_property(declared GLOBAL PROPERTY declared_files)
+  list(REMOVE_ITEM paths ${declared})
+  foreach(path ${paths})
+    file(STRINGS ${path} lines REGEX "^((#|/\\*) test: |START_TEST)")
+    if(lines OR path MATCHES "/test[-_][^/]*$")
+      message(FATAL_ERROR "${path} would run nowhere; docs/internals/testing.md has the file names")
+    endif()
+  endforeach()
 endfunction()

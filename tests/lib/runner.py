@@ -85,4 +85,6 @@ def main(needs_namespace: bool = False, side_by_side: int = 1) -> typing.NoRetur
     result = unittest.main("__main__", testRunner=runner, testLoader=Loader(), exit=False).result
     if not result.testsRun and not result.skipped and MARK != "every_version":
         sys.exit(NO_TEST)
+    if result.expectedFailures:
+        sys.exit("FAILED: an expected failure hides a test's result; declare a skip instead")
     sys.exit(not result.wasSuccessful())

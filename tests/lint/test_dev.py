@@ -111,6 +111,7 @@ class Dev(unittest.TestCase):
     def test_a_missing_or_wrong_declaration_is_refused(self):
         for line, complaint in (("", "needs one line"), (DECLARED * 2, "needs one line"),
                                 ("# test: group=fast jobs=quick\n", "cannot read"),
+                                ("# test: jobs=trials\n", "cannot read"),
                                 ("# test: group=waiting jobs=quick\n", "cannot read"),
                                 ("# test: group=alone jobs=quick,never\n", "no job 'never'")):
             with self.subTest(line):
@@ -118,6 +119,15 @@ class Dev(unittest.TestCase):
                 done = self.dev("test")
                 self.assertEqual(done.returncode, 1)
                 self.assertRegex(" ".join(done.stderr.split()), rf"t\.py.*{complaint}")
+
+    def test_a_test_file_that_would_run_nowhere_is_refused(self):
+        (self.root / "tests/sub").mkdir(parents=True)
+        (self.root / "tests/sub/zz.py").write_text(DECLARED)
+        (self.root / "CMakeLists.txt").write_text(
+            CMAKE + f"hs_test(t x FILE {self.root}/tests/t.py COMMAND true)\n"
+            f"refuse_stray_tests({self.root}/tests)\n")
+        (self.root / "tests/t.py").write_text(DECLARED)
+        self.assertIn("sub/zz.py would run nowhere", " ".join(self.dev("test").stderr.split()))
 
     def test_no_waiting_test_runs_beside_one_that_runs_alone(self):
         test = 'hs_test({} x AS "group={} jobs=quick" COMMAND flock -n {} lock sleep 0.2)\n'
@@ -169,8 +179,8 @@ class Dev(unittest.TestCase):
 
     def test_an_unknown_step_is_refused(self):
         for verb in ("ci", "nightly"):
-            done = self.dev(verb, "dance")
-            self.assertEqual(done.returncode, 1)
+            done = self.dev(verb, "asan", "dance")
+            self.assertEqual((done.returncode, done.stdout), (1, ""))
             self.assertIn("no job 'dance'", done.stderr)
 
     def test_what_failed_is_named_at_the_end_with_the_reason(self):

@@ -7,6 +7,8 @@ import sys
 import tempfile
 import unittest
 
+import lib
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tools"))
 import mutants  # noqa: E402
@@ -116,4 +118,4 @@ class Mutate(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    lib.main()

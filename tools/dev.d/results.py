@@ -5,7 +5,8 @@ Prints the numbers of passed, failed and skipped tests. Standard error gets one 
 test with the reason, and one for each test that was skipped as a whole or in part. Every skipped
 case inside a test counts as one skipped test. A test that could not be started counts as failed.
 
-With HS_SKIPS=declared, a test fails if it skips for a reason that it has not declared.
+With HS_SKIPS=declared, a test fails if it skips for a reason that it has not declared. The
+declarations are for Debian's Redis, so HS_REDIS_SERVER also allows skips for `another version`.
 """
 import os
 import re
@@ -46,7 +47,7 @@ def skips(case: tree.Element) -> list[str]:
     reasons = re.findall(r"(?:^|\.\.\. )skipped ['\"](.*)['\"]$", said, re.M)
     counted = sum(map(int, re.findall(r"^(?:OK|FAILED) \(.*\bskipped=(\d+)", said, re.M)))
     reasons += [NO_REASON] * (counted - len(reasons))
-    reasons += re.findall(r"^skipped: (.*)$", said, re.M)
+    reasons += re.findall(r"(?:^|\.\.\. )skipped: (.*)$", said, re.M)
     return reasons or [NO_REASON] * is_skipped(case)
 
 
@@ -58,13 +59,15 @@ def main() -> None:
     build = Path(sys.argv[1])
     is_strict = os.environ.get("HS_SKIPS") == "declared"
     allowed = (build / "allowed-skips.txt").read_text().splitlines() if is_strict else []
+    has_other_server = "HS_REDIS_SERVER" in os.environ
     passed = skipped = 0
     failed = []
     for case in tree.parse(build / "ctest.xml").getroot().findall("testcase"):
         reasons = skips(case)
         distinct = list(dict.fromkeys(reasons))
         name = case.get("name")
-        undeclared = [r for r in distinct if is_strict and f"{name}: {r}" not in allowed]
+        undeclared = [r for r in distinct if is_strict and f"{name}: {r}" not in allowed
+                      and not (has_other_server and r.startswith("another version: "))]
         skipped += len(reasons)
         if reasons:
             what = "SKIPPED" if is_skipped(case) else f"SKIPPED {len(reasons)} of its cases"
