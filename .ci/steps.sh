@@ -21,7 +21,7 @@ why_failed() {
 logged() {
     local name=$1 log=$2 status=0 started=$SECONDS counts passed failed skipped
     echo "== $name"
-    "${@:3}" </dev/null 2>&1 | tee "$log" || status=1
+    "${@:3}" </dev/null 2>&1 | tee --ignore-interrupts "$log" || status=1
     counts=$(grep -Ex '[0-9]+ passed, [0-9]+ failed(, [0-9]+ skipped)?' "$log" | tail -n 1) || true
     read -r passed failed skipped <<<"${counts//[^0-9 ]/}"
     : "${passed:=$((1 - status))}" "${failed:=0}" "${skipped:=0}"
@@ -40,13 +40,21 @@ step() {
     rm -f "$log"
 }
 
+# limited SECONDS COMMAND...: timeout starts a process group, which the terminal's interrupt does
+# not reach. The shell makes a background command ignore interrupts, and env undoes that.
+limited() (
+    env --default-signal=INT,QUIT timeout --verbose --kill-after 30 "$@" &
+    trap 'kill $!' INT TERM HUP
+    wait $!
+)
+
 # job NAME SECONDS COMMAND...: runs unless CHOSEN names only other jobs. A job needs no earlier
 # job, and has its own log and time limit.
 job() {
     KNOWN+=("$1")
     [ ${#CHOSEN[@]} = 0 ] || [[ " ${CHOSEN[*]} " == *" $1 "* ]] || return 0
     mkdir -p "$LOGS"
-    logged "$1" "$LOGS/$1.log" timeout --verbose --kill-after 30 "${@:2}"
+    logged "$1" "$LOGS/$1.log" limited "${@:2}"
 }
 
 # choose SCRIPT [JOB... | --list]: refuses an unknown job before any job runs.

@@ -27,27 +27,20 @@ if(NOT status EQUAL 0) # some sandboxes have only one scheduling policy
   set(at_idle_priority nice -n 19)
 endif()
 
-set(allowed_skips ${CMAKE_BINARY_DIR}/allowed-skips.txt) # for tools/dev.d/results.py
-file(WRITE ${allowed_skips} "")
+set(test_files ${CMAKE_BINARY_DIR}/test-files.txt) # tools/dev.d/results.py reads their skips
+file(WRITE ${test_files} "")
 
 foreach(job ${test_jobs})
   add_custom_target(tests-${job}) # builds only what that job runs
 endforeach()
 
-# read_declaration(NAME PATH) sets `declaration`, and records the skips that the file allows.
+# read_declaration(NAME PATH) sets `declaration`, and records the test's file.
 function(read_declaration name path)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path})
   set_property(GLOBAL APPEND PROPERTY declared_files ${path})
-  file(STRINGS ${path} lines ENCODING UTF-8 REGEX "^(#|/\\*) (test|may skip): ")
-  set(found "")
-  foreach(line IN LISTS lines)
-    string(REGEX REPLACE "^(#|/\\*) | \\*/$" "" line "${line}")
-    if(line MATCHES "^may skip: (.*)")
-      file(APPEND ${allowed_skips} "${name}: ${CMAKE_MATCH_1}\n")
-    else()
-      list(APPEND found "${line}")
-    endif()
-  endforeach()
+  file(APPEND ${test_files} "${name} ${path}\n")
+  file(STRINGS ${path} found ENCODING UTF-8 REGEX "^(#|/\\*) test: ")
+  list(TRANSFORM found REPLACE "^(#|/\\*) | \\*/$" "")
   list(LENGTH found count)
   if(NOT count EQUAL 1)
     message(FATAL_ERROR "${path} needs one line such as 'test: group=compute jobs=quick,asan' "

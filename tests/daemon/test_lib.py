@@ -64,7 +64,7 @@ class Files(lib.Case):
             import os, lib
             class One(lib.Case):
                 def test_one(self): {body}
-            {main}"""))
+            """) + main)
         if is_denied:
             (home / "unshare").symlink_to("/bin/false")
         done = subprocess.run([sys.executable, home / "file.py"], text=True, timeout=60,
@@ -80,6 +80,18 @@ class Files(lib.Case):
     def test_a_file_that_runs_no_test_fails(self):
         status, output = self.run_file("pass", HS_FEW="1")
         self.assertEqual((status, output.splitlines()[-1]), (1, "FAILED: no test has run"))
+
+    def test_a_test_whose_body_would_not_run_fails_its_file(self):
+        for text in ("    async def test_b(self): assert False\nlib.main()",
+                     "    def test_b(self): assert False; yield\nlib.main()",
+                     "    def test_b(self): assert False\n    def test_b(self): pass\nlib.main()",
+                     "def test_b(): assert False\nlib.main()",
+                     "class Plain:\n    def test_b(self): assert False\nlib.main()",
+                     "lib.main()\nclass Late(lib.Case):\n    def test_b(self): assert False"):
+            with self.subTest(text):
+                status, output = self.run_file("pass", text)
+                self.assertEqual(status, 1)
+                self.assertRegex(output, r"file\.py:\d: test_b would never run")
 
     def test_a_file_has_its_own_network_if_this_file_has_one(self):
         ours = os.readlink("/proc/self/ns/net")

@@ -3,7 +3,9 @@
     HS_FEW=1     runs only the tests marked @few, which is CTest's share of a slow file
     HS_CHOSEN=1  runs only the tests marked @every_version, which CI runs with every server version
 """
+import ast
 import concurrent.futures
+import inspect
 import os
 import subprocess
 import sys
@@ -13,6 +15,7 @@ import unittest
 from lib import namespaces
 
 Test = typing.TypeVar("Test", bound=typing.Callable[..., None])
+FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
 NO_TEST = "FAILED: no test has run"
 MARK = next((mark for variable, mark in (("HS_FEW", "few"), ("HS_CHOSEN", "every_version"))
              if os.environ.get(variable) == "1"), None)
@@ -51,6 +54,23 @@ class Result(unittest.TextTestResult):
             self.stream.writeln(test.describe_nodes(error))
 
 
+def refuse_unreachable_tests() -> None:
+    """Each `def test...` of the file must be a plain method of a case that exists by now."""
+    module = sys.modules["__main__"]
+    methods = [inspect.unwrap(method) for case in vars(module).values()
+               if isinstance(case, type) and issubclass(case, unittest.TestCase)
+               for base in case.__mro__ for method in vars(base).values()
+               if inspect.isfunction(method)]
+    reached = {(m.__name__, m.__code__.co_firstlineno) for m in methods
+               if not inspect.isgeneratorfunction(m)}
+    for node in ast.walk(ast.parse(inspect.getsource(module))):
+        if isinstance(node, FUNCTIONS) and node.name.startswith("test"):
+            first_line = min(part.lineno for part in (node, *node.decorator_list))
+            if isinstance(node, ast.AsyncFunctionDef) or (node.name, first_line) not in reached:
+                sys.exit(f"FAILED: {module.__file__}:{node.lineno}: {node.name} would never run. "
+                         "A test is a plain method with a unique name, in a case above lib.main().")
+
+
 def run_apart(count: int, prefix: typing.List[str]) -> typing.NoReturn:
     """Starts the file once for each test, `count` at a time."""
     def run(name: str) -> int:
@@ -79,6 +99,7 @@ def main(needs_namespace: bool = False, side_by_side: int = 1) -> typing.NoRetur
         namespaces.alone()
     else:
         namespaces.try_alone(as_root=False)
+    refuse_unreachable_tests()
     if side_by_side > 1 and len(sys.argv) == 1:
         run_apart(side_by_side, namespaces.own_network(as_root=needs_namespace) or [])
     runner = unittest.TextTestRunner(verbosity=2, resultclass=Result)

@@ -5,6 +5,7 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -95,13 +96,17 @@ class Dev(unittest.TestCase):
 
     def test_ci_accepts_only_declared_skips(self):
         whole = "print('skipped: needs root'); exit(77)\n"
+        odd = "can't; read \"[a\\b"
         for allowed, body, status in (("needs root", SKIPS_A_CASE.format(2), 0),
                                       ("needs ro", SKIPS_A_CASE.format(2), 1),
                                       ("needs root", SKIPS_A_CASE.format(1), 1),
                                       ("needs root", whole, 0),
                                       ("needs a disk", whole, 1),
                                       ("needs a disk", "print('skipped: needs root')\n", 1),
-                                      ("needs root", "exit(77)\n", 1)):
+                                      ("needs root", "exit(77)\n", 1),
+                                      (odd, SKIPS_A_CASE.format(2).replace("'needs root'",
+                                                                           repr(odd)), 0),
+                                      ("x", "print('x' * 2**20); print('skipped: y')\n", 1)):
             with self.subTest(allowed=allowed, body=body):
                 self.one_file(f"{DECLARED}# may skip: {allowed}\n{body}")
                 done = self.dev("ci", "test")
@@ -165,6 +170,18 @@ class Dev(unittest.TestCase):
         done = self.dev("nightly", "lint")
         self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (1, "0 passed, 1 failed"))
         self.assertIn("lint: timeout: sending signal TERM", done.stdout)
+
+    def test_an_interrupt_ends_the_running_job_and_starts_no_other(self):
+        self.replace("verb_test() { echo $$ >>pids; exec sleep 900; }")
+        pids = self.root / "pids"
+        pids.touch()
+        ci = subprocess.Popen(["env", "--default-signal=INT", self.root / ".ci/run"],
+                              start_new_session=True)
+        lib.wait_until(pids.read_text, 60, "the job starts")
+        os.killpg(ci.pid, signal.SIGINT)
+        self.assertEqual(ci.wait(30), 130)
+        lib.wait_until(lambda: not os.path.exists(f"/proc/{int(pids.read_text())}/exe"), 30,
+                       "the job ends")
 
     def test_the_nightly_job_has_the_steps_that_ci_leaves_out(self):
         with open(self.root / ".ci/steps.sh", "a", encoding="utf-8") as steps:

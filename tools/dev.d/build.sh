@@ -96,7 +96,8 @@ interop_with() {
     local version status=0
     version=$("$1" --version | sed -E 's/^(Redis|Valkey).* v=([0-9.]+) .*/\L\1-\2/')
     echo "== $version"
-    HS_REDIS_SERVER=$1 run_tests build -L '^(interop|guard|hosts)$' "${@:2}" || status=1
+    HS_REDIS_SERVER=$1 HS_ALSO_SKIPS='another version: ' \
+        run_tests build -L '^(interop|guard|hosts)$' "${@:2}" || status=1
     [ ! -s build/ctest.xml ] || cp build/ctest.xml "build/interop-$version.xml"
     REPORTS+=("build/interop-$version.xml")
     return $status

@@ -5,9 +5,10 @@ Prints the numbers of passed, failed and skipped tests. Standard error gets one 
 test with the reason, and one for each test that was skipped as a whole or in part. Every skipped
 case inside a test counts as one skipped test. A test that could not be started counts as failed.
 
-With HS_SKIPS=declared, a test fails if it skips for a reason that it has not declared. The
-declarations are for Debian's Redis, so HS_REDIS_SERVER also allows skips for `another version`.
+With HS_SKIPS=declared, a test fails if it skips for a reason that it has not declared. A run that
+causes a skip on purpose, as with another server version, names the reason's start in HS_ALSO_SKIPS.
 """
+import ast
 import os
 import re
 import sys
@@ -15,6 +16,7 @@ import xml.etree.ElementTree as tree
 from pathlib import Path
 
 LINE_MAX = 300
+TRUNCATED = "test output was removed since it exceeds the threshold"  # CTest's words
 NO_REASON = "the test gives no reason"
 # What tells most comes first: a sanitizer's verdict, an assertion of Check's, the end of a Python
 # traceback, which begins in the first column.
@@ -44,11 +46,24 @@ def why(case: tree.Element) -> str:
 def skips(case: tree.Element) -> list[str]:
     """One reason for each skip: unittest's verbose report, or a line `skipped: REASON`."""
     said = case.findtext("system-out") or ""
-    reasons = re.findall(r"(?:^|\.\.\. )skipped ['\"](.*)['\"]$", said, re.M)
+    reasons = [ast.literal_eval(quoted) for quoted, _ in re.findall(
+        r"""(?:^|\.\.\. )skipped ((['"])(?:\\.|(?!\2)[^\\\n])*\2)$""", said, re.M)]
     counted = sum(map(int, re.findall(r"^(?:OK|FAILED) \(.*\bskipped=(\d+)", said, re.M)))
     reasons += [NO_REASON] * (counted - len(reasons))
     reasons += re.findall(r"(?:^|\.\.\. )skipped: (.*)$", said, re.M)
+    if TRUNCATED in said:
+        reasons.append("unknown, because CTest keeps only 1 MB of a test's output")
     return reasons or [NO_REASON] * is_skipped(case)
+
+
+def is_allowed(build: Path, case: tree.Element, reason: str) -> bool:
+    expected = os.environ.get("HS_ALSO_SKIPS")
+    if os.environ.get("HS_SKIPS") != "declared" or (expected and reason.startswith(expected)):
+        return True
+    files = dict(line.split(" ", 1) for line in (build / "test-files.txt").read_text().splitlines())
+    path = files.get(case.attrib["name"])
+    lines = Path(path).read_text().splitlines() if path else []
+    return f"# may skip: {reason}" in lines or f"/* may skip: {reason} */" in lines
 
 
 def tell(case: tree.Element, what: str, reason: str) -> None:
@@ -57,17 +72,12 @@ def tell(case: tree.Element, what: str, reason: str) -> None:
 
 def main() -> None:
     build = Path(sys.argv[1])
-    is_strict = os.environ.get("HS_SKIPS") == "declared"
-    allowed = (build / "allowed-skips.txt").read_text().splitlines() if is_strict else []
-    has_other_server = "HS_REDIS_SERVER" in os.environ
     passed = skipped = 0
     failed = []
     for case in tree.parse(build / "ctest.xml").getroot().findall("testcase"):
         reasons = skips(case)
         distinct = list(dict.fromkeys(reasons))
-        name = case.get("name")
-        undeclared = [r for r in distinct if is_strict and f"{name}: {r}" not in allowed
-                      and not (has_other_server and r.startswith("another version: "))]
+        undeclared = [reason for reason in distinct if not is_allowed(build, case, reason)]
         skipped += len(reasons)
         if reasons:
             what = "SKIPPED" if is_skipped(case) else f"SKIPPED {len(reasons)} of its cases"
