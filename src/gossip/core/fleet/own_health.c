@@ -121,6 +121,8 @@ void core_fleet_accused(struct hs_core *c, const struct hs_item *status)
         return;
     h->suspected_version = status->number;
     h->suspected_at = c->now.mono.ms;
+    if (c->own.is_throttled) /* the long pause between records is not meant for a refutation */
+        c->mesh.own_at = sooner(c->mesh.own_at, c->now.mono.ms);
 }
 
 /* If most neighbours are unhealthy too, the fault is not this node's. Faulty members find each

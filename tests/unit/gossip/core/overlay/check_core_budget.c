@@ -147,7 +147,7 @@ START_TEST(a_refutation_and_a_leave_do_not_wait)
     start_with(2);
     use_up_burst();
     offer(&both, NULL, false);
-    run(FLUSH_MS);
+    run(SPACING_MS); /* the pause after this record outlasts the next flush */
     uint64_t version = peers[SELF].version;
     int64_t paid_at = s.core->mesh.budget.paid_at;
 
