@@ -18,7 +18,8 @@ enum {
 
 /* Another member, by node index. The times of a suspicion are in struct past. */
 struct member {
-    uint16_t watch; /* index into fleet.watches + 1; 0 for none */
+    int64_t joined_at; /* as this node saw it; 0 for the members of its first table */
+    uint16_t watch;    /* index into fleet.watches + 1; 0 for none */
     uint16_t reporters[QUORUM];
     uint16_t hold_s; /* from the member's record */
     uint8_t reporters_n;

@@ -7,6 +7,7 @@
 
 enum {
     OBSERVERS = 5,            /* two of them may be slow or unhealthy */
+    DISTANCE_MAX = 20,        /* from a suspect, in alive members; limits a mass start's probes */
     RELAY_PAUSE_MS_MAX = 100, /* several times what a verdict needs to cross a local network */
 };
 
@@ -153,14 +154,27 @@ static void observe(struct hs_core *c, uint16_t ix)
         add_report(c, ix, SELF);
 }
 
+/* `between` has the alive members that are nearer to the suspect than this node. A member that
+ * joins during the suspicion starts its wait late, so it displaces no observer. */
+static bool is_observer(const struct hs_core *c, uint16_t ix, const uint16_t *between, uint32_t n)
+{
+    uint32_t observers_n = 0;
+
+    for (uint32_t k = 0; k < n; k++)
+        observers_n += c->fleet.members[between[k]].joined_at <= past_of(c, ix)->suspect_at;
+    return observers_n < OBSERVERS;
+}
+
 void fleet_observe_predecessors(struct hs_core *c)
 {
     uint32_t rank = core_member_rank(c, SELF), n = c->members.n;
+    uint16_t between[DISTANCE_MAX];
 
-    for (uint32_t k = 1, passed_n = 0; k < n && passed_n < OBSERVERS; k++) {
+    for (uint32_t k = 1, between_n = 0; k < n && between_n < DISTANCE_MAX; k++) {
         uint16_t ix = c->members.nodes[(rank + n - k) % n];
-        passed_n += c->fleet.members[ix].state == MEMBER_ALIVE;
-        if (is_open(c, ix))
+        if (c->fleet.members[ix].state == MEMBER_ALIVE)
+            between[between_n++] = ix;
+        else if (is_open(c, ix) && is_observer(c, ix, between, between_n))
             observe(c, ix);
     }
 }

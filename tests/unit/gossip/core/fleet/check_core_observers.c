@@ -318,6 +318,27 @@ START_TEST(the_first_member_of_the_table_loses_the_report_of_a_removed_member_an
 }
 END_TEST
 
+/* The joiners stand between the suspect and the core, which was the suspect's first observer. */
+static const struct {
+    uint32_t earlier_n, later_n; /* members that join before and after the suspicion begins */
+    bool is_observed;
+} joiners[] = {{4, 5, true}, {5, 0, false}, {0, 19, true}, {0, 20, false}};
+
+START_TEST(members_that_join_during_a_suspicion_displace_no_observer)
+{
+    uint32_t last = MEMBERS + joiners[_i].earlier_n;
+
+    start_calm(MEMBERS);
+    records_arrive(MEMBERS + 1, last);
+    suspect(MEMBERS, MEMBERS);
+    silence(MEMBERS, MEMBERS);
+    run(1);
+    records_arrive(last + 1, last + joiners[_i].later_n);
+    run(TIMEOUT_MS);
+    ck_assert_int_eq(peers[MEMBERS].is_reported, joiners[_i].is_observed);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_observers");
@@ -346,6 +367,8 @@ int main(void)
     tcase_add_test(t, a_neighbour_that_sends_all_pending_reports_is_not_sent_them);
     tcase_add_test(
         t, the_first_member_of_the_table_loses_the_report_of_a_removed_member_and_keeps_the_other);
+    tcase_add_loop_test(t, members_that_join_during_a_suspicion_displace_no_observer, 0,
+                        sizeof(joiners) / sizeof(joiners[0]));
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }
