@@ -159,6 +159,9 @@ class Page(PageTest):
         browser = self.browse(cluster.url())
         browser.until(f"{TILES} === 3")
         browser.until("past.events.length > 0")  # what it has not begun to hear it cannot miss
+        overtaken = "[askCluster(), lost()][0].then(() => [byId('notice').textContent])"
+        self.assertIn("No connection", browser.until(f"!source.asking && {overtaken}")[0])
+        browser.until("byId('notice').hidden")
         cluster.nodes[-1].stop()
         browser.until("!byId('notice').hidden")
         self.assertIn("No connection to this node since", browser.run(text("#notice")))

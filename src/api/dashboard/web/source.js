@@ -52,12 +52,13 @@ async function askCluster() {
   if (source.asking || document.hidden)
     return;
   source.asking = true;
-  const begun = source.askedAt = performance.now();
+  const begun = source.askedAt = performance.now(), lostAt = source.lostAt;
   try {
     const isFirst = !page.present, wasPaged = !isFirst && isPaged(page.present);
     page.present = await askView();
     source.gapMs = Math.min(GAP_MAX_MS, Math.max(GAP_MS, PACE * (performance.now() - begun)));
-    found();
+    if (source.lostAt === lostAt) // a reply does not disprove a loss that followed its request
+      found();
     if (isPaged(page.present)) {
       stopListening();
       if (!hasMoved()) // otherwise the drawing would only delay the view that the user waits for
