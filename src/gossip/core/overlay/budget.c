@@ -100,6 +100,17 @@ void core_budget_charge_short_lives(struct hs_core *c, uint32_t n)
         spend(c, (int64_t)n * SHORT_LIFE_BYTES * 1000 / c->conf.change_rate);
 }
 
+/* Growth counts by itself, or a series of registrations would pay for its first instances again and
+ * again. Growth ends at the limits of a member, so a loop pays the whole size regularly. */
+static uint32_t bytes_to_pay(struct outline paid, struct outline now)
+{
+    if (now.hash == paid.hash)
+        return 0;
+    bool has_grown = now.instances_n > paid.instances_n && now.bytes > paid.bytes;
+
+    return has_grown ? now.bytes - paid.bytes : now.bytes;
+}
+
 /* Call after each new record. */
 void core_budget_charge(struct hs_core *c)
 {
@@ -109,10 +120,10 @@ void core_budget_charge(struct hs_core *c)
     if (!b->is_unpaid || c->conf.change_rate == 0)
         return;
     int64_t bytes = FRAME_BYTES + RECORD_COPIES * (int64_t)c->mesh.own_len +
-                    (in->hash != b->paid_hash ? in->definitions_bytes : 0);
+                    bytes_to_pay(b->paid, in->definitions);
 
     b->is_unpaid = false;
-    b->paid_hash = in->hash;
+    b->paid = in->definitions;
     b->record_ms = bytes * 1000 / c->conf.change_rate;
     spend(c, b->record_ms);
 }

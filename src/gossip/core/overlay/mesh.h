@@ -101,11 +101,16 @@ struct flush_timer {
     bool is_due;
 };
 
+/* What the budget needs to know of a member's definitions. */
+struct outline {
+    uint64_t hash;
+    uint32_t bytes, instances_n;
+};
+
 /* This node's instances, as in struct hs_offer. */
 struct own_instances {
     char services[HS_SERVICES_SIZE], fallback[HS_SERVICES_SIZE];
-    uint64_t hash; /* of the definitions; 0 for a plain list */
-    uint32_t definitions_bytes;
+    struct outline definitions; /* zeros for a plain list */
 };
 
 /* What this node tells other nodes about itself (budget.c). */
@@ -121,7 +126,7 @@ struct budget {
     int64_t waits_since; /* mono ms of the oldest change that is not announced, or NEVER */
     int64_t changed_at;  /* mono ms of the last change of this node's instances */
     int64_t record_ms;   /* the cost of the last record that was charged */
-    uint64_t paid_hash;  /* the definitions that the other members have fetched last */
+    struct outline paid; /* the definitions that the other members have fetched last */
     bool is_unpaid;      /* the next record announces a change */
 };
 

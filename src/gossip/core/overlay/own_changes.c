@@ -13,15 +13,14 @@ void core_tags_set_own(struct hs_core *c, const char *text)
 static struct own_instances instances_of(const struct hs_offer *a)
 {
     const struct hs_definitions *d = a->definitions;
-    struct own_instances in = {
-        .hash = d != NULL ? d->hash : 0,
-        .definitions_bytes = d != NULL ? (uint32_t)(d->fields.end - d->fields.p) : 0,
-    };
+    struct own_instances in = {0};
 
     HS_ASSERT(hs_services_valid(a->services, HS_SERVICES_SIZE));
     HS_ASSERT(hs_services_valid(a->fallback, HS_SERVICES_SIZE));
     memcpy(in.services, a->services, sizeof(in.services));
     memcpy(in.fallback, a->fallback, sizeof(in.fallback));
+    if (d != NULL)
+        in.definitions = (struct outline){d->hash, (uint32_t)(d->fields.end - d->fields.p), d->n};
     return in;
 }
 

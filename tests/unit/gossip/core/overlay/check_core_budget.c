@@ -219,6 +219,30 @@ START_TEST(definitions_are_paid_once_and_by_their_size)
 }
 END_TEST
 
+START_TEST(more_instances_cost_only_their_own_size)
+{
+    static char fields[4 * RATE];
+    static const struct {
+        uint32_t n, size_s; /* instances, and the seconds that their bytes need at the rate */
+        int64_t cost_s;
+    } steps[] = {{0, 0, 0}, {1, 2, 2}, {2, 3, 1}, {2, 4, 4}, {3, 2, 2}, {1, 3, 3}};
+    int64_t record_ms = 0;
+
+    start_with(2);
+    for (uint32_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+        struct hs_definitions d = {.hash = 2 * i + 1,
+                                   .n = steps[i].n,
+                                   .fields = {fields, fields + steps[i].size_s * RATE}};
+        struct hs_offer o = {.definitions = &d};
+        hs_services_put_summary(o.services, &(struct hs_services_summary){.hash = d.hash});
+        offer(&o, NULL, false);
+        run(FLUSH_MS);
+        record_ms = i == 0 ? s.core->mesh.budget.record_ms : record_ms;
+        ck_assert_int_eq(s.core->mesh.budget.record_ms - record_ms, 1000 * steps[i].cost_s);
+    }
+}
+END_TEST
+
 START_TEST(throttling_ends_after_five_calm_seconds)
 {
     start_with(2);
@@ -340,6 +364,7 @@ int main(void)
     tcase_add_test(t, short_lives_use_up_the_burst_without_records);
     tcase_add_test(t, only_settled_instances_are_announced);
     tcase_add_test(t, definitions_are_paid_once_and_by_their_size);
+    tcase_add_test(t, more_instances_cost_only_their_own_size);
     tcase_add_test(t, throttling_ends_after_five_calm_seconds);
     tcase_add_test(t, turning_the_limit_off_announces_what_waits);
     tcase_add_test(t, a_new_rate_keeps_the_debt);
