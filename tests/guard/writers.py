@@ -145,6 +145,10 @@ class Writers:
     def lost(self, shard: int) -> int:
         """How many acknowledged writes the shard's master does not have."""
         master, lost = self.cluster.master(shard), 0
+        # Redis 7.0 may read a promoted replica's last PONG as a replica after its first as a
+        # master. The server then refuses reads until the next heartbeat.
+        self.cluster.wait(lambda: "cluster_state:ok" in master.call("CLUSTER", "INFO"), 10,
+                          f"{master.name} serves reads")
         for writer in self.shards[shard]:
             held = set(map(int, master.call("LRANGE", writer.key, 0, -1)))
             lost += sum(number not in held for _, number in writer.acks)
