@@ -33,8 +33,6 @@ struct block {
 
 _Static_assert(sizeof(struct block) == LINE, "the block after it stays aligned");
 
-#if !defined(HS_SANITIZE) || defined(HS_SANITIZE_THREAD)
-
 static bool map(size_t n, struct block *b)
 {
     void *p =
@@ -49,19 +47,23 @@ static bool map(size_t n, struct block *b)
     return true;
 }
 
-#endif
-
 #ifdef HS_SANITIZE
+
+/* A fleet's core reserves 700 MB. ThreadSanitizer's calloc() would touch every page, and
+ * AddressSanitizer would write 90 MB of shadow memory at each start and exit. */
+#ifdef HS_SANITIZE_THREAD
+static const size_t UNWATCHED_FROM = (size_t)1 << 20;
+#else
+static const size_t UNWATCHED_FROM = (size_t)1 << 28;
+#endif
 
 /* The sanitizers bring their own heap, watch its bounds and look for leaks
  * through it, so even large blocks come from there. calloc() is lazy when
  * large, but aligned to 16 only. */
 static void *take(size_t n, size_t map_from, bool zeroes, struct block *b)
 {
-#ifdef HS_SANITIZE_THREAD /* its calloc() touches every page, and a fleet reserves 800 MB */
-    if (n >= MAP_FROM && map(n, b))
+    if (n >= UNWATCHED_FROM && map(n, b))
         return b->start;
-#endif
     if (n < map_from)
         return posix_memalign(&b->start, LINE, n) == 0 ? memset(b->start, zeroes ? 0 : 0xa5, n)
                                                        : NULL;

@@ -192,4 +192,4 @@ def epoch_of(node):
 
 
 if __name__ == "__main__":
-    lib.main()
+    lib.main(side_by_side=2)

@@ -197,4 +197,4 @@ class Pages(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    lib.main(needs_namespace=True)
+    lib.main(needs_namespace=True, side_by_side=2)

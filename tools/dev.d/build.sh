@@ -19,7 +19,7 @@ configure() {
 compile() {
     local dir=$1
     shift
-    cmake --build "$dir" -j "$JOBS" --target "${@:-all}" -- --quiet ||
+    with_huge_pages cmake --build "$dir" -j "$JOBS" --target "${@:-all}" -- --quiet ||
         die "the build in $dir failed (above)"
 }
 

@@ -67,7 +67,7 @@ newer_files() {
 
 # clang_tidy [OPTION...]: checks the files that standard input lists.
 clang_tidy() {
-    xargs -r -P "$JOBS" -n 8 clang-tidy -p build --quiet "$@" \
+    with_huge_pages xargs -r -P "$JOBS" -n 8 clang-tidy -p build --quiet "$@" \
         2> >(grep -v 'warnings\? generated' >&2)
 }
 
@@ -148,10 +148,11 @@ verb_lint() {
     [ $failed = 0 ]
 }
 
-# configure_sanitized DIRECTORY SANITIZERS: line tables are enough for a sanitizer's reports.
+# configure_sanitized DIRECTORY SANITIZERS: line tables are enough for a sanitizer's reports. A
+# program at a fixed address need not relocate the sanitizer's tables at each start.
 configure_sanitized() {
     CC=clang configure "$1" -DHS_SANITIZE="$2" -DCMAKE_BUILD_TYPE=RelWithDebInfo \
-        -DCMAKE_C_FLAGS_RELWITHDEBINFO='-O0 -g1 -DNDEBUG'
+        -DCMAKE_C_FLAGS_RELWITHDEBINFO='-O0 -g1 -DNDEBUG' -DCMAKE_EXE_LINKER_FLAGS=-no-pie
 }
 
 # sanitized JOB SANITIZERS [--quick]: builds and runs the tests that declare that job. Without

@@ -25,6 +25,11 @@ quietly() {
     fi
 }
 
+# For compilers, which spend a quarter of their time on page faults.
+with_huge_pages() {
+    GLIBC_TUNABLES=glibc.malloc.hugetlb=1 "$@"
+}
+
 # summary PASSED FAILED SKIPPED: the last line of a run of tests.
 summary() {
     echo "$1 passed, $2 failed$([ "$3" = 0 ] || echo ", $3 skipped")"
