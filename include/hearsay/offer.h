@@ -36,6 +36,10 @@ bool hs_listing_withdraws(const struct hs_listing *was, const struct hs_definiti
  * Returns a new reference, which is to `was` if nothing is withdrawn. NULL if out of memory, or if
  * the result would exceed a limit of a member. */
 struct hs_listing *hs_listing_withdraw(struct hs_listing *was, const struct hs_listing *now);
+/* A new listing like `now`, but without the changes of metadata alone. An instance that enters an
+ * answer has its current metadata. NULL as for hs_listing_withdraw(). */
+struct hs_listing *hs_listing_with_old_meta(const struct hs_listing *was,
+                                            const struct hs_listing *now);
 /* A new listing without the instances whose bit is set. NULL: no memory. */
 struct hs_listing *hs_listing_without(const struct hs_listing *l, uint64_t bits);
 

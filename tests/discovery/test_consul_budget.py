@@ -48,10 +48,12 @@ class Budget(ConsulCase):
         self.busy.api.register(Name="new", Port=83)
         self.assertEqual(list(self.busy.api.health("new")), ["new"])
 
+        self.busy.api.register(Name="db", Port=81, Tags=["primary", "sql"], Meta={"load": "9"})
         time.sleep(STEADY_S)
         self.assertEqual(self.seen("new"), [])
         self.busy.api.put("service/deregister/old")
         self.becomes(lambda: self.seen("old") + self.seen("new"), ["new"])
+        self.assertFalse(self.other.api.get("catalog/service/db")[0]["ServiceMeta"])
 
         self.busy.api.register(Name="db", Port=81, Tags=["replica", "sql"])
         self.becomes(lambda: self.seen("db", "?tag=primary"), [])

@@ -104,6 +104,13 @@ static struct hs_listing *finish(const struct remainder *r)
     return l;
 }
 
+static void keep_results(struct remainder *r, const struct hs_listing *l,
+                         const struct hs_definition *d)
+{
+    memcpy(r->results + r->results_n, l->results + d->first_check, d->checks_n * sizeof(uint16_t));
+    r->results_n += d->checks_n;
+}
+
 /* Appends the instance `d` of `l`, without the tags that `current` lacks. */
 static void keep(struct remainder *r, const struct hs_listing *l, const struct hs_definition *d,
                  const struct hs_definition *current)
@@ -112,8 +119,7 @@ static void keep(struct remainder *r, const struct hs_listing *l, const struct h
     for (const char *field; (field = hs_fields_next(&f, "")) != NULL;)
         if (!is_lost_tag(field, current))
             hs_fields_append(&r->fields, (struct hs_fields){field, f.p});
-    memcpy(r->results + r->results_n, l->results + d->first_check, d->checks_n * sizeof(uint16_t));
-    r->results_n += d->checks_n;
+    keep_results(r, l, d);
 }
 
 struct hs_listing *hs_listing_withdraw(struct hs_listing *was, const struct hs_listing *now)
@@ -146,5 +152,40 @@ struct hs_listing *hs_listing_without(const struct hs_listing *l, uint64_t bits)
     for (uint32_t i = 0; i < l->definitions->n; i++)
         if ((bits >> i & 1) == 0)
             keep(&r, l, &l->definitions->v[i], &l->definitions->v[i]);
+    return finish(&r);
+}
+
+static const char *next_but_meta(struct hs_fields *f)
+{
+    const char *field;
+    do
+        field = hs_fields_next(f, "");
+    while (field != NULL && strncmp(field, "meta.", strlen("meta.")) == 0);
+    return field;
+}
+
+static bool are_equal_but_meta(struct hs_fields a, struct hs_fields b)
+{
+    for (const char *field; (field = next_but_meta(&a)) != NULL;) {
+        const char *other = next_but_meta(&b);
+        if (other == NULL || strcmp(field, other) != 0)
+            return false;
+    }
+    return next_but_meta(&b) == NULL;
+}
+
+struct hs_listing *hs_listing_with_old_meta(const struct hs_listing *was,
+                                            const struct hs_listing *now)
+{
+    const struct hs_definitions *all = now->definitions;
+    struct remainder r;
+    begin(&r);
+    for (const struct hs_definition *d = all->v; d < all->v + all->n; d++) {
+        const struct hs_definition *old = hs_listing_find(was, d);
+        bool may_wait = old != NULL && presence_of(now, d) <= presence_of(was, old) &&
+                        are_equal_but_meta(old->fields, d->fields);
+        hs_fields_append(&r.fields, may_wait ? old->fields : d->fields);
+        keep_results(&r, now, d);
+    }
     return finish(&r);
 }

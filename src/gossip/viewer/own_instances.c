@@ -4,8 +4,8 @@
  * the core what kind of change it has, and which part of the change must not wait. The viewer also
  * holds back young instances then, because each would soon cost a withdrawal that cannot wait.
  *
- * The withdrawal of a steady instance takes all other changes along. Otherwise a deployment could
- * withdraw an instance while its replacement waits.
+ * The withdrawal of a steady instance takes the other changes along. Otherwise a deployment could
+ * withdraw an instance while its replacement waits. New metadata replaces nothing, and still waits.
  */
 #include "viewer_int.h"
 
@@ -92,8 +92,8 @@ static void keep(struct hs_viewer *v, struct hs_definitions **place, const char 
 }
 
 /* Splits a change into withdrawals, which are announced at once, and changes that wait. The whole
- * offer is announced at once if a steady instance is withdrawn. That is also the fallback if the
- * split fails, for lack of memory or because the remaining instances would exceed a limit. */
+ * offer is announced at once if the split fails, for lack of memory or because the remaining
+ * instances would exceed a limit. */
 static void offer_over_budget(struct hs_viewer *v, struct hs_cmd cmd, bool is_throttled,
                               bool has_steady_loss)
 {
@@ -102,8 +102,12 @@ static void offer_over_budget(struct hs_viewer *v, struct hs_cmd cmd, bool is_th
     struct hs_listing *rest = was != NULL && now != NULL ? hs_listing_withdraw(was, now) : NULL;
     struct hs_offer offers[2];
     cmd.only_adds = rest != NULL && hs_listing_only_adds(was, now);
-    if (rest == NULL || (rest != was && has_steady_loss)) {
+    if (rest == NULL) {
         cmd.remaining = cmd.offer;
+    } else if (rest != was && has_steady_loss) {
+        hs_listing_drop(rest);
+        rest = hs_listing_with_old_meta(was, now);
+        cmd.remaining = rest != NULL ? offer_of(v, rest, &offers[0]) : cmd.offer;
     } else {
         cmd.remaining = rest != was ? offer_of(v, rest, &offers[0]) : NULL;
         uint64_t young = is_throttled || !cmd.only_adds ? find_young(v, was) : 0;

@@ -104,6 +104,32 @@ START_TEST(a_listing_without_some_instances_keeps_the_results_of_the_others)
 }
 END_TEST
 
+static const struct {
+    struct instances was, now;
+    const char *fields;
+} metadata[] = {
+    {{DB("meta.v=1 ") API, {PASS}}, {WEB DB("meta.v=2 meta.w=3 "), {FAIL}}, WEB DB("meta.v=1 ")},
+    {{DB("check=c "), {PASS}}, {DB("meta.v=2 check=c "), {FAIL}}, DB("check=c ")},
+    {{DB("check=c "), {FAIL}}, {DB("meta.v=2 check=c "), {PASS}}, DB("meta.v=2 check=c ")},
+    {{DB("tag=x "), {0}}, {DB("tag=y meta.v=2 "), {0}}, DB("tag=y meta.v=2 ")},
+    {{DB("tag=x "), {0}}, {DB("meta.v=2 "), {0}}, DB("meta.v=2 ")},
+    {{DB("meta.v=1 "), {0}}, {DB("tag=x "), {0}}, DB("tag=x ")},
+};
+
+START_TEST(only_a_change_of_metadata_alone_is_left_out)
+{
+    struct hs_listing *was = listing_of(metadata[_i].was), *now = listing_of(metadata[_i].now);
+    struct hs_listing *expected = listing_of((struct instances){.fields = metadata[_i].fields});
+    struct hs_listing *got = hs_listing_with_old_meta(was, now);
+    ck_assert_uint_eq(got->definitions->hash, expected->definitions->hash);
+    ck_assert_mem_eq(got->results, now->results, now->definitions->checks_n * sizeof(uint16_t));
+    hs_listing_drop(got);
+    hs_listing_drop(expected);
+    hs_listing_drop(now);
+    hs_listing_drop(was);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("topo_withdrawals");
@@ -113,6 +139,8 @@ int main(void)
                         sizeof(changes) / sizeof(changes[0]));
     tcase_add_test(t, a_remainder_with_a_repeated_check_is_refused);
     tcase_add_test(t, a_listing_without_some_instances_keeps_the_results_of_the_others);
+    tcase_add_loop_test(t, only_a_change_of_metadata_alone_is_left_out, 0,
+                        sizeof(metadata) / sizeof(metadata[0]));
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }
