@@ -124,6 +124,9 @@ void audit_run(struct fleet *f)
     f->queries_began_ns = 0;
     int64_t limit_ns = f->now_ns + f->o->loss_ms * NS_PER_MS;
     do {
+        /* Only a summary repairs news that a closing link has lost, and the usual pause between
+         * summaries can outlast --loss-timeout. */
+        f->beat_ns = f->summary_ns = f->now_ns;
         if (!loop_until(f, f->now_ns + AGAIN_MS * NS_PER_MS))
             return;
         find_difference(f, why);
