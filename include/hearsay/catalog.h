@@ -45,7 +45,11 @@ struct hs_instance {
     bool is_ipv6 : 1;
     /* In network order, or 0 for none. With this copy, an A answer reads no member's entry. */
     uint32_t ipv4;
-    uint32_t tag_bits; /* a Bloom filter, so that a query by tag reads few definitions */
+    union {
+        uint32_t tag_bits; /* a Bloom filter, so that a query by tag reads few definitions */
+        uint32_t
+            name_hash; /* in hs_catalog.names, so that a search for namesakes reads few names */
+    };
 };
 
 /* A hash of the tag's last label, in any case. A tag and its endings after a dot have one key. */

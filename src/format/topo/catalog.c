@@ -212,6 +212,15 @@ static struct name name_of(const struct hs_topo *t, const struct hs_instance *in
                                   : (struct name){n->nodename, strlen(n->nodename)};
 }
 
+uint32_t catalog_name_hash(const struct hs_topo *t, const struct hs_instance *in)
+{
+    struct name name = name_of(t, in);
+    uint64_t hash = 0;
+    for (size_t i = 0; i < name.n; i++)
+        hash = hs_wire_mix(hash, (uint64_t)to_lower(name.text[i]));
+    return (uint32_t)hash;
+}
+
 /* Compares from the end, with the dot before any other byte. The descendants of a name therefore
  * follow that name directly. Returns 0 if one name ends with the other. */
 static int compare_ends(struct name a, struct name b)
@@ -300,7 +309,11 @@ uint64_t hs_catalog_namesakes(const struct hs_topo *t)
 {
     const struct hs_instances *all = &t->catalog->names;
     uint64_t sum = 0;
-    for (uint32_t first = 0, end = 0; first < all->n; first = end) {
+    for (uint32_t first = 0, end = 0; first + 1 < all->n; first = end) {
+        if (all->v[first].name_hash != all->v[first + 1].name_hash) {
+            end++;
+            continue;
+        }
         struct name name = name_of(t, &all->v[first]);
         uint32_t in_service_n = 0;
         for (; end < all->n && compare_names(name_of(t, &all->v[end]), name) == 0; end++)

@@ -109,13 +109,20 @@ static void edit_instances(struct update *u, const struct hs_topo *t, uint32_t n
     }
 }
 
+static struct hs_instance name_at(const struct hs_topo *t, uint32_t node, uint16_t kind)
+{
+    struct hs_instance in = instance_at(t, node, kind);
+    in.name_hash = catalog_name_hash(t, &in);
+    return in;
+}
+
 static void edit_names(struct update *u, const struct hs_topo *t, uint32_t node, bool is_added)
 {
     if (!u->has_names)
         return;
-    add_edit(u, (struct edit){"", 0, instance_at(t, node, NAME_BY_ID), 0, is_added});
+    add_edit(u, (struct edit){"", 0, name_at(t, node, NAME_BY_ID), 0, is_added});
     if (t->nodes[node].nodename[0] != '\0')
-        add_edit(u, (struct edit){"", 0, instance_at(t, node, NAME_BY_NAME), 0, is_added});
+        add_edit(u, (struct edit){"", 0, name_at(t, node, NAME_BY_NAME), 0, is_added});
 }
 
 /* Whether two states of a member give its instances the same properties. */

@@ -9,6 +9,8 @@ enum { NAME_BY_ID, NAME_BY_NAME }; /* the `port` of an element of hs_catalog.nam
 typedef int catalog_order(const struct hs_topo *t, const struct hs_instance *a,
                           const struct hs_instance *b);
 catalog_order catalog_order_instances, catalog_order_names;
+/* Ignores case, as the order of names does. */
+uint32_t catalog_name_hash(const struct hs_topo *t, const struct hs_instance *in);
 
 /* The index of the first service from `low` on whose name is not below the n bytes of `name`. */
 uint32_t catalog_bisect(const struct hs_catalog *c, uint32_t low, const char *name, size_t n);

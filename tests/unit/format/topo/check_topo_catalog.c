@@ -275,6 +275,7 @@ START_TEST(a_namesake_is_in_service_and_replaces_a_member_at_its_own_address)
         t->nodes[t->nodes_n] = member(twins[_i].shares_ip ? 16 * t->nodes_n : t->nodes_n, "");
         t->nodes[t->nodes_n].nodename = t->nodes_n == 1 ? "other" : "twin";
     }
+    t->nodes[2].nodename = "TWIN";
     t->nodes[0].flags = twins[_i].own_flags;
     t->nodes[2].flags = twins[_i].other_flags;
     t->nodes[2].cport = twins[_i].other_cport;
