@@ -6,14 +6,15 @@
 . tools/dev.d/common.sh
 
 export HS_SKIPS=declared # a skip that the test has not declared is a failure
-trap 'exit 130' INT      # an interrupted job must not start the next job
+trap 'echo "$TABLE$WHY"; exit 130' INT # an interrupted job must not start the next job
 LOGS=build/logs
 PASSED=0 FAILED=0 SKIPPED=0 TABLE='' WHY='' CHOSEN=() KNOWN=()
 
 # why_failed LOG: the lines that name what failed, because only the end of a long log may be kept.
 # Without such lines it prints the last lines, which show a broken build or a timeout.
 why_failed() {
-    grep -E ': FAILED|^ *FAILED:? |^(FAIL|ERROR): ' "$1" | tail -n 20 | grep . || tail -n 5 "$1"
+    grep -E ': FAILED|^ *FAILED:? |^(FAIL|ERROR|timeout): ' "$1" | tail -n 20 | grep . ||
+        tail -n 5 "$1"
 }
 
 # logged NAME LOG COMMAND...: adds the counts of the command's last summary line to the totals. A
@@ -41,9 +42,12 @@ step() {
 }
 
 # limited SECONDS COMMAND...: timeout starts a process group, which the terminal's interrupt does
-# not reach. The shell makes a background command ignore interrupts, and env undoes that.
+# not reach. The shell makes a background command ignore interrupts, and env undoes that. Through cat,
+# the limit also ends the wait for a leftover process that keeps the output open.
 limited() (
-    env --default-signal=INT,QUIT timeout --verbose --kill-after 30 "$@" &
+    # shellcheck disable=SC2016 # the inner shell expands the command
+    env --default-signal=INT,QUIT timeout --verbose --kill-after 30 "$1" \
+        bash -o pipefail -c '"$@" 2>&1 | cat' job "${@:2}" &
     trap 'kill $!' INT TERM HUP
     wait $!
 )

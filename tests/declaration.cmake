@@ -108,12 +108,14 @@ endfunction()
 
 # Call last. Refuses a file that looks like a test, but that no rule has found.
 function(refuse_stray_tests directory)
-  file(GLOB_RECURSE paths CONFIGURE_DEPENDS ${directory}/*.py ${directory}/*.c)
+  file(GLOB_RECURSE paths CONFIGURE_DEPENDS ${directory}/*.py ${directory}/*.c ${directory}/*.sh
+       ${directory}/*.scn)
   get_property(declared GLOBAL PROPERTY declared_files)
   list(REMOVE_ITEM paths ${declared})
+  list(FILTER paths EXCLUDE REGEX "/sim/(long/)?[^/]*\\.scn$") # a scenario has no declaration
   foreach(path ${paths})
     file(STRINGS ${path} lines REGEX "^((#|/\\*) test: |START_TEST)")
-    if(lines OR path MATCHES "/test[-_][^/]*$")
+    if(lines OR path MATCHES "/test[-_][^/]*$|\\.scn$")
       message(FATAL_ERROR "${path} would run nowhere; docs/internals/testing.md has the file names")
     endif()
   endforeach()

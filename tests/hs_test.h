@@ -3,14 +3,24 @@
 #define HS_TEST_H
 
 #include <check.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 /* Check writes down each assertion that holds, so that it can name the last one before a crash. In
  * loops over bytes that takes most of the time, and a debugger or a sanitizer says it better. */
 #define _mark_point(file, line) ((void)0)
 
+/* Check silently ignores a TCase that belongs to no suite. */
+static int hs_loose_tcases_n;
+#define tcase_create(name) (hs_loose_tcases_n++, tcase_create(name))
+#define suite_add_tcase(suite, tcase) (suite_add_tcase(suite, tcase), (void)hs_loose_tcases_n--)
+
 static inline int hs_test_main(Suite *s)
 {
+    if (hs_loose_tcases_n != 0) {
+        puts("FAILED: each tcase_create() needs one suite_add_tcase()");
+        return EXIT_FAILURE;
+    }
     SRunner *runner = srunner_create(s);
 
     srunner_run_all(runner, CK_ENV);

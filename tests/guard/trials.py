@@ -60,6 +60,7 @@ def run(path: pathlib.Path, name: str, server: str, version: str, guards: bool) 
     verdict = "FAILED" if status else "n/a" if "OK (skipped=" in text else "passed"
     if verdict == "n/a" and "skipped 'another version: " not in text:
         verdict = "FAILED"
+        told += re.findall(r"skipped ['\"].*", text)
     return Outcome(verdict, time.monotonic() - begun, [line.strip() for line in told])
 
 

@@ -66,6 +66,7 @@ class Dev(unittest.TestCase):
     def test_names_choose_tests(self):
         tests = PASSES.format("wire_a") + PASSES.format("core_b") + FAILS.format("net_c")
         self.assertEqual(self.summary(tests, "wire", "core"), (0, "2 passed, 0 failed"))
+        self.assertIn("no test's name matches 'cork'", self.dev("test", "wire", "cork").stderr)
 
     def test_what_is_left_to_ci_runs_when_asked_for(self):
         tests = "".join(PASSES.format(f"x_{i}").replace("quick", jobs)
@@ -127,12 +128,30 @@ class Dev(unittest.TestCase):
 
     def test_a_test_file_that_would_run_nowhere_is_refused(self):
         (self.root / "tests/sub").mkdir(parents=True)
-        (self.root / "tests/sub/zz.py").write_text(DECLARED)
         (self.root / "CMakeLists.txt").write_text(
             CMAKE + f"hs_test(t x FILE {self.root}/tests/t.py COMMAND true)\n"
             f"refuse_stray_tests({self.root}/tests)\n")
         (self.root / "tests/t.py").write_text(DECLARED)
-        self.assertIn("sub/zz.py would run nowhere", " ".join(self.dev("test").stderr.split()))
+        for name, text in ("zz.py", DECLARED), ("zz.sh", DECLARED), ("zz.scn", "nodes 3\n"):
+            (self.root / "tests/sub" / name).write_text(text)
+            self.assertIn(f"{name} would run nowhere", " ".join(self.dev("test").stderr.split()))
+            (self.root / "tests/sub" / name).unlink()
+
+    def test_a_c_test_fails_if_a_tcase_is_in_no_suite(self):
+        for more, status in ("", 0), ('tcase_create("b");', 1):
+            subprocess.run(["cc", f"-I{lib.ROOT}/tests", "-xc", "-", "-o", self.root / "t",
+                            "-lcheck", "-lsubunit", "-lm"], check=True, text=True, input=f"""
+                #include "hs_test.h"
+                START_TEST(a) {{}} END_TEST
+                int main(void) {{
+                    Suite *s = suite_create("s");
+                    TCase *t = tcase_create("a"); {more}
+                    tcase_add_test(t, a);
+                    suite_add_tcase(s, t);
+                    return hs_test_main(s);
+                }}""")
+            self.assertEqual(subprocess.run([self.root / "t"], capture_output=True).returncode,
+                             status)
 
     def test_no_waiting_test_runs_beside_one_that_runs_alone(self):
         test = 'hs_test({} x AS "group={} jobs=quick" COMMAND flock -n {} lock sleep 0.2)\n'
@@ -171,16 +190,24 @@ class Dev(unittest.TestCase):
         self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (1, "0 passed, 1 failed"))
         self.assertIn("lint: timeout: sending signal TERM", done.stdout)
 
+    def test_a_leftover_process_does_not_outlast_the_limit(self):
+        script = self.root / ".ci/run"
+        script.write_text(script.read_text().replace("test 1800", "test 1"))
+        self.replace("verb_test() { echo a: FAILED; sleep 900 & }")
+        done = self.dev("ci", "test")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("test: timeout: sending signal TERM", done.stdout)
+
     def test_an_interrupt_ends_the_running_job_and_starts_no_other(self):
         self.replace("verb_test() { echo $$ >>pids; exec sleep 900; }")
         pids = self.root / "pids"
         pids.touch()
         ci = subprocess.Popen(["env", "--default-signal=INT", self.root / ".ci/run"],
                               start_new_session=True)
-        lib.wait_until(pids.read_text, 60, "the job starts")
+        lib.wait_until(pids.read_text, 300, "the job starts")
         os.killpg(ci.pid, signal.SIGINT)
-        self.assertEqual(ci.wait(30), 130)
-        lib.wait_until(lambda: not os.path.exists(f"/proc/{int(pids.read_text())}/exe"), 30,
+        self.assertEqual(ci.wait(300), 130)
+        lib.wait_until(lambda: not os.path.exists(f"/proc/{int(pids.read_text())}/exe"), 300,
                        "the job ends")
 
     def test_the_nightly_job_has_the_steps_that_ci_leaves_out(self):

@@ -144,6 +144,10 @@ class Tidy(unittest.TestCase):
     def test_python_tests_launch_wait_and_build_hosts_only_through_the_library(self):
         for text, complaint in (
                 ('subprocess.Popen(["hearsayd"])', "a launcher"),
+                ('os.system("hearsayd &")', "a launcher"),
+                ("for _ in range(9):\n    if up():\n        break\n    time.sleep(1)",
+                 "a wait loop"),
+                ('run(["ip", "netns", "add", "a"])', "a network namespace"),
                 ("unittest.main()", "an entry point"),
                 ("while not up():\n    time.sleep(1)", "a wait loop"),
                 ("while time.monotonic() < end:\n    look()\n    time.sleep(1)", "a wait loop"),

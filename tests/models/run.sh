@@ -14,6 +14,7 @@ status=0
 search() {
     errors=$1 model=$2
     shift 2
+    touch "$model.searched"
     spin "$@" -a "$here/$model" >out 2>&1 || { cat out; exit 1; }
     # Compiling takes longer than finding a bug, so only a whole search is optimised.
     "${CC:-cc}" -w "-O$((1 - errors))" -DSAFETY -DNOFAIR -o pan pan.c
@@ -46,4 +47,7 @@ lease 1 2 1 ONE_WITNESS NO_WAIT LATE_OPEN BROKEN_PROMISE UNSAVED HASTY_DISARM DI
 lease 1 1 1 UNENFORCED STALE_TERMS TIMED_REOPEN TIMED_PROMISE NO_DOUBT LOST_FILE EARLY_CHECK \
     BLIND_CHECK NO_OBJECTION NO_ROUND
 lease 1 1 2 EARLY_RELEASE SHARED_RELEASE LATE_ORDER
+for model in "$here"/*.pml; do
+    [ -e "${model##*/}.searched" ] || { echo "FAILED: run.sh does not search $model"; status=1; }
+done
 exit $status

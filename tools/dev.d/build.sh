@@ -82,6 +82,11 @@ verb_test() {
     if [[ ${1:-} =~ ^--(rest|nightly)$ ]]; then
         run_tests build -L "^${1#--}\$"
     elif [ $# -gt 0 ]; then
+        local name
+        for name in "$@"; do
+            [[ $# = 1 || $(ctest --test-dir build -N -R "$name") != *"Total Tests: 0" ]] ||
+                die "no test's name matches '$name'"
+        done
         run_tests build -R "$(
             IFS='|'
             echo "$*"

@@ -48,7 +48,7 @@ HOST_NAME = re.compile(
     r"\b(pypi\.org|pythonhosted\.org|registry\.npmjs\.org|crates\.io|proxy\.golang\.org"
     r"|docker\.io(?=/)|ghcr\.io|quay\.io|deb\.debian\.org|archive\.ubuntu\.com)\b")
 UNFINISHED = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b")
-NEW_NETWORK = re.compile(r"\bunshare\b.*(--net\b|[ \"]-n\b)|\bnetns add\b")
+NEW_NETWORK = re.compile(r"\bunshare\b.*(--net\b|[ \"]-n\b)|\bnetns\W+add\b")
 DEADLINE = re.compile(r"monotonic\(\)( [<>]|, \w+[,)])|[<>]=? time\.monotonic\(\)")
 VLA = re.compile(
     r"^\s+(?!return\b|goto\b|case\b|else\b|typedef\b)(?:[a-z_]\w*\s+)+\**\w+\[([^\]]+)\]\s*[;=]")
@@ -210,11 +210,11 @@ def own_harness(src):
     for node in ast.walk(ast.parse(src.text)):
         if isinstance(node, ast.Call):
             name = ast.unparse(node.func)
-            if name in ("subprocess.Popen", "Popen"):
+            if name in ("subprocess.Popen", "Popen", "os.system"):
                 yield node.lineno, "a launcher outside tests/lib; use lib.Server or lib.spawn()"
             elif name == "unittest.main":
                 yield node.lineno, "an entry point outside tests/lib; use lib.main()"
-        elif isinstance(node, ast.While) and is_polling(node):
+        elif isinstance(node, (ast.While, ast.For)) and is_polling(node):
             yield node.lineno, "a wait loop outside tests/lib; use lib.wait_until() or lib.during()"
     for n, line in enumerate(src.lines, 1):
         if NEW_NETWORK.search(line):
@@ -224,6 +224,8 @@ def own_harness(src):
 def is_polling(loop):
     """A loop that sleeps, and that either does nothing else or has a deadline of its own."""
     sleeps = [s for s in loop.body if ast.unparse(s).startswith("time.sleep(")]
+    if isinstance(loop, ast.For):  # a number of attempts is a deadline too
+        return bool(sleeps) and any(isinstance(node, ast.Break) for node in ast.walk(loop))
     return bool(sleeps) and (len(loop.body) == 1 or bool(DEADLINE.search(ast.unparse(loop))))
 
 

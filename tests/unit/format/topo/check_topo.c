@@ -332,9 +332,5 @@ int main(void)
     tcase_add_test(tc, a_clone_has_its_own_texts_and_is_no_patch);
     tcase_add_test(tc, a_replaced_node_keeps_the_texts_that_have_not_changed);
     suite_add_tcase(s, tc);
-    SRunner *r = srunner_create(s);
-    srunner_run_all(r, CK_NORMAL);
-    int failed = srunner_ntests_failed(r);
-    srunner_free(r);
-    return failed != 0;
+    return hs_test_main(s);
 }
