@@ -42,8 +42,8 @@ step() {
 }
 
 # limited SECONDS COMMAND...: timeout starts a process group, which the terminal's interrupt does
-# not reach. The shell makes a background command ignore interrupts, and env undoes that. Through cat,
-# the limit also ends the wait for a leftover process that keeps the output open.
+# not reach. The shell makes a background command ignore interrupts, and env undoes that.
+# Through cat, the limit also ends the wait for a leftover process that keeps the output open.
 limited() (
     # shellcheck disable=SC2016 # the inner shell expands the command
     env --default-signal=INT,QUIT timeout --verbose --kill-after 30 "$1" \
