@@ -101,10 +101,10 @@ static int64_t outdated_ns(const struct hs_owner *o)
 {
     const int64_t max_ns = FLEET_PACE_MS_MAX * OWNER_NS_PER_MS;
     int64_t pace = OWNER_PACE * o->publish_cost_ns;
-    if (hs_core_has_places(o->core) && pace > max_ns)
-        pace = max_ns;
-    else if (is_large_fleet(o))
+    if (is_large_fleet(o))
         pace = hs_core_has_places(o->core) ? o->gap_ns : later(pace, o->gap_ns);
+    else if (hs_core_has_places(o->core))
+        pace = hs_min(pace, max_ns);
     return o->published_ns + (is_stale(o) ? pace : later(pace, OWNER_REFRESH_MS * OWNER_NS_PER_MS));
 }
 

@@ -167,12 +167,14 @@ START_TEST(arrived_definitions_do_not_wait_for_the_next_batch_of_news)
     grow(LARGE);
     atomic_store(&news_at_ms, 0);
     owner->shown->topo->is_fleet = true;
-    owner->publish_cost_ns = 0;
+    has_places = true;
+    owner->publish_cost_ns = 2 * OWNER_NS_PER_MS; /* a costly snapshot delays no later snapshot */
     atomic_fetch_add(&version, 1);
     ck_assert_int_ge(owner_publish_next_ns(owner) - owner->published_ns,
                      BATCH_MS * OWNER_NS_PER_MS);
     owner_publish_soon(owner);
     ck_assert_int_eq(owner_publish_next_ns(owner) - owner->published_ns, SOON_MS * OWNER_NS_PER_MS);
+    has_places = false;
 }
 END_TEST
 

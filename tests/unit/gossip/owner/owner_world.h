@@ -228,10 +228,12 @@ void hs_core_topology_again(const struct hs_core *c, struct hs_now now, struct h
 }
 
 /* The simulator tests a fleet's snapshots with the real core. */
+static atomic_bool has_places;
+
 bool hs_core_has_places(const struct hs_core *c)
 {
     (void)c;
-    return false;
+    return has_places;
 }
 
 void hs_core_topology_placed(struct hs_core *c, struct hs_now now, struct hs_core_places *v,
