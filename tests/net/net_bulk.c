@@ -95,6 +95,37 @@ START_TEST(messages_reach_a_subscriber_in_order_and_in_slices_of_half_a_millisec
 }
 END_TEST
 
+static uint32_t count_delivery(void *ctx, uint32_t reactor, const struct hs_publish *p,
+                               bool sharded)
+{
+    (void)ctx, (void)reactor, (void)p, (void)sharded;
+    delivered_n++;
+    return 0;
+}
+
+START_TEST(an_iteration_delivers_one_portion_of_100_kib)
+{
+    enum { N = 100, BODY = 10 * 1024, HEAD = 8 };
+    struct hs_chunk *chunk = fix_chunk();
+
+    net_ops.turn = watch_turn;
+    net_ops.deliver = count_delivery;
+    fix_create();
+    fix_start();
+    hs_put32(chunk->bytes, 0);
+    hs_put32(chunk->bytes + 4, BODY - HEAD);
+    fix_hold();
+    for (uint32_t i = 0; i < N; i++) {
+        chunk->refs++;
+        fix_push(0, &(struct hs_out){.kind = HS_OUT_DELIVER, .chunk = chunk, .len = BODY});
+    }
+    fix_let_go();
+    FIX_UNTIL(chunk->done == N);
+    fix_stop();
+    ck_assert_uint_eq(turn_delivered_max, 10);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("net bulk");
@@ -104,6 +135,7 @@ int main(void)
     tcase_set_timeout(tc, 120);
     tcase_add_test(tc, a_control_message_leaves_before_a_broadcast_that_was_queued_first);
     tcase_add_test(tc, messages_reach_a_subscriber_in_order_and_in_slices_of_half_a_millisecond);
+    tcase_add_test(tc, an_iteration_delivers_one_portion_of_100_kib);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }

@@ -7,6 +7,7 @@
  *
  * Subscribers alternate between two phases. Messages are first copied to their buffers, in slices,
  * for up to DELIVER_NS. Then every buffer is sent. Shorter phases would cost more socket calls.
+ * With few subscribers, one slice fills a whole portion, and that ends the phase too.
  */
 #include "net_int.h"
 
@@ -43,8 +44,7 @@ void bulk_deliver(struct hs_reactor *r)
 {
     if (r->deliveries_n == 0 || r->delivered_ns >= DELIVER_NS)
         return;
-    deliver_some(r, SLICE_NS);
-    r->delivered_ns += SLICE_NS;
+    r->delivered_ns = deliver_some(r, SLICE_NS) ? DELIVER_NS : r->delivered_ns + SLICE_NS;
     /* Start sending early, or unsent copies could get fast subscribers evicted for memory use. */
     if (NET_TUNE(r, clients_memory_max) > 0 &&
         r->memory.used > NET_TUNE(r, clients_memory_max) / 4 / r->net->conf.reactors)

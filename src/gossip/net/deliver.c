@@ -7,6 +7,9 @@
  */
 #include "net_int.h"
 
+/* Beyond this, a subscriber's buffer leaves the CPU's cache, and its growth needs new pages. */
+enum { PORTION_BYTES = 100 * 1024 };
+
 void deliver_later(struct hs_reactor *r, const struct hs_out *out)
 {
     HS_ASSERT(r->deliveries_n < r->chunk_slots);
@@ -32,17 +35,20 @@ static uint32_t deliver_next(struct hs_reactor *r)
     return len;
 }
 
-void deliver_some(struct hs_reactor *r, int64_t ns)
+bool deliver_some(struct hs_reactor *r, int64_t ns)
 {
     uint64_t taken = 0;
 
     if (r->deliveries_n == 0)
-        return;
-    for (int64_t until_ns = hs_clock_ns() + ns; r->deliveries_n > 0 && hs_clock_ns() < until_ns;)
+        return false;
+    int64_t until_ns = hs_clock_ns() + ns;
+
+    while (r->deliveries_n > 0 && taken < PORTION_BYTES && hs_clock_ns() < until_ns)
         taken += deliver_next(r);
     if (r->deliveries_n == 0)
         r->deliveries_at = 0; /* reuse pages that are already resident */
     atomic_fetch_add_explicit(&r->flow.taken, taken, memory_order_relaxed);
+    return taken >= PORTION_BYTES;
 }
 
 void hs_net_set_subscribers(struct hs_net *n, uint32_t reactor, bool any)

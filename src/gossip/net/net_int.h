@@ -562,8 +562,9 @@ void client_expire(struct hs_reactor *r);
 /* ---- deliver.c ---- */
 /* Queues an HS_OUT_DELIVER for deliver_some(). */
 void deliver_later(struct hs_reactor *r, const struct hs_out *out);
-/* Delivers queued messages in order, for up to `ns` nanoseconds. */
-void deliver_some(struct hs_reactor *r, int64_t ns);
+/* Delivers queued messages in order, for up to `ns` nanoseconds. Returns true if it has stopped at
+ * a full portion, which should be sent now. */
+bool deliver_some(struct hs_reactor *r, int64_t ns);
 /* Whether the client's unsent output plus `more` bytes violates the limit. *since_ms tracks when
  * the soft limit was first exceeded. */
 bool client_is_slow(const struct hs_reactor *r, const struct client *cl,

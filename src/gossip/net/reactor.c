@@ -325,6 +325,7 @@ void hs_reactor_run(struct hs_net *n, uint32_t reactor)
     r->io->close(r);
     for_each_conn(r, abandon);
     take_out(r);
-    deliver_some(r, INT64_MAX / 2); /* no clients remain; this only returns the chunks */
+    while (r->deliveries_n > 0)
+        deliver_some(r, INT64_MAX / 2); /* no clients remain; this only returns the chunks */
     hs_wake_post(n->owner_wake);
 }
