@@ -23,9 +23,9 @@ static void send_one(const struct hs_event *ev, struct hs_actions *out)
 
 START_TEST(a_frame_is_measured_as_a_step_of_a_turn_and_as_depth_of_the_ring)
 {
-    begin(send_one);
     struct hs_in in = frame_in();
-    give(&in);
+    give(&in); /* a running owner might sample the depth just before the frame arrives */
+    begin(send_one);
     wait_for(&steps[HS_EV_RECV], 1);
     struct hs_out out = get();
     give_back(&out);
