@@ -160,6 +160,8 @@ static bool is_observer(const struct hs_core *c, uint16_t ix, const uint16_t *be
 {
     uint32_t observers_n = 0;
 
+    if (c->fleet.health.lag_ms > 0) /* further probes would add to the overload of a mass start */
+        return n < OBSERVERS;
     for (uint32_t k = 0; k < n; k++)
         observers_n += c->fleet.members[between[k]].joined_at <= past_of(c, ix)->suspect_at;
     return observers_n < OBSERVERS;
