@@ -13,7 +13,6 @@ import os
 import pathlib
 import subprocess
 import sys
-import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 SIM = pathlib.Path(os.environ.get("HS_SIM", ROOT / "build" / "hearsay-sim"))
@@ -139,7 +138,7 @@ def summary(nodes, masters, steady_s, out, faults, cost):
             "links_per_node": out["links_per_node"], "links_max": out["links_max"],
             "first_wall_s": out["wall_s"], "virtual_s": end_s, "messages": out["messages"],
             "faults": faults,
-            "date": time.strftime("%Y-%m-%d"), **cost}
+            **cost}
 
 
 # ---- the page ----
