@@ -457,6 +457,8 @@ hs_mono hs_core_next_tick(const struct hs_core *c);
 /* Increases with every change of the topology, except timestamps and new inbound links. */
 uint64_t hs_core_version(const struct hs_core *c);
 bool hs_core_has_member(struct hs_core *c, const struct hs_node_id *id);
+/* Counts the closed links to neighbours. A request for definitions may be lost with such a link. */
+uint32_t hs_core_links_lost(const struct hs_core *c);
 
 /* Whether this member of a large cluster has recently been short of CPU time. The caller should
  * then postpone the work that nothing waits for. */

@@ -2,8 +2,9 @@
  *
  * The core neither stores nor reads definitions: the caller does (viewer/definitions.c). The core
  * chooses whom to ask. The first choice is the member that delivered the record, so the requests of
- * all members form a tree. Version 1.4 ignores a request, so later attempts go to another neighbour
- * and then to the member itself.
+ * all members form a tree. The second choice is a member that delivered another copy, because that
+ * member does not wait for this node. Version 1.4 ignores a request, so later attempts go to any
+ * neighbour and then to the member itself.
  */
 #include "core_int.h"
 
@@ -12,6 +13,11 @@ enum { LINK_MS = 2000 }; /* how long a link to the member is wanted for one requ
 bool hs_core_has_member(struct hs_core *c, const struct hs_node_id *id)
 {
     return core_index_find(c, id->hex) != NIL16;
+}
+
+uint32_t hs_core_links_lost(const struct hs_core *c)
+{
+    return c->mesh.links_lost_n;
 }
 
 static const struct hs_link *link_to(struct hs_core *c, uint16_t ix)
@@ -23,6 +29,11 @@ static const struct hs_link *link_to(struct hs_core *c, uint16_t ix)
     return cold_of(c, ix)->link_state == LINK_UP && !core_fleet_covers(c, ix)
                ? &cold_of(c, ix)->outbound
                : NULL;
+}
+
+static const struct hs_link *link_to_sender(struct hs_core *c, uint16_t ix)
+{
+    return ix != SELF && is_used(c, ix) && core_neighbour_of(c, ix) != NULL ? link_to(c, ix) : NULL;
 }
 
 static const struct hs_link *random_neighbour(struct hs_core *c)
@@ -57,10 +68,10 @@ static const struct hs_link *choose_link(struct hs_core *c, uint16_t ix, uint32_
 
     if (!c->mesh.is_sparse || (direct != NULL && attempt != 1))
         return direct;
-    uint16_t from = c->mesh.sources[ix % SOURCES_MAX];
-
-    if (attempt == 0 && from != SELF && is_used(c, from) && core_neighbour_of(c, from) != NULL)
-        source = link_to(c, from);
+    if (attempt == 0)
+        source = link_to_sender(c, c->mesh.entries[ix].sender);
+    if (source == NULL && attempt <= 1)
+        source = link_to_sender(c, c->mesh.entries[ix].second_sender);
     if (attempt >= HS_DEFINITIONS_ATTEMPTS / 2)
         dial_member(c, ix);
     return source != NULL ? source : random_neighbour(c);

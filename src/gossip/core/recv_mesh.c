@@ -157,7 +157,8 @@ static void take_record(struct hs_core *c, struct source from, uint16_t ix, stru
     if (is_fleet(c))
         note_fleet_record(c, ix, item->number, &fields);
     e->has_texts = is_fleet(c);
-    c->mesh.sources[ix % SOURCES_MAX] = from.ix;
+    e->sender = from.ix;
+    e->second_sender = SELF;
     core_entry_set(c, ix, item->number, HS_MESH_ALIVE);
     core_entry_set_overlay(c, ix, true);
     take_address(c, from, ix, item);
@@ -206,6 +207,8 @@ static void read_member(struct hs_core *c, struct source from, struct hs_item *i
     else if (item->data_len != e->record_len ||
              memcmp(item->data, core_entry_record(c, ix), e->record_len) != 0)
         core_entry_doubt(c, ix); /* two processes with one ID wrote the same version */
+    else if (e->second_sender == SELF && from.ix != e->sender && from.ix != ix)
+        c->mesh.entries[ix].second_sender = from.ix;
     core_owe_no_more(c, from.neighbour, ix, OWES_RECORD);
     if (e->status != HS_MESH_ALIVE)
         core_owe(c, from.neighbour, ix, OWES_STATUS); /* cancelled if the same status follows */

@@ -5,8 +5,8 @@
  * A member that is asked for missing definitions wants them too, and answers once they arrive. That
  * also holds for definitions that have been replaced, because a distant asker is always behind.
  *
- * A first request names the member's last definitions as a base, and may get a delta. A repeated
- * request names no base.
+ * A first attempt names the member's last definitions as a base, and may get a delta. A later
+ * attempt names no base.
  */
 #include "viewer_int.h"
 
@@ -254,25 +254,39 @@ static int64_t pause_ms(uint32_t attempts_n)
                : (int64_t)REPLY_MS << hs_min(rounds_n - 1, PAUSE_DOUBLINGS_MAX);
 }
 
-/* Only this node's own need repeats a request. The askers repeat theirs. */
-static void ask(struct hs_viewer *v, struct stored *e)
+static void send_request(struct hs_viewer *v, const struct stored *e)
 {
-    struct request *r = e->request;
-    uint32_t attempt = r->attempts_n % HS_DEFINITIONS_ATTEMPTS;
-    if (e->waiters_n == 0 && r->attempts_n > 0) {
-        r->due_ms = r->relays_until_ms;
-        return;
-    }
-    bool has_base = r->attempts_n == 0 && definitions_find(&v->store, r->base) != NULL;
+    const struct request *r = e->request;
+    uint32_t attempt = (r->attempts_n - 1) % HS_DEFINITIONS_ATTEMPTS;
+    bool has_base = r->attempts_n == 1 && definitions_find(&v->store, r->base) != NULL;
     uint8_t base[sizeof(r->base)];
     hs_put64(base, r->base);
-    r->asked_ms = v->now_ms;
-    r->due_ms = r->asked_ms + pause_ms(++r->attempts_n);
     command(v, HS_CMD_DEFINITIONS_ASK, &r->member, false,
             (struct hs_definitions_message){.hash = e->hash,
                                             .attempt = attempt,
                                             .fields = base,
                                             .fields_n = has_base ? sizeof(base) : 0});
+}
+
+/* Only this node's own need repeats a request. The askers repeat theirs. */
+static void ask(struct hs_viewer *v, struct stored *e)
+{
+    struct request *r = e->request;
+    if (e->waiters_n == 0 && r->attempts_n > 0) {
+        r->due_ms = r->relays_until_ms;
+        return;
+    }
+    r->asked_ms = v->now_ms;
+    r->due_ms = r->asked_ms + pause_ms(++r->attempts_n);
+    send_request(v, e);
+}
+
+void definitions_ask_again(struct hs_viewer *v)
+{
+    for (const struct stored *e = v->store.wanted; e != NULL; e = e->next)
+        if (e->definitions == NULL && e->request->attempts_n == 1 &&
+            v->now_ms < e->request->asked_ms + REPLY_MS && v->conf.may_step(v->conf.ctx))
+            send_request(v, e);
 }
 
 /* The definitions have arrived, or nobody needs them any more. */

@@ -30,7 +30,11 @@ void hs_viewer_destroy(struct hs_viewer *v)
 
 bool hs_viewer_advance(struct hs_viewer *v, hs_mono now)
 {
+    uint32_t links_lost_n = hs_core_links_lost(v->conf.core);
     v->now_ms = now.ms;
+    if (links_lost_n != v->links_lost_n)
+        definitions_ask_again(v);
+    v->links_lost_n = links_lost_n;
     own_instances_advance(v);
     definitions_advance(v);
     return listings_review(v);

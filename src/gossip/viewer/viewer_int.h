@@ -59,6 +59,7 @@ struct own_state {
 struct hs_viewer {
     struct hs_viewer_conf conf;
     int64_t now_ms;
+    uint32_t links_lost_n; /* the last value of hs_core_links_lost() */
     struct store store;
     struct listings listings;
     struct own_state own;
@@ -83,6 +84,8 @@ void definitions_redirect(struct hs_viewer *v, struct stored *e, const struct hs
                           uint64_t base);
 /* Makes the next topology look at the member again. Runs a step, so the caller needs room. */
 void definitions_revisit(struct hs_viewer *v, const struct hs_node_id *member);
+/* Repeats the first attempts that await their replies. Their timeouts keep running. */
+void definitions_ask_again(struct hs_viewer *v);
 void definitions_advance(struct hs_viewer *v);
 
 /* ---- deltas.c ---- */

@@ -19,7 +19,6 @@ enum {
     NEIGHBOURS_MAX = 1024, /* a seed has a neighbour per joining node; further nodes retry */
     BEAT_MS_MAX = 1500,
     PROBE_WAKEUPS = 4, /* a probe on a new connection waits for the CPU four times */
-    SOURCES_MAX = 256, /* a collision costs a request for definitions one attempt */
     VOTED_MAX = 1024,  /* remembered votes (rule 26) */
 };
 
@@ -46,6 +45,7 @@ struct entry {
     uint16_t record_len;             /* 0 for none */
     uint16_t neighbour;              /* index into mesh.neighbours + 1; 0 for none */
     uint16_t tally[TALLY_KINDS];     /* index into mesh.tallies + 1; 0 for none */
+    uint16_t sender, second_sender;  /* neighbours that delivered the record; SELF for none */
     uint8_t status;                  /* enum hs_mesh_status */
     uint8_t wants;
     uint8_t texts_fault; /* enum texts_fault of the record, if has_texts */
@@ -180,7 +180,7 @@ struct mesh {
     uint32_t *buckets;
     uint8_t *own;                   /* this node's own record */
     struct tree *tree;              /* tree/tree.h */
-    uint16_t sources[SOURCES_MAX];  /* the sender of each record, by node index % SOURCES_MAX */
+    uint32_t links_lost_n;          /* see hs_core_links_lost() */
     struct own_instances instances; /* to be announced */
     struct announced announced;
     struct budget budget;

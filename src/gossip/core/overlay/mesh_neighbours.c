@@ -153,6 +153,7 @@ void core_mesh_relink(struct hs_core *c, uint16_t ix)
 
     if (n == NULL || c->links[n->link.ix].up)
         return;
+    c->mesh.links_lost_n++;
     if (node->link_state == LINK_UP && c->links[node->outbound.ix].joins_neighbours)
         use_link(c, n, node->outbound);
     else if (node->has_inbound && c->links[node->inbound.ix].joins_neighbours)

@@ -87,6 +87,23 @@ START_TEST(another_neighbour_replaces_a_source_that_is_gone)
 }
 END_TEST
 
+/* Any other neighbour may have the record from this node, and would return the request. */
+START_TEST(a_neighbour_that_delivered_a_copy_of_the_record_is_the_second_choice)
+{
+    start_fleet();
+    joins(STRANGER);
+    for (int k = 0; k < 2; k++) {
+        add_record(MEMBER);
+        mesh_frame(peers[k == 0 ? OTHER : SOURCE].in, 0);
+    }
+    if (_i == 0)
+        closes(peers[SOURCE].in);
+    ask_often(MEMBER, (uint32_t)_i);
+    ck_assert_uint_eq(requests_to(OTHER), TRIES);
+    ck_assert_uint_eq(hs_core_links_lost(s.core), _i == 0);
+}
+END_TEST
+
 START_TEST(another_neighbour_replaces_a_member_that_introduced_itself_and_disconnected)
 {
     start_fleet();
@@ -252,6 +269,8 @@ int main(void)
     tcase_add_test(t, the_core_shows_a_summary_and_knows_its_members);
     tcase_add_test(t, the_first_request_goes_to_the_neighbour_that_delivered_the_record);
     tcase_add_loop_test(t, another_neighbour_replaces_a_source_that_is_gone, 0, 2);
+    tcase_add_loop_test(t, a_neighbour_that_delivered_a_copy_of_the_record_is_the_second_choice, 0,
+                        2);
     tcase_add_test(t, another_neighbour_replaces_a_member_that_introduced_itself_and_disconnected);
     tcase_add_loop_test(t,
                         a_neighbour_is_asked_for_its_own_definitions_except_in_the_second_attempt,

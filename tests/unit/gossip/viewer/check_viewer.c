@@ -14,6 +14,7 @@ enum filling { WHOLE, AGAIN, PLACED, PATCHED };
 static struct {
     uint32_t members_n, need[3]; /* nodes, open slots and bytes of strings */
     uint32_t padding_n;          /* bytes of strings that the next filling adds */
+    uint32_t links_lost_n, asks_n;
     uint64_t version;
     bool is_fleet, refuses_patch, is_changed[MEMBERS];
     char services[MEMBERS][32];
@@ -98,6 +99,12 @@ bool hs_core_topology_patch(struct hs_core *c, struct hs_now now, struct hs_core
     return true;
 }
 
+uint32_t hs_core_links_lost(const struct hs_core *c)
+{
+    (void)c;
+    return core.links_lost_n;
+}
+
 bool hs_core_has_member(struct hs_core *c, const struct hs_node_id *id)
 {
     (void)c, (void)id;
@@ -131,7 +138,8 @@ static bool may_step(void *ctx)
 
 static void step(void *ctx, const struct hs_event *ev)
 {
-    (void)ctx, (void)ev;
+    (void)ctx;
+    core.asks_n += ev->cmd->type == HS_CMD_DEFINITIONS_ASK;
 }
 
 static void set_up(void)
@@ -306,6 +314,18 @@ START_TEST(the_viewer_is_due_at_its_earliest_deadline)
 }
 END_TEST
 
+START_TEST(each_lost_link_repeats_a_request_once)
+{
+    change(1, 0);
+    publish();
+    for (uint32_t i = 0; i < 6; i++) {
+        core.links_lost_n = i / 2;
+        hs_viewer_advance(viewer, clocks.mono);
+        ck_assert_uint_eq(core.asks_n, 1 + core.links_lost_n);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("viewer");
@@ -319,6 +339,7 @@ int main(void)
                         3);
     tcase_add_loop_test(tc, every_topology_lists_the_instances_that_the_core_has, 0, 3);
     tcase_add_test(tc, the_viewer_is_due_at_its_earliest_deadline);
+    tcase_add_test(tc, each_lost_link_repeats_a_request_once);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }

@@ -55,6 +55,27 @@ START_TEST(a_new_summary_of_a_reachable_member_ends_the_pause)
 }
 END_TEST
 
+START_TEST(a_lost_link_repeats_the_unanswered_first_requests_and_keeps_their_timers)
+{
+    wait_for(versions[0]->hash);
+    pass(0);
+    pass(REPLY_MS);
+    for (uint32_t k = 1; k < VERSIONS; k++)
+        wait_for(versions[k]->hash);
+    pass(0);
+    pass(REPLY_MS - 1);
+    has_room = false;
+    definitions_ask_again(v);
+    has_room = true;
+    definitions_add_own(v, versions[1]);
+    definitions_ask_again(v);
+    ck_assert(asked_n[0] == 2 && asked_n[1] == 1 && asked_n[2] == 2 && last_attempt == 0);
+    ck_assert(asked_n[31] == 2 && asked_n[32] == 0);
+    pass(1);
+    ck_assert_uint_eq(asked_n[2], 3);
+}
+END_TEST
+
 START_TEST(at_most_32_requests_await_their_replies)
 {
     for (uint32_t k = 0; k < VERSIONS; k++)
@@ -215,6 +236,7 @@ int main(void)
     tcase_add_test(
         tc, the_pause_after_a_round_of_four_requests_grows_to_two_seconds_and_then_to_sixteen);
     tcase_add_loop_test(tc, a_new_summary_of_a_reachable_member_ends_the_pause, 0, 2);
+    tcase_add_test(tc, a_lost_link_repeats_the_unanswered_first_requests_and_keeps_their_timers);
     tcase_add_test(tc, at_most_32_requests_await_their_replies);
     tcase_add_test(tc, nothing_is_sent_while_the_caller_has_no_room);
     tcase_add_loop_test(tc, an_arrival_is_reported_once_and_says_whether_members_share_it, 0, 2);
