@@ -9,7 +9,7 @@ from consul_case import ConsulCase
 from discovery_case import ctl, metric
 
 THROTTLED = "hearsay_fleet_throttled"
-STEADY_S = 2  # after which a withdrawal takes the other changes along
+STEADY_S = 5  # after which a withdrawal takes the other changes along
 AGES = "hearsay_fleet_change_age_seconds_count"
 
 

@@ -11,7 +11,10 @@
 
 #include <string.h>
 
-enum { YOUNG_MS = 2000 };
+enum {
+    YOUNG_MS = 2000,
+    STEADY_MS = 5000, /* replacing all definitions once in this time costs about the default rate */
+};
 
 /* NULL: no memory. */
 static struct hs_listing *listing_of(const struct hs_viewer *v, const char *services)
@@ -25,7 +28,7 @@ static struct hs_listing *listing_of(const struct hs_viewer *v, const char *serv
 
 struct losses {
     uint32_t short_lived_n;
-    bool has_steady; /* an instance that was neither new nor withdrawn for YOUNG_MS */
+    bool has_steady; /* an instance that was neither new nor withdrawn for STEADY_MS */
 };
 
 static struct losses follow_ages(struct hs_viewer *v, const struct hs_listing *now)
@@ -40,7 +43,7 @@ static struct losses follow_ages(struct hs_viewer *v, const struct hs_listing *n
         const struct hs_definition *d = hs_listing_find(now, old);
         struct age age = own->ages[i];
         if (hs_listing_withdraws(own->listing, old, now)) {
-            losses.has_steady = losses.has_steady || v->now_ms - age.withdrawn_ms >= YOUNG_MS;
+            losses.has_steady = losses.has_steady || v->now_ms - age.withdrawn_ms >= STEADY_MS;
             age.withdrawn_ms = v->now_ms;
         }
         if (d != NULL)

@@ -11,6 +11,8 @@ enum {
     BURST_MS = 60000,        /* the burst equals the budget of this period */
     WAIT_MS_MAX = 6000,      /* longest delay of a change, unless one record costs more time */
     CALM_MS = 5000,          /* throttling ends after this time within the budget */
+    PROMPT_RECORDS = 3,      /* that a throttled node may write without a pause */
+    SPACING_MS = 300,        /* between its further records, which a series of withdrawals shares */
     RECORD_COPIES = 3,       /* a member receives a record from half of its neighbours */
     FRAME_BYTES = 2048,      /* the frames around those copies, and the request for definitions */
     SHORT_LIFE_BYTES = 8192, /* charge per short-lived instance; throttles a busy loop early */
@@ -126,6 +128,21 @@ void core_budget_charge(struct hs_core *c)
     b->paid = in->definitions;
     b->record_ms = bytes * 1000 / c->conf.change_rate;
     spend(c, b->record_ms);
+}
+
+/* Call for each new record. Returns the pause in ms that throttling demands after that record. */
+int64_t core_budget_pace(struct hs_core *c)
+{
+    struct budget *b = &c->mesh.budget;
+    int64_t now = c->now.mono.ms;
+
+    if (!c->own.is_throttled)
+        return 0;
+    /* A refutation ignores the pause, but must not lengthen the next pause. */
+    b->paced_at =
+        sooner(later(b->paced_at, now - (int64_t)(PROMPT_RECORDS - 1) * SPACING_MS), now) +
+        SPACING_MS;
+    return b->paced_at - now;
 }
 
 /* Call after the change that offers an instance which was held back. The time for which it was held

@@ -45,6 +45,7 @@ bool core_blacklist_outlives(struct hs_core *c, const void *id, uint64_t version
 void core_budget_change(struct hs_core *c, bool only_adds, const struct own_instances *remaining);
 void core_budget_charge(struct hs_core *c);
 void core_budget_charge_short_lives(struct hs_core *c, uint32_t n);
+int64_t core_budget_pace(struct hs_core *c);
 void core_budget_release(struct hs_core *c);
 void core_budget_convert(struct hs_core *c, uint32_t new_rate);
 int64_t core_budget_tick_at(const struct hs_core *c);

@@ -1,8 +1,6 @@
 /* own_record.c - writes this node's record. */
 #include "overlay/overlay.h"
 
-enum { THROTTLED_SPACING_MS = 200 }; /* a series of withdrawals then shares a few records */
-
 _Static_assert(sizeof(((struct ext *)0)->bytes) + HS_EXT_TAGS_MAX + HS_EXT_LIFE_MAX <=
                    HS_RECORD_EXT_MAX,
                "our extensions fit");
@@ -49,8 +47,7 @@ bool core_record_publish(struct hs_core *c, uint64_t ask_epoch, bool is_forced)
         return false;
     /* Two processes with one ID would supersede each other's record forever, so limit the rate. */
     bool is_outbid = m->heard_version > version;
-    int64_t pause_ms =
-        later(2 * core_mesh_batch_ms(c), c->own.is_throttled ? THROTTLED_SPACING_MS : 0);
+    int64_t pause_ms = later(2 * core_mesh_batch_ms(c), core_budget_pace(c));
     m->own_at = c->now.mono.ms + (is_outbid ? core_mesh_beat_ms(c) : pause_ms);
     m->must_refute = false;
     memcpy(m->own, record, len);

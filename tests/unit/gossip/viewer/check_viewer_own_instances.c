@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { YOUNG_MS = 2000 };
+enum { YOUNG_MS = 2000, STEADY_MS = 5000 };
 
 #define WEB "web 80 0\n"
 #define JOB "job 81 0\n"
@@ -148,7 +148,7 @@ END_TEST
 START_TEST(the_withdrawal_of_a_steady_instance_takes_its_replacement_along)
 {
     budget = HS_BUDGET_THROTTLED;
-    run(YOUNG_MS - 1 + _i);
+    run(STEADY_MS - 1 + _i);
     offer(WEB JOB);
     offer(JOB);
     ck_assert_str_eq(got.remaining, _i == 0 ? "" : JOB);
@@ -158,11 +158,11 @@ END_TEST
 
 START_TEST(an_instance_that_has_just_failed_is_not_steady)
 {
-    run(YOUNG_MS);
+    run(STEADY_MS);
     offer("web 80 2\n");
     offer(WEB);
     budget = HS_BUDGET_THROTTLED;
-    run(YOUNG_MS - 1 + _i);
+    run(STEADY_MS - 1 + _i);
     offer(JOB);
     ck_assert_str_eq(got.remaining, _i == 0 ? "" : JOB);
 }

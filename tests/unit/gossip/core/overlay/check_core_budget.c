@@ -4,7 +4,7 @@
 #include "scripted_fleet.h"
 
 enum { RATE = 7000, BURST_MS = 60000, WAIT_MS_MAX = 6000, CALM_MS = 5000, SPACING_MS = 40 };
-enum { THROTTLED_SPACING_MS = 200 };
+enum { THROTTLED_SPACING_MS = 300, PROMPT_RECORDS = 3 };
 
 static const struct hs_offer web = {.services = "web 80 0\n"}, api = {.services = "api 81 0\n"},
                              both = {.services = "web 80 0\napi 81 0\n"}, none;
@@ -112,14 +112,27 @@ START_TEST(a_withdrawal_does_not_wait_and_brings_no_other_change)
 }
 END_TEST
 
+/* Returns the time until the next record may follow. */
+static int64_t use_up_prompt_records(void)
+{
+    for (int i = 0; i < PROMPT_RECORDS; i++) {
+        const struct hs_offer *remaining = i % 2 == 0 ? &api : &web;
+        offer(i % 2 == 0 ? &both : &api, remaining, false);
+        run(0);
+        ck_assert_str_eq(in_record().services, remaining->services);
+        run(SPACING_MS);
+    }
+    return THROTTLED_SPACING_MS - PROMPT_RECORDS * SPACING_MS;
+}
+
 START_TEST(a_series_of_withdrawals_shares_records)
 {
     start_with(2);
     use_up_burst();
-    offer(&both, &api, false);
-    run(0);
+    int64_t wait_ms = use_up_prompt_records();
+
     offer(&none, &none, false);
-    run(THROTTLED_SPACING_MS - 1);
+    run(wait_ms - 1);
     ck_assert_str_eq(in_record().services, api.services);
     run(1);
     ck_assert_str_eq(in_record().services, "");
@@ -146,15 +159,14 @@ START_TEST(a_refutation_and_a_leave_do_not_wait)
     s.conf.change_rate = 100;
     start_with(2);
     use_up_burst();
-    offer(&both, NULL, false);
-    run(SPACING_MS); /* the pause after this record outlasts the next flush */
+    ck_assert_int_gt(use_up_prompt_records(), FLUSH_MS);
     uint64_t version = peers[SELF].version;
     int64_t paid_at = s.core->mesh.budget.paid_at;
 
     status_arrives(SELF, HS_MESH_SUSPECT);
     run(FLUSH_MS);
     ck_assert_uint_gt(peers[SELF].version, version);
-    ck_assert_str_eq(in_record().services, web.services);
+    ck_assert_str_eq(in_record().services, api.services);
     ck_assert_int_eq(s.core->mesh.budget.paid_at, paid_at);
     command((struct hs_cmd){.type = HS_CMD_LEAVE});
     run(FLUSH_MS);
