@@ -46,9 +46,8 @@ struct hs_instance {
     /* In network order, or 0 for none. With this copy, an A answer reads no member's entry. */
     uint32_t ipv4;
     union {
-        uint32_t tag_bits; /* a Bloom filter, so that a query by tag reads few definitions */
-        uint32_t
-            name_hash; /* in hs_catalog.names, so that a search for namesakes reads few names */
+        uint32_t tag_bits;  /* a Bloom filter, so that a query by tag reads few definitions */
+        uint32_t name_hash; /* in hs_catalog.names; a search for namesakes reads few names */
     };
 };
 

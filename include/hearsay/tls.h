@@ -110,6 +110,8 @@ enum hs_tls_result hs_tls_handshake(struct hs_tls_session *s, const uint8_t *in,
 /* Decrypts after the handshake. Consumes *used input bytes and writes *got plaintext bytes. */
 enum hs_tls_result hs_tls_read(struct hs_tls_session *s, const uint8_t *in, size_t n, size_t *used,
                                uint8_t *out, size_t out_n, size_t *got);
+/* Prepares for about n bytes of output, which then need no copy as they grow. */
+void hs_tls_reserve(struct hs_tls_session *s, size_t n);
 /* Encrypts all n <= HS_TLS_RECORD_MAX bytes. Returns false if the session has failed. */
 bool hs_tls_write(struct hs_tls_session *s, const uint8_t *p, size_t n);
 /* Queues close_notify, at most once. */

@@ -14,6 +14,7 @@ enum {
     RUN_INDEX_MIB = 2,      /* of the repair buffer */
     CLIENT_BYTES = 4 << 10, /* of an idle connection */
     TLS_BYTES = 50 << 10,   /* of a busy session */
+    RUN_CIPHER_MIB = 6,     /* an encrypted run for each tree neighbour */
     DNS_MIB = 8,            /* the pending replies of TCP clients and UDP sockets, and the index */
     CONSUL_MIB = 180,       /* 4,096 connections, the cached replies and unfinished bodies */
     HTTP_MIB = 37,          /* 128 connections with the largest request; the dashboard's cache */
@@ -64,13 +65,15 @@ void daemon_print_worst_case(const struct daemon *d)
     const struct hs_conf *c = &d->conf;
     const double mib = 1 << 20, nodes = d->loaded.explain_nodes, clients = c->maxclients;
     double sessions = (c->tls_cluster ? 2 * nodes : 0) + (c->tls_port != 0 ? clients : 0), sum = 0;
+    bool is_secure = c->tls_cluster || hs_conf_has_key(c);
 
     printf(
         "\nWith every buffer at its limit at once, and without the kernel's socket buffers:\n\n");
     sum += print_part("process and member tables", PROCESS_MIB + nodes * NODE_BYTES / mib);
     sum += print_instances(c, nodes, &d->loaded.workload);
     sum += print_part("receive buffers (reactors)", (double)d->reactors_n * REACTOR_MIB);
-    sum += print_part("send buffers of the bus", HS_OWNER_SEND_BYTES / mib);
+    sum += print_part("send buffers of the bus",
+                      HS_OWNER_SEND_BYTES / mib + (is_secure ? RUN_CIPHER_MIB : 0));
     sum +=
         print_part("repair buffer of PUBLISH", HS_REPAIR_MIB + HS_LENT_BLOCKS_MAX + RUN_INDEX_MIB);
     sum += print_part("idle clients (maxclients)", clients * CLIENT_BYTES / mib);

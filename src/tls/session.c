@@ -236,6 +236,12 @@ bool hs_tls_write(struct hs_tls_session *s, const uint8_t *p, size_t n)
     return false;
 }
 
+void hs_tls_reserve(struct hs_tls_session *s, size_t n)
+{
+    if (n > s->out.cap)
+        grow(&s->out, n);
+}
+
 void hs_tls_goodbye(struct hs_tls_session *s)
 {
     if (s->ssl == NULL || s->failed || s->said_goodbye || !SSL_is_init_finished(s->ssl))
@@ -260,25 +266,22 @@ static void release(struct buffer *b)
 const uint8_t *hs_tls_flight(struct hs_tls_session *s, size_t *n)
 {
     if (s->fly.len == 0) {
-        struct buffer empty = s->fly;
+        release(&s->fly);
         s->fly = s->out;
-        s->out = empty;
-        s->fly_off = 0;
+        s->out = (struct buffer){0};
     }
     *n = s->fly.len - s->fly_off;
-    if (*n > 0)
-        return s->fly.bytes + s->fly_off;
-    release(&s->fly);
-    release(&s->out);
-    return NULL;
+    return *n > 0 ? s->fly.bytes + s->fly_off : NULL;
 }
 
 void hs_tls_sent(struct hs_tls_session *s, size_t n)
 {
     s->fly_off += n;
     HS_ASSERT(s->fly_off <= s->fly.len);
-    if (s->fly_off == s->fly.len)
-        s->fly.len = s->fly_off = 0;
+    if (s->fly_off == s->fly.len) {
+        release(&s->fly);
+        s->fly_off = 0;
+    }
 }
 
 const char *hs_tls_why(const struct hs_tls_session *s)

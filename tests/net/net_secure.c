@@ -1,5 +1,5 @@
 /* TLS handshakes on sockets: who gives way when there are too many, and what there
- * is of a client before it has one. */
+ * is of a client before it has one. Also frames that span several records. */
 /* test: group=alone jobs=rest,asan,tsan */
 #include "hs_certs.h"
 #include "net_toy.h"
@@ -238,6 +238,65 @@ START_TEST(slow_readers_are_looked_for_past_a_client_in_its_handshake)
 }
 END_TEST
 
+enum { LONG_FRAME = 900 * 1024 };
+static const uint32_t lengths[] = {32,
+                                   HS_TLS_RECORD_MAX,
+                                   2 * HS_TLS_RECORD_MAX - 1,
+                                   2 * HS_TLS_RECORD_MAX,
+                                   2 * HS_TLS_RECORD_MAX + 1,
+                                   65537,
+                                   250000,
+                                   262144,
+                                   LONG_FRAME};
+enum { LENGTHS = sizeof(lengths) / sizeof(lengths[0]) };
+static uint8_t frame_bytes[LONG_FRAME];
+static struct hs_conn_id receiver;
+
+static void note_receiver(struct hs_in *in)
+{
+    receiver = in->conn;
+    fix_give_back(in);
+}
+
+static void compare_frame(struct hs_in *in)
+{
+    uint32_t i = seen.frames_n - 1;
+
+    ck_assert_uint_eq(in->view.len, peer_frame(frame_bytes, lengths[i % LENGTHS], i));
+    ck_assert(memcmp(in->view.frame, frame_bytes, in->view.len) == 0);
+    fix_give_back(in);
+}
+
+/* The second case uses a link of a broadcast tree. Single frames start a record, and the queued
+ * frames after them start anywhere. A backlog makes the slab grow frames by copying. */
+START_TEST(long_frames_arrive_whole_and_mostly_without_a_copy)
+{
+    uint32_t first_len = _i == 0 ? peer_frame(frame_bytes, 32, 0) : HS_TREE_HDR_LEN;
+
+    start();
+    fix_dial(0, "127.0.0.1", bus_port, 1);
+    FIX_UNTIL(seen.up_n == 2);
+    if (_i == 1)
+        hs_wire_finish_tree(frame_bytes, 0, 0, first_len);
+    on_frame = note_receiver;
+    fix_send(seen.last_up, frame_bytes, first_len, true, fix_chunk());
+    FIX_UNTIL(seen.frames_n == 1);
+    seen.frames_n = 0;
+    on_frame = compare_frame;
+    for (uint32_t i = 0; i < 4 * LENGTHS; i++) {
+        struct hs_chunk *chunk = fix_chunk();
+        fix_send(receiver, frame_bytes, peer_frame(frame_bytes, lengths[i % LENGTHS], i), false,
+                 chunk);
+        if (i >= LENGTHS)
+            continue;
+        FIX_UNTIL(seen.frames_n == i + 1);
+        ck_assert_uint_le(fix_count("bytes_copied"), (i + 1) * UINT64_C(2) * HS_TLS_RECORD_MAX);
+    }
+    FIX_UNTIL(seen.frames_n == 4 * LENGTHS);
+    fix_stop();
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("net secure");
@@ -252,6 +311,7 @@ int main(void)
     tcase_add_test(tc, the_owner_learns_that_a_peer_accepted_and_did_not_finish_the_handshake);
     tcase_add_test(tc, links_are_probed_with_tls_as_without);
     tcase_add_test(tc, slow_readers_are_looked_for_past_a_client_in_its_handshake);
+    tcase_add_loop_test(tc, long_frames_arrive_whole_and_mostly_without_a_copy, 0, 2);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }

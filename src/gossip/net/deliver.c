@@ -7,7 +7,8 @@
  */
 #include "net_int.h"
 
-/* Beyond this, a subscriber's buffer leaves the CPU's cache, and its growth needs new pages. */
+/* A portion ends with the entry that reaches this size. Further entries would push a subscriber's
+ * buffer out of the CPU's cache, and a split entry would cost a second send. */
 enum { PORTION_BYTES = 100 * 1024 };
 
 void deliver_later(struct hs_reactor *r, const struct hs_out *out)
@@ -38,17 +39,21 @@ static uint32_t deliver_next(struct hs_reactor *r)
 bool deliver_some(struct hs_reactor *r, int64_t ns)
 {
     uint64_t taken = 0;
+    bool is_full = false;
 
     if (r->deliveries_n == 0)
         return false;
     int64_t until_ns = hs_clock_ns() + ns;
 
-    while (r->deliveries_n > 0 && taken < PORTION_BYTES && hs_clock_ns() < until_ns)
+    while (r->deliveries_n > 0 && !is_full && hs_clock_ns() < until_ns) {
+        uint32_t entries_n = r->deliveries_n;
         taken += deliver_next(r);
+        is_full = taken >= PORTION_BYTES && r->deliveries_n < entries_n;
+    }
     if (r->deliveries_n == 0)
         r->deliveries_at = 0; /* reuse pages that are already resident */
     atomic_fetch_add_explicit(&r->flow.taken, taken, memory_order_relaxed);
-    return taken >= PORTION_BYTES;
+    return is_full;
 }
 
 void hs_net_set_subscribers(struct hs_net *n, uint32_t reactor, bool any)

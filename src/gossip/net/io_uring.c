@@ -165,12 +165,15 @@ static struct scratch *get_scratch(struct hs_reactor *r)
     return &u->scratch[u->scratch_n++];
 }
 
-/* Sends directly if no other connection has output. A send through the ring costs an extra
- * iteration for its completion, which pays off only for a batch. Returns false if there are other
- * sends or the socket is full. */
+/* A send through the ring costs an extra iteration for its completion, which pays off only for a
+ * batch. Long ciphertext is not batched either, so that the next link can reuse its buffer. Returns
+ * false if the send belongs to a batch, or if the socket is full. */
 static bool send_alone(struct hs_reactor *r, struct conn *c, const struct msghdr *msg)
 {
-    if (r->flush.n + r->bulk[0].n + r->bulk[1].n > 0 || r->uring->scratch_n > 1)
+    bool is_long_ciphertext = c->secure != NULL && msg->msg_iov[0].iov_len > SECURE_FLIGHT;
+
+    if (!is_long_ciphertext &&
+        (r->flush.n + r->bulk[0].n + r->bulk[1].n > 0 || r->uring->scratch_n > 1))
         return false;
     ssize_t sent = sendmsg(c->fd, msg, MSG_NOSIGNAL | MSG_DONTWAIT);
     if (sent < 0 && errno == EAGAIN)

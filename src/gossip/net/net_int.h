@@ -64,7 +64,7 @@ enum {
     SHAKE_BYTES_MAX = 64 * 1024, /* input per handshake; fits a long certificate chain */
     SHAKE_MS_MAX = 10 * 1000,    /* handshake timeout; long, so overloaded hosts can finish */
     SHAKE_OLD_MS = 1000,         /* a handshake whose peer is silent this long may be evicted */
-    SECURE_FLIGHT = 64 * 1024,   /* ciphertext per send; may be exceeded by one record */
+    SECURE_FLIGHT = 64 * 1024,   /* ciphertext per send, plus a record; a run may have more */
     FORGET_MS = 10 * 1000,       /* interval for returning unused memory to the kernel */
     TELL_MS = 1000,              /* minimum interval of log lines that peers can trigger */
     DROPPERS_MAX = 64,           /* peers tracked to avoid logging their bad frames twice */
@@ -496,12 +496,13 @@ void bulk_send(struct hs_reactor *r);
 /* Returns NULL if the entry holds encoded frames instead of an outline. */
 const struct hs_outline *send_outline(const struct hs_out *out);
 void send_append(struct hs_reactor *r, struct conn *c, const struct hs_out *out);
-/* Moves the entries for the next send to c->flight. */
-void send_fill_flight(struct hs_reactor *r, struct conn *c);
+/* Moves the entries for the next send to c->flight, and returns their bytes. */
+uint64_t send_fill_flight(struct hs_reactor *r, struct conn *c);
 /* Describes c->flight in up to IOV_MAX_N iovecs, and returns their number. */
 uint32_t send_pieces(const struct hs_reactor *r, const struct conn *c, struct iovec *iov);
-/* Copies up to `max` unsent bytes. Call send_advance() to consume them. */
-size_t send_gather(struct hs_reactor *r, struct conn *c, uint8_t *to, size_t max);
+/* Returns up to `max` unsent bytes, in place or copied to `to`. Call send_advance() to consume
+ * them. */
+struct iovec send_gather(struct hs_reactor *r, struct conn *c, uint8_t *to, size_t max);
 void send_advance(struct hs_reactor *r, struct conn *c, uint32_t sent);
 /* Starts a send of n iovecs. May free c. */
 void send_begin(struct hs_reactor *r, struct conn *c, struct scratch *s, uint32_t n);

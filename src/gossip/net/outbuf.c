@@ -83,7 +83,8 @@ static bool room_for_bytes(struct hs_outbuf *b, size_t n)
 
     if (b->used + n <= b->cap)
         return true;
-    while (cap < b->used + n)
+    /* A stream would otherwise be copied through all smaller sizes before each send. */
+    while (cap < b->used + n || (cap > BYTES_FIRST && cap < b->expected))
         cap *= 2;
     uint8_t *bytes = grown(b->bytes, b->used, cap);
     if (bytes == NULL)
@@ -211,5 +212,6 @@ void outbuf_release(struct hs_outbuf *b)
     hs_free(b->pieces);
     hs_free(b->bytes);
     meter_add(b, -(int64_t)b->charged);
-    *b = (struct hs_outbuf){.max = b->max, .meter = b->meter, .over = b->over};
+    *b = (struct hs_outbuf){
+        .expected = b->expected, .max = b->max, .meter = b->meter, .over = b->over};
 }

@@ -15,6 +15,7 @@ struct piece {
 struct hs_outbuf {
     uint8_t *bytes; /* storage for copied output */
     uint32_t used, cap;
+    uint32_t expected; /* the copied bytes of the previous send; outlasts outbuf_release() */
     struct piece *pieces;
     uint32_t first, pieces_n, pieces_cap; /* `first` is the first unsent piece */
     uint32_t len;                         /* total unsent bytes */

@@ -222,6 +222,15 @@ bool secure_has_input(const struct conn *c)
     return c->held_n > 0 || c->secure->plain_n > 0;
 }
 
+/* A record from the middle of a long frame is decrypted directly into that frame. */
+static uint8_t *place_for_record(struct hs_reactor *r, struct conn *c)
+{
+    uint32_t missing_n = 0;
+    uint8_t *to = c->kind == CONN_BUS ? framer_next(&c->framer, &missing_n) : NULL;
+
+    return to != NULL && missing_n > sizeof(r->plain) ? to : r->plain;
+}
+
 const uint8_t *secure_input(struct hs_reactor *r, struct conn *c, size_t *n)
 {
     struct secure *s = c->secure;
@@ -231,8 +240,9 @@ const uint8_t *secure_input(struct hs_reactor *r, struct conn *c, size_t *n)
         const uint8_t *p = recv_held(r, c, &cipher_n);
         if (p == NULL)
             break;
+        uint8_t *to = place_for_record(r, c);
         enum hs_tls_result result =
-            hs_tls_read(s->tls, p, cipher_n, &used, r->plain, sizeof(r->plain), &got);
+            hs_tls_read(s->tls, p, cipher_n, &used, to, sizeof(r->plain), &got);
         recv_used(r, c, used);
         if (hs_tls_pending(s->tls) > 0)
             conn_want_flush(r, c); /* TLS itself has a reply, such as a key update */
@@ -244,6 +254,10 @@ const uint8_t *secure_input(struct hs_reactor *r, struct conn *c, size_t *n)
         if (result == HS_TLS_CLOSED) {
             recv_drop_held(r, c);
             c->eof = true;
+        }
+        if (to != r->plain) {
+            framer_came(&c->framer, r->net->conf.frame_max, (uint32_t)got);
+            continue;
         }
         s->plain = r->plain;
         s->plain_n = (uint32_t)got;
@@ -307,12 +321,12 @@ void secure_keep(struct hs_reactor *r, struct conn *c)
 /* Encrypts one record from the send queue. Returns false if the queue is empty. */
 static bool encrypt_bus(struct hs_reactor *r, struct conn *c, bool *ok)
 {
-    size_t n = send_gather(r, c, r->plain, sizeof(r->plain));
+    struct iovec next = send_gather(r, c, r->plain, sizeof(r->plain));
 
-    if (n == 0)
+    if (next.iov_len == 0)
         return false;
-    *ok = hs_tls_write(c->secure->tls, r->plain, n);
-    send_advance(r, c, (uint32_t)n);
+    *ok = hs_tls_write(c->secure->tls, next.iov_base, next.iov_len);
+    send_advance(r, c, (uint32_t)next.iov_len);
     return true;
 }
 
@@ -328,9 +342,21 @@ static bool encrypt_client(struct conn *c, bool *ok)
     return true;
 }
 
+/* A run goes out in one send, which wakes its receiver once. No heartbeat can overtake the rest of
+ * a frame anyway. Only the few links of the broadcast trees may hold that much ciphertext. */
+static size_t plan_flight(struct hs_reactor *r, struct conn *c)
+{
+    size_t n = c->has_tree && hs_tls_pending(c->secure->tls) == 0 ? send_fill_flight(r, c) : 0;
+
+    if (n <= SECURE_FLIGHT)
+        return SECURE_FLIGHT;
+    hs_tls_reserve(c->secure->tls, FLIGHT_MAX);
+    return n < FLIGHT_MAX ? n : FLIGHT_MAX;
+}
+
 static void encrypt(struct hs_reactor *r, struct conn *c, bool *ok)
 {
-    while (*ok && hs_tls_pending(c->secure->tls) < SECURE_FLIGHT) {
+    for (size_t max = plan_flight(r, c); *ok && hs_tls_pending(c->secure->tls) < max;) {
         bool some = c->kind == CONN_CLIENT ? encrypt_client(c, ok) : encrypt_bus(r, c, ok);
         if (!some && c->ending)
             hs_tls_goodbye(c->secure->tls);

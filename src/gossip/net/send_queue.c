@@ -115,7 +115,7 @@ void send_append(struct hs_reactor *r, struct conn *c, const struct hs_out *out)
 }
 
 /* The order is: the remainder of a short send, control entries, pub/sub entries. */
-void send_fill_flight(struct hs_reactor *r, struct conn *c)
+uint64_t send_fill_flight(struct hs_reactor *r, struct conn *c)
 {
     uint32_t n = 0;
     uint64_t bytes = 0;
@@ -130,11 +130,12 @@ void send_fill_flight(struct hs_reactor *r, struct conn *c)
         bool wait = !control && bytes >= PUBSUB_FLIGHT;
         ix = wait ? HS_NIL : take(r, control ? &c->control : &c->normal);
         if (ix == HS_NIL)
-            return;
+            break;
         append(r, &c->flight, ix);
         n++;
         bytes += r->nodes[ix].len;
     }
+    return bytes;
 }
 
 uint32_t send_pieces(const struct hs_reactor *r, const struct conn *c, struct iovec *iov)
@@ -153,12 +154,16 @@ uint32_t send_pieces(const struct hs_reactor *r, const struct conn *c, struct io
     return n;
 }
 
-size_t send_gather(struct hs_reactor *r, struct conn *c, uint8_t *to, size_t max)
+struct iovec send_gather(struct hs_reactor *r, struct conn *c, uint8_t *to, size_t max)
 {
     struct iovec iov[IOV_MAX_N];
 
     send_fill_flight(r, c);
-    return hs_prefilter_assemble(iov, send_pieces(r, c, iov), to, max);
+    uint32_t n = send_pieces(r, c, iov);
+
+    if (n > 0 && iov[0].iov_len >= max)
+        return (struct iovec){iov[0].iov_base, max};
+    return (struct iovec){to, hs_prefilter_assemble(iov, n, to, max)};
 }
 
 void send_advance(struct hs_reactor *r, struct conn *c, uint32_t sent)

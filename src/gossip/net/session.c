@@ -48,6 +48,7 @@ bool client_unsent(struct conn *c)
     if (cl->fly.len == 0 && cl->out.len > 0) {
         struct hs_outbuf empty = cl->fly;
         empty.over = cl->out.over;
+        empty.expected = cl->out.used < FLIGHT_MAX ? cl->out.used : FLIGHT_MAX;
         cl->fly = cl->out;
         cl->out = empty;
     }
@@ -63,6 +64,8 @@ void client_sent(struct hs_reactor *r, struct conn *c, int res)
 {
     client_touch(r, c);
     outbuf_advance(&c->client->fly, (uint32_t)res);
+    if (c->client->fly.len == 0)
+        outbuf_release(&c->client->fly);
 }
 
 /* Inside a multi-part reply, such as that of EXEC, the client would mistake a push for an

@@ -15,11 +15,33 @@ struct encoded {
 
 enum { FRAMING_MAX = 80 }; /* the header of a push, its first word and three lengths */
 
+/* Output buffers copy a message of this size anyway, so its encoding needs no heap block. */
+enum { SMALL_MAX = 2048 };
+
+/* `ctx` points to the end of the bytes so far. */
 static void append(void *ctx, const void *p, size_t n)
 {
-    struct hs_shared *s = ctx;
-    memcpy((char *)(s + 1) + s->len, p, n);
-    s->len += (uint32_t)n;
+    char **end = ctx;
+    *end = mempcpy(*end, p, n);
+}
+
+static size_t size_max(const struct encoded *e)
+{
+    return FRAMING_MAX + e->topic->n + e->p->channel_len + e->p->message_len;
+}
+
+static uint32_t write_push(const struct encoded *e, int proto, char *to)
+{
+    char *end = to;
+    struct hs_resp_sink out = {.put = append, .ctx = &end, .proto = proto};
+    bool by_pattern = e->topic->kind == TOPIC_PATTERN;
+    hs_resp_push(&out, by_pattern ? 4 : 3);
+    hs_resp_bulk_str(&out, e->word);
+    if (by_pattern)
+        hs_resp_bulk(&out, e->topic->name, e->topic->n);
+    hs_resp_bulk(&out, e->p->channel, e->p->channel_len);
+    hs_resp_bulk(&out, e->p->message, e->p->message_len);
+    return (uint32_t)(end - to);
 }
 
 static void free_encoded(struct hs_shared *s)
@@ -32,21 +54,25 @@ static struct hs_shared *encode(struct encoded *e, int proto)
 {
     if (e->shared[proto == 3] != NULL)
         return e->shared[proto == 3];
-    struct hs_shared *t = hs_alloc_raw(sizeof(*t) + FRAMING_MAX + e->topic->n + e->p->channel_len +
-                                       e->p->message_len);
+    struct hs_shared *t = hs_alloc_raw(sizeof(*t) + size_max(e));
     if (t == NULL)
         return NULL;
     *t = (struct hs_shared){.bytes = t + 1, .refs = 1, .last = free_encoded};
     e->shared[proto == 3] = t;
-    struct hs_resp_sink out = {.put = append, .ctx = t, .proto = proto};
-    bool by_pattern = e->topic->kind == TOPIC_PATTERN;
-    hs_resp_push(&out, by_pattern ? 4 : 3);
-    hs_resp_bulk_str(&out, e->word);
-    if (by_pattern)
-        hs_resp_bulk(&out, e->topic->name, e->topic->n);
-    hs_resp_bulk(&out, e->p->channel, e->p->channel_len);
-    hs_resp_bulk(&out, e->p->message, e->p->message_len);
+    t->len = write_push(e, proto, (char *)(t + 1));
     return t;
+}
+
+static uint32_t deliver_small(struct hs_commands *a, const struct encoded *e)
+{
+    char bytes[2][SMALL_MAX]; /* by protocol */
+    uint32_t len[2] = {0}, n = 0;
+    for (const struct subscription *sub = e->topic->first; sub != NULL; sub = sub->next) {
+        int proto = sub->session->sink.proto, k = proto == 3;
+        len[k] = len[k] != 0 ? len[k] : write_push(e, proto, bytes[k]);
+        n += hs_client_push(*a->conf.net, sub->session->info.conn, bytes[k], len[k]);
+    }
+    return n;
 }
 
 static uint32_t deliver_topic(struct hs_commands *a, const struct topic *topic, const char *word,
@@ -54,6 +80,8 @@ static uint32_t deliver_topic(struct hs_commands *a, const struct topic *topic, 
 {
     struct encoded e = {.word = word, .topic = topic, .p = p};
     uint32_t n = 0;
+    if (size_max(&e) <= SMALL_MAX)
+        return deliver_small(a, &e);
     for (const struct subscription *sub = topic->first; sub != NULL; sub = sub->next) {
         struct hs_shared *t = encode(&e, sub->session->sink.proto);
         if (t == NULL) /* a closed connection is a gap that the subscriber can see */
