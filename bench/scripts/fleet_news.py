@@ -18,6 +18,8 @@ from rounds import alternate, scratch
 CONSUL_PORT = 8500
 BUSY = SEEDS  # the member that changes as fast as it can
 BUSY_INSTANCES = 20
+# The costliest steady pace: each instance lasts just long enough to take its replacement along.
+ROLLING_INSTANCES, ROLLING_S = 63, 5.1
 JOINS_PER_S = 5
 PATIENCE_S = 60
 Work = typing.Coroutine[typing.Any, typing.Any, typing.Any]
@@ -96,18 +98,20 @@ class News(Fleet):
             self.start(self.n + next(self.serials))
             await asyncio.sleep(1 / JOINS_PER_S)
 
-    async def keep_busy(self) -> None:
-        """Replaces the oldest of a few instances with 400 bytes of metadata, without a pause."""
+    async def keep_busy(self, instances: int, lifetime_s: float = 0) -> None:
+        """Keeps replacing the oldest instance. Each has 400 bytes of metadata."""
         agent = await connect(BUSY)
         ids = list(json.loads(await agent.ask("GET", "agent/services")))
         try:
             while True:
+                while len(ids) > instances:
+                    await agent.ask("PUT", f"agent/service/deregister/{ids.pop(0)}")
+                pause = asyncio.create_task(asyncio.sleep(lifetime_s / instances))
                 ids.append(f"busy-{next(self.serials)}-end")
                 await agent.ask("PUT", "agent/service/register", {
                     "Name": "busy", "ID": ids[-1], "Port": 80, "Meta": {"a": ids[-1].zfill(400)}})
                 self.last_busy_id = ids[-1]
-                if len(ids) > BUSY_INSTANCES:
-                    await agent.ask("PUT", f"agent/service/deregister/{ids.pop(0)}")
+                await pause
         finally:
             agent.writer.close()
 
@@ -137,10 +141,16 @@ class News(Fleet):
 
         times, before = await self.time_changes("Beside a busy member"), count_delayed()
         await asyncio.to_thread(self.wait, lambda: count_delayed() > before, "the burst ends")
+        return times | await self.time_costs("busy", idle)
+
+    async def time_costs(self, kind: str, idle: list[float]) -> Figures:
         busy = await self.rates(self.options.phase_s * 4 / 3)  # the longest wait of a change
-        return {**times,
-                "The busy member costs each other member, ms/s": busy[0] - idle[0],
-                "The busy member costs each other member, kB/s received": busy[1] - idle[1]}
+        return {f"The {kind} member costs each other member, ms/s": busy[0] - idle[0],
+                f"The {kind} member costs each other member, kB/s received": busy[1] - idle[1]}
+
+    async def time_rolling(self, idle: list[float]) -> Figures:
+        times = await self.time_changes("Beside a rolling member")
+        return times | await self.time_costs("rolling", idle)
 
     async def time_final_state(self) -> Figures:
         began, watchers = time.monotonic(), [await connect(i) for i in range(self.n)]
@@ -154,8 +164,10 @@ class News(Fleet):
         await asyncio.sleep(self.options.phase_s)
         idle = await self.rates(self.options.phase_s / 2)
         figures = await self.time_changes("Quiet")
-        figures |= await self.beside(self.keep_busy(), self.time_busy(idle))
+        figures |= await self.beside(self.keep_busy(BUSY_INSTANCES), self.time_busy(idle))
         figures |= await self.time_final_state()
+        figures |= await self.beside(self.keep_busy(ROLLING_INSTANCES, ROLLING_S),
+                                     self.time_rolling(idle))
         figures |= await self.beside(self.grow(), self.time_changes("Five joins a second"))
         for joiner in [self.processes.pop(i) for i in list(self.processes) if i >= self.n]:
             joiner.terminate()
