@@ -152,6 +152,12 @@ hs_mono hs_core_next_tick(const struct hs_core *c)
 }
 
 /* No member of this world has definitions. */
+uint32_t hs_core_links_lost(const struct hs_core *c)
+{
+    (void)c;
+    return 0;
+}
+
 bool hs_core_has_member(struct hs_core *c, const struct hs_node_id *id)
 {
     (void)c;
