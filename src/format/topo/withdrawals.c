@@ -8,14 +8,16 @@
 
 #include <string.h>
 
-enum presence { UNLISTED, IN_RESERVE, LISTED };
+/* DNS omits an instance with a warning, but clients of the Consul API may use that instance. */
+enum presence { UNLISTED, WARNED, IN_RESERVE, LISTED };
 
 static enum presence presence_of(const struct hs_listing *l, const struct hs_definition *d)
 {
     uint16_t result = hs_definition_result(d, l->results);
-    return result == HS_CHECK_PASSED       ? LISTED
-           : hs_services_is_damped(result) ? IN_RESERVE
-                                           : UNLISTED;
+    return result == HS_CHECK_PASSED        ? LISTED
+           : hs_services_is_damped(result)  ? IN_RESERVE
+           : hs_services_is_warning(result) ? WARNED
+                                            : UNLISTED;
 }
 
 const struct hs_definition *hs_listing_find(const struct hs_listing *l,

@@ -33,6 +33,9 @@ static const struct {
     {{DB("meta.v=1 "), {0}}, {DB("meta.v=2 check=c "), {PASS}}, {NULL, {0}}, false},
     {{DB("tag=x check=c "), {FAIL}}, {DB("check=c "), {FAIL}}, {NULL, {0}}, false},
     /* Withdrawals. */
+    {{WEB, {PASS}}, {WEB, {HS_CHECK_WARNED}}, {WEB, {HS_CHECK_WARNED}}, false},
+    {{WEB, {HS_CHECK_WARNED}}, {WEB, {FAIL}}, {WEB, {FAIL}}, false},
+    {{WEB, {HS_CHECK_WARNED}}, {"", {0}}, {"", {0}}, false},
     {{WEB, {PASS}}, {API, {PASS}}, {"", {0}}, false},
     {{WEB, {DAMP}}, {"", {0}}, {"", {0}}, false},
     {{WEB API, {PASS, FAIL}}, {WEB API, {FAIL, PASS}}, {WEB API, {FAIL, FAIL}}, false},
