@@ -10,6 +10,7 @@ from discovery_case import ctl, metric
 
 THROTTLED = "hearsay_fleet_throttled"
 STEADY_S = 5  # after which a withdrawal takes the other changes along
+SHORT_LIFE_S = 2
 AGES = "hearsay_fleet_change_age_seconds_count"
 
 
@@ -21,13 +22,27 @@ class Budget(ConsulCase):
     def seen(self, name, query=""):
         return sorted(self.other.api.health(name, query))
 
-    def test_64_large_instances_at_once_are_not_throttled(self):
-        self.start_both()
+    def register_64(self):
         for i in range(64):
             self.busy.api.register(Name="web", ID=f"web-{i}", Port=80, Meta={"m": f"{i:0500}"})
             self.becomes(lambda: len(self.seen("web")), i + 1)
         self.assertEqual(metric(self.busy, "hearsay_core_fleet_changes_delayed_total"), 0)
+
+    def test_64_large_instances_at_once_are_not_throttled(self):
+        self.start_both()
+        self.register_64()
         self.assertGreaterEqual(metric(self.other, AGES), 64)
+
+    def test_a_restart_of_64_instances_is_not_throttled(self):
+        self.start_both("--fleet-change-rate", 0)
+        for i in range(64):
+            self.busy.api.register(Name="web", ID=f"web-{i}", Port=80, Meta={"m": f"{i:0500}"})
+        time.sleep(SHORT_LIFE_S)
+        self.busy.call("CONFIG", "SET", "fleet-change-rate", "7000")
+        for i in range(64):
+            self.busy.api.put(f"service/deregister/web-{i}")
+            self.becomes(lambda: len(self.seen("web")), 63 - i)
+        self.register_64()
 
     def test_changes_wait_until_a_withdrawal_takes_them_along(self):
         # At this rate, a single record costs more time than the test has.

@@ -102,15 +102,21 @@ void core_budget_charge_short_lives(struct hs_core *c, uint32_t n)
         spend(c, (int64_t)n * SHORT_LIFE_BYTES * 1000 / c->conf.change_rate);
 }
 
-/* Growth counts by itself, or a series of registrations would pay for its first instances again and
- * again. Growth ends at the limits of a member, so a loop pays the whole size regularly. */
-static uint32_t bytes_to_pay(struct outline paid, struct outline now)
+/* Returns the bytes to pay. A series of registrations, or of removals, must not pay for the
+ * unchanged instances again and again. Either series ends by itself, and the first removal pays the
+ * whole size, so a loop pays that size regularly. */
+static uint32_t pay_definitions(struct budget *b, struct outline now)
 {
-    if (now.hash == paid.hash)
-        return 0;
-    bool has_grown = now.instances_n > paid.instances_n && now.bytes > paid.bytes;
+    struct outline was = b->paid;
+    bool was_shrinking = b->is_shrinking;
 
-    return has_grown ? now.bytes - paid.bytes : now.bytes;
+    if (now.hash == was.hash)
+        return 0;
+    b->paid = now;
+    b->is_shrinking = now.instances_n < was.instances_n && now.bytes < was.bytes;
+    if (now.instances_n > was.instances_n && now.bytes > was.bytes)
+        return now.bytes - was.bytes;
+    return was_shrinking && b->is_shrinking ? 0 : now.bytes;
 }
 
 /* Call after each new record. */
@@ -122,10 +128,9 @@ void core_budget_charge(struct hs_core *c)
     if (!b->is_unpaid || c->conf.change_rate == 0)
         return;
     int64_t bytes = FRAME_BYTES + RECORD_COPIES * (int64_t)c->mesh.own_len +
-                    bytes_to_pay(b->paid, in->definitions);
+                    pay_definitions(b, in->definitions);
 
     b->is_unpaid = false;
-    b->paid = in->definitions;
     b->record_ms = bytes * 1000 / c->conf.change_rate;
     spend(c, b->record_ms);
 }

@@ -128,6 +128,7 @@ struct budget {
     int64_t paced_at;    /* mono ms from which throttling allows the next record */
     int64_t record_ms;   /* the cost of the last record that was charged */
     struct outline paid; /* the definitions that the other members have fetched last */
+    bool is_shrinking;   /* `paid` has fewer instances than the definitions before */
     bool is_unpaid;      /* the next record announces a change */
 };
 

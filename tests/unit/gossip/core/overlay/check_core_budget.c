@@ -237,7 +237,8 @@ START_TEST(more_instances_cost_only_their_own_size)
     static const struct {
         uint32_t n, size_s; /* instances, and the seconds that their bytes need at the rate */
         int64_t cost_s;
-    } steps[] = {{0, 0, 0}, {1, 2, 2}, {2, 3, 1}, {2, 4, 4}, {3, 2, 2}, {1, 3, 3}};
+    } steps[] = {{0, 0, 0}, {1, 2, 2}, {2, 3, 1}, {2, 4, 4}, {3, 2, 2}, {1, 3, 3},
+                 {5, 4, 1}, {4, 3, 3}, {3, 2, 0}, {2, 2, 2}, {1, 1, 1}};
     int64_t record_ms = 0;
 
     start_with(2);
