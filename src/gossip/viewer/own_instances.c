@@ -4,8 +4,9 @@
  * the core what kind of change it has, and which part of the change must not wait. The viewer also
  * holds back young instances then, because each would soon cost a withdrawal that cannot wait.
  *
- * The withdrawal of a steady instance takes the other changes along. Otherwise a deployment could
- * withdraw an instance while its replacement waits. New metadata replaces nothing, and still waits.
+ * A withdrawal takes the other changes along. Otherwise a deployment could withdraw an instance
+ * while its replacement waits. New metadata replaces nothing, and still waits. In a series of
+ * withdrawals, only a steady instance takes changes along, or a loop would never wait.
  */
 #include "viewer_int.h"
 
@@ -13,6 +14,7 @@
 
 enum {
     YOUNG_MS = 2000,
+    SERIES_MS = 2000, /* withdrawals that are closer together form a series */
     STEADY_MS = 5000, /* replacing all definitions once in this time costs about the default rate */
 };
 
@@ -28,7 +30,7 @@ static struct hs_listing *listing_of(const struct hs_viewer *v, const char *serv
 
 struct losses {
     uint32_t short_lived_n;
-    bool has_steady; /* an instance that was neither new nor withdrawn for STEADY_MS */
+    bool takes_others; /* a withdrawal takes the other changes along */
 };
 
 static struct losses follow_ages(struct hs_viewer *v, const struct hs_listing *now)
@@ -43,7 +45,9 @@ static struct losses follow_ages(struct hs_viewer *v, const struct hs_listing *n
         const struct hs_definition *d = hs_listing_find(now, old);
         struct age age = own->ages[i];
         if (hs_listing_withdraws(own->listing, old, now)) {
-            losses.has_steady = losses.has_steady || v->now_ms - age.withdrawn_ms >= STEADY_MS;
+            losses.takes_others |=
+                v->now_ms >= own->series_until_ms || v->now_ms - age.withdrawn_ms >= STEADY_MS;
+            own->series_until_ms = v->now_ms + SERIES_MS;
             age.withdrawn_ms = v->now_ms;
         }
         if (d != NULL)
@@ -98,7 +102,7 @@ static void keep(struct hs_viewer *v, struct hs_definitions **place, const char 
  * offer is announced at once if the split fails, for lack of memory or because the remaining
  * instances would exceed a limit. */
 static void offer_over_budget(struct hs_viewer *v, struct hs_cmd cmd, bool is_throttled,
-                              bool has_steady_loss)
+                              bool takes_others)
 {
     const struct hs_listing *now = v->own.listing;
     struct hs_listing *was = listing_of(v, hs_core_announced(v->conf.core)), *settled = NULL;
@@ -107,7 +111,7 @@ static void offer_over_budget(struct hs_viewer *v, struct hs_cmd cmd, bool is_th
     cmd.only_adds = rest != NULL && hs_listing_only_adds(was, now);
     if (rest == NULL) {
         cmd.remaining = cmd.offer;
-    } else if (rest != was && has_steady_loss) {
+    } else if (rest != was && takes_others) {
         hs_listing_drop(rest);
         rest = hs_listing_with_old_meta(was, now);
         cmd.remaining = rest != NULL ? offer_of(v, rest, &offers[0]) : cmd.offer;
@@ -133,7 +137,7 @@ static void offer(struct hs_viewer *v, struct losses losses)
     if (budget == HS_BUDGET_LEFT)
         step(v, &cmd);
     else
-        offer_over_budget(v, cmd, budget == HS_BUDGET_THROTTLED, losses.has_steady);
+        offer_over_budget(v, cmd, budget == HS_BUDGET_THROTTLED, losses.takes_others);
     keep(v, &v->own.announced, hs_core_announced(v->conf.core));
 }
 

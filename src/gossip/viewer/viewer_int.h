@@ -52,7 +52,8 @@ struct own_state {
     struct hs_offer offer;      /* its definitions are those of the listing */
     struct hs_listing *listing; /* NULL before the first offer, or if out of memory */
     struct age ages[HS_INSTANCES_MAX];
-    int64_t due_ms; /* when an instance that is held back is old enough, or 0 */
+    int64_t series_until_ms; /* a withdrawal before this time continues a series */
+    int64_t due_ms;          /* when an instance that is held back is old enough, or 0 */
     struct hs_definitions *settled, *announced; /* of the offers that the core has, or NULL */
 };
 

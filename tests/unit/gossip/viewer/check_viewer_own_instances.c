@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { YOUNG_MS = 2000, STEADY_MS = 5000 };
+enum { YOUNG_MS = 2000, STEADY_MS = 5000, SERIES_MS = 2000 };
 
 #define WEB "web 80 0\n"
 #define JOB "job 81 0\n"
@@ -85,6 +85,12 @@ static void run(int64_t ms)
     own_instances_advance(v);
 }
 
+static void begin_series(void)
+{
+    offer(WEB JOB);
+    offer(WEB);
+}
+
 static void set_up(void)
 {
     ck_assert_ptr_nonnull(v = hs_alloc(sizeof(*v)));
@@ -134,6 +140,7 @@ END_TEST
 
 START_TEST(additions_are_not_held_back_before_the_node_is_throttled)
 {
+    begin_series();
     budget = HS_BUDGET_USED_UP;
     offer(WEB JOB);
     ck_assert(got.only_adds);
@@ -145,10 +152,21 @@ START_TEST(additions_are_not_held_back_before_the_node_is_throttled)
 }
 END_TEST
 
+START_TEST(a_withdrawal_outside_a_series_takes_its_replacement_along)
+{
+    begin_series();
+    budget = HS_BUDGET_THROTTLED;
+    run(SERIES_MS - 1 + _i);
+    offer(JOB);
+    ck_assert_str_eq(got.remaining, _i == 0 ? "" : JOB);
+}
+END_TEST
+
 START_TEST(the_withdrawal_of_a_steady_instance_takes_its_replacement_along)
 {
     budget = HS_BUDGET_THROTTLED;
     run(STEADY_MS - 1 + _i);
+    begin_series();
     offer(WEB JOB);
     offer(JOB);
     ck_assert_str_eq(got.remaining, _i == 0 ? "" : JOB);
@@ -163,6 +181,7 @@ START_TEST(an_instance_that_has_just_failed_is_not_steady)
     offer(WEB);
     budget = HS_BUDGET_THROTTLED;
     run(STEADY_MS - 1 + _i);
+    begin_series();
     offer(JOB);
     ck_assert_str_eq(got.remaining, _i == 0 ? "" : JOB);
 }
@@ -270,6 +289,7 @@ int main(void)
     tcase_add_test(t, a_node_within_its_budget_announces_everything_at_once);
     tcase_add_test(t, each_held_instance_follows_at_its_own_time_once_there_is_room);
     tcase_add_test(t, announced_and_waiting_definitions_stay_in_the_store);
+    tcase_add_loop_test(t, a_withdrawal_outside_a_series_takes_its_replacement_along, 0, 2);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }
