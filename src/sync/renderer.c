@@ -184,6 +184,16 @@ static void render_first(struct hs_renderer *r)
         r->conf.wake(r->conf.ctx);
 }
 
+/* The allocator would keep the freed copy of a snapshot for as long as this thread sleeps. */
+static void rest(struct hs_renderer *r)
+{
+    pthread_mutex_unlock(&r->lock);
+    hs_forget_freed();
+    pthread_mutex_lock(&r->lock);
+    if (!r->stops && TAILQ_EMPTY(&r->queue) && TAILQ_EMPTY(&r->dropped))
+        pthread_cond_wait(&r->news, &r->lock);
+}
+
 static void *run(void *renderer)
 {
     struct hs_renderer *r = renderer;
@@ -197,7 +207,7 @@ static void *run(void *renderer)
         if (free_dropped(r))
             continue;
         if (TAILQ_EMPTY(&r->queue))
-            pthread_cond_wait(&r->news, &r->lock);
+            rest(r);
         else
             render_first(r);
     }
