@@ -124,11 +124,15 @@ void audit_run(struct fleet *f)
     f->queries_began_ns = 0;
     int64_t limit_ns = f->now_ns + f->o->loss_ms * NS_PER_MS;
     do {
+        uint64_t reaped_n = f->schedule.reap_at;
         /* Only a summary repairs news that a closing link has lost, and the usual pause between
          * summaries can outlast --loss-timeout. */
         f->beat_ns = f->summary_ns = f->now_ns;
         if (!loop_until(f, f->now_ns + AGAIN_MS * NS_PER_MS))
             return;
+        /* The target reaps slightly later, so the lists may differ until the last removal. */
+        if (f->schedule.reap_at != reaped_n)
+            limit_ns = f->now_ns + f->o->loss_ms * NS_PER_MS;
         find_difference(f, why);
     } while (why[0] != '\0' && f->now_ns < limit_ns);
     if (why[0] != '\0') {

@@ -61,6 +61,12 @@ class Fleet(Case):
         self.finish(bench, 1, "wrong reply")
         self.assertGreater(json.loads(path.read_text())["wrong_answers"], 0)
 
+    def test_the_last_comparison_waits_while_members_are_reaped(self):
+        node = self.node(HEARSAYD, "--fleet", "test", "--dns-port", "{next}", is_local=True)
+        run = self.measure(node.target, *CHURN, "--peers", 1000, "--duration", "5s",
+                           "--loss-timeout", "3s")
+        self.assertEqual(run["wrong_answers"], 0)
+
     def test_an_interrupted_run_cleans_up(self):
         node = self.node(HEARSAYD, *FLEET, is_local=True)
         bench = self.start(node.target, *CHURN, "--duration", "100s")
