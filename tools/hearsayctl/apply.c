@@ -9,6 +9,13 @@
 
 enum { EPOCH_WAIT_MS = 1000, EPOCH_NODES_MAX = 64 };
 
+/* BUMPEPOCH changes nothing on a node that shares the highest epoch with the previous master. */
+static bool can_exceed(const struct cluster *self, int64_t epoch)
+{
+    return epoch == 0 || self->epoch > epoch ||
+           (self->epoch == epoch && self->nodes[0].epoch != epoch);
+}
+
 /* A master takes its epoch after it has heard of the previous master's, so that the epochs differ
  * and are announced at once. A collision is not an error, because the protocol resolves it, but
  * that takes several heartbeats. In a large cluster each master would wait for a broadcast, so
@@ -23,7 +30,7 @@ static void make_master(const struct plan *p, const struct options *o, uint32_t 
     int64_t until = hs_clock().mono.ms + EPOCH_WAIT_MS;
     bool takes_epoch = p->seats_n <= EPOCH_NODES_MAX;
     member_open(&s, o, p->masters[shard]->node, &self);
-    while (takes_epoch && self.epoch < *epoch && hs_clock().mono.ms < until) {
+    while (takes_epoch && !can_exceed(&self, *epoch) && hs_clock().mono.ms < until) {
         sleep_ms(2);
         member_reload(&s, o, &self);
     }
@@ -36,7 +43,7 @@ static void make_master(const struct plan *p, const struct options *o, uint32_t 
         server_call(&s, WORDS("CLUSTER", "BUMPEPOCH"));
     server_call(&s, WORDS("CLUSTER", "ADDSLOTSRANGE", first, last));
     member_reload(&s, o, &self);
-    *epoch = self.epoch;
+    *epoch = self.nodes[0].epoch;
     cluster_free(&self);
     server_close(&s);
 }
