@@ -62,9 +62,12 @@ static bool has_field(struct hs_fields f, const char *wanted)
     return false;
 }
 
+/* A tagged address counts too, because clients connect to that address. */
 static bool is_lost_tag(const char *field, const struct hs_definition *current)
 {
-    return strncmp(field, "tag=", strlen("tag=")) == 0 && !has_field(current->fields, field);
+    return (strncmp(field, "tag=", strlen("tag=")) == 0 ||
+            strncmp(field, "tagged.", strlen("tagged.")) == 0) &&
+           !has_field(current->fields, field);
 }
 
 bool hs_listing_withdraws(const struct hs_listing *was, const struct hs_definition *d,

@@ -33,6 +33,7 @@ static const struct {
     {{DB("meta.v=1 "), {0}}, {DB("meta.v=2 check=c "), {PASS}}, {NULL, {0}}, false},
     {{DB("tag=x check=c "), {FAIL}}, {DB("check=c "), {FAIL}}, {NULL, {0}}, false},
     /* Withdrawals. */
+    {{DB("tagged.wan=1 "), {0}}, {DB("tagged.wan=2 "), {0}}, {DB(""), {0}}, false},
     {{WEB, {PASS}}, {WEB, {HS_CHECK_WARNED}}, {WEB, {HS_CHECK_WARNED}}, false},
     {{WEB, {HS_CHECK_WARNED}}, {WEB, {FAIL}}, {WEB, {FAIL}}, false},
     {{WEB, {HS_CHECK_WARNED}}, {"", {0}}, {"", {0}}, false},
