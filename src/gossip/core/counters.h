@@ -86,6 +86,7 @@
     X(contacts_full) \
     X(fleet_unhealthy) \
     X(fleet_holds) \
+    X(fleet_overloads) \
     X(changes_delayed) \
     X(definitions_asked) \
     X(definitions_sent) \

@@ -57,6 +57,13 @@ struct own_health {
     int64_t announced_at;       /* steady_at as of the current record */
 };
 
+/* The evidence that a rush overloads the fleet (overload.c). */
+struct overload {
+    uint16_t refuter;      /* the last member that refuted a suspicion during a rush */
+    int64_t refuter_until; /* until then, another member's refutation proves an overload */
+    int64_t until;
+};
+
 enum target_kind { TARGET_SEED, TARGET_REFERRAL, TARGET_CONTACT };
 
 /* A connection to an address whose member is not known yet (attempts.c). */
@@ -124,6 +131,7 @@ struct fleet {
     uint32_t size_at_beat, size_at_rebalance;
     struct successor rings[RINGS];
     struct own_health health;
+    struct overload overload;
     struct join join;
     struct list_wait list;
 

@@ -188,6 +188,10 @@ bool fleet_is_address_test_blocked(const struct hs_core *c, uint16_t ix);
 void fleet_prove_address(struct hs_core *c, const struct link *link);
 void fleet_learn_address(struct hs_core *c, const struct link *link);
 
+/* overload.c */
+void fleet_overload_refuted(struct hs_core *c, uint16_t ix);
+int64_t fleet_overload_patience_ms(const struct hs_core *c);
+
 /* own_health.c */
 void fleet_troubled(struct hs_core *c);
 void fleet_health_beat(struct hs_core *c);

@@ -230,6 +230,8 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
 
     if (life->process != c->mesh.entries[ix].process)
         edit_past(c, ix)->shunned_until = 0;
+    else if (m->is_shared && !m->is_gone && !life->has_left)
+        fleet_overload_refuted(c, ix);
     if ((m->state == MEMBER_UNKNOWN || m->state == MEMBER_LEFT) && c->fleet.list.table_at != 0)
         m->joined_at = c->now.mono.ms;
     m->hold_s = life->hold_s;

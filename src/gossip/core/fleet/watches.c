@@ -194,7 +194,8 @@ static void review_request(struct hs_core *c, struct watch *w, bool is_healthy)
     uint16_t ix = w->node;
     const struct cold *n = cold_of(c, ix);
     const struct neighbour *neighbour = core_neighbour_of(c, ix);
-    int64_t since = c->hot[ix].ping_sent, extra_ms = 0;
+    int64_t since = c->hot[ix].ping_sent, patience_ms = fleet_overload_patience_ms(c);
+    int64_t extra_ms = patience_ms;
 
     if (neighbour != NULL)
         since = later(since, n->data_received[c->links[neighbour->link.ix].outbound]);
@@ -205,7 +206,7 @@ static void review_request(struct hs_core *c, struct watch *w, bool is_healthy)
     if (!w->has_missed && fleet_is_due(c, later(since + core_mesh_timeout_ms(c) + extra_ms, guard)))
         miss(c, w, is_healthy);
     /* TCP's backoff would keep the link silent long after the path has recovered. */
-    since = later(since, neighbour == NULL ? n->link_up_at : 0);
+    since = later(since, neighbour == NULL ? n->link_up_at : 0) + patience_ms;
     if ((neighbour == NULL && n->link_state != LINK_UP) || !w->has_missed ||
         !fleet_is_due(c, later(since + c->conf.node_timeout_ms + core_fleet_margin_ms(c), guard)))
         return;

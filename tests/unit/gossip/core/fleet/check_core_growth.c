@@ -115,6 +115,92 @@ START_TEST(a_neighbour_gets_no_summary_once_its_hash_is_equal)
 }
 END_TEST
 
+/* ---- false suspicions during a rush ---- */
+
+static void suspect_and_refute(uint32_t i)
+{
+    suspect(i, i);
+    refute(i, i);
+}
+
+START_TEST(two_refuters_in_a_rush_start_an_overload_that_lasts_sixty_beats)
+{
+    rush();
+    suspect_and_refute(2);
+    suspect_and_refute(3);
+    suspect_and_refute(2);
+    ck_assert_uint_eq(COUNTER(fleet_overloads), 1);
+    ck_assert_int_eq(core_mesh_batch_ms(s.core), BATCH_MS);
+    ck_assert_int_eq(core_mesh_timeout_ms(s.core), BEAT_MS);
+    run(59999 + _i);
+    record_arrives(joiner);
+    ck_assert_int_eq(fleet_overload_patience_ms(s.core), _i == 0 ? 5000 : 0);
+}
+END_TEST
+
+START_TEST(an_overload_gives_a_reply_five_more_beats)
+{
+    rush();
+    suspect_and_refute(FIRST_JOINER);
+    suspect_and_refute(FIRST_JOINER + (uint32_t)_i);
+    silence(3, 3);
+    RUN_UNTIL(s.core->fleet.members[ix_of(3)].is_suspected);
+    ck_assert_int_eq(s.now.mono.ms - s.core->hot[ix_of(3)].ping_sent, _i == 0 ? 1000 : 6000);
+    ck_assert_uint_eq(COUNTER(links_reset), 0); /* a new link would cost another handshake */
+}
+END_TEST
+
+START_TEST(one_member_cannot_extend_the_timeouts)
+{
+    rush();
+    for (int k = 0; k < 3; k++)
+        suspect_and_refute(2);
+    ck_assert_int_eq(fleet_overload_patience_ms(s.core), 0);
+}
+END_TEST
+
+START_TEST(refutations_count_together_for_five_beats)
+{
+    rush();
+    suspect_and_refute(2);
+    run(4999 + _i);
+    suspect_and_refute(3);
+    ck_assert_uint_eq(COUNTER(fleet_overloads), _i == 0);
+}
+END_TEST
+
+START_TEST(refutations_count_until_ten_beats_after_a_rush)
+{
+    rush();
+    run_past_beat(0);
+    run(s.core->fleet.rush_until + 9999 + _i - s.now.mono.ms);
+    suspect_and_refute(2);
+    suspect_and_refute(3);
+    ck_assert_uint_eq(COUNTER(fleet_overloads), _i == 0);
+}
+END_TEST
+
+START_TEST(refutations_without_a_rush_extend_no_timeout)
+{
+    suspect_and_refute(2);
+    suspect_and_refute(3);
+    ck_assert_int_eq(fleet_overload_patience_ms(s.core), 0);
+}
+END_TEST
+
+START_TEST(changes_restarts_and_leaves_in_a_rush_are_no_refutations)
+{
+    rush();
+    suspect_and_refute(FIRST_JOINER);
+    refute(2, 2);
+    suspect(2, 3);
+    peers[2].life.process++;
+    refute(2, 2);
+    leaves(3);
+    ck_assert_int_eq(fleet_overload_patience_ms(s.core), 0);
+}
+END_TEST
+
 /* ---- the score and the delay, which extend every timeout ---- */
 
 static uint8_t flags_of_reply(void)
@@ -168,6 +254,13 @@ int main(void)
     tcase_add_test(t, the_age_of_a_listed_members_change_is_measured);
     tcase_add_test(t, more_than_three_joins_in_a_beat_start_a_rush_that_lasts_five_beats);
     tcase_add_loop_test(t, a_neighbour_gets_no_summary_once_its_hash_is_equal, 0, 2);
+    tcase_add_loop_test(t, two_refuters_in_a_rush_start_an_overload_that_lasts_sixty_beats, 0, 2);
+    tcase_add_loop_test(t, an_overload_gives_a_reply_five_more_beats, 0, 2);
+    tcase_add_test(t, one_member_cannot_extend_the_timeouts);
+    tcase_add_loop_test(t, refutations_count_together_for_five_beats, 0, 2);
+    tcase_add_loop_test(t, refutations_count_until_ten_beats_after_a_rush, 0, 2);
+    tcase_add_test(t, refutations_without_a_rush_extend_no_timeout);
+    tcase_add_test(t, changes_restarts_and_leaves_in_a_rush_are_no_refutations);
     tcase_add_test(t, a_member_is_unhealthy_from_a_score_of_5_until_the_score_is_1);
     tcase_add_loop_test(
         t, a_delay_of_50_ms_to_half_a_timeout_counts_twelve_times_and_fades_by_a_sixth_per_beat, 0,
