@@ -57,7 +57,7 @@ struct own_health {
     int64_t announced_at;       /* steady_at as of the current record */
 };
 
-/* The evidence that a rush overloads the fleet (overload.c). */
+/* The evidence that a rush overloads the fleet (growth.c). */
 struct overload {
     uint16_t refuter;      /* the last member that refuted a suspicion during a rush */
     int64_t refuter_until; /* until then, another member's refutation proves an overload */

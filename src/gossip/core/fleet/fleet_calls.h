@@ -188,7 +188,9 @@ bool fleet_is_address_test_blocked(const struct hs_core *c, uint16_t ix);
 void fleet_prove_address(struct hs_core *c, const struct link *link);
 void fleet_learn_address(struct hs_core *c, const struct link *link);
 
-/* overload.c */
+/* growth.c */
+bool core_fleet_has_rush(const struct hs_core *c);
+void fleet_growth_beat(struct hs_core *c);
 void fleet_overload_refuted(struct hs_core *c, uint16_t ix);
 int64_t fleet_overload_patience_ms(const struct hs_core *c);
 
@@ -234,7 +236,6 @@ void core_contacts_show(const struct hs_core *c, struct hs_topo *t);
 /* successors.c */
 void fleet_end_shunning(struct hs_core *c);
 bool fleet_review_successors(struct hs_core *c);
-bool core_fleet_has_rush(const struct hs_core *c);
 void fleet_successors_beat(struct hs_core *c);
 
 /* watch_table.c */

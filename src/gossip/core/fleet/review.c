@@ -24,6 +24,7 @@ static void beat(struct hs_core *c)
     c->mesh.beat_at = c->now.mono.ms + core_mesh_beat_ms(c);
     c->mesh.beats_n++;
     notice_isolation(c);
+    fleet_growth_beat(c);
     fleet_successors_beat(c);
     fleet_ask_neighbours(c, c->fleet.health.score > 0);
     fleet_health_beat(c);

@@ -7,11 +7,7 @@
 
 enum {
     WIDTH_MAX = 8,              /* members dialled at once after unreachable successors */
-    GROWTH_PART = 8,            /* the table grows quickly if it gains 1/8 within a beat, */
-    GROWTH_MIN = 8,             /* and more than this many members */
-    RUSH_PART = 256,            /* a rush adds more than 1/256 of the members within a beat, */
-    RUSH_MIN = 3,               /* and more than this many */
-    RUSH_BEATS = 5,             /* for which a rush lasts; paced records arrive in waves */
+    SMALL_FLEET_MAX = 16,       /* members; such a fleet chooses its successors in every beat */
     REBALANCE_MS = 60000,       /* on average between two replacements of a working link */
     REBALANCE_GROWTH_PART = 16, /* no link is replaced if the fleet gained more meanwhile */
     HEAL_SAMPLES = 2,           /* so each down member gets two dials per beat from the fleet */
@@ -171,33 +167,14 @@ static void rebalance(struct hs_core *c)
         f->rings[1 + hs_prng_below(&c->prng, RINGS - 1)].is_due = true;
 }
 
-static bool has_grown(const struct hs_core *c, uint32_t part, uint32_t min)
-{
-    const struct fleet *f = &c->fleet;
-
-    return f->list.table_at != 0 &&
-           c->members.n > f->size_at_beat + later(f->size_at_beat / part, min);
-}
-
-/* Whether so many members join that their first records must share frames. */
-bool core_fleet_has_rush(const struct hs_core *c)
-{
-    return c->now.mono.ms < c->fleet.rush_until || has_grown(c, RUSH_PART, RUSH_MIN);
-}
-
 void fleet_successors_beat(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;
 
-    if (has_grown(c, GROWTH_PART, GROWTH_MIN))
-        f->growing_until = c->now.mono.ms + core_mesh_beat_ms(c) + TICK_MS;
-    if (has_grown(c, RUSH_PART, RUSH_MIN))
-        f->rush_until = c->now.mono.ms + RUSH_BEATS * core_mesh_beat_ms(c);
-    f->size_at_beat = c->members.n;
     if (c->now.mono.ms >= f->rebalance_at)
         rebalance(c);
     for (uint32_t k = 0; k < RINGS; k++) /* a young or small fleet has too few links otherwise */
-        if (f->rings[k].node == SELF || (c->members.n <= 2 * GROWTH_MIN && k != 0))
+        if (f->rings[k].node == SELF || (c->members.n <= SMALL_FLEET_MAX && k != 0))
             f->rings[k].is_due = true;
     fleet_ask(c, f->rings[c->mesh.beats_n % RINGS].node);
     heal(c);
