@@ -11,8 +11,9 @@ enum {
     BURST_MS = 60000,        /* the burst equals the budget of this period */
     WAIT_MS_MAX = 6000,      /* longest delay of a change, unless one record costs more time */
     CALM_MS = 5000,          /* throttling ends after this time within the budget */
-    PROMPT_RECORDS = 3,      /* that a throttled node may write without a pause */
-    SPACING_MS = 300,        /* between its further records, which a series of withdrawals shares */
+    PROMPT_RECORDS = 3,      /* that a node may write without a pause */
+    SPACING_MS = 300,        /* between its further records, which a series of changes shares */
+    CHARGE_SPACING_MS = 40,  /* changes that are closer together count as one change */
     RECORD_COPIES = 3,       /* a member receives a record from half of its neighbours */
     FRAME_BYTES = 2048,      /* the frames around those copies, and the request for definitions */
     SHORT_LIFE_BYTES = 8192, /* charge per short-lived instance; throttles a busy loop early */
@@ -69,6 +70,9 @@ void core_budget_change(struct hs_core *c, bool only_adds, const struct own_inst
     bool drains = core_services_of(c, SELF)->is_drained && !a->is_drained;
 
     if (budget == HS_BUDGET_LEFT || (budget == HS_BUDGET_USED_UP && only_adds)) {
+        /* A change that shares its record pays too, or a loop would be throttled much later. */
+        if (c->now.mono.ms >= c->mesh.budget.charged_at + CHARGE_SPACING_MS)
+            core_budget_charge(c);
         announce_all(c);
         return;
     }
@@ -119,7 +123,7 @@ static uint32_t pay_definitions(struct budget *b, struct outline now)
     return was_shrinking && b->is_shrinking ? 0 : now.bytes;
 }
 
-/* Call after each new record. */
+/* Pays for the last announced change, once. Call after each new record. */
 void core_budget_charge(struct hs_core *c)
 {
     struct budget *b = &c->mesh.budget;
@@ -131,17 +135,19 @@ void core_budget_charge(struct hs_core *c)
                     pay_definitions(b, in->definitions);
 
     b->is_unpaid = false;
+    b->charged_at = c->now.mono.ms;
     b->record_ms = bytes * 1000 / c->conf.change_rate;
     spend(c, b->record_ms);
 }
 
-/* Call for each new record. Returns the pause in ms that throttling demands after that record. */
+/* Call for each new record. Returns the pause in ms after that record. Without this pause,
+ * one burst could keep a whole fleet busy for seconds. */
 int64_t core_budget_pace(struct hs_core *c)
 {
     struct budget *b = &c->mesh.budget;
     int64_t now = c->now.mono.ms;
 
-    if (!c->own.is_throttled)
+    if (c->conf.change_rate == 0)
         return 0;
     /* A refutation ignores the pause, but must not lengthen the next pause. */
     b->paced_at =

@@ -125,7 +125,8 @@ struct budget {
     int64_t paid_at;     /* mono ms at which the rate has paid for all records */
     int64_t waits_since; /* mono ms of the oldest change that is not announced, or NEVER */
     int64_t changed_at;  /* mono ms of the last change of this node's instances */
-    int64_t paced_at;    /* mono ms from which throttling allows the next record */
+    int64_t paced_at;    /* mono ms from which a series may have its next record */
+    int64_t charged_at;  /* mono ms at which a change was last paid for */
     int64_t record_ms;   /* the cost of the last record that was charged */
     struct outline paid; /* the definitions that the other members have fetched last */
     bool is_shrinking;   /* `paid` has fewer instances than the definitions before */

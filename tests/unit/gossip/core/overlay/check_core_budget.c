@@ -4,7 +4,7 @@
 #include "scripted_fleet.h"
 
 enum { RATE = 7000, BURST_MS = 60000, WAIT_MS_MAX = 6000, CALM_MS = 5000, SPACING_MS = 40 };
-enum { THROTTLED_SPACING_MS = 300, PROMPT_RECORDS = 3 };
+enum { SERIES_SPACING_MS = 300, PROMPT_RECORDS = 3 };
 
 static const struct hs_offer web = {.services = "web 80 0\n"}, api = {.services = "api 81 0\n"},
                              both = {.services = "web 80 0\napi 81 0\n"}, none;
@@ -29,20 +29,27 @@ static struct member_texts in_record(void)
     return core_texts_of_record(&f, core_texts_check(&f));
 }
 
-/* Changes until the next change would wait, and ends with `web`. Returns the number of records. */
-static uint32_t use_up_burst(void)
+/* Changes until the next change would wait, and ends with `web`. Returns the number of changes. */
+static uint32_t use_up_burst_at(int64_t spacing_ms)
 {
     uint32_t n = 0;
 
-    for (; hs_core_budget(s.core, (hs_mono){s.now.mono.ms + 2 * SPACING_MS}) == HS_BUDGET_LEFT;
+    for (; hs_core_budget(s.core, (hs_mono){s.now.mono.ms + 2 * spacing_ms}) == HS_BUDGET_LEFT;
          n++) {
         offer(n % 2 == 0 ? &api : &web, NULL, true);
-        run(SPACING_MS);
+        run(spacing_ms);
     }
     offer(&web, NULL, true);
-    run(SPACING_MS);
+    run(spacing_ms);
     ck_assert(!shown(SELF)->is_throttled);
     return n;
+}
+
+/* Leaves the prompt records unused. */
+static void use_up_burst(void)
+{
+    run(BEAT_MS);
+    use_up_burst_at(SERIES_SPACING_MS);
 }
 
 static int64_t within_budget_in_ms(void)
@@ -53,10 +60,32 @@ static int64_t within_budget_in_ms(void)
 START_TEST(the_burst_has_room_for_more_than_a_hundred_small_changes)
 {
     start_with(2);
-    uint32_t n = use_up_burst();
+    uint64_t before_n = COUNTER(mesh_records_written);
+    uint32_t n = use_up_burst_at(SPACING_MS);
 
     ck_assert_uint_gt(n, 130);
     ck_assert_uint_lt(n, 200);
+    ck_assert_uint_le(COUNTER(mesh_records_written) - before_n,
+                      PROMPT_RECORDS + (n + 1) * SPACING_MS / SERIES_SPACING_MS);
+}
+END_TEST
+
+START_TEST(a_series_within_the_burst_shares_records_but_a_refutation_does_not_wait)
+{
+    start_with(2);
+    run(BEAT_MS);
+    for (int i = 0; i < PROMPT_RECORDS; i++) {
+        offer(i % 2 == 0 ? &api : &web, NULL, false);
+        run(0);
+        ck_assert_str_eq(in_record().services, i % 2 == 0 ? api.services : web.services);
+        run(SPACING_MS);
+    }
+    offer(&both, NULL, false);
+    if (_i == 1)
+        status_arrives(SELF, HS_MESH_SUSPECT);
+    ASSERT_AFTER(_i == 0 ? SERIES_SPACING_MS - PROMPT_RECORDS * SPACING_MS : 0,
+                 strcmp(in_record().services, both.services) == 0);
+    ck_assert_uint_eq(COUNTER(changes_delayed), 0);
 }
 END_TEST
 
@@ -122,7 +151,7 @@ static int64_t use_up_prompt_records(void)
         ck_assert_str_eq(in_record().services, remaining->services);
         run(SPACING_MS);
     }
-    return THROTTLED_SPACING_MS - PROMPT_RECORDS * SPACING_MS;
+    return SERIES_SPACING_MS - PROMPT_RECORDS * SPACING_MS;
 }
 
 START_TEST(a_series_of_withdrawals_shares_records)
@@ -178,11 +207,11 @@ START_TEST(withdrawals_cannot_delay_another_change_beyond_the_limit)
 {
     start_with(2);
     use_up_burst();
-    for (int i = 0; i < (WAIT_MS_MAX - 1) / THROTTLED_SPACING_MS; i++) {
+    for (int i = 0; i < (WAIT_MS_MAX - 1) / SERIES_SPACING_MS; i++) {
         offer(i % 2 == 0 ? &api : &both, i % 2 == 0 ? &none : &web, false);
-        run(THROTTLED_SPACING_MS);
+        run(SERIES_SPACING_MS);
     }
-    run(THROTTLED_SPACING_MS - 1);
+    run(SERIES_SPACING_MS - 1);
     ck_assert_str_eq(in_record().services, "");
     run(1);
     ck_assert_str_eq(in_record().services, api.services);
@@ -249,7 +278,7 @@ START_TEST(more_instances_cost_only_their_own_size)
         struct hs_offer o = {.definitions = &d};
         hs_services_put_summary(o.services, &(struct hs_services_summary){.hash = d.hash});
         offer(&o, NULL, false);
-        run(FLUSH_MS);
+        run(SERIES_SPACING_MS);
         record_ms = i == 0 ? s.core->mesh.budget.record_ms : record_ms;
         ck_assert_int_eq(s.core->mesh.budget.record_ms - record_ms, 1000 * steps[i].cost_s);
     }
@@ -279,7 +308,7 @@ START_TEST(turning_the_limit_off_announces_what_waits)
     offer(&api, NULL, false);
     s.conf.change_rate = 0;
     command((struct hs_cmd){.type = HS_CMD_CONF, .conf = &s.conf});
-    run(THROTTLED_SPACING_MS);
+    run(SERIES_SPACING_MS);
     for (int i = 0; i < 500; i++) {
         run(SPACING_MS);
         ck_assert_str_eq(in_record().services, i % 2 == 0 ? api.services : web.services);
@@ -309,7 +338,7 @@ END_TEST
 
 START_TEST(new_names_use_up_the_budget_and_then_share_records)
 {
-    enum { SECONDS = 10, STEP_MS = 10, STEPS = SECONDS * 1000 / STEP_MS };
+    enum { SECONDS = 9, STEP_MS = 10, STEPS = SECONDS * 1000 / STEP_MS };
     char *name = _i == 0 ? s.conf.nodename : _i == 1 ? s.conf.hostname : s.conf.zone;
     uint64_t before_n = 0;
 
@@ -321,9 +350,8 @@ START_TEST(new_names_use_up_the_budget_and_then_share_records)
         run(STEP_MS);
     }
     ck_assert(shown(SELF)->is_throttled);
-    ck_assert_uint_le(COUNTER(mesh_records_written) - before_n,
-                      SECONDS * 1000 / THROTTLED_SPACING_MS);
-    run(THROTTLED_SPACING_MS);
+    ck_assert_uint_le(COUNTER(mesh_records_written) - before_n, SECONDS * 1000 / SERIES_SPACING_MS);
+    run(SERIES_SPACING_MS);
     struct member_texts t = in_record();
 
     ck_assert_str_eq(_i == 0 ? t.nodename : _i == 1 ? t.hostname : t.zone, name);
@@ -367,6 +395,8 @@ int main(void)
 
     tcase_add_checked_fixture(t, set_up, stop);
     tcase_add_test(t, the_burst_has_room_for_more_than_a_hundred_small_changes);
+    tcase_add_loop_test(t, a_series_within_the_burst_shares_records_but_a_refutation_does_not_wait,
+                        0, 2);
     tcase_add_test(t, changes_beyond_the_burst_coalesce_until_the_rate_has_paid);
     tcase_add_test(t, a_member_that_changes_without_pause_stays_within_the_rate);
     tcase_add_test(t, a_withdrawal_does_not_wait_and_brings_no_other_change);
