@@ -50,7 +50,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     ldns_pkt *query = NULL, *reply = NULL;
     d = d != NULL ? d : create_server();
     view.published_ms = hs_clock().mono.ms;
+    query_begin(d);
     size_t len = query_answer(d, data, n, REPLY_LOOPBACK_MAX);
+    query_end(d);
     HS_ASSERT((len > 0) == (n >= LDNS_HEADER_SIZE && LDNS_QR_WIRE(data) == 0));
     if (len == 0)
         return 0;

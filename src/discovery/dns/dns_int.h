@@ -50,6 +50,8 @@ struct hs_dns {
     struct hs_lock *lock;
     struct hs_snapshot *snapshot;
     uint32_t reader;
+    const struct hs_published *view; /* from query_begin() to query_end(); may be NULL */
+    hs_mono now;                     /* at query_begin() */
     struct hs_prng prng;
     ldns_buffer *reply; /* the last reply */
     struct hs_zone_memory zone_memories[ZONE_MEMORIES];
@@ -91,7 +93,6 @@ struct reply {
     size_t domain_off; /* where the domain starts in the question */
     size_t size_max;   /* of the reply without its OPT record */
     struct hs_zone_memory *zone_memories; /* NULL without service-prefer-zone */
-    hs_mono now;
 };
 
 /* Answers the question from the entry, or with the SOA record if that gives no answer. */
@@ -99,9 +100,13 @@ void records_add(struct reply *r, struct zone_entry *e, bool is_apex);
 
 /* ---- query.c ---- */
 
+/* The queries between these two calls share the lock, one snapshot and one reading of the clock.
+ * The caller must not block meanwhile. */
+void query_begin(struct hs_dns *d);
+void query_end(struct hs_dns *d);
 /* Writes the reply to d->reply and returns its length, or 0 if the message gets no reply.
  * reply_max is the transport's REPLY_*_MAX. Reads only the header if n exceeds QUERY_MAX.
- * The caller holds d->lock. */
+ * Call query_begin() first. */
 size_t query_answer(struct hs_dns *d, const uint8_t *query, size_t n, size_t reply_max);
 
 /* ---- udp.c ---- */

@@ -49,16 +49,15 @@ static void follow_aliases(struct reply *r, const struct hs_published *view)
     }
 }
 
-static enum hs_dns_counter resolve(struct reply *r, const struct query *q,
-                                   const struct hs_published *view)
+static enum hs_dns_counter resolve(struct reply *r, const struct query *q)
 {
+    const struct hs_published *view = r->dns->view;
     char name[LDNS_MAX_DOMAINLEN + 1];
     struct zone_entry entry;
     if (q->class != LDNS_RR_CLASS_IN || r->type == LDNS_RR_TYPE_AXFR ||
         r->type == LDNS_RR_TYPE_IXFR || !read_name(q->name, q->name_n, r->dns->domain, name))
         return HS_DNS_REFUSED;
-    r->now = (hs_mono){hs_clock_ns() / 1000000};
-    if (view == NULL || !view->topo->has_list || hs_published_is_stale(view, r->now))
+    if (view == NULL || !view->topo->has_list || hs_published_is_stale(view, r->dns->now))
         return HS_DNS_SERVFAIL;
     bool exists = zone_find(view->topo, name, hs_conf_datacenter(&view->conf), &entry);
     r->name_off = LDNS_HEADER_SIZE;
@@ -89,11 +88,7 @@ static enum hs_dns_counter answer(struct hs_dns *d, const struct query *q, size_
     ldns_buffer_write(r.out, q->name, q->name_n);
     ldns_buffer_write_u16(r.out, q->type);
     ldns_buffer_write_u16(r.out, q->class);
-    if (q->version != 0)
-        return HS_DNS_NOTIMP;
-    enum hs_dns_counter code = resolve(&r, q, hs_published_begin(d->snapshot, d->reader));
-    hs_snapshot_end(d->snapshot, d->reader);
-    return code;
+    return q->version != 0 ? HS_DNS_NOTIMP : resolve(&r, q);
 }
 
 static void put_header(ldns_buffer *out, const uint8_t *query)
@@ -119,6 +114,19 @@ static void put_opt(ldns_buffer *out, const struct query *q, bool is_bad_version
     ldns_buffer_write_u16(out, 0);
 }
 
+void query_begin(struct hs_dns *d)
+{
+    hs_lock_take(d->lock);
+    d->view = hs_published_begin(d->snapshot, d->reader);
+    d->now = (hs_mono){hs_clock_ns() / 1000000};
+}
+
+void query_end(struct hs_dns *d)
+{
+    hs_snapshot_end(d->snapshot, d->reader);
+    hs_lock_release(d->lock);
+}
+
 size_t query_answer(struct hs_dns *d, const uint8_t *query, size_t n, size_t reply_max)
 {
     /* A reply to a reply could loop between two servers. */
@@ -139,7 +147,8 @@ size_t query_answer(struct hs_dns *d, const uint8_t *query, size_t n, size_t rep
     header[3] |= is_bad_version ? 0 : (uint8_t)code;
     if (q.has_edns)
         put_opt(d->reply, &q, is_bad_version);
-    ldns_pkt_free(parsed);
+    if (parsed != NULL) /* spares the common query a call into the library */
+        ldns_pkt_free(parsed);
     HS_ASSERT(ldns_buffer_position(d->reply) <= reply_max);
     dns_count(d, code);
     if (LDNS_TC_WIRE(header) != 0)

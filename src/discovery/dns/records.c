@@ -44,13 +44,14 @@ static bool begin_record(struct reply *r, ldns_pkt_section section, size_t size)
 /* Ends the owner with a pointer to that offset, and writes the fields up to the data. */
 static void put_fields(struct reply *r, size_t owner_off, ldns_rr_type type, size_t data_n)
 {
-    enum { CLASS_OFF = 2, DATA_LEN_OFF = 8 }; /* the TTL lies between them */
-    uint8_t fields[POINTER_LEN + RECORD_LEN] = {0};
+    enum { CLASS_OFF = 2, TTL_OFF = 4, DATA_LEN_OFF = 8 };
+    uint8_t *fields = ldns_buffer_current(r->out);
+    ldns_buffer_skip(r->out, POINTER_LEN + RECORD_LEN);
     hs_put16(fields, (uint16_t)(POINTER | owner_off));
     hs_put16(fields + POINTER_LEN, (uint16_t)type);
     hs_put16(fields + POINTER_LEN + CLASS_OFF, LDNS_RR_CLASS_IN);
+    hs_put32(fields + POINTER_LEN + TTL_OFF, 0);
     hs_put16(fields + POINTER_LEN + DATA_LEN_OFF, (uint16_t)data_n);
-    ldns_buffer_write(r->out, fields, sizeof(fields));
 }
 
 /* Writes the instance's address, and returns its length: 0 for a host name or for no address. */
@@ -186,7 +187,7 @@ static struct walk random_walk(struct reply *r, const struct zone_entry *e)
  * best rank. Returns whether the name is an alias. */
 static bool add_alias(struct reply *r, struct zone_entry *e)
 {
-    zone_select(e, ZONE_ANY, r->zone_memories, r->now);
+    zone_select(e, ZONE_ANY, r->zone_memories, r->dns->now);
     struct walk w = random_walk(r, e);
     const struct hs_instance *first = next_target(&w);
     struct target host;
@@ -212,7 +213,7 @@ static void add_addresses(struct reply *r, struct zone_entry *e)
     enum zone_family family = r->type == LDNS_RR_TYPE_A      ? ZONE_IPV4
                               : r->type == LDNS_RR_TYPE_AAAA ? ZONE_IPV6
                                                              : ZONE_NUMERIC;
-    zone_select(e, family, r->zone_memories, r->now);
+    zone_select(e, family, r->zone_memories, r->dns->now);
     struct walk w = random_walk(r, e);
     const struct hs_instance *in = next_target(&w);
     if (e->query.service != NULL && (in == NULL || is_kept(in)) && add_alias(r, &whole))
@@ -246,7 +247,7 @@ static void add_servers(struct reply *r, struct zone_entry *e)
 {
     const ldns_rdf *domain = r->dns->domain;
     struct target target;
-    zone_select(e, ZONE_ANY, r->zone_memories, r->now);
+    zone_select(e, ZONE_ANY, r->zone_memories, r->dns->now);
     uint64_t place = hs_hash(&e->query.topo->nodes[0].id, HS_ID_LEN) % UINT16_MAX;
     struct walk w = {.entry = e, .first = (uint32_t)(place * e->selection.n / UINT16_MAX)};
     for (const struct hs_instance *in; (in = next_target(&w)) != NULL;) {

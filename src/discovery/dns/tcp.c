@@ -86,12 +86,12 @@ static void read_query(struct hs_dns *d, struct client *c)
     }
     if (!read_up_to(d, c, TCP_PREFIX_LEN + n))
         return;
-    hs_lock_take(d->lock);
+    query_begin(d);
     n = query_answer(d, c->query + TCP_PREFIX_LEN, n, REPLY_TCP_MAX);
     c->reply = n > 0 ? hs_alloc(TCP_PREFIX_LEN + n) : NULL;
     if (c->reply != NULL)
         memcpy(c->reply + TCP_PREFIX_LEN, ldns_buffer_begin(d->reply), n);
-    hs_lock_release(d->lock);
+    query_end(d);
     if (c->reply == NULL) {
         tcp_close(c);
         return;

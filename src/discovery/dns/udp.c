@@ -71,7 +71,7 @@ static unsigned answer_all(struct hs_dns *d, struct udp_batch *b, int n)
 {
     uint8_t *end = b->reply_bytes;
     unsigned replies_n = 0;
-    hs_lock_take(d->lock);
+    query_begin(d);
     for (int i = 0; i < n; i++) {
         struct datagram *g = &b->datagrams[i];
         size_t len = query_answer(d, g->query, b->queries[i].msg_len,
@@ -83,7 +83,7 @@ static unsigned answer_all(struct hs_dns *d, struct udp_batch *b, int n)
         clear_interface(&b->queries[i].msg_hdr);
         b->replies[replies_n++] = b->queries[i];
     }
-    hs_lock_release(d->lock);
+    query_end(d);
     return replies_n;
 }
 
