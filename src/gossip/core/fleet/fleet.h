@@ -28,6 +28,7 @@ struct member {
     bool is_gone : 1;      /* the member's host has refused a connection during this suspicion */
     bool is_shared : 1;    /* the suspicion is the status of the entry, and no mere doubt */
     bool is_verdict_sudden : 1; /* the verdict came with the suspicion, or just after it */
+    bool came_suspected : 1;    /* this node has never known the member without its status */
     bool owes_reports : 1;      /* reports of other observers wait to be relayed */
     bool is_throttled : 1;      /* from the member's record */
     bool is_reporter : 1;       /* the member may be in another member's `reporters` */

@@ -111,13 +111,15 @@ static void suspect(struct hs_core *c, uint16_t ix, int64_t lost_at)
 
 /* A member gets time to refute a verdict (rule 7). If the observers have suspected the member for
  * longer than this node, the verdict has probably crossed a healed partition. The member was then
- * on this node's side, and refutes only once it is healthy again. */
+ * on this node's side, and refutes only once it is healthy again. A joiner is late for every
+ * suspicion in its first table, so that delay shows no partition. */
 int64_t fleet_verdict_at(const struct hs_core *c, uint16_t ix)
 {
     const struct member *m = &c->fleet.members[ix];
     const struct past *p = past_of(c, ix);
     int64_t beat_ms = core_mesh_beat_ms(c);
-    bool has_crossed = m->is_verdict_sudden && p->suspect_at - p->absent_at > beat_ms;
+    bool has_crossed =
+        m->is_verdict_sudden && !m->came_suspected && p->suspect_at - p->absent_at > beat_ms;
 
     if (!member_may_be_listed(m->state))
         return 0;
@@ -234,6 +236,7 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
         fleet_overload_refuted(c, ix);
     if ((m->state == MEMBER_UNKNOWN || m->state == MEMBER_LEFT) && c->fleet.list.table_at != 0)
         m->joined_at = c->now.mono.ms;
+    m->came_suspected = m->state == MEMBER_UNKNOWN && status != NULL;
     m->hold_s = life->hold_s;
     m->is_throttled = life->is_throttled;
     m->reporters_n = 0;

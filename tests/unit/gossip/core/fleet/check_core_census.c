@@ -95,6 +95,24 @@ START_TEST(a_verdict_that_has_crossed_a_partition_waits_for_the_refutation)
 }
 END_TEST
 
+START_TEST(a_member_that_arrives_as_a_suspect_was_on_no_side_of_this_node)
+{
+    bool has_refuted = _i == 1;
+
+    start_calm(8);
+    silence(9, 9);
+    add_record(9);
+    add_status(9, HS_MESH_SUSPECT, 2 * BEAT_MS);
+    mesh_frame(peers[1].in, 0);
+    if (has_refuted)
+        refute(9, 9);
+    add_status(9, HS_MESH_FAIL, 2 * BEAT_MS);
+    mesh_frame(peers[1].in, 0);
+    ASSERT_AFTER(has_refuted ? UNCONFIRMED_MS : BEAT_MS + BEAT_MS / 2,
+                 state_of(9) == HS_MEMBER_FAIL);
+}
+END_TEST
+
 /* The core remembers the peers 11 to 14, which are gone. Other peers join the core. */
 START_TEST(present_members_count_against_remembered_members)
 {
@@ -292,6 +310,7 @@ int main(void)
     tcase_add_test(t, a_joiner_dates_a_loss_by_the_time_that_its_neighbour_gives);
     tcase_add_test(t, a_kept_member_leaves_two_timeouts_after_most_members_have_returned);
     tcase_add_loop_test(t, a_verdict_that_has_crossed_a_partition_waits_for_the_refutation, 0, 2);
+    tcase_add_loop_test(t, a_member_that_arrives_as_a_suspect_was_on_no_side_of_this_node, 0, 2);
     tcase_add_loop_test(t, present_members_count_against_remembered_members, 0, 2);
     tcase_add_loop_test(t, the_wait_for_a_verdict_depends_on_the_census_and_grows_with_a_delay, 0,
                         2 * ROWS(waits));
