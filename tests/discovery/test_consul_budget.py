@@ -44,6 +44,20 @@ class Budget(ConsulCase):
             self.becomes(lambda: len(self.seen("web")), 63 - i)
         self.register_64()
 
+    def test_replacing_each_of_40_large_instances_in_turn_is_not_throttled(self):
+        def register(name):
+            self.busy.api.register(Name="web", ID=name, Port=80, Meta={"m": name.zfill(500)})
+
+        self.start_both()
+        for i in range(40):
+            register(f"old-{i}")
+        time.sleep(SHORT_LIFE_S)
+        for i in range(40):
+            register(f"new-{i}")
+            self.busy.api.put(f"service/deregister/old-{i}")
+            self.becomes(lambda: f"old-{i}" in self.seen("web"), False)
+        self.assertEqual(metric(self.busy, "hearsay_core_fleet_changes_delayed_total"), 0)
+
     def test_changes_wait_until_a_withdrawal_takes_them_along(self):
         # At this rate, a single record costs more time than the test has.
         self.start_both("--fleet-change-rate", 0)

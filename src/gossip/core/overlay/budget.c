@@ -106,21 +106,19 @@ void core_budget_charge_short_lives(struct hs_core *c, uint32_t n)
         spend(c, (int64_t)n * SHORT_LIFE_BYTES * 1000 / c->conf.change_rate);
 }
 
-/* Returns the bytes to pay. A series of registrations, or of removals, must not pay for the
- * unchanged instances again and again. Either series ends by itself, and the first removal pays the
- * whole size, so a loop pays that size regularly. */
-static uint32_t pay_definitions(struct budget *b, struct outline now)
+/* Returns the bytes to pay. Other members fetch only the instances that they lack. */
+static uint32_t pay_definitions(struct outline *paid, const struct outline *now)
 {
-    struct outline was = b->paid;
-    bool was_shrinking = b->is_shrinking;
+    uint32_t bytes = 0;
 
-    if (now.hash == was.hash)
-        return 0;
-    b->paid = now;
-    b->is_shrinking = now.instances_n < was.instances_n && now.bytes < was.bytes;
-    if (now.instances_n > was.instances_n && now.bytes > was.bytes)
-        return now.bytes - was.bytes;
-    return was_shrinking && b->is_shrinking ? 0 : now.bytes;
+    for (uint32_t i = 0; i < now->n; i++) {
+        bool is_paid = false;
+        for (uint32_t k = 0; k < paid->n && !is_paid; k++)
+            is_paid = paid->instances[k].hash == now->instances[i].hash;
+        bytes += is_paid ? 0 : now->instances[i].bytes;
+    }
+    *paid = *now;
+    return bytes;
 }
 
 /* Pays for the last announced change, once. Call after each new record. */
@@ -132,7 +130,7 @@ void core_budget_charge(struct hs_core *c)
     if (!b->is_unpaid || c->conf.change_rate == 0)
         return;
     int64_t bytes = FRAME_BYTES + RECORD_COPIES * (int64_t)c->mesh.own_len +
-                    pay_definitions(b, in->definitions);
+                    pay_definitions(&b->paid, &in->definitions);
 
     b->is_unpaid = false;
     b->charged_at = c->now.mono.ms;

@@ -103,14 +103,16 @@ struct flush_timer {
 
 /* What the budget needs to know of a member's definitions. */
 struct outline {
-    uint64_t hash;
-    uint32_t bytes, instances_n;
+    uint32_t n;
+    struct {
+        uint32_t hash, bytes;
+    } instances[HS_INSTANCES_MAX];
 };
 
 /* This node's instances, as in struct hs_offer. */
 struct own_instances {
     char services[HS_SERVICES_SIZE], fallback[HS_SERVICES_SIZE];
-    struct outline definitions; /* zeros for a plain list */
+    struct outline definitions; /* empty for a plain list */
 };
 
 /* What this node tells other nodes about itself (budget.c). */
@@ -129,7 +131,6 @@ struct budget {
     int64_t charged_at;  /* mono ms at which a change was last paid for */
     int64_t record_ms;   /* the cost of the last record that was charged */
     struct outline paid; /* the definitions that the other members have fetched last */
-    bool is_shrinking;   /* `paid` has fewer instances than the definitions before */
     bool is_unpaid;      /* the next record announces a change */
 };
 

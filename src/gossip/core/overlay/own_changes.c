@@ -19,8 +19,12 @@ static struct own_instances instances_of(const struct hs_offer *a)
     HS_ASSERT(hs_services_valid(a->fallback, HS_SERVICES_SIZE));
     memcpy(in.services, a->services, sizeof(in.services));
     memcpy(in.fallback, a->fallback, sizeof(in.fallback));
-    if (d != NULL)
-        in.definitions = (struct outline){d->hash, (uint32_t)(d->fields.end - d->fields.p), d->n};
+    in.definitions.n = d != NULL ? d->n : 0;
+    for (uint32_t i = 0; i < in.definitions.n; i++) {
+        uint32_t bytes = (uint32_t)(d->v[i].fields.end - d->v[i].fields.p);
+        in.definitions.instances[i].hash = (uint32_t)hs_hash(d->v[i].fields.p, bytes);
+        in.definitions.instances[i].bytes = bytes;
+    }
     return in;
 }
 

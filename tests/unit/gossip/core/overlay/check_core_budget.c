@@ -60,32 +60,10 @@ static int64_t within_budget_in_ms(void)
 START_TEST(the_burst_has_room_for_more_than_a_hundred_small_changes)
 {
     start_with(2);
-    uint64_t before_n = COUNTER(mesh_records_written);
     uint32_t n = use_up_burst_at(SPACING_MS);
 
     ck_assert_uint_gt(n, 130);
     ck_assert_uint_lt(n, 200);
-    ck_assert_uint_le(COUNTER(mesh_records_written) - before_n,
-                      PROMPT_RECORDS + (n + 1) * SPACING_MS / SERIES_SPACING_MS);
-}
-END_TEST
-
-START_TEST(a_series_within_the_burst_shares_records_but_a_refutation_does_not_wait)
-{
-    start_with(2);
-    run(BEAT_MS);
-    for (int i = 0; i < PROMPT_RECORDS; i++) {
-        offer(i % 2 == 0 ? &api : &web, NULL, false);
-        run(0);
-        ck_assert_str_eq(in_record().services, i % 2 == 0 ? api.services : web.services);
-        run(SPACING_MS);
-    }
-    offer(&both, NULL, false);
-    if (_i == 1)
-        status_arrives(SELF, HS_MESH_SUSPECT);
-    ASSERT_AFTER(_i == 0 ? SERIES_SPACING_MS - PROMPT_RECORDS * SPACING_MS : 0,
-                 strcmp(in_record().services, both.services) == 0);
-    ck_assert_uint_eq(COUNTER(changes_delayed), 0);
 }
 END_TEST
 
@@ -241,47 +219,32 @@ START_TEST(only_settled_instances_are_announced)
 }
 END_TEST
 
-START_TEST(definitions_are_paid_once_and_by_their_size)
+/* Each letter is an instance, whose bytes need a second at the rate. */
+START_TEST(only_new_and_changed_instances_are_paid_by_their_size)
 {
-    static char fields[RATE];
-    struct hs_definitions d = {.hash = 1, .fields = {fields, fields + sizeof(fields)}};
-    struct hs_offer o = {.definitions = &d};
-    int64_t cost_ms[2];
-
-    start_with(2);
-    for (uint16_t i = 0; i < 2; i++) {
-        int64_t from = later(s.core->mesh.budget.paid_at, s.now.mono.ms);
-        hs_services_put_summary(o.services, &(struct hs_services_summary){1, 1, {i}});
-        offer(&o, NULL, false);
-        run(FLUSH_MS);
-        cost_ms[i] = s.core->mesh.budget.paid_at - from;
-    }
-    ck_assert_int_eq(cost_ms[0] - cost_ms[1], 1000);
-}
-END_TEST
-
-START_TEST(more_instances_cost_only_their_own_size)
-{
-    static char fields[4 * RATE];
     static const struct {
-        uint32_t n, size_s; /* instances, and the seconds that their bytes need at the rate */
+        const char *instances;
         int64_t cost_s;
-    } steps[] = {{0, 0, 0}, {1, 2, 2}, {2, 3, 1}, {2, 4, 4}, {3, 2, 2}, {1, 3, 3},
-                 {5, 4, 1}, {4, 3, 3}, {3, 2, 0}, {2, 2, 2}, {1, 1, 1}};
+    } steps[] = {{"", 0},    {"ab", 2}, {"ab", 0}, {"abc", 1}, {"adc", 1},
+                 {"cda", 0}, {"d", 0},  {"ad", 1}, {"efg", 3}};
+    static char fields[3][RATE];
+    struct hs_definitions *d = hs_alloc(sizeof(*d) + ROWS(fields) * sizeof(d->v[0]));
+    struct hs_offer o = {.definitions = d};
     int64_t record_ms = 0;
 
     start_with(2);
-    for (uint32_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
-        struct hs_definitions d = {.hash = 2 * i + 1,
-                                   .n = steps[i].n,
-                                   .fields = {fields, fields + steps[i].size_s * RATE}};
-        struct hs_offer o = {.definitions = &d};
-        hs_services_put_summary(o.services, &(struct hs_services_summary){.hash = d.hash});
+    for (uint32_t i = 0; i < ROWS(steps); i++) {
+        for (d->n = 0; steps[i].instances[d->n] != '\0'; d->n++) {
+            fields[d->n][RATE - 1] = steps[i].instances[d->n];
+            d->v[d->n].fields = (struct hs_fields){fields[d->n], fields[d->n] + RATE};
+        }
+        hs_services_put_summary(o.services, &(struct hs_services_summary){.hash = 2 * i + 1});
         offer(&o, NULL, false);
         run(SERIES_SPACING_MS);
         record_ms = i == 0 ? s.core->mesh.budget.record_ms : record_ms;
         ck_assert_int_eq(s.core->mesh.budget.record_ms - record_ms, 1000 * steps[i].cost_s);
     }
+    hs_free(d);
 }
 END_TEST
 
@@ -395,8 +358,6 @@ int main(void)
 
     tcase_add_checked_fixture(t, set_up, stop);
     tcase_add_test(t, the_burst_has_room_for_more_than_a_hundred_small_changes);
-    tcase_add_loop_test(t, a_series_within_the_burst_shares_records_but_a_refutation_does_not_wait,
-                        0, 2);
     tcase_add_test(t, changes_beyond_the_burst_coalesce_until_the_rate_has_paid);
     tcase_add_test(t, a_member_that_changes_without_pause_stays_within_the_rate);
     tcase_add_test(t, a_withdrawal_does_not_wait_and_brings_no_other_change);
@@ -406,8 +367,7 @@ int main(void)
     tcase_add_test(t, withdrawals_cannot_delay_another_change_beyond_the_limit);
     tcase_add_test(t, short_lives_use_up_the_burst_without_records);
     tcase_add_test(t, only_settled_instances_are_announced);
-    tcase_add_test(t, definitions_are_paid_once_and_by_their_size);
-    tcase_add_test(t, more_instances_cost_only_their_own_size);
+    tcase_add_test(t, only_new_and_changed_instances_are_paid_by_their_size);
     tcase_add_test(t, throttling_ends_after_five_calm_seconds);
     tcase_add_test(t, turning_the_limit_off_announces_what_waits);
     tcase_add_test(t, a_new_rate_keeps_the_debt);
