@@ -121,7 +121,8 @@ void core_fleet_accused(struct hs_core *c, const struct hs_item *status)
         return;
     h->suspected_version = status->number;
     h->suspected_at = c->now.mono.ms;
-    if (c->mesh.own_at <= c->mesh.budget.paced_at) /* the budget delays no refutation */
+    /* The pause between the records of a series is not meant for a refutation. */
+    if (c->own.is_throttled || c->mesh.own_at <= c->mesh.budget.paced_at)
         c->mesh.own_at = sooner(c->mesh.own_at, c->now.mono.ms);
 }
 

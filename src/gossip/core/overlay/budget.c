@@ -8,15 +8,16 @@
 #include "overlay/overlay.h"
 
 enum {
-    BURST_MS = 60000,        /* the burst equals the budget of this period */
-    WAIT_MS_MAX = 6000,      /* longest delay of a change, unless one record costs more time */
-    CALM_MS = 5000,          /* throttling ends after this time within the budget */
-    PROMPT_RECORDS = 3,      /* that a node may write without a pause */
-    SPACING_MS = 300,        /* between its further records, which a series of changes shares */
-    CHARGE_SPACING_MS = 40,  /* changes that are closer together count as one change */
-    RECORD_COPIES = 3,       /* a member receives a record from half of its neighbours */
-    FRAME_BYTES = 2048,      /* the frames around those copies, and the request for definitions */
-    SHORT_LIFE_BYTES = 8192, /* charge per short-lived instance; throttles a busy loop early */
+    BURST_MS = 60000,          /* the burst equals the budget of this period */
+    WAIT_MS_MAX = 6000,        /* longest delay of a change, unless one record costs more time */
+    CALM_MS = 5000,            /* throttling ends after this time within the budget */
+    PROMPT_RECORDS = 3,        /* that a node may write without a pause */
+    SPACING_MS = 300,          /* between its further records, which a series of changes shares */
+    SPACING_MS_PER_MEMBER = 2, /* within the burst; a record costs a small fleet little */
+    CHARGE_SPACING_MS = 40,    /* changes that are closer together count as one change */
+    RECORD_COPIES = 3,         /* a member receives a record from half of its neighbours */
+    FRAME_BYTES = 2048,        /* the frames around those copies, and the request for definitions */
+    SHORT_LIFE_BYTES = 8192,   /* charge per short-lived instance; throttles a busy loop early */
 };
 
 enum hs_budget hs_core_budget(const struct hs_core *c, hs_mono now)
@@ -54,6 +55,7 @@ static void set_throttled(struct hs_core *c, bool is_throttled)
     if (c->own.is_throttled == is_throttled)
         return;
     c->own.is_throttled = is_throttled;
+    c->mesh.budget.paced_at = 0; /* a new spacing starts a new series */
     c->mesh.is_own_due = true;
     core_node_changed(c, SELF);
     core_note(c, is_throttled ? HS_NOTE_THROTTLED : HS_NOTE_UNTHROTTLED, SELF, HS_NIL,
@@ -143,14 +145,15 @@ void core_budget_charge(struct hs_core *c)
 int64_t core_budget_pace(struct hs_core *c)
 {
     struct budget *b = &c->mesh.budget;
-    int64_t now = c->now.mono.ms;
+    int64_t now = c->now.mono.ms, spacing_ms = SPACING_MS;
 
     if (c->conf.change_rate == 0)
         return 0;
+    if (!c->own.is_throttled)
+        spacing_ms = sooner(spacing_ms, (int64_t)c->members.n * SPACING_MS_PER_MEMBER);
     /* A refutation ignores the pause, but must not lengthen the next pause. */
     b->paced_at =
-        sooner(later(b->paced_at, now - (int64_t)(PROMPT_RECORDS - 1) * SPACING_MS), now) +
-        SPACING_MS;
+        sooner(later(b->paced_at, now - (PROMPT_RECORDS - 1) * spacing_ms), now) + spacing_ms;
     return b->paced_at - now;
 }
 
