@@ -150,6 +150,8 @@ void hs_viewer_announce(struct hs_viewer *v, hs_mono now, const struct hs_offer 
     hs_listing_drop(v->own.listing);
     v->own.listing = l;
     v->own.offer = *o;
+    if (l != NULL && o->definitions != NULL) /* the caller may free its equal copy */
+        v->own.offer.definitions = l->definitions;
     offer(v, losses);
 }
 
