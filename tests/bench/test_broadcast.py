@@ -79,7 +79,7 @@ class Broadcast(hosts.Case):
 
     def test_a_frozen_member_is_skipped(self):
         nodes = self.cluster([REDIS] * 3, "--cluster-node-timeout", 60000)
-        nodes[2].process.send_signal(signal.SIGSTOP)
+        nodes[2].pause()
         run = self.figures(self.begin(nodes[0].target, "--messages", 20, "--loss-timeout", "5s"),
                            0, "skipping the member")
         self.assertEqual([run[k] for k in ("delivered", "members_unreachable")], [40, 1])
@@ -89,7 +89,7 @@ class Broadcast(hosts.Case):
         bench = self.begin(nodes[0].target, "--loss-timeout", "3s")
         until(lambda: "publish_sent" in nodes[0].call("CLUSTER", "INFO"))
         nodes[1].kill()
-        nodes[2].process.send_signal(signal.SIGSTOP)
+        nodes[2].pause()
         self.assertTrue(any("PUBLISH got no reply" in line for line in bench.stdout))
         bench.send_signal(signal.SIGINT)
         self.assertEqual(self.figures(bench, -signal.SIGINT)["clients_failed"], 3)

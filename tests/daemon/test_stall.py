@@ -5,7 +5,6 @@ is replaced or suspected meanwhile, accuses nobody afterwards, and finds back.""
 
 import re
 import resource
-import signal
 import socket
 import time
 import unittest
@@ -82,18 +81,18 @@ class Stall(lib.Case):
         node, *others = self.nodes
         before = info(node, "hearsay")["core_pfail"]
         for other in others:
-            other.process.send_signal(signal.SIGSTOP)
+            other.pause()
         try:
             self.wait(lambda: self.waits_for_all(node), what="it has asked both")
-            node.process.send_signal(signal.SIGSTOP)
+            node.pause()
         finally:
             for other in others:
-                other.process.send_signal(signal.SIGCONT)
+                other.resume()
         try:
             self.wait(lambda: self.held_for_failed(node), what="the others fail it")
         finally:
             with StoppedThread(node, "reactor-0"):  # the owner looks before they are read
-                node.process.send_signal(signal.SIGCONT)
+                node.resume()
                 time.sleep(0.1)
         self.assert_accuses_nobody(node, before)
         self.assertNotEqual(info(node, "hearsay")["core_resumed"], "0")

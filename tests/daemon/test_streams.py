@@ -3,9 +3,7 @@
 """The guarantee of PUBLISH and the bound on clients' memory, with real processes."""
 
 import contextlib
-import os
 import re
-import signal
 import socket
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -81,10 +79,9 @@ class Guarantee(Case):
 
     def test_a_stalled_node_reports_exactly_what_it_has_missed(self):
         stalled = self.subscribers[1]
-        self.nodes[2].process.send_signal(signal.SIGSTOP)
-        os.waitpid(self.nodes[2].process.pid, os.WUNTRACED)  # until all its threads have stopped
+        self.nodes[2].pause()
         self.publish(self.nodes[0], range(48), LARGE)
-        self.nodes[2].process.send_signal(signal.SIGCONT)
+        self.nodes[2].resume()
         self.wait(lambda: len(stalled.numbers) + sum(n for _, n in stalled.missed) == 48)
         self.assertEqual({node for node, _ in stalled.missed},
                          {self.nodes[0].call("CLUSTER", "MYID")})

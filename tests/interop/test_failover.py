@@ -120,7 +120,6 @@ class Manual(Case):
         for _, replica, stopped in cases:
             for n in stopped:
                 n.pause()
-                n.wait_until_paused()
             self.assertEqual(replica.call("CLUSTER", "FAILOVER"), "OK")
         harness.holds(lambda: all("slave" in replica.me().flags for _, replica, _ in cases),
                       7, "without an answer they stay replicas", one.nodes + two.nodes)

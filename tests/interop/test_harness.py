@@ -2,6 +2,7 @@
 # test: group=waiting load=75 jobs=quick,asan
 """Claims about the tests' own tools: they read and write what real servers wrote,
 and they see the faults they are there to see."""
+import pathlib
 import unittest
 from unittest import mock
 
@@ -80,6 +81,16 @@ class Processes(harness.Case):
         n.process.wait(process.STOP_S)
         self.assertIn("short-lived: ended by itself with status 0", process.end([n]))
         self.assertFalse(n.dir.exists())
+
+    def test_every_thread_has_stopped_when_pause_returns(self):
+        n = process.Redis("paused", harness.TIMEOUT_MS)
+        self.owned_nodes.append(n)
+        tasks = pathlib.Path(f"/proc/{n.start().process.pid}/task")
+        for _ in range(100):
+            n.pause()
+            states = {stat.read_text().rpartition(") ")[2][0] for stat in tasks.glob("*/stat")}
+            n.resume()
+            self.assertEqual(states, {"T"})
 
     def test_a_paused_server_is_ended_too(self):
         n = process.Redis("paused", harness.TIMEOUT_MS).start()

@@ -157,12 +157,12 @@ class Server:
             discard(self.dir)
 
     def pause(self) -> None:
+        """Returns when all threads have stopped. SIGSTOP alone leaves the other threads running
+        until the scheduler runs the thread that takes the signal."""
         self.paused = True
         self.process.send_signal(signal.SIGSTOP)
-
-    def wait_until_paused(self) -> None:
-        """The other threads run on until one thread has taken the signal of pause()."""
-        os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+        if self.process.returncode is None:
+            os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
     def resume(self) -> None:
         self.paused = False
