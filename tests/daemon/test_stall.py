@@ -160,7 +160,10 @@ class Crowd(lib.Case):
 class Busy(lib.Case):
     """Clients that ask for seconds of work at once. What was done is counted, not timed."""
     CLIENTS_N, COMMANDS_N = 40, 50
-    DONE_S = 150  # five seconds of CPU under a sanitizer
+    # A client's slice is a time, so the count depends on the machine unless one command outlasts
+    # the slice. This command takes 1.3 ms on a 2.6 GHz Xeon, and a slice is 1 ms.
+    COMMAND = b"COMMAND INFO" + b" cluster" * 100 + b"\r\n"
+    DONE_S = 150  # half a minute of CPU under a sanitizer
 
     def test_clients_that_pipeline_much_leave_others_their_turn(self):
         node = self.keep(Node("--reactors", 1).start())
@@ -170,16 +173,16 @@ class Busy(lib.Case):
                 s.makefile("rb") as replies:
             with StoppedThread(node, "reactor-0"):
                 for c in busy:
-                    c.sendall(b"CLIENT REPLY OFF\r\n" + b"COMMAND\r\n" * self.COMMANDS_N +
+                    c.sendall(b"CLIENT REPLY OFF\r\n" + self.COMMAND * self.COMMANDS_N +
                               b"CLIENT REPLY ON\r\n")
                 s.sendall(b"INFO commandstats\r\n")
             stats = resp.read_plain(replies)
-        done = re.search(r"cmdstat_command:calls=(\d+)", stats)
+        done = re.search(r"cmdstat_command\|info:calls=(\d+)", stats)
         self.assertLess(int(done[1]) if done else 0, self.CLIENTS_N * self.COMMANDS_N / 10)
         for c in busy:
             with c:
                 self.assertEqual(c.recv(100), b"+OK\r\n")
-        self.assertIn(f"cmdstat_command:calls={self.CLIENTS_N * self.COMMANDS_N},",
+        self.assertIn(f"cmdstat_command|info:calls={self.CLIENTS_N * self.COMMANDS_N},",
                       node.call("INFO", "commandstats"))
 
 
