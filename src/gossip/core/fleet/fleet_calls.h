@@ -38,6 +38,14 @@ static inline bool fleet_is_trusted(const struct hs_core *c, uint16_t ix)
     return m->state == MEMBER_ALIVE || (m->state == MEMBER_UNSTABLE && !m->is_suspected);
 }
 
+/* Whether the member is down or out of sight. An unstable member keeps its state, and so gets no
+ * flag, for as long as another member would be kept. */
+static inline bool fleet_is_missing(const struct hs_core *c, uint16_t ix)
+{
+    return has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) ||
+           (c->fleet.members[ix].state == MEMBER_UNSTABLE && past_of(c, ix)->keeps_until != 0);
+}
+
 /* Whether this node suspects the member without having told other nodes. */
 static inline bool fleet_is_doubted(const struct hs_core *c, uint16_t ix)
 {
@@ -187,6 +195,9 @@ bool fleet_is_address_unproven(const struct hs_core *c);
 bool fleet_is_address_test_blocked(const struct hs_core *c, uint16_t ix);
 void fleet_prove_address(struct hs_core *c, const struct link *link);
 void fleet_learn_address(struct hs_core *c, const struct link *link);
+
+/* healing.c */
+void fleet_healing_beat(struct hs_core *c);
 
 /* growth.c */
 bool core_fleet_has_rush(const struct hs_core *c);

@@ -175,7 +175,7 @@ void fleet_doubt(struct hs_core *c, uint16_t ix)
 static void revive(struct hs_core *c, uint16_t ix)
 {
     struct member *m = &c->fleet.members[ix];
-    bool returns = has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
+    bool returns = fleet_is_missing(c, ix);
 
     if (returns)
         edit_past(c, ix)->shunned_until = 0;

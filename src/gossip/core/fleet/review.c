@@ -26,6 +26,7 @@ static void beat(struct hs_core *c)
     notice_isolation(c);
     fleet_growth_beat(c);
     fleet_successors_beat(c);
+    fleet_healing_beat(c);
     fleet_ask_neighbours(c, c->fleet.health.score > 0);
     fleet_health_beat(c);
     fleet_test_address(c);

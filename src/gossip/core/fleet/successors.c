@@ -1,4 +1,4 @@
-/* successors.c - chooses the members that this node dials (rules 1 and 9).
+/* successors.c - chooses the members that this node dials (rule 1).
  *
  * The successor on ring 0 is always the nearest reachable member. That ring therefore connects the
  * fleet, and gives every member a watcher. The other rings keep a link for as long as it works.
@@ -10,9 +10,6 @@ enum {
     SMALL_FLEET_MAX = 16,       /* members; such a fleet chooses its successors in every beat */
     REBALANCE_MS = 60000,       /* on average between two replacements of a working link */
     REBALANCE_GROWTH_PART = 16, /* no link is replaced if the fleet gained more meanwhile */
-    HEAL_SAMPLES = 2,           /* so each down member gets two dials per beat from the fleet */
-    ISOLATED_SAMPLES = 3,
-    HEAL_BACKOFF_MAX = 10,
 };
 
 static bool is_candidate(const struct hs_core *c, uint16_t ix)
@@ -118,42 +115,6 @@ bool fleet_review_successors(struct hs_core *c)
     return are_linked;
 }
 
-/* Most members that stay down never return, so they are dialled less and less often. */
-static bool is_worth_dialling(struct hs_core *c, uint16_t ix)
-{
-    enum member_state state = c->fleet.members[ix].state;
-    int64_t timeouts = (c->now.mono.ms - past_of(c, ix)->absent_at) / c->conf.node_timeout_ms;
-
-    if (state == MEMBER_UNKNOWN || state == MEMBER_LEFT)
-        return false;
-    if (!fleet_has_working_link(c))
-        return true;
-    return has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL) &&
-           hs_prng_below(&c->prng, (uint32_t)sooner(later(timeouts, 0) + 1, HEAL_BACKOFF_MAX)) == 0;
-}
-
-/* Dials a few members that are down, which heals partitions. A healthy node tests its doubts. */
-static void heal(struct hs_core *c)
-{
-    const struct fleet *f = &c->fleet;
-
-    for (uint32_t k = fleet_has_working_link(c) ? HEAL_SAMPLES : ISOLATED_SAMPLES; k > 0; k--) {
-        uint16_t ix = c->members.nodes[hs_prng_below(&c->prng, c->members.n)];
-        if (is_worth_dialling(c, ix))
-            fleet_want(c, ix, TICK_MS);
-    }
-    for (uint32_t i = 0; i < f->suspects_n && !f->health.is_unhealthy; i++) {
-        uint16_t ix = f->suspects[i];
-        if (!fleet_is_doubted(c, ix))
-            continue;
-        if (f->members[ix].watch == 0) {
-            fleet_want(c, ix, TICK_MS);
-            break;
-        }
-        fleet_ask_again(c, ix); /* only a reply ends a doubt; a neighbour that talks is not asked */
-    }
-}
-
 static void rebalance(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;
@@ -177,5 +138,4 @@ void fleet_successors_beat(struct hs_core *c)
         if (f->rings[k].node == SELF || (c->members.n <= SMALL_FLEET_MAX && k != 0))
             f->rings[k].is_due = true;
     fleet_ask(c, f->rings[c->mesh.beats_n % RINGS].node);
-    heal(c);
 }

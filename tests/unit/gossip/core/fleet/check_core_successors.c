@@ -2,8 +2,6 @@
 /* test: group=compute jobs=quick,asan */
 #include "scripted_fleet.h"
 
-enum { MEMBERS_MAX = 200 };
-
 static void set_up(void)
 {
     prepare_fleet();
@@ -253,34 +251,6 @@ START_TEST(no_working_link_is_replaced_after_a_growth_of_over_a_sixteenth_or_dur
 }
 END_TEST
 
-/* ---- healing; nearly every sample is a member that is down ---- */
-
-static const struct {
-    uint32_t down_ms, beats_n;
-    bool has_left, is_isolated;
-    uint32_t dials_min, dials_max;
-} heals[] = {{0, 2, false, false, 4, 4},
-             {30000, 100, false, false, 12, 28},
-             {30000, 2, false, true, 6, 6},
-             {0, 2, true, false, 0, 0}};
-
-START_TEST(a_beat_dials_two_members_that_are_down_or_a_tenth_as_many_later_or_three_in_isolation)
-{
-    s.skips_checks = true;
-    start_calm(1);
-    for (uint32_t i = 2; i <= MEMBERS_MAX; i++) {
-        peers[i].life.reap_after_ms = 3600000;
-        peers[i].life.has_left = heals[_i].has_left;
-        failed_record_arrives(i, heals[_i].down_ms);
-    }
-    if (heals[_i].is_isolated)
-        crashes(1);
-    run((int64_t)heals[_i].beats_n * BEAT_MS);
-    ck_assert_uint_ge(script.dials_n - peers[1].dials_n, heals[_i].dials_min);
-    ck_assert_uint_le(script.dials_n - peers[1].dials_n, heals[_i].dials_max);
-}
-END_TEST
-
 int main(void)
 {
     Suite *suite = suite_create("core_successors");
@@ -304,9 +274,6 @@ int main(void)
     tcase_add_loop_test(
         t, no_working_link_is_replaced_after_a_growth_of_over_a_sixteenth_or_during_a_delay, 0,
         ROWS(climates));
-    tcase_add_loop_test(
-        t, a_beat_dials_two_members_that_are_down_or_a_tenth_as_many_later_or_three_in_isolation, 0,
-        ROWS(heals));
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }
