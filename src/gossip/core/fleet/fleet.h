@@ -128,6 +128,7 @@ struct fleet {
         heals_until; /* after a start, a split or bad health, old verdicts may arrive until then */
     int64_t growing_until; /* the member table grows quickly, so links are not chosen yet */
     int64_t rush_until;    /* see core_fleet_has_rush() */
+    int64_t unjudged_since, unjudged_until; /* the last period with members that lack a verdict */
     int64_t rebalance_at;
     uint32_t size_at_beat, size_at_rebalance;
     struct successor rings[RINGS];

@@ -51,7 +51,7 @@ static void end_suspicion(struct hs_core *c, uint16_t ix)
         place--;
     memmove(f->suspects + place, f->suspects + place + 1,
             (f->suspects_n - place) * sizeof(f->suspects[0]));
-    p->suspect_at = p->lost_at = p->split_at = p->keeps_until = 0;
+    p->suspect_at = p->lost_at = p->split_at = p->kept_from = p->keeps_until = 0;
     m->is_suspected = false;
     m->is_gone = m->is_shared = m->is_verdict_sudden = false;
 }
@@ -83,6 +83,17 @@ void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event)
         end_suspicion(c, ix);
 }
 
+/* A cut-off node finds silent members one after the other, and after one reply it must find them
+ * all again. Their silence has probably lasted since the first finding. Half of service-hold-time
+ * always remains, or earlier losses would use up the time of later losses (rule 6). */
+static int64_t keep_time_start(const struct hs_core *c)
+{
+    const struct fleet *f = &c->fleet;
+    int64_t now = c->now.mono.ms;
+
+    return now < f->unjudged_until ? later(f->unjudged_since, now - c->conf.keep_ms / 2) : now;
+}
+
 /* Hosts that fail together are found within a beat of each other. Their deadlines are drawn closer,
  * so that consumers see one change (rule 13). */
 static void suspect(struct hs_core *c, uint16_t ix, int64_t lost_at)
@@ -104,6 +115,7 @@ static void suspect(struct hs_core *c, uint16_t ix, int64_t lost_at)
     m->is_suspected = true;
     edit_past(c, ix)->lost_at = lost_at;
     edit_past(c, ix)->suspect_at = now;
+    edit_past(c, ix)->kept_from = keep_time_start(c);
     edit_past(c, ix)->report_at =
         later(f->cohort_at + beat_ms / 2, now) + c->conf.node_timeout_ms - beat_ms;
     fleet_member_event(c, ix, MEMBER_IS_SUSPECTED);

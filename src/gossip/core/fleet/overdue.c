@@ -29,7 +29,7 @@ static bool may_keep(const struct hs_core *c, uint16_t ix)
     const struct past *p = past_of(c, ix);
 
     return !c->fleet.members[ix].is_gone &&
-           c->now.mono.ms < sooner(p->keeps_until, p->suspect_at + c->conf.keep_ms);
+           c->now.mono.ms < sooner(p->keeps_until, p->kept_from + c->conf.keep_ms);
 }
 
 static void review_suspect(struct hs_core *c, uint16_t ix, bool is_alone)
@@ -46,6 +46,19 @@ static void review_suspect(struct hs_core *c, uint16_t ix, bool is_alone)
     }
 }
 
+/* The period outlasts the time that a new suspect needs to become overdue. */
+static void note_unjudged(struct hs_core *c)
+{
+    struct fleet *f = &c->fleet;
+    int64_t now = c->now.mono.ms;
+
+    if (f->counts[MEMBER_KEPT] + f->counts[MEMBER_SILENT] == 0)
+        return;
+    if (now >= f->unjudged_until)
+        f->unjudged_since = now;
+    f->unjudged_until = now + (UNCONFIRMED_TIMEOUTS + 2) * (int64_t)c->conf.node_timeout_ms;
+}
+
 void fleet_review_suspects(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;
@@ -53,4 +66,5 @@ void fleet_review_suspects(struct hs_core *c)
 
     for (uint32_t i = f->suspects_n; i-- > 0;)
         review_suspect(c, f->suspects[i], is_alone);
+    note_unjudged(c);
 }

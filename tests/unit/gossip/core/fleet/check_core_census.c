@@ -68,6 +68,31 @@ START_TEST(a_joiner_dates_a_loss_by_the_time_that_its_neighbour_gives)
 }
 END_TEST
 
+/* Peer 2 has no verdict. The mass loss is found `later_ms` after peer 2 became overdue. */
+static const struct {
+    bool refutes;
+    int64_t later_ms, kept_ms;
+} findings[] = {{false, 4000, KEEP_MS - 4000},
+                {false, 15000, KEEP_MS / 2},
+                {true, 5 * TIMEOUT_MS - 1, KEEP_MS / 2},
+                {true, 5 * TIMEOUT_MS, KEEP_MS}};
+
+START_TEST(the_hold_time_counts_from_the_first_overdue_suspect_and_half_of_it_remains)
+{
+    start_calm(9);
+    suspect(2, 2);
+    run(UNCONFIRMED_MS);
+    if (findings[_i].refutes)
+        refute(2, 2);
+    run(findings[_i].later_ms);
+    suspect(4, 9);
+    run(findings[_i].kept_ms - 1);
+    ck_assert(shown(9)->is_kept);
+    run(BEAT_MS); /* the next review */
+    ck_assert(!shown(9)->is_kept);
+}
+END_TEST
+
 START_TEST(a_kept_member_leaves_two_timeouts_after_most_members_have_returned)
 {
     start_calm(8);
@@ -308,6 +333,9 @@ int main(void)
     tcase_add_loop_test(t, a_silence_counts_with_a_mass_loss_only_if_it_begins_soon_after, 0, 2);
     tcase_add_test(t, a_loss_after_a_mass_loss_is_reported_and_needs_only_the_remaining_observers);
     tcase_add_test(t, a_joiner_dates_a_loss_by_the_time_that_its_neighbour_gives);
+    tcase_add_loop_test(t,
+                        the_hold_time_counts_from_the_first_overdue_suspect_and_half_of_it_remains,
+                        0, ROWS(findings));
     tcase_add_test(t, a_kept_member_leaves_two_timeouts_after_most_members_have_returned);
     tcase_add_loop_test(t, a_verdict_that_has_crossed_a_partition_waits_for_the_refutation, 0, 2);
     tcase_add_loop_test(t, a_member_that_arrives_as_a_suspect_was_on_no_side_of_this_node, 0, 2);
