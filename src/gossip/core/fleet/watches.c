@@ -236,8 +236,10 @@ static void dial(struct hs_core *c, struct watch *w)
         if (n->has_inbound && !fleet_is_due(c, n->inbound_at + core_mesh_beat_ms(c)))
             return;
         set_request(c, w, c->now.mono.ms);
+        /* The pause after a failed dial spaces only the retries. Here it would count as a miss. */
+        edit_cold(c, w->node)->reconnect_at = c->now.mono.ms;
     }
-    if (fleet_is_due(c, n->reconnect_at) && !has_flag(c, w->node, HS_NODE_NOADDR))
+    if (fleet_is_due(c, cold_of(c, w->node)->reconnect_at) && !has_flag(c, w->node, HS_NODE_NOADDR))
         core_dial(c, w->node);
 }
 

@@ -217,6 +217,20 @@ START_TEST(a_member_that_returns_from_a_failure_is_dialled_without_the_pause_of_
 }
 END_TEST
 
+START_TEST(a_new_request_dials_without_the_pause_of_the_last_dial)
+{
+    start_dialling();
+    run(10);
+    core_fleet_lagged(s.core, TIMEOUT_MS);
+    dial_fails(PEER, (struct hs_event){0});
+    fleet_unwatch(s.core, ix_of(PEER));
+    fleet_want(s.core, ix_of(PEER), BEAT_MS);
+    fleet_review_soon(s.core);
+    run(10);
+    ck_assert_uint_eq(peers[PEER].dials_n, 2);
+}
+END_TEST
+
 /* ---- replies and the score ---- */
 
 static const struct {
@@ -336,6 +350,7 @@ int main(void)
     tcase_add_loop_test(
         t, a_member_that_returns_from_a_failure_is_dialled_without_the_pause_of_the_last_dial, 0,
         2);
+    tcase_add_test(t, a_new_request_dials_without_the_pause_of_the_last_dial);
     tcase_add_loop_test(t, a_reply_within_a_beat_lowers_the_score_by_1_or_by_3_from_the_only_member,
                         0, ROWS(replies));
     tcase_add_loop_test(t, an_observer_dials_a_suspect_after_half_a_beat_and_the_margin, 0, 2);
