@@ -72,9 +72,11 @@ static int64_t batch_delay_ms(const struct hs_core *c)
     return is_fleet(c) ? c->fleet.health.lag_ms : core_lag_margin_ms(c) / 2;
 }
 
-static bool paces_routine(const struct hs_core *c)
+static int64_t routine_max_ms(const struct hs_core *c, int64_t usual_ms)
 {
-    return !is_fleet(c) || core_fleet_has_rush(c);
+    if (!is_fleet(c))
+        return usual_ms;
+    return core_fleet_has_rush(c) ? usual_ms + core_fleet_join_delay_ms(c) : 0;
 }
 
 static bool batches_news(const struct hs_core *c)
@@ -108,7 +110,7 @@ const struct above *core_above(void)
         .entry_changed = entry_changed,
         .margin_ms = margin_ms,
         .batch_delay_ms = batch_delay_ms,
-        .paces_routine = paces_routine,
+        .routine_max_ms = routine_max_ms,
         .batches_news = batches_news,
         .mark_header = mark_header,
         .put_tally = put_tally,

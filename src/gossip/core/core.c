@@ -288,7 +288,7 @@ static void dialled(struct hs_core *c, const struct hs_event *ev, uint16_t ix)
         (is_fleets ? core_fleet_connected : core_dial_succeeded)(c, ev->link, ix);
     } else if (ev->type == HS_EV_SECURING) {
         edit_cold(c, ix)->link_state = LINK_SECURING;
-        core_dial_securing(c, ix);
+        (is_fleets ? core_fleet_securing : core_dial_securing)(c, ix);
     } else if (is_join_attempt(c, ix) && ev->is_self) {
         core_fleet_attempt_found_self(c, ix);
     } else if (is_join_attempt(c, ix)) {

@@ -58,11 +58,14 @@ struct own_health {
     int64_t announced_at;       /* steady_at as of the current record */
 };
 
-/* The evidence that a rush overloads the fleet (growth.c). */
+/* The evidence that a rush overloads the fleet (overload.c). */
 struct overload {
     uint16_t refuter;      /* the last member that refuted a suspicion during a rush */
     int64_t refuter_until; /* until then, another member's refutation proves an overload */
     int64_t until;
+    uint16_t timed;       /* the node of the newest outbound TLS handshake */
+    int64_t timely_until; /* that handshake is slow if it ends later */
+    int64_t slow_until;   /* until then, a slow handshake makes a rush an overload */
 };
 
 enum target_kind { TARGET_SEED, TARGET_REFERRAL, TARGET_CONTACT };

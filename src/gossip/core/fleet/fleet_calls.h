@@ -202,6 +202,12 @@ void fleet_healing_beat(struct hs_core *c);
 /* growth.c */
 bool core_fleet_has_rush(const struct hs_core *c);
 void fleet_growth_beat(struct hs_core *c);
+
+/* overload.c */
+void fleet_overload_beat(struct hs_core *c);
+void core_fleet_securing(struct hs_core *c, uint16_t ix);
+void fleet_overload_connected(struct hs_core *c, uint16_t ix);
+int64_t core_fleet_join_delay_ms(const struct hs_core *c);
 void fleet_overload_refuted(struct hs_core *c, uint16_t ix);
 int64_t fleet_overload_patience_ms(const struct hs_core *c);
 

@@ -29,6 +29,7 @@ static void read_own_standing(struct hs_core *c, uint16_t sender, const struct m
 
 void core_fleet_connected(struct hs_core *c, struct hs_link l, uint16_t ix)
 {
+    fleet_overload_connected(c, ix);
     core_outbound_up(c, l, ix);
     fleet_review_soon(c);
     if (is_join_attempt(c, ix))

@@ -25,6 +25,7 @@ static void beat(struct hs_core *c)
     c->mesh.beats_n++;
     notice_isolation(c);
     fleet_growth_beat(c);
+    fleet_overload_beat(c);
     fleet_successors_beat(c);
     fleet_healing_beat(c);
     fleet_ask_neighbours(c, c->fleet.health.score > 0);

@@ -53,10 +53,11 @@ void core_mesh_flushed(struct hs_core *c, bool is_routine)
     int64_t halvings = sooner(later(c->now.mono.ms - m->routine.at, 0) / ROUTINE_HALF_LIFE_MS, 32);
     int64_t max_ms = sooner((int64_t)c->members.n * ROUTINE_MS_PER_NODE,
                             ROUTINE_MS_MAX + c->above->margin_ms(c));
-    int64_t backoff_ms = sooner(2 * m->routine.pause_ms >> halvings, max_ms);
+    int64_t backoff_ms =
+        sooner(2 * m->routine.pause_ms >> halvings, c->above->routine_max_ms(c, max_ms));
 
     if (is_routine)
-        rearm(c, &m->routine, c->above->paces_routine(c) ? backoff_ms : 0);
+        rearm(c, &m->routine, backoff_ms);
     if (m->urgent.is_due)
         rearm(c, &m->urgent, 0);
 }

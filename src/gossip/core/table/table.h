@@ -16,8 +16,9 @@ struct above {
     void (*entry_changed)(struct hs_core *c, uint16_t ix, enum hs_mesh_status was);
     int64_t (*margin_ms)(const struct hs_core *c); /* what local health adds to every timeout */
     int64_t (*batch_delay_ms)(const struct hs_core *c); /* extends the pause between flushes */
-    bool (*paces_routine)(const struct hs_core *c);     /* whether routine flushes back off */
-    bool (*batches_news)(const struct hs_core *c);      /* see hs_core_news_at() */
+    /* The longest backoff of routine flushes. */
+    int64_t (*routine_max_ms)(const struct hs_core *c, int64_t usual_ms);
+    bool (*batches_news)(const struct hs_core *c); /* see hs_core_news_at() */
     void (*mark_header)(const struct hs_core *c, uint8_t *header);
     uint32_t (*put_tally)(struct hs_core *c, uint16_t ix, enum tally_kind kind, bool lists_ids,
                           uint8_t *dst);

@@ -201,6 +201,74 @@ START_TEST(changes_restarts_and_leaves_in_a_rush_are_no_refutations)
 }
 END_TEST
 
+/* ---- slow handshakes during a rush ---- */
+
+/* The core dials a new member. The connection takes `trip_ms`, and its handshake `shake_ms`. */
+static void shake_hands(int64_t trip_ms, int64_t shake_ms)
+{
+    enum { FAR = FIRST_JOINER + 2 * RUSH_JOINS };
+
+    silence(FAR, FAR);
+    record_arrives(FAR);
+    fleet_want(s.core, ix_of(FAR), BEAT_MS);
+    RUN_UNTIL(peers[FAR].dials_n > 0);
+    run(cold_of(s.core, ix_of(FAR))->reconnect_at + trip_ms - s.now.mono.ms);
+    step((struct hs_event){.type = HS_EV_SECURING, .dial = peers[FAR].dial});
+    run(shake_ms);
+    peers[FAR].host = HOST_ANSWERS;
+    accepts(FAR);
+}
+
+static const struct {
+    int64_t trip_ms, shake_ms, quiet_ms;
+    bool has_rush, is_overload;
+} handshakes[] = {{10, 120, 0, true, false},    {10, 121, 0, true, true},
+                  {150, 400, 0, true, false},   {150, 401, 0, true, true},
+                  {10, 500, 0, false, false},   {10, 500, 8000, true, true},
+                  {10, 500, 10000, true, false}};
+
+START_TEST(a_handshake_that_waits_100_ms_for_the_cpu_makes_a_rush_within_ten_beats_an_overload)
+{
+    shake_hands(handshakes[_i].trip_ms, handshakes[_i].shake_ms);
+    run(handshakes[_i].quiet_ms);
+    if (handshakes[_i].has_rush)
+        rush();
+    run_past_beat(0);
+    ck_assert_int_eq(fleet_overload_patience_ms(s.core), handshakes[_i].is_overload ? 5000 : 0);
+    ck_assert_uint_eq(COUNTER(fleet_overloads), handshakes[_i].is_overload);
+}
+END_TEST
+
+START_TEST(a_slow_handshake_counts_until_ten_beats_after_the_last_beat_of_the_rush)
+{
+    shake_hands(10, 500);
+    for (int k = 0; k < 6; k++, joiner += 4) {
+        records_arrive(joiner, joiner + 3);
+        run_past_beat(3000);
+    }
+    ck_assert(core_fleet_has_rush(s.core));
+    run(BEAT_MS);
+    ASSERT_AFTER(10000, fleet_overload_patience_ms(s.core) == 0);
+    ck_assert_uint_eq(COUNTER(fleet_overloads), 1);
+}
+END_TEST
+
+START_TEST(an_overload_delays_new_members_by_two_more_beats_and_no_listed_member)
+{
+    if (_i == 1)
+        shake_hands(10, 500);
+    rush();
+    int64_t usual_ms = 2 * (int64_t)s.core->members.n;
+
+    run_past_beat(0);
+    for (int k = 0; k < 50; k++) /* the backoff reaches its limit */
+        core_mesh_flushed(s.core, true);
+    ck_assert_int_eq(s.core->mesh.routine.pause_ms, usual_ms + _i * 2000);
+    peers[3].version += 2;
+    ck_assert(is_relayed_within(3, BATCH_MS));
+}
+END_TEST
+
 /* ---- the score and the delay, which extend every timeout ---- */
 
 static uint8_t flags_of_reply(void)
@@ -261,6 +329,12 @@ int main(void)
     tcase_add_loop_test(t, refutations_count_until_ten_beats_after_a_rush, 0, 2);
     tcase_add_test(t, refutations_without_a_rush_extend_no_timeout);
     tcase_add_test(t, changes_restarts_and_leaves_in_a_rush_are_no_refutations);
+    tcase_add_loop_test(
+        t, a_handshake_that_waits_100_ms_for_the_cpu_makes_a_rush_within_ten_beats_an_overload, 0,
+        ROWS(handshakes));
+    tcase_add_test(t, a_slow_handshake_counts_until_ten_beats_after_the_last_beat_of_the_rush);
+    tcase_add_loop_test(t, an_overload_delays_new_members_by_two_more_beats_and_no_listed_member, 0,
+                        2);
     tcase_add_test(t, a_member_is_unhealthy_from_a_score_of_5_until_the_score_is_1);
     tcase_add_loop_test(
         t, a_delay_of_50_ms_to_half_a_timeout_counts_twelve_times_and_fades_by_a_sixth_per_beat, 0,
