@@ -287,6 +287,15 @@ void fleet_review_watches(struct hs_core *c, bool has_successors)
     }
 }
 
+/* The member talks, so its link is never reset. Without a reply, this node's score could not fall.
+ */
+static bool is_request_lost(const struct hs_core *c, uint16_t ix)
+{
+    int64_t asked_at = c->hot[ix].ping_sent;
+
+    return asked_at != 0 && last_data_received(c, ix) > asked_at + core_mesh_beat_ms(c);
+}
+
 /* A link that has been silent for RINGS beats has missed its dialler's heartbeat. */
 void fleet_ask_neighbours(struct hs_core *c, bool asks_all)
 {
@@ -296,7 +305,9 @@ void fleet_ask_neighbours(struct hs_core *c, bool asks_all)
         c->fleet.asked_all_at = c->now.mono.ms;
     for (uint32_t i = 0; i < c->fleet.watches_n; i++) {
         uint16_t ix = c->fleet.watches[i].node;
-        if (asks_all || last_data_received(c, ix) <= silent_since)
+        if (asks_all && is_request_lost(c, ix))
+            fleet_ask_again(c, ix);
+        else if (asks_all || last_data_received(c, ix) <= silent_since)
             fleet_ask(c, ix);
     }
 }

@@ -188,6 +188,22 @@ START_TEST(a_new_record_with_an_old_verdict_leaves_a_member_time_to_refute)
 }
 END_TEST
 
+START_TEST(a_node_with_a_score_repeats_a_request_that_a_talking_neighbour_has_not_answered)
+{
+    start_calm(3);
+    silence(PEER, PEER);
+    RUN_UNTIL(s.core->hot[ix_of(PEER)].ping_sent != 0);
+    uint32_t asks_n = peers[PEER].asks_n;
+
+    for (int k = 0; k < 6; k++) {
+        fleet_score(s.core, SCORE_REFUTED);
+        run(BEAT_MS / 2);
+        mesh_frame(peers[PEER].in, 0);
+    }
+    ck_assert_uint_gt(peers[PEER].asks_n, asks_n);
+}
+END_TEST
+
 /* The core watches every member whose link has just closed. */
 START_TEST(a_full_table_of_watches_delays_new_links_and_loses_no_member)
 {
@@ -232,6 +248,8 @@ int main(void)
     tcase_add_loop_test(t, an_unstable_member_is_a_successor_unless_it_is_suspected, 0, 2);
     tcase_add_test(t, a_new_record_with_an_old_verdict_leaves_a_member_time_to_refute);
     tcase_add_test(t, a_full_table_of_watches_delays_new_links_and_loses_no_member);
+    tcase_add_test(t,
+                   a_node_with_a_score_repeats_a_request_that_a_talking_neighbour_has_not_answered);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }
