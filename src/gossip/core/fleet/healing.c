@@ -10,7 +10,7 @@ enum {
     SAMPLES = 2, /* so each missing member gets two dials per beat from the fleet */
     ISOLATED_SAMPLES = 3,
     BACKOFF_MAX = 10,
-    SPLIT_DIALS = 4, /* per beat, from all members of the small side together */
+    SPLIT_DIALS = 8, /* per beat, from all members of the small side together */
 };
 
 /* Most members that stay down never return, so they are dialled less and less often. */
@@ -36,19 +36,24 @@ static void dial_samples(struct hs_core *c)
     }
 }
 
-/* Two draws favour the newest losses, which are the last suspects and the most likely to run. */
+/* The newest losses are the last suspects, and the most likely to run. Every second dial favours
+ * them with a further draw. */
 static void dial_across_split(struct hs_core *c)
 {
     const struct fleet *f = &c->fleet;
 
-    if (!f->is_split || f->suspects_n == 0 ||
-        hs_prng_below(&c->prng, fleet_trusted_n(c)) >= SPLIT_DIALS)
+    if (!f->is_split || f->suspects_n == 0)
         return;
-    uint32_t newest_n = 1 + hs_prng_below(&c->prng, f->suspects_n);
-    uint16_t ix = f->suspects[f->suspects_n - 1 - hs_prng_below(&c->prng, newest_n)];
+    for (uint32_t k = 0, side_n = fleet_trusted_n(c); k < SPLIT_DIALS; k++) {
+        if (hs_prng_below(&c->prng, side_n) != 0)
+            continue;
+        uint32_t newest_n =
+            f->suspects_n - (k % 2 == 0 ? hs_prng_below(&c->prng, f->suspects_n) : 0);
+        uint16_t ix = f->suspects[f->suspects_n - 1 - hs_prng_below(&c->prng, newest_n)];
 
-    if (fleet_is_missing(c, ix))
-        fleet_want(c, ix, TICK_MS);
+        if (fleet_is_missing(c, ix))
+            fleet_want(c, ix, TICK_MS);
+    }
 }
 
 static void test_doubts(struct hs_core *c)

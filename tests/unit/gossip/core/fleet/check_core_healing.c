@@ -71,9 +71,9 @@ static void lose(uint32_t first, uint32_t last)
 /* The samples add 0.2 dials per beat. */
 static const struct {
     uint32_t side_n, dials_min, dials_max;
-} sides[] = {{2, 105, 130}, {4, 105, 130}, {16, 30, 60}};
+} sides[] = {{2, 370, 450}, {4, 185, 255}, {16, 50, 90}};
 
-START_TEST(the_small_side_of_a_split_dials_four_missing_members_per_beat_in_total)
+START_TEST(the_small_side_of_a_split_dials_eight_missing_members_per_beat_in_total)
 {
     s.skips_checks = true;
     start_calm(sides[_i].side_n - 1);
@@ -86,7 +86,7 @@ START_TEST(the_small_side_of_a_split_dials_four_missing_members_per_beat_in_tota
 }
 END_TEST
 
-START_TEST(the_newest_tenth_of_the_losses_gets_more_than_a_fifth_of_the_dials)
+START_TEST(the_newest_tenth_of_the_losses_gets_more_than_a_sixth_of_the_dials)
 {
     s.skips_checks = true;
     start_calm(1);
@@ -95,7 +95,7 @@ START_TEST(the_newest_tenth_of_the_losses_gets_more_than_a_fifth_of_the_dials)
     uint32_t old_n = dials_of(21, MEMBERS_MAX), new_n = dials_of(2, 20);
 
     run_beats(300);
-    ck_assert_uint_gt(4 * (dials_of(2, 20) - new_n), dials_of(21, MEMBERS_MAX) - old_n);
+    ck_assert_uint_gt(5 * (dials_of(2, 20) - new_n), dials_of(21, MEMBERS_MAX) - old_n);
 }
 END_TEST
 
@@ -128,9 +128,9 @@ int main(void)
     tcase_add_loop_test(
         t, a_beat_dials_two_members_that_are_down_or_a_tenth_as_many_later_or_three_in_isolation, 0,
         ROWS(heals));
-    tcase_add_loop_test(t, the_small_side_of_a_split_dials_four_missing_members_per_beat_in_total,
+    tcase_add_loop_test(t, the_small_side_of_a_split_dials_eight_missing_members_per_beat_in_total,
                         0, ROWS(sides));
-    tcase_add_test(t, the_newest_tenth_of_the_losses_gets_more_than_a_fifth_of_the_dials);
+    tcase_add_test(t, the_newest_tenth_of_the_losses_gets_more_than_a_sixth_of_the_dials);
     tcase_add_test(t, a_split_member_that_was_unstable_is_dialled_and_counts_as_a_missing_seed);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
