@@ -89,9 +89,9 @@ static const struct metrics_row rows[] = {
         "Times that this fleet member missed so many replies that it stopped accusing others."),
     COUNTER_OF(CORE, "hearsay_core_fleet_holds_total", "", "", "fleet_holds", 0,
                "Times that this fleet member held itself down after repeated failures."),
-    COUNTER_OF(
-        CORE, "hearsay_core_fleet_overloads_total", "", "", "fleet_overloads", 0,
-        "Times that a mass start was short of CPU time, so that this member suspected later."),
+    COUNTER_OF(CORE, "hearsay_core_fleet_overloads_total", "", "", "fleet_overloads", 0,
+               "Times that slow handshakes or delays during a rush of joins made this member "
+               "suspect later."),
     COUNTER_OF(CORE, "hearsay_core_fleet_referrals_total", "", "", "fleet_referrals", 0,
                "Joining nodes that this busy fleet member referred to other members."),
     COUNTER_OF(CORE, "hearsay_core_contacts_full_total", "", "", "contacts_full", 0,

@@ -143,11 +143,20 @@ void core_fleet_attempt_found_self(struct hs_core *c, uint16_t ix)
     end(c, attempt_of(c, ix), FOUND_SELF);
 }
 
+/* The dial has taken one round trip so far. Only the first call counts. */
+void fleet_attempt_accepted(struct hs_core *c, uint16_t ix)
+{
+    struct attempt *a = attempt_of(c, ix);
+
+    a->accepted_at = a->accepted_at != 0 ? a->accepted_at : c->now.mono.ms;
+}
+
 /* Only a seed may refer this node, so a join takes at most two connections. */
 void fleet_attempt_connected(struct hs_core *c, struct hs_link l, uint16_t ix)
 {
     bool may_refer = attempt_of(c, ix)->kind == TARGET_SEED && c->own.life == HS_LIFE_JOINING;
 
+    fleet_attempt_accepted(c, ix);
     fleet_send_hello(c, l, HS_MSG_PING, may_refer ? HS_FLEET_REFERRAL : 0, 0);
 }
 
@@ -256,7 +265,8 @@ void fleet_attempt_answered(struct hs_core *c, struct hs_link l, uint16_t sender
     memcpy(a->peer.hex, m->sender, HS_ID_LEN);
     edit_cold(c, a->node)->data_received[true] = c->now.mono.ms;
     if (c->own.life == HS_LIFE_JOINING) /* a joiner has no other measure of the fleet's load */
-        core_fleet_lagged(c, (c->now.mono.ms - a->started_at) / ROUND_TRIPS);
+        core_fleet_lagged(c, (c->now.mono.ms - a->started_at) / ROUND_TRIPS -
+                                 (a->accepted_at - a->started_at));
     if (!core_is_contact(c, m->sender))
         stop_awaiting(c, a);
     if (memcmp(m->sender, c->hot[SELF].id.hex, HS_ID_LEN) == 0) {

@@ -77,6 +77,7 @@ struct attempt {
     struct hs_seed target;
     struct hs_node_id peer; /* zeros until the peer has answered */
     int64_t started_at;
+    int64_t accepted_at; /* by the peer's kernel, or 0 */
 };
 
 struct join {

@@ -130,6 +130,7 @@ bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum t
 void fleet_attempt_removed(struct hs_core *c, uint16_t ix);
 void core_fleet_attempt_found_self(struct hs_core *c, uint16_t ix);
 void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, bool is_refused, bool is_busy);
+void fleet_attempt_accepted(struct hs_core *c, uint16_t ix);
 void fleet_attempt_connected(struct hs_core *c, struct hs_link l, uint16_t ix);
 void core_fleet_attempt_admitted(struct hs_core *c, uint16_t placeholder, uint16_t ix);
 void fleet_attempt_answered(struct hs_core *c, struct hs_link l, uint16_t sender,
@@ -205,7 +206,7 @@ void fleet_growth_beat(struct hs_core *c);
 
 /* overload.c */
 void fleet_overload_beat(struct hs_core *c);
-void core_fleet_securing(struct hs_core *c, uint16_t ix);
+void fleet_overload_securing(struct hs_core *c, uint16_t ix);
 void fleet_overload_connected(struct hs_core *c, uint16_t ix);
 int64_t core_fleet_join_delay_ms(const struct hs_core *c);
 void fleet_overload_refuted(struct hs_core *c, uint16_t ix);
@@ -230,6 +231,7 @@ void core_reap(struct hs_core *c);
 void core_fleet_stalled(struct hs_core *c, int64_t stall_ms);
 
 /* recv_fleet.c */
+void core_fleet_securing(struct hs_core *c, uint16_t ix);
 void core_fleet_connected(struct hs_core *c, struct hs_link l, uint16_t ix);
 void core_fleet_wrong_id(struct hs_core *c, uint16_t ix);
 void core_fleet_read_hello(struct hs_core *c, struct hs_link l, uint16_t sender,

@@ -3,7 +3,7 @@
  * Handshakes can starve a member whose watchers measure no delay of their own. A false suspicion
  * then costs two broadcasts and a heartbeat on every link, which starve further members. That storm
  * does not end by itself. A node's own slow handshake warns of the shortage before the first storm.
- * Refutations prove the shortage to all other nodes.
+ * Without a key, refutations and a delay of its own show the shortage to a node.
  */
 #include "fleet/fleet_calls.h"
 
@@ -33,7 +33,7 @@ static void extend_overload(struct hs_core *c, int64_t beats_n)
 
 /* A kernel accepts a connection without waiting for the process, so the dial so far has taken one
  * round trip. The handshake needs at most two more round trips, and the CPU of both ends. */
-void core_fleet_securing(struct hs_core *c, uint16_t ix)
+void fleet_overload_securing(struct hs_core *c, uint16_t ix)
 {
     struct overload *o = &c->fleet.overload;
     int64_t now = c->now.mono.ms, trip_ms = now - cold_of(c, ix)->reconnect_at;
@@ -76,14 +76,15 @@ static bool has_recent_rush(const struct hs_core *c)
            (until != 0 && c->now.mono.ms < until + AFTER_RUSH_BEATS * core_mesh_beat_ms(c));
 }
 
-/* One member proves nothing about the fleet, however often that member refutes. */
+/* One member proves nothing about the fleet, however often that member refutes. Lost packets cause
+ * refutations too, but only a shortage of CPU time also delays this node. */
 void fleet_overload_refuted(struct hs_core *c, uint16_t ix)
 {
     struct overload *o = &c->fleet.overload;
 
     if (!has_recent_rush(c))
         return;
-    if (c->now.mono.ms < o->refuter_until && ix != o->refuter)
+    if (c->now.mono.ms < o->refuter_until && ix != o->refuter && c->fleet.health.lag_ms > 0)
         extend_overload(c, STORM_BEATS);
     o->refuter = ix;
     o->refuter_until = c->now.mono.ms + TOGETHER_BEATS * core_mesh_beat_ms(c);

@@ -27,6 +27,13 @@ static void read_own_standing(struct hs_core *c, uint16_t sender, const struct m
         c->fleet.is_unlisted = true;
 }
 
+void core_fleet_securing(struct hs_core *c, uint16_t ix)
+{
+    fleet_overload_securing(c, ix);
+    if (is_join_attempt(c, ix))
+        fleet_attempt_accepted(c, ix);
+}
+
 void core_fleet_connected(struct hs_core *c, struct hs_link l, uint16_t ix)
 {
     fleet_overload_connected(c, ix);

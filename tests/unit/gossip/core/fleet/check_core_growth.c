@@ -117,8 +117,10 @@ END_TEST
 
 /* ---- false suspicions during a rush ---- */
 
+/* The core has a delay of 1 ms, which adds 12 ms to its timeouts until the next beat. */
 static void suspect_and_refute(uint32_t i)
 {
+    core_fleet_lagged(s.core, 51);
     suspect(i, i);
     refute(i, i);
 }
@@ -130,8 +132,8 @@ START_TEST(two_refuters_in_a_rush_start_an_overload_that_lasts_sixty_beats)
     suspect_and_refute(3);
     suspect_and_refute(2);
     ck_assert_uint_eq(COUNTER(fleet_overloads), 1);
-    ck_assert_int_eq(core_mesh_batch_ms(s.core), BATCH_MS);
-    ck_assert_int_eq(core_mesh_timeout_ms(s.core), BEAT_MS);
+    ck_assert_int_eq(core_mesh_batch_ms(s.core), BATCH_MS + 1);
+    ck_assert_int_eq(core_mesh_timeout_ms(s.core), BEAT_MS + 12);
     run(59999 + _i);
     record_arrives(joiner);
     ck_assert_int_eq(fleet_overload_patience_ms(s.core), _i == 0 ? 5000 : 0);
@@ -147,6 +149,15 @@ START_TEST(an_overload_gives_a_reply_five_more_beats)
     RUN_UNTIL(s.core->fleet.members[ix_of(3)].is_suspected);
     ck_assert_int_eq(s.now.mono.ms - s.core->hot[ix_of(3)].ping_sent, _i == 0 ? 1000 : 6000);
     ck_assert_uint_eq(COUNTER(links_reset), 0); /* a new link would cost another handshake */
+}
+END_TEST
+
+START_TEST(refutations_extend_no_timeout_of_a_node_without_a_delay)
+{
+    rush();
+    suspect(2, 3);
+    refute(2, 3);
+    ck_assert_int_eq(fleet_overload_patience_ms(s.core), 0);
 }
 END_TEST
 
@@ -324,6 +335,7 @@ int main(void)
     tcase_add_loop_test(t, a_neighbour_gets_no_summary_once_its_hash_is_equal, 0, 2);
     tcase_add_loop_test(t, two_refuters_in_a_rush_start_an_overload_that_lasts_sixty_beats, 0, 2);
     tcase_add_loop_test(t, an_overload_gives_a_reply_five_more_beats, 0, 2);
+    tcase_add_test(t, refutations_extend_no_timeout_of_a_node_without_a_delay);
     tcase_add_test(t, one_member_cannot_extend_the_timeouts);
     tcase_add_loop_test(t, refutations_count_together_for_five_beats, 0, 2);
     tcase_add_loop_test(t, refutations_count_until_ten_beats_after_a_rush, 0, 2);

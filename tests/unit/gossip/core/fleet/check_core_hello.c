@@ -169,8 +169,10 @@ START_TEST(a_third_of_a_joiners_wait_for_its_seed_counts_as_a_delay)
     start_with(0);
     set_seeds(&seed, 1, true);
     next_dial();
+    struct hs_link l = accepts(SEED);
+
     run(900);
-    hello(accepts(SEED), HS_MSG_PONG);
+    hello(l, HS_MSG_PONG);
     ck_assert_int_eq(core_fleet_margin_ms(s.core),
                      3000); /* 12 times 300 ms, of which 50 ms are free */
 }

@@ -137,6 +137,28 @@ START_TEST(a_joiner_that_is_shed_pauses_for_three_times_its_recent_waits)
 }
 END_TEST
 
+static const struct {
+    int64_t trip_ms, reply_ms, lag_ms;
+    bool has_key;
+} joins_of[] = {
+    {400, 800, 0, true}, {400, 400, 0, false}, {10, 620, 150, true}, {10, 620, 150, false}};
+
+START_TEST(a_joiners_wait_for_its_seed_is_a_delay_only_beyond_the_round_trips)
+{
+    start_with(0);
+    set_first_seeds(1);
+    next_dial();
+    run(joins_of[_i].trip_ms);
+    if (joins_of[_i].has_key)
+        wait_in_handshake(10);
+    struct hs_link l = accepts(SEED);
+
+    run(joins_of[_i].reply_ms - (joins_of[_i].has_key ? 10 : 0));
+    hello(l, HS_MSG_PONG);
+    ck_assert_int_eq(s.core->fleet.health.lag_ms, joins_of[_i].lag_ms);
+}
+END_TEST
+
 START_TEST(a_handshake_that_hangs_for_nine_seconds_counts_as_a_failure)
 {
     start_with(0);
@@ -264,6 +286,8 @@ int main(void)
     tcase_add_loop_test(
         t, a_member_dials_one_contact_after_a_second_per_member_and_both_once_it_is_isolated, 0,
         ROWS(callers));
+    tcase_add_loop_test(t, a_joiners_wait_for_its_seed_is_a_delay_only_beyond_the_round_trips, 0,
+                        ROWS(joins_of));
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }
