@@ -17,9 +17,8 @@ from rounds import alternate, scratch
 
 CONSUL_PORT = 8500
 BUSY = SEEDS  # the member that changes as fast as it can
-BUSY_INSTANCES = 20
-# The costliest steady pace: each instance lasts just long enough to take its replacement along.
-ROLLING_INSTANCES, ROLLING_S = 63, 5.1
+INSTANCES = 63  # and one more during a replacement, which is the limit of a member
+ROLLING_S = 5  # a quick deployment without end
 JOINS_PER_S = 5
 PATIENCE_S = 60
 Work = typing.Coroutine[typing.Any, typing.Any, typing.Any]
@@ -98,18 +97,18 @@ class News(Fleet):
             self.start(self.n + next(self.serials))
             await asyncio.sleep(1 / JOINS_PER_S)
 
-    async def keep_busy(self, instances: int, lifetime_s: float = 0) -> None:
-        """Keeps replacing the oldest instance. Each has 400 bytes of metadata."""
+    async def keep_busy(self, lifetime_s: float = 0) -> None:
+        """Keeps replacing the oldest instance. Each has 500 bytes of metadata."""
         agent = await connect(BUSY)
         ids = list(json.loads(await agent.ask("GET", "agent/services")))
         try:
             while True:
-                while len(ids) > instances:
+                while len(ids) > INSTANCES:
                     await agent.ask("PUT", f"agent/service/deregister/{ids.pop(0)}")
-                pause = asyncio.create_task(asyncio.sleep(lifetime_s / instances))
+                pause = asyncio.create_task(asyncio.sleep(lifetime_s / INSTANCES))
                 ids.append(f"busy-{next(self.serials)}-end")
                 await agent.ask("PUT", "agent/service/register", {
-                    "Name": "busy", "ID": ids[-1], "Port": 80, "Meta": {"a": ids[-1].zfill(400)}})
+                    "Name": "busy", "ID": ids[-1], "Port": 80, "Meta": {"a": ids[-1].zfill(500)}})
                 self.last_busy_id = ids[-1]
                 await pause
         finally:
@@ -144,7 +143,7 @@ class News(Fleet):
         return times | await self.time_costs("busy", idle)
 
     async def time_costs(self, kind: str, idle: list[float]) -> Figures:
-        busy = await self.rates(self.options.phase_s * 4 / 3)  # the longest wait of a change
+        busy = await self.rates(self.options.phase_s * 4 / 3)
         return {f"The {kind} member costs each other member, ms/s": busy[0] - idle[0],
                 f"The {kind} member costs each other member, kB/s received": busy[1] - idle[1]}
 
@@ -164,10 +163,9 @@ class News(Fleet):
         await asyncio.sleep(self.options.phase_s)
         idle = await self.rates(self.options.phase_s / 2)
         figures = await self.time_changes("Quiet")
-        figures |= await self.beside(self.keep_busy(BUSY_INSTANCES), self.time_busy(idle))
+        figures |= await self.beside(self.keep_busy(), self.time_busy(idle))
         figures |= await self.time_final_state()
-        figures |= await self.beside(self.keep_busy(ROLLING_INSTANCES, ROLLING_S),
-                                     self.time_rolling(idle))
+        figures |= await self.beside(self.keep_busy(ROLLING_S), self.time_rolling(idle))
         figures |= await self.beside(self.grow(), self.time_changes("Five joins a second"))
         for joiner in [self.processes.pop(i) for i in list(self.processes) if i >= self.n]:
             joiner.terminate()

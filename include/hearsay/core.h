@@ -199,11 +199,6 @@ struct hs_cmd {
     const struct hs_core_conf *conf;
     const char *tags; /* a valid set (tags.h) */
     const struct hs_offer *offer;
-    uint32_t short_lived_n; /* instances that the offer lacks, and that had only just begun */
-    /* These three are for a node that is over its budget. */
-    const struct hs_offer *remaining; /* the announced instances after the withdrawals, or NULL */
-    const struct hs_offer *settled;   /* the offer without its young instances, or NULL */
-    bool only_adds;                   /* see hs_listing_only_adds() */
     const struct hs_definitions_message *definitions;
     const struct hs_publish *publish; /* each at most HS_PUBLISH_MAX */
     uint32_t publish_n;
@@ -467,12 +462,6 @@ bool hs_core_is_overloaded(const struct hs_core *c);
 /* The time until which the caller may batch mesh updates, because this node would not relay them
  * earlier. They must be delivered before the next tick. Heartbeats never wait. */
 hs_mono hs_core_news_at(const struct hs_core *c);
-
-/* The state of fleet-change-rate. Once it is used up, the next change may have to wait. */
-enum hs_budget { HS_BUDGET_LEFT, HS_BUDGET_USED_UP, HS_BUDGET_THROTTLED };
-enum hs_budget hs_core_budget(const struct hs_core *c, hs_mono now);
-/* The plain list or the summary that this node announces. Valid until the next step. */
-const char *hs_core_announced(const struct hs_core *c);
 
 /* The vars line of nodes.conf. */
 void hs_core_epochs(const struct hs_core *c, uint64_t *current, uint64_t *last_vote);

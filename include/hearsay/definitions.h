@@ -42,7 +42,6 @@ int64_t hs_fields_number(struct hs_fields f, const char *prefix, int64_t otherwi
 /* The same for a duration of up to 10^13 ms, which is more than a client of Consul can express. */
 int64_t hs_fields_ms(struct hs_fields f, const char *prefix, int64_t otherwise);
 size_t hs_fields_count(struct hs_fields f, const char *prefix);
-bool hs_fields_start_with(struct hs_fields f, struct hs_fields start);
 bool hs_fields_equal(struct hs_fields a, struct hs_fields b);
 /* Takes the fields from the next one with `prefix` up to the one after it with `prefix`. */
 bool hs_fields_shift(struct hs_fields *f, const char *prefix, struct hs_fields *section);

@@ -365,9 +365,9 @@ const struct conf_row conf_table[] = {
     NUMBER(CONF_FLEET, "fleet-hold-down", NULL, hold_down_s, 0, 3600, "30", "s", LIVE,
            "How long this member must be steady after repeated failures before it is ok again. "
            "0 turns the hold off."),
-    NUMBER(CONF_FLEET, "fleet-change-rate", NULL, change_rate, 0, 1 << 30, "7000", "bytes/s", LIVE,
+    NUMBER(CONF_FLEET, "fleet-change-rate", NULL, change_rate, 0, 1 << 30, "24000", "bytes/s", LIVE,
            "The average traffic that changes of this member's tags and instances may cost each "
-           "other member. Further changes wait, but withdrawals do not. 0 is no limit."),
+           "other member. Further changes wait for up to 2 s. 0 is no limit."),
     TEXT(CONF_FLEET, "cluster-name", cluster_name, cluster_name, "", ONCE,
          "Talk only to hearsayd nodes with this name, and keep asking the seeds in 'join'."),
     YES_NO(CONF_FLEET, "cluster-admit-unnamed", NULL, admit_unnamed, "no", LIVE,

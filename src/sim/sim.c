@@ -10,8 +10,9 @@ enum {
     /* Handshakes take places in the table beside the nodes they are with. */
     SPARE_NODES = 128,
     PUBLISH_BYTES = 2 * BURST_LEN + 4096, /* what a step needs in addition to publish a message */
-    REPAIR_MIB = 8, /* less than the daemon's, so that a scenario can exhaust it */
-    RUN_MS = 60000, /* without a story */
+    REPAIR_MIB = 8,     /* less than the daemon's, so that a scenario can exhaust it */
+    CHANGE_RATE = 7000, /* below the default, so that busy members are throttled */
+    RUN_MS = 60000,     /* without a story */
 };
 
 static uint32_t power_of_two(uint32_t n)
@@ -60,7 +61,7 @@ static void choose(struct hs_sim *s, const struct hs_sim_opts *opts)
                                     .restart_timeout_ms = 1000,
                                     .has_seeds = o->reap_after_ms != 0,
                                     .hold_down_ms = 30000,
-                                    .change_rate = o->reap_after_ms != 0 ? 7000 : 0,
+                                    .change_rate = o->reap_after_ms != 0 ? CHANGE_RATE : 0,
                                     .keep_ms = o->reap_after_ms != 0 ? o->keep_ms : 0,
                                     .blacklist_ttl_s = 60,
                                     .migration_barrier = 1,

@@ -55,15 +55,10 @@ size_t hs_fields_count(struct hs_fields f, const char *prefix)
     return n;
 }
 
-bool hs_fields_start_with(struct hs_fields f, struct hs_fields start)
-{
-    return f.end - f.p >= start.end - start.p &&
-           (f.p == start.p || memcmp(f.p, start.p, (size_t)(start.end - start.p)) == 0);
-}
-
 bool hs_fields_equal(struct hs_fields a, struct hs_fields b)
 {
-    return a.end - a.p == b.end - b.p && hs_fields_start_with(a, b);
+    return a.end - a.p == b.end - b.p &&
+           (a.p == a.end || memcmp(a.p, b.p, (size_t)(a.end - a.p)) == 0);
 }
 
 bool hs_fields_shift(struct hs_fields *f, const char *prefix, struct hs_fields *section)

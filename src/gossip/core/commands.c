@@ -53,8 +53,8 @@ static enum hs_cmd_err configure(struct hs_core *c, const struct hs_core_conf *c
         c->own_ip_learned = false;
     }
     core_conf_apply(c);
-    if (c->conf.change_rate != 0 && memcmp(&names, &c->ext, sizeof(names)) != 0)
-        core_budget_change(c, false, NULL);
+    if (memcmp(&names, &c->ext, sizeof(names)) != 0)
+        core_budget_change(c);
     for (uint16_t i = 1; retime && i < c->nodes_hi; i++)
         if (is_used(c, i))
             core_reschedule(c, i);

@@ -159,8 +159,6 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
         core_random_id(c, &shard);
         core_set_shard(c, SELF, shard.hex);
     }
-    c->mesh.announced.tags_size = 1;
-    c->mesh.budget.waits_since = NEVER;
     core_tags_set_own(c, hs_topo_tags(&boot->nodes[0]));
     core_services_set_drained(c, boot->nodes[0].is_drained);
     if (is_fleet(c))

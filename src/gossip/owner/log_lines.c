@@ -99,11 +99,10 @@ static const struct note_text texts[HS_NOTES] = {
          "Node %n is unstable: it keeps failing, and is held down until it has been steady for "
          "fleet-hold-down.",
          NULL},
-    [HS_NOTE_THROTTLED] =
-        {HS_LOG_WARNING,
-         "This node is throttled: its changes exceed fleet-change-rate (%d bytes "
-         "per second). Other members now get changes late, but withdrawals at once.",
-         NULL},
+    [HS_NOTE_THROTTLED] = {HS_LOG_WARNING,
+                           "This node is throttled: its changes exceed fleet-change-rate (%d bytes "
+                           "per second). Other members now get its changes up to 2 s late.",
+                           NULL},
     [HS_NOTE_UNTHROTTLED] = {HS_LOG_NOTICE, "This node is no longer throttled.", NULL},
     [HS_NOTE_STEADY] = {HS_LOG_NOTICE, "This node is steady again, and ends its hold.", NULL},
     [HS_NOTE_GHOST] = {HS_LOG_NOTICE,

@@ -150,6 +150,20 @@ void definitions_add_own(struct hs_viewer *v, struct hs_definitions *d)
         e->used_ms = v->now_ms;
 }
 
+/* Other members have the replaced definitions in their records until the next record arrives. */
+void hs_viewer_announce(struct hs_viewer *v, hs_mono now, const struct hs_offer *o)
+{
+    struct hs_cmd cmd = {.type = HS_CMD_SERVICES, .offer = o};
+    v->now_ms = now.ms;
+    definitions_add_own(v, v->own);
+    definitions_add_own(v, o->definitions);
+    struct hs_definitions *d =
+        o->definitions != NULL ? definitions_find(&v->store, o->definitions->hash) : NULL;
+    hs_definitions_drop(v->own); /* the store has a reference too */
+    v->own = d != NULL ? hs_definitions_keep(d) : NULL;
+    v->conf.step(v->conf.ctx, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
+}
+
 /* ---- messages ---- */
 
 static void command(struct hs_viewer *v, enum hs_cmd_type type, const struct hs_node_id *member,

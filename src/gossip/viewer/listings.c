@@ -134,7 +134,8 @@ static struct waiting *newest_arrived(struct backlog *b)
 
 /* ---- the listings of a topology ---- */
 
-struct hs_listing *listings_of_plain(const char *list)
+/* NULL if out of memory, or if the list repeats an instance. */
+static struct hs_listing *listing_of_plain(const char *list)
 {
     struct hs_field_buffer fields;
     uint16_t results[HS_SERVICES_MAX];
@@ -161,7 +162,7 @@ static void keep_last(const struct hs_topo *seen, struct hs_topo *t, uint32_t no
     hs_listing_assign(&t->listings[node], was != HS_TOPO_NONE ? hs_topo_listing(seen, was) : NULL);
     const char *plain = was != HS_TOPO_NONE ? hs_topo_services(&seen->nodes[was]) : "";
     if (t->listings[node] == NULL && plain[0] != '\0' && !hs_services_is_summary(plain))
-        t->listings[node] = listings_of_plain(plain);
+        t->listings[node] = listing_of_plain(plain);
 }
 
 static bool list(struct hs_listing **place, struct hs_definitions *d, const uint16_t *results)

@@ -23,7 +23,7 @@ void hs_viewer_destroy(struct hs_viewer *v)
     if (v == NULL)
         return;
     listings_fini(&v->listings);
-    own_instances_fini(&v->own);
+    hs_definitions_drop(v->own);
     definitions_fini(&v->store);
     hs_free(v);
 }
@@ -35,15 +35,13 @@ bool hs_viewer_advance(struct hs_viewer *v, hs_mono now)
     if (links_lost_n != v->links_lost_n)
         definitions_ask_again(v);
     v->links_lost_n = links_lost_n;
-    own_instances_advance(v);
     definitions_advance(v);
     return listings_review(v);
 }
 
 int64_t hs_viewer_due_ms(const struct hs_viewer *v)
 {
-    int64_t due_ms = hs_min(v->store.due_ms != 0 ? v->store.due_ms : INT64_MAX,
-                            v->own.due_ms != 0 ? v->own.due_ms : INT64_MAX);
+    int64_t due_ms = v->store.due_ms != 0 ? v->store.due_ms : INT64_MAX;
     return hs_min(due_ms, v->listings.backlogs != NULL ? v->listings.review_ms : INT64_MAX);
 }
 

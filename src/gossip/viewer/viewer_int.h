@@ -42,28 +42,13 @@ struct listings {
     int64_t started_ms, progress_ms; /* of the wait; when unlisted_min last fell */
 };
 
-struct age {
-    int64_t began_ms;
-    int64_t withdrawn_ms; /* the last withdrawal of the instance, or else began_ms */
-};
-
-/* This node's instances. */
-struct own_state {
-    struct hs_offer offer;      /* its definitions are those of the listing */
-    struct hs_listing *listing; /* NULL before the first offer, or if out of memory */
-    struct age ages[HS_INSTANCES_MAX];
-    int64_t series_until_ms; /* a withdrawal before this time continues a series */
-    int64_t due_ms;          /* when an instance that is held back is old enough, or 0 */
-    struct hs_definitions *settled, *announced; /* of the offers that the core has, or NULL */
-};
-
 struct hs_viewer {
     struct hs_viewer_conf conf;
     int64_t now_ms;
     uint32_t links_lost_n; /* the last value of hs_core_links_lost() */
     struct store store;
     struct listings listings;
-    struct own_state own;
+    struct hs_definitions *own;     /* of this node's instances, or NULL */
     uint64_t serial, placed_serial; /* of the last topology, and of the last that used `places` */
     uint32_t strings_limit;         /* patches may fill the string area this far */
     struct hs_core_places places;
@@ -72,7 +57,7 @@ struct hs_viewer {
 /* ---- definitions.c ---- */
 
 void definitions_fini(struct store *s);
-/* Stores definitions that this node is about to announce. `d` may be NULL. */
+/* Stores definitions of this node, and restarts the time for which they stay. `d` may be NULL. */
 void definitions_add_own(struct hs_viewer *v, struct hs_definitions *d);
 /* NULL unless the definitions have arrived. */
 struct hs_definitions *definitions_find(const struct store *s, uint64_t hash);
@@ -99,16 +84,9 @@ uint64_t deltas_base(struct hs_fields f);
 /* Writes unchecked fields. False if the delta is malformed, or exceeds the limit of a member. */
 bool deltas_apply(struct hs_field_buffer *out, struct hs_fields base, struct hs_fields delta);
 
-/* ---- own_instances.c ---- */
-
-void own_instances_advance(struct hs_viewer *v);
-void own_instances_fini(struct own_state *own);
-
 /* ---- listings.c ---- */
 
 void listings_fini(struct listings *l);
-/* The instances of a plain list. NULL if out of memory, or if the list repeats an instance. */
-struct hs_listing *listings_of_plain(const char *list);
 /* Gives the nodes of t their listings, and asks for missing definitions. `follows` says that t has
  * the listings of the topology before `seen`. False if out of memory. */
 bool listings_attach(struct hs_viewer *v, const struct hs_topo *seen, struct hs_topo *t,

@@ -39,7 +39,7 @@ struct instance {
     int64_t works_at;   /* the same, without the changes between damped and passing */
 };
 
-enum { QUERIES = 5, MASS_LOSSES_MAX = 64 };
+enum { QUERIES = 5, MASS_LOSSES_MAX = 64, STATES_KEPT = 512 };
 
 struct mass_loss {
     int64_t at;
@@ -49,7 +49,9 @@ struct mass_loss {
 /* The instances outlast the process. */
 struct answers_host {
     struct instance instances[INSTANCE_SLOTS];
-    uint32_t jobs_n; /* ever started */
+    uint32_t jobs_n;              /* ever started */
+    uint64_t states[STATES_KEPT]; /* a ring: the hashes of the last offers */
+    uint32_t states_n;
     /* When this host lost most of the members that it had reached: a ring. */
     struct mass_loss mass_losses[MASS_LOSSES_MAX];
     uint32_t mass_losses_n;
@@ -63,6 +65,11 @@ void instances_announce(struct hs_sim *s, uint32_t i);
 const char *instances_service(uint32_t slot);
 /* Writes the slots that may have an instance now, and returns their number. */
 uint32_t instances_slots(const struct answers_host *h, uint32_t slots[SLOT_JOBS + JOBS_MAX]);
+
+/* ---- announced.c ---- */
+
+void announced_offer(struct answers_host *h, const char *services);
+void announced_frame(struct hs_sim *s, uint32_t sender, const struct hs_view *frame);
 
 /* ---- reach.c ---- */
 

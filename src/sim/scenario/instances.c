@@ -56,7 +56,7 @@ void instances_announce(struct hs_sim *s, uint32_t i)
 
     if (s->answers.hosts == NULL || !s->nodes[i].running)
         return;
-    const struct answers_host *h = &s->answers.hosts[i];
+    struct answers_host *h = &s->answers.hosts[i];
 
     hs_fields_clear(&fields);
     for (uint32_t k = 0, n = instances_slots(h, slots); k < n; k++) {
@@ -71,6 +71,7 @@ void instances_announce(struct hs_sim *s, uint32_t i)
 
     HS_ASSERT(d != NULL);
     hs_offer_write(&offer, d, results);
+    announced_offer(h, offer.services);
     hs_viewer_announce(snapshots_viewer(s, i), clocks_now(s, i).mono, &offer);
     hs_definitions_drop(d);
 }

@@ -121,9 +121,6 @@ void core_fleet_accused(struct hs_core *c, const struct hs_item *status)
         return;
     h->suspected_version = status->number;
     h->suspected_at = c->now.mono.ms;
-    /* The pause between the records of a series is not meant for a refutation. */
-    if (c->own.is_throttled || c->mesh.own_at <= c->mesh.budget.paced_at)
-        c->mesh.own_at = sooner(c->mesh.own_at, c->now.mono.ms);
 }
 
 /* If most neighbours are unhealthy too, the fault is not this node's. Faulty members find each
@@ -156,9 +153,10 @@ int64_t fleet_record_at(const struct hs_core *c)
 {
     const struct mesh *m = &c->mesh;
     const struct own_health *h = &c->fleet.health;
-    int64_t at = m->is_own_due || m->must_refute || is_hold_news(c) ? m->own_at
-                 : h->steady_at != 0                                ? h->steady_at
-                                                                    : NEVER;
+    int64_t at = m->must_refute || is_hold_news(c) ? m->own_at
+                 : m->is_own_due                   ? later(m->own_at, core_budget_record_at(c))
+                 : h->steady_at != 0               ? h->steady_at
+                                                   : NEVER;
 
     if (!is_accused(c) || core_is_departing(c))
         return at;

@@ -56,32 +56,32 @@ static uint32_t list_size(const char *list)
     return size;
 }
 
-static bool announces_services(const struct announced *a)
+static bool announces_services(const struct hs_core *c)
 {
-    return a->is_drained || a->instances.services[0] != '\0';
+    return core_services_of(c, SELF)->is_drained || core_services_of(c, SELF)->size > 1;
 }
 
 bool core_has_tags_to_put(const struct hs_core *c)
 {
-    return c->mesh.announced.tags[0] != '\0' || announces_services(&c->mesh.announced);
+    return core_tags_size(c, SELF) > 1 || announces_services(c);
 }
 
-/* Writes the extension with this node's announced tags and services, and returns its length. */
+/* Writes the extension with this node's tags and services, and returns its length. */
 uint32_t core_tags_put(const struct hs_core *c, uint8_t *dst)
 {
-    const struct announced *a = &c->mesh.announced;
-    const struct own_instances *in = &a->instances;
+    const struct member_services *own = core_services_of(c, SELF);
+    const char *fallback = c->mesh.instances.fallback;
     char data[HS_TAGS_SIZE + 1 + HS_SERVICES_SIZE];
-    uint32_t n = a->tags_size, size = list_size(in->services);
-    uint32_t fallback_size = hs_services_is_summary(in->services) ? list_size(in->fallback) : 0;
+    uint32_t n = core_tags_size(c, SELF);
+    uint32_t fallback_size = hs_services_is_summary(own->text) ? list_size(fallback) : 0;
 
-    HS_ASSERT(fallback_size + size <= HS_SERVICES_SIZE);
-    memcpy(data, a->tags, n);
-    data[n] = a->is_drained ? SERVICES_DRAINED : 0;
-    memcpy(data + n + 1, in->fallback, fallback_size);
-    memcpy(data + n + 1 + fallback_size, in->services, size);
+    HS_ASSERT(fallback_size + own->size <= HS_SERVICES_SIZE);
+    memcpy(data, core_tags_of(c, SELF), n);
+    data[n] = own->is_drained ? SERVICES_DRAINED : 0;
+    memcpy(data + n + 1, fallback, fallback_size);
+    memcpy(data + n + 1 + fallback_size, own->text, own->size);
     return hs_wire_put_ext_tags(dst, data,
-                                n + (announces_services(a) ? 1U + fallback_size + size : 0));
+                                n + (announces_services(c) ? 1U + fallback_size + own->size : 0));
 }
 
 /* Reads the n bytes that follow a member's tags. A malformed list counts as an empty list. */

@@ -109,29 +109,16 @@ struct outline {
     } instances[HS_INSTANCES_MAX];
 };
 
-/* This node's instances, as in struct hs_offer. */
+/* What this node's record needs of an hs_offer, beside the plain list or the summary. */
 struct own_instances {
-    char services[HS_SERVICES_SIZE], fallback[HS_SERVICES_SIZE];
+    char fallback[HS_SERVICES_SIZE];
     struct outline definitions; /* empty for a plain list */
-};
-
-/* What this node tells other nodes about itself (budget.c). */
-struct announced {
-    char tags[HS_TAGS_SIZE];
-    uint32_t tags_size; /* with the NUL */
-    bool is_drained;
-    struct own_instances instances;
 };
 
 struct budget {
     int64_t paid_at;     /* mono ms at which the rate has paid for all records */
-    int64_t waits_since; /* mono ms of the oldest change that is not announced, or NEVER */
-    int64_t changed_at;  /* mono ms of the last change of this node's instances */
     int64_t paced_at;    /* mono ms from which a series may have its next record */
-    int64_t charged_at;  /* mono ms at which a change was last paid for */
-    int64_t record_ms;   /* the cost of the last record that was charged */
     struct outline paid; /* the definitions that the other members have fetched last */
-    bool is_unpaid;      /* the next record announces a change */
 };
 
 struct ring {
@@ -182,11 +169,10 @@ struct mesh {
     uint8_t *tally_bits;
     uint64_t *voted; /* a ring of VOTED_MAX epochs */
     uint32_t *buckets;
-    uint8_t *own;                   /* this node's own record */
-    struct tree *tree;              /* tree/tree.h */
-    uint32_t links_lost_n;          /* see hs_core_links_lost() */
-    struct own_instances instances; /* to be announced */
-    struct announced announced;
+    uint8_t *own;          /* this node's own record */
+    struct tree *tree;     /* tree/tree.h */
+    uint32_t links_lost_n; /* see hs_core_links_lost() */
+    struct own_instances instances;
     struct budget budget;
 };
 

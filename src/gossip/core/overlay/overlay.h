@@ -42,11 +42,9 @@ bool core_blacklisted(struct hs_core *c, const void *id);
 bool core_blacklist_outlives(struct hs_core *c, const void *id, uint64_t version);
 
 /* budget.c */
-void core_budget_change(struct hs_core *c, bool only_adds, const struct own_instances *remaining);
+int64_t core_budget_record_at(const struct hs_core *c);
+void core_budget_change(struct hs_core *c);
 void core_budget_charge(struct hs_core *c);
-void core_budget_charge_short_lives(struct hs_core *c, uint32_t n);
-int64_t core_budget_pace(struct hs_core *c);
-void core_budget_release(struct hs_core *c);
 void core_budget_convert(struct hs_core *c, uint32_t new_rate);
 int64_t core_budget_tick_at(const struct hs_core *c);
 void core_budget_tick(struct hs_core *c);
@@ -126,7 +124,7 @@ int64_t core_mesh_flush_at(const struct hs_core *c);
 
 /* own_changes.c. The results say whether anything has changed. */
 void core_tags_set_own(struct hs_core *c, const char *text);
-bool core_services_set_own(struct hs_core *c, const struct hs_cmd *cmd);
+bool core_services_set_own(struct hs_core *c, const struct hs_offer *offer);
 bool core_services_set_drained(struct hs_core *c, bool is_drained);
 
 /* own_record.c */

@@ -47,8 +47,7 @@ bool core_record_publish(struct hs_core *c, uint64_t ask_epoch, bool is_forced)
         return false;
     /* Two processes with one ID would supersede each other's record forever, so limit the rate. */
     bool is_outbid = m->heard_version > version;
-    int64_t pause_ms = later(2 * core_mesh_batch_ms(c), core_budget_pace(c));
-    m->own_at = c->now.mono.ms + (is_outbid ? core_mesh_beat_ms(c) : pause_ms);
+    m->own_at = c->now.mono.ms + (is_outbid ? core_mesh_beat_ms(c) : 2 * core_mesh_batch_ms(c));
     m->must_refute = false;
     memcpy(m->own, record, len);
     m->own_len = (uint16_t)len;
@@ -56,7 +55,8 @@ bool core_record_publish(struct hs_core *c, uint64_t ask_epoch, bool is_forced)
     core_entry_set(c, SELF, version > by_clock ? version : by_clock, HS_MESH_ALIVE);
     core_hurry_all(c);
     m->urgent.at = sooner(m->urgent.at, c->now.mono.ms); /* own_at already limits the rate */
-    core_budget_charge(c);
+    if (!is_same)
+        core_budget_charge(c);
     COUNT(c, mesh_records_written);
     return !is_same;
 }

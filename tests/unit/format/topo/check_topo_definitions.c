@@ -206,9 +206,8 @@ START_TEST(a_section_is_found_by_one_of_its_fields)
     struct hs_fields f = fields_of("s=1|id=a|s=2|id=b|s=3|id=c|"), one;
     ck_assert(hs_fields_find(f, "s=", "id=", "b", &one));
     ck_assert_str_eq(text_of(one), "s=2|id=b|");
-    ck_assert(!hs_fields_start_with(f, one));
     ck_assert(hs_fields_find(f, "s=", "id=", "a", &one));
-    ck_assert(hs_fields_start_with(f, one) && !hs_fields_start_with(one, f));
+    ck_assert(hs_fields_equal(one, one) && !hs_fields_equal(f, one) && !hs_fields_equal(one, f));
     ck_assert(hs_fields_equal(one, one) && !hs_fields_equal(f, one));
     ck_assert(!hs_fields_find(f, "s=", "id=", "d", &one));
 }

@@ -165,19 +165,6 @@ bool hs_core_has_member(struct hs_core *c, const struct hs_node_id *id)
     return false;
 }
 
-enum hs_budget hs_core_budget(const struct hs_core *c, hs_mono now)
-{
-    (void)c;
-    (void)now;
-    return HS_BUDGET_LEFT;
-}
-
-const char *hs_core_announced(const struct hs_core *c)
-{
-    (void)c;
-    return "";
-}
-
 uint64_t hs_core_version(const struct hs_core *c)
 {
     (void)c;

@@ -118,18 +118,6 @@ const struct hs_node_id *hs_core_node_id(const struct hs_core *c, hs_ix node)
     return &id;
 }
 
-enum hs_budget hs_core_budget(const struct hs_core *c, hs_mono now)
-{
-    (void)c, (void)now;
-    return HS_BUDGET_THROTTLED;
-}
-
-const char *hs_core_announced(const struct hs_core *c)
-{
-    (void)c;
-    return "";
-}
-
 static bool may_step(void *ctx)
 {
     (void)ctx;
@@ -300,8 +288,6 @@ START_TEST(the_viewer_is_due_at_its_earliest_deadline)
 {
     int64_t start_ms = clocks.mono.ms;
     ck_assert_int_eq(hs_viewer_due_ms(viewer), INT64_MAX);
-    hs_viewer_announce(viewer, clocks.mono, &(struct hs_offer){.services = "web 80 0\n"});
-    ck_assert_int_eq(hs_viewer_due_ms(viewer), start_ms + 2000); /* the instance is young */
     change(1, 0);
     publish();
     ck_assert(!seen->has_list);

@@ -172,19 +172,24 @@ START_TEST(unused_definitions_are_forgotten_after_ten_seconds)
 }
 END_TEST
 
-START_TEST(own_definitions_count_as_used_when_they_are_offered_again)
+static void offer(struct hs_definitions *d)
+{
+    hs_viewer_announce(v, (hs_mono){v->now_ms}, &(struct hs_offer){.definitions = d});
+    ck_assert_int_eq(last_cmd.type, HS_CMD_SERVICES);
+}
+
+START_TEST(own_definitions_stay_for_ten_seconds_after_they_are_replaced)
 {
     struct hs_definitions *d = hs_definitions_create(versions[0]->fields);
-    definitions_add_own(v, d);
+    offer(d);
     hs_definitions_drop(d);
-    pass(0);
+    for (int i = 0; i < 3; i++)
+        pass(KEEP_MS);
     pass(1);
-    definitions_add_own(v, versions[0]);
+    offer(NULL);
     pass(KEEP_MS - 1);
     ck_assert(hs_viewer_has_definitions(v));
-    pass(1); /* the next sweep is ten seconds after the last */
-    ck_assert(hs_viewer_has_definitions(v));
-    pass(KEEP_MS - 1);
+    pass(KEEP_MS); /* the next sweep */
     ck_assert(!hs_viewer_has_definitions(v));
     ck_assert(asks_n == 0 && known_n == 0);
 }
@@ -244,7 +249,7 @@ int main(void)
     tcase_add_test(tc, a_request_about_a_stranger_is_not_relayed);
     tcase_add_test(tc, a_relayed_request_names_the_base_of_its_asker);
     tcase_add_test(tc, unused_definitions_are_forgotten_after_ten_seconds);
-    tcase_add_test(tc, own_definitions_count_as_used_when_they_are_offered_again);
+    tcase_add_test(tc, own_definitions_stay_for_ten_seconds_after_they_are_replaced);
     tcase_add_loop_test(tc, a_full_store_refuses_definitions, 0, 2);
     tcase_add_test(tc, the_store_wants_two_hashes_for_each_possible_node);
     tcase_add_loop_test(tc, the_end_of_a_request_leaves_the_others_intact, 0, 3);

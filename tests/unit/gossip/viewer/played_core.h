@@ -58,6 +58,8 @@ static inline void step(void *ctx, const struct hs_event *ev)
     const struct hs_definitions_message *m = ev->cmd->definitions;
     (void)ctx;
     last_cmd = *ev->cmd;
+    if (ev->cmd->type == HS_CMD_SERVICES)
+        return;
     last_attempt = m->attempt;
     asks_n += ev->cmd->type == HS_CMD_DEFINITIONS_ASK;
     known_n += ev->cmd->type == HS_CMD_DEFINITIONS_KNOWN;

@@ -1,24 +1,36 @@
-/* check_core_budget.c - which changes of a fleet member wait for fleet-change-rate, and how long.
- */
+/* check_core_budget.c - how long the changes of a fleet member wait for their record. */
 /* test: group=compute jobs=quick,asan */
 #include "scripted_fleet.h"
 
-enum { RATE = 7000, BURST_MS = 60000, WAIT_MS_MAX = 6000, CALM_MS = 5000, SPACING_MS = 40 };
-enum { SERIES_SPACING_MS = 300, PROMPT_RECORDS = 3 };
+enum { RATE = 7000, DEFAULT_RATE = 24000, BURST_MS = 20000, WAIT_MS_MAX = 2000, CALM_MS = 5000 };
+enum { STEP_MS = 40, SPACING_MS = 300 }; /* between prompt records, and between further records */
 
 static const struct hs_offer web = {.services = "web 80 0\n"}, api = {.services = "api 81 0\n"},
                              both = {.services = "web 80 0\napi 81 0\n"}, none;
+
+static const struct {
+    uint32_t members_n, prompt_n;
+} fleets[] = {{3, 32}, {30, 10}, {75, 4}, {100, 3}, {200, 3}};
 
 static void set_up(void)
 {
     prepare_fleet();
     s.conf.change_rate = RATE;
+    s.opts.nodes_max = 256;
 }
 
-static void offer(const struct hs_offer *now, const struct hs_offer *remaining, bool only_adds)
+static void offer(const struct hs_offer *o)
 {
-    command((struct hs_cmd){
-        .type = HS_CMD_SERVICES, .offer = now, .remaining = remaining, .only_adds = only_adds});
+    command((struct hs_cmd){.type = HS_CMD_SERVICES, .offer = o});
+}
+
+static void change_tag(void)
+{
+    static uint32_t turn;
+    char tags[HS_TAGS_SIZE];
+
+    snprintf(tags, sizeof(tags), "turn=%05u\n", turn++);
+    command((struct hs_cmd){.type = HS_CMD_TAGS_SET, .tags = tags, .token = 1});
 }
 
 static struct member_texts in_record(void)
@@ -29,193 +41,175 @@ static struct member_texts in_record(void)
     return core_texts_of_record(&f, core_texts_check(&f));
 }
 
-/* Changes until the next change would wait, and ends with `web`. Returns the number of changes. */
-static uint32_t use_up_burst_at(int64_t spacing_ms)
-{
-    uint32_t n = 0;
-
-    for (; hs_core_budget(s.core, (hs_mono){s.now.mono.ms + 2 * spacing_ms}) == HS_BUDGET_LEFT;
-         n++) {
-        offer(n % 2 == 0 ? &api : &web, NULL, true);
-        run(spacing_ms);
-    }
-    offer(&web, NULL, true);
-    run(spacing_ms);
-    ck_assert(!shown(SELF)->is_throttled);
-    return n;
-}
-
-/* Leaves the prompt records unused. */
-static void use_up_burst(void)
-{
-    run(BEAT_MS);
-    use_up_burst_at(SERIES_SPACING_MS);
-}
-
 static int64_t within_budget_in_ms(void)
 {
     return s.core->mesh.budget.paid_at - BURST_MS - s.now.mono.ms;
 }
 
-START_TEST(the_burst_has_room_for_more_than_a_hundred_small_changes)
+static int64_t record_bytes(void)
 {
-    start_with(2);
-    uint32_t n = use_up_burst_at(SPACING_MS);
+    return 2048 + 3 * (int64_t)s.core->mesh.own_len;
+}
 
-    ck_assert_uint_gt(n, 130);
-    ck_assert_uint_lt(n, 200);
+/* Ends just after a record with `web`, when the next record has to wait for longer than in a
+ * series. */
+static void use_up_burst(void)
+{
+    offer(&web);
+    while (within_budget_in_ms() <= SPACING_MS) {
+        uint64_t n = COUNTER(mesh_records_written);
+        change_tag();
+        RUN_UNTIL(COUNTER(mesh_records_written) > n);
+    }
+}
+
+/* Ends with a change that has to wait. Returns the number of records so far. */
+static uint64_t use_up_prompt_records(uint32_t members_n, uint32_t prompt_n)
+{
+    s.conf.change_rate = DEFAULT_RATE;
+    start_with(2);
+    records_arrive(3, members_n - 1);
+    run(prompt_n * SPACING_MS);
+    uint64_t n = COUNTER(mesh_records_written);
+
+    /* The series earns another record in each SPACING_MS. */
+    for (uint32_t i = 0; i < prompt_n + i * STEP_MS / SPACING_MS; i++) {
+        change_tag();
+        run(0);
+        ck_assert_uint_eq(COUNTER(mesh_records_written), ++n);
+        run(STEP_MS);
+    }
+    change_tag();
+    run(0);
+    ck_assert_uint_eq(COUNTER(mesh_records_written), n);
+    return n;
+}
+
+START_TEST(after_its_prompt_records_a_series_has_one_record_in_300_ms)
+{
+    uint64_t n = use_up_prompt_records(fleets[_i].members_n, fleets[_i].prompt_n);
+
+    RUN_UNTIL(COUNTER(mesh_records_written) == n + 1);
+    change_tag();
+    ASSERT_AFTER(SPACING_MS, COUNTER(mesh_records_written) == n + 2);
 }
 END_TEST
 
-START_TEST(changes_beyond_the_burst_coalesce_until_the_rate_has_paid)
+START_TEST(a_refutation_does_not_wait_for_the_series)
+{
+    uint64_t n = use_up_prompt_records(200, 3);
+
+    status_arrives(SELF, HS_MESH_SUSPECT);
+    run(0);
+    ck_assert_uint_eq(COUNTER(mesh_records_written), n + 1);
+}
+END_TEST
+
+START_TEST(the_default_rate_never_throttles_small_changes)
+{
+    s.conf.change_rate = DEFAULT_RATE;
+    start_with(2);
+    for (uint32_t i = 0; i < 10000; i++) {
+        offer(i % 2 == 0 ? &api : &both);
+        run(10);
+    }
+    ck_assert_uint_eq(COUNTER(changes_delayed), 0);
+}
+END_TEST
+
+START_TEST(changes_that_share_a_record_are_paid_once)
 {
     start_with(2);
-    use_up_burst();
-    core_budget_charge_short_lives(s.core, 1); /* the wait outlasts the spacing of records */
-    int64_t wait_ms = within_budget_in_ms();
+    run(BURST_MS);
+    for (uint32_t i = 0; i < 100; i++)
+        change_tag();
+    run(0);
+    ck_assert_int_eq(within_budget_in_ms() + BURST_MS, record_bytes() * 1000 / RATE);
+}
+END_TEST
 
-    offer(&none, NULL, false);
-    offer(&both, NULL, true);
-    ck_assert_str_eq(hs_topo_services(shown(SELF)), both.services);
-    ck_assert_uint_eq(COUNTER(changes_delayed), 2);
+START_TEST(beyond_the_burst_the_newest_state_waits_until_the_last_record_is_paid)
+{
+    const struct hs_offer *last = (const struct hs_offer *[]){&none, &api, &both}[_i];
+
+    start_with(2);
+    use_up_burst();
+    int64_t wait_ms = within_budget_in_ms();
+    uint64_t delayed_n = COUNTER(changes_delayed);
+
+    command((struct hs_cmd){.type = HS_CMD_DRAIN, .hard = true, .token = 1});
+    offer(last);
+    ck_assert_str_eq(hs_topo_services(shown(SELF)), last->services);
+    ck_assert_uint_eq(COUNTER(changes_delayed), delayed_n + 2);
     run(wait_ms - 1);
     ck_assert_str_eq(in_record().services, web.services);
-    ck_assert(peers[SELF].life.is_throttled && shown(SELF)->is_throttled);
+    ck_assert(!in_record().is_drained && shown(SELF)->is_throttled);
     run(1);
-    ck_assert_str_eq(in_record().services, both.services);
+    ck_assert_str_eq(in_record().services, last->services);
+    ck_assert(in_record().is_drained && peers[SELF].life.is_throttled);
+}
+END_TEST
+
+START_TEST(a_change_waits_at_most_two_seconds)
+{
+    s.conf.change_rate = 1;
+    start_with(2);
+    offer(&web);
+    RUN_UNTIL(strcmp(in_record().services, web.services) == 0);
+    offer(&api);
+    ASSERT_AFTER(WAIT_MS_MAX, strcmp(in_record().services, api.services) == 0);
+    offer(&none);
+    ASSERT_AFTER(WAIT_MS_MAX, strcmp(in_record().services, "") == 0);
 }
 END_TEST
 
 START_TEST(a_member_that_changes_without_pause_stays_within_the_rate)
 {
-    enum { SECONDS = 60, STEP_MS = 10, RECORD_BYTES_MIN = 2048 };
+    enum { SECONDS = 60, LOOP_MS = 10 };
 
     start_with(2);
     use_up_burst();
     uint64_t before_n = COUNTER(mesh_records_written);
 
-    for (uint32_t i = 0; i < SECONDS * 1000 / STEP_MS; i++) {
-        char tags[HS_TAGS_SIZE];
-        snprintf(tags, sizeof(tags), "turn=%u\n", i);
-        command((struct hs_cmd){.type = HS_CMD_TAGS_SET, .tags = tags, .token = 1});
-        run(STEP_MS);
+    for (uint32_t i = 0; i < SECONDS * 1000 / LOOP_MS; i++) {
+        change_tag();
+        run(LOOP_MS);
     }
-    uint64_t n = COUNTER(mesh_records_written) - before_n;
+    int64_t bytes = (int64_t)(COUNTER(mesh_records_written) - before_n) * record_bytes();
 
-    ck_assert_uint_le(n, SECONDS * RATE / RECORD_BYTES_MIN);
-    ck_assert_uint_ge(n, SECONDS * RATE / RECORD_BYTES_MIN / 2);
-    run(1000);
-    ck_assert_str_eq(in_record().tags, "turn=5999\n");
+    ck_assert_int_le(bytes, SECONDS * RATE + record_bytes());
+    ck_assert_int_ge(bytes, SECONDS * RATE - record_bytes());
+    run(WAIT_MS_MAX);
+    ck_assert_str_eq(in_record().tags, hs_topo_tags(shown(SELF)));
 }
 END_TEST
 
-START_TEST(a_withdrawal_does_not_wait_and_brings_no_other_change)
-{
-    start_with(2);
-    use_up_burst();
-    offer(&api, &none, false);
-    run(0);
-    ck_assert_str_eq(in_record().services, "");
-}
-END_TEST
-
-/* Returns the time until the next record may follow. */
-static int64_t use_up_prompt_records(void)
-{
-    for (int i = 0; i < PROMPT_RECORDS; i++) {
-        const struct hs_offer *remaining = i % 2 == 0 ? &api : &web;
-        offer(i % 2 == 0 ? &both : &api, remaining, false);
-        run(0);
-        ck_assert_str_eq(in_record().services, remaining->services);
-        run(SPACING_MS);
-    }
-    return SERIES_SPACING_MS - PROMPT_RECORDS * SPACING_MS;
-}
-
-START_TEST(a_series_of_withdrawals_shares_records)
-{
-    start_with(2);
-    use_up_burst();
-    int64_t wait_ms = use_up_prompt_records();
-
-    offer(&none, &none, false);
-    run(wait_ms - 1);
-    ck_assert_str_eq(in_record().services, api.services);
-    run(1);
-    ck_assert_str_eq(in_record().services, "");
-}
-END_TEST
-
-START_TEST(a_drain_does_not_wait_but_its_end_does)
-{
-    start_with(2);
-    use_up_burst();
-    command((struct hs_cmd){.type = HS_CMD_DRAIN, .hard = true, .token = 1});
-    run(0);
-    ck_assert(in_record().is_drained);
-    command((struct hs_cmd){.type = HS_CMD_DRAIN, .token = 2});
-    run(within_budget_in_ms() - 1);
-    ck_assert(in_record().is_drained);
-    run(1);
-    ck_assert(!in_record().is_drained);
-}
-END_TEST
-
-START_TEST(a_refutation_and_a_leave_do_not_wait)
+START_TEST(a_refutation_and_a_leave_do_not_wait_and_have_the_current_state)
 {
     s.conf.change_rate = 100;
     start_with(2);
     use_up_burst();
-    ck_assert_int_gt(use_up_prompt_records(), FLUSH_MS);
-    uint64_t version = peers[SELF].version;
-    int64_t paid_at = s.core->mesh.budget.paid_at;
-
+    offer(&api);
     status_arrives(SELF, HS_MESH_SUSPECT);
-    run(FLUSH_MS);
-    ck_assert_uint_gt(peers[SELF].version, version);
+    run(STEP_MS);
     ck_assert_str_eq(in_record().services, api.services);
-    ck_assert_int_eq(s.core->mesh.budget.paid_at, paid_at);
     command((struct hs_cmd){.type = HS_CMD_LEAVE});
     run(FLUSH_MS);
     ck_assert(peers[SELF].life.has_left);
 }
 END_TEST
 
-START_TEST(withdrawals_cannot_delay_another_change_beyond_the_limit)
+START_TEST(a_refutation_without_a_change_is_free)
 {
     start_with(2);
-    use_up_burst();
-    for (int i = 0; i < (WAIT_MS_MAX - 1) / SERIES_SPACING_MS; i++) {
-        offer(i % 2 == 0 ? &api : &both, i % 2 == 0 ? &none : &web, false);
-        run(SERIES_SPACING_MS);
-    }
-    run(SERIES_SPACING_MS - 1);
-    ck_assert_str_eq(in_record().services, "");
-    run(1);
-    ck_assert_str_eq(in_record().services, api.services);
-}
-END_TEST
+    run(BURST_MS);
+    uint64_t version = peers[SELF].version;
+    int64_t paid_at = s.core->mesh.budget.paid_at;
 
-START_TEST(short_lives_use_up_the_burst_without_records)
-{
-    start_with(2);
-    command((struct hs_cmd){.type = HS_CMD_SERVICES, .offer = &web, .short_lived_n = 51});
-    ck_assert_int_eq(hs_core_budget(s.core, s.now.mono), HS_BUDGET_LEFT);
-    command((struct hs_cmd){.type = HS_CMD_SERVICES, .offer = &api, .short_lived_n = 1});
-    ck_assert_int_eq(hs_core_budget(s.core, s.now.mono), HS_BUDGET_USED_UP);
-}
-END_TEST
-
-START_TEST(only_settled_instances_are_announced)
-{
-    start_with(2);
-    use_up_burst();
-    command((struct hs_cmd){.type = HS_CMD_SERVICES, .offer = &both, .settled = &web});
-    run(WAIT_MS_MAX);
-    ck_assert_str_eq(in_record().services, web.services);
-    offer(&both, NULL, true);
+    status_arrives(SELF, HS_MESH_SUSPECT);
     run(FLUSH_MS);
-    ck_assert_str_eq(in_record().services, both.services);
+    ck_assert_uint_gt(peers[SELF].version, version);
+    ck_assert_int_eq(s.core->mesh.budget.paid_at, paid_at);
 }
 END_TEST
 
@@ -230,7 +224,6 @@ START_TEST(only_new_and_changed_instances_are_paid_by_their_size)
     static char fields[3][RATE];
     struct hs_definitions *d = hs_alloc(sizeof(*d) + ROWS(fields) * sizeof(d->v[0]));
     struct hs_offer o = {.definitions = d};
-    int64_t record_ms = 0;
 
     start_with(2);
     for (uint32_t i = 0; i < ROWS(steps); i++) {
@@ -239,10 +232,11 @@ START_TEST(only_new_and_changed_instances_are_paid_by_their_size)
             d->v[d->n].fields = (struct hs_fields){fields[d->n], fields[d->n] + RATE};
         }
         hs_services_put_summary(o.services, &(struct hs_services_summary){.hash = 2 * i + 1});
-        offer(&o, NULL, false);
-        run(SERIES_SPACING_MS);
-        record_ms = i == 0 ? s.core->mesh.budget.record_ms : record_ms;
-        ck_assert_int_eq(s.core->mesh.budget.record_ms - record_ms, 1000 * steps[i].cost_s);
+        run(BURST_MS);
+        offer(&o);
+        run(0);
+        ck_assert_int_eq(within_budget_in_ms() + BURST_MS,
+                         record_bytes() * 1000 / RATE + 1000 * steps[i].cost_s);
     }
     hs_free(d);
 }
@@ -252,8 +246,7 @@ START_TEST(throttling_ends_after_five_calm_seconds)
 {
     start_with(2);
     use_up_burst();
-    core_budget_charge_short_lives(s.core, 1); /* the wait outlasts the spacing of records */
-    offer(&api, NULL, false);
+    offer(&api);
     run(within_budget_in_ms());
     run(within_budget_in_ms() + CALM_MS - 1);
     ck_assert(peers[SELF].life.is_throttled);
@@ -268,14 +261,13 @@ START_TEST(turning_the_limit_off_announces_what_waits)
 {
     start_with(2);
     use_up_burst();
-    offer(&api, NULL, false);
+    offer(&api);
     s.conf.change_rate = 0;
     command((struct hs_cmd){.type = HS_CMD_CONF, .conf = &s.conf});
-    run(SERIES_SPACING_MS);
     for (int i = 0; i < 500; i++) {
-        run(SPACING_MS);
+        run(STEP_MS);
         ck_assert_str_eq(in_record().services, i % 2 == 0 ? api.services : web.services);
-        offer(i % 2 == 0 ? &web : &api, NULL, false);
+        offer(i % 2 == 0 ? &web : &api);
     }
     ck_assert(!shown(SELF)->is_throttled);
 }
@@ -290,52 +282,29 @@ START_TEST(a_new_rate_keeps_the_debt)
     s.conf.change_rate = 2 * RATE;
     command((struct hs_cmd){.type = HS_CMD_CONF, .conf = &s.conf});
     ck_assert_int_eq(within_budget_in_ms() + BURST_MS, (debt_ms + 1) / 2);
-    s.conf.change_rate = RATE;
-    command((struct hs_cmd){.type = HS_CMD_CONF, .conf = &s.conf});
-    ck_assert_int_eq(hs_core_budget(s.core, s.now.mono), HS_BUDGET_USED_UP);
     s.conf.change_rate = 1;
     command((struct hs_cmd){.type = HS_CMD_CONF, .conf = &s.conf});
-    ck_assert_int_gt(within_budget_in_ms(), WAIT_MS_MAX);
+    ck_assert_int_eq(within_budget_in_ms(), WAIT_MS_MAX);
 }
 END_TEST
 
-START_TEST(new_names_use_up_the_budget_and_then_share_records)
+START_TEST(a_new_name_waits_like_any_change)
 {
-    enum { SECONDS = 9, STEP_MS = 10, STEPS = SECONDS * 1000 / STEP_MS };
     char *name = _i == 0 ? s.conf.nodename : _i == 1 ? s.conf.hostname : s.conf.zone;
-    uint64_t before_n = 0;
-
-    start_with(2);
-    for (uint32_t i = 0; i < 2 * STEPS; i++) {
-        before_n = i == STEPS ? COUNTER(mesh_records_written) : before_n;
-        snprintf(name, HS_HOSTNAME_MAX, "n%u", i);
-        command((struct hs_cmd){.type = HS_CMD_CONF, .conf = &s.conf});
-        run(STEP_MS);
-    }
-    ck_assert(shown(SELF)->is_throttled);
-    ck_assert_uint_le(COUNTER(mesh_records_written) - before_n, SECONDS * 1000 / SERIES_SPACING_MS);
-    run(SERIES_SPACING_MS);
-    struct member_texts t = in_record();
-
-    ck_assert_str_eq(_i == 0 ? t.nodename : _i == 1 ? t.hostname : t.zone, name);
-}
-END_TEST
-
-START_TEST(the_time_for_which_an_instance_is_held_back_counts_towards_its_wait)
-{
-    enum { HELD_MS = 2000 };
 
     start_with(2);
     use_up_burst();
-    command((struct hs_cmd){.type = HS_CMD_SERVICES, .offer = &both, .settled = &web});
-    run(HELD_MS);
-    ck_assert_int_eq(s.core->mesh.budget.waits_since, NEVER);
-    core_budget_charge_short_lives(s.core, 100);
-    offer(&both, NULL, true);
-    run(WAIT_MS_MAX - HELD_MS - 1);
-    ck_assert_str_eq(in_record().services, web.services);
-    run(1);
-    ck_assert_str_eq(in_record().services, both.services);
+    uint64_t n = COUNTER(mesh_records_written), delayed_n = COUNTER(changes_delayed);
+
+    snprintf(name, HS_HOSTNAME_MAX, "new");
+    command((struct hs_cmd){.type = HS_CMD_CONF, .conf = &s.conf});
+    ck_assert_uint_eq(COUNTER(changes_delayed), delayed_n + 1);
+    int64_t wait_ms = within_budget_in_ms();
+
+    ASSERT_AFTER(wait_ms, COUNTER(mesh_records_written) > n);
+    struct member_texts t = in_record();
+
+    ck_assert_str_eq(_i == 0 ? t.nodename : _i == 1 ? t.hostname : t.zone, name);
 }
 END_TEST
 
@@ -357,22 +326,22 @@ int main(void)
     TCase *t = tcase_create("all");
 
     tcase_add_checked_fixture(t, set_up, stop);
-    tcase_add_test(t, the_burst_has_room_for_more_than_a_hundred_small_changes);
-    tcase_add_test(t, changes_beyond_the_burst_coalesce_until_the_rate_has_paid);
+    tcase_add_loop_test(t, after_its_prompt_records_a_series_has_one_record_in_300_ms, 0,
+                        ROWS(fleets));
+    tcase_add_test(t, a_refutation_does_not_wait_for_the_series);
+    tcase_add_test(t, the_default_rate_never_throttles_small_changes);
+    tcase_add_test(t, changes_that_share_a_record_are_paid_once);
+    tcase_add_loop_test(t, beyond_the_burst_the_newest_state_waits_until_the_last_record_is_paid, 0,
+                        3);
+    tcase_add_test(t, a_change_waits_at_most_two_seconds);
     tcase_add_test(t, a_member_that_changes_without_pause_stays_within_the_rate);
-    tcase_add_test(t, a_withdrawal_does_not_wait_and_brings_no_other_change);
-    tcase_add_test(t, a_series_of_withdrawals_shares_records);
-    tcase_add_test(t, a_drain_does_not_wait_but_its_end_does);
-    tcase_add_test(t, a_refutation_and_a_leave_do_not_wait);
-    tcase_add_test(t, withdrawals_cannot_delay_another_change_beyond_the_limit);
-    tcase_add_test(t, short_lives_use_up_the_burst_without_records);
-    tcase_add_test(t, only_settled_instances_are_announced);
+    tcase_add_test(t, a_refutation_and_a_leave_do_not_wait_and_have_the_current_state);
+    tcase_add_test(t, a_refutation_without_a_change_is_free);
     tcase_add_test(t, only_new_and_changed_instances_are_paid_by_their_size);
     tcase_add_test(t, throttling_ends_after_five_calm_seconds);
     tcase_add_test(t, turning_the_limit_off_announces_what_waits);
     tcase_add_test(t, a_new_rate_keeps_the_debt);
-    tcase_add_loop_test(t, new_names_use_up_the_budget_and_then_share_records, 0, 3);
-    tcase_add_test(t, the_time_for_which_an_instance_is_held_back_counts_towards_its_wait);
+    tcase_add_loop_test(t, a_new_name_waits_like_any_change, 0, 3);
     tcase_add_test(t, other_members_show_who_is_throttled);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
