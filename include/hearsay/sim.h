@@ -41,6 +41,9 @@ struct hs_sim_opts {
     uint32_t reap_after_ms;   /* not 0: the nodes are a fleet */
     uint32_t keep_ms;         /* service-hold-time in a fleet; 0: as in hearsayd */
     uint32_t zones_n;         /* not 0: host i is in the availability zone i % zones_n */
+    uint32_t skew_percent;    /* this share of the hosts, from host 0 on, is in zone 0 instead */
+    uint32_t distance_us;     /* the delay between two zones, in each direction */
+    uint32_t uplink_kb_s;     /* not 0: the bandwidth that a host's connections share for sending */
     uint32_t handshake_us;    /* not 0: links use TLS, which costs each end this CPU time */
     bool is_slotless;         /* the nodes meet, and get no slots and no replicas */
     bool alone;               /* the nodes start without meeting each other */
@@ -74,6 +77,17 @@ struct hs_sim_spread {
     int64_t median_ms, p99_ms;
 };
 
+/* The published messages. Times count until the last living member has a message. */
+struct hs_sim_broadcast {
+    uint32_t messages_n;
+    double hops_mean, shortest_hops_mean; /* of the last message that reached all members */
+    uint32_t hops_max, shortest_hops_max;
+    double reach_p50_ms, reach_p99_ms, reach_max_ms;
+    double copies;          /* received per message and member */
+    double zone_copies_max; /* per message into one other zone, for the zone with the most */
+    uint64_t zone_bytes;    /* of all frames between zones */
+};
+
 struct hs_sim_result {
     uint64_t hash; /* a hash of all delivered events */
     uint64_t events, steps;
@@ -89,6 +103,7 @@ struct hs_sim_result {
     int64_t last_won_ms, all_ok_ms;      /* last election won; all nodes ok; -1 if never */
     int64_t last_news_ms;                /* a node last learned of a join, a leave or a failure */
     struct hs_sim_spread changes, joins; /* since the statement `measure` */
+    struct hs_sim_broadcast broadcast;   /* likewise */
     uint32_t false_fails;                /* FAIL verdicts about healthy nodes */
     uint32_t verdicts, suspicions, elections_won;
     enum hs_sim_limit known_limit; /* the protocol limit that explains a failed run */

@@ -167,6 +167,7 @@ void hs_sim_destroy(struct hs_sim *s)
     hs_free(s->fleet_ids);
     hs_free(s->steadiness.hosts);
     spread_fini(&s->spread);
+    broadcasts_fini(&s->broadcasts);
     hs_free(s->id_keys);
     answers_fini(&s->answers);
     hs_topo_destroy(s->scratch);
@@ -223,6 +224,7 @@ bool hs_sim_run_until(struct hs_sim *s, int64_t at_ms)
         s->now = until > s->now ? until : s->now;
     s->r.at_ms = s->now / MS;
     s->r.samples = s->samples;
+    s->r.broadcast = broadcasts_figures(s);
     return !s->stop && s->now < s->end_at;
 }
 

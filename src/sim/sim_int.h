@@ -9,6 +9,7 @@
 #define HEARSAY_SIM_INT_H
 
 #include "checks/answers.h"
+#include "checks/broadcasts.h"
 #include "checks/checks.h"
 #include "checks/pubsub.h"
 #include "checks/spread.h"
@@ -175,7 +176,8 @@ struct node {
     bool running, unplugged;
     uint32_t life;
     int64_t paused_until, stopped_at;
-    int64_t event_cost_us; /* 0 unless the node is starved */
+    int64_t event_cost_us;  /* 0 unless the node is starved */
+    int64_t uplink_free_at; /* the host has sent its earlier frames by then */
     uint32_t addr;
     int64_t clock_at, clock_mono_us; /* mono then; ppm since */
     int64_t clock_ppm, skew_ms;
@@ -264,6 +266,7 @@ struct hs_sim {
     struct checks checks;
     struct steadiness steadiness;
     struct spread spread;
+    struct broadcasts broadcasts;
     int64_t sample_us;
     struct hs_sim_sample *samples;
     uint32_t samples_max;
@@ -315,6 +318,8 @@ void net_heal(struct hs_sim *s);
 int64_t net_delay(struct hs_sim *s, uint32_t from, uint32_t to);
 int64_t net_again(struct hs_sim *s, uint32_t from, uint32_t to, int64_t first_us);
 int64_t net_amount(const struct hs_sim *s, enum rule_kind kind, uint32_t from, uint32_t to);
+int64_t net_uplink(struct hs_sim *s, uint32_t from, uint32_t len);
+uint32_t zone_of_host(const struct hs_sim *s, uint32_t i);
 uint32_t addr_of_text(const char *ip);
 void addr_text(uint32_t addr, char ip[HS_IP_LEN]);
 uint32_t addr_new(struct hs_sim *s, uint32_t node);

@@ -52,7 +52,10 @@ static const char help_story[] =
     "                              35500000000000000 bad disks, firewalls and new addresses,\n"
     "                              and from 35800000000000000 services at two sites.\n"
     "  keep TIME                   a fleet's service-hold-time (default 300s)\n"
-    "  zones N                     host H of a fleet is in the availability zone H%N\n"
+    "  zones N                     node H is in the availability zone H%N\n"
+    "  skew P%                     the first P% of the nodes are in zone 0 instead\n"
+    "  distance TIME               the delay between two zones, in each direction\n"
+    "  uplink NKB/s                the bandwidth that a node's connections share for sending\n"
     "  handshake TIME              links use TLS, and a handshake costs each end this CPU time\n"
     "  digests N                   clusters of N or more nodes use digests (default 32)\n"
     "  frozen N                    send gossip sections of N or more entries from the cache,\n"
@@ -60,7 +63,9 @@ static const char help_story[] =
     "  mesh N                      clusters of N or more nodes use the sparse mesh (default 64)\n"
     "  full P%; redis P%           this share of the nodes starts with cluster-mesh full, like\n"
     "                              an older hearsayd, or as a stand-in for Redis\n"
-    "  differential                repeat the run with a full mesh, and compare the outcomes\n"
+    "  differential                repeat the run with a full mesh, and compare the outcomes\n";
+
+static const char help_steps[] =
     "  at TIME kill SET | unplug SET | restart SET | pause SET for TIME | break SET\n"
     "          restart SET as auto|full|redis    an upgrade or a downgrade\n"
     "          partition SET [| SET] | cut SET -> SET | heal network | heal\n"
@@ -75,6 +80,7 @@ static const char help_story[] =
     "                              in a fleet; wipe keeps the address, and replace does not\n"
     "          blame SET|nobody    measure from now on how a fleet treats these faulty members\n"
     "          measure             from now on, the time until all members have each new record\n"
+    "                              of a fleet, and the paths and times of published messages\n"
     "          pass SET | flunk SET | damp SET    the check of the service web. From the first\n"
     "                              instance on, every answer must keep the promises.\n"
     "          register SET as primary|replica | deregister SET    a tagged instance of db\n"
@@ -106,6 +112,10 @@ static const char help_expectations[] =
     "          listed (a fleet lists exactly its running members as ok) | reaped (and no others)\n"
     "          no accusations | changes below N | listed below PERCENT (since `blame`)\n"
     "          spread below MS | joins below MS (p99 of listed or new members, since `measure`)\n"
+    "          hops below PERCENT (the last message's mean, against the shortest paths) |\n"
+    "          detour below N (its extra hops to the deepest node) | copies below PERCENT |\n"
+    "          median below MS | reach below MS (the slowest message, until all have it) |\n"
+    "          crossings below N (copies into one zone) | crossed below KB (between zones)\n"
     "          connections below N (opened per node)\n"
     "          published MIN to MAX from SET\n"
     "          suspected SET | failed SET [by SET] | healthy SET [by SET] | never failed SET\n"
@@ -114,6 +124,7 @@ static const char help_expectations[] =
     "  SET: 3 | 0-4,7 | all | 33% of masters | 2 replicas | host H | zone Z | master of 3\n"
     "       | replicas of 0    (copies of a shard are in different ones of 3 zones, host H in zone "
     "H%3)\n"
+    "       | az Z (an availability zone of `zones N`)\n"
     "  TIME: 50us 200ms 20s 10m 1h\n"
     "  A scenario has at most 512 steps, including those of --then.\n"
     "\n"
@@ -123,5 +134,6 @@ void help_print(void)
 {
     fputs(help, stdout);
     fputs(help_story, stdout);
+    fputs(help_steps, stdout);
     fputs(help_expectations, stdout);
 }

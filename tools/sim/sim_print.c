@@ -23,6 +23,33 @@ static void print_spread(FILE *out, const char *what, struct hs_sim_spread s)
                 (long long)s.median_ms, (long long)s.p99_ms, s.records_n);
 }
 
+static void print_broadcast(FILE *out, const struct hs_sim_broadcast *b)
+{
+    if (b->messages_n > 0) {
+        fprintf(out, "%-22s median %.1f ms, p99 %.1f ms, at most %.1f ms, of %u messages\n",
+                "messages everywhere", b->reach_p50_ms, b->reach_p99_ms, b->reach_max_ms,
+                b->messages_n);
+        fprintf(out, "%-22s %.2f on average and %u at most; shortest paths %.2f and %u\n", "hops",
+                b->hops_mean, b->hops_max, b->shortest_hops_mean, b->shortest_hops_max);
+        fprintf(out, "%-22s %.3f per member, %.2f into a zone\n", "copies", b->copies,
+                b->zone_copies_max);
+    }
+    if (b->zone_bytes > 0)
+        fprintf(out, "%-22s %llu\n", "bytes between zones", (unsigned long long)b->zone_bytes);
+}
+
+static void print_broadcast_json(FILE *out, const struct hs_sim_broadcast *b)
+{
+    fprintf(out,
+            " \"hops_mean\":%.3f,\"hops_max\":%u,\"shortest_hops_mean\":%.3f,"
+            "\"shortest_hops_max\":%u,\n"
+            " \"reach_p50_ms\":%.3f,\"reach_p99_ms\":%.3f,\"reach_max_ms\":%.3f,\n"
+            " \"copies\":%.4f,\"zone_copies_max\":%.3f,\"zone_bytes\":%llu,\n",
+            b->hops_mean, b->hops_max, b->shortest_hops_mean, b->shortest_hops_max, b->reach_p50_ms,
+            b->reach_p99_ms, b->reach_max_ms, b->copies, b->zone_copies_max,
+            (unsigned long long)b->zone_bytes);
+}
+
 void print_result(FILE *out, const struct tool *t, const struct hs_sim_result *r, double wall_s)
 {
     fprintf(out, "%-22s %u, seed %llu, %.3f s of cluster time\n", "nodes", t->sim.nodes,
@@ -34,6 +61,7 @@ void print_result(FILE *out, const struct tool *t, const struct hs_sim_result *r
     moment(out, "converged after", r->all_ok_ms, r->fault_ms);
     print_spread(out, "changes everywhere", r->changes);
     print_spread(out, "joins everywhere", r->joins);
+    print_broadcast(out, &r->broadcast);
     fprintf(out, "%-22s %.2f messages, %.0f bytes\n", "per node and second",
             per_node_second(t, r, r->messages), per_node_second(t, r, r->bytes));
     fprintf(out, "%-22s %llu (", "messages", (unsigned long long)r->messages);
@@ -74,6 +102,7 @@ void print_json(FILE *out, const struct tool *t, const struct hs_sim_result *r, 
             (unsigned long long)r->hash);
     fprintf(out, " \"changes_p99_ms\":%lld,\"joins_p99_ms\":%lld,\n", (long long)r->changes.p99_ms,
             (long long)r->joins.p99_ms);
+    print_broadcast_json(out, &r->broadcast);
     fprintf(out,
             " \"links_per_node\":%.1f,\"links_max\":%u,\"links_peak\":%u,\"connections\":%llu,\n"
             " \"samples\":[",

@@ -213,12 +213,12 @@ static uint32_t check_listed(const struct look *k, const struct hs_selection *an
 static void check_omitted(const struct look *k, const struct hs_selection *answer, uint32_t good_n)
 {
     const struct answers *a = &k->s->answers;
-    uint32_t slots[SLOT_JOBS + JOBS_MAX], omitted_n = 0, zones_n = k->s->opts.zones_n;
+    uint32_t slots[SLOT_JOBS + JOBS_MAX], omitted_n = 0;
 
     for (uint32_t member = 0; member < a->members_n; member++) {
         uint32_t host = a->members[member].host, node = a->place[member];
         if (!is_reached_for(k, member, WORKS_US) ||
-            (answer->zone != NULL && host % zones_n != k->host % zones_n))
+            (answer->zone != NULL && zone_of_host(k->s, host) != zone_of_host(k->s, k->host)))
             continue;
         for (uint32_t i = 0, n = instances_slots(&a->hosts[host], slots); i < n; i++) {
             const struct instance *in = &a->hosts[host].instances[slots[i]];

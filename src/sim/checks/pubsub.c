@@ -11,7 +11,7 @@ enum {
     AGE_US = 1000000, /* a younger message may still be on its way */
 };
 
-static bool is_member(struct hs_sim *s, uint32_t i)
+bool pubsub_is_member(struct hs_sim *s, uint32_t i)
 {
     return s->nodes[i].running && view_known(s, i) > 1;
 }
@@ -25,12 +25,12 @@ static void begin_process(struct hs_sim *s, uint32_t from)
         p->receipts = hs_alloc(s->n * sizeof(*p->receipts));
         HS_ASSERT(p->receipts != NULL);
         for (uint32_t i = 0; i < s->n; i++)
-            p->receipts[i].is_late = !is_member(s, i);
+            p->receipts[i].is_late = !pubsub_is_member(s, i);
     }
     p->life = s->nodes[from].life;
     p->first = p->last + 1;
     for (uint32_t i = 0; i < s->n; i++)
-        p->receipts[i].due = is_member(s, i) ? p->first : 0;
+        p->receipts[i].due = pubsub_is_member(s, i) ? p->first : 0;
 }
 
 static void number_next(struct hs_sim *s, uint32_t i, uint8_t body[SMALL_LEN])
@@ -46,6 +46,7 @@ static void number_next(struct hs_sim *s, uint32_t i, uint8_t body[SMALL_LEN])
     }
     hs_put32(body, i);
     hs_put32(body + 4, ++p->last);
+    broadcasts_published(s, i, p->last);
 }
 
 struct hs_publish pubsub_next(struct hs_sim *s, uint32_t i, uint32_t len)
@@ -79,15 +80,17 @@ static void delivered(struct hs_sim *s, uint32_t i, const struct hs_publish *mes
     r->due = number + 1;
 }
 
-/* Node i hands the messages in `v` to its subscribers, except the first skipped_n. */
-void pubsub_delivered(struct hs_sim *s, uint32_t i, const struct hs_view *v, uint32_t skipped_n)
+/* Node i hands the messages of the event to its subscribers, except the first skipped_n. */
+void pubsub_delivered(struct hs_sim *s, uint32_t i, const struct hs_event *ev, uint32_t skipped_n)
 {
+    const struct hs_view *v = ev->msg;
     struct hs_publish message;
     uint32_t n, off = hs_wire_bodies(v, skipped_n, &n);
 
     for (; n > 0; n--) {
         off += hs_wire_read_body(v->frame + off, &message);
         delivered(s, i, &message);
+        broadcasts_delivered(s, s->nodes[i].ends[ev->link.ix].peer, i, &message);
     }
 }
 

@@ -3,6 +3,7 @@
 #ifndef HEARSAY_SIM_PUBSUB_H
 #define HEARSAY_SIM_PUBSUB_H
 
+#include "hearsay/core.h"
 #include "hearsay/sim.h"
 
 struct receipt {          /* of one publisher's messages, at one receiver */
@@ -33,7 +34,8 @@ enum { SMALL_LEN = 8, FLOOD_LEN = 16 * 1024, BURST_LEN = 200 * 1000 };
 struct hs_publish pubsub_next(struct hs_sim *s, uint32_t i, uint32_t len);
 void pubsub_missed(struct hs_sim *s, uint32_t i, const struct hs_action *note);
 bool pubsub_balanced(const struct hs_sim *s, const uint8_t *receivers, char *why, size_t n);
-void pubsub_delivered(struct hs_sim *s, uint32_t i, const struct hs_view *v, uint32_t skipped_n);
+void pubsub_delivered(struct hs_sim *s, uint32_t i, const struct hs_event *ev, uint32_t skipped_n);
+bool pubsub_is_member(struct hs_sim *s, uint32_t i);
 void pubsub_started(struct hs_sim *s, uint32_t i);
 void pubsub_fault(struct hs_sim *s);
 bool pubsub_complete(const struct hs_sim *s, const uint8_t *receivers, char *why, size_t n);

@@ -357,7 +357,9 @@ bool expect_holds(struct hs_sim *s, const char *text, char *why, size_t n)
         memmove(w.w, w.w + 1, (WORDS_MAX - 1) * sizeof(w.w[0]));
         w.n--;
     }
-    holds = steadiness_holds(s, &w, &known, why, n);
+    holds = broadcasts_hold(s, &w, &known, why, n);
+    if (!known)
+        holds = steadiness_holds(s, &w, &known, why, n);
     if (!known && (is(w.w[0], "listed") || is(w.w[0], "reaped"))) {
         known = true;
         holds = fleet_lists_hold(s, is(w.w[0], "reaped"), why, n);

@@ -137,8 +137,10 @@ bool fleet_is_statement(const char *verb)
 bool fleet_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
 {
     if (is(w->w[0], "measure")) {
-        spread_start(s);
-        return s->opts.reap_after_ms != 0 && w->n == 1;
+        if (s->opts.reap_after_ms != 0)
+            spread_start(s);
+        broadcasts_start(s);
+        return w->n == 1;
     }
     uint32_t skipped_n = is(w->w[0], "clone") ? 3 : 1;
     int64_t source = 0;

@@ -61,10 +61,35 @@ static bool fleet_option(const struct words *w, struct hs_sim_opts *o, const cha
         *good = words_time(value, &n) && n >= SECOND && n / MS <= UINT32_MAX;
         *wanted = "the service-hold-time, such as 40s";
         o->keep_ms = (uint32_t)(n / MS);
-    } else if (is(name, "zones")) {
+    } else {
+        return false;
+    }
+    return true;
+}
+
+/* The part of option() for zones and bandwidth. */
+static bool network_option(const struct words *w, struct hs_sim_opts *o, const char **wanted,
+                           bool *good)
+{
+    const char *name = w->w[0], *value = w->w[1];
+    enum rule_kind kind;
+    int64_t n = 0;
+
+    if (is(name, "zones")) {
         *good = words_number(value, &n) && n >= 1 && n <= HS_SIM_NODES_MAX;
         *wanted = "a number, 1 to 8192";
         o->zones_n = (uint32_t)n;
+    } else if (is(name, "skew")) {
+        *good = read_percent(value, &o->skew_percent);
+        *wanted = "a share of the nodes, 0% to 100%";
+    } else if (is(name, "distance")) {
+        *good = words_time(value, &n) && n <= 10 * SECOND;
+        *wanted = "the delay between two zones, at most 10s";
+        o->distance_us = (uint32_t)n;
+    } else if (is(name, "uplink")) {
+        *good = paths_amount("clog", value, &kind, &n) && n <= UINT32_MAX;
+        *wanted = "a host's bandwidth, such as 125000KB/s";
+        o->uplink_kb_s = (uint32_t)n;
     } else {
         return false;
     }
@@ -116,7 +141,7 @@ static bool option(const struct words *w, struct hs_sim_opts *o, const char **wa
         o->is_slotless = true;
     } else if (is(name, "differential")) {
         o->is_differential = true;
-    } else if (!fleet_option(w, o, wanted, &good)) {
+    } else if (!fleet_option(w, o, wanted, &good) && !network_option(w, o, wanted, &good)) {
         return false;
     }
     if (good) {

@@ -107,6 +107,13 @@ static bool relatives(struct hs_sim *s, const char *what, int64_t of, uint8_t *s
     return true;
 }
 
+static bool in_availability_zone(const struct hs_sim *s, int64_t zone, uint8_t *set)
+{
+    for (uint32_t i = 0; set != NULL && i < s->n; i++)
+        set[i] = zone_of_host(s, i) == zone;
+    return zone >= 0 && zone < s->opts.zones_n;
+}
+
 /* Reads all of w[0..n) as a set of nodes; without a set, only whether it is one. */
 bool sets_read(struct hs_sim *s, const char *const *w, uint32_t n, uint8_t *set)
 {
@@ -119,6 +126,8 @@ bool sets_read(struct hs_sim *s, const char *const *w, uint32_t n, uint8_t *set)
         return true;
     if (n == 2 && (is(w[0], "host") || is(w[0], "zone")) && words_number(w[1], &number))
         return relatives(s, w[0], number, set);
+    if (n == 2 && is(w[0], "az") && words_number(w[1], &number))
+        return in_availability_zone(s, number, set);
     if (n == 3 && (is(w[0], "master") || is(w[0], "replicas")) && is(w[1], "of") &&
         words_number(w[2], &number))
         return relatives(s, w[0], number, set);

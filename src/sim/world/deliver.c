@@ -12,6 +12,7 @@ static void deliver_frame(struct hs_sim *s, const struct event *e, uint32_t wait
     trace_event(s, e, f);
     checks_claim(s, (uint32_t)e->number, &f->view);
     announced_frame(s, (uint32_t)e->number, &f->view);
+    broadcasts_frame(s, (uint32_t)e->number, e->node, &f->view);
     spread_frame(s, e->node, &f->view);
     world_step(s, e->node,
                &(struct hs_event){

@@ -22,7 +22,7 @@ void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot)
 
     software_configure(n->software, &o, &conf);
     if (s->opts.zones_n > 0)
-        snprintf(conf.zone, sizeof(conf.zone), "zone%u", i % s->opts.zones_n);
+        snprintf(conf.zone, sizeof(conf.zone), "zone%u", zone_of_host(s, i));
     o.seed = hs_prng_next(&s->prng);
     n->mem = hs_reserve(hs_core_size(&o));
     HS_ASSERT(n->mem != NULL);
@@ -99,6 +99,7 @@ void world_stop(struct hs_sim *s, uint32_t i, bool power)
         n->core = NULL;
         n->running = false;
         n->stopped_at = s->now;
+        broadcasts_stopped(s, i);
         n->life++;
         checks_sick(s, i, 1);
     }

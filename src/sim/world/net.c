@@ -108,6 +108,7 @@ static void post_over(struct hs_sim *s, uint32_t i, struct end *e, uint32_t ev)
         return;
     }
     at += net_again(s, i, e->peer, RETRY_US);
+    at += what->frame != NULL ? net_uplink(s, i, what->frame->len) : 0;
     at = at > e->free_at ? at : e->free_at;
     if (s->rules_n > 0 && (rate = net_amount(s, RULE_CLOG, i, e->peer)) > 0 && what->frame != NULL)
         at += (int64_t)what->frame->len * MS / rate;

@@ -42,6 +42,12 @@ uint32_t addr_new(struct hs_sim *s, uint32_t node)
     return s->addrs_n++;
 }
 
+/* The availability zone. Without zones, all hosts are in zone 0. */
+uint32_t zone_of_host(const struct hs_sim *s, uint32_t i)
+{
+    return s->opts.zones_n == 0 || i < s->n * s->opts.skew_percent / 100 ? 0 : i % s->opts.zones_n;
+}
+
 /* ---- rules ---- */
 
 static bool applies(const struct rule *r, uint32_t from, uint32_t to)
@@ -114,5 +120,18 @@ int64_t net_delay(struct hs_sim *s, uint32_t from, uint32_t to)
 
     if (hs_prng_below(&s->prng, TAIL_PART) == 0)
         us += hs_prng_below(&s->prng, TAIL_US);
+    if (s->opts.distance_us != 0 && zone_of_host(s, from) != zone_of_host(s, to))
+        us += s->opts.distance_us;
     return s->rules_n == 0 ? us : us + net_amount(s, RULE_SLOW, from, to);
+}
+
+/* Queues a frame behind the host's other frames. Returns the time until the frame has left. */
+int64_t net_uplink(struct hs_sim *s, uint32_t from, uint32_t len)
+{
+    struct node *n = &s->nodes[from];
+
+    if (s->opts.uplink_kb_s == 0)
+        return 0;
+    n->uplink_free_at = hs_max(n->uplink_free_at, s->now) + len * MS / s->opts.uplink_kb_s;
+    return n->uplink_free_at - s->now;
 }

@@ -183,7 +183,7 @@ static void act_all(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
             act_note(s, i, a);
             break;
         case HS_ACT_DELIVER:
-            pubsub_delivered(s, i, ev->msg, (uint32_t)a->number);
+            pubsub_delivered(s, i, ev, (uint32_t)a->number);
             break;
         case HS_ACT_DEFINITIONS: /* world_step() does this last, because it runs further steps */
             break;
