@@ -130,6 +130,7 @@ struct hs_conf {
     uint32_t reap_after_s;
     uint32_t hold_down_s;
     uint32_t change_rate;
+    uint32_t gossip_interval_ms;
     bool admit_unnamed;
     /* service discovery */
     uint32_t service_hold_s;

@@ -77,6 +77,7 @@ struct hs_core_conf {
     bool has_seeds;                 /* `join` is set */
     uint32_t keep_ms;               /* service-hold-time */
     uint32_t hold_down_ms;          /* fleet-hold-down */
+    uint32_t gossip_interval_ms;    /* between two batches of news; 0: the default */
     uint32_t change_rate;           /* fleet-change-rate; 0 outside a fleet */
     bool admits_unnamed;            /* also accept peers that have no cluster name */
     uint32_t cluster_name;          /* hash of the name, or 0; constant, like reap_after_ms */

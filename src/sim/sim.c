@@ -61,6 +61,7 @@ static void choose(struct hs_sim *s, const struct hs_sim_opts *opts)
                                     .restart_timeout_ms = 1000,
                                     .has_seeds = o->reap_after_ms != 0,
                                     .hold_down_ms = 30000,
+                                    .gossip_interval_ms = o->interval_ms,
                                     .change_rate = o->reap_after_ms != 0 ? CHANGE_RATE : 0,
                                     .keep_ms = o->reap_after_ms != 0 ? o->keep_ms : 0,
                                     .blacklist_ttl_s = 60,

@@ -55,6 +55,7 @@ static const char help_story[] =
     "  zones N                     node H is in the availability zone H%N\n"
     "  skew P%                     the first P% of the nodes are in zone 0 instead\n"
     "  distance TIME               the delay between two zones, in each direction\n"
+    "  interval TIME               gossip-interval (default 20ms)\n"
     "  uplink NKB/s                the bandwidth that a node's connections share for sending\n"
     "  handshake TIME              links use TLS, and a handshake costs each end this CPU time\n"
     "  digests N                   clusters of N or more nodes use digests (default 32)\n"

@@ -67,7 +67,7 @@ static bool fleet_option(const struct words *w, struct hs_sim_opts *o, const cha
     return true;
 }
 
-/* The part of option() for zones and bandwidth. */
+/* The part of option() for zones and traffic. */
 static bool network_option(const struct words *w, struct hs_sim_opts *o, const char **wanted,
                            bool *good)
 {
@@ -86,6 +86,10 @@ static bool network_option(const struct words *w, struct hs_sim_opts *o, const c
         *good = words_time(value, &n) && n <= 10 * SECOND;
         *wanted = "the delay between two zones, at most 10s";
         o->distance_us = (uint32_t)n;
+    } else if (is(name, "interval")) {
+        *good = words_time(value, &n) && n >= MS && n <= SECOND;
+        *wanted = "the gossip-interval, 1ms to 1s";
+        o->interval_ms = (uint32_t)(n / MS);
     } else if (is(name, "uplink")) {
         *good = paths_amount("clog", value, &kind, &n) && n <= UINT32_MAX;
         *wanted = "a host's bandwidth, such as 125000KB/s";

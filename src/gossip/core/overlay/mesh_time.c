@@ -2,7 +2,7 @@
 #include "overlay/overlay.h"
 
 enum {
-    BATCH_MS_MIN = 20,
+    GOSSIP_INTERVAL_MS = 20,
     BATCH_NODES_PER_MS = 2, /* members per ms of flush interval; each costs a frame */
     ROUTINE_MS_PER_NODE = 2,
     ROUTINE_MS_MAX = 1500,
@@ -24,9 +24,11 @@ int64_t core_mesh_timeout_ms(const struct hs_core *c)
  * would saturate slow hosts. */
 int64_t core_mesh_batch_ms(const struct hs_core *c)
 {
-    int64_t max_ms = BATCH_MS_MIN + c->members.n / BATCH_NODES_PER_MS;
+    int64_t min_ms =
+        c->conf.gossip_interval_ms != 0 ? c->conf.gossip_interval_ms : GOSSIP_INTERVAL_MS;
+    int64_t max_ms = min_ms + c->members.n / BATCH_NODES_PER_MS;
 
-    return sooner(BATCH_MS_MIN + c->above->batch_delay_ms(c), sooner(max_ms, core_mesh_beat_ms(c)));
+    return sooner(min_ms + c->above->batch_delay_ms(c), sooner(max_ms, core_mesh_beat_ms(c)));
 }
 
 /* The end of the grace period after a local stall, for a member silent since `since`. Each stall
