@@ -13,6 +13,7 @@ enum {
     WATCHES_MAX = NEIGHBOURS_MAX + 128, /* further probes wait */
     ATTEMPTS_MAX = 8,                   /* further seeds and contacts wait for the next round */
     REFERRALS_MAX = 3,
+    SMALL_FLEET_MAX = 16,     /* members, most of which are linked to each other */
     UNCONFIRMED_TIMEOUTS = 3, /* a suspicion without a verdict lasts this long */
 };
 
@@ -112,6 +113,13 @@ struct successor {
     bool is_due;    /* look for a nearer successor */
 };
 
+/* The next member of this node's zone (zone_link.c). */
+struct zone_link {
+    int64_t chosen_at;
+    uint16_t node; /* SELF for none */
+    bool is_large; /* the zone can spread a record by itself */
+};
+
 struct fleet {
     struct member *members;
     uint16_t *suspects; /* the suspected members, by ascending past.lost_at */
@@ -136,6 +144,7 @@ struct fleet {
     int64_t rebalance_at;
     uint32_t size_at_beat, size_at_rebalance;
     struct successor rings[RINGS];
+    struct zone_link zone_link;
     struct own_health health;
     struct overload overload;
     struct join join;

@@ -58,6 +58,12 @@ static inline bool fleet_is_shunned(const struct hs_core *c, uint16_t ix)
     return c->now.mono.ms < past_of(c, ix)->shunned_until;
 }
 
+/* Whether this node may choose the member for a new link. */
+static inline bool fleet_is_candidate(const struct hs_core *c, uint16_t ix)
+{
+    return fleet_is_trusted(c, ix) && !fleet_is_shunned(c, ix);
+}
+
 static inline bool fleet_is_successor(const struct hs_core *c, uint16_t ix)
 {
     const struct successor *rings = c->fleet.rings;
@@ -251,6 +257,9 @@ void core_fleet_check(const struct hs_core *c);
 
 /* saved_contacts.c */
 void core_contacts_show(const struct hs_core *c, struct hs_topo *t);
+
+/* zone_link.c */
+void fleet_zone_link_beat(struct hs_core *c);
 
 /* successors.c */
 void fleet_end_shunning(struct hs_core *c);

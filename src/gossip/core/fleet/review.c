@@ -27,6 +27,7 @@ static void beat(struct hs_core *c)
     fleet_growth_beat(c);
     fleet_overload_beat(c);
     fleet_successors_beat(c);
+    fleet_zone_link_beat(c);
     fleet_healing_beat(c);
     fleet_ask_neighbours(c, c->fleet.health.score > 0);
     fleet_health_beat(c);
@@ -99,6 +100,8 @@ void core_fleet_node_leaves(struct hs_core *c, uint16_t ix)
     fleet_drop_reports_by(c, ix);
     fleet_member_event(c, ix, MEMBER_IS_DROPPED);
     f->members[ix] = (struct member){0};
+    if (f->zone_link.node == ix)
+        f->zone_link = (struct zone_link){0};
     for (uint32_t k = 0; k < RINGS; k++)
         if (f->rings[k].node == ix)
             f->rings[k] = (struct successor){.is_due = true};

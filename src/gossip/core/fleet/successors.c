@@ -7,15 +7,9 @@
 
 enum {
     WIDTH_MAX = 8,              /* members dialled at once after unreachable successors */
-    SMALL_FLEET_MAX = 16,       /* members; such a fleet chooses its successors in every beat */
     REBALANCE_MS = 60000,       /* on average between two replacements of a working link */
     REBALANCE_GROWTH_PART = 16, /* no link is replaced if the fleet gained more meanwhile */
 };
-
-static bool is_candidate(const struct hs_core *c, uint16_t ix)
-{
-    return fleet_is_trusted(c, ix) && !fleet_is_shunned(c, ix);
-}
 
 /* After a split, the members that this node shuns may have no other watcher on its side. */
 void fleet_end_shunning(struct hs_core *c)
@@ -36,7 +30,7 @@ static uint16_t find_next(const struct hs_core *c, uint32_t ring, uint16_t after
 
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
         uint64_t distance = fleet_distance(c, i, ring);
-        if (distance > from && distance < best && is_candidate(c, i)) {
+        if (distance > from && distance < best && fleet_is_candidate(c, i)) {
             best = distance;
             found = i;
         }
@@ -52,7 +46,7 @@ static bool is_usable(const struct hs_core *c, uint32_t ring, uint16_t ix)
     if (state == MEMBER_UNKNOWN || member_has_ended(state))
         return false;
     if (core_neighbour_of(c, ix) == NULL)
-        return is_candidate(c, ix);
+        return fleet_is_candidate(c, ix);
     const struct watch *w = fleet_watch_of(c, ix);
 
     return ring != 0 || fleet_is_trusted(c, ix) || (w != NULL && !w->has_missed);
@@ -70,6 +64,8 @@ static void replace(struct hs_core *c, uint32_t ring, bool has_failed)
         fleet_linger(c, s->node);
     s->node = next != SELF && fleet_watch(c, next) != NULL ? next : SELF;
     s->is_due = false;
+    if (ring == 0 && core_neighbour_of(c, next) != NULL)
+        core_neighbour_of(c, next)->is_spared = false;
     for (uint32_t k = 1; has_failed && next != SELF && k < 1U << s->misses; k++)
         if ((next = find_next(c, ring, next)) != SELF)
             fleet_want(c, next, core_mesh_timeout_ms(c));

@@ -29,6 +29,7 @@ enum {
     WANT_PROBE = 4,
     WANT_HEAL = 8,
     WANT_SOURCE = 16,
+    WANT_ZONE = 32,
 };
 
 enum tally_kind { TALLY_REPORTS, TALLY_VOTES, TALLY_KINDS };
@@ -92,6 +93,7 @@ struct neighbour {
     uint8_t flags;  /* HS_MESH_* of the neighbour's last frame */
     bool lists_ids; /* member lists differ, so send tallies as IDs, not bitmaps */
     bool is_urgent; /* send the pending updates with the next urgent flush */
+    bool is_spared; /* gets the changes of living members from its own zone (zone_link.c) */
 };
 
 /* Limits the rate of flushes (mesh_time.c). */

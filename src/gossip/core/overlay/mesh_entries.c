@@ -70,14 +70,17 @@ static int64_t down_at(const struct hs_core *c, enum hs_mesh_status status)
     return status == HS_MESH_FAIL ? 0 : later(c->now.mono.ms - silent_ms, 1);
 }
 
-/* Every change of a version or a status goes through here, and is queued for all neighbours. */
+/* Every change of a version or a status goes through here, and is queued for the neighbours. */
 void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_mesh_status status)
 {
     struct entry *e = &c->mesh.entries[ix];
     enum hs_mesh_status was = (enum hs_mesh_status)e->status;
 
     HS_ASSERT(version > e->version || (version == e->version && status > e->status));
-    core_owe_all(c, ix, version > e->version ? OWES_RECORD : OWES_STATUS);
+    if (ix != SELF && status == HS_MESH_ALIVE && was == HS_MESH_ALIVE)
+        core_owe_unspared(c, ix);
+    else
+        core_owe_all(c, ix, version > e->version ? OWES_RECORD : OWES_STATUS);
     if (status != HS_MESH_ALIVE || e->status != HS_MESH_ALIVE)
         core_hurry_all(c);
     if (status != HS_MESH_ALIVE && was == HS_MESH_ALIVE)

@@ -56,6 +56,13 @@ void core_owe_all(struct hs_core *c, uint16_t ix, uint32_t what)
             core_owe(c, &c->mesh.neighbours[i], ix, what);
 }
 
+void core_owe_unspared(struct hs_core *c, uint16_t ix)
+{
+    for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++)
+        if (c->mesh.neighbours[i].node != SELF && !c->mesh.neighbours[i].is_spared)
+            core_owe(c, &c->mesh.neighbours[i], ix, OWES_RECORD);
+}
+
 /* Moves the neighbour's pending updates to the next urgent flush. `n` may be NULL. */
 void core_hurry(struct hs_core *c, struct neighbour *n)
 {

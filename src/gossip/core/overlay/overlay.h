@@ -69,6 +69,7 @@ struct member_texts {
 enum texts_fault core_texts_check(const struct hs_record_fields *f);
 struct member_texts core_texts_of_record(const struct hs_record_fields *f, enum texts_fault fault);
 struct member_texts core_texts_of(const struct hs_core *c, uint32_t ix);
+bool core_shares_zone(const struct hs_core *c, uint32_t ix);
 
 /* member_tags.c */
 const char *core_tags_of(const struct hs_core *c, uint32_t ix);
@@ -93,6 +94,7 @@ struct neighbour *core_neighbour_of(const struct hs_core *c, uint16_t ix);
 void core_owe(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what);
 void core_owe_no_more(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what);
 void core_owe_all(struct hs_core *c, uint16_t ix, uint32_t what);
+void core_owe_unspared(struct hs_core *c, uint16_t ix);
 void core_hurry(struct hs_core *c, struct neighbour *n);
 void core_hurry_all(struct hs_core *c);
 void core_owe_bans(struct hs_core *c);

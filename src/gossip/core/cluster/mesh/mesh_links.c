@@ -73,6 +73,23 @@ static void find_successors(struct hs_core *c, uint64_t reach[RINGS])
     }
 }
 
+/* The nearest member of this node's zone on one ring, or SELF. These links connect each zone for
+ * the broadcast trees. Rings within zones would delay the failover after the loss of a zone. */
+static uint16_t find_zone_successor(const struct hs_core *c)
+{
+    enum { RING = RINGS - 1 };
+    uint64_t best = UINT64_MAX;
+    uint16_t found = SELF;
+
+    for (uint16_t i = 1; i < c->nodes_hi; i++) {
+        if (distance(c, i, RING) < best && is_on_rings(c, i) && core_shares_zone(c, i)) {
+            found = i;
+            best = distance(c, i, RING);
+        }
+    }
+    return found;
+}
+
 static uint32_t wants_of(struct hs_core *c, uint16_t ix, const uint64_t reach[RINGS])
 {
     const struct entry *e = &c->mesh.entries[ix];
@@ -112,7 +129,7 @@ static bool needs_neighbour(const struct hs_core *c, uint16_t ix)
 {
     const struct entry *e = &c->mesh.entries[ix];
 
-    return !e->is_overlay || (e->wants & (WANT_RING | WANT_HEAL)) != 0;
+    return !e->is_overlay || (e->wants & (WANT_RING | WANT_HEAL | WANT_ZONE)) != 0;
 }
 
 /* Sends a mesh heartbeat, unless the link is already greeted. A capable member without a record
@@ -287,13 +304,17 @@ void core_mesh_review(struct hs_core *c)
     find_successors(c, reach);
     m->is_review_due = false;
     bool has_successor = has_open_successor(c);
+    uint16_t zone_successor = find_zone_successor(c);
+
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
         if (!m->entries[i].is_overlay) {
             if (m->entries[i].key != 0)
                 core_mesh_greet(c, i);
             continue;
         }
-        set_wants(c, i, wants_of(c, i, reach) | (c->found[i] != 0 ? WANT_PROBE : 0U));
+        set_wants(c, i,
+                  wants_of(c, i, reach) | (c->found[i] != 0 ? WANT_PROBE : 0U) |
+                      (i == zone_successor ? WANT_ZONE : 0U));
         if (m->entries[i].wants != 0)
             keep_link(c, i, &r);
         else if (cold_of(c, i)->link_state != LINK_NONE)
