@@ -15,15 +15,19 @@ enum {
     HS_OFF_TREE_FLAGS = 20,
     HS_TREE_HDR_LEN = 21,
     HS_TREE_LOWS = 4,
-    HS_ANNOUNCEMENT_MAX = 73,
+    HS_ANNOUNCEMENT_MAX = 77,
+    HS_PATH_UNKNOWN = 0,
+    HS_PATH_PUBLISHER = 1,
 };
 
 /* The flags of a tree frame. */
 enum {
-    HS_TREE_RESET = 1,     /* the sender has forgotten the state of this link */
-    HS_TREE_WANTED = 2,    /* the sender has chosen the receiver, a direct member, as a peer */
-    HS_TREE_RECEIVING = 4, /* a long frame from the receiver is still arriving */
-    HS_TREE_KEY_SUMS = 8,  /* announcements to the parent end with key_sum */
+    HS_TREE_RESET = 1,        /* the sender has forgotten the state of this link */
+    HS_TREE_WANTED = 2,       /* the sender has chosen the receiver, a direct member, as a peer */
+    HS_TREE_RECEIVING = 4,    /* a long frame from the receiver is still arriving */
+    HS_TREE_KEY_SUMS = 8,     /* announcements to the parent end with key_sum */
+    HS_TREE_READS_PATHS = 16, /* the sender reads frames with HS_TREE_PATHS */
+    HS_TREE_PATHS = 32,       /* announcements end with a path, or are short */
 };
 
 /* The flags of an announcement. Only nodes with HS_ABLE_STREAMS understand values from 8 up. */
@@ -36,6 +40,16 @@ enum {
     HS_TREE_SINCE_JOIN = 32, /* held_n counts the messages since the receiver became a member */
     HS_TREE_ASK = 64,        /* the sender wants the receiver's position at once */
     HS_TREE_IDLE = 128,      /* the sender holds no message, and sends idle_ms instead of held_n */
+};
+
+/* In a frame with HS_TREE_PATHS, combinations that are otherwise meaningless have these meanings. A
+ * short announcement has only `key` and `next`. */
+enum {
+    HS_TREE_STANDBY = HS_TREE_RESEND, /* the sender wants each new position soon */
+    /* Short: only the position has changed. The position 0 asks for a full announcement. */
+    HS_TREE_BRIEF = HS_TREE_PARENT | HS_TREE_ORPHAN,
+    HS_TREE_DIGEST =
+        HS_TREE_BRIEF | HS_TREE_RESEND, /* short: `key` is a hash of the idle streams */
 };
 
 struct hs_run {
@@ -52,9 +66,16 @@ struct hs_announcement {
     uint64_t key_sum;            /* sum of the keys of the nodes at lows[0], if has_key_sum */
     uint32_t held_n, age_ms;
     uint32_t idle_ms; /* time since the last message; only with HS_TREE_IDLE */
+    uint32_t path;    /* from the publisher to the sender; a smaller number is a shorter path */
     uint8_t flags;
     bool has_key_sum; /* set with HS_TREE_PARENT in a frame that has HS_TREE_KEY_SUMS */
+    bool has_path;    /* set in a frame that has HS_TREE_PATHS */
 };
+
+static inline bool hs_announcement_is_short(const struct hs_announcement *a)
+{
+    return a->has_path && (a->flags & HS_TREE_BRIEF) == HS_TREE_BRIEF;
+}
 
 /* A body is a message as frames carry it: two lengths, the channel and the message. */
 uint32_t hs_wire_body_len(const struct hs_publish *p);

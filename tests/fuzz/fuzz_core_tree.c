@@ -97,12 +97,16 @@ static void send_announcement(uint32_t k, const uint8_t *in)
                                 .flags = in[5],
                                 .idle_ms = in[4] * 20000U,
                                 .age_ms = in[6] * 100U,
-                                .lows = {in[7] % 16U, in[7] / 16U, UINT64_MAX, in[6]}};
+                                .lows = {in[7] % 16U, in[7] / 16U, UINT64_MAX, in[6]},
+                                .path = (uint32_t)in[6] << (in[7] % 32U),
+                                .has_path = (in[4] & 0x80) != 0};
+    uint32_t path_flags = a.has_path ? HS_TREE_READS_PATHS | HS_TREE_PATHS : 0;
     uint32_t len = HS_TREE_HDR_LEN + hs_wire_put_announcement(frame + HS_TREE_HDR_LEN, &a);
 
-    hs_wire_finish_tree(
-        frame, in[7] * 8192U,
-        (uint8_t)((in[5] >= 0xf0) | (in[4] / 16U & (HS_TREE_WANTED | HS_TREE_RECEIVING))), len);
+    hs_wire_finish_tree(frame, in[7] * 8192U,
+                        (uint8_t)((in[5] >= 0xf0) | path_flags |
+                                  (in[4] / 16U & (HS_TREE_WANTED | HS_TREE_RECEIVING))),
+                        len);
     receive(k, len);
 }
 

@@ -19,9 +19,12 @@ enum {
     A_AGE = 29,
     A_LOWS = 33,
     A_KEY_SUM = A_LOWS + 8 * HS_TREE_LOWS,
+    PATH_LEN = 4,
+    SHORT_NEXT = 9,
+    SHORT_LEN = 17,
 };
 
-_Static_assert(A_KEY_SUM + 8 == HS_ANNOUNCEMENT_MAX, "the length with positions");
+_Static_assert(A_KEY_SUM + 8 + PATH_LEN == HS_ANNOUNCEMENT_MAX, "the length with positions");
 _Static_assert(HS_RUN_HDR_LEN + WIRE_PUBLISH_LENS + HS_PUBLISH_MAX <= HS_FRAME_FLOOR,
                "every message fits into a run");
 
@@ -93,24 +96,31 @@ uint32_t hs_wire_bodies(const struct hs_view *v, uint32_t skipped_n, uint32_t *m
     return off;
 }
 
-static bool has_key_sums(const struct hs_view *v)
+/* The flags of the announcement at `off`, and which optional fields it has. */
+static struct hs_announcement form_at(const struct hs_view *v, uint32_t off)
 {
-    return (v->frame[HS_OFF_TREE_FLAGS] & HS_TREE_KEY_SUMS) != 0;
+    struct hs_announcement a = {.flags = v->frame[off + A_FLAGS],
+                                .has_path = (v->frame[HS_OFF_TREE_FLAGS] & HS_TREE_PATHS) != 0};
+
+    a.has_key_sum = (a.flags & HS_TREE_PARENT) != 0 && !hs_announcement_is_short(&a) &&
+                    (v->frame[HS_OFF_TREE_FLAGS] & HS_TREE_KEY_SUMS) != 0;
+    return a;
 }
 
-static uint32_t announcement_len(uint8_t flags, bool has_key_sum)
+static uint32_t announcement_len(const struct hs_announcement *a)
 {
-    return (flags & HS_TREE_PARENT) == 0 ? A_LOWS : has_key_sum ? HS_ANNOUNCEMENT_MAX : A_KEY_SUM;
+    uint32_t len = (a->flags & HS_TREE_PARENT) == 0 ? A_LOWS : A_KEY_SUM + (a->has_key_sum ? 8 : 0);
+
+    return hs_announcement_is_short(a) ? SHORT_LEN : len + (a->has_path ? PATH_LEN : 0);
 }
 
 bool wire_tree_valid(const struct hs_view *v)
 {
     uint32_t off = HS_TREE_HDR_LEN;
-    struct hs_announcement a;
 
     while (off < v->len) {
-        if (announcement_len(v->frame[off + A_FLAGS], has_key_sums(v)) > v->len - off ||
-            !hs_wire_announcement_next(v, &off, &a))
+        struct hs_announcement a = form_at(v, off);
+        if (announcement_len(&a) > v->len - off || !hs_wire_announcement_next(v, &off, &a))
             return false;
         if (a.incarnation >= HS_TREE_NUMBER_MAX || a.next >= HS_TREE_NUMBER_MAX ||
             a.held_n > a.next)
@@ -125,24 +135,32 @@ bool hs_wire_announcement_next(const struct hs_view *v, uint32_t *off, struct hs
         return false;
     const uint8_t *p = v->frame + *off;
 
-    *a = (struct hs_announcement){.flags = p[A_FLAGS],
-                                  .key = hs_get64(p + A_KEY),
-                                  .incarnation = hs_get64(p + A_INCARNATION),
-                                  .next = hs_get64(p + A_NEXT),
-                                  .age_ms = hs_get32(p + A_AGE)};
+    *a = form_at(v, *off);
+    *off += announcement_len(a);
+    a->key = hs_get64(p + A_KEY);
+    a->next = hs_get64(p + (hs_announcement_is_short(a) ? SHORT_NEXT : A_NEXT));
+    if (hs_announcement_is_short(a))
+        return true;
+    a->incarnation = hs_get64(p + A_INCARNATION);
+    a->age_ms = hs_get32(p + A_AGE);
     *((a->flags & HS_TREE_IDLE) != 0 ? &a->idle_ms : &a->held_n) = hs_get32(p + A_HELD);
     for (size_t k = 0; (a->flags & HS_TREE_PARENT) != 0 && k < HS_TREE_LOWS; k++)
         a->lows[k] = hs_get64(p + A_LOWS + 8 * k);
-    a->has_key_sum = (a->flags & HS_TREE_PARENT) != 0 && has_key_sums(v);
     a->key_sum = a->has_key_sum ? hs_get64(p + A_KEY_SUM) : 0;
-    *off += announcement_len(a->flags, a->has_key_sum);
+    a->path = a->has_path ? hs_get32(v->frame + *off - PATH_LEN) : HS_PATH_UNKNOWN;
     return true;
 }
 
 uint32_t hs_wire_put_announcement(uint8_t *dst, const struct hs_announcement *a)
 {
+    uint32_t len = announcement_len(a);
+
     dst[A_FLAGS] = a->flags;
     hs_put64(dst + A_KEY, a->key);
+    if (hs_announcement_is_short(a)) {
+        hs_put64(dst + SHORT_NEXT, a->next);
+        return len;
+    }
     hs_put64(dst + A_INCARNATION, a->incarnation);
     hs_put64(dst + A_NEXT, a->next);
     hs_put32(dst + A_HELD, (a->flags & HS_TREE_IDLE) != 0 ? a->idle_ms : a->held_n);
@@ -151,7 +169,9 @@ uint32_t hs_wire_put_announcement(uint8_t *dst, const struct hs_announcement *a)
         hs_put64(dst + A_LOWS + 8 * k, a->lows[k]);
     if (a->has_key_sum)
         hs_put64(dst + A_KEY_SUM, a->key_sum);
-    return announcement_len(a->flags, a->has_key_sum);
+    if (a->has_path)
+        hs_put32(dst + len - PATH_LEN, a->path);
+    return len;
 }
 
 void hs_wire_finish_tree(uint8_t *dst, uint32_t received, uint8_t flags, uint32_t totlen)

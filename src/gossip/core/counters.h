@@ -71,6 +71,7 @@
     X(tree_frames_sent) \
     X(tree_grafts) \
     X(tree_repairs) \
+    X(tree_shortcuts) \
     X(tree_duplicates) \
     X(tree_peers_full) \
     X(tree_streams_evicted) \

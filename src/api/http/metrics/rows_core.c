@@ -245,6 +245,8 @@ static const struct metrics_row rows[] = {
                "Times that this node asked a neighbour to be its parent in a broadcast tree."),
     COUNTER_OF(CORE, "hearsay_core_tree_repairs_total", "", "", "tree_repairs", 0,
                "Times that an announced message was overdue and had to be requested again."),
+    COUNTER_OF(CORE, "hearsay_core_tree_shortcuts_total", "", "", "tree_shortcuts", 0,
+               "Times that this node changed its parent for a shorter path."),
     COUNTER_OF(CORE, "hearsay_core_tree_duplicates_total", "", "", "tree_duplicates", 0,
                "Relayed messages that arrived a second time and were discarded."),
     COUNTER_OF(CORE, "hearsay_core_tree_peers_full_total", "", "", "tree_peers_full", 0,

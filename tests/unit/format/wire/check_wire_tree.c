@@ -21,7 +21,7 @@ static uint32_t build_tree(struct hs_announcement a)
 {
     uint32_t len = HS_TREE_HDR_LEN + hs_wire_put_announcement(frame + HS_TREE_HDR_LEN, &a);
 
-    hs_wire_finish_tree(frame, 600, true, len);
+    hs_wire_finish_tree(frame, 600, HS_TREE_RESET | (a.has_path ? HS_TREE_PATHS : 0), len);
     return len;
 }
 
@@ -80,6 +80,37 @@ START_TEST(only_an_announcement_to_the_parent_has_positions)
 }
 END_TEST
 
+static const struct {
+    struct hs_announcement a;
+    uint32_t len;
+} WITH_PATHS[] = {
+    {{.flags = HS_TREE_STANDBY, .incarnation = 2, .path = 0x01020304}, 37},
+    {{.flags = HS_TREE_PARENT, .incarnation = 2, .path = 9, .lows = {1, 2, 3, 4}}, 69},
+    {{.flags = HS_TREE_BRIEF}, 17},
+    {{.flags = HS_TREE_DIGEST}, 17},
+};
+
+START_TEST(with_paths_an_announcement_ends_with_its_path_or_is_short)
+{
+    struct hs_announcement got, a = WITH_PATHS[_i].a;
+    uint32_t off = HS_TREE_HDR_LEN;
+
+    a.key = 1;
+    a.next = 4;
+    a.has_path = true;
+    uint32_t len = build_tree(a);
+
+    ck_assert_uint_eq(len, HS_TREE_HDR_LEN + WITH_PATHS[_i].len);
+    ck_assert_uint_eq(hs_get32(frame + len - 4), hs_announcement_is_short(&a) ? a.next : a.path);
+    ck_assert_int_eq(hs_wire_check(frame, len, &v), HS_WIRE_OK);
+    ck_assert(hs_wire_announcement_next(&v, &off, &got));
+    ck_assert(got.flags == a.flags && got.key == a.key && got.next == a.next);
+    ck_assert(got.incarnation == a.incarnation && got.path == a.path && got.lows[3] == a.lows[3]);
+    for (uint32_t cut = HS_LIGHT_HDR_LEN; cut < len; cut++)
+        ck_assert_int_eq(wire_verdict(frame, cut, &v) == HS_WIRE_OK, cut == HS_TREE_HDR_LEN);
+}
+END_TEST
+
 static const struct hs_announcement IMPOSSIBLE[] = {
     {.next = 3, .held_n = 4}, {.next = HS_TREE_NUMBER_MAX}, {.incarnation = HS_TREE_NUMBER_MAX}};
 
@@ -97,6 +128,7 @@ int main(void)
     tcase_add_test(t, a_run_has_a_header_and_bodies);
     tcase_add_test(t, a_run_that_is_empty_or_beyond_the_last_number_is_refused);
     tcase_add_test(t, only_an_announcement_to_the_parent_has_positions);
+    tcase_add_loop_test(t, with_paths_an_announcement_ends_with_its_path_or_is_short, 0, 4);
     tcase_add_loop_test(t, an_impossible_announcement_is_refused, 0, 3);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);

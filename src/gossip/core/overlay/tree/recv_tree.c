@@ -63,7 +63,7 @@ static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *r
         core_act(c, HS_ACT_STORE)->off = (uint32_t)(stored - c->mesh.tree->bytes);
     else
         memcpy(stored, v->frame, v->len);
-    tree_stream_advance(c, s, end);
+    tree_stream_advance(c, s, end, v->len);
     if (run->is_marked) {
         tree_pace_mark(s);
         tree_pace_report(c, s, false);
@@ -105,6 +105,7 @@ void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_event *ev
         s->may_skip = false;
     }
     if (run.first <= s->next) {
+        tree_parent_delivers(c, s, peer, end);
         take_run(c, s, &run, ev);
     } else if (peer == s->parent) {
         e->oldest = run.first;
@@ -114,7 +115,7 @@ void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_event *ev
 }
 
 /* Decides from which message this node starts to receive a newly discovered stream. */
-static struct stream *learn_stream(struct hs_core *c, struct stream *s,
+static struct stream *learn_stream(struct hs_core *c, struct stream *s, uint32_t peer,
                                    const struct hs_announcement *a)
 {
     const struct tree *t = c->mesh.tree;
@@ -126,7 +127,10 @@ static struct stream *learn_stream(struct hs_core *c, struct stream *s,
         bool has_forgotten = t->owed_from != t->joined_at;
         bool is_owed = (a->flags & HS_TREE_SINCE_JOIN) != 0 && !has_forgotten;
         s->oldest = s->next = a->next - (is_owed ? a->held_n : 0);
-        tree_owe_now(c, s, t->open);
+        bool is_idle = a->has_path && (a->flags & HS_TREE_IDLE) != 0;
+
+        /* Without a reply, the peer offers the next message as it would to any node. */
+        tree_owe_now(c, s, t->open & ~(is_idle ? peer_bit(peer) : 0));
     }
     return s;
 }
@@ -145,7 +149,8 @@ static void skip_unowed(struct hs_core *c, struct stream *s, const struct hs_ann
 
 /* Records that a stream has ended; `s` is NULL if unknown. Even streams older than this node are
  * recorded, because all other nodes may restart before a partitioned node returns to ask. */
-static void read_end(struct hs_core *c, struct stream *s, const struct hs_announcement *a)
+static void read_end(struct hs_core *c, struct stream *s, uint32_t peer,
+                     const struct hs_announcement *a)
 {
     const struct tree *t = c->mesh.tree;
 
@@ -153,7 +158,7 @@ static void read_end(struct hs_core *c, struct stream *s, const struct hs_announ
         (a->idle_ms >= REMEMBER_MS || t->streams_n >= t->streams_max / 2))
         return;
     if (s == NULL)
-        s = learn_stream(c, tree_stream_add(c, a->key, a->incarnation), a);
+        s = learn_stream(c, tree_stream_add(c, a->key, a->incarnation), peer, a);
     skip_unowed(c, s, a);
     if (!s->has_ended)
         tree_stream_end(c, s);
@@ -175,7 +180,7 @@ static struct stream *announced_stream(struct hs_core *c, uint32_t peer,
             return NULL;
         s = tree_stream_find_exact(c->mesh.tree, a->key, a->incarnation);
     }
-    const struct stream *present = tree_stream_find(c->mesh.tree, a->key);
+    struct stream *present = tree_stream_find(c->mesh.tree, a->key);
     bool is_outdated = present != NULL && a->incarnation < present->incarnation;
 
     if (is_outdated && !has_ended)
@@ -183,12 +188,12 @@ static struct stream *announced_stream(struct hs_core *c, uint32_t peer,
     if (has_ended || (s != NULL && s->has_ended)) {
         if (s != NULL && (!has_ended || a->next < s->next))
             tree_owe(c, s, peer_bit(peer));
-        read_end(c, s, a);
+        read_end(c, s, peer, a);
         return NULL;
     }
     if (s != NULL || is_outdated)
         return s;
-    return learn_stream(c, tree_stream_start(c, a->key, a->incarnation), a);
+    return learn_stream(c, tree_stream_start(c, a->key, a->incarnation), peer, a);
 }
 
 /* Makes the peer a child: this node forwards the stream to it, starting at `position`. */
@@ -206,44 +211,120 @@ static void adopt(struct hs_core *c, struct stream *s, uint32_t peer, uint64_t p
         p->in_flight = 0;
     t->backlog |= peer_bit(peer);
     t->sources[s->has_tickets].is_shared |= is_own(t, s);
-    if (position < s->oldest)
-        tree_owe_now(c, s, peer_bit(peer)); /* tell the peer that those messages are gone */
+    /* Tell the peer that those messages are gone, or tell it the path before the messages. */
+    if (position < s->oldest || (t->reads_paths & ~s->told & peer_bit(peer)) != 0)
+        tree_owe_now(c, s, peer_bit(peer));
 }
 
-static void read_announcement(struct hs_core *c, uint32_t peer, const struct hs_announcement *a)
+static void read_position(struct hs_core *c, struct stream *s, uint32_t peer, uint64_t position)
 {
     struct tree *t = c->mesh.tree;
-    struct stream *s = announced_stream(c, peer, a);
-    uint32_t bit = peer_bit(peer);
-
-    if (s == NULL)
-        return;
     struct edge *e = &s->edges[peer];
 
-    skip_unowed(c, s, a);
-    if (a->next > e->next)
+    if (position > e->next)
         e->moved_at = t->peers[peer].progress_at = c->now.mono.ms;
-    if (s == own_stream(t) && a->next > t->confirmed)
-        t->confirmed = a->next;
-    if ((a->flags & HS_TREE_ASK) != 0)
-        tree_owe_now(c, s, bit);
-    s->heard |= bit;
-    s->attached = (a->flags & HS_TREE_ORPHAN) != 0 ? s->attached & ~bit : s->attached | bit;
-    e->oldest = a->next - a->held_n;
-    e->next = a->next;
-    memcpy(e->lows, a->lows, sizeof(e->lows));
-    e->key_sum = a->key_sum;
-    if ((a->flags & HS_TREE_PARENT) == 0)
+    if (s == own_stream(t) && position > t->confirmed)
+        t->confirmed = position;
+    e->next = position;
+}
+
+/* Reads whether the peer has a parent, and whether this node is its parent or its standby. */
+static void read_role(struct hs_core *c, struct stream *s, uint32_t peer,
+                      const struct hs_announcement *a)
+{
+    uint32_t bit = peer_bit(peer);
+    bool is_orphan = (a->flags & HS_TREE_ORPHAN) != 0, is_child = (a->flags & HS_TREE_PARENT) != 0;
+    bool is_covered = a->has_path && !is_child && (a->flags & HS_TREE_STANDBY) != 0;
+
+    s->attached = is_orphan ? s->attached & ~bit : s->attached | bit;
+    /* The peer may have forgotten this node's path, or may have missed a message meanwhile. */
+    if (a->has_path && ((!is_child && (s->children & bit) != 0) ||
+                        (is_covered && (s->covered & bit) == 0 && a->next < s->next)))
+        tree_owe_soon(c, s, bit);
+    s->covered = is_covered ? s->covered | bit : s->covered & ~bit;
+    if (!is_child)
         s->children &= ~bit;
     else if ((a->flags & HS_TREE_RESEND) != 0 || (s->children & bit) == 0)
         adopt(c, s, peer, a->next);
     s->served |= bit;
-    if ((a->flags & HS_TREE_ORPHAN) != 0 && a->next >= s->next)
+    if (is_orphan && a->next >= s->next)
         s->served &= ~bit;
-    else if ((a->flags & HS_TREE_ORPHAN) != 0)
+    else if (is_orphan)
         tree_owe_now(c, s, bit);
+}
+
+static void read_full(struct hs_core *c, uint32_t peer, const struct hs_announcement *a)
+{
+    struct stream *s = announced_stream(c, peer, a);
+
+    if (s == NULL)
+        return;
+    struct edge *e = &s->edges[peer];
+    bool has_moved = a->path != e->path;
+
+    skip_unowed(c, s, a);
+    read_position(c, s, peer, a->next);
+    if ((a->flags & HS_TREE_ASK) != 0)
+        tree_owe_now(c, s, peer_bit(peer));
+    s->heard |= peer_bit(peer);
+    e->oldest = a->next - a->held_n;
+    memcpy(e->lows, a->lows, sizeof(e->lows));
+    e->key_sum = a->key_sum;
+    e->path = a->path;
+    read_role(c, s, peer, a);
     tree_parent_offered(c, s, peer);
+    tree_parent_shorten(c, s, peer);
+    tree_standby_choose(c, s);
+    if (has_moved && tree_path_helps(c, s, peer))
+        tree_owe_soon(c, s, peer_bit(peer));
     tree_pace_report(c, s, false);
+}
+
+/* A brief announcement updates the peer's last full announcement. If this node has dropped that
+ * announcement, it asks for another. */
+static void read_brief(struct hs_core *c, uint32_t peer, const struct hs_announcement *a)
+{
+    struct tree *t = c->mesh.tree;
+    struct stream *s = tree_stream_find(t, a->key);
+
+    if (a->next == 0) {
+        if (s != NULL)
+            tree_owe_now(c, s, peer_bit(peer));
+    } else if (s == NULL || (s->heard & peer_bit(peer)) == 0 ||
+               (is_own(t, s) && a->next > s->next)) {
+        t->peers[peer].unknown_key = a->key;
+        t->urgent |= peer_bit(peer);
+    } else {
+        read_position(c, s, peer, a->next);
+        tree_parent_offered(c, s, peer);
+        tree_parent_shorten(c, s, peer);
+    }
+}
+
+static void read_announcement(struct hs_core *c, uint32_t peer, const struct hs_announcement *a)
+{
+    if (!hs_announcement_is_short(a))
+        read_full(c, peer, a);
+    else if (a->flags == HS_TREE_BRIEF)
+        read_brief(c, peer, a);
+    else if (a->flags == HS_TREE_DIGEST)
+        tree_introduction_digest(c, peer, a->key);
+}
+
+static void read_flags(struct hs_core *c, uint32_t peer, uint8_t flags)
+{
+    struct tree *t = c->mesh.tree;
+    struct tree_peer *p = &t->peers[peer];
+    uint32_t bit = peer_bit(peer);
+
+    t->choosers = (flags & HS_TREE_WANTED) != 0 ? t->choosers | bit : t->choosers & ~bit;
+    t->reads_paths |= (flags & HS_TREE_READS_PATHS) != 0 ? bit & t->modern : 0;
+    tree_peer_locate(c, peer);
+    if ((flags & HS_TREE_RESET) != 0)
+        tree_peer_reset(c, peer);
+    if ((flags & HS_TREE_RECEIVING) != 0)
+        p->progress_at = p->moved_at = c->now.mono.ms;
+    tree_introduction_frame(c, peer);
 }
 
 void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_event *ev)
@@ -266,11 +347,7 @@ void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_event *e
 
     p->awaited_at = 0;
     p->chosen_on = ev->link;
-    t->choosers = is_wanted ? t->choosers | peer_bit(peer) : t->choosers & ~peer_bit(peer);
-    if ((v->frame[HS_OFF_TREE_FLAGS] & HS_TREE_RESET) != 0)
-        tree_peer_reset(c, peer);
-    if ((v->frame[HS_OFF_TREE_FLAGS] & HS_TREE_RECEIVING) != 0)
-        p->progress_at = p->moved_at = c->now.mono.ms;
+    read_flags(c, peer, v->frame[HS_OFF_TREE_FLAGS]);
     p->in_flight -= acknowledged < p->in_flight ? acknowledged : p->in_flight;
     p->waits_at = t->stored;
     p->moved_at = acknowledged > 0 ? c->now.mono.ms : p->moved_at;
@@ -294,7 +371,7 @@ static void store_direct(struct hs_core *c, struct stream *s, const struct hs_pu
         return;
     }
     hs_wire_build_run(tree_buffer_append(c, s, len, s->next + 1, 1), &run, message);
-    tree_stream_advance(c, s, s->next + 1);
+    tree_stream_advance(c, s, s->next + 1, len);
 }
 
 /* A message can arrive twice: directly from its publisher, and through the broadcast tree. Returns

@@ -17,14 +17,16 @@ enum {
     BLOCK_BYTES = HS_FRAME_FLOOR, /* a repair buffer block fits the largest batch */
     BLOCK_RUNS = 2048,
     BLOCKS_MAX = HS_REPAIR_MIB,
-    RETENTION_MS = 60000,      /* an older message is no longer worth delivering */
-    REPAIR_MS = 200,           /* repair timeout; far above a broadcast's normal latency */
-    SLACK_MAX_MS = 2000,       /* a longer timer delay is a stall, not overload */
-    ACK_BYTES = 256 * 1024,    /* a peer acknowledges after receiving this many bytes */
-    LINK_BYTES = 1024 * 1024,  /* sending on a link pauses at this many unacknowledged bytes */
-    WINDOW_MAX = 1 << 20,      /* largest send window: 200 MB/s at a 5 ms round trip */
-    STUCK_MS = 2000,           /* publishers stop waiting for a peer stalled this long */
-    REMEMBER_MS = 3600 * 1000, /* how long to keep a departed publisher's last position */
+    RETENTION_MS = 60000, /* an older message is no longer worth delivering */
+    REPAIR_MS = 200,      /* repair timeout; far above a broadcast's normal latency */
+    STANDBY_MS = 40, /* a standby's delay, after which a child usually has the message already */
+    TREE_FRAME_BYTES = 16 * 1024, /* size limit of a tree frame: about 450 announcements */
+    SLACK_MAX_MS = 2000,          /* a longer timer delay is a stall, not overload */
+    ACK_BYTES = 256 * 1024,       /* a peer acknowledges after receiving this many bytes */
+    LINK_BYTES = 1024 * 1024,     /* sending on a link pauses at this many unacknowledged bytes */
+    WINDOW_MAX = 1 << 20,         /* largest send window: 200 MB/s at a 5 ms round trip */
+    STUCK_MS = 2000,              /* publishers stop waiting for a peer stalled this long */
+    REMEMBER_MS = 3600 * 1000,    /* how long to keep a departed publisher's last position */
 };
 
 /* One peer's progress in one message stream, as far as this node knows. */
@@ -34,6 +36,7 @@ struct edge {
     uint64_t lows[HS_TREE_LOWS]; /* children only: lowest positions in the child's subtree */
     uint64_t key_sum;            /* children only: sum of ID hashes of nodes that reached lows[0] */
     int64_t moved_at;            /* monotonic ms when the peer last advanced or fell behind */
+    uint32_t path;               /* the peer's path (tree_paths.c) */
 };
 
 /* Tracks messages that a peer has announced but that have not arrived (tree_parent.c). */
@@ -41,6 +44,8 @@ struct gap {
     uint64_t target;  /* the gap is closed once stream.next reaches this number */
     int64_t since;    /* monotonic ms when the wait began */
     int64_t asked_at; /* monotonic ms when the parent was chosen */
+    int64_t calm_at;  /* monotonic ms before which a shorter path changes no parent */
+    int64_t calm_ms;  /* the length of that pause, or 0 if the parents have been reliable since */
     bool was_flowing; /* the previous parent was still sending when it was replaced */
     uint8_t tries;    /* repair requests since this node was last up to date */
 };
@@ -55,20 +60,29 @@ struct stream {
     uint64_t reported[HS_TREE_LOWS]; /* subtree positions last reported to the parent */
     int64_t born_at, active_at;      /* monotonic ms of the first message and the last change */
     int64_t kept_until;              /* before this monotonic ms, evict only if the table is full */
-    uint64_t missed_n;               /* lost messages that have not been reported yet */
-    uint64_t ticket;                 /* publisher's queue number for a large send window, or 0 */
-    int64_t turn_at; /* monotonic ms when the large window was granted or used, or 0 */
+    uint64_t asked_for; /* 1 + the missing message that all peers were last asked for */
+    uint64_t missed_n;  /* lost messages that have not been reported yet */
+    uint64_t ticket;    /* publisher's queue number for a large send window, or 0 */
+    int64_t turn_at;    /* monotonic ms when the large window was granted or used, or 0 */
     struct gap gap;
     uint32_t heard;    /* peers that have announced the stream */
     uint32_t attached; /* peers known to have a parent or to be the publisher */
     uint32_t children;
-    uint32_t served; /* peers that have or were offered a parent; announcing to them can wait */
-    uint32_t chain;  /* 1 + index of the next stream in the hash bucket */
-    uint8_t parent;
-    bool asks_resend; /* the next announcement asks the parent to retransmit */
-    bool may_skip;    /* treat messages missing before the parent's next batch as lost */
-    bool has_tickets; /* carries send window requests (tree_tickets.c), not client messages */
-    bool has_ended;   /* only the final position is kept, so lagging nodes can detect loss */
+    uint32_t served;  /* peers that have or were offered a parent; announcing to them can wait */
+    uint32_t told;    /* peers whose last full announcement still holds, apart from the position */
+    uint32_t stale;   /* peers that missed so many bytes that they get a full announcement */
+    uint32_t covered; /* peers that have chosen this node as their standby */
+    uint32_t asked;   /* peers whose next announcement asks for a reply */
+    uint32_t unannounced_bytes; /* received since all peers were last owed an announcement */
+    uint32_t path;              /* on which this node got the last message (tree_paths.c) */
+    uint32_t chain;             /* 1 + index of the next stream in the hash bucket */
+    uint8_t parent, standby;
+    bool is_listed;    /* the stream is in tree.listed */
+    bool is_repairing; /* the parent was late, so the peers may lack the next message too */
+    bool asks_resend;  /* the next announcement asks the parent to retransmit */
+    bool may_skip;     /* treat messages missing before the parent's next batch as lost */
+    bool has_tickets;  /* carries send window requests (tree_tickets.c), not client messages */
+    bool has_ended;    /* only the final position is kept, so lagging nodes can detect loss */
     struct hs_node_id publisher; /* all zeros until the publisher is removed from the cluster */
     struct edge edges[PEERS_MAX];
 };
@@ -98,10 +112,13 @@ struct tree_peer {
     uint64_t cursor;          /* next entry of tree.runs to consider sending to the peer */
     uint64_t waits_at;        /* value of tree.stored when in_flight reached ACK_BYTES */
     int64_t moved_at;         /* monotonic ms when in_flight last changed */
+    int64_t due_at;           /* monotonic ms when the next frame is due; valid with tree.timed */
+    int64_t introduces_at;    /* monotonic ms; valid with tree.unintroduced */
+    uint64_t unknown_key;     /* of a brief announcement that this node could not apply, or 0 */
     uint32_t in_flight;       /* bytes sent to the peer and not yet acknowledged */
     uint32_t received;        /* bytes received from the peer and not yet acknowledged */
     uint16_t node;
-    bool owes_reset;
+    bool owes_reset, owes_digest;
     bool owes_receiving; /* set HS_TREE_RECEIVING in the next frame to the peer */
 };
 
@@ -135,21 +152,28 @@ struct window_turn {
 };
 
 struct tree {
-    uint32_t modern;    /* peers that advertise HS_ABLE_STREAMS */
-    uint32_t chosen;    /* full-mesh members that this node selected as peers */
-    uint32_t choosers;  /* full-mesh members that selected this node as a peer */
-    uint32_t open;      /* bit mask of the entries in use in `peers` */
-    uint32_t urgent;    /* peers that get a tree frame at the end of this step */
-    uint32_t owed;      /* peers for which a stream announcement is pending */
-    uint32_t backlog;   /* peers that may have unsent batches and can accept more */
-    uint32_t turn;      /* the peer that got the last periodic announcement */
-    bool has_ignored;   /* a tree frame was dropped because its sender was not a peer */
-    int64_t tick_at;    /* monotonic ms when the timer is due; 0 if not armed */
-    int64_t joined_at;  /* monotonic ms when this node joined the cluster, or 0 */
-    int64_t owed_from;  /* streams begun after this monotonic ms must arrive in full */
-    int64_t late_ms;    /* how late the timer ran recently */
-    int64_t changed_at; /* monotonic ms of the last peer change while streams existed, or 0 */
-    int64_t chosen_at;  /* monotonic ms when tree_choose_peers() last selected peers */
+    uint32_t modern;        /* peers that advertise HS_ABLE_STREAMS */
+    uint32_t reads_paths;   /* peers that have sent HS_TREE_READS_PATHS */
+    uint32_t remote;        /* peers in another zone, as of tree_peer_locate() */
+    uint32_t unintroduced;  /* peers that may not know the idle streams */
+    uint32_t chosen;        /* full-mesh members that this node selected as peers */
+    uint32_t choosers;      /* full-mesh members that selected this node as a peer */
+    uint32_t open;          /* bit mask of the entries in use in `peers` */
+    uint32_t urgent;        /* peers that get a tree frame at the end of this step */
+    uint32_t owed;          /* peers for which a stream announcement is pending */
+    uint32_t backlog;       /* peers that may have unsent batches and can accept more */
+    uint32_t timed;         /* peers whose pending announcements have a deadline */
+    uint32_t due;           /* peers that get their pending announcements at the end of this step */
+    bool has_ignored;       /* a tree frame was dropped because its sender was not a peer */
+    int64_t tick_at;        /* monotonic ms when the timer is due; 0 if not armed */
+    int64_t lazy_at;        /* monotonic ms from which a tick sends all announcements, or 0 */
+    int64_t joined_at;      /* monotonic ms when this node joined the cluster, or 0 */
+    int64_t owed_from;      /* streams begun after this monotonic ms must arrive in full */
+    int64_t late_ms;        /* how late the timer ran recently */
+    int64_t parent_late_ms; /* how long parents recently sent a message after its announcement */
+    int64_t faded_at;       /* monotonic ms when both last faded */
+    int64_t changed_at;     /* monotonic ms of the last peer change while streams existed, or 0 */
+    int64_t chosen_at;      /* monotonic ms when tree_choose_peers() last selected peers */
     bool is_choice_due;
     bool is_streaming; /* some member is known to have published a message */
     bool has_backlog;  /* delivery to local subscribers is behind (HS_CMD_BACKLOG) */
@@ -168,7 +192,8 @@ struct tree {
     struct window_turn window;
     uint32_t active_n; /* streams with a message in the last second */
 
-    uint32_t streams_n;
+    uint32_t streams_n, listed_n;
+    uint32_t obsolete_ix;         /* where the search for an obsolete stream continues */
     uint64_t runs_from, runs_end; /* range of sequence numbers in use in `runs` */
     uint64_t stored;              /* total bytes ever added to the repair buffer */
     uint64_t places;              /* a bit for each block in use */
@@ -179,6 +204,7 @@ struct tree {
     uint32_t blocks_max, streams_max;
     uint32_t *buckets; /* hash table of streams_max entries: stream index + 1 */
     uint32_t *owes;    /* per stream: peers for which an announcement is pending */
+    uint32_t *listed;  /* indexes of the streams that may have work (tree_owed.c) */
     struct stream *streams;
     struct stored_run *runs; /* ring buffer, indexed by run_at() */
     uint8_t *bytes;
@@ -234,6 +260,18 @@ static inline uint32_t tree_audience(const struct tree *t, const struct stream *
     return s->has_tickets || s->has_ended ? t->modern : t->open;
 }
 
+/* The peers that get only the announcements that they need. Older versions expect every position,
+ * and a direct member's announcements are its sign of life (tree_choice.c). */
+static inline uint32_t tree_frugal_peers(const struct tree *t)
+{
+    return t->reads_paths & ~(t->chosen | t->choosers);
+}
+
+static inline bool path_is_shorter(uint32_t path, uint32_t than)
+{
+    return path != HS_PATH_UNKNOWN && (than == HS_PATH_UNKNOWN || path < than);
+}
+
 static inline bool tree_changed_within(const struct hs_core *c, int64_t ms)
 {
     return c->mesh.tree->changed_at != 0 && c->now.mono.ms - c->mesh.tree->changed_at < ms;
@@ -267,18 +305,47 @@ struct stream *tree_stream_add(struct hs_core *c, uint64_t key, uint64_t incarna
 void tree_stream_end(struct hs_core *c, struct stream *s);
 bool tree_report_missed(struct hs_core *c, struct stream *s);
 void tree_stream_skip(struct hs_core *c, struct stream *s, uint64_t position);
-void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position);
-void tree_owe(struct hs_core *c, const struct stream *s, uint32_t peers);
-void tree_owe_now(struct hs_core *c, const struct stream *s, uint32_t peers);
+void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position, uint32_t len);
+
+/* tree_owed.c */
 void tree_schedule(struct hs_core *c);
+void tree_schedule_at(struct hs_core *c, int64_t at);
+void tree_stream_list(struct hs_core *c, struct stream *s);
+void tree_owe(struct hs_core *c, struct stream *s, uint32_t peers);
+void tree_owe_soon(struct hs_core *c, struct stream *s, uint32_t peers);
+void tree_owe_now(struct hs_core *c, struct stream *s, uint32_t peers);
+void tree_owe_position(struct hs_core *c, struct stream *s, uint32_t len);
+int64_t tree_frames_at(const struct tree *t);
+void tree_frames_tick(struct hs_core *c);
+
+/* tree_announce.c */
+void tree_announce(struct hs_core *c, uint32_t peer);
+
+/* tree_introduction.c */
+uint64_t tree_idle_digest(struct hs_core *c);
+void tree_introduce(struct hs_core *c, uint32_t peer);
+void tree_introduction_frame(struct hs_core *c, uint32_t peer);
+void tree_introduction_digest(struct hs_core *c, uint32_t peer, uint64_t digest);
+void tree_introduction_tick(struct hs_core *c);
+
+/* tree_paths.c */
+uint32_t tree_path_via(const struct hs_core *c, const struct stream *s, uint32_t peer);
+bool tree_path_helps(const struct hs_core *c, const struct stream *s, uint32_t peer);
+int64_t tree_path_hops(const struct stream *s);
+uint32_t tree_deferred_peers(const struct tree *t, const struct stream *s);
+void tree_path_set(struct hs_core *c, struct stream *s, uint32_t path);
+void tree_standby_choose(struct hs_core *c, struct stream *s);
 
 /* tree_parent.c */
 void tree_parent_drop(struct hs_core *c, struct stream *s);
 void tree_parent_offered(struct hs_core *c, struct stream *s, uint32_t peer);
+void tree_parent_shorten(struct hs_core *c, struct stream *s, uint32_t peer);
+void tree_parent_delivers(struct hs_core *c, struct stream *s, uint32_t peer, uint64_t end);
 bool tree_parent_review(struct hs_core *c, struct stream *s);
 
 /* tree_peers.c */
 uint32_t tree_peer_of(const struct tree *t, uint16_t node);
+void tree_peer_locate(struct hs_core *c, uint32_t peer);
 void tree_peer_reset(struct hs_core *c, uint32_t peer);
 uint32_t tree_peer_open(struct hs_core *c, uint16_t node, struct hs_link link);
 void tree_peer_review(struct hs_core *c, uint32_t peer);
@@ -292,6 +359,7 @@ bool tree_choose_peers(struct hs_core *c);
 /* tree_pace.c */
 void tree_pace_lows(const struct hs_core *c, const struct stream *s, uint64_t lows[HS_TREE_LOWS]);
 void tree_pace_mark(struct stream *s);
+void tree_pace_advance(struct hs_core *c, struct stream *s);
 bool tree_pace_published(struct hs_core *c, struct stream *s, uint32_t len);
 void tree_pace_watch(struct hs_core *c);
 bool tree_pace_has_spread(const struct hs_core *c, const struct stream *s, uint64_t position);
@@ -305,6 +373,9 @@ void tree_stable_update(struct hs_core *c, struct stream *s);
 /* tree_publish.c */
 bool tree_own_heard(struct hs_core *c, const struct hs_announcement *a);
 void tree_publish_ticket(struct hs_core *c, uint64_t ticket);
+
+/* tree_commands.c */
+void tree_flush_ask(struct hs_core *c);
 
 /* tree_tickets.c */
 void tree_ticket_read(struct hs_core *c, struct stream *s, const struct hs_view *run);

@@ -11,6 +11,29 @@ static void set_backlog(struct tree *t, bool has_backlog)
     }
 }
 
+/* Asks the peers how far they are in this node's stream. */
+void tree_flush_ask(struct hs_core *c)
+{
+    struct stream *s = own_stream(c->mesh.tree);
+
+    s->asked = c->mesh.tree->open;
+    tree_owe_now(c, s, s->asked);
+    tree_schedule(c);
+}
+
+/* The mark makes every peer's reply due. */
+static void start_flush(struct hs_core *c)
+{
+    struct stream *s = own_stream(c->mesh.tree);
+
+    c->mesh.tree->is_flushing = true;
+    if (s == NULL)
+        return;
+    tree_pace_advance(c, s);
+    tree_pace_mark(s);
+    tree_flush_ask(c);
+}
+
 void core_tree_command(struct hs_core *c, const struct hs_cmd *cmd)
 {
     struct tree *t = c->mesh.tree;
@@ -23,9 +46,7 @@ void core_tree_command(struct hs_core *c, const struct hs_cmd *cmd)
         tree_ticket_wanted(c, (uint32_t)cmd->epoch);
         tree_schedule(c);
     } else {
-        t->is_flushing = true;
-        if (own_stream(t) != NULL)
-            tree_owe_now(c, own_stream(t), t->open);
+        start_flush(c);
     }
 }
 

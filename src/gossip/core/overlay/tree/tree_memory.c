@@ -20,7 +20,7 @@ size_t core_tree_size(const struct hs_core_opts *opts)
         return 0;
     return sizeof(struct tree) +
            (size_t)STREAMS_PER_NODE * opts->nodes_max *
-               (sizeof(struct stream) + 2 * sizeof(uint32_t)) +
+               (sizeof(struct stream) + 3 * sizeof(uint32_t)) +
            blocks_of(opts) * (BLOCK_RUNS * sizeof(struct stored_run) + BLOCK_BYTES) +
            (size_t)HS_LENT_BLOCKS_MAX * BLOCK_BYTES;
 }
@@ -38,7 +38,8 @@ struct tree *core_tree_init(void *mem, const struct hs_core_opts *opts)
     t->runs = (struct stored_run *)(t->streams + t->streams_max);
     t->buckets = (uint32_t *)(t->runs + (size_t)t->blocks_max * BLOCK_RUNS);
     t->owes = t->buckets + t->streams_max;
-    t->bytes = (uint8_t *)(t->owes + t->streams_max);
+    t->listed = t->owes + t->streams_max;
+    t->bytes = (uint8_t *)(t->listed + t->streams_max);
     return t;
 }
 
@@ -63,10 +64,13 @@ static void check_stream(const struct tree *t, const struct stream *s)
     HS_ASSERT(!s->has_ended || (s->parent == NO_PEER && s->children == 0 && !is_own(t, s)));
     HS_ASSERT(s->oldest <= s->next);
     HS_ASSERT(s->oldest == s->next || s->runs_end > t->runs_from);
-    HS_ASSERT(((s->children | s->served | t->owes[s - t->streams]) & ~t->open) == 0);
+    HS_ASSERT(((s->children | s->served | s->told | s->covered | t->owes[s - t->streams]) &
+               ~t->open) == 0);
     HS_ASSERT((t->owes[s - t->streams] & ~t->owed) == 0);
     HS_ASSERT(s->parent == NO_PEER || (t->open & peer_bit(s->parent)) != 0);
     HS_ASSERT(s->parent == NO_PEER || !is_own(t, s));
+    HS_ASSERT(s->is_listed || (t->owes[s - t->streams] == 0 && s->highest <= s->next &&
+                               s->missed_n == 0 && s->ticket == 0));
 }
 
 void core_tree_check(const struct hs_core *c)
@@ -75,6 +79,7 @@ void core_tree_check(const struct hs_core *c)
 
     HS_ASSERT(
         ((t->urgent | t->owed | t->backlog | t->modern | t->chosen | t->choosers) & ~t->open) == 0);
+    HS_ASSERT(((t->timed | t->due | t->reads_paths | t->unintroduced) & ~t->open) == 0);
     HS_ASSERT((uint32_t)__builtin_popcountll(t->places) == t->blocks_n);
     HS_ASSERT(t->runs_end - t->runs_from <= (uint64_t)t->blocks_n * BLOCK_RUNS);
     for (uint32_t left = t->open; left != 0;) {
@@ -82,6 +87,11 @@ void core_tree_check(const struct hs_core *c)
         const struct link *link = &c->links[p->link.ix];
         HS_ASSERT(link->up && link->gen == p->link.gen && link->node == p->node);
     }
-    for (uint32_t i = 0; i < t->streams_n; i++)
+    uint32_t listed_n = 0;
+
+    for (uint32_t i = 0; i < t->streams_n; i++) {
         check_stream(t, &t->streams[i]);
+        listed_n += t->streams[i].is_listed;
+    }
+    HS_ASSERT(listed_n == t->listed_n);
 }

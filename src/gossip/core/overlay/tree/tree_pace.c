@@ -24,6 +24,23 @@ static void insert(uint64_t lows[HS_TREE_LOWS], uint64_t position)
     }
 }
 
+/* The position that the peer must have reported by now. Between two checkpoints, a frugal peer
+ * reports only after many bytes. */
+static uint64_t due_position(const struct tree *t, const struct stream *s, uint32_t peer)
+{
+    return (tree_frugal_peers(t) & peer_bit(peer)) != 0 ? s->marks[0] : s->next;
+}
+
+/* Call before this node's position or its checkpoints advance. */
+void tree_pace_advance(struct hs_core *c, struct stream *s)
+{
+    for (uint32_t left = tree_audience(c->mesh.tree, s); left != 0;) {
+        uint32_t peer = peers_pop(&left);
+        if (s->edges[peer].next >= due_position(c->mesh.tree, s, peer))
+            s->edges[peer].moved_at = c->now.mono.ms;
+    }
+}
+
 /* For how long the peer has been behind without progress. A peer that advances in other streams is
  * busy, and has not stalled. */
 static int64_t still_ms_of(const struct hs_core *c, const struct stream *s, uint32_t peer)
@@ -31,7 +48,9 @@ static int64_t still_ms_of(const struct hs_core *c, const struct stream *s, uint
     const struct edge *e = &s->edges[peer];
     int64_t moved_at = later(e->moved_at, c->mesh.tree->peers[peer].progress_at);
 
-    return e->next >= s->next ? 0 : c->now.mono.ms - moved_at - tree_slack_ms(c);
+    return e->next >= due_position(c->mesh.tree, s, peer)
+               ? 0
+               : c->now.mono.ms - moved_at - tree_slack_ms(c);
 }
 
 bool tree_pace_is_stuck(const struct hs_core *c, const struct stream *s, uint32_t peer)
@@ -129,13 +148,21 @@ bool tree_pace_report(struct hs_core *c, struct stream *s, bool is_tick)
     tree_pace_lows(c, s, lows);
     /* While the whole subtree keeps up, one report per checkpoint is enough. */
     bool has_straggler = is_tick || s->has_tickets || lows[0] < s->marks[MARKS / 2];
+    uint64_t due = due_position(c->mesh.tree, s, s->parent);
+
+    if (lows[0] >= due && s->reported[0] >= due && due < s->next)
+        return false;
 
     for (uint32_t k = 0; k < HS_TREE_LOWS; k++)
         if ((k == 0 || has_straggler) && passes_mark(s, s->reported[k], lows[k]))
             tree_owe_now(c, s, peer_bit(s->parent));
         else if (lows[k] != s->reported[k])
             tree_owe(c, s, peer_bit(s->parent));
-    return lows[0] < s->next;
+    if (lows[0] >= due)
+        return false;
+    tree_stream_list(c, s);
+    tree_schedule(c);
+    return true;
 }
 
 /* The position that all nodes but a few stragglers have reached. */
@@ -158,7 +185,9 @@ static void count_stalls(struct hs_core *c, const struct stream *s)
     struct tree *t = c->mesh.tree;
     uint32_t stalled = 0;
 
-    for (uint32_t left = tree_audience(t, s); left != 0;) {
+    uint32_t others = tree_frugal_peers(t) & s->attached & ~s->children; /* they do not report */
+
+    for (uint32_t left = tree_audience(t, s) & ~others; left != 0;) {
         uint32_t peer = peers_pop(&left);
         if (s->edges[peer].next < s->marks[MARKS / 2] && tree_pace_is_stuck(c, s, peer))
             stalled |= peer_bit(peer);

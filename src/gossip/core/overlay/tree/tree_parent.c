@@ -1,6 +1,7 @@
 /* tree_parent.c - from which peer a node gets a stream, and how it repairs a gap.
  *
- * A node asks only a peer that is ahead. Its descendants are never ahead, so parents form no cycle.
+ * A node asks only a peer that is ahead, or that has the same messages on a shorter path. Neither
+ * is true of its descendants, so parents form no cycle.
  */
 #include "tree.h"
 
@@ -9,6 +10,12 @@ enum {
     SETTLE_MS = 5000,  /* time for all peers to reconnect after a partition */
     DOUBLINGS_MAX = 5, /* limit of the repair back-off; retries do not help a slow receiver */
     FLOWING_MS = 1000, /* longest packet gap on a congested link, with one retransmission */
+    SILENT_MS = 20,    /* the shortest wait for a parent that sends nothing */
+    /* After a repair, the shorter path may be the slow path. The pause before a node returns to it
+     * doubles, until a parent has been on time for TRIAL_MS. */
+    CALM_MS_MIN = 1000,
+    CALM_MS_MAX = 60000,
+    TRIAL_MS = 10000,
 };
 
 static bool holds_next(const struct stream *s, uint32_t peer)
@@ -28,6 +35,35 @@ static void wait_again(struct hs_core *c, struct stream *s, bool has_caught_up)
     if (has_caught_up || c->now.mono.ms - s->gap.since < REPAIR_MS)
         s->gap.tries = 0;
     wait_for_highest(c, s);
+}
+
+/* Whether the parent was chosen so long before the gap that the request explains no delay. */
+static bool is_parent_settled(const struct hs_core *c, const struct stream *s)
+{
+    return (c->mesh.tree->reads_paths & peer_bit(s->parent)) != 0 && s->gap.tries == 0 &&
+           s->gap.since - s->gap.asked_at >= REPAIR_MS;
+}
+
+/* When the missing messages are overdue. A silent parent gets only the time that parents have
+ * recently needed. */
+static int64_t repair_at(const struct hs_core *c, const struct stream *s)
+{
+    const struct tree *t = c->mesh.tree;
+    int64_t at = s->gap.since + ((int64_t)REPAIR_MS << (s->parent == NO_PEER ? 0 : s->gap.tries));
+
+    if (is_parent_settled(c, s))
+        at = sooner(at, later(s->gap.since, t->peers[s->parent].received_at + STANDBY_MS) +
+                            SILENT_MS + 2 * t->parent_late_ms);
+    return at + tree_slack_ms(c);
+}
+
+static void await_repair(struct hs_core *c, struct stream *s)
+{
+    tree_stream_list(c, s);
+    if (repair_at(c, s) > c->now.mono.ms)
+        tree_schedule_at(c, repair_at(c, s));
+    else
+        tree_schedule(c);
 }
 
 /* Makes `peer` the parent and requests the missing messages. `peer` may already be the parent. */
@@ -66,7 +102,45 @@ void tree_parent_offered(struct hs_core *c, struct stream *s, uint32_t peer)
         wait_again(c, s, has_caught_up);
     if (s->parent == NO_PEER && holds_next(s, peer))
         ask(c, s, peer, false);
-    tree_schedule(c);
+    await_repair(c, s);
+}
+
+/* Handles an announcement of a peer that may have a shorter path. The old parent keeps sending
+ * until it hears of the change, and the new parent starts at this node's position. */
+void tree_parent_shorten(struct hs_core *c, struct stream *s, uint32_t peer)
+{
+    const struct edge *e = &s->edges[peer];
+    uint32_t path = tree_path_via(c, s, peer);
+    bool is_keeping_up = s->gap.tries == 0 || s->highest <= s->next;
+
+    if (s->parent == NO_PEER || !path_is_shorter(path, s->path) || e->next < s->next ||
+        e->oldest > s->next || (s->attached & ~s->children & peer_bit(peer)) == 0)
+        return;
+    if (peer != s->parent && (c->now.mono.ms < s->gap.calm_at || !is_keeping_up))
+        return;
+    if (peer != s->parent) {
+        ask(c, s, peer, false);
+        COUNT(c, tree_shortcuts);
+    }
+    tree_path_set(c, s, path);
+}
+
+/* Call before this node takes a run that ends at `end`. */
+void tree_parent_delivers(struct hs_core *c, struct stream *s, uint32_t peer, uint64_t end)
+{
+    struct tree *t = c->mesh.tree;
+    struct gap *g = &s->gap;
+    int64_t now = c->now.mono.ms;
+
+    tree_path_set(c, s, tree_path_via(c, s, s->parent != NO_PEER ? s->parent : peer));
+    if (s->standby == NO_PEER)
+        tree_standby_choose(c, s);
+    if (peer != s->parent)
+        return;
+    if (s->next < g->target && g->target <= end && is_parent_settled(c, s))
+        t->parent_late_ms = later(t->parent_late_ms, sooner(now - g->since, REPAIR_MS));
+    if (now - later(g->asked_at, g->calm_at) >= TRIAL_MS)
+        g->calm_ms = 0;
 }
 
 /* The most advanced peer that holds the next needed message. The parent is the last resort. */
@@ -102,6 +176,12 @@ static void give_up(struct hs_core *c, struct stream *s, int64_t waited_ms)
     uint32_t peer = longest_holder(c->mesh.tree, s);
     bool may_find_holder = c->mesh.tree->open == 0 || tree_changed_within(c, SETTLE_MS);
 
+    if (s->asked_for !=
+        s->next + 1) { /* a frugal peer may hold the message without having said so */
+        s->asked_for = s->next + 1;
+        s->asked = c->mesh.tree->reads_paths;
+        tree_owe_now(c, s, s->asked);
+    }
     if (peer != NO_PEER && waited_ms >= (tree_changed_within(c, SETTLE_MS) ? SETTLE_MS : SKIP_MS)) {
         tree_stream_skip(c, s, s->edges[peer].oldest);
         ask(c, s, peer, true);
@@ -124,30 +204,38 @@ static bool is_link_saturated(const struct hs_core *c, const struct stream *s)
            c->now.mono.ms - s->gap.asked_at < RETENTION_MS / 2;
 }
 
-/* Requests overdue messages on each tick. Returns true while announced messages are missing. */
-bool tree_parent_review(struct hs_core *c, struct stream *s)
+/* Leaves a late parent for `peer`. The parent may be lost, so its path is forgotten. */
+static void repair(struct hs_core *c, struct stream *s, uint32_t peer)
 {
     struct gap *g = &s->gap;
-    int64_t waited_ms = c->now.mono.ms - g->since - tree_slack_ms(c);
 
-    if (s->highest <= s->next)
-        return false;
-    if (g->target <= s->next || c->mesh.tree->has_backlog) {
-        wait_again(c, s, false);
-        return true;
-    }
-    if (waited_ms < (int64_t)REPAIR_MS << (s->parent == NO_PEER ? 0 : g->tries) ||
-        is_link_saturated(c, s))
-        return true;
-    uint32_t peer = best_holder(c->mesh.tree, s);
-
-    if (peer == NO_PEER) {
-        give_up(c, s, waited_ms);
-        return true;
-    }
+    if (g->tries == 0)
+        g->calm_ms = sooner(later(2 * g->calm_ms, CALM_MS_MIN), CALM_MS_MAX);
+    g->calm_at = c->now.mono.ms + g->calm_ms;
     g->was_flowing = is_flowing(c, s);
     g->tries = (uint8_t)sooner(g->tries + 1, DOUBLINGS_MAX);
+    if (s->parent != NO_PEER && s->parent != peer)
+        s->edges[s->parent].path = HS_PATH_UNKNOWN;
+    s->is_repairing = true;
     ask(c, s, peer, false);
+    tree_standby_choose(c, s);
     COUNT(c, tree_repairs);
+}
+
+/* Requests overdue messages. Returns true while announced messages are missing. */
+bool tree_parent_review(struct hs_core *c, struct stream *s)
+{
+    if (s->highest <= s->next)
+        return false;
+    if (s->gap.target <= s->next || c->mesh.tree->has_backlog) {
+        wait_again(c, s, false);
+    } else if (c->now.mono.ms >= repair_at(c, s) && !is_link_saturated(c, s)) {
+        uint32_t peer = best_holder(c->mesh.tree, s);
+        if (peer != NO_PEER)
+            repair(c, s, peer);
+        else
+            give_up(c, s, c->now.mono.ms - s->gap.since - tree_slack_ms(c));
+    }
+    await_repair(c, s);
     return true;
 }

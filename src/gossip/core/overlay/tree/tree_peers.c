@@ -15,19 +15,12 @@ uint32_t tree_peer_of(const struct tree *t, uint16_t node)
     return NO_PEER;
 }
 
-/* Announces the streams of members, and all other streams that had a message recently. */
-static void introduce_streams(struct hs_core *c, uint32_t peer)
+void tree_peer_locate(struct hs_core *c, uint32_t peer)
 {
-    const struct tree *t = c->mesh.tree;
+    struct tree *t = c->mesh.tree;
 
-    for (const struct stream *s = t->streams; s < t->streams + t->streams_n; s++)
-        if (s->next > 0 && c->now.mono.ms - s->active_at < REMEMBER_MS)
-            tree_owe_now(c, s, peer_bit(peer));
-    for (uint32_t i = 0; t->streams_n > 0 && i < c->members.n; i++) {
-        const struct stream *s = tree_stream_find(t, tree_key_of(c, c->members.nodes[i]));
-        if (s != NULL)
-            tree_owe_now(c, s, peer_bit(peer));
-    }
+    t->remote &= ~peer_bit(peer);
+    t->remote |= core_shares_zone(c, t->peers[peer].node) ? 0 : peer_bit(peer);
 }
 
 /* Clears the peer's state. An open peer then gets all announcements again. */
@@ -47,12 +40,15 @@ void tree_peer_reset(struct hs_core *c, uint32_t peer)
         s->served &= ~bit;
         s->heard &= ~bit;
         s->attached &= ~bit;
+        s->told &= ~bit;
+        s->covered &= ~bit;
+        s->standby = s->standby == peer ? NO_PEER : s->standby;
         t->owes[i] &= ~bit;
         if (s->parent == peer)
             tree_parent_drop(c, s);
     }
     if ((t->open & bit) != 0)
-        introduce_streams(c, peer);
+        tree_introduce(c, peer);
 }
 
 /* Makes the node a peer, or moves a peer to another link. NO_PEER if the peer table is full. */
@@ -77,6 +73,8 @@ uint32_t tree_peer_open(struct hs_core *c, uint16_t node, struct hs_link link)
                                         .node = node,
                                         .owes_reset = owes_reset};
     t->open |= bit;
+    t->reads_paths &= ~bit;
+    t->timed &= ~bit;
     t->modern = c->links[link.ix].reads_streams ? t->modern | bit : t->modern & ~bit;
     t->urgent |= owes_reset ? bit : 0;
     tree_peer_reset(c, peer);
@@ -102,6 +100,10 @@ static void close_peer(struct hs_core *c, uint32_t peer)
     t->open &= ~peer_bit(peer);
     t->urgent &= t->open;
     t->owed &= t->open;
+    t->timed &= t->open;
+    t->due &= t->open;
+    t->reads_paths &= t->open;
+    t->unintroduced &= t->open;
     t->backlog &= t->open;
     t->modern &= t->open;
     t->chosen &= t->open;

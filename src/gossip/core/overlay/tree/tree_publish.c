@@ -32,6 +32,7 @@ static struct stream *open_source(struct hs_core *c, bool has_tickets)
 
     s = tree_stream_start(c, has_tickets ? ~key : key, next_incarnation(c, source));
     s->has_tickets = has_tickets;
+    s->path = HS_PATH_PUBLISHER;
     source->place = (uint32_t)(s - t->streams) + 1;
     source->is_shared = false;
     if (!has_tickets)
@@ -55,7 +56,7 @@ static uint32_t publish_run(struct hs_core *c, struct stream *s, const struct hs
     while (run.messages_n < max && len + hs_wire_body_len(&messages[run.messages_n]) <= RUN_BYTES);
     uint8_t *frame = tree_buffer_append(c, s, len, run.first + run.messages_n, run.messages_n);
 
-    tree_stream_advance(c, s, run.first + run.messages_n);
+    tree_stream_advance(c, s, run.first + run.messages_n, len);
     run.is_marked = tree_pace_published(c, s, len);
     hs_wire_build_run(frame, &run, messages);
     return run.messages_n;
@@ -104,6 +105,7 @@ static void rename_own(struct hs_core *c, struct stream *s)
     s->incarnation = next_incarnation(c, &t->sources[s->has_tickets]);
     for (uint64_t end = s->runs_end; end > t->runs_from; end = run_at(t, end - 1)->previous)
         hs_put64(t->bytes + run_at(t, end - 1)->off + HS_OFF_RUN_INCARNATION, s->incarnation);
+    s->heard = 0; /* their brief announcements are about another incarnation */
     tree_owe_now(c, s, t->open);
 }
 

@@ -1,38 +1,11 @@
-/* tree_streams.c - the table of streams, their positions, and their pending announcements.
+/* tree_streams.c - the table of streams, and their positions.
  *
  * The table is independent of the member table, so a node can relay and deliver the messages of a
  * publisher whose record has not arrived yet.
  */
 #include "tree.h"
 
-enum { TICK_MIN_MS = 50, TICK_SPREAD_MS = 100 }; /* jitter keeps nodes from ticking together */
-
-void tree_schedule(struct hs_core *c)
-{
-    struct tree *t = c->mesh.tree;
-
-    if (t->tick_at == 0)
-        t->tick_at = c->now.mono.ms + TICK_MIN_MS + tree_slack_ms(c) / 8 +
-                     hs_prng_below(&c->prng, TICK_SPREAD_MS);
-}
-
-/* Queues an announcement of the stream for the next tree frame to each of `peers`. */
-void tree_owe(struct hs_core *c, const struct stream *s, uint32_t peers)
-{
-    struct tree *t = c->mesh.tree;
-
-    peers &= tree_audience(t, s);
-    t->owes[s - t->streams] |= peers;
-    t->owed |= peers;
-    if (peers != 0)
-        tree_schedule(c);
-}
-
-void tree_owe_now(struct hs_core *c, const struct stream *s, uint32_t peers)
-{
-    tree_owe(c, s, peers);
-    c->mesh.tree->urgent |= peers & tree_audience(c->mesh.tree, s);
-}
+enum { SEARCHED_MAX = 8 }; /* streams that a new stream examines for a place to reuse */
 
 /* Returns the stream with this key that has not ended, or NULL. */
 struct stream *tree_stream_find(const struct tree *t, uint64_t key)
@@ -89,8 +62,11 @@ void core_tree_member_leaves(struct hs_core *c, uint16_t node)
 static struct stream *find_obsolete(struct hs_core *c)
 {
     struct tree *t = c->mesh.tree;
+    int64_t left =
+        t->streams_n < t->streams_max ? sooner(t->streams_n, SEARCHED_MAX) : t->streams_n;
 
-    for (struct stream *s = t->streams; s < t->streams + t->streams_n; s++) {
+    for (; left > 0; left--) {
+        struct stream *s = &t->streams[t->obsolete_ix++ % t->streams_n];
         if (c->now.mono.ms < later(s->kept_until, s->active_at + REMEMBER_MS) || is_own(t, s))
             continue;
         if (s->has_ended || publisher_of(c, s) == NIL16)
@@ -137,8 +113,10 @@ static struct stream *take_place(struct hs_core *c)
     struct tree *t = c->mesh.tree;
     struct stream *s = find_obsolete(c);
 
-    if (s == NULL && t->streams_n < t->streams_max)
+    if (s == NULL && t->streams_n < t->streams_max) {
+        t->streams[t->streams_n].is_listed = false;
         return &t->streams[t->streams_n++];
+    }
     if (s == NULL) {
         s = find_idlest(c);
         COUNT(c, tree_streams_evicted);
@@ -159,7 +137,9 @@ struct stream *tree_stream_add(struct hs_core *c, uint64_t key, uint64_t incarna
                          .born_at = c->now.mono.ms,
                          .active_at = c->now.mono.ms,
                          .chain = t->buckets[key % t->streams_max],
-                         .parent = NO_PEER};
+                         .parent = NO_PEER,
+                         .standby = NO_PEER,
+                         .is_listed = s->is_listed};
     t->buckets[key % t->streams_max] = (uint32_t)(s - t->streams) + 1;
     t->owes[s - t->streams] = 0;
     t->is_streaming = true;
@@ -175,8 +155,8 @@ void tree_stream_end(struct hs_core *c, struct stream *s)
     s->has_ended = true;
     s->oldest = s->next;
     s->runs_from = t->runs_end;
-    s->parent = NO_PEER;
-    s->children = 0;
+    s->parent = s->standby = NO_PEER;
+    s->children = s->covered = s->told = 0;
     s->ticket = 0;
     t->owes[s - t->streams] = 0;
     if (s->next > 0)
@@ -229,26 +209,29 @@ bool tree_report_missed(struct hs_core *c, struct stream *s)
     return true;
 }
 
-/* Call after storing a batch. Schedules forwarding to children and announcements to all peers. */
-void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position)
+/* Call after storing a batch of `len` bytes. Schedules its forwarding and its announcements. */
+void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position, uint32_t len)
 {
     struct tree *t = c->mesh.tree;
-    uint32_t offers = 0;
+    uint32_t lacking = 0;
 
+    tree_pace_advance(c, s);
     for (uint32_t left = tree_audience(t, s); left != 0;) {
         uint32_t peer = peers_pop(&left);
-        struct edge *e = &s->edges[peer];
-        if (e->next >= s->next)
-            e->moved_at = c->now.mono.ms;
-        if (e->next < position && t->peers[peer].awaited_at == 0)
-            t->peers[peer].awaited_at = c->now.mono.ms;
-        if (e->next < position)
-            offers |= peer_bit(peer) & ~(s->served | s->children);
+        lacking |= s->edges[peer].next < position ? peer_bit(peer) : 0;
     }
+    for (uint32_t left = lacking & ~tree_frugal_peers(t); left != 0;) {
+        struct tree_peer *p = &t->peers[peers_pop(&left)];
+        p->awaited_at = p->awaited_at != 0 ? p->awaited_at : c->now.mono.ms;
+    }
+    uint32_t offers = lacking & ~s->children & (s->is_repairing ? t->open : ~s->served);
+
     s->next = position;
     s->active_at = c->now.mono.ms;
     s->served |= offers;
+    s->is_repairing = false;
     t->backlog |= s->children;
-    tree_owe(c, s, t->open);
-    t->urgent |= offers;
+    tree_owe_position(c, s, len);
+    tree_owe_soon(c, s, offers & tree_deferred_peers(t, s));
+    tree_owe_now(c, s, offers & ~tree_deferred_peers(t, s));
 }

@@ -81,7 +81,8 @@ static void count_tickets(struct hs_core *c)
         return;
     w->is_count_due = false;
     w->tickets_n = w->ahead_n = 0;
-    for (struct stream *s = t->streams; s < t->streams + t->streams_n; s++) {
+    for (uint32_t i = 0; i < t->listed_n; i++) {
+        struct stream *s = &t->streams[t->listed[i]];
         if (s->ticket == 0 || s == own)
             continue;
         w->tickets_n++;

@@ -142,7 +142,7 @@ START_TEST(a_peer_that_knows_an_earlier_end_is_told_the_later_end)
     announces(0, (struct hs_announcement){.flags = HS_TREE_ENDED, .next = 9}, 0);
     pass_calm_ms(500);
     announces(0, (struct hs_announcement){.flags = HS_TREE_ENDED, .next = 4}, 0);
-    for (int ms = 0; ms < 200 && told == 0; ms += 10) {
+    for (int ms = 0; ms < 400 && told == 0; ms += 10) {
         pass_calm_ms(10);
         told = announced_to(0).next;
     }
@@ -157,7 +157,7 @@ START_TEST(a_new_peer_does_not_hear_of_a_former_members_stream_after_an_hour)
     run_arrives(0, 0, 1, 1);
     solo_tick(&s, REMEMBER_MS);
     connect_peer(PEERS);
-    ck_assert_uint_eq(tree_flags_to(PEERS), HS_TREE_RESET);
+    ck_assert_uint_eq(tree_flags_to(PEERS), HS_TREE_RESET | HS_TREE_READS_PATHS);
     ck_assert_uint_eq(announced_to(PEERS).key, 0);
 }
 END_TEST

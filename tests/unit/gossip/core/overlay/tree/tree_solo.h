@@ -90,8 +90,9 @@ static inline void announces(uint32_t k, struct hs_announcement a, uint32_t rece
     a.key = a.key == 0 ? KEY : a.key;
     a.incarnation = a.incarnation == 0 ? INCARNATION : a.incarnation;
     uint32_t len = HS_TREE_HDR_LEN + hs_wire_put_announcement(s.frame + HS_TREE_HDR_LEN, &a);
+    uint8_t flags = a.has_path ? HS_TREE_READS_PATHS | HS_TREE_PATHS : 0;
 
-    hs_wire_finish_tree(s.frame, received, a.has_key_sum ? HS_TREE_KEY_SUMS : 0, len);
+    hs_wire_finish_tree(s.frame, received, flags | (a.has_key_sum ? HS_TREE_KEY_SUMS : 0), len);
     solo_frame(&s, link_of(k), len);
 }
 

@@ -1,0 +1,99 @@
+/* tree_introduction.c - tells a new peer which streams exist.
+ *
+ * A peer that was cut off learns from this how many messages it has missed. Two peers usually agree
+ * on the idle streams, so they first compare a digest of those.
+ */
+#include "tree.h"
+
+enum {
+    IDLE_MS = 5000,   /* after which all members have a stream's last message */
+    ANSWER_MS = 1000, /* a peer that has sent no digest by then gets the idle streams anyway */
+};
+
+static bool is_idle(const struct hs_core *c, const struct stream *s)
+{
+    return c->now.mono.ms - s->active_at >= IDLE_MS;
+}
+
+static bool is_recent(const struct hs_core *c, const struct stream *s)
+{
+    return s->next > 0 && c->now.mono.ms - s->active_at < REMEMBER_MS;
+}
+
+static uint64_t visit(struct hs_core *c, struct stream *s, uint32_t peers)
+{
+    if ((peers & ~s->told) != 0)
+        tree_owe_now(c, s, peers);
+    return hs_wire_mix(hs_wire_mix(s->key, s->incarnation), 2 * s->next + s->has_ended);
+}
+
+/* Announces the idle streams to `peers`, and returns their digest. A stream counts if its publisher
+ * is a member, or if it had a message recently. */
+static uint64_t visit_idle(struct hs_core *c, uint32_t peers)
+{
+    const struct tree *t = c->mesh.tree;
+    uint64_t digest = 0;
+
+    for (struct stream *s = t->streams; s < t->streams + t->streams_n; s++)
+        if (is_idle(c, s) && is_recent(c, s))
+            digest += visit(c, s, peers);
+    for (uint32_t i = 0; t->streams_n > 0 && i < c->members.n; i++) {
+        struct stream *s = tree_stream_find(t, tree_key_of(c, c->members.nodes[i]));
+        if (s != NULL && is_idle(c, s) && !is_recent(c, s))
+            digest += visit(c, s, peers);
+    }
+    return digest;
+}
+
+uint64_t tree_idle_digest(struct hs_core *c)
+{
+    return visit_idle(c, 0);
+}
+
+static void introduce_idle(struct hs_core *c, uint32_t peer)
+{
+    c->mesh.tree->unintroduced &= ~peer_bit(peer);
+    visit_idle(c, peer_bit(peer));
+}
+
+/* Call when the state of an open peer has been cleared. */
+void tree_introduce(struct hs_core *c, uint32_t peer)
+{
+    struct tree *t = c->mesh.tree;
+
+    for (struct stream *s = t->streams; s < t->streams + t->streams_n; s++)
+        if (!is_idle(c, s) && (s->next > 0 || s->highest > 0))
+            tree_owe_now(c, s, peer_bit(peer));
+    t->peers[peer].owes_digest = true;
+    t->peers[peer].introduces_at = c->now.mono.ms + ANSWER_MS;
+    t->unintroduced |= t->streams_n > 0 ? peer_bit(peer) : 0;
+    if ((t->modern & peer_bit(peer)) == 0)
+        introduce_idle(c, peer);
+}
+
+/* Call for each tree frame, before its announcements. */
+void tree_introduction_frame(struct hs_core *c, uint32_t peer)
+{
+    struct tree *t = c->mesh.tree;
+
+    if ((t->reads_paths & peer_bit(peer)) != 0)
+        t->urgent |= t->peers[peer].owes_digest ? peer_bit(peer) : 0;
+    else if ((t->unintroduced & peer_bit(peer)) != 0)
+        introduce_idle(c, peer);
+}
+
+void tree_introduction_digest(struct hs_core *c, uint32_t peer, uint64_t digest)
+{
+    c->mesh.tree->unintroduced &= ~peer_bit(peer);
+    if (digest != tree_idle_digest(c))
+        introduce_idle(c, peer);
+}
+
+void tree_introduction_tick(struct hs_core *c)
+{
+    for (uint32_t left = c->mesh.tree->unintroduced; left != 0;) {
+        uint32_t peer = peers_pop(&left);
+        if (c->now.mono.ms >= c->mesh.tree->peers[peer].introduces_at)
+            introduce_idle(c, peer);
+    }
+}

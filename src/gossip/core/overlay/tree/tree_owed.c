@@ -1,0 +1,139 @@
+/* tree_owed.c - which announcements are pending, and when their frames are due.
+ *
+ * A frame carries all pending announcements of its peer, so the earliest deadline counts. The timer
+ * and the frames visit only the listed streams. An idle stream is not listed.
+ */
+#include "tree.h"
+
+enum {
+    TICK_MIN_MS = 50,
+    TICK_SPREAD_MS = 100, /* jitter keeps nodes from ticking together */
+    SOON_STREAMS_MAX = 4, /* each active stream adds STANDBY_MS, so that streams share frames */
+    ROUTINE_MS = 400,     /* well below the time after which a peer counts as stuck */
+    LAZY_MS = 500,        /* the least delay of an announcement that sets no timer */
+    /* After this much of a stream, all peers need its position to free their repair buffers. */
+    ANNOUNCED_BYTES = 4096,
+};
+
+void tree_schedule_at(struct hs_core *c, int64_t at)
+{
+    struct tree *t = c->mesh.tree;
+
+    t->tick_at = t->tick_at == 0 ? at : sooner(t->tick_at, at);
+}
+
+void tree_schedule(struct hs_core *c)
+{
+    int64_t at = c->now.mono.ms + TICK_MIN_MS + tree_slack_ms(c) / 8;
+    int64_t armed_at = c->mesh.tree->tick_at;
+
+    if (armed_at == 0 || armed_at >= at + TICK_SPREAD_MS)
+        tree_schedule_at(c, at + hs_prng_below(&c->prng, TICK_SPREAD_MS));
+}
+
+/* The stream stays listed until a review finds nothing left to do. */
+void tree_stream_list(struct hs_core *c, struct stream *s)
+{
+    struct tree *t = c->mesh.tree;
+
+    if (t->lazy_at == 0)
+        t->lazy_at = c->now.mono.ms + LAZY_MS;
+    if (!s->is_listed)
+        t->listed[t->listed_n++] = (uint32_t)(s - t->streams);
+    s->is_listed = true;
+}
+
+/* The announcement waits for a frame, or for the first tick after tree.lazy_at. */
+static uint32_t owe_lazily(struct hs_core *c, struct stream *s, uint32_t peers)
+{
+    struct tree *t = c->mesh.tree;
+
+    peers &= tree_audience(t, s);
+    t->owes[s - t->streams] |= peers;
+    t->owed |= peers;
+    tree_stream_list(c, s);
+    return peers;
+}
+
+static void owe_within(struct hs_core *c, struct stream *s, uint32_t peers, int64_t ms)
+{
+    struct tree *t = c->mesh.tree;
+
+    for (uint32_t left = owe_lazily(c, s, peers); left != 0;) {
+        uint32_t peer = peers_pop(&left);
+        int64_t *at = &t->peers[peer].due_at;
+        *at = sooner((t->timed & peer_bit(peer)) != 0 ? *at : NEVER, c->now.mono.ms + ms);
+        t->timed |= peer_bit(peer);
+    }
+}
+
+static int64_t soon_ms(const struct tree *t)
+{
+    return STANDBY_MS * later(sooner(t->active_n, SOON_STREAMS_MAX), 1);
+}
+
+/* These three queue a full announcement of the stream for each of `peers`. */
+void tree_owe(struct hs_core *c, struct stream *s, uint32_t peers)
+{
+    s->told &= ~peers;
+    owe_within(c, s, peers, ROUTINE_MS);
+}
+
+void tree_owe_soon(struct hs_core *c, struct stream *s, uint32_t peers)
+{
+    uint32_t later_peers = tree_deferred_peers(c->mesh.tree, s);
+
+    s->told &= ~peers;
+    owe_within(c, s, peers & ~later_peers, soon_ms(c->mesh.tree));
+    owe_within(c, s, peers & later_peers, sooner(STANDBY_MS * tree_path_hops(s), REPAIR_MS));
+}
+
+void tree_owe_now(struct hs_core *c, struct stream *s, uint32_t peers)
+{
+    s->told &= ~peers;
+    c->mesh.tree->urgent |= owe_lazily(c, s, peers);
+}
+
+/* Queues the announcements of a new run of `len` bytes. A child must have this node's path before
+ * it gets the run. */
+void tree_owe_position(struct hs_core *c, struct stream *s, uint32_t len)
+{
+    struct tree *t = c->mesh.tree;
+
+    tree_owe_now(c, s, s->children & t->reads_paths & ~s->told);
+    owe_within(c, s, s->covered, soon_ms(t));
+    owe_within(c, s, ~tree_frugal_peers(t), ROUTINE_MS);
+    owe_lazily(c, s, t->open);
+    s->unannounced_bytes += len;
+    if (s->unannounced_bytes < ANNOUNCED_BYTES)
+        return;
+    s->unannounced_bytes = 0;
+    s->stale |= t->open;
+    owe_within(c, s, t->open, ROUTINE_MS);
+}
+
+/* The earliest deadline of a frame, or NEVER. */
+int64_t tree_frames_at(const struct tree *t)
+{
+    int64_t at = NEVER;
+
+    for (uint32_t left = t->timed; left != 0;)
+        at = sooner(at, t->peers[peers_pop(&left)].due_at);
+    return at;
+}
+
+/* Marks the peers whose frames are due. */
+void tree_frames_tick(struct hs_core *c)
+{
+    struct tree *t = c->mesh.tree;
+
+    for (uint32_t left = t->timed; left != 0;) {
+        uint32_t peer = peers_pop(&left);
+        t->due |= c->now.mono.ms >= t->peers[peer].due_at ? peer_bit(peer) : 0;
+    }
+    if (t->lazy_at != 0 && c->now.mono.ms >= t->lazy_at) {
+        t->due |= t->owed;
+        t->lazy_at = t->listed_n > 0 ? c->now.mono.ms + LAZY_MS : 0;
+    }
+    t->timed &= ~t->due;
+}

@@ -1,0 +1,114 @@
+/* tree_paths.c - the length of the path on which a stream reaches a node, and the node's standby.
+ *
+ * A path is one number, and a smaller number is shorter. It compares, in this order: the crossings
+ * between zones, the depth at which the path entered its last zone, the member at which it entered,
+ * and the hops since then. All members of a zone thus prefer one entry, however far away it is.
+ */
+#include "tree.h"
+
+enum {
+    HOPS_MAX = 0xff,
+    ENTRY_SHIFT = 8,
+    ENTRY_MAX = 0x1fff,
+    DEPTH_SHIFT = 21,
+    DEPTH_MAX = 0x7f,
+    CROSSINGS_SHIFT = 28,
+    CROSSINGS_MAX = 0xf,
+    /* Nodes this near to their zone's entry notice for the whole zone that the entry is lost. */
+    LOOKOUT_HOPS = 2,
+    PROMPT_HOPS = 1,
+};
+
+/* The path of `node`, if a neighbour with `path` were its parent. */
+static uint32_t extend(const struct hs_core *c, const struct stream *s, uint32_t path, bool crosses,
+                       uint16_t node)
+{
+    uint32_t crossings = path >> CROSSINGS_SHIFT, hops = path & HOPS_MAX;
+
+    if (path == HS_PATH_UNKNOWN || hops == HOPS_MAX || crossings == CROSSINGS_MAX)
+        return HS_PATH_UNKNOWN;
+    if (!crosses)
+        return path + 1;
+    uint32_t depth = (uint32_t)sooner((path >> DEPTH_SHIFT & DEPTH_MAX) + hops, DEPTH_MAX);
+    uint32_t entry = (uint32_t)hs_wire_mix(s->key, tree_key_of(c, node)) & ENTRY_MAX;
+
+    return (crossings + 1) << CROSSINGS_SHIFT | depth << DEPTH_SHIFT | entry << ENTRY_SHIFT | 1;
+}
+
+static bool is_remote(const struct tree *t, uint32_t peer)
+{
+    return (t->remote & peer_bit(peer)) != 0;
+}
+
+/* This node's path with the peer as its parent. */
+uint32_t tree_path_via(const struct hs_core *c, const struct stream *s, uint32_t peer)
+{
+    return extend(c, s, s->edges[peer].path, is_remote(c->mesh.tree, peer), SELF);
+}
+
+/* Whether the peer's path would be shorter with this node as its parent. */
+bool tree_path_helps(const struct hs_core *c, const struct stream *s, uint32_t peer)
+{
+    const struct tree *t = c->mesh.tree;
+
+    return path_is_shorter(extend(c, s, s->path, is_remote(t, peer), t->peers[peer].node),
+                           s->edges[peer].path);
+}
+
+/* The hops from the publisher, or from the member at which the stream entered this zone. */
+int64_t tree_path_hops(const struct stream *s)
+{
+    return (int64_t)(s->path & HOPS_MAX) - 1;
+}
+
+/* The peers to which this node offers the stream only after the nodes with shorter paths have. The
+ * first message of a stream would otherwise cross on every link between two zones. */
+uint32_t tree_deferred_peers(const struct tree *t, const struct stream *s)
+{
+    return tree_path_hops(s) > PROMPT_HOPS ? t->remote & ~s->children : 0;
+}
+
+void tree_path_set(struct hs_core *c, struct stream *s, uint32_t path)
+{
+    if (path == s->path)
+        return;
+    for (uint32_t left = s->path == HS_PATH_UNKNOWN ? c->mesh.tree->open : 0; left != 0;)
+        tree_peer_locate(c, peers_pop(&left)); /* the peer may have sent no frame yet */
+    s->path = path;
+    tree_owe_soon(c, s, c->mesh.tree->reads_paths);
+}
+
+/* Lower is better. A shorter path comes first, because the standby's announcements then lead to the
+ * change of parent. */
+static uint64_t standby_rank(const struct hs_core *c, const struct stream *s, uint32_t peer)
+{
+    uint32_t path = tree_path_via(c, s, peer);
+    bool is_lookout = s->path >> CROSSINGS_SHIFT != 0 && tree_path_hops(s) <= LOOKOUT_HOPS;
+    uint64_t kind = path_is_shorter(path, s->path)                ? 0
+                    : is_lookout && is_remote(c->mesh.tree, peer) ? 1
+                                                                  : 2;
+
+    return kind << 32 | (path == HS_PATH_UNKNOWN ? UINT32_MAX : path);
+}
+
+/* Chooses the neighbour that announces each message soon, so that a silent parent is noticed. */
+void tree_standby_choose(struct hs_core *c, struct stream *s)
+{
+    uint32_t left = c->mesh.tree->reads_paths & s->attached & ~s->children & ~peer_bit(s->parent);
+
+    if (s->parent == NO_PEER)
+        return;
+    uint32_t best = (left & peer_bit(s->standby)) != 0 ? s->standby : NO_PEER;
+    uint64_t best_rank = best != NO_PEER ? standby_rank(c, s, best) : UINT64_MAX;
+
+    while (left != 0) {
+        uint32_t peer = peers_pop(&left);
+        uint64_t rank = standby_rank(c, s, peer);
+        best = rank < best_rank ? peer : best;
+        best_rank = rank < best_rank ? rank : best_rank;
+    }
+    if (best == s->standby)
+        return;
+    tree_owe_soon(c, s, peer_bit(best) | peer_bit(s->standby));
+    s->standby = (uint8_t)best;
+}

@@ -1,0 +1,280 @@
+/* check_core_tree_paths.c - shorter paths, the standby, and which announcements a peer gets. */
+/* test: group=compute jobs=quick,asan */
+#include "tree_steps.h"
+
+enum { SILENT_MS = 20, CALM_MS = 1000, LAZY_MS = 500, IDLE_MS = 5000 };
+enum { PARENT, STANDBY, OTHER }; /* the peers */
+
+static void tells(uint32_t k, uint64_t next, uint32_t path, uint8_t flags)
+{
+    announces(
+        k,
+        (struct hs_announcement){
+            .flags = flags, .next = next, .held_n = (uint32_t)next, .path = path, .has_path = true},
+        0);
+}
+
+static void briefs(uint32_t k, uint64_t next)
+{
+    announces(k, (struct hs_announcement){.flags = HS_TREE_BRIEF, .next = next, .has_path = true},
+              0);
+}
+
+static void sends_digest(uint32_t k, uint64_t digest)
+{
+    announces(k, (struct hs_announcement){.flags = HS_TREE_DIGEST, .key = digest, .has_path = true},
+              0);
+}
+
+/* The announcement of the stream that the last step sent to the peer; its key is 0 for none. */
+static struct hs_announcement told_to(uint32_t k)
+{
+    for (const struct hs_action *a = s.acts.v; a < s.acts.v + s.acts.n; a++) {
+        struct hs_announcement found;
+        uint32_t off = HS_TREE_HDR_LEN;
+        struct hs_view v;
+        if (a->type != HS_ACT_SEND || a->link.ix != link_of(k).ix ||
+            hs_wire_check(s.acts.bytes + a->off, a->len, &v) != HS_WIRE_OK || v.type != HS_MSG_TREE)
+            continue;
+        while (hs_wire_announcement_next(&v, &off, &found))
+            if (found.key == KEY)
+                return found;
+    }
+    return (struct hs_announcement){0};
+}
+
+/* Returns -1 if the peer gets no announcement within max_ms. */
+static int64_t ms_until_told(uint32_t k, int64_t max_ms)
+{
+    for (int64_t ms = 1; ms <= max_ms; ms++) {
+        solo_tick(&s, 1);
+        if (told_to(k).key != 0)
+            return ms;
+    }
+    return -1;
+}
+
+static int64_t ms_until_parent(uint32_t k)
+{
+    int64_t ms = 0;
+
+    for (; stream()->parent != k && ms < 10 * REPAIR_MS; ms++)
+        solo_tick(&s, 1);
+    return ms;
+}
+
+/* The core has one message, by a path of 5 through its parent. The other paths are longer. */
+static void start_attached(void)
+{
+    abilities = HS_ABLE_STREAMS;
+    setup();
+    for (uint32_t k = 0; k < PEERS; k++)
+        tells(k, 0, HS_PATH_UNKNOWN, HS_TREE_ORPHAN);
+    tells(PARENT, 1, 4, 0);
+    ck_assert_uint_eq(run_arrives(PARENT, 0, 1, 1), 1);
+    tells(STANDBY, 1, 5, 0);
+    tells(OTHER, 1, 6, 0);
+    pass_calm_ms(2 * LAZY_MS);
+    ck_assert(stream()->parent == PARENT && stream()->standby == STANDBY && stream()->path == 5);
+}
+
+static const struct {
+    uint64_t next;
+    uint32_t path;
+    uint8_t flags;
+    bool is_taken;
+} offers[] = {
+    {1, 3, 0, true},
+    {2, 3, 0, true},
+    {1, 4, 0, false},               /* an equal path */
+    {0, 1, 0, false},               /* the path of an earlier message */
+    {1, HS_PATH_UNKNOWN, 0, false}, /* behind an older version */
+    {1, 1, HS_TREE_ORPHAN, false},
+    {1, 1, HS_TREE_PARENT, false},
+};
+
+START_TEST(a_peer_becomes_the_parent_if_it_has_the_same_messages_on_a_shorter_path)
+{
+    start_attached();
+    tells(OTHER, offers[_i].next, offers[_i].path, offers[_i].flags);
+    ck_assert_uint_eq(stream()->parent, offers[_i].is_taken ? OTHER : PARENT);
+    ck_assert_uint_eq(stream()->path, offers[_i].is_taken ? 4 : 5);
+    ck_assert_uint_eq(counted(COUNT_tree_shortcuts), offers[_i].is_taken);
+}
+END_TEST
+
+START_TEST(a_change_of_parent_loses_nothing_and_repeats_nothing)
+{
+    start_attached();
+    tells(OTHER, 1, 1, 0);
+    ck_assert_uint_eq(told_to(OTHER).flags, HS_TREE_PARENT | HS_TREE_RESEND);
+    ck_assert_uint_eq(told_to(OTHER).next, 1);
+    ck_assert_uint_eq(told_to(PARENT).flags & HS_TREE_PARENT, 0);
+    ck_assert_uint_eq(run_arrives(PARENT, 1, 1, 1), 1);
+    ck_assert_uint_eq(run_arrives(OTHER, 1, 2, 1), 1);
+    ck_assert(stream()->next == 3 && stream()->path == 2);
+}
+END_TEST
+
+START_TEST(a_child_gets_a_longer_path_before_the_message_that_took_it)
+{
+    start_attached();
+    tells(OTHER, 1, 6, HS_TREE_PARENT);
+    tells(PARENT, 2, 9, 0);
+    ck_assert_uint_eq(stream()->path, 5);
+    run_arrives(PARENT, 1, 1, 1);
+    ck_assert(told_to(OTHER).path == 10 && relayed_to(OTHER) == 1);
+    ck_assert_int_eq(s.acts.v[s.acts.n - 1].type, HS_ACT_RELAY);
+}
+END_TEST
+
+START_TEST(a_peer_whose_path_has_grown_hears_of_a_shorter_path)
+{
+    start_attached();
+    tells(OTHER, 1, 7, 0);
+    ck_assert_int_eq(ms_until_told(OTHER, LAZY_MS), STANDBY_MS);
+    ck_assert_uint_eq(told_to(OTHER).path, 5);
+}
+END_TEST
+
+START_TEST(a_silent_parent_is_replaced_20_ms_after_the_standby_has_announced_a_message)
+{
+    start_attached();
+    briefs(STANDBY, 2);
+    ck_assert_int_eq(ms_until_parent(STANDBY), SILENT_MS);
+    run_arrives(STANDBY, 1, 1, 1);
+    ck_assert_uint_eq(told_to(OTHER).next, 2); /* that peer may depend on the same relay */
+}
+END_TEST
+
+START_TEST(the_wait_grows_with_the_lateness_of_the_parent)
+{
+    enum { LATE_MS = 15 };
+
+    start_attached();
+    briefs(STANDBY, 2);
+    solo_tick(&s, LATE_MS);
+    run_arrives(PARENT, 1, 1, 1);
+    briefs(STANDBY, 3);
+    int64_t ms = ms_until_parent(STANDBY);
+
+    /* The parent has just sent a run, and the lateness fades meanwhile. */
+    ck_assert_int_le(ms, STANDBY_MS + SILENT_MS + 2 * LATE_MS);
+    ck_assert_int_ge(ms, STANDBY_MS + SILENT_MS + 2 * (LATE_MS - 1));
+}
+END_TEST
+
+START_TEST(the_pause_before_returning_to_a_late_parent_doubles)
+{
+    start_attached();
+    for (uint64_t n = 1; n <= 3; n++) {
+        briefs(STANDBY, n + 1);
+        ms_until_parent(STANDBY);
+        run_arrives(STANDBY, n, 1, 1);
+        pass_calm_ms((CALM_MS << (n - 1)) - 10);
+        tells(PARENT, n + 1, 4, 0);
+        ck_assert_uint_eq(stream()->parent, STANDBY);
+        pass_calm_ms(10);
+        briefs(PARENT, n + 1);
+        ck_assert_uint_eq(stream()->parent, PARENT);
+        pass_calm_ms(REPAIR_MS);
+    }
+}
+END_TEST
+
+START_TEST(a_covered_peer_gets_each_position_soon_and_other_peers_without_a_timer)
+{
+    start_attached();
+    tells(STANDBY, 1, 5, HS_TREE_STANDBY);
+    run_arrives(PARENT, 1, 1, 1);
+    ck_assert_uint_eq(solo_count(&s, HS_ACT_SEND), 0);
+    ck_assert_int_eq(ms_until_told(STANDBY, LAZY_MS), STANDBY_MS);
+    ck_assert(told_to(STANDBY).flags == HS_TREE_BRIEF && told_to(STANDBY).next == 2);
+    ck_assert_int_eq(core_tree_tick_at(s.core), NEVER);
+    run_arrives(PARENT, 2, 1, 1);
+    ck_assert_int_gt(ms_until_told(OTHER, LAZY_MS), 0);
+    ck_assert(told_to(OTHER).flags == HS_TREE_BRIEF && told_to(OTHER).next == 3);
+}
+END_TEST
+
+START_TEST(a_peer_that_has_a_message_gets_no_announcement_of_it)
+{
+    start_attached();
+    run_arrives(PARENT, 1, 1, 1);
+    briefs(OTHER, 2);
+    ck_assert_int_eq(ms_until_told(OTHER, 4 * LAZY_MS), -1);
+}
+END_TEST
+
+START_TEST(after_4_kib_every_peer_gets_a_full_announcement)
+{
+    start_attached();
+    briefs(OTHER, 2);
+    run_arrives(PARENT, 1, 1, 4096);
+    ck_assert_int_gt(ms_until_told(OTHER, LAZY_MS), 0);
+    ck_assert_uint_eq(told_to(OTHER).held_n, 2);
+}
+END_TEST
+
+START_TEST(an_idle_stream_is_in_no_tick)
+{
+    start_attached();
+    pass_calm_ms(4 * LAZY_MS);
+    ck_assert(tree()->listed_n == 0 && tree()->lazy_at == 0);
+    ck_assert_int_eq(core_tree_tick_at(s.core), NEVER);
+}
+END_TEST
+
+START_TEST(a_brief_announcement_of_an_unknown_stream_is_repeated_in_full)
+{
+    abilities = HS_ABLE_STREAMS;
+    setup();
+    briefs(PARENT, 7);
+    ck_assert(told_to(PARENT).flags == HS_TREE_BRIEF && told_to(PARENT).next == 0);
+    teardown();
+    start_attached();
+    briefs(OTHER, 0);
+    ck_assert(told_to(OTHER).incarnation == INCARNATION && told_to(OTHER).next == 1);
+}
+END_TEST
+
+START_TEST(a_new_peer_gets_the_idle_streams_unless_its_digest_is_equal)
+{
+    enum { EQUAL, DIFFERENT, OLDER_VERSION, SILENT };
+
+    start_attached();
+    pass_calm_ms(IDLE_MS);
+    connect_peer(PEERS);
+    ck_assert_uint_eq(told_to(PEERS).key, 0);
+    if (_i == OLDER_VERSION)
+        announces(PEERS, (struct hs_announcement){.key = KEY + 1}, 0);
+    else if (_i != SILENT)
+        sends_digest(PEERS, tree_idle_digest(s.core) + (_i == DIFFERENT));
+    ck_assert_uint_eq(told_to(PEERS).next, _i == DIFFERENT || _i == OLDER_VERSION);
+    ck_assert_int_eq(ms_until_told(PEERS, 2000), _i == SILENT ? 1000 : -1);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core_tree_paths");
+    TCase *t = tcase_create("all");
+
+    tcase_add_checked_fixture(t, NULL, teardown);
+    tcase_add_loop_test(t, a_peer_becomes_the_parent_if_it_has_the_same_messages_on_a_shorter_path,
+                        0, ROWS(offers));
+    tcase_add_test(t, a_change_of_parent_loses_nothing_and_repeats_nothing);
+    tcase_add_test(t, a_child_gets_a_longer_path_before_the_message_that_took_it);
+    tcase_add_test(t, a_peer_whose_path_has_grown_hears_of_a_shorter_path);
+    tcase_add_test(t, a_silent_parent_is_replaced_20_ms_after_the_standby_has_announced_a_message);
+    tcase_add_test(t, the_wait_grows_with_the_lateness_of_the_parent);
+    tcase_add_test(t, the_pause_before_returning_to_a_late_parent_doubles);
+    tcase_add_test(t, a_covered_peer_gets_each_position_soon_and_other_peers_without_a_timer);
+    tcase_add_test(t, a_peer_that_has_a_message_gets_no_announcement_of_it);
+    tcase_add_test(t, after_4_kib_every_peer_gets_a_full_announcement);
+    tcase_add_test(t, an_idle_stream_is_in_no_tick);
+    tcase_add_test(t, a_brief_announcement_of_an_unknown_stream_is_repeated_in_full);
+    tcase_add_loop_test(t, a_new_peer_gets_the_idle_streams_unless_its_digest_is_equal, 0, 4);
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}
