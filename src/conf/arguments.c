@@ -234,7 +234,7 @@ int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result
         r->is_from_pipe = standard || stat(argv[1], &st) != 0 || !S_ISREG(st.st_mode);
         first = 2;
     }
-    if (argc > first && !options(&l, argc - first, argv + first))
+    if ((argc > first && !options(&l, argc - first, argv + first)) || !conf_check_seeds(&l))
         return -1;
     conf_fleet_defaults(c, c->fleet, r);
     settle(&l);
@@ -253,7 +253,8 @@ bool conf_load_again(struct conf_loader *l, int argc, char **argv)
     snprintf(path, sizeof(path), "%s%s%s", is_relative ? l->from : "", is_relative ? "/" : "",
              argv[1]);
     hs_conf_defaults(l->c);
-    if ((first == 2 && !conf_load_file(l, path)) || !options(l, argc - first, argv + first))
+    if ((first == 2 && !conf_load_file(l, path)) || !options(l, argc - first, argv + first) ||
+        !conf_check_seeds(l))
         return false;
     conf_fleet_defaults(l->c, l->c->fleet, l->r);
     settle(l);

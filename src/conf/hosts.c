@@ -127,3 +127,25 @@ void conf_ports_text(const struct hs_conf *c, char *buf, size_t n)
         used += (size_t)snprintf(buf + used, n - used, "%s%" PRIu16, i == 0 ? "" : " ",
                                  c->agent_for[i]);
 }
+
+bool conf_skip_empty_join(struct conf_loader *l, uint32_t i)
+{
+    if (l->c->join_n > 0)
+        conf_warn(l, "join is empty, so the earlier seeds stay");
+    else if (l->is_rewritten)
+        conf_warn(l, "join is empty, so this node has no seeds; give a value, or remove the line");
+    else
+        l->r->places[i] = (struct hs_conf_place){l->file, l->line, true};
+    return true;
+}
+
+bool conf_check_seeds(struct conf_loader *l)
+{
+    const struct hs_conf_place *at = &l->r->places[hs_conf_find("join", strlen("join"))];
+    struct conf_loader empty = {.r = l->r, .place = "command line", .line = at->line};
+    if (!at->is_set || l->c->join_n > 0)
+        return true;
+    if (at->file != 0)
+        empty.place = l->r->files[at->file - 1];
+    return conf_refuse(&empty, "join is empty; give a value, or leave the directive out");
+}

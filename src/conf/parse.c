@@ -138,6 +138,11 @@ static void warn_of_first(struct conf_loader *l, uint32_t i, const char *before)
             row->name, (unsigned)l->line, is_list(row) ? ". List all values on one line" : "");
 }
 
+static bool is_blank(const char *value)
+{
+    return value[strspn(value, " \t\r\n")] == '\0';
+}
+
 /* An unset shell variable must not turn a protection off. Earlier releases accepted the empty
  * values, so a file from their CONFIG REWRITE only gets a warning. */
 static bool check_not_empty(struct conf_loader *l, const struct conf_row *row, const char *value)
@@ -145,10 +150,9 @@ static bool check_not_empty(struct conf_loader *l, const struct conf_row *row, c
     const char *effect = row->off == offsetof(struct hs_conf, key_file) ? "leaves the bus open"
                          : row->off == offsetof(struct hs_conf, consul_token_file)
                              ? "takes writes without a token"
-                         : row->off == offsetof(struct hs_conf, join)  ? "has no seeds"
                          : row->off == offsetof(struct hs_conf, fleet) ? "joins no fleet"
                                                                        : NULL;
-    if (effect == NULL || value[strspn(value, " \t\r\n")] != '\0')
+    if (effect == NULL || !is_blank(value))
         return true;
     if (!l->is_rewritten)
         return conf_refuse(l, "%s is empty; give a value, or leave the directive out", row->name);
@@ -193,6 +197,8 @@ static bool directive(struct conf_loader *l, const char *name, const char *value
         return conf_refuse(l, "'%.100s %.200s': %s takes %s value%s", name, shown, row->name,
                            is_list(row) ? "at least one" : "one",
                            l->line == 0 && values_n > 1 ? FILE_FIRST : "");
+    if (row->off == offsetof(struct hs_conf, join) && is_blank(value))
+        return conf_skip_empty_join(l, i);
     if (!check_not_empty(l, row, value))
         return false;
     HS_ASSERT(i < HS_CONF_ROWS_MAX);

@@ -21,6 +21,17 @@ class Fleet(FleetCase):
         member, = members(node)
         self.assertEqual((member["name"], member["tags"]), (socket.gethostname(), ["role", "a=b"]))
 
+    def test_the_fields_of_the_status_keep_their_positions(self):
+        """Every field before outdated-members has its position of version 1.5."""
+        general = ("state monitors watch-only port tls-port bus-port epoch hash open-slots "
+                   "events-oldest events-newest problems guard health members failovers")
+        rest = "has-list drained known handshakes nodes outdated-members"
+        for args, own in ((), ""), (FLEET, "fleet life ip ip-source"):
+            node = self.node(*args).start()
+            for words in (), ("MYSELF",):
+                self.assertEqual(node.call("HEARSAY", "STATUS", *words)[::2],
+                                 f"{general} {own} {rest}".split())
+
     def test_a_failing_join_names_the_seed(self):
         port = free_port()
         self.expect_problem(self.node(*FLEET, "--join", f"127.0.0.1:1@{port}").start(), str(port))

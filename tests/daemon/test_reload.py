@@ -120,6 +120,17 @@ class Start(Files):
             code, said = self.check(self.file)
             self.assertEqual((code, f"{name} is empty" in said), (0, True), said)
 
+    def test_an_empty_join_beside_a_real_one_is_skipped(self):
+        for text, args in (('join ""', ["--join", "127.0.0.1:1"]),
+                           ("join 127.0.0.1:1", ["--join", ""]),
+                           ('join ""\njoin 127.0.0.1:1', []), ('join 127.0.0.1:1\njoin " "', []),
+                           ("", ["--join", "", "--join", "127.0.0.1:1"]),
+                           ("", ["--join", "127.0.0.1:1", "--join="])):
+            node = self.member(text + "\n", *args)
+            self.assertEqual(node.call("CONFIG", "GET", "join"), ["join", "127.0.0.1:1"], args)
+            node.kill()
+        self.assertEqual(self.check("--join", "", "--join", "")[0], 1)
+
     def test_no_error_repeats_a_key(self):
         self.file.write_text(f"cluster-key-file {self.key}\n")
         secret, foreign = self.key[-40:], "pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s="

@@ -134,8 +134,9 @@ static void put_status(const struct listing *l, const struct report *r)
     }
     report_number(out, "has-list", l->view->topo->has_list);
     report_number(out, "drained", l->view->topo->nodes[0].is_drained);
+    put_nodes(out, r);
+    /* Programs read the fields by position, so a new field goes to the end. */
     report_number(out, "outdated-members", l->view->topo->outdated_n);
-    put_nodes(out, r); /* last, as in earlier releases */
 }
 
 static const char *put_reply(const struct listing *l)
