@@ -15,6 +15,7 @@
 #include "hearsay/catalog.h"
 #include "hearsay/guard_io.h"
 #include "hearsay/monitor.h"
+#include "hearsay/retry.h"
 #include "hearsay/topo.h"
 
 /* ---- facts ---- */
@@ -76,6 +77,8 @@ struct hs_health_facts {
     const char *join_error; /* why the last `join` attempt failed; NULL or "" for none */
     uint16_t other_port;    /* this node's port, if that is not 6379 but a seed's port is; or 0 */
     const char *reload_error, *restart_for; /* see struct hs_commands_reload; NULL or "" for none */
+    struct hs_retry_failure failures[HS_RETRY_SERIES_MAX];
+    uint32_t failures_n;
     const struct hs_guard_io_crash *crashes;
     uint32_t crashes_n;
     const struct hs_topo_node *focus; /* a node whose problems are always listed, or NULL */
@@ -121,6 +124,7 @@ enum hs_health_severity {
     X(SERVER_UNREACHABLE, "agent-server-unreachable", IMPAIRED, "A local server does not answer") \
     X(SAVE_HANGS, "save-hangs", IMPAIRED, "This node's disk hangs") \
     X(RELOAD_FAILED, "reload-failed", IMPAIRED, "The last reload failed") \
+    X(CALL_FAILS, "system-call-fails", IMPAIRED, "A system call keeps failing") \
     X(GUARD_OFF, "guard-off", UNPROTECTED, "This guard is turned off") \
     X(GUARD_OBSERVES, "guard-observes", UNPROTECTED, "This guard only observes") \
     X(PAUSED, "guards-paused", UNPROTECTED, "The guards are paused") \
@@ -148,6 +152,7 @@ enum hs_health_severity {
     X(SHARED_HOST, "shared-host", ADVICE, "Too much depends on one host") \
     X(SHARED_ZONE, "shared-zone", ADVICE, "Too much depends on one zone") \
     X(THROTTLED, "member-throttled", ADVICE, "changes too often") \
+    X(ADDRESS_UNPROVEN, "address-unproven", ADVICE, "An address of this node is unproven") \
     X(SAVE_FAILS, "save-fails", ADVICE, "This node cannot save its state") \
     X(RESTART_NEEDED, "restart-needed", ADVICE, "Changed settings are not in effect") \
     X(MONITOR, "monitor", ADVICE, "Monitor") \

@@ -10,9 +10,10 @@
 #include "hearsay/topo.h"
 
 enum {
-    HS_HOST_ADDRESSES_MAX = 1024, /* further addresses are used as the routes give them */
-    HS_HOST_USED_MAX = 8,         /* remembered addresses; the newest makes room */
-    HS_HOST_STEADY_MS = 10000,    /* a better address must last this long before the member moves */
+    HS_HOST_ADDRESSES_MAX =
+        1024,                  /* per family; further addresses are used as the routes give them */
+    HS_HOST_USED_MAX = 8,      /* remembered addresses; the newest makes room */
+    HS_HOST_STEADY_MS = 10000, /* a better address must last this long before it is proposed */
 };
 
 struct hs_host_address {
@@ -25,8 +26,8 @@ struct hs_host_address {
 
 /* Of two addresses with the same creation time, the older comes first. */
 struct hs_host_addresses {
-    uint32_t n, omitted_n;
-    struct hs_host_address v[HS_HOST_ADDRESSES_MAX];
+    uint32_t n, ipv6_n, omitted_n;
+    struct hs_host_address v[2 * HS_HOST_ADDRESSES_MAX];
 };
 
 /* Asks the kernel for the usable addresses that other hosts may reach. Returns 0, or a negative
@@ -38,15 +39,14 @@ struct hs_host_memory {
     struct hs_host_used {
         char ip[HS_IP_LEN];
         uint32_t created_cs; /* when first used, so an address that returns keeps its age */
-        bool is_refuted;     /* a working link has replaced it */
     } used[HS_HOST_USED_MAX];
     uint32_t used_n;
     char preferred[HS_IP_LEN]; /* at the last step */
     char ignored[HS_IP_LEN];   /* preferred only because the seeds have changed */
-    char taken[HS_IP_LEN];     /* the last order, while the member follows it */
-    char awaited[HS_IP_LEN];   /* the member moves there once that address is steady */
+    char awaited[HS_IP_LEN];   /* a better address, which is proposed once it is steady */
     uint32_t awaited_created_cs;
-    int64_t taken_at, awaited_at;
+    int64_t awaited_at;
+    bool is_proposed; /* at the last step */
 };
 
 /* The source address that the routing table gives for a peer. */
@@ -70,8 +70,8 @@ struct hs_host_facts {
 
 enum hs_host_action {
     HS_HOST_KEEP,
-    HS_HOST_TAKE, /* the member lacks a usable address; `ip` is empty if the host has none */
-    HS_HOST_MOVE, /* the member's address still works, but `ip` is better */
+    HS_HOST_TAKE,    /* the member lacks a usable address; `ip` is empty if the host has none */
+    HS_HOST_PROPOSE, /* the member's address still works, but `ip` is better; "" withdraws that */
 };
 
 struct hs_host_choice {
@@ -81,7 +81,7 @@ struct hs_host_choice {
     char routed[HS_IP_LEN]; /* the address from which connections start instead of `ip`, if any */
 };
 
-/* Call every few seconds, and more often while m->awaited is not empty. */
+/* Call every few seconds, and more often while an awaited address is not proposed yet. */
 struct hs_host_choice hs_host_step(struct hs_host_memory *m, const struct hs_host_facts *f);
 
 #endif

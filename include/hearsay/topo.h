@@ -50,6 +50,13 @@ enum hs_address_source {
     HS_ADDRESS_LINKED,    /* the local end of a link with a member */
 };
 
+/* What has become of a fleet member's request that its neighbours connect to an address. */
+enum hs_address_test {
+    HS_TEST_PENDING,   /* or no address is being tested */
+    HS_TEST_UNHEARD,   /* no neighbour has agreed to connect */
+    HS_TEST_UNREACHED, /* a neighbour has tried, but no connection has arrived */
+};
+
 struct hs_topo_node {
     /* The unversioned fields come first. hs_core_topology_again() refreshes only those. */
     int64_t ping_sent_ms;               /* Unix ms of the pending ping, 0 for none */
@@ -203,13 +210,15 @@ struct hs_topo {
      * again, so it may not reach the members that are still `ok`. */
     bool doubts_reach;
     enum hs_address_source address_source; /* of a fleet member's own address */
-    char local_ip[HS_IP_LEN]; /* the host's address that a fleet member has chosen, or "" */
-    uint32_t confirmations;   /* reports that FAIL needs in a slotless cluster; else 0 */
-    bool has_list;            /* the local node has received the cluster's member list */
-    bool has_services;        /* some member announces a service */
-    uint32_t kept_n;          /* members with is_kept */
-    uint32_t outdated_n;      /* members in service whose newest definitions are overdue */
-    char lone_ip[HS_IP_LEN];  /* the local node's address for services while nodes[0] has none */
+    char local_ip[HS_IP_LEN];    /* the host's address that a fleet member has chosen, or "" */
+    char unproven_ip[HS_IP_LEN]; /* local_ip or a better address, while it is tested; or "" */
+    enum hs_address_test address_test;
+    uint32_t confirmations;  /* reports that FAIL needs in a slotless cluster; else 0 */
+    bool has_list;           /* the local node has received the cluster's member list */
+    bool has_services;       /* some member announces a service */
+    uint32_t kept_n;         /* members with is_kept */
+    uint32_t outdated_n;     /* members in service whose newest definitions are overdue */
+    char lone_ip[HS_IP_LEN]; /* the local node's address for services while nodes[0] has none */
     uint32_t slots_assigned, slots_ok, slots_pfail, slots_fail;
     uint64_t sent[HS_MSG_TYPES], received[HS_MSG_TYPES];
     struct hs_topo_foreign foreign[HS_TOPO_FOREIGN_MAX]; /* the most recent senders */

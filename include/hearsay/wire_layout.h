@@ -109,6 +109,7 @@ enum {
 enum {
     HS_FLEET_MEMBER = 1,   /* the sender admits a stranger by its record, without MEET */
     HS_FLEET_REFERRAL = 2, /* a PING accepts a referral; the gossip entries of a PONG are one */
+    HS_FLEET_TEST = 4,     /* a PING asks for a connection to each gossip entry; a PONG agrees */
 };
 
 enum { HS_KEYS_MAX = 8 }; /* shared keys of one node; a rotation needs two */

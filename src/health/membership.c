@@ -1,6 +1,8 @@
 /* membership.c - whether this node is a member of its own cluster. */
 #include "health_int.h"
 
+#include <string.h>
+
 enum { CONNECT_BACK_MS = 5000 }; /* a peer's pause between connection attempts is shorter */
 
 /* A node that is listed gets connections, in both meshes. Returns a member that has answered for a
@@ -28,12 +30,33 @@ static void add_join_error(struct assessment *a, const char *error)
         health_add(a, HS_HEALTH_NOT_JOINED, NULL, "", "this node cannot join: %s", error);
 }
 
+static void judge_address(struct assessment *a)
+{
+    const struct hs_topo *t = a->topo;
+    const char *remedy = "Open the bus port at that address, or choose an address with 'bind'";
+    const char *why = "other members have tried to connect there, and no connection has arrived";
+    if (t->address_test == HS_TEST_PENDING)
+        return;
+    if (t->address_test == HS_TEST_UNHEARD) {
+        remedy = "Upgrade the other members, or choose an address with 'bind'";
+        why = "no linked member can test addresses";
+    }
+    if (strcmp(t->unproven_ip, t->local_ip) == 0)
+        health_add(a, HS_HEALTH_ADDRESS_UNPROVEN, NULL, remedy,
+                   "this node announces %s, which is unproven: %s", t->local_ip, why);
+    else
+        health_add(a, HS_HEALTH_ADDRESS_UNPROVEN, NULL, remedy,
+                   "this node stays at %s, because its preferred address %s is unproven: %s",
+                   t->local_ip, t->unproven_ip, why);
+}
+
 void health_judge_membership(struct assessment *a)
 {
     const struct hs_topo *t = a->topo;
     const char *error = a->facts->join_error;
     if (t->is_monitored || a->report->scope == HS_HEALTH_HOST)
         return;
+    judge_address(a);
     const struct hs_topo_node *unlisting = find_unlisting_member(t);
     bool is_alone = t->is_fleet ? t->life == HS_LIFE_JOINING : health_members(t) == 1 && !t->ok;
     if (t->is_fleet && t->nodes[0].has_left)

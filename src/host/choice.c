@@ -1,15 +1,12 @@
-/* choice.c - decides when a fleet member changes its address. Pure.
+/* choice.c - decides when a fleet member should change its address. Pure.
  *
- * A member without a usable address takes the preferred address at once. Any other member moves
- * only when the host has changed, and the preferred address has been steady since. It never moves
- * to an address that a working link has refuted, or merely because it has other seeds.
+ * A member without a usable address takes the preferred address at once. Any other member only gets
+ * a proposal, once the preferred address has been steady. Other seeds alone cause no proposal.
  */
 #include "host_int.h"
 
 #include <stdio.h>
 #include <string.h>
-
-enum { ORDER_MS = 1000 }; /* until the member's view shows an order */
 
 static bool is_network(const char *ip)
 {
@@ -35,17 +32,13 @@ static uint32_t created_cs(const struct hs_host_facts *f, const char *ip)
     return a != NULL ? a->created_cs : UINT32_MAX;
 }
 
-static struct hs_host_used *remember(struct hs_host_memory *m, const struct hs_host_facts *f,
-                                     const char *ip)
+static void remember(struct hs_host_memory *m, const struct hs_host_facts *f, const char *ip)
 {
-    struct hs_host_used *used = find_used(m, ip);
-    if (used != NULL)
-        return used;
+    if (find_used(m, ip) != NULL)
+        return;
     m->used_n += m->used_n < HS_HOST_USED_MAX;
-    used = &m->used[m->used_n - 1];
-    *used = (struct hs_host_used){.created_cs = created_cs(f, ip)};
-    copy(used->ip, ip);
-    return used;
+    m->used[m->used_n - 1].created_cs = created_cs(f, ip);
+    copy(m->used[m->used_n - 1].ip, ip);
 }
 
 /* The routes towards members stand in for those towards seeds, but they change with the members.
@@ -64,31 +57,19 @@ static struct hs_host_choice prefer(struct hs_host_memory *m, const struct hs_ho
     return c;
 }
 
-/* Notes why the member is not at the preferred address, if the host is not the cause. */
-static void explain_difference(struct hs_host_memory *m, const struct hs_host_facts *f,
-                               const char *preferred)
-{
-    if (m->taken[0] != '\0' && strcmp(m->taken, f->current) != 0 &&
-        f->now_ms - m->taken_at >= ORDER_MS) {
-        remember(m, f, m->taken)->is_refuted = strcmp(m->taken, preferred) == 0;
-        m->taken[0] = '\0';
-    }
-    if (f->has_new_seeds && strcmp(m->preferred, f->current) == 0)
-        copy(m->ignored, find_used(m, preferred) == NULL ? preferred : "");
-}
-
 /* The address at which a member with a usable address belongs. */
 static struct hs_host_choice goal(struct hs_host_memory *m, const struct hs_host_facts *f,
                                   struct hs_host_choice preferred, bool is_reason_to_move)
 {
-    const struct hs_host_used *used = find_used(m, preferred.ip);
-    if (is_reason_to_move && is_network(preferred.ip) && strcmp(preferred.ip, m->ignored) != 0 &&
-        (used == NULL || !used->is_refuted))
+    if (f->has_new_seeds && strcmp(m->preferred, f->current) == 0)
+        copy(m->ignored, find_used(m, preferred.ip) == NULL ? preferred.ip : "");
+    if (is_reason_to_move && is_network(preferred.ip) && strcmp(preferred.ip, m->ignored) != 0)
         return preferred;
     struct hs_host_choice c = {.source = f->current_source};
     bool is_configured =
         f->current_source == HS_ADDRESS_BOUND || f->current_source == HS_ADDRESS_ANNOUNCED;
-    copy(c.ip, is_configured ? f->current : host_stable(m, f->host, f->current));
+    copy(c.ip,
+         is_configured ? f->current : host_stable(m, f->host, f->current, HOST_ANY_INTERFACE));
     return c;
 }
 
@@ -103,40 +84,46 @@ static bool is_steady(struct hs_host_memory *m, const struct hs_host_facts *f, c
     return f->now_ms - m->awaited_at >= HS_HOST_STEADY_MS;
 }
 
-static bool is_temporary(const struct hs_host_facts *f)
+static struct hs_host_choice propose(struct hs_host_memory *m, const struct hs_host_facts *f,
+                                     struct hs_host_choice c)
 {
-    const struct hs_host_address *a = host_find(f->host, f->current);
-    return a != NULL && a->is_temporary && f->current_source != HS_ADDRESS_BOUND;
+    bool was_proposed = m->is_proposed;
+    bool is_elsewhere = c.ip[0] != '\0' && strcmp(c.ip, f->current) != 0;
+    if (!is_elsewhere)
+        m->awaited[0] = '\0';
+    m->is_proposed = is_elsewhere && is_steady(m, f, c.ip);
+    if (!m->is_proposed)
+        c.ip[0] = '\0';
+    c.action = m->is_proposed || was_proposed ? HS_HOST_PROPOSE : HS_HOST_KEEP;
+    return c;
+}
+
+/* A loopback or temporary address gives way only to a network address. A loss is reported once. */
+static struct hs_host_choice take(struct hs_host_memory *m, const struct hs_host_facts *f,
+                                  struct hs_host_choice c)
+{
+    bool has_source = f->current_source != HS_ADDRESS_NONE;
+    m->ignored[0] = m->awaited[0] = '\0';
+    m->is_proposed = false;
+    if (has_source && f->has_current && c.ip[0] == '\0' && is_network(f->current)) {
+        copy(c.ip, host_stable(m, f->host, f->current, HOST_SAME_INTERFACE));
+        c.source = f->current_source;
+    }
+    if (has_source && f->has_current ? is_network(c.ip) : has_source || c.ip[0] != '\0')
+        c.action = HS_HOST_TAKE;
+    if (is_network(c.ip))
+        remember(m, f, c.ip);
+    return c;
 }
 
 struct hs_host_choice hs_host_step(struct hs_host_memory *m, const struct hs_host_facts *f)
 {
-    bool is_valid = f->has_current && f->current_source != HS_ADDRESS_NONE;
-    bool is_usable = is_valid && is_network(f->current), is_reason_to_move;
+    bool is_usable = host_has_usable_address(f), is_reason_to_move;
     if (is_usable)
-        remember(m, f, f->current)->is_refuted = false;
-    struct hs_host_choice c = prefer(m, f, &is_reason_to_move);
-    if (is_usable)
-        explain_difference(m, f, c.ip);
-    else
-        m->ignored[0] = '\0';
-    copy(m->preferred, c.ip);
-    if (is_usable) {
-        c = goal(m, f, c, is_reason_to_move);
-        bool is_elsewhere = c.ip[0] != '\0' && strcmp(c.ip, f->current) != 0;
-        if (is_elsewhere && !is_steady(m, f, c.ip) && !is_temporary(f))
-            return c;
-        c.action = is_elsewhere ? HS_HOST_MOVE : HS_HOST_KEEP;
-    } else if (is_valid ? is_network(c.ip)
-                        : f->current_source != HS_ADDRESS_NONE || c.ip[0] != '\0') {
-        c.action = HS_HOST_TAKE;
-    }
-    m->awaited[0] = '\0';
-    if (c.action == HS_HOST_KEEP)
-        return c;
-    copy(m->taken, is_network(c.ip) ? c.ip : "");
-    m->taken_at = f->now_ms;
-    if (is_network(c.ip))
-        remember(m, f, c.ip);
+        remember(m, f, f->current);
+    struct hs_host_choice preferred = prefer(m, f, &is_reason_to_move);
+    struct hs_host_choice c =
+        is_usable ? propose(m, f, goal(m, f, preferred, is_reason_to_move)) : take(m, f, preferred);
+    copy(m->preferred, preferred.ip);
     return c;
 }

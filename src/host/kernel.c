@@ -21,6 +21,20 @@ static int take_attribute(const struct nlattr *a, void *attributes)
     return MNL_CB_OK;
 }
 
+/* The kernel lists IPv4 addresses from the oldest on, and IPv6 addresses from the newest on. The
+ * list has the IPv6 addresses first. At its limit, a family loses its newest address. */
+static struct hs_host_address *make_room(struct hs_host_addresses *out, bool is_ipv6)
+{
+    bool is_full = (is_ipv6 ? out->ipv6_n : out->n - out->ipv6_n) == HS_HOST_ADDRESSES_MAX;
+    out->omitted_n += is_full;
+    if (!is_ipv6)
+        return is_full ? NULL : &out->v[out->n++];
+    memmove(out->v + 1, out->v, (is_full ? out->ipv6_n - 1 : out->n) * sizeof(out->v[0]));
+    out->n += !is_full;
+    out->ipv6_n += !is_full;
+    return out->v;
+}
+
 static int take_address(const struct nlmsghdr *h, void *addresses)
 {
     struct hs_host_addresses *out = addresses;
@@ -39,15 +53,11 @@ static int take_address(const struct nlmsghdr *h, void *addresses)
     if (ip == NULL || mnl_attr_get_payload_len(ip) !=
                           (is_ipv6 ? sizeof(struct in6_addr) : sizeof(struct in_addr)))
         return MNL_CB_OK;
-    if (out->n == HS_HOST_ADDRESSES_MAX) {
-        out->omitted_n++;
-        return MNL_CB_OK;
-    }
     if (cache != NULL && mnl_attr_get_payload_len(cache) >= sizeof(times))
         memcpy(&times, mnl_attr_get_payload(cache), sizeof(times));
-    /* The kernel lists IPv4 addresses from the oldest on, and IPv6 addresses from the newest on. */
-    struct hs_host_address *a = is_ipv6 ? out->v : &out->v[out->n];
-    memmove(a + 1, a, (size_t)(&out->v[out->n++] - a) * sizeof(*a));
+    struct hs_host_address *a = make_room(out, is_ipv6);
+    if (a == NULL)
+        return MNL_CB_OK;
     *a = (struct hs_host_address){
         .prefix_n = m->ifa_prefixlen,
         .is_temporary = is_ipv6 && (m->ifa_flags & IFA_F_TEMPORARY) != 0, /* IPv4 reuses the bit */
@@ -77,7 +87,7 @@ static int dump(struct mnl_socket *nl, struct hs_host_addresses *out)
 
 int hs_host_read(struct hs_host_addresses *out)
 {
-    out->n = out->omitted_n = 0;
+    out->n = out->ipv6_n = out->omitted_n = 0;
     struct mnl_socket *nl = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC | SOCK_NONBLOCK);
     if (nl == NULL)
         return -errno;

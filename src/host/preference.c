@@ -35,6 +35,14 @@ const struct hs_host_address *host_find(const struct hs_host_addresses *host, co
     return NULL;
 }
 
+bool host_has_usable_address(const struct hs_host_facts *f)
+{
+    const struct hs_host_address *a = host_find(f->host, f->current);
+    bool is_temporary = a != NULL && a->is_temporary && f->current_source != HS_ADDRESS_BOUND;
+    return f->has_current && f->current_source != HS_ADDRESS_NONE &&
+           !hs_wire_ip_is_loopback(f->current) && !is_temporary;
+}
+
 static bool shares_prefix(const char *a, const char *b, unsigned bits_n)
 {
     uint8_t x[sizeof(struct in6_addr)], y[sizeof(x)];
@@ -46,12 +54,14 @@ static bool shares_prefix(const char *a, const char *b, unsigned bits_n)
            (rest_n == 0 || (x[whole_n] ^ y[whole_n]) >> (8 - rest_n) == 0);
 }
 
-/* DHCPv6 assigns single addresses, whose network is still their first 64 bits. A floating address
- * is often a single address on another interface. */
-static bool can_stand_for(const struct hs_host_address *a, const struct hs_host_address *other)
+/* DHCPv6 assigns single addresses, whose network is still their first 64 bits. A single address on
+ * another interface may be a floating address, but also the end of a tunnel. */
+static bool can_stand_for(const struct hs_host_address *a, const struct hs_host_address *other,
+                          enum host_reach reach)
 {
     if (a->interface != other->interface)
-        return is_single(other) && shares_prefix(a->ip, other->ip, a->prefix_n);
+        return reach == HOST_ANY_INTERFACE && is_single(other) &&
+               shares_prefix(a->ip, other->ip, a->prefix_n);
     bool is_assigned_alone = is_ipv6(a->ip) && is_single(a);
     return shares_prefix(a->ip, other->ip, is_assigned_alone ? IPV6_NETWORK_BITS : a->prefix_n);
 }
@@ -68,13 +78,13 @@ static uint64_t seniority(const struct hs_host_memory *m, const struct hs_host_a
 }
 
 const char *host_stable(const struct hs_host_memory *m, const struct hs_host_addresses *host,
-                        const char *ip)
+                        const char *ip, enum host_reach reach)
 {
     const struct hs_host_address *given = host_find(host, ip), *best = NULL;
     if (given == NULL)
         return ip;
     for (const struct hs_host_address *a = host->v; a < host->v + host->n; a++)
-        if (!a->is_temporary && can_stand_for(a, given) &&
+        if (!a->is_temporary && can_stand_for(a, given, reach) &&
             (best == NULL || seniority(m, a) < seniority(m, best)))
             best = a;
     return best != NULL ? best->ip : "";
@@ -112,16 +122,23 @@ static void consider(struct candidate *best, struct candidate c)
         *best = c;
 }
 
+/* Only a proposal, which needs a proof, may be on another interface than the route's source. A
+ * route to this host itself shows no interface. */
 static struct candidate by_route(const struct hs_host_memory *m, const struct hs_host_facts *f,
                                  const struct hs_host_route *r)
 {
     if (is_bound(f, r->source, false))
         return (struct candidate){r->source, "", HS_ADDRESS_BOUND, true, false};
-    const char *ip = is_bound(f, r->source, true) ? host_stable(m, f->host, r->source) : "";
+    if (!is_bound(f, r->source, true))
+        return (struct candidate){"", "", HS_ADDRESS_NONE, false, false};
+    const char *near = host_stable(m, f->host, r->source, HOST_SAME_INTERFACE);
+    const char *ip = host_has_usable_address(f) || strcmp(r->source, r->peer) == 0
+                         ? host_stable(m, f->host, r->source, HOST_ANY_INTERFACE)
+                         : near;
     const struct hs_host_address *a = host_find(f->host, ip);
     bool is_virtual = strcmp(ip, r->peer) == 0 && a != NULL && is_single(a);
-    return (struct candidate){ip, strcmp(ip, r->source) != 0 ? r->source : "", HS_ADDRESS_ROUTED,
-                              true, is_virtual};
+    bool stands_in = strcmp(ip, r->source) != 0 && strcmp(ip, near) == 0;
+    return (struct candidate){ip, stands_in ? r->source : "", HS_ADDRESS_ROUTED, true, is_virtual};
 }
 
 struct hs_host_choice host_prefer(const struct hs_host_memory *m, const struct hs_host_facts *f,

@@ -2,6 +2,8 @@
  * member's address (host.h), and passes that choice to the core. */
 #include "join_int.h"
 
+#include "hearsay/retry.h"
+
 #include <errno.h>
 #include <string.h>
 
@@ -32,7 +34,9 @@ static bool read_host(struct join *j)
                     "from its host's own. With systemd, add AF_NETLINK to RestrictAddressFamilies");
     if (j->host.omitted_n > 0)
         join_report(&j->reports, HS_LOG_NOTICE, "address",
-                    "only the first 1024 addresses of this host are compared by age");
+                    "only 1024 addresses of each family on this host are compared by age");
+    if (err != 0 && !is_forbidden)
+        hs_retry_note("read the addresses of this host", err);
     return err == 0 || is_forbidden;
 }
 
@@ -63,10 +67,10 @@ int64_t join_address_review(struct join *j, const struct join_address *a)
         return AWAIT_MS;
     struct hs_host_choice c = hs_host_step(&j->addresses, &f);
     struct hs_cmd cmd = {
-        .type = HS_CMD_ADDRESS, .source = c.source, .hard = c.action == HS_HOST_MOVE};
+        .type = HS_CMD_ADDRESS, .source = c.source, .hard = c.action == HS_HOST_PROPOSE};
     memcpy(cmd.ip, c.ip, HS_IP_LEN);
     memcpy(cmd.routed_ip, c.routed, HS_IP_LEN);
     if (c.action != HS_HOST_KEEP)
         join_order(j, &cmd);
-    return j->addresses.awaited[0] != '\0' ? AWAIT_MS : CHECK_MS;
+    return j->addresses.awaited[0] != '\0' && !j->addresses.is_proposed ? AWAIT_MS : CHECK_MS;
 }

@@ -92,9 +92,12 @@ static bool is_of_other_mode(const struct hs_core *c, const struct message *m)
            !(m->type == HS_MSG_PING && hs_wire_id_is_anonymous(m->sender));
 }
 
-static void wrong_id(struct hs_core *c, uint16_t ix)
+static void wrong_id(struct hs_core *c, uint16_t ix, const struct message *m)
 {
-    (core_fleet_covers(c, ix) ? core_fleet_wrong_id : core_wrong_id)(c, ix);
+    if (core_fleet_covers(c, ix))
+        core_fleet_wrong_id(c, ix, m);
+    else
+        core_wrong_id(c, ix);
 }
 
 /* The fleet part opens the links of overlay members. A full mesh needs the cluster's heartbeats,
@@ -126,7 +129,7 @@ static bool is_refused(struct hs_core *c, struct hs_link l, const struct message
     else if (link->outbound && has_flag(c, link->node, HS_NODE_HANDSHAKE))
         core_node_remove(c, link->node);
     else if (link->outbound)
-        wrong_id(c, link->node);
+        wrong_id(c, link->node, m);
     else if (admission == REFUSED_NAME && m->type != HS_MSG_PONG &&
              (hs_get32(m->view->frame + HS_OFF_CLUSTER_NAME) != 0 ||
               hs_wire_id_is_anonymous(m->sender)))
@@ -225,7 +228,7 @@ void core_recv(struct hs_core *c, const struct hs_event *ev)
     struct message m = core_read_header(v);
     m.parsed = ev->parsed;
     if (has_wrong_id(c, core_link(c, l), &m)) {
-        wrong_id(c, core_link(c, l)->node);
+        wrong_id(c, core_link(c, l)->node, &m);
         return;
     }
     if (is_of_other_mode(c, &m)) {

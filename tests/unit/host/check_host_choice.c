@@ -15,6 +15,7 @@ static struct hs_host_facts facts;
 static struct hs_host_route route;
 static struct hs_host_choice last;
 static char current[HS_IP_LEN];
+static bool is_provable; /* other members reach every address */
 static const char *bound[] = {"0.0.0.0", "::"};
 
 static struct hs_host_address *add(const char *ip, uint8_t prefix_n, uint32_t interface)
@@ -58,9 +59,10 @@ static const char *after(int64_t ms)
     facts.has_current = find(current) != NULL;
     last = hs_host_step(&memory, &facts);
     facts.has_new_seeds = false;
-    if (last.action != HS_HOST_KEEP && last.ip[0] != '\0')
+    bool follows = last.action == HS_HOST_TAKE || (last.action == HS_HOST_PROPOSE && is_provable);
+    if (follows && last.ip[0] != '\0')
         link_shows(last.ip, last.source);
-    else if (last.action != HS_HOST_KEEP)
+    else if (last.action == HS_HOST_TAKE)
         facts.current_source = HS_ADDRESS_NONE;
     return current;
 }
@@ -77,7 +79,7 @@ static void moves_after_ten_seconds(const char *from, const char *to)
     ck_assert_str_eq(after(0), from);
     ck_assert_str_eq(after(HS_HOST_STEADY_MS - 1), from);
     ck_assert_str_eq(after(1), to);
-    ck_assert_int_eq(last.action, HS_HOST_MOVE);
+    ck_assert_int_eq(last.action, HS_HOST_PROPOSE);
     ck_assert_str_eq(in_the_end(), to);
 }
 
@@ -96,6 +98,7 @@ static void set_up(void)
                                    .seeds_n = 1,
                                    .current = current};
     current[0] = '\0';
+    is_provable = true;
     add(MANAGEMENT, 24, 1);
     add(SERVICE, 24, 2);
     facts.now_ms += 1000;
@@ -116,10 +119,13 @@ START_TEST(the_oldest_stable_address_stands_for_the_routed_address)
         {"10.1.0.2", 23, "10.1.2.99", 32, 4, false}, {"10.1.0.2", 24, "10.1.0.99", 24, 4, false},
     };
     add(rows[_i].own, rows[_i].own_prefix_n, 3);
+    facts.now_ms += 1000;
     add(rows[_i].routed, rows[_i].routed_prefix_n, rows[_i].routed_interface);
     route_from(rows[_i].routed);
-    ck_assert_str_eq(after(0), rows[_i].is_replaced ? rows[_i].own : rows[_i].routed);
-    ck_assert_str_eq(last.routed, rows[_i].is_replaced ? rows[_i].routed : "");
+    bool is_replaced_at_once = rows[_i].is_replaced && rows[_i].routed_interface == 3;
+    ck_assert_str_eq(after(0), is_replaced_at_once ? rows[_i].own : rows[_i].routed);
+    ck_assert_str_eq(last.routed, is_replaced_at_once ? rows[_i].routed : "");
+    ck_assert_str_eq(in_the_end(), rows[_i].is_replaced ? rows[_i].own : rows[_i].routed);
 }
 END_TEST
 
@@ -181,13 +187,29 @@ START_TEST(an_address_that_flaps_between_two_steps_starts_its_wait_again)
 }
 END_TEST
 
-START_TEST(an_address_that_a_link_has_refuted_is_not_tried_again)
+START_TEST(an_unproven_address_stays_a_proposal_until_the_working_address_is_lost)
 {
     after(0);
     link_shows(MANAGEMENT, HS_ADDRESS_ROUTED);
+    is_provable = false;
     ck_assert_str_eq(in_the_end(), MANAGEMENT);
+    ck_assert(last.action == HS_HOST_PROPOSE && strcmp(last.ip, SERVICE) == 0);
     lose(MANAGEMENT);
     ck_assert_str_eq(after(0), SERVICE);
+}
+END_TEST
+
+START_TEST(a_proposal_is_withdrawn_once_when_its_route_ends)
+{
+    after(0);
+    is_provable = false;
+    route_from(MANAGEMENT);
+    in_the_end();
+    route_from(SERVICE);
+    after(0);
+    ck_assert(last.action == HS_HOST_PROPOSE && last.ip[0] == '\0');
+    after(0);
+    ck_assert_int_eq(last.action, HS_HOST_KEEP);
 }
 END_TEST
 
@@ -267,13 +289,14 @@ int main(void)
     tcase_add_test(t, a_deprecated_address_gives_way);
     tcase_add_loop_test(t, a_lost_address_is_replaced_at_once_and_returns_after_ten_seconds, 0, 3);
     tcase_add_test(t, an_address_that_flaps_between_two_steps_starts_its_wait_again);
-    tcase_add_test(t, an_address_that_a_link_has_refuted_is_not_tried_again);
+    tcase_add_test(t, an_unproven_address_stays_a_proposal_until_the_working_address_is_lost);
     tcase_add_loop_test(t, other_seeds_do_not_move_a_member_but_other_routes_do, 0, 2);
     tcase_add_test(t, the_virtual_address_of_the_seeds_does_not_move_the_member_that_holds_it);
     tcase_add_test(t, a_bound_address_is_taken_as_it_is);
     tcase_add_test(t, a_host_without_a_route_reports_its_loss_once);
     tcase_add_test(t, without_the_kernels_list_the_route_decides);
     tcase_add_test(t, the_first_address_is_remembered_beyond_the_limit);
+    tcase_add_test(t, a_proposal_is_withdrawn_once_when_its_route_ends);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

@@ -138,6 +138,8 @@ void core_fleet_show(const struct hs_core *c, struct hs_topo *t)
     t->seeds = f->join.results;
     t->is_unhealthy = f->health.is_unhealthy;
     t->doubts_reach = f->doubts_reach;
-    t->address_source = f->is_ip_announced ? HS_ADDRESS_ANNOUNCED : f->source;
-    memcpy(t->local_ip, f->ip, HS_IP_LEN);
+    t->address_source = f->address.is_announced ? HS_ADDRESS_ANNOUNCED : f->address.source;
+    memcpy(t->local_ip, f->address.ip, HS_IP_LEN);
+    memcpy(t->unproven_ip, fleet_unproven_address(c), HS_IP_LEN);
+    t->address_test = t->unproven_ip[0] != '\0' ? f->address.test.outcome : HS_TEST_PENDING;
 }

@@ -14,6 +14,8 @@ enum {
     ATTEMPTS_MAX = 8,                   /* further seeds and contacts wait for the next round */
     REFERRALS_MAX = 3,
     SMALL_FLEET_MAX = 16,     /* members, most of which are linked to each other */
+    ADDRESS_TESTS_MAX = 3,    /* in a request: the proposed, the announced and a link's address */
+    LINKED_MAX = 8,           /* half of the saved contacts */
     UNCONFIRMED_TIMEOUTS = 3, /* a suspicion without a verdict lasts this long */
 };
 
@@ -107,6 +109,33 @@ struct list_wait {
     uint32_t awaited_n; /* contacts that were awaited at the start */
 };
 
+enum address_standing {
+    ADDRESS_SETTLED, /* a member has connected to the address, or no route has chosen it */
+    ADDRESS_GUESSED, /* from the route towards a seed */
+    ADDRESS_ASSUMED, /* a link to a member has started in the address's network */
+};
+
+/* The request that neighbours connect to this node (address_proof.c). A move resets it. */
+struct address_test {
+    char proposed_ip[HS_IP_LEN]; /* the daemon prefers this address, or "" */
+    enum hs_address_source proposed_source;
+    char link_ip[HS_IP_LEN]; /* another address from which a working link has started, or "" */
+    int64_t asks_at;         /* 0 before the first request */
+    uint32_t asks_n;
+    bool is_agreed; /* by a neighbour */
+    enum hs_address_test outcome;
+};
+
+struct own_address {
+    char ip[HS_IP_LEN]; /* the address of this host that the node has chosen */
+    enum hs_address_source source;
+    enum address_standing standing;
+    bool is_announced;         /* cluster-announce-ip overrides `ip` */
+    char routed_ip[HS_IP_LEN]; /* the kernel's source address in the network of a guess */
+    char lost_ip[HS_IP_LEN];   /* the last working address that has left the host */
+    struct address_test test;
+};
+
 struct successor {
     uint16_t node;  /* SELF for none */
     uint8_t misses; /* unreachable successors in a row */
@@ -149,6 +178,8 @@ struct fleet {
     struct overload overload;
     struct join join;
     struct list_wait list;
+    struct own_address address;
+    uint16_t linked[LINKED_MAX]; /* the last working neighbours (saved_contacts.c); SELF for none */
 
     uint32_t rival; /* the last other process seen using this node's ID */
     uint32_t clones_n;
@@ -160,13 +191,6 @@ struct fleet {
     int64_t released_at;         /* deadline of the DRAINING or LEAVING state */
     int64_t joined_at, sweep_at;
     int64_t stalled_at, backlog_until; /* start of the last stall; end of its input backlog */
-
-    bool is_ip_announced;          /* cluster-announce-ip overrides `ip` */
-    enum hs_address_source source; /* of `ip` */
-    char ip[HS_IP_LEN];            /* the address of this host that the node has chosen */
-    int64_t chosen_at;             /* when `ip` last changed */
-    char routed_ip[HS_IP_LEN];     /* a link from this address of the host proves `ip` too */
-    char proven_ip[HS_IP_LEN];     /* the last such address that a member's frames have reached */
 };
 
 #endif

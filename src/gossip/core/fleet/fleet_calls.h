@@ -130,6 +130,13 @@ static inline bool core_table_is_crowded(const struct hs_core *c, uint32_t membe
     return members_n + 2 + c->opts.nodes_max / 64 > c->opts.nodes_max;
 }
 
+/* address_proof.c */
+void fleet_propose_address(struct hs_core *c, const char *ip, enum hs_address_source source);
+const char *fleet_unproven_address(const struct hs_core *c);
+void fleet_prove_address(struct hs_core *c, const struct link *link, const char *peer_announces);
+bool fleet_test_addresses(struct hs_core *c, uint16_t ix, const struct hs_view *v);
+void fleet_address_beat(struct hs_core *c);
+
 /* attempts.c */
 bool fleet_has_departed(const struct hs_core *c, const struct hs_seed *target);
 bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum target_kind kind);
@@ -157,12 +164,13 @@ void core_fleet_show(const struct hs_core *c, struct hs_topo *t);
 /* hello.c */
 void fleet_send_hello(struct hs_core *c, struct hs_link l, uint16_t type, uint8_t marks,
                       uint8_t abilities);
+void fleet_request_tests(struct hs_core *c, struct hs_link l,
+                         const char *const ips[ADDRESS_TESTS_MAX]);
 void fleet_answer_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
-                        const struct message *m);
+                        const struct message *m, uint8_t marks);
 
 /* join.c */
 void core_fleet_set_seeds(struct hs_core *c, const struct hs_cmd *cmd);
-void fleet_test_address(struct hs_core *c);
 void fleet_review_join(struct hs_core *c);
 
 /* list.c */
@@ -198,9 +206,9 @@ void fleet_review_suspects(struct hs_core *c);
 /* own_address.c */
 void core_fleet_conf_address(struct hs_core *c);
 void core_fleet_take_address(struct hs_core *c, const struct hs_cmd *cmd);
-bool fleet_is_address_unproven(const struct hs_core *c);
-bool fleet_is_address_test_blocked(const struct hs_core *c, uint16_t ix);
-void fleet_prove_address(struct hs_core *c, const struct link *link);
+void fleet_set_address(struct hs_core *c, const char *ip, enum hs_address_source source,
+                       enum address_standing standing);
+bool fleet_may_announce(const char *ip);
 void fleet_learn_address(struct hs_core *c, const struct link *link);
 
 /* healing.c */
@@ -239,7 +247,7 @@ void core_fleet_stalled(struct hs_core *c, int64_t stall_ms);
 /* recv_fleet.c */
 void core_fleet_securing(struct hs_core *c, uint16_t ix);
 void core_fleet_connected(struct hs_core *c, struct hs_link l, uint16_t ix);
-void core_fleet_wrong_id(struct hs_core *c, uint16_t ix);
+void core_fleet_wrong_id(struct hs_core *c, uint16_t ix, const struct message *m);
 void core_fleet_read_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
                            const struct message *m);
 void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, const uint8_t *frame);
@@ -256,6 +264,7 @@ void core_fleet_node_leaves(struct hs_core *c, uint16_t ix);
 void core_fleet_check(const struct hs_core *c);
 
 /* saved_contacts.c */
+void fleet_contacts_beat(struct hs_core *c);
 void core_contacts_show(const struct hs_core *c, struct hs_topo *t);
 
 /* zone_link.c */

@@ -1,6 +1,6 @@
 /* hello.c - the PING, PONG and MEET with which a fleet member opens a link.
  *
- * These frames check the name and the ID of the peer. They carry nothing else about a member.
+ * These frames check the name and the ID of the peer. A later PING may ask for an address test.
  */
 #include "fleet/fleet_calls.h"
 
@@ -22,21 +22,51 @@ static uint16_t put_referrals(struct hs_core *c, uint8_t *dst)
     return n;
 }
 
+/* Returns the frame, with room for the gossip entries of a referral or of an address test. */
+static uint8_t *begin(struct hs_core *c, uint16_t type, uint8_t marks)
+{
+    _Static_assert(ADDRESS_TESTS_MAX <= REFERRALS_MAX, "both fit the frame");
+    uint8_t *p = core_msg_begin(c, HS_HDR_LEN + REFERRALS_MAX * HS_GOSSIP_LEN, HS_MFLAG_EXT_DATA);
+
+    core_name_put(c, p, type == HS_MSG_MEET);
+    p[HS_OFF_FLEET] = HS_FLEET_MEMBER | marks;
+    return p;
+}
+
+static void finish(struct hs_core *c, struct hs_link l, uint8_t *p, uint16_t type,
+                   uint16_t entries_n)
+{
+    uint32_t len = HS_HDR_LEN + (uint32_t)entries_n * HS_GOSSIP_LEN;
+
+    hs_wire_finish(p, type, entries_n, 0, len);
+    core_send(c, l, core_msg_end(c, len), len, type);
+}
+
 /* `marks` are HS_FLEET_* bits, and `abilities` HS_NAMED_* bits. */
 void fleet_send_hello(struct hs_core *c, struct hs_link l, uint16_t type, uint8_t marks,
                       uint8_t abilities)
 {
-    uint8_t *p = core_msg_begin(c, HS_HDR_LEN + REFERRALS_MAX * HS_GOSSIP_LEN, HS_MFLAG_EXT_DATA);
+    uint8_t *p = begin(c, type, marks);
     bool refers = type == HS_MSG_PONG && (marks & HS_FLEET_REFERRAL) != 0;
     uint16_t referrals_n = refers ? put_referrals(c, p + HS_HDR_LEN) : 0;
-    uint32_t len = HS_HDR_LEN + (uint32_t)referrals_n * HS_GOSSIP_LEN;
 
     c->counters[COUNT_fleet_referrals] += referrals_n > 0;
-    core_name_put(c, p, type == HS_MSG_MEET);
-    p[HS_OFF_FLEET] = HS_FLEET_MEMBER | marks;
     p[HS_OFF_ABILITIES] |= abilities;
-    hs_wire_finish(p, type, referrals_n, 0, len);
-    core_send(c, l, core_msg_end(c, len), len, type);
+    finish(c, l, p, type, referrals_n);
+}
+
+/* Asks the peer to connect to each address that is not empty. */
+void fleet_request_tests(struct hs_core *c, struct hs_link l,
+                         const char *const ips[ADDRESS_TESTS_MAX])
+{
+    uint8_t *p = begin(c, HS_MSG_PING, HS_FLEET_TEST);
+    uint16_t n = 0;
+
+    for (uint32_t i = 0; i < ADDRESS_TESTS_MAX; i++)
+        if (ips[i][0] != '\0')
+            hs_wire_put_gossip(p + HS_HDR_LEN + (size_t)n++ * HS_GOSSIP_LEN,
+                               &(struct hs_gossip){.id = c->hot[SELF].id, .ip = ips[i]});
+    finish(c, l, p, HS_MSG_PING, n);
 }
 
 static bool is_busy(const struct hs_core *c)
@@ -51,15 +81,16 @@ static bool is_busy(const struct hs_core *c)
 }
 
 /* Answers a PING or a MEET. A node that has just joined may not have the whole list yet, so it
- * does not tell the sender that it is unlisted, unless the sender is banned. */
+ * does not tell the sender that it is unlisted, unless the sender is banned. `marks` are further
+ * HS_FLEET_* bits. */
 void fleet_answer_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
-                        const struct message *m)
+                        const struct message *m, uint8_t marks)
 {
     bool refers = (m->view->frame[HS_OFF_FLEET] & HS_FLEET_REFERRAL) != 0 && is_busy(c);
     bool is_sure = c->own.life == HS_LIFE_MEMBER &&
                    c->now.mono.ms - c->fleet.joined_at >= c->conf.node_timeout_ms;
     bool is_unlisted = sender == NIL16 && (is_sure || core_blacklisted(c, m->sender));
 
-    fleet_send_hello(c, l, HS_MSG_PONG, refers ? HS_FLEET_REFERRAL : 0,
+    fleet_send_hello(c, l, HS_MSG_PONG, marks | (refers ? HS_FLEET_REFERRAL : 0),
                      is_unlisted ? HS_NAMED_UNLISTED : 0);
 }

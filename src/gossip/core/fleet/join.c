@@ -191,21 +191,6 @@ static void try_contacts(struct hs_core *c)
     j->contacts_at = c->now.mono.ms + fleet_jitter(c, j->contacts_pause_ms);
 }
 
-/* Tests this node's address with a separate connection, if a successor's link cannot. */
-void fleet_test_address(struct hs_core *c)
-{
-    for (uint32_t k = 0; k < RINGS; k++) {
-        if (!fleet_is_address_test_blocked(c, c->fleet.rings[k].node))
-            continue;
-        struct address address = core_known_address(c, c->fleet.rings[k].node);
-        struct hs_seed target = {.port = address.port, .cport = address.cport};
-
-        memcpy(target.ip, address.ip, HS_IP_LEN);
-        fleet_attempt_start(c, &target, TARGET_CONTACT);
-        return;
-    }
-}
-
 void fleet_review_join(struct hs_core *c)
 {
     struct join *j = &c->fleet.join;

@@ -45,12 +45,34 @@ void core_fleet_connected(struct hs_core *c, struct hs_link l, uint16_t ix)
         fleet_send_hello(c, l, HS_MSG_PING, 0, 0);
 }
 
-/* Another node answers at the address. That node may be a seed that has lost its file. */
-void core_fleet_wrong_id(struct hs_core *c, uint16_t ix)
+/* Another node answers at the address. If that node has the fleet's name, the host was probably
+ * reinstalled, and may reach no seed. An attempt decides about its admission, as for a contact. */
+void core_fleet_wrong_id(struct hs_core *c, uint16_t ix, const struct message *m)
 {
+    struct address address = core_known_address(c, ix);
+    struct hs_seed target = {.port = address.port, .cport = address.cport};
+
     COUNT(c, id_mismatch);
     core_note(c, HS_NOTE_ID_MISMATCH, ix, HS_NIL, 0);
     core_fleet_dial_failed(c, ix, true);
+    memcpy(target.ip, address.ip, HS_IP_LEN);
+    if (hs_get32(m->view->frame + HS_OFF_CLUSTER_NAME) == c->conf.cluster_name &&
+        core_index_find(c, m->sender) == NIL16 && !core_blacklisted(c, m->sender) &&
+        !core_is_departing(c))
+        fleet_attempt_start(c, &target, TARGET_CONTACT);
+}
+
+/* A seed's reply counts before the seed is a member, so that the first record has the right
+ * address. */
+static void read_addresses(struct hs_core *c, const struct link *link, uint16_t sender,
+                           const uint8_t *frame)
+{
+    char announced[HS_IP_LEN];
+
+    hs_wire_ip(frame + HS_OFF_MYIP, announced);
+    fleet_learn_address(c, link);
+    if (sender != NIL16 || link->outbound)
+        fleet_prove_address(c, link, announced);
 }
 
 /* Handles a PING, PONG or MEET that has passed the name check. `sender` may be NIL16. A peer
@@ -64,18 +86,19 @@ void core_fleet_read_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
     core_tree_read_header(c, link, frame);
     link->has_header = true;
     link->reads_mesh = hs_wire_marks(frame).mesh != HS_MESH_NONE;
-    link->is_fleet_link = (frame[HS_OFF_FLEET] & HS_FLEET_MEMBER) != 0;
-    fleet_learn_address(c, link);
+    /* The PING with which a member probes a half-open link lacks the mark. */
+    link->is_fleet_link |= (frame[HS_OFF_FLEET] & HS_FLEET_MEMBER) != 0;
+    read_addresses(c, link, sender, frame);
     if (m->type != HS_MSG_PONG)
-        fleet_answer_hello(c, l, sender, m);
+        fleet_answer_hello(c, l, sender, m,
+                           fleet_test_addresses(c, sender, m->view) ? HS_FLEET_TEST : 0);
+    else if ((frame[HS_OFF_FLEET] & HS_FLEET_TEST) != 0)
+        c->fleet.address.test.is_agreed = true;
     if (m->type != HS_MSG_PONG || !link->outbound)
         return;
     if (!core_is_departing(c))
         read_own_standing(c, sender, m);
     if (is_join_attempt(c, link->node)) {
-        if (sender != NIL16 && sender != SELF &&
-            strcmp(c->local_ips[link->local], c->fleet.ip) == 0)
-            fleet_prove_address(c, link);
         fleet_attempt_answered(c, l, sender, m);
         return;
     }
@@ -95,7 +118,7 @@ void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, con
     uint8_t flags = (uint8_t)hs_get64(frame + HS_OFF_MESH_FLAGS);
 
     c->fleet.heard_at = c->now.mono.ms;
-    fleet_prove_address(c, &c->links[l.ix]);
+    fleet_prove_address(c, &c->links[l.ix], core_known_address(c, ix).ip);
     if (n != NULL) {
         uint64_t hash = hs_get64(frame + HS_OFF_MESH_HASH);
         n->flags = flags;

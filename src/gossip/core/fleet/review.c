@@ -31,7 +31,8 @@ static void beat(struct hs_core *c)
     fleet_healing_beat(c);
     fleet_ask_neighbours(c, c->fleet.health.score > 0);
     fleet_health_beat(c);
-    fleet_test_address(c);
+    fleet_address_beat(c);
+    fleet_contacts_beat(c);
 }
 
 /* Hosts often fail together, so a new suspicion makes every node test all its links. */

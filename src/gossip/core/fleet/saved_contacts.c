@@ -1,5 +1,7 @@
 /* saved_contacts.c - chooses the addresses that a fleet member writes to nodes.conf.
  *
+ * The linked members come first, because this node is known to reach them.
+ *
  * A contact has the flag `fail` unless its member was alive when this node last saw it. The next
  * start tries every contact, but waits only for those without the flag.
  */
@@ -28,26 +30,50 @@ static void show(const struct hs_core *c, struct contact contact, struct hs_topo
     memcpy(n->ip, contact.ip, HS_IP_LEN);
 }
 
-/* Lists the members after this node in ID order, so a fleet's nodes.conf files form a ring. A kept
- * member counts as alive, because this node may be the one that is cut off. */
+/* Notes the working neighbours. A node that leaves or is isolated keeps its last notes. A node that
+ * is cut off saves each change, because only these members are known to be on its side. */
+void fleet_contacts_beat(struct hs_core *c)
+{
+    uint16_t linked[LINKED_MAX] = {SELF};
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < c->mesh.neighbours_hi && n < LINKED_MAX; i++) {
+        uint16_t ix = c->mesh.neighbours[i].node;
+        if (ix != SELF && fleet_is_trusted(c, ix))
+            linked[n++] = ix;
+    }
+    if (n == 0 || core_is_departing(c) || memcmp(linked, c->fleet.linked, sizeof(linked)) == 0)
+        return;
+    memcpy(c->fleet.linked, linked, sizeof(linked));
+    if (c->fleet.is_split || c->fleet.counts[MEMBER_KEPT] > 0)
+        core_want_save(c);
+}
+
+/* A kept member counts as alive, because this node may be the one that is cut off. */
+static void show_member(const struct hs_core *c, uint16_t ix, bool if_alive, struct hs_topo *t)
+{
+    struct contact contact = core_contact_of(c, ix);
+
+    contact.is_awaited =
+        c->fleet.members[ix].state == MEMBER_KEPT || !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
+    if (contact.is_awaited == if_alive)
+        show(c, contact, t);
+}
+
+/* Lists the members after this node in ID order, so a fleet's nodes.conf files form a ring. */
 static void show_members(const struct hs_core *c, bool are_alive, struct hs_topo *t)
 {
     uint32_t rank = core_member_rank(c, SELF);
 
-    for (uint32_t k = 1; k < c->members.n && t->nodes_n <= SAVED_MAX; k++) {
-        uint16_t ix = c->members.nodes[(rank + k) % c->members.n];
-        const struct member *m = &c->fleet.members[ix];
-        struct contact contact = core_contact_of(c, ix);
-
-        contact.is_awaited =
-            m->state == MEMBER_KEPT || !has_flag(c, ix, HS_NODE_PFAIL | HS_NODE_FAIL);
-        if (contact.is_awaited == are_alive)
-            show(c, contact, t);
-    }
+    for (uint32_t k = 1; k < c->members.n && t->nodes_n <= SAVED_MAX; k++)
+        show_member(c, c->members.nodes[(rank + k) % c->members.n], are_alive, t);
 }
 
 void core_contacts_show(const struct hs_core *c, struct hs_topo *t)
 {
+    for (uint32_t i = 0; i < LINKED_MAX; i++)
+        if (c->fleet.linked[i] != SELF && core_fleet_covers(c, c->fleet.linked[i]))
+            show_member(c, c->fleet.linked[i], true, t);
     show_members(c, true, t);
     for (uint32_t i = c->contacts.n; i-- > 0;)
         if (c->contacts.v[i].is_awaited && !core_list_is_complete(c))

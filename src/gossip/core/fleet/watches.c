@@ -217,13 +217,14 @@ static void review_request(struct hs_core *c, struct watch *w, bool is_healthy)
 }
 
 /* Version 1.4 and nodes outside a fleet expect a connection from some member. Only an outbound link
- * proves this node's address. */
+ * corrects a guess of this node's address. */
 static bool needs_dial(const struct hs_core *c, uint16_t ix)
 {
     const struct neighbour *n = core_neighbour_of(c, ix);
 
-    return n == NULL || (fleet_is_successor(c, ix) &&
-                         (!c->links[n->link.ix].is_fleet_link || fleet_is_address_unproven(c)));
+    return n == NULL ||
+           (fleet_is_successor(c, ix) &&
+            (!c->links[n->link.ix].is_fleet_link || c->fleet.address.standing == ADDRESS_GUESSED));
 }
 
 static void dial(struct hs_core *c, struct watch *w)

@@ -43,6 +43,16 @@ void core_contact_add(struct hs_core *c, uint16_t ix, bool is_urgent)
     core_contact_put(c, &contact);
 }
 
+static void reverse(struct contacts *f)
+{
+    for (uint32_t i = 0; i < f->n / 2; i++) {
+        struct contact early = f->v[i];
+        f->v[i] = f->v[f->n - 1 - i];
+        f->v[f->n - 1 - i] = early;
+    }
+}
+
+/* The file starts with the best contacts. Those become the newest, which are tried first. */
 void core_contacts_load(struct hs_core *c, const struct hs_topo *boot)
 {
     for (uint32_t i = 1; i < boot->nodes_n; i++) {
@@ -56,6 +66,7 @@ void core_contacts_load(struct hs_core *c, const struct hs_topo *boot)
         if ((n->flags & HS_NODE_FAIL) == 0 || c->contacts.n < HS_CONTACTS_MAX)
             core_contact_put(c, &contact);
     }
+    reverse(&c->contacts);
 }
 
 bool core_is_contact(const struct hs_core *c, const uint8_t *id)

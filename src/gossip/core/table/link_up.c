@@ -1,15 +1,29 @@
 /* link_up.c - registers a new inbound or outbound connection. */
 #include "table/table.h"
 
+/* Returns an entry of the full table that no link uses, or 0. */
+static uint32_t find_unused_ip(const struct hs_core *c)
+{
+    bool is_in_use[LOCAL_IPS_MAX] = {false};
+
+    for (uint32_t i = 0; i < c->opts.links_max; i++)
+        is_in_use[c->links[i].local] |= c->links[i].up;
+    for (uint32_t i = 1; i < LOCAL_IPS_MAX; i++)
+        if (!is_in_use[i])
+            return i;
+    return 0;
+}
+
 static uint8_t intern_local_ip(struct hs_core *c, const char *ip)
 {
     for (uint32_t i = 0; i < c->local_ips_n; i++)
         if (memcmp(c->local_ips[i], ip, HS_IP_LEN) == 0)
             return (uint8_t)i;
-    if (c->local_ips_n == LOCAL_IPS_MAX)
-        return 0; /* the table is full, so this link cannot set this node's address */
-    memcpy(c->local_ips[c->local_ips_n], ip, HS_IP_LEN);
-    return (uint8_t)c->local_ips_n++;
+    uint32_t ix = c->local_ips_n < LOCAL_IPS_MAX ? c->local_ips_n++ : find_unused_ip(c);
+
+    if (ix != 0) /* otherwise this link cannot set or prove this node's address */
+        memcpy(c->local_ips[ix], ip, HS_IP_LEN);
+    return (uint8_t)ix;
 }
 
 /* Whether the outcome belongs to the node's current connection attempt. */

@@ -51,6 +51,31 @@ START_TEST(a_stranger_at_a_contact_is_met_only_with_the_same_name_and_without_sl
 }
 END_TEST
 
+enum { REINSTALLED, OTHER_FLEET, UNNAMED, HAS_SLOTS, HAS_LEFT, FORGOTTEN, SUCCESSORS };
+
+START_TEST(a_new_node_at_a_members_address_is_admitted_only_if_it_fits_the_fleet)
+{
+    start_calm(3);
+    if (_i == FORGOTTEN) {
+        joins(SEED);
+        forget(SEED);
+    }
+    crashes(2);
+    run(TIMEOUT_MS);
+    peers[2].host = HOST_ANSWERS;
+    peers[2].id = peers[SEED].id;
+    if (_i == OTHER_FLEET)
+        peers[2].life.cluster_name = OTHER_NAME;
+    if (_i == UNNAMED)
+        make_cluster_node(2, 0, HS_MESH_SPARSE);
+    if (_i == HAS_SLOTS || _i == HAS_LEFT)
+        peers[2].abilities = _i == HAS_LEFT ? HS_ABLE_SLOTLESS | HS_NAMED_LEFT : 0;
+    RUN_UNTIL(COUNTER(id_mismatch) > 0);
+    run(FLUSH_MS);
+    ck_assert_int_eq(is_listed(2), _i == REINSTALLED);
+}
+END_TEST
+
 START_TEST(a_second_seed_that_knows_slots_is_not_met_for_a_minute)
 {
     peers[1].abilities = peers[2].abilities = 0;
@@ -300,6 +325,8 @@ int main(void)
     tcase_add_test(t, a_seed_that_is_a_direct_member_does_not_take_over_the_connection);
     tcase_add_loop_test(t, a_failed_member_that_answers_as_a_seed_is_asked_to_be_a_neighbour, 0, 2);
     tcase_add_test(t, a_failed_tls_handshake_is_shown_only_until_the_node_has_joined);
+    tcase_add_loop_test(t, a_new_node_at_a_members_address_is_admitted_only_if_it_fits_the_fleet, 0,
+                        SUCCESSORS);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

@@ -263,7 +263,7 @@ START_TEST(a_node_waits_for_its_silent_contacts_only_if_they_are_more_than_half)
 {
     s.conf.has_seeds = false;
     for (uint32_t i = 1; i <= 4; i++)
-        peers[i].host = i <= 2 + (uint32_t)_i ? HOST_SILENT : HOST_REFUSES;
+        peers[i].host = i > 2 - (uint32_t)_i ? HOST_SILENT : HOST_REFUSES;
     start_from(nodes_conf(4));
     RUN_UNTIL(view()->has_list);
     ck_assert_int_eq(script.waited_ms, _i == 0 ? FOUNDING_MS + 1 : KEEP_MS);

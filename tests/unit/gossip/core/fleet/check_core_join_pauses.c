@@ -228,13 +228,13 @@ START_TEST(an_isolated_node_doubles_its_pause_between_contacts_up_to_10_s)
 }
 END_TEST
 
-START_TEST(an_isolated_node_dials_its_three_newest_contacts_first)
+START_TEST(an_isolated_node_starts_with_its_first_three_saved_contacts)
 {
     silence(1, 5);
     start_from(nodes_conf(5));
     next_dial();
     for (uint32_t i = 1; i <= 5; i++)
-        ck_assert_uint_eq(peers[i].dials_n, i >= 3);
+        ck_assert_uint_eq(peers[i].dials_n, i <= 3);
 }
 END_TEST
 
@@ -282,7 +282,7 @@ int main(void)
     tcase_add_loop_test(t, a_member_without_a_table_dials_no_seed_and_no_successor_for_six_beats, 0,
                         2);
     tcase_add_test(t, an_isolated_node_doubles_its_pause_between_contacts_up_to_10_s);
-    tcase_add_test(t, an_isolated_node_dials_its_three_newest_contacts_first);
+    tcase_add_test(t, an_isolated_node_starts_with_its_first_three_saved_contacts);
     tcase_add_loop_test(
         t, a_member_dials_one_contact_after_a_second_per_member_and_both_once_it_is_isolated, 0,
         ROWS(callers));

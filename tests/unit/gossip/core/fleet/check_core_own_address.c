@@ -98,19 +98,7 @@ START_TEST(a_link_with_an_unknown_or_link_local_address_proves_nothing)
 }
 END_TEST
 
-START_TEST(an_inbound_link_restores_the_last_proven_address)
-{
-    start_at(peers[1].local_ip, HS_ADDRESS_ROUTED);
-    set_seed(1);
-    mesh_frame(peers[1].out, 0);
-    choose("10.0.0.5", HS_ADDRESS_ROUTED);
-    ck_assert_str_eq(view()->local_ip, "10.0.0.5");
-    joins(2);
-    ck_assert_str_eq(view()->local_ip, peers[1].local_ip);
-}
-END_TEST
-
-START_TEST(a_link_from_the_routed_address_proves_the_chosen_address)
+START_TEST(a_link_from_the_routed_address_leaves_the_chosen_address)
 {
     struct hs_cmd cmd = {.type = HS_CMD_ADDRESS, .source = HS_ADDRESS_ROUTED, .ip = "10.0.0.5"};
 
@@ -120,57 +108,21 @@ START_TEST(a_link_from_the_routed_address_proves_the_chosen_address)
     set_seed(1);
     run(4 * BEAT_MS);
     ck_assert(is_listed(1));
-    ck_assert(!fleet_is_address_unproven(s.core));
+    ck_assert_int_eq(s.core->fleet.address.standing, ADDRESS_ASSUMED);
     ck_assert_str_eq(announced(), "10.0.0.5");
 }
 END_TEST
 
-START_TEST(the_old_links_do_not_undo_a_move)
+START_TEST(only_a_link_to_the_announced_address_of_a_member_corrects_a_guess)
 {
-    start_at(peers[1].local_ip, HS_ADDRESS_ROUTED);
-    set_seed(1);
-    mesh_frame(peers[1].out, 0);
-    command((struct hs_cmd){
-        .type = HS_CMD_ADDRESS, .source = HS_ADDRESS_ROUTED, .ip = "10.0.0.5", .hard = true});
-    joins(2);
-    run(4 * TIMEOUT_MS);
-    ck_assert_str_eq(announced(), "10.0.0.5");
-}
-END_TEST
-
-/* The core has chosen an IPv4 address, and joins peer 1 over IPv6. */
-static void join_over_ipv6(void)
-{
+    peers[1].ip = _i == 0 ? "fd00::9" : "10.0.0.9";
     peers[1].link_ip = "fd00::9";
     peers[1].local_ip = "fd00::1";
     start_at("10.0.0.5", HS_ADDRESS_ROUTED);
     set_seed(1);
-    ck_assert(is_listed(1));
-}
-
-START_TEST(a_link_in_the_other_family_replaces_a_routed_address_after_two_timeouts)
-{
-    peers[1].ip = "fd00::9";
-    join_over_ipv6();
-    run(2 * TIMEOUT_MS - 2 * FLUSH_MS);
-    ck_assert_str_eq(announced(), "10.0.0.5");
-    run(4 * BEAT_MS);
-    ck_assert_str_eq(announced(), "fd00::1");
-    ck_assert_uint_eq(peers[1].dials_n, 1);
-}
-END_TEST
-
-START_TEST(a_separate_connection_proves_the_address_if_the_link_is_in_the_other_family)
-{
-    bool is_proof = _i == 0;
-
-    join_over_ipv6();
-    peers[1].link_ip = NULL;
-    peers[1].local_ip = is_proof ? "10.0.0.5" : "10.0.0.6";
     run(4 * TIMEOUT_MS);
-    ck_assert_uint_gt(peers[1].dials_n, 1);
-    ck_assert_str_eq(peers[1].dialled_ip, "10.0.0.9");
-    ck_assert_str_eq(announced(), is_proof ? "10.0.0.5" : "fd00::1");
+    ck_assert(is_listed(1));
+    ck_assert_str_eq(announced(), _i == 0 ? "fd00::1" : "10.0.0.5");
 }
 END_TEST
 
@@ -185,24 +137,6 @@ START_TEST(a_new_address_is_shown_and_saved_and_its_loss_is_published)
     ck_assert_int_eq(published()->address_source, HS_ADDRESS_BOUND);
     choose("", HS_ADDRESS_NONE);
     ck_assert_int_eq(published()->address_source, HS_ADDRESS_NONE);
-}
-END_TEST
-
-START_TEST(the_two_timeouts_for_the_chosen_family_grow_with_a_delay)
-{
-    peers[1].ip = "fd00::9";
-    join_over_ipv6();
-    silence(1, 1);
-    for (int k = 0; k < 6; k++) {
-        run(k == 0 ? BEAT_MS - 3 : BEAT_MS);
-        mesh_frame(peers[1].out, HS_MESH_REPLY);
-    }
-    ck_assert_str_eq(view()->local_ip, "10.0.0.5");
-    run(1);
-    if (_i == 1)
-        lag();
-    mesh_frame(peers[1].out, 0);
-    ck_assert_str_eq(view()->local_ip, _i == 0 ? "fd00::1" : "10.0.0.5");
 }
 END_TEST
 
@@ -221,14 +155,9 @@ int main(void)
     tcase_add_test(t, a_routed_loopback_address_needs_no_proof);
     tcase_add_test(t, only_an_outbound_link_corrects_a_routed_address);
     tcase_add_loop_test(t, a_link_with_an_unknown_or_link_local_address_proves_nothing, 0, 3);
-    tcase_add_test(t, an_inbound_link_restores_the_last_proven_address);
-    tcase_add_test(t, a_link_from_the_routed_address_proves_the_chosen_address);
-    tcase_add_test(t, the_old_links_do_not_undo_a_move);
-    tcase_add_test(t, a_link_in_the_other_family_replaces_a_routed_address_after_two_timeouts);
-    tcase_add_loop_test(
-        t, a_separate_connection_proves_the_address_if_the_link_is_in_the_other_family, 0, 2);
+    tcase_add_test(t, a_link_from_the_routed_address_leaves_the_chosen_address);
     tcase_add_test(t, a_new_address_is_shown_and_saved_and_its_loss_is_published);
-    tcase_add_loop_test(t, the_two_timeouts_for_the_chosen_family_grow_with_a_delay, 0, 2);
+    tcase_add_loop_test(t, only_a_link_to_the_announced_address_of_a_member_corrects_a_guess, 0, 2);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

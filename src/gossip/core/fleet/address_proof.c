@@ -1,0 +1,148 @@
+/* address_proof.c - a member moves only to an address at which another member has reached it.
+ *
+ * An outbound connection proves nothing, because NAT may hide its source. The node therefore asks
+ * its neighbours to connect to the addresses in question: the daemon's proposal, and a routed
+ * address that differs from the source of a working link. If only that source can be reached, the
+ * node takes it.
+ */
+#include "fleet/fleet_calls.h"
+
+enum { PAUSE_TIMEOUTS_MAX = 10 }; /* between two requests, so an opened firewall is soon noticed */
+
+/* An empty `ip` withdraws the proposal. */
+void fleet_propose_address(struct hs_core *c, const char *ip, enum hs_address_source source)
+{
+    struct own_address *a = &c->fleet.address;
+
+    if (a->is_announced && ip[0] != '\0') { /* no other member dials the chosen address */
+        fleet_set_address(c, ip, source, ADDRESS_SETTLED);
+    } else if (strcmp(ip, a->test.proposed_ip) != 0 && strcmp(ip, a->ip) != 0) {
+        a->test = (struct address_test){.proposed_source = source};
+        memcpy(a->test.proposed_ip, ip, strlen(ip));
+        core_changed(c);
+    }
+}
+
+static bool is_in_doubt(const struct own_address *a)
+{
+    return a->standing != ADDRESS_SETTLED && !a->is_announced && a->test.link_ip[0] != '\0';
+}
+
+const char *fleet_unproven_address(const struct hs_core *c)
+{
+    const struct own_address *a = &c->fleet.address;
+
+    return is_in_doubt(a) ? a->ip : a->test.proposed_ip;
+}
+
+/* The source of a link is only the second choice. */
+static bool may_fall_back(const struct own_address *a)
+{
+    return is_in_doubt(a) && a->test.outcome == HS_TEST_UNREACHED;
+}
+
+static void reached_at(struct hs_core *c, const char *local)
+{
+    struct own_address *a = &c->fleet.address;
+
+    if (strcmp(local, a->test.proposed_ip) == 0) {
+        fleet_set_address(c, local, a->test.proposed_source, ADDRESS_SETTLED);
+    } else if (may_fall_back(a) && strcmp(local, a->test.link_ip) == 0) {
+        fleet_set_address(c, local, HS_ADDRESS_ROUTED, ADDRESS_SETTLED);
+    } else if (a->standing != ADDRESS_SETTLED && strcmp(local, a->ip) == 0) {
+        a->standing = ADDRESS_SETTLED;
+        core_changed(c);
+    }
+}
+
+/* The route towards a seed may lead nowhere. The first link to a member's own address therefore
+ * corrects the guess at once: a guess is no address that works. */
+static void dialled_from(struct hs_core *c, const char *local, bool is_members_address)
+{
+    struct own_address *a = &c->fleet.address;
+
+    if (a->standing == ADDRESS_SETTLED)
+        return;
+    if (a->standing == ADDRESS_GUESSED && is_members_address) {
+        a->standing = ADDRESS_ASSUMED;
+        if (strcmp(local, a->ip) != 0 && strcmp(local, a->routed_ip) != 0)
+            fleet_set_address(c, local, HS_ADDRESS_ROUTED, ADDRESS_ASSUMED);
+    }
+    if (strcmp(local, a->ip) != 0)
+        memcpy(a->test.link_ip, local, HS_IP_LEN);
+}
+
+/* Call for each frame of a member. A member on this host reaches all of the host's addresses. */
+void fleet_prove_address(struct hs_core *c, const struct link *link, const char *peer_announces)
+{
+    const struct own_address *a = &c->fleet.address;
+    const char *local = c->local_ips[link->local];
+
+    if ((a->standing == ADDRESS_SETTLED && a->test.proposed_ip[0] == '\0') ||
+        a->source == HS_ADDRESS_NONE || !fleet_may_announce(local) ||
+        hs_wire_ip_is_loopback(local) || strcmp(local, link->peer_ip) == 0)
+        return;
+    if (link->outbound)
+        dialled_from(c, local, strcmp(link->peer_ip, peer_announces) == 0);
+    else
+        reached_at(c, local);
+}
+
+/* Connects to the addresses in a member's PING, if it asks for that. `ix` may be NIL16. Returns
+ * whether any attempt has started. */
+bool fleet_test_addresses(struct hs_core *c, uint16_t ix, const struct hs_view *v)
+{
+    if ((v->frame[HS_OFF_FLEET] & HS_FLEET_TEST) == 0 || ix == NIL16 || core_is_departing(c))
+        return false;
+    struct address address = core_known_address(c, ix);
+    struct hs_seed target = {.port = address.port, .cport = address.cport};
+    bool has_started = false;
+
+    for (uint32_t i = 0; i < v->gossip_n && i < ADDRESS_TESTS_MAX; i++) {
+        hs_wire_ip(hs_view_gossip(v, i) + HS_G_IP, target.ip);
+        if (hs_wire_ip_valid(target.ip) && !hs_wire_ip_is_loopback(target.ip))
+            has_started |= fleet_attempt_start(c, &target, TARGET_CONTACT);
+    }
+    return has_started;
+}
+
+/* Returns whether there was a neighbour to ask. */
+static bool ask_neighbours(struct hs_core *c)
+{
+    const struct own_address *a = &c->fleet.address;
+    const char *const ips[ADDRESS_TESTS_MAX] = {a->test.proposed_ip, is_in_doubt(a) ? a->ip : "",
+                                                may_fall_back(a) ? a->test.link_ip : ""};
+    bool has_asked = false;
+
+    for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {
+        const struct neighbour *n = &c->mesh.neighbours[i];
+        if (n->node == SELF || !c->links[n->link.ix].is_fleet_link)
+            continue;
+        fleet_request_tests(c, n->link, ips);
+        has_asked = true;
+    }
+    return has_asked;
+}
+
+/* Each request has at least a node timeout to succeed. A lone node, or a node among older versions,
+ * gets no test. It still returns to the address that it has lost, because that address has worked.
+ */
+void fleet_address_beat(struct hs_core *c)
+{
+    struct own_address *a = &c->fleet.address;
+    struct address_test *t = &a->test;
+
+    if (fleet_unproven_address(c)[0] == '\0' || core_is_departing(c) || c->now.mono.ms < t->asks_at)
+        return;
+    if (t->asks_at != 0) {
+        t->outcome = t->is_agreed ? HS_TEST_UNREACHED : HS_TEST_UNHEARD;
+        core_changed(c);
+    }
+    if (t->outcome == HS_TEST_UNHEARD && a->lost_ip[0] != '\0' &&
+        strcmp(t->proposed_ip, a->lost_ip) == 0) {
+        fleet_set_address(c, a->lost_ip, t->proposed_source, ADDRESS_SETTLED);
+        return;
+    }
+    t->asks_n = ask_neighbours(c) ? (uint32_t)sooner(t->asks_n + 1, PAUSE_TIMEOUTS_MAX) : 1;
+    t->asks_at = c->now.mono.ms + t->asks_n * (int64_t)c->conf.node_timeout_ms;
+}

@@ -1,0 +1,64 @@
+/* check_core_saved_contacts.c - which members a fleet member writes to nodes.conf. */
+/* test: group=compute jobs=quick,asan */
+#include "scripted_fleet.h"
+
+enum { LAST = 40 };
+
+/* In ID order, the last two peers would not be saved. */
+static void start_with_distant_neighbours(void)
+{
+    start_with(0);
+    joins(LAST - 1);
+    joins(LAST);
+    joins(1);
+    records_arrive(2, LAST - 2);
+    run_past_beat(FLUSH_MS);
+}
+
+START_TEST(the_linked_members_are_saved_first_even_after_their_links_have_closed)
+{
+    start_with_distant_neighbours();
+    if (_i == 1) {
+        command((struct hs_cmd){.type = HS_CMD_LEAVE, .hard = true});
+        closes(peers[LAST].in);
+        run_past_beat(FLUSH_MS);
+    }
+    const struct hs_topo *t = saved();
+
+    ck_assert_uint_eq(t->nodes_n, 17);
+    ck_assert_uint_eq(peer_with(&t->nodes[1].id), LAST - 1);
+    ck_assert_uint_eq(peer_with(&t->nodes[2].id), LAST);
+}
+END_TEST
+
+START_TEST(a_new_neighbour_is_saved_only_during_a_split)
+{
+    start_with_distant_neighbours();
+    if (_i == 1) {
+        silence(2, LAST - 2);
+        suspect(2, LAST - 2);
+        run(5 * TIMEOUT_MS);
+        ck_assert(s.core->fleet.is_split);
+    }
+    uint32_t saves_n = script.saves_n;
+
+    run_past_beat(FLUSH_MS);
+    ck_assert_uint_eq(script.saves_n, saves_n);
+    s.core->fleet.linked[0] = SELF; /* as if the first neighbour were new */
+    run_past_beat(FLUSH_MS);
+    ck_assert_uint_eq(script.saves_n - saves_n, (uint32_t)_i);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core_saved_contacts");
+    TCase *t = tcase_create("all");
+
+    tcase_add_checked_fixture(t, prepare_fleet, stop);
+    tcase_add_loop_test(t, the_linked_members_are_saved_first_even_after_their_links_have_closed, 0,
+                        2);
+    tcase_add_loop_test(t, a_new_neighbour_is_saved_only_during_a_split, 0, 2);
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}
