@@ -146,7 +146,7 @@ both_have() { # both_have PATTERN HEARSAYCTL_COMMAND
 
 become_a_fleet() {
     local n old new pid
-    local fleet=(-e "hearsay_deb=$DIR/anew.deb" -e hearsay_fleet=prod
+    local fleet=(-e "hearsay_deb=$DIR/anew.deb" -e hearsay_fleet=prod -e hearsay_dns_port=53
         -e '{"hearsay_services": ["web 80 none"]}')
     for n in $HOSTS; do
         enter "$n" --all sh -c 'systemctl stop hearsayd && rm /var/lib/hearsay/nodes.conf'

@@ -60,7 +60,10 @@
     owner: root
     group: hearsay
     mode: "0640"
-    validate: /usr/bin/hearsayd %s --check-config
+    # As the service's user, who must be able to read every file that the configuration names.
+    validate: >-
+      /bin/sh -c 'runuser -u hearsay -- /usr/bin/hearsayd - --dir /var/lib/hearsay --check-config
+      < "$0"' %s
   notify: Restart the node
 
 - name: The unit has a directory for drop-ins
@@ -68,13 +71,20 @@
     path: /etc/systemd/system/hearsayd.service.d
     state: directory
     mode: "0755"
-  when: hearsay_agent_for | length > 0
+  when: hearsay_agent_for | length > 0 or hearsay_needs_fleet_drop_in | bool
 
 - name: The unit has an agent's permissions only if the node is an agent
   ansible.builtin.file:
     path: /etc/systemd/system/hearsayd.service.d/agent.conf
     src: "{{ hearsay_agent_drop_in if hearsay_agent_for else omit }}"
     state: "{{ 'link' if hearsay_agent_for else 'absent' }}"
+  notify: Restart the node
+
+- name: The unit has a fleet member's priority and low ports only if the node needs them
+  ansible.builtin.file:
+    path: /etc/systemd/system/hearsayd.service.d/fleet.conf
+    src: "{{ hearsay_fleet_drop_in if hearsay_needs_fleet_drop_in | bool else omit }}"
+    state: "{{ 'link' if hearsay_needs_fleet_drop_in | bool else 'absent' }}"
   notify: Restart the node
 
 - name: The kernel settings are in place
