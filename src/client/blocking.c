@@ -1,5 +1,6 @@
 /* blocking.c - the blocking client: a transport, and poll() with a deadline. */
 #include "hearsay/client.h"
+#include "hearsay/retry.h"
 
 #include <errno.h>
 #include <netdb.h>
@@ -48,10 +49,10 @@ static int check_deadline(const struct hs_remote *r)
 static int await(const struct hs_remote *r, short events)
 {
     struct pollfd p = {.fd = r->conn.fd, .events = events};
-    for (int wait_ms = 0; poll(&p, 1, wait_ms) <= 0; wait_ms = SLICE_MS) {
+    for (int wait_ms = 0; hs_retry_poll(&p, 1, wait_ms) <= 0; wait_ms = SLICE_MS) {
         int err = check_deadline(r);
         if (err != 0)
-            return poll(&p, 1, 0) > 0 ? 0 : err;
+            return hs_retry_poll(&p, 1, 0) > 0 ? 0 : err;
     }
     return 0;
 }

@@ -9,6 +9,8 @@
  */
 #include "daemon_int.h"
 
+#include "hearsay/retry.h"
+
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
@@ -103,6 +105,8 @@ void daemon_signals_wait(struct daemon *d)
     int64_t due_ms = hs_clock().mono.ms + beat_ms;
     for (;;) {
         int signal = next_signal(&set, beat_ms, due_ms);
+        if (signal < 0 && errno != EAGAIN)
+            hs_retry_pause("wait for signals", errno, -1);
         /* Signals do not put it off, however many come. */
         if (beat_ms != 0 && hs_clock().mono.ms >= due_ms) {
             daemon_watchdog_beat(d);

@@ -13,6 +13,8 @@
  */
 #include "script_int.h"
 
+#include "hearsay/retry.h"
+
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
@@ -304,7 +306,7 @@ static void rest(struct hs_script *s)
     }
     hs_doze_begin(&s->wake.doze);
     if (!atomic_load(&s->stop) && s->seq == hs_events_newest(s->watch))
-        poll(fds, n, (int)wait_ms);
+        hs_retry_poll(fds, n, (int)wait_ms);
     hs_doze_end(&s->wake.doze);
     hs_wake_clear(&s->wake);
 }

@@ -1,6 +1,8 @@
 /* host.c - this process, its disk, and an agent's local servers. */
 #include "health_int.h"
 
+#include <string.h>
+
 enum {
     OWNER_SILENT_MS = 5000, /* the owner publishes once a second */
     SERVER_SILENT_MS = 2000,
@@ -18,6 +20,10 @@ static void judge_process(struct assessment *a)
         health_add(a, HS_HEALTH_SAVE_HANGS, NULL, "Check dmesg, and move 'dir' to a local disk",
                    "a save of %s has been blocked for %" PRId64 " ms", f->save_file,
                    f->save_waits_ms);
+    for (uint32_t i = 0; i < f->failures_n; i++)
+        health_add(a, HS_HEALTH_CALL_FAILS, NULL,
+                   "Check the limit of open files, and the seccomp profile or SystemCallFilter",
+                   "this node cannot %s: %s", f->failures[i].task, strerror(f->failures[i].error));
     const char *error = f->save_error;
     if (error == NULL && a->guard != NULL)
         error = a->guard->save_error;

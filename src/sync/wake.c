@@ -3,6 +3,7 @@
  * The eventfd's count has no meaning. A leftover count causes a spurious wake-up, and loses no
  * work.
  */
+#include "hearsay/retry.h"
 #include "hearsay/sync.h"
 
 #include <errno.h>
@@ -68,7 +69,7 @@ void hs_wake_wait(struct hs_wake *w, int timeout_ms)
     struct pollfd p = {.fd = w->fd, .events = POLLIN};
 
     /* A signal ends the sleep early, which every caller's loop allows for. */
-    if (poll(&p, 1, timeout_ms) > 0)
+    if (hs_retry_poll(&p, 1, timeout_ms) > 0)
         hs_wake_clear(w);
 }
 

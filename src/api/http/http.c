@@ -8,6 +8,8 @@
  */
 #include "server.h"
 
+#include "hearsay/retry.h"
+
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -89,7 +91,7 @@ static void wait(struct hs_http *m)
     if (left_ms > 0 && !stream_has_news(m) && !atomic_load(&m->stop) && !atomic_load(&m->renew)) {
         struct pollfd fds[] = {{.fd = server_fd, .events = POLLIN},
                                {.fd = m->wake.fd, .events = POLLIN}};
-        poll(fds, 2, (int)left_ms);
+        hs_retry_poll(fds, 2, (int)left_ms);
     }
     hs_doze_end(&m->wake.doze);
     hs_wake_clear(&m->wake);
@@ -174,6 +176,23 @@ int hs_http_start(struct hs_http *m)
     return 0;
 }
 
+/* The library does not report a failed accept(). The connection then stays in the queue, and would
+ * end every wait at once. */
+static void run_server(struct hs_http *m)
+{
+    errno = 0;
+    MHD_run(m->server);
+    int err = errno;
+    if (err != EMFILE && err != ENFILE && err != ENOBUFS && err != ENOMEM && err != EPERM &&
+        err != ENOSYS)
+        return;
+    struct pollfd listener = {
+        .fd = MHD_get_daemon_info(m->server, MHD_DAEMON_INFO_LISTEN_FD)->listen_fd,
+        .events = POLLIN};
+    if (hs_retry_poll(&listener, 1, 0) > 0)
+        hs_retry_pause("accept connections on metrics-port", err, -1);
+}
+
 void hs_http_run(struct hs_http *m)
 {
     while (!atomic_load(&m->stop)) {
@@ -182,7 +201,7 @@ void hs_http_run(struct hs_http *m)
         stream_go_on(m);
         listings_go_on(m, false);
         m->limits.has_closed = false;
-        MHD_run(m->server);
+        run_server(m);
         /* At its connection limit the library stops accepting, and resumes only in its next run. */
         if (!m->limits.has_closed)
             wait(m);

@@ -1,6 +1,8 @@
 /* dns.c - the DNS server's set-up, its listening sockets and its threads. */
 #include "dns_int.h"
 
+#include "hearsay/retry.h"
+
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -119,9 +121,10 @@ static void run_tcp(struct hs_dns *d)
     struct pollfd *listeners = fds + 1, *clients = listeners + d->listeners_n;
     for (uint32_t i = 0; i < d->listeners_n; i++)
         listeners[i] = (struct pollfd){.fd = d->listeners[i].tcp, .events = POLLIN};
-    while (fds[0].revents == 0) {
+    while (!atomic_load(&d->is_stopping)) {
         tcp_prepare(d, clients);
-        poll(fds, (nfds_t)(clients - fds) + d->clients_end, d->clients_end > 0 ? SWEEP_MS : -1);
+        hs_retry_poll(fds, (nfds_t)(clients - fds) + d->clients_end,
+                      d->clients_end > 0 ? SWEEP_MS : -1);
         for (uint32_t i = 0; i < d->clients_end; i++)
             if (clients[i].revents != 0)
                 tcp_serve(d, &d->clients[i]);

@@ -5,11 +5,13 @@
  */
 #include "dns_int.h"
 
+#include "hearsay/retry.h"
+
 #include <errno.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { IDLE_S = 10, ACCEPT_RETRY_MS = 1 };
+enum { IDLE_S = 10, ACCEPT_RETRY_MS = 10 };
 
 void tcp_close(struct client *c)
 {
@@ -45,8 +47,8 @@ void tcp_accept(struct hs_dns *d, int fd)
 {
     int accepted = accept4(fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (accepted < 0) {
-        if (errno != EAGAIN) /* after EMFILE, the listener stays readable */
-            poll(NULL, 0, ACCEPT_RETRY_MS);
+        if (errno != EAGAIN && errno != ECONNABORTED) /* the listener stays readable */
+            hs_retry_pause("accept DNS connections", errno, ACCEPT_RETRY_MS);
         return;
     }
     struct client *c = make_room(d);

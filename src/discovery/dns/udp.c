@@ -5,6 +5,9 @@
  */
 #include "dns_int.h"
 
+#include "hearsay/retry.h"
+
+#include <errno.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 
@@ -23,6 +26,7 @@ struct datagram {
 };
 
 struct udp_batch {
+    bool is_refused; /* by a sandbox, so each batch has one query */
     struct mmsghdr queries[BATCH_MAX], replies[BATCH_MAX];
     struct datagram datagrams[BATCH_MAX];
     uint8_t reply_bytes[BATCH_MAX * REPLY_LOOPBACK_MAX]; /* without gaps, to touch few pages */
@@ -40,15 +44,21 @@ static bool is_loopback(const union peer *p)
 }
 
 /* On a wildcard socket, the reply must come from the address that was asked. The query's packet
- * information selects that address. Routing chooses the interface. */
+ * information selects that address. Routing chooses the interface, except for a link-local address,
+ * which is valid only on the query's interface. */
 static void clear_interface(struct msghdr *m)
 {
     struct cmsghdr *c = CMSG_FIRSTHDR(m);
-    if (c != NULL)
-        memset(CMSG_DATA(c) + (c->cmsg_level == IPPROTO_IP
-                                   ? offsetof(struct in_pktinfo, ipi_ifindex)
-                                   : offsetof(struct in6_pktinfo, ipi6_ifindex)),
-               0, sizeof(int));
+    struct in6_pktinfo v6;
+    if (c == NULL)
+        return;
+    if (c->cmsg_level == IPPROTO_IP) {
+        memset(CMSG_DATA(c) + offsetof(struct in_pktinfo, ipi_ifindex), 0, sizeof(int));
+        return;
+    }
+    memcpy(&v6, CMSG_DATA(c), sizeof(v6));
+    if (!IN6_IS_ADDR_LINKLOCAL(&v6.ipi6_addr))
+        memset(CMSG_DATA(c) + offsetof(struct in6_pktinfo, ipi6_ifindex), 0, sizeof(int));
 }
 
 /* Makes the first n places ready to receive. */
@@ -87,15 +97,35 @@ static unsigned answer_all(struct hs_dns *d, struct udp_batch *b, int n)
     return replies_n;
 }
 
-/* The kernel stops at a reply that it cannot send. That reply must not cost the later ones. */
+/* The kernel stops at a reply that it cannot send. That reply must not cost the later ones. It gets
+ * a call of its own, because a sandbox may have refused only the call for batches. */
 static void send_all(struct hs_dns *d, int fd, struct mmsghdr *replies, unsigned n)
 {
     for (unsigned done = 0; done < n;) {
         int sent = sendmmsg(fd, replies + done, n - done, MSG_DONTWAIT);
-        if (sent <= 0)
+        if (sent <= 0 && sendmsg(fd, &replies[done].msg_hdr, MSG_DONTWAIT) < 0)
             dns_count(d, HS_DNS_DROPPED);
         done += sent > 0 ? (unsigned)sent : 1;
     }
+}
+
+/* Returns the number of queries, or a negative errno. With MSG_TRUNC, an oversized datagram shows
+ * its whole length. The seccomp profile of version 1.5 refuses recvmmsg(). */
+static int receive(struct udp_batch *b, int fd)
+{
+    if (!b->is_refused) {
+        int n = recvmmsg(fd, b->queries, BATCH_MAX, MSG_WAITFORONE | MSG_TRUNC, NULL);
+        if (n >= 0 || (errno != EPERM && errno != EACCES && errno != ENOSYS))
+            return n >= 0 ? n : -errno;
+        b->is_refused = true;
+        hs_log(HS_LOG_NOTICE, "DNS: a sandbox refuses recvmmsg(), so queries are received one at a "
+                              "time. The current seccomp.json allows that call.");
+    }
+    ssize_t len = recvmsg(fd, &b->queries[0].msg_hdr, MSG_TRUNC);
+    if (len < 0)
+        return -errno;
+    b->queries[0].msg_len = (unsigned)len;
+    return 1;
 }
 
 void udp_run(struct hs_dns *d, const struct listener *l)
@@ -103,10 +133,12 @@ void udp_run(struct hs_dns *d, const struct listener *l)
     struct udp_batch *b = l->batch;
     for (int n = BATCH_MAX;;) {
         prepare(b, n);
-        /* With MSG_TRUNC, an oversized datagram shows its whole length. */
-        n = recvmmsg(l->udp, b->queries, BATCH_MAX, MSG_WAITFORONE | MSG_TRUNC, NULL);
+        n = receive(b, l->udp);
         if (atomic_load(&d->is_stopping))
             return;
-        send_all(d, l->udp, b->replies, answer_all(d, b, n));
+        if (n < 0)
+            hs_retry_pause("receive DNS queries over UDP", -n, -1);
+        else
+            send_all(d, l->udp, b->replies, answer_all(d, b, n));
     }
 }

@@ -7,6 +7,8 @@
 #include "drain.h"
 #include "process.h"
 
+#include "hearsay/retry.h"
+
 enum {
     POLL_MS = 20,        /* without pidfds for threads */
     RECHECK_MS = 300,    /* with them: during a core dump, no thread ends */
@@ -116,7 +118,7 @@ static void await(struct hs_agent *a, struct watched *all)
         for (size_t i = 0; i < PROCESS_THREADS; i++)
             fds[n++] = (struct pollfd){w->is_subscribed ? w->process.threads[i] : -1, POLLIN, 0};
     }
-    poll(fds, n, until > now ? (int)(until - now) : 0);
+    hs_retry_poll(fds, n, until > now ? (int)(until - now) : 0);
     if (fds[0].revents != 0)
         hs_wake_clear(&a->exits.wake);
     for (nfds_t i = 1; i < n; i++) {

@@ -8,6 +8,7 @@
 #include "link.h"
 
 #include "hearsay/published.h"
+#include "hearsay/retry.h"
 
 #include <stdio.h>
 
@@ -310,8 +311,8 @@ void peers_wait(struct peers *all, struct hs_wake *wake, int64_t until, bool is_
     fds[all->n] = (struct pollfd){wake->fd, POLLIN, 0};
     int64_t left = all->local_n > 0 ? 0 : until - hs_clock().mono.ms;
     if (!is_eager && left > 0)
-        poll(&fds[all->n], 1, (int)left);
-    poll(fds, all->n + 1, is_eager && left > 0 ? (int)left : 0);
+        hs_retry_poll(&fds[all->n], 1, (int)left);
+    hs_retry_poll(fds, all->n + 1, is_eager && left > 0 ? (int)left : 0);
     if (fds[all->n].revents != 0)
         hs_wake_clear(wake);
     for (uint32_t i = 0; i < all->n; i++)

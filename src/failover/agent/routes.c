@@ -7,6 +7,7 @@
  */
 #include "agent_int.h"
 
+#include "hearsay/retry.h"
 #include "hearsay/transport.h"
 
 enum {
@@ -105,7 +106,7 @@ static bool reaches_most(struct hs_agent *a, struct check *c, int64_t until)
     for (uint32_t i = 0; i < c->masters.n; i++)
         dial(a, c, i);
     for (int64_t now = 0; c->reached_n <= half && now < until;) {
-        int ready_n = poll(c->fds, c->masters.n, SLOW_MS);
+        int ready_n = hs_retry_poll(c->fds, c->masters.n, SLOW_MS);
         now = hs_clock().mono.ms;
         if (ready_n > 0)
             collect(c);

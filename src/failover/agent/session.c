@@ -4,6 +4,7 @@
 #include "sockets.h"
 
 #include "hearsay/published.h"
+#include "hearsay/retry.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -45,7 +46,7 @@ static bool await(struct session *s)
         int64_t left = hs_min(s->deadline - hs_clock().mono.ms, INT32_MAX);
         if (left <= 0 || atomic_load(&s->server->agent->is_stopped))
             return false;
-        poll(fds, 2, (int)left);
+        hs_retry_poll(fds, 2, (int)left);
         if (fds[1].revents != 0)
             hs_wake_clear(wake);
     }

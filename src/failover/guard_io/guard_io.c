@@ -1,6 +1,9 @@
 /* guard_io.c - the loop: what connections show goes into the guard, what it wants is done. */
 #include "guard_io_int.h"
 
+#include "hearsay/retry.h"
+
+#include <errno.h>
 #include <sys/epoll.h>
 #include <unistd.h>
 
@@ -122,7 +125,9 @@ static void wait(struct hs_guard_io *p)
 {
     struct epoll_event ready[READY_MAX];
     hs_doze_begin(&p->wake.doze);
-    int n = epoll_wait(p->epoll, ready, READY_MAX, wait_ms(p));
+    int timeout_ms = wait_ms(p), n = epoll_wait(p->epoll, ready, READY_MAX, timeout_ms);
+    if (n < 0)
+        hs_retry_pause("wait with epoll_wait()", errno, timeout_ms);
     hs_doze_end(&p->wake.doze);
     p->now = hs_clock().mono.ms;
     for (int i = 0; i < n; i++)

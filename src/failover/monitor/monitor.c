@@ -2,6 +2,7 @@
 #include "monitor_int.h"
 
 #include "hearsay/events.h"
+#include "hearsay/retry.h"
 
 #include <poll.h>
 #include <string.h>
@@ -133,7 +134,7 @@ static void wait_and_serve(struct hs_monitor *m)
         fds[i] = (struct pollfd){m->sources[i].session.transport.fd,
                                  hs_transport_events(&m->sources[i].session.transport), 0};
     fds[m->sources_n] = (struct pollfd){wake->fd, POLLIN, 0};
-    poll(fds, m->sources_n + 1, sleep_ms(m));
+    hs_retry_poll(fds, m->sources_n + 1, sleep_ms(m));
     if (fds[m->sources_n].revents != 0)
         hs_wake_clear(wake);
     /* Never lowered, so that a post during the iteration wakes the next one. */

@@ -9,6 +9,8 @@
  */
 #include "net_int.h"
 
+#include "hearsay/retry.h"
+
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
@@ -84,7 +86,6 @@ void accept_done(struct hs_reactor *r, uint32_t listener, int res, bool more)
     HS_ASSERT(listener < r->net->listeners_n);
     r->accept_armed[listener] = more;
     if (res >= 0) {
-        r->accept_logged[listener] = false;
         take(r, res, r->net->listeners[listener].kind);
         return;
     }
@@ -92,11 +93,7 @@ void accept_done(struct hs_reactor *r, uint32_t listener, int res, bool more)
         return; /* only this connection failed, so no back-off is needed */
     count_add(r->counts, COUNT_accept_errors, 1);
     r->accept_ms[listener] = r->now_ms + ACCEPT_BACKOFF_MS;
-    if (!r->accept_logged[listener])
-        hs_log(HS_LOG_WARNING, "Cannot accept connections: %s. Trying again every second%s.",
-               strerror(-res),
-               res == -EMFILE || res == -ENFILE ? "; raise the limit of open files" : "");
-    r->accept_logged[listener] = true;
+    hs_retry_note("accept connections", -res);
 }
 
 /* Makes room for an inbound link, if necessary by evicting a link that never sent a frame. */

@@ -6,6 +6,8 @@
  */
 #include "net_int.h"
 
+#include "hearsay/retry.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -242,8 +244,10 @@ static void wait_events(struct hs_reactor *r, int64_t timeout_ms)
     bool at_once = r->readable.n > 0 || r->flush.n > 0;
     int n = epoll_wait(p->fd, p->events, EVENTS_N, at_once ? 0 : (int)timeout_ms);
 
-    if (n < 0 && errno != EINTR)
+    if (n < 0 && errno != EINTR) {
         count_add(r->counts, COUNT_submit_errors, 1);
+        hs_retry_pause("wait with epoll_wait()", errno, (int)timeout_ms);
+    }
     p->events_n = n < 0 ? 0 : n;
 }
 

@@ -6,6 +6,8 @@
 #include "net_int.h"
 #include "uring_ring.h"
 
+#include "hearsay/retry.h"
+
 #include <errno.h>
 #include <poll.h>
 
@@ -302,8 +304,10 @@ static void wait_events(struct hs_reactor *r, int64_t timeout_ms)
     fill_rings(r);
     int rc = timeout_ms == 0 ? io_uring_submit_and_get_events(ring)
                              : uring_ring_sleep(&r->uring->queues, timeout_ms);
-    if (rc < 0 && rc != -ETIME && rc != -EINTR && rc != -EBUSY && rc != -EAGAIN)
+    if (rc < 0 && rc != -ETIME && rc != -EINTR && rc != -EBUSY && rc != -EAGAIN) {
         count_add(r->counts, COUNT_submit_errors, 1);
+        hs_retry_pause("wait for io_uring", -rc, (int)timeout_ms);
+    }
     free_scratch(r->uring);
     if (io_uring_cq_has_overflow(ring))
         count_add(r->counts, COUNT_cq_overflow, 1);

@@ -299,7 +299,6 @@ struct hs_reactor {
     int64_t phase_ms;                 /* when the phase began */
     int64_t accept_ms[LISTENERS_MAX]; /* end of the back-off after an accept error */
     bool accept_armed[LISTENERS_MAX];
-    bool accept_logged[LISTENERS_MAX]; /* the current series of accept errors was logged */
     struct list rearm[2]; /* connections that need a new receive: [0] bus, [1] client */
     struct list ready, parked, queued_clients;   /* one list per enum run_state value */
     struct list dialing, shaking, partial, idle; /* timeout lists, oldest connection first */

@@ -171,6 +171,7 @@ struct hs_commands_health *hs_commands_health_begin(const struct hs_commands *a,
     h->facts.join_error = memcpy(h->join_error, a->join_error, sizeof(h->join_error));
     h->reload = a->reload;
     hs_lock_release(a->join_lock);
+    h->facts.failures_n = hs_retry_lasting(h->facts.failures);
     h->facts.reload_error = h->reload.error;
     h->facts.restart_for = h->reload.restart_for;
     h->facts.monitor = conf->monitor != NULL ? &h->monitor : NULL;
