@@ -214,6 +214,18 @@ static void warn_loopback(struct conf_loader *l)
     }
 }
 
+/* Refuses a `join` of which every value was empty. */
+static bool check_seeds(struct conf_loader *l)
+{
+    const struct hs_conf_place *at = &l->r->places[hs_conf_find("join", strlen("join"))];
+    struct conf_loader empty = {.r = l->r, .place = "command line", .line = at->line};
+    if (!at->is_set || l->c->join_n > 0)
+        return true;
+    if (at->file != 0)
+        empty.place = l->r->files[at->file - 1];
+    return conf_refuse(&empty, "join is empty; give a value, or leave the directive out");
+}
+
 int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result *r)
 {
     char real[PATH_MAX];
@@ -234,7 +246,7 @@ int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result
         r->is_from_pipe = standard || stat(argv[1], &st) != 0 || !S_ISREG(st.st_mode);
         first = 2;
     }
-    if ((argc > first && !options(&l, argc - first, argv + first)) || !conf_check_seeds(&l))
+    if ((argc > first && !options(&l, argc - first, argv + first)) || !check_seeds(&l))
         return -1;
     conf_fleet_defaults(c, c->fleet, r);
     settle(&l);
@@ -254,7 +266,7 @@ bool conf_load_again(struct conf_loader *l, int argc, char **argv)
              argv[1]);
     hs_conf_defaults(l->c);
     if ((first == 2 && !conf_load_file(l, path)) || !options(l, argc - first, argv + first) ||
-        !conf_check_seeds(l))
+        !check_seeds(l))
         return false;
     conf_fleet_defaults(l->c, l->c->fleet, l->r);
     settle(l);

@@ -118,8 +118,6 @@ bool conf_refuse(struct conf_loader *l, const char *fmt, ...) __attribute__((for
 void conf_warn(struct conf_loader *l, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* A template may fill only some of its `join` values. `i` is the row of `join`. Returns true. */
 bool conf_skip_empty_join(struct conf_loader *l, uint32_t i);
-/* Call after all files and options. Refuses a `join` of which every value was empty. */
-bool conf_check_seeds(struct conf_loader *l);
 /* Whether a directive with a name like this one may have a secret value. */
 bool conf_may_be_secret(const char *name);
 /* Warns of a directive that may be a newer server's, and refuses any other. */

@@ -138,14 +138,3 @@ bool conf_skip_empty_join(struct conf_loader *l, uint32_t i)
         l->r->places[i] = (struct hs_conf_place){l->file, l->line, true};
     return true;
 }
-
-bool conf_check_seeds(struct conf_loader *l)
-{
-    const struct hs_conf_place *at = &l->r->places[hs_conf_find("join", strlen("join"))];
-    struct conf_loader empty = {.r = l->r, .place = "command line", .line = at->line};
-    if (!at->is_set || l->c->join_n > 0)
-        return true;
-    if (at->file != 0)
-        empty.place = l->r->files[at->file - 1];
-    return conf_refuse(&empty, "join is empty; give a value, or leave the directive out");
-}

@@ -9,20 +9,6 @@
 
 enum { PAUSE_TIMEOUTS_MAX = 10 }; /* between two requests, so an opened firewall is soon noticed */
 
-/* An empty `ip` withdraws the proposal. */
-void fleet_propose_address(struct hs_core *c, const char *ip, enum hs_address_source source)
-{
-    struct own_address *a = &c->fleet.address;
-
-    if (a->is_announced && ip[0] != '\0') { /* no other member dials the chosen address */
-        fleet_set_address(c, ip, source, ADDRESS_SETTLED);
-    } else if (strcmp(ip, a->test.proposed_ip) != 0 && strcmp(ip, a->ip) != 0) {
-        a->test = (struct address_test){.proposed_source = source};
-        memcpy(a->test.proposed_ip, ip, strlen(ip));
-        core_changed(c);
-    }
-}
-
 static bool is_in_doubt(const struct own_address *a)
 {
     return a->standing != ADDRESS_SETTLED && !a->is_announced && a->test.link_ip[0] != '\0';

@@ -131,7 +131,6 @@ static inline bool core_table_is_crowded(const struct hs_core *c, uint32_t membe
 }
 
 /* address_proof.c */
-void fleet_propose_address(struct hs_core *c, const char *ip, enum hs_address_source source);
 const char *fleet_unproven_address(const struct hs_core *c);
 void fleet_prove_address(struct hs_core *c, const struct link *link, const char *peer_announces);
 bool fleet_test_addresses(struct hs_core *c, uint16_t ix, const struct hs_view *v);

@@ -62,18 +62,32 @@ void fleet_learn_address(struct hs_core *c, const struct link *link)
         fleet_set_address(c, local, HS_ADDRESS_LINKED, ADDRESS_SETTLED);
 }
 
+/* An empty `ip` withdraws the proposal. */
+static void propose(struct hs_core *c, const char *ip, enum hs_address_source source)
+{
+    struct own_address *a = &c->fleet.address;
+
+    if (a->is_announced && ip[0] != '\0') { /* no other member dials the chosen address */
+        fleet_set_address(c, ip, source, ADDRESS_SETTLED);
+    } else if (strcmp(ip, a->test.proposed_ip) != 0 && strcmp(ip, a->ip) != 0) {
+        a->test = (struct address_test){.proposed_source = source};
+        memcpy(a->test.proposed_ip, ip, strlen(ip));
+        core_changed(c);
+    }
+}
+
 void core_fleet_take_address(struct hs_core *c, const struct hs_cmd *cmd)
 {
     struct own_address *a = &c->fleet.address;
     bool is_guess = cmd->source == HS_ADDRESS_ROUTED && !hs_wire_ip_is_loopback(cmd->ip);
 
     if (cmd->hard) {
-        fleet_propose_address(c, cmd->ip, cmd->source);
+        propose(c, cmd->ip, cmd->source);
         return;
     }
     if (a->standing != ADDRESS_GUESSED && a->source != HS_ADDRESS_NONE)
         memcpy(a->lost_ip, a->ip, HS_IP_LEN);
-    fleet_propose_address(c, "", HS_ADDRESS_NONE);
+    propose(c, "", HS_ADDRESS_NONE);
     fleet_set_address(c, cmd->ip, cmd->source, is_guess ? ADDRESS_GUESSED : ADDRESS_SETTLED);
     memcpy(a->routed_ip, cmd->routed_ip, HS_IP_LEN);
 }
