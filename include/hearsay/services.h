@@ -43,14 +43,17 @@ enum {
     HS_CHECK_WORSENS = 16,
     HS_CHECK_NOT_SERVING = 17,
     HS_CHECK_NOT_GRPC = 18,
+    HS_CHECK_GRPC_429 = 19,    /* gRPC takes that HTTP status for UNAVAILABLE, not for a warning */
     HS_CHECK_STATUS_MIN = 100, /* a result in this range is an HTTP status other than 2xx */
+    HS_CHECK_TOO_MANY_REQUESTS = 429,
     HS_CHECK_STATUS_MAX = 999,
 };
 
-/* A failure that Consul's clients see as a warning. 429 is the HTTP status Too Many Requests. */
+/* A failure that Consul's clients see as a warning. */
 static inline bool hs_services_is_warning(uint16_t result)
 {
-    return result == HS_CHECK_WARNED || result == HS_CHECK_WORSENS || result == 429;
+    return result == HS_CHECK_WARNED || result == HS_CHECK_WORSENS ||
+           result == HS_CHECK_TOO_MANY_REQUESTS;
 }
 
 /* The latest probe has succeeded, but flap damping withholds the recovery. An instance has this

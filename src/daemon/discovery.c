@@ -47,15 +47,15 @@ static bool start_checks(struct daemon *d)
 
 static int build(struct daemon *d, const struct hs_conf_services *services)
 {
-    char path[HS_PATH_MAX + 16], why[HS_PATH_MAX + 256];
+    char why[HS_PATH_MAX + 256];
     if (services->fields.n == 0 && !d->conf.consul_register &&
         d->conf.consul_service_dir[0] == '\0')
         return DAEMON_OK;
     if (!create_checks(d))
         return daemon_fail(d, DAEMON_REFUSED,
                            "Cannot check the services: out of memory or file descriptors.");
-    snprintf(path, sizeof(path), "%s.services", d->conf.cluster_config_file);
-    if (d->conf.consul_register && !hs_checks_restore(d->checks, path, why, sizeof(why)))
+    if (d->conf.consul_register &&
+        !hs_checks_restore(d->checks, d->conf.cluster_config_file, why, sizeof(why)))
         return daemon_fail(
             d, DAEMON_BAD_CONF,
             "Cannot read the registered services (in dir '%s'): %s. Repair the file, "

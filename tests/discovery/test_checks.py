@@ -24,6 +24,7 @@ NOT_SERVING = "the gRPC server does not report SERVING"
 
 class Grpc(socketserver.StreamRequestHandler):
     """Just enough HTTP/2 for one health request. It knows the services "", up... and down."""
+    status = b"\x88"  # the header ":status: 200"
 
     def send(self, kind, flags, stream, payload=b""):
         self.wfile.write(struct.pack(">IBI", len(payload) << 8 | kind, flags, stream) + payload)
@@ -43,7 +44,7 @@ class Grpc(socketserver.StreamRequestHandler):
                 continue
             status = {b"\0\0\0\0\0": 1, b"\0\0\0\0\x06\x0a\x04down": 2,
                       b"\0\0\0\0\xcb\x0a\xc8\x01" + b"up" * 100: 1}.get(body)
-            self.send(headers, end_headers, stream, b"\x88")
+            self.send(headers, end_headers, stream, self.status)
             if status:
                 self.send(data, 0, stream, bytes([0, 0, 0, 0, 2, 8, status]))
             self.send(headers, end_headers | end_stream, stream,
@@ -124,6 +125,16 @@ class Checks(ConsulCase):
             "tls": (f"grpcs://localhost:9001 ca={self.folder}/rpc", "passing"),
             "any": ("grpcs://localhost:9001 verify=no", "passing"),
             "untrusted": ("grpcs://localhost:9001", UNTRUSTED)})
+
+    def test_status_429_is_no_warning_in_grpc(self):
+        class Busy(Grpc):
+            status = b"\x08\x03429"
+
+        self.serve(9000, Busy)
+        node = self.agent(1, "--service", "api", 1, "grpc://:9000")
+        self.becomes(lambda: instances(node),
+                     {"api:1": "HTTP status 429 in place of a gRPC health status"})
+        self.assertEqual(node.api.health("api"), {"api": ["passing", "critical"]})
 
     def test_https_trusts_the_bundle_and_the_directory_or_only_its_own_file(self):
         for port, name in enumerate(["bundled", "hashed.pem", "own"], 9001):

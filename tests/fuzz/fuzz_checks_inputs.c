@@ -1,5 +1,5 @@
 /* Any bytes, as a file of registrations, are refused or survive a save and every kind of change.
- * As a gRPC reply, they give a result. */
+ * As a file of reports, they survive a save too. As a gRPC reply, they give a result. */
 #include "checks_int.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
@@ -15,6 +15,20 @@ static void assert_loads(struct hs_fields f)
     const char *why = registry_text_read(text, n, &second, &composition, &line);
     HS_ASSERT(why == NULL);
     HS_ASSERT(hs_fields_count(hs_fields_of(&second), "check=") == hs_fields_count(f, "check="));
+}
+
+static void assert_reports_load(void)
+{
+    static struct beats read, again;
+    static char saved[REPORTS_TEXT_SIZE], reason[HS_DRAIN_REASON_SIZE];
+    const struct hs_now now = {.mono = {1000}, .wall = {INT64_C(1800000000000)}};
+    reports_text_read(text, now, &read, reason);
+    for (uint32_t i = 0; i < read.n; i++)
+        read.v[i].ttl_ms = 1;
+    reports_text_write(&read, reason, now, saved);
+    bool is_whole = reports_text_read(saved, now, &again, reason);
+    HS_ASSERT(is_whole);
+    HS_ASSERT(again.n == read.n);
 }
 
 static void change(struct hs_checks *k, struct hs_fields section, uint8_t choice)
@@ -45,6 +59,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
         return 0;
     memcpy(text, data, n);
     text[n] = '\0';
+    assert_reports_load();
     if (registry_text_read(text, n, &first, &composition, &line) != NULL)
         return 0;
     struct hs_checks *k = hs_checks_create(&(struct hs_checks_conf){0});

@@ -1,71 +1,134 @@
-/* beats.c - the times that the registry keeps for each check: of its last report, of its last
- * registration, and since when it fails. */
+/* beats.c - what the registry knows about each check apart from its definition.
+ *
+ * A beat belongs to one target, and ends when its check gets another target. The field "result=" of
+ * a definition is only the first result of a new beat, and the registry then blanks that field.
+ */
 #include "checks_int.h"
 
-struct beat *beats_find(struct registry *r, const char *check_id)
+struct beat *beats_find(struct beats *all, const char *check_id)
 {
     uint64_t hash = hs_hash(check_id, strlen(check_id));
-    for (struct beat *b = r->beats; b < r->beats + r->beats_n; b++)
+    for (struct beat *b = all->v; b < all->v + all->n; b++)
         if (b->check == hash)
             return b;
     return NULL;
 }
 
-void beats_renew(struct registry *r)
+struct beat *beats_find_target(struct beats *all, uint64_t target)
 {
-    struct beat beats[HS_CHECKS_MAX];
-    struct hs_fields parts[] = {hs_fields_of(&r->configured), hs_fields_of(&r->registered)};
-    uint32_t n = 0;
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
-        for (const char *id; (id = hs_fields_next(&parts[i], "check=")) != NULL;) {
-            const struct beat *old = beats_find(r, id);
-            struct beat fresh = {.check = hs_hash(id, strlen(id)), .at = hs_clock().mono.ms};
-            HS_ASSERT(n < HS_CHECKS_MAX);
-            beats[n++] = old != NULL ? *old : fresh;
-        }
-    }
-    memcpy(r->beats, beats, n * sizeof(beats[0]));
-    r->beats_n = n;
+    for (struct beat *b = all->v; b < all->v + all->n; b++)
+        if (b->target == target)
+            return b;
+    return NULL;
 }
 
-void beats_restart(struct registry *r, const char *instance_id, struct hs_fields checks)
+/* A start trusts no result of a probe, and a report only for the rest of its TTL. Versions without
+ * the file of reports saved no times, so the TTLs of their registrations count from this start. */
+static void resume(struct registry *r, struct beat *b, bool is_registered, int64_t now)
 {
+    const struct beat *saved = beats_find_target(&r->saved, b->target);
+    if (b->ttl_ms == 0) {
+        b->result = HS_CHECK_PENDING;
+    } else if (saved != NULL) {
+        b->at = saved->at;
+        if (b->result != HS_CHECK_FAILED) /* an older version may have saved a later failure */
+            b->result = now - b->at < b->ttl_ms ? saved->result : HS_CHECK_EXPIRED;
+    } else if (is_registered && r->has_saved) {
+        b->result = HS_CHECK_EXPIRED;
+    }
+}
+
+bool beats_renew(struct registry *r, struct hs_fields all, const char *registered)
+{
+    struct beats next = {.n = 0};
+    int64_t now = hs_clock().mono.ms;
+    bool has_new_ttl = false;
+    for (struct hs_fields rest = all, section; hs_fields_shift(&rest, "service=", &section);) {
+        struct hs_fields instance;
+        if (!sections_find_instance(all, hs_fields_get(section, "id=", ""), &instance))
+            instance = section;
+        for (struct hs_fields check; hs_fields_shift(&section, "check=", &check);) {
+            const char *id = hs_fields_get(check, "check=", "");
+            uint64_t target = sections_target(instance, check);
+            const struct beat *old = beats_find_target(&r->beats, target);
+            HS_ASSERT(next.n < HS_CHECKS_MAX);
+            struct beat *b = &next.v[next.n++];
+            uint16_t first = (uint16_t)hs_fields_number(check, "result=", HS_CHECK_PENDING);
+            *b = old != NULL ? *old
+                             : (struct beat){.check = hs_hash(id, strlen(id)),
+                                             .target = target,
+                                             .result = first,
+                                             .at = now};
+            b->ttl_ms = hs_fields_ms(check, "ttl=", 0);
+            if (old == NULL && !r->has_started)
+                resume(r, b, check.p >= registered, now);
+            has_new_ttl = has_new_ttl || (b->ttl_ms != 0 && (old == NULL || !r->has_started));
+        }
+    }
+    r->beats = next;
+    return has_new_ttl;
+}
+
+void beats_put_results(struct hs_field_buffer *fields, struct beats *all)
+{
+    const struct beat *b = NULL;
+    for (char *p = fields->p; p < fields->p + fields->n; p += strlen(p) + 1) {
+        if (all != NULL && strncmp(p, "check=", strlen("check=")) == 0)
+            b = beats_find(all, p + strlen("check="));
+        if (strncmp(p, "result=", strlen("result=")) != 0)
+            continue;
+        char *digits = p + strlen("result=");
+        unsigned result = b != NULL && b->ttl_ms != 0 ? b->result : HS_CHECK_PENDING;
+        if (strlen(digits) == HS_RESULT_DIGITS)
+            snprintf(digits, HS_RESULT_DIGITS + 1, "%03u", result % (HS_CHECK_STATUS_MAX + 1U));
+    }
+}
+
+void beats_touch(struct hs_checks *k, struct beat *b)
+{
+    b->at = hs_clock().mono.ms;
+    if (b->ttl_ms != 0 && !k->registry.has_new_times) {
+        k->registry.has_new_times = true;
+        hs_wake_force(&k->wake);
+    }
+}
+
+void beats_restart(struct hs_checks *k, const char *instance_id, struct hs_fields checks)
+{
+    struct registry *r = &k->registry;
     int64_t now = hs_clock().mono.ms;
     for (const char *id; (id = hs_fields_next(&checks, "check=")) != NULL;) {
-        struct beat *b = beats_find(r, id);
+        struct beat *b = beats_find(&r->beats, id);
         HS_ASSERT(b != NULL);
-        b->at = b->registered_at = now;
+        b->registered_at = now;
+        beats_touch(k, b);
     }
     if (instance_id == NULL ||
         !sections_find_instance(hs_fields_of(&r->registered), instance_id, &checks))
         return;
     for (const char *id; (id = hs_fields_next(&checks, "check=")) != NULL;)
-        beats_find(r, id)->registered_at = now;
-}
-
-static bool has_ttl(struct hs_fields check)
-{
-    return hs_fields_get(check, "ttl=", NULL) != NULL;
+        beats_find(&r->beats, id)->registered_at = now;
 }
 
 /* The thread of the checks may not have seen the latest report yet. */
-bool beats_is_failing(const struct beat *b, struct hs_fields check)
+bool beats_is_failing(const struct beat *b)
 {
-    return b->failing_at != 0 &&
-           (!has_ttl(check) ||
-            damping_is_critical((uint16_t)hs_fields_number(check, "result=", 0)));
+    return b->failing_at != 0 && (b->ttl_ms == 0 || damping_is_critical(b->result));
 }
 
-/* A TTL check without any report is critical too, but ranks after every real failure. */
-int64_t beats_eviction_rank(struct registry *r, struct hs_fields instance)
+/* A failure without a time, as at the start, ranks after the others. A TTL check without any report
+ * is critical too, and ranks last. */
+int64_t beats_eviction_rank(struct beats *all, struct hs_fields instance)
 {
     int64_t rank = INT64_MAX;
-    for (struct hs_fields check; hs_fields_shift(&instance, "check=", &check);) {
-        const struct beat *b = beats_find(r, hs_fields_get(check, "check=", ""));
+    for (const char *id; (id = hs_fields_next(&instance, "check=")) != NULL;) {
+        const struct beat *b = beats_find(all, id);
         HS_ASSERT(b != NULL);
-        if (beats_is_failing(b, check))
+        if (beats_is_failing(b))
             rank = hs_min(rank, b->failing_at);
-        else if (has_ttl(check) && hs_fields_number(check, "result=", 0) == HS_CHECK_PENDING)
+        else if (b->ttl_ms != 0 && damping_is_critical(b->result))
+            rank = hs_min(rank, INT64_MAX / 4);
+        else if (b->ttl_ms != 0 && b->result == HS_CHECK_PENDING)
             rank = hs_min(rank, INT64_MAX / 2 + b->at);
     }
     return rank;

@@ -59,12 +59,12 @@ void hs_checks_stop(struct hs_checks *k)
 
 /* ---- following the registry ---- */
 
-/* Removes the check with that ID and port from the running checks. NULL if there is none. */
-static struct check *take_over(struct hs_checks *k, const char *id, uint16_t port)
+/* Removes the check of that target from the running checks. NULL if there is none. */
+static struct check *take_over(struct hs_checks *k, uint64_t target)
 {
     for (uint32_t i = 0; i < k->n; i++) {
         struct check *c = k->v[i];
-        if (c != NULL && c->instance->port == port && strcmp(c->id, id) == 0) {
+        if (c != NULL && c->target == target) {
             k->v[i] = NULL;
             return c;
         }
@@ -72,38 +72,35 @@ static struct check *take_over(struct hs_checks *k, const char *id, uint16_t por
     return NULL;
 }
 
-/* An unchanged check keeps its connection and its schedule. */
+/* An unchanged check keeps its connection and its schedule. A changed check is probed at once,
+ * unless that would hasten a threshold. */
 static void redefine(struct hs_checks *k, struct check *c, const struct hs_definition *instance,
-                     struct hs_fields f, int64_t default_interval_ms)
+                     struct hs_fields f, const struct beat *b, int64_t default_interval_ms)
 {
     int64_t interval_ms = hs_fields_ms(f, "interval=", default_interval_ms);
-    uint16_t result = (uint16_t)hs_fields_number(f, "result=", HS_CHECK_PENDING);
     bool is_new = c->instance == NULL;
-    if (is_new || c->interval_ms != interval_ms || c->fields.end - c->fields.p != f.end - f.p ||
-        memcmp(c->fields.p, f.p, (size_t)(f.end - f.p)) != 0 ||
-        strcmp(c->instance->address, instance->address) != 0) {
+    if (is_new || b->ttl_ms != 0 || c->interval_ms != interval_ms ||
+        !hs_fields_equal(c->fields, f)) {
         probe_close(&c->probe, &k->transfers);
-        c->next_at = 0;
+        c->next_at = damping_is_counting(&c->damping) ? c->started_at + interval_ms : 0;
     }
     if (c->failing_at != 0) /* a check that was removed and added again has a new beat */
-        reports_note(k, hs_fields_get(f, "check=", ""), c->failing_at);
+        reports_note(k, b->target, c->failing_at);
     c->instance = instance;
     c->fields = f;
     c->id = hs_fields_get(f, "check=", "");
+    c->target = b->target;
     c->interval_ms = interval_ms;
-    c->ttl_ms = hs_fields_ms(f, "ttl=", 0);
+    c->ttl_ms = b->ttl_ms;
     c->deregister_ms = hs_fields_ms(f, "deregister-after=", 0);
     c->thresholds = (struct thresholds){(uint32_t)hs_fields_number(f, "fall=", 0),
                                         (uint32_t)hs_fields_number(f, "rise=", 0),
                                         (uint32_t)hs_fields_number(f, "warn-after=", 0)};
-    if (!is_new && (c->ttl_ms == 0 || c->damping.announced == result))
+    if (!is_new && (c->ttl_ms == 0 || c->damping.announced == b->result))
         return;
-    c->damping = (struct damping){.announced = result};
-    c->is_flapping = false;
+    c->damping.announced = b->result;
     if (!is_new)
         schedule_log(c);
-    if (c->ttl_ms != 0)
-        c->next_at = 0; /* so that the next pass notes the result */
 }
 
 static bool is_copy(struct hs_fields check)
@@ -113,7 +110,7 @@ static bool is_copy(struct hs_fields check)
 
 /* Allocates a spare for each check first, so that a failure changes nothing. */
 static bool follow(struct hs_checks *k, const struct hs_definitions *member,
-                   const struct hs_definitions *all, int64_t interval_ms)
+                   const struct hs_definitions *all, struct beats *beats, int64_t interval_ms)
 {
     struct check *spares[HS_CHECKS_MAX] = {NULL}, *next[HS_CHECKS_MAX];
     uint32_t n = 0, spares_n = member->checks_n + all->checks_n - all->n * member->checks_n;
@@ -125,13 +122,15 @@ static bool follow(struct hs_checks *k, const struct hs_definitions *member,
         const struct hs_definition *d = i == 0 ? member->v : &all->v[i - 1];
         for (struct hs_fields rest = d->fields, f;
              hs_fields_shift(&rest, "check=", &f) && !is_copy(f); n++) {
-            next[n] = take_over(k, hs_fields_get(f, "check=", ""), d->port);
+            const struct beat *b = beats_find(beats, hs_fields_get(f, "check=", ""));
+            HS_ASSERT(b != NULL);
+            next[n] = take_over(k, b->target);
             if (next[n] == NULL) {
                 next[n] = spares[n];
                 spares[n] = NULL;
             }
             HS_ASSERT(next[n] != NULL);
-            redefine(k, next[n], d, f, interval_ms);
+            redefine(k, next[n], d, f, b, interval_ms);
         }
     }
     drop_checks(k, spares, spares_n);
@@ -150,11 +149,32 @@ static void settle(struct hs_definitions **place, struct hs_definitions *next, b
     *place = is_adopted ? next : *place;
 }
 
+/* Each instance announces the reason of a drain, if all of them have room for it. Overwrites the
+ * scratch buffer. */
+static struct hs_definitions *create_public(struct registry *r)
+{
+    struct hs_fields all = hs_fields_of(&r->composition.instances);
+    hs_fields_clear(&r->scratch);
+    for (struct hs_fields rest = all, f;
+         r->drain_reason[0] != '\0' && hs_fields_shift(&rest, "service=", &f);) {
+        struct hs_fields checks = sections_checks_of(f);
+        hs_definitions_put_public(&r->scratch, (struct hs_fields){f.p, checks.p});
+        hs_fields_put(&r->scratch, HS_DRAIN_FIELD "%s", r->drain_reason);
+        hs_definitions_put_public(&r->scratch, checks);
+    }
+    if (r->scratch.n == 0 || r->scratch.is_full || r->scratch.n > HS_DEFINITIONS_PUBLIC_MAX) {
+        hs_fields_clear(&r->scratch);
+        hs_definitions_put_public(&r->scratch, all);
+    }
+    return hs_definitions_create(hs_fields_of(&r->scratch));
+}
+
 /* False if out of memory. */
 static bool adopt(struct hs_checks *k)
 {
     struct registry *r = &k->registry;
     struct hs_definitions *all = NULL, *public = NULL, *member = NULL;
+    struct beats beats;
     hs_lock_take(r->lock);
     uint64_t changes_n = r->changes_n;
     uint32_t interval_ms = r->interval_ms;
@@ -165,13 +185,12 @@ static bool adopt(struct hs_checks *k)
         sections_compose(hs_fields_of(&r->scratch), &r->composition);
         all = hs_definitions_create(hs_fields_of(&r->composition.instances));
         member = hs_definitions_create(hs_fields_of(&r->composition.member));
-        hs_fields_clear(&r->scratch);
-        hs_definitions_put_public(&r->scratch, hs_fields_of(&r->composition.instances));
-        public = hs_definitions_create(hs_fields_of(&r->scratch));
+        public = create_public(r);
+        beats = r->beats;
     }
     hs_lock_release(r->lock);
-    bool is_adopted =
-        all != NULL && member != NULL && public != NULL && follow(k, member, all, interval_ms);
+    bool is_adopted = all != NULL && member != NULL && public != NULL &&
+                      follow(k, member, all, &beats, interval_ms);
     settle(&k->all, all, is_adopted);
     settle(&k->member, member, is_adopted);
     settle(&k->public, public, is_adopted);
@@ -252,11 +271,10 @@ static bool is_shown(struct hs_checks *k)
 }
 
 /* fds gets one entry per check, followed by the wake-up descriptor. */
-static void wait_for_work(struct hs_checks *k, struct pollfd *fds, int64_t ms)
+static void wait_for_work(struct hs_checks *k, struct pollfd *fds, int64_t ms, int64_t save_at)
 {
     int64_t now = hs_clock().mono.ms;
-    if (k->file.retry_at != 0)
-        ms = hs_min(ms, k->file.retry_at - now);
+    ms = hs_min(ms, save_at - now);
     for (uint32_t i = 0; i < k->n; i++) {
         const struct check *c = k->v[i];
         bool is_connecting = c->probe.state == PROBE_CONNECTING;
@@ -276,8 +294,8 @@ void hs_checks_run(struct hs_checks *k)
         int64_t ms = adopt(k) ? SLEEP_MAX_MS : MEMORY_RETRY_MS;
         if (k->must_announce)
             announce(k);
-        registry_file_advance(k, hs_clock().mono.ms);
-        wait_for_work(k, fds, k->must_announce || !is_shown(k) ? OWNER_RETRY_MS : ms);
+        int64_t save_at = registry_file_advance(k, hs_clock().mono.ms);
+        wait_for_work(k, fds, k->must_announce || !is_shown(k) ? OWNER_RETRY_MS : ms, save_at);
         int64_t now = hs_clock().mono.ms;
         for (uint32_t i = 0; i < k->n; i++)
             schedule_advance(k, k->v[i], fds[i].revents != 0, now);

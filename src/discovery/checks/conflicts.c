@@ -50,17 +50,6 @@ static void put_attachment(struct registry *r, struct hs_fields section, const c
     sections_end(&r->scratch, start);
 }
 
-/* No check has run at the start, but the results of TTL checks were saved. */
-static int64_t rank_of(struct registry *r, struct hs_fields instance)
-{
-    int64_t rank = beats_eviction_rank(r, instance);
-    for (struct hs_fields check; hs_fields_shift(&instance, "check=", &check);)
-        if (hs_fields_count(check, "ttl=") > 0 &&
-            damping_is_critical((uint16_t)hs_fields_number(check, "result=", 0)))
-            rank = hs_min(rank, INT64_MAX / 2);
-    return rank;
-}
-
 static int compare_places(const void *left, const void *right)
 {
     const struct candidate *a = left, *b = right;
@@ -104,7 +93,7 @@ static void put_fitting(struct registry *r, struct candidate *v, size_t n,
 {
     uint32_t start = r->scratch.n;
     for (size_t i = 0; i < n; i++) {
-        v[i].rank = rank_of(r, v[i].fields);
+        v[i].rank = beats_eviction_rank(&r->beats, v[i].fields);
         for (size_t later = i + 1; later < n; later++)
             v[i].later_n += strcasecmp(v[i].fields.p, v[later].fields.p) == 0;
     }

@@ -6,8 +6,8 @@
  *     damped  -> passing   after up to 32 successes
  *     damped  -> failing   after one failure
  *
- * As in Consul, HTTP status 429 is a success. The check then announces a warning in place of
- * passing, and moves between those two at once.
+ * As in Consul, the first probe decides alone, and HTTP status 429 is a success. A passing or
+ * damped check then announces a warning, and moves to and from that warning at once.
  *
  * Consumers get a damped instance only as a reserve, so a flapping service rarely changes answers.
  */
@@ -31,7 +31,7 @@ bool damping_is_critical(uint16_t result)
 static bool is_definite(uint16_t result)
 {
     return result == HS_CHECK_REFUSED || result == HS_CHECK_NOT_SERVING ||
-           result >= HS_CHECK_STATUS_MIN;
+           result == HS_CHECK_GRPC_429 || result >= HS_CHECK_STATUS_MIN;
 }
 
 static bool is_success(uint16_t result)
@@ -40,10 +40,9 @@ static bool is_success(uint16_t result)
            (hs_services_is_warning(result) && result != HS_CHECK_WORSENS);
 }
 
-/* As in Consul, the first probe of a check decides alone. */
 static uint16_t after_success(const struct damping *d, struct thresholds t, uint16_t result)
 {
-    if (is_success(d->announced) || d->announced == HS_CHECK_PENDING)
+    if (is_success(d->announced))
         return result;
     if (t.fall != 0 || t.rise != 0)
         return d->successes >= t.rise ? result : d->announced;
@@ -59,28 +58,37 @@ static uint16_t after_failure(const struct damping *d, struct thresholds t, uint
             return result;
         return t.warn != 0 && d->failures >= t.warn ? HS_CHECK_WORSENS : d->announced;
     }
-    bool is_news = d->announced == HS_CHECK_PENDING || hs_services_is_damped(d->announced);
-    return is_news || d->age >= ERROR_CHECKS ? result : d->announced;
+    return d->is_damped || d->age >= ERROR_CHECKS ? result : d->announced;
+}
+
+bool damping_is_counting(const struct damping *d)
+{
+    return d->is_damped || (damping_is_critical(d->announced) ? d->successes : d->failures) > 0;
 }
 
 bool damping_step(struct damping *d, struct thresholds t, uint16_t result)
 {
     HS_ASSERT(result <= HS_CHECK_STATUS_MAX);
-    uint16_t before = d->announced;
-    bool is_in_use =
-        is_success(before) || before == HS_CHECK_WORSENS || hs_services_is_damped(before);
-    if (result == HS_CHECK_NO_RESOURCES && is_in_use)
+    uint16_t shown = d->announced, before = d->is_damped ? HS_CHECK_FLAPS : shown;
+    bool is_first = d->successes == 0 && d->failures == 0;
+    if (result == HS_CHECK_NO_RESOURCES &&
+        (is_success(before) || before == HS_CHECK_WORSENS || d->is_damped))
         return false; /* this says nothing about the service */
     d->age += d->age < STABLE_CHECKS;
     d->successes = is_success(result) ? d->successes + (d->successes < UINT32_MAX) : 0;
     d->failures = !is_success(result) ? d->failures + (d->failures < UINT32_MAX) : 0;
-    d->announced = is_success(result) ? after_success(d, t, result) : after_failure(d, t, result);
-    if (d->announced == before || (is_success(before) && is_success(d->announced)))
-        return d->announced != before;
-    if (is_success(before)) {
+    d->announced = before;
+    uint16_t after = is_first             ? result
+                     : is_success(result) ? after_success(d, t, result)
+                                          : after_failure(d, t, result);
+    d->is_damped = hs_services_is_damped(after);
+    d->announced = d->is_damped && result != HS_CHECK_PASSED ? result : after;
+    if (after == before || (is_success(before) && is_success(after)))
+        return d->announced != shown;
+    if (is_success(before) && !is_first) {
         d->flaps = d->age == STABLE_CHECKS ? 0 : d->flaps;
         d->flaps += d->flaps < FLAPS_FREE + DOUBLINGS_MAX;
     }
     d->age = 0;
-    return true;
+    return d->announced != shown;
 }

@@ -15,11 +15,15 @@ struct hs_checks_change registry_refusal(const char *why, bool is_unknown)
     return (struct hs_checks_change){.why = why, .is_unknown = is_unknown};
 }
 
-struct hs_checks_change registry_changed(struct hs_checks *k, bool must_save)
+struct hs_checks_change registry_changed(struct hs_checks *k, bool saves_services,
+                                         bool saves_reports)
 {
     struct registry *r = &k->registry;
     r->changes_n++;
-    r->last_to_save = must_save ? r->changes_n : r->last_to_save;
+    if (saves_services)
+        r->last_to_save[FILE_SERVICES] = r->changes_n;
+    if (saves_reports)
+        r->last_to_save[FILE_REPORTS] = r->changes_n;
     hs_wake_force(&k->wake);
     return (struct hs_checks_change){.number = r->changes_n};
 }
@@ -49,11 +53,12 @@ static struct hs_checks_change commit(struct hs_checks *k, uint32_t configured_n
     const char *why = sections_check(&r->scratch, &r->composition);
     if (why != NULL)
         return registry_refusal(why, false);
+    bool has_new_ttl = beats_renew(r, hs_fields_of(&r->scratch), r->scratch.p + configured_n);
+    beats_put_results(&r->scratch, NULL);
     bool must_save =
         assign(&r->registered, r->scratch.p + configured_n, r->scratch.n - configured_n);
     assign(&r->configured, r->scratch.p, configured_n);
-    beats_renew(r);
-    return must_save || is_forced ? registry_changed(k, must_save)
+    return must_save || is_forced ? registry_changed(k, must_save, has_new_ttl)
                                   : (struct hs_checks_change){.number = r->changes_n};
 }
 
@@ -80,7 +85,7 @@ struct hs_checks_change hs_checks_configure(struct hs_checks *k,
         if (id[0] != '\0' && !has_instance(&services->fields, id))
             change.why = "the ServiceID of a check names no instance of the configuration";
         sections_put_head(&r->scratch, f, NULL);
-        sections_put_checks(&r->scratch, f, hs_fields_of(&r->configured));
+        hs_fields_append(&r->scratch, sections_checks_of(f));
     }
     uint32_t configured_n = r->scratch.n;
     change.why = change.why != NULL ? change.why : sections_check(&r->scratch, &r->composition);
@@ -88,6 +93,7 @@ struct hs_checks_change hs_checks_configure(struct hs_checks *k,
         conflicts_put_registered(r);
         change = commit(k, configured_n, true);
         r->interval_ms = services->interval_ms;
+        r->has_started = true;
     }
     hs_lock_release(r->lock);
     return change;
@@ -98,7 +104,7 @@ void registry_restore(struct hs_checks *k, struct hs_fields registered)
     struct registry *r = &k->registry;
     hs_lock_take(r->lock);
     assign(&r->registered, registered.p, (size_t)(registered.end - registered.p));
-    beats_renew(r);
+    beats_renew(r, hs_fields_of(&r->registered), r->registered.p);
     hs_lock_release(r->lock);
 }
 
@@ -125,7 +131,7 @@ static void put_registration(struct hs_field_buffer *b, const struct registratio
                              struct hs_fields old)
 {
     sections_put_head(b, g->fields, hs_fields_get(old, "maintenance=", NULL));
-    sections_put_checks(b, g->fields, old);
+    hs_fields_append(b, sections_checks_of(g->fields));
     bool has_own = hs_fields_count(g->fields, "check=") > 0;
     for (struct hs_fields check; g->keeps_checks && hs_fields_shift(&old, "check=", &check);)
         if ((!has_own || hs_fields_count(check, "added=") > 0) &&
@@ -159,7 +165,7 @@ static bool evict_another(struct registry *r, struct registration *g)
         if (strcasecmp(hs_fields_get(f, "service=", ""), name) != 0 || strcmp(id, g->id) == 0 ||
             is_evicted(g, id))
             continue;
-        int64_t rank = beats_eviction_rank(r, f);
+        int64_t rank = beats_eviction_rank(&r->beats, f);
         chosen = rank < best ? id : chosen;
         best = hs_min(best, rank);
     }
@@ -182,7 +188,7 @@ static struct hs_checks_change enrol(struct hs_checks *k, struct hs_fields field
             change = try_registration(k, &g);
         while (hs_definitions_is_full(change.why) && evict_another(r, &g));
     if (change.why == NULL)
-        beats_restart(r, g.id, fields);
+        beats_restart(k, g.id, fields);
     hs_lock_release(r->lock);
     for (uint32_t i = 0; change.why == NULL && i < g.evicted_n; i++)
         hs_log(HS_LOG_WARNING,
@@ -238,7 +244,7 @@ static void put_added(struct registry *r, struct hs_fields check)
 {
     if (check.p == check.end)
         return;
-    sections_put_checks(&r->scratch, check, hs_fields_of(&r->registered));
+    hs_fields_append(&r->scratch, check);
     hs_fields_put(&r->scratch, "added=yes");
 }
 
@@ -299,7 +305,7 @@ static struct hs_checks_change apply(struct hs_checks *k, const struct edit *e)
         change = commit(k, r->configured.n, false);
     }
     if (change.why == NULL)
-        beats_restart(r, NULL, e->check);
+        beats_restart(k, NULL, e->check);
     hs_lock_release(r->lock);
     return change;
 }
@@ -322,14 +328,23 @@ struct hs_checks_change hs_checks_remove(struct hs_checks *k, const char *check_
     return apply(k, &(struct edit){.check_id = check_id});
 }
 
+bool hs_checks_is_shown(const struct hs_checks *k, uint64_t number)
+{
+    return atomic_load(&k->shown) >= number;
+}
+
 enum hs_checks_progress hs_checks_progress(struct hs_checks *k, uint64_t number)
 {
-    hs_lock_take(k->registry.lock);
-    uint64_t to_save = number < k->registry.last_to_save ? number : k->registry.last_to_save;
-    hs_lock_release(k->registry.lock);
-    if (atomic_load(&k->shown) < number)
+    enum hs_checks_progress progress = HS_CHANGE_DONE;
+    if (!hs_checks_is_shown(k, number))
         return HS_CHANGE_PENDING;
-    if (atomic_load(&k->file.saved) >= to_save)
-        return HS_CHANGE_DONE;
-    return atomic_load(&k->file.lost) >= to_save ? HS_CHANGE_UNSAVED : HS_CHANGE_PENDING;
+    hs_lock_take(k->registry.lock);
+    for (enum file_kind kind = 0; kind < FILE_KINDS && progress == HS_CHANGE_DONE; kind++) {
+        const struct registry_file *f = &k->files[kind];
+        uint64_t last = k->registry.last_to_save[kind], to_save = number < last ? number : last;
+        if (atomic_load(&f->saved) < to_save)
+            progress = atomic_load(&f->lost) >= to_save ? HS_CHANGE_UNSAVED : HS_CHANGE_PENDING;
+    }
+    hs_lock_release(k->registry.lock);
+    return progress;
 }

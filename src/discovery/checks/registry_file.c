@@ -1,4 +1,5 @@
-/* registry_file.c - keeps the registrations in a file that only its owner can read. */
+/* registry_file.c - keeps the registrations and the reports in two files that only their owner can
+ * read. */
 #include "checks_int.h"
 
 #include "hearsay/file.h"
@@ -10,13 +11,28 @@ enum {
     FILE_MAX = REGISTRY_TEXT_SIZE(HS_DEFINITIONS_MAX),
     FILE_MODE = 0600, /* the headers of checks may hold credentials */
     RETRY_MS = 1000,
+    TIMES_PAUSE_MS = 1000, /* between saves that only renew times; a crash loses that much */
     STOP_WAIT_MS = 1000,
 };
 
-bool hs_checks_restore(struct hs_checks *k, const char *path, char *why, size_t why_n)
+static void restore_reports(struct registry *r, const char *path)
+{
+    char text[REPORTS_TEXT_SIZE] = "";
+    ssize_t n = hs_file_read(path, text, sizeof(text) - 1);
+    r->has_saved = n != -ENOENT;
+    if (r->has_saved && !reports_text_read(text, hs_clock(), &r->saved, r->drain_reason))
+        hs_log(HS_LOG_WARNING,
+               "Cannot read all reports in '%s': %s. A registered TTL check whose report is lost "
+               "fails until its next report.",
+               path, n < 0 ? strerror((int)-n) : "the file is damaged");
+}
+
+bool hs_checks_restore(struct hs_checks *k, const char *stem, char *why, size_t why_n)
 {
     struct registry *r = &k->registry;
-    char *text = hs_reserve(FILE_MAX + 1);
+    char *path = k->files[FILE_SERVICES].path, *text = hs_reserve(FILE_MAX + 1);
+    snprintf(path, sizeof(k->files[0].path), "%s.services", stem);
+    snprintf(k->files[FILE_REPORTS].path, sizeof(k->files[0].path), "%s.reports", stem);
     ssize_t n = text != NULL ? hs_file_read(path, text, FILE_MAX) : -ENOMEM;
     uint32_t line = 0;
     const char *wrong =
@@ -33,15 +49,15 @@ bool hs_checks_restore(struct hs_checks *k, const char *path, char *why, size_t 
         snprintf(why, why_n, "%s:%u: %s", path, line, wrong);
         return false;
     }
+    restore_reports(r, k->files[FILE_REPORTS].path);
     registry_restore(k, hs_fields_of(&r->scratch));
-    snprintf(k->file.path, sizeof(k->file.path), "%s", path);
+    k->has_format_2 = registry_text_needs_format_2(hs_fields_of(&r->registered));
     return true;
 }
 
-static void end_save(struct hs_checks *k, int err, int64_t now)
+static void end_save(struct hs_checks *k, struct registry_file *f, int err, int64_t now)
 {
-    struct registry_file *f = &k->file;
-    if (err != 0 && atomic_load(&f->lost) <= atomic_load(&f->saved))
+    if (err != 0 && f->retry_at == 0)
         hs_log(HS_LOG_WARNING,
                "Cannot save the registered services in '%s': %s. They stay in effect, and the "
                "save is retried every second.",
@@ -52,37 +68,84 @@ static void end_save(struct hs_checks *k, int err, int64_t now)
         hs_wake_force(k->conf.progress);
 }
 
-void registry_file_advance(struct hs_checks *k, int64_t now)
+/* The caller holds the lock, also for the next two functions. */
+static int64_t due_at(const struct hs_checks *k, enum file_kind kind)
 {
-    struct registry_file *f = &k->file;
+    const struct registry_file *f = &k->files[kind];
+    if (f->path[0] == '\0' || f->save != NULL)
+        return INT64_MAX;
+    if (f->retry_at != 0 || k->registry.last_to_save[kind] > atomic_load(&f->saved))
+        return f->retry_at;
+    return kind == FILE_REPORTS && k->registry.has_new_times ? k->times_at : INT64_MAX;
+}
+
+static size_t write_services(struct hs_checks *k, char *text)
+{
+    struct registry *r = &k->registry;
+    bool had_format_2 = k->has_format_2;
+    k->has_format_2 = registry_text_needs_format_2(hs_fields_of(&r->registered));
+    if (k->has_format_2 && !had_format_2)
+        hs_log(HS_LOG_WARNING,
+               "The file '%s' now takes format 2, which blocks a downgrade to hearsay 1.5. The "
+               "guide to upgrading lists the registrations that need this format.",
+               k->files[FILE_SERVICES].path);
+    hs_fields_clear(&r->scratch);
+    hs_fields_append(&r->scratch, hs_fields_of(&r->registered));
+    beats_put_results(&r->scratch, &r->beats);
+    return registry_text_write(hs_fields_of(&r->scratch), text);
+}
+
+static size_t write_reports(struct hs_checks *k, char *text, int64_t now)
+{
+    k->registry.has_new_times = false;
+    k->times_at = now + TIMES_PAUSE_MS;
+    return reports_text_write(&k->registry.beats, k->registry.drain_reason, hs_clock(), text);
+}
+
+static int64_t advance(struct hs_checks *k, enum file_kind kind, int64_t now)
+{
+    struct registry_file *f = &k->files[kind];
     struct registry *r = &k->registry;
     int err;
     if (f->save != NULL && hs_save_collect(&f->save, &err))
-        end_save(k, err, now);
-    if (f->path[0] == '\0' || f->save != NULL || now < f->retry_at)
-        return;
+        end_save(k, f, err, now);
     hs_lock_take(r->lock);
-    bool is_due = r->last_to_save > atomic_load(&f->saved);
-    char *text = is_due ? hs_alloc_raw(REGISTRY_TEXT_SIZE((size_t)r->registered.n)) : NULL;
-    size_t n = text != NULL ? registry_text_write(hs_fields_of(&r->registered), text) : 0;
+    int64_t at = due_at(k, kind);
+    if (now < at) {
+        hs_lock_release(r->lock);
+        return at;
+    }
+    char *text = hs_alloc_raw(kind == FILE_SERVICES ? REGISTRY_TEXT_SIZE((size_t)r->registered.n)
+                                                    : REPORTS_TEXT_SIZE);
+    size_t n = text == NULL            ? 0
+               : kind == FILE_SERVICES ? write_services(k, text)
+                                       : write_reports(k, text, now);
     f->saving = r->changes_n;
     hs_lock_release(r->lock);
-    if (!is_due)
-        return;
-    f->retry_at = 0;
     err = text != NULL ? hs_save_begin_with_mode(&f->save, f->path, text, n, FILE_MODE, k->wake.fd)
                        : -ENOMEM;
     hs_free(text);
     if (err != 0)
-        end_save(k, err, now);
+        end_save(k, f, err, now);
+    return err != 0 ? f->retry_at : INT64_MAX;
+}
+
+int64_t registry_file_advance(struct hs_checks *k, int64_t now)
+{
+    int64_t at = advance(k, FILE_REPORTS, now);
+    return hs_min(at, advance(k, FILE_SERVICES, now));
 }
 
 void registry_file_fini(struct hs_checks *k)
 {
     hs_mono until = {hs_clock().mono.ms + STOP_WAIT_MS};
-    hs_save_wait(k->file.save, until);
+    for (struct registry_file *f = k->files; f < k->files + FILE_KINDS; f++)
+        hs_save_wait(f->save, until);
+    k->times_at = 0;
     registry_file_advance(k, hs_clock().mono.ms);
-    hs_save_wait(k->file.save, until);
-    hs_save_release(k->file.save);
-    k->file.save = NULL;
+    for (struct registry_file *f = k->files; f < k->files + FILE_KINDS; f++) {
+        hs_save_wait(f->save, until);
+        hs_save_release(f->save);
+        f->save = NULL;
+    }
 }

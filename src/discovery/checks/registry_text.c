@@ -10,7 +10,7 @@
 #define BLANKS " \t\r\n"
 
 /* Version 1.5 would refuse such a field without naming the cause, or would run another check. */
-static bool needs_version_2(struct hs_fields f)
+bool registry_text_needs_format_2(struct hs_fields f)
 {
     static const char *const prefixes[] = {
         "grpc=", "tls=", "server-name=", "tcp=:", "http=http://:", "http=https://:"};
@@ -31,7 +31,7 @@ static bool needs_version_2(struct hs_fields f)
 
 size_t registry_text_write(struct hs_fields f, char *text)
 {
-    char *p = stpcpy(text, needs_version_2(f) ? FORMAT "2\n" : FORMAT "1\n");
+    char *p = stpcpy(text, registry_text_needs_format_2(f) ? FORMAT "2\n" : FORMAT "1\n");
     for (; f.p < f.end; f.p++)
         if (*f.p == '\0')
             *p++ = '\n';

@@ -17,7 +17,7 @@ void schedule_log(struct check *c)
     const char *address = d->address[0] != '\0' ? d->address : "this node's address";
     if (c->is_flapping && c->damping.announced != HS_CHECK_PASSED)
         return;
-    c->is_flapping = hs_services_is_damped(c->damping.announced);
+    c->is_flapping = c->damping.is_damped;
     if (strcmp(c->instance->name, MEMBER) == 0 && c->damping.announced == HS_CHECK_PASSED)
         hs_log(HS_LOG_NOTICE, "The check %s of this node is passing.", c->id);
     else if (strcmp(c->instance->name, MEMBER) == 0)
@@ -64,9 +64,9 @@ static void note_result(struct hs_checks *k, struct check *c, uint16_t result, i
     bool fails = damping_is_critical(result) && damping_is_critical(c->damping.announced);
     if (fails != (c->failing_at != 0)) {
         c->failing_at = fails ? now : 0;
-        reports_note(k, c->id, c->failing_at);
+        reports_note(k, c->target, c->failing_at);
     }
-    if (seen_at >= deadline_of(c) && reports_reap(k, c->instance->id, c->id, &c->failing_at))
+    if (seen_at >= deadline_of(c) && reports_reap(k, c->instance->id, c->target, &c->failing_at))
         hs_log(HS_LOG_WARNING, "Deregistered the instance %s: its check %s has failed for %lld s.",
                c->instance->id, c->id, (long long)(c->deregister_ms / 1000));
 }
@@ -96,6 +96,10 @@ static uint16_t start_probe(struct hs_checks *k, struct check *c, int64_t now)
         c->next_at = now + ADDRESS_RETRY_MS;
         return CHECK_RUNS;
     }
+    if (strcmp(ip, c->own_ip) != 0) { /* the member has moved, so this probe decides alone */
+        c->damping = (struct damping){.announced = c->damping.announced};
+        memcpy(c->own_ip, ip, sizeof(ip));
+    }
     c->started_at = now;
     c->next_at = now + c->interval_ms;
     c->timeout_at = now + hs_fields_ms(c->fields, "timeout=", TIMEOUT_MS);
@@ -108,7 +112,7 @@ void schedule_advance(struct hs_checks *k, struct check *c, bool is_ready, int64
     uint16_t result = CHECK_RUNS;
     if (c->ttl_ms != 0) {
         if (now >= c->next_at)
-            c->next_at = reports_expire(k, c->id, c->ttl_ms, now);
+            c->next_at = reports_expire(k, c->target, now);
         note_result(k, c, c->damping.announced, now, now);
     } else if (c->probe.state != PROBE_IDLE) {
         result = probe_continue(&c->probe, &k->transfers, c->fields, is_ready);

@@ -51,18 +51,31 @@ void sections_put_head(struct hs_field_buffer *b, struct hs_fields section, cons
     }
 }
 
-void sections_put_checks(struct hs_field_buffer *b, struct hs_fields checks, struct hs_fields old)
+static uint64_t add_text(uint64_t hash, const char *text, size_t n)
 {
-    for (struct hs_fields check, same; hs_fields_shift(&checks, "check=", &check);) {
-        if (!sections_find_check(old, hs_fields_get(check, "check=", ""), &same))
-            same = check;
-        for (const char *field; (field = hs_fields_next(&check, "")) != NULL;)
-            if (strncmp(field, "result=", strlen("result=")) == 0)
-                hs_fields_put(b, "result=%s",
-                              hs_fields_get(same, "result=", field + strlen("result=")));
-            else
-                hs_fields_put(b, "%s", field);
+    return hash * UINT64_C(0x9e3779b97f4a7c15) + hs_hash(text, n);
+}
+
+/* Another path, or another service of gRPC, still asks the same server. */
+uint64_t sections_target(struct hs_fields instance, struct hs_fields check)
+{
+    static const char *const kinds[] = {"http=", "tcp=", "grpc="};
+    const char *texts[] = {check.p, hs_fields_get(instance, "id=", ""),
+                           hs_fields_get(instance, "address=", ""),
+                           hs_fields_get(instance, "port=", "")};
+    uint64_t hash = hs_fields_count(check, "ttl=") > 0;
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+        hash = add_text(hash, texts[i], strlen(texts[i]));
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        const char *to = hs_fields_get(check, kinds[i], NULL);
+        if (to == NULL)
+            continue;
+        size_t n = strcspn(to, "/");
+        if (n > 0 && strncmp(to + n - 1, "://", strlen("://")) == 0)
+            n += strlen("//") + strcspn(to + n + strlen("//"), "/?#");
+        hash = add_text(add_text(hash, kinds[i], strlen(kinds[i])), to, n);
     }
+    return hash;
 }
 
 void sections_begin_attachment(struct hs_field_buffer *b, const char *id, const char *maintenance)

@@ -121,6 +121,8 @@ static uint16_t result_of(const struct probe *p, CURLcode code)
     long status = 0, err = 0;
     curl_easy_getinfo(p->easy, CURLINFO_RESPONSE_CODE, &status);
     curl_easy_getinfo(p->easy, CURLINFO_OS_ERRNO, &err);
+    if (p->protocol == PROTOCOL_GRPC && status == HS_CHECK_TOO_MANY_REQUESTS)
+        return HS_CHECK_GRPC_429;
     if (status >= 300 && status <= HS_CHECK_STATUS_MAX)
         return (uint16_t)status;
     if (code == CURLE_RECV_ERROR && status >= 200 && ends_with_connection(p, err))

@@ -148,6 +148,7 @@ const char *hs_services_error(uint16_t result, char buf[HS_CHECK_ERROR_SIZE])
         [HS_CHECK_WORSENS] = "the latest checks have failed",
         [HS_CHECK_NOT_SERVING] = "the gRPC server does not report SERVING",
         [HS_CHECK_NOT_GRPC] = "the reply is not a gRPC health status",
+        [HS_CHECK_GRPC_429] = "HTTP status 429 in place of a gRPC health status",
     };
     if (result < sizeof(texts) / sizeof(texts[0]))
         return texts[result];

@@ -4,11 +4,11 @@
 #include "hs_test.h"
 
 /* '+' passed, 'r' refused, 't' timed out, '5' HTTP status 503, 'n' no resources, 'd' damped,
- * 'w' worsens, '4' HTTP status 429, 'W' registered with a warning. */
-static const char letters[] = "+rt5ndw4W";
-static const uint16_t results[] = {HS_CHECK_PASSED,       HS_CHECK_REFUSED, HS_CHECK_TIMED_OUT, 503,
-                                   HS_CHECK_NO_RESOURCES, HS_CHECK_FLAPS,   HS_CHECK_WORSENS,   429,
-                                   HS_CHECK_WARNED};
+ * 'w' worsens, '4' HTTP status 429. */
+static const char letters[] = "+rt5ndw4";
+static const uint16_t results[] = {
+    HS_CHECK_PASSED,       HS_CHECK_REFUSED, HS_CHECK_TIMED_OUT, 503,
+    HS_CHECK_NO_RESOURCES, HS_CHECK_FLAPS,   HS_CHECK_WORSENS,   429};
 static const struct thresholds none;
 
 static const struct {
@@ -27,7 +27,8 @@ static const struct {
     {"+r+r+r+r+", "+r+r+r+r+", {.rise = 1}},
     {"r++rnr+", "rr+++rr", {.fall = 2, .rise = 2}},
     {"+rr+rrnr+", "++w++wwr+", {.fall = 3, .warn = 2}},
-    {"+4r4n4tt4r4", "+4r4444t4rd", {0}},
+    {"+4r4n4tt4r+", "+4r4444t4rd", {0}},
+    {"+r+r+r++r4+4+", "+r+r+rd+r4d4+", {0}},
     {"+4+4+4+4+4+", "+4+4+4+4+4+", {0}},
     {"+44r+4rrr", "+444+444r", {.fall = 3}},
     {"+4+r4+4", "+4+rrr4", {.rise = 3}},
@@ -48,6 +49,27 @@ START_TEST(results_are_damped)
 {
     play(&(struct damping){.announced = HS_CHECK_PENDING}, cases[_i].thresholds, cases[_i].probes,
          cases[_i].announced);
+}
+END_TEST
+
+START_TEST(the_first_probe_overrules_any_initial_status)
+{
+    const struct thresholds three = {.fall = 3, .rise = 3};
+    play(&(struct damping){.announced = HS_CHECK_PASSED}, three, "nt++", "+ttt");
+    play(&(struct damping){.announced = HS_CHECK_WARNED}, none, "t", "t");
+    play(&(struct damping){.announced = HS_CHECK_REFUSED}, three, "+rr", "+++");
+}
+END_TEST
+
+START_TEST(a_check_counts_while_its_probes_contradict_its_state)
+{
+    const char *probes = "+r+rr++", *announced = "++++rr+", *counts = "-c-c-c-";
+    struct damping d = {.announced = HS_CHECK_PENDING};
+    for (size_t i = 0; probes[i] != '\0'; i++) {
+        play(&d, (struct thresholds){.fall = 2, .rise = 2}, (char[]){probes[i], '\0'},
+             &announced[i]);
+        ck_assert_int_eq(damping_is_counting(&d), counts[i] == 'c');
+    }
 }
 END_TEST
 
@@ -73,8 +95,8 @@ END_TEST
 
 START_TEST(a_warning_hides_no_failure_and_interrupts_no_stable_period)
 {
-    struct damping d = {.announced = HS_CHECK_WARNED};
-    play(&d, none, "tt+r+r++", "Wt+r+rd+");
+    struct damping d = {.announced = HS_CHECK_PENDING};
+    play(&d, none, "4tt+r+r++", "44t+r+rd+");
     for (int i = 0; i < 30; i++)
         play(&d, none, "4+", "4+");
     play(&d, none, "r+", "r+");
@@ -99,6 +121,8 @@ int main(void)
     Suite *s = suite_create("damping");
     TCase *t = tcase_create("all");
     tcase_add_loop_test(t, results_are_damped, 0, sizeof(cases) / sizeof(cases[0]));
+    tcase_add_test(t, the_first_probe_overrules_any_initial_status);
+    tcase_add_test(t, a_check_counts_while_its_probes_contradict_its_state);
     tcase_add_test(t, the_penalty_is_bounded_and_ends_after_a_stable_period);
     tcase_add_test(t, a_warning_hides_no_failure_and_interrupts_no_stable_period);
     tcase_add_test(t, an_instance_is_damped_only_if_no_check_is_worse);

@@ -1,44 +1,6 @@
-/* What the changes do to the registry, without the thread of the checks. '|' ends a field. */
+/* What the changes do to the registry. */
 /* test: group=waiting load=50 jobs=quick,asan */
-#include "checks_int.h"
-#include "hs_test.h"
-
-#include <stdarg.h>
-
-#define TTL "|ttl=1000|result=001"
-
-static struct hs_checks *k;
-static struct hs_conf_services services;
-
-static void set_up(void)
-{
-    k = hs_checks_create(&(struct hs_checks_conf){0});
-}
-
-static void tear_down(void)
-{
-    hs_checks_destroy(k);
-}
-
-/* Valid until the next call. */
-__attribute__((format(printf, 1, 2))) static struct hs_fields fields(const char *fmt, ...)
-{
-    static char text[1024];
-    va_list args;
-    va_start(args, fmt);
-    int n = vsnprintf(text, sizeof(text), fmt, args);
-    va_end(args);
-    for (int i = 0; i < n; i++)
-        text[i] = (char)(text[i] == '|' ? '\0' : text[i]);
-    return (struct hs_fields){text, text + n + (n > 0)};
-}
-
-static struct hs_checks_change configure(const char *text)
-{
-    hs_fields_clear(&services.fields);
-    hs_fields_append(&services.fields, fields("%s", text));
-    return hs_checks_configure(k, &services);
-}
+#include "registry_fixture.h"
 
 /* The values of the composed fields with that prefix. */
 static const char *composed(const char *prefix)
@@ -48,6 +10,7 @@ static const char *composed(const char *prefix)
     hs_fields_clear(&r->scratch);
     hs_fields_append(&r->scratch, hs_fields_of(&r->configured));
     hs_fields_append(&r->scratch, hs_fields_of(&r->registered));
+    beats_put_results(&r->scratch, &r->beats);
     ck_assert_pstr_eq(sections_check(&r->scratch, &r->composition), NULL);
     struct hs_fields f = hs_fields_of(&r->composition.instances);
     size_t n = 0;
@@ -56,8 +19,6 @@ static const char *composed(const char *prefix)
         n += (size_t)snprintf(text + n, sizeof(text) - n, "%s%s", n > 0 ? " " : "", value);
     return text;
 }
-
-#define ACCEPTS(change) ck_assert_pstr_eq((change).why, NULL)
 
 START_TEST(an_added_check_outlasts_a_second_registration_but_not_its_instance)
 {
@@ -176,9 +137,9 @@ START_TEST(a_full_member_gives_up_only_critical_instances_of_the_same_service)
     for (int i = 0; i < HS_INSTANCES_MAX; i++)
         ACCEPTS(hs_checks_register(k, fields("service=%s|id=<%d>|port=1|check=c%d%s",
                                              i == 0 ? "db" : "web", i, i, i == 1 ? TTL : "|tcp=")));
-    reports_note(k, "c0", 1);
-    reports_note(k, "c7", 3);
-    reports_note(k, "c9", 2);
+    reports_note(k, beat("c0")->target, 1);
+    reports_note(k, beat("c7")->target, 3);
+    reports_note(k, beat("c9")->target, 2);
     const char *order[] = {"<9>", "<7>", "<1>"};
     for (int i = 0; i < 3; i++) {
         ck_assert_ptr_nonnull(
@@ -197,10 +158,10 @@ START_TEST(a_ttl_of_a_year_expires_on_time)
     const int64_t year_ms = INT64_C(365) * 86400 * 1000;
     ACCEPTS(hs_checks_register(
         k, fields("service=a|id=a|port=1|check=c|ttl=%lld|result=000", (long long)year_ms)));
-    int64_t at = k->registry.beats[0].at + year_ms;
-    ck_assert_int_eq(reports_expire(k, "c", year_ms, at - 1), at);
+    int64_t at = beat("c")->at + year_ms;
+    ck_assert_int_eq(reports_expire(k, beat("c")->target, at - 1), at);
     ck_assert_str_eq(composed("result="), "000");
-    reports_expire(k, "c", year_ms, at);
+    reports_expire(k, beat("c")->target, at);
     ck_assert_str_eq(composed("result="), "012");
 }
 END_TEST
