@@ -3,7 +3,7 @@
  * The server reads the catalog of the newest snapshot, and submits registrations to checks.h.
  *
  * Threads: hs_consul_run() needs its own thread. Any thread may call hs_consul_stop(),
- *          hs_consul_set_token(), hs_consul_value() and hs_consul_load_dir().
+ *          hs_consul_set_token(), hs_consul_value(), hs_consul_refusal() and hs_consul_load_dir().
  * Bounds:  `connections_max` connections of 10 KiB each, 4 MiB of unfinished bodies, 64 MiB of
  *          replies that nobody awaits, and 64 MiB of outdated replies to slow readers. Long
  *          lists have the limit of renderer.h.
@@ -53,6 +53,8 @@ void hs_consul_attach(struct hs_consul *s, const struct hs_consul_node *node);
 void hs_consul_set_token(struct hs_consul *s, const char *token);
 void hs_consul_run(struct hs_consul *s);
 void hs_consul_stop(struct hs_consul *s);
+/* Describes the latest refused registration that still matters, or writes "". */
+void hs_consul_refusal(struct hs_consul *s, char *text, size_t size);
 uint64_t hs_consul_value(const struct hs_consul *s, enum hs_consul_counter i);
 const char *hs_consul_counter_name(enum hs_consul_counter i);
 

@@ -39,7 +39,7 @@ struct hs_renderer_conf {
     void (*wake)(void *ctx);
     void *ctx;
     int64_t wait_ms;    /* for memory, while none is returned. 0: two seconds */
-    int64_t overdue_ms; /* see hs_rendering_is_overdue(). 0: ten seconds */
+    int64_t overdue_ms; /* see hs_renderer_is_overdue(). 0: ten seconds */
 };
 
 struct hs_rendered {
@@ -60,6 +60,9 @@ struct hs_renderer *hs_renderer_create(const struct hs_renderer_conf *conf);
 void hs_renderer_stop(struct hs_renderer *r);
 /* Whether a rendering waits for memory. Takes no lock. */
 bool hs_renderer_is_short(const struct hs_renderer *r);
+/* Whether a rendering waits for memory, and a client that has had its text since that mono ms has
+ * had `overdue_ms` to read it. The port then disconnects that client. Takes no lock. */
+bool hs_renderer_is_overdue(const struct hs_renderer *r, int64_t since_ms);
 /* All renderings must have been dropped. */
 void hs_renderer_destroy(struct hs_renderer *r);
 
@@ -71,8 +74,7 @@ struct hs_rendering *hs_rendering_start(struct hs_renderer *r, hs_render_functio
 const struct hs_rendered *hs_rendering_result(const struct hs_rendering *x);
 /* Valid once the rendering is done. */
 const void *hs_rendering_args(const struct hs_rendering *x);
-/* Whether another rendering waits for memory, and this one has been done for `overdue_ms`. The port
- * then disconnects the clients that have still not read it. Takes no lock. */
+/* hs_renderer_is_overdue() for the clients that have had this text since it was done. */
 bool hs_rendering_is_overdue(const struct hs_rendering *x);
 struct hs_rendering *hs_rendering_keep(struct hs_rendering *x);
 /* The last reference also cancels the work. NULL is allowed. */

@@ -233,6 +233,11 @@ bool hs_renderer_is_short(const struct hs_renderer *r)
     return atomic_load(&r->is_short);
 }
 
+bool hs_renderer_is_overdue(const struct hs_renderer *r, int64_t since_ms)
+{
+    return hs_renderer_is_short(r) && hs_clock().mono.ms - since_ms >= r->conf.overdue_ms;
+}
+
 void hs_renderer_destroy(struct hs_renderer *r)
 {
     if (r == NULL)
@@ -300,8 +305,7 @@ const void *hs_rendering_args(const struct hs_rendering *x)
 
 bool hs_rendering_is_overdue(const struct hs_rendering *x)
 {
-    return hs_renderer_is_short(x->renderer) && hs_rendering_result(x) != NULL &&
-           hs_clock().mono.ms - x->done_ms >= x->renderer->conf.overdue_ms;
+    return hs_rendering_result(x) != NULL && hs_renderer_is_overdue(x->renderer, x->done_ms);
 }
 
 struct hs_rendering *hs_rendering_keep(struct hs_rendering *x)

@@ -9,7 +9,9 @@ from real_consul import RealCase, host
 
 NODE = "Node Address Datacenter Meta".split()
 SERVICE = "ID Service Tags Address Port Meta Weights".split()
-CHECK = "Node CheckID Name Status ServiceID ServiceName ServiceTags".split()
+CHECK = "Node CheckID Name Status ServiceID ServiceName ServiceTags Notes".split()
+MEMBER = ("Name Addr Status ProtocolMin ProtocolMax ProtocolCur DelegateMin DelegateMax "
+          "DelegateCur").split()
 ENTRY = ("Node Address ServiceID ServiceName ServiceAddress ServicePort ServiceTags "
          "ServiceMeta").split()
 PAGE = f"http://{host(9)}:8080"
@@ -22,10 +24,13 @@ REGISTRATIONS = [
         {"HTTP": PAGE + "/named", "Header": {"Host": ["web.example"]}, "Interval": "1s"},
         {"HTTP": PAGE + "/untyped", "Method": "POST", "Interval": "1s"},
         {"HTTP": PAGE + "/sick", "Interval": "1s", "Timeout": "5s"},
+        {"TCP": f"{host(9)}:1", "Interval": "1s", "Status": "passing",
+         "FailuresBeforeCritical": 1000},
         {"TCP": f"{host(9)}:8080", "Interval": "1s", "CheckID": "port", "Name": "The port"}])]
 STEPS = ["check/pass/service:a", "check/warn/service%3Ab?note=x", "check/fail/service:a",
          "service/maintenance/b?enable=true&reason=x", "service/maintenance/b?enable=false",
-         "maintenance?enable=true", "maintenance?enable=false", "check/pass/disk",
+         "maintenance?enable=true&reason=first", "maintenance?enable=true&reason=second",
+         "maintenance?enable=false", "check/pass/disk",
          "check/deregister/disk", "service/deregister/a"]
 CHECKS = [dict(ID="sealed", Name="Sealed", ServiceID="a", TTL="1h"), dict(Name="disk", TTL="1h")]
 
@@ -79,7 +84,7 @@ QUERIES = {
     "catalog/datacenters": lambda reply: reply,
     "agent/services": services,
     "agent/checks": lambda reply: checks(reply.values()),
-    "agent/members": lambda reply: [pick(m, ["Name", "Addr", "Status"]) for m in reply],
+    "agent/members": lambda reply: [pick(m, MEMBER) for m in reply],
     "agent/health/service/id/b": verdict,
     "agent/health/service/name/web": lambda reply: ordered(map(verdict, reply)),
     "agent/self": lambda reply: (pick(reply["Config"], ["NodeName"]), reply["Config"]["Datacenter"],

@@ -27,6 +27,7 @@ class Instances(ConsulCase):
                     "--service", "db", 5432, "none", "address=db.example", "--tag", "rack=r1")
         self.becomes(lambda: seed.api.health("WEB"), {"a": [UP, UP], "web": [UP, UP]})
         entry, = seed.api.get("health/service/web?tag=V1&passing&node-meta=rack:r1")
+        self.assertGreater(entry["Service"].pop("ModifyIndex"), 0)
         self.assertEqual(entry["Service"], {
             "ID": "a", "Service": "web", "Tags": ["v1", "x, `y`"], "Address": host(9),
             "Meta": {"build-id": "7"}, "Port": 8080, "Weights": {"Passing": 1, "Warning": 1},
@@ -59,6 +60,49 @@ class Instances(ConsulCase):
         self.assertEqual([labels[f"__meta_hearsay_{key}"]
                           for key in ("service_tags", "meta_build_id")],
                          [",v1,x, `y`,", "7"])
+
+    def test_a_modify_index_follows_its_own_object_on_every_member(self):
+        def indexes(node):
+            entry, = node.api.get("health/service/web")
+            return {"service": entry["Service"]["ModifyIndex"],
+                    "node": entry["Node"]["ModifyIndex"],
+                    "check": entry["Checks"][-1]["ModifyIndex"],
+                    "entry": node.api.get("catalog/service/web")[0]["ModifyIndex"]}
+
+        node, far = self.agent(1), self.agent(2)
+        self.ready(node, far)
+        node.api.register(Name="web", Check=LONG)
+        instance = {"service", "check", "entry"}
+        for change, changed in (
+                (lambda: node.api.register(Name="web", Tags=["a"]), instance),
+                (lambda: node.api.register(Name="web", Tags=["a"], Weights={"Passing": 2}),
+                 instance),
+                (lambda: node.api.register(Name="other"), set()),
+                (lambda: node.api.put("check/fail/service:web"), {"check"}),
+                (lambda: node.api.put("maintenance?enable=true&reason=x"), set())):
+            before = indexes(node)
+            change()
+            self.assertEqual({key for key, n in indexes(node).items() if n != before[key]}, changed)
+        before = indexes(node)
+        node.call("HEARSAY", "TAG", "SET", "rack", "r2")
+        self.becomes(lambda: {key for key, n in indexes(node).items() if n != before[key]},
+                     {"node", "entry"})
+        self.becomes(lambda: far.api.health("web") and indexes(far), indexes(node))
+
+    def test_near_agent_starts_with_the_answering_member(self):
+        nodes = [self.agent(i, "--service", "web", 1, "none") for i in (1, 2, 3)]
+        for i, node in enumerate(nodes, 1):
+            self.becomes(lambda n=node: len(n.api.get("health/service/web?passing"))
+                         if n.api.health("web") else 0, 3)
+            self.assertEqual(node.api.get("health/service/web?near=_agent")[0]["Node"]["Node"],
+                             f"m{i}")
+            for path in "catalog/service/web", "health/checks/web", "health/state/any", \
+                    "catalog/nodes":
+                names = [row["Node"] for row in node.api.get(path + "?near=_agent")]
+                self.assertEqual(names[0], f"m{i}", path)
+                self.assertCountEqual(names, [row["Node"] for row in node.api.get(path)])
+        self.assertEqual(len({node.api.indexed("health/service/web?near=_agent")[0] % 2 ** 21
+                              for node in nodes}), 3)
 
     def test_srv_records_have_the_registered_weight(self):
         node = self.agent(1)
@@ -309,7 +353,7 @@ class Registration(ConsulCase):
                 (405, "POST", "agent/service/register", None, {}),
                 (405, "GET", "agent/service/deregister/web", None, {}),
                 (400, "PUT", "agent/maintenance", None, {}),
-                (400, "GET", "agent/members?wan=1", None, {}),
+                (400, "GET", "agent/members?segment=a", None, {}),
                 (404, "PUT", "agent/check/pass/none", None, {}),
                 (404, "GET", "kv/fabio/config?index=1&wait=10ms", None, {}),
                 *((501, "GET", path, None, {}) for path in ("kv/a", "session/list", "acl/tokens")),

@@ -9,7 +9,7 @@ import subprocess
 
 import lib
 from consul_case import CONSUL_PORT, Api, ConsulCase
-from discovery_case import HEARSAYD, answers, host
+from discovery_case import HEARSAYD, answers, ctl, host
 
 UP, DOWN = "passing", "critical"
 LONG = {"TTL": "1h", "Status": "passing"}
@@ -101,6 +101,40 @@ class Reads(ConsulCase):
         node.api.put("maintenance?enable=false")
         self.assertEqual(verdict("id/a"), (200, UP))
 
+    def test_the_reason_of_a_drain_lasts_as_long_as_that_drain(self):
+        def notes(reader):
+            code, _, text = reader.api.call("GET", "health/node/m1")
+            return code == 200 and [c["Notes"] for c in json.loads(text)
+                                    if c["CheckID"] == "_node_maintenance"]
+
+        node, far = self.agent(1), self.agent(2)
+        self.ready(node, far)
+        for reason in "caf%C3%A9+7", "second":
+            node.api.put(f"maintenance?enable=true&reason={reason}")
+            self.assertEqual(node.api.get("agent/checks")["_node_maintenance"]["Notes"], "café 7")
+        node.api.register(Name="web")
+        self.becomes(lambda: notes(far), ["café 7"])
+        node.stop()
+        node.start()
+        self.becomes(lambda: notes(node), ["café 7"])
+        ctl(node, "undrain")
+        reports = self.registrations(node).with_suffix(".reports")
+        self.wait(lambda: "drain=" not in reports.read_text())
+        ctl(node, "drain")
+        for reader in node, far:
+            self.becomes(lambda r=reader: notes(r), ["The member is drained"])
+
+    def test_a_long_reason_is_cut_and_is_announced_only_if_it_fits(self):
+        node, far = self.agent(1, *(f"--service=web {port} none" for port in range(1, 65))), \
+            self.agent(2)
+        self.ready(node, far)
+        node.api.put("maintenance?enable=true&reason=%1B" + "x" * 2000)
+        self.assertEqual(node.api.get("agent/checks")["_node_maintenance"]["Notes"],
+                         "?" + "x" * 1022)
+        self.becomes(lambda: [c["Notes"] for c in far.api.get("health/state/critical")],
+                     ["The member is drained"])
+        self.assertEqual(len(far.api.health("web")), 64)
+
     def test_a_member_that_has_left_does_not_deny_its_instances(self):
         seed, node = self.agent(1), self.agent(2)
         self.ready(seed, node)
@@ -119,6 +153,9 @@ class Reads(ConsulCase):
         self.becomes(lambda: [(m["Name"], m["Status"]) for m in node.api.get("agent/members")],
                      [("m1", 1), ("m2", 3), ("m3", 4)])
         own = node.api.get("agent/self")
+        self.assertEqual(node.api.get("agent/members?wan=1"), [])
+        self.assertEqual([own["Member"][protocol + bound] for protocol in ("Protocol", "Delegate")
+                          for bound in ("Min", "Cur", "Max")], [1, 2, 5, 2, 4, 5])
         self.assertEqual((own["Config"]["Version"], own["Member"]["Tags"]["build"]),
                          ("1.8.0", "1.8.0:hearsay"))
         self.assertEqual(own["Stats"], {"build": {"version": "1.8.0"}})
@@ -193,6 +230,7 @@ class DefinitionFiles(ConsulCase):
             '{"check": {"name": "d", "service_id": "db", "ttl": "1h"}}')
         for name in "empty.json", "old.hcl", "web.json.bak":
             (folder / name).touch()
+        (folder / "._web.json").write_bytes(b"\0\5\x16\7\0\2\0\0Mac OS X")
         node = self.agent(1, "--consul-service-dir", folder, "--service", "line", 1, "none")
         services = {"db": db["Services"][0]["Tags"], "line": [], "web": []}
         self.becomes(lambda: node.api.health("web"), {"web": [UP, DOWN, UP]})
@@ -216,13 +254,15 @@ class DefinitionFiles(ConsulCase):
         (folder / "a.json").write_text('{"encrypt":\n"secret')
         (folder / "b.json").write_text(" " * 2 ** 20 + "{}")
         (folder / "c.json").write_text('{"service": {"name": "line"}}')
+        for name in "d\x1b[2J.json", "e\x1b[2J.hcl":
+            (folder / name).write_text("[")
         for mode in [], ["--check-config"]:
             done = subprocess.run([HEARSAYD, "--dir", self.folder(), "--bind", host(1), *mode,
                                    "--service", "line", "1", "--consul-service-dir", folder],
                                   capture_output=True, text=True, timeout=60, check=False)
             self.assertEqual(done.returncode, 1)
             for text in ("a.json: line 2 is not JSON", "b.json: the file exceeds the limit",
-                         "c.json: service 'line': two instances"):
+                         "c.json: service 'line': two instances", "d?[2J.json", "e?[2J.hcl"):
                 self.assertIn(text, done.stdout + done.stderr)
             self.assertNotIn("secret", done.stdout + done.stderr)
 

@@ -16,6 +16,7 @@ QUERIES_MAX, CONNECTIONS_MAX = 4096, 4128
 LONG = {"TTL": "1h", "Status": "passing"}
 LARGE_READ = b"GET /v1/health/service/large HTTP/1.1\r\n\r\n"
 UPLOAD = b"PUT /v1/agent/service/register HTTP/1.1\r\nContent-Length: 131072\r\n\r\n{"
+OVERDUE_S = 10
 FLOOD_S = 4  # longer than the node timeout
 STEP_MAX_S = 10  # allows for a loaded machine; a stalled client lasts 120 s
 
@@ -24,7 +25,7 @@ class Limits(ConsulCase):
     def setUp(self):
         resource.setrlimit(resource.RLIMIT_NOFILE,
                            [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
-        self.server = self.agent(1, "--maxclients", 16, "--cluster-nodes-max", 16)
+        self.server = self.agent(1, "--maxclients", 16, "--cluster-nodes-max", 32)
         self.api = self.server.api
         self.ready(self.server)
 
@@ -86,6 +87,29 @@ class Limits(ConsulCase):
             self.assertIn(b"200 OK", readers[-1].recv(99))
         self.assertIn(self.limited("replies"), range(1, 8))
         self.assertLess(sum(map(len, iter(lambda: readers[0].recv(9999), b""))), 2_000_000)
+
+    def test_the_time_to_read_a_cached_list_counts_from_the_request(self):
+        """The list has 1,088 instances and about 4 MB, so a dozen variants exhaust the memory."""
+        for i in range(2, 19):
+            self.member(i, *(f"--service=web {port} none tag=t meta.k={chr(1) * 500}"
+                             for port in range(1, 65)))
+        self.becomes(lambda: len(self.api.get("catalog/service/web")), 1088)
+        self.becomes(lambda: len(self.api.get("health/service/web?passing")), 1088)
+        repeats = itertools.count(1)
+
+        def stall(tags_n):
+            client = self.client(
+                f"GET /v1/health/service/web?passing{'&tag=t' * tags_n} HTTP/1.0\r\n\r\n".encode())
+            self.assertIn(b"200 OK", client.recv(99))
+            return client
+
+        for _ in range(6):
+            stall(next(repeats))
+        time.sleep(OVERDUE_S)
+        self.assertEqual(self.limited("replies"), 0)
+        reader = stall(0)
+        self.wait(lambda: stall(next(repeats)) and self.limited("replies") > 0)
+        self.assertTrue(b"".join(iter(lambda: reader.recv(1 << 20), b"")).endswith(b"}]}]"))
 
     def test_a_flood_causes_no_suspicion_and_stops_neither_dns_nor_checks(self):
         peers = [self.member(2), self.member(3)]

@@ -43,9 +43,9 @@ static bool may_be_browser(struct MHD_Connection *c)
 /* Only hashes are compared, so the time of the comparison says nothing about the token. */
 void hs_consul_set_token(struct hs_consul *s, const char *token)
 {
-    hs_lock_take(s->token_lock);
+    hs_lock_take(s->lock);
     hs_conf_hash(token, strlen(token), s->token_hash);
-    hs_lock_release(s->token_lock);
+    hs_lock_release(s->lock);
 }
 
 static bool is_token(struct hs_consul *s, const char *given)
@@ -54,9 +54,9 @@ static bool is_token(struct hs_consul *s, const char *given)
     if (given == NULL)
         return false;
     hs_conf_hash(given, strlen(given), hash);
-    hs_lock_take(s->token_lock);
+    hs_lock_take(s->lock);
     bool is_equal = memcmp(hash, s->token_hash, sizeof(hash)) == 0;
-    hs_lock_release(s->token_lock);
+    hs_lock_release(s->lock);
     return is_equal;
 }
 

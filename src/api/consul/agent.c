@@ -10,12 +10,15 @@ struct write {
     struct reader reader;
 };
 
-static void accept_change(const struct write *w, const char *id, struct hs_checks_change change)
+/* Returns NULL, or why the change was refused. */
+static const char *accept_change(const struct write *w, const char *id,
+                                 struct hs_checks_change change)
 {
     w->request->change = change.number;
     if (change.why != NULL)
         refuse(w->reader.refusal, change.is_unknown ? MHD_HTTP_NOT_FOUND : MHD_HTTP_BAD_REQUEST,
                "'%.128s': %s", id, change.why);
+    return change.why;
 }
 
 static bool is_refused(const struct write *w)
@@ -36,55 +39,86 @@ static bool read_flag(const struct write *w, const char *name)
     return flag == 1;
 }
 
+static void note_absence(const struct write *w, const char *kind, const char *id, const char *why)
+{
+    hs_lock_take(w->server->lock);
+    absences_note(&w->server->absences, kind, id, why, hs_clock().mono);
+    hs_lock_release(w->server->lock);
+}
+
 static void register_service(const struct write *w)
 {
     struct hs_checks *checks = w->server->node.checks;
     bool replaces_checks = query_flag(w->request->connection, "replace-existing-checks") == 1;
     service_json_put(&w->reader, w->body);
     struct hs_fields f = hs_fields_of(w->reader.out);
+    const char *id = hs_fields_get(f, "id=", ""), *why = w->reader.refusal->why;
     if (!is_refused(w))
-        accept_change(w, hs_fields_get(f, "id=", ""),
-                      replaces_checks ? hs_checks_replace(checks, f)
-                                      : hs_checks_register(checks, f));
+        why = accept_change(
+            w, id, replaces_checks ? hs_checks_replace(checks, f) : hs_checks_register(checks, f));
+    note_absence(w, "instance", id, why);
 }
 
 static void deregister_service(const struct write *w)
 {
     accept_change(w, w->id, hs_checks_deregister(w->server->node.checks, w->id));
+    note_absence(w, "instance", w->id, NULL);
+}
+
+static const char *reason_of(const struct write *w)
+{
+    return parameter(w, "reason") != NULL ? parameter(w, "reason") : "";
 }
 
 static void maintain_service(const struct write *w)
 {
-    const char *reason = parameter(w, "reason") != NULL ? parameter(w, "reason") : "";
     bool enables = read_flag(w, "enable");
     if (!is_refused(w))
-        accept_change(w, w->id,
-                      hs_checks_maintain(w->server->node.checks, w->id, enables ? reason : NULL));
+        accept_change(
+            w, w->id,
+            hs_checks_maintain(w->server->node.checks, w->id, enables ? reason_of(w) : NULL));
 }
 
+bool agent_follow_drain(struct hs_consul *s)
+{
+    const struct hs_published *view = consul_view(s);
+    bool is_drained = view->topo->nodes[0].is_drained;
+    hs_published_drop(view);
+    if (!is_drained && !s->is_undrained && s->node.checks != NULL)
+        hs_checks_explain_drain(s->node.checks, "");
+    s->is_undrained = !is_drained;
+    return is_drained;
+}
+
+/* As in Consul, a member that is drained already keeps its reason. */
 static void maintain_member(const struct write *w)
 {
     const struct hs_consul_node *node = &w->server->node;
-    bool enables = read_flag(w, "enable");
+    bool enables = read_flag(w, "enable"), was_drained = agent_follow_drain(w->server);
     w->request->effect = enables ? EFFECT_DRAIN : EFFECT_UNDRAIN;
     if (!is_refused(w) && !node->drain(node->ctx, enables))
         refuse(w->reader.refusal, MHD_HTTP_SERVICE_UNAVAILABLE, "the owner thread is stalled");
+    if (!is_refused(w) && enables && !was_drained)
+        hs_checks_explain_drain(node->checks, reason_of(w));
 }
 
 static void register_check(const struct write *w)
 {
     const char *instance = reader_text(&w->reader, w->body, "ServiceID");
     check_json_put(&w->reader, w->body);
-    if (is_refused(w))
-        return;
     struct hs_fields f = hs_fields_of(w->reader.out);
-    struct hs_checks_change change = hs_checks_add(w->server->node.checks, instance, f);
-    accept_change(w, change.is_unknown ? instance : hs_fields_get(f, "check=", ""), change);
+    const char *id = hs_fields_get(f, "check=", ""), *why = w->reader.refusal->why;
+    if (!is_refused(w)) {
+        struct hs_checks_change change = hs_checks_add(w->server->node.checks, instance, f);
+        why = accept_change(w, change.is_unknown ? instance : id, change);
+    }
+    note_absence(w, "check", id, why);
 }
 
 static void deregister_check(const struct write *w)
 {
     accept_change(w, w->id, hs_checks_remove(w->server->node.checks, w->id));
+    note_absence(w, "check", w->id, NULL);
 }
 
 /* The note of a heartbeat and the Output of an update are dropped: they would change the member's
@@ -93,6 +127,7 @@ static void report(const struct write *w)
 {
     int result =
         w->body != NULL ? check_json_result(reader_text(&w->reader, w->body, "Status")) : w->result;
+    w->request->effect = EFFECT_REPORT;
     if (result < 0)
         reader_complain(&w->reader, "Status", "must be passing, warning or critical");
     else
@@ -174,6 +209,8 @@ enum hs_checks_progress agent_progress(const struct hs_consul *s, const struct r
 {
     if (q->effect == EFFECT_CHANGE)
         return hs_checks_progress(s->node.checks, q->change);
+    if (q->effect == EFFECT_REPORT) /* a reporter that waited for the disk would miss its TTL */
+        return hs_checks_is_shown(s->node.checks, q->change) ? HS_CHANGE_DONE : HS_CHANGE_PENDING;
     const struct hs_published *view = consul_view(s);
     bool is_done = view->topo->nodes[0].is_drained == (q->effect == EFFECT_DRAIN);
     hs_published_drop(view);

@@ -46,7 +46,7 @@ static void set_state(struct hs_consul *s, struct client *client, enum client_st
     if (client->state != CLIENT_EXEMPT)
         TAILQ_REMOVE(&s->clients, client, link);
     client->state = state;
-    client->text = NULL;
+    client->has_rendering = false;
     if (state != CLIENT_EXEMPT)
         TAILQ_INSERT_TAIL(&s->clients, client, link);
 }
@@ -57,14 +57,15 @@ void clients_set_state(struct hs_consul *s, struct MHD_Connection *c, enum clien
               state);
 }
 
-void clients_set_receiving(struct hs_consul *s, struct MHD_Connection *c,
-                           const struct hs_rendering *text)
+void clients_set_receiving(struct hs_consul *s, struct MHD_Connection *c, bool is_rendering)
 {
     struct client *client =
         MHD_get_connection_info(c, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
     set_state(s, client, CLIENT_RECEIVING);
-    if (client != NULL)
-        client->text = text;
+    if (client == NULL)
+        return;
+    client->has_rendering = is_rendering;
+    client->receiving_at_ms = hs_clock().mono.ms;
 }
 
 void clients_notify(void *server, struct MHD_Connection *c, void **client,
@@ -124,7 +125,7 @@ bool clients_make_room(struct hs_consul *s)
 void clients_drop_slowest_reader(struct hs_consul *s)
 {
     struct client *client = TAILQ_FIRST(&s->clients);
-    while (client != NULL && (client->state != CLIENT_RECEIVING || client->text != NULL))
+    while (client != NULL && (client->state != CLIENT_RECEIVING || client->has_rendering))
         client = TAILQ_NEXT(client, link);
     if (client != NULL)
         drop(s, client, HS_CONSUL_REPLIES);
@@ -134,7 +135,7 @@ void clients_drop_overdue_readers(struct hs_consul *s)
 {
     for (struct client *next, *client = TAILQ_FIRST(&s->clients); client != NULL; client = next) {
         next = TAILQ_NEXT(client, link);
-        if (client->text != NULL && hs_rendering_is_overdue(client->text))
+        if (client->has_rendering && hs_renderer_is_overdue(s->renderer, client->receiving_at_ms))
             drop(s, client, HS_CONSUL_REPLIES);
     }
 }

@@ -9,6 +9,9 @@
 #ifndef CONSUL_INT_H
 #define CONSUL_INT_H
 
+#include "abridger.h"
+#include "absences.h"
+
 #include "hearsay/catalog.h"
 #include "hearsay/consul.h"
 #include "hearsay/published.h"
@@ -79,17 +82,6 @@ bool refusals_are_due(struct refusals *all, uint64_t hash, hs_mono now);
 void refusals_log(struct refusals *all, struct MHD_Connection *c, const char *path,
                   const struct refusal *r);
 
-/* ---- abridger.c ---- */
-
-/* Starts zeroed. */
-struct abridger {
-    enum { ABRIDGER_OUTSIDE, ABRIDGER_STRING, ABRIDGER_ESCAPE } state;
-    uint32_t kept_n; /* of the present string */
-};
-
-/* Takes the next byte of a JSON text. Returns the byte to keep in its place, or -1. */
-int abridger_step(struct abridger *a, uint8_t byte);
-
 /* ---- query.c: what a read asks for ---- */
 
 enum endpoint {
@@ -121,8 +113,8 @@ enum endpoint {
 
 struct query {
     enum endpoint endpoint;
-    /* All that selects the reply: "endpoint=", "name=", "passing=", "text=", and any number of
-     * "tag=" and "node-meta=". */
+    /* All that selects the reply: "endpoint=", "name=", "passing=", "near=", "wan=", "text=", and
+     * any number of "tag=" and "node-meta=". */
     struct hs_fields key;
     uint64_t index;
     int64_t wait_ms;
@@ -153,17 +145,19 @@ const char *object_node_name(const struct source *from, uint32_t node, char buf[
 json_t *object_node(const struct source *from, uint32_t node);
 json_t *object_tags(const struct hs_definition *d);
 json_t *object_service(const struct hs_definition *d);
+/* The same with the ModifyIndex that Consul's catalog has, and its agent has not. */
+json_t *object_listed_service(const struct hs_definition *d);
 json_t *object_catalog_entry(const struct source *from, uint32_t node,
                              const struct hs_definition *d);
-json_t *object_services(const struct source *from, uint32_t node);
+json_t *object_services(const struct source *from, uint32_t node,
+                        json_t *(*object)(const struct hs_definition *));
 json_t *object_member(const struct source *from, uint32_t node);
 json_t *object_self(const struct source *from);
 /* Returns the container, or frees it and returns NULL after a failed call of Jansson. */
 json_t *object_unless_failed(json_t *container, int failures);
 
-/* Each instance carries a copy of its member's checks. Clients take an instance's health from its
- * checks, so with AS_LISTED, a damped check of an instance in the answer is shown as passing. */
-enum { OF_INSTANCE = 1, OF_MEMBER = 2, AS_LISTED = 4, AS_HELD_DOWN = 8 };
+/* Each instance carries a copy of its member's checks. AS_HELD_DOWN fails the instance's checks. */
+enum { OF_INSTANCE = 1, OF_MEMBER = 2, AS_HELD_DOWN = 4 };
 /* These append to an array, and return false if out of memory. */
 bool object_add_node_checks(json_t *checks, const struct source *from, uint32_t node,
                             bool is_alive);
@@ -264,20 +258,19 @@ enum request_state {
 };
 
 /* What a write waits for. */
-enum effect { EFFECT_CHANGE, EFFECT_DRAIN, EFFECT_UNDRAIN };
+enum effect { EFFECT_CHANGE, EFFECT_REPORT, EFFECT_DRAIN, EFFECT_UNDRAIN };
 
 struct request {
     struct MHD_Connection *connection;
     enum request_state state;
     bool is_write;
-    uint32_t place;            /* in hs_consul.waiters */
-    int64_t until_ms;          /* mono */
-    bool has_blocked;          /* it has waited for a change, and does not wait for another */
-    struct topic *topic;       /* what a read waits for, with the index that the client has */
-    uint64_t index;            /* 0 while it waits for a rendering */
-    uint64_t version;          /* of the snapshot at its arrival; the reply is not older */
-    uint64_t failures_n;       /* of the topic when the wait began */
-    struct hs_rendering *text; /* what it is being sent, if the renderer has written that */
+    uint32_t place;      /* in hs_consul.waiters */
+    int64_t until_ms;    /* mono */
+    bool has_blocked;    /* it has waited for a change, and does not wait for another */
+    struct topic *topic; /* what a read waits for, with the index that the client has */
+    uint64_t index;      /* 0 while it waits for a rendering */
+    uint64_t version;    /* of the snapshot at its arrival; the reply is not older */
+    uint64_t failures_n; /* of the topic when the wait began */
     enum effect effect;
     uint64_t change; /* of checks.h */
     char *body;      /* of a write */
@@ -298,7 +291,8 @@ struct client {
     TAILQ_ENTRY(client) link;
     enum client_state state;
     int fd;
-    const struct hs_rendering *text; /* what it receives from the renderer, or NULL */
+    bool has_rendering;      /* it receives a text of the renderer */
+    int64_t receiving_at_ms; /* mono: since when. A cached text can be far older */
 };
 
 struct hs_consul {
@@ -307,9 +301,11 @@ struct hs_consul {
     struct hs_snapshot *snapshot;
     uint32_t reader;
     struct hs_consul_node node; /* first_change becomes 0 once the snapshot has that change */
-    struct hs_lock *token_lock;
+    struct hs_lock *lock;       /* for the next two fields */
     char token_hash[HS_HASH_LEN];
+    struct absences absences;
     struct refusals refusals;
+    bool is_undrained; /* at the last look */
     struct MHD_Daemon *daemon;
     int epoll_fd, listeners[HS_DNS_BIND_MAX];
     uint32_t listeners_n, connections_n, connections_max;
@@ -345,6 +341,8 @@ bool access_allows(struct hs_consul *s, const struct request *q, const struct hs
 const char *access_peer(struct MHD_Connection *c, char ip[HS_IP_LEN]);
 
 /* agent.c. agent_submit() sets what the request waits for, or else the refusal. */
+/* The reason of a drain ends with that drain, however the drain ends. Returns whether it lasts. */
+bool agent_follow_drain(struct hs_consul *s);
 bool agent_has_route(const char *path);
 bool agent_is_report(const char *path);
 void agent_submit(struct hs_consul *s, struct request *q, const char *path, struct refusal *r);
@@ -359,9 +357,8 @@ void clients_count(struct hs_consul *s, enum hs_consul_counter limit);
 /* Each frees one connection by the next turn. clients_make_room() is false if all clients wait. */
 bool clients_make_room(struct hs_consul *s);
 void clients_drop_slowest_reader(struct hs_consul *s);
-/* The client receives a topic's reply. `text` is NULL, or stays valid until the next state. */
-void clients_set_receiving(struct hs_consul *s, struct MHD_Connection *c,
-                           const struct hs_rendering *text);
+/* The client receives a topic's reply, which the renderer may have written. */
+void clients_set_receiving(struct hs_consul *s, struct MHD_Connection *c, bool is_rendering);
 void clients_drop_overdue_readers(struct hs_consul *s);
 /* Answers a new socket with 429, and closes it. */
 void clients_turn_away(struct hs_consul *s, int fd);

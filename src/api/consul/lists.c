@@ -14,7 +14,7 @@ struct output {
     char *text;
     size_t n, max;
     struct hs_quota *quota;
-    bool has_element, has_failed;
+    bool is_near, has_element, has_failed;
 };
 
 static void require(struct output *o, bool has_succeeded)
@@ -88,7 +88,6 @@ static void put_checks(struct output *o, json_t *checks, const char *status)
 static void put_instance(struct output *o, enum endpoint endpoint, uint32_t node,
                          const struct hs_description *about, enum hs_instance_state state)
 {
-    unsigned shown = OF_INSTANCE | (state == HS_INSTANCE_PASSING ? AS_LISTED : 0);
     if (endpoint == CATALOG_SERVICE) {
         put(o, object_catalog_entry(o->from, node, &about->definition));
         return;
@@ -97,22 +96,23 @@ static void put_instance(struct output *o, enum endpoint endpoint, uint32_t node
     if (endpoint == HEALTH_SERVICE)
         require(o, object_add_node_checks(checks, o->from, node, state != HS_INSTANCE_DOWN));
     require(o, object_add_checks(checks, o->from, node, about,
-                                 endpoint == HEALTH_SERVICE ? shown | OF_MEMBER : shown));
+                                 OF_INSTANCE | (endpoint == HEALTH_SERVICE ? OF_MEMBER : 0U)));
     if (endpoint == HEALTH_CHECKS)
         put_checks(o, checks, "any");
     else
         put(o, json_pack("{so so so}", "Node", object_node(o->from, node), "Service",
-                         object_service(&about->definition), "Checks", checks));
+                         object_listed_service(&about->definition), "Checks", checks));
 }
 
-enum { PLACE_FAR = 1, PLACE_KEPT = 2, PLACES = 4 };
+enum place { PLACE_OWN, PLACE_ZONE, PLACE_FAR, PLACE_KEPT, PLACES };
 
-/* Kept instances follow all others. With near=_agent, this node's zone comes first. */
-static unsigned place_of(const struct hs_selection *s, const struct hs_instance *in, bool is_near)
+/* With near=_agent, this member comes first, and then its zone. */
+static enum place place_of(const struct output *o, uint32_t node)
 {
-    const struct hs_topo_node *nodes = s->query.topo->nodes;
-    return (is_near && strcmp(nodes[in->node].zone, nodes[0].zone) != 0 ? PLACE_FAR : 0U) |
-           (in->standing == HS_STANDING_KEPT ? PLACE_KEPT : 0U);
+    const struct hs_topo_node *nodes = o->from->topo->nodes;
+    if (!o->is_near || strcmp(nodes[node].zone, nodes[0].zone) != 0)
+        return PLACE_FAR;
+    return node == 0 ? PLACE_OWN : PLACE_ZONE;
 }
 
 static void put_instances(struct output *o, enum endpoint endpoint)
@@ -121,13 +121,13 @@ static void put_instances(struct output *o, enum endpoint endpoint)
     struct hs_selection s = hs_select(&(struct hs_query){
         .topo = t, .service = hs_catalog_find(t, o->name), .filter = is_wanted, .ctx = o});
     bool only_passing = hs_fields_number(o->key, "passing=", 0) == 1;
-    bool is_near = hs_fields_number(o->key, "near=", 0) == 1;
     struct hs_description about;
-    for (unsigned place = 0; place < PLACES; place++) {
+    for (enum place place = o->is_near ? PLACE_OWN : PLACE_FAR; place < PLACES; place++) {
         for (uint32_t i = 0; i < s.n && !o->has_failed; i++) {
             const struct hs_instance *in = &s.v[i];
             enum hs_instance_state state = hs_selection_state(&s, in);
-            if (place_of(&s, in, is_near) != place || !is_wanted(o, in) ||
+            bool is_kept = in->standing == HS_STANDING_KEPT;
+            if ((is_kept ? PLACE_KEPT : place_of(o, in->node)) != place || !is_wanted(o, in) ||
                 (only_passing && state != HS_INSTANCE_PASSING) ||
                 (state == HS_INSTANCE_DOWN && hs_catalog_is_replaced(t, in->node)))
                 continue;
@@ -193,9 +193,7 @@ static json_t *checks_of_node(struct output *o, uint32_t node)
     require(o, object_add_node_checks(checks, o->from, node, is_alive));
     for (uint32_t i = 0; hs_catalog_describe(t, node, i, &about); i++) {
         enum hs_instance_state state = hs_catalog_state(t, &t->nodes[node], &about.service);
-        unsigned shown = state == HS_INSTANCE_PASSING            ? AS_LISTED
-                         : state == HS_INSTANCE_DOWN && is_alive ? AS_HELD_DOWN
-                                                                 : 0U;
+        unsigned shown = state == HS_INSTANCE_DOWN && is_alive ? AS_HELD_DOWN : 0U;
         require(o, object_add_checks(checks, o->from, node, &about,
                                      OF_INSTANCE | (i == 0 ? OF_MEMBER : 0U) | shown));
     }
@@ -223,14 +221,18 @@ static void put_nodes(struct output *o, enum endpoint endpoint)
             has_node_meta(o, i))
             sorted[n++] = &t->nodes[i];
     qsort(sorted, n, sizeof(struct hs_topo_node *), compare_nodes);
-    for (size_t i = 0; i < n && !o->has_failed; i++) {
-        uint32_t node = (uint32_t)(sorted[i] - t->nodes);
-        if (endpoint == CATALOG_NODES)
-            put(o, object_node(o->from, node));
-        else if (endpoint == AGENT_MEMBERS)
-            put(o, object_member(o->from, node));
-        else
-            put_checks(o, checks_of_node(o, node), o->name);
+    for (enum place place = PLACE_OWN; place <= PLACE_FAR; place++) {
+        for (size_t i = 0; i < n && !o->has_failed; i++) {
+            uint32_t node = (uint32_t)(sorted[i] - t->nodes);
+            if (place_of(o, node) != place)
+                continue;
+            if (endpoint == CATALOG_NODES)
+                put(o, object_node(o->from, node));
+            else if (endpoint == AGENT_MEMBERS)
+                put(o, object_member(o->from, node));
+            else
+                put_checks(o, checks_of_node(o, node), o->name);
+        }
     }
     hs_free(sorted);
 }
@@ -265,7 +267,7 @@ static json_t *value_of(struct output *o, enum endpoint endpoint)
     case CATALOG_NODE:
         return node == HS_NIL ? json_null()
                               : json_pack("{so so}", "Node", object_node(o->from, node), "Services",
-                                          object_services(o->from, node));
+                                          object_services(o->from, node, object_listed_service));
     case AGENT_SELF:
         return object_self(o->from);
     case STATUS_LEADER:
@@ -284,7 +286,7 @@ static void put_list(struct output *o, enum endpoint endpoint)
     append("[", 1, o);
     if (endpoint <= CATALOG_SERVICE)
         put_instances(o, endpoint);
-    else if (endpoint != HEALTH_NODE)
+    else if (endpoint != HEALTH_NODE && hs_fields_number(o->key, "wan=", 0) == 0)
         put_nodes(o, endpoint);
     else if (node != HS_NIL)
         put_checks(o, checks_of_node(o, node), "any");
@@ -305,8 +307,11 @@ static void put_local(struct output *o, const struct query *q, struct body *body
 
 struct body lists_render(const struct source *from, const struct query *q, struct hs_quota *quota)
 {
-    struct output o = {
-        .from = from, .quota = quota, .key = q->key, .name = hs_fields_get(q->key, "name=", "")};
+    struct output o = {.from = from,
+                       .quota = quota,
+                       .key = q->key,
+                       .name = hs_fields_get(q->key, "name=", ""),
+                       .is_near = hs_fields_number(q->key, "near=", 0) == 1};
     struct body body = {.status = MHD_HTTP_OK, .is_json = true};
     if (q->endpoint <= HEALTH_NODE || q->endpoint == CATALOG_NODES || q->endpoint == AGENT_MEMBERS)
         put_list(&o, q->endpoint);

@@ -110,7 +110,7 @@ json_t *local_value(const struct source *from, const struct query *q, unsigned *
 {
     struct hs_description about;
     if (q->endpoint == AGENT_SERVICES)
-        return object_services(from, 0);
+        return object_services(from, 0, object_service);
     if (q->endpoint == AGENT_CHECKS)
         return checks_by_id(from);
     if (q->endpoint == AGENT_HEALTH_NAME)

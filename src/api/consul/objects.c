@@ -1,6 +1,7 @@
 /* objects.c - members, instances and checks as Consul's JSON objects.
  *
  * Nothing here depends on time or on the answering member, so equal catalogs give equal replies.
+ * Members share no counter, so a ModifyIndex is a hash of its object.
  */
 #include "consul_int.h"
 
@@ -14,6 +15,17 @@
 #define REVISION "hearsay-" HS_VERSION
 
 enum { SERF_ALIVE = 1, SERF_LEFT = 3, SERF_FAILED = 4 };
+
+static uint64_t add_text(uint64_t hash, const char *text)
+{
+    return hs_wire_mix(hash, hs_hash(text, strlen(text)));
+}
+
+/* Never 0, which clients take for a missing index. Fits every client's integer type. */
+static int modify_index(uint64_t hash)
+{
+    return 1 + (int)(hash % INT32_MAX);
+}
 
 /* Clients key nodes by name, so a member without a unique name also gets a prefix of its ID. */
 const char *object_node_name(const struct source *from, uint32_t node, char buf[NODE_NAME_SIZE])
@@ -52,20 +64,38 @@ static json_t *node_meta(const struct hs_topo_node *n)
     return object_unless_failed(meta, failures);
 }
 
-static json_t *node_with(const struct source *from, uint32_t node, const char *meta_key)
+/* `hash` covers whatever else the caller adds to the object. */
+static json_t *node_with(const struct source *from, uint32_t node, const char *meta_key,
+                         uint64_t hash)
 {
     const struct hs_topo_node *n = &from->topo->nodes[node];
+    char buf[NODE_NAME_SIZE];
     const char *address = hs_catalog_address(from->topo, node);
-    char name[NODE_NAME_SIZE];
-    return json_pack("{so ss ss ss s{ss ss} so}", "ID", uuid_of(n), "Node",
-                     object_node_name(from, node, name), "Address", address, "Datacenter",
-                     hs_conf_datacenter(from->conf), "TaggedAddresses", "lan", address, "wan",
-                     address, meta_key, node_meta(n));
+    const char *name = object_node_name(from, node, buf);
+    hash = hs_wire_mix(hash, hs_hash(&n->id, HS_ID_LEN));
+    hash = add_text(add_text(add_text(hash, name), address), hs_topo_tags(n));
+    return json_pack("{so ss ss ss s{ss ss} so si}", "ID", uuid_of(n), "Node", name, "Address",
+                     address, "Datacenter", hs_conf_datacenter(from->conf), "TaggedAddresses",
+                     "lan", address, "wan", address, meta_key, node_meta(n), "ModifyIndex",
+                     modify_index(hash));
 }
 
 json_t *object_node(const struct source *from, uint32_t node)
 {
-    return node_with(from, node, "Meta");
+    return node_with(from, node, "Meta", 0);
+}
+
+/* Leaves out the checks, and the maintenance that clients see as checks. */
+static uint64_t hash_of(const struct hs_definition *d)
+{
+    uint64_t hash = 0;
+    struct hs_fields f = d->fields;
+    for (const char *field; (field = hs_fields_next(&f, "")) != NULL &&
+                            strncmp(field, "check=", strlen("check=")) != 0;)
+        if (strncmp(field, "maintenance=", strlen("maintenance=")) != 0 &&
+            strncmp(field, HS_DRAIN_FIELD, strlen(HS_DRAIN_FIELD)) != 0)
+            hash = add_text(hash, field);
+    return hash;
 }
 
 json_t *object_tags(const struct hs_definition *d)
@@ -128,21 +158,27 @@ json_t *object_service(const struct hs_definition *d)
     return with_tagged_addresses(service, "TaggedAddresses", d);
 }
 
-json_t *object_services(const struct source *from, uint32_t node)
+json_t *object_listed_service(const struct hs_definition *d)
+{
+    json_t *service = object_service(d), *index = json_integer(modify_index(hash_of(d)));
+    return object_unless_failed(service, json_object_set_new(service, "ModifyIndex", index));
+}
+
+json_t *object_services(const struct source *from, uint32_t node,
+                        json_t *(*object)(const struct hs_definition *))
 {
     json_t *services = json_object();
     struct hs_description about;
     int failures = 0;
     for (uint32_t i = 0; hs_catalog_describe(from->topo, node, i, &about); i++)
-        failures +=
-            json_object_set_new(services, about.definition.id, object_service(&about.definition));
+        failures += json_object_set_new(services, about.definition.id, object(&about.definition));
     return object_unless_failed(services, failures);
 }
 
 json_t *object_catalog_entry(const struct source *from, uint32_t node,
                              const struct hs_definition *d)
 {
-    json_t *entry = node_with(from, node, "NodeMeta");
+    json_t *entry = node_with(from, node, "NodeMeta", hash_of(d));
     json_t *service = json_pack(
         "{ss ss so ss so si so sb}", "ServiceID", d->id, "ServiceName", d->name, "ServiceTags",
         object_tags(d), "ServiceAddress", d->address, "ServiceMeta", meta_of(d), "ServicePort",
@@ -151,18 +187,20 @@ json_t *object_catalog_entry(const struct source *from, uint32_t node,
     return object_unless_failed(entry, json_object_update_new(entry, service));
 }
 
-/* The consul command shows the tags `role`, `build` and `vsn` as Type, Build and Protocol. */
+/* The consul command shows the tags `role`, `build` and `vsn` as Type, Build and Protocol. Typed
+ * clients require the versions of Serf's protocols, which are those of Consul 1.7.3. */
 json_t *object_member(const struct source *from, uint32_t node)
 {
     const struct hs_topo_node *n = &from->topo->nodes[node];
     char name[NODE_NAME_SIZE];
     bool is_alive = node == 0 || hs_catalog_is_in_service(n);
     int status = n->has_left ? SERF_LEFT : is_alive ? SERF_ALIVE : SERF_FAILED;
-    return json_pack("{ss ss si si s{ss so ss ss ss ss}}", "Name",
-                     object_node_name(from, node, name), "Addr",
-                     hs_catalog_address(from->topo, node), "Port", n->cport, "Status", status,
-                     "Tags", "dc", hs_conf_datacenter(from->conf), "id", uuid_of(n), "role", "node",
-                     "segment", "", "build", API_LEVEL ":hearsay", "vsn", "2");
+    return json_pack(
+        "{ss ss si si s{ss so ss ss ss ss} si si si si si si}", "Name",
+        object_node_name(from, node, name), "Addr", hs_catalog_address(from->topo, node), "Port",
+        n->cport, "Status", status, "Tags", "dc", hs_conf_datacenter(from->conf), "id", uuid_of(n),
+        "role", "node", "segment", "", "build", API_LEVEL ":hearsay", "vsn", "2", "ProtocolMin", 1,
+        "ProtocolMax", 5, "ProtocolCur", 2, "DelegateMin", 2, "DelegateMax", 5, "DelegateCur", 4);
 }
 
 /* Nomad warns of each setting that it does not find. Consul writes -1 for a closed port. */
@@ -202,21 +240,35 @@ struct check {
 static bool add_check(json_t *checks, const char *node, const struct hs_definition *d,
                       struct check c)
 {
+    const char *texts[] = {c.id, c.name, c.notes, c.status, c.output};
+    uint64_t hash = d != NULL ? hash_of(d) : 0;
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+        hash = add_text(hash, texts[i]);
     return json_array_append_new(
-               checks, json_pack("{ss ss ss ss ss ss ss ss so}", "Node", node, "CheckID", c.id,
+               checks, json_pack("{ss ss ss ss ss ss ss ss so si}", "Node", node, "CheckID", c.id,
                                  "Name", c.name, "Status", c.status, "Notes", c.notes, "Output",
                                  c.output, "ServiceID", d != NULL ? d->id : "", "ServiceName",
                                  d != NULL ? d->name : "", "ServiceTags",
-                                 d != NULL ? object_tags(d) : json_array())) == 0;
+                                 d != NULL ? object_tags(d) : json_array(), "ModifyIndex",
+                                 modify_index(hash))) == 0;
 }
 
+/* Only its instances announce a member's reason, so a member without any knows more than others. */
 bool object_add_drain(json_t *checks, const struct source *from, uint32_t node)
 {
-    char name[NODE_NAME_SIZE];
-    struct check drain = {"_node_maintenance", "Node Maintenance Mode", "The member is drained",
-                          "critical", ""};
-    return !from->topo->nodes[node].is_drained ||
-           add_check(checks, object_node_name(from, node, name), NULL, drain);
+    char name[NODE_NAME_SIZE], own[HS_DRAIN_REASON_SIZE];
+    struct hs_description about;
+    const char *reason = "";
+    if (!from->topo->nodes[node].is_drained)
+        return true;
+    if (node == 0 && from->checks != NULL)
+        reason = hs_checks_drain_reason(from->checks, own);
+    else if (hs_catalog_describe(from->topo, node, 0, &about))
+        reason = hs_fields_get(about.definition.fields, HS_DRAIN_FIELD, "");
+    return add_check(checks, object_node_name(from, node, name), NULL,
+                     (struct check){"_node_maintenance", "Node Maintenance Mode",
+                                    reason[0] != '\0' ? reason : "The member is drained",
+                                    "critical", ""});
 }
 
 bool object_add_node_checks(json_t *checks, const struct source *from, uint32_t node, bool is_alive)
@@ -228,11 +280,12 @@ bool object_add_node_checks(json_t *checks, const struct source *from, uint32_t 
            object_add_drain(checks, from, node);
 }
 
+/* The last probe of a damped check has succeeded. Only the selection holds its instance back. */
 static const char *status_of(uint16_t result)
 {
-    return result == HS_CHECK_PASSED        ? "passing"
-           : hs_services_is_warning(result) ? "warning"
-                                            : "critical";
+    return result == HS_CHECK_PASSED || hs_services_is_damped(result) ? "passing"
+           : hs_services_is_warning(result)                           ? "warning"
+                                                                      : "critical";
 }
 
 /* `d` is NULL for a check of the member itself. */
@@ -258,9 +311,9 @@ bool object_add_checks(json_t *checks, const struct source *from, uint32_t node,
     const uint16_t *result = about->results;
     for (struct hs_fields rest = d->fields, f; hs_fields_shift(&rest, "check=", &f); result++) {
         unsigned owner = hs_fields_get(f, "member-check=", NULL) != NULL ? OF_MEMBER : OF_INSTANCE;
-        uint16_t shown = (owners & AS_LISTED) != 0 ? HS_CHECK_PASSED : *result;
-        if ((owners & AS_HELD_DOWN) != 0 && owner == OF_INSTANCE && shown == HS_CHECK_PASSED)
-            shown = HS_CHECK_FLAPS;
+        bool is_held = (owners & AS_HELD_DOWN) != 0 && owner == OF_INSTANCE &&
+                       (*result == HS_CHECK_PASSED || hs_services_is_damped(*result));
+        uint16_t shown = is_held ? HS_CHECK_UNREACHABLE : *result;
         if ((owners & owner) != 0 &&
             !add_defined_check(checks, name, owner == OF_INSTANCE ? d : NULL, f, shown))
             return false;

@@ -6,20 +6,20 @@
 #include <strings.h>
 
 enum { WAIT_MS = 5 * 60 * 1000, WAIT_MAX_MS = 10 * 60 * 1000 }; /* as in Consul */
-enum { BY_TAG = 1, BY_NODE_META = 2, BY_PASSING = 4 };
+enum { BY_TAG = 1, BY_NODE_META = 2, BY_PASSING = 4, BY_NEAR = 8 };
 
 static const struct route {
     const char *path; /* with a final slash if a name follows */
     enum endpoint endpoint;
     unsigned filters;
 } routes[] = {
-    {"/v1/health/service/", HEALTH_SERVICE, BY_TAG | BY_NODE_META | BY_PASSING},
-    {"/v1/health/checks/", HEALTH_CHECKS, BY_NODE_META},
-    {"/v1/health/state/", HEALTH_STATE, BY_NODE_META},
+    {"/v1/health/service/", HEALTH_SERVICE, BY_TAG | BY_NODE_META | BY_PASSING | BY_NEAR},
+    {"/v1/health/checks/", HEALTH_CHECKS, BY_NODE_META | BY_NEAR},
+    {"/v1/health/state/", HEALTH_STATE, BY_NODE_META | BY_NEAR},
     {"/v1/health/node/", HEALTH_NODE, 0},
-    {"/v1/catalog/service/", CATALOG_SERVICE, BY_TAG | BY_NODE_META},
+    {"/v1/catalog/service/", CATALOG_SERVICE, BY_TAG | BY_NODE_META | BY_NEAR},
     {"/v1/catalog/services", CATALOG_SERVICES, BY_NODE_META},
-    {"/v1/catalog/nodes", CATALOG_NODES, BY_NODE_META},
+    {"/v1/catalog/nodes", CATALOG_NODES, BY_NODE_META | BY_NEAR},
     {"/v1/catalog/node/", CATALOG_NODE, 0},
     {"/v1/catalog/datacenters", CATALOG_DATACENTERS, 0},
     {"/v1/agent/self", AGENT_SELF, 0},
@@ -151,11 +151,11 @@ static bool wants_text(struct MHD_Connection *c)
     return strncmp(accept, "text/plain", strlen("text/plain")) == 0;
 }
 
-/* A fleet has one pool of members. */
-static bool selects_all_members(struct MHD_Connection *c)
+/* A fleet has one pool of members, and no servers that could form a WAN pool. */
+static bool selects_a_pool(struct MHD_Connection *c)
 {
     const char *segment = parameter(c, "segment");
-    return query_flag(c, "wan") == 0 && (segment[0] == '\0' || strcmp(segment, "_all") == 0);
+    return query_flag(c, "wan") >= 0 && (segment[0] == '\0' || strcmp(segment, "_all") == 0);
 }
 
 bool query_read(struct MHD_Connection *c, const char *path, struct hs_field_buffer *scratch,
@@ -173,15 +173,17 @@ bool query_read(struct MHD_Connection *c, const char *path, struct hs_field_buff
                       "the state must be any, passing, warning or critical");
     if (passing < 0)
         return refuse(r, MHD_HTTP_BAD_REQUEST, "'passing' must be true or false");
-    if (route->endpoint == AGENT_MEMBERS && !selects_all_members(c))
+    if (route->endpoint == AGENT_MEMBERS && !selects_a_pool(c))
         return refuse(r, MHD_HTTP_BAD_REQUEST,
-                      "the parameters 'wan' and 'segment' are not supported");
+                      "'wan' must be true or false, and 'segment' is not supported");
     hs_fields_clear(scratch);
     hs_fields_put(scratch, "endpoint=%u", (unsigned)route->endpoint);
     hs_fields_put(scratch, "name=%s", name);
     hs_fields_put(scratch, "passing=%d", passing);
-    if ((route->filters & BY_TAG) != 0 && strcmp(parameter(c, "near"), "_agent") == 0)
+    if ((route->filters & BY_NEAR) != 0 && strcmp(parameter(c, "near"), "_agent") == 0)
         hs_fields_put(scratch, "near=1");
+    if (route->endpoint == AGENT_MEMBERS)
+        hs_fields_put(scratch, "wan=%d", query_flag(c, "wan"));
     if (route->endpoint == AGENT_HEALTH_ID || route->endpoint == AGENT_HEALTH_NAME)
         hs_fields_put(scratch, "text=%d", wants_text(c));
     MHD_get_connection_values(c, MHD_GET_ARGUMENT_KIND, put_filter,

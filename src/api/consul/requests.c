@@ -54,7 +54,6 @@ void requests_end(void *server, struct MHD_Connection *c, void **request,
     clients_set_state(server, c, CLIENT_OPEN);
     drop_body(server, q);
     refer(server, q, NULL);
-    hs_rendering_drop(q->text);
     hs_free(q);
     *request = NULL;
 }
@@ -128,7 +127,7 @@ static bool take_part(struct hs_consul *s, struct request *q, const char *part, 
     return q->received_n <= BODIES_MAX;
 }
 
-/* The reply waits until the local catalog and the disk have the change. */
+/* The reply waits for the effect of the write. */
 static enum MHD_Result answer_write(struct hs_consul *s, struct request *q, const char *path)
 {
     struct refusal r = {0};
@@ -209,8 +208,7 @@ static enum MHD_Result await_rendering(struct hs_consul *s, struct request *q)
 static enum MHD_Result send_topic(struct hs_consul *s, struct request *q)
 {
     const struct topic *t = q->topic;
-    q->text = t->text != NULL ? hs_rendering_keep(t->text) : NULL;
-    clients_set_receiving(s, q->connection, q->text);
+    clients_set_receiving(s, q->connection, t->text != NULL);
     enum MHD_Result result = MHD_queue_response(q->connection, t->status, t->response);
     refer(s, q, NULL);
     return result;
@@ -285,8 +283,7 @@ enum MHD_Result requests_answer(void *server, struct MHD_Connection *c, const ch
         return answer_write(s, q, path);
     if (!query_read(c, path, &s->scratch, &query, &r))
         return send_refusal(s, q, path, &r);
-    if (s->node.first_change != 0 &&
-        hs_checks_progress(s->node.checks, s->node.first_change) != HS_CHANGE_PENDING)
+    if (s->node.first_change != 0 && hs_checks_is_shown(s->node.checks, s->node.first_change))
         s->node.first_change = 0;
     const struct hs_published *view = consul_view(s);
     enum MHD_Result result = answer_read(s, q, &query, view);

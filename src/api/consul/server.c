@@ -43,7 +43,7 @@ struct hs_consul *hs_consul_create(struct hs_snapshot *snapshot, uint32_t reader
     s->connections_max = connections_max;
     hs_prng_seed(&s->prng, (uint64_t)hs_clock_ns());
     json_object_seed((uint32_t)hs_prng_next(&s->prng) | 1); /* or Jansson opens a file later */
-    s->token_lock = hs_lock_create();
+    s->lock = hs_lock_create();
     s->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     s->daemon = MHD_start_daemon(
         MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL,
@@ -51,7 +51,7 @@ struct hs_consul *hs_consul_create(struct hs_snapshot *snapshot, uint32_t reader
         MHD_OPTION_NOTIFY_CONNECTION, clients_notify, s, MHD_OPTION_CONNECTION_LIMIT,
         (unsigned)connections_max, MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_BYTES,
         MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_S, MHD_OPTION_END);
-    if (s->daemon != NULL && s->token_lock != NULL && renders_init(s) &&
+    if (s->daemon != NULL && s->lock != NULL && renders_init(s) &&
         watch(s, EPOLL_CTL_ADD, s->wake.fd, EPOLLIN, &s->wake) &&
         watch(s, EPOLL_CTL_ADD, MHD_get_daemon_info(s->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd,
               EPOLLIN, NULL))
@@ -74,7 +74,7 @@ void hs_consul_destroy(struct hs_consul *s)
         close(s->listeners[i]);
     if (s->epoll_fd >= 0)
         close(s->epoll_fd);
-    hs_lock_destroy(s->token_lock);
+    hs_lock_destroy(s->lock);
     hs_wake_fini(&s->wake);
     hs_free(s);
 }
@@ -162,8 +162,10 @@ void server_turn(struct hs_consul *s, int max_ms)
     MHD_run(s->daemon);
     if (s->topics.bytes_outdated > OUTDATED_BYTES_MAX)
         clients_drop_slowest_reader(s);
-    if (s->waiters_n > 0) /* without waiters, a new snapshot need not wake the thread */
+    if (agent_follow_drain(s) || s->waiters_n > 0) { /* else no snapshot need wake the thread */
         hs_doze_begin(&s->wake.doze);
+        agent_follow_drain(s); /* a snapshot before the doze has woken nobody */
+    }
     int n = epoll_wait(s->epoll_fd, events, EVENTS_MAX, sleep_ms(s, max_ms));
     hs_doze_end(&s->wake.doze);
     for (int i = 0; i < n; i++) {
@@ -183,6 +185,14 @@ void hs_consul_run(struct hs_consul *s)
 {
     while (!atomic_load(&s->stop))
         server_turn(s, SLEEP_MAX_MS);
+    hs_renderer_stop(s->renderer); /* its thread reads the node's checks */
+}
+
+void hs_consul_refusal(struct hs_consul *s, char *text, size_t size)
+{
+    hs_lock_take(s->lock);
+    snprintf(text, size, "%s", absences_latest(&s->absences, hs_clock().mono));
+    hs_lock_release(s->lock);
 }
 
 void hs_consul_stop(struct hs_consul *s)

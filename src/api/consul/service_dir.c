@@ -151,6 +151,13 @@ static bool has_suffix(const char *name, const char *suffix)
            strcmp(strchr(name, '\0') - strlen(suffix), suffix) == 0;
 }
 
+/* The name of a file can have any bytes. */
+static void report(const struct hs_consul_dir_report *to, bool is_error, char *sentence)
+{
+    hs_make_printable(sentence);
+    to->report(to->ctx, is_error, sentence);
+}
+
 /* A faulty file adds nothing, so that the errors of the later files are their own. */
 static bool load_entry(struct loader *l, const char *name)
 {
@@ -163,14 +170,14 @@ static bool load_entry(struct loader *l, const char *name)
             sentence, sizeof(sentence),
             "%s is not loaded, because hearsayd does not read HCL; convert its services to JSON",
             path);
-        l->to->report(l->to->ctx, false, sentence);
+        report(l->to, false, sentence);
     }
     if (!has_suffix(name, ".json") || load_file(l, path, &r))
         return true;
     l->fields->n = before_n;
     l->fields->is_full = false;
     snprintf(sentence, sizeof(sentence), "%s: %s", path, r.why);
-    l->to->report(l->to->ctx, true, sentence);
+    report(l->to, true, sentence);
     return false;
 }
 
@@ -179,7 +186,8 @@ static int compare_names(const void *a, const void *b)
     return strcmp(a, b);
 }
 
-/* Returns NULL, or the error. Emacs locks a file with a dangling link named .#FILE. */
+/* Returns NULL, or the error. Emacs locks a file with a dangling link named .#FILE, and macOS keeps
+ * a file's attributes in ._FILE. */
 static const char *list_files(struct loader *l, const char *path)
 {
     const char *why = NULL;
@@ -189,7 +197,7 @@ static const char *list_files(struct loader *l, const char *path)
     errno = 0;
     for (const struct dirent *e; why == NULL && (e = readdir(dir)) != NULL;) {
         if (!(has_suffix(e->d_name, ".json") || has_suffix(e->d_name, ".hcl")) ||
-            strncmp(e->d_name, ".#", 2) == 0)
+            strncmp(e->d_name, ".#", 2) == 0 || strncmp(e->d_name, "._", 2) == 0)
             continue;
         if (l->names_n == FILES_MAX)
             why = "the directory exceeds the limit of 1024 definition files";
@@ -210,7 +218,7 @@ bool hs_consul_load_dir(const char *dir, struct hs_field_buffer *fields,
     const char *why = l != NULL ? list_files(l, dir) : "out of memory";
     if (why != NULL) {
         snprintf(sentence, sizeof(sentence), "consul-service-dir %s: %s", dir, why);
-        to->report(to->ctx, true, sentence);
+        report(to, true, sentence);
         hs_free(l);
         return false;
     }

@@ -111,12 +111,16 @@ struct topic *topics_get(struct topics *all, const struct query *q)
     return *bucket = t;
 }
 
-/* All queries about one service share their hash, whatever their filters. */
+/* All queries about one service share their hash, whatever their filters. Only with near=_agent
+ * does the reply depend on the answering member. */
 static uint64_t service_hash(const struct query *q, const struct hs_topo *topo, uint64_t namesakes)
 {
     const struct hs_catalog_service *s = hs_catalog_find(topo, hs_fields_get(q->key, "name=", ""));
-    const char *zone = hs_fields_number(q->key, "near=", 0) == 1 ? topo->nodes[0].zone : "";
-    return hs_wire_mix(s != NULL ? s->digest : 0, namesakes + hs_hash(zone, strlen(zone)));
+    const struct hs_topo_node *own = &topo->nodes[0];
+    uint64_t origin = hs_hash("", 0);
+    if (hs_fields_number(q->key, "near=", 0) == 1)
+        origin = hs_wire_mix(hs_hash(&own->id, HS_ID_LEN), hs_hash(own->zone, strlen(own->zone)));
+    return hs_wire_mix(s != NULL ? s->digest : 0, namesakes + origin);
 }
 
 /* Unlike the service's digest, this hash ignores the results of checks. */
