@@ -41,6 +41,9 @@ struct hs_commands_conf {
     /* Called on a reactor once the snapshot has new TLS paths from CONFIG SET. May be NULL. */
     void (*renewed)(void *ctx);
     void *renewed_ctx;
+    /* Describes a refused registration, or writes "". Called on any thread. May be NULL. */
+    void (*refusal)(void *ctx, char *text, size_t size);
+    void *refusal_ctx;
 };
 
 /* Why the last round of `join` did not succeed, or "". Any thread may set the text. */
@@ -102,6 +105,7 @@ const char *hs_commands_counter_name(enum hs_commands_counter i);
 struct hs_commands_health {
     char join_error[HS_COMMANDS_JOIN_LEN];
     struct hs_commands_reload reload;
+    char refusal[384];
     const struct hs_published *cluster; /* the monitored cluster, or else the node's own */
     struct hs_health_facts facts;
     struct hs_health_report report;

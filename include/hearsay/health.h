@@ -81,6 +81,7 @@ struct hs_health_facts {
     uint32_t failures_n;
     const struct hs_guard_io_crash *crashes;
     uint32_t crashes_n;
+    const char *refusal; /* a registration that the Consul API has refused; NULL or "" for none */
     const struct hs_topo_node *focus; /* a node whose problems are always listed, or NULL */
     /* Each is NULL if the node does not have that role. */
     const struct hs_monitor_status *monitor;
@@ -155,6 +156,7 @@ enum hs_health_severity {
     X(ADDRESS_UNPROVEN, "address-unproven", ADVICE, "An address of this node is unproven") \
     X(SAVE_FAILS, "save-fails", ADVICE, "This node cannot save its state") \
     X(RESTART_NEEDED, "restart-needed", ADVICE, "Changed settings are not in effect") \
+    X(REFUSED, "registration-refused", ADVICE, "A registration was refused") \
     X(MONITOR, "monitor", ADVICE, "Monitor") \
     X(SERVER_LINK, "server-link", ADVICE, "Connections to servers") \
     X(GUARD_SETTING, "guard-setting", ADVICE, "Settings of the guards") \

@@ -168,6 +168,12 @@ static void renewed(void *ctx)
         hs_http_renew(d->metrics);
 }
 
+static void refusal(void *ctx, char *text, size_t size)
+{
+    const struct daemon *d = ctx;
+    hs_consul_refusal(d->consul, text, size);
+}
+
 static int build_net(struct daemon *d)
 {
     const struct hs_conf *c = &d->conf;
@@ -210,6 +216,8 @@ static int build_net(struct daemon *d)
         .witness_ctx = d->agent,
         .renewed = renewed,
         .renewed_ctx = d,
+        .refusal = c->consul_port != 0 ? refusal : NULL,
+        .refusal_ctx = d,
     };
     d->admin = hs_commands_create(&admin);
     if (d->admin == NULL)

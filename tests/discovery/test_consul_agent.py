@@ -64,6 +64,22 @@ class Checks(ConsulCase):
                          [("serfHealth", ""), ("disk", "")])
         self.assertEqual(far.api.get("health/checks/web"), [])
 
+    def test_status_shows_a_refused_registration_until_it_is_settled(self):
+        node = self.agent(1)
+        self.ready(node)
+        for i in range(64):
+            node.api.register(Name="web", ID=f"blue-{i}")
+        for more, words in (({"ID": "green"}, "'green': a node is limited to 64 instances"),
+                            ({"ID": "large", "Tags": ["x" * 4097]}, "'large': an instance is")):
+            code = node.api.call("PUT", "agent/service/register", {"Name": "web", **more})[0]
+            self.assertEqual(code, 400)
+            self.assertIn(words, " ".join(ctl(node, "status").stdout.split()))
+        node.api.call("PUT", "agent/service/deregister/large")
+        node.api.put("service/deregister/blue-0")
+        self.assertIn("registration-refused", ctl(node, "status", "--json").stdout)
+        node.api.register(Name="web", ID="green")
+        self.assertNotIn("registration-refused", ctl(node, "status", "--json").stdout)
+
     def test_a_client_that_half_closes_gets_the_reply_to_its_write(self):
         self.ready(self.agent(1))
         with socket.create_connection((host(1), CONSUL_PORT), timeout=60) as client:

@@ -174,6 +174,9 @@ struct hs_commands_health *hs_commands_health_begin(const struct hs_commands *a,
     h->facts.failures_n = hs_retry_lasting(h->facts.failures);
     h->facts.reload_error = h->reload.error;
     h->facts.restart_for = h->reload.restart_for;
+    if (conf->refusal != NULL)
+        conf->refusal(conf->refusal_ctx, h->refusal, sizeof(h->refusal));
+    h->facts.refusal = h->refusal;
     h->facts.monitor = conf->monitor != NULL ? &h->monitor : NULL;
     if (conf->agent != NULL)
         add_agent(h, conf->agent);
