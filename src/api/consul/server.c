@@ -5,6 +5,8 @@
  */
 #include "consul_int.h"
 
+#include "hearsay/retry.h"
+
 #include <errno.h>
 #include <netinet/in.h>
 #include <sys/epoll.h>
@@ -129,8 +131,10 @@ static void accept_clients(struct hs_consul *s, int listener)
         if (s->connections_n >= s->connections_max && (i > 0 || clients_make_room(s)))
             return;
         int fd = accept4(listener, (struct sockaddr *)&peer, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
-        if (fd < 0 && errno != EAGAIN && errno != ECONNABORTED)
+        if (fd < 0 && errno != EAGAIN && errno != ECONNABORTED) {
+            hs_retry_note("accept connections on consul-port", errno);
             set_accepting(s, false);
+        }
         if (fd < 0)
             return;
         if (s->connections_n >= s->connections_max)
@@ -166,7 +170,10 @@ void server_turn(struct hs_consul *s, int max_ms)
         hs_doze_begin(&s->wake.doze);
         agent_follow_drain(s); /* a snapshot before the doze has woken nobody */
     }
-    int n = epoll_wait(s->epoll_fd, events, EVENTS_MAX, sleep_ms(s, max_ms));
+    int timeout_ms = sleep_ms(s, max_ms);
+    int n = epoll_wait(s->epoll_fd, events, EVENTS_MAX, timeout_ms);
+    if (n < 0)
+        hs_retry_pause("wait with epoll_wait()", errno, timeout_ms);
     hs_doze_end(&s->wake.doze);
     for (int i = 0; i < n; i++) {
         void *data = events[i].data.ptr;

@@ -5,6 +5,8 @@
  */
 #include "checks_int.h"
 
+#include "hearsay/retry.h"
+
 #include <curl/curl.h>
 #include <errno.h>
 #include <netinet/in.h>
@@ -198,13 +200,14 @@ void transfers_poll(struct transfers *all, struct pollfd *fds, uint32_t n, int t
     struct curl_waitfd others[HS_CHECKS_MAX + 1];
     int left;
     if (all->multi == NULL) {
-        poll(fds, n, timeout_ms);
+        hs_retry_poll(fds, n, timeout_ms);
         return;
     }
     for (uint32_t i = 0; i < n; i++)
         others[i] = (struct curl_waitfd){
             fds[i].fd, fds[i].events == POLLIN ? CURL_WAIT_POLLIN : CURL_WAIT_POLLOUT, 0};
-    curl_multi_poll(all->multi, others, n, timeout_ms, NULL);
+    if (curl_multi_poll(all->multi, others, n, timeout_ms, NULL) != CURLM_OK)
+        hs_retry_pause("wait for checks", errno, timeout_ms);
     for (uint32_t i = 0; i < n; i++)
         fds[i].revents = others[i].revents;
     curl_multi_perform(all->multi, &left);
