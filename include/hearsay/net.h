@@ -328,7 +328,9 @@ bool hs_net_publish_table(struct hs_net *n, struct hs_prefilter_table *t);
 /* Wakes the reactors, which apply the settings by their next iteration. Calls must not overlap. */
 void hs_net_tune(struct hs_net *n, const struct hs_net_tune *tune);
 uint32_t hs_net_reactor_of(const struct hs_net *n, struct hs_conn_id conn);
-/* Maps an address to a reactor, so that a peer's inbound and outbound links share a thread. */
+/* Chooses the reactor for a new link. A peer's two links usually share a thread. A reactor that has
+ * over a quarter more links than another gets none, because a few links can carry a whole
+ * broadcast. */
 uint32_t hs_net_reactor_for(const struct hs_net *n, const char *ip);
 
 /* Tests the required io_uring features. Returns 0, or a negative errno with the cause and a remedy

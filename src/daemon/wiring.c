@@ -304,7 +304,7 @@ int daemon_build(struct daemon *d)
     int code = choose_backend(d);
     if (code != DAEMON_OK)
         return code;
-    /* All peers may be on one reactor, as they are on loopback, and all clients: the kernel
+    /* A burst of links may go to one reactor, and so may all clients: the kernel
      * gives a new one to whoever sleeps. */
     d->conns_max = 2 * c->nodes_max + c->maxclients + DAEMON_CONNS_SPARE;
     code = daemon_load_keys(d);

@@ -131,6 +131,28 @@ START_TEST(two_reactors_share_the_owner)
 }
 END_TEST
 
+START_TEST(the_links_of_one_address_are_spread_over_the_reactors)
+{
+    enum { LINKS = 6 };
+    int fds[LINKS];
+    uint32_t links_n[2] = {0};
+
+    fix_conf();
+    net_conf.reactors = 2;
+    fix_create();
+    fix_start();
+    for (uint32_t i = 0; i < LINKS; i++) {
+        fds[i] = peer_connect(bus_port);
+        FIX_UNTIL(seen.up_n == i + 1);
+        links_n[hs_net_reactor_of(net, seen.last_up)]++;
+    }
+    ck_assert(links_n[0] == LINKS / 2 && links_n[1] == LINKS / 2);
+    for (uint32_t i = 0; i < LINKS; i++)
+        close(fds[i]);
+    fix_stop();
+}
+END_TEST
+
 START_TEST(a_slow_owner_with_little_frame_memory_parks_the_peers_and_loses_nothing)
 {
     fix_conf();
@@ -151,6 +173,7 @@ int main(void)
     tcase_set_timeout(tc, 120);
     tcase_add_test(tc, sixty_four_flooding_peers_arrive_byte_for_byte);
     tcase_add_test(tc, two_reactors_share_the_owner);
+    tcase_add_test(tc, the_links_of_one_address_are_spread_over_the_reactors);
     tcase_add_test(tc, a_slow_owner_with_little_frame_memory_parks_the_peers_and_loses_nothing);
     suite_add_tcase(s, tc);
     return hs_test_main(s);

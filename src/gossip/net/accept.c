@@ -1,7 +1,7 @@
 /* accept.c - accepts connections and applies the admission limits.
  *
- * Only reactor 0 accepts links. The owner then assigns each link to the reactor that has the peer's
- * other link. Every reactor accepts its own clients, so a busy owner does not delay them.
+ * Only reactor 0 accepts links. The owner then assigns each link with hs_net_reactor_for().
+ * Every reactor accepts its own clients, so a busy owner does not delay them.
  *
  * Limits apply per address (share.c) and per kind of connection (conn.c). At the inbound link
  * limit, the oldest link that never sent a frame is evicted; if there is none, the new link is

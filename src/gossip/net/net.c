@@ -315,9 +315,22 @@ struct hs_port hs_net_port(struct hs_net *n, uint32_t reactor)
     };
 }
 
+static uint64_t links_of(const struct hs_net *n, uint32_t reactor)
+{
+    return atomic_load_explicit(&n->reactors[reactor].counts[COUNT_buses_now],
+                                memory_order_relaxed);
+}
+
 uint32_t hs_net_reactor_for(const struct hs_net *n, const char *ip)
 {
-    return (uint32_t)(hs_hash(ip, strlen(ip)) % n->conf.reactors);
+    enum { EXCESS_PART = 4 }; /* a hash spreads hundreds of addresses more evenly than this */
+    uint32_t hashed = (uint32_t)(hs_hash(ip, strlen(ip)) % n->conf.reactors), idlest = hashed;
+
+    for (uint32_t i = 0; i < n->conf.reactors; i++)
+        idlest = links_of(n, i) < links_of(n, idlest) ? i : idlest;
+    uint64_t least_n = links_of(n, idlest);
+
+    return links_of(n, hashed) > least_n + least_n / EXCESS_PART ? idlest : hashed;
 }
 
 bool hs_net_has_subscribers(const struct hs_net *n, uint32_t reactor)
