@@ -60,6 +60,7 @@ void random_broadcast_scenario(struct writer *w, uint64_t seed)
     w->at_ms = FIRST_MS;
     writer_put(w, "nodes %u\nmasters %u\ntimeout %ums\nseed %llu\nmesh 4\n", w->nodes, PUBLISHERS,
                timeout_ms, (unsigned long long)seed & INT64_MAX / 128);
+    writer_put(w, "zones %u\n", (uint32_t)(1 + seed % 3));
     writer_put(w, "at %ums every %ums publish 2 from 0-%u\n", w->at_ms, period_ms, PUBLISHERS - 1);
     for (uint32_t k = 0; k < faults_n; k++) {
         w->at_ms += writer_below(w, 2000);
