@@ -3,11 +3,13 @@
 
 `tools/dev previous` runs this with the previous release.
 """
+import itertools
 import os
 import signal
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 
 import lib
@@ -16,11 +18,32 @@ from fleet_case import CTL, FleetCase, events, join, my_id, states
 
 OLD = sys.argv.pop(1)
 SIZE = 8
+ZONED_SIZE = 20  # enough for links within zones
 
 
 def services(node):
     reply = node.call("HEARSAY", "SERVICES")
     return len(reply) if isinstance(reply, list) else None
+
+
+class Subscriber(threading.Thread):
+    """Collects the numbers that one process delivers, by channel."""
+
+    def __init__(self, node):
+        super().__init__(daemon=True)
+        self.numbers = {"old": [], "new": []}
+        sock = node.connect(None)
+        sock.sendall(lib.resp.encode("PSUBSCRIBE", "???"))
+        self.reader = lib.resp.Reader(sock.makefile("rb"))
+        sock.close()
+        self.reader.read()
+        self.start()
+
+    def run(self):
+        with self.reader.file:
+            while self.reader.file.peek():
+                _, _, channel, message = self.reader.read()
+                self.numbers[channel].append(int(message))
 
 
 class RollingUpgrade(FleetCase):
@@ -65,6 +88,47 @@ class RollingUpgrade(FleetCase):
         time.sleep(10)
         self.assertEqual(events(nodes[0]).count("+fail"), 4)
         self.assertEqual(events(nodes[1]).count("+fail"), 4)
+
+    def test_a_mixed_fleet_loses_no_message_on_the_way_up_or_down(self):
+        nodes = []
+        for k in range(ZONED_SIZE):
+            nodes.append(self.node(*self.flags, "--availability-zone", f"zone{k % 2}",
+                                   *(join(nodes[0]) if nodes else ()),
+                                   program=(HEARSAYD if k == 1 else OLD,)).start())
+        self.settle(nodes)
+        subscribers = {node: Subscriber(node) for node in nodes}
+        turns, ended, stopped = itertools.count(), threading.Event(), []
+
+        def publish():
+            turn = next(turns)
+            for node, channel in zip(nodes, ("old", "new")):
+                node.call("PUBLISH", channel, turn)
+            return turn
+
+        def keep_publishing():
+            while not ended.wait(0.02):
+                publish()
+
+        publisher = threading.Thread(target=keep_publishing)
+        publisher.start()
+        self.addCleanup(ended.set)
+        for program, node in itertools.product((HEARSAYD, OLD), nodes[2:]):
+            self.wait(lambda: all(all(s.numbers.values()) for s in subscribers.values()))
+            self.assertNotIn("+missed", events(node))
+            node.stop()
+            stopped.append(subscribers[node])
+            node.program = (program,)
+            subscribers[node] = Subscriber(node.start())
+            self.settle(nodes)
+        ended.set()
+        publisher.join()
+        last = publish()
+        for node, subscriber in subscribers.items():
+            self.wait(lambda s=subscriber: all(v[-1:] == [last] for v in s.numbers.values()))
+            self.assertNotIn("+missed", events(node))
+        for subscriber in *stopped, *subscribers.values():
+            for numbers in subscriber.numbers.values():
+                self.assertEqual(numbers, list(range(numbers[0], numbers[-1] + 1)))
 
 
 if __name__ == "__main__":
