@@ -42,8 +42,10 @@ static void review(struct hs_core *c)
 
     f->review_at = NEVER;
     f->reviewed_at = c->now.mono.ms;
-    if (f->cohort_at > f->asked_all_at)
+    if (f->cohort_at > f->asked_all_at) {
         fleet_ask_neighbours(c, true);
+        core_tree_announce_active(c);
+    }
     fleet_review_join(c);
     bool was_split = f->is_split;
 

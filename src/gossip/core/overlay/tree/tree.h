@@ -346,6 +346,7 @@ bool tree_parent_review(struct hs_core *c, struct stream *s);
 /* tree_peers.c */
 uint32_t tree_peer_of(const struct tree *t, uint16_t node);
 void tree_peer_locate(struct hs_core *c, uint32_t peer);
+bool tree_peer_is_spared(const struct hs_core *c, const struct stream *s, uint32_t peer);
 void tree_peer_reset(struct hs_core *c, uint32_t peer);
 uint32_t tree_peer_open(struct hs_core *c, uint16_t node, struct hs_link link);
 void tree_peer_review(struct hs_core *c, uint32_t peer);

@@ -69,9 +69,7 @@ static bool needs_position(const struct hs_core *c, const struct stream *s, uint
         return true;
     if (e->next >= s->next || ((s->children & peer_bit(peer)) != 0 && e->sent >= s->next))
         return false;
-    const struct neighbour *n = core_neighbour_of(c, t->peers[peer].node);
-
-    return n == NULL || !n->is_spared;
+    return !tree_peer_is_spared(c, s, peer);
 }
 
 static uint32_t put_stream(struct hs_core *c, struct stream *s, uint32_t peer, uint8_t *dst)

@@ -24,6 +24,9 @@ bool core_tree_has_readers(const struct hs_core *c);
 /* tree_streams.c */
 void core_tree_member_leaves(struct hs_core *c, uint16_t node);
 
+/* tree_owed.c */
+void core_tree_announce_active(struct hs_core *c);
+
 /* tree_commands.c */
 void core_tree_command(struct hs_core *c, const struct hs_cmd *cmd);
 

@@ -64,7 +64,7 @@ void tree_introduce(struct hs_core *c, uint32_t peer)
     for (struct stream *s = t->streams; s < t->streams + t->streams_n; s++)
         if (!is_idle(c, s) && (s->next > 0 || s->highest > 0))
             tree_owe_now(c, s, peer_bit(peer));
-    t->peers[peer].owes_digest = true;
+    t->peers[peer].owes_digest = t->is_streaming;
     t->peers[peer].introduces_at = c->now.mono.ms + ANSWER_MS;
     t->unintroduced |= t->streams_n > 0 ? peer_bit(peer) : 0;
     if ((t->modern & peer_bit(peer)) == 0)

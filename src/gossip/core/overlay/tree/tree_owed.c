@@ -11,7 +11,7 @@ enum {
     SOON_STREAMS_MAX = 4, /* each active stream adds STANDBY_MS, so that streams share frames */
     ROUTINE_MS = 400,     /* well below the time after which a peer counts as stuck */
     LAZY_MS = 500,        /* the least delay of an announcement that sets no timer */
-    /* After this much of a stream, all peers need its position to free their repair buffers. */
+    /* After this much of a stream, the peers need its position to free their repair buffers. */
     ANNOUNCED_BYTES = 4096,
 };
 
@@ -108,8 +108,20 @@ void tree_owe_position(struct hs_core *c, struct stream *s, uint32_t len)
     if (s->unannounced_bytes < ANNOUNCED_BYTES)
         return;
     s->unannounced_bytes = 0;
-    s->stale |= t->open;
-    owe_within(c, s, t->open, ROUTINE_MS);
+    for (uint32_t left = t->open & ~s->stale; left != 0;) {
+        uint32_t peer = peers_pop(&left);
+        s->stale |= tree_peer_is_spared(c, s, peer) ? 0 : peer_bit(peer);
+    }
+    owe_within(c, s, s->stale & t->open, ROUTINE_MS);
+}
+
+/* Announces the active streams to all peers, which may have lost both parent and standby. */
+void core_tree_announce_active(struct hs_core *c)
+{
+    struct tree *t = c->mesh.tree;
+
+    for (uint32_t i = 0; t != NULL && i < t->listed_n; i++)
+        tree_owe_now(c, &t->streams[t->listed[i]], t->open);
 }
 
 /* The earliest deadline of a frame, or NEVER. */
