@@ -23,6 +23,7 @@
 #include "hearsay/resp.h"
 #include "hearsay/wire.h"
 #include "os/sys.h"
+#include "output/fleet_figures.h"
 #include "output/histogram.h"
 #include "output/units.h"
 #include "target/target.h"
@@ -107,7 +108,7 @@ enum count {
     N_TX_ENTRIES,
     N_ANSWERED,  /* PINGs that the target answered */
     N_PINGED,    /* PINGs of the target */
-    N_PUBLISHED, /* PUBLISH frames that reached a peer */
+    N_PUBLISHED, /* messages that reached a peer */
     N_UPDATES,
     N_FAILS,   /* FAIL frames */
     N_REPLIES, /* of the client port */
@@ -121,6 +122,8 @@ enum count {
     N_UNSENT,      /* requests that were due, and that the tool could not send */
     N_UNANSWERED,  /* queries about services that got no reply, or an error */
     N_CHANGES,     /* of a fleet; joins in join mode */
+    N_OVERDUE,     /* changes that no answer has shown within --loss-timeout */
+    N_MESSAGES,    /* that members of a fleet have published */
     N_DEFINITIONS, /* requests for them that members have answered */
     N_ACCUSED,     /* living members of a fleet that the target has suspected */
     N_REFERRED,    /* joiners that the target has sent to another member */
@@ -346,14 +349,9 @@ struct result {
     uint64_t rss_kb, peak_kb;
     uint32_t samples_n;
     bool is_fleet; /* the latencies are those of changes or joins */
-    struct {
-        double rest_s, rest_cores; /* a period without changes, and the target's CPU use in it */
-        double reply_p50_us, reply_p99_us, heartbeat_p50_us, heartbeat_max_us;
-        double change_late_p99_us;
-        uint64_t timed_n;
-        uint32_t node_timeout_ms;
-        bool has_dns;
-    } fleet;
+    struct fleet_result fleet;
+    struct relay_result relay;
+    struct ramp_result ramp;
 };
 
 /* The phases of a run, with the workers running. Returns 0, or 2 after printing the reason. */
@@ -367,14 +365,21 @@ bool report_json(const struct options *o, const struct result *r);
 /* The parts that all modes share. report_json_begin() returns NULL after printing the reason. */
 void report_latency(FILE *f, const char *title, const struct result *r);
 void report_unsent(FILE *f, const struct result *r);
+void report_json_number(FILE *f, const char *name, double v);
 FILE *report_json_begin(const struct options *o, const struct result *r);
 void report_json_latency(FILE *f, const char *prefix, const struct result *r);
 bool report_json_end(FILE *f);
+/* The lines and fields that only a fleet has. */
+void report_fleet_text(FILE *f, const struct options *o, const struct result *r);
+void report_fleet_json(FILE *f, const struct options *o, const struct result *r);
 bool report_svg(const struct options *o, const struct result *r, const struct sample *samples);
 /* The mode's unit of work (PINGs, replies or deliveries), its rate, and its cost to the target. */
 const char *result_unit(const struct options *o, const struct result *r);
 double result_rate(const struct options *o, const struct result *r);
 double result_cost_us(const struct options *o, const struct result *r);
+/* The target's CPU time beyond that of a fleet at rest, for each of the counted events. */
+double result_cost_each_us(const struct result *r, enum count c);
+double result_per_s(const struct result *r, enum count c);
 /* Whether more than 1 % of the queries stayed unanswered, which fails the run. */
 bool result_lacks_answers(const struct result *r);
 void result_set_latencies(struct result *r, const struct histogram_copy *h);

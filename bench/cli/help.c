@@ -40,7 +40,7 @@ static const char load[] =
     "                       topology  clients read CLUSTER SLOTS, SHARDS or NODES\n"
     "                       join      measure only how long the cluster takes to form. With a\n"
     "                                 fleet member as the target, all peers join through it\n"
-    "                       fleet     a changing fleet with services, and DNS queries\n"
+    "                       fleet     a fleet with changes, DNS queries and broadcasts\n"
     "                       echo      similar traffic to an --echo server, as a baseline\n"
     "                       broadcast  publish and subscribe on a running cluster\n"
     "  --links N            Peers that also connect to the target (default: 64 in flood\n"
@@ -71,13 +71,15 @@ static const char load[] =
     "  --answer             Peers answer PING and INFO on port 6379, for measuring a guard.\n"
     "  --command WORD       In topology mode, SLOTS, SHARDS or NODES (default SLOTS).\n"
     "  --payload BYTES      In publish mode, the message size, 1 to 4000 (default 64). In\n"
-    "                       broadcast mode, 16 to 1000000.\n";
+    "                       broadcast mode, 16 to 1000000. In fleet mode, 1 to 1000000.\n";
 
 static const char broadcast[] =
-    "  --publishers N       In broadcast mode, members to publish on (default 4).\n"
+    "  --publishers N       In broadcast mode, members to publish on (default 4). In fleet mode,\n"
+    "                       emulated members that share --rate (default 1).\n"
     "  --subscribers N      In broadcast mode, members to subscribe on (default 16).\n"
     "  --rate N             In broadcast mode, messages per second of all publishers together\n"
-    "                       (default 1000). With 0, only --window limits the rate.\n"
+    "                       (default 1000). With 0, only --window limits the rate. In fleet mode,\n"
+    "                       messages per second that the target must relay (default: none).\n"
     "  --messages N         In broadcast mode, measure this many messages instead of 10s.\n"
     "  --loss-timeout TIME  In broadcast and fleet mode, the wait for a message, a change or a\n"
     "                       reply (default 10s).\n";
@@ -89,11 +91,18 @@ static const char fleet[] =
     "                       more than 16 instances, peers announce definitions. Registrations\n"
     "                       and deregistrations are then among the changes.\n"
     "  --churn N            In fleet mode, changes per second: joins, leaves, crashes, lost\n"
-    "                       hosts, check results and tags (default 10).\n"
+    "                       hosts, check results and tags (default 10, or 0 with --rate).\n"
     "  --queries N          In fleet mode, DNS queries per second, if the target has dns-port\n"
     "                       (default 100). With 0, the delay of changes is not measured.\n"
     "  --heartbeats N       In fleet mode, timed heartbeats per second, 1 to 1000 (default 10,\n"
-    "                       or 200 with --kill).\n";
+    "                       or 200 with --kill).\n"
+    "  --idle-streams N     In fleet mode, further members that have published once, 0 to 16000\n"
+    "                       (default 0).\n"
+    "  --ramp LOAD          In fleet mode, raise churn, queries or rate in steps, and report the\n"
+    "                       highest rate that held. The option of that name sets the first step\n"
+    "                       (default: 100 for churn, otherwise 1000). --warmup and --duration\n"
+    "                       apply to each step (default 500ms and 2s).\n"
+    "  --within TIME        The p99 latency that a step of --ramp must keep (default 250ms).\n";
 
 static const char general[] =
     "  --seed N             Seed for node IDs, gossip, crashed peers and churn (default 1).\n"
@@ -110,7 +119,7 @@ static const char general[] =
 
 static const char notes[] =
     "TIME has a unit, as in 500ms, 1.5s or 2min. A bare number means seconds, but milliseconds\n"
-    "for --node-timeout.\n"
+    "for --node-timeout. The tool names the options that a run ignores on standard error.\n"
     "\n"
     "Except in broadcast mode, the target must be fresh.\n"
     "A node that belongs to a cluster, holds data or is a guard is refused. Any other node gets\n"
@@ -126,7 +135,8 @@ static const char notes[] =
     "      'redis-server --port {port} --cluster-enabled yes'\n"
     "\n"
     "Exit status: 0 all replies were correct, 1 some were wrong, 2 the benchmark could not run.\n"
-    "Fleet mode also exits with 1 if more than 1 % of its queries stay unanswered.\n";
+    "Fleet mode also exits with 1 if more than 1 % of its queries stay unanswered, or if a\n"
+    "change does not show within --loss-timeout.\n";
 
 void help_print(void)
 {

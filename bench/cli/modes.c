@@ -8,14 +8,46 @@ enum {
     FLEET_WARMUP_MS = 6000, /* until the first members are reaped, with the default node timeout */
     HEARTBEATS = 10,        /* per second; each one wakes the target */
     KILL_HEARTBEATS = 200,  /* these find the longest pause of the target's owner */
+    STEP_WARMUP_MS = 500,
+    STEP_MS = 2000,
+    RAMP_CHURN_FIRST = 100, /* enough changes in one step for a 99th percentile */
     PAYLOAD_MAX = 4000,     /* two commands fit into a client's send buffer */
 };
+
+static void set_default(uint32_t *option, uint32_t value)
+{
+    if (*option == UNSET)
+        *option = value;
+}
+
+/* Members that publish make no changes by default, so that the CPU time has one cause. */
+static void apply_load_defaults(struct options *o)
+{
+    bool is_fleet = o->mode == MODE_FLEET;
+
+    if (!is_fleet)
+        o->ramp = RAMP_NONE;
+    set_default(&o->publishers, is_fleet ? 1 : 4);
+    set_default(&o->rate, !is_fleet || o->ramp == RAMP_RATE ? 1000 : 0);
+    set_default(&o->churn, o->ramp == RAMP_CHURN ? RAMP_CHURN_FIRST : o->rate > 0 ? 0 : 10);
+    set_default(&o->queries, o->ramp == RAMP_QUERIES ? 1000 : 100);
+    if (o->ramp != RAMP_NONE) {
+        set_default(&o->warmup_ms, STEP_WARMUP_MS);
+        set_default(&o->duration_ms, STEP_MS);
+    }
+}
+
+uint32_t ramp_max(enum ramp ramp)
+{
+    return ramp == RAMP_CHURN ? CHURN_MAX : ramp == RAMP_QUERIES ? QUERIES_MAX : RATE_MAX;
+}
 
 void mode_apply_defaults(struct options *o)
 {
     bool clients = o->mode == MODE_TOPOLOGY || o->mode == MODE_PUBLISH;
     bool flood = o->mode == MODE_FLOOD || (o->mode == MODE_ECHO && !o->full_rate);
 
+    apply_load_defaults(o);
     if (o->mode == MODE_ECHO && o->reply_len > 0 && o->links == UNSET)
         o->links = TOPOLOGY_CLIENTS;
     if (o->mode == MODE_ECHO && o->reply_len > 0 && o->window == UNSET)
@@ -50,6 +82,27 @@ void mode_apply_defaults(struct options *o)
         o->warmup_ms = o->full_rate ? o->node_timeout_ms / 2 + 1000 : 2000;
 }
 
+static const char *fleet_conflict(const struct options *o)
+{
+    uint32_t first = o->ramp == RAMP_CHURN     ? o->churn
+                     : o->ramp == RAMP_QUERIES ? o->queries
+                                               : o->rate;
+
+    if (o->threads > 1)
+        return "fleet mode does not support --threads";
+    if (o->publishers != UNSET && o->publishers > o->peers)
+        return "--publishers must not exceed --peers";
+    if (o->ramp == RAMP_NONE)
+        return NULL;
+    if (first == 0)
+        return "--ramp starts at the rate of the option that it names, which must not be 0";
+    if (o->ramp != RAMP_RATE && (o->services == 0 || o->queries == 0))
+        return "--ramp churn and --ramp queries need --services and --queries of at least 1";
+    if (o->kill_percent != UNSET && o->kill_percent > 0)
+        return "--ramp does not support --kill";
+    return NULL;
+}
+
 const char *mode_conflict(const struct options *o)
 {
     bool has_tls_option = o->tls.ca_file != NULL || o->tls.ca_dir != NULL || o->sni != NULL ||
@@ -59,16 +112,16 @@ const char *mode_conflict(const struct options *o)
         return "broadcast mode needs one member of a running cluster in --target, and no --compare";
     if (o->mode == MODE_BROADCAST && o->payload_len < BROADCAST_PAYLOAD_MIN)
         return "broadcast mode needs a --payload of at least 16 bytes";
-    if (o->mode != MODE_BROADCAST && o->payload_len > PAYLOAD_MAX)
-        return "--payload needs a number, 1 to 4000, except in broadcast mode";
+    if (o->mode != MODE_BROADCAST && o->mode != MODE_FLEET && o->payload_len > PAYLOAD_MAX)
+        return "--payload needs a number, 1 to 4000, except in broadcast and fleet mode";
     if (o->mode != MODE_BROADCAST && o->window != UNSET && o->window > WINDOW_MAX)
         return "--window needs a number, 1 to 64, except in broadcast mode";
     if (o->port == 0 && o->compare[0] == NULL && o->echo_port == 0)
         return "no target given. Name a fresh node with --target HOST:PORT";
     if (o->compare[0] != NULL && o->json != NULL && strcmp(o->json, "-") == 0)
         return "--compare prints a table, and no JSON";
-    if (o->mode == MODE_FLEET && o->threads > 1)
-        return "fleet mode does not support --threads";
+    if (o->mode == MODE_FLEET && fleet_conflict(o) != NULL)
+        return fleet_conflict(o);
     if (o->instance_tags > 0 && o->services == 0)
         return "--instance-tags needs --services of at least 1";
     if (o->suspect_percent > 0 && o->mode != MODE_FLOOD)

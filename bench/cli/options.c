@@ -24,6 +24,7 @@ static const char *const modes[MODES + 1] = {
     [MODE_PUBLISH] = "publish", [MODE_TOPOLOGY] = "topology",   [MODE_JOIN] = "join",
     [MODE_ECHO] = "echo",       [MODE_BROADCAST] = "broadcast", [MODE_FLEET] = "fleet",
 };
+static const char *const ramps[RAMPS + 1] = {"", "churn", "queries", "rate"};
 static const char *const commands[] = {"SLOTS", "SHARDS", "NODES", NULL};
 
 enum kind {
@@ -35,6 +36,7 @@ enum kind {
     SEED,
     TARGET,
     MODE,
+    RAMP,
     PEER_TYPE,
     COMMAND,
     COMPARE,
@@ -50,6 +52,7 @@ static const char *const formats[] = {
     [SEED] = "a number",
     [TARGET] = "a host and a port, such as localhost:7100 or [::1]:7100",
     [MODE] = "steady, flood, storm, publish, topology, join, echo, broadcast or fleet",
+    [RAMP] = "churn, queries or rate",
     [PEER_TYPE] = "redis or hearsayd",
     [COMMAND] = "SLOTS, SHARDS or NODES",
     [COMPARE] = "two commands",
@@ -85,13 +88,16 @@ static const struct row {
     {"window", NUMBER, AT(window), 1, BROADCAST_WINDOW_MAX},
     {"publishers", NUMBER, AT(publishers), 1, 1000},
     {"subscribers", NUMBER, AT(subscribers), 1, PEERS_MAX},
-    {"rate", NUMBER, AT(rate), 0, 100000000},
+    {"rate", NUMBER, AT(rate), 0, RATE_MAX},
     {"messages", NUMBER, AT(messages), 1, INT32_MAX},
     {"loss-timeout", TIME, AT(loss_ms), 1, 0},
     {"services", NUMBER, AT(services), 0, HS_INSTANCES_MAX},
     {"instance-tags", NUMBER, AT(instance_tags), 0, INSTANCE_TAGS_MAX},
-    {"churn", NUMBER, AT(churn), 0, 100000},
-    {"queries", NUMBER, AT(queries), 0, 1000000},
+    {"churn", NUMBER, AT(churn), 0, CHURN_MAX},
+    {"queries", NUMBER, AT(queries), 0, QUERIES_MAX},
+    {"idle-streams", NUMBER, AT(idle_streams), 0, PEERS_MAX},
+    {"ramp", RAMP, 0, 0, 0},
+    {"within", TIME, AT(within_ms), 1, 0},
     {"heartbeats", NUMBER, AT(heartbeats), 1, 1000},
     {"clients", NUMBER, AT(clients), 1, 10000},
     {"threads", NUMBER, AT(threads), 1, THREADS_MAX},
@@ -226,6 +232,9 @@ static bool set(struct options *o, const struct row *row, const char *value, con
     case MODE:
         o->mode = (enum mode)find_word(value, modes);
         return o->mode != MODES;
+    case RAMP:
+        o->ramp = (enum ramp)find_word(value, ramps);
+        return o->ramp != RAMP_NONE && o->ramp != RAMPS;
     case PEER_TYPE:
         o->is_overlay = strcasecmp(value, "hearsayd") == 0;
         return o->is_overlay || strcasecmp(value, "redis") == 0;
@@ -273,7 +282,7 @@ static const struct row *row_of(int code)
 }
 
 /* Returns the exit status, or -1 if the options were read. */
-static int read_arguments(struct options *o, int argc, char **argv)
+static int read_arguments(struct options *o, int argc, char **argv, bool is_given[ROWS])
 {
     struct option longs[ROWS + 1] = {0};
 
@@ -299,14 +308,32 @@ static int read_arguments(struct options *o, int argc, char **argv)
         if (code == ':' || !set(o, row, optarg, next, &why))
             return refuse_value(row, code == ':' ? NULL : optarg, why);
         optind += next != NULL;
+        is_given[row - rows] = true;
     }
     return optind == argc ? -1 : refuse("unexpected argument '%s'. See --help.", argv[optind]);
+}
+
+static void name_ignored(const struct options *o, const bool is_given[ROWS])
+{
+    bool has_any = false;
+
+    for (int i = 0; i < ROWS; i++) {
+        if (!is_given[i] || !mode_ignores(o, rows[i].name))
+            continue;
+        if (!has_any)
+            fprintf(stderr, "hearsay-bench: this run in %s mode ignores", mode_name(o->mode));
+        fprintf(stderr, "%s --%s", has_any ? "," : "", rows[i].name);
+        has_any = true;
+    }
+    if (has_any)
+        fputs(". See --help.\n", stderr);
 }
 
 bool options_parse(struct options *o, int argc, char **argv, int *status)
 {
     static char payload[BROADCAST_PAYLOAD_MAX + 1];
     const char *password = getenv("REDISCLI_AUTH");
+    bool is_given[ROWS] = {false};
 
     *o = (struct options){.peer_port = 20000,
                           .peers = 1000,
@@ -321,11 +348,12 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
                           .kill_percent = UNSET,
                           .services = 3,
                           .heartbeats = UNSET,
-                          .churn = 10,
-                          .queries = 100,
-                          .publishers = 4,
+                          .churn = UNSET,
+                          .queries = UNSET,
+                          .within_ms = 250,
+                          .publishers = UNSET,
                           .subscribers = 16,
-                          .rate = 1000,
+                          .rate = UNSET,
                           .loss_ms = 10000,
                           .seed = 1,
                           .command = "SLOTS",
@@ -334,7 +362,7 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
                           .mode = MODE_STEADY,
                           .progress = isatty(2) != 0,
                           .payload = payload};
-    *status = read_arguments(o, argc, argv);
+    *status = read_arguments(o, argc, argv, is_given);
     if (*status >= 0)
         return false;
     if (o->password == NULL && password != NULL && password[0] != '\0')
@@ -346,5 +374,6 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
     }
     memset(payload, 'x', o->payload_len);
     mode_apply_defaults(o);
+    name_ignored(o, is_given);
     return true;
 }

@@ -14,6 +14,9 @@ enum {
     BROADCAST_PAYLOAD_MIN = 16,
     DAY_MS = 86400000,
     ROUNDS_MAX = 100,
+    CHURN_MAX = 100000,
+    QUERIES_MAX = 1000000,
+    RATE_MAX = 100000000,
     OVERLAY_RINGS = 3, /* a hearsayd node has a predecessor and a successor on each ring */
     HOST_MAX = 256,    /* the longest DNS name, with its NUL */
 };
@@ -33,6 +36,8 @@ enum mode {
     MODES
 };
 
+enum ramp { RAMP_NONE, RAMP_CHURN, RAMP_QUERIES, RAMP_RATE, RAMPS };
+
 struct options {
     char host[HOST_MAX]; /* a name or a numeric address */
     uint32_t port;
@@ -48,11 +53,13 @@ struct options {
     uint32_t links, window, clients;
     uint32_t warmup_ms, duration_ms, node_timeout_ms, form_ms;
     uint32_t kill_percent, suspect_percent;
-    uint32_t publishers, subscribers, loss_ms; /* broadcast */
-    uint32_t rate, messages;                   /* broadcast; 0: no limit */
-    uint32_t services, churn, queries;         /* fleet */
-    uint32_t instance_tags, heartbeats;        /* fleet */
-    const char *key_file;                      /* the shared key of the bus */
+    uint32_t publishers, subscribers, loss_ms; /* broadcast, and in part fleet */
+    uint32_t rate, messages; /* 0: no limit in broadcast mode, and no messages in a fleet */
+    uint32_t services, churn, queries;  /* fleet */
+    uint32_t instance_tags, heartbeats; /* fleet */
+    uint32_t idle_streams, within_ms;   /* fleet */
+    enum ramp ramp;
+    const char *key_file; /* the shared key of the bus */
     uint64_t seed;
     bool full_rate, silent, fragmented, light, answer, progress;
     const char *command; /* topology: SLOTS, SHARDS or NODES */
@@ -72,5 +79,8 @@ const char *mode_name(enum mode m);
 /* What is wrong with the combination of options, or NULL. */
 const char *mode_conflict(const struct options *o);
 void mode_apply_defaults(struct options *o);
+uint32_t ramp_max(enum ramp ramp);
+/* Whether the run has no use for the option, whose name lacks the dashes. */
+bool mode_ignores(const struct options *o, const char *name);
 
 #endif

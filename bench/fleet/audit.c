@@ -114,11 +114,34 @@ static void ask_for_all_services(struct fleet *f, int64_t limit_ns)
     }
 }
 
+/* A heartbeat follows all changes on its link, so its reply shows that the target has read them. */
+static void await_backlog(struct fleet *f)
+{
+    int64_t limit_ns = f->now_ns + f->o->form_ms * NS_PER_MS;
+
+    for (uint32_t k = 0; k < f->relays_n; k++) {
+        for (bool has_asked = false; f->relays[k] != NULL && f->relays[k]->is_neighbour;) {
+            if (must_stop(f) || (has_asked && !f->relays[k]->is_asking))
+                break;
+            if (!f->relays[k]->is_asking) {
+                f->relays[k]->is_asking = has_asked = true;
+                send_heartbeat(f, f->relays[k], HS_MESH_ASK);
+            }
+            loop_once(f, limit_ns);
+            if (f->now_ns >= limit_ns) {
+                (void)refuse("the target has not read its backlog within --form-timeout");
+                f->is_aborted = true;
+            }
+        }
+    }
+}
+
 void audit_run(struct fleet *f)
 {
     char why[ERROR_TEXT_MAX];
 
     schedule_stop(&f->schedule);
+    await_backlog(f);
     while ((schedule_has_verdicts(&f->schedule) || f->judge.awaited_n > 0) && !must_stop(f))
         loop_once(f, INT64_MAX);
     f->queries_began_ns = 0;

@@ -10,6 +10,7 @@
 #include "bench.h"
 #include "judge.h"
 #include "pulse.h"
+#include "streams.h"
 
 #define NS_PER_MS INT64_C(1000000)
 
@@ -43,6 +44,7 @@ struct link {
     /* The answer to the target's summary: the buckets that differ, and the next place to send. */
     uint8_t owed[HS_MESH_BUCKETS / 8];
     uint32_t owed_place; /* HS_NIL: nothing is owed */
+    struct link **user;  /* a tree peer's pointer to the link, which link_close() clears */
 };
 
 enum joiner_state { JOINER_WAITING, JOINER_PROBING, JOINER_MEETING, JOINER_JOINED };
@@ -58,6 +60,27 @@ struct query {
     int64_t planned_ns, asked_ns; /* asked_ns is 0 once it is answered */
     struct question question;
     bool is_measured;
+    uint8_t generation; /* tells apart the queries that have had this DNS ID */
+};
+
+struct load { /* per second */
+    uint32_t churn, queries, rate;
+};
+
+/* The counters at the start of a period. */
+struct period {
+    int64_t began_ns;
+    struct usage target;
+    double own_s, busy_s;
+    uint64_t counts[COUNTS];
+};
+
+struct sampler {
+    const struct histogram *histogram;
+    struct sample *samples;
+    struct histogram_copy last;
+    int64_t began_ns, last_ns;
+    uint64_t last_n;
 };
 
 struct fleet {
@@ -73,6 +96,10 @@ struct fleet {
     bool is_measuring;
     bool is_aborted; /* the reason has been printed */
     uint64_t counts[COUNTS], faults;
+    struct load load;
+    struct period measured;
+    struct histogram lag; /* of this thread, behind the planned times of all loads */
+    int64_t unblocked_ns; /* when the last query on the client port returned */
 
     LIST_HEAD(, link) links;
     struct link *relays[RELAYS];
@@ -84,6 +111,9 @@ struct fleet {
     uint64_t beats_n;
     struct pulse pulse;
     struct histogram lateness; /* of the changes */
+
+    struct tree *tree; /* NULL until members publish */
+    struct histogram relay_times;
 
     struct joiner *joiners; /* by place; NULL in fleet mode */
     uint32_t joiners_begun, joined_n;
@@ -104,6 +134,14 @@ struct fleet {
 static inline bool must_stop(const struct fleet *f)
 {
     return is_interrupted || f->is_aborted;
+}
+
+/* Call when planned work begins. The wait for a blocking query is the target's delay. */
+static inline void fleet_record_lag(struct fleet *f, int64_t planned_ns)
+{
+    if (f->is_measuring)
+        histogram_record(&f->lag,
+                         (uint64_t)hs_max(f->now_ns - hs_max(planned_ns, f->unblocked_ns), 0));
 }
 
 /* ---- links.c ---- */
@@ -149,6 +187,16 @@ void joiner_greeted(struct fleet *f, struct link *l);
 void joiner_heard_record(struct fleet *f, uint32_t place);
 void joiner_heard_table_end(struct fleet *f, uint32_t place);
 
+/* ---- tree_peers.c, with the files of tree.h ---- */
+
+/* False: out of memory. Call tree_close() in either case. */
+bool tree_open(struct fleet *f);
+void tree_close(struct fleet *f);
+/* Takes a tree frame or a run. */
+void tree_receive(struct fleet *f, struct link *l, const struct hs_view *v);
+/* Sends the due messages and announcements, and returns the time of the next. */
+int64_t tree_tick(struct fleet *f);
+
 /* ---- neighbours.c ---- */
 
 void neighbours_receive(struct fleet *f, struct link *l);
@@ -166,6 +214,8 @@ void queries_ask(struct fleet *f, struct question question, int64_t planned_ns);
 void queries_receive(struct fleet *f);
 /* Counts the queries that are still pending as unanswered. */
 void queries_give_up(struct fleet *f);
+/* Starts the planned queries anew, at the rate of f->load. */
+void queries_restart(struct fleet *f);
 /* Sends the due queries, and returns the time of the next one. */
 int64_t queries_tick(struct fleet *f);
 
@@ -176,10 +226,46 @@ bool loop_until(struct fleet *f, int64_t until_ns);
 /* Waits for one round of events, at most until that time. */
 void loop_once(struct fleet *f, int64_t until_ns);
 
+/* ---- periods.c ---- */
+
+void period_start(struct fleet *f, struct period *m);
+/* Sets the counts and the CPU times of the period so far. */
+void period_read(struct fleet *f, const struct period *m, struct result *r);
+void period_progress(const struct fleet *f, const char *phase, uint64_t n, uint64_t of);
+/* False if the run must stop. */
+bool period_pass(struct fleet *f, const char *phase, uint32_t ms);
+/* Call at the start of a period, when the sampler's histogram is empty. */
+void period_sample_from(struct fleet *f, struct sampler *s, const struct period *m);
+void period_sample(struct fleet *f, struct sampler *s);
+
+/* ---- messages.c ---- */
+
+/* Every stream publishes its first message, which builds the stream's tree. */
+int messages_open(struct fleet *f);
+void messages_start(struct fleet *f, uint32_t rate);
+/* The latencies of all further messages count. */
+void messages_time(struct fleet *f);
+/* Counts the messages that the send windows have held back as unsent. */
+void messages_stop(struct fleet *f);
+/* Waits for the messages under way, and sets the counts of the result. */
+void messages_settle(struct fleet *f, struct relay_result *r);
+
 /* ---- audit.c ---- */
 
 /* Waits until the target's members, hash and services equal the roster, or counts a fault. */
 void audit_run(struct fleet *f);
+
+/* ---- load.c ---- */
+
+/* Warms up and measures under f->load. Only the queries continue afterwards. */
+int load_measure(struct fleet *f, struct sampler *s);
+/* Completes the result with the latencies, once the last replies have had their time. */
+void load_collect(struct fleet *f);
+
+/* ---- ramp.c ---- */
+
+/* The result is that of the highest step that held, or else of the last step. */
+int ramp_run(struct fleet *f, struct sampler *s);
 
 /* ---- phases.c ---- */
 

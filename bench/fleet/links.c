@@ -103,6 +103,8 @@ void link_close(struct fleet *f, struct link *l)
     stream_close(&l->stream);
     l->is_closed = true;
     f->connecting_n -= l->is_connecting;
+    if (l->user != NULL)
+        *l->user = NULL;
     for (uint32_t k = 0; k < RELAYS; k++)
         f->relays[k] = f->relays[k] == l ? NULL : f->relays[k];
     if (f->joiners != NULL && f->joiners[l->place].link == l)

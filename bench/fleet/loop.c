@@ -3,7 +3,11 @@
 
 #include <sys/epoll.h>
 
-enum { EVENTS_MAX = 256, WAIT_MS_MAX = 50 };
+enum {
+    EVENTS_MAX = 256,
+    WAIT_MS_MAX = 50,
+    CHANGES_MAX = 256, /* before the sockets get their turn, if the tool is behind */
+};
 
 static int64_t sooner(int64_t a, int64_t b)
 {
@@ -13,8 +17,11 @@ static int64_t sooner(int64_t a, int64_t b)
 /* Returns the time at which more work is due. */
 static int64_t do_due_work(struct fleet *f)
 {
+    struct change c;
+
     f->now_ns = mono_ns();
-    for (struct change c; schedule_next(&f->schedule, f->now_ns, &c);) {
+    for (int i = 0; i < CHANGES_MAX && schedule_next(&f->schedule, f->now_ns, &c); i++) {
+        fleet_record_lag(f, c.planned_ns);
         f->counts[N_CHANGES] += c.kind < CHANGES_PLANNED;
         if (f->is_measuring)
             histogram_record(&f->lateness, (uint64_t)(f->now_ns - c.planned_ns));
@@ -26,8 +33,10 @@ static int64_t do_due_work(struct fleet *f)
         joiners_tick(f);
     neighbours_tick(f);
     send_owed(f);
+    int64_t due_ns = sooner(f->tree != NULL ? tree_tick(f) : INT64_MAX, f->flush_ns);
+
     links_flush(f);
-    int64_t due_ns = sooner(queries_tick(f), sooner(schedule_due_ns(&f->schedule), f->flush_ns));
+    due_ns = sooner(due_ns, sooner(queries_tick(f), schedule_due_ns(&f->schedule)));
     return f->relays_n > 0 ? sooner(due_ns, f->beat_ns) : due_ns;
 }
 

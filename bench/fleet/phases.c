@@ -1,68 +1,16 @@
 /* phases.c - the phases of a run against a fleet member.
  *
- *     fleet mode:  form, measure without changes, warm up, measure, audit
+ *     fleet mode:  form, start the streams, measure without changes and messages, warm up,
+ *                  measure once or in the steps of a ramp, audit
  *     join mode:   form with one member, measure the rush, audit
  */
 #include "fleet.h"
 
-#include <string.h>
-
 enum {
     POLL_MS = 20,
-    REST_MS = 1000,       /* for the work that follows the formation */
-    KILL_AFTER_MS = 1000, /* of measuring, so that the plot shows a healthy fleet first */
-    CALM_MS_MAX = 5000,   /* of the measurement without changes */
+    REST_MS = 1000,     /* for the work that follows the formation */
+    CALM_MS_MAX = 5000, /* of the measurement without changes */
 };
-
-/* The counters at the start of a period. */
-struct meter {
-    int64_t began_ns;
-    struct usage target;
-    double own_s, busy_s;
-    uint64_t counts[COUNTS];
-};
-
-static void meter_start(struct fleet *f, struct meter *m)
-{
-    (void)target_usage(&f->target, &m->target);
-    m->began_ns = mono_ns();
-    m->own_s = proc_own_cpu_s();
-    m->busy_s = proc_busy_s();
-    memcpy(m->counts, f->counts, sizeof(m->counts));
-}
-
-static void meter_read(struct fleet *f, const struct meter *m, struct result *r)
-{
-    struct usage u = m->target;
-
-    r->target_known = target_usage(&f->target, &u);
-    r->measured_s = (double)(mono_ns() - m->began_ns) / 1e9;
-    for (uint32_t c = 0; c < COUNTS; c++)
-        r->counts[c] = f->counts[c] - m->counts[c];
-    result_set_usage(r, &m->target, &u, proc_own_cpu_s() - m->own_s, proc_busy_s() - m->busy_s);
-    r->busiest = r->own_cpu_s / r->measured_s;
-    r->rss_kb = u.rss_kb;
-    r->peak_kb = u.peak_kb;
-}
-
-static void progress(const struct fleet *f, const char *phase, uint64_t n, uint64_t of)
-{
-    if (f->o->progress)
-        fprintf(stderr, "\r%-16s %8llu of %-8llu", phase, (unsigned long long)n,
-                (unsigned long long)of);
-}
-
-static bool pass_time(struct fleet *f, const char *phase, uint32_t ms)
-{
-    int64_t began_ns = f->now_ns;
-
-    for (uint32_t done = 0; done < ms && !must_stop(f);) {
-        progress(f, phase, done / 1000, ms / 1000);
-        done += ms - done < SAMPLE_MS ? ms - done : SAMPLE_MS;
-        loop_until(f, began_ns + done * NS_PER_MS);
-    }
-    return !must_stop(f);
-}
 
 /* ---- forming ---- */
 
@@ -97,7 +45,7 @@ static int form(struct fleet *f, uint32_t members_n)
 {
     struct result *r = f->result;
     char port[8], bus_port[8];
-    struct meter m;
+    struct period m;
 
     for (uint32_t place = 0; place < members_n; place++) {
         roster_start(&f->roster, place);
@@ -105,18 +53,18 @@ static int form(struct fleet *f, uint32_t members_n)
     }
     snprintf(port, sizeof(port), "%d", ROSTER_CLIENT_PORT);
     snprintf(bus_port, sizeof(bus_port), "%u", f->roster.members[0].bus_port);
-    meter_start(f, &m);
+    period_start(f, &m);
     if (TARGET_CALL(&f->target, "CLUSTER", "MEET", f->roster.members[0].ip, port, bus_port) == NULL)
         return refuse("CLUSTER MEET failed: %s", f->target.error);
     schedule_start(&f->schedule, m.began_ns, false);
     while ((r->formed = count_listed(f)) <= members_n || !gives_answers(f)) {
-        progress(f, "listed", r->formed, members_n + 1);
+        period_progress(f, "listed", r->formed, members_n + 1);
         if (f->now_ns - m.began_ns > f->o->form_ms * NS_PER_MS ||
             !loop_until(f, mono_ns() + POLL_MS * NS_PER_MS))
             return refuse_unformed(f);
     }
     schedule_stop(&f->schedule);
-    meter_read(f, &m, r);
+    period_read(f, &m, r);
     r->form_s = r->measured_s;
     r->form_cpu_s = r->target_cpu_s;
     return 0;
@@ -154,7 +102,7 @@ static int await_agreement(struct fleet *f)
     int64_t limit_ns = f->now_ns + f->o->form_ms * NS_PER_MS;
 
     do {
-        if (!pass_time(f, "settling, s", REST_MS))
+        if (!period_pass(f, "settling, s", REST_MS))
             return 2;
         if (f->now_ns > limit_ns)
             return refuse("the target's hash of all entries still differs after --form-timeout");
@@ -163,58 +111,6 @@ static int await_agreement(struct fleet *f)
 }
 
 /* ---- measuring ---- */
-
-struct sampler {
-    const struct histogram *histogram;
-    struct sample *samples;
-    struct histogram_copy last;
-    int64_t began_ns, last_ns;
-    uint64_t last_n;
-};
-
-static void take_sample(struct fleet *f, struct sampler *s)
-{
-    struct histogram_copy all = {0}, recent;
-
-    if (f->result->samples_n == SAMPLES_MAX)
-        return;
-    histogram_add(&all, s->histogram);
-    recent = all;
-    histogram_subtract(&recent, &s->last);
-    s->samples[f->result->samples_n++] = (struct sample){
-        .at_s = (float)(f->now_ns - s->began_ns) / 1e9f,
-        .rate = (float)(f->counts[N_CHANGES] - s->last_n) * 1e9f / (float)(f->now_ns - s->last_ns),
-        .p50_us = (float)histogram_quantile(&recent, 0.5) / 1000,
-        .p99_us = (float)histogram_quantile(&recent, 0.99) / 1000,
-    };
-    s->last = all;
-    s->last_ns = f->now_ns;
-    s->last_n = f->counts[N_CHANGES];
-}
-
-static double quantile_us(const struct histogram *h, double q)
-{
-    struct histogram_copy copy = {0};
-
-    histogram_add(&copy, h);
-    return histogram_quantile(&copy, q) / 1000;
-}
-
-static void crash_many(struct fleet *f)
-{
-    struct change c = {.kind = CHANGE_CRASH, .planned_ns = f->now_ns};
-
-    for (c.place = 0; c.place < f->roster.places_n; c.place++) {
-        if (c.place * f->o->kill_percent % 100 >= f->o->kill_percent ||
-            !schedule_crash(&f->schedule, c.place, c.planned_ns))
-            continue;
-        f->result->killed_n++;
-        f->counts[N_CHANGES]++;
-        if (f->queries_began_ns != 0)
-            judge_change(&f->judge, &c, false);
-        neighbours_tell(f, &c);
-    }
-}
 
 /* Answers can lag behind the target's entries. Once they show one further change, they have all
  * earlier changes too. */
@@ -228,7 +124,7 @@ static int start_queries(struct fleet *f)
     roster_renew(&f->roster, c.place);
     judge_change(&f->judge, &c, false);
     neighbours_tell(f, &c);
-    f->queries_began_ns = f->now_ns;
+    queries_restart(f);
     while (f->judge.awaited_n > 0 && !must_stop(f)) {
         if (f->dns_fd >= 0 && f->counts[N_REPLY_BYTES] == 0 && f->now_ns > limit_ns)
             return refuse("the target's DNS does not answer. Check dns-bind, or use --queries 0.");
@@ -242,105 +138,79 @@ static int start_queries(struct fleet *f)
 static int measure_rest(struct fleet *f)
 {
     struct result rest = {.is_from_info = f->result->is_from_info};
-    struct meter m;
+    struct period m;
 
     if (f->o->queries > 0 && f->o->services > 0 && start_queries(f) != 0)
         return 2;
-    meter_start(f, &m);
-    if (!pass_time(f, "no changes, s", (uint32_t)hs_min(f->o->duration_ms / 2, CALM_MS_MAX)))
+    period_start(f, &m);
+    if (!period_pass(f, "no changes, s", (uint32_t)hs_min(f->o->duration_ms / 2, CALM_MS_MAX)))
         return 2;
-    meter_read(f, &m, &rest);
+    period_read(f, &m, &rest);
     f->result->fleet.rest_s = rest.measured_s;
     f->result->fleet.rest_cores = rest.target_cpu_s / rest.measured_s;
-    return 0;
-}
-
-static int measure_churn(struct fleet *f, struct sample *samples)
-{
-    struct meter m;
-
-    schedule_start(&f->schedule, f->now_ns, true);
-    if (!pass_time(f, "warming up, s", f->o->warmup_ms))
-        return 2;
-    meter_start(f, &m);
-    struct sampler s = {&f->judge.visible, samples, .began_ns = m.began_ns, .last_ns = m.began_ns,
-                        .last_n = f->counts[N_CHANGES]};
-    f->is_measuring = true;
-    atomic_store(&f->pulse.is_measuring, true);
-    for (uint32_t ms = SAMPLE_MS; ms < f->o->duration_ms + SAMPLE_MS; ms += SAMPLE_MS) {
-        progress(f, "measuring, s", ms / 1000, f->o->duration_ms / 1000);
-        if (!loop_until(f, m.began_ns + ms * NS_PER_MS))
-            return 2;
-        take_sample(f, &s);
-        if (ms == KILL_AFTER_MS && f->o->kill_percent > 0)
-            crash_many(f);
-    }
-    meter_read(f, &m, f->result);
-    atomic_store(&f->pulse.is_measuring, false);
     return 0;
 }
 
 static int measure_rush(struct fleet *f, struct joiner *joiners, struct sample *samples)
 {
     struct result *r = f->result;
-    struct meter m;
+    struct sampler s = {.histogram = &f->joins, .samples = samples};
+    struct period m;
 
     joiners[0].state = JOINER_JOINED;
     f->joiners = joiners;
     f->joiners_begun = f->joined_n = 1;
     f->is_measuring = true;
-    meter_start(f, &m);
-    struct sampler s = {&f->joins, samples, .began_ns = m.began_ns, .last_ns = m.began_ns,
-                        .last_n = f->counts[N_CHANGES]};
+    period_start(f, &m);
+    period_sample_from(f, &s, &m);
     while (f->joined_n < f->o->peers) {
         r->formed = f->joined_n + 1;
         if (must_stop(f) || f->now_ns - m.began_ns > f->o->form_ms * NS_PER_MS)
             return refuse_unformed(f);
         loop_once(f, INT64_MAX);
         if (f->now_ns - s.last_ns >= SAMPLE_MS * NS_PER_MS) {
-            take_sample(f, &s);
-            progress(f, "joined", f->joined_n, f->o->peers);
+            period_sample(f, &s);
+            period_progress(f, "joined", f->joined_n, f->o->peers);
         }
     }
-    take_sample(f, &s);
-    meter_read(f, &m, r);
+    period_sample(f, &s);
+    period_read(f, &m, r);
     r->form_s = r->measured_s;
     r->form_cpu_s = r->target_cpu_s;
     return 0;
 }
 
+static int measure_fleet(struct fleet *f, struct sample *samples)
+{
+    struct sampler s = {.histogram = f->o->rate > 0 ? &f->relay_times : &f->judge.visible,
+                        .samples = samples};
+
+    if (start_pulse(f) != 0 || (f->roster.has_streams && messages_open(f) != 0) ||
+        measure_rest(f) != 0)
+        return 2;
+    return f->o->ramp != RAMP_NONE ? ramp_run(f, &s) : load_measure(f, &s);
+}
+
 int phases_run(struct fleet *f, struct joiner *joiners, struct sample *samples)
 {
-    struct result *r = f->result;
-    struct histogram_copy latencies = {0};
+    const struct relay_result *relay = &f->result->relay;
 
     if (form(f, joiners != NULL ? 1 : f->o->peers) != 0)
         return 2;
     choose_relays(f);
     if (await_agreement(f) != 0)
         return 2;
-    if (joiners != NULL
-            ? measure_rush(f, joiners, samples) != 0
-            : start_pulse(f) != 0 || measure_rest(f) != 0 || measure_churn(f, samples) != 0)
+    if ((joiners != NULL ? measure_rush(f, joiners, samples) : measure_fleet(f, samples)) != 0)
         return 2;
     f->is_measuring = false;
-    progress(f, "checking members", f->o->peers, f->o->peers);
+    if (relay->lost_n + relay->out_of_order_n > 0)
+        fleet_fault(f, "the target has lost or reordered messages");
+    period_progress(f, "checking members", f->o->peers, f->o->peers);
     audit_run(f);
-    queries_give_up(f);
     pulse_stop(&f->pulse);
-    r->counts[N_UNANSWERED] = f->counts[N_UNANSWERED];
+    if (f->o->ramp == RAMP_NONE)
+        load_collect(f);
     if (joiners != NULL)
-        r->formed = count_listed(f);
-    histogram_add(&latencies, joiners != NULL ? &f->joins : &f->judge.visible);
-    result_set_latencies(r, &latencies);
-    r->fleet.timed_n = latencies.total;
-    r->fleet.has_dns = f->dns_fd >= 0;
-    r->fleet.reply_p50_us = quantile_us(&f->replies, 0.5);
-    r->fleet.reply_p99_us = quantile_us(&f->replies, 0.99);
-    r->fleet.heartbeat_p50_us = quantile_us(&f->pulse.replies, 0.5);
-    r->fleet.heartbeat_max_us = quantile_us(&f->pulse.replies, 1);
-    r->fleet.change_late_p99_us = quantile_us(&f->lateness, 0.99);
-    r->late_p999_us = quantile_us(&f->pulse.lateness, 0.999);
-    r->late_max_us = quantile_us(&f->pulse.lateness, 1);
+        f->result->formed = count_listed(f);
     return must_stop(f) ? 2 : 0;
 }

@@ -6,6 +6,7 @@
 #include "fleet.h"
 
 #include <arpa/inet.h>
+#include <ctype.h>
 #include <errno.h>
 #include <ldns/ldns.h>
 #include <string.h>
@@ -14,10 +15,16 @@
 
 enum {
     DATAGRAM_MAX = 1232,
+    NAME_SIZE = 2 * HOST_MAX,
     RECEIVE_BUFFER = 4 << 20,
     RECEIVES_MAX = 256, /* before the links get their turn */
+    SENDS_MAX = 256,
     SRV_PORT_FIELD = 2,
 };
+
+/* A backlog can outlast all DNS IDs. A reply repeats the case of its question, so the case of this
+ * label carries the generation of the query's ID. */
+#define MARKED_LABEL "service"
 
 int queries_open(struct fleet *f)
 {
@@ -93,8 +100,10 @@ static void count_unanswered(struct fleet *f, const struct query *q)
 
 void queries_give_up(struct fleet *f)
 {
-    for (uint32_t id = 0; f->queries != NULL && id < DNS_IDS; id++)
+    for (uint32_t id = 0; f->queries != NULL && id < DNS_IDS; id++) {
         count_unanswered(f, &f->queries[id]);
+        f->queries[id].is_measured = false;
+    }
 }
 
 /* ---- the client port ---- */
@@ -107,13 +116,18 @@ static bool is_on_track(struct hs_reply instance, enum track track)
            (hs_reply_shift(&tags, &first) && hs_reply_equals(&first, roster_track_tag(track)));
 }
 
-static void ask_client_port(struct fleet *f, const struct query *q, const char *name)
+static void ask_client_port(struct fleet *f, const struct query *q)
 {
+    char name[HS_SERVICE_NAME_SIZE];
     struct hs_reply list;
     uint32_t slots = 0;
 
+    roster_service_name(q->question.service, name);
     links_flush(f); /* the call blocks, and must not hold back the change that it looks for */
-    if (!TARGET_ASK(&f->target, &list, "HEARSAY", "SERVICES", name)) {
+    bool is_answered = TARGET_ASK(&f->target, &list, "HEARSAY", "SERVICES", name);
+
+    f->unblocked_ns = mono_ns();
+    if (!is_answered) {
         count_unanswered(f, q);
         return;
     }
@@ -133,21 +147,31 @@ static ldns_rr_type query_type(const struct fleet *f)
     return f->endpoints.is_loopback ? LDNS_RR_TYPE_A : LDNS_RR_TYPE_SRV;
 }
 
-static void ask_dns(struct fleet *f, const struct query *q, const char *service)
+static void write_name(const struct fleet *f, const struct query *q, char name[NAME_SIZE])
 {
-    char name[2 * HOST_MAX];
+    char service[HS_SERVICE_NAME_SIZE], label[] = MARKED_LABEL;
+    bool has_tag = q->question.track != TRACK_ANY;
+
+    roster_service_name(q->question.service, service);
+    for (size_t i = 0; label[i] != '\0'; i++)
+        label[i] = (char)((q->generation >> i & 1) != 0 ? toupper(label[i]) : label[i]);
+    snprintf(name, NAME_SIZE, "%s%s%s.%s.%s", has_tag ? roster_track_tag(q->question.track) : "",
+             has_tag ? "." : "", service, label, f->domain);
+}
+
+static void ask_dns(struct fleet *f, struct query *q)
+{
+    char name[NAME_SIZE];
     ldns_pkt *packet = NULL;
     uint8_t *wire = NULL;
     size_t n;
-    bool has_tag = q->question.track != TRACK_ANY;
 
-    snprintf(name, sizeof(name), "%s%s%s.service.%s",
-             has_tag ? roster_track_tag(q->question.track) : "", has_tag ? "." : "", service,
-             f->domain);
+    q->generation = f->queries[++f->query_id].generation + 1;
+    write_name(f, q, name);
     bool is_sent = ldns_pkt_query_new_frm_str(&packet, name, query_type(f), LDNS_RR_CLASS_IN, 0) ==
                    LDNS_STATUS_OK;
     if (is_sent) {
-        ldns_pkt_set_id(packet, ++f->query_id);
+        ldns_pkt_set_id(packet, f->query_id);
         ldns_pkt_set_edns_udp_size(packet, DATAGRAM_MAX);
         count_unanswered(f, &f->queries[f->query_id]);
         f->queries[f->query_id] = *q;
@@ -161,15 +185,13 @@ static void ask_dns(struct fleet *f, const struct query *q, const char *service)
 
 void queries_ask(struct fleet *f, struct question question, int64_t planned_ns)
 {
-    struct query q = {planned_ns, mono_ns(), question, f->is_measuring};
-    char name[HS_SERVICE_NAME_SIZE];
+    struct query q = {planned_ns, mono_ns(), question, f->is_measuring, 0};
 
-    roster_service_name(question.service, name);
     f->counts[N_ASKED]++;
     if (f->dns_fd >= 0)
-        ask_dns(f, &q, name);
+        ask_dns(f, &q);
     else
-        ask_client_port(f, &q, name);
+        ask_client_port(f, &q);
 }
 
 /* HS_NIL if the record names no instance of the service. */
@@ -186,6 +208,22 @@ static uint32_t slot_of(const struct fleet *f, uint32_t service, const ldns_rr *
     return place != HS_NIL && roster_instance(&f->roster, service, slot) == place ? slot : HS_NIL;
 }
 
+/* Whether the reply is for an earlier query with the same ID, which has counted as unanswered. */
+static bool is_outdated(const struct fleet *f, const ldns_pkt *reply, const struct query *q)
+{
+    const ldns_rr *question = ldns_rr_list_rr(ldns_pkt_question(reply), 0);
+    char name[NAME_SIZE];
+
+    if (question == NULL || f->counts[N_ASKED] <= DNS_IDS)
+        return false;
+    write_name(f, q, name);
+    ldns_rdf *asked = ldns_dname_new_frm_str(name);
+    bool differs = asked == NULL || ldns_rdf_compare(asked, ldns_rr_owner(question)) != 0;
+
+    ldns_rdf_deep_free(asked);
+    return differs;
+}
+
 /* Returns whether the reply shows an awaited change. */
 static bool take_reply(struct fleet *f, const ldns_pkt *reply)
 {
@@ -194,6 +232,8 @@ static bool take_reply(struct fleet *f, const ldns_pkt *reply)
     ldns_pkt_rcode code = ldns_pkt_get_rcode(reply);
     uint32_t slots = 0;
 
+    if (is_outdated(f, reply, &q))
+        return false;
     f->queries[ldns_pkt_id(reply)].asked_ns = 0;
     if (code == LDNS_RCODE_SERVFAIL) { /* the target lacks the list, as after a long stall */
         count_unanswered(f, &q);
@@ -223,8 +263,10 @@ static bool ask_awaited(struct fleet *f, int64_t planned_ns)
         return false;
     const struct expectation *e = &f->judge.expected[place];
     if (f->now_ns - e->since_ns > f->o->loss_ms * NS_PER_MS) {
-        fleet_fault(f, "no answer has shown a change of the member %.12s within --loss-timeout",
-                    f->roster.members[place].id.hex);
+        /* The target may only be behind. The audit finds a change that it has lost. */
+        f->counts[N_OVERDUE]++;
+        if (e->is_timed)
+            histogram_record(&f->judge.visible, (uint64_t)(f->now_ns - e->since_ns));
         judge_give_up(&f->judge, place);
     }
     queries_ask(f, (struct question){e->service, roster_track(&f->roster, place)}, planned_ns);
@@ -256,18 +298,26 @@ static struct question draw_question(struct fleet *f)
     return q;
 }
 
+void queries_restart(struct fleet *f)
+{
+    f->queries_began_ns = f->now_ns;
+    f->queries_planned = f->queries_ahead = 0;
+}
+
 int64_t queries_tick(struct fleet *f)
 {
     if (f->queries_began_ns == 0)
         return INT64_MAX;
-    for (;; f->queries_planned++) {
+    for (int sent_n = 0;; f->queries_planned++) {
         int64_t at_ns =
-            f->queries_began_ns + (int64_t)((double)f->queries_planned * 1e9 / f->o->queries);
-        if (at_ns > f->now_ns)
+            f->queries_began_ns + (int64_t)((double)f->queries_planned * 1e9 / f->load.queries);
+        if (at_ns > f->now_ns || sent_n == SENDS_MAX)
             return at_ns;
         /* The client port answers one query at a time, so late queries are not made up for. */
-        if (f->dns_fd < 0 && (f->now_ns - at_ns) * f->o->queries > 1000 * NS_PER_MS)
+        if (f->dns_fd < 0 && (f->now_ns - at_ns) * f->load.queries > 1000 * NS_PER_MS)
             continue;
+        sent_n++;
+        fleet_record_lag(f, at_ns);
         if (ask_awaited(f, at_ns) || f->dns_fd < 0)
             continue;
         if (f->queries_ahead > 0)

@@ -38,7 +38,7 @@ struct member {
     uint32_t revision;                             /* odd while its last instance is deregistered */
     struct hs_definitions *definitions, *replaced; /* NULL for a plain list */
     bool is_failing;                               /* its first check fails */
-    bool is_relay; /* it carries news or timed heartbeats, and never departs */
+    bool is_relay; /* it carries news, timed heartbeats or messages, and never departs */
     int64_t down_ns, status_ns, changed_ns;
     char ip[HS_IP_LEN];
     uint16_t bus_port;
@@ -49,6 +49,7 @@ struct roster {
     uint32_t places_n, alive_n;
     uint32_t services_each, instance_tags_n, groups_n;
     uint32_t cluster_name, reap_after_ms;
+    bool has_streams; /* the members take part in the broadcast trees */
     struct hs_key_ids keys;
     uint64_t first_version;
     struct hs_prng prng;

@@ -18,13 +18,21 @@ enum {
     FLAKY_PER_RATE = 4, /* enough members to let each one rest */
 };
 
-bool schedule_init(struct schedule *s, uint64_t seed)
+void schedule_set_rate(struct schedule *s, uint32_t rate)
 {
     uint32_t places_n = s->roster->places_n, flaky_n = places_n / FLAKY_PART;
 
-    hs_prng_seed(&s->prng, seed + 1);
-    flaky_n = flaky_n > FLAKY_PER_RATE * s->rate ? flaky_n : FLAKY_PER_RATE * s->rate;
+    s->rate = rate;
+    flaky_n = flaky_n > FLAKY_PER_RATE * rate ? flaky_n : FLAKY_PER_RATE * rate;
     s->flaky_n = flaky_n < places_n ? flaky_n : places_n;
+}
+
+bool schedule_init(struct schedule *s, uint64_t seed)
+{
+    uint32_t places_n = s->roster->places_n;
+
+    hs_prng_seed(&s->prng, seed + 1);
+    schedule_set_rate(s, s->rate);
     s->queue = calloc(places_n, sizeof(*s->queue));
     for (uint32_t place = s->peers_n; s->queue != NULL && place < places_n; place++)
         s->queue[s->end++] = place;

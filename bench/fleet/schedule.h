@@ -46,6 +46,8 @@ struct schedule {
  * peers_n on are free. False: out of memory. */
 bool schedule_init(struct schedule *s, uint64_t seed);
 void schedule_fini(struct schedule *s);
+/* Call while the schedule is stopped. */
+void schedule_set_rate(struct schedule *s, uint32_t rate);
 void schedule_start(struct schedule *s, int64_t now_ns, bool has_turnover);
 /* Plans no further changes. Verdicts and reaping continue. */
 void schedule_stop(struct schedule *s);

@@ -16,6 +16,7 @@ enum {
     REAP_MS_MIN = 2000,
     BEAT_PART = 3,
     BEAT_MS_MAX = 1500,
+    STREAMS_PER_NODE = 3, /* the size of the target's table of streams */
     OTHER_FILES = 64,
     FILES_PER_JOINER = 3,
 };
@@ -30,6 +31,12 @@ static int count_places(struct fleet *f)
         return refuse("the target's cluster-nodes-max of %u is too small for %u members. Start it "
                       "with --cluster-nodes-max 16384.",
                       nodes_max, f->o->peers);
+    }
+    if (f->o->mode == MODE_FLEET &&
+        f->o->publishers + f->o->idle_streams > STREAMS_PER_NODE * nodes_max) {
+        return refuse("the target's cluster-nodes-max of %u is too small for %u idle streams. "
+                      "Start it with --cluster-nodes-max 16384.",
+                      nodes_max, f->o->idle_streams);
     }
     f->roster.places_n = wanted + reserve <= nodes_max ? wanted : nodes_max - reserve;
     return 0;
@@ -47,6 +54,7 @@ static bool create_members(struct fleet *f)
     hs_prng_seed(&f->prng, f->o->seed + 2);
     r->services_each = f->o->services;
     r->instance_tags_n = f->o->instance_tags;
+    r->has_streams = f->o->mode == MODE_FLEET && (f->o->rate > 0 || f->o->idle_streams > 0);
     r->cluster_name = f->target.cluster_name;
     r->reap_after_ms =
         REAP_TIMEOUTS * timeout_ms > REAP_MS_MIN ? REAP_TIMEOUTS * timeout_ms : REAP_MS_MIN;
@@ -82,6 +90,8 @@ static int prepare(struct fleet *f)
         return refuse("fleet mode needs a hearsayd that was started with --fleet NAME");
     if (o->mode == MODE_JOIN && o->links == 0)
         return refuse("joining a fleet needs --links 1 or more");
+    if (o->ramp == RAMP_QUERIES && target_setting(t, "dns-port") == 0)
+        return refuse("--ramp queries needs a target that was started with --dns-port PORT");
     if (target_admit(t) != 0 || count_places(f) != 0)
         return 2;
     uint64_t files = OTHER_FILES + (o->mode == MODE_JOIN ? FILES_PER_JOINER * o->links : 0) +
@@ -110,6 +120,7 @@ static void stop_members(struct fleet *f)
     for (struct link *l = LIST_FIRST(&f->links); l != NULL; l = LIST_NEXT(l, all))
         link_close(f, l);
     links_flush(f);
+    tree_close(f);
     endpoints_close(&f->endpoints);
     queries_close(f);
     if (f->epoll_fd >= 0)
@@ -131,7 +142,7 @@ static int benchmark(struct fleet *f, struct joiner *joiners, struct sample *sam
         return 2;
     r->faults = f->faults;
     r->is_complete = true;
-    return r->faults > 0 || result_lacks_answers(r) ? 1 : 0;
+    return r->faults > 0 || result_lacks_answers(r) || r->counts[N_OVERDUE] > 0 ? 1 : 0;
 }
 
 int fleet_run(const struct options *o, struct result *r, struct sample *samples)
@@ -147,6 +158,7 @@ int fleet_run(const struct options *o, struct result *r, struct sample *samples)
     }
     f->o = o;
     f->result = r;
+    f->load = (struct load){o->churn, o->queries, o->rate};
     f->epoll_fd = f->dns_fd = -1;
     f->flush_ns = INT64_MAX;
     bool is_claimed = prepare(f) == 0 && target_claim(&f->target) == 0;

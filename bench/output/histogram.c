@@ -33,6 +33,12 @@ void histogram_record(struct histogram *h, uint64_t ns)
                           memory_order_relaxed);
 }
 
+void histogram_clear(struct histogram *h)
+{
+    for (uint32_t i = 0; i < HISTOGRAM_BUCKETS; i++)
+        atomic_store_explicit(&h->bucket[i], 0, memory_order_relaxed);
+}
+
 void histogram_add(struct histogram_copy *to, const struct histogram *h)
 {
     for (uint32_t i = 0; i < HISTOGRAM_BUCKETS; i++) {

@@ -25,6 +25,7 @@ struct histogram_copy {
 };
 
 void histogram_record(struct histogram *h, uint64_t ns);
+void histogram_clear(struct histogram *h);
 /* Adds what h holds now. */
 void histogram_add(struct histogram_copy *to, const struct histogram *h);
 void histogram_subtract(struct histogram_copy *to, const struct histogram_copy *what);

@@ -5,29 +5,9 @@
 
 #include "bench.h"
 
-static double per_s(const struct result *r, enum count c)
-{
-    return r->measured_s > 0 ? (double)r->counts[c] / r->measured_s : 0;
-}
-
 static double owner_share(const struct result *r)
 {
     return r->target_cpu_s > 0 ? r->owner_cpu_s / r->target_cpu_s : 0;
-}
-
-void report_latency(FILE *f, const char *title, const struct result *r)
-{
-    fprintf(f, "%-14s p50 %s  p90 %s  p99 %s  p99.9 %s  max %s\n", title, TIME_TEXT(r->p50_us),
-            TIME_TEXT(r->p90_us), TIME_TEXT(r->p99_us), TIME_TEXT(r->p999_us),
-            TIME_TEXT(r->max_us));
-}
-
-void report_unsent(FILE *f, const struct result *r)
-{
-    if (r->counts[N_UNSENT] > 0) {
-        fprintf(f, "not sent       %llu requests that were due. The latencies omit them.\n",
-                (unsigned long long)r->counts[N_UNSENT]);
-    }
 }
 
 static void text_limits(FILE *f, const struct result *r)
@@ -77,13 +57,14 @@ static void text_storm(FILE *f, const struct options *o, const struct result *r)
 static void text_measured(FILE *f, const struct options *o, const struct result *r)
 {
     fprintf(f, "%-14s %.0f/s for %.1f s\n", result_unit(o, r), result_rate(o, r), r->measured_s);
-    fprintf(f, "to target      %.0f messages/s, %.0f gossip entries/s, %.1f MB/s\n", per_s(r, N_TX),
-            per_s(r, N_TX_ENTRIES), per_s(r, N_TX_BYTES) / 1e6);
+    fprintf(f, "to target      %.0f messages/s, %.0f gossip entries/s, %.1f MB/s\n",
+            result_per_s(r, N_TX), result_per_s(r, N_TX_ENTRIES),
+            result_per_s(r, N_TX_BYTES) / 1e6);
     fprintf(f, "from target    %.0f messages/s (%.0f PINGs), %.0f gossip entries/s, %.1f MB/s\n",
-            per_s(r, N_RX), per_s(r, N_PINGED), per_s(r, N_RX_ENTRIES),
-            (per_s(r, N_RX_BYTES) + per_s(r, N_REPLY_BYTES)) / 1e6);
+            result_per_s(r, N_RX), result_per_s(r, N_PINGED), result_per_s(r, N_RX_ENTRIES),
+            (result_per_s(r, N_RX_BYTES) + result_per_s(r, N_REPLY_BYTES)) / 1e6);
     if (o->answer)
-        fprintf(f, "peer commands  %.0f commands/s\n", per_s(r, N_ASKED));
+        fprintf(f, "peer commands  %.0f commands/s\n", result_per_s(r, N_ASKED));
     report_latency(f, o->mode == MODE_TOPOLOGY ? "reply time" : "PING to PONG", r);
     if (o->mode == MODE_STEADY && o->full_rate &&
         r->counts[N_PINGED] < r->counts[N_ANSWERED] / 4 * 3) {
@@ -122,59 +103,6 @@ static void text_ending(FILE *f, const struct result *r)
     fprintf(f, "wrong replies  %llu\n", (unsigned long long)r->faults);
 }
 
-static void text_churn(FILE *f, const struct options *o, const struct result *r)
-{
-    fprintf(f, "changes        %llu in %.1f s, %.0f/s\n", (unsigned long long)r->counts[N_CHANGES],
-            r->measured_s, result_rate(o, r));
-    if (r->fleet.timed_n > 0)
-        report_latency(f, r->fleet.has_dns ? "change to DNS" : "change to list", r);
-    if (r->fleet.has_dns) {
-        fprintf(f, "DNS            %.0f queries/s, %.0f replies/s, p50 %s  p99 %s\n",
-                per_s(r, N_ASKED), per_s(r, N_REPLIES), TIME_TEXT(r->fleet.reply_p50_us),
-                TIME_TEXT(r->fleet.reply_p99_us));
-    }
-    if (r->counts[N_UNANSWERED] > 0) {
-        fprintf(f, "unanswered     %llu queries, each of which counts as --loss-timeout\n",
-                (unsigned long long)r->counts[N_UNANSWERED]);
-    }
-    if (result_lacks_answers(r))
-        fputs("               The run has failed, because that is more than 1 % of them.\n", f);
-    if (r->fleet.heartbeat_max_us > 0) {
-        fprintf(f, "heartbeats     p50 %s  max %s\n", TIME_TEXT(r->fleet.heartbeat_p50_us),
-                TIME_TEXT(r->fleet.heartbeat_max_us));
-    }
-    if (r->counts[N_DEFINITIONS] > 0) {
-        fprintf(f, "definitions    %llu fetched by the target, with %u tags per instance\n",
-                (unsigned long long)r->counts[N_DEFINITIONS], o->instance_tags);
-    }
-    if (r->killed_n > 0) {
-        fprintf(f, "mass failure   %llu members; the slowest heartbeat took %.1f ms\n",
-                (unsigned long long)r->killed_n, r->fleet.heartbeat_max_us / 1000);
-    }
-    fprintf(f, "bus traffic    %.1f kB/s to the target, %.1f kB/s from it\n",
-            per_s(r, N_TX_BYTES) / 1000, per_s(r, N_RX_BYTES) / 1000);
-    if (r->target_known) {
-        fprintf(f,
-                "target CPU     %.2f %% of a core, %.2f %% in %.1f s without changes, %.0f us per "
-                "change\n",
-                r->target_cpu_s / r->measured_s * 100, r->fleet.rest_cores * 100, r->fleet.rest_s,
-                result_cost_us(o, r));
-    }
-}
-
-static void text_rush(FILE *f, const struct options *o, const struct result *r)
-{
-    double joins = (double)r->counts[N_CHANGES];
-
-    report_latency(f, "time to join", r);
-    fprintf(f, "per joiner     %.1f connections, %.1f kB from the target, %.0f us of target CPU\n",
-            (double)r->counts[N_ACCEPTED] / joins, (double)r->counts[N_RX_BYTES] / joins / 1000,
-            result_cost_us(o, r));
-    fprintf(f, "referred       %llu joiners to other members\n",
-            (unsigned long long)r->counts[N_REFERRED]);
-    fprintf(f, "retries        %llu\n", (unsigned long long)r->counts[N_RETRIES]);
-}
-
 static void text_fleet(FILE *f, const struct options *o, const struct result *r,
                        const char *machine)
 {
@@ -183,7 +111,7 @@ static void text_fleet(FILE *f, const struct options *o, const struct result *r,
             r->is_bus_tls ? "TLS" : "no TLS", machine);
     fprintf(f, "joined         %llu members listed after %.2f s, %.2f s of target CPU\n",
             (unsigned long long)r->formed, r->form_s, r->form_cpu_s);
-    (o->mode == MODE_JOIN ? text_rush : text_churn)(f, o, r);
+    report_fleet_text(f, o, r);
     if (r->counts[N_ACCUSED] > 0)
         fprintf(f, "suspicions     %llu of living members\n",
                 (unsigned long long)r->counts[N_ACCUSED]);
@@ -233,85 +161,45 @@ void report_text(FILE *f, const struct options *o, const struct result *r)
     text_ending(f, r);
 }
 
-static void json_number(FILE *f, const char *name, double v)
-{
-    fprintf(f, ",\n  \"%s\": %.9g", name, v);
-}
-
-void report_json_latency(FILE *f, const char *prefix, const struct result *r)
-{
-    static const char *const names[] = {"p50", "p90", "p99", "p999", "max"};
-    const double us[] = {r->p50_us, r->p90_us, r->p99_us, r->p999_us, r->max_us};
-
-    for (size_t i = 0; i < sizeof(us) / sizeof(us[0]); i++)
-        fprintf(f, ",\n  \"%s_%s_us\": %.9g", prefix, names[i], us[i]);
-}
-
 static void json_numbers(FILE *f, const struct options *o, const struct result *r)
 {
-    json_number(f, "joined_s", r->form_s);
-    json_number(f, "joined_cpu_s", r->form_cpu_s);
-    json_number(f, "connections_per_100ms_max", (double)r->accept_max);
-    json_number(f, "measured_s", r->measured_s);
-    json_number(f, "rate_per_s", result_rate(o, r));
-    json_number(f, "cpu_us_each", result_cost_us(o, r));
-    json_number(f, "messages_to_target_per_s", per_s(r, N_TX));
-    json_number(f, "messages_from_target_per_s", per_s(r, N_RX));
-    json_number(f, "pings_from_target_per_s", per_s(r, N_PINGED));
-    json_number(f, "entries_to_target_per_s", per_s(r, N_TX_ENTRIES));
-    json_number(f, "entries_from_target_per_s", per_s(r, N_RX_ENTRIES));
-    json_number(f, "bytes_to_target_per_s", per_s(r, N_TX_BYTES));
-    json_number(f, "bytes_from_target_per_s", per_s(r, N_RX_BYTES) + per_s(r, N_REPLY_BYTES));
-    json_number(f, "asked_of_peers_per_s", per_s(r, N_ASKED));
+    report_json_number(f, "joined_s", r->form_s);
+    report_json_number(f, "joined_cpu_s", r->form_cpu_s);
+    report_json_number(f, "connections_per_100ms_max", (double)r->accept_max);
+    report_json_number(f, "measured_s", r->measured_s);
+    report_json_number(f, "rate_per_s", result_rate(o, r));
+    report_json_number(f, "cpu_us_each", result_cost_us(o, r));
+    report_json_number(f, "messages_to_target_per_s", result_per_s(r, N_TX));
+    report_json_number(f, "messages_from_target_per_s", result_per_s(r, N_RX));
+    report_json_number(f, "pings_from_target_per_s", result_per_s(r, N_PINGED));
+    report_json_number(f, "entries_to_target_per_s", result_per_s(r, N_TX_ENTRIES));
+    report_json_number(f, "entries_from_target_per_s", result_per_s(r, N_RX_ENTRIES));
+    report_json_number(f, "bytes_to_target_per_s", result_per_s(r, N_TX_BYTES));
+    report_json_number(f, "bytes_from_target_per_s",
+                       result_per_s(r, N_RX_BYTES) + result_per_s(r, N_REPLY_BYTES));
+    report_json_number(f, "asked_of_peers_per_s", result_per_s(r, N_ASKED));
     report_json_latency(f, "latency", r);
-    json_number(f, "target_cpu_s", r->target_cpu_s);
-    json_number(f, "target_user_s", r->target_user_s);
-    json_number(f, "target_system_s", r->target_system_s);
-    json_number(f, "owner_cpu_s", r->owner_cpu_s);
-    json_number(f, "owner_share", owner_share(r));
-    json_number(f, "target_rss_kb", (double)r->rss_kb);
-    json_number(f, "target_peak_kb", (double)r->peak_kb);
-    json_number(f, "unsent", (double)r->counts[N_UNSENT]);
-    json_number(f, "links_closed", (double)r->counts[N_CLOSED]);
-    json_number(f, "updates", (double)r->counts[N_UPDATES]);
-    json_number(f, "killed", (double)r->killed_n);
-    json_number(f, "told", (double)r->told_n);
-    json_number(f, "failed", (double)r->failed_n);
-    json_number(f, "suspected", (double)r->suspected_n);
-    json_number(f, "last_fail_s", r->last_fail_s);
-    json_number(f, "own_cpu_s", r->own_cpu_s);
-    json_number(f, "own_busiest_thread", r->busiest);
-    json_number(f, "own_lateness_p999_us", r->late_p999_us);
-    json_number(f, "own_lateness_max_us", r->late_max_us);
-    json_number(f, "others_cpu_cores", r->others);
-    json_number(f, "wrong_answers", (double)r->faults);
-}
-
-static void json_fleet(FILE *f, const struct options *o, const struct result *r)
-{
-    json_number(f, "members", (double)r->formed);
-    json_number(f, "services", o->services);
-    json_number(f, "instance_tags", o->instance_tags);
-    json_number(f, "definitions_sent", (double)r->counts[N_DEFINITIONS]);
-    json_number(f, "changes", (double)r->counts[N_CHANGES]);
-    json_number(f, "cpu_per_change_us", result_cost_us(o, r));
-    json_number(f, "cpu_cores", r->target_cpu_s / r->measured_s);
-    json_number(f, "cpu_cores_without_changes", r->fleet.rest_cores);
-    json_number(f, "visible_changes", (double)r->fleet.timed_n);
-    json_number(f, "visible_p50_ms", r->p50_us / 1000);
-    json_number(f, "visible_p99_ms", r->p99_us / 1000);
-    json_number(f, "queries", (double)r->counts[N_ASKED]);
-    json_number(f, "replies", (double)r->counts[N_REPLIES]);
-    json_number(f, "unanswered", (double)r->counts[N_UNANSWERED]);
-    json_number(f, "reply_p50_us", r->fleet.reply_p50_us);
-    json_number(f, "reply_p99_us", r->fleet.reply_p99_us);
-    json_number(f, "heartbeat_max_ms", r->fleet.heartbeat_max_us / 1000);
-    json_number(f, "own_change_lateness_p99_us", r->fleet.change_late_p99_us);
-    json_number(f, "bus_bytes_from_target_per_s", per_s(r, N_RX_BYTES));
-    json_number(f, "connections", (double)r->counts[N_ACCEPTED]);
-    json_number(f, "referred", (double)r->counts[N_REFERRED]);
-    json_number(f, "retries", (double)r->counts[N_RETRIES]);
-    json_number(f, "accused", (double)r->counts[N_ACCUSED]);
+    report_json_number(f, "target_cpu_s", r->target_cpu_s);
+    report_json_number(f, "target_user_s", r->target_user_s);
+    report_json_number(f, "target_system_s", r->target_system_s);
+    report_json_number(f, "owner_cpu_s", r->owner_cpu_s);
+    report_json_number(f, "owner_share", owner_share(r));
+    report_json_number(f, "target_rss_kb", (double)r->rss_kb);
+    report_json_number(f, "target_peak_kb", (double)r->peak_kb);
+    report_json_number(f, "unsent", (double)r->counts[N_UNSENT]);
+    report_json_number(f, "links_closed", (double)r->counts[N_CLOSED]);
+    report_json_number(f, "updates", (double)r->counts[N_UPDATES]);
+    report_json_number(f, "killed", (double)r->killed_n);
+    report_json_number(f, "told", (double)r->told_n);
+    report_json_number(f, "failed", (double)r->failed_n);
+    report_json_number(f, "suspected", (double)r->suspected_n);
+    report_json_number(f, "last_fail_s", r->last_fail_s);
+    report_json_number(f, "own_cpu_s", r->own_cpu_s);
+    report_json_number(f, "own_busiest_thread", r->busiest);
+    report_json_number(f, "own_lateness_p999_us", r->late_p999_us);
+    report_json_number(f, "own_lateness_max_us", r->late_max_us);
+    report_json_number(f, "others_cpu_cores", r->others);
+    report_json_number(f, "wrong_answers", (double)r->faults);
 }
 
 FILE *report_json_begin(const struct options *o, const struct result *r)
@@ -343,13 +231,14 @@ bool report_json(const struct options *o, const struct result *r)
     if (f == NULL)
         return false;
     fprintf(f, ",\n  \"peer_type\": \"%s\"", o->is_overlay || r->is_fleet ? "hearsayd" : "redis");
-    json_number(f, "peers", o->peers);
-    json_number(f, "links", o->links);
-    json_number(f, "window", o->window);
-    json_number(f, "threads", o->threads);
-    json_number(f, "node_timeout_ms", r->is_fleet ? r->fleet.node_timeout_ms : o->node_timeout_ms);
+    report_json_number(f, "peers", o->peers);
+    report_json_number(f, "links", o->links);
+    report_json_number(f, "window", o->window);
+    report_json_number(f, "threads", o->threads);
+    report_json_number(f, "node_timeout_ms",
+                       r->is_fleet ? r->fleet.node_timeout_ms : o->node_timeout_ms);
     json_numbers(f, o, r);
     if (r->is_fleet)
-        json_fleet(f, o, r);
+        report_fleet_json(f, o, r);
     return report_json_end(f);
 }

@@ -3,8 +3,9 @@
 
 enum count result_counts(const struct options *o, const struct result *r)
 {
-    return r->is_fleet                                            ? N_CHANGES
-           : o->mode == MODE_TOPOLOGY                             ? N_REPLIES
+    if (r->is_fleet)
+        return o->mode == MODE_FLEET && o->rate > 0 ? N_MESSAGES : N_CHANGES;
+    return o->mode == MODE_TOPOLOGY                               ? N_REPLIES
            : o->mode == MODE_PUBLISH || o->mode == MODE_BROADCAST ? N_PUBLISHED
                                                                   : N_ANSWERED;
 }
@@ -12,7 +13,7 @@ enum count result_counts(const struct options *o, const struct result *r)
 const char *result_unit(const struct options *o, const struct result *r)
 {
     if (r->is_fleet)
-        return o->mode == MODE_JOIN ? "joins" : "changes";
+        return o->mode == MODE_JOIN ? "joins" : o->rate > 0 ? "messages" : "changes";
     return o->mode == MODE_TOPOLOGY                               ? "replies"
            : o->mode == MODE_PUBLISH || o->mode == MODE_BROADCAST ? "deliveries"
                                                                   : "PINGs answered";
@@ -39,17 +40,27 @@ void result_set_latencies(struct result *r, const struct histogram_copy *h)
     r->max_us = histogram_quantile(h, 1) / 1000;
 }
 
+double result_per_s(const struct result *r, enum count c)
+{
+    return r->measured_s > 0 ? (double)r->counts[c] / r->measured_s : 0;
+}
+
 double result_rate(const struct options *o, const struct result *r)
 {
-    return r->measured_s > 0 ? (double)r->counts[result_counts(o, r)] / r->measured_s : 0;
+    return result_per_s(r, result_counts(o, r));
+}
+
+double result_cost_each_us(const struct result *r, enum count c)
+{
+    double n = (double)r->counts[c];
+    double cpu_s = r->target_cpu_s - r->fleet.rest_cores * r->measured_s;
+
+    return n > 0 && cpu_s > 0 ? cpu_s * 1e6 / n : 0;
 }
 
 double result_cost_us(const struct options *o, const struct result *r)
 {
-    double n = (double)r->counts[result_counts(o, r)];
-    double cpu_s = r->target_cpu_s - r->fleet.rest_cores * r->measured_s;
-
-    return n > 0 && cpu_s > 0 ? cpu_s * 1e6 / n : 0;
+    return result_cost_each_us(r, result_counts(o, r));
 }
 
 bool result_lacks_answers(const struct result *r)

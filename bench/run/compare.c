@@ -98,13 +98,15 @@ static void stop(pid_t pid)
 
 static struct figures figures_of(const struct options *o, const struct result *r)
 {
+    bool has_relayed = r->counts[N_MESSAGES] > 0;
+
     return (struct figures){
         .rate = result_rate(o, r),
         .cost_us = result_cost_us(o, r),
         .core = r->measured_s > 0 ? r->target_cpu_s / r->measured_s * 100 : 0,
-        .p50_us = r->p50_us,
-        .p99_us = r->p99_us,
-        .p999_us = r->p999_us,
+        .p50_us = has_relayed ? r->relay.p50_us : r->p50_us,
+        .p99_us = has_relayed ? r->relay.p99_us : r->p99_us,
+        .p999_us = has_relayed ? r->relay.p999_us : r->p999_us,
         .rss_mb = (double)r->rss_kb / 1024,
         .peak_mb = (double)r->peak_kb / 1024,
         .joined_s = r->form_s,

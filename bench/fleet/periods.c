@@ -1,0 +1,75 @@
+/* periods.c - lets time pass, and measures what the target and the tool have used meanwhile. */
+#include "fleet.h"
+
+#include <string.h>
+
+void period_start(struct fleet *f, struct period *m)
+{
+    (void)target_usage(&f->target, &m->target);
+    m->began_ns = mono_ns();
+    m->own_s = proc_own_cpu_s();
+    m->busy_s = proc_busy_s();
+    memcpy(m->counts, f->counts, sizeof(m->counts));
+}
+
+void period_read(struct fleet *f, const struct period *m, struct result *r)
+{
+    struct usage u = m->target;
+
+    r->target_known = target_usage(&f->target, &u);
+    r->measured_s = (double)(mono_ns() - m->began_ns) / 1e9;
+    for (uint32_t c = 0; c < COUNTS; c++)
+        r->counts[c] = f->counts[c] - m->counts[c];
+    result_set_usage(r, &m->target, &u, proc_own_cpu_s() - m->own_s, proc_busy_s() - m->busy_s);
+    r->busiest = r->own_cpu_s / r->measured_s;
+    r->rss_kb = u.rss_kb;
+    r->peak_kb = u.peak_kb;
+}
+
+void period_progress(const struct fleet *f, const char *phase, uint64_t n, uint64_t of)
+{
+    if (f->o->progress)
+        fprintf(stderr, "\r%-16s %8llu of %-8llu", phase, (unsigned long long)n,
+                (unsigned long long)of);
+}
+
+bool period_pass(struct fleet *f, const char *phase, uint32_t ms)
+{
+    int64_t began_ns = f->now_ns;
+
+    for (uint32_t done = 0; done < ms && !must_stop(f);) {
+        period_progress(f, phase, done / 1000, ms / 1000);
+        done += ms - done < SAMPLE_MS ? ms - done : SAMPLE_MS;
+        loop_until(f, began_ns + done * NS_PER_MS);
+    }
+    return !must_stop(f);
+}
+
+void period_sample(struct fleet *f, struct sampler *s)
+{
+    struct histogram_copy all = {0}, recent;
+
+    if (f->result->samples_n == SAMPLES_MAX)
+        return;
+    histogram_add(&all, s->histogram);
+    recent = all;
+    histogram_subtract(&recent, &s->last);
+    s->samples[f->result->samples_n++] = (struct sample){
+        .at_s = (float)(f->now_ns - s->began_ns) / 1e9f,
+        .rate = (float)(f->counts[result_counts(f->o, f->result)] - s->last_n) * 1e9f /
+                (float)(f->now_ns - s->last_ns),
+        .p50_us = (float)histogram_quantile(&recent, 0.5) / 1000,
+        .p99_us = (float)histogram_quantile(&recent, 0.99) / 1000,
+    };
+    s->last = all;
+    s->last_ns = f->now_ns;
+    s->last_n = f->counts[result_counts(f->o, f->result)];
+}
+
+void period_sample_from(struct fleet *f, struct sampler *s, const struct period *m)
+{
+    s->last = (struct histogram_copy){0};
+    s->began_ns = s->began_ns != 0 ? s->began_ns : m->began_ns;
+    s->last_ns = m->began_ns;
+    s->last_n = f->counts[result_counts(f->o, f->result)];
+}

@@ -1,0 +1,40 @@
+/* fleet_figures.h - the parts of a result that only a fleet has. */
+#ifndef HEARSAY_BENCH_FLEET_FIGURES_H
+#define HEARSAY_BENCH_FLEET_FIGURES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum { RAMP_STEPS_MAX = 32 }; /* enough to double a rate of 1 up to every limit */
+
+struct fleet_result {
+    double rest_s, rest_cores; /* a period without changes and messages, and its CPU use */
+    double reply_p50_us, reply_p99_us, heartbeat_p50_us, heartbeat_p99_us, heartbeat_max_us;
+    double change_late_p99_us, lag_p99_us; /* the tool's own delay: of changes, and of all loads */
+    uint64_t timed_n;
+    uint32_t node_timeout_ms;
+    bool has_dns;
+};
+
+struct relay_result {
+    uint64_t relayed_n;              /* measured messages that have reached every child */
+    uint64_t lost_n, out_of_order_n; /* deliveries, in the whole run */
+    uint32_t children_n;
+    double p50_us, p99_us, p999_us, max_us;
+};
+
+enum limit { LIMIT_NONE, LIMIT_TARGET, LIMIT_TOOL };
+
+struct ramp_step {
+    uint32_t rate;
+    enum limit limit; /* LIMIT_NONE: the step has held */
+    double p99_us, cpu_cores;
+};
+
+struct ramp_result {
+    uint32_t highest_rate, steps_n;
+    enum limit limited_by;
+    struct ramp_step steps[RAMP_STEPS_MAX];
+};
+
+#endif

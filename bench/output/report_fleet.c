@@ -1,0 +1,164 @@
+/* report_fleet.c - the lines and fields that only the report of a fleet has. */
+#include "bench.h"
+
+static void text_churn(FILE *f, const struct options *o, const struct result *r)
+{
+    fprintf(f, "changes        %llu in %.1f s, %.0f/s\n", (unsigned long long)r->counts[N_CHANGES],
+            r->measured_s, result_per_s(r, N_CHANGES));
+    if (r->fleet.timed_n > 0)
+        report_latency(f, r->fleet.has_dns ? "change to DNS" : "change to list", r);
+    if (r->counts[N_OVERDUE] > 0) {
+        fprintf(f, "overdue        %llu changes that no answer showed within --loss-timeout\n",
+                (unsigned long long)r->counts[N_OVERDUE]);
+    }
+    if (r->fleet.has_dns) {
+        fprintf(f, "DNS            %.0f queries/s, %.0f replies/s, p50 %s  p99 %s\n",
+                result_per_s(r, N_ASKED), result_per_s(r, N_REPLIES),
+                TIME_TEXT(r->fleet.reply_p50_us), TIME_TEXT(r->fleet.reply_p99_us));
+    }
+    if (r->counts[N_UNANSWERED] > 0) {
+        fprintf(f, "unanswered     %llu queries, each of which counts as --loss-timeout\n",
+                (unsigned long long)r->counts[N_UNANSWERED]);
+    }
+    if (result_lacks_answers(r))
+        fputs("               The run has failed, because that is more than 1 % of them.\n", f);
+    if (r->fleet.heartbeat_max_us > 0) {
+        fprintf(f, "heartbeats     p50 %s  max %s\n", TIME_TEXT(r->fleet.heartbeat_p50_us),
+                TIME_TEXT(r->fleet.heartbeat_max_us));
+    }
+    if (r->counts[N_DEFINITIONS] > 0) {
+        fprintf(f, "definitions    %llu fetched by the target, with %u tags per instance\n",
+                (unsigned long long)r->counts[N_DEFINITIONS], o->instance_tags);
+    }
+    if (r->killed_n > 0) {
+        fprintf(f, "mass failure   %llu members; the slowest heartbeat took %.1f ms\n",
+                (unsigned long long)r->killed_n, r->fleet.heartbeat_max_us / 1000);
+    }
+    fprintf(f, "bus traffic    %.1f kB/s to the target, %.1f kB/s from it\n",
+            result_per_s(r, N_TX_BYTES) / 1000, result_per_s(r, N_RX_BYTES) / 1000);
+}
+
+static void text_cpu(FILE *f, const struct options *o, const struct result *r)
+{
+    fprintf(f, "target CPU     %.2f %% of a core, %.2f %% in %.1f s without changes%s",
+            r->target_cpu_s / r->measured_s * 100, r->fleet.rest_cores * 100, r->fleet.rest_s,
+            o->rate > 0 ? " and messages" : "");
+    if (r->counts[result_counts(o, r)] > 0)
+        fprintf(f, ", %.*f us per %s", units_decimals(result_cost_us(o, r)), result_cost_us(o, r),
+                o->rate > 0 ? "message" : "change");
+    fputs("\n", f);
+}
+
+static void text_relay(FILE *f, const struct options *o, const struct result *r)
+{
+    fprintf(
+        f, "published      %.0f messages/s of %u bytes by %u publisher%s, beside %u idle streams\n",
+        result_per_s(r, N_MESSAGES), o->payload_len, o->publishers, o->publishers == 1 ? "" : "s",
+        o->idle_streams);
+    fprintf(f, "relayed        %llu messages to %u children, p50 %s  p99 %s  max %s\n",
+            (unsigned long long)r->relay.relayed_n, r->relay.children_n, TIME_TEXT(r->relay.p50_us),
+            TIME_TEXT(r->relay.p99_us), TIME_TEXT(r->relay.max_us));
+    fprintf(f, "lost           %llu\n", (unsigned long long)r->relay.lost_n);
+    fprintf(f, "out of order   %llu\n", (unsigned long long)r->relay.out_of_order_n);
+}
+
+static void text_ramp(FILE *f, const struct options *o, const struct ramp_result *ramp)
+{
+    static const char *const units[] = {
+        [RAMP_CHURN] = "changes", [RAMP_QUERIES] = "queries", [RAMP_RATE] = "messages"};
+    static const char *const outcomes[] = {"held", "missed by the target", "missed by the tool"};
+    static const char *const causes[] = {"the highest rate of this tool", "limited by the target",
+                                         "limited by the tool, so the target may be faster"};
+
+    for (const struct ramp_step *s = ramp->steps; s < ramp->steps + ramp->steps_n; s++)
+        fprintf(f, "step           %u %s/s: p99 %s, target CPU %.0f %% of a core, %s\n", s->rate,
+                units[o->ramp], TIME_TEXT(s->p99_us), s->cpu_cores * 100, outcomes[s->limit]);
+    fprintf(f, "highest rate   %u %s/s within %s, %s\n", ramp->highest_rate, units[o->ramp],
+            TIME_TEXT(o->within_ms * 1000.0), causes[ramp->limited_by]);
+    fprintf(f, "               The following lines describe %s.\n",
+            ramp->highest_rate > 0 ? "that step" : "the last step");
+}
+
+static void text_rush(FILE *f, const struct options *o, const struct result *r)
+{
+    double joins = (double)r->counts[N_CHANGES];
+
+    report_latency(f, "time to join", r);
+    fprintf(f, "per joiner     %.1f connections, %.1f kB from the target, %.0f us of target CPU\n",
+            (double)r->counts[N_ACCEPTED] / joins, (double)r->counts[N_RX_BYTES] / joins / 1000,
+            result_cost_us(o, r));
+    fprintf(f, "referred       %llu joiners to other members\n",
+            (unsigned long long)r->counts[N_REFERRED]);
+    fprintf(f, "retries        %llu\n", (unsigned long long)r->counts[N_RETRIES]);
+}
+
+void report_fleet_text(FILE *f, const struct options *o, const struct result *r)
+{
+    if (o->mode == MODE_JOIN) {
+        text_rush(f, o, r);
+        return;
+    }
+    if (o->ramp != RAMP_NONE)
+        text_ramp(f, o, &r->ramp);
+    if (o->rate > 0 || o->idle_streams > 0)
+        text_relay(f, o, r);
+    text_churn(f, o, r);
+    if (r->target_known)
+        text_cpu(f, o, r);
+}
+
+static void json_relay(FILE *f, const struct options *o, const struct result *r)
+{
+    report_json_number(f, "publishers", o->publishers);
+    report_json_number(f, "idle_streams", o->idle_streams);
+    report_json_number(f, "payload", o->payload_len);
+    report_json_number(f, "children", r->relay.children_n);
+    report_json_number(f, "published", (double)r->counts[N_MESSAGES]);
+    report_json_number(f, "relayed", (double)r->relay.relayed_n);
+    report_json_number(f, "relay_p50_us", r->relay.p50_us);
+    report_json_number(f, "relay_p99_us", r->relay.p99_us);
+    report_json_number(f, "cpu_per_message_us", result_cost_each_us(r, N_MESSAGES));
+    report_json_number(f, "lost", (double)r->relay.lost_n);
+    report_json_number(f, "out_of_order", (double)r->relay.out_of_order_n);
+}
+
+static void json_ramp(FILE *f, const struct options *o, const struct ramp_result *ramp)
+{
+    static const char *const limits[] = {"none", "target", "tool"};
+
+    report_json_number(f, "within_ms", o->within_ms);
+    report_json_number(f, "highest_rate", ramp->highest_rate);
+    fprintf(f, ",\n  \"limited_by\": \"%s\"", limits[ramp->limited_by]);
+}
+
+void report_fleet_json(FILE *f, const struct options *o, const struct result *r)
+{
+    report_json_number(f, "members", (double)r->formed);
+    report_json_number(f, "services", o->services);
+    report_json_number(f, "instance_tags", o->instance_tags);
+    report_json_number(f, "definitions_sent", (double)r->counts[N_DEFINITIONS]);
+    report_json_number(f, "changes", (double)r->counts[N_CHANGES]);
+    report_json_number(f, "cpu_per_change_us", result_cost_each_us(r, N_CHANGES));
+    report_json_number(f, "cpu_cores", r->target_cpu_s / r->measured_s);
+    report_json_number(f, "cpu_cores_without_changes", r->fleet.rest_cores);
+    report_json_number(f, "visible_changes", (double)r->fleet.timed_n);
+    report_json_number(f, "visible_p50_ms", r->p50_us / 1000);
+    report_json_number(f, "visible_p99_ms", r->p99_us / 1000);
+    report_json_number(f, "queries", (double)r->counts[N_ASKED]);
+    report_json_number(f, "replies", (double)r->counts[N_REPLIES]);
+    report_json_number(f, "unanswered", (double)r->counts[N_UNANSWERED]);
+    report_json_number(f, "reply_p50_us", r->fleet.reply_p50_us);
+    report_json_number(f, "reply_p99_us", r->fleet.reply_p99_us);
+    report_json_number(f, "heartbeat_max_ms", r->fleet.heartbeat_max_us / 1000);
+    report_json_number(f, "own_change_lateness_p99_us", r->fleet.change_late_p99_us);
+    report_json_number(f, "bus_bytes_from_target_per_s", result_per_s(r, N_RX_BYTES));
+    report_json_number(f, "connections", (double)r->counts[N_ACCEPTED]);
+    report_json_number(f, "referred", (double)r->counts[N_REFERRED]);
+    report_json_number(f, "retries", (double)r->counts[N_RETRIES]);
+    report_json_number(f, "accused", (double)r->counts[N_ACCUSED]);
+    report_json_number(f, "overdue", (double)r->counts[N_OVERDUE]);
+    if (o->mode == MODE_FLEET)
+        json_relay(f, o, r);
+    if (o->ramp != RAMP_NONE)
+        json_ramp(f, o, &r->ramp);
+}
