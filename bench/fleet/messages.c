@@ -59,7 +59,10 @@ int messages_open(struct fleet *f)
     }
     t->busy_from = 0;
     t->busy_end = t->streams.publishers_n;
-    return f->o->idle_streams == 0 || period_pass(f, "streams idle, s", STREAM_IDLE_MS) ? 0 : 2;
+    /* The period at rest must lack the work that follows the formation and the first messages. */
+    uint32_t idle_ms = f->o->idle_streams > 0 ? STREAM_IDLE_MS : 0;
+
+    return period_pass(f, "settling, s", (uint32_t)hs_max(f->o->warmup_ms, idle_ms)) ? 0 : 2;
 }
 
 void messages_start(struct fleet *f, uint32_t rate)

@@ -7,16 +7,14 @@ import time
 import lib
 from hosts import HEARSAYD, Case, until
 
-FLEET = ("--fleet", "test", "--cluster-node-timeout", 15000, "--dns-port", "{next}")
+FLEET = ("--fleet", "test", "--cluster-node-timeout", 8000, "--dns-port", "{next}")
 
 
 class Ramp(Case):
     def begin(self, *options):
         node, path = self.node(HEARSAYD, *FLEET, is_local=True), self.directory() / "json"
         bench = self.start(node.target, "--mode", "fleet", "--json", path, *options)
-        # The tool fails one check before it starts its queries.
-        until(lambda: "critical" in str(node.call("HEARSAY", "SERVICES"))
-              if node.info("known_nodes") > 30 else False)
+        until(lambda: node.info("known_nodes") > 30)
         return node, bench, path
 
     def stalled_ramp(self, is_tool_stalled, *options):

@@ -1,0 +1,113 @@
+/* explain_broadcast.c - predicts the hops, the time and the bandwidth of a broadcast.
+ *
+ * A tree follows the shortest paths of a random graph, and enters each zone once. The factors are
+ * fitted to hearsay-sim with 12 to 1,000 members in up to five zones.
+ */
+#include "explain_broadcast.h"
+
+#include "hearsay/wire.h"
+
+#include <stdio.h>
+
+enum {
+    RING_LINKS = 2 * HS_MESH_RINGS,
+    ZONE_LINKS = 2,    /* to the previous and the next member of the same zone */
+    DIRECT_NODES = 13, /* in a cluster with slots up to this size, a message takes one hop */
+    MESSAGE_BYTES = HS_RUN_HDR_LEN + 16, /* a frame of its own, two lengths and a short channel */
+    HOP_US = 750,
+    UPLINK_BYTES = 125000000, /* per second */
+    QUEUED_COPIES = 3,        /* that a relay sends until the slowest path has its copy */
+    BRIEF_BYTES = 38,         /* a frame that announces a position */
+    STANDBY_RATE = 25,        /* such frames per second from a member's standby, at most */
+    LAZY_RATE = 2,            /* and from some other neighbours */
+    FULL_BYTES = 62,          /* a frame with a full announcement, which every link carries */
+    ANNOUNCED_BYTES = 4096,   /* after this much of the stream */
+};
+
+static const double FULL_RATE = 2.5;  /* full announcements per second and link, at most */
+static const double LAZY_LINKS = 1.5; /* of a member, on which the lazy announcements arrive */
+static const double ENTRY_HOPS = 1.4; /* from the publisher into a member's zone */
+static const double DEPTH = 1.45;     /* the deepest member's hops, against the mean */
+static const double ZONED_DEPTH = 1.75;
+
+static double lesser(double a, double b)
+{
+    return a < b ? a : b;
+}
+
+/* The mean distance from one of n members to the others. At each hop, a part of the links leads to
+ * members that have the message already. */
+static double mean_distance(double n, double links)
+{
+    double reached = 0, sum = 0, layer = lesser(links, n - 1);
+
+    for (uint32_t hops = 1; layer >= 0.1; hops++) {
+        reached += layer;
+        sum += layer * hops;
+        double left = n - 1 - reached;
+
+        layer = lesser(layer * (links - 1) * left / n, left);
+    }
+    return reached > 0 ? sum / reached : 0;
+}
+
+static double links_of(const struct conf_broadcast *b)
+{
+    bool is_direct = !b->is_fleet && b->nodes <= DIRECT_NODES;
+
+    return is_direct ? b->nodes - 1 : lesser(b->nodes - 1, RING_LINKS);
+}
+
+static void print_paths(const struct conf_broadcast *b)
+{
+    double zones = b->zones, mean = mean_distance(b->nodes, links_of(b)), depth = DEPTH;
+
+    if (b->zones > 1 && mean > 1) {
+        mean = ENTRY_HOPS + mean_distance(b->nodes / zones, ZONE_LINKS + RING_LINKS / zones);
+        depth = ZONED_DEPTH;
+    }
+    uint32_t deepest = (uint32_t)(mean * depth + 0.5);
+    double sending_us = 1e6 * QUEUED_COPIES * (b->payload + MESSAGE_BYTES) / UPLINK_BYTES;
+
+    printf("  hops to a member             about %.1f\n", mean);
+    printf("  hops to the deepest member   about %u\n", deepest);
+    printf("  time to the last member      about %.1f ms%s\n",
+           deepest * (HOP_US + sending_us) / 1000,
+           b->zones > 1 ? ", plus the delay between two zones" : "");
+}
+
+static void print_bandwidth(const struct conf_broadcast *b)
+{
+    double links = links_of(b), stream = b->rate * (b->payload + MESSAGE_BYTES);
+    double full = FULL_BYTES * lesser(lesser(stream / ANNOUNCED_BYTES, b->rate), FULL_RATE) * links;
+    double lazy = BRIEF_BYTES * lesser(b->rate, LAZY_RATE) * LAZY_LINKS;
+    double announcements = full + lazy + BRIEF_BYTES * lesser(b->rate, STANDBY_RATE);
+    double crossing_part = (b->zones - 1.0) / b->zones;
+
+    printf("  bytes per second and member  about %.0f received, and on average as many sent\n",
+           stream + announcements);
+    printf("  the busiest relay sends      about %.0f bytes per second\n",
+           (links - 1) * stream + announcements);
+    printf("  the publisher sends          about %.0f bytes per second\n",
+           links * stream + announcements);
+    if (b->zones > 1) {
+        printf("  between all zones            about %.0f bytes per second\n",
+               (b->zones - 1) * stream + b->nodes * crossing_part * (full + lazy));
+    }
+    if (links * stream > UPLINK_BYTES)
+        printf("\nThe publisher needs more than 1 Gbit/s for this rate.\n");
+}
+
+void conf_explain_broadcast(const struct conf_broadcast *given)
+{
+    struct conf_broadcast b = *given;
+
+    b.zones = b.zones < b.nodes ? b.zones : b.nodes;
+    printf("\nA broadcast of %.10g messages per second, of %u bytes each, in %u zone%s adds:\n\n",
+           b.rate, b.payload, b.zones, b.zones == 1 ? "" : "s");
+    print_paths(&b);
+    print_bandwidth(&b);
+    printf("\nThe time assumes %.2f ms per hop and 1 Gbit/s per host. The bytes exclude TLS and "
+           "TCP.\n'hearsay-bench --mode fleet --rate N' measures a relay's CPU time.\n",
+           HOP_US / 1000.0);
+}
