@@ -206,17 +206,19 @@ void conn_send_heartbeat(struct worker *w, struct conn *c, uint64_t flags)
 void conn_send_leaf(struct worker *w, struct conn *c)
 {
     struct leaf *leaf = c->leaf;
-    struct out_msg *m = enqueue(w, c, OUT_TREE, sizeof(leaf->frames[0]));
-
-    if (m == NULL)
-        return;
-    uint8_t *frame = leaf->frames[m - c->out];
+    uint8_t frame[sizeof(leaf->frames[0])];
 
     memset(leaf->announcement.lows, 0xff, sizeof(leaf->announcement.lows));
     leaf->announcement.lows[0] = leaf->announcement.next;
-    leaf->announcement.has_key_sum = true; /* so the announcement fills the frame */
-    hs_wire_put_announcement(frame + HS_TREE_HDR_LEN, &leaf->announcement);
-    hs_wire_finish_tree(frame, leaf->received, HS_TREE_KEY_SUMS, m->len);
+    leaf->announcement.has_key_sum = true;
+    uint32_t len =
+        HS_TREE_HDR_LEN + hs_wire_put_announcement(frame + HS_TREE_HDR_LEN, &leaf->announcement);
+    const struct out_msg *m = enqueue(w, c, OUT_TREE, len);
+
+    if (m == NULL)
+        return;
+    hs_wire_finish_tree(frame, leaf->received, HS_TREE_KEY_SUMS, len);
+    memcpy(leaf->frames[m - c->out], frame, len);
     leaf->received = 0;
 }
 
