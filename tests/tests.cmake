@@ -71,7 +71,7 @@ foreach(name net_clients net_links net_secure)
 endforeach()
 
 # tests/SUITE/test_WHAT.py is the test SUITE_WHAT. tests/lib finds the programs through HS_BUILD.
-set(preloads clock_jump exec_probe save_fault slow_log)
+set(preloads clock_jump exec_probe old_kernel save_fault slow_log)
 foreach(name ${preloads})
   add_library(${name} MODULE tests/daemon/${name}.c)
 endforeach()
@@ -94,7 +94,7 @@ foreach(path ${paths})
     list(APPEND env HS_FEW=1)
   endif()
   set(programs hearsayd hearsayctl hearsay-bench ${preloads})
-  if(name STREQUAL daemon_test_explain) # compares its predictions with simulations
+  if(name MATCHES ^daemon_test_explain) # compare their predictions with simulations
     list(APPEND programs hearsay-sim)
   endif()
   hs_test(${name} ${suite} FILE ${path} COMMAND ${HS_PYTHON} ${path} ENV ${env} NEEDS ${programs})

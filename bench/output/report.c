@@ -200,6 +200,7 @@ static void json_numbers(FILE *f, const struct options *o, const struct result *
     report_json_number(f, "own_lateness_max_us", r->late_max_us);
     report_json_number(f, "others_cpu_cores", r->others);
     report_json_number(f, "wrong_answers", (double)r->faults);
+    report_json_number(f, "replies_per_s", result_per_s(r, N_REPLIES));
 }
 
 FILE *report_json_begin(const struct options *o, const struct result *r)

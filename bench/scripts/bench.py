@@ -113,7 +113,7 @@ def all_cases(s: Sizes) -> list[Case]:
         Case("publish", f"PUBLISH flood, {fanout:,} peers",
              Load("publish", fanout, ("--full-rate", *s.publish), 2000),
              (TAIL, CPU._replace(title="CPU per delivery, µs"))),
-        Case("broadcast", f"PUBLISH among {s.broadcast.nodes:,} real nodes, hearsayd with a key",
+        Case("broadcast", f"PUBLISH among {s.broadcast.nodes:,} real nodes, all encrypted",
              s.broadcast,
              (Measure("CPU per message and node at 1,000 B, µs", reported("cpu_us_1000")),
               Measure("CPU per message and node at 100 B, µs", reported("cpu_us_100")),

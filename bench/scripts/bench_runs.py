@@ -16,6 +16,7 @@ BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build")).resolve()
 TOOL = str(BUILD / "hearsay-bench")
 CORES = sorted(os.sched_getaffinity(0))
 SLOTS = 16384
+BUS_OFFSET = 10000  # from a client port to its bus port
 RUN_S = 300  # the limit of one run
 
 Figures = dict[str, float]
@@ -86,7 +87,7 @@ def free_ports() -> Iterator[int]:
     for port in itertools.cycle(range(21000, 22700)):
         with contextlib.suppress(OSError):
             socket.create_server(("127.0.0.1", port)).close()
-            socket.create_server(("127.0.0.1", port + 10000)).close()
+            socket.create_server(("127.0.0.1", port + BUS_OFFSET)).close()
             yield port
 
 
@@ -108,6 +109,8 @@ def started(server: Server, timeout_ms: int, cores: Sequence[int],
     port = next(PORTS)
     words = ["--echo", str(port)] if server == ECHO else [
         "--port", str(port), "--bind", "127.0.0.1", "--cluster-node-timeout", str(timeout_ms)]
+    if "--tls-cluster" in options:  # clients keep the plain port
+        words += ["--tls-port", str(next(PORTS)), "--cluster-port", str(port + BUS_OFFSET)]
     if server not in (ECHO, HEARSAYD):  # Redis counts bus links as clients
         words += ["--cluster-enabled", "yes", "--save", "", "--maxclients", "19000"]
     with tempfile.TemporaryDirectory(prefix="hearsay-bench-") as directory:
@@ -156,18 +159,32 @@ def measure(server: Server, load: Load, log: pathlib.Path, options: Sequence[str
         return figures
 
 
+def encryption(server: Server, folder: pathlib.Path) -> list[str]:
+    """The options that encrypt the bus: a shared key for hearsayd, and TLS for other servers."""
+    key, cert = folder / "key", folder / "cert"
+    key.touch(mode=0o600)
+    if server == HEARSAYD:
+        key.write_bytes(subprocess.check_output([BUILD / "hearsayctl", "keygen"]))
+        return ["--cluster-key-file", str(key)]
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
+                    "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=bench", "-keyout", key,
+                    "-out", cert], check=True, capture_output=True)
+    return ["--tls-cluster", "yes", "--tls-cert-file", str(cert), "--tls-key-file", str(key),
+            "--tls-ca-cert-file", str(cert)]
+
+
 def form(stack: contextlib.ExitStack, server: Server, size: int,
-         our_options: Sequence[str] = ()) -> list[Node]:
+         bus_options: Sequence[str] = ()) -> list[Node]:
     """Starts a cluster of masters with equal shares of the slots."""
-    options = (("--reactors", "1", *our_options) if server == HEARSAYD
-               else ("--maxclients", str(4 * size + 200)))
+    options = (*bus_options, *(("--reactors", "1") if server == HEARSAYD
+                               else ("--maxclients", str(4 * size + 200))))
     nodes = [stack.enter_context(started(server, 15000, CORES, options)) for _ in range(size)]
     for i, node in enumerate(nodes):
         call(node.port, f"CLUSTER SET-CONFIG-EPOCH {i + 1}")
         call(node.port, f"CLUSTER ADDSLOTSRANGE {i * SLOTS // len(nodes)} "
                         f"{(i + 1) * SLOTS // len(nodes) - 1}")
     for node in nodes[1:]:
-        call(node.port, f"CLUSTER MEET 127.0.0.1 {nodes[0].port}")
+        call(node.port, f"CLUSTER MEET 127.0.0.1 {nodes[0].port} {nodes[0].port + BUS_OFFSET}")
     for node in nodes:
         until(lambda: field(call(node.port, "CLUSTER INFO"), "cluster_slots_ok") == SLOTS
               and " disconnected" not in call(node.port, "CLUSTER NODES"), "the cluster to form",
@@ -212,9 +229,8 @@ def measure_broadcast(server: Server, size: int, messages: int, settle_s: float,
 
     figures, receipts = {}, messages * (size - 1)
     with contextlib.ExitStack() as stack:
-        key = stack.enter_context(tempfile.NamedTemporaryFile())
-        subprocess.run([BUILD / "hearsayctl", "keygen"], stdout=key, check=True)
-        nodes = form(stack, server, size, ("--cluster-key-file", key.name))
+        folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        nodes = form(stack, server, size, encryption(server, folder))
         time.sleep(settle_s)
         for length in (1000, 100):
             cpu_ms, wire = activity(nodes)[2], loopback_bytes()

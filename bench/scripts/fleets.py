@@ -5,19 +5,25 @@
     fleets.py news [MEMBERS]     the time until a change is everywhere (200)
     fleets.py serf [MEMBERS]     real members beside Serf agents (100); needs serf and nftables
     fleets.py nats [MEMBERS]     a broadcast beside NATS (30); needs nats-server
+    fleets.py relay [PEERS]      the broadcasts that one member relays among emulated members (5000)
+    fleets.py publisher [PEERS...]   a publisher among emulated peers, beside Valkey (1000 5000)
     fleets.py dns                DNS answers beside gdnsd; needs gdnsd, dnsperf and bind9-dnsutils
 
-Every fleet has a key. The other programs are Debian packages. Each cell has the median and the
-range of the rounds. A ratio divides the first by the second column, round by round.
+Every fleet has a key. `publisher` uses a cluster with slots, without encryption, and the Valkey of
+`tools/dev peers`. The other programs are Debian packages. Each cell has the median and the range of
+the rounds. A ratio divides the first by the second column, round by round.
 """
 import argparse
 import pathlib
+import resource
 import subprocess
 import sys
 
 import fleet_dns
 import fleet_nats
 import fleet_news
+import fleet_publisher
+import fleet_relay
 import fleet_serf
 import fleet_sizes
 from bench_runs import BUILD, ROOT, Failure
@@ -26,6 +32,8 @@ from rounds import write_page
 
 VERBS = {"sizes": (fleet_sizes.measure, [1000, 16000]), "news": (fleet_news.measure, [200]),
          "serf": (fleet_serf.measure, [100]), "nats": (fleet_nats.measure, [30]),
+         "relay": (fleet_relay.measure, [5000]),
+         "publisher": (fleet_publisher.measure, [1000, 5000]),
          "dns": (fleet_dns.measure, [1])}
 
 
@@ -37,6 +45,7 @@ def main() -> None:
     p.add_argument("--serf", default="serf", metavar="PROGRAM")
     p.add_argument("--nats", default="/usr/sbin/nats-server", metavar="PROGRAM")
     p.add_argument("--gdnsd", default="/usr/sbin/gdnsd", metavar="PROGRAM")
+    p.add_argument("--valkey", default=f"{ROOT}/peers/valkey-9.1/valkey-server", metavar="PROGRAM")
     p.add_argument("--rounds", type=int, default=3)
     p.add_argument("--listing-seconds", type=float, default=25, metavar="S",
                    help="the time for all listings among 16,000 members (25)")
@@ -53,6 +62,8 @@ def main() -> None:
     options.sizes = options.sizes or default_sizes
     options.nodes = options.sizes[0]
     enter_namespaces()
+    hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     text = measure(options)
     print(text)
     write_page(options.page, options.verb, text)

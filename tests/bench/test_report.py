@@ -160,6 +160,9 @@ class Program(unittest.TestCase):
         for verb, sizes, row, cells_n, *programs in (
                 ("sizes", ("100", "200"), "During a listing: slowest heartbeat, ms", 3),
                 ("news", ("12",), "Five joins a second: slowest, s", 1),
+                ("relay", ("20",), "Flood of 100 B: messages per second", 1),
+                ("publisher", ("70", "--valkey", "redis-server"),
+                 "Messages of 1,000 B per second, 70 emulated peers", 3),
                 ("serf", ("12",), "A lost host is detected, s", 3, "serf", "nft"),
                 ("nats", ("12",), "Messages per second", 3, "/usr/sbin/nats-server"),
                 ("dns", (), "CPU per answer at saturation, µs", 3, "/usr/sbin/gdnsd", "dnsperf")):
@@ -181,6 +184,13 @@ class Program(unittest.TestCase):
         self.assertRegex(self.page.read_text(), r"\| A zone has failed, s( \| [3-9]\.\d){2} \|")
         self.assertRegex(self.page.read_text(),
                          r"\| A change under churn \(p99\), s( \| 0\.0\d+){2} \|")
+
+    def test_the_simulated_reach_has_a_column_for_each_size(self):
+        self.page.write_text("<!-- reach -->old<!-- end reach -->\n")
+        subprocess.run([sys.executable, ROOT / "bench/scripts/reach.py", "30", "60",
+                        "--page", self.page], check=True, timeout=200)
+        self.assertRegex(self.page.read_text(),
+                         r"\| Time to the last member, p50, ms( \| [2-9]\.\d){2} \|")
 
     def test_scaling_has_a_row_for_each_number_of_reactors(self):
         text = subprocess.check_output([*self.command, "scaling", "20"], text=True, timeout=120)

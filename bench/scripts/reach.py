@@ -1,0 +1,61 @@
+#!/usr/bin/env python3
+"""Simulates a broadcast in fleets, and rewrites a table of docs/reference/performance.md.
+
+    reach.py 100 1000 5000
+
+One member publishes 100 messages in a fleet at rest. Hosts are at least 1 ms apart. A run fails if
+a member misses a message. Time and memory grow with the square of the size.
+"""
+import argparse
+import json
+import pathlib
+import subprocess
+import sys
+import tempfile
+
+from bench_runs import BUILD, ROOT, Figures
+from bench_table import short, table
+from rounds import write_page
+
+ROWS = {"Time to the last member, p50, ms": "reach_p50_ms",
+        "Time to the last member, p99, ms": "reach_p99_ms",
+        "Hops to a member, mean": "hops_mean", "Hops to the deepest member": "hops_max",
+        "Copies per message and member": "copies"}
+
+
+def simulate(nodes: int) -> Figures:
+    """The first message builds the tree, and is not measured."""
+    publish = f"publish 1 from {nodes // 2}"
+    with tempfile.NamedTemporaryFile(prefix="hearsay-reach-") as out:
+        subprocess.run([BUILD / "hearsay-sim", "--quiet", "--json", out.name, "--story",
+                        f"nodes {nodes}; fleet 1h; timeout 3s; at 0s slow all by 850us; "
+                        f"at 30s expect listed; {publish}; at 35s measure; "
+                        f"at 35s every 50ms until 39950ms {publish}; "
+                        "at 41s expect complete to all"], check=True)
+        figures: Figures = json.loads(pathlib.Path(out.name).read_text())
+    return figures
+
+
+def main() -> None:
+    p = argparse.ArgumentParser(description=__doc__,
+                                formatter_class=argparse.RawDescriptionHelpFormatter)
+    p.add_argument("sizes", type=int, nargs="+", metavar="MEMBERS")
+    p.add_argument("--page", type=pathlib.Path, default=ROOT / "docs/reference/performance.md")
+    options = p.parse_args()
+    if min(options.sizes) < 12:
+        p.error("use at least 12 members")
+    if "<!-- end reach -->" not in options.page.read_text():
+        p.error(f"{options.page} has no place for the table 'reach'")
+    results = {nodes: simulate(nodes) for nodes in sorted(options.sizes)}
+    text = table(["", *(f"{nodes:,} simulated members" for nodes in results)],
+                 ([title, *(short(figures[name]) for figures in results.values())]
+                  for title, name in ROWS.items()))
+    print(text)
+    write_page(options.page, "reach", text)
+
+
+if __name__ == "__main__":
+    try:
+        main()
+    except (OSError, subprocess.SubprocessError) as error:
+        sys.exit(f"reach.py: {error}")
