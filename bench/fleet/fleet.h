@@ -255,7 +255,7 @@ void messages_settle(struct fleet *f, struct relay_result *r);
 /* Waits until the target's members, hash and services equal the roster, or counts a fault. */
 void audit_run(struct fleet *f);
 
-/* ---- load.c ---- */
+/* ---- fleet_load.c ---- */
 
 /* Warms up and measures under f->load. Only the queries continue afterwards. */
 int load_measure(struct fleet *f, struct sampler *s);

@@ -14,14 +14,14 @@ enum {
     ZONE_LINKS = 2,    /* to the previous and the next member of the same zone */
     DIRECT_NODES = 13, /* in a cluster with slots up to this size, a message takes one hop */
     MESSAGE_BYTES = HS_RUN_HDR_LEN + 16, /* a frame of its own, two lengths and a short channel */
-    HOP_US = 750,
-    UPLINK_BYTES = 125000000, /* per second */
-    QUEUED_COPIES = 3,        /* that a relay sends until the slowest path has its copy */
-    BRIEF_BYTES = 38,         /* a frame that announces a position */
-    STANDBY_RATE = 25,        /* such frames per second from a member's standby, at most */
-    LAZY_RATE = 2,            /* and from some other neighbours */
-    FULL_BYTES = 62,          /* a frame with a full announcement, which every link carries */
-    ANNOUNCED_BYTES = 4096,   /* after this much of the stream */
+    HOP_US = 1100,                       /* to the last member, for each hop of the mean path */
+    UPLINK_BYTES = 125000000,            /* per second */
+    QUEUED_COPIES = 4,                   /* that the relays of the slowest path send, likewise */
+    BRIEF_BYTES = 38,                    /* a frame that announces a position */
+    STANDBY_RATE = 25,      /* such frames per second from a member's standby, at most */
+    LAZY_RATE = 2,          /* and from some other neighbours */
+    FULL_BYTES = 62,        /* a frame with a full announcement, which every link carries */
+    ANNOUNCED_BYTES = 4096, /* after this much of the stream */
 };
 
 static const double FULL_RATE = 2.5;  /* full announcements per second and link, at most */
@@ -71,8 +71,7 @@ static void print_paths(const struct conf_broadcast *b)
 
     printf("  hops to a member             about %.1f\n", mean);
     printf("  hops to the deepest member   about %u\n", deepest);
-    printf("  time to the last member      about %.1f ms%s\n",
-           deepest * (HOP_US + sending_us) / 1000,
+    printf("  time to the last member      about %.1f ms%s\n", mean * (HOP_US + sending_us) / 1000,
            b->zones > 1 ? ", plus the delay between two zones" : "");
 }
 
@@ -107,7 +106,6 @@ void conf_explain_broadcast(const struct conf_broadcast *given)
            b.rate, b.payload, b.zones, b.zones == 1 ? "" : "s");
     print_paths(&b);
     print_bandwidth(&b);
-    printf("\nThe time assumes %.2f ms per hop and 1 Gbit/s per host. The bytes exclude TLS and "
-           "TCP.\n'hearsay-bench --mode fleet --rate N' measures a relay's CPU time.\n",
-           HOP_US / 1000.0);
+    printf("\nThe time assumes a local network with 1 Gbit/s per host. The bytes exclude TLS and "
+           "TCP.\n'hearsay-bench --mode fleet --rate N' measures a relay's CPU time.\n");
 }

@@ -21,13 +21,15 @@ class Ramp(Case):
         """One process runs for a tenth of the time, so every step misses --within."""
         node, bench, path = self.begin("--within", "200ms", "--duration", "1s", *options)
         process = bench if is_tool_stalled else node.process
-        for _ in lib.during(60):
+
+        def stall():
             process.send_signal(signal.SIGSTOP)
             time.sleep(0.45)
             process.send_signal(signal.SIGCONT)
             time.sleep(0.05)
-            if bench.poll() is not None:
-                break
+            return bench.poll() is not None
+
+        lib.wait_until(stall, 90, pause_s=0)
         bench.communicate(timeout=1)
         run = json.loads(path.read_text())
         return run["highest_rate"], run["limited_by"], run["wrong_answers"]

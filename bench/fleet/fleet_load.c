@@ -1,4 +1,4 @@
-/* load.c - one period of changes, queries and messages, and its figures. */
+/* fleet_load.c - one period of changes, queries and messages, and its figures. */
 #include "fleet.h"
 
 enum { KILL_AFTER_MS = 1000 }; /* of measuring, so that the plot shows a healthy fleet first */
