@@ -12,6 +12,6 @@ struct conf_broadcast {
 };
 
 /* Prints the hops, the time and the bandwidth to standard output. */
-void conf_explain_broadcast(const struct conf_broadcast *b);
+void conf_explain_broadcast(const struct conf_broadcast *given);
 
 #endif
