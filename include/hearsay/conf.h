@@ -198,7 +198,9 @@ enum { HS_CONF_FILES_MAX = 16, HS_CONF_FILE_LEN = 512, HS_CONF_ROWS_MAX = 160 };
 struct hs_conf_workload {
     double services, tags; /* instances per member, and tags per instance */
     double churn, queries; /* changes in the fleet, and DNS queries to this member, per second */
-    bool is_given, has_queries; /* on the command line: any of these, and `queries` */
+    bool is_given, has_queries;  /* on the command line: any of these, and `queries` */
+    double rate, payload, zones; /* of a broadcast; messages per second, or 0 for none */
+    bool has_broadcast;          /* on the command line: any of these three */
 };
 
 /* The outcome of hs_conf_load(). */

@@ -88,7 +88,10 @@ static int explain_option(struct conf_loader *l, int argc, char **argv)
                                        {"--services", 0, HS_INSTANCES_MAX, &w->services, false},
                                        {"--instance-tags", 0, 16, &w->tags, false},
                                        {"--churn", 0, 100000, &w->churn, false},
-                                       {"--queries", 0, 1000000, &w->queries, false}};
+                                       {"--queries", 0, 1000000, &w->queries, false},
+                                       {"--rate", 0, 100000000, &w->rate, false},
+                                       {"--payload", 1, 1000000, &w->payload, true},
+                                       {"--zones", 1, 100, &w->zones, true}};
     size_t n = strcspn(argv[0], "=");
     bool has_value = argv[0][n] == '=';
     const char *text = has_value ? argv[0] + n + 1 : argc > 1 ? argv[1] : "";
@@ -98,7 +101,10 @@ static int explain_option(struct conf_loader *l, int argc, char **argv)
         if (!explain_number(l, &rows[i], text))
             return -1;
         l->r->explain_nodes = (uint32_t)nodes;
-        w->is_given = w->is_given || rows[i].to != &nodes;
+        bool is_broadcast =
+            rows[i].to == &w->rate || rows[i].to == &w->payload || rows[i].to == &w->zones;
+        w->has_broadcast = w->has_broadcast || is_broadcast;
+        w->is_given = w->is_given || (rows[i].to != &nodes && !is_broadcast);
         w->has_queries = w->has_queries || rows[i].to == &w->queries;
         return has_value ? 1 : 2;
     }
@@ -125,7 +131,8 @@ static int mode(struct conf_loader *l, int argc, char **argv)
 
 static bool options(struct conf_loader *l, int argc, char **argv)
 {
-    l->r->workload = (struct hs_conf_workload){.services = 3, .churn = 10, .queries = 100};
+    l->r->workload = (struct hs_conf_workload){
+        .services = 3, .churn = 10, .queries = 100, .payload = 64, .zones = 1};
     for (int i = 0; i < argc;) {
         int used = mode(l, argc - i, argv + i);
         if (used == 0 && strncmp(argv[i], "--", 2) != 0)
@@ -144,6 +151,8 @@ static bool options(struct conf_loader *l, int argc, char **argv)
     if (l->r->mode == HS_CONF_RUN && l->r->explain_nodes != 0)
         return conf_refuse(
             l, "--nodes goes with --explain; to size a running node, set cluster-nodes-max");
+    if (l->r->mode == HS_CONF_RUN && l->r->workload.has_broadcast)
+        return conf_refuse(l, "--rate, --payload and --zones go with --explain");
     if (l->r->mode == HS_CONF_RUN && l->r->workload.is_given)
         return conf_refuse(l, "--instance-tags, --services, --churn and --queries go with "
                               "--explain; to announce a service, use --service");

@@ -10,6 +10,7 @@
  * digest once there are many, and name fewer: that is shown beside it.
  */
 #include "conf_int.h"
+#include "explain_broadcast.h"
 
 #include <stdio.h>
 
@@ -227,6 +228,11 @@ void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes,
         print_fleet(c, nodes, w);
     else
         print_cluster(c, nodes);
+    if (w->rate > 0)
+        conf_explain_broadcast(&(struct conf_broadcast){
+            nodes, (uint32_t)w->zones, (uint32_t)w->payload, w->rate, hs_conf_is_fleet(c)});
+    else if (w->has_broadcast)
+        printf("\nThis estimate ignores --payload and --zones, because no --rate is set.\n");
     if (!hs_conf_is_fleet(c) && w->is_given)
         printf("\nThis estimate ignores --services, --instance-tags, --churn and --queries, "
                "because they "
