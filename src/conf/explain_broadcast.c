@@ -81,6 +81,7 @@ static void print_bandwidth(const struct conf_broadcast *b)
     double full = FULL_BYTES * lesser(lesser(stream / ANNOUNCED_BYTES, b->rate), FULL_RATE) * links;
     double lazy = BRIEF_BYTES * lesser(b->rate, LAZY_RATE) * LAZY_LINKS;
     double announcements = full + lazy + BRIEF_BYTES * lesser(b->rate, STANDBY_RATE);
+    /* Of a member's links, only one carries announcements into other zones. */
     double crossing_part = (b->zones - 1.0) / b->zones;
 
     printf("  bytes per second and member  about %.0f received, and on average as many sent\n",
@@ -91,7 +92,8 @@ static void print_bandwidth(const struct conf_broadcast *b)
            links * stream + announcements);
     if (b->zones > 1) {
         printf("  between all zones            about %.0f bytes per second\n",
-               (b->zones - 1) * stream + b->nodes * crossing_part * (full + lazy));
+               (b->zones - 1) * stream +
+                   b->nodes * crossing_part * (full / links + lazy / LAZY_LINKS));
     }
     if (links * stream > UPLINK_BYTES)
         printf("\nThe publisher needs more than 1 Gbit/s for this rate.\n");

@@ -386,6 +386,7 @@ bool view_replaced(struct hs_sim *s, char *why, size_t n);
 uint32_t view_master_of(struct hs_sim *s, uint32_t i);
 bool view_is_master(struct hs_sim *s, uint32_t i);
 uint32_t view_flags(struct hs_sim *s, uint32_t by, uint32_t about);
+bool view_is_member(const struct hs_sim *s, uint32_t i);
 uint32_t view_known(const struct hs_sim *s, uint32_t i);
 
 /* patches.c */

@@ -115,7 +115,7 @@ void broadcasts_published(struct hs_sim *s, uint32_t i, uint32_t number)
     *m = (struct broadcast){i, number, .published_at = s->now, .reached_at = s->now};
     *place_of(b, i, number) = ++b->n;
     for (uint32_t k = 0; k < s->n; k++) {
-        arrivals[k].is_receiver = arrivals[k].is_missing = k != i && pubsub_is_member(s, k);
+        arrivals[k].is_receiver = arrivals[k].is_missing = k != i && view_is_member(s, k);
         m->receivers_n += arrivals[k].is_receiver;
     }
     m->missing_n = m->receivers_n;

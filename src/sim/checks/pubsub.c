@@ -11,11 +11,6 @@ enum {
     AGE_US = 1000000, /* a younger message may still be on its way */
 };
 
-bool pubsub_is_member(struct hs_sim *s, uint32_t i)
-{
-    return s->nodes[i].running && view_known(s, i) > 1;
-}
-
 /* The running nodes are owed every message of a publisher's new process. */
 static void begin_process(struct hs_sim *s, uint32_t from)
 {
@@ -25,12 +20,12 @@ static void begin_process(struct hs_sim *s, uint32_t from)
         p->receipts = hs_alloc(s->n * sizeof(*p->receipts));
         HS_ASSERT(p->receipts != NULL);
         for (uint32_t i = 0; i < s->n; i++)
-            p->receipts[i].is_late = !pubsub_is_member(s, i);
+            p->receipts[i].is_late = !view_is_member(s, i);
     }
     p->life = s->nodes[from].life;
     p->first = p->last + 1;
     for (uint32_t i = 0; i < s->n; i++)
-        p->receipts[i].due = pubsub_is_member(s, i) ? p->first : 0;
+        p->receipts[i].due = view_is_member(s, i) ? p->first : 0;
 }
 
 static void number_next(struct hs_sim *s, uint32_t i, uint8_t body[SMALL_LEN])

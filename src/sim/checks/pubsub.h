@@ -35,7 +35,6 @@ struct hs_publish pubsub_next(struct hs_sim *s, uint32_t i, uint32_t len);
 void pubsub_missed(struct hs_sim *s, uint32_t i, const struct hs_action *note);
 bool pubsub_balanced(const struct hs_sim *s, const uint8_t *receivers, char *why, size_t n);
 void pubsub_delivered(struct hs_sim *s, uint32_t i, const struct hs_event *ev, uint32_t skipped_n);
-bool pubsub_is_member(struct hs_sim *s, uint32_t i);
 void pubsub_started(struct hs_sim *s, uint32_t i);
 void pubsub_fault(struct hs_sim *s);
 bool pubsub_complete(const struct hs_sim *s, const uint8_t *receivers, char *why, size_t n);

@@ -80,6 +80,11 @@ uint32_t view_known(const struct hs_sim *s, uint32_t i)
     return nodes;
 }
 
+bool view_is_member(const struct hs_sim *s, uint32_t i)
+{
+    return s->nodes[i].running && view_known(s, i) > 1;
+}
+
 uint32_t view_master_of(struct hs_sim *s, uint32_t i)
 {
     const struct hs_topo *t = view_of(s, i);

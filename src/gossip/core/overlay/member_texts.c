@@ -79,9 +79,3 @@ struct member_texts core_texts_of(const struct hs_core *c, uint32_t ix)
                                  .client_tls_port = n->client_tls_port,
                                  .is_drained = core_services_of(c, ix)->is_drained};
 }
-
-/* Nodes without a zone count as one zone. */
-bool core_shares_zone(const struct hs_core *c, uint32_t ix)
-{
-    return strcmp(core_texts_of(c, ix).zone, c->conf.zone) == 0;
-}

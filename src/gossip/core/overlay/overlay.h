@@ -69,7 +69,6 @@ struct member_texts {
 enum texts_fault core_texts_check(const struct hs_record_fields *f);
 struct member_texts core_texts_of_record(const struct hs_record_fields *f, enum texts_fault fault);
 struct member_texts core_texts_of(const struct hs_core *c, uint32_t ix);
-bool core_shares_zone(const struct hs_core *c, uint32_t ix);
 
 /* member_tags.c */
 const char *core_tags_of(const struct hs_core *c, uint32_t ix);
@@ -78,6 +77,9 @@ uint32_t core_tags_stamp(const struct hs_core *c, uint32_t ix);
 void core_tags_store(struct hs_core *c, uint16_t ix, const char *text, uint32_t stamp);
 void core_tags_restamp(struct hs_core *c);
 void core_tags_reserve(struct hs_core *c, uint16_t ix);
+
+/* member_zone.c */
+bool core_shares_zone(const struct hs_core *c, uint32_t ix);
 
 /* mesh_entries.c */
 uint64_t core_entry_hash(const struct entry *e);

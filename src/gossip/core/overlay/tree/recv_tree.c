@@ -1,4 +1,4 @@
-/* recv_tree.c - receives message batches (runs), announcements and numbered PUBLISH frames. */
+/* recv_tree.c - receives tree frames: a peer's acknowledgements and announcements. */
 #include "tree.h"
 
 /* Batches dropped from a full send queue are never acknowledged. If a peer requests messages after
@@ -10,108 +10,6 @@ void core_tree_ignored(struct hs_core *c, const struct hs_view *v)
 {
     if (c->mesh.tree != NULL && v->type == HS_MSG_TREE)
         c->mesh.tree->has_ignored = true;
-}
-
-/* A long frame delays the heartbeats behind it. Its bytes show that the peer is alive, and the
- * reply shows the peer that this node is alive. */
-void core_tree_receiving(struct hs_core *c, struct hs_link l)
-{
-    const struct link *link = core_link(c, l);
-    struct tree *t = c->mesh.tree;
-    uint32_t peer = t == NULL || link == NULL ? NO_PEER : tree_peer_of(t, link->node);
-
-    if (peer == NO_PEER || t->streams_n == 0)
-        return;
-    t->peers[peer].received_at = c->now.mono.ms;
-    edit_cold(c, link->node)->data_received[link->outbound] = c->now.mono.ms;
-    t->peers[peer].owes_receiving = (t->modern & peer_bit(peer)) != 0;
-    t->urgent |= peer_bit(peer);
-}
-
-static void acknowledge(struct tree *t, uint32_t peer, uint32_t len)
-{
-    t->peers[peer].received += len + HS_RUN_COST;
-    if (t->peers[peer].received >= ACK_BYTES && !t->has_backlog)
-        t->urgent |= peer_bit(peer);
-}
-
-/* Whether this node published the stream before a restart, and so has delivered it. A stream with
- * this node's ID may instead come from a clone. */
-static bool is_echo(const struct hs_core *c, const struct stream *s)
-{
-    return !core_may_have_clones(c) && s->key == tree_key_of(c, SELF);
-}
-
-/* Stores, forwards and delivers a batch that contains the next expected message. */
-static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *run,
-                     const struct hs_event *ev)
-{
-    const struct hs_view *v = ev->msg;
-    uint64_t end = run->first + run->messages_n;
-
-    /* If this node disables the sparse mesh, a version 1.3 publisher sends it a direct copy. */
-    if (s->has_tickets) {
-        tree_ticket_read(c, s, v);
-    } else if ((run->is_sole_copy || core_mesh_is_enabled(c)) && !is_echo(c, s)) {
-        core_act(c, HS_ACT_DELIVER)->number = (int64_t)(s->next - run->first);
-        c->received[HS_MSG_PUBLISH] += end - s->next;
-    }
-    s->stable = run->stable > s->stable ? run->stable : s->stable;
-    uint8_t *stored = tree_buffer_append(c, s, v->len, end, run->messages_n);
-
-    if (ev->caller_stores)
-        core_act(c, HS_ACT_STORE)->off = (uint32_t)(stored - c->mesh.tree->bytes);
-    else
-        memcpy(stored, v->frame, v->len);
-    tree_stream_advance(c, s, end, v->len);
-    if (run->is_marked) {
-        tree_pace_mark(s);
-        tree_pace_report(c, s, false);
-    }
-}
-
-void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_event *ev)
-{
-    const struct hs_view *v = ev->msg;
-    struct tree *t = c->mesh.tree;
-    uint32_t peer = tree_peer_of(t, sender);
-    struct hs_run run;
-
-    if (peer == NO_PEER)
-        return;
-    acknowledge(t, peer, v->len);
-    t->peers[peer].received_at = c->now.mono.ms;
-    hs_wire_run(v, &run);
-    struct stream *s = tree_stream_find(t, run.key);
-    uint64_t end = run.first + run.messages_n;
-
-    if (s == NULL || is_own(t, s) || s->incarnation != run.incarnation)
-        return;
-    struct edge *e = &s->edges[peer];
-
-    e->next = end > e->next ? end : e->next;
-    if (end <= s->next) {
-        c->counters[COUNT_tree_duplicates] += run.messages_n;
-        return;
-    }
-    if (ev->cannot_deliver && !s->has_tickets) {
-        COUNT(c, tree_runs_refused);
-        s->may_skip = false;
-        tree_parent_offered(c, s, peer);
-        return;
-    }
-    if (peer == s->parent && s->may_skip) {
-        tree_stream_skip(c, s, run.first);
-        s->may_skip = false;
-    }
-    if (run.first <= s->next) {
-        tree_parent_delivers(c, s, peer, end);
-        take_run(c, s, &run, ev);
-    } else if (peer == s->parent) {
-        e->oldest = run.first;
-        tree_parent_drop(c, s);
-        tree_parent_offered(c, s, peer);
-    }
 }
 
 /* Decides from which message this node starts to receive a newly discovered stream. */
@@ -357,50 +255,4 @@ void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_event *e
         read_announcement(c, peer, &a);
     tree_pace_watch(c);
     tree_peer_review(c, peer);
-}
-
-/* Stores a directly received PUBLISH, so that this node can forward it down the tree. */
-static void store_direct(struct hs_core *c, struct stream *s, const struct hs_publish *message)
-{
-    struct hs_run run = {
-        .key = s->key, .incarnation = s->incarnation, .first = s->next, .messages_n = 1};
-    uint32_t len = HS_RUN_HDR_LEN + hs_wire_body_len(message);
-
-    if (len > BLOCK_BYTES) {
-        s->oldest = ++s->next;
-        return;
-    }
-    hs_wire_build_run(tree_buffer_append(c, s, len, s->next + 1, 1), &run, message);
-    tree_stream_advance(c, s, s->next + 1, len);
-}
-
-/* A message can arrive twice: directly from its publisher, and through the broadcast tree. Returns
- * true if the tree has delivered, or will deliver, this direct PUBLISH. */
-bool core_tree_is_duplicate(struct hs_core *c, uint16_t sender, const struct hs_view *v)
-{
-    if (c->mesh.tree == NULL || v->type != HS_MSG_PUBLISH || (v->marks & HS_VIEW_LIGHT) != 0 ||
-        hs_wire_marks(v->frame).mesh != HS_MESH_SPARSE)
-        return false;
-    uint64_t incarnation = hs_get64(v->frame + HS_OFF_PUBLISH_INCARNATION);
-    uint64_t end = hs_wire_publish_end(v->frame);
-    uint64_t key = hs_wire_id_hash(0, c->hot[sender].id.hex);
-    struct stream *s = tree_stream_find(c->mesh.tree, key);
-    struct hs_publish message;
-
-    if (end != 0 && (hs_wire_marks(v->frame).abilities & HS_ABLE_STREAMS) != 0)
-        return true; /* the publisher did not yet know that this node receives tree broadcasts */
-    if (!core_mesh_is_enabled(c) || end == 0 || end >= HS_TREE_NUMBER_MAX ||
-        incarnation >= HS_TREE_NUMBER_MAX || (s != NULL && incarnation < s->incarnation))
-        return false;
-    if (s == NULL || incarnation > s->incarnation) {
-        s = tree_stream_start(c, key, incarnation);
-        s->oldest = s->next = end - 1;
-        s->born_at -= end > 1 ? UINT32_MAX : 0; /* its age is unknown */
-    }
-    if (end <= s->next || (end > s->next + 1 && s->parent != NO_PEER))
-        return true;
-    tree_stream_skip(c, s, end - 1);
-    hs_wire_publish(v, &message);
-    store_direct(c, s, &message);
-    return false;
 }

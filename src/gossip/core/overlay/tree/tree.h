@@ -314,6 +314,7 @@ void tree_stream_list(struct hs_core *c, struct stream *s);
 void tree_owe(struct hs_core *c, struct stream *s, uint32_t peers);
 void tree_owe_soon(struct hs_core *c, struct stream *s, uint32_t peers);
 void tree_owe_now(struct hs_core *c, struct stream *s, uint32_t peers);
+bool tree_peer_is_spared(const struct hs_core *c, const struct stream *s, uint32_t peer);
 void tree_owe_position(struct hs_core *c, struct stream *s, uint32_t len);
 int64_t tree_frames_at(const struct tree *t);
 void tree_frames_tick(struct hs_core *c);
@@ -329,6 +330,7 @@ void tree_introduction_digest(struct hs_core *c, uint32_t peer, uint64_t digest)
 void tree_introduction_tick(struct hs_core *c);
 
 /* tree_paths.c */
+void tree_peer_locate(struct hs_core *c, uint32_t peer);
 uint32_t tree_path_via(const struct hs_core *c, const struct stream *s, uint32_t peer);
 bool tree_path_helps(const struct hs_core *c, const struct stream *s, uint32_t peer);
 int64_t tree_path_hops(const struct stream *s);
@@ -345,8 +347,6 @@ bool tree_parent_review(struct hs_core *c, struct stream *s);
 
 /* tree_peers.c */
 uint32_t tree_peer_of(const struct tree *t, uint16_t node);
-void tree_peer_locate(struct hs_core *c, uint32_t peer);
-bool tree_peer_is_spared(const struct hs_core *c, const struct stream *s, uint32_t peer);
 void tree_peer_reset(struct hs_core *c, uint32_t peer);
 uint32_t tree_peer_open(struct hs_core *c, uint16_t node, struct hs_link link);
 void tree_peer_review(struct hs_core *c, uint32_t peer);

@@ -36,12 +36,14 @@ void core_tree_number(struct hs_core *c, uint8_t *frames, uint32_t n);
 void core_tree_yield_id(struct hs_core *c);
 void core_tree_restore(struct hs_core *c, const struct hs_topo_stream *saved);
 
-/* recv_tree.c */
-void core_tree_ignored(struct hs_core *c, const struct hs_view *v);
+/* recv_run.c */
 void core_tree_receiving(struct hs_core *c, struct hs_link l);
 void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_event *ev);
-void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_event *ev);
 bool core_tree_is_duplicate(struct hs_core *c, uint16_t sender, const struct hs_view *v);
+
+/* recv_tree.c */
+void core_tree_ignored(struct hs_core *c, const struct hs_view *v);
+void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_event *ev);
 
 /* tree_send.c */
 void core_tree_step_end(struct hs_core *c);

@@ -94,6 +94,19 @@ void tree_owe_now(struct hs_core *c, struct stream *s, uint32_t peers)
     c->mesh.tree->urgent |= owe_lazily(c, s, peers);
 }
 
+/* Whether the peer hears of the stream's messages in its own zone. */
+bool tree_peer_is_spared(const struct hs_core *c, const struct stream *s, uint32_t peer)
+{
+    const struct tree *t = c->mesh.tree;
+    uint32_t relatives = s->children | s->covered | peer_bit(s->parent);
+
+    if ((tree_frugal_peers(t) & t->remote & ~relatives & peer_bit(peer)) == 0)
+        return false;
+    uint16_t place = c->mesh.entries[t->peers[peer].node].neighbour;
+
+    return place != 0 && c->mesh.neighbours[place - 1].is_spared;
+}
+
 /* Queues the announcements of a new run of `len` bytes. A child must have this node's path before
  * it gets the run. */
 void tree_owe_position(struct hs_core *c, struct stream *s, uint32_t len)

@@ -35,6 +35,14 @@ static uint32_t extend(const struct hs_core *c, const struct stream *s, uint32_t
     return (crossings + 1) << CROSSINGS_SHIFT | depth << DEPTH_SHIFT | entry << ENTRY_SHIFT | 1;
 }
 
+void tree_peer_locate(struct hs_core *c, uint32_t peer)
+{
+    struct tree *t = c->mesh.tree;
+
+    t->remote &= ~peer_bit(peer);
+    t->remote |= core_shares_zone(c, t->peers[peer].node) ? 0 : peer_bit(peer);
+}
+
 static bool is_remote(const struct tree *t, uint32_t peer)
 {
     return (t->remote & peer_bit(peer)) != 0;

@@ -15,27 +15,6 @@ uint32_t tree_peer_of(const struct tree *t, uint16_t node)
     return NO_PEER;
 }
 
-void tree_peer_locate(struct hs_core *c, uint32_t peer)
-{
-    struct tree *t = c->mesh.tree;
-
-    t->remote &= ~peer_bit(peer);
-    t->remote |= core_shares_zone(c, t->peers[peer].node) ? 0 : peer_bit(peer);
-}
-
-/* Whether the peer hears of the stream's messages in its own zone. */
-bool tree_peer_is_spared(const struct hs_core *c, const struct stream *s, uint32_t peer)
-{
-    const struct tree *t = c->mesh.tree;
-    uint32_t relatives = s->children | s->covered | peer_bit(s->parent);
-
-    if ((tree_frugal_peers(t) & t->remote & ~relatives & peer_bit(peer)) == 0)
-        return false;
-    const struct neighbour *n = core_neighbour_of(c, t->peers[peer].node);
-
-    return n != NULL && n->is_spared;
-}
-
 /* Clears the peer's state. An open peer then gets all announcements again. */
 void tree_peer_reset(struct hs_core *c, uint32_t peer)
 {
