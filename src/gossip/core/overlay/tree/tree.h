@@ -21,6 +21,7 @@ enum {
     REPAIR_MS = 200,      /* repair timeout; far above a broadcast's normal latency */
     STANDBY_MS = 40, /* a standby's delay, after which a child usually has the message already */
     TREE_FRAME_BYTES = 16 * 1024, /* size limit of a tree frame: about 450 announcements */
+    PATH_HOPS_MAX = 0xff,         /* the low bits of a path (tree_paths.c) */
     SLACK_MAX_MS = 2000,          /* a longer timer delay is a stall, not overload */
     ACK_BYTES = 256 * 1024,       /* a peer acknowledges after receiving this many bytes */
     LINK_BYTES = 1024 * 1024,     /* sending on a link pauses at this many unacknowledged bytes */
@@ -44,6 +45,7 @@ struct gap {
     uint64_t target;  /* the gap is closed once stream.next reaches this number */
     int64_t since;    /* monotonic ms when the wait began */
     int64_t asked_at; /* monotonic ms when the parent was chosen */
+    int64_t alone_at; /* monotonic ms when the messages were overdue and no peer was ahead */
     int64_t calm_at;  /* monotonic ms before which a shorter path changes no parent */
     int64_t calm_ms;  /* the length of that pause, or 0 if the parents have been reliable since */
     bool was_flowing; /* the previous parent was still sending when it was replaced */
@@ -272,6 +274,12 @@ static inline bool path_is_shorter(uint32_t path, uint32_t than)
     return path != HS_PATH_UNKNOWN && (than == HS_PATH_UNKNOWN || path < than);
 }
 
+/* The hops from the publisher, or from the member at which the stream entered this zone. */
+static inline int64_t tree_path_hops(const struct stream *s)
+{
+    return (int64_t)(s->path & PATH_HOPS_MAX) - 1;
+}
+
 static inline bool tree_changed_within(const struct hs_core *c, int64_t ms)
 {
     return c->mesh.tree->changed_at != 0 && c->now.mono.ms - c->mesh.tree->changed_at < ms;
@@ -311,6 +319,7 @@ void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position,
 void tree_schedule(struct hs_core *c);
 void tree_schedule_at(struct hs_core *c, int64_t at);
 void tree_stream_list(struct hs_core *c, struct stream *s);
+uint32_t tree_deferred_peers(const struct tree *t, const struct stream *s);
 void tree_owe(struct hs_core *c, struct stream *s, uint32_t peers);
 void tree_owe_soon(struct hs_core *c, struct stream *s, uint32_t peers);
 void tree_owe_now(struct hs_core *c, struct stream *s, uint32_t peers);
@@ -333,8 +342,6 @@ void tree_introduction_tick(struct hs_core *c);
 void tree_peer_locate(struct hs_core *c, uint32_t peer);
 uint32_t tree_path_via(const struct hs_core *c, const struct stream *s, uint32_t peer);
 bool tree_path_helps(const struct hs_core *c, const struct stream *s, uint32_t peer);
-int64_t tree_path_hops(const struct stream *s);
-uint32_t tree_deferred_peers(const struct tree *t, const struct stream *s);
 void tree_path_set(struct hs_core *c, struct stream *s, uint32_t path);
 void tree_standby_choose(struct hs_core *c, struct stream *s);
 

@@ -11,6 +11,7 @@ enum {
     SOON_STREAMS_MAX = 4, /* each active stream adds STANDBY_MS, so that streams share frames */
     ROUTINE_MS = 400,     /* well below the time after which a peer counts as stuck */
     LAZY_MS = 500,        /* the least delay of an announcement that sets no timer */
+    PROMPT_HOPS = 1,      /* nodes this near to the start offer a stream to other zones at once */
     /* After this much of a stream, the peers need its position to free their repair buffers. */
     ANNOUNCED_BYTES = 4096,
 };
@@ -70,6 +71,13 @@ static void owe_within(struct hs_core *c, struct stream *s, uint32_t peers, int6
 static int64_t soon_ms(const struct tree *t)
 {
     return STANDBY_MS * later(sooner(t->active_n, SOON_STREAMS_MAX), 1);
+}
+
+/* The peers to which this node offers the stream only after the nodes with shorter paths have. The
+ * first message of a stream would otherwise cross on every link between two zones. */
+uint32_t tree_deferred_peers(const struct tree *t, const struct stream *s)
+{
+    return tree_path_hops(s) > PROMPT_HOPS ? t->remote & ~s->children : 0;
 }
 
 /* These three queue a full announcement of the stream for each of `peers`. */

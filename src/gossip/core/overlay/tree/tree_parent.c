@@ -170,23 +170,26 @@ static uint32_t longest_holder(const struct tree *t, const struct stream *s)
     return best;
 }
 
-/* Called when no peer holds the next needed message. After a timeout, skips the lost messages. */
+/* Called when no peer holds the next needed message. After a timeout, skips the lost messages. If
+ * no peer is ahead, waiting delays no delivery, and the holders may only be unreachable. */
 static void give_up(struct hs_core *c, struct stream *s, int64_t waited_ms)
 {
     uint32_t peer = longest_holder(c->mesh.tree, s);
-    bool may_find_holder = c->mesh.tree->open == 0 || tree_changed_within(c, SETTLE_MS);
 
-    if (s->asked_for !=
-        s->next + 1) { /* a frugal peer may hold the message without having said so */
+    /* A frugal peer may hold the message without having said so. */
+    if (s->asked_for != s->next + 1) {
         s->asked_for = s->next + 1;
         s->asked = c->mesh.tree->reads_paths;
         tree_owe_now(c, s, s->asked);
     }
-    if (peer != NO_PEER && waited_ms >= (tree_changed_within(c, SETTLE_MS) ? SETTLE_MS : SKIP_MS)) {
+    if (peer == NO_PEER) {
+        s->gap.alone_at = c->now.mono.ms;
+        if (waited_ms >= RETENTION_MS)
+            tree_stream_skip(c, s, s->highest);
+    } else if (sooner(waited_ms, c->now.mono.ms - s->gap.alone_at) >=
+               (tree_changed_within(c, SETTLE_MS) ? SETTLE_MS : SKIP_MS)) {
         tree_stream_skip(c, s, s->edges[peer].oldest);
         ask(c, s, peer, true);
-    } else if (waited_ms >= (may_find_holder ? RETENTION_MS : SETTLE_MS)) {
-        tree_stream_skip(c, s, s->highest);
     }
 }
 

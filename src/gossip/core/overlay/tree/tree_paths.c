@@ -7,7 +7,6 @@
 #include "tree.h"
 
 enum {
-    HOPS_MAX = 0xff,
     ENTRY_SHIFT = 8,
     ENTRY_MAX = 0x1fff,
     DEPTH_SHIFT = 21,
@@ -16,16 +15,15 @@ enum {
     CROSSINGS_MAX = 0xf,
     /* Nodes this near to their zone's entry notice for the whole zone that the entry is lost. */
     LOOKOUT_HOPS = 2,
-    PROMPT_HOPS = 1,
 };
 
 /* The path of `node`, if a neighbour with `path` were its parent. */
 static uint32_t extend(const struct hs_core *c, const struct stream *s, uint32_t path, bool crosses,
                        uint16_t node)
 {
-    uint32_t crossings = path >> CROSSINGS_SHIFT, hops = path & HOPS_MAX;
+    uint32_t crossings = path >> CROSSINGS_SHIFT, hops = path & PATH_HOPS_MAX;
 
-    if (path == HS_PATH_UNKNOWN || hops == HOPS_MAX || crossings == CROSSINGS_MAX)
+    if (path == HS_PATH_UNKNOWN || hops == PATH_HOPS_MAX || crossings == CROSSINGS_MAX)
         return HS_PATH_UNKNOWN;
     if (!crosses)
         return path + 1;
@@ -61,19 +59,6 @@ bool tree_path_helps(const struct hs_core *c, const struct stream *s, uint32_t p
 
     return path_is_shorter(extend(c, s, s->path, is_remote(t, peer), t->peers[peer].node),
                            s->edges[peer].path);
-}
-
-/* The hops from the publisher, or from the member at which the stream entered this zone. */
-int64_t tree_path_hops(const struct stream *s)
-{
-    return (int64_t)(s->path & HOPS_MAX) - 1;
-}
-
-/* The peers to which this node offers the stream only after the nodes with shorter paths have. The
- * first message of a stream would otherwise cross on every link between two zones. */
-uint32_t tree_deferred_peers(const struct tree *t, const struct stream *s)
-{
-    return tree_path_hops(s) > PROMPT_HOPS ? t->remote & ~s->children : 0;
 }
 
 void tree_path_set(struct hs_core *c, struct stream *s, uint32_t path)
