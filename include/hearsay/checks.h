@@ -35,6 +35,8 @@ void hs_checks_destroy(struct hs_checks *k);
 bool hs_checks_restore(struct hs_checks *k, const char *stem, char *why, size_t why_n);
 void hs_checks_run(struct hs_checks *k);
 void hs_checks_stop(struct hs_checks *k);
+/* Call from any thread, once the snapshot has another address of this node. */
+void hs_checks_moved(struct hs_checks *k);
 
 /* ---- changes. A refused change has no effect. ---- */
 

@@ -11,9 +11,10 @@
 
 enum {
     HS_HOST_ADDRESSES_MAX =
-        1024,                  /* per family; further addresses are used as the routes give them */
-    HS_HOST_USED_MAX = 8,      /* remembered addresses; the newest makes room */
-    HS_HOST_STEADY_MS = 10000, /* a better address must last this long before it is proposed */
+        1024,                   /* per family; further addresses are used as the routes give them */
+    HS_HOST_USED_MAX = 8,       /* remembered addresses; the newest makes room */
+    HS_HOST_CANDIDATES_MAX = 8, /* networks; a member does not fall back to a newer network */
+    HS_HOST_STEADY_MS = 10000,  /* a better address must last this long before it is proposed */
 };
 
 struct hs_host_address {
@@ -83,5 +84,9 @@ struct hs_host_choice {
 
 /* Call every few seconds, and more often while an awaited address is not proposed yet. */
 struct hs_host_choice hs_host_step(struct hs_host_memory *m, const struct hs_host_facts *f);
+/* The addresses to which a member may fall back if nobody reaches its choice: the oldest stable
+ * address of each network, oldest first. Returns their number. They point into f->host. */
+uint32_t hs_host_candidates(const struct hs_host_memory *m, const struct hs_host_facts *f,
+                            const char *ips[HS_HOST_CANDIDATES_MAX]);
 
 #endif

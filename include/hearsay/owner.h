@@ -79,6 +79,9 @@ struct hs_owner_conf {
     /* Called when n pub/sub messages were lost. `publisher` is "" if unknown. May be NULL. */
     void (*missed)(void *ctx, const char *publisher, uint64_t n);
     void *missed_ctx;
+    /* Called once a snapshot shows another announced or local address of this node. May be NULL. */
+    void (*moved)(void *ctx);
+    void *moved_ctx;
 };
 
 /* Submits the first save; call hs_store_flush() before starting the other threads. Returns NULL if

@@ -14,13 +14,18 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+struct method {
+    off_t off; /* -1: replace the file */
+    mode_t mode;
+    bool empties_on_failure;
+};
+
 struct hs_save {
     atomic_int holders; /* the caller and the thread; the last one frees the save */
     atomic_bool is_done;
     int err, done_fd;
     char path[PATH_MAX];
-    off_t off; /* -1: replace the file */
-    mode_t mode;
+    struct method method;
     size_t n;
     char text[];
 };
@@ -70,21 +75,32 @@ int hs_file_replace(const char *path, const char *suffix, const char *text, size
 static int overwrite(const struct hs_save *s)
 {
     int fd = open(s->path, O_WRONLY | O_CLOEXEC);
-    return fd < 0 ? -errno : write_file(fd, s->off, s->text, s->n);
+    return fd < 0 ? -errno : write_file(fd, s->method.off, s->text, s->n);
+}
+
+static int replace(const struct hs_save *s)
+{
+    int err = hs_file_replace(s->path, ".tmp", s->text, s->n, s->method.mode);
+    if (err == 0 || !s->method.empties_on_failure)
+        return err;
+    int fd = open(s->path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, s->method.mode);
+    if (fd >= 0)
+        write_file(fd, -1, "", 0);
+    return err;
 }
 
 static void run(void *arg)
 {
     struct hs_save *s = arg;
-    s->err = s->off < 0 ? hs_file_replace(s->path, ".tmp", s->text, s->n, s->mode) : overwrite(s);
+    s->err = s->method.off < 0 ? replace(s) : overwrite(s);
     atomic_store(&s->is_done, true);
     if (s->done_fd >= 0)
         eventfd_write(s->done_fd, 1);
     hs_save_release(s);
 }
 
-static int begin(struct hs_save **out, const char *path, off_t off, const char *text, size_t n,
-                 mode_t mode, int done_fd)
+static int begin(struct hs_save **out, const char *path, const char *text, size_t n,
+                 struct method method, int done_fd)
 {
     if (strlen(path) >= PATH_MAX)
         return -ENAMETOOLONG;
@@ -93,8 +109,7 @@ static int begin(struct hs_save **out, const char *path, off_t off, const char *
         return -ENOMEM;
     snprintf(s->path, sizeof(s->path), "%s", path);
     memcpy(s->text, text, n);
-    s->off = off;
-    s->mode = mode;
+    s->method = method;
     s->n = n;
     /* The thread may outlive the caller's descriptor. Without a duplicate, polling still works. */
     s->done_fd = done_fd >= 0 ? fcntl(done_fd, F_DUPFD_CLOEXEC, 0) : -1;
@@ -111,19 +126,26 @@ static int begin(struct hs_save **out, const char *path, off_t off, const char *
 
 int hs_save_begin(struct hs_save **out, const char *path, const char *text, size_t n, int done_fd)
 {
-    return begin(out, path, -1, text, n, 0, done_fd);
+    return begin(out, path, text, n, (struct method){.off = -1}, done_fd);
 }
 
 int hs_save_begin_with_mode(struct hs_save **out, const char *path, const char *text, size_t n,
                             mode_t mode, int done_fd)
 {
-    return begin(out, path, -1, text, n, mode, done_fd);
+    return begin(out, path, text, n, (struct method){.off = -1, .mode = mode}, done_fd);
+}
+
+int hs_save_begin_or_empty(struct hs_save **out, const char *path, const char *text, size_t n,
+                           mode_t mode, int done_fd)
+{
+    struct method method = {.off = -1, .mode = mode, .empties_on_failure = true};
+    return begin(out, path, text, n, method, done_fd);
 }
 
 int hs_save_begin_at(struct hs_save **out, const char *path, size_t off, const char *text, size_t n,
                      int done_fd)
 {
-    return begin(out, path, (off_t)off, text, n, 0, done_fd);
+    return begin(out, path, text, n, (struct method){.off = (off_t)off}, done_fd);
 }
 
 bool hs_save_collect(struct hs_save **s, int *err)

@@ -13,6 +13,7 @@
 #include "hearsay/consul.h"
 #include "hearsay/events.h"
 #include "hearsay/guard_io.h"
+#include "hearsay/host.h"
 #include "hearsay/http.h"
 #include "hearsay/keyring.h"
 #include "hearsay/monitor.h"
@@ -89,6 +90,7 @@ struct daemon {
     struct hs_dns *dns;       /* NULL: dns-port is 0 */
     struct hs_consul *consul; /* NULL: consul-port is 0 */
     struct hs_checks *checks; /* NULL until the node has a service, or may get one */
+    _Atomic(struct hs_checks *) running_checks; /* `checks`, for the owner's thread */
     bool has_logfile;
     off_t own_log_from; /* where this run begins in DAEMON_OWN_LOG; -1 if that file is not used */
     bool skips_pidfile, skips_unixsocket; /* another process uses them */
@@ -109,7 +111,8 @@ struct daemon {
     uint32_t join_reader;     /* which of the view's it is */
     atomic_bool join_stop;
     struct hs_seed seed_lists[2][HS_SEEDS_MAX]; /* the owner may still be reading the older list */
-    char bound_ips[HS_BIND_MAX][HS_IP_LEN];     /* on which the bus listens, wildcards included */
+    struct hs_seed candidate_lists[2][HS_HOST_CANDIDATES_MAX]; /* likewise */
+    char bound_ips[HS_BIND_MAX][HS_IP_LEN]; /* on which the bus listens, wildcards included */
     uint32_t bound_n;
     int64_t watchdog_seen_ms; /* the owner's tick at the last beat */
     bool watchdog_alive;
@@ -196,6 +199,8 @@ void daemon_announce_keys(struct daemon *d);
 /* Reads the registered instances, before any thread runs. */
 int daemon_discovery_build(struct daemon *d);
 int daemon_discovery_start(struct daemon *d);
+/* For the owner's thread. */
+void daemon_discovery_moved(void *daemon);
 void daemon_discovery_stop(struct daemon *d);
 /* Replaces the configured instances with these `service` lines and the definition files. On false,
  * the instances stay as they are. */

@@ -39,6 +39,7 @@ static bool create_checks(struct daemon *d)
 
 static bool start_checks(struct daemon *d)
 {
+    atomic_store(&d->running_checks, d->checks);
     d->checks_started =
         d->checks_started ||
         daemon_start_thread(d, &d->checks_thread, "checks", run_checks, d->checks) == DAEMON_OK;
@@ -124,6 +125,14 @@ int daemon_discovery_start(struct daemon *d)
         d->consul_started = code == DAEMON_OK;
     }
     return code;
+}
+
+void daemon_discovery_moved(void *daemon)
+{
+    struct daemon *d = daemon;
+    struct hs_checks *k = atomic_load(&d->running_checks);
+    if (k != NULL)
+        hs_checks_moved(k);
 }
 
 void daemon_discovery_stop(struct daemon *d)

@@ -251,6 +251,8 @@ static int build_owner(struct daemon *d)
         .shutdown = daemon_signals_stop,
         .missed = daemon_tell_missed,
         .missed_ctx = d->watch,
+        .moved = daemon_discovery_moved,
+        .moved_ctx = d,
     };
     if (!draw(&conf.core.seed, sizeof(conf.core.seed)))
         return daemon_fail(d, DAEMON_REFUSED, "getrandom() failed: %s.", strerror(errno));

@@ -99,6 +99,37 @@ static bool is_bound(const struct hs_host_facts *f, const char *ip, bool by_wild
     return false;
 }
 
+/* A single address that is newer than the member's address may be a floating address. */
+static bool may_fall_back_to(const struct hs_host_memory *m, const struct hs_host_facts *f,
+                             const struct hs_host_address *a, const struct hs_host_address *own)
+{
+    bool may_float = is_single(a) && own != NULL && seniority(m, a) > seniority(m, own);
+    return !a->is_temporary && !may_float && is_bound(f, a->ip, true);
+}
+
+uint32_t hs_host_candidates(const struct hs_host_memory *m, const struct hs_host_facts *f,
+                            const char *ips[HS_HOST_CANDIDATES_MAX])
+{
+    const struct hs_host_address *chosen[HS_HOST_CANDIDATES_MAX];
+    const struct hs_host_address *own = host_find(f->host, f->current);
+    uint32_t n = 0;
+    for (; n < HS_HOST_CANDIDATES_MAX; n++) {
+        const struct hs_host_address *best = NULL;
+        for (const struct hs_host_address *a = f->host->v; a < f->host->v + f->host->n; a++) {
+            bool is_better = (best == NULL || seniority(m, a) < seniority(m, best)) &&
+                             may_fall_back_to(m, f, a, own);
+            for (uint32_t i = 0; i < n && is_better; i++)
+                is_better = !can_stand_for(chosen[i], a, HOST_ANY_INTERFACE);
+            best = is_better ? a : best;
+        }
+        if (best == NULL)
+            break;
+        chosen[n] = best;
+        ips[n] = best->ip;
+    }
+    return n;
+}
+
 struct candidate {
     const char *ip, *routed;
     enum hs_address_source source;

@@ -70,6 +70,26 @@ class Moves(DiscoveryCase):
         self.start(3)
         self.becomes(seed.addresses, ["10.0.0.1", "10.0.0.103"])
 
+    def test_a_member_that_starts_on_an_outbound_only_uplink_moves_to_a_reachable_address(self):
+        self.ip(1, "address add 10.0.0.201/24 dev eth0")
+        self.nft(3, "nat hook postrouting priority 100", "ip saddr 172.20.0.3 snat to 10.0.0.103")
+        self.ip(3, "address add 10.0.0.103/24 dev eth0", "address add 172.20.0.3/24 dev eth0",
+                *(f"route add 10.0.0.{i}/32 dev eth0 src 172.20.0.3" for i in (1, 201)))
+        seed, node = self.start(1), self.start(3, seeds="10.0.0.201")
+        self.becomes(seed.addresses, ["10.0.0.1", "10.0.0.3"])
+        self.wait(lambda: "stays at 10.0.0.3" in unproven(node), 60)
+
+    def test_a_new_address_of_the_member_ends_the_results_of_its_probes(self):
+        """The service is the client port. A probe of 10.0.0.13 hangs."""
+        self.nft(3, "filter hook input priority 0", "ip daddr 10.0.0.13 tcp dport 6379 drop")
+        seed = self.start(1, "--dns-port", DNS_PORT)
+        self.start(3, "--service", "web", 6379, "tcp", "interval=1h", "timeout=10m")
+        self.becomes(seed.dns, ["10.0.0.3"])
+        for address, answer in ("10.0.0.13", []), ("10.0.0.33", ["10.0.0.33"]):
+            self.ip(3, "address flush dev eth0", f"address add {address}/24 dev eth0")
+            self.becomes(seed.addresses, ["10.0.0.1", address])
+            self.becomes(seed.dns, answer)
+
     def test_many_ipv4_addresses_hide_no_ipv6_address(self):
         self.ip(1, "address add fd00::1/64 dev eth0 nodad")
         self.ip(3, "address add fd00::3/64 dev eth0 nodad",

@@ -184,6 +184,24 @@ class Reports(ConsulCase):
         self.becomes(lambda: results(node), {"service:web": (DOWN, "TTL expired")})
         self.assertIn("nodes.conf.reports': the file is damaged", node.read_log())
 
+    def test_a_report_that_cannot_be_saved_revives_no_older_result(self):
+        folder = self.folder()
+        (folder / "db.json").write_text(json.dumps({"service": {"name": "db", "check": {
+            "ttl": "1h", "status": UP}}}))
+        node = self.agent(1, "--consul-service-dir", folder)
+        node.api.register(Name="web", Check=LONG)
+        node.stop()
+        for file in self.registrations(node), self.reports(node):
+            os.mkdir(f"{file}.tmp")  # every save fails
+        node.start()
+        self.becomes(lambda: statuses(node), {"service:db": UP, "service:web": UP})
+        for name in "db", "web":
+            node.api.put(f"check/fail/service:{name}")
+        node.stop()
+        node.start()
+        self.wait(lambda: results(node))
+        self.assertEqual(statuses(node), {"service:db": DOWN, "service:web": DOWN})
+
     def test_a_report_does_not_wait_for_a_hanging_disk(self):
         node = self.agent(1)
         node.api.register(Name="web", Check=LONG)

@@ -244,7 +244,9 @@ static enum MHD_Result answer_read(struct hs_consul *s, struct request *q,
                    ? block(s, q, query->wait_ms, query->index)
                    : reply_text(q->connection, MHD_HTTP_NOT_FOUND, "", 1);
     if (!can_answer(s, query->endpoint, view))
-        return send_unavailable(q, HS_CATALOG_NO_LIST);
+        return send_unavailable(q, query->endpoint >= AGENT_SERVICES && s->node.first_change != 0
+                                       ? "this node has just started, and is loading its instances"
+                                       : HS_CATALOG_NO_LIST);
     if (q->topic == NULL) {
         refer(s, q, topics_get(&s->topics, query));
         if (q->topic == NULL)

@@ -5,6 +5,7 @@
 #include "hearsay/retry.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 enum {
@@ -40,6 +41,30 @@ static bool read_host(struct join *j)
     return err == 0 || is_forbidden;
 }
 
+/* New candidates alone go with an empty proposal. The owner has taken every command but the last,
+ * so it has finished with the other list. */
+static void update_core(struct join *j, const struct hs_host_facts *f,
+                        const struct hs_host_choice *c)
+{
+    const char *ips[HS_HOST_CANDIDATES_MAX];
+    struct hs_seed list[HS_HOST_CANDIDATES_MAX] = {0};
+    struct hs_cmd cmd = {.type = HS_CMD_ADDRESS,
+                         .source = c->source,
+                         .hard = c->action != HS_HOST_TAKE,
+                         .seeds_n = hs_host_candidates(&j->addresses, f, ips)};
+    for (uint32_t i = 0; i < cmd.seeds_n; i++)
+        snprintf(list[i].ip, HS_IP_LEN, "%s", ips[i]);
+    if (c->action != HS_HOST_KEEP) {
+        memcpy(cmd.ip, c->ip, HS_IP_LEN);
+        memcpy(cmd.routed_ip, c->routed, HS_IP_LEN);
+    } else if (memcmp(list, j->d->candidate_lists[j->candidate_list_ix], sizeof(list)) == 0) {
+        return;
+    }
+    j->candidate_list_ix ^= 1;
+    cmd.seeds = memcpy(j->d->candidate_lists[j->candidate_list_ix], list, sizeof(list));
+    join_order(j, &cmd);
+}
+
 int64_t join_address_review(struct join *j, const struct join_address *a)
 {
     const struct daemon *d = j->d;
@@ -66,11 +91,6 @@ int64_t join_address_review(struct join *j, const struct join_address *a)
     if (!read_host(j) && f.has_current)
         return AWAIT_MS;
     struct hs_host_choice c = hs_host_step(&j->addresses, &f);
-    struct hs_cmd cmd = {
-        .type = HS_CMD_ADDRESS, .source = c.source, .hard = c.action == HS_HOST_PROPOSE};
-    memcpy(cmd.ip, c.ip, HS_IP_LEN);
-    memcpy(cmd.routed_ip, c.routed, HS_IP_LEN);
-    if (c.action != HS_HOST_KEEP)
-        join_order(j, &cmd);
+    update_core(j, &f, &c);
     return j->addresses.awaited[0] != '\0' && !j->addresses.is_proposed ? AWAIT_MS : CHECK_MS;
 }

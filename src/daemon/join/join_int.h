@@ -119,8 +119,9 @@ struct join {
     struct lookup *lookups[HS_JOIN_MAX]; /* join_names.c */
     uint32_t seeds_n;
     struct seed seeds[JOIN_SEEDS_MAX];
-    struct hs_host_memory addresses; /* join_address.c, like `host` */
+    struct hs_host_memory addresses; /* join_address.c, like the next fields */
     struct hs_host_addresses host;
+    uint32_t candidate_list_ix; /* the list that the core has got last */
 };
 
 /* join_self.c: reads the snapshot, and marks the seeds that are members. */

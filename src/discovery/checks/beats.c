@@ -33,7 +33,7 @@ static void resume(struct registry *r, struct beat *b, bool is_registered, int64
         b->at = saved->at;
         if (b->result != HS_CHECK_FAILED) /* an older version may have saved a later failure */
             b->result = now - b->at < b->ttl_ms ? saved->result : HS_CHECK_EXPIRED;
-    } else if (is_registered && r->has_saved) {
+    } else if (r->has_lost_reports || (is_registered && r->has_saved)) {
         b->result = HS_CHECK_EXPIRED;
     }
 }

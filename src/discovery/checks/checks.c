@@ -57,6 +57,12 @@ void hs_checks_stop(struct hs_checks *k)
     hs_wake_force(&k->wake);
 }
 
+void hs_checks_moved(struct hs_checks *k)
+{
+    atomic_store(&k->has_moved, true);
+    hs_wake_force(&k->wake);
+}
+
 /* ---- following the registry ---- */
 
 /* Removes the check of that target from the running checks. NULL if there is none. */
@@ -297,6 +303,8 @@ void hs_checks_run(struct hs_checks *k)
         int64_t save_at = registry_file_advance(k, hs_clock().mono.ms);
         wait_for_work(k, fds, k->must_announce || !is_shown(k) ? OWNER_RETRY_MS : ms, save_at);
         int64_t now = hs_clock().mono.ms;
+        if (atomic_exchange(&k->has_moved, false))
+            schedule_follow_move(k);
         for (uint32_t i = 0; i < k->n; i++)
             schedule_advance(k, k->v[i], fds[i].revents != 0, now);
     }

@@ -180,6 +180,7 @@ struct registry {
     uint32_t interval_ms;
     bool has_started;          /* the first configuration is in effect */
     bool has_saved;            /* the file of reports existed at the start */
+    bool has_lost_reports;     /* that file was damaged, or empty after a failed save */
     bool has_new_times;        /* that file lacks the time of a report */
     struct beats beats, saved; /* `saved` has the targets, results and times from that file */
     char drain_reason[HS_DRAIN_REASON_SIZE];
@@ -290,7 +291,7 @@ struct check {
 struct hs_checks {
     struct hs_checks_conf conf;
     struct hs_wake wake;
-    atomic_bool stop;
+    atomic_bool stop, has_moved;
     _Atomic uint64_t shown; /* the last change that the snapshot has */
     /* The thread's own. */
     struct hs_definitions *all, *public, *member;
@@ -308,6 +309,8 @@ struct hs_checks {
 };
 
 void schedule_log(struct check *c);
+/* Ends the result and the probe of each check that has probed another address of the member. */
+void schedule_follow_move(struct hs_checks *k);
 /* Starts, continues or ends the check's probe, or lets its TTL expire. */
 void schedule_advance(struct hs_checks *k, struct check *c, bool is_ready, int64_t now);
 /* The mono ms by which to call schedule_advance() again. */

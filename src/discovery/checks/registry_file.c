@@ -20,11 +20,16 @@ static void restore_reports(struct registry *r, const char *path)
     char text[REPORTS_TEXT_SIZE] = "";
     ssize_t n = hs_file_read(path, text, sizeof(text) - 1);
     r->has_saved = n != -ENOENT;
-    if (r->has_saved && !reports_text_read(text, hs_clock(), &r->saved, r->drain_reason))
+    r->has_lost_reports =
+        r->has_saved && !reports_text_read(text, hs_clock(), &r->saved, r->drain_reason);
+    if (r->has_lost_reports)
         hs_log(HS_LOG_WARNING,
-               "Cannot read all reports in '%s': %s. A registered TTL check whose report is lost "
+               "Cannot read all reports in '%s': %s. A TTL check whose report is lost "
                "fails until its next report.",
-               path, n < 0 ? strerror((int)-n) : "the file is damaged");
+               path,
+               n < 0    ? strerror((int)-n)
+               : n == 0 ? "the last save has failed"
+                        : "the file is damaged");
 }
 
 bool hs_checks_restore(struct hs_checks *k, const char *stem, char *why, size_t why_n)
@@ -122,8 +127,12 @@ static int64_t advance(struct hs_checks *k, enum file_kind kind, int64_t now)
                                        : write_reports(k, text, now);
     f->saving = r->changes_n;
     hs_lock_release(r->lock);
-    err = text != NULL ? hs_save_begin_with_mode(&f->save, f->path, text, n, FILE_MODE, k->wake.fd)
-                       : -ENOMEM;
+    if (text == NULL)
+        err = -ENOMEM;
+    else if (kind == FILE_SERVICES)
+        err = hs_save_begin_with_mode(&f->save, f->path, text, n, FILE_MODE, k->wake.fd);
+    else /* an outdated report could let a failed instance pass after a restart */
+        err = hs_save_begin_or_empty(&f->save, f->path, text, n, FILE_MODE, k->wake.fd);
     hs_free(text);
     if (err != 0)
         end_save(k, f, err, now);

@@ -1,8 +1,8 @@
 /* reports_text.c - the text of the file of reports (docs/reference/consul.md). Pure.
  *
  * The file is apart from the registrations because it changes with every heartbeat, and because
- * older versions can then ignore it. The reader skips what it does not understand: a registered
- * check without a line has expired, so damage can make no dead instance pass.
+ * older versions can then ignore it. The reader skips what it does not understand: a check
+ * without a line has then expired, so damage can make no dead instance pass.
  */
 #include "checks_int.h"
 

@@ -88,6 +88,29 @@ static void end_probe(struct hs_checks *k, struct check *c, uint16_t result, int
     c->next_at = hs_min(c->next_at, deadline_of(c));
 }
 
+/* Another address of the member is another target, so the check starts anew. */
+static void follow_address(struct hs_checks *k, struct check *c, const char *ip)
+{
+    if (c->own_ip[0] == '\0' || strcmp(ip, c->own_ip) == 0)
+        return;
+    probe_close(&c->probe, &k->transfers);
+    c->damping = (struct damping){.announced = HS_CHECK_PENDING};
+    c->is_flapping = false;
+    c->own_ip[0] = '\0';
+    c->next_at = c->failing_at = 0;
+    reports_note(k, c->target, 0);
+    k->must_announce = true;
+}
+
+void schedule_follow_move(struct hs_checks *k)
+{
+    char ip[HS_IP_LEN];
+    if (!read_address(k, ip))
+        return;
+    for (uint32_t i = 0; i < k->n; i++)
+        follow_address(k, k->v[i], ip);
+}
+
 static uint16_t start_probe(struct hs_checks *k, struct check *c, int64_t now)
 {
     const struct hs_definition *d = c->instance;
@@ -96,10 +119,8 @@ static uint16_t start_probe(struct hs_checks *k, struct check *c, int64_t now)
         c->next_at = now + ADDRESS_RETRY_MS;
         return CHECK_RUNS;
     }
-    if (strcmp(ip, c->own_ip) != 0) { /* the member has moved, so this probe decides alone */
-        c->damping = (struct damping){.announced = c->damping.announced};
-        memcpy(c->own_ip, ip, sizeof(ip));
-    }
+    follow_address(k, c, ip);
+    memcpy(c->own_ip, ip, sizeof(ip));
     c->started_at = now;
     c->next_at = now + c->interval_ms;
     c->timeout_at = now + hs_fields_ms(c->fields, "timeout=", TIMEOUT_MS);

@@ -93,6 +93,8 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     o->followed = conf->followed;
     o->shutdown = conf->shutdown;
     o->shutdown_ctx = conf->shutdown_ctx;
+    o->moved = conf->moved;
+    o->moved_ctx = conf->moved_ctx;
     o->missed = conf->missed;
     o->missed_ctx = conf->missed_ctx;
     hs_conf_copy(&o->conf, &conf->conf);

@@ -167,6 +167,9 @@ struct hs_owner {
     struct hs_store *store;
     struct hs_snapshot *snapshot;
     struct hs_wake *wake, *published, *followed;
+    void (*moved)(void *ctx);
+    void *moved_ctx;
+    char announced_ip[HS_IP_LEN], local_ip[HS_IP_LEN]; /* in the last snapshot */
     struct hs_viewer *viewer;
     bool has_definitions_frame; /* the frame of the last step is for the viewer */
     struct hs_now now;          /* sampled once per batch */

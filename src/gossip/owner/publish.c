@@ -144,6 +144,16 @@ void owner_publish_soon(struct hs_owner *o)
     o->gap_ns = hs_min(o->gap_ns, SOON_MS * OWNER_NS_PER_MS);
 }
 
+static void tell_move(struct hs_owner *o, const struct hs_topo *t)
+{
+    if (strcmp(o->announced_ip, t->nodes[0].ip) == 0 && strcmp(o->local_ip, t->local_ip) == 0)
+        return;
+    memcpy(o->announced_ip, t->nodes[0].ip, HS_IP_LEN);
+    memcpy(o->local_ip, t->local_ip, HS_IP_LEN);
+    if (o->moved != NULL)
+        o->moved(o->moved_ctx);
+}
+
 static void publish(struct hs_owner *o, int64_t from)
 {
     bool changed = is_stale(o);
@@ -165,6 +175,7 @@ static void publish(struct hs_owner *o, int64_t from)
     o->seen = topo;
     o->published_version = hs_core_version(o->core);
     o->published_stale = false;
+    tell_move(o, topo);
     owner_tell_changed(o);
     owner_notes_flush(o);
     if (o->published != NULL && (changed || is_large_fleet(o) ||

@@ -278,6 +278,27 @@ START_TEST(the_first_address_is_remembered_beyond_the_limit)
 }
 END_TEST
 
+START_TEST(the_candidates_are_the_oldest_lasting_addresses_of_eight_networks)
+{
+    const char *ips[HS_HOST_CANDIDATES_MAX];
+    char ip[HS_IP_LEN];
+    after(0);
+    add("10.9.0.5", 24, 2);
+    add("192.0.2.1", 32, 3);
+    add("fd00::7", 64, 2)->is_temporary = true;
+    ck_assert_uint_eq(hs_host_candidates(&memory, &facts, ips), 2);
+    for (int k = 20; k > 0; k--) {
+        snprintf(ip, sizeof(ip), "172.16.%d.1", k);
+        add(ip, 24, 4)->created_cs += (uint32_t)k;
+    }
+    ck_assert_uint_eq(hs_host_candidates(&memory, &facts, ips), 8);
+    ck_assert_str_eq(ips[1], MANAGEMENT);
+    ck_assert_str_eq(ips[7], "172.16.6.1");
+    facts.bound_n = 0;
+    ck_assert_uint_eq(hs_host_candidates(&memory, &facts, ips), 0);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("host_choice");
@@ -297,6 +318,7 @@ int main(void)
     tcase_add_test(t, without_the_kernels_list_the_route_decides);
     tcase_add_test(t, the_first_address_is_remembered_beyond_the_limit);
     tcase_add_test(t, a_proposal_is_withdrawn_once_when_its_route_ends);
+    tcase_add_test(t, the_candidates_are_the_oldest_lasting_addresses_of_eight_networks);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

@@ -1,17 +1,45 @@
 /* address_proof.c - a member moves only to an address at which another member has reached it.
  *
  * An outbound connection proves nothing, because NAT may hide its source. The node therefore asks
- * its neighbours to connect to the addresses in question: the daemon's proposal, and a routed
- * address that differs from the source of a working link. If only that source can be reached, the
- * node takes it.
+ * its neighbours to connect to the addresses in question: the daemon's proposal, and the node's
+ * own address if no member has connected there and the host has a second choice. If only a second
+ * choice can be reached, the node takes it. A host with one address has nothing to ask.
  */
 #include "fleet/fleet_calls.h"
 
 enum { PAUSE_TIMEOUTS_MAX = 10 }; /* between two requests, so an opened firewall is soon noticed */
 
+/* The source of a working link, and then the daemon's candidates. "" for a gap in that list. */
+static const char *second_choice(const struct own_address *a, uint32_t ix)
+{
+    const char *ip = ix == 0 ? a->test.link_ip : a->candidates[ix - 1];
+
+    return strcmp(ip, a->ip) != 0 && (ix == 0 || strcmp(ip, a->test.link_ip) != 0) ? ip : "";
+}
+
+/* The index of the first second choice from `from` on, in a circle. HS_NIL if there is none. */
+static uint32_t next_second_choice(const struct own_address *a, uint32_t from)
+{
+    for (uint32_t k = 0; k <= a->candidates_n; k++) {
+        uint32_t ix = (from + k) % (a->candidates_n + 1);
+        if (second_choice(a, ix)[0] != '\0')
+            return ix;
+    }
+    return HS_NIL;
+}
+
+static bool is_second_choice(const struct own_address *a, const char *ip)
+{
+    for (uint32_t i = 0; i <= a->candidates_n; i++)
+        if (strcmp(ip, second_choice(a, i)) == 0)
+            return true;
+    return false;
+}
+
 static bool is_in_doubt(const struct own_address *a)
 {
-    return a->standing != ADDRESS_SETTLED && !a->is_announced && a->test.link_ip[0] != '\0';
+    return a->standing != ADDRESS_SETTLED && !a->is_announced && a->test.has_witness &&
+           next_second_choice(a, 0) != HS_NIL;
 }
 
 const char *fleet_unproven_address(const struct hs_core *c)
@@ -21,7 +49,6 @@ const char *fleet_unproven_address(const struct hs_core *c)
     return is_in_doubt(a) ? a->ip : a->test.proposed_ip;
 }
 
-/* The source of a link is only the second choice. */
 static bool may_fall_back(const struct own_address *a)
 {
     return is_in_doubt(a) && a->test.outcome == HS_TEST_UNREACHED;
@@ -33,12 +60,23 @@ static void reached_at(struct hs_core *c, const char *local)
 
     if (strcmp(local, a->test.proposed_ip) == 0) {
         fleet_set_address(c, local, a->test.proposed_source, ADDRESS_SETTLED);
-    } else if (may_fall_back(a) && strcmp(local, a->test.link_ip) == 0) {
-        fleet_set_address(c, local, HS_ADDRESS_ROUTED, ADDRESS_SETTLED);
+    } else if (may_fall_back(a) && is_second_choice(a, local)) {
+        bool is_routed = strcmp(local, a->test.link_ip) == 0;
+        fleet_set_address(c, local, is_routed ? HS_ADDRESS_ROUTED : HS_ADDRESS_LINKED,
+                          ADDRESS_SETTLED);
     } else if (a->standing != ADDRESS_SETTLED && strcmp(local, a->ip) == 0) {
         a->standing = ADDRESS_SETTLED;
         core_changed(c);
     }
+}
+
+/* A member has announced that address, even if the member now announces a guess of its own. */
+static bool is_contacts_ip(const struct hs_core *c, const char *ip)
+{
+    for (uint32_t i = 0; i < c->contacts.n; i++)
+        if (strcmp(c->contacts.v[i].ip, ip) == 0)
+            return true;
+    return false;
 }
 
 /* The route towards a seed may lead nowhere. The first link to a member's own address therefore
@@ -61,15 +99,18 @@ static void dialled_from(struct hs_core *c, const char *local, bool is_members_a
 /* Call for each frame of a member. A member on this host reaches all of the host's addresses. */
 void fleet_prove_address(struct hs_core *c, const struct link *link, const char *peer_announces)
 {
-    const struct own_address *a = &c->fleet.address;
+    struct own_address *a = &c->fleet.address;
     const char *local = c->local_ips[link->local];
 
     if ((a->standing == ADDRESS_SETTLED && a->test.proposed_ip[0] == '\0') ||
         a->source == HS_ADDRESS_NONE || !fleet_may_announce(local) ||
         hs_wire_ip_is_loopback(local) || strcmp(local, link->peer_ip) == 0)
         return;
+    a->test.has_witness |= c->own.life == HS_LIFE_MEMBER;
     if (link->outbound)
-        dialled_from(c, local, strcmp(link->peer_ip, peer_announces) == 0);
+        dialled_from(c, local,
+                     strcmp(link->peer_ip, peer_announces) == 0 ||
+                         is_contacts_ip(c, link->peer_ip));
     else
         reached_at(c, local);
 }
@@ -92,14 +133,18 @@ bool fleet_test_addresses(struct hs_core *c, uint16_t ix, const struct hs_view *
     return has_started;
 }
 
-/* Returns whether there was a neighbour to ask. */
+/* Returns whether there was a neighbour to ask. The second choices take turns. */
 static bool ask_neighbours(struct hs_core *c)
 {
-    const struct own_address *a = &c->fleet.address;
-    const char *const ips[ADDRESS_TESTS_MAX] = {a->test.proposed_ip, is_in_doubt(a) ? a->ip : "",
-                                                may_fall_back(a) ? a->test.link_ip : ""};
+    struct own_address *a = &c->fleet.address;
+    const char *ips[ADDRESS_TESTS_MAX] = {a->test.proposed_ip, is_in_doubt(a) ? a->ip : "", ""};
     bool has_asked = false;
 
+    if (may_fall_back(a)) {
+        uint32_t ix = next_second_choice(a, a->test.second_ix);
+        ips[ADDRESS_TESTS_MAX - 1] = second_choice(a, ix);
+        a->test.second_ix = ix + 1;
+    }
     for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {
         const struct neighbour *n = &c->mesh.neighbours[i];
         if (n->node == SELF || !c->links[n->link.ix].is_fleet_link)

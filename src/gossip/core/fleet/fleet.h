@@ -14,7 +14,8 @@ enum {
     ATTEMPTS_MAX = 8,                   /* further seeds and contacts wait for the next round */
     REFERRALS_MAX = 3,
     SMALL_FLEET_MAX = 16,     /* members, most of which are linked to each other */
-    ADDRESS_TESTS_MAX = 3,    /* in a request: the proposed, the announced and a link's address */
+    ADDRESS_TESTS_MAX = 3,    /* in a request: the proposed, the announced and a second choice */
+    CANDIDATES_MAX = 8,       /* of the daemon's list; further addresses are ignored */
     LINKED_MAX = 8,           /* half of the saved contacts */
     UNCONFIRMED_TIMEOUTS = 3, /* a suspicion without a verdict lasts this long */
 };
@@ -122,7 +123,9 @@ struct address_test {
     char link_ip[HS_IP_LEN]; /* another address from which a working link has started, or "" */
     int64_t asks_at;         /* 0 before the first request */
     uint32_t asks_n;
-    bool is_agreed; /* by a neighbour */
+    uint32_t second_ix; /* the next second choice to test */
+    bool has_witness;   /* a member on another host could have connected */
+    bool is_agreed;     /* by a neighbour */
     enum hs_address_test outcome;
 };
 
@@ -133,6 +136,8 @@ struct own_address {
     bool is_announced;         /* cluster-announce-ip overrides `ip` */
     char routed_ip[HS_IP_LEN]; /* the kernel's source address in the network of a guess */
     char lost_ip[HS_IP_LEN];   /* the last working address that has left the host */
+    char candidates[CANDIDATES_MAX][HS_IP_LEN]; /* may include `ip`; the best comes first */
+    uint32_t candidates_n;
     struct address_test test;
 };
 

@@ -59,7 +59,8 @@ void fleet_learn_address(struct hs_core *c, const struct link *link)
                      a->source != HS_ADDRESS_BOUND;
 
     if (fleet_may_announce(local) && (a->source == HS_ADDRESS_NONE || is_better))
-        fleet_set_address(c, local, HS_ADDRESS_LINKED, ADDRESS_SETTLED);
+        fleet_set_address(c, local, HS_ADDRESS_LINKED,
+                          link->outbound ? ADDRESS_ASSUMED : ADDRESS_SETTLED);
 }
 
 /* An empty `ip` withdraws the proposal. */
@@ -76,11 +77,16 @@ static void propose(struct hs_core *c, const char *ip, enum hs_address_source so
     }
 }
 
+/* cmd->seeds has the host's candidates. */
 void core_fleet_take_address(struct hs_core *c, const struct hs_cmd *cmd)
 {
     struct own_address *a = &c->fleet.address;
     bool is_guess = cmd->source == HS_ADDRESS_ROUTED && !hs_wire_ip_is_loopback(cmd->ip);
 
+    a->candidates_n = (uint32_t)sooner(cmd->seeds_n, CANDIDATES_MAX);
+    for (uint32_t i = 0; i < a->candidates_n; i++)
+        memcpy(a->candidates[i], cmd->seeds[i].ip, HS_IP_LEN);
+    core_changed(c);
     if (cmd->hard) {
         propose(c, cmd->ip, cmd->source);
         return;

@@ -157,6 +157,64 @@ START_TEST(a_first_choice_that_a_member_reaches_is_tested_no_further)
 }
 END_TEST
 
+/* The core has joined through peer 1 from HOME, and no member has connected to the core. */
+static void start_with_candidates(uint32_t n)
+{
+    static const struct hs_seed candidates[] = {{.ip = HOME}, {.ip = "10.0.0.6"}, {.ip = OTHER}};
+
+    peers[1].fleet |= HS_FLEET_TEST;
+    start_with(0);
+    command((struct hs_cmd){.type = HS_CMD_ADDRESS,
+                            .source = HS_ADDRESS_ROUTED,
+                            .ip = HOME,
+                            .seeds = candidates,
+                            .seeds_n = n});
+    set_seed(1);
+}
+
+START_TEST(a_source_that_nobody_reaches_gives_way_to_a_proven_candidate)
+{
+    start_with_candidates(3);
+    RUN_UNTIL(view()->address_test == HS_TEST_UNREACHED);
+    ck_assert_str_eq(view()->unproven_ip, HOME);
+    connects_to(2, "10.0.0.7");
+    ck_assert_str_eq(announced(), HOME);
+    connects_to(3, OTHER);
+    ck_assert_str_eq(announced(), OTHER);
+    ck_assert_str_eq(view()->unproven_ip, "");
+}
+END_TEST
+
+enum { ONE_ADDRESS, ANNOUNCED, ONE_HOST, NO_DOUBTS };
+
+START_TEST(a_member_without_a_choice_or_a_witness_asks_for_no_test)
+{
+    if (_i == ANNOUNCED)
+        strcpy(s.conf.announce_ip, "192.0.2.1");
+    peers[1].link_ip = _i == ONE_HOST ? HOME : NULL;
+    start_with_candidates(_i == ONE_ADDRESS ? 1 : 3);
+    for (int k = 0; k < 100; k++) {
+        run(TIMEOUT_MS / 10);
+        ck_assert(!is_asked());
+    }
+    ck_assert(is_listed(1));
+    ck_assert_str_eq(view()->unproven_ip, "");
+}
+END_TEST
+
+/* The peer announces another address than the one at which the core has dialled it. */
+START_TEST(a_link_to_a_saved_address_corrects_a_guess)
+{
+    peers[1].link_ip = "10.0.0.99";
+    start_with(0);
+    if (_i == 1)
+        core_contact_put(s.core, &(struct contact){.ip = "10.0.0.99", .cport = 17001});
+    order(OTHER, "", false);
+    set_seed(1);
+    ck_assert_str_eq(announced(), _i == 1 ? HOME : OTHER);
+}
+END_TEST
+
 START_TEST(only_the_first_outbound_link_corrects_a_guess)
 {
     start_with(0);
@@ -231,6 +289,9 @@ int main(void)
                         0, 3);
     tcase_add_loop_test(t, a_first_choice_that_nobody_reaches_gives_way_to_a_proven_source, 0, 2);
     tcase_add_test(t, a_first_choice_that_a_member_reaches_is_tested_no_further);
+    tcase_add_test(t, a_source_that_nobody_reaches_gives_way_to_a_proven_candidate);
+    tcase_add_loop_test(t, a_member_without_a_choice_or_a_witness_asks_for_no_test, 0, NO_DOUBTS);
+    tcase_add_loop_test(t, a_link_to_a_saved_address_corrects_a_guess, 0, 2);
     tcase_add_test(t, only_the_first_outbound_link_corrects_a_guess);
     tcase_add_test(t, with_a_configured_address_a_proposal_needs_no_proof);
     tcase_add_loop_test(t, a_node_tests_three_network_addresses_and_only_for_a_member, 0, 2);
