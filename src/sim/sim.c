@@ -175,6 +175,7 @@ void hs_sim_destroy(struct hs_sim *s)
     hs_free(s->samples);
     hs_free(s->killed);
     hs_free(s->accused);
+    hs_free(s->replies);
     hs_free(s);
 }
 

@@ -12,6 +12,7 @@
 #include "checks/broadcasts.h"
 #include "checks/checks.h"
 #include "checks/pubsub.h"
+#include "checks/replies.h"
 #include "checks/spread.h"
 #include "checks/steadiness.h"
 #include "hearsay/core.h"
@@ -19,6 +20,7 @@
 #include "hearsay/tags.h"
 #include "scenario/fleet.h"
 #include "scenario/moves.h"
+#include "scenario/stores.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -191,6 +193,7 @@ struct node {
     uint32_t news_n;
     struct publisher publisher;
     struct disk disk;
+    struct store store;
     struct fleet_host fleet;
     struct snapshots snapshots;
     struct hs_node_id id;
@@ -264,6 +267,7 @@ struct hs_sim {
     struct hs_topo *scratch;
     uint32_t fail_cursor, agree_cursor;
     struct checks checks;
+    struct replies *replies; /* those of the last `expect alike`, or NULL */
     struct steadiness steadiness;
     struct spread spread;
     struct broadcasts broadcasts;

@@ -35,6 +35,9 @@ void stats_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
     case HS_NOTE_STATE_FAIL:
         s->nodes[i].ok = false;
         break;
+    case HS_NOTE_MF_STARTED:
+        stores_pause(s, i, a->number);
+        break;
     case HS_NOTE_EPOCH_COLLISION:
     case HS_NOTE_EPOCH_BUMPED:
         races_epoch_taken(s, i);

@@ -1,7 +1,8 @@
 /* differential.c - runs a scenario again with a full mesh, and compares the outcomes.
  *
  * The full mesh is the reference. The sparse mesh must replace every master that the reference
- * replaces, and must end with every slot in the same shard.
+ * replaces, and must end with every slot in the same shard. The replies of the last `expect alike`
+ * must also be the same.
  */
 #include "sim_int.h"
 
@@ -44,6 +45,8 @@ static void compare(struct hs_sim *s, struct hs_sim *full)
             violation(s, HS_NIL, "slot %u ends in the shard of node %u only in a full mesh", slot,
                       shards[HS_SLOTS + slot] - 1);
     hs_free(shards);
+    if (s->replies != NULL && full->replies != NULL)
+        replies_compare(s, full);
 }
 
 bool hs_sim_compare(struct hs_sim *s, const char *story)

@@ -32,6 +32,7 @@ enum {
 };
 
 static const uint64_t CHURN_FROM = 30000000000000000, ANSWERS_FROM = 35800000000000000;
+static const uint64_t OPERATORS_FROM = 50000000000000000;
 static const uint64_t GRAY_FROM = 35000000000000000, HOSTS_FROM = 35500000000000000;
 static const uint64_t RESHARDS_FROM = 10000000000000, SPARSE_FROM = 100000000000000,
                       LARGE_FROM = 1000000000000000, BROADCAST_FROM = 10000000000000000,
@@ -314,6 +315,7 @@ void hs_sim_random_story(uint64_t seed, char *out, size_t n)
         uint64_t from;
         void (*write)(struct writer *w, uint64_t seed);
     } subjects[] = {
+        {OPERATORS_FROM, random_operators_scenario},
         {ANSWERS_FROM, random_answers_scenario}, {HOSTS_FROM, random_hosts_scenario},
         {GRAY_FROM, random_gray_scenario},       {CHURN_FROM, random_churn_scenario},
         {STREAMS_FROM, random_streams_scenario}, {BROADCAST_FROM, random_broadcast_scenario},

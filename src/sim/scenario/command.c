@@ -35,7 +35,7 @@ static const struct {
     bool takes_epoch; /* without asking anybody */
 } commands[] = {
     {"meet", HS_CMD_MEET, WITH_ADDRESS, false},
-    {"forget", HS_CMD_FORGET, WITH_NODE, false},
+    {"forget", HS_CMD_FORGET, WITH_NOTHING, false},
     {"replicate", HS_CMD_REPLICATE, WITH_NODE, false},
     {"addslots", HS_CMD_ADDSLOTS, WITH_SLOTS, false},
     {"delslots", HS_CMD_DELSLOTS, WITH_SLOTS, false},
@@ -162,10 +162,21 @@ static void tell_slots(struct hs_sim *s, uint32_t i, struct hs_cmd *cmd,
     }
 }
 
+/* Sends one FORGET for each node of `gone`. */
+static void tell_forget(struct hs_sim *s, uint32_t i, struct hs_cmd *cmd, const uint8_t *gone,
+                        bool must)
+{
+    for (uint32_t k = 0; k < s->n && !s->failed; k++) {
+        cmd->id = s->nodes[k].id;
+        if (gone[k] != 0)
+            tell_node(s, i, cmd, must);
+    }
+}
+
 /* "command SET WHAT [...]"; with "try" it is no matter if a node refuses. */
 bool command_apply(struct hs_sim *s, struct words *w)
 {
-    uint8_t *set = hs_alloc(s->n);
+    uint8_t *set = hs_alloc(2 * (size_t)s->n);
     struct hs_slot_range range = {0};
     struct hs_cmd cmd = {.failover = HS_FAILOVER_DEFAULT};
     bool must = is(w->w[0], "command"), good;
@@ -175,7 +186,9 @@ bool command_apply(struct hs_sim *s, struct words *w)
     HS_ASSERT(set != NULL);
     good = w->n >= 3 && sets_read(s, w->w + 1, 1, set) &&
            (is_tag ? tags_command(w, 2, &cmd, tags) : build(s, w, &cmd, &range));
-    if (good && strcmp(w->w[3], "force") == 0) {
+    if (good && cmd.type == HS_CMD_FORGET) {
+        good = sets_read(s, w->w + 3, 1, set + s->n);
+    } else if (good && strcmp(w->w[3], "force") == 0) {
         cmd.failover = HS_FAILOVER_FORCE;
     } else if (good && strcmp(w->w[3], "takeover") == 0) {
         cmd.failover = HS_FAILOVER_TAKEOVER;
@@ -184,6 +197,8 @@ bool command_apply(struct hs_sim *s, struct words *w)
     for (uint32_t i = 0; good && i < s->n; i++)
         if (set[i] != 0 && is(w->w[2], "setslot"))
             tell_slots(s, i, &cmd, &range, must);
+        else if (set[i] != 0 && cmd.type == HS_CMD_FORGET)
+            tell_forget(s, i, &cmd, set + s->n, must);
         else if (set[i] != 0)
             tell_node(s, i, &cmd, must);
     hs_free(set);

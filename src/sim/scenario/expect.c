@@ -255,6 +255,8 @@ static bool about_all(struct asked *q, bool *known)
     *known = true;
     if (word_is(q, 0, "agree"))
         return agreed(q);
+    if (word_is(q, 0, "alike"))
+        return replies_alike(q->s, q->why, q->why_n);
     if (word_is(q, 0, "ok"))
         return all_ok(q);
     if (word_is(q, 0, "covered"))

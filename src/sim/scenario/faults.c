@@ -164,7 +164,8 @@ static void heal_all(struct hs_sim *s)
 static bool is_fault(const char *verb)
 {
     return !is(verb, "publish") && !is(verb, "flood") && !is(verb, "burst") &&
-           !is(verb, "command") && !is(verb, "try") && !is(verb, "reshard") && !is(verb, "starve");
+           !is(verb, "command") && !is(verb, "try") && !is(verb, "reshard") && !is(verb, "starve") &&
+           !is(verb, "write") && !is(verb, "empty");
 }
 
 bool faults_apply(struct hs_sim *s, struct words *w)
@@ -195,6 +196,8 @@ bool faults_apply(struct hs_sim *s, struct words *w)
     } else if (instances_is_statement(verb)) {
         answers_start(s);
         known = instances_apply(s, w, set);
+    } else if (is(verb, "write") || is(verb, "empty")) {
+        known = stores_apply(s, w, set);
     } else if (is(verb, "clock")) {
         known = on_clocks(s, w, set);
     } else if (is(verb, "move")) {
