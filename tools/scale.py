@@ -3,7 +3,8 @@
 
     scale.py sim [NODES[:STEADY_S[:NODE_TIMEOUT_S]]...]   in virtual time
     scale.py full [NODES[:STEADY_S[:NODE_TIMEOUT_S]]...]  the same with cluster-mesh full
-    scale.py page                              the table again, from what is there
+    scale.py pairs [NODES[:STEADY_S[:NODE_TIMEOUT_S]]...] the same with one replica per master
+    scale.py page                              the tables again, from what is there
 
 Every run's figures are a line of docs/reference/scale/runs.jsonl; a run replaces the line of an
 earlier one of its kind, size and node timeout. The table is made from these lines alone.
@@ -25,11 +26,12 @@ FORM_S = 60  # by then a cluster has formed and settled
 CRASH_S = 8  # of virtual time after a kill; vanished hosts get two node timeouts more
 # Of so many nodes there is no room for a copy: they see one fault after the other, and
 # have so long to be whole again in between.
-ONCE_FROM = 5000
+ONCE_FROM = 3000
 HEAL_S = 20
 TIMEOUT_S = 15
 FAULTS = ("one", "10 %", "33 %", "50 % less one")
 SILENT = "33 %, hosts vanish"
+PAIRS_SIZES = ("2000",)  # the size for which Valkey publishes its recovery times
 
 
 def masters_of(nodes):
@@ -41,11 +43,14 @@ def victims(masters):
     return (1, max(1, round(masters * 0.1)), round(masters * 0.33), masters - masters // 2 - 1)
 
 
-def faults_to_play(masters, timeout_s):
-    """(name, what happens, to how many masters); a third of them where time-outs are short."""
-    killed = list(zip(FAULTS, ["kill"] * len(FAULTS), victims(masters)))
-    third = killed[FAULTS.index("33 %")]
-    return [*(killed if timeout_s == TIMEOUT_S else [third]), (SILENT, "unplug", third[2])]
+def faults_to_play(kind: str, nodes: int, masters: int,
+                   timeout_s: int) -> list[tuple[str, str, int]]:
+    """(name, what happens, to how many masters). Costly runs lose only a third of the masters."""
+    one, _, third, most = killed = list(zip(FAULTS, ["kill"] * len(FAULTS), victims(masters)))
+    if kind == "pairs":
+        return [one, third, most, (f"{most[0]}, hosts vanish", "unplug", most[2])]
+    is_costly = timeout_s != TIMEOUT_S or nodes >= ONCE_FROM
+    return [*([third] if is_costly else killed), (SILENT, "unplug", third[2])]
 
 
 def key_of(run):
@@ -100,9 +105,9 @@ def stories(faults, at, timeout_s, in_turn):
 def run_sim(kind, nodes, steady_s, timeout_s):
     """One process: it forms the cluster and lets it be. The last fault goes on from there
     in it, those before each in a copy of it; a very large cluster has them in turn."""
-    masters = masters_of(nodes)
+    masters = nodes // 2 if kind == "pairs" else masters_of(nodes)
     end_s = FORM_S + steady_s
-    faults = faults_to_play(masters, timeout_s)
+    faults = faults_to_play(kind, nodes, masters, timeout_s)
     path = OUT / f"{kind}-{nodes}-{timeout_s}.json"
     command = [str(SIM), "--nodes", str(nodes), "--masters", str(masters), "--for",
                f"{end_s}s", "--node-timeout", str(timeout_s * 1000), "--json", str(path)]
@@ -161,6 +166,21 @@ def row_of(run):
             number(recovered.get(SILENT)), str(false_fails)]
 
 
+def write_table(name: str, text: str) -> None:
+    begin, end = f"<!-- {name} -->", f"<!-- end {name} -->"
+    before, rest = PAGE.read_text().split(begin)
+    PAGE.write_text(f"{before}{begin}\n\n{text}\n\n{end}{rest.split(end)[1]}")
+
+
+def pairs_table(runs: list[dict]) -> str:
+    head = ["Masters and replicas", "Masters lost", "Fault", "First FAIL, s", "Recovery, s",
+            "Living nodes marked FAIL"]
+    return table(head, [[f"{run['masters']:,} each", str(f["killed"]),
+                         "lost hosts" if "vanish" in f["fault"] else "crashes",
+                         number(f["first_fail_s"]), number(f["all_ok_s"]), str(f["false_fails"])]
+                        for run in runs if run["kind"] == "pairs" for f in run["faults"]])
+
+
 def page():
     """Prints every run, and writes the simulated runs of the default mesh to the page."""
     runs = load()
@@ -170,16 +190,15 @@ def page():
     rows = [row_of(r) for r in runs if r["kind"] == "sim"]
     if not rows:
         sys.exit("scale.py: no simulated run yet; `tools/dev sim --scale` makes them")
-    begin, end = "<!-- simulated -->", "<!-- end simulated -->"
-    before, rest = PAGE.read_text().split(begin)
-    PAGE.write_text(f"{before}{begin}\n\n{table(head, rows)}\n\n{end}{rest.split(end)[1]}")
+    write_table("simulated", table(head, rows))
+    write_table("simulated pairs", pairs_table(runs))
     print(f"Wrote {len(rows)} rows to {PAGE.relative_to(ROOT)}")
 
 
 def main():
     args = sys.argv[1:]
-    if args[:1] in (["sim"], ["full"]):
-        for size in args[1:] or SIZES:
+    if args[:1] in (["sim"], ["full"], ["pairs"]):
+        for size in args[1:] or (PAIRS_SIZES if args[0] == "pairs" else SIZES):
             nodes, *given = map(int, size.split(":"))
             run_sim(args[0], nodes, *given, *(60, TIMEOUT_S)[len(given):])
     elif args != ["page"]:

@@ -101,6 +101,7 @@ struct hs_conf {
     bool cluster_enabled;
     char cluster_config_file[HS_PATH_MAX];
     uint32_t node_timeout_ms, restart_timeout_ms, ping_interval_ms, digest_nodes, blacklist_ttl_s;
+    uint32_t gossip_percent;
     enum hs_cluster_mesh cluster_mesh;
     uint16_t cluster_port;
     char announce_ip[HS_IP_LEN], announce_hostname[256], announce_nodename[256];

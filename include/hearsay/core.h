@@ -26,6 +26,7 @@ struct hs_core;            /* src/gossip/core/state.h */
 struct hs_prefilter_table; /* prefilter.h */
 
 #define HS_NODES_MAX 16384 /* the largest table: a node is a 16-bit index */
+#define HS_GOSSIP_PERCENT 10 /* fixed in Redis, and the default in Valkey */
 
 /* A connection handle, assigned by the caller. The generation exposes stale handles. */
 struct hs_link {
@@ -64,6 +65,7 @@ struct hs_core_conf {
     uint32_t ping_interval_ms;   /* 0: half the node timeout */
     uint32_t digest_nodes;       /* cluster size at which digests start; 0: never */
     uint32_t restart_timeout_ms; /* PFAIL after refusing connections this long; 0: off */
+    uint32_t gossip_percent;     /* of the nodes, per gossip section; 0: HS_GOSSIP_PERCENT */
     uint32_t blacklist_ttl_s;
     uint32_t migration_barrier;
     uint32_t replica_validity_factor;

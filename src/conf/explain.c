@@ -70,8 +70,7 @@ static double at_least(double v, double min)
     return v > min ? v : min;
 }
 
-/* A tenth of the cluster, at least three, and never sender and receiver; beside a digest
- * a hundredth. */
+/* A message gossips about at least three nodes, and never about its sender or receiver. */
 static double entries_of(uint32_t picks, double n)
 {
     return at_most(at_least(picks, 3), n - 2);
@@ -93,7 +92,7 @@ static struct estimate estimate(const struct hs_conf *c, uint32_t nodes)
     double n = nodes, timeout_ms = c->node_timeout_ms;
     double interval_ms = c->ping_interval_ms != 0 ? c->ping_interval_ms : timeout_ms / 2;
 
-    e.entries = entries_of(nodes / 10, n);
+    e.entries = entries_of(nodes * c->gossip_percent / 100, n);
     e.ping_bytes = ping_bytes(e.entries);
     e.pings_floor = 1;
     e.pings_ceiling = 1 + (n - 1) * 1000 / interval_ms;

@@ -23,7 +23,7 @@ const char *const conf_ignored[] = {
     "bio-cpulist", "bio_cpulist", "busy-reply-threshold", "client-default-resp",
     "cluster-bus-port-protected-mode",
     "cluster-compatibility-sample-ratio", "cluster-config-save-behavior",
-    "cluster-manual-failover-timeout", "cluster-message-gossip-perc", "cluster-replica-priority",
+    "cluster-manual-failover-timeout", "cluster-replica-priority",
     "cluster-slot-migration-handoff-max-lag-bytes", "cluster-slot-migration-log-max-len",
     "cluster-slot-migration-write-pause-timeout", "cluster-slot-stats-enabled",
     "commandlog-large-reply-max-len", "commandlog-large-request-max-len",
@@ -90,7 +90,6 @@ static const struct {
      ""},
     {"cluster-manual-failover-timeout", "the timeout of a manual failover is always 5000 ms.",
      "5000"},
-    {"cluster-message-gossip-perc", "a message always gossips about a tenth of the nodes.", "10"},
     {"cluster-bus-port-protected-mode",
      "use bus-allow to restrict the bus port. Without tls-cluster, its default is private "
      "networks.",

@@ -287,6 +287,10 @@ const struct conf_row conf_table[] = {
     NUMBER(CONF_CLUSTER, "cluster-digest-nodes", NULL, digest_nodes, 0, INT32_MAX, "32", "", LIVE,
            "Cluster size from which hearsayd nodes exchange compact digests of all members "
            "instead of long gossip sections. 0 disables digests."),
+    NUMBER(CONF_CLUSTER, "cluster-message-gossip-perc", NULL, gossip_percent, 1, 100, "10", "%",
+           LIVE,
+           "Share of the nodes that a ping or pong gossips about, besides all suspected nodes. "
+           "Digests and the sparse mesh replace this gossip between hearsayd nodes."),
     WORD(CONF_CLUSTER, "cluster-mesh", cluster_mesh, meshes, "auto", ONCE,
          "With 'auto', hearsayd nodes in a large cluster keep a bounded number of links to each "
          "other. With 'full', this node keeps two links to every member."),

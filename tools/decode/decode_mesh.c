@@ -60,6 +60,8 @@ static void put_fields(const struct hs_item *item)
         put_text("judge", item->other != NULL ? item->other : (const uint8_t *)"", HS_ID_LEN);
     } else if (item->type == HS_ITEM_FORGET) {
         printf(" ttl=%" PRIu64, item->number);
+    } else if (item->type == HS_ITEM_TOMBSTONE) {
+        printf(" version=%" PRIu64 " lacks_slots=%u", item->number, item->small);
     } else if (item->type == HS_ITEM_TALLY) {
         printf(" round=%" PRIu64 " age_ms=%u reports=%u", item->number, item->age_ms,
                reports_in(item));
@@ -99,6 +101,8 @@ void decode_mesh_items(const struct hs_view *v)
     while (hs_wire_item_next(v, &off, &item)) {
         if (item.type >= HS_ITEM_MEMBER && item.type <= HS_ITEM_VOTES)
             printf("    item=%s", names[item.type]);
+        else if (item.type == HS_ITEM_TOMBSTONE)
+            printf("    item=tombstone");
         else
             printf("    item=%u", item.type);
         if (item.id != NULL)

@@ -36,6 +36,8 @@ static uint32_t fixed_len(uint16_t type)
         return STATUS_JUDGE + HS_ID_LEN;
     case HS_ITEM_FORGET:
         return I_NUMBER + 4;
+    case HS_ITEM_TOMBSTONE:
+        return I_SMALL + 1;
     case HS_ITEM_TALLY:
     case HS_ITEM_VOTES:
         return TALLY_SET;
@@ -62,7 +64,7 @@ static bool is_about_definitions(uint16_t type)
 static bool has_id(uint16_t type)
 {
     return (type >= HS_ITEM_MEMBER && type <= HS_ITEM_FORGET) || is_tally(type) ||
-           is_about_definitions(type);
+           is_about_definitions(type) || type == HS_ITEM_TOMBSTONE;
 }
 
 static bool member_valid(const uint8_t *p, uint32_t len)
@@ -149,7 +151,7 @@ bool hs_wire_item_next(const struct hs_view *v, uint32_t *off, struct hs_item *i
     } else if (is_about_definitions(item->type)) {
         item->data = p + DEFINITIONS_FIELDS;
         item->data_len = len - DEFINITIONS_FIELDS;
-    } else {
+    } else if (is_tally(item->type)) {
         item->age_ms = hs_get32(p + TALLY_AGE);
         item->data = p + TALLY_SET;
         item->data_len = len - TALLY_SET;

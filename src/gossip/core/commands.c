@@ -137,7 +137,7 @@ static enum hs_cmd_err reset(struct hs_core *c, const struct hs_cmd *cmd)
         core_fleet_list_reset(c);
     else
         core_list_reset(c, false);
-    c->blacklist_n = 0;
+    c->blacklist.n = c->blacklist.ping_ix = 0;
     c->failed_handshakes_n = 0;
     if (cmd->hard) {
         c->current_epoch = 0;

@@ -48,6 +48,8 @@ enum part {
     LINKS,
     UNBOUND_SENDERS,
     FAILED_HANDSHAKES,
+    BLACKLIST,
+    BLACKLIST_ORDER,
     ROWS,
     ACCUSERS,
     STAMPS_,
@@ -57,6 +59,7 @@ enum part {
     OWN_RECORD,
     NEIGHBOURS,
     OWED,
+    OWED_BANS,
     ARENA,
     TALLIES,
     TALLY_BITS,
@@ -81,6 +84,8 @@ static size_t mesh_part_size(const struct hs_core_opts *o, enum part part)
         return NEIGHBOURS_MAX * sizeof(struct neighbour);
     case OWED:
         return (size_t)NEIGHBOURS_MAX * core_owed_stride(o);
+    case OWED_BANS:
+        return (size_t)NEIGHBOURS_MAX * core_owed_bans_stride(o);
     case ARENA:
         return core_arena_size(o);
     case TALLIES:
@@ -132,6 +137,7 @@ static size_t part_size(const struct hs_core_opts *o, enum part part)
     case SUMMARIES:
         return o->nodes_max * sizeof(struct summary);
     case ORDER:
+    case ACCUSERS:
         return 2 * o->nodes_max * sizeof(uint16_t);
     case TAGS:
         return o->nodes_max * sizeof(uint64_t);
@@ -153,10 +159,12 @@ static size_t part_size(const struct hs_core_opts *o, enum part part)
         return o->links_max * sizeof(struct unbound_sender);
     case FAILED_HANDSHAKES:
         return FAILED_HANDSHAKES_MAX * sizeof(struct failed_handshake);
+    case BLACKLIST:
+        return core_blacklist_max(o) * sizeof(struct blacklisted);
+    case BLACKLIST_ORDER:
+        return core_blacklist_max(o) * sizeof(uint16_t);
     case ROWS:
         return core_rows_max(o) * sizeof(struct row);
-    case ACCUSERS:
-        return 2 * o->nodes_max * sizeof(uint16_t);
     case STAMPS_:
         return core_reports_max(o);
     case SINCE:
@@ -214,6 +222,8 @@ void core_carve(struct hs_core *c, const struct hs_core_opts *o)
     c->links = (struct link *)(void *)at[LINKS];
     c->unbound_senders = (struct unbound_sender *)(void *)at[UNBOUND_SENDERS];
     c->failed_handshakes = (struct failed_handshake *)(void *)at[FAILED_HANDSHAKES];
+    c->blacklist.v = (struct blacklisted *)(void *)at[BLACKLIST];
+    c->blacklist.by_id = (uint16_t *)(void *)at[BLACKLIST_ORDER];
     c->reports.rows = (struct row *)(void *)at[ROWS];
     c->reports.rows_max = (uint32_t)core_rows_max(o);
     c->reports.accusers = (uint16_t *)(void *)at[ACCUSERS];
@@ -225,6 +235,7 @@ void core_carve(struct hs_core *c, const struct hs_core_opts *o)
     c->mesh.own = at[OWN_RECORD];
     c->mesh.neighbours = (struct neighbour *)(void *)at[NEIGHBOURS];
     c->mesh.owed = at[OWED];
+    c->mesh.owed_bans = at[OWED_BANS];
     c->mesh.arena = at[ARENA];
     c->mesh.tallies = (struct tally *)(void *)at[TALLIES];
     c->mesh.tally_bits = at[TALLY_BITS];

@@ -51,8 +51,17 @@ struct failed_handshake {
 /* A forgotten node, which gossip may not bring back: blacklist.c. */
 struct blacklisted {
     struct hs_node_id id;
-    int64_t until;    /* mono ms */
-    uint64_t version; /* version of the node's mesh entry when the node was forgotten */
+    int64_t until;        /* mono ms; 0 for a tombstone without a ban */
+    int64_t lifted_until; /* mono ms; a MEET overrides the bans that end by then. 0 for none */
+    uint64_t version;     /* version of the node's mesh entry when the node was forgotten */
+};
+
+struct blacklist {
+    struct blacklisted *v; /* core_blacklist_max() entries */
+    uint16_t *by_id;       /* indices into v, in ID order */
+    int64_t until;         /* mono ms by which all bans have ended */
+    uint32_t n;
+    uint32_t ping_ix; /* the first entry that the next PING considers */
 };
 
 /* An immutable, caller-held copy of the gossip cache for zero-copy sends (gossip_writer.c). */

@@ -30,18 +30,6 @@ static void heard_of_us(struct hs_core *c, struct source from, uint64_t version,
     }
 }
 
-/* Whether CLUSTER FORGET bans the item's member. An active ban is sent back (rule 10). */
-static bool is_forgotten(struct hs_core *c, struct source from, const struct hs_item *item)
-{
-    if (!core_blacklisted(c, item->id))
-        return item->number % 2 == 0 && core_blacklist_outlives(c, item->id, item->number);
-    if (from.neighbour != NULL) {
-        from.neighbour->owes_bans = true;
-        c->mesh.routine.is_due = true;
-    }
-    return true;
-}
-
 static bool has_address(const struct hs_item *item)
 {
     return item->cport != 0 && hs_wire_ip_valid(item->ip);
@@ -190,7 +178,7 @@ static void read_member(struct hs_core *c, struct source from, struct hs_item *i
             core_node_remove(c, ix);
         return;
     }
-    if (ix == NIL16 && !is_forgotten(c, from, item) && core_fleet_admits(c, item, from.status))
+    if (ix == NIL16 && !core_is_forgotten(c, from.neighbour, item) && core_fleet_admits(c, item, from.status))
         ix = add_member(c, from, item);
     if (ix == NIL16 || c->mesh.entries[ix].key == 0)
         return;
@@ -264,14 +252,20 @@ static void read_reports(struct hs_core *c, struct source from, const struct hs_
 
 static void read_summary(struct hs_core *c, struct source from, const uint8_t *buckets)
 {
+    uint32_t differs_n = 0;
+
     core_hurry(c, from.neighbour);
     if (is_fleet(c) && from.neighbour != NULL)
         from.neighbour->owes_end = true;
     for (uint16_t i = 0; i < c->nodes_hi; i++) {
         uint64_t key = c->mesh.entries[i].key, bucket = key % HS_MESH_BUCKETS;
-        if (key != 0 && hs_get32(buckets + 4 * bucket) != c->mesh.buckets[bucket])
+        if (key != 0 && hs_get32(buckets + 4 * bucket) != c->mesh.buckets[bucket]) {
             core_owe(c, from.neighbour, i, OWES_RECORD);
+            differs_n++;
+        }
     }
+    if (2 * differs_n > c->members.n && !is_fleet(c))
+        core_mesh_share_tombstones(c, from.neighbour);
 }
 
 static void read_item(struct hs_core *c, struct source from, struct hs_item *item)
@@ -282,6 +276,8 @@ static void read_item(struct hs_core *c, struct source from, struct hs_item *ite
         read_status(c, from, item);
     else if (item->type == HS_ITEM_FORGET)
         core_forget_heard(c, from.ix, item->id, item->number);
+    else if (item->type == HS_ITEM_TOMBSTONE && item->number < VERSION_MAX && !is_fleet(c))
+        core_mesh_read_tombstone(c, from.ix, item);
     else if (item->type == HS_ITEM_TALLY && item->number < VERSION_MAX)
         read_reports(c, from, item);
     else if (item->type == HS_ITEM_VOTES)
@@ -321,7 +317,7 @@ static void read_heartbeat(struct hs_core *c, struct hs_link l, uint16_t ix, con
         c->current_epoch = epoch;
         core_changed(c);
     }
-    edit_cold(c, ix)->repl_offset = (int64_t)hs_get64(frame + HS_OFF_MESH_OFFSET);
+    core_node_offset(c, ix, (int64_t)hs_get64(frame + HS_OFF_MESH_OFFSET));
     if ((flags & HS_MESH_NEIGHBOUR) != 0)
         core_mesh_accept(c, l);
     if ((flags & HS_MESH_ASK) != 0)

@@ -16,12 +16,14 @@ enum {
     NIL16 = 0xffff,               /* no node, no row, no slot of the wheel */
     TICK_MS = 100,                /* the period of clusterCron() in Redis */
     SLICE_FAILS_MAX = 2048,       /* FAIL messages per tick slice: milliseconds of work */
-    BLACKLIST_MAX = 256,          /* overflow evicts the entry that expires first */
+    BLACKLIST_MIN = 256,          /* entries of the blacklist, if nodes_max is smaller */
+    PING_BANS_MAX = 256,          /* further bans take turns */
     FAILED_HANDSHAKES_MAX = 1024, /* overflow evicts the oldest entry */
     LOCAL_IPS_MAX = 32,
+    GOSSIP_ENTRIES_MIN = 3, /* per gossip section, as in Redis */
     TLS_HANDSHAKE_MS = 10000, /* must match the TLS handshake timeout in src/gossip/net */
     /* A digest uses the space of the gossip that it replaces, plus a margin for tiny clusters. */
-    EXT_BYTES_MAX = 5 * (8 + 256) + 2 * 16 + 48 + BLACKLIST_MAX * 56 + 64 + HS_EXT_TAGS_MAX +
+    EXT_BYTES_MAX = 5 * (8 + 256) + 2 * 16 + 48 + PING_BANS_MAX * 56 + 64 + HS_EXT_TAGS_MAX +
                     HS_EXT_LIFE_MAX + HS_EXT_ROLL_CALL_MAX,
     NOTES_MAX = 256,       /* per step; further notes are dropped and counted */
     REPORT_NOTES_MAX = 16, /* a step with this many notes logs no more failure reports */
@@ -117,8 +119,9 @@ struct hs_core {
 
     /* This node's encoded header (durable state only) and extensions (messages.c, ext.c). */
     bool hdr_due;
-    uint32_t blacklist_n, strangers_n, second_addresses_n; /* entries in use in the tables below */
+    uint32_t strangers_n, second_addresses_n; /* entries in use in the tables below */
     uint32_t failed_handshakes_n;                          /* total ever added */
+    struct blacklist blacklist;
     _Alignas(64) uint8_t hdr[HS_HDR_LEN];
     struct ext ext;
 
@@ -138,7 +141,6 @@ struct hs_core {
     struct fleet fleet;
     char local_ips[LOCAL_IPS_MAX][HS_IP_LEN];
     struct hs_histogram histograms[HS_CORE_HISTOGRAMS];
-    struct blacklisted blacklist[BLACKLIST_MAX];
     struct stranger strangers[HS_TOPO_FOREIGN_MAX];
     struct second_address second_addresses[HS_TOPO_SECOND_MAX];
     struct failed_handshake *failed_handshakes; /* a ring of FAILED_HANDSHAKES_MAX */

@@ -135,6 +135,7 @@ void hs_owner_core_conf(const struct hs_conf *conf, struct hs_core_conf *out)
         .restart_timeout_ms = conf->restart_timeout_ms,
         .ping_interval_ms = conf->ping_interval_ms,
         .digest_nodes = conf->digest_nodes,
+        .gossip_percent = conf->gossip_percent,
         .blacklist_ttl_s = conf->blacklist_ttl_s,
         .migration_barrier = conf->migration_barrier,
         .replica_validity_factor = conf->replica_validity_factor,

@@ -50,8 +50,7 @@ static void switchovers(struct writer *w, struct cluster c)
     uint32_t n = 2 + writer_below(w, c.masters / 2 - 1), early_n = 1 + writer_below(w, n - 1);
     uint32_t gap_ms = writer_below(w, 2) == 0 ? 0 : writer_below(w, 200);
 
-    if (n <= 3) /* in a full mesh, more candidates need retries that can exceed the time limit */
-        compare_with_full_mesh(w);
+    compare_with_full_mesh(w);
     writer_put(w, "at %ums command %u-%u failover\n", w->at_ms, c.masters, c.masters + early_n - 1);
     writer_put(w, "at %ums command %u-%u failover\n", w->at_ms + gap_ms, c.masters + early_n,
                c.masters + n - 1);

@@ -71,7 +71,6 @@ enum hs_cmd_err core_failover(struct hs_core *c, enum hs_failover how);
 void core_manual_start(struct hs_core *c, hs_ix by);
 void core_manual_offset(struct hs_core *c, uint16_t sender, const struct message *m);
 void core_manual(struct hs_core *c);
-void core_offset(struct hs_core *c, int64_t offset);
 void core_recv_auth_ack(struct hs_core *c, uint16_t sender, const struct message *m);
 void core_recv_auth_request(struct hs_core *c, uint16_t sender, const struct message *m);
 void core_recv_mfstart(struct hs_core *c, struct hs_link l, uint16_t sender);
@@ -198,6 +197,10 @@ void core_resume_if_promoted(struct hs_core *c, uint16_t replica, const struct m
 void core_recv_role(struct hs_core *c, uint16_t ix, const struct message *m);
 void core_follow(struct hs_core *c, uint16_t master);
 void core_watch_only(struct hs_core *c);
+bool core_node_offset(struct hs_core *c, uint16_t ix, int64_t offset);
+void core_offset(struct hs_core *c, int64_t offset);
+void core_offset_from_record(struct hs_core *c, uint16_t ix);
+void core_ask_if_crossed(struct hs_core *c, uint16_t ix);
 void core_unchain(struct hs_core *c);
 void core_become_master(struct hs_core *c);
 

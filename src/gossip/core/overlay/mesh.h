@@ -166,6 +166,7 @@ struct mesh {
     struct entry *entries; /* indexed by node */
     struct neighbour *neighbours;
     uint8_t *owed;         /* for each neighbour, OWES_* of every node */
+    uint8_t *owed_bans;    /* for each neighbour, a bit for every entry of the blacklist */
     uint8_t *arena;        /* the records of other members */
     struct tally *tallies; /* dense array of tallies_n elements */
     uint8_t *tally_bits;

@@ -76,13 +76,6 @@ void core_hurry_all(struct hs_core *c)
         core_hurry(c, &c->mesh.neighbours[i]);
 }
 
-void core_owe_bans(struct hs_core *c)
-{
-    for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++)
-        c->mesh.neighbours[i].owes_bans = true;
-    core_hurry_all(c);
-}
-
 static struct neighbour *take_place(struct hs_core *c, uint16_t ix)
 {
     struct mesh *m = &c->mesh;
@@ -106,6 +99,7 @@ static void free_place(struct hs_core *c, struct neighbour *n)
 
     if (n->owed_n > 0)
         memset(core_owed_of(c, n), 0, c->nodes_hi / OWED_PER_BYTE + 1U);
+    core_owe_no_bans(c, n);
     m->entries[n->node].neighbour = 0;
     *n = (struct neighbour){.node = SELF};
     while (m->neighbours_hi > 0 && m->neighbours[m->neighbours_hi - 1].node == SELF)

@@ -116,20 +116,6 @@ static uint32_t put_entries(struct hs_core *c, struct neighbour *n, uint8_t *dst
     return len;
 }
 
-static uint32_t put_bans(const struct hs_core *c, uint8_t *dst)
-{
-    uint32_t len = 0;
-
-    for (uint32_t i = 0; i < c->blacklist_n; i++) {
-        int64_t left_s = (c->blacklist[i].until - c->now.mono.ms) / 1000;
-        struct hs_item item = {.type = HS_ITEM_FORGET,
-                               .id = (const uint8_t *)c->blacklist[i].id.hex,
-                               .number = (uint64_t)sooner(left_s, UINT32_MAX)};
-        len += left_s > 0 ? hs_wire_put_item(dst + len, &item) : 0;
-    }
-    return len;
-}
-
 uint32_t core_mesh_put_summary(struct hs_core *c, uint8_t *dst)
 {
     uint8_t buckets[HS_MESH_BUCKETS * 4];
@@ -144,9 +130,9 @@ static uint32_t put_items(struct hs_core *c, struct neighbour *n, uint8_t *frame
 {
     uint32_t len = HS_MESH_HDR_LEN;
 
-    len += n->owes_bans ? put_bans(c, frame + len) : 0;
+    len += core_mesh_put_bans(c, n, frame + len);
     len += n->owes_summary ? core_mesh_put_summary(c, frame + len) : 0;
-    n->owes_bans = n->owes_summary = false;
+    n->owes_summary = false;
     return len + put_entries(c, n, frame + len, MESH_FRAME_MAX - len);
 }
 
@@ -158,7 +144,7 @@ static bool flush_to(struct hs_core *c, struct neighbour *n)
         if (frame == NULL)
             return k > 0;
         uint32_t len = put_items(c, n, frame);
-        n->is_urgent = n->is_urgent && n->owed_n > 0;
+        n->is_urgent = n->is_urgent && (n->owed_n > 0 || n->owes_bans);
         bool ends_table = n->owes_end && n->owed_n == 0;
 
         if (len == HS_MESH_HDR_LEN && !ends_table)

@@ -37,9 +37,13 @@ static inline uint64_t core_mesh_members(const struct hs_core *c)
 }
 
 /* blacklist.c */
+uint32_t core_blacklist_max(const struct hs_core_opts *opts);
+struct blacklisted *core_blacklist_find(const struct hs_core *c, const void *id);
+struct blacklisted *core_tombstone_add(struct hs_core *c, const void *id, uint64_t version);
 void core_blacklist_add(struct hs_core *c, const void *id, int64_t ttl_ms);
-bool core_blacklisted(struct hs_core *c, const void *id);
-bool core_blacklist_outlives(struct hs_core *c, const void *id, uint64_t version);
+bool core_blacklisted(const struct hs_core *c, const void *id);
+void core_blacklist_lift(struct hs_core *c, const void *id);
+bool core_blacklist_is_lifted(const struct hs_core *c, const void *id, int64_t ttl_ms);
 
 /* budget.c */
 int64_t core_budget_record_at(const struct hs_core *c);
@@ -81,6 +85,13 @@ void core_tags_reserve(struct hs_core *c, uint16_t ix);
 /* member_zone.c */
 bool core_shares_zone(const struct hs_core *c, uint32_t ix);
 
+/* mesh_bans.c */
+uint32_t core_owed_bans_stride(const struct hs_core_opts *opts);
+void core_owe_ban(struct hs_core *c, struct neighbour *n, const struct blacklisted *b);
+void core_owe_ban_all(struct hs_core *c, const struct blacklisted *b);
+void core_owe_no_bans(struct hs_core *c, struct neighbour *n);
+uint32_t core_mesh_put_bans(struct hs_core *c, struct neighbour *n, uint8_t *dst);
+
 /* mesh_entries.c */
 uint64_t core_entry_hash(const struct entry *e);
 void core_entry_add(struct hs_core *c, uint16_t ix);
@@ -99,7 +110,6 @@ void core_owe_all(struct hs_core *c, uint16_t ix, uint32_t what);
 void core_owe_unspared(struct hs_core *c, uint16_t ix);
 void core_hurry(struct hs_core *c, struct neighbour *n);
 void core_hurry_all(struct hs_core *c);
-void core_owe_bans(struct hs_core *c);
 void core_mesh_accept(struct hs_core *c, struct hs_link l);
 void core_mesh_relink(struct hs_core *c, uint16_t ix);
 

@@ -63,19 +63,21 @@ uint32_t core_life_put(const struct hs_core *c, uint8_t *dst)
              });
 }
 
-/* Rounds each TTL down. Otherwise, nodes could extend each other's bans for as long as an older
- * server gossips the forgotten node. */
 static uint32_t put_forgotten(struct hs_core *c, uint8_t *dst, uint16_t *count)
 {
-    uint32_t len = 0;
+    struct blacklist *l = &c->blacklist;
+    uint32_t len = 0, put_n = 0;
 
-    for (uint32_t i = 0; i < c->blacklist_n; i++) {
-        int64_t left_s = (c->blacklist[i].until - c->now.mono.ms) / 1000;
+    for (uint32_t k = 0; k < l->n && put_n < PING_BANS_MAX && c->now.mono.ms < l->until; k++) {
+        const struct blacklisted *b = &l->v[l->ping_ix];
+        uint32_t left_s = core_ban_left_s(c, b);
+        l->ping_ix = (l->ping_ix + 1) % l->n;
         if (left_s > 0) {
-            len += hs_wire_put_ext_forgotten(dst + len, &c->blacklist[i].id, (uint64_t)left_s);
-            ++*count;
+            len += hs_wire_put_ext_forgotten(dst + len, &b->id, left_s);
+            put_n++;
         }
     }
+    *count = (uint16_t)(*count + put_n);
     return len;
 }
 

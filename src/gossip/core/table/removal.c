@@ -7,9 +7,13 @@ static void detach(struct hs_core *c, uint16_t ix)
     core_slots_clear(c, ix);
     core_marks_follow(c, ix, NIL16);
     core_node_set_master(c, ix, NIL16);
-    for (uint16_t i = 0; i < c->nodes_hi && cold_of(c, ix)->replicas_n > 0; i++)
-        if (is_used(c, i) && cold_of(c, i)->master == ix)
-            core_node_set_master(c, i, NIL16);
+    for (uint16_t i = 0; i < c->nodes_hi && cold_of(c, ix)->replicas_n > 0; i++) {
+        if (!is_used(c, i) || cold_of(c, i)->master != ix)
+            continue;
+        core_node_set_master(c, i, NIL16);
+        if (is_overlay(c, i))
+            c->mesh.entries[i].is_unsettled = true; /* the master may return */
+    }
     for (uint16_t i = 0; i < c->nodes_hi && past_of(c, ix)->is_referenced; i++) {
         if (past_of(c, i)->split_with == ix + 1) {
             edit_past(c, i)->split_with = 0;

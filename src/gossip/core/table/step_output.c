@@ -23,19 +23,19 @@ static uint32_t ping_len_max(uint32_t entries)
     return HS_HDR_LEN + EXT_BYTES_MAX + entries * HS_GOSSIP_LEN;
 }
 
-/* Assumes that PINGs gossip a tenth of the nodes, plus half of the nodes as PFAIL. build_ping()
- * truncates a longer section, as on a partitioned node that suspects all others. */
+/* A PING may gossip about every node. */
 uint32_t hs_core_bytes_max(const struct hs_core_opts *opts)
 {
-    return STEP_BYTES + STEP_PINGS * ping_len_max(opts->nodes_max / 10 + 3 + opts->nodes_max / 2);
+    return STEP_BYTES + STEP_PINGS * ping_len_max(opts->nodes_max + GOSSIP_ENTRIES_MIN);
 }
 
+/* Assumes that at most half of the table is PFAIL. build_ping() truncates a longer section, as on a
+ * partitioned node that suspects all others. */
 static uint32_t entries_max(const struct hs_core *c)
 {
-    uint32_t suspects_max = c->opts.nodes_max / 2;
+    int64_t suspects_n = sooner(c->cache.pfail_n, c->opts.nodes_max / 2);
 
-    return c->nodes_n / 10 + 3 +
-           (c->cache.pfail_n < suspects_max ? c->cache.pfail_n : suspects_max);
+    return (uint32_t)sooner(core_gossip_entries(c) + suspects_n, c->nodes_n + GOSSIP_ENTRIES_MIN);
 }
 
 uint32_t hs_core_bytes_need(const struct hs_core *c)

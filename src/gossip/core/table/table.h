@@ -68,6 +68,21 @@ static inline bool core_mesh_is_enabled(const struct hs_core *c)
     return c->opts.mesh_nodes != 0 && !c->conf.is_monitor;
 }
 
+/* The remaining time of a ban as peers are told it; 0 if they are not told. Rounding up would let
+ * nodes extend each other's bans for as long as an older server gossips the forgotten node. */
+static inline uint32_t core_ban_left_s(const struct hs_core *c, const struct blacklisted *b)
+{
+    return b->lifted_until != 0 ? 0 : (uint32_t)(later(b->until - c->now.mono.ms, 0) / 1000);
+}
+
+/* The number of random entries in a full gossip section, as in Redis and Valkey. */
+static inline uint32_t core_gossip_entries(const struct hs_core *c)
+{
+    uint32_t percent = c->conf.gossip_percent != 0 ? c->conf.gossip_percent : HS_GOSSIP_PERCENT;
+
+    return (uint32_t)later(c->nodes_n * percent / 100, GOSSIP_ENTRIES_MIN);
+}
+
 /* list_trust.c */
 static inline bool core_list_is_complete(const struct hs_core *c)
 {

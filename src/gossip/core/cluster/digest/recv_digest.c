@@ -16,13 +16,15 @@ static uint16_t header_fingerprint(const struct message *m)
 }
 
 /* Records a member's header fingerprint. If its members differ from ours, pings a random node for
- * gossip, because a large cluster converges slowly at one message per second. */
+ * gossip, because a large cluster converges slowly at one message per second. A header that names
+ * an unknown master gets no fingerprint, so that no digest postpones the next PING. */
 void core_digest_header(struct hs_core *c, uint16_t ix, const struct message *m)
 {
     uint64_t shown = m->members_hash;
+    bool is_applied = !has_flag(c, ix, HS_NODE_SLAVE) || cold_of(c, ix)->master != NIL16;
 
     core_node_peer(c, ix, shown != 0 ? PEER_HEARSAY : PEER_STOCK);
-    c->cache.summaries[c->hot[ix].cache_pos].header_fingerprint = header_fingerprint(m);
+    c->cache.summaries[c->hot[ix].cache_pos].header_fingerprint = is_applied ? header_fingerprint(m) : 0;
     if (core_gossip_mode(c, shown) == GOSSIP_MEMBERS_DIFFER)
         core_discover_members(c);
 }

@@ -17,7 +17,8 @@ int64_t core_relayed_delay_ms(const struct hs_core *c)
     return core_election_is_relayed(c) ? core_mesh_timeout_ms(c) : 0;
 }
 
-/* When several masters are down, advances to an epoch that no other shard takes (rule 27). */
+/* Advances to an epoch that no other shard takes, if other candidates are likely (rule 27). Nothing
+ * announces the switchovers of other shards, so every switchover expects them. */
 void core_relayed_take_epoch(struct hs_core *c)
 {
     struct election *e = &c->election;
@@ -25,7 +26,7 @@ void core_relayed_take_epoch(struct hs_core *c)
 
     HS_ASSERT(cold_of(c, SELF)->master != NIL16);
     e->has_shard_epoch =
-        core_election_is_relayed(c) && c->voters_down_n > 1 && c->manual.end_at == 0;
+        core_election_is_relayed(c) && (c->voters_down_n > 1 || c->manual.end_at != 0);
     if (!e->has_shard_epoch)
         return;
     while (slot < HS_SLOTS - 1 && c->slots.owner[slot] != cold_of(c, SELF)->master)

@@ -89,12 +89,3 @@ void core_manual(struct hs_core *c)
         c->manual.can_start = true;
     core_election(c);
 }
-
-/* Records the replication offset that the local data store reports. */
-void core_offset(struct hs_core *c, int64_t offset)
-{
-    edit_cold(c, SELF)->repl_offset = offset;
-    c->offset_at = c->now.mono.ms;
-    core_changed(c);
-    core_manual(c);
-}

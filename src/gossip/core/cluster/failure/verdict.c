@@ -121,13 +121,11 @@ uint32_t core_reports_n(struct hs_core *c, uint16_t ix)
 }
 
 /* The earliest time to declare FAIL. After a local stall, reports may be stale and their
- * withdrawals unread. A crashed mesh member is exempt after a short stall, because a mass failure
+ * withdrawals unread. A crashed member is exempt after a short stall, because a mass failure
  * causes such stalls. */
 int64_t core_verdict_at(const struct hs_core *c, uint16_t ix)
 {
-    bool is_gone = is_overlay(c, ix) && c->mesh.entries[ix].status == HS_MESH_GONE;
-
-    if (is_gone && !core_was_absent(c))
+    if (core_is_refused(c, ix) && !core_was_absent(c))
         return 0;
     return later(core_stall_guard_until(c, ix, past_of(c, ix)->pfail_at),
                  core_is_refused(c, ix) ? 0 : core_cut_off_until(c));

@@ -164,6 +164,7 @@ static void read_unknown(struct hs_core *c, uint16_t sender, const uint8_t *g)
     if ((flags & HS_NODE_PFAIL) != 0 && is_slotless(c))
         core_set_standing(c, ix, STANDING_UNHEARD);
     core_note(c, HS_NOTE_NODE_ADDED, ix, sender, 0);
+    core_mesh_gossiped(c, ix);
     core_reschedule(c, ix);
     core_want_save(c);
 }

@@ -9,7 +9,6 @@
 #include "cluster/calls.h"
 
 enum {
-    ENTRIES_MIN = 3,
     FROZEN_MS_MIN = 200,
     FROZEN_MS_MAX = 1000,
     FROZEN_TIMEOUT_PART = 16, /* a frozen copy lasts 1/16 node timeout, clamped as above */
@@ -59,16 +58,10 @@ static void add_window(struct hs_core *c, uint8_t *dst, struct section *s, const
     }
 }
 
-/* The number of random entries per section, as in Redis. */
-static uint32_t full_entries(const struct hs_core *c)
-{
-    return c->nodes_n / 10 < ENTRIES_MIN ? ENTRIES_MIN : c->nodes_n / 10;
-}
-
 /* With a digest, gossip is only needed for addresses. */
 static uint32_t few_entries(const struct hs_core *c)
 {
-    return c->nodes_n / 100 < ENTRIES_MIN ? ENTRIES_MIN : c->nodes_n / 100;
+    return c->nodes_n / 100 < GOSSIP_ENTRIES_MIN ? GOSSIP_ENTRIES_MIN : c->nodes_n / 100;
 }
 
 static uint32_t frozen_min(const struct hs_core *c)
@@ -191,9 +184,9 @@ static uint32_t entries_of(const struct hs_core *c, enum gossip_mode mode)
     case GOSSIP_WITH_DIGEST:
         return few_entries(c);
     case GOSSIP_SHORT:
-        return ENTRIES_MIN;
+        return GOSSIP_ENTRIES_MIN;
     default:
-        return full_entries(c);
+        return core_gossip_entries(c);
     }
 }
 

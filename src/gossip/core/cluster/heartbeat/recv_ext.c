@@ -35,6 +35,8 @@ void core_forget_heard(struct hs_core *c, uint16_t sender, const uint8_t *id, ui
     if (ix == NIL16 || ix == SELF || ix == sender || ix == cold_of(c, SELF)->master)
         return; /* never forget this node, its master, or the sender of the current message */
     ttl_s = ttl_s > 3600 ? 3600 : ttl_s; /* an hour bounds what a peer can impose */
+    if (core_blacklist_is_lifted(c, id, (int64_t)ttl_s * 1000))
+        return;
     core_blacklist_add(c, id, (int64_t)ttl_s * 1000);
     core_note_id(c, HS_NOTE_FORGOTTEN, id, sender, (int64_t)ttl_s);
     core_node_remove(c, ix);

@@ -92,6 +92,16 @@ static uint32_t healthy_replicas_of_shard(const struct hs_core *c)
     return n;
 }
 
+/* A node that has just joined may have heard of a replica before its master, which then only seems
+ * to be an orphan. The replica's next header names the master again. */
+static void ask_unplaced_replicas(struct hs_core *c)
+{
+    for (uint16_t i = 1; i < c->nodes_hi; i++)
+        if (is_used(c, i) && has_flag(c, i, HS_NODE_SLAVE) && cold_of(c, i)->master == NIL16 &&
+            cold_of(c, i)->link_state == LINK_UP && !is_overlay(c, i))
+            core_queue_ping(c, i, PING_QUEUE_MAX);
+}
+
 static bool may_move(const struct hs_core *c)
 {
     return cold_of(c, SELF)->master != NIL16 && c->conf.allow_replica_migration && c->state.ok;
@@ -119,6 +129,7 @@ void core_migrate(struct hs_core *c)
     target = find_target(c);
     if (target == NIL16 || another_moves(c, s.most))
         return;
+    ask_unplaced_replicas(c);
     int64_t due = past_of(c, target)->orphaned_at + ORPHANED_MS + 1;
     if (c->now.mono.ms >= due)
         core_follow(c, target);

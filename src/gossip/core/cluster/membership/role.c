@@ -41,9 +41,9 @@ static void demoted(struct hs_core *c, uint16_t ix, uint16_t master, const struc
     core_marks_follow(c, ix, master);
 }
 
-/* Confirms a role change with a PING if both links were active just now. The links are not ordered,
- * so an older header may have overwritten the new role, which could last for minutes. */
-static void ask_if_crossed(struct hs_core *c, uint16_t ix)
+/* Confirms a change of role or readiness with a PING if both links were active just now. The links
+ * are not ordered, so an older header may have undone the change, which could last for minutes. */
+void core_ask_if_crossed(struct hs_core *c, uint16_t ix)
 {
     int64_t both_at =
         sooner(cold_of(c, ix)->data_received[false], cold_of(c, ix)->data_received[true]);
@@ -90,7 +90,7 @@ void core_recv_role(struct hs_core *c, uint16_t ix, const struct message *m)
         if (!has_flag(c, ix, HS_NODE_MASTER) || cold_of(c, ix)->master != NIL16) {
             core_node_become_master(c, ix);
             core_note(c, HS_NOTE_ROLE_MASTER, ix, HS_NIL, 0);
-            ask_if_crossed(c, ix);
+            core_ask_if_crossed(c, ix);
         }
         return;
     }
@@ -107,7 +107,7 @@ void core_recv_role(struct hs_core *c, uint16_t ix, const struct message *m)
     }
     if (master != NIL16 && cold_of(c, ix)->master != master) {
         core_node_set_master(c, ix, master);
-        ask_if_crossed(c, ix);
+        core_ask_if_crossed(c, ix);
         core_set_shard(c, ix, core_shard_of(c, master));
         core_unchain(c);
     }

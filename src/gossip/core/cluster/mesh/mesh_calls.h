@@ -100,6 +100,12 @@ uint32_t core_tally_read(struct hs_core *c, struct tally *t, struct neighbour *f
                          const struct hs_item *item, uint64_t members);
 void core_tally_compare_members(struct hs_core *c, struct neighbour *n, uint64_t members);
 
+/* mesh_tombstones.c */
+bool core_is_forgotten(struct hs_core *c, struct neighbour *from, const struct hs_item *item);
+void core_mesh_gossiped(struct hs_core *c, uint16_t ix);
+void core_mesh_read_tombstone(struct hs_core *c, uint16_t sender, const struct hs_item *item);
+void core_mesh_share_tombstones(struct hs_core *c, struct neighbour *to);
+
 /* mesh_votes.c */
 bool core_mesh_may_vote(const struct hs_core *c, uint16_t master, uint64_t epoch);
 void core_mesh_voted(struct hs_core *c, uint16_t master, uint64_t epoch);

@@ -61,6 +61,9 @@ void core_mesh_link_lost(struct hs_core *c, uint16_t ix)
         core_node_changed(c, ix);
     if (!c->mesh.is_sparse)
         return;
+    /* No heartbeat may follow to correct one that a newer record has overtaken. */
+    if (c->mesh.entries[ix].record_len > 0 && !shares_our_master(c, ix))
+        core_offset_from_record(c, ix);
     if (c->mesh.entries[ix].wants != 0 && n->link_state != LINK_UP && c->hot[ix].ping_sent == 0)
         c->mesh.is_review_due = true;
     if (is_indirect(c, ix) && n->link_state == LINK_NONE && c->hot[ix].ping_sent != 0) {

@@ -114,7 +114,9 @@ void core_record_apply(struct hs_core *c, uint16_t ix, bool is_stale)
     core_node_flags(c, ix, m->flags & copied, (uint16_t)(copied & ~m->flags));
     edit_cold(c, ix)->ext_level = EXT_FULL;
     if (cold_of(c, ix)->link_state != LINK_UP) /* heartbeats carry a newer offset */
-        edit_cold(c, ix)->repl_offset = m->repl_offset;
+        core_node_offset(c, ix, m->repl_offset);
+    else if (ix != cold_of(c, SELF)->master) /* a stale 0 would let an empty replica take over */
+        core_offset_from_record(c, ix);
     uint16_t old_master = cold_of(c, ix)->master;
     e->is_unsettled = is_stale || !apply_role(c, ix, &x);
     if (x.record.ask_epoch != 0 ||

@@ -4,7 +4,7 @@
 /* Whether the step's output has room for another PING, plus a reserve for mandatory messages. */
 bool core_can_ping(const struct hs_core *c)
 {
-    uint32_t entries = c->nodes_n / 10 + 3 + c->cache.pfail_n;
+    uint32_t entries = core_gossip_entries(c) + c->cache.pfail_n;
 
     /* core_broadcast_fails() relies on this check to fit a whole FAIL batch. */
     _Static_assert(FAIL_BATCH_MAX * HS_FAIL_LEN <= HS_HDR_LEN + 2 * EXT_BYTES_MAX + HS_UPDATE_LEN,

@@ -88,6 +88,7 @@ void core_recv_header(struct hs_core *c, struct hs_link l, uint16_t ix, const st
     /* A replica's header carries its master's config epoch. */
     if (m->config_epoch > cold_of(c, ix)->config_epoch && claims_master(m))
         core_node_epoch(c, ix, m->config_epoch);
-    edit_cold(c, ix)->repl_offset = m->repl_offset;
+    if (core_node_offset(c, ix, m->repl_offset) && !is_overlay(c, ix))
+        core_ask_if_crossed(c, ix);
     core_manual_offset(c, ix, m);
 }

@@ -1,0 +1,85 @@
+/* mesh_tombstones.c - keeps the member lists equal after a ban has ended.
+ *
+ * A node that missed a FORGET still relays the member's old entry, and gets a tombstone in reply.
+ * It then removes the member, or replaces the entry with one that no tombstone covers.
+ */
+#include "cluster/calls.h"
+
+/* Whether CLUSTER FORGET has made a relayed entry obsolete. If so, tells the sender. A stub passes
+ * once the ban has ended, because a direct member writes no newer version when it returns. */
+bool core_is_forgotten(struct hs_core *c, struct neighbour *from, const struct hs_item *item)
+{
+    const struct blacklisted *b = core_blacklist_find(c, item->id);
+
+    if (b == NULL ||
+        (b->until <= c->now.mono.ms && (item->number % 2 == 1 || item->number > b->version)))
+        return false;
+    core_owe_ban(c, from, b);
+    return true;
+}
+
+/* Makes a forgotten member direct everywhere, with a version above its tombstone. */
+static void outlive(struct hs_core *c, uint16_t ix, uint64_t version)
+{
+    core_entry_set_stub(c, ix, (version + 1) | 1);
+    if (has_flag(c, ix, HS_NODE_FAIL))
+        core_mesh_raise(c, ix, HS_MESH_FAIL);
+}
+
+/* A direct member's gossip has added the node. That member knows no tombstones, and would keep
+ * adding a forgotten node, so the node returns everywhere. A fleet would never reap the stub. */
+void core_mesh_gossiped(struct hs_core *c, uint16_t ix)
+{
+    const struct blacklisted *b = core_blacklist_find(c, c->hot[ix].id.hex);
+
+    if (c->mesh.is_sparse && c->conf.reap_after_ms == 0 && b != NULL)
+        outlive(c, ix, b->version);
+}
+
+/* Whether this node's forgotten master still has to be replaced. A node that was away may not know
+ * the successor yet, so the sender of the tombstone must lack an owner for some slots too. */
+static bool needs_election(const struct hs_core *c, uint16_t master, const struct hs_item *item)
+{
+    return is_voter(c, master) && !core_mesh_is_alive(c, master) && item->small != 0 &&
+           !core_is_cut_off(c);
+}
+
+static bool was_just_heard(const struct hs_core *c, uint16_t ix)
+{
+    int64_t at = last_data_received(c, ix);
+
+    return at != 0 && c->now.mono.ms - at < c->conf.node_timeout_ms;
+}
+
+void core_mesh_read_tombstone(struct hs_core *c, uint16_t sender, const struct hs_item *item)
+{
+    uint16_t ix = core_index_find(c, item->id);
+
+    if (ix == NIL16) {
+        core_tombstone_add(c, item->id, item->number);
+        return;
+    }
+    const struct entry *e = &c->mesh.entries[ix];
+    bool is_own_master = ix == cold_of(c, SELF)->master;
+
+    if (ix == SELF || ix == sender || e->key == 0 || e->version % 2 == 1 ||
+        e->version > item->number)
+        return;
+    if (is_own_master && needs_election(c, ix, item)) {
+        outlive(c, ix, item->number); /* voters replace only a master that they know */
+    } else if (is_own_master || was_just_heard(c, ix)) {
+        core_mesh_raise(c, ix, HS_MESH_SUSPECT); /* a running member refutes with a new record */
+    } else {
+        core_owe_ban_all(c, core_tombstone_add(c, item->id, item->number));
+        core_note_id(c, HS_NOTE_FORGOTTEN, item->id, sender, 0);
+        core_node_remove(c, ix);
+        c->state.is_due = true;
+    }
+}
+
+/* Tombstones are not saved, so a neighbour that has just started gets them from this node. */
+void core_mesh_share_tombstones(struct hs_core *c, struct neighbour *to)
+{
+    for (uint32_t k = 0; k < c->blacklist.n; k++)
+        core_owe_ban(c, to, &c->blacklist.v[k]);
+}
