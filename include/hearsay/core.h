@@ -25,7 +25,7 @@
 struct hs_core;            /* src/gossip/core/state.h */
 struct hs_prefilter_table; /* prefilter.h */
 
-#define HS_NODES_MAX 16384 /* the largest table: a node is a 16-bit index */
+#define HS_NODES_MAX 16384   /* the largest table: a node is a 16-bit index */
 #define HS_GOSSIP_PERCENT 10 /* fixed in Redis, and the default in Valkey */
 
 /* A connection handle, assigned by the caller. The generation exposes stale handles. */

@@ -55,7 +55,7 @@ enum hs_item_type {
     HS_ITEM_VOTES,       /* like HS_ITEM_TALLY, but lists the member's voters in an epoch */
     HS_ITEM_DEFINITIONS_WANTED, /* id, number: the hash in that member's summary (services.h) */
     HS_ITEM_DEFINITIONS,        /* the same, and data: the definitions with that hash */
-    HS_ITEM_TOMBSTONE,          /* id, number: last version, small: the sender has unassigned slots */
+    HS_ITEM_TOMBSTONE, /* id, number: last version, small: the sender has unassigned slots */
 };
 
 /* One item of a mesh frame. The pointers are borrowed. */

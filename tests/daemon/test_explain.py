@@ -35,6 +35,12 @@ class Explain(lib.Case):
             expected = number(theirs, simulated)
             self.assertAlmostEqual(number(ours, predicted), expected, delta=expected / 4, msg=ours)
 
+    def test_the_share_of_gossip_sets_the_length_of_a_message(self):
+        for percent, entries in ((1, 3), (10, 20), (50, 100), (100, 198)):
+            predicted = explain("--nodes", "200", "--cluster-message-gossip-perc", str(percent))
+            self.assertEqual(number("gossip entries per message", predicted), entries)
+            self.assertEqual(number("bytes per ping or pong", predicted), 2304 + 104 * entries)
+
     def test_a_fleet_is_predicted_as_simulated(self):
         predicted = number("a silent node is FAIL after",
                            explain("--nodes", "30", "--fleet", "prod"))

@@ -42,7 +42,7 @@ static enum admission judge_header(struct hs_core *c, const struct link *link,
         core_life_event(c, LIFE_MEET);
     /* A banned node's PING is answered, so that the node learns of its removal. */
     bool is_banned = core_blacklisted(c, m->sender) && m->type != HS_MSG_PING &&
- !core_blacklist_is_lifted(c, m->sender, 0);
+                     !core_blacklist_is_lifted(c, m->sender, 0);
 
     if ((c->own.life == HS_LIFE_LEFT && !c->fleet.is_stopping) || is_banned ||
         (has_bit(m, HS_NAMED_AUTOMATIC) && !core_invitation_accept(c, m)))

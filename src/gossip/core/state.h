@@ -20,7 +20,7 @@ enum {
     PING_BANS_MAX = 256,          /* further bans take turns */
     FAILED_HANDSHAKES_MAX = 1024, /* overflow evicts the oldest entry */
     LOCAL_IPS_MAX = 32,
-    GOSSIP_ENTRIES_MIN = 3, /* per gossip section, as in Redis */
+    GOSSIP_ENTRIES_MIN = 3,   /* per gossip section, as in Redis */
     TLS_HANDSHAKE_MS = 10000, /* must match the TLS handshake timeout in src/gossip/net */
     /* A digest uses the space of the gossip that it replaces, plus a margin for tiny clusters. */
     EXT_BYTES_MAX = 5 * (8 + 256) + 2 * 16 + 48 + PING_BANS_MAX * 56 + 64 + HS_EXT_TAGS_MAX +
@@ -120,7 +120,7 @@ struct hs_core {
     /* This node's encoded header (durable state only) and extensions (messages.c, ext.c). */
     bool hdr_due;
     uint32_t strangers_n, second_addresses_n; /* entries in use in the tables below */
-    uint32_t failed_handshakes_n;                          /* total ever added */
+    uint32_t failed_handshakes_n;             /* total ever added */
     struct blacklist blacklist;
     _Alignas(64) uint8_t hdr[HS_HDR_LEN];
     struct ext ext;

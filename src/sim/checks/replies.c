@@ -42,8 +42,9 @@ static void read_line(const struct hs_sim *s, const struct hs_topo *t, uint32_t 
 static void read_replies(struct hs_sim *s, uint32_t by, struct replies *r)
 {
     const struct hs_topo *t = view_of(s, by);
-    const uint64_t totals[TOTALS] = {t->ok,       t->nodes_n,     t->size,         t->slots_assigned,
-                                     t->slots_ok, t->slots_pfail, t->current_epoch};
+    const uint64_t totals[TOTALS] = {
+        t->ok,       t->nodes_n,     t->size,         t->slots_assigned,
+        t->slots_ok, t->slots_pfail, t->current_epoch};
 
     memset(r, 0, replies_size(s));
     memcpy(r->totals, totals, sizeof(totals));
@@ -110,8 +111,8 @@ static bool had_failure(const struct hs_sim *s, uint32_t i)
 {
     for (uint32_t k = 0; k < s->n; k++) {
         const uint64_t *line = s->replies->lines[k];
-        uint64_t shard = line[LISTED] != 0 ? line[SHARD]
-                                           : hs_get64((const uint8_t *)s->nodes[k].shard_id);
+        uint64_t shard =
+            line[LISTED] != 0 ? line[SHARD] : hs_get64((const uint8_t *)s->nodes[k].shard_id);
         if (s->accused[k] != 0 && shard == s->replies->lines[i][SHARD])
             return true;
     }

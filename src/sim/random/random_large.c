@@ -40,7 +40,7 @@ static void recover(struct writer *w, struct cluster c)
     writer_put(
         w,
         "at %ums expect agree\nexpect alike\nexpect ok\nexpect covered\nexpect no false failures\n"
- "expect sound\n",
+        "expect sound\n",
         w->at_ms + 3000 + 4 * c.timeout_ms);
 }
 
@@ -58,7 +58,8 @@ static void slot_moves(struct writer *w, struct cluster c)
         writer_put(w, "at %ums reshard %u-%u to %u in 10ms\n", w->at_ms, slot, slot,
                    first + writer_below(w, group));
     }
-    writer_put(w, "at %ums expect settled\nexpect agree\nexpect alike\nexpect elections 0\n", w->at_ms + 20000);
+    writer_put(w, "at %ums expect settled\nexpect agree\nexpect alike\nexpect elections 0\n",
+               w->at_ms + 20000);
 }
 
 /* One step of a slot move, a few milliseconds after the last step. */

@@ -314,12 +314,15 @@ void hs_sim_random_story(uint64_t seed, char *out, size_t n)
     const struct {
         uint64_t from;
         void (*write)(struct writer *w, uint64_t seed);
-    } subjects[] = {
-        {OPERATORS_FROM, random_operators_scenario},
-        {ANSWERS_FROM, random_answers_scenario}, {HOSTS_FROM, random_hosts_scenario},
-        {GRAY_FROM, random_gray_scenario},       {CHURN_FROM, random_churn_scenario},
-        {STREAMS_FROM, random_streams_scenario}, {BROADCAST_FROM, random_broadcast_scenario},
-        {LARGE_FROM, random_large_scenario},     {SPARSE_FROM, sparse_story}};
+    } subjects[] = {{OPERATORS_FROM, random_operators_scenario},
+                    {ANSWERS_FROM, random_answers_scenario},
+                    {HOSTS_FROM, random_hosts_scenario},
+                    {GRAY_FROM, random_gray_scenario},
+                    {CHURN_FROM, random_churn_scenario},
+                    {STREAMS_FROM, random_streams_scenario},
+                    {BROADCAST_FROM, random_broadcast_scenario},
+                    {LARGE_FROM, random_large_scenario},
+                    {SPARSE_FROM, sparse_story}};
     struct writer w = {.out = out, .n = n, .at_ms = FIRST_S * 1000};
     uint32_t timeout_ms, faults_n, masters;
     bool reshards = seed >= RESHARDS_FROM;

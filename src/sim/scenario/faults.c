@@ -164,8 +164,8 @@ static void heal_all(struct hs_sim *s)
 static bool is_fault(const char *verb)
 {
     return !is(verb, "publish") && !is(verb, "flood") && !is(verb, "burst") &&
-           !is(verb, "command") && !is(verb, "try") && !is(verb, "reshard") && !is(verb, "starve") &&
-           !is(verb, "write") && !is(verb, "empty");
+           !is(verb, "command") && !is(verb, "try") && !is(verb, "reshard") &&
+           !is(verb, "starve") && !is(verb, "write") && !is(verb, "empty");
 }
 
 bool faults_apply(struct hs_sim *s, struct words *w)

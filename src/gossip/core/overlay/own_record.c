@@ -32,14 +32,15 @@ static uint32_t pack_own(const struct hs_core *c, uint8_t *dst, uint64_t ask_epo
 }
 
 /* Publishes a new version if this node's record changed, or has to refute a suspicion. A new
- * replication offset alone is no change. Returns whether the record changed. */
+ * replication offset is a change only from or to zero. Returns whether the record changed. */
 bool core_record_publish(struct hs_core *c, uint64_t ask_epoch, bool is_forced)
 {
     struct mesh *m = &c->mesh;
     uint8_t record[HS_RECORD_MAX];
     uint64_t version = m->entries[SELF].version;
     uint32_t len = pack_own(c, record, ask_epoch, is_forced), skip = HS_RECORD_OFFSET_LEN;
-    bool is_same = len == m->own_len && memcmp(record + skip, m->own + skip, len - skip) == 0;
+    bool is_same = len == m->own_len && memcmp(record + skip, m->own + skip, len - skip) == 0 &&
+                   (hs_get64(record) != 0) == (hs_get64(m->own) != 0);
     uint64_t by_clock = 2 * (uint64_t)later(c->now.wall.ms, 0);
 
     m->is_own_due = false;

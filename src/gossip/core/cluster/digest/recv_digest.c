@@ -24,7 +24,8 @@ void core_digest_header(struct hs_core *c, uint16_t ix, const struct message *m)
     bool is_applied = !has_flag(c, ix, HS_NODE_SLAVE) || cold_of(c, ix)->master != NIL16;
 
     core_node_peer(c, ix, shown != 0 ? PEER_HEARSAY : PEER_STOCK);
-    c->cache.summaries[c->hot[ix].cache_pos].header_fingerprint = is_applied ? header_fingerprint(m) : 0;
+    c->cache.summaries[c->hot[ix].cache_pos].header_fingerprint =
+        is_applied ? header_fingerprint(m) : 0;
     if (core_gossip_mode(c, shown) == GOSSIP_MEMBERS_DIFFER)
         core_discover_members(c);
 }

@@ -21,7 +21,8 @@ bool core_node_offset(struct hs_core *c, uint16_t ix, int64_t offset)
 void core_offset(struct hs_core *c, int64_t offset)
 {
     if (core_node_offset(c, SELF, offset)) {
-        c->mesh.must_refute = true; /* even if the change is undone, a heartbeat may have shown it */
+        /* Even if the change is undone before the next record, a heartbeat may have shown it. */
+        c->mesh.must_refute = true;
         core_announce_unsaved(c);
     }
     c->offset_at = c->now.mono.ms;

@@ -342,7 +342,7 @@ START_TEST(forgetting_again_only_moves_the_end)
     command(HS_CMD_FORGET, 2);
     s.core->out = &s.acts;
     core_blacklist_add(s.core, solo_id(2).hex, 1000 * 1000);
-    ck_assert_uint_eq(s.core->blacklist_n, 1);
+    ck_assert_uint_eq(s.core->blacklist.n, 1);
     s.core->now.mono.ms += 500 * 1000;
     ck_assert(core_blacklisted(s.core, solo_id(2).hex));
 }
@@ -354,13 +354,13 @@ START_TEST(a_full_blacklist_replaces_what_is_over_without_counting_it)
 
     solo_start(&s, solo_topo(1));
     s.core->out = &s.acts;
-    for (int i = 0; i < BLACKLIST_MAX; i++) {
+    for (int i = 0; i < BLACKLIST_MIN; i++) {
         snprintf(hex, sizeof(hex), "%040d", i);
         core_blacklist_add(s.core, hex, 1000 - i);
     }
     s.core->now.mono.ms += 2000;
     core_blacklist_add(s.core, solo_id(2).hex, 1000);
-    ck_assert_uint_eq(s.core->blacklist_n, BLACKLIST_MAX);
+    ck_assert_uint_eq(s.core->blacklist.n, BLACKLIST_MIN);
     ck_assert_uint_eq(counter("blacklist_full"), 0);
     ck_assert(core_blacklisted(s.core, solo_id(2).hex));
 }

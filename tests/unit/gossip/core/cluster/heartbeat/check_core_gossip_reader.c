@@ -392,13 +392,13 @@ START_TEST(a_full_blacklist_gives_up_the_entry_that_ends_first)
     uint8_t out[EXT_BYTES_MAX];
     uint16_t count;
 
-    for (uint32_t i = 0; i < BLACKLIST_MAX + 1; i++) {
+    for (uint32_t i = 0; i < BLACKLIST_MIN + 1; i++) {
         id_of(i, &id);
         core_blacklist_add(c, id.hex, 60000 + i);
     }
     id_of(0, &id);
     ck_assert(!core_blacklisted(c, id.hex));
-    id_of(BLACKLIST_MAX, &id);
+    id_of(BLACKLIST_MIN, &id);
     ck_assert(core_blacklisted(c, id.hex));
     ck_assert_uint_eq(c->counters[COUNT_blacklist_full], 1);
     ck_assert_uint_le(core_ext_put(c, EXT_FULL, true, out, &count), EXT_BYTES_MAX);

@@ -77,6 +77,22 @@ START_TEST(a_receiver_hears_of_all_others_alike_and_nothing_is_copied)
 }
 END_TEST
 
+static const struct {
+    uint32_t percent, entries_n;
+} shares[] = {{0, PICKS}, {1, 12}, {50, NODES / 2}, {100, NODES - 2}};
+
+START_TEST(the_configured_share_sets_the_length_of_a_section)
+{
+    s.core->conf.gossip_percent = shares[_i].percent;
+    hs_core_cache_freeze(s.core, frozen);
+    struct section got = core_cache_section(s.core, copied, NODES, 1, GOSSIP_FULL);
+
+    ck_assert_uint_eq(got.frozen_n + got.copied_n, shares[_i].entries_n);
+    ck_assert_uint_ge(hs_core_bytes_need(s.core), 5 * shares[_i].entries_n * HS_GOSSIP_LEN);
+    ck_assert_uint_le(hs_core_bytes_need(s.core), hs_core_bytes_max(&s.opts));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core/section_long");
@@ -86,6 +102,7 @@ int main(void)
     tcase_add_test(tc, a_window_serves_so_many_messages);
     tcase_add_test(tc, a_window_serves_for_so_long);
     tcase_add_loop_test(tc, a_receiver_hears_of_all_others_alike_and_nothing_is_copied, 0, 3);
+    tcase_add_loop_test(tc, the_configured_share_sets_the_length_of_a_section, 0, 4);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }

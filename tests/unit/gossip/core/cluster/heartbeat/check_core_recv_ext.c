@@ -77,7 +77,7 @@ START_TEST(a_node_forgotten_elsewhere_is_forgotten_here_for_an_hour_at_most)
 {
     forgotten(3, UINT64_MAX);
     ck_assert_uint_eq(core_index_find(s.core, solo_id(3).hex), NIL16);
-    ck_assert_int_eq(s.core->blacklist[0].until, s.now.mono.ms + 3600 * 1000);
+    ck_assert_int_eq(s.core->blacklist.v[0].until, s.now.mono.ms + 3600 * 1000);
 }
 END_TEST
 
@@ -89,7 +89,7 @@ START_TEST(neither_we_nor_our_master_nor_the_sender_can_be_forgotten)
         forgotten(i, 60);
     forgotten(9, 60); /* nobody we know */
     ck_assert_uint_eq(s.core->nodes_n, 4);
-    ck_assert_uint_eq(s.core->blacklist_n, 0);
+    ck_assert_uint_eq(s.core->blacklist.n, 0);
 }
 END_TEST
 
