@@ -36,7 +36,7 @@ void stats_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
         s->nodes[i].ok = false;
         break;
     case HS_NOTE_MF_STARTED:
-        stores_pause(s, i, a->number);
+        s->nodes[i].store.paused_until = s->now + a->number * MS;
         break;
     case HS_NOTE_EPOCH_COLLISION:
     case HS_NOTE_EPOCH_BUMPED:

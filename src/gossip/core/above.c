@@ -84,6 +84,11 @@ static bool batches_news(const struct hs_core *c)
     return is_fleet(c) && is_slotless(c);
 }
 
+static bool lacks_slots(const struct hs_core *c)
+{
+    return c->slots.assigned_n < HS_SLOTS;
+}
+
 static void mark_header(const struct hs_core *c, uint8_t *header)
 {
     hs_put32(header + HS_OFF_TAGS_STAMP, core_tags_stamp(c, SELF));
@@ -112,6 +117,7 @@ const struct above *core_above(void)
         .batch_delay_ms = batch_delay_ms,
         .routine_max_ms = routine_max_ms,
         .batches_news = batches_news,
+        .lacks_slots = lacks_slots,
         .mark_header = mark_header,
         .put_tally = put_tally,
     };

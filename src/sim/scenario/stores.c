@@ -49,8 +49,3 @@ bool stores_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
     }
     return true;
 }
-
-void stores_pause(struct hs_sim *s, uint32_t i, int64_t ms)
-{
-    s->nodes[i].store.paused_until = s->now + ms * MS;
-}

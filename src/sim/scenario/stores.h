@@ -16,6 +16,5 @@ struct store {
 
 /* Carries out "write SET" or "empty SET for TIME". `set` is scratch space. */
 bool stores_apply(struct hs_sim *s, const struct words *w, uint8_t *set);
-void stores_pause(struct hs_sim *s, uint32_t i, int64_t ms);
 
 #endif

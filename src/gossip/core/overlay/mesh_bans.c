@@ -55,7 +55,7 @@ static uint32_t put_ban(struct hs_core *c, const struct blacklisted *b, uint8_t 
         return len;
     item.type = HS_ITEM_TOMBSTONE;
     item.number = b->version;
-    item.small = c->slots.assigned_n < HS_SLOTS;
+    item.small = c->above->lacks_slots(c);
     return len + hs_wire_put_item(dst + len, &item);
 }
 

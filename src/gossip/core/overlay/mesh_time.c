@@ -32,13 +32,18 @@ int64_t core_mesh_batch_ms(const struct hs_core *c)
 }
 
 /* The end of the grace period after a local stall, for a member silent since `since`. Each stall
- * renews the period, so the overlay limits it. Otherwise slow hosts would never detect a
- * failure. */
+ * renews the period, so it has a limit. Otherwise slow hosts would never detect a failure. */
+int64_t core_silence_guard_until(const struct hs_core *c, int64_t since)
+{
+    return sooner(c->pause.pfail_after,
+                  since + c->conf.node_timeout_ms + PROBE_WAKEUPS * c->pause.longest_ms);
+}
+
+/* The same for decisions that rest on reports. The reports about a direct member are withdrawn by
+ * gossip that may still be unread, so their grace period has no limit. */
 int64_t core_stall_guard_until(const struct hs_core *c, uint16_t ix, int64_t since)
 {
-    int64_t limit = since + c->conf.node_timeout_ms + PROBE_WAKEUPS * c->pause.longest_ms;
-
-    return is_overlay(c, ix) ? sooner(c->pause.pfail_after, limit) : c->pause.pfail_after;
+    return is_overlay(c, ix) ? core_silence_guard_until(c, since) : c->pause.pfail_after;
 }
 
 static void rearm(const struct hs_core *c, struct flush_timer *t, int64_t backoff_ms)

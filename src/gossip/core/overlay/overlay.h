@@ -131,6 +131,7 @@ void core_overlay_stop(struct hs_core *c);
 int64_t core_mesh_beat_ms(const struct hs_core *c);
 int64_t core_mesh_timeout_ms(const struct hs_core *c);
 int64_t core_mesh_batch_ms(const struct hs_core *c);
+int64_t core_silence_guard_until(const struct hs_core *c, int64_t since);
 int64_t core_stall_guard_until(const struct hs_core *c, uint16_t ix, int64_t since);
 void core_mesh_flushed(struct hs_core *c, bool is_routine);
 void core_mesh_review_soon(struct hs_core *c);

@@ -114,7 +114,7 @@ int64_t core_pfail_at(const struct hs_core *c, uint16_t ix)
     int64_t ms = later(silence_ms(c, ix), is_being_introduced(c, ix) ? TLS_HANDSHAKE_MS : 0);
     int64_t since = later(c->hot[ix].ping_sent, last_data_received(c, ix));
 
-    return later(since + ms + 1, core_stall_guard_until(c, ix, since));
+    return later(since + ms + 1, core_silence_guard_until(c, since));
 }
 
 /* Whether a heartbeat on the outbound link has been unanswered for so long that the member cannot

@@ -17,19 +17,6 @@ bool core_node_offset(struct hs_core *c, uint16_t ix, int64_t offset)
     return is_news;
 }
 
-/* Records the replication offset that the local data store reports. */
-void core_offset(struct hs_core *c, int64_t offset)
-{
-    if (core_node_offset(c, SELF, offset)) {
-        /* Even if the change is undone before the next record, a heartbeat may have shown it. */
-        c->mesh.must_refute = true;
-        core_announce_unsaved(c);
-    }
-    c->offset_at = c->now.mono.ms;
-    core_changed(c);
-    core_manual(c);
-}
-
 /* Takes the offset from a member's record, if the record disagrees about the readiness. */
 void core_offset_from_record(struct hs_core *c, uint16_t ix)
 {
