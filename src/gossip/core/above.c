@@ -84,11 +84,6 @@ static bool batches_news(const struct hs_core *c)
     return is_fleet(c) && is_slotless(c);
 }
 
-static bool lacks_slots(const struct hs_core *c)
-{
-    return c->slots.assigned_n < HS_SLOTS;
-}
-
 static void mark_header(const struct hs_core *c, uint8_t *header)
 {
     hs_put32(header + HS_OFF_TAGS_STAMP, core_tags_stamp(c, SELF));
@@ -104,6 +99,12 @@ static uint32_t put_tally(struct hs_core *c, uint16_t ix, enum tally_kind kind, 
     return core_tally_put(c, core_tally_of(c, ix, kind), lists_ids, dst);
 }
 
+/* A fleet needs no tombstones, because every member reaps by itself. */
+static uint32_t put_tombstone(struct hs_core *c, const struct blacklisted *b, uint8_t *dst)
+{
+    return is_fleet(c) ? 0 : core_mesh_put_tombstone(c, b, dst);
+}
+
 const struct above *core_above(void)
 {
     static const struct above above = {
@@ -117,9 +118,9 @@ const struct above *core_above(void)
         .batch_delay_ms = batch_delay_ms,
         .routine_max_ms = routine_max_ms,
         .batches_news = batches_news,
-        .lacks_slots = lacks_slots,
         .mark_header = mark_header,
         .put_tally = put_tally,
+        .put_tombstone = put_tombstone,
     };
 
     return &above;

@@ -8,11 +8,6 @@
 /* Each relay rounds a ban down to seconds, so other nodes' bans can outlast the local ban. */
 enum { RELAY_ROUNDING_MS = 10000 };
 
-uint32_t core_blacklist_max(const struct hs_core_opts *opts)
-{
-    return opts->nodes_max < BLACKLIST_MIN ? BLACKLIST_MIN : opts->nodes_max;
-}
-
 /* The position in ID order at which the ID is, or would be inserted. */
 static uint32_t rank_of(const struct blacklist *l, const void *id)
 {

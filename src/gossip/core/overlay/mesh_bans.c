@@ -43,20 +43,13 @@ void core_owe_no_bans(struct hs_core *c, struct neighbour *n)
     n->owes_bans = false;
 }
 
-/* A fleet needs no tombstones, because every member reaps by itself. */
 static uint32_t put_ban(struct hs_core *c, const struct blacklisted *b, uint8_t *dst)
 {
     struct hs_item item = {
         .type = HS_ITEM_FORGET, .id = (const uint8_t *)b->id.hex, .number = core_ban_left_s(c, b)};
     uint32_t len = item.number > 0 ? hs_wire_put_item(dst, &item) : 0;
 
-    if (c->conf.reap_after_ms != 0 || core_index_find(c, item.id) != NIL16 ||
-        core_blacklist_is_lifted(c, item.id, 0))
-        return len;
-    item.type = HS_ITEM_TOMBSTONE;
-    item.number = b->version;
-    item.small = c->above->lacks_slots(c);
-    return len + hs_wire_put_item(dst + len, &item);
+    return len + c->above->put_tombstone(c, b, dst + len);
 }
 
 /* Writes some of the entries that the neighbour is owed, and returns their length. */

@@ -36,8 +36,12 @@ static inline uint64_t core_mesh_members(const struct hs_core *c)
     return c->members.hash & ~(uint64_t)HS_MESH_FLAGS;
 }
 
+static inline uint32_t core_blacklist_max(const struct hs_core_opts *opts)
+{
+    return opts->nodes_max < BLACKLIST_MIN ? BLACKLIST_MIN : opts->nodes_max;
+}
+
 /* blacklist.c */
-uint32_t core_blacklist_max(const struct hs_core_opts *opts);
 struct blacklisted *core_blacklist_find(const struct hs_core *c, const void *id);
 struct blacklisted *core_tombstone_add(struct hs_core *c, const void *id, uint64_t version);
 void core_blacklist_add(struct hs_core *c, const void *id, int64_t ttl_ms);

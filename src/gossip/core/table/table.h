@@ -19,10 +19,10 @@ struct above {
     /* The longest backoff of routine flushes. */
     int64_t (*routine_max_ms)(const struct hs_core *c, int64_t usual_ms);
     bool (*batches_news)(const struct hs_core *c); /* see hs_core_news_at() */
-    bool (*lacks_slots)(const struct hs_core *c);  /* some slot has no owner */
     void (*mark_header)(const struct hs_core *c, uint8_t *header);
     uint32_t (*put_tally)(struct hs_core *c, uint16_t ix, enum tally_kind kind, bool lists_ids,
                           uint8_t *dst);
+    uint32_t (*put_tombstone)(struct hs_core *c, const struct blacklisted *b, uint8_t *dst);
 };
 
 /* Whether this member is reached through the sparse mesh rather than direct links (rule 2). */

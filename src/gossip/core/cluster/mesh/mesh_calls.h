@@ -104,6 +104,7 @@ void core_tally_compare_members(struct hs_core *c, struct neighbour *n, uint64_t
 bool core_is_forgotten(struct hs_core *c, struct neighbour *from, const struct hs_item *item);
 void core_mesh_gossiped(struct hs_core *c, uint16_t ix);
 void core_mesh_read_tombstone(struct hs_core *c, uint16_t sender, const struct hs_item *item);
+uint32_t core_mesh_put_tombstone(struct hs_core *c, const struct blacklisted *b, uint8_t *dst);
 void core_mesh_share_tombstones(struct hs_core *c, struct neighbour *to);
 
 /* mesh_votes.c */

@@ -77,6 +77,19 @@ void core_mesh_read_tombstone(struct hs_core *c, uint16_t sender, const struct h
     }
 }
 
+/* Returns the length of the item, or 0 if the member has returned. */
+uint32_t core_mesh_put_tombstone(struct hs_core *c, const struct blacklisted *b, uint8_t *dst)
+{
+    struct hs_item item = {.type = HS_ITEM_TOMBSTONE,
+                           .id = (const uint8_t *)b->id.hex,
+                           .number = b->version,
+                           .small = c->slots.assigned_n < HS_SLOTS};
+
+    if (core_index_find(c, item.id) != NIL16 || core_blacklist_is_lifted(c, item.id, 0))
+        return 0;
+    return hs_wire_put_item(dst, &item);
+}
+
 /* Tombstones are not saved, so a neighbour that has just started gets them from this node. */
 void core_mesh_share_tombstones(struct hs_core *c, struct neighbour *to)
 {
