@@ -86,6 +86,7 @@ void core_blacklist_add(struct hs_core *c, const void *id, int64_t ttl_ms)
     b->lifted_until = 0;
     c->blacklist.until = later(c->blacklist.until, b->until);
     core_owe_ban_all(c, b);
+    core_hurry_all(c);
 }
 
 bool core_blacklisted(const struct hs_core *c, const void *id)

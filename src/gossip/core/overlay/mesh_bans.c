@@ -33,7 +33,6 @@ void core_owe_ban_all(struct hs_core *c, const struct blacklisted *b)
     for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++)
         if (c->mesh.neighbours[i].node != SELF)
             core_owe_ban(c, &c->mesh.neighbours[i], b);
-    core_hurry_all(c);
 }
 
 void core_owe_no_bans(struct hs_core *c, struct neighbour *n)

@@ -71,6 +71,7 @@ void core_mesh_read_tombstone(struct hs_core *c, uint16_t sender, const struct h
         core_mesh_raise(c, ix, HS_MESH_SUSPECT); /* a running member refutes with a new record */
     } else {
         core_owe_ban_all(c, core_tombstone_add(c, item->id, item->number));
+        core_hurry_all(c);
         core_note_id(c, HS_NOTE_FORGOTTEN, item->id, sender, 0);
         core_node_remove(c, ix);
         c->state.is_due = true;
