@@ -151,7 +151,8 @@ enum hs_cmd_type {
     HS_CMD_DRAIN,         /* hard: true to drain, false to undrain; the reply waits for the disk */
     HS_CMD_NO_SEED,       /* `join` has found that this node is its only seed */
     HS_CMD_SEEDS,         /* in a fleet: seeds; hard: every name in `join` is resolved */
-    HS_CMD_ADDRESS,       /* in a fleet: ip, routed_ip, source; hard: the old ip still works */
+    /* In a fleet: ip, routed_ip, source; seeds: the host's candidates; hard: ip is a proposal. */
+    HS_CMD_ADDRESS,
     /* These three have `definitions`, and the id of a member with that hash. They get no reply. */
     HS_CMD_DEFINITIONS_ASK,
     HS_CMD_DEFINITIONS_SEND,
