@@ -64,7 +64,7 @@ void fleet_learn_address(struct hs_core *c, const struct link *link)
 }
 
 /* An empty `ip` withdraws the proposal. */
-static void propose(struct hs_core *c, const char *ip, enum hs_address_source source)
+static void propose(struct hs_core *c, const char ip[HS_IP_LEN], enum hs_address_source source)
 {
     struct own_address *a = &c->fleet.address;
 
@@ -72,7 +72,7 @@ static void propose(struct hs_core *c, const char *ip, enum hs_address_source so
         fleet_set_address(c, ip, source, ADDRESS_SETTLED);
     } else if (strcmp(ip, a->test.proposed_ip) != 0 && strcmp(ip, a->ip) != 0) {
         a->test = (struct address_test){.proposed_source = source};
-        memcpy(a->test.proposed_ip, ip, strlen(ip));
+        memcpy(a->test.proposed_ip, ip, HS_IP_LEN);
         core_changed(c);
     }
 }
@@ -93,7 +93,7 @@ void core_fleet_take_address(struct hs_core *c, const struct hs_cmd *cmd)
     }
     if (a->standing != ADDRESS_GUESSED && a->source != HS_ADDRESS_NONE)
         memcpy(a->lost_ip, a->ip, HS_IP_LEN);
-    propose(c, "", HS_ADDRESS_NONE);
+    propose(c, (const char[HS_IP_LEN]){""}, HS_ADDRESS_NONE);
     fleet_set_address(c, cmd->ip, cmd->source, is_guess ? ADDRESS_GUESSED : ADDRESS_SETTLED);
     memcpy(a->routed_ip, cmd->routed_ip, HS_IP_LEN);
 }

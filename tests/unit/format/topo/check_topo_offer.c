@@ -93,7 +93,9 @@ START_TEST(every_result_has_a_phrase)
     char buf[HS_CHECK_ERROR_SIZE];
     ck_assert_str_eq(hs_services_error(0, buf), "");
     ck_assert_str_eq(hs_services_error(18, buf), "the reply is not a gRPC health status");
-    ck_assert_str_eq(hs_services_error(19, buf), "check error 19");
+    ck_assert_str_eq(hs_services_error(19, buf),
+                     "HTTP status 429 in place of a gRPC health status");
+    ck_assert_str_eq(hs_services_error(20, buf), "check error 20");
     ck_assert_str_eq(hs_services_error(99, buf), "check error 99");
     ck_assert_str_eq(hs_services_error(100, buf), "HTTP status 100");
 }
