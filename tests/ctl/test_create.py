@@ -106,8 +106,12 @@ class Switchover(Case):
                     "is not a replica of")
         for node, offset in ((master, 7), (ahead, 7), (behind, 3)):
             node.call("HEARSAY", "OFFSET", offset)
-        until(lambda: sorted(row[13] for row in nodes[master.address].call(
-            "HEARSAY", "STATUS")[-1]) == [3, 7, 7])
+
+        def offsets():
+            reply = master.call("HEARSAY", "STATUS")
+            return sorted(row[13] for row in reply[reply.index("nodes") + 1])
+
+        until(lambda: offsets() == [3, 7, 7])
         self.expect(ctl(master.port, "switchover", master.host, master.port), 0,
                     f"{ahead.address} took over from {master.address}")
         self.assertIn(master.address,
