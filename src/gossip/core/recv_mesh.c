@@ -178,7 +178,7 @@ static void read_member(struct hs_core *c, struct source from, struct hs_item *i
             core_node_remove(c, ix);
         return;
     }
-    if (ix == NIL16 && !core_is_forgotten(c, from.neighbour, item) &&
+    if (ix == NIL16 && !core_is_forgotten(c, from.neighbour, item, from.status) &&
         core_fleet_admits(c, item, from.status))
         ix = add_member(c, from, item);
     if (ix == NIL16 || c->mesh.entries[ix].key == 0)

@@ -101,7 +101,8 @@ uint32_t core_tally_read(struct hs_core *c, struct tally *t, struct neighbour *f
 void core_tally_compare_members(struct hs_core *c, struct neighbour *n, uint64_t members);
 
 /* mesh_tombstones.c */
-bool core_is_forgotten(struct hs_core *c, struct neighbour *from, const struct hs_item *item);
+bool core_is_forgotten(struct hs_core *c, struct neighbour *from, const struct hs_item *item,
+                       const struct hs_item *status);
 void core_mesh_gossiped(struct hs_core *c, uint16_t ix);
 void core_mesh_read_tombstone(struct hs_core *c, uint16_t sender, const struct hs_item *item);
 uint32_t core_mesh_put_tombstone(struct hs_core *c, const struct blacklisted *b, uint8_t *dst);

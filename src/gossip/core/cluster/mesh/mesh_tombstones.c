@@ -5,14 +5,23 @@
  */
 #include "cluster/calls.h"
 
-/* Whether CLUSTER FORGET has made a relayed entry obsolete. If so, tells the sender. A stub passes
- * once the ban has ended, because a direct member writes no newer version when it returns. */
-bool core_is_forgotten(struct hs_core *c, struct neighbour *from, const struct hs_item *item)
+/* A direct member writes no newer version when it returns, so no tombstone covers its stub while it
+ * has not failed. */
+static bool is_covered(uint64_t version, bool has_failed, uint64_t tombstone)
+{
+    return version <= tombstone && (version % 2 == 0 || has_failed);
+}
+
+/* Whether CLUSTER FORGET has made a relayed entry obsolete. If so, tells the sender. `status` is
+ * the entry's status item, or NULL. */
+bool core_is_forgotten(struct hs_core *c, struct neighbour *from, const struct hs_item *item,
+                       const struct hs_item *status)
 {
     const struct blacklisted *b = core_blacklist_find(c, item->id);
+    bool has_failed = status != NULL && status->small == HS_MESH_FAIL;
 
     if (b == NULL ||
-        (b->until <= c->now.mono.ms && (item->number % 2 == 1 || item->number > b->version)))
+        (b->until <= c->now.mono.ms && !is_covered(item->number, has_failed, b->version)))
         return false;
     core_owe_ban(c, from, b);
     return true;
@@ -62,8 +71,8 @@ void core_mesh_read_tombstone(struct hs_core *c, uint16_t sender, const struct h
     const struct entry *e = &c->mesh.entries[ix];
     bool is_own_master = ix == cold_of(c, SELF)->master;
 
-    if (ix == SELF || ix == sender || e->key == 0 || e->version % 2 == 1 ||
-        e->version > item->number)
+    if (ix == SELF || ix == sender || e->key == 0 ||
+        !is_covered(e->version, e->status == HS_MESH_FAIL, item->number))
         return;
     if (is_own_master && needs_election(c, ix, item)) {
         outlive(c, ix, item->number); /* voters replace only a master that they know */

@@ -101,7 +101,7 @@ START_TEST(a_meet_long_after_a_ban_does_not_protect_the_member)
 {
     start();
     forget_node(MEMBER);
-    stall(BAN_S * 1000 + 10000);
+    run(BAN_S * 1000 + 10000);
     hello(connects(MEMBER), HS_MSG_MEET);
     relays_record(header_of(MEMBER), VERSION + 2);
     ck_assert(is_listed(MEMBER));
