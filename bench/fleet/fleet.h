@@ -214,7 +214,7 @@ void queries_ask(struct fleet *f, struct question question, int64_t planned_ns);
 void queries_receive(struct fleet *f);
 /* Counts the queries that are still pending as unanswered. */
 void queries_give_up(struct fleet *f);
-/* Starts the planned queries anew, at the rate of f->load. */
+/* Restarts the query schedule at the rate in f->load. */
 void queries_restart(struct fleet *f);
 /* Sends the due queries, and returns the time of the next one. */
 int64_t queries_tick(struct fleet *f);

@@ -88,7 +88,7 @@ static void end_probe(struct hs_checks *k, struct check *c, uint16_t result, int
     c->next_at = hs_min(c->next_at, deadline_of(c));
 }
 
-/* Another address of the member is another target, so the check starts anew. */
+/* Resets the check if the member's address has changed, because a result belongs to one address. */
 static void follow_address(struct hs_checks *k, struct check *c, const char *ip)
 {
     if (c->own_ip[0] == '\0' || strcmp(ip, c->own_ip) == 0)

@@ -69,7 +69,7 @@ static inline bool core_mesh_is_enabled(const struct hs_core *c)
     return c->opts.mesh_nodes != 0 && !c->conf.is_monitor;
 }
 
-/* The remaining time of a ban as peers are told it; 0 if they are not told. Rounding up would let
+/* The ban's remaining seconds to send to peers; 0 for a lifted ban. Rounding up would let
  * nodes extend each other's bans for as long as an older server gossips the forgotten node. */
 static inline uint32_t core_ban_left_s(const struct hs_core *c, const struct blacklisted *b)
 {
