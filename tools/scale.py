@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Large clusters as evidence: runs them, and writes a table of docs/reference/performance.md.
+"""Large clusters as evidence: runs them, and writes a table of docs/reference/measurements.md.
 
     scale.py sim [NODES[:STEADY_S[:NODE_TIMEOUT_S]]...]   in virtual time
     scale.py full [NODES[:STEADY_S[:NODE_TIMEOUT_S]]...]  the same with cluster-mesh full
@@ -19,7 +19,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 SIM = pathlib.Path(os.environ.get("HS_SIM", ROOT / "build" / "hearsay-sim"))
 OUT = ROOT / "build" / "scale"
 DATA = ROOT / "docs/reference/scale" / "runs.jsonl"
-PAGE = ROOT / "docs/reference/performance.md"
+PAGE = ROOT / "docs/reference/measurements.md"
 SIZES = tuple(f"{nodes}:60:{timeout_s}" for nodes in (100, 300, 1000, 2000, 5000)
               for timeout_s in (15, 1))
 FORM_S = 60  # by then a cluster has formed and settled

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures hearsayd beside Redis and Valkey with hearsay-bench.
 
-    report [CASE...]   measures and rewrites the table of docs/reference/performance.md; with
+    report [CASE...]   measures and rewrites the table of docs/reference/measurements.md; with
                        case names, the other rows stay as they are
     compare [CASE...]  prints a longer table, with the owner thread and an echo server as baseline
     scaling [PEERS]    prints throughput against the number of reactors, on this machine's cores
@@ -290,7 +290,8 @@ def main() -> None:
     parser.add_argument("--nodes", type=int, default=Sizes().broadcast.nodes,
                         help="size of the broadcast case's cluster (default %(default)s)")
     parser.add_argument("--alone", action="store_true", help="run no other server than hearsayd")
-    parser.add_argument("--page", type=pathlib.Path, default=ROOT / "docs/reference/performance.md")
+    parser.add_argument("--page", type=pathlib.Path,
+                        default=ROOT / "docs/reference/measurements.md")
     parser.add_argument("--log", type=pathlib.Path, default=BUILD / "bench-all.log")
     parser.add_argument("--tiny", action="store_true", help="use tiny sizes, to test this program")
     args = parser.parse_intermixed_args()

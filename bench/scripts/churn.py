@@ -6,7 +6,7 @@
 
 Members are killed in turn, the seeds first. Each successor has an empty directory, and a new
 address unless it is a seed. Eight members stay and are measured. Exit status 0: the lists were true
-at the end, and no living member was marked FAIL. See docs/reference/performance.md.
+at the end, and no living member was marked FAIL. See docs/reference/measurements.md.
 """
 import argparse
 import collections

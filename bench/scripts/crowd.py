@@ -8,7 +8,7 @@
 
 A third of the nodes are masters, and the others are their replicas. Everything runs in network and
 PID namespaces of its own, so no process outlives the run. Exit status 0: the cluster formed, every
-failure was handled, and no living node was marked FAIL. See docs/reference/performance.md.
+failure was handled, and no living node was marked FAIL. See docs/reference/measurements.md.
 """
 import argparse
 import json
@@ -272,7 +272,7 @@ class Hearsay(Crowd):
             raise Failed(f"living nodes were marked FAIL, such as {min(wrong)}")
 
     def roll(self, binary: str, name: str) -> None:
-        """Restarts one node at a time, as docs/guides/operations.md describes."""
+        """Restarts one node at a time, as the manual describes."""
         began = time.monotonic()
         for i in range(self.n):
             self.processes[i].terminate()

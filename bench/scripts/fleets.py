@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures fleets in alternating rounds, and rewrites a table of docs/reference/performance.md.
+"""Measures fleets in alternating rounds, and rewrites a table of the manual.
 
     fleets.py sizes [PEERS...]   one member among emulated members (1000 16000)
     fleets.py news [MEMBERS]     the time until a change is everywhere (200)
@@ -35,6 +35,12 @@ VERBS = {"sizes": (fleet_sizes.measure, [1000, 16000]), "news": (fleet_news.meas
          "relay": (fleet_relay.measure, [5000]),
          "publisher": (fleet_publisher.measure, [1000, 5000]),
          "dns": (fleet_dns.measure, [1])}
+ON_THE_PERFORMANCE_PAGE = ("sizes", "relay", "serf")
+
+
+def page_of(verb: str) -> pathlib.Path:
+    name = "performance.md" if verb in ON_THE_PERFORMANCE_PAGE else "measurements.md"
+    return ROOT / "docs/reference" / name
 
 
 def main() -> None:
@@ -49,13 +55,14 @@ def main() -> None:
     p.add_argument("--rounds", type=int, default=3)
     p.add_argument("--listing-seconds", type=float, default=25, metavar="S",
                    help="the time for all listings among 16,000 members (25)")
-    p.add_argument("--page", type=pathlib.Path, default=ROOT / "docs/reference/performance.md")
+    p.add_argument("--page", type=pathlib.Path, help="the page with the table (the manual's)")
     p.add_argument("--log", type=pathlib.Path, default=BUILD / "bench-fleets.log")
     p.add_argument("--tiny", action="store_true", help="use short runs, to test this program")
     p.set_defaults(build=BUILD, key=True, args="", reserve=1, upgrade_from=None)
     options = p.parse_intermixed_args()
     if options.rounds < 1 or min(options.sizes, default=12) < 12:
         p.error("use at least one round and 12 members")
+    options.page = options.page or page_of(options.verb)
     if f"<!-- end {options.verb} -->" not in options.page.read_text():
         p.error(f"{options.page} has no place for the table '{options.verb}'")
     measure, default_sizes = VERBS[options.verb]

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Simulates a broadcast in fleets, and rewrites a table of docs/reference/performance.md.
+"""Simulates a broadcast in fleets, and rewrites a table of docs/reference/measurements.md.
 
     reach.py 100 1000 5000
 
@@ -40,7 +40,7 @@ def main() -> None:
     p = argparse.ArgumentParser(description=__doc__,
                                 formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("sizes", type=int, nargs="+", metavar="MEMBERS")
-    p.add_argument("--page", type=pathlib.Path, default=ROOT / "docs/reference/performance.md")
+    p.add_argument("--page", type=pathlib.Path, default=ROOT / "docs/reference/measurements.md")
     options = p.parse_args()
     if min(options.sizes) < 12:
         p.error("use at least 12 members")

@@ -37,7 +37,7 @@ class Rows(unittest.TestCase):
                          ["0", "0.036", "1.0", "10", "300", "170,000"])
 
     def test_the_page_has_the_rows_that_a_report_writes(self):
-        page = (ROOT / "docs/reference/performance.md").read_text()
+        page = (ROOT / "docs/reference/measurements.md").read_text()
         lines = page.split(bench.BEGIN)[1].split(bench.END)[0].splitlines()
         titles = [line.split("|")[2].strip() for line in lines if line.startswith("| ")]
         self.assertEqual(titles[1:],

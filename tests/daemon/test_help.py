@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # test: group=waiting load=100 jobs=quick,asan,tsan
-"""The diagnostics script in docs/guides/troubleshooting.md removes every password and keeps
+"""The diagnostics script in docs/reference/files.md removes every password and keeps
 everything else."""
 import os
 import re
@@ -12,7 +12,7 @@ import lib
 from daemon import Node
 from lib import resp
 
-DOCS = os.path.join(os.path.dirname(__file__), "../../docs/guides/troubleshooting.md")
+DOCS = os.path.join(os.path.dirname(__file__), "../../docs/reference/files.md")
 
 # SECRET is what may not be left, whatever stands around it.
 CONFIGURATION = b"""\
@@ -75,7 +75,7 @@ userless x
 def block():
     """The commands of the page, for a shell."""
     with open(DOCS, encoding="utf-8") as f:
-        found = re.search(r"## Asking somebody for help\n.*?```sh\n(.*?)```", f.read(), re.S)
+        found = re.search(r"## The diagnostics file\n.*?```sh\n(.*?)```", f.read(), re.S)
     return found.group(1)
 
 

@@ -61,6 +61,10 @@ def blocks_of(text):
     return blocks
 
 
+def section(text, title):
+    return re.search(rf"^## {title}\n(.*?)(?=^## |\Z)", text, re.M | re.S)[1]
+
+
 def shape(line):
     """A line without the parts that differ between runs."""
     return " ".join(re.sub(r"\b[0-9a-f]{8,40}\b|\d+(?:[.,]\d+)*", "#", line).split())
@@ -159,24 +163,28 @@ class Pages(unittest.TestCase):
     def test_the_readme(self):
         text = (ROOT / "README.md").read_text()
         output = self.check(text)
-        predicted = re.search(r"# FAIL within ([\d.]+ s)", text)[1]
+        predicted = re.search(r"# FAIL after ([\d.]+ s)", text)[1]
         self.assertRegex(output, rf"FAIL.*{re.escape(predicted)}")
 
     def test_the_tutorial(self):
         self.check((ROOT / "docs/tutorial.md").read_text())
+
+    def test_the_guide_to_guards_tries_them_on_one_machine(self):
+        guide = (ROOT / "docs/guides/failover-guards.md").read_text()
+        self.check(section(guide, "Try it on one machine"))
 
     def test_the_fleet_guide_rotates_the_key_of_the_tutorials_fleet(self):
         start, _ = (ROOT / "docs/tutorial.md").read_text().split("## 3. Kill a member")
         stop = "```sh\nkill $(cat [123]/pid [12]/web)\n```\n"
         self.check(start + (ROOT / "docs/guides/fleets.md").read_text() + stop)
 
-    def test_the_tuning_guide_shows_what_explain_prints(self):
-        block = blocks_of((ROOT / "docs/guides/tuning.md").read_text())[0]
+    def test_the_guide_to_slots_shows_what_explain_prints(self):
+        block = blocks_of(section((ROOT / "docs/guides/slots.md").read_text(), "Tuning"))[0]
         output, = self.run_blocks([Block("build/" + block.commands, [])])
         self.assertEqual(block.shown, [line for line in output.splitlines() if line])
 
-    def test_the_security_guide_makes_a_valid_certificate(self):
-        self.run_blocks([*blocks_of((ROOT / "docs/guides/security.md").read_text()), Block(
+    def test_the_tls_reference_makes_a_valid_certificate(self):
+        self.run_blocks([*blocks_of((ROOT / "docs/reference/access.md").read_text()), Block(
             "openssl verify -CAfile ca.crt -purpose sslserver node.crt\n"
             "openssl verify -CAfile ca.crt -purpose sslclient node.crt\n", [])])
 

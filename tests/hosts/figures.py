@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures the figures of docs/reference/performance.md with real servers in network namespaces.
+"""Measures the figures of docs/reference/measurements.md with real servers in network namespaces.
 
     figures.py [SERVER...] [NAME...]
 

@@ -150,7 +150,7 @@ verb_interop() {
 }
 
 # Clusters in virtual time; a run of many seeds takes all cores.
-# --scale: the large runs of docs/reference/performance.md.
+# --scale: the large runs of docs/reference/measurements.md.
 verb_sim() {
     verb_build
     case ${1:-} in

@@ -2,7 +2,7 @@
 """Measures what client libraries see when a master is killed, with and without guards.
 
 Every library writes to the same shard of a real cluster with the default node timeout. The result
-is the table of docs/reference/performance.md: the longest time between two acknowledged writes.
+is the table of docs/reference/measurements.md: the longest time between two acknowledged writes.
 
 Needs Node.js 20 or later with npm, and Debian's python3-redis and ruby-redis. HS_REDIS_SERVER and
 HS_GUARD_MODE choose the server and the mode, as in tests/guard.

@@ -3,7 +3,7 @@
 /* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
-/* As docs/guides/security.md advises for who only looks. */
+/* As docs/reference/access.md advises for who only looks. */
 #define VIEWER "on >pw &* +@all -@dangerous -@write -publish -spublish +info +role"
 
 static const char viewer_commands[] =
