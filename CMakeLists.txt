@@ -76,23 +76,27 @@ hs_module(sync HEADERS sync renderer USES base LIBS ${CK_LIB})
 hs_module(format/wire HEADERS wire wire_layout wire_read wire_write wire_mesh wire_tree
           wire_hash wire_marks)
 hs_module(format/resp)
-hs_module(format/topo HEADERS topo tags services definitions offer catalog selection USES base wire)
+hs_module(format/topo HEADERS topo tags USES base wire)
+hs_module(services/definitions HEADERS definitions services offer deltas USES base wire)
+hs_module(services/catalog HEADERS catalog selection USES base topo definitions)
+hs_module(services/registry USES base sync definitions)
 hs_module(host USES base wire topo LIBS ${MNL_LIB})
-hs_module(conf USES base wire resp topo LIBS ${CRYPTO_LIB})
+hs_module(conf USES base wire resp topo definitions LIBS ${CRYPTO_LIB})
 hs_module(tls HEADERS tls keyring USES base sync wire resp conf LIBS ${SSL_LIB} ${CRYPTO_LIB})
 hs_module(client HEADERS client transport session server_text USES base wire resp tls
           LIBS ${SSL_LIB} ${CRYPTO_LIB})
 hs_module(gossip/prefilter USES base wire)
-hs_module(gossip/core USES base wire topo prefilter)
-hs_module(gossip/viewer USES base wire topo core)
-hs_module(gossip/published USES base sync topo conf core)
+hs_module(gossip/core USES base wire topo definitions prefilter)
+hs_module(gossip/viewer USES base wire topo definitions catalog core)
+hs_module(gossip/published USES base sync topo catalog conf core)
 hs_module(gossip/store USES base sync wire resp topo)
 hs_module(gossip/net USES base sync wire tls prefilter LIBS ${URING_LIB})
 hs_module(gossip/owner USES base sync wire topo conf tls prefilter core viewer published store
           net)
-hs_module(events USES base sync wire topo conf tls published)
-hs_module(discovery/checks USES base sync topo conf published LIBS ${CURL_LIB})
-hs_module(discovery/dns USES base sync topo conf published LIBS ${LDNS_LIB})
+hs_module(events USES base sync wire topo catalog conf tls published)
+hs_module(discovery/checks USES base sync wire topo definitions catalog registry conf published
+          LIBS ${CURL_LIB})
+hs_module(discovery/dns USES base sync topo catalog conf published LIBS ${LDNS_LIB})
 hs_module(failover/lease USES base wire)
 hs_module(failover/lease_io HEADERS channel ledger USES base wire resp client lease
           LIBS ${CRYPTO_LIB})
@@ -102,16 +106,16 @@ hs_module(failover/agent USES base sync wire resp topo conf tls client published
           lease_io LIBS ${NFTNL_LIB} ${MNL_LIB})
 hs_module(failover/guard_io USES base sync wire resp topo conf tls client published events lease
           lease_io guard monitor)
-hs_module(health USES base wire topo conf lease guard monitor agent guard_io)
-hs_module(api/dashboard HEADERS dashboard dashboard_view USES base wire topo lease guard monitor
-          guard_io health)
-hs_module(api/commands USES base sync wire resp topo conf tls core published net owner events lease
-          lease_io guard monitor agent guard_io health LIBS ${CRYPTO_LIB})
-hs_module(api/consul USES base sync wire resp topo conf published checks
+hs_module(health USES base wire topo catalog conf lease guard monitor agent guard_io)
+hs_module(api/dashboard HEADERS dashboard dashboard_view USES base wire topo definitions catalog
+          lease guard monitor guard_io health)
+hs_module(api/commands USES base sync wire resp topo catalog conf tls core published net owner
+          events lease lease_io guard monitor agent guard_io health LIBS ${CRYPTO_LIB})
+hs_module(api/consul USES base sync wire resp topo definitions catalog registry conf published
           LIBS ${MICROHTTPD_LIB} ${JANSSON_LIB})
-hs_module(api/http USES base sync wire topo conf tls core published net owner events monitor agent
-          guard_io health dashboard commands dns consul LIBS ${MICROHTTPD_LIB})
-hs_module(sim USES base wire topo prefilter core viewer)
+hs_module(api/http USES base sync wire topo catalog conf tls core published net owner events monitor
+          agent guard_io health dashboard commands dns consul LIBS ${MICROHTTPD_LIB})
+hs_module(sim USES base wire topo definitions catalog prefilter core viewer)
 
 # The dashboard's sources become part of the program, so a change to them recompiles files.c.
 file(GLOB web_files CONFIGURE_DEPENDS src/api/dashboard/web/*)
@@ -138,7 +142,7 @@ endif()
 # tools/dev compiles sanitized builds without optimisation, which takes a quarter of the time. Under
 # AddressSanitizer the tests spend their time in these modules, so optimising them pays.
 if(HS_SANITIZE MATCHES address AND NOT HS_FUZZ)
-  foreach(module base wire resp topo conf prefilter core lease guard)
+  foreach(module base wire resp topo definitions catalog conf prefilter core lease guard)
     target_compile_options(hs_${module} PRIVATE -O1)
   endforeach()
 endif()
@@ -167,8 +171,8 @@ file(GLOB bench_sources CONFIGURE_DEPENDS bench/*/*.c)
 list(FILTER bench_sources EXCLUDE REGEX "/micro/[^/]*$")
 add_library(hs_bench STATIC ${bench_sources}) # a library, so that unit tests can link it
 target_include_directories(hs_bench PUBLIC bench)
-target_link_libraries(hs_bench PUBLIC hs_wire hs_base hs_resp hs_topo hs_tls hs_client ${LDNS_LIB}
-                                      m Threads::Threads)
+target_link_libraries(hs_bench PUBLIC hs_wire hs_base hs_resp hs_topo hs_definitions hs_tls hs_client
+                                      ${LDNS_LIB} m Threads::Threads)
 add_executable(hearsay-bench bench/main.c)
 target_link_libraries(hearsay-bench PRIVATE hs_bench hs_wire hs_base hs_resp hs_topo hs_tls
                                             hs_client)

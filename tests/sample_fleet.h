@@ -53,7 +53,7 @@ static inline struct hs_topo *sample_topo(void)
         {.nodename = "m5", .services = "shop 80 0\n", .flags = HS_NODE_FAIL, .has_left = true},
     };
     struct hs_topo *t = hs_topo_create(SAMPLE_MEMBERS, 0, 0);
-    HS_ASSERT(t != NULL && hs_topo_add_listings(t));
+    HS_ASSERT(t != NULL && hs_catalog_add_listings(t));
     for (uint32_t i = 0; i < SAMPLE_MEMBERS; i++) {
         struct hs_topo_node *n = &t->nodes[t->nodes_n++];
         *n = nodes[i];

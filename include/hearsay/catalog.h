@@ -165,7 +165,14 @@ bool hs_catalog_update(struct hs_catalog **c, const struct hs_topo *before,
 /* NULL: no memory. */
 struct hs_catalog *hs_catalog_clone(const struct hs_catalog *c);
 void hs_catalog_destroy(struct hs_catalog *c);
+
+/* ---- a topology's ownership of its catalog and listings ---- */
+
+/* Makes hs_topo_destroy() free both. Call it before t gets a catalog. */
+void hs_catalog_attach(struct hs_topo *t);
+/* Attaches, and gives t an empty listing for each node. False if out of memory. */
+bool hs_catalog_add_listings(struct hs_topo *t);
 /* A copy of a published topology with its catalog, which shares the listings. NULL: no memory. */
-struct hs_topo *hs_topo_clone(const struct hs_topo *t);
+struct hs_topo *hs_catalog_clone_topo(const struct hs_topo *t);
 
 #endif

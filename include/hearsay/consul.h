@@ -11,7 +11,7 @@
 #ifndef HEARSAY_CONSUL_H
 #define HEARSAY_CONSUL_H
 
-#include "hearsay/checks.h"
+#include "hearsay/registry.h"
 #include "hearsay/sync.h"
 
 enum {
@@ -32,8 +32,8 @@ struct hs_consul;
 
 /* What writes act on. */
 struct hs_consul_node {
-    struct hs_checks *checks; /* NULL: the node has no instances of its own */
-    uint64_t first_change;    /* the server lists nothing until the snapshot has this change */
+    struct hs_registry *registry; /* NULL: the node has no instances of its own */
+    uint64_t first_change;        /* the server lists nothing until the snapshot has this change */
     bool (*drain)(void *ctx, bool is_drained); /* false if the order cannot be given */
     void *ctx;
     uint32_t render_reader; /* the snapshot reader of the thread that renders long lists */
@@ -45,7 +45,7 @@ struct hs_consul *hs_consul_create(struct hs_snapshot *snapshot, uint32_t reader
 void hs_consul_destroy(struct hs_consul *s);
 /* Up to HS_DNS_BIND_MAX times, before the thread runs. Returns 0 or a negative errno. */
 int hs_consul_listen(struct hs_consul *s, const char *ip, uint16_t port);
-/* Post this for each changed snapshot, and use it as hs_checks_conf.progress. */
+/* Post this for each changed snapshot, and use it as hs_registry_conf.progress. */
 struct hs_wake *hs_consul_wake(struct hs_consul *s);
 /* Before the thread runs. */
 void hs_consul_attach(struct hs_consul *s, const struct hs_consul_node *node);
@@ -64,8 +64,8 @@ struct hs_consul_dir_report {
     void *ctx;
 };
 
-/* Appends the definitions in the directory's *.json files, for hs_checks_configure(). Blocks. After
- * an error it returns false, and `fields` must not be used. */
+/* Appends the definitions in the directory's *.json files, for hs_registry_configure(). Blocks.
+ * After an error it returns false, and `fields` must not be used. */
 bool hs_consul_load_dir(const char *dir, struct hs_field_buffer *fields,
                         const struct hs_consul_dir_report *to);
 

@@ -63,6 +63,14 @@ static inline bool hs_services_is_damped(uint16_t result)
     return result == HS_CHECK_FLAPS;
 }
 
+/* A failure of the service: not a warning, and not a lack of evidence. */
+static inline bool hs_services_is_critical(uint16_t result)
+{
+    return result != HS_CHECK_PASSED && result != HS_CHECK_PENDING &&
+           result != HS_CHECK_NO_RESOURCES && !hs_services_is_damped(result) &&
+           !hs_services_is_warning(result);
+}
+
 struct hs_service {
     char name[HS_SERVICE_NAME_SIZE];
     uint16_t port, result;

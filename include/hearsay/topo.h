@@ -236,6 +236,7 @@ struct hs_topo {
     struct hs_catalog *catalog; /* catalog.h; NULL unless a published node needs it */
     /* definitions.h. NULL, or nodes_max elements: the instances of the nodes with a summary. */
     struct hs_listing **listings;
+    void (*drop_services)(struct hs_topo *t); /* frees both; hs_catalog_attach() sets it */
     uint64_t serial;      /* counts the owner's snapshots from 1; 0 in other topologies */
     uint64_t base_serial; /* of the snapshot before this one */
     /* A patch differs from the snapshot before it only in the nodes that `changed` lists. That list
@@ -278,8 +279,8 @@ void hs_topo_reuse_texts(struct hs_topo *t, struct hs_topo_node *n, struct hs_to
  * and strings_max is in bytes. Returns NULL if out of memory. */
 struct hs_topo *hs_topo_create(uint32_t nodes_max, uint32_t open_max, uint32_t strings_max);
 void hs_topo_destroy(struct hs_topo *t);
-/* Allocates `listings`. False if out of memory. */
-bool hs_topo_add_listings(struct hs_topo *t);
+/* A copy without the catalog and the listings. NULL: no memory. */
+struct hs_topo *hs_topo_clone(const struct hs_topo *t);
 /* Hashes the state on which all nodes should agree: members, roles, masters, ports, config epochs,
  * slots and FAIL flags. Excludes local state: PFAIL, observed addresses, links, times, optional
  * names, migrations and votes. */

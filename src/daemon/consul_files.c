@@ -68,10 +68,11 @@ struct hs_conf_services *daemon_load_services(struct daemon *d,
 /* The checks of the member count once for each instance, which only the registry works out. */
 static const char *try_services(const struct hs_conf_services *services)
 {
-    struct hs_checks *k = hs_checks_create(&(struct hs_checks_conf){0});
-    const char *why =
-        k != NULL ? hs_checks_configure(k, services).why : "out of memory or file descriptors";
-    hs_checks_destroy(k);
+    struct hs_registry *r = hs_registry_create(&(struct hs_registry_conf){0});
+    const char *why = r != NULL
+                          ? hs_registry_configure(r, &services->fields, services->interval_ms).why
+                          : "out of memory";
+    hs_registry_destroy(r);
     return why;
 }
 

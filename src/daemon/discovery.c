@@ -46,6 +46,12 @@ static bool start_checks(struct daemon *d)
     return d->checks_started;
 }
 
+static struct hs_registry_change load(struct daemon *d, const struct hs_conf_services *services)
+{
+    return hs_registry_configure(hs_checks_registry(d->checks), &services->fields,
+                                 services->interval_ms);
+}
+
 static int build(struct daemon *d, const struct hs_conf_services *services)
 {
     char why[HS_PATH_MAX + 256];
@@ -56,20 +62,21 @@ static int build(struct daemon *d, const struct hs_conf_services *services)
         return daemon_fail(d, DAEMON_REFUSED,
                            "Cannot check the services: out of memory or file descriptors.");
     if (d->conf.consul_register &&
-        !hs_checks_restore(d->checks, d->conf.cluster_config_file, why, sizeof(why)))
+        !hs_registry_restore(hs_checks_registry(d->checks), d->conf.cluster_config_file, why,
+                             sizeof(why)))
         return daemon_fail(
             d, DAEMON_BAD_CONF,
             "Cannot read the registered services (in dir '%s'): %s. Repair the file, "
             "or remove it and register the services again.",
             d->conf.dir, why);
-    struct hs_checks_change first = hs_checks_configure(d->checks, services);
+    struct hs_registry_change first = load(d, services);
     if (first.why != NULL)
         return daemon_fail(d, DAEMON_BAD_CONF, "The configured services cannot be loaded: %s.",
                            first.why);
     if (d->consul != NULL)
-        hs_consul_attach(d->consul,
-                         &(struct hs_consul_node){d->checks, first.number, drain, d,
-                                                  daemon_reader(d, READER_RENDER_CONSUL)});
+        hs_consul_attach(
+            d->consul, &(struct hs_consul_node){hs_checks_registry(d->checks), first.number, drain,
+                                                d, daemon_reader(d, READER_RENDER_CONSUL)});
     return DAEMON_OK;
 }
 
@@ -92,7 +99,7 @@ static const char *configure(struct daemon *d, const struct hs_conf_services *se
         return NULL;
     if (!create_checks(d) || !start_checks(d))
         return "the thread for the checks cannot start";
-    const char *why = hs_checks_configure(d->checks, services).why;
+    const char *why = load(d, services).why;
     for (const char *name; (name = hs_fields_next(&f, "service=")) != NULL;)
         n += name[0] != '\0'; /* a check that is defined on its own follows an empty name */
     if (why == NULL)

@@ -19,7 +19,7 @@ static struct hs_consul *create_server(void)
                                  "check=c\0check=_member:1:a\0member-check=disk";
     struct hs_snapshot *snapshot = hs_snapshot_create(1, hs_published_destroy);
     struct hs_topo *t = view.topo = hs_topo_create(MEMBERS, 0, 0);
-    HS_ASSERT(snapshot != NULL && t != NULL && hs_topo_add_listings(t));
+    HS_ASSERT(snapshot != NULL && t != NULL && hs_catalog_add_listings(t));
     for (uint32_t i = 0; i < MEMBERS; i++) {
         struct hs_topo_node *n = &t->nodes[t->nodes_n++];
         memset(n->id.hex, 'a' + (int)i, HS_ID_LEN);
@@ -44,7 +44,7 @@ static bool drain(void *topo, bool is_drained)
     return true;
 }
 
-static void load_as_file(struct hs_checks *checks, const uint8_t *data, size_t n)
+static void load_as_file(struct hs_registry *registry, const uint8_t *data, size_t n)
 {
     static struct hs_conf_services services = {.interval_ms = 1000};
     struct refusal r = {0};
@@ -52,7 +52,7 @@ static void load_as_file(struct hs_checks *checks, const uint8_t *data, size_t n
     if (service_dir_parse((const char *)data, n, PASS_INSTANCES, &services.fields, &r)) {
         HS_ASSERT(hs_definitions_check_buffer(&services.fields) == NULL);
         if (service_dir_parse((const char *)data, n, PASS_CHECKS, &services.fields, &r))
-            hs_checks_configure(checks, &services);
+            hs_registry_configure(registry, &services.fields, services.interval_ms);
     }
     HS_ASSERT((r.status == 0) == (r.why[0] == '\0'));
 }
@@ -61,12 +61,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
     static struct hs_consul *s;
     struct sockaddr_in peer = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
-    struct hs_checks *checks = hs_checks_create(&(struct hs_checks_conf){.reader = 0});
+    struct hs_registry *registry = hs_registry_create(&(struct hs_registry_conf){0});
     int fds[2];
     s = s != NULL ? s : create_server();
-    load_as_file(checks, data, n);
-    hs_consul_attach(s,
-                     &(struct hs_consul_node){.checks = checks, .drain = drain, .ctx = view.topo});
+    load_as_file(registry, data, n);
+    hs_consul_attach(
+        s, &(struct hs_consul_node){.registry = registry, .drain = drain, .ctx = view.topo});
     hs_consul_set_token(s, "token");
     view.conf.consul_token_file[0] = n % 4 == 3 ? 't' : '\0';
     drain(view.topo, false);
@@ -87,6 +87,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     close(fds[1]);
     topics_evict(&s->topics);
     HS_ASSERT(s->topics.bytes == 0 && s->topics.bytes_outdated == 0);
-    hs_checks_destroy(checks);
+    hs_registry_destroy(registry);
     return 0;
 }

@@ -25,6 +25,7 @@ static struct hs_dns *create_server(void)
         n->services = i < 9 ? "web 80 0\ndb 1 0\nx 1 2\n" : "web 80 0\n";
     }
     t->has_list = true;
+    hs_catalog_attach(t);
     HS_ASSERT(hs_catalog_update(&t->catalog, NULL, t, true));
     HS_ASSERT(hs_snapshot_publish(snapshot, &view));
     return hs_dns_create("hearsay", snapshot, 0);

@@ -12,7 +12,7 @@ struct write {
 
 /* Returns NULL, or why the change was refused. */
 static const char *accept_change(const struct write *w, const char *id,
-                                 struct hs_checks_change change)
+                                 struct hs_registry_change change)
 {
     w->request->change = change.number;
     if (change.why != NULL)
@@ -48,20 +48,21 @@ static void note_absence(const struct write *w, const char *kind, const char *id
 
 static void register_service(const struct write *w)
 {
-    struct hs_checks *checks = w->server->node.checks;
+    struct hs_registry *registry = w->server->node.registry;
     bool replaces_checks = query_flag(w->request->connection, "replace-existing-checks") == 1;
     service_json_put(&w->reader, w->body);
     struct hs_fields f = hs_fields_of(w->reader.out);
     const char *id = hs_fields_get(f, "id=", ""), *why = w->reader.refusal->why;
     if (!is_refused(w))
-        why = accept_change(
-            w, id, replaces_checks ? hs_checks_replace(checks, f) : hs_checks_register(checks, f));
+        why = accept_change(w, id,
+                            replaces_checks ? hs_registry_replace(registry, f)
+                                            : hs_registry_register(registry, f));
     note_absence(w, "instance", id, why);
 }
 
 static void deregister_service(const struct write *w)
 {
-    accept_change(w, w->id, hs_checks_deregister(w->server->node.checks, w->id));
+    accept_change(w, w->id, hs_registry_deregister(w->server->node.registry, w->id));
     note_absence(w, "instance", w->id, NULL);
 }
 
@@ -76,7 +77,7 @@ static void maintain_service(const struct write *w)
     if (!is_refused(w))
         accept_change(
             w, w->id,
-            hs_checks_maintain(w->server->node.checks, w->id, enables ? reason_of(w) : NULL));
+            hs_registry_maintain(w->server->node.registry, w->id, enables ? reason_of(w) : NULL));
 }
 
 bool agent_follow_drain(struct hs_consul *s)
@@ -84,8 +85,8 @@ bool agent_follow_drain(struct hs_consul *s)
     const struct hs_published *view = consul_view(s);
     bool is_drained = view->topo->nodes[0].is_drained;
     hs_published_drop(view);
-    if (!is_drained && !s->is_undrained && s->node.checks != NULL)
-        hs_checks_explain_drain(s->node.checks, "");
+    if (!is_drained && !s->is_undrained && s->node.registry != NULL)
+        hs_registry_explain_drain(s->node.registry, "");
     s->is_undrained = !is_drained;
     return is_drained;
 }
@@ -99,7 +100,7 @@ static void maintain_member(const struct write *w)
     if (!is_refused(w) && !node->drain(node->ctx, enables))
         refuse(w->reader.refusal, MHD_HTTP_SERVICE_UNAVAILABLE, "the owner thread is stalled");
     if (!is_refused(w) && enables && !was_drained)
-        hs_checks_explain_drain(node->checks, reason_of(w));
+        hs_registry_explain_drain(node->registry, reason_of(w));
 }
 
 static void register_check(const struct write *w)
@@ -109,7 +110,7 @@ static void register_check(const struct write *w)
     struct hs_fields f = hs_fields_of(w->reader.out);
     const char *id = hs_fields_get(f, "check=", ""), *why = w->reader.refusal->why;
     if (!is_refused(w)) {
-        struct hs_checks_change change = hs_checks_add(w->server->node.checks, instance, f);
+        struct hs_registry_change change = hs_registry_add(w->server->node.registry, instance, f);
         why = accept_change(w, change.is_unknown ? instance : id, change);
     }
     note_absence(w, "check", id, why);
@@ -117,7 +118,7 @@ static void register_check(const struct write *w)
 
 static void deregister_check(const struct write *w)
 {
-    accept_change(w, w->id, hs_checks_remove(w->server->node.checks, w->id));
+    accept_change(w, w->id, hs_registry_remove(w->server->node.registry, w->id));
     note_absence(w, "check", w->id, NULL);
 }
 
@@ -131,7 +132,8 @@ static void report(const struct write *w)
     if (result < 0)
         reader_complain(&w->reader, "Status", "must be passing, warning or critical");
     else
-        accept_change(w, w->id, hs_checks_report(w->server->node.checks, w->id, (uint16_t)result));
+        accept_change(w, w->id,
+                      hs_registry_report(w->server->node.registry, w->id, (uint16_t)result));
 }
 
 static const struct route {
@@ -205,12 +207,13 @@ void agent_submit(struct hs_consul *s, struct request *q, const char *path, stru
     json_decref(w.body);
 }
 
-enum hs_checks_progress agent_progress(const struct hs_consul *s, const struct request *q)
+enum hs_registry_progress agent_progress(const struct hs_consul *s, const struct request *q)
 {
     if (q->effect == EFFECT_CHANGE)
-        return hs_checks_progress(s->node.checks, q->change);
+        return hs_registry_progress(s->node.registry, q->change);
     if (q->effect == EFFECT_REPORT) /* a reporter that waited for the disk would miss its TTL */
-        return hs_checks_is_shown(s->node.checks, q->change) ? HS_CHANGE_DONE : HS_CHANGE_PENDING;
+        return hs_registry_is_shown(s->node.registry, q->change) ? HS_CHANGE_DONE
+                                                                 : HS_CHANGE_PENDING;
     const struct hs_published *view = consul_view(s);
     bool is_done = view->topo->nodes[0].is_drained == (q->effect == EFFECT_DRAIN);
     hs_published_drop(view);

@@ -136,8 +136,8 @@ bool query_refuse_path(const char *path, struct refusal *r);
 struct source {
     const struct hs_topo *topo;
     const struct hs_conf *conf;
-    uint64_t namesakes;       /* hs_catalog_namesakes() */
-    struct hs_checks *checks; /* may be NULL */
+    uint64_t namesakes;           /* hs_catalog_namesakes() */
+    struct hs_registry *registry; /* may be NULL */
 };
 
 enum { NODE_NAME_SIZE = 256 + 1 + HS_CATALOG_ID_LEN };
@@ -164,7 +164,7 @@ bool object_add_node_checks(json_t *checks, const struct source *from, uint32_t 
 bool object_add_drain(json_t *checks, const struct source *from, uint32_t node);
 bool object_add_checks(json_t *checks, const struct source *from, uint32_t node,
                        const struct hs_description *about, unsigned owners);
-/* `l` is from hs_checks_of_member(). */
+/* `l` is from hs_registry_member_checks(). */
 bool object_add_own_member_checks(json_t *checks, const struct source *from,
                                   const struct hs_listing *l);
 
@@ -225,7 +225,7 @@ struct topic *topics_get(struct topics *all, const struct query *q);
 bool topics_is_current(struct topics *all, const struct topic *t, const struct hs_topo *topo);
 /* Renders the reply on this thread. False if out of memory. */
 bool topics_render(struct topics *all, struct topic *t, const struct hs_published *view,
-                   struct hs_checks *checks);
+                   struct hs_registry *registry);
 /* Makes a finished rendering the topic's reply, and keeps it. False if out of memory. */
 bool topics_install_rendering(struct topics *all, struct topic *t, struct hs_rendering *x,
                               struct edition edition);
@@ -346,7 +346,7 @@ bool agent_follow_drain(struct hs_consul *s);
 bool agent_has_route(const char *path);
 bool agent_is_report(const char *path);
 void agent_submit(struct hs_consul *s, struct request *q, const char *path, struct refusal *r);
-enum hs_checks_progress agent_progress(const struct hs_consul *s, const struct request *q);
+enum hs_registry_progress agent_progress(const struct hs_consul *s, const struct request *q);
 
 /* clients.c. clients_notify() is a callback of libmicrohttpd. */
 void clients_notify(void *server, struct MHD_Connection *c, void **client,

@@ -22,7 +22,8 @@ static const char *text_of(json_t *object, const char *key)
 /* The snapshot has the member's own checks only while the member has an instance. */
 static bool add_member_checks(json_t *checks, const struct source *from)
 {
-    struct hs_listing *l = from->checks != NULL ? hs_checks_of_member(from->checks) : NULL;
+    struct hs_listing *l =
+        from->registry != NULL ? hs_registry_member_checks(from->registry) : NULL;
     bool ok = object_add_drain(checks, from, 0) &&
               (l == NULL || object_add_own_member_checks(checks, from, l));
     hs_listing_drop(l);

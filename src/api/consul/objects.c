@@ -261,8 +261,8 @@ bool object_add_drain(json_t *checks, const struct source *from, uint32_t node)
     const char *reason = "";
     if (!from->topo->nodes[node].is_drained)
         return true;
-    if (node == 0 && from->checks != NULL)
-        reason = hs_checks_drain_reason(from->checks, own);
+    if (node == 0 && from->registry != NULL)
+        reason = hs_registry_drain_reason(from->registry, own);
     else if (hs_catalog_describe(from->topo, node, 0, &about))
         reason = hs_fields_get(about.definition.fields, HS_DRAIN_FIELD, "");
     return add_check(checks, object_node_name(from, node, name), NULL,

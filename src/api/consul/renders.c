@@ -43,7 +43,7 @@ static struct hs_rendered render(void *server, void *args, struct hs_quota *quot
     struct hs_rendered text = {.error = view == NULL ? HS_RENDER_NO_MEMORY : HS_CATALOG_NO_LIST};
     if (view != NULL && view->topo->has_list) {
         struct source from = {view->topo, &view->conf, hs_catalog_namesakes(view->topo),
-                              s->node.checks};
+                              s->node.registry};
         struct body body = lists_render(&from, &q, quota);
         text = (struct hs_rendered){.text = body.text,
                                     .n = body.n,

@@ -143,7 +143,7 @@ static enum MHD_Result answer_write(struct hs_consul *s, struct request *q, cons
     drop_body(s, q);
     if (r.status != 0)
         return send_refusal(s, q, path, &r);
-    enum hs_checks_progress progress = agent_progress(s, q);
+    enum hs_registry_progress progress = agent_progress(s, q);
     if (progress == HS_CHANGE_DONE)
         return reply_text(q->connection, MHD_HTTP_OK, "", 0);
     if (progress == HS_CHANGE_UNSAVED || q->state == REQUEST_WOKEN)
@@ -224,7 +224,7 @@ static enum MHD_Result answer_topic(struct hs_consul *s, struct request *q,
     if (is_long && !is_current && (t->index == 0 || t->edition.version < q->version))
         return await_rendering(s, q);
     if (!is_long && (!is_current || t->response == NULL) &&
-        !topics_render(&s->topics, t, view, s->node.checks))
+        !topics_render(&s->topics, t, view, s->node.registry))
         return send_unavailable(q, HS_RENDER_NO_MEMORY);
     bool may_wait = !q->has_blocked && query->index != 0 && query->endpoint < STATUS_LEADER;
     int64_t ms = may_wait ? wait_ms(query, t) : -1;
@@ -285,7 +285,7 @@ enum MHD_Result requests_answer(void *server, struct MHD_Connection *c, const ch
         return answer_write(s, q, path);
     if (!query_read(c, path, &s->scratch, &query, &r))
         return send_refusal(s, q, path, &r);
-    if (s->node.first_change != 0 && hs_checks_is_shown(s->node.checks, s->node.first_change))
+    if (s->node.first_change != 0 && hs_registry_is_shown(s->node.registry, s->node.first_change))
         s->node.first_change = 0;
     const struct hs_published *view = consul_view(s);
     enum MHD_Result result = answer_read(s, q, &query, view);

@@ -214,9 +214,9 @@ static bool install(struct topics *all, struct topic *t, struct MHD_Response *re
 }
 
 bool topics_render(struct topics *all, struct topic *t, const struct hs_published *view,
-                   struct hs_checks *checks)
+                   struct hs_registry *registry)
 {
-    struct source from = {view->topo, &view->conf, namesakes_of(all, view->topo), checks};
+    struct source from = {view->topo, &view->conf, namesakes_of(all, view->topo), registry};
     struct body body = lists_render(&from, &t->query, NULL);
     if (body.text == NULL)
         return false;

@@ -79,7 +79,7 @@ static bool has_news(struct hs_consul *s, struct request *q, const struct hs_pub
     if (renders_is_long(&t->query, view->topo))
         return has_long_news(s, q, view->topo);
     return (!topics_is_current(&s->topics, t, view->topo) &&
-            !topics_render(&s->topics, t, view, s->node.checks)) ||
+            !topics_render(&s->topics, t, view, s->node.registry)) ||
            t->index != q->index;
 }
 

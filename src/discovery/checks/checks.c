@@ -18,8 +18,8 @@ struct hs_checks *hs_checks_create(const struct hs_checks_conf *conf)
     }
     k->conf = *conf;
     k->transfers.wake_fd = k->wake.fd;
-    k->registry.lock = hs_lock_create();
-    if (k->registry.lock != NULL)
+    k->registry = hs_registry_create(&(struct hs_registry_conf){&k->wake, conf->progress});
+    if (k->registry != NULL)
         return k;
     hs_checks_destroy(k);
     return NULL;
@@ -45,10 +45,14 @@ void hs_checks_destroy(struct hs_checks *k)
     hs_definitions_drop(k->all);
     hs_definitions_drop(k->public);
     hs_definitions_drop(k->member);
-    hs_listing_drop(k->registry.member);
-    hs_lock_destroy(k->registry.lock);
+    hs_registry_destroy(k->registry);
     hs_wake_fini(&k->wake);
     hs_free(k);
+}
+
+struct hs_registry *hs_checks_registry(struct hs_checks *k)
+{
+    return k->registry;
 }
 
 void hs_checks_stop(struct hs_checks *k)
@@ -81,7 +85,7 @@ static struct check *take_over(struct hs_checks *k, uint64_t target)
 /* An unchanged check keeps its connection and its schedule. A changed check is probed at once,
  * unless that would hasten a threshold. */
 static void redefine(struct hs_checks *k, struct check *c, const struct hs_definition *instance,
-                     struct hs_fields f, const struct beat *b, int64_t default_interval_ms)
+                     struct hs_fields f, const struct hs_beat *b, int64_t default_interval_ms)
 {
     int64_t interval_ms = hs_fields_ms(f, "interval=", default_interval_ms);
     bool is_new = c->instance == NULL;
@@ -91,7 +95,7 @@ static void redefine(struct hs_checks *k, struct check *c, const struct hs_defin
         c->next_at = damping_is_counting(&c->damping) ? c->started_at + interval_ms : 0;
     }
     if (c->failing_at != 0) /* a check that was removed and added again has a new beat */
-        reports_note(k, b->target, c->failing_at);
+        hs_registry_note_failure(k->registry, b->target, c->failing_at);
     c->instance = instance;
     c->fields = f;
     c->id = hs_fields_get(f, "check=", "");
@@ -116,7 +120,7 @@ static bool is_copy(struct hs_fields check)
 
 /* Allocates a spare for each check first, so that a failure changes nothing. */
 static bool follow(struct hs_checks *k, const struct hs_definitions *member,
-                   const struct hs_definitions *all, struct beats *beats, int64_t interval_ms)
+                   const struct hs_definitions *all, struct hs_beats *beats, int64_t interval_ms)
 {
     struct check *spares[HS_CHECKS_MAX] = {NULL}, *next[HS_CHECKS_MAX];
     uint32_t n = 0, spares_n = member->checks_n + all->checks_n - all->n * member->checks_n;
@@ -128,7 +132,7 @@ static bool follow(struct hs_checks *k, const struct hs_definitions *member,
         const struct hs_definition *d = i == 0 ? member->v : &all->v[i - 1];
         for (struct hs_fields rest = d->fields, f;
              hs_fields_shift(&rest, "check=", &f) && !is_copy(f); n++) {
-            const struct beat *b = beats_find(beats, hs_fields_get(f, "check=", ""));
+            const struct hs_beat *b = hs_beats_find(beats, hs_fields_get(f, "check=", ""));
             HS_ASSERT(b != NULL);
             next[n] = take_over(k, b->target);
             if (next[n] == NULL) {
@@ -155,68 +159,25 @@ static void settle(struct hs_definitions **place, struct hs_definitions *next, b
     *place = is_adopted ? next : *place;
 }
 
-/* Each instance announces the reason of a drain, if all of them have room for it. Overwrites the
- * scratch buffer. */
-static struct hs_definitions *create_public(struct registry *r)
-{
-    struct hs_fields all = hs_fields_of(&r->composition.instances);
-    hs_fields_clear(&r->scratch);
-    for (struct hs_fields rest = all, f;
-         r->drain_reason[0] != '\0' && hs_fields_shift(&rest, "service=", &f);) {
-        struct hs_fields checks = sections_checks_of(f);
-        hs_definitions_put_public(&r->scratch, (struct hs_fields){f.p, checks.p});
-        hs_fields_put(&r->scratch, HS_DRAIN_FIELD "%s", r->drain_reason);
-        hs_definitions_put_public(&r->scratch, checks);
-    }
-    if (r->scratch.n == 0 || r->scratch.is_full || r->scratch.n > HS_DEFINITIONS_PUBLIC_MAX) {
-        hs_fields_clear(&r->scratch);
-        hs_definitions_put_public(&r->scratch, all);
-    }
-    return hs_definitions_create(hs_fields_of(&r->scratch));
-}
-
 /* False if out of memory. */
 static bool adopt(struct hs_checks *k)
 {
-    struct registry *r = &k->registry;
-    struct hs_definitions *all = NULL, *public = NULL, *member = NULL;
-    struct beats beats;
-    hs_lock_take(r->lock);
-    uint64_t changes_n = r->changes_n;
-    uint32_t interval_ms = r->interval_ms;
-    if (changes_n != k->adopted) {
-        hs_fields_clear(&r->scratch);
-        hs_fields_append(&r->scratch, hs_fields_of(&r->configured));
-        hs_fields_append(&r->scratch, hs_fields_of(&r->registered));
-        sections_compose(hs_fields_of(&r->scratch), &r->composition);
-        all = hs_definitions_create(hs_fields_of(&r->composition.instances));
-        member = hs_definitions_create(hs_fields_of(&r->composition.member));
-        public = create_public(r);
-        beats = r->beats;
-    }
-    hs_lock_release(r->lock);
-    bool is_adopted = all != NULL && member != NULL && public != NULL &&
-                      follow(k, member, all, &beats, interval_ms);
-    settle(&k->all, all, is_adopted);
-    settle(&k->member, member, is_adopted);
-    settle(&k->public, public, is_adopted);
+    struct hs_registry_state s;
+    if (!hs_registry_read(k->registry, k->adopted, &s))
+        return true;
+    bool is_adopted = s.all != NULL && s.member != NULL && s.public != NULL &&
+                      follow(k, s.member, s.all, &s.beats, s.interval_ms);
+    settle(&k->all, s.all, is_adopted);
+    settle(&k->member, s.member, is_adopted);
+    settle(&k->public, s.public, is_adopted);
     if (is_adopted) {
-        k->adopted = changes_n;
+        k->adopted = s.number;
         k->must_announce = true;
     }
-    return changes_n == k->adopted;
+    return is_adopted;
 }
 
 /* ---- the loop ---- */
-
-struct hs_listing *hs_checks_of_member(struct hs_checks *k)
-{
-    struct hs_listing *l = NULL;
-    hs_lock_take(k->registry.lock);
-    hs_listing_assign(&l, k->registry.member);
-    hs_lock_release(k->registry.lock);
-    return l;
-}
 
 /* False if out of memory. */
 static bool list_member(struct hs_checks *k)
@@ -225,9 +186,7 @@ static bool list_member(struct hs_checks *k)
     for (uint32_t i = 0; i < k->member->checks_n; i++)
         results[i] = k->v[i]->damping.announced;
     struct hs_listing *l = k->member->checks_n > 0 ? hs_listing_create(k->member, results) : NULL;
-    hs_lock_take(k->registry.lock);
-    hs_listing_assign(&k->registry.member, l);
-    hs_lock_release(k->registry.lock);
+    hs_registry_set_member_checks(k->registry, l);
     hs_listing_drop(l);
     return l != NULL || k->member->checks_n == 0;
 }
@@ -263,16 +222,14 @@ static void announce(struct hs_checks *k)
 /* Whether the snapshot has all changes, or nobody waits for them. */
 static bool is_shown(struct hs_checks *k)
 {
-    if (k->conf.progress == NULL || atomic_load(&k->shown) == k->adopted)
+    if (k->conf.progress == NULL || hs_registry_is_shown(k->registry, k->adopted))
         return true;
     const struct hs_published *p = hs_snapshot_begin(k->conf.snapshot, k->conf.reader);
     const char *own = p->topo->nodes[0].services;
     bool is = strcmp(own != NULL ? own : "", k->announcements[k->free_ix ^ 1].services) == 0;
     hs_snapshot_end(k->conf.snapshot, k->conf.reader);
-    if (is) {
-        atomic_store(&k->shown, k->adopted);
-        hs_wake_force(k->conf.progress);
-    }
+    if (is)
+        hs_registry_set_shown(k->registry, k->adopted);
     return is;
 }
 
@@ -300,7 +257,7 @@ void hs_checks_run(struct hs_checks *k)
         int64_t ms = adopt(k) ? SLEEP_MAX_MS : MEMORY_RETRY_MS;
         if (k->must_announce)
             announce(k);
-        int64_t save_at = registry_file_advance(k, hs_clock().mono.ms);
+        int64_t save_at = hs_registry_save(k->registry, hs_clock().mono.ms);
         wait_for_work(k, fds, k->must_announce || !is_shown(k) ? OWNER_RETRY_MS : ms, save_at);
         int64_t now = hs_clock().mono.ms;
         if (atomic_exchange(&k->has_moved, false))
@@ -308,5 +265,5 @@ void hs_checks_run(struct hs_checks *k)
         for (uint32_t i = 0; i < k->n; i++)
             schedule_advance(k, k->v[i], fds[i].revents != 0, now);
     }
-    registry_file_fini(k);
+    hs_registry_finish_saves(k->registry);
 }

@@ -1,8 +1,10 @@
-/* checks_int.h - the parts of a check: the registry, the connections and the damping. */
+/* checks_int.h - the parts of a check: the connections, the damping and the schedule. */
 #ifndef CHECKS_INT_H
 #define CHECKS_INT_H
 
 #include "hearsay/checks.h"
+
+#include "hearsay/wire.h"
 
 #include <poll.h>
 
@@ -27,8 +29,6 @@ struct damping {
 bool damping_step(struct damping *d, struct thresholds t, uint16_t result);
 /* Whether the latest probes count towards a threshold that they have not reached. */
 bool damping_is_counting(const struct damping *d);
-/* Whether a result is a failure of the service: not a warning, and not a lack of evidence. */
-bool damping_is_critical(uint16_t result);
 
 /* ---- lookups.c: host names, resolved on threads of their own ---- */
 
@@ -127,149 +127,6 @@ bool request_prepare(struct probe *p, struct hs_fields check, const char *addres
 uint16_t sockets_result_of(int err); /* of the errno of a failed connection */
 bool sockets_is_loop(int fd);
 
-/* ---- sections.c: pure ---- */
-
-#define MEMBER "_member" /* the name of the definition that has the member's own checks */
-
-struct composition {
-    struct hs_field_buffer instances, member;
-};
-
-bool sections_find_instance(struct hs_fields all, const char *id, struct hs_fields *instance);
-bool sections_find_check(struct hs_fields all, const char *id, struct hs_fields *check);
-struct hs_fields sections_checks_of(struct hs_fields section);
-/* Copies the fields before the first check, with another maintenance or with none. */
-void sections_put_head(struct hs_field_buffer *b, struct hs_fields section,
-                       const char *maintenance);
-/* A hash of what a check's result is about: the check's ID and kind, the host and the port that the
- * check names, and the ID, address and port of its instance. The file of reports has this hash. */
-uint64_t sections_target(struct hs_fields instance, struct hs_fields check);
-void sections_begin_attachment(struct hs_field_buffer *b, const char *id, const char *maintenance);
-/* Takes back the section at the offset `start` if it is an attachment without content. */
-void sections_end(struct hs_field_buffer *b, uint32_t start);
-void sections_compose(struct hs_fields all, struct composition *c);
-/* Composes the sections. Returns NULL, or why they are invalid. */
-const char *sections_check(const struct hs_field_buffer *all, struct composition *c);
-
-/* ---- registry.c: the instances that the node should have ---- */
-
-#define NO_CHECK "this node has no check with that ID"
-
-struct beat {
-    uint64_t check;        /* a hash of the check's ID */
-    uint64_t target;       /* sections_target() */
-    uint16_t result;       /* of a TTL check; for other checks, what applies before any probe */
-    int64_t ttl_ms;        /* 0 for none */
-    int64_t at;            /* mono ms of the last report, or of the registration */
-    int64_t registered_at; /* mono ms of the last registration; 0 for a restored check */
-    int64_t failing_at;    /* mono ms of the first of the latest failures, or 0 */
-};
-
-struct beats {
-    uint32_t n;
-    struct beat v[HS_CHECKS_MAX];
-};
-
-enum file_kind { FILE_SERVICES, FILE_REPORTS, FILE_KINDS };
-
-/* The lock protects all fields. Callers of the registry_ functions hold it, except for restoring.
- */
-struct registry {
-    struct hs_lock *lock;
-    uint64_t changes_n, last_to_save[FILE_KINDS]; /* the last change that each file needs */
-    uint32_t interval_ms;
-    bool has_started;          /* the first configuration is in effect */
-    bool has_saved;            /* the file of reports existed at the start */
-    bool has_lost_reports;     /* that file was damaged, or empty after a failed save */
-    bool has_new_times;        /* that file lacks the time of a report */
-    struct beats beats, saved; /* `saved` has the targets, results and times from that file */
-    char drain_reason[HS_DRAIN_REASON_SIZE];
-    struct hs_listing *member; /* as last announced */
-    struct hs_field_buffer configured, registered, scratch;
-    struct composition composition;
-};
-
-struct hs_checks_change registry_refusal(const char *why, bool is_unknown);
-struct hs_checks_change registry_changed(struct hs_checks *k, bool saves_services,
-                                         bool saves_reports);
-struct hs_checks_change registry_deregister(struct hs_checks *k, const char *id);
-/* Replaces the registered sections with checked sections. */
-void registry_restore(struct hs_checks *k, struct hs_fields registered);
-
-/* ---- beats.c: the caller holds the lock ---- */
-
-struct beat *beats_find(struct beats *all, const char *check_id);
-struct beat *beats_find_target(struct beats *all, uint64_t target);
-bool beats_is_failing(const struct beat *b);
-/* Gives every check in the sections a beat. The registered sections begin at `registered`. Returns
- * whether the file of reports may lack a TTL check. */
-bool beats_renew(struct registry *r, struct hs_fields all, const char *registered);
-/* Sets "result=" of each TTL check to its result. Blanks every other "result=", or all of them if
- * `all` is NULL. */
-void beats_put_results(struct hs_field_buffer *fields, struct beats *all);
-/* Restarts the check's TTL, if it has one. */
-void beats_touch(struct hs_checks *k, struct beat *b);
-/* Restarts the TTLs of these checks. Also restarts the times until deregistration, of these checks
- * and of all checks of the instance, which may be NULL. */
-void beats_restart(struct hs_checks *k, const char *instance_id, struct hs_fields checks);
-/* Lower for an instance that has been critical for longer. INT64_MAX if it is not critical. */
-int64_t beats_eviction_rank(struct beats *all, struct hs_fields instance);
-
-/* ---- conflicts.c: the caller holds the lock ---- */
-
-/* The scratch buffer has valid configured sections. Appends what can stay of the registered
- * sections, and logs what cannot. */
-void conflicts_put_registered(struct registry *r);
-
-/* ---- reports.c: these functions take the lock ---- */
-
-void reports_note(struct hs_checks *k, uint64_t target, int64_t failing_at);
-/* For a TTL check. Marks the check as expired if its time has come, and returns the mono ms at
- * which to ask again. Ask again after each change of the registry too. */
-int64_t reports_expire(struct hs_checks *k, uint64_t target, int64_t now);
-/* Removes the instance of a check that has failed since *failing_at, and returns true. If the
- * instance was registered again meanwhile, or is configured, moves *failing_at on instead. */
-bool reports_reap(struct hs_checks *k, const char *id, uint64_t target, int64_t *failing_at);
-
-/* ---- registry_text.c: pure ---- */
-
-#define REGISTRY_TEXT_SIZE(fields_n) (3 * (fields_n) + 64) /* with the first and the last line */
-
-bool registry_text_needs_format_2(struct hs_fields f);
-size_t registry_text_write(struct hs_fields f, char *text);
-/* A NUL follows the n bytes. Returns NULL, or what is wrong at *line. Overwrites *c. */
-const char *registry_text_read(const char *text, size_t n, struct hs_field_buffer *b,
-                               struct composition *c, uint32_t *line);
-
-/* ---- reports_text.c: pure ---- */
-
-enum {
-    REPORTS_LINE_SIZE = 64,
-    REPORTS_TEXT_SIZE = (HS_CHECKS_MAX + 1) * REPORTS_LINE_SIZE + HS_DRAIN_REASON_SIZE,
-};
-
-size_t reports_text_write(const struct beats *all, const char *drain_reason, struct hs_now now,
-                          char text[REPORTS_TEXT_SIZE]);
-/* Reads what it can of a text that ends with a NUL. False if the text is damaged. */
-bool reports_text_read(const char *text, struct hs_now now, struct beats *all,
-                       char drain_reason[HS_DRAIN_REASON_SIZE]);
-
-/* ---- registry_file.c ---- */
-
-struct registry_file {
-    char path[HS_PATH_MAX + 16]; /* "" if nothing is saved */
-    struct hs_save *save;
-    uint64_t saving;              /* the last change in that save */
-    int64_t retry_at;             /* mono ms; 0 unless the last save has failed */
-    _Atomic uint64_t saved, lost; /* the last changes whose save has succeeded, and has failed */
-};
-
-/* Collects finished saves, and begins the next saves. Returns the mono ms of the next call, unless
- * the thread is woken before. */
-int64_t registry_file_advance(struct hs_checks *k, int64_t now);
-/* Gives unsaved changes a moment to reach the disk. */
-void registry_file_fini(struct hs_checks *k);
-
 /* ---- checks.c and schedule.c ---- */
 
 struct check {
@@ -292,7 +149,7 @@ struct hs_checks {
     struct hs_checks_conf conf;
     struct hs_wake wake;
     atomic_bool stop, has_moved;
-    _Atomic uint64_t shown; /* the last change that the snapshot has */
+    struct hs_registry *registry;
     /* The thread's own. */
     struct hs_definitions *all, *public, *member;
     uint64_t adopted;               /* the last change that `all` has */
@@ -302,10 +159,6 @@ struct hs_checks {
     bool must_announce;
     struct hs_offer announcements[2]; /* the receiver may still read the last one */
     uint32_t free_ix;
-    struct registry_file files[FILE_KINDS];
-    int64_t times_at;  /* mono ms from which new times alone cause a save */
-    bool has_format_2; /* the file of registrations */
-    struct registry registry;
 };
 
 void schedule_log(struct check *c);

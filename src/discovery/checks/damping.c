@@ -21,13 +21,6 @@ enum {
     ERROR_CHECKS = 10,  /* between two announcements that change only the error */
 };
 
-bool damping_is_critical(uint16_t result)
-{
-    return result != HS_CHECK_PASSED && result != HS_CHECK_PENDING &&
-           result != HS_CHECK_NO_RESOURCES && !hs_services_is_damped(result) &&
-           !hs_services_is_warning(result);
-}
-
 static bool is_definite(uint16_t result)
 {
     return result == HS_CHECK_REFUSED || result == HS_CHECK_NOT_SERVING ||
@@ -63,7 +56,7 @@ static uint16_t after_failure(const struct damping *d, struct thresholds t, uint
 
 bool damping_is_counting(const struct damping *d)
 {
-    return d->is_damped || (damping_is_critical(d->announced) ? d->successes : d->failures) > 0;
+    return d->is_damped || (hs_services_is_critical(d->announced) ? d->successes : d->failures) > 0;
 }
 
 bool damping_step(struct damping *d, struct thresholds t, uint16_t result)

@@ -18,9 +18,10 @@ void schedule_log(struct check *c)
     if (c->is_flapping && c->damping.announced != HS_CHECK_PASSED)
         return;
     c->is_flapping = c->damping.is_damped;
-    if (strcmp(c->instance->name, MEMBER) == 0 && c->damping.announced == HS_CHECK_PASSED)
+    if (strcmp(c->instance->name, HS_REGISTRY_MEMBER) == 0 &&
+        c->damping.announced == HS_CHECK_PASSED)
         hs_log(HS_LOG_NOTICE, "The check %s of this node is passing.", c->id);
-    else if (strcmp(c->instance->name, MEMBER) == 0)
+    else if (strcmp(c->instance->name, HS_REGISTRY_MEMBER) == 0)
         hs_log(HS_LOG_WARNING, "The check %s of this node is failing for all instances: %s.", c->id,
                hs_services_error(c->damping.announced, buf));
     else if (c->damping.announced == HS_CHECK_PASSED)
@@ -61,12 +62,13 @@ static int64_t deadline_of(const struct check *c)
 static void note_result(struct hs_checks *k, struct check *c, uint16_t result, int64_t seen_at,
                         int64_t now)
 {
-    bool fails = damping_is_critical(result) && damping_is_critical(c->damping.announced);
+    bool fails = hs_services_is_critical(result) && hs_services_is_critical(c->damping.announced);
     if (fails != (c->failing_at != 0)) {
         c->failing_at = fails ? now : 0;
-        reports_note(k, c->target, c->failing_at);
+        hs_registry_note_failure(k->registry, c->target, c->failing_at);
     }
-    if (seen_at >= deadline_of(c) && reports_reap(k, c->instance->id, c->target, &c->failing_at))
+    if (seen_at >= deadline_of(c) &&
+        hs_registry_reap(k->registry, c->instance->id, c->target, &c->failing_at))
         hs_log(HS_LOG_WARNING, "Deregistered the instance %s: its check %s has failed for %lld s.",
                c->instance->id, c->id, (long long)(c->deregister_ms / 1000));
 }
@@ -98,7 +100,7 @@ static void follow_address(struct hs_checks *k, struct check *c, const char *ip)
     c->is_flapping = false;
     c->own_ip[0] = '\0';
     c->next_at = c->failing_at = 0;
-    reports_note(k, c->target, 0);
+    hs_registry_note_failure(k->registry, c->target, 0);
     k->must_announce = true;
 }
 
@@ -133,7 +135,7 @@ void schedule_advance(struct hs_checks *k, struct check *c, bool is_ready, int64
     uint16_t result = CHECK_RUNS;
     if (c->ttl_ms != 0) {
         if (now >= c->next_at)
-            c->next_at = reports_expire(k, c->target, now);
+            c->next_at = hs_registry_expire(k->registry, c->target, now);
         note_result(k, c, c->damping.announced, now, now);
     } else if (c->probe.state != PROBE_IDLE) {
         result = probe_continue(&c->probe, &k->transfers, c->fields, is_ready);

@@ -3,7 +3,7 @@
  * A patch appends to the string area and never moves a text. Two topologies that hold the same
  * nodes therefore have each text at the same offset.
  */
-#include "hearsay/catalog.h"
+#include "hearsay/topo.h"
 
 #include <string.h>
 
@@ -74,6 +74,7 @@ static void copy_totals(struct hs_topo *to, const struct hs_topo *from)
     to->kept_vars = to->configured_tags = NULL;
     to->catalog = NULL;
     to->listings = NULL;
+    to->drop_services = NULL;
 }
 
 struct hs_topo *hs_topo_clone(const struct hs_topo *t)
@@ -82,11 +83,6 @@ struct hs_topo *hs_topo_clone(const struct hs_topo *t)
     if (copy == NULL)
         return NULL;
     copy_totals(copy, t);
-    if ((t->catalog != NULL && (copy->catalog = hs_catalog_clone(t->catalog)) == NULL) ||
-        (t->listings != NULL && !hs_topo_add_listings(copy))) {
-        hs_topo_destroy(copy);
-        return NULL;
-    }
     hs_prefault(copy->nodes, t->nodes_n * sizeof(t->nodes[0]));
     memcpy(copy->migrating, t->migrating, t->migrating_n * sizeof(t->migrating[0]));
     memcpy(copy->importing, t->importing, t->importing_n * sizeof(t->importing[0]));
@@ -94,8 +90,6 @@ struct hs_topo *hs_topo_clone(const struct hs_topo *t)
     for (uint32_t i = 0; i < t->nodes_n; i++) {
         copy_node(copy, t, i);
         copy->nodes[i].kept = NULL;
-        if (t->listings != NULL)
-            hs_listing_assign(&copy->listings[i], t->listings[i]);
     }
     return copy;
 }

@@ -6,8 +6,6 @@
  */
 #include "hearsay/topo.h"
 
-#include "hearsay/catalog.h"
-
 #include <stdalign.h>
 #include <string.h>
 
@@ -47,17 +45,11 @@ void hs_topo_destroy(struct hs_topo *t)
 {
     if (t == NULL)
         return;
-    hs_catalog_destroy(t->catalog);
-    for (uint32_t i = 0; t->listings != NULL && i < t->nodes_max; i++)
-        hs_listing_drop(t->listings[i]);
-    hs_free(t->listings);
+    if (t->drop_services != NULL)
+        t->drop_services(t);
+    HS_ASSERT(t->catalog == NULL);
+    HS_ASSERT(t->listings == NULL);
     hs_free(t);
-}
-
-bool hs_topo_add_listings(struct hs_topo *t)
-{
-    t->listings = hs_alloc(t->nodes_max * sizeof(struct hs_listing *));
-    return t->listings != NULL;
 }
 
 const char *hs_topo_string(struct hs_topo *t, const char *text)

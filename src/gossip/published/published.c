@@ -50,7 +50,7 @@ static struct hs_published *clone_of(const struct hs_published *p)
 {
     const size_t from = offsetof(struct hs_published, conf_n);
     struct hs_published *copy = hs_reserve(sizeof(*copy));
-    if (copy == NULL || (copy->topo = hs_topo_clone(p->topo)) == NULL) {
+    if (copy == NULL || (copy->topo = hs_catalog_clone_topo(p->topo)) == NULL) {
         hs_free(copy);
         return NULL;
     }

@@ -108,14 +108,14 @@ static bool append(struct hs_viewer *v, struct backlog *b, const struct hs_servi
             n++;
         }
     }
-    if ((w->entry = definitions_want(v, s->hash, &b->member)) == NULL) {
+    if ((w->entry = fetching_want(v, s->hash, &b->member)) == NULL) {
         hs_free(w);
         return true;
     }
     w->entry->waiters_n++;
     *at = w;
     if (b->is_reachable)
-        definitions_redirect(v, w->entry, &b->member, b->listed_hash);
+        fetching_redirect(v, w->entry, &b->member, b->listed_hash);
     return true;
 }
 
@@ -204,9 +204,9 @@ static bool attach(struct hs_viewer *v, const struct hs_topo *seen, struct hs_to
     struct hs_definitions *d = NULL;
     if (node < t->nodes_n &&
         hs_services_read_summary(hs_topo_services(&t->nodes[node]), &summary)) {
-        if (t->listings == NULL && !hs_topo_add_listings(t))
+        if (t->listings == NULL && !hs_catalog_add_listings(t))
             return false;
-        d = definitions_find(&v->store, summary.hash);
+        d = fetching_find(&v->store, summary.hash);
         if (d == NULL || d->checks_n != summary.n)
             return attach_late(v, seen, t, node, &summary);
     }
@@ -225,7 +225,8 @@ static bool copy_listings(const struct hs_topo *seen, struct hs_topo *t, bool fo
     struct hs_topo_changes changes = {NULL, t->nodes_max};
     if (follows && seen->is_patch && t->listings != NULL)
         changes = (struct hs_topo_changes){seen->changed, seen->changed_n};
-    if (seen != NULL && seen->listings != NULL && t->listings == NULL && !hs_topo_add_listings(t))
+    if (seen != NULL && seen->listings != NULL && t->listings == NULL &&
+        !hs_catalog_add_listings(t))
         return false;
     for (uint32_t k = 0; t->listings != NULL && k < changes.n; k++) {
         uint32_t i = hs_topo_changed(changes, k);
@@ -279,7 +280,7 @@ static void review_backlog(struct hs_viewer *v, struct backlog *b)
     if (!hs_core_has_member(v->conf.core, &b->member))
         end(b);
     else if (!b->is_over && b->oldest == NULL && v->conf.may_step(v->conf.ctx))
-        definitions_revisit(v, &b->member);
+        fetching_revisit(v, &b->member);
 }
 
 bool listings_review(struct hs_viewer *v)

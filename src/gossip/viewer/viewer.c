@@ -24,7 +24,7 @@ void hs_viewer_destroy(struct hs_viewer *v)
         return;
     listings_fini(&v->listings);
     hs_definitions_drop(v->own);
-    definitions_fini(&v->store);
+    fetching_fini(&v->store);
     hs_free(v);
 }
 
@@ -33,9 +33,9 @@ bool hs_viewer_advance(struct hs_viewer *v, hs_mono now)
     uint32_t links_lost_n = hs_core_links_lost(v->conf.core);
     v->now_ms = now.ms;
     if (links_lost_n != v->links_lost_n)
-        definitions_ask_again(v);
+        fetching_ask_again(v);
     v->links_lost_n = links_lost_n;
-    definitions_advance(v);
+    fetching_advance(v);
     return listings_review(v);
 }
 
@@ -67,11 +67,13 @@ static bool make_room(const struct hs_core *core, struct hs_topo **place)
     hs_topo_destroy(t);
     *place = hs_topo_create(ample(nodes, HS_NODES_MAX), ample(open, HS_SLOTS),
                             ample(strings, UINT32_MAX));
-    if (*place == NULL)
+    if (*place == NULL) {
         hs_catalog_destroy(catalog);
-    else
-        (*place)->catalog = catalog;
-    return *place != NULL;
+        return false;
+    }
+    hs_catalog_attach(*place);
+    (*place)->catalog = catalog;
+    return true;
 }
 
 static bool precedes(const struct hs_topo *t, const struct hs_topo *seen)
@@ -82,6 +84,7 @@ static bool precedes(const struct hs_topo *t, const struct hs_topo *seen)
 /* Makes t's catalog equal to that of `seen`. Reads t's old nodes. */
 static bool follow_catalog(const struct hs_topo *seen, struct hs_topo *t, bool has_names)
 {
+    hs_catalog_attach(t);
     if (precedes(t, seen))
         return hs_catalog_update(&t->catalog, t, seen, has_names);
     hs_catalog_destroy(t->catalog);

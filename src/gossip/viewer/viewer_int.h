@@ -1,5 +1,5 @@
 /* viewer_int.h - the viewer's state. viewer.c fills a topology, listings.c gives its members their
- * instances, and definitions.c fetches what listings.c asks for. All times are mono ms. */
+ * instances, and fetching.c fetches what listings.c asks for. All times are mono ms. */
 #ifndef HEARSAY_VIEWER_INT_H
 #define HEARSAY_VIEWER_INT_H
 
@@ -54,35 +54,24 @@ struct hs_viewer {
     struct hs_core_places places;
 };
 
-/* ---- definitions.c ---- */
+/* ---- fetching.c ---- */
 
-void definitions_fini(struct store *s);
+void fetching_fini(struct store *s);
 /* Stores definitions of this node, and restarts the time for which they stay. `d` may be NULL. */
-void definitions_add_own(struct hs_viewer *v, struct hs_definitions *d);
+void fetching_add_own(struct hs_viewer *v, struct hs_definitions *d);
 /* NULL unless the definitions have arrived. */
-struct hs_definitions *definitions_find(const struct store *s, uint64_t hash);
+struct hs_definitions *fetching_find(const struct store *s, uint64_t hash);
 /* Finds the entry, or requests it. NULL at the limit, or if out of memory. */
-struct stored *definitions_want(struct hs_viewer *v, uint64_t hash,
-                                const struct hs_node_id *member);
+struct stored *fetching_want(struct hs_viewer *v, uint64_t hash, const struct hs_node_id *member);
 /* Directs the entry's request, if it has one, to a member that can answer. `base` is the hash of
  * the definitions that the member is listed with, or 0. */
-void definitions_redirect(struct hs_viewer *v, struct stored *e, const struct hs_node_id *member,
-                          uint64_t base);
+void fetching_redirect(struct hs_viewer *v, struct stored *e, const struct hs_node_id *member,
+                       uint64_t base);
 /* Makes the next topology look at the member again. Runs a step, so the caller needs room. */
-void definitions_revisit(struct hs_viewer *v, const struct hs_node_id *member);
+void fetching_revisit(struct hs_viewer *v, const struct hs_node_id *member);
 /* Repeats the first attempts that await their replies. Their timeouts keep running. */
-void definitions_ask_again(struct hs_viewer *v);
-void definitions_advance(struct hs_viewer *v);
-
-/* ---- deltas.c ---- */
-
-/* Returns whether the delta is shorter than the fields of `all`. */
-bool deltas_write(struct hs_field_buffer *out, const struct hs_definitions *base,
-                  const struct hs_definitions *all);
-/* The hash of the base, or 0 if the bytes are no delta. */
-uint64_t deltas_base(struct hs_fields f);
-/* Writes unchecked fields. False if the delta is malformed, or exceeds the limit of a member. */
-bool deltas_apply(struct hs_field_buffer *out, struct hs_fields base, struct hs_fields delta);
+void fetching_ask_again(struct hs_viewer *v);
+void fetching_advance(struct hs_viewer *v);
 
 /* ---- listings.c ---- */
 

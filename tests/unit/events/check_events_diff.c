@@ -333,6 +333,8 @@ START_TEST(a_held_down_instance_that_becomes_the_last_one_is_told)
     }
     new->is_patch = true;
     new->changed[new->changed_n++] = 5;
+    hs_catalog_attach(old);
+    hs_catalog_attach(new);
     ck_assert(hs_catalog_update(&old->catalog, NULL, old, false));
     new->catalog = hs_catalog_clone(old->catalog);
     ck_assert(hs_catalog_update(&new->catalog, old, new, false));

@@ -65,7 +65,7 @@ static void start(void)
     struct hs_snapshot *snapshot = hs_snapshot_create(1, keep_view);
     struct hs_topo *t = view.topo = hs_topo_create(MEMBERS, 0, 0);
 
-    ck_assert(hs_topo_add_listings(t));
+    ck_assert(hs_catalog_add_listings(t));
     for (uint32_t i = 0; i < MEMBERS; i++)
         add_member(t, i);
     t->has_list = true;

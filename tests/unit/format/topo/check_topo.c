@@ -1,6 +1,6 @@
 /* One topology with room for 4 nodes, 2 open slots and 16 bytes of strings. */
 /* test: group=compute jobs=quick,asan */
-#include "hearsay/catalog.h"
+#include "hearsay/topo.h"
 #include "hs_test.h"
 
 #include <stdlib.h>

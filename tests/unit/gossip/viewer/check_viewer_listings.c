@@ -1,5 +1,6 @@
 /* check_viewer_listings.c - which instances a member has while its definitions are on their way. */
 /* test: group=compute jobs=quick,asan */
+#include "hearsay/deltas.h"
 #include "played_core.h"
 
 START_TEST(late_definitions_are_listed_with_their_own_last_results)
@@ -149,7 +150,7 @@ START_TEST(a_delta_needs_its_base_and_must_give_the_wanted_hash)
     announce(1, 0, HS_CHECK_PASSED);
     arrives(0);
     announce(1, 1, HS_CHECK_PASSED);
-    ck_assert(deltas_write(&delta, versions[deltas[_i].base], versions[deltas[_i].result]));
+    ck_assert(hs_deltas_write(&delta, versions[deltas[_i].base], versions[deltas[_i].result]));
     data_arrives(HS_ITEM_DEFINITIONS, 1, delta.p, delta.n);
     ck_lists(1, _i == 0, HS_CHECK_PASSED);
     ck_assert_uint_eq(hs_viewer_refused(v), _i != 0);
@@ -171,7 +172,8 @@ START_TEST(only_an_asker_with_a_known_base_gets_a_delta)
     if (is_early)
         arrives(1);
     ck_assert_uint_eq(sent_n[1], 1);
-    ck_assert_uint_eq(deltas_base(hs_fields_of(&last_data)), _i % 3 == 0 ? versions[0]->hash : 0);
+    ck_assert_uint_eq(hs_deltas_base(hs_fields_of(&last_data)),
+                      _i % 3 == 0 ? versions[0]->hash : 0);
     ck_assert(hs_fields_equal(hs_fields_of(&last_data), versions[1]->fields) == (_i % 3 != 0));
 }
 END_TEST

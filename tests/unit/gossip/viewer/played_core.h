@@ -106,7 +106,7 @@ static inline void tear_down(void)
 {
     hs_topo_destroy(seen);
     listings_fini(&v->listings);
-    definitions_fini(&v->store);
+    fetching_fini(&v->store);
     hs_free(v);
     for (uint32_t k = 0; k < VERSIONS; k++)
         hs_definitions_drop(versions[k]);
@@ -136,7 +136,7 @@ static inline void publish(void)
     listings_await_first(v, t, WAIT_MS);
     hs_topo_destroy(seen);
     seen = t;
-    definitions_advance(v);
+    fetching_advance(v);
 }
 
 /* Reviews at the end too, so that a deadline is exact. */
@@ -145,7 +145,7 @@ static inline void run(int64_t ms)
     for (int64_t end = v->now_ms + ms; v->now_ms < end;) {
         if (++v->now_ms == end)
             v->listings.review_ms = 0;
-        definitions_advance(v);
+        fetching_advance(v);
         if (listings_review(v))
             publish();
     }
@@ -168,7 +168,7 @@ static inline bool receive_on(struct hs_link link, struct hs_item item)
     bool is_awaited =
         hs_viewer_receive(v, (hs_mono){v->now_ms}, link,
                           &(struct hs_view){.frame = frame, .len = len, .type = HS_MSG_MESH});
-    definitions_advance(v);
+    fetching_advance(v);
     publish();
     return is_awaited;
 }

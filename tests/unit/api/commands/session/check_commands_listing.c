@@ -56,6 +56,7 @@ START_TEST(a_detached_snapshot_of_a_fleet_leaves_the_original_to_the_owner)
     struct hs_topo *t = fake.topo;
     t->is_fleet = true;
     t->nodes[1].services = hs_topo_string(t, "web 80 0\n");
+    hs_catalog_attach(t);
     ck_assert(hs_catalog_update(&t->catalog, NULL, t, true));
     const struct hs_published *copy = hs_published_take(fake.snapshot, 0);
     ck_assert_uint_eq(fake.view.keepers, 1);

@@ -25,9 +25,9 @@ static const struct {
 
 START_TEST(a_beat_lasts_as_long_as_its_target)
 {
-    ACCEPTS(hs_checks_register(k, fields("%s", targets[_i].before)));
+    ACCEPTS(hs_registry_register(r, fields("%s", targets[_i].before)));
     beat("c")->failing_at = 1;
-    ACCEPTS(hs_checks_register(k, fields("%s", targets[_i].after)));
+    ACCEPTS(hs_registry_register(r, fields("%s", targets[_i].after)));
     ck_assert_int_eq(beat("c")->failing_at, targets[_i].is_same);
 }
 END_TEST
@@ -35,13 +35,13 @@ END_TEST
 START_TEST(checks_that_stay_with_a_moved_instance_lose_their_results)
 {
     ACCEPTS(configure(""));
-    ACCEPTS(hs_checks_register(k, fields(A "|check=probe|tcp=|result=000")));
-    ACCEPTS(hs_checks_add(k, "a", fields("check=added|ttl=1000|result=000")));
-    ACCEPTS(hs_checks_add(k, "", fields("check=member|ttl=1000|result=000")));
-    ACCEPTS(hs_checks_register(k, fields(A "|tag=new")));
+    ACCEPTS(hs_registry_register(r, fields(A "|check=probe|tcp=|result=000")));
+    ACCEPTS(hs_registry_add(r, "a", fields("check=added|ttl=1000|result=000")));
+    ACCEPTS(hs_registry_add(r, "", fields("check=member|ttl=1000|result=000")));
+    ACCEPTS(hs_registry_register(r, fields(A "|tag=new")));
     ck_assert_int_eq(beat("probe")->result, HS_CHECK_PASSED);
     ck_assert_int_eq(beat("added")->result, HS_CHECK_PASSED);
-    ACCEPTS(hs_checks_register(k, fields(A "|address=h")));
+    ACCEPTS(hs_registry_register(r, fields(A "|address=h")));
     ck_assert_int_eq(beat("probe")->result, HS_CHECK_PENDING);
     ck_assert_int_eq(beat("added")->result, HS_CHECK_PENDING);
     ck_assert_int_eq(beat("member")->result, HS_CHECK_PASSED);
@@ -65,7 +65,7 @@ static const struct {
 
 static void start(void)
 {
-    registry_restore(k, fields(A "|check=own" MINUTE
+    registry_restore(r, fields(A "|check=own" MINUTE
                                  "|check=probe|tcp=|result=000|service=|id=db|check=added" MINUTE
                                  "|added=yes"));
     ACCEPTS(configure(
@@ -81,12 +81,11 @@ START_TEST(a_report_lasts_for_the_rest_of_its_ttl_after_a_stop)
     ck_assert_int_eq(beat("own")->result, HS_CHECK_PASSED);
     ck_assert_int_eq(beat("added")->result, HS_CHECK_PASSED);
     for (const char **id = (const char *[]){"own", "added", "file", NULL}; *id != NULL; id++)
-        ACCEPTS(hs_checks_report(k, *id, HS_CHECK_WARNED));
+        ACCEPTS(hs_registry_report(r, *id, HS_CHECK_WARNED));
     struct hs_now stop = hs_clock();
-    reports_text_write(&k->registry.beats, "why", stop, text);
+    reports_text_write(&r->beats, "why", stop, text);
     tear_down();
     set_up();
-    struct registry *r = &k->registry;
     const char *damage = stops[_i].damage;
     stop.wall.ms += stops[_i].stop_ms;
     r->has_saved = true;
@@ -99,7 +98,7 @@ START_TEST(a_report_lasts_for_the_rest_of_its_ttl_after_a_stop)
     ck_assert_int_eq(beat("file")->result, stops[_i].configured);
     ck_assert_str_eq(r->drain_reason, damage == NULL ? "why" : "");
     if (stops[_i].configured == HS_CHECK_WARNED)
-        ck_assert_int_le(reports_expire(k, beat("file")->target, stop.mono.ms),
+        ck_assert_int_le(hs_registry_expire(r, beat("file")->target, stop.mono.ms),
                          stop.mono.ms + 60000 - stops[_i].stop_ms);
 }
 END_TEST
@@ -107,7 +106,7 @@ END_TEST
 /* A change of this hash would expire every TTL check at the upgrade. */
 START_TEST(the_hash_of_a_target_is_stable)
 {
-    ACCEPTS(hs_checks_register(k, fields(A "|address=h|check=c" TTL)));
+    ACCEPTS(hs_registry_register(r, fields(A "|address=h|check=c" TTL)));
     ck_assert_uint_eq(beat("c")->target, UINT64_C(9235914998336277511));
 }
 END_TEST

@@ -1,5 +1,5 @@
 /* Any bytes are refused as a delta, or give definitions that their own delta restores. */
-#include "viewer_int.h"
+#include "hearsay/deltas.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
 
@@ -12,15 +12,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     static struct hs_field_buffer whole, again;
     struct hs_fields f = {base_fields, base_fields + sizeof(base_fields)};
     struct hs_fields delta = {(const char *)data, (const char *)data + n};
-    if (deltas_base(delta) == 0 || !deltas_apply(&whole, f, delta) ||
+    if (hs_deltas_base(delta) == 0 || !hs_deltas_apply(&whole, f, delta) ||
         hs_definitions_check_buffer(&whole) != NULL)
         return 0;
     struct hs_definitions *base = hs_definitions_create(f);
     struct hs_definitions *all = hs_definitions_create(hs_fields_of(&whole));
     HS_ASSERT(base != NULL);
     HS_ASSERT(all != NULL);
-    deltas_write(&again, base, all);
-    HS_ASSERT(deltas_apply(&whole, f, hs_fields_of(&again)));
+    hs_deltas_write(&again, base, all);
+    HS_ASSERT(hs_deltas_apply(&whole, f, hs_fields_of(&again)));
     HS_ASSERT(hs_fields_equal(hs_fields_of(&whole), all->fields));
     hs_definitions_drop(base);
     hs_definitions_drop(all);

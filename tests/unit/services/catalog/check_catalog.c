@@ -1,4 +1,4 @@
-/* check_topo_catalog.c - an updated catalog equals a new one, and look-ups find what it has. */
+/* check_catalog.c - an updated catalog equals a new one, and look-ups find what it has. */
 /* test: group=compute jobs=quick,asan */
 #include "catalog_int.h"
 #include "sample_catalog.h"

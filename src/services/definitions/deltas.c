@@ -4,7 +4,10 @@
  * follow. A piece copies a range of the base, and then adds its own bytes. The receiver checks the
  * result like whole definitions, so a delta cannot say anything that they could not.
  */
-#include "viewer_int.h"
+#include "hearsay/deltas.h"
+
+#include "hearsay/base.h"
+#include "hearsay/wire.h"
 
 enum { BASE_OFF = 1, HEAD_LEN = 9 };
 enum { COPY_FROM_OFF = 0, COPY_N_OFF = 2, OWN_N_OFF = 4, PIECE_LEN = 6 };
@@ -44,7 +47,7 @@ static const struct hs_definition *find_equal(const struct hs_definitions *base,
     return NULL;
 }
 
-bool deltas_write(struct hs_field_buffer *out, const struct hs_definitions *base,
+bool hs_deltas_write(struct hs_field_buffer *out, const struct hs_definitions *base,
                   const struct hs_definitions *all)
 {
     struct piece p = {{base->fields.p, base->fields.p}, {all->fields.p, all->fields.p}};
@@ -71,13 +74,13 @@ bool deltas_write(struct hs_field_buffer *out, const struct hs_definitions *base
     return out->n < length_of(all->fields);
 }
 
-uint64_t deltas_base(struct hs_fields f)
+uint64_t hs_deltas_base(struct hs_fields f)
 {
     return length_of(f) >= HEAD_LEN && f.p[0] == '\0' ? hs_get64((const uint8_t *)f.p + BASE_OFF)
                                                       : 0;
 }
 
-bool deltas_apply(struct hs_field_buffer *out, struct hs_fields base, struct hs_fields delta)
+bool hs_deltas_apply(struct hs_field_buffer *out, struct hs_fields base, struct hs_fields delta)
 {
     HS_ASSERT(length_of(delta) >= HEAD_LEN);
     hs_fields_clear(out);

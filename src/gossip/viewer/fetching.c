@@ -1,4 +1,4 @@
-/* definitions.c - fetches, stores and serves the definitions that the members' summaries name.
+/* fetching.c - fetches, stores and serves the definitions that the members' summaries name.
  *
  * Definitions are stored by their hash, so members with equal definitions share one copy. An entry
  * is wanted until its definitions arrive, and then held until no snapshot has used it for a while.
@@ -9,6 +9,8 @@
  * attempt names no base.
  */
 #include "viewer_int.h"
+
+#include "hearsay/deltas.h"
 
 #include <string.h>
 
@@ -51,7 +53,7 @@ static struct stored *find(const struct store *s, uint64_t hash)
     return e;
 }
 
-struct hs_definitions *definitions_find(const struct store *s, uint64_t hash)
+struct hs_definitions *fetching_find(const struct store *s, uint64_t hash)
 {
     const struct stored *e = find(s, hash);
     return e != NULL ? e->definitions : NULL;
@@ -79,7 +81,7 @@ static void forget(struct store *s, struct stored *e)
     destroy(e);
 }
 
-void definitions_fini(struct store *s)
+void fetching_fini(struct store *s)
 {
     struct stored *lists[] = {s->wanted, s->held};
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
@@ -90,7 +92,7 @@ void definitions_fini(struct store *s)
     }
 }
 
-struct stored *definitions_want(struct hs_viewer *v, uint64_t hash, const struct hs_node_id *member)
+struct stored *fetching_want(struct hs_viewer *v, uint64_t hash, const struct hs_node_id *member)
 {
     struct store *s = &v->store;
     struct stored *e = find(s, hash);
@@ -120,7 +122,7 @@ struct stored *definitions_want(struct hs_viewer *v, uint64_t hash, const struct
 }
 
 /* A pause between rounds ends when the member changes, because it may just have returned. */
-void definitions_redirect(struct hs_viewer *v, struct stored *e, const struct hs_node_id *member,
+void fetching_redirect(struct hs_viewer *v, struct stored *e, const struct hs_node_id *member,
                           uint64_t base)
 {
     struct request *r = e->request;
@@ -139,11 +141,11 @@ static void fill(struct hs_viewer *v, struct stored *e, struct hs_definitions *d
     v->store.due_ms = v->now_ms;
 }
 
-void definitions_add_own(struct hs_viewer *v, struct hs_definitions *d)
+void fetching_add_own(struct hs_viewer *v, struct hs_definitions *d)
 {
     if (d == NULL)
         return;
-    struct stored *e = definitions_want(v, d->hash, hs_core_node_id(v->conf.core, 0));
+    struct stored *e = fetching_want(v, d->hash, hs_core_node_id(v->conf.core, 0));
     if (e != NULL && e->definitions == NULL)
         fill(v, e, hs_definitions_keep(d));
     if (e != NULL)
@@ -155,10 +157,10 @@ void hs_viewer_announce(struct hs_viewer *v, hs_mono now, const struct hs_offer 
 {
     struct hs_cmd cmd = {.type = HS_CMD_SERVICES, .offer = o};
     v->now_ms = now.ms;
-    definitions_add_own(v, v->own);
-    definitions_add_own(v, o->definitions);
+    fetching_add_own(v, v->own);
+    fetching_add_own(v, o->definitions);
     struct hs_definitions *d =
-        o->definitions != NULL ? definitions_find(&v->store, o->definitions->hash) : NULL;
+        o->definitions != NULL ? fetching_find(&v->store, o->definitions->hash) : NULL;
     hs_definitions_drop(v->own); /* the store has a reference too */
     v->own = d != NULL ? hs_definitions_keep(d) : NULL;
     v->conf.step(v->conf.ctx, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
@@ -173,7 +175,7 @@ static void command(struct hs_viewer *v, enum hs_cmd_type type, const struct hs_
     v->conf.step(v->conf.ctx, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
 }
 
-void definitions_revisit(struct hs_viewer *v, const struct hs_node_id *member)
+void fetching_revisit(struct hs_viewer *v, const struct hs_node_id *member)
 {
     command(v, HS_CMD_DEFINITIONS_KNOWN, member, false, (struct hs_definitions_message){0});
 }
@@ -182,10 +184,10 @@ void definitions_revisit(struct hs_viewer *v, const struct hs_node_id *member)
 static void answer(struct hs_viewer *v, const struct stored *e, const struct hs_node_id *member,
                    struct asker to)
 {
-    const struct hs_definitions *base = definitions_find(&v->store, to.base);
+    const struct hs_definitions *base = fetching_find(&v->store, to.base);
     struct hs_fields f = e->definitions->fields;
     struct hs_field_buffer delta;
-    if (base != NULL && deltas_write(&delta, base, e->definitions))
+    if (base != NULL && hs_deltas_write(&delta, base, e->definitions))
         f = hs_fields_of(&delta);
     if (v->conf.may_step(v->conf.ctx))
         command(v, HS_CMD_DEFINITIONS_SEND, member, false,
@@ -202,7 +204,7 @@ static void take_request(struct hs_viewer *v, struct hs_link from, const struct 
     struct hs_node_id member;
     memcpy(member.hex, item->id, HS_ID_LEN);
     if (e == NULL && hs_core_has_member(v->conf.core, &member))
-        e = definitions_want(v, item->number, &member);
+        e = fetching_want(v, item->number, &member);
     if (e != NULL && e->definitions != NULL)
         answer(v, e, &member, asker);
     if (e == NULL || e->definitions != NULL)
@@ -227,9 +229,9 @@ static bool take_reply(struct hs_viewer *v, const struct hs_item *item)
     struct hs_fields f = {(const char *)item->data, (const char *)item->data + item->data_len};
     if (e == NULL || e->definitions != NULL)
         return false;
-    const struct hs_definitions *base = definitions_find(&v->store, deltas_base(f));
+    const struct hs_definitions *base = fetching_find(&v->store, hs_deltas_base(f));
     struct hs_field_buffer whole;
-    if (base != NULL && deltas_apply(&whole, base->fields, f))
+    if (base != NULL && hs_deltas_apply(&whole, base->fields, f))
         f = hs_fields_of(&whole); /* any other delta fails the check */
     bool is_valid =
         v->store.bytes < HS_VIEWER_DEFINITIONS_BYTES_MAX && hs_definitions_check(f) == NULL;
@@ -272,7 +274,7 @@ static void send_request(struct hs_viewer *v, const struct stored *e)
 {
     const struct request *r = e->request;
     uint32_t attempt = (r->attempts_n - 1) % HS_DEFINITIONS_ATTEMPTS;
-    bool has_base = r->attempts_n == 1 && definitions_find(&v->store, r->base) != NULL;
+    bool has_base = r->attempts_n == 1 && fetching_find(&v->store, r->base) != NULL;
     uint8_t base[sizeof(r->base)];
     hs_put64(base, r->base);
     command(v, HS_CMD_DEFINITIONS_ASK, &r->member, false,
@@ -295,7 +297,7 @@ static void ask(struct hs_viewer *v, struct stored *e)
     send_request(v, e);
 }
 
-void definitions_ask_again(struct hs_viewer *v)
+void fetching_ask_again(struct hs_viewer *v)
 {
     for (const struct stored *e = v->store.wanted; e != NULL; e = e->next)
         if (e->definitions == NULL && e->request->attempts_n == 1 &&
@@ -368,7 +370,7 @@ static void sweep(struct store *s, int64_t now)
     }
 }
 
-void definitions_advance(struct hs_viewer *v)
+void fetching_advance(struct hs_viewer *v)
 {
     struct store *s = &v->store;
     if (s->due_ms != 0 && v->now_ms >= s->due_ms)

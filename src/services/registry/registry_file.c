@@ -1,6 +1,6 @@
 /* registry_file.c - keeps the registrations and the reports in two files that only their owner can
  * read. */
-#include "checks_int.h"
+#include "registry_int.h"
 
 #include "hearsay/file.h"
 
@@ -15,7 +15,7 @@ enum {
     STOP_WAIT_MS = 1000,
 };
 
-static void restore_reports(struct registry *r, const char *path)
+static void restore_reports(struct hs_registry *r, const char *path)
 {
     char text[REPORTS_TEXT_SIZE] = "";
     ssize_t n = hs_file_read(path, text, sizeof(text) - 1);
@@ -32,12 +32,11 @@ static void restore_reports(struct registry *r, const char *path)
                         : "the file is damaged");
 }
 
-bool hs_checks_restore(struct hs_checks *k, const char *stem, char *why, size_t why_n)
+bool hs_registry_restore(struct hs_registry *r, const char *stem, char *why, size_t why_n)
 {
-    struct registry *r = &k->registry;
-    char *path = k->files[FILE_SERVICES].path, *text = hs_reserve(FILE_MAX + 1);
-    snprintf(path, sizeof(k->files[0].path), "%s.services", stem);
-    snprintf(k->files[FILE_REPORTS].path, sizeof(k->files[0].path), "%s.reports", stem);
+    char *path = r->files[FILE_SERVICES].path, *text = hs_reserve(FILE_MAX + 1);
+    snprintf(path, sizeof(r->files[0].path), "%s.services", stem);
+    snprintf(r->files[FILE_REPORTS].path, sizeof(r->files[0].path), "%s.reports", stem);
     ssize_t n = text != NULL ? hs_file_read(path, text, FILE_MAX) : -ENOMEM;
     uint32_t line = 0;
     const char *wrong =
@@ -54,13 +53,13 @@ bool hs_checks_restore(struct hs_checks *k, const char *stem, char *why, size_t 
         snprintf(why, why_n, "%s:%u: %s", path, line, wrong);
         return false;
     }
-    restore_reports(r, k->files[FILE_REPORTS].path);
-    registry_restore(k, hs_fields_of(&r->scratch));
-    k->has_format_2 = registry_text_needs_format_2(hs_fields_of(&r->registered));
+    restore_reports(r, r->files[FILE_REPORTS].path);
+    registry_restore(r, hs_fields_of(&r->scratch));
+    r->has_format_2 = registry_text_needs_format_2(hs_fields_of(&r->registered));
     return true;
 }
 
-static void end_save(struct hs_checks *k, struct registry_file *f, int err, int64_t now)
+static void end_save(struct hs_registry *r, struct registry_file *f, int err, int64_t now)
 {
     if (err != 0 && f->retry_at == 0)
         hs_log(HS_LOG_WARNING,
@@ -69,53 +68,51 @@ static void end_save(struct hs_checks *k, struct registry_file *f, int err, int6
                f->path, strerror(-err));
     f->retry_at = err != 0 ? now + RETRY_MS : 0;
     atomic_store(err == 0 ? &f->saved : &f->lost, f->saving);
-    if (k->conf.progress != NULL)
-        hs_wake_force(k->conf.progress);
+    if (r->conf.progress != NULL)
+        hs_wake_force(r->conf.progress);
 }
 
 /* The caller holds the lock, also for the next two functions. */
-static int64_t due_at(const struct hs_checks *k, enum file_kind kind)
+static int64_t due_at(const struct hs_registry *r, enum file_kind kind)
 {
-    const struct registry_file *f = &k->files[kind];
+    const struct registry_file *f = &r->files[kind];
     if (f->path[0] == '\0' || f->save != NULL)
         return INT64_MAX;
-    if (f->retry_at != 0 || k->registry.last_to_save[kind] > atomic_load(&f->saved))
+    if (f->retry_at != 0 || r->last_to_save[kind] > atomic_load(&f->saved))
         return f->retry_at;
-    return kind == FILE_REPORTS && k->registry.has_new_times ? k->times_at : INT64_MAX;
+    return kind == FILE_REPORTS && r->has_new_times ? r->times_at : INT64_MAX;
 }
 
-static size_t write_services(struct hs_checks *k, char *text)
+static size_t write_services(struct hs_registry *r, char *text)
 {
-    struct registry *r = &k->registry;
-    bool had_format_2 = k->has_format_2;
-    k->has_format_2 = registry_text_needs_format_2(hs_fields_of(&r->registered));
-    if (k->has_format_2 && !had_format_2)
+    bool had_format_2 = r->has_format_2;
+    r->has_format_2 = registry_text_needs_format_2(hs_fields_of(&r->registered));
+    if (r->has_format_2 && !had_format_2)
         hs_log(HS_LOG_WARNING,
                "The file '%s' now takes format 2, which blocks a downgrade to hearsay 1.5. The "
                "guide to upgrading lists the registrations that need this format.",
-               k->files[FILE_SERVICES].path);
+               r->files[FILE_SERVICES].path);
     hs_fields_clear(&r->scratch);
     hs_fields_append(&r->scratch, hs_fields_of(&r->registered));
     beats_put_results(&r->scratch, &r->beats);
     return registry_text_write(hs_fields_of(&r->scratch), text);
 }
 
-static size_t write_reports(struct hs_checks *k, char *text, int64_t now)
+static size_t write_reports(struct hs_registry *r, char *text, int64_t now)
 {
-    k->registry.has_new_times = false;
-    k->times_at = now + TIMES_PAUSE_MS;
-    return reports_text_write(&k->registry.beats, k->registry.drain_reason, hs_clock(), text);
+    r->has_new_times = false;
+    r->times_at = now + TIMES_PAUSE_MS;
+    return reports_text_write(&r->beats, r->drain_reason, hs_clock(), text);
 }
 
-static int64_t advance(struct hs_checks *k, enum file_kind kind, int64_t now)
+static int64_t advance(struct hs_registry *r, enum file_kind kind, int64_t now)
 {
-    struct registry_file *f = &k->files[kind];
-    struct registry *r = &k->registry;
+    struct registry_file *f = &r->files[kind];
     int err;
     if (f->save != NULL && hs_save_collect(&f->save, &err))
-        end_save(k, f, err, now);
+        end_save(r, f, err, now);
     hs_lock_take(r->lock);
-    int64_t at = due_at(k, kind);
+    int64_t at = due_at(r, kind);
     if (now < at) {
         hs_lock_release(r->lock);
         return at;
@@ -123,36 +120,36 @@ static int64_t advance(struct hs_checks *k, enum file_kind kind, int64_t now)
     char *text = hs_alloc_raw(kind == FILE_SERVICES ? REGISTRY_TEXT_SIZE((size_t)r->registered.n)
                                                     : REPORTS_TEXT_SIZE);
     size_t n = text == NULL            ? 0
-               : kind == FILE_SERVICES ? write_services(k, text)
-                                       : write_reports(k, text, now);
+               : kind == FILE_SERVICES ? write_services(r, text)
+                                       : write_reports(r, text, now);
     f->saving = r->changes_n;
     hs_lock_release(r->lock);
     if (text == NULL)
         err = -ENOMEM;
     else if (kind == FILE_SERVICES)
-        err = hs_save_begin_with_mode(&f->save, f->path, text, n, FILE_MODE, k->wake.fd);
+        err = hs_save_begin_with_mode(&f->save, f->path, text, n, FILE_MODE, r->conf.work->fd);
     else /* an outdated report could let a failed instance pass after a restart */
-        err = hs_save_begin_or_empty(&f->save, f->path, text, n, FILE_MODE, k->wake.fd);
+        err = hs_save_begin_or_empty(&f->save, f->path, text, n, FILE_MODE, r->conf.work->fd);
     hs_free(text);
     if (err != 0)
-        end_save(k, f, err, now);
+        end_save(r, f, err, now);
     return err != 0 ? f->retry_at : INT64_MAX;
 }
 
-int64_t registry_file_advance(struct hs_checks *k, int64_t now)
+int64_t hs_registry_save(struct hs_registry *r, int64_t now)
 {
-    int64_t at = advance(k, FILE_REPORTS, now);
-    return hs_min(at, advance(k, FILE_SERVICES, now));
+    int64_t at = advance(r, FILE_REPORTS, now);
+    return hs_min(at, advance(r, FILE_SERVICES, now));
 }
 
-void registry_file_fini(struct hs_checks *k)
+void hs_registry_finish_saves(struct hs_registry *r)
 {
     hs_mono until = {hs_clock().mono.ms + STOP_WAIT_MS};
-    for (struct registry_file *f = k->files; f < k->files + FILE_KINDS; f++)
+    for (struct registry_file *f = r->files; f < r->files + FILE_KINDS; f++)
         hs_save_wait(f->save, until);
-    k->times_at = 0;
-    registry_file_advance(k, hs_clock().mono.ms);
-    for (struct registry_file *f = k->files; f < k->files + FILE_KINDS; f++) {
+    r->times_at = 0;
+    hs_registry_save(r, hs_clock().mono.ms);
+    for (struct registry_file *f = r->files; f < r->files + FILE_KINDS; f++) {
         hs_save_wait(f->save, until);
         hs_save_release(f->save);
         f->save = NULL;

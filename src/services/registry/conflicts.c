@@ -4,7 +4,7 @@
  * registered instance stays or goes as a whole: without one of its checks, it could pass while it
  * is dead.
  */
-#include "checks_int.h"
+#include "registry_int.h"
 
 #include <stdlib.h>
 
@@ -18,7 +18,7 @@ struct candidate {
 };
 
 /* Returns NULL, or takes back what follows the offset `start` and returns why it cannot stay. */
-static const char *keep_if_valid(struct registry *r, uint32_t start)
+static const char *keep_if_valid(struct hs_registry *r, uint32_t start)
 {
     const char *why = sections_check(&r->scratch, &r->composition);
     if (why != NULL) {
@@ -29,7 +29,7 @@ static const char *keep_if_valid(struct registry *r, uint32_t start)
 }
 
 /* A configured instance inherits the maintenance and the added checks of its ID. */
-static void put_attachment(struct registry *r, struct hs_fields section, const char *id)
+static void put_attachment(struct hs_registry *r, struct hs_fields section, const char *id)
 {
     uint32_t start = r->scratch.n;
     sections_begin_attachment(&r->scratch, id, hs_fields_get(section, "maintenance=", NULL));
@@ -78,7 +78,7 @@ static void log_displaced(struct hs_fields instance, struct hs_fields configured
         hs_log(HS_LOG_WARNING, DROPPED "instance %s: %s.", id, why);
 }
 
-static const char *put_instances(struct registry *r, const struct candidate *v, size_t n)
+static const char *put_instances(struct hs_registry *r, const struct candidate *v, size_t n)
 {
     uint32_t start = r->scratch.n;
     for (size_t i = 0; i < n; i++)
@@ -88,7 +88,7 @@ static const char *put_instances(struct registry *r, const struct candidate *v, 
 }
 
 /* Admits the instances in the order of their claims, and then restores their order. */
-static void put_fitting(struct registry *r, struct candidate *v, size_t n,
+static void put_fitting(struct hs_registry *r, struct candidate *v, size_t n,
                         struct hs_fields configured)
 {
     uint32_t start = r->scratch.n;
@@ -110,7 +110,7 @@ static void put_fitting(struct registry *r, struct candidate *v, size_t n,
     HS_ASSERT(why == NULL);
 }
 
-void conflicts_put_registered(struct registry *r)
+void conflicts_put_registered(struct hs_registry *r)
 {
     struct hs_fields configured = hs_fields_of(&r->scratch), f;
     struct candidate v[HS_INSTANCES_MAX];

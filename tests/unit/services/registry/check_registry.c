@@ -6,7 +6,6 @@
 static const char *composed(const char *prefix)
 {
     static char text[4096];
-    struct registry *r = &k->registry;
     hs_fields_clear(&r->scratch);
     hs_fields_append(&r->scratch, hs_fields_of(&r->configured));
     hs_fields_append(&r->scratch, hs_fields_of(&r->registered));
@@ -22,25 +21,25 @@ static const char *composed(const char *prefix)
 
 START_TEST(an_added_check_outlasts_a_second_registration_but_not_its_instance)
 {
-    ck_assert(hs_checks_add(k, "a", fields("check=added" TTL)).is_unknown);
-    ACCEPTS(hs_checks_register(k, fields("service=web|id=a|port=1|check=own" TTL)));
-    ACCEPTS(hs_checks_add(k, "a", fields("check=added" TTL)));
-    ACCEPTS(hs_checks_report(k, "added", HS_CHECK_PASSED));
-    uint64_t number = k->registry.changes_n;
-    ck_assert_uint_eq(hs_checks_add(k, "a", fields("check=added" TTL)).number, number);
-    ACCEPTS(hs_checks_register(k, fields("service=web|id=a|port=1|check=next" TTL)));
+    ck_assert(hs_registry_add(r, "a", fields("check=added" TTL)).is_unknown);
+    ACCEPTS(hs_registry_register(r, fields("service=web|id=a|port=1|check=own" TTL)));
+    ACCEPTS(hs_registry_add(r, "a", fields("check=added" TTL)));
+    ACCEPTS(hs_registry_report(r, "added", HS_CHECK_PASSED));
+    uint64_t number = r->changes_n;
+    ck_assert_uint_eq(hs_registry_add(r, "a", fields("check=added" TTL)).number, number);
+    ACCEPTS(hs_registry_register(r, fields("service=web|id=a|port=1|check=next" TTL)));
     ck_assert_str_eq(composed("check="), "next added");
     ck_assert_str_eq(composed("result="), "001 000");
-    ACCEPTS(hs_checks_register(k, fields("service=web|id=a|port=1|tag=new")));
+    ACCEPTS(hs_registry_register(r, fields("service=web|id=a|port=1|tag=new")));
     ck_assert_str_eq(composed("check="), "next added");
-    ACCEPTS(hs_checks_remove(k, "next"));
-    ck_assert(hs_checks_remove(k, "next").is_unknown);
+    ACCEPTS(hs_registry_remove(r, "next"));
+    ck_assert(hs_registry_remove(r, "next").is_unknown);
     ck_assert_str_eq(composed("check="), "added");
-    ACCEPTS(hs_checks_replace(k, fields("service=web|id=a|port=1")));
+    ACCEPTS(hs_registry_replace(r, fields("service=web|id=a|port=1")));
     ck_assert_str_eq(composed("check="), "");
-    ACCEPTS(hs_checks_add(k, "a", fields("check=added" TTL)));
-    ACCEPTS(hs_checks_deregister(k, "a"));
-    ck_assert_uint_eq(k->registry.registered.n, 0);
+    ACCEPTS(hs_registry_add(r, "a", fields("check=added" TTL)));
+    ACCEPTS(hs_registry_deregister(r, "a"));
+    ck_assert_uint_eq(r->registered.n, 0);
 }
 END_TEST
 
@@ -48,26 +47,26 @@ START_TEST(a_configured_instance_takes_checks_reports_and_maintenance)
 {
     const char *db = "service=db|id=db|port=1|check=own" TTL;
     ACCEPTS(configure(db));
-    ACCEPTS(hs_checks_add(k, "db", fields("check=added" TTL)));
-    ACCEPTS(hs_checks_report(k, "own", HS_CHECK_PASSED));
-    ACCEPTS(hs_checks_maintain(k, "db", "why"));
+    ACCEPTS(hs_registry_add(r, "db", fields("check=added" TTL)));
+    ACCEPTS(hs_registry_report(r, "own", HS_CHECK_PASSED));
+    ACCEPTS(hs_registry_maintain(r, "db", "why"));
     ACCEPTS(configure(db));
     ck_assert_str_eq(composed("check="), "own added");
     ck_assert_str_eq(composed("result="), "000 001");
     ck_assert_str_eq(composed("maintenance="), "why");
-    ck_assert_ptr_nonnull(strstr(hs_checks_remove(k, "own").why, "configuration"));
-    ck_assert_ptr_nonnull(strstr(hs_checks_add(k, "", fields("check=own")).why, "configuration"));
+    ck_assert_ptr_nonnull(strstr(hs_registry_remove(r, "own").why, "configuration"));
+    ck_assert_ptr_nonnull(strstr(hs_registry_add(r, "", fields("check=own")).why, "configuration"));
     ck_assert_ptr_nonnull(strstr(configure("service=|id=other|check=c").why, "ServiceID"));
     ACCEPTS(configure(""));
-    ck_assert_uint_eq(k->registry.registered.n, 0);
+    ck_assert_uint_eq(r->registered.n, 0);
 }
 END_TEST
 
 START_TEST(the_configuration_takes_over_an_instance_with_its_added_checks)
 {
-    ACCEPTS(hs_checks_register(k, fields("service=web|id=a|port=1|check=old")));
-    ACCEPTS(hs_checks_add(k, "a", fields("check=added")));
-    ACCEPTS(hs_checks_add(k, "", fields("check=new")));
+    ACCEPTS(hs_registry_register(r, fields("service=web|id=a|port=1|check=old")));
+    ACCEPTS(hs_registry_add(r, "a", fields("check=added")));
+    ACCEPTS(hs_registry_add(r, "", fields("check=new")));
     ACCEPTS(configure("service=web|id=a|port=2|check=new"));
     ck_assert_str_eq(composed("check="), "new added");
 }
@@ -75,10 +74,10 @@ END_TEST
 
 START_TEST(an_instance_goes_with_a_check_whose_id_the_configuration_takes)
 {
-    ACCEPTS(hs_checks_register(k, fields("service=web|id=a|port=1|check=own")));
-    ACCEPTS(hs_checks_register(k, fields("service=web|id=b|port=1")));
-    ACCEPTS(hs_checks_add(k, "b", fields("check=added")));
-    ACCEPTS(hs_checks_register(k, fields("service=web|id=c|port=1|check=other")));
+    ACCEPTS(hs_registry_register(r, fields("service=web|id=a|port=1|check=own")));
+    ACCEPTS(hs_registry_register(r, fields("service=web|id=b|port=1")));
+    ACCEPTS(hs_registry_add(r, "b", fields("check=added")));
+    ACCEPTS(hs_registry_register(r, fields("service=web|id=c|port=1|check=other")));
     ck_assert_ptr_nonnull(configure("service=db|id=db|port=1|check=own|check=own").why);
     ck_assert_str_eq(composed("id="), "a b c");
     ACCEPTS(configure("service=db|id=db|port=1|check=own|check=added"));
@@ -91,9 +90,9 @@ START_TEST(the_configuration_displaces_critical_and_then_old_instances_of_a_full
     char text[256] = "";
     for (int i = 0; i < HS_INSTANCES_MAX; i++)
         ACCEPTS(
-            hs_checks_register(k, fields("service=%s|id=<%d>|port=1|check=c%d|ttl=1000|result=000",
+            hs_registry_register(r, fields("service=%s|id=<%d>|port=1|check=c%d|ttl=1000|result=000",
                                          i == 0 ? "db" : "web", i, i)));
-    ACCEPTS(hs_checks_report(k, "c9", HS_CHECK_EXPIRED));
+    ACCEPTS(hs_registry_report(r, "c9", HS_CHECK_EXPIRED));
     const char *order[] = {"<9>", "<1>", "<2>"};
     for (int i = 0; i < 3; i++) {
         ck_assert_ptr_nonnull(strstr(composed("id="), order[i]));
@@ -101,7 +100,7 @@ START_TEST(the_configuration_displaces_critical_and_then_old_instances_of_a_full
         ACCEPTS(configure(text));
         ck_assert_ptr_null(strstr(composed("id="), order[i]));
     }
-    ck_assert_uint_eq(hs_fields_count(hs_fields_of(&k->registry.registered), "service="), 61);
+    ck_assert_uint_eq(hs_fields_count(hs_fields_of(&r->registered), "service="), 61);
     ck_assert_ptr_nonnull(strstr(composed("id="), "x2 <0> <3> <4>"));
 }
 END_TEST
@@ -109,59 +108,59 @@ END_TEST
 START_TEST(the_configuration_displaces_only_the_checks_of_the_member_that_exceed_the_limit)
 {
     for (int i = 0; i < 65; i++)
-        ACCEPTS(hs_checks_add(k, "", fields("check=c%d", i)));
+        ACCEPTS(hs_registry_add(r, "", fields("check=c%d", i)));
     ACCEPTS(configure("service=a|id=a|port=1|service=b|id=b|port=1"));
-    ck_assert(hs_checks_remove(k, "c64").is_unknown);
-    ACCEPTS(hs_checks_remove(k, "c63"));
+    ck_assert(hs_registry_remove(r, "c64").is_unknown);
+    ACCEPTS(hs_registry_remove(r, "c63"));
 }
 END_TEST
 
 START_TEST(a_check_of_the_member_applies_to_every_instance_up_to_the_limit)
 {
-    ACCEPTS(hs_checks_register(k, fields("service=web|id=a|port=1")));
-    ACCEPTS(hs_checks_add(k, "", fields("check=disk|check-name=Disk" TTL)));
-    ACCEPTS(hs_checks_register(k, fields("service=web|id=b|port=1|check=own")));
+    ACCEPTS(hs_registry_register(r, fields("service=web|id=a|port=1")));
+    ACCEPTS(hs_registry_add(r, "", fields("check=disk|check-name=Disk" TTL)));
+    ACCEPTS(hs_registry_register(r, fields("service=web|id=b|port=1|check=own")));
     ck_assert_str_eq(composed("check="), "_member:1:a own _member:1:b");
     ck_assert_str_eq(composed("member-check="), "disk disk");
     ck_assert_str_eq(composed("check-name="), "Disk Disk");
-    ck_assert_ptr_nonnull(hs_checks_register(k, fields("service=x|id=x|port=1|check=disk")).why);
+    ck_assert_ptr_nonnull(hs_registry_register(r, fields("service=x|id=x|port=1|check=disk")).why);
     for (int i = 1; i < 63; i++)
-        ACCEPTS(hs_checks_add(k, "", fields("check=c%d", i)));
-    ck_assert_ptr_nonnull(strstr(hs_checks_add(k, "", fields("check=last")).why, "128 Checks"));
-    ACCEPTS(hs_checks_add(k, "a", fields("check=last")));
+        ACCEPTS(hs_registry_add(r, "", fields("check=c%d", i)));
+    ck_assert_ptr_nonnull(strstr(hs_registry_add(r, "", fields("check=last")).why, "128 Checks"));
+    ACCEPTS(hs_registry_add(r, "a", fields("check=last")));
 }
 END_TEST
 
 START_TEST(a_full_member_gives_up_only_critical_instances_of_the_same_service)
 {
     for (int i = 0; i < HS_INSTANCES_MAX; i++)
-        ACCEPTS(hs_checks_register(k, fields("service=%s|id=<%d>|port=1|check=c%d%s",
+        ACCEPTS(hs_registry_register(r, fields("service=%s|id=<%d>|port=1|check=c%d%s",
                                              i == 0 ? "db" : "web", i, i, i == 1 ? TTL : "|tcp=")));
-    reports_note(k, beat("c0")->target, 1);
-    reports_note(k, beat("c7")->target, 3);
-    reports_note(k, beat("c9")->target, 2);
+    hs_registry_note_failure(r, beat("c0")->target, 1);
+    hs_registry_note_failure(r, beat("c7")->target, 3);
+    hs_registry_note_failure(r, beat("c9")->target, 2);
     const char *order[] = {"<9>", "<7>", "<1>"};
     for (int i = 0; i < 3; i++) {
         ck_assert_ptr_nonnull(
-            hs_checks_register(k, fields("service=web|id=x|port=1|check=c5")).why);
+            hs_registry_register(r, fields("service=web|id=x|port=1|check=c5")).why);
         ck_assert_ptr_nonnull(strstr(composed("id="), order[i]));
-        ACCEPTS(hs_checks_register(k, fields("service=web|id=new%d|port=1", i)));
+        ACCEPTS(hs_registry_register(r, fields("service=web|id=new%d|port=1", i)));
         ck_assert_ptr_null(strstr(composed("id="), order[i]));
     }
-    ck_assert(hs_definitions_is_full(hs_checks_register(k, fields("service=web|id=x|port=1")).why));
-    ck_assert_uint_eq(hs_fields_count(hs_fields_of(&k->registry.registered), "service="), 64);
+    ck_assert(hs_definitions_is_full(hs_registry_register(r, fields("service=web|id=x|port=1")).why));
+    ck_assert_uint_eq(hs_fields_count(hs_fields_of(&r->registered), "service="), 64);
 }
 END_TEST
 
 START_TEST(a_ttl_of_a_year_expires_on_time)
 {
     const int64_t year_ms = INT64_C(365) * 86400 * 1000;
-    ACCEPTS(hs_checks_register(
-        k, fields("service=a|id=a|port=1|check=c|ttl=%lld|result=000", (long long)year_ms)));
+    ACCEPTS(hs_registry_register(
+        r, fields("service=a|id=a|port=1|check=c|ttl=%lld|result=000", (long long)year_ms)));
     int64_t at = beat("c")->at + year_ms;
-    ck_assert_int_eq(reports_expire(k, beat("c")->target, at - 1), at);
+    ck_assert_int_eq(hs_registry_expire(r, beat("c")->target, at - 1), at);
     ck_assert_str_eq(composed("result="), "000");
-    reports_expire(k, beat("c")->target, at);
+    hs_registry_expire(r, beat("c")->target, at);
     ck_assert_str_eq(composed("result="), "012");
 }
 END_TEST
@@ -196,7 +195,6 @@ static const struct {
 
 START_TEST(a_file_loads_however_it_was_saved_or_its_fault_is_named)
 {
-    struct registry *r = &k->registry;
     uint32_t line;
     const char *why = registry_text_read(files[_i].text, strlen(files[_i].text), &r->registered,
                                          &r->composition, &line);

@@ -5,7 +5,7 @@
  * checks of the member. Each instance announces a copy of those, so that members of every version
  * withdraw the instance when such a check fails.
  */
-#include "checks_int.h"
+#include "registry_int.h"
 
 static bool is_attachment(struct hs_fields section)
 {
@@ -108,7 +108,7 @@ static void put_copies(struct hs_field_buffer *b, struct hs_fields member, const
 {
     uint32_t ix = 0;
     for (struct hs_fields check; hs_fields_shift(&member, "check=", &check);) {
-        hs_fields_put(b, "check=" MEMBER ":%u:%s", ++ix, instance_id);
+        hs_fields_put(b, "check=" HS_REGISTRY_MEMBER ":%u:%s", ++ix, instance_id);
         hs_fields_put(b, "member-check=%s", hs_fields_get(check, "check=", ""));
         for (const char *text; (text = hs_fields_next(&check, "check-")) != NULL;)
             hs_fields_put(b, "check-%s", text);
@@ -125,8 +125,8 @@ void sections_compose(struct hs_fields all, struct composition *c)
 {
     hs_fields_clear(&c->instances);
     hs_fields_clear(&c->member);
-    hs_fields_put(&c->member, "service=" MEMBER);
-    hs_fields_put(&c->member, "id=" MEMBER);
+    hs_fields_put(&c->member, "service=" HS_REGISTRY_MEMBER);
+    hs_fields_put(&c->member, "id=" HS_REGISTRY_MEMBER);
     hs_fields_put(&c->member, "port=0");
     put_attached_checks(&c->member, all, "");
     for (struct hs_fields rest = all, f; hs_fields_shift(&rest, "service=", &f);) {

@@ -3,29 +3,48 @@
  * A change builds the next state in a scratch buffer, and takes effect only if that state is valid
  * as a whole. A check that was added on its own has the field "added=yes".
  */
-#include "checks_int.h"
+#include "registry_int.h"
 
 #define IN_CONFIGURATION \
     "a 'service' line of the configuration or a file in consul-service-dir defines this ID; " \
     "edit that definition"
 #define NO_INSTANCE "this node has no instance with that ID"
 
-struct hs_checks_change registry_refusal(const char *why, bool is_unknown)
+struct hs_registry *hs_registry_create(const struct hs_registry_conf *conf)
 {
-    return (struct hs_checks_change){.why = why, .is_unknown = is_unknown};
+    struct hs_registry *r = hs_reserve(sizeof(*r));
+    if (r == NULL || (r->lock = hs_lock_create()) == NULL) {
+        hs_free(r);
+        return NULL;
+    }
+    r->conf = *conf;
+    return r;
 }
 
-struct hs_checks_change registry_changed(struct hs_checks *k, bool saves_services,
+void hs_registry_destroy(struct hs_registry *r)
+{
+    if (r == NULL)
+        return;
+    hs_listing_drop(r->member);
+    hs_lock_destroy(r->lock);
+    hs_free(r);
+}
+
+struct hs_registry_change registry_refusal(const char *why, bool is_unknown)
+{
+    return (struct hs_registry_change){.why = why, .is_unknown = is_unknown};
+}
+
+struct hs_registry_change registry_changed(struct hs_registry *r, bool saves_services,
                                          bool saves_reports)
 {
-    struct registry *r = &k->registry;
     r->changes_n++;
     if (saves_services)
         r->last_to_save[FILE_SERVICES] = r->changes_n;
     if (saves_reports)
         r->last_to_save[FILE_REPORTS] = r->changes_n;
-    hs_wake_force(&k->wake);
-    return (struct hs_checks_change){.number = r->changes_n};
+    registry_wake(r);
+    return (struct hs_registry_change){.number = r->changes_n};
 }
 
 static bool has_instance(const struct hs_field_buffer *b, const char *id)
@@ -47,9 +66,8 @@ static bool assign(struct hs_field_buffer *b, const char *p, size_t n)
 }
 
 /* The scratch buffer has configured_n bytes of configured sections, and then the registered. */
-static struct hs_checks_change commit(struct hs_checks *k, uint32_t configured_n, bool is_forced)
+static struct hs_registry_change commit(struct hs_registry *r, uint32_t configured_n, bool is_forced)
 {
-    struct registry *r = &k->registry;
     const char *why = sections_check(&r->scratch, &r->composition);
     if (why != NULL)
         return registry_refusal(why, false);
@@ -58,11 +76,11 @@ static struct hs_checks_change commit(struct hs_checks *k, uint32_t configured_n
     bool must_save =
         assign(&r->registered, r->scratch.p + configured_n, r->scratch.n - configured_n);
     assign(&r->configured, r->scratch.p, configured_n);
-    return must_save || is_forced ? registry_changed(k, must_save, has_new_ttl)
-                                  : (struct hs_checks_change){.number = r->changes_n};
+    return must_save || is_forced ? registry_changed(r, must_save, has_new_ttl)
+                                  : (struct hs_registry_change){.number = r->changes_n};
 }
 
-static void begin(struct registry *r)
+static void begin(struct hs_registry *r)
 {
     hs_fields_clear(&r->scratch);
     hs_fields_append(&r->scratch, hs_fields_of(&r->configured));
@@ -70,19 +88,18 @@ static void begin(struct registry *r)
 
 /* ---- the configuration ---- */
 
-struct hs_checks_change hs_checks_configure(struct hs_checks *k,
-                                            const struct hs_conf_services *services)
+struct hs_registry_change hs_registry_configure(struct hs_registry *r,
+                                            const struct hs_field_buffer *sections, uint32_t interval_ms)
 {
-    struct registry *r = &k->registry;
-    struct hs_checks_change change = {0};
+    struct hs_registry_change change = {0};
     struct hs_fields f;
     hs_lock_take(r->lock);
     hs_fields_clear(&r->scratch);
-    r->scratch.is_full = services->fields.is_full;
-    for (struct hs_fields rest = hs_fields_of(&services->fields);
+    r->scratch.is_full = sections->is_full;
+    for (struct hs_fields rest = hs_fields_of(sections);
          hs_fields_shift(&rest, "service=", &f);) {
         const char *id = hs_fields_get(f, "id=", "");
-        if (id[0] != '\0' && !has_instance(&services->fields, id))
+        if (id[0] != '\0' && !has_instance(sections, id))
             change.why = "the ServiceID of a check names no instance of the configuration";
         sections_put_head(&r->scratch, f, NULL);
         hs_fields_append(&r->scratch, sections_checks_of(f));
@@ -91,17 +108,16 @@ struct hs_checks_change hs_checks_configure(struct hs_checks *k,
     change.why = change.why != NULL ? change.why : sections_check(&r->scratch, &r->composition);
     if (change.why == NULL) {
         conflicts_put_registered(r);
-        change = commit(k, configured_n, true);
-        r->interval_ms = services->interval_ms;
+        change = commit(r, configured_n, true);
+        r->interval_ms = interval_ms;
         r->has_started = true;
     }
     hs_lock_release(r->lock);
     return change;
 }
 
-void registry_restore(struct hs_checks *k, struct hs_fields registered)
+void registry_restore(struct hs_registry *r, struct hs_fields registered)
 {
-    struct registry *r = &k->registry;
     hs_lock_take(r->lock);
     assign(&r->registered, registered.p, (size_t)(registered.end - registered.p));
     beats_renew(r, hs_fields_of(&r->registered), r->registered.p);
@@ -139,9 +155,8 @@ static void put_registration(struct hs_field_buffer *b, const struct registratio
             hs_fields_append(b, check);
 }
 
-static struct hs_checks_change try_registration(struct hs_checks *k, const struct registration *g)
+static struct hs_registry_change try_registration(struct hs_registry *r, const struct registration *g)
 {
-    struct registry *r = &k->registry;
     struct hs_fields rest = hs_fields_of(&r->registered), f;
     begin(r);
     while (hs_fields_shift(&rest, "service=", &f))
@@ -151,11 +166,11 @@ static struct hs_checks_change try_registration(struct hs_checks *k, const struc
             hs_fields_append(&r->scratch, f);
     if (!has_instance(&r->registered, g->id))
         put_registration(&r->scratch, g, rest);
-    return commit(k, r->configured.n, false);
+    return commit(r, r->configured.n, false);
 }
 
 /* Chooses the longest-critical other instance of the same service. False if there is none. */
-static bool evict_another(struct registry *r, struct registration *g)
+static bool evict_another(struct hs_registry *r, struct registration *g)
 {
     const char *name = hs_fields_get(g->fields, "service=", ""), *chosen = NULL;
     int64_t best = INT64_MAX;
@@ -174,21 +189,20 @@ static bool evict_another(struct registry *r, struct registration *g)
     return chosen != NULL;
 }
 
-static struct hs_checks_change enrol(struct hs_checks *k, struct hs_fields fields,
+static struct hs_registry_change enrol(struct hs_registry *r, struct hs_fields fields,
                                      bool keeps_checks)
 {
-    struct registry *r = &k->registry;
     struct registration g = {fields, hs_fields_get(fields, "id=", ""), keeps_checks, 0, {""}};
-    struct hs_checks_change change = registry_refusal(hs_definitions_check(fields), false);
+    struct hs_registry_change change = registry_refusal(hs_definitions_check(fields), false);
     hs_lock_take(r->lock);
     if (has_instance(&r->configured, g.id))
         change.why = IN_CONFIGURATION;
     if (change.why == NULL)
         do
-            change = try_registration(k, &g);
+            change = try_registration(r, &g);
         while (hs_definitions_is_full(change.why) && evict_another(r, &g));
     if (change.why == NULL)
-        beats_restart(k, g.id, fields);
+        beats_restart(r, g.id, fields);
     hs_lock_release(r->lock);
     for (uint32_t i = 0; change.why == NULL && i < g.evicted_n; i++)
         hs_log(HS_LOG_WARNING,
@@ -198,19 +212,18 @@ static struct hs_checks_change enrol(struct hs_checks *k, struct hs_fields field
     return change;
 }
 
-struct hs_checks_change hs_checks_register(struct hs_checks *k, struct hs_fields fields)
+struct hs_registry_change hs_registry_register(struct hs_registry *r, struct hs_fields fields)
 {
-    return enrol(k, fields, true);
+    return enrol(r, fields, true);
 }
 
-struct hs_checks_change hs_checks_replace(struct hs_checks *k, struct hs_fields fields)
+struct hs_registry_change hs_registry_replace(struct hs_registry *r, struct hs_fields fields)
 {
-    return enrol(k, fields, false);
+    return enrol(r, fields, false);
 }
 
-struct hs_checks_change registry_deregister(struct hs_checks *k, const char *id)
+struct hs_registry_change registry_deregister(struct hs_registry *r, const char *id)
 {
-    struct registry *r = &k->registry;
     struct hs_fields all = hs_fields_of(&r->registered), old;
     if (has_instance(&r->configured, id))
         return registry_refusal(IN_CONFIGURATION, false);
@@ -219,14 +232,14 @@ struct hs_checks_change registry_deregister(struct hs_checks *k, const char *id)
     begin(r);
     hs_fields_append(&r->scratch, (struct hs_fields){all.p, old.p});
     hs_fields_append(&r->scratch, (struct hs_fields){old.end, all.end});
-    return commit(k, r->configured.n, false);
+    return commit(r, r->configured.n, false);
 }
 
-struct hs_checks_change hs_checks_deregister(struct hs_checks *k, const char *id)
+struct hs_registry_change hs_registry_deregister(struct hs_registry *r, const char *id)
 {
-    hs_lock_take(k->registry.lock);
-    struct hs_checks_change change = registry_deregister(k, id);
-    hs_lock_release(k->registry.lock);
+    hs_lock_take(r->lock);
+    struct hs_registry_change change = registry_deregister(r, id);
+    hs_lock_release(r->lock);
     return change;
 }
 
@@ -240,7 +253,7 @@ struct edit {
     struct hs_fields check; /* the check that the instance gets; may be empty */
 };
 
-static void put_added(struct registry *r, struct hs_fields check)
+static void put_added(struct hs_registry *r, struct hs_fields check)
 {
     if (check.p == check.end)
         return;
@@ -249,7 +262,7 @@ static void put_added(struct registry *r, struct hs_fields check)
 }
 
 /* Returns whether the section is that of the edit. A replaced check keeps its place. */
-static bool put_edited(struct registry *r, struct hs_fields section, const struct edit *e)
+static bool put_edited(struct hs_registry *r, struct hs_fields section, const struct edit *e)
 {
     bool is_target = e->id != NULL && strcmp(hs_fields_get(section, "id=", ""), e->id) == 0;
     bool is_placed = !is_target;
@@ -272,7 +285,7 @@ static bool put_edited(struct registry *r, struct hs_fields section, const struc
     return is_target;
 }
 
-static struct hs_checks_change refusal_of(const struct registry *r, const struct edit *e)
+static struct hs_registry_change refusal_of(const struct hs_registry *r, const struct edit *e)
 {
     bool is_member = e->id != NULL && e->id[0] == '\0' && !e->sets_maintenance;
     if (e->id != NULL && !is_member && !has_instance(&r->registered, e->id) &&
@@ -285,11 +298,10 @@ static struct hs_checks_change refusal_of(const struct registry *r, const struct
     return registry_refusal(NULL, false);
 }
 
-static struct hs_checks_change apply(struct hs_checks *k, const struct edit *e)
+static struct hs_registry_change apply(struct hs_registry *r, const struct edit *e)
 {
-    struct registry *r = &k->registry;
     hs_lock_take(r->lock);
-    struct hs_checks_change change = refusal_of(r, e);
+    struct hs_registry_change change = refusal_of(r, e);
     if (change.why == NULL) {
         bool is_done = e->id == NULL;
         begin(r);
@@ -302,49 +314,28 @@ static struct hs_checks_change apply(struct hs_checks *k, const struct edit *e)
             put_added(r, e->check);
             sections_end(&r->scratch, start);
         }
-        change = commit(k, r->configured.n, false);
+        change = commit(r, r->configured.n, false);
     }
     if (change.why == NULL)
-        beats_restart(k, NULL, e->check);
+        beats_restart(r, NULL, e->check);
     hs_lock_release(r->lock);
     return change;
 }
 
-struct hs_checks_change hs_checks_maintain(struct hs_checks *k, const char *id, const char *reason)
+struct hs_registry_change hs_registry_maintain(struct hs_registry *r, const char *id, const char *reason)
 {
-    return apply(k, &(struct edit){.id = id, .sets_maintenance = true, .maintenance = reason});
+    return apply(r, &(struct edit){.id = id, .sets_maintenance = true, .maintenance = reason});
 }
 
-struct hs_checks_change hs_checks_add(struct hs_checks *k, const char *instance_id,
+struct hs_registry_change hs_registry_add(struct hs_registry *r, const char *instance_id,
                                       struct hs_fields check)
 {
-    return apply(k, &(struct edit){.id = instance_id,
+    return apply(r, &(struct edit){.id = instance_id,
                                    .check_id = hs_fields_get(check, "check=", ""),
                                    .check = check});
 }
 
-struct hs_checks_change hs_checks_remove(struct hs_checks *k, const char *check_id)
+struct hs_registry_change hs_registry_remove(struct hs_registry *r, const char *check_id)
 {
-    return apply(k, &(struct edit){.check_id = check_id});
-}
-
-bool hs_checks_is_shown(const struct hs_checks *k, uint64_t number)
-{
-    return atomic_load(&k->shown) >= number;
-}
-
-enum hs_checks_progress hs_checks_progress(struct hs_checks *k, uint64_t number)
-{
-    enum hs_checks_progress progress = HS_CHANGE_DONE;
-    if (!hs_checks_is_shown(k, number))
-        return HS_CHANGE_PENDING;
-    hs_lock_take(k->registry.lock);
-    for (enum file_kind kind = 0; kind < FILE_KINDS && progress == HS_CHANGE_DONE; kind++) {
-        const struct registry_file *f = &k->files[kind];
-        uint64_t last = k->registry.last_to_save[kind], to_save = number < last ? number : last;
-        if (atomic_load(&f->saved) < to_save)
-            progress = atomic_load(&f->lost) >= to_save ? HS_CHANGE_UNSAVED : HS_CHANGE_PENDING;
-    }
-    hs_lock_release(k->registry.lock);
-    return progress;
+    return apply(r, &(struct edit){.check_id = check_id});
 }

@@ -1,4 +1,4 @@
-/* check_topo_definitions.c - which definitions are valid, to the byte, and how they are read. */
+/* check_definitions.c - which definitions are valid, to the byte, and how they are read. */
 /* test: group=compute jobs=quick,asan */
 #include "counted_heap.h"
 #include "written_fields.h"

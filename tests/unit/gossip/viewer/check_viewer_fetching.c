@@ -1,4 +1,4 @@
-/* check_viewer_definitions.c - when definitions are requested, served and forgotten. */
+/* check_viewer_fetching.c - when definitions are requested, served and forgotten. */
 /* test: group=compute jobs=quick,asan */
 #include "played_core.h"
 
@@ -8,7 +8,7 @@ enum { KEEP_MS = 10000 };
 static struct stored *wait_for(uint64_t hash)
 {
     struct hs_node_id id = id_of(1);
-    struct stored *e = definitions_want(v, hash, &id);
+    struct stored *e = fetching_want(v, hash, &id);
     ck_assert_ptr_nonnull(e);
     e->waiters_n++;
     return e;
@@ -17,7 +17,7 @@ static struct stored *wait_for(uint64_t hash)
 static void pass(int64_t ms)
 {
     v->now_ms += ms;
-    definitions_advance(v);
+    fetching_advance(v);
 }
 
 static void is_requested(uint32_t version, struct hs_link link)
@@ -65,10 +65,10 @@ START_TEST(a_lost_link_repeats_the_unanswered_first_requests_and_keeps_their_tim
     pass(0);
     pass(REPLY_MS - 1);
     has_room = false;
-    definitions_ask_again(v);
+    fetching_ask_again(v);
     has_room = true;
-    definitions_add_own(v, versions[1]);
-    definitions_ask_again(v);
+    fetching_add_own(v, versions[1]);
+    fetching_ask_again(v);
     ck_assert(asked_n[0] == 2 && asked_n[1] == 1 && asked_n[2] == 2 && last_attempt == 0);
     ck_assert(asked_n[31] == 2 && asked_n[32] == 0);
     pass(1);
@@ -95,7 +95,7 @@ END_TEST
 
 START_TEST(nothing_is_sent_while_the_caller_has_no_room)
 {
-    definitions_add_own(v, versions[1]);
+    fetching_add_own(v, versions[1]);
     wait_for(versions[0]->hash);
     has_room = false;
     is_requested(1, (struct hs_link){1, 1});
@@ -161,14 +161,14 @@ START_TEST(unused_definitions_are_forgotten_after_ten_seconds)
     struct hs_definitions *d = hs_definitions_keep(e->definitions);
     e->waiters_n = 0;
     pass(KEEP_MS);
-    ck_assert_ptr_eq(definitions_find(&v->store, versions[0]->hash), d);
+    ck_assert_ptr_eq(fetching_find(&v->store, versions[0]->hash), d);
     ck_assert_uint_eq(v->store.bytes, (size_t)(d->fields.end - (const char *)d));
     hs_definitions_drop(d);
     pass(KEEP_MS - 1);
     ck_assert(hs_viewer_has_definitions(v));
     pass(1);
     ck_assert(!hs_viewer_has_definitions(v) && v->store.bytes == 0);
-    ck_assert_ptr_null(definitions_find(&v->store, versions[0]->hash));
+    ck_assert_ptr_null(fetching_find(&v->store, versions[0]->hash));
 }
 END_TEST
 
@@ -208,9 +208,9 @@ START_TEST(the_store_wants_two_hashes_for_each_possible_node)
 {
     struct hs_node_id id = id_of(1);
     v->store.wanted_n = 2 * HS_NODES_MAX - 1;
-    ck_assert_ptr_nonnull(definitions_want(v, 1, &id));
-    ck_assert_ptr_null(definitions_want(v, 3, &id));
-    ck_assert_ptr_nonnull(definitions_want(v, 1, &id));
+    ck_assert_ptr_nonnull(fetching_want(v, 1, &id));
+    ck_assert_ptr_null(fetching_want(v, 3, &id));
+    ck_assert_ptr_nonnull(fetching_want(v, 1, &id));
     ck_assert_uint_eq(hs_viewer_refused(v), 1);
 }
 END_TEST

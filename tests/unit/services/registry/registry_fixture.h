@@ -2,24 +2,24 @@
 #ifndef REGISTRY_FIXTURE_H
 #define REGISTRY_FIXTURE_H
 
-#include "checks_int.h"
+#include "registry_int.h"
 #include "hs_test.h"
 
 #include <stdarg.h>
 
 #define TTL "|ttl=1000|result=001"
 
-static struct hs_checks *k;
-static struct hs_conf_services services;
+static struct hs_registry *r;
+static struct hs_field_buffer configured;
 
 static inline void set_up(void)
 {
-    k = hs_checks_create(&(struct hs_checks_conf){0});
+    r = hs_registry_create(&(struct hs_registry_conf){0});
 }
 
 static inline void tear_down(void)
 {
-    hs_checks_destroy(k);
+    hs_registry_destroy(r);
 }
 
 /* Valid until the next call. */
@@ -35,16 +35,16 @@ __attribute__((format(printf, 1, 2))) static inline struct hs_fields fields(cons
     return (struct hs_fields){text, text + n + (n > 0)};
 }
 
-static inline struct hs_checks_change configure(const char *text)
+static inline struct hs_registry_change configure(const char *text)
 {
-    hs_fields_clear(&services.fields);
-    hs_fields_append(&services.fields, fields("%s", text));
-    return hs_checks_configure(k, &services);
+    hs_fields_clear(&configured);
+    hs_fields_append(&configured, fields("%s", text));
+    return hs_registry_configure(r, &configured, 0);
 }
 
-static inline struct beat *beat(const char *check_id)
+static inline struct hs_beat *beat(const char *check_id)
 {
-    struct beat *b = beats_find(&k->registry.beats, check_id);
+    struct hs_beat *b = hs_beats_find(&r->beats, check_id);
     ck_assert_ptr_nonnull(b);
     return b;
 }

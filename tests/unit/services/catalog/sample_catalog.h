@@ -24,6 +24,7 @@ static inline struct hs_topo_node member(uint32_t number, const char *services)
 static inline struct hs_topo *successor(const struct hs_topo *t)
 {
     struct hs_topo *next = hs_topo_create(NODES, 0, 0);
+    hs_catalog_attach(next);
     ck_assert_ptr_nonnull(next);
     if (t != NULL)
         hs_topo_follow(next, t);
@@ -70,7 +71,7 @@ static inline void define(struct hs_topo *t, uint32_t node, const char *text,
                           const uint16_t *results)
 {
     struct hs_definitions *d = definitions_of(text);
-    ck_assert(t->listings != NULL || hs_topo_add_listings(t));
+    ck_assert(t->listings != NULL || hs_catalog_add_listings(t));
     hs_listing_drop(t->listings[node]);
     ck_assert_ptr_nonnull(t->listings[node] = hs_listing_create(d, results));
     t->nodes[node].services = "#";

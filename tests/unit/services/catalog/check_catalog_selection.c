@@ -1,4 +1,4 @@
-/* check_topo_selection.c - the rule that chooses an answer: filter, reserve, kept members, zone.
+/* check_catalog_selection.c - the rule that chooses an answer: filter, reserve, kept members, zone.
  *
  * Each letter of a text describes one member with one instance:
  *
@@ -33,6 +33,7 @@ static struct hs_topo *fleet_of(const char *text)
 {
     static const char *const zones[] = {"a", "b", "c"};
     struct hs_topo *t = hs_topo_create(MEMBERS_MAX, 0, 0);
+    hs_catalog_attach(t);
     ck_assert_ptr_nonnull(t);
     for (const char *const *zone = zones; *text != '\0'; text++) {
         int kind = tolower(*text);
@@ -219,6 +220,7 @@ START_TEST(a_zones_share_counts_any_number_of_zones)
     static char zones[300][8];
     uint32_t zones_n = 300 - (uint32_t)_i;
     struct hs_topo *t = hs_topo_create(600, 0, 0);
+    hs_catalog_attach(t);
     ck_assert_ptr_nonnull(t);
     for (uint32_t i = 0; i < zones_n; i++)
         snprintf(zones[i], sizeof(zones[i]), "z%u", i % 1000);

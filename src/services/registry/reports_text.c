@@ -4,7 +4,7 @@
  * older versions can then ignore it. The reader skips what it does not understand: a check
  * without a line has then expired, so damage can make no dead instance pass.
  */
-#include "checks_int.h"
+#include "registry_int.h"
 
 #include <inttypes.h>
 
@@ -16,13 +16,13 @@ enum {
     TIME_DIGITS_MAX = 15,
 };
 
-size_t reports_text_write(const struct beats *all, const char *drain_reason, struct hs_now now,
+size_t reports_text_write(const struct hs_beats *all, const char *drain_reason, struct hs_now now,
                           char text[REPORTS_TEXT_SIZE])
 {
     char *p = stpcpy(text, FIRST_LINE);
     if (drain_reason[0] != '\0')
         p = stpcpy(stpcpy(stpcpy(p, DRAIN), drain_reason), "\n");
-    for (const struct beat *b = all->v; b < all->v + all->n; b++)
+    for (const struct hs_beat *b = all->v; b < all->v + all->n; b++)
         if (b->ttl_ms != 0)
             p += snprintf(p, REPORTS_LINE_SIZE, "%" PRIu64 " %03u %" PRId64 "\n", b->target,
                           b->result, hs_max(now.wall.ms - (now.mono.ms - b->at), 0));
@@ -43,7 +43,7 @@ static bool read_number(const char **p, size_t digits_max, char after, uint64_t 
     return true;
 }
 
-static bool read_report(const char *line, struct hs_now now, struct beat *b)
+static bool read_report(const char *line, struct hs_now now, struct hs_beat *b)
 {
     uint64_t target, result, wall_ms;
     if (!read_number(&line, SIZE_MAX, ' ', &target) ||
@@ -51,13 +51,13 @@ static bool read_report(const char *line, struct hs_now now, struct beat *b)
         !read_number(&line, TIME_DIGITS_MAX, '\n', &wall_ms))
         return false;
     int64_t age_ms = now.wall.ms - (int64_t)wall_ms;
-    *b = (struct beat){.target = target,
+    *b = (struct hs_beat){.target = target,
                        .result = age_ms < -AHEAD_MAX_MS ? HS_CHECK_EXPIRED : (uint16_t)result,
                        .at = now.mono.ms - hs_max(age_ms, 0)};
     return true;
 }
 
-bool reports_text_read(const char *text, struct hs_now now, struct beats *all,
+bool reports_text_read(const char *text, struct hs_now now, struct hs_beats *all,
                        char drain_reason[HS_DRAIN_REASON_SIZE])
 {
     bool is_whole = true;

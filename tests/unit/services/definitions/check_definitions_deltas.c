@@ -1,7 +1,8 @@
-/* check_viewer_deltas.c - a delta restores its definitions, and a damaged delta stays in bounds. */
+/* check_definitions_deltas.c - a delta restores its definitions, and a damaged delta stays in bounds. */
 /* test: group=compute jobs=quick,asan */
+#include "hearsay/wire.h"
 #include "hs_test.h"
-#include "viewer_int.h"
+#include "hearsay/deltas.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -41,11 +42,11 @@ START_TEST(a_delta_has_only_the_new_instances_and_restores_all)
 {
     struct hs_definitions *base = definitions_of(changes[_i].base);
     struct hs_definitions *now = definitions_of(changes[_i].now);
-    ck_assert(deltas_write(&delta, base, now) == changes[_i].is_shorter);
+    ck_assert(hs_deltas_write(&delta, base, now) == changes[_i].is_shorter);
     ck_assert_uint_eq(delta.n, HEAD + PIECE * changes[_i].pieces_n + INSTANCE * changes[_i].new_n);
-    ck_assert_uint_eq(deltas_base(hs_fields_of(&delta)), base->hash);
-    ck_assert_uint_eq(deltas_base(now->fields), 0);
-    ck_assert(deltas_apply(&restored, base->fields, hs_fields_of(&delta)));
+    ck_assert_uint_eq(hs_deltas_base(hs_fields_of(&delta)), base->hash);
+    ck_assert_uint_eq(hs_deltas_base(now->fields), 0);
+    ck_assert(hs_deltas_apply(&restored, base->fields, hs_fields_of(&delta)));
     ck_assert(hs_fields_equal(hs_fields_of(&restored), now->fields));
     hs_definitions_drop(base);
     hs_definitions_drop(now);
@@ -62,7 +63,7 @@ static bool applies(const uint16_t numbers[3], size_t pieces_n, size_t extra)
     ck_assert_ptr_nonnull(base);
     for (size_t i = 0; i < 3 * pieces_n; i++)
         hs_put16((uint8_t *)bytes + HEAD + 2 * i, numbers[i % 3]);
-    bool ok = deltas_apply(&restored, (struct hs_fields){base, base + INSTANCE},
+    bool ok = hs_deltas_apply(&restored, (struct hs_fields){base, base + INSTANCE},
                            (struct hs_fields){bytes, bytes + n});
     free(bytes);
     free(base);
@@ -92,8 +93,8 @@ END_TEST
 START_TEST(a_delta_begins_with_a_nul_and_the_whole_hash_of_its_base)
 {
     static const char head[] = "\0\1\2\3\4\5\6\7\x08";
-    ck_assert_uint_eq(deltas_base((struct hs_fields){head, head + HEAD}), 0x0102030405060708);
-    ck_assert_uint_eq(deltas_base((struct hs_fields){head, head + HEAD - 1}), 0);
+    ck_assert_uint_eq(hs_deltas_base((struct hs_fields){head, head + HEAD}), 0x0102030405060708);
+    ck_assert_uint_eq(hs_deltas_base((struct hs_fields){head, head + HEAD - 1}), 0);
 }
 END_TEST
 

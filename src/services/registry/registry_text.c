@@ -3,7 +3,7 @@
  * The file has a line with its version, a line for each field, and a last line, which shows that
  * the file is whole. '%' and control characters are written as %XX.
  */
-#include "checks_int.h"
+#include "registry_int.h"
 
 #define FORMAT "hearsay-services "
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"

@@ -3,20 +3,20 @@
  * A beat belongs to one target, and ends when its check gets another target. The field "result=" of
  * a definition is only the first result of a new beat, and the registry then blanks that field.
  */
-#include "checks_int.h"
+#include "registry_int.h"
 
-struct beat *beats_find(struct beats *all, const char *check_id)
+struct hs_beat *hs_beats_find(struct hs_beats *all, const char *check_id)
 {
     uint64_t hash = hs_hash(check_id, strlen(check_id));
-    for (struct beat *b = all->v; b < all->v + all->n; b++)
+    for (struct hs_beat *b = all->v; b < all->v + all->n; b++)
         if (b->check == hash)
             return b;
     return NULL;
 }
 
-struct beat *beats_find_target(struct beats *all, uint64_t target)
+struct hs_beat *beats_find_target(struct hs_beats *all, uint64_t target)
 {
-    for (struct beat *b = all->v; b < all->v + all->n; b++)
+    for (struct hs_beat *b = all->v; b < all->v + all->n; b++)
         if (b->target == target)
             return b;
     return NULL;
@@ -24,9 +24,9 @@ struct beat *beats_find_target(struct beats *all, uint64_t target)
 
 /* A start trusts no result of a probe, and a report only for the rest of its TTL. Versions without
  * the file of reports saved no times, so the TTLs of their registrations count from this start. */
-static void resume(struct registry *r, struct beat *b, bool is_registered, int64_t now)
+static void resume(struct hs_registry *r, struct hs_beat *b, bool is_registered, int64_t now)
 {
-    const struct beat *saved = beats_find_target(&r->saved, b->target);
+    const struct hs_beat *saved = beats_find_target(&r->saved, b->target);
     if (b->ttl_ms == 0) {
         b->result = HS_CHECK_PENDING;
     } else if (saved != NULL) {
@@ -38,9 +38,9 @@ static void resume(struct registry *r, struct beat *b, bool is_registered, int64
     }
 }
 
-bool beats_renew(struct registry *r, struct hs_fields all, const char *registered)
+bool beats_renew(struct hs_registry *r, struct hs_fields all, const char *registered)
 {
-    struct beats next = {.n = 0};
+    struct hs_beats next = {.n = 0};
     int64_t now = hs_clock().mono.ms;
     bool has_new_ttl = false;
     for (struct hs_fields rest = all, section; hs_fields_shift(&rest, "service=", &section);) {
@@ -50,12 +50,12 @@ bool beats_renew(struct registry *r, struct hs_fields all, const char *registere
         for (struct hs_fields check; hs_fields_shift(&section, "check=", &check);) {
             const char *id = hs_fields_get(check, "check=", "");
             uint64_t target = sections_target(instance, check);
-            const struct beat *old = beats_find_target(&r->beats, target);
+            const struct hs_beat *old = beats_find_target(&r->beats, target);
             HS_ASSERT(next.n < HS_CHECKS_MAX);
-            struct beat *b = &next.v[next.n++];
+            struct hs_beat *b = &next.v[next.n++];
             uint16_t first = (uint16_t)hs_fields_number(check, "result=", HS_CHECK_PENDING);
             *b = old != NULL ? *old
-                             : (struct beat){.check = hs_hash(id, strlen(id)),
+                             : (struct hs_beat){.check = hs_hash(id, strlen(id)),
                                              .target = target,
                                              .result = first,
                                              .at = now};
@@ -69,12 +69,12 @@ bool beats_renew(struct registry *r, struct hs_fields all, const char *registere
     return has_new_ttl;
 }
 
-void beats_put_results(struct hs_field_buffer *fields, struct beats *all)
+void beats_put_results(struct hs_field_buffer *fields, struct hs_beats *all)
 {
-    const struct beat *b = NULL;
+    const struct hs_beat *b = NULL;
     for (char *p = fields->p; p < fields->p + fields->n; p += strlen(p) + 1) {
         if (all != NULL && strncmp(p, "check=", strlen("check=")) == 0)
-            b = beats_find(all, p + strlen("check="));
+            b = hs_beats_find(all, p + strlen("check="));
         if (strncmp(p, "result=", strlen("result=")) != 0)
             continue;
         char *digits = p + strlen("result=");
@@ -84,49 +84,48 @@ void beats_put_results(struct hs_field_buffer *fields, struct beats *all)
     }
 }
 
-void beats_touch(struct hs_checks *k, struct beat *b)
+void beats_touch(struct hs_registry *r, struct hs_beat *b)
 {
     b->at = hs_clock().mono.ms;
-    if (b->ttl_ms != 0 && !k->registry.has_new_times) {
-        k->registry.has_new_times = true;
-        hs_wake_force(&k->wake);
+    if (b->ttl_ms != 0 && !r->has_new_times) {
+        r->has_new_times = true;
+        registry_wake(r);
     }
 }
 
-void beats_restart(struct hs_checks *k, const char *instance_id, struct hs_fields checks)
+void beats_restart(struct hs_registry *r, const char *instance_id, struct hs_fields checks)
 {
-    struct registry *r = &k->registry;
     int64_t now = hs_clock().mono.ms;
     for (const char *id; (id = hs_fields_next(&checks, "check=")) != NULL;) {
-        struct beat *b = beats_find(&r->beats, id);
+        struct hs_beat *b = hs_beats_find(&r->beats, id);
         HS_ASSERT(b != NULL);
         b->registered_at = now;
-        beats_touch(k, b);
+        beats_touch(r, b);
     }
     if (instance_id == NULL ||
         !sections_find_instance(hs_fields_of(&r->registered), instance_id, &checks))
         return;
     for (const char *id; (id = hs_fields_next(&checks, "check=")) != NULL;)
-        beats_find(&r->beats, id)->registered_at = now;
+        hs_beats_find(&r->beats, id)->registered_at = now;
 }
 
 /* The thread of the checks may not have seen the latest report yet. */
-bool beats_is_failing(const struct beat *b)
+bool beats_is_failing(const struct hs_beat *b)
 {
-    return b->failing_at != 0 && (b->ttl_ms == 0 || damping_is_critical(b->result));
+    return b->failing_at != 0 && (b->ttl_ms == 0 || hs_services_is_critical(b->result));
 }
 
 /* A failure without a time, as at the start, ranks after the others. A TTL check without any report
  * is critical too, and ranks last. */
-int64_t beats_eviction_rank(struct beats *all, struct hs_fields instance)
+int64_t beats_eviction_rank(struct hs_beats *all, struct hs_fields instance)
 {
     int64_t rank = INT64_MAX;
     for (const char *id; (id = hs_fields_next(&instance, "check=")) != NULL;) {
-        const struct beat *b = beats_find(all, id);
+        const struct hs_beat *b = hs_beats_find(all, id);
         HS_ASSERT(b != NULL);
         if (beats_is_failing(b))
             rank = hs_min(rank, b->failing_at);
-        else if (b->ttl_ms != 0 && damping_is_critical(b->result))
+        else if (b->ttl_ms != 0 && hs_services_is_critical(b->result))
             rank = hs_min(rank, INT64_MAX / 4);
         else if (b->ttl_ms != 0 && b->result == HS_CHECK_PENDING)
             rank = hs_min(rank, INT64_MAX / 2 + b->at);

@@ -1,6 +1,6 @@
 /* Any bytes, as a file of registrations, are refused or survive a save and every kind of change.
- * As a file of reports, they survive a save too. As a gRPC reply, they give a result. */
-#include "checks_int.h"
+ * As a file of reports, they survive a save too. */
+#include "registry_int.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
 
@@ -19,7 +19,7 @@ static void assert_loads(struct hs_fields f)
 
 static void assert_reports_load(void)
 {
-    static struct beats read, again;
+    static struct hs_beats read, again;
     static char saved[REPORTS_TEXT_SIZE], reason[HS_DRAIN_REASON_SIZE];
     const struct hs_now now = {.mono = {1000}, .wall = {INT64_C(1800000000000)}};
     reports_text_read(text, now, &read, reason);
@@ -31,30 +31,29 @@ static void assert_reports_load(void)
     HS_ASSERT(again.n == read.n);
 }
 
-static void change(struct hs_checks *k, struct hs_fields section, uint8_t choice)
+static void change(struct hs_registry *r, struct hs_fields section, uint8_t choice)
 {
-    static struct hs_conf_services services;
+    static struct hs_field_buffer configured;
     const char *id = hs_fields_get(section, "id=", "");
-    hs_fields_clear(&services.fields);
+    hs_fields_clear(&configured);
     if (choice & 1)
-        hs_fields_append(&services.fields, section);
-    hs_checks_configure(k, &services);
-    hs_checks_maintain(k, id, choice & 2 ? "reason" : NULL);
-    hs_checks_register(k, section);
+        hs_fields_append(&configured, section);
+    hs_registry_configure(r, &configured, 0);
+    hs_registry_maintain(r, id, choice & 2 ? "reason" : NULL);
+    hs_registry_register(r, section);
     for (struct hs_fields check; hs_fields_shift(&section, "check=", &check);) {
-        hs_checks_add(k, choice & 4 ? id : "", check);
-        hs_checks_report(k, hs_fields_get(check, "check=", ""), HS_CHECK_FAILED);
+        hs_registry_add(r, choice & 4 ? id : "", check);
+        hs_registry_report(r, hs_fields_get(check, "check=", ""), HS_CHECK_FAILED);
         if (choice & 8)
-            hs_checks_remove(k, hs_fields_get(check, "check=", ""));
+            hs_registry_remove(r, hs_fields_get(check, "check=", ""));
     }
     if (choice & 16)
-        hs_checks_deregister(k, id);
+        hs_registry_deregister(r, id);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
     uint32_t line;
-    HS_ASSERT(grpc_result(0, data, n) != HS_CHECK_PASSED || n >= 7);
     if (n >= sizeof(text))
         return 0;
     memcpy(text, data, n);
@@ -62,11 +61,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     assert_reports_load();
     if (registry_text_read(text, n, &first, &composition, &line) != NULL)
         return 0;
-    struct hs_checks *k = hs_checks_create(&(struct hs_checks_conf){0});
-    registry_restore(k, hs_fields_of(&first));
+    struct hs_registry *r = hs_registry_create(&(struct hs_registry_conf){0});
+    registry_restore(r, hs_fields_of(&first));
     for (struct hs_fields rest = hs_fields_of(&first), f; hs_fields_shift(&rest, "service=", &f);)
-        change(k, f, (uint8_t)(f.end - f.p));
-    assert_loads(hs_fields_of(&k->registry.registered));
-    hs_checks_destroy(k);
+        change(r, f, (uint8_t)(f.end - f.p));
+    assert_loads(hs_fields_of(&r->registered));
+    hs_registry_destroy(r);
     return 0;
 }

@@ -1,0 +1,87 @@
+/* handover.c - gives the worker the registry's state, and tells callers how far a change has come.
+ */
+#include "registry_int.h"
+
+/* Each instance announces the reason of a drain, if all of them have room for it. Overwrites the
+ * scratch buffer. */
+static struct hs_definitions *create_public(struct hs_registry *r)
+{
+    struct hs_fields all = hs_fields_of(&r->composition.instances);
+    hs_fields_clear(&r->scratch);
+    for (struct hs_fields rest = all, f;
+         r->drain_reason[0] != '\0' && hs_fields_shift(&rest, "service=", &f);) {
+        struct hs_fields checks = sections_checks_of(f);
+        hs_definitions_put_public(&r->scratch, (struct hs_fields){f.p, checks.p});
+        hs_fields_put(&r->scratch, HS_DRAIN_FIELD "%s", r->drain_reason);
+        hs_definitions_put_public(&r->scratch, checks);
+    }
+    if (r->scratch.n == 0 || r->scratch.is_full || r->scratch.n > HS_DEFINITIONS_PUBLIC_MAX) {
+        hs_fields_clear(&r->scratch);
+        hs_definitions_put_public(&r->scratch, all);
+    }
+    return hs_definitions_create(hs_fields_of(&r->scratch));
+}
+
+bool hs_registry_read(struct hs_registry *r, uint64_t known, struct hs_registry_state *s)
+{
+    hs_lock_take(r->lock);
+    bool has_changed = r->changes_n != known;
+    if (has_changed) {
+        hs_fields_clear(&r->scratch);
+        hs_fields_append(&r->scratch, hs_fields_of(&r->configured));
+        hs_fields_append(&r->scratch, hs_fields_of(&r->registered));
+        sections_compose(hs_fields_of(&r->scratch), &r->composition);
+        s->number = r->changes_n;
+        s->interval_ms = r->interval_ms;
+        s->all = hs_definitions_create(hs_fields_of(&r->composition.instances));
+        s->member = hs_definitions_create(hs_fields_of(&r->composition.member));
+        s->public = create_public(r);
+        s->beats = r->beats;
+    }
+    hs_lock_release(r->lock);
+    return has_changed;
+}
+
+void hs_registry_set_member_checks(struct hs_registry *r, struct hs_listing *l)
+{
+    hs_lock_take(r->lock);
+    hs_listing_assign(&r->member, l);
+    hs_lock_release(r->lock);
+}
+
+struct hs_listing *hs_registry_member_checks(struct hs_registry *r)
+{
+    struct hs_listing *l = NULL;
+    hs_lock_take(r->lock);
+    hs_listing_assign(&l, r->member);
+    hs_lock_release(r->lock);
+    return l;
+}
+
+void hs_registry_set_shown(struct hs_registry *r, uint64_t number)
+{
+    atomic_store(&r->shown, number);
+    if (r->conf.progress != NULL)
+        hs_wake_force(r->conf.progress);
+}
+
+bool hs_registry_is_shown(const struct hs_registry *r, uint64_t number)
+{
+    return atomic_load(&r->shown) >= number;
+}
+
+enum hs_registry_progress hs_registry_progress(struct hs_registry *r, uint64_t number)
+{
+    enum hs_registry_progress progress = HS_CHANGE_DONE;
+    if (!hs_registry_is_shown(r, number))
+        return HS_CHANGE_PENDING;
+    hs_lock_take(r->lock);
+    for (enum file_kind kind = 0; kind < FILE_KINDS && progress == HS_CHANGE_DONE; kind++) {
+        const struct registry_file *f = &r->files[kind];
+        uint64_t last = r->last_to_save[kind], to_save = number < last ? number : last;
+        if (atomic_load(&f->saved) < to_save)
+            progress = atomic_load(&f->lost) >= to_save ? HS_CHANGE_UNSAVED : HS_CHANGE_PENDING;
+    }
+    hs_lock_release(r->lock);
+    return progress;
+}

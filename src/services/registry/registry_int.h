@@ -1,0 +1,128 @@
+/* registry_int.h - the parts of the registry: its sections, its beats and its two files. */
+#ifndef REGISTRY_INT_H
+#define REGISTRY_INT_H
+
+#include "hearsay/registry.h"
+
+#include <limits.h>
+
+/* ---- sections.c: pure ---- */
+
+struct composition {
+    struct hs_field_buffer instances, member;
+};
+
+bool sections_find_instance(struct hs_fields all, const char *id, struct hs_fields *instance);
+bool sections_find_check(struct hs_fields all, const char *id, struct hs_fields *check);
+struct hs_fields sections_checks_of(struct hs_fields section);
+/* Copies the fields before the first check, with another maintenance or with none. */
+void sections_put_head(struct hs_field_buffer *b, struct hs_fields section,
+                       const char *maintenance);
+/* A hash of what a check's result is about: the check's ID and kind, the host and the port that the
+ * check names, and the ID, address and port of its instance. The file of reports has this hash. */
+uint64_t sections_target(struct hs_fields instance, struct hs_fields check);
+void sections_begin_attachment(struct hs_field_buffer *b, const char *id, const char *maintenance);
+/* Takes back the section at the offset `start` if it is an attachment without content. */
+void sections_end(struct hs_field_buffer *b, uint32_t start);
+void sections_compose(struct hs_fields all, struct composition *c);
+/* Composes the sections. Returns NULL, or why they are invalid. */
+const char *sections_check(const struct hs_field_buffer *all, struct composition *c);
+
+/* ---- registry.c: the instances that the node should have ---- */
+
+#define NO_CHECK "this node has no check with that ID"
+
+enum file_kind { FILE_SERVICES, FILE_REPORTS, FILE_KINDS };
+
+struct registry_file {
+    char path[PATH_MAX + 16]; /* "" if nothing is saved */
+    struct hs_save *save;
+    uint64_t saving;              /* the last change in that save */
+    int64_t retry_at;             /* mono ms; 0 unless the last save has failed */
+    _Atomic uint64_t saved, lost; /* the last changes whose save has succeeded, and has failed */
+};
+
+struct hs_registry {
+    struct hs_registry_conf conf;
+    _Atomic uint64_t shown; /* the last change that the snapshot has */
+    /* The worker's own. */
+    struct registry_file files[FILE_KINDS];
+    int64_t times_at;  /* mono ms from which new times alone cause a save */
+    bool has_format_2; /* the file of registrations */
+    /* Protects the other fields. Callers of the registry_ functions hold it, except for restoring.
+     */
+    struct hs_lock *lock;
+    uint64_t changes_n, last_to_save[FILE_KINDS]; /* the last change that each file needs */
+    uint32_t interval_ms;
+    bool has_started;             /* the first configuration is in effect */
+    bool has_saved;               /* the file of reports existed at the start */
+    bool has_lost_reports;        /* that file was damaged, or empty after a failed save */
+    bool has_new_times;           /* that file lacks the time of a report */
+    struct hs_beats beats, saved; /* `saved` has the targets, results and times from that file */
+    char drain_reason[HS_DRAIN_REASON_SIZE];
+    struct hs_listing *member; /* as last announced */
+    struct hs_field_buffer configured, registered, scratch;
+    struct composition composition;
+};
+
+static inline void registry_wake(struct hs_registry *r)
+{
+    if (r->conf.work != NULL)
+        hs_wake_force(r->conf.work);
+}
+
+struct hs_registry_change registry_refusal(const char *why, bool is_unknown);
+struct hs_registry_change registry_changed(struct hs_registry *r, bool saves_services,
+                                           bool saves_reports);
+struct hs_registry_change registry_deregister(struct hs_registry *r, const char *id);
+/* Replaces the registered sections with checked sections. */
+void registry_restore(struct hs_registry *r, struct hs_fields registered);
+
+/* ---- beats.c: the caller holds the lock ---- */
+
+struct hs_beat *beats_find_target(struct hs_beats *all, uint64_t target);
+bool beats_is_failing(const struct hs_beat *b);
+/* Gives every check in the sections a beat. The registered sections begin at `registered`. Returns
+ * whether the file of reports may lack a TTL check. */
+bool beats_renew(struct hs_registry *r, struct hs_fields all, const char *registered);
+/* Sets "result=" of each TTL check to its result. Blanks every other "result=", or all of them if
+ * `all` is NULL. */
+void beats_put_results(struct hs_field_buffer *fields, struct hs_beats *all);
+/* Restarts the check's TTL, if it has one. */
+void beats_touch(struct hs_registry *r, struct hs_beat *b);
+/* Restarts the TTLs of these checks. Also restarts the times until deregistration, of these checks
+ * and of all checks of the instance, which may be NULL. */
+void beats_restart(struct hs_registry *r, const char *instance_id, struct hs_fields checks);
+/* Lower for an instance that has been critical for longer. INT64_MAX if it is not critical. */
+int64_t beats_eviction_rank(struct hs_beats *all, struct hs_fields instance);
+
+/* ---- conflicts.c: the caller holds the lock ---- */
+
+/* The scratch buffer has valid configured sections. Appends what can stay of the registered
+ * sections, and logs what cannot. */
+void conflicts_put_registered(struct hs_registry *r);
+
+/* ---- registry_text.c: pure ---- */
+
+#define REGISTRY_TEXT_SIZE(fields_n) (3 * (fields_n) + 64) /* with the first and the last line */
+
+bool registry_text_needs_format_2(struct hs_fields f);
+size_t registry_text_write(struct hs_fields f, char *text);
+/* A NUL follows the n bytes. Returns NULL, or what is wrong at *line. Overwrites *c. */
+const char *registry_text_read(const char *text, size_t n, struct hs_field_buffer *b,
+                               struct composition *c, uint32_t *line);
+
+/* ---- reports_text.c: pure ---- */
+
+enum {
+    REPORTS_LINE_SIZE = 64,
+    REPORTS_TEXT_SIZE = (HS_CHECKS_MAX + 1) * REPORTS_LINE_SIZE + HS_DRAIN_REASON_SIZE,
+};
+
+size_t reports_text_write(const struct hs_beats *all, const char *drain_reason, struct hs_now now,
+                          char text[REPORTS_TEXT_SIZE]);
+/* Reads what it can of a text that ends with a NUL. False if the text is damaged. */
+bool reports_text_read(const char *text, struct hs_now now, struct hs_beats *all,
+                       char drain_reason[HS_DRAIN_REASON_SIZE]);
+
+#endif

@@ -1,0 +1,87 @@
+/* reports.c - what results do to the registry: reports, expired TTLs and lasting failures. */
+#include "registry_int.h"
+
+void hs_registry_note_failure(struct hs_registry *r, uint64_t target, int64_t failing_at)
+{
+    hs_lock_take(r->lock);
+    struct hs_beat *b = beats_find_target(&r->beats, target);
+    if (b != NULL)
+        b->failing_at = failing_at;
+    hs_lock_release(r->lock);
+}
+
+bool hs_registry_reap(struct hs_registry *r, const char *id, uint64_t target, int64_t *failing_at)
+{
+    hs_lock_take(r->lock);
+    const struct hs_beat *b = beats_find_target(&r->beats, target);
+    bool is_renewed = b != NULL && b->registered_at > *failing_at;
+    *failing_at = is_renewed ? b->registered_at : hs_clock().mono.ms;
+    bool removes =
+        b != NULL && !is_renewed && beats_is_failing(b) && registry_deregister(r, id).why == NULL;
+    hs_lock_release(r->lock);
+    return removes;
+}
+
+/* ---- TTL checks ---- */
+
+/* Older versions read the result from the file of registrations, so both files get it. */
+static struct hs_registry_change set_result(struct hs_registry *r, struct hs_beat *b,
+                                            uint16_t result)
+{
+    HS_ASSERT(result <= HS_CHECK_STATUS_MAX);
+    if (b->result == result)
+        return (struct hs_registry_change){.number = r->changes_n};
+    b->result = result;
+    return registry_changed(r, r->registered.n > 0, true);
+}
+
+struct hs_registry_change hs_registry_report(struct hs_registry *r, const char *check_id,
+                                             uint16_t result)
+{
+    hs_lock_take(r->lock);
+    struct hs_beat *b = hs_beats_find(&r->beats, check_id);
+    struct hs_registry_change change =
+        registry_refusal(b == NULL ? NO_CHECK : "this check has no TTL", b == NULL);
+    if (b != NULL && b->ttl_ms != 0) {
+        beats_touch(r, b);
+        change = set_result(r, b, result);
+    }
+    hs_lock_release(r->lock);
+    return change;
+}
+
+int64_t hs_registry_expire(struct hs_registry *r, uint64_t target, int64_t now)
+{
+    int64_t at = INT64_MAX;
+    hs_lock_take(r->lock);
+    struct hs_beat *b = beats_find_target(&r->beats, target);
+    if (b != NULL && now - b->at >= b->ttl_ms)
+        set_result(r, b, HS_CHECK_EXPIRED);
+    else if (b != NULL)
+        at = b->at + b->ttl_ms;
+    hs_lock_release(r->lock);
+    return at;
+}
+
+/* ---- the reason of a drain ---- */
+
+void hs_registry_explain_drain(struct hs_registry *r, const char *reason)
+{
+    char text[HS_DRAIN_REASON_SIZE];
+    snprintf(text, sizeof(text), "%s", reason);
+    hs_make_printable(text);
+    hs_lock_take(r->lock);
+    if (strcmp(r->drain_reason, text) != 0) {
+        memcpy(r->drain_reason, text, sizeof(text));
+        registry_changed(r, false, true);
+    }
+    hs_lock_release(r->lock);
+}
+
+const char *hs_registry_drain_reason(struct hs_registry *r, char reason[HS_DRAIN_REASON_SIZE])
+{
+    hs_lock_take(r->lock);
+    memcpy(reason, r->drain_reason, HS_DRAIN_REASON_SIZE);
+    hs_lock_release(r->lock);
+    return reason;
+}
