@@ -20,10 +20,10 @@ from typing import Any, Dict, Iterator, List, Optional
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build"))
-sys.path.append(str(ROOT / "tests" / "dashboard"))
+sys.path.append(str(ROOT / "tests"))
 # After the path that they are found on.
+from lib.page_case import Browser, Node, free_port, until  # type: ignore  # noqa: E402
 from page_fleet import fleet  # noqa: E402
-from cluster import Browser, Node, free_port, until  # type: ignore  # noqa: E402
 
 PEERS, SMALL, PAGES = 5000, 1000, 10
 WARMUP_S, MEASURED_S = 8, 6

@@ -9,8 +9,8 @@ import subprocess
 import time
 from typing import Any, Dict, Iterator, List
 
-from cluster import Browser, Node, free_port  # type: ignore
 from lib import BENCH  # type: ignore
+from lib.page_case import Browser, Node, free_port  # type: ignore
 
 MEMBERS, INSTANCES, TAGS, CHANGES = 16000, 16, 3, 100
 PHASE_S, SETTLE_S = 8, 1.5

@@ -43,14 +43,14 @@ def build_hosts() -> None:
     switch.attach(HERE4, HERE6)
 
 
-class Node(lib.Server):
+class BenchNode(lib.Server):
     """A fresh node on the other host, or on this host's loopback."""
     next_port = 7000
     start_s = 30
 
     def __init__(self, program: str, options: tuple[object, ...], is_local: bool) -> None:
-        super().__init__(os.path.basename(program), port=Node.next_port)
-        Node.next_port += 10
+        super().__init__(os.path.basename(program), port=BenchNode.next_port)
+        BenchNode.next_port += 10
         self.host, self.inside = ("127.0.0.1", []) if is_local else (THERE4, there)
         self.target = f"{'localhost' if is_local else NAME4}:{self.port}"
         self.args = [program, "--port", self.port, "--dir", self.dir, "--cluster-enabled", "yes",
@@ -63,13 +63,13 @@ class Node(lib.Server):
         return int(fields[f"cluster_{name}"])
 
 
-class Case(lib.Case):
+class BenchCase(lib.Case):
     @classmethod
     def setUpClass(cls) -> None:
         build_hosts()
 
-    def node(self, program: str, *options: object, is_local: bool = False) -> Node:
-        return self.keep(Node(program, options, is_local)).start()
+    def node(self, program: str, *options: object, is_local: bool = False) -> BenchNode:
+        return self.keep(BenchNode(program, options, is_local)).start()
 
     def start(self, target: str, *options: object, **env: str) -> "subprocess.Popen[str]":
         return self.spawn("env", "--default-signal", lib.BENCH, "--target", target, *BRIEF,
@@ -91,6 +91,6 @@ class Case(lib.Case):
         self.assertGreater(figures["target_cpu_s"], 0, text)
         return figures
 
-    def assert_fresh(self, node: Node) -> None:
+    def assert_fresh(self, node: BenchNode) -> None:
         self.assertEqual([node.info(name) for name in ("known_nodes", "slots_assigned",
                                                        "current_epoch")], [1, 0, 0])

@@ -12,7 +12,7 @@ from lib import certs
 FAULTS = ("lost", "duplicated", "out_of_order", "clients_failed")
 
 
-class Broadcast(hosts.Case):
+class Broadcast(hosts.BenchCase):
     def cluster(self, programs, *options):
         nodes = [self.node(program, *options) for program in programs]
         for i, node in enumerate(nodes):

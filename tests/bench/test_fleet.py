@@ -6,13 +6,13 @@ import subprocess
 import xml.etree.ElementTree as tree
 
 import lib
-from hosts import BUILD, HEARSAYD, THERE4, Case, until
+from hosts import BUILD, HEARSAYD, THERE4, BenchCase, until
 
 FLEET = ("--fleet", "test", "--cluster-node-timeout", 2000)
 CHURN = ("--mode", "fleet", "--peers", 200, "--churn", 100, "--warmup", 0, "--duration", "2s")
 
 
-class Fleet(Case):
+class Fleet(BenchCase):
     def key(self):
         path = self.directory() / "key"
         path.touch(mode=0o600)

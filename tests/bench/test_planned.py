@@ -9,12 +9,12 @@ import signal
 import time
 
 import lib
-from hosts import HEARSAYD, Case, until
+from hosts import HEARSAYD, BenchCase, until
 
 RUN = ("--warmup", 0, "--duration", "10s")
 
 
-class Planned(Case):
+class Planned(BenchCase):
     def begin(self, node, *options):
         path = self.directory() / "json"
         return self.start(node.target, *RUN, *options, "--json", path), path

@@ -5,12 +5,12 @@ import signal
 import time
 
 import lib
-from hosts import HEARSAYD, Case, until
+from hosts import HEARSAYD, BenchCase, until
 
 FLEET = ("--fleet", "test", "--cluster-node-timeout", 8000, "--dns-port", "{next}")
 
 
-class Ramp(Case):
+class Ramp(BenchCase):
     def begin(self, *options):
         node, path = self.node(HEARSAYD, *FLEET, is_local=True), self.directory() / "json"
         bench = self.start(node.target, "--mode", "fleet", "--json", path, *options)

@@ -3,10 +3,10 @@
 import signal
 
 import lib
-from hosts import HEARSAYD, REDIS, THERE4, Case, until
+from hosts import HEARSAYD, REDIS, THERE4, BenchCase, until
 
 
-class Refusals(Case):
+class Refusals(BenchCase):
     def refused(self, node, text, *options):
         def state():
             return node.call("CLUSTER", "MYID"), node.info("known_nodes"), node.info("slots_ok")

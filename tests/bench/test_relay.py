@@ -9,7 +9,7 @@ import subprocess
 import threading
 
 import lib
-from hosts import BUILD, HEARSAYD, Case
+from hosts import BUILD, HEARSAYD, BenchCase
 
 FLEET = ("--fleet", "test", "--cluster-node-timeout", 2000)
 RELAY = ("--mode", "fleet", "--rate", 500, "--duration", "1s")
@@ -53,7 +53,7 @@ class Tamperer(socketserver.ThreadingTCPServer):
             member.shutdown(socket.SHUT_RDWR)
 
 
-class Relay(Case):
+class Relay(BenchCase):
     def test_every_message_reaches_every_child_with_a_key_while_members_change(self):
         key = self.directory() / "key"
         key.touch(mode=0o600)

@@ -4,13 +4,13 @@ import signal
 import socket
 
 import lib
-from hosts import HEARSAYD, HERE4, NAME4, NAME6, REDIS, Case, sh, there, until
+from hosts import HEARSAYD, HERE4, NAME4, NAME6, REDIS, BenchCase, sh, there, until
 from lib.certs import Authority
 
 FLOOD = ("--mode", "flood")
 
 
-class Remote(Case):
+class Remote(BenchCase):
     def test_one_node_is_measured_over_ipv4_and_then_over_ipv6(self):
         for program in (HEARSAYD, REDIS):
             node = self.node(program)

@@ -9,13 +9,12 @@ import tempfile
 import unittest
 import unittest.mock
 
+import bench
+import bench_table
 import lib
+from bench_runs import Server
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "bench/scripts"))
-import bench  # noqa: E402
-import bench_table  # noqa: E402
-from bench_runs import Server  # noqa: E402
 
 
 def runs(name, *values):

@@ -4,17 +4,12 @@ Run by `tools/dev clients`; HS_NODE_MODULES is a directory where npm installed b
 
 import json
 import os
-import pathlib
 import subprocess
-import sys
 import threading
 
 import lib
-
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "interop"))
-import harness  # noqa: E402
-from harness import CALM_MS, Case, Cluster  # noqa: E402
+from lib.interop import harness
+from lib.interop.harness import CALM_MS, Cluster, InteropCase
 
 ANSWER_S = 60
 
@@ -50,7 +45,7 @@ class NodeClient:
         self.process.stdout.close()
 
 
-class NodeClients(Case):
+class NodeClients(InteropCase):
     """hearsay owns the lower half of the slots, a Redis the upper one."""
 
     @classmethod

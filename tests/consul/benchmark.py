@@ -13,8 +13,8 @@ import statistics
 import time
 
 import lib
+from lib.discovery_case import HEARSAYD, HTTP_PORT, PORT, WEB_PORT, metric
 from real_consul import RealCase, host
-from discovery_case import HEARSAYD, HTTP_PORT, PORT, WEB_PORT, metric
 
 ROUNDS = int(os.environ.get("HS_ROUNDS", "3"))
 INSTANCES, CHANGES, REPLIES, WAITERS, IDLE_S = 100, 15, 200, 4000, 3

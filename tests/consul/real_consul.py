@@ -1,13 +1,11 @@
 """Consul's own agents, beside the members of tests/discovery."""
 import json
-import pathlib
 import re
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "discovery"))
-from consul_case import Api, ConsulCase  # noqa: E402
-from discovery_case import ROOT, answers, get, host, hosts  # noqa: E402
+from lib import ROOT
+from lib.consul_case import Api, ConsulCase
+from lib.discovery_case import answers, get, host, hosts
 
 __all__ = ["ROOT", "Api", "RealCase", "answers", "blocks", "get", "host", "hosts"]
 

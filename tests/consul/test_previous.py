@@ -4,8 +4,8 @@
 import os
 
 import lib
+from lib.discovery_case import PORT, instances
 from real_consul import RealCase, host
-from discovery_case import PORT, instances
 
 
 class Previous(RealCase):

@@ -42,7 +42,7 @@ def encode(value):
     return b"$%d\r\n%s\r\n" % (len(data), data)
 
 
-class Node(lib.Server):
+class CtlNode(lib.Server):
     def __init__(self, program, host, options):
         super().__init__(os.path.basename(program))
         self.host, self.address = host, f"{host}:{self.port}"
@@ -51,9 +51,9 @@ class Node(lib.Server):
                      "--cluster-node-timeout", 3000, *options]
 
 
-class Case(lib.Case):
+class CtlCase(lib.Case):
     def node(self, *options, host="127.0.0.1", program=lib.HEARSAYD):
-        return self.keep(Node(program, host, options)).start()
+        return self.keep(CtlNode(program, host, options)).start()
 
     def redis(self):
         return self.node("--save", "", "--repl-diskless-sync-delay", 0, program=lib.REDIS)

@@ -4,10 +4,10 @@ import collections
 import os
 
 import lib
-from rig import Case, ctl, free_port, report, until
+from rig import CtlCase, ctl, free_port, report, until
 
 
-class Create(Case):
+class Create(CtlCase):
     def create(self, nodes, *options):
         return ctl(nodes[0].port, "create", "--nodes", len(nodes), *options)
 
@@ -95,7 +95,7 @@ class Create(Case):
         self.expect(self.create([first] * 2, "--yes"), 2, "cluster-announce-port")
 
 
-class Switchover(Case):
+class Switchover(CtlCase):
     def test_hearsayd_nodes_need_no_guard(self):
         nodes = {n.address: n for n in self.joined(3)}
         port = next(iter(nodes.values())).port

@@ -3,10 +3,10 @@
 import subprocess
 
 import lib
-from rig import Case, ctl, free_port, report, until
+from rig import CtlCase, ctl, free_port, report, until
 
 
-class Guards(Case):
+class Guards(CtlCase):
     def servers(self):
         servers = [self.redis() for _ in range(6)]
         subprocess.run(["redis-cli", "--cluster", "create", *(s.address for s in servers),

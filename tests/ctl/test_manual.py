@@ -4,7 +4,7 @@ import re
 import subprocess
 
 import lib
-from rig import BUILD, ROOT, Case, report
+from rig import BUILD, ROOT, CtlCase, report
 
 
 def run(*words):
@@ -12,7 +12,7 @@ def run(*words):
                           timeout=120)
 
 
-class Manual(Case):
+class Manual(CtlCase):
     def test_help_describes_each_command_with_only_its_options(self):
         section = run(BUILD / "hearsayctl", "help").stdout.split("Commands:")[1].split("\n\n")[0]
         for name in set(re.findall(r"(?m)^  (\w+)", section)) - {"help"}:

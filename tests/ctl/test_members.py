@@ -2,14 +2,11 @@
 # test: group=waiting load=25 jobs=quick,asan
 """Tags, a cluster without slots, and leaving a cluster, with real hearsayd processes."""
 import subprocess
-import sys
 
 import lib
+from lib.interop import harness
+from lib.interop import process
 from rig import command, ctl, report
-
-sys.path.append(str(lib.ROOT / "tests/interop"))
-import harness  # noqa: E402  (after the path it is found on)
-import process  # noqa: E402
 
 WAIT_S = 60
 
@@ -23,7 +20,7 @@ def event_names(node):
     return [line.split()[1] for line in node.call("HEARSAY", "EVENTS", "LAST", 4096).splitlines()]
 
 
-class Members(harness.Case):
+class Members(harness.InteropCase):
     def node(self, conf=None):
         node = process.Hearsay(f"n{len(self.owned_nodes)}", harness.CALM_MS, conf)
         self.owned_nodes.append(node)

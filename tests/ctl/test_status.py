@@ -7,7 +7,7 @@ import socket
 import subprocess
 
 import lib
-from rig import ENV, Case, command, ctl, encode, free_port, report, until
+from rig import ENV, CtlCase, command, ctl, encode, free_port, report, until
 
 
 def row(i, slots, master="", state="ok", zone=""):
@@ -19,7 +19,7 @@ def view(nodes, state="ok", **more):
     return encode({"state": state, "nodes": nodes, **more})
 
 
-class Status(Case):
+class Status(CtlCase):
     def test_a_crash_shows_in_status_why_and_events(self):
         nodes = self.joined(6)
         port = nodes[0].port
@@ -99,7 +99,7 @@ class Status(Case):
             os.close(theirs)
 
 
-class Connections(Case):
+class Connections(CtlCase):
     def test_passwords_users_and_unix_sockets(self):
         path = self.directory() / "socket"
         port = self.node("--requirepass", "secret", "--unixsocket", path).port

@@ -13,8 +13,8 @@ import threading
 import time
 
 import lib
-from daemon import HEARSAYD
-from fleet_case import CTL, FleetCase, events, join, my_id, states
+from lib.daemon import HEARSAYD
+from lib.fleet_case import CTL, FleetCase, events, join, my_id, states
 
 OLD = sys.argv.pop(1)
 SIZE = 8

@@ -8,7 +8,7 @@ import unittest
 import urllib.request
 
 import lib
-from daemon import MEET_S, Node, free_port, has_io_uring, meet, refuse_io_uring, run
+from lib.daemon import MEET_S, Node, free_port, has_io_uring, meet, refuse_io_uring, run
 
 
 def refusing(error):

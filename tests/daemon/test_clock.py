@@ -7,9 +7,9 @@ equal, and the times it shows and saves stay times."""
 import time
 import unittest
 
-import daemon
 import lib
-from daemon import Node, Preload
+from lib import daemon
+from lib.daemon import Node, Preload
 
 TIMEOUT_S = 2  # a link is made anew when its peer is late by half of it
 YEAR_S = 365 * 86400

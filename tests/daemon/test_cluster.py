@@ -3,7 +3,7 @@
 """Three nodes find each other, agree, stop, and find each other again."""
 
 import lib
-from daemon import Node, meet
+from lib.daemon import Node, meet
 
 AGREE_S = 30
 

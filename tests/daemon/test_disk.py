@@ -6,8 +6,8 @@ import os
 import pathlib
 
 import lib
-from daemon import WALL, Node, StoppedThread, with_mounts
-from fleet_case import FleetCase, join, my_id, states
+from lib.daemon import WALL, Node, StoppedThread, with_mounts
+from lib.fleet_case import FleetCase, join, my_id, states
 
 MOUNT = 'mount -t tmpfs -o size=64k none "$1"'
 

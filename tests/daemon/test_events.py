@@ -12,8 +12,8 @@ import subprocess
 import time
 
 import lib
-from daemon import HEARSAYD, Node, free_port, meet, run, with_mounts
 from lib import resp
+from lib.daemon import HEARSAYD, Node, free_port, meet, run, with_mounts
 
 MOUNT = 'mount -t tmpfs -o size=64k none "$1"'
 WAIT_S = 30

@@ -10,7 +10,7 @@ import subprocess
 import unittest
 
 import lib
-from daemon import HEARSAYD, Node
+from lib.daemon import HEARSAYD, Node
 
 PEERS = 1000
 

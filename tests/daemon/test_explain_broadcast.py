@@ -5,7 +5,7 @@ import re
 import subprocess
 
 import lib
-from daemon import Node
+from lib.daemon import Node
 
 PAYLOAD, RATE, SECONDS = 16384, 5, 10  # the simulator's `flood` has this payload
 

@@ -8,8 +8,8 @@ import socket
 import time
 
 import lib
-from daemon import HEARSAYD, free_port, run
-from fleet_case import FleetCase, ctl, events, join, members, my_id, states
+from lib.daemon import HEARSAYD, free_port, run
+from lib.fleet_case import FleetCase, ctl, events, join, members, my_id, states
 
 FLEET = ("--fleet", "prod")
 

@@ -9,8 +9,8 @@ import subprocess
 import tempfile
 
 import lib
-from daemon import Node
 from lib import resp
+from lib.daemon import Node
 
 DOCS = os.path.join(os.path.dirname(__file__), "../../docs/reference/files.md")
 

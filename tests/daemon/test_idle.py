@@ -11,7 +11,7 @@ import time
 import unittest
 
 import lib
-from daemon import Node, meet, refuse_no_iowait
+from lib.daemon import Node, meet, refuse_no_iowait
 
 NODES = 4
 WATCHED_S = 5

@@ -11,8 +11,8 @@ import subprocess
 import tempfile
 import unittest
 
-import daemon
 import lib
+from lib import daemon
 
 BUILD = str(lib.BUILD)
 

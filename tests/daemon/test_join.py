@@ -9,7 +9,7 @@ import socket
 import threading
 
 import lib
-from daemon import Node, free_port, meet
+from lib.daemon import Node, free_port, meet
 
 JOIN_S = 60
 CALM = ("--cluster-node-timeout", "12000")  # so long may a busy machine hold up a handshake

@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 
 import lib
-from daemon import HEARSAYD, Node, free_port
+from lib.daemon import HEARSAYD, Node, free_port
 from test_join import CALM, JOIN_S, Redis, members
 
 WATCHER = ("--cluster-watch-only", "yes", *CALM)

@@ -13,7 +13,7 @@ import threading
 import time
 
 import lib
-from daemon import HEARSAYD, STOP_S, Node, run, with_mounts
+from lib.daemon import HEARSAYD, STOP_S, Node, run, with_mounts
 
 
 def read(path):

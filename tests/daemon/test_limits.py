@@ -12,10 +12,10 @@ import socket
 import time
 import unittest
 
-import daemon
 import lib
-from daemon import Node, with_limit
+from lib import daemon
 from lib import resp
+from lib.daemon import Node, with_limit
 
 PATIENCE_S = 30
 ENOUGH_MB = 576  # of address space for two reactors; they need between 528 and 544 MB

@@ -5,7 +5,7 @@ import socket
 import subprocess
 
 import lib
-from daemon import Node, free_port, meet, run
+from lib.daemon import Node, free_port, meet, run
 
 SCOPED = "fe80::1%lo"
 

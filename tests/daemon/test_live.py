@@ -7,8 +7,8 @@ import socket
 import time
 
 import lib
-from daemon import Node
 from lib import resp
+from lib.daemon import Node
 
 PATIENCE_S = 30
 

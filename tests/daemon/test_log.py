@@ -7,7 +7,7 @@ import os
 import re
 
 import lib
-from daemon import Node, free_port, meet
+from lib.daemon import Node, free_port, meet
 
 PAIR = re.compile(r'([a-z_]+)=("(?:[^"\\]|\\.)*"|\S+)(?: |$)')
 

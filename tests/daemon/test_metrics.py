@@ -9,9 +9,9 @@ import socket
 import time
 
 import lib
-from daemon import HEARSAYD, Node, StoppedThread, free_port, run
 from lib import own_network
-from exposition import Page
+from lib.daemon import HEARSAYD, Node, StoppedThread, free_port, run
+from lib.exposition import MetricsPage
 
 DOCS = os.path.join(os.path.dirname(__file__), "../../docs/reference/metrics.md")
 
@@ -42,7 +42,7 @@ class Metrics(lib.Case):
         self.assertEqual(status, 200)
         self.assertEqual(answer.headers["Content-Type"],
                          "text/plain; version=0.0.4; charset=utf-8")
-        return Page(body)
+        return MetricsPage(body)
 
     def ready(self):
         status, body, _ = self.get("/readyz")

@@ -10,7 +10,7 @@ import subprocess
 import tempfile
 
 import lib
-from fleet_case import CTL, FleetCase, ctl, events, join, my_id, states
+from lib.fleet_case import CTL, FleetCase, ctl, events, join, my_id, states
 
 NAMED = ("--cluster-name", "one")
 

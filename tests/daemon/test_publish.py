@@ -5,7 +5,7 @@
 import time
 
 import lib
-from daemon import Node
+from lib.daemon import Node
 
 CLIENTS, MESSAGES, ROUNDS = 256, 64, 5
 

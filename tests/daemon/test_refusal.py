@@ -4,7 +4,7 @@
 import socket
 
 import lib
-from daemon import Node
+from lib.daemon import Node
 
 SIZE = 64 << 20
 

@@ -9,9 +9,9 @@ import subprocess
 import tempfile
 
 import lib
-from daemon import HEARSAYD, run
-from fleet_case import CTL, FleetCase, ctl, join, members, my_id
 from lib import free_port
+from lib.daemon import HEARSAYD, run
+from lib.fleet_case import CTL, FleetCase, ctl, join, members, my_id
 
 
 class Files(FleetCase):

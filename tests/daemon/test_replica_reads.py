@@ -10,7 +10,7 @@ import threading
 from redis.cluster import RedisCluster
 
 import lib
-from daemon import Node, free_port, meet
+from lib.daemon import Node, free_port, meet
 
 PROGRAM = pathlib.Path(__file__).resolve().parents[2] / "docs/guides/sidecar/store.py"
 MASTERS, NODES, SWITCHED = 24, 72, 8

@@ -12,9 +12,9 @@ import signal
 import tempfile
 import unittest
 
-import daemon
 import lib
-from daemon import Node
+from lib import daemon
+from lib.daemon import Node
 
 LANDLOCK_CREATE_RULESET, VERSION_ONLY = 444, 1
 

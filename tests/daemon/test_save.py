@@ -9,9 +9,9 @@ import os
 import signal
 import unittest
 
-import daemon
 import lib
-from daemon import Node, Preload
+from lib import daemon
+from lib.daemon import Node, Preload
 
 PATIENCE_S = 30
 STEPS = ("open", "write", "fsync", "rename", "open of the directory", "fsync of the directory")

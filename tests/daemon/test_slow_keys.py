@@ -8,8 +8,8 @@ import subprocess
 import threading
 
 import lib
-from daemon import START_S, Node, free_port
 from lib import resp
+from lib.daemon import START_S, Node, free_port
 
 
 class SlowKeys(lib.Case):

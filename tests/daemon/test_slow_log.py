@@ -10,7 +10,7 @@ import signal
 import unittest
 
 import lib
-from daemon import HEARSAYD, Node, Preload, run
+from lib.daemon import HEARSAYD, Node, Preload, run
 
 PATIENCE_S = 60
 MANY = 300  # with LONG more than terminal and queue hold together

@@ -10,8 +10,8 @@ import time
 import unittest
 
 import lib
-from daemon import Node, StoppedThread, meet
 from lib import resp
+from lib.daemon import Node, StoppedThread, meet
 
 TIMEOUT_S = 2  # a link is made anew when its peer is late by half of it
 STILL_S = 2.5 * TIMEOUT_S

@@ -13,7 +13,7 @@ import threading
 import unittest
 
 import lib
-from daemon import HEARSAYD, START_S, Node, free_port, limit_files, refuse_io_uring, run
+from lib.daemon import HEARSAYD, START_S, Node, free_port, limit_files, refuse_io_uring, run
 
 ID = "a" * 40
 SHARD = "b" * 40

@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 import lib
-from daemon import Node, free_port, meet
+from lib.daemon import Node, free_port, meet
 
 PROGRAM = pathlib.Path(__file__).resolve().parents[2] / "docs/guides/sidecar/store.py"
 PATIENCE_S = 120

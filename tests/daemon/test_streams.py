@@ -9,7 +9,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import lib
-from daemon import Node
+from lib.daemon import Node
 from lib.resp import encode
 
 PATIENCE_S = 90
@@ -40,7 +40,7 @@ class Subscriber(threading.Thread):
                     self.missed.append((event[1].decode(), int(event[2])))
 
 
-class Case(lib.Case):
+class StreamsCase(lib.Case):
     patience_s = PATIENCE_S
 
     def node(self, *args):
@@ -58,7 +58,7 @@ class Case(lib.Case):
             self.assertEqual(sock.recv(100)[:1], b":")
 
 
-class Guarantee(Case):
+class Guarantee(StreamsCase):
     def setUp(self):
         self.nodes = [self.node("--reactors", n) for n in (1, 2, 1)]
         bus = re.search(r"@(\d+)", self.nodes[0].call("CLUSTER", "NODES"))[1]
@@ -101,7 +101,7 @@ class Guarantee(Case):
         self.assertEqual(self.subscribers[1].missed, [(self.nodes[0].call("CLUSTER", "MYID"), 10)])
 
 
-class ClientMemory(Case):
+class ClientMemory(StreamsCase):
     def test_an_oversized_argument_is_refused_from_its_length(self):
         node = self.node()
         node.call("CONFIG", "SET", "client-query-buffer-limit", "1mb", "maxmemory-clients", "5%")

@@ -12,7 +12,7 @@ import sys
 from typing import Dict, Iterator, List
 
 import lib
-from cluster import Browser, Node
+from lib.page_case import Browser, Node
 
 URL = "http://127.0.0.1:9379/"
 # The role of a host: how many there are, and their services with port and tags.

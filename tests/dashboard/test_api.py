@@ -13,7 +13,7 @@ import unittest
 from typing import Any, Dict, List, Optional, Tuple
 
 import lib
-from cluster import Cluster, Node, free_port, until
+from lib.page_case import Node, PageCluster, free_port, until
 
 ODD = b"b\xff`/\xe2\x80\xae-\xc3"  # as odd as a name may be
 
@@ -80,7 +80,7 @@ class Api(unittest.TestCase):
         return stream
 
     def test_the_view_is_that_of_cluster_nodes(self) -> None:
-        cluster = Cluster(["a", "b", "c"], 2)
+        cluster = PageCluster(["a", "b", "c"], 2)
         self.addCleanup(cluster.close)
         view = json.loads(self.get("/api/cluster", cluster.http)[1])
         lines = [line.split() for line in cluster.nodes[-1].call("CLUSTER", "NODES").splitlines()]

@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 
 import lib
-from cluster import PageTest
+from lib.page_case import PageTest
 
 
 class Film(PageTest):

@@ -10,7 +10,7 @@ import urllib.error
 import urllib.request
 
 import lib
-from cluster import Node, PageTest, free_port, until
+from lib.page_case import Node, PageTest, free_port, until
 
 ROWS = "[...byId('member-rows').rows].map((row) => row.cells[0].textContent).join()"
 CARDS = "[...byId('service-list').children].map((card) => card.textContent).join()"

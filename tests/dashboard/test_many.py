@@ -6,7 +6,7 @@ import signal
 import subprocess
 
 import lib
-from cluster import Node, PageTest, free_port, until
+from lib.page_case import Node, PageTest, free_port, until
 
 PEERS = 5000
 HEAP_MB = 60

@@ -5,7 +5,7 @@
 import time
 
 import lib
-from cluster import Cluster, Node, PageTest, free_port, until
+from lib.page_case import Node, PageCluster, PageTest, free_port, until
 
 TILES = "document.querySelectorAll('.tile').length"
 
@@ -16,9 +16,9 @@ def text(of: str) -> str:
 
 
 class Page(PageTest):
-    def cluster(self, *how: object) -> Cluster:
+    def cluster(self, *how: object) -> PageCluster:
         """Three shards of two nodes; the page is zeta's, a replica."""
-        cluster = Cluster(["alpha", "beta", "gamma", "delta", "epsilon", "zeta"], 3, *how)
+        cluster = PageCluster(["alpha", "beta", "gamma", "delta", "epsilon", "zeta"], 3, *how)
         self.addCleanup(cluster.close)
         return cluster
 
@@ -56,7 +56,7 @@ class Page(PageTest):
         self.assertEqual(browser.errors + colleague.errors, [])
 
     def test_a_guard_is_no_empty_shard(self) -> None:
-        cluster = Cluster(["alpha", "beta"], 2)
+        cluster = PageCluster(["alpha", "beta"], 2)
         self.addCleanup(cluster.close)
         http = free_port()
         guard = Node("--guard", "observe", "--metrics-port", http, "--join",
@@ -94,7 +94,7 @@ class Page(PageTest):
         self.assertEqual(browser.errors, [])
 
     def test_a_cluster_with_slots_has_a_view_of_each_service_and_commands_that_work(self) -> None:
-        cluster = Cluster(["alpha", "beta"], 2, "--service", "web", 80, "none")
+        cluster = PageCluster(["alpha", "beta"], 2, "--service", "web", 80, "none")
         self.addCleanup(cluster.close)
         browser = self.browse(cluster.url())
         browser.until(f"{TILES} === 2 && ({text('#services')}).includes('2 of 2 passing')")

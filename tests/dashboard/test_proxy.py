@@ -7,7 +7,7 @@ import socket
 import unittest
 
 import lib
-from cluster import Node, free_port
+from lib.page_case import Node, free_port
 
 PATHS = ("/", "/page.js", "/api/cluster", "/metrics", "/healthz")
 # What nginx adds in its usual configuration.

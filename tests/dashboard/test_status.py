@@ -3,15 +3,14 @@
 """Dashboard, API, WHY and metrics of a node that monitors real servers, while those fail."""
 
 import json
-import os
 import re
 import signal
 import urllib.error
 import urllib.request
 
 import lib
-from cluster import HERE, SLOTS, Node, PageTest, free_port, until
-from exposition import Page
+from lib.exposition import MetricsPage
+from lib.page_case import SLOTS, Node, PageTest, free_port, until
 
 HEADLINE = "byId('verdict').className + ' ' + byId('verdict-text').textContent"
 CHAIN = "byId('last').innerText.replaceAll('\\n', ' ')"
@@ -73,7 +72,7 @@ class Status(PageTest):
                 return error.code, error.read()
 
     def metrics(self):
-        return Page(self.get("/metrics")[1])
+        return MetricsPage(self.get("/metrics")[1])
 
     def why(self, server):
         reply = self.nodes[0].call("HEARSAY", "WHY", server.address)
@@ -87,7 +86,7 @@ class Status(PageTest):
         self.assertEqual((self.get("/readyz")[0], self.why(old)["state"]), (200, "ok"))
         self.assertNotRegex(self.nodes[0].call("HEARSAY", "EVENTS", "LAST"), "state|node |link")
         self.assertRegex(browser.run("document.body.innerText"), r"(?s)hearsay \d.*\d\d:\d\d:\d\d")
-        with open(os.path.join(HERE, "../../docs/reference/metrics.md"), encoding="utf-8") as f:
+        with open(lib.ROOT / "docs/reference/metrics.md", encoding="utf-8") as f:
             documented = set(re.findall(r"^\| `(hearsay_monitor_\w+)`", f.read(), re.MULTILINE))
         page = self.metrics()
         self.assertEqual({n for n in page.types if n.startswith("hearsay_monitor_")}, documented)

@@ -4,16 +4,14 @@ of that file. Only paths are replaced. No container engine takes part."""
 import ipaddress
 import pathlib
 import subprocess
-import sys
 import tempfile
 
 import yaml
 
 import lib
+from lib.discovery_case import HEARSAYD, DiscoveryCase, dig
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/discovery"))
-from discovery_case import HEARSAYD, DiscoveryCase, dig  # noqa: E402
 
 EXAMPLE = ROOT / "deploy/compose"
 

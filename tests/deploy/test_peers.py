@@ -6,15 +6,13 @@ import os
 import pathlib
 import random
 import subprocess
-import sys
 import tempfile
 
 import lib
+from lib.daemon import Node
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SCRIPTS = ROOT / "deploy/kubernetes"
-sys.path.insert(0, str(ROOT / "tests/daemon"))
-from daemon import Node  # noqa: E402  (after the path it is found on)
 
 NODES, AGREE_S = 3, 40
 # The cluster's name service: getent, but from a file that the test writes.

@@ -12,20 +12,17 @@ import signal
 import socket
 import ssl
 import subprocess
-import sys
 import time
 import unittest
 
 import seccomp
 
 import lib
+from lib.consul_case import CONSUL_PORT, Api, ConsulCase
+from lib.daemon import has_io_uring
+from lib.discovery_case import (CTL, DNS_PORT, HEARSAYD, HTTP_PORT, PORT, WEB, WEB_PORT, answers,
+                                api, ctl, get, host, hosts, instances)
 from test_seccomp import PROFILE, ROOT, under
-
-sys.path.insert(0, str(ROOT / "tests/discovery"))
-from consul_case import CONSUL_PORT, Api, ConsulCase  # noqa: E402
-from discovery_case import (CTL, DNS_PORT, HEARSAYD, HTTP_PORT, PORT, WEB, WEB_PORT,  # noqa: E402
-                            answers, api, ctl, get, host, hosts, instances)
-from daemon import has_io_uring  # noqa: E402
 
 UNITS = ROOT / "deploy/systemd"
 

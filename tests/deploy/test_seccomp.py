@@ -7,17 +7,15 @@ import os
 import pathlib
 import signal
 import subprocess
-import sys
 import tempfile
 import urllib.request
 
 import seccomp
 
 import lib
+from lib.daemon import Node, free_port, meet
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/daemon"))
-from daemon import Node, free_port, meet  # noqa: E402  (after the path it is found on)
 
 PROFILE = json.loads((ROOT / "deploy/seccomp.json").read_text())
 FAIL_S = 60

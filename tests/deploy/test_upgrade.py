@@ -9,14 +9,12 @@ import gzip
 import pathlib
 import re
 import shutil
-import sys
 import time
 
 import lib
+from lib.daemon import Node
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path.append(str(TESTS / "daemon"))
-from daemon import Node  # noqa: E402
 
 FILES = TESTS / "golden/state-1.2.1"
 

@@ -11,9 +11,9 @@ import socket
 import struct
 import urllib.request
 
-from discovery_case import DNS_PORT, WEB_PORT
-from consul_case import CONSUL_PORT
-from daemon import Node
+from lib.consul_case import CONSUL_PORT
+from lib.daemon import Node
+from lib.discovery_case import DNS_PORT, WEB_PORT
 from lib.network import LossySwitch
 
 PERMANENT, FAR, WORKERS = (1, 2, 3, 4, 5, 6), (5, 6), (7, 8, 9, 10, 11, 12, 13)

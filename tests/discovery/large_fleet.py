@@ -2,8 +2,8 @@
 import socket
 import subprocess
 
-from consul_case import ConsulCase
 from lib import BENCH
+from lib.consul_case import ConsulCase
 
 
 class LargeFleetCase(ConsulCase):

@@ -13,9 +13,9 @@ import threading
 import time
 
 import lib
-from consul_case import CONSUL_PORT
-from discovery_case import HTTP_PORT, ctl_command
 from large_fleet import LargeFleetCase
+from lib.consul_case import CONSUL_PORT
+from lib.discovery_case import HTTP_PORT, ctl_command
 from lib.resp import encode
 
 PEERS = int(os.environ.get("HS_PEERS", "16000"))

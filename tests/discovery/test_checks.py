@@ -15,8 +15,8 @@ import unittest.mock
 import urllib.parse
 
 import lib
-from consul_case import ConsulCase
-from discovery_case import HEARSAYD, Page, host, instances
+from lib.consul_case import ConsulCase
+from lib.discovery_case import HEARSAYD, WebPage, host, instances
 
 UNTRUSTED = "the TLS handshake or the certificate check failed"
 NOT_SERVING = "the gRPC server does not report SERVING"
@@ -138,7 +138,7 @@ class Checks(ConsulCase):
 
     def test_https_trusts_the_bundle_and_the_directory_or_only_its_own_file(self):
         for port, name in enumerate(["bundled", "hashed.pem", "own"], 9001):
-            self.serve(port, Page, self.certified(name))
+            self.serve(port, WebPage, self.certified(name))
         subprocess.run(["openssl", "rehash", self.folder], capture_output=True, check=True)
         self.enterContext(unittest.mock.patch.dict(
             "os.environ", SSL_CERT_FILE=f"{self.folder}/bundled", SSL_CERT_DIR=str(self.folder)))
@@ -182,7 +182,7 @@ class Checks(ConsulCase):
     def test_only_failed_probes_deregister_and_they_need_no_member_list(self):
         probes = []
 
-        class Flapping(Page):
+        class Flapping(WebPage):
             def do_GET(self):
                 probes.append(self.path)
                 self.path = "/sick" if len(probes) in (2, 4, 6, 9, 14, 23, 40) else "/"
@@ -215,7 +215,7 @@ class Checks(ConsulCase):
     def test_a_silent_name_server_costs_one_thread_for_each_name(self):
         silent = self.enterContext(socket.socket(socket.AF_INET, socket.SOCK_DGRAM))
         silent.bind(("127.0.0.53", 53))
-        self.serve(9000, Page)
+        self.serve(9000, WebPage)
         for name, text in {"resolv.conf": "nameserver 127.0.0.53\noptions timeout:30 attempts:5\n",
                            "hosts": "127.0.0.1 own.test\n",
                            "nsswitch.conf": "hosts: files dns\n"}.items():

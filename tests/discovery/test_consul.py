@@ -7,8 +7,8 @@ import subprocess
 import time
 
 import lib
-from consul_case import CONSUL_PORT, Api, ConsulCase
-from discovery_case import HEARSAYD, answers, api, ctl, host, metric, status
+from lib.consul_case import CONSUL_PORT, Api, ConsulCase
+from lib.discovery_case import HEARSAYD, answers, api, ctl, host, metric, status
 
 UP, DOWN = "passing", "critical"
 LONG = {"TTL": "1h", "Status": "passing"}

@@ -8,8 +8,8 @@ import socket
 import subprocess
 
 import lib
-from consul_case import CONSUL_PORT, Api, ConsulCase
-from discovery_case import HEARSAYD, answers, ctl, host
+from lib.consul_case import CONSUL_PORT, Api, ConsulCase
+from lib.discovery_case import HEARSAYD, answers, ctl, host
 
 UP, DOWN = "passing", "critical"
 LONG = {"TTL": "1h", "Status": "passing"}

@@ -4,8 +4,8 @@
 import itertools
 
 import lib
-from consul_case import ConsulCase
-from discovery_case import ctl, metric
+from lib.consul_case import ConsulCase
+from lib.discovery_case import ctl, metric
 
 THROTTLED = "hearsay_fleet_throttled"
 DELAYED = "hearsay_core_fleet_changes_delayed_total"

@@ -9,8 +9,8 @@ import threading
 import time
 
 import lib
-from consul_case import CONSUL_PORT, ConsulCase
-from discovery_case import WEB, answers, host, hosts, metric
+from lib.consul_case import CONSUL_PORT, ConsulCase
+from lib.discovery_case import WEB, answers, host, hosts, metric
 
 QUERIES_MAX, CONNECTIONS_MAX = 4096, 4128
 LONG = {"TTL": "1h", "Status": "passing"}

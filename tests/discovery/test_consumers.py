@@ -14,7 +14,8 @@ import time
 import urllib.parse
 
 import lib
-from discovery_case import ROOT, WEB, DiscoveryCase, ctl, dig, get, host, hosts
+from lib import ROOT
+from lib.discovery_case import WEB, DiscoveryCase, ctl, dig, get, host, hosts
 
 GUIDE = (ROOT / "docs/guides/discovery.md").read_text()
 PROXY = "http://127.0.0.1:8000/"

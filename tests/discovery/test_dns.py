@@ -7,8 +7,8 @@ import socket
 import struct
 
 import lib
-from discovery_case import (DNS_PORT, WEB, DiscoveryCase, answers, dig, host, hosts, instances,
-                            metric, status)
+from lib.discovery_case import (DNS_PORT, WEB, DiscoveryCase, answers, dig, host, hosts, instances,
+                                metric, status)
 
 HEADER = struct.pack(">6H", 7, 0, 1, 0, 0, 0)
 QUERY = HEADER + b"\3web\7service\7hearsay\0\0\1\0\1"

@@ -6,8 +6,8 @@ import subprocess
 import urllib.error
 
 import lib
-from discovery_case import WEB, DiscoveryCase, answers, api, ctl, dig, hosts, status
-from daemon import StoppedThread
+from lib.daemon import StoppedThread
+from lib.discovery_case import WEB, DiscoveryCase, answers, api, ctl, dig, hosts, status
 
 SERVES = ("--service", "web", 80, "none")
 

@@ -11,8 +11,8 @@ import tempfile
 import time
 
 import lib
-from discovery_case import CTL, DNS_PORT, HTTP_PORT, WEB_PORT, DiscoveryCase, Member, Web
-from fleet_case import members
+from lib.discovery_case import CTL, DNS_PORT, HTTP_PORT, WEB_PORT, DiscoveryCase, Member, Web
+from lib.fleet_case import members
 from lib.network import Switch, ip
 
 BUS_PORT = 16379

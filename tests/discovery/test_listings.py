@@ -4,9 +4,9 @@ import json
 import socket
 
 import lib
-from consul_case import CONSUL_PORT
-from discovery_case import HTTP_PORT, api, ctl, metric
 from large_fleet import LargeFleetCase
+from lib.consul_case import CONSUL_PORT
+from lib.discovery_case import HTTP_PORT, api, ctl, metric
 from lib.resp import encode
 
 PEERS = 1200

@@ -8,7 +8,7 @@ import pathlib
 import time
 
 import lib
-from discovery_case import DNS_PORT, WEB, DiscoveryCase, Member
+from lib.discovery_case import DNS_PORT, WEB, DiscoveryCase, Member
 from lib.network import Switch, ip
 
 

@@ -17,8 +17,8 @@ import time
 import unittest
 
 import lib
-from discovery_case import CTL, HEARSAYD, WEB, WEB_PORT, DiscoveryCase
 from faulty_fleet import A, DATABASES, DB_PORT, HOLD_S, JOB_PORTS, PERMANENT, SRV, FaultyFleet
+from lib.discovery_case import CTL, HEARSAYD, WEB, WEB_PORT, DiscoveryCase
 from promises import Judge
 
 # The default seed pauses the primary twice, while the link flaps and five workers come and go.

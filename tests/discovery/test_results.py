@@ -8,8 +8,8 @@ import signal
 import time
 
 import lib
-from consul_case import ConsulCase
-from discovery_case import Page, host
+from lib.consul_case import ConsulCase
+from lib.discovery_case import WebPage, host
 
 UP, DOWN = "passing", "critical"
 PENDING = DOWN, "not checked yet"
@@ -74,7 +74,7 @@ class Targets(ConsulCase):
         """Each probe of that host gets the next path in the first queue, and adds to the second."""
         paths, probes = queue.Queue(), queue.Queue()
 
-        class Scripted(Page):
+        class Scripted(WebPage):
             def do_GET(self):
                 probes.put(self.path)
                 self.path = paths.get()

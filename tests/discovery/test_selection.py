@@ -7,8 +7,8 @@ import socket
 import subprocess
 
 import lib
-from consul_case import ConsulCase
-from discovery_case import DNS_PORT, WEB, answers, api, ctl_command, dig, host, hosts, status
+from lib.consul_case import ConsulCase
+from lib.discovery_case import DNS_PORT, WEB, answers, api, ctl_command, dig, host, hosts, status
 from test_dns import QUERY
 
 SERVES = ("--service", "web", 80, "none")

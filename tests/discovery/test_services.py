@@ -12,7 +12,7 @@ import tempfile
 import urllib.error
 
 import lib
-from discovery_case import HEARSAYD, DiscoveryCase, Web, api, ctl, host, instances, metric
+from lib.discovery_case import HEARSAYD, DiscoveryCase, Web, api, ctl, host, instances, metric
 
 
 class Services(DiscoveryCase):

@@ -11,8 +11,9 @@ import tempfile
 import termios
 
 import lib
-from consul_case import ConsulCase
-from discovery_case import PORT, ROOT, api, ctl, ctl_command, host, hosts
+from lib.consul_case import ConsulCase
+from lib import ROOT
+from lib.discovery_case import PORT, api, ctl, ctl_command, host, hosts
 
 SERVES = ("--service", "web", 80, "none")
 

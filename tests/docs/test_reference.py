@@ -10,6 +10,7 @@ import unittest
 
 import generated
 import lib
+from lib.daemon import Node
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = lib.BUILD
@@ -17,9 +18,6 @@ CONFIGURATION = ROOT / "docs/reference/configuration.md"
 COMMANDS = ROOT / "docs/reference/commands.md"
 COMMAND_LIST = ROOT / "docs/reference/command-list.md"
 METRICS = ROOT / "docs/reference/metrics.md"
-
-sys.path.append(str(ROOT / "tests/daemon"))
-from daemon import Node  # noqa: E402  (after the path it is found on)
 
 
 def current_configuration():

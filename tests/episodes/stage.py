@@ -3,21 +3,14 @@ The control has the same hosts, and no hearsayd."""
 import itertools
 import pathlib
 import random
-import sys
 import typing
 
 import lib
 import settings
 from episode import KEYS, SHARDS, Episode, Setup
 from lib import network
-
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "hosts"), str(TESTS / "guard")]
-from guarded import formed, process  # noqa: E402, F401
-import nodes  # noqa: E402
-import shards  # noqa: E402
-import differences  # noqa: E402
-import lab  # noqa: E402
+from lib.guard import differences, lab, nodes, shards
+from lib.guard.guarded import formed, process  # noqa: F401
 
 GUARDS = 3
 VALUE_BYTES = 2000
@@ -40,7 +33,7 @@ KEYS_TAG = tag(0, 1)  # where the keys are; resharding moves this slot
 KEYS_SLOT = lib.slot_of(KEYS_TAG)
 
 
-class Stage(shards.Cluster):
+class Stage(shards.Shards):
     def __init__(self, run: nodes.Run, episode: Episode, setup: Setup, with_hearsay: bool) -> None:
         self.episode, self.setup, self.settings = episode, setup, episode.settings
         self.switch = network.Switch()
@@ -54,13 +47,13 @@ class Stage(shards.Cluster):
         self.nodes = [*self.agents, *self.guards, *self.servers]
         run.owned_nodes += self.nodes
 
-    def _server(self, name: str) -> lab.Server:
+    def _server(self, name: str) -> lab.LabRedis:
         binary, place = self.setup.server, self.hosts[name]
         if self.settings.handicap == "newer-version":
             older, newer = sorted((binary, self.setup.other_server), key=nodes.version_of)
             binary = newer if name == self.settings.unfit else older
         version = nodes.version_of(binary)
-        server = lab.Server(int(name[1:]), place, lab.SERVER_PORT, {
+        server = lab.LabRedis(int(name[1:]), place, lab.SERVER_PORT, {
             "bind": f"{place.address} 127.0.0.1",
             "cluster-node-timeout": self.setup.node_timeout_ms,
             **settings.directives(self.settings, version)})
@@ -72,18 +65,18 @@ class Stage(shards.Cluster):
                 pathlib.Path(f"/proc/sys/net/ipv4/tcp_{direction}mem").write_text(SOCKET_BUFFERS)
         return server
 
-    def _hearsayd(self, name: str, place: network.Host, conf: nodes.Conf) -> lab.Hearsayd:
+    def _hearsayd(self, name: str, place: network.Host, conf: nodes.Conf) -> lab.LabHearsayd:
         guards = (lab.endpoint(self.hosts[f"g{i}"], lab.HEARSAY_PORT) for i in range(GUARDS))
-        node = lab.Hearsayd(name, place, {"join": " ".join(guards), "reactors": 1, **conf})
+        node = lab.LabHearsayd(name, place, {"join": " ".join(guards), "reactors": 1, **conf})
         node.binary = self.setup.hearsayd
         return node
 
-    def _guard(self, index: int) -> lab.Hearsayd:
+    def _guard(self, index: int) -> lab.LabHearsayd:
         return self._hearsayd(f"g{index}", self.hosts[f"g{index}"], {
             "guard": "yes", "guard-zone": "abc"[index], "monitor": nodes.endpoints(self.masters),
             **self.setup.guard_conf})
 
-    def _agent(self, server: lab.Server) -> lab.Hearsayd:
+    def _agent(self, server: lab.LabRedis) -> lab.LabHearsayd:
         return self._hearsayd(f"a{server.name[1:]}", server.place, {
             "agent-for": server.port, "agent-fence": "nftables", **self.setup.agent_conf})
 
@@ -140,7 +133,7 @@ class Stage(shards.Cluster):
                 replica.call("FLUSHALL")
                 replica.call("CONFIG", "SET", "replica-read-only", "yes")
 
-    def _is_ready(self, guard: lab.Hearsayd) -> bool:
+    def _is_ready(self, guard: lab.LabHearsayd) -> bool:
         says = guard.says()
         is_fenced = any(agent.conf["agent-fence"] != "no" for agent in self.agents)
         return (guard.is_ready() and guard.knows(SHARDS, 0, GUARDS)

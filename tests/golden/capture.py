@@ -18,11 +18,11 @@ import threading
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
+from lib.interop import bus
+from lib.interop import process
+from lib.interop.harness import wait_until
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parent / "interop"))
-import bus  # noqa: E402  (after the path it is found on)
-import process  # noqa: E402
-from harness import wait_until  # noqa: E402
 
 TIMEOUT_MS = 2000
 PATIENCE_S = 60

@@ -5,8 +5,8 @@ import threading
 import time
 import typing
 
-from guarded import Guarded, Server
 from lib import resp
+from lib.guard.guarded import Guarded, HostedRedis
 
 PACE_S = 0.01
 PATIENCE_S = 0.5  # a write that is not answered within this time has failed
@@ -50,13 +50,13 @@ class Application(threading.Thread):
             self._fail()
         return reply.startswith(":")
 
-    def _ask(self, server: Server, number: int) -> str:
+    def _ask(self, server: HostedRedis, number: int) -> str:
         with server.connect(PATIENCE_S) as sock, sock.makefile("rb") as replies:
             sock.sendall(resp.encode("ASKING") + resp.encode("RPUSH", self.key, number))
             replies.readline()
             return replies.readline().decode()
 
-    def _named_in(self, redirect: str) -> Server:
+    def _named_in(self, redirect: str) -> HostedRedis:
         return next((s for s in self.cluster.servers if s.endpoint == redirect.split()[2]),
                     self.cluster.servers[0])
 

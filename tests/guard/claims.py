@@ -2,22 +2,23 @@
 import contextlib
 import typing
 
-import guarded
-from guarded import Case, Guarded, Server
-from writers import Writers
+from lib.guard import guarded
+from lib.guard.guarded import Guarded, HostedRedis, InteropCase
+from lib.guard.writers import Writers
 
 # The servers themselves replace who is silent for so long; within it, only a guard would.
 CALM_MS = 15000
 
 
-class Claims(Case):
-    def replaced(self, cluster: Guarded, writers: Writers, master: Server, since: float) -> None:
+class Claims(InteropCase):
+    def replaced(self, cluster: Guarded, writers: Writers, master: HostedRedis,
+                 since: float) -> None:
         """A replica takes writes before the servers could have looked for the master at all."""
         took = writers.wait_taken(master.shard, master, since, guarded.SERVERS_S)
         guarded.tell(f"{master.name} replaced after {took:.3f} s")
         self.assertLess(took, cluster.at_once_s())
 
-    def unharmed(self, writers: Writers, dead: typing.Sequence[Server], lost: int = 0) -> None:
+    def unharmed(self, writers: Writers, dead: typing.Sequence[HostedRedis], lost: int = 0) -> None:
         """lost: what the dead may have answered in their last moment and told nobody."""
         writers.stop()
         for shard in writers.shards:
@@ -41,7 +42,7 @@ class Claims(Case):
             self.assertEqual(writers.lost(shard), 0, "writes are lost")
             self.assertEqual(writers.both(shard), 0, "two servers take writes")
 
-    def still_works(self, cluster: Guarded, master: Server) -> None:
+    def still_works(self, cluster: Guarded, master: HostedRedis) -> None:
         """What the guards went through has not made them blind."""
         writers = Writers(cluster, [master.shard])
         self.replaced(cluster, writers, master, master.die())

@@ -18,11 +18,11 @@ import sys
 import time
 import typing
 
-import guarded
 import lib
-from guarded import Conf, Guarded, Run, Server
-from writers import Writers
-import process
+from lib.guard import guarded
+from lib.guard.guarded import Conf, Guarded, HostedRedis, Run
+from lib.guard.writers import Writers
+from lib.interop import process
 
 TIMEOUT_MS = 15000
 SHARDS = 10
@@ -34,7 +34,7 @@ SECRET: Conf = {"requirepass": "secret", "masterauth": "secret"}
 TOLD = re.compile(r"^\S+ (.*?) . Forced failover user request accepted", re.M)
 
 
-def told_after(replica: Server, killed_at: float) -> typing.Optional[float]:
+def told_after(replica: HostedRedis, killed_at: float) -> typing.Optional[float]:
     """By the replica's own log; killed_at is wall time."""
     moments = TOLD.findall((replica.dir / "log").read_text(errors="replace"))
     if not moments:

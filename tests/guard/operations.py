@@ -2,10 +2,10 @@
 and del-node, sent only to the servers."""
 import typing
 
-from guarded import Guarded, Server, slot_of
+from lib.guard.guarded import Guarded, HostedRedis, slot_of
 
 
-def move_keys(cluster: Guarded, key: str, target: Server) -> Server:
+def move_keys(cluster: Guarded, key: str, target: HostedRedis) -> HostedRedis:
     """Migrates all keys of the key's slot, and leaves the slot open. Returns the source."""
     slot, source = slot_of(key), cluster.owner(key)
     target.call("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id)
@@ -15,7 +15,7 @@ def move_keys(cluster: Guarded, key: str, target: Server) -> Server:
     return source
 
 
-def move_slot(cluster: Guarded, key: str, target: Server) -> None:
+def move_slot(cluster: Guarded, key: str, target: HostedRedis) -> None:
     """Migrates the key's slot. It also completes what move_keys() has begun."""
     slot, source = slot_of(key), move_keys(cluster, key, target)
     target.call("CLUSTER", "SETSLOT", slot, "NODE", target.id)
@@ -24,10 +24,10 @@ def move_slot(cluster: Guarded, key: str, target: Server) -> None:
     cluster.wait(lambda: cluster.owner(key) is target, 30, f"{target.name} owns slot {slot}")
 
 
-def add_server(cluster: Guarded, master: typing.Optional[Server] = None) -> Server:
+def add_server(cluster: Guarded, master: typing.Optional[HostedRedis] = None) -> HostedRedis:
     """Adds an empty master, or a replica of `master`. It uses an address that no server had."""
-    index = sum(isinstance(node, Server) for node in cluster.case.owned_nodes)
-    server = Server(index, cluster.timeout_ms, cluster.conf)
+    index = sum(isinstance(node, HostedRedis) for node in cluster.case.owned_nodes)
+    server = HostedRedis(index, cluster.timeout_ms, cluster.conf)
     server.shard = master.shard if master else -1
     cluster.case.owned_nodes.append(server)
     server.start()
@@ -46,7 +46,7 @@ def add_server(cluster: Guarded, master: typing.Optional[Server] = None) -> Serv
     return server
 
 
-def remove_server(cluster: Guarded, server: Server) -> None:
+def remove_server(cluster: Guarded, server: HostedRedis) -> None:
     """Removes a replica, or a master without slots and replicas."""
     cluster.servers.remove(server)
     cluster.nodes.remove(server)

@@ -11,11 +11,11 @@ import sys
 import time
 import typing
 
-import guarded
 import operations
 from applications import Application
-from faults import RESET, Starved, Troubles, Wall
-from guarded import Conf, Guarded, Run, Server
+from lib.guard import guarded
+from lib.guard.faults import RESET, Starved, Troubles, Wall
+from lib.guard.guarded import Conf, Guarded, HostedRedis, Run
 
 PERSISTENCE: typing.Dict[str, Conf] = {"none": {}, "rdb": {"save": "3600 1"},
                                        "aof": guarded.DURABLE}
@@ -42,7 +42,7 @@ class Player:
     def __init__(self, cluster: Guarded) -> None:
         self.cluster, self.rng = cluster, random.Random()
         self.crashes = self.steps = 0
-        self.added: typing.List[Server] = []
+        self.added: typing.List[HostedRedis] = []
 
     def play(self, action: str, seed: str) -> Seen:
         cluster, self.crashes = self.cluster, 0
@@ -68,14 +68,14 @@ class Player:
         self.cluster.wait(lambda: all(a.has_written_since(now) for a in applications), 120,
                           "all applications write")
 
-    def any_master(self) -> Server:
+    def any_master(self) -> HostedRedis:
         return self.cluster.master(self.rng.randrange(len(self.cluster.masters)))
 
-    def two_masters(self) -> typing.List[Server]:
+    def two_masters(self) -> typing.List[HostedRedis]:
         shards = self.rng.sample(range(len(self.cluster.masters)), 2)
         return [self.cluster.master(shard) for shard in shards]
 
-    def kill(self, master: Server) -> typing.List[Server]:
+    def kill(self, master: HostedRedis) -> typing.List[HostedRedis]:
         """Returns its replicas."""
         replicas = [s for s in self.cluster.servers
                     if not s.paused and s.me().master == master.id]
@@ -83,20 +83,21 @@ class Player:
         master.die()
         return replicas
 
-    def start_when_replaced(self, master: Server, replicas: typing.Sequence[Server]) -> None:
+    def start_when_replaced(self, master: HostedRedis,
+                            replicas: typing.Sequence[HostedRedis]) -> None:
         self.cluster.wait(lambda: any("master" in r.me().flags for r in replicas), 90,
                           f"{master.name} is replaced")
         time.sleep(0.5)
         master.start()
 
-    def start_soon(self, server: Server) -> None:
+    def start_soon(self, server: HostedRedis) -> None:
         """As a supervisor does."""
         time.sleep(self.rng.choice(RESTART_DELAYS_S))
         server.start()
 
     # ---- faults of servers ----
 
-    def crash(self, master: typing.Optional[Server] = None) -> None:
+    def crash(self, master: typing.Optional[HostedRedis] = None) -> None:
         master = master or self.any_master()
         self.start_when_replaced(master, self.kill(master))
 

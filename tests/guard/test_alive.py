@@ -4,12 +4,12 @@
 and where guards cannot tell, the servers decide as if there were none."""
 import time
 
-import guarded
 import lib
 from claims import CALM_MS, Claims
-from faults import DROP, RESET, Crowd, Starved, Wall
-from guarded import Guarded, few
-from writers import Writers
+from lib.guard import guarded
+from lib.guard.faults import DROP, RESET, Crowd, Starved, Wall
+from lib.guard.guarded import Guarded, few
+from lib.guard.writers import Writers
 
 
 class Alive(Claims):

@@ -2,13 +2,13 @@
 # test: group=waiting load=35 jobs=rest,asan
 """Claims: HEARSAY GUARD CHECK names what would prevent or delay a failover, and guards work with
 the minimal ACL without filling the servers' ACL LOG."""
-import guarded
 import lib
-from faults import Wall
-from guarded import Guarded, few
+from lib.guard import guarded
+from lib.guard.faults import Wall
+from lib.guard.guarded import Guarded, few
 
 
-class Check(guarded.Case):
+class Check(guarded.InteropCase):
     @few
     def test_settings_and_conditions_are_reported_while_they_last(self):
         cluster = Guarded(self, mode="monitor").start()

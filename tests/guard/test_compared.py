@@ -15,12 +15,12 @@ import subprocess
 import sys
 import typing
 
-import guarded  # it knows where harness is
-import player
-from guarded import Case, few
-from player import Seen
-import harness
 import lib
+import player
+from lib.guard import guarded  # it knows where harness is
+from lib.guard.guarded import InteropCase, few
+from lib.interop import harness
+from player import Seen
 
 FIRST_SEED = int(os.environ.get("HS_SEED", "1"))
 SEEDS = int(os.environ.get("HS_SEEDS", "1"))
@@ -39,7 +39,7 @@ class Settings(typing.NamedTuple):
     min_replicas: int = 0
 
 
-class Compared(Case):
+class Compared(InteropCase):
     def start_side(self, guards: int, settings: Settings) -> "subprocess.Popen[str]":
         return lib.spawn(sys.executable, player.__file__, guards, *settings,
                          inside=lib.own_network(), stdin=subprocess.PIPE, stdout=subprocess.PIPE,

@@ -5,9 +5,9 @@ inside guard-auth-networks, and guards that authenticate each other still fail o
 import socket
 import threading
 
-import guarded
 import lib
-from guarded import Guarded, Server, few
+from lib.guard import guarded
+from lib.guard.guarded import Guarded, HostedRedis, few
 
 SERVERS = {"requirepass": "server-secret", "masterauth": "server-secret"}
 GUARDS = {"guard-auth-pass": "server-secret", "requirepass": "guard-secret"}
@@ -41,10 +41,10 @@ class Recorder:
                 pass  # guards close with a reset
 
 
-class Credentials(guarded.Case):
+class Credentials(guarded.InteropCase):
     def impostor(self, cluster):
         """A member that does not know the password. Its client port is a Recorder."""
-        node = Server(20, cluster.timeout_ms, {})
+        node = HostedRedis(20, cluster.timeout_ms, {})
         self.owned_nodes.append(node)
         recorder = Recorder(self, node.host, 9000)
         node.announce(node.host, 9000, node.cport)
@@ -78,7 +78,7 @@ class Credentials(guarded.Case):
 
     def test_a_new_guard_does_not_trust_a_master_that_meets_it_before_its_seeds_answer(self):
         cluster = Guarded(self, conf=SERVERS, guard_conf=GUARDS, guards=1, mode="member")
-        guard, node = cluster.guards[0], Server(20, cluster.timeout_ms, {})
+        guard, node = cluster.guards[0], HostedRedis(20, cluster.timeout_ms, {})
         self.owned_nodes.append(node)
         recorder = Recorder(self, node.host, 9000)
         node.announce(node.host, 9000, node.cport)

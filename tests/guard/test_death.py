@@ -7,12 +7,12 @@ import resource
 import signal
 import time
 
-import guarded  # it knows where harness is
-from claims import Claims
-from guarded import Guarded, few
-from writers import Writers
-import harness
 import lib
+from claims import Claims
+from lib.guard import guarded  # it knows where harness is
+from lib.guard.guarded import Guarded, few
+from lib.guard.writers import Writers
+from lib.interop import harness
 
 
 class Death(Claims):

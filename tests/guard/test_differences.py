@@ -5,11 +5,11 @@ a healthy replica is never called diverged."""
 import re
 import time
 
-import guarded
-import differences
 import lib
 from claims import CALM_MS, Claims
-from guarded import Guarded, few
+from lib.guard import guarded
+from lib.guard import differences
+from lib.guard.guarded import Guarded, few
 
 SAVES = {"appendonly": "yes", "appendfsync": "no"}  # guards wait for such a master on any version
 LOCAL = re.compile(r"(.*-)?(sys|slow|command|acl)?log(level)?(-(?!factor|max-len).*)?|latency-.*|"

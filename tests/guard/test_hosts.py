@@ -7,9 +7,9 @@ right where they were found.
 Each host is a network namespace of its own, on a bridge of the test's."""
 import typing
 
-import guarded
 import lib
-from guarded import Case, Server, few, formed, harness, process
+from lib.guard import guarded
+from lib.guard.guarded import HostedRedis, InteropCase, few, formed, harness, process
 from lib.network import Host, Switch
 
 SHARDS = 3
@@ -19,7 +19,7 @@ COMMAND = {"monitor": "--monitor 10.0.0.1:6379 --join 10.0.0.101 10.0.0.102 10.0
            "member": "--join 10.0.0.1:6379"}[guarded.MODE] + " --guard yes --guard-zone"
 
 
-class FarServer(Server):
+class FarServer(HostedRedis):
     """With the port and the node timeout that servers have by default."""
 
     def __init__(self, index: int, host: Host) -> None:
@@ -54,7 +54,7 @@ class FarGuard(process.Hearsay):
                 and says["guard_shards_without_candidate"] == "0")
 
 
-class Hosts(Case):
+class Hosts(InteropCase):
     @few
     def test_guards_on_hosts_of_their_own_replace_a_dead_master(self) -> None:
         switch = self.enterContext(Switch())

@@ -8,15 +8,15 @@ import shutil
 import struct
 import unittest
 
-import guarded
 import lib
 import operations
 from claims import CALM_MS, Claims
-from guarded import ROOT, Guarded, Server, few, harness
+from lib.guard import guarded
+from lib.guard.guarded import ROOT, Guarded, HostedRedis, few, harness
 
 SAVES = {"appendonly": "yes", "appendfsync": "no"}
 READERS = ("src/failover/guard_io/info.c", "src/client/server_info.c")
-ONLY_VALKEY = unittest.skipUnless(Server.maker == "valkey",
+ONLY_VALKEY = unittest.skipUnless(HostedRedis.maker == "valkey",
                                   harness.OTHER_VERSION + "it replicates CLUSTER SETSLOT")
 
 
@@ -212,7 +212,7 @@ class State(Claims):
     def test_a_rejected_setslot_is_no_divergence(self):
         cluster = Guarded(self, timeout_ms=CALM_MS, conf=SAVES).start()
         master, replica = cluster.shard(0)
-        spare = Server(len(cluster.servers), CALM_MS, SAVES)
+        spare = HostedRedis(len(cluster.servers), CALM_MS, SAVES)
         self.owned_nodes.append(spare)
         spare.start()
         replica.pause()  # so that it reads the command before it has met the new master

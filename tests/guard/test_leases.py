@@ -9,8 +9,8 @@ import struct
 
 import lib
 from claims import CALM_MS, Claims
-from guarded import Guard, Guarded, few
 from lib import resp
+from lib.guard.guarded import Guard, Guarded, few
 
 KEY, AGENT, NONCE = "secret", "a" * 40, "0" * 32
 

@@ -8,11 +8,11 @@ import re
 import signal
 import time
 
-import guarded
 import lib
 from claims import CALM_MS, Claims
-from guarded import Guarded, few
-from writers import Writers
+from lib.guard import guarded
+from lib.guard.guarded import Guarded, few
+from lib.guard.writers import Writers
 
 
 class Limits(Claims):

@@ -3,11 +3,11 @@
 """Claims: guards give up no write that a new or an outside replica has confirmed."""
 import re
 
-import guarded
 import lib
 import operations
 from claims import CALM_MS, Claims
-from guarded import Guarded, Server, few
+from lib.guard import guarded
+from lib.guard.guarded import Guarded, HostedRedis, few
 
 PASSWORDS = {"requirepass": "secret", "masterauth": "secret"}
 
@@ -69,8 +69,9 @@ class Newcomers(Claims):
         cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE).start()
         master, replica = cluster.shard(0)
         master.fill(cluster.key(0))
-        outsider = Server(20, cluster.timeout_ms,
-                          {"cluster-enabled": "no", "replicaof": f"{master.host} {master.port}"})
+        outsider = HostedRedis(
+            20, cluster.timeout_ms,
+            {"cluster-enabled": "no", "replicaof": f"{master.host} {master.port}"})
         self.owned_nodes.append(outsider)
         outsider.start(wait=False)  # it has no node ID to wait for
         cluster.wait_check("outside the shard", "ok, but")

@@ -8,13 +8,13 @@ import shutil
 import tempfile
 import time
 
-import guarded  # it knows where certs is
 import lib
 from claims import CALM_MS, Claims
-from faults import Wall, behind_proxy
-from guarded import Guarded, few
 from lib import certs
-from writers import Writers
+from lib.guard import guarded  # it knows where certs is
+from lib.guard.faults import Wall, behind_proxy
+from lib.guard.guarded import Guarded, few
+from lib.guard.writers import Writers
 
 RIGHTS = "resetkeys resetchannels -@all +ping +info +cluster|failover +cluster|nodes +config|get"
 REFUSED = guarded.SERVER_ADDRESS + r".*WRONGPASS"

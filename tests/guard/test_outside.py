@@ -2,12 +2,12 @@
 # test: group=waiting load=50 jobs=rest,asan-nightly
 """Claims: guards in monitor mode are invisible to the cluster, follow it through every change,
 and can replace member guards without a restart of any server."""
-import guarded
 import lib
 import operations
 from claims import CALM_MS, Claims
-from guarded import Guard, Guarded, Server, few
-from writers import Writers
+from lib.guard import guarded
+from lib.guard.guarded import Guard, Guarded, HostedRedis, few
+from lib.guard.writers import Writers
 
 
 class Outside(Claims):
@@ -16,7 +16,7 @@ class Outside(Claims):
 
     def only_servers_are_members(self, cluster: Guarded) -> None:
         ids = {s.id for s in cluster.servers}
-        for server in filter(Server.alive, cluster.servers):
+        for server in filter(HostedRedis.alive, cluster.servers):
             self.assertEqual(server.view().keys(), ids)
             self.assertEqual(int(server.info()["cluster_known_nodes"]), len(ids))
             if server.version >= (7,):
@@ -126,7 +126,7 @@ class Outside(Claims):
         replica.empty()
         replica.nodes_conf.unlink()
         replica.start()
-        other = Server(20, CALM_MS, {})
+        other = HostedRedis(20, CALM_MS, {})
         self.owned_nodes.append(other)
         other.start().add_slots(0, guarded.SLOTS - 1)
         replica.call("CLUSTER", "MEET", other.host, other.port)

@@ -2,11 +2,11 @@
 # test: group=waiting load=50 jobs=quick,asan
 """Claims: guards leave a shard to the servers while a proof for the promotion is missing, and
 GUARD CHECK says so in advance."""
-import guarded
 import lib
 import operations
 from claims import CALM_MS, Claims
-from guarded import Guarded, Server, few
+from lib.guard import guarded
+from lib.guard.guarded import Guarded, HostedRedis, few
 
 
 class Proofs(Claims):
@@ -73,7 +73,7 @@ class Proofs(Claims):
         key = "{b}"  # in the first shard; writers of a migrating slot would only get ASK
         self.assertNotEqual(guarded.slot_of(key), guarded.slot_of(cluster.key(0)))
         self.assertIs(operations.move_keys(cluster, key, cluster.masters[1]), cluster.masters[0])
-        if Server.maker == "valkey":
+        if HostedRedis.maker == "valkey":
             self.still_works(cluster, cluster.masters[0])
         else:
             self.held(cluster, cluster.masters[0], "migrating", "operation")
@@ -93,7 +93,7 @@ class Proofs(Claims):
     def test_a_migration_to_an_empty_master_holds_on_redis(self):
         cluster, spare = self.with_empty_master()
         operations.move_keys(cluster, cluster.key(0), spare)
-        if Server.maker == "valkey":
+        if HostedRedis.maker == "valkey":
             cluster.masters[0].die()
             cluster.wait(lambda: cluster.events("+guard-replaced"), 10, "the master is replaced")
         else:

@@ -4,12 +4,12 @@
 makes them replace a master that is alive."""
 import time
 
-import guarded
 import lib
 from claims import CALM_MS, Claims
-from faults import behind_proxy
-from guarded import Guarded, few
-from writers import Writers
+from lib.guard import guarded
+from lib.guard.faults import behind_proxy
+from lib.guard.guarded import Guarded, few
+from lib.guard.writers import Writers
 
 
 class Proxies(Claims):

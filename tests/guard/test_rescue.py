@@ -3,7 +3,7 @@
 """Claims: a rescue promotes the best copy that can win its election."""
 import lib
 from claims import CALM_MS, Claims
-from guarded import Guarded
+from lib.guard.guarded import Guarded
 
 
 class Rescue(Claims):

@@ -5,11 +5,11 @@ whatever it was doing when it died and whatever it loads. A restore under a paus
 import shutil
 import time
 
-import guarded
 import lib
 from claims import CALM_MS, Claims
-from guarded import Guarded, Server, few, harness
-from writers import Writers
+from lib.guard import guarded
+from lib.guard.guarded import Guarded, HostedRedis, few, harness
+from lib.guard.writers import Writers
 
 SYNC_DELAY_S = 5  # the default of repl-diskless-sync-delay
 KEYS = 3000
@@ -29,7 +29,7 @@ class Restart(Claims):
         cluster.wait(lambda: all(s.call("DBSIZE") == master.call("DBSIZE")
                                  for s in cluster.shard(0)), 30, "the replicas have the keys")
 
-    def restart(self, master: Server, delay_s: float = 0.1) -> None:
+    def restart(self, master: HostedRedis, delay_s: float = 0.1) -> None:
         master.die()
         time.sleep(delay_s)
         master.start()

@@ -2,19 +2,15 @@
 # test: group=waiting load=100 jobs=rest,asan-nightly
 """Claims: a guard's page says in plain words who agreed that a master is dead, what replaced it
 and how long that took; the pages of the other guards tell it as far as they know."""
-import pathlib
-import sys
 
 import lib
-from guarded import Case, Guarded, few
-
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "dashboard"))
-from browser import Browser  # noqa: E402  (after the path it is found on)
+from lib.browser import Browser
+from lib.guard.guarded import Guarded, InteropCase, few
 
 LAST = "byId('last').checkVisibility() && byId('last-story').innerText.replace(/\\s+/g, ' ')"
 
 
-class Seen(Case):
+class Seen(InteropCase):
     @few
     def test_a_failover_by_guards_is_told_in_plain_words(self) -> None:
         cluster = Guarded(self)

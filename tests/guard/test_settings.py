@@ -4,24 +4,24 @@
 changed a moment before the crash, and they prefer a replica that will accept writes."""
 import time
 
-import guarded  # it knows where harness is
-from claims import CALM_MS, Claims
-from guarded import Guarded, Server, few
-from writers import Writers
-import harness
 import lib
-import process
+from claims import CALM_MS, Claims
+from lib.guard import guarded  # it knows where harness is
+from lib.guard.guarded import Guarded, HostedRedis, few
+from lib.guard.writers import Writers
+from lib.interop import harness
+from lib.interop import process
 
 
 class Settings(Claims):
-    def not_replaced(self, cluster: Guarded, master: Server, *reasons: str) -> None:
+    def not_replaced(self, cluster: Guarded, master: HostedRedis, *reasons: str) -> None:
         master.die()
         cluster.wait_held(*reasons)
         cluster.settle(1)
         self.assertEqual([s.name for s in cluster.servers if s.alive() and s.me().slots],
                          [m.name for m in cluster.masters if m is not master])
 
-    def promotes(self, cluster: Guarded, expected: Server) -> None:
+    def promotes(self, cluster: Guarded, expected: HostedRedis) -> None:
         master = cluster.masters[expected.shard]
         self.still_works(cluster, master)
         self.assertIs(cluster.master(master.shard), expected)
@@ -125,7 +125,7 @@ class Settings(Claims):
 
     def test_a_replica_whose_save_failed_is_passed_over(self) -> None:
         """By default, such a replica of Redis 7.0 or later aborts at the master's next write."""
-        conf = {"replica-ignore-disk-write-errors": "yes"} if Server.version >= (7,) else {}
+        conf = {"replica-ignore-disk-write-errors": "yes"} if HostedRedis.version >= (7,) else {}
         cluster = Guarded(self, replicas=2, timeout_ms=CALM_MS, conf=conf).start()
         for shard in (0, 1):
             replicas = cluster.shard(shard)[1:]

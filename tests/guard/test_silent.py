@@ -6,12 +6,12 @@ import pathlib
 import tempfile
 import time
 
-import guarded
 import lib
 from claims import CALM_MS, Claims
-from faults import Wall
-from guarded import Conf, Guarded
-from writers import Writers
+from lib.guard import guarded
+from lib.guard.faults import Wall
+from lib.guard.guarded import Conf, Guarded
+from lib.guard.writers import Writers
 
 
 class Silent(Claims):

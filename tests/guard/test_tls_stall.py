@@ -7,8 +7,8 @@ import time
 
 import lib
 from claims import CALM_MS, Claims
-from guarded import Guarded, few
 from lib import certs
+from lib.guard.guarded import Guarded, few
 
 
 def runnable_s(pid):

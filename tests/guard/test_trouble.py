@@ -10,13 +10,13 @@ import statistics
 import time
 import typing
 
-import guarded  # it knows where harness is
-from claims import Claims
-from faults import Troubles
-from guarded import Guarded, Server
-from writers import Writers
-import harness
 import lib
+from claims import Claims
+from lib.guard import guarded  # it knows where harness is
+from lib.guard.faults import Troubles
+from lib.guard.guarded import Guarded, HostedRedis
+from lib.guard.writers import Writers
+from lib.interop import harness
 
 TROUBLE_S = float(os.environ.get("HS_TROUBLE_S", "60"))
 AGAIN_S = 61  # guards leave a node alone for so long after it was replaced
@@ -56,7 +56,7 @@ class Trouble(Claims):
             self.assertLessEqual(writers.lost(shard), count, ", ".join(story))
             self.assertLess(writers.both(shard), guarded.BOTH_S, ", ".join(story))
 
-    def kill(self, writers: Writers, master: Server) -> None:
+    def kill(self, writers: Writers, master: HostedRedis) -> None:
         since = self.killed[master] = master.die()
         self.took.append(writers.wait_taken(master.shard, master, since, guarded.SERVERS_S))
         master.start()

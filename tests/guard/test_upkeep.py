@@ -5,11 +5,11 @@ without its guards; nor does a guard's disk that is full. What is to be mended i
 import pathlib
 import time
 
-import guarded
 import lib
 from claims import CALM_MS, Claims
-from guarded import Guard, Guarded
-from writers import Writers
+from lib.guard import guarded
+from lib.guard.guarded import Guard, Guarded
+from lib.guard.writers import Writers
 
 PEERS = guarded.ROOT / "peers"
 NEWER = {("redis", 6): pathlib.Path("/usr/bin/redis-server"),
@@ -20,8 +20,8 @@ NEWER = {("redis", 6): pathlib.Path("/usr/bin/redis-server"),
 
 def newer() -> str:
     """The next version of the same server, if it is here, or the same."""
-    found = NEWER.get((guarded.Server.maker, guarded.Server.version[0]))
-    return str(found) if found and found.exists() else guarded.Server.binary
+    found = NEWER.get((guarded.HostedRedis.maker, guarded.HostedRedis.version[0]))
+    return str(found) if found and found.exists() else guarded.HostedRedis.binary
 
 
 def disk(guard: Guard) -> pathlib.Path:

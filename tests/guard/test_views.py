@@ -7,19 +7,15 @@ import pathlib
 import re
 import socket
 import subprocess
-import sys
 import tempfile
 import time
 import urllib.error
 import urllib.request
 
-import guarded
 import lib
-from guarded import Case, Guarded, few, harness
 from lib import certs
-
-sys.path.append(str(guarded.ROOT / "tests" / "dashboard"))
-from browser import Browser  # noqa: E402  (after the path it is found on)
+from lib.browser import Browser
+from lib.guard.guarded import Guarded, InteropCase, few, harness
 
 URL = "http://127.0.0.1:9121"
 CTL = lib.CTL
@@ -51,7 +47,7 @@ def first_line(server, *words):
         return str(error)
 
 
-class Views(Case):
+class Views(InteropCase):
     def begin(self, **how):
         self.cluster = Guarded(self, **{"timeout_ms": harness.CALM_MS, **how})
         self.guard = self.cluster.guards[0]

@@ -18,10 +18,10 @@ import sys
 import time
 
 import failures
-import lab
 import lib
-from lab import Lab, guarded, process
 from lib import network
+from lib.guard import lab
+from lib.guard.lab import Lab, guarded, process
 from traffic import Traffic, tag_of
 
 RUNS = int(os.environ.get("HS_RUNS", "10"))

@@ -6,14 +6,14 @@ import statistics
 
 import failures
 import lib
-from lab import SHARDS, Lab, guarded
+from lib.guard.lab import SHARDS, Lab, guarded
 from traffic import Traffic
 
 # The control takes about 20 s, a crash about 0.1 s, and a lost host about 0.6 s.
 RATIOS_MAX = {"crash": 0.02, "lost host": 0.06}
 
 
-class Speed(guarded.Case):
+class Speed(guarded.InteropCase):
     def outages_s(self, failure, shards=SHARDS, has_guards=True, **options):
         with guarded.Run() as run:
             cluster = Lab(run, **options).start()

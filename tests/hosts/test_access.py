@@ -4,13 +4,13 @@
 import socket
 
 import failures
-import lab
 import lib
-from lab import Lab, guarded
+from lib.guard import lab
+from lib.guard.lab import Lab, guarded
 from test_lost_host import PROMPT_S
 from traffic import Traffic
 
-Case, few = guarded.Case, guarded.few
+Case, few = guarded.InteropCase, guarded.few
 
 
 def local_client(node):

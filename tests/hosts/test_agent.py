@@ -9,13 +9,13 @@ import subprocess
 import sys
 import time
 
-import lab
 import lib
-from lab import Hearsayd, Lab, Server, guarded, harness
 from lib import network
+from lib.guard import lab
+from lib.guard.lab import Lab, LabHearsayd, LabRedis, guarded, harness
 from traffic import Traffic
 
-Case, few = guarded.Case, guarded.few
+Case, few = guarded.InteropCase, guarded.few
 CONTAINER = ["unshare", "--pid", "--kill-child", "--mount-proc"]
 
 
@@ -34,11 +34,11 @@ class OneHost(Case):
         return node
 
     def server(self, *wrapper, port=lab.SERVER_PORT, **conf):
-        return self.own(Server(0, self.place, port, conf), *wrapper).start()
+        return self.own(LabRedis(0, self.place, port, conf), *wrapper).start()
 
     def agent(self, *wrapper, **conf):
         conf = {"agent-for": lab.SERVER_PORT, "agent-fence": "nftables", **conf}
-        return self.own(Hearsayd("agent", self.place, conf), *wrapper)
+        return self.own(LabHearsayd("agent", self.place, conf), *wrapper)
 
     def wait_log(self, node, pattern, times=1):
         harness.wait_until(lambda: len(re.findall(pattern, node.read_log())) >= times, 30, pattern,
@@ -121,7 +121,7 @@ class OneHost(Case):
 
     def test_a_server_behind_a_proxy_is_not_taken_for_fenced(self):
         far = self.switch.host()
-        self.own(Server(0, far, lab.SERVER_PORT, {})).start()
+        self.own(LabRedis(0, far, lab.SERVER_PORT, {})).start()
         proxy = lib.spawn(sys.executable, "-c", f"""if True:
             import select, socket
             near, _ = socket.create_server(("127.0.0.1", 6379)).accept()

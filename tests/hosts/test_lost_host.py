@@ -5,26 +5,22 @@
 The times here only tell a lease from the node timeout. figures.py measures them.
 """
 import contextlib
-import pathlib
-import sys
 import time
 
 import failures
-import lab
 import lib
-from lab import Lab, guarded
 from lib import network
+from lib.daemon import StoppedThread
+from lib.guard import lab
+from lib.guard.lab import Lab, guarded
 from traffic import Route, Traffic
-
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "daemon"))
-from daemon import StoppedThread  # noqa: E402
 
 PROMPT_S = 5 if lib.SANITIZED else 3
 DROP_CONNECTS = """table inet pod {
     chain input { type filter hook input priority 0; tcp flags syn drop; }
 }
 """
-Case, few = guarded.Case, guarded.few
+Case, few = guarded.InteropCase, guarded.few
 
 
 class LostHost(Case):

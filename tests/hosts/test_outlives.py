@@ -4,9 +4,9 @@
 open to clients."""
 import time
 
-import lab
 import lib
-from lab import guarded
+from lib.guard import lab
+from lib.guard.lab import guarded
 from watched import REOPEN_S, WATCH_S, Watched
 
 FOREIGN = "table inet other {\n\tchain input {\n\t\ttcp dport 9 drop\n\t}\n}\n"

@@ -5,13 +5,13 @@ import subprocess
 import sys
 import time
 
-import lab
 import lib
-from lab import Lab, guarded
 from lib import network
+from lib.guard import lab
+from lib.guard.lab import Lab, guarded
 from traffic import Traffic
 
-Case, few = guarded.Case, guarded.few
+Case, few = guarded.InteropCase, guarded.few
 HIDDEN = ["unshare", "--pid", "--kill-child", "--mount-proc"]
 LEAST_RIGHTS = "guard on >secret -@all +ping +info +cluster|nodes +cluster|failover +config|get"
 PROXY = """

@@ -3,8 +3,8 @@
 """A second fault meets a lease that has expired."""
 import time
 
-import lab
 import lib
+from lib.guard import lab
 from watched import REOPEN_S, WATCH_S, Watched
 
 VOTE_REQUEST = 5  # the type of a bus message, at byte 12
@@ -113,7 +113,7 @@ class SecondFault(Watched):
     def test_a_server_with_the_same_port_is_not_taken_for_the_replaced_master(self):
         self.begin()
         self.master.place.run("ip", "address", "add", "10.0.0.200/24", "dev", "eth0")
-        other = lab.Server(0, self.master.place, self.master.port, {"bind": "10.0.0.200"})
+        other = lab.LabRedis(0, self.master.place, self.master.port, {"bind": "10.0.0.200"})
         self.addCleanup(lab.process.end, [other])
         other.start()
         self.cluster.switch.partition(self.master.place, self.cluster.near)

@@ -4,22 +4,19 @@
 import json
 import re
 import socket
-import sys
 import urllib.request
 
 import failures
 import lib
-from lab import Lab, guarded
+from lib.browser import Browser
+from lib.guard.lab import Lab, guarded
 from traffic import Traffic
-
-sys.path.append(str(guarded.ROOT / "tests" / "dashboard"))
-from browser import Browser  # noqa: E402  (after the path it is found on)
 
 METRICS = {"metrics-port": 9121, "metrics-bind": "0.0.0.0"}
 TEXT = "document.body.innerText"
 
 
-class Status(guarded.Case):
+class Status(guarded.InteropCase):
     def get(self, path):
         with urllib.request.urlopen(self.url + path, timeout=30) as reply:
             return reply.read().decode()

@@ -3,9 +3,9 @@ import itertools
 import time
 import typing
 
-import lab
-import writers
-from guarded import formed, slot_of
+from lib.guard import lab
+from lib.guard import writers
+from lib.guard.guarded import formed, slot_of
 
 PACE_S = 0.005
 

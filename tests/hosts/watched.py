@@ -2,15 +2,15 @@
 import time
 import typing
 
-import lab
-from lab import Lab, guarded
+from lib.guard import lab
+from lib.guard.lab import Lab, guarded
 from traffic import Traffic
 
 WATCH_S = 4 * lab.LEASE_S
 REOPEN_S = 34  # the bound in docs/guides/host-agents.md
 
 
-class Watched(guarded.Case):
+class Watched(guarded.InteropCase):
     def begin(self, **options: typing.Any) -> None:
         self.cluster = Lab(self, **options).start()
         self.traffic = Traffic(self, self.cluster)

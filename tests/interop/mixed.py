@@ -10,9 +10,9 @@ import shutil
 import time
 import typing
 
-import harness
-import process
 from lib import own_network, resp
+from lib.interop import harness
+from lib.interop import process
 
 TIMEOUT_MS = 2000
 SLOTS = harness.SLOTS
@@ -87,7 +87,7 @@ class Mixed(harness.Cluster):
         self.outside = [self.make(name) for name in ("s6", "h4")]  # not members, not even started
         self.log_read: typing.Dict[str, int] = {}
 
-    def make(self, name: str) -> process.Node:
+    def make(self, name: str) -> process.InteropNode:
         """Its peers know it by an address of its own; clients come from 127.0.0.1 to there."""
         node = self.kinds[name[0]](name, self.timeout_ms, {
             **self.conf, "protected-mode": "no", "enable-debug-command": "yes",
@@ -100,17 +100,17 @@ class Mixed(harness.Cluster):
         self.hosts_n += 1
         return f"127.0.1.{self.hosts_n}"
 
-    def settle(self, node: process.Node, host: str) -> None:
+    def settle(self, node: process.InteropNode, host: str) -> None:
         """From its next start on it is there."""
         self.hosts[node.name] = host
         node.conf.update({"bind": f"{host} 127.0.0.1", "bind-source-addr": host,
                           "cluster-announce-ip": host})
 
     @property
-    def guards(self) -> typing.List[process.Node]:
+    def guards(self) -> typing.List[process.InteropNode]:
         return [] if self.stock_only else [n for n in self.nodes if n.name[0] == "g"]
 
-    def all(self) -> typing.List[process.Node]:
+    def all(self) -> typing.List[process.InteropNode]:
         return [*self.nodes, *self.outside]
 
     # ---- beginning ----
@@ -142,7 +142,7 @@ class Mixed(harness.Cluster):
         self.rest("it was formed")
         return f"{epochs} epochs, {more} slots claimed twice"
 
-    def meet_one(self, one: process.Node, other: process.Node) -> str:
+    def meet_one(self, one: process.InteropNode, other: process.InteropNode) -> str:
         return str(one.text("CLUSTER", "MEET", self.hosts[other.name], other.port, other.cport))
 
     # ---- rest ----
@@ -234,7 +234,7 @@ class Mixed(harness.Cluster):
                 owner[slot] = ids[i]
         return "" if len(owner) == SLOTS else f"{SLOTS - len(owner)} slots have no owner"
 
-    def _busy(self, node: process.Node) -> str:
+    def _busy(self, node: process.InteropNode) -> str:
         lines = node.call("CLUSTER", "NODES").splitlines()
         if any(line.split(" ")[7] != "connected" for line in lines):
             return f"{node.name} has a link that is down"
@@ -272,7 +272,7 @@ class Mixed(harness.Cluster):
                       if BAD_MESSAGE.search(line)]
         return found
 
-    def reread(self, node: process.Node, kind: typing.Type[process.Node]) -> str:
+    def reread(self, node: process.InteropNode, kind: typing.Type[process.InteropNode]) -> str:
         """Whether a server of that kind makes the same of a node's file: it is started on a copy,
         in a network where it reaches nobody. What differs from what all say, or an empty string."""
         reader = kind(f"{node.name}-read", self.timeout_ms,

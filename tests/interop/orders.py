@@ -7,9 +7,9 @@ import contextlib
 import time
 import typing
 
-import harness
 import lib
-import process
+from lib.interop import harness
+from lib.interop import process
 from mixed import Mixed
 from slot_orders import Node, Slots, Told, gist
 
@@ -253,7 +253,7 @@ class Orders(Slots):
         """A handshake that was cut off is over after a node timeout, and nobody says it again."""
         first = self.c.nodes[0]
 
-        def strangers() -> typing.List[process.Node]:
+        def strangers() -> typing.List[process.InteropNode]:
             return [n for n in self.c.nodes if n.id not in first.view() or first.id not in n.view()]
         with contextlib.suppress(lib.TimedOut):
             lib.wait_until(lambda: not strangers(), 2 * self.c.timeout_ms / 1000, pause_s=0.1)

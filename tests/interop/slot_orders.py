@@ -7,13 +7,13 @@ import time
 import typing
 
 import lib
-import process
 from lib import resp
+from lib.interop import process
 from mixed import DATA_SLOTS, Mixed, slots_of
 from writes import data_keys, slot_of
 
 Told = typing.Optional[str]
-Node = process.Node
+Node = process.InteropNode
 
 
 def gist(said: str) -> str:

@@ -5,9 +5,9 @@ nobody in it suspects anybody."""
 import os
 import time
 
-import harness
 import lib
-from harness import Case, Cluster
+from lib.interop import harness
+from lib.interop.harness import Cluster, InteropCase
 
 # How soon, and for how long. HS_CALM_S=60 HS_NODE_TIMEOUT=2000 is what a release is held to, on a
 # machine that does nothing else: a process that is kept waiting is suspected, and rightly.
@@ -16,7 +16,7 @@ CALM_S = int(os.environ.get("HS_CALM_S", "5"))
 TIMEOUT_MS = int(os.environ.get("HS_NODE_TIMEOUT", str(harness.CALM_MS)))
 
 
-class Calm(Case):
+class Calm(InteropCase):
     """Both clusters live at the same time."""
 
     @classmethod

@@ -12,10 +12,10 @@ import random
 import sys
 import time
 
-import harness
 import lib
-from harness import Case, Cluster
 from lib import resp
+from lib.interop import harness
+from lib.interop.harness import Cluster, InteropCase
 
 TIMEOUT_MS = 1000
 CALM_S = 60  # two missed elections and the time a FAIL stands
@@ -114,7 +114,7 @@ def slots_of(view):
         yield from range(int(first), int(last or first) + 1)
 
 
-class Chaos(Case):
+class Chaos(InteropCase):
     def setUp(self):
         super().setUp()
         self.c = Cluster(self, WANTED.nodes, TIMEOUT_MS, {"cluster-replica-validity-factor": 0})

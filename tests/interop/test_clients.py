@@ -2,16 +2,16 @@
 # test: group=waiting load=25 jobs=quick,asan
 """Claims: redis clients of any make find at the client port what they know: both
 protocols, inline commands, pipelines, and the commands they begin with."""
-import harness
 import lib
-import process
-from harness import CALM_MS, Case, Cluster
 from lib import resp
+from lib.interop import harness
+from lib.interop import process
+from lib.interop.harness import CALM_MS, Cluster, InteropCase
 
 HAS_SHARDS = process.Redis.version >= (7, 0)  # CLUSTER SHARDS and LINKS
 
 
-class Port(Case):
+class Port(InteropCase):
     """Two masters, one of each kind, and a fresh connection to hearsay."""
 
     @classmethod
@@ -188,7 +188,7 @@ class Commands(Port):
                                              "send-buffer-allocated", "send-buffer-used"})
 
 
-class Password(Case):
+class Password(InteropCase):
     def test_nothing_works_before_auth(self):
         for kind in {process.Redis, process.Redis if harness.ALL_REDIS else process.Hearsay}:
             n = kind("secret", harness.TIMEOUT_MS)

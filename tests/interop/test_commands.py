@@ -8,9 +8,9 @@ that src/api/commands/tables/table_data.c should have."""
 from typing import Any
 
 import lib
-import process
-from harness import CALM_MS, Case, Cluster
 from lib import resp
+from lib.interop import process
+from lib.interop.harness import CALM_MS, Cluster, InteropCase
 
 # MIGRATE finds no key here and says so; PFDEBUG is the server's own test. STRALGO exists only in
 # Redis 6, and docs/reference/compatibility.md lists it as unknown.
@@ -61,12 +61,12 @@ def dict_of(reply: Any, key: str) -> Any:
     return value if isinstance(value, dict) else dict(zip(value[::2], value[1::2]))
 
 
-class Keys(Case):
+class Keys(InteropCase):
     """All slots are the other server's."""
 
     c: Cluster
-    h: process.Node
-    r: process.Node
+    h: process.InteropNode
+    r: process.InteropNode
 
     @classmethod
     def set_up_clusters(cls) -> None:

@@ -3,10 +3,10 @@
 """Claims: CONFIG REWRITE keeps the file's own lines and order, and a restart
 finds the values that were set."""
 import lib
-from harness import Case, Cluster
+from lib.interop.harness import Cluster, InteropCase
 
 
-class Rewrite(Case):
+class Rewrite(InteropCase):
     def test_values_set_survive_a_restart_and_the_file_stays_its_own(self):
         c = Cluster(self, "hr")
         for n in c.nodes:

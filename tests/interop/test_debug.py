@@ -2,9 +2,9 @@
 # test: group=waiting load=15 jobs=rest,asan-nightly
 """Claims: what DEBUG does to a node's links and messages is what its peers see,
 and is over when it is taken back. HEARSAY OFFSET is what peers are told."""
-import harness
 import lib
-from harness import Case, Cluster
+from lib.interop import harness
+from lib.interop.harness import Cluster, InteropCase
 
 PING, ALL = 0, -2
 
@@ -21,7 +21,7 @@ def created(seer, peer):
 
 
 @harness.hearsay_only("Redis 7.0 has half of these")
-class Debug(Case):
+class Debug(InteropCase):
     @classmethod
     def set_up_clusters(cls):
         # Long enough that a busy machine makes nobody reset a link of its own accord.
@@ -54,7 +54,7 @@ class Debug(Case):
 
 
 @harness.hearsay_only("Redis 7.0 has half of these")
-class Filters(Case):
+class Filters(InteropCase):
     """A cluster of their own: who was deaf makes new links for a while after."""
 
     @classmethod
@@ -84,7 +84,7 @@ class Filters(Case):
 
 
 @harness.hearsay_only("stock servers have data of their own")
-class Offset(Case):
+class Offset(InteropCase):
     def test_a_reported_offset_reaches_every_peer(self):
         c = Cluster(self, "hhr").form().wait_formed()
         self.assertEqual(c.h[0].call("HEARSAY", "OFFSET", 4711), "OK")

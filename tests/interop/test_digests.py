@@ -3,7 +3,7 @@
 """Claims: nodes of ours tell each other of all members at once also beside stock servers,
 which see nothing of it; and who dies, fails over or is back is known as without."""
 import lib
-from harness import Case, Cluster, TIMEOUT_MS
+from lib.interop.harness import TIMEOUT_MS, Cluster, InteropCase
 
 T = TIMEOUT_MS / 1000
 
@@ -18,7 +18,7 @@ def read(node):
     return counter(node, "core_digests")
 
 
-class Digests(Case):
+class Digests(InteropCase):
     def test_a_mixed_cluster_with_digests_is_formed_mourns_and_heals(self):
         c = Cluster(self, "hhhhrr", own={"cluster-digest-nodes": "1"}).form()
         c.wait_formed()

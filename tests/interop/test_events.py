@@ -4,11 +4,11 @@
 the order it happened and with old and new values, and explained when asked."""
 import io
 
-import bus
-import harness
 import lib
-from harness import Case, Cluster, TIMEOUT_MS, hearsay_only
 from lib import resp
+from lib.interop import bus
+from lib.interop import harness
+from lib.interop.harness import TIMEOUT_MS, Cluster, InteropCase, hearsay_only
 
 T = TIMEOUT_MS / 1000
 PREFIX = "__hearsay__:"
@@ -78,7 +78,7 @@ def parse(data):
 
 
 @hearsay_only("events are ours")
-class Failover(Case):
+class Failover(InteropCase):
     def test_a_killed_master_and_the_replica_in_its_place_are_told_in_order(self):
         c = Cluster(self, "hrrr")
         h0, r0, r1, r2 = c.nodes
@@ -179,7 +179,7 @@ class Failover(Case):
 
 
 @hearsay_only("events are ours")
-class Checker(Case):
+class Checker(InteropCase):
     """What should not be, played by peers: named by an event, a counter and one log line,
     and so is its end."""
 

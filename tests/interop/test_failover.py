@@ -3,9 +3,9 @@
 """Claims: replicas of either kind take their master's place by votes of either
 kind, when it fails and when they are told to; and in all of it a hearsay node
 sends every type of message that a stock node would."""
-import harness
 import lib
-from harness import Case, Cluster, TIMEOUT_MS, master_of
+from lib.interop import harness
+from lib.interop.harness import TIMEOUT_MS, Cluster, InteropCase, master_of
 
 T = TIMEOUT_MS / 1000
 ELECTED = 4 * T + 8
@@ -19,7 +19,7 @@ def received(node, name):
     return int(node.info().get(f"cluster_stats_messages_{name}_received", 0))
 
 
-class Elections(Case):
+class Elections(InteropCase):
     def elect(self, kinds, masters, replica, of, timeout_ms=TIMEOUT_MS):
         """The master `of` dies; its replica is elected by the other masters."""
         c = Cluster(self, kinds, timeout_ms)
@@ -57,7 +57,7 @@ class Elections(Case):
         self.elect("hhhr", ["h0", "h1", "r0"], "h2", "r0", timeout_ms=600000)
 
 
-class Manual(Case):
+class Manual(InteropCase):
     def take_over(self, kinds, masters, replica, of, *how):
         c = Cluster(self, kinds)
         c.form([c.node(n) for n in masters]).wait_formed()

@@ -4,9 +4,9 @@
 return is accepted by the clearing rules, and a minority knows that it is one."""
 import time
 
-import harness
 import lib
-from harness import Case, Cluster, TIMEOUT_MS
+from lib.interop import harness
+from lib.interop.harness import TIMEOUT_MS, Cluster, InteropCase
 
 T = TIMEOUT_MS / 1000
 DETECTED = 2 * T + 2
@@ -27,7 +27,7 @@ def others_of(cluster, node):
     return [n for n in cluster.nodes if n is not node]
 
 
-class DeathAndReturn(Case):
+class DeathAndReturn(InteropCase):
     """One cluster per kind of victim; both go through each step at the same time."""
 
     @classmethod
@@ -82,7 +82,7 @@ class DeathAndReturn(Case):
             c.wait_state("ok", RETURNED)
 
 
-class WithoutSlots(Case):
+class WithoutSlots(InteropCase):
     def test_a_paused_master_without_slots_is_cleared_by_its_first_pong(self):
         c = Cluster(self, "hhhrrr")
         idle = [c.h[2], c.r[2]]
@@ -100,7 +100,7 @@ class WithoutSlots(Case):
         c.wait_equal(RETURNED, "both were resumed")
 
 
-class DiedTogether(Case):
+class DiedTogether(InteropCase):
     def test_who_is_back_alone_learns_the_verdict_of_who_died_with_it(self):
         clusters = [Cluster(self, "hhhhr"), Cluster(self, "rrrrh")]  # whose voters are of one kind
         pairs = [(c, c.nodes[3], c.nodes[4]) for c in clusters]
@@ -116,7 +116,7 @@ class DiedTogether(Case):
             c.wait_flag(dead, "fail", True, DETECTED, [back])
 
 
-class Minority(Case):
+class Minority(InteropCase):
     def test_a_minority_says_fail_only_suspects_and_recovers(self):
         c = Cluster(self, "hhrrr").form().wait_formed()
         few, many = [c.h[0], c.r[0]], [c.h[1], c.r[1], c.r[2]]
@@ -137,7 +137,7 @@ class Minority(Case):
         c.wait_state("ok", RETURNED)
 
 
-class Reports(Case):
+class Reports(InteropCase):
     def test_failure_reports_are_counted_and_gone_after_recovery(self):
         c = Cluster(self, "hhrr").form().wait_formed()
         victim = c.r[1]

@@ -4,15 +4,15 @@
 are spread, and redis-cli's own tools agree that it is one."""
 import re
 
-import harness
 import lib
-from harness import Case, Cluster, redis_cli
+from lib.interop import harness
+from lib.interop.harness import Cluster, InteropCase, redis_cli
 
 T = 5000  # a handshake is given up after that, and MEET is said once
 WITHIN = 10
 
 
-class MeetFromEitherSide(Case):
+class MeetFromEitherSide(InteropCase):
     """All clusters form at the same time; each test looks at one of them."""
 
     @classmethod
@@ -58,7 +58,7 @@ class MeetFromEitherSide(Case):
         self.check(self.own)
 
 
-class Roles(Case):
+class Roles(InteropCase):
     def test_replicas_of_the_other_kind_are_seen_equally(self):
         c = Cluster(self, "hhrr", T).meet_and_spread("h0", "r0")
         c.wait_formed()
@@ -84,7 +84,7 @@ class Roles(Case):
             self.assertEqual({x.split()[0] for x in lines}, {c.node("h0").id, c.node("r1").id})
 
 
-class RedisCliCluster(Case):
+class RedisCliCluster(InteropCase):
     def create(self, order, replicas):
         c = Cluster(self, "hhhrrr", T)
         addresses = [f"127.0.0.1:{c.node(n).port}" for n in order]

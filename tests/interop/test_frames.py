@@ -6,11 +6,11 @@ import ipaddress
 import re
 import time
 
-import bus
-import harness
 import lib
-from bus import EXT_DATA, MEET, PING, PONG
-from harness import Case, Cluster, hearsay_only
+from lib.interop import bus
+from lib.interop import harness
+from lib.interop.bus import EXT_DATA, MEET, PING, PONG
+from lib.interop.harness import Cluster, InteropCase, hearsay_only
 from test_failover import ELECTED, master_of
 
 T = 2
@@ -61,7 +61,7 @@ def gossip_complaints(g):
     return bad
 
 
-class Listening(Case):
+class Listening(InteropCase):
     @classmethod
     def set_up_clusters(cls):
         cls.c = Cluster(cls, "hhrr", T * 1000)
@@ -171,7 +171,7 @@ def types_sent(cluster):
 
 
 @hearsay_only("it is about what we say")
-class EveryType(Case):
+class EveryType(InteropCase):
     def test_whatever_type_of_message_a_stock_node_sends_ours_send_too(self):
         c = Cluster(self, "hhhh").meet_and_spread("h0", "h1", "h2").wait_formed()
         replica, old = c.node("h3"), c.node("h2")

@@ -7,10 +7,10 @@ import binascii
 import json
 import re
 
-import harness
 import lib
-import process
-from harness import Case, Cluster
+from lib.interop import harness
+from lib.interop import process
+from lib.interop.harness import Cluster, InteropCase
 
 GOLDEN = json.loads((process.ROOT / "tests/golden/command-replies.json").read_text())
 REPLIES = GOLDEN["redis-7.0" if harness.ALL_REDIS else "redis-7.2"]
@@ -176,7 +176,7 @@ def canonical(reply, names):
     return "\n".join(sorted(lines))
 
 
-class Replies(Case):
+class Replies(InteropCase):
     def command(self, node, text, words):
         args = [words.get(w, w).replace('""', "") for w in text.split(" ")]
         return node.text(*args)

@@ -6,11 +6,11 @@ import pathlib
 import unittest
 from unittest import mock
 
-import bus
-import harness
 import lib
-import process
 from lib import resp
+from lib.interop import bus
+from lib.interop import harness
+from lib.interop import process
 from test_frames import complaints
 
 GOLDEN = process.ROOT / "tests" / "golden"
@@ -73,7 +73,7 @@ class Ports(unittest.TestCase):
         self.assertEqual(len(set(given)), 50)
 
 
-class Processes(harness.Case):
+class Processes(harness.InteropCase):
     def test_a_server_that_ended_by_itself_is_noticed(self):
         n = process.Redis("short-lived", harness.TIMEOUT_MS).start()
         with self.assertRaises(ConnectionError):

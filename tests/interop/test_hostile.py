@@ -9,11 +9,11 @@ import struct
 import threading
 import time
 
-import bus
-import harness
 import lib
-from bus import Frame, Link, FAIL, MEET, PING, PONG, UPDATE
-from harness import Case, Cluster, hearsay_only
+from lib.interop import bus
+from lib.interop import harness
+from lib.interop.bus import FAIL, MEET, PING, PONG, UPDATE, Frame, Link
+from lib.interop.harness import Cluster, InteropCase, hearsay_only
 
 T = 2
 CALM = 4  # who is beside a crowd may be late for a while
@@ -27,7 +27,7 @@ def stranger(kind=PING, **fields):
     return Frame(kind, bus.new_id(), port=1, cport=1, **fields)
 
 
-class Crowd(Case):
+class Crowd(InteropCase):
     """1,000 connections at once to one node of each kind."""
 
     def test_garbage_silence_and_one_byte_a_second_harm_nobody(self):
@@ -148,7 +148,7 @@ HUGE = {
 }
 
 
-class Frames(Case):
+class Frames(InteropCase):
     """One cluster for all of them: it must be as it was after every test."""
 
     @classmethod
@@ -246,7 +246,7 @@ class Frames(Case):
                 link.close()
 
 
-class Meets(Case):
+class Meets(InteropCase):
     def test_two_meets_on_one_link_make_one_node(self):
         c = Cluster(self, "hr", harness.CALM_MS).form().wait_formed()  # a handshake lasts as long
         for n in c.nodes:
@@ -279,7 +279,7 @@ class Meets(Case):
 
 
 @hearsay_only("7.0 aborts on this (docs/internals/redis-behaviour.md, 12.18)")
-class TrustedLiar(Case):
+class TrustedLiar(InteropCase):
     """A known node that gossips what no sane node says."""
 
     def setUp(self):

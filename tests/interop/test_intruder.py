@@ -15,11 +15,11 @@ import struct
 import subprocess
 import time
 
-import bus
-import harness
 import lib
-from bus import Frame, FAIL, MEET, PING, PUBLISH, UPDATE, AUTH_REQUEST
-from harness import PATIENCE_S, hearsay_only
+from lib.interop import bus
+from lib.interop import harness
+from lib.interop.bus import AUTH_REQUEST, FAIL, MEET, PING, PUBLISH, UPDATE, Frame
+from lib.interop.harness import PATIENCE_S, hearsay_only
 from test_tls import Tls, conf, tls_port
 
 HERE, THERE = "203.0.113.1", "203.0.113.2"  # public: not in any private network

@@ -10,12 +10,12 @@ import struct
 import threading
 import time
 
-import bus
-import harness
 import lib
-import process
-from bus import MEET, PING, PONG, Frame
-from harness import Case
+from lib.interop import bus
+from lib.interop import harness
+from lib.interop import process
+from lib.interop.bus import MEET, PING, PONG, Frame
+from lib.interop.harness import InteropCase
 
 PEERS = 999
 T = 15  # seconds; the default of stock servers
@@ -136,7 +136,7 @@ class Wire(asyncio.Protocol):
                 self.peer.swarm.pongs += 1
 
 
-class Large(Case):
+class Large(InteropCase):
     def setUp(self):
         super().setUp()
         kind = process.Redis if harness.ALL_REDIS else process.Hearsay

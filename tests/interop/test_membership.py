@@ -5,15 +5,15 @@
 by the same rules whichever kind the node and its observers are."""
 import time
 
-import harness
 import lib
-import process
-from harness import Case, Cluster, TIMEOUT_MS, hearsay_only
+from lib.interop import harness
+from lib.interop import process
+from lib.interop.harness import TIMEOUT_MS, Cluster, InteropCase, hearsay_only
 
 T = TIMEOUT_MS / 1000
 
 
-class Forget(Case):
+class Forget(InteropCase):
     @harness.redis_is(below=(7, 2), why="the FORGET spreads, to those who MEET it again too")
     def test_a_forgotten_node_does_not_come_back_through_gossip_but_does_through_meet(self):
         """One cluster for each kind of the forgotten node. Only one hearsay node that
@@ -78,7 +78,7 @@ class Forget(Case):
                          "-ERR Unknown node " + "f" * 40)
 
 
-class Reset(Case):
+class Reset(InteropCase):
     def setUp(self):
         super().setUp()
         self.c = Cluster(self, "hhrr")
@@ -121,7 +121,7 @@ class Reset(Case):
         c.wait_equal(10, "the renewed nodes were met")
 
 
-class AddressChange(Case):
+class AddressChange(InteropCase):
     def test_nodes_restarted_on_other_ports_are_found_there(self):
         c = Cluster(self, "hhrr").form().wait_formed()
         for n in (c.h[1], c.r[1]):
@@ -156,7 +156,7 @@ class AddressChange(Case):
                10, "both views show the real ports")
 
 
-class OddMeets(Case):
+class OddMeets(InteropCase):
     @classmethod
     def set_up_clusters(cls):
         cls.c = Cluster(cls, "hr").form()

@@ -2,14 +2,14 @@
 # test: group=waiting load=15 jobs=rest,asan-nightly
 """Claims: replicas go where one is missing, and none stays the replica of a replica,
 whatever kinds they and their masters are."""
-import harness
 import lib
-from harness import Case, Cluster, TIMEOUT_MS
+from lib.interop import harness
+from lib.interop.harness import TIMEOUT_MS, Cluster, InteropCase
 
 T = TIMEOUT_MS / 1000
 
 
-class Migration(Case):
+class Migration(InteropCase):
     def test_a_spare_hearsay_replica_goes_to_the_redis_master_that_lost_its_own(self):
         c = Cluster(self, "hhrrr").meet_and_spread("r0", "r1").wait_formed()
         for replica, master in ((c.h[0], c.r[0]), (c.h[1], c.r[0]), (c.r[2], c.r[1])):

@@ -2,10 +2,10 @@
 # test: group=waiting load=100 jobs=quick,asan
 """Claim: what monitoring tools, GUIs and client libraries ask every node of a cluster
 is answered as a stock server with nothing to tell answers it."""
-import harness
 import lib
-from harness import CALM_MS, Case, Cluster
 from lib import resp
+from lib.interop import harness
+from lib.interop.harness import CALM_MS, Cluster, InteropCase
 
 NEVER_US = 60_000_000  # a busy machine makes any command slow
 WORDED_SO = "other versions word some of this otherwise"
@@ -68,7 +68,7 @@ SLOW = [line.split() for line in ("ECHO a", "SELECT 1", "GET k", "ECHO", "MULTI"
 
 
 @harness.redis_is(since=(7, 0), below=(7, 2), why=WORDED_SO)
-class Monitors(Case):
+class Monitors(InteropCase):
     @classmethod
     def set_up_clusters(cls):
         cls.c = Cluster(cls, "hr", CALM_MS, {"enable-debug-command": "local",

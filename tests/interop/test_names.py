@@ -3,9 +3,9 @@
 # may skip: another version: 7.0 has no shard ids
 """Claims: what nodes tell of themselves in extensions arrives, in both directions:
 host names, names for people, addresses for clients, and which nodes are one shard."""
-import harness
 import lib
-from harness import Case, Cluster
+from lib.interop import harness
+from lib.interop.harness import Cluster, InteropCase
 
 SHARDS_ON_BUS = (7, 2)
 
@@ -48,7 +48,7 @@ def shard_groups(node):
     return groups
 
 
-class Names(Case):
+class Names(InteropCase):
     @classmethod
     def set_up_clusters(cls):
         cls.c = Cluster(cls, "hhrr").meet_and_spread("h0", "r0").wait_formed()

@@ -16,15 +16,13 @@ import random
 import sys
 import time
 
-import harness
 import lib
-import process
+from lib.guard.faults import Wall
+from lib.interop import harness
+from lib.interop import process
 from mixed import Mixed, may_mix, stock_servers
 from orders import GENTLE, ROUGH, Orders, mend
 from writes import Writer
-
-sys.path.append(str(process.ROOT / "tests" / "guard"))
-from faults import Wall  # noqa: E402  (after the path it is found on)
 
 OPTIONS = argparse.ArgumentParser()
 OPTIONS.add_argument("--seed", type=int, default=70)
@@ -34,7 +32,7 @@ OPTIONS.add_argument("--stock", action="store_true", default=harness.ALL_REDIS)
 WANTED = OPTIONS.parse_args([])
 
 
-class Operated(harness.Case):
+class Operated(harness.InteropCase):
     """One test for each seed: a cluster, and rounds of orders."""
 
     def play_seed(self, seed: int) -> None:

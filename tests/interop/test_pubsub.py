@@ -6,10 +6,10 @@ their shard; and who does not read is cut while the others go on."""
 import select
 import socket
 
-import harness
 import lib
-from harness import CALM_MS, Case, Cluster
 from lib import resp
+from lib.interop import harness
+from lib.interop.harness import CALM_MS, Cluster, InteropCase
 
 BURST = 8000  # as many as a link may have waiting, should its peer not get to read
 # With a node timeout shorter than CALM_MS links are reset when a process was stopped, and
@@ -63,7 +63,7 @@ def wait_heard(cluster):
                 cluster.wait(heard, 30, f"{ear.name} hears {n.name}")
 
 
-class Mixed(Case):
+class Mixed(InteropCase):
     @classmethod
     def set_up_clusters(cls):
         cls.cluster = Cluster(cls, "hhrr", CALM_MS, own={"reactors": 2}).form().wait_formed()
@@ -202,7 +202,7 @@ class Mixed(Case):
                "full headers of theirs come from Redis")
 
 
-class Counters(Case):
+class Counters(InteropCase):
     def test_messages_are_counted_by_type(self):
         c = Cluster(self, "hr", CALM_MS).form().wait_formed()
         for n in c.nodes:
@@ -220,7 +220,7 @@ class Counters(Case):
 
 
 @harness.redis_is(since=(7, 0), why="6.2 has no sharded channels")
-class Sharded(Case):
+class Sharded(InteropCase):
     @classmethod
     def set_up_clusters(cls):
         c = cls.cluster = Cluster(cls, "hhrr", CALM_MS)
@@ -258,7 +258,7 @@ class Sharded(Case):
                              ["sunsubscribe", channel, 0] if confirms else moved)
 
 
-class SlotMoves(Case):
+class SlotMoves(InteropCase):
     @harness.redis_is(since=(7, 0), why="6.2 has no sharded channels")
     def test_subscribers_are_told_when_the_slot_goes(self):
         c = Cluster(self, "hhr").form().wait_formed()
@@ -282,7 +282,7 @@ def slot_in(node, slot):
 
 
 @harness.hearsay_only("the counters are ours")
-class Slow(Case):
+class Slow(InteropCase):
     def test_who_does_not_read_is_cut_and_the_others_go_on(self):
         c = Cluster(self, "hh", CALM_MS, own={"reactors": 2}).form().wait_formed()
         node = c.h[0]

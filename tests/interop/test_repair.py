@@ -2,9 +2,9 @@
 # test: group=waiting load=25 jobs=rest,asan-nightly
 """Claims: redis-cli --cluster grows, shrinks, reshapes and mends a mixed cluster,
 whichever kind the node is that it acts on or is told to begin with."""
-import harness
 import lib
-from harness import CALM_MS, Case, Cluster, redis_cli
+from lib.interop import harness
+from lib.interop.harness import CALM_MS, Cluster, InteropCase, redis_cli
 
 
 def slot_count(node):
@@ -15,7 +15,7 @@ def slot_count(node):
     return n
 
 
-class Repair(Case):
+class Repair(InteropCase):
     def cluster_cli(self, verb, *words):
         status, out = redis_cli("--cluster", verb, *words)
         self.assertEqual(status, 0, out)

@@ -5,9 +5,9 @@ once a second and no more, and takes its place if it may; and a hearsay node wit
 data never takes the place of a master that has some, unless it is told to."""
 import time
 
-import harness
 import lib
-from harness import Case, Cluster, TIMEOUT_MS, master_of
+from lib.interop import harness
+from lib.interop.harness import TIMEOUT_MS, Cluster, InteropCase, master_of
 
 T = TIMEOUT_MS / 1000
 ELECTED = 4 * T + 8
@@ -27,7 +27,7 @@ def offset_of(node, seer):
     return 0
 
 
-class Replication(Case):
+class Replication(InteropCase):
     @harness.hearsay_only("a stock master has data")
     def test_a_stock_replica_of_a_node_without_data(self):
         c = Cluster(self, "hhhr", conf={"cluster-replica-validity-factor": "0"})

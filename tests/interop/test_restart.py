@@ -5,15 +5,15 @@ file that is damaged or in use is left alone."""
 import signal
 import subprocess
 
-import harness
 import lib
-import process
-from harness import CALM_MS, Case, Cluster, TIMEOUT_MS, hearsay_only
+from lib.interop import harness
+from lib.interop import process
+from lib.interop.harness import CALM_MS, TIMEOUT_MS, Cluster, InteropCase, hearsay_only
 
 T = TIMEOUT_MS / 1000
 
 
-class Restart(Case):
+class Restart(InteropCase):
     def setUp(self):
         super().setUp()
         self.c = Cluster(self, "hhrr").form().wait_formed()
@@ -78,7 +78,7 @@ def stored(node):
     return process.parse_nodes("\n".join(x for x in lines if not x.startswith("vars ")))
 
 
-class Locked(Case):
+class Locked(InteropCase):
     def test_a_second_process_on_the_same_file_is_refused_in_a_sentence(self):
         c = Cluster(self, "hr", CALM_MS).form().wait_formed()
         for n in c.nodes:
@@ -134,7 +134,7 @@ CUT_SHORT = {  # stock servers accept or ignore these, and would forget somethin
 }
 
 
-class Damaged(Case):
+class Damaged(InteropCase):
     def refused(self, kind, what, text, line):
         n = kind("damaged", TIMEOUT_MS, conf={"logfile": '""'})
         self.addCleanup(lib.discard, n.dir)

@@ -2,16 +2,16 @@
 # test: group=waiting load=25 jobs=rest,asan-nightly
 """Claims: who owns a slot is decided by epochs, told to those who are behind, and
 clients are sent to the owner, across kinds."""
-import bus
-import harness
 import lib
-from harness import CALM_MS, Case, Cluster, TIMEOUT_MS, hearsay_only, redis_cli
+from lib.interop import bus
+from lib.interop import harness
+from lib.interop.harness import CALM_MS, TIMEOUT_MS, Cluster, InteropCase, hearsay_only, redis_cli
 
 T = TIMEOUT_MS / 1000
 SLOT_FOO, SLOT_BAR = 12182, 5061  # CLUSTER KEYSLOT foo, bar
 
 
-class Ownership(Case):
+class Ownership(InteropCase):
     """One healthy cluster; every test moves slots of its own."""
 
     @classmethod
@@ -113,7 +113,7 @@ def owner_of(node, slot):
     return None
 
 
-class Collision(Case):
+class Collision(InteropCase):
     def test_masters_with_the_same_epoch_end_with_one_each(self):
         """All claim slots under epoch 7; whoever has the smaller id takes a new one."""
         c = Cluster(self, "hhrr")
@@ -128,7 +128,7 @@ class Collision(Case):
         self.assertEqual(max(c.nodes, key=lambda n: n.id).me().epoch, 7)
 
 
-class StaleReturn(Case):
+class StaleReturn(InteropCase):
     @lib.every_version
     def test_an_old_master_that_returns_is_told_who_has_its_slots_now(self):
         c = Cluster(self, "hhhrrr").form().wait_formed()
@@ -155,7 +155,7 @@ class StaleReturn(Case):
             self.assertEqual(owner_of(owner, last + 1), owner.id)
 
 
-class Redirects(Case):
+class Redirects(InteropCase):
     @classmethod
     def set_up_clusters(cls):
         cls.c = Cluster(cls, "hr", CALM_MS).form()
@@ -209,7 +209,7 @@ class Redirects(Case):
                 n.call("CLUSTER", "SETSLOT", SLOT_BAR, "STABLE")
 
 
-class Down(Case):
+class Down(InteropCase):
     def test_slots_without_owner_and_a_failed_cluster_are_told_apart(self):
         c = Cluster(self, "hr")
         h, r = c.nodes

@@ -7,12 +7,12 @@ import shutil
 import subprocess
 import tempfile
 
-import bus
-import harness
 import lib
-import process
-from harness import CALM_MS, Case, Cluster, hearsay_only
 from lib import certs, resp
+from lib.interop import bus
+from lib.interop import harness
+from lib.interop import process
+from lib.interop.harness import CALM_MS, Cluster, InteropCase, hearsay_only
 from test_events import Listener
 from test_tls import conf as tls_conf
 
@@ -31,7 +31,7 @@ def linked(node):
     return {pairs(link)["node"] for link in node.call("CLUSTER", "LINKS")}
 
 
-class Sparse(Case):
+class Sparse(InteropCase):
     c: Cluster
 
     @classmethod

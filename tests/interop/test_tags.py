@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 # test: group=waiting load=50 jobs=quick,asan
 """Tags and the rule for FAIL without slots do not affect a server that knows neither."""
-import harness
 import lib
-import process
+from lib.interop import harness
+from lib.interop import process
 
 LARGEST = ("k", "é" * 255)
 
@@ -13,7 +13,7 @@ def tags_of(observer, node):
     return next((m["tags"] for m in members if m["id"] == node.id), None)
 
 
-class Tags(harness.Case):
+class Tags(harness.InteropCase):
     def start(self, kind, **options):
         node = kind(f"n{len(self.owned_nodes)}", harness.CALM_MS, **options)
         self.owned_nodes.append(node)

@@ -12,12 +12,12 @@ import ssl
 import subprocess
 import tempfile
 
-import bus
-import harness
 import lib
-import process
-from harness import Case, Cluster, hearsay_only
 from lib import certs, resp
+from lib.interop import bus
+from lib.interop import harness
+from lib.interop import process
+from lib.interop.harness import Cluster, InteropCase, hearsay_only
 
 EXPIRED = {"since": "20200101000000Z", "until": "20210101000000Z"}
 
@@ -35,7 +35,7 @@ def conf(authority, pair, **more):
             **more}
 
 
-class Tls(Case):
+class Tls(InteropCase):
     @classmethod
     def setUpClass(cls):
         cls.dir = pathlib.Path(tempfile.mkdtemp(prefix="hearsay-certs-"))

@@ -2,15 +2,15 @@
 # test: group=waiting load=15 jobs=rest,asan-nightly
 """Claims: hearsay masters vote as stock masters do, so a Redis replica gets its
 dead master's slots, and nobody gets two votes."""
-import bus
 import lib
-from harness import Case, Cluster, TIMEOUT_MS
+from lib.interop import bus
+from lib.interop.harness import TIMEOUT_MS, Cluster, InteropCase
 
 T = TIMEOUT_MS / 1000
 FORCEACK = bytes((2, 0, 0))  # mflags: vote although the master is not FAIL
 
 
-class Failover(Case):
+class Failover(InteropCase):
     def setUp(self):
         super().setUp()
         self.c = Cluster(self, "hhhrr").meet_and_spread("h0", "h1", "h2", "r0").wait_formed()
@@ -44,7 +44,7 @@ class Failover(Case):
         self.c.wait_equal(8, "the takeover")
 
 
-class Rules(Case):
+class Rules(InteropCase):
     """A Python replica of one node asks the other one for votes."""
 
     def setUp(self):

@@ -9,26 +9,26 @@ import tempfile
 import typing
 
 import lib
-import process
-from harness import CALM_MS, SLOTS, Case, Cluster, redis_cli
+from lib.interop import process
+from lib.interop.harness import CALM_MS, SLOTS, Cluster, InteropCase, redis_cli
 
 KEYS = 60
 
 
-class Watched(Case):
+class Watched(InteropCase):
     """Two masters with data, of the other kind, and a watcher."""
 
     c: Cluster
-    h: process.Node
-    a: process.Node
-    b: process.Node
+    h: process.InteropNode
+    a: process.InteropNode
+    b: process.InteropNode
 
     def setUp(self) -> None:
         super().setUp()
         self.c = Cluster(self, "rrh", CALM_MS, own={"cluster-watch-only": "yes"})
         self.a, self.b, self.h = self.c.nodes
 
-    def form(self, owners: typing.Sequence[process.Node] = ()) -> None:
+    def form(self, owners: typing.Sequence[process.InteropNode] = ()) -> None:
         self.c.form(list(owners) or [self.a, self.b])
         for n in self.c.nodes:
             self.c.wait(lambda n=n: len(n.view()) == len(self.c.nodes), 20, f"{n.name} knows all")
@@ -42,7 +42,7 @@ class Watched(Case):
     def log(self) -> str:
         return self.h.read_log()
 
-    def slots_n(self, node: process.Node) -> int:
+    def slots_n(self, node: process.InteropNode) -> int:
         """As the first master sees it."""
         n = 0
         for s in self.a.view()[node.id].slots:
@@ -136,7 +136,7 @@ class Tools(Watched):
                     "its end")
 
 
-class Unsaid(Case):
+class Unsaid(InteropCase):
     """A node without slots that might get some: cluster-watch-only is not set."""
 
     def test_its_backup_is_a_file_without_keys(self) -> None:

@@ -7,9 +7,9 @@ import threading
 import time
 import typing
 
-import process
 from lib import owns, slot_of
 from lib import resp
+from lib.interop import process
 from mixed import DATA_SLOTS
 
 KEYS = 48
@@ -25,7 +25,7 @@ def data_keys(count: int = KEYS) -> typing.List[str]:
 
 
 class Writer(threading.Thread):
-    def __init__(self, servers: typing.Sequence[process.Node]) -> None:
+    def __init__(self, servers: typing.Sequence[process.InteropNode]) -> None:
         super().__init__(daemon=True)
         self.ports = [s.port for s in servers]
         self.keys = data_keys()
@@ -84,7 +84,7 @@ class Writer(threading.Thread):
             self._clients[port] = resp.Client(port, timeout=ANSWER_S)
         return self._clients[port]
 
-    def lost(self, nodes: typing.Sequence[process.Node]) -> typing.Dict[str, typing.List[int]]:
+    def lost(self, nodes: typing.Sequence[process.InteropNode]) -> dict[str, list[int]]:
         """What was acknowledged and is not there; told once."""
         view, found = nodes[0].view(), {}
         for key, acks in self.acks.items():

@@ -10,6 +10,18 @@
     programs    the paths of the programs under test
     resp, certs, slots
                 a RESP client, certificates, and hash slots
+
+The fixtures build on those modules, and a test imports each fixture by its module's name:
+
+    daemon          Node, one hearsayd on loopback
+    fleet_case      FleetCase, the members of a fleet
+    discovery_case  DiscoveryCase, members with services on hosts of their own
+    consul_case     ConsulCase, such members with the Consul API
+    page_case       PageTest and PageCluster, the dashboard in a browser
+    browser, exposition
+                    a headless Chromium, and a parser of the metrics page
+    interop         clusters with real Redis or Valkey servers
+    guard           real servers with guards and agents
 """
 from lib import certs, network, resp
 from lib.case import Case

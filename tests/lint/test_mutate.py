@@ -3,15 +3,13 @@
 """mutate.py fails below its threshold, and for a wrong entry in the list of equivalent mutants."""
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
 
 import lib
+import mutants
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tools"))
-import mutants  # noqa: E402
 
 LEASE = "src/failover/lease/limits.c"
 # Five mutants compile. The sixth, with a second `case 1`, does not.

@@ -156,7 +156,10 @@ class Tidy(unittest.TestCase):
                 ('run(["unshare", "--net", "cat"])', "a network namespace")):
             with self.subTest(text=text):
                 self.refuses(text + "\n", complaint, name="tests/daemon/a.py", head="")
-                self.accepts(text + "\n", name="tests/lib/a.py", head="")
+                self.refuses(text + "\n", complaint, name="tests/lib/guard/a.py", head="")
+                self.accepts(text + "\n", name="tests/lib/launcher.py", head="")
+        for name in ("tests/daemon/a.py", "tests/lib/launcher.py"):
+            self.refuses('sys.path += ["a"]\n', "the module search path", name=name, head="")
         self.accepts("while not ended:\n    write()\n    time.sleep(PACE_S)\n",
                      name="tests/guard/a.py", head="")
 

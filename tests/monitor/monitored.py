@@ -57,7 +57,7 @@ class Monitor(Process):
         assert super().stop() in (0, None), self.read_log()
 
 
-class Case(lib.Case):
+class MonitorCase(lib.Case):
     def server(self, *options: Any, host: str = "127.0.0.1", password: str | None = None,
                tls: ssl.SSLContext | None = None) -> Process:
         """The keywords say how the test reaches the server."""

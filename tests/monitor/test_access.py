@@ -3,13 +3,13 @@
 import socket
 
 import lib
-from monitored import NODE_TIMEOUT_MS, Case, until
+from monitored import NODE_TIMEOUT_MS, MonitorCase, until
 
 PASSWORD = "correct-horse"
 PROTECTED = ("--requirepass", PASSWORD)
 
 
-class Access(Case):
+class Access(MonitorCase):
     def polls_members(self, monitor, servers):
         """Only the members can report that the seed has failed."""
         self.follows(monitor, servers)

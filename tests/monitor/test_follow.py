@@ -3,10 +3,10 @@
 import re
 
 import lib
-from monitored import NODE_TIMEOUT_MS, Case, form, free_port, until
+from monitored import NODE_TIMEOUT_MS, MonitorCase, form, free_port, until
 
 
-class Follow(Case):
+class Follow(MonitorCase):
     def test_a_cluster_is_followed_unseen_through_its_changes(self):
         servers = a, b, c, replica = self.cluster(4)
         a_id, b_id, c_id, replica_id = ids = [s.id() for s in servers]

@@ -6,16 +6,14 @@ import json
 import pathlib
 import shutil
 import subprocess
-import sys
 import tempfile
 import urllib.parse
 import urllib.request
 
 import lib
+from lib.daemon import Node, free_port
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/daemon"))
-from daemon import Node, free_port  # noqa: E402
 
 RULES = ROOT / "deploy/prometheus-rules.yml"
 PATIENCE_S = 60
@@ -38,7 +36,6 @@ def changes(slow_n):
     """Of 100 changes a minute, so many are slow."""
     return {f'hearsay_fleet_change_age_seconds_bucket{{le="{bound}"}}': f"0+{n}"
             for bound, n in (("0.512", 100 - slow_n), ("4.096", 100 - slow_n), ("+Inf", 100))}
-
 
 CALM_FLEET = {**members(ok=30, suspected=0, unstable=0, failed=0, left=40), **changes(9),
               "hearsay_build_info{}": 1, "redis_cluster_known_nodes{}": 70}

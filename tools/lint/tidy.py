@@ -48,6 +48,8 @@ HOST_NAME = re.compile(
     r"\b(pypi\.org|pythonhosted\.org|registry\.npmjs\.org|crates\.io|proxy\.golang\.org"
     r"|docker\.io(?=/)|ghcr\.io|quay\.io|deb\.debian\.org|archive\.ubuntu\.com)\b")
 UNFINISHED = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b")
+HARNESS = {f"tests/lib/{name}.py"
+           for name in ("launcher", "namespaces", "network", "runner", "waits")}
 NEW_NETWORK = re.compile(r"\bunshare\b.*(--net\b|[ \"]-n\b)|\bnetns\W+add\b")
 DEADLINE = re.compile(r"monotonic\(\)( [<>]|, \w+[,)])|[<>]=? time\.monotonic\(\)")
 VLA = re.compile(
@@ -205,9 +207,15 @@ def mixed_operators(src):
 
 def own_harness(src):
     """Python tests start processes, wait and build hosts only through tests/lib."""
-    if src.rel.suffix != ".py" or src.rel.parts[0] != "tests" or src.rel.parts[1] == "lib":
+    if src.rel.suffix != ".py" or src.rel.parts[0] != "tests":
         return
-    for node in ast.walk(ast.parse(src.text)):
+    nodes = list(ast.walk(ast.parse(src.text)))
+    for node in nodes:
+        if isinstance(node, ast.Attribute) and ast.unparse(node) == "sys.path":
+            yield node.lineno, "a use of the module search path; move the module to tests/lib"
+    if src.rel.as_posix() in HARNESS:
+        return
+    for node in nodes:
         if isinstance(node, ast.Call):
             name = ast.unparse(node.func)
             if name in ("subprocess.Popen", "Popen", "os.system"):
@@ -247,7 +255,7 @@ def fuzz_corpora(root):
 def sources(root):
     found = [p for p in root.iterdir() if p.is_file()]
     for top in DIRECTORIES:
-        found += [p for p in (root / top).rglob("*") if p.is_file()]
+        found += [p for p in (root / top).rglob("*") if p.is_file() and not p.is_symlink()]
     for path in sorted(found):
         rel = path.relative_to(root)
         if (path.suffix in TEXT and "__pycache__" not in rel.parts and rel.name != ".git"

@@ -20,10 +20,10 @@ import threading
 import time
 import typing
 
+import lib
+from lib.guard import guarded
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parents[1] / "guard"))
-import lib  # noqa: E402
-import guarded  # noqa: E402  (after the path it is found on)
 
 NODE_DIR = guarded.ROOT / "build" / "clients-failover"
 NODE_TIMEOUT_MS = 15000
@@ -63,7 +63,7 @@ def libraries(redis_py: typing.Optional[str]) -> typing.List[Library]:
 class Writer(threading.Thread):
     """Runs one library in its own process and records when each write ends."""
 
-    def __init__(self, library: Library, seed: guarded.Server, key: str) -> None:
+    def __init__(self, library: Library, seed: guarded.HostedRedis, key: str) -> None:
         super().__init__(daemon=True)
         self.version = ""
         self.acks: typing.List[float] = []

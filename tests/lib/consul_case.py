@@ -5,7 +5,7 @@ import json
 import pathlib
 import tempfile
 
-from discovery_case import DiscoveryCase, host
+from lib.discovery_case import DiscoveryCase, host
 
 CONSUL_PORT = 8500
 

@@ -19,10 +19,10 @@ import subprocess
 import time
 import unittest
 
-import bus
 import lib
-import process
 from lib import resp
+from lib.interop import bus
+from lib.interop import process
 
 ALL_REDIS = os.environ.get("HS_ALL_REDIS") == "1"
 TIMEOUT_MS = int(os.environ.get("HS_NODE_TIMEOUT", "1500"))
@@ -235,7 +235,7 @@ def prepare_process():
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
 
 
-class Case(unittest.TestCase):
+class InteropCase(lib.Case):
     """Nodes made in setUpClass or in a test; none of them outlives its maker."""
 
     class_nodes = ()

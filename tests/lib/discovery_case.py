@@ -5,16 +5,12 @@ import json
 import socket
 import socketserver
 import subprocess
-import sys
 import threading
 import time
 import urllib.request
 
-from lib import ROOT
-
-sys.path.insert(0, str(ROOT / "tests/daemon"))
-from daemon import HEARSAYD, Node  # noqa: E402
-from fleet_case import CTL, FleetCase, members  # noqa: E402
+from lib.daemon import HEARSAYD, Node
+from lib.fleet_case import CTL, FleetCase, members
 
 PORT, DNS_PORT, HTTP_PORT, WEB_PORT = 7000, 8600, 9379, 8080
 WEB = "web.service.hearsay"
@@ -76,7 +72,7 @@ def instances(node):
     return {f"{row['service']}:{row['port']}": row["error"] or row["state"] for row in rows}
 
 
-class Page(http.server.BaseHTTPRequestHandler):
+class WebPage(http.server.BaseHTTPRequestHandler):
     """Answers with a metric that names the server's address, or misbehaves as the path says."""
 
     def do_GET(self):
@@ -116,7 +112,7 @@ class Web(socketserver.ThreadingTCPServer):
     request_queue_size = socket.SOMAXCONN
 
     def __init__(self, address, tls=None):
-        super().__init__((address, WEB_PORT), Page)
+        super().__init__((address, WEB_PORT), WebPage)
         if tls:
             self.socket = tls.wrap_socket(self.socket, server_side=True)
         threading.Thread(target=self.serve_forever, args=[0.05], daemon=True).start()

@@ -26,7 +26,7 @@ def parse_nodes(text):
     return view
 
 
-class Node(lib.Server):
+class InteropNode(lib.Server):
     """Base of both kinds. A node keeps its directory over stop and start."""
 
     kind = binary = None
@@ -150,7 +150,7 @@ def client_of(binary):
     return str(beside) if beside.is_file() else "redis-cli"
 
 
-class Redis(Node):
+class Redis(InteropNode):
     """The other server: Redis or Valkey, of any version that has the commands asked for."""
 
     kind, binary = "redis", REDIS
@@ -171,7 +171,7 @@ class Redis(Node):
 CLI = os.environ.get("HS_REDIS_CLI") or client_of(Redis.binary)
 
 
-class Hearsay(Node):
+class Hearsay(InteropNode):
     kind, binary = "hearsay", HEARSAYD
     refused_by_lock = 2
     own = {"io-backend": os.environ["HS_IO_BACKEND"]} if "HS_IO_BACKEND" in os.environ else {}

@@ -21,7 +21,7 @@ def labels_of(text):
     return found
 
 
-class Page:
+class MetricsPage:
     """types: metric -> type; values: (series name, sorted labels) -> number."""
 
     def __init__(self, raw):

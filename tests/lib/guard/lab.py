@@ -2,16 +2,12 @@
 
 The test reaches a server through its Unix socket, so neither a fault nor a fence stops it.
 """
-import pathlib
-import sys
 
 import lib
 from lib import certs
 from lib import network
-
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "guard"))
-import guarded  # noqa: E402  (after the path it is found on)
-from guarded import formed, harness, process  # noqa: E402
+from lib.guard import guarded
+from lib.guard.guarded import formed, harness, process
 
 TIMEOUT_MS = 15000
 LEASE_S = 0.5
@@ -23,7 +19,7 @@ def endpoint(host, port):
     return f"[{host.address}]:{port}" if ":" in host.address else f"{host.address}:{port}"
 
 
-class Server(guarded.Server):
+class LabRedis(guarded.HostedRedis):
     def __init__(self, index, place, port, conf):
         super().__init__(index, TIMEOUT_MS, {"bind": place.address, **conf})
         self.conf.pop("bind-source-addr", None)
@@ -37,7 +33,7 @@ class Server(guarded.Server):
         return lib.resp.Client.unix(self.conf["unixsocket"], 120)
 
 
-class Hearsayd(guarded.Guard):
+class LabHearsayd(guarded.Guard):
     """A guard or an agent."""
 
     def __init__(self, name, place, conf):
@@ -63,18 +59,18 @@ class Lab:
         count = SHARDS * (1 + replicas)
         places = [self.switch.host() for _ in range(SHARDS if packed else count)]
         self.servers = [
-            Server(i, places[(i - i // SHARDS) % SHARDS if packed else i],
-                   SERVER_PORT + (i // SHARDS if packed else 0), {**common, **(conf or {})})
+            LabRedis(i, places[(i - i // SHARDS) % SHARDS if packed else i],
+                     SERVER_PORT + (i // SHARDS if packed else 0), {**common, **(conf or {})})
             for i in range(count)]
         guard_places = [self.switch.host() for _ in range(GUARDS)]
         common["join"] = " ".join(endpoint(place, HEARSAY_PORT) for place in guard_places)
         seeds = " ".join(endpoint(s.place, s.port) for s in self.servers[:SHARDS])
         self.guards = [
-            Hearsayd(f"g{i}", place, {"guard": "yes", "guard-zone": "abc"[i], "monitor": seeds,
-                                      **common, **(guard_conf or {})})
+            LabHearsayd(f"g{i}", place, {"guard": "yes", "guard-zone": "abc"[i], "monitor": seeds,
+                                         **common, **(guard_conf or {})})
             for i, place in enumerate(guard_places)]
         self.agents = [
-            Hearsayd(f"a{i}", place, {
+            LabHearsayd(f"a{i}", place, {
                 "agent-for": " ".join(str(s.port) for s in self.on(place)), "agent-fence": fence,
                 **common})
             for i, place in enumerate(places if agents else [])]

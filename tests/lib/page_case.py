@@ -1,16 +1,11 @@
 """A small cluster of hearsayds whose page is looked at, and the browser that does."""
 
-import os
-import sys
 from typing import Any, Callable, List
 
 import lib
-
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.append(os.path.join(HERE, "../daemon"))
-from daemon import Node, meet  # noqa: E402  (after the path it is found on)
-from lib import free_port  # noqa: E402
-from browser import Browser, find  # noqa: E402,F401
+from lib import free_port
+from lib.browser import Browser, find  # noqa: F401
+from lib.daemon import Node, meet
 
 SLOTS = 16384
 
@@ -19,7 +14,7 @@ def until(what: Callable[[], Any], seconds: float = 60) -> None:
     lib.wait_until(what, seconds)
 
 
-class Cluster:
+class PageCluster:
     """Masters share the slots; the others copy them in turn. The last one's page is looked at."""
 
     def __init__(self, names: List[str], masters: int, *args: Any):

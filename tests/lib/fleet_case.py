@@ -2,8 +2,8 @@
 import subprocess
 
 import lib
-from daemon import Node
 from lib import CTL
+from lib.daemon import Node
 
 
 def ctl(node, *words):

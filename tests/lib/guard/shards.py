@@ -2,29 +2,30 @@
 already, which is much faster than letting them meet."""
 import typing
 
-import formed
-import harness
 from lib import SLOTS, owns, slot_of
-from nodes import Conf, Server
+from lib.guard import formed
+from lib.guard.nodes import Conf, HostedRedis
+from lib.interop import harness
 
 SYNC_S = 60  # the longest wait for a sync on a busy machine
 
 
-class Cluster(harness.Cluster):
+class Shards(harness.Cluster):
     """`shards` masters with `replicas` replicas each; `servers` lists the masters first.
     `case` is the Case or Run that ends the processes."""
 
     def __init__(self, case: typing.Any, shards: int = 3, replicas: int = 1,
                  timeout_ms: int = harness.CALM_MS, conf: typing.Optional[Conf] = None) -> None:
         self.case, self.timeout_ms, self.conf = case, timeout_ms, conf or {}
-        self.servers = [Server(i, timeout_ms, self.conf) for i in range(shards * (1 + replicas))]
+        self.servers = [HostedRedis(i, timeout_ms, self.conf)
+                        for i in range(shards * (1 + replicas))]
         self.masters, self.replicas = self.servers[:shards], self.servers[shards:]
         for i, server in enumerate(self.servers):
             server.shard = i % shards
         self.nodes = list(self.servers)
         case.owned_nodes += self.servers
 
-    def start(self) -> "Cluster":
+    def start(self) -> "Shards":
         """Returns when all slots are served and all replicas are in sync."""
         members = [formed.Member(s.address, s.shard) for s in self.servers]
         has_shard_ids = all(s.version >= (7, 2) for s in self.servers)
@@ -50,7 +51,7 @@ class Cluster(harness.Cluster):
         self.wait(lambda: all(s.offset() >= offsets.get(s.me().master, 0) for s in self.servers),
                   SYNC_S, "all replicas have caught up")
 
-    def shard(self, index: int) -> typing.List[Server]:
+    def shard(self, index: int) -> typing.List[HostedRedis]:
         return [s for s in self.servers if s.shard == index]
 
     def span(self, shard: int) -> typing.Tuple[int, int]:
@@ -62,20 +63,21 @@ class Cluster(harness.Cluster):
         tag = next(str(n) for n in range(SLOTS) if first <= slot_of(str(n)) <= last)
         return f"{{{tag}}}{word}"
 
-    def master(self, shard: int) -> Server:
+    def master(self, shard: int) -> HostedRedis:
         """Who owns the shard, as soon as all living servers say the same."""
         return self.owner(self.key(shard))
 
-    def owner(self, key: str) -> Server:
+    def owner(self, key: str) -> HostedRedis:
         """The master of the key's slot, as soon as all running servers name the same one."""
         slot = slot_of(key)
 
-        def agreed() -> typing.Optional[Server]:
+        def agreed() -> typing.Optional[HostedRedis]:
             named = {i for s in self.servers if s.alive() and not s.paused
                      for i, node in s.view().items() if owns(node, slot)}
             return next(s for s in self.servers if s.id in named) if len(named) == 1 else None
-        return typing.cast(Server, self.wait(agreed, 10, f"all name one master of slot {slot}"))
+        return typing.cast(HostedRedis,
+                           self.wait(agreed, 10, f"all name one master of slot {slot}"))
 
-    def replicas_of(self, master: Server) -> typing.List[Server]:
+    def replicas_of(self, master: HostedRedis) -> typing.List[HostedRedis]:
         """By the servers' own word."""
         return [s for s in self.servers if s.alive() and s.me().master == master.id]

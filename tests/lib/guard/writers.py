@@ -11,8 +11,8 @@ import threading
 import time
 import typing
 
-from guarded import Guarded, Server
 from lib import resp
+from lib.guard.guarded import Guarded, HostedRedis
 
 PACE_S = 0.002
 CONNECT_S = 0.25
@@ -25,7 +25,7 @@ Span = typing.Tuple[float, float]
 class Writer(threading.Thread):
     """Writes to one server, the next when the last is answered."""
 
-    def __init__(self, server: Server, key: str, pace_s: float) -> None:
+    def __init__(self, server: HostedRedis, key: str, pace_s: float) -> None:
         super().__init__(daemon=True)
         self.server, self.key, self.pace_s = server, key, pace_s
         self.acks: typing.List[typing.Tuple[float, int]] = []
@@ -96,7 +96,7 @@ class Writers:
     def _all(self) -> typing.List[Writer]:
         return [w for writers in self.shards.values() for w in writers]
 
-    def leave(self, server: Server) -> None:
+    def leave(self, server: HostedRedis) -> None:
         """Nobody writes to it any more."""
         for writer in self._all():
             if writer.server is server:
@@ -118,7 +118,8 @@ class Writers:
     def takes(self, shard: int, since: float) -> bool:
         return any(w.acks and w.acks[-1][0] > since for w in self.shards[shard])
 
-    def wait_taken(self, shard: int, by_other_than: Server, since: float, timeout: float) -> float:
+    def wait_taken(self, shard: int, by_other_than: HostedRedis, since: float,
+                   timeout: float) -> float:
         """Waits until another server of the shard takes writes; seconds since `since`."""
         def first() -> typing.Optional[float]:
             return min((at for w in self.shards[shard] if w.server is not by_other_than

@@ -12,7 +12,7 @@ import time
 import types
 import typing
 
-from guarded import Guard, Guarded, Server
+from lib.guard.guarded import Guard, Guarded, HostedRedis
 
 RESET = "reject with tcp reset"
 DROP = "drop"
@@ -116,7 +116,7 @@ class Proxy:
                 pass
 
 
-def behind_proxy(cluster: Guarded, server: Server, **how: typing.Any) -> typing.List[Proxy]:
+def behind_proxy(cluster: Guarded, server: HostedRedis, **how: typing.Any) -> typing.List[Proxy]:
     """Puts a proxy before both ports of a server that has not started yet."""
     host = server.host.replace("127.0.1.", "127.0.3.")
     proxies = [Proxy((host, mapped), (server.host, real), **how)
@@ -180,23 +180,23 @@ class Troubles:
         self.cluster, self.rng, self.wall = cluster, rng, Wall(cluster)
         self.harmless = (self.stop_it, self.hide_it, self.restart_a_guard, self.stop_a_guard)
 
-    def stop_it(self, master: Server) -> None:
+    def stop_it(self, master: HostedRedis) -> None:
         master.pause()
         time.sleep(self.rng.uniform(0.1, self.cluster.timeout_ms / 2000))
         master.resume()
 
-    def hide_it(self, master: Server) -> None:
+    def hide_it(self, master: HostedRedis) -> None:
         self.wall.close(RESET, [g.host for g in self.cluster.guards], [master.host])
         time.sleep(self.rng.uniform(0.1, 3))
         self.wall.open()
 
-    def restart_a_guard(self, _: Server) -> None:
+    def restart_a_guard(self, _: HostedRedis) -> None:
         for guard in self._one_guard():
             guard.kill()
             time.sleep(self.rng.uniform(0, 1))
             guard.start()
 
-    def stop_a_guard(self, _: Server) -> None:
+    def stop_a_guard(self, _: HostedRedis) -> None:
         for guard in self._one_guard():
             guard.pause()
             time.sleep(self.rng.uniform(0.1, 3))

@@ -10,7 +10,7 @@ import time
 import typing
 import urllib.parse
 
-import process
+from lib.interop import process
 
 Conf = typing.Dict[str, object]
 
@@ -33,7 +33,7 @@ class Hosted:
         return f"{self.host}:{self.port}"
 
 
-class Server(Hosted, process.Redis):
+class HostedRedis(Hosted, process.Redis):
     """A Redis or Valkey. Server i listens on 127.0.1.I+1:700I."""
 
     def __init__(self, index: int, timeout_ms: int, conf: Conf,
@@ -129,7 +129,7 @@ class Run:
     """Owns the processes of a cluster outside a test case, and ends them."""
 
     def __init__(self) -> None:
-        self.owned_nodes: typing.List[process.Node] = []
+        self.owned_nodes: typing.List[process.InteropNode] = []
         self._cleanups = contextlib.ExitStack()
 
     def addCleanup(self, cleanup: typing.Callable[[], object]) -> None:

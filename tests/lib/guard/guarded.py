@@ -18,14 +18,12 @@ import time
 import typing
 
 from lib import ROOT, SLOTS, few, owns, resp, slot_of  # noqa: F401
-
-sys.path += [str(ROOT / "tests" / "interop"), str(ROOT / "tools")]
-import formed  # noqa: E402, F401  (after the path it is found on)
-import harness  # noqa: E402, F401
-import process  # noqa: E402, F401
-from harness import Case  # noqa: E402, F401
-from nodes import Conf, Hearsayd, Hosted, Run, Server, endpoints  # noqa: E402, F401
-from shards import SYNC_S, Cluster  # noqa: E402
+from lib.guard import formed  # noqa: F401
+from lib.guard.nodes import Conf, Hearsayd, Hosted, HostedRedis, Run, endpoints  # noqa: F401
+from lib.guard.shards import SYNC_S, Shards
+from lib.interop import harness  # noqa: F401
+from lib.interop import process  # noqa: F401
+from lib.interop.harness import InteropCase  # noqa: F401
 
 GUARDED = os.environ.get("HS_GUARDS") != "0"
 MODE = os.environ.get("HS_GUARD_MODE", "monitor")
@@ -50,12 +48,13 @@ class Guard(Hearsayd):
         super().__init__(index, timeout_ms,
                          {"guard": "yes", "guard-zone": "abcdefg"[index], **conf})
 
-    def monitor(self, servers: typing.Sequence[Server], guards: typing.Sequence["Guard"]) -> None:
+    def monitor(self, servers: typing.Sequence[HostedRedis],
+                guards: typing.Sequence["Guard"]) -> None:
         """From its next start it monitors the servers, and must ask them for their node timeout."""
         self.timeout_ms = 15000
         self.conf |= {"monitor": endpoints(servers[:3]), "join": endpoints(guards)}
 
-    def join(self, servers: typing.Sequence[Server]) -> None:
+    def join(self, servers: typing.Sequence[HostedRedis]) -> None:
         """From its next start it is a member of the servers' cluster."""
         self.conf["join"] = endpoints(servers[:3])
 
@@ -86,7 +85,7 @@ class Guard(Hearsayd):
         return int(self.says()["guard_told"])
 
 
-class Guarded(Cluster):
+class Guarded(Shards):
     """shards masters with so many replicas each, in sync and served, and guards."""
 
     def __init__(self, case: typing.Any, shards: int = 3, replicas: int = 1, guards: int = 3,

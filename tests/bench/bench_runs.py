@@ -1,0 +1,1 @@
+../../bench/scripts/bench_runs.py
