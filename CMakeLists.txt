@@ -194,6 +194,19 @@ foreach(path ${micro_benches})
   target_link_libraries(${name} PRIVATE hs_${module} hs_wire Threads::Threads)
 endforeach()
 
+# Every build asks Git for the version, which only the installed programs link.
+set(programs hearsayd hearsayctl hearsay-bench hearsay-sim hearsay-decode)
+set(version ${CMAKE_BINARY_DIR}/version)
+add_custom_target(describe BYPRODUCTS ${version}.c ${version}.txt VERBATIM
+                  COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DRELEASE=${PROJECT_VERSION}
+                          -DOUTPUT=${CMAKE_BINARY_DIR}
+                          -P ${CMAKE_SOURCE_DIR}/tools/version/describe.cmake)
+add_library(build_version OBJECT ${version}.c)
+add_dependencies(build_version describe)
+foreach(program ${programs})
+  target_link_libraries(${program} PRIVATE build_version)
+endforeach()
+
 include(deploy/install.cmake)
 
 if(BUILD_TESTING)

@@ -10,6 +10,8 @@ ARG BASE=debian:12-slim
 FROM $BASE AS build
 COPY . /src
 WORKDIR /src
+# Git tells the build its version.
+RUN apt-get update && apt-get install -y --no-install-recommends git
 RUN tools/dev package
 
 FROM $BASE

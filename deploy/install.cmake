@@ -10,7 +10,6 @@ endif()
 include(GNUInstallDirs)
 
 set(made ${CMAKE_BINARY_DIR}/deploy)
-set(programs hearsayd hearsayctl hearsay-bench hearsay-sim hearsay-decode)
 
 # One unit for a host's only node, and one for several: the same but for names.
 set(WHICH ", for a host with one node")
@@ -29,8 +28,9 @@ configure_file(deploy/debian/changelog.in ${made}/changelog.Debian @ONLY)
 add_custom_command(
   OUTPUT ${made}/changelog.gz
   COMMAND gzip -9nc ${CMAKE_SOURCE_DIR}/CHANGELOG.md > ${made}/changelog.gz
-  COMMAND gzip -9nc ${made}/changelog.Debian > ${made}/changelog.Debian.gz
-  DEPENDS CHANGELOG.md ${made}/changelog.Debian
+  COMMAND sh -c "sed \"1s/VERSION/`cat version.txt`/\" deploy/changelog.Debian"
+          | gzip -9n > ${made}/changelog.Debian.gz
+  DEPENDS CHANGELOG.md ${made}/changelog.Debian ${version}.txt
   VERBATIM)
 
 add_custom_target(deploy ALL DEPENDS ${programs} ${made}/changelog.gz)
@@ -73,12 +73,16 @@ set(CPACK_GENERATOR DEB)
 set(CPACK_SET_DESTDIR ON) # some files are for /etc, outside the prefix
 set(CPACK_STRIP_FILES ON)
 set(CPACK_PACKAGE_NAME hearsay)
+# The package has the version of its programs, which only the build knows.
+set(CPACK_PROJECT_CONFIG_FILE ${made}/package-version.cmake)
+file(WRITE ${CPACK_PROJECT_CONFIG_FILE} "file(STRINGS \"${version}.txt\" CPACK_PACKAGE_VERSION)\n")
 set(CPACK_PACKAGE_CONTACT "the hearsay authors <hearsay@localhost>")
-set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "Redis Cluster bus server")
+set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "gossip server for fleets and Redis clusters")
 set(CPACK_PACKAGE_DESCRIPTION
-    "A daemon that takes part in the cluster bus of Redis and Valkey: it meets,
-gossips, marks nodes failed and agrees on who owns which slot, and stores no
-keys. It can also guard a Redis or Valkey cluster for sub-second failover.
+    "A daemon that gives a fleet of hosts membership, failure detection, service
+discovery and broadcast, without central servers. It speaks the cluster bus
+of Redis and Valkey, so it can also agree on the owners of slots, or guard a
+Redis or Valkey cluster for sub-second failover.
 The package includes a command-line client, a load tool, a cluster simulator
 and a decoder of bus frames.")
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)

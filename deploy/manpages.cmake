@@ -1,5 +1,5 @@
 # Generates and installs man pages and shell completions from each program's --help.
-# deploy/install.cmake sets `programs` and `made`.
+# CMakeLists.txt sets `programs`, and deploy/install.cmake sets `made`.
 
 set(pages ${made}/man/hearsayd.8 ${made}/man/hearsay.conf.5)
 set(program_files)

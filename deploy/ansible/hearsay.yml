@@ -3,7 +3,7 @@
 # has handed its slots over and only while the cluster is ok.
 #
 #   tools/dev package
-#   ansible-playbook -i hosts deploy/ansible/hearsay.yml -e hearsay_deb=$PWD/build-package/hearsay_1.5.0-1_amd64.deb
+#   ansible-playbook -i hosts deploy/ansible/hearsay.yml -e hearsay_deb=$(realpath build-package/hearsay_*.deb)
 - name: Nodes of a Redis Cluster bus
   hosts: hearsay
   become: true

@@ -12,6 +12,9 @@
 #include <stdio.h>
 #include <sys/types.h>
 
+/* HS_VERSION, followed by the commit in a build between releases: "1.2.3+4.g0a1b2c3d". */
+extern const char hs_build_version[];
+
 /* Active in release builds too. For broken invariants only: input from a peer, a file or the kernel
  * must never trigger an assertion. */
 __attribute__((cold)) _Noreturn void hs_assert_fail(const char *cond, const char *file, int line,

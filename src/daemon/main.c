@@ -54,7 +54,7 @@ static void announce_node(const struct daemon *d)
 static void announce(const struct daemon *d)
 {
     const struct hs_conf *c = &d->conf;
-    hs_log(HS_LOG_NOTICE, "hearsayd %s started, pid %ld%s%s", HS_VERSION, (long)getpid(),
+    hs_log(HS_LOG_NOTICE, "hearsayd %s started, pid %ld%s%s", hs_build_version, (long)getpid(),
            d->loaded.file[0] != 0 ? ", configuration " : ", no configuration file", d->loaded.file);
     if (d->loaded.ignored[0] != 0)
         hs_log(HS_LOG_NOTICE,

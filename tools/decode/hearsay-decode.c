@@ -198,8 +198,11 @@ int main(int argc, char **argv)
             continue;
         if (c == 'g') {
             run.gossip = true;
-        } else if (c == 'h' || c == 'v') {
-            fputs(c == 'h' ? usage : "hearsay-decode " HS_VERSION "\n", stdout);
+        } else if (c == 'h') {
+            fputs(usage, stdout);
+            return DECODE_OK;
+        } else if (c == 'v') {
+            printf("hearsay-decode %s\n", hs_build_version);
             return DECODE_OK;
         } else {
             if (c == '?')

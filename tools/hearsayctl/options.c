@@ -223,7 +223,7 @@ void options_parse(struct options *o, int argc, char **argv)
     output_init(asks_for_json(argc, argv)); /* so that usage errors are JSON too */
     read_options(o, &g, argc, argv);
     if (g.has['V']) {
-        puts("hearsayctl " HS_VERSION);
+        printf("hearsayctl %s\n", hs_build_version);
         exit(EXIT_OK);
     }
     if (optind < argc && strcmp(argv[optind], "help") == 0)

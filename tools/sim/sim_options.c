@@ -273,7 +273,7 @@ static void read_all(struct tool *t, int argc, char **argv,
             help_print();
             exit(0);
         case O_VERSION:
-            puts("hearsay-sim " HS_VERSION);
+            printf("hearsay-sim %s\n", hs_build_version);
             exit(0);
         case O_QUIET:
             t->quiet = true;

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: hearsay
-description: A cluster of hearsayd nodes, or failover guards for a Redis or Valkey cluster
+description: A hearsay fleet for membership, service discovery and broadcast, a cluster with slots, or failover guards for Redis or Valkey
 type: application
 version: 1.5.0
 appVersion: 1.5.0

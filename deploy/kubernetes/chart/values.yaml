@@ -4,7 +4,8 @@ replicas: 6
 
 image:
   repository: hearsay
-  tag: 1.5.0
+  # Empty: the version of the chart.
+  tag: ""
   pullPolicy: IfNotPresent
 
 port: 6379

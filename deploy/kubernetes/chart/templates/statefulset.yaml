@@ -66,7 +66,7 @@ spec:
                     app.kubernetes.io/instance: {{ .Release.Name }}
       containers:
         - name: hearsayd
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
+          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           # A restarted pod has a new address and the same name. The node announces both.
           args:
@@ -170,7 +170,7 @@ spec:
         # Sends CLUSTER MEET for each pod address that the node does not know. This forms the
         # cluster, and repairs the cluster when all pods get new addresses at once.
         - name: peers
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
+          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           command: [/usr/share/hearsay/meet-peers]
           args: ["{{ .Release.Name }}-nodes", "{{ .Values.busPort }}"]
@@ -193,7 +193,7 @@ spec:
 {{- if (.Values.fleet).keySecret }}
         # Makes hearsayd reload its keys when the Secret changes.
         - name: keys
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
+          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           command: [/usr/share/hearsay/reload-keys, /etc/hearsay-keys/keys, /var/lib/hearsay/pid]
           resources:

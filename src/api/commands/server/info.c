@@ -33,6 +33,7 @@ static void section_server(struct text *out, struct call *c)
                          c->a->conf.reactors);
     if (v->conf.availability_zone[0] != '\0')
         commands_text_printf(out, "availability_zone:%s\r\n", v->conf.availability_zone);
+    commands_text_printf(out, "hearsay_build:%s\r\n", hs_build_version);
 }
 
 static void section_clients(struct text *out, struct call *c)

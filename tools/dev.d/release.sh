@@ -1,0 +1,25 @@
+# shellcheck shell=bash
+# release: sets the version, and commits it.
+
+# tests/deploy/test_version.py fails if another file under deploy/ names a version.
+VERSION_COPIES=(deploy/kubernetes/{chart/Chart.yaml,hearsay.yaml,agent-sidecar.yaml})
+
+# tools/version/describe.cmake recognises a release by this commit.
+verb_release() {
+    local new=${1:-} number='(0|[1-9][0-9]*)' old
+    old=$(sed -nE 's/^project\(hearsay VERSION ([0-9.]+) .*/\1/p' CMakeLists.txt)
+    [[ $# = 1 && $new =~ ^$number\.$number\.$number$ ]] ||
+        die "release takes one version of the form X.Y.Z, not '$*'"
+    ! printf '%s\n' "$new" "$old" | sort --version-sort --check=quiet ||
+        die "the version $new is not above the current version, $old"
+    git diff --quiet HEAD || die "the tree has uncommitted changes; commit them first"
+    grep -qx '## Unreleased' CHANGELOG.md ||
+        die "CHANGELOG.md has no section '## Unreleased'; describe the release there first"
+
+    sed -i -E "s/^(project\(hearsay VERSION) $old /\1 $new /" CMakeLists.txt
+    sed -i -E "s/(^version: |^appVersion: |image: \"?hearsay:)$old/\1$new/" "${VERSION_COPIES[@]}"
+    sed -i "s/^## Unreleased\$/## $new ($(date -u +%F))/" CHANGELOG.md
+    git commit --quiet --all -m "Release $new" \
+        -m "A build of this tree prints $new. Builds of later commits also print their commit."
+    echo "Committed release $new. docs/CONTRIBUTING.md says how to tag and publish it."
+}
