@@ -31,6 +31,7 @@ static const char options[] =
 
 static const char load[] =
     "  --peers N            Emulated peers, 2 to 16000 (default 1000).\n"
+    "  --nodes N            The same as --peers.\n"
     "  --peer-type TYPE     redis     a full mesh of Redis servers (default)\n"
     "                       hearsayd  a sparse mesh of hearsayd nodes\n"
     "  --mode MODE          steady    one PING per link every half node timeout (default)\n"
@@ -102,7 +103,9 @@ static const char fleet[] =
     "                       highest rate that held. The option of that name sets the first step\n"
     "                       (default: 100 for churn, otherwise 1000). --warmup and --duration\n"
     "                       apply to each step (default 500ms and 2s).\n"
-    "  --within TIME        The p99 latency that a step of --ramp must keep (default 250ms).\n";
+    "  --within TIME        The p99 latency that a step of --ramp must keep (default 250ms). Any\n"
+    "                       other run in fleet mode warns if it misses the default, and fails if\n"
+    "                       it misses a given time.\n";
 
 static const char general[] =
     "  --seed N             Seed for node IDs, gossip, crashed peers and churn (default 1).\n"
@@ -119,7 +122,9 @@ static const char general[] =
 
 static const char notes[] =
     "TIME has a unit, as in 500ms, 1.5s or 2min. A bare number means seconds, but milliseconds\n"
-    "for --node-timeout. The tool names the options that a run ignores on standard error.\n"
+    "for --node-timeout. --churn, --queries and --rate take fractions, such as 0.5. The tool "
+    "names\n"
+    "the options that a run ignores on standard error.\n"
     "\n"
     "Except in broadcast mode, the target must be fresh.\n"
     "A node that belongs to a cluster, holds data or is a guard is refused. Any other node gets\n"
@@ -135,8 +140,8 @@ static const char notes[] =
     "      'redis-server --port {port} --cluster-enabled yes'\n"
     "\n"
     "Exit status: 0 all replies were correct, 1 some were wrong, 2 the benchmark could not run.\n"
-    "Fleet mode also exits with 1 if more than 1 % of its queries stay unanswered, or if a\n"
-    "change does not show within --loss-timeout.\n";
+    "Fleet mode also exits with 1 if more than 1 % of its queries stay unanswered, if a\n"
+    "change does not show within --loss-timeout, or if the load misses a given --within.\n";
 
 void help_print(void)
 {

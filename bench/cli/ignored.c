@@ -1,6 +1,7 @@
 /* ignored.c - the modes in which each option has an effect. */
 #include "options.h"
 
+#include <stdio.h>
 #include <string.h>
 
 enum {
@@ -14,12 +15,14 @@ enum {
     BROADCAST = 1 << MODE_BROADCAST,
     FLEET = 1 << MODE_FLEET,
     TIMED_CLUSTER = STEADY | FLOOD | STORM | PUBLISH | TOPOLOGY,
+    /* These bits depend on the target or on further options. */
+    FLEET_JOIN = 1 << MODES, /* in place of JOIN */
+    FLEET_MESSAGES = FLEET_JOIN << 1,
+    FLEET_QUERIES = FLEET_MESSAGES << 1,
+    COMPARISON = FLEET_QUERIES << 1,
+    OWN_TARGET = COMPARISON << 1,   /* no comparison */
     CLUSTER = TIMED_CLUSTER | JOIN, /* the peers have slots */
-    EMULATED = CLUSTER | FLEET,
-    /* These bits depend on further options. */
-    FLEET_MESSAGES = 1 << MODES,
-    FLEET_RAMP = FLEET_MESSAGES << 1,
-    COMPARISON = FLEET_RAMP << 1,
+    EMULATED = CLUSTER | FLEET | FLEET_JOIN,
 };
 
 /* Every mode uses the options that have no row. */
@@ -27,29 +30,35 @@ static const struct {
     const char *name;
     uint32_t users;
 } uses[] = {
+    {"pass", EMULATED | BROADCAST},
+    {"pass-file", EMULATED | BROADCAST},
+    {"user", EMULATED | BROADCAST},
+    {"target", OWN_TARGET},
     {"bus-port", EMULATED},
     {"peer-port", EMULATED},
     {"target-pid", EMULATED | ECHO},
     {"cluster-key-file", EMULATED},
     {"peer-type", CLUSTER},
     {"peers", EMULATED | ECHO},
-    {"links", CLUSTER | ECHO},
+    {"nodes", EMULATED | ECHO},
+    {"links", CLUSTER | FLEET_JOIN | ECHO},
     {"window", FLOOD | PUBLISH | TOPOLOGY | ECHO | BROADCAST},
     {"publishers", BROADCAST | FLEET_MESSAGES},
     {"subscribers", BROADCAST},
     {"rate", BROADCAST | FLEET},
     {"messages", BROADCAST},
-    {"loss-timeout", BROADCAST | FLEET | JOIN},
-    {"services", FLEET | JOIN},
-    {"instance-tags", FLEET | JOIN},
+    {"loss-timeout", BROADCAST | FLEET | FLEET_JOIN},
+    {"services", FLEET | FLEET_JOIN},
+    {"instance-tags", FLEET | FLEET_JOIN},
     {"churn", FLEET},
-    {"queries", FLEET},
+    {"queries", FLEET_QUERIES},
     {"idle-streams", FLEET},
     {"ramp", FLEET},
-    {"within", FLEET_RAMP},
+    {"within", FLEET},
     {"heartbeats", FLEET},
     {"clients", PUBLISH | TOPOLOGY},
     {"threads", CLUSTER},
+    {"warmup", CLUSTER | ECHO | BROADCAST | FLEET},
     {"duration", TIMED_CLUSTER | ECHO | BROADCAST | FLEET},
     {"form-timeout", EMULATED},
     {"node-timeout", CLUSTER | ECHO},
@@ -67,15 +76,48 @@ static const struct {
     {"reply", ECHO},
 };
 
-bool mode_ignores(const struct options *o, const char *name)
+static uint32_t bits_of(const struct options *o, enum target_kind target)
 {
-    uint32_t run = o->echo_port != 0 ? ECHO : 1U << o->mode;
+    uint32_t run = 1U << o->mode;
 
+    if (o->mode == MODE_JOIN && target != TARGET_IN_CLUSTER)
+        run = target == TARGET_IN_FLEET ? FLEET_JOIN : JOIN | FLEET_JOIN;
     run |= o->mode == MODE_FLEET && (o->rate > 0 || o->idle_streams > 0) ? FLEET_MESSAGES : 0;
-    run |= o->ramp != RAMP_NONE ? FLEET_RAMP : 0;
-    run |= o->compare[0] != NULL ? COMPARISON : 0;
+    run |= o->mode == MODE_FLEET && o->services > 0 ? FLEET_QUERIES : 0;
+    return run | (o->compare[0] != NULL ? COMPARISON : OWN_TARGET);
+}
+
+bool mode_ignores(const struct options *o, enum target_kind target, const char *name)
+{
+    if (o->echo_port != 0)
+        return strcmp(name, "echo") != 0 && strcmp(name, "reply") != 0;
     for (size_t i = 0; i < sizeof(uses) / sizeof(uses[0]); i++)
         if (strcmp(name, uses[i].name) == 0)
-            return (uses[i].users & run) == 0;
+            return (uses[i].users & bits_of(o, target)) == 0;
     return false;
+}
+
+bool options_has(const struct options *o, const char *name)
+{
+    for (size_t i = 0; i < OPTIONS_MAX; i++)
+        if (o->given[i] != NULL && strcmp(name, o->given[i]) == 0)
+            return true;
+    return false;
+}
+
+void options_name_ignored(const struct options *o, enum target_kind target)
+{
+    const char *mode = mode_name(o->echo_port != 0 ? MODE_ECHO : o->mode);
+    bool has_any = false;
+
+    for (size_t i = 0; i < OPTIONS_MAX; i++) {
+        if (o->given[i] == NULL || !mode_ignores(o, target, o->given[i]))
+            continue;
+        if (!has_any)
+            fprintf(stderr, "hearsay-bench: this run in %s mode ignores", mode);
+        fprintf(stderr, "%s --%s", has_any ? "," : "", o->given[i]);
+        has_any = true;
+    }
+    if (has_any)
+        fputs(". See --help.\n", stderr);
 }

@@ -20,6 +20,12 @@ static void set_default(uint32_t *option, uint32_t value)
         *option = value;
 }
 
+static void set_default_rate(double *option, double value)
+{
+    if (*option == UNSET)
+        *option = value;
+}
+
 /* Members that publish make no changes by default, so that the CPU time has one cause. */
 static void apply_load_defaults(struct options *o)
 {
@@ -28,9 +34,9 @@ static void apply_load_defaults(struct options *o)
     if (!is_fleet)
         o->ramp = RAMP_NONE;
     set_default(&o->publishers, is_fleet ? 1 : 4);
-    set_default(&o->rate, !is_fleet || o->ramp == RAMP_RATE ? 1000 : 0);
-    set_default(&o->churn, o->ramp == RAMP_CHURN ? RAMP_CHURN_FIRST : o->rate > 0 ? 0 : 10);
-    set_default(&o->queries, o->ramp == RAMP_QUERIES ? 1000 : 100);
+    set_default_rate(&o->rate, !is_fleet || o->ramp == RAMP_RATE ? 1000 : 0);
+    set_default_rate(&o->churn, o->ramp == RAMP_CHURN ? RAMP_CHURN_FIRST : o->rate > 0 ? 0 : 10);
+    set_default_rate(&o->queries, o->ramp == RAMP_QUERIES ? 1000 : 100);
     if (o->ramp != RAMP_NONE) {
         set_default(&o->warmup_ms, STEP_WARMUP_MS);
         set_default(&o->duration_ms, STEP_MS);
@@ -84,9 +90,9 @@ void mode_apply_defaults(struct options *o)
 
 static const char *fleet_conflict(const struct options *o)
 {
-    uint32_t first = o->ramp == RAMP_CHURN     ? o->churn
-                     : o->ramp == RAMP_QUERIES ? o->queries
-                                               : o->rate;
+    double first = o->ramp == RAMP_CHURN     ? o->churn
+                   : o->ramp == RAMP_QUERIES ? o->queries
+                                             : o->rate;
 
     if (o->threads > 1)
         return "fleet mode does not support --threads";

@@ -31,6 +31,7 @@ enum kind {
     FLAG,
     TEXT,
     NUMBER,
+    RATE,
     TIME,
     PASS_FILE,
     SEED,
@@ -64,7 +65,7 @@ static const struct row {
     const char *name;
     enum kind kind;
     size_t off;
-    uint32_t min, max; /* of a NUMBER; a TIME has a minimum in ms */
+    uint32_t min, max; /* of a NUMBER or a RATE; a TIME has a minimum in ms */
 } rows[] = {
     {"pass", TEXT, AT(password), 0, 0}, /* the first row is also -a */
     {"pass-file", PASS_FILE, 0, 0, 0},
@@ -84,17 +85,18 @@ static const struct row {
     {"mode", MODE, 0, 0, 0},
     {"peer-type", PEER_TYPE, 0, 0, 0},
     {"peers", NUMBER, AT(peers), 2, PEERS_MAX},
+    {"nodes", NUMBER, AT(peers), 2, PEERS_MAX},
     {"links", NUMBER, AT(links), 0, PEERS_MAX},
     {"window", NUMBER, AT(window), 1, BROADCAST_WINDOW_MAX},
     {"publishers", NUMBER, AT(publishers), 1, 1000},
     {"subscribers", NUMBER, AT(subscribers), 1, PEERS_MAX},
-    {"rate", NUMBER, AT(rate), 0, RATE_MAX},
+    {"rate", RATE, AT(rate), 0, RATE_MAX},
     {"messages", NUMBER, AT(messages), 1, INT32_MAX},
     {"loss-timeout", TIME, AT(loss_ms), 1, 0},
     {"services", NUMBER, AT(services), 0, HS_INSTANCES_MAX},
     {"instance-tags", NUMBER, AT(instance_tags), 0, INSTANCE_TAGS_MAX},
-    {"churn", NUMBER, AT(churn), 0, CHURN_MAX},
-    {"queries", NUMBER, AT(queries), 0, QUERIES_MAX},
+    {"churn", RATE, AT(churn), 0, CHURN_MAX},
+    {"queries", RATE, AT(queries), 0, QUERIES_MAX},
     {"idle-streams", NUMBER, AT(idle_streams), 0, PEERS_MAX},
     {"ramp", RAMP, 0, 0, 0},
     {"within", TIME, AT(within_ms), 1, 0},
@@ -126,6 +128,9 @@ static const struct row {
 };
 
 enum { ROWS = sizeof(rows) / sizeof(rows[0]) };
+_Static_assert((int)ROWS <= OPTIONS_MAX, "options.given has a place for each row");
+
+static const double RATE_MIN = 0.001; /* unless the rate is 0; keeps the planned times in range */
 
 const char *mode_name(enum mode m)
 {
@@ -149,6 +154,14 @@ static bool parse_range(const char *text, uint32_t min, uint32_t max, uint32_t *
         return false;
     *to = (uint32_t)v;
     return true;
+}
+
+static bool parse_rate(const char *text, uint32_t max, double *to)
+{
+    char *end;
+
+    *to = strtod(text, &end);
+    return end != text && *end == '\0' && (*to == 0 || (*to >= RATE_MIN && *to <= max));
 }
 
 /* A bare number means seconds, but milliseconds for the node timeout, as in the target's directive.
@@ -221,6 +234,8 @@ static bool set(struct options *o, const struct row *row, const char *value, con
         return true;
     case NUMBER:
         return parse_range(value, row->min, row->max, field);
+    case RATE:
+        return parse_rate(value, row->max, field);
     case TIME:
         return parse_time(value, row, field);
     case SEED:
@@ -253,9 +268,11 @@ static bool set(struct options *o, const struct row *row, const char *value, con
 static int refuse_value(const struct row *row, const char *value, const char *why)
 {
     char range[64], shown[256];
-    const char *format = row->kind == NUMBER ? range : formats[row->kind];
+    const char *format = row->kind == NUMBER || row->kind == RATE ? range : formats[row->kind];
 
     snprintf(range, sizeof(range), "a number, %u to %u", row->min, row->max);
+    if (row->kind == RATE)
+        snprintf(range, sizeof(range), "a number, 0 or %g to %u", RATE_MIN, row->max);
     if (value == NULL)
         return refuse("--%s needs %s", row->name, format);
     return refuse("--%s needs %s, not '%s'%s%s", row->name, format,
@@ -282,7 +299,7 @@ static const struct row *row_of(int code)
 }
 
 /* Returns the exit status, or -1 if the options were read. */
-static int read_arguments(struct options *o, int argc, char **argv, bool is_given[ROWS])
+static int read_arguments(struct options *o, int argc, char **argv)
 {
     struct option longs[ROWS + 1] = {0};
 
@@ -308,32 +325,15 @@ static int read_arguments(struct options *o, int argc, char **argv, bool is_give
         if (code == ':' || !set(o, row, optarg, next, &why))
             return refuse_value(row, code == ':' ? NULL : optarg, why);
         optind += next != NULL;
-        is_given[row - rows] = true;
+        o->given[row - rows] = row->name;
     }
     return optind == argc ? -1 : refuse("unexpected argument '%s'. See --help.", argv[optind]);
-}
-
-static void name_ignored(const struct options *o, const bool is_given[ROWS])
-{
-    bool has_any = false;
-
-    for (int i = 0; i < ROWS; i++) {
-        if (!is_given[i] || !mode_ignores(o, rows[i].name))
-            continue;
-        if (!has_any)
-            fprintf(stderr, "hearsay-bench: this run in %s mode ignores", mode_name(o->mode));
-        fprintf(stderr, "%s --%s", has_any ? "," : "", rows[i].name);
-        has_any = true;
-    }
-    if (has_any)
-        fputs(". See --help.\n", stderr);
 }
 
 bool options_parse(struct options *o, int argc, char **argv, int *status)
 {
     static char payload[BROADCAST_PAYLOAD_MAX + 1];
     const char *password = getenv("REDISCLI_AUTH");
-    bool is_given[ROWS] = {false};
 
     *o = (struct options){.peer_port = 20000,
                           .peers = 1000,
@@ -362,7 +362,7 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
                           .mode = MODE_STEADY,
                           .progress = isatty(2) != 0,
                           .payload = payload};
-    *status = read_arguments(o, argc, argv, is_given);
+    *status = read_arguments(o, argc, argv);
     if (*status >= 0)
         return false;
     if (o->password == NULL && password != NULL && password[0] != '\0')
@@ -374,6 +374,7 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
     }
     memset(payload, 'x', o->payload_len);
     mode_apply_defaults(o);
-    name_ignored(o, is_given);
+    if (o->mode != MODE_JOIN || o->compare[0] != NULL || o->echo_port != 0)
+        options_name_ignored(o, TARGET_UNKNOWN);
     return true;
 }

@@ -14,6 +14,7 @@ enum {
     BROADCAST_PAYLOAD_MIN = 16,
     DAY_MS = 86400000,
     ROUNDS_MAX = 100,
+    OPTIONS_MAX = 64,
     CHURN_MAX = 100000,
     QUERIES_MAX = 1000000,
     RATE_MAX = 100000000,
@@ -54,10 +55,11 @@ struct options {
     uint32_t warmup_ms, duration_ms, node_timeout_ms, form_ms;
     uint32_t kill_percent, suspect_percent;
     uint32_t publishers, subscribers, loss_ms; /* broadcast, and in part fleet */
-    uint32_t rate, messages; /* 0: no limit in broadcast mode, and no messages in a fleet */
-    uint32_t services, churn, queries;  /* fleet */
-    uint32_t instance_tags, heartbeats; /* fleet */
-    uint32_t idle_streams, within_ms;   /* fleet */
+    double rate;           /* 0: no limit in broadcast mode, and no messages in a fleet */
+    uint32_t messages;     /* broadcast; 0: no limit */
+    double churn, queries; /* fleet */
+    uint32_t services, instance_tags, heartbeats; /* fleet */
+    uint32_t idle_streams, within_ms;             /* fleet */
     enum ramp ramp;
     const char *key_file; /* the shared key of the bus */
     uint64_t seed;
@@ -68,8 +70,9 @@ struct options {
     const char *json, *plot;
     const char *compare[2]; /* if set, the tool starts and stops the targets itself */
     uint32_t rounds;
-    uint32_t echo_port; /* if not 0, run as the echo server */
-    uint32_t reply_len; /* of the echo server's replies; 0: as long as the request */
+    uint32_t echo_port;             /* if not 0, run as the echo server */
+    uint32_t reply_len;             /* of the echo server's replies; 0: as long as the request */
+    const char *given[OPTIONS_MAX]; /* the names of the options on the command line, and NULLs */
 };
 
 /* Parses argv. Returns false if there is nothing to run, with *status for exit(). */
@@ -80,7 +83,14 @@ const char *mode_name(enum mode m);
 const char *mode_conflict(const struct options *o);
 void mode_apply_defaults(struct options *o);
 uint32_t ramp_max(enum ramp ramp);
-/* Whether the run has no use for the option, whose name lacks the dashes. */
-bool mode_ignores(const struct options *o, const char *name);
+
+/* The names of options lack the dashes. */
+bool options_has(const struct options *o, const char *name);
+/* The target decides what join mode does. */
+enum target_kind { TARGET_UNKNOWN, TARGET_IN_CLUSTER, TARGET_IN_FLEET };
+/* Whether the run has no use for the option. */
+bool mode_ignores(const struct options *o, enum target_kind target, const char *name);
+/* Names those options of the command line on standard error. */
+void options_name_ignored(const struct options *o, enum target_kind target);
 
 #endif

@@ -64,7 +64,7 @@ struct query {
 };
 
 struct load { /* per second */
-    uint32_t churn, queries, rate;
+    double churn, queries, rate;
 };
 
 /* The counters at the start of a period. */
@@ -97,6 +97,7 @@ struct fleet {
     bool is_aborted; /* the reason has been printed */
     uint64_t counts[COUNTS], faults;
     struct load load;
+    uint32_t dropped_before_n; /* queries_dropped() when the measurement began */
     struct period measured;
     struct histogram lag; /* of this thread, behind the planned times of all loads */
     int64_t unblocked_ns; /* when the last query on the client port returned */
@@ -209,6 +210,8 @@ void neighbours_tick(struct fleet *f);
 
 int queries_open(struct fleet *f);
 void queries_close(struct fleet *f);
+/* The replies that the tool's own socket has dropped since it was opened. */
+uint32_t queries_dropped(const struct fleet *f);
 /* Asks for one service. The answer is judged now or in queries_receive(). */
 void queries_ask(struct fleet *f, struct question question, int64_t planned_ns);
 void queries_receive(struct fleet *f);
@@ -242,7 +245,7 @@ void period_sample(struct fleet *f, struct sampler *s);
 
 /* Every stream publishes its first message, which builds the stream's tree. */
 int messages_open(struct fleet *f);
-void messages_start(struct fleet *f, uint32_t rate);
+void messages_start(struct fleet *f, double rate);
 /* The latencies of all further messages count. */
 void messages_time(struct fleet *f);
 /* Counts the messages that the send windows have held back as unsent. */
@@ -261,6 +264,11 @@ void audit_run(struct fleet *f);
 int load_measure(struct fleet *f, struct sampler *s);
 /* Completes the result with the latencies, once the last replies have had their time. */
 void load_collect(struct fleet *f);
+
+/* ---- limit.c ---- */
+
+/* Sets r->fleet.limit and r->fleet.worst_p99_us from the other figures. */
+void limit_judge(const struct options *o, struct result *r);
 
 /* ---- ramp.c ---- */
 

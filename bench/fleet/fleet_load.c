@@ -35,12 +35,22 @@ static void start(struct fleet *f)
         messages_start(f, f->load.rate);
 }
 
+static uint32_t count_neighbours(const struct fleet *f)
+{
+    uint32_t n = 0;
+
+    for (const struct link *l = LIST_FIRST(&f->links); l != NULL; l = LIST_NEXT(l, all))
+        n += l->is_neighbour && !l->is_closed;
+    return n;
+}
+
 int load_measure(struct fleet *f, struct sampler *s)
 {
     start(f);
     if (!period_pass(f, "warming up, s", f->o->warmup_ms))
         return 2;
     period_start(f, &f->measured);
+    f->dropped_before_n = queries_dropped(f);
     period_sample_from(f, s, &f->measured);
     if (f->tree != NULL)
         messages_time(f);
@@ -60,6 +70,7 @@ int load_measure(struct fleet *f, struct sampler *s)
     f->is_measuring = false;
     atomic_store(&f->pulse.is_measuring, false);
     period_read(f, &f->measured, f->result);
+    f->result->fleet.links_n = count_neighbours(f);
     if (f->tree != NULL)
         messages_settle(f, &f->result->relay);
     return must_stop(f) ? 2 : 0;
@@ -98,4 +109,7 @@ void load_collect(struct fleet *f)
     r->relay.p99_us = quantile_us(&f->relay_times, 0.99);
     r->relay.p999_us = quantile_us(&f->relay_times, 0.999);
     r->relay.max_us = quantile_us(&f->relay_times, 1);
+    r->fleet.dropped_n = queries_dropped(f) - f->dropped_before_n;
+    if (f->joiners == NULL)
+        limit_judge(f->o, r);
 }

@@ -65,7 +65,7 @@ int messages_open(struct fleet *f)
     return period_pass(f, "settling, s", (uint32_t)hs_max(f->o->warmup_ms, idle_ms)) ? 0 : 2;
 }
 
-void messages_start(struct fleet *f, uint32_t rate)
+void messages_start(struct fleet *f, double rate)
 {
     streams_plan(&f->tree->streams, rate, f->now_ns);
     f->tree->planned_n = 0;

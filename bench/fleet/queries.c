@@ -9,6 +9,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <ldns/ldns.h>
+#include <linux/sock_diag.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <unistd.h>
@@ -34,6 +35,10 @@ int queries_open(struct fleet *f)
 
     snprintf(f->domain, sizeof(f->domain), "%s", domain != NULL ? domain : "");
     uint32_t port = target_setting(t, "dns-port");
+    if (port == 0 && f->o->mode == MODE_FLEET && f->o->queries > 0 && options_has(f->o, "queries"))
+        fputs("hearsay-bench: the target has no dns-port, so --queries only sets how often the "
+              "tool looks for a change.\n",
+              stderr);
     if (port == 0 || f->o->queries == 0)
         return 0;
     union address to = address_with_port(&t->address, port);
@@ -53,6 +58,16 @@ void queries_close(struct fleet *f)
     if (f->dns_fd >= 0)
         close(f->dns_fd);
     free(f->queries);
+}
+
+uint32_t queries_dropped(const struct fleet *f)
+{
+    uint32_t figures[SK_MEMINFO_VARS] = {0};
+    socklen_t size = sizeof(figures);
+
+    if (f->dns_fd >= 0)
+        (void)getsockopt(f->dns_fd, SOL_SOCKET, SO_MEMINFO, figures, &size);
+    return figures[SK_MEMINFO_DROPS];
 }
 
 static void report_wrong(struct fleet *f, struct question q, uint32_t place)
@@ -314,7 +329,7 @@ int64_t queries_tick(struct fleet *f)
         if (at_ns > f->now_ns || sent_n == SENDS_MAX)
             return at_ns;
         /* The client port answers one query at a time, so late queries are not made up for. */
-        if (f->dns_fd < 0 && (f->now_ns - at_ns) * f->load.queries > 1000 * NS_PER_MS)
+        if (f->dns_fd < 0 && (double)(f->now_ns - at_ns) * f->load.queries > 1e9)
             continue;
         sent_n++;
         fleet_record_lag(f, at_ns);

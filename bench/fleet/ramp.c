@@ -9,31 +9,9 @@
 
 enum { HALVINGS = 2 }; /* the result is then within a quarter of the limit */
 
-static uint32_t *rate_of(struct load *load, enum ramp ramp)
+static double *rate_of(struct load *load, enum ramp ramp)
 {
     return ramp == RAMP_CHURN ? &load->churn : ramp == RAMP_QUERIES ? &load->queries : &load->rate;
-}
-
-/* The latency of the ramp's load, or of the heartbeats or the tool itself if that is higher. */
-static double worst_p99_us(const struct result *r, enum ramp ramp)
-{
-    double load_us = ramp == RAMP_CHURN     ? r->p99_us
-                     : ramp == RAMP_QUERIES ? r->fleet.reply_p99_us
-                                            : r->relay.p99_us;
-
-    return fmax(load_us, fmax(r->fleet.heartbeat_p99_us, r->fleet.lag_p99_us));
-}
-
-static enum limit limit_of(const struct options *o, const struct result *r)
-{
-    double within_us = o->within_ms * 1000.0;
-    uint64_t sent_n = r->counts[N_CHANGES] + r->counts[N_ASKED] + r->counts[N_MESSAGES];
-    bool is_saturated = r->busiest > NEAR_LIMIT && r->own_cpu_s > r->target_cpu_s;
-
-    if (worst_p99_us(r, o->ramp) <= within_us && 100 * r->counts[N_UNSENT] <= sent_n &&
-        !result_lacks_answers(r))
-        return LIMIT_NONE;
-    return is_saturated || r->fleet.lag_p99_us > within_us / 2 ? LIMIT_TOOL : LIMIT_TARGET;
 }
 
 /* Measures one step, and returns its entry in the list of steps. NULL if the run must stop. */
@@ -50,9 +28,9 @@ static const struct ramp_step *take_step(struct fleet *f, struct ramp_result *ra
         return NULL;
     load_collect(f);
     *step = (struct ramp_step){.rate = rate,
-                               .p99_us = worst_p99_us(f->result, f->o->ramp),
+                               .p99_us = f->result->fleet.worst_p99_us,
                                .cpu_cores = f->result->target_cpu_s / f->result->measured_s,
-                               .limit = limit_of(f->o, f->result)};
+                               .limit = f->result->fleet.limit};
     /* The backlog of a failed step must not burden the next step. */
     *rate_of(&f->load, f->o->ramp) = f->o->ramp == RAMP_QUERIES ? f->o->queries : 0;
     bool has_queries = f->queries_began_ns != 0;
@@ -68,7 +46,7 @@ static const struct ramp_step *take_step(struct fleet *f, struct ramp_result *ra
 
 int ramp_run(struct fleet *f, struct sampler *s)
 {
-    uint32_t rate = *rate_of(&f->load, f->o->ramp), max = ramp_max(f->o->ramp);
+    uint32_t rate = (uint32_t)ceil(*rate_of(&f->load, f->o->ramp)), max = ramp_max(f->o->ramp);
     uint32_t failed_rate = 0, halvings_n = 0;
     struct ramp_result ramp = {0};
     struct result shown = *f->result;

@@ -18,12 +18,12 @@ enum {
     FLAKY_PER_RATE = 4, /* enough members to let each one rest */
 };
 
-void schedule_set_rate(struct schedule *s, uint32_t rate)
+void schedule_set_rate(struct schedule *s, double rate)
 {
     uint32_t places_n = s->roster->places_n, flaky_n = places_n / FLAKY_PART;
 
     s->rate = rate;
-    flaky_n = flaky_n > FLAKY_PER_RATE * rate ? flaky_n : FLAKY_PER_RATE * rate;
+    flaky_n = (uint32_t)hs_max(flaky_n, (int64_t)(FLAKY_PER_RATE * rate));
     s->flaky_n = flaky_n < places_n ? flaky_n : places_n;
 }
 

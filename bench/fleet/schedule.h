@@ -31,7 +31,7 @@ struct schedule {
     struct hs_prng prng;
     uint32_t peers_n; /* joins restore this many living members */
     uint32_t flaky_n; /* only the places below this number change their check results */
-    uint32_t rate;
+    double rate;
     int64_t crash_verdict_ns, loss_verdict_ns; /* delays after the departure */
     bool has_turnover;                         /* false: no member joins or departs */
     int64_t began_ns;                          /* 0: stopped */
@@ -47,7 +47,7 @@ struct schedule {
 bool schedule_init(struct schedule *s, uint64_t seed);
 void schedule_fini(struct schedule *s);
 /* Call while the schedule is stopped. */
-void schedule_set_rate(struct schedule *s, uint32_t rate);
+void schedule_set_rate(struct schedule *s, double rate);
 void schedule_start(struct schedule *s, int64_t now_ns, bool has_turnover);
 /* Plans no further changes. Verdicts and reaping continue. */
 void schedule_stop(struct schedule *s);

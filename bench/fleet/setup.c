@@ -142,7 +142,10 @@ static int benchmark(struct fleet *f, struct joiner *joiners, struct sample *sam
         return 2;
     r->faults = f->faults;
     r->is_complete = true;
-    return r->faults > 0 || result_lacks_answers(r) || r->counts[N_OVERDUE] > 0 ? 1 : 0;
+    return r->faults > 0 || result_lacks_answers(r) || r->counts[N_OVERDUE] > 0 ||
+                   result_misses_deadline(f->o, r)
+               ? 1
+               : 0;
 }
 
 int fleet_run(const struct options *o, struct result *r, struct sample *samples)

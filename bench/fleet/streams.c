@@ -43,7 +43,7 @@ uint32_t streams_find(const struct streams *s, uint64_t key)
     return entry == 0 ? HS_NIL : entry - 1;
 }
 
-void streams_plan(struct streams *s, uint32_t rate, int64_t now_ns)
+void streams_plan(struct streams *s, double rate, int64_t now_ns)
 {
     s->rate = rate;
     s->began_ns = now_ns;

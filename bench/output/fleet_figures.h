@@ -7,12 +7,17 @@
 
 enum { RAMP_STEPS_MAX = 32 }; /* enough to double a rate of 1 up to every limit */
 
+enum limit { LIMIT_NONE, LIMIT_TARGET, LIMIT_TOOL };
+
 struct fleet_result {
     double rest_s, rest_cores; /* a period without changes and messages, and its CPU use */
     double reply_p50_us, reply_p99_us, heartbeat_p50_us, heartbeat_p99_us, heartbeat_max_us;
     double change_late_p99_us, lag_p99_us; /* the tool's own delay: of changes, and of all loads */
+    double worst_p99_us; /* of the load, the heartbeats and the tool's own delay */
+    enum limit limit;    /* LIMIT_NONE: the load has kept --within */
     uint64_t timed_n;
-    uint32_t node_timeout_ms;
+    uint64_t dropped_n; /* DNS replies for which the tool's own socket had no room */
+    uint32_t node_timeout_ms, links_n;
     bool has_dns;
 };
 
@@ -22,8 +27,6 @@ struct relay_result {
     uint32_t children_n;
     double p50_us, p99_us, p999_us, max_us;
 };
-
-enum limit { LIMIT_NONE, LIMIT_TARGET, LIMIT_TOOL };
 
 struct ramp_step {
     uint32_t rate;

@@ -233,7 +233,7 @@ bool report_json(const struct options *o, const struct result *r)
         return false;
     fprintf(f, ",\n  \"peer_type\": \"%s\"", o->is_overlay || r->is_fleet ? "hearsayd" : "redis");
     report_json_number(f, "peers", o->peers);
-    report_json_number(f, "links", o->links);
+    report_json_number(f, "links", o->mode == MODE_FLEET ? r->fleet.links_n : o->links);
     report_json_number(f, "window", o->window);
     report_json_number(f, "threads", o->threads);
     report_json_number(f, "node_timeout_ms",

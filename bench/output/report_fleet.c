@@ -1,10 +1,22 @@
 /* report_fleet.c - the lines and fields that only the report of a fleet has. */
 #include "bench.h"
 
+enum { QUEUEING_US = 50000 }; /* a median heartbeat this slow has waited behind other work */
+
+static const double COST_FACTOR_MIN = 1.25; /* of the CPU use at rest; anything less is noise */
+
+static const char *const outcomes[] = {"held", "missed by the target", "missed by the tool"};
+static const char *const limits[] = {"none", "target", "tool"};
+
+static int rate_decimals(const struct result *r, enum count c)
+{
+    return r->counts[c] > 0 && result_per_s(r, c) < 1 ? 2 : 0;
+}
+
 static void text_churn(FILE *f, const struct options *o, const struct result *r)
 {
-    fprintf(f, "changes        %llu in %.1f s, %.0f/s\n", (unsigned long long)r->counts[N_CHANGES],
-            r->measured_s, result_per_s(r, N_CHANGES));
+    fprintf(f, "changes        %llu in %.1f s, %.*f/s\n", (unsigned long long)r->counts[N_CHANGES],
+            r->measured_s, rate_decimals(r, N_CHANGES), result_per_s(r, N_CHANGES));
     if (r->fleet.timed_n > 0)
         report_latency(f, r->fleet.has_dns ? "change to DNS" : "change to list", r);
     if (r->counts[N_OVERDUE] > 0) {
@@ -20,12 +32,21 @@ static void text_churn(FILE *f, const struct options *o, const struct result *r)
         fprintf(f, "unanswered     %llu queries, each of which counts as --loss-timeout\n",
                 (unsigned long long)r->counts[N_UNANSWERED]);
     }
+    if (r->fleet.dropped_n > 0) {
+        fprintf(f,
+                "               The tool's own socket dropped %llu replies. Raise "
+                "net.core.rmem_max.\n",
+                (unsigned long long)r->fleet.dropped_n);
+    }
     if (result_lacks_answers(r))
         fputs("               The run has failed, because that is more than 1 % of them.\n", f);
     if (r->fleet.heartbeat_max_us > 0) {
         fprintf(f, "heartbeats     p50 %s  max %s\n", TIME_TEXT(r->fleet.heartbeat_p50_us),
                 TIME_TEXT(r->fleet.heartbeat_max_us));
     }
+    if (r->fleet.heartbeat_p50_us > QUEUEING_US)
+        fputs("               Warning: the target is overloaded, because most heartbeats wait.\n",
+              f);
     if (r->counts[N_DEFINITIONS] > 0) {
         fprintf(f, "definitions    %llu fetched by the target, with %u tags per instance\n",
                 (unsigned long long)r->counts[N_DEFINITIONS], o->instance_tags);
@@ -38,23 +59,45 @@ static void text_churn(FILE *f, const struct options *o, const struct result *r)
             result_per_s(r, N_TX_BYTES) / 1000, result_per_s(r, N_RX_BYTES) / 1000);
 }
 
+/* A ramp of queries has another rate of queries than the period at rest. */
 static void text_cpu(FILE *f, const struct options *o, const struct result *r)
 {
-    fprintf(f, "target CPU     %.2f %% of a core, %.2f %% in %.1f s without changes%s",
-            r->target_cpu_s / r->measured_s * 100, r->fleet.rest_cores * 100, r->fleet.rest_s,
+    double cores = r->target_cpu_s / r->measured_s, cost_us = result_cost_us(o, r);
+    const char *event = o->rate > 0 ? "message" : "change";
+
+    fprintf(f, "target CPU     %.2f %% of a core", cores * 100);
+    if (o->ramp == RAMP_QUERIES) {
+        fputs("\n", f);
+        return;
+    }
+    fprintf(f, ", %.2f %% in %.1f s without changes%s", r->fleet.rest_cores * 100, r->fleet.rest_s,
             o->rate > 0 ? " and messages" : "");
-    if (r->counts[result_counts(o, r)] > 0)
-        fprintf(f, ", %.*f us per %s", units_decimals(result_cost_us(o, r)), result_cost_us(o, r),
-                o->rate > 0 ? "message" : "change");
+    if (cost_us > 0 && cores >= COST_FACTOR_MIN * r->fleet.rest_cores)
+        fprintf(f, ", %.*f us per %s", units_decimals(cost_us), cost_us, event);
+    else if (r->counts[result_counts(o, r)] > 0)
+        fprintf(f, "; too few %ss to measure their cost", event);
     fputs("\n", f);
+}
+
+static void text_load(FILE *f, const struct options *o, const struct result *r)
+{
+    fprintf(f, "load           %s: the highest p99 is %s, and --within is %s\n",
+            outcomes[r->fleet.limit], TIME_TEXT(r->fleet.worst_p99_us),
+            TIME_TEXT(o->within_ms * 1000.0));
+    if (result_misses_deadline(o, r))
+        fputs("               The run has failed. --ramp finds the highest rate that holds.\n", f);
+    else if (r->fleet.limit != LIMIT_NONE)
+        fputs("               Warning: this load is too high. --ramp finds the highest rate that "
+              "holds.\n",
+              f);
 }
 
 static void text_relay(FILE *f, const struct options *o, const struct result *r)
 {
     fprintf(
-        f, "published      %.0f messages/s of %u bytes by %u publisher%s, beside %u idle streams\n",
-        result_per_s(r, N_MESSAGES), o->payload_len, o->publishers, o->publishers == 1 ? "" : "s",
-        o->idle_streams);
+        f, "published      %.*f messages/s of %u bytes by %u publisher%s, beside %u idle streams\n",
+        rate_decimals(r, N_MESSAGES), result_per_s(r, N_MESSAGES), o->payload_len, o->publishers,
+        o->publishers == 1 ? "" : "s", o->idle_streams);
     fprintf(f, "relayed        %llu messages to %u children, p50 %s  p99 %s  max %s\n",
             (unsigned long long)r->relay.relayed_n, r->relay.children_n, TIME_TEXT(r->relay.p50_us),
             TIME_TEXT(r->relay.p99_us), TIME_TEXT(r->relay.max_us));
@@ -66,7 +109,6 @@ static void text_ramp(FILE *f, const struct options *o, const struct ramp_result
 {
     static const char *const units[] = {
         [RAMP_CHURN] = "changes", [RAMP_QUERIES] = "queries", [RAMP_RATE] = "messages"};
-    static const char *const outcomes[] = {"held", "missed by the target", "missed by the tool"};
     static const char *const causes[] = {"the highest rate of this tool", "limited by the target",
                                          "limited by the tool, so the target may be faster"};
 
@@ -100,6 +142,8 @@ void report_fleet_text(FILE *f, const struct options *o, const struct result *r)
     }
     if (o->ramp != RAMP_NONE)
         text_ramp(f, o, &r->ramp);
+    else
+        text_load(f, o, r);
     if (o->rate > 0 || o->idle_streams > 0)
         text_relay(f, o, r);
     text_churn(f, o, r);
@@ -122,13 +166,15 @@ static void json_relay(FILE *f, const struct options *o, const struct result *r)
     report_json_number(f, "out_of_order", (double)r->relay.out_of_order_n);
 }
 
-static void json_ramp(FILE *f, const struct options *o, const struct ramp_result *ramp)
+static void json_limit(FILE *f, const struct options *o, const struct result *r)
 {
-    static const char *const limits[] = {"none", "target", "tool"};
+    bool is_ramp = o->ramp != RAMP_NONE;
 
     report_json_number(f, "within_ms", o->within_ms);
-    report_json_number(f, "highest_rate", ramp->highest_rate);
-    fprintf(f, ",\n  \"limited_by\": \"%s\"", limits[ramp->limited_by]);
+    if (is_ramp)
+        report_json_number(f, "highest_rate", r->ramp.highest_rate);
+    fprintf(f, ",\n  \"limited_by\": \"%s\"",
+            limits[is_ramp ? r->ramp.limited_by : r->fleet.limit]);
 }
 
 void report_fleet_json(FILE *f, const struct options *o, const struct result *r)
@@ -157,8 +203,8 @@ void report_fleet_json(FILE *f, const struct options *o, const struct result *r)
     report_json_number(f, "retries", (double)r->counts[N_RETRIES]);
     report_json_number(f, "accused", (double)r->counts[N_ACCUSED]);
     report_json_number(f, "overdue", (double)r->counts[N_OVERDUE]);
-    if (o->mode == MODE_FLEET)
+    if (o->mode == MODE_FLEET) {
         json_relay(f, o, r);
-    if (o->ramp != RAMP_NONE)
-        json_ramp(f, o, &r->ramp);
+        json_limit(f, o, r);
+    }
 }

@@ -67,3 +67,8 @@ bool result_lacks_answers(const struct result *r)
 {
     return 100 * r->counts[N_UNANSWERED] > r->counts[N_ASKED];
 }
+
+bool result_misses_deadline(const struct options *o, const struct result *r)
+{
+    return o->ramp == RAMP_NONE && options_has(o, "within") && r->fleet.limit != LIMIT_NONE;
+}

@@ -15,7 +15,9 @@ int dispatch_run(const struct options *o, struct result *r, struct sample *sampl
 {
     if (o->mode == MODE_ECHO)
         return echo_run(o, r);
-    if (o->mode == MODE_FLEET || (o->mode == MODE_JOIN && has_fleet_target(o)))
-        return fleet_run(o, r, samples);
-    return run(o, r, samples);
+    bool is_fleet = o->mode == MODE_FLEET || (o->mode == MODE_JOIN && has_fleet_target(o));
+
+    if (o->mode == MODE_JOIN && o->compare[0] == NULL)
+        options_name_ignored(o, is_fleet ? TARGET_IN_FLEET : TARGET_IN_CLUSTER);
+    return is_fleet ? fleet_run(o, r, samples) : run(o, r, samples);
 }

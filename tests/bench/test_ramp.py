@@ -17,9 +17,9 @@ class Ramp(BenchCase):
         until(lambda: node.info("known_nodes") > 30)
         return node, bench, path
 
-    def stalled_ramp(self, is_tool_stalled, *options):
-        """One process runs for a tenth of the time, so every step misses --within."""
-        node, bench, path = self.begin("--within", "200ms", "--duration", "1s", *options)
+    def stalled(self, is_tool_stalled, *options):
+        """One process runs for a tenth of the time, so every load misses --within."""
+        node, bench, path = self.begin("--duration", "1s", *options)
         process = bench if is_tool_stalled else node.process
 
         def stall():
@@ -30,8 +30,11 @@ class Ramp(BenchCase):
             return bench.poll() is not None
 
         lib.wait_until(stall, 90, pause_s=0)
-        bench.communicate(timeout=1)
-        run = json.loads(path.read_text())
+        text = bench.communicate(timeout=1)[0]
+        return {**json.loads(path.read_text()), "text": text, "status": bench.returncode}
+
+    def stalled_ramp(self, is_tool_stalled, *options):
+        run = self.stalled(is_tool_stalled, "--within", "200ms", *options)
         return run["highest_rate"], run["limited_by"], run["wrong_answers"]
 
     def test_a_slow_target_is_the_limit(self):
@@ -40,6 +43,23 @@ class Ramp(BenchCase):
 
     def test_a_slow_tool_is_the_limit(self):
         self.assertEqual(self.stalled_ramp(True, "--ramp", "rate", "--rate", 20), (0, "tool", 0))
+
+    def test_an_overloaded_run_warns_and_fails_if_it_has_a_deadline(self):
+        for options, status, words in (((), 0, "Warning: this load is too high"),
+                                       (("--within", "200ms"), 1, "The run has failed")):
+            run = self.stalled(False, "--churn", 0, *options)
+            self.assertEqual((run["status"], run["limited_by"]), (status, "target"), run["text"])
+            self.assertIn(words, run["text"])
+            self.assertIn("the target is overloaded", run["text"])
+
+    def test_the_flags_of_explain_apply(self):
+        node = self.node(HEARSAYD, *FLEET, is_local=True)
+        run = self.measure(node.target, "--mode", "fleet", "--nodes", 40, "--churn", 2.5,
+                           "--queries", 50.5, "--duration", "2s", "--within", "1min")
+        self.assertEqual((run["members"], run["limited_by"]), (41, "none"))
+        self.assertAlmostEqual(run["changes"], 2.5 * run["measured_s"], delta=2)
+        self.assertIn(run["links"], range(3, 10))
+        self.assertNotIn(" 0 us per", run["text"])
 
     def test_a_ramp_reports_the_step_that_held(self):
         node = self.node(HEARSAYD, *FLEET, is_local=True)

@@ -1,0 +1,42 @@
+/* limit.c - whether a measured load has kept the latency of --within, and who has missed it. */
+#include "fleet.h"
+
+#include <math.h>
+
+enum { LOOKS_MIN = 10 }; /* queries per --within; with fewer, a change mostly waits for a query */
+
+/* A ramp is judged by the load that it raises, and any other run by all its loads. */
+static double load_p99_us(const struct options *o, const struct result *r)
+{
+    bool times_changes = o->queries * o->within_ms / 1000 >= LOOKS_MIN;
+
+    switch (o->ramp) {
+    case RAMP_CHURN:
+        return r->p99_us;
+    case RAMP_QUERIES:
+        return r->fleet.reply_p99_us;
+    case RAMP_RATE:
+        return r->relay.p99_us;
+    default:
+        return fmax(times_changes ? r->p99_us : 0, fmax(r->fleet.reply_p99_us, r->relay.p99_us));
+    }
+}
+
+void limit_judge(const struct options *o, struct result *r)
+{
+    struct fleet_result *f = &r->fleet;
+    double within_us = o->within_ms * 1000.0;
+    uint64_t sent_n = r->counts[N_CHANGES] + r->counts[N_ASKED] + r->counts[N_MESSAGES];
+    bool is_saturated = r->busiest > NEAR_LIMIT && r->own_cpu_s > r->target_cpu_s;
+    bool has_dropped_replies =
+        result_lacks_answers(r) && 2 * f->dropped_n > r->counts[N_UNANSWERED];
+
+    f->worst_p99_us = fmax(load_p99_us(o, r), fmax(f->heartbeat_p99_us, f->lag_p99_us));
+    if (f->worst_p99_us <= within_us && 100 * r->counts[N_UNSENT] <= sent_n &&
+        !result_lacks_answers(r))
+        f->limit = LIMIT_NONE;
+    else if (is_saturated || has_dropped_replies || f->lag_p99_us > within_us / 2)
+        f->limit = LIMIT_TOOL;
+    else
+        f->limit = LIMIT_TARGET;
+}
