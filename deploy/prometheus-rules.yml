@@ -4,12 +4,14 @@
 # The rules about health select codes of the node's own health report (docs/reference/health.md).
 # An agent that monitors no cluster knows only guards and agents, so HearsayViewsDiffer leaves it out.
 # The group hearsay-fleet replaces the rules about failed nodes for the members of a fleet. It raises
-# one alert for the fleet where every member would raise the same.
+# one alert for the fleet where every member would raise the same. A member that reports no node-down
+# has no lost members, or tolerates them (fleet-tolerate-failed).
 groups:
   - name: hearsay
     rules:
       - alert: HearsayNodeGone
-        expr: up == 0 and on (job, instance) max_over_time(hearsay_build_info[1d])
+        # A fleet may lack as many targets as fleet-tolerate-failed allows.
+        expr: up == 0 and on (job, instance) max_over_time(hearsay_build_info[1d]) unless on (job, namespace, service) count by (job, namespace, service) (up == 0 and on (job, instance) max_over_time(hearsay_build_info[1d])) <= max by (job, namespace, service) (hearsay_fleet_tolerate_failed)
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -31,7 +33,7 @@ groups:
         annotations:
           summary: "The cluster is down as seen from {{ $labels.instance }}"
           runbook: "GET /readyz gives the cause: unassigned slots, failed masters, an unreachable majority or a stale view."
-          docs: "docs/guides/troubleshooting.md#failed-nodes"
+          docs: "docs/guides/slots.md#failed-nodes"
       - alert: HearsayClientsRefused
         expr: hearsay_problems{code=~"master-refuses|master-empty|master-stranded|slot-unserved"} > 0
         for: 15s
@@ -71,7 +73,7 @@ groups:
         annotations:
           summary: "{{ $value }} masters with slots have failed, as seen from {{ $labels.instance }}"
           runbook: "Restart the master, or run CLUSTER FAILOVER FORCE on its replica (TAKEOVER if a majority of the masters is down)."
-          docs: "docs/guides/troubleshooting.md#failed-nodes"
+          docs: "docs/guides/slots.md#failed-nodes"
       - alert: HearsaySlotsUnassigned
         expr: hearsay_problems{code="slots-unassigned"} > 0
         for: 5m
@@ -87,7 +89,7 @@ groups:
         annotations:
           summary: "{{ $value }} nodes stay suspected (PFAIL), as seen from {{ $labels.instance }}"
           runbook: "This is a partition or a lost majority. HEARSAY WHY <node> shows the failure reports."
-          docs: "docs/guides/troubleshooting.md#network-and-membership"
+          docs: "docs/guides/slots.md#network-and-membership"
       - alert: HearsayNodesFailed
         expr: hearsay_nodes{state="fail"} > 0 unless on (job, instance) hearsay_fleet_members
         for: 10m
@@ -95,7 +97,7 @@ groups:
         annotations:
           summary: "{{ $value }} nodes are marked FAIL, as seen from {{ $labels.instance }}"
           runbook: "Restart them, or run CLUSTER FORGET on every node to remove them permanently."
-          docs: "docs/guides/troubleshooting.md#failed-nodes"
+          docs: "docs/guides/slots.md#failed-nodes"
       - alert: HearsayViewsDiffer
         expr: max by (job, namespace, service) (redis_cluster_known_nodes and on (job, instance) hearsay_build_info unless on (job, instance) (hearsay_agent_servers unless on (job, instance) hearsay_monitor_up)) - min by (job, namespace, service) (redis_cluster_known_nodes and on (job, instance) hearsay_build_info unless on (job, instance) (hearsay_agent_servers unless on (job, instance) hearsay_monitor_up)) > 0 unless on (job, namespace, service) hearsay_fleet_members
         for: 5m
@@ -103,7 +105,7 @@ groups:
         annotations:
           summary: "Nodes of {{ $labels.job }} see different numbers of nodes"
           runbook: "Compare their CLUSTER NODES or /api/cluster. CLUSTER MEET a missing node, and CLUSTER FORGET a removed one."
-          docs: "docs/guides/troubleshooting.md#network-and-membership"
+          docs: "docs/guides/slots.md#network-and-membership"
       - alert: HearsayConditionHolds
         expr: hearsay_condition > 0
         for: 1m
@@ -157,7 +159,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} receives invalid bus frames"
           runbook: "INFO hearsay counts the reasons in net_wire_*. Unrelated traffic reaches the bus port, or the network corrupts data."
-          docs: "docs/guides/troubleshooting.md#network-and-membership"
+          docs: "docs/guides/slots.md#network-and-membership"
       - alert: HearsayTableFull
         expr: increase(hearsay_core_table_full_total[10m]) > 0
         labels: {severity: warning}
@@ -172,7 +174,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} closes links to peers that do not read"
           runbook: "HEARSAY LINKS shows which peer lags. Check that host, or raise cluster-link-sendbuf-limit."
-          docs: "docs/guides/troubleshooting.md#network-and-membership"
+          docs: "docs/guides/slots.md#network-and-membership"
       - alert: HearsayOwnerSlow
         expr: histogram_quantile(0.99, rate(hearsay_owner_turn_seconds_bucket[5m])) > 0.1
         for: 10m
@@ -195,7 +197,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} failed over a crashed master"
           runbook: "The log names both servers. Find out why the old master exited, and restart it to restore the replica count."
-          docs: "docs/guides/troubleshooting.md#after-a-failover"
+          docs: "docs/guides/maintenance.md#after-a-failover"
       - alert: HearsayMasterWouldBeReplaced
         expr: increase(hearsay_guard_would_tell_total[10m]) > 0
         labels: {severity: warning}
@@ -279,7 +281,7 @@ groups:
         annotations:
           summary: "{{ $value }} slots are unavailable although the cluster state is ok, as seen from {{ $labels.instance }}"
           runbook: "The dashboard shows the masters that are crashed or suspected, and HEARSAY WHY <node> explains each."
-          docs: "docs/guides/troubleshooting.md#failed-nodes"
+          docs: "docs/guides/slots.md#failed-nodes"
       - alert: HearsayMonitorStale
         expr: hearsay_problems{code="view-stale"} > 0
         for: 30s
@@ -287,7 +289,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no current view of the monitored cluster"
           runbook: "GET /readyz gives the cause. Check that the servers run, and that this node can reach them and log in."
-          docs: "docs/guides/troubleshooting.md#monitored-clusters"
+          docs: "docs/guides/maintenance.md#monitored-clusters"
       - alert: HearsayMonitorForeignAddress
         expr: hearsay_monitor_foreign_addresses > 0
         for: 5m
@@ -295,14 +297,14 @@ groups:
         annotations:
           summary: "{{ $value }} addresses known to {{ $labels.instance }} belong to another cluster"
           runbook: "HEARSAY EVENTS LAST has +monitor-foreign with the address. Correct the 'monitor' seeds, or remove the old node from the cluster."
-          docs: "docs/guides/troubleshooting.md#monitored-clusters"
+          docs: "docs/guides/maintenance.md#monitored-clusters"
       - alert: HearsayMonitorRecreated
         expr: increase(hearsay_monitor_recreated_total[10m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "The cluster that {{ $labels.instance }} monitors was recreated"
           runbook: "All node IDs have changed. If that was not intended, the servers have lost their nodes.conf and perhaps their data."
-          docs: "docs/guides/troubleshooting.md#monitored-clusters"
+          docs: "docs/guides/maintenance.md#monitored-clusters"
       - alert: HearsayHttpRefused
         expr: rate(hearsay_http_refused_total[5m]) > 0
         for: 10m
@@ -310,7 +312,7 @@ groups:
         annotations:
           summary: "The metrics port of {{ $labels.instance }} refuses requests at its {{ $labels.limit }} limit"
           runbook: "The log names the client address. Close unused dashboards, or spread them over several nodes."
-          docs: "docs/guides/monitoring.md#limits"
+          docs: "docs/reference/http.md#limits"
   - name: hearsay-fleet
     rules:
       - alert: HearsayMemberNotJoined
@@ -346,7 +348,7 @@ groups:
           runbook: "Check the network of that host. It keeps the silent members in its answers until service-hold-time ends."
           docs: "docs/reference/discovery.md#starts-and-partitions"
       - alert: HearsayMembersFailed
-        expr: max by (job, namespace, service) (hearsay_fleet_members{state="failed"}) > 0
+        expr: max by (job, namespace, service) (hearsay_fleet_members{state="failed"} unless on (job, instance) hearsay_problems{code="node-down"} == 0) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -354,7 +356,7 @@ groups:
           runbook: "List them with hearsayctl members --state fail. Start them, or remove them with hearsayctl forget."
           docs: "docs/guides/troubleshooting.md#fleets"
       - alert: HearsayMembersSuspected
-        expr: max by (job, namespace, service) (hearsay_fleet_members{state="suspected"}) > 0
+        expr: max by (job, namespace, service) (hearsay_fleet_members{state="suspected"} unless on (job, instance) hearsay_problems{code="node-down"} == 0) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -362,7 +364,7 @@ groups:
           runbook: "Some members cannot reach them, but too few agree for a verdict. Run hearsayctl why on such a member, and check the network."
           docs: "docs/guides/troubleshooting.md#fleets"
       - alert: HearsayMembersUnstable
-        expr: max by (job, namespace, service) (avg_over_time(hearsay_fleet_members{state="unstable"}[15m])) > 0.1
+        expr: max by (job, namespace, service) (avg_over_time(hearsay_fleet_members{state="unstable"}[15m]) unless on (job, instance) max_over_time(hearsay_problems{code="node-down"}[15m]) == 0) > 0.1
         labels: {severity: warning}
         annotations:
           summary: "Members of {{ $labels.job }} keep failing, and are unstable"

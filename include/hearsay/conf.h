@@ -68,6 +68,18 @@ struct hs_conf_services {
     struct hs_field_buffer fields;
 };
 
+/* A number of members, or a percentage of the members. */
+struct hs_conf_share {
+    uint32_t n; /* members, or hundredths of a percent */
+    bool is_percentage;
+};
+
+/* The share of `members_n` members. A percentage is rounded down. */
+static inline uint32_t hs_conf_share_of(struct hs_conf_share share, uint32_t members_n)
+{
+    return share.is_percentage ? (uint32_t)((uint64_t)members_n * share.n / 10000) : share.n;
+}
+
 enum { HS_DNS_BIND_MAX = 8 };
 
 struct hs_conf {
@@ -131,6 +143,7 @@ struct hs_conf {
     uint32_t reap_after_s;
     uint32_t hold_down_s;
     uint32_t change_rate;
+    struct hs_conf_share tolerate_failed;
     uint32_t gossip_interval_ms;
     bool admit_unnamed;
     /* service discovery */

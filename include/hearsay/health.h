@@ -13,6 +13,7 @@
 
 #include "hearsay/agent.h"
 #include "hearsay/catalog.h"
+#include "hearsay/conf.h"
 #include "hearsay/guard_io.h"
 #include "hearsay/monitor.h"
 #include "hearsay/retry.h"
@@ -70,6 +71,7 @@ struct hs_health_facts {
     const struct hs_topo *topo; /* the monitored cluster, or else this node's own */
     const char *cluster_name;   /* for display; NULL or "" for none */
     int64_t node_timeout_ms;
+    struct hs_conf_share tolerate_failed;
     bool expects_slots; /* this node is a guard or a sidecar */
     bool owes_list;     /* this fleet member or DNS server should have the list by now */
     int64_t silent_ms, save_waits_ms;   /* age of the snapshot; age of the pending save, or 0 */
@@ -160,7 +162,8 @@ enum hs_health_severity {
     X(MONITOR, "monitor", ADVICE, "Monitor") \
     X(SERVER_LINK, "server-link", ADVICE, "Connections to servers") \
     X(GUARD_SETTING, "guard-setting", ADVICE, "Settings of the guards") \
-    X(SERVER_SETTING, "server-setting", ADVICE, "Settings of the servers")
+    X(SERVER_SETTING, "server-setting", ADVICE, "Settings of the servers") \
+    X(TOLERATED, "member-tolerated", ADVICE, "is down, which fleet-tolerate-failed allows")
 
 enum hs_health_code {
 #define X(constant, code, severity, title) HS_HEALTH_##constant,
@@ -236,6 +239,7 @@ struct hs_health_report {
     uint32_t masters_n, masters_up;    /* masters with slots; those in state OK or REFUSING */
     uint32_t bare_n;                   /* masters without a working replica */
     bool is_spread[HS_TOPO_ZONES + 1]; /* whether the servers span several hosts; several zones */
+    uint32_t tolerated_max; /* fleet-tolerate-failed as a number of members; 0 outside a fleet */
     uint32_t counts[HS_HEALTH_CODES];
     struct hs_health_node *nodes; /* one for each node of the topology */
     uint32_t problems_n;

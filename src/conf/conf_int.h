@@ -12,6 +12,7 @@ enum conf_kind {
     CONF_INT,    /* of `size` bytes, min..max */
     CONF_MEMORY, /* bytes, with 1k 1kb 1m 1mb 1g 1gb */
     CONF_OCTAL,
+    CONF_SHARE,    /* up to `max` members, or a percentage */
     CONF_ENUM,     /* a word of `words`, stored as an int */
     CONF_TEXT,     /* char[size], what `valid` allows */
     CONF_BIND,     /* addresses, several to a line */
@@ -151,6 +152,9 @@ bool conf_memory(const char *text, int64_t *out);
 /* A time as a whole number of `unit` ("us", "ms" or "s"): a plain number, or one with a unit such
  * as 5s or 1.5m. */
 bool conf_duration(const char *text, const char *unit, int64_t *out);
+/* A number up to `max`, or a percentage up to 100 with at most two decimals. */
+bool conf_share(const char *text, int64_t max, struct hs_conf_share *out);
+void conf_share_text(const struct hs_conf_share *share, char *buf, size_t n);
 /* value.c: whether the row takes a time. */
 bool conf_is_duration(const struct conf_row *row);
 /* Whether values above the maximum are lowered to it, because earlier versions accepted them. */

@@ -1,4 +1,4 @@
-/* number.c - numbers, amounts of memory and times as text. */
+/* number.c - numbers, shares, amounts of memory and times as text. */
 #include "conf_int.h"
 
 #include <string.h>
@@ -30,6 +30,36 @@ bool conf_whole(const char *text, int base, int64_t *out)
     if (negative)
         *out = -*out;
     return true;
+}
+
+bool conf_share(const char *text, int64_t max, struct hs_conf_share *out)
+{
+    int64_t whole, hundredths = 0;
+    if (!digits(&text, 10, &whole) || whole > max)
+        return false;
+    if (*text == '\0') {
+        *out = (struct hs_conf_share){.n = (uint32_t)whole};
+        return true;
+    }
+    if (*text == '.') {
+        const char *decimals = ++text;
+        if (!digits(&text, 10, &hundredths) || text - decimals > 2)
+            return false;
+        hundredths *= text - decimals == 1 ? 10 : 1;
+    }
+    hundredths += 100 * whole;
+    if (strcmp(text, "%") != 0 || hundredths > 10000)
+        return false;
+    *out = (struct hs_conf_share){.n = (uint32_t)hundredths, .is_percentage = true};
+    return true;
+}
+
+void conf_share_text(const struct hs_conf_share *share, char *buf, size_t n)
+{
+    if (share->is_percentage)
+        snprintf(buf, n, "%g%%", share->n / 100.0);
+    else
+        snprintf(buf, n, "%u", share->n);
 }
 
 /* Powers of 1000 without the b, of 1024 with it, as redis.conf says. */

@@ -8,7 +8,7 @@ static const char *type_of(const struct conf_row *row)
         [CONF_OCTAL] = "Integer", [CONF_ENUM] = "Keyword",  [CONF_TEXT] = "String",
         [CONF_BIND] = "List",     [CONF_LIMITS] = "List",   [CONF_RANGES] = "List",
         [CONF_HOSTS] = "List",    [CONF_PORTS] = "List",    [CONF_DEBUG] = "Keyword",
-        [CONF_TAGS] = "List",     [CONF_SERVICES] = "List",
+        [CONF_TAGS] = "List",     [CONF_SERVICES] = "List", [CONF_SHARE] = "Count",
     };
     return conf_is_duration(row) ? "Time" : types[row->kind];
 }

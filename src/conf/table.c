@@ -376,6 +376,11 @@ const struct conf_row conf_table[] = {
     NUMBER(CONF_FLEET, "fleet-change-rate", NULL, change_rate, 0, 1 << 30, "24000", "bytes/s", LIVE,
            "The average traffic that changes of this member's tags and instances may cost each "
            "other member. Further changes wait for up to 2 s. 0 is no limit."),
+    OTHER(CONF_FLEET, CONF_SHARE, "fleet-tolerate-failed", tolerate_failed, 0, HS_SLOTS, "0",
+          "members", LIVE,
+          "This node reports a healthy fleet while at most this many members are failed, suspected "
+          "or unstable, and every service has a passing instance. A percentage, such as 1% or "
+          "0.25%, refers to the members that have not left, and is rounded down."),
     TEXT(CONF_FLEET, "cluster-name", cluster_name, cluster_name, "", ONCE,
          "Talk only to hearsayd nodes with this name, and keep asking the seeds in 'join'."),
     YES_NO(CONF_FLEET, "cluster-admit-unnamed", NULL, admit_unnamed, "no", LIVE,

@@ -99,6 +99,17 @@ static bool set_number(struct hs_conf *c, const struct conf_row *row, const char
     return true;
 }
 
+static bool set_share(struct hs_conf *c, const struct conf_row *row, const char *text, char *why,
+                      size_t why_n)
+{
+    if (conf_share(text, row->max, (void *)((char *)c + row->off)))
+        return true;
+    snprintf(why, why_n,
+             "argument must be a number up to %" PRId64 ", or a percentage such as 1%% or 0.25%%",
+             row->max);
+    return false;
+}
+
 static bool set_bool(struct hs_conf *c, const struct conf_row *row, const char *text, char *why,
                      size_t why_n)
 {
@@ -250,6 +261,8 @@ bool conf_value_set(struct hs_conf *c, const struct conf_row *row, const char *t
         return set_services(c, text, why, why_n);
     case CONF_TAGS:
         return set_tags(c, text, why, why_n);
+    case CONF_SHARE:
+        return set_share(c, row, text, why, why_n);
     case CONF_DEBUG:
         return set_debug(c, text, why, why_n);
     default:
@@ -319,6 +332,9 @@ size_t conf_value_get(const struct hs_conf *c, const struct conf_row *row, char 
     case CONF_TAGS:
         conf_tags_text(field, buf, n);
         break;
+    case CONF_SHARE:
+        conf_share_text((const void *)field, buf, n);
+        break;
     case CONF_OCTAL:
         snprintf(buf, n, "%" PRIo64, (uint64_t)load(c, row));
         break;
@@ -367,6 +383,9 @@ void conf_value_range(const struct conf_row *row, char *buf, size_t n)
     case CONF_RANGES:
         snprintf(buf, n, "%s or up to %d", row->initial[0] != '\0' ? "auto, private," : "private,",
                  HS_RANGES_MAX);
+        break;
+    case CONF_SHARE:
+        snprintf(buf, n, "0-%" PRId64 " or 0%%-100%%", row->max);
         break;
     case CONF_OCTAL:
         snprintf(buf, n, "%" PRIo64 "-%" PRIo64, (uint64_t)row->min, (uint64_t)row->max);

@@ -167,10 +167,13 @@ static void summarise_members(const struct assessment *a, uint32_t down_n, char 
     for (uint32_t ix = 0; ix < a->topo->nodes_n; ix++)
         unstable_n +=
             a->topo->nodes[ix].is_unstable && a->report->nodes[ix].state == HS_HEALTH_NODE_PFAIL;
-    snprintf(text, n, "%u member%s %s", down_n, down_n == 1 ? " is" : "s are",
-             unstable_n == down_n ? "unstable"
-             : unstable_n > 0     ? "down, unreachable or unstable"
-                                  : "down or unreachable");
+    int used = snprintf(text, n, "%u member%s %s", down_n, down_n == 1 ? " is" : "s are",
+                        unstable_n == down_n ? "unstable"
+                        : unstable_n > 0     ? "down, unreachable or unstable"
+                                             : "down or unreachable");
+    if (a->report->tolerated_max > 0)
+        snprintf(text + used, n - (size_t)used, "; fleet-tolerate-failed allows %u",
+                 a->report->tolerated_max);
 }
 
 static void summarise(const struct assessment *a, char *text, size_t n)
@@ -190,6 +193,8 @@ static void summarise(const struct assessment *a, char *text, size_t n)
         snprintf(text, n, "%s", r->problems[0].evidence);
     else if (a->topo->is_fleet && !a->topo->has_list)
         snprintf(text, n, "this node has just started, and still waits for the member list");
+    else if (r->counts[HS_HEALTH_TOLERATED] > 0)
+        summarise_members(a, r->counts[HS_HEALTH_TOLERATED], text, n);
     else if (a->topo->is_fleet)
         snprintf(text, n, "all members of the fleet are up");
     else if (r->scope == HS_HEALTH_MEMBERSHIP)
@@ -211,8 +216,9 @@ void hs_health_assess(const struct hs_health_facts *f, struct hs_health_node *no
         judge_monitor(&a);
     health_judge_host(&a);
     health_judge_membership(&a);
-    health_judge_nodes(&a);
     health_judge_services(&a);
+    health_judge_losses(&a);
+    health_judge_nodes(&a);
     if (out->scope == HS_HEALTH_SLOTS)
         judge_slots(&a);
     if (f->guard != NULL) {

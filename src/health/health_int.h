@@ -13,6 +13,7 @@ struct assessment {
     const struct hs_topo *topo;
     const struct hs_health_guard *guard; /* NULL unless this node is a guard */
     struct hs_health_report *report;
+    bool tolerates_losses; /* the members that are down are a notice, and no problem */
 };
 
 /* The address as an argument of printf; valid until the end of the block. */
@@ -70,6 +71,7 @@ bool health_refuses(const struct hs_health_server *s, bool is_master, struct ref
 
 void health_judge_membership(struct assessment *a); /* membership.c */
 void health_judge_services(struct assessment *a);
+void health_judge_losses(struct assessment *a); /* losses.c; after the services, before the nodes */
 void health_judge_placement(struct assessment *a); /* placement.c */
 void health_judge_host(struct assessment *a);      /* host.c */
 

@@ -134,14 +134,15 @@ static void add_down(struct assessment *a, uint32_t ix)
     const struct hs_topo_node *n = &a->topo->nodes[ix];
     const struct hs_health_node *h = &a->report->nodes[ix];
     char text[HS_HEALTH_TEXT_LEN / 2];
+    enum hs_health_code code = a->tolerates_losses ? HS_HEALTH_TOLERATED : HS_HEALTH_NODE_DOWN;
     describe_down(a, ix, text, sizeof(text));
     if (n->is_unstable)
-        health_add(a, HS_HEALTH_NODE_DOWN, n, "Check the load and the network of its host",
+        health_add(a, code, n, "Check the load and the network of its host",
                    "node %s is unstable: it has failed repeatedly, and is held down until it has "
                    "been steady for fleet-hold-down. It can return in %" PRId64 " s",
                    label_of(a, n, (char[LABEL_LEN]){0}), hs_topo_hold_left_s(n, a->topo->taken_ms));
     else if (n->slots_n == 0)
-        health_add(a, HS_HEALTH_NODE_DOWN, n,
+        health_add(a, code, n,
                    a->topo->is_fleet
                        ? "Start it, or wait until the fleet reaps it"
                        : "Start it, or remove it with CLUSTER FORGET if it will not return",

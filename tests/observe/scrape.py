@@ -32,6 +32,13 @@ def down(state):
     return {**problem("node-down"), f'hearsay_nodes{{state="{state}"}}': 1}
 
 
+def tolerated(**counts):
+    """A member with `fleet-tolerate-failed 3` reports no problem about these members."""
+    return {**members(**counts), "hearsay_fleet_tolerate_failed{}": 3,
+            'hearsay_problems{code="node-down",impact="impaired"}': 0,
+            **problem("member-tolerated", "advice")}
+
+
 def changes(slow_n):
     """Of 100 changes a minute, so many are slow."""
     return {f'hearsay_fleet_change_age_seconds_bucket{{le="{bound}"}}': f"0+{n}"
@@ -47,6 +54,9 @@ FLEET_FAULTS = {
     "more failed, and one is alone": (members(ok=19, failed=11), members(ok=1, failed=0),
                                       {"ManyMembersLost": 1, "MembersFailed": 1, "FleetSplit": 1}),
     "unstable": ({**members(unstable=1), **down("pfail")}, {}, {"MembersUnstable": 1}),
+    "tolerated losses": (tolerated(failed=1, suspected=1, unstable=1), {}, {}),
+    "one loss too many": ({**tolerated(failed=4), **down("fail")}, {}, {"MembersFailed": 1}),
+    "one member tolerates nothing": (tolerated(failed=1), down("fail"), {"MembersFailed": 1}),
     "cut off": ({}, {**members(ok=1, suspected=29), **problem("cut-off")},
                 {"MemberCutOff": 1, "MembersSuspected": 1, "FleetSplit": 1}),
     "not joined": ({}, {**problem("not-joined", "outage"), 'hearsay_health{verdict="down"}': 1},
@@ -111,6 +121,25 @@ class Prometheus(lib.Case):
                                             **(on_one if i == 0 else {})}.items()]
             with self.subTest(name):
                 self.assert_alerts(series, {"30m": alerts})
+
+    def test_a_fleet_may_lack_as_many_targets_as_it_tolerates(self):
+        # A member of an older release has no series for the setting.
+        for allowed, gone_n, alerts in ((None, 1, 1), (0, 1, 1), (2, 2, 0), (2, 3, 3)):
+            values = {f'{name}{{job="j",instance="m{i}"}}': f"1x5 {end}" for i in range(gone_n)
+                      for name, end in (("up", "0x30"), ("hearsay_build_info", "stale"))}
+            if allowed is not None:
+                values['hearsay_fleet_tolerate_failed{job="j",instance="a"}'] = f"{allowed}x40"
+            values['hearsay_fleet_tolerate_failed{job="other",instance="b"}'] = "9x40"
+            with self.subTest(allowed=allowed, gone=gone_n):
+                self.assert_alerts([{"series": k, "values": v} for k, v in values.items()],
+                                   {"30m": {"NodeGone": alerts} if alerts else {}})
+
+    def test_a_tolerated_unstable_member_raises_no_alert_after_its_return(self):
+        self.assert_alerts([
+            {"series": 'hearsay_fleet_members{job="j",instance="m",state="unstable"}',
+             "values": "1x20 0x20"},
+            {"series": 'hearsay_problems{job="j",instance="m",code="node-down"}', "values": "0x40"},
+        ], {"25m": {}})
 
     def test_a_fleet_member_has_the_series_of_its_alerts(self):
         port = free_port()

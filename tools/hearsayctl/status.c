@@ -51,20 +51,30 @@ static void print_counts(const struct cluster *c, const struct rows *h)
     say_end();
 }
 
-/* A guard has much advice, which the check command lists. */
+static void print_problem(const struct problem *p, enum colour colour, const char *label)
+{
+    say_line(colour, "%-10s%s%s%s", label, p->evidence, p->remedy[0] != '\0' ? ". " : "",
+             p->remedy);
+}
+
+/* A guard has much advice, which the check command lists. The summary counts the tolerated members.
+ */
 static void print_problems(const struct cluster *c, bool all)
 {
     uint32_t shown = 0, more = 0, advice = 0;
     for (uint32_t i = 0; i < c->report.problems_n; i++) {
         const struct problem *p = &c->report.problems[i];
+        bool is_tolerated = strcmp(p->code, hs_health_code_name(HS_HEALTH_TOLERATED)) == 0;
         if (!all && p->severity == HS_HEALTH_ADVICE && c->guard.is_present)
             advice++;
         else if (!all && shown++ >= PROBLEMS_SHOWN)
-            more++;
+            more += !is_tolerated;
+        else if (is_tolerated)
+            print_problem(p, PLAIN, "Notice:");
+        else if (p->severity == HS_HEALTH_OUTAGE)
+            print_problem(p, RED, "Problem:");
         else
-            say_line(p->severity == HS_HEALTH_OUTAGE ? RED : YELLOW, "%s  %s%s%s",
-                     p->severity == HS_HEALTH_OUTAGE ? "Problem:" : "Warning:", p->evidence,
-                     p->remedy[0] != '\0' ? ". " : "", p->remedy);
+            print_problem(p, YELLOW, "Warning:");
     }
     if (more > 0)
         say_line(YELLOW, "Warning:  there are more problems. Use --all to list them.");

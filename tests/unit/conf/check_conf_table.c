@@ -126,12 +126,25 @@ START_TEST(numbers_keep_to_their_ranges_at_both_ends)
 }
 END_TEST
 
+#define NO_SHARE "argument must be a number up to 16384, or a percentage such as 1% or 0.25%"
+
 static const struct {
     const char *name, *value, *got; /* NULL: refused, with words */
     const char *words;
 } values[] = {
     {"protected-mode", "NO", "no", NULL},
     {"protected-mode", "1", NULL, "argument must be 'yes' or 'no'"},
+    {"fleet-tolerate-failed", "16384", "16384", NULL},
+    {"fleet-tolerate-failed", "100%", "100%", NULL},
+    {"fleet-tolerate-failed", "0.5%", "0.5%", NULL},
+    {"fleet-tolerate-failed", "12.05%", "12.05%", NULL},
+    {"fleet-tolerate-failed", "16385", NULL, NO_SHARE},
+    {"fleet-tolerate-failed", "100.01%", NULL, NO_SHARE},
+    {"fleet-tolerate-failed", "0.001%", NULL, NO_SHARE},
+    {"fleet-tolerate-failed", "1.5", NULL, NO_SHARE},
+    {"fleet-tolerate-failed", "1.%", NULL, NO_SHARE},
+    {"fleet-tolerate-failed", "-1", NULL, NO_SHARE},
+    {"fleet-tolerate-failed", "%", NULL, NO_SHARE},
     {"cluster-node-timeout", "5000", "5000", NULL},
     {"cluster-node-timeout", "5s", "5000", NULL},
     {"cluster-node-timeout", "1.5M", "90000", NULL},

@@ -29,11 +29,105 @@ START_TEST(a_fleet_names_an_unstable_member_and_is_not_healthy_without_its_list)
 }
 END_TEST
 
+enum { MEMBERS_MAX = 300 };
+
+struct losses {
+    uint32_t ok_n, failed_n, suspected_n, unstable_n, left_n;
+};
+
+static struct hs_topo *fleet_with(struct losses l)
+{
+    const struct {
+        uint32_t n;
+        struct hs_topo_node node;
+    } groups[] = {{l.ok_n, {.flags = 0}},
+                  {l.failed_n, {.flags = HS_NODE_FAIL}},
+                  {l.suspected_n, {.flags = HS_NODE_PFAIL}},
+                  {l.unstable_n, {.is_unstable = true}},
+                  {l.left_n, {.flags = HS_NODE_FAIL, .has_left = true}}};
+    struct hs_topo *t = hs_topo_create(MEMBERS_MAX, 0, 0);
+    ck_assert_ptr_nonnull(t);
+    t->is_fleet = t->has_list = true;
+    for (size_t g = 0; g < sizeof(groups) / sizeof(groups[0]); g++) {
+        for (uint32_t i = 0; i < groups[g].n; i++) {
+            struct hs_topo_node *n = &t->nodes[t->nodes_n++];
+            *n = groups[g].node;
+            n->master = HS_TOPO_NONE;
+            n->nodename = n->zone = "";
+        }
+    }
+    return t;
+}
+
+/* Destroys the topology. */
+static const struct hs_health_report *assess(struct hs_topo *t, struct hs_conf_share tolerance)
+{
+    static struct hs_health_report report;
+    static struct hs_health_node nodes[MEMBERS_MAX];
+    hs_health_assess(&(struct hs_health_facts){.topo = t, .tolerate_failed = tolerance}, nodes,
+                     &report);
+    hs_topo_destroy(t);
+    return &report;
+}
+
+static const struct {
+    struct hs_conf_share tolerance;
+    struct losses losses;
+    bool is_tolerated;
+} tolerances[] = {
+    {{0, false}, {.ok_n = 200, .failed_n = 1}, false},
+    {{2, false}, {.ok_n = 9, .failed_n = 2}, true},
+    {{2, false}, {.ok_n = 9, .failed_n = 3}, false},
+    {{2, false}, {.ok_n = 9, .failed_n = 2, .left_n = 5}, true},
+    {{3, false}, {.ok_n = 9, .failed_n = 1, .suspected_n = 1, .unstable_n = 1}, true},
+    {{2, false}, {.ok_n = 9, .failed_n = 1, .suspected_n = 1, .unstable_n = 1}, false},
+    /* 1 % of 200, of 199, and of 199 beside members that have left. */
+    {{100, true}, {.ok_n = 198, .failed_n = 2}, true},
+    {{100, true}, {.ok_n = 197, .failed_n = 2}, false},
+    {{100, true}, {.ok_n = 197, .failed_n = 2, .left_n = 50}, false},
+    /* A node that suspects most members may be cut off, but other members confirm a failure. */
+    {{50, false}, {.ok_n = 3, .suspected_n = 3}, true},
+    {{50, false}, {.ok_n = 3, .suspected_n = 4}, false},
+    {{50, false}, {.ok_n = 3, .failed_n = 4}, true},
+};
+
+START_TEST(lost_members_within_the_tolerance_are_a_notice)
+{
+    struct losses l = tolerances[_i].losses;
+    bool is_tolerated = tolerances[_i].is_tolerated;
+    uint32_t down_n = l.failed_n + l.suspected_n + l.unstable_n;
+    const struct hs_health_report *r = assess(fleet_with(l), tolerances[_i].tolerance);
+    ck_assert_int_eq(r->verdict, is_tolerated ? HS_HEALTH_HEALTHY : HS_HEALTH_DEGRADED);
+    ck_assert_uint_eq(r->counts[HS_HEALTH_TOLERATED], is_tolerated ? down_n : 0);
+    ck_assert_uint_eq(r->counts[HS_HEALTH_NODE_DOWN], is_tolerated ? 0 : down_n);
+}
+END_TEST
+
+START_TEST(only_a_connected_fleet_member_with_its_list_tolerates_losses)
+{
+    const struct losses one = {.ok_n = 9, .failed_n = 1};
+    const struct hs_conf_share five = {.n = 5};
+    ck_assert_str_eq(assess(fleet_with(one), five)->summary,
+                     "1 member is down or unreachable; fleet-tolerate-failed allows 5");
+    struct hs_topo *unlisted = fleet_with(one), *cut_off = fleet_with(one),
+                   *plain = fleet_with(one);
+    unlisted->has_list = false;
+    cut_off->kept_n = 1;
+    plain->is_fleet = false;
+    ck_assert_uint_eq(assess(unlisted, five)->counts[HS_HEALTH_TOLERATED], 0);
+    ck_assert_uint_eq(assess(cut_off, five)->counts[HS_HEALTH_TOLERATED], 0);
+    ck_assert_uint_eq(assess(plain, five)->counts[HS_HEALTH_TOLERATED], 0);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("health members");
     TCase *t = tcase_create("assess");
     tcase_add_test(t, a_fleet_names_an_unstable_member_and_is_not_healthy_without_its_list);
+    tcase_add_loop_test(t, lost_members_within_the_tolerance_are_a_notice, 0,
+                        sizeof(tolerances) / sizeof(tolerances[0]));
+    tcase_add_test(t, only_a_connected_fleet_member_with_its_list_tolerates_losses);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

@@ -141,6 +141,7 @@ static void add_process(struct hs_commands_health *h, const struct hs_published 
         .topo = h->cluster->topo,
         .cluster_name = h->cluster == own ? c->cluster_name : NULL,
         .node_timeout_ms = h->cluster->conf.node_timeout_ms,
+        .tolerate_failed = c->tolerate_failed,
         .expects_slots = c->guard != HS_GUARD_NO || is_sidecar,
         .owes_list = (c->dns_port != 0 || own->topo->is_fleet) && h->cluster == own &&
                      own->topo->taken_ms - own->started_ms > JOIN_MS,

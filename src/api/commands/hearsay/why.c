@@ -114,7 +114,8 @@ static const struct hs_health_problem *problem_of(const struct question *q)
     const struct hs_health_report *r = &q->health->report;
     for (const struct hs_health_problem *p = r->problems; p < r->problems + r->problems_n; p++)
         if (p->subject == q->node &&
-            (hs_health_severity(p->code) <= HS_HEALTH_IMPAIRED || q->topo != q->health->facts.topo))
+            (hs_health_severity(p->code) <= HS_HEALTH_IMPAIRED || p->code == HS_HEALTH_TOLERATED ||
+             q->topo != q->health->facts.topo))
             return p;
     return NULL;
 }

@@ -1,7 +1,7 @@
 'use strict';
 /* The problems of the node's health report as cards, and the list of guards and agents. */
 /* global byId, clientAddress, count, el, link, many, several, show */
-/* exported capital, drawCards, drawPeers, evidenceAbout, peerName */
+/* exported capital, drawCards, drawPeers, evidenceAbout, isTolerated, peerName */
 
 const ALIKE_MAX = 2, NAMED_MAX = 3; // more problems of one code share a card
 const CARD_TONES = {outage: 'bad', impaired: 'warn', unprotected: 'warn', advice: 'note'};
@@ -12,6 +12,9 @@ const card = (tone, title, detail) => el('li', {class: `card ${tone}`}, el('b', 
 
 /* Advice on settings rarely changes, so it is folded away. */
 const isRecommendation = ({code}) => code.endsWith('-setting') || code === 'no-replica';
+
+/* The headline counts these members, which need no attention. */
+const isTolerated = ({code}) => code === 'member-tolerated';
 
 function peerName(view, id) {
   const peer = view.guards?.members.find((member) => member.id === id);
@@ -42,7 +45,7 @@ function foldedCard(problems, view) {
 /* The report is about the present, so a view of the past has no cards. */
 function drawCards(view, heirs) {
   const problems = view.past ? [] : view.health?.problems || [], byCode = new Map();
-  for (const problem of problems.filter((p) => !isRecommendation(p)))
+  for (const problem of problems.filter((p) => !isRecommendation(p) && !isTolerated(p)))
     byCode.set(problem.code, [...byCode.get(problem.code) || [], problem]);
   const cards = [...byCode.values()].flatMap((alike) => alike[0].count > ALIKE_MAX && (alike[0].node || alike.length < alike[0].count)
     ? [foldedCard(alike, view)] : alike.map((problem) => singleCard(problem, view, heirs)));

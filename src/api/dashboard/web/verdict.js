@@ -34,6 +34,8 @@ function troubleOfMembers(totals) {
     `${i ? count(totals[status]) : many(totals[status], 'member')} ${totals[status] === 1 ? one : more}`).join(', ');
 }
 
+const toleratesLosses = (view) => !view.past && Boolean(view.health?.problems.some(isTolerated));
+
 /* [tone, text] */
 function verdictOf(view) {
   if (isStale())
@@ -44,6 +46,8 @@ function verdictOf(view) {
   const worst = problems[0]?.severity, tone = worst === 'outage' ? 'bad' : worst && worst !== 'advice' ? 'warn' : 'good';
   if (isPaged(view) && isFleet(view) && problems[0]?.code === 'node-down')
     return [tone, troubleOfMembers(view.totals)];
+  if (verdict === 'healthy' && toleratesLosses(view))
+    return [tone, capital(summary)];
   if (scope !== 'slots')
     return [tone, verdict !== 'healthy' ? capital(summary) : scope === 'host' ? 'This agent works' : 'All members are up'];
   if (verdict === 'down')
@@ -81,7 +85,7 @@ function drawVerdict(view, shards) {
     ...nodes.some((node) => node.lease) && !view.past ? [[count(nodes.filter((node) => node.lease === 'leased').length), 'leased', '']] : [],
     ...isStale() ? [] : [[count(failed), 'failed', failed ? 'bad' : ''], [count(suspected), 'suspected', suspected ? 'warn' : '']],
     ...unstable && !isStale() ? [[count(unstable), 'unstable', 'warn']] : [],
-  ].map(([n, word, mark]) => el('li', {class: mark || null}, el('b', {}, n), ` ${word}`)),
+  ].map(([n, word, mark]) => el('li', {class: toleratesLosses(view) ? null : mark || null}, el('b', {}, n), ` ${word}`)),
   self && el('li', {class: 'self'}, ...name ? [el('b', {id: 'cluster-name'}, name), ', '] : [], ...view.monitor ? [self.name ? `monitored by ${self.name}` : 'monitor mode'] : ['seen by ', link(self.id)]));
   document.title = `${tone === 'warn' && failed ? `${count(failed)} failed` : text} \u2013 ${name ? `${name} \u2013 ` : ''}hearsay${self?.name ? ` ${self.name}` : ''}`;
 }

@@ -39,9 +39,18 @@ static void put_members(struct metrics_text *t, const struct metrics_row *row,
                        counts[state]);
 }
 
+static void put_tolerance(struct metrics_text *t, const struct metrics_row *row,
+                          const struct metrics_now *now)
+{
+    if (now->cluster->topo->is_fleet)
+        metrics_printf(t, "%s %u\n", row->name, now->health->report.tolerated_max);
+}
+
 static const struct metrics_row rows[] = {
     FAMILY(GAUGE, "hearsay_fleet_members", put_members, "state",
            "Members by state: ok, suspected, unstable, failed or left. Only in a fleet."),
+    FAMILY(GAUGE, "hearsay_fleet_tolerate_failed", put_tolerance, "",
+           "The number of members that fleet-tolerate-failed allows to be down. Only in a fleet."),
     FAMILY(GAUGE, "hearsay_service_passing_instances", put_passing, "name",
            "Passing instances of each service in the cluster. At most 512 services with such "
            "instances are listed, and 512 without."),
