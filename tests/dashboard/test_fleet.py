@@ -77,6 +77,8 @@ class Fleet(PageTest):
         self.page.resize(390, 800)
         self.page.run("go({node: null}); drawAll()")
         self.look("phone")
+        self.assertLess(*(self.page.run(f"byId({part!r}).getBoundingClientRect().top")
+                          for part in ("trouble", "services")))
 
         self.page.run(f"go({{at: {calm_ms}}})")
         self.shows("byId('member-count').textContent", "0 members were down.")
@@ -167,6 +169,28 @@ class Fleet(PageTest):
         self.assertEqual(self.page.run("[location.href, document.activeElement.id]"),
                          [address, "instances"])
         self.look("unusual")
+
+    def test_maintenance_and_a_tolerated_loss_have_their_own_words(self):
+        consul, web = free_port(), ("--service", "web", 80, "none")
+        self.open("--consul-port", consul, "--consul-register", "yes", *web,
+                  "--fleet-tolerate-failed", 1)
+        others = [self.member(f"web-{i}", "--join", f"127.0.0.1:{self.seed.port}", *web)
+                  for i in range(3)]
+        self.shows(CARDS, "web4 of 4 passing")
+        urllib.request.urlopen(urllib.request.Request(
+            f"http://127.0.0.1:{consul}/v1/agent/service/maintenance/web?enable=true",
+            method="PUT"), timeout=30).close()
+        others[0].stop(signal.SIGKILL)
+        self.shows(CARDS, "web2 of 4 passing1 down, 1 in maintenance")
+        self.page.until("byId('member-rows').innerText.includes('maintenance')")
+        self.shows("byId('verdict').textContent",
+                   "1 member is down or unreachable; fleet-tolerate-failed allows 1")
+        self.assertEqual(self.page.run("[byId('verdict').className, byId('trouble').hidden]"),
+                         ["good", True])
+        self.click("#member-rows a", "lb")
+        self.shows("document.querySelector('.pill')?.textContent",
+                   "up, but 1 service in maintenance")
+        self.look("tolerated")
 
     def test_an_old_view_and_a_refused_filter_are_told(self):
         self.open()

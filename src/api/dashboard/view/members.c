@@ -19,11 +19,13 @@ static uint32_t count_instances(const struct hs_topo *t, uint32_t node)
 static void open_instance(struct hs_dashboard_text *out, const struct survey *s, uint32_t node,
                           const struct hs_description *d)
 {
+    const struct hs_topo_node *n = &s->topo->nodes[node];
+    enum hs_instance_state state = hs_catalog_state(s->topo, n, &d->service);
     json_open(out, '{');
     instances_put_brief(out, d);
-    json_put_text(
-        out, "state",
-        hs_catalog_state_name(hs_catalog_state(s->topo, &s->topo->nodes[node], &d->service)));
+    json_put_text(out, "state", hs_catalog_state_name(state));
+    if (state == HS_INSTANCE_DRAINED && !n->is_drained)
+        json_put_bool(out, "in_maintenance", true);
 }
 
 /* Shows the instances for which the filter has found the member, or else the unused ones first. */

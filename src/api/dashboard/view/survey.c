@@ -133,6 +133,7 @@ static void survey_service(struct survey *s, struct view_service *v, const struc
         struct view_member *m = &s->members[in->node];
         enum hs_instance_state state = hs_selection_state(&all, in);
         v->by_state[state]++;
+        v->maintenance_n += state == HS_INSTANCE_DRAINED && !s->topo->nodes[in->node].is_drained;
         if (state != HS_INSTANCE_PASSING)
             m->unused |= view_bit(in->index);
         if (in->node == s->chosen)

@@ -31,6 +31,7 @@ static void put_services(struct hs_dashboard_text *out, const struct survey *s)
         for (enum hs_instance_state state = 0; state <= HS_INSTANCE_DOWN; state++)
             json_put_number(out, hs_catalog_state_name(state), v->by_state[state]);
         json_put_number(out, "matches", v->matches_n);
+        json_put_number(out, "maintenance", v->maintenance_n);
         json_close(out, '}');
     }
     view_close_page(out);

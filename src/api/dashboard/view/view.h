@@ -56,6 +56,7 @@ struct view_member {
 struct view_service {
     const struct hs_catalog_service *service;
     uint32_t by_state[HS_INSTANCE_DOWN + 1];
+    uint32_t maintenance_n; /* the drained instances whose member is not drained */
     uint32_t matches_n;
 };
 

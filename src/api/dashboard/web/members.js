@@ -17,7 +17,7 @@ function instanceElement(one) {
   return el('span', {class: `instance ${tone}${tags ? ' found' : ''}`},
     el('a', {href: serviceAddress(service)}, `${service}:${port}`), ' ',
     instance !== service && (tags || tone !== state) && el('span', {}, instance), ' ', tags && address && `${endpointOf(one)} `,
-    tone !== state && el('em', {}, state === 'failing' ? `${error} ` : `${state} `),
+    tone !== state && el('em', {}, state === 'failing' ? `${error} ` : `${one.in_maintenance ? 'maintenance' : state} `),
     labelElements({service, service_tags: tags?.filter(isSought), meta: meta?.filter(isSought)}));
 }
 

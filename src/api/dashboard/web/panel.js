@@ -49,7 +49,9 @@ function rows(pairs) {
 /* A member that is up can still have services that get no traffic. */
 function headingOf(node) {
   const failing = (node.services || []).filter(({state}) => state === 'failing').length;
+  const resting = (node.services || []).filter((one) => one.in_maintenance).length;
   const note = node.state !== 'well' || isStale() ? '' : failing > 0 ? `${many(failing, 'service')} failing`
+    : resting > 0 ? `${many(resting, 'service')} in maintenance`
     : node.services?.some(({state}) => state === 'drained') ? 'drained' : '';
   return el('p', {class: `pill ${note ? 'unused' : stateWord(node)}`}, note ? `up, but ${note}` : stateWord(node));
 }

@@ -37,8 +37,9 @@ function servicesOf(view) {
 }
 
 function serviceCard(service, filter) {
-  const {name, passing, failing, drained, down, matches} = service;
-  const others = ['failing', 'down', 'drained'].filter((state) => service[state] > 0).map((state) => `${count(service[state])} ${state}`);
+  const {name, passing, failing, drained, down, matches, maintenance = 0} = service;
+  const others = Object.entries({failing, down, drained: drained - maintenance, 'in maintenance': maintenance})
+    .filter(([, n]) => n > 0).map(([words, n]) => `${count(n)} ${words}`);
   return el('li', {}, el('a', {class: `service ${['bad', 'warn', 'good'][rankOf(service)]}`, href: !page.isFilm && serviceAddress(name, {q: filter})},
     el('b', {}, el('i', {class: 'mark', 'aria-hidden': 'true'}), name),
     meter(Object.entries(INSTANCE_TONES).map(([state, tone]) => [tone, service[state]])),
