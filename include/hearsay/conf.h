@@ -212,9 +212,12 @@ enum { HS_CONF_FILES_MAX = 16, HS_CONF_FILE_LEN = 512, HS_CONF_ROWS_MAX = 160 };
 struct hs_conf_workload {
     double services, tags; /* instances per member, and tags per instance */
     double churn, queries; /* changes in the fleet, and DNS queries to this member, per second */
-    bool is_given, has_queries;  /* on the command line: any of these, and `queries` */
-    double rate, payload, zones; /* of a broadcast; messages per second, or 0 for none */
-    bool has_broadcast;          /* on the command line: any of these three */
+    bool is_given;         /* on the command line: any of these four */
+    bool has_services, has_tags, has_queries; /* on the command line */
+    bool is_configured;              /* `services` counts the instances of the configuration */
+    bool has_definitions;            /* the configured instances need more than a plain list */
+    double rate, payload, zones;     /* of a broadcast; messages per second, or 0 for none */
+    bool has_broadcast, has_payload; /* on the command line: any of these three, and `payload` */
 };
 
 /* The outcome of hs_conf_load(). */
@@ -430,12 +433,23 @@ char *hs_conf_rewrite_text(const struct hs_conf *c, const char *text, size_t n, 
 /* Rewrites the file atomically with the values of c. Returns 0, or -1 with `why`. */
 int hs_conf_rewrite(const struct hs_conf *c, const char *path, char *why, size_t why_n);
 
-/* --help, --version, and --explain --nodes N, to standard output. */
+/* --help and --version, to standard output. */
 void hs_conf_print_help(void);
 void hs_conf_print_version(void);
-void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes,
-                           const struct hs_conf_workload *w);
 /* The generated part of docs/reference/configuration.md, to standard output. */
 void hs_conf_print_reference(void);
+
+/* ---- --explain ---- */
+
+/* Takes the numbers of instances and tags from `instances`, unless the command line has them. */
+void hs_conf_count_instances(struct hs_conf_workload *w, struct hs_fields instances);
+/* The expected resident memory of a node, and the part that holds definitions, in bytes. */
+double hs_conf_expected_bytes(const struct hs_conf *c, uint32_t nodes,
+                              const struct hs_conf_workload *w);
+double hs_conf_definitions_bytes(uint32_t nodes, const struct hs_conf_workload *w);
+/* The estimate; and its warnings about ignored options and excessive loads. To standard output. */
+void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes,
+                           const struct hs_conf_workload *w);
+void hs_conf_print_explain_warnings(const struct hs_conf *c, const struct hs_conf_workload *w);
 
 #endif

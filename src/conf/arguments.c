@@ -105,6 +105,9 @@ static int explain_option(struct conf_loader *l, int argc, char **argv)
             rows[i].to == &w->rate || rows[i].to == &w->payload || rows[i].to == &w->zones;
         w->has_broadcast = w->has_broadcast || is_broadcast;
         w->is_given = w->is_given || (rows[i].to != &nodes && !is_broadcast);
+        w->has_services = w->has_services || rows[i].to == &w->services;
+        w->has_tags = w->has_tags || rows[i].to == &w->tags;
+        w->has_payload = w->has_payload || rows[i].to == &w->payload;
         w->has_queries = w->has_queries || rows[i].to == &w->queries;
         return has_value ? 1 : 2;
     }

@@ -9,47 +9,25 @@
  * Servers of other kinds get long messages. Hearsayds tell each other of all nodes by a
  * digest once there are many, and name fewer: that is shown beside it.
  */
+#include "explain.h"
 #include "conf_int.h"
-#include "explain_broadcast.h"
 
 #include <stdio.h>
 
 enum {
-    TICK_MS = 100,        /* timers are looked at so often */
     CLOCK_SLACK_MS = 500, /* a gossiped pong time may be so far in the future */
     TURNS = 5,            /* pings of a hearsayd in a node timeout, whatever is due, */
     TURNS_MAX = 10,       /* and in a second */
     DIGEST_MS = 7500,     /* with digests no node is due for a ping sooner */
     SHARD_EXT_LEN = 48,   /* every ping carries the sender's shard id */
-    BEAT_PART = 10,       /* of a node timeout, */
-    BEAT_MS_MAX = 1500,   /* in the sparse mesh */
-    FLEET_BEAT_PART = 3,
-    FLEET_LINKS = 6,   /* three rings */
-    SPARSE_LINKS = 10, /* three rings, and two replicas per master */
+    BEAT_PART = 10,       /* of a node timeout, in the sparse mesh */
+    SPARSE_LINKS = 10,    /* three rings, and two replicas per master */
     /* Resident memory, fitted to `hearsay-bench --mode steady` with 100 to 5,000 peers. The
      * kernel's socket buffers are not part of it. */
     PROCESS_BYTES = 10 << 20,
-    REACTOR_BYTES = 1300 << 10, /* for each after the first */
-    NODE_BYTES = 4600,          /* its table entry, its two links and its part of the snapshots */
-    BUFFER_BYTES = 6 << 10,     /* receive buffers that a node's messages touch, */
-    BUFFER_NODES = 1000,        /* until all are in use at this cluster size */
-};
-
-/* A fleet's costs, fitted to `hearsay-bench --mode fleet` with 1,000 and 16,000 members. The CPU
- * times are those of an AMD EPYC in a virtual machine. */
-enum {
-    FLEET_PROCESS_BYTES = 11 << 20,
-    KEY_BYTES = 4 << 20,    /* the pages of OpenSSL */
-    MEMBER_BYTES = 1400,    /* its table entry and its record, and its part of two snapshots */
-    INSTANCE_BYTES = 190,   /* its line in the record and the snapshots, and two catalogs */
-    DEFINITION_BYTES = 270, /* of a registered instance, with its ID, a check and metadata */
-    TAG_BYTES = 30,
-    CHANGE_BYTES = 305,
-    SERVICE_BYTES = 15,
-    IDLE_US = 300, /* per second */
-    HEARTBEAT_US = 100,
-    CHANGE_US = 300,
-    QUERY_US = 70,
+    NODE_BYTES = 4600,      /* its table entry, its two links and its part of the snapshots */
+    BUFFER_BYTES = 6 << 10, /* receive buffers that a node's messages touch, */
+    BUFFER_NODES = 1000,    /* until all are in use at this cluster size */
 };
 
 struct estimate {
@@ -59,16 +37,6 @@ struct estimate {
     double pfail_ms, fail_ms;
     double memory_bytes;
 };
-
-static double at_most(double v, double max)
-{
-    return v < max ? v : max;
-}
-
-static double at_least(double v, double min)
-{
-    return v > min ? v : min;
-}
 
 /* A message gossips about at least three nodes, and never about its sender or receiver. */
 static double entries_of(uint32_t picks, double n)
@@ -142,55 +110,6 @@ static void print_sparse(const struct hs_conf *c, uint32_t nodes)
            (3 * beat_ms + timeout_ms) / 1000);
 }
 
-/* A record holds a name, two short tags and the services. A change also has an address and a
- * share of a frame's header. */
-static double change_bytes(const struct hs_conf_workload *w)
-{
-    return CHANGE_BYTES + w->services * SERVICE_BYTES;
-}
-
-static void print_fleet_costs(const struct hs_conf *c, uint32_t nodes,
-                              const struct hs_conf_workload *w, double heartbeats)
-{
-    double links = at_most(nodes - 1.0, FLEET_LINKS), queries = c->dns_port != 0 ? w->queries : 0;
-    double cpu_us = IDLE_US + heartbeats * HEARTBEAT_US + w->churn * CHANGE_US + queries * QUERY_US;
-    double reactors = c->reactors != 0 ? c->reactors : 1;
-    double instance_bytes =
-        INSTANCE_BYTES + (w->tags > 0 ? DEFINITION_BYTES + w->tags * TAG_BYTES : 0);
-    double memory = FLEET_PROCESS_BYTES + (hs_conf_has_key(c) ? KEY_BYTES : 0) +
-                    (reactors - 1) * REACTOR_BYTES +
-                    nodes * (MEMBER_BYTES + w->services * instance_bytes);
-
-    printf("  CPU time                     about %.2f %% of a core\n", cpu_us / 1e4);
-    printf("  memory                       about %.1f MiB\n", memory / (1 << 20));
-    /* A change goes to every neighbour that has not sent it. */
-    printf("  bytes sent per second        about %.0f, and as many received\n",
-           heartbeats * HS_MESH_HDR_LEN + w->churn * change_bytes(w) * (links - 1));
-}
-
-/* Each of the six links carries a heartbeat every three beats. */
-static void print_fleet(const struct hs_conf *c, uint32_t nodes, const struct hs_conf_workload *w)
-{
-    double timeout_ms = c->node_timeout_ms;
-    double beat_ms = at_least(at_most(timeout_ms / FLEET_BEAT_PART, BEAT_MS_MAX), TICK_MS);
-    double heartbeats = 2 * 1000 / beat_ms, lost_ms = beat_ms + timeout_ms;
-
-    printf("A fleet of %u members, cluster-node-timeout %u ms, as one member sees it.\n", nodes,
-           c->node_timeout_ms);
-    printf("Instances per member: %.10g. Changes per second: %.10g. DNS queries per second: "
-           "%.10g.\n\n",
-           w->services, w->churn, c->dns_port != 0 ? w->queries : 0);
-    print_fleet_costs(c, nodes, w, heartbeats);
-    printf("  heartbeats per second        about %.1f, of %d bytes each\n", heartbeats,
-           HS_MESH_HDR_LEN);
-    printf("  links to other nodes         about %.0f\n", at_most(nodes - 1.0, FLEET_LINKS));
-    printf("  a crash is FAIL after        about %.1f s\n",
-           (c->restart_timeout_ms != 0 ? c->restart_timeout_ms : lost_ms) / 1000.0);
-    printf("  a silent node is ok for      about %.1f s\n", lost_ms / 1000);
-    printf("  a silent node is FAIL after  about %.1f s\n", lost_ms / 1000);
-    printf("\nThe CPU time depends on the machine. 'hearsay-bench --mode fleet' measures it.\n");
-}
-
 static void print_cluster(const struct hs_conf *c, uint32_t nodes)
 {
     struct estimate e = estimate(c, nodes);
@@ -220,24 +139,34 @@ static void print_cluster(const struct hs_conf *c, uint32_t nodes)
         print_sparse(c, nodes);
 }
 
+double hs_conf_expected_bytes(const struct hs_conf *c, uint32_t nodes,
+                              const struct hs_conf_workload *w)
+{
+    return hs_conf_is_fleet(c) ? conf_fleet_bytes(c, nodes, w) : estimate(c, nodes).memory_bytes;
+}
+
 void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes,
                            const struct hs_conf_workload *w)
 {
     if (hs_conf_is_fleet(c))
-        print_fleet(c, nodes, w);
+        conf_explain_fleet(c, nodes, w);
     else
         print_cluster(c, nodes);
     if (w->rate > 0)
-        conf_explain_broadcast(&(struct conf_broadcast){
-            nodes, (uint32_t)w->zones, (uint32_t)w->payload, w->rate, hs_conf_is_fleet(c)});
-    else if (w->has_broadcast)
-        printf("\nThis estimate ignores --payload and --zones, because no --rate is set.\n");
-    if (!hs_conf_is_fleet(c) && w->is_given)
+        conf_explain_broadcast(c, nodes, w);
+}
+
+void hs_conf_print_explain_warnings(const struct hs_conf *c, const struct hs_conf_workload *w)
+{
+    bool is_fleet = hs_conf_is_fleet(c);
+
+    if (w->rate == 0 && (is_fleet ? w->has_payload : w->has_broadcast))
+        printf("\nThis estimate ignores --payload%s, because no --rate is set.\n",
+               is_fleet ? "" : " and --zones");
+    if (!is_fleet && w->is_given)
         printf("\nThis estimate ignores --services, --instance-tags, --churn and --queries, "
-               "because they "
-               "apply only with --fleet.\n");
+               "because they apply only with --fleet.\n");
     else if (w->has_queries && c->dns_port == 0)
         printf("\nThis estimate ignores --queries, because no --dns-port is set.\n");
-    if (nodes > c->nodes_max)
-        printf("\nThis node cannot hold that many nodes: cluster-nodes-max is %u.\n", c->nodes_max);
+    conf_warn_of_load(c, w);
 }

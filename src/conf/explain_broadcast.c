@@ -3,7 +3,7 @@
  * A tree follows the shortest paths of a random graph, and enters each zone once. The factors are
  * fitted to hearsay-sim with 12 to 1,000 members in up to five zones.
  */
-#include "explain_broadcast.h"
+#include "explain.h"
 
 #include "hearsay/wire.h"
 
@@ -30,35 +30,36 @@ static const double ENTRY_HOPS = 1.4; /* from the publisher into a member's zone
 static const double DEPTH = 1.45;     /* the deepest member's hops, against the mean */
 static const double ZONED_DEPTH = 1.75;
 
-static double lesser(double a, double b)
-{
-    return a < b ? a : b;
-}
+struct broadcast {
+    uint32_t nodes, zones, payload;
+    double rate; /* messages per second of one publisher */
+    bool is_fleet;
+};
 
 /* The mean distance from one of n members to the others. At each hop, a part of the links leads to
  * members that have the message already. */
 static double mean_distance(double n, double links)
 {
-    double reached = 0, sum = 0, layer = lesser(links, n - 1);
+    double reached = 0, sum = 0, layer = at_most(links, n - 1);
 
     for (uint32_t hops = 1; layer >= 0.1; hops++) {
         reached += layer;
         sum += layer * hops;
         double left = n - 1 - reached;
 
-        layer = lesser(layer * (links - 1) * left / n, left);
+        layer = at_most(layer * (links - 1) * left / n, left);
     }
     return reached > 0 ? sum / reached : 0;
 }
 
-static double links_of(const struct conf_broadcast *b)
+static double links_of(const struct broadcast *b)
 {
     bool is_direct = !b->is_fleet && b->nodes <= DIRECT_NODES;
 
-    return is_direct ? b->nodes - 1 : lesser(b->nodes - 1, RING_LINKS);
+    return is_direct ? b->nodes - 1 : at_most(b->nodes - 1, RING_LINKS);
 }
 
-static void print_paths(const struct conf_broadcast *b)
+static void print_paths(const struct broadcast *b)
 {
     double zones = b->zones, mean = mean_distance(b->nodes, links_of(b)), depth = DEPTH;
 
@@ -75,12 +76,13 @@ static void print_paths(const struct conf_broadcast *b)
            b->zones > 1 ? ", plus the delay between two zones" : "");
 }
 
-static void print_bandwidth(const struct conf_broadcast *b)
+static void print_bandwidth(const struct broadcast *b)
 {
     double links = links_of(b), stream = b->rate * (b->payload + MESSAGE_BYTES);
-    double full = FULL_BYTES * lesser(lesser(stream / ANNOUNCED_BYTES, b->rate), FULL_RATE) * links;
-    double lazy = BRIEF_BYTES * lesser(b->rate, LAZY_RATE) * LAZY_LINKS;
-    double announcements = full + lazy + BRIEF_BYTES * lesser(b->rate, STANDBY_RATE);
+    double full =
+        FULL_BYTES * at_most(at_most(stream / ANNOUNCED_BYTES, b->rate), FULL_RATE) * links;
+    double lazy = BRIEF_BYTES * at_most(b->rate, LAZY_RATE) * LAZY_LINKS;
+    double announcements = full + lazy + BRIEF_BYTES * at_most(b->rate, STANDBY_RATE);
     /* Of a member's links, only one carries announcements into other zones. */
     double crossing_part = (b->zones - 1.0) / b->zones;
 
@@ -96,17 +98,20 @@ static void print_bandwidth(const struct conf_broadcast *b)
                    b->nodes * crossing_part * (full / links + lazy / LAZY_LINKS));
     }
     if (links * stream > UPLINK_BYTES)
-        printf("\nThe publisher needs more than 1 Gbit/s for this rate.\n");
+        printf("\nWarning: The publisher needs more than 1 Gbit/s for this rate.\n");
 }
 
-void conf_explain_broadcast(const struct conf_broadcast *given)
+void conf_explain_broadcast(const struct hs_conf *c, uint32_t nodes,
+                            const struct hs_conf_workload *w)
 {
-    struct conf_broadcast b = *given;
+    struct broadcast b = {nodes, (uint32_t)at_most(w->zones, nodes), (uint32_t)w->payload, w->rate,
+                          hs_conf_is_fleet(c)};
 
-    b.zones = b.zones < b.nodes ? b.zones : b.nodes;
     printf("\nA broadcast of %.10g messages per second, of %u bytes each, in %u zone%s adds:\n\n",
            b.rate, b.payload, b.zones, b.zones == 1 ? "" : "s");
     print_paths(&b);
+    printf("  the busiest relay uses       about %.2f %% of a core\n",
+           100 * conf_relay_cores(c, w));
     print_bandwidth(&b);
     printf("\nThe time assumes a local network with 1 Gbit/s per host. The bytes exclude TLS and "
            "TCP.\n'hearsay-bench --mode fleet --rate N' measures a relay's CPU time.\n");

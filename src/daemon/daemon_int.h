@@ -163,6 +163,8 @@ int daemon_enter_dir(struct daemon *d);
 int daemon_detach(struct daemon *d);
 /* For d->reactors_n. Lowers what nobody asked for to what the limit allows. */
 int daemon_raise_fd_limit(struct daemon *d);
+/* The limit of open files that lowers no setting, in a cluster of `nodes` nodes. */
+uint64_t daemon_fds_needed(const struct daemon *d, uint32_t nodes);
 /* What the limit of open files leaves for the connections of consul-port. */
 uint32_t daemon_consul_connections(const struct daemon *d);
 void daemon_write_pidfile(struct daemon *d);
@@ -285,7 +287,15 @@ void daemon_watchdog_beat(struct daemon *d);
 /* missed.c */
 void daemon_tell_missed(void *events, const char *publisher, uint64_t n);
 
+/* explain.c */
+void daemon_explain(struct daemon *d);
+
 /* worst_case.c */
+struct daemon_listings {
+    uint32_t ports_n;               /* with a renderer; 0 if all listings are short */
+    double reply_bytes, copy_bytes; /* the longest listing, and a renderer's copy of the snapshot */
+};
+struct daemon_listings daemon_listings(const struct daemon *d);
 void daemon_print_worst_case(const struct daemon *d);
 
 #endif

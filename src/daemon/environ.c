@@ -128,6 +128,13 @@ static uint64_t fds_at_most(const struct daemon *d)
            (c->consul_port != 0 ? HS_CONSUL_CONNECTIONS_MAX : 0);
 }
 
+uint64_t daemon_fds_needed(const struct daemon *d, uint32_t nodes)
+{
+    const struct hs_conf *c = &d->conf;
+    return fds_for(d, nodes > c->nodes_max ? nodes : c->nodes_max, c->maxclients) +
+           (c->consul_port != 0 ? HS_CONSUL_CONNECTIONS_MAX - CONSUL_CLIENTS_MIN : 0);
+}
+
 /* The bus and the client port keep what they need. */
 uint32_t daemon_consul_connections(const struct daemon *d)
 {

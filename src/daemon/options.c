@@ -106,9 +106,7 @@ bool daemon_options(struct daemon *d, int argc, char **argv, int *code)
         tell_valid(&d->loaded);
         break;
     case HS_CONF_EXPLAIN:
-        hs_conf_print_explain(&d->conf, d->loaded.explain_nodes, &d->loaded.workload);
-        daemon_count_reactors(d);
-        daemon_print_worst_case(d);
+        daemon_explain(d);
         break;
     }
     /* A full disk or a closed pipe is not a success. */

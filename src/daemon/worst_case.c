@@ -1,5 +1,4 @@
-/* worst_case.c - the last part of --explain: resident memory when every buffer is at its limit.
- */
+/* worst_case.c - a part of --explain: resident memory when every buffer is at its limit. */
 #include "daemon_int.h"
 
 #include "hearsay/renderer.h"
@@ -38,25 +37,43 @@ static double print_part(const char *name, double mib)
     return mib;
 }
 
-/* Returns the MiB of a fleet's instances, and of the listings that the renderers write. */
-static double print_instances(const struct hs_conf *c, double nodes,
-                              const struct hs_conf_workload *w)
+static double tag_bytes_of(const struct hs_conf_workload *w)
 {
-    const double mib = 1 << 20, instances = hs_conf_is_fleet(c) ? nodes * w->services : 0;
-    double tag_bytes = (w->tags > TAGS_MIN ? w->tags : TAGS_MIN) * TAG_BYTES, sum = 0;
+    return (w->tags > TAGS_MIN ? w->tags : TAGS_MIN) * TAG_BYTES;
+}
+
+struct daemon_listings daemon_listings(const struct daemon *d)
+{
+    const struct hs_conf *c = &d->conf;
+    const struct hs_conf_workload *w = &d->loaded.workload;
+    double nodes = d->loaded.explain_nodes,
+           instances = hs_conf_is_fleet(c) ? nodes * w->services : 0;
+    if (nodes + instances <= HS_RENDER_INLINE_MAX)
+        return (struct daemon_listings){0};
+    return (struct daemon_listings){
+        .ports_n = 1U + (c->metrics_port != 0) + (c->consul_port != 0),
+        .reply_bytes = nodes * REPLY_BYTES + instances * (REPLY_BYTES + tag_bytes_of(w)),
+        .copy_bytes = nodes * COPY_NODE_BYTES + instances * COPY_INSTANCE_BYTES};
+}
+
+/* Returns the MiB of a fleet's instances, and of the listings that the renderers write. */
+static double print_instances(const struct daemon *d)
+{
+    const struct hs_conf_workload *w = &d->loaded.workload;
+    const double mib = 1 << 20;
+    double instances = hs_conf_is_fleet(&d->conf) ? d->loaded.explain_nodes * w->services : 0,
+           sum = 0;
     /* Replaced definitions stay for a few seconds. */
-    double definitions = 2 * instances * (DEFINITION_BYTES + tag_bytes);
+    double definitions = 2 * instances * (DEFINITION_BYTES + tag_bytes_of(w));
     if (definitions > HS_VIEWER_DEFINITIONS_BYTES_MAX)
         definitions = HS_VIEWER_DEFINITIONS_BYTES_MAX;
     if (instances > 0)
         sum += print_part("instances and definitions",
                           (instances * CATALOG_BYTES + definitions) / mib);
-    double ports = 1 + (c->metrics_port != 0) + (c->consul_port != 0);
-    size_t reply = (size_t)(nodes * REPLY_BYTES + instances * (REPLY_BYTES + tag_bytes));
-    double copy = nodes * COPY_NODE_BYTES + instances * COPY_INSTANCE_BYTES;
-    if (nodes + instances > HS_RENDER_INLINE_MAX)
-        sum += print_part("readers of long listings",
-                          ports * ((double)hs_render_allowance(reply) + copy) / mib);
+    struct daemon_listings l = daemon_listings(d);
+    double port_bytes = (double)hs_render_allowance((size_t)l.reply_bytes) + l.copy_bytes;
+    if (l.ports_n > 0)
+        sum += print_part("readers of long listings", l.ports_n * port_bytes / mib);
     return sum;
 }
 
@@ -70,7 +87,7 @@ void daemon_print_worst_case(const struct daemon *d)
     printf(
         "\nWith every buffer at its limit at once, and without the kernel's socket buffers:\n\n");
     sum += print_part("process and member tables", PROCESS_MIB + nodes * NODE_BYTES / mib);
-    sum += print_instances(c, nodes, &d->loaded.workload);
+    sum += print_instances(d);
     sum += print_part("receive buffers (reactors)", (double)d->reactors_n * REACTOR_MIB);
     sum += print_part("send buffers of the bus",
                       HS_OWNER_SEND_BYTES / mib + (is_secure ? RUN_CIPHER_MIB : 0));

@@ -10,7 +10,7 @@ import subprocess
 import unittest
 
 import lib
-from lib.daemon import HEARSAYD, Node
+from lib.daemon import HEARSAYD, Node, limit_files
 
 PEERS = 1000
 
@@ -90,6 +90,64 @@ class Explain(lib.Case):
         for part in "memory", "instances and definitions", "worst case":
             self.assertGreater(number(part, tagged), number(part, plain), part)
         self.assertGreater(number("long listings", explain(*fleet, "--metrics-port", "9379")), 512)
+
+    def test_the_instances_come_from_the_configuration_unless_a_flag_counts_them(self):
+        fleet = ("--fleet", "test", "--nodes", "5000")
+        directory = self.directory()
+        (directory / "db.json").write_text('{"service": {"name": "db", "tags": ["a", "b", "c"]}}')
+        lines = ("--service", "web", "80", "none", "tag=a", "--consul-service-dir", str(directory))
+        configured = explain(*fleet, *lines)
+        self.assertIn("Instances per member: 2.", configured)
+        self.assertEqual(number("memory", configured), number(
+            "memory", explain(*fleet, "--services", "2", "--instance-tags", "2")))
+        self.assertIn("Instances per member: 9.", explain(*fleet, *lines, "--services", "9"))
+        self.assertIn("Instances per member: 3.", explain(*fleet))
+        (directory / "db.json").write_text("{")
+        damaged = explain(*fleet, *lines)
+        self.assertIn("Instances per member: 1.", damaged)
+        self.assertRegex(damaged, "Warning: This estimate omits .*db.json")
+
+    def test_an_excessive_load_or_size_gets_a_warning(self):
+        fleet = ("--fleet", "test", "--dns-port", "8600", "--nodes", "5000")
+        self.assertNotIn("Warning", explain(*fleet, "--churn", "5000", "--queries", "20000"))
+        self.assertNotIn("Warning", explain(*fleet, "--cluster-nodes-max", "5081"))
+        for options, words in (
+                (("--churn", "50000"), "exceeds what a member can do"),
+                (("--queries", "500000"), "exceeds what a member can do"),
+                (("--rate", "1000000"), "exceeds what a member can do"),
+                (("--cluster-nodes-max", "4999"), "cannot hold that many nodes"),
+                (("--cluster-nodes-max", "5080"), "the member table is nearly full"),
+                (("--nodes", "16000", "--services", "64", "--instance-tags", "8"),
+                 "cannot hold that many instances")):
+            self.assertRegex(explain(*fleet, *options), f"Warning: .*{words}")
+
+    def test_the_memory_to_provision_lies_between_the_use_and_the_worst_case(self):
+        for options in (("--nodes", "2"), ("--nodes", "5000"), ("--nodes", "3", "--fleet", "test"),
+                        ("--nodes", "16000", "--fleet", "test", "--services", "16")):
+            text = explain(*options)
+            self.assertGreater(number("memory to provision", text), 2 * number("memory", text))
+            self.assertLess(number("memory to provision", text), number("worst case", text))
+
+    def test_the_open_files_are_the_lowest_limit_that_lowers_no_setting(self):
+        options = ("--fleet", "test", "--dns-port", str(lib.free_port()), "--maxclients", "100",
+                   "--cluster-nodes-max", "100")
+        files = int(number(r"\(ulimit -n\)", explain("--nodes", "50", *options)))
+        for limit, clients in (files, "100"), (files - 1, "99"):
+            node = self.keep(Node(*options, preexec_fn=limit_files(limit)))
+            self.assertEqual(node.start().call("CONFIG", "GET", "maxclients")[1], clients)
+            node.stop()
+
+    def test_the_traffic_between_zones_is_predicted_as_simulated(self):
+        path = self.directory() / "json"
+        tags = "".join(f"at {20000 + 500 * i}ms command {i} tag a b; " for i in range(10))
+        subprocess.run([lib.BUILD / "hearsay-sim", "--quiet", "--json", path, "--story",
+                        f"nodes 60; fleet 1h; timeout 3s; zones 3; at 20s measure; {tags} for 30s"],
+                       check=True)
+        simulated = json.loads(path.read_text())["zone_bytes"] / 10
+        predicted = explain("--fleet", "test", "--nodes", "60", "--zones", "3", "--churn", "1")
+        self.assertNotIn("ignores", predicted)
+        self.assertAlmostEqual(number("traffic between zones", predicted), simulated,
+                               delta=simulated / 4)
 
     def test_a_full_mesh_has_no_sparse_prediction(self):
         self.assertNotIn("sparse", explain("--nodes", "63"))

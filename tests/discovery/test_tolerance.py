@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 # test: group=waiting load=15 jobs=rest,asan-nightly
-"""With fleet-tolerate-failed, a routine loss is a notice from its first second to its reaping."""
+"""With fleet-tolerate-failed, a routine loss is a notice and no problem."""
 import json
 import signal
 
 import lib
-from discovery_case import HTTP_PORT, DiscoveryCase, ctl, get, metric
+from lib.discovery_case import HTTP_PORT, DiscoveryCase, ctl, get, metric
 
 WEB = ("--service", "web", 80, "none")
 

@@ -1,0 +1,39 @@
+/* explain.h - what the parts of --explain share. All parts print to standard output. */
+#ifndef HEARSAY_CONF_EXPLAIN_H
+#define HEARSAY_CONF_EXPLAIN_H
+
+#include "hearsay/conf.h"
+
+enum {
+    TICK_MS = 100,              /* the period of a node's timers */
+    BEAT_MS_MAX = 1500,         /* in a fleet or sparse mesh */
+    REACTOR_BYTES = 1300 << 10, /* of resident memory, for each reactor after the first */
+};
+
+static inline double at_most(double v, double max)
+{
+    return v < max ? v : max;
+}
+
+static inline double at_least(double v, double min)
+{
+    return v > min ? v : min;
+}
+
+/* explain_fleet.c */
+void conf_explain_fleet(const struct hs_conf *c, uint32_t nodes, const struct hs_conf_workload *w);
+double conf_fleet_bytes(const struct hs_conf *c, uint32_t nodes, const struct hs_conf_workload *w);
+bool conf_has_definitions(const struct hs_conf_workload *w);
+
+/* explain_broadcast.c */
+void conf_explain_broadcast(const struct hs_conf *c, uint32_t nodes,
+                            const struct hs_conf_workload *w);
+
+/* explain_cpu.c. The cores that a fleet member uses without a broadcast, and the cores that the
+ * broadcast adds on the busiest relay. */
+double conf_fleet_cores(const struct hs_conf *c, const struct hs_conf_workload *w,
+                        double heartbeats);
+double conf_relay_cores(const struct hs_conf *c, const struct hs_conf_workload *w);
+void conf_warn_of_load(const struct hs_conf *c, const struct hs_conf_workload *w);
+
+#endif

@@ -1,0 +1,117 @@
+/* explain_fleet.c - predicts the memory, the traffic and the detection times of a fleet member.
+ *
+ * The memory and the size of a change are fitted to `hearsay-bench --mode fleet` with 500 to 16,000
+ * members. The effect of zones is fitted to hearsay-sim with 150 and 400 members.
+ */
+#include "explain.h"
+
+#include <stdio.h>
+
+enum {
+    BEAT_PART = 3,    /* of a node timeout */
+    RING_LINKS = 6,   /* three rings */
+    ZONE_LINKS = 2,   /* to the previous and the next member of the same zone */
+    ZONED_COPIES = 3, /* of a change per member, because only one ring carries it between zones */
+    PROCESS_BYTES = 11 << 20,
+    KEY_BYTES = 4 << 20,    /* the pages of OpenSSL */
+    MEMBER_BYTES = 1400,    /* its table entry and its record, and its part of two snapshots */
+    INSTANCE_BYTES = 190,   /* its line in the record and the snapshots, and two catalogs */
+    DEFINITION_BYTES = 270, /* of a registered instance, with its ID, a check and metadata */
+    TAG_BYTES = 30,
+    CHANGE_BYTES = 305, /* a name, two short tags, an address and a share of a frame's header */
+    SERVICE_BYTES = 15,
+    RESTART_CHANGES = 3, /* the departure, the arrival, and the first check results */
+    ROLLOUT_MINUTES = 10,
+};
+
+void hs_conf_count_instances(struct hs_conf_workload *w, struct hs_fields instances)
+{
+    double n = (double)hs_fields_count(instances, "service=");
+    size_t labels_n = hs_fields_count(instances, "tag=") + hs_fields_count(instances, "meta.");
+
+    if (n == 0)
+        return;
+    w->is_configured = !w->has_services;
+    if (!w->has_services)
+        w->services = n;
+    if (w->has_tags)
+        return;
+    w->tags = (double)labels_n / n;
+    w->has_definitions = hs_fields_count(instances, "address=") > 0;
+}
+
+bool conf_has_definitions(const struct hs_conf_workload *w)
+{
+    return w->has_definitions || w->tags > 0 || w->services > HS_SERVICES_MAX;
+}
+
+double hs_conf_definitions_bytes(uint32_t nodes, const struct hs_conf_workload *w)
+{
+    double instances = conf_has_definitions(w) ? nodes * w->services : 0;
+
+    return instances * (DEFINITION_BYTES + w->tags * TAG_BYTES);
+}
+
+double conf_fleet_bytes(const struct hs_conf *c, uint32_t nodes, const struct hs_conf_workload *w)
+{
+    return PROCESS_BYTES + (hs_conf_has_key(c) ? KEY_BYTES : 0) +
+           (at_least(c->reactors, 1) - 1) * REACTOR_BYTES +
+           nodes * (MEMBER_BYTES + w->services * INSTANCE_BYTES) +
+           hs_conf_definitions_bytes(nodes, w);
+}
+
+static void print_workload(const struct hs_conf *c, uint32_t nodes,
+                           const struct hs_conf_workload *w)
+{
+    printf("A fleet of %u members, cluster-node-timeout %u ms, as one member sees it.\n", nodes,
+           c->node_timeout_ms);
+    printf("Instances per member: %.10g. Changes per second: %.10g. DNS queries per second: "
+           "%.10g.\n",
+           w->services, w->churn, c->dns_port != 0 ? w->queries : 0);
+    if (w->is_configured)
+        printf("The instances are those of the configuration, with %.3g tags each.\n", w->tags);
+    printf("\n");
+}
+
+static void print_traffic(uint32_t nodes, const struct hs_conf_workload *w, double heartbeats)
+{
+    double zones = at_most(w->zones, nodes), heartbeat_bytes = heartbeats * HS_MESH_HDR_LEN;
+    double change_bytes = w->churn * (CHANGE_BYTES + w->services * SERVICE_BYTES);
+    double links = at_most(nodes - 1.0, RING_LINKS + (zones > 1 ? ZONE_LINKS : 0));
+    /* In one zone, a change goes to every neighbour that has not sent it. */
+    double copies = zones > 1 ? at_most(links - 1, ZONED_COPIES) : links - 1;
+
+    printf("  bytes sent per second        about %.0f, and as many received\n",
+           heartbeat_bytes + copies * change_bytes);
+    if (zones > 1)
+        printf("  traffic between zones        about %.0f bytes per second, of all members\n",
+               nodes * (zones - 1) / zones * (heartbeat_bytes + change_bytes));
+    printf("  heartbeats per second        about %.1f, of %d bytes each\n", heartbeats,
+           HS_MESH_HDR_LEN);
+    printf("  links to other nodes         about %.0f\n", links);
+}
+
+/* Each link of the rings carries a heartbeat every three beats. */
+void conf_explain_fleet(const struct hs_conf *c, uint32_t nodes, const struct hs_conf_workload *w)
+{
+    double timeout_ms = c->node_timeout_ms;
+    double beat_ms = at_least(at_most(timeout_ms / BEAT_PART, BEAT_MS_MAX), TICK_MS);
+    double heartbeats = 2 * 1000 / beat_ms, lost_ms = beat_ms + timeout_ms;
+
+    print_workload(c, nodes, w);
+    printf("  CPU time                     about %.2f %% of a core\n",
+           100 * conf_fleet_cores(c, w, heartbeats));
+    printf("  memory                       about %.1f MiB in use\n",
+           conf_fleet_bytes(c, nodes, w) / (1 << 20));
+    print_traffic(nodes, w, heartbeats);
+    printf("  a crash is FAIL after        about %.1f s\n",
+           (c->restart_timeout_ms != 0 ? c->restart_timeout_ms : lost_ms) / 1000.0);
+    printf("  a silent node is ok for      about %.1f s, and stays in the answers that long\n",
+           lost_ms / 1000);
+    printf("  a silent node is FAIL after  about %.1f s: it goes from ok straight to FAIL\n",
+           lost_ms / 1000);
+    printf("\nA restart of a member, or a replaced instance, makes about %d changes. Restarting\n"
+           "all members within %d minutes thus makes %.3g changes per second (--churn).\n",
+           RESTART_CHANGES, ROLLOUT_MINUTES, nodes * RESTART_CHANGES / (ROLLOUT_MINUTES * 60.0));
+    printf("The CPU time depends on the machine. 'hearsay-bench --mode fleet' measures it.\n");
+}

@@ -1,0 +1,98 @@
+/* explain.c - --explain: the estimate, the worst case, what to provision, and the warnings. */
+#include "daemon_int.h"
+
+#include "hearsay/viewer.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <unistd.h>
+
+enum {
+    BURST_FACTOR = 2,         /* a flood of changes nearly doubles the expected memory */
+    SESSION_BYTES = 50 << 10, /* of a busy TLS link */
+    STEP_MIB = 32,            /* the figure is rounded up to a multiple of this */
+    CROWD_PART = 64,  /* a fleet reaps early once less than this part of the table is free, */
+    CROWD_PLACES = 2, /* plus these places */
+};
+
+/* Returns false if the definition files cannot be read. Their directory may be relative to `dir`.
+ */
+static bool count_instances(struct daemon *d, char why[DAEMON_WHY_SIZE])
+{
+    struct hs_conf_services *all = NULL;
+    snprintf(why, DAEMON_WHY_SIZE, "'dir' cannot be entered");
+    hs_log_set_level(HS_LOG_NOTHING); /* --check-config gives the warnings about those files */
+    if (d->conf.consul_service_dir[0] == '/' || chdir(d->conf.dir) == 0)
+        all = daemon_load_services(d, &d->conf.services, why, DAEMON_WHY_SIZE);
+    bool is_complete = all != NULL || d->conf.consul_service_dir[0] == '\0';
+    hs_conf_count_instances(&d->loaded.workload,
+                            hs_fields_of(all != NULL ? &all->fields : &d->conf.services.fields));
+    hs_free(all);
+    return is_complete;
+}
+
+/* Covers a flood of changes, a full repair buffer, and one longest listing on each port. */
+static uint64_t provision_mib(const struct daemon *d)
+{
+    const struct hs_conf *c = &d->conf;
+    uint32_t nodes = d->loaded.explain_nodes;
+    struct daemon_listings l = daemon_listings(d);
+    double sessions = c->tls_cluster && !hs_conf_is_fleet(c) ? 2.0 * nodes : 0;
+    double bytes = BURST_FACTOR * hs_conf_expected_bytes(c, nodes, &d->loaded.workload) +
+                   sessions * SESSION_BYTES + l.ports_n * (l.reply_bytes + l.copy_bytes);
+    uint64_t mib = (uint64_t)(bytes / (1 << 20)) + HS_REPAIR_MIB + HS_LENT_BLOCKS_MAX;
+    return (mib / STEP_MIB + 1) * STEP_MIB;
+}
+
+/* The lowest cluster-nodes-max with which a failed member stays listed. */
+static uint32_t places_needed(const struct daemon *d)
+{
+    uint32_t nodes = d->loaded.explain_nodes, places = nodes;
+    while (hs_conf_is_fleet(&d->conf) && places - nodes < CROWD_PLACES + places / CROWD_PART)
+        places++;
+    return places;
+}
+
+static void print_provision(const struct daemon *d)
+{
+    printf("\nProvision this for each node:\n\n");
+    printf("  memory to provision          %" PRIu64 " MiB\n", provision_mib(d));
+    printf("  open files (ulimit -n)       %" PRIu64 "\n",
+           daemon_fds_needed(d, d->loaded.explain_nodes));
+    printf("  cluster-nodes-max            at least %u; the configuration has %u\n",
+           places_needed(d), d->conf.nodes_max);
+    printf("\nThat memory covers bursts of changes, messages and listings. The worst case\n"
+           "arises only with many slow clients and peers at once.\n");
+}
+
+static void warn_of_size(const struct daemon *d)
+{
+    uint32_t nodes = d->loaded.explain_nodes, nodes_max = d->conf.nodes_max;
+    double definitions = hs_conf_definitions_bytes(nodes, &d->loaded.workload);
+    if (nodes > nodes_max)
+        printf("\nWarning: This node cannot hold that many nodes: cluster-nodes-max is %u.\n",
+               nodes_max);
+    else if (places_needed(d) > nodes_max)
+        printf("\nWarning: With cluster-nodes-max %u, the member table is nearly full. Failed\n"
+               "members are reaped early, and few members can be added.\n",
+               nodes_max);
+    if (hs_conf_is_fleet(&d->conf) && definitions > HS_VIEWER_DEFINITIONS_BYTES_MAX)
+        printf(
+            "\nWarning: This node cannot hold that many instances: their definitions take about\n"
+            "%.0f MiB, and the limit is %d MiB. Use fewer instances or tags, or several fleets.\n",
+            definitions / (1 << 20), HS_VIEWER_DEFINITIONS_BYTES_MAX >> 20);
+}
+
+void daemon_explain(struct daemon *d)
+{
+    char why[DAEMON_WHY_SIZE];
+    bool has_all_instances = count_instances(d, why);
+    daemon_count_reactors(d);
+    hs_conf_print_explain(&d->conf, d->loaded.explain_nodes, &d->loaded.workload);
+    daemon_print_worst_case(d);
+    print_provision(d);
+    if (!has_all_instances)
+        printf("\nWarning: This estimate omits the instances of consul-service-dir: %s.\n", why);
+    hs_conf_print_explain_warnings(&d->conf, &d->loaded.workload);
+    warn_of_size(d);
+}
