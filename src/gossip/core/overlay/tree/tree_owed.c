@@ -9,12 +9,20 @@ enum {
     TICK_MIN_MS = 50,
     TICK_SPREAD_MS = 100, /* jitter keeps nodes from ticking together */
     SOON_STREAMS_MAX = 4, /* each active stream adds STANDBY_MS, so that streams share frames */
+    STEADY_MS = 100,      /* a stream is steady while its runs are closer than this */
     ROUTINE_MS = 400,     /* well below the time after which a peer counts as stuck */
     LAZY_MS = 500,        /* the least delay of an announcement that sets no timer */
     PROMPT_HOPS = 1,      /* nodes this near to the start offer a stream to other zones at once */
     /* After this much of a stream, the peers need its position to free their repair buffers. */
     ANNOUNCED_BYTES = 4096,
 };
+
+/* Returns up to half more than `least`, by this node's ID. All nodes get the same messages at the
+ * same time, so equal limits would make their announcements one burst, which delays a message. */
+static uint32_t staggered(const struct hs_core *c, uint32_t least)
+{
+    return least + (uint32_t)(tree_key_of(c, SELF) % (least / 2));
+}
 
 void tree_schedule_at(struct hs_core *c, int64_t at)
 {
@@ -115,18 +123,27 @@ bool tree_peer_is_spared(const struct hs_core *c, const struct stream *s, uint32
     return place != 0 && c->mesh.neighbours[place - 1].is_spared;
 }
 
-/* Queues the announcements of a new run of `len` bytes. A child must have this node's path before
- * it gets the run. */
+/* An announcement wakes more threads than a small run does, so the small runs of a steady stream
+ * share an announcement. */
+static int64_t standby_ms(const struct hs_core *c, const struct stream *s, uint32_t len)
+{
+    bool shares = len < ANNOUNCED_BYTES && c->now.mono.ms - s->active_at < STEADY_MS;
+
+    return later(soon_ms(c->mesh.tree), shares ? staggered(c, STEADY_MS) : 0);
+}
+
+/* Queues the announcements of a new run of `len` bytes. Call before s->active_at is renewed. A
+ * child must have this node's path before it gets the run. */
 void tree_owe_position(struct hs_core *c, struct stream *s, uint32_t len)
 {
     struct tree *t = c->mesh.tree;
 
     tree_owe_now(c, s, s->children & t->reads_paths & ~s->told);
-    owe_within(c, s, s->covered, soon_ms(t));
+    owe_within(c, s, s->covered, standby_ms(c, s, len));
     owe_within(c, s, ~tree_frugal_peers(t), ROUTINE_MS);
     owe_lazily(c, s, t->open);
     s->unannounced_bytes += len;
-    if (s->unannounced_bytes < ANNOUNCED_BYTES)
+    if (s->unannounced_bytes < staggered(c, ANNOUNCED_BYTES))
         return;
     s->unannounced_bytes = 0;
     for (uint32_t left = t->open & ~s->stale; left != 0;) {
@@ -166,7 +183,7 @@ void tree_frames_tick(struct hs_core *c)
     }
     if (t->lazy_at != 0 && c->now.mono.ms >= t->lazy_at) {
         t->due |= t->owed;
-        t->lazy_at = t->listed_n > 0 ? c->now.mono.ms + LAZY_MS : 0;
+        t->lazy_at = t->listed_n > 0 ? c->now.mono.ms + staggered(c, LAZY_MS) : 0;
     }
     t->timed &= ~t->due;
 }

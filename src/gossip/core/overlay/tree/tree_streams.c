@@ -227,11 +227,11 @@ void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position,
     uint32_t offers = lacking & ~s->children & (s->is_repairing ? t->open : ~s->served);
 
     s->next = position;
-    s->active_at = c->now.mono.ms;
     s->served |= offers;
     s->is_repairing = false;
     t->backlog |= s->children;
     tree_owe_position(c, s, len);
+    s->active_at = c->now.mono.ms;
     tree_owe_soon(c, s, offers & tree_deferred_peers(t, s));
     tree_owe_now(c, s, offers & ~tree_deferred_peers(t, s));
 }

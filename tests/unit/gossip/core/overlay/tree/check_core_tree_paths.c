@@ -2,7 +2,7 @@
 /* test: group=compute jobs=quick,asan */
 #include "tree_steps.h"
 
-enum { SILENT_MS = 20, CALM_MS = 1000, LAZY_MS = 500, IDLE_MS = 5000 };
+enum { SILENT_MS = 20, CALM_MS = 1000, STEADY_MS = 100, LAZY_MS = 500, IDLE_MS = 5000 };
 enum { PARENT, STANDBY, OTHER }; /* the peers */
 
 static void tells(uint32_t k, uint64_t next, uint32_t path, uint8_t flags)
@@ -186,6 +186,7 @@ START_TEST(a_covered_peer_gets_each_position_soon_and_other_peers_without_a_time
 {
     start_attached();
     tells(STANDBY, 1, 5, HS_TREE_STANDBY);
+    pass_calm_ms(4 * LAZY_MS);
     run_arrives(PARENT, 1, 1, 1);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SEND), 0);
     ck_assert_int_eq(ms_until_told(STANDBY, LAZY_MS), STANDBY_MS);
@@ -194,6 +195,30 @@ START_TEST(a_covered_peer_gets_each_position_soon_and_other_peers_without_a_time
     run_arrives(PARENT, 2, 1, 1);
     ck_assert_int_gt(ms_until_told(OTHER, LAZY_MS), 0);
     ck_assert(told_to(OTHER).flags == HS_TREE_BRIEF && told_to(OTHER).next == 3);
+}
+END_TEST
+
+static const struct {
+    int64_t pause_ms, least_ms, most_ms;
+    uint32_t len;
+} second_runs[] = {
+    {STEADY_MS - 1, STEADY_MS, STEADY_MS * 3 / 2 - 1, 1},
+    {STEADY_MS, STANDBY_MS, STANDBY_MS, 1},
+    {STEADY_MS - 1, STANDBY_MS, STANDBY_MS, 4096},
+};
+
+START_TEST(only_small_runs_of_a_steady_stream_wait_longer_for_their_announcement)
+{
+    start_attached();
+    tells(STANDBY, 1, 5, HS_TREE_STANDBY);
+    pass_calm_ms(4 * LAZY_MS);
+    run_arrives(PARENT, 1, 1, 1);
+    solo_tick(&s, second_runs[_i].pause_ms);
+    ck_assert_uint_eq(told_to(STANDBY).next, 2);
+    run_arrives(PARENT, 2, 1, second_runs[_i].len);
+    int64_t ms = ms_until_told(STANDBY, LAZY_MS);
+    ck_assert_int_ge(ms, second_runs[_i].least_ms);
+    ck_assert_int_le(ms, second_runs[_i].most_ms);
 }
 END_TEST
 
@@ -206,11 +231,11 @@ START_TEST(a_peer_that_has_a_message_gets_no_announcement_of_it)
 }
 END_TEST
 
-START_TEST(after_4_kib_every_peer_gets_a_full_announcement)
+START_TEST(after_6_kib_every_peer_gets_a_full_announcement)
 {
     start_attached();
     briefs(OTHER, 2);
-    run_arrives(PARENT, 1, 1, 4096);
+    run_arrives(PARENT, 1, 1, 6 * 1024);
     ck_assert_int_gt(ms_until_told(OTHER, LAZY_MS), 0);
     ck_assert_uint_eq(told_to(OTHER).held_n, 2);
 }
@@ -271,7 +296,9 @@ int main(void)
     tcase_add_test(t, the_pause_before_returning_to_a_late_parent_doubles);
     tcase_add_test(t, a_covered_peer_gets_each_position_soon_and_other_peers_without_a_timer);
     tcase_add_test(t, a_peer_that_has_a_message_gets_no_announcement_of_it);
-    tcase_add_test(t, after_4_kib_every_peer_gets_a_full_announcement);
+    tcase_add_loop_test(t, only_small_runs_of_a_steady_stream_wait_longer_for_their_announcement, 0,
+                        3);
+    tcase_add_test(t, after_6_kib_every_peer_gets_a_full_announcement);
     tcase_add_test(t, an_idle_stream_is_in_no_tick);
     tcase_add_test(t, a_brief_announcement_of_an_unknown_stream_is_repeated_in_full);
     tcase_add_loop_test(t, a_new_peer_gets_the_idle_streams_unless_its_digest_is_equal, 0, 4);
