@@ -45,6 +45,25 @@ NOT_RUN = {
     "tools/dev demo cluster": "it rebuilds the tree and starts this test; tests/ctl runs the demo",
 }
 
+# The guide to large clusters, at a size that one machine runs in seconds. A ramp's last steps, and
+# what limits the ramp, depend on the machine.
+SMALLER = {
+    "members=200 batch=50": "members=12 batch=3",
+    "fleet-tolerate-failed 1%": "fleet-tolerate-failed 10%",
+    "--peers 5000": "--peers 100 --warmup 100ms --duration 200ms",
+    "create --nodes 5000": "create --nodes 6",
+    "limited by the target": "...",
+}
+RAMP_STEP = re.compile(r"^step .*\n", re.M)
+SIX_NODES_WITH_SLOTS = """```sh
+for port in $(seq 7001 7006); do
+  mkdir $port
+  hearsayd slots.conf --port $port --dir $port --join 127.0.0.1:7001 --pidfile pid --daemonize yes
+done
+export HEARSAY_ADDR=127.0.0.1:7001
+```
+"""
+
 
 class Block(typing.NamedTuple):
     commands: str
@@ -63,6 +82,16 @@ def blocks_of(text):
 
 def section(text, title):
     return re.search(rf"^## {title}\n(.*?)(?=^## |\Z)", text, re.M | re.S)[1]
+
+
+def large_clusters(*titles):
+    """The flags of the guide's first step, and these sections at a small size."""
+    text = (ROOT / "docs/guides/large-clusters.md").read_text()
+    for large, small in SMALLER.items():
+        assert large in text, large
+        text = text.replace(large, small)
+    sections = (section(text, title) for title in ("1. Choose the flags", *titles))
+    return '```sh\nexport PATH="$PWD/build:$PATH"\n```\n' + "".join(sections)
 
 
 def shape(line):
@@ -177,6 +206,23 @@ class Pages(unittest.TestCase):
         start, _ = (ROOT / "docs/tutorial.md").read_text().split("## 3. Kill a member")
         stop = "```sh\nkill $(cat [123]/pid [12]/web)\n```\n"
         self.check(start + (ROOT / "docs/guides/fleets.md").read_text() + stop)
+
+    def test_large_clusters_shows_what_explain_prints(self):
+        blocks = blocks_of(large_clusters("2. Size a member", "A cluster with slots"))[:-1]
+        for block, output in zip(blocks, self.run_blocks(blocks)):
+            self.assertEqual([line for line in block.shown if line not in output.splitlines()], [])
+            self.assertNotIn("Warning:", output)
+
+    def test_large_clusters_finds_the_limits_of_a_member(self):
+        self.check(RAMP_STEP.sub("", large_clusters("3. Find a member's limits")))
+
+    def test_large_clusters_starts_watches_and_restarts_a_fleet(self):
+        self.check(large_clusters("5. Start the fleet", "6. Watch the fleet", "7. Upgrade"))
+
+    def test_large_clusters_creates_a_cluster_with_slots(self):
+        before, mark, create = large_clusters("A cluster with slots").rpartition("```sh\n")
+        stop = "```sh\nkill $(cat */pid)\n```\n"
+        self.check(before + SIX_NODES_WITH_SLOTS + mark + create + stop)
 
     def test_the_guide_to_slots_shows_what_explain_prints(self):
         block = blocks_of(section((ROOT / "docs/guides/slots.md").read_text(), "Tuning"))[0]
