@@ -54,8 +54,10 @@ static void announce_node(const struct daemon *d)
 static void announce(const struct daemon *d)
 {
     const struct hs_conf *c = &d->conf;
-    hs_log(HS_LOG_NOTICE, "hearsayd %s started, pid %ld%s%s", hs_build_version, (long)getpid(),
+    hs_log(HS_LOG_NOTICE, "hearsayd %s started, pid %ld%s%s", HS_VERSION, (long)getpid(),
            d->loaded.file[0] != 0 ? ", configuration " : ", no configuration file", d->loaded.file);
+    if (strcmp(hs_build_version, HS_VERSION) != 0)
+        hs_log(HS_LOG_NOTICE, "Build %s", hs_build_version);
     if (d->loaded.ignored[0] != 0)
         hs_log(HS_LOG_NOTICE,
                "Accepted and ignored, since hearsay keeps no data or has no use for them: %s",

@@ -45,7 +45,8 @@ class ThisTree(lib.Case):
         info = dict(re.findall(r"(\w+):(.*)\r", node.start().call("INFO", "server")))
         build = (lib.BUILD / "version.txt").read_text().strip()
         self.assertEqual((info["hearsay_version"], info["hearsay_build"]), (RELEASE, build))
-        self.assertIn(f"hearsayd {build} started", node.read_log())
+        self.assertIn(f"hearsayd {RELEASE} started", node.read_log())
+        self.assertEqual(f"Build {build}\n" in node.read_log(), build != RELEASE)
         self.assertEqual(run(lib.CTL, "--version").split()[1], build)
 
 
