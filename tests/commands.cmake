@@ -55,6 +55,16 @@ endif()
 compute_test(lint_metrics_page lint quick sh -c
   "$<TARGET_FILE:metrics-page> | diff -u ${CMAKE_SOURCE_DIR}/docs/reference/metrics.md -")
 
+# The quick part of `tools/dev previous`. The old hearsayd is compiled while other tests wait.
+set(previous ${CMAKE_SOURCE_DIR}/tools/dev previous-one)
+compute_test(previous_build previous rest ${previous} build)
+foreach(name upgrade replies)
+  hs_test(previous_${name} previous AS "group=waiting load=50 jobs=rest"
+          COMMAND ${previous} ${name} ENV HS_BUILD=${CMAKE_BINARY_DIR})
+endforeach()
+set_tests_properties(previous_build PROPERTIES FIXTURES_SETUP previous COST 3)
+set_tests_properties(previous_upgrade PROPERTIES FIXTURES_REQUIRED previous)
+
 hs_test(failover_speed speed AS "group=alone jobs=rest" COMMAND ${HS_PYTHON} ${tests}/hosts/speed.py
         ENV HS_BUILD=${CMAKE_BINARY_DIR})
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# consul: the Consul API against Consul itself, its real clients, and the previous release.
+# consul: the Consul API against Consul itself, its real clients, and version 1.4.
 
 CONSUL_DIR=build/consul
 
@@ -12,12 +12,11 @@ consul_programs() {
     done
 }
 
-build_previous_hearsayd() {
-    local dir=$CONSUL_DIR/$PREVIOUS_RELEASE
+# The last release without the Consul API. The benchmark needs an optimised build.
+build_hearsayd_1_4() {
+    local dir=$CONSUL_DIR/$RELEASE_1_4
     [ ! -x "$dir/build/hearsayd" ] || return 0
-    mkdir -p "$dir"
-    git archive "$PREVIOUS_RELEASE" | tar -x -C "$dir" ||
-        die "this clone lacks the previous release, $PREVIOUS_RELEASE; run 'git fetch --unshallow'"
+    unpack_release "$RELEASE_1_4" "$dir"
     cmake -S "$dir" -B "$dir/build" -G Ninja -DBUILD_TESTING=OFF >/dev/null
     cmake --build "$dir/build" --target hearsayd -- --quiet
 }
@@ -27,8 +26,8 @@ verb_consul() {
     need_test
     build_to_try
     consul_programs consul
-    build_previous_hearsayd
-    export HS_OTHER_HEARSAYD=$ROOT/$CONSUL_DIR/$PREVIOUS_RELEASE/build/hearsayd
+    build_hearsayd_1_4
+    export HS_OTHER_HEARSAYD=$ROOT/$CONSUL_DIR/$RELEASE_1_4/build/hearsayd
     if [ "${1:-}" = bench ]; then
         /usr/bin/python3 tests/consul/benchmark.py "${@:2}"
         return

@@ -1,53 +1,102 @@
 # shellcheck shell=bash
-# previous: the tests of the previous release, against this tree's programs.
+# previous: earlier releases and their tests, against this tree's programs.
 
-PREVIOUS_RELEASE=f006c1fa53985c074223c60a8601f5f27b2cb839 # 1.4.0; update it after each release
-FLEET_RELEASE=1e79218142f6675a9351dfb18e1655b53dc7709c # 1.5.0, the first with tags on instances
-PREVIOUS_LABELS='^(daemon|interop|monitor|ctl|dashboard)$'
-# These compare with the old manual, or change the variables of the old dashboard's script.
-PREVIOUS_LEFT_OUT='^(ctl_manual|daemon_test_(help|install)|dashboard_fleet)$'
+PREVIOUS_RELEASE=f9b636de8a1f0bc03ab2f3dd23f2be76bb881ce0 # update it after each release
+RELEASE_1_5=1e79218142f6675a9351dfb18e1655b53dc7709c # the first with tags on instances
+RELEASE_1_4=f006c1fa53985c074223c60a8601f5f27b2cb839 # the first with fleets
+PREVIOUS_LABELS='^(daemon|discovery|interop|monitor|ctl|dashboard)$'
+# These compare with the old manual, or change the variables of the old dashboard's script, or expect
+# the old budget for changes, which held a change back for longer than 2 s.
+PREVIOUS_LEFT_OUT='^(ctl_manual|daemon_test_(help|install)|dashboard_fleet|discovery_consul_budget)$'
+# CI runs these. They read the replies and the output that a fleet's scripts depend on.
+PREVIOUS_QUICK=(ctl/test_members.py ctl/test_status.py discovery/test_services.py
+    discovery/test_dns.py)
+
+# unpack_release COMMIT DIRECTORY
+unpack_release() {
+    git cat-file -e "$1^{commit}" 2>/dev/null ||
+        die "this tree lacks the release $1; use a Git clone, and run 'git fetch --unshallow'"
+    rm -rf "$2"
+    mkdir -p "$2"
+    git archive "$1" | tar -x -C "$2"
+}
+
+hearsayd_of() {
+    echo "$ROOT/build/releases/$1/build/hearsayd"
+}
+
+# previous_build [COMMIT]: without optimisation, which takes a quarter of the time.
+previous_build() {
+    local commit=${1:-$PREVIOUS_RELEASE}
+    local dir=build/releases/$commit
+    [ ! -x "$(hearsayd_of "$commit")" ] || return 0
+    unpack_release "$commit" "$dir"
+    quietly "$dir/configure.log" cmake -S "$dir" -B "$dir/build" -G Ninja -DBUILD_TESTING=OFF \
+        -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG=-O0
+    compile "$dir/build" hearsayd
+}
+
+# previous_upgrade [COMMIT]
+previous_upgrade() {
+    local commit=${1:-$PREVIOUS_RELEASE}
+    previous_build "$commit"
+    tests/daemon/rolling_upgrade.py "$(hearsayd_of "$commit")" ||
+        die "a fleet cannot be upgraded from the release $commit"
+}
 
 metric_names() {
     grep -oE '^\| .(hearsay|redis)_[a-z_0-9]+' "$1"
 }
 
-# Members of that release and of this tree give right answers during an upgrade and a downgrade.
-previous_fleet() (
-    local dir=build/previous-fleet
-    rm -rf $dir
-    mkdir -p $dir
-    git archive $FLEET_RELEASE | tar -x -C $dir ||
-        die "this clone lacks the release $FLEET_RELEASE; run 'git fetch --unshallow'"
-    cd $dir && configure build && cmake --build build --target hearsayd -- --quiet &&
-        HS_OTHER_HEARSAYD=$PWD/build/hearsayd \
-            "$ROOT"/tests/discovery/test_promises.py
-)
+# unpack_previous_tests DIRECTORY. A failure of those tests means that a promise is broken, or that
+# the changelog and tests/previous.patch must name the change.
+unpack_previous_tests() {
+    local page=docs/reference/metrics.md
+    unpack_release $PREVIOUS_RELEASE "$1"
+    ! metric_names "$1/$page" | grep -vxFf <(metric_names $page) ||
+        die "the metrics above were released, and no longer exist"
+    cp $page "$1/$page" # the old tests require the page to list the new metrics too
+    patch -s -f -p1 -d "$1" <tests/previous.patch
+}
 
-# A failure means that a promise is broken, or that the changelog and tests/previous.patch must name
-# the change.
+previous_replies() {
+    local dir=build/previous-quick file
+    unpack_previous_tests $dir
+    for file in "${PREVIOUS_QUICK[@]}"; do
+        HS_BUILD=${HS_BUILD:-$ROOT/build} /usr/bin/python3 "$dir/tests/$file" ||
+            die "the previous release's $file has failed"
+    done
+}
+
+previous_fleets() {
+    local commit
+    for commit in $RELEASE_1_4 $RELEASE_1_5 $PREVIOUS_RELEASE; do
+        previous_upgrade "$commit"
+    done
+    for commit in $RELEASE_1_5 $PREVIOUS_RELEASE; do
+        HS_OTHER_HEARSAYD=$(hearsayd_of "$commit") tests/discovery/test_promises.py ||
+            die "a fleet with members of the release $commit gives wrong answers"
+    done
+}
+
+# With names, only the previous release's tests that match are run.
 verb_previous() {
-    local dir=build/previous page=docs/reference/metrics.md names
+    local dir=build/previous names
     need_test
     need "${CONSUMER_PACKAGES[@]}"
     build_to_try
     compile build hearsay-sim
-    previous_fleet || die "a fleet of two releases gives wrong answers"
-    rm -rf $dir
-    mkdir -p $dir
-    git archive $PREVIOUS_RELEASE | tar -x -C $dir ||
-        die "this clone lacks the previous release, $PREVIOUS_RELEASE; run 'git fetch --unshallow'"
-    ! metric_names $dir/$page | grep -vxFf <(metric_names $page) ||
-        die "the metrics above were released, and no longer exist"
-    cp $page $dir/$page # the old tests require the page to list the new metrics too
-    patch -s -f -p1 -d $dir <tests/previous.patch
+    [ $# -gt 0 ] || previous_fleets
+    unpack_previous_tests $dir
     cd $dir || return
     configure build
-    cmake --build build --target clock_jump exec_probe save_fault slow_log hearsayd -- --quiet
-    "$ROOT"/tests/daemon/rolling_upgrade.py "$PWD/build/hearsayd" ||
-        die "a fleet cannot be upgraded from the previous release"
+    compile build clock_jump exec_probe save_fault slow_log
     cp "$ROOT"/build/{hearsayd,hearsayctl,hearsay-bench,hearsay-sim} build
     names=$(IFS='|' && echo "$*")
-    # That release declares no skips, and gives its tests up to six slots each.
-    HS_SKIPS='' run_tests build -j $((6 * JOBS)) -L "$PREVIOUS_LABELS" -E "$PREVIOUS_LEFT_OUT" \
-        ${names:+-R "$names"}
+    run_tests build -L "$PREVIOUS_LABELS" -E "$PREVIOUS_LEFT_OUT" ${names:+-R "$names"}
+}
+
+# The steps that tests/commands.cmake gives to CI.
+verb_previous-one() {
+    "previous_$1"
 }
