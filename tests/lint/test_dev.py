@@ -178,6 +178,8 @@ class Dev(unittest.TestCase):
         self.assertEqual(re.findall(r"^(\w+) .* \d+ s$", done.stdout, re.M),
                          [*self.listed("run"), "total"])
         self.assertEqual((self.root / "build/logs/tsan.log").read_text(), "ran tsan --quick\n")
+        self.assertEqual((self.root / "build/logs/prebuild.log").read_text(),
+                         "ran deps dev\nran prebuild\n")
 
     def listed(self, script):
         return subprocess.check_output([self.root / ".ci" / script, "--list"], text=True).split()

@@ -190,6 +190,14 @@ verb_tsan() {
     sanitized tsan thread "$@"
 }
 
+# Compiles what `asan --quick` and `tsan --quick` run.
+verb_prebuild() {
+    configure_sanitized build-asan address,undefined
+    compile build-asan tests-asan
+    configure_sanitized build-tsan thread
+    compile build-tsan tests-tsan
+}
+
 fuzz_one() {
     local name=$1 seconds=$2 inputs=(tests/fuzz/corpus/"$1") until=-runs=0
     if [ "$seconds" != 0 ]; then
