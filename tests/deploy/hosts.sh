@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # hosts.sh unpack|play PACKAGE BASE DIRECTORY - the Ansible role puts PACKAGE on two hosts
 # that have nothing yet, makes them one cluster, and changes its configuration while it works.
-# Then the role makes them a fleet.
+# Then the role makes them and four more hosts a fleet, in batches.
 # The hosts are containers booted from BASE, the archive of a minimal Debian. "unpack" needs
 # the mirror; "play" a network namespace of its own (unshare --net), which the hosts are in.
 set -euo pipefail
 WHAT=$1 PACKAGE=$(realpath "$2") BASE=$(realpath "$3") DIR=$(realpath -m "$4")
 PLAYBOOK=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../../deploy/ansible/hearsay.yml")
-HOSTS="1 2" BOOT_S=120 LATER_S=60
+HOSTS="1 2 3 4 5 6" BOOT_S=120 LATER_S=60
 
 fail() {
     echo "hosts: $*" >&2
@@ -26,6 +26,7 @@ within() {
 
 # What Ansible asks of a host, and what the package and the role would fetch there.
 unpack() {
+    local n
     rm -rf "$DIR"
     mkdir -p "$DIR/1"
     tar -C "$DIR/1" -xf "$BASE"
@@ -35,7 +36,9 @@ unpack() {
         chroot "$DIR/1" apt-get -q satisfy -y --no-install-recommends \
             "$(dpkg-deb -f "$PACKAGE" Depends)"
     } >"$DIR/apt.log" 2>&1 || { tail -n 20 "$DIR/apt.log" >&2; fail "apt-get failed (above)"; }
-    cp -a "$DIR/1" "$DIR/2"
+    for n in ${HOSTS#1 }; do
+        cp -a "$DIR/1" "$DIR/$n"
+    done
 }
 
 # Each has control groups of its own, since no systemd shares one.
@@ -102,12 +105,15 @@ says() { # says HOST WANTED COMMAND...
     ask "$1" "${@:3}" | grep -qxF "$2"
 }
 
-# apply [ARGUMENTS...]: the playbook, as its page says.
-apply() {
+# run_playbook [ARGUMENTS...]: the playbook, as its page says.
+run_playbook() {
     ANSIBLE_SSH_EXECUTABLE=$DIR/ssh ANSIBLE_SSH_TRANSFER_METHOD=piped ANSIBLE_HOST_KEY_CHECKING=no \
-        ansible-playbook -i "$DIR/hosts" "$PLAYBOOK" -e "hearsay_deb=$PACKAGE" \
-        -e '{"hearsay_password": "two words"}' "$@" >"$DIR/play.log" 2>&1 ||
-        { tail -n 40 "$DIR/play.log" >&2; fail "the playbook fails (above)"; }
+        ANSIBLE_PIPELINING=yes ansible-playbook -i "$DIR/hosts" "$PLAYBOOK" \
+        -e "hearsay_deb=$PACKAGE" -e '{"hearsay_password": "two words"}' "$@" >"$DIR/play.log" 2>&1
+}
+
+apply() {
+    run_playbook "$@" || { tail -n 40 "$DIR/play.log" >&2; fail "the playbook fails (above)"; }
 }
 
 # Another package of the same version.
@@ -138,6 +144,7 @@ play() {
     apply -e "hearsay_deb=$DIR/anew.deb" -e '{"hearsay_extra": ["loglevel verbose"]}'
     [ -s "$DIR/1/usr/share/hearsay/again" ] || fail "another build of that version is not installed"
     become_a_fleet
+    grow_in_batches
 }
 
 both_have() { # both_have PATTERN HEARSAYCTL_COMMAND
@@ -145,20 +152,61 @@ both_have() { # both_have PATTERN HEARSAYCTL_COMMAND
 }
 
 become_a_fleet() {
-    local n old new pid
+    local n new pid
     local fleet=(-e "hearsay_deb=$DIR/anew.deb" -e hearsay_fleet=prod -e hearsay_dns_port=53
         -e '{"hearsay_services": ["web 80 none"]}')
-    for n in $HOSTS; do
+    for n in 1 2; do
         enter "$n" --all sh -c 'systemctl stop hearsayd && rm /var/lib/hearsay/nodes.conf'
     done
-    old=$(enter 1 --all hearsayctl keygen) new=$(enter 1 --all hearsayctl keygen)
-    apply "${fleet[@]}" -e "hearsay_keys=$old"
+    KEY=$(enter 1 --all hearsayctl keygen) new=$(enter 1 --all hearsayctl keygen)
+    apply "${fleet[@]}" -e "hearsay_keys=$KEY"
     within $LATER_S both_have passing services || fail "the hosts do not form a fleet"
     pid=$(enter 1 --all systemctl show -P MainPID hearsayd)
-    apply "${fleet[@]}" -e "{\"hearsay_keys\": \"$old\\n$new\"}"
+    apply "${fleet[@]}" -e "{\"hearsay_keys\": \"$KEY\\n$new\"}"
     within $LATER_S both_have ' 2 of 2 ' keys || fail "the second key is not loaded"
     [ "$(enter 1 --all systemctl show -P MainPID hearsayd)" = "$pid" ] ||
         fail "a new key restarts the node"
+}
+
+# The number of hosts in each batch of the last run, in their order.
+batches() {
+    awk '/^TASK/ { if (n) print n; n = 0; is_counted = /The package is on the host/ }
+        is_counted && /^(ok|changed):/ { n++ }' "$DIR/play.log" | paste -sd ' '
+}
+
+hosts_with() { # hosts_with TEXT: counts the hosts whose configuration has the text
+    grep -lF "$1" "$DIR"/?/etc/hearsay/hearsay.conf | wc -l
+}
+
+# The seeds are last in the inventory, and new. The service passes while the member's own port answers.
+grow_in_batches() {
+    local n fleet=(-e "hearsay_deb=$DIR/anew.deb" -e "hearsay_keys=$KEY")
+    {
+        echo '[hearsay]'
+        for n in $HOSTS; do
+            echo "node-$n ansible_host=10.0.0.$n ansible_user=root hearsay_zone=z$((n % 3))"
+        done
+        printf '%s\n' '[hearsay_seeds]' node-5 node-6 '[hearsay:vars]' hearsay_fleet=prod \
+            'hearsay_batches=[1, "50%"]' 'hearsay_services=["web 6379 tcp"]'
+    } >"$DIR/hosts"
+    apply "${fleet[@]}"
+    [ "$(batches)" = "1 1 1 2 1" ] || fail "the batches have these sizes: $(batches)"
+    [ "$(hosts_with 'join 10.0.0.5:6379 10.0.0.6:6379')" = 6 ] || fail "the hosts have other seeds"
+    within $LATER_S says 3 cluster_known_nodes:6 cluster info || fail "the fleet is not whole"
+    apply "${fleet[@]}" --limit node-3
+    grep -q 'node-3 .* changed=0 ' "$DIR/play.log" || fail "--limit changes the seeds"
+
+    # The check of every member but the seeds would fail.
+    ! run_playbook "${fleet[@]}" --limit '!hearsay_seeds' -e hearsay_wait_seconds=5 \
+        -e '{"hearsay_services": ["web 81 tcp"], "hearsay_batches": [2]}' ||
+        fail "the playbook accepts a failing service"
+    grep -q 'passed before, and fail: web' "$DIR/play.log" || fail "$(tail "$DIR/play.log")"
+    [ "$(hosts_with 'web 81')" = 2 ] || fail "the playbook continues after a failed batch"
+
+    # The first seed could not join, so no other host may change.
+    ! run_playbook "${fleet[@]}" -e hearsay_wait_seconds=5 -e hearsay_fleet=other ||
+        fail "the playbook accepts a seed outside the fleet"
+    [ "$(hosts_with 'fleet other')" = 1 ] || fail "the playbook continues after a failed seed"
 }
 
 case $WHAT in

@@ -24,9 +24,18 @@ hearsay_consul_token: ""
 # A directory with Consul's *.json service definitions, such as /etc/consul.d.
 hearsay_consul_service_dir: ""
 hearsay_node_timeout_ms: "{{ 3000 if hearsay_fleet else 15000 }}"
-# Whose cluster a new node joins: any of its members, HOST:PORT. By default the play's first 12 hosts.
-hearsay_join: "{{ ansible_play_hosts_all | map('extract', hostvars, 'ansible_host')
-  | product([hearsay_port]) | map('join', ':') | list | batch(12) | first }}"
+# The seeds, as HOST:PORT. By default, a fleet has the first 12 hosts of the group hearsay_seeds, or
+# else of the group hearsay. Any other cluster has the play's first 12 hosts.
+hearsay_join: "{{ hearsay_seed_hosts | map('extract', hostvars, 'ansible_host')
+  | product([hearsay_port]) | map('join', ':') | list }}"
+# This host's availability zone.
+hearsay_zone: ""
+# In a fleet, up to this many failed members, or this share of them, are not a problem. Empty: none.
+hearsay_tolerate_failed: ""
+# How long a fleet member may take to join, and to pass its checks again. Then its batch fails.
+hearsay_wait_seconds: 120
+# The playbook also reads hearsay_batches, the sizes of a fleet's batches. The last size repeats.
+# Its default is [1, 10, "5%"].
 # Seed addresses (HOST:PORT) of a Redis or Valkey cluster to monitor. The hosts then join each other.
 hearsay_monitor: []
 # Client ports of the Redis or Valkey servers on this host. The node is then their host agent, and

@@ -5,6 +5,14 @@
     quiet: true
   when: hearsay_fleet | length > 0
 
+- name: Look whether the member is healthy, and which of its services pass
+  ansible.builtin.script: member-health 0
+  environment: "{{ hearsay_client_env }}"
+  register: hearsay_member_before
+  failed_when: false
+  changed_when: false
+  when: hearsay_fleet | length > 0
+
 - name: The package is on the host
   ansible.builtin.copy:
     src: "{{ hearsay_deb }}"
@@ -15,6 +23,7 @@
 - name: The package is installed
   ansible.builtin.apt:
     deb: /var/cache/hearsay.deb
+    allow_downgrade: true
     dpkg_options: force-confold
   register: hearsay_installed
   notify: Restart the node
@@ -102,3 +111,13 @@
     enabled: true
     state: started
     daemon_reload: true
+
+- name: Apply the changes
+  ansible.builtin.meta: flush_handlers
+
+# A new seed has nobody to join until the other seeds run. The playbook checks the seeds again.
+- name: Wait for a fleet member
+  ansible.builtin.import_tasks: healthy.yml
+  when:
+    - hearsay_fleet | length > 0
+    - inventory_hostname not in hearsay_seed_hosts or hearsay_was_healthy | bool

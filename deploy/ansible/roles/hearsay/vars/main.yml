@@ -6,3 +6,8 @@ hearsay_fleet_drop_in: /usr/lib/systemd/system/hearsayd@fleet.service.d/fleet.co
 # The drop-in also allows ports below 1024.
 hearsay_needs_fleet_drop_in: "{{ hearsay_fleet | length > 0
   or [hearsay_port, hearsay_dns_port, hearsay_consul_port] | map('int') | select | min < 1024 }}"
+# `join` takes 12 seeds. A fleet's seeds come from the inventory, so that --limit cannot split it.
+hearsay_seed_hosts: "{{ (groups.hearsay_seeds | default(groups.hearsay) | default(ansible_play_hosts_all)
+  if hearsay_fleet else ansible_play_hosts_all)[:12] }}"
+hearsay_was_healthy: "{{ hearsay_member_before.rc | default(1) == 0 }}"
+hearsay_passed_before: "{{ hearsay_member_before.stdout_lines if hearsay_was_healthy | bool else [] }}"
