@@ -44,6 +44,31 @@ spec:
       app.kubernetes.io/name: hearsay
       app.kubernetes.io/instance: hearsay
 ---
+# Source: hearsay/templates/admin.yaml
+# This account has no role, and no pod runs as it. Its token is the password of the user admin.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: hearsay-admin
+  labels:
+    app.kubernetes.io/name: hearsay
+    app.kubernetes.io/instance: hearsay
+automountServiceAccountToken: false
+---
+# Source: hearsay/templates/admin.yaml
+# Kubernetes generates the key `token`. The password is therefore in no manifest, and stays the same
+# when the manifests are rendered or applied again.
+apiVersion: v1
+kind: Secret
+type: kubernetes.io/service-account-token
+metadata:
+  name: hearsay-admin
+  labels:
+    app.kubernetes.io/name: hearsay
+    app.kubernetes.io/instance: hearsay
+  annotations:
+    kubernetes.io/service-account.name: hearsay-admin
+---
 # Source: hearsay/templates/configmap.yaml
 apiVersion: v1
 kind: ConfigMap
@@ -57,6 +82,7 @@ data:
     port 6379
     cluster-port 16379
     bind * -::*
+    tcp-backlog 4096
     dir /var/lib/hearsay
     cluster-node-timeout 15000
     cluster-nodes-max 1000
@@ -66,6 +92,8 @@ data:
     cluster-preferred-endpoint-type hostname
     metrics-port 9121
     metrics-bind 0.0.0.0
+    include /etc/hearsay-auth/auth.conf
+    user default on nopass ~* &* +@all -@admin +role
     protected-mode no
 ---
 # Source: hearsay/templates/services.yaml
@@ -135,13 +163,11 @@ spec:
         app.kubernetes.io/instance: hearsay
       annotations:
         # A change of the configuration changes this value, which restarts the pods.
-        checksum/config: 8900391163d0d8284b9a71dd79cbf4188c7497b01b694099e40ddc22dc7bce15
+        checksum/config: 7a25eea5438b55e25227bbf7907a44468f6cdd6bd4b17ed30769091c759e63cb
         prometheus.io/scrape: "true"
         prometheus.io/port: "9121"
     spec:
       automountServiceAccountToken: false
-      # Covers the preStop hook and the shutdown.
-      terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -149,6 +175,8 @@ spec:
         fsGroup: 10001
         seccompProfile:
           type: RuntimeDefault
+      # Covers the preStop hook and the shutdown.
+      terminationGracePeriodSeconds: 60
       # Spread the pods over zones, and then over hosts.
       topologySpreadConstraints:
         - maxSkew: 1
@@ -168,6 +196,30 @@ spec:
                   matchLabels:
                     app.kubernetes.io/name: hearsay
                     app.kubernetes.io/instance: hearsay
+      initContainers:
+        # Defines the user admin by the hash of its password.
+        - name: admin
+          image: "hearsay:1.5.0"
+          imagePullPolicy: IfNotPresent
+          command:
+            - /bin/sh
+            - -ec
+            - |
+              hash=`printf %s "${PASSWORD:?}" | sha256sum | cut -c -64`
+              echo "user admin on #$hash ~* &* +@all" >/etc/hearsay-auth/auth.conf
+          env:
+            - name: PASSWORD
+              valueFrom: {secretKeyRef: {name: hearsay-admin, key: token}}
+          resources:
+            requests: {cpu: 5m, memory: 8Mi}
+            limits: {memory: 64Mi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
+          volumeMounts:
+            - {name: auth, mountPath: /etc/hearsay-auth}
       containers:
         - name: hearsayd
           image: "hearsay:1.5.0"
@@ -188,6 +240,22 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: HEARSAY_PORT
               value: "6379"
+            - name: HEARSAY_ADDR
+              value: redis://admin:@127.0.0.1:6379
+            - name: HEARSAY_CLI
+              value: redis-cli --user admin
+            - name: REDISCLI_AUTH
+              valueFrom: {secretKeyRef: {name: hearsay-admin, key: token}}
+          # The state of this process, not of the cluster (/readyz). Host drains and upgrades
+          # must be able to continue while the cluster is down.
+          readinessProbe:
+            httpGet: {path: /healthz, port: metrics}
+            periodSeconds: 5
+            timeoutSeconds: 3
+          lifecycle:
+            preStop:
+              exec:
+                command: [/usr/share/hearsay/hand-over, "30"]
           ports:
             - name: client
               containerPort: 6379
@@ -204,16 +272,6 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 3
-          # The state of this process, not of the cluster (/readyz). Host drains and upgrades
-          # must be able to continue while the cluster is down.
-          readinessProbe:
-            httpGet: {path: /healthz, port: metrics}
-            periodSeconds: 5
-            timeoutSeconds: 3
-          lifecycle:
-            preStop:
-              exec:
-                command: [/usr/share/hearsay/hand-over, "30"]
           resources:
             requests:
               cpu: 100m
@@ -229,6 +287,8 @@ spec:
               mountPath: /var/lib/hearsay
             - name: config
               mountPath: /etc/hearsay
+            - name: auth
+              mountPath: /etc/hearsay-auth
         # Sends CLUSTER MEET for each pod address that the node does not know. This forms the
         # cluster, and repairs the cluster when all pods get new addresses at once.
         - name: peers
@@ -239,6 +299,12 @@ spec:
           env:
             - name: HEARSAY_PORT
               value: "6379"
+            - name: HEARSAY_ADDR
+              value: redis://admin:@127.0.0.1:6379
+            - name: HEARSAY_CLI
+              value: redis-cli --user admin
+            - name: REDISCLI_AUTH
+              valueFrom: {secretKeyRef: {name: hearsay-admin, key: token}}
           resources:
             requests: {cpu: 5m, memory: 8Mi}
             limits: {memory: 64Mi}
@@ -250,6 +316,8 @@ spec:
       volumes:
         - name: config
           configMap: {name: hearsay}
+        - name: auth
+          emptyDir: {medium: Memory}
   volumeClaimTemplates:
     - metadata:
         name: state

@@ -3,13 +3,14 @@
 #   helm install seeds deploy/kubernetes/chart -f deploy/kubernetes/values-fleet.yaml
 replicas: 3
 nodeTimeoutMs: 3000
-nodesMax: 5000
 resources:
-  memoryLimit: 768Mi # above the worst case that `hearsayd --explain` prints for nodesMax members
+  memory: 128Mi
+  memoryLimit: 768Mi # above the worst case that `hearsayd --explain` prints for 5,000 members
 
 fleet:
   name: prod
   keySecret: fleet-key
+  tolerateFailed: 1%
 
 dns:
   port: 8600

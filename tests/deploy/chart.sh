@@ -9,6 +9,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 CHART=deploy/kubernetes/chart
 PLAIN=deploy/kubernetes/hearsay.yaml
 GUARDS=deploy/kubernetes/values-guard.yaml
+NODES=deploy/kubernetes/values-every-node.yaml
 
 cp tests/deploy/chart/* "$WORK"
 (cd "$WORK" && npm install --no-audit --no-fund --loglevel=error >/dev/null)
@@ -44,6 +45,7 @@ refuses() {
 
 helm lint --quiet --strict $CHART
 helm lint --quiet --strict $CHART -f $GUARDS
+helm lint --quiet --strict $CHART -f $NODES
 
 render defaults
 {
@@ -128,11 +130,36 @@ YAML
 has registering 'consul-register-from 10.42.0.0/16 fd00::/64' 'secretName: consul-token' \
     'consul-token-file /etc/hearsay-consul/token' 'mountPath: /etc/hearsay-consul' \
     'dns-domain consul'
+render named --set fleet.name=prod
+lacks named cluster-nodes-max
+has defaults 'cluster-nodes-max 1000'
+
+render nodes -f $NODES
+has nodes 'kind: DaemonSet' 'maxUnavailable: 5%' 'tolerations: [{"operator":"Exists"}]' \
+    'hostNetwork: true' 'path: /var/lib/hearsay-pods/default/hearsay' 'fleet-tolerate-failed 1%'
+lacks fleet DaemonSet
+render zones -f $NODES -f - <<'YAML'
+nodesMax: 9000
+everyNode: {zones: [eu-1a, 2], maxUnavailable: 20, tolerations: [], priorityClassName: high}
+YAML
+has zones 'name: hearsay-member-eu-1a' '"topology.kubernetes.io/zone":"2"' 'value: "2"' \
+    'maxUnavailable: 20' 'tolerations: []' 'priorityClassName: high' 'cluster-nodes-max 9000'
+
+# Without access to the cluster, an upgrade cannot know that the release was open.
+render upgraded --is-upgrade
+cmp "$WORK/defaults.out" "$WORK/upgraded.out" || fail "a second rendering differs"
+render open --set anonymousAdmin=true
+has open 'protected-mode no' '# WARNING'
+lacks open 'user default'
 tests/deploy/chart_rules.py "$WORK" "${HEARSAYD:-build-package/hearsayd}"
 
 refuses 'Use observe, yes or no' -f $GUARDS --set guard.mode=maybe
 refuses 'Use zone or host' -f $GUARDS --set guard.zoneFrom=rack
 refuses 'need consul.port' --set consul.tokenSecret=token
+refuses 'Use auto, true or false' --set anonymousAdmin=maybe
+refuses 'needs authSecret' -f $GUARDS --set guard.agents=true,authSecret=
+refuses 'needs fleet.name and fleet.keySecret' -f $NODES --set fleet.keySecret=
+refuses 'reset-then-reuse-values' -f $NODES --set everyNode.stateDirectory=null
 refuses 'both set' -f $GUARDS --set guard.join=192.0.2.1:6379
 
 node "$WORK/validate.js" "$WORK"/*.out "$WORK/sidecar.yaml"

@@ -42,13 +42,9 @@ def check_ports(name, expected):
         assert {p for p in found if p[0] not in (6379, 16379, 9121)} == expected, (name, ports)
 
 
-def check_memory(name):
-    conf = re.sub(r"(?m)^(dir|cluster-key-file) .*", "",
-                  manifest(name, "ConfigMap")["data"]["hearsay.conf"])
-    if name == "fleet":
-        conf += "cluster-key-file keys\n"  # --explain counts TLS, but does not read the file
-    nodes = re.search(r"cluster-nodes-max (\d+)", conf)[1]
-    explained = subprocess.check_output([HEARSAYD, "-", "--explain", "--nodes", nodes], input=conf,
+def check_memory(name, load):
+    conf = re.sub(r"(?m)^(dir|include) .*", "", manifest(name, "ConfigMap")["data"]["hearsay.conf"])
+    explained = subprocess.check_output([HEARSAYD, "-", "--explain", *load.split()], input=conf,
                                         text=True)
     worst = int(re.search(r"worst case +(\d+) MiB", explained)[1])
     pod = manifest(name, "StatefulSet")["spec"]["template"]["spec"]
@@ -57,10 +53,18 @@ def check_memory(name):
     assert worst <= limit, name
 
 
+def check_seeds(name):
+    """A Service that selected the DaemonSet's pods would have thousands of addresses."""
+    labels = manifest(name, "DaemonSet")["spec"]["template"]["metadata"]["labels"]
+    assert not manifest(name, "Service")["spec"]["selector"].items() <= labels.items(), labels
+
+
 for values, expected in (("defaults", {"release"}), ("observing", {"release"}),
                          ("keyless", {"release", "labelled"}), ("fleet", set(PEERS))):
     assert admitted(values) == expected, f"{values}: the bus port admits {admitted(values)}"
-for values in "defaults", "fleet":
-    check_memory(values)
+check_memory("defaults", "--nodes 1000")
+check_memory("fleet", "--nodes 5000")
+check_memory("nodes", "--nodes 5000 --services 16")
+check_seeds("nodes")
 check_ports("defaults", set())
 check_ports("fleet", {(8500, "TCP"), (8600, "TCP"), (8600, "UDP")})

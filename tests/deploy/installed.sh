@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
-# installed.sh BUILD DIRECTORY - `cmake --install` puts everything below its prefix, a new
-# directory, and a node runs from there. All the rest of the disk is read-only meanwhile.
+# installed.sh BUILD - `cmake --install` puts everything below its prefix, a new directory, while
+# the rest of the disk is read-only. A node and a fleet then run from there, without the checkout.
 # Needs namespaces of its own for mounts and network: unshare --mount --net.
 set -euo pipefail
-BUILD=$(realpath "$1") DIR=$(realpath -m "$2") PORT=6379
+BUILD=$(realpath "$1") DIR=/media PORT=6379
+CHECKOUT=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../..")
+VERSION=$(<"$BUILD/version.txt")
 
 fail() {
     echo "installed: $*" >&2
@@ -17,17 +19,16 @@ ask() {
     IFS= read -r -t 30 reply <&3 && exec 3>&- && echo "${reply%$'\r'}"
 }
 
-rm -rf "$DIR"
-mkdir -p "$DIR"
 ip link set lo up
-for place in "$BUILD" "$DIR"; do
-    mount --bind "$place" "$place"
-done
+mount -t tmpfs prefix $DIR
+mount --bind "$BUILD" "$BUILD"
 mount -o remount,bind,ro /
 ! touch /usr/outside 2>/dev/null || fail "the rest of the disk can be written"
 cmake --install "$BUILD" --prefix "$DIR/there" >"$DIR/install.log"
 
 cd "$DIR"
+cp "$CHECKOUT/tests/deploy/installed_fleet.sh" .
+mount -t tmpfs hidden "$CHECKOUT"
 mkdir state
 grep -q "^ExecStart=$DIR/there/bin/hearsayd $DIR/there/etc/hearsay/hearsay.conf" \
     there/lib/systemd/system/hearsayd.service || fail "the unit does not start what is installed"
@@ -45,3 +46,4 @@ done
 kill %1
 wait %1 || fail "the node does not stop cleanly: $(tail -n 5 log)"
 [ -s state/nodes.conf ] || fail "the node has saved nothing"
+PATH=$DIR/there/bin:$PATH ./installed_fleet.sh "$DIR/there/etc/hearsay/fleet.conf" "$VERSION"

@@ -39,7 +39,7 @@ with contextlib.ExitStack() as stack:
     for address, text in FILES.items():
         node = lib.Server(address)
         stack.callback(node.close)
-        (node.dir / "conf").write_text(re.sub(r"(?m)^(dir|pidfile) .*", "", text))
+        (node.dir / "conf").write_text(re.sub(r"(?m)^(dir|pidfile|include) .*", "", text))
         node.inside = switch.host(address).inside
         node.args = [BUILD / "hearsayd", node.dir / "conf", "--dir", node.dir,
                      "--cluster-key-file", WORK / "fleet.key", "--logfile", WORK / f"{address}.log"]

@@ -61,7 +61,7 @@ deploy_boot() {
     as_root rm -rf $root
     mkdir -p $root
     as_root tar -C $root -xf $BASE
-    as_root cp tests/deploy/inside.sh "$(the_package)" $root/opt/
+    as_root cp tests/deploy/{inside,installed_fleet}.sh "$(the_package)" $root/opt/
     # There is no network in the container, so what the package needs comes first.
     quietly $PACKAGE_DIR/depends.log as_root chroot $root apt-get -q satisfy -y \
         --no-install-recommends "$(dpkg-deb -f "$(the_package)" Depends)" ||
@@ -89,9 +89,9 @@ UNIT
     tail -n 1 $root/opt/result | grep -q ' 0 failed$'
 }
 
-# below_a_prefix BUILD: installs what was built there, and runs a node from where it is then.
+# below_a_prefix BUILD: installs what was built there, and runs a node and a fleet from the prefix.
 below_a_prefix() {
-    as_root unshare --mount --net tests/deploy/installed.sh "$1" $PACKAGE_DIR/installed
+    as_root unshare --mount --net tests/deploy/installed.sh "$1"
 }
 
 deploy_prefix() {
@@ -121,12 +121,16 @@ deploy_hosts() {
     as_root unshare --net tests/deploy/hosts.sh play "$(the_package)" $BASE $dir
 }
 
-# Helm comes from conda-forge unless it is installed.
+# from_conda PROGRAM PACKAGE: puts conda-forge's build on PATH, unless the program is installed.
+from_conda() {
+    ! have "$1" || return 0
+    [ -x "$PACKAGE_DIR/$1/bin/$1" ] || conda_install "$PACKAGE_DIR/$1" "$2" ||
+        die "this test needs $1"
+    PATH=$ROOT/$PACKAGE_DIR/$1/bin:$PATH
+}
+
 helm_on_path() {
-    ! have helm || return 0
-    [ -x $PACKAGE_DIR/helm/bin/helm ] || conda_install $PACKAGE_DIR/helm kubernetes-helm ||
-        die "the chart test needs Helm"
-    PATH=$ROOT/$PACKAGE_DIR/helm/bin:$PATH
+    from_conda helm kubernetes-helm
 }
 
 # Kubernetes' schemas come from npm.
@@ -136,14 +140,35 @@ deploy_chart() {
     tests/deploy/chart.sh $PACKAGE_DIR/chart
 }
 
+# The chart's pods, as processes in network namespaces.
+deploy_pods() {
+    helm_on_path
+    as_root env PATH="$PATH" HS_BUILD="$ROOT/$PACKAGE_DIR" tests/deploy/chart_pods.py
+}
+
+# Installs and upgrades on a real API server.
+deploy_releases() {
+    local old=$ROOT/$PACKAGE_DIR/old
+    helm_on_path
+    from_conda etcd etcd
+    from_conda kubectl kubernetes-client
+    from_conda kube-apiserver kubernetes-server
+    unpack_release "$RELEASE_1_5" "$old"
+    as_root env PATH="$PATH" HS_BUILD="$ROOT/$PACKAGE_DIR" \
+        HS_OLD_CHART="$old/deploy/kubernetes/chart" tests/deploy/chart_releases.py
+}
+
 # The role's syntax, and its configurations. Its fleet member must join the other deployments.
 deploy_ansible() {
     local dir=$PACKAGE_DIR/ansible role=deploy/ansible/roles/hearsay file
     mkdir -p $dir
     ansible-playbook -i deploy/ansible/hosts.example --syntax-check deploy/ansible/hearsay.yml
+    sed -n '/^# .hearsay_seeds/,/^$/s/^# //p' deploy/ansible/hosts.example >$dir/fleet.ini
+    ansible-playbook -i $dir/fleet.ini --syntax-check deploy/ansible/hearsay.yml \
+        -e '{"hearsay_batches": [2, "20%"]}'
     ansible all -i localhost, -c local -m ansible.builtin.template -a \
         "src=$ROOT/$role/templates/hearsay.conf.j2 dest=$ROOT/$dir/hearsay.conf" \
-        -e "@$role/defaults/main.yml" -e ansible_host=127.0.0.1 \
+        -e "@$role/defaults/main.yml" -e ansible_host=127.0.0.1 -e '{"hearsay_join": []}' \
         -e '{"hearsay_password": "two words", "hearsay_extra": ["loglevel verbose"]}' \
         -e '{"hearsay_monitor": ["192.0.2.1:6379", "192.0.2.2:6379"]}' \
         -e '{"hearsay_port": 7379, "hearsay_agent_for": [6379, 6380], "hearsay_agent_fence": true}'
@@ -156,7 +181,10 @@ deploy_ansible() {
     ansible all -i localhost, -c local -m ansible.builtin.template -a \
         "src=$ROOT/$role/templates/hearsay.conf.j2 dest=$ROOT/$dir/fleet.conf" \
         -e "@$role/defaults/main.yml" -e ansible_host=192.0.2.12 -e hearsay_fleet=prod \
+        -e hearsay_zone=a -e hearsay_tolerate_failed=1% \
         -e hearsay_keys=k -e '{"hearsay_services": ["web 80"], "hearsay_join": ["192.0.2.11"]}'
+    grep -qx 'availability-zone "a"' $dir/fleet.conf
+    grep -qx 'fleet-tolerate-failed 1%' $dir/fleet.conf
     ansible all -i localhost, -c local -m ansible.builtin.template -a \
         "src=$ROOT/$role/templates/hearsay.conf.j2 dest=$ROOT/$dir/consul.conf" \
         -e "@$role/defaults/main.yml" -e ansible_host=192.0.2.12 -e hearsay_fleet=prod \
@@ -184,8 +212,8 @@ deploy_compose() {
     HS_BUILD=$ROOT/$PACKAGE_DIR tests/deploy/compose.py
 }
 
-DEPLOY_STEPS="lintian chart prefix ansible compose boot"
-DEPLOY_LONG="clone docker hosts" # only by name
+DEPLOY_STEPS="lintian chart pods prefix ansible compose boot"
+DEPLOY_LONG="clone docker hosts releases" # only by name
 
 verb_deploy() {
     local passed=0 failed=0 name

@@ -1,5 +1,6 @@
 # Number of nodes. Three masters with one replica each is the smallest cluster that survives the
-# loss of a node. You assign the slots once: see docs/guides/deployment.md.
+# loss of a node. You assign the slots once: see docs/guides/cluster-deployment.md.
+# With everyNode, these pods are the seeds.
 replicas: 6
 
 image:
@@ -20,8 +21,8 @@ clusterDomain: cluster.local
 # failed over after one second (cluster-restart-timeout).
 nodeTimeoutMs: 15000
 # Tables are sized for this many nodes. Set it above the largest expected cluster, including a
-# monitored cluster.
-nodesMax: 1000
+# monitored cluster. Empty: 16,384 in a fleet, and otherwise 1,000.
+nodesMax: ""
 maxclients: 1000
 # Network threads. The state-owner thread comes in addition.
 reactors: 1
@@ -40,6 +41,27 @@ fleet:
   # Name of a Secret whose key `keys` is the cluster-key-file. Without a key, only pods with the
   # label hearsay-fleet: NAME can join.
   keySecret: ""
+  # Up to this many failed members, or this share of them, are not a problem. Empty: none.
+  tolerateFailed: ""
+
+# One more fleet member on every Kubernetes node, in the host's network: see values-every-node.yaml.
+# Pods reach that member at their status.hostIP. The namespace must allow hostNetwork and hostPath.
+everyNode:
+  enabled: false
+  # How many members restart at once in a rolling update: a number, or a share of the nodes.
+  maxUnavailable: 5%
+  # Empty: a member takes its zone from the pod label topology.kubernetes.io/zone, which Kubernetes
+  # 1.35 and later copy from the host. On an older cluster, list all zones. Each zone then has its
+  # own DaemonSet, and a node in another zone gets no member. A change between the empty list and
+  # another list restarts all members at once.
+  zones: []
+  nodeSelector: {kubernetes.io/os: linux}
+  # The default tolerates every taint.
+  tolerations: [{operator: Exists}]
+  # Name a high priority, so that a member finds room on a full node.
+  priorityClassName: ""
+  # Each host keeps its member's ID and registrations in NAMESPACE/RELEASE below this directory.
+  stateDirectory: /var/lib/hearsay-pods
 
 # The DNS server, on both Services. 0: off. Every pod may send queries.
 dns:
@@ -51,7 +73,8 @@ dns:
 consul:
   port: 0
   # The networks that may register, such as the pods' CIDR. Empty: the API is read-only. An instance
-  # belongs to one member, so its program must always call the same pod: RELEASE-0.RELEASE-nodes.
+  # belongs to one member, so its program must always call the same member: the member of its
+  # node, or a pod such as RELEASE-0.RELEASE-nodes.
   registerFrom: []
   # Name of a Secret whose key `token` every write must send.
   tokenSecret: ""
@@ -72,8 +95,15 @@ guard:
   agents: false
 
 # Name of a Secret with the keys `auth.conf` (a line "requirepass ...") and `password` (the same
-# password alone). Without a Secret, every pod may send commands.
+# password alone). Every command then needs the password.
+#
+# Without a Secret, other pods may read, publish and subscribe. Administrative commands need the
+# user admin, whose password is the key `token` of the Secret RELEASE-admin. Guards without a Secret
+# refuse the clients of other pods.
 authSecret: ""
+# true: without authSecret, every pod may send administrative commands too, such as SHUTDOWN.
+# auto: false, unless `helm upgrade` finds that the installed release allows those commands.
+anonymousAdmin: auto
 
 # From `hearsayd --explain --nodes 1000 --cluster-nodes-max 1000`, with room for TLS and clients.
 # There is no CPU limit: a throttled node sends its heartbeats late, and its peers then suspect it.

@@ -28,3 +28,50 @@
     - {name: consul, port: {{ .Values.consul.port }}}
 {{- end }}
 {{- end -}}
+
+{{/* Non-empty if the configuration in the argument sets the login of the default user. */}}
+{{- define "hearsay.setsLogin" -}}
+{{- if regexMatch "(?im)^\\s*(requirepass|user\\s+default)\\s" . -}}yes{{- end -}}
+{{- end -}}
+
+{{/*
+Non-empty if the installed release gives every client administrative commands. Without access to
+the cluster, as in `helm template`, lookup finds nothing, and the result is the safe default.
+*/}}
+{{- define "hearsay.wasOpen" -}}
+{{- if .Release.IsUpgrade -}}
+{{- $files := (lookup "v1" "ConfigMap" .Release.Namespace .Release.Name).data | default dict -}}
+{{- $text := values $files | join "\n" -}}
+{{- if and (contains "protected-mode no" $text) (not (include "hearsay.setsLogin" $text)) -}}yes{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/*
+What a client without a password may do:
+  secret      what authSecret says
+  extra       what extraConfig says
+  everything  every command
+  nothing     no command, except on loopback. Guards cannot restrict their default user
+  no-admin    every command that is not administrative
+*/}}
+{{- define "hearsay.anonymous" -}}
+{{- $chosen := ternary "auto" (toString .Values.anonymousAdmin) (kindIs "invalid" .Values.anonymousAdmin) -}}
+{{- if not (has $chosen (list "auto" "true" "false")) -}}
+{{- fail (printf "anonymousAdmin is %q. Use auto, true or false." $chosen) -}}
+{{- else if .Values.authSecret -}}secret
+{{- else if include "hearsay.setsLogin" (.Values.extraConfig | default "") -}}extra
+{{- else if or (eq $chosen "true") (and (eq $chosen "auto") (include "hearsay.wasOpen" .)) -}}everything
+{{- else if not (include "hearsay.guards" .) -}}no-admin
+{{- else if .Values.guard.agents -}}
+{{- fail "guard.agents needs authSecret, because agents log in with the guards' password." -}}
+{{- else -}}nothing
+{{- end -}}
+{{- end -}}
+
+{{/*
+Non-empty if the nodes have the user admin, with a generated password. An open release has that
+user too, so that its clients can switch to the password before the release is closed.
+*/}}
+{{- define "hearsay.hasAdmin" -}}
+{{- if and (has (include "hearsay.anonymous" .) (list "no-admin" "everything")) (not (include "hearsay.guards" .)) -}}yes{{- end -}}
+{{- end -}}

@@ -10,9 +10,12 @@ data:
     port {{ .Values.port }}
     cluster-port {{ .Values.busPort }}
     bind * -::*
+    tcp-backlog 4096
     dir /var/lib/hearsay
     cluster-node-timeout {{ int64 .Values.nodeTimeoutMs | default .Values.nodeTimeoutMs }}
-    cluster-nodes-max {{ .Values.nodesMax }}
+{{- if or .Values.nodesMax (not (.Values.fleet).name) }}
+    cluster-nodes-max {{ .Values.nodesMax | default 1000 }}
+{{- end }}
     maxclients {{ int64 .Values.maxclients }}
     reactors {{ .Values.reactors }}
     bus-allow {{ .Values.busAllow }}
@@ -24,13 +27,16 @@ data:
 {{- end }}
 {{- if .Values.guard.monitor }}
     monitor {{ include "hearsay.addresses" .Values.guard.monitor }}
-    join {{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:{{ .Values.port }}
+    join {{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:{{ .Values.port }}@{{ .Values.busPort }}
 {{- else if .Values.guard.join }}
     join {{ include "hearsay.addresses" .Values.guard.join }}
 {{- end }}
 {{- if (.Values.fleet).name }}
     fleet {{ .Values.fleet.name }}
     join {{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:{{ .Values.port }}@{{ .Values.busPort }}
+{{- end }}
+{{- if (.Values.fleet).tolerateFailed }}
+    fleet-tolerate-failed {{ .Values.fleet.tolerateFailed }}
 {{- end }}
 {{- if (.Values.fleet).keySecret }}
     cluster-key-file /etc/hearsay-keys/keys
@@ -56,9 +62,16 @@ data:
 {{- if (.Values.consul).tokenSecret }}
     consul-token-file /etc/hearsay-consul/token
 {{- end }}
-{{- if .Values.authSecret }}
+{{- $anonymous := include "hearsay.anonymous" . }}
+{{- if or .Values.authSecret (include "hearsay.hasAdmin" .) }}
     include /etc/hearsay-auth/auth.conf
-{{- else }}
+{{- end }}
+{{- if eq $anonymous "no-admin" }}
+    user default on nopass ~* &* +@all -@admin +role
+{{- else if eq $anonymous "everything" }}
+    # WARNING: every pod can send administrative commands. See anonymousAdmin in the chart's values.
+{{- end }}
+{{- if not (has $anonymous (list "secret" "nothing")) }}
     protected-mode no
 {{- end }}
 {{- if .Values.extraConfig }}

@@ -21,30 +21,11 @@ spec:
       labels:
         app.kubernetes.io/name: hearsay
         app.kubernetes.io/instance: {{ .Release.Name }}
-      annotations:
-        # A change of the configuration changes this value, which restarts the pods.
-        checksum/config: {{ include (print .Template.BasePath "/configmap.yaml") . | sha256sum }}
-        prometheus.io/scrape: "true"
-        prometheus.io/port: "{{ .Values.metricsPort }}"
+{{- include "hearsay.annotations" . }}
     spec:
-      automountServiceAccountToken: false
-{{- if (.Values.fleet).keySecret }}
-      shareProcessNamespace: true # for the container `keys`
-{{- end }}
+{{- include "hearsay.podSecurity" . }}
       # Covers the preStop hook and the shutdown.
       terminationGracePeriodSeconds: 60
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        seccompProfile:
-{{- if .Values.seccompProfile }}
-          type: Localhost
-          localhostProfile: {{ .Values.seccompProfile }}
-{{- else }}
-          type: RuntimeDefault
-{{- end }}
       # Spread the pods over zones, and then over hosts.
       topologySpreadConstraints:
         - maxSkew: 1
@@ -64,10 +45,13 @@ spec:
                   matchLabels:
                     app.kubernetes.io/name: hearsay
                     app.kubernetes.io/instance: {{ .Release.Name }}
+{{- if include "hearsay.hasAdmin" . }}
+      initContainers:
+{{- include "hearsay.adminContainer" . }}
+{{- end }}
       containers:
         - name: hearsayd
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+{{- include "hearsay.image" . }}
           # A restarted pod has a new address and the same name. The node announces both.
           args:
             - /etc/hearsay/hearsay.conf
@@ -78,9 +62,12 @@ spec:
 {{- if include "hearsay.guards" . }}
             - --guard-zone
             - $(ZONE)
+{{- else if (.Values.everyNode).enabled }}
+            - --availability-zone
+            - $(ZONE)
 {{- end }}
           env:
-{{- if include "hearsay.guards" . }}
+{{- if or (include "hearsay.guards" .) (.Values.everyNode).enabled }}
             - name: ZONE
 {{- if eq .Values.guard.zoneFrom "zone" }}
               valueFrom:
@@ -98,35 +85,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
-            - name: HEARSAY_PORT
-              value: "{{ .Values.port }}"
-{{- if .Values.authSecret }}
-            - name: REDISCLI_AUTH
-              valueFrom: {secretKeyRef: {name: {{ .Values.authSecret }}, key: password}}
-{{- end }}
-          ports:
-            - name: client
-              containerPort: {{ .Values.port }}
-            - name: bus
-              containerPort: {{ .Values.busPort }}
-            - name: metrics
-              containerPort: {{ .Values.metricsPort }}
-{{- if (.Values.dns).port }}
-            - {name: dns, containerPort: {{ .Values.dns.port }}, protocol: UDP}
-            - {name: dns-tcp, containerPort: {{ .Values.dns.port }}}
-{{- end }}
-{{- if (.Values.consul).port }}
-            - {name: consul, containerPort: {{ .Values.consul.port }}}
-{{- end }}
-          startupProbe:
-            httpGet: {path: /healthz, port: metrics}
-            periodSeconds: 2
-            failureThreshold: 30
-          livenessProbe:
-            httpGet: {path: /healthz, port: metrics}
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 3
+{{- include "hearsay.clientEnv" . }}
           # The state of this process, not of the cluster (/readyz). Host drains and upgrades
           # must be able to continue while the cluster is down.
           readinessProbe:
@@ -139,90 +98,20 @@ spec:
               exec:
                 command: [/usr/share/hearsay/hand-over, "{{ .Values.handOverSeconds }}"]
 {{- end }}
-          resources:
-            requests:
-              cpu: {{ .Values.resources.cpu }}
-              memory: {{ .Values.resources.memory }}
-            limits:
-              memory: {{ .Values.resources.memoryLimit }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
-          volumeMounts:
-            - name: state
-              mountPath: /var/lib/hearsay
-            - name: config
-              mountPath: /etc/hearsay
-{{- if (.Values.fleet).keySecret }}
-            - name: keys
-              mountPath: /etc/hearsay-keys
-{{- end }}
-{{- if (.Values.consul).tokenSecret }}
-            - name: consul
-              mountPath: /etc/hearsay-consul
-{{- end }}
-{{- if .Values.authSecret }}
-            - name: auth
-              mountPath: /etc/hearsay-auth
-{{- end }}
+{{- include "hearsay.server" . }}
 {{- if not (or .Values.guard.monitor (.Values.fleet).name) }}
         # Sends CLUSTER MEET for each pod address that the node does not know. This forms the
         # cluster, and repairs the cluster when all pods get new addresses at once.
         - name: peers
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+{{- include "hearsay.image" . }}
           command: [/usr/share/hearsay/meet-peers]
           args: ["{{ .Release.Name }}-nodes", "{{ .Values.busPort }}"]
           env:
-            - name: HEARSAY_PORT
-              value: "{{ .Values.port }}"
-{{- if .Values.authSecret }}
-            - name: REDISCLI_AUTH
-              valueFrom: {secretKeyRef: {name: {{ .Values.authSecret }}, key: password}}
+{{- include "hearsay.clientEnv" . }}
+{{- include "hearsay.helperLimits" . }}
 {{- end }}
-          resources:
-            requests: {cpu: 5m, memory: 8Mi}
-            limits: {memory: 64Mi}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
-            seccompProfile: {type: RuntimeDefault}
-{{- end }}
-{{- if (.Values.fleet).keySecret }}
-        # Makes hearsayd reload its keys when the Secret changes.
-        - name: keys
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
-          command: [/usr/share/hearsay/reload-keys, /etc/hearsay-keys/keys, /var/lib/hearsay/pid]
-          resources:
-            requests: {cpu: 5m, memory: 8Mi}
-            limits: {memory: 64Mi}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
-            seccompProfile: {type: RuntimeDefault}
-          volumeMounts:
-            - {name: state, mountPath: /var/lib/hearsay, readOnly: true}
-            - {name: keys, mountPath: /etc/hearsay-keys}
-{{- end }}
-      volumes:
-        - name: config
-          configMap: {name: {{ .Release.Name }}}
-{{- if (.Values.fleet).keySecret }}
-        - name: keys
-          secret: {secretName: {{ .Values.fleet.keySecret }}, defaultMode: 0440}
-{{- end }}
-{{- if (.Values.consul).tokenSecret }}
-        - name: consul
-          secret: {secretName: {{ .Values.consul.tokenSecret }}, defaultMode: 0440}
-{{- end }}
-{{- if .Values.authSecret }}
-        - name: auth
-          secret: {secretName: {{ .Values.authSecret }}}
-{{- end }}
+{{- include "hearsay.keysContainer" . }}
+{{- include "hearsay.volumes" . }}
   volumeClaimTemplates:
     - metadata:
         name: state
