@@ -3,7 +3,7 @@
 # the rest of the disk is read-only. A node and a fleet then run from there, without the checkout.
 # Needs namespaces of its own for mounts and network: unshare --mount --net.
 set -euo pipefail
-BUILD=$(realpath "$1") DIR=/media PORT=6379
+BUILD=$(realpath "$1") DIR=/dev/shm PORT=6379
 CHECKOUT=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../..")
 VERSION=$(<"$BUILD/version.txt")
 

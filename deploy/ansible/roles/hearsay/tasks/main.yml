@@ -102,7 +102,7 @@
     dest: /etc/sysctl.d/60-hearsay.conf
     remote_src: true
     mode: "0644"
-  when: hearsay_sysctl
+  when: hearsay_sysctl | bool
   notify: Load the kernel settings
 
 - name: The node runs, now and after a boot
