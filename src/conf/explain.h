@@ -3,6 +3,7 @@
 #define HEARSAY_CONF_EXPLAIN_H
 
 #include "hearsay/conf.h"
+#include "hearsay/services.h"
 
 enum {
     TICK_MS = 100,              /* the period of a node's timers */
@@ -20,10 +21,14 @@ static inline double at_least(double v, double min)
     return v > min ? v : min;
 }
 
+static inline bool conf_has_definitions(const struct hs_conf_workload *w)
+{
+    return w->has_definitions || w->tags > 0 || w->services > HS_SERVICES_MAX;
+}
+
 /* explain_fleet.c */
 void conf_explain_fleet(const struct hs_conf *c, uint32_t nodes, const struct hs_conf_workload *w);
 double conf_fleet_bytes(const struct hs_conf *c, uint32_t nodes, const struct hs_conf_workload *w);
-bool conf_has_definitions(const struct hs_conf_workload *w);
 
 /* explain_broadcast.c */
 void conf_explain_broadcast(const struct hs_conf *c, uint32_t nodes,

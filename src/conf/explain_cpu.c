@@ -14,8 +14,8 @@ struct cost {
 };
 
 static const struct cost CHANGE = {240, 350, 30};
-static const struct cost QUERY = {70, 900, 7};
-static const struct cost MESSAGE = {100, 1000, 2.3}; /* on a relay with five children */
+static const struct cost QUERY = {70, 1100, 7.5};
+static const struct cost MESSAGE = {150, 6000, 1.3}; /* on a relay with five children */
 
 enum {
     IDLE_US = 300, /* per second */
@@ -24,45 +24,61 @@ enum {
     DEFINITION_US = 7, /* the same for an instance with a definition */
 };
 
-static const double BYTE_US = 0.002, ENCRYPTED_BYTE_US = 0.0065; /* of a relayed message */
+static const double BYTE_US = 0.002, ENCRYPTED_BYTE_US = 0.005; /* of a relayed message */
 
-static double cores_of(const struct cost *cost, double rate, double extra_us)
+/* In cores. Wake-ups use only the time that the work leaves free. */
+struct use {
+    double work, total;
+};
+
+static struct use use_of(const struct cost *cost, double rate, double extra_us)
 {
-    double batches = rate / (1 + rate / cost->batches_max);
+    double work = rate * (cost->event_us + extra_us) / 1e6;
+    double wakeups = rate / (1 + rate / cost->batches_max) * cost->batch_us / 1e6;
 
-    return (batches * cost->batch_us + rate * (cost->event_us + extra_us)) / 1e6;
+    return (struct use){work, work + wakeups * at_least(1 - work, 0)};
 }
 
-static double load_cores(const struct hs_conf *c, const struct hs_conf_workload *w)
+static struct use use_of_changes(const struct hs_conf_workload *w)
 {
-    double instances_us = w->services * (conf_has_definitions(w) ? DEFINITION_US : INSTANCE_US);
+    return use_of(&CHANGE, w->churn,
+                  w->services * (conf_has_definitions(w) ? DEFINITION_US : INSTANCE_US));
+}
 
-    return cores_of(&CHANGE, w->churn, instances_us) +
-           cores_of(&QUERY, c->dns_port != 0 ? w->queries : 0, 0);
+static struct use use_of_queries(const struct hs_conf *c, const struct hs_conf_workload *w)
+{
+    return use_of(&QUERY, c->dns_port != 0 ? w->queries : 0, 0);
+}
+
+static struct use use_of_relay(const struct hs_conf *c, const struct hs_conf_workload *w)
+{
+    bool is_encrypted = hs_conf_has_key(c) || c->tls_cluster;
+
+    return use_of(&MESSAGE, w->rate, w->payload * (is_encrypted ? ENCRYPTED_BYTE_US : BYTE_US));
 }
 
 double conf_fleet_cores(const struct hs_conf *c, const struct hs_conf_workload *w,
                         double heartbeats)
 {
-    return (IDLE_US + heartbeats * HEARTBEAT_US) / 1e6 + load_cores(c, w);
+    return (IDLE_US + heartbeats * HEARTBEAT_US) / 1e6 + use_of_changes(w).total +
+           use_of_queries(c, w).total;
 }
 
 double conf_relay_cores(const struct hs_conf *c, const struct hs_conf_workload *w)
 {
-    bool is_encrypted = hs_conf_has_key(c) || c->tls_cluster;
-
-    return cores_of(&MESSAGE, w->rate, w->payload * (is_encrypted ? ENCRYPTED_BYTE_US : BYTE_US));
+    return use_of_relay(c, w).total;
 }
 
-/* One thread applies all changes and relays all messages, and one thread answers DNS. */
+/* One thread applies all changes and relays all messages, so further cores help little. */
 void conf_warn_of_load(const struct hs_conf *c, const struct hs_conf_workload *w)
 {
-    double cores = conf_relay_cores(c, w) + (hs_conf_is_fleet(c) ? load_cores(c, w) : 0);
+    double cores = use_of_relay(c, w).work;
 
+    if (hs_conf_is_fleet(c))
+        cores += use_of_changes(w).work + use_of_queries(c, w).work;
     if (cores > 1)
-        printf(
-            "\nWarning: This load exceeds what a member can do. It needs about %.1f cores, and a\n"
-            "member falls behind at about one core. Lower --churn, --queries or --rate.\n"
-            "'hearsay-bench --mode fleet --ramp LOAD' finds the limit on your hardware.\n",
-            cores);
+        printf("\nWarning: This load exceeds what a member can do on one core: the estimate is\n"
+               "%.1f cores. A saturated member answers late. Lower --churn, --queries or --rate.\n"
+               "'hearsay-bench --mode fleet --ramp LOAD' finds the limit on your hardware.\n",
+               cores);
 }

@@ -40,11 +40,6 @@ void hs_conf_count_instances(struct hs_conf_workload *w, struct hs_fields instan
     w->has_definitions = hs_fields_count(instances, "address=") > 0;
 }
 
-bool conf_has_definitions(const struct hs_conf_workload *w)
-{
-    return w->has_definitions || w->tags > 0 || w->services > HS_SERVICES_MAX;
-}
-
 double hs_conf_definitions_bytes(uint32_t nodes, const struct hs_conf_workload *w)
 {
     double instances = conf_has_definitions(w) ? nodes * w->services : 0;

@@ -103,5 +103,6 @@ void hs_conf_print_help(void)
 
 void hs_conf_print_version(void)
 {
-    printf("hearsayd %s (cluster bus of Redis 4.0 to 8.8 and Valkey 8.0 to 9.1)\n", HS_VERSION);
+    printf("hearsayd %s (cluster bus of Redis 4.0 to 8.8 and Valkey 8.0 to 9.1)\n",
+           hs_build_version);
 }

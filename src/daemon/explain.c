@@ -87,7 +87,6 @@ void daemon_explain(struct daemon *d)
 {
     char why[DAEMON_WHY_SIZE];
     bool has_all_instances = count_instances(d, why);
-    daemon_count_reactors(d);
     hs_conf_print_explain(&d->conf, d->loaded.explain_nodes, &d->loaded.workload);
     daemon_print_worst_case(d);
     print_provision(d);

@@ -106,6 +106,7 @@ bool daemon_options(struct daemon *d, int argc, char **argv, int *code)
         tell_valid(&d->loaded);
         break;
     case HS_CONF_EXPLAIN:
+        daemon_count_reactors(d);
         daemon_explain(d);
         break;
     }
