@@ -49,6 +49,9 @@ int main(int argc, char **argv)
 
     if (!options_parse(&o, argc, argv, &status))
         return status;
+    /* In join mode, dispatch_run() first asks the target whether it is a fleet member. */
+    if (o.mode != MODE_JOIN || o.compare[0] != NULL || o.echo_port != 0)
+        options_name_ignored(&o, TARGET_UNKNOWN);
     (void)signal(SIGPIPE, SIG_IGN);
     if (o.echo_port != 0)
         return echo_serve((uint16_t)o.echo_port, o.reply_len);

@@ -318,7 +318,7 @@ static int read_arguments(struct options *o, int argc, char **argv)
             return refuse("unknown option '%.*s'. See --help.", (int)strcspn(argv[optind - 1], "="),
                           argv[optind - 1]);
         if (row->kind == VERSION) {
-            puts("hearsay-bench " HS_VERSION);
+            printf("hearsay-bench %s\n", hs_build_version);
             return 0;
         }
         const char *why = NULL, *next = second_value(row, argv[optind]);
@@ -374,7 +374,5 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
     }
     memset(payload, 'x', o->payload_len);
     mode_apply_defaults(o);
-    if (o->mode != MODE_JOIN || o->compare[0] != NULL || o->echo_port != 0)
-        options_name_ignored(o, TARGET_UNKNOWN);
     return true;
 }

@@ -79,11 +79,19 @@ static void text_cpu(FILE *f, const struct options *o, const struct result *r)
     fputs("\n", f);
 }
 
+/* The latency does not explain every miss. */
+static const char *other_cause(const struct options *o, enum limit limit, double p99_us)
+{
+    bool is_in_time = p99_us <= o->within_ms * 1000.0;
+
+    return limit != LIMIT_NONE && is_in_time ? " (over 1 % unsent or unanswered)" : "";
+}
+
 static void text_load(FILE *f, const struct options *o, const struct result *r)
 {
-    fprintf(f, "load           %s: the highest p99 is %s, and --within is %s\n",
-            outcomes[r->fleet.limit], TIME_TEXT(r->fleet.worst_p99_us),
-            TIME_TEXT(o->within_ms * 1000.0));
+    fprintf(f, "load           %s%s: the highest p99 is %s, and --within is %s\n",
+            outcomes[r->fleet.limit], other_cause(o, r->fleet.limit, r->fleet.worst_p99_us),
+            TIME_TEXT(r->fleet.worst_p99_us), TIME_TEXT(o->within_ms * 1000.0));
     if (result_misses_deadline(o, r))
         fputs("               The run has failed. --ramp finds the highest rate that holds.\n", f);
     else if (r->fleet.limit != LIMIT_NONE)
@@ -113,8 +121,9 @@ static void text_ramp(FILE *f, const struct options *o, const struct ramp_result
                                          "limited by the tool, so the target may be faster"};
 
     for (const struct ramp_step *s = ramp->steps; s < ramp->steps + ramp->steps_n; s++)
-        fprintf(f, "step           %u %s/s: p99 %s, target CPU %.0f %% of a core, %s\n", s->rate,
-                units[o->ramp], TIME_TEXT(s->p99_us), s->cpu_cores * 100, outcomes[s->limit]);
+        fprintf(f, "step           %u %s/s: p99 %s, target CPU %.0f %% of a core, %s%s\n", s->rate,
+                units[o->ramp], TIME_TEXT(s->p99_us), s->cpu_cores * 100, outcomes[s->limit],
+                other_cause(o, s->limit, s->p99_us));
     fprintf(f, "highest rate   %u %s/s within %s, %s\n", ramp->highest_rate, units[o->ramp],
             TIME_TEXT(o->within_ms * 1000.0), causes[ramp->limited_by]);
     fprintf(f, "               The following lines describe %s.\n",

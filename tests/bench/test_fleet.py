@@ -45,7 +45,8 @@ class Fleet(BenchCase):
         key = self.key()
         node = self.node(HEARSAYD, *FLEET, *key, is_local=True)
         for _ in range(2):
-            run = self.measure(node.target, "--mode", "join", *key)
+            run = self.measure(node.target, "--mode", "join", *key, "--services", 2, "--answer")
+            self.assertRegex(run["text"], r"join mode ignores (?!.*--services).*--answer")
             self.assertEqual((run["members"], run["changes"]), (31, 29))
             self.assertGreaterEqual(run["connections"], 29)
 
