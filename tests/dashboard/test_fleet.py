@@ -190,6 +190,7 @@ class Fleet(PageTest):
         self.click("#member-rows a", "lb")
         self.shows("document.querySelector('.pill')?.textContent",
                    "up, but 1 service in maintenance")
+        self.page.until("byId('story').textContent.includes('on lb is in maintenance')")
         self.look("tolerated")
 
     def test_an_old_view_and_a_refused_filter_are_told(self):

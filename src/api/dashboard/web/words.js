@@ -59,7 +59,7 @@ const sentences = {
   '-unstable': (e) => ['failures', e.state === 'ok' ? 'good' : 'plain', [who(e), ' is no longer unstable'], [`its state is ${e.state}`]],
   '-left': (e) => ['changes', 'good', [who(e), ' has joined again'], lasted(e)],
   '+service': (e) => ['failures', {passing: 'good', drained: 'plain'}[e.state] || (isUnchecked(e) ? 'plain' : 'bad'),
-    [instanceOf(e), ' on ', who(e), ` is ${e.state}`], e.state === 'failing' ? [e.error] : []],
+    [instanceOf(e), ' on ', who(e), ` is ${e.state === 'drained' && e.error === 'in maintenance' ? e.error : e.state}`], e.state === 'failing' ? [e.error] : []],
   '-service': (e) => ['changes', 'plain', [instanceOf(e), ' on ', who(e), ' was removed'], []],
   '+tags': (e) => ['changes', 'plain', [who(e), ' has new tags'],
     [Object.entries(e).filter(([key]) => key.startsWith('tag.')).map(([key, value]) => `${key.slice(4)}=${value}`).join(', ') || 'none']],
