@@ -18,13 +18,15 @@ enum {
     UPLINK_BYTES = 125000000,            /* per second */
     QUEUED_COPIES = 4,                   /* that the relays of the slowest path send, likewise */
     BRIEF_BYTES = 38,                    /* a frame that announces a position */
-    STANDBY_RATE = 25,      /* such frames per second from a member's standby, at most */
-    LAZY_RATE = 2,          /* and from some other neighbours */
+    STANDBY_RATE = 25,       /* such frames per second from a member's standby, at most */
+    STEADY_STANDBY_RATE = 8, /* the same for a steady stream of short runs */
+    SHORT_RUN_BYTES = 4096,
     FULL_BYTES = 62,        /* a frame with a full announcement, which every link carries */
-    ANNOUNCED_BYTES = 4096, /* after this much of the stream */
+    ANNOUNCED_BYTES = 5120, /* after this much of the stream, on average */
 };
 
 static const double FULL_RATE = 2.5;  /* full announcements per second and link, at most */
+static const double LAZY_RATE = 1.6;  /* brief announcements per second from another neighbour */
 static const double LAZY_LINKS = 1.5; /* of a member, on which the lazy announcements arrive */
 static const double ENTRY_HOPS = 1.4; /* from the publisher into a member's zone */
 static const double DEPTH = 1.45;     /* the deepest member's hops, against the mean */
@@ -82,7 +84,8 @@ static void print_bandwidth(const struct broadcast *b)
     double full =
         FULL_BYTES * at_most(at_most(stream / ANNOUNCED_BYTES, b->rate), FULL_RATE) * links;
     double lazy = BRIEF_BYTES * at_most(b->rate, LAZY_RATE) * LAZY_LINKS;
-    double announcements = full + lazy + BRIEF_BYTES * at_most(b->rate, STANDBY_RATE);
+    double standby_rate = b->payload < SHORT_RUN_BYTES ? STEADY_STANDBY_RATE : STANDBY_RATE;
+    double announcements = full + lazy + BRIEF_BYTES * at_most(b->rate, standby_rate);
     /* Of a member's links, only one carries announcements into other zones. */
     double crossing_part = (b->zones - 1.0) / b->zones;
 
