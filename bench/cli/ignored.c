@@ -78,13 +78,13 @@ static const struct {
 
 static uint32_t bits_of(const struct options *o, enum target_kind target)
 {
-    uint32_t run = 1U << o->mode;
+    uint32_t bits = 1U << o->mode;
 
     if (o->mode == MODE_JOIN && target != TARGET_IN_CLUSTER)
-        run = target == TARGET_IN_FLEET ? FLEET_JOIN : JOIN | FLEET_JOIN;
-    run |= o->mode == MODE_FLEET && (o->rate > 0 || o->idle_streams > 0) ? FLEET_MESSAGES : 0;
-    run |= o->mode == MODE_FLEET && o->services > 0 ? FLEET_QUERIES : 0;
-    return run | (o->compare[0] != NULL ? COMPARISON : OWN_TARGET);
+        bits = target == TARGET_IN_FLEET ? FLEET_JOIN : JOIN | FLEET_JOIN;
+    bits |= o->mode == MODE_FLEET && (o->rate > 0 || o->idle_streams > 0) ? FLEET_MESSAGES : 0;
+    bits |= o->mode == MODE_FLEET && o->services > 0 ? FLEET_QUERIES : 0;
+    return bits | (o->compare[0] != NULL ? COMPARISON : OWN_TARGET);
 }
 
 bool mode_ignores(const struct options *o, enum target_kind target, const char *name)
