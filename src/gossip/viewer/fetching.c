@@ -123,7 +123,7 @@ struct stored *fetching_want(struct hs_viewer *v, uint64_t hash, const struct hs
 
 /* A pause between rounds ends when the member changes, because it may just have returned. */
 void fetching_redirect(struct hs_viewer *v, struct stored *e, const struct hs_node_id *member,
-                          uint64_t base)
+                       uint64_t base)
 {
     struct request *r = e->request;
     if (r == NULL)

@@ -48,7 +48,7 @@ static const struct hs_definition *find_equal(const struct hs_definitions *base,
 }
 
 bool hs_deltas_write(struct hs_field_buffer *out, const struct hs_definitions *base,
-                  const struct hs_definitions *all)
+                     const struct hs_definitions *all)
 {
     struct piece p = {{base->fields.p, base->fields.p}, {all->fields.p, all->fields.p}};
     uint8_t head[HEAD_LEN] = {0};

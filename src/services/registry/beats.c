@@ -56,9 +56,9 @@ bool beats_renew(struct hs_registry *r, struct hs_fields all, const char *regist
             uint16_t first = (uint16_t)hs_fields_number(check, "result=", HS_CHECK_PENDING);
             *b = old != NULL ? *old
                              : (struct hs_beat){.check = hs_hash(id, strlen(id)),
-                                             .target = target,
-                                             .result = first,
-                                             .at = now};
+                                                .target = target,
+                                                .result = first,
+                                                .at = now};
             b->ttl_ms = hs_fields_ms(check, "ttl=", 0);
             if (old == NULL && !r->has_started)
                 resume(r, b, check.p >= registered, now);

@@ -36,7 +36,7 @@ struct hs_registry_change registry_refusal(const char *why, bool is_unknown)
 }
 
 struct hs_registry_change registry_changed(struct hs_registry *r, bool saves_services,
-                                         bool saves_reports)
+                                           bool saves_reports)
 {
     r->changes_n++;
     if (saves_services)
@@ -66,7 +66,8 @@ static bool assign(struct hs_field_buffer *b, const char *p, size_t n)
 }
 
 /* The scratch buffer has configured_n bytes of configured sections, and then the registered. */
-static struct hs_registry_change commit(struct hs_registry *r, uint32_t configured_n, bool is_forced)
+static struct hs_registry_change commit(struct hs_registry *r, uint32_t configured_n,
+                                        bool is_forced)
 {
     const char *why = sections_check(&r->scratch, &r->composition);
     if (why != NULL)
@@ -89,15 +90,15 @@ static void begin(struct hs_registry *r)
 /* ---- the configuration ---- */
 
 struct hs_registry_change hs_registry_configure(struct hs_registry *r,
-                                            const struct hs_field_buffer *sections, uint32_t interval_ms)
+                                                const struct hs_field_buffer *sections,
+                                                uint32_t interval_ms)
 {
     struct hs_registry_change change = {0};
     struct hs_fields f;
     hs_lock_take(r->lock);
     hs_fields_clear(&r->scratch);
     r->scratch.is_full = sections->is_full;
-    for (struct hs_fields rest = hs_fields_of(sections);
-         hs_fields_shift(&rest, "service=", &f);) {
+    for (struct hs_fields rest = hs_fields_of(sections); hs_fields_shift(&rest, "service=", &f);) {
         const char *id = hs_fields_get(f, "id=", "");
         if (id[0] != '\0' && !has_instance(sections, id))
             change.why = "the ServiceID of a check names no instance of the configuration";
@@ -155,7 +156,8 @@ static void put_registration(struct hs_field_buffer *b, const struct registratio
             hs_fields_append(b, check);
 }
 
-static struct hs_registry_change try_registration(struct hs_registry *r, const struct registration *g)
+static struct hs_registry_change try_registration(struct hs_registry *r,
+                                                  const struct registration *g)
 {
     struct hs_fields rest = hs_fields_of(&r->registered), f;
     begin(r);
@@ -190,7 +192,7 @@ static bool evict_another(struct hs_registry *r, struct registration *g)
 }
 
 static struct hs_registry_change enrol(struct hs_registry *r, struct hs_fields fields,
-                                     bool keeps_checks)
+                                       bool keeps_checks)
 {
     struct registration g = {fields, hs_fields_get(fields, "id=", ""), keeps_checks, 0, {""}};
     struct hs_registry_change change = registry_refusal(hs_definitions_check(fields), false);
@@ -322,13 +324,14 @@ static struct hs_registry_change apply(struct hs_registry *r, const struct edit 
     return change;
 }
 
-struct hs_registry_change hs_registry_maintain(struct hs_registry *r, const char *id, const char *reason)
+struct hs_registry_change hs_registry_maintain(struct hs_registry *r, const char *id,
+                                               const char *reason)
 {
     return apply(r, &(struct edit){.id = id, .sets_maintenance = true, .maintenance = reason});
 }
 
 struct hs_registry_change hs_registry_add(struct hs_registry *r, const char *instance_id,
-                                      struct hs_fields check)
+                                          struct hs_fields check)
 {
     return apply(r, &(struct edit){.id = instance_id,
                                    .check_id = hs_fields_get(check, "check=", ""),

@@ -52,8 +52,8 @@ static bool read_report(const char *line, struct hs_now now, struct hs_beat *b)
         return false;
     int64_t age_ms = now.wall.ms - (int64_t)wall_ms;
     *b = (struct hs_beat){.target = target,
-                       .result = age_ms < -AHEAD_MAX_MS ? HS_CHECK_EXPIRED : (uint16_t)result,
-                       .at = now.mono.ms - hs_max(age_ms, 0)};
+                          .result = age_ms < -AHEAD_MAX_MS ? HS_CHECK_EXPIRED : (uint16_t)result,
+                          .at = now.mono.ms - hs_max(age_ms, 0)};
     return true;
 }
 

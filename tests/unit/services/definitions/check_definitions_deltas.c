@@ -1,8 +1,9 @@
-/* check_definitions_deltas.c - a delta restores its definitions, and a damaged delta stays in bounds. */
+/* check_definitions_deltas.c - a delta restores its definitions, and a damaged delta stays in
+ * bounds. */
 /* test: group=compute jobs=quick,asan */
+#include "hearsay/deltas.h"
 #include "hearsay/wire.h"
 #include "hs_test.h"
-#include "hearsay/deltas.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -64,7 +65,7 @@ static bool applies(const uint16_t numbers[3], size_t pieces_n, size_t extra)
     for (size_t i = 0; i < 3 * pieces_n; i++)
         hs_put16((uint8_t *)bytes + HEAD + 2 * i, numbers[i % 3]);
     bool ok = hs_deltas_apply(&restored, (struct hs_fields){base, base + INSTANCE},
-                           (struct hs_fields){bytes, bytes + n});
+                              (struct hs_fields){bytes, bytes + n});
     free(bytes);
     free(base);
     return ok;

@@ -1,4 +1,5 @@
-/* check_definitions_offer.c - the plain lists and summaries with which a member offers its instances. */
+/* check_definitions_offer.c - the plain lists and summaries with which a member offers its
+ * instances. */
 /* test: group=compute jobs=quick,asan */
 #include "hearsay/offer.h"
 #include "written_fields.h"

@@ -89,9 +89,9 @@ START_TEST(the_configuration_displaces_critical_and_then_old_instances_of_a_full
 {
     char text[256] = "";
     for (int i = 0; i < HS_INSTANCES_MAX; i++)
-        ACCEPTS(
-            hs_registry_register(r, fields("service=%s|id=<%d>|port=1|check=c%d|ttl=1000|result=000",
-                                         i == 0 ? "db" : "web", i, i)));
+        ACCEPTS(hs_registry_register(
+            r, fields("service=%s|id=<%d>|port=1|check=c%d|ttl=1000|result=000",
+                      i == 0 ? "db" : "web", i, i)));
     ACCEPTS(hs_registry_report(r, "c9", HS_CHECK_EXPIRED));
     const char *order[] = {"<9>", "<1>", "<2>"};
     for (int i = 0; i < 3; i++) {
@@ -134,8 +134,9 @@ END_TEST
 START_TEST(a_full_member_gives_up_only_critical_instances_of_the_same_service)
 {
     for (int i = 0; i < HS_INSTANCES_MAX; i++)
-        ACCEPTS(hs_registry_register(r, fields("service=%s|id=<%d>|port=1|check=c%d%s",
-                                             i == 0 ? "db" : "web", i, i, i == 1 ? TTL : "|tcp=")));
+        ACCEPTS(
+            hs_registry_register(r, fields("service=%s|id=<%d>|port=1|check=c%d%s",
+                                           i == 0 ? "db" : "web", i, i, i == 1 ? TTL : "|tcp=")));
     hs_registry_note_failure(r, beat("c0")->target, 1);
     hs_registry_note_failure(r, beat("c7")->target, 3);
     hs_registry_note_failure(r, beat("c9")->target, 2);
@@ -147,7 +148,8 @@ START_TEST(a_full_member_gives_up_only_critical_instances_of_the_same_service)
         ACCEPTS(hs_registry_register(r, fields("service=web|id=new%d|port=1", i)));
         ck_assert_ptr_null(strstr(composed("id="), order[i]));
     }
-    ck_assert(hs_definitions_is_full(hs_registry_register(r, fields("service=web|id=x|port=1")).why));
+    ck_assert(
+        hs_definitions_is_full(hs_registry_register(r, fields("service=web|id=x|port=1")).why));
     ck_assert_uint_eq(hs_fields_count(hs_fields_of(&r->registered), "service="), 64);
 }
 END_TEST

@@ -2,8 +2,8 @@
 #ifndef REGISTRY_FIXTURE_H
 #define REGISTRY_FIXTURE_H
 
-#include "registry_int.h"
 #include "hs_test.h"
+#include "registry_int.h"
 
 #include <stdarg.h>
 
