@@ -1,0 +1,46 @@
+#!/usr/bin/env python3
+# test: group=compute jobs=quick
+"""The pages that the index lists for a fleet's operator stay short, and cover the whole job."""
+import pathlib
+import re
+import unittest
+
+import lib
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+DOCS = ROOT / "docs"
+WORDS_MAX = 16000
+# A page cannot leave the path just to make room.
+REQUIRED = ("concepts", "install", "tutorial", "guides/fleets", "guides/discovery",
+            "reference/discovery", "guides/security", "guides/deployment", "guides/large-clusters",
+            "guides/tuning", "guides/benchmarking", "guides/monitoring", "guides/troubleshooting",
+            "guides/upgrading", "reference/limitations", "reference/performance")
+FLAGS_OF_A_LARGE_FLEET = ("availability-zone", "cluster-node-timeout", "cluster-nodes-max",
+                          "fleet-change-rate", "fleet-hold-down", "fleet-reap-after",
+                          "fleet-tolerate-failed", "gossip-interval", "reactors",
+                          "service-hold-time", "tcp-backlog")
+
+
+def pages_on_the_path():
+    table = (DOCS / "README.md").read_text().split("\n## ")[1]
+    return [DOCS / name for name in re.findall(r"^\| \[[^]]+\]\(([^)]+)\)", table, re.M)]
+
+
+class Path(unittest.TestCase):
+    def test_the_path_has_a_page_for_each_task(self):
+        listed = pages_on_the_path()
+        self.assertEqual([name for name in REQUIRED if DOCS / f"{name}.md" not in listed], [])
+
+    def test_the_path_is_short(self):
+        """Words are counted as by `wc -w`, so code and the bars of tables count too."""
+        words = {str(page.relative_to(ROOT)): len(page.read_text().split())
+                 for page in (ROOT / "README.md", *pages_on_the_path())}
+        self.assertLessEqual(sum(words.values()), WORDS_MAX, words)
+
+    def test_each_flag_of_a_large_fleet_has_a_row_in_the_tuning_guide(self):
+        rows = re.findall(r"^\| `([a-z-]+)`", (DOCS / "guides/tuning.md").read_text(), re.M)
+        self.assertEqual([flag for flag in FLAGS_OF_A_LARGE_FLEET if flag not in rows], [])
+
+
+if __name__ == "__main__":
+    lib.main()
