@@ -178,7 +178,7 @@ hosts_with() { # hosts_with TEXT: counts the hosts whose configuration has the t
     grep -lF "$1" "$DIR"/?/etc/hearsay/hearsay.conf | wc -l
 }
 
-# The seeds are last in the inventory, and new. The service passes while the member's own port answers.
+# The seeds are last in the inventory, and new. The service's check probes the member's own port.
 grow_in_batches() {
     local n fleet=(-e "hearsay_deb=$DIR/anew.deb" -e "hearsay_keys=$KEY")
     {
