@@ -47,7 +47,8 @@ class ThisTree(lib.Case):
         self.assertEqual((info["hearsay_version"], info["hearsay_build"]), (RELEASE, build))
         self.assertIn(f"hearsayd {RELEASE} started", node.read_log())
         self.assertEqual(f"Build {build}\n" in node.read_log(), build != RELEASE)
-        self.assertEqual(run(lib.CTL, "--version").split()[1], build)
+        for program in lib.HEARSAYD, lib.CTL, lib.BENCH:
+            self.assertEqual(run(program, "--version").split()[1], build)
 
 
 class Releasing(lib.Case):
