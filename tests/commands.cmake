@@ -59,9 +59,10 @@ compute_test(lint_metrics_page lint quick sh -c
 set(previous ${CMAKE_SOURCE_DIR}/tools/dev previous-one)
 compute_test(previous_build previous rest ${previous} build)
 foreach(name upgrade replies)
-  hs_test(previous_${name} previous AS "group=waiting load=50 jobs=rest"
+  hs_test(previous_${name} previous FILE ${CMAKE_SOURCE_DIR}/tools/dev.d/previous.sh
           COMMAND ${previous} ${name} ENV HS_BUILD=${CMAKE_BINARY_DIR})
 endforeach()
+read_declaration(previous_build ${CMAKE_SOURCE_DIR}/tools/dev.d/previous.sh) # for its skip
 set_tests_properties(previous_build PROPERTIES FIXTURES_SETUP previous COST 3)
 set_tests_properties(previous_upgrade PROPERTIES FIXTURES_REQUIRED previous)
 
