@@ -275,7 +275,7 @@ spec:
           resources:
             requests:
               cpu: 100m
-              memory: 64Mi
+              memory: 96Mi
             limits:
               memory: 320Mi
           securityContext:

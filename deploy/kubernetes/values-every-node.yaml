@@ -13,10 +13,10 @@ port: 7380
 busPort: 17380
 
 nodeTimeoutMs: 3000
-# For 5,000 members with 16 instances each, `hearsayd --explain` predicts about half of this request
-# in use. The limit is above its worst case.
+# The memory to provision and the worst case of `hearsayd --explain`, for 5,000 members with 16
+# instances of three tags each.
 resources:
-  memory: 128Mi
+  memory: 352Mi
   memoryLimit: 1024Mi
 
 fleet:

@@ -3,9 +3,11 @@
 #   helm install seeds deploy/kubernetes/chart -f deploy/kubernetes/values-fleet.yaml
 replicas: 3
 nodeTimeoutMs: 3000
+# The memory to provision and the worst case of `hearsayd --explain`, for 5,000 members with 16
+# instances of three tags each.
 resources:
-  memory: 128Mi
-  memoryLimit: 768Mi # above the worst case that `hearsayd --explain` prints for 5,000 members
+  memory: 352Mi
+  memoryLimit: 1024Mi
 
 fleet:
   name: prod

@@ -296,6 +296,7 @@ struct daemon_listings {
     double reply_bytes, copy_bytes; /* the longest listing, and a renderer's copy of the snapshot */
 };
 struct daemon_listings daemon_listings(const struct daemon *d);
-void daemon_print_worst_case(const struct daemon *d);
+/* Returns the worst case in MiB, or infinity. */
+double daemon_print_worst_case(const struct daemon *d);
 
 #endif

@@ -32,7 +32,7 @@ static bool count_instances(struct daemon *d, char why[DAEMON_WHY_SIZE])
 }
 
 /* Covers a flood of changes, a full repair buffer, and one longest listing on each port. */
-static uint64_t provision_mib(const struct daemon *d)
+static uint64_t provision_mib(const struct daemon *d, double worst_mib)
 {
     const struct hs_conf *c = &d->conf;
     uint32_t nodes = d->loaded.explain_nodes;
@@ -41,7 +41,8 @@ static uint64_t provision_mib(const struct daemon *d)
     double bytes = BURST_FACTOR * hs_conf_expected_bytes(c, nodes, &d->loaded.workload) +
                    sessions * SESSION_BYTES + l.ports_n * (l.reply_bytes + l.copy_bytes);
     uint64_t mib = (uint64_t)(bytes / (1 << 20)) + HS_REPAIR_MIB + HS_LENT_BLOCKS_MAX;
-    return (mib / STEP_MIB + 1) * STEP_MIB;
+    mib = (mib / STEP_MIB + 1) * STEP_MIB;
+    return (double)mib < worst_mib ? mib : (uint64_t)worst_mib;
 }
 
 /* The lowest cluster-nodes-max with which a failed member stays listed. */
@@ -53,10 +54,10 @@ static uint32_t places_needed(const struct daemon *d)
     return places;
 }
 
-static void print_provision(const struct daemon *d)
+static void print_provision(const struct daemon *d, double worst_mib)
 {
     printf("\nProvision this for each node:\n\n");
-    printf("  memory to provision          %" PRIu64 " MiB\n", provision_mib(d));
+    printf("  memory to provision          %" PRIu64 " MiB\n", provision_mib(d, worst_mib));
     printf("  open files (ulimit -n)       %" PRIu64 "\n",
            daemon_fds_needed(d, d->loaded.explain_nodes));
     printf("  cluster-nodes-max            at least %u; the configuration has %u\n",
@@ -88,8 +89,7 @@ void daemon_explain(struct daemon *d)
     char why[DAEMON_WHY_SIZE];
     bool has_all_instances = count_instances(d, why);
     hs_conf_print_explain(&d->conf, d->loaded.explain_nodes, &d->loaded.workload);
-    daemon_print_worst_case(d);
-    print_provision(d);
+    print_provision(d, daemon_print_worst_case(d));
     if (!has_all_instances)
         printf("\nWarning: This estimate omits the instances of consul-service-dir: %s.\n", why);
     hs_conf_print_explain_warnings(&d->conf, &d->loaded.workload);

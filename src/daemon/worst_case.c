@@ -4,6 +4,7 @@
 #include "hearsay/renderer.h"
 #include "hearsay/viewer.h"
 
+#include <math.h>
 #include <stdio.h>
 
 enum {
@@ -77,7 +78,7 @@ static double print_instances(const struct daemon *d)
     return sum;
 }
 
-void daemon_print_worst_case(const struct daemon *d)
+double daemon_print_worst_case(const struct daemon *d)
 {
     const struct hs_conf *c = &d->conf;
     const double mib = 1 << 20, nodes = d->loaded.explain_nodes, clients = c->maxclients;
@@ -104,9 +105,9 @@ void daemon_print_worst_case(const struct daemon *d)
         sum += print_part("Consul API", CONSUL_MIB);
     if (c->maxmemory_clients == 0) {
         printf("  %-28s unlimited, because maxmemory-clients is 0\n", "worst case");
-        return;
+        return INFINITY;
     }
     /* An estimate of what the allocator keeps of buffers that have grown or were freed. */
     sum += print_part("maxmemory-clients, and slack", (double)c->maxmemory_clients / mib * 5 / 3);
-    print_part("worst case", sum);
+    return print_part("worst case", sum);
 }

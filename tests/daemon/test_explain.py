@@ -127,6 +127,9 @@ class Explain(lib.Case):
             text = explain(*options)
             self.assertGreater(number("memory to provision", text), 2 * number("memory", text))
             self.assertLess(number("memory to provision", text), number("worst case", text))
+        text = explain("--nodes", "5000", "--fleet", "test", "--services", "64", "--instance-tags",
+                       "16", "--metrics-port", "9379")
+        self.assertLessEqual(number("memory to provision", text), number("worst case", text))
 
     def test_the_open_files_are_the_lowest_limit_that_lowers_no_setting(self):
         options = ("--fleet", "test", "--dns-port", str(lib.free_port()), "--maxclients", "100",

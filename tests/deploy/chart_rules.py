@@ -51,6 +51,8 @@ def check_memory(name, load):
     limit = int(pod["containers"][0]["resources"]["limits"]["memory"].removesuffix("Mi"))
     print(f"{name}: the worst case is {worst} MiB, and the limit is {limit} MiB")
     assert worst <= limit, name
+    requested = int(pod["containers"][0]["resources"]["requests"]["memory"].removesuffix("Mi"))
+    assert requested >= int(re.search(r"memory to provision +(\d+) MiB", explained)[1]), name
 
 
 def check_seeds(name):
@@ -63,8 +65,8 @@ for values, expected in (("defaults", {"release"}), ("observing", {"release"}),
                          ("keyless", {"release", "labelled"}), ("fleet", set(PEERS))):
     assert admitted(values) == expected, f"{values}: the bus port admits {admitted(values)}"
 check_memory("defaults", "--nodes 1000")
-check_memory("fleet", "--nodes 5000")
-check_memory("nodes", "--nodes 5000 --services 16")
+check_memory("fleet", "--nodes 5000 --services 16 --instance-tags 3")
+check_memory("nodes", "--nodes 5000 --services 16 --instance-tags 3")
 check_seeds("nodes")
 check_ports("defaults", set())
 check_ports("fleet", {(8500, "TCP"), (8600, "TCP"), (8600, "UDP")})

@@ -109,7 +109,7 @@ anonymousAdmin: auto
 # There is no CPU limit: a throttled node sends its heartbeats late, and its peers then suspect it.
 resources:
   cpu: 100m
-  memory: 64Mi
+  memory: 96Mi
   memoryLimit: 320Mi
 
 # The volume holds only state files, a few hundred bytes for each node.
