@@ -8,7 +8,6 @@
 enum score_change {
     SCORE_ANSWERED_BY_ALL = -3, /* the only trusted member stands in for three links */
     SCORE_ANSWERED = -1,
-    SCORE_REFUTED = 1,
     SCORE_MISSED = 2,
     SCORE_FAILED = 8
 };
@@ -52,7 +51,7 @@ static inline bool fleet_is_doubted(const struct hs_core *c, uint16_t ix)
     return c->fleet.members[ix].is_suspected && c->mesh.entries[ix].status == HS_MESH_ALIVE;
 }
 
-/* Whether a dial has recently failed, so that the member is no successor of this node (rule 15). */
+/* Whether a dial has recently failed, so that the member is no successor of this node (rule 4). */
 static inline bool fleet_is_shunned(const struct hs_core *c, uint16_t ix)
 {
     return c->now.mono.ms < past_of(c, ix)->shunned_until;
@@ -101,6 +100,18 @@ static inline bool fleet_is_due(struct hs_core *c, int64_t at)
 static inline int64_t fleet_jitter(struct hs_core *c, int64_t ms)
 {
     return ms / 2 + hs_prng_below(&c->prng, (uint32_t)ms);
+}
+
+/* From then on, the suspect has been silent for long enough to be reported. */
+static inline int64_t fleet_silent_at(const struct hs_core *c, uint16_t ix)
+{
+    return past_of(c, ix)->suspect_at + c->conf.node_timeout_ms - core_mesh_beat_ms(c) / 2;
+}
+
+/* A verdict that arrives before this time is sudden (rule 6). */
+static inline int64_t fleet_sudden_until(const struct hs_core *c, uint16_t ix)
+{
+    return past_of(c, ix)->suspect_at + 3 * core_mesh_beat_ms(c) / 2;
 }
 
 static inline bool fleet_awaits_release(const struct hs_core *c)
@@ -155,6 +166,12 @@ uint32_t fleet_quorum(const struct hs_core *c, uint16_t suspect);
 void fleet_take_census(struct hs_core *c);
 int64_t fleet_reports_at(const struct hs_core *c, uint16_t ix);
 
+/* delay.c */
+void core_fleet_lagged(struct hs_core *c, int64_t ms);
+void fleet_measure_dial(struct hs_core *c, int64_t started_at, int64_t accepted_at);
+int64_t fleet_lag_margin_ms(const struct hs_core *c);
+void fleet_delay_beat(struct hs_core *c);
+
 /* fleet.c */
 void core_fleet_leave(struct hs_core *c, bool is_stopping);
 void core_fleet_step_end(struct hs_core *c);
@@ -180,11 +197,11 @@ void fleet_review_list(struct hs_core *c);
 
 /* member_states.c */
 void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event);
-int64_t fleet_verdict_at(const struct hs_core *c, uint16_t ix);
 void core_fleet_entry_changed(struct hs_core *c, uint16_t ix);
 void fleet_doubt(struct hs_core *c, uint16_t ix);
 void fleet_share_doubts(struct hs_core *c);
-void fleet_drop_doubts(struct hs_core *c, uint16_t replier);
+void fleet_end_doubt(struct hs_core *c, uint16_t ix);
+void fleet_drop_doubts(struct hs_core *c);
 void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life,
                        const struct hs_item *status);
 void core_fleet_show_member(const struct hs_core *c, uint16_t ix, struct hs_topo_node *n);
@@ -217,20 +234,10 @@ void fleet_healing_beat(struct hs_core *c);
 bool core_fleet_has_rush(const struct hs_core *c);
 void fleet_growth_beat(struct hs_core *c);
 
-/* overload.c */
-void fleet_overload_beat(struct hs_core *c);
-void fleet_overload_securing(struct hs_core *c, uint16_t ix);
-void fleet_overload_connected(struct hs_core *c, uint16_t ix);
-int64_t core_fleet_join_delay_ms(const struct hs_core *c);
-void fleet_overload_refuted(struct hs_core *c, uint16_t ix);
-int64_t fleet_overload_patience_ms(const struct hs_core *c);
-
 /* own_health.c */
 void fleet_troubled(struct hs_core *c);
 void fleet_health_beat(struct hs_core *c);
 void fleet_score(struct hs_core *c, enum score_change change);
-void core_fleet_lagged(struct hs_core *c, int64_t ms);
-int64_t fleet_lag_margin_ms(const struct hs_core *c);
 int64_t core_fleet_margin_ms(const struct hs_core *c);
 void core_fleet_accused(struct hs_core *c, const struct hs_item *status);
 int64_t fleet_record_at(const struct hs_core *c);
