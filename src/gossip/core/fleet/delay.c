@@ -9,6 +9,7 @@ enum {
     LAG_FREE_MS = 50,   /* ordinary scheduling delays */
     LAG_FACTOR = 12,    /* a dial, its handshake and the first reply wait this often for the CPU */
     LAG_DECAY_PART = 6, /* per beat */
+    LAG_STEP_PART = 8,  /* of the node timeout, per wait; one pause proves no lasting shortage */
     RUSH_MARGIN_BEATS = 5, /* a lost host must still leave the answers within 15 s */
     ROUND_TRIPS = 3,       /* until the first reply to a dial: TCP, TLS and the PING */
 };
@@ -28,8 +29,10 @@ static bool is_overloaded(const struct hs_core *c)
 void core_fleet_lagged(struct hs_core *c, int64_t ms)
 {
     bool was_overloaded = is_overloaded(c);
+    int64_t timeout_ms = c->conf.node_timeout_ms;
+    int64_t max_ms = sooner(c->fleet.lag_ms + timeout_ms / LAG_STEP_PART, timeout_ms / 2);
 
-    c->fleet.lag_ms = later(c->fleet.lag_ms, sooner(ms - LAG_FREE_MS, c->conf.node_timeout_ms / 2));
+    c->fleet.lag_ms = later(c->fleet.lag_ms, sooner(ms - LAG_FREE_MS, max_ms));
     c->counters[COUNT_fleet_overloads] += is_overloaded(c) && !was_overloaded;
 }
 

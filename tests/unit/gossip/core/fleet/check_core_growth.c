@@ -153,7 +153,8 @@ END_TEST
 START_TEST(during_a_rush_the_delay_fades_only_to_a_margin_of_five_beats)
 {
     rush();
-    core_fleet_lagged(s.core, 50 + 480);
+    for (int k = 0; k < 2; k++)
+        core_fleet_lagged(s.core, 50 + 480);
     run_past_beat((int64_t)3 * BEAT_MS);
     ck_assert_int_eq(s.core->fleet.lag_ms, 400);
     RUN_UNTIL(!core_fleet_has_rush(s.core));
@@ -190,15 +191,24 @@ END_TEST
 
 static const struct {
     int64_t late_ms, margin_ms;
-} delays[] = {{50, 0}, {650, 7200}, {2000, 18000}};
+} delays[] = {{50, 0}, {410, 4320}, {2000, 4500}};
 
-START_TEST(a_delay_of_50_ms_to_half_a_timeout_counts_twelve_times_and_fades_by_a_sixth_per_beat)
+START_TEST(a_wait_beyond_50_ms_counts_twelve_times_and_fades_by_a_sixth_per_beat)
 {
     stall_past_tick(delays[_i].late_ms);
     mesh_frame(peers[1].in, 0);
     ck_assert_int_eq(core_fleet_margin_ms(s.core), delays[_i].margin_ms);
     run_past_beat(0);
-    ck_assert_int_eq(core_fleet_margin_ms(s.core), delays[_i].margin_ms / 6 * 5);
+    ck_assert_int_eq(core_fleet_margin_ms(s.core), delays[_i].margin_ms / 12 * 5 / 6 * 12);
+}
+END_TEST
+
+START_TEST(each_wait_adds_an_eighth_of_a_timeout_to_the_delay_up_to_half_a_timeout)
+{
+    for (int64_t k = 1; k <= 5; k++) {
+        core_fleet_lagged(s.core, TIMEOUT_MS);
+        ck_assert_int_eq(s.core->fleet.lag_ms, sooner(k, 4) * TIMEOUT_MS / 8);
+    }
 }
 END_TEST
 
@@ -220,9 +230,9 @@ int main(void)
                         ROWS(handshakes));
     tcase_add_test(t, during_a_rush_the_delay_fades_only_to_a_margin_of_five_beats);
     tcase_add_test(t, a_member_is_unhealthy_from_a_score_of_5_until_the_score_is_1);
-    tcase_add_loop_test(
-        t, a_delay_of_50_ms_to_half_a_timeout_counts_twelve_times_and_fades_by_a_sixth_per_beat, 0,
-        ROWS(delays));
+    tcase_add_loop_test(t, a_wait_beyond_50_ms_counts_twelve_times_and_fades_by_a_sixth_per_beat, 0,
+                        ROWS(delays));
+    tcase_add_test(t, each_wait_adds_an_eighth_of_a_timeout_to_the_delay_up_to_half_a_timeout);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }
