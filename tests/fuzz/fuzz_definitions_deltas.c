@@ -1,4 +1,5 @@
 /* Any bytes are refused as a delta, or give definitions that their own delta restores. */
+#include "hearsay/base.h"
 #include "hearsay/deltas.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);

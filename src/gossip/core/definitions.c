@@ -1,6 +1,6 @@
 /* definitions.c - carries requests for definitions, and their replies, between members.
  *
- * The core neither stores nor reads definitions: the caller does (viewer/definitions.c). The core
+ * The core neither stores nor reads definitions: the caller does (viewer/fetching.c). The core
  * chooses whom to ask. The first choice is the member that delivered the record, so the requests of
  * all members form a tree. The second choice is a member that delivered another copy, because that
  * member does not wait for this node. Version 1.4 ignores a request, so later attempts go to any

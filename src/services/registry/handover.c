@@ -1,5 +1,4 @@
-/* handover.c - gives the worker the registry's state, and tells callers how far a change has come.
- */
+/* handover.c - gives the worker the registry's state, and reports the progress of changes. */
 #include "registry_int.h"
 
 /* Each instance announces the reason of a drain, if all of them have room for it. Overwrites the

@@ -49,8 +49,8 @@ struct hs_registry {
     struct registry_file files[FILE_KINDS];
     int64_t times_at;  /* mono ms from which new times alone cause a save */
     bool has_format_2; /* the file of registrations */
-    /* Protects the other fields. Callers of the registry_ functions hold it, except for restoring.
-     */
+    /* Protects the fields below. Callers of the registry_ functions hold the lock, except for
+     * registry_restore(). */
     struct hs_lock *lock;
     uint64_t changes_n, last_to_save[FILE_KINDS]; /* the last change that each file needs */
     uint32_t interval_ms;

@@ -33,8 +33,8 @@ static struct hs_topo *fleet_of(const char *text)
 {
     static const char *const zones[] = {"a", "b", "c"};
     struct hs_topo *t = hs_topo_create(MEMBERS_MAX, 0, 0);
-    hs_catalog_attach(t);
     ck_assert_ptr_nonnull(t);
+    hs_catalog_attach(t);
     for (const char *const *zone = zones; *text != '\0'; text++) {
         int kind = tolower(*text);
         if (kind == ' ') {
@@ -218,10 +218,10 @@ END_TEST
 START_TEST(a_zones_share_counts_any_number_of_zones)
 {
     static char zones[300][8];
-    uint32_t zones_n = 300 - (uint32_t)_i;
+    uint32_t zones_n = _i == 0 ? 300 : 299;
     struct hs_topo *t = hs_topo_create(600, 0, 0);
-    hs_catalog_attach(t);
     ck_assert_ptr_nonnull(t);
+    hs_catalog_attach(t);
     for (uint32_t i = 0; i < zones_n; i++)
         snprintf(zones[i], sizeof(zones[i]), "z%u", i % 1000);
     for (uint32_t i = 0; i < 600; i++) {

@@ -24,8 +24,8 @@ static inline struct hs_topo_node member(uint32_t number, const char *services)
 static inline struct hs_topo *successor(const struct hs_topo *t)
 {
     struct hs_topo *next = hs_topo_create(NODES, 0, 0);
-    hs_catalog_attach(next);
     ck_assert_ptr_nonnull(next);
+    hs_catalog_attach(next);
     if (t != NULL)
         hs_topo_follow(next, t);
     next->base_serial = t != NULL ? t->serial : 0;

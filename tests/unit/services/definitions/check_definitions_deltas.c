@@ -101,7 +101,7 @@ END_TEST
 
 int main(void)
 {
-    Suite *suite = suite_create("viewer_deltas");
+    Suite *suite = suite_create("definitions_deltas");
     TCase *t = tcase_create("all");
     tcase_add_loop_test(t, a_delta_has_only_the_new_instances_and_restores_all, 0,
                         sizeof(changes) / sizeof(changes[0]));

@@ -113,7 +113,7 @@ END_TEST
 
 int main(void)
 {
-    Suite *s = suite_create("beats");
+    Suite *s = suite_create("registry_beats");
     TCase *t = tcase_create("all");
     tcase_add_checked_fixture(t, set_up, tear_down);
     tcase_add_loop_test(t, a_beat_lasts_as_long_as_its_target, 0,
