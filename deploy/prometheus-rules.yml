@@ -10,8 +10,8 @@ groups:
   - name: hearsay
     rules:
       - alert: HearsayNodeGone
-        # A fleet may lack as many targets as fleet-tolerate-failed allows.
-        expr: up == 0 and on (job, instance) max_over_time(hearsay_build_info[1d]) unless on (job, namespace, service) count by (job, namespace, service) (up == 0 and on (job, instance) max_over_time(hearsay_build_info[1d])) <= max by (job, namespace, service) (hearsay_fleet_tolerate_failed)
+        # A fleet may lack as many targets as fleet-tolerate-failed allows, while it tolerates all its losses.
+        expr: up == 0 and on (job, instance) max_over_time(hearsay_build_info[1d]) unless on (job, namespace, service) count by (job, namespace, service) (up == 0 and on (job, instance) max_over_time(hearsay_build_info[1d])) <= max by (job, namespace, service) (hearsay_fleet_tolerate_failed unless on (job, namespace, service) hearsay_problems{code="node-down"} > 0)
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -371,8 +371,9 @@ groups:
           runbook: "The dashboard and hearsayctl events name the unstable members. Check the load and the network of their hosts."
           docs: "docs/reference/members.md#unstable-members"
       - alert: HearsayManyMembersLost
+        # The smallest of three zones has less than a third of the members.
         # All scraped members must agree, except a member that knows only itself.
-        expr: min by (job, namespace, service) (sum without (state) (hearsay_fleet_members{state=~"failed|suspected"}) / (sum without (state) (hearsay_fleet_members{state!="left"}) > 1)) > 1 / 3
+        expr: min by (job, namespace, service) (sum without (state) (hearsay_fleet_members{state=~"failed|suspected"}) / (sum without (state) (hearsay_fleet_members{state!="left"}) > 1)) > 1 / 4
         for: 1m
         labels: {severity: critical}
         annotations:

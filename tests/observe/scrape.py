@@ -49,7 +49,9 @@ CALM_FLEET = {**members(ok=30, suspected=0, unstable=0, failed=0, left=40), **ch
 # The series of all three scraped members, those of only the first, and the alerts.
 FLEET_FAULTS = {
     "churn": ({}, {**members(ok=28), "redis_cluster_known_nodes{}": 68}, {}),
-    "a third failed": ({**members(ok=20, failed=10), **down("fail")}, {}, {"MembersFailed": 1}),
+    "a quarter failed": ({**members(ok=21, failed=7), **down("fail")}, {}, {"MembersFailed": 1}),
+    "the smallest of three zones failed": ({**members(ok=3400, failed=1600), **down("fail")}, {},
+                                           {"MembersFailed": 1, "ManyMembersLost": 1}),
     "more failed": (members(ok=19, failed=11), {}, {"MembersFailed": 1, "ManyMembersLost": 1}),
     "more failed, and one is alone": (members(ok=19, failed=11), members(ok=1, failed=0),
                                       {"ManyMembersLost": 1, "MembersFailed": 1, "FleetSplit": 1}),
@@ -133,6 +135,16 @@ class Prometheus(lib.Case):
             with self.subTest(allowed=allowed, gone=gone_n):
                 self.assert_alerts([{"series": k, "values": v} for k, v in values.items()],
                                    {"30m": {"NodeGone": alerts} if alerts else {}})
+
+    def test_a_lost_target_raises_an_alert_once_its_fleet_has_too_many_losses(self):
+        values = {'up{job="j",instance="gone"}': "1x5 0x30",
+                  'hearsay_build_info{job="j",instance="gone"}': "1x5 stale",
+                  'hearsay_fleet_members{job="j",instance="a",state="ok"}': "5000x40",
+                  'hearsay_fleet_tolerate_failed{job="j",instance="a"}': "50x40",
+                  'hearsay_problems{job="j",instance="a",code="node-down"}': "0x20 51x20",
+                  'hearsay_problems{job="other",instance="b",code="node-down"}': "1x40"}
+        self.assert_alerts([{"series": k, "values": v} for k, v in values.items()],
+                           {"15m": {}, "23m": {"NodeGone": 1}})
 
     def test_a_tolerated_unstable_member_raises_no_alert_after_its_return(self):
         self.assert_alerts([
