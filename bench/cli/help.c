@@ -94,7 +94,8 @@ static const char fleet[] =
     "  --churn N            In fleet mode, changes per second: joins, leaves, crashes, lost\n"
     "                       hosts, check results and tags (default 10, or 0 with --rate).\n"
     "  --queries N          In fleet mode, DNS queries per second, if the target has dns-port\n"
-    "                       (default 100). With 0, the delay of changes is not measured.\n"
+    "                       (default 100; --ramp churn sends at least ten per --within).\n"
+    "                       With 0, the delay of changes is not measured.\n"
     "  --heartbeats N       In fleet mode, timed heartbeats per second, 1 to 1000 (default 10,\n"
     "                       or 200 with --kill).\n"
     "  --idle-streams N     In fleet mode, further members that have published once, 0 to 16000\n"
@@ -141,7 +142,8 @@ static const char notes[] =
     "\n"
     "Exit status: 0 all replies were correct, 1 some were wrong, 2 the benchmark could not run.\n"
     "Fleet mode also exits with 1 if more than 1 % of its queries stay unanswered, if a\n"
-    "change does not show within --loss-timeout, or if the load misses a given --within.\n";
+    "change does not show within --loss-timeout, if no step of --ramp holds, or if a run\n"
+    "without --ramp misses a given --within.\n";
 
 void help_print(void)
 {

@@ -26,6 +26,13 @@ static void set_default_rate(double *option, double value)
         *option = value;
 }
 
+static double default_queries(const struct options *o)
+{
+    if (o->ramp == RAMP_CHURN)
+        return (double)hs_max(100, (LOOKS_MIN * 1000 - 1) / o->within_ms + 1);
+    return o->ramp == RAMP_QUERIES ? 1000 : 100;
+}
+
 /* Members that publish make no changes by default, so that the CPU time has one cause. */
 static void apply_load_defaults(struct options *o)
 {
@@ -36,7 +43,7 @@ static void apply_load_defaults(struct options *o)
     set_default(&o->publishers, is_fleet ? 1 : 4);
     set_default_rate(&o->rate, !is_fleet || o->ramp == RAMP_RATE ? 1000 : 0);
     set_default_rate(&o->churn, o->ramp == RAMP_CHURN ? RAMP_CHURN_FIRST : o->rate > 0 ? 0 : 10);
-    set_default_rate(&o->queries, o->ramp == RAMP_QUERIES ? 1000 : 100);
+    set_default_rate(&o->queries, default_queries(o));
     if (o->ramp != RAMP_NONE) {
         set_default(&o->warmup_ms, STEP_WARMUP_MS);
         set_default(&o->duration_ms, STEP_MS);

@@ -17,6 +17,7 @@ enum {
     OPTIONS_MAX = 64,
     CHURN_MAX = 100000,
     QUERIES_MAX = 1000000,
+    LOOKS_MIN = 10, /* queries per --within; with fewer, a change mostly waits for a query */
     RATE_MAX = 100000000,
     OVERLAY_RINGS = 3, /* a hearsayd node has a predecessor and a successor on each ring */
     HOST_MAX = 256,    /* the longest DNS name, with its NUL */

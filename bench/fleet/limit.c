@@ -3,13 +3,9 @@
 
 #include <math.h>
 
-enum { LOOKS_MIN = 10 }; /* queries per --within; with fewer, a change mostly waits for a query */
-
 /* A ramp is judged by the load that it raises, and any other run by all its loads. */
 static double load_p99_us(const struct options *o, const struct result *r)
 {
-    bool times_changes = o->queries * o->within_ms / 1000 >= LOOKS_MIN;
-
     switch (o->ramp) {
     case RAMP_CHURN:
         return r->p99_us;
@@ -18,7 +14,8 @@ static double load_p99_us(const struct options *o, const struct result *r)
     case RAMP_RATE:
         return r->relay.p99_us;
     default:
-        return fmax(times_changes ? r->p99_us : 0, fmax(r->fleet.reply_p99_us, r->relay.p99_us));
+        return fmax(result_times_changes(o) ? r->p99_us : 0,
+                    fmax(r->fleet.reply_p99_us, r->relay.p99_us));
     }
 }
 
@@ -30,12 +27,15 @@ void limit_judge(const struct options *o, struct result *r)
     bool is_saturated = r->busiest > NEAR_LIMIT && r->own_cpu_s > r->target_cpu_s;
     bool has_dropped_replies =
         result_lacks_answers(r) && 2 * f->dropped_n > r->counts[N_UNANSWERED];
+    bool has_served_all = 100 * r->counts[N_UNSENT] <= sent_n && !result_lacks_answers(r);
+    bool may_await_queries = o->ramp == RAMP_CHURN && !result_times_changes(o) && has_served_all &&
+                             fmax(f->heartbeat_p99_us, f->reply_p99_us) <= within_us;
 
     f->worst_p99_us = fmax(load_p99_us(o, r), fmax(f->heartbeat_p99_us, f->lag_p99_us));
-    if (f->worst_p99_us <= within_us && 100 * r->counts[N_UNSENT] <= sent_n &&
-        !result_lacks_answers(r))
+    if (f->worst_p99_us <= within_us && has_served_all)
         f->limit = LIMIT_NONE;
-    else if (is_saturated || has_dropped_replies || f->lag_p99_us > within_us / 2)
+    else if (is_saturated || has_dropped_replies || may_await_queries ||
+             f->lag_p99_us > within_us / 2)
         f->limit = LIMIT_TOOL;
     else
         f->limit = LIMIT_TARGET;

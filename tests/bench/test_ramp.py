@@ -35,6 +35,8 @@ class Ramp(BenchCase):
 
     def stalled_ramp(self, is_tool_stalled, *options):
         run = self.stalled(is_tool_stalled, "--within", "200ms", *options)
+        self.assertEqual(run["status"], 1, run["text"])
+        self.assertIn("no step has held", run["text"])
         return run["highest_rate"], run["limited_by"], run["wrong_answers"]
 
     def test_a_slow_target_is_the_limit(self):
@@ -43,6 +45,23 @@ class Ramp(BenchCase):
 
     def test_a_slow_tool_is_the_limit(self):
         self.assertEqual(self.stalled_ramp(True, "--ramp", "rate", "--rate", 20), (0, "tool", 0))
+
+    def test_the_wait_for_a_rare_query_is_the_tools_limit(self):
+        _, bench, path = self.begin("--ramp", "churn", "--queries", 1, "--within", "500ms",
+                                    "--warmup", 0, "--duration", "1500ms")
+        text = bench.communicate(timeout=90)[0]
+        run = json.loads(path.read_text())
+        self.assertEqual((run["highest_rate"], run["limited_by"], bench.returncode), (0, "tool", 1),
+                         text)
+        self.assertIn("Raise --queries", text)
+
+    def test_a_ramp_of_changes_has_enough_queries_for_a_short_deadline(self):
+        _, bench, path = self.begin("--ramp", "churn", "--churn", 1000, "--within", "1ms",
+                                    "--warmup", 0, "--duration", "200ms")
+        text = bench.communicate(timeout=90)[0]
+        self.assertNotIn("Raise --queries", text)
+        run = json.loads(path.read_text())
+        self.assertGreater(run["queries"] + run["unsent"], 1500, text)
 
     def test_an_overloaded_run_warns_and_fails_if_it_has_a_deadline(self):
         for options, status, words in (((), 0, "Warning: this load is too high"),
