@@ -216,6 +216,7 @@ struct hs_conf_workload {
     bool has_services, has_tags, has_queries; /* on the command line */
     bool is_configured;              /* `services` counts the instances of the configuration */
     bool has_definitions;            /* the configured instances need more than a plain list */
+    double extra_bytes;              /* per configured instance, beyond the usual size */
     double rate, payload, zones;     /* of a broadcast; messages per second, or 0 for none */
     bool has_broadcast, has_payload; /* on the command line: any of these three, and `payload` */
 };
@@ -441,7 +442,8 @@ void hs_conf_print_reference(void);
 
 /* ---- --explain ---- */
 
-/* Takes the numbers of instances and tags from `instances`, unless the command line has them. */
+/* Takes the size of an instance from `instances`. Also takes the numbers of instances and tags,
+ * unless the command line has them. */
 void hs_conf_count_instances(struct hs_conf_workload *w, struct hs_fields instances);
 /* The expected resident memory of a node, and the part that holds definitions, in bytes. */
 double hs_conf_expected_bytes(const struct hs_conf *c, uint32_t nodes,
@@ -450,6 +452,7 @@ double hs_conf_definitions_bytes(uint32_t nodes, const struct hs_conf_workload *
 /* The estimate; and its warnings about ignored options and excessive loads. To standard output. */
 void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes,
                            const struct hs_conf_workload *w);
-void hs_conf_print_explain_warnings(const struct hs_conf *c, const struct hs_conf_workload *w);
+void hs_conf_print_explain_warnings(const struct hs_conf *c, uint32_t nodes,
+                                    const struct hs_conf_workload *w);
 
 #endif

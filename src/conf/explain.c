@@ -156,7 +156,8 @@ void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes,
         conf_explain_broadcast(c, nodes, w);
 }
 
-void hs_conf_print_explain_warnings(const struct hs_conf *c, const struct hs_conf_workload *w)
+void hs_conf_print_explain_warnings(const struct hs_conf *c, uint32_t nodes,
+                                    const struct hs_conf_workload *w)
 {
     bool is_fleet = hs_conf_is_fleet(c);
 
@@ -169,4 +170,5 @@ void hs_conf_print_explain_warnings(const struct hs_conf *c, const struct hs_con
     else if (w->has_queries && c->dns_port == 0)
         printf("\nThis estimate ignores --queries, because no --dns-port is set.\n");
     conf_warn_of_load(c, w);
+    conf_warn_of_bandwidth(c, nodes, w);
 }

@@ -33,6 +33,8 @@ double conf_fleet_bytes(const struct hs_conf *c, uint32_t nodes, const struct hs
 /* explain_broadcast.c */
 void conf_explain_broadcast(const struct hs_conf *c, uint32_t nodes,
                             const struct hs_conf_workload *w);
+void conf_warn_of_bandwidth(const struct hs_conf *c, uint32_t nodes,
+                            const struct hs_conf_workload *w);
 
 /* explain_cpu.c. The cores that a fleet member uses without a broadcast, and the cores that the
  * broadcast adds on the busiest relay. */

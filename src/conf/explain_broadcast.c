@@ -1,7 +1,8 @@
 /* explain_broadcast.c - predicts the hops, the time and the bandwidth of a broadcast.
  *
- * A tree follows the shortest paths of a random graph, and enters each zone once. The factors are
- * fitted to hearsay-sim with 12 to 1,000 members in up to five zones.
+ * The tree of a steady stream enters each zone once, and follows the shortest paths of a random
+ * graph within the zone. The factors are fitted to hearsay-sim with 12 to 1,000 members in up to
+ * five zones.
  */
 #include "explain.h"
 
@@ -100,15 +101,28 @@ static void print_bandwidth(const struct broadcast *b)
                (b->zones - 1) * stream +
                    b->nodes * crossing_part * (full / links + lazy / LAZY_LINKS));
     }
-    if (links * stream > UPLINK_BYTES)
+}
+
+static struct broadcast broadcast_of(const struct hs_conf *c, uint32_t nodes,
+                                     const struct hs_conf_workload *w)
+{
+    return (struct broadcast){nodes, (uint32_t)at_most(w->zones, nodes), (uint32_t)w->payload,
+                              w->rate, hs_conf_is_fleet(c)};
+}
+
+void conf_warn_of_bandwidth(const struct hs_conf *c, uint32_t nodes,
+                            const struct hs_conf_workload *w)
+{
+    struct broadcast b = broadcast_of(c, nodes, w);
+
+    if (links_of(&b) * b.rate * (b.payload + MESSAGE_BYTES) > UPLINK_BYTES)
         printf("\nWarning: The publisher needs more than 1 Gbit/s for this rate.\n");
 }
 
 void conf_explain_broadcast(const struct hs_conf *c, uint32_t nodes,
                             const struct hs_conf_workload *w)
 {
-    struct broadcast b = {nodes, (uint32_t)at_most(w->zones, nodes), (uint32_t)w->payload, w->rate,
-                          hs_conf_is_fleet(c)};
+    struct broadcast b = broadcast_of(c, nodes, w);
 
     printf("\nA broadcast of %.10g messages per second, of %u bytes each, in %u zone%s adds:\n\n",
            b.rate, b.payload, b.zones, b.zones == 1 ? "" : "s");

@@ -17,12 +17,23 @@ enum {
     MEMBER_BYTES = 1400,    /* its table entry and its record, and its part of two snapshots */
     INSTANCE_BYTES = 190,   /* its line in the record and the snapshots, and two catalogs */
     DEFINITION_BYTES = 270, /* of a registered instance, with its ID, a check and metadata */
+    FIELDS_BYTES = 150,     /* the part of DEFINITION_BYTES that is text */
     TAG_BYTES = 30,
     CHANGE_BYTES = 305, /* a name, two short tags, an address and a share of a frame's header */
     SERVICE_BYTES = 15,
     RESTART_CHANGES = 3, /* the departure, the arrival, and the first check results */
     ROLLOUT_MINUTES = 10,
 };
+
+/* The size of the fields that every other member stores. */
+static double public_bytes(struct hs_fields instances)
+{
+    struct hs_field_buffer fields;
+
+    hs_fields_clear(&fields);
+    hs_definitions_put_public(&fields, instances);
+    return fields.n;
+}
 
 void hs_conf_count_instances(struct hs_conf_workload *w, struct hs_fields instances)
 {
@@ -34,17 +45,18 @@ void hs_conf_count_instances(struct hs_conf_workload *w, struct hs_fields instan
     w->is_configured = !w->has_services;
     if (!w->has_services)
         w->services = n;
-    if (w->has_tags)
-        return;
-    w->tags = (double)labels_n / n;
-    w->has_definitions = hs_fields_count(instances, "address=") > 0;
+    if (!w->has_tags) {
+        w->tags = (double)labels_n / n;
+        w->has_definitions = hs_fields_count(instances, "address=") > 0;
+    }
+    w->extra_bytes = at_least(public_bytes(instances) / n - FIELDS_BYTES - w->tags * TAG_BYTES, 0);
 }
 
 double hs_conf_definitions_bytes(uint32_t nodes, const struct hs_conf_workload *w)
 {
     double instances = conf_has_definitions(w) ? nodes * w->services : 0;
 
-    return instances * (DEFINITION_BYTES + w->tags * TAG_BYTES);
+    return instances * (DEFINITION_BYTES + w->tags * TAG_BYTES + w->extra_bytes);
 }
 
 double conf_fleet_bytes(const struct hs_conf *c, uint32_t nodes, const struct hs_conf_workload *w)

@@ -90,8 +90,8 @@ void daemon_explain(struct daemon *d)
     bool has_all_instances = count_instances(d, why);
     hs_conf_print_explain(&d->conf, d->loaded.explain_nodes, &d->loaded.workload);
     print_provision(d, daemon_print_worst_case(d));
+    hs_conf_print_explain_warnings(&d->conf, d->loaded.explain_nodes, &d->loaded.workload);
     if (!has_all_instances)
         printf("\nWarning: This estimate omits the instances of consul-service-dir: %s.\n", why);
-    hs_conf_print_explain_warnings(&d->conf, &d->loaded.workload);
     warn_of_size(d);
 }

@@ -40,7 +40,7 @@ static double print_part(const char *name, double mib)
 
 static double tag_bytes_of(const struct hs_conf_workload *w)
 {
-    return (w->tags > TAGS_MIN ? w->tags : TAGS_MIN) * TAG_BYTES;
+    return (w->tags > TAGS_MIN ? w->tags : TAGS_MIN) * TAG_BYTES + w->extra_bytes;
 }
 
 struct daemon_listings daemon_listings(const struct daemon *d)

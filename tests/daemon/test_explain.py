@@ -107,6 +107,29 @@ class Explain(lib.Case):
         self.assertIn("Instances per member: 1.", damaged)
         self.assertRegex(damaged, "Warning: This estimate omits .*db.json")
 
+    def test_long_metadata_count_with_their_size(self):
+        def configured(length, *options):
+            lines = [word for i in range(1, 17)
+                     for word in ("--service", f"s{i}", str(i), "none", "meta.k=" + "x" * length)]
+            return explain("--fleet", "test", "--nodes", "5000", *lines, *options)
+
+        metadata_mib = 5000 * 16 * 1800 / 2**20
+        for options in (), ("--instance-tags", "3"):
+            short, long = configured(1, *options), configured(1800, *options)
+            self.assertAlmostEqual(number("memory", long) - number("memory", short), metadata_mib,
+                                   delta=metadata_mib / 5)
+            for line in "memory to provision", "worst case":
+                self.assertGreater(number(line, long), number(line, short) + metadata_mib, line)
+
+    def test_the_warnings_are_the_last_paragraphs(self):
+        directory = self.directory()
+        (directory / "db.json").write_text("{")
+        text = explain("--fleet", "test", "--nodes", "5000", "--rate", "1000000", "--queries", "5",
+                       "--cluster-nodes-max", "100", "--consul-service-dir", str(directory))
+        self.assertIn("ignores --queries", text)
+        last = text[text.index("Warning:"):].split("\n\n")
+        self.assertEqual([paragraph.split()[0] for paragraph in last], ["Warning:"] * 4, text)
+
     def test_an_excessive_load_or_size_gets_a_warning(self):
         fleet = ("--fleet", "test", "--dns-port", "8600", "--nodes", "5000")
         self.assertNotIn("Warning", explain(*fleet, "--churn", "5000", "--queries", "20000"))
