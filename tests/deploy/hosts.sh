@@ -196,6 +196,14 @@ grow_in_batches() {
     apply "${fleet[@]}" --limit node-3
     grep -q 'node-3 .* changed=0 ' "$DIR/play.log" || fail "--limit changes the seeds"
 
+    # The run stops between the new configuration and the restart.
+    local verbose=("${fleet[@]}" --limit node-3 -e '{"hearsay_extra": ["loglevel verbose"]}')
+    ! run_playbook "${verbose[@]}" -e hearsay_fleet_drop_in=/missing ||
+        fail "the playbook accepts a missing drop-in"
+    [ "$(hosts_with 'loglevel verbose')" = 1 ] || fail "the run stops before the configuration"
+    apply "${verbose[@]}"
+    says 3 verbose config get loglevel || fail "the next run omits the restart"
+
     # The check of every member but the seeds would fail.
     ! run_playbook "${fleet[@]}" --limit '!hearsay_seeds' -e hearsay_wait_seconds=5 \
         -e '{"hearsay_services": ["web 81 tcp"], "hearsay_batches": [2]}' ||

@@ -13,6 +13,21 @@
   changed_when: false
   when: hearsay_fleet | length > 0
 
+# A run that stops loses its handlers, and the next run finds nothing left to change.
+- name: Look whether an earlier run has stopped before it applied its changes
+  ansible.builtin.stat:
+    path: "{{ hearsay_unfinished_file }}"
+  register: hearsay_unfinished
+  changed_when: hearsay_unfinished.stat.exists
+  notify: Restart the node
+
+- name: Mark this run as unfinished
+  ansible.builtin.file:
+    path: "{{ hearsay_unfinished_file }}"
+    state: touch
+    mode: "0644"
+  changed_when: false
+
 - name: The package is on the host
   ansible.builtin.copy:
     src: "{{ hearsay_deb }}"
@@ -31,7 +46,9 @@
 # That takes every build of one version for the same.
 - name: Another build of the same version is installed, too
   ansible.builtin.command: dpkg --force-confold --install /var/cache/hearsay.deb
-  when: hearsay_copied is changed and hearsay_installed is not changed
+  when:
+    - hearsay_copied is changed or hearsay_unfinished is changed
+    - hearsay_installed is not changed
   notify: Restart the node
 
 - name: A client for the hand-over is installed
@@ -102,6 +119,8 @@
     dest: /etc/sysctl.d/60-hearsay.conf
     remote_src: true
     mode: "0644"
+  register: hearsay_settings
+  changed_when: hearsay_settings is changed or hearsay_unfinished is changed
   when: hearsay_sysctl | bool
   notify: Load the kernel settings
 
@@ -114,6 +133,12 @@
 
 - name: Apply the changes
   ansible.builtin.meta: flush_handlers
+
+- name: Mark this run as finished
+  ansible.builtin.file:
+    path: "{{ hearsay_unfinished_file }}"
+    state: absent
+  changed_when: false
 
 # A new seed has nobody to join until the other seeds run. The playbook checks the seeds again.
 - name: Wait for a fleet member
