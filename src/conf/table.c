@@ -327,8 +327,8 @@ const struct conf_row conf_table[] = {
            65535, "0", "port", LIVE,
            "TLS port shown to clients (Valkey 9). 0 means the TLS port announced to nodes."),
     TEXT(CONF_CLUSTER, "availability-zone", availability_zone, announced_zone, "", LIVE,
-         "Availability zone announced to other nodes and their clients (Valkey 9). A broadcast "
-         "enters each zone once."),
+         "Availability zone announced to other nodes and their clients (Valkey 9). A steady "
+         "broadcast enters each zone once, and takes up to about twice as many hops."),
     {"cluster-announce-tag", "tag", CONF_CLUSTER, CONF_TAGS, FIELD(announce_tags), 0, 0, NULL, NULL,
      "", "", ONCE,
      "A tag of this node, by which applications find it with HEARSAY MEMBERS. Repeat the "
