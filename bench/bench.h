@@ -382,8 +382,6 @@ double result_cost_each_us(const struct result *r, enum count c);
 double result_per_s(const struct result *r, enum count c);
 /* Whether more than 1 % of the queries stayed unanswered, which fails the run. */
 bool result_lacks_answers(const struct result *r);
-/* Whether the queries are frequent enough to compare the delay of a change with --within. */
-bool result_times_changes(const struct options *o);
 /* Whether no step of a ramp has held, or another run has missed a --within of the command line. */
 bool result_misses_deadline(const struct options *o, const struct result *r);
 void result_set_latencies(struct result *r, const struct histogram_copy *h);

@@ -11,6 +11,7 @@ enum {
     STEP_WARMUP_MS = 500,
     STEP_MS = 2000,
     RAMP_CHURN_FIRST = 100, /* enough changes in one step for a 99th percentile */
+    LOOKS_MIN = 10,         /* queries per --within; with fewer, a change mostly waits for one */
     PAYLOAD_MAX = 4000,     /* two commands fit into a client's send buffer */
 };
 
@@ -48,6 +49,11 @@ static void apply_load_defaults(struct options *o)
         set_default(&o->warmup_ms, STEP_WARMUP_MS);
         set_default(&o->duration_ms, STEP_MS);
     }
+}
+
+bool mode_times_changes(const struct options *o)
+{
+    return o->queries * o->within_ms / 1000 >= LOOKS_MIN;
 }
 
 uint32_t ramp_max(enum ramp ramp)

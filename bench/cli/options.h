@@ -17,7 +17,6 @@ enum {
     OPTIONS_MAX = 64,
     CHURN_MAX = 100000,
     QUERIES_MAX = 1000000,
-    LOOKS_MIN = 10, /* queries per --within; with fewer, a change mostly waits for a query */
     RATE_MAX = 100000000,
     OVERLAY_RINGS = 3, /* a hearsayd node has a predecessor and a successor on each ring */
     HOST_MAX = 256,    /* the longest DNS name, with its NUL */
@@ -84,6 +83,8 @@ const char *mode_name(enum mode m);
 const char *mode_conflict(const struct options *o);
 void mode_apply_defaults(struct options *o);
 uint32_t ramp_max(enum ramp ramp);
+/* Whether the queries are frequent enough to compare the delay of a change with --within. */
+bool mode_times_changes(const struct options *o);
 
 /* The names of options lack the dashes. */
 bool options_has(const struct options *o, const char *name);

@@ -14,7 +14,7 @@ static double load_p99_us(const struct options *o, const struct result *r)
     case RAMP_RATE:
         return r->relay.p99_us;
     default:
-        return fmax(result_times_changes(o) ? r->p99_us : 0,
+        return fmax(mode_times_changes(o) ? r->p99_us : 0,
                     fmax(r->fleet.reply_p99_us, r->relay.p99_us));
     }
 }
@@ -28,7 +28,7 @@ void limit_judge(const struct options *o, struct result *r)
     bool has_dropped_replies =
         result_lacks_answers(r) && 2 * f->dropped_n > r->counts[N_UNANSWERED];
     bool has_served_all = 100 * r->counts[N_UNSENT] <= sent_n && !result_lacks_answers(r);
-    bool may_await_queries = o->ramp == RAMP_CHURN && !result_times_changes(o) && has_served_all &&
+    bool may_await_queries = o->ramp == RAMP_CHURN && !mode_times_changes(o) && has_served_all &&
                              fmax(f->heartbeat_p99_us, f->reply_p99_us) <= within_us;
 
     f->worst_p99_us = fmax(load_p99_us(o, r), fmax(f->heartbeat_p99_us, f->lag_p99_us));

@@ -126,7 +126,7 @@ static void text_ramp(FILE *f, const struct options *o, const struct ramp_result
                 other_cause(o, s->limit, s->p99_us));
     fprintf(f, "highest rate   %u %s/s within %s, %s\n", ramp->highest_rate, units[o->ramp],
             TIME_TEXT(o->within_ms * 1000.0), causes[ramp->limited_by]);
-    if (o->ramp == RAMP_CHURN && !result_times_changes(o))
+    if (o->ramp == RAMP_CHURN && !mode_times_changes(o))
         fputs("               Warning: each change waits for a query. Raise --queries.\n", f);
     if (ramp->highest_rate == 0)
         fputs("               The run has failed, because no step has held.\n", f);

@@ -68,11 +68,6 @@ bool result_lacks_answers(const struct result *r)
     return 100 * r->counts[N_UNANSWERED] > r->counts[N_ASKED];
 }
 
-bool result_times_changes(const struct options *o)
-{
-    return o->queries * o->within_ms / 1000 >= LOOKS_MIN;
-}
-
 bool result_misses_deadline(const struct options *o, const struct result *r)
 {
     if (o->ramp != RAMP_NONE)

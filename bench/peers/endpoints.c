@@ -107,6 +107,9 @@ int endpoints_open(struct endpoints *e, const struct target *t, uint32_t peers_n
     uint32_t wanted = is_loopback ? 1 : peers_n;
     char ip[HS_IP_LEN];
 
+    if (is_loopback && options_has(o, "peer-port"))
+        fputs("hearsay-bench: this run ignores --peer-port, because the target is on loopback.\n",
+              stderr);
     *e = (struct endpoints){.is_loopback = is_loopback, .local = t->local, .peers_n = peers_n};
     e->listeners = calloc(wanted, sizeof(*e->listeners));
     if (e->listeners == NULL)

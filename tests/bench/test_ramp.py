@@ -74,7 +74,9 @@ class Ramp(BenchCase):
     def test_the_flags_of_explain_apply(self):
         node = self.node(HEARSAYD, *FLEET, is_local=True)
         run = self.measure(node.target, "--mode", "fleet", "--nodes", 40, "--churn", 2.5,
-                           "--queries", 50.5, "--duration", "2s", "--within", "1min")
+                           "--queries", 50.5, "--duration", "2s", "--within", "1min",
+                           "--peer-port", 21000)
+        self.assertIn("ignores --peer-port", run["text"])
         self.assertEqual((run["members"], run["limited_by"]), (41, "none"))
         self.assertAlmostEqual(run["changes"], 2.5 * run["measured_s"], delta=2)
         self.assertIn(run["links"], range(3, 10))
