@@ -102,10 +102,14 @@ static inline int64_t fleet_jitter(struct hs_core *c, int64_t ms)
     return ms / 2 + hs_prng_below(&c->prng, (uint32_t)ms);
 }
 
-/* From then on, the suspect has been silent for long enough to be reported. */
+/* From then on, the suspect has been silent for long enough to be reported. A first suspicion makes
+ * every node test its links, and those tests have already waited for a part of that time. */
 static inline int64_t fleet_silent_at(const struct hs_core *c, uint16_t ix)
 {
-    return past_of(c, ix)->suspect_at + c->conf.node_timeout_ms - core_mesh_beat_ms(c) / 2;
+    int64_t at = past_of(c, ix)->suspect_at, beat_ms = core_mesh_beat_ms(c);
+
+    return later(sooner(c->fleet.alarm_at, at) + beat_ms / 2, at) + c->conf.node_timeout_ms -
+           beat_ms;
 }
 
 /* A verdict that arrives before this time is sudden (rule 6). */

@@ -11,10 +11,10 @@ static int64_t overdue_at(const struct hs_core *c, uint16_t ix, bool is_alone)
     const struct entry *e = &c->mesh.entries[ix];
     bool is_gone = c->fleet.members[ix].is_gone, is_split = p->split_at == c->now.mono.ms;
     int64_t last_at = p->suspect_at + UNCONFIRMED_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
+    bool was_quick = e->since - p->absent_at < 3 * core_mesh_beat_ms(c) / 2;
 
-    if (e->status == HS_MESH_FAIL) /* only refusals are confirmed within two beats */
-        return e->since - p->absent_at < 2 * core_mesh_beat_ms(c) ? fleet_sudden_until(c, ix)
-                                                                  : last_at;
+    if (e->status == HS_MESH_FAIL) /* observers need two beats to confirm a silence */
+        return was_quick ? fleet_sudden_until(c, ix) : last_at;
     if (is_gone && (is_alone || is_split)) /* a refusal needs no confirmation */
         return sooner(fleet_silent_at(c, ix), fleet_probe_at(c, ix));
     if (is_split && !is_alone && c->now.mono.ms >= p->keeps_until) /* it may yet become kept */

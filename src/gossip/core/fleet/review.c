@@ -21,6 +21,16 @@ static void beat(struct hs_core *c)
     fleet_contacts_beat(c);
 }
 
+/* A burst of false suspicions is a split too, until their refutations arrive. Without shunning, the
+ * broken paths would repeat that burst for ever. */
+static bool has_lasting_split(const struct hs_core *c)
+{
+    const struct fleet *f = &c->fleet;
+
+    return f->is_split &&
+           2 * (f->counts[MEMBER_KEPT] + f->counts[MEMBER_SILENT]) >= fleet_trusted_n(c);
+}
+
 static void review(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;
@@ -34,7 +44,7 @@ static void review(struct hs_core *c)
     }
     fleet_review_join(c);
     fleet_take_census(c);
-    if (f->is_split)
+    if (has_lasting_split(c))
         fleet_end_shunning(c);
     if (f->suspects_n > 0 && !f->health.is_unhealthy && is_slotless(c))
         fleet_observe_predecessors(c); /* with slots, only the voters may start a failover */

@@ -179,7 +179,7 @@ END_TEST
 
 enum { NOTHING, NEW_PROCESS, SPLIT, PARDONS };
 
-START_TEST(a_new_process_or_a_split_ends_the_shunning)
+START_TEST(a_new_process_or_a_lasting_split_ends_the_shunning)
 {
     start_calm(5);
     uint32_t i = successor(0), relay = i == 1 ? 2 : 1;
@@ -197,6 +197,11 @@ START_TEST(a_new_process_or_a_split_ends_the_shunning)
             add_status(other, HS_MESH_SUSPECT, 0);
     mesh_frame(peers[relay].in, 0);
     run(10);
+    if (_i == SPLIT) {
+        ck_assert(is_shunned(i));
+        RUN_UNTIL(view()->kept_n > 0);
+        run_past_beat(0);
+    }
     ck_assert_int_eq(is_shunned(i), _i == NOTHING);
     ck_assert_int_eq(successor(0) == i, _i != NOTHING);
 }
@@ -329,7 +334,7 @@ int main(void)
     tcase_add_loop_test(
         t, an_unreachable_member_that_refutes_is_dialled_once_more_and_shunned_for_20_timeouts, 0,
         2);
-    tcase_add_loop_test(t, a_new_process_or_a_split_ends_the_shunning, 0, PARDONS);
+    tcase_add_loop_test(t, a_new_process_or_a_lasting_split_ends_the_shunning, 0, PARDONS);
     tcase_add_test(t, a_new_request_dials_without_the_pause_of_the_last_dial);
     tcase_add_loop_test(t, a_reply_within_a_beat_lowers_the_score_by_1_or_by_3_from_the_only_member,
                         0, ROWS(replies));
