@@ -55,14 +55,6 @@ class Ramp(BenchCase):
                          text)
         self.assertIn("Raise --queries", text)
 
-    def test_a_ramp_of_changes_has_enough_queries_for_a_short_deadline(self):
-        _, bench, path = self.begin("--ramp", "churn", "--churn", 1000, "--within", "1ms",
-                                    "--warmup", 0, "--duration", "200ms")
-        text = bench.communicate(timeout=90)[0]
-        self.assertNotIn("Raise --queries", text)
-        run = json.loads(path.read_text())
-        self.assertGreater(run["queries"] + run["unsent"], 1500, text)
-
     def test_an_overloaded_run_warns_and_fails_if_it_has_a_deadline(self):
         for options, status, words in (((), 0, "Warning: this load is too high"),
                                        (("--within", "200ms"), 1, "The run has failed")):

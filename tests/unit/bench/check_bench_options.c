@@ -6,7 +6,7 @@
 
 #include "hs_test.h"
 
-enum { ARGS_MAX = 8 };
+enum { ARGS_MAX = 10 };
 
 /* The exit status, or -1 if it is to be run. */
 static int parse(const char *const *args, struct options *o)
@@ -114,6 +114,25 @@ START_TEST(a_url_gives_what_no_option_gives)
 }
 END_TEST
 
+START_TEST(a_ramp_of_changes_has_ten_queries_within_its_deadline)
+{
+    static const struct {
+        const char *within;
+        double queries;
+    } CASES[] = {{"1ms", 10000}, {"30ms", 334}, {"100ms", 100}, {"1min", 100}};
+
+    for (size_t i = 0; i < sizeof(CASES) / sizeof(CASES[0]); i++) {
+        const char *args[] = {"--target", "db:1",     "--mode",        "fleet", "--ramp",
+                              "churn",    "--within", CASES[i].within, NULL};
+        struct options o;
+
+        ck_assert_int_eq(parse(args, &o), -1);
+        ck_assert_double_eq(o.queries, CASES[i].queries);
+        ck_assert(mode_times_changes(&o));
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("bench/options");
@@ -123,6 +142,7 @@ int main(void)
     tcase_add_test(tc, a_mode_says_what_the_command_line_does_not);
     tcase_add_test(tc, an_ipv6_address_loses_its_brackets);
     tcase_add_test(tc, a_url_gives_what_no_option_gives);
+    tcase_add_test(tc, a_ramp_of_changes_has_ten_queries_within_its_deadline);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }
