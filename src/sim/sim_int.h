@@ -119,15 +119,7 @@ struct end {         /* of a connection */
 };
 _Static_assert(sizeof(struct end) == 40, "a node has two for every other");
 
-enum rule_kind {
-    RULE_BLOCK,
-    RULE_SLOW,
-    RULE_CLOG,
-    RULE_FLAKY,
-    RULE_LOSSY,
-    RULE_FIREWALL,
-    RULE_REJECT
-};
+enum rule_kind { RULE_BLOCK, RULE_SLOW, RULE_CLOG, RULE_FLAKY, RULE_LOSSY, RULE_FIREWALL };
 
 struct rule {  /* for frames from a node in `from` to one in `to` */
     bool both; /* and back */

@@ -1,11 +1,7 @@
-/* answers.c - checks the promises of docs/reference/promises.md in every answer of every member.
+/* answers.c - checks the promises of docs/reference/discovery.md in every answer of every member.
  *
  * Each member is asked for each service, tag and member name, with and without its zone. The
  * shipped selection gives the answers, and answers.h has the truth.
- *
- * The page's exceptions are, in its order: the count of check_listed(), reach_lost_most(), the
- * start times of is_reached_for() and is_overdue(), a broken island, may_meet_without_seed(), and
- * search_us.
  */
 #include "sim_int.h"
 
@@ -77,8 +73,7 @@ static bool is_reached_for(const struct look *k, uint32_t member, int64_t us)
     int64_t source_at = hs_min(k->s->nodes[k->host].fleet.started_at, k->s->healed_at);
 
     return r.kind == REACH_DIRECT &&
-           has_lasted(k, hs_max(r.since, hs_max(n->fleet.changed_at, source_at)),
-                      us + k->s->answers.hosts[k->host].search_us);
+           has_lasted(k, hs_max(r.since, hs_max(n->fleet.changed_at, source_at)), us);
 }
 
 /* A member can notice a loss only while it runs itself. Later news of the lost member, from across
@@ -125,7 +120,7 @@ static bool resolves(const struct look *k, uint32_t node)
 static bool was_lost_with_most_anywhere(const struct hs_sim *s, uint32_t member)
 {
     for (uint32_t host = 0; host < s->n; host++)
-        if (reach_lost_most(s, host, member))
+        if (reach_lost_most(s, host, reach_of(s, host, member).since) > 0)
             return true;
     return false;
 }
@@ -137,8 +132,8 @@ static bool is_overdue(const struct look *k, uint32_t member, int64_t kept_us)
 {
     if (!is_lost_for(k, member, LOST_LEAVES_US))
         return false;
-    bool is_one_of_most = reach_lost_most(k->s, k->host, member);
-    int64_t us = LOST_LEAVES_US + (is_one_of_most ? kept_us : 0);
+    uint32_t lost_n = reach_lost_most(k->s, k->host, reach_of(k->s, k->host, member).since);
+    int64_t us = LOST_LEAVES_US + (lost_n > 0 ? lost_n * SEARCH_US + kept_us : 0);
 
     return is_lost_for(k, member, us) &&
            (has_lasted(k, k->s->healed_at, us) || !was_lost_with_most_anywhere(k->s, member));

@@ -1,4 +1,4 @@
-/* census.c - compares each silence with the members that were reachable when it began (rule 8).
+/* census.c - compares each silence with the members that were reachable when it began (rule 6).
  *
  * Those members are the trusted members, and the members that have fallen silent with the suspect
  * or after it. Earlier losses do not count: they may never return.
@@ -6,7 +6,13 @@
 #include "fleet/fleet_calls.h"
 
 enum {
-    TOGETHER_TIMEOUTS = 2, /* a node finds the hosts of one loss within this time */
+    TOGETHER_TIMEOUTS = 2,      /* to find the hosts of one loss, */
+    TOGETHER_PER_TIMEOUT = 100, /* and one more for this many, as a node tries a few at a time */
+    /* With one silent member for every two trusted members, further suspicions may yet show that
+     * this node is in a minority. Reports then wait until the successors have been tried (rule 14).
+     */
+    MANY_PART = 2,
+    MANY_MIN = 3,
     RECOVERY_TIMEOUTS = 2, /* after a partition, links need this long to return */
 };
 
@@ -16,15 +22,23 @@ struct count {
     uint32_t silent_n;
 };
 
-/* Extends the count to the members that were lost with or after a loss at that time. */
-static uint32_t count_since(const struct hs_core *c, struct count *n, int64_t lost_at)
+static uint32_t count_from(const struct hs_core *c, struct count *n, int64_t from)
 {
     const struct fleet *f = &c->fleet;
-    int64_t from = lost_at - TOGETHER_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
 
     while (n->next > 0 && past_of(c, f->suspects[n->next - 1])->lost_at >= from)
         n->silent_n += !f->members[f->suspects[--n->next]].is_gone;
     return n->silent_n;
+}
+
+/* Extends the count to the members that were lost with or after a loss at that time. */
+static uint32_t count_since(const struct hs_core *c, struct count *n, int64_t lost_at)
+{
+    int64_t timeout_ms = c->conf.node_timeout_ms;
+    int64_t together_ms = TOGETHER_TIMEOUTS * timeout_ms + fleet_lag_margin_ms(c) +
+                          c->fleet.suspects_n * timeout_ms / TOGETHER_PER_TIMEOUT;
+
+    return count_from(c, n, lost_at - together_ms);
 }
 
 /* Includes this node. */
@@ -52,21 +66,44 @@ uint32_t fleet_quorum(const struct hs_core *c, uint16_t suspect)
     return fleet_trusted_n(c) + silent_n - is_silent < QUORUM ? QUORUM - 1 : QUORUM;
 }
 
+/* Most of these suspicions are refuted, above all those that have crossed a healed partition. */
+static uint32_t count_fresh(const struct hs_core *c)
+{
+    struct count n = {.next = c->fleet.suspects_n};
+
+    return count_from(c, &n, c->now.mono.ms - core_mesh_beat_ms(c));
+}
+
+/* Bad health explains only the silences that began with it or during it. */
+static bool is_explained_by_health(const struct hs_core *c, const struct past *p)
+{
+    return c->fleet.health.is_unhealthy &&
+           c->now.mono.ms < later(p->keeps_until, p->suspect_at + c->conf.node_timeout_ms);
+}
+
 /* Marks the suspects that are part of a split, and those whose silence may be this node's fault. */
 void fleet_take_census(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;
     struct count n = {.next = f->suspects_n};
     int64_t now = c->now.mono.ms, timeout_ms = c->conf.node_timeout_ms;
-    uint32_t trusted_n = fleet_trusted_n(c);
+    uint32_t trusted_n = fleet_trusted_n(c), newly_silent_n = count_since(c, &n, now);
+    uint32_t fresh_n = count_fresh(c);
 
+    if (newly_silent_n >= MANY_MIN && MANY_PART * newly_silent_n >= trusted_n)
+        f->reports_at = f->many_since + timeout_ms + core_mesh_beat_ms(c) / 2;
+    else
+        f->many_since = now;
     for (uint32_t i = f->suspects_n; i-- > 0;) {
         struct past *p = edit_past(c, f->suspects[i]);
         uint32_t silent_n = count_since(c, &n, p->lost_at);
         if (silent_n >= trusted_n)
             p->split_at = now;
-        if (silent_n > trusted_n)
+        if (silent_n - fresh_n > trusted_n + fresh_n)
             p->keeps_until = now + RECOVERY_TIMEOUTS * timeout_ms;
+        else if (is_explained_by_health(c, p) &&
+                 silent_n + trusted_n > 2) /* a pair has no majority */
+            p->keeps_until = later(p->keeps_until, now + timeout_ms);
     }
     f->is_split = n.silent_n >= trusted_n;
     bool doubts_reach = c->own.hold_s != 0 && n.silent_n > 0;
@@ -81,5 +118,5 @@ int64_t fleet_reports_at(const struct hs_core *c, uint16_t ix)
 {
     int64_t split_at = past_of(c, ix)->split_at;
 
-    return split_at != 0 ? split_at + c->conf.node_timeout_ms : 0;
+    return later(c->fleet.reports_at, split_at != 0 ? split_at + c->conf.node_timeout_ms : 0);
 }

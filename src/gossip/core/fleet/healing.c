@@ -1,37 +1,59 @@
-/* healing.c - dials members that this node misses, which heals partitions (rules 7 and 10).
+/* healing.c - dials members that this node misses, which heals partitions (rules 9 and 11).
  *
- * A node dials the missing members between itself and the trusted member before it in ID order.
- * Each side of a partition therefore dials every missing member once per round.
+ * Samples of the whole table reach every missing member in the end. A small side has few members
+ * that sample, and its table may hold mostly dead members. That side therefore also dials its
+ * suspects: the other side of a split gets no verdict.
  */
 #include "fleet/fleet_calls.h"
 
 enum {
-    ROUND_BEATS = 3, /* a dial of a silent host lasts about this long */
-    DIALS_MAX = 32,  /* per beat; a longer list makes the round longer */
+    SAMPLES = 2, /* so each missing member gets two dials per beat from the fleet */
+    ISOLATED_SAMPLES = 3,
+    BACKOFF_MAX = 10,
+    SPLIT_DIALS = 8, /* per beat, from all members of the small side together */
 };
 
-static bool is_worth_dialling(const struct hs_core *c, uint16_t ix)
+/* Most members that stay down never return, so they are dialled less and less often. */
+static bool is_worth_dialling(struct hs_core *c, uint16_t ix)
 {
-    return core_fleet_covers(c, ix) && c->fleet.members[ix].state != MEMBER_LEFT &&
-           fleet_is_missing(c, ix);
+    enum member_state state = c->fleet.members[ix].state;
+    int64_t timeouts = (c->now.mono.ms - past_of(c, ix)->absent_at) / c->conf.node_timeout_ms;
+
+    if (state == MEMBER_UNKNOWN || state == MEMBER_LEFT)
+        return false;
+    if (!fleet_has_working_link(c))
+        return true;
+    return fleet_is_missing(c, ix) &&
+           hs_prng_below(&c->prng, (uint32_t)sooner(later(timeouts, 0) + 1, BACKOFF_MAX)) == 0;
 }
 
-static uint16_t predecessor(const struct hs_core *c, uint32_t rank, uint32_t k)
+static void dial_samples(struct hs_core *c)
 {
-    return c->members.nodes[(rank + c->members.n - k) % c->members.n];
+    for (uint32_t k = fleet_has_working_link(c) ? SAMPLES : ISOLATED_SAMPLES; k > 0; k--) {
+        uint16_t ix = c->members.nodes[hs_prng_below(&c->prng, c->members.n)];
+        if (is_worth_dialling(c, ix))
+            fleet_want(c, ix, TICK_MS);
+    }
 }
 
-static void dial_missing(struct hs_core *c)
+/* The newest losses are the last suspects, and the most likely to run. Every second dial favours
+ * them with a further draw. */
+static void dial_across_split(struct hs_core *c)
 {
-    uint32_t rank = core_member_rank(c, SELF), gap_n = 0;
+    const struct fleet *f = &c->fleet;
 
-    while (gap_n + 1 < c->members.n && !fleet_is_trusted(c, predecessor(c, rank, gap_n + 1)))
-        gap_n++;
-    uint32_t round_beats = (uint32_t)later((gap_n + DIALS_MAX - 1) / DIALS_MAX, ROUND_BEATS);
+    if (!f->is_split || f->suspects_n == 0)
+        return;
+    for (uint32_t k = 0, side_n = fleet_trusted_n(c); k < SPLIT_DIALS; k++) {
+        if (hs_prng_below(&c->prng, side_n) != 0)
+            continue;
+        uint32_t newest_n =
+            f->suspects_n - (k % 2 == 0 ? hs_prng_below(&c->prng, f->suspects_n) : 0);
+        uint16_t ix = f->suspects[f->suspects_n - 1 - hs_prng_below(&c->prng, newest_n)];
 
-    for (uint32_t k = 1 + c->mesh.beats_n % round_beats; k <= gap_n; k += round_beats)
-        if (is_worth_dialling(c, predecessor(c, rank, k)))
-            fleet_want(c, predecessor(c, rank, k), TICK_MS);
+        if (fleet_is_missing(c, ix))
+            fleet_want(c, ix, TICK_MS);
+    }
 }
 
 static void test_doubts(struct hs_core *c)
@@ -52,6 +74,7 @@ static void test_doubts(struct hs_core *c)
 
 void fleet_healing_beat(struct hs_core *c)
 {
-    dial_missing(c);
+    dial_samples(c);
+    dial_across_split(c);
     test_doubts(c);
 }

@@ -1,4 +1,4 @@
-/* own_health.c - this node's health score, its refutations, and its hold (rules 7 and 11).
+/* own_health.c - this node's health score, its refutations, and its hold (rules 3, 5 and 10).
  *
  * The score asks whether other members hear this node, as memberlist's awareness does.
  */
@@ -6,8 +6,12 @@
 
 enum {
     SCORE_MAX = 8,
-    SCORE_UNHEALTHY = 5,  /* three missed replies, or half of a node's links */
-    SCORE_HEALTHY = 1,    /* far below, so that a lucky reply does not end the state */
+    SCORE_UNHEALTHY = 5, /* three missed replies, or half of a node's links */
+    SCORE_HEALTHY = 1,   /* far below, so that a lucky reply does not end the state */
+    LAG_FREE_MS = 50,    /* ordinary scheduling delays */
+    LAG_FACTOR = 12,     /* a dial, its handshake and the first reply wait this often for the CPU */
+    LAG_DECAY_PART = 6,  /* per beat */
+    TROUBLE_BEATS = 2,
     TROUBLE_TIMEOUTS = 2, /* time to reconnect and hear the verdict */
     MEMORY_HOLDS = 10,    /* a failure is remembered for this many times fleet-hold-down */
 };
@@ -19,29 +23,26 @@ static bool remembers_failure(const struct hs_core *c)
     return at != 0 && c->now.mono.ms - at < MEMORY_HOLDS * (int64_t)c->conf.hold_down_ms;
 }
 
-static void expect_verdict(struct hs_core *c)
-{
-    c->fleet.health.troubled_until =
-        c->now.mono.ms + TROUBLE_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
-}
-
-/* Records that other nodes have probably been unable to reach this node, which extends a hold. */
+/* Records that other nodes have probably been unable to reach this node. That extends a hold, but
+ * a partition cannot extend it for ever. */
 void fleet_troubled(struct hs_core *c)
 {
     struct own_health *h = &c->fleet.health;
 
-    expect_verdict(c);
-    if (h->steady_at != 0)
+    h->troubled_until = c->now.mono.ms + TROUBLE_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
+    if (h->steady_at != 0 && (remembers_failure(c) || !c->fleet.is_split))
         h->steady_at = c->now.mono.ms + c->conf.hold_down_ms;
 }
 
-/* A split extends no hold, because the other side may never return. */
+/* A node that loses several neighbours at once is unhealthy for a moment, but is not in trouble. */
 void fleet_health_beat(struct hs_core *c)
 {
-    if (c->fleet.health.is_unhealthy)
+    struct own_health *h = &c->fleet.health;
+
+    h->lag_ms = h->lag_ms * (LAG_DECAY_PART - 1) / LAG_DECAY_PART;
+    h->bad_beats_n = h->is_unhealthy || c->fleet.is_split ? h->bad_beats_n + 1 : 0;
+    if (h->bad_beats_n >= TROUBLE_BEATS)
         fleet_troubled(c);
-    if (c->fleet.is_split)
-        expect_verdict(c);
 }
 
 void fleet_score(struct hs_core *c, enum score_change change)
@@ -59,7 +60,21 @@ void fleet_score(struct hs_core *c, enum score_change change)
     core_changed(c);
 }
 
-/* The further time that a reply may take (rule 2). The score adds at most two beats. */
+/* Records that a timer has run late, or that input was read late. */
+void core_fleet_lagged(struct hs_core *c, int64_t ms)
+{
+    struct own_health *h = &c->fleet.health;
+
+    h->lag_ms = later(h->lag_ms, sooner(ms - LAG_FREE_MS, c->conf.node_timeout_ms / 2));
+}
+
+/* A node that waits for the CPU cannot tell whether a reply is late or unread. */
+int64_t fleet_lag_margin_ms(const struct hs_core *c)
+{
+    return LAG_FACTOR * c->fleet.health.lag_ms;
+}
+
+/* The time that this node's health adds to every timeout. The score adds at most two beats. */
 int64_t core_fleet_margin_ms(const struct hs_core *c)
 {
     return 2 * core_mesh_beat_ms(c) * c->fleet.health.score / SCORE_MAX + fleet_lag_margin_ms(c);
@@ -70,6 +85,8 @@ int64_t core_fleet_margin_ms(const struct hs_core *c)
 static void count_failure(struct hs_core *c, uint64_t version)
 {
     struct own_health *h = &c->fleet.health;
+    const uint32_t *counts = c->fleet.counts;
+
     bool was_unheard =
         version == h->suspected_version && c->now.mono.ms - h->suspected_at >= core_mesh_beat_ms(c);
 
@@ -77,7 +94,10 @@ static void count_failure(struct hs_core *c, uint64_t version)
         (c->now.mono.ms >= h->troubled_until && !was_unheard))
         return;
     h->counted_version = version;
-    if (remembers_failure(c)) {
+    bool is_fleet_unstable = 2 * (counts[MEMBER_UNSTABLE] + 1) >
+                             c->members.n - counts[MEMBER_LEFT] - counts[MEMBER_FAILED];
+
+    if (remembers_failure(c) && (h->steady_at != 0 || !is_fleet_unstable)) {
         c->counters[COUNT_fleet_holds] += h->steady_at == 0;
         h->steady_at = c->now.mono.ms + c->conf.hold_down_ms;
     }
@@ -103,6 +123,23 @@ void core_fleet_accused(struct hs_core *c, const struct hs_item *status)
     h->suspected_at = c->now.mono.ms;
 }
 
+/* If most neighbours are unhealthy too, the fault is not this node's. Faulty members find each
+ * other, so too few neighbours prove nothing. Nor can they outweigh a verdict of healthy observers.
+ */
+static bool is_at_fault(const struct hs_core *c)
+{
+    uint32_t all_n = 0, unhealthy_n = 0;
+
+    if (c->fleet.is_split && c->fleet.health.steady_at != 0)
+        return false; /* its own side needs the record, and the hold prevents a flap */
+    for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {
+        all_n += c->mesh.neighbours[i].node != SELF;
+        unhealthy_n += (c->mesh.neighbours[i].flags & HS_MESH_UNHEALTHY) != 0;
+    }
+    return 2 * unhealthy_n < all_n || unhealthy_n < sooner(RINGS, c->members.n / 2) ||
+           c->fleet.health.counted_version == c->mesh.entries[SELF].version;
+}
+
 static bool is_hold_news(const struct hs_core *c)
 {
     const struct own_health *h = &c->fleet.health;
@@ -123,8 +160,8 @@ int64_t fleet_record_at(const struct hs_core *c)
 
     if (!is_accused(c) || core_is_departing(c))
         return at;
-    if (h->is_unhealthy || (remembers_failure(c) && h->score > SCORE_HEALTHY))
-        return NEVER; /* the observers can finish */
+    if ((h->is_unhealthy || (remembers_failure(c) && h->score > SCORE_HEALTHY)) && is_at_fault(c))
+        return NEVER;
     bool awaits_verdict = c->conf.hold_down_ms != 0 && h->suspected_at < h->troubled_until;
 
     return later(at, awaits_verdict ? h->suspected_at + core_mesh_beat_ms(c) : 0);
@@ -148,5 +185,7 @@ void fleet_write_record(struct hs_core *c)
         core_note(c, had_s == 0 ? HS_NOTE_UNSTABLE : HS_NOTE_STEADY, SELF, HS_NIL, c->own.hold_s);
     if (had_s != 0 || c->own.hold_s != 0)
         core_node_changed(c, SELF);
+    if (is_accused(c))
+        fleet_score(c, SCORE_REFUTED);
     core_record_publish(c, 0, false);
 }

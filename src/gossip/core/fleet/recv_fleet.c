@@ -29,21 +29,14 @@ static void read_own_standing(struct hs_core *c, uint16_t sender, const struct m
 
 void core_fleet_securing(struct hs_core *c, uint16_t ix)
 {
-    struct watch *w = fleet_watch_of(c, ix);
-
+    fleet_overload_securing(c, ix);
     if (is_join_attempt(c, ix))
         fleet_attempt_accepted(c, ix);
-    else if (w != NULL)
-        w->accepted_at = c->now.mono.ms;
 }
 
 void core_fleet_connected(struct hs_core *c, struct hs_link l, uint16_t ix)
 {
-    const struct watch *w = fleet_watch_of(c, ix);
-    int64_t dialled_at = cold_of(c, ix)->reconnect_at;
-
-    if (w != NULL && w->accepted_at >= dialled_at)
-        fleet_measure_dial(c, dialled_at, w->accepted_at);
+    fleet_overload_connected(c, ix);
     core_outbound_up(c, l, ix);
     fleet_review_soon(c);
     if (is_join_attempt(c, ix))
@@ -124,6 +117,7 @@ void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, con
     struct neighbour *n = core_neighbour_of(c, ix);
     uint8_t flags = (uint8_t)hs_get64(frame + HS_OFF_MESH_FLAGS);
 
+    c->fleet.heard_at = c->now.mono.ms;
     fleet_prove_address(c, &c->links[l.ix], core_known_address(c, ix).ip);
     if (n != NULL) {
         uint64_t hash = hs_get64(frame + HS_OFF_MESH_HASH);
@@ -132,7 +126,7 @@ void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, con
         core_fleet_list_compare(c, n, hash);
         if (c->fleet.doubts_await_table && (flags & HS_MESH_UNHEALTHY) == 0 &&
             fleet_has_table(c, n, hash))
-            fleet_drop_doubts(c);
+            fleet_drop_doubts(c, SELF);
     }
     if (!core_fleet_covers(c, ix))
         return;

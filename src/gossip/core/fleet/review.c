@@ -6,12 +6,26 @@
 
 enum { REVIEWED_PER_MS = 100 }; /* suspects; paces the reviews during a mass failure */
 
+/* A node that hears nobody need not try every member to learn that it reaches none (rule 12). */
+static void notice_isolation(struct hs_core *c)
+{
+    struct fleet *f = &c->fleet;
+    int64_t now = c->now.mono.ms;
+
+    if (now - f->heard_at < c->conf.node_timeout_ms + core_mesh_beat_ms(c) / 2 ||
+        now < c->pause.pfail_after || fleet_has_working_link(c))
+        return;
+    for (uint16_t i = 1; i < c->nodes_hi && f->counts[MEMBER_ALIVE] > 0; i++)
+        fleet_doubt(c, i);
+}
+
 static void beat(struct hs_core *c)
 {
     c->mesh.beat_at = c->now.mono.ms + core_mesh_beat_ms(c);
     c->mesh.beats_n++;
+    notice_isolation(c);
     fleet_growth_beat(c);
-    fleet_delay_beat(c);
+    fleet_overload_beat(c);
     fleet_successors_beat(c);
     fleet_zone_link_beat(c);
     fleet_healing_beat(c);
@@ -21,30 +35,22 @@ static void beat(struct hs_core *c)
     fleet_contacts_beat(c);
 }
 
-/* A burst of false suspicions is a split too, until their refutations arrive. Without shunning, the
- * broken paths would repeat that burst for ever. */
-static bool has_lasting_split(const struct hs_core *c)
-{
-    const struct fleet *f = &c->fleet;
-
-    return f->is_split &&
-           2 * (f->counts[MEMBER_KEPT] + f->counts[MEMBER_SILENT]) >= fleet_trusted_n(c);
-}
-
+/* Hosts often fail together, so a new suspicion makes every node test all its links. */
 static void review(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;
 
     f->review_at = NEVER;
     f->reviewed_at = c->now.mono.ms;
-    if (f->must_ask_all) {
-        f->must_ask_all = false;
+    if (f->cohort_at > f->asked_all_at) {
         fleet_ask_neighbours(c, true);
         core_tree_announce_active(c);
     }
     fleet_review_join(c);
+    bool was_split = f->is_split;
+
     fleet_take_census(c);
-    if (has_lasting_split(c))
+    if (f->is_split && !was_split)
         fleet_end_shunning(c);
     if (f->suspects_n > 0 && !f->health.is_unhealthy && is_slotless(c))
         fleet_observe_predecessors(c); /* with slots, only the voters may start a failover */

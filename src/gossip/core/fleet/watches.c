@@ -1,4 +1,4 @@
-/* watches.c - a fleet member's links: dials, heartbeats, missed replies and closing (rules 1-4).
+/* watches.c - a fleet member's links: dials, heartbeats, missed replies and closing (rules 1, 2).
  *
  * A request is a dial or a heartbeat. hot.ping_sent is the time of the oldest unanswered request.
  */
@@ -8,7 +8,6 @@ enum {
     SHUN_TIMEOUTS = 20, /* bounds the suspicions of a member that only this node cannot reach */
     LINGER_BEATS = 2,   /* an unwanted link first delivers what it carries */
     BACKOFF_STEPS_MAX = 5,
-    SAMPLE = 20, /* if half of a fleet is lost, one sample in a million has no living member */
 };
 
 bool fleet_has_working_link(const struct hs_core *c)
@@ -22,7 +21,7 @@ bool fleet_has_working_link(const struct hs_core *c)
 static void set_request(struct hs_core *c, struct watch *w, int64_t at)
 {
     c->hot[w->node].ping_sent = at;
-    w->has_missed = w->is_heartbeat = false;
+    w->has_missed = false;
     core_cache_sync(c, w->node);
 }
 
@@ -54,17 +53,16 @@ void fleet_ask(struct hs_core *c, uint16_t ix)
     if (n == NULL || w == NULL || c->hot[ix].ping_sent != 0 || w->closes_at != 0)
         return;
     set_request(c, w, c->now.mono.ms);
-    w->is_heartbeat = true;
     core_mesh_send(c, n->link, HS_MESH_ASK, HS_MESH_HDR_LEN);
     c->fleet.review_at = sooner(c->fleet.review_at, c->now.mono.ms + core_mesh_timeout_ms(c));
 }
 
-/* The pending request may have been a dial, or may have been lost with another link. */
+/* The pending request may have been a dial, which a link from the member does not answer. */
 void fleet_ask_again(struct hs_core *c, uint16_t ix)
 {
     const struct neighbour *n = core_neighbour_of(c, ix);
 
-    if (n != NULL && c->hot[ix].ping_sent != 0 && c->hot[ix].ping_sent < c->now.mono.ms)
+    if (n != NULL && c->hot[ix].ping_sent != 0)
         core_mesh_send(c, n->link, HS_MESH_ASK, HS_MESH_HDR_LEN);
     else
         fleet_ask(c, ix);
@@ -80,8 +78,6 @@ void fleet_greet(struct hs_core *c, uint16_t ix)
         core_close_outbound(c, ix, c->now.mono.ms);
         return;
     }
-    c->fleet.reached_at = c->now.mono.ms;
-    c->fleet.unanswered_n = 0;
     fleet_linger(c, ix);
     if (c->hot[ix].ping_sent == 0)
         set_request(c, w, c->now.mono.ms);
@@ -98,14 +94,14 @@ void core_fleet_answered(struct hs_core *c, uint16_t ix)
     c->fleet.rings[0].is_due |= fleet_is_shunned(c, ix); /* it may be the nearest member */
     edit_past(c, ix)->shunned_until = 0;
     if (fleet_is_doubted(c, ix))
-        fleet_end_doubt(c, ix);
+        fleet_drop_doubts(c, ix);
     bool is_timely = ms >= 0 && ms <= core_mesh_beat_ms(c);
     bool is_only_peer = c->fleet.counts[MEMBER_ALIVE] + c->fleet.counts[MEMBER_UNSTABLE] <= 1;
 
+    if (is_timely)
+        fleet_score(c, is_only_peer ? SCORE_ANSWERED_BY_ALL : SCORE_ANSWERED);
     if (w == NULL)
         return;
-    if (is_timely && w->is_heartbeat) /* among many dials, some succeed on any path */
-        fleet_score(c, is_only_peer ? SCORE_ANSWERED_BY_ALL : SCORE_ANSWERED);
     w->has_missed = false;
     w->refused_at = 0;
 }
@@ -150,7 +146,8 @@ void core_fleet_dial_failed(struct hs_core *c, uint16_t ix, bool is_refused)
 
     n->dial_fails = (uint8_t)sooner(n->dial_fails + 1, BACKOFF_STEPS_MAX);
     core_close_outbound(c, ix, 0);
-    n->reconnect_at = c->now.mono.ms + ((int64_t)TICK_MS / 2 << n->dial_fails);
+    n->reconnect_at =
+        c->now.mono.ms + ((int64_t)TICK_MS / 2 << n->dial_fails) + fleet_lag_margin_ms(c);
     core_cache_sync(c, ix);
     is_refused = is_refused && c->conf.restart_timeout_ms != 0 && core_neighbour_of(c, ix) == NULL;
     if (w != NULL)
@@ -167,28 +164,7 @@ void core_fleet_dial_failed(struct hs_core *c, uint16_t ix, bool is_refused)
 
 /* ---- the review ---- */
 
-static void suspect(struct hs_core *c, uint16_t ix, bool is_healthy)
-{
-    if (fleet_is_trusted(c, ix) && is_healthy) {
-        COUNT(c, mesh_suspicions);
-        core_mesh_raise(c, ix, HS_MESH_SUSPECT);
-    } else {
-        fleet_doubt(c, ix);
-    }
-}
-
-/* Nearly all members are silent, so this node need not try the others (rule 3). The living members
- * of its side refute. */
-static void suspect_untried(struct hs_core *c, bool is_healthy)
-{
-    c->fleet.unanswered_n = 0;
-    for (uint16_t i = 1; i < c->nodes_hi; i++)
-        if (fleet_is_trusted(c, i) && core_neighbour_of(c, i) == NULL)
-            suspect(c, i, is_healthy);
-}
-
-/* The score counts only links, so the members of a small side recover while their dials fail. Only
- * a member that no other node suspects tells this node something about itself. */
+/* Only a member that no other node suspects tells this node something about its own health. */
 static void miss(struct hs_core *c, struct watch *w, bool is_healthy)
 {
     uint16_t ix = w->node;
@@ -199,14 +175,17 @@ static void miss(struct hs_core *c, struct watch *w, bool is_healthy)
         return; /* the member has refuted this node's last suspicion, so only the path is bad */
     if (!has_link)
         shun(c, ix);
-    if (has_link && (fleet_is_trusted(c, ix) || fleet_is_doubted(c, ix)))
+    if (fleet_is_trusted(c, ix) || (fleet_is_doubted(c, ix) && has_link))
         fleet_score(c, SCORE_MISSED);
-    if (fleet_is_trusted(c, ix) && c->hot[ix].ping_sent > c->fleet.reached_at)
-        c->fleet.unanswered_n++;
-    if (!fleet_is_doubted(c, ix))
-        suspect(c, ix, is_healthy);
-    else if (is_healthy && fleet_has_working_link(c))
-        fleet_share_doubts(c);
+    if (fleet_is_doubted(c, ix)) {
+        if (is_healthy && fleet_has_working_link(c))
+            fleet_share_doubts(c);
+    } else if (fleet_is_trusted(c, ix) && is_healthy) {
+        COUNT(c, mesh_suspicions);
+        core_mesh_raise(c, ix, HS_MESH_SUSPECT);
+    } else {
+        fleet_doubt(c, ix);
+    }
 }
 
 /* A host that has accepted a connection is reachable, but its TLS handshake may need CPU time. */
@@ -215,7 +194,8 @@ static void review_request(struct hs_core *c, struct watch *w, bool is_healthy)
     uint16_t ix = w->node;
     const struct cold *n = cold_of(c, ix);
     const struct neighbour *neighbour = core_neighbour_of(c, ix);
-    int64_t since = c->hot[ix].ping_sent, extra_ms = 0;
+    int64_t since = c->hot[ix].ping_sent, patience_ms = fleet_overload_patience_ms(c);
+    int64_t extra_ms = patience_ms;
 
     if (neighbour != NULL)
         since = later(since, n->data_received[c->links[neighbour->link.ix].outbound]);
@@ -226,7 +206,7 @@ static void review_request(struct hs_core *c, struct watch *w, bool is_healthy)
     if (!w->has_missed && fleet_is_due(c, later(since + core_mesh_timeout_ms(c) + extra_ms, guard)))
         miss(c, w, is_healthy);
     /* TCP's backoff would keep the link silent long after the path has recovered. */
-    since = later(since, neighbour == NULL ? n->link_up_at : 0);
+    since = later(since, neighbour == NULL ? n->link_up_at : 0) + patience_ms;
     if ((neighbour == NULL && n->link_state != LINK_UP) || !w->has_missed ||
         !fleet_is_due(c, later(since + c->conf.node_timeout_ms + core_fleet_margin_ms(c), guard)))
         return;
@@ -251,9 +231,8 @@ static void dial(struct hs_core *c, struct watch *w)
 {
     const struct cold *n = cold_of(c, w->node);
     bool has_link = core_neighbour_of(c, w->node) != NULL;
-    bool is_refuted = w->has_missed && fleet_is_trusted(c, w->node); /* it may be missed again */
 
-    if (!has_link && (c->hot[w->node].ping_sent == 0 || is_refuted)) {
+    if (!has_link && c->hot[w->node].ping_sent == 0) {
         /* A new inbound link becomes a neighbour's link with its next frame. */
         if (n->has_inbound && !fleet_is_due(c, n->inbound_at + core_mesh_beat_ms(c)))
             return;
@@ -282,12 +261,11 @@ static void close_unwanted(struct hs_core *c, struct watch *w, bool has_successo
     }
 }
 
-/* All misses of one review are judged by the health before it, as they have happened together.
- * Without a working link, the score cannot change, and nobody could refute a suspicion. */
+/* All misses of one review are judged by the health before it, as they have happened together. */
 void fleet_review_watches(struct hs_core *c, bool has_successors)
 {
     struct fleet *f = &c->fleet;
-    bool is_healthy = !f->health.is_unhealthy && fleet_has_working_link(c);
+    bool is_healthy = !f->health.is_unhealthy;
 
     for (uint32_t i = f->watches_n; i-- > 0;) {
         struct watch *w = &f->watches[i];
@@ -308,8 +286,15 @@ void fleet_review_watches(struct hs_core *c, bool has_successors)
         else if (!is_wanted && n->link_state == LINK_NONE && core_neighbour_of(c, ix) == NULL)
             fleet_unwatch(c, ix);
     }
-    if (f->unanswered_n >= SAMPLE)
-        suspect_untried(c, is_healthy);
+}
+
+/* The member talks, so its link is never reset. Without a reply, this node's score could not fall.
+ */
+static bool is_request_lost(const struct hs_core *c, uint16_t ix)
+{
+    int64_t asked_at = c->hot[ix].ping_sent;
+
+    return asked_at != 0 && last_data_received(c, ix) > asked_at + core_mesh_beat_ms(c);
 }
 
 /* A link that has been silent for RINGS beats has missed its dialler's heartbeat. */
@@ -317,11 +302,13 @@ void fleet_ask_neighbours(struct hs_core *c, bool asks_all)
 {
     int64_t silent_since = c->now.mono.ms - RINGS * core_mesh_beat_ms(c) - TICK_MS;
 
+    if (asks_all)
+        c->fleet.asked_all_at = c->now.mono.ms;
     for (uint32_t i = 0; i < c->fleet.watches_n; i++) {
         uint16_t ix = c->fleet.watches[i].node;
-        if (asks_all)
+        if (asks_all && is_request_lost(c, ix))
             fleet_ask_again(c, ix);
-        else if (last_data_received(c, ix) <= silent_since)
+        else if (asks_all || last_data_received(c, ix) <= silent_since)
             fleet_ask(c, ix);
     }
 }

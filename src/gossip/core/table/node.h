@@ -124,8 +124,10 @@ struct past {
     int64_t down_at;             /* mono ms an overlay member was last found down; 0 if unknown */
     int64_t absent_at;           /* mono ms a fleet member went down; starts the removal timer */
     int64_t suspect_at;          /* mono ms a fleet first suspected the current record, or 0 */
+    int64_t report_at;           /* mono ms the suspect's silence is long enough for a report */
     int64_t lost_at;             /* mono ms the suspect's silence began, as far as is known */
     int64_t split_at;            /* mono ms the suspect was last part of a split, or 0 */
+    int64_t kept_from;           /* mono ms service-hold-time starts for the suspect, or 0 */
     int64_t keeps_until;         /* mono ms until which the silence may be this node's fault */
     int64_t shunned_until;       /* mono ms before which a fleet member is no successor */
     struct hs_key_ids keys;      /* unused if the entry has_texts */

@@ -1,6 +1,6 @@
 /* check_core_census.c - which losses count together, and how long a silent member stays listed.
  *
- * These are the rules 6 and 8 of docs/internals/fleet-detector.md, with each deadline
+ * These are the rules 6 to 8 of docs/internals/fleet-detector.md, with each deadline
  * just before and just after it passes.
  */
 /* test: group=compute jobs=quick,asan */
@@ -20,9 +20,10 @@ START_TEST(a_suspect_without_a_verdict_leaves_after_three_timeouts)
 }
 END_TEST
 
+/* Six suspects widen the time of two timeouts by six hundredths of a timeout. */
 START_TEST(a_silence_counts_with_a_mass_loss_only_if_it_begins_soon_after)
 {
-    enum { TOGETHER_MS = 2 * TIMEOUT_MS };
+    enum { TOGETHER_MS = 2 * TIMEOUT_MS + 6 * TIMEOUT_MS / 100 };
     bool is_later = _i == 1;
 
     start_calm(8);
@@ -67,6 +68,31 @@ START_TEST(a_joiner_dates_a_loss_by_the_time_that_its_neighbour_gives)
 }
 END_TEST
 
+/* Peer 2 has no verdict. The mass loss is found `later_ms` after peer 2 became overdue. */
+static const struct {
+    bool refutes;
+    int64_t later_ms, kept_ms;
+} findings[] = {{false, 4000, KEEP_MS - 4000},
+                {false, 15000, KEEP_MS / 2},
+                {true, 5 * TIMEOUT_MS - 1, KEEP_MS / 2},
+                {true, 5 * TIMEOUT_MS, KEEP_MS}};
+
+START_TEST(the_hold_time_counts_from_the_first_overdue_suspect_and_half_of_it_remains)
+{
+    start_calm(9);
+    suspect(2, 2);
+    run(UNCONFIRMED_MS);
+    if (findings[_i].refutes)
+        refute(2, 2);
+    run(findings[_i].later_ms);
+    suspect(4, 9);
+    run(findings[_i].kept_ms - 1);
+    ck_assert(shown(9)->is_kept);
+    run(BEAT_MS); /* the next review */
+    ck_assert(!shown(9)->is_kept);
+}
+END_TEST
+
 START_TEST(a_kept_member_leaves_two_timeouts_after_most_members_have_returned)
 {
     start_calm(8);
@@ -77,6 +103,20 @@ START_TEST(a_kept_member_leaves_two_timeouts_after_most_members_have_returned)
     ck_assert(shown(8)->is_kept);
     run(2 * BEAT_MS);
     ck_assert(!shown(8)->is_kept);
+}
+END_TEST
+
+START_TEST(a_verdict_that_has_crossed_a_partition_waits_for_the_refutation)
+{
+    bool was_cut_off = _i == 1;
+
+    start_calm(8);
+    add_status(2, HS_MESH_FAIL, BEAT_MS + was_cut_off);
+    mesh_frame(peers[1].in, 0);
+    run((was_cut_off ? UNCONFIRMED_MS : BEAT_MS + BEAT_MS / 2) - 1);
+    ck_assert_int_eq(state_of(2), HS_MEMBER_OK);
+    run(1);
+    ck_assert_int_eq(state_of(2), HS_MEMBER_FAIL);
 }
 END_TEST
 
@@ -93,7 +133,8 @@ START_TEST(a_member_that_arrives_as_a_suspect_was_on_no_side_of_this_node)
         refute(9, 9);
     add_status(9, HS_MESH_FAIL, 2 * BEAT_MS);
     mesh_frame(peers[1].in, 0);
-    ck_assert_int_eq(state_of(9), has_refuted ? HS_MEMBER_OK : HS_MEMBER_FAIL);
+    ASSERT_AFTER(has_refuted ? UNCONFIRMED_MS : BEAT_MS + BEAT_MS / 2,
+                 state_of(9) == HS_MEMBER_FAIL);
 }
 END_TEST
 
@@ -129,7 +170,7 @@ static const struct {
              {7, 4, 5500, .lag_ms = 120},
              {1, 1, 2500, .lag_ms = 120},
              {8, 5, 2500, .is_kept = true, .lag_ms = 120},
-             {2, 1, 2500, .has_crashed_member = true, .lag_ms = 120}};
+             {2, 1, 5500, .has_crashed_member = true, .lag_ms = 120}};
 
 START_TEST(the_wait_for_a_verdict_depends_on_the_census_and_grows_with_a_delay)
 {
@@ -147,6 +188,17 @@ START_TEST(the_wait_for_a_verdict_depends_on_the_census_and_grows_with_a_delay)
 }
 END_TEST
 
+START_TEST(a_suspicion_counts_towards_a_minority_only_after_a_beat)
+{
+    start_calm(8);
+    suspect(5, 8);
+    run(4499 + _i);
+    suspect(4, 4);
+    ASSERT_AFTER(1001 - _i, state_of(8) == HS_MEMBER_PFAIL);
+    ck_assert_int_eq(shown(8)->is_kept, _i == 0);
+}
+END_TEST
+
 START_TEST(a_kept_member_leaves_the_answers_when_the_hold_time_ends)
 {
     start_calm(8);
@@ -159,6 +211,23 @@ START_TEST(a_kept_member_leaves_the_answers_when_the_hold_time_ends)
 }
 END_TEST
 
+static const struct {
+    uint32_t members_n, silent_n;
+    int64_t report_ms;
+} losses[] = {{8, 3, 3500 + 1500}, {9, 3, 2500}, {4, 2, 2500}};
+
+/* After the wait of 3500 ms, a new probe takes half a timeout. */
+START_TEST(reports_wait_while_three_members_and_a_third_of_the_fleet_fall_silent)
+{
+    uint32_t last = losses[_i].members_n, first = last + 1 - losses[_i].silent_n;
+
+    start_calm(last);
+    silence(first, last);
+    suspect(first, last);
+    ASSERT_AFTER(losses[_i].report_ms, peers[last].is_reported);
+}
+END_TEST
+
 static uint32_t confirmations_after(int64_t ms)
 {
     run(ms);
@@ -166,11 +235,14 @@ static uint32_t confirmations_after(int64_t ms)
     return view()->confirmations;
 }
 
-START_TEST(a_silent_member_counts_as_a_possible_observer_for_two_timeouts)
+START_TEST(a_silent_member_counts_as_a_possible_observer_for_two_timeouts_and_the_delay)
 {
     start_calm(2);
     suspect(2, 2);
-    ck_assert_uint_eq(confirmations_after(2 * TIMEOUT_MS), 3);
+    ck_assert_uint_eq(confirmations_after(2 * TIMEOUT_MS + TIMEOUT_MS / 100), 3);
+    ck_assert_uint_eq(confirmations_after(1), 2);
+    lag();
+    ck_assert_uint_eq(confirmations_after(119), 3);
     ck_assert_uint_eq(confirmations_after(1), 2);
 }
 END_TEST
@@ -251,34 +323,6 @@ START_TEST(nodes_conf_counts_a_contact_as_alive_until_the_list_is_complete)
 }
 END_TEST
 
-START_TEST(a_sudden_verdict_waits_three_timeouts_and_leaves_a_member_of_a_minority_kept)
-{
-    bool is_minority = _i == 1;
-
-    start_calm(8);
-    if (is_minority)
-        suspect(4, 8);
-    add_status(2, HS_MESH_FAIL, 2 * BEAT_MS);
-    mesh_frame(peers[1].in, 0);
-    ASSERT_AFTER(UNCONFIRMED_MS, state_of(2) != HS_MEMBER_OK);
-    ck_assert_int_eq(state_of(2), is_minority ? HS_MEMBER_PFAIL : HS_MEMBER_FAIL);
-    ck_assert_int_eq(shown(2)->is_kept, is_minority);
-}
-END_TEST
-
-START_TEST(each_mass_loss_gets_the_whole_hold_time)
-{
-    start_calm(9);
-    suspect(2, 2);
-    run(UNCONFIRMED_MS + TIMEOUT_MS);
-    suspect(4, 9);
-    run(KEEP_MS - 1);
-    ck_assert(shown(9)->is_kept);
-    run(BEAT_MS); /* the next review */
-    ck_assert(!shown(9)->is_kept);
-}
-END_TEST
-
 int main(void)
 {
     Suite *suite = suite_create("core_census");
@@ -289,21 +333,25 @@ int main(void)
     tcase_add_loop_test(t, a_silence_counts_with_a_mass_loss_only_if_it_begins_soon_after, 0, 2);
     tcase_add_test(t, a_loss_after_a_mass_loss_is_reported_and_needs_only_the_remaining_observers);
     tcase_add_test(t, a_joiner_dates_a_loss_by_the_time_that_its_neighbour_gives);
+    tcase_add_loop_test(t,
+                        the_hold_time_counts_from_the_first_overdue_suspect_and_half_of_it_remains,
+                        0, ROWS(findings));
     tcase_add_test(t, a_kept_member_leaves_two_timeouts_after_most_members_have_returned);
+    tcase_add_loop_test(t, a_verdict_that_has_crossed_a_partition_waits_for_the_refutation, 0, 2);
     tcase_add_loop_test(t, a_member_that_arrives_as_a_suspect_was_on_no_side_of_this_node, 0, 2);
     tcase_add_loop_test(t, present_members_count_against_remembered_members, 0, 2);
     tcase_add_loop_test(t, the_wait_for_a_verdict_depends_on_the_census_and_grows_with_a_delay, 0,
                         2 * ROWS(waits));
+    tcase_add_loop_test(t, a_suspicion_counts_towards_a_minority_only_after_a_beat, 0, 2);
     tcase_add_test(t, a_kept_member_leaves_the_answers_when_the_hold_time_ends);
-    tcase_add_test(t, a_silent_member_counts_as_a_possible_observer_for_two_timeouts);
+    tcase_add_loop_test(t, reports_wait_while_three_members_and_a_third_of_the_fleet_fall_silent, 0,
+                        ROWS(losses));
+    tcase_add_test(t, a_silent_member_counts_as_a_possible_observer_for_two_timeouts_and_the_delay);
     tcase_add_test(t, an_unstable_member_is_a_possible_observer_unless_it_is_suspected);
     tcase_add_test(t, old_losses_that_arrive_in_any_order_are_no_possible_observers);
     tcase_add_test(t, nodes_conf_has_the_16_living_members_that_follow_this_node);
     tcase_add_test(t, nodes_conf_counts_a_kept_member_as_alive);
     tcase_add_test(t, nodes_conf_counts_a_contact_as_alive_until_the_list_is_complete);
-    tcase_add_loop_test(
-        t, a_sudden_verdict_waits_three_timeouts_and_leaves_a_member_of_a_minority_kept, 0, 2);
-    tcase_add_test(t, each_mass_loss_gets_the_whole_hold_time);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

@@ -77,7 +77,7 @@ START_TEST(a_replica_stays_a_replica_when_it_is_suspected)
 }
 END_TEST
 
-START_TEST(a_verdict_is_sudden_unless_the_current_record_is_gone)
+START_TEST(a_verdict_waits_half_a_beat_only_if_the_current_record_is_gone)
 {
     bool has_refuted = _i == 1;
 
@@ -86,7 +86,7 @@ START_TEST(a_verdict_is_sudden_unless_the_current_record_is_gone)
     if (has_refuted)
         refute(PEER, PEER);
     status_arrives(PEER, HS_MESH_FAIL);
-    ASSERT_AFTER(has_refuted ? 1500 : 0, state_of(PEER) == HS_MEMBER_FAIL);
+    ASSERT_AFTER(has_refuted ? 1500 : 500, state_of(PEER) == HS_MEMBER_FAIL);
 }
 END_TEST
 
@@ -191,22 +191,48 @@ static void crash_unnoticed(uint32_t first, uint32_t last)
     ck_assert(is_doubted(first) && is_doubted(last));
 }
 
-START_TEST(a_doubted_member_is_reaped_two_timeouts_early_and_nobody_is_told)
+START_TEST(a_doubted_member_is_kept_and_is_reaped_two_timeouts_early_and_nobody_is_told)
 {
     start_calm(9);
     run(100);
     crash_unnoticed(PEER, PEER);
     silence(PEER, PEER);
-    ASSERT_AFTER(9000, is_kept_unhealthy() && state_of(PEER) == HS_MEMBER_PFAIL);
+    ASSERT_AFTER(2500, is_kept_unhealthy() && state_of(PEER) == HS_MEMBER_PFAIL);
+    ck_assert(shown(PEER)->is_kept);
     ck_assert_int_eq(script.last_notes[HS_NOTE_PFAIL].number,
-                     9000 + 3000); /* with the wait for a reply */
+                     2500 + 3000); /* with the wait for a reply */
     /* The next tick after that deadline is a beat, 900 ms later. */
-    ASSERT_AFTER(REAP_MS - 6000 - 9000 + 900, is_kept_unhealthy() && !is_listed(PEER));
+    ASSERT_AFTER(REAP_MS - 6000 - 2500 + 900, is_kept_unhealthy() && !is_listed(PEER));
     ck_assert_int_eq(peers[PEER].told_status, HS_MESH_ALIVE);
 }
 END_TEST
 
-START_TEST(a_doubted_member_needs_its_own_reply_or_a_healthy_neighbours_table)
+START_TEST(bad_health_keeps_a_suspect_only_if_it_begins_within_a_timeout)
+{
+    start_calm(9);
+    run(100);
+    suspect(PEER, PEER);
+    run(2999 + _i);
+    is_kept_unhealthy();
+    ASSERT_AFTER(6001 - _i, is_kept_unhealthy() && state_of(PEER) == HS_MEMBER_PFAIL);
+    ck_assert_int_eq(shown(PEER)->is_kept, _i == 0);
+}
+END_TEST
+
+START_TEST(a_reply_of_one_doubted_member_ends_all_doubts_about_members_in_service)
+{
+    start_calm(9);
+    run(100);
+    for (uint32_t i = 1; i <= 9; i++)
+        peers[i].flags = 0;
+    crash_unnoticed(2, 4);
+    hello(connects(3), HS_MSG_PING);
+    mesh_frame(peers[3].in, HS_MESH_REPLY);
+    ck_assert(!is_doubted(2) && !is_doubted(3) && !is_doubted(4));
+}
+END_TEST
+
+START_TEST(a_doubted_member_without_traffic_needs_its_own_reply_or_a_healthy_neighbours_table)
 {
     s.conf.keep_ms = 1000;
     start_calm(9);
@@ -238,7 +264,6 @@ START_TEST(a_healthy_node_asks_a_doubted_neighbour_again_at_the_next_beat)
     silence(i, i);
     RUN_UNTIL(is_kept_unhealthy() && is_doubted(i));
     ck_assert_uint_eq(COUNTER(mesh_suspicions), 0);
-    s.core->fleet.must_ask_all = false; /* that would ask the neighbour at once */
     peers[i].host = HOST_ANSWERS;
     while (core_fleet_margin_ms(s.core) > 0)
         fleet_score(s.core, SCORE_ANSWERED);
@@ -247,22 +272,15 @@ START_TEST(a_healthy_node_asks_a_doubted_neighbour_again_at_the_next_beat)
 }
 END_TEST
 
-START_TEST(after_20_silent_members_in_a_row_a_node_suspects_all_members_without_a_link)
+START_TEST(a_node_doubts_all_members_at_the_first_beat_after_a_timeout_and_a_half_beat_of_silence)
 {
-    bool is_alone = _i == 1;
-
-    s.opts.nodes_max = 256;
-    s.skips_checks = true;
-    peers[SELF].id.hex[0] = '0'; /* with this ID, peer 1 is no successor */
+    s.opts.nodes_max = 64;
     start_calm(1);
-    silence(is_alone ? 1 : 2, 200);
-    records_arrive(2, 200);
-    RUN_UNTIL(fleet_trusted_n(s.core) <= 2);
-    ck_assert_int_le(script.waited_ms, 7000);
-    ck_assert_uint_ge(script.dials_n, 20);
-    ck_assert_uint_le(script.dials_n, 20 + 2 * RINGS * 8);
-    ck_assert_int_eq(fleet_is_trusted(s.core, ix_of(1)), !is_alone);
-    ck_assert_int_eq(is_doubted(200), is_alone);
+    run(500 + _i);
+    silence(1, 60);
+    records_arrive(2, 60);
+    closes(peers[1].in);
+    ASSERT_AFTER(_i == 0 ? 3500 : 4499, fleet_trusted_n(s.core) == 1);
 }
 END_TEST
 
@@ -276,7 +294,7 @@ int main(void)
     tcase_add_loop_test(t, a_flag_is_dated_and_saved_when_it_is_set, 0, 2);
     tcase_add_test(t, a_suspicion_changes_no_snapshot);
     tcase_add_test(t, a_replica_stays_a_replica_when_it_is_suspected);
-    tcase_add_loop_test(t, a_verdict_is_sudden_unless_the_current_record_is_gone, 0, 2);
+    tcase_add_loop_test(t, a_verdict_waits_half_a_beat_only_if_the_current_record_is_gone, 0, 2);
     tcase_add_loop_test(
         t, a_verdict_applies_on_arrival_from_one_and_a_half_beats_after_the_suspicion, 0, 2);
     tcase_add_loop_test(
@@ -286,11 +304,15 @@ int main(void)
     tcase_add_loop_test(t, a_member_shows_the_hold_and_the_throttle_of_its_record, 0, 3);
     tcase_add_loop_test(t, a_suspicion_tests_all_links_unless_another_has_done_so_within_two_beats,
                         0, 2);
-    tcase_add_test(t, a_doubted_member_is_reaped_two_timeouts_early_and_nobody_is_told);
-    tcase_add_test(t, a_doubted_member_needs_its_own_reply_or_a_healthy_neighbours_table);
+    tcase_add_test(t, a_doubted_member_is_kept_and_is_reaped_two_timeouts_early_and_nobody_is_told);
+    tcase_add_loop_test(t, bad_health_keeps_a_suspect_only_if_it_begins_within_a_timeout, 0, 2);
+    tcase_add_test(t, a_reply_of_one_doubted_member_ends_all_doubts_about_members_in_service);
+    tcase_add_test(
+        t, a_doubted_member_without_traffic_needs_its_own_reply_or_a_healthy_neighbours_table);
     tcase_add_test(t, a_healthy_node_asks_a_doubted_neighbour_again_at_the_next_beat);
     tcase_add_loop_test(
-        t, after_20_silent_members_in_a_row_a_node_suspects_all_members_without_a_link, 0, 2);
+        t, a_node_doubts_all_members_at_the_first_beat_after_a_timeout_and_a_half_beat_of_silence,
+        0, 2);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

@@ -1,6 +1,6 @@
 /* check_core_own_health.c - when a member refutes a suspicion, and holds itself down.
  *
- * These are the rules 7 and 11 of docs/internals/fleet-detector.md.
+ * These are the rules 3, 5 and 10 of docs/internals/fleet-detector.md.
  */
 /* test: group=compute jobs=quick,asan */
 #include "scripted_fleet.h"
@@ -56,6 +56,14 @@ static void fail_twice(void)
     run(FLUSH_MS);
 }
 
+static void neighbours_turn_unhealthy(uint32_t n)
+{
+    for (uint32_t i = 1; i <= n; i++) {
+        peers[i].flags |= HS_MESH_UNHEALTHY;
+        mesh_frame(peers[i].in, 0);
+    }
+}
+
 START_TEST(a_verdict_without_earlier_trouble_is_refuted_and_is_no_failure)
 {
     start_with(3);
@@ -81,6 +89,44 @@ START_TEST(the_status_alive_needs_no_refutation)
 }
 END_TEST
 
+static const struct {
+    uint32_t members_n, neighbours_n, unhealthy_n;
+    bool refutes;
+} healths[] = {
+    {7, 7, 3, false}, /* fewer than half of the neighbours */
+    {7, 4, 2, false}, /* fewer than three neighbours */
+    {7, 6, 3, true},
+    {3, 3, 2, true}, /* half of a small fleet */
+};
+
+START_TEST(an_unhealthy_member_refutes_only_if_enough_neighbours_are_unhealthy_too)
+{
+    uint32_t n = healths[_i].neighbours_n;
+
+    start_with(n);
+    fail_once();
+    silence(1, healths[_i].members_n); /* no reply lowers the score */
+    for (uint32_t i = n + 1; i <= healths[_i].members_n; i++)
+        record_arrives(i);
+    neighbours_turn_unhealthy(healths[_i].unhealthy_n);
+    ck_assert_int_eq(refutes(HS_MESH_SUSPECT), healths[_i].refutes);
+}
+END_TEST
+
+START_TEST(unhealthy_neighbours_do_not_outweigh_a_verdict)
+{
+    start_with(3);
+    run_late(STALL_MS);
+    neighbours_turn_unhealthy(3);
+    silence(1, 3);
+    uint64_t version = peers[SELF].version;
+
+    status_arrives(SELF, HS_MESH_FAIL);
+    run(2 * BEAT_MS);
+    ck_assert_uint_eq(peers[SELF].version, version);
+}
+END_TEST
+
 START_TEST(after_a_failure_a_member_stops_refuting_at_a_lower_score)
 {
     bool has_failed = _i == 1;
@@ -91,7 +137,7 @@ START_TEST(after_a_failure_a_member_stops_refuting_at_a_lower_score)
     run(RECOVERY_MS + 2 * TIMEOUT_MS);
     silence(1, 3);
     ck_assert(refutes(HS_MESH_SUSPECT));
-    fleet_score(s.core, SCORE_MISSED);
+    ck_assert(refutes(HS_MESH_SUSPECT));
     ck_assert_int_eq(refutes(HS_MESH_SUSPECT), !has_failed);
     ck_assert(!view()->is_unhealthy);
 }
@@ -123,6 +169,15 @@ START_TEST(a_third_failure_extends_the_hold)
 }
 END_TEST
 
+START_TEST(no_hold_starts_while_half_of_the_fleet_is_unstable)
+{
+    peers[1].life.hold_s = peers[2].life.hold_s = 60;
+    start_with(3);
+    fail_twice();
+    ck_assert_uint_eq(peers[SELF].life.hold_s, 0);
+}
+END_TEST
+
 START_TEST(turning_holds_off_ends_the_current_hold)
 {
     start_with(3);
@@ -136,15 +191,17 @@ START_TEST(turning_holds_off_ends_the_current_hold)
 }
 END_TEST
 
-START_TEST(a_split_does_not_extend_the_hold_of_a_healthy_member)
+START_TEST(a_partition_extends_a_hold_only_while_the_failure_is_remembered)
 {
-    start_with(9);
+    for (uint32_t i = 1; i <= 3; i++)
+        peers[i].life.reap_after_ms = 10 * MEMORY_MS;
+    start_with(3);
     fail_twice();
-    run(RECOVERY_MS);
+    silence(1, 3);
+    run(MEMORY_MS - BEAT_MS);
     ck_assert(shown(SELF)->is_unstable);
-    suspect(3, 9);
-    run(HOLD_DOWN_MS);
-    ck_assert(s.core->fleet.is_split && !shown(SELF)->is_unstable);
+    run(HOLD_DOWN_MS + 2 * BEAT_MS);
+    ck_assert(!shown(SELF)->is_unstable);
 }
 END_TEST
 
@@ -178,11 +235,11 @@ START_TEST(a_sudden_verdict_is_a_failure_for_two_timeouts_after_a_stall_of_2500_
 }
 END_TEST
 
-START_TEST(a_sudden_verdict_is_a_failure_from_the_first_beat_of_a_split)
+START_TEST(a_sudden_verdict_is_a_failure_from_the_second_beat_of_a_split)
 {
     start_calm(3);
     suspect(2, 3);
-    run(999 + _i);
+    run(1999 + _i);
     status_arrives(SELF, HS_MESH_FAIL);
     ck_assert_int_eq(view()->is_unhealthy, _i == 1);
 }
@@ -213,6 +270,19 @@ START_TEST(a_failure_is_remembered_for_ten_holds_also_on_a_host_that_has_just_bo
 }
 END_TEST
 
+START_TEST(members_that_have_ended_do_not_count_towards_a_stable_fleet)
+{
+    peers[2].life.hold_s = 60;
+    start_with(3);
+    if (_i == 1)
+        leaves(3);
+    if (_i == 2)
+        status_arrives(3, HS_MESH_FAIL);
+    fail_twice();
+    ck_assert_uint_eq(COUNTER(fleet_holds), _i == 0);
+}
+END_TEST
+
 START_TEST(a_hold_of_a_second_or_an_hour_is_announced_noted_and_published)
 {
     s.conf.hold_down_ms = _i == 0 ? 1000 : 3600000;
@@ -222,10 +292,8 @@ START_TEST(a_hold_of_a_second_or_an_hour_is_announced_noted_and_published)
     ck_assert_uint_eq(peers[SELF].life.hold_s, _i == 0 ? 1 : 3600);
     ck_assert(published_node(SELF)->is_unstable);
     ck_assert_uint_eq(script.notes[HS_NOTE_UNSTABLE], 1);
-    if (_i == 0) {
-        RUN_UNTIL(!view()->is_unhealthy); /* that beat has extended the hold */
-        ASSERT_AFTER(1000, !published_node(SELF)->is_unstable);
-    }
+    if (_i == 0)
+        ASSERT_AFTER(1000 - FLUSH_MS, !published_node(SELF)->is_unstable);
     ck_assert_uint_eq(script.notes[HS_NOTE_STEADY], _i == 0);
 }
 END_TEST
@@ -234,8 +302,7 @@ START_TEST(an_extension_of_a_hold_is_announced_if_it_exceeds_half_of_the_hold)
 {
     start_with(9);
     fail_twice();
-    RUN_UNTIL(!view()->is_unhealthy);
-    run(s.core->fleet.health.announced_at - HOLD_DOWN_MS + 2500 + _i - s.now.mono.ms);
+    run(2500 - FLUSH_MS + _i);
     uint64_t version = peers[SELF].version;
 
     step((struct hs_event){.type = HS_EV_TICK});
@@ -258,6 +325,23 @@ START_TEST(only_a_held_member_with_a_silent_peer_doubts_its_reach)
 }
 END_TEST
 
+START_TEST(an_unhealthy_member_refutes_during_a_split_if_it_is_held)
+{
+    bool is_held = (_i & 1) != 0, is_split = (_i & 2) != 0;
+
+    start_with(3);
+    (is_held ? fail_twice : fail_once)();
+    silence(1, 3);
+    suspect(2, is_split ? 3 : 2);
+    run(2);
+    uint64_t version = peers[SELF].version;
+
+    status_arrives(SELF, HS_MESH_SUSPECT);
+    run(BEAT_MS);
+    ck_assert_int_eq(peers[SELF].version > version, is_held && is_split);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_own_health");
@@ -267,22 +351,28 @@ int main(void)
     tcase_add_test(t, a_verdict_without_earlier_trouble_is_refuted_and_is_no_failure);
     tcase_add_test(t, a_verdict_on_a_record_from_the_future_is_no_failure);
     tcase_add_test(t, the_status_alive_needs_no_refutation);
+    tcase_add_loop_test(t, an_unhealthy_member_refutes_only_if_enough_neighbours_are_unhealthy_too,
+                        0, sizeof(healths) / sizeof(healths[0]));
+    tcase_add_test(t, unhealthy_neighbours_do_not_outweigh_a_verdict);
     tcase_add_loop_test(t, after_a_failure_a_member_stops_refuting_at_a_lower_score, 0, 2);
     tcase_add_test(t, an_unhealthy_suspect_still_announces_its_leave);
     tcase_add_test(t, a_third_failure_extends_the_hold);
+    tcase_add_test(t, no_hold_starts_while_half_of_the_fleet_is_unstable);
     tcase_add_test(t, turning_holds_off_ends_the_current_hold);
-    tcase_add_test(t, a_split_does_not_extend_the_hold_of_a_healthy_member);
+    tcase_add_test(t, a_partition_extends_a_hold_only_while_the_failure_is_remembered);
     tcase_add_test(t, stalls_extend_a_hold_for_as_long_as_they_recur);
     tcase_add_loop_test(t, a_sudden_verdict_is_a_failure_for_two_timeouts_after_a_stall_of_2500_ms,
                         0, ROWS(troubles));
-    tcase_add_loop_test(t, a_sudden_verdict_is_a_failure_from_the_first_beat_of_a_split, 0, 2);
+    tcase_add_loop_test(t, a_sudden_verdict_is_a_failure_from_the_second_beat_of_a_split, 0, 2);
     tcase_add_test(t, a_verdict_less_than_a_beat_after_the_suspicion_is_no_failure);
     tcase_add_loop_test(
         t, a_failure_is_remembered_for_ten_holds_also_on_a_host_that_has_just_booted, 0, 2);
+    tcase_add_loop_test(t, members_that_have_ended_do_not_count_towards_a_stable_fleet, 0, 3);
     tcase_add_loop_test(t, a_hold_of_a_second_or_an_hour_is_announced_noted_and_published, 0, 2);
     tcase_add_loop_test(t, an_extension_of_a_hold_is_announced_if_it_exceeds_half_of_the_hold, 0,
                         2);
     tcase_add_loop_test(t, only_a_held_member_with_a_silent_peer_doubts_its_reach, 0, 2);
+    tcase_add_loop_test(t, an_unhealthy_member_refutes_during_a_split_if_it_is_held, 0, 4);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }
