@@ -68,6 +68,7 @@ static const char help_story[] =
 
 static const char help_steps[] =
     "  at TIME kill SET | unplug SET | restart SET | pause SET for TIME | break SET\n"
+    "          stop SET            the processes exit cleanly\n"
     "          restart SET as auto|full|redis    an upgrade or a downgrade\n"
     "          partition SET [| SET] | cut SET -> SET | heal network | heal\n"
     "          slow SET [-> SET] by TIME | clog SET [-> SET] by NKB/s | flaky SET [-> SET] by P%\n"
@@ -77,6 +78,7 @@ static const char help_steps[] =
     "          starve SET by TIME  the nodes share one CPU, and each event takes TIME\n"
     "          publish N from SET  each node publishes N messages, at most 100\n"
     "          flood N from SET    the same with 16 KiB each, as far as backpressure allows\n"
+    "          burst N from SET    the same with 200 kB each\n"
     "          leave SET | wipe SET | replace SET | backup SET | restore SET | clone A to SET\n"
     "                              in a fleet; wipe keeps the address, and replace does not\n"
     "          blame SET|nobody    measure from now on how a fleet treats these faulty members\n"
@@ -112,6 +114,7 @@ static const char help_expectations[] =
     "          delivered to SET (every message published since the last fault)\n"
     "          complete to SET (every message of a living publisher)\n"
     "          accounted to SET (the same, or counted as lost)\n"
+    "          balanced to SET (each published message was delivered or reported as lost)\n"
     "          listed (a fleet lists exactly its running members as ok) | reaped (and no others)\n"
     "          no accusations | changes below N | listed below PERCENT (since `blame`)\n"
     "          spread below MS | joins below MS (p99 of listed or new members, since `measure`)\n"

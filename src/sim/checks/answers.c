@@ -1,4 +1,4 @@
-/* answers.c - checks the promises of docs/reference/discovery.md in every answer of every member.
+/* answers.c - checks the promises of docs/reference/promises.md in every answer of every member.
  *
  * Each member is asked for each service, tag and member name, with and without its zone. The
  * shipped selection gives the answers, and answers.h has the truth.
