@@ -106,22 +106,28 @@ class Stall(lib.Case):
             self.assertIn(node.id, node.call("cluster", "nodes"))
         self.assert_accuses_nobody(node, before)
 
-    def test_a_reactor_that_stands_still_accuses_nobody_and_loses_nothing_clients_asked(self):
+    def stall_reactor(self, reactor):
+        """One stall per test, because a node counts two stalls without a tick between as one."""
         node = self.nodes[0]
         before = info(node, "hearsay")["core_pfail"]
-        for reactor in ("reactor-0", "reactor-1"):
-            resumed = int(info(node, "hearsay")["core_resumed"])
-            clients = [socket.create_connection(("127.0.0.1", node.port), timeout=PATIENCE_S)
-                       for _ in range(16)]
-            with StoppedThread(node, reactor):  # one of the two has all links
-                for c in clients:
-                    c.sendall(b"PING\r\n" * 1000)
-                time.sleep(STILL_S)
+        resumed = int(info(node, "hearsay")["core_resumed"])
+        clients = [socket.create_connection(("127.0.0.1", node.port), timeout=PATIENCE_S)
+                   for _ in range(16)]
+        with StoppedThread(node, reactor):
             for c in clients:
-                with c, c.makefile("rb") as f:
-                    self.assertEqual({resp.read_plain(f) for _ in range(1000)}, {"PONG"})
-            self.assert_accuses_nobody(node, before)
-            self.assertGreater(int(info(node, "hearsay")["core_resumed"]), resumed)
+                c.sendall(b"PING\r\n" * 1000)
+            time.sleep(STILL_S)
+        for c in clients:
+            with c, c.makefile("rb") as f:
+                self.assertEqual({resp.read_plain(f) for _ in range(1000)}, {"PONG"})
+        self.assert_accuses_nobody(node, before)
+        self.assertGreater(int(info(node, "hearsay")["core_resumed"]), resumed)
+
+    def test_a_reactor_that_stands_still_accuses_nobody_and_loses_nothing_clients_asked(self):
+        self.stall_reactor("reactor-0")
+
+    def test_a_stall_of_the_second_reactor_is_as_harmless(self):
+        self.stall_reactor("reactor-1")
 
     def test_without_its_store_a_node_answers_and_what_must_be_saved_waits(self):
         node = self.nodes[0]
