@@ -97,8 +97,8 @@ verb_previous() {
     run_tests build -L "$PREVIOUS_LABELS" -E "$PREVIOUS_LEFT_OUT" ${names:+-R "$names"}
 }
 
-# The steps that tests/commands.cmake gives to CI. A source archive or a shallow clone has no earlier
-# release.
+# The steps that tests/commands.cmake gives to CI. A source archive or a shallow clone has no
+# earlier release.
 # test: group=waiting load=50 jobs=rest
 # may skip: needs the Git history
 verb_previous-one() {
