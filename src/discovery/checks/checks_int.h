@@ -7,6 +7,7 @@
 #include "hearsay/wire.h"
 
 #include <poll.h>
+#include <string.h>
 
 #define CHECK_RUNS UINT16_MAX /* in place of a result: the check has not ended yet */
 

@@ -5,6 +5,7 @@
 #include "hearsay/registry.h"
 
 #include <limits.h>
+#include <string.h>
 
 /* ---- sections.c: pure ---- */
 
