@@ -71,6 +71,16 @@ START_TEST(a_cluster_that_serves_is_ready)
 }
 END_TEST
 
+START_TEST(a_handshake_is_no_known_node)
+{
+    topo->nodes[0].slots_n += topo->nodes[2].slots_n;
+    topo->nodes[2].slots_n = 0;
+    topo->nodes[2].flags = HS_NODE_HANDSHAKE;
+    ck_assert(answers(http_is_ready));
+    ck_assert_str_eq(why, "ok, 2 nodes known");
+}
+END_TEST
+
 START_TEST(one_that_does_not_says_what_is_missing)
 {
     topo->ok = false;
@@ -100,6 +110,7 @@ int main(void)
     tcase_add_test(t, a_view_is_fresh_for_five_seconds);
     tcase_add_test(t, a_disk_that_hangs_is_unhealthy_and_one_that_refuses_is_not);
     tcase_add_test(t, a_cluster_that_serves_is_ready);
+    tcase_add_test(t, a_handshake_is_no_known_node);
     tcase_add_test(t, one_that_does_not_says_what_is_missing);
     tcase_add_test(t, a_monitor_with_a_stale_view_is_healthy_but_not_ready);
     suite_add_tcase(s, t);
