@@ -19,6 +19,8 @@ CONSUL_PORT = 8500
 BUSY = SEEDS  # the member that changes as fast as it can
 INSTANCES = 63  # and one more during a replacement, which is the limit of a member
 ROLLING_S = 5  # a quick deployment without end
+# Each write waits for the disk, and a slow disk keeps the busy member within the default budget.
+TINY_CHANGE_RATE = 3000
 JOINS_PER_S = 5
 PATIENCE_S = 60
 Work = typing.Coroutine[typing.Any, typing.Any, typing.Any]
@@ -139,7 +141,8 @@ class News(Fleet):
             return field(call(BUSY, "INFO hearsay"), "core_changes_delayed")
 
         times, before = await self.time_changes("Beside a busy member"), count_delayed()
-        await asyncio.to_thread(self.wait, lambda: count_delayed() > before, "the burst ends")
+        await asyncio.to_thread(self.wait, lambda: count_delayed() > before,
+                                "the busy member is throttled, which needs a fast disk")
         return times | await self.time_costs("busy", idle)
 
     async def time_costs(self, kind: str, idle: list[float]) -> Figures:
@@ -181,6 +184,8 @@ def measure(options: argparse.Namespace) -> str:
         fleet.settle()
         fleet.wait_each(fleet.processes, lambda i: call(i, "HEARSAY SERVICES none") == [],
                         "the member answers")
+        if options.tiny:
+            call(BUSY, "CONFIG SET fleet-change-rate", TINY_CHANGE_RATE)
         time.sleep(options.phase_s)
         return alternate({f"{fleet.n:,} members": lambda: asyncio.run(fleet.run_round())},
                          options.rounds)
