@@ -59,9 +59,10 @@ claim() {
     fi
 }
 
-# says WANTED COMMAND...: asks the node with the client of the image.
+# says WANTED COMMAND...: asks the node with the client of the image. With grep -q, a long reply
+# would end the pipeline with SIGPIPE.
 says() {
-    docker exec "$NODE" redis-cli "${@:2}" | tr -d '\r' | grep -qxF "$1"
+    docker exec "$NODE" redis-cli "${@:2}" | tr -d '\r' | grep -xF "$1" >/dev/null
 }
 
 healthy() { [ "$(docker inspect --format '{{.State.Health.Status}}' "$NODE")" = healthy ]; }

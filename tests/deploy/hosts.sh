@@ -102,7 +102,7 @@ ask() { # ask HOST COMMAND...
 }
 
 says() { # says HOST WANTED COMMAND...
-    ask "$1" "${@:3}" | grep -qxF "$2"
+    ask "$1" "${@:3}" | grep -xF "$2" >/dev/null
 }
 
 # run_playbook [ARGUMENTS...]: the playbook, as its page says.

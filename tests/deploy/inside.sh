@@ -48,7 +48,7 @@ ask() {
 says() { # says PORT WANTED COMMAND...: a line of the reply is WANTED
     local port=$1 wanted=$2
     shift 2
-    ask "$port" "$@" | grep -qxF -- "$wanted"
+    ask "$port" "$@" | grep -xF -- "$wanted" >/dev/null
 }
 
 shows() { # shows PROPERTY VALUE [UNIT]
