@@ -32,9 +32,9 @@ within() {
 }
 
 daemon() {
-    dockerd --bridge=none --iptables=false --ip6tables=false --data-root="$DIR/data" \
-        --exec-root="$DIR/exec" --pidfile="$DIR/docker.pid" --host="$DOCKER_HOST" \
-        >"$DIR/dockerd.log" 2>&1 &
+    dockerd --bridge=none --iptables=false --ip6tables=false --ip-forward=false \
+        --data-root="$DIR/data" --exec-root="$DIR/exec" --pidfile="$DIR/docker.pid" \
+        --host="$DOCKER_HOST" >"$DIR/dockerd.log" 2>&1 &
     DAEMON=$!
     trap finish EXIT
     within 60 docker version || { tail -n 20 "$DIR/dockerd.log" >&2; return 1; }
