@@ -20,6 +20,8 @@ DATA_SLOTS = SLOTS * 3 // 4  # keys are below; what is above moves between all k
 REST_S = 45
 STEADY_S = 1.0
 PEERS = process.ROOT / "peers"
+# Redis 6.2 lacks bind-source-addr and host names, and cannot share a cluster with 7.2 or later.
+OLDEST = (7, 0)
 Conf = typing.Dict[str, object]
 # What a server logs when a peer's message is not as it should be, or when it ends itself.
 BAD_MESSAGE = re.compile(
@@ -42,7 +44,8 @@ def stock(binary: str) -> typing.Type[process.Redis]:
 
 def stock_servers() -> typing.List[str]:
     """The one the tests run with, first, and those that `tools/dev peers` has brought."""
-    return [process.Redis.binary, *(str(p) for p in sorted(PEERS.glob("*/*-server")))]
+    peers = map(str, sorted(PEERS.glob("*/*-server")))
+    return [process.Redis.binary, *(p for p in peers if process.version_of(p)[1] >= OLDEST)]
 
 
 def may_mix(one: str, other: str) -> bool:

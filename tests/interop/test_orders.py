@@ -20,7 +20,7 @@ import lib
 from lib.guard.faults import Wall
 from lib.interop import harness
 from lib.interop import process
-from mixed import Mixed, may_mix, stock_servers
+from mixed import OLDEST, Mixed, may_mix, stock_servers
 from orders import GENTLE, ROUGH, Orders, mend
 from writes import Writer
 
@@ -32,6 +32,7 @@ OPTIONS.add_argument("--stock", action="store_true", default=harness.ALL_REDIS)
 WANTED = OPTIONS.parse_args([])
 
 
+@harness.redis_is(since=OLDEST, why="6.2 has no bind-source-addr and no host names")
 class Operated(harness.InteropCase):
     """One test for each seed: a cluster, and rounds of orders."""
 
