@@ -111,6 +111,13 @@ class Slots(Operator):
         return [n for n in self.up() if n.name[0] in "soh" and n.id in view
                 and "master" in view[n.id].flags]
 
+    def has_inherited_epoch(self, node: Node) -> bool:
+        """A replica announces its master's epoch, and returns to its own epoch after a reset.
+        Stock servers keep the higher epoch, and ADDSLOTS does not raise the node's epoch."""
+        own = node.me().epoch
+        views = (n.view() for n in self.up())
+        return any(view[node.id].epoch > own for view in views if node.id in view)
+
     def assign(self) -> Told:
         """Slots are taken from one and given to another, without a migration. With all nodes up:
         a Valkey 9.1 that was down while its owner gave a slot away, and then became a replica,
@@ -118,6 +125,8 @@ class Slots(Operator):
         if self.busy() or len(self.up()) != len(self.c.nodes):
             return None
         source, target, slots = self.free_slots()
+        if self.has_inherited_epoch(target):
+            return None
         said = [source.text("CLUSTER", "DELSLOTS", *slots)]
         said += self.everybody("CLUSTER", "DELSLOTS", *slots, but=[source])
         given = target.text("CLUSTER", "ADDSLOTS", *slots)
