@@ -75,7 +75,7 @@ class Operator:
 
     def spare(self, view: typing.Dict[str, process.NodeView]) -> typing.List[Node]:
         """Whom nobody would miss: no slots, no replicas, no watcher, no guard."""
-        followed = {v.master for v in view.values()}
+        followed = {v.master for v in view.values()} | {n.me().master for n in self.up()}
         return [n for n in self.up() if n.name[0] in "soh" and n.id in view
                 and not view[n.id].slots and not n.me().slots and n.id not in followed]
 
