@@ -20,8 +20,7 @@ DATA_SLOTS = SLOTS * 3 // 4  # keys are below; what is above moves between all k
 REST_S = 45
 STEADY_S = 1.0
 PEERS = process.ROOT / "peers"
-# Redis 6.2 lacks bind-source-addr and host names, and cannot share a cluster with 7.2 or later.
-OLDEST = (7, 0)
+OLDEST = (7, 0)  # Redis 6.2 lacks bind-source-addr and host names
 Conf = typing.Dict[str, object]
 # What a server logs when a peer's message is not as it should be, or when it ends itself.
 BAD_MESSAGE = re.compile(
@@ -115,6 +114,13 @@ class Mixed(harness.Cluster):
 
     def all(self) -> typing.List[process.InteropNode]:
         return [*self.nodes, *self.outside]
+
+    def spreads_host_name(self, node: process.InteropNode) -> bool:
+        """A later stock server sends no host name to a Redis 7.0 that has none of its own. A
+        hearsayd with slots may continue as a stock server."""
+        kind = self.kinds["s" if node.name[0] == "h" else node.name[0]]
+        return (not self.without_shards or kind.binary in self.without_shards
+                or kind is process.Hearsay)
 
     # ---- beginning ----
 

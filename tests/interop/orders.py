@@ -170,6 +170,8 @@ class Orders(Slots):
             ("cluster-announce-hostname", f"{node.name}.example"),
             ("cluster-announce-hostname", '""'), ("cluster-replica-no-failover", "no"),
             ("cluster-allow-replica-migration", self.rng.choice(("yes", "no")))))
+        if name == "cluster-announce-hostname" and not self.c.spreads_host_name(node):
+            return None
         node.conf[name] = value
         return f"{node.name} has {name} {value}: " + node.text(
             "CONFIG", "SET", name, value.strip('"'))
