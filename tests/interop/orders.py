@@ -107,9 +107,14 @@ class Orders(Slots):
         return " ".join((node.name, "takes over", *how, node.text("CLUSTER", "FAILOVER", *how)))
 
     def may_lead(self, node: Node, view: typing.Dict[str, process.NodeView]) -> bool:
-        master = next((n for n in self.c.nodes if n.id == view[node.id].master), None)
-        return master is not None and (
-            not self.has_keys(view[master.id]) or node.name[0] == master.name[0])
+        """Keys stay with one kind of server. A master without slots may just have lost them to
+        the node's next master."""
+        followed = node.me().master
+        master = next((n for n in self.c.nodes if n.id == followed), None)
+        if master is None or master.id not in view:
+            return False
+        seen = view[master.id]
+        return node.name[0] == master.name[0] or bool(seen.slots) and not self.has_keys(seen)
 
     def force(self) -> Told:
         return self.failover(self.rng.choice(("FORCE", "TAKEOVER")))
