@@ -7,8 +7,6 @@ RELEASE_1_4=f006c1fa53985c074223c60a8601f5f27b2cb839 # the first with fleets
 PREVIOUS_LABELS='^(daemon|discovery|interop|monitor|ctl|dashboard)$'
 # These compare with the old manual, or change the variables of the old dashboard's script.
 PREVIOUS_LEFT_OUT='^(ctl_manual|daemon_test_(help|install)|dashboard_fleet)$'
-# This expects the old budget for changes, which held a change back for longer than 2 s.
-PREVIOUS_LEFT_OUT+='|^discovery_consul_budget$'
 # CI runs these. They read the replies and the output that a fleet's scripts depend on.
 PREVIOUS_QUICK=(ctl/test_members.py ctl/test_status.py discovery/test_services.py
     discovery/test_dns.py)
