@@ -24,13 +24,14 @@ SERVICE = dict(ID="a", Name="b", Tags=["a"], Address="a", Port=1, Meta={"a": "b"
                Weights={"Passing": 2}, Check={"TTL": "1h"}, Checks=[{"TTL": "1h"}],
                TaggedAddresses={"a": {"Address": "b"}}, EnableTagOverride=True)
 CHECK = {field: ({**HTTP, "FailuresBeforeCritical": 9}, value) for field, value in dict(
-    CheckID="a", ID="a", Name="a", Notes="a", ServiceID="web", Status="passing",
+    CheckID="a", ID="a", Name="a", Notes="a", ServiceID="web",
     HTTP=f"http://{host(9)}/a", Method="put", Header={"a": ["b"]}, Body="a", DisableRedirects=True,
     TLSSkipVerify=True, TLSServerName="a", Interval="2h", Timeout="1h", SuccessBeforePassing=2,
     FailuresBeforeWarning=2, FailuresBeforeCritical=2, DeregisterCriticalServiceAfter="1h").items()}
 CHECK.update(TTL=({"TTL": "1h"}, "2h"), GRPC=(TLS, f"{host(9)}:2"), GRPCUseTLS=(TLS, True),
              TCP=({"TCP": ":1", "Interval": "1h"}, ":2"),
-             TCPUseTLS=({"TCP": ":1", "Interval": "1h"}, True))
+             TCPUseTLS=({"TCP": ":1", "Interval": "1h"}, True),
+             Status=({"TTL": "1h"}, "passing"))  # the file has no initial status of a probe
 
 
 def routes(*sections):
