@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""cover.py FILE - branch coverage by room, from `llvm-cov export -skip-expansions`.
+"""cover.py FILE DIRECTORY... - branch coverage by room, from `llvm-cov export -skip-expansions`.
 
 Both sides of a condition count. What is inside a macro does not, which here is an
 assertion: the side on which the process ends is none that a test has missed. Prints the
@@ -32,11 +32,15 @@ def sides(file):
     return found
 
 
-def main(exported):
+def main(exported, covered):
     rooms = {}
     modules = layout.read(ROOT)
     for file in json.loads(Path(exported).read_text())["data"][0]["files"]:
-        path = Path(file["filename"]).resolve().relative_to(ROOT)
+        # llvm-cov's own filter misses a path with "..", as a compiler cache may record it.
+        path = Path(file["filename"]).resolve()
+        if not any(path.is_relative_to(ROOT / directory) for directory in covered):
+            continue
+        path = path.relative_to(ROOT)
         room = rooms.setdefault(layout.module_of(modules, path).name, [])
         for (line, column, side), taken in sorted(sides(file).items()):
             room.append(taken)
@@ -53,4 +57,4 @@ def main(exported):
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1]))
+    sys.exit(main(sys.argv[1], sys.argv[2:]))

@@ -260,8 +260,8 @@ verb_cover() {
     done
     first=${objects[0]#-object=}
     llvm-cov export "$first" "${objects[@]:1}" -instr-profile build-cover/all.profdata \
-        -skip-expansions -skip-functions "${COVERED[@]}" >build-cover/all.json
-    tools/cover.py build-cover/all.json
+        -skip-expansions -skip-functions >build-cover/all.json
+    tools/cover.py build-cover/all.json "${COVERED[@]}"
 }
 
 verb_promises() {
