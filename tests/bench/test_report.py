@@ -1,5 +1,8 @@
 # test: group=waiting load=100 jobs=nightly
 """bench/scripts/bench.py picks the right baseline, fills every row, and keeps partial results."""
+# may skip: needs serf and nft
+# may skip: needs /usr/sbin/nats-server
+# may skip: needs /usr/sbin/gdnsd and dnsperf
 import pathlib
 import shutil
 import signal
