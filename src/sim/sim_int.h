@@ -119,7 +119,15 @@ struct end {         /* of a connection */
 };
 _Static_assert(sizeof(struct end) == 40, "a node has two for every other");
 
-enum rule_kind { RULE_BLOCK, RULE_SLOW, RULE_CLOG, RULE_FLAKY, RULE_LOSSY, RULE_FIREWALL };
+enum rule_kind {
+    RULE_BLOCK,
+    RULE_SLOW,
+    RULE_CLOG,
+    RULE_FLAKY,
+    RULE_LOSSY,
+    RULE_FIREWALL,
+    RULE_REJECT
+};
 
 struct rule {  /* for frames from a node in `from` to one in `to` */
     bool both; /* and back */

@@ -108,3 +108,23 @@ bool fleet_lists_hold(struct hs_sim *s, bool is_reaped, char *why, size_t n)
             return false;
     return true;
 }
+
+/* Whether every running node in `asked` has every member in `set` as ok or as kept. */
+bool fleet_serves(struct hs_sim *s, const uint8_t *set, const uint8_t *asked, char *why, size_t n)
+{
+    for (uint32_t i = 0; i < s->n; i++) {
+        const struct hs_topo *t = asked[i] != 0 && s->nodes[i].running ? view_of(s, i) : NULL;
+        for (uint32_t host = 0; t != NULL && host < s->n; host++) {
+            if (set[host] == 0)
+                continue;
+            uint16_t ix = hs_topo_find(t, &s->nodes[host].id);
+
+            if (ix != HS_TOPO_NONE &&
+                (t->nodes[ix].is_kept || hs_topo_member_state(&t->nodes[ix]) == HS_MEMBER_OK))
+                continue;
+            snprintf(why, n, "node %u has dropped node %u", i, host);
+            return false;
+        }
+    }
+    return true;
+}

@@ -321,6 +321,8 @@ static bool about_nodes(struct asked *q, bool *known)
         return marked(q, HS_NODE_FAIL, true);
     if (word_is(q, 0, "healthy") && set_and_asked(q, 1))
         return marked(q, HS_NODE_FAIL | HS_NODE_PFAIL, false);
+    if (word_is(q, 0, "served") && set_and_asked(q, 1))
+        return fleet_serves(q->s, q->set, q->asked, q->why, q->why_n);
     if (word_is(q, 0, "forgotten") && set_from(q, 1))
         return known_to_nobody(q);
     if (word_is(q, 0, "never") && word_is(q, 1, "failed") && set_from(q, 2))

@@ -46,6 +46,7 @@ void fleet_seen(struct hs_sim *s, uint32_t i);
 /* The host on which a process with this ID runs, or HS_NIL. */
 uint32_t fleet_host_of(struct hs_sim *s, const struct hs_node_id *id);
 void fleet_note(struct hs_sim *s, uint32_t i, const struct hs_action *a);
+bool fleet_serves(struct hs_sim *s, const uint8_t *set, const uint8_t *asked, char *why, size_t n);
 /* Whether each running node lists exactly the running nodes as ok; with is_reaped, nothing else. */
 bool fleet_lists_hold(struct hs_sim *s, bool is_reaped, char *why, size_t n);
 

@@ -89,9 +89,11 @@ bool paths_apply(struct hs_sim *s, const struct words *w, uint8_t *a, uint8_t *b
         return two_sets(s, w, word_at(w, "->"), w->n, a, b) &&
                net_rule(s, &(struct rule){.kind = RULE_BLOCK, .from = a, .to = b});
     }
-    if (strcmp(verb, "firewall") == 0) { /* drops only new connections */
+    if (strcmp(verb, "firewall") == 0 || strcmp(verb, "reject") == 0) { /* only new connections */
+        enum rule_kind kind = strcmp(verb, "reject") == 0 ? RULE_REJECT : RULE_FIREWALL;
+
         return two_sets(s, w, word_at(w, "->"), w->n, a, b) &&
-               net_rule(s, &(struct rule){.kind = RULE_FIREWALL, .amount = 1, .from = a, .to = b});
+               net_rule(s, &(struct rule){.kind = kind, .amount = 1, .from = a, .to = b});
     }
     if (strcmp(verb, "slow") == 0 || strcmp(verb, "clog") == 0 || strcmp(verb, "flaky") == 0 ||
         strcmp(verb, "lossy") == 0)

@@ -259,6 +259,10 @@ void net_connect(struct hs_sim *s, uint32_t i, const struct hs_action *a)
         post_dial_failed(s, i, a->dial, false, s->now + given_up);
         return;
     }
+    if (net_amount(s, RULE_REJECT, i, to) != 0) {
+        post_dial_failed(s, i, a->dial, true, s->now + net_delay(s, i, to));
+        return;
+    }
     ev = event_take(s, EV_SYN, i);
     *event_at(s, ev) = (struct event){.type = EV_SYN,
                                       .node = i,
