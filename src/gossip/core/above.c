@@ -69,14 +69,12 @@ static int64_t margin_ms(const struct hs_core *c)
 
 static int64_t batch_delay_ms(const struct hs_core *c)
 {
-    return is_fleet(c) ? c->fleet.health.lag_ms : core_lag_margin_ms(c) / 2;
+    return is_fleet(c) ? c->fleet.lag_ms : core_lag_margin_ms(c) / 2;
 }
 
 static int64_t routine_max_ms(const struct hs_core *c, int64_t usual_ms)
 {
-    if (!is_fleet(c))
-        return usual_ms;
-    return core_fleet_has_rush(c) ? usual_ms + core_fleet_join_delay_ms(c) : 0;
+    return !is_fleet(c) || core_fleet_has_rush(c) ? usual_ms : 0;
 }
 
 static bool batches_news(const struct hs_core *c)

@@ -77,7 +77,6 @@ static void load_fleet_member(struct hs_core *c, const struct hs_topo *boot)
     if (cold_of(c, SELF)->config_epoch > c->current_epoch)
         c->current_epoch = cold_of(c, SELF)->config_epoch;
     c->own.life = HS_LIFE_JOINING;
-    c->fleet.heard_at = c->now.mono.ms;
     core_fleet_conf_address(c);
 }
 

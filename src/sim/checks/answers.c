@@ -2,13 +2,20 @@
  *
  * Each member is asked for each service, tag and member name, with and without its zone. The
  * shipped selection gives the answers, and answers.h has the truth.
+ *
+ * The page's exceptions are, in its order: the count of check_listed(), reach_lost_most() with
+ * is_searching(), the * start times of is_reached_for() and is_overdue(), a broken island, and
+ * search_us with may_meet_without_seed().
  */
 #include "sim_int.h"
 
 #define WORKS_US (10 * SECOND)
 #define FAILED_LEAVES_US (10 * SECOND)
 #define LOST_LEAVES_US (15 * SECOND)
+#define LARGE_SEARCH_US (40 * SECOND)
 #define AVAILABLE_US (15 * SECOND)
+
+enum { LARGE_FLEET_MIN = 101 };
 
 static const struct query {
     const char *service, *tag;
@@ -65,6 +72,16 @@ static bool has_lasted(const struct look *k, int64_t since, int64_t us)
     return k->s->now >= since + us;
 }
 
+/* In a large fleet, a small side waits before it suspects the members that it has not tried. */
+static bool is_searching(const struct look *k)
+{
+    const struct answers_host *h = &k->s->answers.hosts[k->host];
+
+    return k->s->n >= LARGE_FLEET_MIN && h->mass_losses_n > 0 &&
+           !has_lasted(k, h->mass_losses[(h->mass_losses_n - 1) % MASS_LOSSES_MAX],
+                       LARGE_SEARCH_US);
+}
+
 /* A new process takes its list from another member, for which a partition may have just healed. */
 static bool is_reached_for(const struct look *k, uint32_t member, int64_t us)
 {
@@ -72,8 +89,9 @@ static bool is_reached_for(const struct look *k, uint32_t member, int64_t us)
     const struct node *n = &k->s->nodes[k->s->answers.members[member].host];
     int64_t source_at = hs_min(k->s->nodes[k->host].fleet.started_at, k->s->healed_at);
 
-    return r.kind == REACH_DIRECT &&
-           has_lasted(k, hs_max(r.since, hs_max(n->fleet.changed_at, source_at)), us);
+    return r.kind == REACH_DIRECT && !is_searching(k) &&
+           has_lasted(k, hs_max(r.since, hs_max(n->fleet.changed_at, source_at)),
+                      us + k->s->answers.hosts[k->host].search_us);
 }
 
 /* A member can notice a loss only while it runs itself. Later news of the lost member, from across
@@ -120,23 +138,27 @@ static bool resolves(const struct look *k, uint32_t node)
 static bool was_lost_with_most_anywhere(const struct hs_sim *s, uint32_t member)
 {
     for (uint32_t host = 0; host < s->n; host++)
-        if (reach_lost_most(s, host, reach_of(s, host, member).since) > 0)
+        if (reach_lost_most(s, host, member))
             return true;
     return false;
 }
 
 /* Whether a lost member should have been found silent, and then been kept for `kept_us`. A node
  * that was cut off has told nobody of its losses, so a healed partition restarts the times for
- * those. */
+ * those. That excuses no node that has itself seen the loss from a majority. */
 static bool is_overdue(const struct look *k, uint32_t member, int64_t kept_us)
 {
     if (!is_lost_for(k, member, LOST_LEAVES_US))
         return false;
-    uint32_t lost_n = reach_lost_most(k->s, k->host, reach_of(k->s, k->host, member).since);
-    int64_t us = LOST_LEAVES_US + (lost_n > 0 ? lost_n * SEARCH_US + kept_us : 0);
+    struct reach r = reach_of(k->s, k->host, member);
+    bool is_one_of_most = reach_lost_most(k->s, k->host, member);
+    bool is_witness =
+        !is_one_of_most && r.heard_at <= r.since && k->s->nodes[k->host].fleet.started_at < r.since;
+    int64_t search_us = k->s->n >= LARGE_FLEET_MIN ? LARGE_SEARCH_US : LOST_LEAVES_US;
+    int64_t us = is_one_of_most ? search_us + kept_us : LOST_LEAVES_US;
 
-    return is_lost_for(k, member, us) &&
-           (has_lasted(k, k->s->healed_at, us) || !was_lost_with_most_anywhere(k->s, member));
+    return is_lost_for(k, member, us) && (is_witness || has_lasted(k, k->s->healed_at, us) ||
+                                          !was_lost_with_most_anywhere(k->s, member));
 }
 
 /* Also maps the topology's nodes to members. Sets has_name for each node. */

@@ -41,11 +41,6 @@ struct instance {
 
 enum { QUERIES = 5, MASS_LOSSES_MAX = 64, STATES_KEPT = 512 };
 
-struct mass_loss {
-    int64_t at;
-    uint32_t lost_n;
-};
-
 /* The instances outlast the process. */
 struct answers_host {
     struct instance instances[INSTANCE_SLOTS];
@@ -53,9 +48,10 @@ struct answers_host {
     uint64_t states[STATES_KEPT]; /* a ring: the hashes of the last offers */
     uint32_t states_n;
     /* When this host lost most of the members that it had reached: a ring. */
-    struct mass_loss mass_losses[MASS_LOSSES_MAX];
+    int64_t mass_losses[MASS_LOSSES_MAX];
     uint32_t mass_losses_n;
-    bool was_awake; /* at the last update of reach.c */
+    int64_t search_us; /* the further time to find a living member without a seed */
+    bool was_awake;    /* at the last update of reach.c */
     struct hs_zone_memory zone_memories[QUERIES];
 };
 
@@ -75,8 +71,6 @@ void announced_frame(struct hs_sim *s, uint32_t sender, const struct hs_view *fr
 
 /* Hosts that are lost within this time of each other count as lost together. */
 #define TOGETHER_US INT64_C(15000000)
-/* Finding the hosts of a mass loss takes this long per host, as a member tries a few at a time. */
-#define SEARCH_US INT64_C(250000)
 
 enum reach_kind {
     REACH_NEVER,
@@ -96,6 +90,7 @@ struct reach {
 struct answers_member {
     struct hs_node_id id;
     uint32_t host;
+    uint32_t first_addr;
     bool has_joined; /* it has listed another member */
 };
 
@@ -116,7 +111,7 @@ void reach_update(struct hs_sim *s);
 struct reach reach_of(const struct hs_sim *s, uint32_t host, uint32_t member);
 /* HS_NIL if the truth does not know the ID yet. */
 uint32_t reach_member(struct hs_sim *s, const struct hs_node_id *id);
-uint32_t reach_lost_most(const struct hs_sim *s, uint32_t host, int64_t at);
+bool reach_lost_most(const struct hs_sim *s, uint32_t host, uint32_t member);
 
 /* ---- answers.c ---- */
 

@@ -6,13 +6,16 @@
  */
 #include "sim_int.h"
 
-#define AFTERMATH_US (10 * SECOND) /* a silence counts with those that were found just before */
+enum {
+    SEARCHED_PER_S = 32, /* missing members that a member dials */
+    LOST_MAX = 100000,   /* of a million packets, on a path that works */
+};
 
 struct island {
     uint32_t first; /* the lowest host of the island; HS_NIL for a host that is stopped or paused */
     bool is_broken; /* of the first host: the island is not whole */
-    bool has_seed;  /* of the first host */
-    bool is_walled; /* a firewall drops some host's connections to this host */
+    bool has_seed;  /* of the first host: the island has a seed that every host can dial */
+    bool is_walled; /* a firewall blocks some host's connections to this host */
 };
 
 static bool is_awake(const struct hs_sim *s, uint32_t i)
@@ -23,6 +26,14 @@ static bool is_awake(const struct hs_sim *s, uint32_t i)
 static bool is_open(const struct hs_sim *s, uint32_t a, uint32_t b)
 {
     return !net_blocked(s, a, b) && !net_blocked(s, b, a);
+}
+
+static bool works(const struct hs_sim *s, uint32_t a, uint32_t b)
+{
+    int64_t trip_us = net_amount(s, RULE_SLOW, a, b) + net_amount(s, RULE_SLOW, b, a);
+
+    return is_open(s, a, b) && net_amount(s, RULE_LOSSY, a, b) <= LOST_MAX &&
+           trip_us <= s->opts.node_timeout_ms * MS / 4;
 }
 
 static void spread(const struct hs_sim *s, struct island *all, uint32_t *queue, uint32_t first)
@@ -50,18 +61,35 @@ static struct island *find_islands(const struct hs_sim *s)
     for (uint32_t i = 0; i < s->n; i++)
         if (all[i].first == HS_NIL && is_awake(s, i))
             spread(s, all, queue, i);
-    for (uint32_t i = 0; i < s->n; i++)
-        if (all[i].first != HS_NIL && s->nodes[i].addr < FLEET_SEEDS)
-            all[all[i].first].has_seed = true;
     for (uint32_t a = 0; s->rules_n > 0 && a < s->n; a++) {
         for (uint32_t b = 0; all[a].first != HS_NIL && b < s->n; b++) {
             all[all[a].first].is_broken |=
-                a != b && all[a].first == all[b].first && !is_open(s, a, b);
-            all[b].is_walled |= a != b && net_amount(s, RULE_FIREWALL, a, b) != 0;
+                a != b && all[a].first == all[b].first && !works(s, a, b);
+            all[b].is_walled |= a != b && (net_amount(s, RULE_FIREWALL, a, b) != 0 ||
+                                           net_amount(s, RULE_REJECT, a, b) != 0);
         }
+    }
+    for (uint32_t i = 0; i < s->n; i++) {
+        if (all[i].first == HS_NIL)
+            continue;
+        all[all[i].first].has_seed |= s->nodes[i].addr < FLEET_SEEDS && !all[i].is_walled;
+        all[all[i].first].is_broken |= s->nodes[i].event_cost_us != 0;
     }
     hs_free(queue);
     return all;
+}
+
+/* Other members may have missed a new address, and a firewall stops their dials. */
+static bool is_findable(const struct hs_sim *s, const struct island *all,
+                        const struct answers_member *m)
+{
+    return s->nodes[m->host].addr == m->first_addr && !all[m->host].is_walled;
+}
+
+static bool may_meet_without_seed(const struct hs_sim *s, const struct island *all,
+                                  const struct answers_member *a, const struct answers_member *b)
+{
+    return a->has_joined && b->has_joined && (is_findable(s, all, a) || is_findable(s, all, b));
 }
 
 /* A stopped host goes on reaching members, so the first list of its next process must be true. */
@@ -78,7 +106,7 @@ static enum reach_kind kind_of(struct hs_sim *s, const struct island *all, uint3
     bool is_paused = s->nodes[i].running && !is_awake(s, i);
     bool may_meet =
         all[to->first].has_seed ||
-        (m->has_joined && s->answers.members[reach_member(s, &s->nodes[i].id)].has_joined);
+        may_meet_without_seed(s, all, m, &s->answers.members[reach_member(s, &s->nodes[i].id)]);
 
     return is_paused || !may_meet || all[to->first].is_broken || to->is_walled ||
                    !n->fleet.is_configured || n->fleet.is_leaving
@@ -86,10 +114,22 @@ static enum reach_kind kind_of(struct hs_sim *s, const struct island *all, uint3
                : REACH_DIRECT;
 }
 
+/* The kernel of a paused host delivers what the process has sent into a partition. */
+static bool has_paused_behind_partition(const struct hs_sim *s, uint32_t i, uint32_t member)
+{
+    uint32_t host = s->answers.members[member].host;
+    int64_t lost_at = reach_of(s, i, member).since;
+
+    return s->nodes[host].running && !is_awake(s, host) && is_open(s, i, host) &&
+           lost_at < s->healed_at && lost_at < reach_of(s, host, member).heard_at;
+}
+
 static void update_host(struct hs_sim *s, const struct island *all, uint32_t i)
 {
     struct answers *a = &s->answers;
     struct answers_host *h = &a->hosts[i];
+    bool has_seed = all[i].first != HS_NIL && all[all[i].first].has_seed;
+    uint32_t lost_n = 0;
 
     for (uint32_t m = 0; m < a->members_n; m++) {
         struct reach *r = &a->reaches[(size_t)i * a->members_max + m];
@@ -98,7 +138,11 @@ static void update_host(struct hs_sim *s, const struct island *all, uint32_t i)
             r->heard_at = s->now;
         if (kind != r->kind && (r->kind != REACH_NEVER || kind != REACH_LOST))
             *r = (struct reach){s->now, r->heard_at, kind};
+        if (kind == REACH_LOST && has_paused_behind_partition(s, i, m))
+            r->heard_at = hs_max(r->heard_at, s->healed_at);
+        lost_n += kind == REACH_LOST;
     }
+    h->search_us = has_seed ? 0 : lost_n / SEARCHED_PER_S * SECOND;
     h->was_awake = is_awake(s, i);
 }
 
@@ -118,7 +162,7 @@ static void note_mass_loss(struct hs_sim *s, uint32_t i)
                   s->now - lost_at <= TOGETHER_US;
     }
     if (lost_n > reached_n)
-        h->mass_losses[h->mass_losses_n++ % MASS_LOSSES_MAX] = (struct mass_loss){s->now, lost_n};
+        h->mass_losses[h->mass_losses_n++ % MASS_LOSSES_MAX] = s->now;
 }
 
 /* When two islands join, each learns what the other has last heard of a lost member. */
@@ -147,9 +191,10 @@ static uint64_t hash_faults(const struct hs_sim *s)
     uint64_t hash = s->rule_changes_n;
 
     for (const struct node *n = s->nodes; n < s->nodes + s->n; n++)
-        hash = hs_wire_mix(hs_wire_mix(hash, hs_hash(&n->id, HS_ID_LEN)),
-                           (uint64_t)n->life << 3 | (uint64_t)(s->now < n->paused_until) << 2 |
-                               (uint64_t)n->fleet.is_configured << 1 | n->fleet.is_leaving);
+        hash = hs_wire_mix(
+            hs_wire_mix(hash, hs_hash(&n->id, HS_ID_LEN) + n->addr + (uint64_t)n->event_cost_us),
+            (uint64_t)n->life << 3 | (uint64_t)(s->now < n->paused_until) << 2 |
+                (uint64_t)n->fleet.is_configured << 1 | n->fleet.is_leaving);
     return hash;
 }
 
@@ -168,6 +213,7 @@ void reach_update(struct hs_sim *s)
         if (reach_member(s, &s->nodes[i].id) == HS_NIL) {
             HS_ASSERT(a->members_n < a->members_max);
             a->members[a->members_n].id = s->nodes[i].id;
+            a->members[a->members_n].first_addr = s->nodes[i].addr;
             fleet_id_of(s, &s->nodes[i].id)->member = ++a->members_n;
         }
         a->members[reach_member(s, &s->nodes[i].id)].host = i;
@@ -187,18 +233,21 @@ struct reach reach_of(const struct hs_sim *s, uint32_t host, uint32_t member)
     return s->answers.reaches[(size_t)host * s->answers.members_max + member];
 }
 
-/* How many members the host lost together with a member that it lost at that time. 0 unless those
- * were most members. */
-uint32_t reach_lost_most(const struct hs_sim *s, uint32_t host, int64_t at)
+static bool are_together(int64_t a, int64_t b)
+{
+    return a >= b - TOGETHER_US && a <= b + TOGETHER_US;
+}
+
+/* Whether the host lost the member together with most members. Later news of the member, from
+ * another island, dates its loss a second time. */
+bool reach_lost_most(const struct hs_sim *s, uint32_t host, uint32_t member)
 {
     const struct answers_host *h = &s->answers.hosts[host];
-    uint32_t lost_n = 0;
+    struct reach r = reach_of(s, host, member);
 
-    for (uint32_t k = 0; k < h->mass_losses_n && k < MASS_LOSSES_MAX; k++) {
-        struct mass_loss loss = h->mass_losses[k];
-        int64_t found_at = loss.at + TOGETHER_US + loss.lost_n * SEARCH_US;
-        if (at >= loss.at - TOGETHER_US && at <= found_at + AFTERMATH_US)
-            lost_n = (uint32_t)hs_max(lost_n, loss.lost_n);
-    }
-    return lost_n;
+    for (uint32_t k = 0; k < h->mass_losses_n && k < MASS_LOSSES_MAX; k++)
+        if (are_together(h->mass_losses[k], r.since) ||
+            are_together(h->mass_losses[k], hs_max(r.since, r.heard_at)))
+            return true;
+    return false;
 }

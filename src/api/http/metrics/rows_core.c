@@ -90,8 +90,8 @@ static const struct metrics_row rows[] = {
     COUNTER_OF(CORE, "hearsay_core_fleet_holds_total", "", "", "fleet_holds", 0,
                "Times that this fleet member held itself down after repeated failures."),
     COUNTER_OF(CORE, "hearsay_core_fleet_overloads_total", "", "", "fleet_overloads", 0,
-               "Times that slow handshakes or delays during a rush of joins made this member "
-               "suspect later."),
+               "Times that waits for CPU time made this fleet member extend its timeouts by a "
+               "heartbeat period or more."),
     COUNTER_OF(CORE, "hearsay_core_fleet_referrals_total", "", "", "fleet_referrals", 0,
                "Joining nodes that this busy fleet member referred to other members."),
     COUNTER_OF(CORE, "hearsay_core_contacts_full_total", "", "", "contacts_full", 0,

@@ -11,7 +11,6 @@ enum {
     SLOTS_MET_MS = 60000,  /* time to learn the slots of a cluster that this node has met */
     SHED_PAUSE_FACTOR = 3, /* so a joiner spends at most a quarter of its time in queues */
     HUNG_MS = TLS_HANDSHAKE_MS - 1000, /* an overloaded seed closes the connection much sooner */
-    ROUND_TRIPS = 3,                   /* until the peer's reply: TCP, TLS and the PING */
 };
 
 enum outcome { FOUND_MEMBER, FOUND_SELF, FOUND_NOTHING, FOUND_BUSY, FOUND_HUNG, FOUND_GONE };
@@ -264,9 +263,7 @@ void fleet_attempt_answered(struct hs_core *c, struct hs_link l, uint16_t sender
         return;
     memcpy(a->peer.hex, m->sender, HS_ID_LEN);
     edit_cold(c, a->node)->data_received[true] = c->now.mono.ms;
-    if (c->own.life == HS_LIFE_JOINING) /* a joiner has no other measure of the fleet's load */
-        core_fleet_lagged(c, (c->now.mono.ms - a->started_at) / ROUND_TRIPS -
-                                 (a->accepted_at - a->started_at));
+    fleet_measure_dial(c, a->started_at, a->accepted_at);
     if (!core_is_contact(c, m->sender))
         stop_awaiting(c, a);
     if (memcmp(m->sender, c->hot[SELF].id.hex, HS_ID_LEN) == 0) {

@@ -6,14 +6,9 @@
 #include "fleet/fleet_calls.h"
 
 enum {
-    TOGETHER_TIMEOUTS = 2,      /* to find the hosts of one loss, */
-    TOGETHER_PER_TIMEOUT = 100, /* and one more for this many, as a node tries a few at a time */
-    /* With one silent member for every two trusted members, further suspicions may yet show that
-     * this node is in a minority. Reports then wait until the successors have been tried (rule 14).
-     */
-    MANY_PART = 2,
-    MANY_MIN = 3,
+    TOGETHER_TIMEOUTS = 2, /* a node finds the hosts of one loss within this time */
     RECOVERY_TIMEOUTS = 2, /* after a partition, links need this long to return */
+    CLOSE_MIN = 3,         /* fewer losses are routine in a fleet of any size */
 };
 
 /* Counts silent members from the newest loss backwards. */
@@ -34,11 +29,7 @@ static uint32_t count_from(const struct hs_core *c, struct count *n, int64_t fro
 /* Extends the count to the members that were lost with or after a loss at that time. */
 static uint32_t count_since(const struct hs_core *c, struct count *n, int64_t lost_at)
 {
-    int64_t timeout_ms = c->conf.node_timeout_ms;
-    int64_t together_ms = TOGETHER_TIMEOUTS * timeout_ms + fleet_lag_margin_ms(c) +
-                          c->fleet.suspects_n * timeout_ms / TOGETHER_PER_TIMEOUT;
-
-    return count_from(c, n, lost_at - together_ms);
+    return count_from(c, n, lost_at - TOGETHER_TIMEOUTS * (int64_t)c->conf.node_timeout_ms);
 }
 
 /* Includes this node. */
@@ -87,13 +78,13 @@ void fleet_take_census(struct hs_core *c)
     struct fleet *f = &c->fleet;
     struct count n = {.next = f->suspects_n};
     int64_t now = c->now.mono.ms, timeout_ms = c->conf.node_timeout_ms;
-    uint32_t trusted_n = fleet_trusted_n(c), newly_silent_n = count_since(c, &n, now);
-    uint32_t fresh_n = count_fresh(c);
+    uint32_t trusted_n = fleet_trusted_n(c), fresh_n = count_fresh(c);
+    uint32_t newly_silent_n = count_since(c, &n, now);
+    bool is_close = newly_silent_n >= CLOSE_MIN && 2 * newly_silent_n >= trusted_n;
 
-    if (newly_silent_n >= MANY_MIN && MANY_PART * newly_silent_n >= trusted_n)
-        f->reports_at = f->many_since + timeout_ms + core_mesh_beat_ms(c) / 2;
-    else
-        f->many_since = now;
+    if (is_close && !f->is_close)
+        f->reports_at = now + timeout_ms + core_mesh_beat_ms(c) / 2;
+    f->is_close = is_close;
     for (uint32_t i = f->suspects_n; i-- > 0;) {
         struct past *p = edit_past(c, f->suspects[i]);
         uint32_t silent_n = count_since(c, &n, p->lost_at);

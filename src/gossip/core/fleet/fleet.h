@@ -18,6 +18,10 @@ enum {
     CANDIDATES_MAX = 8,       /* of the daemon's list; further addresses are ignored */
     LINKED_MAX = 8,           /* half of the saved contacts */
     UNCONFIRMED_TIMEOUTS = 3, /* a suspicion without a verdict lasts this long */
+    /* Each suspect refutes when a partition heals. More suspicions than this at once therefore wait
+     * for this many timeouts, which spares the fleet after a short partition. */
+    MASS_MIN = 100,
+    MASS_TIMEOUTS = 8,
 };
 
 /* Another member, by node index. The times of a suspicion are in struct past. */
@@ -27,22 +31,22 @@ struct member {
     uint16_t reporters[QUORUM];
     uint16_t hold_s; /* from the member's record */
     uint8_t reporters_n;
-    uint8_t state;         /* enum member_state */
-    bool is_suspected : 1; /* the member is in fleet.suspects */
-    bool is_gone : 1;      /* the member's host has refused a connection during this suspicion */
-    bool is_shared : 1;    /* the suspicion is the status of the entry, and no mere doubt */
-    bool is_verdict_sudden : 1; /* the verdict came with the suspicion, or just after it */
-    bool came_suspected : 1;    /* this node has never known the member without its status */
-    bool owes_reports : 1;      /* reports of other observers wait to be relayed */
-    bool is_throttled : 1;      /* from the member's record */
-    bool is_reporter : 1;       /* the member may be in another member's `reporters` */
+    uint8_t state;           /* enum member_state */
+    bool is_suspected : 1;   /* the member is in fleet.suspects */
+    bool is_gone : 1;        /* the member's host has refused a connection during this suspicion */
+    bool is_shared : 1;      /* the suspicion is the status of the entry, and no mere doubt */
+    bool came_suspected : 1; /* this node has never known the member without its status */
+    bool owes_reports : 1;   /* reports of other observers wait to be relayed */
+    bool is_throttled : 1;   /* from the member's record */
+    bool is_reporter : 1;    /* the member may be in another member's `reporters` */
 };
 
 /* A member with which this node has a link, or wants a link. */
 struct watch {
     int64_t wanted_until;
-    int64_t refused_at; /* start of the last dial if that was refused, or 0 */
-    int64_t closes_at;  /* deadline for the peer to close the outbound link, or 0 */
+    int64_t accepted_at; /* when the member's kernel accepted the last dial with TLS */
+    int64_t refused_at;  /* start of the last dial if that was refused, or 0 */
+    int64_t closes_at;   /* deadline for the peer to close the outbound link, or 0 */
     uint16_t node;
     bool has_missed; /* the pending request is overdue */
 };
@@ -52,7 +56,6 @@ struct own_health {
     uint32_t score;
     uint32_t bad_beats_n; /* in a row, in which this node was unhealthy or split off */
     bool is_unhealthy;
-    int64_t lag_ms;             /* the longest recent delay of this process */
     int64_t troubled_until;     /* a verdict about this node is believed until then */
     uint64_t suspected_version; /* the last record of this node that was suspected, */
     int64_t suspected_at;       /* and when this node first heard of that */
@@ -60,16 +63,6 @@ struct own_health {
     int64_t failed_at;          /* the last verdict that counted, or 0 */
     int64_t steady_at;          /* the end of the hold, or 0 */
     int64_t announced_at;       /* steady_at as of the current record */
-};
-
-/* The evidence that a rush overloads the fleet (overload.c). */
-struct overload {
-    uint16_t refuter;      /* the last member that refuted a suspicion during a rush */
-    int64_t refuter_until; /* until then, another member's refutation proves an overload */
-    int64_t until;
-    uint16_t timed;       /* the node of the newest outbound TLS handshake */
-    int64_t timely_until; /* that handshake is slow if it ends later */
-    int64_t slow_until;   /* until then, a slow handshake makes a rush an overload */
 };
 
 enum target_kind { TARGET_SEED, TARGET_REFERRAL, TARGET_CONTACT };
@@ -142,9 +135,15 @@ struct own_address {
 };
 
 struct successor {
-    uint16_t node;  /* SELF for none */
-    uint8_t misses; /* unreachable successors in a row */
-    bool is_due;    /* look for a nearer successor */
+    uint16_t node; /* SELF for none */
+    bool is_due;   /* look for a nearer successor */
+};
+
+/* The search for living members (search.c). */
+struct search {
+    int64_t started_at;
+    uint32_t silent_n;  /* members that have missed a reply */
+    uint32_t reached_n; /* successful dials */
 };
 
 /* The next member of this node's zone (zone_link.c). */
@@ -161,26 +160,22 @@ struct fleet {
     uint32_t suspects_n, watches_n;
     uint32_t counts[MEMBER_STATES];
     bool is_split;           /* at least half of the members are silent */
+    bool is_close;           /* a third has just fallen silent, so a split may yet show */
     bool doubts_reach;       /* see hs_topo.doubts_reach */
-    bool doubts_await_table; /* see fleet_drop_doubts() */
+    bool doubts_await_table; /* see fleet_end_doubt() */
+    bool must_ask_all;       /* the next review tests all links */
     int64_t review_at, reviewed_at;
-    int64_t heard_at;     /* the last frame from any member */
-    int64_t cohort_at;    /* the first of several suspicions in quick succession */
-    int64_t asked_all_at; /* when every neighbour was last sent a heartbeat */
-    int64_t many_since;   /* since when many members are silent */
-    int64_t reports_at;   /* while many fall silent, none is reported before this time */
-    int64_t relay_at;     /* when the waiting reports are relayed, or 0 */
-    int64_t
-        heals_until; /* after a start, a split or bad health, old verdicts may arrive until then */
-    int64_t growing_until; /* the member table grows quickly, so links are not chosen yet */
-    int64_t rush_until;    /* see core_fleet_has_rush() */
-    int64_t unjudged_since, unjudged_until; /* the last period with members that lack a verdict */
+    int64_t alarm_at;   /* when a suspicion last made this node test all links */
+    int64_t lag_ms;     /* the longest recent delay of this process (delay.c) */
+    int64_t reports_at; /* after is_close began, nobody is reported before this time */
+    int64_t relay_at;   /* when the waiting reports are relayed, or 0 */
+    int64_t rush_until; /* see core_fleet_has_rush() */
     int64_t rebalance_at;
-    uint32_t size_at_beat, size_at_rebalance;
+    uint32_t size_at_beat;
+    struct search search;
     struct successor rings[RINGS];
     struct zone_link zone_link;
     struct own_health health;
-    struct overload overload;
     struct join join;
     struct list_wait list;
     struct own_address address;

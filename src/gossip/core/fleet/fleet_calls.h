@@ -52,7 +52,7 @@ static inline bool fleet_is_doubted(const struct hs_core *c, uint16_t ix)
     return c->fleet.members[ix].is_suspected && c->mesh.entries[ix].status == HS_MESH_ALIVE;
 }
 
-/* Whether a dial has recently failed, so that the member is no successor of this node (rule 15). */
+/* Whether a dial has recently failed, so that the member is no successor of this node (rule 7). */
 static inline bool fleet_is_shunned(const struct hs_core *c, uint16_t ix)
 {
     return c->now.mono.ms < past_of(c, ix)->shunned_until;
@@ -101,6 +101,22 @@ static inline bool fleet_is_due(struct hs_core *c, int64_t at)
 static inline int64_t fleet_jitter(struct hs_core *c, int64_t ms)
 {
     return ms / 2 + hs_prng_below(&c->prng, (uint32_t)ms);
+}
+
+/* From then on, the suspect has been silent for long enough to be reported. A first suspicion makes
+ * every node test its links, and those tests have already waited for a part of that time. */
+static inline int64_t fleet_silent_at(const struct hs_core *c, uint16_t ix)
+{
+    int64_t at = past_of(c, ix)->suspect_at, beat_ms = core_mesh_beat_ms(c);
+
+    return later(sooner(c->fleet.alarm_at, at) + beat_ms / 2, at) + c->conf.node_timeout_ms -
+           beat_ms;
+}
+
+/* A verdict that arrives before this time is sudden (rule 9). */
+static inline int64_t fleet_sudden_until(const struct hs_core *c, uint16_t ix)
+{
+    return past_of(c, ix)->suspect_at + 3 * core_mesh_beat_ms(c) / 2;
 }
 
 static inline bool fleet_awaits_release(const struct hs_core *c)
@@ -155,6 +171,20 @@ uint32_t fleet_quorum(const struct hs_core *c, uint16_t suspect);
 void fleet_take_census(struct hs_core *c);
 int64_t fleet_reports_at(const struct hs_core *c, uint16_t ix);
 
+/* delay.c */
+void core_fleet_lagged(struct hs_core *c, int64_t ms);
+void fleet_measure_dial(struct hs_core *c, int64_t started_at, int64_t accepted_at);
+int64_t fleet_lag_margin_ms(const struct hs_core *c);
+bool fleet_is_overloaded(const struct hs_core *c);
+void fleet_delay_beat(struct hs_core *c);
+
+/* doubts.c */
+void fleet_doubt(struct hs_core *c, uint16_t ix);
+void fleet_doubts_beat(struct hs_core *c);
+void fleet_share_doubts(struct hs_core *c);
+void fleet_end_doubt(struct hs_core *c, uint16_t replier);
+void fleet_doubts_compare(struct hs_core *c, const struct neighbour *n, uint64_t hash);
+
 /* fleet.c */
 void core_fleet_leave(struct hs_core *c, bool is_stopping);
 void core_fleet_step_end(struct hs_core *c);
@@ -180,11 +210,9 @@ void fleet_review_list(struct hs_core *c);
 
 /* member_states.c */
 void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event);
-int64_t fleet_verdict_at(const struct hs_core *c, uint16_t ix);
 void core_fleet_entry_changed(struct hs_core *c, uint16_t ix);
-void fleet_doubt(struct hs_core *c, uint16_t ix);
-void fleet_share_doubts(struct hs_core *c);
-void fleet_drop_doubts(struct hs_core *c, uint16_t replier);
+void fleet_suspect(struct hs_core *c, uint16_t ix, int64_t lost_at);
+void fleet_revive(struct hs_core *c, uint16_t ix);
 void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life,
                        const struct hs_item *status);
 void core_fleet_show_member(const struct hs_core *c, uint16_t ix, struct hs_topo_node *n);
@@ -217,20 +245,11 @@ void fleet_healing_beat(struct hs_core *c);
 bool core_fleet_has_rush(const struct hs_core *c);
 void fleet_growth_beat(struct hs_core *c);
 
-/* overload.c */
-void fleet_overload_beat(struct hs_core *c);
-void fleet_overload_securing(struct hs_core *c, uint16_t ix);
-void fleet_overload_connected(struct hs_core *c, uint16_t ix);
-int64_t core_fleet_join_delay_ms(const struct hs_core *c);
-void fleet_overload_refuted(struct hs_core *c, uint16_t ix);
-int64_t fleet_overload_patience_ms(const struct hs_core *c);
-
 /* own_health.c */
 void fleet_troubled(struct hs_core *c);
+void fleet_flag_health(struct hs_core *c);
 void fleet_health_beat(struct hs_core *c);
 void fleet_score(struct hs_core *c, enum score_change change);
-void core_fleet_lagged(struct hs_core *c, int64_t ms);
-int64_t fleet_lag_margin_ms(const struct hs_core *c);
 int64_t core_fleet_margin_ms(const struct hs_core *c);
 void core_fleet_accused(struct hs_core *c, const struct hs_item *status);
 int64_t fleet_record_at(const struct hs_core *c);
@@ -269,6 +288,11 @@ void core_contacts_show(const struct hs_core *c, struct hs_topo *t);
 /* zone_link.c */
 void fleet_zone_link_beat(struct hs_core *c);
 
+/* search.c */
+void fleet_search_missed(struct hs_core *c, uint16_t ix);
+bool fleet_search_is_wide(const struct hs_core *c);
+void fleet_review_search(struct hs_core *c);
+
 /* successors.c */
 void fleet_end_shunning(struct hs_core *c);
 bool fleet_review_successors(struct hs_core *c);
@@ -279,6 +303,8 @@ struct watch *fleet_watch(struct hs_core *c, uint16_t ix);
 struct watch *fleet_want(struct hs_core *c, uint16_t ix, int64_t ms);
 
 /* watches.c */
+uint32_t fleet_working_links_n(const struct hs_core *c);
+bool fleet_has_healthy_neighbour(const struct hs_core *c);
 bool fleet_has_working_link(const struct hs_core *c);
 void fleet_unwatch(struct hs_core *c, uint16_t ix);
 void fleet_linger(struct hs_core *c, uint16_t ix);

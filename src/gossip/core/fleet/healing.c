@@ -1,80 +1,35 @@
-/* healing.c - dials members that this node misses, which heals partitions (rules 9 and 11).
+/* healing.c - dials members that this node misses, which heals partitions (rule 10).
  *
- * Samples of the whole table reach every missing member in the end. A small side has few members
- * that sample, and its table may hold mostly dead members. That side therefore also dials its
- * suspects: the other side of a split gets no verdict.
+ * A node dials the missing members between itself and the trusted member before it in ID order.
+ * Each side of a partition therefore dials every missing member once per round.
  */
 #include "fleet/fleet_calls.h"
 
 enum {
-    SAMPLES = 2, /* so each missing member gets two dials per beat from the fleet */
-    ISOLATED_SAMPLES = 3,
-    BACKOFF_MAX = 10,
-    SPLIT_DIALS = 8, /* per beat, from all members of the small side together */
+    ROUND_BEATS = 3, /* a dial of a silent host lasts about this long */
+    DIALS_MAX = 32,  /* per beat; a longer list makes the round longer */
 };
 
-/* Most members that stay down never return, so they are dialled less and less often. */
-static bool is_worth_dialling(struct hs_core *c, uint16_t ix)
+static bool is_worth_dialling(const struct hs_core *c, uint16_t ix)
 {
-    enum member_state state = c->fleet.members[ix].state;
-    int64_t timeouts = (c->now.mono.ms - past_of(c, ix)->absent_at) / c->conf.node_timeout_ms;
-
-    if (state == MEMBER_UNKNOWN || state == MEMBER_LEFT)
-        return false;
-    if (!fleet_has_working_link(c))
-        return true;
-    return fleet_is_missing(c, ix) &&
-           hs_prng_below(&c->prng, (uint32_t)sooner(later(timeouts, 0) + 1, BACKOFF_MAX)) == 0;
+    return core_fleet_covers(c, ix) && c->fleet.members[ix].state != MEMBER_LEFT &&
+           (fleet_is_missing(c, ix) || !fleet_has_working_link(c));
 }
 
-static void dial_samples(struct hs_core *c)
+static uint16_t predecessor(const struct hs_core *c, uint32_t rank, uint32_t k)
 {
-    for (uint32_t k = fleet_has_working_link(c) ? SAMPLES : ISOLATED_SAMPLES; k > 0; k--) {
-        uint16_t ix = c->members.nodes[hs_prng_below(&c->prng, c->members.n)];
-        if (is_worth_dialling(c, ix))
-            fleet_want(c, ix, TICK_MS);
-    }
-}
-
-/* The newest losses are the last suspects, and the most likely to run. Every second dial favours
- * them with a further draw. */
-static void dial_across_split(struct hs_core *c)
-{
-    const struct fleet *f = &c->fleet;
-
-    if (!f->is_split || f->suspects_n == 0)
-        return;
-    for (uint32_t k = 0, side_n = fleet_trusted_n(c); k < SPLIT_DIALS; k++) {
-        if (hs_prng_below(&c->prng, side_n) != 0)
-            continue;
-        uint32_t newest_n =
-            f->suspects_n - (k % 2 == 0 ? hs_prng_below(&c->prng, f->suspects_n) : 0);
-        uint16_t ix = f->suspects[f->suspects_n - 1 - hs_prng_below(&c->prng, newest_n)];
-
-        if (fleet_is_missing(c, ix))
-            fleet_want(c, ix, TICK_MS);
-    }
-}
-
-static void test_doubts(struct hs_core *c)
-{
-    const struct fleet *f = &c->fleet;
-
-    for (uint32_t i = 0; i < f->suspects_n && !f->health.is_unhealthy; i++) {
-        uint16_t ix = f->suspects[i];
-        if (!fleet_is_doubted(c, ix))
-            continue;
-        if (f->members[ix].watch == 0) {
-            fleet_want(c, ix, TICK_MS);
-            break;
-        }
-        fleet_ask_again(c, ix); /* only a reply ends a doubt; a neighbour that talks is not asked */
-    }
+    return c->members.nodes[(rank + c->members.n - k) % c->members.n];
 }
 
 void fleet_healing_beat(struct hs_core *c)
 {
-    dial_samples(c);
-    dial_across_split(c);
-    test_doubts(c);
+    uint32_t rank = core_member_rank(c, SELF), gap_n = 0;
+
+    while (gap_n + 1 < c->members.n && !fleet_is_trusted(c, predecessor(c, rank, gap_n + 1)))
+        gap_n++;
+    uint32_t round_beats = (uint32_t)later((gap_n + DIALS_MAX - 1) / DIALS_MAX, ROUND_BEATS);
+
+    for (uint32_t k = 1 + c->mesh.beats_n % round_beats; k <= gap_n; k += round_beats)
+        if (is_worth_dialling(c, predecessor(c, rank, k)))
+            fleet_want(c, predecessor(c, rank, k), TICK_MS);
 }

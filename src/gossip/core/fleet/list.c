@@ -6,8 +6,8 @@
 #include "fleet/fleet_calls.h"
 
 enum {
-    FOUNDING_MS = 5000,    /* time for an existing fleet to find seeds that have lost their files */
-    GROWTH_MS_MAX = 30000, /* a new fleet that keeps growing gets its list after this time */
+    FOUNDING_MS = 5000,   /* time for an existing fleet to find seeds that have lost their files */
+    GROWTH_MS_MAX = 9000, /* a rush adds this at most, so a member answers within 15 s */
     PEER_WAIT_MS_MIN = 15000, /* a peer gets this long to send its list, whatever the hold time */
     OLD_PEER_BEATS = 5,       /* only fleet members after version 1.4 mark the end of their table */
 };
@@ -44,7 +44,7 @@ void core_fleet_list_reset(struct hs_core *c)
 static bool has_unmarked_table(const struct hs_core *c, const struct neighbour *n)
 {
     return !c->links[n->link.ix].is_fleet_link && c->fleet.list.table_at != 0 &&
-           c->now.mono.ms >= c->fleet.growing_until;
+           !core_fleet_has_rush(c);
 }
 
 /* The end of a table, or an equal hash, proves that this node holds every record of the neighbour.
@@ -107,7 +107,7 @@ void fleet_review_list(struct hs_core *c)
         l->founds_at = NEVER;
     else if (l->founds_at == NEVER)
         l->founds_at = now + FOUNDING_MS;
-    int64_t at = later(l->founds_at, sooner(f->growing_until, l->founds_at + GROWTH_MS_MAX));
+    int64_t at = later(l->founds_at, sooner(f->rush_until, l->founds_at + GROWTH_MS_MAX));
 
     at = sooner(at, l->started_at + later(c->conf.keep_ms, FOUNDING_MS));
     at = sooner(later(at, l->peer_until), l->started_at + later(c->conf.keep_ms, PEER_WAIT_MS_MIN));

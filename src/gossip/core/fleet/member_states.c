@@ -1,7 +1,6 @@
-/* member_states.c - applies records, statuses and this node's own doubts to the members' states.
+/* member_states.c - applies records and statuses to the members' states.
  *
- * A suspicion is shared when it is the status of the member's entry. An unhealthy node keeps its
- * suspicions to itself. Those are called doubts, and leave the entry alive.
+ * A suspicion is shared when it is the status of the member's entry. Otherwise it is a doubt.
  */
 #include "fleet/fleet_calls.h"
 
@@ -51,9 +50,9 @@ static void end_suspicion(struct hs_core *c, uint16_t ix)
         place--;
     memmove(f->suspects + place, f->suspects + place + 1,
             (f->suspects_n - place) * sizeof(f->suspects[0]));
-    p->suspect_at = p->lost_at = p->split_at = p->kept_from = p->keeps_until = 0;
+    p->suspect_at = p->lost_at = p->split_at = p->keeps_until = 0;
     m->is_suspected = false;
-    m->is_gone = m->is_shared = m->is_verdict_sudden = false;
+    m->is_gone = m->is_shared = false;
 }
 
 /* Every change of a member's state goes through here. */
@@ -83,20 +82,8 @@ void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event)
         end_suspicion(c, ix);
 }
 
-/* A cut-off node finds silent members one after the other, and after one reply it must find them
- * all again. Their silence has probably lasted since the first finding. Half of service-hold-time
- * always remains, or earlier losses would use up the time of later losses (rule 6). */
-static int64_t keep_time_start(const struct hs_core *c)
-{
-    const struct fleet *f = &c->fleet;
-    int64_t now = c->now.mono.ms;
-
-    return now < f->unjudged_until ? later(f->unjudged_since, now - c->conf.keep_ms / 2) : now;
-}
-
-/* Hosts that fail together are found within a beat of each other. Their deadlines are drawn closer,
- * so that consumers see one change (rule 13). */
-static void suspect(struct hs_core *c, uint16_t ix, int64_t lost_at)
+/* Hosts often fail together, so a first suspicion makes every node test all its links (rule 2). */
+void fleet_suspect(struct hs_core *c, uint16_t ix, int64_t lost_at)
 {
     struct fleet *f = &c->fleet;
     struct member *m = &f->members[ix];
@@ -105,8 +92,10 @@ static void suspect(struct hs_core *c, uint16_t ix, int64_t lost_at)
     fleet_review_soon(c);
     if (m->is_suspected)
         return;
-    if (c->mesh.entries[ix].status <= HS_MESH_SUSPECT && now - f->cohort_at > 2 * beat_ms)
-        f->cohort_at = now;
+    if (c->mesh.entries[ix].status <= HS_MESH_SUSPECT && now - f->alarm_at > 2 * beat_ms) {
+        f->alarm_at = now;
+        f->must_ask_all = true;
+    }
     uint32_t place = f->suspects_n++;
 
     for (; place > 0 && past_of(c, f->suspects[place - 1])->lost_at > lost_at; place--)
@@ -115,31 +104,19 @@ static void suspect(struct hs_core *c, uint16_t ix, int64_t lost_at)
     m->is_suspected = true;
     edit_past(c, ix)->lost_at = lost_at;
     edit_past(c, ix)->suspect_at = now;
-    edit_past(c, ix)->kept_from = keep_time_start(c);
-    edit_past(c, ix)->report_at =
-        later(f->cohort_at + beat_ms / 2, now) + c->conf.node_timeout_ms - beat_ms;
     fleet_member_event(c, ix, MEMBER_IS_SUSPECTED);
 }
 
-/* A member gets time to refute a verdict (rule 7). If the observers have suspected the member for
- * longer than this node, the verdict has probably crossed a healed partition. The member was then
- * on this node's side, and refutes only once it is healthy again. A joiner is late for every
- * suspicion in its first table, so that delay shows no partition. */
-int64_t fleet_verdict_at(const struct hs_core *c, uint16_t ix)
+/* Observers need at least two beats to confirm a silence. A verdict that follows its suspicion
+ * sooner has crossed a healed partition, and the member has had no time to refute it (rule 9). A
+ * verdict that reaches a minority comes from the other side too. A joiner is late for every
+ * suspicion in its first table, so that shows no partition. */
+static bool is_verdict_sudden(const struct hs_core *c, uint16_t ix)
 {
     const struct member *m = &c->fleet.members[ix];
-    const struct past *p = past_of(c, ix);
-    int64_t beat_ms = core_mesh_beat_ms(c);
-    bool has_crossed =
-        m->is_verdict_sudden && !m->came_suspected && p->suspect_at - p->absent_at > beat_ms;
 
-    if (!member_may_be_listed(m->state))
-        return 0;
-    if (m->is_gone)
-        return p->suspect_at + sooner(beat_ms, c->conf.restart_timeout_ms) / 2;
-    if (has_crossed)
-        return p->suspect_at + UNCONFIRMED_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
-    return p->suspect_at + beat_ms + beat_ms / 2;
+    return member_may_be_listed(m->state) && !m->is_gone && !m->came_suspected &&
+           c->now.mono.ms < later(fleet_sudden_until(c, ix), past_of(c, ix)->keeps_until);
 }
 
 void core_fleet_entry_changed(struct hs_core *c, uint16_t ix)
@@ -151,7 +128,7 @@ void core_fleet_entry_changed(struct hs_core *c, uint16_t ix)
         fleet_member_event(c, ix, MEMBER_IS_DROPPED);
     if (e->status == HS_MESH_ALIVE || m->state == MEMBER_UNKNOWN || member_has_ended(m->state))
         return;
-    suspect(c, ix, c->now.mono.ms);
+    fleet_suspect(c, ix, c->now.mono.ms);
     core_fleet_down_since(c, ix, past_of(c, ix)->suspect_at);
     m->is_gone = m->is_gone || e->status == HS_MESH_GONE;
     if (e->status == HS_MESH_FAIL && !m->is_shared) /* the member could not refute a doubt */
@@ -159,41 +136,21 @@ void core_fleet_entry_changed(struct hs_core *c, uint16_t ix)
     m->is_shared = true;
     if (e->status != HS_MESH_FAIL)
         return;
-    if (c->now.mono.ms >= fleet_verdict_at(c, ix))
+    edit_past(c, ix)->failed_version = e->version;
+    if (!is_verdict_sudden(c, ix))
         fleet_member_event(c, ix, MEMBER_HAS_FAILED);
-    else
-        m->is_verdict_sudden = !m->is_gone;
-}
-
-/* Suspects the member without telling other nodes. A doubted member is reaped early, or this node
- * could bring back a member that the fleet has reaped meanwhile. */
-void fleet_doubt(struct hs_core *c, uint16_t ix)
-{
-    if (!fleet_is_trusted(c, ix))
-        return;
-    struct past *p = edit_past(c, ix);
-
-    suspect(c, ix, c->now.mono.ms);
-    p->down_at = later(c->now.mono.ms - core_mesh_timeout_ms(c), 1);
-    p->absent_at = NEVER;
-    core_fleet_down_since(
-        c, ix,
-        c->now.mono.ms - life_skew_ms(c->mesh.entries[ix].reap_after_ms, c->conf.node_timeout_ms));
 }
 
 /* A member that returns gets its links back, or the links would stop being a random sample. A
  * shunned member that refutes is dialled once, because nobody may watch it in the next partition.
  */
-static void revive(struct hs_core *c, uint16_t ix)
+void fleet_revive(struct hs_core *c, uint16_t ix)
 {
     struct member *m = &c->fleet.members[ix];
     bool returns = fleet_is_missing(c, ix);
 
     if (returns)
         edit_past(c, ix)->shunned_until = 0;
-    if (returns && cold_of(c, ix)->link_state == LINK_NONE &&
-        cold_of(c, ix)->reconnect_at > c->now.mono.ms) /* the wait would count as a miss */
-        edit_cold(c, ix)->reconnect_at = c->now.mono.ms;
     if (m->is_suspected && fleet_is_shunned(c, ix))
         fleet_want(c, ix, c->conf.node_timeout_ms);
     fleet_member_event(c, ix, m->hold_s != 0 ? MEMBER_IS_UNSTEADY : MEMBER_IS_STEADY);
@@ -202,35 +159,6 @@ static void revive(struct hs_core *c, uint16_t ix)
         if (s->node == SELF || fleet_distance(c, ix, k) < fleet_distance(c, s->node, k)) {
             s->is_due = true;
             fleet_review_soon(c);
-        }
-    }
-}
-
-/* Doubts stand or fall together, because they have one likely cause: this node (rule 11). */
-void fleet_share_doubts(struct hs_core *c)
-{
-    for (uint32_t i = c->fleet.suspects_n; i-- > 0;)
-        if (fleet_is_doubted(c, c->fleet.suspects[i]))
-            core_mesh_raise(c, c->fleet.suspects[i], HS_MESH_SUSPECT);
-}
-
-/* A doubted member has replied, or with SELF, a healthy neighbour's table has arrived. A member
- * that has left the answers may have failed meanwhile, so only its own reply or that table revives
- * it. */
-void fleet_drop_doubts(struct hs_core *c, uint16_t replier)
-{
-    struct fleet *f = &c->fleet;
-
-    f->doubts_await_table = false;
-    for (uint32_t i = f->suspects_n; i-- > 0;) {
-        uint16_t ix = f->suspects[i];
-        if (!fleet_is_doubted(c, ix))
-            continue;
-        if (replier == SELF || replier == ix || member_may_be_listed(f->members[ix].state)) {
-            edit_past(c, ix)->shunned_until = 0;
-            revive(c, ix);
-        } else {
-            f->doubts_await_table = true;
         }
     }
 }
@@ -244,8 +172,6 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
 
     if (life->process != c->mesh.entries[ix].process)
         edit_past(c, ix)->shunned_until = 0;
-    else if (m->is_shared && !m->is_gone && !life->has_left)
-        fleet_overload_refuted(c, ix);
     if ((m->state == MEMBER_UNKNOWN || m->state == MEMBER_LEFT) && c->fleet.list.table_at != 0)
         m->joined_at = c->now.mono.ms;
     m->came_suspected = m->state == MEMBER_UNKNOWN && status != NULL;
@@ -260,9 +186,9 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
                (status->small == HS_MESH_FAIL || status->down_ms >= c->conf.node_timeout_ms)) {
         edit_past(c, ix)->down_at = later(c->now.mono.ms - status->down_ms, 1);
         fleet_member_event(c, ix, MEMBER_WAS_DOWN);
-        suspect(c, ix, c->now.mono.ms - status->down_ms);
+        fleet_suspect(c, ix, c->now.mono.ms - status->down_ms);
     } else {
-        revive(c, ix);
+        fleet_revive(c, ix);
     }
 }
 

@@ -1,4 +1,4 @@
-/* observers.c - turns suspicions into reports and verdicts (rule 4).
+/* observers.c - turns suspicions into reports and verdicts (rule 8).
  *
  * The observers of a suspect are the trusted members that follow it in the order of IDs. Version
  * 1.4 chooses the same members, and reads the reports as a tally.
@@ -147,7 +147,7 @@ static void observe(struct hs_core *c, uint16_t ix)
     int64_t asked_at = c->hot[ix].ping_sent;
     int64_t silent_at =
         later(asked_at + c->conf.node_timeout_ms / 2 + core_fleet_margin_ms(c),
-              later(past_of(c, ix)->report_at, core_stall_guard_until(c, ix, asked_at)));
+              later(fleet_silent_at(c, ix), core_stall_guard_until(c, ix, asked_at)));
 
     if ((m->is_gone && w->refused_at >= from) ||
         (may_time_out && asked_at != 0 && fleet_is_due(c, silent_at)))
@@ -160,8 +160,6 @@ static bool is_observer(const struct hs_core *c, uint16_t ix, const uint16_t *be
 {
     uint32_t observers_n = 0;
 
-    if (c->fleet.health.lag_ms > 0) /* further probes would add to the overload of a mass start */
-        return n < OBSERVERS;
     for (uint32_t k = 0; k < n; k++)
         observers_n += c->fleet.members[between[k]].joined_at <= past_of(c, ix)->suspect_at;
     return observers_n < OBSERVERS;

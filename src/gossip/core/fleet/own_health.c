@@ -1,4 +1,4 @@
-/* own_health.c - this node's health score, its refutations, and its hold (rules 3, 5 and 10).
+/* own_health.c - this node's health score, its refutations, and its hold (rules 3 and 11).
  *
  * The score asks whether other members hear this node, as memberlist's awareness does.
  */
@@ -8,11 +8,9 @@ enum {
     SCORE_MAX = 8,
     SCORE_UNHEALTHY = 5, /* three missed replies, or half of a node's links */
     SCORE_HEALTHY = 1,   /* far below, so that a lucky reply does not end the state */
-    LAG_FREE_MS = 50,    /* ordinary scheduling delays */
-    LAG_FACTOR = 12,     /* a dial, its handshake and the first reply wait this often for the CPU */
-    LAG_DECAY_PART = 6,  /* per beat */
     TROUBLE_BEATS = 2,
     TROUBLE_TIMEOUTS = 2, /* time to reconnect and hear the verdict */
+    SPLIT_HOLDS = 2,      /* a split extends a hold for this many times fleet-hold-down */
     MEMORY_HOLDS = 10,    /* a failure is remembered for this many times fleet-hold-down */
 };
 
@@ -23,15 +21,32 @@ static bool remembers_failure(const struct hs_core *c)
     return at != 0 && c->now.mono.ms - at < MEMORY_HOLDS * (int64_t)c->conf.hold_down_ms;
 }
 
-/* Records that other nodes have probably been unable to reach this node. That extends a hold, but
- * a partition cannot extend it for ever. */
+/* The other side may never return, so an old split extends no hold. */
+static bool has_old_split(const struct hs_core *c)
+{
+    const struct fleet *f = &c->fleet;
+
+    return f->is_split && f->suspects_n > 0 &&
+           c->now.mono.ms - past_of(c, f->suspects[f->suspects_n - 1])->lost_at >=
+               SPLIT_HOLDS * (int64_t)c->conf.hold_down_ms;
+}
+
+/* Records that other nodes have probably been unable to reach this node, which extends a hold. */
 void fleet_troubled(struct hs_core *c)
 {
     struct own_health *h = &c->fleet.health;
 
     h->troubled_until = c->now.mono.ms + TROUBLE_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
-    if (h->steady_at != 0 && (remembers_failure(c) || !c->fleet.is_split))
+    if (h->steady_at != 0 && !has_old_split(c))
         h->steady_at = c->now.mono.ms + c->conf.hold_down_ms;
+}
+
+/* An overloaded node notices its own faults late, so it must end nobody's doubts. */
+void fleet_flag_health(struct hs_core *c)
+{
+    bool is_unsure = c->fleet.health.is_unhealthy || fleet_is_overloaded(c);
+
+    c->mesh.own_flags = is_unsure ? HS_MESH_UNHEALTHY : 0;
 }
 
 /* A node that loses several neighbours at once is unhealthy for a moment, but is not in trouble. */
@@ -39,7 +54,7 @@ void fleet_health_beat(struct hs_core *c)
 {
     struct own_health *h = &c->fleet.health;
 
-    h->lag_ms = h->lag_ms * (LAG_DECAY_PART - 1) / LAG_DECAY_PART;
+    fleet_flag_health(c);
     h->bad_beats_n = h->is_unhealthy || c->fleet.is_split ? h->bad_beats_n + 1 : 0;
     if (h->bad_beats_n >= TROUBLE_BEATS)
         fleet_troubled(c);
@@ -54,30 +69,24 @@ void fleet_score(struct hs_core *c, enum score_change change)
     h->is_unhealthy = h->score >= (was_unhealthy ? SCORE_HEALTHY + 1 : SCORE_UNHEALTHY);
     if (h->is_unhealthy == was_unhealthy)
         return;
-    c->mesh.own_flags = h->is_unhealthy ? HS_MESH_UNHEALTHY : 0;
+    fleet_flag_health(c);
     c->counters[COUNT_fleet_unhealthy] += h->is_unhealthy;
     fleet_review_soon(c);
     core_changed(c);
 }
 
-/* Records that a timer has run late, or that input was read late. */
-void core_fleet_lagged(struct hs_core *c, int64_t ms)
-{
-    struct own_health *h = &c->fleet.health;
-
-    h->lag_ms = later(h->lag_ms, sooner(ms - LAG_FREE_MS, c->conf.node_timeout_ms / 2));
-}
-
-/* A node that waits for the CPU cannot tell whether a reply is late or unread. */
-int64_t fleet_lag_margin_ms(const struct hs_core *c)
-{
-    return LAG_FACTOR * c->fleet.health.lag_ms;
-}
-
-/* The time that this node's health adds to every timeout. The score adds at most two beats. */
+/* The further time that a reply may take (rule 2). The score adds at most two beats. */
 int64_t core_fleet_margin_ms(const struct hs_core *c)
 {
     return 2 * core_mesh_beat_ms(c) * c->fleet.health.score / SCORE_MAX + fleet_lag_margin_ms(c);
+}
+
+static bool would_hold_most(const struct hs_core *c)
+{
+    const uint32_t *counts = c->fleet.counts;
+
+    return 2 * (counts[MEMBER_UNSTABLE] + 1) >
+           c->members.n - counts[MEMBER_LEFT] - counts[MEMBER_FAILED];
 }
 
 /* A verdict about an earlier process is no failure. Nor is a verdict that arrives with its
@@ -85,8 +94,6 @@ int64_t core_fleet_margin_ms(const struct hs_core *c)
 static void count_failure(struct hs_core *c, uint64_t version)
 {
     struct own_health *h = &c->fleet.health;
-    const uint32_t *counts = c->fleet.counts;
-
     bool was_unheard =
         version == h->suspected_version && c->now.mono.ms - h->suspected_at >= core_mesh_beat_ms(c);
 
@@ -94,10 +101,7 @@ static void count_failure(struct hs_core *c, uint64_t version)
         (c->now.mono.ms >= h->troubled_until && !was_unheard))
         return;
     h->counted_version = version;
-    bool is_fleet_unstable = 2 * (counts[MEMBER_UNSTABLE] + 1) >
-                             c->members.n - counts[MEMBER_LEFT] - counts[MEMBER_FAILED];
-
-    if (remembers_failure(c) && (h->steady_at != 0 || !is_fleet_unstable)) {
+    if (remembers_failure(c) && (h->steady_at != 0 || !would_hold_most(c))) {
         c->counters[COUNT_fleet_holds] += h->steady_at == 0;
         h->steady_at = c->now.mono.ms + c->conf.hold_down_ms;
     }
@@ -128,16 +132,16 @@ void core_fleet_accused(struct hs_core *c, const struct hs_item *status)
  */
 static bool is_at_fault(const struct hs_core *c)
 {
+    bool has_failed = c->fleet.health.counted_version == c->mesh.entries[SELF].version;
     uint32_t all_n = 0, unhealthy_n = 0;
 
-    if (c->fleet.is_split && c->fleet.health.steady_at != 0)
-        return false; /* its own side needs the record, and the hold prevents a flap */
+    if (c->fleet.is_split && (has_failed || c->fleet.health.steady_at != 0))
+        return false; /* its own side needs the record, and a hold ends any flapping */
     for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {
         all_n += c->mesh.neighbours[i].node != SELF;
         unhealthy_n += (c->mesh.neighbours[i].flags & HS_MESH_UNHEALTHY) != 0;
     }
-    return 2 * unhealthy_n < all_n || unhealthy_n < sooner(RINGS, c->members.n / 2) ||
-           c->fleet.health.counted_version == c->mesh.entries[SELF].version;
+    return 2 * unhealthy_n < all_n || unhealthy_n < sooner(RINGS, c->members.n / 2) || has_failed;
 }
 
 static bool is_hold_news(const struct hs_core *c)
@@ -161,7 +165,7 @@ int64_t fleet_record_at(const struct hs_core *c)
     if (!is_accused(c) || core_is_departing(c))
         return at;
     if ((h->is_unhealthy || (remembers_failure(c) && h->score > SCORE_HEALTHY)) && is_at_fault(c))
-        return NEVER;
+        return NEVER; /* the observers can finish */
     bool awaits_verdict = c->conf.hold_down_ms != 0 && h->suspected_at < h->troubled_until;
 
     return later(at, awaits_verdict ? h->suspected_at + core_mesh_beat_ms(c) : 0);

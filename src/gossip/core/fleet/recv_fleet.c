@@ -29,14 +29,21 @@ static void read_own_standing(struct hs_core *c, uint16_t sender, const struct m
 
 void core_fleet_securing(struct hs_core *c, uint16_t ix)
 {
-    fleet_overload_securing(c, ix);
+    struct watch *w = fleet_watch_of(c, ix);
+
     if (is_join_attempt(c, ix))
         fleet_attempt_accepted(c, ix);
+    else if (w != NULL)
+        w->accepted_at = c->now.mono.ms;
 }
 
 void core_fleet_connected(struct hs_core *c, struct hs_link l, uint16_t ix)
 {
-    fleet_overload_connected(c, ix);
+    const struct watch *w = fleet_watch_of(c, ix);
+    int64_t dialled_at = cold_of(c, ix)->reconnect_at;
+
+    if (w != NULL && w->accepted_at >= dialled_at)
+        fleet_measure_dial(c, dialled_at, w->accepted_at);
     core_outbound_up(c, l, ix);
     fleet_review_soon(c);
     if (is_join_attempt(c, ix))
@@ -111,26 +118,43 @@ void core_fleet_read_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
     fleet_greet(c, sender);
 }
 
+/* A record that a member wrote during a partition overtakes the verdict, so the member would never
+ * count that failure (rule 11). Its new neighbours therefore repeat the verdict to it. */
+static void repeat_verdict(struct hs_core *c, struct hs_link l, uint16_t ix)
+{
+    const struct entry *e = &c->mesh.entries[ix];
+    struct hs_item verdict = {.type = HS_ITEM_STATUS,
+                              .id = (const uint8_t *)c->hot[ix].id.hex,
+                              .number = past_of(c, ix)->failed_version,
+                              .small = HS_MESH_FAIL};
+    uint8_t *frame = verdict.number != 0 && verdict.number < e->version ? core_mesh_frame(c) : NULL;
+
+    if (frame == NULL)
+        return;
+    edit_past(c, ix)->failed_version = 0;
+    if (c->now.mono.ms - e->since < c->conf.node_timeout_ms)
+        core_mesh_send(c, l, 0,
+                       HS_MESH_HDR_LEN + hs_wire_put_item(frame + HS_MESH_HDR_LEN, &verdict));
+}
+
 /* Call after the items of a member's mesh frame. */
 void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, const uint8_t *frame)
 {
     struct neighbour *n = core_neighbour_of(c, ix);
     uint8_t flags = (uint8_t)hs_get64(frame + HS_OFF_MESH_FLAGS);
 
-    c->fleet.heard_at = c->now.mono.ms;
     fleet_prove_address(c, &c->links[l.ix], core_known_address(c, ix).ip);
     if (n != NULL) {
         uint64_t hash = hs_get64(frame + HS_OFF_MESH_HASH);
         n->flags = flags;
         n->owes_summary = n->owes_summary && hash != c->mesh.hash;
         core_fleet_list_compare(c, n, hash);
-        if (c->fleet.doubts_await_table && (flags & HS_MESH_UNHEALTHY) == 0 &&
-            fleet_has_table(c, n, hash))
-            fleet_drop_doubts(c, SELF);
+        fleet_doubts_compare(c, n, hash);
     }
     if (!core_fleet_covers(c, ix))
         return;
     fleet_watch(c, ix);
+    repeat_verdict(c, l, ix);
     if ((flags & HS_MESH_CLOSING) != 0 && !c->links[l.ix].outbound)
         core_fleet_closing(c, ix);
 }

@@ -6,43 +6,30 @@
 
 enum { REVIEWED_PER_MS = 100 }; /* suspects; paces the reviews during a mass failure */
 
-/* A node that hears nobody need not try every member to learn that it reaches none (rule 12). */
-static void notice_isolation(struct hs_core *c)
-{
-    struct fleet *f = &c->fleet;
-    int64_t now = c->now.mono.ms;
-
-    if (now - f->heard_at < c->conf.node_timeout_ms + core_mesh_beat_ms(c) / 2 ||
-        now < c->pause.pfail_after || fleet_has_working_link(c))
-        return;
-    for (uint16_t i = 1; i < c->nodes_hi && f->counts[MEMBER_ALIVE] > 0; i++)
-        fleet_doubt(c, i);
-}
-
 static void beat(struct hs_core *c)
 {
     c->mesh.beat_at = c->now.mono.ms + core_mesh_beat_ms(c);
     c->mesh.beats_n++;
-    notice_isolation(c);
     fleet_growth_beat(c);
-    fleet_overload_beat(c);
+    fleet_delay_beat(c);
     fleet_successors_beat(c);
     fleet_zone_link_beat(c);
     fleet_healing_beat(c);
+    fleet_doubts_beat(c);
     fleet_ask_neighbours(c, c->fleet.health.score > 0);
     fleet_health_beat(c);
     fleet_address_beat(c);
     fleet_contacts_beat(c);
 }
 
-/* Hosts often fail together, so a new suspicion makes every node test all its links. */
 static void review(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;
 
     f->review_at = NEVER;
     f->reviewed_at = c->now.mono.ms;
-    if (f->cohort_at > f->asked_all_at) {
+    if (f->must_ask_all) {
+        f->must_ask_all = false;
         fleet_ask_neighbours(c, true);
         core_tree_announce_active(c);
     }
@@ -57,6 +44,7 @@ static void review(struct hs_core *c)
     fleet_review_suspects(c);
     fleet_relay_reports(c);
     fleet_review_watches(c, fleet_review_successors(c));
+    fleet_review_search(c);
     fleet_review_list(c);
 }
 

@@ -1,4 +1,4 @@
-/* successors.c - chooses the members that this node dials (rule 1).
+/* successors.c - chooses the members that this node dials (rules 1, 5 and 7).
  *
  * The successor on ring 0 is always the nearest reachable member. That ring therefore connects the
  * fleet, and gives every member a watcher. The other rings keep a link for as long as it works.
@@ -6,9 +6,8 @@
 #include "fleet/fleet_calls.h"
 
 enum {
-    WIDTH_MAX = 8,              /* members dialled at once after unreachable successors */
-    REBALANCE_MS = 60000,       /* on average between two replacements of a working link */
-    REBALANCE_GROWTH_PART = 16, /* no link is replaced if the fleet gained more meanwhile */
+    WIDTH = 8,            /* dials per ring in a wide search */
+    REBALANCE_MS = 60000, /* on average between two replacements of a working link */
 };
 
 /* After a split, the members that this node shuns may have no other watcher on its side. */
@@ -49,36 +48,34 @@ static bool is_usable(const struct hs_core *c, uint32_t ring, uint16_t ix)
         return fleet_is_candidate(c, ix);
     const struct watch *w = fleet_watch_of(c, ix);
 
-    return ring != 0 || fleet_is_trusted(c, ix) || (w != NULL && !w->has_missed);
+    return (ring != 0 && !fleet_search_is_wide(c)) || fleet_is_trusted(c, ix) ||
+           (w != NULL && !w->has_missed);
 }
 
 static void replace(struct hs_core *c, uint32_t ring, bool has_failed)
 {
     struct successor *s = &c->fleet.rings[ring];
-    const struct watch *old = fleet_watch_of(c, s->node);
+    uint32_t width = has_failed && fleet_search_is_wide(c) ? WIDTH : 1;
     uint16_t next = find_next(c, ring, SELF);
 
-    if (has_failed && old != NULL && old->has_missed && (1U << s->misses) < WIDTH_MAX)
-        s->misses++;
     if (!has_failed && s->node != SELF && next != s->node)
         fleet_linger(c, s->node);
     s->node = next != SELF && fleet_watch(c, next) != NULL ? next : SELF;
     s->is_due = false;
     if (ring == 0 && core_neighbour_of(c, next) != NULL)
         core_neighbour_of(c, next)->is_spared = false;
-    for (uint32_t k = 1; has_failed && next != SELF && k < 1U << s->misses; k++)
+    for (uint32_t k = 1; next != SELF && k < width; k++)
         if ((next = find_next(c, ring, next)) != SELF)
             fleet_want(c, next, core_mesh_timeout_ms(c));
 }
 
-/* Successors that are chosen from a short or growing table would soon have to be replaced. */
+/* Successors that are chosen from a short table would soon have to be replaced. */
 static bool is_table_ready(struct hs_core *c)
 {
     const struct fleet *f = &c->fleet;
 
     return !fleet_has_working_link(c) ||
-           (f->list.table_at != 0 &&
-            fleet_is_due(c, later(f->list.table_at + core_mesh_beat_ms(c), f->growing_until)));
+           (f->list.table_at != 0 && fleet_is_due(c, f->list.table_at + core_mesh_beat_ms(c)));
 }
 
 /* New links are opened one at a time, because handshakes that share a CPU all finish late. */
@@ -105,7 +102,6 @@ bool fleet_review_successors(struct hs_core *c)
             replace(c, k, has_failed);
         bool is_linked = s->node != SELF && core_neighbour_of(c, s->node) != NULL;
 
-        s->misses = is_linked ? 0 : s->misses;
         are_linked = are_linked && is_linked && !s->is_due;
     }
     return are_linked;
@@ -114,13 +110,10 @@ bool fleet_review_successors(struct hs_core *c)
 static void rebalance(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;
-    bool is_calm =
-        c->members.n <= f->size_at_rebalance + f->size_at_rebalance / REBALANCE_GROWTH_PART;
 
     f->rebalance_at = c->now.mono.ms + REBALANCE_MS / 2 + hs_prng_below(&c->prng, REBALANCE_MS);
-    f->size_at_rebalance = c->members.n;
     f->rings[0].is_due = true; /* a member may no longer be shunned */
-    if (is_calm && !f->health.is_unhealthy && f->health.lag_ms == 0)
+    if (!core_fleet_has_rush(c))
         f->rings[1 + hs_prng_below(&c->prng, RINGS - 1)].is_due = true;
 }
 
@@ -128,6 +121,8 @@ void fleet_successors_beat(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;
 
+    if (f->health.score == 0 && !is_opening_link(c))
+        f->search = (struct search){0};
     if (c->now.mono.ms >= f->rebalance_at)
         rebalance(c);
     for (uint32_t k = 0; k < RINGS; k++) /* a young or small fleet has too few links otherwise */

@@ -1,4 +1,5 @@
-/* watches.c - a fleet member's links: dials, heartbeats, missed replies and closing (rules 1, 2).
+/* watches.c - a fleet member's links: dials, heartbeats, missed replies and closing (rules 2 and
+ * 7).
  *
  * A request is a dial or a heartbeat. hot.ping_sent is the time of the oldest unanswered request.
  */
@@ -10,12 +11,32 @@ enum {
     BACKOFF_STEPS_MAX = 5,
 };
 
+/* Counts the links without a missed reply whose peers have none of these flags. */
+static uint32_t count_links(const struct hs_core *c, uint8_t flags)
+{
+    const struct fleet *f = &c->fleet;
+    uint32_t links_n = 0;
+
+    for (const struct watch *w = f->watches; w < f->watches + f->watches_n; w++) {
+        const struct neighbour *n = w->has_missed ? NULL : core_neighbour_of(c, w->node);
+        links_n += n != NULL && (n->flags & flags) == 0;
+    }
+    return links_n;
+}
+
+uint32_t fleet_working_links_n(const struct hs_core *c)
+{
+    return count_links(c, 0);
+}
+
 bool fleet_has_working_link(const struct hs_core *c)
 {
-    for (const struct watch *w = c->fleet.watches; w < c->fleet.watches + c->fleet.watches_n; w++)
-        if (!w->has_missed && core_neighbour_of(c, w->node) != NULL)
-            return true;
-    return false;
+    return count_links(c, 0) > 0;
+}
+
+bool fleet_has_healthy_neighbour(const struct hs_core *c)
+{
+    return count_links(c, HS_MESH_UNHEALTHY) > 0;
 }
 
 static void set_request(struct hs_core *c, struct watch *w, int64_t at)
@@ -57,7 +78,7 @@ void fleet_ask(struct hs_core *c, uint16_t ix)
     c->fleet.review_at = sooner(c->fleet.review_at, c->now.mono.ms + core_mesh_timeout_ms(c));
 }
 
-/* The pending request may have been a dial, which a link from the member does not answer. */
+/* The pending request may have been a dial, or may have been lost with another link. */
 void fleet_ask_again(struct hs_core *c, uint16_t ix)
 {
     const struct neighbour *n = core_neighbour_of(c, ix);
@@ -78,6 +99,7 @@ void fleet_greet(struct hs_core *c, uint16_t ix)
         core_close_outbound(c, ix, c->now.mono.ms);
         return;
     }
+    c->fleet.search.reached_n++;
     fleet_linger(c, ix);
     if (c->hot[ix].ping_sent == 0)
         set_request(c, w, c->now.mono.ms);
@@ -93,17 +115,17 @@ void core_fleet_answered(struct hs_core *c, uint16_t ix)
 
     c->fleet.rings[0].is_due |= fleet_is_shunned(c, ix); /* it may be the nearest member */
     edit_past(c, ix)->shunned_until = 0;
+    if (w != NULL) {
+        w->has_missed = false;
+        w->refused_at = 0;
+    }
     if (fleet_is_doubted(c, ix))
-        fleet_drop_doubts(c, ix);
+        fleet_end_doubt(c, ix);
     bool is_timely = ms >= 0 && ms <= core_mesh_beat_ms(c);
     bool is_only_peer = c->fleet.counts[MEMBER_ALIVE] + c->fleet.counts[MEMBER_UNSTABLE] <= 1;
 
     if (is_timely)
         fleet_score(c, is_only_peer ? SCORE_ANSWERED_BY_ALL : SCORE_ANSWERED);
-    if (w == NULL)
-        return;
-    w->has_missed = false;
-    w->refused_at = 0;
 }
 
 /* Handles the peer's request to close its link. Closing it here shows that no process has ended. */
@@ -146,8 +168,7 @@ void core_fleet_dial_failed(struct hs_core *c, uint16_t ix, bool is_refused)
 
     n->dial_fails = (uint8_t)sooner(n->dial_fails + 1, BACKOFF_STEPS_MAX);
     core_close_outbound(c, ix, 0);
-    n->reconnect_at =
-        c->now.mono.ms + ((int64_t)TICK_MS / 2 << n->dial_fails) + fleet_lag_margin_ms(c);
+    n->reconnect_at = c->now.mono.ms + ((int64_t)TICK_MS / 2 << n->dial_fails);
     core_cache_sync(c, ix);
     is_refused = is_refused && c->conf.restart_timeout_ms != 0 && core_neighbour_of(c, ix) == NULL;
     if (w != NULL)
@@ -155,6 +176,8 @@ void core_fleet_dial_failed(struct hs_core *c, uint16_t ix, bool is_refused)
     if (w == NULL || !is_refused)
         return;
     w->wanted_until = 0;
+    if (fleet_is_shunned(c, ix) && fleet_is_trusted(c, ix))
+        return; /* the member has refuted, so a firewall refuses this node */
     shun(c, ix);
     if (c->fleet.health.is_unhealthy)
         fleet_doubt(c, ix);
@@ -177,6 +200,7 @@ static void miss(struct hs_core *c, struct watch *w, bool is_healthy)
         shun(c, ix);
     if (fleet_is_trusted(c, ix) || (fleet_is_doubted(c, ix) && has_link))
         fleet_score(c, SCORE_MISSED);
+    fleet_search_missed(c, ix);
     if (fleet_is_doubted(c, ix)) {
         if (is_healthy && fleet_has_working_link(c))
             fleet_share_doubts(c);
@@ -194,8 +218,7 @@ static void review_request(struct hs_core *c, struct watch *w, bool is_healthy)
     uint16_t ix = w->node;
     const struct cold *n = cold_of(c, ix);
     const struct neighbour *neighbour = core_neighbour_of(c, ix);
-    int64_t since = c->hot[ix].ping_sent, patience_ms = fleet_overload_patience_ms(c);
-    int64_t extra_ms = patience_ms;
+    int64_t since = c->hot[ix].ping_sent, extra_ms = 0;
 
     if (neighbour != NULL)
         since = later(since, n->data_received[c->links[neighbour->link.ix].outbound]);
@@ -206,7 +229,7 @@ static void review_request(struct hs_core *c, struct watch *w, bool is_healthy)
     if (!w->has_missed && fleet_is_due(c, later(since + core_mesh_timeout_ms(c) + extra_ms, guard)))
         miss(c, w, is_healthy);
     /* TCP's backoff would keep the link silent long after the path has recovered. */
-    since = later(since, neighbour == NULL ? n->link_up_at : 0) + patience_ms;
+    since = later(since, neighbour == NULL ? n->link_up_at : 0);
     if ((neighbour == NULL && n->link_state != LINK_UP) || !w->has_missed ||
         !fleet_is_due(c, later(since + c->conf.node_timeout_ms + core_fleet_margin_ms(c), guard)))
         return;
@@ -231,8 +254,9 @@ static void dial(struct hs_core *c, struct watch *w)
 {
     const struct cold *n = cold_of(c, w->node);
     bool has_link = core_neighbour_of(c, w->node) != NULL;
+    bool is_refuted = w->has_missed && fleet_is_trusted(c, w->node); /* it may be missed again */
 
-    if (!has_link && c->hot[w->node].ping_sent == 0) {
+    if (!has_link && (c->hot[w->node].ping_sent == 0 || is_refuted)) {
         /* A new inbound link becomes a neighbour's link with its next frame. */
         if (n->has_inbound && !fleet_is_due(c, n->inbound_at + core_mesh_beat_ms(c)))
             return;
@@ -261,11 +285,12 @@ static void close_unwanted(struct hs_core *c, struct watch *w, bool has_successo
     }
 }
 
-/* All misses of one review are judged by the health before it, as they have happened together. */
+/* All misses of one review are judged by the health before it, as they have happened together.
+ * Without a working link, the score cannot change, and nobody could refute a suspicion. */
 void fleet_review_watches(struct hs_core *c, bool has_successors)
 {
     struct fleet *f = &c->fleet;
-    bool is_healthy = !f->health.is_unhealthy;
+    bool is_healthy = !f->health.is_unhealthy && fleet_has_working_link(c);
 
     for (uint32_t i = f->watches_n; i-- > 0;) {
         struct watch *w = &f->watches[i];
@@ -302,8 +327,6 @@ void fleet_ask_neighbours(struct hs_core *c, bool asks_all)
 {
     int64_t silent_since = c->now.mono.ms - RINGS * core_mesh_beat_ms(c) - TICK_MS;
 
-    if (asks_all)
-        c->fleet.asked_all_at = c->now.mono.ms;
     for (uint32_t i = 0; i < c->fleet.watches_n; i++) {
         uint16_t ix = c->fleet.watches[i].node;
         if (asks_all && is_request_lost(c, ix))

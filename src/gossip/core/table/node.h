@@ -124,21 +124,20 @@ struct past {
     int64_t down_at;             /* mono ms an overlay member was last found down; 0 if unknown */
     int64_t absent_at;           /* mono ms a fleet member went down; starts the removal timer */
     int64_t suspect_at;          /* mono ms a fleet first suspected the current record, or 0 */
-    int64_t report_at;           /* mono ms the suspect's silence is long enough for a report */
     int64_t lost_at;             /* mono ms the suspect's silence began, as far as is known */
     int64_t split_at;            /* mono ms the suspect was last part of a split, or 0 */
-    int64_t kept_from;           /* mono ms service-hold-time starts for the suspect, or 0 */
     int64_t keeps_until;         /* mono ms until which the silence may be this node's fault */
     int64_t shunned_until;       /* mono ms before which a fleet member is no successor */
     struct hs_key_ids keys;      /* unused if the entry has_texts */
-    uint64_t voted_epoch; /* epoch of the last local vote for a replica of this overlay member */
-    uint64_t ack_epoch;   /* the epoch in which this voter last voted for the local node */
-    uint16_t split_with;  /* index + 1 of a rival slot owner with the same epoch, or 0 */
-    uint16_t split_slot;  /* the first contested slot */
-    uint16_t voted_for;   /* index + 1 of the replica that got our vote, or 0 */
-    uint16_t failed_by;   /* index + 1 of the node that decided FAIL; 0 if removed */
-    bool failed_slotless; /* the node became FAIL while no slots were known */
-    bool awaits_release;  /* the node may still claim a slot imported from it (handover.c) */
+    uint64_t failed_version; /* the record of a fleet member's last verdict, or 0 once passed on */
+    uint64_t voted_epoch;    /* epoch of the last local vote for a replica of this overlay member */
+    uint64_t ack_epoch;      /* the epoch in which this voter last voted for the local node */
+    uint16_t split_with;     /* index + 1 of a rival slot owner with the same epoch, or 0 */
+    uint16_t split_slot;     /* the first contested slot */
+    uint16_t voted_for;      /* index + 1 of the replica that got our vote, or 0 */
+    uint16_t failed_by;      /* index + 1 of the node that decided FAIL; 0 if removed */
+    bool failed_slotless;    /* the node became FAIL while no slots were known */
+    bool awaits_release;     /* the node may still claim a slot imported from it (handover.c) */
     bool has_left;
     bool is_referenced; /* another node's split_with, voted_for or failed_by may name this node */
     bool was_saved;     /* the node was in nodes.conf at start-up */

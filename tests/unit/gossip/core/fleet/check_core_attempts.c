@@ -55,7 +55,7 @@ enum { REINSTALLED, OTHER_FLEET, UNNAMED, HAS_SLOTS, HAS_LEFT, FORGOTTEN, SUCCES
 
 START_TEST(a_new_node_at_a_members_address_is_admitted_only_if_it_fits_the_fleet)
 {
-    start_calm(3);
+    start_calm(2);
     if (_i == FORGOTTEN) {
         joins(SEED);
         forget(SEED);

@@ -1,6 +1,6 @@
 /* check_core_census.c - which losses count together, and how long a silent member stays listed.
  *
- * These are the rules 6 to 8 of docs/internals/fleet-detector.md, with each deadline
+ * These are the rules 6 and 9 of docs/internals/fleet-detector.md, with each deadline
  * just before and just after it passes.
  */
 /* test: group=compute jobs=quick,asan */
@@ -20,10 +20,9 @@ START_TEST(a_suspect_without_a_verdict_leaves_after_three_timeouts)
 }
 END_TEST
 
-/* Six suspects widen the time of two timeouts by six hundredths of a timeout. */
 START_TEST(a_silence_counts_with_a_mass_loss_only_if_it_begins_soon_after)
 {
-    enum { TOGETHER_MS = 2 * TIMEOUT_MS + 6 * TIMEOUT_MS / 100 };
+    enum { TOGETHER_MS = 2 * TIMEOUT_MS };
     bool is_later = _i == 1;
 
     start_calm(8);
@@ -68,31 +67,6 @@ START_TEST(a_joiner_dates_a_loss_by_the_time_that_its_neighbour_gives)
 }
 END_TEST
 
-/* Peer 2 has no verdict. The mass loss is found `later_ms` after peer 2 became overdue. */
-static const struct {
-    bool refutes;
-    int64_t later_ms, kept_ms;
-} findings[] = {{false, 4000, KEEP_MS - 4000},
-                {false, 15000, KEEP_MS / 2},
-                {true, 5 * TIMEOUT_MS - 1, KEEP_MS / 2},
-                {true, 5 * TIMEOUT_MS, KEEP_MS}};
-
-START_TEST(the_hold_time_counts_from_the_first_overdue_suspect_and_half_of_it_remains)
-{
-    start_calm(9);
-    suspect(2, 2);
-    run(UNCONFIRMED_MS);
-    if (findings[_i].refutes)
-        refute(2, 2);
-    run(findings[_i].later_ms);
-    suspect(4, 9);
-    run(findings[_i].kept_ms - 1);
-    ck_assert(shown(9)->is_kept);
-    run(BEAT_MS); /* the next review */
-    ck_assert(!shown(9)->is_kept);
-}
-END_TEST
-
 START_TEST(a_kept_member_leaves_two_timeouts_after_most_members_have_returned)
 {
     start_calm(8);
@@ -111,7 +85,7 @@ START_TEST(a_verdict_that_has_crossed_a_partition_waits_for_the_refutation)
     bool was_cut_off = _i == 1;
 
     start_calm(8);
-    add_status(2, HS_MESH_FAIL, BEAT_MS + was_cut_off);
+    add_status(2, HS_MESH_FAIL, BEAT_MS + BEAT_MS / 2 - 1 + was_cut_off);
     mesh_frame(peers[1].in, 0);
     run((was_cut_off ? UNCONFIRMED_MS : BEAT_MS + BEAT_MS / 2) - 1);
     ck_assert_int_eq(state_of(2), HS_MEMBER_OK);
@@ -133,8 +107,7 @@ START_TEST(a_member_that_arrives_as_a_suspect_was_on_no_side_of_this_node)
         refute(9, 9);
     add_status(9, HS_MESH_FAIL, 2 * BEAT_MS);
     mesh_frame(peers[1].in, 0);
-    ASSERT_AFTER(has_refuted ? UNCONFIRMED_MS : BEAT_MS + BEAT_MS / 2,
-                 state_of(9) == HS_MEMBER_FAIL);
+    ASSERT_AFTER(has_refuted ? UNCONFIRMED_MS : 0, state_of(9) == HS_MEMBER_FAIL);
 }
 END_TEST
 
@@ -214,9 +187,9 @@ END_TEST
 static const struct {
     uint32_t members_n, silent_n;
     int64_t report_ms;
-} losses[] = {{8, 3, 3500 + 1500}, {9, 3, 2500}, {4, 2, 2500}};
+} losses[] = {{8, 3, 1 + 3500 + 1500}, {9, 3, 2500}, {4, 2, 2500}};
 
-/* After the wait of 3500 ms, a new probe takes half a timeout. */
+/* The wait of 3500 ms begins with the next review. Then a new probe takes half a timeout. */
 START_TEST(reports_wait_while_three_members_and_a_third_of_the_fleet_fall_silent)
 {
     uint32_t last = losses[_i].members_n, first = last + 1 - losses[_i].silent_n;
@@ -235,14 +208,11 @@ static uint32_t confirmations_after(int64_t ms)
     return view()->confirmations;
 }
 
-START_TEST(a_silent_member_counts_as_a_possible_observer_for_two_timeouts_and_the_delay)
+START_TEST(a_silent_member_counts_as_a_possible_observer_for_two_timeouts)
 {
     start_calm(2);
     suspect(2, 2);
-    ck_assert_uint_eq(confirmations_after(2 * TIMEOUT_MS + TIMEOUT_MS / 100), 3);
-    ck_assert_uint_eq(confirmations_after(1), 2);
-    lag();
-    ck_assert_uint_eq(confirmations_after(119), 3);
+    ck_assert_uint_eq(confirmations_after(2 * TIMEOUT_MS), 3);
     ck_assert_uint_eq(confirmations_after(1), 2);
 }
 END_TEST
@@ -323,6 +293,33 @@ START_TEST(nodes_conf_counts_a_contact_as_alive_until_the_list_is_complete)
 }
 END_TEST
 
+START_TEST(each_mass_loss_gets_the_whole_hold_time)
+{
+    start_calm(9);
+    suspect(2, 2);
+    run(UNCONFIRMED_MS + TIMEOUT_MS);
+    suspect(4, 9);
+    run(KEEP_MS - 1);
+    ck_assert(shown(9)->is_kept);
+    run(BEAT_MS); /* the next review */
+    ck_assert(!shown(9)->is_kept);
+}
+END_TEST
+
+START_TEST(a_verdict_that_reaches_a_minority_waits_for_the_refutation)
+{
+    bool is_minority = _i == 1;
+
+    start_calm(8);
+    suspect(2, 2);
+    if (is_minority)
+        suspect(4, 8);
+    run(2 * BEAT_MS);
+    status_arrives(2, HS_MESH_FAIL);
+    ASSERT_AFTER(is_minority ? UNCONFIRMED_MS - 2 * BEAT_MS : 0, state_of(2) == HS_MEMBER_FAIL);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_census");
@@ -333,9 +330,6 @@ int main(void)
     tcase_add_loop_test(t, a_silence_counts_with_a_mass_loss_only_if_it_begins_soon_after, 0, 2);
     tcase_add_test(t, a_loss_after_a_mass_loss_is_reported_and_needs_only_the_remaining_observers);
     tcase_add_test(t, a_joiner_dates_a_loss_by_the_time_that_its_neighbour_gives);
-    tcase_add_loop_test(t,
-                        the_hold_time_counts_from_the_first_overdue_suspect_and_half_of_it_remains,
-                        0, ROWS(findings));
     tcase_add_test(t, a_kept_member_leaves_two_timeouts_after_most_members_have_returned);
     tcase_add_loop_test(t, a_verdict_that_has_crossed_a_partition_waits_for_the_refutation, 0, 2);
     tcase_add_loop_test(t, a_member_that_arrives_as_a_suspect_was_on_no_side_of_this_node, 0, 2);
@@ -346,12 +340,14 @@ int main(void)
     tcase_add_test(t, a_kept_member_leaves_the_answers_when_the_hold_time_ends);
     tcase_add_loop_test(t, reports_wait_while_three_members_and_a_third_of_the_fleet_fall_silent, 0,
                         ROWS(losses));
-    tcase_add_test(t, a_silent_member_counts_as_a_possible_observer_for_two_timeouts_and_the_delay);
+    tcase_add_test(t, a_silent_member_counts_as_a_possible_observer_for_two_timeouts);
     tcase_add_test(t, an_unstable_member_is_a_possible_observer_unless_it_is_suspected);
     tcase_add_test(t, old_losses_that_arrive_in_any_order_are_no_possible_observers);
     tcase_add_test(t, nodes_conf_has_the_16_living_members_that_follow_this_node);
     tcase_add_test(t, nodes_conf_counts_a_kept_member_as_alive);
     tcase_add_test(t, nodes_conf_counts_a_contact_as_alive_until_the_list_is_complete);
+    tcase_add_test(t, each_mass_loss_gets_the_whole_hold_time);
+    tcase_add_loop_test(t, a_verdict_that_reaches_a_minority_waits_for_the_refutation, 0, 2);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

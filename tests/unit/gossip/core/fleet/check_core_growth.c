@@ -115,103 +115,6 @@ START_TEST(a_neighbour_gets_no_summary_once_its_hash_is_equal)
 }
 END_TEST
 
-/* ---- false suspicions during a rush ---- */
-
-/* The core has a delay of 1 ms, which adds 12 ms to its timeouts until the next beat. */
-static void suspect_and_refute(uint32_t i)
-{
-    core_fleet_lagged(s.core, 51);
-    suspect(i, i);
-    refute(i, i);
-}
-
-START_TEST(two_refuters_in_a_rush_start_an_overload_that_lasts_sixty_beats)
-{
-    rush();
-    suspect_and_refute(2);
-    suspect_and_refute(3);
-    suspect_and_refute(2);
-    ck_assert_uint_eq(COUNTER(fleet_overloads), 1);
-    ck_assert_int_eq(core_mesh_batch_ms(s.core), BATCH_MS + 1);
-    ck_assert_int_eq(core_mesh_timeout_ms(s.core), BEAT_MS + 12);
-    run(59999 + _i);
-    record_arrives(joiner);
-    ck_assert_int_eq(fleet_overload_patience_ms(s.core), _i == 0 ? 5000 : 0);
-}
-END_TEST
-
-START_TEST(an_overload_gives_a_reply_five_more_beats)
-{
-    rush();
-    suspect_and_refute(FIRST_JOINER);
-    suspect_and_refute(FIRST_JOINER + (uint32_t)_i);
-    silence(3, 3);
-    RUN_UNTIL(s.core->fleet.members[ix_of(3)].is_suspected);
-    ck_assert_int_eq(s.now.mono.ms - s.core->hot[ix_of(3)].ping_sent, _i == 0 ? 1000 : 6000);
-    ck_assert_uint_eq(COUNTER(links_reset), 0); /* a new link would cost another handshake */
-}
-END_TEST
-
-START_TEST(refutations_extend_no_timeout_of_a_node_without_a_delay)
-{
-    rush();
-    suspect(2, 3);
-    refute(2, 3);
-    ck_assert_int_eq(fleet_overload_patience_ms(s.core), 0);
-}
-END_TEST
-
-START_TEST(one_member_cannot_extend_the_timeouts)
-{
-    rush();
-    for (int k = 0; k < 3; k++)
-        suspect_and_refute(2);
-    ck_assert_int_eq(fleet_overload_patience_ms(s.core), 0);
-}
-END_TEST
-
-START_TEST(refutations_count_together_for_five_beats)
-{
-    rush();
-    suspect_and_refute(2);
-    run(4999 + _i);
-    suspect_and_refute(3);
-    ck_assert_uint_eq(COUNTER(fleet_overloads), _i == 0);
-}
-END_TEST
-
-START_TEST(refutations_count_until_ten_beats_after_a_rush)
-{
-    rush();
-    run_past_beat(0);
-    run(s.core->fleet.rush_until + 9999 + _i - s.now.mono.ms);
-    suspect_and_refute(2);
-    suspect_and_refute(3);
-    ck_assert_uint_eq(COUNTER(fleet_overloads), _i == 0);
-}
-END_TEST
-
-START_TEST(refutations_without_a_rush_extend_no_timeout)
-{
-    suspect_and_refute(2);
-    suspect_and_refute(3);
-    ck_assert_int_eq(fleet_overload_patience_ms(s.core), 0);
-}
-END_TEST
-
-START_TEST(changes_restarts_and_leaves_in_a_rush_are_no_refutations)
-{
-    rush();
-    suspect_and_refute(FIRST_JOINER);
-    refute(2, 2);
-    suspect(2, 3);
-    peers[2].life.process++;
-    refute(2, 2);
-    leaves(3);
-    ck_assert_int_eq(fleet_overload_patience_ms(s.core), 0);
-}
-END_TEST
-
 /* ---- slow handshakes during a rush ---- */
 
 /* The core dials a new member. The connection takes `trip_ms`, and its handshake `shake_ms`. */
@@ -231,52 +134,33 @@ static void shake_hands(int64_t trip_ms, int64_t shake_ms)
 }
 
 static const struct {
-    int64_t trip_ms, shake_ms, quiet_ms;
-    bool has_rush, is_overload;
-} handshakes[] = {{10, 120, 0, true, false},    {10, 121, 0, true, true},
-                  {150, 400, 0, true, false},   {150, 401, 0, true, true},
-                  {10, 500, 0, false, false},   {10, 500, 8000, true, true},
-                  {10, 500, 10000, true, false}};
+    int64_t trip_ms, shake_ms;
+    bool has_rush;
+    int64_t lag_ms;
+} handshakes[] = {{10, 70, true, 0},    {10, 71, true, 1},    {150, 350, true, 0},
+                  {150, 433, true, 83}, {150, 434, true, 84}, {10, 500, false, 0}};
 
-START_TEST(a_handshake_that_waits_100_ms_for_the_cpu_makes_a_rush_within_ten_beats_an_overload)
+START_TEST(a_handshake_that_waits_for_the_cpu_is_a_delay_only_during_a_rush)
 {
-    shake_hands(handshakes[_i].trip_ms, handshakes[_i].shake_ms);
-    run(handshakes[_i].quiet_ms);
     if (handshakes[_i].has_rush)
         rush();
-    run_past_beat(0);
-    ck_assert_int_eq(fleet_overload_patience_ms(s.core), handshakes[_i].is_overload ? 5000 : 0);
-    ck_assert_uint_eq(COUNTER(fleet_overloads), handshakes[_i].is_overload);
+    shake_hands(handshakes[_i].trip_ms, handshakes[_i].shake_ms);
+    ck_assert_int_eq(s.core->fleet.lag_ms, handshakes[_i].lag_ms);
+    ck_assert_uint_eq(COUNTER(fleet_overloads), handshakes[_i].lag_ms >= 84); /* a beat */
 }
 END_TEST
 
-START_TEST(a_slow_handshake_counts_until_ten_beats_after_the_last_beat_of_the_rush)
+START_TEST(during_a_rush_the_delay_fades_only_to_a_margin_of_five_beats)
 {
-    shake_hands(10, 500);
-    for (int k = 0; k < 6; k++, joiner += 4) {
-        records_arrive(joiner, joiner + 3);
-        run_past_beat(3000);
-    }
-    ck_assert(core_fleet_has_rush(s.core));
-    run(BEAT_MS);
-    ASSERT_AFTER(10000, fleet_overload_patience_ms(s.core) == 0);
-    ck_assert_uint_eq(COUNTER(fleet_overloads), 1);
-}
-END_TEST
-
-START_TEST(an_overload_delays_new_members_by_two_more_beats_and_no_listed_member)
-{
-    if (_i == 1)
-        shake_hands(10, 500);
     rush();
-    int64_t usual_ms = 2 * (int64_t)s.core->members.n;
-
+    for (int k = 0; k < 2; k++)
+        core_fleet_lagged(s.core, 50 + 480);
+    run_past_beat((int64_t)3 * BEAT_MS);
+    ck_assert_int_eq(s.core->fleet.lag_ms, 400);
+    RUN_UNTIL(!core_fleet_has_rush(s.core));
     run_past_beat(0);
-    for (int k = 0; k < 50; k++) /* the backoff reaches its limit */
-        core_mesh_flushed(s.core, true);
-    ck_assert_int_eq(s.core->mesh.routine.pause_ms, usual_ms + _i * 2000);
-    peers[3].version += 2;
-    ck_assert(is_relayed_within(3, BATCH_MS));
+    ck_assert_int_lt(s.core->fleet.lag_ms, 400);
+    ck_assert_uint_eq(COUNTER(fleet_overloads), 1);
 }
 END_TEST
 
@@ -291,7 +175,7 @@ static uint8_t flags_of_reply(void)
 START_TEST(a_member_is_unhealthy_from_a_score_of_5_until_the_score_is_1)
 {
     for (int64_t k = 1; k <= 9; k++) {
-        fleet_score(s.core, SCORE_REFUTED);
+        fleet_score(s.core, SCORE_MISSED + SCORE_ANSWERED);
         ck_assert_int_eq(core_fleet_margin_ms(s.core), 250 * sooner(k, 8));
         ck_assert_int_eq(published()->is_unhealthy, k >= 5);
         ck_assert_uint_eq(flags_of_reply(), k >= 5 ? HS_MESH_UNHEALTHY : 0);
@@ -307,15 +191,24 @@ END_TEST
 
 static const struct {
     int64_t late_ms, margin_ms;
-} delays[] = {{50, 0}, {650, 7200}, {2000, 18000}};
+} delays[] = {{50, 0}, {410, 4320}, {2000, 4500}};
 
-START_TEST(a_delay_of_50_ms_to_half_a_timeout_counts_twelve_times_and_fades_by_a_sixth_per_beat)
+START_TEST(a_wait_beyond_50_ms_counts_twelve_times_and_fades_by_a_sixth_per_beat)
 {
     stall_past_tick(delays[_i].late_ms);
     mesh_frame(peers[1].in, 0);
     ck_assert_int_eq(core_fleet_margin_ms(s.core), delays[_i].margin_ms);
     run_past_beat(0);
-    ck_assert_int_eq(core_fleet_margin_ms(s.core), delays[_i].margin_ms / 6 * 5);
+    ck_assert_int_eq(core_fleet_margin_ms(s.core), delays[_i].margin_ms / 12 * 5 / 6 * 12);
+}
+END_TEST
+
+START_TEST(each_wait_adds_an_eighth_of_a_timeout_to_the_delay_up_to_half_a_timeout)
+{
+    for (int64_t k = 1; k <= 5; k++) {
+        core_fleet_lagged(s.core, TIMEOUT_MS);
+        ck_assert_int_eq(s.core->fleet.lag_ms, sooner(k, 4) * TIMEOUT_MS / 8);
+    }
 }
 END_TEST
 
@@ -333,24 +226,13 @@ int main(void)
     tcase_add_test(t, the_age_of_a_listed_members_change_is_measured);
     tcase_add_test(t, more_than_three_joins_in_a_beat_start_a_rush_that_lasts_five_beats);
     tcase_add_loop_test(t, a_neighbour_gets_no_summary_once_its_hash_is_equal, 0, 2);
-    tcase_add_loop_test(t, two_refuters_in_a_rush_start_an_overload_that_lasts_sixty_beats, 0, 2);
-    tcase_add_loop_test(t, an_overload_gives_a_reply_five_more_beats, 0, 2);
-    tcase_add_test(t, refutations_extend_no_timeout_of_a_node_without_a_delay);
-    tcase_add_test(t, one_member_cannot_extend_the_timeouts);
-    tcase_add_loop_test(t, refutations_count_together_for_five_beats, 0, 2);
-    tcase_add_loop_test(t, refutations_count_until_ten_beats_after_a_rush, 0, 2);
-    tcase_add_test(t, refutations_without_a_rush_extend_no_timeout);
-    tcase_add_test(t, changes_restarts_and_leaves_in_a_rush_are_no_refutations);
-    tcase_add_loop_test(
-        t, a_handshake_that_waits_100_ms_for_the_cpu_makes_a_rush_within_ten_beats_an_overload, 0,
-        ROWS(handshakes));
-    tcase_add_test(t, a_slow_handshake_counts_until_ten_beats_after_the_last_beat_of_the_rush);
-    tcase_add_loop_test(t, an_overload_delays_new_members_by_two_more_beats_and_no_listed_member, 0,
-                        2);
+    tcase_add_loop_test(t, a_handshake_that_waits_for_the_cpu_is_a_delay_only_during_a_rush, 0,
+                        ROWS(handshakes));
+    tcase_add_test(t, during_a_rush_the_delay_fades_only_to_a_margin_of_five_beats);
     tcase_add_test(t, a_member_is_unhealthy_from_a_score_of_5_until_the_score_is_1);
-    tcase_add_loop_test(
-        t, a_delay_of_50_ms_to_half_a_timeout_counts_twelve_times_and_fades_by_a_sixth_per_beat, 0,
-        ROWS(delays));
+    tcase_add_loop_test(t, a_wait_beyond_50_ms_counts_twelve_times_and_fades_by_a_sixth_per_beat, 0,
+                        ROWS(delays));
+    tcase_add_test(t, each_wait_adds_an_eighth_of_a_timeout_to_the_delay_up_to_half_a_timeout);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

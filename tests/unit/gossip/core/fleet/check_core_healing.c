@@ -13,32 +13,6 @@ static void set_up(void)
         peers[i].life.reap_after_ms = 3600000;
 }
 
-/* Nearly every sample is a member that is down. */
-static const struct {
-    uint32_t down_ms, beats_n;
-    bool has_left, is_isolated;
-    uint32_t dials_min, dials_max;
-} heals[] = {{0, 2, false, false, 4, 4},
-             {30000, 100, false, false, 12, 28},
-             {30000, 2, false, true, 6, 6},
-             {0, 2, true, false, 0, 0}};
-
-START_TEST(a_beat_dials_two_members_that_are_down_or_a_tenth_as_many_later_or_three_in_isolation)
-{
-    s.skips_checks = true;
-    start_calm(1);
-    for (uint32_t i = 2; i <= MEMBERS_MAX; i++) {
-        peers[i].life.has_left = heals[_i].has_left;
-        failed_record_arrives(i, heals[_i].down_ms);
-    }
-    if (heals[_i].is_isolated)
-        crashes(1);
-    run((int64_t)heals[_i].beats_n * BEAT_MS);
-    ck_assert_uint_ge(script.dials_n - peers[1].dials_n, heals[_i].dials_min);
-    ck_assert_uint_le(script.dials_n - peers[1].dials_n, heals[_i].dials_max);
-}
-END_TEST
-
 static uint32_t dials_of(uint32_t first, uint32_t last)
 {
     uint32_t n = 0;
@@ -68,34 +42,40 @@ static void lose(uint32_t first, uint32_t last)
     run_beats(30);
 }
 
-/* The samples add 0.2 dials per beat. */
 static const struct {
-    uint32_t side_n, dials_min, dials_max;
-} sides[] = {{2, 370, 450}, {4, 185, 255}, {16, 50, 90}};
+    uint32_t missing_n, round_beats;
+} rounds[] = {{1, 3}, {96, 3}, {97, 4}, {190, 6}};
 
-START_TEST(the_small_side_of_a_split_dials_eight_missing_members_per_beat_in_total)
+START_TEST(a_round_dials_each_missing_member_once_and_takes_three_beats_or_one_for_every_32)
 {
-    s.skips_checks = true;
-    start_calm(sides[_i].side_n - 1);
-    lose(20, MEMBERS_MAX);
-    uint32_t before = dials_of(20, MEMBERS_MAX);
+    uint32_t last = 1 + rounds[_i].missing_n, before[MEMBERS_MAX];
 
-    run_beats(100);
-    ck_assert_uint_ge(dials_of(20, MEMBERS_MAX) - before, sides[_i].dials_min);
-    ck_assert_uint_le(dials_of(20, MEMBERS_MAX) - before, sides[_i].dials_max);
+    s.skips_checks = true;
+    start_calm(1);
+    lose(2, last);
+    for (uint32_t i = 2; i <= last; i++)
+        before[i] = peers[i].dials_n;
+    run_beats(2 * rounds[_i].round_beats);
+    for (uint32_t i = 2; i <= last; i++)
+        ck_assert_uint_eq(peers[i].dials_n - before[i], 2);
 }
 END_TEST
 
-START_TEST(the_newest_tenth_of_the_losses_gets_more_than_a_sixth_of_the_dials)
+/* The core comes after peer 9 in ID order. */
+START_TEST(a_node_dials_no_member_that_has_left_or_that_precedes_another_trusted_member)
 {
-    s.skips_checks = true;
     start_calm(1);
-    lose(21, MEMBERS_MAX);
-    lose(2, 20);
-    uint32_t old_n = dials_of(21, MEMBERS_MAX), new_n = dials_of(2, 20);
-
-    run_beats(300);
-    ck_assert_uint_gt(5 * (dials_of(2, 20) - new_n), dials_of(21, MEMBERS_MAX) - old_n);
+    for (uint32_t i = 2; i <= 9; i++) {
+        peers[i].life.has_left = i == 8;
+        if (i == 5)
+            joins(i);
+        else
+            failed_record_arrives(i, 0);
+    }
+    run_beats(3);
+    for (uint32_t i = 2; i <= 9; i++)
+        if (i != 5)
+            ck_assert_uint_eq(peers[i].dials_n, i > 5 && i != 8);
 }
 END_TEST
 
@@ -126,11 +106,9 @@ int main(void)
 
     tcase_add_checked_fixture(t, set_up, stop);
     tcase_add_loop_test(
-        t, a_beat_dials_two_members_that_are_down_or_a_tenth_as_many_later_or_three_in_isolation, 0,
-        ROWS(heals));
-    tcase_add_loop_test(t, the_small_side_of_a_split_dials_eight_missing_members_per_beat_in_total,
-                        0, ROWS(sides));
-    tcase_add_test(t, the_newest_tenth_of_the_losses_gets_more_than_a_sixth_of_the_dials);
+        t, a_round_dials_each_missing_member_once_and_takes_three_beats_or_one_for_every_32, 0,
+        ROWS(rounds));
+    tcase_add_test(t, a_node_dials_no_member_that_has_left_or_that_precedes_another_trusted_member);
     tcase_add_test(t, a_split_member_that_was_unstable_is_dialled_and_counts_as_a_missing_seed);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);

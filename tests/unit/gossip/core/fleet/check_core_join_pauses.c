@@ -141,7 +141,7 @@ static const struct {
     int64_t trip_ms, reply_ms, lag_ms;
     bool has_key;
 } joins_of[] = {
-    {400, 800, 0, true}, {400, 400, 0, false}, {10, 620, 150, true}, {10, 620, 150, false}};
+    {400, 800, 0, true}, {400, 400, 0, false}, {10, 220, 150, true}, {10, 220, 150, false}};
 
 START_TEST(a_joiners_wait_for_its_seed_is_a_delay_only_beyond_the_round_trips)
 {
@@ -155,7 +155,7 @@ START_TEST(a_joiners_wait_for_its_seed_is_a_delay_only_beyond_the_round_trips)
 
     run(joins_of[_i].reply_ms - (joins_of[_i].has_key ? 10 : 0));
     hello(l, HS_MSG_PONG);
-    ck_assert_int_eq(s.core->fleet.health.lag_ms, joins_of[_i].lag_ms);
+    ck_assert_int_eq(s.core->fleet.lag_ms, joins_of[_i].lag_ms);
 }
 END_TEST
 

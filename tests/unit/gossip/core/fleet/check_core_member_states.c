@@ -77,7 +77,7 @@ START_TEST(a_replica_stays_a_replica_when_it_is_suspected)
 }
 END_TEST
 
-START_TEST(a_verdict_waits_half_a_beat_only_if_the_current_record_is_gone)
+START_TEST(a_verdict_is_sudden_unless_the_current_record_is_gone)
 {
     bool has_refuted = _i == 1;
 
@@ -86,7 +86,7 @@ START_TEST(a_verdict_waits_half_a_beat_only_if_the_current_record_is_gone)
     if (has_refuted)
         refute(PEER, PEER);
     status_arrives(PEER, HS_MESH_FAIL);
-    ASSERT_AFTER(has_refuted ? 1500 : 500, state_of(PEER) == HS_MEMBER_FAIL);
+    ASSERT_AFTER(has_refuted ? 1500 : 0, state_of(PEER) == HS_MEMBER_FAIL);
 }
 END_TEST
 
@@ -197,12 +197,12 @@ START_TEST(a_doubted_member_is_kept_and_is_reaped_two_timeouts_early_and_nobody_
     run(100);
     crash_unnoticed(PEER, PEER);
     silence(PEER, PEER);
-    ASSERT_AFTER(2500, is_kept_unhealthy() && state_of(PEER) == HS_MEMBER_PFAIL);
+    ASSERT_AFTER(9000, is_kept_unhealthy() && state_of(PEER) == HS_MEMBER_PFAIL);
     ck_assert(shown(PEER)->is_kept);
     ck_assert_int_eq(script.last_notes[HS_NOTE_PFAIL].number,
-                     2500 + 3000); /* with the wait for a reply */
+                     9000 + 3000); /* with the wait for a reply */
     /* The next tick after that deadline is a beat, 900 ms later. */
-    ASSERT_AFTER(REAP_MS - 6000 - 2500 + 900, is_kept_unhealthy() && !is_listed(PEER));
+    ASSERT_AFTER(REAP_MS - 6000 - 9000 + 900, is_kept_unhealthy() && !is_listed(PEER));
     ck_assert_int_eq(peers[PEER].told_status, HS_MESH_ALIVE);
 }
 END_TEST
@@ -234,6 +234,8 @@ END_TEST
 
 START_TEST(a_doubted_member_without_traffic_needs_its_own_reply_or_a_healthy_neighbours_table)
 {
+    bool has_unhealthy_neighbour = _i == 1;
+
     s.conf.keep_ms = 1000;
     start_calm(9);
     run(100);
@@ -244,10 +246,11 @@ START_TEST(a_doubted_member_without_traffic_needs_its_own_reply_or_a_healthy_nei
     hello(connects(3), HS_MSG_PING);
     mesh_frame(peers[3].in, HS_MESH_REPLY);
     ck_assert_int_eq(state_of(3), HS_MEMBER_OK);
-    mesh_frame(peers[1].in, HS_MESH_TABLE_END | HS_MESH_UNHEALTHY);
     ck_assert_int_eq(state_of(2), HS_MEMBER_PFAIL);
+    if (has_unhealthy_neighbour)
+        mesh_frame(peers[1].in, HS_MESH_TABLE_END | HS_MESH_UNHEALTHY);
     mesh_frame(peers[1].in, HS_MESH_TABLE_END);
-    ck_assert_int_eq(state_of(2), HS_MEMBER_OK);
+    ck_assert_int_eq(state_of(2), has_unhealthy_neighbour ? HS_MEMBER_PFAIL : HS_MEMBER_OK);
     silence(2, 2);
     run(10);
     crash_unnoticed(4, 4);
@@ -264,6 +267,7 @@ START_TEST(a_healthy_node_asks_a_doubted_neighbour_again_at_the_next_beat)
     silence(i, i);
     RUN_UNTIL(is_kept_unhealthy() && is_doubted(i));
     ck_assert_uint_eq(COUNTER(mesh_suspicions), 0);
+    s.core->fleet.must_ask_all = false; /* that would ask the neighbour at once */
     peers[i].host = HOST_ANSWERS;
     while (core_fleet_margin_ms(s.core) > 0)
         fleet_score(s.core, SCORE_ANSWERED);
@@ -272,15 +276,18 @@ START_TEST(a_healthy_node_asks_a_doubted_neighbour_again_at_the_next_beat)
 }
 END_TEST
 
-START_TEST(a_node_doubts_all_members_at_the_first_beat_after_a_timeout_and_a_half_beat_of_silence)
+START_TEST(a_reply_ends_the_other_doubts_only_with_three_working_links)
 {
-    s.opts.nodes_max = 64;
-    start_calm(1);
-    run(500 + _i);
-    silence(1, 60);
-    records_arrive(2, 60);
-    closes(peers[1].in);
-    ASSERT_AFTER(_i == 0 ? 3500 : 4499, fleet_trusted_n(s.core) == 1);
+    uint32_t linked_n = 1 + (uint32_t)_i;
+
+    start_calm(linked_n);
+    records_arrive(linked_n + 1, 9);
+    fleet_doubt(s.core, ix_of(8));
+    fleet_doubt(s.core, ix_of(9));
+    hello(connects(9), HS_MSG_PING);
+    mesh_frame(peers[9].in, HS_MESH_NEIGHBOUR | HS_MESH_REPLY | HS_MESH_UNHEALTHY);
+    ck_assert(!is_doubted(9));
+    ck_assert_int_eq(is_doubted(8), linked_n + 1 < RINGS);
 }
 END_TEST
 
@@ -294,7 +301,7 @@ int main(void)
     tcase_add_loop_test(t, a_flag_is_dated_and_saved_when_it_is_set, 0, 2);
     tcase_add_test(t, a_suspicion_changes_no_snapshot);
     tcase_add_test(t, a_replica_stays_a_replica_when_it_is_suspected);
-    tcase_add_loop_test(t, a_verdict_waits_half_a_beat_only_if_the_current_record_is_gone, 0, 2);
+    tcase_add_loop_test(t, a_verdict_is_sudden_unless_the_current_record_is_gone, 0, 2);
     tcase_add_loop_test(
         t, a_verdict_applies_on_arrival_from_one_and_a_half_beats_after_the_suspicion, 0, 2);
     tcase_add_loop_test(
@@ -307,12 +314,11 @@ int main(void)
     tcase_add_test(t, a_doubted_member_is_kept_and_is_reaped_two_timeouts_early_and_nobody_is_told);
     tcase_add_loop_test(t, bad_health_keeps_a_suspect_only_if_it_begins_within_a_timeout, 0, 2);
     tcase_add_test(t, a_reply_of_one_doubted_member_ends_all_doubts_about_members_in_service);
-    tcase_add_test(
-        t, a_doubted_member_without_traffic_needs_its_own_reply_or_a_healthy_neighbours_table);
-    tcase_add_test(t, a_healthy_node_asks_a_doubted_neighbour_again_at_the_next_beat);
     tcase_add_loop_test(
-        t, a_node_doubts_all_members_at_the_first_beat_after_a_timeout_and_a_half_beat_of_silence,
-        0, 2);
+        t, a_doubted_member_without_traffic_needs_its_own_reply_or_a_healthy_neighbours_table, 0,
+        2);
+    tcase_add_test(t, a_healthy_node_asks_a_doubted_neighbour_again_at_the_next_beat);
+    tcase_add_loop_test(t, a_reply_ends_the_other_doubts_only_with_three_working_links, 0, 2);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

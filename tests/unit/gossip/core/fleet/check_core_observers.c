@@ -1,6 +1,6 @@
 /* check_core_observers.c - how reports become a verdict, and what happens without a verdict.
  *
- * These are the rules 4 and 6 to 8 of docs/internals/fleet-detector.md. A suspect that keeps
+ * These are the rules 6, 8 and 9 of docs/internals/fleet-detector.md. A suspect that keeps
  * answering the core gets no report from the core, so the test supplies every report.
  */
 /* test: group=compute jobs=quick,asan */
@@ -321,17 +321,14 @@ END_TEST
 /* The joiners stand between the suspect and the core, which was the suspect's first observer. */
 static const struct {
     uint32_t earlier_n, later_n; /* members that join before and after the suspicion begins */
-    bool lags, is_observed;
-} joiners[] = {{4, 5, false, true},   {5, 0, false, false}, {0, 19, false, true},
-               {0, 20, false, false}, {0, 4, true, true},   {0, 5, true, false}};
+    bool is_observed;
+} joiners[] = {{4, 5, true}, {5, 0, false}, {0, 19, true}, {0, 20, false}};
 
 START_TEST(members_that_join_during_a_suspicion_displace_no_observer)
 {
     uint32_t last = MEMBERS + joiners[_i].earlier_n;
 
     start_calm(MEMBERS);
-    if (joiners[_i].lags)
-        lag();
     records_arrive(MEMBERS + 1, last);
     suspect(MEMBERS, MEMBERS);
     silence(MEMBERS, MEMBERS);

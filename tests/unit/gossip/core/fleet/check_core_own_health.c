@@ -1,6 +1,6 @@
 /* check_core_own_health.c - when a member refutes a suspicion, and holds itself down.
  *
- * These are the rules 3, 5 and 10 of docs/internals/fleet-detector.md.
+ * These are the rules 3 and 11 of docs/internals/fleet-detector.md.
  */
 /* test: group=compute jobs=quick,asan */
 #include "scripted_fleet.h"
@@ -191,16 +191,17 @@ START_TEST(turning_holds_off_ends_the_current_hold)
 }
 END_TEST
 
-START_TEST(a_partition_extends_a_hold_only_while_the_failure_is_remembered)
+START_TEST(a_split_extends_a_hold_only_for_two_hold_times)
 {
     for (uint32_t i = 1; i <= 3; i++)
         peers[i].life.reap_after_ms = 10 * MEMORY_MS;
     start_with(3);
     fail_twice();
     silence(1, 3);
-    run(MEMORY_MS - BEAT_MS);
+    RUN_UNTIL(fleet_trusted_n(s.core) == 1);
+    run(3 * HOLD_DOWN_MS - 2 * BEAT_MS);
     ck_assert(shown(SELF)->is_unstable);
-    run(HOLD_DOWN_MS + 2 * BEAT_MS);
+    run(2 * BEAT_MS + FLUSH_MS);
     ck_assert(!shown(SELF)->is_unstable);
 }
 END_TEST
@@ -342,6 +343,35 @@ START_TEST(an_unhealthy_member_refutes_during_a_split_if_it_is_held)
 }
 END_TEST
 
+START_TEST(an_unhealthy_member_refutes_a_verdict_only_during_a_split)
+{
+    bool is_split = _i == 1;
+
+    start_with(3);
+    run_late(STALL_MS);
+    silence(1, 3);
+    suspect(2, is_split ? 3 : 2);
+    run(2);
+    uint64_t version = peers[SELF].version;
+
+    status_arrives(SELF, HS_MESH_FAIL);
+    run(BEAT_MS + FLUSH_MS);
+    ck_assert(view()->is_unhealthy);
+    ck_assert_int_eq(peers[SELF].version > version, is_split);
+}
+END_TEST
+
+START_TEST(a_member_shows_itself_as_unhealthy_while_its_delay_adds_a_beat)
+{
+    start_with(3);
+    core_fleet_lagged(s.core, 50 + BEAT_MS / 12 + _i);
+    ck_assert(!view()->is_unhealthy);
+    ck_assert_uint_eq(s.core->mesh.own_flags, _i == 0 ? 0 : HS_MESH_UNHEALTHY);
+    run(BEAT_MS);
+    ck_assert_uint_eq(s.core->mesh.own_flags, 0);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_own_health");
@@ -359,7 +389,7 @@ int main(void)
     tcase_add_test(t, a_third_failure_extends_the_hold);
     tcase_add_test(t, no_hold_starts_while_half_of_the_fleet_is_unstable);
     tcase_add_test(t, turning_holds_off_ends_the_current_hold);
-    tcase_add_test(t, a_partition_extends_a_hold_only_while_the_failure_is_remembered);
+    tcase_add_test(t, a_split_extends_a_hold_only_for_two_hold_times);
     tcase_add_test(t, stalls_extend_a_hold_for_as_long_as_they_recur);
     tcase_add_loop_test(t, a_sudden_verdict_is_a_failure_for_two_timeouts_after_a_stall_of_2500_ms,
                         0, ROWS(troubles));
@@ -373,6 +403,8 @@ int main(void)
                         2);
     tcase_add_loop_test(t, only_a_held_member_with_a_silent_peer_doubts_its_reach, 0, 2);
     tcase_add_loop_test(t, an_unhealthy_member_refutes_during_a_split_if_it_is_held, 0, 4);
+    tcase_add_loop_test(t, an_unhealthy_member_refutes_a_verdict_only_during_a_split, 0, 2);
+    tcase_add_loop_test(t, a_member_shows_itself_as_unhealthy_while_its_delay_adds_a_beat, 0, 2);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

@@ -103,7 +103,7 @@ START_TEST(a_step_reaps_at_most_100_members_and_the_next_step_continues)
     step((struct hs_event){.type = HS_EV_TICK});
     ck_assert_uint_eq(COUNTER(reaped), 100);
     step((struct hs_event){.type = HS_EV_TICK});
-    ck_assert_uint_eq(view()->nodes_n, 2);
+    ck_assert_uint_eq(COUNTER(reaped), DOWN);
 }
 END_TEST
 

@@ -255,6 +255,27 @@ START_TEST(the_lowest_hash_of_a_name_is_a_name_like_any_other)
 }
 END_TEST
 
+START_TEST(a_verdict_that_a_record_has_overtaken_is_repeated_to_a_new_neighbour_for_a_timeout)
+{
+    bool is_late = _i == 1;
+
+    start_calm(3);
+    records_arrive(9, 9);
+    silence(9, 9);
+    status_arrives(9, HS_MESH_FAIL);
+    run(2 * BEAT_MS);
+    refute(9, 9);
+    s.core->mesh.entries[ix_of(9)].since -= TIMEOUT_MS - 1 + is_late;
+    peers[9].told_status = HS_MESH_ALIVE;
+    hello(connects(9), HS_MSG_PING);
+    mesh_frame(peers[9].in, 0);
+    ck_assert_int_eq(peers[9].told_status, is_late ? HS_MESH_ALIVE : HS_MESH_FAIL);
+    peers[9].told_status = HS_MESH_ALIVE;
+    mesh_frame(peers[9].in, 0);
+    ck_assert_int_eq(peers[9].told_status, HS_MESH_ALIVE);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_recv_fleet");
@@ -279,6 +300,9 @@ int main(void)
                         0, ROWS(refutations));
     tcase_add_loop_test(t, a_member_without_any_version_is_not_added, 0, 2);
     tcase_add_test(t, the_lowest_hash_of_a_name_is_a_name_like_any_other);
+    tcase_add_loop_test(
+        t, a_verdict_that_a_record_has_overtaken_is_repeated_to_a_new_neighbour_for_a_timeout, 0,
+        2);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

@@ -106,9 +106,9 @@ START_TEST(a_suspect_stays_a_successor_unless_it_misses_a_reply_on_the_first_rin
 }
 END_TEST
 
-START_TEST(each_unreachable_successor_doubles_the_parallel_dials_up_to_eight)
+START_TEST(from_the_third_silent_member_on_a_node_dials_eight_members_at_once)
 {
-    static const uint32_t dialled_n[] = {2, 6, 14, 22};
+    static const uint32_t dialled_n[] = {1, 2, 10, 18};
     uint32_t order[32];
 
     start_among(150);
@@ -234,20 +234,13 @@ START_TEST(one_working_link_is_replaced_every_30_to_90_seconds)
 }
 END_TEST
 
-static const struct {
-    uint32_t joiners_n;
-    bool has_lag, replaces;
-} climates[] = {{2, false, true}, {3, false, false}, {0, true, false}};
-
-START_TEST(no_working_link_is_replaced_after_a_growth_of_over_a_sixteenth_or_during_a_delay)
+START_TEST(no_working_link_is_replaced_during_a_rush)
 {
     start_unbalanced();
-    records_arrive(32, 31 + climates[_i].joiners_n);
-    if (climates[_i].has_lag)
-        lag();
+    records_arrive(32, 31 + 3 + (uint32_t)_i);
     s.core->fleet.rebalance_at = s.core->mesh.beat_at;
     run_past_beat(0);
-    ck_assert_uint_eq(outdated_rings(), climates[_i].replaces ? 1 : 2);
+    ck_assert_uint_eq(outdated_rings(), _i == 0 ? 1 : 2);
 }
 END_TEST
 
@@ -263,7 +256,7 @@ int main(void)
                         0, RINGS * ROWS(returns));
     tcase_add_loop_test(t, a_suspect_stays_a_successor_unless_it_misses_a_reply_on_the_first_ring,
                         0, RINGS * FAULTS);
-    tcase_add_test(t, each_unreachable_successor_doubles_the_parallel_dials_up_to_eight);
+    tcase_add_test(t, from_the_third_silent_member_on_a_node_dials_eight_members_at_once);
     tcase_add_test(t, a_successor_that_has_crashed_is_replaced_with_one_dial);
     tcase_add_loop_test(
         t, a_replaced_link_lingers_for_two_beats_and_its_peer_gets_one_beat_to_close_it, 0, 2);
@@ -271,9 +264,7 @@ int main(void)
         t, a_replaced_link_stays_while_its_member_is_down_or_a_reply_or_a_successor_is_missing, 0,
         EXCUSES);
     tcase_add_loop_test(t, one_working_link_is_replaced_every_30_to_90_seconds, 0, 4);
-    tcase_add_loop_test(
-        t, no_working_link_is_replaced_after_a_growth_of_over_a_sixteenth_or_during_a_delay, 0,
-        ROWS(climates));
+    tcase_add_loop_test(t, no_working_link_is_replaced_during_a_rush, 0, 2);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

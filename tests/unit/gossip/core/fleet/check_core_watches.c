@@ -1,6 +1,6 @@
 /* check_core_watches.c - which failures of a link make a fleet member suspect its peer.
  *
- * These are the rules 1 to 3 of docs/internals/fleet-detector.md.
+ * These are the rules 1, 2 and 3 of docs/internals/fleet-detector.md.
  */
 /* test: group=compute jobs=quick,asan */
 #include "scripted_fleet.h"
@@ -196,7 +196,7 @@ START_TEST(a_node_with_a_score_repeats_a_request_that_a_talking_neighbour_has_no
     uint32_t asks_n = peers[PEER].asks_n;
 
     for (int k = 0; k < 6; k++) {
-        fleet_score(s.core, SCORE_REFUTED);
+        fleet_score(s.core, SCORE_MISSED);
         run(BEAT_MS / 2);
         mesh_frame(peers[PEER].in, 0);
     }

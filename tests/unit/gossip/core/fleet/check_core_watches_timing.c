@@ -85,16 +85,14 @@ START_TEST(a_pong_answers_the_dial_and_the_only_greeting_gets_a_beat_of_its_own)
 }
 END_TEST
 
-START_TEST(the_pause_after_a_failed_dial_doubles_from_100_ms_to_1600_ms_and_grows_with_a_delay)
+START_TEST(the_pause_after_a_failed_dial_doubles_from_100_ms_to_1600_ms)
 {
-    static const int64_t pauses_ms[] = {100, 200, 400, 800, 1600, 1600, 1600 + 120};
+    static const int64_t pauses_ms[] = {100, 200, 400, 800, 1600, 1600};
 
     start_dialling();
     fleet_want(s.core, ix_of(PEER), 60000);
     for (int k = 0; k < ROWS(pauses_ms); k++) {
         run(10);
-        if (k == ROWS(pauses_ms) - 1)
-            lag();
         dial_fails(PEER, (struct hs_event){0});
         fleet_review_soon(s.core); /* otherwise only the next beat would notice the failure */
         next_dial();
@@ -204,24 +202,10 @@ START_TEST(a_new_process_or_a_split_ends_the_shunning)
 }
 END_TEST
 
-START_TEST(a_member_that_returns_from_a_failure_is_dialled_without_the_pause_of_the_last_dial)
-{
-    start_dialling();
-    run(10);
-    dial_fails(PEER, (struct hs_event){.refused = true});
-    if (_i == 1)
-        leaves(PEER);
-    peers[PEER].life.has_left = false;
-    refute(PEER, PEER);
-    ASSERT_AFTER(_i == 1 ? 0 : 100, peers[PEER].dials_n == 2);
-}
-END_TEST
-
 START_TEST(a_new_request_dials_without_the_pause_of_the_last_dial)
 {
     start_dialling();
     run(10);
-    core_fleet_lagged(s.core, TIMEOUT_MS);
     dial_fails(PEER, (struct hs_event){0});
     fleet_unwatch(s.core, ix_of(PEER));
     fleet_want(s.core, ix_of(PEER), BEAT_MS);
@@ -336,8 +320,7 @@ int main(void)
     tcase_add_test(
         t, a_dial_is_missed_after_a_beat_and_a_mute_connection_is_closed_a_timeout_after_it_opens);
     tcase_add_test(t, a_pong_answers_the_dial_and_the_only_greeting_gets_a_beat_of_its_own);
-    tcase_add_test(
-        t, the_pause_after_a_failed_dial_doubles_from_100_ms_to_1600_ms_and_grows_with_a_delay);
+    tcase_add_test(t, the_pause_after_a_failed_dial_doubles_from_100_ms_to_1600_ms);
     tcase_add_loop_test(t, a_link_that_closes_is_dialled_again_at_once_if_its_peer_has_answered, 0,
                         2);
     tcase_add_test(t, a_new_inbound_link_postpones_the_dial_by_a_beat);
@@ -347,9 +330,6 @@ int main(void)
         t, an_unreachable_member_that_refutes_is_dialled_once_more_and_shunned_for_20_timeouts, 0,
         2);
     tcase_add_loop_test(t, a_new_process_or_a_split_ends_the_shunning, 0, PARDONS);
-    tcase_add_loop_test(
-        t, a_member_that_returns_from_a_failure_is_dialled_without_the_pause_of_the_last_dial, 0,
-        2);
     tcase_add_test(t, a_new_request_dials_without_the_pause_of_the_last_dial);
     tcase_add_loop_test(t, a_reply_within_a_beat_lowers_the_score_by_1_or_by_3_from_the_only_member,
                         0, ROWS(replies));
