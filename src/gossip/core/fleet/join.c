@@ -15,6 +15,7 @@ enum {
     SMALL_PAUSE_MS_PER_MEMBER = 500,
     LARGE_PAUSE_MS_PER_MEMBER = 200,
     CONNECT_PATIENCE_MS = 250, /* then the next seed is dialled too, as in Happy Eyeballs */
+    REPLY_PATIENCE_MS = 7000,  /* an overloaded seed closes the connection after 5 s */
     ISOLATED_CONTACTS = 3,     /* parallel attempts */
     CONTACT_PAUSE_MS_MAX = 10000,
     CONTACT_PAUSE_MS_PER_MEMBER = 1000, /* so the whole fleet makes about one attempt a second */
@@ -90,8 +91,9 @@ static bool is_waiting(struct hs_core *c, bool *is_running)
         if (a->node == SELF || a->kind == TARGET_CONTACT)
             continue;
         *is_running = true;
-        waits |= cold_of(c, a->node)->link_state != LINK_CONNECTING ||
-                 !fleet_is_due(c, later(a->started_at + CONNECT_PATIENCE_MS, c->pause.pfail_after));
+        bool is_connecting = cold_of(c, a->node)->link_state == LINK_CONNECTING;
+        int64_t patience_ms = is_connecting ? CONNECT_PATIENCE_MS : REPLY_PATIENCE_MS;
+        waits |= !fleet_is_due(c, later(a->started_at + patience_ms, c->pause.pfail_after));
     }
     return waits;
 }

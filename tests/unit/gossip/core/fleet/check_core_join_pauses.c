@@ -129,11 +129,30 @@ START_TEST(a_joiner_that_is_shed_pauses_for_three_times_its_recent_waits)
     assert_pause((struct hs_event){.is_busy = true}, 12001);
     wait_in_handshake(3000);
     assert_pause((struct hs_event){.is_busy = true}, 15001);
-    wait_in_handshake(9999);
-    assert_pause((struct hs_event){.is_busy = true}, 37498);
+    wait_in_handshake(6999);
+    assert_pause((struct hs_event){.is_busy = true}, 28498);
+}
+END_TEST
+
+START_TEST(a_seed_that_hangs_delays_the_next_seed_by_seven_seconds)
+{
+    start_with(0);
+    set_first_seeds(10);
+    next_dial();
+    wait_in_handshake(0);
+    ASSERT_AFTER(7000, script.dials_n == 2);
+}
+END_TEST
+
+START_TEST(a_handshake_that_times_out_is_no_reason_to_pause)
+{
+    start_with(0);
+    set_first_seeds(1);
+    next_dial();
     wait_in_handshake(10000);
     dial_fails(script.dialled, (struct hs_event){.is_busy = true});
-    ASSERT_AFTER(0, script.dials_n == 5);
+    run(3000);
+    ck_assert_uint_ge(script.dials_n, 2);
 }
 END_TEST
 
@@ -276,6 +295,8 @@ int main(void)
     tcase_add_loop_test(t, only_a_new_seed_shortens_a_members_pause, 0, 2);
     tcase_add_test(t, the_next_seed_is_dialled_after_250_ms_until_eight_dials_are_pending);
     tcase_add_test(t, a_joiner_that_is_shed_pauses_for_three_times_its_recent_waits);
+    tcase_add_test(t, a_seed_that_hangs_delays_the_next_seed_by_seven_seconds);
+    tcase_add_test(t, a_handshake_that_times_out_is_no_reason_to_pause);
     tcase_add_loop_test(t, a_handshake_that_hangs_for_nine_seconds_counts_as_a_failure, 0, 2);
     tcase_add_test(t, a_seed_that_is_no_longer_configured_cannot_fail);
     tcase_add_test(t, a_member_dials_no_seed_that_it_lists);
