@@ -20,20 +20,28 @@ int64_t fleet_lag_margin_ms(const struct hs_core *c)
     return LAG_FACTOR * c->fleet.lag_ms;
 }
 
-bool fleet_is_overloaded(const struct hs_core *c)
+static bool is_overloaded(const struct hs_core *c)
 {
     return fleet_lag_margin_ms(c) >= core_mesh_beat_ms(c);
+}
+
+/* An overloaded node notices its own faults late, so it must end nobody's doubts. */
+void fleet_flag_health(struct hs_core *c)
+{
+    bool is_unsure = c->fleet.health.is_unhealthy || is_overloaded(c);
+
+    c->mesh.own_flags = is_unsure ? HS_MESH_UNHEALTHY : 0;
 }
 
 /* Records that a timer has run late, or that input was read late. */
 void core_fleet_lagged(struct hs_core *c, int64_t ms)
 {
-    bool was_overloaded = fleet_is_overloaded(c);
+    bool was_overloaded = is_overloaded(c);
     int64_t timeout_ms = c->conf.node_timeout_ms;
     int64_t max_ms = sooner(c->fleet.lag_ms + timeout_ms / LAG_STEP_PART, timeout_ms / 2);
 
     c->fleet.lag_ms = later(c->fleet.lag_ms, sooner(ms - LAG_FREE_MS, max_ms));
-    c->counters[COUNT_fleet_overloads] += fleet_is_overloaded(c) && !was_overloaded;
+    c->counters[COUNT_fleet_overloads] += is_overloaded(c) && !was_overloaded;
     fleet_flag_health(c);
 }
 

@@ -21,23 +21,6 @@ void fleet_doubt(struct hs_core *c, uint16_t ix)
         c->now.mono.ms - life_skew_ms(c->mesh.entries[ix].reap_after_ms, c->conf.node_timeout_ms));
 }
 
-/* Dials one doubted member per beat. */
-void fleet_doubts_beat(struct hs_core *c)
-{
-    const struct fleet *f = &c->fleet;
-
-    for (uint32_t i = 0; i < f->suspects_n && !f->health.is_unhealthy; i++) {
-        uint16_t ix = f->suspects[i];
-        if (!fleet_is_doubted(c, ix))
-            continue;
-        if (f->members[ix].watch == 0) {
-            fleet_want(c, ix, TICK_MS);
-            break;
-        }
-        fleet_ask_again(c, ix); /* only a reply ends a doubt; a neighbour that talks is not asked */
-    }
-}
-
 void fleet_share_doubts(struct hs_core *c)
 {
     const struct fleet *f = &c->fleet;

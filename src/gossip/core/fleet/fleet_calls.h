@@ -175,12 +175,11 @@ int64_t fleet_reports_at(const struct hs_core *c, uint16_t ix);
 void core_fleet_lagged(struct hs_core *c, int64_t ms);
 void fleet_measure_dial(struct hs_core *c, int64_t started_at, int64_t accepted_at);
 int64_t fleet_lag_margin_ms(const struct hs_core *c);
-bool fleet_is_overloaded(const struct hs_core *c);
+void fleet_flag_health(struct hs_core *c);
 void fleet_delay_beat(struct hs_core *c);
 
 /* doubts.c */
 void fleet_doubt(struct hs_core *c, uint16_t ix);
-void fleet_doubts_beat(struct hs_core *c);
 void fleet_share_doubts(struct hs_core *c);
 void fleet_end_doubt(struct hs_core *c, uint16_t replier);
 void fleet_doubts_compare(struct hs_core *c, const struct neighbour *n, uint64_t hash);
@@ -240,6 +239,7 @@ void fleet_learn_address(struct hs_core *c, const struct link *link);
 
 /* healing.c */
 void fleet_healing_beat(struct hs_core *c);
+void fleet_test_doubts(struct hs_core *c);
 
 /* growth.c */
 bool core_fleet_has_rush(const struct hs_core *c);
@@ -247,7 +247,6 @@ void fleet_growth_beat(struct hs_core *c);
 
 /* own_health.c */
 void fleet_troubled(struct hs_core *c);
-void fleet_flag_health(struct hs_core *c);
 void fleet_health_beat(struct hs_core *c);
 void fleet_score(struct hs_core *c, enum score_change change);
 int64_t core_fleet_margin_ms(const struct hs_core *c);
@@ -301,11 +300,11 @@ void fleet_successors_beat(struct hs_core *c);
 /* watch_table.c */
 struct watch *fleet_watch(struct hs_core *c, uint16_t ix);
 struct watch *fleet_want(struct hs_core *c, uint16_t ix, int64_t ms);
-
-/* watches.c */
 uint32_t fleet_working_links_n(const struct hs_core *c);
 bool fleet_has_healthy_neighbour(const struct hs_core *c);
 bool fleet_has_working_link(const struct hs_core *c);
+
+/* watches.c */
 void fleet_unwatch(struct hs_core *c, uint16_t ix);
 void fleet_linger(struct hs_core *c, uint16_t ix);
 void fleet_ask(struct hs_core *c, uint16_t ix);

@@ -1,4 +1,4 @@
-/* healing.c - dials members that this node misses, which heals partitions (rule 10).
+/* healing.c - dials members that this node misses, which heals partitions (rules 3 and 10).
  *
  * A node dials the missing members between itself and the trusted member before it in ID order.
  * Each side of a partition therefore dials every missing member once per round.
@@ -32,4 +32,21 @@ void fleet_healing_beat(struct hs_core *c)
     for (uint32_t k = 1 + c->mesh.beats_n % round_beats; k <= gap_n; k += round_beats)
         if (is_worth_dialling(c, predecessor(c, rank, k)))
             fleet_want(c, predecessor(c, rank, k), TICK_MS);
+}
+
+/* Dials one doubted member per beat. */
+void fleet_test_doubts(struct hs_core *c)
+{
+    const struct fleet *f = &c->fleet;
+
+    for (uint32_t i = 0; i < f->suspects_n && !f->health.is_unhealthy; i++) {
+        uint16_t ix = f->suspects[i];
+        if (!fleet_is_doubted(c, ix))
+            continue;
+        if (f->members[ix].watch == 0) {
+            fleet_want(c, ix, TICK_MS);
+            break;
+        }
+        fleet_ask_again(c, ix); /* only a reply ends a doubt; a neighbour that talks is not asked */
+    }
 }

@@ -41,14 +41,6 @@ void fleet_troubled(struct hs_core *c)
         h->steady_at = c->now.mono.ms + c->conf.hold_down_ms;
 }
 
-/* An overloaded node notices its own faults late, so it must end nobody's doubts. */
-void fleet_flag_health(struct hs_core *c)
-{
-    bool is_unsure = c->fleet.health.is_unhealthy || fleet_is_overloaded(c);
-
-    c->mesh.own_flags = is_unsure ? HS_MESH_UNHEALTHY : 0;
-}
-
 /* A node that loses several neighbours at once is unhealthy for a moment, but is not in trouble. */
 void fleet_health_beat(struct hs_core *c)
 {

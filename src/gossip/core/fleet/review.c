@@ -15,7 +15,7 @@ static void beat(struct hs_core *c)
     fleet_successors_beat(c);
     fleet_zone_link_beat(c);
     fleet_healing_beat(c);
-    fleet_doubts_beat(c);
+    fleet_test_doubts(c);
     fleet_ask_neighbours(c, c->fleet.health.score > 0);
     fleet_health_beat(c);
     fleet_address_beat(c);

@@ -1,4 +1,4 @@
-/* watch_table.c - adds members to the table of watches. watches.c then keeps their links. */
+/* watch_table.c - adds members to the table of watches, and counts their working links. */
 #include "fleet/fleet_calls.h"
 
 /* Returns NULL if the table is full. */
@@ -28,4 +28,32 @@ struct watch *fleet_want(struct hs_core *c, uint16_t ix, int64_t ms)
     if (w != NULL)
         w->wanted_until = later(w->wanted_until, c->now.mono.ms + ms);
     return w;
+}
+
+/* Counts the links without a missed reply whose peers have none of these flags. */
+static uint32_t count_links(const struct hs_core *c, uint8_t flags)
+{
+    const struct fleet *f = &c->fleet;
+    uint32_t links_n = 0;
+
+    for (const struct watch *w = f->watches; w < f->watches + f->watches_n; w++) {
+        const struct neighbour *n = w->has_missed ? NULL : core_neighbour_of(c, w->node);
+        links_n += n != NULL && (n->flags & flags) == 0;
+    }
+    return links_n;
+}
+
+uint32_t fleet_working_links_n(const struct hs_core *c)
+{
+    return count_links(c, 0);
+}
+
+bool fleet_has_working_link(const struct hs_core *c)
+{
+    return count_links(c, 0) > 0;
+}
+
+bool fleet_has_healthy_neighbour(const struct hs_core *c)
+{
+    return count_links(c, HS_MESH_UNHEALTHY) > 0;
 }

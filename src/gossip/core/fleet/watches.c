@@ -11,34 +11,6 @@ enum {
     BACKOFF_STEPS_MAX = 5,
 };
 
-/* Counts the links without a missed reply whose peers have none of these flags. */
-static uint32_t count_links(const struct hs_core *c, uint8_t flags)
-{
-    const struct fleet *f = &c->fleet;
-    uint32_t links_n = 0;
-
-    for (const struct watch *w = f->watches; w < f->watches + f->watches_n; w++) {
-        const struct neighbour *n = w->has_missed ? NULL : core_neighbour_of(c, w->node);
-        links_n += n != NULL && (n->flags & flags) == 0;
-    }
-    return links_n;
-}
-
-uint32_t fleet_working_links_n(const struct hs_core *c)
-{
-    return count_links(c, 0);
-}
-
-bool fleet_has_working_link(const struct hs_core *c)
-{
-    return count_links(c, 0) > 0;
-}
-
-bool fleet_has_healthy_neighbour(const struct hs_core *c)
-{
-    return count_links(c, HS_MESH_UNHEALTHY) > 0;
-}
-
 static void set_request(struct hs_core *c, struct watch *w, int64_t at)
 {
     c->hot[w->node].ping_sent = at;
