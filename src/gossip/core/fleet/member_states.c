@@ -78,6 +78,8 @@ void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event)
         if (old != MEMBER_SUSPECT ? state != MEMBER_SUSPECT : state != MEMBER_ALIVE)
             core_node_changed(c, ix);
     }
+    if (event == MEMBER_HAS_FAILED)
+        edit_past(c, ix)->failed_version = c->mesh.entries[ix].version;
     if (event <= MEMBER_IS_DROPPED || member_has_ended(state))
         end_suspicion(c, ix);
 }
@@ -134,10 +136,7 @@ void core_fleet_entry_changed(struct hs_core *c, uint16_t ix)
     if (e->status == HS_MESH_FAIL && !m->is_shared) /* the member could not refute a doubt */
         edit_past(c, ix)->suspect_at = c->now.mono.ms;
     m->is_shared = true;
-    if (e->status != HS_MESH_FAIL)
-        return;
-    edit_past(c, ix)->failed_version = e->version;
-    if (!is_verdict_sudden(c, ix))
+    if (e->status == HS_MESH_FAIL && !is_verdict_sudden(c, ix))
         fleet_member_event(c, ix, MEMBER_HAS_FAILED);
 }
 

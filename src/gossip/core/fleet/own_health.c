@@ -82,12 +82,14 @@ static bool would_hold_most(const struct hs_core *c)
 }
 
 /* A verdict about an earlier process is no failure. Nor is a verdict that arrives with its
- * suspicion at a node without trouble: it comes from the small side of a partition. */
-static void count_failure(struct hs_core *c, uint64_t version)
+ * suspicion at a node without trouble: it comes from the small side of a partition. A repeated
+ * verdict has the highest age, and is late without a lost refutation. */
+static void count_failure(struct hs_core *c, const struct hs_item *verdict)
 {
     struct own_health *h = &c->fleet.health;
-    bool was_unheard =
-        version == h->suspected_version && c->now.mono.ms - h->suspected_at >= core_mesh_beat_ms(c);
+    uint64_t version = verdict->number;
+    bool was_unheard = version == h->suspected_version && verdict->age_ms < UINT16_MAX &&
+                       c->now.mono.ms - h->suspected_at >= core_mesh_beat_ms(c);
 
     if (version <= h->counted_version || version > c->mesh.entries[SELF].version ||
         (c->now.mono.ms >= h->troubled_until && !was_unheard))
@@ -112,7 +114,7 @@ void core_fleet_accused(struct hs_core *c, const struct hs_item *status)
     struct own_health *h = &c->fleet.health;
 
     if (status->small == HS_MESH_FAIL)
-        count_failure(c, status->number);
+        count_failure(c, status);
     if (status->number != c->mesh.entries[SELF].version || is_accused(c))
         return;
     h->suspected_version = status->number;

@@ -126,7 +126,8 @@ static void repeat_verdict(struct hs_core *c, struct hs_link l, uint16_t ix)
     struct hs_item verdict = {.type = HS_ITEM_STATUS,
                               .id = (const uint8_t *)c->hot[ix].id.hex,
                               .number = past_of(c, ix)->failed_version,
-                              .small = HS_MESH_FAIL};
+                              .small = HS_MESH_FAIL,
+                              .age_ms = UINT16_MAX};
     uint8_t *frame = verdict.number != 0 && verdict.number < e->version ? core_mesh_frame(c) : NULL;
 
     if (frame == NULL)
