@@ -44,6 +44,7 @@ struct member {
 /* A member with which this node has a link, or wants a link. */
 struct watch {
     int64_t wanted_until;
+    int64_t dials_at;    /* a new link is not replaced before this time */
     int64_t accepted_at; /* when the member's kernel accepted the last dial with TLS */
     int64_t refused_at;  /* start of the last dial if that was refused, or 0 */
     int64_t closes_at;   /* deadline for the peer to close the outbound link, or 0 */

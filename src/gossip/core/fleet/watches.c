@@ -72,6 +72,7 @@ void fleet_greet(struct hs_core *c, uint16_t ix)
         return;
     }
     c->fleet.search.reached_n++;
+    w->dials_at = c->now.mono.ms + TICK_MS;
     fleet_linger(c, ix);
     if (c->hot[ix].ping_sent == 0)
         set_request(c, w, c->now.mono.ms);
@@ -222,12 +223,16 @@ static bool needs_dial(const struct hs_core *c, uint16_t ix)
             (!c->links[n->link.ix].is_fleet_link || c->fleet.address.standing == ADDRESS_GUESSED));
 }
 
+/* Two processes with one node ID displace each other's link. Each link must last until the records
+ * have shown the duplicate. */
 static void dial(struct hs_core *c, struct watch *w)
 {
     const struct cold *n = cold_of(c, w->node);
     bool has_link = core_neighbour_of(c, w->node) != NULL;
     bool is_refuted = w->has_missed && fleet_is_trusted(c, w->node); /* it may be missed again */
 
+    if (!fleet_is_due(c, w->dials_at))
+        return;
     if (!has_link && (c->hot[w->node].ping_sent == 0 || is_refuted)) {
         /* A new inbound link becomes a neighbour's link with its next frame. */
         if (n->has_inbound && !fleet_is_due(c, n->inbound_at + core_mesh_beat_ms(c)))

@@ -108,8 +108,21 @@ START_TEST(a_link_that_closes_is_dialled_again_at_once_if_its_peer_has_answered)
     accepts(PEER);
     if (_i == 1)
         hello(peers[PEER].out, HS_MSG_PONG);
+    run(100);
     closes(peers[PEER].out);
     ASSERT_AFTER(_i == 1 ? 0 : 100, peers[PEER].dials_n == 2);
+}
+END_TEST
+
+START_TEST(a_new_link_that_closes_is_replaced_100_ms_after_its_first_reply)
+{
+    start_dialling();
+    run(10);
+    accepts(PEER);
+    hello(peers[PEER].out, HS_MSG_PONG);
+    run(10);
+    closes(peers[PEER].out);
+    ASSERT_AFTER(90, peers[PEER].dials_n == 2);
 }
 END_TEST
 
@@ -323,6 +336,7 @@ int main(void)
     tcase_add_test(t, the_pause_after_a_failed_dial_doubles_from_100_ms_to_1600_ms);
     tcase_add_loop_test(t, a_link_that_closes_is_dialled_again_at_once_if_its_peer_has_answered, 0,
                         2);
+    tcase_add_test(t, a_new_link_that_closes_is_replaced_100_ms_after_its_first_reply);
     tcase_add_test(t, a_new_inbound_link_postpones_the_dial_by_a_beat);
     tcase_add_loop_test(t, a_neighbour_is_dialled_only_if_its_link_ends_without_notice, 0, 2);
     tcase_add_test(t, another_node_at_a_members_address_means_that_the_member_is_gone);
