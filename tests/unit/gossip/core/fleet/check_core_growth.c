@@ -212,6 +212,17 @@ START_TEST(each_wait_adds_an_eighth_of_a_timeout_to_the_delay_up_to_half_a_timeo
 }
 END_TEST
 
+START_TEST(a_member_shows_itself_as_unhealthy_while_its_delay_adds_a_beat)
+{
+    start_with(3);
+    core_fleet_lagged(s.core, 50 + BEAT_MS / 12 + _i);
+    ck_assert(!view()->is_unhealthy);
+    ck_assert_uint_eq(s.core->mesh.own_flags, _i == 0 ? 0 : HS_MESH_UNHEALTHY);
+    run(BEAT_MS);
+    ck_assert_uint_eq(s.core->mesh.own_flags, 0);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_growth");
@@ -233,6 +244,7 @@ int main(void)
     tcase_add_loop_test(t, a_wait_beyond_50_ms_counts_twelve_times_and_fades_by_a_sixth_per_beat, 0,
                         ROWS(delays));
     tcase_add_test(t, each_wait_adds_an_eighth_of_a_timeout_to_the_delay_up_to_half_a_timeout);
+    tcase_add_loop_test(t, a_member_shows_itself_as_unhealthy_while_its_delay_adds_a_beat, 0, 2);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

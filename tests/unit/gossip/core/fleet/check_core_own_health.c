@@ -361,17 +361,6 @@ START_TEST(an_unhealthy_member_refutes_a_verdict_only_during_a_split)
 }
 END_TEST
 
-START_TEST(a_member_shows_itself_as_unhealthy_while_its_delay_adds_a_beat)
-{
-    start_with(3);
-    core_fleet_lagged(s.core, 50 + BEAT_MS / 12 + _i);
-    ck_assert(!view()->is_unhealthy);
-    ck_assert_uint_eq(s.core->mesh.own_flags, _i == 0 ? 0 : HS_MESH_UNHEALTHY);
-    run(BEAT_MS);
-    ck_assert_uint_eq(s.core->mesh.own_flags, 0);
-}
-END_TEST
-
 int main(void)
 {
     Suite *suite = suite_create("core_own_health");
@@ -404,7 +393,6 @@ int main(void)
     tcase_add_loop_test(t, only_a_held_member_with_a_silent_peer_doubts_its_reach, 0, 2);
     tcase_add_loop_test(t, an_unhealthy_member_refutes_during_a_split_if_it_is_held, 0, 4);
     tcase_add_loop_test(t, an_unhealthy_member_refutes_a_verdict_only_during_a_split, 0, 2);
-    tcase_add_loop_test(t, a_member_shows_itself_as_unhealthy_while_its_delay_adds_a_beat, 0, 2);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }
