@@ -121,6 +121,19 @@ void core_fleet_accused(struct hs_core *c, const struct hs_item *status)
     h->suspected_at = c->now.mono.ms;
 }
 
+/* A node that loses most packets sees a split too, but only through its own doubts, and its
+ * neighbours are healthy. */
+static bool is_split_confirmed(const struct hs_core *c)
+{
+    const struct fleet *f = &c->fleet;
+    uint32_t shared_n = 0;
+
+    for (uint32_t i = 0; i < f->suspects_n; i++)
+        shared_n += f->members[f->suspects[i]].is_shared;
+    return 2 * shared_n > f->suspects_n ||
+           (fleet_has_working_link(c) && !fleet_has_healthy_neighbour(c));
+}
+
 /* If most neighbours are unhealthy too, the fault is not this node's. Faulty members find each
  * other, so too few neighbours prove nothing. Nor can they outweigh a verdict of healthy observers.
  */
@@ -129,7 +142,8 @@ static bool is_at_fault(const struct hs_core *c)
     bool has_failed = c->fleet.health.counted_version == c->mesh.entries[SELF].version;
     uint32_t all_n = 0, unhealthy_n = 0;
 
-    if (c->fleet.is_split && (has_failed || c->fleet.health.steady_at != 0))
+    if (c->fleet.is_split &&
+        (c->fleet.health.steady_at != 0 || (has_failed && is_split_confirmed(c))))
         return false; /* its own side needs the record, and a hold ends any flapping */
     for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {
         all_n += c->mesh.neighbours[i].node != SELF;

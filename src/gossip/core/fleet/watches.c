@@ -95,10 +95,13 @@ void core_fleet_answered(struct hs_core *c, uint16_t ix)
     if (fleet_is_doubted(c, ix))
         fleet_end_doubt(c, ix);
     bool is_timely = ms >= 0 && ms <= core_mesh_beat_ms(c);
+    bool is_new_link =
+        core_neighbour_of(c, ix) == NULL || (w != NULL && c->now.mono.ms - ms < w->dials_at);
     bool is_only_peer = c->fleet.counts[MEMBER_ALIVE] + c->fleet.counts[MEMBER_UNSTABLE] <= 1;
 
+    /* Among many dials, some succeed on any path. */
     if (is_timely)
-        fleet_score(c, is_only_peer ? SCORE_ANSWERED_BY_ALL : SCORE_ANSWERED);
+        fleet_score(c, is_only_peer && !is_new_link ? SCORE_ANSWERED_BY_ALL : SCORE_ANSWERED);
 }
 
 /* Handles the peer's request to close its link. Closing it here shows that no process has ended. */
