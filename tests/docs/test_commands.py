@@ -95,8 +95,9 @@ def large_clusters(*titles):
 
 
 def shape(line):
-    """A line without the parts that differ between runs."""
-    return " ".join(re.sub(r"\b[0-9a-f]{8,40}\b|\d+(?:[.,]\d+)*", "#", line).split())
+    """A line without the parts that differ between runs. A time's unit depends on its value."""
+    text = " ".join(re.sub(r"\b[0-9a-f]{8,40}\b|\d+(?:[.,]\d+)*", "#", line).split())
+    return re.sub(r"# [um]s\b", "# s", text)
 
 
 def is_shown_in(line, output):
@@ -246,6 +247,7 @@ class Pages(unittest.TestCase):
     def test_output_may_differ_in_numbers_but_not_in_words(self):
         page = "```sh\necho took 12 ms in all\n```\n```text\n{}\n```\n"
         self.check(page.format("took   7 ms ..."))
+        self.check(page.format("took 900 us ..."))
         with self.assertRaisesRegex(AssertionError, "no line"):
             self.check(page.format("needed 12 ms in all"))
 
