@@ -4,7 +4,7 @@
  * shipped selection gives the answers, and answers.h has the truth.
  *
  * The page's exceptions are, in its order: the count of check_listed(), reach_lost_most() with
- * is_searching(), the * start times of is_reached_for() and is_overdue(), a broken island, and
+ * is_searching(), the start times of is_reached_for() and is_overdue(), a broken island, and
  * search_us with may_meet_without_seed().
  */
 #include "sim_int.h"

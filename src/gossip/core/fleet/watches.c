@@ -1,5 +1,4 @@
-/* watches.c - a fleet member's links: dials, heartbeats, missed replies and closing (rules 2 and
- * 7).
+/* watches.c - a fleet member's links: dials, heartbeats, misses and closing (rules 2 and 7).
  *
  * A request is a dial or a heartbeat. hot.ping_sent is the time of the oldest unanswered request.
  */
@@ -266,7 +265,7 @@ static void close_unwanted(struct hs_core *c, struct watch *w, bool has_successo
 }
 
 /* All misses of one review are judged by the health before it, as they have happened together.
- * Without a working link, the score cannot change, and nobody could refute a suspicion. */
+ * Without a working link, nobody could refute a suspicion. */
 void fleet_review_watches(struct hs_core *c, bool has_successors)
 {
     struct fleet *f = &c->fleet;
