@@ -214,7 +214,6 @@ END_TEST
 
 START_TEST(a_member_shows_itself_as_unhealthy_while_its_delay_adds_a_beat)
 {
-    start_with(3);
     core_fleet_lagged(s.core, 50 + BEAT_MS / 12 + _i);
     ck_assert(!view()->is_unhealthy);
     ck_assert_uint_eq(s.core->mesh.own_flags, _i == 0 ? 0 : HS_MESH_UNHEALTHY);
