@@ -22,9 +22,12 @@ static uint32_t count_awaited(const struct hs_core *c)
     return n;
 }
 
+/* The contacts go to disk at once, so that a node finds its peers after an early loss of power. */
 static void complete(struct hs_core *c)
 {
     c->list.complete_at = c->now.mono.ms;
+    c->saves.members_n = 0;
+    core_want_sync(c);
     core_changed(c);
 }
 

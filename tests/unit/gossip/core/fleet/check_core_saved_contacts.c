@@ -50,6 +50,21 @@ START_TEST(a_new_neighbour_is_saved_only_during_a_split)
 }
 END_TEST
 
+START_TEST(the_contacts_are_forced_to_disk_when_the_list_is_complete)
+{
+    s.conf.has_seeds = true;
+    peers[1].flags = 0;
+    start_with(1);
+    uint64_t synced_n = COUNTER(saves_sync);
+
+    ck_assert(!view()->has_list);
+    mesh_frame(peers[1].in, HS_MESH_TABLE_END);
+    ck_assert(view()->has_list);
+    ck_assert_uint_eq(COUNTER(saves_sync), synced_n + 1);
+    ck_assert_uint_eq(s.core->saves.members_n, 2); /* the save was not deferred */
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_saved_contacts");
@@ -59,6 +74,7 @@ int main(void)
     tcase_add_loop_test(t, the_linked_members_are_saved_first_even_after_their_links_have_closed, 0,
                         2);
     tcase_add_loop_test(t, a_new_neighbour_is_saved_only_during_a_split, 0, 2);
+    tcase_add_test(t, the_contacts_are_forced_to_disk_when_the_list_is_complete);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }
