@@ -174,8 +174,10 @@ static void check_names(const struct look *k, bool *has_name)
         has_name[node] = member != HS_NIL && resolves(k, node);
         if (member != HS_NIL)
             a->place[member] = node;
-        if (member != HS_NIL && node > 0)
+        if (member != HS_NIL && node > 0) {
             a->members[a->member_at[0]].has_joined = true;
+            a->members[a->member_at[0]].knows_fleet |= k->topo->has_list;
+        }
         if (has_name[node] && is_overdue(k, member, k->s->conf.keep_ms * MS))
             fail(k, "nothing dead", "has the lost address", a->members[member].host);
     }

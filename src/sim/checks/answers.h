@@ -91,7 +91,8 @@ struct answers_member {
     struct hs_node_id id;
     uint32_t host;
     uint32_t first_addr;
-    bool has_joined; /* it has listed another member */
+    bool has_joined;  /* it has listed another member */
+    bool knows_fleet; /* it has also had a complete list, and so the other members' addresses */
 };
 
 struct answers {

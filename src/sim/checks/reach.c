@@ -89,7 +89,7 @@ static bool is_findable(const struct hs_sim *s, const struct island *all,
 static bool may_meet_without_seed(const struct hs_sim *s, const struct island *all,
                                   const struct answers_member *a, const struct answers_member *b)
 {
-    return a->has_joined && b->has_joined && (is_findable(s, all, a) || is_findable(s, all, b));
+    return a->knows_fleet && b->knows_fleet && (is_findable(s, all, a) || is_findable(s, all, b));
 }
 
 /* A stopped host goes on reaching members, so the first list of its next process must be true. */
@@ -204,7 +204,7 @@ void reach_update(struct hs_sim *s)
     uint64_t hash = hash_faults(s);
 
     for (uint32_t m = 0; m < a->members_n; m++)
-        hash += a->members[m].has_joined;
+        hash += (uint64_t)a->members[m].has_joined + a->members[m].knows_fleet;
     if (hash == a->faults_hash)
         return;
     a->faults_hash = hash;
