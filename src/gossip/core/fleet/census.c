@@ -8,7 +8,6 @@
 enum {
     TOGETHER_TIMEOUTS = 2, /* a node finds the hosts of one loss within this time */
     RECOVERY_TIMEOUTS = 2, /* after a partition, links need this long to return */
-    CLOSE_MIN = 3,         /* fewer losses are routine in a fleet of any size */
 };
 
 /* Counts silent members from the newest loss backwards. */
@@ -79,12 +78,7 @@ void fleet_take_census(struct hs_core *c)
     struct count n = {.next = f->suspects_n};
     int64_t now = c->now.mono.ms, timeout_ms = c->conf.node_timeout_ms;
     uint32_t trusted_n = fleet_trusted_n(c), fresh_n = count_fresh(c);
-    uint32_t newly_silent_n = count_since(c, &n, now);
-    bool is_close = newly_silent_n >= CLOSE_MIN && 2 * newly_silent_n >= trusted_n;
 
-    if (is_close && !f->is_close)
-        f->reports_at = now + timeout_ms + core_mesh_beat_ms(c) / 2;
-    f->is_close = is_close;
     for (uint32_t i = f->suspects_n; i-- > 0;) {
         struct past *p = edit_past(c, f->suspects[i]);
         uint32_t silent_n = count_since(c, &n, p->lost_at);
@@ -109,5 +103,5 @@ int64_t fleet_reports_at(const struct hs_core *c, uint16_t ix)
 {
     int64_t split_at = past_of(c, ix)->split_at;
 
-    return later(c->fleet.reports_at, split_at != 0 ? split_at + c->conf.node_timeout_ms : 0);
+    return split_at != 0 ? split_at + c->conf.node_timeout_ms : 0;
 }

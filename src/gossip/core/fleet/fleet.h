@@ -55,7 +55,8 @@ struct watch {
 /* This node's own health, and the hold that follows repeated failures (own_health.c). */
 struct own_health {
     uint32_t score;
-    uint32_t bad_beats_n; /* in a row, in which this node was unhealthy or split off */
+    uint32_t bad_beats_n;   /* in a row, in which this node was unhealthy or split off */
+    uint32_t apart_beats_n; /* in a row, in which only unhealthy neighbours replied, and in time */
     bool is_unhealthy;
     int64_t troubled_until;     /* a verdict about this node is believed until then */
     uint64_t suspected_version; /* the last record of this node that was suspected, */
@@ -161,14 +162,12 @@ struct fleet {
     uint32_t suspects_n, watches_n;
     uint32_t counts[MEMBER_STATES];
     bool is_split;           /* at least half of the members are silent */
-    bool is_close;           /* a third has just fallen silent, so a split may yet show */
     bool doubts_reach;       /* see hs_topo.doubts_reach */
     bool doubts_await_table; /* see fleet_end_doubt() */
     bool must_ask_all;       /* the next review tests all links */
     int64_t review_at, reviewed_at;
     int64_t alarm_at;   /* when a suspicion last made this node test all links */
     int64_t lag_ms;     /* the longest recent delay of this process (delay.c) */
-    int64_t reports_at; /* after is_close began, nobody is reported before this time */
     int64_t relay_at;   /* when the waiting reports are relayed, or 0 */
     int64_t rush_until; /* see core_fleet_has_rush() */
     int64_t rebalance_at;

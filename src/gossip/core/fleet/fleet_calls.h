@@ -52,6 +52,12 @@ static inline bool fleet_is_doubted(const struct hs_core *c, uint16_t ix)
     return c->fleet.members[ix].is_suspected && c->mesh.entries[ix].status == HS_MESH_ALIVE;
 }
 
+/* Whether another node has suspected this node's current record. */
+static inline bool fleet_is_accused(const struct hs_core *c)
+{
+    return c->fleet.health.suspected_version == c->mesh.entries[SELF].version;
+}
+
 /* Whether a dial has recently failed, so that the member is no successor of this node (rule 7). */
 static inline bool fleet_is_shunned(const struct hs_core *c, uint16_t ix)
 {
@@ -302,6 +308,7 @@ struct watch *fleet_watch(struct hs_core *c, uint16_t ix);
 struct watch *fleet_want(struct hs_core *c, uint16_t ix, int64_t ms);
 uint32_t fleet_working_links_n(const struct hs_core *c);
 bool fleet_has_healthy_neighbour(const struct hs_core *c);
+bool fleet_has_prompt_link(const struct hs_core *c);
 bool fleet_has_working_link(const struct hs_core *c);
 
 /* watches.c */

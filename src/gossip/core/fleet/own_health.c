@@ -9,6 +9,7 @@ enum {
     SCORE_UNHEALTHY = 5, /* three missed replies, or half of a node's links */
     SCORE_HEALTHY = 1,   /* far below, so that a lucky reply does not end the state */
     TROUBLE_BEATS = 2,
+    APART_BEATS = 2,      /* a member that loses most packets has lucky beats too */
     TROUBLE_TIMEOUTS = 2, /* time to reconnect and hear the verdict */
     SPLIT_HOLDS = 2,      /* a split extends a hold for this many times fleet-hold-down */
     MEMORY_HOLDS = 10,    /* a failure is remembered for this many times fleet-hold-down */
@@ -45,8 +46,10 @@ void fleet_troubled(struct hs_core *c)
 void fleet_health_beat(struct hs_core *c)
 {
     struct own_health *h = &c->fleet.health;
+    bool is_apart = fleet_has_prompt_link(c) && !fleet_has_healthy_neighbour(c);
 
     fleet_flag_health(c);
+    h->apart_beats_n = is_apart ? h->apart_beats_n + 1 : 0;
     h->bad_beats_n = h->is_unhealthy || c->fleet.is_split ? h->bad_beats_n + 1 : 0;
     if (h->bad_beats_n >= TROUBLE_BEATS)
         fleet_troubled(c);
@@ -103,11 +106,6 @@ static void count_failure(struct hs_core *c, const struct hs_item *verdict)
     fleet_score(c, SCORE_FAILED); /* a record that a bad link delays would end the next verdict */
 }
 
-static bool is_accused(const struct hs_core *c)
-{
-    return c->fleet.health.suspected_version == c->mesh.entries[SELF].version;
-}
-
 /* Handles a status other than alive about this node. */
 void core_fleet_accused(struct hs_core *c, const struct hs_item *status)
 {
@@ -115,36 +113,23 @@ void core_fleet_accused(struct hs_core *c, const struct hs_item *status)
 
     if (status->small == HS_MESH_FAIL)
         count_failure(c, status);
-    if (status->number != c->mesh.entries[SELF].version || is_accused(c))
+    if (status->number != c->mesh.entries[SELF].version || fleet_is_accused(c))
         return;
     h->suspected_version = status->number;
     h->suspected_at = c->now.mono.ms;
 }
 
-/* A node that loses most packets sees a split too, but only through its own doubts, and its
- * neighbours are healthy. */
-static bool is_split_confirmed(const struct hs_core *c)
-{
-    const struct fleet *f = &c->fleet;
-    uint32_t shared_n = 0;
-
-    for (uint32_t i = 0; i < f->suspects_n; i++)
-        shared_n += f->members[f->suspects[i]].is_shared;
-    return 2 * shared_n > f->suspects_n ||
-           (fleet_has_working_link(c) && !fleet_has_healthy_neighbour(c));
-}
-
-/* If most neighbours are unhealthy too, the fault is not this node's. Faulty members find each
- * other, so too few neighbours prove nothing. Nor can they outweigh a verdict of healthy observers.
- */
+/* The members of a small side answer each other in time, and need each other's records. If most
+ * neighbours are unhealthy too, the fault is not this node's either. Faulty members find each
+ * other, so too few such neighbours prove nothing, and cannot outweigh a verdict of healthy
+ * observers. */
 static bool is_at_fault(const struct hs_core *c)
 {
     bool has_failed = c->fleet.health.counted_version == c->mesh.entries[SELF].version;
     uint32_t all_n = 0, unhealthy_n = 0;
 
-    if (c->fleet.is_split &&
-        (c->fleet.health.steady_at != 0 || (has_failed && is_split_confirmed(c))))
-        return false; /* its own side needs the record, and a hold ends any flapping */
+    if (c->fleet.health.apart_beats_n >= APART_BEATS)
+        return false;
     for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {
         all_n += c->mesh.neighbours[i].node != SELF;
         unhealthy_n += (c->mesh.neighbours[i].flags & HS_MESH_UNHEALTHY) != 0;
@@ -170,9 +155,9 @@ int64_t fleet_record_at(const struct hs_core *c)
                  : h->steady_at != 0               ? h->steady_at
                                                    : NEVER;
 
-    if (!is_accused(c) || core_is_departing(c))
+    if (!fleet_is_accused(c) || core_is_departing(c))
         return at;
-    if ((h->is_unhealthy || (remembers_failure(c) && h->score > SCORE_HEALTHY)) && is_at_fault(c))
+    if (h->is_unhealthy && is_at_fault(c))
         return NEVER; /* the observers can finish */
     bool awaits_verdict = c->conf.hold_down_ms != 0 && h->suspected_at < h->troubled_until;
 
@@ -197,7 +182,7 @@ void fleet_write_record(struct hs_core *c)
         core_note(c, had_s == 0 ? HS_NOTE_UNSTABLE : HS_NOTE_STEADY, SELF, HS_NIL, c->own.hold_s);
     if (had_s != 0 || c->own.hold_s != 0)
         core_node_changed(c, SELF);
-    if (is_accused(c))
+    if (fleet_is_accused(c))
         fleet_score(c, SCORE_REFUTED);
     core_record_publish(c, 0, false);
 }

@@ -34,11 +34,7 @@ static void review(struct hs_core *c)
         core_tree_announce_active(c);
     }
     fleet_review_join(c);
-    bool was_split = f->is_split;
-
     fleet_take_census(c);
-    if (f->is_split && !was_split)
-        fleet_end_shunning(c);
     if (f->suspects_n > 0 && !f->health.is_unhealthy && is_slotless(c))
         fleet_observe_predecessors(c); /* with slots, only the voters may start a failover */
     fleet_review_suspects(c);

@@ -10,7 +10,8 @@ enum {
     REBALANCE_MS = 60000, /* on average between two replacements of a working link */
 };
 
-/* After a split, the members that this node shuns may have no other watcher on its side. */
+/* Call when a member is lost without a verdict, which suggests a partition. The members that this
+ * node shuns may have no other watcher on its side. */
 void fleet_end_shunning(struct hs_core *c)
 {
     for (uint16_t i = 1; i < c->nodes_hi; i++) {

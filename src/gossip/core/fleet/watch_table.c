@@ -57,3 +57,18 @@ bool fleet_has_healthy_neighbour(const struct hs_core *c)
 {
     return count_links(c, HS_MESH_UNHEALTHY) > 0;
 }
+
+/* Whether some neighbour has answered within the last beat, and owes no earlier reply. */
+bool fleet_has_prompt_link(const struct hs_core *c)
+{
+    const struct fleet *f = &c->fleet;
+    int64_t now = c->now.mono.ms;
+
+    for (const struct watch *w = f->watches; w < f->watches + f->watches_n; w++) {
+        int64_t asked_at = c->hot[w->node].ping_sent;
+        if (core_neighbour_of(c, w->node) != NULL && (asked_at == 0 || asked_at == now) &&
+            now - c->hot[w->node].pong_received <= core_mesh_beat_ms(c) + TICK_MS)
+            return true;
+    }
+    return false;
+}

@@ -293,12 +293,12 @@ void fleet_review_watches(struct hs_core *c, bool has_successors)
 }
 
 /* The member talks, so its link is never reset. Without a reply, this node's score could not fall.
- */
+ * On a slow link, an earlier repetition would bring a second reply, which would look timely. */
 static bool is_request_lost(const struct hs_core *c, uint16_t ix)
 {
     int64_t asked_at = c->hot[ix].ping_sent;
 
-    return asked_at != 0 && last_data_received(c, ix) > asked_at + core_mesh_beat_ms(c);
+    return asked_at != 0 && last_data_received(c, ix) > asked_at + c->conf.node_timeout_ms;
 }
 
 /* A link that has been silent for RINGS beats has missed its dialler's heartbeat. */

@@ -184,23 +184,6 @@ START_TEST(a_kept_member_leaves_the_answers_when_the_hold_time_ends)
 }
 END_TEST
 
-static const struct {
-    uint32_t members_n, silent_n;
-    int64_t report_ms;
-} losses[] = {{8, 3, 1 + 3500 + 1500}, {9, 3, 2500}, {4, 2, 2500}};
-
-/* The wait of 3500 ms begins with the next review. Then a new probe takes half a timeout. */
-START_TEST(reports_wait_while_three_members_and_a_third_of_the_fleet_fall_silent)
-{
-    uint32_t last = losses[_i].members_n, first = last + 1 - losses[_i].silent_n;
-
-    start_calm(last);
-    silence(first, last);
-    suspect(first, last);
-    ASSERT_AFTER(losses[_i].report_ms, peers[last].is_reported);
-}
-END_TEST
-
 static uint32_t confirmations_after(int64_t ms)
 {
     run(ms);
@@ -338,8 +321,6 @@ int main(void)
                         2 * ROWS(waits));
     tcase_add_loop_test(t, a_suspicion_counts_towards_a_minority_only_after_a_beat, 0, 2);
     tcase_add_test(t, a_kept_member_leaves_the_answers_when_the_hold_time_ends);
-    tcase_add_loop_test(t, reports_wait_while_three_members_and_a_third_of_the_fleet_fall_silent, 0,
-                        ROWS(losses));
     tcase_add_test(t, a_silent_member_counts_as_a_possible_observer_for_two_timeouts);
     tcase_add_test(t, an_unstable_member_is_a_possible_observer_unless_it_is_suspected);
     tcase_add_test(t, old_losses_that_arrive_in_any_order_are_no_possible_observers);

@@ -222,6 +222,25 @@ START_TEST(a_member_shows_itself_as_unhealthy_while_its_delay_adds_a_beat)
 }
 END_TEST
 
+START_TEST(a_member_offers_no_list_while_it_holds_back_a_change_of_its_record)
+{
+    silence(1, 3);
+    RUN_UNTIL(view()->is_unhealthy);
+    status_arrives(SELF, HS_MESH_SUSPECT);
+    run(BEAT_MS);
+    ck_assert_uint_eq(s.core->mesh.own_flags, HS_MESH_UNHEALTHY);
+    command((struct hs_cmd){.type = HS_CMD_KEYS});
+    run(BEAT_MS);
+    ck_assert_uint_eq(s.core->mesh.own_flags, HS_MESH_UNHEALTHY | HS_MESH_NO_LIST);
+    for (uint32_t i = 1; i <= 3; i++)
+        peers[i].host = HOST_ANSWERS;
+    RUN_UNTIL(!s.core->mesh.is_own_due);
+    RUN_UNTIL((s.core->mesh.own_flags & HS_MESH_NO_LIST) == 0);
+    ck_assert_int_ge(script.waited_ms, BEAT_MS);
+    ck_assert_int_le(script.waited_ms, 2 * BEAT_MS);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_growth");
@@ -244,6 +263,7 @@ int main(void)
                         ROWS(delays));
     tcase_add_test(t, each_wait_adds_an_eighth_of_a_timeout_to_the_delay_up_to_half_a_timeout);
     tcase_add_loop_test(t, a_member_shows_itself_as_unhealthy_while_its_delay_adds_a_beat, 0, 2);
+    tcase_add_test(t, a_member_offers_no_list_while_it_holds_back_a_change_of_its_record);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

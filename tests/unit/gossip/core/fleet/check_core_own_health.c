@@ -3,6 +3,7 @@
  * These are the rules 3 and 11 of docs/internals/fleet-detector.md.
  */
 /* test: group=compute jobs=quick,asan */
+#include "fleet/fleet_calls.h"
 #include "scripted_fleet.h"
 
 enum {
@@ -124,22 +125,6 @@ START_TEST(unhealthy_neighbours_do_not_outweigh_a_verdict)
     status_arrives(SELF, HS_MESH_FAIL);
     run(2 * BEAT_MS);
     ck_assert_uint_eq(peers[SELF].version, version);
-}
-END_TEST
-
-START_TEST(after_a_failure_a_member_stops_refuting_at_a_lower_score)
-{
-    bool has_failed = _i == 1;
-
-    start_with(3);
-    if (has_failed)
-        fail_once();
-    run(RECOVERY_MS + 2 * TIMEOUT_MS);
-    silence(1, 3);
-    ck_assert(refutes(HS_MESH_SUSPECT));
-    ck_assert(refutes(HS_MESH_SUSPECT));
-    ck_assert_int_eq(refutes(HS_MESH_SUSPECT), !has_failed);
-    ck_assert(!view()->is_unhealthy);
 }
 END_TEST
 
@@ -326,38 +311,26 @@ START_TEST(only_a_held_member_with_a_silent_peer_doubts_its_reach)
 }
 END_TEST
 
-START_TEST(an_unhealthy_member_refutes_during_a_split_if_it_is_held)
+enum { CUT_OFF_TOGETHER, ONE_IS_HEALTHY, NONE_REPLIES, SIDES };
+
+START_TEST(an_unhealthy_member_refutes_a_verdict_after_two_beats_among_unhealthy_neighbours)
 {
-    bool is_held = (_i & 1) != 0, is_split = (_i & 2) != 0;
-
-    start_with(3);
-    (is_held ? fail_twice : fail_once)();
-    silence(1, 3);
-    suspect(2, is_split ? 3 : 2);
-    run(2);
-    uint64_t version = peers[SELF].version;
-
-    status_arrives(SELF, HS_MESH_SUSPECT);
-    run(BEAT_MS);
-    ck_assert_int_eq(peers[SELF].version > version, is_held && is_split);
-}
-END_TEST
-
-START_TEST(an_unhealthy_member_refutes_a_verdict_only_during_a_split)
-{
-    bool is_split = _i == 1;
-
     start_with(3);
     run_late(STALL_MS);
-    silence(1, 3);
-    suspect(2, is_split ? 3 : 2);
-    run(2);
+    run_past_beat(FLUSH_MS);
     uint64_t version = peers[SELF].version;
 
     status_arrives(SELF, HS_MESH_FAIL);
-    run(BEAT_MS + FLUSH_MS);
+    neighbours_turn_unhealthy(_i == ONE_IS_HEALTHY ? 2 : 3);
+    if (_i == NONE_REPLIES)
+        silence(1, 3);
+    for (int beats_n = 1; beats_n <= 2; beats_n++) {
+        ck_assert_uint_eq(peers[SELF].version, version);
+        fleet_score(s.core, SCORE_FAILED);
+        run_past_beat(FLUSH_MS);
+    }
     ck_assert(view()->is_unhealthy);
-    ck_assert_int_eq(peers[SELF].version > version, is_split);
+    ck_assert_int_eq(peers[SELF].version > version, _i == CUT_OFF_TOGETHER);
 }
 END_TEST
 
@@ -373,7 +346,6 @@ int main(void)
     tcase_add_loop_test(t, an_unhealthy_member_refutes_only_if_enough_neighbours_are_unhealthy_too,
                         0, sizeof(healths) / sizeof(healths[0]));
     tcase_add_test(t, unhealthy_neighbours_do_not_outweigh_a_verdict);
-    tcase_add_loop_test(t, after_a_failure_a_member_stops_refuting_at_a_lower_score, 0, 2);
     tcase_add_test(t, an_unhealthy_suspect_still_announces_its_leave);
     tcase_add_test(t, a_third_failure_extends_the_hold);
     tcase_add_test(t, no_hold_starts_while_half_of_the_fleet_is_unstable);
@@ -391,8 +363,9 @@ int main(void)
     tcase_add_loop_test(t, an_extension_of_a_hold_is_announced_if_it_exceeds_half_of_the_hold, 0,
                         2);
     tcase_add_loop_test(t, only_a_held_member_with_a_silent_peer_doubts_its_reach, 0, 2);
-    tcase_add_loop_test(t, an_unhealthy_member_refutes_during_a_split_if_it_is_held, 0, 4);
-    tcase_add_loop_test(t, an_unhealthy_member_refutes_a_verdict_only_during_a_split, 0, 2);
+    tcase_add_loop_test(
+        t, an_unhealthy_member_refutes_a_verdict_after_two_beats_among_unhealthy_neighbours, 0,
+        SIDES);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

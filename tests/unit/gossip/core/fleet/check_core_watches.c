@@ -195,7 +195,9 @@ START_TEST(a_node_with_a_score_repeats_a_request_that_a_talking_neighbour_has_no
     RUN_UNTIL(s.core->hot[ix_of(PEER)].ping_sent != 0);
     uint32_t asks_n = peers[PEER].asks_n;
 
-    for (int k = 0; k < 6; k++) {
+    for (int k = 0; k < 10; k++) {
+        if (k * BEAT_MS / 2 <= TIMEOUT_MS)
+            ck_assert_uint_eq(peers[PEER].asks_n, asks_n); /* the reply may be under way */
         fleet_score(s.core, SCORE_MISSED);
         run(BEAT_MS / 2);
         mesh_frame(peers[PEER].in, 0);

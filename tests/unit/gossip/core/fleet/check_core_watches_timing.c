@@ -190,9 +190,9 @@ START_TEST(an_unreachable_member_that_refutes_is_dialled_once_more_and_shunned_f
 }
 END_TEST
 
-enum { NOTHING, NEW_PROCESS, SPLIT, PARDONS };
+enum { NOTHING, NEW_PROCESS, LOSS, PARDONS };
 
-START_TEST(a_new_process_or_a_split_ends_the_shunning)
+START_TEST(a_new_process_or_a_loss_without_a_verdict_ends_the_shunning)
 {
     start_calm(5);
     uint32_t i = successor(0), relay = i == 1 ? 2 : 1;
@@ -205,11 +205,15 @@ START_TEST(a_new_process_or_a_split_ends_the_shunning)
     add_record(i);
     mesh_frame(peers[relay].in, 0);
     run(10);
-    for (uint32_t other = 1; other <= 5 && _i == SPLIT; other++)
+    for (uint32_t other = 1; other <= 5 && _i == LOSS; other++)
         if (other != i)
             add_status(other, HS_MESH_SUSPECT, 0);
     mesh_frame(peers[relay].in, 0);
     run(10);
+    if (_i == LOSS) {
+        ck_assert(is_shunned(i));
+        RUN_UNTIL(state_of(relay) == HS_MEMBER_PFAIL);
+    }
     ck_assert_int_eq(is_shunned(i), _i == NOTHING);
     ck_assert_int_eq(successor(0) == i, _i != NOTHING);
 }
@@ -343,7 +347,7 @@ int main(void)
     tcase_add_loop_test(
         t, an_unreachable_member_that_refutes_is_dialled_once_more_and_shunned_for_20_timeouts, 0,
         2);
-    tcase_add_loop_test(t, a_new_process_or_a_split_ends_the_shunning, 0, PARDONS);
+    tcase_add_loop_test(t, a_new_process_or_a_loss_without_a_verdict_ends_the_shunning, 0, PARDONS);
     tcase_add_test(t, a_new_request_dials_without_the_pause_of_the_last_dial);
     tcase_add_loop_test(t, a_reply_within_a_beat_lowers_the_score_by_1_or_by_3_from_the_only_member,
                         0, ROWS(replies));
