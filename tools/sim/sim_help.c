@@ -47,6 +47,8 @@ static const char help_story[] =
     "  nodes N; masters N; timeout TIME; seed S; for TIME; alone (nodes do not meet)\n"
     "  slotless                    the cluster gets no slots and no replicas\n"
     "  fleet TIME                  the nodes are a fleet with this reap time; 0-2 are the seeds.\n"
+    "                              Add `timeout 3s` for hearsayd's default in a fleet, which\n"
+    "                              the checks of answers assume.\n"
     "                              Seeds from 30000000000000000 draw churn in a fleet,\n"
     "                              from 35000000000000000 half-broken members, from\n"
     "                              35500000000000000 bad disks, firewalls and new addresses,\n"

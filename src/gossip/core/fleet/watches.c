@@ -187,7 +187,8 @@ static void miss(struct hs_core *c, struct watch *w, bool is_healthy)
     }
 }
 
-/* A host that has accepted a connection is reachable, but its TLS handshake may need CPU time. */
+/* A host that has accepted a connection is reachable. Its first reply takes a further round trip,
+ * and its TLS handshake may need CPU time. */
 static void review_request(struct hs_core *c, struct watch *w, bool is_healthy)
 {
     uint16_t ix = w->node;
@@ -199,6 +200,8 @@ static void review_request(struct hs_core *c, struct watch *w, bool is_healthy)
         since = later(since, n->data_received[c->links[neighbour->link.ix].outbound]);
     else if (is_bus_secure(c) && n->link_state >= LINK_SECURING && n->dial_fails == 0)
         extra_ms = TLS_HANDSHAKE_MS;
+    else if (n->link_state == LINK_UP)
+        since = later(since, n->link_up_at);
     int64_t guard = core_stall_guard_until(c, ix, since);
 
     if (!w->has_missed && fleet_is_due(c, later(since + core_mesh_timeout_ms(c) + extra_ms, guard)))

@@ -74,6 +74,15 @@ START_TEST(a_dial_is_missed_after_a_beat_and_a_mute_connection_is_closed_a_timeo
 }
 END_TEST
 
+START_TEST(a_dial_gets_another_beat_when_the_host_accepts_the_connection)
+{
+    start_dialling();
+    run(700);
+    accepts(PEER);
+    ASSERT_AFTER(1000, has_suspected());
+}
+END_TEST
+
 START_TEST(a_pong_answers_the_dial_and_the_only_greeting_gets_a_beat_of_its_own)
 {
     start_dialling();
@@ -358,6 +367,7 @@ int main(void)
     tcase_add_loop_test(
         t, a_crash_is_reported_after_the_restart_timeout_unless_the_member_accepts_connections, 0,
         2);
+    tcase_add_test(t, a_dial_gets_another_beat_when_the_host_accepts_the_connection);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }
