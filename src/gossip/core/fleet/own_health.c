@@ -119,22 +119,10 @@ void core_fleet_accused(struct hs_core *c, const struct hs_item *status)
     h->suspected_at = c->now.mono.ms;
 }
 
-/* The members of a small side answer each other in time, and need each other's records. If most
- * neighbours are unhealthy too, the fault is not this node's either. Faulty members find each
- * other, so too few such neighbours prove nothing, and cannot outweigh a verdict of healthy
- * observers. */
+/* The members of a small side answer each other in time, and need each other's records. */
 static bool is_at_fault(const struct hs_core *c)
 {
-    bool has_failed = c->fleet.health.counted_version == c->mesh.entries[SELF].version;
-    uint32_t all_n = 0, unhealthy_n = 0;
-
-    if (c->fleet.health.apart_beats_n >= APART_BEATS)
-        return false;
-    for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {
-        all_n += c->mesh.neighbours[i].node != SELF;
-        unhealthy_n += (c->mesh.neighbours[i].flags & HS_MESH_UNHEALTHY) != 0;
-    }
-    return 2 * unhealthy_n < all_n || unhealthy_n < sooner(RINGS, c->members.n / 2) || has_failed;
+    return c->fleet.health.is_unhealthy && c->fleet.health.apart_beats_n < APART_BEATS;
 }
 
 static bool is_hold_news(const struct hs_core *c)
@@ -157,7 +145,7 @@ int64_t fleet_record_at(const struct hs_core *c)
 
     if (!fleet_is_accused(c) || core_is_departing(c))
         return at;
-    if (h->is_unhealthy && is_at_fault(c))
+    if (is_at_fault(c))
         return NEVER; /* the observers can finish */
     bool awaits_verdict = c->conf.hold_down_ms != 0 && h->suspected_at < h->troubled_until;
 

@@ -90,41 +90,12 @@ START_TEST(the_status_alive_needs_no_refutation)
 }
 END_TEST
 
-static const struct {
-    uint32_t members_n, neighbours_n, unhealthy_n;
-    bool refutes;
-} healths[] = {
-    {7, 7, 3, false}, /* fewer than half of the neighbours */
-    {7, 4, 2, false}, /* fewer than three neighbours */
-    {7, 6, 3, true},
-    {3, 3, 2, true}, /* half of a small fleet */
-};
-
-START_TEST(an_unhealthy_member_refutes_only_if_enough_neighbours_are_unhealthy_too)
-{
-    uint32_t n = healths[_i].neighbours_n;
-
-    start_with(n);
-    fail_once();
-    silence(1, healths[_i].members_n); /* no reply lowers the score */
-    for (uint32_t i = n + 1; i <= healths[_i].members_n; i++)
-        record_arrives(i);
-    neighbours_turn_unhealthy(healths[_i].unhealthy_n);
-    ck_assert_int_eq(refutes(HS_MESH_SUSPECT), healths[_i].refutes);
-}
-END_TEST
-
-START_TEST(unhealthy_neighbours_do_not_outweigh_a_verdict)
+START_TEST(an_unhealthy_member_refutes_no_suspicion)
 {
     start_with(3);
-    run_late(STALL_MS);
-    neighbours_turn_unhealthy(3);
-    silence(1, 3);
-    uint64_t version = peers[SELF].version;
-
-    status_arrives(SELF, HS_MESH_FAIL);
-    run(2 * BEAT_MS);
-    ck_assert_uint_eq(peers[SELF].version, version);
+    fail_once();
+    silence(1, 3); /* no reply lowers the score */
+    ck_assert(!refutes(HS_MESH_SUSPECT));
 }
 END_TEST
 
@@ -343,9 +314,7 @@ int main(void)
     tcase_add_test(t, a_verdict_without_earlier_trouble_is_refuted_and_is_no_failure);
     tcase_add_test(t, a_verdict_on_a_record_from_the_future_is_no_failure);
     tcase_add_test(t, the_status_alive_needs_no_refutation);
-    tcase_add_loop_test(t, an_unhealthy_member_refutes_only_if_enough_neighbours_are_unhealthy_too,
-                        0, sizeof(healths) / sizeof(healths[0]));
-    tcase_add_test(t, unhealthy_neighbours_do_not_outweigh_a_verdict);
+    tcase_add_test(t, an_unhealthy_member_refutes_no_suspicion);
     tcase_add_test(t, an_unhealthy_suspect_still_announces_its_leave);
     tcase_add_test(t, a_third_failure_extends_the_hold);
     tcase_add_test(t, no_hold_starts_while_half_of_the_fleet_is_unstable);
