@@ -91,6 +91,7 @@ struct answers_member {
     struct hs_node_id id;
     uint32_t host;
     uint32_t first_addr;
+    bool has_left;    /* at some time */
     bool has_joined;  /* it has listed another member */
     bool knows_fleet; /* it has also had a complete list, and so the other members' addresses */
 };

@@ -79,11 +79,13 @@ static struct island *find_islands(const struct hs_sim *s)
     return all;
 }
 
-/* Other members may have missed a new address, and a firewall stops their dials. */
+/* Other members may have missed a new address, and a firewall stops their dials. They must not dial
+ * a member that has left. */
 static bool is_findable(const struct hs_sim *s, const struct island *all,
                         const struct answers_member *m)
 {
-    return s->nodes[m->host].addr == m->first_addr && !all[m->host].is_walled;
+    return s->nodes[m->host].running && s->nodes[m->host].addr == m->first_addr &&
+           !all[m->host].is_walled && !m->has_left;
 }
 
 static bool may_meet_without_seed(const struct hs_sim *s, const struct island *all,
@@ -216,7 +218,10 @@ void reach_update(struct hs_sim *s)
             a->members[a->members_n].first_addr = s->nodes[i].addr;
             fleet_id_of(s, &s->nodes[i].id)->member = ++a->members_n;
         }
-        a->members[reach_member(s, &s->nodes[i].id)].host = i;
+        struct answers_member *m = &a->members[reach_member(s, &s->nodes[i].id)];
+
+        m->host = i;
+        m->has_left |= s->nodes[i].fleet.is_leaving;
     }
     struct island *all = find_islands(s);
 
