@@ -164,6 +164,7 @@ struct fleet {
     bool is_split;           /* at least half of the members are silent */
     bool doubts_reach;       /* see hs_topo.doubts_reach */
     bool doubts_await_table; /* see fleet_end_doubt() */
+    bool has_loss;           /* a member was lost since the shunning was last reviewed */
     bool must_ask_all;       /* the next review tests all links */
     int64_t review_at, reviewed_at;
     int64_t alarm_at;   /* when a suspicion last made this node test all links */
@@ -171,6 +172,7 @@ struct fleet {
     int64_t relay_at;   /* when the waiting reports are relayed, or 0 */
     int64_t rush_until; /* see core_fleet_has_rush() */
     int64_t rebalance_at;
+    int64_t unshuns_at; /* no loss ends the shunning before this time */
     uint32_t size_at_beat;
     struct search search;
     struct successor rings[RINGS];

@@ -299,7 +299,6 @@ bool fleet_search_is_wide(const struct hs_core *c);
 void fleet_review_search(struct hs_core *c);
 
 /* successors.c */
-void fleet_end_shunning(struct hs_core *c);
 bool fleet_review_successors(struct hs_core *c);
 void fleet_successors_beat(struct hs_core *c);
 

@@ -72,6 +72,7 @@ void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event)
                 c->now.mono.ms;
         if (flags != flags_of(old))
             core_want_save(c);
+        f->has_loss |= flags != 0 && flags_of(old) == 0;
         core_node_flags(c, ix, flags, (uint16_t)((HS_NODE_PFAIL | HS_NODE_FAIL) & ~flags));
         if (state != MEMBER_UNKNOWN)
             note_change(c, ix, old);

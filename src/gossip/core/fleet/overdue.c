@@ -51,10 +51,7 @@ void fleet_review_suspects(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;
     bool is_alone = fleet_trusted_n(c) == 1;
-    uint32_t missing_n = f->counts[MEMBER_KEPT] + f->counts[MEMBER_SILENT];
 
     for (uint32_t i = f->suspects_n; i-- > 0;)
         review_suspect(c, f->suspects[i], is_alone);
-    if (f->counts[MEMBER_KEPT] + f->counts[MEMBER_SILENT] > missing_n)
-        fleet_end_shunning(c);
 }

@@ -7,17 +7,21 @@
 
 enum {
     WIDTH = 8,            /* dials per ring in a wide search */
+    UNSHUN_TIMEOUTS = 2,  /* bounds the suspicions that steady losses cause on a broken path */
     REBALANCE_MS = 60000, /* on average between two replacements of a working link */
 };
 
-/* Call when a member is lost without a verdict, which suggests a partition. The members that this
- * node shuns may have no other watcher on its side. */
-void fleet_end_shunning(struct hs_core *c)
+/* A lost member may have been the last watcher of a member that this node shuns. */
+static void end_shunning(struct hs_core *c)
 {
+    struct fleet *f = &c->fleet;
+
+    f->has_loss = false;
+    f->rings[0].is_due = true; /* also for a member whose shunning has expired */
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
         if (fleet_is_trusted(c, i) && fleet_is_shunned(c, i)) {
             edit_past(c, i)->shunned_until = 0;
-            c->fleet.rings[0].is_due = true;
+            f->unshuns_at = c->now.mono.ms + UNSHUN_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
         }
     }
 }
@@ -124,6 +128,8 @@ void fleet_successors_beat(struct hs_core *c)
 
     if (f->health.score == 0 && !is_opening_link(c))
         f->search = (struct search){0};
+    if (f->has_loss && c->now.mono.ms >= f->unshuns_at)
+        end_shunning(c);
     if (c->now.mono.ms >= f->rebalance_at)
         rebalance(c);
     for (uint32_t k = 0; k < RINGS; k++) /* a young or small fleet has too few links otherwise */

@@ -199,9 +199,21 @@ START_TEST(an_unreachable_member_that_refutes_is_dialled_once_more_and_shunned_f
 }
 END_TEST
 
+START_TEST(losses_end_the_shunning_at_most_once_in_two_timeouts)
+{
+    start_calm(5);
+    for (uint32_t lost = 4; lost <= 5; lost++) {
+        edit_past(s.core, ix_of(PEER))->shunned_until = NEVER;
+        leaves(lost);
+        ASSERT_AFTER(lost == 4 ? BEAT_MS : 2 * TIMEOUT_MS, !s.core->fleet.has_loss);
+        ck_assert(!is_shunned(PEER));
+    }
+}
+END_TEST
+
 enum { NOTHING, NEW_PROCESS, LOSS, PARDONS };
 
-START_TEST(a_new_process_or_a_loss_without_a_verdict_ends_the_shunning)
+START_TEST(a_new_process_or_a_loss_ends_the_shunning)
 {
     start_calm(5);
     uint32_t i = successor(0), relay = i == 1 ? 2 : 1;
@@ -222,6 +234,7 @@ START_TEST(a_new_process_or_a_loss_without_a_verdict_ends_the_shunning)
     if (_i == LOSS) {
         ck_assert(is_shunned(i));
         RUN_UNTIL(state_of(relay) == HS_MEMBER_PFAIL);
+        run_past_beat(0);
     }
     ck_assert_int_eq(is_shunned(i), _i == NOTHING);
     ck_assert_int_eq(successor(0) == i, _i != NOTHING);
@@ -356,7 +369,7 @@ int main(void)
     tcase_add_loop_test(
         t, an_unreachable_member_that_refutes_is_dialled_once_more_and_shunned_for_20_timeouts, 0,
         2);
-    tcase_add_loop_test(t, a_new_process_or_a_loss_without_a_verdict_ends_the_shunning, 0, PARDONS);
+    tcase_add_loop_test(t, a_new_process_or_a_loss_ends_the_shunning, 0, PARDONS);
     tcase_add_test(t, a_new_request_dials_without_the_pause_of_the_last_dial);
     tcase_add_loop_test(t, a_reply_within_a_beat_lowers_the_score_by_1_or_by_3_from_the_only_member,
                         0, ROWS(replies));
@@ -368,6 +381,7 @@ int main(void)
         t, a_crash_is_reported_after_the_restart_timeout_unless_the_member_accepts_connections, 0,
         2);
     tcase_add_test(t, a_dial_gets_another_beat_when_the_host_accepts_the_connection);
+    tcase_add_test(t, losses_end_the_shunning_at_most_once_in_two_timeouts);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }
