@@ -12,7 +12,10 @@ static int64_t overdue_at(const struct hs_core *c, uint16_t ix, bool is_alone)
     bool is_gone = c->fleet.members[ix].is_gone, is_split = p->split_at == c->now.mono.ms;
     int64_t last_at = p->suspect_at + UNCONFIRMED_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
     bool is_pair = is_alone && c->fleet.suspects_n == 1;
-    bool was_quick = e->since - p->absent_at < 3 * core_mesh_beat_ms(c) / 2;
+    /* A suspicion that came before its verdict may have waited in a socket, so its age is unknown.
+     */
+    bool was_quick =
+        e->since <= p->suspect_at && e->since - p->absent_at < 3 * core_mesh_beat_ms(c) / 2;
 
     if (e->status == HS_MESH_FAIL) /* observers need two beats to confirm a silence */
         return was_quick ? fleet_sudden_until(c, ix) : last_at;

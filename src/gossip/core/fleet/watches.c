@@ -96,7 +96,7 @@ void core_fleet_answered(struct hs_core *c, uint16_t ix)
     bool is_timely = ms >= 0 && ms <= core_mesh_beat_ms(c);
     bool is_new_link =
         core_neighbour_of(c, ix) == NULL || (w != NULL && c->now.mono.ms - ms < w->dials_at);
-    bool is_only_peer = c->fleet.counts[MEMBER_ALIVE] + c->fleet.counts[MEMBER_UNSTABLE] <= 1;
+    bool is_only_peer = fleet_trusted_n(c) <= 2;
 
     /* Among many dials, some succeed on any path. */
     if (is_timely)
