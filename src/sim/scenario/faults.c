@@ -175,6 +175,8 @@ bool faults_apply(struct hs_sim *s, struct words *w)
     bool known;
 
     HS_ASSERT(set != NULL);
+    if (s->answers.hosts != NULL)
+        reach_update(s); /* a pause may have ended since the last check */
     if (is_fault(verb))
         pubsub_fault(s);
     s->had_faults |=
