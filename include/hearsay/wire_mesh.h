@@ -16,7 +16,7 @@ enum {
     HS_MESH_ASK = 1,
     HS_MESH_REPLY = 2,
     HS_MESH_NEIGHBOUR = 4,
-    HS_MESH_NO_LIST = 8,      /* the sender may not have the cluster's member list yet */
+    HS_MESH_NO_LIST = 8,      /* the sender's member list may be incomplete or outdated */
     HS_MESH_MISSES_MOST = 16, /* the sender can reach only a few of the members that it knows */
     HS_MESH_UNHEALTHY = 32,   /* the sender misses many replies, or lacks CPU time */
     HS_MESH_TABLE_END = 64,   /* the frame completes the reply to the receiver's summary */
