@@ -8,11 +8,7 @@ import subprocess
 
 import lib
 from rig import ENV, CtlCase, command, ctl, encode, free_port, report, until
-
-
-def row(i, slots, master="", state="ok", zone=""):
-    return [f"{i:040x}", f"10.0.{i // 250}.{i % 250}", 6379, 0, "", zone,
-            "replica" if master else "master", master, state, i, slots]
+from shards import row
 
 
 def view(nodes, state="ok", **more):

@@ -29,6 +29,10 @@ const struct command commands[] = {
      "NODE is the master. For Redis and Valkey servers, send this command to a guard. A cluster\n"
      "of hearsayd nodes needs no guard. The command waits for the result.",
      "switchover 127.0.0.1:7001"},
+    {"batches", "", "", 0, 0, run_batches, "Print the batches of a rolling upgrade.",
+     "A batch has at most one node of each shard, and leaves a majority of the masters running.\n"
+     "The command refuses a cluster that is not healthy.",
+     "batches"},
     {"members", "", "GXwM", 0, 0, run_members, "List the members and their tags.",
      "The members must match all filters. The states are ok, pfail, fail and left. --state\n"
      "unstable selects the pfail members that keep failing. With a guard, the members are the\n"

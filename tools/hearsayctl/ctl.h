@@ -111,6 +111,7 @@ enum exit_status run_why(const struct options *o);
 enum exit_status run_events(const struct options *o);
 enum exit_status run_check(const struct options *o);
 enum exit_status run_switchover(const struct options *o);
+enum exit_status run_batches(const struct options *o);
 enum exit_status run_forget(const struct options *o);
 enum exit_status run_pause(const struct options *o);
 enum exit_status run_resume(const struct options *o);
