@@ -38,6 +38,10 @@ void stats_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
     case HS_NOTE_MF_STARTED:
         s->nodes[i].store.paused_until = s->now + a->number * MS;
         break;
+    case HS_NOTE_ROLE_MASTER:
+    case HS_NOTE_ROLE_REPLICA:
+        winners_note(s, i, a);
+        break;
     case HS_NOTE_EPOCH_COLLISION:
     case HS_NOTE_EPOCH_BUMPED:
         races_epoch_taken(s, i);

@@ -34,8 +34,10 @@ static enum admission judge_header(struct hs_core *c, const struct link *link,
 {
     if (!is_of_our_cluster(c, m))
         return REFUSED_NAME;
-    if (!is_fleet(c) && is_operators_meet(c, link, m))
+    if (!is_fleet(c) && is_operators_meet(c, link, m)) {
         core_blacklist_lift(c, m->sender);
+        core_meeting_begin(c, m->sender);
+    }
     if (c->conf.cluster_name == 0 || hs_wire_id_is_anonymous(m->sender))
         return ADMITTED;
     if (m->type == HS_MSG_MEET && !has_bit(m, HS_NAMED_AUTOMATIC) && !c->fleet.is_stopping)

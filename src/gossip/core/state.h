@@ -3,6 +3,7 @@
 #define HEARSAY_CORE_STATE_H
 
 #include "cluster/election/election_state.h"
+#include "cluster/membership/meeting_state.h"
 #include "counters.h"
 #include "fleet/fleet.h"
 #include "overlay/mesh.h"
@@ -131,6 +132,8 @@ struct hs_core {
     struct announcement announcement;
     struct wheel wheel;
     struct vote vote;
+    struct succession succession;
+    struct meeting meeting;
     struct member_tags *tags;         /* indexed by node */
     struct member_services *services; /* indexed by node */
     struct list_trust list;

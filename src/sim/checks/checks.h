@@ -33,6 +33,13 @@ struct vote {
 
 enum { VOTES_KEPT = 2048 }; /* twice as many as a sparse voter remembers */
 
+struct tenure {          /* a node's last change of role (winners.c) */
+    int64_t promoted_at; /* 0 for never */
+    uint32_t master;     /* the node that it followed last */
+    uint32_t life;       /* of the process that was promoted */
+    bool is_winner;      /* it took over slots, and has followed nobody since */
+};
+
 struct promise {                                   /* what a node has said, over all its lives */
     uint64_t members;                              /* their hash, in its last frame with votes */
     uint32_t rank;                                 /* its own place among them */
@@ -48,6 +55,7 @@ struct promise {                                   /* what a node has said, over
     bool is_sparse;                    /* this life has shown that it uses the sparse mesh */
     uint64_t version, checked_version; /* of its records: the largest, and the last */
     int64_t banned_until;              /* of the first FORGET about the node; 0 for none */
+    struct tenure tenure;
 };
 
 struct claim { /* slots somebody said were his in an epoch */
@@ -92,6 +100,9 @@ void promises_current_epoch(struct hs_sim *s, uint32_t i, uint64_t current);
 void promises_config_epoch(struct hs_sim *s, uint32_t i, const uint8_t *header, bool is_record);
 void violation(struct hs_sim *s, uint32_t i, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+
+/* winners.c. Takes the notes about changes of role. */
+void winners_note(struct hs_sim *s, uint32_t i, const struct hs_action *a);
 
 /* overlay.c */
 void overlay_sent(struct hs_sim *s, uint32_t i, const struct hs_view *v, uint32_t to);

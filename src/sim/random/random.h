@@ -38,6 +38,7 @@ void random_churn_scenario(struct writer *w, uint64_t seed);
 void random_gray_scenario(struct writer *w, uint64_t seed);
 void random_hosts_scenario(struct writer *w, uint64_t seed);
 void random_large_scenario(struct writer *w, uint64_t seed);
+void random_maintenance_scenario(struct writer *w, uint64_t seed);
 void random_operators_scenario(struct writer *w, uint64_t seed);
 void random_broadcast_scenario(struct writer *w, uint64_t seed);
 void random_streams_scenario(struct writer *w, uint64_t seed);

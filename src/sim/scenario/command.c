@@ -125,7 +125,7 @@ static const char *reason(enum hs_cmd_err err)
         {HS_CMD_ERR_FAILOVER_ON_MASTER, "it is a master"},
         {HS_CMD_ERR_MASTER_DOWN, "its master is down"},
         {HS_CMD_ERR_NO_VOTERS, "no master has slots"},
-        {HS_CMD_ERR_CUT_OFF, "it is cut off, and may have been replaced"},
+        {HS_CMD_ERR_CUT_OFF, "it may have been replaced"},
         {HS_CMD_ERR_TABLE_FULL, "it knows as many nodes as it can"},
     };
 

@@ -9,6 +9,8 @@ bool core_is_cut_off(const struct hs_core *c);
 bool core_was_absent(const struct hs_core *c);
 bool core_is_starting(const struct hs_core *c);
 bool core_may_be_replaced(const struct hs_core *c);
+bool core_is_switching_over(const struct hs_core *c);
+bool core_may_have_successor(const struct hs_core *c);
 void core_state_update(struct hs_core *c);
 void core_tick(struct hs_core *c);
 int64_t core_tick_at(const struct hs_core *c, int64_t others_at);
@@ -64,7 +66,6 @@ void core_election_rival(struct hs_core *c, uint16_t ix, uint64_t epoch);
 int64_t core_round_ends_at(const struct hs_core *c);
 void core_round_schedule(struct hs_core *c);
 void core_round_take_epoch(struct hs_core *c);
-bool core_is_switching_over(const struct hs_core *c);
 bool core_epoch_collision(struct hs_core *c, uint16_t sender, uint64_t epoch);
 bool core_epoch_bump(struct hs_core *c);
 enum hs_cmd_err core_failover(struct hs_core *c, enum hs_failover how);
@@ -74,6 +75,11 @@ void core_manual(struct hs_core *c);
 void core_recv_auth_ack(struct hs_core *c, uint16_t sender, const struct message *m);
 void core_recv_auth_request(struct hs_core *c, uint16_t sender, const struct message *m);
 void core_recv_mfstart(struct hs_core *c, struct hs_link l, uint16_t sender);
+void core_succession_begin(struct hs_core *c, uint16_t old);
+void core_succession_read(struct hs_core *c, uint16_t ix, bool is_master, const uint8_t *slots);
+void core_succession_request(struct hs_core *c, uint16_t ix);
+void core_succession_defend(struct hs_core *c, uint16_t ix, uint64_t epoch);
+void core_succession_adopt(struct hs_core *c, uint16_t ix);
 
 /* cluster/failure/ */
 uint32_t core_accusers(const struct hs_core *c, uint16_t ix, struct hs_now now,
@@ -191,6 +197,9 @@ void core_dial_failed(struct hs_core *c, const struct hs_event *ev);
 void core_dial_succeeded(struct hs_core *c, struct hs_link l, uint16_t ix);
 bool core_invitation_accept(struct hs_core *c, const struct message *m);
 void core_read_life(struct hs_core *c, uint16_t ix, const struct message *m);
+void core_meeting_begin(struct hs_core *c, const uint8_t *partner);
+int64_t core_meeting_at(const struct hs_core *c);
+void core_meeting_tick(struct hs_core *c);
 void core_migrate(struct hs_core *c);
 int64_t core_migrate_at(const struct hs_core *c);
 void core_resume_if_promoted(struct hs_core *c, uint16_t replica, const struct message *m);

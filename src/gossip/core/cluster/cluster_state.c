@@ -59,6 +59,20 @@ bool core_may_be_replaced(const struct hs_core *c)
     return false;
 }
 
+/* Whether a replica of this node is being promoted. A new epoch would undo that promotion. */
+bool core_is_switching_over(const struct hs_core *c)
+{
+    int64_t at = c->succession.challenged_at;
+
+    return c->manual.end_at != 0 || (at != 0 && c->now.mono.ms - at < c->conf.node_timeout_ms);
+}
+
+/* Whether a replica may have been promoted without this master having stepped down yet. */
+bool core_may_have_successor(const struct hs_core *c)
+{
+    return core_is_switching_over(c) || core_may_be_replaced(c);
+}
+
 /* Whether this node has only just started, so that its saved view of the cluster may be stale. */
 bool core_is_starting(const struct hs_core *c)
 {

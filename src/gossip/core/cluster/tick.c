@@ -264,6 +264,7 @@ void core_tick(struct hs_core *c)
     core_election(c);
     core_migrate(c);
     core_roll_tick(c);
+    core_meeting_tick(c);
     if (!c->state.ok)
         c->state.is_due = true; /* the start-up and rejoin delays have no timers */
 }
@@ -297,6 +298,7 @@ int64_t core_tick_at(const struct hs_core *c, int64_t others_at)
 
     at = sooner(at, core_announce_at(c));
     at = sooner(at, core_roll_at(c));
+    at = sooner(at, core_meeting_at(c));
     at = is_busy(c) ? sooner(at, c->wheel.at + TICK_MS) : at;
 
     if ((core_has_fails_to_send(c) && core_may_send_fails(c)) ||

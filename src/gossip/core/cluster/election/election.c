@@ -102,6 +102,8 @@ void core_election_request(struct hs_core *c)
     }
     c->election.phase = ELECTION_ASKED;
     c->election.sent_at = c->now.mono.ms;
+    c->election.master_epoch = core_epoch_of_master(c, SELF);
+    c->election.master_ver = cold_of(c, cold_of(c, SELF)->master)->slots_ver;
     c->election.ask_at =
         core_retry_at(c, c->now.mono.ms + core_retry_backoff_ms(c, auth_timeout_ms(c))) +
         core_relayed_delay_ms(c);
@@ -165,6 +167,7 @@ void core_promote(struct hs_core *c)
     core_handover_inherit(c, old);
     c->offset_at = 0;
     c->manual.end_at = 0;
+    core_succession_begin(c, old);
     core_want_sync(c);
     core_announce(c, true);
 }
@@ -194,6 +197,15 @@ static int64_t age_of(const struct election *e, int64_t now_ms)
     return now_ms - (again ? later(e->at, e->ask_at) : e->at);
 }
 
+/* Voters refuse a request that predates the shard's latest slot move, and a manual failover has no
+ * time to wait for a retry. */
+static bool is_outdated(const struct hs_core *c)
+{
+    return c->election.phase == ELECTION_ASKED && c->manual.end_at != 0 &&
+           (c->election.master_epoch != core_epoch_of_master(c, SELF) ||
+            c->election.master_ver != cold_of(c, cold_of(c, SELF)->master)->slots_ver);
+}
+
 /* Runs on every tick, and when a vote arrives or a manual failover becomes ready. */
 void core_election(struct hs_core *c)
 {
@@ -215,7 +227,7 @@ void core_election(struct hs_core *c)
     if (is_over(c))
         return; /* until the next attempt */
     count(c);
-    if (c->now.mono.ms < core_election_at(c))
+    if (c->now.mono.ms < core_election_at(c) && !is_outdated(c))
         return;
     if (c->election.phase == ELECTION_SAVING)
         core_election_request(c);

@@ -48,6 +48,7 @@ void core_election_rival(struct hs_core *c, uint16_t ix, uint64_t epoch)
     uint16_t master = cold_of(c, SELF)->master;
 
     HS_ASSERT(ix != SELF);
+    core_succession_request(c, ix);
     c->election.rival_epoch = epoch > c->election.rival_epoch ? epoch : c->election.rival_epoch;
     /* A small cluster keeps the timing of Redis, but a switchover would time out before a retry. */
     if (!core_digests(c) && !c->mesh.is_sparse && c->manual.end_at == 0)

@@ -23,7 +23,7 @@ struct vote {
  * NONE -> PLANNED -> SAVING -> ASKED -> NONE (promoted)
  *
  * SAVING -> PLANNED       a rival requested votes in our epoch or a later epoch
- * ASKED -> SAVING         a retry with a new epoch after a collision
+ * ASKED -> SAVING         a retry with a new epoch after a collision, or after a slot has moved
  * PLANNED -> MISSED       timeout
  * SAVING, ASKED -> LOST   timeout
  * any -> PLANNED          after twice the timeout, if the master is still FAIL
@@ -53,8 +53,10 @@ struct election {
     int64_t at;           /* mono ms of the planned or actual start */
     uint64_t epoch;
     uint64_t save_seq;
-    int64_t held_until;   /* mono ms before which the new epoch is not sent */
-    uint64_t rival_epoch; /* the highest epoch in another candidate's request */
+    int64_t held_until;    /* mono ms before which the new epoch is not sent */
+    uint64_t master_epoch; /* the master's config epoch at the last request */
+    uint32_t master_ver;   /* and its slots_ver */
+    uint64_t rival_epoch;  /* the highest epoch in another candidate's request */
     uint32_t votes_n, rank;
     uint32_t asks_n;          /* vote requests sent */
     int64_t sent_at;          /* mono ms of the last request */
@@ -68,6 +70,14 @@ struct manual {
     int64_t offset;   /* on the replica: the offset to reach; -1 if unknown */
     uint16_t replica; /* on the master: the requesting replica */
     bool can_start;
+};
+
+/* A master's relation to the masters before and after it in its shard (succession.c). */
+struct succession {
+    int64_t
+        challenged_at;   /* mono ms a replica last requested votes or claimed slots; 0 for never */
+    int64_t promoted_at; /* mono ms of the promotion; 0 once the predecessor has stepped down */
+    uint16_t predecessor, predecessor_gen;
 };
 
 #endif

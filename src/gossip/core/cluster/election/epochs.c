@@ -7,22 +7,6 @@ static void new_epoch(struct hs_core *c)
     core_want_sync(c);
 }
 
-/* Whether a replica of this node is being promoted. A new epoch would undo that promotion. */
-bool core_is_switching_over(const struct hs_core *c)
-{
-    int64_t voted_at = past_of(c, SELF)->voted_at;
-
-    return c->manual.end_at != 0 ||
-           (voted_at != 0 && c->now.mono.ms - voted_at < c->conf.node_timeout_ms);
-}
-
-/* Whether a replica may have been promoted without this master knowing of it yet. */
-static bool may_have_successor(const struct hs_core *c)
-{
-    return is_voter(c, SELF) && cold_of(c, SELF)->replicas_n > 0 &&
-           (core_is_starting(c) || core_is_switching_over(c) || core_may_be_replaced(c));
-}
-
 /* Resolves equal config epochs, which cannot decide slot conflicts: the master with the smaller ID
  * takes a new epoch. A watch-only node does not, because it has no slots and could invalidate a
  * running election. Returns false if the collision must wait so as not to undo a failover. */
@@ -32,7 +16,8 @@ bool core_epoch_collision(struct hs_core *c, uint16_t sender, uint64_t epoch)
         (c->conf.watch_only && cold_of(c, SELF)->slots_n == 0) ||
         memcmp(c->hot[SELF].id.hex, c->hot[sender].id.hex, HS_ID_LEN) > 0)
         return true;
-    if (may_have_successor(c))
+    if (is_voter(c, SELF) &&
+        (core_may_have_successor(c) || (core_is_starting(c) && cold_of(c, SELF)->replicas_n > 0)))
         return false;
     /* In a sparse mesh all masters collide at once, and would all take the same next epoch. */
     if (c->mesh.is_sparse)

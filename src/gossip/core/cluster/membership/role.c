@@ -84,9 +84,11 @@ void core_recv_role(struct hs_core *c, uint16_t ix, const struct message *m)
 {
     static const uint8_t none[HS_ID_LEN];
     const uint8_t *slaveof = m->slaveof;
+    bool is_master = memcmp(slaveof, none, HS_ID_LEN) == 0;
     uint16_t master;
 
-    if (memcmp(slaveof, none, HS_ID_LEN) == 0) {
+    core_succession_read(c, ix, is_master, m->slots);
+    if (is_master) {
         if (!has_flag(c, ix, HS_NODE_MASTER) || cold_of(c, ix)->master != NIL16) {
             core_node_become_master(c, ix);
             core_note(c, HS_NOTE_ROLE_MASTER, ix, HS_NIL, 0);
@@ -153,6 +155,7 @@ void core_follow(struct hs_core *c, uint16_t master)
     core_set_shard(c, SELF, core_shard_of(c, master));
     core_election_reset(c);
     c->manual.end_at = 0;
+    c->succession = (struct succession){0};
     core_note(c, HS_NOTE_ROLE_REPLICA, SELF, master, 0);
     c->hdr_due = true;
     c->state.is_due = true;

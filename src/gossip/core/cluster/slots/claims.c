@@ -107,7 +107,7 @@ static bool is_empty_shards_new_master(const struct hs_core *c, const struct cla
 }
 
 /* Replicates the claimer if it took this shard's last slot. With replica migration off, does so
- * only after a failover, where the claimer has exactly the slots taken from this shard. */
+ * only after a failover: the claimer is of this shard, or has exactly the slots taken from it. */
 static void follow_slots(struct hs_core *c, const struct claim *k, uint64_t epoch)
 {
     bool ours_moved = k->claimed_n == k->from_mine_n;
@@ -117,7 +117,7 @@ static void follow_slots(struct hs_core *c, const struct claim *k, uint64_t epoc
         return;
     }
     if (k->new_owner != NIL16 && cold_of(c, k->mine)->slots_n == 0 &&
-        (c->conf.allow_replica_migration || ours_moved)) {
+        (c->conf.allow_replica_migration || ours_moved || core_same_shard(c, k->by, SELF))) {
         core_follow(c, k->new_owner);
         return;
     }
@@ -155,6 +155,7 @@ void core_claim(struct hs_core *c, uint16_t ix, uint64_t epoch, const uint8_t *b
     if (ix == SELF)
         return;
     COUNT(c, claims_walked);
+    core_succession_defend(c, ix, epoch);
     bool owns_more = cold_of(c, ix)->slots_n > 0 &&
                      overlap_with(c, ix, bitmap).owned_n < cold_of(c, ix)->slots_n;
     for (uint32_t s = 0; s < HS_SLOTS; s += 64) {
@@ -176,6 +177,7 @@ void core_claim(struct hs_core *c, uint16_t ix, uint64_t epoch, const uint8_t *b
         c->counters[COUNT_slots_won] += k.taken_n;
         core_note(c, HS_NOTE_SLOTS_MOVED, ix, HS_NIL, k.taken_n);
     }
+    core_succession_adopt(c, ix);
     follow_slots(c, &k, epoch);
 }
 
@@ -276,13 +278,16 @@ void core_claim_check(struct hs_core *c, uint16_t ix, bool promoted, const struc
     compare_owners(c, ix, m);
 }
 
-/* Takes over an imported slot, and bumps the config epoch so that the old owner's claim loses. */
+/* Takes over an imported slot, and bumps the config epoch so that the old owner's claim loses.
+ * SETSLOT is refused while that could undo a failover, but a released slot needs an owner at once.
+ */
 void core_finish_import(struct hs_core *c, uint32_t slot)
 {
     HS_ASSERT(i_am_master(c));
     HS_ASSERT(c->slots.importing[slot] != 0);
+    if (!core_may_have_successor(c))
+        core_epoch_bump(c);
     core_slot_set(c, slot, SELF);
-    core_epoch_bump(c);
     core_handover_begin(c, slot, (uint16_t)(c->slots.importing[slot] - 1));
     core_set_importing(c, slot, NIL16);
     core_announce(c, false);

@@ -55,6 +55,8 @@ static enum hs_cmd_err open_slot(struct hs_core *c, const struct hs_cmd *cmd)
         return HS_CMD_ERR_TARGET_NOT_MASTER;
     if (!migrating && c->conf.watch_only)
         return HS_CMD_ERR_WATCH_ONLY;
+    if (core_is_switching_over(c))
+        return HS_CMD_ERR_CUT_OFF; /* before any key moves: a successor does not know the move */
     if (migrating) {
         core_set_migrating(c, cmd->slot, ix);
     } else {
@@ -69,6 +71,7 @@ static enum hs_cmd_err give_slot(struct hs_core *c, const struct hs_cmd *cmd)
 {
     uint16_t ix = core_index_find(c, cmd->id.hex);
     bool was_mine = c->slots.owner[cmd->slot] == SELF;
+    bool ends_import = ix == SELF && c->slots.importing[cmd->slot] != 0;
 
     if (ix == NIL16)
         return HS_CMD_ERR_UNKNOWN_NODE;
@@ -76,15 +79,16 @@ static enum hs_cmd_err give_slot(struct hs_core *c, const struct hs_cmd *cmd)
         return HS_CMD_ERR_TARGET_NOT_MASTER;
     if (ix == SELF && c->conf.watch_only && !was_mine)
         return HS_CMD_ERR_WATCH_ONLY;
-    if (ix == SELF && c->slots.importing[cmd->slot] != 0 && core_may_be_replaced(c))
+    if (ends_import && core_may_have_successor(c))
         return HS_CMD_ERR_CUT_OFF;
     if (c->slots.migrating[cmd->slot] != 0)
         core_set_migrating(c, cmd->slot, NIL16);
-    core_slot_set(c, cmd->slot, ix);
+    if (ends_import)
+        core_finish_import(c, cmd->slot);
+    else
+        core_slot_set(c, cmd->slot, ix);
     if (was_mine && ix != SELF && cold_of(c, SELF)->slots_n == 0 && c->conf.allow_replica_migration)
         core_follow(c, ix); /* replicate the node that took this master's last slot */
-    if (ix == SELF && c->slots.importing[cmd->slot] != 0)
-        core_finish_import(c, cmd->slot);
     return HS_CMD_OK;
 }
 

@@ -99,15 +99,15 @@ END_TEST
 static const struct {
     uint16_t replicated; /* the master of node 3 */
     bool has_slot, is_starting, is_paused, was_stalled;
-    int64_t voted_ago_ms; /* for our own replica; 0 for never */
+    int64_t asked_ago_ms; /* our own replica, for votes; 0 for never */
     bool waits;
 } collisions[] = {
     {.has_slot = true},
     {.has_slot = true, .is_starting = true, .waits = true},
     {.has_slot = true, .is_paused = true, .waits = true},
     {.has_slot = true, .was_stalled = true, .waits = true},
-    {.has_slot = true, .voted_ago_ms = 999, .waits = true},
-    {.has_slot = true, .voted_ago_ms = 1000},
+    {.has_slot = true, .asked_ago_ms = 999, .waits = true},
+    {.has_slot = true, .asked_ago_ms = 1000},
     {.has_slot = true, .is_starting = true, .replicated = 2},
     {.is_starting = true},
 };
@@ -115,7 +115,7 @@ static const struct {
 START_TEST(a_collision_waits_while_a_replica_may_be_promoted)
 {
     struct hs_topo *boot = solo_shards(collisions[_i].replicated);
-    int64_t now = s.now.mono.ms, ago_ms = collisions[_i].voted_ago_ms;
+    int64_t now = s.now.mono.ms, ago_ms = collisions[_i].asked_ago_ms;
 
     boot->owner[0] = collisions[_i].has_slot ? 0 : HS_TOPO_NONE;
     solo_start(&s, boot);
@@ -126,7 +126,7 @@ START_TEST(a_collision_waits_while_a_replica_may_be_promoted)
     c->state.ok = !collisions[_i].is_starting;
     c->manual.end_at = collisions[_i].is_paused ? now + 5000 : 0;
     c->pause.absent_until = collisions[_i].was_stalled ? now : 0;
-    edit_past(c, SELF)->voted_at = ago_ms == 0 ? 0 : now - ago_ms;
+    c->succession.challenged_at = ago_ms == 0 ? 0 : now - ago_ms;
     ck_assert(core_epoch_collision(c, 1, epoch + 1));
     ck_assert_int_eq(core_epoch_collision(c, 1, epoch), !collisions[_i].waits);
     ck_assert_int_eq(cold_of(c, SELF)->config_epoch == epoch, collisions[_i].waits);
