@@ -195,8 +195,9 @@ struct hs_topo {
     struct hs_topo_open *migrating, *importing; /* ascending slots */
     uint32_t migrating_n, importing_n, open_max;
     uint64_t current_epoch, last_vote_epoch;
-    bool ok;       /* cluster state */
-    uint32_t size; /* voting masters */
+    bool ok;        /* cluster state */
+    uint32_t size;  /* voting masters */
+    bool is_paused; /* the local master waits for a replica's CLUSTER FAILOVER */
     /* Only without voters: some member is a data server or an older hearsayd, or knows of slots. */
     bool expects_slots;
     bool is_fleet;     /* the local node is a fleet member */

@@ -6,8 +6,8 @@
 
 It has GET, SET and DEL of one key, in memory. Clients get redirections, failover and resharding
 as from Redis, also by `redis-cli --cluster`. A replica copies its master's keys and follows its
-writes. Left out is what a real store needs besides: a disk, bounds, more commands, and to stop
-its writes before a planned failover.
+writes. A switchover loses no acknowledged write. Left out is what a real store needs besides: a
+disk, bounds and more commands.
 """
 import asyncio
 import binascii
@@ -15,6 +15,7 @@ import sys
 import typing
 
 BEAT_S = 0.5  # how often it asks for its role and tells its offset
+PAUSED_S = 0.01  # how often it asks whether a switchover has ended
 
 
 class Reply(typing.NamedTuple):
@@ -80,6 +81,13 @@ class Store:
             return b"+OK\r\n"
         return b":%d\r\n" % (self.keys.pop(words[1], None) is not None)
 
+    async def is_still_master(self, hearsay: Link) -> bool:
+        """Reports the offset, which a successor must then reach, and waits for any switchover."""
+        await hearsay.ask(b"HEARSAY", b"OFFSET", b"%d" % self.offset)
+        while b"waiting-for-sync" in (info := await hearsay.ask(b"INFO", b"replication")).value:
+            await asyncio.sleep(PAUSED_S)
+        return b"role:master" in info.value
+
     def keys_in(self, slot: int) -> list[bytes]:
         return [key for key in self.keys if slot_of(key) == slot]
 
@@ -115,7 +123,8 @@ class Store:
             value = self.keys.get(words[1])
             return b"$-1\r\n" if value is None else b"$%d\r\n%s\r\n" % (len(value), value)
         if (what[0], len(words)) in ((b"SET", 3), (b"DEL", 2)):
-            return self.write(words)
+            done = self.write(words)
+            return done if await self.is_still_master(hearsay) else (await hearsay.ask(*words)).raw
         return b"-ERR this store has GET, SET and DEL of one key\r\n"
 
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -149,6 +158,8 @@ class Store:
             offset, *pairs = (await master.ask(b"FOLLOW")).value
             self.keys, self.offset = dict(zip(pairs[::2], pairs[1::2])), int(offset)
             self.is_whole = True
+            for replica in self.replicas:  # their keys and offsets continue the former history
+                replica.close()
             while True:
                 self.write((await read(master.reader)).value)
         except (asyncio.IncompleteReadError, ConnectionError):
@@ -171,7 +182,8 @@ class Store:
                 following = asyncio.create_task(self.follow(*named))
             master = named
             if named is None or self.is_whole:
-                await hearsay.ask(b"HEARSAY", b"OFFSET", b"%d" % self.offset)
+                async with self.turn:  # or this report could overtake that of a write
+                    await hearsay.ask(b"HEARSAY", b"OFFSET", b"%d" % self.offset)
             await asyncio.sleep(BEAT_S)
 
     async def run(self) -> None:

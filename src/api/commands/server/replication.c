@@ -115,9 +115,10 @@ void commands_info_replication(struct text *out, struct call *c)
                 shown++, t->nodes[i].ip, port_of(&t->nodes[i], c->s->info.tls),
                 t->nodes[i].repl_offset, silent_s(&t->nodes[i]));
     commands_text_printf(out,
-                         "master_failover_state:no-failover\r\nmaster_replid:%s\r\n"
+                         "master_failover_state:%s\r\nmaster_replid:%s\r\n"
                          "master_replid2:0000000000000000000000000000000000000000\r\n"
                          "master_repl_offset:%" PRId64 "\r\nsecond_repl_offset:-1\r\n"
                          "repl_backlog_active:0\r\n",
-                         c->a->run_id, t->nodes[0].repl_offset);
+                         t->is_paused ? "waiting-for-sync" : "no-failover", c->a->run_id,
+                         t->nodes[0].repl_offset);
 }

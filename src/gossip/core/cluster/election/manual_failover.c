@@ -13,6 +13,7 @@ void core_manual_start(struct hs_core *c, hs_ix by)
     c->manual.offset = -1;
     c->manual.can_start = false;
     c->manual.replica = NIL16;
+    core_changed(c);
     core_note(c, HS_NOTE_MF_STARTED, SELF, by, MANUAL_MS);
 }
 
@@ -24,6 +25,7 @@ static void abandon(struct hs_core *c)
         c->election.phase = ELECTION_NONE;
     c->manual.end_at = 0;
     c->manual.replica = NIL16;
+    core_changed(c);
     core_note(c, HS_NOTE_MF_ABORTED, SELF, HS_NIL, 0);
 }
 
@@ -56,13 +58,14 @@ enum hs_cmd_err core_failover(struct hs_core *c, enum hs_failover how)
     return HS_CMD_OK;
 }
 
-/* On a replica, records the replication offset at which the master has paused. */
+/* On a replica, records the replication offset at which the master has paused. A store learns of
+ * the pause after its hearsayd, so that offset can still grow. */
 void core_manual_offset(struct hs_core *c, uint16_t sender, const struct message *m)
 {
     bool paused = (m->mflags & HS_MFLAG_PAUSED) != 0;
 
     if (c->manual.end_at == 0 || i_am_master(c) || sender != cold_of(c, SELF)->master || !paused ||
-        c->manual.offset >= 0)
+        c->manual.offset >= m->repl_offset)
         return;
     c->manual.offset = m->repl_offset;
     core_manual(c);

@@ -38,6 +38,14 @@ START_TEST(a_master_lists_the_replicas_it_has_a_link_to)
 }
 END_TEST
 
+START_TEST(a_master_shows_its_switchover)
+{
+    ck_has("master_failover_state:no-failover\r\n");
+    fake.topo->is_paused = true;
+    ck_has("master_failover_state:waiting-for-sync\r\n");
+}
+END_TEST
+
 START_TEST(a_failed_replica_and_one_without_a_link_are_not_listed)
 {
     with_replicas();
@@ -89,6 +97,7 @@ int main(void)
 {
     const TTest *const tests[] = {
         a_master_lists_the_replicas_it_has_a_link_to,
+        a_master_shows_its_switchover,
         a_failed_replica_and_one_without_a_link_are_not_listed,
         a_replica_tells_of_its_link_to_the_master,
         a_replica_without_data_is_loading_unless_its_master_has_none_either,

@@ -69,7 +69,7 @@ static void start_manual(void)
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_MFSTART), 1);
 }
 
-START_TEST(only_the_position_of_a_paused_master_counts_and_the_first_one)
+START_TEST(only_the_position_of_a_paused_master_counts_and_the_highest_one)
 {
     struct hs_hdr h = solo_hdr(1);
     uint8_t slots[HS_SLOTS_BYTES] = {2};
@@ -85,9 +85,12 @@ START_TEST(only_the_position_of_a_paused_master_counts_and_the_first_one)
     ck_assert_int_eq(s.core->manual.offset, 60);
     h.offset = 61;
     solo_ping(&s, l, HS_MSG_PING, &h, NULL);
-    ck_assert_int_eq(s.core->manual.offset, 60);
-    ck_assert(!s.core->manual.can_start);
+    h.offset = 60;
+    solo_ping(&s, l, HS_MSG_PING, &h, NULL);
+    ck_assert_int_eq(s.core->manual.offset, 61);
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_OFFSET, .epoch = 60});
+    ck_assert(!s.core->manual.can_start);
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_OFFSET, .epoch = 61});
     ck_assert(s.core->manual.can_start);
     solo_tick(&s, TICK_MS); /* and stays so, whatever comes */
     ck_assert(s.core->manual.can_start);
@@ -274,7 +277,7 @@ int main(void)
     tcase_add_test(tc, only_a_replica_of_ours_may_ask_us_to_pause);
     tcase_add_test(tc, a_replica_pauses_for_nobody);
     tcase_add_loop_test(tc, a_store_that_reported_nothing_takes_no_place_of_one_with_data, 0, 2);
-    tcase_add_test(tc, only_the_position_of_a_paused_master_counts_and_the_first_one);
+    tcase_add_test(tc, only_the_position_of_a_paused_master_counts_and_the_highest_one);
     tcase_add_test(tc, the_position_of_another_paused_master_is_none_of_ours);
     tcase_add_test(tc, a_master_without_a_way_to_its_replica_waits_for_one);
     tcase_add_test(tc, a_second_order_asks_at_once_after_one_without_votes);
