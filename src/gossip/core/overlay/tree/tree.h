@@ -139,6 +139,14 @@ struct straggler {
     bool is_too_slow;
 };
 
+/* The members for which the repair buffer keeps messages (tree_stable.c). */
+struct receivers {
+    uint64_t key_sum;
+    uint64_t version;    /* the core's version at the last count, plus 1 */
+    int64_t valid_until; /* monotonic ms when a failed member stops counting */
+    uint32_t gone_n;     /* overlay members that no longer count */
+};
+
 enum turn_state { TURN_NONE, TURN_QUEUED, TURN_HELD, TURN_ENDING };
 
 /* This node's claim on a large send window, which publishers use in turn (tree_tickets.c). */
@@ -185,9 +193,9 @@ struct tree {
     struct source_stream sources[2]; /* [0] client messages, [1] send window requests */
     uint64_t published;              /* total bytes that this node has published */
     uint64_t published_at_mark[MARKS];
-    uint64_t confirmed;                   /* some peer has this node's messages below this number */
-    uint64_t evicted_missed_n;            /* unreported lost messages of evicted streams */
-    uint64_t members_sum, summed_version; /* cached sum of member ID hashes; its core version + 1 */
+    uint64_t confirmed;        /* some peer has this node's messages below this number */
+    uint64_t evicted_missed_n; /* unreported lost messages of evicted streams */
+    struct receivers receivers;
     struct straggler straggler;
     uint32_t stalled;  /* peers that have stopped taking this node's messages */
     uint64_t stalls_n; /* how often a peer has entered `stalled` */
@@ -375,6 +383,7 @@ bool tree_pace_is_stuck(const struct hs_core *c, const struct stream *s, uint32_
 bool tree_pace_report(struct hs_core *c, struct stream *s, bool is_tick);
 
 /* tree_stable.c */
+const struct receivers *tree_receivers(const struct hs_core *c);
 uint64_t tree_key_sum(const struct hs_core *c, const struct stream *s, uint64_t position);
 void tree_stable_update(struct hs_core *c, struct stream *s);
 

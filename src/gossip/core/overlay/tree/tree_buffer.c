@@ -42,8 +42,8 @@ static bool may_be_needed(const struct hs_core *c, const struct block *b)
 {
     const struct tree *t = c->mesh.tree;
 
-    if (t->open == 0 || c->mesh.down_n > 0 || c->cache.pfail_n > 0 ||
-        tree_changed_within(c, RETENTION_MS))
+    if (t->open == 0 || c->cache.pfail_n > 0 || tree_changed_within(c, RETENTION_MS) ||
+        c->mesh.down_n > tree_receivers(c)->gone_n)
         return true;
     for (uint64_t seq = t->runs_from; seq < b->runs_end; seq++) {
         const struct stream *s = stream_of_run(t, seq);

@@ -3,6 +3,9 @@
  * A report to the parent carries the sum of the ID hashes of the subtree's nodes. The publisher
  * compares the total with the sum over all members. Unlike a count, the sum cannot hide a missing
  * node behind a node that two parents report.
+ *
+ * A member that has left does not count. A failed member may only be cut off, so it counts while
+ * it could still return without a loss.
  */
 #include "tree.h"
 
@@ -18,17 +21,31 @@ uint64_t tree_key_sum(const struct hs_core *c, const struct stream *s, uint64_t 
     return sum;
 }
 
-static uint64_t members_sum(struct hs_core *c)
+static int64_t counts_until(const struct hs_core *c, uint16_t ix)
 {
-    struct tree *t = c->mesh.tree;
+    if (!has_flag(c, ix, HS_NODE_FAIL))
+        return NEVER;
+    return past_of(c, ix)->has_left ? 0 : past_of(c, ix)->fail_at + RETENTION_MS;
+}
 
-    if (t->summed_version != c->version + 1) {
-        t->summed_version = c->version + 1;
-        t->members_sum = 0;
-        for (uint32_t i = 0; i < c->members.n; i++)
-            t->members_sum += tree_key_of(c, c->members.nodes[i]);
+const struct receivers *tree_receivers(const struct hs_core *c)
+{
+    struct receivers *r = &c->mesh.tree->receivers;
+
+    if (r->version == c->version + 1 && c->now.mono.ms < r->valid_until)
+        return r;
+    *r = (struct receivers){.version = c->version + 1, .valid_until = NEVER};
+    for (uint32_t i = 0; i < c->members.n; i++) {
+        uint16_t ix = c->members.nodes[i];
+        int64_t until = counts_until(c, ix);
+        if (c->now.mono.ms >= until) {
+            r->gone_n += is_overlay(c, ix);
+            continue;
+        }
+        r->key_sum += tree_key_of(c, ix);
+        r->valid_until = sooner(r->valid_until, until);
     }
-    return t->members_sum;
+    return r;
 }
 
 /* Advances s->stable in this node's own stream. A lone node waits, as it may be about to join. */
@@ -37,6 +54,7 @@ void tree_stable_update(struct hs_core *c, struct stream *s)
     uint64_t lows[HS_TREE_LOWS];
 
     tree_pace_lows(c, s, lows);
-    if (s->children != 0 && lows[0] > s->stable && tree_key_sum(c, s, lows[0]) == members_sum(c))
+    if (s->children != 0 && lows[0] > s->stable &&
+        tree_key_sum(c, s, lows[0]) == tree_receivers(c)->key_sum)
         s->stable = lows[0];
 }

@@ -223,6 +223,44 @@ START_TEST(a_position_is_stable_only_if_the_reports_cover_every_member)
 }
 END_TEST
 
+/* Whether reports of all members but the last prove a new message. */
+static bool is_stable_without_the_last_member(void)
+{
+    publish(1, 10);
+    uint64_t next = own()->next;
+    struct hs_announcement a = {.flags = HS_TREE_PARENT,
+                                .key = own()->key,
+                                .incarnation = own()->incarnation,
+                                .next = next,
+                                .lows = {next, next, next, next},
+                                .has_key_sum = true};
+
+    for (uint16_t node = 1; node < NODES - 1; node++)
+        a.key_sum += tree_key_of(s.core, node);
+    announces(0, a, 0);
+    publish(1, 10);
+    return own()->stable == next;
+}
+
+START_TEST(a_failed_member_holds_messages_only_while_it_can_return_without_a_loss)
+{
+    core_node_flags(s.core, NODES - 1, HS_NODE_FAIL, HS_NODE_PFAIL);
+    edit_past(s.core, NODES - 1)->fail_at = s.core->now.mono.ms - RETENTION_MS + 1;
+    ck_assert(!is_stable_without_the_last_member());
+    solo_tick(&s, 1);
+    ck_assert(is_stable_without_the_last_member());
+}
+END_TEST
+
+START_TEST(a_member_that_has_left_holds_no_message)
+{
+    core_node_flags(s.core, NODES - 1, HS_NODE_FAIL, HS_NODE_PFAIL);
+    edit_past(s.core, NODES - 1)->fail_at = s.core->now.mono.ms;
+    edit_past(s.core, NODES - 1)->has_left = true;
+    ck_assert(is_stable_without_the_last_member());
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_tree_publish");
@@ -242,6 +280,8 @@ int main(void)
     tcase_add_loop_test(t, a_large_message_waits_for_its_turn, 0, 2);
     tcase_add_test(t, a_clone_ends_the_stream_and_its_lost_messages_are_counted);
     tcase_add_test(t, a_position_is_stable_only_if_the_reports_cover_every_member);
+    tcase_add_test(t, a_failed_member_holds_messages_only_while_it_can_return_without_a_loss);
+    tcase_add_test(t, a_member_that_has_left_holds_no_message);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }
