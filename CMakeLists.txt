@@ -74,7 +74,7 @@ endfunction()
 hs_module(base HEADERS base file growth retry LIBS ${MIMALLOC_LIB})
 hs_module(sync HEADERS sync renderer USES base LIBS ${CK_LIB})
 hs_module(format/wire HEADERS wire wire_layout wire_read wire_write wire_mesh wire_tree
-          wire_hash wire_marks)
+          wire_hash wire_marks wire_ask)
 hs_module(format/resp)
 hs_module(format/topo HEADERS topo tags USES base wire)
 hs_module(services/definitions HEADERS definitions services offer deltas USES base wire)
@@ -86,13 +86,14 @@ hs_module(tls HEADERS tls keyring USES base sync wire resp conf LIBS ${SSL_LIB} 
 hs_module(client HEADERS client transport session server_text USES base wire resp tls
           LIBS ${SSL_LIB} ${CRYPTO_LIB})
 hs_module(gossip/prefilter USES base wire)
-hs_module(gossip/core USES base wire topo definitions prefilter)
+hs_module(gossip/core HEADERS core core_asks USES base wire topo definitions prefilter)
 hs_module(gossip/viewer USES base wire topo definitions catalog core)
+hs_module(gossip/asks USES base wire core)
 hs_module(gossip/published USES base sync topo catalog conf core)
 hs_module(gossip/store USES base sync wire resp topo)
 hs_module(gossip/net USES base sync wire tls prefilter LIBS ${URING_LIB})
-hs_module(gossip/owner USES base sync wire topo conf tls prefilter core viewer published store
-          net)
+hs_module(gossip/owner USES base sync wire topo conf tls prefilter core viewer asks published
+          store net)
 hs_module(events USES base sync wire topo catalog conf tls published)
 hs_module(discovery/checks USES base sync wire topo definitions catalog registry conf published
           LIBS ${CURL_LIB})
@@ -109,13 +110,13 @@ hs_module(failover/guard_io USES base sync wire resp topo conf tls client publis
 hs_module(health USES base wire topo catalog conf lease guard monitor agent guard_io)
 hs_module(api/dashboard HEADERS dashboard dashboard_view USES base wire topo definitions catalog
           lease guard monitor guard_io health)
-hs_module(api/commands USES base sync wire resp topo catalog conf tls core published net owner
-          events lease lease_io guard monitor agent guard_io health LIBS ${CRYPTO_LIB})
+hs_module(api/commands USES base sync wire resp topo catalog conf tls core asks published net
+          owner events lease lease_io guard monitor agent guard_io health LIBS ${CRYPTO_LIB})
 hs_module(api/consul USES base sync wire resp topo definitions catalog registry conf published
           LIBS ${MICROHTTPD_LIB} ${JANSSON_LIB})
 hs_module(api/http USES base sync wire topo catalog conf tls core published net owner events monitor
           agent guard_io health dashboard commands dns consul LIBS ${MICROHTTPD_LIB})
-hs_module(sim USES base wire topo definitions catalog prefilter core viewer)
+hs_module(sim USES base wire topo definitions catalog prefilter core viewer asks)
 
 # The dashboard's sources become part of the program, so a change to them recompiles files.c.
 file(GLOB web_files CONFIGURE_DEPENDS src/api/dashboard/web/*)

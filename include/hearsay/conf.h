@@ -82,6 +82,8 @@ static inline uint32_t hs_conf_share_of(struct hs_conf_share share, uint32_t mem
 
 enum { HS_DNS_BIND_MAX = 8 };
 
+enum hs_count_scope { HS_COUNT_LOCAL, HS_COUNT_FLEET };
+
 struct hs_conf {
     /* listening */
     uint16_t port, tls_port;
@@ -105,6 +107,7 @@ struct hs_conf {
     enum hs_log_level loglevel;
     enum hs_log_format log_format;
     bool syslog_enabled, daemonize;
+    enum hs_count_scope count_scope;
     char syslog_ident[64];
     int syslog_facility;
     int supervised; /* 0 no, 1 upstart, 2 systemd, 3 auto */

@@ -55,6 +55,7 @@ struct hs_core_opts {
     /* Size of the pub/sub retransmission buffer: a power of two, 2 to 32. 0 selects 2 if the sparse
      * mesh is enabled; otherwise 0 sends each message directly, as Redis does. */
     uint32_t repair_mib;
+    bool has_asks;                   /* the caller handles HS_ACT_ASK with asks.h */
     uint64_t seed;                   /* the core's only source of randomness */
     struct hs_record_store *records; /* outlives the core; NULL: the core stores its own records */
 };
@@ -206,6 +207,7 @@ struct hs_cmd {
     const struct hs_definitions_message *definitions;
     const struct hs_publish *publish; /* each at most HS_PUBLISH_MAX */
     uint32_t publish_n;
+    struct hs_ask_mark ask; /* PUBLISH of one unsharded message */
     const struct hs_seed *seeds;
     uint32_t seeds_n; /* at most HS_SEEDS_MAX */
     enum hs_address_source source;
@@ -245,6 +247,9 @@ enum hs_cmd_err {
     HS_CMD_ERR_TAGS,          /* number: enum hs_tags_err */
     HS_CMD_ERR_NOT_SAVED,     /* SAVECONFIG or TAGS: a save has failed, and will be retried */
     HS_CMD_ERR_CONF_CHANGED,  /* owner thread: the configuration changed concurrently */
+    HS_CMD_ERR_ASKS_FULL,     /* owner thread: too many open asks, or no memory for an ask */
+    HS_CMD_ERR_ASK_HELD,      /* owner thread: backpressure has held an ask until its timeout */
+    HS_CMD_ERR_NO_QUESTION,   /* owner thread: no ask awaits this reply */
     HS_CMD_ERR_STOPPING,      /* owner thread: shutting down; number: unpublished messages */
 };
 
@@ -285,6 +290,9 @@ enum hs_action_type {
                        until the next step or while its block is lent. The core repairs its loss. */
     HS_ACT_STORE,   /* off: where in hs_core_runs() the caller must copy the event's frame */
     HS_ACT_DEFINITIONS, /* a member has sent the event's frame, whose item is for the caller */
+    HS_ACT_ASK,         /* the event's frame is HS_MSG_ASK, or a run with an ask that this step
+                           delivers. number: the sender's index among the peers */
+    HS_ACT_ASK_COPY,    /* the event's frame is a run with an ask that this node has passed */
     HS_ACT_NOTE,        /* note, node, other, number: something worth a log line */
 };
 

@@ -19,6 +19,7 @@
 #include "hearsay/tls.h"
 
 struct hs_owner;
+struct hs_ask_result; /* asks.h */
 
 /* A client session allocates a request, and lends it to the owner until the reply. */
 enum hs_request_kind {
@@ -28,6 +29,7 @@ enum hs_request_kind {
     HS_REQ_SLEEP,    /* DEBUG SLEEP: blocks the owner for `number` ms */
     HS_REQ_ACCUSERS, /* lists the nodes that report cmd.id as failing; `number` is their count */
     HS_REQ_PUBLISH,  /* publishes the messages left in `cmd`, and fills `receivers` */
+    HS_REQ_REPLY,    /* cmd.publish has a question's token as its channel, and the reply */
     HS_REQ_REWRITE,  /* writes the configuration to `path`; if `number` is not 0, see `why` */
     HS_REQ_REFRESH,  /* answered once the published view is current; see refresh_at_ms */
 };
@@ -39,6 +41,7 @@ enum { HS_OWNER_SEND_BYTES = 64 << 20 }; /* limit on all send buffers together *
 struct hs_receivers {
     struct hs_request *of;
     uint32_t n;
+    struct hs_ask_result *result; /* with cmd.ask, instead of n. The session frees the result */
 };
 
 struct hs_request {
@@ -55,6 +58,7 @@ struct hs_request {
     struct hs_receivers *receivers; /* HS_REQ_PUBLISH: session-owned, one per message */
     enum hs_cmd_err err;
     int64_t number;
+    int64_t expires_ms;      /* owner only: the monotonic time of an ask's timeout */
     uint32_t waits;          /* owner only: deliveries that reactors have not confirmed */
     struct hs_request *next; /* owner only: list link */
 };

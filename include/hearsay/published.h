@@ -31,6 +31,13 @@ enum hs_owner_counter {
     HS_OWNER_PUBLISHES_HELD,      /* client messages that waited for a chunk or a reactor */
     HS_OWNER_PUBLISHES_LOST,      /* messages dropped because a reactor's queue was full */
     HS_OWNER_DEFINITIONS_REFUSED, /* malformed, or beyond the limits of the store */
+    HS_OWNER_ASKS,                /* this and the next five are struct hs_asks_counts */
+    HS_OWNER_ASKS_INCOMPLETE,
+    HS_OWNER_ASKS_TRUNCATED,
+    HS_OWNER_ASK_REMINDERS,
+    HS_OWNER_ASK_REPORTS,
+    HS_OWNER_ASKS_EVICTED,
+    HS_OWNER_ASKS_REFUSED, /* at the limit of open asks, or held until the timeout */
     HS_OWNER_COUNTERS,
 };
 

@@ -89,6 +89,14 @@ struct hs_sim_broadcast {
     uint64_t zone_bytes;    /* of all frames between zones */
 };
 
+/* The asks that have ended. */
+struct hs_sim_asks {
+    uint32_t n;
+    uint32_t reports_max; /* frames that reached the asker during one ask */
+    double p50_ms, max_ms;
+    double ratio_max; /* an ask's time, against the time until the last member had its message */
+};
+
 struct hs_sim_result {
     uint64_t hash; /* a hash of all delivered events */
     uint64_t events, steps;
@@ -105,6 +113,7 @@ struct hs_sim_result {
     int64_t last_news_ms;                /* a node last learned of a join, a leave or a failure */
     struct hs_sim_spread changes, joins; /* since the statement `measure` */
     struct hs_sim_broadcast broadcast;   /* likewise */
+    struct hs_sim_asks asks;             /* likewise */
     uint32_t false_fails;                /* FAIL verdicts about healthy nodes */
     uint32_t verdicts, suspicions, elections_won;
     enum hs_sim_limit known_limit; /* the protocol limit that explains a failed run */

@@ -11,6 +11,7 @@
 #ifndef HEARSAY_WIRE_H
 #define HEARSAY_WIRE_H
 
+#include "hearsay/wire_ask.h"
 #include "hearsay/wire_hash.h"
 #include "hearsay/wire_layout.h"
 #include "hearsay/wire_marks.h"

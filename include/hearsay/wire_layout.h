@@ -64,6 +64,7 @@ enum {
     HS_OFF_FLAGS = 2250,
     HS_OFF_STATE = 2252,
     HS_OFF_MFLAGS = 2253,
+    HS_OFF_READS_ASKS = 2255, /* hearsay only: 1 if the sender takes part in asks */
     HS_G_ID = 0,
     HS_G_PING_SENT = 40,
     HS_G_PONG_RECEIVED = 44,
@@ -147,11 +148,12 @@ enum hs_msg_type {
     HS_MSG_RELAY = 0x6874, /* sent by version 1.2; now only decoded */
     HS_MSG_RUN = 0x6875,
     HS_MSG_TREE = 0x6876,
+    HS_MSG_ASK = 0x6877,
 };
 
 static inline bool hs_wire_is_overlay(uint16_t type)
 {
-    return type >= HS_MSG_MESH && type <= HS_MSG_TREE;
+    return type >= HS_MSG_MESH && type <= HS_MSG_ASK;
 }
 
 /* The name of the type in CLUSTER INFO ("ping", "auth-req", ...), or NULL. */

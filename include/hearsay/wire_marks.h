@@ -15,6 +15,7 @@ struct hs_marks {
     uint8_t abilities;   /* as at HS_OFF_ABILITIES */
     uint8_t mesh;        /* enum hs_wire_mesh */
     bool is_hearsay;
+    bool reads_asks;   /* as at HS_OFF_READS_ASKS */
     bool reads_folded; /* false for version 1.4 and older */
 };
 

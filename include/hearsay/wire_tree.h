@@ -28,6 +28,7 @@ enum {
     HS_TREE_KEY_SUMS = 8,     /* announcements to the parent end with key_sum */
     HS_TREE_READS_PATHS = 16, /* the sender reads frames with HS_TREE_PATHS */
     HS_TREE_PATHS = 32,       /* announcements end with a path, or are short */
+    HS_TREE_FULL = 64,        /* the sender has no room for the receiver, and ignores its frames */
 };
 
 /* The flags of an announcement. Only nodes with HS_ABLE_STREAMS understand values from 8 up. */

@@ -16,6 +16,12 @@ static const struct conf_word loglevels[] = {
     {"warning", HS_LOG_WARNING}, {"nothing", HS_LOG_NOTHING}, {NULL, 0},
 };
 
+static const struct conf_word count_scopes[] = {
+    {"local", HS_COUNT_LOCAL},
+    {"fleet", HS_COUNT_FLEET},
+    {NULL, 0},
+};
+
 static const struct conf_word log_formats[] = {
     {"plain", HS_LOG_PLAIN},
     {"logfmt", HS_LOG_LOGFMT},
@@ -381,6 +387,8 @@ const struct conf_row conf_table[] = {
           "This node reports a healthy fleet while at most this many members are failed, suspected "
           "or unstable, and every service has a passing instance. A percentage, such as 1% or "
           "0.25%, refers to the members that have not left, and is rounded down."),
+    WORD(CONF_FLEET, "pubsub-count-scope", count_scope, count_scopes, "local", LIVE,
+         "Whose subscribers PUBSUB NUMSUB counts. 'fleet' asks all members, as Socket.IO needs."),
     TEXT(CONF_FLEET, "cluster-name", cluster_name, cluster_name, "", ONCE,
          "Talk only to hearsayd nodes with this name, and keep asking the seeds in 'join'."),
     YES_NO(CONF_FLEET, "cluster-admit-unnamed", NULL, admit_unnamed, "no", LIVE,

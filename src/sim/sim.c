@@ -137,6 +137,7 @@ void hs_sim_destroy(struct hs_sim *s)
         return;
     for (uint32_t i = 0; s->nodes != NULL && i < s->n; i++) {
         snapshots_fini(&s->nodes[i].snapshots);
+        askers_stopped(&s->nodes[i].asker);
         hs_free(s->nodes[i].mem);
         hs_free(s->nodes[i].cache);
         hs_free(s->nodes[i].table);
@@ -169,6 +170,7 @@ void hs_sim_destroy(struct hs_sim *s)
     hs_free(s->steadiness.hosts);
     spread_fini(&s->spread);
     broadcasts_fini(&s->broadcasts);
+    questions_fini(s);
     hs_free(s->id_keys);
     answers_fini(&s->answers);
     hs_topo_destroy(s->scratch);
@@ -227,6 +229,7 @@ bool hs_sim_run_until(struct hs_sim *s, int64_t at_ms)
     s->r.at_ms = s->now / MS;
     s->r.samples = s->samples;
     s->r.broadcast = broadcasts_figures(s);
+    s->r.asks = questions_figures(s);
     return !s->stop && s->now < s->end_at;
 }
 

@@ -12,6 +12,7 @@
 #include "checks/broadcasts.h"
 #include "checks/checks.h"
 #include "checks/pubsub.h"
+#include "checks/questions.h"
 #include "checks/replies.h"
 #include "checks/spread.h"
 #include "checks/steadiness.h"
@@ -21,6 +22,7 @@
 #include "scenario/fleet.h"
 #include "scenario/moves.h"
 #include "scenario/stores.h"
+#include "world/askers.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -184,6 +186,7 @@ struct node {
     struct hs_prefilter_table *table; /* as its reactors would have it, or NULL */
     enum software software;
     bool running, unplugged;
+    bool has_asks; /* its last process */
     uint32_t life;
     int64_t paused_until, stopped_at;
     int64_t event_cost_us;  /* 0 unless the node is starved */
@@ -200,6 +203,7 @@ struct node {
     struct held_news news[NEWS_HELD_MAX];
     uint32_t news_n;
     struct publisher publisher;
+    struct asker asker;
     struct disk disk;
     struct store store;
     struct fleet_host fleet;
@@ -279,6 +283,8 @@ struct hs_sim {
     struct steadiness steadiness;
     struct spread spread;
     struct broadcasts broadcasts;
+    struct question *questions; /* the newest first */
+    bool has_clones;            /* two hosts have used one ID */
     int64_t sample_us;
     struct hs_sim_sample *samples;
     uint32_t samples_max;

@@ -153,6 +153,8 @@ static void check_action(struct run *r, const struct hs_action *a)
         r->replies++;
         break;
     case HS_ACT_DEFINITIONS:
+    case HS_ACT_ASK:
+    case HS_ACT_ASK_COPY:
         break;
     case HS_ACT_STORE:
     case HS_ACT_RELAY:

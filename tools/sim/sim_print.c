@@ -38,6 +38,24 @@ static void print_broadcast(FILE *out, const struct hs_sim_broadcast *b)
         fprintf(out, "%-22s %llu\n", "bytes between zones", (unsigned long long)b->zone_bytes);
 }
 
+static void print_asks(FILE *out, const struct hs_sim_asks *a)
+{
+    if (a->n == 0)
+        return;
+    fprintf(out, "%-22s median %.1f ms, at most %.1f ms, of %u asks\n", "asks ended", a->p50_ms,
+            a->max_ms, a->n);
+    fprintf(out, "%-22s %.2f times its broadcast's time, and %u frames to the asker\n",
+            "one ask at most", a->ratio_max, a->reports_max);
+}
+
+static void print_asks_json(FILE *out, const struct hs_sim_asks *a)
+{
+    fprintf(out,
+            " \"asks\":%u,\"ask_p50_ms\":%.3f,\"ask_max_ms\":%.3f,\"ask_ratio_max\":%.3f,"
+            "\"ask_reports_max\":%u,\n",
+            a->n, a->p50_ms, a->max_ms, a->ratio_max, a->reports_max);
+}
+
 static void print_broadcast_json(FILE *out, const struct hs_sim_broadcast *b)
 {
     fprintf(out,
@@ -62,6 +80,7 @@ void print_result(FILE *out, const struct tool *t, const struct hs_sim_result *r
     print_spread(out, "changes everywhere", r->changes);
     print_spread(out, "joins everywhere", r->joins);
     print_broadcast(out, &r->broadcast);
+    print_asks(out, &r->asks);
     fprintf(out, "%-22s %.2f messages, %.0f bytes\n", "per node and second",
             per_node_second(t, r, r->messages), per_node_second(t, r, r->bytes));
     fprintf(out, "%-22s %llu (", "messages", (unsigned long long)r->messages);
@@ -103,6 +122,7 @@ void print_json(FILE *out, const struct tool *t, const struct hs_sim_result *r, 
     fprintf(out, " \"changes_p99_ms\":%lld,\"joins_p99_ms\":%lld,\n", (long long)r->changes.p99_ms,
             (long long)r->joins.p99_ms);
     print_broadcast_json(out, &r->broadcast);
+    print_asks_json(out, &r->asks);
     fprintf(out,
             " \"links_per_node\":%.1f,\"links_max\":%u,\"links_peak\":%u,\"connections\":%llu,\n"
             " \"samples\":[",

@@ -6,8 +6,9 @@
 enum {
     MARKS_LEN = 8,
     UNNAMED_ABILITIES = HS_ABLE_SLOTLESS | HS_ABLE_STREAMS | HS_ABLE_STREAMING,
-    /* The byte at HS_OFF_FOLDED: this flag, two bits of enum hs_wire_mesh, and the abilities. */
+    /* The byte at HS_OFF_FOLDED: these flags, two bits of enum hs_wire_mesh, and the abilities. */
     FOLDED = 0x80,
+    FOLDED_READS_ASKS = 0x40,
     FOLDED_MESH_SHIFT = 4,
     FOLDED_MEMBER_MS_MAX = 0xffffff, /* 4.6 hours; the next unfolded header has the full value */
 };
@@ -35,6 +36,7 @@ struct hs_marks hs_wire_marks(const uint8_t *header)
         return (struct hs_marks){.abilities = header[HS_OFF_FOLDED] & UNNAMED_ABILITIES,
                                  .mesh = header[HS_OFF_FOLDED] >> FOLDED_MESH_SHIFT & 3,
                                  .is_hearsay = true,
+                                 .reads_asks = (header[HS_OFF_FOLDED] & FOLDED_READS_ASKS) != 0,
                                  .reads_folded = true};
     if (!has_unfolded_marks(header))
         return (struct hs_marks){0};
@@ -42,6 +44,7 @@ struct hs_marks hs_wire_marks(const uint8_t *header)
                              .abilities = header[HS_OFF_ABILITIES],
                              .mesh = header[HS_OFF_MESH],
                              .is_hearsay = true,
+                             .reads_asks = header[HS_OFF_READS_ASKS] == 1,
                              .reads_folded = header[HS_OFF_READS_FOLDED] != 0};
 }
 
@@ -51,6 +54,8 @@ void hs_wire_fold_marks(uint8_t *header)
         hs_put32(header + HS_OFF_MEMBER_MS, FOLDED_MEMBER_MS_MAX);
     header[HS_OFF_FOLDED] = (uint8_t)(FOLDED | header[HS_OFF_MESH] << FOLDED_MESH_SHIFT |
                                       (header[HS_OFF_ABILITIES] & UNNAMED_ABILITIES));
+    header[HS_OFF_FOLDED] |= header[HS_OFF_READS_ASKS] == 1 ? FOLDED_READS_ASKS : 0;
+    header[HS_OFF_READS_ASKS] = 0;
     memset(header + HS_OFF_READS_FOLDED, 0, MARKS_LEN);
 }
 

@@ -18,6 +18,7 @@ enum {
     R_SLOTS_LEN = 76,
     R_SLOTS = 78,
     RANGE_LEN = 4,
+    MFLAG_READS_ASKS = 0x80,
 };
 
 _Static_assert((int)R_SLOTS == (int)HS_RECORD_FIXED_LEN, "the slots follow the fixed fields");
@@ -100,6 +101,7 @@ uint32_t hs_wire_record_pack(uint8_t dst[HS_RECORD_MAX], const uint8_t *pong,
     hs_put64(dst + R_OFFSET, hs_get64(pong + HS_OFF_OFFSET));
     hs_put16(dst + R_FLAGS, hs_get16(pong + HS_OFF_FLAGS));
     dst[R_MFLAGS] = r->is_forced ? HS_MFLAG_FORCEACK : 0;
+    dst[R_MFLAGS] |= pong[HS_OFF_READS_ASKS] == 1 ? MFLAG_READS_ASKS : 0;
     hs_put64(dst + R_CONFIG_EPOCH, hs_get64(pong + HS_OFF_CONFIG_EPOCH));
     hs_put64(dst + R_OWN_EPOCH, r->own_epoch);
     hs_put64(dst + R_ASK_EPOCH, r->ask_epoch);
@@ -108,6 +110,11 @@ uint32_t hs_wire_record_pack(uint8_t dst[HS_RECORD_MAX], const uint8_t *pong,
     hs_put16(dst + R_SLOTS_LEN, (uint16_t)slots_len);
     memcpy(dst + R_SLOTS + slots_len, pong + HS_HDR_LEN, ext_len);
     return R_SLOTS + slots_len + ext_len;
+}
+
+bool hs_wire_record_reads_asks(const uint8_t *record)
+{
+    return (record[R_MFLAGS] & MFLAG_READS_ASKS) != 0;
 }
 
 uint32_t hs_wire_record_unpack(uint8_t *pong, const struct hs_node_id *id, const uint8_t *record,

@@ -57,7 +57,7 @@ static bool is_mesh(const struct hs_view *v, uint16_t type)
 
 static void put_type(struct text *t, const struct hs_view *v)
 {
-    static const char *const overlay_names[] = {"mesh", "relay", "run", "tree"};
+    static const char *const overlay_names[] = {"mesh", "relay", "run", "tree", "ask"};
     const char *name = hs_wire_type_name(v->type);
 
     field(t, "type");

@@ -53,6 +53,7 @@ bool wire_mesh_valid(const struct hs_view *v);
 
 bool wire_run_valid(const struct hs_view *v);
 bool wire_tree_valid(const struct hs_view *v);
+bool wire_ask_valid(const struct hs_view *v);
 
 bool wire_record_valid(const uint8_t *record, uint32_t len);
 

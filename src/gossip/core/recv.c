@@ -167,6 +167,8 @@ static void recv_overlay(struct hs_core *c, uint16_t ix, const struct hs_event *
         core_recv_run(c, ix, ev);
     else if (v->type == HS_MSG_TREE)
         core_recv_tree(c, ix, ev);
+    else if (v->type == HS_MSG_ASK)
+        core_recv_ask(c, ix);
     else
         COUNT(c, unknown_type);
 }

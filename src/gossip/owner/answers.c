@@ -5,7 +5,7 @@
  * cause a copy per iteration while a large cluster is changing. */
 void owner_answer(struct hs_owner *o, struct hs_request *req)
 {
-    o->answers_show = o->answers_show || req->kind != HS_REQ_PUBLISH;
+    o->answers_show = o->answers_show || (req->kind != HS_REQ_PUBLISH && req->kind != HS_REQ_REPLY);
     req->next = NULL;
     *o->answers_end = req;
     o->answers_end = &req->next;

@@ -132,6 +132,10 @@ static void act(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_acti
     case HS_ACT_DEFINITIONS:
         o->has_definitions_frame = true;
         break;
+    case HS_ACT_ASK:
+    case HS_ACT_ASK_COPY:
+        o->ask_action = a;
+        break;
     case HS_ACT_STORE:
         o->runs.is_store_due = true;
         o->runs.store_off = a->off;

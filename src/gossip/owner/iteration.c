@@ -69,7 +69,7 @@ static void take_frame(struct hs_owner *o, struct owner_port *p, const struct hs
         if (hs_viewer_receive(o->viewer, o->now.mono, ev.link, &in->view))
             owner_publish_soon(o);
     }
-    if (!owner_keep_frame(o, in))
+    if (!owner_keep_frame(o, in, &ev))
         owner_give_back_frame(p, in->frame);
     owner_relay(o); /* last, because only a relay can be repeated if room runs out */
 }
@@ -256,6 +256,7 @@ void owner_turn(struct hs_owner *o)
     owner_rewrites_take(o);
     tick(o);
     owner_pubsub_report(o);
+    owner_asks_advance(o);
     owner_save_if_due(o);
     if (hs_viewer_advance(o->viewer, o->now.mono))
         o->published_stale = true;

@@ -18,6 +18,13 @@ static const char *const counter_names[HS_OWNER_COUNTERS] = {
     [HS_OWNER_PUBLISHES_HELD] = "publishes_held",
     [HS_OWNER_PUBLISHES_LOST] = "publishes_lost",
     [HS_OWNER_DEFINITIONS_REFUSED] = "definitions_refused",
+    [HS_OWNER_ASKS] = "asks",
+    [HS_OWNER_ASKS_INCOMPLETE] = "asks_incomplete",
+    [HS_OWNER_ASKS_TRUNCATED] = "asks_truncated",
+    [HS_OWNER_ASK_REMINDERS] = "ask_reminders",
+    [HS_OWNER_ASK_REPORTS] = "ask_reports",
+    [HS_OWNER_ASKS_EVICTED] = "asks_evicted",
+    [HS_OWNER_ASKS_REFUSED] = "asks_refused",
 };
 
 const char *hs_owner_counter_name(uint32_t i)
@@ -33,7 +40,9 @@ static bool create_core(struct hs_owner *o, const struct hs_owner_conf *conf)
     void *mem = hs_reserve(hs_core_size(&conf->core));
     if (mem == NULL)
         return false;
-    o->core = hs_core_init(mem, &conf->core, &core_conf, conf->boot, o->now);
+    struct hs_core_opts opts = conf->core;
+    opts.has_asks = true;
+    o->core = hs_core_init(mem, &opts, &core_conf, conf->boot, o->now);
     HS_ASSERT((void *)o->core == mem);
     return true;
 }
@@ -104,7 +113,7 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     o->started_ms = o->now.wall.ms;
     owner_caches_init(&o->caches, hs_core_cache_max(&conf->core));
     if (!owner_chunks_init(&o->chunks, hs_core_bytes_max(&conf->core)) || !create_tables(o, conf) ||
-        !create_core(o, conf) || !create_viewer(o)) {
+        !create_core(o, conf) || !create_viewer(o) || !owner_asks_create(o)) {
         hs_owner_destroy(o);
         return NULL;
     }
@@ -130,6 +139,7 @@ void hs_owner_destroy(struct hs_owner *o)
     owner_caches_fini(&o->caches);
     owner_views_fini(o);
     hs_viewer_destroy(o->viewer);
+    hs_asks_destroy(o->asks);
     owner_chunks_fini(&o->chunks);
     hs_free(o->ports);
     hs_free(o->closed);

@@ -1,12 +1,15 @@
 /* owner_int.h - the owner module's internal types and functions.
  *
  * Only the owner's thread uses struct hs_owner, except for `order`, `wake` and the atomic fields.
+ *
+ * Length: one thread's state, which all files of the module share.
  */
 #ifndef HEARSAY_OWNER_INT_H
 #define HEARSAY_OWNER_INT_H
 
 #include "hearsay/owner.h"
 #include "hearsay/viewer.h"
+#include "owner_asks.h"
 
 enum {
     OWNER_BATCH = 256,           /* entries per reactor and iteration, for fairness */
@@ -172,12 +175,14 @@ struct hs_owner {
     char announced_ip[HS_IP_LEN], local_ip[HS_IP_LEN]; /* in the last snapshot */
     struct hs_viewer *viewer;
     bool has_definitions_frame; /* the frame of the last step is for the viewer */
-    struct hs_now now;          /* sampled once per batch */
-    hs_mono ticked_at;          /* time of the core's last tick */
-    int64_t now_ns;             /* now.mono in nanoseconds */
-    int64_t forgot_ms;          /* when unused memory was last released */
-    int64_t stepped_ns;         /* when the last step ended */
-    bool in_frames;             /* consecutive frames reuse stepped_ns, which saves a clock read */
+    struct hs_asks *asks;
+    const struct hs_action *ask_action; /* of the last step, if its frame is for `asks` */
+    struct hs_now now;                  /* sampled once per batch */
+    hs_mono ticked_at;                  /* time of the core's last tick */
+    int64_t now_ns;                     /* now.mono in nanoseconds */
+    int64_t forgot_ms;                  /* when unused memory was last released */
+    int64_t stepped_ns;                 /* when the last step ended */
+    bool in_frames; /* consecutive frames reuse stepped_ns, which saves a clock read */
     struct hs_actions acts;
     struct owner_chunks chunks;
     struct owner_caches caches;
@@ -194,14 +199,15 @@ struct hs_owner {
     struct hs_request *asked;                      /* commands that the core has not answered yet */
     struct hs_request *shutdowns;                  /* answered when the owner stops */
     struct hs_request *publishes, **publishes_end; /* FIFO of delayed PUBLISH requests */
-    bool publishes_starved;                        /* the first delayed PUBLISH waits for a chunk */
-    uint32_t publish_sends;                        /* number of actions of the last PUBLISH step */
-    uint32_t deliveries_n;                         /* local deliveries not yet confirmed */
-    struct hs_request *rewrites, **rewrites_end;   /* FIFO; the store thread runs the first */
-    uint64_t rewrites_n;                           /* completed CONFIG REWRITE requests */
-    bool deliver, deliver_sharded;                 /* this step's frame goes to local subscribers */
-    uint32_t deliver_skipped_n;                    /* leading messages of the frame to skip */
-    uint32_t relays_n;                             /* this step's unsent HS_ACT_RELAY actions */
+    int64_t expires_ms;     /* the earliest timeout among those requests, or 0 */
+    bool publishes_starved; /* the first delayed PUBLISH waits for a chunk */
+    uint32_t publish_sends; /* number of actions of the last PUBLISH step */
+    uint32_t deliveries_n;  /* local deliveries not yet confirmed */
+    struct hs_request *rewrites, **rewrites_end; /* FIFO; the store thread runs the first */
+    uint64_t rewrites_n;                         /* completed CONFIG REWRITE requests */
+    bool deliver, deliver_sharded;               /* this step's frame goes to local subscribers */
+    uint32_t deliver_skipped_n;                  /* leading messages of the frame to skip */
+    uint32_t relays_n;                           /* this step's unsent HS_ACT_RELAY actions */
     void (*shutdown)(void *ctx);
     void *shutdown_ctx;
     void (*missed)(void *ctx, const char *publisher, uint64_t n);
@@ -326,7 +332,7 @@ void owner_pubsub_report(struct hs_owner *o);
 bool owner_can_deliver(struct hs_owner *o, uint32_t len);
 /* Stores a frame that the core has just processed, and delivers it to local subscribers, as the
  * core requested. Returns true if the frame was returned to its reactor. */
-bool owner_keep_frame(struct hs_owner *o, const struct hs_in *in);
+bool owner_keep_frame(struct hs_owner *o, const struct hs_in *in, const struct hs_event *ev);
 /* Announces a new snapshot to reactors with subscribers, whose shard channels may have moved. */
 void owner_tell_changed(struct hs_owner *o);
 

@@ -33,27 +33,30 @@ static bool anybody_listens(const struct hs_owner *o)
     return false;
 }
 
-static void lose(struct hs_owner *o, uint32_t n)
+static void lose(struct hs_owner *o, uint32_t n, struct handover *h)
 {
+    if (h != NULL)
+        h->is_lost = true;
     o->counters[HS_OWNER_PUBLISHES_LOST] += n;
     o->undelivered_n += n;
 }
 
-/* Hands an HS_OUT_DELIVER to all reactors with subscribers. */
-static void deliver(struct hs_owner *o, const struct hs_out *out)
+/* Hands an HS_OUT_DELIVER to all reactors with subscribers. `h` is NULL except for an ask. */
+static void deliver(struct hs_owner *o, struct hs_out *out, struct handover *h)
 {
-    struct hs_receivers *to = out->tag; /* NULL for messages from a peer */
+    struct hs_receivers *to = h != NULL ? &h->receivers : out->tag; /* or NULL, from a peer */
 
+    out->tag = to;
     for (uint32_t r = 0; r < o->ports_n; r++) {
         if (!hs_net_has_subscribers(o->net, r))
             continue;
         if (!owner_port_push(&o->ports[r], out)) {
-            lose(o, out->messages);
+            lose(o, out->messages, h);
             continue;
         }
         out->chunk->refs++;
         if (to != NULL) {
-            to->of->waits++;
+            ++*(h != NULL ? &h->waits : &to->of->waits);
             o->deliveries_n++;
         }
     }
@@ -67,11 +70,20 @@ static void answer_if_done(struct hs_owner *o, struct hs_request *req)
 
 void owner_delivered(struct hs_owner *o, struct hs_receivers *to, uint32_t n)
 {
-    HS_ASSERT(to->of->waits > 0);
     to->n += n;
-    to->of->waits--;
     o->deliveries_n--;
+    if (to->of == NULL) {
+        owner_handover_end(o, (struct handover *)to);
+        return;
+    }
+    HS_ASSERT(to->of->waits > 0);
+    to->of->waits--;
     answer_if_done(o, to->of);
+}
+
+static bool is_ask(const struct hs_request *req)
+{
+    return req->cmd.ask.timeout_ms != 0;
 }
 
 /* The chunk space that a message needs, including alignment padding. */
@@ -90,7 +102,7 @@ static uint32_t part_of(const struct hs_owner *o, const struct hs_request *req, 
     uint32_t window = hs_core_publish_window(o->core), len = hs_wire_body_len(p);
 
     *need = need_of(o, p);
-    while (n < req->cmd.publish_n && n < OWNER_PUBLISH_MAX) {
+    while (n < req->cmd.publish_n && n < OWNER_PUBLISH_MAX && !is_ask(req)) {
         uint32_t more = *need + need_of(o, &p[n]);
         len += hs_wire_body_len(&p[n]);
         if (more > room || len > window ||
@@ -128,6 +140,15 @@ static bool awaits_cluster(const struct hs_owner *o, const struct hs_request *re
     return !req->cmd.sharded && !hs_core_may_publish(o->core, hs_wire_body_len(req->cmd.publish));
 }
 
+/* Call right after the step that has published the request's next message. */
+static struct handover *start_ask(struct hs_owner *o, struct hs_request *req)
+{
+    req->waits++;
+    struct hs_ask_id id = hs_asks_start(o->asks, o->now.mono, &req->cmd, req->receivers);
+
+    return owner_handover_begin(&id);
+}
+
 /* Publishes the request's next batch of messages. Returns false if the batch must wait. */
 static bool publish_part(struct hs_owner *o, struct hs_request *req)
 {
@@ -144,8 +165,12 @@ static bool publish_part(struct hs_owner *o, struct hs_request *req)
     struct hs_event ev = {.type = HS_EV_COMMAND, .cmd = &req->cmd};
     req->cmd.token = 0; /* the reply comes from answer_if_done(), not from the core */
     req->cmd.publish_n = n;
+    if (is_ask(req))
+        req->cmd.ask.timeout_ms = (uint16_t)(req->expires_ms - o->now.mono.ms);
     owner_step_into(o, chunk, &ev);
     o->publish_sends = o->acts.n - o->relays_n;
+    struct handover *h = is_ask(req) ? start_ask(o, req) : NULL;
+
     for (uint32_t i = 0; i < n && anybody_listens(o); i++) {
         const struct hs_publish *p = &req->cmd.publish[i];
         put_body(chunk->bytes + chunk->used, p);
@@ -156,9 +181,10 @@ static bool publish_part(struct hs_owner *o, struct hs_request *req)
                              .tag = &req->receivers[i],
                              .dial = req->cmd.sharded,
                              .messages = 1};
-        deliver(o, &out);
+        deliver(o, &out, h);
         owner_chunks_filled(chunk, out.len);
     }
+    owner_handover_end(o, h);
     owner_chunks_unused(&o->chunks, chunk);
     owner_relay(o);
     req->cmd.publish += n;
@@ -167,20 +193,54 @@ static bool publish_part(struct hs_owner *o, struct hs_request *req)
     return true;
 }
 
+/* Refuses the rest of a request whose next ask cannot start. */
+static bool refuses_ask(struct hs_owner *o, struct hs_request *req)
+{
+    if (!is_ask(req) || (o->now.mono.ms < req->expires_ms && hs_asks_have_room(o->asks)))
+        return false;
+    req->err = o->now.mono.ms < req->expires_ms ? HS_CMD_ERR_ASKS_FULL : HS_CMD_ERR_ASK_HELD;
+    req->cmd.publish_n = 0;
+    o->counters[HS_OWNER_ASKS_REFUSED]++;
+    return true;
+}
+
 /* Returns false if some of the request's messages must wait. */
 static bool publish(struct hs_owner *o, struct hs_request *req)
 {
     if (hs_core_is_leaving(o->core))
         owner_request_refuse(req);
-    while (req->cmd.publish_n > 0)
+    while (req->cmd.publish_n > 0 && !refuses_ask(o, req))
         if (!publish_part(o, req))
             return false;
     answer_if_done(o, req);
     return true;
 }
 
+static void note_expiry(struct hs_owner *o, const struct hs_request *req)
+{
+    if (is_ask(req) && (o->expires_ms == 0 || req->expires_ms < o->expires_ms))
+        o->expires_ms = req->expires_ms;
+}
+
+/* Refuses the delayed asks that have reached their timeout. */
+static void expire(struct hs_owner *o)
+{
+    o->expires_ms = 0;
+    for (o->publishes_end = &o->publishes; *o->publishes_end != NULL;) {
+        struct hs_request *req = *o->publishes_end;
+        if (refuses_ask(o, req)) {
+            *o->publishes_end = req->next;
+            answer_if_done(o, req);
+        } else {
+            note_expiry(o, req);
+            o->publishes_end = &req->next;
+        }
+    }
+}
+
 void owner_publish(struct hs_owner *o, struct hs_request *req)
 {
+    req->expires_ms = o->now.mono.ms + req->cmd.ask.timeout_ms;
     if (o->is_flushing) {
         owner_request_refuse(req);
         owner_answer(o, req);
@@ -189,6 +249,7 @@ void owner_publish(struct hs_owner *o, struct hs_request *req)
     if (o->publishes == NULL && publish(o, req))
         return;
     o->counters[HS_OWNER_PUBLISHES_HELD] += req->cmd.publish_n;
+    note_expiry(o, req);
     req->next = NULL;
     *o->publishes_end = req;
     o->publishes_end = &req->next;
@@ -209,6 +270,8 @@ bool owner_publishes_ready(const struct hs_owner *o)
 
 void owner_publishes_resume(struct hs_owner *o)
 {
+    if (o->expires_ms != 0 && o->now.mono.ms >= o->expires_ms)
+        expire(o);
     while (o->publishes != NULL) {
         struct hs_request *req = o->publishes, *next = req->next;
         if (!publish(o, req))
@@ -267,15 +330,30 @@ bool owner_can_deliver(struct hs_owner *o, uint32_t len)
     return true;
 }
 
-bool owner_keep_frame(struct hs_owner *o, const struct hs_in *in)
+/* Returns the handover if the last step has delivered an ask. */
+static struct handover *receive_ask(struct hs_owner *o, const struct hs_event *ev)
 {
+    const struct hs_action *action = o->ask_action;
+    struct hs_ask_id id;
+
+    o->ask_action = NULL;
+    if (action == NULL || !hs_asks_receive(o->asks, o->now.mono, ev, action, &id))
+        return NULL;
+    return owner_handover_begin(&id);
+}
+
+bool owner_keep_frame(struct hs_owner *o, const struct hs_in *in, const struct hs_event *ev)
+{
+    struct handover *h = receive_ask(o, ev); /* first, because storing can release the frame */
     bool is_wanted = o->deliver && anybody_listens(o), is_stored = o->runs.is_store_due;
     uint32_t n = 0, off = is_wanted ? hs_wire_bodies(&in->view, o->deliver_skipped_n, &n) : 0;
     bool is_returned = is_stored && owner_runs_store(o, in);
 
     o->deliver = false;
-    if (!is_wanted)
+    if (!is_wanted) {
+        owner_handover_end(o, h);
         return is_returned;
+    }
     struct hs_out out = {.kind = HS_OUT_DELIVER,
                          .len = in->view.len - off,
                          .dial = o->deliver_sharded,
@@ -283,11 +361,12 @@ bool owner_keep_frame(struct hs_owner *o, const struct hs_in *in)
 
     if (is_stored ? owner_runs_borrow(o, o->runs.store_off + off, &out)
                   : owner_chunks_copy(&o->chunks, in->view.frame + off, &out)) {
-        deliver(o, &out);
+        deliver(o, &out, h);
         owner_chunks_unused(&o->chunks, out.chunk);
     } else {
-        lose(o, n);
+        lose(o, n, h);
     }
+    owner_handover_end(o, h);
     return is_returned;
 }
 

@@ -3,7 +3,7 @@
  * The first nodes publish and never fail. After each fault, and before it is healed, every node
  * that the publishers can reach must have every message.
  */
-#include "random.h"
+#include "random_asks.h"
 
 enum {
     PUBLISHERS = 3,
@@ -14,6 +14,9 @@ enum {
     REPAIRED_MS = 4000,
     REPAIRED_TIMEOUTS = 2,
 };
+
+/* The upper half of this range of seeds is about asks in a fleet. */
+static const uint64_t ASKS_FROM = 15000000000000000;
 
 /* Does the fault to the nodes from `first` on. Returns how many of the nodes stay reachable. */
 static uint32_t fault(struct writer *w, uint32_t first)
@@ -49,7 +52,7 @@ static uint32_t fault(struct writer *w, uint32_t first)
     }
 }
 
-void random_broadcast_scenario(struct writer *w, uint64_t seed)
+static void put_scenario(struct writer *w, uint64_t seed)
 {
     static const uint32_t timeouts_ms[] = {1000, 2000, 5000};
     uint32_t timeout_ms = timeouts_ms[writer_below(w, 3)];
@@ -64,6 +67,7 @@ void random_broadcast_scenario(struct writer *w, uint64_t seed)
     writer_put(w, "at %ums every %ums publish 2 from 0-%u\n", w->at_ms, period_ms, PUBLISHERS - 1);
     for (uint32_t k = 0; k < faults_n; k++) {
         w->at_ms += writer_below(w, 2000);
+        writer_put(w, "at %ums survey from 0-1 for 2s\n", w->at_ms);
         uint32_t reachable_n = fault(w, w->nodes - 1 - writer_below(w, w->nodes / 2));
         w->at_ms += within_ms;
         writer_put(w, "at %ums expect complete to 0-%u\n", w->at_ms, reachable_n - 1);
@@ -71,4 +75,9 @@ void random_broadcast_scenario(struct writer *w, uint64_t seed)
         w->at_ms += writer_below(w, 2) * within_ms + within_ms / 2;
     }
     writer_put(w, "at %ums expect complete to all\n", w->at_ms + within_ms);
+}
+
+void random_broadcast_scenario(struct writer *w, uint64_t seed)
+{
+    (seed >= ASKS_FROM ? random_asks_scenario : put_scenario)(w, seed);
 }

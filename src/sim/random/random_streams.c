@@ -36,6 +36,7 @@ static void put_traffic(struct writer *w)
         w->at_ms += writer_below(w, 2) == 0 ? writer_below(w, 20) : writer_below(w, 1500);
         writer_put(w, "at %ums %s %u from 0-1\n", w->at_ms, verb, 1 + writer_below(w, 30));
     }
+    writer_put(w, "survey from 1 for 10s\n");
 }
 
 /* Returns for how long the fault lasts at least. */

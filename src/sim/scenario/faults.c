@@ -165,7 +165,8 @@ static bool is_fault(const char *verb)
 {
     return !is(verb, "publish") && !is(verb, "flood") && !is(verb, "burst") &&
            !is(verb, "command") && !is(verb, "try") && !is(verb, "reshard") &&
-           !is(verb, "starve") && !is(verb, "write") && !is(verb, "empty");
+           !is(verb, "starve") && !is(verb, "write") && !is(verb, "empty") &&
+           !asking_is_statement(verb);
 }
 
 bool faults_apply(struct hs_sim *s, struct words *w)
@@ -184,6 +185,8 @@ bool faults_apply(struct hs_sim *s, struct words *w)
         is(w->w[2], "failover");
     if (is(verb, "publish") || is(verb, "flood") || is(verb, "burst")) {
         known = publishers_apply(s, w, set);
+    } else if (asking_is_statement(verb)) {
+        known = asking_apply(s, w, set);
     } else if (is(verb, "starve")) {
         known = cpu_starve(s, w, set);
     } else if (is(verb, "reshard") || is(w->w[1], "slots")) {
@@ -194,6 +197,7 @@ bool faults_apply(struct hs_sim *s, struct words *w)
                is(verb, "break") || is(verb, "stop")) {
         known = on_nodes(s, w, set);
     } else if (fleet_is_statement(verb)) {
+        s->has_clones |= is(verb, "clone");
         known = fleet_apply(s, w, set);
     } else if (instances_is_statement(verb)) {
         answers_start(s);

@@ -23,6 +23,8 @@ void world_start(struct hs_sim *s, uint32_t i, const struct hs_topo *boot)
     software_configure(n->software, &o, &conf);
     if (s->opts.zones_n > 0)
         snprintf(conf.zone, sizeof(conf.zone), "zone%u", zone_of_host(s, i));
+    o.has_asks = n->has_asks = n->software != SOFTWARE_REDIS && !n->asker.is_older;
+    n->asker.started_at = s->now;
     o.seed = hs_prng_next(&s->prng);
     n->mem = hs_reserve(hs_core_size(&o));
     HS_ASSERT(n->mem != NULL);
@@ -90,6 +92,7 @@ void world_stop(struct hs_sim *s, uint32_t i, bool power)
         n->unplugged = power;
         net_drop_all(s, i, power);
         snapshots_fini(&n->snapshots);
+        askers_stopped(&n->asker);
         hs_free(n->mem);
         hs_free(n->cache);
         hs_free(n->table);

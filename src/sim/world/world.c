@@ -17,7 +17,7 @@ enum { TICKS_MAX = 100000 }; /* of a node at one moment */
 void world_schedule_tick(struct hs_sim *s, uint32_t i)
 {
     struct node *n = &s->nodes[i];
-    int64_t at = clocks_when(s, i, hs_core_next_tick(n->core));
+    int64_t at = hs_min(clocks_when(s, i, hs_core_next_tick(n->core)), askers_due_at(s, i));
     uint32_t ev;
 
     if (n->news_n > 0 && clocks_when(s, i, hs_core_news_at(n->core)) < at)
@@ -47,6 +47,7 @@ void world_tick(struct hs_sim *s, uint32_t i)
 
     check_progress(s, i);
     n->tick_at = NEVER;
+    askers_turn(s, i);
     if (hs_core_next_tick(n->core).ms <= clocks_now(s, i).mono.ms)
         world_step(s, i, &(struct hs_event){.type = HS_EV_TICK});
     else
@@ -187,6 +188,10 @@ static void act_all(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
             break;
         case HS_ACT_DEFINITIONS: /* world_step() does this last, because it runs further steps */
             break;
+        case HS_ACT_ASK:
+        case HS_ACT_ASK_COPY:
+            askers_receive(s, i, ev, a);
+            break;
         case HS_ACT_STORE:
             HS_ASSERT(ev->msg != NULL);
             memcpy(hs_core_runs(s->nodes[i].core) + a->off, ev->msg->frame, ev->msg->len);
@@ -249,6 +254,7 @@ void world_step(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
     checks_after(s, i, ev, from);
     patches_check(s, i);
     act_all(s, i, ev);
+    askers_turn(s, i);
     world_schedule_tick(s, i);
     if (has_action(s, HS_ACT_DEFINITIONS))
         snapshots_receive(s, i, ev);

@@ -3,7 +3,7 @@
  * As in stock servers the last rule that is about a command decides. The rules are read
  * for each command of who may not do everything, so a change of them counts from the next
  * command on. Keys are not looked at: there are none, and who has them has rules, too. */
-#include "commands_int.h"
+#include "pubsub/ask.h"
 
 #include <inttypes.h>
 
@@ -127,6 +127,16 @@ static bool is_named(const struct commands_order *o, const struct hs_arg *name)
                             is_same(&o->argv[1], name->p + n + 1, name->n - n - 1));
 }
 
+/* HEARSAY ASK and REPLY follow the rules for PUBLISH. "+hearsay" does not grant them, because it
+ * would let a user publish who was denied PUBLISH. */
+static bool is_ruled(const struct commands_order *o, const struct hs_arg *name, bool grants)
+{
+    if (o->cmd->run != commands_hearsay_ask && o->cmd->run != commands_hearsay_reply)
+        return is_named(o, name);
+    return commands_arg_is(name, "publish") ||
+           (is_named(o, name) && !(grants && commands_arg_is(name, "hearsay")));
+}
+
 static bool may_run(const char *rules, const struct commands_order *o)
 {
     const char *categories[COMMANDS_CATEGORIES_MAX];
@@ -140,7 +150,7 @@ static bool may_run(const char *rules, const struct commands_order *o)
             continue;
         if (word.p[1] == '@'
                 ? is_same(&category, "all", 3) || is_in(categories, categories_n, &category)
-                : is_named(o, &what))
+                : is_ruled(o, &what, word.p[0] == '+'))
             may = word.p[0] == '+';
     }
     return may;
@@ -165,6 +175,8 @@ static bool may_use_channel(const char *rules, const struct hs_arg *channel, boo
 
 static const struct hs_arg *forbidden_channel(const char *rules, const struct commands_order *o)
 {
+    if (o->cmd->run == commands_hearsay_ask)
+        return o->argc < 3 || may_use_channel(rules, &o->argv[2], false) ? NULL : &o->argv[2];
     bool publishes = o->cmd->run == commands_cmd_publish;
     if (!publishes && o->cmd->run != commands_cmd_subscribe)
         return NULL;

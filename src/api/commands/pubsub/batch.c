@@ -6,7 +6,7 @@
  *
  * Bound: BATCH_MAX commands and BATCH_BYTES_MAX, except for a larger first command. Further
  * commands wait in the parser. */
-#include "commands_int.h"
+#include "ask.h"
 
 enum {
     BATCH_MAX = 256,
@@ -20,39 +20,68 @@ static size_t least(size_t a, size_t b)
     return a < b ? a : b;
 }
 
-/* A batch with room for this command and the input behind it; NULL if there is no memory. */
-static struct batch *create(const struct call *c)
+bool commands_may_publish(struct call *c, const struct hs_arg *channel, size_t message_n)
 {
-    size_t first = c->argv[1].n + c->argv[2].n;
-    /* ASKING applies to one command only. */
-    size_t rest = c->asking || first >= BATCH_BYTES_MAX ? 0 : c->s->parser.len - c->s->parser.cmd;
-    size_t max = least(rest == 0 ? 1 : BATCH_MIN + rest / (COMMAND_MIN + first), BATCH_MAX);
-    size_t bytes = rest == 0 ? first : least(first + rest, BATCH_BYTES_MAX);
+    if (c->cmd->first == 0 && commands_is_event_channel(channel->p, channel->n)) {
+        commands_error(c->s,
+                       "ERR channels that begin with __hearsay__: are for events of this node");
+        return false;
+    }
+    if (channel->n > HS_PUBLISH_MAX || message_n > HS_PUBLISH_MAX - channel->n) {
+        commands_error(
+            c->s,
+            "ERR channel and message are longer than %d bytes, the most that the cluster "
+            "bus carries",
+            HS_PUBLISH_MAX);
+        return false;
+    }
+    return true;
+}
+
+struct commands_request *commands_batch_request(struct call *c, enum hs_request_kind kind,
+                                                uint32_t max, size_t bytes)
+{
     size_t size = sizeof(struct batch) +
                   max * (sizeof(struct hs_publish) + sizeof(struct hs_receivers)) + bytes;
     struct batch *b = hs_alloc_raw(size);
-    if (b == NULL)
+    struct commands_request *r = b != NULL ? commands_request_new(c, kind) : NULL;
+    if (r == NULL) {
+        if (b == NULL)
+            commands_error(c->s, "ERR out of memory");
+        hs_free(b);
         return NULL;
-    *b = (struct batch){.size = size, .bytes_max = bytes, .max = (uint32_t)max};
+    }
+    *b = (struct batch){.size = size, .bytes_max = bytes, .max = max};
     b->receivers = (struct hs_receivers *)(b->messages + max);
     b->bytes = (uint8_t *)(b->receivers + max);
-    return b;
+    r->batch = b;
+    r->base.cmd.type = HS_CMD_PUBLISH;
+    r->base.cmd.publish = b->messages;
+    r->base.receivers = b->receivers;
+    return r;
 }
 
-static void put(struct commands_request *r, const struct hs_arg *channel,
-                const struct hs_arg *message)
+uint8_t *commands_batch_add(struct commands_request *r, const struct hs_arg *channel,
+                            size_t message_n)
 {
     struct batch *b = r->batch;
     uint8_t *to = b->bytes + b->bytes_n;
     b->receivers[b->n] = (struct hs_receivers){.of = &r->base};
     b->messages[b->n++] = (struct hs_publish){
         .channel = memcpy(to, channel->p, channel->n),
-        .message = memcpy(to + channel->n, message->p, message->n),
+        .message = to + channel->n,
         .channel_len = (uint32_t)channel->n,
-        .message_len = (uint32_t)message->n,
+        .message_len = (uint32_t)message_n,
     };
-    b->bytes_n += channel->n + message->n;
+    b->bytes_n += channel->n + message_n;
     r->base.cmd.publish_n = b->n;
+    return to + channel->n;
+}
+
+static void put(struct commands_request *r, const struct hs_arg *channel,
+                const struct hs_arg *message)
+{
+    memcpy(commands_batch_add(r, channel, message->n), message->p, message->n);
 }
 
 static void answer(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
@@ -67,22 +96,19 @@ static void answer(struct hs_resp_sink *out, struct session *s, struct commands_
     }
 }
 
+/* The batch has room for this command and the input behind it. */
 void commands_batch_begin(struct call *c, bool sharded)
 {
-    struct batch *b = create(c);
-    struct commands_request *r = b != NULL ? commands_request_new(c, HS_REQ_PUBLISH) : NULL;
-    if (r == NULL) {
-        if (b == NULL)
-            commands_error(c->s, "ERR out of memory");
-        hs_free(b);
+    size_t first = c->argv[1].n + c->argv[2].n;
+    /* ASKING applies to one command only. */
+    size_t rest = c->asking || first >= BATCH_BYTES_MAX ? 0 : c->s->parser.len - c->s->parser.cmd;
+    size_t max = least(rest == 0 ? 1 : BATCH_MIN + rest / (COMMAND_MIN + first), BATCH_MAX);
+    size_t bytes = rest == 0 ? first : least(first + rest, BATCH_BYTES_MAX);
+    struct commands_request *r = commands_batch_request(c, HS_REQ_PUBLISH, (uint32_t)max, bytes);
+    if (r == NULL)
         return;
-    }
-    r->batch = b;
     r->answer = answer;
-    r->base.cmd.type = HS_CMD_PUBLISH;
     r->base.cmd.sharded = sharded;
-    r->base.cmd.publish = b->messages;
-    r->base.receivers = b->receivers;
     put(r, &c->argv[1], &c->argv[2]);
 }
 

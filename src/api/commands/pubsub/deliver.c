@@ -3,7 +3,7 @@
  * A message is encoded once per topic and protocol and shared by the
  * subscribers' output buffers. One who leaves too much of it unread is closed by net,
  * which counts it; the others do not notice. */
-#include "commands_int.h"
+#include "ask.h"
 
 /* One push message in each protocol, made when the first subscriber wants it. */
 struct encoded {
@@ -111,14 +111,25 @@ uint32_t commands_deliver_channel(struct hs_commands *a, const struct channels *
     return n;
 }
 
+/* Returns the subscribers that a message on COUNT_CHANNEL asks for. Other events are forged. */
+static uint32_t deliver_event(struct reactor *r, const struct hs_publish *p)
+{
+    if (p->channel_len != sizeof(COUNT_CHANNEL) - 1 ||
+        memcmp(p->channel, COUNT_CHANNEL, p->channel_len) != 0) {
+        atomic_fetch_add_explicit(&r->events_forged, 1, memory_order_relaxed);
+        return 0;
+    }
+    const struct topic *t =
+        channels_find(&r->channels, TOPIC_CHANNEL, (const char *)p->message, p->message_len);
+    return t != NULL ? t->listeners_n : 0;
+}
+
 uint32_t commands_deliver(void *ctx, uint32_t reactor, const struct hs_publish *p, bool sharded)
 {
     struct hs_commands *a = ctx;
     struct reactor *r = &a->reactors[reactor];
-    if (!sharded && commands_is_event_channel(p->channel, p->channel_len)) {
-        atomic_fetch_add_explicit(&r->events_forged, 1, memory_order_relaxed);
-        return 0;
-    }
+    if (!sharded && commands_is_event_channel(p->channel, p->channel_len))
+        return deliver_event(r, p);
     if (!sharded)
         return commands_deliver_channel(a, &r->channels, p);
     const struct topic *t =

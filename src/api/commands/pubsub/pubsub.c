@@ -3,7 +3,7 @@
  * Subscribing is the reactor's affair: its own set of channels, and a count in
  * the directory. Publishing is the owner's, which knows the other nodes; the
  * reply is how many clients of this node got the message. */
-#include "commands_int.h"
+#include "ask.h"
 
 #include <stdlib.h>
 
@@ -111,20 +111,8 @@ void commands_cmd_publish(struct call *c)
     bool sharded = c->cmd->first != 0;
     if (sharded && !commands_shard_served(c))
         return;
-    if (!sharded && commands_is_event_channel(channel->p, channel->n)) {
-        commands_error(c->s,
-                       "ERR channels that begin with __hearsay__: are for events of this node");
-        return;
-    }
-    if (channel->n > HS_PUBLISH_MAX || message->n > HS_PUBLISH_MAX - channel->n) {
-        commands_error(
-            c->s,
-            "ERR channel and message are longer than %d bytes, the most that the cluster "
-            "bus carries",
-            HS_PUBLISH_MAX);
-        return;
-    }
-    commands_batch_begin(c, sharded);
+    if (commands_may_publish(c, channel, message->n))
+        commands_batch_begin(c, sharded);
 }
 
 /* ---- PUBSUB ---- */
@@ -182,6 +170,11 @@ static uint32_t directory_n(struct hs_commands *a, enum topic_kind kind, const s
 
 void commands_pubsub_numsub(struct call *c)
 {
+    if (c->view->conf.count_scope == HS_COUNT_FLEET && asked_kind(c) == TOPIC_CHANNEL &&
+        c->argc > 2) {
+        commands_ask_counts(c);
+        return;
+    }
     hs_resp_array(c->out, (c->argc - 2) * 2);
     for (size_t i = 2; i < c->argc; i++) {
         hs_resp_bulk(c->out, c->argv[i].p, c->argv[i].n);

@@ -1,7 +1,10 @@
 /* table_hearsay.c - the subcommands of HEARSAY. */
-#include "commands_int.h"
+#include "pubsub/ask.h"
 
 const struct commands_cmd commands_hearsay_subs[] = {
+    CMD("ask", -4, PUBSUB | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
+        "<channel> <message> [TIMEOUT <ms>] [REPLIES]: publishes, and waits for every member",
+        commands_hearsay_ask),
     CMD("drain", 2, ADMIN | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
         ": takes this node's services out of rotation, also across a restart",
         commands_hearsay_drain),
@@ -25,6 +28,8 @@ const struct commands_cmd commands_hearsay_subs[] = {
     CMD("offset", 3, ADMIN | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
         "<n>: sets the replication offset of the store that this node represents",
         commands_hearsay_offset),
+    CMD("reply", 4, PUBSUB | FAST | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
+        "<id> <value>: answers a question of HEARSAY ASK", commands_hearsay_reply),
     CMD("services", -2, READ | LOADING | STALE, "hearsay", "7.2.0",
         "[<name>|* [TAG <tag>]... [STATE <state>] [SUMMARY] [UNLESS <digest>]]: the instances of "
         "services",

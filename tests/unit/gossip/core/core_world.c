@@ -196,6 +196,8 @@ static void act(struct world *w, int i, const struct hs_action *a)
         w->last_number = a->number;
         break;
     case HS_ACT_DEFINITIONS:
+    case HS_ACT_ASK:
+    case HS_ACT_ASK_COPY:
         break;
     case HS_ACT_STORE:
         HS_ASSERT(false); /* no event has caller_stores */

@@ -9,6 +9,7 @@
 #include "hs_test.h"
 
 #include "owner_int.h"
+#include "played_members.h"
 
 #include <pthread.h>
 #include <stdio.h>

@@ -33,7 +33,7 @@ static bool is_echo(const struct hs_core *c, const struct stream *s)
 
 /* Stores, forwards and delivers a batch that contains the next expected message. */
 static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *run,
-                     const struct hs_event *ev)
+                     const struct hs_event *ev, uint32_t peer)
 {
     const struct hs_view *v = ev->msg;
     uint64_t end = run->first + run->messages_n;
@@ -44,6 +44,7 @@ static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *r
     } else if ((run->is_sole_copy || core_mesh_is_enabled(c)) && !is_echo(c, s)) {
         core_act(c, HS_ACT_DELIVER)->number = (int64_t)(s->next - run->first);
         c->received[HS_MSG_PUBLISH] += end - s->next;
+        tree_ask_run(c, v, peer, true);
     }
     s->stable = run->stable > s->stable ? run->stable : s->stable;
     uint8_t *stored = tree_buffer_append(c, s, v->len, end, run->messages_n);
@@ -80,6 +81,7 @@ void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_event *ev
 
     e->next = end > e->next ? end : e->next;
     if (end <= s->next) {
+        tree_ask_run(c, v, peer, false);
         c->counters[COUNT_tree_duplicates] += run.messages_n;
         return;
     }
@@ -95,7 +97,7 @@ void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_event *ev
     }
     if (run.first <= s->next) {
         tree_parent_delivers(c, s, peer, end);
-        take_run(c, s, &run, ev);
+        take_run(c, s, &run, ev, peer);
     } else if (peer == s->parent) {
         e->oldest = run.first;
         tree_parent_drop(c, s);

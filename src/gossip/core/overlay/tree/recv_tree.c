@@ -102,7 +102,7 @@ static void adopt(struct hs_core *c, struct stream *s, uint32_t peer, uint64_t p
     uint64_t seq = tree_buffer_find(t, s, position);
 
     s->children |= peer_bit(peer);
-    s->edges[peer].sent = position;
+    s->edges[peer].sent = s->edges[peer].adopted_at = position;
     s->edges[peer].moved_at = c->now.mono.ms;
     p->cursor = seq < p->cursor ? seq : p->cursor;
     if (c->now.mono.ms - p->moved_at >= DROPPED_MS)
@@ -234,11 +234,17 @@ void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_event *e
     uint32_t acknowledged = hs_get32(v->frame + HS_OFF_TREE_RECEIVED);
     struct hs_announcement a;
 
+    t->refusers &= ~peer_bit(peer);
+    if ((v->frame[HS_OFF_TREE_FLAGS] & HS_TREE_FULL) != 0) {
+        t->refusers |= peer_bit(peer) & t->open;
+        return;
+    }
     t->is_streaming |= is_wanted;
     if (peer == NO_PEER && is_wanted)
         peer = tree_peer_open(c, sender, ev->link);
     if (peer == NO_PEER) {
         core_tree_ignored(c, v);
+        tree_ask_refuse(c, ev->link);
         return;
     }
     struct tree_peer *p = &t->peers[peer];

@@ -4,6 +4,8 @@
  * run is a frame with a batch of those messages. A position is the number of the next message that
  * a node needs. A peer is a member with which this node exchanges streams: a neighbour of the
  * sparse mesh, or a direct member that either side has chosen. Sets of peers are bit masks.
+ *
+ * Length: one state, which all files of the trees share.
  */
 #ifndef HEARSAY_CORE_TREE_H
 #define HEARSAY_CORE_TREE_H
@@ -34,6 +36,7 @@ enum {
 struct edge {
     uint64_t oldest, next;       /* the peer holds the messages in [oldest, next) */
     uint64_t sent;               /* children only: number of the next message to send */
+    uint64_t adopted_at;         /* children only: number of the first message to send */
     uint64_t lows[HS_TREE_LOWS]; /* children only: lowest positions in the child's subtree */
     uint64_t key_sum;            /* children only: sum of ID hashes of nodes that reached lows[0] */
     int64_t moved_at;            /* monotonic ms when the peer last advanced or fell behind */
@@ -126,9 +129,10 @@ struct tree_peer {
 
 /* A stream that this node publishes: either client messages or send window requests. */
 struct source_stream {
-    uint64_t incarnation_min; /* exceeds every incarnation of earlier processes with this ID */
-    uint32_t place;           /* the stream's index plus 1; 0 before the first message */
-    bool is_shared;           /* a message of this stream may have reached another node */
+    uint64_t incarnation_min;   /* exceeds every incarnation of earlier processes with this ID */
+    uint64_t first_incarnation; /* of the present stream, before any renaming */
+    uint32_t place;             /* the stream's index plus 1; 0 before the first message */
+    bool is_shared;             /* a message of this stream may have reached another node */
 };
 
 /* The slowest receiver of this node's messages, while it lags behind the rest (tree_pace.c). */
@@ -168,6 +172,7 @@ struct tree {
     uint32_t unintroduced;  /* peers that may not know the idle streams */
     uint32_t chosen;        /* full-mesh members that this node selected as peers */
     uint32_t choosers;      /* full-mesh members that selected this node as a peer */
+    uint32_t refusers;      /* peers whose last tree frame had HS_TREE_FULL */
     uint32_t open;          /* bit mask of the entries in use in `peers` */
     uint32_t urgent;        /* peers that get a tree frame at the end of this step */
     uint32_t owed;          /* peers for which a stream announcement is pending */
@@ -390,6 +395,10 @@ void tree_stable_update(struct hs_core *c, struct stream *s);
 /* tree_publish.c */
 bool tree_own_heard(struct hs_core *c, const struct hs_announcement *a);
 void tree_publish_ticket(struct hs_core *c, uint64_t ticket);
+
+/* tree_asks.c */
+void tree_ask_run(struct hs_core *c, const struct hs_view *v, uint32_t peer, bool is_new);
+void tree_ask_refuse(struct hs_core *c, struct hs_link l);
 
 /* tree_commands.c */
 void tree_flush_ask(struct hs_core *c);

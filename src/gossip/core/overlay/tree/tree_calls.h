@@ -45,6 +45,9 @@ bool core_tree_is_duplicate(struct hs_core *c, uint16_t sender, const struct hs_
 void core_tree_ignored(struct hs_core *c, const struct hs_view *v);
 void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_event *ev);
 
+/* tree_asks.c */
+void core_recv_ask(struct hs_core *c, uint16_t sender);
+
 /* tree_send.c */
 void core_tree_step_end(struct hs_core *c);
 void core_tree_tick(struct hs_core *c);

@@ -66,6 +66,7 @@ uint32_t tree_peer_open(struct hs_core *c, uint16_t node, struct hs_link link)
                                         .owes_reset = owes_reset};
     t->open |= bit;
     t->reads_paths &= ~bit;
+    t->refusers &= ~bit;
     t->timed &= ~bit;
     t->modern = c->links[link.ix].reads_streams ? t->modern | bit : t->modern & ~bit;
     t->urgent |= owes_reset ? bit : 0;

@@ -34,6 +34,7 @@ static struct stream *open_source(struct hs_core *c, bool has_tickets)
     s->has_tickets = has_tickets;
     s->path = HS_PATH_PUBLISHER;
     source->place = (uint32_t)(s - t->streams) + 1;
+    source->first_incarnation = s->incarnation;
     source->is_shared = false;
     if (!has_tickets)
         t->confirmed = t->window.last_mark = 0;
@@ -70,6 +71,11 @@ void core_tree_publish(struct hs_core *c, const struct hs_cmd *cmd)
     tree_stable_update(c, s);
     for (uint32_t done = 0; done < cmd->publish_n;)
         done += publish_run(c, s, cmd->publish + done, cmd->publish_n - done);
+    if (cmd->ask.timeout_ms != 0) {
+        HS_ASSERT(cmd->publish_n == 1);
+        hs_wire_mark_ask(c->mesh.tree->bytes + run_at(c->mesh.tree, s->runs_end - 1)->off,
+                         cmd->ask);
+    }
 }
 
 void tree_publish_ticket(struct hs_core *c, uint64_t ticket)

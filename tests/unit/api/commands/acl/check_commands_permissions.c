@@ -90,8 +90,30 @@ START_TEST(every_command_reads_or_changes)
                           top->name, s->name);
     }
     for (const struct commands_cmd *s = commands_find(&name)->subs; s->name != NULL; s++)
-        ck_assert_msg(s->run == commands_help || (s->flags & (READ | ADMIN)) != 0,
+        ck_assert_msg(s->run == commands_help || (s->flags & (READ | ADMIN)) != 0 ||
+                          strcmp(s->name, "ask") == 0 || strcmp(s->name, "reply") == 0,
                       "HEARSAY %s is neither in @read nor in @admin", s->name);
+}
+END_TEST
+
+START_TEST(asking_and_replying_follow_the_rules_for_publish)
+{
+    static const struct {
+        const char *rules;
+        bool may;
+    } users[] = {{"+publish", true},
+                 {"+@pubsub", true},
+                 {"+@all -publish", false},
+                 {"+hearsay", false},
+                 {"+@all -hearsay", false},
+                 {"+@read +@admin", false},
+                 {"+hearsay|ask +hearsay|reply", true}};
+    const struct hs_arg paths[] = {{"hearsay|ask", 11}, {"hearsay|reply", 13}};
+    for (size_t i = 0; i < 2 * sizeof(users) / sizeof(users[0]); i++) {
+        const struct commands_cmd *top, *cmd = commands_find_path(&paths[i % 2], &top);
+        set_user("u", users[i / 2].rules);
+        ck_assert_msg(may("u", top, cmd, "") == users[i / 2].may, "%s", users[i / 2].rules);
+    }
 }
 END_TEST
 
@@ -355,6 +377,7 @@ int main(void)
     const TTest *const tests[] = {
         who_only_looks_may_run_these_commands_and_no_others,
         every_command_reads_or_changes,
+        asking_and_replying_follow_the_rules_for_publish,
         a_guard_is_looked_at_by_readers_and_ordered_by_admins,
         messages_that_are_published_together_are_judged_each,
         a_user_logs_in_with_its_passwords_while_it_is_on,

@@ -1,0 +1,41 @@
+/* core_asks.h - what asks (asks.h) need to know of a core's members and broadcast trees.
+ * The rules of core.h for threads, errors and memory apply. No function changes the core.
+ */
+#ifndef HEARSAY_CORE_ASKS_H
+#define HEARSAY_CORE_ASKS_H
+
+#include "hearsay/core.h"
+
+enum hs_presence { HS_PRESENCE_UP, HS_PRESENCE_FAILED, HS_PRESENCE_LEFT };
+
+struct hs_ask_member {
+    struct hs_node_id id;
+    uint32_t process;          /* 0 if unknown */
+    enum hs_presence presence; /* a suspected member is up */
+    bool lacks_asks;           /* the member is known to be an older version, Redis or Valkey */
+};
+
+uint32_t hs_core_members_n(const struct hs_core *c);
+/* The member with this rank in ID order. *name may be "", and is valid until the next step. */
+struct hs_ask_member hs_core_member_at(const struct hs_core *c, uint32_t rank, const char **name);
+/* A node that is no member has left. */
+struct hs_ask_member hs_core_member_with(const struct hs_core *c, const struct hs_node_id *id);
+/* The key and the process of this node. */
+struct hs_ask_item hs_core_own_item(const struct hs_core *c);
+
+/* The last message that this node has published; all zeros if no tree has carried the message. */
+struct hs_ask_id hs_core_last_message(const struct hs_core *c);
+/* The present incarnation of a message of this node. A stream can be renamed before it is sent. */
+uint64_t hs_core_own_incarnation(const struct hs_core *c, const struct hs_ask_id *id);
+/* Whether this node has delivered the message, or never will. */
+bool hs_core_has_passed(const struct hs_core *c, const struct hs_ask_id *id);
+
+/* These return the tree's peers that read asks, as a bit for each index. */
+uint32_t hs_core_ask_peers(const struct hs_core *c);
+/* Only the peers that get the message from this node, or may yet choose to. */
+uint32_t hs_core_ask_children(const struct hs_core *c, const struct hs_ask_id *id);
+struct hs_link hs_core_peer_link(const struct hs_core *c, uint32_t peer);
+/* False if the link has closed. */
+bool hs_core_link_reads_asks(const struct hs_core *c, struct hs_link l);
+
+#endif

@@ -1,0 +1,26 @@
+/* ask.h - the commands that wait for all members (ask.c), and what they share with PUBLISH. */
+#ifndef COMMANDS_ASK_H
+#define COMMANDS_ASK_H
+
+#include "commands_int.h"
+
+/* An ask on this channel reaches no subscriber. Each member instead counts its subscribers of the
+ * channel that the message names. Older versions drop the message, like any forged event. */
+#define COUNT_CHANNEL EVENTS_PREFIX "count"
+
+void commands_hearsay_ask(struct call *c);
+void commands_hearsay_reply(struct call *c);
+/* PUBSUB NUMSUB for all members. */
+void commands_ask_counts(struct call *c);
+
+/* batch.c */
+/* Whether a client may publish this. Replies if not. */
+bool commands_may_publish(struct call *c, const struct hs_arg *channel, size_t message_n);
+/* A request with room for `max` messages of `bytes` in total; NULL after an error reply. */
+struct commands_request *commands_batch_request(struct call *c, enum hs_request_kind kind,
+                                                uint32_t max, size_t bytes);
+/* Adds a message, and returns the place for its `message_n` bytes. */
+uint8_t *commands_batch_add(struct commands_request *r, const struct hs_arg *channel,
+                            size_t message_n);
+
+#endif

@@ -1,0 +1,112 @@
+/* asks.c - starts, advances and finishes asks. */
+#include "asks_int.h"
+
+struct hs_asks *hs_asks_create(const struct hs_asks_conf *conf)
+{
+    struct hs_asks *a = hs_reserve(sizeof(*a));
+
+    if (a == NULL)
+        return NULL;
+    a->conf = *conf;
+    a->due_ms = a->sweep_at = INT64_MAX;
+    TAILQ_INIT(&a->active);
+    TAILQ_INIT(&a->relayed);
+    return a;
+}
+
+void hs_asks_destroy(struct hs_asks *a)
+{
+    if (a == NULL)
+        return;
+    while (!TAILQ_EMPTY(&a->active))
+        table_remove(a, TAILQ_FIRST(&a->active));
+    while (!TAILQ_EMPTY(&a->relayed))
+        table_remove(a, TAILQ_FIRST(&a->relayed));
+    audience_drop(a, a->audience);
+    HS_ASSERT(a->bytes == 0);
+    hs_free(a);
+}
+
+const struct hs_asks_counts *hs_asks_counts(const struct hs_asks *a)
+{
+    return &a->counts;
+}
+
+bool hs_asks_have_room(struct hs_asks *a)
+{
+    return a->open_n < HS_ASKS_OPEN_MAX && table_make_room(a);
+}
+
+struct hs_ask_id hs_asks_start(struct hs_asks *a, hs_mono now, const struct hs_cmd *cmd, void *tag)
+{
+    struct hs_ask_id id = hs_core_last_message(a->conf.core);
+
+    HS_ASSERT(cmd->ask.timeout_ms != 0);
+    HS_ASSERT(a->open_n < HS_ASKS_OPEN_MAX);
+    a->now_ms = now.ms;
+    a->counts.started++;
+    if (id.incarnation == 0)
+        id.number = a->local_n++;
+    struct tally *t = tally_create(a, cmd->ask.timeout_ms, tag);
+
+    if (t == NULL || table_add(a, &id, cmd->ask, cmd->publish, t) == NULL) {
+        tally_destroy(a, t);
+        a->conf.finish(a->conf.ctx, tag, NULL);
+    }
+    return id;
+}
+
+static void finish(struct hs_asks *a, struct ask *ask)
+{
+    struct hs_ask_result *r = result_create(ask->tally);
+    void *tag = ask->tally->tag;
+
+    a->counts.incomplete += r == NULL || r->confirmed_n < r->members_n;
+    a->counts.truncated += r != NULL && r->is_truncated;
+    table_remove(a, ask);
+    a->conf.finish(a->conf.ctx, tag, r);
+}
+
+/* Returns when the ask next has work. */
+static int64_t advance(struct hs_asks *a, struct ask *ask)
+{
+    if (ask->tally != NULL) {
+        int64_t due_ms = tally_advance(a, ask);
+        if (ask->tally->awaited_n > 0 && a->now_ms < ask->ends_at)
+            return due_ms;
+        finish(a, ask);
+        return INT64_MAX;
+    }
+    if (a->now_ms >= ask->ends_at) {
+        table_remove(a, ask);
+        return INT64_MAX;
+    }
+    int64_t due_ms = relay_advance(a, ask, own_is_awaited(ask));
+
+    table_activate(a, ask, !ask->relay.has_finished || own_is_awaited(ask));
+    return due_ms;
+}
+
+void hs_asks_advance(struct hs_asks *a, hs_mono now)
+{
+    a->now_ms = now.ms;
+    a->due_ms = table_sweep(a);
+    for (struct ask *ask = TAILQ_FIRST(&a->active), *next; ask != NULL; ask = next) {
+        next = TAILQ_NEXT(ask, in_active);
+        a->due_ms = hs_min(a->due_ms, advance(a, ask));
+    }
+}
+
+int64_t hs_asks_due_ms(const struct hs_asks *a)
+{
+    return a->due_ms;
+}
+
+void hs_asks_stop(struct hs_asks *a)
+{
+    for (struct ask *ask = TAILQ_FIRST(&a->active), *next; ask != NULL; ask = next) {
+        next = TAILQ_NEXT(ask, in_active);
+        if (ask->tally != NULL)
+            finish(a, ask);
+    }
+}

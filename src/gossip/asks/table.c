@@ -1,0 +1,108 @@
+/* table.c - the asks that a member remembers.
+ *
+ * A member keeps another member's ask until its timeout, because a reminder may come. A full table
+ * drops the oldest such ask, which has nearly always been finished.
+ */
+#include "asks_int.h"
+
+enum {
+    SWEEP_MS = 100,
+    ROOMY_BYTES = HS_ASKS_BYTES_MAX / 4 * 3, /* the rest is for the replies of the kept asks */
+};
+
+/* The hash omits the incarnation, which can change. */
+static uint32_t bucket_of(const struct hs_ask_id *id)
+{
+    return (uint32_t)(hs_wire_mix(id->key, id->number) % BUCKETS);
+}
+
+/* NULL if the ask is unknown or has ended. */
+struct ask *table_find(struct hs_asks *a, const struct hs_ask_id *id)
+{
+    for (struct ask *ask = LIST_FIRST(&a->buckets[bucket_of(id)]); ask != NULL;
+         ask = LIST_NEXT(ask, in_bucket))
+        if (ask->id.key == id->key && ask->id.number == id->number &&
+            (ask->id.incarnation == id->incarnation || ask->first_incarnation == id->incarnation))
+            return ask->tally != NULL || a->now_ms < ask->ends_at ? ask : NULL;
+    return NULL;
+}
+
+void table_activate(struct hs_asks *a, struct ask *ask, bool is_active)
+{
+    if (is_active && !ask->is_active)
+        TAILQ_INSERT_TAIL(&a->active, ask, in_active);
+    if (!is_active && ask->is_active)
+        TAILQ_REMOVE(&a->active, ask, in_active);
+    ask->is_active = is_active;
+}
+
+/* The ask takes over `tally`, which is NULL for another member's ask. NULL if there is no memory.
+ */
+struct ask *table_add(struct hs_asks *a, const struct hs_ask_id *id, struct hs_ask_mark mark,
+                      const struct hs_publish *message, struct tally *tally)
+{
+    struct ask *ask = hs_alloc(sizeof(*ask));
+
+    if (ask == NULL)
+        return NULL;
+    ask->id = *id;
+    ask->first_incarnation = id->incarnation;
+    ask->mark = mark;
+    ask->ends_at = a->now_ms + mark.timeout_ms;
+    ask->tally = tally;
+    memcpy(ask->token, message->message, (size_t)hs_min(message->message_len, HS_ASK_TOKEN_LEN));
+    LIST_INSERT_HEAD(&a->buckets[bucket_of(id)], ask, in_bucket);
+    if (tally == NULL) {
+        TAILQ_INSERT_TAIL(&a->relayed, ask, in_relayed);
+        a->sweep_at = hs_min(a->sweep_at, ask->ends_at);
+    }
+    table_activate(a, ask, true);
+    a->n++;
+    a->open_n += tally != NULL;
+    return ask;
+}
+
+void table_remove(struct hs_asks *a, struct ask *ask)
+{
+    LIST_REMOVE(ask, in_bucket);
+    if (ask->tally == NULL)
+        TAILQ_REMOVE(&a->relayed, ask, in_relayed);
+    table_activate(a, ask, false);
+    a->n--;
+    a->open_n -= ask->tally != NULL;
+    tally_destroy(a, ask->tally);
+    relay_clear(a, &ask->relay);
+    values_free(a, &ask->own.replies);
+    hs_free(ask);
+}
+
+/* Drops asks of other members until a further ask fits. False if this member's asks leave no room.
+ */
+bool table_make_room(struct hs_asks *a)
+{
+    while (a->n >= HS_ASKS_KEPT_MAX || a->bytes > ROOMY_BYTES) {
+        struct ask *oldest = TAILQ_FIRST(&a->relayed);
+        if (oldest == NULL)
+            return false;
+        a->forgotten_until = hs_max(a->forgotten_until, oldest->ends_at);
+        a->counts.evicted += oldest->is_active;
+        table_remove(a, oldest);
+    }
+    return true;
+}
+
+/* Frees the ended asks of other members, and returns when the next call is due. */
+int64_t table_sweep(struct hs_asks *a)
+{
+    if (a->now_ms < a->sweep_at)
+        return a->sweep_at;
+    a->sweep_at = INT64_MAX;
+    for (struct ask *ask = TAILQ_FIRST(&a->relayed), *next; ask != NULL; ask = next) {
+        next = TAILQ_NEXT(ask, in_relayed);
+        if (a->now_ms >= ask->ends_at)
+            table_remove(a, ask);
+        else
+            a->sweep_at = hs_min(a->sweep_at, hs_max(ask->ends_at, a->now_ms + SWEEP_MS));
+    }
+    return a->sweep_at;
+}

@@ -1,0 +1,157 @@
+/* tree_asks.c - passes the frames of asks to the caller, and describes the members and the trees.
+ *
+ * The core keeps no state for an ask. The module src/gossip/asks does.
+ */
+#include "tree.h"
+
+#include <hearsay/core_asks.h>
+
+/* A new stream has its tree after this time. From then on, a peer that has announced no parent may
+ * simply have had no reason to announce. */
+enum { BUILDING_MS = 1000 };
+
+void tree_ask_run(struct hs_core *c, const struct hs_view *v, uint32_t peer, bool is_new)
+{
+    struct hs_run run;
+
+    if (hs_wire_ask_mark(v->frame).timeout_ms == 0 || !c->opts.has_asks)
+        return;
+    hs_wire_run(v, &run);
+    if (run.messages_n == 1)
+        core_act(c, is_new ? HS_ACT_ASK : HS_ACT_ASK_COPY)->number = peer;
+}
+
+/* Answers a tree frame for whose sender this node has no room. The sender would otherwise wait for
+ * this node to choose a parent. */
+void tree_ask_refuse(struct hs_core *c, struct hs_link l)
+{
+    if (!c->links[l.ix].reads_asks || __builtin_popcount(c->mesh.tree->open) < PEERS_MAX)
+        return;
+    struct hs_action *a = core_act(c, HS_ACT_SEND);
+
+    hs_wire_finish_tree(c->out->bytes + c->out->bytes_n, 0, HS_TREE_FULL, HS_TREE_HDR_LEN);
+    a->link = l;
+    a->off = core_msg_end(c, HS_TREE_HDR_LEN);
+    a->len = HS_TREE_HDR_LEN;
+    a->control = true;
+}
+
+void core_recv_ask(struct hs_core *c, uint16_t sender)
+{
+    if (c->opts.has_asks)
+        core_act(c, HS_ACT_ASK)->number = tree_peer_of(c->mesh.tree, sender);
+}
+
+static struct hs_ask_member describe(const struct hs_core *c, uint16_t ix)
+{
+    struct hs_ask_member m = {.id = c->hot[ix].id, .process = c->own.process};
+
+    if (ix == SELF)
+        return m;
+    const struct entry *e = c->mesh.is_sparse ? &c->mesh.entries[ix] : NULL;
+    bool has_record = e != NULL && e->record_len != 0;
+
+    m.process = has_record ? e->process : 0;
+    m.lacks_asks = has_record ? !hs_wire_record_reads_asks(core_entry_record(c, ix))
+                              : cold_of(c, ix)->lacks_asks;
+    if (has_flag(c, ix, HS_NODE_FAIL))
+        m.presence = past_of(c, ix)->has_left ? HS_PRESENCE_LEFT : HS_PRESENCE_FAILED;
+    return m;
+}
+
+uint32_t hs_core_members_n(const struct hs_core *c)
+{
+    return c->members.n;
+}
+
+struct hs_ask_member hs_core_member_at(const struct hs_core *c, uint32_t rank, const char **name)
+{
+    uint16_t ix = c->members.nodes[rank];
+    struct member_texts texts = core_texts_of(c, ix);
+
+    *name = texts.nodename[0] != '\0' ? texts.nodename : texts.hostname;
+    return describe(c, ix);
+}
+
+struct hs_ask_member hs_core_member_with(const struct hs_core *c, const struct hs_node_id *id)
+{
+    uint16_t ix = core_index_find(c, id->hex);
+
+    return ix != NIL16 ? describe(c, ix)
+                       : (struct hs_ask_member){.id = *id, .presence = HS_PRESENCE_LEFT};
+}
+
+struct hs_ask_item hs_core_own_item(const struct hs_core *c)
+{
+    return (struct hs_ask_item){.key = tree_key_of(c, SELF), .process = c->own.process};
+}
+
+struct hs_ask_id hs_core_last_message(const struct hs_core *c)
+{
+    const struct stream *s = c->mesh.tree == NULL ? NULL : own_stream(c->mesh.tree);
+
+    return s == NULL ? (struct hs_ask_id){0}
+                     : (struct hs_ask_id){s->key, s->incarnation, s->next - 1};
+}
+
+uint64_t hs_core_own_incarnation(const struct hs_core *c, const struct hs_ask_id *id)
+{
+    const struct stream *s = c->mesh.tree == NULL ? NULL : own_stream(c->mesh.tree);
+
+    return s != NULL && s->key == id->key &&
+                   id->incarnation >= c->mesh.tree->sources[false].first_incarnation
+               ? s->incarnation
+               : id->incarnation;
+}
+
+static const struct stream *stream_of(const struct hs_core *c, const struct hs_ask_id *id)
+{
+    return c->mesh.tree == NULL ? NULL
+                                : tree_stream_find_exact(c->mesh.tree, id->key, id->incarnation);
+}
+
+bool hs_core_has_passed(const struct hs_core *c, const struct hs_ask_id *id)
+{
+    const struct stream *s = stream_of(c, id);
+
+    return s != NULL && (s->has_ended || s->next > id->number);
+}
+
+uint32_t hs_core_ask_peers(const struct hs_core *c)
+{
+    const struct tree *t = c->mesh.tree;
+    uint32_t peers = 0;
+
+    for (uint32_t left = t == NULL ? 0 : t->open; left != 0;) {
+        uint32_t peer = peers_pop(&left);
+        peers |= c->links[t->peers[peer].link.ix].reads_asks ? peer_bit(peer) : 0;
+    }
+    return peers;
+}
+
+uint32_t hs_core_ask_children(const struct hs_core *c, const struct hs_ask_id *id)
+{
+    const struct stream *s = stream_of(c, id);
+
+    if (s == NULL)
+        return 0;
+    uint32_t peers =
+        c->now.mono.ms - s->born_at < BUILDING_MS ? ~(s->attached | c->mesh.tree->refusers) : 0;
+
+    for (uint32_t left = s->children; left != 0;) {
+        uint32_t peer = peers_pop(&left);
+        peers |= s->edges[peer].adopted_at <= id->number ? peer_bit(peer) : 0;
+    }
+    return peers & hs_core_ask_peers(c);
+}
+
+struct hs_link hs_core_peer_link(const struct hs_core *c, uint32_t peer)
+{
+    HS_ASSERT((c->mesh.tree->open & peer_bit(peer)) != 0);
+    return c->mesh.tree->peers[peer].link;
+}
+
+bool hs_core_link_reads_asks(const struct hs_core *c, struct hs_link l)
+{
+    return c->links[l.ix].up && c->links[l.ix].gen == l.gen && c->links[l.ix].reads_asks;
+}

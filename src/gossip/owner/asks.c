@@ -1,0 +1,72 @@
+/* asks.c - connects the asks module with the links, the subscribers and the waiting clients. */
+#include "owner_int.h"
+
+/* The frame counts as pub/sub, so it is dropped if the link is behind. */
+static void send_frame(void *ctx, struct hs_link link, const uint8_t *frame, uint32_t len)
+{
+    struct hs_owner *o = ctx;
+    struct hs_out out = {.kind = HS_OUT_SEND, .conn = {.ix = link.ix, .gen = link.gen}, .len = len};
+
+    if (!owner_chunks_copy(&o->chunks, frame, &out))
+        return;
+    if (owner_port_push(&o->ports[hs_net_reactor_of(o->net, out.conn)], &out))
+        out.chunk->refs++;
+    else
+        owner_chunks_unused(&o->chunks, out.chunk);
+}
+
+static void finish(void *ctx, void *tag, struct hs_ask_result *result)
+{
+    struct hs_receivers *to = tag;
+
+    to->result = result;
+    to->of->waits--;
+    if (to->of->cmd.publish_n == 0 && to->of->waits == 0)
+        owner_answer(ctx, to->of);
+}
+
+bool owner_asks_create(struct hs_owner *o)
+{
+    o->asks = hs_asks_create(&(struct hs_asks_conf){o->core, send_frame, finish, o});
+    return o->asks != NULL;
+}
+
+struct handover *owner_handover_begin(const struct hs_ask_id *id)
+{
+    struct handover *h = hs_alloc_raw(sizeof(*h));
+
+    if (h != NULL)
+        *h = (struct handover){.id = *id, .waits = 1};
+    return h;
+}
+
+void owner_handover_end(struct hs_owner *o, struct handover *h)
+{
+    if (h == NULL || --h->waits > 0)
+        return;
+    hs_asks_handed(o->asks, o->now.mono, &h->id, h->receivers.n, h->is_lost);
+    hs_free(h);
+}
+
+void owner_ask_reply(struct hs_owner *o, struct hs_request *req)
+{
+    const struct hs_publish *p = req->cmd.publish;
+
+    HS_ASSERT(p->channel_len == HS_ASK_TOKEN_LEN);
+    if (!hs_asks_reply(o->asks, o->now.mono, p->channel, p->message, p->message_len))
+        req->err = HS_CMD_ERR_NO_QUESTION;
+    owner_answer(o, req);
+}
+
+void owner_asks_advance(struct hs_owner *o)
+{
+    const struct hs_asks_counts *n = hs_asks_counts(o->asks);
+
+    hs_asks_advance(o->asks, o->now.mono);
+    o->counters[HS_OWNER_ASKS] = n->started;
+    o->counters[HS_OWNER_ASKS_INCOMPLETE] = n->incomplete;
+    o->counters[HS_OWNER_ASKS_TRUNCATED] = n->truncated;
+    o->counters[HS_OWNER_ASK_REMINDERS] = n->reminders;
+    o->counters[HS_OWNER_ASK_REPORTS] = n->reports;
+    o->counters[HS_OWNER_ASKS_EVICTED] = n->evicted;
+}

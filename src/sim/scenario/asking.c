@@ -1,0 +1,49 @@
+/* asking.c - the statements about asks. */
+#include "sim_int.h"
+
+static void ask(struct hs_sim *s, uint32_t i, enum question_kind kind, uint16_t timeout_ms)
+{
+    const struct node *n = &s->nodes[i];
+
+    if (!n->running || !n->has_asks || n->publisher.stop_at != 0 || s->now <= n->paused_until ||
+        hs_core_is_leaving(n->core) || !askers_have_room(s, i))
+        return;
+    struct hs_publish message = pubsub_next(s, i, HS_ASK_TOKEN_LEN);
+    struct hs_cmd cmd = {.type = HS_CMD_PUBLISH,
+                         .publish = &message,
+                         .publish_n = 1,
+                         .ask = {timeout_ms, kind != QUESTION_ASK}};
+
+    world_command(s, i, &cmd);
+    askers_start(s, i, &cmd, questions_started(s, i, kind, &cmd));
+    world_schedule_tick(s, i);
+}
+
+bool asking_is_statement(const char *verb)
+{
+    return is(verb, "ask") || is(verb, "poll") || is(verb, "survey") || is(verb, "older") ||
+           is(verb, "newer");
+}
+
+/* "ask|poll|survey from SET for TIME", or "older|newer SET". */
+bool asking_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
+{
+    const char *verb = w->w[0];
+    bool asks = !is(verb, "older") && !is(verb, "newer");
+    enum question_kind kind = is(verb, "ask")    ? QUESTION_ASK
+                              : is(verb, "poll") ? QUESTION_POLL
+                                                 : QUESTION_SURVEY;
+    int64_t us = MS;
+
+    if (asks ? !words_time(w->w[w->n - 1], &us) || !sets_read(s, w->w + 2, w->n - 4, set)
+             : !sets_read(s, w->w + 1, w->n - 1, set))
+        return false;
+    if (us < MS || us > (int64_t)HS_ASK_TIMEOUT_MS_MAX * MS)
+        return false;
+    for (uint32_t i = 0; i < s->n; i++)
+        if (set[i] != 0 && asks)
+            ask(s, i, kind, (uint16_t)(us / MS));
+        else if (set[i] != 0)
+            s->nodes[i].asker.is_older = is(verb, "older");
+    return true;
+}

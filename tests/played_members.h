@@ -1,0 +1,108 @@
+/* played_members.h - the functions of core_asks.h, for a core that the test plays.
+ *
+ * Member 0 is the node under test. Peer k has the link k.
+ */
+#ifndef PLAYED_MEMBERS_H
+#define PLAYED_MEMBERS_H
+
+#include "hearsay/core_asks.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { PLAYED_PROCESS = 7, PLAYED_INCARNATION = 5 };
+
+static struct {
+    uint32_t members_n, peers, children;
+    uint64_t published_n, incarnation;
+    struct hs_ask_member second; /* member 1, apart from its ID */
+    bool has_passed;
+} played = {.members_n = 1, .incarnation = PLAYED_INCARNATION};
+
+static inline struct hs_ask_member played_member(uint32_t i)
+{
+    struct hs_ask_member m = i == 1 ? played.second : (struct hs_ask_member){0};
+    char hex[HS_ID_LEN + 1];
+
+    snprintf(hex, sizeof(hex), "%040u", i);
+    memcpy(m.id.hex, hex, HS_ID_LEN);
+    m.process += PLAYED_PROCESS;
+    return m;
+}
+
+static inline uint64_t played_key(uint32_t i)
+{
+    return hs_wire_id_hash(0, played_member(i).id.hex);
+}
+
+uint32_t hs_core_members_n(const struct hs_core *c)
+{
+    (void)c;
+    return played.members_n;
+}
+
+struct hs_ask_member hs_core_member_at(const struct hs_core *c, uint32_t rank, const char **name)
+{
+    (void)c;
+    *name = rank == 1 ? "second" : "";
+    return played_member(rank);
+}
+
+struct hs_ask_member hs_core_member_with(const struct hs_core *c, const struct hs_node_id *id)
+{
+    char hex[HS_ID_LEN + 1] = "";
+
+    (void)c;
+    return played_member((uint32_t)strtoul(memcpy(hex, id->hex, HS_ID_LEN), NULL, 10));
+}
+
+struct hs_ask_item hs_core_own_item(const struct hs_core *c)
+{
+    (void)c;
+    return (struct hs_ask_item){.key = played_key(0), .process = PLAYED_PROCESS};
+}
+
+struct hs_ask_id hs_core_last_message(const struct hs_core *c)
+{
+    (void)c;
+    return (struct hs_ask_id){played_key(0), played.incarnation, played.published_n++};
+}
+
+uint64_t hs_core_own_incarnation(const struct hs_core *c, const struct hs_ask_id *id)
+{
+    (void)c, (void)id;
+    return played.incarnation;
+}
+
+bool hs_core_has_passed(const struct hs_core *c, const struct hs_ask_id *id)
+{
+    (void)c, (void)id;
+    return played.has_passed;
+}
+
+uint32_t hs_core_ask_peers(const struct hs_core *c)
+{
+    (void)c;
+    return played.peers;
+}
+
+uint32_t hs_core_ask_children(const struct hs_core *c, const struct hs_ask_id *id)
+{
+    (void)c, (void)id;
+    return played.children;
+}
+
+struct hs_link hs_core_peer_link(const struct hs_core *c, uint32_t peer)
+{
+    (void)c;
+    return (struct hs_link){.ix = peer};
+}
+
+bool hs_core_link_reads_asks(const struct hs_core *c, struct hs_link l)
+{
+    (void)c;
+    return (played.peers >> l.ix & 1) != 0;
+}
+
+#endif

@@ -1,0 +1,141 @@
+/* A member that is asked: its reports, its replies, and what it keeps. Peer 0 is the parent. */
+/* test: group=compute jobs=quick,asan */
+#include "played_asks.h"
+
+static bool reply(uint32_t len)
+{
+    bool is_taken = hs_asks_reply(asks, now, question, value_of(1, len).bytes, len);
+
+    pass_ms(0);
+    return is_taken;
+}
+
+START_TEST(one_report_follows_the_last_child_and_the_last_reply)
+{
+    played.children = 1 << 1;
+    run_arrives(0, HS_ACT_ASK, 0);
+    ck_assert(reply(4)); /* before the subscribers are counted */
+    handed(2);
+    item_arrives(1, (struct hs_ask_header){.is_last = true}, confirmation(1, 0), NULL);
+    ck_assert_uint_eq(sent[0].frames_n, 0);
+    ck_assert(reply(4));
+    ck_assert(sent[0].frames_n == 1 && sent[0].last.is_last);
+    ck_assert(sent[0].items_n == 4 && sent[0].whole_n == 1);
+    ck_assert(!reply(4));
+}
+END_TEST
+
+START_TEST(a_silent_child_holds_items_only_briefly)
+{
+    played.children = 1 << 1;
+    run_arrives(0, HS_ACT_ASK, 0);
+    handed(0);
+    pass_ms(99);
+    ck_assert_uint_eq(sent[0].frames_n, 0);
+    pass_ms(1);
+    ck_assert(sent[0].items_n == 1 && !sent[0].last.is_last);
+}
+END_TEST
+
+START_TEST(the_sender_of_a_copy_need_not_wait)
+{
+    run_arrives(2, HS_ACT_ASK_COPY, 0);
+    ck_assert(sent[2].frames_n == 1 && sent[2].last.is_last && sent[2].items_n == 0);
+}
+END_TEST
+
+START_TEST(a_reminder_is_passed_on_once_and_gives_a_new_way_up)
+{
+    run_arrives(0, HS_ACT_ASK, 0);
+    handed(0);
+    reminds(2, 1, _i);
+    reminds(0, 1, _i);
+    reminds(1, 1, _i);
+    ck_assert(sent[3].frames_n == 1 && sent[3].last.is_reminder && sent[2].frames_n == 0);
+    item_arrives(3, (struct hs_ask_header){.round = 1, .is_last = true}, confirmation(2, 0), NULL);
+    ck_assert(sent[2].frames_n == 1 && sent[2].last.is_last && sent[2].last.round == 1);
+    ck_assert_int_eq(sent[2].items_n, 1 + _i);
+}
+END_TEST
+
+START_TEST(a_member_admits_a_skipped_message)
+{
+    played.has_passed = _i;
+    reminds(2, 1, true);
+    ck_assert(sent[2].last.is_last && sent[1].frames_n == 0);
+    ck_assert_int_eq(sent[2].items_n, _i);
+    ck_assert_uint_eq(sent[2].last_item.value, _i ? HS_ASK_SKIPPED : 0);
+}
+END_TEST
+
+START_TEST(a_full_table_drops_its_oldest_ask_and_then_admits_no_skip)
+{
+    played.has_passed = true;
+    for (uint64_t i = 0; i <= HS_ASKS_KEPT_MAX; i++) {
+        ck_assert_uint_eq(hs_asks_counts(asks)->evicted, 0);
+        run_arrives(0, HS_ACT_ASK, i);
+        if (i > 0)
+            handed(0);
+    }
+    ck_assert_uint_eq(hs_asks_counts(asks)->evicted, 1);
+    id.number = 0;
+    reminds(2, 1, true);
+    ck_assert(sent[2].frames_n == 1 && sent[2].items_n == 0);
+}
+END_TEST
+
+START_TEST(kept_replies_stay_within_the_memory_limit)
+{
+    for (uint64_t i = 0; i < 2 * HS_ASKS_BYTES_MAX / HS_ASK_VALUE_MAX; i++) {
+        run_arrives(0, HS_ACT_ASK, i);
+        handed(1);
+        ck_assert(reply(HS_ASK_VALUE_MAX));
+        ck_assert_uint_le(asks->bytes, HS_ASKS_BYTES_MAX);
+    }
+    ck_assert_uint_eq(sent[0].cut_n, 0);
+}
+END_TEST
+
+START_TEST(a_relay_forwards_no_more_than_a_result_holds)
+{
+    enum { WHOLE = HS_ASK_RESULT_BYTES_MAX / HS_ASK_VALUE_MAX };
+
+    played.children = 1 << 1;
+    run_arrives(0, HS_ACT_ASK, 0);
+    for (uint32_t i = 0; i < WHOLE + 3; i++)
+        replies(1, i, value_of(i, HS_ASK_VALUE_MAX));
+    pass_ms(100);
+    ck_assert(sent[0].whole_n == WHOLE && sent[0].cut_n == 3 && sent[0].items_n == WHOLE + 3);
+}
+END_TEST
+
+START_TEST(nothing_remains_after_the_timeout)
+{
+    run_arrives(0, HS_ACT_ASK, 0);
+    handed(2);
+    pass_ms(TIMEOUT_MS - 1);
+    ck_assert(reply(4));
+    pass_ms(1);
+    ck_assert(asks->n == 0 && asks->bytes == 0 && !reply(4));
+    ck_assert_int_eq(hs_asks_due_ms(asks), INT64_MAX);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("asks relay");
+    TCase *t = tcase_create("relay");
+    tcase_add_checked_fixture(t, setup, teardown);
+    tcase_set_timeout(t, 60);
+    tcase_add_test(t, one_report_follows_the_last_child_and_the_last_reply);
+    tcase_add_test(t, a_silent_child_holds_items_only_briefly);
+    tcase_add_test(t, the_sender_of_a_copy_need_not_wait);
+    tcase_add_loop_test(t, a_reminder_is_passed_on_once_and_gives_a_new_way_up, 0, 2);
+    tcase_add_loop_test(t, a_member_admits_a_skipped_message, 0, 2);
+    tcase_add_test(t, a_full_table_drops_its_oldest_ask_and_then_admits_no_skip);
+    tcase_add_test(t, kept_replies_stay_within_the_memory_limit);
+    tcase_add_test(t, a_relay_forwards_no_more_than_a_result_holds);
+    tcase_add_test(t, nothing_remains_after_the_timeout);
+    suite_add_tcase(s, t);
+    return hs_test_main(s);
+}
