@@ -61,6 +61,11 @@ int64_t session_due_ns(const struct broadcast *b, const struct session *s);
 void session_publish(struct broadcast *b, struct session *s, uint64_t n);
 void sessions_wait(struct broadcast *b, int64_t timeout_ns);
 
+/* ---- results.c ---- */
+
+/* Counts the faults in the result of a publisher's oldest ask. False if the reply is no result. */
+bool results_check(struct broadcast *b, const struct session *s, struct hs_reply reply);
+
 /* ---- members.c ---- */
 
 /* Finds the members, and starts the subscribers and the publishers. */

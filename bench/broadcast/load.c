@@ -46,7 +46,9 @@ static bool publish(struct broadcast *b, struct session *s, const struct period 
     if (s->state == SESSION_CLOSED)
         return t->settled < t->acknowledged;
     if (t->acknowledged < t->sent && now_ns - s->waiting_ns > o->loss_ms * NS_PER_MS) {
-        session_fail(b, s, "PUBLISH got no reply within --loss-timeout");
+        session_fail(b, s,
+                     o->has_asks ? "HEARSAY ASK got no reply within --loss-timeout"
+                                 : "PUBLISH got no reply within --loss-timeout");
         return true;
     }
     if (n == 0 || p->tried_ns >= p->ends_ns)
@@ -109,6 +111,7 @@ static void reset_figures(struct broadcast *b)
     b->totals.published = b->totals.delivered = 0;
     memset(&b->totals.latency, 0, sizeof(b->totals.latency));
     memset(&b->totals.reach_all, 0, sizeof(b->totals.reach_all));
+    memset(&b->totals.confirmation, 0, sizeof(b->totals.confirmation));
     b->sampled = (struct histogram_copy){0};
     b->result.samples_n = 0;
 }

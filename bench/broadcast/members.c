@@ -74,8 +74,10 @@ static int start(struct broadcast *b, struct member *members, bool publishes)
 {
     uint32_t *n = publishes ? &b->publishers_n : &b->subscribers_n;
     uint32_t wanted_n = publishes ? b->o->publishers : b->o->subscribers;
-    for (uint32_t i = 0; i < b->members_n && *n < wanted_n; i++) {
-        struct member *m = &members[publishes ? i : b->members_n - 1 - i];
+    /* A connection has one ask at a time, so askers share the members. */
+    uint32_t tries_n = b->members_n * (publishes && b->o->has_asks ? wanted_n : 1);
+    for (uint32_t i = 0; i < tries_n && *n < wanted_n; i++) {
+        struct member *m = &members[publishes ? i % b->members_n : b->members_n - 1 - i];
         struct session *s = publishes ? &b->publishers[*n] : &b->subscribers[*n];
         char why[ERROR_TEXT_MAX];
         if (is_interrupted)

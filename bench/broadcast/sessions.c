@@ -58,7 +58,7 @@ bool session_start(struct broadcast *b, struct session *s, enum session_state st
 {
     size_t message_max = (size_t)b->o->payload_len + FRAMING_MAX;
     enter(b, s, state);
-    hs_reply_init(&s->replies, message_max + BATCH_MAX);
+    hs_reply_init(&s->replies, message_max + BATCH_MAX + (size_t)b->members_n * FRAMING_MAX);
     s->out = malloc(state == SESSION_PUBLISHING ? message_max + BATCH_MAX : FRAMING_MAX);
     if (s->out == NULL)
         return false;
@@ -86,6 +86,8 @@ int64_t session_due_ns(const struct broadcast *b, const struct session *s)
 
 void session_publish(struct broadcast *b, struct session *s, uint64_t n)
 {
+    const char *command =
+        b->o->has_asks ? "*4\r\n$7\r\nHEARSAY\r\n$3\r\nASK\r\n" : "*3\r\n$7\r\nPUBLISH\r\n";
     uint32_t len = b->o->payload_len;
     int64_t now_ns = mono_ns();
     HS_ASSERT(s->state == SESSION_PUBLISHING);
@@ -98,8 +100,8 @@ void session_publish(struct broadcast *b, struct session *s, uint64_t n)
         struct stamp stamp = {
             s->ix, tally_send(&s->tally, b->sessions_n[SESSION_SUBSCRIBED], planned_ns, now_ns)};
         char *p = s->out + s->out_n;
-        p += snprintf(p, FRAMING_MAX, "*3\r\n$7\r\nPUBLISH\r\n$%zu\r\n%s\r\n$%u\r\n",
-                      strlen(b->channel), b->channel, len);
+        p += snprintf(p, FRAMING_MAX, "%s$%zu\r\n%s\r\n$%u\r\n", command, strlen(b->channel),
+                      b->channel, len);
         p = mempcpy(p, &stamp, sizeof(stamp));
         p = mempcpy(p, b->o->payload, len - sizeof(stamp));
         p = mempcpy(p, "\r\n", 2);
@@ -114,7 +116,8 @@ static bool take(struct broadcast *b, struct session *s, struct hs_reply r)
     struct hs_reply kind, channel, payload;
     struct stamp stamp;
     if (s->state == SESSION_PUBLISHING)
-        return r.type == HS_REPLY_INTEGER && tally_acknowledge(&s->tally);
+        return (b->o->has_asks ? results_check(b, s, r) : r.type == HS_REPLY_INTEGER) &&
+               tally_acknowledge(&s->tally);
     if (!hs_reply_shift(&r, &kind) || !hs_reply_shift(&r, &channel) ||
         !hs_reply_shift(&r, &payload) || !hs_reply_equals(&channel, b->channel))
         return false;

@@ -4,6 +4,31 @@
 #include <inttypes.h>
 #include <string.h>
 
+static void set_latencies(struct result *r, const struct histogram *h)
+{
+    struct histogram_copy copy = {0};
+    histogram_add(&copy, h);
+    result_set_latencies(r, &copy);
+}
+
+static void write_asks(FILE *f, const struct totals *t)
+{
+    struct result confirmation = {0};
+    set_latencies(&confirmation, &t->confirmation);
+    report_latency(f, "confirmed", &confirmation);
+    fprintf(f, "incomplete     %" PRIu64 "\n", t->incomplete);
+    fprintf(f, "miscounted     %" PRIu64 "\n", t->miscounted);
+}
+
+static void write_asks_json(FILE *f, const struct totals *t)
+{
+    struct result confirmation = {0};
+    set_latencies(&confirmation, &t->confirmation);
+    report_json_latency(f, "confirmed", &confirmation);
+    report_json_number(f, "incomplete", (double)t->incomplete);
+    report_json_number(f, "miscounted", (double)t->miscounted);
+}
+
 static void write_text(FILE *f, const struct broadcast *b, const struct result *reach_all)
 {
     const struct options *o = b->o;
@@ -17,6 +42,8 @@ static void write_text(FILE *f, const struct broadcast *b, const struct result *
     fprintf(f, "delivered      %" PRIu64 ", %.0f/s\n", t->delivered, result_rate(o, r));
     report_latency(f, "to each", r);
     report_latency(f, "to the last", reach_all);
+    if (o->has_asks)
+        write_asks(f, t);
     fprintf(f, "generator CPU  %.0f %% of a core\n", 100 * r->own_cpu_s / r->measured_s);
     if (r->own_cpu_s > NEAR_LIMIT * r->measured_s)
         fputs("               The load generator is saturated. Use fewer --subscribers.\n", f);
@@ -66,14 +93,9 @@ static bool write_json(const struct broadcast *b, const struct result *reach_all
         fprintf(f, ",\n  \"%s\": %.15g", fields[i].name, fields[i].value);
     report_json_latency(f, "latency", r);
     report_json_latency(f, "reach_all", reach_all);
+    if (b->o->has_asks)
+        write_asks_json(f, t);
     return report_json_end(f);
-}
-
-static void set_latencies(struct result *r, const struct histogram *h)
-{
-    struct histogram_copy copy = {0};
-    histogram_add(&copy, h);
-    result_set_latencies(r, &copy);
 }
 
 int summary_write(struct broadcast *b)
@@ -89,5 +111,7 @@ int summary_write(struct broadcast *b)
     if ((o.json != NULL && !write_json(b, &reach_all)) ||
         (o.plot != NULL && !report_svg(&o, &b->result, b->samples)))
         return 2;
-    return t->lost + t->duplicated + t->reordered + b->sessions_n[SESSION_CLOSED] > 0;
+    return t->lost + t->duplicated + t->reordered + t->incomplete + t->miscounted +
+               b->sessions_n[SESSION_CLOSED] >
+           0;
 }

@@ -48,6 +48,11 @@ uint64_t tally_send(struct tally *t, uint32_t expected_n, int64_t planned_ns, in
     return t->sent++;
 }
 
+int64_t tally_oldest_ns(const struct tally *t)
+{
+    return t->ring[t->acknowledged % TALLY_RING].planned_ns;
+}
+
 bool tally_acknowledge(struct tally *t)
 {
     if (t->acknowledged == t->sent)

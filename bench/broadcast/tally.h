@@ -11,6 +11,8 @@ enum { TALLY_RING = 16384 }; /* a message that arrives this many messages late c
 struct totals {                    /* of all publishers */
     uint64_t published, delivered; /* acknowledged messages; first receipts */
     uint64_t lost, duplicated, reordered, unacknowledged;
+    uint64_t incomplete, miscounted;     /* asks with a missing member, or with false counts */
+    struct histogram confirmation;       /* until an ask has its result */
     struct histogram latency, reach_all; /* until each subscriber, and the last, has a message */
 };
 
@@ -31,6 +33,8 @@ void tally_fini(struct tally *t);
 /* Returns the number of a new message, which `expected_n` subscribers should receive. Its
  * latency counts from planned_ns, and its loss timeout from now_ns. */
 uint64_t tally_send(struct tally *t, uint32_t expected_n, int64_t planned_ns, int64_t now_ns);
+/* When the oldest unacknowledged message was due. */
+int64_t tally_oldest_ns(const struct tally *t);
 /* Both are false if no such message was sent. */
 bool tally_acknowledge(struct tally *t);
 bool tally_receive(struct tally *t, uint32_t subscriber, uint64_t number, int64_t now_ns);

@@ -81,6 +81,9 @@ static const char broadcast[] =
     "  --rate N             In broadcast mode, messages per second of all publishers together\n"
     "                       (default 1000). With 0, only --window limits the rate. In fleet mode,\n"
     "                       messages per second that the target must relay (default: none).\n"
+    "  --asks N             Selects broadcast mode, and sends N times HEARSAY ASK per second in\n"
+    "                       place of PUBLISH. With 0, each of the --publishers asks without a "
+    "pause.\n"
     "  --messages N         In broadcast mode, measure this many messages instead of 10s.\n"
     "  --loss-timeout TIME  In broadcast and fleet mode, the wait for a message, a change or a\n"
     "                       reply (default 10s).\n";

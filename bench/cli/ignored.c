@@ -19,7 +19,8 @@ enum {
     FLEET_JOIN = 1 << MODES, /* in place of JOIN */
     FLEET_MESSAGES = FLEET_JOIN << 1,
     FLEET_QUERIES = FLEET_MESSAGES << 1,
-    COMPARISON = FLEET_QUERIES << 1,
+    PUBLISHES = FLEET_QUERIES << 1, /* broadcast mode without --asks */
+    COMPARISON = PUBLISHES << 1,
     OWN_TARGET = COMPARISON << 1,   /* no comparison */
     CLUSTER = TIMED_CLUSTER | JOIN, /* the peers have slots */
     EMULATED = CLUSTER | FLEET | FLEET_JOIN,
@@ -45,7 +46,8 @@ static const struct {
     {"window", FLOOD | PUBLISH | TOPOLOGY | ECHO | BROADCAST},
     {"publishers", BROADCAST | FLEET_MESSAGES},
     {"subscribers", BROADCAST},
-    {"rate", BROADCAST | FLEET},
+    {"rate", PUBLISHES | FLEET},
+    {"asks", BROADCAST},
     {"messages", BROADCAST},
     {"loss-timeout", BROADCAST | FLEET | FLEET_JOIN},
     {"services", FLEET | FLEET_JOIN},
@@ -84,6 +86,7 @@ static uint32_t bits_of(const struct options *o, enum target_kind target)
         bits = target == TARGET_IN_FLEET ? FLEET_JOIN : JOIN | FLEET_JOIN;
     bits |= o->mode == MODE_FLEET && (o->rate > 0 || o->idle_streams > 0) ? FLEET_MESSAGES : 0;
     bits |= o->mode == MODE_FLEET && o->services > 0 ? FLEET_QUERIES : 0;
+    bits |= o->mode == MODE_BROADCAST && !o->has_asks ? PUBLISHES : 0;
     return bits | (o->compare[0] != NULL ? COMPARISON : OWN_TARGET);
 }
 

@@ -41,6 +41,8 @@ static void apply_load_defaults(struct options *o)
 
     if (!is_fleet)
         o->ramp = RAMP_NONE;
+    if (o->has_asks)
+        o->rate = o->asks;
     set_default(&o->publishers, is_fleet ? 1 : 4);
     set_default_rate(&o->rate, !is_fleet || o->ramp == RAMP_RATE ? 1000 : 0);
     set_default_rate(&o->churn, o->ramp == RAMP_CHURN ? RAMP_CHURN_FIRST : o->rate > 0 ? 0 : 10);
@@ -72,7 +74,7 @@ void mode_apply_defaults(struct options *o)
     if (o->mode == MODE_ECHO && o->reply_len > 0 && o->window == UNSET)
         o->window = 1;
     if (o->mode == MODE_BROADCAST && o->window == UNSET)
-        o->window = 250;
+        o->window = o->has_asks ? 1 : 250;
     if (o->mode == MODE_BROADCAST && o->messages > 0 && o->duration_ms == UNSET)
         o->duration_ms = DAY_MS;
     if (o->kill_percent == UNSET)

@@ -91,6 +91,7 @@ static const struct row {
     {"publishers", NUMBER, AT(publishers), 1, 1000},
     {"subscribers", NUMBER, AT(subscribers), 1, PEERS_MAX},
     {"rate", RATE, AT(rate), 0, RATE_MAX},
+    {"asks", RATE, AT(asks), 0, RATE_MAX},
     {"messages", NUMBER, AT(messages), 1, INT32_MAX},
     {"loss-timeout", TIME, AT(loss_ms), 1, 0},
     {"services", NUMBER, AT(services), 0, HS_INSTANCES_MAX},
@@ -359,7 +360,8 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
                           .command = "SLOTS",
                           .payload_len = 64,
                           .rounds = 3,
-                          .mode = MODE_STEADY,
+                          .mode = MODES,
+                          .asks = UNSET,
                           .progress = isatty(2) != 0,
                           .payload = payload};
     *status = read_arguments(o, argc, argv);
@@ -367,6 +369,9 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
         return false;
     if (o->password == NULL && password != NULL && password[0] != '\0')
         o->password = password;
+    if (o->mode == MODES)
+        o->mode = o->asks != UNSET ? MODE_BROADCAST : MODE_STEADY;
+    o->has_asks = o->asks != UNSET && o->mode == MODE_BROADCAST;
     if (mode_conflict(o) != NULL) {
         fprintf(stderr, "hearsay-bench: %s. See --help.\n", mode_conflict(o));
         *status = 2;

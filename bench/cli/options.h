@@ -55,9 +55,11 @@ struct options {
     uint32_t warmup_ms, duration_ms, node_timeout_ms, form_ms;
     uint32_t kill_percent, suspect_percent;
     uint32_t publishers, subscribers, loss_ms; /* broadcast, and in part fleet */
-    double rate;           /* 0: no limit in broadcast mode, and no messages in a fleet */
-    uint32_t messages;     /* broadcast; 0: no limit */
-    double churn, queries; /* fleet */
+    double rate; /* 0: no limit in broadcast mode, and no messages in a fleet */
+    double asks; /* broadcast: the rate of HEARSAY ASK, which replaces PUBLISH */
+    bool has_asks;
+    uint32_t messages;                            /* broadcast; 0: no limit */
+    double churn, queries;                        /* fleet */
     uint32_t services, instance_tags, heartbeats; /* fleet */
     uint32_t idle_streams, within_ms;             /* fleet */
     enum ramp ramp;

@@ -67,11 +67,14 @@ int hs_remote_call(struct hs_remote *r, const char *const *words, size_t words_n
 #define HS_REMOTE_CALL(r, reply, ...) \
     hs_remote_call(r, (const char *const[]){__VA_ARGS__}, \
                    sizeof((const char *const[]){__VA_ARGS__}) / sizeof(const char *), reply)
+/* Waits for a further reply, such as a subscriber's message. -ETIMEDOUT leaves the connection
+ * usable. */
+int hs_remote_receive(struct hs_remote *r, struct hs_reply *reply);
 /* AUTH; user may be NULL or "". The caller inspects the reply. */
 int hs_remote_auth(struct hs_remote *r, const char *user, const char *password,
                    struct hs_reply *reply);
 
-/* Exactly n raw bytes, for the cluster bus. Do not mix these with calls on one connection. */
+/* Exactly n raw bytes. Do not mix hs_remote_read() with replies on one connection. */
 int hs_remote_write(struct hs_remote *r, const void *p, size_t n);
 int hs_remote_read(struct hs_remote *r, void *p, size_t n);
 

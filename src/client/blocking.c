@@ -199,6 +199,12 @@ int hs_remote_call(struct hs_remote *r, const char *const *words, size_t words_n
     return explain(r, err == 0 ? receive_reply(r, reply) : err);
 }
 
+int hs_remote_receive(struct hs_remote *r, struct hs_reply *reply)
+{
+    set_deadline(r, r->reply_ms);
+    return explain(r, r->conn.state == HS_TRANSPORT_OPEN ? receive_reply(r, reply) : -ENOTCONN);
+}
+
 int hs_remote_auth(struct hs_remote *r, const char *user, const char *password,
                    struct hs_reply *reply)
 {

@@ -52,6 +52,16 @@ class Broadcast(hosts.BenchCase):
                 self.assertTrue(0 < run["latency_p50_us"] <= run["reach_all_p50_us"], run)
             self.assertEqual(state(), before)
 
+    def test_asks_are_checked(self):
+        for programs, incomplete in (([HEARSAYD] * 3, 0), ([HEARSAYD, HEARSAYD, REDIS], 200)):
+            nodes = self.cluster(programs)
+            run = self.figures(self.begin(nodes[0].target, "--asks", 0, "--messages", 200,
+                                          "--publishers", 1 if incomplete else 8),
+                               1 if incomplete else 0)
+            self.assertEqual([run[k] for k in ("published", "delivered", "incomplete", "miscounted",
+                                               *FAULTS)], [200, 600, incomplete, 0, 0, 0, 0, 0])
+            self.assertGreater(run["confirmed_p50_us"], 0)
+
     def test_a_paced_run_over_tls_with_a_password_is_plotted(self):
         authority, plot = certs.Authority(self.directory() / "ca"), self.directory() / "svg"
         files = certs.directives(authority, authority.sign("node"))

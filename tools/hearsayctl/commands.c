@@ -59,6 +59,17 @@ const struct command commands[] = {
      "repeated\n"
      "after 1 to 32 s. While the node is down or has no member list, the command does not run.",
      "watch web -- ./update-backends"},
+    {"ask", " CHANNEL MESSAGE", "Z", 2, 2, run_ask,
+     "Publish a message, and show which members have it.",
+     "Waits until every member has confirmed or failed, or for --timeout (at most 1m). The exit\n"
+     "status is 1 if a member is missing. A table shows four names for each reply, and --json all.",
+     "ask version nginx --replies"},
+    {"answer", " CHANNEL -- COMMAND", "", 2, INT_MAX, run_answer,
+     "Run a command for each question, and reply with its output.",
+     "The command reads the message on standard input. It runs for one message at a time, without\n"
+     "a shell, and for at most 1m. The reply is its output without the last newline, whatever its\n"
+     "exit status. A message that wants no reply runs the command too.",
+     "answer version -- ./print-version"},
     {"leave", "", "y", 0, 0, run_leave, "Remove the node from its cluster, without a failure.",
      "A fleet member announces its leave over the bus. Any other node hands over its slots, and\n"
      "all members forget it. The node then runs alone, and can be stopped. After an interruption,\n"
@@ -89,7 +100,7 @@ const size_t commands_n = sizeof(commands) / sizeof(commands[0]);
 
 const struct command *command_find(const char *name)
 {
-    char known[256] = "";
+    char known[512] = "";
     for (size_t i = 0; i < commands_n; i++) {
         size_t n = strlen(known);
         if (name != NULL && strcmp(commands[i].name, name) == 0)

@@ -26,7 +26,7 @@ struct options {
     const char *tags[FILTERS_MAX]; /* each --tag */
     uint32_t tags_n;
     const char *state;
-    bool use_tls, all, yes, follow, watch, summary;
+    bool use_tls, all, yes, follow, watch, summary, replies;
     int64_t replicas, nodes, last, wait_ms, interval_ms;
     const struct command *command;
     char **args; /* the words after the command */
@@ -115,5 +115,7 @@ enum exit_status run_batches(const struct options *o);
 enum exit_status run_forget(const struct options *o);
 enum exit_status run_pause(const struct options *o);
 enum exit_status run_resume(const struct options *o);
+enum exit_status run_ask(const struct options *o);
+enum exit_status run_answer(const struct options *o);
 
 #endif

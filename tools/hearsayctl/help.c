@@ -47,6 +47,7 @@ static const struct {
     {'G', "--tag TAG", "For members (KEY=VALUE), services and watch, a filter. Can be repeated."},
     {'X', "--state STATE", "For members and services, only those in this state."},
     {'Y', "--summary", "For services, count the instances of each service by state."},
+    {'Z', "--replies", "For ask, also wait for one reply of each subscriber."},
     {'L', "--last N", "For events, how many past events to show (default 20)."},
     {'f', "-f, --follow", "For events, keep printing new events."},
 };

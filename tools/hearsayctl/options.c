@@ -22,6 +22,7 @@ static const struct option long_options[] = {
     {"tag", 1, NULL, 'G'},
     {"state", 1, NULL, 'X'},
     {"summary", 0, NULL, 'Y'},
+    {"replies", 0, NULL, 'Z'},
     {"socket", 1, NULL, 's'},
     {"pass", 1, NULL, 'a'},
     {"user", 1, NULL, 'U'},
@@ -47,7 +48,7 @@ static const struct option long_options[] = {
     {0},
 };
 static const char short_options[] = ":h:u:p:s:a:t:yfw";
-static const char command_options[] = "ARNWyLfwMOGXY", tls_options[] = "CDEKSI";
+static const char command_options[] = "ARNWyLfwMOGXYZ", tls_options[] = "CDEKSI";
 
 /* What the options say, before the environment and URLs are considered. */
 struct given {
@@ -236,6 +237,7 @@ void options_parse(struct options *o, int argc, char **argv)
     o->tls.is_insecure = g.has['I'];
     o->all = g.has['A'];
     o->summary = g.has['Y'];
+    o->replies = g.has['Z'];
     o->yes = g.has['y'];
     o->follow = g.has['f'];
     o->watch = g.has['w'];

@@ -6,14 +6,12 @@
  * handler does not run.
  */
 #include "membership.h"
+#include "program.h"
 
 #include <ctype.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
-#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -142,27 +140,6 @@ static char *render(struct hs_reply list)
     return text;
 }
 
-/* The input is a file in memory, so the handler need not read it. 0, or an errno. */
-static int spawn(pid_t *pid, char **argv, const char *input)
-{
-    posix_spawnattr_t attributes;
-    sigset_t set;
-    int fd = memfd_create("instances", 0);
-    if (fd < 0 || pwrite(fd, input, strlen(input), 0) != (ssize_t)strlen(input) ||
-        dup2(fd, STDIN_FILENO) < 0)
-        die(EXIT_CANNOT_ASK, "cannot store the list: %s", strerror(errno));
-    close(fd);
-    posix_spawnattr_init(&attributes);
-    sigemptyset(&set);
-    posix_spawnattr_setsigmask(&attributes, &set);
-    sigaddset(&set, SIGPIPE);
-    posix_spawnattr_setsigdefault(&attributes, &set);
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-    int err = posix_spawnp(pid, argv[0], NULL, &attributes, argv, environ);
-    posix_spawnattr_destroy(&attributes);
-    return err;
-}
-
 /* Returns the exit status. A signal to stop is passed on, and ends this process after the run. */
 static int await_handler(pid_t pid, const sigset_t *signals)
 {
@@ -183,7 +160,7 @@ static void run_handler(struct watcher *w, const char *input)
     sigset_t signals = waited_signals();
     pid_t pid;
     sigprocmask(SIG_BLOCK, &signals, NULL);
-    int err = spawn(&pid, argv, input);
+    int err = program_start(&pid, argv, input, strlen(input), STDOUT_FILENO);
     if (err != 0 && w->last == NULL)
         die(EXIT_CANNOT_ASK, "cannot run '%s': %s", argv[0], strerror(err));
     int status = err != 0 ? 127 : await_handler(pid, &signals);
@@ -211,9 +188,7 @@ enum exit_status run_service_watch(const struct options *o)
             "'%s' is not a service name, which has up to 63 letters, digits "
             "or characters of -_.:",
             name);
-    if (fcntl(STDIN_FILENO, F_GETFD) < 0) /* the connection must not get that descriptor */
-        dup2(STDERR_FILENO, STDIN_FILENO);
-    signal(SIGCHLD, SIG_DFL);
+    program_prepare();
     for (;;) {
         while (!ask(&w, &list))
             sleep_ms(RECONNECT_MS);

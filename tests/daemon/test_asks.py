@@ -1,0 +1,172 @@
+#!/usr/bin/env python3
+# test: group=waiting load=25 jobs=rest,asan,tsan-nightly
+"""HEARSAY ASK and REPLY, PUBSUB NUMSUB, and hearsayctl ask and answer, among real members."""
+import json
+import subprocess
+
+import lib
+from lib import CTL, resp
+from lib.daemon import Node
+from lib.fleet_case import FleetCase, ctl, join
+
+LONG_MS = 30000
+
+
+def result(reply):
+    return dict(zip(reply[::2], reply[1::2]))
+
+
+class AskCase(FleetCase):
+    def subscribe(self, node, *channels):
+        client = self.enterContext(node.client())
+        for channel in channels:
+            client.call("SUBSCRIBE", channel)
+        return client
+
+    def begin(self, node, *words):
+        client = self.enterContext(node.client())
+        client.send(resp.encode("HEARSAY", "ASK", *words))
+        return client
+
+
+class Fleet(AskCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.nodes = [Node("--fleet", "asks", "--name", f"n{i}", "--reactors", 1 + i % 2,
+                          "--cluster-node-timeout", 60000) for i in range(5)]
+        for node in cls.nodes:
+            cls.addClassCleanup(node.close)
+            node.args += join(cls.nodes[0])
+            node.start()
+
+    def setUp(self):
+        self.settle(self.nodes)
+
+    def ask(self, *words):
+        return result(self.nodes[0].call("HEARSAY", "ASK", *words))
+
+    def test_an_ask_keeps_its_place_among_published_messages(self):
+        inboxes = [self.subscribe(node, "order") for node in self.nodes[:2] * 2]
+        with self.nodes[0].client() as client:
+            client.send(resp.encode("PUBLISH", "order", "a") +
+                        resp.encode("HEARSAY", "ASK", "order", "b", "TIMEOUT", LONG_MS) +
+                        resp.encode("PUBLISH", "order", "c"))
+            self.assertEqual([client.read() for _ in range(3)],
+                             [2, ["members", 5, "confirmed", 5, "subscribers", 4, "missing", [],
+                                  "replies", [], "truncated", 0], 2])
+        for inbox in inboxes:
+            self.assertEqual([inbox.read()[2] for _ in range(3)], ["a", "b", "c"])
+
+    def test_each_subscriber_has_one_reply_and_equal_replies_merge(self):
+        places = [self.nodes[i] for i in (0, 1, 1, 3)]
+        inboxes = [self.subscribe(node, "poll") for node in places]
+        asker = self.begin(self.nodes[2], "poll", "two words", "REPLIES", "TIMEOUT", LONG_MS)
+        (token, text), = {tuple(inbox.read()[2].split(" ", 1)) for inbox in inboxes}
+        self.assertEqual(text, "two words")
+        said = [node.call("HEARSAY", "REPLY", token, value) for node, value in (
+            (places[1], "x" * 65537), (places[1], "v2"), (places[1], "v2"), (places[1], "more"),
+            (places[0], "x" * 65536), (places[3], "v2"))]
+        self.assertEqual([text[:17] for text in said],
+                         ["ERR a reply may h", "OK", "OK", "ERR no question w", "OK", "OK"])
+        common, long = result(asker.read())["replies"]
+        self.assertEqual((common[:2], sorted(common[2])), (["v2", 3], ["n1", "n3"]))
+        self.assertEqual(long, ["x" * 65536, 1, ["n0"]])
+
+    def test_a_frozen_member_is_named(self):
+        self.nodes[4].pause()
+        self.addCleanup(self.nodes[4].resume)
+        done = ctl(self.nodes[0], "ask", "flush", "users", "--timeout", "3s")
+        self.assertEqual((done.returncode, done.stdout.split()),
+                         (1, "4 of 5 members confirmed, with 0 subscribers "
+                             "MISSING REASON n4 timeout".split()))
+
+    def test_wrong_asks_are_refused(self):
+        for words, text in ((("c", "m", "TIMEOUT", 0), "between 1 and 60000 ms"),
+                            (("c", "m", "TIMEOUT", 60001), "between 1 and 60000 ms"),
+                            (("c", "m", "TIMEOUT"), "syntax"), (("c", "m", "NOW"), "syntax"),
+                            (("__hearsay__:count", "m"), "are for events"),
+                            (("c", "m" * 1046311, "REPLIES"), "longer than 1046312 bytes")):
+            self.assertIn(text, self.nodes[0].call("HEARSAY", "ASK", *words))
+        self.assertEqual(self.ask("c", "m" * 1046311, "TIMEOUT", 60000)["confirmed"], 5)
+
+    def test_an_ask_needs_the_permission_for_its_channel(self):
+        self.nodes[0].call("ACL", "SETUSER", "app", "on", ">pw", "+@pubsub", "&mine")
+        with self.nodes[0].client() as client:
+            client.call("AUTH", "app", "pw")
+            self.assertIn("NOPERM", client.text("HEARSAY", "ASK", "theirs", "m"))
+            self.assertEqual(result(client.call("HEARSAY", "ASK", "mine", "m"))["members"], 5)
+
+    def test_numsub_counts_the_fleet_only_on_request(self):
+        for node in self.nodes[:2] * 2:
+            self.subscribe(node, "room")
+        inbox = self.enterContext(self.nodes[3].client())
+        inbox.call("PSUBSCRIBE", "*")
+        node, words = self.nodes[0], ("PUBSUB", "NUMSUB", "room", "none")
+        self.assertEqual(node.call(*words), ["room", 2, "none", 0])
+        node.call("CONFIG", "SET", "pubsub-count-scope", "fleet")
+        self.addCleanup(node.call, "CONFIG", "SET", "pubsub-count-scope", "local")
+        self.assertEqual(node.call(*words), ["room", 4, "none", 0])
+        self.assertEqual(node.call("PUBSUB", "NUMSUB"), [])
+        self.assertEqual(len(node.call("PUBSUB", "NUMSUB", *range(256))), 512)
+        self.assertIn("at most 256 channels", node.call("PUBSUB", "NUMSUB", *range(257)))
+        node.call("PUBLISH", "first", "m")
+        self.assertEqual(inbox.read()[2], "first")
+
+    def answer(self, node, channel, *program):
+        process = self.spawn(CTL, "-p", node.port, "answer", channel, "--", *program,
+                             stderr=subprocess.PIPE, text=True)
+        self.assertIn("subscribed", process.stderr.readline())
+
+    def test_a_program_gets_the_question_as_data(self):
+        question = "$(touch x); \x1b[2J\n`id`"
+        for node in self.nodes[1:3]:
+            self.answer(node, "echo", "cat")
+        self.answer(self.nodes[3], "echo", "echo", "fine")
+        self.answer(self.nodes[4], "echo", "yes")
+        words = "ask", "echo", question, "--replies", "--timeout", "30s"
+        got = json.loads(ctl(self.nodes[0], "--json", *words).stdout)
+        self.assertEqual([got[k] for k in ("ok", "subscribers", "missing")], [True, 4, []])
+        same, short, endless = got["replies"]
+        self.assertEqual((same["value"], sorted(same["members"])), (question, ["n1", "n2"]))
+        self.assertEqual(short, {"value": "fine", "count": 1, "members": ["n3"]})
+        self.assertTrue(endless["value"].endswith("[hearsayctl has cut this reply]"))
+        self.assertRegex(ctl(self.nodes[0], *words).stdout,
+                         r"(?s)4 of 4 subscribers replied.*1 +fine +n3\n.*x\); \?\[2J\n`id`\n")
+
+
+class Changes(AskCase):
+    def test_a_restart_and_a_crash_end_the_wait(self):
+        nodes = [self.node("--fleet", "asks", "--name", f"n{i}") for i in range(5)]
+        for node in nodes:
+            node.args += join(nodes[0])
+            node.start()
+        self.settle(nodes)
+        inbox = self.subscribe(nodes[0], "c")
+        for node in nodes[3:]:
+            node.pause()
+        asker = self.begin(nodes[0], "c", "m", "TIMEOUT", 60000)
+        inbox.read()
+        nodes[3].kill()
+        nodes[3].start()
+        nodes[4].kill()
+        got = result(asker.read())
+        self.assertEqual((got["members"], got["confirmed"]), (5, 3))
+        self.assertIn(dict(got["missing"]), [{"n3": reason, "n4": "failed"}
+                                             for reason in ("restarted", "failed")])
+
+    def test_open_asks_have_a_limit_and_end_with_the_process(self):
+        node = self.node("--maxclients", 2000, "--pubsub-count-scope", "fleet").start()
+        inbox = self.subscribe(node, "c")
+        asker = self.begin(node, "c", "m", "REPLIES", "TIMEOUT", 60000)
+        for _ in range(1023):
+            with node.client() as vanishing:
+                vanishing.send(resp.encode("HEARSAY", "ASK", "c", "m", "REPLIES", "TIMEOUT", 60000))
+                inbox.read()
+        inbox.read()
+        self.assertIn("too many open asks", node.call("HEARSAY", "ASK", "c", "m"))
+        self.assertEqual(node.stop(), 0)
+        self.assertEqual(result(asker.read())["confirmed"], 1)
+
+
+if __name__ == "__main__":
+    lib.main()
