@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Forms a fleet of real processes with a key, broadcasts, kills a tenth, and prints the times."""
+"""Forms a fleet of real processes with a key, broadcasts, asks, and kills a tenth."""
 import argparse
 import itertools
 import os
@@ -24,6 +24,7 @@ BUS_OFFSET = 10000
 PORTS_END = 32768 - BUS_OFFSET  # Linux gives the higher ports to outgoing connections
 NODES_MIN, NODES_MAX = 20, 300  # two connections per node fit into 1,024 descriptors
 MESSAGES = 100
+FROZEN, FROZEN_MS = 2, 1500  # the ask ends before the fleet gives up on these members
 WAIT_S = 60
 
 
@@ -115,8 +116,38 @@ def broadcast(nodes: list[Node]) -> None:
            f"each in {statistics.median(times) * 1000:.1f} ms (median)")
 
 
+def ask(asker: Node, timeout_ms: int) -> tuple[int, int, list[str]]:
+    """Returns the members, those that confirmed, and the names of the others."""
+    reply = asker.client.execute_command("HEARSAY", "ASK", "flush", "users", "TIMEOUT", timeout_ms)
+    result = dict(zip(reply[::2], reply[1::2]))
+    return result["members"], result["confirmed"], sorted(name for name, _ in result["missing"])
+
+
+def confirm(nodes: list[Node]) -> None:
+    began = time.monotonic()
+    members, confirmed, missing = ask(nodes[0], WAIT_S * 500)
+    report("ask", f"{confirmed} of {members} members confirmed a message "
+           f"in {(time.monotonic() - began) * 1000:.1f} ms")
+    if missing:
+        raise Trouble(f"the living member {missing[0]} did not confirm")
+
+
+def freeze(asker: Node, victims: list[Node]) -> None:
+    """The victims stay frozen until they are killed."""
+    for node in victims:
+        node.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, node.process.pid, os.WSTOPPED)
+    members, confirmed, missing = ask(asker, FROZEN_MS)
+    report("freeze", f"{len(victims)} nodes: {confirmed} of {members} members confirmed, and "
+           f"{' and '.join(missing)} are missing")
+    if missing != sorted(f"demo-{node.port}" for node in victims):
+        raise Trouble("the missing members are not the frozen nodes")
+
+
 def crash(victims: list[Node], survivors: list[Node]) -> None:
-    ids, began = {node.id() for node in victims}, time.monotonic()
+    ids = {node.id() for node in victims}
+    freeze(survivors[0], victims[-FROZEN:])
+    began = time.monotonic()
     kill(victims)
     wait_for_all(survivors, lambda node: ids <= node.members("fail"), "detect the crashes")
     report("kill -9", f"{len(victims)} nodes, including the seed: all {len(survivors)} survivors "
@@ -152,6 +183,7 @@ def play(home: pathlib.Path, ports: list[int], nodes: list[Node]) -> None:
         node.inbox.subscribe("demo")
         node.receive(1)
     broadcast(nodes)
+    confirm(nodes)
     victims, survivors = nodes[:len(nodes) // 10], nodes[len(nodes) // 10:]
     crash(victims, survivors)
     broadcast(survivors)

@@ -4,6 +4,7 @@
     fleets.py sizes [PEERS...]   one member among emulated members (1000 16000)
     fleets.py news [MEMBERS]     the time until a change is everywhere (200)
     fleets.py serf [MEMBERS]     real members beside Serf agents (100); needs serf and nftables
+    fleets.py asks [MEMBERS]     HEARSAY ASK beside Serf's queries (100); needs serf
     fleets.py nats [MEMBERS]     a broadcast beside NATS (30); needs nats-server
     fleets.py relay [PEERS]      the broadcasts that one member relays among emulated members (5000)
     fleets.py publisher [PEERS...]   a publisher among emulated peers, beside Valkey (1000 5000)
@@ -19,6 +20,7 @@ import resource
 import subprocess
 import sys
 
+import fleet_asks
 import fleet_dns
 import fleet_nats
 import fleet_news
@@ -32,7 +34,7 @@ from rounds import write_page
 
 VERBS = {"sizes": (fleet_sizes.measure, [1000, 16000]), "news": (fleet_news.measure, [200]),
          "serf": (fleet_serf.measure, [100]), "nats": (fleet_nats.measure, [30]),
-         "relay": (fleet_relay.measure, [5000]),
+         "relay": (fleet_relay.measure, [5000]), "asks": (fleet_asks.measure, [100]),
          "publisher": (fleet_publisher.measure, [1000, 5000]),
          "dns": (fleet_dns.measure, [1])}
 ON_THE_PERFORMANCE_PAGE = ("sizes", "relay", "serf")

@@ -166,6 +166,7 @@ class Program(unittest.TestCase):
                 ("publisher", ("70", "--valkey", "redis-server"),
                  "Messages of 1,000 B per second, 70 emulated peers", 3),
                 ("serf", ("12",), "A lost host is detected, s", 3, "serf", "nft"),
+                ("asks", ("12",), "Median ask, ms", 3, "serf", "nft"),
                 ("nats", ("12",), "Messages per second", 3, "/usr/sbin/nats-server"),
                 ("dns", (), "CPU per answer at saturation, µs", 3, "/usr/sbin/gdnsd", "dnsperf")):
             with self.subTest(verb):

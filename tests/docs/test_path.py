@@ -12,7 +12,8 @@ DOCS = ROOT / "docs"
 WORDS_MAX = 16000
 # A page cannot leave the path just to make room.
 REQUIRED = ("concepts", "install", "tutorial", "guides/fleets", "guides/discovery",
-            "reference/discovery", "guides/security", "guides/deployment", "guides/large-clusters",
+            "reference/discovery", "guides/broadcast",
+            "guides/security", "guides/deployment", "guides/large-clusters",
             "guides/tuning", "guides/benchmarking", "guides/monitoring", "guides/troubleshooting",
             "guides/upgrading", "reference/limitations", "reference/performance")
 FLAGS_OF_A_LARGE_FLEET = ("availability-zone", "cluster-node-timeout", "cluster-nodes-max",

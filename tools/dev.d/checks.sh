@@ -39,13 +39,16 @@ verb_observe() {
     python3 tests/observe/scrape.py
 }
 
-# Their versions are those that run on Debian 12's Node.js.
+# The versions of the npm packages run on Node.js 20.
 verb_clients() {
     local dir=build/clients
     need "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
     verb_build
-    npm_install $dir tests/clients/{package.json,clients.js}
+    npm_install $dir tests/clients/{package.json,clients.js,asks.js}
     HS_NODE_MODULES=$ROOT/$dir tests/clients/node_clients.py
+    # Debian 12's redis-py lacks RESP3.
+    [ -x $dir-conda/bin/python ] || conda_install $dir-conda redis-py || die "redis-py is missing"
+    HS_NODE_MODULES=$ROOT/$dir $dir-conda/bin/python tests/clients/ask_clients.py
 }
 
 verb_docs() {
