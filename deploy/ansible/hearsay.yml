@@ -4,37 +4,63 @@
 #   tools/dev package
 #   ansible-playbook -i hosts deploy/ansible/hearsay.yml --forks 50 \
 #       -e hearsay_deb=$(realpath build-package/hearsay_*.deb)
-- name: Find the hosts that may restart together
+#
+# With any_errors_fatal, Ansible runs the later batches after an unreachable host. Each play therefore
+# allows no failure, and ends each batch with reached.yml.
+- name: Find the members of a fleet that may restart together
   hosts: hearsay
   gather_facts: false
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - ansible.builtin.import_role: {name: hearsay, tasks_from: groups}
 
-- name: Seeds, guards, agents and nodes with slots, one at a time
+- name: Find the nodes with slots that may restart together
   hosts: hearsay:!hearsay_batched
   become: true
+  gather_facts: false
+  max_fail_percentage: 0
+  tasks:
+    - ansible.builtin.import_role: {name: hearsay, tasks_from: shards}
+    - ansible.builtin.import_role: {name: hearsay, tasks_from: reached}
+
+- name: Seeds, guards, agents and new nodes, one at a time
+  hosts: hearsay:!hearsay_batched:!hearsay_sharded
+  become: true
   serial: 1
-  any_errors_fatal: true
+  max_fail_percentage: 0
   roles:
     - hearsay
+
+# A play's keywords see variables only through a host.
+- name: The nodes with slots, in the batches of hearsayctl
+  hosts: "{{ hostvars[groups.hearsay[0]].hearsay_plan | default([]) | flatten + ['hearsay_sharded'] }}"
+  become: true
+  serial: "{{ hostvars[groups.hearsay[0]].hearsay_plan | default([]) | map('length') | list + [1] }}"
+  max_fail_percentage: 0
+  roles:
+    - hearsay
+  post_tasks:
+    - ansible.builtin.import_role: {name: hearsay, tasks_from: whole}
+    - ansible.builtin.import_role: {name: hearsay, tasks_from: reached}
 
 - name: The seeds have formed a fleet
   hosts: hearsay:!hearsay_batched
   become: true
   gather_facts: false
-  any_errors_fatal: true
+  max_fail_percentage: 0
   tasks:
     - ansible.builtin.import_role: {name: hearsay, tasks_from: healthy}
       when: hearsay_fleet | length > 0
+    - ansible.builtin.import_role: {name: hearsay, tasks_from: reached}
 
 - name: The other members of a fleet, in batches
   hosts: hearsay_batched
   become: true
-  # A play's keywords see the inventory's variables only through a host.
   serial: "{{ hostvars[groups.hearsay[0]].hearsay_batches | default([1, 10, '5%']) }}"
-  # Neighbours in an inventory often run the same service, which must keep some instances.
+  # Neighbours in an inventory often run the same service, which a bad change must not stop.
   order: shuffle
-  any_errors_fatal: true
+  max_fail_percentage: 0
   roles:
     - hearsay
+  post_tasks:
+    - ansible.builtin.import_role: {name: hearsay, tasks_from: reached}

@@ -129,6 +129,8 @@ play() {
     echo '[hearsay]' >"$DIR/hosts"
     printf 'node-%s ansible_host=10.0.0.%s ansible_user=root\n' 1 1 2 2 >>"$DIR/hosts"
     start
+    apply --check
+    [ ! -e "$DIR/1/usr/bin/hearsayd" ] || fail "--check installs the package"
     apply
     within $LATER_S says 1 cluster_known_nodes:2 cluster info || fail "the hosts do not meet"
     ask 1 cluster addslotsrange 0 16383 >/dev/null
@@ -136,15 +138,30 @@ play() {
     within $LATER_S says 2 cluster_state:ok cluster info || fail "the cluster is not whole"
     apply
     grep -q 'node-1 .* changed=0 ' "$DIR/play.log" || fail "a second run changes something"
+    built_anew
+    apply --check -e "hearsay_deb=$DIR/anew.deb" -e '{"hearsay_extra": ["loglevel verbose"]}'
+    ! grep -q 'changed=0 ' "$DIR/play.log" || fail "--check shows no change"
+    [ "$(hosts_with 'loglevel verbose')" = 0 ] || fail "--check changes the configuration"
     apply -v -e '{"hearsay_extra": ["loglevel verbose"]}'
     grep -q "10.0.0.2:6379 is the master now" "$DIR/play.log" || fail "no slots were handed over"
     within $LATER_S says 1 verbose config get loglevel || fail "the new line is not in force"
     within $LATER_S says 1 cluster_state:ok cluster info || fail "the cluster is not whole again"
-    built_anew
+    hold_package_lock 1 &
     apply -e "hearsay_deb=$DIR/anew.deb" -e '{"hearsay_extra": ["loglevel verbose"]}'
     [ -s "$DIR/1/usr/share/hearsay/again" ] || fail "another build of that version is not installed"
     become_a_fleet
     grow_in_batches
+}
+
+# Holds the lock until the role's apt-get has waited for two seconds.
+hold_package_lock() {
+    enter "$1" --all timeout $BOOT_S python3 -c '
+import fcntl, subprocess, time
+with open("/var/lib/dpkg/lock-frontend", "w") as lock:
+    fcntl.lockf(lock, fcntl.LOCK_EX)
+    while subprocess.run(["pgrep", "-x", "apt-get"], capture_output=True).returncode:
+        time.sleep(0.1)
+    time.sleep(2)'
 }
 
 both_have() { # both_have PATTERN HEARSAYCTL_COMMAND

@@ -208,11 +208,21 @@ deploy_ansible() {
     tests/deploy/one_fleet.py $PACKAGE_DIR $dir
 }
 
+# The playbook's batches, with Debian's Ansible and with the newer one of conda-forge.
+deploy_playbook() {
+    local newest=$ROOT/$PACKAGE_DIR/ansible-core program
+    [ -x "$newest/bin/ansible-playbook" ] || conda_install "$newest" ansible-core ||
+        die "this test needs conda-forge's ansible-core"
+    for program in ansible-playbook "$newest/bin/ansible-playbook"; do
+        as_root env HS_BUILD="$ROOT/$PACKAGE_DIR" HS_ANSIBLE="$program" tests/deploy/playbook.py
+    done
+}
+
 deploy_compose() {
     HS_BUILD=$ROOT/$PACKAGE_DIR tests/deploy/compose.py
 }
 
-DEPLOY_STEPS="lintian chart pods prefix ansible compose boot"
+DEPLOY_STEPS="lintian chart pods prefix ansible playbook compose boot"
 DEPLOY_LONG="clone docker hosts releases" # only by name
 
 verb_deploy() {

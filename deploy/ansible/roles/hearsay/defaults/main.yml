@@ -32,8 +32,13 @@ hearsay_join: "{{ hearsay_seed_hosts | map('extract', hostvars, 'ansible_host')
 hearsay_zone: ""
 # In a fleet, up to this many failed members, or this share of them, are not a problem. Empty: none.
 hearsay_tolerate_failed: ""
-# How long a fleet member may take to join, and to pass its checks again. Then its batch fails.
+# How long a fleet member may take to join and to pass its checks again, or a cluster with slots to
+# become healthy again. Then the batch fails.
 hearsay_wait_seconds: 120
+# How long to wait for another program that holds the package lock.
+hearsay_lock_seconds: 300
+# Change the nodes of a cluster with slots one at a time, even if the cluster is not healthy.
+hearsay_one_at_a_time: false
 # The playbook also reads hearsay_batches, the sizes of a fleet's batches. The last size repeats.
 # Its default is [1, 10, "5%"].
 # Seed addresses (HOST:PORT) of a Redis or Valkey cluster to monitor. The hosts then join each other.

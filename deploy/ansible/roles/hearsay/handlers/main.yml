@@ -6,29 +6,32 @@
     name: hearsayd
     state: reloaded
 
-# What the cluster is not before, the restart cannot be asked to make of it: one that is down,
-# or has no slots yet, is upgraded all the same.
+# A cluster that was down before the restart, or has no slots yet, need not be ok afterwards.
 - name: Look how the cluster is before
   ansible.builtin.command: "redis-cli -p {{ hearsay_port }} cluster info"
   environment: "{{ hearsay_client_env }}"
   register: hearsay_before
   failed_when: false
   changed_when: false
+  check_mode: false
   listen: Restart the node
 
 - name: Hand the slots over
   ansible.builtin.command: /usr/share/hearsay/hand-over 30
   environment: "{{ hearsay_client_env }}"
-  when: "'cluster_state:' in hearsay_before.stdout and not hearsay_fleet"
+  when: "'cluster_state:' in hearsay_before.stdout and not hearsay_fleet and not ansible_check_mode"
   # Without a password, replicas take no commands from other hosts.
   register: hearsay_handed
-  failed_when: hearsay_handed.rc != 0 and hearsay_password | length > 0
+  failed_when: >-
+    hearsay_password | length > 0 and (hearsay_handed.rc != 0
+    or ('hearsay_sharded' in group_names and 'did not take over' in hearsay_handed.stdout))
   listen: Restart the node
 
 - name: Restart
   ansible.builtin.systemd:
     name: hearsayd
     state: restarted
+  when: hearsay_is_installed | bool or not ansible_check_mode
   listen: Restart the node
 
 - name: Wait until the node is back, and sees the cluster as well as before
@@ -41,4 +44,5 @@
   retries: 60
   delay: 1
   changed_when: false
+  when: not ansible_check_mode
   listen: Restart the node

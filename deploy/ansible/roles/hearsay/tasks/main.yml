@@ -35,101 +35,40 @@
     mode: "0644"
   register: hearsay_copied
 
-- name: The package is installed
-  ansible.builtin.apt:
-    deb: /var/cache/hearsay.deb
-    allow_downgrade: true
-    dpkg_options: force-confold
-  register: hearsay_installed
+- name: Look which packages are installed
+  ansible.builtin.shell: >-
+    dpkg-deb -f /var/cache/hearsay.deb Version | sed 's/^/wanted /';
+    dpkg-query -Wf '${db:Status-Status} ${Package}\n${Package} ${Version}\n' hearsay redis-tools
+  register: hearsay_packages
+  failed_when: false
+  changed_when: false
+  check_mode: false
+
+# Two builds can have the same version, so a new file is always installed.
+- name: Look whether the package must be installed
+  ansible.builtin.debug:
+    msg: The host gets {{ hearsay_deb | basename }}.
+  when: >-
+    hearsay_copied is changed or hearsay_unfinished is changed or not hearsay_is_installed | bool
+    or hearsay_packages.stdout_lines[0] | replace('wanted', 'hearsay') not in hearsay_packages.stdout_lines
+  changed_when: true
+  register: hearsay_pending
   notify: Restart the node
 
-# That takes every build of one version for the same.
-- name: Another build of the same version is installed, too
-  ansible.builtin.command: dpkg --force-confold --install /var/cache/hearsay.deb
-  when:
-    - hearsay_copied is changed or hearsay_unfinished is changed
-    - hearsay_installed is not changed
-  notify: Restart the node
+# The apt module runs dpkg for a file, and dpkg does not wait for the package lock.
+- name: The package is installed
+  ansible.builtin.command: >-
+    {{ hearsay_apt_install }} --reinstall --allow-downgrades /var/cache/hearsay.deb
+  when: hearsay_pending is changed
 
 - name: A client for the hand-over is installed
-  ansible.builtin.apt:
-    name: redis-tools
-    install_recommends: false
+  ansible.builtin.command: "{{ hearsay_apt_install }} redis-tools"
+  when: "'installed redis-tools' not in hearsay_packages.stdout_lines"
 
-- name: The keys are in place
-  ansible.builtin.copy:
-    content: "{{ hearsay_keys }}\n"
-    dest: /etc/hearsay/fleet.key
-    owner: root
-    group: hearsay
-    mode: "0640"
-    validate: /usr/bin/hearsayd --cluster-key-file %s --check-config
-  diff: false
-  when: hearsay_keys | length > 0
-  notify: Reload the node
-
-- name: The token of the Consul API is in place
-  ansible.builtin.copy:
-    content: "{{ hearsay_consul_token }}\n"
-    dest: /etc/hearsay/consul.token
-    owner: root
-    group: hearsay
-    mode: "0640"
-  diff: false
-  when: hearsay_consul_token | string | length > 0
-  notify: Reload the node
-
-- name: The configuration is in place, if hearsayd takes it
-  ansible.builtin.template:
-    src: hearsay.conf.j2
-    dest: /etc/hearsay/hearsay.conf
-    owner: root
-    group: hearsay
-    mode: "0640"
-    # As the service's user, who must be able to read every file that the configuration names.
-    validate: >-
-      /bin/sh -c 'runuser -u hearsay -- /usr/bin/hearsayd - --dir /var/lib/hearsay --check-config
-      < "$0"' %s
-  notify: Restart the node
-
-- name: The unit has a directory for drop-ins
-  ansible.builtin.file:
-    path: /etc/systemd/system/hearsayd.service.d
-    state: directory
-    mode: "0755"
-  when: hearsay_agent_for | length > 0 or hearsay_needs_fleet_drop_in | bool
-
-- name: The unit has an agent's permissions only if the node is an agent
-  ansible.builtin.file:
-    path: /etc/systemd/system/hearsayd.service.d/agent.conf
-    src: "{{ hearsay_agent_drop_in if hearsay_agent_for else omit }}"
-    state: "{{ 'link' if hearsay_agent_for else 'absent' }}"
-  notify: Restart the node
-
-- name: The unit has a fleet member's priority and low ports only if the node needs them
-  ansible.builtin.file:
-    path: /etc/systemd/system/hearsayd.service.d/fleet.conf
-    src: "{{ hearsay_fleet_drop_in if hearsay_needs_fleet_drop_in | bool else omit }}"
-    state: "{{ 'link' if hearsay_needs_fleet_drop_in | bool else 'absent' }}"
-  notify: Restart the node
-
-- name: The kernel settings are in place
-  ansible.builtin.copy:
-    src: /usr/share/hearsay/60-hearsay.conf
-    dest: /etc/sysctl.d/60-hearsay.conf
-    remote_src: true
-    mode: "0644"
-  register: hearsay_settings
-  changed_when: hearsay_settings is changed or hearsay_unfinished is changed
-  when: hearsay_sysctl | bool
-  notify: Load the kernel settings
-
-- name: The node runs, now and after a boot
-  ansible.builtin.systemd:
-    name: hearsayd
-    enabled: true
-    state: started
-    daemon_reload: true
+# Without the package, --check finds no user, directory or unit to compare.
+- name: Configure the node
+  ansible.builtin.import_tasks: configure.yml
+  when: hearsay_is_installed | bool or not ansible_check_mode
 
 - name: Apply the changes
   ansible.builtin.meta: flush_handlers

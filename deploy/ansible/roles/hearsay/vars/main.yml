@@ -10,6 +10,10 @@ hearsay_needs_fleet_drop_in: "{{ hearsay_fleet | length > 0
   or [hearsay_port, hearsay_dns_port, hearsay_consul_port] | map('int') | select | min < 1024 }}"
 # `join` takes 12 seeds. A fleet's seeds come from the inventory, so that --limit cannot split it.
 hearsay_seed_hosts: "{{ (groups.hearsay_seeds | default(groups.hearsay) | default(ansible_play_hosts_all)
-  if hearsay_fleet else ansible_play_hosts_all)[:12] }}"
+  if hearsay_fleet else hearsay_first_hosts | default(ansible_play_hosts_all))[:12] }}"
+hearsay_is_installed: "{{ 'installed hearsay' in hearsay_packages.stdout_lines }}"
+hearsay_apt_install: >-
+  env DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends --no-remove
+  -o Dpkg::Options::=--force-confold -o DPkg::Lock::Timeout={{ hearsay_lock_seconds | int }}
 hearsay_was_healthy: "{{ hearsay_member_before.rc | default(1) == 0 }}"
 hearsay_passed_before: "{{ hearsay_member_before.stdout_lines if hearsay_was_healthy | bool else [] }}"

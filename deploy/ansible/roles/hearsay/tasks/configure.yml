@@ -1,0 +1,74 @@
+- name: The keys are in place
+  ansible.builtin.copy:
+    content: "{{ hearsay_keys }}\n"
+    dest: /etc/hearsay/fleet.key
+    owner: root
+    group: hearsay
+    mode: "0640"
+    validate: /usr/bin/hearsayd --cluster-key-file %s --check-config
+  diff: false
+  when: hearsay_keys | length > 0
+  notify: Reload the node
+
+- name: The token of the Consul API is in place
+  ansible.builtin.copy:
+    content: "{{ hearsay_consul_token }}\n"
+    dest: /etc/hearsay/consul.token
+    owner: root
+    group: hearsay
+    mode: "0640"
+  diff: false
+  when: hearsay_consul_token | string | length > 0
+  notify: Reload the node
+
+- name: The configuration is in place, if hearsayd takes it
+  ansible.builtin.template:
+    src: hearsay.conf.j2
+    dest: /etc/hearsay/hearsay.conf
+    owner: root
+    group: hearsay
+    mode: "0640"
+    # As the service's user, who must be able to read every file that the configuration names.
+    validate: >-
+      /bin/sh -c 'runuser -u hearsay -- /usr/bin/hearsayd - --dir /var/lib/hearsay --check-config
+      < "$0"' %s
+  notify: Restart the node
+
+- name: The unit has a directory for drop-ins
+  ansible.builtin.file:
+    path: /etc/systemd/system/hearsayd.service.d
+    state: directory
+    mode: "0755"
+  when: hearsay_agent_for | length > 0 or hearsay_needs_fleet_drop_in | bool
+
+- name: The unit has an agent's permissions only if the node is an agent
+  ansible.builtin.file:
+    path: /etc/systemd/system/hearsayd.service.d/agent.conf
+    src: "{{ hearsay_agent_drop_in if hearsay_agent_for else omit }}"
+    state: "{{ 'link' if hearsay_agent_for else 'absent' }}"
+  notify: Restart the node
+
+- name: The unit has a fleet member's priority and low ports only if the node needs them
+  ansible.builtin.file:
+    path: /etc/systemd/system/hearsayd.service.d/fleet.conf
+    src: "{{ hearsay_fleet_drop_in if hearsay_needs_fleet_drop_in | bool else omit }}"
+    state: "{{ 'link' if hearsay_needs_fleet_drop_in | bool else 'absent' }}"
+  notify: Restart the node
+
+- name: The kernel settings are in place
+  ansible.builtin.copy:
+    src: /usr/share/hearsay/60-hearsay.conf
+    dest: /etc/sysctl.d/60-hearsay.conf
+    remote_src: true
+    mode: "0644"
+  register: hearsay_settings
+  changed_when: hearsay_settings is changed or hearsay_unfinished is changed
+  when: hearsay_sysctl | bool
+  notify: Load the kernel settings
+
+- name: The node runs, now and after a boot
+  ansible.builtin.systemd:
+    name: hearsayd
+    enabled: true
+    state: started
+    daemon_reload: true
