@@ -62,9 +62,17 @@ def launch(port: int, *command: object) -> None:
     threading.Thread(target=process.wait, daemon=True).start()
 
 
+def plain_bus_options() -> list[str]:
+    """Newer Redis versions can refuse a bus without TLS, and older ones refuse this option."""
+    options = ["--cluster-bus-port-protected-mode", "no"]
+    said = subprocess.run(["redis-server", "--port", "0", *options], capture_output=True,
+                          check=False).stdout
+    return options if b"not listen" in said else []
+
+
 def start_server(port: int) -> None:
     launch(port, "redis-server", "--port", port, "--bind", HOST, "--cluster-enabled", "yes",
-           "--save", "", "--repl-diskless-sync-delay", 0)
+           "--save", "", "--repl-diskless-sync-delay", 0, *plain_bus_options())
 
 
 def start_guard(port: int) -> None:
