@@ -101,6 +101,10 @@ void tally_add(struct hs_asks *a, struct ask *ask, const struct hs_ask_item *ite
         return;
     struct outcome *o = tally_outcome(t, place);
 
+    /* While items arrive, the fleet may only be busy, and a reminder would add to its load. */
+    if (ask->round == 0)
+        t->remind_at = hs_min(a->now_ms + t->remind_ms, ask->ends_at - ask->mark.timeout_ms +
+                                                            pause_max_ms(ask->mark.timeout_ms));
     if (o->process != 0 && item->process != o->process) {
         give_up(t, o, HS_MISSING_RESTARTED);
         return;

@@ -83,6 +83,22 @@ START_TEST(the_missing_members_are_reminded_until_the_timeout)
 }
 END_TEST
 
+START_TEST(progress_postpones_the_first_reminder_for_a_quarter_of_the_timeout)
+{
+    start(true);
+    handed(0);
+    confirms(1, 100);
+    for (uint32_t i = 0; i < TIMEOUT_MS / 4 / 249; i++) {
+        pass_ms(249);
+        replies(1, i, value_of(8, 4));
+    }
+    pass_ms(TIMEOUT_MS / 4 % 249 - 1);
+    ck_assert_uint_eq(sent[3].frames_n, 0);
+    pass_ms(1);
+    ck_assert_uint_eq(sent[3].frames_n, 1);
+}
+END_TEST
+
 START_TEST(an_ask_follows_the_renaming_of_its_stream)
 {
     start(false);
@@ -152,6 +168,7 @@ int main(void)
     tcase_add_loop_test(t, a_change_of_a_member_ends_the_wait, 0, 4);
     tcase_add_test(t, another_process_and_a_lost_delivery_confirm_nothing);
     tcase_add_test(t, the_missing_members_are_reminded_until_the_timeout);
+    tcase_add_test(t, progress_postpones_the_first_reminder_for_a_quarter_of_the_timeout);
     tcase_add_test(t, an_ask_follows_the_renaming_of_its_stream);
     tcase_add_loop_test(t, a_result_is_truncated_only_beyond_a_limit, 0, 6);
     tcase_add_test(t, a_cut_copy_counts_for_a_value_that_arrives_whole);
