@@ -241,6 +241,19 @@ struct sockaddr_in6;
 /* Parses a numeric IPv4 or IPv6 address, with an optional scope (fe80::1%eth0). Returns the length
  * of the socket address, or 0 if the text is invalid. */
 uint32_t hs_socket_address(const char *ip, uint16_t port, struct sockaddr_in6 *out);
+
+struct hs_listening {
+    const char *ip;
+    uint16_t port;
+    int backlog;        /* of a TCP socket */
+    bool is_datagram;   /* UDP instead of TCP */
+    bool is_dual_stack; /* "::" also takes IPv4, if the host's settings say so */
+};
+
+/* Opens a blocking socket that is bound, and listens if it is for TCP. Or a negative errno. */
+int hs_socket_listen(const struct hs_listening *l);
+/* Returns 0 or a negative errno. */
+int hs_socket_unblock(int fd);
 /* Makes connections start from a stable IPv6 address, also where temporary ones are preferred. */
 void hs_socket_avoid_temporary(int fd, int family);
 /* TCP segments of this size fit every IPv6 link, and every common tunnel. */

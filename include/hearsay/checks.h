@@ -20,6 +20,7 @@ struct hs_checks_conf {
     bool (*announce)(void *ctx, const struct hs_offer *a);
     void *ctx;
     struct hs_wake *progress; /* for hs_registry_conf.progress */
+    const char *stem; /* the results are kept in STEM.results; NULL for no file. Must outlast k */
 };
 
 /* NULL: no memory or no file descriptor. */
@@ -27,8 +28,12 @@ struct hs_checks *hs_checks_create(const struct hs_checks_conf *conf);
 void hs_checks_destroy(struct hs_checks *k);
 /* The registry lasts as long as k, and the thread of the checks is its worker. */
 struct hs_registry *hs_checks_registry(struct hs_checks *k);
+/* Before the thread runs: announces the registry's instances, with the results of a previous
+ * process that ended at most `pause_ms` ago. Blocks. Returns whether there are instances. */
+bool hs_checks_resume(struct hs_checks *k, uint32_t pause_ms);
 void hs_checks_run(struct hs_checks *k);
-void hs_checks_stop(struct hs_checks *k);
+/* Only a restart leaves the results to the next process. */
+void hs_checks_stop(struct hs_checks *k, bool restarts);
 /* Call from any thread, once the snapshot has another address of this node. */
 void hs_checks_moved(struct hs_checks *k);
 

@@ -146,6 +146,8 @@ struct hs_conf {
     uint32_t reap_after_s;
     uint32_t hold_down_s;
     uint32_t change_rate;
+    uint32_t restart_grace_ms;
+    bool restart_on_terminate;
     struct hs_conf_share tolerate_failed;
     uint32_t gossip_interval_ms;
     bool admit_unnamed;

@@ -43,8 +43,9 @@ struct hs_consul_node {
 struct hs_consul *hs_consul_create(struct hs_snapshot *snapshot, uint32_t reader,
                                    uint32_t connections_max);
 void hs_consul_destroy(struct hs_consul *s);
-/* Up to HS_DNS_BIND_MAX times, before the thread runs. Returns 0 or a negative errno. */
-int hs_consul_listen(struct hs_consul *s, const char *ip, uint16_t port);
+/* Takes over a listening socket, also after an error. Up to HS_DNS_BIND_MAX times, before the
+ * thread runs. Returns 0 or a negative errno. */
+int hs_consul_listen(struct hs_consul *s, int fd);
 /* Post this for each changed snapshot, and use it as hs_registry_conf.progress. */
 struct hs_wake *hs_consul_wake(struct hs_consul *s);
 /* Before the thread runs. */

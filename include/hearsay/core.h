@@ -147,6 +147,7 @@ enum hs_cmd_type {
     HS_CMD_SAVE_FAILED,   /* commands that wait for the disk get HS_CMD_ERR_NOT_SAVED */
     HS_CMD_FLUSH,         /* the process is about to stop: see hs_core_is_flushed() */
     HS_CMD_LEAVE,         /* hard: the process is stopping. HS_NOTE_LEFT follows. */
+    HS_CMD_RESTART,       /* a stop with a grace of `epoch` ms; hard: it may end as a leave */
     HS_CMD_KEYS,          /* keys: the shared keys that this node has loaded */
     HS_CMD_SERVICES,      /* offer, and the four fields after it; gets no reply */
     HS_CMD_DRAIN,         /* hard: true to drain, false to undrain; the reply waits for the disk */
@@ -333,14 +334,17 @@ enum hs_note {
     HS_NOTE_MISSED, /* id: the publisher, or zeros if unknown; number: messages. Never dropped */
     HS_NOTE_MEMBER_LEFT, /* node */
     HS_NOTE_REAPED,      /* id */
-    HS_NOTE_LEFT,        /* this node has left its fleet */
-    HS_NOTE_UNLISTED,    /* the fleet has removed this node, which joins again */
-    HS_NOTE_CLONED,      /* id: the new ID of this node */
-    HS_NOTE_GHOST,       /* id: a member from nodes.conf that the cluster has removed */
-    HS_NOTE_UNSTABLE,    /* node, which may be this node; number: seconds of its hold */
-    HS_NOTE_THROTTLED,   /* this node's changes begin to wait; number: fleet-change-rate */
+    HS_NOTE_LEFT,      /* this node has left; other and number: itself and its grace, to restart */
+    HS_NOTE_UNLISTED,  /* the fleet has removed this node, which joins again */
+    HS_NOTE_CLONED,    /* id: the new ID of this node */
+    HS_NOTE_GHOST,     /* id: a member from nodes.conf that the cluster has removed */
+    HS_NOTE_UNSTABLE,  /* node, which may be this node; number: seconds of its hold */
+    HS_NOTE_THROTTLED, /* this node's changes begin to wait; number: fleet-change-rate */
     HS_NOTE_UNTHROTTLED,
-    HS_NOTE_STEADY, /* the hold of this node has ended */
+    HS_NOTE_STEADY,          /* the hold of this node has ended */
+    HS_NOTE_RESTARTS,        /* node; number: ms left of its grace */
+    HS_NOTE_NOT_RESTARTED,   /* node: its grace has ended */
+    HS_NOTE_EARLIER_SKIPPED, /* a stream was joined after messages that may postdate this start */
     HS_NOTES,
 };
 

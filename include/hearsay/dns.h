@@ -33,8 +33,9 @@ struct hs_dns;
 /* `domain` is a valid dns-domain. NULL: no memory or no file descriptor. */
 struct hs_dns *hs_dns_create(const char *domain, struct hs_snapshot *snapshot, uint32_t reader);
 void hs_dns_destroy(struct hs_dns *d);
-/* Binds UDP and TCP. Call it up to HS_DNS_BIND_MAX times, before hs_dns_run(). */
-int hs_dns_listen(struct hs_dns *d, const char *ip, uint16_t port);
+/* Takes over the two sockets of one address, also after an error. A stop leaves their queues to any
+ * other process that has them. Call it up to HS_DNS_BIND_MAX times, before hs_dns_run(). */
+int hs_dns_listen(struct hs_dns *d, int udp, int tcp);
 /* The number of threads that must call hs_dns_run(). Each call returns after hs_dns_stop(). */
 uint32_t hs_dns_threads(const struct hs_dns *d);
 void hs_dns_run(struct hs_dns *d);

@@ -30,6 +30,9 @@ int hs_save_begin_with_mode(struct hs_save **out, const char *path, const char *
  * empty, which needs no free space, unless the file cannot be written at all. */
 int hs_save_begin_or_empty(struct hs_save **out, const char *path, const char *text, size_t n,
                            mode_t mode, int done_fd);
+/* The same, without forcing the text to disk: for a file that a reboot makes worthless. */
+int hs_save_begin_unsynced(struct hs_save **out, const char *path, const char *text, size_t n,
+                           mode_t mode, int done_fd);
 /* Like hs_save_begin(), but overwrites part of an existing file: faster, and not atomic. */
 int hs_save_begin_at(struct hs_save **out, const char *path, size_t off, const char *text, size_t n,
                      int done_fd);

@@ -163,7 +163,8 @@ enum hs_health_severity {
     X(SERVER_LINK, "server-link", ADVICE, "Connections to servers") \
     X(GUARD_SETTING, "guard-setting", ADVICE, "Settings of the guards") \
     X(SERVER_SETTING, "server-setting", ADVICE, "Settings of the servers") \
-    X(TOLERATED, "member-tolerated", ADVICE, "is down, which fleet-tolerate-failed allows")
+    X(TOLERATED, "member-tolerated", ADVICE, "is down, which fleet-tolerate-failed allows") \
+    X(ZONE_MISSING, "zone-missing", ADVICE, "Members have no zone")
 
 enum hs_health_code {
 #define X(constant, code, severity, title) HS_HEALTH_##constant,

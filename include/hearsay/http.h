@@ -33,6 +33,7 @@ struct hs_http_conf {
     struct hs_monitor *monitor;    /* NULL without `monitor` */
     uint32_t reader;               /* the HTTP thread's snapshot reader index */
     uint32_t render_reader;        /* that of the thread that renders large replies */
+    int fd;                        /* the listening socket */
     const struct hs_net *net;
     struct hs_commands *admin;
     struct hs_tls *tls; /* NULL without TLS */
@@ -43,7 +44,7 @@ struct hs_http_conf {
     const struct hs_consul *consul; /* NULL without consul-port */
 };
 
-/* Binds and listens. On failure, returns NULL and sets *err to a negative errno. */
+/* Takes over conf->fd on success. On failure, returns NULL and sets *err to a negative errno. */
 struct hs_http *hs_http_create(const struct hs_http_conf *conf, int *err);
 /* Prepares to serve. Returns 0 or a negative errno, and logs certificate errors. */
 int hs_http_start(struct hs_http *m);

@@ -313,12 +313,13 @@ struct hs_net_conf {
 struct hs_net *hs_net_create(const struct hs_net_conf *conf, const struct hs_client_ops *ops,
                              struct hs_wake *owner_wake);
 void hs_net_destroy(struct hs_net *n);
-/* Call before the reactors run. Each listen function returns 0 or a negative errno. */
-int hs_net_listen_bus(struct hs_net *n, const char *ip, uint16_t port);
-int hs_net_listen_client(struct hs_net *n, const char *ip, uint16_t port);
-/* Requires conf.tls with its keys loaded. */
-int hs_net_listen_client_tls(struct hs_net *n, const char *ip, uint16_t port);
+/* Call both before the reactors run. They return 0 or a negative errno. The first takes over a
+ * blocking socket that listens. A shared socket keeps listening after hs_net_destroy(). */
+int hs_net_listen(struct hs_net *n, int fd, enum hs_listen kind, bool is_shared);
 int hs_net_listen_unix(struct hs_net *n, const char *path, unsigned mode);
+/* Leaves new clients in the kernel's queue. Begin before the reactors run, and wake them after the
+ * end. */
+void hs_net_hold_clients(struct hs_net *n, bool holds);
 /* Sets the source address of outbound connections; "" for any. Call before the reactors run. */
 void hs_net_dial_from(struct hs_net *n, const char *ip);
 struct hs_port hs_net_port(struct hs_net *n, uint32_t reactor);

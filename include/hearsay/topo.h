@@ -108,7 +108,8 @@ struct hs_topo_node {
     bool has_left;    /* left its fleet; implies HS_NODE_FAIL, except for the local node */
     bool is_doubted;  /* slotless cluster: not known to be alive, but not yet PFAIL */
     bool is_unstable; /* a fleet member that is held down because it keeps failing; implies pfail */
-    bool is_throttled; /* a fleet member whose changes wait for its fleet-change-rate */
+    bool is_throttled;  /* a fleet member whose changes wait for its fleet-change-rate */
+    bool is_restarting; /* a fleet member within the grace of a planned restart */
     struct hs_key_ids keys;
     int64_t steady_ms; /* Unix ms before which an unstable member does not return, by its clock */
 };
@@ -177,6 +178,13 @@ struct hs_topo_stream {
 
 enum { HS_SEEDS_MAX = 128 };
 
+/* The services that had no passing instance when a member left with a failing instance. */
+enum { HS_OUTAGES_MAX = 128, HS_OUTAGE_NAME_SIZE = 64 }; /* a further outage replaces the oldest */
+struct hs_topo_outages {
+    uint32_t n;
+    char services[HS_OUTAGES_MAX][HS_OUTAGE_NAME_SIZE];
+};
+
 /* What a fleet member has found at the seeds of its last HS_CMD_SEEDS. */
 struct hs_topo_seeds {
     uint32_t failures_n;           /* attempts in total */
@@ -214,11 +222,12 @@ struct hs_topo {
     char local_ip[HS_IP_LEN];    /* the host's address that a fleet member has chosen, or "" */
     char unproven_ip[HS_IP_LEN]; /* local_ip or a better address, while it is tested; or "" */
     enum hs_address_test address_test;
-    uint32_t confirmations;  /* reports that FAIL needs in a slotless cluster; else 0 */
-    bool has_list;           /* the local node has received the cluster's member list */
-    bool has_services;       /* some member announces a service */
-    uint32_t kept_n;         /* members with is_kept */
-    uint32_t outdated_n;     /* members in service whose newest definitions are overdue */
+    uint32_t confirmations;         /* reports that FAIL needs in a slotless cluster; else 0 */
+    bool has_list;                  /* the local node has received the cluster's member list */
+    bool has_services;              /* some member announces a service */
+    uint32_t kept_n;                /* members with is_kept */
+    uint32_t outdated_n;            /* members in service whose newest definitions are overdue */
+    struct hs_topo_outages outages; /* only services that the catalog lacks */
     char lone_ip[HS_IP_LEN]; /* the local node's address for services while nodes[0] has none */
     uint32_t slots_assigned, slots_ok, slots_pfail, slots_fail;
     uint64_t sent[HS_MSG_TYPES], received[HS_MSG_TYPES];

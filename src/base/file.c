@@ -18,6 +18,7 @@ struct method {
     off_t off; /* -1: replace the file */
     mode_t mode;
     bool empties_on_failure;
+    bool skips_sync;
 };
 
 struct hs_save {
@@ -30,13 +31,14 @@ struct hs_save {
     char text[];
 };
 
-/* Closes fd. An offset of -1 stands for a new file, whose metadata needs a sync too. */
-static int write_file(int fd, off_t off, const char *text, size_t n)
+/* Closes fd. The metadata of a new file needs a sync too. */
+static int write_file(int fd, struct method m, const char *text, size_t n)
 {
     ssize_t written = 0;
     for (size_t done = 0; done < n && written >= 0; done += (size_t)written)
-        written = pwrite(fd, text + done, n - done, (off < 0 ? 0 : off) + (off_t)done);
-    int err = written >= 0 && (off < 0 ? fsync(fd) : fdatasync(fd)) == 0 ? 0 : -errno;
+        written = pwrite(fd, text + done, n - done, (m.off < 0 ? 0 : m.off) + (off_t)done);
+    bool ok = written >= 0 && (m.skips_sync || (m.off < 0 ? fsync(fd) : fdatasync(fd)) == 0);
+    int err = ok ? 0 : -errno;
     return close(fd) != 0 && err == 0 ? -errno : err;
 }
 
@@ -51,8 +53,10 @@ static int sync_directory(char *path)
     return err;
 }
 
-int hs_file_replace(const char *path, const char *suffix, const char *text, size_t n, mode_t mode)
+static int replace_file(const char *path, const char *suffix, const char *text, size_t n,
+                        struct method m)
 {
+    mode_t mode = m.mode;
     char temporary[PATH_MAX + NAME_MAX];
     snprintf(temporary, sizeof(temporary), "%s%s", path, suffix);
     int flags = O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC;
@@ -62,30 +66,35 @@ int hs_file_replace(const char *path, const char *suffix, const char *text, size
     /* A file left by a crash has its own permissions, and the text may hold a password. */
     int err = mode == 0 || fchmod(fd, mode) == 0 ? 0 : -errno;
     if (err == 0)
-        err = write_file(fd, -1, text, n);
+        err = write_file(fd, m, text, n);
     else
         close(fd);
     if (err == 0 && rename(temporary, path) == 0)
-        return sync_directory(temporary);
+        return m.skips_sync ? 0 : sync_directory(temporary);
     err = err != 0 ? err : -errno;
     unlink(temporary);
     return err;
 }
 
+int hs_file_replace(const char *path, const char *suffix, const char *text, size_t n, mode_t mode)
+{
+    return replace_file(path, suffix, text, n, (struct method){.off = -1, .mode = mode});
+}
+
 static int overwrite(const struct hs_save *s)
 {
     int fd = open(s->path, O_WRONLY | O_CLOEXEC);
-    return fd < 0 ? -errno : write_file(fd, s->method.off, s->text, s->n);
+    return fd < 0 ? -errno : write_file(fd, s->method, s->text, s->n);
 }
 
 static int replace(const struct hs_save *s)
 {
-    int err = hs_file_replace(s->path, ".tmp", s->text, s->n, s->method.mode);
+    int err = replace_file(s->path, ".tmp", s->text, s->n, s->method);
     if (err == 0 || !s->method.empties_on_failure)
         return err;
     int fd = open(s->path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, s->method.mode);
     if (fd >= 0)
-        write_file(fd, -1, "", 0);
+        write_file(fd, s->method, "", 0);
     return err;
 }
 
@@ -139,6 +148,14 @@ int hs_save_begin_or_empty(struct hs_save **out, const char *path, const char *t
                            mode_t mode, int done_fd)
 {
     struct method method = {.off = -1, .mode = mode, .empties_on_failure = true};
+    return begin(out, path, text, n, method, done_fd);
+}
+
+int hs_save_begin_unsynced(struct hs_save **out, const char *path, const char *text, size_t n,
+                           mode_t mode, int done_fd)
+{
+    struct method method = {
+        .off = -1, .mode = mode, .empties_on_failure = true, .skips_sync = true};
     return begin(out, path, text, n, method, done_fd);
 }
 

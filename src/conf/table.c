@@ -379,6 +379,13 @@ const struct conf_row conf_table[] = {
     NUMBER(CONF_FLEET, "fleet-hold-down", NULL, hold_down_s, 0, 3600, "30", "s", LIVE,
            "How long this member must be steady after repeated failures before it is ok again. "
            "0 turns the hold off."),
+    NUMBER(CONF_FLEET, "fleet-restart-grace", NULL, restart_grace_ms, 100, HS_GRACE_MS_MAX, "10000",
+           "ms", LIVE,
+           "How long the other members keep this member's instances after SIGUSR2 has stopped it "
+           "for a restart. A member that does not return in that time fails."),
+    YES_NO(CONF_FLEET, "fleet-restart-on-terminate", NULL, restart_on_terminate, "no", LIVE,
+           "SIGTERM announces a restart too, as containers need. A member that does not return "
+           "within fleet-restart-grace has then left."),
     NUMBER(CONF_FLEET, "fleet-change-rate", NULL, change_rate, 0, 1 << 30, "24000", "bytes/s", LIVE,
            "The average traffic that changes of this member's tags and instances may cost each "
            "other member. Further changes wait for up to 2 s. 0 is no limit."),

@@ -50,6 +50,17 @@ struct daemon_file { /* that this process created, and removes at exit */
     struct stat stat;
 };
 
+/* More than all addresses of the client, TLS, DNS, Consul and metrics ports. */
+enum { DAEMON_INHERITED_MAX = 128, DAEMON_SOCKET_NAME_SIZE = 256 };
+_Static_assert(2 * HS_BIND_MAX + 3 * HS_DNS_BIND_MAX + 1 <= DAEMON_INHERITED_MAX, "all fit");
+
+struct daemon_inherited { /* from systemd, and not taken over yet */
+    int fd;
+    char name[DAEMON_SOCKET_NAME_SIZE];
+};
+
+enum daemon_stop { DAEMON_ENDS, DAEMON_TERMINATES /* SIGTERM */, DAEMON_RESTARTS /* SIGUSR2 */ };
+
 struct daemon {
     struct hs_conf conf;
     struct hs_conf started; /* conf as it was loaded, before start-up adjusted it */
@@ -116,6 +127,13 @@ struct daemon {
     uint32_t bound_n;
     int64_t watchdog_seen_ms; /* the owner's tick at the last beat */
     bool watchdog_alive;
+    struct daemon_inherited inherited[DAEMON_INHERITED_MAX];
+    uint32_t inherited_n;
+    bool holds_clients; /* they wait at inherited sockets until this member can answer */
+    bool has_instances; /* at the start */
+    int64_t started_ms, extends_ms; /* mono; the second is the next message of readiness.c */
+    enum daemon_stop stop;
+    atomic_bool has_shutdown; /* a client has sent SHUTDOWN */
 };
 
 /* Each thread that reads a snapshot needs a reader number of its own. The reactors have the first
@@ -200,10 +218,12 @@ void daemon_announce_keys(struct daemon *d);
 /* discovery.c */
 /* Reads the registered instances, before any thread runs. */
 int daemon_discovery_build(struct daemon *d);
+/* The first starts the checks, and the second starts the DNS server and the Consul API. */
 int daemon_discovery_start(struct daemon *d);
+int daemon_discovery_serve(struct daemon *d);
 /* For the owner's thread. */
 void daemon_discovery_moved(void *daemon);
-void daemon_discovery_stop(struct daemon *d);
+void daemon_discovery_stop(struct daemon *d, bool restarts);
 /* Replaces the configured instances with these `service` lines and the definition files. On false,
  * the instances stay as they are. */
 bool daemon_reload_services(struct daemon *d, const struct hs_conf_services *lines, char *why,
@@ -225,8 +245,8 @@ void daemon_reload(struct daemon *d);
 /* orders.c */
 /* False if the owner thread is stalled. */
 bool daemon_order(struct daemon *d, const struct hs_cmd *cmd);
-/* Waits until a fleet member has announced its leave. */
-void daemon_leave(struct daemon *d);
+/* Waits until a fleet member has announced its leave or its restart. True for a restart. */
+bool daemon_leave(struct daemon *d);
 
 /* duplicate_id.c: refuses to be a node that runs elsewhere. */
 int daemon_check_twin(const struct daemon *d);
@@ -236,6 +256,19 @@ void daemon_own_file(struct daemon_file *f, const char *path);
 
 /* listen.c */
 int daemon_listen(struct daemon *d);
+
+/* sockets.c */
+/* Before the process forks, or opens any file that it keeps. */
+void daemon_sockets_inherit(struct daemon *d);
+/* Like hs_socket_listen(). A kept socket comes from the previous process, or goes to systemd. */
+int daemon_socket(struct daemon *d, const struct hs_listening *l, bool is_kept);
+/* Closes the inherited sockets that this process does not need, also in systemd. */
+void daemon_sockets_release(struct daemon *d);
+
+/* readiness.c. Both return an exit code. */
+int daemon_serve_clients(struct daemon *d);
+/* Sets *due_ms to the mono time of the next call, or to INT64_MAX. */
+int daemon_readiness_review(struct daemon *d, int64_t *due_ms);
 
 /* privileges.c: before there are threads, which would keep theirs. */
 void daemon_drop_privileges(const struct daemon *d);
@@ -248,6 +281,7 @@ uint32_t daemon_cpus(cpu_set_t *set);
 int daemon_start_thread(struct daemon *d, pthread_t *thread, const char *name, void *(*run)(void *),
                         void *arg);
 int daemon_start_threads(struct daemon *d);
+int daemon_start_metrics(struct daemon *d);
 /* The owner first, since it tells the reactors to stop; the store last, since
  * it writes what the owner left. */
 void daemon_stop_threads(struct daemon *d);
@@ -267,14 +301,23 @@ void daemon_join_warn(const struct daemon *d);
 /* signals.c */
 void daemon_signals_init(void);
 /* Until a signal or a client asks for a stop. Answers SIGHUP itself, and feeds
- * the watchdog. */
-void daemon_signals_wait(struct daemon *d);
+ * the watchdog. Returns an exit code. */
+int daemon_signals_wait(struct daemon *d);
 /* From any thread: ends daemon_signals_wait(). */
-void daemon_signals_stop(void *unused);
+void daemon_signals_stop(void *daemon);
 /* From here a second SIGINT ends the process at once. */
 void daemon_signals_last(void);
 
 /* supervise.c */
+bool daemon_has_systemd(const struct hs_conf *c);
+/* Whether the listening sockets go to systemd's descriptor store. */
+bool daemon_keeps_sockets(const struct hs_conf *c);
+void daemon_supervise_store(int fd, const char *name);
+void daemon_supervise_unstore(const char *name);
+/* For Upstart, which stops the process and so cannot wait until a member answers. */
+void daemon_supervise_started(const struct hs_conf *c);
+/* Extends systemd's time limit for the start. */
+void daemon_supervise_waiting(const struct hs_conf *c, uint32_t further_ms);
 void daemon_supervise_ready(const struct hs_conf *c);
 void daemon_supervise_stopping(const struct hs_conf *c);
 /* A watchdog that would kill a healthy node is refused. */

@@ -32,8 +32,13 @@ static void *run_consul(void *consul)
 
 static bool create_checks(struct daemon *d)
 {
-    const struct hs_checks_conf conf = {d->snapshot, daemon_reader(d, READER_CHECKS), announce, d,
-                                        d->consul != NULL ? hs_consul_wake(d->consul) : NULL};
+    const struct hs_checks_conf conf = {
+        .snapshot = d->snapshot,
+        .reader = daemon_reader(d, READER_CHECKS),
+        .announce = announce,
+        .ctx = d,
+        .progress = d->consul != NULL ? hs_consul_wake(d->consul) : NULL,
+        .stem = hs_conf_is_fleet(&d->conf) ? d->conf.cluster_config_file : NULL};
     return d->checks != NULL || (d->checks = hs_checks_create(&conf)) != NULL;
 }
 
@@ -73,6 +78,7 @@ static int build(struct daemon *d, const struct hs_conf_services *services)
     if (first.why != NULL)
         return daemon_fail(d, DAEMON_BAD_CONF, "The configured services cannot be loaded: %s.",
                            first.why);
+    d->has_instances = hs_checks_resume(d->checks, d->conf.restart_grace_ms);
     if (d->consul != NULL)
         hs_consul_attach(
             d->consul, &(struct hs_consul_node){hs_checks_registry(d->checks), first.number, drain,
@@ -122,7 +128,12 @@ bool daemon_reload_services(struct daemon *d, const struct hs_conf_services *lin
 
 int daemon_discovery_start(struct daemon *d)
 {
-    int code = d->checks == NULL || start_checks(d) ? DAEMON_OK : DAEMON_REFUSED;
+    return d->checks == NULL || start_checks(d) ? DAEMON_OK : DAEMON_REFUSED;
+}
+
+int daemon_discovery_serve(struct daemon *d)
+{
+    int code = DAEMON_OK;
     while (code == DAEMON_OK && d->dns != NULL && d->dns_threads_n < hs_dns_threads(d->dns)) {
         code = daemon_start_thread(d, &d->dns_threads[d->dns_threads_n], "dns", run_dns, d->dns);
         d->dns_threads_n += code == DAEMON_OK;
@@ -142,14 +153,14 @@ void daemon_discovery_moved(void *daemon)
         hs_checks_moved(k);
 }
 
-void daemon_discovery_stop(struct daemon *d)
+void daemon_discovery_stop(struct daemon *d, bool restarts)
 {
     if (d->consul_started) {
         hs_consul_stop(d->consul);
         pthread_join(d->consul_thread, NULL);
     }
     if (d->checks_started) {
-        hs_checks_stop(d->checks);
+        hs_checks_stop(d->checks, restarts);
         pthread_join(d->checks_thread, NULL);
     }
     if (d->dns_threads_n > 0)

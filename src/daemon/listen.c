@@ -6,9 +6,8 @@
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
+#include <unistd.h>
 
-enum { LINGER_MS = 2000, LINGER_STEP_MS = 20 };
 enum { ADDRESS_N = HS_IP_LEN + IF_NAMESIZE }; /* fe80::1%eth0 */
 
 /* The address family, the address or its interface does not exist here: what a leading
@@ -21,7 +20,7 @@ static bool is_absent(int err)
 }
 
 struct endpoint {
-    int (*listen)(struct hs_net *n, const char *ip, uint16_t port);
+    enum hs_listen kind;
     uint16_t port;
     const char *what, *directive;
 };
@@ -43,18 +42,19 @@ static int refuse(const struct daemon *d, const struct endpoint *e, const char *
                        ip, e->what, (unsigned)e->port, strerror(-err), e->directive);
 }
 
-/* A killed process is gone a moment before the kernel has taken its io_uring
- * apart, and the ports with it; whoever restarts it at once would be refused. */
-static int listen_when_free(struct daemon *d, const struct endpoint *e, const char *ip)
+/* The bus port is not kept for the next process: its refusals tell the other nodes of a crash. */
+static int listen_at(struct daemon *d, const struct endpoint *e, const char *ip)
 {
-    int err;
+    struct hs_listening l = {ip, e->port, .backlog = (int)d->conf.tcp_backlog};
+    bool is_kept = e->kind != HS_LISTEN_BUS && daemon_keeps_sockets(&d->conf);
+    int fd = daemon_socket(d, &l, is_kept);
+    return fd < 0 ? fd : hs_net_listen(d->net, fd, e->kind, is_kept);
+}
 
-    for (int waited_ms = 0;; waited_ms += LINGER_STEP_MS) {
-        err = e->listen(d->net, ip, e->port);
-        if (err != -EADDRINUSE || waited_ms >= LINGER_MS)
-            return err;
-        nanosleep(&(struct timespec){.tv_nsec = LINGER_STEP_MS * 1000000L}, NULL);
-    }
+static int open_port(struct daemon *d, struct hs_listening l)
+{
+    l.backlog = SOMAXCONN;
+    return daemon_socket(d, &l, daemon_keeps_sockets(&d->conf));
 }
 
 /* The address of an entry of 'bind'. Of a name it is the first IPv4 address, which
@@ -93,7 +93,7 @@ static int listen_on_all(struct daemon *d, const struct endpoint *e)
                                "The name '%s' of 'bind' has no IPv4 address (%s). Correct it, or "
                                "use an address of this host.",
                                name, gai_strerror(unknown));
-        int err = listen_when_free(d, e, ip);
+        int err = listen_at(d, e, ip);
         if (err == 0)
             snprintf(d->bound_ips[bound++], HS_IP_LEN, "%.*s", HS_IP_LEN - 1, ip);
         else if (!optional || !is_absent(err))
@@ -122,6 +122,18 @@ static int listen_unix(struct daemon *d)
     return DAEMON_OK;
 }
 
+static int listen_dns_at(struct daemon *d, const char *ip)
+{
+    int udp = open_port(d, (struct hs_listening){ip, d->conf.dns_port, .is_datagram = true});
+    if (udp < 0)
+        return udp;
+    int tcp = open_port(d, (struct hs_listening){.ip = ip, .port = d->conf.dns_port});
+    if (tcp >= 0)
+        return hs_dns_listen(d->dns, udp, tcp);
+    close(udp);
+    return tcp;
+}
+
 static int listen_dns(struct daemon *d)
 {
     const struct hs_conf *c = &d->conf;
@@ -133,7 +145,7 @@ static int listen_dns(struct daemon *d)
     if (d->dns == NULL)
         return daemon_fail(d, DAEMON_REFUSED, "Not enough memory for the DNS server.");
     for (const char *at = c->dns_bind; hs_conf_next_address(&at, ip, &is_optional);) {
-        int err = hs_dns_listen(d->dns, ip, c->dns_port);
+        int err = listen_dns_at(d, ip);
         if (err != 0 && !(is_optional && is_absent(err)))
             return daemon_fail(
                 d, DAEMON_REFUSED,
@@ -158,7 +170,8 @@ static int listen_consul(struct daemon *d)
     if (d->consul == NULL)
         return daemon_fail(d, DAEMON_REFUSED, "Not enough memory or open files for consul-port.");
     for (const char *at = c->consul_bind; hs_conf_next_address(&at, ip, &is_optional);) {
-        int err = hs_consul_listen(d->consul, ip, c->consul_port);
+        int fd = open_port(d, (struct hs_listening){.ip = ip, .port = c->consul_port});
+        int err = fd < 0 ? fd : hs_consul_listen(d->consul, fd);
         if (err != 0 && !(is_optional && is_absent(err)))
             return daemon_fail(
                 d, DAEMON_REFUSED,
@@ -190,11 +203,13 @@ static int listen_metrics(struct daemon *d)
                                 .dns = d->dns,
                                 .consul = d->consul,
                                 .agent = d->agent};
-    struct endpoint e = {NULL, c->metrics_port, "metrics port", "metrics-port"};
-    int err = 0;
-    d->metrics = hs_http_create(&conf, &err);
-    if (d->metrics != NULL)
+    struct endpoint e = {.port = c->metrics_port, "metrics port", "metrics-port"};
+    int err = conf.fd = open_port(
+        d, (struct hs_listening){c->metrics_bind, c->metrics_port, .is_dual_stack = true});
+    if (conf.fd >= 0 && (d->metrics = hs_http_create(&conf, &err)) != NULL)
         return DAEMON_OK;
+    if (conf.fd >= 0)
+        close(conf.fd);
     if (err == -EADDRINUSE)
         return refuse(d, &e, c->metrics_bind, err);
     return daemon_fail(d, DAEMON_REFUSED,
@@ -206,10 +221,9 @@ static int listen_metrics(struct daemon *d)
 int daemon_listen(struct daemon *d)
 {
     const struct hs_conf *c = &d->conf;
-    struct endpoint client = {hs_net_listen_client, c->port, "client port", "port"};
-    struct endpoint client_tls = {hs_net_listen_client_tls, c->tls_port, "TLS client port",
-                                  "tls-port"};
-    struct endpoint bus = {hs_net_listen_bus, hs_conf_bus_port(c), "cluster bus port",
+    struct endpoint client = {HS_LISTEN_CLIENT, c->port, "client port", "port"};
+    struct endpoint client_tls = {HS_LISTEN_CLIENT_TLS, c->tls_port, "TLS client port", "tls-port"};
+    struct endpoint bus = {HS_LISTEN_BUS, hs_conf_bus_port(c), "cluster bus port",
                            c->cluster_port != 0 ? "cluster-port"
                            : c->tls_cluster     ? "tls-port' or 'cluster-port"
                                                 : "port' or 'cluster-port"};
@@ -230,5 +244,7 @@ int daemon_listen(struct daemon *d)
         code = listen_consul(d);
     if (code == DAEMON_OK)
         code = listen_metrics(d);
+    if (code == DAEMON_OK)
+        daemon_sockets_release(d);
     return code;
 }

@@ -95,24 +95,28 @@ static int serve(struct daemon *d)
         hs_commands_set_join_error(d->admin, "no seed has answered yet");
     daemon_drop_privileges(d);
     daemon_enter_sandbox(d);
+    hs_net_hold_clients(d->net, d->holds_clients);
+    d->started_ms = hs_clock().mono.ms;
     int code = daemon_start_threads(d);
     if (code == DAEMON_OK)
         code = daemon_discovery_start(d);
+    if (code == DAEMON_OK && !d->holds_clients)
+        code = daemon_serve_clients(d);
     if (code == DAEMON_OK) {
         daemon_announce_keys(d);
         daemon_write_pidfile(d);
         announce(d);
         daemon_report(d, DAEMON_OK);
         daemon_join_start(d, daemon_reader(d, READER_JOIN));
-        daemon_supervise_ready(&d->conf);
+        daemon_supervise_started(&d->conf);
         hs_forget_freed();
-        daemon_signals_wait(d);
+        code = daemon_signals_wait(d);
         daemon_supervise_stopping(&d->conf);
     }
     daemon_signals_last();
-    daemon_leave(d);
+    bool restarts = daemon_leave(d);
     daemon_join_stop(d);
-    daemon_discovery_stop(d);
+    daemon_discovery_stop(d, restarts);
     daemon_stop_threads(d);
     return code;
 }
@@ -127,6 +131,7 @@ int main(int argc, char **argv)
     if (daemon_options(&d, argc, argv, &code))
         return code;
     daemon_signals_init();
+    daemon_sockets_inherit(&d);
     code = prepare(&d);
     if (code == DAEMON_OK)
         code = daemon_build(&d);

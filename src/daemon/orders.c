@@ -20,13 +20,28 @@ bool daemon_order(struct daemon *d, const struct hs_cmd *cmd)
     return true;
 }
 
-void daemon_leave(struct daemon *d)
+/* CONFIG SET may have changed the settings. */
+static struct hs_cmd last_command(struct daemon *d)
+{
+    const struct hs_published *view = hs_snapshot_begin(d->snapshot, daemon_reader(d, READER_MAIN));
+    struct hs_cmd restart = {.type = HS_CMD_RESTART,
+                             .epoch = view->conf.restart_grace_ms,
+                             .hard = d->stop == DAEMON_TERMINATES};
+    bool restarts = d->stop == DAEMON_RESTARTS ||
+                    (d->stop == DAEMON_TERMINATES && view->conf.restart_on_terminate);
+    hs_snapshot_end(d->snapshot, daemon_reader(d, READER_MAIN));
+    return restarts ? restart : (struct hs_cmd){.type = HS_CMD_LEAVE, .hard = true};
+}
+
+bool daemon_leave(struct daemon *d)
 {
     if (!hs_conf_is_fleet(&d->conf) || !d->owner_started)
-        return;
+        return false;
+    struct hs_cmd cmd = last_command(d);
     int64_t until_ms = hs_clock().mono.ms + WAIT_MS;
     uint32_t leaves_n = hs_owner_leaves(d->owner);
-    bool waits = daemon_order(d, &(struct hs_cmd){.type = HS_CMD_LEAVE, .hard = true});
+    bool waits = daemon_order(d, &cmd);
     while (waits && hs_owner_leaves(d->owner) == leaves_n)
         waits = sleep_before(until_ms);
+    return cmd.type == HS_CMD_RESTART;
 }

@@ -32,6 +32,7 @@ static sigset_t waited_for(void)
     sigaddset(&set, SIGTERM);
     sigaddset(&set, SIGINT);
     sigaddset(&set, SIGHUP);
+    sigaddset(&set, SIGUSR2);
     if (getpid() == 1)
         sigaddset(&set, SIGCHLD);
     return set;
@@ -59,12 +60,21 @@ static void on_crash(int signal, siginfo_t *info, void *context)
         raise(signal);
 }
 
+/* Never runs, because the signal is blocked. The systemd unit looks for this handler, to tell this
+ * process from an earlier version that SIGUSR2 would kill. */
+static void on_restart(int signal)
+{
+    (void)signal;
+}
+
 void daemon_signals_init(void)
 {
     sigset_t set = waited_for();
     pthread_sigmask(SIG_BLOCK, &set, NULL);
     struct sigaction ignore = {.sa_handler = SIG_IGN};
     sigaction(SIGPIPE, &ignore, NULL);
+    struct sigaction restart = {.sa_handler = on_restart};
+    sigaction(SIGUSR2, &restart, NULL);
     struct sigaction broken = {.sa_handler = on_abort};
     sigaction(SIGABRT, &broken, NULL);
     struct sigaction crash = {.sa_sigaction = on_crash, .sa_flags = SA_SIGINFO};
@@ -75,10 +85,10 @@ void daemon_signals_init(void)
     sigaction(SIGCHLD, &child, NULL);
 }
 
-/* The next signal, or -1 at due_ms, if there is a watchdog to feed. */
-static int next_signal(const sigset_t *set, uint32_t beat_ms, int64_t due_ms)
+/* The next signal, or -1 at due_ms. */
+static int next_signal(const sigset_t *set, int64_t due_ms)
 {
-    if (beat_ms == 0)
+    if (due_ms == INT64_MAX)
         return sigwaitinfo(set, NULL);
     int64_t left_ms = due_ms - hs_clock().mono.ms;
     if (left_ms < 0)
@@ -98,17 +108,30 @@ static void reap(struct daemon *d)
         ;
 }
 
-void daemon_signals_wait(struct daemon *d)
+static void note_stop(struct daemon *d, int signal)
+{
+    d->stop = signal == SIGUSR2                                     ? DAEMON_RESTARTS
+              : signal == SIGTERM && !atomic_load(&d->has_shutdown) ? DAEMON_TERMINATES
+                                                                    : DAEMON_ENDS;
+    hs_log(HS_LOG_WARNING, "Received a request to stop (%s).",
+           signal == SIGUSR2  ? "SIGUSR2, for a restart"
+           : signal == SIGINT ? "SIGINT"
+                              : "SIGTERM or SHUTDOWN");
+}
+
+int daemon_signals_wait(struct daemon *d)
 {
     sigset_t set = waited_for();
     uint32_t beat_ms = daemon_watchdog_ms(&d->conf);
-    int64_t due_ms = hs_clock().mono.ms + beat_ms;
+    int64_t due_ms = beat_ms != 0 ? hs_clock().mono.ms + beat_ms : INT64_MAX, review_ms = 0;
     for (;;) {
-        int signal = next_signal(&set, beat_ms, due_ms);
+        if (hs_clock().mono.ms >= review_ms && daemon_readiness_review(d, &review_ms) != DAEMON_OK)
+            return DAEMON_REFUSED;
+        int signal = next_signal(&set, hs_min(due_ms, review_ms));
         if (signal < 0 && errno != EAGAIN)
             hs_retry_pause("wait for signals", errno, -1);
         /* Signals do not put it off, however many come. */
-        if (beat_ms != 0 && hs_clock().mono.ms >= due_ms) {
+        if (hs_clock().mono.ms >= due_ms) {
             daemon_watchdog_beat(d);
             due_ms = hs_clock().mono.ms + beat_ms;
         }
@@ -116,17 +139,16 @@ void daemon_signals_wait(struct daemon *d)
             daemon_reload(d);
         if (signal == SIGCHLD)
             reap(d);
-        if (signal == SIGTERM || signal == SIGINT) {
-            hs_log(HS_LOG_WARNING, "Received a request to stop (%s).",
-                   signal == SIGINT ? "SIGINT" : "SIGTERM or SHUTDOWN");
-            return;
+        if (signal == SIGTERM || signal == SIGINT || signal == SIGUSR2) {
+            note_stop(d, signal);
+            return DAEMON_OK;
         }
     }
 }
 
-void daemon_signals_stop(void *unused)
+void daemon_signals_stop(void *daemon)
 {
-    (void)unused;
+    atomic_store(&((struct daemon *)daemon)->has_shutdown, true);
     kill(getpid(), SIGTERM);
 }
 

@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <stdalign.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,7 +23,8 @@ enum {
 };
 enum { SUPERVISED_NO, SUPERVISED_UPSTART, SUPERVISED_SYSTEMD, SUPERVISED_AUTO };
 
-static void notify(const char *text)
+/* `passed` is a descriptor that goes with the text, or -1. */
+static void notify_with(const char *text, int passed)
 {
     const char *path = getenv("NOTIFY_SOCKET");
     if (path == NULL || path[0] == 0)
@@ -34,23 +36,74 @@ static void notify(const char *text)
     memcpy(to.sun_path, path, n);
     if (path[0] == '@')
         to.sun_path[0] = 0;
-    socklen_t len = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + n);
+    alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))] = {0};
+    struct msghdr m = {.msg_name = &to,
+                       .msg_namelen = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + n),
+                       .msg_iov = &(struct iovec){(void *)(uintptr_t)text, strlen(text)},
+                       .msg_iovlen = 1,
+                       .msg_control = control,
+                       .msg_controllen = sizeof(control)};
+    struct cmsghdr *rights = CMSG_FIRSTHDR(&m);
+    rights->cmsg_len = CMSG_LEN(sizeof(int));
+    rights->cmsg_level = SOL_SOCKET;
+    rights->cmsg_type = SCM_RIGHTS;
+    memcpy(CMSG_DATA(rights), &passed, sizeof(int));
+    m.msg_controllen = passed >= 0 ? sizeof(control) : 0;
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (fd < 0 || sendto(fd, text, strlen(text), MSG_NOSIGNAL, (struct sockaddr *)&to, len) < 0)
+    if (fd < 0 || sendmsg(fd, &m, MSG_NOSIGNAL) < 0)
         hs_log(HS_LOG_WARNING, "systemd could not be notified: %s", strerror(errno));
     if (fd >= 0)
         close(fd);
 }
 
-static bool is_systemd(const struct hs_conf *c)
+static void notify(const char *text)
 {
-    return c->supervised == SUPERVISED_SYSTEMD || c->supervised == SUPERVISED_AUTO;
+    notify_with(text, -1);
+}
+
+bool daemon_has_systemd(const struct hs_conf *c)
+{
+    return (c->supervised == SUPERVISED_SYSTEMD || c->supervised == SUPERVISED_AUTO) &&
+           getenv("NOTIFY_SOCKET") != NULL;
+}
+
+/* From version 254 on, systemd sets FDSTORE for a unit that has a store. */
+bool daemon_keeps_sockets(const struct hs_conf *c)
+{
+    return hs_conf_is_fleet(c) && (daemon_has_systemd(c) || getenv("FDSTORE") != NULL);
+}
+
+void daemon_supervise_store(int fd, const char *name)
+{
+    char text[64 + DAEMON_SOCKET_NAME_SIZE];
+    snprintf(text, sizeof(text), "FDSTORE=1\nFDNAME=%s\nFDPOLL=0\n", name);
+    notify_with(text, fd);
+}
+
+void daemon_supervise_unstore(const char *name)
+{
+    char text[64 + DAEMON_SOCKET_NAME_SIZE];
+    snprintf(text, sizeof(text), "FDSTOREREMOVE=1\nFDNAME=%s\n", name);
+    notify(text);
+}
+
+void daemon_supervise_waiting(const struct hs_conf *c, uint32_t further_ms)
+{
+    char text[128];
+    snprintf(text, sizeof(text), "EXTEND_TIMEOUT_USEC=%u000\nSTATUS=Waiting for the member list\n",
+             (unsigned)further_ms);
+    if (daemon_has_systemd(c))
+        notify(text);
 }
 
 void daemon_supervise_ready(const struct hs_conf *c)
 {
-    if (is_systemd(c))
+    if (daemon_has_systemd(c))
         notify("READY=1\nSTATUS=Ready\n");
+}
+
+void daemon_supervise_started(const struct hs_conf *c)
+{
     bool is_upstart = c->supervised == SUPERVISED_UPSTART ||
                       (c->supervised == SUPERVISED_AUTO && getenv("UPSTART_JOB") != NULL);
     if (is_upstart) {
@@ -61,7 +114,7 @@ void daemon_supervise_ready(const struct hs_conf *c)
 
 void daemon_supervise_stopping(const struct hs_conf *c)
 {
-    if (is_systemd(c))
+    if (daemon_has_systemd(c))
         notify("STOPPING=1\nSTATUS=Saving the state\n");
 }
 
@@ -69,7 +122,7 @@ void daemon_supervise_stopping(const struct hs_conf *c)
 static unsigned long long watchdog_us(const struct hs_conf *c)
 {
     const char *usec = getenv("WATCHDOG_USEC"), *pid = getenv("WATCHDOG_PID");
-    if (!is_systemd(c) || usec == NULL)
+    if (!daemon_has_systemd(c) || usec == NULL)
         return 0;
     /* Inherited from a parent whose watchdog it is. */
     if (pid != NULL && strtol(pid, NULL, 10) != (long)getpid())

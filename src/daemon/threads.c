@@ -186,10 +186,15 @@ int daemon_start_threads(struct daemon *d)
     if (err != 0)
         return daemon_fail(d, DAEMON_REFUSED, "Cannot serve metrics: %s. Set 'metrics-port 0'.",
                            strerror(-err));
-    if (code == DAEMON_OK && d->metrics != NULL) {
-        code = daemon_start_thread(d, &d->metrics_thread, "metrics", run_metrics, d->metrics);
-        d->metrics_started = code == DAEMON_OK;
-    }
+    return code;
+}
+
+int daemon_start_metrics(struct daemon *d)
+{
+    if (d->metrics == NULL)
+        return DAEMON_OK;
+    int code = daemon_start_thread(d, &d->metrics_thread, "metrics", run_metrics, d->metrics);
+    d->metrics_started = code == DAEMON_OK;
     return code;
 }
 

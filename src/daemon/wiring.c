@@ -249,6 +249,7 @@ static int build_owner(struct daemon *d)
         .published = d->monitor != NULL ? hs_monitor_wake(d->monitor) : hs_events_wake(d->watch),
         .followed = d->consul != NULL ? hs_consul_wake(d->consul) : NULL,
         .shutdown = daemon_signals_stop,
+        .shutdown_ctx = d,
         .missed = daemon_tell_missed,
         .missed_ctx = d->watch,
         .moved = daemon_discovery_moved,

@@ -136,7 +136,8 @@ static const struct hs_events_row rows[HS_EVENTS_KINDS] = {
          "A `join` address was not used, because it belongs to a different cluster."},
     [HS_EVENTS_MISSED] = {"+missed", "node n", true,
                           "This node's subscribers will never get n messages that were published "
-                          "on 'node'; '-' means that the publisher is unknown."},
+                          "on 'node'; '-' means that the publisher is unknown. n is 0 if clients "
+                          "subscribed before this member joined, and may have missed any number."},
     [HS_EVENTS_LOST] = {"+lost", "n", true, "This listener was too slow and missed n events."},
     [HS_EVENTS_SPLIT] = {"+split", ABOUT "other other_name slot epoch", true,
                          "Two masters claim the same slot with the same epoch, so its keys can be "

@@ -50,6 +50,27 @@ static void judge_address(struct assessment *a)
                    t->local_ip, t->unproven_ip, why);
 }
 
+/* A pod can start before its host has a zone label. Zone preference then skips its instances. */
+static void judge_zones(struct assessment *a)
+{
+    const struct hs_topo *t = a->topo;
+    const struct hs_topo_node *first = NULL;
+    uint32_t with_n = 0, without_n = 0;
+    for (const struct hs_topo_node *n = t->nodes; t->is_fleet && n < t->nodes + t->nodes_n; n++) {
+        if ((n->flags & HS_NODE_HANDSHAKE) != 0 || hs_topo_member_state(n) != HS_MEMBER_OK)
+            continue;
+        bool has_zone = n->zone != NULL && n->zone[0] != '\0';
+        with_n += has_zone;
+        without_n += !has_zone;
+        first = first != NULL || has_zone ? first : n;
+    }
+    if (first != NULL && with_n > without_n)
+        health_add(a, HS_HEALTH_ZONE_MISSING, NULL, "Set availability-zone there, and restart",
+                   "%u member%s no zone although most members have one, such as %s", without_n,
+                   without_n == 1 ? " has" : "s have",
+                   first->nodename[0] != '\0' ? first->nodename : ADDRESS(first));
+}
+
 void health_judge_membership(struct assessment *a)
 {
     const struct hs_topo *t = a->topo;
@@ -57,6 +78,7 @@ void health_judge_membership(struct assessment *a)
     if (t->is_monitored || a->report->scope == HS_HEALTH_HOST)
         return;
     judge_address(a);
+    judge_zones(a);
     const struct hs_topo_node *unlisting = find_unlisting_member(t);
     bool is_alone = t->is_fleet ? t->life == HS_LIFE_JOINING : health_members(t) == 1 && !t->ok;
     if (t->is_fleet && t->nodes[0].has_left)

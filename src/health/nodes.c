@@ -198,7 +198,7 @@ static void add_throttled(struct assessment *a, const struct hs_topo_node *n)
                "Find the program that keeps changing its instances or tags, or raise its "
                "fleet-change-rate",
                "member %s is throttled: its changes exceed fleet-change-rate, and reach the other "
-               "members late. Its withdrawals do not wait",
+               "members up to 2 s late",
                n->nodename[0] != '\0' ? n->nodename : ADDRESS(n));
 }
 

@@ -30,4 +30,10 @@ void health_judge_services(struct assessment *a)
                        "'hearsayctl services NAME' shows the causes",
                        "the service %s has no passing instance (0 of %u)", all[i]->name,
                        all[i]->instances.n);
+    for (uint32_t i = 0; t->has_list && i < t->outages.n; i++)
+        health_add(
+            a, HS_HEALTH_SERVICE_DOWN, NULL,
+            "Start the service again, or remove the member with 'hearsayctl forget'",
+            "the service %s has no passing instance: it was failing when its last member left",
+            t->outages.services[i]);
 }

@@ -73,7 +73,7 @@ START_TEST(messages_reach_a_subscriber_in_order_and_in_slices_of_half_a_millisec
     net_ops.deliver = deliver_slowly;
     fix_create();
     client_port = fix_free_port();
-    ck_assert_int_eq(hs_net_listen_client(net, "127.0.0.1", client_port), 0);
+    fix_listen(HS_LISTEN_CLIENT, "127.0.0.1", client_port);
     fix_start();
     int fd = peer_connect(client_port);
     say(fd, "echo ready\n");

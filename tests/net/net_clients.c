@@ -16,7 +16,7 @@ static void start(void)
 {
     fix_create();
     client_port = fix_free_port();
-    ck_assert_int_eq(hs_net_listen_client(net, "127.0.0.1", client_port), 0);
+    fix_listen(HS_LISTEN_CLIENT, "127.0.0.1", client_port);
     fix_start();
 }
 
@@ -108,7 +108,7 @@ START_TEST(clients_over_ipv6_are_known_as_such)
     fix_create();
     client_port = fix_free_port();
     to.sin6_port = htons(client_port);
-    ck_assert_int_eq(hs_net_listen_client(net, "::1", client_port), 0);
+    fix_listen(HS_LISTEN_CLIENT, "::1", client_port);
     fix_start();
     int fd = socket(AF_INET6, SOCK_STREAM, 0);
     ck_assert_int_eq(connect(fd, (struct sockaddr *)&to, sizeof(to)), 0);

@@ -119,13 +119,20 @@ static inline uint16_t fix_free_port(void)
     return ntohs(a.sin_port);
 }
 
+static inline void fix_listen(enum hs_listen kind, const char *ip, uint16_t port)
+{
+    int fd = hs_socket_listen(&(struct hs_listening){ip, port, .backlog = net_conf.backlog});
+    ck_assert_int_ge(fd, 0);
+    ck_assert_int_eq(hs_net_listen(net, fd, kind, false), 0);
+}
+
 static inline void fix_create(void)
 {
     ck_assert_int_eq(hs_wake_init(&owner_wake), 0);
     net = hs_net_create(&net_conf, &net_ops, &owner_wake);
     ck_assert_ptr_nonnull(net);
     bus_port = fix_free_port();
-    ck_assert_int_eq(hs_net_listen_bus(net, "127.0.0.1", bus_port), 0);
+    fix_listen(HS_LISTEN_BUS, "127.0.0.1", bus_port);
 }
 
 static inline void fix_start(void)

@@ -52,7 +52,7 @@ START_TEST(more_completions_than_the_ring_holds_lose_nothing)
 
     fix_create();
     client_port = fix_free_port();
-    ck_assert_int_eq(hs_net_listen_client(net, "127.0.0.1", client_port), 0);
+    fix_listen(HS_LISTEN_CLIENT, "127.0.0.1", client_port);
     fix_start();
     int holder = peer_connect(client_port);
     for (int i = 0; i < CLIENTS_N; i++)

@@ -12,7 +12,7 @@ static void start(void)
 {
     fix_create();
     client_port = fix_free_port();
-    ck_assert_int_eq(hs_net_listen_client(net, "127.0.0.1", client_port), 0);
+    fix_listen(HS_LISTEN_CLIENT, "127.0.0.1", client_port);
     fix_start();
 }
 

@@ -217,9 +217,9 @@ START_TEST(slow_readers_are_looked_for_past_a_client_in_its_handshake)
     block_renew();
     fix_create();
     client_port = fix_free_port();
-    ck_assert_int_eq(hs_net_listen_client(net, "127.0.0.1", client_port), 0);
+    fix_listen(HS_LISTEN_CLIENT, "127.0.0.1", client_port);
     uint16_t tls_port = fix_free_port(); /* one that is taken already is not free */
-    ck_assert_int_eq(hs_net_listen_client_tls(net, "127.0.0.1", tls_port), 0);
+    fix_listen(HS_LISTEN_CLIENT_TLS, "127.0.0.1", tls_port);
     fix_start();
     int fd = peer_connect(client_port), shaking = peer_connect(tls_port);
     FIX_UNTIL(fix_count("clients_now") == 2);

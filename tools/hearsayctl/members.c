@@ -69,6 +69,8 @@ static void print_json(const struct member *m)
     member_json(m->reply, WORDS("address", "id", "name", "ip", "hostname", "role", "state"));
     if (reply_field(m->reply, "unstable").number != 0)
         json_bool("unstable", true);
+    if (reply_field(m->reply, "restarting").number != 0)
+        json_bool("restarting", true);
     json_close('}');
 }
 
@@ -104,7 +106,10 @@ static void add_row(struct table *t, const struct member *m, bool is_fleet)
         table_add(t, PLAIN, "%.*s", REPLY_TEXT(role));
     table_add(t, colour, "%.*s", REPLY_TEXT(state));
     table_add(t, PLAIN, "%s", tags);
-    table_add(t, YELLOW, "%s", reply_field(m->reply, "unstable").number != 0 ? "unstable" : "");
+    table_add(t, YELLOW, "%s",
+              reply_field(m->reply, "unstable").number != 0     ? "unstable"
+              : reply_field(m->reply, "restarting").number != 0 ? "restarting"
+                                                                : "");
 }
 
 static void print_members(const struct member *members, size_t n, const struct standing *standing)

@@ -139,3 +139,11 @@ void clients_drop_overdue_readers(struct hs_consul *s)
             drop(s, client, HS_CONSUL_REPLIES);
     }
 }
+
+bool clients_has_new(const struct hs_consul *s)
+{
+    const struct client *client = TAILQ_FIRST(&s->clients);
+    while (client != NULL && client->state != CLIENT_NEW)
+        client = TAILQ_NEXT(client, link);
+    return client != NULL;
+}

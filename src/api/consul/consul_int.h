@@ -309,6 +309,8 @@ struct hs_consul {
     struct MHD_Daemon *daemon;
     int epoll_fd, listeners[HS_DNS_BIND_MAX];
     uint32_t listeners_n, connections_n, connections_max;
+    uint32_t requests_n;           /* that have begun and not ended */
+    bool is_finishing;             /* the thread stops after those requests */
     int64_t accept_at_ms;          /* mono: the end of a pause after a shortage, or 0 */
     TAILQ_HEAD(, client) clients;  /* the longest in its state comes first */
     TAILQ_HEAD(, request) uploads; /* the oldest comes first */
@@ -356,6 +358,8 @@ void clients_set_state(struct hs_consul *s, struct MHD_Connection *c, enum clien
 void clients_count(struct hs_consul *s, enum hs_consul_counter limit);
 /* Each frees one connection by the next turn. clients_make_room() is false if all clients wait. */
 bool clients_make_room(struct hs_consul *s);
+/* Whether a client has connected, and has not sent its first request yet. */
+bool clients_has_new(const struct hs_consul *s);
 void clients_drop_slowest_reader(struct hs_consul *s);
 /* The client receives a topic's reply, which the renderer may have written. */
 void clients_set_receiving(struct hs_consul *s, struct MHD_Connection *c, bool is_rendering);

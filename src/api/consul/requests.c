@@ -51,6 +51,7 @@ void requests_end(void *server, struct MHD_Connection *c, void **request,
     if (q == NULL)
         return;
     HS_ASSERT(q->state != REQUEST_WAITING);
+    ((struct hs_consul *)server)->requests_n--;
     clients_set_state(server, c, CLIENT_OPEN);
     drop_body(server, q);
     refer(server, q, NULL);
@@ -209,9 +210,16 @@ static enum MHD_Result send_topic(struct hs_consul *s, struct request *q)
 {
     const struct topic *t = q->topic;
     clients_set_receiving(s, q->connection, t->text != NULL);
+    if (s->is_finishing) /* the client's next request must go to the next process */
+        MHD_add_response_header(t->response, MHD_HTTP_HEADER_CONNECTION, "close");
     enum MHD_Result result = MHD_queue_response(q->connection, t->status, t->response);
     refer(s, q, NULL);
     return result;
+}
+
+static bool may_block(const struct hs_consul *s, const struct request *q, const struct query *query)
+{
+    return !q->has_blocked && query->index != 0 && !s->is_finishing;
 }
 
 /* A long list changes faster than it is rendered, so it need only be newer than the request. */
@@ -226,7 +234,7 @@ static enum MHD_Result answer_topic(struct hs_consul *s, struct request *q,
     if (!is_long && (!is_current || t->response == NULL) &&
         !topics_render(&s->topics, t, view, s->node.registry))
         return send_unavailable(q, HS_RENDER_NO_MEMORY);
-    bool may_wait = !q->has_blocked && query->index != 0 && query->endpoint < STATUS_LEADER;
+    bool may_wait = may_block(s, q, query) && query->endpoint < STATUS_LEADER;
     int64_t ms = may_wait ? wait_ms(query, t) : -1;
     if (ms >= 0 && is_long && !is_current)
         s->reviewed = 0; /* the last review may have seen the change, but not this request */
@@ -240,9 +248,8 @@ static enum MHD_Result answer_read(struct hs_consul *s, struct request *q,
 {
     /* Fabio always watches these keys, and pauses only after an error. */
     if (query->endpoint == FABIO_KEYS)
-        return !q->has_blocked && query->index != 0
-                   ? block(s, q, query->wait_ms, query->index)
-                   : reply_text(q->connection, MHD_HTTP_NOT_FOUND, "", 1);
+        return may_block(s, q, query) ? block(s, q, query->wait_ms, query->index)
+                                      : reply_text(q->connection, MHD_HTTP_NOT_FOUND, "", 1);
     if (!can_answer(s, query->endpoint, view))
         return send_unavailable(q, query->endpoint >= AGENT_SERVICES && s->node.first_change != 0
                                        ? "this node has just started, and is loading its instances"
@@ -271,6 +278,7 @@ enum MHD_Result requests_answer(void *server, struct MHD_Connection *c, const ch
         if ((*request = q = hs_alloc(sizeof(*q))) == NULL)
             return MHD_NO;
         q->connection = c;
+        s->requests_n++;
         clients_set_state(s, c, CLIENT_OPEN);
         return admit(s, q, path, method, &r) ? MHD_YES : send_refusal(s, q, path, &r);
     }

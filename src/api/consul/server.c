@@ -20,6 +20,7 @@ enum {
     SHORTAGE_PAUSE_MS = 100,
     OUTDATED_BYTES_MAX = 64 << 20, /* beyond this, the slowest readers are dropped */
     SLEEP_MAX_MS = 3600000,
+    FINISH_MS = 500, /* at a stop, for the requests that have arrived */
 };
 
 /* The data of an epoll event is NULL, a listener's address in hs_consul, or a waiting request. */
@@ -81,28 +82,12 @@ void hs_consul_destroy(struct hs_consul *s)
     hs_free(s);
 }
 
-int hs_consul_listen(struct hs_consul *s, const char *ip, uint16_t port)
+int hs_consul_listen(struct hs_consul *s, int fd)
 {
-    struct sockaddr_in6 address;
-    const int one = 1;
-    uint32_t len = hs_socket_address(ip, port, &address);
     HS_ASSERT(s->listeners_n < HS_DNS_BIND_MAX);
-    if (len == 0)
-        return -EINVAL;
-    int fd = socket(address.sin6_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd < 0)
-        return -errno;
-    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
-    if (address.sin6_family == AF_INET6)
-        setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &one, sizeof(one));
-    if (bind(fd, (struct sockaddr *)&address, len) != 0 || listen(fd, SOMAXCONN) != 0 ||
-        !watch(s, EPOLL_CTL_ADD, fd, EPOLLIN, &s->listeners[s->listeners_n])) {
-        int err = -errno;
-        close(fd);
-        return err;
-    }
-    s->listeners[s->listeners_n++] = fd;
-    return 0;
+    int *listener = &s->listeners[s->listeners_n++];
+    *listener = fd;
+    return watch(s, EPOLL_CTL_ADD, fd, EPOLLIN, listener) ? hs_socket_unblock(fd) : -errno;
 }
 
 struct hs_wake *hs_consul_wake(struct hs_consul *s)
@@ -188,10 +173,27 @@ void server_turn(struct hs_consul *s, int max_ms)
         set_accepting(s, true);
 }
 
+/* The next process gets the connections that are still queued, but not the accepted ones. A
+ * blocking query ends as at its timeout, so that its client sees no error. */
+static void finish_requests(struct hs_consul *s)
+{
+    int64_t until_ms = hs_clock().mono.ms + FINISH_MS;
+    for (uint32_t i = 0; i < s->listeners_n; i++)
+        watch(s, EPOLL_CTL_DEL, s->listeners[i], 0, NULL);
+    s->is_finishing = true;
+    for (uint32_t i = s->waiters_n; i-- > 0;)
+        if (!s->waiters[i]->is_write && s->waiters[i]->index != 0)
+            waiters_wake(s, s->waiters[i], REQUEST_WOKEN);
+    do
+        server_turn(s, 1);
+    while ((s->requests_n > 0 || clients_has_new(s)) && hs_clock().mono.ms < until_ms);
+}
+
 void hs_consul_run(struct hs_consul *s)
 {
     while (!atomic_load(&s->stop))
         server_turn(s, SLEEP_MAX_MS);
+    finish_requests(s);
     hs_renderer_stop(s->renderer); /* its thread reads the node's checks */
 }
 

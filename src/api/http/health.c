@@ -2,7 +2,7 @@
  *
  * /healthz fails only when a restart can help: the owner thread is stalled, or a save hangs. A
  * full disk is no reason, and neither is the state of the cluster. A fleet member works without its
- * disk. /readyz also fails while the verdict is down or unknown.
+ * disk. /readyz also fails while the verdict is down or unknown, or a fleet member has no list.
  */
 #include "http_int.h"
 
@@ -37,6 +37,10 @@ bool http_is_ready(const struct hs_commands_health *h, char *why, size_t n)
     const struct hs_health_report *r = &h->report;
     if (!http_is_healthy(h, why, n))
         return false;
+    if (r->verdict <= HS_HEALTH_DEGRADED && h->facts.topo->is_fleet && !h->facts.topo->has_list) {
+        snprintf(why, n, "not ready: " HS_CATALOG_NO_LIST);
+        return false;
+    }
     if (r->verdict == HS_HEALTH_HEALTHY)
         snprintf(why, n, "ok, %u nodes known", count_known(h->facts.topo));
     else if (r->verdict == HS_HEALTH_DEGRADED)

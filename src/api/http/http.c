@@ -24,29 +24,7 @@ enum {
      * the cookies, and for the response. */
     REQUEST_MAX = 256 * 1024,
     IDLE_S = 10,
-    BACKLOG = 64,
 };
-
-static int listen_on(const char *ip, uint16_t port)
-{
-    struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = htons(port)};
-    struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
-    bool is_v4 = inet_pton(AF_INET, ip, &v4.sin_addr) == 1;
-    if (!is_v4 && inet_pton(AF_INET6, ip, &v6.sin6_addr) != 1)
-        return -EINVAL;
-    int fd = socket(is_v4 ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd < 0)
-        return -errno;
-    int one = 1;
-    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
-    const struct sockaddr *to = is_v4 ? (const struct sockaddr *)&v4 : (const struct sockaddr *)&v6;
-    if (bind(fd, to, is_v4 ? sizeof(v4) : sizeof(v6)) != 0 || listen(fd, BACKLOG) != 0) {
-        int err = -errno;
-        close(fd);
-        return err;
-    }
-    return fd;
-}
 
 struct hs_http *hs_http_create(const struct hs_http_conf *conf, int *err)
 {
@@ -57,8 +35,7 @@ struct hs_http *hs_http_create(const struct hs_http_conf *conf, int *err)
         hs_free(m);
         return NULL;
     }
-    *err =
-        listings_init(m) ? listen_on(conf->conf->metrics_bind, conf->conf->metrics_port) : -ENOMEM;
+    *err = listings_init(m) ? hs_socket_unblock(conf->fd) : -ENOMEM;
     if (*err < 0) {
         hs_renderer_destroy(m->renderer);
         hs_wake_fini(&m->wake);
@@ -66,8 +43,7 @@ struct hs_http *hs_http_create(const struct hs_http_conf *conf, int *err)
         return NULL;
     }
     m->conf = *conf;
-    m->fd = *err;
-    *err = 0;
+    m->fd = conf->fd;
     metrics_resolve(conf, m->ix);
     return m;
 }

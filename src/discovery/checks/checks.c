@@ -55,8 +55,9 @@ struct hs_registry *hs_checks_registry(struct hs_checks *k)
     return k->registry;
 }
 
-void hs_checks_stop(struct hs_checks *k)
+void hs_checks_stop(struct hs_checks *k, bool restarts)
 {
+    atomic_store(&k->restarts, restarts);
     atomic_store(&k->stop, true);
     hs_wake_force(&k->wake);
 }
@@ -214,6 +215,7 @@ static void announce(struct hs_checks *k)
     hs_offer_write(a, k->public, results);
     if (a->definitions != NULL)
         hs_definitions_keep(a->definitions);
+    k->results.save_at = 0;
     k->must_announce = !k->conf.announce(k->conf.ctx, a);
     if (!k->must_announce)
         k->free_ix ^= 1;
@@ -250,6 +252,15 @@ static void wait_for_work(struct hs_checks *k, struct pollfd *fds, int64_t ms, i
         hs_wake_clear(&k->wake);
 }
 
+bool hs_checks_resume(struct hs_checks *k, uint32_t pause_ms)
+{
+    if (!adopt(k))
+        return false;
+    results_restore(k, pause_ms);
+    announce(k);
+    return !k->must_announce && k->all->n > 0;
+}
+
 void hs_checks_run(struct hs_checks *k)
 {
     struct pollfd fds[HS_CHECKS_MAX + 1];
@@ -257,7 +268,8 @@ void hs_checks_run(struct hs_checks *k)
         int64_t ms = adopt(k) ? SLEEP_MAX_MS : MEMORY_RETRY_MS;
         if (k->must_announce)
             announce(k);
-        int64_t save_at = hs_registry_save(k->registry, hs_clock().mono.ms);
+        int64_t save_at = hs_min(hs_registry_save(k->registry, hs_clock().mono.ms),
+                                 results_save(k, hs_clock().mono.ms));
         wait_for_work(k, fds, k->must_announce || !is_shown(k) ? OWNER_RETRY_MS : ms, save_at);
         int64_t now = hs_clock().mono.ms;
         if (atomic_exchange(&k->has_moved, false))
@@ -265,5 +277,6 @@ void hs_checks_run(struct hs_checks *k)
         for (uint32_t i = 0; i < k->n; i++)
             schedule_advance(k, k->v[i], fds[i].revents != 0, now);
     }
+    results_finish(k, atomic_load(&k->restarts));
     hs_registry_finish_saves(k->registry);
 }

@@ -28,6 +28,8 @@ struct damping {
 
 /* Applies the result of one probe. Returns whether `announced` has changed. */
 bool damping_step(struct damping *d, struct thresholds t, uint16_t result);
+/* Whether damping_step() can continue from this state, which may come from a file. */
+bool damping_is_valid(const struct damping *d);
 /* Whether the latest probes count towards a threshold that they have not reached. */
 bool damping_is_counting(const struct damping *d);
 
@@ -146,10 +148,19 @@ struct check {
     int64_t failing_at; /* mono ms since which the check is critical and no probe succeeded, or 0 */
 };
 
+/* The file of results. */
+struct results {
+    struct hs_save *save;
+    int64_t save_at;  /* mono ms; 0 after a change */
+    bool may_exist;   /* the file may have a result */
+    bool has_failed;  /* the last save */
+    uint64_t boot_id; /* a hash, or 0 if the kernel's ID cannot be read */
+};
+
 struct hs_checks {
     struct hs_checks_conf conf;
     struct hs_wake wake;
-    atomic_bool stop, has_moved;
+    atomic_bool stop, restarts, has_moved;
     struct hs_registry *registry;
     /* The thread's own. */
     struct hs_definitions *all, *public, *member;
@@ -157,6 +168,7 @@ struct hs_checks {
     struct check *v[HS_CHECKS_MAX]; /* those of the member come first; copies have no entry */
     uint32_t n;
     struct transfers transfers;
+    struct results results;
     bool must_announce;
     struct hs_offer announcements[2]; /* the receiver may still read the last one */
     uint32_t free_ix;
@@ -169,5 +181,29 @@ void schedule_follow_move(struct hs_checks *k);
 void schedule_advance(struct hs_checks *k, struct check *c, bool is_ready, int64_t now);
 /* The mono ms by which to call schedule_advance() again. */
 int64_t schedule_next_at(const struct check *c);
+
+/* ---- results_text.c: pure ---- */
+
+enum { RESULTS_LINE_SIZE = 128, RESULTS_TEXT_SIZE = (HS_CHECKS_MAX + 2) * RESULTS_LINE_SIZE };
+
+/* A moment in one boot of the host. */
+struct boot_time {
+    uint64_t boot_id;
+    int64_t uptime_ms, wall_ms;
+};
+
+/* Returns the length, or 0 if no probe has a result. */
+size_t results_text_write(struct check *const *all, uint32_t n, struct boot_time now,
+                          char text[RESULTS_TEXT_SIZE]);
+/* Gives each probed check its saved state, if the text is from this boot and young enough. */
+void results_text_read(const char *text, struct boot_time now, int64_t age_max_ms,
+                       struct check *const *all, uint32_t n);
+
+/* ---- results.c ---- */
+
+void results_restore(struct hs_checks *k, uint32_t pause_ms);
+/* Returns the mono ms of the next call, unless the thread is woken before. */
+int64_t results_save(struct hs_checks *k, int64_t now);
+void results_finish(struct hs_checks *k, bool keeps);
 
 #endif

@@ -54,6 +54,12 @@ static uint16_t after_failure(const struct damping *d, struct thresholds t, uint
     return d->is_damped || d->age >= ERROR_CHECKS ? result : d->announced;
 }
 
+bool damping_is_valid(const struct damping *d)
+{
+    return d->announced <= HS_CHECK_STATUS_MAX && d->age <= STABLE_CHECKS &&
+           d->flaps <= FLAPS_FREE + DOUBLINGS_MAX && (d->successes == 0 || d->failures == 0);
+}
+
 bool damping_is_counting(const struct damping *d)
 {
     return d->is_damped || (hs_services_is_critical(d->announced) ? d->successes : d->failures) > 0;

@@ -33,12 +33,20 @@ void schedule_log(struct check *c)
                hs_services_error(c->damping.announced, buf), d->id, address, d->port);
 }
 
+/* A fleet member that has just started shows its saved address, until it has chosen an address. */
+static bool knows_address(const struct hs_topo *t)
+{
+    const char *ip = t->nodes[0].ip;
+    return t->has_list ||
+           (ip[0] != '\0' && (!t->is_fleet || t->local_ip[0] != '\0' || hs_address_is_local(ip)));
+}
+
 /* A check uses the address that consumers get, so a service that listens elsewhere fails. If this
  * host does not own that address, as behind NAT, the check must not reach the host that does. */
 static bool read_address(const struct hs_checks *k, char ip[HS_IP_LEN])
 {
     const struct hs_published *p = hs_snapshot_begin(k->conf.snapshot, k->conf.reader);
-    bool is_known = p != NULL && (p->topo->has_list || p->topo->nodes[0].ip[0] != '\0');
+    bool is_known = p != NULL && knows_address(p->topo);
     if (is_known) {
         const char *announced = hs_catalog_address(p->topo, 0), *local = p->topo->local_ip;
         snprintf(ip, HS_IP_LEN, "%s",

@@ -10,8 +10,10 @@
 #include <unistd.h>
 
 enum {
-    SWEEP_MS = 1000,            /* between searches for idle TCP clients */
-    TCP_SEND_BUFFER = 64 << 10, /* bounds the kernel's memory for a client that does not read */
+    SWEEP_MS = 1000,              /* between searches for idle TCP clients */
+    TCP_SEND_BUFFER = 64 << 10,   /* bounds the kernel's memory for a client that does not read */
+    UDP_RECEIVE_BUFFER = 2 << 20, /* about 5,000 queries, which wait there during a restart */
+    FINISH_MS = 250,              /* at a stop, for the TCP clients that await a reply */
 };
 
 struct hs_dns *hs_dns_create(const char *domain, struct hs_snapshot *snapshot, uint32_t reader)
@@ -58,80 +60,67 @@ static bool set_option(int fd, int level, int name, int value)
     return setsockopt(fd, level, name, &value, sizeof(value)) == 0;
 }
 
-static bool set_options(int fd, int type, bool is_v6, bool is_wildcard)
+/* Only a wildcard socket needs each query's destination. The kernel caps the buffer at
+ * net.core.rmem_max. */
+static bool prepare_udp(int fd)
 {
-    if (is_v6 && !set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1))
+    union {
+        struct sockaddr any;
+        struct sockaddr_in v4;
+        struct sockaddr_in6 v6;
+    } a = {0};
+    if (getsockname(fd, &a.any, &(socklen_t){sizeof(a)}) != 0 ||
+        !set_option(fd, SOL_SOCKET, SO_RCVBUF, UDP_RECEIVE_BUFFER))
         return false;
-    if (type == SOCK_DGRAM)
-        return is_v6 ? set_option(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, is_wildcard)
-                     : set_option(fd, IPPROTO_IP, IP_PKTINFO, is_wildcard);
-    return set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1) &&
-           set_option(fd, SOL_SOCKET, SO_SNDBUF, TCP_SEND_BUFFER) &&
-           set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
+    return a.any.sa_family == AF_INET6
+               ? set_option(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO,
+                            IN6_IS_ADDR_UNSPECIFIED(&a.v6.sin6_addr))
+               : set_option(fd, IPPROTO_IP, IP_PKTINFO, a.v4.sin_addr.s_addr == INADDR_ANY);
 }
 
-/* The socket, or a negative errno. */
-static int open_socket(const char *ip, uint16_t port, int type)
+static bool prepare_tcp(int fd)
 {
-    struct sockaddr_in6 address;
-    uint32_t len = hs_socket_address(ip, port, &address);
-    if (len == 0)
-        return -EINVAL;
-    bool is_v6 = address.sin6_family == AF_INET6;
-    bool is_wildcard =
-        is_v6 ? IN6_IS_ADDR_UNSPECIFIED(&address.sin6_addr) : strcmp(ip, "0.0.0.0") == 0;
-    int fd = socket(address.sin6_family,
-                    type | SOCK_CLOEXEC | (type == SOCK_STREAM ? SOCK_NONBLOCK : 0), 0);
-    if (fd < 0)
-        return -errno;
-    if (set_options(fd, type, is_v6, is_wildcard) &&
-        bind(fd, (struct sockaddr *)&address, len) == 0 &&
-        (type == SOCK_DGRAM || listen(fd, SOMAXCONN) == 0))
-        return fd;
-    int err = -errno;
-    close(fd);
-    return err;
+    return set_option(fd, SOL_SOCKET, SO_SNDBUF, TCP_SEND_BUFFER) &&
+           set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1) && hs_socket_unblock(fd) == 0;
 }
 
-int hs_dns_listen(struct hs_dns *d, const char *ip, uint16_t port)
+int hs_dns_listen(struct hs_dns *d, int udp, int tcp)
 {
     HS_ASSERT(d->listeners_n < HS_DNS_BIND_MAX);
-    int udp = open_socket(ip, port, SOCK_DGRAM);
-    if (udp < 0)
-        return udp;
-    int tcp = open_socket(ip, port, SOCK_STREAM);
-    if (tcp < 0) {
-        close(udp);
-        return tcp;
-    }
-    struct listener *l = &d->listeners[d->listeners_n];
+    struct listener *l = &d->listeners[d->listeners_n++];
     *l = (struct listener){udp, tcp, udp_batch_create()};
-    if (l->batch == NULL) {
-        close(udp);
-        close(tcp);
+    if (l->batch == NULL)
         return -ENOMEM;
-    }
-    d->listeners_n++;
-    return 0;
+    return prepare_udp(udp) && prepare_tcp(tcp) ? 0 : -errno;
 }
 
+static void serve_tcp(struct hs_dns *d, bool accepts, int timeout_ms)
+{
+    struct pollfd fds[1 + HS_DNS_BIND_MAX + HS_DNS_CLIENTS_MAX];
+    struct pollfd *listeners = fds + 1, *clients = listeners + d->listeners_n;
+    fds[0] = (struct pollfd){.fd = accepts ? d->stop.fd : -1, .events = POLLIN};
+    for (uint32_t i = 0; i < d->listeners_n; i++)
+        listeners[i] = (struct pollfd){.fd = accepts ? d->listeners[i].tcp : -1, .events = POLLIN};
+    tcp_prepare(d, clients);
+    hs_retry_poll(fds, (nfds_t)(clients - fds) + d->clients_end,
+                  d->clients_end > 0 || !accepts ? timeout_ms : -1);
+    for (uint32_t i = 0; i < d->clients_end; i++)
+        if (clients[i].revents != 0)
+            tcp_serve(d, &d->clients[i]);
+    for (uint32_t i = 0; i < d->listeners_n; i++)
+        if (listeners[i].revents != 0)
+            tcp_accept(d, listeners[i].fd);
+}
+
+/* The next process gets the connections that are still queued, but not the accepted ones. */
 static void run_tcp(struct hs_dns *d)
 {
-    struct pollfd fds[1 + HS_DNS_BIND_MAX + HS_DNS_CLIENTS_MAX] = {{d->stop.fd, POLLIN, 0}};
-    struct pollfd *listeners = fds + 1, *clients = listeners + d->listeners_n;
-    for (uint32_t i = 0; i < d->listeners_n; i++)
-        listeners[i] = (struct pollfd){.fd = d->listeners[i].tcp, .events = POLLIN};
-    while (!atomic_load(&d->is_stopping)) {
-        tcp_prepare(d, clients);
-        hs_retry_poll(fds, (nfds_t)(clients - fds) + d->clients_end,
-                      d->clients_end > 0 ? SWEEP_MS : -1);
-        for (uint32_t i = 0; i < d->clients_end; i++)
-            if (clients[i].revents != 0)
-                tcp_serve(d, &d->clients[i]);
-        for (uint32_t i = 0; i < d->listeners_n; i++)
-            if (listeners[i].revents != 0)
-                tcp_accept(d, listeners[i].fd);
-    }
+    while (!atomic_load(&d->is_stopping))
+        serve_tcp(d, true, SWEEP_MS);
+    int64_t until_ms = hs_clock().mono.ms + FINISH_MS;
+    serve_tcp(d, false, 0);
+    for (int64_t ms; tcp_owes_reply(d) && (ms = until_ms - hs_clock().mono.ms) > 0;)
+        serve_tcp(d, false, (int)ms);
 }
 
 uint32_t hs_dns_threads(const struct hs_dns *d)
@@ -153,9 +142,6 @@ void hs_dns_stop(struct hs_dns *d)
 {
     atomic_store(&d->is_stopping, true);
     hs_wake_force(&d->stop);
-    /* Linux reports ENOTCONN, but ends this and every later wait for a datagram. */
-    for (uint32_t i = 0; i < d->listeners_n; i++)
-        (void)shutdown(d->listeners[i].udp, SHUT_RD);
 }
 
 uint64_t hs_dns_value(const struct hs_dns *d, enum hs_dns_counter i)

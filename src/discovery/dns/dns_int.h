@@ -26,6 +26,7 @@ enum client_state { CLIENT_FREE, CLIENT_READING, CLIENT_WRITING };
 struct client {
     enum client_state state;
     int fd;
+    bool has_asked;    /* it has completed a query */
     int64_t active_ns; /* when it connected, or last completed a query */
     uint8_t *reply;    /* with its length prefix */
     size_t reply_n;
@@ -119,6 +120,8 @@ void udp_run(struct hs_dns *d, const struct listener *l);
 
 void tcp_accept(struct hs_dns *d, int fd);
 void tcp_serve(struct hs_dns *d, struct client *c);
+/* Whether a client is new, or is in the middle of a query or of its reply. */
+bool tcp_owes_reply(const struct hs_dns *d);
 /* Closes idle clients, and fills fds up to d->clients_end. */
 void tcp_prepare(struct hs_dns *d, struct pollfd *fds);
 void tcp_close(struct client *c);

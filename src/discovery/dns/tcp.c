@@ -54,6 +54,7 @@ void tcp_accept(struct hs_dns *d, int fd)
     struct client *c = make_room(d);
     c->state = CLIENT_READING;
     c->fd = accepted;
+    c->has_asked = false;
     c->active_ns = hs_clock_ns();
 }
 
@@ -103,6 +104,7 @@ static void read_query(struct hs_dns *d, struct client *c)
     c->done_n = 0;
     c->active_ns = hs_clock_ns();
     c->state = CLIENT_WRITING;
+    c->has_asked = true;
 }
 
 static void write_reply(struct hs_dns *d, struct client *c)
@@ -122,6 +124,15 @@ void tcp_serve(struct hs_dns *d, struct client *c)
         read_query(d, c);
     if (c->state == CLIENT_WRITING)
         write_reply(d, c);
+}
+
+bool tcp_owes_reply(const struct hs_dns *d)
+{
+    for (const struct client *c = d->clients; c < d->clients + d->clients_end; c++)
+        if (c->state == CLIENT_WRITING ||
+            (c->state == CLIENT_READING && (!c->has_asked || c->done_n > 0)))
+            return true;
+    return false;
 }
 
 void tcp_prepare(struct hs_dns *d, struct pollfd *fds)

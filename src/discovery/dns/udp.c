@@ -1,7 +1,7 @@
 /* udp.c - queries over UDP, in batches of what has arrived.
  *
- * Each socket has a thread that sleeps in the receive call, so a batch costs two system calls.
- * Under a flood, the kernel drops what the socket's buffer cannot hold.
+ * Each socket has a thread. Under a flood, the kernel drops what the socket's buffer cannot hold.
+ * The next process may use the same socket, so a stop neither shuts it down nor drops a query.
  */
 #include "dns_int.h"
 
@@ -114,14 +114,14 @@ static void send_all(struct hs_dns *d, int fd, struct mmsghdr *replies, unsigned
 static int receive(struct udp_batch *b, int fd)
 {
     if (!b->is_refused) {
-        int n = recvmmsg(fd, b->queries, BATCH_MAX, MSG_WAITFORONE | MSG_TRUNC, NULL);
+        int n = recvmmsg(fd, b->queries, BATCH_MAX, MSG_DONTWAIT | MSG_TRUNC, NULL);
         if (n >= 0 || (errno != EPERM && errno != EACCES && errno != ENOSYS))
             return n >= 0 ? n : -errno;
         b->is_refused = true;
         hs_log(HS_LOG_NOTICE, "DNS: a sandbox refuses recvmmsg(), so queries are received one at a "
                               "time. The current seccomp.json allows that call.");
     }
-    ssize_t len = recvmsg(fd, &b->queries[0].msg_hdr, MSG_TRUNC);
+    ssize_t len = recvmsg(fd, &b->queries[0].msg_hdr, MSG_DONTWAIT | MSG_TRUNC);
     if (len < 0)
         return -errno;
     b->queries[0].msg_len = (unsigned)len;
@@ -131,14 +131,15 @@ static int receive(struct udp_batch *b, int fd)
 void udp_run(struct hs_dns *d, const struct listener *l)
 {
     struct udp_batch *b = l->batch;
-    for (int n = BATCH_MAX;;) {
+    struct pollfd fds[] = {{.fd = l->udp, .events = POLLIN}, {.fd = d->stop.fd, .events = POLLIN}};
+    for (int n = BATCH_MAX; !atomic_load(&d->is_stopping);) {
         prepare(b, n);
+        if (n < BATCH_MAX) /* a full batch has probably left further queries */
+            hs_retry_poll(fds, 2, -1);
         n = receive(b, l->udp);
-        if (atomic_load(&d->is_stopping))
-            return;
-        if (n < 0)
-            hs_retry_pause("receive DNS queries over UDP", -n, -1);
-        else
+        if (n >= 0)
             send_all(d, l->udp, b->replies, answer_all(d, b, n));
+        else if (n != -EAGAIN)
+            hs_retry_pause("receive DNS queries over UDP", -n, -1);
     }
 }

@@ -241,6 +241,9 @@ static enum hs_cmd_err simple(struct hs_core *c, const struct hs_cmd *cmd)
     case HS_CMD_LEAVE:
         core_fleet_leave(c, cmd->hard);
         return HS_CMD_OK;
+    case HS_CMD_RESTART:
+        core_fleet_restart(c, (uint32_t)cmd->epoch, cmd->hard);
+        return HS_CMD_OK;
     case HS_CMD_KEYS:
         core_node_keys(c, SELF, &cmd->keys);
         c->mesh.is_own_due = true;

@@ -187,7 +187,9 @@ struct own {
     enum hs_life life;
     uint32_t process;  /* random ID of this process; see HS_OFF_PROCESS */
     uint16_t hold_s;   /* as in struct hs_life_ext */
-    bool is_throttled; /* likewise */
+    bool is_throttled; /* likewise, and so are the next two */
+    bool leaves_after_grace;
+    uint32_t grace_ms;
     int64_t invited_until, accepts_at, deferred_until; /* see invitations.c */
     struct hs_node_id inviter;
 };

@@ -179,7 +179,7 @@ void core_show_node(const struct hs_core *c, uint32_t ix, const uint16_t *place,
         .fail_ms = wall_of(c, past->fail_at),
         .split_with = split == 0 ? 0 : (uint16_t)(place[split - 1] + 1),
         .split_slot = past->split_slot,
-        .has_left = ix == SELF ? is_fleet(c) && core_is_departing(c)
+        .has_left = ix == SELF ? core_fleet_shows_itself_left(c)
                                : past->has_left && has_flag(c, ix, HS_NODE_FAIL),
         .is_doubted = is_doubted(c, ix),
     };

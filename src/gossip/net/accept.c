@@ -17,7 +17,7 @@
 
 static bool is_ours(const struct hs_reactor *r, const struct listener *l)
 {
-    return l->kind != HS_LISTEN_BUS || r->ix == 0;
+    return l->kind == HS_LISTEN_BUS ? r->ix == 0 : !atomic_load(&r->net->holds_clients);
 }
 
 void accept_arm_due(struct hs_reactor *r)

@@ -214,7 +214,8 @@ void hs_net_destroy(struct hs_net *n)
     /* The kernel tears down an io_uring some time after the process exits, and the ports would stay
      * bound until then. Release them now, so that an immediate restart can bind. */
     for (uint32_t i = 0; i < n->listeners_n; i++)
-        shutdown(n->listeners[i].fd, SHUT_RDWR);
+        if (!n->listeners[i].is_shared)
+            shutdown(n->listeners[i].fd, SHUT_RDWR);
     for (uint32_t i = 0; n->reactors != NULL && i < n->conf.reactors; i++)
         if (n->reactors[i].net != NULL)
             reactor_fini(&n->reactors[i]);
@@ -227,52 +228,20 @@ void hs_net_destroy(struct hs_net *n)
     hs_free(n);
 }
 
-static int listen_on(struct hs_net *n, int fd, const struct sockaddr *a, socklen_t len,
-                     enum hs_listen kind)
+int hs_net_listen(struct hs_net *n, int fd, enum hs_listen kind, bool is_shared)
 {
-    if (bind(fd, a, len) != 0 || listen(fd, n->conf.backlog) != 0) {
-        int rc = -errno;
+    HS_ASSERT(kind != HS_LISTEN_CLIENT_TLS || n->conf.tls != NULL);
+    if (n->listeners_n == LISTENERS_MAX) {
         close(fd);
-        return rc;
+        return -ENOSPC;
     }
-    n->listeners[n->listeners_n++] = (struct listener){.fd = fd, .kind = kind};
+    n->listeners[n->listeners_n++] = (struct listener){fd, kind, is_shared};
     return 0;
 }
 
-static int listen_ip(struct hs_net *n, const char *ip, uint16_t port, enum hs_listen kind)
+void hs_net_hold_clients(struct hs_net *n, bool holds)
 {
-    struct sockaddr_in6 a;
-    socklen_t len = hs_socket_address(ip, port, &a);
-    int on = 1;
-
-    if (len == 0)
-        return strchr(ip, '%') != NULL ? -ENODEV : -EINVAL;
-    if (n->listeners_n == LISTENERS_MAX)
-        return -ENOSPC;
-    int fd = socket(a.sin6_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd < 0)
-        return -errno;
-    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-    /* Each family has its own listener, so "::" must not take IPv4 as well. */
-    if (a.sin6_family == AF_INET6)
-        setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on));
-    return listen_on(n, fd, (struct sockaddr *)&a, len, kind);
-}
-
-int hs_net_listen_bus(struct hs_net *n, const char *ip, uint16_t port)
-{
-    return listen_ip(n, ip, port, HS_LISTEN_BUS);
-}
-
-int hs_net_listen_client(struct hs_net *n, const char *ip, uint16_t port)
-{
-    return listen_ip(n, ip, port, HS_LISTEN_CLIENT);
-}
-
-int hs_net_listen_client_tls(struct hs_net *n, const char *ip, uint16_t port)
-{
-    HS_ASSERT(n->conf.tls != NULL);
-    return listen_ip(n, ip, port, HS_LISTEN_CLIENT_TLS);
+    atomic_store(&n->holds_clients, holds);
 }
 
 int hs_net_listen_unix(struct hs_net *n, const char *path, unsigned mode)
@@ -282,8 +251,6 @@ int hs_net_listen_unix(struct hs_net *n, const char *path, unsigned mode)
 
     if (len >= sizeof(a.sun_path))
         return -ENAMETOOLONG;
-    if (n->listeners_n == LISTENERS_MAX)
-        return -ENOSPC;
     memcpy(a.sun_path, path, len);
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0)
@@ -291,9 +258,11 @@ int hs_net_listen_unix(struct hs_net *n, const char *path, unsigned mode)
     struct stat st; /* Remove a stale socket file, such as a crash leaves behind. */
     if (lstat(path, &st) == 0 && S_ISSOCK(st.st_mode))
         unlink(path);
-    int rc = listen_on(n, fd, (struct sockaddr *)&a, sizeof(a), HS_LISTEN_UNIX);
-    if (rc == 0 && mode != 0 && chmod(path, mode) != 0)
-        rc = -errno;
+    if (bind(fd, (struct sockaddr *)&a, sizeof(a)) == 0 && listen(fd, n->conf.backlog) == 0 &&
+        (mode == 0 || chmod(path, mode) == 0))
+        return hs_net_listen(n, fd, HS_LISTEN_UNIX, false);
+    int rc = -errno;
+    close(fd);
     return rc;
 }
 

@@ -249,6 +249,7 @@ enum { GEN_MAX = 0xffffff };
 struct listener {
     int fd;
     enum hs_listen kind;
+    bool is_shared; /* with the service manager, so the socket outlasts this process */
 };
 
 struct hs_reactor {
@@ -344,6 +345,7 @@ struct hs_net {
     struct hs_wake *owner_wake;
     struct listener listeners[LISTENERS_MAX];
     uint32_t listeners_n;
+    atomic_bool holds_clients;       /* see hs_net_hold_clients() */
     _Atomic uint32_t clients_n;      /* total over all reactors */
     _Atomic uint64_t clients_memory; /* total over all reactors */
     _Atomic uint64_t tree_stalls;

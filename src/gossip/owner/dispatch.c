@@ -146,6 +146,8 @@ static void act(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_acti
     case HS_ACT_NOTE:
         if (a->note == HS_NOTE_MISSED)
             owner_missed(o, &a->id, (uint64_t)a->number);
+        if (a->note == HS_NOTE_EARLIER_SKIPPED && owner_has_subscribers(o))
+            owner_missed(o, &(struct hs_node_id){{0}}, 0);
         if (a->note == HS_NOTE_LEFT)
             atomic_fetch_add(&o->leaves_n, 1);
         if (!owner_meet_told(o, a))

@@ -382,6 +382,14 @@ bool owner_meet_told(struct hs_owner *o, const struct hs_action *a);
 
 /* log_lines.c */
 void owner_note(struct hs_owner *o, const struct hs_action *a);
+static inline bool owner_has_subscribers(const struct hs_owner *o)
+{
+    for (uint32_t r = 0; r < o->ports_n; r++)
+        if (hs_net_has_subscribers(o->net, r))
+            return true;
+    return false;
+}
+
 /* Reports n messages that local subscribers will never get. An unknown publisher is all zeros. */
 void owner_missed(struct hs_owner *o, const struct hs_node_id *publisher, uint64_t n);
 /* Logs how many lines were suppressed, where the rate limit allows. Call periodically. */

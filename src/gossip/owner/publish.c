@@ -72,18 +72,16 @@ static int64_t slack_ns(const struct hs_owner *o)
 static bool is_followed(const struct hs_owner *o)
 {
     const struct hs_conf *c = &o->conf;
-    bool is =
-        c->guard != HS_GUARD_NO || hs_conf_is_outside(c) || c->metrics_port != 0 ||
-        c->dns_port != 0 || c->consul_port != 0 || c->notification_script[0] != '\0' ||
-        hs_viewer_has_definitions(o->viewer); /* only a snapshot notices missing definitions */
-    for (uint32_t r = 0; r < o->ports_n && !is; r++)
-        is = hs_net_has_subscribers(o->net, r);
-    return is;
+    return c->guard != HS_GUARD_NO || hs_conf_is_outside(c) || c->metrics_port != 0 ||
+           c->dns_port != 0 || c->consul_port != 0 || c->notification_script[0] != '\0' ||
+           hs_viewer_has_definitions(o->viewer) || /* only a snapshot notices missing definitions */
+           owner_has_subscribers(o);
 }
 
+/* The daemon waits for a fleet member's first list. */
 static bool is_on_demand(const struct hs_owner *o, const struct hs_topo *t)
 {
-    return t->nodes_n > OWNER_SMALL_NODES && !is_followed(o);
+    return t->nodes_n > OWNER_SMALL_NODES && (t->has_list || !t->is_fleet) && !is_followed(o);
 }
 
 static int64_t later(int64_t a, int64_t b)

@@ -140,6 +140,7 @@ bool hs_viewer_fill(struct hs_viewer *v, struct hs_now now, const struct hs_view
         if (listings_attach(v, seen, *t, follows) &&
             hs_catalog_update(&(*t)->catalog, seen, *t, s->has_names)) {
             listings_await_first(v, *t, s->wait_ms);
+            outages_update(v, seen, *t);
             return true;
         }
     }

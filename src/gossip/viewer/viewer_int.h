@@ -42,12 +42,20 @@ struct listings {
     int64_t started_ms, progress_ms; /* of the wait; when unlisted_min last fell */
 };
 
+struct outage {
+    char service[HS_OUTAGE_NAME_SIZE];
+    struct hs_node_id member; /* the last member that has left with a failing instance */
+    uint16_t place;           /* where that member was last seen in a topology */
+};
+
 struct hs_viewer {
     struct hs_viewer_conf conf;
     int64_t now_ms;
     uint32_t links_lost_n; /* the last value of hs_core_links_lost() */
     struct store store;
     struct listings listings;
+    struct outage outages[HS_OUTAGES_MAX]; /* the oldest first */
+    uint32_t outages_n;
     struct hs_definitions *own;     /* of this node's instances, or NULL */
     uint64_t serial, placed_serial; /* of the last topology, and of the last that used `places` */
     uint32_t strings_limit;         /* patches may fill the string area this far */
@@ -84,5 +92,10 @@ bool listings_attach(struct hs_viewer *v, const struct hs_topo *seen, struct hs_
 void listings_await_first(struct hs_viewer *v, struct hs_topo *t, uint32_t wait_ms);
 /* Returns whether a new topology is due. */
 bool listings_review(struct hs_viewer *v);
+
+/* ---- outages.c ---- */
+
+/* Sets t->outages. Both topologies have their catalogs, and `seen` may be NULL. */
+void outages_update(struct hs_viewer *v, const struct hs_topo *seen, struct hs_topo *t);
 
 #endif

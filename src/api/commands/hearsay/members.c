@@ -89,7 +89,8 @@ static void put_member(struct hs_resp_sink *out, const struct hs_topo_node *n, b
 {
     char address[HS_ENDPOINT_TEXT_LEN];
     hs_endpoint_text(n->ip, n->port != 0 ? n->port : n->tls_port, address);
-    hs_resp_map(out, MEMBER_PAIRS + (size_t)has_keys + (size_t)!has_list + (size_t)is_unstable(n));
+    hs_resp_map(out, MEMBER_PAIRS + (size_t)has_keys + (size_t)!has_list + (size_t)is_unstable(n) +
+                         (size_t)n->is_restarting);
     hs_resp_bulk_str(out, "id");
     hs_resp_bulk(out, n->id.hex, HS_ID_LEN);
     report_text(out, "name", n->nodename);
@@ -105,6 +106,8 @@ static void put_member(struct hs_resp_sink *out, const struct hs_topo_node *n, b
         report_text(out, "warning", HS_CATALOG_NO_LIST);
     if (is_unstable(n))
         report_number(out, "unstable", 1);
+    if (n->is_restarting)
+        report_number(out, "restarting", 1);
 }
 
 static size_t count(const struct hs_topo *t, const struct filters *f)

@@ -16,6 +16,9 @@ static void put_passing(struct metrics_text *t, const struct metrics_row *row,
         if (shown_n[passing_n > 0]++ < SERVICES_SHOWN_MAX)
             metrics_printf(t, "%s{name=\"%s\"} %u\n", row->name, all[i]->name, passing_n);
     }
+    for (uint32_t i = 0; topo->has_list && i < topo->outages.n; i++)
+        if (shown_n[0]++ < SERVICES_SHOWN_MAX)
+            metrics_printf(t, "%s{name=\"%s\"} 0\n", row->name, topo->outages.services[i]);
 }
 
 #define REPLIES(code) \
@@ -39,6 +42,17 @@ static void put_members(struct metrics_text *t, const struct metrics_row *row,
                        counts[state]);
 }
 
+static void put_restarting(struct metrics_text *t, const struct metrics_row *row,
+                           const struct metrics_now *now)
+{
+    const struct hs_topo *topo = now->cluster->topo;
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < topo->nodes_n; i++)
+        n += topo->nodes[i].is_restarting;
+    if (topo->is_fleet)
+        metrics_printf(t, "%s %u\n", row->name, n);
+}
+
 static void put_tolerance(struct metrics_text *t, const struct metrics_row *row,
                           const struct metrics_now *now)
 {
@@ -49,6 +63,8 @@ static void put_tolerance(struct metrics_text *t, const struct metrics_row *row,
 static const struct metrics_row rows[] = {
     FAMILY(GAUGE, "hearsay_fleet_members", put_members, "state",
            "Members by state: ok, suspected, unstable, failed or left. Only in a fleet."),
+    FAMILY(GAUGE, "hearsay_fleet_restarting_members", put_restarting, "",
+           "Members within the grace of a planned restart. They count as ok. Only in a fleet."),
     FAMILY(GAUGE, "hearsay_fleet_tolerate_failed", put_tolerance, "",
            "The number of members that fleet-tolerate-failed allows to be down. Only in a fleet."),
     FAMILY(GAUGE, "hearsay_service_passing_instances", put_passing, "name",

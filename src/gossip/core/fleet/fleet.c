@@ -55,11 +55,25 @@ void core_fleet_leave(struct hs_core *c, bool is_stopping)
     struct fleet *f = &c->fleet;
 
     HS_ASSERT(is_fleet(c));
-    if (!hs_core_is_leaving(c))
+    if (!hs_core_is_leaving(c)) {
         f->released_at = c->now.mono.ms + DRAIN_MS;
+        f->stops_in_service = is_stopping && !core_is_departing(c);
+    }
     f->is_stopping = f->is_stopping || is_stopping;
     core_life_event(c, LIFE_LEAVE);
     core_tree_command(c, &(struct hs_cmd){.type = HS_CMD_FLUSH});
+}
+
+/* Stops like a leave, but the final record has a grace. A member that has left stays out. */
+void core_fleet_restart(struct hs_core *c, uint32_t grace_ms, bool leaves_after_grace)
+{
+    HS_ASSERT(grace_ms > 0 && grace_ms <= HS_GRACE_MS_MAX);
+    if (!hs_core_is_leaving(c) && !core_is_departing(c)) {
+        c->own.grace_ms = grace_ms;
+        c->own.leaves_after_grace = leaves_after_grace;
+        core_node_changed(c, SELF);
+    }
+    core_fleet_leave(c, true);
 }
 
 /* Waits for pub/sub to drain, because neighbours disconnect once this node announces its leave. */
@@ -86,7 +100,7 @@ static void finish_leave(struct hs_core *c)
     if (c->now.mono.ms < c->fleet.released_at && has_living_member(c))
         return;
     core_life_event(c, LIFE_RELEASED);
-    core_note(c, HS_NOTE_LEFT, HS_NIL, HS_NIL, 0);
+    core_note(c, HS_NOTE_LEFT, HS_NIL, c->own.grace_ms != 0 ? SELF : HS_NIL, c->own.grace_ms);
     if (c->fleet.is_stopping)
         return;
     drop_members(c);

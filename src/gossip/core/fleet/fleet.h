@@ -38,7 +38,8 @@ struct member {
     bool came_suspected : 1; /* this node has never known the member without its status */
     bool owes_reports : 1;   /* reports of other observers wait to be relayed */
     bool is_throttled : 1;   /* from the member's record */
-    bool is_reporter : 1;    /* the member may be in another member's `reporters` */
+    bool leaves_after_grace : 1; /* from the member's record */
+    bool is_reporter : 1;        /* the member may be in another member's `reporters` */
 };
 
 /* A member with which this node has a link, or wants a link. */
@@ -167,10 +168,11 @@ struct fleet {
     bool has_loss;           /* a member was lost since the shunning was last reviewed */
     bool must_ask_all;       /* the next review tests all links */
     int64_t review_at, reviewed_at;
-    int64_t alarm_at;   /* when a suspicion last made this node test all links */
-    int64_t lag_ms;     /* the longest recent delay of this process (delay.c) */
-    int64_t relay_at;   /* when the waiting reports are relayed, or 0 */
-    int64_t rush_until; /* see core_fleet_has_rush() */
+    int64_t alarm_at;      /* when a suspicion last made this node test all links */
+    int64_t lag_ms;        /* the longest recent delay of this process (delay.c) */
+    int64_t relay_at;      /* when the waiting reports are relayed, or 0 */
+    int64_t rush_until;    /* see core_fleet_has_rush() */
+    int64_t graces_end_at; /* no restarting member's grace ends before this time */
     int64_t rebalance_at;
     int64_t unshuns_at; /* no loss ends the shunning before this time */
     uint32_t size_at_beat;
@@ -189,6 +191,7 @@ struct fleet {
     bool was_ever_removed;       /* as was_removed, but a rejoin does not clear it */
     bool is_rejected;            /* a TLS handshake has failed since this node last joined */
     bool is_stopping;            /* the process exits once it has left the fleet */
+    bool stops_in_service;       /* that stop did not follow a leave */
     bool is_unlisted, is_cloned; /* removed by the fleet; duplicate ID. Handled at step end. */
     int64_t released_at;         /* deadline of the DRAINING or LEAVING state */
     int64_t joined_at, sweep_at;

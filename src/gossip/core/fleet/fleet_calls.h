@@ -30,6 +30,13 @@ static inline bool core_fleet_judges(const struct hs_core *c, uint32_t ix)
     return core_fleet_covers(c, ix) && is_slotless(c);
 }
 
+/* Such a member's down time is never backdated, because other nodes take its grace from that time.
+ */
+static inline bool core_fleet_awaits_restart(const struct hs_core *c, uint32_t ix)
+{
+    return is_fleet(c) && c->fleet.members[ix].state == MEMBER_RESTARTING;
+}
+
 /* Whether the member runs, and no node is known to suspect it. */
 static inline bool fleet_is_trusted(const struct hs_core *c, uint16_t ix)
 {
@@ -130,6 +137,12 @@ static inline bool fleet_awaits_release(const struct hs_core *c)
     return c->own.life == HS_LIFE_DRAINING || c->own.life == HS_LIFE_LEAVING;
 }
 
+/* A stopping process keeps itself in its own answers, or local clients would get short answers. */
+static inline bool core_fleet_shows_itself_left(const struct hs_core *c)
+{
+    return is_fleet(c) && core_is_departing(c) && !c->fleet.stops_in_service;
+}
+
 /* The earliest time at which the frame that is being read may have been sent. */
 static inline int64_t core_fleet_sent_at(const struct hs_core *c)
 {
@@ -192,6 +205,7 @@ void fleet_doubts_compare(struct hs_core *c, const struct neighbour *n, uint64_t
 
 /* fleet.c */
 void core_fleet_leave(struct hs_core *c, bool is_stopping);
+void core_fleet_restart(struct hs_core *c, uint32_t grace_ms, bool leaves_after_grace);
 void core_fleet_step_end(struct hs_core *c);
 void core_fleet_show(const struct hs_core *c, struct hs_topo *t);
 
@@ -279,6 +293,11 @@ bool core_fleet_admits(struct hs_core *c, const struct hs_item *item, const stru
 void core_fleet_own_record(struct hs_core *c, const struct hs_item *item,
                            const struct hs_item *status);
 void core_fleet_own_status(struct hs_core *c, uint16_t sender, const struct hs_item *status);
+
+/* restarts.c */
+void fleet_begin_grace(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life,
+                       int64_t elapsed_ms);
+void fleet_review_graces(struct hs_core *c);
 
 /* review.c */
 void core_fleet_tick(struct hs_core *c);

@@ -22,8 +22,9 @@ static void note_change(struct hs_core *c, uint16_t ix, enum member_state old)
         core_note(c, HS_NOTE_UNSTABLE, ix, HS_NIL, m->hold_s);
     } else if (has == HS_NODE_FAIL) {
         COUNT(c, fail);
-        hs_histogram_add(&c->histograms[HS_CORE_AGREE_MS],
-                         (uint64_t)(c->now.mono.ms - past_of(c, ix)->suspect_at));
+        if (m->is_suspected)
+            hs_histogram_add(&c->histograms[HS_CORE_AGREE_MS],
+                             (uint64_t)(c->now.mono.ms - past_of(c, ix)->suspect_at));
         core_note(c, HS_NOTE_FAIL, ix, HS_NIL, m->reporters_n);
     } else if (has == HS_NODE_PFAIL && had != has) {
         COUNT(c, pfail);
@@ -65,6 +66,8 @@ void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event)
 
     m->state = (uint8_t)state;
     if (state != old) {
+        if (old == MEMBER_RESTARTING)
+            edit_past(c, ix)->returns_by = 0;
         f->counts[old] -= old != MEMBER_UNKNOWN;
         f->counts[state] += state != MEMBER_UNKNOWN;
         if (flags != 0 && !has_flag(c, ix, flags))
@@ -129,7 +132,7 @@ void core_fleet_entry_changed(struct hs_core *c, uint16_t ix)
 
     if (m->state != MEMBER_UNKNOWN && !is_record_version(e->version))
         fleet_member_event(c, ix, MEMBER_IS_DROPPED);
-    if (e->status == HS_MESH_ALIVE || m->state == MEMBER_UNKNOWN || member_has_ended(m->state))
+    if (e->status == HS_MESH_ALIVE || m->state == MEMBER_UNKNOWN || member_is_settled(m->state))
         return;
     fleet_suspect(c, ix, c->now.mono.ms);
     core_fleet_down_since(c, ix, past_of(c, ix)->suspect_at);
@@ -147,7 +150,7 @@ void core_fleet_entry_changed(struct hs_core *c, uint16_t ix)
 void fleet_revive(struct hs_core *c, uint16_t ix)
 {
     struct member *m = &c->fleet.members[ix];
-    bool returns = fleet_is_missing(c, ix);
+    bool returns = fleet_is_missing(c, ix) || m->state == MEMBER_RESTARTING;
 
     if (returns)
         edit_past(c, ix)->shunned_until = 0;
@@ -172,15 +175,22 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
 
     if (life->process != c->mesh.entries[ix].process)
         edit_past(c, ix)->shunned_until = 0;
-    if ((m->state == MEMBER_UNKNOWN || m->state == MEMBER_LEFT) && c->fleet.list.table_at != 0)
+    if ((m->state == MEMBER_UNKNOWN || member_has_signed_off(m->state)) &&
+        c->fleet.list.table_at != 0)
         m->joined_at = c->now.mono.ms;
     m->came_suspected = m->state == MEMBER_UNKNOWN && status != NULL;
     m->hold_s = life->hold_s;
     m->is_throttled = life->is_throttled;
     m->reporters_n = 0;
     if (life->has_left) {
-        fleet_member_event(c, ix, MEMBER_LEAVES);
+        int64_t elapsed_ms = status != NULL ? status->down_ms : 0;
+
+        if (life->grace_ms != 0)
+            fleet_begin_grace(c, ix, life, elapsed_ms);
+        else
+            fleet_member_event(c, ix, MEMBER_LEAVES);
         core_mesh_raise(c, ix, HS_MESH_FAIL); /* acknowledges the leave */
+        core_fleet_down_since(c, ix, c->now.mono.ms - elapsed_ms);
         fleet_review_soon(c);
     } else if (status != NULL && !member_may_be_listed(m->state) &&
                (status->small == HS_MESH_FAIL || status->down_ms >= c->conf.node_timeout_ms)) {
@@ -199,7 +209,11 @@ void core_fleet_show_member(const struct hs_core *c, uint16_t ix, struct hs_topo
 
     n->is_kept = m->state == MEMBER_KEPT;
     n->is_throttled = ix == SELF ? c->own.is_throttled : m->is_throttled;
-    n->is_unstable = n->is_doubted = ix == SELF ? hold_s != 0 : m->state == MEMBER_UNSTABLE;
+    n->is_restarting = ix == SELF ? c->own.grace_ms != 0 : m->state == MEMBER_RESTARTING;
+    n->is_unstable = n->is_doubted =
+        ix == SELF || n->is_restarting ? hold_s != 0 : m->state == MEMBER_UNSTABLE;
+    if (ix != SELF)
+        n->has_left = m->state == MEMBER_LEFT;
     /* A record's version is twice the Unix time at which its member wrote the record. */
     n->steady_ms =
         hold_s == 0 ? 0 : (int64_t)(c->mesh.entries[ix].version / 2) + 1000 * (int64_t)hold_s;

@@ -38,6 +38,7 @@ static void review(struct hs_core *c)
     if (f->suspects_n > 0 && !f->health.is_unhealthy && is_slotless(c))
         fleet_observe_predecessors(c); /* with slots, only the voters may start a failover */
     fleet_review_suspects(c);
+    fleet_review_graces(c);
     fleet_relay_reports(c);
     fleet_review_watches(c, fleet_review_successors(c));
     fleet_review_search(c);
@@ -112,9 +113,10 @@ void core_fleet_check(const struct hs_core *c)
             continue;
         counts[m->state]++;
         HS_ASSERT(member_has_ended(m->state) == has_flag(c, i, HS_NODE_FAIL));
-        HS_ASSERT(!member_has_ended(m->state) || (e->status == HS_MESH_FAIL && !m->is_suspected));
-        HS_ASSERT(e->status == HS_MESH_ALIVE || m->is_suspected || member_has_ended(m->state));
-        HS_ASSERT(m->state == MEMBER_UNSTABLE || member_has_ended(m->state) ||
+        HS_ASSERT(!member_is_settled(m->state) || (e->status == HS_MESH_FAIL && !m->is_suspected));
+        HS_ASSERT(e->status == HS_MESH_ALIVE || m->is_suspected || member_is_settled(m->state));
+        HS_ASSERT((m->state == MEMBER_RESTARTING) == (past_of(c, i)->returns_by != 0));
+        HS_ASSERT(m->state == MEMBER_UNSTABLE || member_is_settled(m->state) ||
                   (m->state == MEMBER_ALIVE) != m->is_suspected);
     }
     for (uint32_t i = 0; i < f->suspects_n; i++) {

@@ -47,7 +47,7 @@ static bool is_usable(const struct hs_core *c, uint32_t ring, uint16_t ix)
 {
     enum member_state state = c->fleet.members[ix].state;
 
-    if (state == MEMBER_UNKNOWN || member_has_ended(state))
+    if (state == MEMBER_UNKNOWN || member_is_settled(state))
         return false;
     if (core_neighbour_of(c, ix) == NULL)
         return fleet_is_candidate(c, ix);

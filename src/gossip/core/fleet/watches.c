@@ -254,7 +254,7 @@ static void dial(struct hs_core *c, struct watch *w)
 static void close_unwanted(struct hs_core *c, struct watch *w, bool has_successors)
 {
     uint16_t ix = w->node;
-    bool has_left = c->fleet.members[ix].state == MEMBER_LEFT;
+    bool has_left = member_has_signed_off(c->fleet.members[ix].state);
 
     if (w->closes_at != 0) {
         if (fleet_is_due(c, w->closes_at))

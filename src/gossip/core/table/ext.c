@@ -59,6 +59,8 @@ uint32_t core_life_put(const struct hs_core *c, uint8_t *dst)
                  .is_invited = is_slotless(c) && c->now.mono.ms < c->own.invited_until,
                  .is_throttled = c->own.is_throttled,
                  .hold_s = c->own.hold_s,
+                 .grace_ms = core_is_departing(c) ? c->own.grace_ms : 0,
+                 .leaves_after_grace = core_is_departing(c) && c->own.leaves_after_grace,
                  .keys = past_of(c, SELF)->keys,
              });
 }

@@ -182,6 +182,13 @@ static int connect_to(const struct listener *l)
     return fd;
 }
 
+static void listen_at(const char *ip)
+{
+    int udp = hs_socket_listen(&(struct hs_listening){ip, .is_datagram = true});
+    int tcp = hs_socket_listen(&(struct hs_listening){ip, .backlog = 1});
+    ck_assert_int_eq(hs_dns_listen(d, udp, tcp), 0);
+}
+
 /* The queries wait in the sockets before the threads start, so they arrive in full batches. */
 START_TEST(replies_of_a_batch_skip_junk_and_reach_their_own_clients)
 {
@@ -190,7 +197,8 @@ START_TEST(replies_of_a_batch_skip_junk_and_reach_their_own_clients)
     char name[64];
     int fds[CLIENTS];
 
-    ck_assert(hs_dns_listen(d, "127.0.0.1", 0) == 0 && hs_dns_listen(d, "127.0.0.2", 0) == 0);
+    listen_at("127.0.0.1");
+    listen_at("127.0.0.2");
     for (uint32_t k = 0; k < CLIENTS; k++)
         fds[k] = connect_to(&d->listeners[k % 2]);
     for (uint32_t i = 0; i < QUERIES; i++) {

@@ -12,6 +12,14 @@ void core_tree_ignored(struct hs_core *c, const struct hs_view *v)
         c->mesh.tree->has_ignored = true;
 }
 
+/* A client may have subscribed since this process started. The peer's times and its buffer cannot
+ * prove that the skipped messages of a stream are older, unless the stream has been idle since. */
+static void note_skip(struct hs_core *c, int64_t active_at)
+{
+    if (c->conf.reap_after_ms != 0 && active_at >= c->state.started_at)
+        c->mesh.tree->has_skipped = true;
+}
+
 /* Decides from which message this node starts to receive a newly discovered stream. */
 static struct stream *learn_stream(struct hs_core *c, struct stream *s, uint32_t peer,
                                    const struct hs_announcement *a)
@@ -25,6 +33,8 @@ static struct stream *learn_stream(struct hs_core *c, struct stream *s, uint32_t
         bool has_forgotten = t->owed_from != t->joined_at;
         bool is_owed = (a->flags & HS_TREE_SINCE_JOIN) != 0 && !has_forgotten;
         s->oldest = s->next = a->next - (is_owed ? a->held_n : 0);
+        if (s->next > 0 && !s->has_tickets)
+            note_skip(c, s->active_at);
         bool is_idle = a->has_path && (a->flags & HS_TREE_IDLE) != 0;
 
         /* Without a reply, the peer offers the next message as it would to any node. */
@@ -40,6 +50,8 @@ static void skip_unowed(struct hs_core *c, struct stream *s, const struct hs_ann
 
     if (a->next <= s->next || active_at >= c->mesh.tree->joined_at)
         return;
+    if (!s->has_tickets)
+        note_skip(c, active_at);
     s->oldest = s->next = a->next;
     s->active_at = later(s->active_at, active_at);
     tree_owe(c, s, c->mesh.tree->open);
@@ -259,6 +271,9 @@ void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_event *e
     tree_buffer_expire(c);
     while (hs_wire_announcement_next(v, &off, &a))
         read_announcement(c, peer, &a);
+    if (t->has_skipped)
+        core_note(c, HS_NOTE_EARLIER_SKIPPED, HS_NIL, HS_NIL, 0);
+    t->has_skipped = false;
     tree_pace_watch(c);
     tree_peer_review(c, peer);
 }

@@ -180,6 +180,7 @@ struct tree {
     uint32_t timed;         /* peers whose pending announcements have a deadline */
     uint32_t due;           /* peers that get their pending announcements at the end of this step */
     bool has_ignored;       /* a tree frame was dropped because its sender was not a peer */
+    bool has_skipped;       /* the current frame needs HS_NOTE_EARLIER_SKIPPED */
     int64_t tick_at;        /* monotonic ms when the timer is due; 0 if not armed */
     int64_t lazy_at;        /* monotonic ms from which a tick sends all announcements, or 0 */
     int64_t joined_at;      /* monotonic ms when this node joined the cluster, or 0 */

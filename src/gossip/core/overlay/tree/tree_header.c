@@ -1,12 +1,13 @@
 /* tree_header.c - advertises and detects support for tree broadcast in heartbeat headers. */
 #include "tree.h"
 
-/* Records when this node first knew another member. All later broadcasts must reach this node. */
+/* Records when this node first knew another member, or a former member's address. All later
+ * broadcasts must reach this node. */
 void core_tree_join(struct hs_core *c)
 {
     struct tree *t = c->mesh.tree;
 
-    if (t != NULL && t->joined_at == 0 && c->nodes_n > 1)
+    if (t != NULL && t->joined_at == 0 && (c->nodes_n > 1 || c->contacts.n > 0))
         t->joined_at = t->owed_from = c->now.mono.ms;
 }
 

@@ -1,0 +1,60 @@
+/* readiness.c - waits until a fleet member can answer, and then serves its queued clients and
+ * tells systemd. */
+#include "daemon_int.h"
+
+enum {
+    HOLD_MS = 8000, /* a whole fleet that has restarted at once has a list by then */
+    HOLD_STEP_MS = 5,
+    STEP_MS = 50,
+    EXTEND_EVERY_MS = 10000,
+};
+
+/* The owner takes this node's instances in its first turn, which follows its first snapshot. */
+static bool can_answer(struct daemon *d)
+{
+    const struct hs_published *view = hs_snapshot_begin(d->snapshot, daemon_reader(d, READER_MAIN));
+    bool can =
+        !view->topo->is_fleet ||
+        (view->topo->has_list && (!d->has_instances || view->owner_counters[HS_OWNER_BATCHES] > 0));
+
+    hs_snapshot_end(d->snapshot, daemon_reader(d, READER_MAIN));
+    return can;
+}
+
+int daemon_serve_clients(struct daemon *d)
+{
+    int code = daemon_start_metrics(d);
+
+    if (d->holds_clients) {
+        hs_net_hold_clients(d->net, false);
+        for (uint32_t r = 0; r < d->reactors_n; r++)
+            hs_net_wake(d->net, r);
+    }
+    d->holds_clients = false;
+    return code == DAEMON_OK ? daemon_discovery_serve(d) : code;
+}
+
+int daemon_readiness_review(struct daemon *d, int64_t *due_ms)
+{
+    int64_t now_ms = hs_clock().mono.ms;
+    bool is_ready = can_answer(d);
+    int code = DAEMON_OK;
+
+    if (d->holds_clients && !is_ready && now_ms >= d->started_ms + HOLD_MS)
+        hs_log(HS_LOG_WARNING,
+               "This member has no member list after %d s, so its waiting clients get errors. "
+               "Check the seeds and the network.",
+               HOLD_MS / 1000);
+    if (d->holds_clients && (is_ready || now_ms >= d->started_ms + HOLD_MS))
+        code = daemon_serve_clients(d);
+    if (is_ready && code == DAEMON_OK) {
+        daemon_supervise_ready(&d->conf);
+    } else if (now_ms >= d->extends_ms) {
+        d->extends_ms = now_ms + EXTEND_EVERY_MS;
+        daemon_supervise_waiting(&d->conf, 3 * EXTEND_EVERY_MS);
+    }
+    *due_ms = d->holds_clients                            ? now_ms + HOLD_STEP_MS
+              : !is_ready && daemon_has_systemd(&d->conf) ? now_ms + STEP_MS
+                                                          : INT64_MAX;
+    return code;
+}

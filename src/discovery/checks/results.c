@@ -1,0 +1,96 @@
+/* results.c - keeps the results of the probes for the next process, so that a quick restart changes
+ * no answer. The file is renewed regularly, because its age has to show how long ago a process
+ * crashed. */
+#include "checks_int.h"
+
+#include "hearsay/file.h"
+
+#include <limits.h>
+#include <time.h>
+
+enum {
+    RENEW_MS = 5000,
+    FILE_MODE = 0600, /* as the files of the registry */
+    STOP_WAIT_MS = 500,
+};
+
+static struct boot_time read_clocks(struct results *r)
+{
+    char id[64];
+    struct timespec up;
+    ssize_t n =
+        r->boot_id == 0 ? hs_file_read("/proc/sys/kernel/random/boot_id", id, sizeof(id)) : 0;
+    if (n > 0)
+        r->boot_id = hs_hash(id, (size_t)n);
+    clock_gettime(CLOCK_BOOTTIME, &up); /* also counts the time of a suspend */
+    return (struct boot_time){r->boot_id, up.tv_sec * 1000 + up.tv_nsec / 1000000,
+                              hs_clock().wall.ms};
+}
+
+static const char *path_of(const struct hs_checks *k, char path[PATH_MAX])
+{
+    snprintf(path, PATH_MAX, "%s.results", k->conf.stem);
+    return path;
+}
+
+void results_restore(struct hs_checks *k, uint32_t pause_ms)
+{
+    char path[PATH_MAX], text[RESULTS_TEXT_SIZE] = "";
+    if (k->conf.stem == NULL || hs_file_read(path_of(k, path), text, sizeof(text) - 1) <= 0)
+        return;
+    k->results.may_exist = true;
+    results_text_read(text, read_clocks(&k->results), RENEW_MS + (int64_t)pause_ms, k->v, k->n);
+}
+
+static void end_save(struct hs_checks *k, int err)
+{
+    char path[PATH_MAX];
+    if (err != 0 && !k->results.has_failed)
+        hs_log(HS_LOG_NOTICE,
+               "Cannot save the check results in '%s': %s. After a restart, each instance is "
+               "missing until its first probe.",
+               path_of(k, path), strerror(-err));
+    k->results.has_failed = err != 0;
+}
+
+/* Saves the results of the first n checks. A node without results needs no file. */
+static void begin_save(struct hs_checks *k, uint32_t n)
+{
+    struct results *r = &k->results;
+    char path[PATH_MAX], text[RESULTS_TEXT_SIZE];
+    size_t len = results_text_write(k->v, n, read_clocks(r), text);
+    int err = len > 0 || r->may_exist ? hs_save_begin_unsynced(&r->save, path_of(k, path), text,
+                                                               len, FILE_MODE, k->wake.fd)
+                                      : 0;
+    if (err != 0)
+        end_save(k, err);
+    r->may_exist = len > 0 || err != 0;
+}
+
+int64_t results_save(struct hs_checks *k, int64_t now)
+{
+    struct results *r = &k->results;
+    int err;
+    if (hs_save_collect(&r->save, &err))
+        end_save(k, err);
+    if (k->conf.stem == NULL || r->save != NULL)
+        return INT64_MAX;
+    if (now >= r->save_at) {
+        begin_save(k, k->n);
+        r->save_at = r->may_exist ? now + RENEW_MS : INT64_MAX;
+    }
+    return r->save_at;
+}
+
+void results_finish(struct hs_checks *k, bool keeps)
+{
+    struct results *r = &k->results;
+    hs_mono until = {hs_clock().mono.ms + STOP_WAIT_MS};
+    int err;
+    hs_save_wait(r->save, until);
+    if (k->conf.stem != NULL && (r->save == NULL || hs_save_collect(&r->save, &err)))
+        begin_save(k, keeps ? k->n : 0);
+    hs_save_wait(r->save, until);
+    hs_save_release(r->save);
+    r->save = NULL;
+}

@@ -1,0 +1,92 @@
+/* results_text.c - the text of the file of results (docs/reference/files.md). Pure.
+ *
+ * The file is a cache. A check without a valid line waits for its first probe.
+ */
+#include "checks_int.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#define FIRST_WORDS "hearsay-results 1 "
+
+enum { DRIFT_MAX_MS = 1000 }; /* between the two clocks; more shows a reboot or a step */
+
+static bool has_result(const struct check *c)
+{
+    return c->ttl_ms == 0 && c->damping.announced != HS_CHECK_PENDING;
+}
+
+size_t results_text_write(struct check *const *all, uint32_t n, struct boot_time now,
+                          char text[RESULTS_TEXT_SIZE])
+{
+    char *lines = text + snprintf(text, RESULTS_LINE_SIZE,
+                                  FIRST_WORDS "%" PRIu64 " %" PRId64 " %" PRId64 " \n", now.boot_id,
+                                  now.uptime_ms, now.wall_ms);
+    char *p = lines;
+    for (uint32_t i = 0; i < n; i++) {
+        const struct damping *d = &all[i]->damping;
+        if (has_result(all[i]))
+            p += snprintf(p, RESULTS_LINE_SIZE, "%" PRIu64 " %u %u %u %u %u %d %s\n",
+                          all[i]->target, d->announced, d->age, d->successes, d->failures, d->flaps,
+                          d->is_damped, all[i]->own_ip);
+    }
+    return p > lines ? (size_t)(p - text) : 0;
+}
+
+/* Reads n numbers, each with a space after it, and advances. */
+static bool read_numbers(const char **p, uint64_t *numbers, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        size_t digits_n = strspn(*p, "0123456789");
+        if (digits_n == 0 || (*p)[digits_n] != ' ')
+            return false;
+        numbers[i] = strtoull(*p, NULL, 10);
+        *p += digits_n + 1;
+    }
+    return true;
+}
+
+/* A sandbox may hide the boot ID. Both clocks then still have to show the same age. */
+static bool is_recent(const char *p, struct boot_time now, int64_t age_max_ms)
+{
+    enum { BOOT_ID, UPTIME, WALL, NUMBERS };
+    uint64_t v[NUMBERS];
+    if (!read_numbers(&p, v, NUMBERS) || v[BOOT_ID] != now.boot_id ||
+        v[UPTIME] > (uint64_t)now.uptime_ms || v[WALL] > INT64_MAX / 2)
+        return false;
+    int64_t age_ms = now.uptime_ms - (int64_t)v[UPTIME];
+    return age_ms <= age_max_ms && llabs(now.wall_ms - (int64_t)v[WALL] - age_ms) <= DRIFT_MAX_MS;
+}
+
+static void read_line(const char *p, struct check *const *all, uint32_t n)
+{
+    enum { TARGET, RESULT, AGE, SUCCESSES, FAILURES, FLAPS, IS_DAMPED, NUMBERS };
+    uint64_t v[NUMBERS];
+    if (!read_numbers(&p, v, NUMBERS) || v[RESULT] > HS_CHECK_STATUS_MAX)
+        return;
+    size_t ip_n = strcspn(p, "\n");
+    struct damping saved = {.announced = (uint16_t)v[RESULT],
+                            .age = (uint32_t)v[AGE],
+                            .successes = (uint32_t)v[SUCCESSES],
+                            .failures = (uint32_t)v[FAILURES],
+                            .flaps = (uint32_t)v[FLAPS],
+                            .is_damped = v[IS_DAMPED] != 0};
+    if (p[ip_n] != '\n' || ip_n >= HS_IP_LEN || !damping_is_valid(&saved))
+        return;
+    for (uint32_t i = 0; i < n; i++) {
+        if (all[i]->target != v[TARGET] || all[i]->ttl_ms != 0)
+            continue;
+        all[i]->damping = saved;
+        snprintf(all[i]->own_ip, HS_IP_LEN, "%.*s", (int)ip_n, p);
+    }
+}
+
+void results_text_read(const char *text, struct boot_time now, int64_t age_max_ms,
+                       struct check *const *all, uint32_t n)
+{
+    if (strncmp(text, FIRST_WORDS, strlen(FIRST_WORDS)) != 0 ||
+        !is_recent(text + strlen(FIRST_WORDS), now, age_max_ms))
+        return;
+    for (const char *end = strchr(text, '\n'); end != NULL; end = strchr(end + 1, '\n'))
+        read_line(end + 1, all, n);
+}

@@ -1,0 +1,89 @@
+/* Which saved results a new process takes over. */
+/* test: group=waiting load=50 jobs=quick,asan */
+#include "checks_int.h"
+#include "hs_test.h"
+
+enum { AGE_MAX_MS = 15000 };
+
+static const struct boot_time saved_at = {.boot_id = 7, .uptime_ms = 50000, .wall_ms = 9000000};
+static const struct damping flapping = {HS_CHECK_FLAPS, 3, 2, 0, 4, true};
+
+static struct check restore(const char *text, struct boot_time now, struct check c)
+{
+    results_text_read(text, now, AGE_MAX_MS, (struct check *[]){&c}, 1);
+    return c;
+}
+
+static size_t save(char text[RESULTS_TEXT_SIZE], struct check c)
+{
+    return results_text_write((struct check *[]){&c}, 1, saved_at, text);
+}
+
+static const struct check fresh = {.target = UINT64_MAX, .damping.announced = HS_CHECK_PENDING};
+static const struct check probed = {
+    .target = UINT64_MAX, .own_ip = "fd00::1", .damping = {HS_CHECK_FLAPS, 3, 2, 0, 4, true}};
+
+static const struct {
+    struct boot_time now;
+    bool is_taken;
+} starts[] = {
+    {{7, 50000, 9000000}, true},  {{7, 65000, 9015000}, true},  {{7, 65001, 9015001}, false},
+    {{8, 51000, 9001000}, false}, {{7, 49999, 9000000}, false}, {{7, 51000, 9002000}, true},
+    {{7, 51000, 9002001}, false}, {{7, 52000, 9000999}, false},
+};
+
+START_TEST(a_result_is_valid_in_one_boot_and_for_a_bounded_age)
+{
+    char text[RESULTS_TEXT_SIZE];
+    save(text, probed);
+    struct check c = restore(text, starts[_i].now, fresh);
+    ck_assert_uint_eq(c.damping.announced, starts[_i].is_taken ? HS_CHECK_FLAPS : HS_CHECK_PENDING);
+}
+END_TEST
+
+START_TEST(a_check_keeps_its_damping_and_the_probed_address)
+{
+    char text[RESULTS_TEXT_SIZE];
+    save(text, probed);
+    struct check c = restore(text, saved_at, fresh);
+    ck_assert(c.damping.age == flapping.age && c.damping.successes == flapping.successes &&
+              c.damping.flaps == flapping.flaps && c.damping.is_damped);
+    ck_assert_str_eq(c.own_ip, "fd00::1");
+}
+END_TEST
+
+START_TEST(another_target_and_a_ttl_check_take_nothing)
+{
+    char text[RESULTS_TEXT_SIZE];
+    struct check other = fresh, ttl = fresh;
+    other.target--;
+    ttl.ttl_ms = 1000;
+    save(text, probed);
+    ck_assert_uint_eq(restore(text, saved_at, other).damping.announced, HS_CHECK_PENDING);
+    ck_assert_uint_eq(restore(text, saved_at, ttl).damping.announced, HS_CHECK_PENDING);
+    ck_assert_uint_eq(save(text, fresh), 0);
+}
+END_TEST
+
+START_TEST(a_file_that_is_cut_off_restores_nothing)
+{
+    char text[RESULTS_TEXT_SIZE];
+    for (size_t n = save(text, probed); n-- > 0;) {
+        text[n] = '\0';
+        ck_assert_uint_eq(restore(text, saved_at, fresh).damping.announced, HS_CHECK_PENDING);
+    }
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("checks_results_text");
+    TCase *t = tcase_create("all");
+    tcase_add_loop_test(t, a_result_is_valid_in_one_boot_and_for_a_bounded_age, 0,
+                        sizeof(starts) / sizeof(starts[0]));
+    tcase_add_test(t, a_check_keeps_its_damping_and_the_probed_address);
+    tcase_add_test(t, another_target_and_a_ttl_check_take_nothing);
+    tcase_add_test(t, a_file_that_is_cut_off_restores_nothing);
+    suite_add_tcase(s, t);
+    return hs_test_main(s);
+}
