@@ -19,10 +19,10 @@ static const char IGNORED[] = "Token OutputMaxSize Shell H2PingUseTLS";
 
 int check_json_result(const char *status)
 {
-    return strcmp(status, "passing") == 0    ? HS_CHECK_PASSED
-           : strcmp(status, "warning") == 0  ? HS_CHECK_WARNED
-           : strcmp(status, "critical") == 0 ? HS_CHECK_FAILED
-                                             : -1;
+    return strcasecmp(status, "passing") == 0    ? HS_CHECK_PASSED
+           : strcasecmp(status, "warning") == 0  ? HS_CHECK_WARNED
+           : strcasecmp(status, "critical") == 0 ? HS_CHECK_FAILED
+                                                 : -1;
 }
 
 static void put_request(const struct reader *r, json_t *check)

@@ -158,6 +158,13 @@ static void report(const struct hs_consul_dir_report *to, bool is_error, char *s
     to->report(to->ctx, is_error, sentence);
 }
 
+/* Consul skips such a file too. */
+static bool has_miscased_suffix(const char *name)
+{
+    const char *dot = strrchr(name, '.');
+    return dot != NULL && strcasecmp(dot, ".json") == 0 && strcmp(dot, ".json") != 0;
+}
+
 /* A faulty file adds nothing, so that the errors of the later files are their own. */
 static bool load_entry(struct loader *l, const char *name)
 {
@@ -170,6 +177,11 @@ static bool load_entry(struct loader *l, const char *name)
             sentence, sizeof(sentence),
             "%s is not loaded, because hearsayd does not read HCL; convert its services to JSON",
             path);
+        report(l->to, false, sentence);
+    }
+    if (l->pass == PASS_INSTANCES && has_miscased_suffix(name)) {
+        snprintf(sentence, sizeof(sentence),
+                 "%s is not loaded; its name must end in lower-case .json", path);
         report(l->to, false, sentence);
     }
     if (!has_suffix(name, ".json") || load_file(l, path, &r))
@@ -196,7 +208,8 @@ static const char *list_files(struct loader *l, const char *path)
         return strerror(errno);
     errno = 0;
     for (const struct dirent *e; why == NULL && (e = readdir(dir)) != NULL;) {
-        if (!(has_suffix(e->d_name, ".json") || has_suffix(e->d_name, ".hcl")) ||
+        if (!(has_suffix(e->d_name, ".json") || has_suffix(e->d_name, ".hcl") ||
+              has_miscased_suffix(e->d_name)) ||
             strncmp(e->d_name, ".#", 2) == 0 || strncmp(e->d_name, "._", 2) == 0)
             continue;
         if (l->names_n == FILES_MAX)

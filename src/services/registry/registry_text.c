@@ -80,6 +80,11 @@ static bool has_key(const char *field, const char *keys)
 /* A check that has lost its target to a misspelt key would always pass. */
 static const char *check_key(const char *field, bool is_in_check)
 {
+    if (has_key(field,
+                "port= tag-override= weight-passing= weight-warning= ttl= interval= timeout= "
+                "fall= rise= warn-after= deregister-after= result=") &&
+        strchr(" \t", field[strlen(field) - 1]) != NULL)
+        return "the line ends with white space, which would belong to the value; remove that space";
     if (has_key(field, "service= id= port= address= tag= meta. tagged. tag-override= "
                        "weight-passing= weight-warning= maintenance= check="))
         return NULL;
