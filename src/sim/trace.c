@@ -128,6 +128,9 @@ static const char *const note_names[HS_NOTES] = {
     [HS_NOTE_THROTTLED] = "is throttled",
     [HS_NOTE_UNTHROTTLED] = "is no longer throttled",
     [HS_NOTE_STEADY] = "is steady again",
+    [HS_NOTE_RESTARTS] = "learns of the restart of",
+    [HS_NOTE_NOT_RESTARTED] = "ends the grace of",
+    [HS_NOTE_EARLIER_SKIPPED] = "skips the earlier messages of a stream",
     [HS_NOTE_GHOST] = "drops the saved member",
     [HS_NOTE_RESUMED] = "stood still",
 };

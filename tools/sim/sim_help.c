@@ -94,6 +94,7 @@ static const char help_steps[] =
     "                              instance on, every answer must keep the promises.\n"
     "          register SET as primary|replica | deregister SET    a tagged instance of db\n"
     "          job SET             registers a job, and deregisters the oldest of three\n"
+    "          upgrade SET for TIME    fleet members announce a restart, and are down that long\n"
     "          renumber SET        the address of a running fleet member changes\n"
     "          firewall SET -> SET    drop new connections, and keep existing ones\n"
     "          reject SET -> SET   refuse new connections, and keep existing ones\n"

@@ -9,7 +9,6 @@
  */
 #include "sim_int.h"
 
-#define WORKS_US (10 * SECOND)
 #define FAILED_LEAVES_US (10 * SECOND)
 #define LOST_LEAVES_US (15 * SECOND)
 #define LARGE_SEARCH_US (40 * SECOND)
@@ -44,6 +43,8 @@ void answers_start(struct hs_sim *s)
     a->place = hs_reserve(a->members_max * sizeof(*a->place));
     a->member_at = hs_reserve(s->core_opts.nodes_max * sizeof(*a->member_at));
     a->listed_in = hs_reserve((size_t)s->n * INSTANCE_SLOTS * sizeof(*a->listed_in));
+    a->is_witness = hs_reserve((size_t)s->n * s->n * sizeof(*a->is_witness));
+    HS_ASSERT(a->is_witness != NULL);
     HS_ASSERT(a->hosts != NULL && a->members != NULL && a->reaches != NULL && a->place != NULL &&
               a->member_at != NULL && a->listed_in != NULL);
     for (uint32_t i = 0; i < s->n; i++) /* the catalogs need the members' names from now on */
@@ -58,6 +59,7 @@ void answers_fini(struct answers *a)
     hs_free(a->place);
     hs_free(a->member_at);
     hs_free(a->listed_in);
+    hs_free(a->is_witness);
 }
 
 /* ---- the truth ---- */
@@ -92,6 +94,25 @@ static bool is_reached_for(const struct look *k, uint32_t member, int64_t us)
     return r.kind == REACH_DIRECT && !is_searching(k) &&
            has_lasted(k, hs_max(r.since, hs_max(n->fleet.changed_at, source_at)),
                       us + k->s->answers.hosts[k->host].search_us);
+}
+
+static bool must_list(const struct look *k, uint32_t member)
+{
+    return is_reached_for(k, member, WORKS_US) || restarts_must_keep(k->s, k->host, member);
+}
+
+bool answers_must_list(struct hs_sim *s, uint32_t host, uint32_t member)
+{
+    return is_reached_for(&(struct look){.s = s, .host = host}, member, WORKS_US);
+}
+
+/* A member that is down announces no change of its instances. */
+static bool has_worked(const struct look *k, uint32_t member, int64_t since)
+{
+    const struct node *n = &k->s->nodes[k->s->answers.members[member].host];
+
+    return is_reached_for(k, member, WORKS_US) ? has_lasted(k, since, WORKS_US)
+                                               : since + WORKS_US <= n->fleet.restart.announced_at;
 }
 
 /* A member can notice a loss only while it runs itself. Later news of the lost member, from across
@@ -189,7 +210,7 @@ static void check_working_names(const struct look *k, const bool *has_name)
 
     for (uint32_t member = 0; member < a->members_n; member++) {
         uint32_t node = a->place[member], host = a->members[member].host;
-        if (is_reached_for(k, member, WORKS_US) &&
+        if (must_list(k, member) &&
             (node == HS_NIL || !has_name[node] ||
              addr_of_text(k->topo->nodes[node].ip) != k->s->nodes[host].addr))
             fail(k, "enough", "omits the working address", host);
@@ -226,7 +247,7 @@ static uint32_t check_listed(const struct look *k, const struct hs_selection *an
         if (!is_wanted(k, slot, truth) && is_reached &&
             has_lasted(k, truth->works_at, FAILED_LEAVES_US))
             fail(k, "nothing dead", "has the failing instance", host);
-        if (is_reached)
+        if (is_reached || restarts_must_keep(k->s, k->host, member))
             a->listed_in[(size_t)host * INSTANCE_SLOTS + slot] = a->checked_n;
         good_n += !is_overdue(k, member, 0) && !k->topo->nodes[in->node].is_kept;
     }
@@ -241,17 +262,17 @@ static void check_omitted(const struct look *k, const struct hs_selection *answe
 
     for (uint32_t member = 0; member < a->members_n; member++) {
         uint32_t host = a->members[member].host, node = a->place[member];
-        if (!is_reached_for(k, member, WORKS_US) ||
+        if (!must_list(k, member) ||
             (answer->zone != NULL && zone_of_host(k->s, host) != zone_of_host(k->s, k->host)))
             continue;
         for (uint32_t i = 0, n = instances_slots(&a->hosts[host], slots); i < n; i++) {
             const struct instance *in = &a->hosts[host].instances[slots[i]];
             if (a->listed_in[(size_t)host * INSTANCE_SLOTS + slots[i]] == a->checked_n ||
-                !is_wanted(k, slots[i], in) || !has_lasted(k, in->works_at, WORKS_US))
+                !is_wanted(k, slots[i], in) || !has_worked(k, member, in->works_at))
                 continue;
             bool is_reserve = (node != HS_NIL && k->topo->nodes[node].is_unstable) ||
                               in->state == INSTANCE_DAMPED ||
-                              !has_lasted(k, in->changed_at, WORKS_US);
+                              !has_worked(k, member, in->changed_at);
 
             if (!is_reserve || ++omitted_n > good_n)
                 fail(k, "enough", "omits the passing instance", host);

@@ -50,8 +50,9 @@ struct answers_host {
     /* When this host lost most of the members that it had reached: a ring. */
     int64_t mass_losses[MASS_LOSSES_MAX];
     uint32_t mass_losses_n;
-    int64_t search_us; /* the further time to find a living member without a seed */
-    bool was_awake;    /* at the last update of reach.c */
+    int64_t search_us;       /* the further time to find a living member without a seed */
+    bool has_only_witnesses; /* of its last planned restart (restarts.c) */
+    bool was_awake;          /* at the last update of reach.c */
     struct hs_zone_memory zone_memories[QUERIES];
 };
 
@@ -106,6 +107,7 @@ struct answers {
     uint32_t *place;       /* scratch, by member: its index in the topology that is checked */
     uint32_t *member_at;   /* the reverse */
     uint64_t *listed_in;   /* scratch, [host][slot]: the last answer that had the instance */
+    bool *is_witness;      /* [host][host that restarts]; see restarts.c */
     uint64_t checked_n;    /* answers */
 };
 
@@ -115,7 +117,17 @@ struct reach reach_of(const struct hs_sim *s, uint32_t host, uint32_t member);
 uint32_t reach_member(struct hs_sim *s, const struct hs_node_id *id);
 bool reach_lost_most(const struct hs_sim *s, uint32_t host, uint32_t member);
 
+/* ---- restarts.c ---- */
+
+/* Call before the host's planned restart begins. */
+void restarts_announced(struct hs_sim *s, uint32_t i);
+bool restarts_must_keep(const struct hs_sim *s, uint32_t host, uint32_t member);
+
 /* ---- answers.c ---- */
+
+#define WORKS_US INT64_C(10000000) /* after which a reachable, passing instance must be listed */
+
+bool answers_must_list(struct hs_sim *s, uint32_t host, uint32_t member);
 
 void answers_start(struct hs_sim *s);
 void answers_fini(struct answers *a);

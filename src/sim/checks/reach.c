@@ -221,7 +221,7 @@ void reach_update(struct hs_sim *s)
         struct answers_member *m = &a->members[reach_member(s, &s->nodes[i].id)];
 
         m->host = i;
-        m->has_left |= s->nodes[i].fleet.is_leaving;
+        m->has_left |= s->nodes[i].fleet.is_leaving && !s->nodes[i].fleet.is_restarting;
     }
     struct island *all = find_islands(s);
 

@@ -120,7 +120,24 @@ static void promote(struct site *s)
     writer_put(s->w, "register %u as %s\n", host, writer_below(s->w, 2) ? "primary" : "replica");
 }
 
-void random_answers_scenario(struct writer *w, uint64_t seed)
+/* A rolling upgrade in batches, while the other episodes go on. A few members return too late. */
+static void upgrade_hosts(struct site *s)
+{
+    struct writer *w = s->w;
+    uint32_t batch_n = 1 + writer_below(w, writer_below(w, 4) == 0 ? w->nodes : 1 + w->nodes / 4);
+    uint32_t first = writer_below(w, w->nodes), ms = w->at_ms + writer_below(w, 20000);
+
+    for (uint32_t n = 1 + writer_below(w, 5); n > 0 && first < w->nodes; n--, first += batch_n) {
+        uint32_t pause_ms = writer_below(w, writer_below(w, 8) == 0 ? 20000 : 4000);
+        at(s, ms);
+        writer_put(w, "upgrade %u-%u for %ums\n", first,
+                   (uint32_t)hs_min(first + batch_n, w->nodes) - 1, pause_ms);
+        s->end_ms = (uint32_t)hs_max(s->end_ms, ms + pause_ms);
+        ms += 200 + writer_below(w, 6000);
+    }
+}
+
+static void write_scenario(struct writer *w, uint64_t seed, bool has_upgrades)
 {
     static void (*const episodes[])(struct site *) = {flap_link,     flap_link, pause_hosts,
                                                       pause_hosts,   run_jobs,  trouble_hosts,
@@ -142,8 +159,20 @@ void random_answers_scenario(struct writer *w, uint64_t seed)
     w->at_ms = 20000;
     for (uint32_t n = 2 + writer_below(w, 5); n > 0; n--) {
         episodes[writer_below(w, EPISODES - (w->nodes == FLEET_SEEDS))](&s);
+        if (has_upgrades)
+            upgrade_hosts(&s);
         w->at_ms += writer_below(w, 40000);
     }
     writer_put(w, "at %ums restart 0\n", s.end_ms + 20000); /* a split heals through a seed */
     writer_put(w, "at %ums expect listed within 90s\n", s.end_ms + 21000);
+}
+
+void random_answers_scenario(struct writer *w, uint64_t seed)
+{
+    write_scenario(w, seed, false);
+}
+
+void random_upgrades_scenario(struct writer *w, uint64_t seed)
+{
+    write_scenario(w, seed, true);
 }

@@ -183,6 +183,9 @@ bool faults_apply(struct hs_sim *s, struct words *w)
     s->had_faults |=
         (is_fault(verb) && !is(verb, "heal") && !is(verb, "fix") && !is(verb, "clock")) ||
         is(w->w[2], "failover");
+    if ((is_fault(verb) || is(verb, "starve")) && !is(verb, "upgrade") &&
+        !instances_is_statement(verb) && !is(verb, "blame") && !is(verb, "measure"))
+        upgrades_troubled(s);
     if (is(verb, "publish") || is(verb, "flood") || is(verb, "burst")) {
         known = publishers_apply(s, w, set);
     } else if (asking_is_statement(verb)) {
@@ -196,6 +199,8 @@ bool faults_apply(struct hs_sim *s, struct words *w)
     } else if (is(verb, "kill") || is(verb, "unplug") || is(verb, "restart") || is(verb, "pause") ||
                is(verb, "break") || is(verb, "stop")) {
         known = on_nodes(s, w, set);
+    } else if (is(verb, "upgrade")) {
+        known = upgrades_apply(s, w, set);
     } else if (fleet_is_statement(verb)) {
         s->has_clones |= is(verb, "clone");
         known = fleet_apply(s, w, set);

@@ -47,6 +47,7 @@ void fleet_next(struct hs_sim *s)
 
     for (uint32_t i = 0; i < s->n; i++) {
         struct node *n = &s->nodes[i];
+        upgrades_turn(s, i);
         if (!n->running)
             continue;
         fleet_seen(s, i);

@@ -11,7 +11,17 @@ enum { FLEET_SEEDS = 3 }; /* the first addresses are in every member's `join` */
 
 #define FLEET_STEP_US INT64_C(100000) /* between two calls of fleet_next() */
 
-/* Everything but the backup ends with the process. */
+#define GRACE_US INT64_C(10000000) /* fleet-restart-grace */
+
+/* A host's last planned restart. Each time is 0 until it has come. */
+struct planned_restart {
+    int64_t announced_at, exited_at, started_at;
+    int64_t listed_at;   /* the next process had its member list */
+    int64_t troubled_at; /* the first other fault since the announcement */
+    int64_t pause_us;    /* between the two processes */
+};
+
+/* Everything but the backup and the planned restart ends with the process. */
 struct fleet_host {
     int64_t started_at;
     int64_t changed_at;    /* of the process or its address */
@@ -24,6 +34,8 @@ struct fleet_host {
     int64_t waits_since;    /* for its list; NEVER while it has one */
     int64_t due_since;      /* when it began to reach enough members for a list, or NEVER */
     struct hs_topo *backup; /* of nodes.conf, or NULL */
+    struct planned_restart restart;
+    bool is_restarting; /* the leave is a planned restart */
 };
 
 /* When a process with this ID last ran, and where. */
@@ -39,6 +51,12 @@ struct fleet_id {
 void fleet_next(struct hs_sim *s);
 bool fleet_is_statement(const char *verb);
 bool fleet_apply(struct hs_sim *s, const struct words *w, uint8_t *set);
+
+/* upgrades.c */
+bool upgrades_apply(struct hs_sim *s, const struct words *w, uint8_t *set);
+/* Call in each fleet step. */
+void upgrades_turn(struct hs_sim *s, uint32_t i);
+void upgrades_troubled(struct hs_sim *s);
 
 /* fleet_checks.c */
 struct fleet_id *fleet_id_of(struct hs_sim *s, const struct hs_node_id *id);

@@ -18,6 +18,7 @@ static const char *const forms[] = {
     "blame nobody",
     "blame SET",
     "leave SET",
+    "upgrade SET for TIME",
     "renumber SET",
     "pass SET",
     "flunk SET",

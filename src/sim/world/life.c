@@ -7,8 +7,13 @@ static void start_member(struct hs_sim *s, uint32_t i, const struct hs_topo *boo
     struct node *n = &s->nodes[i];
 
     n->id = boot->nodes[0].id;
-    n->fleet = (struct fleet_host){
-        .backup = n->fleet.backup, .started_at = s->now, .waits_since = s->now, .due_since = NEVER};
+    n->fleet = (struct fleet_host){.backup = n->fleet.backup,
+                                   .restart = n->fleet.restart,
+                                   .started_at = s->now,
+                                   .waits_since = s->now,
+                                   .due_since = NEVER};
+    if (n->fleet.restart.started_at == 0)
+        n->fleet.restart.started_at = s->now;
     for (uint32_t k = 1; k < boot->nodes_n; k++)
         n->fleet.remembered_n += (boot->nodes[k].flags & HS_NODE_FAIL) == 0;
     fleet_seen(s, i);

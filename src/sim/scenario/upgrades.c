@@ -1,0 +1,46 @@
+/* upgrades.c - planned restarts of fleet members, as a service manager makes them. */
+#include "sim_int.h"
+
+/* "upgrade SET for TIME": each next process starts that long after its predecessor has ended. */
+bool upgrades_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
+{
+    int64_t pause_us;
+
+    if (s->opts.reap_after_ms == 0 || !words_time(w->w[w->n - 1], &pause_us) ||
+        !sets_read(s, w->w + 1, w->n - 3, set))
+        return false;
+    for (uint32_t i = 0; i < s->n; i++) {
+        struct node *n = &s->nodes[i];
+        if (set[i] == 0 || !n->running || s->now <= n->paused_until || n->fleet.is_leaving)
+            continue;
+        restarts_announced(s, i);
+        n->fleet.restart = (struct planned_restart){.announced_at = s->now, .pause_us = pause_us};
+        n->fleet.is_leaving = n->fleet.is_restarting = true;
+        world_command(s, i, &(struct hs_cmd){.type = HS_CMD_RESTART, .epoch = GRACE_US / MS});
+    }
+    return true;
+}
+
+/* The daemon hands its instances to the core before the first step. */
+void upgrades_turn(struct hs_sim *s, uint32_t i)
+{
+    struct node *n = &s->nodes[i];
+    struct planned_restart *r = &n->fleet.restart;
+
+    if (r->started_at != 0 && r->listed_at == 0 && n->running && n->fleet.waits_since == NEVER)
+        r->listed_at = s->now;
+    if (n->running || !n->fleet.is_restarting || !n->fleet.has_left)
+        return;
+    r->exited_at = n->stopped_at;
+    if (s->now < r->exited_at + r->pause_us || s->addr_node[n->addr] != i)
+        return;
+    world_restart(s, i);
+    instances_announce(s, i);
+}
+
+void upgrades_troubled(struct hs_sim *s)
+{
+    for (struct node *n = s->nodes; n < s->nodes + s->n; n++)
+        if (n->fleet.restart.troubled_at == 0)
+            n->fleet.restart.troubled_at = s->now;
+}
