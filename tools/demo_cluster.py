@@ -53,13 +53,16 @@ class Node:
     def __init__(self, home: pathlib.Path, port: int, *options: object) -> None:
         self.port, self.log = port, home / str(port) / "log"
         self.log.parent.mkdir()
-        command = ["setpriv", "--pdeathsig", "KILL", HEARSAYD, "--bind", HOST, "--port", port,
-                   "--dir", self.log.parent, "--reactors", 1, *options]
-        with open(self.log, "wb") as log:
-            self.process = subprocess.Popen(list(map(str, command)), stdin=subprocess.DEVNULL,
-                                            stdout=log, stderr=log, process_group=0)
+        self.command = ["setpriv", "--pdeathsig", "KILL", HEARSAYD, "--bind", HOST, "--port", port,
+                        "--dir", self.log.parent, "--reactors", 1, *options]
+        self.start()
         self.client = redis.Redis(HOST, port, socket_timeout=WAIT_S, decode_responses=True)
         self.inbox = self.client.pubsub()
+
+    def start(self) -> None:
+        with open(self.log, "ab") as log:
+            self.process = subprocess.Popen(list(map(str, self.command)), stdin=subprocess.DEVNULL,
+                                            stdout=log, stderr=log, process_group=0)
 
     def members(self, state: str) -> set[str]:
         return {m[1] for m in self.client.execute_command("HEARSAY", "MEMBERS", "STATE", state)}

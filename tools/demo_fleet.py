@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""Runs a fleet behind HAProxy, adds and kills members under traffic, and prints what the client
-saw. HAProxy uses the configuration of the discovery guide."""
+"""Runs a fleet behind HAProxy, adds, upgrades and kills members under traffic, and prints what the
+client saw. HAProxy uses the configuration of the discovery guide."""
 import argparse
 import contextlib
 import http.client
 import http.server
 import pathlib
+import signal
 import socketserver
 import subprocess
 import threading
@@ -13,7 +14,7 @@ import time
 import typing
 
 from demo import HOST, Trouble
-from demo_cluster import WAIT_S, Node, free_ports, kill, report, run
+from demo_cluster import WAIT_S, Node, free_ports, kill, report, run, wait_for_all
 
 GUIDE = pathlib.Path(__file__).resolve().parents[1] / "docs/guides/discovery.md"
 BACKENDS, WINDOW, PAUSE_S = 8, 40, 0.005
@@ -62,6 +63,29 @@ class Client:
         rows = self.node.client.execute_command("HEARSAY", "SERVICES", "web")
         instances = (dict(zip(row[::2], row[1::2])) for row in rows)
         return {instance["port"] for instance in instances if instance["state"] == "passing"}
+
+    def upgrade(self, batches: list[list[Node]]) -> str:
+        """Restarts the batches in turn, as `systemctl restart` does, and keeps sending requests."""
+        first, ports = len(self.replies), self.passing()
+        changes = 0
+
+        def has_returned(node: Node) -> bool:
+            nonlocal changes
+            self.replies.append(self.request())
+            changes += self.passing() != ports
+            status = node.client.execute_command("HEARSAY", "STATUS")
+            return bool(status[status.index("has-list") + 1])
+
+        for batch in batches:
+            for node in batch:
+                node.process.send_signal(signal.SIGUSR2)
+            while any(node.process.poll() is None for node in batch):
+                has_returned(self.node)
+            for node in batch:
+                node.start()
+            wait_for_all(batch, has_returned, "return")
+        return (f"{changes} answers changed; "
+                f"{self.replies[first:].count(0)} of {len(self.replies) - first} requests failed")
 
     def follow(self, webs: list[Web]) -> str:
         """Sends requests until hearsay lists exactly these backends, and the proxy uses them."""
@@ -114,6 +138,9 @@ def play(home: pathlib.Path, nodes: list[Node]) -> None:
         report("start", f"HAProxy on port {proxy_port} found {len(webs)} web servers through DNS")
         add(BACKENDS // 2)
         report("add", f"{BACKENDS // 2} new members: {client.follow(webs)}")
+        half = 1 + BACKENDS // 2
+        report("upgrade", f"{BACKENDS} members in two batches: "
+               f"{client.upgrade([nodes[1:half], nodes[half:]])}")
         nodes[-1].client.execute_command("HEARSAY", "DRAIN")
         webs.pop()
         report("drain", f"1 member: {client.follow(webs)}")

@@ -150,6 +150,7 @@ class Consumers(DiscoveryCase):
     def test_the_demo(self):
         output = subprocess.check_output([sys.executable, ROOT / "tools/demo_fleet.py"], text=True,
                                          timeout=200)
+        self.assertRegex(output, r"upgrade +8 members .*: 0 answers changed; 0 of [1-9]")
         self.assertRegex(output, r"client +[1-9][\d,]+ requests in total, 0 failed")
 
 
