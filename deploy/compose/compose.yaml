@@ -13,6 +13,7 @@ services:
     image: hearsay
     command:
       - --fleet=demo
+      - --fleet-restart-on-terminate=yes
       - --dir=/var/lib/hearsay
       - --dns-port=8600
       - --dns-bind=172.30.0.2

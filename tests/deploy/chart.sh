@@ -138,12 +138,20 @@ render nodes -f $NODES
 has nodes 'kind: DaemonSet' 'maxUnavailable: 5%' 'tolerations: [{"operator":"Exists"}]' \
     'hostNetwork: true' 'path: /var/lib/hearsay-pods/default/hearsay' 'fleet-tolerate-failed 1%'
 lacks fleet DaemonSet
+has nodes 'kind: PriorityClass' 'priorityClassName: default-hearsay-member' '"values":["fargate"]' \
+    'fleet-restart-on-terminate yes' 'join hearsay-nodes.default.svc.cluster.local.:7380' \
+    volumeClaimTemplates
+[ "$(grep -c prometheus.io/scrape "$WORK/nodes.out")" = 1 ] || fail "the members ask for scrapes"
+render plain -f deploy/kubernetes/values-fleet.yaml --set storage.persistent=false,dns.port=53
+has plain 'emptyDir: {}' 'ip_unprivileged_port_start, value: "53"' 'path: /readyz'
+lacks plain volumeClaimTemplates
 render zones -f $NODES -f - <<'YAML'
 nodesMax: 9000
 everyNode: {zones: [eu-1a, 2], maxUnavailable: 20, tolerations: [], priorityClassName: high}
 YAML
 has zones 'name: hearsay-member-eu-1a' '"topology.kubernetes.io/zone":"2"' 'value: "2"' \
     'maxUnavailable: 20' 'tolerations: []' 'priorityClassName: high' 'cluster-nodes-max 9000'
+lacks zones 'kind: PriorityClass'
 
 # Without access to the cluster, an upgrade cannot know that the release was open.
 render upgraded --is-upgrade
@@ -160,6 +168,8 @@ refuses 'Use auto, true or false' --set anonymousAdmin=maybe
 refuses 'needs authSecret' -f $GUARDS --set guard.agents=true,authSecret=
 refuses 'needs fleet.name and fleet.keySecret' -f $NODES --set fleet.keySecret=
 refuses 'reset-then-reuse-values' -f $NODES --set everyNode.stateDirectory=null
+refuses 'dns.port must be 1024 or more' -f $NODES --set dns.port=53
+refuses 'needs fleet.name, because' --set storage.persistent=false
 refuses 'both set' -f $GUARDS --set guard.join=192.0.2.1:6379
 
 node "$WORK/validate.js" "$WORK"/*.out "$WORK/sidecar.yaml"

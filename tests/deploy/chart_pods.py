@@ -119,9 +119,11 @@ class Rendered(PodCase):
         self.wait(lambda: answer() == ["10.0.0.200"])
         identity = first.call("CLUSTER", "MYID")
         first.stop()
-        self.wait(lambda: answer() == [])
+        self.wait(lambda: "restarting" in last.exec("hearsayctl", "members").stdout)
+        self.assertEqual(answer(), ["10.0.0.200"])
         self.assertEqual(first.start().call("CLUSTER", "MYID"), identity)
-        self.wait(lambda: answer() == ["10.0.0.200"])
+        self.wait(lambda: "restarting" not in last.exec("hearsayctl", "members").stdout)
+        self.assertEqual(answer(), ["10.0.0.200"])
 
     def test_a_member_that_cannot_join_stops_a_rolling_update(self):
         _, (node,) = self.every_node(1)

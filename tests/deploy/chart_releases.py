@@ -103,6 +103,14 @@ class Releases(PodCase):
     def the_api_server_accepts_a_member_on_every_node(self):
         values = f"--values={CHART.parent}/values-every-node.yaml"
         self.helm("install", "nodes", values, is_open=False)
+        self.assertNotIn("volumeClaimTemplates", self.manifest("StatefulSet")["spec"])
+        self.assertEqual(self.manifest("PriorityClass")["value"], 1000000)
+        default = {"storageclass.kubernetes.io/is-default-class": "true"}
+        subprocess.run(["kubectl", "apply", "-f", "-"], check=True, text=True, input=json.dumps(
+            {"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "provisioner": "none",
+             "metadata": {"name": "disks", "annotations": default}}))
+        self.helm("install", "stored", values, is_open=False)
+        self.assertIn("volumeClaimTemplates", self.manifest("StatefulSet")["spec"])
         self.helm("upgrade", "nodes", values, "--set=everyNode.zones={eu-1a,EU_1b}", is_open=False)
 
     def test_releases(self):

@@ -217,6 +217,76 @@ a_fleet_member_runs() {
     rm /etc/hearsay/fleet.key
 }
 
+# Prints the flags and the number of answers of the reply to one query for web.service.hearsay.
+query() {
+    local name='\003web\007service\007hearsay\000'
+    exec 4<>/dev/udp/127.0.0.1/53
+    printf '%b' "\000\001\000\000\000\001\000\000\000\000\000\000$name\000\001\000\001" |
+        dd status=none iflag=fullblock >&4
+    timeout 10 dd status=none count=1 <&4 | od -An -tx1 -j2 -N6 | awk '{ print $1 $2, $5 $6 }'
+}
+
+is_answered() { [ "$(query)" = "8400 0001" ]; }
+
+# no_query_fails COMMAND...: a client asks steadily while the command runs.
+no_query_fails() {
+    local client
+    touch /tmp/asking
+    while [ -e /tmp/asking ]; do
+        is_answered && echo answered || echo failed
+    done >/tmp/queries &
+    client=$!
+    "$@"
+    sleep 2
+    rm /tmp/asking
+    wait $client
+    sort /tmp/queries | uniq -c
+    grep -q answered /tmp/queries && ! grep -q failed /tmp/queries
+}
+
+has_event() { hearsayctl -p 7381 events | grep -- "$1"; }
+
+crash() { systemctl kill --kill-whom=main -s KILL hearsayd@fleet; }
+
+a_fleet_member_restarts() {
+    local conf=/etc/hearsay/fleet.conf
+    cp $conf /tmp/fleet.conf
+    printf 'fleet default\nport 7381\n' >/etc/hearsay/7381.conf
+    printf 'join 127.0.0.1:7381\ndns-port 53\nservice web 7381 tcp\n' >>$conf
+    systemctl start hearsayd@7381 hearsayd@fleet
+    claim "an instance has its CPU weight in system.slice" shows Slice system.slice hearsayd@fleet
+    claim "a member lists its instance" within 60 is_answered
+    claim "a restart loses no query" no_query_fails systemctl restart hearsayd@fleet
+    claim "a crash loses no query" no_query_fails crash
+    claim "neither is a failure" not has_event +fail
+    claim "neither is a leave" not has_event +left
+    sed -i 's/^dns-port 53/dns-port 54/' $conf
+    systemctl restart hearsayd@fleet
+    claim "a changed port closes the old socket" within 60 not grep :0035 /proc/net/udp
+    systemctl stop hearsayd@fleet
+    claim "a stop is a leave" within 60 has_event +left
+    claim "and closes the sockets" not grep :0036 /proc/net/udp
+    systemctl stop hearsayd@7381
+    cat /tmp/fleet.conf >$conf
+    rm /etc/hearsay/7381.conf
+}
+
+# A shell without a handler for SIGUSR2 stands for version 1.6.
+an_earlier_version_stops_cleanly() {
+    local dir=/run/systemd/system/hearsayd@old.service.d
+    mkdir -p $dir
+    printf '%s\n' '[Service]' Type=exec WatchdogSec=0 ExecStart= \
+        "ExecStart=/bin/sh -c 'trap \"touch \$\$STATE_DIRECTORY/ended; exit\" TERM; \\" \
+        "while :; do sleep 0.1; done'" >$dir/old.conf
+    systemctl daemon-reload
+    systemctl start hearsayd@old
+    sleep 1
+    systemctl restart hearsayd@old
+    claim "a restart sends SIGTERM to an earlier version" [ -e /var/lib/hearsay/old/ended ]
+    systemctl stop hearsayd@old
+    rm -r $dir
+}
+
 # dpkg leaves out what an administrator has deleted.
 an_upgrade_takes_what_it_finds() {
     rm /etc/hearsay/guard.conf
@@ -260,6 +330,8 @@ instances_run
 a_guard_runs
 an_agent_runs
 a_fleet_member_runs
+a_fleet_member_restarts
+an_earlier_version_stops_cleanly
 an_upgrade_takes_what_it_finds
 it_goes
 echo "$PASSED passed, $FAILED failed"

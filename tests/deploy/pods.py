@@ -147,8 +147,9 @@ class PodCase(lib.Case):
         release, service = workload["metadata"]["name"], workload["spec"]["serviceName"]
         pods = [Pod(self, "StatefulSet", f"{release}-{k}", self.switch.host())
                 for k in range(count)]
+        name = f"{service}.default.svc.cluster.local"
         self.hosts_file.write_text(LOCALHOST + "".join(
-            f"{pod.host.address} {service} {service}.default.svc.cluster.local\n" for pod in pods))
+            f"{pod.host.address} {service} {name} {name}.\n" for pod in pods))
         return [pod.start() for pod in pods]
 
     def assert_closed(self, pod):

@@ -43,6 +43,9 @@ fleet:
   keySecret: ""
   # Up to this many failed members, or this share of them, are not a problem. Empty: none.
   tolerateFailed: ""
+  # How long the fleet keeps the instances of a stopped pod. A pod that is not back by then has left.
+  # A replacement may have to pull its image first. Empty: a stopped pod leaves at once.
+  restartGrace: 30s
 
 # One more fleet member on every Kubernetes node, in the host's network: see values-every-node.yaml.
 # Pods reach that member at their status.hostIP. The namespace must allow hostNetwork and hostPath.
@@ -56,10 +59,22 @@ everyNode:
   # another list restarts all members at once.
   zones: []
   nodeSelector: {kubernetes.io/os: linux}
-  # The default tolerates every taint.
+  # The default excludes Fargate nodes, which run no DaemonSet.
+  affinity:
+    nodeAffinity:
+      requiredDuringSchedulingIgnoredDuringExecution:
+        nodeSelectorTerms:
+          - matchExpressions:
+              - {key: eks.amazonaws.com/compute-type, operator: NotIn, values: [fargate]}
+  # The default tolerates every taint. Karpenter does not evict such a pod from a node that it
+  # removes, so that member fails instead of leaving. With Karpenter, list your nodes' taints.
   tolerations: [{operator: Exists}]
-  # Name a high priority, so that a member finds room on a full node.
+  # A member needs a high priority to find room on a full node. Empty: the chart creates a
+  # PriorityClass with the value `priority`. A priority of 0 creates none.
   priorityClassName: ""
+  priority: 1000000
+  # true: the annotations ask Prometheus to scrape every member, and not only the seeds.
+  scrape: false
   # Each host keeps its member's ID and registrations in NAMESPACE/RELEASE below this directory.
   stateDirectory: /var/lib/hearsay-pods
 
@@ -72,7 +87,8 @@ dns:
 # Consul's HTTP API, on both Services. 0: off. Every pod may read.
 consul:
   port: 0
-  # The networks that may register, such as the pods' CIDR. Empty: the API is read-only. An instance
+  # The networks that may register, such as the pods' CIDR. `private` covers neither public IPv6
+  # addresses nor 240.0.0.0/4, which some clusters give pods. Empty: the API is read-only. An instance
   # belongs to one member, so its program must always call the same member: the member of its
   # node, or a pod such as RELEASE-0.RELEASE-nodes.
   registerFrom: []
@@ -114,6 +130,10 @@ resources:
 
 # The volume holds only state files, a few hundred bytes for each node.
 storage:
+  # false: a fleet's seeds need no StorageClass, but a replaced seed is a new member without
+  # registrations. auto: true, unless everyNode is installed in a cluster without a default
+  # StorageClass. A change needs `kubectl delete statefulset RELEASE --cascade=orphan` first.
+  persistent: auto
   size: 64Mi
   class: ""
 

@@ -13,6 +13,33 @@
 {{- required (printf "guard.mode is %q. Use observe, yes or no." $mode) (get $modes $mode) -}}
 {{- end -}}
 
+{{/* A PriorityClass belongs to no namespace. */}}
+{{- define "hearsay.priorityClass" -}}
+{{ .Release.Namespace }}-{{ .Release.Name }}-member
+{{- end -}}
+
+{{/*
+Non-empty if the StatefulSet's pods get no volume claims. An installed StatefulSet cannot change its
+claims. Without access to the cluster, lookup finds nothing, and the pods get claims.
+*/}}
+{{- define "hearsay.lacksClaims" -}}
+{{- $chosen := ternary "auto" (toString .Values.storage.persistent) (kindIs "invalid" .Values.storage.persistent) -}}
+{{- if not (has $chosen (list "auto" "true" "false")) -}}
+{{- fail (printf "storage.persistent is %q. Use auto, true or false." $chosen) -}}
+{{- else if eq $chosen "false" -}}
+{{- if (.Values.fleet).name -}}yes
+{{- else -}}{{- fail "storage.persistent false needs fleet.name, because other nodes must keep their IDs." -}}
+{{- end -}}
+{{- else if and (eq $chosen "auto") (.Values.everyNode).enabled (not .Values.storage.class) -}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name -}}
+{{- $classes := lookup "storage.k8s.io/v1" "StorageClass" "" "" -}}
+{{- if $installed -}}
+{{- if not $installed.spec.volumeClaimTemplates -}}yes{{- end -}}
+{{- else if and $classes (not (contains "is-default-class\":\"true\"" (toJson $classes))) -}}yes
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
 {{/* Addresses separated by spaces, from a string or from a list. */}}
 {{- define "hearsay.addresses" -}}
 {{- if kindIs "slice" . }}{{ join " " . }}{{ else }}{{ . }}{{ end -}}

@@ -9,6 +9,9 @@
       annotations:
         # A change of the configuration changes this value, which restarts the pods.
         checksum/config: {{ include (print .Template.BasePath "/configmap.yaml") . | sha256sum }}
+{{- end }}
+
+{{- define "hearsay.scrape" }}
         prometheus.io/scrape: "true"
         prometheus.io/port: "{{ .Values.metricsPort }}"
 {{- end }}
@@ -23,6 +26,9 @@
         runAsUser: 10001
         runAsGroup: 10001
         fsGroup: 10001
+{{- if and (.Values.dns).port (lt (int .Values.dns.port) 1024) }}
+        sysctls: [{name: net.ipv4.ip_unprivileged_port_start, value: "{{ .Values.dns.port }}"}]
+{{- end }}
         seccompProfile:
 {{- if .Values.seccompProfile }}
           type: Localhost

@@ -33,7 +33,12 @@ data:
 {{- end }}
 {{- if (.Values.fleet).name }}
     fleet {{ .Values.fleet.name }}
-    join {{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:{{ .Values.port }}@{{ .Values.busPort }}
+{{- /* The final dot spares each look-up the pod's search domains. */}}
+    join {{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc.{{ trimSuffix "." .Values.clusterDomain }}.:{{ .Values.port }}@{{ .Values.busPort }}
+{{- end }}
+{{- if and (.Values.fleet).name (.Values.fleet).restartGrace }}
+    fleet-restart-on-terminate yes
+    fleet-restart-grace {{ .Values.fleet.restartGrace }}
 {{- end }}
 {{- if (.Values.fleet).tolerateFailed }}
     fleet-tolerate-failed {{ .Values.fleet.tolerateFailed }}
@@ -43,6 +48,9 @@ data:
     pidfile /var/lib/hearsay/pid
 {{- end }}
 {{- if (.Values.dns).port }}
+{{- if and (.Values.everyNode).enabled (lt (int .Values.dns.port) 1024) }}
+{{- fail "With everyNode, dns.port must be 1024 or more, because the members do not run as root. Forward the domain in CoreDNS instead; see docs/guides/deployment.md." }}
+{{- end }}
     dns-port {{ .Values.dns.port }}
     dns-bind {{ or .Values.metricsBind "0.0.0.0" }}
 {{- end }}

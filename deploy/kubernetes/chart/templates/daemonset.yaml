@@ -5,6 +5,15 @@
 {{- else if not $node.stateDirectory }}
 {{- fail "everyNode.stateDirectory is empty. In place of --reuse-values, use --reset-then-reuse-values." }}
 {{- end }}
+{{- if and $node.priority (not $node.priorityClassName) }}
+---
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
+  name: {{ include "hearsay.priorityClass" . }}
+value: {{ int64 $node.priority }}
+description: Lets a hearsay member find room on a full node.
+{{- end }}
 {{- range $zone := $node.zones | default (list "") }}
 {{- with $ }}
 ---
@@ -35,13 +44,17 @@ spec:
         app.kubernetes.io/instance: {{ .Release.Name }}
         hearsay-zone: {{ quote $zone }}
 {{- include "hearsay.annotations" . }}
+{{- if $node.scrape }}
+{{- include "hearsay.scrape" . }}
+{{- end }}
     spec:
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet # for the seeds' name
 {{- include "hearsay.podSecurity" . }}
-{{- if $node.priorityClassName }}
-      priorityClassName: {{ $node.priorityClassName }}
+{{- if or $node.priorityClassName $node.priority }}
+      priorityClassName: {{ $node.priorityClassName | default (include "hearsay.priorityClass" .) }}
 {{- end }}
+      affinity: {{ $node.affinity | default dict | toJson }}
       nodeSelector: {{ merge (ternary (dict "topology.kubernetes.io/zone" (toString $zone)) dict (not (empty $zone))) ($node.nodeSelector | default dict) | toJson }}
       tolerations: {{ $node.tolerations | default list | toJson }}
       initContainers:
@@ -98,7 +111,7 @@ spec:
                   fieldPath: metadata.labels['topology.kubernetes.io/zone']
 {{- end }}
 {{- include "hearsay.clientEnv" . }}
-          # Fails while the member cannot join, which stops a rolling update. No Service depends on it.
+          # Fails until the member can answer, which stops a rolling update. No Service depends on it.
           readinessProbe:
             httpGet: {path: /readyz, port: metrics}
             periodSeconds: 5

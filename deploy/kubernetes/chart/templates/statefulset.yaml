@@ -22,6 +22,7 @@ spec:
         app.kubernetes.io/name: hearsay
         app.kubernetes.io/instance: {{ .Release.Name }}
 {{- include "hearsay.annotations" . }}
+{{- include "hearsay.scrape" . }}
     spec:
 {{- include "hearsay.podSecurity" . }}
       # Covers the preStop hook and the shutdown.
@@ -86,10 +87,16 @@ spec:
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
 {{- include "hearsay.clientEnv" . }}
+{{- if (.Values.fleet).name }}
+          # A seed that cannot answer gets no queries, and stops a rolling update.
+          readinessProbe:
+            httpGet: {path: /readyz, port: metrics}
+{{- else }}
           # The state of this process, not of the cluster (/readyz). Host drains and upgrades
           # must be able to continue while the cluster is down.
           readinessProbe:
             httpGet: {path: /healthz, port: metrics}
+{{- end }}
             periodSeconds: 5
             timeoutSeconds: 3
 {{- if not (or .Values.guard.monitor (.Values.fleet).name) }}
@@ -112,6 +119,10 @@ spec:
 {{- end }}
 {{- include "hearsay.keysContainer" . }}
 {{- include "hearsay.volumes" . }}
+{{- if include "hearsay.lacksClaims" . }}
+        - name: state
+          emptyDir: {}
+{{- else }}
   volumeClaimTemplates:
     - metadata:
         name: state
@@ -122,3 +133,4 @@ spec:
 {{- end }}
         resources:
           requests: {storage: {{ .Values.storage.size }}}
+{{- end }}
