@@ -55,6 +55,7 @@ static const struct {
     {"churn", FLEET},
     {"queries", FLEET_QUERIES},
     {"idle-streams", FLEET},
+    {"allow-restarts", FLEET},
     {"ramp", FLEET},
     {"within", FLEET},
     {"heartbeats", FLEET},

@@ -99,6 +99,7 @@ static const struct row {
     {"churn", RATE, AT(churn), 0, CHURN_MAX},
     {"queries", RATE, AT(queries), 0, QUERIES_MAX},
     {"idle-streams", NUMBER, AT(idle_streams), 0, PEERS_MAX},
+    {"allow-restarts", FLAG, AT(allows_restarts), 0, 0},
     {"ramp", RAMP, 0, 0, 0},
     {"within", TIME, AT(within_ms), 1, 0},
     {"heartbeats", NUMBER, AT(heartbeats), 1, 1000},

@@ -62,6 +62,7 @@ struct options {
     double churn, queries;                        /* fleet */
     uint32_t services, instance_tags, heartbeats; /* fleet */
     uint32_t idle_streams, within_ms;             /* fleet */
+    bool allows_restarts;                         /* fleet */
     enum ramp ramp;
     const char *key_file; /* the shared key of the bus */
     uint64_t seed;

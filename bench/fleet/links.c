@@ -32,7 +32,7 @@ void fleet_fault(struct fleet *f, const char *fmt, ...)
 
 void fleet_check_target(struct fleet *f)
 {
-    if (must_stop(f) || TARGET_CALL(&f->target, "PING") != NULL)
+    if (must_stop(f) || f->o->allows_restarts || TARGET_CALL(&f->target, "PING") != NULL)
         return;
     (void)refuse("the target has stopped answering: %s", f->target.error);
     f->is_aborted = true;

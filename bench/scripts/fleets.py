@@ -8,6 +8,7 @@
     fleets.py nats [MEMBERS]     a broadcast beside NATS (30); needs nats-server
     fleets.py relay [PEERS]      the broadcasts that one member relays among emulated members (5000)
     fleets.py publisher [PEERS...]   a publisher among emulated peers, beside Valkey (1000 5000)
+    fleets.py restart [PEERS]    the pause in the answers of a member that restarts (5000)
     fleets.py dns                DNS answers beside gdnsd; needs gdnsd, dnsperf and bind9-dnsutils
 
 Every fleet has a key. `publisher` uses a cluster with slots, without encryption, and the Valkey of
@@ -26,6 +27,7 @@ import fleet_nats
 import fleet_news
 import fleet_publisher
 import fleet_relay
+import fleet_restart
 import fleet_serf
 import fleet_sizes
 from bench_runs import BUILD, ROOT, Failure
@@ -36,6 +38,7 @@ VERBS = {"sizes": (fleet_sizes.measure, [1000, 16000]), "news": (fleet_news.meas
          "serf": (fleet_serf.measure, [100]), "nats": (fleet_nats.measure, [30]),
          "relay": (fleet_relay.measure, [5000]), "asks": (fleet_asks.measure, [100]),
          "publisher": (fleet_publisher.measure, [1000, 5000]),
+         "restart": (fleet_restart.measure, [5000]),
          "dns": (fleet_dns.measure, [1])}
 ON_THE_PERFORMANCE_PAGE = ("sizes", "relay", "serf")
 

@@ -165,6 +165,7 @@ class Program(unittest.TestCase):
                 ("relay", ("20",), "Flood of 100 B: messages per second", 1),
                 ("publisher", ("70", "--valkey", "redis-server"),
                  "Messages of 1,000 B per second, 70 emulated peers", 3),
+                ("restart", ("20",), "From the last answer to the next, s", 1),
                 ("serf", ("12",), "A lost host is detected, s", 3, "serf", "nft"),
                 ("asks", ("12",), "Median ask, ms", 3, "serf", "nft"),
                 ("nats", ("12",), "Messages per second", 3, "/usr/sbin/nats-server"),
