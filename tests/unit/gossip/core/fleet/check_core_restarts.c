@@ -1,0 +1,110 @@
+/* check_core_restarts.c - the grace of a planned restart, at the member and at the others. */
+/* test: group=compute jobs=quick,asan */
+#include "scripted_fleet.h"
+
+enum { PEER = 2, GRACE_MS = 10000 };
+
+static void announces_restart(uint32_t i, uint32_t grace_ms)
+{
+    peers[i].life.grace_ms = grace_ms;
+    leaves(i);
+}
+
+static enum hs_member_state state_of(uint32_t i)
+{
+    return hs_topo_member_state(published_node(i));
+}
+
+START_TEST(a_member_is_ok_for_its_grace_and_then_fails_or_leaves)
+{
+    start_calm(4);
+    peers[PEER].life.leaves_after_grace = _i == 1;
+    announces_restart(PEER, GRACE_MS);
+    run(GRACE_MS - 1);
+    ck_assert(state_of(PEER) == HS_MEMBER_OK && shown(PEER)->is_restarting);
+    ck_assert_uint_eq(script.notes[HS_NOTE_RESTARTS], 1);
+    run(1);
+    ck_assert_int_eq(state_of(PEER), _i == 1 ? HS_MEMBER_LEFT : HS_MEMBER_FAIL);
+    ck_assert(!shown(PEER)->is_restarting);
+    ck_assert_uint_eq(script.notes[HS_NOTE_NOT_RESTARTED], 1);
+}
+END_TEST
+
+START_TEST(a_return_ends_the_grace_without_a_failure)
+{
+    start_calm(4);
+    announces_restart(PEER, GRACE_MS);
+    run(GRACE_MS / 2);
+    peers[PEER].life.has_left = false;
+    peers[PEER].life.grace_ms = 0;
+    refute(PEER, PEER);
+    run(GRACE_MS);
+    ck_assert(state_of(PEER) == HS_MEMBER_OK && !shown(PEER)->is_restarting);
+    ck_assert_uint_eq(script.notes[HS_NOTE_NOT_RESTARTED], 0);
+    ck_assert_uint_eq(COUNTER(fail_cleared), 0);
+}
+END_TEST
+
+START_TEST(each_member_has_its_own_grace)
+{
+    start_calm(6);
+    announces_restart(PEER, GRACE_MS);
+    announces_restart(PEER + 1, GRACE_MS / 2);
+    ASSERT_AFTER(GRACE_MS / 2, state_of(PEER + 1) == HS_MEMBER_FAIL);
+    ASSERT_AFTER(GRACE_MS / 2, state_of(PEER) == HS_MEMBER_FAIL);
+}
+END_TEST
+
+START_TEST(a_node_that_hears_late_grants_only_the_rest_of_the_grace)
+{
+    enum { NEW = 9 };
+
+    start_calm(4);
+    peers[NEW].life.has_left = true;
+    peers[NEW].life.grace_ms = GRACE_MS;
+    failed_record_arrives(NEW, GRACE_MS - 2000);
+    ck_assert_int_eq(state_of(NEW), HS_MEMBER_OK);
+    ASSERT_AFTER(2000, state_of(NEW) == HS_MEMBER_FAIL);
+}
+END_TEST
+
+START_TEST(the_final_record_has_the_grace_rounded_up)
+{
+    static const uint32_t asked_ms[] = {1, 10000, 10001, HS_GRACE_MS_MAX};
+    static const uint32_t sent_ms[] = {100, 10000, 10100, HS_GRACE_MS_MAX};
+
+    start_with(2);
+    command((struct hs_cmd){.type = HS_CMD_RESTART, .epoch = asked_ms[_i], .hard = _i % 2 == 1});
+    run(FLUSH_MS);
+    ck_assert(peers[SELF].life.has_left);
+    ck_assert_uint_eq(peers[SELF].life.grace_ms, sent_ms[_i]);
+    ck_assert_int_eq(peers[SELF].life.leaves_after_grace, _i % 2 == 1);
+}
+END_TEST
+
+START_TEST(a_restart_does_not_bring_a_leaving_member_back)
+{
+    start_with(2);
+    command((struct hs_cmd){.type = HS_CMD_LEAVE});
+    command((struct hs_cmd){.type = HS_CMD_RESTART, .epoch = GRACE_MS});
+    run(FLUSH_MS);
+    ck_assert(peers[SELF].life.has_left);
+    ck_assert_uint_eq(peers[SELF].life.grace_ms, 0);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core_restarts");
+    TCase *t = tcase_create("all");
+
+    tcase_add_checked_fixture(t, prepare_fleet, stop);
+    tcase_add_loop_test(t, a_member_is_ok_for_its_grace_and_then_fails_or_leaves, 0, 2);
+    tcase_add_test(t, a_return_ends_the_grace_without_a_failure);
+    tcase_add_test(t, each_member_has_its_own_grace);
+    tcase_add_test(t, a_node_that_hears_late_grants_only_the_rest_of_the_grace);
+    tcase_add_loop_test(t, the_final_record_has_the_grace_rounded_up, 0, 4);
+    tcase_add_test(t, a_restart_does_not_bring_a_leaving_member_back);
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}
