@@ -85,7 +85,12 @@ void core_budget_charge(struct hs_core *c)
 
     if (c->conf.change_rate == 0)
         return;
-    spend(c, bytes * 1000 / c->conf.change_rate);
+    int64_t cost_ms = bytes * 1000 / c->conf.change_rate;
+    bool is_in_series = core_budget_record_at(c) > now - SPACING_MS;
+
+    /* Each record wakes every member, whatever its size. A series above the rate would keep shared
+     * hosts busy for the whole burst, and would delay the changes of all other members. */
+    spend(c, is_in_series && cost_ms > SPACING_MS ? later(cost_ms, WAIT_MS_MAX) : cost_ms);
     /* A refutation ignores the pause, but must not lengthen the next pause. */
     b->paced_at = sooner(later(b->paced_at, now - (prompt_n - 1) * SPACING_MS), now) + SPACING_MS;
 }

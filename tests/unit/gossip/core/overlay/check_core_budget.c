@@ -163,22 +163,32 @@ START_TEST(a_change_waits_at_most_two_seconds)
 }
 END_TEST
 
-START_TEST(a_member_that_changes_without_pause_stays_within_the_rate)
+/* Returns the number of records. */
+static int64_t change_without_pause(int64_t ms)
 {
-    enum { SECONDS = 60, LOOP_MS = 10 };
-
-    start_with(2);
-    use_up_burst();
+    enum { LOOP_MS = 10 };
     uint64_t before_n = COUNTER(mesh_records_written);
 
-    for (uint32_t i = 0; i < SECONDS * 1000 / LOOP_MS; i++) {
+    for (int64_t i = 0; i < ms / LOOP_MS; i++) {
         change_tag();
         run(LOOP_MS);
     }
-    int64_t bytes = (int64_t)(COUNTER(mesh_records_written) - before_n) * record_bytes();
+    return (int64_t)(COUNTER(mesh_records_written) - before_n);
+}
 
-    ck_assert_int_le(bytes, SECONDS * RATE + record_bytes());
-    ck_assert_int_ge(bytes, SECONDS * RATE - record_bytes());
+START_TEST(a_series_above_the_rate_soon_has_one_record_in_two_seconds)
+{
+    enum { MINUTE_MS = 60000 };
+
+    start_with(2);
+    records_arrive(3, 199);
+    run(BURST_MS);
+    ck_assert_int_gt(record_bytes() * 1000 / RATE, SPACING_MS);
+    change_without_pause(3000);
+    ck_assert(!shown(SELF)->is_throttled);
+    change_without_pause(1000);
+    ck_assert(shown(SELF)->is_throttled);
+    ck_assert_int_eq(change_without_pause(MINUTE_MS), MINUTE_MS / WAIT_MS_MAX);
     run(WAIT_MS_MAX);
     ck_assert_str_eq(in_record().tags, hs_topo_tags(shown(SELF)));
 }
@@ -334,7 +344,7 @@ int main(void)
     tcase_add_loop_test(t, beyond_the_burst_the_newest_state_waits_until_the_last_record_is_paid, 0,
                         3);
     tcase_add_test(t, a_change_waits_at_most_two_seconds);
-    tcase_add_test(t, a_member_that_changes_without_pause_stays_within_the_rate);
+    tcase_add_test(t, a_series_above_the_rate_soon_has_one_record_in_two_seconds);
     tcase_add_test(t, a_refutation_and_a_leave_do_not_wait_and_have_the_current_state);
     tcase_add_test(t, a_refutation_without_a_change_is_free);
     tcase_add_test(t, only_new_and_changed_instances_are_paid_by_their_size);
