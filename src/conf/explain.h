@@ -36,6 +36,10 @@ void conf_explain_broadcast(const struct hs_conf *c, uint32_t nodes,
 void conf_warn_of_bandwidth(const struct hs_conf *c, uint32_t nodes,
                             const struct hs_conf_workload *w);
 
+/* explain_units.c. A rate ends the current line. A volume, which providers bill, has its own. */
+void conf_print_rate(double bytes_per_s);
+void conf_print_volume(double bytes_per_s);
+
 /* explain_cpu.c. The cores that a fleet member uses without a broadcast, and the cores that the
  * broadcast adds on the busiest relay. */
 double conf_fleet_cores(const struct hs_conf *c, const struct hs_conf_workload *w,

@@ -89,17 +89,21 @@ static void print_bandwidth(const struct broadcast *b)
     double announcements = full + lazy + BRIEF_BYTES * at_most(b->rate, standby_rate);
     /* Of a member's links, only one carries announcements into other zones. */
     double crossing_part = (b->zones - 1.0) / b->zones;
+    double crossing = (b->zones - 1) * stream +
+                      b->nodes * crossing_part * (full / links + lazy / LAZY_LINKS);
 
-    printf("  bytes per second and member  about %.0f received, and on average as many sent\n",
+    printf("  bytes per second and member  about %.0f received, and on average as many sent",
            stream + announcements);
-    printf("  the busiest relay sends      about %.0f bytes per second\n",
+    conf_print_rate(stream + announcements);
+    printf("  the busiest relay sends      about %.0f bytes per second",
            (links - 1) * stream + announcements);
-    printf("  the publisher sends          about %.0f bytes per second\n",
+    conf_print_rate((links - 1) * stream + announcements);
+    printf("  the publisher sends          about %.0f bytes per second",
            links * stream + announcements);
+    conf_print_rate(links * stream + announcements);
     if (b->zones > 1) {
-        printf("  between all zones            about %.0f bytes per second\n",
-               (b->zones - 1) * stream +
-                   b->nodes * crossing_part * (full / links + lazy / LAZY_LINKS));
+        printf("  between all zones            about %.0f bytes per second\n", crossing);
+        conf_print_volume(crossing);
     }
 }
 

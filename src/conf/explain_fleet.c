@@ -22,6 +22,8 @@ enum {
     CHANGE_BYTES = 305, /* a name, two short tags, an address and a share of a frame's header */
     SERVICE_BYTES = 15,
     RESTART_CHANGES = 3, /* the departure, the arrival, and the first check results */
+    /* The departure and the arrival cross between zones on every link, and not only on one ring. */
+    ZONED_RESTART_CHANGES = 13,
     ROLLOUT_MINUTES = 10,
 };
 
@@ -87,15 +89,31 @@ static void print_traffic(uint32_t nodes, const struct hs_conf_workload *w, doub
     double links = at_most(nodes - 1.0, RING_LINKS + (zones > 1 ? ZONE_LINKS : 0));
     /* In one zone, a change goes to every neighbour that has not sent it. */
     double copies = zones > 1 ? at_most(links - 1, ZONED_COPIES) : links - 1;
+    double crossing = nodes * (zones - 1) / zones * (heartbeat_bytes + change_bytes);
 
-    printf("  bytes sent per second        about %.0f, and as many received\n",
+    printf("  bytes sent per second        about %.0f, and as many received",
            heartbeat_bytes + copies * change_bytes);
-    if (zones > 1)
+    conf_print_rate(heartbeat_bytes + copies * change_bytes);
+    if (zones > 1) {
         printf("  traffic between zones        about %.0f bytes per second, of all members\n",
-               nodes * (zones - 1) / zones * (heartbeat_bytes + change_bytes));
+               crossing);
+        conf_print_volume(crossing);
+    }
     printf("  heartbeats per second        about %.1f, of %d bytes each\n", heartbeats,
            HS_MESH_HDR_LEN);
     printf("  links to other nodes         about %.0f\n", links);
+}
+
+static void print_restarts(uint32_t nodes, const struct hs_conf_workload *w)
+{
+    printf("\n");
+    if (w->zones > 1)
+        printf("For the traffic between zones, a restart of a member makes about %d changes.\n"
+               "For all other figures, the following holds.\n",
+               ZONED_RESTART_CHANGES);
+    printf("A restart of a member, or a replaced instance, makes about %d changes. Restarting\n"
+           "all members within %d minutes thus makes %.3g changes per second (--churn).\n",
+           RESTART_CHANGES, ROLLOUT_MINUTES, nodes * RESTART_CHANGES / (ROLLOUT_MINUTES * 60.0));
 }
 
 /* Each link of the rings carries a heartbeat every three beats. */
@@ -117,8 +135,6 @@ void conf_explain_fleet(const struct hs_conf *c, uint32_t nodes, const struct hs
            lost_ms / 1000);
     printf("  a silent node is FAIL after  about %.1f s: it goes from ok straight to FAIL\n",
            lost_ms / 1000);
-    printf("\nA restart of a member, or a replaced instance, makes about %d changes. Restarting\n"
-           "all members within %d minutes thus makes %.3g changes per second (--churn).\n",
-           RESTART_CHANGES, ROLLOUT_MINUTES, nodes * RESTART_CHANGES / (ROLLOUT_MINUTES * 60.0));
+    print_restarts(nodes, w);
     printf("The CPU time depends on the machine. 'hearsay-bench --mode fleet' measures it.\n");
 }

@@ -163,17 +163,35 @@ class Explain(lib.Case):
             self.assertEqual(node.start().call("CONFIG", "GET", "maxclients")[1], clients)
             node.stop()
 
-    def test_the_traffic_between_zones_is_predicted_as_simulated(self):
+    def zone_bytes_per_s(self, steps):
         path = self.directory() / "json"
-        tags = "".join(f"at {20000 + 500 * i}ms command {i} tag a b; " for i in range(10))
-        subprocess.run([lib.BUILD / "hearsay-sim", "--quiet", "--json", path, "--story",
-                        f"nodes 60; fleet 1h; timeout 3s; zones 3; at 20s measure; {tags} for 30s"],
+        story = f"nodes 60; fleet 1h; timeout 3s; zones 3; at 20s measure; {steps} for 30s"
+        subprocess.run([lib.BUILD / "hearsay-sim", "--quiet", "--json", path, "--story", story],
                        check=True)
-        simulated = json.loads(path.read_text())["zone_bytes"] / 10
+        return json.loads(path.read_text())["zone_bytes"] / 10
+
+    def test_the_traffic_between_zones_is_predicted_as_simulated(self):
+        simulated = self.zone_bytes_per_s(
+            "".join(f"at {20000 + 500 * i}ms command {i} tag a b; " for i in range(10)))
         predicted = explain("--fleet", "test", "--nodes", "60", "--zones", "3", "--churn", "1")
         self.assertNotIn("ignores", predicted)
         self.assertAlmostEqual(number("traffic between zones", predicted), simulated,
                                delta=simulated / 4)
+
+    def test_a_restart_costs_the_stated_number_of_changes_between_zones(self):
+        simulated = self.zone_bytes_per_s(
+            "".join(f"at {20000 + 500 * i}ms upgrade {10 + i} for 300ms; " for i in range(10)))
+        fleet = ("--fleet", "test", "--nodes", "60", "--zones", "3", "--services", "0")
+        changes = number("restart of a member makes", explain(*fleet))
+        predicted = explain(*fleet, "--churn", str(changes))
+        self.assertAlmostEqual(number("traffic between zones", predicted), simulated,
+                               delta=simulated / 2)
+
+    def test_large_numbers_are_repeated_with_units(self):
+        text = explain("--fleet", "test", "--nodes", "5000", "--zones", "3", "--services", "16",
+                       "--churn", "100", "--rate", "100", "--payload", "1000")
+        self.assertRegex(text, r"about 181986667 bytes.*\n +\(182 MB/s, or 472 TB per month\)\n")
+        self.assertIn("about 531325 bytes per second (531 kB/s)\n", text)
 
     def test_a_full_mesh_has_no_sparse_prediction(self):
         self.assertNotIn("sparse", explain("--nodes", "63"))
