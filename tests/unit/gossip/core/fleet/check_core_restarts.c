@@ -10,11 +10,6 @@ static void announces_restart(uint32_t i, uint32_t grace_ms)
     leaves(i);
 }
 
-static enum hs_member_state state_of(uint32_t i)
-{
-    return hs_topo_member_state(published_node(i));
-}
-
 START_TEST(a_member_is_ok_for_its_grace_and_then_fails_or_leaves)
 {
     start_calm(4);
