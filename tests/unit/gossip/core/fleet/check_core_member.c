@@ -16,15 +16,15 @@ START_TEST(a_suspicion_alone_takes_no_member_out_of_service)
 }
 END_TEST
 
-START_TEST(only_a_steady_member_returns_to_service)
+START_TEST(only_a_steady_or_restarting_member_returns_to_service)
 {
     enum member_state state = (enum member_state)_i;
     int last =
-        state == MEMBER_UNKNOWN || member_has_ended(state) ? MEMBER_IS_DROPPED : MEMBER_HAS_FAILED;
+        state == MEMBER_UNKNOWN || member_is_settled(state) ? MEMBER_IS_DROPPED : MEMBER_HAS_FAILED;
 
     for (int event = MEMBER_IS_STEADY; event <= last && !member_is_in_service(state); event++)
         ck_assert_int_eq(member_is_in_service(member_next(state, (enum member_event)event)),
-                         event == MEMBER_IS_STEADY);
+                         event == MEMBER_IS_STEADY || event == MEMBER_RESTARTS);
     ck_assert_int_eq(member_next(state, MEMBER_IS_STEADY), MEMBER_ALIVE);
     ck_assert_int_eq(member_next(state, MEMBER_LEAVES), MEMBER_LEFT);
 }
@@ -41,7 +41,7 @@ int main(void)
     Suite *s = suite_create("core_member");
     TCase *t = tcase_create("all");
     tcase_add_test(t, a_suspicion_alone_takes_no_member_out_of_service);
-    tcase_add_loop_test(t, only_a_steady_member_returns_to_service, 0, MEMBER_STATES);
+    tcase_add_loop_test(t, only_a_steady_or_restarting_member_returns_to_service, 0, MEMBER_STATES);
     tcase_add_test_raise_signal(t, a_verdict_without_a_suspicion_is_a_bug, SIGABRT);
     suite_add_tcase(s, t);
     return hs_test_main(s);
