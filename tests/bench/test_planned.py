@@ -27,7 +27,7 @@ class Planned(BenchCase):
         nodes = [self.node(HEARSAYD, *options, is_local=True) for options in
                  ((), (), ("--fleet", "test", "--dns-port", 8600))]
         fleet = self.begin(nodes[2], "--mode", "fleet", "--peers", 500, "--churn", 50,
-                           "--queries", 2000)
+                           "--queries", 2500)
         until(lambda: nodes[2].info("known_nodes") > 500 and
               nodes[2].call("HEARSAY", "MEMBERS", "STATE", "left"))
         broadcast = self.begin(nodes[0], "--mode", "broadcast", "--window", 10, "--publishers", 1)
@@ -44,7 +44,7 @@ class Planned(BenchCase):
             with self.subTest(name):
                 self.assertGreater(self.figures(*run)["latency_p90_us"], 1.3e6)
         run = json.loads(fleet[1].read_text())
-        self.assertGreater(run["unanswered"], 1000)  # the kernel queues only a few hundred queries
+        self.assertGreater(run["unanswered"], 1000)  # the kernel queues at most 5,000 queries
         self.assertGreater(run["reply_p99_us"], 2e6)
         self.assertGreater(run["heartbeat_max_ms"], 2500)
         self.assertLess(run["own_lateness_max_us"], 2.5e6)
