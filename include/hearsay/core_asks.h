@@ -13,6 +13,7 @@ struct hs_ask_member {
     uint32_t process;          /* 0 if unknown */
     enum hs_presence presence; /* a suspected member is up */
     bool lacks_asks;           /* the member is known to be an older version, Redis or Valkey */
+    bool is_restarting;        /* the member is up, but its process has announced its end */
 };
 
 uint32_t hs_core_members_n(const struct hs_core *c);

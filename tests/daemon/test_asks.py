@@ -2,6 +2,7 @@
 # test: group=waiting load=25 jobs=rest,asan,tsan-nightly
 """HEARSAY ASK and REPLY, PUBSUB NUMSUB, and hearsayctl ask and answer, among real members."""
 import json
+import signal
 import subprocess
 
 import lib
@@ -135,6 +136,18 @@ class Fleet(AskCase):
 
 
 class Changes(AskCase):
+    def test_an_ask_does_not_wait_for_a_planned_restart(self):
+        nodes = [self.node("--fleet", "asks", "--name", f"n{i}", "--fleet-restart-grace", 120000)
+                 for i in range(3)]
+        for node in nodes:
+            node.args += join(nodes[0])
+            node.start()
+        self.settle(nodes)
+        nodes[2].process.send_signal(signal.SIGUSR2)
+        nodes[2].process.wait()
+        got = result(nodes[0].call("HEARSAY", "ASK", "c", "m", "TIMEOUT", 60000))
+        self.assertEqual((got["confirmed"], got["missing"]), (2, [["n2", "restarted"]]))
+
     def test_a_restart_and_a_crash_end_the_wait(self):
         nodes = [self.node("--fleet", "asks", "--name", f"n{i}") for i in range(5)]
         for node in nodes:

@@ -50,7 +50,9 @@ struct tally *tally_create(struct hs_asks *a, uint16_t timeout_ms, void *tag)
     for (uint32_t i = 0; i < t->audience->n; i++) {
         const struct hs_ask_member *m = &audience_at(t->audience, i)->member;
         tally_outcome(t, i)->process = m->process;
-        if (m->lacks_asks)
+        if (m->is_restarting)
+            give_up(t, tally_outcome(t, i), HS_MISSING_RESTARTED);
+        else if (m->lacks_asks)
             give_up(t, tally_outcome(t, i), HS_MISSING_UNSUPPORTED);
     }
     return t;
@@ -138,7 +140,7 @@ static void review(struct hs_asks *a, struct tally *t)
 
         if (m.presence != HS_PRESENCE_UP)
             give_up(t, o, m.presence == HS_PRESENCE_LEFT ? HS_MISSING_LEFT : HS_MISSING_FAILED);
-        else if (m.process != 0 && o->process != 0 && m.process != o->process)
+        else if (m.is_restarting || (m.process != 0 && o->process != 0 && m.process != o->process))
             give_up(t, o, HS_MISSING_RESTARTED);
         else if (m.lacks_asks)
             give_up(t, o, HS_MISSING_UNSUPPORTED);

@@ -114,7 +114,8 @@ uint8_t questions_reply(struct hs_sim *s, struct question *q, uint32_t i)
 /* Whether the member has had one process, from the start of the run until now. */
 static bool is_steady(const struct hs_sim *s, const struct truth *t)
 {
-    return t->life == 1 && s->nodes[t->host].life == 1 && !s->has_clones;
+    return t->life == 1 && s->nodes[t->host].life == 1 && !s->has_clones &&
+           !s->nodes[t->host].fleet.is_restarting;
 }
 
 static void check_absentee(struct hs_sim *s, struct question *q, const struct hs_ask_absentee *m)
