@@ -89,8 +89,8 @@ static void print_bandwidth(const struct broadcast *b)
     double announcements = full + lazy + BRIEF_BYTES * at_most(b->rate, standby_rate);
     /* Of a member's links, only one carries announcements into other zones. */
     double crossing_part = (b->zones - 1.0) / b->zones;
-    double crossing = (b->zones - 1) * stream +
-                      b->nodes * crossing_part * (full / links + lazy / LAZY_LINKS);
+    double crossing =
+        (b->zones - 1) * stream + b->nodes * crossing_part * (full / links + lazy / LAZY_LINKS);
 
     printf("  bytes per second and member  about %.0f received, and on average as many sent",
            stream + announcements);

@@ -1,6 +1,8 @@
 /* discovery.c - starts and stops the service checks, the DNS server and the Consul API. */
 #include "daemon_int.h"
 
+#include <time.h>
+
 static bool announce(void *daemon, const struct hs_offer *a)
 {
     const struct daemon *d = daemon;
@@ -10,6 +12,13 @@ static bool announce(void *daemon, const struct hs_offer *a)
 static bool drain(void *daemon, bool is_drained)
 {
     return daemon_order(daemon, &(struct hs_cmd){.type = HS_CMD_DRAIN, .hard = is_drained});
+}
+
+static int64_t uptime_ms(void)
+{
+    struct timespec up;
+    clock_gettime(CLOCK_BOOTTIME, &up);
+    return up.tv_sec * 1000 + up.tv_nsec / 1000000;
 }
 
 static void *run_checks(void *checks)
@@ -37,6 +46,7 @@ static bool create_checks(struct daemon *d)
         .reader = daemon_reader(d, READER_CHECKS),
         .announce = announce,
         .ctx = d,
+        .uptime_ms = uptime_ms,
         .progress = d->consul != NULL ? hs_consul_wake(d->consul) : NULL,
         .stem = hs_conf_is_fleet(&d->conf) ? d->conf.cluster_config_file : NULL};
     return d->checks != NULL || (d->checks = hs_checks_create(&conf)) != NULL;

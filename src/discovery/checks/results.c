@@ -6,7 +6,6 @@
 #include "hearsay/file.h"
 
 #include <limits.h>
-#include <time.h>
 
 enum {
     RENEW_MS = 5000,
@@ -14,17 +13,15 @@ enum {
     STOP_WAIT_MS = 500,
 };
 
-static struct boot_time read_clocks(struct results *r)
+static struct boot_time read_clocks(struct hs_checks *k)
 {
+    struct results *r = &k->results;
     char id[64];
-    struct timespec up;
     ssize_t n =
         r->boot_id == 0 ? hs_file_read("/proc/sys/kernel/random/boot_id", id, sizeof(id)) : 0;
     if (n > 0)
         r->boot_id = hs_hash(id, (size_t)n);
-    clock_gettime(CLOCK_BOOTTIME, &up); /* also counts the time of a suspend */
-    return (struct boot_time){r->boot_id, up.tv_sec * 1000 + up.tv_nsec / 1000000,
-                              hs_clock().wall.ms};
+    return (struct boot_time){r->boot_id, k->conf.uptime_ms(), hs_clock().wall.ms};
 }
 
 static const char *path_of(const struct hs_checks *k, char path[PATH_MAX])
@@ -39,7 +36,7 @@ void results_restore(struct hs_checks *k, uint32_t pause_ms)
     if (k->conf.stem == NULL || hs_file_read(path_of(k, path), text, sizeof(text) - 1) <= 0)
         return;
     k->results.may_exist = true;
-    results_text_read(text, read_clocks(&k->results), RENEW_MS + (int64_t)pause_ms, k->v, k->n);
+    results_text_read(text, read_clocks(k), RENEW_MS + (int64_t)pause_ms, k->v, k->n);
 }
 
 static void end_save(struct hs_checks *k, int err)
@@ -58,7 +55,7 @@ static void begin_save(struct hs_checks *k, uint32_t n)
 {
     struct results *r = &k->results;
     char path[PATH_MAX], text[RESULTS_TEXT_SIZE];
-    size_t len = results_text_write(k->v, n, read_clocks(r), text);
+    size_t len = results_text_write(k->v, n, read_clocks(k), text);
     int err = len > 0 || r->may_exist ? hs_save_begin_unsynced(&r->save, path_of(k, path), text,
                                                                len, FILE_MODE, k->wake.fd)
                                       : 0;

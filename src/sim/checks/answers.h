@@ -120,7 +120,8 @@ bool reach_lost_most(const struct hs_sim *s, uint32_t host, uint32_t member);
 /* ---- restarts.c ---- */
 
 /* Call before the host's planned restart begins. */
-void restarts_announced(struct hs_sim *s, uint32_t i);
+void restarts_announced(struct hs_sim *s, uint32_t i,
+                        bool (*must_list)(struct hs_sim *s, uint32_t host, uint32_t member));
 bool restarts_must_keep(const struct hs_sim *s, uint32_t host, uint32_t member);
 
 /* ---- answers.c ---- */

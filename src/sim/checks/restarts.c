@@ -24,7 +24,8 @@ static bool is_remembered(const struct hs_sim *s, uint32_t host, uint32_t member
     return false;
 }
 
-void restarts_announced(struct hs_sim *s, uint32_t i)
+void restarts_announced(struct hs_sim *s, uint32_t i,
+                        bool (*must_list)(struct hs_sim *s, uint32_t host, uint32_t member))
 {
     if (s->answers.hosts == NULL)
         return;
@@ -32,7 +33,7 @@ void restarts_announced(struct hs_sim *s, uint32_t i)
     bool are_all_witnesses = true;
 
     for (uint32_t host = 0; host < s->n; host++) {
-        bool is_witness = member != HS_NIL && host != i && answers_must_list(s, host, member);
+        bool is_witness = member != HS_NIL && host != i && must_list(s, host, member);
 
         s->answers.is_witness[(size_t)host * s->n + i] = is_witness;
         are_all_witnesses &=

@@ -13,7 +13,7 @@ bool upgrades_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
         struct node *n = &s->nodes[i];
         if (set[i] == 0 || !n->running || s->now <= n->paused_until || n->fleet.is_leaving)
             continue;
-        restarts_announced(s, i);
+        restarts_announced(s, i, answers_must_list);
         n->fleet.restart = (struct planned_restart){.announced_at = s->now, .pause_us = pause_us};
         n->fleet.is_leaving = n->fleet.is_restarting = true;
         world_command(s, i, &(struct hs_cmd){.type = HS_CMD_RESTART, .epoch = GRACE_US / MS});

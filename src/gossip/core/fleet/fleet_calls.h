@@ -228,6 +228,7 @@ void core_fleet_list_compare(struct hs_core *c, struct neighbour *n, uint64_t ha
 void fleet_review_list(struct hs_core *c);
 
 /* member_states.c */
+void fleet_end_grace(struct hs_core *c, uint16_t ix);
 void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event);
 void core_fleet_entry_changed(struct hs_core *c, uint16_t ix);
 void fleet_suspect(struct hs_core *c, uint16_t ix, int64_t lost_at);
@@ -295,8 +296,6 @@ void core_fleet_own_record(struct hs_core *c, const struct hs_item *item,
 void core_fleet_own_status(struct hs_core *c, uint16_t sender, const struct hs_item *status);
 
 /* restarts.c */
-void fleet_begin_grace(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life,
-                       int64_t elapsed_ms);
 void fleet_review_graces(struct hs_core *c);
 
 /* review.c */

@@ -166,6 +166,32 @@ void fleet_revive(struct hs_core *c, uint16_t ix)
     }
 }
 
+void fleet_end_grace(struct hs_core *c, uint16_t ix)
+{
+    if (c->fleet.members[ix].state == MEMBER_RESTARTING)
+        core_note(c, HS_NOTE_NOT_RESTARTED, ix, HS_NIL, 0);
+    fleet_member_event(
+        c, ix, c->fleet.members[ix].leaves_after_grace ? MEMBER_LEAVES : MEMBER_MISSES_GRACE);
+}
+
+/* Applies a final record with a grace, which has been spreading for `elapsed_ms`. */
+static void begin_grace(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life,
+                        int64_t elapsed_ms)
+{
+    int64_t left_ms = life->grace_ms - elapsed_ms;
+
+    c->fleet.members[ix].leaves_after_grace = life->leaves_after_grace;
+    if (left_ms <= 0) {
+        fleet_end_grace(c, ix);
+        return;
+    }
+    if (c->fleet.members[ix].state != MEMBER_RESTARTING)
+        core_note(c, HS_NOTE_RESTARTS, ix, HS_NIL, left_ms);
+    fleet_member_event(c, ix, MEMBER_RESTARTS);
+    edit_past(c, ix)->returns_by = c->now.mono.ms + left_ms;
+    c->fleet.graces_end_at = sooner(c->fleet.graces_end_at, c->now.mono.ms + left_ms);
+}
+
 /* Applies a member's new record. `status` is the status that came with the record, or NULL. Call
  * before the life cycle of the record is stored. */
 void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life,
@@ -186,7 +212,7 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
         int64_t elapsed_ms = status != NULL ? status->down_ms : 0;
 
         if (life->grace_ms != 0)
-            fleet_begin_grace(c, ix, life, elapsed_ms);
+            begin_grace(c, ix, life, elapsed_ms);
         else
             fleet_member_event(c, ix, MEMBER_LEAVES);
         core_mesh_raise(c, ix, HS_MESH_FAIL); /* acknowledges the leave */

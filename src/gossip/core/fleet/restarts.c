@@ -1,36 +1,10 @@
-/* restarts.c - keeps a member in service for the grace of its planned restart.
+/* restarts.c - ends the grace of a member that has not returned from its planned restart.
  *
  * The announcement is a final record, so it spreads and is acknowledged like a leave, and earlier
  * versions take it for a leave. Each node ends the grace by itself, because the member's own record
  * proves that its process has ended.
  */
 #include "fleet/fleet_calls.h"
-
-static void end_grace(struct hs_core *c, uint16_t ix)
-{
-    if (c->fleet.members[ix].state == MEMBER_RESTARTING)
-        core_note(c, HS_NOTE_NOT_RESTARTED, ix, HS_NIL, 0);
-    fleet_member_event(
-        c, ix, c->fleet.members[ix].leaves_after_grace ? MEMBER_LEAVES : MEMBER_MISSES_GRACE);
-}
-
-/* Applies a final record with a grace, which has been spreading for `elapsed_ms`. */
-void fleet_begin_grace(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life,
-                       int64_t elapsed_ms)
-{
-    int64_t left_ms = life->grace_ms - elapsed_ms;
-
-    c->fleet.members[ix].leaves_after_grace = life->leaves_after_grace;
-    if (left_ms <= 0) {
-        end_grace(c, ix);
-        return;
-    }
-    if (c->fleet.members[ix].state != MEMBER_RESTARTING)
-        core_note(c, HS_NOTE_RESTARTS, ix, HS_NIL, left_ms);
-    fleet_member_event(c, ix, MEMBER_RESTARTS);
-    edit_past(c, ix)->returns_by = c->now.mono.ms + left_ms;
-    c->fleet.graces_end_at = sooner(c->fleet.graces_end_at, c->now.mono.ms + left_ms);
-}
 
 /* The member's next record may wait unread while this node lags or has just stalled. */
 static int64_t overdue_at(const struct hs_core *c, int64_t returns_by)
@@ -50,7 +24,7 @@ void fleet_review_graces(struct hs_core *c)
         if (f->members[i].state != MEMBER_RESTARTING)
             continue;
         if (c->now.mono.ms >= overdue_at(c, past_of(c, i)->returns_by))
-            end_grace(c, i);
+            fleet_end_grace(c, i);
         else
             next_at = sooner(next_at, past_of(c, i)->returns_by);
     }
