@@ -6,9 +6,12 @@
  */
 #include "cluster/calls.h"
 
-/* Call on both ends of the MEET. */
+/* Call on both ends of the MEET. No ban can apply to a node that has never been in a cluster. Only
+ * a hard reset, which changes the ID, clears the epoch. */
 void core_meeting_begin(struct hs_core *c, const uint8_t *partner)
 {
+    if (c->current_epoch == 0 && c->members.n == 1)
+        return;
     c->meeting = (struct meeting){.repeat_at = c->now.mono.ms + core_handshake_timeout_ms(c)};
     memcpy(c->meeting.partner.hex, partner, HS_ID_LEN);
 }
