@@ -64,7 +64,7 @@ const struct command commands[] = {
      "Waits until every member has confirmed or failed, or for --timeout (at most 1m). The exit\n"
      "status is 1 if a member is missing. A table shows four names for each reply, and --json all.",
      "ask version nginx --replies"},
-    {"answer", " CHANNEL -- COMMAND", "", 2, INT_MAX, run_answer,
+    {"answer", " CHANNEL -- CMD", "", 2, INT_MAX, run_answer,
      "Run a command for each question, and reply with its output.",
      "The command reads the message on standard input. It runs for one message at a time, without\n"
      "a shell, and for at most 1m. The reply is its output without the last newline, whatever its\n"
