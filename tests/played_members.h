@@ -36,6 +36,12 @@ static inline uint64_t played_key(uint32_t i)
     return hs_wire_id_hash(0, played_member(i).id.hex);
 }
 
+bool hs_core_knows_audience(const struct hs_core *c)
+{
+    (void)c;
+    return true;
+}
+
 uint32_t hs_core_members_n(const struct hs_core *c)
 {
     (void)c;

@@ -250,6 +250,7 @@ enum hs_cmd_err {
     HS_CMD_ERR_CONF_CHANGED,  /* owner thread: the configuration changed concurrently */
     HS_CMD_ERR_ASKS_FULL,     /* owner thread: too many open asks, or no memory for an ask */
     HS_CMD_ERR_ASK_HELD,      /* owner thread: backpressure has held an ask until its timeout */
+    HS_CMD_ERR_NO_LIST,       /* owner thread: the audience of an ask is unknown */
     HS_CMD_ERR_NO_QUESTION,   /* owner thread: no ask awaits this reply */
     HS_CMD_ERR_STOPPING,      /* owner thread: shutting down; number: unpublished messages */
 };

@@ -16,6 +16,8 @@ struct hs_ask_member {
     bool is_restarting;        /* the member is up, but its process has announced its end */
 };
 
+/* False while a fleet member's short list would make an ask look complete. */
+bool hs_core_knows_audience(const struct hs_core *c);
 uint32_t hs_core_members_n(const struct hs_core *c);
 /* The member with this rank in ID order. *name may be "", and is valid until the next step. */
 struct hs_ask_member hs_core_member_at(const struct hs_core *c, uint32_t rank, const char **name);

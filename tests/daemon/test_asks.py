@@ -134,8 +134,32 @@ class Fleet(AskCase):
         self.assertRegex(ctl(self.nodes[0], *words).stdout,
                          r"(?s)4 of 4 subscribers replied.*1 +fine +n3\n.*x\); \?\[2J\n`id`\n")
 
+    def test_a_child_in_the_background_does_not_hold_the_reply(self):
+        self.answer(self.nodes[1], "spawn", "sh", "-c", "sleep 6 2>&- & echo started")
+        self.assertEqual(self.ask("spawn", "m", "REPLIES")["replies"], [["started", 1, ["n1"]]])
+
+    def test_a_program_gets_whole_messages_and_no_expired_question(self):
+        log, gate = self.directory() / "log", self.directory() / "gate"
+        self.answer(self.nodes[1], "slow", "sh", "-c",
+                    f"cat >>{log}; echo >>{log}; until [ -e {gate} ]; do sleep 0.05; done")
+        self.ask("slow", "4bf92f3577b34da6 first")
+        token = self.subscribe(self.nodes[1], "slow")
+        self.ask("slow", "expired", "REPLIES", "TIMEOUT", 100)
+        token = token.read()[2].split()[0]
+        self.wait(lambda: self.nodes[1].call("HEARSAY", "REPLY", token) != "OK")
+        gate.touch()
+        self.ask("slow", "last")
+        self.wait(lambda: "last" in log.read_text())
+        self.assertEqual(log.read_text().strip().split("\n"), ["4bf92f3577b34da6 first", "last"])
+
 
 class Changes(AskCase):
+    def test_a_member_without_its_list_refuses_to_ask(self):
+        node = self.node("--fleet", "asks", "--join", f"127.0.0.1:{lib.free_port()}",
+                         "--pubsub-count-scope", "fleet").start()
+        for words in ("HEARSAY", "ASK", "c", "m"), ("PUBSUB", "NUMSUB", "c"):
+            self.assertIn("does not have the cluster's member list", node.call(*words))
+
     def test_an_ask_does_not_wait_for_a_planned_restart(self):
         nodes = [self.node("--fleet", "asks", "--name", f"n{i}", "--fleet-restart-grace", 120000)
                  for i in range(3)]

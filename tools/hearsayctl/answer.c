@@ -15,7 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { RECONNECT_MS = 250, REAP_MS = 1 };
+enum { RECONNECT_MS = 250, REAP_MS = 1, EXIT_POLL_MS = 20 };
 enum { RUN_MS = 60000 }; /* no ask waits longer */
 
 static const char cut_notice[] = "\n[hearsayctl has cut this reply]";
@@ -38,13 +38,24 @@ static int log_in(struct server *s, const struct options *o, const struct entry 
     return err;
 }
 
-/* False if the output has not ended in time, or does not fit. */
-static bool read_output(int fd, struct output *out, int64_t until_ms)
+static bool has_exited(pid_t pid)
+{
+    siginfo_t info = {0};
+    return waitid(P_PID, (id_t)pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid != 0;
+}
+
+/* False if the output has not ended in time, or does not fit. The output ends with the program,
+ * because a child in the background may keep the pipe open. */
+static bool read_output(int fd, pid_t pid, struct output *out, int64_t until_ms)
 {
     struct pollfd p = {.fd = fd, .events = POLLIN};
-    for (out->n = 0; out->n < sizeof(out->bytes);) {
-        if (poll(&p, 1, (int)hs_max(until_ms - hs_clock().mono.ms, 0)) <= 0)
-            return false;
+    for (out->n = 0; out->n < sizeof(out->bytes) && hs_clock().mono.ms < until_ms;) {
+        bool is_over = has_exited(pid);
+        if (poll(&p, 1, is_over ? 0 : EXIT_POLL_MS) <= 0) {
+            if (is_over)
+                return true;
+            continue;
+        }
         ssize_t got = read(fd, out->bytes + out->n, sizeof(out->bytes) - out->n);
         if (got <= 0)
             return true;
@@ -75,7 +86,7 @@ static void run_program(char **argv, const char *input, size_t n, struct output 
     if (err != 0)
         die(EXIT_CANNOT_ASK, "cannot run '%s': %s", argv[0], strerror(err));
     close(ends[1]);
-    bool is_whole = read_output(ends[0], out, until_ms);
+    bool is_whole = read_output(ends[0], pid, out, until_ms);
     close(ends[0]);
     await_program(pid, argv[0], until_ms);
     out->n -= out->n > 0 && out->bytes[out->n - 1] == '\n';
@@ -107,10 +118,28 @@ static void send_reply(const struct options *o, const struct entry *e, const cha
 
 static bool has_token(const struct hs_reply *message)
 {
-    size_t n = 0;
-    while (n < message->n && memchr("0123456789abcdef", message->text[n], 16) != NULL)
+    size_t n = strlen("ask:");
+    if (message->n <= HS_ASK_TOKEN_LEN || memcmp(message->text, "ask:", n) != 0)
+        return false;
+    while (n < HS_ASK_TOKEN_LEN && memchr("0123456789abcdef", message->text[n], 16) != NULL)
         n++;
-    return n == HS_ASK_TOKEN_LEN && n < message->n && message->text[n] == ' ';
+    return n == HS_ASK_TOKEN_LEN && message->text[n] == ' ';
+}
+
+/* A backlog of questions that nobody awaits would make every later question time out too. */
+static bool has_expired(const struct options *o, const struct entry *e, const char *token)
+{
+    struct server s;
+    struct hs_reply reply;
+    char id[HS_ASK_TOKEN_LEN + 1];
+    snprintf(id, sizeof(id), "%.*s", HS_ASK_TOKEN_LEN, token);
+    bool is_refused = log_in(&s, o, e) == 0 &&
+                      HS_REMOTE_CALL(&s.remote, &reply, "HEARSAY", "REPLY", id) == 0 &&
+                      hs_reply_starts(&reply, "ERR no question");
+    server_close(&s);
+    if (is_refused)
+        warn("skipping the question %s, whose ask has ended", id);
+    return is_refused;
 }
 
 static void handle(const struct options *o, const struct entry *e, struct hs_reply push)
@@ -121,6 +150,8 @@ static void handle(const struct options *o, const struct entry *e, struct hs_rep
         !hs_reply_shift(&push, &channel) || !hs_reply_shift(&push, &message))
         return;
     size_t skipped_n = has_token(&message) ? HS_ASK_TOKEN_LEN + 1 : 0;
+    if (skipped_n > 0 && has_expired(o, e, message.text))
+        return;
     run_program(o->args + 1, message.text + skipped_n, message.n - skipped_n, &out);
     if (skipped_n > 0)
         send_reply(o, e, message.text, &out);

@@ -158,15 +158,17 @@ static void print_missing(struct hs_reply missing)
 static void print_text(struct hs_reply result, bool ok, bool wants_replies)
 {
     int64_t subscribers_n = reply_field(result, "subscribers").number;
+    bool is_truncated = reply_field(result, "truncated").number != 0;
     say(ok ? GREEN : RED, "%" PRId64 " of %" PRId64 " members confirmed",
         reply_field(result, "confirmed").number, reply_field(result, "members").number);
     if (wants_replies)
-        say_line(PLAIN, ", and %" PRId64 " of %" PRId64 " subscribers replied", replies_in(result),
-                 subscribers_n);
+        say_line(replies_in(result) < subscribers_n ? YELLOW : PLAIN,
+                 ", and %s%" PRId64 " of %" PRId64 " subscribers replied",
+                 is_truncated ? "at least " : "", replies_in(result), subscribers_n);
     else
         say_line(PLAIN, ", with %" PRId64 " subscriber%s", subscribers_n,
                  plural((size_t)subscribers_n));
-    if (reply_field(result, "truncated").number != 0)
+    if (is_truncated)
         say_line(YELLOW, "The replies exceeded a limit, so some replies or names are not listed");
     if (reply_field(result, "replies").number > 0)
         print_replies(reply_field(result, "replies"));

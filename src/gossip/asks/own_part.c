@@ -63,8 +63,10 @@ bool hs_asks_reply(struct hs_asks *a, hs_mono now, const uint8_t token[HS_ASK_TO
 
     while (ask != NULL && !awaits_reply(a, ask, token))
         ask = TAILQ_NEXT(ask, in_active);
-    if (ask == NULL || !values_append(a, &ask->own.replies,
-                                      &(struct hs_ask_value){value, hs_hash(value, len), len}))
+    if (ask == NULL || value == NULL)
+        return ask != NULL;
+    if (!values_append(a, &ask->own.replies,
+                       &(struct hs_ask_value){value, hs_hash(value, len), len}))
         return false;
     own_tell(a, ask);
     return true;

@@ -1,7 +1,7 @@
 /* table.c - the asks that a member remembers.
  *
  * A member keeps another member's ask until its timeout, because a reminder may come. A full table
- * drops the oldest such ask, which has nearly always been finished.
+ * drops the oldest such ask that this member has finished, or else the oldest.
  */
 #include "asks_int.h"
 
@@ -76,12 +76,22 @@ void table_remove(struct hs_asks *a, struct ask *ask)
     hs_free(ask);
 }
 
+/* NULL if the table has only this member's asks. */
+static struct ask *least_needed(const struct hs_asks *a)
+{
+    struct ask *ask = TAILQ_FIRST(&a->relayed);
+
+    while (ask != NULL && ask->is_active)
+        ask = TAILQ_NEXT(ask, in_relayed);
+    return ask != NULL ? ask : TAILQ_FIRST(&a->relayed);
+}
+
 /* Drops asks of other members until a further ask fits. False if this member's asks leave no room.
  */
 bool table_make_room(struct hs_asks *a)
 {
     while (a->n >= HS_ASKS_KEPT_MAX || a->bytes > ROOMY_BYTES) {
-        struct ask *oldest = TAILQ_FIRST(&a->relayed);
+        struct ask *oldest = least_needed(a);
         if (oldest == NULL)
             return false;
         a->forgotten_until = hs_max(a->forgotten_until, oldest->ends_at);

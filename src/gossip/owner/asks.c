@@ -48,12 +48,14 @@ void owner_handover_end(struct hs_owner *o, struct handover *h)
     hs_free(h);
 }
 
+/* Without `hard`, the request has no value, and only tests the ID. */
 void owner_ask_reply(struct hs_owner *o, struct hs_request *req)
 {
     const struct hs_publish *p = req->cmd.publish;
 
     HS_ASSERT(p->channel_len == HS_ASK_TOKEN_LEN);
-    if (!hs_asks_reply(o->asks, o->now.mono, p->channel, p->message, p->message_len))
+    if (!hs_asks_reply(o->asks, o->now.mono, p->channel, req->cmd.hard ? p->message : NULL,
+                       p->message_len))
         req->err = HS_CMD_ERR_NO_QUESTION;
     owner_answer(o, req);
 }

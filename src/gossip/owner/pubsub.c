@@ -193,12 +193,23 @@ static bool publish_part(struct hs_owner *o, struct hs_request *req)
     return true;
 }
 
+static enum hs_cmd_err ask_obstacle(struct hs_owner *o, const struct hs_request *req)
+{
+    if (!hs_core_knows_audience(o->core))
+        return HS_CMD_ERR_NO_LIST;
+    if (o->now.mono.ms >= req->expires_ms)
+        return HS_CMD_ERR_ASK_HELD;
+    return hs_asks_have_room(o->asks) ? HS_CMD_OK : HS_CMD_ERR_ASKS_FULL;
+}
+
 /* Refuses the rest of a request whose next ask cannot start. */
 static bool refuses_ask(struct hs_owner *o, struct hs_request *req)
 {
-    if (!is_ask(req) || (o->now.mono.ms < req->expires_ms && hs_asks_have_room(o->asks)))
+    enum hs_cmd_err err = is_ask(req) ? ask_obstacle(o, req) : HS_CMD_OK;
+
+    if (err == HS_CMD_OK)
         return false;
-    req->err = o->now.mono.ms < req->expires_ms ? HS_CMD_ERR_ASKS_FULL : HS_CMD_ERR_ASK_HELD;
+    req->err = err;
     req->cmd.publish_n = 0;
     o->counters[HS_OWNER_ASKS_REFUSED]++;
     return true;

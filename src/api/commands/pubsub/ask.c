@@ -5,6 +5,7 @@
 #include "ask.h"
 
 #include "hearsay/asks.h"
+#include "hearsay/catalog.h"
 
 #include <inttypes.h>
 
@@ -30,6 +31,8 @@ static bool has_results(struct session *s, const struct commands_request *r)
     else if (r->base.err == HS_CMD_ERR_ASK_HELD)
         commands_error(s, "ERR other members were behind until the timeout. The message was not "
                           "published. Try again with a longer TIMEOUT");
+    else if (r->base.err == HS_CMD_ERR_NO_LIST)
+        commands_error(s, "ERR " HS_CATALOG_NO_LIST ". The message was not published");
     else if (n < r->batch->n)
         commands_error(s, "ERR out of memory: the message was published, but its result is lost");
     return r->base.err == HS_CMD_OK && n == r->batch->n;
@@ -98,13 +101,15 @@ static bool read_options(struct call *c, struct hs_ask_mark *mark)
     return true;
 }
 
-/* Writes the ID and a space. The run ID is random, and a client has one ask at a time. */
+/* Writes the ID and a space. The run ID is random, and a client has one ask at a time. The prefix
+ * tells a question from a message that starts with a hash. */
 static void put_token(struct call *c, uint8_t *dst)
 {
     char text[HS_ASK_TOKEN_LEN + 2];
     uint64_t asker = hs_wire_id_hash(c->s->id, c->a->run_id);
 
-    snprintf(text, sizeof(text), "%016" PRIx64 " ", hs_wire_mix(asker, (uint64_t)hs_clock_ns()));
+    snprintf(text, sizeof(text), "ask:%012" PRIx64 " ",
+             hs_wire_mix(asker, (uint64_t)hs_clock_ns()) >> 16);
     memcpy(dst, text, HS_ASK_TOKEN_LEN + 1);
 }
 
@@ -134,8 +139,8 @@ void commands_hearsay_ask(struct call *c)
 
 static void refuse_reply(struct session *s)
 {
-    commands_error(s, "ERR no question with this ID awaits a reply here: the ask has ended, or all "
-                      "subscribers of this member have replied");
+    commands_error(s, "ERR no question with this ID awaits a reply here: the ask has ended or was "
+                      "evicted, or all subscribers of this member have replied");
 }
 
 static void answer_reply(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
@@ -148,8 +153,13 @@ static void answer_reply(struct hs_resp_sink *out, struct session *s, struct com
 
 void commands_hearsay_reply(struct call *c)
 {
-    const struct hs_arg *token = &c->argv[2], *value = &c->argv[3];
+    const struct hs_arg *token = &c->argv[2], none = {.p = ""};
+    const struct hs_arg *value = c->argc > 3 ? &c->argv[3] : &none;
 
+    if (c->argc > 4) {
+        commands_syntax(c);
+        return;
+    }
     if (value->n > HS_ASK_VALUE_MAX) {
         commands_error(c->s, "ERR a reply may have %d bytes at most", HS_ASK_VALUE_MAX);
         return;
@@ -163,6 +173,7 @@ void commands_hearsay_reply(struct call *c)
     if (r == NULL)
         return;
     memcpy(commands_batch_add(r, token, value->n), value->p, value->n);
+    r->base.cmd.hard = value != &none;
     r->answer = answer_reply;
 }
 

@@ -28,8 +28,8 @@ const struct commands_cmd commands_hearsay_subs[] = {
     CMD("offset", 3, ADMIN | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
         "<n>: sets the replication offset of the store that this node represents",
         commands_hearsay_offset),
-    CMD("reply", 4, PUBSUB | FAST | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
-        "<id> <value>: answers a question of HEARSAY ASK", commands_hearsay_reply),
+    CMD("reply", -3, PUBSUB | FAST | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
+        "<id> [<value>]: answers a question of HEARSAY ASK", commands_hearsay_reply),
     CMD("services", -2, READ | LOADING | STALE, "hearsay", "7.2.0",
         "[<name>|* [TAG <tag>]... [STATE <state>] [SUMMARY] [UNLESS <digest>]]: the instances of "
         "services",

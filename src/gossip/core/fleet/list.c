@@ -5,6 +5,8 @@
  */
 #include "fleet/fleet_calls.h"
 
+#include <hearsay/core_asks.h>
+
 enum {
     FOUNDING_MS = 5000,   /* time for an existing fleet to find seeds that have lost their files */
     GROWTH_MS_MAX = 9000, /* a rush adds this at most, so a member answers within 15 s */
@@ -116,4 +118,13 @@ void fleet_review_list(struct hs_core *c)
     at = sooner(later(at, l->peer_until), l->started_at + later(c->conf.keep_ms, PEER_WAIT_MS_MIN));
     if (fleet_is_due(c, at))
         complete(c);
+}
+
+/* A new fleet knows its members while it waits to found a list. */
+bool hs_core_knows_audience(const struct hs_core *c)
+{
+    const struct list_wait *l = &c->fleet.list;
+
+    return !is_fleet(c) || core_list_is_complete(c) ||
+           (l->founds_at != NEVER && l->table_at != 0 && l->peer_until == 0);
 }

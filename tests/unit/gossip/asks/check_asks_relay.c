@@ -68,14 +68,25 @@ START_TEST(a_member_admits_a_skipped_message)
 }
 END_TEST
 
-START_TEST(a_full_table_drops_its_oldest_ask_and_then_admits_no_skip)
+START_TEST(finished_asks_do_not_evict_an_open_question)
+{
+    run_arrives(0, HS_ACT_ASK, 0);
+    handed(1);
+    for (uint64_t i = 1; i <= 2 * HS_ASKS_KEPT_MAX; i++) {
+        run_arrives(0, HS_ACT_ASK, i);
+        handed(0);
+    }
+    ck_assert_uint_eq(hs_asks_counts(asks)->evicted, 0);
+    ck_assert(reply(4));
+}
+END_TEST
+
+START_TEST(a_table_full_of_open_asks_drops_the_oldest_and_then_admits_no_skip)
 {
     played.has_passed = true;
     for (uint64_t i = 0; i <= HS_ASKS_KEPT_MAX; i++) {
         ck_assert_uint_eq(hs_asks_counts(asks)->evicted, 0);
         run_arrives(0, HS_ACT_ASK, i);
-        if (i > 0)
-            handed(0);
     }
     ck_assert_uint_eq(hs_asks_counts(asks)->evicted, 1);
     id.number = 0;
@@ -132,7 +143,8 @@ int main(void)
     tcase_add_test(t, the_sender_of_a_copy_need_not_wait);
     tcase_add_loop_test(t, a_reminder_is_passed_on_once_and_gives_a_new_way_up, 0, 2);
     tcase_add_loop_test(t, a_member_admits_a_skipped_message, 0, 2);
-    tcase_add_test(t, a_full_table_drops_its_oldest_ask_and_then_admits_no_skip);
+    tcase_add_test(t, finished_asks_do_not_evict_an_open_question);
+    tcase_add_test(t, a_table_full_of_open_asks_drops_the_oldest_and_then_admits_no_skip);
     tcase_add_test(t, kept_replies_stay_within_the_memory_limit);
     tcase_add_test(t, a_relay_forwards_no_more_than_a_result_holds);
     tcase_add_test(t, nothing_remains_after_the_timeout);
