@@ -3,6 +3,8 @@
 
 #include <time.h>
 
+enum { QUEUED_REPORTS_MS = 500 }; /* to read the requests that have waited for this process */
+
 static bool announce(void *daemon, const struct hs_offer *a)
 {
     const struct daemon *d = daemon;
@@ -84,6 +86,9 @@ static int build(struct daemon *d, const struct hs_conf_services *services)
             "Cannot read the registered services (in dir '%s'): %s. Repair the file, "
             "or remove it and register the services again.",
             d->conf.dir, why);
+    if (d->holds_clients)
+        hs_registry_await_reports(hs_checks_registry(d->checks), d->conf.restart_grace_ms,
+                                  INT64_MAX);
     struct hs_registry_change first = load(d, services);
     if (first.why != NULL)
         return daemon_fail(d, DAEMON_BAD_CONF, "The configured services cannot be loaded: %s.",
@@ -144,6 +149,9 @@ int daemon_discovery_start(struct daemon *d)
 int daemon_discovery_serve(struct daemon *d)
 {
     int code = DAEMON_OK;
+    if (d->checks != NULL && d->holds_clients)
+        hs_registry_await_reports(hs_checks_registry(d->checks), d->conf.restart_grace_ms,
+                                  hs_clock().mono.ms + QUEUED_REPORTS_MS);
     while (code == DAEMON_OK && d->dns != NULL && d->dns_threads_n < hs_dns_threads(d->dns)) {
         code = daemon_start_thread(d, &d->dns_threads[d->dns_threads_n], "dns", run_dns, d->dns);
         d->dns_threads_n += code == DAEMON_OK;

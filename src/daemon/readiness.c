@@ -30,8 +30,9 @@ int daemon_serve_clients(struct daemon *d)
         for (uint32_t r = 0; r < d->reactors_n; r++)
             hs_net_wake(d->net, r);
     }
+    code = code == DAEMON_OK ? daemon_discovery_serve(d) : code;
     d->holds_clients = false;
-    return code == DAEMON_OK ? daemon_discovery_serve(d) : code;
+    return code;
 }
 
 int daemon_readiness_review(struct daemon *d, int64_t *due_ms)

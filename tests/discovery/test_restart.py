@@ -85,6 +85,8 @@ class Restart(DiscoveryCase):
             return lambda: file.write_text(" ".join([*words[:place], text, *words[place + 1:]]))
 
         self.assertTrue(state_after_start())
+        node.start().stop(signal.SIGUSR2)
+        self.assertEqual(file.read_text().split(" ")[:5], words[:5], "no probe, so no newer time")
         self.assertFalse(state_after_start(edit(2, "1")), "another boot")
         self.assertFalse(state_after_start(lambda: node.start().stop()), "a leave")
 

@@ -5,6 +5,7 @@ import contextlib
 import signal
 import socket
 import struct
+import time
 import urllib.error
 
 import lib
@@ -55,6 +56,21 @@ class Store(ConsulCase):
             self.assertEqual(result_of(tcp.recv(512)[2:]), (0, 2))
             self.assertEqual(client.recv(4), b"*2\r\n")
             self.assertEqual((len(health.result()), ready.result()[:2]), (1, "ok"))
+
+    def test_a_ttl_waits_for_its_queued_heartbeat_and_then_expires(self):
+        self.node.api.register(Name="job", Port=80, Check={"TTL": "3s"})
+        self.node.api.put("check/pass/service:job")
+        self.becomes(lambda: list(self.first.api.health("job", "?passing")), ["job"])
+        self.node.api.put("check/pass/service:job")
+        self.node.stop(signal.SIGUSR2)
+        heartbeat = self.later(self.node.api.put, "check/pass/service:job")
+        time.sleep(3)
+        index = self.first.api.indexed("health/service/job")[0]
+        self.node.start()
+        heartbeat.result()
+        self.wait(self.unit.is_ready)
+        self.assertEqual(self.first.api.indexed("health/service/job")[0], index)
+        self.becomes(lambda: list(self.first.api.health("job", "?passing")), [])
 
     def test_a_stop_ends_a_blocking_query_with_its_answer(self):
         index, before = self.node.api.indexed("health/service/web")

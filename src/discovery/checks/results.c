@@ -36,7 +36,8 @@ void results_restore(struct hs_checks *k, uint32_t pause_ms)
     if (k->conf.stem == NULL || hs_file_read(path_of(k, path), text, sizeof(text) - 1) <= 0)
         return;
     k->results.may_exist = true;
-    results_text_read(text, read_clocks(k), RENEW_MS + (int64_t)pause_ms, k->v, k->n);
+    k->results.inherited_at =
+        results_text_read(text, read_clocks(k), RENEW_MS + (int64_t)pause_ms, k->v, k->n);
 }
 
 static void end_save(struct hs_checks *k, int err)
@@ -50,12 +51,21 @@ static void end_save(struct hs_checks *k, int err)
     k->results.has_failed = err != 0;
 }
 
+/* An inherited result keeps its age, or repeated restarts could renew it for ever. */
+static struct boot_time time_of_results(struct hs_checks *k)
+{
+    for (uint32_t i = 0; i < k->n; i++)
+        if (k->v[i]->is_inherited)
+            return k->results.inherited_at;
+    return read_clocks(k);
+}
+
 /* Saves the results of the first n checks. A node without results needs no file. */
 static void begin_save(struct hs_checks *k, uint32_t n)
 {
     struct results *r = &k->results;
     char path[PATH_MAX], text[RESULTS_TEXT_SIZE];
-    size_t len = results_text_write(k->v, n, read_clocks(k), text);
+    size_t len = results_text_write(k->v, n, time_of_results(k), text);
     int err = len > 0 || r->may_exist ? hs_save_begin_unsynced(&r->save, path_of(k, path), text,
                                                                len, FILE_MODE, k->wake.fd)
                                       : 0;

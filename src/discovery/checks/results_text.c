@@ -47,7 +47,8 @@ static bool read_numbers(const char **p, uint64_t *numbers, size_t n)
 }
 
 /* A sandbox may hide the boot ID. Both clocks then still have to show the same age. */
-static bool is_recent(const char *p, struct boot_time now, int64_t age_max_ms)
+static bool is_recent(const char *p, struct boot_time now, int64_t age_max_ms,
+                      struct boot_time *written)
 {
     enum { BOOT_ID, UPTIME, WALL, NUMBERS };
     uint64_t v[NUMBERS];
@@ -55,6 +56,7 @@ static bool is_recent(const char *p, struct boot_time now, int64_t age_max_ms)
         v[UPTIME] > (uint64_t)now.uptime_ms || v[WALL] > INT64_MAX / 2)
         return false;
     int64_t age_ms = now.uptime_ms - (int64_t)v[UPTIME];
+    *written = (struct boot_time){v[BOOT_ID], (int64_t)v[UPTIME], (int64_t)v[WALL]};
     return age_ms <= age_max_ms && llabs(now.wall_ms - (int64_t)v[WALL] - age_ms) <= DRIFT_MAX_MS;
 }
 
@@ -77,16 +79,19 @@ static void read_line(const char *p, struct check *const *all, uint32_t n)
         if (all[i]->target != v[TARGET] || all[i]->ttl_ms != 0)
             continue;
         all[i]->damping = saved;
+        all[i]->is_inherited = true;
         snprintf(all[i]->own_ip, HS_IP_LEN, "%.*s", (int)ip_n, p);
     }
 }
 
-void results_text_read(const char *text, struct boot_time now, int64_t age_max_ms,
-                       struct check *const *all, uint32_t n)
+struct boot_time results_text_read(const char *text, struct boot_time now, int64_t age_max_ms,
+                                   struct check *const *all, uint32_t n)
 {
+    struct boot_time written;
     if (strncmp(text, FIRST_WORDS, strlen(FIRST_WORDS)) != 0 ||
-        !is_recent(text + strlen(FIRST_WORDS), now, age_max_ms))
-        return;
+        !is_recent(text + strlen(FIRST_WORDS), now, age_max_ms, &written))
+        return (struct boot_time){0};
     for (const char *end = strchr(text, '\n'); end != NULL; end = strchr(end + 1, '\n'))
         read_line(end + 1, all, n);
+    return written;
 }

@@ -90,6 +90,10 @@ static void end_probe(struct hs_checks *k, struct check *c, uint16_t result, int
                "instance stays in rotation. Raise 'ulimit -n'. Instance: %s.",
                c->instance->name, c->instance->id);
     c->is_starved = result == HS_CHECK_NO_RESOURCES;
+    if (c->is_inherited && !c->is_starved) {
+        c->is_inherited = false;
+        k->results.save_at = 0;
+    }
     if (damping_step(&c->damping, c->thresholds, result)) {
         schedule_log(c);
         k->must_announce = true;

@@ -1,7 +1,8 @@
 /* outages.c - remembers the services whose last failing instances have left with their members.
  *
  * Such a service is in no catalog, so its alert would resolve while the service is still
- * unavailable. The outage ends when an instance passes, or when the member returns or is removed.
+ * unavailable. The outage ends when an instance passes, when the member is removed,
+ * or when it returns without the service.
  */
 #include "viewer_int.h"
 
@@ -49,7 +50,7 @@ static void note_leave(struct hs_viewer *v, const struct hs_topo *seen, const st
         return;
     for (uint32_t i = 0; hs_catalog_instance_at(seen, was, i, &s); i++)
         if (hs_catalog_state(seen, &seen->nodes[was], &s) == HS_INSTANCE_FAILING &&
-            hs_services_is_critical(s.result) && !passes(seen, s.name))
+            s.result != HS_CHECK_PENDING && !passes(seen, s.name))
             add(v, s.name, t, node);
 }
 
@@ -65,9 +66,11 @@ void outages_update(struct hs_viewer *v, const struct hs_topo *seen, struct hs_t
     for (uint32_t i = v->outages_n; i-- > 0;) {
         struct outage *o = &v->outages[i];
         o->place = find(t, &o->member, o->place);
-        if (o->place == HS_TOPO_NONE || !t->nodes[o->place].has_left || passes(t, o->service))
+        bool is_listed = hs_catalog_find(t, o->service) != NULL;
+        if (o->place == HS_TOPO_NONE || passes(t, o->service) ||
+            (!t->nodes[o->place].has_left && !is_listed))
             drop(v, i);
-        else if (hs_catalog_find(t, o->service) == NULL)
+        else if (!is_listed)
             memcpy(t->outages.services[t->outages.n++], o->service, sizeof(o->service));
     }
 }

@@ -32,7 +32,8 @@ static void resume(struct hs_registry *r, struct hs_beat *b, bool is_registered,
     } else if (saved != NULL) {
         b->at = saved->at;
         if (b->result != HS_CHECK_FAILED) /* an older version may have saved a later failure */
-            b->result = now - b->at < b->ttl_ms ? saved->result : HS_CHECK_EXPIRED;
+            b->result =
+                now - b->at < b->ttl_ms + r->ttl_extra_ms ? saved->result : HS_CHECK_EXPIRED;
     } else if (r->has_lost_reports || (is_registered && r->has_saved)) {
         b->result = HS_CHECK_EXPIRED;
     }

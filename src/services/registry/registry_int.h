@@ -55,10 +55,11 @@ struct hs_registry {
     struct hs_lock *lock;
     uint64_t changes_n, last_to_save[FILE_KINDS]; /* the last change that each file needs */
     uint32_t interval_ms;
-    bool has_started;             /* the first configuration is in effect */
-    bool has_saved;               /* the file of reports existed at the start */
-    bool has_lost_reports;        /* that file was damaged, or empty after a failed save */
-    bool has_new_times;           /* that file lacks the time of a report */
+    int64_t ttl_extra_ms, ttl_extra_until; /* see hs_registry_await_reports() */
+    bool has_started;                      /* the first configuration is in effect */
+    bool has_saved;                        /* the file of reports existed at the start */
+    bool has_lost_reports;                 /* that file was damaged, or empty after a failed save */
+    bool has_new_times;                    /* that file lacks the time of a report */
     struct hs_beats beats, saved; /* `saved` has the targets, results and times from that file */
     char drain_reason[HS_DRAIN_REASON_SIZE];
     struct hs_listing *member; /* as last announced */

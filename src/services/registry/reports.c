@@ -1,6 +1,8 @@
 /* reports.c - what results do to the registry: reports, expired TTLs and lasting failures. */
 #include "registry_int.h"
 
+enum { AWAIT_STEP_MS = 50 };
+
 void hs_registry_note_failure(struct hs_registry *r, uint64_t target, int64_t failing_at)
 {
     hs_lock_take(r->lock);
@@ -50,15 +52,25 @@ struct hs_registry_change hs_registry_report(struct hs_registry *r, const char *
     return change;
 }
 
+void hs_registry_await_reports(struct hs_registry *r, int64_t ms, int64_t until)
+{
+    hs_lock_take(r->lock);
+    r->ttl_extra_ms = ms;
+    r->ttl_extra_until = until;
+    hs_lock_release(r->lock);
+}
+
 int64_t hs_registry_expire(struct hs_registry *r, uint64_t target, int64_t now)
 {
     int64_t at = INT64_MAX;
     hs_lock_take(r->lock);
     struct hs_beat *b = beats_find_target(&r->beats, target);
-    if (b != NULL && now - b->at >= b->ttl_ms)
-        set_result(r, b, HS_CHECK_EXPIRED);
-    else if (b != NULL)
+    if (b != NULL && now - b->at < b->ttl_ms)
         at = b->at + b->ttl_ms;
+    else if (b != NULL && now < hs_min(b->at + b->ttl_ms + r->ttl_extra_ms, r->ttl_extra_until))
+        at = now + AWAIT_STEP_MS;
+    else if (b != NULL)
+        set_result(r, b, HS_CHECK_EXPIRED);
     hs_lock_release(r->lock);
     return at;
 }
