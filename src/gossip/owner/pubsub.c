@@ -12,6 +12,8 @@
  */
 #include "owner_int.h"
 
+#include "hearsay/core_asks.h"
+
 #include <string.h>
 
 /* The body of a PUBLISH frame: two lengths, channel, message. */
