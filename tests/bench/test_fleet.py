@@ -57,8 +57,12 @@ class Fleet(BenchCase):
                            "--json", path)
         until(lambda: node.info("known_nodes") > 200 and node.call("HEARSAY", "MEMBERS", "STATE",
                                                                    "left"))
-        for member in node.call("HEARSAY", "MEMBERS", "STATE", "ok")[-10:]:
-            node.call("CLUSTER", "FORGET", member[1])
+        # A forgotten neighbour gets no replies, so the tool would wait for --form-timeout.
+        linked = {link[link.index("node") + 1] for link in node.call("CLUSTER", "LINKS")}
+        self.assertGreaterEqual(len(linked), 3)
+        ids = [member[1] for member in node.call("HEARSAY", "MEMBERS", "STATE", "ok")[1:]]
+        for member in [i for i in ids if i not in linked][-10:]:
+            node.call("CLUSTER", "FORGET", member)
         self.finish(bench, 1, "wrong reply")
         self.assertGreater(json.loads(path.read_text())["wrong_answers"], 0)
 
