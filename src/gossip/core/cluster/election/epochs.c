@@ -7,6 +7,16 @@ static void new_epoch(struct hs_core *c)
     core_want_sync(c);
 }
 
+/* A master that this node has replaced counts too, as it may have become a replica unnoticed. */
+static bool has_shard_peer(const struct hs_core *c)
+{
+    bool has_peer = cold_of(c, SELF)->replicas_n > 0;
+
+    for (uint32_t k = 0; k < c->members.n && !has_peer; k++)
+        has_peer = c->members.nodes[k] != SELF && core_same_shard(c, c->members.nodes[k], SELF);
+    return has_peer;
+}
+
 /* Resolves equal config epochs, which cannot decide slot conflicts: the master with the smaller ID
  * takes a new epoch. A watch-only node does not, because it has no slots and could invalidate a
  * running election. Returns false if the collision must wait so as not to undo a failover. */
@@ -17,7 +27,7 @@ bool core_epoch_collision(struct hs_core *c, uint16_t sender, uint64_t epoch)
         memcmp(c->hot[SELF].id.hex, c->hot[sender].id.hex, HS_ID_LEN) > 0)
         return true;
     if (is_voter(c, SELF) &&
-        (core_may_have_successor(c) || (core_is_starting(c) && cold_of(c, SELF)->replicas_n > 0)))
+        (core_may_have_successor(c) || (core_is_starting(c) && has_shard_peer(c))))
         return false;
     /* In a sparse mesh all masters collide at once, and would all take the same next epoch. */
     if (c->mesh.is_sparse)
