@@ -45,6 +45,8 @@ static struct supply survey(struct hs_core *c)
 
     count_working(c);
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
+        if (past_of(c, i)->orphaned_at != 0 && !(is_used(c, i) && is_orphan(c, i)))
+            edit_past(c, i)->orphaned_at = 0;
         if (is_used(c, i) && has_flag(c, i, HS_NODE_MASTER) && !has_flag(c, i, HS_NODE_FAIL)) {
             s.most = cold_of(c, i)->working_n > s.most ? cold_of(c, i)->working_n : s.most;
             s.orphans_n += is_orphan(c, i) && cold_of(c, i)->slots_n > 0;
@@ -53,7 +55,7 @@ static struct supply survey(struct hs_core *c)
     return s;
 }
 
-/* Updates orphaned_at for all nodes. Returns the first orphan with slots, or NIL16. */
+/* Starts the wait for each new orphan. Returns the first orphan with slots, or NIL16. */
 static uint16_t find_target(struct hs_core *c)
 {
     uint16_t target = NIL16;
@@ -63,8 +65,6 @@ static uint16_t find_target(struct hs_core *c)
         if (is_used(c, i) && is_orphan(c, i)) {
             edit_past(c, i)->orphaned_at = since == 0 ? c->now.mono.ms : since;
             target = target == NIL16 && cold_of(c, i)->slots_n > 0 ? i : target;
-        } else if (since != 0) {
-            edit_past(c, i)->orphaned_at = 0;
         }
     }
     return target;
