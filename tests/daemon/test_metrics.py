@@ -60,7 +60,8 @@ class Metrics(lib.Case):
         self.assertEqual(documented, page.types)
         self.assertEqual(set(page.types) - set(page.metric_of.values()),
                          {"hearsay_guard_master_unleased", "hearsay_service_passing_instances",
-                          "hearsay_fleet_members", "hearsay_fleet_tolerate_failed"})
+                          "hearsay_fleet_members", "hearsay_fleet_tolerate_failed",
+                          "hearsay_fleet_restarting_members"})
         for name, kind in page.types.items():
             self.assertEqual(name.endswith("_total"), kind == "counter", name)
 

@@ -25,7 +25,7 @@ def complaints(frame, slots_of_sender=None):
     if frame.totlen != 2256 + len(frame.body):
         bad.append(f"totlen {frame.totlen}")
     # hearsayd's folded marks and time as a member; servers ignore these bytes
-    allowed = {2234: 0x9c, 2235: 0xff, 2236: 0xff, 2237: 0xff}
+    allowed = {2234: 0xdc, 2235: 0xff, 2236: 0xff, 2237: 0xff}
     if any(byte & ~allowed.get(off, 0) for off, byte in enumerate(frame.reserved, 2216)):
         bad.append("reserved bytes are not zero")
     if not bus.ID.match(frame.sender.encode()):

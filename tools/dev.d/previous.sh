@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # previous: earlier releases and their tests, against this tree's programs.
 
-PREVIOUS_RELEASE=f9b636de8a1f0bc03ab2f3dd23f2be76bb881ce0 # update it after each release
+PREVIOUS_RELEASE=306181c1bb9bcc1035a77fdb75b33c7b20a5dfeb # update it after each release
 RELEASE_1_5=1e79218142f6675a9351dfb18e1655b53dc7709c # the first with tags on instances
 RELEASE_1_4=f006c1fa53985c074223c60a8601f5f27b2cb839 # the first with fleets
 PREVIOUS_LABELS='^(daemon|discovery|interop|monitor|ctl|dashboard)$'
