@@ -78,6 +78,9 @@ static int build(struct daemon *d, const struct hs_conf_services *services)
     if (!create_checks(d))
         return daemon_fail(d, DAEMON_REFUSED,
                            "Cannot check the services: out of memory or file descriptors.");
+    if (d->holds_clients)
+        hs_registry_await_reports(hs_checks_registry(d->checks), d->conf.restart_grace_ms,
+                                  INT64_MAX);
     if (d->conf.consul_register &&
         !hs_registry_restore(hs_checks_registry(d->checks), d->conf.cluster_config_file, why,
                              sizeof(why)))
@@ -86,9 +89,6 @@ static int build(struct daemon *d, const struct hs_conf_services *services)
             "Cannot read the registered services (in dir '%s'): %s. Repair the file, "
             "or remove it and register the services again.",
             d->conf.dir, why);
-    if (d->holds_clients)
-        hs_registry_await_reports(hs_checks_registry(d->checks), d->conf.restart_grace_ms,
-                                  INT64_MAX);
     struct hs_registry_change first = load(d, services);
     if (first.why != NULL)
         return daemon_fail(d, DAEMON_BAD_CONF, "The configured services cannot be loaded: %s.",
