@@ -134,7 +134,8 @@ void udp_run(struct hs_dns *d, const struct listener *l)
     struct pollfd fds[] = {{.fd = l->udp, .events = POLLIN}, {.fd = d->stop.fd, .events = POLLIN}};
     for (int n = BATCH_MAX; !atomic_load(&d->is_stopping);) {
         prepare(b, n);
-        if (n < BATCH_MAX) /* a full batch has probably left further queries */
+        /* A full batch has probably left further queries, and a failure is retried unasked. */
+        if (n == -EAGAIN || (n >= 0 && n < BATCH_MAX))
             hs_retry_poll(fds, 2, -1);
         n = receive(b, l->udp);
         if (n >= 0)
