@@ -26,6 +26,12 @@ def services(node):
     return len(reply) if isinstance(reply, list) else None
 
 
+def losses(node):
+    """The test subscribes before a member has joined, which `+missed` reports with n=0."""
+    lines = node.call("HEARSAY", "EVENTS", "LAST", 4096).splitlines()
+    return [line for line in lines if "+missed" in line.split() and "n=0" not in line.split()]
+
+
 class Subscriber(threading.Thread):
     """Collects the numbers that one process delivers, by channel."""
 
@@ -114,7 +120,7 @@ class RollingUpgrade(FleetCase):
         self.addCleanup(ended.set)
         for program, node in itertools.product((HEARSAYD, OLD), nodes[2:]):
             self.wait(lambda: all(all(s.numbers.values()) for s in subscribers.values()))
-            self.assertNotIn("+missed", events(node))
+            self.assertEqual(losses(node), [])
             node.stop()
             stopped.append(subscribers[node])
             node.program = (program,)
@@ -125,7 +131,7 @@ class RollingUpgrade(FleetCase):
         last = publish()
         for node, subscriber in subscribers.items():
             self.wait(lambda s=subscriber: all(v[-1:] == [last] for v in s.numbers.values()))
-            self.assertNotIn("+missed", events(node))
+            self.assertEqual(losses(node), [])
         for subscriber in *stopped, *subscribers.values():
             for numbers in subscriber.numbers.values():
                 self.assertEqual(numbers, list(range(numbers[0], numbers[-1] + 1)))
