@@ -17,6 +17,7 @@ enum {
     PROMPT_RECORDS_MAX = 32,
     RECORD_COPIES = 3,  /* a member receives a record from half of its neighbours */
     FRAME_BYTES = 2048, /* the frames around those copies, and the request for definitions */
+    LARGE_BYTES = 4096, /* of new instances in one record */
 };
 
 static int64_t within_budget_at(const struct hs_core *c)
@@ -78,8 +79,8 @@ void core_budget_charge(struct hs_core *c)
 {
     struct budget *b = &c->mesh.budget;
     int64_t now = c->now.mono.ms;
-    int64_t bytes = FRAME_BYTES + RECORD_COPIES * (int64_t)c->mesh.own_len +
-                    pay_definitions(&b->paid, &c->mesh.instances.definitions);
+    uint32_t new_bytes = pay_definitions(&b->paid, &c->mesh.instances.definitions);
+    int64_t bytes = FRAME_BYTES + RECORD_COPIES * (int64_t)c->mesh.own_len + new_bytes;
     int64_t prompt_n = later(sooner(PROMPT_DELIVERIES / later(c->members.n, 1), PROMPT_RECORDS_MAX),
                              PROMPT_RECORDS_MIN);
 
@@ -87,10 +88,11 @@ void core_budget_charge(struct hs_core *c)
         return;
     int64_t cost_ms = bytes * 1000 / c->conf.change_rate;
     bool is_in_series = core_budget_record_at(c) > now - SPACING_MS;
+    bool is_large = new_bytes >= LARGE_BYTES && cost_ms > SPACING_MS;
 
-    /* Each record wakes every member, whatever its size. A series above the rate would keep shared
-     * hosts busy for the whole burst, and would delay the changes of all other members. */
-    spend(c, is_in_series && cost_ms > SPACING_MS ? later(cost_ms, WAIT_MS_MAX) : cost_ms);
+    /* Every member fetches and indexes these instances. Such a series would keep shared hosts busy
+     * for the whole burst, and would delay the changes of all other members. */
+    spend(c, is_in_series && is_large ? later(cost_ms, WAIT_MS_MAX) : cost_ms);
     /* A refutation ignores the pause, but must not lengthen the next pause. */
     b->paced_at = sooner(later(b->paced_at, now - (prompt_n - 1) * SPACING_MS), now) + SPACING_MS;
 }

@@ -163,32 +163,22 @@ START_TEST(a_change_waits_at_most_two_seconds)
 }
 END_TEST
 
-/* Returns the number of records. */
-static int64_t change_without_pause(int64_t ms)
+START_TEST(a_member_that_changes_without_pause_stays_within_the_rate)
 {
-    enum { LOOP_MS = 10 };
+    enum { SECONDS = 60, LOOP_MS = 10 };
+
+    start_with(2);
+    use_up_burst();
     uint64_t before_n = COUNTER(mesh_records_written);
 
-    for (int64_t i = 0; i < ms / LOOP_MS; i++) {
+    for (uint32_t i = 0; i < SECONDS * 1000 / LOOP_MS; i++) {
         change_tag();
         run(LOOP_MS);
     }
-    return (int64_t)(COUNTER(mesh_records_written) - before_n);
-}
+    int64_t bytes = (int64_t)(COUNTER(mesh_records_written) - before_n) * record_bytes();
 
-START_TEST(a_series_above_the_rate_soon_has_one_record_in_two_seconds)
-{
-    enum { MINUTE_MS = 60000 };
-
-    start_with(2);
-    records_arrive(3, 199);
-    run(BURST_MS);
-    ck_assert_int_gt(record_bytes() * 1000 / RATE, SPACING_MS);
-    change_without_pause(3000);
-    ck_assert(!shown(SELF)->is_throttled);
-    change_without_pause(1000);
-    ck_assert(shown(SELF)->is_throttled);
-    ck_assert_int_eq(change_without_pause(MINUTE_MS), MINUTE_MS / WAIT_MS_MAX);
+    ck_assert_int_le(bytes, SECONDS * RATE + record_bytes());
+    ck_assert_int_ge(bytes, SECONDS * RATE - record_bytes());
     run(WAIT_MS_MAX);
     ck_assert_str_eq(in_record().tags, hs_topo_tags(shown(SELF)));
 }
@@ -249,6 +239,44 @@ START_TEST(only_new_and_changed_instances_are_paid_by_their_size)
                          record_bytes() * 1000 / RATE + 1000 * steps[i].cost_s);
     }
     hs_free(d);
+}
+END_TEST
+
+/* Returns the number of records. */
+static int64_t replace_large_instances(int64_t ms)
+{
+    enum { LOOP_MS = 10 };
+    static char fields[10000];
+    static uint32_t turn;
+    struct hs_definitions *d = hs_alloc(sizeof(*d) + sizeof(d->v[0]));
+    struct hs_offer o = {.definitions = d};
+    uint64_t before_n = COUNTER(mesh_records_written);
+
+    d->n = 1;
+    d->v[0].fields = (struct hs_fields){fields, fields + sizeof(fields)};
+    for (int64_t i = 0; i < ms / LOOP_MS; i++) {
+        snprintf(fields, sizeof(fields), "%u", ++turn);
+        hs_services_put_summary(o.services, &(struct hs_services_summary){.hash = 2 * turn + 1});
+        offer(&o);
+        run(LOOP_MS);
+    }
+    hs_free(d);
+    return (int64_t)(COUNTER(mesh_records_written) - before_n);
+}
+
+START_TEST(a_series_of_large_records_soon_has_one_record_in_two_seconds)
+{
+    enum { MINUTE_MS = 60000 };
+
+    s.conf.change_rate = DEFAULT_RATE;
+    start_with(2);
+    records_arrive(3, 199);
+    run(BURST_MS);
+    replace_large_instances(2500);
+    ck_assert(!shown(SELF)->is_throttled);
+    replace_large_instances(1500);
+    ck_assert(shown(SELF)->is_throttled);
+    ck_assert_int_eq(replace_large_instances(MINUTE_MS), MINUTE_MS / WAIT_MS_MAX);
 }
 END_TEST
 
@@ -344,10 +372,11 @@ int main(void)
     tcase_add_loop_test(t, beyond_the_burst_the_newest_state_waits_until_the_last_record_is_paid, 0,
                         3);
     tcase_add_test(t, a_change_waits_at_most_two_seconds);
-    tcase_add_test(t, a_series_above_the_rate_soon_has_one_record_in_two_seconds);
+    tcase_add_test(t, a_member_that_changes_without_pause_stays_within_the_rate);
     tcase_add_test(t, a_refutation_and_a_leave_do_not_wait_and_have_the_current_state);
     tcase_add_test(t, a_refutation_without_a_change_is_free);
     tcase_add_test(t, only_new_and_changed_instances_are_paid_by_their_size);
+    tcase_add_test(t, a_series_of_large_records_soon_has_one_record_in_two_seconds);
     tcase_add_test(t, throttling_ends_after_five_calm_seconds);
     tcase_add_test(t, turning_the_limit_off_announces_what_waits);
     tcase_add_test(t, a_new_rate_keeps_the_debt);
