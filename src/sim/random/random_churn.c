@@ -61,8 +61,6 @@ void random_churn_scenario(struct writer *w, uint64_t seed)
     w->at_ms = 10000;
     writer_put(w, "nodes %u\nfleet %ums\ntimeout 3s\nseed %llu\nat 9s backup all\n", w->nodes,
                reap_ms, (unsigned long long)seed & INT64_MAX / 128);
-    if (seed % 4 == 3)
-        writer_put(w, "at 9s every 3s survey from 0-1 for 5s\n");
     for (uint32_t n = 4 + writer_below(w, 20); n > 0; n--) {
         uint32_t pace = writer_below(w, 8);
         trouble(w, reap_ms);
