@@ -154,11 +154,15 @@ class Fleet(AskCase):
 
 
 class Changes(AskCase):
-    def test_a_member_without_its_list_refuses_to_ask(self):
+    def test_a_member_without_its_list_waits_and_then_refuses_to_ask(self):
         node = self.node("--fleet", "asks", "--join", f"127.0.0.1:{lib.free_port()}",
                          "--pubsub-count-scope", "fleet").start()
-        for words in ("HEARSAY", "ASK", "c", "m"), ("PUBSUB", "NUMSUB", "c"):
+        for words in ("HEARSAY", "ASK", "c", "m", "TIMEOUT", 100), ("PUBSUB", "NUMSUB", "c"):
             self.assertIn("does not have the cluster's member list", node.call(*words))
+        seed = self.node("--fleet", "asks").start()
+        asker = self.begin(node, "c", "m", "TIMEOUT", LONG_MS)
+        seed.call("CLUSTER", "MEET", "127.0.0.1", node.port)
+        self.assertEqual(result(asker.read())["confirmed"], 2)
 
     def test_an_ask_does_not_wait_for_a_planned_restart(self):
         nodes = [self.node("--fleet", "asks", "--name", f"n{i}", "--fleet-restart-grace", 120000)

@@ -195,12 +195,15 @@ static bool publish_part(struct hs_owner *o, struct hs_request *req)
     return true;
 }
 
+static bool awaits_audience(const struct hs_owner *o, const struct hs_request *req)
+{
+    return is_ask(req) && !hs_core_knows_audience(o->core);
+}
+
 static enum hs_cmd_err ask_obstacle(struct hs_owner *o, const struct hs_request *req)
 {
-    if (!hs_core_knows_audience(o->core))
-        return HS_CMD_ERR_NO_LIST;
     if (o->now.mono.ms >= req->expires_ms)
-        return HS_CMD_ERR_ASK_HELD;
+        return awaits_audience(o, req) ? HS_CMD_ERR_NO_LIST : HS_CMD_ERR_ASK_HELD;
     return hs_asks_have_room(o->asks) ? HS_CMD_OK : HS_CMD_ERR_ASKS_FULL;
 }
 
@@ -223,7 +226,7 @@ static bool publish(struct hs_owner *o, struct hs_request *req)
     if (hs_core_is_leaving(o->core))
         owner_request_refuse(req);
     while (req->cmd.publish_n > 0 && !refuses_ask(o, req))
-        if (!publish_part(o, req))
+        if (awaits_audience(o, req) || !publish_part(o, req))
             return false;
     answer_if_done(o, req);
     return true;
@@ -278,7 +281,7 @@ bool owner_publishes_ready(const struct hs_owner *o)
     if (o->publishes != NULL && hs_core_is_leaving(o->core))
         return true;
     return o->publishes != NULL && !o->publishes_starved && !awaits_cluster(o, o->publishes) &&
-           reactors_take(o);
+           !awaits_audience(o, o->publishes) && reactors_take(o);
 }
 
 void owner_publishes_resume(struct hs_owner *o)
