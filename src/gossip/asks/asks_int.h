@@ -64,7 +64,7 @@ struct tally {
     struct buffer outcomes; /* by place in the audience */
     struct values values;
     struct buffer counts;   /* a uint64_t for each value */
-    struct buffer mentions; /* who has sent which value */
+    struct buffer mentions; /* one (value, member) pair per reply */
     uint32_t awaited_n;
     uint64_t reviewed_version;
     int64_t review_at, remind_at, remind_ms;
