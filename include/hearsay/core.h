@@ -21,6 +21,7 @@
 #include "hearsay/offer.h"
 #include "hearsay/topo.h"
 #include "hearsay/wire.h"
+#include "hearsay/wire_shake.h"
 
 struct hs_core;            /* src/gossip/core/state.h */
 struct hs_prefilter_table; /* prefilter.h */
@@ -260,7 +261,7 @@ struct hs_event {
     struct hs_link link;
     struct hs_dial dial;
     bool refused;        /* DIAL_FAILED: ECONNREFUSED */
-    bool is_busy;        /* DIAL_FAILED: the peer accepted, but did not finish the TLS handshake */
+    uint8_t shake_end;   /* DIAL_FAILED: enum hs_shake_end */
     bool is_rejected;    /* DIAL_FAILED: the TLS handshake failed */
     bool is_self;        /* DIAL_FAILED: the TLS handshake has reached this process */
     bool cannot_deliver; /* RECV of HS_MSG_RUN: the core must refetch these messages later */

@@ -52,9 +52,10 @@ enum hs_in_kind {
     HS_IN_UP,    /* uses conn and up; the owner frees `up` with hs_free() */
     HS_IN_DOWN,  /* `number` is a positive errno, or 0 for the peer's FIN. Sent once per HS_IN_UP,
                     even after HS_OUT_CLOSE. */
-    HS_IN_DIAL_FAILED, /* `dial` failed with errno `number`; ETIME means that the peer closed or
-                          stalled the TLS handshake, and ELOOP that the peer is this process.
-                          Each dial yields this or HS_IN_UP. */
+    HS_IN_DIAL_FAILED, /* `dial` failed with errno `number`. In a TLS handshake, EAGAIN means that
+                          the peer closed it, ETIME that the peer stalled, EBUSY that this node had
+                          no time, and ELOOP that the peer is this process. Each dial yields this
+                          or HS_IN_UP. */
     HS_IN_SECURING,    /* `dial` has connected, and its TLS handshake begins */
     HS_IN_RECEIVING,   /* more bytes of a slow, incomplete frame have arrived on `conn` */
     HS_IN_REQUEST,     /* `ptr` is an opaque request from client `conn` */

@@ -13,6 +13,7 @@
 #include "checks/checks.h"
 #include "checks/pubsub.h"
 #include "checks/questions.h"
+#include "checks/recovery.h"
 #include "checks/replies.h"
 #include "checks/spread.h"
 #include "checks/steadiness.h"
@@ -23,6 +24,8 @@
 #include "scenario/moves.h"
 #include "scenario/stores.h"
 #include "world/askers.h"
+#include "world/cpu.h"
+#include "world/shakes.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -50,13 +53,18 @@ enum event_type {
     EV_DOWN,
     EV_DIAL_FAILED,
     EV_SAVED,
-    EV_SYN,      /* a connection attempt reaches its address */
-    EV_FLUSH,    /* deferred saves are due */
-    EV_STORY,    /* number: the step */
-    EV_SAMPLE,   /* look at the cluster as a whole */
-    EV_JOIN,     /* the set-up's next move */
-    EV_MOVE,     /* the next order of who moves slots; number: its token */
-    EV_SECURING, /* a connection is open, and its TLS handshake starts */
+    EV_SYN,           /* a connection attempt reaches its address */
+    EV_FLUSH,         /* deferred saves are due */
+    EV_STORY,         /* number: the step */
+    EV_SAMPLE,        /* look at the cluster as a whole */
+    EV_JOIN,          /* the set-up's next move */
+    EV_MOVE,          /* the next order of who moves slots; number: its token */
+    EV_SECURING,      /* a connection is open, and its TLS handshake starts */
+    EV_WAKE,          /* the node's own processor may be free */
+    EV_SHAKE_MESSAGE, /* of the peer's handshake */
+    EV_SHAKE_TURN,    /* the node chooses a handshake step, */
+    EV_SHAKE_STEP,    /* and has computed that step */
+    EV_SHAKE_LIMIT,   /* a wait for the peer may have timed out */
 };
 
 enum { LANES = 4 };
@@ -77,9 +85,9 @@ struct event {
     uint32_t node, life; /* for whom; dropped if it started again meanwhile */
     uint8_t type;
     bool outbound;
-    bool refused;    /* EV_DIAL_FAILED: by a kernel that has nobody for it */
-    bool is_busy;    /* EV_DIAL_FAILED: the TLS handshake has timed out */
-    bool is_charged; /* to the shared processor (cpu.c) */
+    bool refused;      /* EV_DIAL_FAILED: by a kernel that has nobody for it */
+    uint8_t shake_end; /* EV_DIAL_FAILED: enum hs_shake_end */
+    bool is_charged;   /* to the shared processor (cpu.c) */
     struct hs_link link;
     struct hs_dial dial;
     uint32_t peer_addr, local_addr;
@@ -202,6 +210,8 @@ struct node {
     uint32_t ends_hi, free_end, ends_n;
     struct held_news news[NEWS_HELD_MAX];
     uint32_t news_n;
+    struct processor cpu;
+    struct shakes shakes;
     struct publisher publisher;
     struct asker asker;
     struct disk disk;
@@ -281,6 +291,7 @@ struct hs_sim {
     struct checks checks;
     struct replies *replies; /* those of the last `expect alike`, or NULL */
     struct steadiness steadiness;
+    struct recovery recovery;
     struct spread spread;
     struct broadcasts broadcasts;
     struct question *questions; /* the newest first */
@@ -322,7 +333,7 @@ static inline struct event *event_at(struct hs_sim *s, uint32_t ev)
 bool net_init(struct hs_sim *s);
 void net_connect(struct hs_sim *s, uint32_t i, const struct hs_action *a);
 void net_syn(struct hs_sim *s, const struct event *syn_in);
-void net_secured(struct hs_sim *s, const struct event *up);
+void net_post(struct hs_sim *s, uint32_t i, struct end *e, uint32_t ev);
 void net_send(struct hs_sim *s, uint32_t i, struct hs_link l, struct frame *f);
 void net_close(struct hs_sim *s, uint32_t i, struct hs_link l, bool silently);
 struct end *net_end(struct hs_sim *s, uint32_t i, struct hs_link l);
@@ -355,11 +366,6 @@ bool software_read(const char *word, enum software *software);
 enum software software_draw(struct hs_sim *s);
 void software_configure(enum software software, struct hs_core_opts *opts,
                         struct hs_core_conf *conf);
-
-/* cpu.c */
-bool cpu_starve(struct hs_sim *s, const struct words *w, uint8_t *set);
-void cpu_charge(struct hs_sim *s, struct event *e);
-void cpu_recover(struct hs_sim *s);
 
 /* life.c, world.c, deliver.c */
 void deliver_held_news(struct hs_sim *s, uint32_t i);

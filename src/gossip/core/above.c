@@ -69,7 +69,7 @@ static int64_t margin_ms(const struct hs_core *c)
 
 static int64_t batch_delay_ms(const struct hs_core *c)
 {
-    return is_fleet(c) ? c->fleet.lag_ms : core_lag_margin_ms(c) / 2;
+    return is_fleet(c) ? 0 : core_lag_margin_ms(c) / 2;
 }
 
 static int64_t routine_max_ms(const struct hs_core *c, int64_t usual_ms)

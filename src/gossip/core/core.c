@@ -206,14 +206,18 @@ static void note_pause(struct hs_core *c, int64_t ms)
     core_note(c, HS_NOTE_RESUMED, HS_NIL, HS_NIL, ms);
 }
 
+static void observe_delay(struct hs_core *c, int64_t ms)
+{
+    (is_fleet(c) ? core_fleet_lagged : core_delay_observe)(c, ms);
+}
+
 /* Detects a stall of this process: the step comes long after the requested tick. */
 static void notice_pause(struct hs_core *c)
 {
     int64_t late_ms = c->now.mono.ms - c->pause.next_tick_at;
 
-    if (is_fleet(c))
-        core_fleet_lagged(c, late_ms);
-    else if (c->mesh.is_sparse)
+    observe_delay(c, late_ms);
+    if (!is_fleet(c) && c->mesh.is_sparse)
         core_lag_observe(c, late_ms);
     if (is_pause(c, late_ms)) {
         c->pause.resumed_at = c->now.mono.ms;
@@ -232,8 +236,7 @@ static void notice_late_reads(struct hs_core *c, int64_t deaf_ms)
     int64_t ms = sooner(deaf_ms, c->now.mono.ms - c->pause.resumed_at);
     bool reads_late = is_pause(c, ms);
 
-    if (is_fleet(c))
-        core_fleet_lagged(c, ms - pause_ms(c) / 2); /* an idle reactor sleeps that long */
+    observe_delay(c, ms - pause_ms(c) / 2); /* an idle reactor sleeps that long */
     if (reads_late && !c->pause.reads_late)
         note_pause(c, ms);
     else if (reads_late || c->pause.reads_late)
@@ -272,31 +275,6 @@ hs_mono hs_core_next_tick(const struct hs_core *c)
     return (hs_mono){core_tick_at(c, at)};
 }
 
-/* Handles the outcome of a current connection attempt. */
-static void dialled(struct hs_core *c, const struct hs_event *ev, uint16_t ix)
-{
-    bool is_fleets = core_fleet_covers(c, ix) || is_join_attempt(c, ix);
-
-    if (ev->is_rejected && is_fleet(c) && c->own.life == HS_LIFE_JOINING) {
-        c->fleet.is_rejected = true;
-        core_changed(c);
-    }
-    if (ev->type == HS_EV_LINK_UP) {
-        (is_fleets ? core_fleet_connected : core_dial_succeeded)(c, ev->link, ix);
-    } else if (ev->type == HS_EV_SECURING) {
-        edit_cold(c, ix)->link_state = LINK_SECURING;
-        (is_fleets ? core_fleet_securing : core_dial_securing)(c, ix);
-    } else if (is_join_attempt(c, ix) && ev->is_self) {
-        core_fleet_attempt_found_self(c, ix);
-    } else if (is_join_attempt(c, ix)) {
-        core_fleet_attempt_failed(c, ix, ev->refused, ev->is_busy);
-    } else if (is_fleets) {
-        core_fleet_dial_failed(c, ix, ev->refused);
-    } else {
-        core_dial_failed(c, ev);
-    }
-}
-
 static void link_down(struct hs_core *c, struct hs_link l)
 {
     const struct link *link = core_link(c, l);
@@ -332,7 +310,7 @@ static void apply(struct hs_core *c, const struct hs_event *ev)
         break;
     case HS_EV_LINK_UP:
         if (core_link_up(c, ev->link, ev->up))
-            dialled(c, ev, ev->up->dial.node);
+            core_dial_outcome(c, ev, ev->up->dial.node);
         break;
     case HS_EV_LINK_DOWN:
         link_down(c, ev->link);
@@ -341,7 +319,7 @@ static void apply(struct hs_core *c, const struct hs_event *ev)
     case HS_EV_SECURING:
         c->counters[COUNT_dials_failed] += ev->type == HS_EV_DIAL_FAILED;
         if (core_dial_is_current(c, ev->dial))
-            dialled(c, ev, ev->dial.node);
+            core_dial_outcome(c, ev, ev->dial.node);
         break;
     case HS_EV_RECV:
         core_recv(c, ev);

@@ -29,6 +29,9 @@ bool core_recv_definitions(struct hs_core *c, const struct hs_event *ev);
 /* memory.c */
 void core_carve(struct hs_core *c, const struct hs_core_opts *o);
 
+/* dials.c */
+void core_dial_outcome(struct hs_core *c, const struct hs_event *ev, uint16_t ix);
+
 /* recv.c */
 void core_recv(struct hs_core *c, const struct hs_event *ev);
 

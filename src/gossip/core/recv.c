@@ -125,7 +125,7 @@ static bool is_refused(struct hs_core *c, struct hs_link l, const struct message
     if (admission == ADMITTED || m->type > HS_MSG_MEET)
         return admission != ADMITTED;
     if (link->outbound && is_join_attempt(c, link->node))
-        core_fleet_attempt_failed(c, link->node, true, false);
+        core_fleet_attempt_failed(c, link->node, true, HS_SHAKE_NO_END);
     else if (link->outbound && has_flag(c, link->node, HS_NODE_HANDSHAKE))
         core_node_remove(c, link->node);
     else if (link->outbound)

@@ -21,8 +21,7 @@ enum {
     PING_BANS_MAX = 256,          /* further bans take turns */
     FAILED_HANDSHAKES_MAX = 1024, /* overflow evicts the oldest entry */
     LOCAL_IPS_MAX = 32,
-    GOSSIP_ENTRIES_MIN = 3,   /* per gossip section, as in Redis */
-    TLS_HANDSHAKE_MS = 10000, /* must match the TLS handshake timeout in src/gossip/net */
+    GOSSIP_ENTRIES_MIN = 3, /* per gossip section, as in Redis */
     /* A digest uses the space of the gossip that it replaces, plus a margin for tiny clusters. */
     EXT_BYTES_MAX = 5 * (8 + 256) + 2 * 16 + 48 + PING_BANS_MAX * 56 + 64 + HS_EXT_TAGS_MAX +
                     HS_EXT_LIFE_MAX + HS_EXT_ROLL_CALL_MAX,
@@ -50,6 +49,11 @@ struct changes {
     uint16_t nodes[CHANGES_MAX];
 };
 
+/* delay.c */
+struct delay {
+    int64_t ms, decays_at;
+};
+
 struct hs_core {
     /* The fields up to `ext` are used by most steps, and hs_core_expect() prefetches them. */
     struct hs_core_opts opts;
@@ -62,6 +66,7 @@ struct hs_core {
     struct hs_actions *out;
     uint32_t notes_n; /* log notes emitted so far in this step */
     struct pause pause;
+    struct delay delay;
     bool has_older_peers; /* hearsayd 1.4 or older has been heard since start-up */
 
     /* The nodes (nodes.c, removal.c): arrays by node, as node.h explains. */

@@ -104,7 +104,7 @@ static bool make_room(struct hs_reactor *r)
     if (conn_inbound_room(r))
         return true;
     if (oldest == NULL)
-        oldest = secure_oldest_guest(r);
+        oldest = shakes_cheapest_guest(r);
     if (oldest == NULL || !conn_link_room(r))
         return false;
     count_add(r->counts, COUNT_conns_silent, 1);
@@ -143,7 +143,7 @@ static void adopt_client(struct hs_reactor *r, int fd, enum hs_listen kind, hs_i
     if (kind != HS_LISTEN_UNIX)
         conn_tune(r, c);
     if (kind == HS_LISTEN_CLIENT_TLS)
-        secure_open(r, c, HS_TLS_CLIENT_PORT);
+        shakes_open(r, c, HS_TLS_CLIENT_PORT);
     else
         client_open(r, c, kind);
 }
@@ -160,7 +160,7 @@ static void adopt_link(struct hs_reactor *r, int fd, hs_ix share)
     c->share = share;
     conn_tune(r, c);
     if (r->net->conf.bus_tls)
-        secure_open(r, c, HS_TLS_BUS_IN);
+        shakes_open(r, c, HS_TLS_BUS_IN);
     else
         conn_up(r, c);
 }

@@ -105,7 +105,7 @@ void dial_done(struct hs_reactor *r, struct conn *c, int res)
         conn_tune(r, c);
         if (r->net->conf.bus_tls) {
             push_in(r, &(struct hs_in){.kind = HS_IN_SECURING, .dial = c->dial});
-            secure_open(r, c, HS_TLS_BUS_OUT);
+            shakes_open(r, c, HS_TLS_BUS_OUT);
         } else {
             conn_up(r, c);
         }

@@ -36,7 +36,7 @@ static void leave_clock(struct hs_reactor *r, struct conn *c)
     if (!list_has(c, LINK_CLOCK))
         return;
     list_remove(r,
-                c->setup == SETUP_HANDSHAKE ? &r->shaking
+                c->setup == SETUP_HANDSHAKE ? &r->shakes[c->secure->stage]
                 : c->kind == CONN_DIALING   ? &r->dialing
                 : c->kind == CONN_CLIENT    ? &r->idle
                                             : &r->partial,
@@ -89,15 +89,21 @@ static void shut_down(const struct conn *c)
         setsockopt(c->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
 }
 
+/* See HS_IN_DIAL_FAILED. */
+static int handshake_error(int err)
+{
+    if (err == ECONNRESET || err == EPIPE)
+        return EAGAIN;
+    return err == ETIMEDOUT ? ETIME : err;
+}
+
 void conn_close(struct hs_reactor *r, struct conn *c, int err)
 {
     HS_ASSERT(c->kind != CONN_FREE);
     if (c->life == LIFE_CLOSING)
         return;
     c->life = LIFE_CLOSING;
-    c->err = c->setup == SETUP_HANDSHAKE && (err == ETIMEDOUT || err == ECONNRESET || err == EPIPE)
-                 ? ETIME
-                 : err;
+    c->err = c->setup == SETUP_HANDSHAKE ? handshake_error(err) : err;
     leave_lists(r, c);
     shut_down(c);
     r->io->end(r, c);
@@ -115,6 +121,7 @@ static void free_secure(struct conn *c)
         return;
     hs_tls_close(c->secure->tls);
     hs_free(c->secure->left);
+    hs_free(c->secure->hello);
     hs_free(c->secure);
     c->secure = NULL;
 }

@@ -76,7 +76,8 @@ static void init_lists(struct hs_reactor *r)
     list_init(&r->parked, LINK_RUN);
     list_init(&r->queued_clients, LINK_RUN);
     list_init(&r->dialing, LINK_CLOCK);
-    list_init(&r->shaking, LINK_CLOCK);
+    for (int stage = 0; stage < HS_SHAKE_STAGES; stage++)
+        list_init(&r->shakes[stage], LINK_CLOCK);
     list_init(&r->partial, LINK_CLOCK);
     list_init(&r->idle, LINK_CLOCK);
     list_init(&r->sends, LINK_SEND);

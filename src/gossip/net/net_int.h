@@ -58,12 +58,8 @@ enum {
     LOOK_AGAIN_MS = 5,           /* poll interval while waiting for the owner to free space */
     SLOW_FRAME_STALLS = 4,       /* time limit for receiving a frame, in stall timeouts */
     SHAKES_MAX = 256,            /* concurrent TLS handshakes, about 50 KiB each */
-    SHAKES_PER_TURN = 8,         /* TLS handshake steps per iteration */
-    SHAKE_STARTS_PER_TURN = 1,   /* new inbound handshakes per iteration; each delays heartbeats */
-    SHAKE_QUEUE_MS = 5 * 1000,   /* longest wait to start a handshake, as the peer times out */
+    SHAKE_YIELDS = 3,            /* iterations that go first after an expensive handshake step */
     SHAKE_BYTES_MAX = 64 * 1024, /* input per handshake; fits a long certificate chain */
-    SHAKE_MS_MAX = 10 * 1000,    /* handshake timeout; long, so overloaded hosts can finish */
-    SHAKE_OLD_MS = 1000,         /* a handshake whose peer is silent this long may be evicted */
     SECURE_FLIGHT = 64 * 1024,   /* ciphertext per send, plus a record; a run may have more */
     FORGET_MS = 10 * 1000,       /* interval for returning unused memory to the kernel */
     TELL_MS = 1000,              /* minimum interval of log lines that peers can trigger */
@@ -301,15 +297,16 @@ struct hs_reactor {
     int64_t accept_ms[LISTENERS_MAX]; /* end of the back-off after an accept error */
     bool accept_armed[LISTENERS_MAX];
     struct list rearm[2]; /* connections that need a new receive: [0] bus, [1] client */
-    struct list ready, parked, queued_clients;   /* one list per enum run_state value */
-    struct list dialing, shaking, partial, idle; /* timeout lists, oldest connection first */
+    struct list ready, parked, queued_clients; /* one list per enum run_state value */
+    struct list dialing, partial, idle;        /* timeout lists, oldest connection first */
+    struct list shakes[HS_SHAKE_STAGES];
     struct list bulk[2];  /* connections with only pub/sub to send: [0] bus, [1] client */
     int64_t delivered_ns; /* time spent in bulk.c's current delivery phase */
     struct list sends, silent, flush, readable;
-    uint32_t conns_n, clients_n, inbound_n;  /* inbound_n counts accepted links */
-    uint8_t plain[HS_TLS_RECORD_MAX];        /* scratch space for one TLS record */
-    uint32_t shakes_left, shake_starts_left; /* this iteration's TLS handshake budgets */
-    int64_t clients_ns;                      /* time spent so far from the CLIENTS_NS budget */
+    uint32_t conns_n, clients_n, inbound_n; /* inbound_n counts accepted links */
+    uint8_t plain[HS_TLS_RECORD_MAX];       /* scratch space for one TLS record */
+    uint32_t shake_yields_n; /* iterations that may still go before the next handshake step */
+    int64_t clients_ns;      /* time spent so far from the CLIENTS_NS budget */
     struct revocation revocation;
     struct log_limit secure_limit, links_limit, clients_limit, dropped_limit;
     struct client_memory memory;

@@ -209,7 +209,7 @@ static int64_t idle_ms(struct hs_reactor *r)
     if (waits_for_frames(r) || r->pending_n > 0 || r->phase != RUNNING)
         wait_ms = LOOK_AGAIN_MS;
     earlier(r, &r->dialing, NET_TUNE(r, dial_timeout_ms), &wait_ms);
-    earlier(r, &r->shaking, SHAKE_MS_MAX, &wait_ms);
+    wait_ms = hs_min(wait_ms, shakes_idle_ms(r));
     if (r->partial.n > 0 && wait_ms > PROGRESS_MS)
         wait_ms = PROGRESS_MS;
     earlier(r, &r->sends, stall_ms, &wait_ms);
@@ -264,8 +264,6 @@ static void look_at_clock(struct hs_reactor *r)
 static bool turn(struct hs_reactor *r)
 {
     look_at_clock(r);
-    r->shakes_left = SHAKES_PER_TURN;
-    r->shake_starts_left = SHAKE_STARTS_PER_TURN;
     r->io->take(r);
     take_frames(r);
     push_pending(r);
@@ -274,7 +272,7 @@ static bool turn(struct hs_reactor *r)
         recv_stop_clients(r);
     recv_resume(r);
     dial_expire(r);
-    secure_expire(r);
+    shakes_serve(r);
     revoke_links(r);
     recv_expire(r);
     progress_report(r);

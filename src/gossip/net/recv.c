@@ -331,7 +331,7 @@ static void work_client(struct hs_reactor *r, struct conn *c)
 void recv_work(struct hs_reactor *r, struct conn *c)
 {
     if (c->setup == SETUP_HANDSHAKE)
-        secure_work(r, c);
+        shakes_input(r, c);
     if (c->setup == SETUP_HANDSHAKE || c->life == LIFE_CLOSING)
         return;
     if (c->kind == CONN_CLIENT)

@@ -2,68 +2,15 @@
  *
  * Input is decrypted one record at a time, so a parked link keeps ciphertext in its receive
  * buffers. Output is encrypted one send at a time, so the send queue's limits still apply.
- *
- * The owner and the sessions see a connection only after its handshake. Handshakes are limited by
- * SHAKES_MAX, SHAKE_BYTES_MAX and SHAKE_MS_MAX, and by SHAKES_PER_TURN because a step can take a
- * millisecond. At SHAKES_MAX, an inbound handshake is evicted if the new connection is outbound, or
- * if its peer has been silent for SHAKE_OLD_MS. Otherwise the new connection is closed.
- *
- * Under overload, inbound handshakes queue before their first step, and are shed there. The CPU
- * time then goes to handshakes that can finish.
  */
 #include "net_int.h"
 
 #include <errno.h>
 #include <string.h>
 
-struct conn *secure_oldest_guest(struct hs_reactor *r)
-{
-    struct conn *c = list_first(r, &r->shaking);
-
-    while (c != NULL && c->outbound)
-        c = list_next(r, &r->shaking, c);
-    return c;
-}
-
-/* Whether the handshake is stalled by the peer. Evicting handshakes that only wait for local CPU
- * time would keep an overloaded seed node from finishing any. */
-static bool keeps_us_waiting(const struct hs_reactor *r, const struct conn *c)
-{
-    return c->held_n == 0 && r->now_ms - c->secure->answered_ms >= SHAKE_OLD_MS;
-}
-
-static bool is_queued(const struct conn *c)
-{
-    return !c->outbound && c->secure->shake_bytes == 0;
-}
-
-/* The inbound handshake whose eviction wastes the least work; NULL if there is none. */
-static struct conn *cheapest_guest(struct hs_reactor *r)
-{
-    for (struct conn *c = list_first(r, &r->shaking); c != NULL; c = list_next(r, &r->shaking, c))
-        if (is_queued(c))
-            return c;
-    return secure_oldest_guest(r);
-}
-
-static bool make_room(struct hs_reactor *r, const struct conn *newcomer)
-{
-    if (r->shaking.n < SHAKES_MAX)
-        return true;
-    struct conn *evicted = secure_oldest_guest(r);
-
-    if (evicted != NULL && !keeps_us_waiting(r, evicted))
-        evicted = newcomer->outbound ? cheapest_guest(r) : NULL;
-    if (evicted == NULL)
-        return false;
-    count_add(r->counts, COUNT_tls_evicted, 1);
-    conn_close(r, evicted, ETIMEDOUT);
-    return true;
-}
-
 bool secure_open(struct hs_reactor *r, struct conn *c, enum hs_tls_side side)
 {
-    struct secure *s = make_room(r, c) ? hs_alloc(sizeof(*s)) : NULL;
+    struct secure *s = hs_alloc(sizeof(*s));
 
     if (s != NULL && side != HS_TLS_CLIENT_PORT && r->net->conf.keyring != NULL)
         s->tls = hs_keyring_open(r->net->conf.keyring, side == HS_TLS_BUS_OUT);
@@ -71,18 +18,10 @@ bool secure_open(struct hs_reactor *r, struct conn *c, enum hs_tls_side side)
         s->tls = hs_tls_open(r->net->conf.tls, side);
     if (s == NULL || s->tls == NULL) {
         hs_free(s);
-        count_add(r->counts, COUNT_tls_refused, 1);
-        conn_close(r, c, ENOBUFS);
         return false;
     }
     conn_address(c->fd, true, s->ip, sizeof(s->ip), &s->port);
     c->secure = s;
-    conn_set_setup(c, SETUP_NONE, SETUP_HANDSHAKE);
-    c->clock_ms = s->answered_ms = r->now_ms;
-    list_append(r, &r->shaking, c);
-    conn_set_run(r, c, RUN_REARM);
-    if (c->outbound)
-        secure_work(r, c); /* sends the ClientHello */
     return true;
 }
 
@@ -94,7 +33,7 @@ static const char *role(const struct conn *c)
 }
 
 /* Logs a TLS failure. Any host can cause failures, so at most one line per second is written. */
-static void tell(struct hs_reactor *r, struct conn *c, const char *why)
+void secure_tell(struct hs_reactor *r, struct conn *c, const char *why)
 {
     const struct secure *s = c->secure;
     char more[48];
@@ -110,7 +49,7 @@ static void refuse(struct hs_reactor *r, struct conn *c, const char *why)
 {
     const struct secure *s = c->secure;
 
-    tell(r, c, why);
+    secure_tell(r, c, why);
     if (c->kind != CONN_CLIENT && s->ip[0] != '\0' && r->net->conf.tls != NULL)
         hs_tls_refused(r->net->conf.tls, s->ip, c->outbound ? s->port : 0, why,
                        (hs_mono){r->now_ms});
@@ -118,7 +57,7 @@ static void refuse(struct hs_reactor *r, struct conn *c, const char *why)
 
 /* Closes the connection after a TLS error. First tries to send OpenSSL's alert without blocking, so
  * that the peer can log the reason too. */
-static void fail(struct hs_reactor *r, struct conn *c)
+void secure_fail(struct hs_reactor *r, struct conn *c)
 {
     size_t n;
     const uint8_t *alert = c->sending ? NULL : hs_tls_flight(c->secure->tls, &n);
@@ -130,91 +69,6 @@ static void fail(struct hs_reactor *r, struct conn *c)
     count_add(r->counts, COUNT_tls_failed, 1);
     refuse(r, c, hs_tls_why(c->secure->tls));
     conn_close(r, c, hs_tls_reached_self(c->secure->tls) ? ELOOP : EPROTO);
-}
-
-void secure_expire(struct hs_reactor *r)
-{
-    struct conn *c;
-
-    while ((c = list_first(r, &r->shaking)) != NULL && r->now_ms - c->clock_ms >= SHAKE_MS_MAX) {
-        count_add(r->counts, COUNT_tls_slow, 1);
-        tell(r, c, "the handshake timed out");
-        conn_close(r, c, ETIMEDOUT);
-    }
-}
-
-static void established(struct hs_reactor *r, struct conn *c)
-{
-    list_remove(r, &r->shaking, c);
-    conn_set_setup(c, SETUP_HANDSHAKE, SETUP_NONE);
-    count_add(r->counts, COUNT_tls_handshakes, 1);
-    if (c->kind == CONN_CLIENT)
-        client_open(r, c, HS_LISTEN_CLIENT_TLS);
-    else
-        conn_up(r, c);
-}
-
-/* After all input is processed: closes the connection at EOF, or else rearms its receive. */
-static void rest(struct hs_reactor *r, struct conn *c)
-{
-    if (c->eof)
-        conn_close(r, c, ECONNRESET);
-    else if (c->recv == RECV_IDLE)
-        conn_set_run(r, c, RUN_REARM);
-}
-
-/* Charges one handshake step to this loop iteration's budget. If the budget is spent, the handshake
- * waits, or is closed if it has queued for too long. */
-static bool may_step(struct hs_reactor *r, struct conn *c)
-{
-    uint32_t *left = is_queued(c) ? &r->shake_starts_left : &r->shakes_left;
-
-    if (*left > 0) {
-        (*left)--;
-        return true;
-    }
-    if (is_queued(c) && r->now_ms - c->clock_ms >= SHAKE_QUEUE_MS) {
-        count_add(r->counts, COUNT_tls_refused, 1);
-        conn_close(r, c, ENOBUFS);
-    } else {
-        conn_set_run(r, c, RUN_READY);
-    }
-    return false;
-}
-
-void secure_work(struct hs_reactor *r, struct conn *c)
-{
-    struct secure *s = c->secure;
-    enum hs_tls_result result = HS_TLS_MORE;
-
-    do {
-        size_t n, used;
-        const uint8_t *p = recv_held(r, c, &n);
-        if (!may_step(r, c))
-            return;
-        size_t left = SHAKE_BYTES_MAX + 1 - s->shake_bytes; /* also limits a single large read */
-        n = n < left ? n : left;
-        result = hs_tls_handshake(s->tls, p, n, &used);
-        s->shake_bytes += (uint32_t)used;
-        recv_used(r, c, used);
-    } while (result == HS_TLS_MORE && c->held_n > 0 && s->shake_bytes <= SHAKE_BYTES_MAX);
-
-    if (hs_tls_pending(s->tls) > 0)
-        s->answered_ms = r->now_ms;
-    conn_want_flush(r, c);
-    if (result == HS_TLS_OK) {
-        established(r, c);
-    } else if (result == HS_TLS_FAILED) {
-        fail(r, c);
-    } else if (s->shake_bytes > SHAKE_BYTES_MAX) {
-        count_add(r->counts, COUNT_tls_long, 1);
-        tell(r, c, "the handshake exceeds the size limit");
-        conn_close(r, c, EPROTO);
-    } else if (result == HS_TLS_CLOSED) {
-        conn_close(r, c, ECONNRESET);
-    } else {
-        rest(r, c);
-    }
 }
 
 bool secure_has_input(const struct conn *c)
@@ -247,7 +101,7 @@ const uint8_t *secure_input(struct hs_reactor *r, struct conn *c, size_t *n)
         if (hs_tls_pending(s->tls) > 0)
             conn_want_flush(r, c); /* TLS itself has a reply, such as a key update */
         if (result == HS_TLS_FAILED) {
-            fail(r, c);
+            secure_fail(r, c);
             *n = 0;
             return NULL;
         }
@@ -374,7 +228,7 @@ void secure_flush(struct hs_reactor *r, struct conn *c)
     if (c->setup != SETUP_HANDSHAKE)
         encrypt(r, c, &ok);
     if (!ok) {
-        fail(r, c);
+        secure_fail(r, c);
         return;
     }
     const uint8_t *p = hs_tls_flight(tls, &n);

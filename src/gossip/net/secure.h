@@ -5,6 +5,7 @@
 #include "hearsay/keyring.h"
 #include "hearsay/tls.h"
 #include "hearsay/wire.h"
+#include "hearsay/wire_shake.h"
 
 struct conn;
 struct hs_reactor;
@@ -18,18 +19,19 @@ struct secure {
     const uint8_t *plain;
     uint8_t *left;       /* heap copy of unprocessed plaintext, or NULL */
     int64_t answered_ms; /* when this node last produced a handshake message */
-    uint32_t plain_n;
+    uint8_t *hello;      /* heap copy of the peer's first message, until its step */
+    uint32_t plain_n, hello_n;
     uint32_t shake_bytes;      /* bytes received during the handshake */
     uint8_t sender[HS_ID_LEN]; /* the node ID last verified against the certificate */
     bool verified;             /* `sender` holds a verified node ID */
+    bool has_answered;         /* this node has produced a handshake message */
+    uint8_t stage;             /* enum hs_shake_stage */
 };
 
-/* Starts TLS. At the handshake limit or if out of memory, closes c and returns false. */
+/* Creates the TLS state. Returns false if out of memory. */
 bool secure_open(struct hs_reactor *r, struct conn *c, enum hs_tls_side side);
-/* Returns the oldest inbound handshake, or NULL. Outbound handshakes are never evicted. */
-struct conn *secure_oldest_guest(struct hs_reactor *r);
-/* Advances the handshake with the received bytes. */
-void secure_work(struct hs_reactor *r, struct conn *c);
+void secure_tell(struct hs_reactor *r, struct conn *c, const char *why);
+void secure_fail(struct hs_reactor *r, struct conn *c);
 /* Returns the next plaintext, or NULL if there is none. A TLS error closes c. */
 const uint8_t *secure_input(struct hs_reactor *r, struct conn *c, size_t *n);
 bool secure_has_input(const struct conn *c);
@@ -40,7 +42,17 @@ bool secure_is_sender(struct hs_reactor *r, struct conn *c, const struct hs_view
 void secure_keep(struct hs_reactor *r, struct conn *c);
 void secure_flush(struct hs_reactor *r, struct conn *c);
 void secure_sent(struct hs_reactor *r, struct conn *c, uint32_t n);
-void secure_expire(struct hs_reactor *r);
+
+/* shakes.c */
+/* Starts a handshake. At the handshake limit or if out of memory, closes c. */
+void shakes_open(struct hs_reactor *r, struct conn *c, enum hs_tls_side side);
+/* The inbound handshake whose eviction wastes the least work, or NULL. */
+struct conn *shakes_cheapest_guest(struct hs_reactor *r);
+/* Queues a handshake that has received bytes, or has reached the end of its input. */
+void shakes_input(struct hs_reactor *r, struct conn *c);
+/* Closes overdue handshakes, and takes steps for up to a millisecond. */
+void shakes_serve(struct hs_reactor *r);
+int64_t shakes_idle_ms(struct hs_reactor *r);
 
 /* revoke.c */
 enum { REVOKE_PAUSE_MS = 20 };

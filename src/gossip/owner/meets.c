@@ -40,6 +40,7 @@ void owner_meet_failed(struct hs_owner *o, hs_ix node, int err)
 
     if (m == NULL)
         return;
+    err = err == EAGAIN ? ETIME : err;
     if (err == ETIME && m->err != ETIME)
         hs_log_with(HS_LOG_NOTICE, &(struct hs_log_field){"peer", m->ip}, 1,
                     "CLUSTER MEET %s %u: port %u accepted the connection, but did not finish the "

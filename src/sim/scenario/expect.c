@@ -365,6 +365,8 @@ bool expect_holds(struct hs_sim *s, const char *text, char *why, size_t n)
     if (!known)
         holds = questions_hold(s, &w, &known, why, n);
     if (!known)
+        holds = recovery_holds(s, &w, &known, why, n);
+    if (!known)
         holds = steadiness_holds(s, &w, &known, why, n);
     if (!known && (is(w.w[0], "listed") || is(w.w[0], "reaped"))) {
         known = true;

@@ -192,6 +192,8 @@ bool faults_apply(struct hs_sim *s, struct words *w)
         known = asking_apply(s, w, set);
     } else if (is(verb, "starve")) {
         known = cpu_starve(s, w, set);
+    } else if (is(verb, "limit")) {
+        known = cpu_limit(s, w, set);
     } else if (is(verb, "reshard") || is(w->w[1], "slots")) {
         known = moves_apply(s, w, set);
     } else if (is(w->w[1], "disk")) {

@@ -141,6 +141,7 @@ bool fleet_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
         if (s->opts.reap_after_ms != 0)
             spread_start(s);
         broadcasts_start(s);
+        recovery_start(s);
         return w->n == 1;
     }
     uint32_t skipped_n = is(w->w[0], "clone") ? 3 : 1;

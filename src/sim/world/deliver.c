@@ -61,7 +61,6 @@ static void deliver_up(struct hs_sim *s, const struct event *e)
     addr_text(e->peer_addr, up.peer_ip);
     addr_text(e->local_addr, up.local_ip);
     trace_event(s, e, NULL);
-    net_secured(s, e);
     world_step(s, e->node, &(struct hs_event){.type = HS_EV_LINK_UP, .link = e->link, .up = &up});
 }
 
@@ -71,7 +70,8 @@ static void deliver_down(struct hs_sim *s, const struct event *e)
         return;
     trace_event(s, e, NULL);
     net_free_end(s, e->node, e->link);
-    world_step(s, e->node, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = e->link});
+    if (!shakes_closed(s, e->node, e->link))
+        world_step(s, e->node, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = e->link});
 }
 
 static void deliver_saved(struct hs_sim *s, const struct event *e)
@@ -85,23 +85,29 @@ static void deliver_saved(struct hs_sim *s, const struct event *e)
     world_step(s, e->node, &(struct hs_event){.type = HS_EV_SAVED, .saved_seq = e->number});
 }
 
-/* Hands a node's event to it, unless it stands still or is another by now. */
-void world_deliver(struct hs_sim *s, struct heap_entry entry)
+static void deliver_dial_failed(struct hs_sim *s, const struct event *e)
 {
-    struct event e = *event_at(s, entry.ev);
-    struct node *n = &s->nodes[e.node];
+    trace_event(s, e, NULL);
+    world_step(s, e->node,
+               &(struct hs_event){.type = HS_EV_DIAL_FAILED,
+                                  .dial = e->dial,
+                                  .refused = e->refused,
+                                  .shake_end = e->shake_end});
+}
 
-    if (!n->running || n->life != e.life || (e.type == EV_TICK && e.number != n->tick_seq)) {
-        event_drop(s, entry.ev);
-        return;
-    }
-    cpu_charge(s, event_at(s, entry.ev));
-    if (n->paused_until > s->now && e.type != EV_SYN) {
-        event_push_again(s, entry, n->paused_until);
-        return;
-    }
+static void deliver_securing(struct hs_sim *s, const struct event *e)
+{
+    trace_event(s, e, NULL);
+    shakes_dialled(s, e);
+    world_step(s, e->node, &(struct hs_event){.type = HS_EV_SECURING, .dial = e->dial});
+}
+
+static void deliver(struct hs_sim *s, uint32_t ev)
+{
+    struct event e = *event_at(s, ev);
+
     s->r.events++;
-    if (hold_news(s, entry.ev))
+    if (hold_news(s, ev))
         return;
     if (e.type != EV_SYN && e.type != EV_FLUSH)
         deliver_held_news(s, e.node);
@@ -119,16 +125,23 @@ void world_deliver(struct hs_sim *s, struct heap_entry entry)
         deliver_down(s, &e);
         break;
     case EV_DIAL_FAILED:
-        trace_event(s, &e, NULL);
-        world_step(s, e.node,
-                   &(struct hs_event){.type = HS_EV_DIAL_FAILED,
-                                      .dial = e.dial,
-                                      .refused = e.refused,
-                                      .is_busy = e.is_busy});
+        deliver_dial_failed(s, &e);
         break;
     case EV_SECURING:
-        trace_event(s, &e, NULL);
-        world_step(s, e.node, &(struct hs_event){.type = HS_EV_SECURING, .dial = e.dial});
+        deliver_securing(s, &e);
+        break;
+    case EV_SHAKE_MESSAGE:
+        shakes_message(s, &e);
+        break;
+    case EV_SHAKE_TURN:
+        shakes_turn(s, e.node);
+        break;
+    case EV_SHAKE_STEP:
+        if (shakes_step(s, &e))
+            deliver_up(s, &e);
+        break;
+    case EV_SHAKE_LIMIT:
+        shakes_expire(s, e.node);
         break;
     case EV_SAVED:
         deliver_saved(s, &e);
@@ -142,7 +155,47 @@ void world_deliver(struct hs_sim *s, struct heap_entry entry)
     default:
         HS_ASSERT(false);
     }
-    event_drop(s, entry.ev);
-    if (n->running && e.type != EV_SYN)
+    event_drop(s, ev);
+    if (s->nodes[e.node].running && e.type != EV_SYN)
         publishers_resume(s, e.node);
+}
+
+static bool is_outdated(struct hs_sim *s, uint32_t ev)
+{
+    const struct event *e = event_at(s, ev);
+    const struct node *n = &s->nodes[e->node];
+
+    return !n->running || n->life != e->life || (e->type == EV_TICK && e->number != n->tick_seq);
+}
+
+static void deliver_batch(struct hs_sim *s, uint32_t i)
+{
+    for (uint32_t ev = cpu_release(s, i), next; ev != HS_NIL; ev = next) {
+        next = event_at(s, ev)->next;
+        if (is_outdated(s, ev))
+            event_drop(s, ev);
+        else
+            deliver(s, ev);
+    }
+}
+
+/* Hands a node's event to it, unless it stands still or is another by now. */
+void world_deliver(struct hs_sim *s, struct heap_entry entry)
+{
+    struct event *e = event_at(s, entry.ev);
+    uint32_t i = e->node;
+
+    if (is_outdated(s, entry.ev)) {
+        event_drop(s, entry.ev);
+        return;
+    }
+    cpu_charge(s, e);
+    if (s->nodes[i].paused_until > s->now && e->type != EV_SYN) {
+        event_push_again(s, entry, s->nodes[i].paused_until);
+    } else if (e->type == EV_WAKE) {
+        event_drop(s, entry.ev);
+        deliver_batch(s, i);
+    } else if (e->type == EV_SYN || !cpu_holds(s, entry.ev)) {
+        deliver(s, entry.ev);
+    }
 }

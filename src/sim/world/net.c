@@ -8,11 +8,10 @@
 #include "sim_int.h"
 
 enum {
-    REFUSED_US = 150,            /* the news that a connection is gone takes a way, too */
-    RETRY_US = 200000,           /* a kernel tries a stalled direction again about as often, */
-    SYN_RETRY_US = 1000000,      /* and to connect */
-    DIAL_US_MAX = 2000000,       /* an attempt nobody answers is given up */
-    HANDSHAKE_US_MAX = 10000000, /* as in src/gossip/net */
+    REFUSED_US = 150,       /* the news that a connection is gone takes a way, too */
+    RETRY_US = 200000,      /* a kernel tries a stalled direction again about as often, */
+    SYN_RETRY_US = 1000000, /* and to connect */
+    DIAL_US_MAX = 2000000,  /* an attempt nobody answers is given up */
 };
 
 /* ---- ends ---- */
@@ -114,6 +113,15 @@ static void post_over(struct hs_sim *s, uint32_t i, struct end *e, uint32_t ev)
         at += (int64_t)what->frame->len * MS / rate;
     e->free_at = at;
     event_push(s, ev, at);
+}
+
+/* Posts an event without a frame, unless the far end is gone. */
+void net_post(struct hs_sim *s, uint32_t i, struct end *e, uint32_t ev)
+{
+    if (e->far_gone)
+        event_drop(s, ev);
+    else
+        post_over(s, i, e, ev);
 }
 
 /* Directions that were blocked and are not any more. */
@@ -277,7 +285,7 @@ void net_connect(struct hs_sim *s, uint32_t i, const struct hs_action *a)
 static void post_up(struct hs_sim *s, uint32_t i, struct hs_link l, const struct event *syn,
                     bool outbound, int64_t at)
 {
-    uint32_t ev = event_take(s, EV_UP, i);
+    uint32_t ev = event_take(s, s->opts.handshake_us != 0 ? EV_SECURING : EV_UP, i);
     struct event *e = event_at(s, ev);
     uint32_t dialer = s->nodes[syn->node].addr;
 
@@ -287,35 +295,6 @@ static void post_up(struct hs_sim *s, uint32_t i, struct hs_link l, const struct
     e->local_addr = outbound ? dialer : syn->peer_addr;
     e->peer_addr = outbound ? syn->peer_addr : dialer;
     event_push(s, ev, at);
-}
-
-/* Starts a TLS handshake, which net_secured() ends. The core ignores the timeout after that. */
-static void start_handshake(struct hs_sim *s, const struct event *syn, int64_t at)
-{
-    uint32_t securing = event_take(s, EV_SECURING, syn->node);
-    uint32_t timeout = event_take(s, EV_DIAL_FAILED, syn->node);
-
-    event_at(s, securing)->dial = event_at(s, timeout)->dial = syn->dial;
-    event_at(s, timeout)->is_busy = true;
-    event_push(s, securing, at);
-    event_push(s, timeout, at + HANDSHAKE_US_MAX);
-}
-
-/* The accepting process has done its half of a TLS handshake, so the dialling end comes up. */
-void net_secured(struct hs_sim *s, const struct event *up)
-{
-    if (s->opts.handshake_us == 0 || up->outbound || net_end(s, up->node, up->link)->far_gone)
-        return;
-    struct end *e = net_end(s, up->node, up->link);
-    uint32_t ev = event_take(s, EV_UP, e->peer);
-    struct event *far = event_at(s, ev);
-
-    far->link = e->far;
-    far->dial = up->dial;
-    far->outbound = true;
-    far->local_addr = up->peer_addr;
-    far->peer_addr = up->local_addr;
-    post_over(s, up->node, e, ev);
 }
 
 /* An attempt reaches its address: kernels accept even while a process stands
@@ -346,11 +325,9 @@ void net_syn(struct hs_sim *s, const struct event *syn_in)
     from_them->far = mine;
     from_me->free_at = from_them->up_at = s->now;
     from_them->free_at = from_me->up_at = back;
-    post_up(s, j, theirs, &syn, false, s->now);
-    if (s->opts.handshake_us != 0)
-        start_handshake(s, &syn, back);
-    else
-        post_up(s, i, mine, &syn, true, back);
+    if (s->opts.handshake_us == 0)
+        post_up(s, j, theirs, &syn, false, s->now);
+    post_up(s, i, mine, &syn, true, back);
 }
 
 void net_heal(struct hs_sim *s)

@@ -130,6 +130,7 @@ static void act_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
     if (s->opts.reap_after_ms != 0) {
         fleet_note(s, i, a);
         steadiness_note(s, i, a);
+        recovery_note(s, i, a);
         return;
     }
     checks_note(s, i, a);
@@ -249,6 +250,7 @@ void world_step(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
     s->r.steps++;
     renew_cache(s, n);
     step_core(s, i, ev);
+    cpu_charge_step(s, i, ev);
     if (s->r.steps % s->opts.check_every == 0)
         hs_core_check(n->core);
     checks_after(s, i, ev, from);

@@ -9,8 +9,7 @@ enum {
     ADMISSION_MS = 10000,  /* from the peer's reply to its record; the peer may be overloaded */
     RETRY_MS = 15000,      /* longer than the pause between an isolated node's rounds */
     SLOTS_MET_MS = 60000,  /* time to learn the slots of a cluster that this node has met */
-    SHED_PAUSE_FACTOR = 3, /* so a joiner spends at most a quarter of its time in queues */
-    HUNG_MS = TLS_HANDSHAKE_MS - 1000, /* an overloaded seed closes the connection much sooner */
+    SHED_PAUSE_FACTOR = 3, /* so a joiner spends a quarter of its time in queues */
 };
 
 enum outcome { FOUND_MEMBER, FOUND_SELF, FOUND_NOTHING, FOUND_BUSY, FOUND_HUNG, FOUND_GONE };
@@ -108,30 +107,21 @@ static void stop_awaiting(struct hs_core *c, const struct attempt *a)
             c->contacts.v[i].is_awaited = false;
 }
 
-/* A seed has accepted a connection, and has not finished the handshake. A seed that closes the
- * connection is overloaded, and so are probably the others. Each retry costs both ends CPU time, so
- * the joiner pauses in proportion to the queue. A timeout shows only that this seed hangs. */
-static void pause_seeds(struct hs_core *c, int64_t waited_ms)
-{
-    struct join *j = &c->fleet.join;
-
-    if (waited_ms >= TLS_HANDSHAKE_MS)
-        return;
-    j->queued_ms = j->queued_ms / 2 + waited_ms;
-    j->seeds_at = c->now.mono.ms + fleet_jitter(c, SHED_PAUSE_FACTOR * j->queued_ms + 1);
-}
-
-void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, bool is_refused, bool is_busy)
+/* A seed that sheds a handshake is overloaded, and so are probably the others. Each retry costs
+ * both ends CPU time, so the joiner pauses in proportion to its wait. */
+void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, bool is_refused,
+                               enum hs_shake_end shake_end)
 {
     struct attempt *a = attempt_of(c, ix);
-    int64_t waited_ms = c->now.mono.ms - a->started_at;
+    int64_t waited_ms = sooner(c->now.mono.ms - a->started_at, HS_SHAKE_START_MS);
 
     if (is_refused)
         stop_awaiting(c, a);
-    if (is_busy && a->kind == TARGET_SEED)
-        pause_seeds(c, waited_ms);
-    if (is_busy)
-        end(c, a, waited_ms >= HUNG_MS ? FOUND_HUNG : FOUND_BUSY);
+    if (shake_end == HS_SHAKE_SHED && a->kind == TARGET_SEED)
+        c->fleet.join.seeds_at =
+            c->now.mono.ms + fleet_jitter(c, SHED_PAUSE_FACTOR * waited_ms + 1);
+    if (shake_end != HS_SHAKE_NO_END)
+        end(c, a, shake_end == HS_SHAKE_HUNG ? FOUND_HUNG : FOUND_BUSY);
     else
         end(c, a, is_refused ? FOUND_GONE : FOUND_NOTHING);
 }
@@ -142,20 +132,11 @@ void core_fleet_attempt_found_self(struct hs_core *c, uint16_t ix)
     end(c, attempt_of(c, ix), FOUND_SELF);
 }
 
-/* The dial has taken one round trip so far. Only the first call counts. */
-void fleet_attempt_accepted(struct hs_core *c, uint16_t ix)
-{
-    struct attempt *a = attempt_of(c, ix);
-
-    a->accepted_at = a->accepted_at != 0 ? a->accepted_at : c->now.mono.ms;
-}
-
 /* Only a seed may refer this node, so a join takes at most two connections. */
 void fleet_attempt_connected(struct hs_core *c, struct hs_link l, uint16_t ix)
 {
     bool may_refer = attempt_of(c, ix)->kind == TARGET_SEED && c->own.life == HS_LIFE_JOINING;
 
-    fleet_attempt_accepted(c, ix);
     fleet_send_hello(c, l, HS_MSG_PING, may_refer ? HS_FLEET_REFERRAL : 0, 0);
 }
 
@@ -263,7 +244,6 @@ void fleet_attempt_answered(struct hs_core *c, struct hs_link l, uint16_t sender
         return;
     memcpy(a->peer.hex, m->sender, HS_ID_LEN);
     edit_cold(c, a->node)->data_received[true] = c->now.mono.ms;
-    fleet_measure_dial(c, a->started_at, a->accepted_at);
     if (!core_is_contact(c, m->sender))
         stop_awaiting(c, a);
     if (memcmp(m->sender, c->hot[SELF].id.hex, HS_ID_LEN) == 0) {

@@ -39,16 +39,16 @@ struct member {
     bool owes_reports : 1;   /* reports of other observers wait to be relayed */
     bool is_throttled : 1;   /* from the member's record */
     bool leaves_after_grace : 1; /* from the member's record */
+    bool is_displaced : 1;       /* another node has answered at the address of this record */
     bool is_reporter : 1;        /* the member may be in another member's `reporters` */
 };
 
 /* A member with which this node has a link, or wants a link. */
 struct watch {
     int64_t wanted_until;
-    int64_t dials_at;    /* a new link is not replaced before this time */
-    int64_t accepted_at; /* when the member's kernel accepted the last dial with TLS */
-    int64_t refused_at;  /* start of the last dial if that was refused, or 0 */
-    int64_t closes_at;   /* deadline for the peer to close the outbound link, or 0 */
+    int64_t dials_at;   /* a new link is not replaced before this time */
+    int64_t refused_at; /* start of the last dial if that was refused, or 0 */
+    int64_t closes_at;  /* deadline for the peer to close the outbound link, or 0 */
     uint16_t node;
     bool has_missed; /* the pending request is overdue */
 };
@@ -60,6 +60,7 @@ struct own_health {
     uint32_t apart_beats_n; /* in a row, in which only unhealthy neighbours replied, and in time */
     bool is_unhealthy;
     int64_t troubled_until;     /* a verdict about this node is believed until then */
+    int64_t stalled_until;      /* the same, if the trouble is a stall */
     uint64_t suspected_version; /* the last record of this node that was suspected, */
     int64_t suspected_at;       /* and when this node first heard of that */
     uint64_t counted_version;   /* verdicts up to this version do not count as failures */
@@ -77,7 +78,6 @@ struct attempt {
     struct hs_seed target;
     struct hs_node_id peer; /* zeros until the peer has answered */
     int64_t started_at;
-    int64_t accepted_at; /* by the peer's kernel, or 0 */
 };
 
 struct join {
@@ -90,7 +90,6 @@ struct join {
     uint32_t seed_ix, untried_n; /* the current round */
     uint32_t contact_ix;
     int64_t round_at, round_pause_ms, contacts_at, contacts_pause_ms;
-    int64_t queued_ms;    /* recent time spent in vain in the handshake queues of seeds */
     int64_t seeds_at;     /* no seed is tried before this time */
     int64_t slots_met_at; /* when a stranger that knows slots was last met, or 0 */
     struct attempt attempts[ATTEMPTS_MAX];
@@ -169,7 +168,6 @@ struct fleet {
     bool must_ask_all;       /* the next review tests all links */
     int64_t review_at, reviewed_at;
     int64_t alarm_at;      /* when a suspicion last made this node test all links */
-    int64_t lag_ms;        /* the longest recent delay of this process (delay.c) */
     int64_t relay_at;      /* when the waiting reports are relayed, or 0 */
     int64_t rush_until;    /* see core_fleet_has_rush() */
     int64_t graces_end_at; /* no restarting member's grace ends before this time */

@@ -59,6 +59,12 @@ static inline bool fleet_is_doubted(const struct hs_core *c, uint16_t ix)
     return c->fleet.members[ix].is_suspected && c->mesh.entries[ix].status == HS_MESH_ALIVE;
 }
 
+/* Whether this node's delay adds a beat to its margin (rule 4). */
+static inline bool fleet_is_overloaded(const struct hs_core *c)
+{
+    return core_delay_margin_ms(c) >= core_mesh_beat_ms(c);
+}
+
 /* Whether another node has suspected this node's current record. */
 static inline bool fleet_is_accused(const struct hs_core *c)
 {
@@ -176,8 +182,8 @@ bool fleet_has_departed(const struct hs_core *c, const struct hs_seed *target);
 bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum target_kind kind);
 void fleet_attempt_removed(struct hs_core *c, uint16_t ix);
 void core_fleet_attempt_found_self(struct hs_core *c, uint16_t ix);
-void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, bool is_refused, bool is_busy);
-void fleet_attempt_accepted(struct hs_core *c, uint16_t ix);
+void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, bool is_refused,
+                               enum hs_shake_end shake_end);
 void fleet_attempt_connected(struct hs_core *c, struct hs_link l, uint16_t ix);
 void core_fleet_attempt_admitted(struct hs_core *c, uint16_t placeholder, uint16_t ix);
 void fleet_attempt_answered(struct hs_core *c, struct hs_link l, uint16_t sender,
@@ -190,12 +196,9 @@ uint32_t fleet_quorum(const struct hs_core *c, uint16_t suspect);
 void fleet_take_census(struct hs_core *c);
 int64_t fleet_reports_at(const struct hs_core *c, uint16_t ix);
 
-/* delay.c */
+/* own_flags.c */
 void core_fleet_lagged(struct hs_core *c, int64_t ms);
-void fleet_measure_dial(struct hs_core *c, int64_t started_at, int64_t accepted_at);
-int64_t fleet_lag_margin_ms(const struct hs_core *c);
 void fleet_flag_health(struct hs_core *c);
-void fleet_delay_beat(struct hs_core *c);
 
 /* doubts.c */
 void fleet_doubt(struct hs_core *c, uint16_t ix);
@@ -283,7 +286,6 @@ void core_reap(struct hs_core *c);
 void core_fleet_stalled(struct hs_core *c, int64_t stall_ms);
 
 /* recv_fleet.c */
-void core_fleet_securing(struct hs_core *c, uint16_t ix);
 void core_fleet_connected(struct hs_core *c, struct hs_link l, uint16_t ix);
 void core_fleet_wrong_id(struct hs_core *c, uint16_t ix, const struct message *m);
 void core_fleet_read_hello(struct hs_core *c, struct hs_link l, uint16_t sender,

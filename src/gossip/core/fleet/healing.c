@@ -10,9 +10,13 @@ enum {
     DIALS_MAX = 32,  /* per beat; a longer list makes the round longer */
 };
 
+/* Each dial of an address that another node has taken costs a handshake. */
 static bool is_worth_dialling(const struct hs_core *c, uint16_t ix)
 {
-    return core_fleet_covers(c, ix) && c->fleet.members[ix].state != MEMBER_LEFT &&
+    const struct member *m = &c->fleet.members[ix];
+
+    return core_fleet_covers(c, ix) && m->state != MEMBER_LEFT &&
+           !(m->is_displaced && fleet_is_shunned(c, ix)) &&
            (fleet_is_missing(c, ix) || !fleet_has_working_link(c));
 }
 

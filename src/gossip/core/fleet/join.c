@@ -92,7 +92,8 @@ static bool is_waiting(struct hs_core *c, bool *is_running)
             continue;
         *is_running = true;
         bool is_connecting = cold_of(c, a->node)->link_state == LINK_CONNECTING;
-        int64_t patience_ms = is_connecting ? CONNECT_PATIENCE_MS : REPLY_PATIENCE_MS;
+        int64_t patience_ms =
+            (is_connecting ? CONNECT_PATIENCE_MS : REPLY_PATIENCE_MS) + core_delay_margin_ms(c);
         waits |= !fleet_is_due(c, later(a->started_at + patience_ms, c->pause.pfail_after));
     }
     return waits;

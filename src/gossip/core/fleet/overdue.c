@@ -22,9 +22,9 @@ static int64_t overdue_at(const struct hs_core *c, uint16_t ix, bool is_alone)
     if (is_gone && (is_alone || is_split)) /* a refusal needs no confirmation */
         return sooner(fleet_silent_at(c, ix), fleet_probe_at(c, ix));
     if (is_split && !is_pair && c->now.mono.ms >= p->keeps_until) /* it may yet become kept */
-        return fleet_silent_at(c, ix) + c->conf.node_timeout_ms + fleet_lag_margin_ms(c);
+        return fleet_silent_at(c, ix) + c->conf.node_timeout_ms + core_delay_margin_ms(c);
     return (is_split || !is_slotless(c) ? fleet_silent_at(c, ix) : last_at) +
-           fleet_lag_margin_ms(c);
+           core_delay_margin_ms(c);
 }
 
 static bool may_keep(const struct hs_core *c, uint16_t ix)

@@ -73,7 +73,7 @@ void fleet_score(struct hs_core *c, enum score_change change)
 /* The further time that a reply may take (rule 2). The score adds at most two beats. */
 int64_t core_fleet_margin_ms(const struct hs_core *c)
 {
-    return 2 * core_mesh_beat_ms(c) * c->fleet.health.score / SCORE_MAX + fleet_lag_margin_ms(c);
+    return 2 * core_mesh_beat_ms(c) * c->fleet.health.score / SCORE_MAX + core_delay_margin_ms(c);
 }
 
 static bool would_hold_most(const struct hs_core *c)
@@ -82,6 +82,13 @@ static bool would_hold_most(const struct hs_core *c)
 
     return 2 * (counts[MEMBER_UNSTABLE] + 1) >
            c->members.n - counts[MEMBER_LEFT] - counts[MEMBER_FAILED];
+}
+
+/* Whether this node is short of CPU time, as during the handshakes after a partition, but has not
+ * stalled for long enough to deserve a verdict. */
+static bool is_merely_slow(const struct hs_core *c)
+{
+    return fleet_is_overloaded(c) && c->now.mono.ms >= c->fleet.health.stalled_until;
 }
 
 /* A verdict about an earlier process is no failure. Nor is a verdict that arrives with its
@@ -95,7 +102,7 @@ static void count_failure(struct hs_core *c, const struct hs_item *verdict)
                        c->now.mono.ms - h->suspected_at >= core_mesh_beat_ms(c);
 
     if (version <= h->counted_version || version > c->mesh.entries[SELF].version ||
-        (c->now.mono.ms >= h->troubled_until && !was_unheard))
+        (c->now.mono.ms >= h->troubled_until && !was_unheard) || is_merely_slow(c))
         return;
     h->counted_version = version;
     if (remembers_failure(c) && (h->steady_at != 0 || !would_hold_most(c))) {
@@ -147,7 +154,8 @@ int64_t fleet_record_at(const struct hs_core *c)
         return at;
     if (is_at_fault(c))
         return NEVER; /* the observers can finish */
-    bool awaits_verdict = c->conf.hold_down_ms != 0 && h->suspected_at < h->troubled_until;
+    bool awaits_verdict =
+        c->conf.hold_down_ms != 0 && h->suspected_at < h->troubled_until && !is_merely_slow(c);
 
     return later(at, awaits_verdict ? h->suspected_at + core_mesh_beat_ms(c) : 0);
 }

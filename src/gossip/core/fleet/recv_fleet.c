@@ -27,23 +27,8 @@ static void read_own_standing(struct hs_core *c, uint16_t sender, const struct m
         c->fleet.is_unlisted = true;
 }
 
-void core_fleet_securing(struct hs_core *c, uint16_t ix)
-{
-    struct watch *w = fleet_watch_of(c, ix);
-
-    if (is_join_attempt(c, ix))
-        fleet_attempt_accepted(c, ix);
-    else if (w != NULL)
-        w->accepted_at = c->now.mono.ms;
-}
-
 void core_fleet_connected(struct hs_core *c, struct hs_link l, uint16_t ix)
 {
-    const struct watch *w = fleet_watch_of(c, ix);
-    int64_t dialled_at = cold_of(c, ix)->reconnect_at;
-
-    if (w != NULL && w->accepted_at >= dialled_at)
-        fleet_measure_dial(c, dialled_at, w->accepted_at);
     core_outbound_up(c, l, ix);
     fleet_review_soon(c);
     if (is_join_attempt(c, ix))
@@ -61,6 +46,7 @@ void core_fleet_wrong_id(struct hs_core *c, uint16_t ix, const struct message *m
 
     COUNT(c, id_mismatch);
     core_note(c, HS_NOTE_ID_MISMATCH, ix, HS_NIL, 0);
+    c->fleet.members[ix].is_displaced = true;
     core_fleet_dial_failed(c, ix, true);
     memcpy(target.ip, address.ip, HS_IP_LEN);
     if (hs_get32(m->view->frame + HS_OFF_CLUSTER_NAME) == c->conf.cluster_name &&

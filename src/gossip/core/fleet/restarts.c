@@ -9,7 +9,7 @@
 /* The member's next record may wait unread while this node lags or has just stalled. */
 static int64_t overdue_at(const struct hs_core *c, int64_t returns_by)
 {
-    return later(returns_by + fleet_lag_margin_ms(c), core_silence_guard_until(c, returns_by));
+    return later(returns_by + core_delay_margin_ms(c), core_silence_guard_until(c, returns_by));
 }
 
 /* Scans the members when a grace may have ended, and at most once per tick. */

@@ -11,7 +11,6 @@ static void beat(struct hs_core *c)
     c->mesh.beat_at = c->now.mono.ms + core_mesh_beat_ms(c);
     c->mesh.beats_n++;
     fleet_growth_beat(c);
-    fleet_delay_beat(c);
     fleet_successors_beat(c);
     fleet_zone_link_beat(c);
     fleet_healing_beat(c);

@@ -93,7 +93,7 @@ void core_fleet_answered(struct hs_core *c, uint16_t ix)
     }
     if (fleet_is_doubted(c, ix))
         fleet_end_doubt(c, ix);
-    bool is_timely = ms >= 0 && ms <= core_mesh_beat_ms(c);
+    bool is_timely = ms >= 0 && ms <= core_mesh_beat_ms(c) + core_delay_margin_ms(c);
     bool is_new_link =
         core_neighbour_of(c, ix) == NULL || (w != NULL && c->now.mono.ms - ms < w->dials_at);
     bool is_only_peer = fleet_trusted_n(c) <= 2;
@@ -199,7 +199,7 @@ static void review_request(struct hs_core *c, struct watch *w, bool is_healthy)
     if (neighbour != NULL)
         since = later(since, n->data_received[c->links[neighbour->link.ix].outbound]);
     else if (is_bus_secure(c) && n->link_state >= LINK_SECURING && n->dial_fails == 0)
-        extra_ms = TLS_HANDSHAKE_MS;
+        extra_ms = HS_SHAKE_PEER_MS;
     else if (n->link_state == LINK_UP)
         since = later(since, n->link_up_at);
     int64_t guard = core_stall_guard_until(c, ix, since);

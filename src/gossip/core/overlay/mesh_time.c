@@ -27,8 +27,9 @@ int64_t core_mesh_batch_ms(const struct hs_core *c)
     int64_t min_ms =
         c->conf.gossip_interval_ms != 0 ? c->conf.gossip_interval_ms : GOSSIP_INTERVAL_MS;
     int64_t max_ms = min_ms + c->members.n / BATCH_NODES_PER_MS;
+    int64_t ms = sooner(min_ms + c->above->batch_delay_ms(c), max_ms);
 
-    return sooner(min_ms + c->above->batch_delay_ms(c), sooner(max_ms, core_mesh_beat_ms(c)));
+    return sooner(later(ms, min_ms + c->delay.ms), core_mesh_beat_ms(c));
 }
 
 /* The end of the grace period after a local stall, for a member silent since `since`. Each stall

@@ -117,6 +117,7 @@ _Static_assert(sizeof(struct cold) == 128, "two cache lines");
 /* Rarely written state, which stays zero for most nodes. */
 struct past {
     int64_t pfail_at;            /* mono ms PFAIL was set */
+    int64_t unanswered_at;       /* mono ms entry.is_unanswered was set */
     int64_t fail_at;             /* mono ms FAIL was set */
     int64_t reported_healthy_at; /* mono ms a peer last gossiped this FAIL node as healthy */
     int64_t voted_at;            /* mono ms of the local node's last vote to replace this master */

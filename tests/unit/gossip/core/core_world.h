@@ -21,7 +21,8 @@ struct world_event {
     enum hs_event_type type;
     struct hs_link link;
     struct hs_dial dial;
-    bool refused, is_busy;
+    bool refused;
+    uint8_t shake_end;
     struct hs_link_up up;
     uint64_t saved_seq;
     uint8_t *bytes; /* of a frame */

@@ -40,6 +40,7 @@ void core_mesh_secured(struct hs_core *c, uint16_t ix);
 int64_t core_lag_margin_ms(const struct hs_core *c);
 
 /* mesh_status.c */
+void core_mesh_unanswered(struct hs_core *c, uint16_t ix);
 void core_mesh_pfail(struct hs_core *c, uint16_t ix);
 void core_mesh_fail_cleared(struct hs_core *c, uint16_t ix);
 void core_mesh_moved(struct hs_core *c, uint16_t ix);

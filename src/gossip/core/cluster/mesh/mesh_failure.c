@@ -75,7 +75,7 @@ void core_mesh_refused(struct hs_core *c, uint16_t ix)
     if (e->status == HS_MESH_ALIVE) {
         if (c->now.mono.ms < may_suspect_at(c, ix))
             return;
-        e->is_unanswered = true;
+        core_mesh_unanswered(c, ix);
     }
     core_mesh_raise(c, ix, HS_MESH_GONE);
 }
@@ -120,7 +120,7 @@ static bool judge_alive(struct hs_core *c, uint16_t ix, struct review *r)
     int64_t answered_at = c->hot[ix].pong_received;
 
     if (core_review_is_due(c, r, core_mesh_suspect_at(c, ix))) {
-        e->is_unanswered = true;
+        core_mesh_unanswered(c, ix);
         COUNT(c, mesh_suspicions);
         core_mesh_raise(c, ix, HS_MESH_SUSPECT);
     }

@@ -9,8 +9,9 @@ enum {
     WIDTH_MAX = 256, /* successors probed at once (rule 13) */
     HEAL_DIALS = 4,  /* cluster-wide dials to a down member per mesh timeout (rule 14) */
     HEAL_BACKOFF_MAX = 10,
-    PROBES_MAX = 128,   /* new probes per review */
-    CUT_OFF_PROBES = 8, /* new probes per heartbeat period on a node without a majority */
+    TOGETHER_TIMEOUTS = 2, /* the probes of one fault fail within this time */
+    PROBES_MAX = 128,      /* new probes per review */
+    CUT_OFF_PROBES = 8,    /* new probes per heartbeat period on a node without a majority */
 };
 
 static uint64_t distance(const struct hs_core *c, uint16_t ix, uint32_t ring)
@@ -151,6 +152,24 @@ void core_mesh_greet(struct hs_core *c, uint16_t ix)
                    HS_MESH_HDR_LEN);
 }
 
+/* Probes that have failed together have one likely cause, and a reply shows that it has ended.
+ * Refutations then suffice for the other members, which saves a handshake with each (rule 22). */
+static void end_failed_probes(struct hs_core *c, uint16_t replier)
+{
+    int64_t at = past_of(c, replier)->unanswered_at;
+    int64_t span_ms = TOGETHER_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
+
+    for (uint16_t i = 1; i < c->nodes_hi; i++) {
+        struct entry *e = &c->mesh.entries[i];
+        if (!e->is_unanswered || i == replier || past_of(c, i)->unanswered_at < at - span_ms ||
+            past_of(c, i)->unanswered_at > at + span_ms)
+            continue;
+        e->is_unanswered = false;
+        if (e->status == HS_MESH_ALIVE)
+            core_mesh_refuted(c, i, HS_MESH_FAIL);
+    }
+}
+
 /* Handles a reply from member ix on the outbound link. */
 void core_mesh_answered(struct hs_core *c, uint16_t ix)
 {
@@ -169,6 +188,8 @@ void core_mesh_answered(struct hs_core *c, uint16_t ix)
         core_lag_observe(c, c->mesh.lag_ms + core_mesh_beat_ms(c) / 4);
     if (e->is_unanswered || e->tally[TALLY_REPORTS] != 0)
         m->is_review_due = true;
+    if (e->is_unanswered)
+        end_failed_probes(c, ix);
     e->is_unanswered = false;
     if (e->status == HS_MESH_SUSPECT || e->status == HS_MESH_GONE) {
         e->since = c->now.mono.ms + c->conf.node_timeout_ms; /* postpones the next probe */

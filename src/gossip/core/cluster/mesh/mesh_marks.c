@@ -1,6 +1,13 @@
 /* mesh_marks.c - keeps the mesh's probes, tallies and rings in step with the member table. */
 #include "cluster/calls.h"
 
+void core_mesh_unanswered(struct hs_core *c, uint16_t ix)
+{
+    if (!c->mesh.entries[ix].is_unanswered)
+        edit_past(c, ix)->unanswered_at = c->now.mono.ms;
+    c->mesh.entries[ix].is_unanswered = true;
+}
+
 /* Records a failed local probe. A newer record cancels a refused connection, but not a timeout. */
 void core_mesh_pfail(struct hs_core *c, uint16_t ix)
 {
@@ -9,7 +16,8 @@ void core_mesh_pfail(struct hs_core *c, uint16_t ix)
     struct entry *e = &c->mesh.entries[ix];
 
     e->is_observed = c->mesh.is_review_due = true;
-    e->is_unanswered = e->is_unanswered || (e->is_overlay && e->status != HS_MESH_GONE);
+    if (e->is_overlay && e->status != HS_MESH_GONE)
+        core_mesh_unanswered(c, ix);
 }
 
 /* A member outside the mesh cannot clear its own FAIL status, so a node with its PONG does so. */

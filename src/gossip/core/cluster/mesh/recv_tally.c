@@ -2,18 +2,21 @@
 #include "cluster/calls.h"
 
 /* A fresh FAIL takes effect at once. An old one may have crossed a partition that has just healed,
- * so the member gets time to refute it: see core_mesh_judge(). */
+ * and so may any FAIL at a node that was cut off. The member then gets time to refute the FAIL: see
+ * core_mesh_judge(). */
 void core_mesh_take_fail(struct hs_core *c, uint16_t sender, uint16_t ix,
                          const struct hs_item *item)
 {
     struct entry *e = &c->mesh.entries[ix];
     uint16_t judge = item->other == NULL ? NIL16 : core_index_find(c, item->other);
+    bool was_cut_off = c->mesh.majority_suspect_at != 0 || c->now.mono.ms < c->mesh.reports_at;
 
     judge = judge == NIL16 || judge == SELF ? sender : judge;
     e->is_old_fail = item->age_ms > core_mesh_timeout_ms(c);
     if (has_flag(c, ix, HS_NODE_FAIL))
         return;
-    if (e->is_old_fail && !(is_slotless(c) && cold_of(c, ix)->standing == STANDING_UNHEARD)) {
+    if ((e->is_old_fail || was_cut_off) &&
+        !(is_slotless(c) && cold_of(c, ix)->standing == STANDING_UNHEARD)) {
         e->is_fail_due = true;
         edit_past(c, ix)->failed_by = (uint16_t)(judge + 1);
         edit_past(c, judge)->is_referenced = true;

@@ -115,55 +115,6 @@ START_TEST(a_neighbour_gets_no_summary_once_its_hash_is_equal)
 }
 END_TEST
 
-/* ---- slow handshakes during a rush ---- */
-
-/* The core dials a new member. The connection takes `trip_ms`, and its handshake `shake_ms`. */
-static void shake_hands(int64_t trip_ms, int64_t shake_ms)
-{
-    enum { FAR = FIRST_JOINER + 2 * RUSH_JOINS };
-
-    silence(FAR, FAR);
-    record_arrives(FAR);
-    fleet_want(s.core, ix_of(FAR), BEAT_MS);
-    RUN_UNTIL(peers[FAR].dials_n > 0);
-    run(cold_of(s.core, ix_of(FAR))->reconnect_at + trip_ms - s.now.mono.ms);
-    step((struct hs_event){.type = HS_EV_SECURING, .dial = peers[FAR].dial});
-    run(shake_ms);
-    peers[FAR].host = HOST_ANSWERS;
-    accepts(FAR);
-}
-
-static const struct {
-    int64_t trip_ms, shake_ms;
-    bool has_rush;
-    int64_t lag_ms;
-} handshakes[] = {{10, 70, true, 0},    {10, 71, true, 1},    {150, 350, true, 0},
-                  {150, 433, true, 83}, {150, 434, true, 84}, {10, 500, false, 0}};
-
-START_TEST(a_handshake_that_waits_for_the_cpu_is_a_delay_only_during_a_rush)
-{
-    if (handshakes[_i].has_rush)
-        rush();
-    shake_hands(handshakes[_i].trip_ms, handshakes[_i].shake_ms);
-    ck_assert_int_eq(s.core->fleet.lag_ms, handshakes[_i].lag_ms);
-    ck_assert_uint_eq(COUNTER(fleet_overloads), handshakes[_i].lag_ms >= 84); /* a beat */
-}
-END_TEST
-
-START_TEST(during_a_rush_the_delay_fades_only_to_a_margin_of_five_beats)
-{
-    rush();
-    for (int k = 0; k < 2; k++)
-        core_fleet_lagged(s.core, 50 + 480);
-    run_past_beat((int64_t)3 * BEAT_MS);
-    ck_assert_int_eq(s.core->fleet.lag_ms, 400);
-    RUN_UNTIL(!core_fleet_has_rush(s.core));
-    run_past_beat(0);
-    ck_assert_int_lt(s.core->fleet.lag_ms, 400);
-    ck_assert_uint_eq(COUNTER(fleet_overloads), 1);
-}
-END_TEST
-
 /* ---- the score and the delay, which extend every timeout ---- */
 
 static uint8_t flags_of_reply(void)
@@ -193,12 +144,13 @@ static const struct {
     int64_t late_ms, margin_ms;
 } delays[] = {{50, 0}, {410, 4320}, {2000, 4500}};
 
-START_TEST(a_wait_beyond_50_ms_counts_twelve_times_and_fades_by_a_sixth_per_beat)
+START_TEST(a_wait_beyond_50_ms_counts_twelve_times_and_fades_by_a_sixth_per_second)
 {
     stall_past_tick(delays[_i].late_ms);
     mesh_frame(peers[1].in, 0);
     ck_assert_int_eq(core_fleet_margin_ms(s.core), delays[_i].margin_ms);
-    run_past_beat(0);
+    run(1000);
+    mesh_frame(peers[1].in, 0);
     ck_assert_int_eq(core_fleet_margin_ms(s.core), delays[_i].margin_ms / 12 * 5 / 6 * 12);
 }
 END_TEST
@@ -207,7 +159,7 @@ START_TEST(each_wait_adds_an_eighth_of_a_timeout_to_the_delay_up_to_half_a_timeo
 {
     for (int64_t k = 1; k <= 5; k++) {
         core_fleet_lagged(s.core, TIMEOUT_MS);
-        ck_assert_int_eq(s.core->fleet.lag_ms, sooner(k, 4) * TIMEOUT_MS / 8);
+        ck_assert_int_eq(s.core->delay.ms, sooner(k, 4) * TIMEOUT_MS / 8);
     }
 }
 END_TEST
@@ -217,8 +169,8 @@ START_TEST(a_member_shows_itself_as_unhealthy_while_its_delay_adds_a_beat)
     core_fleet_lagged(s.core, 50 + BEAT_MS / 12 + _i);
     ck_assert(!view()->is_unhealthy);
     ck_assert_uint_eq(s.core->mesh.own_flags, _i == 0 ? 0 : HS_MESH_UNHEALTHY);
-    run(BEAT_MS);
-    ck_assert_uint_eq(s.core->mesh.own_flags, 0);
+    run(1000);
+    ck_assert_uint_eq(flags_of_reply(), 0);
 }
 END_TEST
 
@@ -255,12 +207,9 @@ int main(void)
     tcase_add_test(t, the_age_of_a_listed_members_change_is_measured);
     tcase_add_test(t, more_than_three_joins_in_a_beat_start_a_rush_that_lasts_five_beats);
     tcase_add_loop_test(t, a_neighbour_gets_no_summary_once_its_hash_is_equal, 0, 2);
-    tcase_add_loop_test(t, a_handshake_that_waits_for_the_cpu_is_a_delay_only_during_a_rush, 0,
-                        ROWS(handshakes));
-    tcase_add_test(t, during_a_rush_the_delay_fades_only_to_a_margin_of_five_beats);
     tcase_add_test(t, a_member_is_unhealthy_from_a_score_of_5_until_the_score_is_1);
-    tcase_add_loop_test(t, a_wait_beyond_50_ms_counts_twelve_times_and_fades_by_a_sixth_per_beat, 0,
-                        ROWS(delays));
+    tcase_add_loop_test(t, a_wait_beyond_50_ms_counts_twelve_times_and_fades_by_a_sixth_per_second,
+                        0, ROWS(delays));
     tcase_add_test(t, each_wait_adds_an_eighth_of_a_timeout_to_the_delay_up_to_half_a_timeout);
     tcase_add_loop_test(t, a_member_shows_itself_as_unhealthy_while_its_delay_adds_a_beat, 0, 2);
     tcase_add_test(t, a_member_offers_no_list_while_it_holds_back_a_change_of_its_record);

@@ -119,18 +119,18 @@ static void wait_in_handshake(int64_t ms)
     run(ms);
 }
 
-/* The mean is three times the waits, of which each earlier wait counts half, and 1 ms. */
-START_TEST(a_joiner_that_is_shed_pauses_for_three_times_its_recent_waits)
+/* The mean is three times the wait, of which at most 5 s count, and 1 ms. */
+START_TEST(a_joiner_that_is_shed_pauses_for_three_times_its_wait)
 {
     start_with(0);
     set_first_seeds(10);
     next_dial();
     wait_in_handshake(4000);
-    assert_pause((struct hs_event){.is_busy = true}, 12001);
+    assert_pause((struct hs_event){.shake_end = HS_SHAKE_SHED}, 12001);
     wait_in_handshake(3000);
-    assert_pause((struct hs_event){.is_busy = true}, 15001);
+    assert_pause((struct hs_event){.shake_end = HS_SHAKE_SHED}, 9001);
     wait_in_handshake(6999);
-    assert_pause((struct hs_event){.is_busy = true}, 28498);
+    assert_pause((struct hs_event){.shake_end = HS_SHAKE_SHED}, 15001);
 }
 END_TEST
 
@@ -150,42 +150,30 @@ START_TEST(a_handshake_that_times_out_is_no_reason_to_pause)
     set_first_seeds(1);
     next_dial();
     wait_in_handshake(10000);
-    dial_fails(script.dialled, (struct hs_event){.is_busy = true});
+    dial_fails(script.dialled, (struct hs_event){.shake_end = HS_SHAKE_HUNG});
     run(3000);
     ck_assert_uint_ge(script.dials_n, 2);
 }
 END_TEST
 
-static const struct {
-    int64_t trip_ms, reply_ms, lag_ms;
-    bool has_key;
-} joins_of[] = {
-    {400, 800, 0, true}, {400, 400, 0, false}, {10, 220, 150, true}, {10, 220, 150, false}};
-
-START_TEST(a_joiners_wait_for_its_seed_is_a_delay_only_beyond_the_round_trips)
+START_TEST(a_joiner_with_a_delay_waits_longer_for_its_seed)
 {
     start_with(0);
-    set_first_seeds(1);
+    set_first_seeds(10);
     next_dial();
-    run(joins_of[_i].trip_ms);
-    if (joins_of[_i].has_key)
-        wait_in_handshake(10);
-    struct hs_link l = accepts(SEED);
-
-    run(joins_of[_i].reply_ms - (joins_of[_i].has_key ? 10 : 0));
-    hello(l, HS_MSG_PONG);
-    ck_assert_int_eq(s.core->fleet.lag_ms, joins_of[_i].lag_ms);
+    wait_in_handshake(6900);
+    core_fleet_lagged(s.core, 100);
+    ASSERT_AFTER(700, script.dials_n == 2);
 }
 END_TEST
 
-START_TEST(a_handshake_that_hangs_for_nine_seconds_counts_as_a_failure)
+START_TEST(a_handshake_counts_as_a_failure_only_if_the_seed_hangs)
 {
     start_with(0);
     set_first_seeds(1);
     next_dial();
-    run(8999 + _i);
-    dial_fails(SEED, (struct hs_event){.is_busy = true});
-    ck_assert_uint_eq(view()->seeds.failures_n, _i == 1);
+    dial_fails(SEED, (struct hs_event){.shake_end = (uint8_t)_i});
+    ck_assert_uint_eq(view()->seeds.failures_n, _i == HS_SHAKE_HUNG);
 }
 END_TEST
 
@@ -294,10 +282,11 @@ int main(void)
     tcase_add_test(t, a_fleet_that_shrinks_cuts_the_pause_to_twice_the_new_mean);
     tcase_add_loop_test(t, only_a_new_seed_shortens_a_members_pause, 0, 2);
     tcase_add_test(t, the_next_seed_is_dialled_after_250_ms_until_eight_dials_are_pending);
-    tcase_add_test(t, a_joiner_that_is_shed_pauses_for_three_times_its_recent_waits);
+    tcase_add_test(t, a_joiner_that_is_shed_pauses_for_three_times_its_wait);
     tcase_add_test(t, a_seed_that_hangs_delays_the_next_seed_by_seven_seconds);
     tcase_add_test(t, a_handshake_that_times_out_is_no_reason_to_pause);
-    tcase_add_loop_test(t, a_handshake_that_hangs_for_nine_seconds_counts_as_a_failure, 0, 2);
+    tcase_add_loop_test(t, a_handshake_counts_as_a_failure_only_if_the_seed_hangs,
+                        HS_SHAKE_DEFERRED, HS_SHAKE_HUNG + 1);
     tcase_add_test(t, a_seed_that_is_no_longer_configured_cannot_fail);
     tcase_add_test(t, a_member_dials_no_seed_that_it_lists);
     tcase_add_loop_test(t, a_member_without_a_table_dials_no_seed_and_no_successor_for_six_beats, 0,
@@ -307,8 +296,7 @@ int main(void)
     tcase_add_loop_test(
         t, a_member_dials_one_contact_after_a_second_per_member_and_both_once_it_is_isolated, 0,
         ROWS(callers));
-    tcase_add_loop_test(t, a_joiners_wait_for_its_seed_is_a_delay_only_beyond_the_round_trips, 0,
-                        ROWS(joins_of));
+    tcase_add_test(t, a_joiner_with_a_delay_waits_longer_for_its_seed);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }

@@ -45,7 +45,9 @@ static struct hs_dial accepted_by(uint16_t ix)
 
 static void fails(struct hs_dial d, bool is_busy)
 {
-    solo_step(&s, &(struct hs_event){.type = HS_EV_DIAL_FAILED, .dial = d, .is_busy = is_busy});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_DIAL_FAILED,
+                                     .dial = d,
+                                     .shake_end = is_busy ? HS_SHAKE_HUNG : HS_SHAKE_NO_END});
 }
 
 static void meet(void)

@@ -1,0 +1,50 @@
+/* recovery.c - checks that the load returns to normal, and that a fault has no second victim. */
+#include "sim_int.h"
+
+static int64_t used_us(const struct hs_sim *s)
+{
+    int64_t us = 0;
+
+    for (uint32_t i = 0; i < s->n; i++)
+        us += s->nodes[i].cpu.used_us;
+    return us;
+}
+
+void recovery_start(struct hs_sim *s)
+{
+    struct recovery *r = &s->recovery;
+
+    r->measured_at = s->now;
+    r->used_us = used_us(s);
+}
+
+void recovery_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
+{
+    struct recovery *r = &s->recovery;
+
+    if (a->note == HS_NOTE_UNSTABLE && r->held_at == 0 && fleet_host_of(s, &a->id) == i) {
+        r->held_at = s->now;
+        r->held = i;
+    }
+}
+
+/* "load below TIME" or "no holds". */
+bool recovery_holds(const struct hs_sim *s, const struct words *w, bool *known, char *why, size_t n)
+{
+    const struct recovery *r = &s->recovery;
+    int64_t limit_us;
+
+    *known = true;
+    if (is(w->w[0], "load") && words_time(w->w[2], &limit_us)) {
+        int64_t us =
+            (used_us(s) - r->used_us) * MS / s->n / hs_max((s->now - r->measured_at) / MS, 1);
+
+        snprintf(why, n, "a node has used %lld us per second", (long long)us);
+        return us > 0 && us < limit_us;
+    }
+    *known = is(w->w[1], "holds");
+    if (*known)
+        snprintf(why, n, "node %u held itself down at %lld ms", r->held,
+                 (long long)(r->held_at / MS));
+    return r->held_at == 0;
+}

@@ -1,0 +1,48 @@
+/* check_core_dials.c - dials whose handshakes get no CPU time, at either end. */
+/* test: group=compute jobs=quick,asan */
+#include "scripted_fleet.h"
+
+enum { PEER = 10 };
+
+static const struct {
+    int64_t ms;
+    enum hs_shake_end end;
+    bool is_suspect, is_miss;
+} ends[] = {{HS_SHAKE_SILENT_MS, HS_SHAKE_DEFERRED, false, false},
+            {HS_SHAKE_START_MS, HS_SHAKE_SHED, false, false},
+            {HS_SHAKE_START_MS - 1, HS_SHAKE_SHED, false, true},
+            {HS_SHAKE_START_MS, HS_SHAKE_SHED, true, true},
+            {HS_SHAKE_PEER_MS, HS_SHAKE_HUNG, false, true}};
+
+START_TEST(a_handshake_without_cpu_time_is_no_miss_unless_the_peer_may_be_dead)
+{
+    s.conf.has_key = true;
+    silence(PEER, PEER);
+    start_calm(PEER - 1);
+    record_arrives(PEER);
+    fleet_want(s.core, ix_of(PEER), 2 * (int64_t)HS_SHAKE_PEER_MS);
+    RUN_UNTIL(peers[PEER].dials_n == 1);
+    run(cold_of(s.core, ix_of(PEER))->reconnect_at + 10 - s.now.mono.ms);
+    step((struct hs_event){.type = HS_EV_SECURING, .dial = peers[PEER].dial});
+    run(ends[_i].ms - 10);
+    if (ends[_i].is_suspect)
+        status_arrives(PEER, HS_MESH_SUSPECT);
+    dial_fails(PEER, (struct hs_event){.shake_end = (uint8_t)ends[_i].end});
+    ck_assert_uint_eq(cold_of(s.core, ix_of(PEER))->dial_fails, ends[_i].is_miss);
+    run(BEAT_MS / 2);
+    ck_assert_uint_ge(peers[PEER].dials_n, 2);
+    ck_assert_int_eq(fleet_is_trusted(s.core, ix_of(PEER)), !ends[_i].is_miss);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core/dials");
+    TCase *t = tcase_create("dials");
+
+    tcase_add_checked_fixture(t, prepare_fleet, stop);
+    tcase_add_loop_test(t, a_handshake_without_cpu_time_is_no_miss_unless_the_peer_may_be_dead, 0,
+                        ROWS(ends));
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}
