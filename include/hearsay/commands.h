@@ -50,6 +50,10 @@ struct hs_commands_conf {
 enum { HS_COMMANDS_JOIN_LEN = 384 };
 void hs_commands_set_join_error(struct hs_commands *a, const char *text);
 
+/* How a CPU limit has recently throttled this process, or "". Any thread may set the text. */
+enum { HS_COMMANDS_THROTTLING_LEN = 384 };
+void hs_commands_set_throttling(struct hs_commands *a, const char *text);
+
 /* The outcome of the last SIGHUP. Both texts are "" if everything was applied. */
 struct hs_commands_reload {
     char error[384];       /* the first error */
@@ -103,7 +107,7 @@ const char *hs_commands_counter_name(enum hs_commands_counter i);
 
 /* A snapshot of this node's health facts, and the resulting report. */
 struct hs_commands_health {
-    char join_error[HS_COMMANDS_JOIN_LEN];
+    char join_error[HS_COMMANDS_JOIN_LEN], throttling[HS_COMMANDS_THROTTLING_LEN];
     struct hs_commands_reload reload;
     char refusal[384];
     const struct hs_published *cluster; /* the monitored cluster, or else the node's own */

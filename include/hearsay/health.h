@@ -84,6 +84,7 @@ struct hs_health_facts {
     const struct hs_guard_io_crash *crashes;
     uint32_t crashes_n;
     const char *refusal; /* a registration that the Consul API has refused; NULL or "" for none */
+    const char *throttling;           /* by a CPU limit; NULL or "" for none */
     const struct hs_topo_node *focus; /* a node whose problems are always listed, or NULL */
     /* Each is NULL if the node does not have that role. */
     const struct hs_monitor_status *monitor;
@@ -164,7 +165,8 @@ enum hs_health_severity {
     X(GUARD_SETTING, "guard-setting", ADVICE, "Settings of the guards") \
     X(SERVER_SETTING, "server-setting", ADVICE, "Settings of the servers") \
     X(TOLERATED, "member-tolerated", ADVICE, "is down, which fleet-tolerate-failed allows") \
-    X(ZONE_MISSING, "zone-missing", ADVICE, "Members have no zone")
+    X(ZONE_MISSING, "zone-missing", ADVICE, "Members have no zone") \
+    X(CPU_THROTTLED, "cpu-throttled", ADVICE, "A CPU limit throttles this node")
 
 enum hs_health_code {
 #define X(constant, code, severity, title) HS_HEALTH_##constant,

@@ -48,6 +48,10 @@ struct hs_tls_keys *hs_tls_load_again(struct hs_tls *t, char *why, size_t why_n)
 /* hs_tls_keys_end_s() of the active keys, or 0 if there are none. */
 int64_t hs_tls_end_s(struct hs_tls *t);
 
+/* The CPU time that a handshake on the bus costs each end, measured on this thread: with the active
+ * certificates, or with a shared key if `t` is NULL. Returns 0 if the handshake fails. */
+int64_t hs_tls_handshake_us(struct hs_tls *t);
+
 /* ---- loading keys on a background thread ---- */
 
 enum { HS_TLS_LOAD_WHY_LEN = 512 };

@@ -116,12 +116,25 @@ static void print_restarts(uint32_t nodes, const struct hs_conf_workload *w)
            RESTART_CHANGES, ROLLOUT_MINUTES, nodes * RESTART_CHANGES / (ROLLOUT_MINUTES * 60.0));
 }
 
+static double beat_ms(const struct hs_conf *c)
+{
+    return at_least(at_most((double)c->node_timeout_ms / BEAT_PART, BEAT_MS_MAX), TICK_MS);
+}
+
 /* Each link of the rings carries a heartbeat every three beats. */
+static double heartbeats_per_s(const struct hs_conf *c)
+{
+    return 2 * 1000 / beat_ms(c);
+}
+
+double hs_conf_expected_cores(const struct hs_conf *c, const struct hs_conf_workload *w)
+{
+    return conf_fleet_cores(c, w, heartbeats_per_s(c)) + conf_relay_cores(c, w);
+}
+
 void conf_explain_fleet(const struct hs_conf *c, uint32_t nodes, const struct hs_conf_workload *w)
 {
-    double timeout_ms = c->node_timeout_ms;
-    double beat_ms = at_least(at_most(timeout_ms / BEAT_PART, BEAT_MS_MAX), TICK_MS);
-    double heartbeats = 2 * 1000 / beat_ms, lost_ms = beat_ms + timeout_ms;
+    double heartbeats = heartbeats_per_s(c), lost_ms = beat_ms(c) + c->node_timeout_ms;
 
     print_workload(c, nodes, w);
     printf("  CPU time                     about %.2f %% of a core\n",

@@ -11,6 +11,7 @@
 #include "hearsay/commands.h"
 #include "hearsay/conf.h"
 #include "hearsay/consul.h"
+#include "hearsay/cpu_limit.h"
 #include "hearsay/events.h"
 #include "hearsay/guard_io.h"
 #include "hearsay/host.h"
@@ -93,7 +94,8 @@ struct daemon {
     struct hs_commands *admin;
     struct hs_wake owner_wake;
     bool has_owner_wake;
-    struct hs_tls *tls;         /* NULL without TLS */
+    struct hs_tls *tls; /* NULL without TLS */
+    struct hs_cpu_throttling throttling;
     struct hs_keyring *keyring; /* NULL without cluster-key-file */
     struct hs_net *net;
     struct hs_owner *owner;
@@ -297,6 +299,9 @@ bool daemon_is_wildcard(const char *ip);
 const char *daemon_source_address(const struct daemon *d);
 /* For a node without `join` that needs other nodes. */
 void daemon_join_warn(const struct daemon *d);
+
+/* throttling.c. Returns the time of the next review. */
+int64_t daemon_throttling_review(struct daemon *d);
 
 /* signals.c */
 void daemon_signals_init(void);

@@ -11,6 +11,7 @@ enum {
     BURST_FACTOR = 2,         /* a flood of changes nearly doubles the expected memory */
     SESSION_BYTES = 50 << 10, /* of a busy TLS link */
     STEP_MIB = 32,            /* the figure is rounded up to a multiple of this */
+    SPARE_US = 4000,          /* of CPU time per second, for a recovery */
     CROWD_PART = 64,  /* a fleet reaps early once less than this part of the table is free, */
     CROWD_PLACES = 2, /* plus these places */
 };
@@ -54,6 +55,36 @@ static uint32_t places_needed(const struct daemon *d)
     return places;
 }
 
+/* Returns 0 if the bus is not encrypted, or if its certificates are unusable. */
+static int64_t measure_handshake_us(const struct hs_conf *c)
+{
+    char why[DAEMON_WHY_SIZE];
+    if (hs_conf_has_key(c))
+        return hs_tls_handshake_us(NULL);
+    struct hs_tls *tls = c->tls_cluster ? hs_tls_create() : NULL;
+    struct hs_tls_keys *keys = tls != NULL ? hs_tls_load(c, why, sizeof(why)) : NULL;
+    if (keys != NULL)
+        hs_tls_adopt(tls, keys);
+    int64_t us = keys != NULL ? hs_tls_handshake_us(tls) : 0;
+    if (tls != NULL)
+        hs_tls_destroy(tls);
+    return us;
+}
+
+/* The spare CPU time that the promise of recovery needs includes one handshake per second. */
+static void print_cpu_limit(const struct daemon *d)
+{
+    int64_t handshake_us = measure_handshake_us(&d->conf);
+    double us = hs_conf_expected_cores(&d->conf, &d->loaded.workload) * 1e6;
+    printf("  CPU limit, if there is one   at least %" PRId64 " millicores",
+           ((int64_t)us + SPARE_US + handshake_us + 999) / 1000);
+    if (handshake_us != 0)
+        printf("; a handshake takes %.1f ms on this host", (double)handshake_us / 1000);
+    else if (hs_conf_has_key(&d->conf) || d->conf.tls_cluster)
+        printf(", and more for handshakes, which failed here");
+    printf("\n");
+}
+
 static void print_provision(const struct daemon *d, double worst_mib)
 {
     printf("\nProvision this for each node:\n\n");
@@ -62,6 +93,8 @@ static void print_provision(const struct daemon *d, double worst_mib)
            daemon_fds_needed(d, d->loaded.explain_nodes));
     printf("  cluster-nodes-max            at least %u; the configuration has %u\n",
            places_needed(d), d->conf.nodes_max);
+    if (hs_conf_is_fleet(&d->conf))
+        print_cpu_limit(d);
     printf("\nThat memory covers bursts of changes, messages and listings. The worst case\n"
            "arises only with many slow clients and peers at once.\n");
 }

@@ -88,8 +88,6 @@ void daemon_signals_init(void)
 /* The next signal, or -1 at due_ms. */
 static int next_signal(const sigset_t *set, int64_t due_ms)
 {
-    if (due_ms == INT64_MAX)
-        return sigwaitinfo(set, NULL);
     int64_t left_ms = due_ms - hs_clock().mono.ms;
     if (left_ms < 0)
         left_ms = 0;
@@ -124,10 +122,13 @@ int daemon_signals_wait(struct daemon *d)
     sigset_t set = waited_for();
     uint32_t beat_ms = daemon_watchdog_ms(&d->conf);
     int64_t due_ms = beat_ms != 0 ? hs_clock().mono.ms + beat_ms : INT64_MAX, review_ms = 0;
+    int64_t throttling_ms = 0;
     for (;;) {
+        if (hs_clock().mono.ms >= throttling_ms)
+            throttling_ms = daemon_throttling_review(d);
         if (hs_clock().mono.ms >= review_ms && daemon_readiness_review(d, &review_ms) != DAEMON_OK)
             return DAEMON_REFUSED;
-        int signal = next_signal(&set, hs_min(due_ms, review_ms));
+        int signal = next_signal(&set, hs_min(hs_min(due_ms, review_ms), throttling_ms));
         if (signal < 0 && errno != EAGAIN)
             hs_retry_pause("wait for signals", errno, -1);
         /* Signals do not put it off, however many come. */

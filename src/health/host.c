@@ -24,6 +24,11 @@ static void judge_process(struct assessment *a)
         health_add(a, HS_HEALTH_CALL_FAILS, NULL,
                    "Check the limit of open files, and the seccomp profile or SystemCallFilter",
                    "this node cannot %s: %s", f->failures[i].task, strerror(f->failures[i].error));
+    if (f->throttling != NULL && f->throttling[0] != '\0')
+        health_add(a, HS_HEALTH_CPU_THROTTLED, NULL,
+                   "Remove the limit (resources.limits.cpu, CPUQuota), or raise it at least to the "
+                   "figure of 'hearsayd --explain'",
+                   "%s", f->throttling);
     const char *error = f->save_error;
     if (error == NULL && a->guard != NULL)
         error = a->guard->save_error;

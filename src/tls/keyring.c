@@ -143,6 +143,14 @@ struct hs_keyring *hs_keyring_create(void)
     return NULL;
 }
 
+struct hs_keyring *tls_keyring_of_one(void)
+{
+    struct hs_keyring *k = hs_keyring_create();
+    if (k != NULL)
+        k->keys = (struct tls_key_set){.n = 1, .v[0].id = 1};
+    return k;
+}
+
 void hs_keyring_destroy(struct hs_keyring *k)
 {
     if (k == NULL)

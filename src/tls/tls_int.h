@@ -77,4 +77,7 @@ void tls_warn_permissions(struct hs_tls_keys *k, const char *directive, const ch
 void tls_warn_refusal(struct hs_tls_keys *k, SSL_CTX *ctx, const char *directive, const char *file);
 void tls_warn_authorities(struct hs_tls_keys *k, const struct hs_conf *c);
 
+/* keyring.c. A keyring whose only key is all zeros, for measurements. NULL: no memory. */
+struct hs_keyring *tls_keyring_of_one(void);
+
 #endif

@@ -1,0 +1,122 @@
+#!/usr/bin/env python3
+# test: group=waiting load=25 jobs=rest,asan,tsan-nightly
+# may skip: this user may not have a mount namespace
+"""The handshakes of a member that is short of CPU time, and what the operator sees of that."""
+import contextlib
+import pathlib
+import re
+import signal
+import socket
+import ssl
+import subprocess
+import tempfile
+import time
+
+import lib
+from lib.daemon import HEARSAYD, with_mounts
+from lib.fleet_case import CTL, FleetCase, ctl, join
+
+GROUPS = "openssl_conf=a\n[a]\nssl_conf=b\n[b]\nsystem_default=c\n[c]\nGroups={}\n"
+
+
+def client_hello():
+    """The first message of a client that has no key, and whose handshake therefore fails."""
+    out = ssl.MemoryBIO()
+    with contextlib.suppress(ssl.SSLWantReadError):
+        ssl.create_default_context().wrap_bio(ssl.MemoryBIO(), out, False, "x").do_handshake()
+    return out.read()
+
+
+def counter(node, name):
+    return int(re.search(rf"{name}:(\d+)", node.call("INFO", "everything"))[1])
+
+
+class Overload(FleetCase):
+    def setUp(self):
+        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.key = self.home / "key"
+        self.key.write_bytes(subprocess.check_output([CTL, "keygen"]))
+        self.flags = ("--fleet", "one", "--cluster-key-file", self.key)
+
+    def greet(self, node, n):
+        """Leaves n first messages in the kernel of a stopped process."""
+        hello = client_hello()
+        node.process.send_signal(signal.SIGSTOP)
+        peers = [self.enterContext(socket.create_connection((node.host, node.port + 10000), 20))
+                 for _ in range(n)]
+        for peer in peers:
+            peer.sendall(hello)
+        return peers
+
+    def test_a_peer_that_has_gone_costs_no_handshake(self):
+        node = self.node(*self.flags).start()
+        *gone, waiting = self.greet(node, 101)
+        for peer in gone:
+            peer.close()
+        node.process.send_signal(signal.SIGCONT)
+        self.assertEqual(waiting.recv(1), b"\x15")  # an alert
+        self.wait(lambda: counter(node, "net_closed") >= 101)
+        self.assertLess(counter(node, "net_tls_failed"), 50)
+
+    def test_more_first_messages_than_receive_buffers_are_all_answered(self):
+        nodes = [self.node(*self.flags, "--cluster-nodes-max", 1000).start()]
+        nodes.append(self.node(*self.flags, *join(nodes[0])).start())
+        self.settle(nodes)
+        peers = self.greet(nodes[0], 200)
+        nodes[0].process.send_signal(signal.SIGCONT)
+        self.assertEqual({peer.recv(1) for peer in peers}, {b"\x15"})
+        self.settle(nodes)
+
+    def test_a_peer_cannot_renew_its_time_with_parts_of_a_message(self):
+        node = self.node(*self.flags).start()
+        peer = self.enterContext(socket.create_connection((node.host, node.port + 10000), 20))
+        began = time.monotonic()
+        with self.assertRaises(OSError):
+            for byte in client_hello()[:60]:
+                peer.sendall(bytes([byte]))
+                time.sleep(0.25)
+        self.assertGreaterEqual(time.monotonic() - began, 10)
+        self.assertEqual(counter(node, "net_tls_slow"), 1)
+
+    def explain(self, group, *flags):
+        (self.home / "openssl.cnf").write_text(GROUPS.format(group))
+        text = subprocess.check_output([HEARSAYD, "--explain", "--nodes", "100", *flags], text=True,
+                                       env={"OPENSSL_CONF": str(self.home / "openssl.cnf")})
+        found = re.search(r"at least (\d+) millicores(?:; a handshake takes ([\d.]+) ms)?", text)
+        return int(found[1]), float(found[2] or 0)
+
+    def test_explain_adds_one_handshake_per_second_to_the_limit(self):
+        plain, none = self.explain("X25519", "--fleet", "one")
+        _, cheap = self.explain("X25519", *self.flags)
+        limit, expensive = self.explain("P-521", *self.flags)
+        self.assertEqual(none, 0)
+        self.assertGreater(expensive, cheap)
+        self.assertAlmostEqual(limit, plain + expensive, delta=1.1)
+
+    def test_status_names_a_limit_that_throttles(self):
+        """The files of the group are replaced, so the test needs no cgroup of its own."""
+        for folder in self.home / "cgroup", self.home / "cgroup/cpu":
+            folder.mkdir()
+        (self.home / "cgroup/cpu.max").write_text("1000 200000\n")
+        (self.home / "cgroup/cpu/cpu.cfs_quota_us").write_text("1000\n")
+        (self.home / "cgroup/cpu/cpu.cfs_period_us").write_text("200000\n")
+        program = with_mounts(f"mount --bind {self.home}/cgroup /sys/fs/cgroup")
+        if program is None:
+            self.skipTest("this user may not have a mount namespace")
+        node = self.node(*self.flags, program=program).start()
+        self.assertNotIn("millicores", ctl(node, "status").stdout)
+        seconds = 0
+
+        def is_named():
+            nonlocal seconds
+            seconds += 1
+            (self.home / "cgroup/cpu.stat").write_text(f"throttled_usec {seconds}000000\n")
+            (self.home / "cgroup/cpu/cpu.stat").write_text(f"throttled_time {seconds}000000000\n")
+            return "a limit of 5 millicores" in " ".join(ctl(node, "status").stdout.split())
+        self.wait(is_named, 40)
+        self.assertIn("--explain", ctl(node, "status").stdout)
+        self.assertIn("cpu-throttled", ctl(node, "--json", "status").stdout)
+
+
+if __name__ == "__main__":
+    lib.main()
