@@ -198,6 +198,8 @@ static void check_names(const struct look *k, bool *has_name)
         if (member != HS_NIL && node > 0) {
             a->members[a->member_at[0]].has_joined = true;
             a->members[a->member_at[0]].knows_fleet |= k->topo->has_list;
+            if (hs_topo_member_state(n) == HS_MEMBER_OK)
+                reach_listed(k->s, k->host, member);
         }
         if (has_name[node] && is_overdue(k, member, k->s->conf.keep_ms * MS))
             fail(k, "nothing dead", "has the lost address", a->members[member].host);

@@ -85,6 +85,7 @@ struct reach {
     int64_t
         heard_at; /* when the host, or a host that it has reached since, last heard the member */
     enum reach_kind kind;
+    bool has_left; /* and the host has not seen the member return */
 };
 
 /* A member is a node ID. A host runs several members in turn. */
@@ -92,7 +93,6 @@ struct answers_member {
     struct hs_node_id id;
     uint32_t host;
     uint32_t first_addr;
-    bool has_left;    /* at some time */
     bool has_joined;  /* it has listed another member */
     bool knows_fleet; /* it has also had a complete list, and so the other members' addresses */
 };
@@ -111,6 +111,7 @@ struct answers {
     uint64_t checked_n;    /* answers */
 };
 
+void reach_listed(struct hs_sim *s, uint32_t host, uint32_t member);
 void reach_update(struct hs_sim *s);
 struct reach reach_of(const struct hs_sim *s, uint32_t host, uint32_t member);
 /* HS_NIL if the truth does not know the ID yet. */

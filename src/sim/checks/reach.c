@@ -79,19 +79,21 @@ static struct island *find_islands(const struct hs_sim *s)
     return all;
 }
 
-/* Other members may have missed a new address, and a firewall stops their dials. They must not dial
- * a member that has left. */
+/* Other members may have missed a new address, and a firewall stops their dials. A host must not
+ * dial a member that has left, until that host has seen the member return. */
 static bool is_findable(const struct hs_sim *s, const struct island *all,
-                        const struct answers_member *m)
+                        const struct answers_member *m, const struct answers_member *by)
 {
     return s->nodes[m->host].running && s->nodes[m->host].addr == m->first_addr &&
-           !all[m->host].is_walled && !m->has_left;
+           !all[m->host].is_walled &&
+           !reach_of(s, by->host, (uint32_t)(m - s->answers.members)).has_left;
 }
 
 static bool may_meet_without_seed(const struct hs_sim *s, const struct island *all,
                                   const struct answers_member *a, const struct answers_member *b)
 {
-    return a->knows_fleet && b->knows_fleet && (is_findable(s, all, a) || is_findable(s, all, b));
+    return a->knows_fleet && b->knows_fleet &&
+           (is_findable(s, all, a, b) || is_findable(s, all, b, a));
 }
 
 /* A stopped host goes on reaching members, so the first list of its next process must be true. */
@@ -139,7 +141,7 @@ static void update_host(struct hs_sim *s, const struct island *all, uint32_t i)
         if (h->was_awake && (r->kind == REACH_DIRECT || r->kind == REACH_PARTIAL))
             r->heard_at = s->now;
         if (kind != r->kind && (r->kind != REACH_NEVER || kind != REACH_LOST))
-            *r = (struct reach){s->now, r->heard_at, kind};
+            *r = (struct reach){s->now, r->heard_at, kind, r->has_left};
         if (kind == REACH_LOST && has_paused_behind_partition(s, i, m))
             r->heard_at = hs_max(r->heard_at, s->healed_at);
         lost_n += kind == REACH_LOST;
@@ -200,6 +202,24 @@ static uint64_t hash_faults(const struct hs_sim *s)
     return hash;
 }
 
+static void note_leave(struct hs_sim *s, uint32_t member)
+{
+    for (uint32_t i = 0; i < s->n; i++)
+        s->answers.reaches[(size_t)i * s->answers.members_max + member].has_left = true;
+}
+
+/* The host lists the member as ok. A list from before the leave may still arrive, so that counts
+ * only while the member's new process has been reachable for the time of "enough". */
+void reach_listed(struct hs_sim *s, uint32_t host, uint32_t member)
+{
+    struct reach *r = &s->answers.reaches[(size_t)host * s->answers.members_max + member];
+
+    if (!r->has_left || r->kind != REACH_DIRECT || s->now - r->since < WORKS_US)
+        return;
+    r->has_left = false;
+    s->answers.faults_hash = 0;
+}
+
 void reach_update(struct hs_sim *s)
 {
     struct answers *a = &s->answers;
@@ -221,7 +241,8 @@ void reach_update(struct hs_sim *s)
         struct answers_member *m = &a->members[reach_member(s, &s->nodes[i].id)];
 
         m->host = i;
-        m->has_left |= s->nodes[i].fleet.is_leaving && !s->nodes[i].fleet.is_restarting;
+        if (s->nodes[i].fleet.is_leaving && !s->nodes[i].fleet.is_restarting)
+            note_leave(s, (uint32_t)(m - a->members));
     }
     struct island *all = find_islands(s);
 
