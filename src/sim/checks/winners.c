@@ -11,7 +11,7 @@ static void promoted(struct hs_sim *s, uint32_t i)
 
     t->promoted_at = s->now;
     t->life = s->nodes[i].life;
-    t->is_winner = view_of(s, i)->nodes[0].slots_n > 0; /* a reset also makes a master */
+    t->is_winner = view_of(s, i)->nodes_n > 1; /* a reset also makes a master */
 }
 
 static void demoted(struct hs_sim *s, uint32_t i)

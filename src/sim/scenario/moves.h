@@ -52,6 +52,7 @@ static inline bool moves_may_own(const struct given *g, uint32_t shard)
 
 bool moves_apply(struct hs_sim *s, const struct words *w, uint8_t *set);
 void moves_next(struct hs_sim *s, uint64_t token);
+void moves_added(struct hs_sim *s, uint32_t node, const struct hs_slot_range *range);
 bool moves_settled(struct hs_sim *s, char *why, size_t n);
 
 /* ---- races.c ---- */

@@ -14,6 +14,17 @@ static bool is_predecessor(const struct hs_core *c, uint16_t ix)
            c->succession.predecessor_gen == c->hot[ix].gen;
 }
 
+static bool is_new_master(const struct hs_core *c)
+{
+    return c->now.mono.ms - c->succession.promoted_at < c->conf.node_timeout_ms;
+}
+
+/* Whether this node has just replaced `ix`, which has not stepped down yet. */
+bool core_has_just_replaced(const struct hs_core *c, uint16_t ix)
+{
+    return is_predecessor(c, ix) && is_new_master(c);
+}
+
 /* This node has just taken over the slots of `old`. */
 void core_succession_begin(struct hs_core *c, uint16_t old)
 {
@@ -34,7 +45,8 @@ void core_succession_read(struct hs_core *c, uint16_t ix, bool is_master, const 
 
     if (was_our_replica && claims)
         c->succession.challenged_at = c->now.mono.ms;
-    if (is_predecessor(c, ix) && !claims)
+    /* A predecessor without slots may be about to finish its shard's first import. */
+    if (is_predecessor(c, ix) && !claims && (!is_master || !is_new_master(c)))
         c->succession.promoted_at = 0;
 }
 
@@ -54,8 +66,8 @@ void core_succession_defend(struct hs_core *c, uint16_t ix, uint64_t epoch)
 {
     uint64_t own = cold_of(c, SELF)->config_epoch;
 
-    if (!is_predecessor(c, ix) || !is_voter(c, SELF) || epoch < own || core_may_have_successor(c) ||
-        (epoch > own && c->now.mono.ms - c->succession.promoted_at >= c->conf.node_timeout_ms))
+    if (!is_predecessor(c, ix) || epoch < own || core_may_have_successor(c) ||
+        (epoch > own && !is_new_master(c)))
         return;
     c->current_epoch++; /* Redis answers an equal epoch with the next epoch */
     core_epoch_bump(c);
@@ -65,7 +77,7 @@ void core_succession_defend(struct hs_core *c, uint16_t ix, uint64_t epoch)
 /* Takes the slots that the predecessor imported too late for this node to inherit them. */
 void core_succession_adopt(struct hs_core *c, uint16_t ix)
 {
-    if (!is_predecessor(c, ix) || !is_voter(c, SELF) || cold_of(c, ix)->slots_n == 0 ||
+    if (!is_predecessor(c, ix) || cold_of(c, ix)->slots_n == 0 ||
         cold_of(c, ix)->config_epoch >= cold_of(c, SELF)->config_epoch)
         return;
     core_handover_inherit(c, ix);

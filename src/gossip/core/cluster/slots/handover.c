@@ -5,6 +5,7 @@
  * The importer therefore pings the source on a direct link, and keeps its own epoch above the
  * source's epoch until a reply shows that the source no longer claims the slot. Every earlier claim
  * of the source then loses on every node, whenever it arrives. A direct member is pinged anyway.
+ * The source's replicas must release the slot too, because a promoted replica claims what it knows.
  *
  * A late claim can also come from an earlier owner, or reach the importer after a restart, or reach
  * a replica that succeeds the importer. A shard's nodes therefore believe another shard's claim on
@@ -39,17 +40,28 @@ void core_handover_verify(struct hs_core *c, uint16_t author)
         core_handover_ask(c, author);
 }
 
+/* A replica that has just been promoted is still in its former master's shard. */
+static bool may_succeed(const struct hs_core *c, uint16_t ix, uint16_t master)
+{
+    return is_used(c, ix) && !has_flag(c, ix, HS_NODE_FAIL) &&
+           (cold_of(c, ix)->master == master || core_same_shard(c, ix, master));
+}
+
 /* This node has just finished the import of `slot`. */
 void core_handover_begin(struct hs_core *c, uint32_t slot, uint16_t source)
 {
     HS_ASSERT(c->slots.owner[slot] == SELF);
     hs_slot_set(c->slots.unreleased, slot);
-    edit_past(c, source)->awaits_release = c->slots.has_unreleased = true;
+    c->slots.has_unreleased = true;
     c->mesh.outbids_n = 0;
     c->mesh.own_at = 0; /* publish now, so the replicas have the claim if this node crashes */
-    for (uint16_t i = 1; i < c->nodes_hi; i++) /* replies in flight predate the import */
-        if (i == source || is_asked(c, i))
+    for (uint16_t i = 1; i < c->nodes_hi; i++) {
+        bool may_claim = i == source || may_succeed(c, i, source);
+        if (may_claim)
+            edit_past(c, i)->awaits_release = true;
+        if (may_claim || is_asked(c, i)) /* replies in flight predate the import */
             core_handover_ask(c, i);
+    }
 }
 
 /* Raises the local config epoch above the source's. False if this node must give up the slot. */
@@ -147,19 +159,23 @@ static bool take_release(struct hs_core *c, uint16_t source, const uint8_t *clai
  * than the import, and comes from a mesh member that was asked about its slots. */
 bool core_handover_answered(struct hs_core *c, uint16_t ix, const struct message *m)
 {
+    static const uint8_t none[HS_SLOTS_BYTES];
     bool awaits_release = c->slots.has_unreleased && past_of(c, ix)->awaits_release;
+    /* A source that has lost its last slot follows this node, and then lists this node's slots. */
+    bool follows_us = memcmp(m->slaveof, c->hot[SELF].id.hex, HS_ID_LEN) == 0;
+    const uint8_t *claimed = follows_us ? none : m->slots;
 
     if (c->links[cold_of(c, ix)->outbound.ix].pings_n > 0)
         return false;
     if (awaits_release && is_asked(c, ix))
         outbid(c, ix);
-    bool is_released = !awaits_release || take_release(c, ix, m->slots);
+    bool is_released = !awaits_release || take_release(c, ix, claimed);
 
     if (!is_asked(c, ix))
         return false;
     c->mesh.is_review_due = true; /* the next mesh scan asks again, or closes the link */
     c->mesh.entries[ix].is_source = !is_released;
     if (is_released)
-        concede(c, m->slots);
+        concede(c, claimed);
     return true;
 }

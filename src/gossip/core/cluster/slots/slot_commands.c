@@ -81,6 +81,8 @@ static enum hs_cmd_err give_slot(struct hs_core *c, const struct hs_cmd *cmd)
         return HS_CMD_ERR_WATCH_ONLY;
     if (ends_import && core_may_have_successor(c))
         return HS_CMD_ERR_CUT_OFF;
+    if (was_mine && core_has_just_replaced(c, ix))
+        return HS_CMD_OK; /* the command names this shard by its former master */
     if (c->slots.migrating[cmd->slot] != 0)
         core_set_migrating(c, cmd->slot, NIL16);
     if (ends_import)
