@@ -121,6 +121,7 @@ static void read_sender(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     if (!on_our_link || cold_of(c, ix)->standing != STANDING_SAVED) /* a reset node also replies */
         core_set_standing(c, ix, STANDING_HEARD);
     core_mesh_header(c, l, ix, m);
+    core_meeting_read(c, ix, m);
     bool is_sparse_peer = c->mesh.is_sparse && hs_wire_marks(m->view->frame).mesh == HS_MESH_SPARSE;
     bool has_record = c->mesh.is_sparse && c->mesh.entries[ix].record_len > 0;
 

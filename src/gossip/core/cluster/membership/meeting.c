@@ -2,9 +2,15 @@
  *
  * During a ban, only the MEET's partner lists this node, and a restart or another FORGET makes the
  * partner drop it again. Valkey repeats the MEET to every member that does not connect. hearsayd
- * stops once most of its peers list it, so that a later FORGET still removes a running node.
+ * stops once most of its peers list it, or when a new ban begins after the old ban has ended, so
+ * that a later FORGET still removes a running node.
  */
 #include "cluster/calls.h"
+
+enum {
+    ROUNDING_MS = 2000, /* each of two compared bans arrives rounded down to seconds */
+    REDIAL_MS = 1000,   /* time to dial a partner that has dropped this node, and to hear why */
+};
 
 /* Call on both ends of the MEET. No ban can apply to a node that has never been in a cluster. Only
  * a hard reset, which changes the ID, clears the epoch. */
@@ -12,7 +18,8 @@ void core_meeting_begin(struct hs_core *c, const uint8_t *partner)
 {
     if (c->current_epoch == 0 && c->members.n == 1)
         return;
-    c->meeting = (struct meeting){.repeat_at = c->now.mono.ms + core_handshake_timeout_ms(c)};
+    c->meeting = (struct meeting){.repeat_at = c->now.mono.ms + core_handshake_timeout_ms(c),
+                                  .free_at = c->now.mono.ms};
     memcpy(c->meeting.partner.hex, partner, HS_ID_LEN);
 }
 
@@ -31,10 +38,39 @@ static bool has_answered(const struct hs_core *c, uint16_t ix)
            c->links[cold_of(c, ix)->outbound.ix].has_header;
 }
 
+/* Another member has banned this node. Rounding hides whether the first ban began just before or
+ * just after the MEET. It began before if it has not cost this node its link to the partner. */
+static void ban_heard(struct hs_core *c, uint16_t sender, uint64_t left_s)
+{
+    struct meeting *m = &c->meeting;
+    uint16_t partner = core_index_find(c, m->partner.hex);
+    int64_t ttl_ms = (int64_t)c->conf.blacklist_ttl_s * 1000;
+    int64_t ends_at = c->now.mono.ms + sooner((int64_t)(uint32_t)left_s * 1000, ttl_ms);
+    bool is_lifted =
+        !m->knows_ban && partner != NIL16 && partner != sender && has_answered(c, partner);
+
+    if (ends_at - ttl_ms + ROUNDING_MS >= m->free_at && !is_lifted)
+        m->repeat_at = 0;
+    m->free_at = later(m->free_at, ends_at);
+    m->knows_ban = true;
+}
+
+/* Looks for a ban of this node in a member's PING, PONG or MEET. */
+void core_meeting_read(struct hs_core *c, uint16_t sender, const struct message *m)
+{
+    struct hs_ext ext;
+    uint32_t off = m->view->ext_off;
+
+    while (c->meeting.repeat_at != 0 && hs_wire_ext_next(m->view, &off, &ext))
+        if (ext.type == HS_EXT_FORGOTTEN_NODE &&
+            memcmp(ext.data, c->hot[SELF].id.hex, HS_ID_LEN) == 0)
+            ban_heard(c, sender, hs_get64(ext.data + HS_X_FORGOTTEN_TTL));
+}
+
 struct poll {
-    uint32_t peers_n,
-        listing_n;     /* the reachable members that this node dials; those that list it */
-    uint16_t stranger; /* one that answers but does not list it, or NIL16 */
+    uint32_t peers_n;   /* the reachable members that this node dials */
+    uint32_t listing_n; /* those that list it */
+    uint16_t stranger;  /* one that answers but does not list it, or NIL16 */
 };
 
 static struct poll poll_peers(const struct hs_core *c)
@@ -58,7 +94,7 @@ static void repeat(struct hs_core *c, uint16_t partner, uint16_t stranger)
 {
     uint16_t to = has_answered(c, partner) ? partner : stranger;
 
-    if (lists_us(c, partner) || to == NIL16 || !core_can_ping(c))
+    if (to == NIL16 || !core_can_ping(c))
         return;
     c->meeting.partner = c->hot[to].id;
     c->mesh.must_refute = true; /* a tombstone may cover the present record */
@@ -80,9 +116,13 @@ void core_meeting_tick(struct hs_core *c)
         return;
     struct poll p = poll_peers(c);
     uint16_t partner = core_index_find(c, m->partner.hex);
+
+    if (partner != NIL16 && lists_us(c, partner))
+        m->repeat_at = later(m->repeat_at, now + REDIAL_MS);
     bool is_due = now >= m->repeat_at;
     /* A sparse partner sends the other members only after the handshake. */
-    bool knows_peers = is_due || !c->mesh.is_sparse || p.peers_n > 1;
+    bool knows_peers =
+        !c->mesh.is_sparse || p.peers_n > 1 || now >= m->free_at + core_handshake_timeout_ms(c);
 
     m->poll_at = now + TICK_MS;
     if ((knows_peers && 2 * p.listing_n > p.peers_n) || core_is_departing(c) ||
