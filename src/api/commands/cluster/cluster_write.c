@@ -43,10 +43,9 @@ static void put_verdict(struct session *s, const struct commands_request *r)
         return;
     case HS_CMD_ERR_CUT_OFF: /* Valkey's word for it */
         commands_error(s,
-                       "NOREPLICAS This master has been partitioned from the majority or is "
-                       "switching over, and a replica may have replaced it. Retry at the shard's "
-                       "master when cluster_state is ok, or CLUSTER FORGET the replicas that are "
-                       "permanently gone");
+                       "NOREPLICAS This master cannot move slots now, because a replica is taking "
+                       "over or may have replaced it. Retry at the shard's current master when "
+                       "cluster_state is ok");
         return;
     default:
         break;

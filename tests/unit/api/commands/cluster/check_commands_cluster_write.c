@@ -230,9 +230,8 @@ START_TEST(a_master_that_may_have_been_replaced_says_what_to_wait_for)
 {
     fake.err = HS_CMD_ERR_CUT_OFF;
     ck_line("cluster setslot 1 node " BBBB,
-            "-NOREPLICAS This master has been partitioned from the majority or is switching over, "
-            "and a replica may have replaced it. Retry at the shard's master when cluster_state is "
-            "ok, or CLUSTER FORGET the replicas that are permanently gone");
+            "-NOREPLICAS This master cannot move slots now, because a replica is taking over or "
+            "may have replaced it. Retry at the shard's current master when cluster_state is ok");
 }
 END_TEST
 
