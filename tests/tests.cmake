@@ -99,6 +99,12 @@ foreach(path ${paths})
   endif()
   hs_test(${name} ${suite} FILE ${path} COMMAND ${HS_PYTHON} ${path} ENV ${env} NEEDS ${programs})
 endforeach()
+# These tests run again with the reactor on the owner's thread. The nightly job runs all of them so.
+foreach(name asks publish)
+  hs_test(daemon_inline_${name} daemon FILE ${tests}/daemon/test_${name}.py NEEDS hearsayd hearsayctl
+          COMMAND ${HS_PYTHON} ${tests}/daemon/test_${name}.py
+          ENV ${python_env} HS_INLINE_REACTOR=yes)
+endforeach()
 hs_test(tool_decode tools FILE ${tests}/tools/decode.py NEEDS hearsay-decode
         COMMAND ${HS_PYTHON} ${tests}/tools/decode.py $<TARGET_FILE:hearsay-decode>)
 

@@ -186,7 +186,7 @@ struct hs_conf {
     uint32_t nodes_max_asked, maxclients_asked;
     uint32_t reactors;   /* 0: one per core, minus one for the owner thread */
     uint32_t io_threads; /* the Redis directive; a hint if reactors is 0 */
-    bool cpu_pinning, sandbox;
+    bool inline_reactor, cpu_pinning, sandbox;
     char notification_script[HS_PATH_MAX]; /* "" for none */
     struct hs_ranges bus_allow;
     uint32_t links_per_address; /* inbound bus links; 0: nodes_max */

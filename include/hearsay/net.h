@@ -343,6 +343,14 @@ const char *hs_net_backend(const struct hs_net *n);
 /* Runs until HS_OUT_STOP. Returns at once if it cannot create the io_uring or epoll instance, which
  * must happen on the reactor's own thread. */
 void hs_reactor_run(struct hs_net *n, uint32_t reactor);
+/* The two parts of hs_reactor_run(), for one thread. Call the second only if the first succeeds. */
+bool hs_reactor_open(struct hs_net *n, uint32_t reactor);
+void hs_reactor_finish(struct hs_net *n, uint32_t reactor);
+/* Between those two calls, the owner may run the only reactor on its own thread. The first function
+ * does a bounded amount of work. The second sleeps until I/O, a post to hs_port.wake or a
+ * timeout. */
+void hs_inline_work(struct hs_net *n);
+void hs_inline_wait(struct hs_net *n, int64_t max_ms);
 /* Waits until every reactor thread has initialized. Call once, after starting the threads. Returns
  * 0, or the negative errno of a reactor that failed. */
 int hs_net_await_open(struct hs_net *n);

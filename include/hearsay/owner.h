@@ -75,7 +75,7 @@ struct hs_owner_conf {
     uint32_t reactors;
     struct hs_store *store;
     struct hs_snapshot *snapshot;
-    struct hs_wake *wake;
+    struct hs_wake *wake;        /* unused with conf.inline_reactor: the reactor's serves both */
     struct hs_wake *published;   /* posted for new snapshots; may be NULL */
     struct hs_wake *followed;    /* posted for snapshots with a change; may be NULL */
     void (*shutdown)(void *ctx); /* called for a client's SHUTDOWN */
@@ -92,7 +92,8 @@ struct hs_owner_conf {
  * out of memory. */
 struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf);
 void hs_owner_destroy(struct hs_owner *o);
-/* Runs until hs_owner_stop(), then submits a final save and tells the reactors to stop. */
+/* Runs until hs_owner_stop(), then submits a final save and tells the reactors to stop. With
+ * conf.inline_reactor, call it between hs_reactor_open() and hs_reactor_finish(). */
 void hs_owner_run(struct hs_owner *o);
 void hs_owner_stop(struct hs_owner *o);
 /* Queues an internal command, from any thread. cmd->token must be 0: there is no reply, and the

@@ -282,13 +282,25 @@ static int check_consul(const struct hs_conf *c, const struct complaint *to)
     return 0;
 }
 
+static int check_threads(const struct hs_conf *c, const struct complaint *to)
+{
+    const char *name = c->reactors != 0 ? "reactors" : "io-threads";
+    uint32_t n = c->reactors != 0 ? c->reactors : c->io_threads;
+    if (!c->inline_reactor || n == 1)
+        return 0;
+    return complain(to, "inline-reactor",
+                    "inline-reactor yes runs one reactor, but %s is %u; set 'reactors 1' or "
+                    "'inline-reactor no'",
+                    name, n);
+}
+
 static int check_values(const struct hs_conf *c, const struct complaint *to)
 {
     if (check_supported(c, to) != 0 || check_ports(c, to) != 0 || check_consul(c, to) != 0)
         return -1;
     if (check_metrics_user(c, to) != 0 || check_agent(c, to) != 0 || check_fleet(c, to) != 0)
         return -1;
-    return check_times(c, to);
+    return check_threads(c, to) != 0 ? -1 : check_times(c, to);
 }
 
 int hs_conf_check_values(const struct hs_conf *c, char *why, size_t why_n)

@@ -562,6 +562,9 @@ const struct conf_row conf_table[] = {
     NUMBER(CONF_OURS, "io-threads", NULL, io_threads, 1, 128, "1", "threads", ONCE,
            "Number of network threads if it is above 1 and 'reactors' is 0. It is accepted for "
            "compatibility with redis.conf."),
+    YES_NO(CONF_OURS, "inline-reactor", NULL, inline_reactor, "no", ONCE,
+           "Run the only network thread's work on the state-owner thread. That saves CPU time "
+           "per message at low rates, but limits both to one core."),
     YES_NO(CONF_OURS, "cpu-pinning", NULL, cpu_pinning, "no", ONCE,
            "Pin each network thread and the state-owner thread to a core of its own."),
     YES_NO(CONF_OURS, "sandbox", NULL, sandbox, "yes", ONCE,

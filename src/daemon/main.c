@@ -66,9 +66,9 @@ static void announce(const struct daemon *d)
         hs_log(HS_LOG_WARNING, "%s", d->loaded.warnings[i]);
     announce_node(d);
     hs_log(HS_LOG_NOTICE,
-           "Reactors %" PRIu32 ", prepared for %" PRIu32 " nodes and %" PRIu32 " clients%s%s",
-           d->reactors_n, c->nodes_max, c->maxclients, d->net_offers[0] != 0 ? "; " : "",
-           d->net_offers);
+           "Reactors %" PRIu32 "%s, prepared for %" PRIu32 " nodes and %" PRIu32 " clients%s%s",
+           d->reactors_n, c->inline_reactor ? " (inline)" : "", c->nodes_max, c->maxclients,
+           d->net_offers[0] != 0 ? "; " : "", d->net_offers);
     if (c->metrics_port != 0)
         hs_log(HS_LOG_NOTICE, "Metrics: http://%s%s%s:%u/metrics",
                strchr(c->metrics_bind, ':') != NULL ? "[" : "", c->metrics_bind,

@@ -10,7 +10,7 @@ void daemon_count_reactors(struct daemon *d)
     cpu_set_t cpus;
     uint32_t n = daemon_cpus(&cpus);
     /* One CPU is the owner's. io-threads of an old redis.conf is a wish, too. */
-    d->reactors_n = n > 1 ? n - 1 : 1;
+    d->reactors_n = n > 1 && !d->conf.inline_reactor ? n - 1 : 1;
     if (d->conf.reactors != 0)
         d->reactors_n = d->conf.reactors;
     else if (d->conf.io_threads > 1)

@@ -1,5 +1,5 @@
 /* threads.c - one thread per reactor, one for the owner, one for the disk, and
- * those that the configuration wants.
+ * those that the configuration wants. An inline reactor shares the owner's thread.
  *
  * With cpu-pinning the owner has the first CPU this process may use, and the
  * reactors the following ones, in turn if there are fewer.
@@ -58,6 +58,16 @@ static void *run_reactor(void *p)
 static void *run_owner(void *p)
 {
     hs_owner_run(p);
+    return NULL;
+}
+
+static void *run_owner_and_reactor(void *p)
+{
+    struct daemon *d = p;
+    if (!hs_reactor_open(d->net, 0))
+        return NULL;
+    hs_owner_run(d->owner);
+    hs_reactor_finish(d->net, 0);
     return NULL;
 }
 
@@ -132,18 +142,35 @@ static int start_reactor(struct daemon *d, uint32_t r)
     return DAEMON_OK;
 }
 
-static int start_reactors(struct daemon *d)
+static int await_reactors(struct daemon *d)
 {
-    int code = DAEMON_OK;
-    for (uint32_t r = 0; r < d->reactors_n && code == DAEMON_OK; r++)
-        code = start_reactor(d, r);
-    int err = code == DAEMON_OK ? hs_net_await_open(d->net) : 0;
+    int err = hs_net_await_open(d->net);
     if (err != 0)
         return daemon_fail(d, DAEMON_REFUSED,
                            "A reactor could not start its %s: %s. Allow the process more memory "
                            "and open files, or use fewer 'reactors'.",
                            hs_net_backend(d->net), strerror(-err));
-    return code;
+    return DAEMON_OK;
+}
+
+static int start_reactors(struct daemon *d)
+{
+    int code = DAEMON_OK;
+    for (uint32_t r = 0; r < d->reactors_n && code == DAEMON_OK; r++)
+        code = start_reactor(d, r);
+    return code == DAEMON_OK ? await_reactors(d) : code;
+}
+
+static int start_owner(struct daemon *d)
+{
+    bool is_inline = d->conf.inline_reactor;
+    int code = is_inline
+                   ? daemon_start_thread(d, &d->owner_thread, "owner", run_owner_and_reactor, d)
+                   : daemon_start_thread(d, &d->owner_thread, "owner", run_owner, d->owner);
+    d->owner_started = code == DAEMON_OK;
+    if (d->owner_started && d->conf.cpu_pinning)
+        pin(d->owner_thread, 0);
+    return d->owner_started && is_inline ? await_reactors(d) : code;
 }
 
 int daemon_start_threads(struct daemon *d)
@@ -154,7 +181,7 @@ int daemon_start_threads(struct daemon *d)
                            strerror(-log_err));
     int code = daemon_start_thread(d, &d->store_thread, "store", run_store, d->store);
     d->store_started = code == DAEMON_OK;
-    if (code == DAEMON_OK)
+    if (code == DAEMON_OK && !d->conf.inline_reactor)
         code = start_reactors(d);
     if (code == DAEMON_OK) {
         code = daemon_start_thread(d, &d->events_thread, "watch", run_watch, d->watch);
@@ -174,10 +201,7 @@ int daemon_start_threads(struct daemon *d)
     }
     if (code != DAEMON_OK)
         return code;
-    code = daemon_start_thread(d, &d->owner_thread, "owner", run_owner, d->owner);
-    d->owner_started = code == DAEMON_OK;
-    if (d->owner_started && d->conf.cpu_pinning)
-        pin(d->owner_thread, 0);
+    code = start_owner(d);
     int err = code == DAEMON_OK && d->agent != NULL ? hs_agent_start(d->agent) : 0;
     if (err != 0)
         return daemon_fail(d, DAEMON_REFUSED, "Cannot start the agent's threads: %s.",

@@ -51,7 +51,7 @@ class Burst(lib.Case):
 
     def test_publishers_wait_for_a_sleeping_reactor(self):
         # The owner wakes the reactor only after its iteration, so the burst piles up in the ring.
-        node = self.burst(wakes_reactor=False)
+        node = self.burst("--inline-reactor", "no", wakes_reactor=False)
         self.assertGreater(counter(node, "held"), 0)
         self.assertEqual(counter(node, "lost"), 0)
 

@@ -152,7 +152,7 @@ class Crowd(lib.Case):
 
     @unittest.skipIf(allow_many_files() < 4 * CLIENTS_N, "needs 18,000 descriptors")
     def test_thousands_that_ask_while_a_reactor_stands_still_are_all_answered(self):
-        node = self.keep(Node("--reactors", 1).start())
+        node = self.keep(Node("--reactors", 1, "--inline-reactor", "no").start())
         clients = [socket.create_connection(("127.0.0.1", node.port), timeout=PATIENCE_S)
                    for _ in range(self.CLIENTS_N)]
         with StoppedThread(node, "reactor-0"):
@@ -172,7 +172,7 @@ class Busy(lib.Case):
     DONE_S = 150  # half a minute of CPU under a sanitizer
 
     def test_clients_that_pipeline_much_leave_others_their_turn(self):
-        node = self.keep(Node("--reactors", 1).start())
+        node = self.keep(Node("--reactors", 1, "--inline-reactor", "no").start())
         busy = [socket.create_connection(("127.0.0.1", node.port), timeout=self.DONE_S)
                 for _ in range(self.CLIENTS_N)]
         with socket.create_connection(("127.0.0.1", node.port), timeout=self.DONE_S) as s, \

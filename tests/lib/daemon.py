@@ -14,6 +14,7 @@ from lib import HEARSAYD, free_port, resp  # noqa: F401
 
 # What every node is told, so that all tests can run with either.
 IO_BACKEND = ["--io-backend", os.environ["HS_IO_BACKEND"]] if "HS_IO_BACKEND" in os.environ else []
+INLINE = os.environ.get("HS_INLINE_REACTOR") == "yes"
 START_S, STOP_S = lib.Server.start_s, lib.Server.stop_s
 MEET_S, MEET_AGAIN_S = 60, 10
 
@@ -125,7 +126,13 @@ class Node(lib.Server):
         return self.address
 
     def command(self):
-        return [*self.program, *self.args, *self.more]
+        args = [str(arg) for arg in (*self.args, *self.more)]
+        reactors = [n for flag, n in zip(args, args[1:]) if flag == "--reactors"]
+        # A test that asks for several reactors, or for a mode, keeps its choice.
+        is_free = reactors[-1:] in ([], ["1"]) and "--inline-reactor" not in args
+        is_inline = INLINE and is_free and HEARSAYD in self.program
+        return [*self.program, *self.args, *self.more,
+                *(("--inline-reactor", "yes") if is_inline else ())]
 
     def start(self, *more):
         """Starts with these further flags, and waits until the ports are served."""

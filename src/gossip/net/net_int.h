@@ -293,6 +293,7 @@ struct hs_reactor {
     int64_t progress_ms;    /* when progress_report() last ran */
     int64_t forgot_ms;      /* when unused memory was last released */
     bool wake_owner;        /* wake the owner at the end of this iteration */
+    bool may_receive;       /* a receive could not be armed yet, so the reactor must not sleep */
     bool has_news;          /* this iteration passed a mesh update to the owner */
     uint32_t heartbeats_n;  /* heartbeats passed to the owner in this iteration */
     uint32_t unannounced_n; /* heartbeats passed since the owner was last woken */

@@ -2,7 +2,7 @@
  *
  * Each iteration does a bounded amount of each kind of work. Work that frees resources runs before
  * work that needs them. Sends, the owner's wake-up and the submission to the kernel are batched at
- * the end.
+ * the end. An inline reactor has no loop of its own: the owner calls both halves of an iteration.
  */
 #include "net_int.h"
 
@@ -239,13 +239,13 @@ static bool has_arrivals(struct hs_reactor *r)
     return hs_out_ring_size(&r->out) > 0 || hs_frame_ring_size(&r->frames) > 0;
 }
 
-static void sleep_or_go_on(struct hs_reactor *r, bool may_receive)
+static void sleep_or_go_on(struct hs_reactor *r, int64_t max_ms)
 {
-    bool work_left = may_receive || r->memory.has_freed_lane || r->unannounced_n > 0 ||
+    bool work_left = r->may_receive || r->memory.has_freed_lane || r->unannounced_n > 0 ||
                      r->ready.n + r->queued_clients.n + r->flush.n + r->bulk[0].n + r->bulk[1].n +
                              r->deliveries_n >
                          0;
-    int64_t wait_ms = work_left ? 0 : idle_ms(r);
+    int64_t wait_ms = work_left ? 0 : hs_min(idle_ms(r), max_ms);
 
     atomic_store_explicit(&r->waits, waits_for_frames(r), memory_order_relaxed);
     hs_doze_begin(&r->wake.doze);
@@ -261,7 +261,8 @@ static void look_at_clock(struct hs_reactor *r)
     atomic_store_explicit(&r->turned_ms, r->now_ms, memory_order_relaxed);
 }
 
-static bool turn(struct hs_reactor *r)
+/* Returns false once the reactor has stopped. */
+static bool work(struct hs_reactor *r)
 {
     look_at_clock(r);
     r->shakes_left = SHAKES_PER_TURN;
@@ -287,13 +288,11 @@ static bool turn(struct hs_reactor *r)
     accept_arm_due(r);
     bool over = r->phase != RUNNING && stop_progress(r);
     bulk_deliver(r);
-    bool may_receive = recv_arm_due(r);
+    r->may_receive = recv_arm_due(r);
     flush_all(r);
     count_set(r->counts, COUNT_frame_bytes_now, r->slab.used);
     wake_owner(r);
     forget_unused(r);
-    if (!over)
-        sleep_or_go_on(r, may_receive);
     return !over;
 }
 
@@ -305,7 +304,7 @@ int hs_net_await_open(struct hs_net *n)
     return atomic_load(&n->open_error);
 }
 
-void hs_reactor_run(struct hs_net *n, uint32_t reactor)
+bool hs_reactor_open(struct hs_net *n, uint32_t reactor)
 {
     HS_ASSERT(reactor < n->conf.reactors);
     struct hs_reactor *r = &n->reactors[reactor];
@@ -318,14 +317,37 @@ void hs_reactor_run(struct hs_net *n, uint32_t reactor)
     }
     look_at_clock(r);
     sem_post(&n->opened);
-    if (rc < 0)
-        return;
-    while (turn(r))
-        ;
+    return rc >= 0;
+}
+
+void hs_reactor_finish(struct hs_net *n, uint32_t reactor)
+{
+    struct hs_reactor *r = &n->reactors[reactor];
+
+    while (work(r))
+        sleep_or_go_on(r, INT64_MAX);
     r->io->close(r);
     for_each_conn(r, abandon);
     take_out(r);
     while (r->deliveries_n > 0)
         deliver_some(r, INT64_MAX / 2); /* no clients remain; this only returns the chunks */
     hs_wake_post(n->owner_wake);
+}
+
+void hs_reactor_run(struct hs_net *n, uint32_t reactor)
+{
+    if (hs_reactor_open(n, reactor))
+        hs_reactor_finish(n, reactor);
+}
+
+void hs_inline_work(struct hs_net *n)
+{
+    HS_ASSERT(n->conf.reactors == 1);
+    work(n->reactors);
+}
+
+void hs_inline_wait(struct hs_net *n, int64_t max_ms)
+{
+    HS_ASSERT(n->conf.reactors == 1);
+    sleep_or_go_on(n->reactors, max_ms);
 }

@@ -161,8 +161,8 @@ struct iovec send_gather(struct hs_reactor *r, struct conn *c, uint8_t *to, size
     send_fill_flight(r, c);
     uint32_t n = send_pieces(r, c, iov);
 
-    if (n > 0 && iov[0].iov_len >= max)
-        return (struct iovec){iov[0].iov_base, max};
+    if (n == 1 || (n > 1 && iov[0].iov_len >= max))
+        return (struct iovec){iov[0].iov_base, iov[0].iov_len < max ? iov[0].iov_len : max};
     return (struct iovec){to, hs_prefilter_assemble(iov, n, to, max)};
 }
 

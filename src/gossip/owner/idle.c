@@ -1,4 +1,7 @@
-/* idle.c - when the owner thread sleeps, and for how long. */
+/* idle.c - when the owner thread sleeps, and for how long.
+ *
+ * An inline reactor runs while the owner would sleep, and the thread sleeps in that reactor.
+ */
 #include "owner_int.h"
 
 enum { LONG_MS = 1000 }; /* unused memory is released before a sleep of this length */
@@ -47,17 +50,45 @@ static int64_t idle_ms(const struct hs_owner *o)
     return sooner(due_ms - hs_clock().mono.ms, OWNER_REST_MS);
 }
 
+/* An inline reactor gets its turn even if `ms` is 0, so that a busy owner cannot starve it. */
+static void rest(struct hs_owner *o, int64_t ms)
+{
+    if (ms >= LONG_MS)
+        hs_forget_freed();
+    if (o->conf.inline_reactor)
+        hs_inline_wait(o->net, ms);
+    else if (ms > 0)
+        hs_wake_park(o->wake, (int)ms);
+    hs_doze_end(&o->wake->doze);
+    if (o->conf.inline_reactor)
+        hs_inline_work(o->net);
+}
+
+void owner_await_reactors(struct hs_owner *o)
+{
+    hs_doze_begin(&o->wake->doze);
+    rest(o, OWNER_STARVED_MS);
+}
+
+/* Sending returns chunks, which can complete a PUBLISH. A second turn takes them at once, which
+ * saves a system call. */
+static void send_inline(struct hs_owner *o)
+{
+    hs_inline_work(o->net);
+    if (!has_work(o))
+        return;
+    owner_turn(o);
+    hs_inline_work(o->net);
+}
+
 void owner_idle(struct hs_owner *o)
 {
+    if (o->conf.inline_reactor)
+        send_inline(o);
     int64_t news_ms = hs_core_news_at(o->core).ms - hs_clock().mono.ms;
 
     atomic_store_explicit(&o->wake->is_batching, news_ms > 0, memory_order_relaxed);
     hs_doze_begin(&o->wake->doze);
     int64_t ms = news_ms > 0 ? sooner(idle_ms(o), news_ms) : idle_ms(o);
-    if (ms > 0 && !has_work(o)) {
-        if (ms >= LONG_MS)
-            hs_forget_freed();
-        hs_wake_park(o->wake, (int)ms);
-    }
-    hs_doze_end(&o->wake->doze);
+    rest(o, ms > 0 && !has_work(o) ? ms : 0);
 }

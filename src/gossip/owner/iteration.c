@@ -220,6 +220,7 @@ static void tick(struct hs_owner *o)
     if (hs_mono_since(o->now.mono, hs_core_next_tick(o->core)) < 0 || tick_must_wait(o) ||
         !owner_may_step(o))
         return;
+    owner_post_wakes(o); /* relays do not wait for the tick */
     o->ticked_at = o->now.mono;
     atomic_store(&o->beat_ms, o->ticked_at.ms);
     struct hs_event ev = {.type = HS_EV_TICK, .deaf_ms = deaf_ms(o)};

@@ -88,6 +88,7 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
 {
     HS_ASSERT(conf->reactors > 0 && conf->reactors <= HS_REACTORS_MAX);
     HS_ASSERT(conf->core.links_max % conf->reactors == 0);
+    HS_ASSERT(!conf->conf.inline_reactor || conf->reactors == 1);
     HS_ASSERT(conf->shutdown != NULL);
 
     struct hs_owner *o = hs_reserve(sizeof(*o));
@@ -97,7 +98,7 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     o->tls = conf->tls;
     o->store = conf->store;
     o->snapshot = conf->snapshot;
-    o->wake = conf->wake;
+    o->wake = conf->conf.inline_reactor ? hs_net_port(conf->net, 0).wake : conf->wake;
     o->published = conf->published;
     o->followed = conf->followed;
     o->shutdown = conf->shutdown;

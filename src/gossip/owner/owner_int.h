@@ -277,6 +277,7 @@ void owner_give_back_frame(struct owner_port *p, struct hs_frame *frame);
 /* idle.c */
 /* Sleeps until work arrives or a deadline is due. */
 void owner_idle(struct hs_owner *o);
+void owner_await_reactors(struct hs_owner *o); /* briefly, without taking a turn */
 
 /* cache_copies.c: makes a new copy of the gossip cache if one is due and a buffer is free. */
 void owner_cache_renew(struct hs_owner *o);

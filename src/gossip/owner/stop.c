@@ -105,9 +105,7 @@ void owner_wind_down(struct hs_owner *o)
         owner_post_wakes(o);
         if (is_settled(o) || late)
             return;
-        hs_doze_begin(&o->wake->doze);
-        hs_wake_park(o->wake, OWNER_STARVED_MS);
-        hs_doze_end(&o->wake->doze);
+        owner_await_reactors(o);
     }
 }
 

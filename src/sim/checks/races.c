@@ -83,6 +83,16 @@ void races_slot_given(struct hs_sim *s, uint32_t slot, uint32_t source, uint32_t
         s->given[k].has_raced |= k == slot || t->owner[k] == 0;
 }
 
+/* A node has accepted ADDSLOTS, which ends an earlier assignment of these slots. */
+void races_slots_added(struct hs_sim *s, uint32_t node, const struct hs_slot_range *range)
+{
+    uint32_t shard = races_shard(s, &view_of(s, node)->nodes[0]);
+
+    for (uint32_t slot = range->first; slot <= range->last; slot++)
+        if (s->given[slot].to != 0)
+            s->given[slot] = (struct given){.to = shard};
+}
+
 /* The first slot that no node claims. HS_NIL if there is none, or if a dead node may own it. */
 uint32_t races_lost_slot(struct hs_sim *s)
 {

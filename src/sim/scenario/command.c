@@ -149,7 +149,7 @@ static void tell_node(struct hs_sim *s, uint32_t i, struct hs_cmd *cmd, bool mus
     snprintf(text, sizeof(text), "node %u answers %d", i, (int)err);
     trace_step(s, text);
     if (cmd->type == HS_CMD_ADDSLOTS && err == HS_CMD_OK)
-        moves_added(s, i, cmd->ranges);
+        races_slots_added(s, i, cmd->ranges);
     if (must && err != HS_CMD_OK && err != HS_CMD_ERR_STILL)
         violation(s, i, "refuses a command of the story: %s", reason(err));
 }

@@ -238,16 +238,6 @@ bool moves_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
     return true;
 }
 
-/* A node has accepted ADDSLOTS, which ends an earlier assignment of these slots. */
-void moves_added(struct hs_sim *s, uint32_t node, const struct hs_slot_range *range)
-{
-    uint32_t shard = races_shard(s, &view_of(s, node)->nodes[0]);
-
-    for (uint32_t slot = range->first; slot <= range->last; slot++)
-        if (s->given[slot].to != 0)
-            s->given[slot] = (struct given){.to = shard};
-}
-
 /* "settled": no slot is open, and each is claimed by the shard that it was last given to. */
 bool moves_settled(struct hs_sim *s, char *why, size_t n)
 {

@@ -52,7 +52,6 @@ static inline bool moves_may_own(const struct given *g, uint32_t shard)
 
 bool moves_apply(struct hs_sim *s, const struct words *w, uint8_t *set);
 void moves_next(struct hs_sim *s, uint64_t token);
-void moves_added(struct hs_sim *s, uint32_t node, const struct hs_slot_range *range);
 bool moves_settled(struct hs_sim *s, char *why, size_t n);
 
 /* ---- races.c ---- */
@@ -61,6 +60,7 @@ uint32_t races_shard(const struct hs_sim *s, const struct hs_topo_node *n);
 uint32_t races_lost_slot(struct hs_sim *s);
 void races_election_won(struct hs_sim *s, uint32_t winner);
 void races_epoch_taken(struct hs_sim *s, uint32_t node);
+void races_slots_added(struct hs_sim *s, uint32_t node, const struct hs_slot_range *range);
 void races_slot_given(struct hs_sim *s, uint32_t slot, uint32_t source, uint32_t target);
 /* Whether some slots have a wrong or disputed owner, and all of those raced with a new epoch. */
 bool races_explain(struct hs_sim *s);

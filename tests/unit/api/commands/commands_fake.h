@@ -134,6 +134,18 @@ uint64_t hs_net_unsent(const struct hs_net *n, struct hs_conn_id id)
     return id.ix == 7 && id.gen == 3 ? 4321 : 0;
 }
 
+void hs_inline_work(struct hs_net *n)
+{
+    (void)n;
+    ck_abort_msg("the owner ran an inline reactor");
+}
+
+void hs_inline_wait(struct hs_net *n, int64_t max_ms)
+{
+    (void)max_ms;
+    hs_inline_work(n);
+}
+
 void hs_net_set_tree_stalls(struct hs_net *n, uint64_t total)
 {
     (void)n;

@@ -92,6 +92,19 @@ bool hs_core_is_flushed(const struct hs_core *c)
     return true;
 }
 
+/* The tests play the reactors themselves, so the owner must not run one. */
+void hs_inline_work(struct hs_net *n)
+{
+    (void)n;
+    ck_abort_msg("the owner ran an inline reactor");
+}
+
+void hs_inline_wait(struct hs_net *n, int64_t max_ms)
+{
+    (void)max_ms;
+    hs_inline_work(n);
+}
+
 void hs_net_set_tree_stalls(struct hs_net *n, uint64_t total)
 {
     (void)n, (void)total;
