@@ -250,6 +250,7 @@ void core_finish_import(struct hs_core *c, uint32_t slot);
 void core_claim(struct hs_core *c, uint16_t ix, uint64_t epoch, const uint8_t *bitmap);
 void core_claim_check(struct hs_core *c, uint16_t ix, bool promoted, const struct message *m);
 void core_handover_ask(struct hs_core *c, uint16_t source);
+void core_handover_followed(struct hs_core *c, uint16_t ix);
 void core_handover_begin(struct hs_core *c, uint32_t slot, uint16_t source);
 bool core_handover_keeps(struct hs_core *c, uint32_t slot, uint16_t claimer);
 void core_handover_inherit(struct hs_core *c, uint16_t old);

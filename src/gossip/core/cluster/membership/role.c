@@ -109,6 +109,8 @@ void core_recv_role(struct hs_core *c, uint16_t ix, const struct message *m)
     }
     if (master != NIL16 && cold_of(c, ix)->master != master) {
         core_node_set_master(c, ix, master);
+        if (master == SELF)
+            core_handover_followed(c, ix);
         core_ask_if_crossed(c, ix);
         core_set_shard(c, ix, core_shard_of(c, master));
         core_unchain(c);

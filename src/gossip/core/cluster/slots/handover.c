@@ -16,6 +16,8 @@
 /* Limits the epoch bumps of two masters that were each told to import a slot from the other. */
 enum { OUTBIDS_MAX = 16 };
 
+static const uint8_t NO_SLOTS[HS_SLOTS_BYTES];
+
 static bool is_asked(const struct hs_core *c, uint16_t ix)
 {
     return is_overlay(c, ix) && c->mesh.entries[ix].is_source;
@@ -155,15 +157,21 @@ static bool take_release(struct hs_core *c, uint16_t source, const uint8_t *clai
     return true;
 }
 
+/* A node of the source's shard has become our replica, so its later claims are a successor's. */
+void core_handover_followed(struct hs_core *c, uint16_t ix)
+{
+    if (past_of(c, ix)->awaits_release)
+        take_release(c, ix, NO_SLOTS);
+}
+
 /* Handles a PONG on the outbound link. Returns whether it answers the last PING, and so is newer
  * than the import, and comes from a mesh member that was asked about its slots. */
 bool core_handover_answered(struct hs_core *c, uint16_t ix, const struct message *m)
 {
-    static const uint8_t none[HS_SLOTS_BYTES];
     bool awaits_release = c->slots.has_unreleased && past_of(c, ix)->awaits_release;
     /* A source that has lost its last slot follows this node, and then lists this node's slots. */
     bool follows_us = memcmp(m->slaveof, c->hot[SELF].id.hex, HS_ID_LEN) == 0;
-    const uint8_t *claimed = follows_us ? none : m->slots;
+    const uint8_t *claimed = follows_us ? NO_SLOTS : m->slots;
 
     if (c->links[cold_of(c, ix)->outbound.ix].pings_n > 0)
         return false;
