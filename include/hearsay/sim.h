@@ -44,6 +44,8 @@ struct hs_sim_opts {
     uint32_t skew_percent;    /* this share of the hosts, from host 0 on, is in zone 0 instead */
     uint32_t distance_us;     /* the delay between two zones, in each direction */
     uint32_t uplink_kb_s;     /* not 0: the bandwidth that a host's connections share for sending */
+    uint32_t bottleneck_kb_s; /* not 0: the bandwidth from one zone into another */
+    uint32_t queue_us;        /* the longest wait in the queue of that link */
     uint32_t interval_ms;     /* gossip-interval; 0: as in hearsayd */
     uint32_t handshake_us;    /* not 0: links use TLS, which costs each end this CPU time */
     bool is_slotless;         /* the nodes meet, and get no slots and no replicas */

@@ -155,6 +155,7 @@ void hs_sim_destroy(struct hs_sim *s)
         hs_free(s->rules[i].from);
         hs_free(s->rules[i].to);
     }
+    bottleneck_fini(s);
     frames_fini(s);
     heap_fini(&s->heap);
     checks_fini(s);
@@ -203,8 +204,13 @@ static void handle(struct hs_sim *s, struct heap_entry e)
         event_drop(s, e.ev);
         moves_next(s, number);
         break;
+    case EV_CARRY:
+        event_drop(s, e.ev);
+        bottleneck_carry(s, (uint32_t)number);
+        break;
     default:
-        world_deliver(s, e);
+        if (!bottleneck_takes(s, e.ev))
+            world_deliver(s, e);
         break;
     }
 }

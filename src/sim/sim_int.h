@@ -23,6 +23,7 @@
 #include "scenario/moves.h"
 #include "scenario/stores.h"
 #include "world/askers.h"
+#include "world/bottleneck.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -50,13 +51,15 @@ enum event_type {
     EV_DOWN,
     EV_DIAL_FAILED,
     EV_SAVED,
-    EV_SYN,      /* a connection attempt reaches its address */
-    EV_FLUSH,    /* deferred saves are due */
-    EV_STORY,    /* number: the step */
-    EV_SAMPLE,   /* look at the cluster as a whole */
-    EV_JOIN,     /* the set-up's next move */
-    EV_MOVE,     /* the next order of who moves slots; number: its token */
-    EV_SECURING, /* a connection is open, and its TLS handshake starts */
+    EV_SYN,       /* a connection attempt reaches its address */
+    EV_FLUSH,     /* deferred saves are due */
+    EV_STORY,     /* number: the step */
+    EV_SAMPLE,    /* look at the cluster as a whole */
+    EV_JOIN,      /* the set-up's next move */
+    EV_MOVE,      /* the next order of who moves slots; number: its token */
+    EV_SECURING,  /* a connection is open, and its TLS handshake starts */
+    EV_CARRY,     /* the queue between two zones has room; number: the link */
+    EV_RECEIVING, /* more bytes of a long frame have crossed that link */
 };
 
 enum { LANES = 4 };
@@ -77,9 +80,10 @@ struct event {
     uint32_t node, life; /* for whom; dropped if it started again meanwhile */
     uint8_t type;
     bool outbound;
-    bool refused;    /* EV_DIAL_FAILED: by a kernel that has nobody for it */
-    bool is_busy;    /* EV_DIAL_FAILED: the TLS handshake has timed out */
-    bool is_charged; /* to the shared processor (cpu.c) */
+    bool refused;     /* EV_DIAL_FAILED: by a kernel that has nobody for it */
+    bool is_busy;     /* EV_DIAL_FAILED: the TLS handshake has timed out */
+    bool is_charged;  /* to the shared processor (cpu.c) */
+    bool has_crossed; /* the link between two zones (bottleneck.c) */
     struct hs_link link;
     struct hs_dial dial;
     uint32_t peer_addr, local_addr;
@@ -249,7 +253,8 @@ struct hs_sim {
     struct heap heap;
     struct node *nodes;
     uint32_t n;
-    struct end *ends; /* all nodes' */
+    struct end *ends;               /* all nodes' */
+    struct bottleneck *bottlenecks; /* for each ordered pair of zones, or NULL */
     struct frame *free_frames[24];
     struct hs_actions acts;
     uint8_t message[BURST_LEN];

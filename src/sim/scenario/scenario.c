@@ -94,6 +94,14 @@ static bool network_option(const struct words *w, struct hs_sim_opts *o, const c
         *good = paths_amount("clog", value, &kind, &n) && n <= UINT32_MAX;
         *wanted = "a host's bandwidth, such as 125000KB/s";
         o->uplink_kb_s = (uint32_t)n;
+    } else if (is(name, "bottleneck")) {
+        *good = paths_amount("clog", value, &kind, &n) && n <= UINT32_MAX;
+        *wanted = "the bandwidth between two zones, such as 2500KB/s";
+        o->bottleneck_kb_s = (uint32_t)n;
+    } else if (is(name, "queue")) {
+        *good = words_time(value, &n) && n <= 10 * SECOND;
+        *wanted = "the queue of the bottleneck, at most 10s";
+        o->queue_us = (uint32_t)n;
     } else {
         return false;
     }

@@ -112,6 +112,9 @@ void world_deliver(struct hs_sim *s, struct heap_entry entry)
     case EV_FRAME:
         deliver_frame(s, &e, 0);
         break;
+    case EV_RECEIVING:
+        world_step(s, e.node, &(struct hs_event){.type = HS_EV_RECEIVING, .link = e.link});
+        break;
     case EV_UP:
         deliver_up(s, &e);
         break;
