@@ -51,6 +51,8 @@ enum {
     HS_TREE_BRIEF = HS_TREE_PARENT | HS_TREE_ORPHAN,
     HS_TREE_DIGEST =
         HS_TREE_BRIEF | HS_TREE_RESEND, /* short: `key` is a hash of the idle streams */
+    /* Short: a run is on its way into the receiver's zone. `next` numbers the notices. */
+    HS_TREE_NOTICE = HS_TREE_BRIEF | HS_TREE_ENDED,
 };
 
 struct hs_run {

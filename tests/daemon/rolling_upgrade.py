@@ -95,7 +95,7 @@ class RollingUpgrade(FleetCase):
         self.assertEqual(events(nodes[0]).count("+fail"), 4)
         self.assertEqual(events(nodes[1]).count("+fail"), 4)
 
-    def test_a_mixed_fleet_loses_no_message_on_the_way_up_or_down(self):
+    def test_a_mixed_fleet_loses_no_message_or_change_on_the_way_up_or_down(self):
         nodes = []
         for k in range(ZONED_SIZE):
             nodes.append(self.node(*self.flags, "--availability-zone", f"zone{k % 2}",
@@ -126,6 +126,11 @@ class RollingUpgrade(FleetCase):
             node.program = (program,)
             subscribers[node] = Subscriber(node.start())
             self.settle(nodes)
+            tag = ("turn", str(len(stopped)))
+            for origin in nodes[:2]:
+                origin.call("HEARSAY", "TAG", "SET", *tag)
+            self.wait(lambda t=tag: all(
+                len(n.call("HEARSAY", "MEMBERS", "TAG", *t)) == 2 for n in nodes))
         ended.set()
         publisher.join()
         last = publish()

@@ -296,7 +296,7 @@ static void compare_hash(struct hs_core *c, struct neighbour *n, uint64_t hash)
 
     bool is_futile = diff == m->summary_diff || c->now.mono.ms - m->changed_at < beat_ms;
 
-    if (n == NULL || diff == 0 ||
+    if (n == NULL || !(n->is_spared ? core_suspects_lost_change(c, diff) : diff != 0) ||
         c->now.mono.ms < m->summary_at + (is_futile ? FUTILE_SUMMARY_BEATS * beat_ms : 0))
         return;
     m->summary_at = c->now.mono.ms + beat_ms;

@@ -309,6 +309,7 @@ void fleet_contacts_beat(struct hs_core *c);
 void core_contacts_show(const struct hs_core *c, struct hs_topo *t);
 
 /* zone_link.c */
+void fleet_zone_link_spare(struct hs_core *c, struct neighbour *n);
 void fleet_zone_link_beat(struct hs_core *c);
 
 /* search.c */

@@ -147,6 +147,8 @@ void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, con
     fleet_prove_address(c, &c->links[l.ix], core_known_address(c, ix).ip);
     if (n != NULL) {
         uint64_t hash = hs_get64(frame + HS_OFF_MESH_HASH);
+        if (n->flags == 0)
+            fleet_zone_link_spare(c, n);
         n->flags = flags;
         n->owes_summary = n->owes_summary && hash != c->mesh.hash;
         core_fleet_list_compare(c, n, hash);

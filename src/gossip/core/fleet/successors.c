@@ -68,7 +68,7 @@ static void replace(struct hs_core *c, uint32_t ring, bool has_failed)
     s->node = next != SELF && fleet_watch(c, next) != NULL ? next : SELF;
     s->is_due = false;
     if (ring == 0 && core_neighbour_of(c, next) != NULL)
-        core_neighbour_of(c, next)->is_spared = false;
+        fleet_zone_link_spare(c, core_neighbour_of(c, next));
     for (uint32_t k = 1; next != SELF && k < width; k++)
         if ((next = find_next(c, ring, next)) != SELF)
             fleet_want(c, next, core_mesh_timeout_ms(c));

@@ -1,8 +1,8 @@
 /* zone_link.c - connects this node's availability zone, so that little has to cross between zones.
  *
- * A member links to the next member of its zone on the first ring. A broadcast then has to enter a
- * zone only once. A changed record crosses only on the first ring, which reaches every member. The
- * rings themselves ignore zones, because their links find the members of a lost zone.
+ * A member links to the next member of its zone on the first ring. Broadcasts and changes then have
+ * to enter a zone only at its gates (overlay/zone_gates.c). The rings themselves ignore zones,
+ * because their links find the members of a lost zone.
  */
 #include "fleet/fleet_calls.h"
 
@@ -40,6 +40,26 @@ static bool is_zone_large(const struct hs_core *c)
     return n == SPARING_PEERS;
 }
 
+/* How far back on the first ring the origins lie for which the member is a gate. A zone has two
+ * gates for each origin, so that one lost host delays nothing. A member without a zone has no link
+ * within a zone, and so is a gate for all origins. */
+static uint64_t measure_arc(const struct hs_core *c, uint16_t gate)
+{
+    const char *zone = core_zone_of(c, gate);
+    uint64_t nearest = UINT64_MAX, second = UINT64_MAX;
+
+    for (uint16_t i = 0; zone[0] != '\0' && i < c->nodes_hi; i++) {
+        uint64_t distance =
+            hs_wire_ring_distance(c->mesh.entries[i].key, c->mesh.entries[gate].key, 0);
+        if (distance >= second || i == gate || (i != SELF && !fleet_is_trusted(c, i)) ||
+            strcmp(core_zone_of(c, i), zone) != 0)
+            continue;
+        second = distance < nearest ? nearest : distance;
+        nearest = distance < nearest ? distance : nearest;
+    }
+    return second;
+}
+
 static void choose(struct hs_core *c)
 {
     struct zone_link *z = &c->fleet.zone_link;
@@ -51,18 +71,26 @@ static void choose(struct hs_core *c)
     z->is_large = z->node != SELF && is_zone_large(c);
 }
 
-static void spare_neighbours(struct hs_core *c)
+/* An arc is measured again only after a recent change of the table. */
+static uint64_t renew_arc(const struct hs_core *c, uint16_t gate, uint64_t arc)
+{
+    bool has_changed = c->now.mono.ms - c->mesh.changed_at <= 2 * core_mesh_beat_ms(c);
+
+    return arc == 0 || has_changed ? measure_arc(c, gate) : arc;
+}
+
+/* Decides which changes the neighbour gets. Call for a new neighbour or successor, and at each
+ * beat. */
+void fleet_zone_link_spare(struct hs_core *c, struct neighbour *n)
 {
     const struct fleet *f = &c->fleet;
     int64_t settled_at = c->now.mono.ms - SETTLED_BEATS * core_mesh_beat_ms(c);
-    bool may_spare = f->zone_link.is_large && core_neighbour_of(c, f->zone_link.node) != NULL;
+    bool is_remote = f->zone_link.node != SELF && !core_shares_zone(c, n->node);
 
-    for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {
-        struct neighbour *n = &c->mesh.neighbours[i];
-        n->is_spared = may_spare && n->node != SELF && n->node != f->rings[0].node &&
-                       fleet_is_trusted(c, n->node) &&
-                       f->members[n->node].joined_at <= settled_at && !core_shares_zone(c, n->node);
-    }
+    n->gate_arc = is_remote && n->node == f->rings[0].node ? renew_arc(c, n->node, n->gate_arc) : 0;
+    n->is_spared = is_remote && f->zone_link.is_large &&
+                   core_neighbour_of(c, f->zone_link.node) != NULL &&
+                   fleet_is_trusted(c, n->node) && f->members[n->node].joined_at <= settled_at;
 }
 
 /* During a rush the next member keeps changing, and the rings need the handshakes more. */
@@ -76,5 +104,7 @@ void fleet_zone_link_beat(struct hs_core *c)
         choose(c);
     if (z->node != SELF && fleet_is_candidate(c, z->node))
         fleet_want(c, z->node, WANTED_BEATS * core_mesh_beat_ms(c));
-    spare_neighbours(c);
+    c->mesh.gate_arc = z->node != SELF ? renew_arc(c, SELF, c->mesh.gate_arc) : 0;
+    for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++)
+        fleet_zone_link_spare(c, &c->mesh.neighbours[i]);
 }

@@ -1,12 +1,18 @@
-/* member_zone.c - compares a member's availability zone with this node's. */
+/* member_zone.c - the availability zones of members. */
 #include "overlay/overlay.h"
+
+/* Empty for a member without a zone. The pointer is valid until the next record is stored. */
+const char *core_zone_of(const struct hs_core *c, uint32_t ix)
+{
+    if (ix == SELF)
+        return c->conf.zone;
+    if (core_texts_are_in_record(c, ix))
+        return core_record_fields(c, ix).zone;
+    return (cold_of(c, ix)->name_bits & NAME_NAMES) != 0 ? c->names[ix].zone : "";
+}
 
 /* Nodes without a zone count as one zone. */
 bool core_shares_zone(const struct hs_core *c, uint32_t ix)
 {
-    if (core_texts_are_in_record(c, ix))
-        return strcmp(core_record_fields(c, ix).zone, c->conf.zone) == 0;
-    bool has_names = (cold_of(c, ix)->name_bits & NAME_NAMES) != 0;
-
-    return strcmp(has_names ? c->names[ix].zone : "", c->conf.zone) == 0;
+    return strcmp(core_zone_of(c, ix), c->conf.zone) == 0;
 }

@@ -86,6 +86,7 @@ struct neighbour {
     struct hs_link link;
     int64_t differs_at; /* mono ms the neighbour's member list began to differ, or 0 */
     uint64_t members;   /* hash of the member list in the neighbour's last frame */
+    uint64_t gate_arc;  /* the origins for which the neighbour is a gate (zone_gates.c), or 0 */
     uint32_t owed_n;    /* members with pending updates */
     uint16_t node;      /* SELF for an unused element */
     bool owes_summary, owes_bans;
@@ -93,7 +94,7 @@ struct neighbour {
     uint8_t flags;  /* HS_MESH_* of the neighbour's last frame */
     bool lists_ids; /* member lists differ, so send tallies as IDs, not bitmaps */
     bool is_urgent; /* send the pending updates with the next urgent flush */
-    bool is_spared; /* gets the changes of living members from its own zone (zone_link.c) */
+    bool is_spared; /* gets the changes of other origins from its own zone */
 };
 
 /* Limits the rate of flushes (mesh_time.c). */
@@ -156,11 +157,15 @@ struct mesh {
     int64_t majority_suspect_at; /* mono ms since when most voters are suspect, or 0 */
     uint64_t hash;               /* sum of the hashes of all entries */
     uint64_t summary_diff;       /* neighbour's hash minus `hash` when a summary was last sent */
-    uint64_t heard_version;      /* highest version of this node's entry seen from others */
-    uint64_t own_epoch;          /* this node's config epoch as of c->hdr */
-    uint64_t own_ask;            /* epoch in which this node's record requests votes, or 0 */
-    uint64_t vote_floor;         /* no votes up to this epoch (rule 26) */
-    int64_t changed_at;          /* mono ms of the last change of an entry */
+    uint64_t far_diff;           /* the same for the last heartbeat of a spared neighbour */
+    int64_t far_diff_at;         /* mono ms since when that difference is unchanged */
+    int64_t alarm_until;    /* mono ms until which a new suspicion suggests that gates are lost */
+    uint64_t gate_arc;      /* the origins for which this node is a gate; 0 if unknown */
+    uint64_t heard_version; /* highest version of this node's entry seen from others */
+    uint64_t own_epoch;     /* this node's config epoch as of c->hdr */
+    uint64_t own_ask;       /* epoch in which this node's record requests votes, or 0 */
+    uint64_t vote_floor;    /* no votes up to this epoch (rule 26) */
+    int64_t changed_at;     /* mono ms of the last change of an entry */
     struct flush_timer urgent, routine;
     struct ring rings[RINGS];
     struct entry *entries; /* indexed by node */

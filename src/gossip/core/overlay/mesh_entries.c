@@ -75,12 +75,15 @@ void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_me
 {
     struct entry *e = &c->mesh.entries[ix];
     enum hs_mesh_status was = (enum hs_mesh_status)e->status;
+    uint32_t what = version > e->version ? OWES_RECORD : OWES_STATUS;
 
     HS_ASSERT(version > e->version || (version == e->version && status > e->status));
-    if (ix != SELF && status == HS_MESH_ALIVE && was == HS_MESH_ALIVE)
-        core_owe_unspared(c, ix);
+    if (core_change_uses_gates(c, ix, status))
+        core_owe_unspared(c, ix, what);
     else
-        core_owe_all(c, ix, version > e->version ? OWES_RECORD : OWES_STATUS);
+        core_owe_all(c, ix, what);
+    if (status == HS_MESH_SUSPECT)
+        c->mesh.alarm_until = c->now.mono.ms + core_mesh_beat_ms(c);
     if (status != HS_MESH_ALIVE || e->status != HS_MESH_ALIVE)
         core_hurry_all(c);
     if (status != HS_MESH_ALIVE && was == HS_MESH_ALIVE)

@@ -87,6 +87,7 @@ void core_tags_restamp(struct hs_core *c);
 void core_tags_reserve(struct hs_core *c, uint16_t ix);
 
 /* member_zone.c */
+const char *core_zone_of(const struct hs_core *c, uint32_t ix);
 bool core_shares_zone(const struct hs_core *c, uint32_t ix);
 
 /* mesh_bans.c */
@@ -111,7 +112,7 @@ struct neighbour *core_neighbour_of(const struct hs_core *c, uint16_t ix);
 void core_owe(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what);
 void core_owe_no_more(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what);
 void core_owe_all(struct hs_core *c, uint16_t ix, uint32_t what);
-void core_owe_unspared(struct hs_core *c, uint16_t ix);
+void core_owe_unspared(struct hs_core *c, uint16_t ix, uint32_t what);
 void core_hurry(struct hs_core *c, struct neighbour *n);
 void core_hurry_all(struct hs_core *c);
 void core_mesh_accept(struct hs_core *c, struct hs_link l);
@@ -148,5 +149,11 @@ bool core_services_set_drained(struct hs_core *c, bool is_drained);
 
 /* own_record.c */
 bool core_record_publish(struct hs_core *c, uint64_t ask_epoch, bool is_forced);
+
+/* zone_gates.c */
+bool core_is_gate(const struct hs_core *c, uint64_t origin);
+bool core_is_spared(const struct hs_core *c, const struct neighbour *n, uint64_t origin);
+bool core_change_uses_gates(const struct hs_core *c, uint16_t ix, enum hs_mesh_status status);
+bool core_suspects_lost_change(struct hs_core *c, uint64_t diff);
 
 #endif

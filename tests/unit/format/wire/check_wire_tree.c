@@ -88,6 +88,7 @@ static const struct {
     {{.flags = HS_TREE_PARENT, .incarnation = 2, .path = 9, .lows = {1, 2, 3, 4}}, 69},
     {{.flags = HS_TREE_BRIEF}, 17},
     {{.flags = HS_TREE_DIGEST}, 17},
+    {{.flags = HS_TREE_NOTICE}, 17},
 };
 
 START_TEST(with_paths_an_announcement_ends_with_its_path_or_is_short)

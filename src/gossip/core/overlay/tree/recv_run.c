@@ -15,6 +15,7 @@ void core_tree_receiving(struct hs_core *c, struct hs_link l)
     edit_cold(c, link->node)->data_received[link->outbound] = c->now.mono.ms;
     t->peers[peer].owes_receiving = (t->modern & peer_bit(peer)) != 0;
     t->urgent |= peer_bit(peer);
+    tree_crossing_is_slow(c, peer);
 }
 
 static void acknowledge(struct tree *t, uint32_t peer, uint32_t len)

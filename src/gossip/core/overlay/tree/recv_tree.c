@@ -43,12 +43,13 @@ static struct stream *learn_stream(struct hs_core *c, struct stream *s, uint32_t
     return s;
 }
 
-/* Skips messages published before this node joined, without counting them as lost. */
+/* Skips messages published before this node joined, without counting them as lost. A node that
+ * has taken a run from a lagging peer must go on without a gap. */
 static void skip_unowed(struct hs_core *c, struct stream *s, const struct hs_announcement *a)
 {
     int64_t active_at = c->now.mono.ms - a->idle_ms;
 
-    if (a->next <= s->next || active_at >= c->mesh.tree->joined_at)
+    if (a->next <= s->next || s->runs_end != 0 || active_at >= c->mesh.tree->joined_at)
         return;
     if (!s->has_tickets)
         note_skip(c, active_at);
@@ -170,7 +171,6 @@ static void read_full(struct hs_core *c, uint32_t peer, const struct hs_announce
     if (s == NULL)
         return;
     struct edge *e = &s->edges[peer];
-    bool has_moved = a->path != e->path;
 
     skip_unowed(c, s, a);
     read_position(c, s, peer, a->next);
@@ -185,8 +185,6 @@ static void read_full(struct hs_core *c, uint32_t peer, const struct hs_announce
     tree_parent_offered(c, s, peer);
     tree_parent_shorten(c, s, peer);
     tree_standby_choose(c, s);
-    if (has_moved && tree_path_helps(c, s, peer))
-        tree_owe_soon(c, s, peer_bit(peer));
     tree_pace_report(c, s, false);
 }
 
@@ -211,6 +209,14 @@ static void read_brief(struct hs_core *c, uint32_t peer, const struct hs_announc
     }
 }
 
+static void read_notice(struct hs_core *c, uint32_t peer, const struct hs_announcement *a)
+{
+    struct stream *s = tree_stream_find(c->mesh.tree, a->key);
+
+    if (s != NULL && !tree_is_remote(c->mesh.tree, peer))
+        tree_notice_heard(c, s, a->next, peer);
+}
+
 static void read_announcement(struct hs_core *c, uint32_t peer, const struct hs_announcement *a)
 {
     if (!hs_announcement_is_short(a))
@@ -219,6 +225,8 @@ static void read_announcement(struct hs_core *c, uint32_t peer, const struct hs_
         read_brief(c, peer, a);
     else if (a->flags == HS_TREE_DIGEST)
         tree_introduction_digest(c, peer, a->key);
+    else if (a->flags == HS_TREE_NOTICE)
+        read_notice(c, peer, a);
 }
 
 static void read_flags(struct hs_core *c, uint32_t peer, uint8_t flags)

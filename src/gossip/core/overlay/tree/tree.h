@@ -19,11 +19,13 @@ enum {
     BLOCK_BYTES = HS_FRAME_FLOOR, /* a repair buffer block fits the largest batch */
     BLOCK_RUNS = 2048,
     BLOCKS_MAX = HS_REPAIR_MIB,
-    RETENTION_MS = 60000, /* an older message is no longer worth delivering */
-    REPAIR_MS = 200,      /* repair timeout; far above a broadcast's normal latency */
+    RETENTION_MS = 60000,           /* an older message is no longer worth delivering */
+    PATIENCE_MS = RETENTION_MS / 2, /* the longest wait for a parent that is slow but not lost */
+    REPAIR_MS = 200,                /* repair timeout; far above a broadcast's normal latency */
     STANDBY_MS = 40, /* a standby's delay, after which a child usually has the message already */
     TREE_FRAME_BYTES = 16 * 1024, /* size limit of a tree frame: about 450 announcements */
     PATH_HOPS_MAX = 0xff,         /* the low bits of a path (tree_paths.c) */
+    PATH_CROSSINGS_SHIFT = 28,    /* its high bits */
     SLACK_MAX_MS = 2000,          /* a longer timer delay is a stall, not overload */
     ACK_BYTES = 256 * 1024,       /* a peer acknowledges after receiving this many bytes */
     LINK_BYTES = 1024 * 1024,     /* sending on a link pauses at this many unacknowledged bytes */
@@ -50,8 +52,6 @@ struct gap {
     int64_t asked_at; /* monotonic ms when the parent was chosen */
     int64_t alone_at; /* monotonic ms when the messages were overdue and no peer was ahead */
     int64_t calm_at;  /* monotonic ms before which a shorter path changes no parent */
-    int64_t calm_ms;  /* the length of that pause, or 0 if the parents have been reliable since */
-    bool was_flowing; /* the previous parent was still sending when it was replaced */
     uint8_t tries;    /* repair requests since this node was last up to date */
 };
 
@@ -69,6 +69,8 @@ struct stream {
     uint64_t missed_n;  /* lost messages that have not been reported yet */
     uint64_t ticket;    /* publisher's queue number for a large send window, or 0 */
     int64_t turn_at;    /* monotonic ms when the large window was granted or used, or 0 */
+    uint64_t notice;    /* number of the last notice that a run is entering the zone, or 0 */
+    int64_t noticed_at; /* monotonic ms */
     struct gap gap;
     uint32_t heard;    /* peers that have announced the stream */
     uint32_t attached; /* peers known to have a parent or to be the publisher */
@@ -78,6 +80,7 @@ struct stream {
     uint32_t stale;   /* peers that missed so many bytes that they get a full announcement */
     uint32_t covered; /* peers that have chosen this node as their standby */
     uint32_t asked;   /* peers whose next announcement asks for a reply */
+    uint32_t unnoticed;         /* peers that are owed the last notice */
     uint32_t unannounced_bytes; /* received since all peers were last owed an announcement */
     uint32_t path;              /* on which this node got the last message (tree_paths.c) */
     uint32_t chain;             /* 1 + index of the next stream in the hash bucket */
@@ -270,6 +273,12 @@ static inline uint64_t tree_key_of(const struct hs_core *c, uint16_t node)
     return hs_wire_id_hash(0, c->hot[node].id.hex);
 }
 
+/* The key of the stream's publisher. */
+static inline uint64_t tree_origin_of(const struct stream *s)
+{
+    return s->has_tickets ? ~s->key : s->key;
+}
+
 /* The peers that get announcements of the stream. Version 1.3 lacks ticket and ended streams. */
 static inline uint32_t tree_audience(const struct tree *t, const struct stream *s)
 {
@@ -283,15 +292,21 @@ static inline uint32_t tree_frugal_peers(const struct tree *t)
     return t->reads_paths & ~(t->chosen | t->choosers);
 }
 
-static inline bool path_is_shorter(uint32_t path, uint32_t than)
-{
-    return path != HS_PATH_UNKNOWN && (than == HS_PATH_UNKNOWN || path < than);
-}
-
 /* The hops from the publisher, or from the member at which the stream entered this zone. */
 static inline int64_t tree_path_hops(const struct stream *s)
 {
     return (int64_t)(s->path & PATH_HOPS_MAX) - 1;
+}
+
+static inline bool tree_path_crosses(const struct stream *s)
+{
+    return s->path >> PATH_CROSSINGS_SHIFT != 0;
+}
+
+/* Whether the peer is in another zone. False for NO_PEER. */
+static inline bool tree_is_remote(const struct tree *t, uint32_t peer)
+{
+    return (t->remote & peer_bit(peer)) != 0;
 }
 
 static inline bool tree_changed_within(const struct hs_core *c, int64_t ms)
@@ -333,10 +348,10 @@ void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position,
 void tree_schedule(struct hs_core *c);
 void tree_schedule_at(struct hs_core *c, int64_t at);
 void tree_stream_list(struct hs_core *c, struct stream *s);
-uint32_t tree_deferred_peers(const struct tree *t, const struct stream *s);
 void tree_owe(struct hs_core *c, struct stream *s, uint32_t peers);
 void tree_owe_soon(struct hs_core *c, struct stream *s, uint32_t peers);
 void tree_owe_now(struct hs_core *c, struct stream *s, uint32_t peers);
+void tree_owe_notice(struct hs_core *c, struct stream *s, uint32_t peers);
 bool tree_peer_is_spared(const struct hs_core *c, const struct stream *s, uint32_t peer);
 void tree_owe_position(struct hs_core *c, struct stream *s, uint32_t len);
 int64_t tree_frames_at(const struct tree *t);
@@ -355,9 +370,17 @@ void tree_introduction_tick(struct hs_core *c);
 /* tree_paths.c */
 void tree_peer_locate(struct hs_core *c, uint32_t peer);
 uint32_t tree_path_via(const struct hs_core *c, const struct stream *s, uint32_t peer);
-bool tree_path_helps(const struct hs_core *c, const struct stream *s, uint32_t peer);
+bool tree_path_improves(const struct hs_core *c, const struct stream *s, uint32_t peer);
 void tree_path_set(struct hs_core *c, struct stream *s, uint32_t path);
 void tree_standby_choose(struct hs_core *c, struct stream *s);
+
+/* tree_crossing.c */
+bool tree_crosses_at_once(const struct hs_core *c, const struct stream *s);
+int64_t tree_crossing_at(const struct hs_core *c, const struct stream *s);
+bool tree_is_noticed(const struct hs_core *c, const struct stream *s);
+void tree_notice_heard(struct hs_core *c, struct stream *s, uint64_t number, uint32_t from);
+void tree_notify_zone(struct hs_core *c, struct stream *s);
+void tree_crossing_is_slow(struct hs_core *c, uint32_t peer);
 
 /* tree_parent.c */
 void tree_parent_drop(struct hs_core *c, struct stream *s);

@@ -82,6 +82,14 @@ static uint32_t put_stream(struct hs_core *c, struct stream *s, uint32_t peer, u
     return needs_position(c, s, peer) ? put_short(dst, HS_TREE_BRIEF, s->key, s->next) : 0;
 }
 
+static uint32_t put_notice(struct hs_core *c, struct stream *s, uint32_t peer, uint8_t *dst)
+{
+    bool is_owed = (s->unnoticed & c->mesh.tree->reads_paths & peer_bit(peer)) != 0;
+
+    s->unnoticed &= ~peer_bit(peer);
+    return is_owed ? put_short(dst, HS_TREE_NOTICE, s->key, s->notice) : 0;
+}
+
 /* The items that are about no stream of this node. */
 static uint32_t put_link_items(struct hs_core *c, uint32_t peer, uint8_t *dst)
 {
@@ -131,10 +139,12 @@ void tree_announce(struct hs_core *c, uint32_t peer)
     uint32_t bit = peer_bit(peer), i = 0;
     uint32_t len = HS_TREE_HDR_LEN + put_link_items(c, peer, frame + HS_TREE_HDR_LEN);
 
-    for (; i < t->listed_n && len + HS_ANNOUNCEMENT_MAX <= TREE_FRAME_BYTES; i++) {
+    for (; i < t->listed_n && len + 2 * HS_ANNOUNCEMENT_MAX <= TREE_FRAME_BYTES; i++) {
         uint32_t place = t->listed[i];
-        if ((t->owes[place] & bit) != 0)
-            len += put_stream(c, &t->streams[place], peer, frame + len);
+        if ((t->owes[place] & bit) == 0)
+            continue;
+        len += put_stream(c, &t->streams[place], peer, frame + len);
+        len += put_notice(c, &t->streams[place], peer, frame + len);
         t->owes[place] &= ~bit;
     }
     if (len > HS_TREE_HDR_LEN || (t->urgent & bit) != 0)

@@ -12,7 +12,6 @@ enum {
     STEADY_MS = 100,      /* a stream is steady while its runs are closer than this */
     ROUTINE_MS = 400,     /* well below the time after which a peer counts as stuck */
     LAZY_MS = 500,        /* the least delay of an announcement that sets no timer */
-    PROMPT_HOPS = 1,      /* nodes this near to the start offer a stream to other zones at once */
     /* After this much of a stream, the peers need its position to free their repair buffers. */
     ANNOUNCED_BYTES = 4096,
 };
@@ -81,13 +80,6 @@ static int64_t soon_ms(const struct tree *t)
     return STANDBY_MS * later(sooner(t->active_n, SOON_STREAMS_MAX), 1);
 }
 
-/* The peers to which this node offers the stream only after the nodes with shorter paths have. The
- * first message of a stream would otherwise cross on every link between two zones. */
-uint32_t tree_deferred_peers(const struct tree *t, const struct stream *s)
-{
-    return tree_path_hops(s) > PROMPT_HOPS ? t->remote & ~s->children : 0;
-}
-
 /* These three queue a full announcement of the stream for each of `peers`. */
 void tree_owe(struct hs_core *c, struct stream *s, uint32_t peers)
 {
@@ -97,16 +89,19 @@ void tree_owe(struct hs_core *c, struct stream *s, uint32_t peers)
 
 void tree_owe_soon(struct hs_core *c, struct stream *s, uint32_t peers)
 {
-    uint32_t later_peers = tree_deferred_peers(c->mesh.tree, s);
-
     s->told &= ~peers;
-    owe_within(c, s, peers & ~later_peers, soon_ms(c->mesh.tree));
-    owe_within(c, s, peers & later_peers, sooner(STANDBY_MS * tree_path_hops(s), REPAIR_MS));
+    owe_within(c, s, peers, soon_ms(c->mesh.tree));
 }
 
 void tree_owe_now(struct hs_core *c, struct stream *s, uint32_t peers)
 {
     s->told &= ~peers;
+    c->mesh.tree->urgent |= owe_lazily(c, s, peers);
+}
+
+void tree_owe_notice(struct hs_core *c, struct stream *s, uint32_t peers)
+{
+    s->unnoticed |= peers;
     c->mesh.tree->urgent |= owe_lazily(c, s, peers);
 }
 
@@ -120,7 +115,7 @@ bool tree_peer_is_spared(const struct hs_core *c, const struct stream *s, uint32
         return false;
     uint16_t place = c->mesh.entries[t->peers[peer].node].neighbour;
 
-    return place != 0 && c->mesh.neighbours[place - 1].is_spared;
+    return place != 0 && core_is_spared(c, &c->mesh.neighbours[place - 1], tree_origin_of(s));
 }
 
 /* An announcement wakes more threads than a small run does, so the small runs of a steady stream

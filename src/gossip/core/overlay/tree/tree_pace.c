@@ -78,7 +78,8 @@ void tree_pace_lows(const struct hs_core *c, const struct stream *s, uint64_t lo
         bool is_late = e->next > 0 || c->now.mono.ms - e->moved_at >= REPAIR_MS + tree_slack_ms(c);
         if (still_ms >= STUCK_MS || (!is_child && !is_rootless && is_late))
             continue;
-        if (still_ms >= REPAIR_MS || !is_child) {
+        /* The subtree of a silent child finds other parents, which takes longer in another zone. */
+        if (still_ms >= (tree_is_remote(t, peer) ? STUCK_MS / 2 : REPAIR_MS) || !is_child) {
             insert(lows, e->next);
             continue;
         }
@@ -137,6 +138,15 @@ static bool passes_mark(const struct stream *s, uint64_t from, uint64_t to)
     return from < to && to < s->marks[MARKS - 1] && to - from >= quarter_of(s);
 }
 
+/* A parent must know whether a position is that of one slow node, or that of a subtree. */
+static bool has_same_size(const uint64_t lows[HS_TREE_LOWS], const uint64_t reported[HS_TREE_LOWS])
+{
+    for (uint32_t k = 0; k < HS_TREE_LOWS; k++)
+        if ((lows[k] == UINT64_MAX) != (reported[k] == UINT64_MAX))
+            return false;
+    return true;
+}
+
 /* Schedules a progress report to the parent if the subtree's positions have changed. Returns true
  * while a descendant is behind, because a timeout alone may then change the report. */
 bool tree_pace_report(struct hs_core *c, struct stream *s, bool is_tick)
@@ -150,7 +160,8 @@ bool tree_pace_report(struct hs_core *c, struct stream *s, bool is_tick)
     bool has_straggler = is_tick || s->has_tickets || lows[0] < s->marks[MARKS / 2];
     uint64_t due = due_position(c->mesh.tree, s, s->parent);
 
-    if (lows[0] >= due && s->reported[0] >= due && due < s->next)
+    if (lows[0] >= due && s->reported[0] >= due && due < s->next &&
+        has_same_size(lows, s->reported))
         return false;
 
     for (uint32_t k = 0; k < HS_TREE_LOWS; k++)
@@ -160,6 +171,9 @@ bool tree_pace_report(struct hs_core *c, struct stream *s, bool is_tick)
             tree_owe(c, s, peer_bit(s->parent));
     if (lows[0] >= due)
         return false;
+    /* Without this node's own position, the parent would take the subtree for one silent node. */
+    if (is_tick)
+        tree_owe_now(c, s, s->stale & peer_bit(s->parent));
     tree_stream_list(c, s);
     tree_schedule(c);
     return true;

@@ -11,16 +11,33 @@ enum {
     DOUBLINGS_MAX = 5, /* limit of the repair back-off; retries do not help a slow receiver */
     FLOWING_MS = 1000, /* longest packet gap on a congested link, with one retransmission */
     SILENT_MS = 20,    /* the shortest wait for a parent that sends nothing */
-    /* After a repair, the shorter path may be the slow path. The pause before a node returns to it
-     * doubles, until a parent has been on time for TRIAL_MS. */
-    CALM_MS_MIN = 1000,
-    CALM_MS_MAX = 60000,
-    TRIAL_MS = 10000,
+    CALM_MS = 10000,   /* after a repair, the shorter path may be the slow path */
 };
 
 static bool holds_next(const struct stream *s, uint32_t peer)
 {
     return s->edges[peer].oldest <= s->next && s->next < s->edges[peer].next;
+}
+
+/* The peers, apart from the parent, that have announced a message which this node lacks. */
+static uint32_t peers_ahead(const struct tree *t, const struct stream *s)
+{
+    uint32_t ahead = 0;
+
+    for (uint32_t left = t->open & ~peer_bit(s->parent); left != 0;) {
+        uint32_t peer = peers_pop(&left);
+        ahead |= s->edges[peer].next > s->next ? peer_bit(peer) : 0;
+    }
+    return ahead;
+}
+
+/* Whether the missing messages have to come from another zone. An entry does not follow a peer that
+ * is merely ahead: that peer may be getting the last runs of a crossing that it has given up. */
+static bool awaits_crossing(const struct tree *t, const struct stream *s)
+{
+    uint32_t ahead = (t->remote & t->open) != 0 ? peers_ahead(t, s) : 0;
+
+    return tree_is_remote(t, s->parent) || (ahead != 0 && (ahead & ~t->remote) == 0);
 }
 
 static void wait_for_highest(struct hs_core *c, struct stream *s)
@@ -51,7 +68,9 @@ static int64_t repair_at(const struct hs_core *c, const struct stream *s)
     const struct tree *t = c->mesh.tree;
     int64_t at = s->gap.since + ((int64_t)REPAIR_MS << (s->parent == NO_PEER ? 0 : s->gap.tries));
 
-    if (is_parent_settled(c, s))
+    if (awaits_crossing(t, s))
+        at = tree_crossing_at(c, s);
+    else if (is_parent_settled(c, s))
         at = sooner(at, later(s->gap.since, t->peers[s->parent].received_at + STANDBY_MS) +
                             SILENT_MS + 2 * t->parent_late_ms);
     return at + tree_slack_ms(c);
@@ -77,6 +96,8 @@ static void ask(struct hs_core *c, struct stream *s, uint32_t peer, bool may_ski
     s->asks_resend = true;
     s->may_skip = may_skip;
     wait_for_highest(c, s);
+    if (tree_is_remote(c->mesh.tree, peer))
+        tree_notify_zone(c, s);
     COUNT(c, tree_grafts);
 }
 
@@ -100,9 +121,24 @@ void tree_parent_offered(struct hs_core *c, struct stream *s, uint32_t peer)
     s->highest = position > s->highest ? position : s->highest;
     if (s->gap.target <= s->next)
         wait_again(c, s, has_caught_up);
-    if (s->parent == NO_PEER && holds_next(s, peer))
+    if (s->parent == NO_PEER && holds_next(s, peer) &&
+        (!tree_is_remote(c->mesh.tree, peer) || tree_crosses_at_once(c, s)))
         ask(c, s, peer, false);
     await_repair(c, s);
+}
+
+/* Whether this node may leave its parent for a peer with a shorter path. The move repeats the runs
+ * that are on their way, so it must not add to a slow crossing. It may always end a crossing. */
+static bool may_shorten(const struct hs_core *c, const struct stream *s, uint32_t peer)
+{
+    const struct tree *t = c->mesh.tree;
+    bool is_behind = s->highest > s->next, may_save_crossing = s->path >> PATH_CROSSINGS_SHIFT > 1;
+
+    if (!tree_is_remote(t, peer) && tree_is_remote(t, s->parent))
+        return true;
+    if (tree_is_remote(t, peer) && (tree_is_noticed(c, s) || (is_behind && !may_save_crossing)))
+        return false;
+    return c->now.mono.ms >= s->gap.calm_at && (s->gap.tries == 0 || !is_behind);
 }
 
 /* Handles an announcement of a peer that may have a shorter path. The old parent keeps sending
@@ -110,50 +146,53 @@ void tree_parent_offered(struct hs_core *c, struct stream *s, uint32_t peer)
 void tree_parent_shorten(struct hs_core *c, struct stream *s, uint32_t peer)
 {
     const struct edge *e = &s->edges[peer];
-    uint32_t path = tree_path_via(c, s, peer);
-    bool is_keeping_up = s->gap.tries == 0 || s->highest <= s->next;
 
-    if (s->parent == NO_PEER || !path_is_shorter(path, s->path) || e->next < s->next ||
+    if (s->parent == NO_PEER || !tree_path_improves(c, s, peer) || e->next < s->next ||
         e->oldest > s->next || (s->attached & ~s->children & peer_bit(peer)) == 0)
         return;
-    if (peer != s->parent && (c->now.mono.ms < s->gap.calm_at || !is_keeping_up))
+    if (peer != s->parent && !may_shorten(c, s, peer))
         return;
     if (peer != s->parent) {
         ask(c, s, peer, false);
         COUNT(c, tree_shortcuts);
     }
-    tree_path_set(c, s, path);
+    tree_path_set(c, s, tree_path_via(c, s, peer));
 }
 
 /* Call before this node takes a run that ends at `end`. */
 void tree_parent_delivers(struct hs_core *c, struct stream *s, uint32_t peer, uint64_t end)
 {
     struct tree *t = c->mesh.tree;
-    struct gap *g = &s->gap;
-    int64_t now = c->now.mono.ms;
+    const struct gap *g = &s->gap;
 
     tree_path_set(c, s, tree_path_via(c, s, s->parent != NO_PEER ? s->parent : peer));
     if (s->standby == NO_PEER)
         tree_standby_choose(c, s);
-    if (peer != s->parent)
-        return;
-    if (s->next < g->target && g->target <= end && is_parent_settled(c, s))
-        t->parent_late_ms = later(t->parent_late_ms, sooner(now - g->since, REPAIR_MS));
-    if (now - later(g->asked_at, g->calm_at) >= TRIAL_MS)
-        g->calm_ms = 0;
+    if (peer == s->parent && s->next < g->target && g->target <= end && is_parent_settled(c, s))
+        t->parent_late_ms = later(t->parent_late_ms, sooner(c->now.mono.ms - g->since, REPAIR_MS));
 }
 
-/* The most advanced peer that holds the next needed message. The parent is the last resort. */
-static uint32_t best_holder(const struct tree *t, const struct stream *s)
+/* The most advanced of `peers` that holds the next needed message. */
+static uint32_t furthest_holder(const struct stream *s, uint32_t peers)
 {
     uint32_t best = NO_PEER;
 
-    for (uint32_t left = t->open & ~peer_bit(s->parent); left != 0;) {
-        uint32_t peer = peers_pop(&left);
+    while (peers != 0) {
+        uint32_t peer = peers_pop(&peers);
         if (holds_next(s, peer) && (best == NO_PEER || s->edges[peer].next > s->edges[best].next))
             best = peer;
     }
-    return best == NO_PEER && s->parent != NO_PEER && holds_next(s, s->parent) ? s->parent : best;
+    return best;
+}
+
+/* Prefers a peer in this zone. The parent is the last resort. */
+static uint32_t best_holder(const struct tree *t, const struct stream *s)
+{
+    uint32_t others = t->open & ~peer_bit(s->parent);
+    uint32_t best = furthest_holder(s, others & ~t->remote);
+
+    best = best != NO_PEER ? best : furthest_holder(s, others);
+    return best != NO_PEER ? best : furthest_holder(s, t->open);
 }
 
 /* Among the peers ahead of this node, the one with the oldest messages, which minimizes loss. */
@@ -193,18 +232,16 @@ static void give_up(struct hs_core *c, struct stream *s, int64_t waited_ms)
     }
 }
 
-static bool is_flowing(const struct hs_core *c, const struct stream *s)
-{
-    return s->parent != NO_PEER && holds_next(s, s->parent) &&
-           c->now.mono.ms - c->mesh.tree->peers[s->parent].received_at < FLOWING_MS;
-}
-
-/* If two parents in a row send steadily but slowly, this node's own link is the bottleneck. Another
- * request would only add duplicates. The wait ends while the neighbours still hold the message. */
+/* If the bytes of a second parent arrive slowly too, this node's own link is the bottleneck.
+ * Another request would only add duplicates. */
 static bool is_link_saturated(const struct hs_core *c, const struct stream *s)
 {
-    return s->gap.tries > 0 && s->gap.was_flowing && is_flowing(c, s) &&
-           c->now.mono.ms - s->gap.asked_at < RETENTION_MS / 2;
+    const struct tree *t = c->mesh.tree;
+
+    return s->gap.tries > 0 && s->parent != NO_PEER && !tree_is_remote(t, s->parent) &&
+           holds_next(s, s->parent) &&
+           c->now.mono.ms - t->peers[s->parent].received_at < FLOWING_MS &&
+           c->now.mono.ms - s->gap.asked_at < PATIENCE_MS;
 }
 
 /* Leaves a late parent for `peer`. The parent may be lost, so its path is forgotten. */
@@ -212,10 +249,7 @@ static void repair(struct hs_core *c, struct stream *s, uint32_t peer)
 {
     struct gap *g = &s->gap;
 
-    if (g->tries == 0)
-        g->calm_ms = sooner(later(2 * g->calm_ms, CALM_MS_MIN), CALM_MS_MAX);
-    g->calm_at = c->now.mono.ms + g->calm_ms;
-    g->was_flowing = is_flowing(c, s);
+    g->calm_at = c->now.mono.ms + CALM_MS;
     g->tries = (uint8_t)sooner(g->tries + 1, DOUBLINGS_MAX);
     if (s->parent != NO_PEER && s->parent != peer)
         s->edges[s->parent].path = HS_PATH_UNKNOWN;

@@ -11,26 +11,26 @@ enum {
     ENTRY_MAX = 0x1fff,
     DEPTH_SHIFT = 21,
     DEPTH_MAX = 0x7f,
-    CROSSINGS_SHIFT = 28,
     CROSSINGS_MAX = 0xf,
     /* Nodes this near to their zone's entry notice for the whole zone that the entry is lost. */
     LOOKOUT_HOPS = 2,
 };
 
-/* The path of `node`, if a neighbour with `path` were its parent. */
-static uint32_t extend(const struct hs_core *c, const struct stream *s, uint32_t path, bool crosses,
-                       uint16_t node)
+/* This node's path with the peer as its parent. */
+uint32_t tree_path_via(const struct hs_core *c, const struct stream *s, uint32_t peer)
 {
-    uint32_t crossings = path >> CROSSINGS_SHIFT, hops = path & PATH_HOPS_MAX;
+    uint32_t path = s->edges[peer].path;
+    uint32_t crossings = path >> PATH_CROSSINGS_SHIFT, hops = path & PATH_HOPS_MAX;
 
     if (path == HS_PATH_UNKNOWN || hops == PATH_HOPS_MAX || crossings == CROSSINGS_MAX)
         return HS_PATH_UNKNOWN;
-    if (!crosses)
+    if (!tree_is_remote(c->mesh.tree, peer))
         return path + 1;
     uint32_t depth = (uint32_t)sooner((path >> DEPTH_SHIFT & DEPTH_MAX) + hops, DEPTH_MAX);
-    uint32_t entry = (uint32_t)hs_wire_mix(s->key, tree_key_of(c, node)) & ENTRY_MAX;
+    uint32_t entry = (uint32_t)hs_wire_mix(s->key, tree_key_of(c, SELF)) & ENTRY_MAX;
 
-    return (crossings + 1) << CROSSINGS_SHIFT | depth << DEPTH_SHIFT | entry << ENTRY_SHIFT | 1;
+    return (crossings + 1) << PATH_CROSSINGS_SHIFT | depth << DEPTH_SHIFT | entry << ENTRY_SHIFT |
+           1;
 }
 
 void tree_peer_locate(struct hs_core *c, uint32_t peer)
@@ -41,24 +41,17 @@ void tree_peer_locate(struct hs_core *c, uint32_t peer)
     t->remote |= core_shares_zone(c, t->peers[peer].node) ? 0 : peer_bit(peer);
 }
 
-static bool is_remote(const struct tree *t, uint32_t peer)
-{
-    return (t->remote & peer_bit(peer)) != 0;
-}
-
-/* This node's path with the peer as its parent. */
-uint32_t tree_path_via(const struct hs_core *c, const struct stream *s, uint32_t peer)
-{
-    return extend(c, s, s->edges[peer].path, is_remote(c->mesh.tree, peer), SELF);
-}
-
-/* Whether the peer's path would be shorter with this node as its parent. */
-bool tree_path_helps(const struct hs_core *c, const struct stream *s, uint32_t peer)
+/* Whether this node's path would be better with the peer as its parent. A further entry into the
+ * zone costs copies, so it has to save a crossing, or be one of the publisher's few neighbours. */
+bool tree_path_improves(const struct hs_core *c, const struct stream *s, uint32_t peer)
 {
     const struct tree *t = c->mesh.tree;
+    bool adds_entry = tree_is_remote(t, peer) && !tree_is_remote(t, s->parent) &&
+                      s->edges[peer].path != HS_PATH_PUBLISHER;
+    uint32_t path = tree_path_via(c, s, peer), shift = adds_entry ? PATH_CROSSINGS_SHIFT : 0;
 
-    return path_is_shorter(extend(c, s, s->path, is_remote(t, peer), t->peers[peer].node),
-                           s->edges[peer].path);
+    return path != HS_PATH_UNKNOWN &&
+           (s->path == HS_PATH_UNKNOWN || path >> shift < s->path >> shift);
 }
 
 void tree_path_set(struct hs_core *c, struct stream *s, uint32_t path)
@@ -76,10 +69,9 @@ void tree_path_set(struct hs_core *c, struct stream *s, uint32_t path)
 static uint64_t standby_rank(const struct hs_core *c, const struct stream *s, uint32_t peer)
 {
     uint32_t path = tree_path_via(c, s, peer);
-    bool is_lookout = s->path >> CROSSINGS_SHIFT != 0 && tree_path_hops(s) <= LOOKOUT_HOPS;
-    uint64_t kind = path_is_shorter(path, s->path)                ? 0
-                    : is_lookout && is_remote(c->mesh.tree, peer) ? 1
-                                                                  : 2;
+    bool is_lookout = tree_path_crosses(s) && tree_path_hops(s) <= LOOKOUT_HOPS;
+    bool is_placed_well = is_lookout == tree_is_remote(c->mesh.tree, peer);
+    uint64_t kind = tree_path_improves(c, s, peer) ? 0 : is_placed_well ? 1 : 2;
 
     return kind << 32 | (path == HS_PATH_UNKNOWN ? UINT32_MAX : path);
 }

@@ -35,7 +35,7 @@ struct stream *tree_stream_find_exact(const struct tree *t, uint64_t key, uint64
 static uint16_t publisher_of(const struct hs_core *c, const struct stream *s)
 {
     for (uint32_t i = 0; i < c->members.n; i++)
-        if (tree_key_of(c, c->members.nodes[i]) == (s->has_tickets ? ~s->key : s->key))
+        if (tree_key_of(c, c->members.nodes[i]) == tree_origin_of(s))
             return c->members.nodes[i];
     return NIL16;
 }
@@ -232,6 +232,5 @@ void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position,
     t->backlog |= s->children;
     tree_owe_position(c, s, len);
     s->active_at = c->now.mono.ms;
-    tree_owe_soon(c, s, offers & tree_deferred_peers(t, s));
-    tree_owe_now(c, s, offers & ~tree_deferred_peers(t, s));
+    tree_owe_now(c, s, offers);
 }

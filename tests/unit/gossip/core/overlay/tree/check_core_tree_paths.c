@@ -1,81 +1,13 @@
 /* check_core_tree_paths.c - shorter paths, the standby, and which announcements a peer gets. */
 /* test: group=compute jobs=quick,asan */
-#include "tree_steps.h"
+#include "tree_attached.h"
 
-enum { SILENT_MS = 20, CALM_MS = 1000, STEADY_MS = 100, LAZY_MS = 500, IDLE_MS = 5000 };
-enum { PARENT, STANDBY, OTHER }; /* the peers */
-
-static void tells(uint32_t k, uint64_t next, uint32_t path, uint8_t flags)
-{
-    announces(
-        k,
-        (struct hs_announcement){
-            .flags = flags, .next = next, .held_n = (uint32_t)next, .path = path, .has_path = true},
-        0);
-}
-
-static void briefs(uint32_t k, uint64_t next)
-{
-    announces(k, (struct hs_announcement){.flags = HS_TREE_BRIEF, .next = next, .has_path = true},
-              0);
-}
+enum { SILENT_MS = 20, CALM_MS = 10000, STEADY_MS = 100, IDLE_MS = 5000 };
 
 static void sends_digest(uint32_t k, uint64_t digest)
 {
     announces(k, (struct hs_announcement){.flags = HS_TREE_DIGEST, .key = digest, .has_path = true},
               0);
-}
-
-/* The announcement of the stream that the last step sent to the peer; its key is 0 for none. */
-static struct hs_announcement told_to(uint32_t k)
-{
-    for (const struct hs_action *a = s.acts.v; a < s.acts.v + s.acts.n; a++) {
-        struct hs_announcement found;
-        uint32_t off = HS_TREE_HDR_LEN;
-        struct hs_view v;
-        if (a->type != HS_ACT_SEND || a->link.ix != link_of(k).ix ||
-            hs_wire_check(s.acts.bytes + a->off, a->len, &v) != HS_WIRE_OK || v.type != HS_MSG_TREE)
-            continue;
-        while (hs_wire_announcement_next(&v, &off, &found))
-            if (found.key == KEY)
-                return found;
-    }
-    return (struct hs_announcement){0};
-}
-
-/* Returns -1 if the peer gets no announcement within max_ms. */
-static int64_t ms_until_told(uint32_t k, int64_t max_ms)
-{
-    for (int64_t ms = 1; ms <= max_ms; ms++) {
-        solo_tick(&s, 1);
-        if (told_to(k).key != 0)
-            return ms;
-    }
-    return -1;
-}
-
-static int64_t ms_until_parent(uint32_t k)
-{
-    int64_t ms = 0;
-
-    for (; stream()->parent != k && ms < 10 * REPAIR_MS; ms++)
-        solo_tick(&s, 1);
-    return ms;
-}
-
-/* The core has one message, by a path of 5 through its parent. The other paths are longer. */
-static void start_attached(void)
-{
-    abilities = HS_ABLE_STREAMS;
-    setup();
-    for (uint32_t k = 0; k < PEERS; k++)
-        tells(k, 0, HS_PATH_UNKNOWN, HS_TREE_ORPHAN);
-    tells(PARENT, 1, 4, 0);
-    ck_assert_uint_eq(run_arrives(PARENT, 0, 1, 1), 1);
-    tells(STANDBY, 1, 5, 0);
-    tells(OTHER, 1, 6, 0);
-    pass_calm_ms(2 * LAZY_MS);
-    ck_assert(stream()->parent == PARENT && stream()->standby == STANDBY && stream()->path == 5);
 }
 
 static const struct {
@@ -128,15 +60,6 @@ START_TEST(a_child_gets_a_longer_path_before_the_message_that_took_it)
 }
 END_TEST
 
-START_TEST(a_peer_whose_path_has_grown_hears_of_a_shorter_path)
-{
-    start_attached();
-    tells(OTHER, 1, 7, 0);
-    ck_assert_int_eq(ms_until_told(OTHER, LAZY_MS), STANDBY_MS);
-    ck_assert_uint_eq(told_to(OTHER).path, 5);
-}
-END_TEST
-
 START_TEST(a_silent_parent_is_replaced_20_ms_after_the_standby_has_announced_a_message)
 {
     start_attached();
@@ -164,21 +87,18 @@ START_TEST(the_wait_grows_with_the_lateness_of_the_parent)
 }
 END_TEST
 
-START_TEST(the_pause_before_returning_to_a_late_parent_doubles)
+START_TEST(a_node_returns_to_a_late_parent_only_after_a_pause)
 {
     start_attached();
-    for (uint64_t n = 1; n <= 3; n++) {
-        briefs(STANDBY, n + 1);
-        ms_until_parent(STANDBY);
-        run_arrives(STANDBY, n, 1, 1);
-        pass_calm_ms((CALM_MS << (n - 1)) - 10);
-        tells(PARENT, n + 1, 4, 0);
-        ck_assert_uint_eq(stream()->parent, STANDBY);
-        pass_calm_ms(10);
-        briefs(PARENT, n + 1);
-        ck_assert_uint_eq(stream()->parent, PARENT);
-        pass_calm_ms(REPAIR_MS);
-    }
+    briefs(STANDBY, 2);
+    ms_until_parent(STANDBY);
+    run_arrives(STANDBY, 1, 1, 1);
+    pass_calm_ms(CALM_MS - 10);
+    tells(PARENT, 2, 4, 0);
+    ck_assert_uint_eq(stream()->parent, STANDBY);
+    pass_calm_ms(10);
+    briefs(PARENT, 2);
+    ck_assert_uint_eq(stream()->parent, PARENT);
 }
 END_TEST
 
@@ -290,10 +210,9 @@ int main(void)
                         0, ROWS(offers));
     tcase_add_test(t, a_change_of_parent_loses_nothing_and_repeats_nothing);
     tcase_add_test(t, a_child_gets_a_longer_path_before_the_message_that_took_it);
-    tcase_add_test(t, a_peer_whose_path_has_grown_hears_of_a_shorter_path);
     tcase_add_test(t, a_silent_parent_is_replaced_20_ms_after_the_standby_has_announced_a_message);
     tcase_add_test(t, the_wait_grows_with_the_lateness_of_the_parent);
-    tcase_add_test(t, the_pause_before_returning_to_a_late_parent_doubles);
+    tcase_add_test(t, a_node_returns_to_a_late_parent_only_after_a_pause);
     tcase_add_test(t, a_covered_peer_gets_each_position_soon_and_other_peers_without_a_timer);
     tcase_add_test(t, a_peer_that_has_a_message_gets_no_announcement_of_it);
     tcase_add_loop_test(t, only_small_runs_of_a_steady_stream_wait_longer_for_their_announcement, 0,

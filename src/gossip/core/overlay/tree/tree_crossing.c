@@ -1,0 +1,73 @@
+/* tree_crossing.c - when a node may fetch a stream from another zone.
+ *
+ * All connections between two zones may share one link. If that link is full, a second request only
+ * delays the first. A node therefore crosses only after the stream has stopped entering its zone.
+ * Runs show that the stream still enters. Between two runs, the entry floods its zone with notices.
+ */
+#include "tree.h"
+
+enum {
+    CROSS_MS = 500, /* covers two reports of progress and a retransmission by TCP */
+    TURN_MS = 20,   /* in which a notice reaches the whole zone */
+    TURNS = 8,      /* nodes cross in turns, so that the first node's notice stops the others */
+};
+
+/* Whether this node takes an offer from another zone as soon as it has no parent. */
+bool tree_crosses_at_once(const struct hs_core *c, const struct stream *s)
+{
+    return core_is_gate(c, tree_origin_of(s)) || (tree_path_crosses(s) && tree_path_hops(s) <= 1);
+}
+
+/* When the stream has stopped entering this zone, and it is this node's turn to fetch it. After a
+ * loss of hosts, the announcement may be much younger than the message. */
+int64_t tree_crossing_at(const struct hs_core *c, const struct stream *s)
+{
+    bool is_alarmed = s->gap.since < c->mesh.alarm_until && s->gap.tries == 0;
+    int64_t missed_at = s->gap.since - (is_alarmed ? CROSS_MS : 0);
+    int64_t moved_at = later(later(missed_at, s->active_at), s->noticed_at);
+    int64_t turn = s->path != HS_PATH_UNKNOWN
+                       ? tree_path_hops(s)
+                       : (int64_t)(hs_wire_mix(s->key, tree_key_of(c, SELF)) % TURNS);
+
+    return moved_at + ((int64_t)CROSS_MS << (s->parent == NO_PEER ? 0 : s->gap.tries)) +
+           TURN_MS * sooner(turn, TURNS);
+}
+
+bool tree_is_noticed(const struct hs_core *c, const struct stream *s)
+{
+    return s->notice != 0 && c->now.mono.ms - s->noticed_at < CROSS_MS;
+}
+
+/* A node passes on only a notice with a new highest number, so the flood ends. */
+void tree_notice_heard(struct hs_core *c, struct stream *s, uint64_t number, uint32_t from)
+{
+    const struct tree *t = c->mesh.tree;
+
+    if (number <= s->notice)
+        return;
+    s->notice = number;
+    s->noticed_at = c->now.mono.ms;
+    tree_owe_notice(c, s, t->reads_paths & ~t->remote & ~peer_bit(from));
+}
+
+/* Tells the zone that a run is on its way in. The clock lets a restarted node be heard. */
+void tree_notify_zone(struct hs_core *c, struct stream *s)
+{
+    uint64_t number = (uint64_t)later((int64_t)s->notice + 1, c->now.wall.ms);
+
+    tree_notice_heard(c, s, number % HS_TREE_NUMBER_MAX, NO_PEER);
+}
+
+/* A long frame is arriving from the peer. It may belong to any stream that enters the zone on this
+ * link. A stream that gets nothing for PATIENCE_MS is repaired while the peers still hold it. */
+void tree_crossing_is_slow(struct hs_core *c, uint32_t peer)
+{
+    const struct tree *t = c->mesh.tree;
+
+    for (uint32_t i = 0; tree_is_remote(t, peer) && i < t->streams_n; i++) {
+        struct stream *s = &t->streams[i];
+        if (s->parent == peer && (s->highest <= s->next ||
+                                  c->now.mono.ms - later(s->gap.since, s->active_at) < PATIENCE_MS))
+            tree_notify_zone(c, s);
+    }
+}

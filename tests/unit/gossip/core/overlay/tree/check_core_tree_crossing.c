@@ -1,0 +1,148 @@
+/* check_core_tree_crossing.c - when a node fetches a stream from another zone. */
+/* test: group=compute jobs=quick,asan */
+#include "tree_attached.h"
+
+enum { CROSS_MS = 500, TURN_MS = 20, HOPS = 4 };
+
+/* The core sees the new zone with the peer's next tree frame. */
+static void move_away(uint32_t k)
+{
+    edit_cold(s.core, (uint16_t)(k + 1))->name_bits |= NAME_NAMES;
+    s.core->names[k + 1].zone[0] = 'b';
+}
+
+static void start_behind_a_far_peer(void)
+{
+    start_attached();
+    move_away(OTHER);
+    briefs(OTHER, 9);
+}
+
+static void notifies(uint32_t k, uint64_t number)
+{
+    announces(
+        k, (struct hs_announcement){.flags = HS_TREE_NOTICE, .next = number, .has_path = true}, 0);
+}
+
+/* The number of the notice that the last step sent to the peer, or 0. */
+static uint64_t notice_to(uint32_t k)
+{
+    return item_to(k, true).next;
+}
+
+START_TEST(a_node_crosses_only_after_the_stream_has_stopped_entering_its_zone)
+{
+    start_behind_a_far_peer();
+    ck_assert_int_eq(ms_until_parent(OTHER), CROSS_MS + HOPS * TURN_MS);
+    ck_assert_uint_ne(notice_to(STANDBY), 0);
+    ck_assert_uint_eq(notice_to(OTHER), 0);
+}
+END_TEST
+
+START_TEST(runs_and_notices_postpone_a_crossing)
+{
+    start_behind_a_far_peer();
+    for (uint64_t n = 1; n <= 8; n++) {
+        pass_calm_ms(CROSS_MS);
+        if (n % 2 == 0)
+            notifies(STANDBY, n);
+        else
+            run_arrives(PARENT, stream()->next, 1, 1);
+    }
+    ck_assert_uint_eq(counted(COUNT_tree_repairs), 0);
+    ck_assert_int_eq(ms_until_parent(OTHER), CROSS_MS + HOPS * TURN_MS);
+}
+END_TEST
+
+START_TEST(a_repair_prefers_this_zone_to_a_peer_that_is_further_ahead)
+{
+    start_behind_a_far_peer();
+    briefs(STANDBY, 2);
+    ck_assert_int_lt(ms_until_parent(STANDBY), REPAIR_MS);
+}
+END_TEST
+
+START_TEST(a_notice_is_passed_on_once_and_stays_in_its_zone)
+{
+    start_behind_a_far_peer();
+    notifies(PARENT, 7);
+    ck_assert(notice_to(STANDBY) == 7 && notice_to(PARENT) == 0 && notice_to(OTHER) == 0);
+    notifies(STANDBY, 7);
+    ck_assert_uint_eq(notice_to(PARENT), 0);
+    notifies(OTHER, 8);
+    ck_assert_uint_eq(notice_to(PARENT), 0);
+}
+END_TEST
+
+START_TEST(an_entry_reports_a_slow_frame_until_its_patience_ends)
+{
+    start_behind_a_far_peer();
+    move_away(PARENT);
+    briefs(PARENT, 9);
+    int64_t ms = 0;
+
+    for (; counted(COUNT_tree_repairs) == 0 && ms < RETENTION_MS; ms += CROSS_MS / 2) {
+        solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING, .link = link_of(PARENT)});
+        ck_assert_int_eq(notice_to(STANDBY) != 0, ms < PATIENCE_MS);
+        pass_calm_ms(CROSS_MS / 2);
+    }
+    ck_assert(ms >= PATIENCE_MS && ms <= PATIENCE_MS + 2 * CROSS_MS);
+}
+END_TEST
+
+START_TEST(only_a_gate_takes_a_first_offer_from_another_zone_at_once)
+{
+    bool is_gate = _i == 0;
+
+    abilities = HS_ABLE_STREAMS;
+    setup();
+    s.core->mesh.gate_arc = is_gate ? UINT64_MAX : 1;
+    move_away(OTHER);
+    tells(OTHER, 1, 1, 0);
+    int64_t ms = ms_until_parent(OTHER);
+
+    ck_assert(is_gate ? ms == 0 : ms >= CROSS_MS && ms < 2 * CROSS_MS);
+}
+END_TEST
+
+START_TEST(a_further_entry_has_to_save_a_crossing)
+{
+    uint32_t crossings = _i == 0 ? 1 : 2, deep = 9U << 21;
+
+    start_attached();
+    tells(PARENT, 2, crossings << PATH_CROSSINGS_SHIFT | deep | 4, 0);
+    run_arrives(PARENT, 1, 1, 1);
+    move_away(OTHER);
+    tells(OTHER, 2, HS_PATH_PUBLISHER + 1, 0);
+    ck_assert_uint_eq(stream()->parent, crossings == 2 ? OTHER : PARENT);
+}
+END_TEST
+
+START_TEST(a_new_member_that_has_taken_a_run_skips_no_message_unreported)
+{
+    setup();
+    holds(PARENT, 0, 1);
+    ck_assert_uint_eq(run_arrives(PARENT, 0, 1, 1), 1);
+    announces(OTHER, (struct hs_announcement){.flags = HS_TREE_IDLE, .next = 3, .idle_ms = 9000},
+              0);
+    ck_assert_uint_eq(run_arrives(PARENT, 1, 2, 1), 2);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core_tree_crossing");
+    TCase *t = tcase_create("all");
+
+    tcase_add_checked_fixture(t, NULL, teardown);
+    tcase_add_test(t, a_node_crosses_only_after_the_stream_has_stopped_entering_its_zone);
+    tcase_add_test(t, runs_and_notices_postpone_a_crossing);
+    tcase_add_test(t, a_repair_prefers_this_zone_to_a_peer_that_is_further_ahead);
+    tcase_add_test(t, a_notice_is_passed_on_once_and_stays_in_its_zone);
+    tcase_add_test(t, an_entry_reports_a_slow_frame_until_its_patience_ends);
+    tcase_add_loop_test(t, only_a_gate_takes_a_first_offer_from_another_zone_at_once, 0, 2);
+    tcase_add_loop_test(t, a_further_entry_has_to_save_a_crossing, 0, 2);
+    tcase_add_test(t, a_new_member_that_has_taken_a_run_skips_no_message_unreported);
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}
