@@ -87,7 +87,7 @@ static void print_bandwidth(const struct broadcast *b)
     double lazy = BRIEF_BYTES * at_most(b->rate, LAZY_RATE) * LAZY_LINKS;
     double standby_rate = b->payload < SHORT_RUN_BYTES ? STEADY_STANDBY_RATE : STANDBY_RATE;
     double announcements = full + lazy + BRIEF_BYTES * at_most(b->rate, standby_rate);
-    /* Of a member's links, only one carries announcements into other zones. */
+    /* The standbys in other zones cost about as much as one link of each member. */
     double crossing_part = (b->zones - 1.0) / b->zones;
     double crossing =
         (b->zones - 1) * stream + b->nodes * crossing_part * (full / links + lazy / LAZY_LINKS);

@@ -1,17 +1,18 @@
 /* explain_fleet.c - predicts the memory, the traffic and the detection times of a fleet member.
  *
  * The memory and the size of a change are fitted to `hearsay-bench --mode fleet` with 500 to 16,000
- * members. The effect of zones is fitted to hearsay-sim with 150 and 400 members.
+ * members. The effect of zones is fitted to hearsay-sim with 60 to 2,000 members.
  */
 #include "explain.h"
 
 #include <stdio.h>
 
 enum {
-    BEAT_PART = 3,    /* of a node timeout */
-    RING_LINKS = 6,   /* three rings */
-    ZONE_LINKS = 2,   /* to the previous and the next member of the same zone */
-    ZONED_COPIES = 3, /* of a change per member, because only one ring carries it between zones */
+    BEAT_PART = 3,   /* of a node timeout */
+    RING_LINKS = 6,  /* three rings */
+    ZONE_LINKS = 2,  /* to the previous and the next member of the same zone */
+    NEAR_LINKS = 18, /* of a change's origin and of its zone's gates, which all carry it */
+    GATES = 2,       /* at which a change enters each other zone too */
     PROCESS_BYTES = 11 << 20,
     KEY_BYTES = 4 << 20,    /* the pages of OpenSSL */
     MEMBER_BYTES = 1400,    /* its table entry and its record, and its part of two snapshots */
@@ -21,9 +22,9 @@ enum {
     TAG_BYTES = 30,
     CHANGE_BYTES = 305, /* a name, two short tags, an address and a share of a frame's header */
     SERVICE_BYTES = 15,
-    RESTART_CHANGES = 3, /* the departure, the arrival, and the first check results */
-    /* The departure and the arrival cross between zones on every link, and not only on one ring. */
-    ZONED_RESTART_CHANGES = 13,
+    RESTART_CHANGES = 3,   /* the departure, the arrival, and the first check results */
+    RESTART_TABLES = 3,    /* copies of the member list that a restart transfers */
+    RESTART_BYTES = 60000, /* the first frames of the links that a restart opens */
     ROLLOUT_MINUTES = 10,
 };
 
@@ -82,14 +83,34 @@ static void print_workload(const struct hs_conf *c, uint32_t nodes,
     printf("\n");
 }
 
+static double record_bytes(const struct hs_conf_workload *w)
+{
+    return CHANGE_BYTES + w->services * SERVICE_BYTES;
+}
+
+/* The part of all links that joins two zones. */
+static double crossing_part(uint32_t nodes, const struct hs_conf_workload *w)
+{
+    return 1 - 1 / at_most(w->zones, nodes);
+}
+
+/* The bytes of one change between zones. */
+static double change_crossing_bytes(uint32_t nodes, const struct hs_conf_workload *w)
+{
+    double copies = at_most(nodes, NEAR_LINKS + GATES * w->zones) * crossing_part(nodes, w);
+
+    return copies * record_bytes(w);
+}
+
 static void print_traffic(uint32_t nodes, const struct hs_conf_workload *w, double heartbeats)
 {
     double zones = at_most(w->zones, nodes), heartbeat_bytes = heartbeats * HS_MESH_HDR_LEN;
-    double change_bytes = w->churn * (CHANGE_BYTES + w->services * SERVICE_BYTES);
+    double change_bytes = w->churn * record_bytes(w);
     double links = at_most(nodes - 1.0, RING_LINKS + (zones > 1 ? ZONE_LINKS : 0));
-    /* In one zone, a change goes to every neighbour that has not sent it. */
-    double copies = zones > 1 ? at_most(links - 1, ZONED_COPIES) : links - 1;
-    double crossing = nodes * (zones - 1) / zones * (heartbeat_bytes + change_bytes);
+    /* A change goes to every neighbour in the zone that has not sent it. */
+    double copies = zones > 1 ? at_most(links, ZONE_LINKS + RING_LINKS / zones) - 1 : links - 1;
+    double crossing = nodes * crossing_part(nodes, w) * heartbeat_bytes +
+                      w->churn * change_crossing_bytes(nodes, w);
 
     printf("  bytes sent per second        about %.0f, and as many received",
            heartbeat_bytes + copies * change_bytes);
@@ -106,11 +127,15 @@ static void print_traffic(uint32_t nodes, const struct hs_conf_workload *w, doub
 
 static void print_restarts(uint32_t nodes, const struct hs_conf_workload *w)
 {
+    double fetched_bytes = RESTART_BYTES + RESTART_TABLES * nodes * record_bytes(w) +
+                           hs_conf_definitions_bytes(nodes, w);
+
     printf("\n");
-    if (w->zones > 1)
-        printf("For the traffic between zones, a restart of a member makes about %d changes.\n"
-               "For all other figures, the following holds.\n",
-               ZONED_RESTART_CHANGES);
+    if (w->zones > 1 && nodes > 1)
+        printf("For the traffic between zones, a restart of a member makes about %.0f changes,\n"
+               "because the member fetches the whole list. For all other figures, the following\n"
+               "holds.\n",
+               fetched_bytes * crossing_part(nodes, w) / change_crossing_bytes(nodes, w));
     printf("A restart of a member, or a replaced instance, makes about %d changes. Restarting\n"
            "all members within %d minutes thus makes %.3g changes per second (--churn).\n",
            RESTART_CHANGES, ROLLOUT_MINUTES, nodes * RESTART_CHANGES / (ROLLOUT_MINUTES * 60.0));

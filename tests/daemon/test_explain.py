@@ -190,7 +190,7 @@ class Explain(lib.Case):
     def test_large_numbers_are_repeated_with_units(self):
         text = explain("--fleet", "test", "--nodes", "5000", "--zones", "3", "--services", "16",
                        "--churn", "100", "--rate", "100", "--payload", "1000")
-        self.assertRegex(text, r"about 181986667 bytes.*\n +\(182 MB/s, or 472 TB per month\)\n")
+        self.assertRegex(text, r"about 1192000 bytes.*\n +\(1.2 MB/s, or 3.1 TB per month\)\n")
         self.assertIn("about 531325 bytes per second (531 kB/s)\n", text)
 
     def test_a_full_mesh_has_no_sparse_prediction(self):
