@@ -24,6 +24,7 @@
 #include "scenario/moves.h"
 #include "scenario/stores.h"
 #include "world/askers.h"
+#include "world/bottleneck.h"
 #include "world/cpu.h"
 #include "world/shakes.h"
 
@@ -65,6 +66,8 @@ enum event_type {
     EV_SHAKE_TURN,    /* the node chooses a handshake step, */
     EV_SHAKE_STEP,    /* and has computed that step */
     EV_SHAKE_LIMIT,   /* a wait for the peer may have timed out */
+    EV_CARRY,         /* the queue between two zones has room; number: the link */
+    EV_RECEIVING,     /* more bytes of a long frame have crossed that link */
 };
 
 enum { LANES = 4 };
@@ -88,6 +91,7 @@ struct event {
     bool refused;      /* EV_DIAL_FAILED: by a kernel that has nobody for it */
     uint8_t shake_end; /* EV_DIAL_FAILED: enum hs_shake_end */
     bool is_charged;   /* to the shared processor (cpu.c) */
+    bool has_crossed;  /* the link between two zones (bottleneck.c) */
     struct hs_link link;
     struct hs_dial dial;
     uint32_t peer_addr, local_addr;
@@ -259,7 +263,8 @@ struct hs_sim {
     struct heap heap;
     struct node *nodes;
     uint32_t n;
-    struct end *ends; /* all nodes' */
+    struct end *ends;               /* all nodes' */
+    struct bottleneck *bottlenecks; /* for each ordered pair of zones, or NULL */
     struct frame *free_frames[24];
     struct hs_actions acts;
     uint8_t message[BURST_LEN];

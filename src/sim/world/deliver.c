@@ -118,6 +118,9 @@ static void deliver(struct hs_sim *s, uint32_t ev)
     case EV_FRAME:
         deliver_frame(s, &e, 0);
         break;
+    case EV_RECEIVING:
+        world_step(s, e.node, &(struct hs_event){.type = HS_EV_RECEIVING, .link = e.link});
+        break;
     case EV_UP:
         deliver_up(s, &e);
         break;
