@@ -1,17 +1,7 @@
 /* cost.c - measures the CPU time of a handshake, with this host's OpenSSL configuration. */
 #include "tls_int.h"
 
-#include <time.h>
-
 enum { ROUNDS = 5, FLIGHTS_MAX = 4 };
-
-static int64_t cpu_us(void)
-{
-    struct timespec t;
-
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
-    return t.tv_sec * 1000000 + t.tv_nsec / 1000;
-}
 
 /* Hands the output of `from` to `to`. */
 static enum hs_tls_result pass(struct hs_tls_session *from, struct hs_tls_session *to)
@@ -28,14 +18,14 @@ static enum hs_tls_result pass(struct hs_tls_session *from, struct hs_tls_sessio
 /* Closes both sessions. Returns the time per end, or 0 if the handshake fails. */
 static int64_t shake_us(struct hs_tls_session *client, struct hs_tls_session *server)
 {
-    int64_t began_us = cpu_us();
+    int64_t began_ns = hs_clock_cpu_ns();
     enum hs_tls_result result = client != NULL && server != NULL ? HS_TLS_MORE : HS_TLS_FAILED;
 
     for (int k = 0; k < FLIGHTS_MAX && result == HS_TLS_MORE; k++)
         result = pass(server, client) == HS_TLS_FAILED ? HS_TLS_FAILED : pass(client, server);
     hs_tls_close(client);
     hs_tls_close(server);
-    return result == HS_TLS_OK ? hs_max((cpu_us() - began_us) / 2, 1) : 0;
+    return result == HS_TLS_OK ? hs_max((hs_clock_cpu_ns() - began_ns) / 2000, 1) : 0;
 }
 
 int64_t hs_tls_handshake_us(struct hs_tls *t)

@@ -86,9 +86,9 @@ static bool would_hold_most(const struct hs_core *c)
 
 /* Whether this node is short of CPU time, as during the handshakes after a partition, but has not
  * stalled for long enough to deserve a verdict. */
-static bool is_merely_slow(const struct hs_core *c)
+static bool is_merely_slow(const struct hs_core *c, int64_t accused_at)
 {
-    return fleet_is_overloaded(c) && c->now.mono.ms >= c->fleet.health.stalled_until;
+    return fleet_is_overloaded(c) && accused_at >= c->fleet.health.stalled_until;
 }
 
 /* A verdict about an earlier process is no failure. Nor is a verdict that arrives with its
@@ -102,7 +102,8 @@ static void count_failure(struct hs_core *c, const struct hs_item *verdict)
                        c->now.mono.ms - h->suspected_at >= core_mesh_beat_ms(c);
 
     if (version <= h->counted_version || version > c->mesh.entries[SELF].version ||
-        (c->now.mono.ms >= h->troubled_until && !was_unheard) || is_merely_slow(c))
+        (c->now.mono.ms >= h->troubled_until && !was_unheard) ||
+        is_merely_slow(c, version == h->suspected_version ? h->suspected_at : c->now.mono.ms))
         return;
     h->counted_version = version;
     if (remembers_failure(c) && (h->steady_at != 0 || !would_hold_most(c))) {
@@ -154,8 +155,8 @@ int64_t fleet_record_at(const struct hs_core *c)
         return at;
     if (is_at_fault(c))
         return NEVER; /* the observers can finish */
-    bool awaits_verdict =
-        c->conf.hold_down_ms != 0 && h->suspected_at < h->troubled_until && !is_merely_slow(c);
+    bool awaits_verdict = c->conf.hold_down_ms != 0 && h->suspected_at < h->troubled_until &&
+                          !is_merely_slow(c, h->suspected_at);
 
     return later(at, awaits_verdict ? h->suspected_at + core_mesh_beat_ms(c) : 0);
 }

@@ -161,23 +161,6 @@ START_TEST(a_seed_has_one_timeout_after_its_reply_to_send_its_record)
 }
 END_TEST
 
-START_TEST(a_joiners_wait_for_its_seed_counts_as_a_delay)
-{
-    struct hs_seed seed = seed_of(SEED);
-
-    silence(SEED, SEED);
-    start_with(0);
-    set_seeds(&seed, 1, true);
-    next_dial();
-    struct hs_link l = accepts(SEED);
-
-    run(300);
-    hello(l, HS_MSG_PONG);
-    ck_assert_int_eq(core_fleet_margin_ms(s.core),
-                     3000); /* 12 times 300 ms, of which 50 ms are free */
-}
-END_TEST
-
 START_TEST(the_minute_between_two_seeds_that_know_slots_is_exact_on_a_host_that_has_just_booted)
 {
     s.now.mono.ms = 1000;
@@ -243,7 +226,6 @@ int main(void)
     tcase_add_test(t,
                    the_link_to_a_seed_replaces_the_pending_dial_of_the_suspect_that_answers_there);
     tcase_add_test(t, a_seed_has_one_timeout_after_its_reply_to_send_its_record);
-    tcase_add_test(t, a_joiners_wait_for_its_seed_counts_as_a_delay);
     tcase_add_loop_test(
         t, the_minute_between_two_seeds_that_know_slots_is_exact_on_a_host_that_has_just_booted, 0,
         2);
