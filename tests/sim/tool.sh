@@ -82,10 +82,10 @@ done
 refused 'Is a directory' --scenario "$work"
 
 # Seeds with races that the protocol cannot resolve are counted, and do not fail.
-printf '%s\n' 10000000000417 1 >"$work/seeds"
+printf '%s\n' 100000931700477 1 >"$work/seeds"
 "$sim" --seeds "$work/seeds" >"$work/said" || fail "a known limit failed: $(cat "$work/said")"
 grep -qx '2 seeds, 1 hit a known limit, 0 failed' "$work/said" || fail "$(cat "$work/said")"
-printf '%s\n' 10000000000417 10000000000417 >"$work/seeds"
+printf '%s\n' 100000931700477 100000931700477 >"$work/seeds"
 if "$sim" --seeds "$work/seeds" >"$work/said"; then fail "frequent known limits passed"; fi
 grep -q 'exceed their documented rate' "$work/said" || fail "$(cat "$work/said")"
 
