@@ -110,6 +110,11 @@ static void print_sparse(const struct hs_conf *c, uint32_t nodes)
            (3 * beat_ms + timeout_ms) / 1000);
 }
 
+static bool is_sparse(const struct hs_conf *c, uint32_t nodes)
+{
+    return nodes >= HS_MESH_NODES && hs_conf_may_relay(c) && !hs_conf_is_outside(c);
+}
+
 static void print_cluster(const struct hs_conf *c, uint32_t nodes)
 {
     struct estimate e = estimate(c, nodes);
@@ -135,7 +140,7 @@ static void print_cluster(const struct hs_conf *c, uint32_t nodes)
     printf(
         "\nThe upper rates assume that gossip saves no pings. Each suspected node adds %d bytes.\n",
         HS_GOSSIP_LEN);
-    if (nodes >= HS_MESH_NODES && hs_conf_may_relay(c) && !hs_conf_is_outside(c))
+    if (is_sparse(c, nodes))
         print_sparse(c, nodes);
 }
 
@@ -143,6 +148,22 @@ double hs_conf_expected_bytes(const struct hs_conf *c, uint32_t nodes,
                               const struct hs_conf_workload *w)
 {
     return hs_conf_is_fleet(c) ? conf_fleet_bytes(c, nodes, w) : estimate(c, nodes).memory_bytes;
+}
+
+/* A full mesh replaces both links to a silent peer after half a node timeout. It has the other half
+ * for those handshakes. */
+double hs_conf_recovery_us(const struct hs_conf *c, uint32_t nodes,
+                           const struct hs_conf_workload *w, double handshake_us)
+{
+    enum { SPARE_US = 4000, CLUSTER_IDLE_US = 2000, CONNECTION_US = 300 };
+    double timeout_s = c->node_timeout_ms / 1000.0;
+
+    if (hs_conf_is_fleet(c))
+        return conf_member_cores(c, w) * 1e6 + SPARE_US + handshake_us;
+    double per_s = (is_sparse(c, nodes) ? BEAT_PART : 4 * (nodes - 1.0)) / timeout_s;
+
+    return conf_relay_cores(c, w) * 1e6 + CLUSTER_IDLE_US + SPARE_US +
+           at_least(per_s, 1) * (CONNECTION_US + handshake_us);
 }
 
 void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes,

@@ -28,6 +28,7 @@ static inline bool conf_has_definitions(const struct hs_conf_workload *w)
 
 /* explain_fleet.c */
 void conf_explain_fleet(const struct hs_conf *c, uint32_t nodes, const struct hs_conf_workload *w);
+double conf_member_cores(const struct hs_conf *c, const struct hs_conf_workload *w);
 double conf_fleet_bytes(const struct hs_conf *c, uint32_t nodes, const struct hs_conf_workload *w);
 
 /* explain_broadcast.c */

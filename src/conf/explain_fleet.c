@@ -152,7 +152,7 @@ static double heartbeats_per_s(const struct hs_conf *c)
     return 2 * 1000 / beat_ms(c);
 }
 
-double hs_conf_expected_cores(const struct hs_conf *c, const struct hs_conf_workload *w)
+double conf_member_cores(const struct hs_conf *c, const struct hs_conf_workload *w)
 {
     return conf_fleet_cores(c, w, heartbeats_per_s(c)) + conf_relay_cores(c, w);
 }

@@ -11,7 +11,6 @@ enum {
     BURST_FACTOR = 2,         /* a flood of changes nearly doubles the expected memory */
     SESSION_BYTES = 50 << 10, /* of a busy TLS link */
     STEP_MIB = 32,            /* the figure is rounded up to a multiple of this */
-    SPARE_US = 4000,          /* of CPU time per second, for a recovery */
     CROWD_PART = 64,  /* a fleet reaps early once less than this part of the table is free, */
     CROWD_PLACES = 2, /* plus these places */
 };
@@ -71,13 +70,13 @@ static int64_t measure_handshake_us(const struct hs_conf *c)
     return us;
 }
 
-/* The spare CPU time that the promise of recovery needs includes one handshake per second. */
 static void print_cpu_limit(const struct daemon *d)
 {
     int64_t handshake_us = measure_handshake_us(&d->conf);
-    double us = hs_conf_expected_cores(&d->conf, &d->loaded.workload) * 1e6;
+    double us = hs_conf_recovery_us(&d->conf, d->loaded.explain_nodes, &d->loaded.workload,
+                                    (double)handshake_us);
     printf("  CPU limit, if there is one   at least %" PRId64 " millicores",
-           ((int64_t)us + SPARE_US + handshake_us + 999) / 1000);
+           ((int64_t)us + 999) / 1000);
     if (handshake_us != 0)
         printf("; a handshake takes %.1f ms on this host", (double)handshake_us / 1000);
     else if (hs_conf_has_key(&d->conf) || d->conf.tls_cluster)
@@ -93,7 +92,7 @@ static void print_provision(const struct daemon *d, double worst_mib)
            daemon_fds_needed(d, d->loaded.explain_nodes));
     printf("  cluster-nodes-max            at least %u; the configuration has %u\n",
            places_needed(d), d->conf.nodes_max);
-    if (hs_conf_is_fleet(&d->conf))
+    if (!hs_conf_is_outside(&d->conf))
         print_cpu_limit(d);
     printf("\nThat memory covers bursts of changes, messages and listings. The worst case\n"
            "arises only with many slow clients and peers at once.\n");

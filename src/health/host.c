@@ -26,8 +26,8 @@ static void judge_process(struct assessment *a)
                    "this node cannot %s: %s", f->failures[i].task, strerror(f->failures[i].error));
     if (f->throttling != NULL && f->throttling[0] != '\0')
         health_add(a, HS_HEALTH_CPU_THROTTLED, NULL,
-                   "Remove the limit (resources.limits.cpu, CPUQuota), or raise it at least to the "
-                   "figure of 'hearsayd --explain'",
+                   "Remove or raise the limit (resources.limits.cpu, CPUQuota). 'hearsayd "
+                   "--explain' prints the lowest limit with which a node recovers from a fault",
                    "%s", f->throttling);
     const char *error = f->save_error;
     if (error == NULL && a->guard != NULL)

@@ -93,6 +93,12 @@ class Overload(FleetCase):
         self.assertGreater(expensive, cheap)
         self.assertAlmostEqual(limit, plain + expensive, delta=1.1)
 
+    def test_explain_counts_the_handshakes_of_a_cluster_with_slots(self):
+        flags = ("--cluster-key-file", self.key, "--cluster-node-timeout", "4000")
+        for mesh, per_second in ("auto", 2.5), ("full", 99):
+            limit, ms = self.explain("P-521", *flags, "--cluster-mesh", mesh)
+            self.assertAlmostEqual(limit, 6.5 + per_second * (0.3 + ms), delta=1 + per_second / 20)
+
     def test_status_names_a_limit_that_throttles(self):
         """The files of the group are replaced, so the test needs no cgroup of its own."""
         for folder in self.home / "cgroup", self.home / "cgroup/cpu":

@@ -24,7 +24,7 @@ static void failed(struct hs_core *c, const struct hs_event *ev, uint16_t ix)
         core_fleet_attempt_found_self(c, ix);
     } else if (is_join_attempt(c, ix)) {
         core_fleet_attempt_failed(c, ix, ev->refused, ev->shake_end);
-    } else if (ev->shake_end == HS_SHAKE_DEFERRED && is_overlay(c, ix)) {
+    } else if (ev->shake_end == HS_SHAKE_DEFERRED && !has_flag(c, ix, HS_NODE_HANDSHAKE)) {
         withdraw_request(c, ix);
     } else if (is_only_busy(c, ev, ix)) {
         withdraw_request(c, ix);

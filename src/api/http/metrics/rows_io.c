@@ -84,7 +84,7 @@ static const struct metrics_row rows[] = {
     COUNTER_OF(NET, "hearsay_net_tls_evicted_total", "", "", "tls_evicted", 0,
                "TLS handshakes evicted by a new connection."),
     COUNTER_OF(NET, "hearsay_net_tls_refused_total", "", "", "tls_refused", 0,
-               "TLS connections closed: too many handshakes, or no memory."),
+               "TLS connections closed: too many handshakes, no CPU time or no memory."),
     COUNTER_OF(NET, "hearsay_net_tls_not_sender_total", "", "", "tls_not_sender", 0,
                "Bus links closed: the certificate names another node than the frame."),
     GAUGE_OF(NET, "hearsay_net_frame_bytes", "bytes", "", "frame_bytes_now", 0,
