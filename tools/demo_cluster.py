@@ -67,6 +67,10 @@ class Node:
     def members(self, state: str) -> set[str]:
         return {m[1] for m in self.client.execute_command("HEARSAY", "MEMBERS", "STATE", state)}
 
+    def has_list(self) -> bool:
+        reply = self.client.execute_command("HEARSAY", "STATUS", "MYSELF")
+        return bool(dict(zip(reply[::2], reply[1::2]))["has-list"])
+
     def id(self) -> str:
         return str(self.client.execute_command("CLUSTER", "MYID"))
 
@@ -137,6 +141,7 @@ def confirm(nodes: list[Node]) -> None:
 
 def freeze(asker: Node, victims: list[Node]) -> None:
     """The victims stay frozen until they are killed."""
+    wait_for_all([asker], Node.has_list, "know that the list is complete")
     for node in victims:
         node.process.send_signal(signal.SIGSTOP)
         os.waitid(os.P_PID, node.process.pid, os.WSTOPPED)

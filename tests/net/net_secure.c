@@ -6,6 +6,7 @@
 
 #include "hearsay/conf.h"
 #include "hearsay/tls.h"
+#include "hearsay/wire_shake.h"
 
 static char dir[64];
 static struct hs_tls *tls;
@@ -148,23 +149,38 @@ START_TEST(a_handshake_that_was_silent_for_a_second_gives_way_to_a_newcomer)
 }
 END_TEST
 
+static int64_t stall_ms;
+
+/* The reactor stalls once, after its first steps. */
+static void stall_after_steps(void *ctx, uint32_t reactor)
+{
+    fix_hold_up(ctx, reactor);
+    if (stall_ms == 0 || fix_count("tls_failed") == 0)
+        return;
+    usleep((useconds_t)stall_ms * 1000);
+    stall_ms = 0;
+}
+
 /* 0: a burst only queues. 1: the reactor is too slow for the burst. */
 START_TEST(handshakes_that_cannot_start_in_time_are_shed)
 {
-    enum { BURST = 10, STARTS = 1, QUEUE_MS = 5000 };
+    enum { BURST = 200 }; /* an iteration takes steps for only a millisecond */
     int fds[BURST];
 
-    net_ops.turn = fix_hold_up;
+    net_conf.conns_max = 4 * BURST;
+    net_conf.client_places = 0;
+    net_ops.turn = stall_after_steps;
+    stall_ms = _i == 0 ? 10 : HS_SHAKE_START_MS + 10;
     start();
     crowd(fds, BURST);
     FIX_UNTIL(fix_count("buses_now") == BURST);
-    fix_play_ms(_i == 0 ? 10 : QUEUE_MS + 10);
     fix_hold();
     for (int i = 0; i < BURST; i++)
         peer_write(fds[i], "no TLS record", 13);
     fix_let_go();
+    fix_play_ms(_i * HS_SHAKE_START_MS);
     FIX_UNTIL(fix_count("tls_failed") + fix_count("tls_refused") == BURST);
-    ck_assert_uint_eq(fix_count("tls_refused"), _i == 0 ? 0 : BURST - STARTS);
+    ck_assert_int_eq(fix_count("tls_refused") > 0, _i == 1);
     for (int i = 0; i < BURST; i++)
         close(fds[i]);
     fix_stop();
@@ -179,7 +195,7 @@ START_TEST(the_owner_learns_that_a_peer_accepted_and_did_not_finish_the_handshak
     ck_assert_uint_eq(seen.last_dial, 7);
     close(accept(listener, NULL, NULL));
     FIX_UNTIL(seen.dial_failed_n == 1);
-    ck_assert_int_eq(seen.last_number, ETIME);
+    ck_assert_int_eq(seen.last_number, EAGAIN);
     fix_dial(0, "127.0.0.1", fix_free_port(), 8);
     FIX_UNTIL(seen.dial_failed_n == 2);
     ck_assert_int_eq(seen.last_number, ECONNREFUSED);

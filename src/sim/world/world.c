@@ -127,6 +127,8 @@ static void act_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
 {
     trace_note(s, i, a);
     stats_note(s, i, a);
+    if (a->note == HS_NOTE_MISSED)
+        pubsub_missed(s, i, a);
     if (s->opts.reap_after_ms != 0) {
         fleet_note(s, i, a);
         steadiness_note(s, i, a);
@@ -135,8 +137,6 @@ static void act_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
     }
     checks_note(s, i, a);
     overlay_note(s, i, a);
-    if (a->note == HS_NOTE_MISSED)
-        pubsub_missed(s, i, a);
 }
 
 static void forget_frame(struct hs_sim *s, struct frame *f)
