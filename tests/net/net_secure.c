@@ -155,17 +155,32 @@ static int64_t stall_ms;
 static void stall_after_steps(void *ctx, uint32_t reactor)
 {
     fix_hold_up(ctx, reactor);
-    if (stall_ms == 0 || fix_count("tls_failed") == 0)
+    if (stall_ms == 0 || fix_count("bytes_in") == 0)
         return;
     usleep((useconds_t)stall_ms * 1000);
     stall_ms = 0;
 }
 
+static uint32_t answered_n(const int *fds, uint32_t n)
+{
+    uint32_t found_n = 0;
+    char byte;
+
+    for (uint32_t i = 0; i < n; i++)
+        found_n += recv(fds[i], &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 1;
+    return found_n;
+}
+
 /* 0: a burst only queues. 1: the reactor is too slow for the burst. */
 START_TEST(handshakes_that_cannot_start_in_time_are_shed)
 {
-    enum { BURST = 200 }; /* an iteration takes steps for only a millisecond */
+    enum { BURST = 40 }; /* an iteration takes steps for only a millisecond */
+    struct hs_tls_session *client = hs_tls_open(tls, HS_TLS_BUS_OUT);
+    size_t hello_n;
     int fds[BURST];
+
+    ck_assert_int_eq(hs_tls_handshake(client, NULL, 0, &hello_n), HS_TLS_MORE);
+    const uint8_t *hello = hs_tls_flight(client, &hello_n);
 
     net_conf.conns_max = 4 * BURST;
     net_conf.client_places = 0;
@@ -176,10 +191,11 @@ START_TEST(handshakes_that_cannot_start_in_time_are_shed)
     FIX_UNTIL(fix_count("buses_now") == BURST);
     fix_hold();
     for (int i = 0; i < BURST; i++)
-        peer_write(fds[i], "no TLS record", 13);
+        peer_write(fds[i], hello, hello_n);
+    hs_tls_close(client);
     fix_let_go();
     fix_play_ms(_i * HS_SHAKE_START_MS);
-    FIX_UNTIL(fix_count("tls_failed") + fix_count("tls_refused") == BURST);
+    FIX_UNTIL(answered_n(fds, BURST) + fix_count("tls_refused") == BURST);
     ck_assert_int_eq(fix_count("tls_refused") > 0, _i == 1);
     for (int i = 0; i < BURST; i++)
         close(fds[i]);
