@@ -13,9 +13,9 @@ struct shake {
 
 static struct shake *find(struct shakes *all, struct hs_link l)
 {
-    for (struct shake *h = all->v; h < all->v + all->n; h++)
-        if (h->opening.link.ix == l.ix && h->opening.link.gen == l.gen)
-            return h;
+    for (uint32_t k = 0; k < all->n; k++)
+        if (all->v[k].opening.link.ix == l.ix && all->v[k].opening.link.gen == l.gen)
+            return &all->v[k];
     return NULL;
 }
 
@@ -32,9 +32,9 @@ static struct shake *next_to_serve(struct shakes *all)
 {
     struct shake *next = NULL;
 
-    for (struct shake *h = all->v; h < all->v + all->n; h++)
-        if (h->stage < (next != NULL ? next->stage : HS_SHAKE_WAITING))
-            next = h;
+    for (uint32_t k = 0; k < all->n; k++)
+        if (all->v[k].stage < (next != NULL ? next->stage : HS_SHAKE_WAITING))
+            next = &all->v[k];
     return next;
 }
 
