@@ -68,22 +68,23 @@ newer_files() {
     files_of "$1" "${@:3}" | grep -vxFf "tools/lint/$2-older.txt"
 }
 
-# clang_tidy [OPTION...]: checks the files that standard input lists.
+# clang_tidy FILES_PER_RUN [OPTION...]: checks the files that standard input lists.
 clang_tidy() {
-    with_huge_pages xargs -r -P "$JOBS" -n 8 clang-tidy -p build --quiet "$@" \
+    with_huge_pages xargs -r -P "$JOBS" -n "$1" clang-tidy -p build --quiet "${@:2}" \
         2> >(grep -v 'warnings\? generated' >&2)
 }
 
 # The static analyzer takes most of clang-tidy's time. If HS_ANALYZE_SINCE names a commit, the files
-# that are unchanged since then get only the other checks.
+# that are unchanged since then get only the other checks. The analyzer gets one file per run,
+# because it can miss a va_start in any later file.
 lint_clang_tidy() {
     local all unchanged='' since=${HS_ANALYZE_SINCE:-}
     all=$(newer_files '*.c' c src tools bench tests | sort)
     if git rev-parse --quiet --verify "$since^{commit}" >/dev/null 2>&1; then
         unchanged=$(comm -23 <(git ls-files | sort) <(git diff --name-only "$since" | sort))
     fi
-    comm -23 <(echo "$all") <(echo "$unchanged") | clang_tidy
-    comm -12 <(echo "$all") <(echo "$unchanged") | clang_tidy '--checks=-clang-analyzer-*'
+    comm -23 <(echo "$all") <(echo "$unchanged") | clang_tidy 1
+    comm -12 <(echo "$all") <(echo "$unchanged") | clang_tidy 8 '--checks=-clang-analyzer-*'
 }
 
 lint_javascript() {
