@@ -182,7 +182,7 @@ static void deliver_batch(struct hs_sim *s, uint32_t i)
     }
 }
 
-/* Hands a node's event to it, unless it stands still or is another by now. */
+/* Delivers an event. It waits while its node is paused or busy, and is dropped after a restart. */
 void world_deliver(struct hs_sim *s, struct heap_entry entry)
 {
     struct event *e = event_at(s, entry.ev);
