@@ -48,7 +48,7 @@ static void put_round(struct writer *w, struct load load, uint32_t round)
 void random_zones_scenario(struct writer *w, uint64_t seed)
 {
     struct load load = {.publishers_n = 1 + writer_below(w, PUBLISHERS_MAX)};
-    uint32_t zones_n = 2 + writer_below(w, 3), queue_ms = writer_below(w, 200);
+    uint32_t zones_n = 2 + writer_below(w, 3), queue_ms = writer_below(w, 300);
     uint32_t distance_ms = writer_below(w, 40);
 
     load.kb_s = 400U << writer_below(w, 6);

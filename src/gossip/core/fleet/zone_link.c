@@ -98,7 +98,7 @@ void fleet_zone_link_beat(struct hs_core *c)
 {
     struct zone_link *z = &c->fleet.zone_link;
 
-    if (c->conf.zone[0] == '\0' || c->members.n <= SMALL_FLEET_MAX)
+    if (c->conf.zone[0] == '\0')
         *z = (struct zone_link){0};
     else if (c->fleet.list.table_at != 0 && !core_fleet_has_rush(c))
         choose(c);

@@ -368,6 +368,7 @@ void tree_introduction_digest(struct hs_core *c, uint32_t peer, uint64_t digest)
 void tree_introduction_tick(struct hs_core *c);
 
 /* tree_paths.c */
+uint32_t tree_descendants(const struct tree *t, const struct stream *s);
 void tree_peer_locate(struct hs_core *c, uint32_t peer);
 uint32_t tree_path_via(const struct hs_core *c, const struct stream *s, uint32_t peer);
 bool tree_path_improves(const struct hs_core *c, const struct stream *s, uint32_t peer);
@@ -375,11 +376,13 @@ void tree_path_set(struct hs_core *c, struct stream *s, uint32_t path);
 void tree_standby_choose(struct hs_core *c, struct stream *s);
 
 /* tree_crossing.c */
+bool tree_crossing_is_busy(const struct hs_core *c, uint32_t peer);
 bool tree_crosses_at_once(const struct hs_core *c, const struct stream *s);
 int64_t tree_crossing_at(const struct hs_core *c, const struct stream *s);
 bool tree_is_noticed(const struct hs_core *c, const struct stream *s);
 void tree_notice_heard(struct hs_core *c, struct stream *s, uint64_t number, uint32_t from);
 void tree_notify_zone(struct hs_core *c, struct stream *s);
+bool tree_crossing_may_wait(const struct hs_core *c, const struct stream *s);
 void tree_crossing_is_slow(struct hs_core *c, uint32_t peer);
 
 /* tree_parent.c */

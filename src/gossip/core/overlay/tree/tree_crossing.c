@@ -12,10 +12,27 @@ enum {
     TURNS = 8,      /* nodes cross in turns, so that the first node's notice stops the others */
 };
 
+/* Whether runs keep arriving from a peer in another zone. The peer's reports and its other streams
+ * may wait behind those runs, so their absence proves no fault. */
+bool tree_crossing_is_busy(const struct hs_core *c, uint32_t peer)
+{
+    const struct tree *t = c->mesh.tree;
+
+    return tree_is_remote(t, peer) && c->now.mono.ms - t->peers[peer].received_at < CROSS_MS;
+}
+
 /* Whether this node takes an offer from another zone as soon as it has no parent. */
 bool tree_crosses_at_once(const struct hs_core *c, const struct stream *s)
 {
-    return core_is_gate(c, tree_origin_of(s)) || (tree_path_crosses(s) && tree_path_hops(s) <= 1);
+    return !tree_is_noticed(c, s) &&
+           (core_is_gate(c, tree_origin_of(s)) || (tree_path_crosses(s) && tree_path_hops(s) <= 1));
+}
+
+/* After a notice, a run is on its way, and may have to wait in the link's queue. */
+static int64_t pause_ms(const struct stream *s)
+{
+    return (int64_t)CROSS_MS << later(s->parent == NO_PEER ? 0 : s->gap.tries,
+                                      s->noticed_at > s->active_at);
 }
 
 /* When the stream has stopped entering this zone, and it is this node's turn to fetch it. After a
@@ -23,14 +40,12 @@ bool tree_crosses_at_once(const struct hs_core *c, const struct stream *s)
 int64_t tree_crossing_at(const struct hs_core *c, const struct stream *s)
 {
     bool is_alarmed = s->gap.since < c->mesh.alarm_until && s->gap.tries == 0;
-    int64_t missed_at = s->gap.since - (is_alarmed ? CROSS_MS : 0);
-    int64_t moved_at = later(later(missed_at, s->active_at), s->noticed_at);
+    int64_t missed_at = later(s->gap.since - (is_alarmed ? CROSS_MS : 0), s->active_at);
     int64_t turn = s->path != HS_PATH_UNKNOWN
                        ? tree_path_hops(s)
                        : (int64_t)(hs_wire_mix(s->key, tree_key_of(c, SELF)) % TURNS);
 
-    return moved_at + ((int64_t)CROSS_MS << (s->parent == NO_PEER ? 0 : s->gap.tries)) +
-           TURN_MS * sooner(turn, TURNS);
+    return later(missed_at, s->noticed_at) + pause_ms(s) + TURN_MS * sooner(turn, TURNS);
 }
 
 bool tree_is_noticed(const struct hs_core *c, const struct stream *s)
@@ -58,16 +73,22 @@ void tree_notify_zone(struct hs_core *c, struct stream *s)
     tree_notice_heard(c, s, number % HS_TREE_NUMBER_MAX, NO_PEER);
 }
 
+/* A stream that gets nothing for PATIENCE_MS is repaired while the peers still hold it. */
+bool tree_crossing_may_wait(const struct hs_core *c, const struct stream *s)
+{
+    return s->highest <= s->next ||
+           c->now.mono.ms - later(s->gap.since, s->active_at) < PATIENCE_MS;
+}
+
 /* A long frame is arriving from the peer. It may belong to any stream that enters the zone on this
- * link. A stream that gets nothing for PATIENCE_MS is repaired while the peers still hold it. */
+ * link. */
 void tree_crossing_is_slow(struct hs_core *c, uint32_t peer)
 {
     const struct tree *t = c->mesh.tree;
 
     for (uint32_t i = 0; tree_is_remote(t, peer) && i < t->streams_n; i++) {
         struct stream *s = &t->streams[i];
-        if (s->parent == peer && (s->highest <= s->next ||
-                                  c->now.mono.ms - later(s->gap.since, s->active_at) < PATIENCE_MS))
+        if (s->parent == peer && tree_crossing_may_wait(c, s))
             tree_notify_zone(c, s);
     }
 }

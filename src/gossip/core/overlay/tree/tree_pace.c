@@ -48,7 +48,7 @@ static int64_t still_ms_of(const struct hs_core *c, const struct stream *s, uint
     const struct edge *e = &s->edges[peer];
     int64_t moved_at = later(e->moved_at, c->mesh.tree->peers[peer].progress_at);
 
-    return e->next >= due_position(c->mesh.tree, s, peer)
+    return e->next >= due_position(c->mesh.tree, s, peer) || tree_crossing_is_busy(c, peer)
                ? 0
                : c->now.mono.ms - moved_at - tree_slack_ms(c);
 }
@@ -75,7 +75,9 @@ void tree_pace_lows(const struct hs_core *c, const struct stream *s, uint64_t lo
         const struct edge *e = &s->edges[peer];
         int64_t still_ms = still_ms_of(c, s, peer);
         bool is_child = (s->children & peer_bit(peer)) != 0;
-        bool is_late = e->next > 0 || c->now.mono.ms - e->moved_at >= REPAIR_MS + tree_slack_ms(c);
+        bool is_late =
+            e->next < s->next && !tree_crossing_is_busy(c, peer) &&
+            (e->next > 0 || c->now.mono.ms - e->moved_at >= REPAIR_MS + tree_slack_ms(c));
         if (still_ms >= STUCK_MS || (!is_child && !is_rootless && is_late))
             continue;
         /* The subtree of a silent child finds other parents, which takes longer in another zone. */

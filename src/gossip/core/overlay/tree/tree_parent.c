@@ -1,7 +1,7 @@
 /* tree_parent.c - from which peer a node gets a stream, and how it repairs a gap.
  *
  * A node asks only a peer that is ahead, or that has the same messages on a shorter path. Neither
- * is true of its descendants, so parents form no cycle.
+ * is usually true of its descendants, so parents form no lasting cycle.
  */
 #include "tree.h"
 
@@ -185,14 +185,17 @@ static uint32_t furthest_holder(const struct stream *s, uint32_t peers)
     return best;
 }
 
-/* Prefers a peer in this zone. The parent is the last resort. */
+/* Prefers a peer in this zone, then any other peer, and then the parent. A descendant is the last
+ * resort: it can be ahead with the last runs of a former parent, and following it forms a cycle. */
 static uint32_t best_holder(const struct tree *t, const struct stream *s)
 {
-    uint32_t others = t->open & ~peer_bit(s->parent);
-    uint32_t best = furthest_holder(s, others & ~t->remote);
+    uint32_t above = t->open & ~tree_descendants(t, s), others = above & ~peer_bit(s->parent);
+    const uint32_t choices[] = {others & ~t->remote, others, above, t->open};
+    uint32_t best = NO_PEER;
 
-    best = best != NO_PEER ? best : furthest_holder(s, others);
-    return best != NO_PEER ? best : furthest_holder(s, t->open);
+    for (size_t k = 0; best == NO_PEER && k < sizeof(choices) / sizeof(choices[0]); k++)
+        best = furthest_holder(s, choices[k]);
+    return best;
 }
 
 /* Among the peers ahead of this node, the one with the oldest messages, which minimizes loss. */
@@ -268,7 +271,10 @@ bool tree_parent_review(struct hs_core *c, struct stream *s)
         wait_again(c, s, false);
     } else if (c->now.mono.ms >= repair_at(c, s) && !is_link_saturated(c, s)) {
         uint32_t peer = best_holder(c->mesh.tree, s);
-        if (peer != NO_PEER)
+        if (tree_crossing_is_busy(c, s->parent) && holds_next(s, s->parent) &&
+            tree_crossing_may_wait(c, s))
+            tree_notify_zone(c, s);
+        else if (peer != NO_PEER)
             repair(c, s, peer);
         else
             give_up(c, s, c->now.mono.ms - s->gap.since - tree_slack_ms(c));

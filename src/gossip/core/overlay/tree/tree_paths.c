@@ -33,6 +33,19 @@ uint32_t tree_path_via(const struct hs_core *c, const struct stream *s, uint32_t
            1;
 }
 
+/* The peers that are known to get the stream through this node. */
+uint32_t tree_descendants(const struct tree *t, const struct stream *s)
+{
+    uint32_t found = s->children;
+
+    for (uint32_t left = tree_is_remote(t, s->parent) ? t->open & ~t->remote : 0; left != 0;) {
+        uint32_t peer = peers_pop(&left), path = s->edges[peer].path;
+        if (path != HS_PATH_UNKNOWN && path >> ENTRY_SHIFT == s->path >> ENTRY_SHIFT)
+            found |= peer_bit(peer);
+    }
+    return found;
+}
+
 void tree_peer_locate(struct hs_core *c, uint32_t peer)
 {
     struct tree *t = c->mesh.tree;
