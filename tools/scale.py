@@ -16,6 +16,9 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
+sys.path.insert(0, str(ROOT / "bench/scripts"))
+import published
+
 SIM = pathlib.Path(os.environ.get("HS_SIM", ROOT / "build" / "hearsay-sim"))
 OUT = ROOT / "build" / "scale"
 DATA = ROOT / "docs/reference/scale" / "runs.jsonl"
@@ -31,6 +34,7 @@ HEAL_S = 20
 TIMEOUT_S = 15
 FAULTS = ("one", "10 %", "33 %", "50 % less one")
 SILENT = "33 %, hosts vanish"
+TABLES = {"sim": "simulated-clusters", "pairs": "simulated-pairs"}
 PAIRS_SIZES = ("2000",)  # the size for which Valkey publishes its recovery times
 
 
@@ -166,12 +170,6 @@ def row_of(run):
             number(recovered.get(SILENT)), str(false_fails)]
 
 
-def write_table(name: str, text: str) -> None:
-    begin, end = f"<!-- {name} -->", f"<!-- end {name} -->"
-    before, rest = PAGE.read_text().split(begin)
-    PAGE.write_text(f"{before}{begin}\n\n{text}\n\n{end}{rest.split(end)[1]}")
-
-
 def pairs_table(runs: list[dict]) -> str:
     head = ["Masters and replicas", "Masters lost", "Fault", "First FAIL, s", "Recovery, s",
             "Living nodes marked FAIL"]
@@ -190,8 +188,8 @@ def page():
     rows = [row_of(r) for r in runs if r["kind"] == "sim"]
     if not rows:
         sys.exit("scale.py: no simulated run yet; `tools/dev sim --scale` makes them")
-    write_table("simulated", table(head, rows))
-    write_table("simulated pairs", pairs_table(runs))
+    published.replace(PAGE, TABLES["sim"], table(head, rows))
+    published.replace(PAGE, TABLES["pairs"], pairs_table(runs))
     print(f"Wrote {len(rows)} rows to {PAGE.relative_to(ROOT)}")
 
 
@@ -204,6 +202,8 @@ def main():
     elif args != ["page"]:
         sys.exit(__doc__)
     page()
+    if args[0] in TABLES:
+        published.record(PAGE, TABLES[args[0]])
 
 
 if __name__ == "__main__":

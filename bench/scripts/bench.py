@@ -1,19 +1,17 @@
 #!/usr/bin/env python3
 """Measures hearsayd beside Redis and Valkey with hearsay-bench.
 
-    report [CASE...]   measures and rewrites the table of docs/reference/measurements.md; with
-                       case names, the other rows stay as they are
+    report [NAME...]   measures and rewrites the tables `servers` and `broadcast` of
+                       docs/reference/measurements.md; a case's name selects its whole table
     compare [CASE...]  prints a longer table, with the owner thread and an echo server as baseline
     scaling [PEERS]    prints throughput against the number of reactors, on this machine's cores
     grow [PEERS...]    prints cost against the number of peers
 
-Every round of a case runs each server once, so the servers alternate. The table is saved after
-every round of a case, so an interrupted report keeps its results.
+Every round of a case runs each server once, so the servers alternate. A table is rewritten only if
+hearsayd has completed each of its cases, so all its rows come from one build and one machine.
 """
 import argparse
-import os
 import pathlib
-import re
 import resource
 import signal
 import sys
@@ -21,13 +19,11 @@ import time
 from typing import Callable, NamedTuple, Sequence
 
 import bench_runs
-from bench_runs import BUILD, CORES, ECHO, HEARSAYD, ROOT, Failure, Load, Server
-from bench_table import (Measure, Rounds, caveats, has_same_columns, keep_unmeasured, row, short,
-                         spread, table, values)
+import published
+from bench_runs import BUILD, CORES, ECHO, HEARSAYD, ROOT, VALKEY, Failure, Load, Server
+from bench_table import Measure, Rounds, caveats, row, short, spread, table, values
 
-PEER_PROGRAMS = ("redis-server", f"{ROOT}/peers/redis-8.8/redis-server",
-                 f"{ROOT}/peers/valkey-9.1/valkey-server")
-BEGIN, END = "<!-- measured -->", "<!-- end -->"
+PEER_PROGRAMS = ("redis-server", f"{ROOT}/peers/redis-8.8/redis-server", VALKEY)
 LARGEST = 9950  # peers whose two links fit under 20,000 descriptors, the usual hard limit
 BUSY_CORES = 0.2  # less foreign load is within the error of the kernel's accounting
 REACTORS = (1, 2, 3, 4, 6, 8, 12, 16)
@@ -137,11 +133,10 @@ def page_cases(s: Sizes) -> list[Case]:
     return [case for case in cases if case.measures]
 
 
-def machine() -> str:
-    congestion = pathlib.Path("/proc/sys/net/ipv4/tcp_congestion_control").read_text().strip()
-    cpu = re.search(r"^model name\s*: (.*)", pathlib.Path("/proc/cpuinfo").read_text(), re.M)
-    return (f"{os.uname().sysname} {os.uname().release.split('-')[0]}, {len(CORES)} cores "
-            f"({cpu[1] if cpu else os.uname().machine}), TCP congestion control {congestion}.")
+def page_tables(s: Sizes) -> dict[str, list[Case]]:
+    cases = page_cases(s)
+    return {"servers": [case for case in cases if case.name != "broadcast"],
+            "broadcast": [case for case in cases if case.name == "broadcast"]}
 
 
 class Results:
@@ -184,6 +179,10 @@ class Results:
         self.foreign_cores.setdefault(case.name, []).append(
             (bench_runs.foreign_cpu_s() - foreign_s) / (time.monotonic() - began))
 
+    def is_complete(self, case: Case) -> bool:
+        return (HEARSAYD.name in self.rounds.get(case.name, {})
+                and HEARSAYD.name not in self.failures.get(case.name, {}))
+
     def notes(self, case: Case) -> list[str]:
         found = [f"{server} failed: {why.rstrip('.')}"
                  for server, why in self.failures.get(case.name, {}).items()]
@@ -202,37 +201,46 @@ class Results:
                      for i, measure in enumerate(case.measures)]
             notes += [f"- {case.title}: {note}." for note in self.notes(case)]
         head = ["case", "measure", "hearsayd", *self.names, "ratio"]
-        return "\n\n".join(filter(None, [machine(), table(head, rows), "\n".join(notes)]))
+        return "\n\n".join(filter(None, [table(head, rows), "\n".join(notes)]))
 
 
-def write_page(page: pathlib.Path, text: str) -> None:
-    head, _, rest = page.read_text().partition(BEGIN)
-    old, _, tail = rest.partition(END)
-    page.write_text(f"{head}{BEGIN}\n\n{keep_unmeasured(text, old)}\n\n{END}{tail}")
-
-
-def report(args: argparse.Namespace, results: Results) -> None:
-    cases = (page_cases if args.verb == "report" else all_cases)(results.sizes)
-    chosen = [case for case in cases if case.name in args.names or not args.names]
-    if set(args.names) - {case.name for case in cases}:
-        sys.exit(f"bench.py: the cases are {', '.join(case.name for case in cases)}")
-    if args.verb == "report" and args.names and not has_same_columns(results.text(cases),
-                                                                     args.page.read_text()):
-        sys.exit(f"bench.py: the table in {args.page} has other servers. "
-                 "Report all cases, or print the chosen cases with compare.")
+def run_cases(cases: Sequence[Case], rounds_n: int, deadline: float, results: Results) -> None:
+    """Prints the table, also after an interruption."""
     began = time.monotonic()
     try:
-        for case in chosen:
-            for _ in range(args.rounds):
-                if time.monotonic() - began > args.seconds:
+        for case in cases:
+            for _ in range(rounds_n):
+                if time.monotonic() > deadline:
                     print(f"No time for a round of {case.name}", flush=True)
                     continue
                 results.run_round(case)
-                if args.verb == "report":
-                    write_page(args.page, results.text(cases))
                 print(f"{time.monotonic() - began:5.0f} s  {case.name}", flush=True)
     finally:
-        print(results.text(chosen))
+        print(f"{published.machine()}.\n\n{results.text(cases)}")
+
+
+def require_known(names: Sequence[str], known: Sequence[str]) -> None:
+    if set(names) - set(known):
+        sys.exit(f"bench.py: the names are {', '.join(dict.fromkeys(known))}")
+
+
+def compare(args: argparse.Namespace, results: Results) -> None:
+    cases = all_cases(results.sizes)
+    require_known(args.names, [case.name for case in cases])
+    run_cases([case for case in cases if case.name in args.names or not args.names], args.rounds,
+              time.monotonic() + args.seconds, results)
+
+
+def report(args: argparse.Namespace, results: Results) -> None:
+    tables, deadline = page_tables(results.sizes), time.monotonic() + args.seconds
+    require_known(args.names, [*tables, *(case.name for case in page_cases(results.sizes))])
+    for name, cases in tables.items():
+        if not args.names or {name, *(case.name for case in cases)} & set(args.names):
+            published.split(args.page, name)
+            run_cases(cases, args.rounds, deadline, results)
+            if not all(map(results.is_complete, cases)):
+                raise Failure(f"a case of hearsayd is missing, so the table '{name}' is unchanged")
+            published.write_table(args.page, name, results.text(cases))
 
 
 def grow(sizes: Sequence[int], results: Results) -> None:
@@ -244,7 +252,7 @@ def grow(sizes: Sequence[int], results: Results) -> None:
     for case in cases:
         results.run_round(case)
         print(f"{case.name} is done", flush=True)
-    print(results.text(cases))
+    print(f"{published.machine()}.\n\n{results.text(cases)}")
 
 
 def scaling_load(reactors: int, peers: int, cores: Sequence[int], s: Sizes) -> Load:
@@ -266,7 +274,7 @@ def scaling(peers: int, rounds_n: int, results: Results) -> None:
                                                      ("--reactors", str(n))))
     busiest = Measure("busiest generator thread, %", reported("own_busiest_thread", 0.01))
     measures = (RATE, CPU, OWNER, CEILING, busiest)
-    print(f"{machine()} PING flood, {peers:,} peers.\n\n" + table(
+    print(f"{published.machine()}. PING flood, {peers:,} peers.\n\n" + table(
         ["reactors", "cores", *(measure.title for measure in measures)],
         ([str(n), "shared" if load.server_cores == load.tool_cores else "dedicated",
           *(spread(values(measure, rounds, str(n))) for measure in measures)]
@@ -290,8 +298,7 @@ def main() -> None:
     parser.add_argument("--nodes", type=int, default=Sizes().broadcast.nodes,
                         help="size of the broadcast case's cluster (default %(default)s)")
     parser.add_argument("--alone", action="store_true", help="run no other server than hearsayd")
-    parser.add_argument("--page", type=pathlib.Path,
-                        default=ROOT / "docs/reference/measurements.md")
+    parser.add_argument("--page", type=pathlib.Path, default=published.MEASUREMENTS)
     parser.add_argument("--log", type=pathlib.Path, default=BUILD / "bench-all.log")
     parser.add_argument("--tiny", action="store_true", help="use tiny sizes, to test this program")
     args = parser.parse_intermixed_args()
@@ -313,6 +320,8 @@ def main() -> None:
         scaling(int(args.names[0]) if args.names else 1000, args.rounds, results)
     elif args.verb == "grow":
         grow(list(map(int, args.names)) or (100, 1000, 3000, 5000, LARGEST), results)
+    elif args.verb == "compare":
+        compare(args, results)
     else:
         report(args, results)
     print(f"\nThe output of every run is in {args.log}")

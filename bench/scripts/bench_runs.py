@@ -14,6 +14,7 @@ from typing import Callable, Iterator, NamedTuple, Sequence
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build")).resolve()
 TOOL = str(BUILD / "hearsay-bench")
+VALKEY = str(ROOT / "peers/valkey-9.1/valkey-server")
 CORES = sorted(os.sched_getaffinity(0))
 SLOTS = 16384
 BUS_OFFSET = 10000  # from a client port to its bus port
@@ -211,15 +212,21 @@ def loopback_bytes() -> float:
     return field(pathlib.Path("/proc/net/dev").read_text(), r"\s*lo")
 
 
+def broadcast(server: Server, node: Node, log: pathlib.Path, options: str) -> Figures:
+    """Runs broadcast mode on the node's cluster. Every message must arrive once and in order."""
+    run = run_tool(server, f"--mode broadcast --target 127.0.0.1:{node.port} --warmup 0 "
+                   f"--loss-timeout 30s {options}".split(), CORES, log)
+    for fault in ("lost", "duplicated", "out_of_order", "clients_failed"):
+        if run[fault] > 0:
+            raise Failure(f"{fault}: {run[fault]}")
+    return run
+
+
 def measure_broadcast(server: Server, size: int, messages: int, settle_s: float,
                       log: pathlib.Path) -> Figures:
     """Runs broadcast mode on a new cluster, and adds the costs that only its machine can see."""
     def publish(options: str) -> Figures:
-        run = run_tool(server, f"--mode broadcast --target 127.0.0.1:{nodes[0].port} --warmup 0 "
-                       f"--loss-timeout 30s {options}".split(), CORES, log)
-        for fault in ("lost", "duplicated", "out_of_order", "clients_failed"):
-            if run[fault] > 0:
-                raise Failure(f"{fault}: {run[fault]}")
+        run = broadcast(server, nodes[0], log, options)
         time.sleep(min(settle_s, 1 + size / 500))  # for the nodes without a subscriber
         return run
 

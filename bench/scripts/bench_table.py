@@ -1,6 +1,5 @@
 """Turns the measurements of bench.py into the rows of a Markdown table."""
 import math
-import re
 import statistics
 from typing import Callable, Iterable, NamedTuple, Sequence
 
@@ -21,40 +20,6 @@ class Measure(NamedTuple):
 def table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
     return "\n".join(["| " + " | ".join(head) + " |", "|" + "---|" * len(head),
                       *("| " + " | ".join(row) + " |" for row in rows)])
-
-
-def has_same_columns(text: str, old: str) -> bool:
-    head = r"(?m)^\| case .*"
-    return re.findall(head, text) == re.findall(head, old)
-
-
-def notes_of(title: str, report: str) -> list[str]:
-    return re.findall(rf"(?m)^- {re.escape(title)}: .*", report)
-
-
-def kept_notes(title: str, text: str, old: str) -> list[str]:
-    """A case's older notes. They name the case's machine if the new report names another."""
-    notes, start = notes_of(title, old), f"- {title}: measured on "
-    machine = old.strip().splitlines()[0]
-    if not text.startswith(machine) and not any(note.startswith(start) for note in notes):
-        notes.append(start + machine)
-    return notes
-
-
-def keep_unmeasured(text: str, old: str) -> str:
-    """Takes the rows and notes of each case without a round from an older report."""
-    if not has_same_columns(text, old):
-        return text
-    case = r"(?m)^\| (\S[^|]*) \((\d+) rounds?\).*(?:\n\|  \|.*)*"
-    rows = {found[1]: found[0] for found in re.finditer(case, old) if found[2] != "0"}
-    notes = []
-    for title, rounds_n in re.findall(case, text):
-        notes += notes_of(title, text)
-        if rounds_n == "0" and title in rows:
-            notes += kept_notes(title, text, old)
-    merged = re.sub(case, lambda m: rows.get(m[1], m[0]) if m[2] == "0" else m[0],
-                    text.partition("\n\n- ")[0])
-    return "\n\n".join(filter(None, [merged, "\n".join(notes)]))
 
 
 def short(value: float) -> str:

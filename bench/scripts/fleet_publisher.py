@@ -28,6 +28,7 @@ def run_round(options: argparse.Namespace, server: Server) -> Figures:
 
 
 def measure(options: argparse.Namespace) -> str:
+    """The table has no ratio, which would compare a few sends with thousands."""
     return alternate({server.name: functools.partial(run_round, options, server)
                       for server in (HEARSAYD, bench_runs.peer_server(options.valkey))},
-                     options.rounds)
+                     options.rounds, has_ratio=False)

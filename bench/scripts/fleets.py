@@ -6,14 +6,15 @@
     fleets.py serf [MEMBERS]     real members beside Serf agents (100); needs serf and nftables
     fleets.py asks [MEMBERS]     HEARSAY ASK beside Serf's queries (100); needs serf
     fleets.py nats [MEMBERS]     a broadcast beside NATS (30); needs nats-server
+    fleets.py hop [MEMBERS]      single small broadcasts beside Valkey with TLS (30)
     fleets.py relay [PEERS]      the broadcasts that one member relays among emulated members (5000)
     fleets.py publisher [PEERS...]   a publisher among emulated peers, beside Valkey (1000 5000)
     fleets.py restart [PEERS]    the pause in the answers of a member that restarts (5000)
     fleets.py dns                DNS answers beside gdnsd; needs gdnsd, dnsperf and bind9-dnsutils
 
-Every fleet has a key. `publisher` uses a cluster with slots, without encryption, and the Valkey of
-`tools/dev peers`. The other programs are Debian packages. Each cell has the median and the range of
-the rounds. A ratio divides the first by the second column, round by round.
+Every fleet has a key. `publisher` uses a cluster with slots, without encryption. Valkey comes from
+`tools/dev peers`, and the other programs are Debian packages. Each cell has the median and the
+range of the rounds. A ratio divides the first by the second column, round by round.
 """
 import argparse
 import pathlib
@@ -23,6 +24,7 @@ import sys
 
 import fleet_asks
 import fleet_dns
+import fleet_hop
 import fleet_nats
 import fleet_news
 import fleet_publisher
@@ -30,22 +32,16 @@ import fleet_relay
 import fleet_restart
 import fleet_serf
 import fleet_sizes
-from bench_runs import BUILD, ROOT, Failure
+import published
+from bench_runs import BUILD, VALKEY, Failure
 from crowd import Failed, enter_namespaces
-from rounds import write_page
 
 VERBS = {"sizes": (fleet_sizes.measure, [1000, 16000]), "news": (fleet_news.measure, [200]),
          "serf": (fleet_serf.measure, [100]), "nats": (fleet_nats.measure, [30]),
          "relay": (fleet_relay.measure, [5000]), "asks": (fleet_asks.measure, [100]),
          "publisher": (fleet_publisher.measure, [1000, 5000]),
          "restart": (fleet_restart.measure, [5000]),
-         "dns": (fleet_dns.measure, [1])}
-ON_THE_PERFORMANCE_PAGE = ("sizes", "relay", "serf")
-
-
-def page_of(verb: str) -> pathlib.Path:
-    name = "performance.md" if verb in ON_THE_PERFORMANCE_PAGE else "measurements.md"
-    return ROOT / "docs/reference" / name
+         "dns": (fleet_dns.measure, [1]), "hop": (fleet_hop.measure, [30])}
 
 
 def main() -> None:
@@ -56,7 +52,7 @@ def main() -> None:
     p.add_argument("--serf", default="serf", metavar="PROGRAM")
     p.add_argument("--nats", default="/usr/sbin/nats-server", metavar="PROGRAM")
     p.add_argument("--gdnsd", default="/usr/sbin/gdnsd", metavar="PROGRAM")
-    p.add_argument("--valkey", default=f"{ROOT}/peers/valkey-9.1/valkey-server", metavar="PROGRAM")
+    p.add_argument("--valkey", default=VALKEY, metavar="PROGRAM")
     p.add_argument("--rounds", type=int, default=3)
     p.add_argument("--listing-seconds", type=float, default=25, metavar="S",
                    help="the time for all listings among 16,000 members (25)")
@@ -67,9 +63,8 @@ def main() -> None:
     options = p.parse_intermixed_args()
     if options.rounds < 1 or min(options.sizes, default=12) < 12:
         p.error("use at least one round and 12 members")
-    options.page = options.page or page_of(options.verb)
-    if f"<!-- end {options.verb} -->" not in options.page.read_text():
-        p.error(f"{options.page} has no place for the table '{options.verb}'")
+    options.page = options.page or published.page_of(options.verb)
+    published.split(options.page, options.verb)
     measure, default_sizes = VERBS[options.verb]
     options.sizes = options.sizes or default_sizes
     options.nodes = options.sizes[0]
@@ -78,7 +73,7 @@ def main() -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     text = measure(options)
     print(text)
-    write_page(options.page, options.verb, text)
+    published.write_table(options.page, options.verb, text)
 
 
 if __name__ == "__main__":

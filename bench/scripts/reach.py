@@ -13,9 +13,9 @@ import subprocess
 import sys
 import tempfile
 
-from bench_runs import BUILD, ROOT, Figures
+import published
+from bench_runs import BUILD, Failure, Figures
 from bench_table import short, table
-from rounds import write_page
 
 ROWS = {"Time to the last member, p50, ms": "reach_p50_ms",
         "Time to the last member, p99, ms": "reach_p99_ms",
@@ -40,22 +40,21 @@ def main() -> None:
     p = argparse.ArgumentParser(description=__doc__,
                                 formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("sizes", type=int, nargs="+", metavar="MEMBERS")
-    p.add_argument("--page", type=pathlib.Path, default=ROOT / "docs/reference/measurements.md")
+    p.add_argument("--page", type=pathlib.Path, default=published.MEASUREMENTS)
     options = p.parse_args()
     if min(options.sizes) < 12:
         p.error("use at least 12 members")
-    if "<!-- end reach -->" not in options.page.read_text():
-        p.error(f"{options.page} has no place for the table 'reach'")
+    published.split(options.page, "simulated-reach")
     results = {nodes: simulate(nodes) for nodes in sorted(options.sizes)}
     text = table(["", *(f"{nodes:,} simulated members" for nodes in results)],
                  ([title, *(short(figures[name]) for figures in results.values())]
                   for title, name in ROWS.items()))
     print(text)
-    write_page(options.page, "reach", text)
+    published.write_table(options.page, "simulated-reach", text)
 
 
 if __name__ == "__main__":
     try:
         main()
-    except (OSError, subprocess.SubprocessError) as error:
+    except (Failure, OSError, subprocess.SubprocessError) as error:
         sys.exit(f"reach.py: {error}")

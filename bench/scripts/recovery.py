@@ -1,16 +1,19 @@
 #!/usr/bin/env python3
 """Measures how long a fleet under a CPU limit needs to recover from one partition.
 
-    recovery.py                                 both key exchange groups, and three limits
+    recovery.py                                 both key exchange groups, and two limits
     recovery.py --serf serf --times 5 --rounds 1
 
 Each member has a cgroup of its own. Its limit is a multiple of its measured idle use. The
 network is cut in half for 20 s. The fleet is right once a sample lists every member as alive, and
-calm once it also uses less than twice its idle CPU time. Needs root, nft and the cpu controller.
-Exit status 0: hearsay has recovered in every run. See docs/reference/measurements.md.
+calm once it also uses less than twice its idle CPU time. The fleets of a round run side by side.
+Needs root, nft and the cpu controller. Exit status 0: hearsay has recovered in every run, or --page
+has got its table. See docs/reference/measurements.md.
 """
 import argparse
 import base64
+import concurrent.futures
+import functools
 import json
 import os
 import pathlib
@@ -21,6 +24,9 @@ import tempfile
 import time
 import typing
 
+import published
+from bench_runs import Failure
+from bench_table import table
 from crowd import PORT, Crowd, Failed, call, enter_namespaces, host
 
 SEEDS = 3
@@ -64,15 +70,21 @@ class Limits:
 
 
 class Fleet(Crowd):
+    def __init__(self, options: argparse.Namespace, folder: pathlib.Path, first: int) -> None:
+        super().__init__(options, folder)
+        self.members = range(first, first + self.n)
+        self.sample = [first + i for i in self.sample]
+
     def start(self, i: int) -> None:
-        if i == 0:
+        if i == self.members[0]:
             key = subprocess.check_output([f"{self.options.build}/hearsayctl", "keygen"])
             (self.folder / "key").write_bytes(key)
-        self.spawn(i, [f"{self.options.build}/hearsayd", "--fleet", "recovery", "--port", str(PORT),
+        self.spawn(i, ["env", f"OPENSSL_CONF={self.folder}/openssl.cnf",
+                       f"{self.options.build}/hearsayd", "--fleet", "recovery", "--port", str(PORT),
                        "--bind", host(i), "--bind-source-addr", host(i),
                        "--dir", str(self.folder / str(i)),
                        "--cluster-key-file", str(self.folder / "key"),
-                       "--join", *(f"{host(seed)}:{PORT}" for seed in range(SEEDS))])
+                       "--join", *(f"{host(seed)}:{PORT}" for seed in self.members[:SEEDS])])
 
     def alive_n(self, i: int) -> int:
         return len(call(i, "HEARSAY", "MEMBERS", "STATE", "ok"))
@@ -91,13 +103,14 @@ class Fleet(Crowd):
             return False
 
     def partition(self) -> None:
-        a, b = (", ".join(map(host, range(k, self.n, 2))) for k in (0, 1))
-        subprocess.run(["nft", "-f", "-"], check=True, text=True, input=f"""table ip cut {{
+        a, b = (", ".join(map(host, self.members[k::2])) for k in (0, 1))
+        name = f"cut{self.members[0]}"
+        subprocess.run(["nft", "-f", "-"], check=True, text=True, input=f"""table ip {name} {{
             chain input {{ type filter hook input priority 0;
                 ip saddr {{ {a} }} ip daddr {{ {b} }} drop;
                 ip saddr {{ {b} }} ip daddr {{ {a} }} drop; }}; }}""")
         time.sleep(PARTITION_S)
-        subprocess.run(["nft", "delete", "table", "ip", "cut"], check=True)
+        subprocess.run(["nft", "delete", "table", "ip", name], check=True)
 
     def recover(self, idle: float) -> Seconds:
         """Each time is that of the first step of an unbroken series."""
@@ -112,7 +125,7 @@ class Fleet(Crowd):
         return right_s, calm_s
 
     def run(self, limits: Limits, times: float) -> typing.Tuple[float, Seconds]:
-        for i in range(self.n):
+        for i in self.members:
             self.start(i)
             limits.add(self.processes[i].pid)
             time.sleep(0.2)
@@ -126,7 +139,7 @@ class Fleet(Crowd):
 
 class Serf(Fleet):
     def start(self, i: int) -> None:
-        seeds = [f"-retry-join={host(seed)}:7946" for seed in range(min(i, SEEDS))]
+        seeds = [f"-retry-join={host(seed)}:7946" for seed in self.members[:SEEDS] if seed < i]
         self.spawn(i, [self.options.serf, "agent", f"-node=n{i}", f"-bind={host(i)}:7946",
                        f"-rpc-addr={host(i)}:7373", "-log-level=err", "-retry-interval=1s",
                        f"-encrypt={base64.b64encode(bytes(32)).decode()}", *seeds])
@@ -138,14 +151,15 @@ class Serf(Fleet):
         return len(json.loads(done.stdout)["members"] or [])
 
 
-def measure(options: argparse.Namespace, name: str, times: float) -> typing.Tuple[float, Seconds]:
+def measure(options: argparse.Namespace, times: float, k: int,
+            name: str) -> typing.Tuple[float, Seconds]:
+    """The fleet's number `k` gives it addresses of its own."""
     with tempfile.TemporaryDirectory(prefix="hearsay-recovery-") as scratch:
         folder, limits = pathlib.Path(scratch), Limits()
         if name in GROUPS:
             (folder / "openssl.cnf").write_text(
                 f"openssl_conf=a\n[a]\nssl_conf=b\n[b]\nsystem_default=c\n[c]\nGroups={name}\n")
-            os.environ["OPENSSL_CONF"] = str(folder / "openssl.cnf")
-        fleet = (Fleet if name in GROUPS else Serf)(options, folder)
+        fleet = (Fleet if name in GROUPS else Serf)(options, folder, k * options.nodes)
         try:
             return fleet.run(limits, times)
         finally:
@@ -164,13 +178,14 @@ def parse_options() -> argparse.Namespace:
     p = argparse.ArgumentParser(description=__doc__,
                                 formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("--nodes", type=int, default=24, help="at least 6 (24)")
-    p.add_argument("--times", type=float, nargs="+", default=[3, 5, 10], metavar="N",
-                   help="limits, as multiples of the idle use; at least 1 (3 5 10)")
+    p.add_argument("--times", type=float, nargs="+", default=[3, 5], metavar="N",
+                   help="limits, as multiples of the idle use; at least 1 (3 5)")
     p.add_argument("--groups", nargs="*", choices=GROUPS, default=GROUPS)
     p.add_argument("--serf", metavar="PATH", help="measure Serf too")
     p.add_argument("--rounds", type=int, default=3, help="(3)")
     p.add_argument("--patience", type=float, default=120, metavar="S", help="per recovery (120)")
     p.add_argument("--build", default="build", metavar="DIR")
+    p.add_argument("--page", type=pathlib.Path, help="rewrite the table of this page")
     p.set_defaults(args="", reserve=1, upgrade_from=None)
     options = p.parse_args()
     if options.nodes < 6 or min(options.times) < 1 or options.rounds < 1:
@@ -184,21 +199,29 @@ def main() -> None:
     options = parse_options()
     enter_namespaces()
     names, has_recovered = [*options.groups, *(["Serf"] if options.serf else [])], True
-    print("| Limit, times idle | Fleet | Spare, ms/s | Right after, s | Calm after, s |")
+    if options.page:
+        published.split(options.page, "recovery")
+    rows = []
     for times in options.times:
-        try:
-            rounds = [[measure(options, name, times) for name in names]
-                      for _ in range(options.rounds)]
-        except (Failed, OSError) as e:
-            sys.exit(f"recovery.py: {e}")
+        with concurrent.futures.ThreadPoolExecutor(len(names)) as pool:
+            run = functools.partial(measure, options, times)
+            rounds = [list(pool.map(run, range(len(names)), names)) for _ in range(options.rounds)]
         for name, runs in zip(names, zip(*rounds)):
             right, calm = zip(*(seconds for _, seconds in runs))
             has_recovered &= name not in GROUPS or max(calm) < float("inf")
             spare = (times - 1) * statistics.median(idle for idle, _ in runs)
-            print(f"| {times:g} | {name} | {spare:.1f} | {show(right)} | {show(calm)} |",
-                  flush=True)
-    sys.exit(0 if has_recovered else 1)
+            rows.append([f"{times:g}", f"hearsay, {name}" if name in GROUPS else name,
+                         f"{spare:.1f}", show(right), show(calm)])
+    text = table(["Limit, times idle", "Fleet", "Spare, ms/s", "Right after, s", "Calm after, s"],
+                 rows)
+    print(text)
+    if options.page:
+        published.write_table(options.page, "recovery", text)
+    sys.exit(0 if has_recovered or options.page else 1)
 
 
 if __name__ == "__main__":
-    main()
+    try:
+        main()
+    except (Failed, Failure, OSError) as error:
+        sys.exit(f"recovery.py: {error}")

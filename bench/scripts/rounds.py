@@ -1,4 +1,4 @@
-"""What the measurements of fleets.py share: alternating rounds, and their table on the page."""
+"""What the measurements of fleets.py share: alternating rounds, and their table."""
 import contextlib
 import pathlib
 import subprocess
@@ -11,25 +11,24 @@ from bench_table import spread, table
 Run = typing.Callable[[], Figures]
 
 
-def alternate(runs: dict[str, Run], rounds_n: int) -> str:
-    """A column for each run. With several runs, the last column divides the first by the second."""
+def count_of(rounds_n: int) -> str:
+    return f"{rounds_n} round{'s' * (rounds_n > 1)}"
+
+
+def alternate(runs: dict[str, Run], rounds_n: int, has_ratio: bool = True) -> str:
+    """A column for each run. With several runs, a ratio divides the first by the second."""
     results: dict[str, list[Figures]] = {name: [] for name in runs}
     for k in range(rounds_n):
         for name, run in runs.items():
             results[name].append(run())
             print(f"Round {k + 1}, {name}: {results[name][-1]}", flush=True)
     first, *others = results.values()
-    return table([f"{rounds_n} round{'s' * (rounds_n > 1)}", *runs, *["ratio"][:len(others)]], (
+    divisors = others[:1] if has_ratio else []
+    return table([count_of(rounds_n), *runs, *["ratio"] * len(divisors)], (
         [title, *(spread([r[title] for r in column]) for column in results.values()),
          *(spread([a[title] / b[title] for a, b in zip(first, second) if b[title] > 0])
-           for second in others[:1])]
+           for second in divisors)]
         for title in first[0]))
-
-
-def write_page(page: pathlib.Path, name: str, text: str) -> None:
-    begin, end = f"<!-- {name} -->", f"<!-- end {name} -->"
-    head, _, rest = page.read_text().partition(begin)
-    page.write_text(f"{head}{begin}\n\n{text}\n\n{end}{rest.partition(end)[2]}")
 
 
 @contextlib.contextmanager

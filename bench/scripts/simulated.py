@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Simulates fleets of several sizes, and rewrites a table of docs/reference/performance.md.
 
-    simulated.py 100 500 2000 --plot docs/reference/fleet-scale.png     the plot needs gnuplot
+    simulated.py 100 500 2000
 
 Each fleet starts at once, rests, sees one member leave, replaces a tenth of its members each
 minute while tags change, and loses a zone with a third of its hosts. Hosts are at least 1 ms apart.
@@ -12,19 +12,17 @@ import argparse
 import json
 import pathlib
 import resource
-import shutil
 import subprocess
 import sys
 import tempfile
 
-from bench_runs import BUILD, ROOT, Figures
+import published
+from bench_runs import BUILD, Failure, Figures
 from bench_table import short, table
-from rounds import write_page
 
 REST_S, LEAVE_S, CHURN_S = 40, 60, 70  # when these phases begin
 SETTLE_S = 30
 TAGGERS = 5  # members that each change a tag once per TAGGERS seconds
-PANELS = {"s": "Time until every member knows", "kB/s": "Traffic per member"}
 
 
 def phases(nodes: int, churn_end_s: int) -> list[str]:
@@ -70,46 +68,28 @@ def simulate(nodes: int, minutes: int) -> Figures:
                 resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss * 1024 / 1e9}
 
 
-def plot(results: dict[int, Figures], path: pathlib.Path) -> None:
-    lines = ["set terminal pngcairo size 900,380 font ',10'", "set multiplot layout 1,2",
-             "set logscale xy", "set grid", "set key below vertical maxrows 3",
-             "set xlabel 'Simulated members'", f"set xtics ({', '.join(map(str, results))})",
-             f"set xrange [{min(results) * 0.8}:{max(results) * 1.25}]"]
-    for unit, heading in PANELS.items():
-        titles = [title for title in results[min(results)] if title.endswith(f", {unit}")]
-        curves = (f"'-' with linespoints pt 7 lw 2 title '{t.partition(',')[0]}'" for t in titles)
-        lines += [f"set title '{heading}, {unit}'", f"plot {', '.join(curves)}"]
-        for title in titles:
-            lines += [*(f"{nodes} {figures[title]}" for nodes, figures in results.items()), "e"]
-    path.write_bytes(subprocess.check_output(["gnuplot"], input="\n".join(lines).encode()))
-
-
 def main() -> None:
     p = argparse.ArgumentParser(description=__doc__,
                                 formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("sizes", type=int, nargs="+", metavar="MEMBERS")
     p.add_argument("--minutes", type=int, default=1, help="of replacements (1)")
-    p.add_argument("--page", type=pathlib.Path, default=ROOT / "docs/reference/performance.md")
-    p.add_argument("--plot", type=pathlib.Path, metavar="FILE.png")
+    p.add_argument("--page", type=pathlib.Path, default=published.PERFORMANCE)
     options = p.parse_args()
     if min(options.sizes) < 12 or options.minutes < 1:
         p.error("use at least 12 members and one minute")
-    if options.plot and shutil.which("gnuplot") is None:
-        p.error("--plot needs gnuplot, which is not installed")
+    published.split(options.page, "simulated-fleets")
     results = {}
     for nodes in sorted(options.sizes):
         results[nodes] = simulate(nodes, options.minutes)
         print(f"{nodes} members: {results[nodes]}", flush=True)
-    write_page(options.page, "simulated fleets", table(
+    published.write_table(options.page, "simulated-fleets", table(
         ["", *(f"{nodes:,} members" for nodes in results)],
         ([title, *(short(figures[title]) for figures in results.values())]
          for title in results[min(results)])))
-    if options.plot:
-        plot(results, options.plot)
 
 
 if __name__ == "__main__":
     try:
         main()
-    except (OSError, subprocess.SubprocessError) as error:
+    except (Failure, OSError, subprocess.SubprocessError) as error:
         sys.exit(f"simulated.py: {error}")

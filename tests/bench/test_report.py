@@ -1,11 +1,10 @@
 # test: group=waiting load=100 jobs=nightly
-"""bench/scripts/bench.py picks the right baseline, fills every row, and keeps partial results."""
+"""bench/scripts/bench.py picks the right baseline, fills every row, and writes whole tables."""
 # may skip: needs serf and nft
 # may skip: needs /usr/sbin/nats-server
 # may skip: needs /usr/sbin/gdnsd and dnsperf
 import pathlib
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
@@ -15,6 +14,7 @@ import unittest.mock
 import bench
 import bench_table
 import lib
+import published
 from bench_runs import Server
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -39,11 +39,10 @@ class Rows(unittest.TestCase):
                          ["0", "0.036", "1.0", "10", "300", "170,000"])
 
     def test_the_page_has_the_rows_that_a_report_writes(self):
-        page = (ROOT / "docs/reference/measurements.md").read_text()
-        lines = page.split(bench.BEGIN)[1].split(bench.END)[0].splitlines()
-        titles = [line.split("|")[2].strip() for line in lines if line.startswith("| ")]
-        self.assertEqual(titles[1:],
-                         [m.title for case in bench.page_cases(bench.TINY) for m in case.measures])
+        for name, cases in bench.page_tables(bench.TINY).items():
+            lines = published.split(published.MEASUREMENTS, name)[1].splitlines()
+            titles = [line.split("|")[2].strip() for line in lines if line.startswith("| ")]
+            self.assertEqual(titles[1:], [m.title for case in cases for m in case.measures])
 
     def test_every_round_runs_every_server_that_has_not_failed(self):
         results = bench.Results([Server("A", "a"), Server("B", "b")], bench.TINY, None)
@@ -54,26 +53,12 @@ class Rows(unittest.TestCase):
         results.failures[flood.name] = {"A": "it exited"}
         self.assertEqual([s.name for s in results.servers(flood)], ["hearsayd", "B", "echo server"])
 
-    def test_a_remeasured_case_replaces_only_its_own_rows_and_notes(self):
-        flood, other = (case._replace(measures=(bench.CPU,))
-                        for case in bench.page_cases(bench.TINY)[:2])
-
-        def report(cost, foreign_cores, *measured):
-            results = bench.Results([], bench.TINY, None)
-            for case in measured:
-                results.rounds[case.name] = {"hearsayd": runs("cpu_us_each", cost)}
-                results.foreign_cores[case.name] = [0, foreign_cores]
-            return results.text([flood, other])
-
-        old, new = report(11, 1.5, flood, other), report(22, 0.1, flood)
-        lines = bench_table.keep_unmeasured(new, old).splitlines()
-        self.assertEqual([line.split(" | ")[2] for line in lines[4:6]], ["22", "11"])
-        self.assertEqual(lines[6:],
-                         ["", f"- {other.title}: other processes used up to 1.5 cores in a round."])
-        moved = bench_table.keep_unmeasured(new, old.replace(bench.machine(), "Another machine."))
-        self.assertEqual(moved.splitlines(),
-                         [*lines, f"- {other.title}: measured on Another machine."])
-        self.assertEqual(bench_table.keep_unmeasured(new, moved), moved)
+    def test_a_busy_machine_is_noted(self):
+        flood, other = bench.page_cases(bench.TINY)[:2]
+        results = bench.Results([], bench.TINY, None)
+        results.foreign_cores = {flood.name: [0, 0.1], other.name: [0, 1.5]}
+        self.assertEqual(results.text([flood, other]).split("\n\n")[1],
+                         f"- {other.title}: other processes used up to 1.5 cores in a round.")
 
     def test_skipped_gossip_and_wrong_replies_are_noted(self):
         run = {"entries_to_target_per_s": 100, "measured_s": 2, "entries_examined": 200}
@@ -94,54 +79,36 @@ class Program(unittest.TestCase):
         held = tempfile.TemporaryDirectory()
         self.addCleanup(held.cleanup)
         self.page = pathlib.Path(held.name, "page")
-        self.page.write_text(f"before\n{bench.BEGIN}\nold\n{bench.END}\nafter\n")
+        self.page.write_text("before\n<!-- servers -->\nold\n<!-- end servers -->\n"
+                             "<!-- broadcast -->\nold\n<!-- end broadcast -->\nafter\n")
         self.command = ["env", "--default-signal", sys.executable, ROOT / "bench/scripts/bench.py",
                         "--tiny", "--rounds", "1", "--peer", "redis-server", "--page", self.page,
                         "--log", self.page.with_name("log")]
 
-    def ours(self):
-        """The cells of hearsayd's column."""
-        lines = [line for line in self.page.read_text().splitlines() if line.startswith("| ")]
-        return [line.split("|")[3].strip() for line in lines[1:]]
-
-    def test_an_interrupted_report_is_completed_by_naming_the_other_cases(self):
-        first, *others = bench.page_cases(bench.TINY)
-        with lib.spawn(*self.command, "report", stdout=subprocess.PIPE, text=True) as p:
-            self.assertIn(first.name, p.stdout.readline())
-            p.send_signal(signal.SIGINT)
-            p.communicate(timeout=60)
-        self.assertEqual(p.returncode, 130)
-        kept = self.ours()[:len(first.measures)]
-        self.assertNotIn("-", kept)
-        self.assertEqual(self.ours()[-1], "-")
-
-        subprocess.run([*self.command, "report", *(case.name for case in others)], check=True,
-                       stdout=subprocess.DEVNULL, timeout=250)
+    def test_a_report_fills_both_tables_and_records_their_machine(self):
+        subprocess.run([*self.command, "report"], check=True, stdout=subprocess.DEVNULL,
+                       timeout=250)
         text = self.page.read_text()
-        self.assertEqual(self.ours()[:len(kept)], kept)
         self.assertRegex(text, r"(?s)\Abefore\n.*\nafter\n\Z")
-        for missing in ("| - |", "failed"):
+        for missing in ("| - |", "failed", "\nold\n"):
             self.assertNotIn(missing, text)
+        self.assertEqual({name: of["machine"] for name, of in published.origins(self.page).items()},
+                         dict.fromkeys(("servers", "broadcast"), published.machine()))
 
-    def test_a_case_has_three_rounds_and_needs_a_table_of_the_same_servers(self):
+    def test_a_named_table_has_three_rounds_and_the_other_table_stays(self):
         command = [word for word in self.command if word not in ("--rounds", "1")]
-        done = subprocess.run([*command, "report", "slots"], capture_output=True, text=True,
-                              timeout=60, check=False)
-        self.assertIn("has other servers", done.stderr)
-        self.assertIn("\nold\n", self.page.read_text())
-
-        empty = bench.Results([bench.bench_runs.peer_server("redis-server")], bench.TINY, None)
-        bench.write_page(self.page, empty.text(bench.page_cases(bench.TINY)))
-        subprocess.run([*command, "report", "slots"], check=True, stdout=subprocess.DEVNULL,
+        subprocess.run([*command, "report", "broadcast"], check=True, stdout=subprocess.DEVNULL,
                        timeout=120)
         self.assertRegex(self.page.read_text(),
-                         r"SLOTS.*\(3 rounds\) \|[^|]*(\| \S+ \(\S+ to \S+\) ){3}\|")
+                         r"encrypted \(3 rounds\) \|[^|]*(\| \S+ \(\S+ to \S+\) ){3}\|")
+        self.assertEqual(published.split(self.page, "servers")[1], "\nold\n")
 
-    def test_no_round_starts_after_the_time_limit(self):
-        said = subprocess.check_output([*self.command, "--seconds", "0", "report"], text=True,
-                                       timeout=60)
-        self.assertEqual(said.count("No time for a round"), len(bench.page_cases(bench.TINY)))
-        self.assertIn("\nold\n", self.page.read_text())
+    def test_no_round_starts_after_the_time_limit_and_the_table_stays(self):
+        done = subprocess.run([*self.command, "--seconds", "0", "report"], text=True,
+                              capture_output=True, timeout=60, check=False)
+        self.assertEqual(done.stdout.count("No time for a round"),
+                         len(bench.page_tables(bench.TINY)["servers"]))
+        self.assertEqual((done.returncode, self.page.read_text().count("\nold\n")), (1, 2))
 
     def test_a_flood_without_a_reply_is_a_failure_and_not_a_cost_of_zero(self):
         flood = bench.all_cases(bench.TINY)[0]
@@ -164,7 +131,8 @@ class Program(unittest.TestCase):
                 ("news", ("12",), "Five joins a second: slowest, s", 1),
                 ("relay", ("20",), "Flood of 100 B: messages per second", 1),
                 ("publisher", ("70", "--valkey", "redis-server"),
-                 "Messages of 1,000 B per second, 70 emulated peers", 3),
+                 "Messages of 1,000 B per second, 70 emulated peers", 2),
+                ("hop", ("12", "--valkey", "redis-server"), "p50 time to reach all nodes, ms", 3),
                 ("restart", ("20",), "From the last answer to the next, s", 1),
                 ("serf", ("12",), "A lost host is detected, s", 3, "serf", "nft"),
                 ("asks", ("12",), "Median ask, ms", 3, "serf", "nft"),
@@ -181,8 +149,14 @@ class Program(unittest.TestCase):
                 self.assertRegex(self.page.read_text(),
                                  rf"(?s)\Abefore\n.*\| {row}{cells} \|.*\nafter\n\Z")
 
+    def test_the_output_of_a_crowd_becomes_a_table(self):
+        self.page.write_text("<!-- crowd -->old<!-- end crowd -->\n")
+        subprocess.run([sys.executable, ROOT / "bench/scripts/transcribe.py", "crowd", "--nodes",
+                        "12", "--rounds", "1", "--page", self.page], check=True, timeout=200)
+        self.assertRegex(self.page.read_text(), r"\| Every shard has a master again, s \| [1-9]")
+
     def test_simulated_fleets_have_a_column_for_each_size(self):
-        self.page.write_text("<!-- simulated fleets -->old<!-- end simulated fleets -->\n")
+        self.page.write_text("<!-- simulated-fleets -->old<!-- end simulated-fleets -->\n")
         subprocess.run([sys.executable, ROOT / "bench/scripts/simulated.py", "30", "60",
                         "--minutes", "1", "--page", self.page], check=True, timeout=200)
         self.assertRegex(self.page.read_text(), r"\| A zone has failed, s( \| [3-9]\.\d){2} \|")
@@ -190,7 +164,7 @@ class Program(unittest.TestCase):
                          r"\| A change under churn \(p99\), s( \| 0\.0\d+){2} \|")
 
     def test_the_simulated_reach_has_a_column_for_each_size(self):
-        self.page.write_text("<!-- reach -->old<!-- end reach -->\n")
+        self.page.write_text("<!-- simulated-reach -->old<!-- end simulated-reach -->\n")
         subprocess.run([sys.executable, ROOT / "bench/scripts/reach.py", "30", "60",
                         "--page", self.page], check=True, timeout=200)
         self.assertRegex(self.page.read_text(),

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# bench: the micro benchmarks, and the comparison with Redis and Valkey.
+# bench: the micro benchmarks, the comparison with Redis and Valkey, and all published tables.
 
 COUNTED=200 # calls that callgrind looks at; one of them is a whole message
 
@@ -30,10 +30,35 @@ bench_page() {
     python3 bench/scripts/bench.py "$@" || die "no figures (above, and in build/bench-all.log)"
 }
 
+# A server that cannot be fetched fails only the tables that need that server.
+bench_all() {
+    local services
+    case " $* " in
+    *" --list "* | *" --help "* | *" -h "*) ;;
+    *" --derived "*) need gnuplot-nox ;;
+    *)
+        need_test
+        mapfile -t services < <(missing_packages serf nats-server gdnsd)
+        need gnuplot-nox dnsperf "${services[@]}"
+        if [ ${#services[@]} -gt 0 ] && have systemctl; then # nobody wants them at the next boot
+            as_root systemctl disable "${services[@]}" >/dev/null 2>&1 || true
+        fi
+        verb_build
+        tools/dev peers || say "The tables that need a missing server will fail."
+        (consul_programs consul) || say "The table 'consul' will fail."
+        ;;
+    esac
+    PATH=$ROOT/$CONSUL_DIR/consul/bin:$PATH /usr/bin/python3 bench/scripts/remeasure.py "$@"
+}
+
 # Without a name the micro benchmarks and the comparison; the others only by name.
 verb_bench() {
     local name
     case "${1:-}" in
+    all)
+        bench_all "${@:2}"
+        return
+        ;;
     report | compare | grow | scaling)
         need_test
         verb_build
@@ -61,7 +86,7 @@ verb_bench() {
     for name in "$@"; do
         [[ " wire core ring framer " == *" $name "* ]] ||
             die "there is no benchmark '$name'; there are wire core ring framer compare" \
-                "report grow scaling members page failover"
+                "all report grow scaling members page failover"
     done
     need_test
     verb_build

@@ -1,0 +1,127 @@
+#!/usr/bin/env python3
+"""Repeats a program that prints its figures, and rewrites a table of the manual from the output.
+
+    transcribe.py consul   tests/consul/benchmark.py; needs consul on PATH
+    transcribe.py crowd    bench/scripts/crowd.py
+    transcribe.py guards   tests/guard/figures.py, with Redis and Valkey
+    transcribe.py agents   tests/hosts/figures.py, with Redis and Valkey
+"""
+import argparse
+import functools
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import typing
+
+import published
+from bench_runs import HEARSAYD, ROOT, VALKEY, Failure, Figures, peer_server
+from bench_table import spread, table
+from rounds import alternate, count_of
+
+CONSUL_ROWS = {
+    "From a deregistration to another member's blocking query, median of 15, ms": "change_p50_ms",
+    "The same after `kill -9` of all seeds or servers, ms": "without_servers_ms",
+    "CPU per `health/service` reply of 100 instances, µs": "reply_cpu_us",
+    "CPU per uncached reply, µs": "first_reply_cpu_us",
+    "CPU of the idle agent, ms/s": "idle_cpu_ms_per_s",
+    "The same with 4,000 waiting queries, ms/s": "waiting_cpu_ms_per_s",
+    "Private memory per waiting query, KiB": "waiting_kib_each"}
+CROWD_ROWS = {
+    "All nodes know all members and slots, s": "formed, on every node:",
+    "Sockets per idle node": "TCP sockets per member:",
+    "Private memory per idle node, MB": "memory per member:",
+    "CPU per idle node, ms/s": "CPU per member:",
+    "Traffic per idle node, kB/s": "traffic per member:",
+    "All killed masters are FAIL, s": "FAIL after:",
+    "Every shard has a master again, s": "has a master after:",
+    "Living nodes marked FAIL": "living nodes marked FAIL:"}
+
+
+def output(program: str, *words: str, **variables: str) -> str:
+    done = subprocess.run([sys.executable, str(ROOT / program), *words], text=True, check=False,
+                          stdout=subprocess.PIPE, env=os.environ | variables)
+    print(done.stdout, end="", flush=True)
+    done.check_returncode()
+    return done.stdout
+
+
+def number_after(label: str, text: str) -> float:
+    found = re.search(rf"{re.escape(label)} *([\d.]+)", text)
+    if found is None:
+        raise Failure(f"the output has no figure after '{label}'")
+    return float(found[1])
+
+
+def consul(options: argparse.Namespace) -> str:
+    def cell(server: str, key: str) -> str:
+        """A query that fails has a status instead of a time, or null after a timeout."""
+        values = [run[key] for run in runs if run["server"] == server]
+        if all(isinstance(value, (int, float)) for value in values):
+            return spread(values)
+        return ", ".join(dict.fromkeys("timeout" if v is None else str(v) for v in values))
+
+    runs = list(map(json.loads, output("tests/consul/benchmark.py", "Benchmark.test_rounds",
+                                       HS_ROUNDS=str(options.rounds)).splitlines()))
+    return table([count_of(options.rounds), "hearsayd", "Consul"],
+                 ([title, cell("hearsayd", key), cell("consul", key)]
+                  for title, key in CONSUL_ROWS.items()))
+
+
+def crowd(options: argparse.Namespace) -> str:
+    def run() -> Figures:
+        text = output("bench/scripts/crowd.py", str(options.nodes), "--hearsayd", HEARSAYD.program)
+        return {title: number_after(label, text) for title, label in CROWD_ROWS.items()}
+
+    return alternate({f"{options.nodes:,} processes": run}, options.rounds)
+
+
+def guards(server: str) -> Figures:
+    run = functools.partial(output, "tests/guard/figures.py", "killed", HS_REDIS_SERVER=server)
+    alone, guarded = run(HS_GUARDS="0", HS_RUNS="1"), run(HS_RUNS="10")
+    return {"Without guards, s": number_after("median", alone),
+            "Three guards, median of ten, s": number_after("median", guarded),
+            "Three guards, worst of ten, s": number_after("worst", guarded)}
+
+
+def agents(server: str) -> Figures:
+    text = output("tests/hosts/figures.py", "power", HS_REDIS_SERVER=server, HS_RUNS="1")
+    return {"Time without writes, s": number_after("median", text)}
+
+
+def for_servers(run: typing.Callable[[str], Figures], options: argparse.Namespace) -> str:
+    servers = map(peer_server, options.peer or ("redis-server", VALKEY))
+    return alternate({server.name: functools.partial(run, server.program) for server in servers},
+                     options.rounds, has_ratio=False)
+
+
+TABLES: dict[str, typing.Callable[[argparse.Namespace], str]] = {
+    "consul": consul, "crowd": crowd, "guards": functools.partial(for_servers, guards),
+    "agents": functools.partial(for_servers, agents)}
+
+
+def main() -> None:
+    p = argparse.ArgumentParser(description=__doc__,
+                                formatter_class=argparse.RawDescriptionHelpFormatter)
+    p.add_argument("table", choices=TABLES)
+    p.add_argument("--rounds", type=int, default=3)
+    p.add_argument("--nodes", type=int, default=1000, help="the size of the crowd (1000)")
+    p.add_argument("--peer", action="append", metavar="PROGRAM", help="a server for guards or "
+                   "agents (default: redis-server, and Valkey 9.1 in peers/)")
+    p.add_argument("--page", type=pathlib.Path, default=published.MEASUREMENTS)
+    options = p.parse_args()
+    if options.rounds < 1:
+        p.error("use at least one round")
+    published.split(options.page, options.table)
+    text = TABLES[options.table](options)
+    print(text)
+    published.write_table(options.page, options.table, text)
+
+
+if __name__ == "__main__":
+    try:
+        main()
+    except (Failure, OSError, subprocess.SubprocessError) as error:
+        sys.exit(f"transcribe.py: {error}")

@@ -1,0 +1,97 @@
+# test: group=compute jobs=quick
+"""`tools/dev bench all` survives a failed table, and the README and the picture follow the tables.
+
+The driver runs in a copy of the tree, where a short program takes the place of the measurements,
+and `cat` takes that of gnuplot.
+"""
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import lib
+
+FLEETS = """import sys, published
+name = sys.argv[1]
+if name == "dns":
+    sys.exit("no gdnsd")
+old = published.split(published.page_of(name), name)[1].strip()
+head, _, *rows = old.splitlines()
+rows = [f"|{row.split('|')[1]}| 4,200 (1 to 9,000) | 77 | 55 |" for row in rows]
+published.write_table(published.page_of(name), name, "\\n".join([head, *rows]))
+"""
+PAGES = ("docs/reference/measurements.md", "docs/reference/performance.md")
+ORIGINS = "docs/reference/origins.json"
+
+
+class Driver(unittest.TestCase):
+    def setUp(self) -> None:
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for folder in "bench/scripts", "docs/reference":
+            shutil.copytree(lib.ROOT / folder, self.root / folder)
+        shutil.copy(lib.ROOT / "README.md", self.root)
+        (self.root / "bench/scripts/fleets.py").write_text(FLEETS)
+        self.build = self.root / "build"
+        self.build.mkdir()
+        (self.build / "hearsayd").symlink_to(lib.HEARSAYD)
+        (self.build / "gnuplot").write_text("#!/bin/sh\nexec cat\n")
+        (self.build / "gnuplot").chmod(0o755)
+
+    def drive(self, *words: str) -> "subprocess.CompletedProcess[str]":
+        env = {"HS_BUILD": str(self.build), "PATH": f"{self.build}:{os.environ['PATH']}"}
+        return subprocess.run([sys.executable, self.root / "bench/scripts/remeasure.py", *words],
+                              env=os.environ | env, capture_output=True, text=True, timeout=120,
+                              check=False)
+
+    def read(self, name: str) -> str:
+        return (self.root / name).read_text()
+
+    def test_the_tables_after_a_failure_are_measured_and_published(self) -> None:
+        before = json.loads(self.read(ORIGINS))
+        done = self.drive("dns", "nats")
+        self.assertEqual((done.returncode, done.stdout.splitlines()[-2:]),
+                         (1, ["1 rewritten, 1 failed", "To resume: tools/dev bench all dns"]))
+        self.assertIn("no gdnsd", self.read("build/bench-all/dns.log"))
+        self.assertRegex(self.read("README.md"), r"delivers 4,200 broadcasts .* NATS delivers 77 ")
+        self.assertIn("\n30 4200\n", self.read("docs/reference/fleet-scale.png"))
+        after = json.loads(self.read(ORIGINS))
+        self.assertEqual(after["dns"], before["dns"])
+        self.assertIn(after["nats"]["version"],
+                      subprocess.check_output([lib.HEARSAYD, "--version"], text=True))
+        self.assertIn(f": {after['nats']['machine']}.\n", self.read(PAGES[0]))
+        self.assertEqual(self.drive("nats").returncode, 0)
+
+    def test_the_page_names_exceptions_only_while_the_machines_differ(self) -> None:
+        for machines, said in (("AAA", ""), ("BAA", "  - Except `t0`: B.\n")):
+            (self.root / ORIGINS).write_text(json.dumps(
+                {f"t{i}": {"machine": m, "version": "1.0.0"} for i, m in enumerate(machines)}))
+            self.assertEqual(self.drive("--derived").returncode, 0)
+            self.assertIn(f"\n\n- Machine: A.\n{said}- Version: 1.0.0.\n\n", self.read(PAGES[0]))
+
+    def test_the_committed_text_agrees_with_the_tables(self) -> None:
+        done = self.drive("--derived")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        for name in "README.md", *PAGES:
+            self.assertEqual(self.read(name), (lib.ROOT / name).read_text(),
+                             "run `tools/dev bench all --derived`")
+
+    def test_every_table_is_listed_and_states_its_kind_and_its_encryption(self) -> None:
+        text = "".join(map(self.read, PAGES))
+        listed = re.findall(r"(?m)^(\S+) +\d+ min$", self.drive("--list").stdout)
+        self.assertCountEqual([*listed, "origin"], re.findall(r"<!-- end (\S+) -->", text))
+        for name in listed:
+            self.assertRegex(text, rf"\*\*(?=[^*]*(real|emulated|simulated))`{name}`[^*]*encrypted")
+
+    def test_an_unknown_table_is_refused_before_any_measurement(self) -> None:
+        done = self.drive("nats", "gnats")
+        self.assertEqual((done.returncode, done.stdout), (2, ""))
+        self.assertIn("there is no table 'gnats'", done.stderr)
+
+
+if __name__ == "__main__":
+    lib.main()
