@@ -56,11 +56,13 @@ struct watch {
 /* This node's own health, and the hold that follows repeated failures (own_health.c). */
 struct own_health {
     uint32_t score;
-    uint32_t bad_beats_n;   /* in a row, in which this node was unhealthy or split off */
-    uint32_t apart_beats_n; /* in a row, in which only unhealthy neighbours replied, and in time */
+    uint32_t bad_beats_n;    /* in a row, in which this node was unhealthy or split off */
+    uint32_t apart_beats_n;  /* in a row, in which only unhealthy neighbours replied, and in time */
+    uint32_t false_alarms_n; /* suspicions that were refuted in this beat */
     bool is_unhealthy;
-    int64_t troubled_until;     /* a verdict about this node is believed until then */
-    int64_t stalled_until;      /* the same, if the trouble is a stall */
+    int64_t patient_until;  /* many suspicions were false, so replies get more time until then */
+    int64_t troubled_until; /* a verdict about this node is believed until then */
+    int64_t stalled_until;  /* the same, if the trouble is a stall */
     uint64_t suspected_version; /* the last record of this node that was suspected, */
     int64_t suspected_at;       /* and when this node first heard of that */
     uint64_t counted_version;   /* verdicts up to this version do not count as failures */

@@ -270,6 +270,7 @@ bool core_fleet_has_rush(const struct hs_core *c);
 void fleet_growth_beat(struct hs_core *c);
 
 /* own_health.c */
+void fleet_false_alarm(struct hs_core *c);
 void fleet_troubled(struct hs_core *c);
 void fleet_health_beat(struct hs_core *c);
 void fleet_score(struct hs_core *c, enum score_change change);

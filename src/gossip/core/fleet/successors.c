@@ -112,13 +112,14 @@ bool fleet_review_successors(struct hs_core *c)
     return are_linked;
 }
 
+/* A replaced link costs a handshake, so a working link stays while CPU time is short. */
 static void rebalance(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;
 
     f->rebalance_at = c->now.mono.ms + REBALANCE_MS / 2 + hs_prng_below(&c->prng, REBALANCE_MS);
     f->rings[0].is_due = true; /* a member may no longer be shunned */
-    if (!core_fleet_has_rush(c))
+    if (!core_fleet_has_rush(c) && c->delay.ms == 0)
         f->rings[1 + hs_prng_below(&c->prng, RINGS - 1)].is_due = true;
 }
 

@@ -194,7 +194,8 @@ static void review_request(struct hs_core *c, struct watch *w, bool is_healthy)
     uint16_t ix = w->node;
     const struct cold *n = cold_of(c, ix);
     const struct neighbour *neighbour = core_neighbour_of(c, ix);
-    int64_t since = c->hot[ix].ping_sent, extra_ms = 0;
+    int64_t since = c->hot[ix].ping_sent;
+    int64_t extra_ms = c->now.mono.ms < c->fleet.health.patient_until ? c->conf.node_timeout_ms : 0;
 
     if (neighbour != NULL)
         since = later(since, n->data_received[c->links[neighbour->link.ix].outbound]);

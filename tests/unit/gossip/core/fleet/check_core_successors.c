@@ -244,6 +244,16 @@ START_TEST(no_working_link_is_replaced_during_a_rush)
 }
 END_TEST
 
+START_TEST(no_working_link_is_replaced_while_cpu_time_is_short)
+{
+    start_unbalanced();
+    core_fleet_lagged(s.core, 100);
+    s.core->fleet.rebalance_at = s.core->mesh.beat_at;
+    run_past_beat(0);
+    ck_assert_uint_eq(outdated_rings(), 2);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_successors");
@@ -265,6 +275,7 @@ int main(void)
         EXCUSES);
     tcase_add_loop_test(t, one_working_link_is_replaced_every_30_to_90_seconds, 0, 4);
     tcase_add_loop_test(t, no_working_link_is_replaced_during_a_rush, 0, 2);
+    tcase_add_test(t, no_working_link_is_replaced_while_cpu_time_is_short);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }
