@@ -58,6 +58,17 @@ bool tree_pace_is_stuck(const struct hs_core *c, const struct stream *s, uint32_
     return still_ms_of(c, s, peer) >= STUCK_MS / 2;
 }
 
+/* Whether a peer without a parent has had the time to ask for the stream. A new entry of a zone has
+ * nothing to offer yet. */
+static bool is_late(const struct hs_core *c, const struct stream *s, uint32_t peer)
+{
+    const struct edge *e = &s->edges[peer];
+
+    if (tree_crossing_is_busy(c, peer) || (s->next == 0 && tree_is_remote(c->mesh.tree, s->parent)))
+        return false;
+    return e->next > 0 || c->now.mono.ms - e->moved_at >= REPAIR_MS + tree_slack_ms(c);
+}
+
 /* Fills `lows` with the lowest positions in this node's subtree, ascending; UINT64_MAX pads. */
 void tree_pace_lows(const struct hs_core *c, const struct stream *s, uint64_t lows[HS_TREE_LOWS])
 {
@@ -75,10 +86,7 @@ void tree_pace_lows(const struct hs_core *c, const struct stream *s, uint64_t lo
         const struct edge *e = &s->edges[peer];
         int64_t still_ms = still_ms_of(c, s, peer);
         bool is_child = (s->children & peer_bit(peer)) != 0;
-        bool is_late =
-            e->next < s->next && !tree_crossing_is_busy(c, peer) &&
-            (e->next > 0 || c->now.mono.ms - e->moved_at >= REPAIR_MS + tree_slack_ms(c));
-        if (still_ms >= STUCK_MS || (!is_child && !is_rootless && is_late))
+        if (still_ms >= STUCK_MS || (!is_child && !is_rootless && is_late(c, s, peer)))
             continue;
         /* The subtree of a silent child finds other parents, which takes longer in another zone. */
         if (still_ms >= (tree_is_remote(t, peer) ? STUCK_MS / 2 : REPAIR_MS) || !is_child) {

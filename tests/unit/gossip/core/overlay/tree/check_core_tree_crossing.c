@@ -50,7 +50,7 @@ START_TEST(runs_and_notices_postpone_a_crossing)
             run_arrives(PARENT, stream()->next, 1, 1);
     }
     ck_assert_uint_eq(counted(COUNT_tree_repairs), 0);
-    ck_assert_int_eq(ms_until_parent(OTHER), CROSS_MS + HOPS * TURN_MS);
+    ck_assert_int_eq(ms_until_parent(OTHER), 2 * CROSS_MS + HOPS * TURN_MS); /* after a notice */
 }
 END_TEST
 
