@@ -115,7 +115,8 @@ static enum hs_cmd_err replicate(struct hs_core *c, const struct hs_cmd *cmd)
     return HS_CMD_OK;
 }
 
-/* CLUSTER RESET forgets all nodes and slots. HARD also changes the ID and zeroes the epochs. */
+/* CLUSTER RESET forgets all nodes and slots, and leaves the shard. A master with its former shard
+ * ID would look like that shard's successor. HARD also changes the ID and zeroes the epochs. */
 static enum hs_cmd_err reset(struct hs_core *c, const struct hs_cmd *cmd)
 {
     if (!i_am_master(c))
@@ -146,8 +147,8 @@ static enum hs_cmd_err reset(struct hs_core *c, const struct hs_cmd *cmd)
         c->election = (struct election){0};
         edit_cold(c, SELF)->config_epoch = 0;
         core_node_rename(c, SELF, (const uint8_t *)cmd->id.hex);
-        core_set_shard(c, SELF, cmd->shard_id);
     }
+    core_set_shard(c, SELF, cmd->shard_id);
     core_node_flags(c, SELF, 0, HS_NODE_MIGRATE_TO);
     core_hdr_build(c);
     c->state.is_due = true;

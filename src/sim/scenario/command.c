@@ -145,6 +145,10 @@ static void tell_node(struct hs_sim *s, uint32_t i, struct hs_cmd *cmd, bool mus
             violation(s, i, "is dead and hears no command");
         return;
     }
+    if (cmd->type == HS_CMD_RESET) {
+        snprintf(text, sizeof(text), "%08x%032llx", i, (unsigned long long)s->now);
+        memcpy(cmd->shard_id, text, HS_ID_LEN);
+    }
     err = world_command(s, i, cmd);
     snprintf(text, sizeof(text), "node %u answers %d", i, (int)err);
     trace_step(s, text);

@@ -204,14 +204,14 @@ START_TEST(a_hard_reset_closes_every_connection_there_can_be)
 }
 END_TEST
 
-START_TEST(a_hard_reset_leaves_the_shard_too)
+START_TEST(every_reset_leaves_the_shard)
 {
-    struct hs_cmd cmd = {.type = HS_CMD_RESET, .hard = true, .id = solo_id(20)};
+    struct hs_cmd cmd = {.type = HS_CMD_RESET, .hard = _i == 1, .id = solo_id(20)};
 
     memcpy(cmd.shard_id, solo_id(21).hex, HS_ID_LEN);
     solo_start(&s, solo_topo(1));
     ck_assert_int_eq(solo_command(&s, cmd), HS_CMD_OK);
-    ck_assert_mem_eq(s.core->hot[SELF].id.hex, solo_id(20).hex, HS_ID_LEN);
+    ck_assert_int_eq(memcmp(s.core->hot[SELF].id.hex, solo_id(20).hex, HS_ID_LEN) == 0, cmd.hard);
     ck_assert_mem_eq(s.core->shards[SELF].hex, solo_id(21).hex, HS_ID_LEN);
 }
 END_TEST
@@ -232,7 +232,7 @@ int main(void)
     tcase_add_test(tc, an_update_leaves_out_what_its_owner_gave_up);
     tcase_add_test(tc, a_reset_ends_a_manual_failover);
     tcase_add_test(tc, a_hard_reset_closes_every_connection_there_can_be);
-    tcase_add_test(tc, a_hard_reset_leaves_the_shard_too);
+    tcase_add_loop_test(tc, every_reset_leaves_the_shard, 0, 2);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }
