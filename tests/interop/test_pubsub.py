@@ -48,14 +48,14 @@ def publish_many(client, word, channel, n, size=1, window=500):
     return counts
 
 
-def wait_heard(cluster):
+def wait_heard(cluster, nodes=None):
     """Until each node hears the publishes of every other. A Valkey node closes a new connection
     on which a light message comes before it knows whose it is, and the message is lost; stock
     nodes do that to each other too."""
-    for ear in cluster.nodes:
+    for ear in nodes or cluster.nodes:
         with ear.client() as client:
             client.call("SUBSCRIBE", "probe")
-            for n in cluster.nodes:
+            for n in nodes or cluster.nodes:
                 def heard(n=n, client=client):
                     n.call("PUBLISH", "probe", n.name)
                     return (select.select([client.sock], [], [], 0.5)[0]

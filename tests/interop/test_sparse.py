@@ -14,6 +14,7 @@ from lib.interop import harness
 from lib.interop import process
 from lib.interop.harness import CALM_MS, Cluster, InteropCase, hearsay_only
 from test_events import Listener
+from test_pubsub import wait_heard
 from test_tls import conf as tls_conf
 
 NODES = 66  # the sparse mesh starts at 64, and a test removes one
@@ -178,6 +179,7 @@ class WithRedis(Sparse):
             self.assertLessEqual({r.id for r in self.c.r}, linked(node))
 
     def test_publish_reaches_every_node_once_and_in_order(self):
+        wait_heard(self.c, self.c.r)  # only the links between servers, which Valkey may close
         self.assert_publish_reaches_all_once([self.c.h[-1], self.c.r[0]])
 
     def test_redis_cli_moves_slots_and_finds_nothing_wrong(self):
