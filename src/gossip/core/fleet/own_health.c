@@ -11,10 +11,10 @@ enum {
     TROUBLE_BEATS = 2,
     APART_BEATS = 2,      /* a member that loses most packets has lucky beats too */
     TROUBLE_TIMEOUTS = 2, /* time to reconnect and hear the verdict */
-    STORM_ALARMS = 8,     /* refuted suspicions in one beat */
-    STORM_TIMEOUTS = 10,  /* for which replies then get more time */
     SPLIT_HOLDS = 2,      /* a split extends a hold for this many times fleet-hold-down */
     MEMORY_HOLDS = 10,    /* a failure is remembered for this many times fleet-hold-down */
+    STORM_ALARMS = 8,     /* refuted suspicions in one beat */
+    STORM_TIMEOUTS = 10,  /* for which replies then get more time */
 };
 
 static bool remembers_failure(const struct hs_core *c)
