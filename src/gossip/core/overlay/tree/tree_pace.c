@@ -41,16 +41,25 @@ void tree_pace_advance(struct hs_core *c, struct stream *s)
     }
 }
 
-/* For how long the peer has been behind without progress. A peer that advances in other streams is
- * busy, and has not stalled. */
+/* A peer that advances in other streams is busy, and has not stalled. */
+static int64_t ms_without_progress(const struct hs_core *c, const struct stream *s, uint32_t peer)
+{
+    return c->now.mono.ms - later(s->edges[peer].moved_at, c->mesh.tree->peers[peer].progress_at);
+}
+
+/* Whether the peer's report may be waiting behind its runs. A peer can also keep sending after it
+ * has stopped receiving, so the wait has a limit. */
+static bool may_report_late(const struct hs_core *c, const struct stream *s, uint32_t peer)
+{
+    return tree_crossing_is_busy(c, peer) && ms_without_progress(c, s, peer) < PATIENCE_MS;
+}
+
+/* For how long the peer has been behind without progress. */
 static int64_t still_ms_of(const struct hs_core *c, const struct stream *s, uint32_t peer)
 {
-    const struct edge *e = &s->edges[peer];
-    int64_t moved_at = later(e->moved_at, c->mesh.tree->peers[peer].progress_at);
-
-    return e->next >= due_position(c->mesh.tree, s, peer) || tree_crossing_is_busy(c, peer)
-               ? 0
-               : c->now.mono.ms - moved_at - tree_slack_ms(c);
+    if (s->edges[peer].next >= due_position(c->mesh.tree, s, peer) || may_report_late(c, s, peer))
+        return 0;
+    return ms_without_progress(c, s, peer) - tree_slack_ms(c);
 }
 
 bool tree_pace_is_stuck(const struct hs_core *c, const struct stream *s, uint32_t peer)
@@ -64,7 +73,7 @@ static bool is_late(const struct hs_core *c, const struct stream *s, uint32_t pe
 {
     const struct edge *e = &s->edges[peer];
 
-    if (tree_crossing_is_busy(c, peer) || (s->next == 0 && tree_is_remote(c->mesh.tree, s->parent)))
+    if (may_report_late(c, s, peer) || (s->next == 0 && tree_is_remote(c->mesh.tree, s->parent)))
         return false;
     return e->next > 0 || c->now.mono.ms - e->moved_at >= REPAIR_MS + tree_slack_ms(c);
 }

@@ -90,6 +90,35 @@ START_TEST(an_entry_reports_a_slow_frame_until_its_patience_ends)
 }
 END_TEST
 
+static bool awaits_a_peer(void)
+{
+    uint64_t lows[HS_TREE_LOWS];
+
+    tree_pace_lows(s.core, stream(), lows);
+    return lows[0] < stream()->next;
+}
+
+/* The far peer is a child, or has no parent yet. */
+START_TEST(a_far_peer_that_sends_but_does_not_receive_holds_publishers_for_a_limited_time)
+{
+    int64_t ms = 0;
+
+    start_attached();
+    move_away(OTHER);
+    tells(OTHER, 1, 6, _i == 0 ? HS_TREE_PARENT : HS_TREE_ORPHAN);
+    run_arrives(PARENT, 1, 1, 1);
+    tree_pace_mark(stream());
+    for (; ms < RETENTION_MS; ms += CROSS_MS / 2) {
+        solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING, .link = link_of(OTHER)});
+        if (!awaits_a_peer())
+            break;
+        pass_calm_ms(CROSS_MS / 2);
+    }
+    ck_assert_int_ge(ms, PATIENCE_MS);
+    ck_assert_int_le(ms, PATIENCE_MS + CROSS_MS);
+}
+END_TEST
+
 START_TEST(only_a_gate_takes_a_first_offer_from_another_zone_at_once)
 {
     bool is_gate = _i == 0;
@@ -140,6 +169,8 @@ int main(void)
     tcase_add_test(t, a_repair_prefers_this_zone_to_a_peer_that_is_further_ahead);
     tcase_add_test(t, a_notice_is_passed_on_once_and_stays_in_its_zone);
     tcase_add_test(t, an_entry_reports_a_slow_frame_until_its_patience_ends);
+    tcase_add_loop_test(
+        t, a_far_peer_that_sends_but_does_not_receive_holds_publishers_for_a_limited_time, 0, 2);
     tcase_add_loop_test(t, only_a_gate_takes_a_first_offer_from_another_zone_at_once, 0, 2);
     tcase_add_loop_test(t, a_further_entry_has_to_save_a_crossing, 0, 2);
     tcase_add_test(t, a_new_member_that_has_taken_a_run_skips_no_message_unreported);
