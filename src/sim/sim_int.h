@@ -214,6 +214,7 @@ struct node {
     uint32_t ends_hi, free_end, ends_n;
     struct held_news news[NEWS_HELD_MAX];
     uint32_t news_n;
+    int64_t held_at; /* when the node last held itself down, or 0 */
     struct processor cpu;
     struct shakes shakes;
     struct publisher publisher;
@@ -414,7 +415,7 @@ bool view_covered(struct hs_sim *s);
 bool view_replaced(struct hs_sim *s, char *why, size_t n);
 uint32_t view_master_of(struct hs_sim *s, uint32_t i);
 bool view_is_master(struct hs_sim *s, uint32_t i);
-uint32_t view_flags(struct hs_sim *s, uint32_t by, uint32_t about);
+uint32_t view_flags(const struct hs_sim *s, const struct hs_topo *t, uint32_t about);
 bool view_is_member(const struct hs_sim *s, uint32_t i);
 uint32_t view_known(const struct hs_sim *s, uint32_t i);
 

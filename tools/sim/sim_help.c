@@ -131,7 +131,7 @@ static const char help_expectations[] =
     "          listed (a fleet lists exactly its running members as ok) | reaped (and no others)\n"
     "          served SET [by SET] (a fleet has these members as ok or kept)\n"
     "          no accusations | changes below N | listed below PERCENT (since `blame`)\n"
-    "          no holds | load below TIME (mean CPU time per second, since `measure`)\n"
+    "          no holds [of SET] | load below TIME (mean CPU time per second, since `measure`)\n"
     "          spread below MS | joins below MS (p99 of listed or new members, since `measure`)\n"
     "          hops below PERCENT (the last message's mean, against the shortest paths) |\n"
     "          detour below N (its extra hops to the deepest node) | copies below PERCENT |\n"

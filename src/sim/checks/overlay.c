@@ -127,7 +127,8 @@ static void check_revival(struct hs_sim *s, uint32_t i, const struct relayed *r,
     bool is_final =
         !s->nodes[about].running && r->is_fail && r->version >= s->checks.promises[about].version;
 
-    if (is_final && s->checks.step_from != about && (view_flags(s, i, about) & HS_NODE_PFAIL) == 0)
+    if (is_final && s->checks.step_from != about &&
+        (view_flags(s, view_of(s, i), about) & HS_NODE_PFAIL) == 0)
         violation(s, i, "ends FAIL of node %u, which is dead", about);
 }
 

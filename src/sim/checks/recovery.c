@@ -20,16 +20,25 @@ void recovery_start(struct hs_sim *s)
 
 void recovery_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
 {
-    struct recovery *r = &s->recovery;
-
-    if (a->note == HS_NOTE_UNSTABLE && r->held_at == 0 && fleet_host_of(s, &a->id) == i) {
-        r->held_at = s->now;
-        r->held = i;
-    }
+    if (a->note == HS_NOTE_UNSTABLE && fleet_host_of(s, &a->id) == i)
+        s->nodes[i].held_at = s->now;
 }
 
-/* "load below TIME" or "no holds". */
-bool recovery_holds(const struct hs_sim *s, const struct words *w, bool *known, char *why, size_t n)
+static bool were_never_held(const struct hs_sim *s, const uint8_t *set, char *why, size_t n)
+{
+    for (uint32_t i = 0; i < s->n; i++) {
+        if (set[i] != 0 && s->nodes[i].held_at != 0) {
+            snprintf(why, n, "node %u held itself down at %lld ms", i,
+                     (long long)(s->nodes[i].held_at / MS));
+            return false;
+        }
+    }
+    return true;
+}
+
+/* "load below TIME" or "no holds [of SET]". `set` has room for every node. */
+bool recovery_holds(struct hs_sim *s, const struct words *w, uint8_t *set, bool *known, char *why,
+                    size_t n)
 {
     const struct recovery *r = &s->recovery;
     int64_t limit_us;
@@ -43,8 +52,9 @@ bool recovery_holds(const struct hs_sim *s, const struct words *w, bool *known, 
         return us > 0 && us < limit_us;
     }
     *known = is(w->w[1], "holds");
-    if (*known)
-        snprintf(why, n, "node %u held itself down at %lld ms", r->held,
-                 (long long)(r->held_at / MS));
-    return r->held_at == 0;
+    if (*known && w->n == 2)
+        memset(set, 1, s->n);
+    else if (*known)
+        *known = sets_read(s, w->w + 3, w->n - 3, set);
+    return *known && were_never_held(s, set, why, n);
 }

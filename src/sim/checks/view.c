@@ -98,10 +98,9 @@ bool view_is_master(struct hs_sim *s, uint32_t i)
     return (view_of(s, i)->nodes[0].flags & HS_NODE_MASTER) != 0;
 }
 
-/* What one node thinks of another; 0 if it does not know it. */
-uint32_t view_flags(struct hs_sim *s, uint32_t by, uint32_t about)
+/* The flags of a node in a view, or 0 if the view lacks that node. */
+uint32_t view_flags(const struct hs_sim *s, const struct hs_topo *t, uint32_t about)
 {
-    const struct hs_topo *t = view_of(s, by);
     uint16_t k = hs_topo_find(t, &s->nodes[about].id);
 
     return k == HS_TOPO_NONE ? 0 : t->nodes[k].flags;

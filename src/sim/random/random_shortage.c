@@ -8,6 +8,7 @@
 
 enum {
     FLEET_IDLE_US = 700, /* CPU time per second of an idle node */
+    ZONES_IDLE_US = 900, /* a member also has links within its zone */
     SLOTS_IDLE_US = 1500,
     SPARE_FACTOR = 5,  /* the promise needs a limit of this many times the idle load */
     FAULT_MS = 40000,  /* by then the cluster has formed */
@@ -52,28 +53,31 @@ static void expect_normal_load(struct writer *w, uint32_t idle_us)
                2 * idle_us);
 }
 
-static void fleet_scenario(struct writer *w)
+static void fleet_scenario(struct writer *w, bool has_zones)
 {
     enum { PARTITION, SHORTAGE, RESTARTS, KINDS };
-    uint32_t kind = writer_below(w, KINDS);
+    uint32_t kind = writer_below(w, KINDS), starved_n = 0;
+    uint32_t idle_us = has_zones ? ZONES_IDLE_US : FLEET_IDLE_US;
 
     w->nodes = 4 + writer_below(w, writer_below(w, 4) == 0 ? 150 : 50);
-    writer_put(w, "nodes %u\nfleet 1h\ntimeout 3s\n", w->nodes);
-    uint32_t limit_us = put_limit(w, FLEET_IDLE_US), first = 1 + writer_below(w, w->nodes - 1);
+    writer_put(w, "nodes %u\nfleet 1h\ntimeout 3s\n%s", w->nodes, has_zones ? "zones 3\n" : "");
+    uint32_t limit_us = put_limit(w, idle_us), first = 1 + writer_below(w, w->nodes - 1);
 
     if (kind == PARTITION) {
         writer_put(w, "at %ums partition %u-%u\n", w->at_ms, first, w->nodes - 1);
         w->at_ms += draw_duration_ms(w);
         writer_put(w, "at %ums heal network\n", w->at_ms);
     } else if (kind == SHORTAGE) {
-        put_shortage(w, FLEET_IDLE_US, limit_us);
+        starved_n = put_shortage(w, idle_us, limit_us);
     } else {
         first = (uint32_t)hs_max(first, (int64_t)w->nodes - 12);
         writer_put(w, "at %ums replace %u-%u\n", w->at_ms, first, w->nodes - 1);
     }
     writer_put(w, "at %ums expect listed\n", w->at_ms + RIGHT_MS);
-    expect_normal_load(w, FLEET_IDLE_US);
-    writer_put(w, "expect listed\n%s", kind == SHORTAGE ? "" : "expect no holds\n");
+    expect_normal_load(w, idle_us);
+    writer_put(w, "expect listed\n");
+    if (starved_n < w->nodes)
+        writer_put(w, "expect no holds of %u-%u\n", starved_n, w->nodes - 1);
 }
 
 /* A partition keeps each shard together, so no failover is needed or possible. */
@@ -103,5 +107,8 @@ void random_shortage_scenario(struct writer *w, uint64_t seed)
 {
     w->at_ms = FAULT_MS;
     writer_put(w, "seed %llu\n", (unsigned long long)seed & INT64_MAX / 128);
-    (seed % 4 != 3 ? fleet_scenario : slots_scenario)(w);
+    if (seed % 4 == 3)
+        slots_scenario(w);
+    else
+        fleet_scenario(w, seed % 4 == 2);
 }

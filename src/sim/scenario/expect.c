@@ -33,8 +33,10 @@ static bool marked(struct asked *q, uint32_t mask, bool has)
     struct hs_sim *s = q->s;
 
     for (uint32_t by = 0; by < s->n; by++) {
-        for (uint32_t i = 0; s->nodes[by].running && q->asked[by] != 0 && i < s->n; i++) {
-            uint32_t flags = q->set[i] == 0 || i == by ? HS_NIL : view_flags(s, by, i);
+        const struct hs_topo *t = s->nodes[by].running && q->asked[by] != 0 ? view_of(s, by) : NULL;
+
+        for (uint32_t i = 0; t != NULL && i < s->n; i++) {
+            uint32_t flags = q->set[i] == 0 || i == by ? HS_NIL : view_flags(s, t, i);
             if (flags != HS_NIL && ((flags & mask) != 0) != has) {
                 because(q, has ? "does not think so" : "thinks otherwise", by);
                 return false;
@@ -47,8 +49,10 @@ static bool marked(struct asked *q, uint32_t mask, bool has)
 static bool known_to_nobody(struct asked *q)
 {
     for (uint32_t by = 0; by < q->s->n; by++) {
-        for (uint32_t i = 0; q->s->nodes[by].running && i < q->s->n; i++) {
-            if (q->set[i] != 0 && i != by && view_flags(q->s, by, i) != 0) {
+        const struct hs_topo *t = q->s->nodes[by].running ? view_of(q->s, by) : NULL;
+
+        for (uint32_t i = 0; t != NULL && i < q->s->n; i++) {
+            if (q->set[i] != 0 && i != by && view_flags(q->s, t, i) != 0) {
                 because(q, "still knows it", by);
                 return false;
             }
@@ -194,8 +198,10 @@ static bool set_and_asked(struct asked *q, uint32_t k)
 static bool suspected(struct asked *q)
 {
     for (uint32_t by = 0; by < q->s->n; by++) {
-        for (uint32_t i = 0; q->s->nodes[by].running && i < q->s->n; i++)
-            if (q->set[i] != 0 && i != by && (view_flags(q->s, by, i) & HS_NODE_PFAIL) != 0)
+        const struct hs_topo *t = q->s->nodes[by].running ? view_of(q->s, by) : NULL;
+
+        for (uint32_t i = 0; t != NULL && i < q->s->n; i++)
+            if (q->set[i] != 0 && i != by && (view_flags(q->s, t, i) & HS_NODE_PFAIL) != 0)
                 return true;
     }
     return false;
@@ -365,7 +371,7 @@ bool expect_holds(struct hs_sim *s, const char *text, char *why, size_t n)
     if (!known)
         holds = questions_hold(s, &w, &known, why, n);
     if (!known)
-        holds = recovery_holds(s, &w, &known, why, n);
+        holds = recovery_holds(s, &w, q.set, &known, why, n);
     if (!known)
         holds = steadiness_holds(s, &w, &known, why, n);
     if (!known && (is(w.w[0], "listed") || is(w.w[0], "reaped"))) {

@@ -97,6 +97,7 @@ static const char *const forms[] = {
     "expect reaped",
     "expect no accusations",
     "expect no holds",
+    "expect no holds of SET",
     "expect load below TIME",
     "expect changes below NUMBER",
     "expect listed below NUMBER",
