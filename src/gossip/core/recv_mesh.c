@@ -293,11 +293,11 @@ static void compare_hash(struct hs_core *c, struct neighbour *n, uint64_t hash)
     struct mesh *m = &c->mesh;
     uint64_t diff = hash - m->hash;
     int64_t beat_ms = core_mesh_beat_ms(c);
-
-    bool is_futile = diff == m->summary_diff || c->now.mono.ms - m->changed_at < beat_ms;
+    int64_t flight_ms = beat_ms + core_fleet_crowded_pause_ms(c);
+    bool is_futile = diff == m->summary_diff || c->now.mono.ms - m->changed_at < flight_ms;
 
     if (n == NULL || !(n->is_spared ? core_suspects_lost_change(c, diff) : diff != 0) ||
-        c->now.mono.ms < m->summary_at + (is_futile ? FUTILE_SUMMARY_BEATS * beat_ms : 0))
+        c->now.mono.ms < m->summary_at + (is_futile ? FUTILE_SUMMARY_BEATS * flight_ms : 0))
         return;
     m->summary_at = c->now.mono.ms + beat_ms;
     m->summary_diff = diff;

@@ -52,6 +52,8 @@ struct changes {
 /* delay.c */
 struct delay {
     int64_t ms, decays_at;
+    int64_t series_until; /* a wait before this time continues the series */
+    int64_t series_n;     /* waits in that series */
 };
 
 struct hs_core {

@@ -56,13 +56,11 @@ struct watch {
 /* This node's own health, and the hold that follows repeated failures (own_health.c). */
 struct own_health {
     uint32_t score;
-    uint32_t bad_beats_n;    /* in a row, in which this node was unhealthy or split off */
-    uint32_t apart_beats_n;  /* in a row, in which only unhealthy neighbours replied, and in time */
-    uint32_t false_alarms_n; /* suspicions that were refuted in this beat */
+    uint32_t bad_beats_n;   /* in a row, in which this node was unhealthy or split off */
+    uint32_t apart_beats_n; /* in a row, in which only unhealthy neighbours replied, and in time */
     bool is_unhealthy;
-    int64_t patient_until;  /* many suspicions were false, so replies get more time until then */
-    int64_t troubled_until; /* a verdict about this node is believed until then */
-    int64_t stalled_until;  /* the same, if the trouble is a stall */
+    int64_t troubled_until;     /* a verdict about this node is believed until then */
+    int64_t stalled_until;      /* the same, if the trouble is a stall */
     uint64_t suspected_version; /* the last record of this node that was suspected, */
     int64_t suspected_at;       /* and when this node first heard of that */
     uint64_t counted_version;   /* verdicts up to this version do not count as failures */
@@ -172,6 +170,7 @@ struct fleet {
     int64_t alarm_at;      /* when a suspicion last made this node test all links */
     int64_t relay_at;      /* when the waiting reports are relayed, or 0 */
     int64_t rush_until;    /* see core_fleet_has_rush() */
+    int64_t crowded_until; /* see crowding.c */
     int64_t graces_end_at; /* no restarting member's grace ends before this time */
     int64_t rebalance_at;
     int64_t unshuns_at; /* no loss ends the shunning before this time */

@@ -269,8 +269,12 @@ void fleet_test_doubts(struct hs_core *c);
 bool core_fleet_has_rush(const struct hs_core *c);
 void fleet_growth_beat(struct hs_core *c);
 
+/* crowding.c */
+void fleet_note_floods(struct hs_core *c);
+int64_t core_fleet_crowded_pause_ms(const struct hs_core *c);
+int64_t fleet_patience_ms(const struct hs_core *c);
+
 /* own_health.c */
-void fleet_false_alarm(struct hs_core *c);
 void fleet_troubled(struct hs_core *c);
 void fleet_health_beat(struct hs_core *c);
 void fleet_score(struct hs_core *c, enum score_change change);

@@ -27,5 +27,7 @@ void fleet_growth_beat(struct hs_core *c)
 
     if (has_grown(c))
         f->rush_until = c->now.mono.ms + RUSH_BEATS * core_mesh_beat_ms(c);
+    if (core_fleet_has_rush(c))
+        fleet_note_floods(c);
     f->size_at_beat = c->members.n;
 }

@@ -152,8 +152,8 @@ void fleet_revive(struct hs_core *c, uint16_t ix)
     struct member *m = &c->fleet.members[ix];
     bool returns = fleet_is_missing(c, ix) || m->state == MEMBER_RESTARTING;
 
-    if (m->state == MEMBER_SUSPECT && m->is_shared)
-        fleet_false_alarm(c);
+    if (m->state == MEMBER_SUSPECT && m->is_shared && c->delay.ms > 0)
+        fleet_note_floods(c); /* without a delay, a broken member or path is the likely cause */
     if (returns)
         edit_past(c, ix)->shunned_until = 0;
     if (m->is_suspected && fleet_is_shunned(c, ix))

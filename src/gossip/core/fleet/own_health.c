@@ -13,8 +13,6 @@ enum {
     TROUBLE_TIMEOUTS = 2, /* time to reconnect and hear the verdict */
     SPLIT_HOLDS = 2,      /* a split extends a hold for this many times fleet-hold-down */
     MEMORY_HOLDS = 10,    /* a failure is remembered for this many times fleet-hold-down */
-    STORM_ALARMS = 8,     /* refuted suspicions in one beat */
-    STORM_TIMEOUTS = 10,  /* for which replies then get more time */
 };
 
 static bool remembers_failure(const struct hs_core *c)
@@ -51,7 +49,6 @@ void fleet_health_beat(struct hs_core *c)
     bool is_apart = fleet_has_prompt_link(c) && !fleet_has_healthy_neighbour(c);
 
     fleet_flag_health(c);
-    h->false_alarms_n = 0;
     h->apart_beats_n = is_apart ? h->apart_beats_n + 1 : 0;
     h->bad_beats_n = h->is_unhealthy || c->fleet.is_split ? h->bad_beats_n + 1 : 0;
     if (h->bad_beats_n >= TROUBLE_BEATS)
@@ -71,17 +68,6 @@ void fleet_score(struct hs_core *c, enum score_change change)
     c->counters[COUNT_fleet_unhealthy] += h->is_unhealthy;
     fleet_review_soon(c);
     core_changed(c);
-}
-
-/* Records a refuted suspicion (rule 4). On shared hosts, the floods of suspicions and refutations
- * starve further members, whose accusers notice only a small delay of their own. Without any delay,
- * the cause is a broken member or path. */
-void fleet_false_alarm(struct hs_core *c)
-{
-    struct own_health *h = &c->fleet.health;
-
-    if (++h->false_alarms_n >= STORM_ALARMS && c->delay.ms > 0)
-        h->patient_until = c->now.mono.ms + STORM_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
 }
 
 /* The further time that a reply may take (rule 2). The score adds at most two beats. */

@@ -205,6 +205,7 @@ bool core_link_up(struct hs_core *c, struct hs_link l, const struct hs_link_up *
 
 /* delay.c */
 void core_delay_observe(struct hs_core *c, int64_t ms);
+bool core_delay_recurs(const struct hs_core *c);
 int64_t core_delay_margin_ms(const struct hs_core *c);
 
 /* links.c */

@@ -48,17 +48,6 @@ START_TEST(steady_joins_are_not_paced)
 }
 END_TEST
 
-START_TEST(steady_joins_are_paced_while_cpu_time_is_short)
-{
-    for (int i = 0; i < RUSH_JOINS; i++) {
-        core_fleet_lagged(s.core, 150);
-        is_relayed_within(joiner++, BEAT_MS / 2);
-    }
-    ck_assert(!core_fleet_has_rush(s.core));
-    ck_assert_int_gt(s.core->mesh.routine.pause_ms, BEAT_MS / 2);
-}
-END_TEST
-
 START_TEST(a_rush_delays_no_change_of_a_listed_member)
 {
     rush();
@@ -212,7 +201,6 @@ int main(void)
     tcase_add_checked_fixture(t, set_up, stop);
     tcase_add_test(t, a_rush_paces_the_records_of_new_members);
     tcase_add_test(t, steady_joins_are_not_paced);
-    tcase_add_test(t, steady_joins_are_paced_while_cpu_time_is_short);
     tcase_add_test(t, a_rush_delays_no_change_of_a_listed_member);
     tcase_add_test(t, news_waits_only_for_the_flush_that_would_relay_it);
     tcase_add_test(t, a_rush_extends_no_timeout);

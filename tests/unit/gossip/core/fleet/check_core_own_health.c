@@ -305,32 +305,6 @@ START_TEST(an_unhealthy_member_refutes_a_verdict_after_two_beats_among_unhealthy
 }
 END_TEST
 
-static const struct {
-    uint32_t alarms_n;
-    int64_t late_ms, pause_ms;
-    bool is_patient;
-} storms[] = {{7, 51, BEAT_MS, false},
-              {8, 50, BEAT_MS, false},
-              {8, 51, BEAT_MS, true},
-              {8, 51, 8 * TIMEOUT_MS, true},
-              {8, 51, 10 * TIMEOUT_MS, false}};
-
-START_TEST(a_delayed_node_that_hears_eight_refutations_in_a_beat_waits_a_timeout_longer)
-{
-    start_calm(32);
-    run_past_beat(0);
-    core_fleet_lagged(s.core, storms[_i].late_ms);
-    suspect(10, 9 + storms[_i].alarms_n);
-    refute(10, 9 + storms[_i].alarms_n);
-    run(storms[_i].pause_ms + BEAT_MS / 2);
-    uint32_t peer = successor(0);
-
-    silence(peer, peer);
-    RUN_UNTIL(s.core->hot[ix_of(peer)].ping_sent != 0);
-    ASSERT_AFTER(BEAT_MS + storms[_i].is_patient * TIMEOUT_MS, COUNTER(mesh_suspicions) > 0);
-}
-END_TEST
-
 int main(void)
 {
     Suite *suite = suite_create("core_own_health");
@@ -361,9 +335,6 @@ int main(void)
     tcase_add_loop_test(
         t, an_unhealthy_member_refutes_a_verdict_after_two_beats_among_unhealthy_neighbours, 0,
         SIDES);
-    tcase_add_loop_test(
-        t, a_delayed_node_that_hears_eight_refutations_in_a_beat_waits_a_timeout_longer, 0,
-        ROWS(storms));
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }
