@@ -120,6 +120,16 @@ uint32_t core_reports_n(struct hs_core *c, uint16_t ix)
     return gossiped_n + core_tally_count(c, ix);
 }
 
+/* After a partition without a majority, the sides' old suspicions add up to a quorum. A node that
+ * was in a minority therefore first gets time to reconnect. The overlay holds its reports instead.
+ */
+static int64_t reconnects_until(const struct hs_core *c, uint16_t ix)
+{
+    if (is_slotless(c) || is_overlay(c, ix))
+        return core_cut_off_until(c);
+    return c->state.minority_at != 0 ? c->state.minority_at + c->conf.node_timeout_ms : 0;
+}
+
 /* The earliest time to declare FAIL. After a local stall, reports may be stale and their
  * withdrawals unread. A crashed member is exempt after a short stall, because a mass failure
  * causes such stalls. */
@@ -128,7 +138,7 @@ int64_t core_verdict_at(const struct hs_core *c, uint16_t ix)
     if (core_is_refused(c, ix) && !core_was_absent(c))
         return 0;
     return later(core_stall_guard_until(c, ix, past_of(c, ix)->pfail_at),
-                 core_is_refused(c, ix) ? 0 : core_cut_off_until(c));
+                 core_is_refused(c, ix) ? 0 : reconnects_until(c, ix));
 }
 
 /* The quorum for FAIL. Uses state.size, which changes only at the end of a step, so that reports

@@ -170,7 +170,9 @@ static bool judge_suspect(struct hs_core *c, uint16_t ix, struct review *r)
     return false;
 }
 
-/* Applies a FAIL that arrived late, unless the member has a working direct link to this node. */
+/* Applies a FAIL that arrived late, unless the member has a working direct link to this node. An
+ * overlay member that keeps talking may not have heard its verdict yet, and gets up to two node
+ * timeouts more. */
 static void judge_failed(struct hs_core *c, uint16_t ix, struct review *r)
 {
     struct entry *e = &c->mesh.entries[ix];
@@ -180,7 +182,10 @@ static void judge_failed(struct hs_core *c, uint16_t ix, struct review *r)
         e->is_fail_due = false;
         return;
     }
-    if (!core_review_is_due(c, r, e->since + 2 * core_mesh_timeout_ms(c)) ||
+    int64_t heard_at =
+        sooner(last_data_received(c, ix), e->since + 2 * (int64_t)c->conf.node_timeout_ms);
+
+    if (!core_review_is_due(c, r, later(e->since, heard_at) + 2 * core_mesh_timeout_ms(c)) ||
         (!e->is_overlay && cold_of(c, ix)->link_state == LINK_UP &&
          !has_flag(c, ix, HS_NODE_PFAIL)))
         return;
