@@ -14,7 +14,7 @@ static void judge_process(struct assessment *a)
     const struct hs_health_facts *f = a->facts;
     if (f->silent_ms > OWNER_SILENT_MS)
         health_add(a, HS_HEALTH_OWNER_STALLED, NULL,
-                   "Check the host's load and steal time, then restart the node",
+                   "Check the CPU limit, and the host's load and steal time, then restart the node",
                    "the owner thread has published nothing for %" PRId64 " ms", f->silent_ms);
     if (f->save_waits_ms > DISK_HANGS_MS)
         health_add(a, HS_HEALTH_SAVE_HANGS, NULL, "Check dmesg, and move 'dir' to a local disk",

@@ -122,6 +122,12 @@ class Overload(FleetCase):
         self.wait(is_named, 40)
         self.assertIn("--explain", ctl(node, "status").stdout)
         self.assertIn("cpu-throttled", ctl(node, "--json", "status").stdout)
+        others = [self.node(*self.flags, *join(node)).start() for _ in range(7)]
+        self.settle([node, *others])
+        for other in others:
+            other.kill()
+        self.wait(lambda: "more problems" in ctl(node, "status").stdout, 40)
+        self.wait(is_named, 40)
 
 
 if __name__ == "__main__":

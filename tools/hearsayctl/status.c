@@ -58,16 +58,17 @@ static void print_problem(const struct problem *p, enum colour colour, const cha
 }
 
 /* A guard has much advice, which the check command lists. The summary counts the tolerated members.
- */
+ * A CPU limit is always shown, because it may be the cause of all other problems. */
 static void print_problems(const struct cluster *c, bool all)
 {
     uint32_t shown = 0, more = 0, advice = 0;
     for (uint32_t i = 0; i < c->report.problems_n; i++) {
         const struct problem *p = &c->report.problems[i];
         bool is_tolerated = strcmp(p->code, hs_health_code_name(HS_HEALTH_TOLERATED)) == 0;
-        if (!all && p->severity == HS_HEALTH_ADVICE && c->guard.is_present)
+        bool may_hide = !all && strcmp(p->code, hs_health_code_name(HS_HEALTH_CPU_THROTTLED)) != 0;
+        if (may_hide && p->severity == HS_HEALTH_ADVICE && c->guard.is_present)
             advice++;
-        else if (!all && shown++ >= PROBLEMS_SHOWN)
+        else if (may_hide && shown++ >= PROBLEMS_SHOWN)
             more += !is_tolerated;
         else if (is_tolerated)
             print_problem(p, PLAIN, "Notice:");
