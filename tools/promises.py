@@ -167,7 +167,7 @@ def fault(sim: Simulator, patch: Path, heard: list[str]) -> Optional[str]:
 def silent(root: Path, heard: list[str]) -> Iterator[str]:
     """The complaints of checkers that no patch has caused."""
     for path in sorted(root.glob("src/sim/**/*.c")):
-        for text in re.findall(r'violation\(s, [^"]*"([^"]+)"', path.read_text()):
+        for text in re.findall(r'violation\(s, [^"]*"([^"\\]+)', path.read_text()):
             words = ".*".join(map(re.escape, re.split(r"%[.0-9]*[a-z]+", text)))
             if path.stem not in NO_CHECKERS and not any(re.search(words, said) for said in heard):
                 yield f"{path.name}: {text}"
