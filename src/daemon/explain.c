@@ -82,6 +82,8 @@ static void print_cpu_limit(const struct daemon *d)
     else if (hs_conf_has_key(&d->conf) || d->conf.tls_cluster)
         printf(", and more for handshakes, which failed here");
     printf("\n");
+    if (hs_conf_is_fleet(&d->conf))
+        printf("  Add service checks to that limit. Each probe with TLS costs a handshake.\n");
 }
 
 static void print_provision(const struct daemon *d, double worst_mib)

@@ -82,6 +82,7 @@ class Overload(FleetCase):
         (self.home / "openssl.cnf").write_text(GROUPS.format(group))
         text = subprocess.check_output([HEARSAYD, "--explain", "--nodes", "100", *flags], text=True,
                                        env={"OPENSSL_CONF": str(self.home / "openssl.cnf")})
+        self.assertEqual("Add service checks" in text, "--fleet" in flags)
         found = re.search(r"at least (\d+) millicores(?:; a handshake takes ([\d.]+) ms)?", text)
         return int(found[1]), float(found[2] or 0)
 
