@@ -319,7 +319,8 @@ static void read_heartbeat(struct hs_core *c, struct hs_link l, uint16_t ix, con
         core_changed(c);
     }
     core_node_offset(c, ix, (int64_t)hs_get64(frame + HS_OFF_MESH_OFFSET));
-    if ((flags & HS_MESH_NEIGHBOUR) != 0)
+    /* After a partition, the member may have no other link on which to hear its verdict. */
+    if ((flags & HS_MESH_NEIGHBOUR) != 0 || c->mesh.entries[ix].is_fail_due)
         core_mesh_accept(c, l);
     if ((flags & HS_MESH_ASK) != 0)
         core_mesh_send(c, l, HS_MESH_REPLY, HS_MESH_HDR_LEN);

@@ -9,7 +9,9 @@ void core_mesh_take_fail(struct hs_core *c, uint16_t sender, uint16_t ix,
 {
     struct entry *e = &c->mesh.entries[ix];
     uint16_t judge = item->other == NULL ? NIL16 : core_index_find(c, item->other);
-    bool was_cut_off = c->mesh.majority_suspect_at != 0 || c->now.mono.ms < c->mesh.reports_at;
+    bool was_cut_off =
+        c->mesh.majority_suspect_at != 0 ||
+        (c->mesh.reports_at != 0 && c->now.mono.ms < c->mesh.reports_at + core_lag_margin_ms(c));
 
     judge = judge == NIL16 || judge == SELF ? sender : judge;
     e->is_old_fail = item->age_ms > core_mesh_timeout_ms(c);
