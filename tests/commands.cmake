@@ -31,19 +31,28 @@ sim_batch(sim_broadcasts sim quick 4 10000000000000001 --whole)
 sim_batch(sim_zones sim quick 6 14000000000000001 --whole)
 sim_batch(sim_asks sim quick 20 15000000000000000 --whole)
 sim_batch(sim_streams sim rest 4 20000000000000001 --whole)
-sim_batch(batch_operators batch rest 24 36000000000000000)
-sim_batch(batch_maintenance batch rest 60 36020000000000000)
-sim_batch(batch_sim batch rest 300 1000)
-sim_batch(batch_churn batch rest 300 30000000000001000)
-sim_batch(batch_gray batch rest 70 35000000000001000)
-sim_batch(batch_answers batch rest 200 35500000000001000)
-sim_batch(batch_sites batch rest 200 35800000000001000)
-sim_batch(batch_mesh batch rest 100 100000000000000)
+
+# CI runs the first third of a long batch, and the nightly job runs the other seeds.
+function(long_batch name count first)
+  math(EXPR third "${count} / 3")
+  math(EXPR others "${count} - ${third}")
+  math(EXPR next "${first} + ${third}")
+  sim_batch(batch_${name} batch rest ${third} ${first})
+  sim_batch(batch_${name}_more batch nightly ${others} ${next})
+endfunction()
+long_batch(operators 24 36000000000000000)
+long_batch(maintenance 60 36020000000000000)
+long_batch(sim 300 1000)
+long_batch(churn 300 30000000000001000)
+long_batch(gray 70 35000000000001000)
+long_batch(answers 200 35500000000001000)
+long_batch(sites 200 35800000000001000)
+long_batch(mesh 100 100000000000000)
 
 compute_test(models lint rest ${tests}/models/run.sh)
 compute_test(seeded_bugs lint rest ${CMAKE_SOURCE_DIR}/tools/promises.py ${CMAKE_SOURCE_DIR}
              --build ${CMAKE_BINARY_DIR} --quick)
-set_tests_properties(models batch_sim batch_gray batch_sites PROPERTIES COST 2) # the longest
+set_tests_properties(models sim_seeds PROPERTIES COST 2) # the longest
 
 # `tools/dev lint` as tests, so that the linters use the cores while other tests wait.
 foreach(name format shell spelling house python javascript clang_tidy)
