@@ -80,7 +80,8 @@ class Listings(LargeFleetCase):
             index = later
 
     def a_stalled_reader_gives_way(self, node):
-        self.stalled_reader(node.address, node.port, 40 * encode("HEARSAY", "SERVICES"))
+        """Up to 37 replies of 1 MiB fit. The others must keep memory short for over 10 s."""
+        self.stalled_reader(node.address, node.port, 60 * encode("HEARSAY", "SERVICES"))
         self.wait(lambda: metric(node, "hearsay_admin_readers_cut_total") == 1)
         self.assertGreater(len(node.call("HEARSAY", "SERVICES")), 1024)
 
