@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""picture.py FILE.png - the dashboard as the README shows it: a fleet of twelve members, in which
+"""picture.py FILE.png - the dashboard as the README shows it: a fleet of 60 members, in which
 one host has crashed and one instance fails its check.
 It runs in a network namespace of its own.
 """
@@ -16,10 +16,10 @@ from lib.page_case import Browser, Node
 
 URL = "http://127.0.0.1:9379/"
 # The role of a host: how many there are, and their services with port and tags.
-ROLES = {"web": (4, [("web", 8080, "v2")]),
-         "api": (4, [("api", 9000, "v7"), ("search", 9200, "v3")]),
-         "db": (2, [("postgres", 5432, "pg16")]),
-         "cache": (2, [("cache", 11211, "lru")])}
+ROLES = {"web": (20, [("web", 8080, "v2")]),
+         "api": (20, [("api", 9000, "v7"), ("search", 9200, "v3")]),
+         "db": (10, [("postgres", 5432, "pg16")]),
+         "cache": (10, [("cache", 11211, "lru")])}
 
 
 def service_options(role: str, number: int) -> List[object]:
@@ -48,7 +48,7 @@ def troubled_fleet(browser: Browser) -> Iterator[Dict[str, Node]]:
             stack.callback(members[name].close)
             members[name].start()
         browser.open(URL)
-        browser.until("page.present.has_list && page.present.totals.instances === 16 && "
+        browser.until("page.present.has_list && page.present.totals.instances === 80 && "
                       "page.present.services.rows.every(({failing}) => !failing)")
         servers["search", 2].close()
         members["web-3"].stop(signal.SIGKILL)
