@@ -68,11 +68,12 @@ class Benchmark(RealCase):
         return round((sum(map(cpu_s, pids)) - before) / len(paths) * 1e6)
 
     def waiting_cost(self, reader, pid):
-        index, before = reader.indexed("health/service/none")[0], private_kib(pid)
+        """The service must exist, or changes to other services can end Consul's queries."""
         idle = cpu_ms_per_s(pid)
+        index, before = reader.indexed("health/service/quiet")[0], private_kib(pid)
         clients = [socket.create_connection((reader.address, 8500), 60) for _ in range(WAITERS)]
         for client in clients:
-            client.sendall(b"GET /v1/health/service/none?index=%d HTTP/1.1\r\n" % index
+            client.sendall(b"GET /v1/health/service/quiet?index=%d HTTP/1.1\r\n" % index
                            + b"Host: localhost\r\n\r\n")
         cost = {"idle_cpu_ms_per_s": idle, "waiting_cpu_ms_per_s": cpu_ms_per_s(pid),
                 "waiting_kib_each": round((private_kib(pid) - before) / WAITERS, 1)}
@@ -84,6 +85,7 @@ class Benchmark(RealCase):
 
     def measure(self, name, apis, pids):
         writer, reader = apis[3], apis[4]
+        writer.register(Name="quiet", Port=999)
         for i in range(INSTANCES):
             apis[3 - i % 2].register(Name="web", ID=f"i{i}", Port=1000 + i, Tags=["v1", "x" * 170],
                                      Check={"TTL": "1h", "Status": "passing"})
