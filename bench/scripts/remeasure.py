@@ -33,9 +33,9 @@ def script(minutes: int, name: str, *words: object) -> Table:
 TABLES = {
     **{name: script(minutes, "fleets.py", name) for name, minutes in (
         ("dns", 1), ("restart", 1), ("relay", 1), ("publisher", 2), ("nats", 2), ("hop", 3),
-        ("sizes", 4), ("news", 4), ("asks", 4), ("serf", 8))},
-    "servers": script(12, "bench.py", "report", "servers"),
-    "broadcast": script(7, "bench.py", "report", "broadcast", "--peer", VALKEY),
+        ("sizes", 6), ("news", 4), ("asks", 2), ("serf", 6))},
+    "servers": script(19, "bench.py", "report", "servers"),
+    "broadcast": script(10, "bench.py", "report", "broadcast", "--peer", VALKEY),
     **{name: script(minutes, "transcribe.py", name) for name, minutes in (
         ("agents", 1), ("guards", 5), ("consul", 3), ("crowd", 8))},
     "recovery": script(12, "recovery.py", "--serf", "serf", "--build", BUILD,
