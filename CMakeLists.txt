@@ -91,9 +91,9 @@ hs_module(gossip/viewer USES base wire topo definitions catalog core)
 hs_module(gossip/asks USES base wire core)
 hs_module(gossip/published USES base sync topo catalog conf core)
 hs_module(gossip/store USES base sync wire resp topo)
-hs_module(gossip/net USES base sync wire tls prefilter LIBS ${URING_LIB})
+hs_module(gossip/reactor USES base sync wire tls prefilter LIBS ${URING_LIB})
 hs_module(gossip/owner USES base sync wire topo conf tls prefilter core viewer asks published
-          store net)
+          store reactor)
 hs_module(events USES base sync wire topo catalog conf tls published)
 hs_module(discovery/checks USES base sync wire topo definitions catalog registry conf published
           LIBS ${CURL_LIB})
@@ -110,11 +110,11 @@ hs_module(failover/guard_io USES base sync wire resp topo conf tls client publis
 hs_module(health USES base wire topo catalog conf lease guard monitor agent guard_io)
 hs_module(api/dashboard HEADERS dashboard dashboard_view USES base wire topo definitions catalog
           lease guard monitor guard_io health)
-hs_module(api/commands USES base sync wire resp topo catalog conf tls core asks published net
+hs_module(api/commands USES base sync wire resp topo catalog conf tls core asks published reactor
           owner events lease lease_io guard monitor agent guard_io health LIBS ${CRYPTO_LIB})
 hs_module(api/consul USES base sync wire resp topo definitions catalog registry conf published
           LIBS ${MICROHTTPD_LIB} ${JANSSON_LIB})
-hs_module(api/http USES base sync wire topo catalog conf tls core published net owner events monitor
+hs_module(api/http USES base sync wire topo catalog conf tls core published reactor owner events monitor
           agent guard_io health dashboard commands dns consul LIBS ${MICROHTTPD_LIB})
 hs_module(sim USES base wire topo definitions catalog prefilter core viewer asks)
 
@@ -126,14 +126,14 @@ find_package(Threads REQUIRED)
 file(GLOB_RECURSE daemon_sources CONFIGURE_DEPENDS src/daemon/*.c)
 add_executable(hearsayd ${daemon_sources})
 target_include_directories(hearsayd PRIVATE src/daemon)
-target_link_libraries(hearsayd PRIVATE hs_http hs_commands hs_owner hs_net hs_store hs_conf hs_core
+target_link_libraries(hearsayd PRIVATE hs_http hs_commands hs_owner hs_reactor hs_store hs_conf hs_core
                                        hs_client hs_host hs_checks hs_consul Threads::Threads)
 
 # A heartbeat passes through these modules after a sleep, when none of their code is in a cache.
 # In hearsayd they are optimised as one, which makes that way shorter. The archives keep their plain
 # code, too, for all other programs: a hundred such links would take too long.
 if(CMAKE_C_COMPILER_ID STREQUAL GNU AND NOT CMAKE_BUILD_TYPE STREQUAL Debug AND NOT HS_SANITIZE)
-  foreach(module base sync wire prefilter core viewer published net owner)
+  foreach(module base sync wire prefilter core viewer published reactor owner)
     target_compile_options(hs_${module} PRIVATE -flto -ffat-lto-objects -fno-plt)
   endforeach()
   target_link_options(hearsayd PRIVATE -flto=auto)
@@ -179,7 +179,7 @@ target_link_libraries(hearsay-bench PRIVATE hs_bench hs_wire hs_base hs_resp hs_
                                             hs_client)
 file(GLOB micro_helpers CONFIGURE_DEPENDS bench/micro/[!b]*.c)
 file(GLOB micro_benches CONFIGURE_DEPENDS bench/micro/bench_*.c)
-set(micro_module_framer net) # a part of that module, reached through its private header
+set(micro_module_framer reactor) # a part of that module, reached through its private header
 set(micro_module_ring sync)
 if(HS_SANITIZE) # they would measure the sanitizer
   set(micro_benches "")

@@ -60,7 +60,7 @@ endforeach()
 # tests/net/net_WHAT.c: real sockets and rings over loopback.
 file(GLOB paths CONFIGURE_DEPENDS tests/net/net_*.c)
 foreach(path ${paths})
-  c_test(${path} net net tests)
+  c_test(${path} net reactor tests)
 endforeach()
 # These programs run again with epoll in place of io_uring.
 hs_test(net_echo_epoll net AS "group=alone jobs=rest,asan,tsan" NEEDS net_echo

@@ -1,7 +1,7 @@
 /* bench_framer.c - the cost of assembling and validating frames that span receive buffers. */
 #include <stdlib.h>
 
-#include "framer.h"
+#include "bus/framer.h"
 #include "frames.h"
 #include "micro.h"
 

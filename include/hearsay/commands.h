@@ -15,8 +15,8 @@
 #include "hearsay/guard_io.h"
 #include "hearsay/health.h"
 #include "hearsay/monitor.h"
-#include "hearsay/net.h"
 #include "hearsay/owner.h"
+#include "hearsay/reactor.h"
 
 #define HS_COMMANDS_REDIS_VERSION "7.2.4" /* the compatibility level */
 

@@ -18,7 +18,7 @@
 #include "hearsay/dns.h"
 #include "hearsay/events.h"
 #include "hearsay/guard_io.h"
-#include "hearsay/net.h"
+#include "hearsay/reactor.h"
 #include "hearsay/sync.h"
 #include "hearsay/tls.h"
 

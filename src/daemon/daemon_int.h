@@ -18,8 +18,8 @@
 #include "hearsay/http.h"
 #include "hearsay/keyring.h"
 #include "hearsay/monitor.h"
-#include "hearsay/net.h"
 #include "hearsay/owner.h"
+#include "hearsay/reactor.h"
 #include "hearsay/store.h"
 #include "hearsay/tls.h"
 

@@ -15,12 +15,12 @@ hs_module(base LIBS mimalloc)
 hs_module(format/wire)
 hs_module(sync USES base LIBS ck)
 hs_module(gossip/core USES base wire)
-hs_module(gossip/net USES base
+hs_module(gossip/reactor USES base
             wire sync LIBS uring)
 hs_module(failover/lease_io HEADERS channel ledger USES base)
 target_link_libraries(hearsay-decode PRIVATE hs_wire)
 target_link_libraries(hearsay-bench PRIVATE hs_wire)
-set(micro_module_part net)
+set(micro_module_part reactor)
 """
 
 
@@ -57,11 +57,11 @@ class Rooms(unittest.TestCase):
                      '#include "hearsay/wire.h"\n#include "hearsay/core.h"\n')
 
     def test_a_table_line_may_be_broken(self):
-        self.accepts("src/gossip/net/a.c", '#include "hearsay/sync.h"\n')
+        self.accepts("src/gossip/reactor/a.c", '#include "hearsay/sync.h"\n')
 
     def test_a_room_opens_no_other_door(self):
-        self.refuses("src/gossip/core/a.c", '#include "hearsay/net.h"\n',
-                     "core may not include hearsay/net.h")
+        self.refuses("src/gossip/core/a.c", '#include "hearsay/reactor.h"\n',
+                     "core may not include hearsay/reactor.h")
 
     def test_a_leaf_opens_no_door(self):
         self.refuses("include/hearsay/wire.h", '#include "hearsay/base.h"\n',
@@ -72,10 +72,10 @@ class Rooms(unittest.TestCase):
                      "sync may not include")
 
     def test_a_comment_is_no_include(self):
-        self.accepts("src/gossip/core/a.c", '/* see #include "hearsay/net.h" */\n')
+        self.accepts("src/gossip/core/a.c", '/* see #include "hearsay/reactor.h" */\n')
 
     def test_the_daemon_stands_on_every_room(self):
-        self.accepts("src/daemon/main.c", '#include "hearsay/net.h"\n#include <pthread.h>\n')
+        self.accepts("src/daemon/main.c", '#include "hearsay/reactor.h"\n#include <pthread.h>\n')
 
     def test_a_directory_without_a_line_is_no_room(self):
         self.refuses("src/attic/a.c", "int x;\n", "belongs to no module")
@@ -93,10 +93,10 @@ class Rooms(unittest.TestCase):
         self.refuses("bench/run.c", '#include "hearsay/core.h"\n', "may not include hearsay/core.h")
 
     def test_a_micro_benchmark_sees_its_room(self):
-        self.put("src/gossip/net/net_int.h", "")
+        self.put("src/gossip/reactor/net_int.h", "")
         self.accepts("bench/micro/bench_part.c", '#include "net_int.h"\n')
         self.accepts("bench/micro/bench_core.c", '#include "hearsay/core.h"\n')
-        self.refuses("bench/micro/bench_core.c", '#include "hearsay/net.h"\n', "may not include")
+        self.refuses("bench/micro/bench_core.c", '#include "hearsay/reactor.h"\n', "may not include")
 
     def test_private_headers_are_seen_by_their_room(self):
         self.put("src/gossip/core/core_int.h", "")
@@ -104,12 +104,12 @@ class Rooms(unittest.TestCase):
 
     def test_private_headers_are_not_seen_by_others(self):
         self.put("src/gossip/core/core_int.h", "")
-        self.refuses("src/gossip/net/a.c", '#include "core_int.h"\n',
+        self.refuses("src/gossip/reactor/a.c", '#include "core_int.h"\n',
                      "another module's private header")
 
     def test_private_headers_are_not_reached_by_a_path(self):
         self.put("src/gossip/core/core_int.h", "")
-        self.refuses("src/gossip/net/a.c", '#include "../core/core_int.h"\n',
+        self.refuses("src/gossip/reactor/a.c", '#include "../core/core_int.h"\n',
                      "another module's private header")
 
     def test_a_door_includes_no_private_header(self):
@@ -125,16 +125,16 @@ class Rooms(unittest.TestCase):
     def test_what_unit_tests_share_belongs_to_their_room(self):
         self.put("src/gossip/core/core_int.h", "")
         self.accepts("tests/unit/gossip/core/core_world.h", '#include "core_int.h"\n')
-        self.refuses("tests/unit/gossip/net/net_world.h", '#include "core_int.h"\n',
+        self.refuses("tests/unit/gossip/reactor/net_world.h", '#include "core_int.h"\n',
                      "another module's private header")
 
     def test_a_unit_test_sees_no_other_room_inside(self):
         self.put("src/gossip/core/core_int.h", "")
-        self.refuses("tests/unit/gossip/net/check_net_a.c", '#include "core_int.h"\n',
+        self.refuses("tests/unit/gossip/reactor/check_reactor_a.c", '#include "core_int.h"\n',
                      "another module's private header")
 
     def test_a_unit_test_stays_on_its_floors(self):
-        self.refuses("tests/unit/gossip/core/check_core_a.c", '#include "hearsay/net.h"\n',
+        self.refuses("tests/unit/gossip/core/check_core_a.c", '#include "hearsay/reactor.h"\n',
                      "may not include")
 
     def test_a_program_opens_what_it_links(self):
@@ -142,9 +142,9 @@ class Rooms(unittest.TestCase):
         self.refuses("tools/hearsay-decode.c", '#include "hearsay/core.h"\n', "may not include")
 
     def test_system_headers_have_their_rooms(self):
-        for header, home in (("liburing.h", "gossip/net"), ("ck_ring.h", "sync"),
+        for header, home in (("liburing.h", "gossip/reactor"), ("ck_ring.h", "sync"),
                              ("mimalloc.h", "base"), ("pthread.h", "sync"),
-                             ("sys/socket.h", "gossip/net"), ("time.h", "base")):
+                             ("sys/socket.h", "gossip/reactor"), ("time.h", "base")):
             with self.subTest(header=header):
                 self.refuses("src/gossip/core/a.c", f"#include <{header}>\n",
                      f"<{header}> belongs in")
@@ -153,7 +153,7 @@ class Rooms(unittest.TestCase):
                 self.put(f"src/{home}/b.c", "")
 
     def test_a_door_may_not_show_a_system_header_of_another_room(self):
-        self.refuses("include/hearsay/wire.h", "#include <liburing.h>\n", "belongs in net")
+        self.refuses("include/hearsay/wire.h", "#include <liburing.h>\n", "belongs in reactor")
 
     def test_files_of_a_room_call_each_other_one_way(self):
         self.put("src/gossip/core/a.c", "int a(void)\n{\n    return b();\n}\n")
@@ -191,7 +191,7 @@ class Rooms(unittest.TestCase):
     def test_a_module_includes_the_headers_of_its_subfolders(self):
         self.put("src/gossip/core/cluster/x/x.h", "")
         self.accepts("src/gossip/core/cluster/y/a.c", '#include "cluster/x/x.h"\n')
-        self.refuses("src/gossip/net/a.c", '#include "cluster/x/x.h"\n', "private header")
+        self.refuses("src/gossip/reactor/a.c", '#include "cluster/x/x.h"\n', "private header")
 
     def test_a_module_may_have_several_public_headers(self):
         self.accepts("include/hearsay/ledger.h", '#include "hearsay/channel.h"\n')
@@ -201,8 +201,8 @@ class Rooms(unittest.TestCase):
         self.refuses("tests/unit/core/check_core_a.c", "", "belongs to no module")
 
     def test_failover_does_not_use_the_gossip_server(self):
-        self.refuses("CMakeLists.txt", CMAKE + "hs_module(failover/guard USES net)\n",
-                     "failover/guard uses gossip/net, which the order of the folders forbids")
+        self.refuses("CMakeLists.txt", CMAKE + "hs_module(failover/guard USES reactor)\n",
+                     "failover/guard uses gossip/reactor, which the order of the folders forbids")
 
     def test_a_layer_of_the_core_calls_only_lower_layers(self):
         self.put("src/gossip/core/overlay/b.c", "int b(void)\n{\n    return 1;\n}\n")
@@ -217,6 +217,13 @@ class Rooms(unittest.TestCase):
         self.accepts("src/gossip/core/a.c", '#include "cluster/calls.h"\n')
         self.refuses("src/gossip/core/fleet/b.c", '#include "cluster/calls.h"\n',
                      "the fleet layer may not include a header of the cluster layer")
+
+    def test_bus_links_and_clients_do_not_call_each_other(self):
+        self.put("src/gossip/reactor/bus/a.c", "int a(void)\n{\n    return 1;\n}\n")
+        self.put("src/gossip/reactor/clients/b.c", "int b(void)\n{\n    return 1;\n}\n")
+        self.accepts("src/gossip/reactor/c.c", "int x = a() + b();\n")
+        self.refuses("src/gossip/reactor/bus/d.c", "int x = b();\n", "may not call b() of clients/")
+        self.refuses("src/gossip/reactor/clients/e.c", "int x = a();\n", "may not call a() of bus/")
 
     def test_the_overlay_knows_no_voters(self):
         self.refuses("src/gossip/core/overlay/a.c", "int n = c->voters_n;\n",

@@ -10,7 +10,7 @@
 
 #include "hs_test.h"
 
-#include "hearsay/net.h"
+#include "hearsay/reactor.h"
 #include "hearsay/wire.h"
 
 #include <arpa/inet.h>

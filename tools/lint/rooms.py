@@ -14,10 +14,11 @@ from graphlib import CycleError, TopologicalSorter
 import core_layers
 import csource
 import layout
+import reactor_layers
 
 # The system headers that mark a job, and the only rooms that have that job.
 SYSTEM_ONLY_IN = [
-    (r"liburing(/|\.h$)", {"net"}),
+    (r"liburing(/|\.h$)", {"reactor"}),
     (r"ck_", {"sync"}),
     (r"mimalloc", {"base"}),
     (r"microhttpd\.h$", {"http", "consul"}),
@@ -28,7 +29,7 @@ SYSTEM_ONLY_IN = [
     (r"libmnl/", {"agent", "host"}),
     (r"pthread\.h$|threads\.h$", {"agent", "base", "sync", "store", "daemon"}),
     (r"sys/socket\.h$|netinet/tcp\.h$|netdb\.h$|sys/un\.h$",
-     {"net", "daemon", "base", "http", "guard_io", "monitor", "client", "agent", "checks", "dns",
+     {"reactor", "daemon", "base", "http", "guard_io", "monitor", "client", "agent", "checks", "dns",
       "consul"}),
     (r"sys/time\.h$|time\.h$", {"agent", "base", "store", "owner", "daemon"}),
 ]
@@ -162,7 +163,8 @@ def circle(files):
 def main(root):
     cmake = (root / "CMakeLists.txt").read_text()
     table = layout.read(root)
-    bad = [*check_table(table), *core_layers.check(root, csource.strip)]
+    bad = [*check_table(table), *core_layers.check(root, csource.strip),
+           *reactor_layers.check(root, csource.strip)]
     for top in ("include", "src", "tests", "tools", "bench"):
         for path in sorted((root / top).rglob("*.[ch]")):
             bad += check_file(root, path.relative_to(root), table, cmake)

@@ -9,7 +9,7 @@
 
 enum {
     SEGMENT_BYTES = 4096,
-    PROGRESS_BYTES = 16 * 1024, /* as in src/gossip/net, only longer frames report progress, */
+    PROGRESS_BYTES = 16 * 1024, /* as in src/gossip/reactor, only longer frames report progress, */
     PROGRESS_US = 100000,       /* at this interval */
 };
 

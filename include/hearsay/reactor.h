@@ -1,0 +1,367 @@
+/* reactor.h - reactors: event loops over io_uring or epoll that own all connections.
+ *
+ * A reactor validates received frames and passes them to the owner thread, sends the owner's
+ * output, and feeds client input to struct hs_client_ops. A "link" is a cluster bus connection, and
+ * a "turn" is one iteration of the loop.
+ *
+ * Threads: create, listen and destroy on one thread while no reactor runs. Each reactor runs on its
+ * own thread, and talks to the owner through four bounded SPSC rings (struct hs_port).
+ *
+ * Backpressure: while the `in` ring is full, links are parked (not read), so TCP slows the peers.
+ * The `out` ring is consumed in every iteration.
+ *
+ * Errors are negative errno values. The process must ignore SIGPIPE.
+ */
+#ifndef HEARSAY_REACTOR_H
+#define HEARSAY_REACTOR_H
+
+#include "hearsay/base.h"
+#include "hearsay/prefilter.h"
+#include "hearsay/sync.h"
+#include "hearsay/wire.h"
+
+struct hs_net;
+struct hs_reactor;
+struct hs_tls;
+
+enum { HS_REACTORS_MAX = 64 };
+
+/* A connection handle, with the layout of struct hs_link. ix is reactor * conns_max + table index.
+ * gen changes whenever the table entry is reused. */
+struct hs_conn_id {
+    uint32_t ix, gen;
+};
+
+/* The memory of a received frame: a slab block, or a receive buffer shared by several frames. The
+ * owner returns it through the `frames` ring, once per frame. */
+struct hs_frame;
+
+/* A send buffer that the owner encodes into. Entries of the `out` ring reference its bytes. Each
+ * reference returns through the `chunks` ring exactly once, even if the connection has closed. */
+struct hs_chunk {
+    uint8_t *bytes;
+    uint32_t size, used;
+    uint32_t refs; /* references handed out; owner thread only */
+    uint32_t done; /* references returned; owner thread only */
+    bool cache;    /* not pooled: a gossip cache copy, or a block of the repair buffer */
+    struct hs_chunk *next;
+};
+
+enum hs_in_kind {
+    HS_IN_FRAME, /* uses conn, view, parsed and frame */
+    HS_IN_UP,    /* uses conn and up; the owner frees `up` with hs_free() */
+    HS_IN_DOWN,  /* `number` is a positive errno, or 0 for the peer's FIN. Sent once per HS_IN_UP,
+                    even after HS_OUT_CLOSE. */
+    HS_IN_DIAL_FAILED, /* `dial` failed with errno `number`. In a TLS handshake, EAGAIN means that
+                          the peer closed it, ETIME that the peer stalled, EBUSY that this node had
+                          no time, and ELOOP that the peer is this process. Each dial yields this
+                          or HS_IN_UP. */
+    HS_IN_SECURING,    /* `dial` has connected, and its TLS handshake begins */
+    HS_IN_RECEIVING,   /* more bytes of a slow, incomplete frame have arrived on `conn` */
+    HS_IN_REQUEST,     /* `ptr` is an opaque request from client `conn` */
+    HS_IN_ACCEPTED,    /* A new bus socket: `number` is the fd, `dial` the enum hs_listen. The owner
+                          picks a reactor by the address in `up`, and sends HS_OUT_ADOPT. Clients
+                          stay on the reactor that accepted them. */
+};
+
+enum hs_listen { HS_LISTEN_BUS, HS_LISTEN_CLIENT, HS_LISTEN_CLIENT_TLS, HS_LISTEN_UNIX };
+
+struct hs_conn_up {
+    bool outbound;
+    uint32_t dial; /* the ID from HS_OUT_DIAL */
+    char peer_ip[HS_IP_LEN], local_ip[HS_IP_LEN];
+};
+
+struct hs_in {
+    struct hs_view view;
+    struct hs_conn_id conn;
+    union {
+        struct hs_frame *frame;
+        struct hs_conn_up *up;
+        void *ptr;
+    };
+    uint8_t kind; /* enum hs_in_kind */
+    union {
+        uint32_t dial;
+        uint32_t received_ms; /* a frame's arrival time: low bits of the monotonic clock */
+    };
+    int32_t number;
+    struct hs_parsed parsed;
+};
+
+enum hs_out_kind {
+    HS_OUT_SEND,    /* Sends the whole frames at chunk, off, len. If `dial` is 1, `off` locates a
+                       struct hs_outline instead. `messages` counts the pub/sub messages inside. */
+    HS_OUT_CLOSE,   /* Closes `conn`, and discards output that is not yet in flight. */
+    HS_OUT_DIAL,    /* Connects to `port` at the NUL-terminated IP address at chunk, off. `dial`
+                       identifies the attempt. The chunk is returned as for a send. */
+    HS_OUT_REPLY,   /* `ptr` is the answered HS_IN_REQUEST of client `conn`. */
+    HS_OUT_ADOPT,   /* Takes over an accepted socket: `len` is the fd, `dial` the enum hs_listen. */
+    HS_OUT_DELIVER, /* Delivers `messages` PUBLISH bodies at chunk, off, len to subscribers. `dial`
+                       is 1 if sharded. A single message's `tag` returns with the chunk. */
+    HS_OUT_COPY, /* Copies from offset `dial` of the struct hs_frame `tag` to chunk, off, len, and
+                    releases the frame. The chunk is returned as for a send. */
+    HS_OUT_CHANGED, /* Announces a new snapshot to hs_client_ops.changed(). */
+    HS_OUT_STOP,    /* Flushes replies, closes all connections and ends hs_reactor_run(). */
+};
+
+struct hs_out {
+    union {
+        struct hs_chunk *chunk;
+        void *ptr;
+    };
+    union {
+        struct hs_conn_id conn;
+        void *tag;
+    };
+    uint32_t off, len;
+    uint32_t dial;
+    union {
+        uint16_t port;
+        uint16_t messages;
+    };
+    uint8_t kind; /* enum hs_out_kind */
+    bool control; /* overtakes queued pub/sub on the same connection */
+};
+
+static inline bool hs_out_is_pubsub(const struct hs_out *out)
+{
+    return out->kind == HS_OUT_DELIVER || (out->kind == HS_OUT_SEND && !out->control);
+}
+
+_Static_assert(sizeof(struct hs_in) == 128, "two cache lines");
+_Static_assert(sizeof(struct hs_out) == 32, "half a cache line");
+
+HS_RING(hs_in_ring, hs_in)
+HS_RING(hs_out_ring, hs_out)
+
+struct hs_frame_ref {
+    struct hs_frame *frame;
+};
+struct hs_chunk_ref {
+    struct hs_chunk *chunk;
+    struct hs_chunk *lender; /* the gossip cache copy that the sent frame pointed into */
+    void *tag;               /* from HS_OUT_DELIVER, or NULL */
+    uint32_t number;         /* clients that received the tagged message */
+};
+HS_RING(hs_frame_ring, hs_frame_ref)
+HS_RING(hs_chunk_ring, hs_chunk_ref)
+
+/* A reactor's pub/sub progress, which the owner reads to apply backpressure. */
+struct hs_pubsub_flow {
+    _Atomic uint64_t taken;         /* total pub/sub bytes queued on links or delivered */
+    _Atomic uint32_t links, behind; /* links that carry pub/sub; those with a backlog */
+};
+
+/* The owner's interface to one reactor. */
+struct hs_port {
+    struct hs_in_ring *in;        /* owner pops */
+    struct hs_out_ring *out;      /* owner pushes */
+    struct hs_frame_ring *frames; /* owner pushes the frames that it has processed */
+    struct hs_chunk_ring *chunks; /* owner pops released chunk references */
+    struct hs_wake *wake;         /* owner posts after pushing to `out` */
+    const atomic_bool *waits;     /* if set, owner also posts after pushing to `frames` */
+    struct hs_pubsub_flow *flow;
+    /* Monotonic start time of the reactor's last iteration. An idle reactor also iterates
+     * periodically, so an old value means that the reactor has stalled. */
+    const atomic_int_least64_t *turned_ms;
+    uint32_t lent_max; /* limit on chunk references not yet returned through `chunks` */
+};
+
+/* A client's output buffer, which grows up to a limit. After an overflow, the earlier output is
+ * sent and the connection is closed. */
+struct hs_outbuf;
+void hs_outbuf_put(struct hs_outbuf *b, const void *p, size_t n);
+
+/* Immutable, reference-counted bytes that are sent to many clients without copying. The creator and
+ * each unsent reply hold a reference. Releasing the final reference calls `last`. Only one
+ * reactor's thread may use the object, so the counts are not atomic. */
+struct hs_shared {
+    const void *bytes;
+    uint32_t len, refs;
+    uint32_t queued_n;  /* references held by output buffers; initially 0 */
+    bool has_own_limit; /* counts neither as a client's memory, nor towards client_outbuf_max */
+    void (*last)(struct hs_shared *s);
+};
+void hs_shared_hold(struct hs_shared *s);
+void hs_shared_release(struct hs_shared *s);
+/* Appends the bytes by reference. They count towards the buffer's limit as a copy would. */
+void hs_outbuf_share(struct hs_outbuf *b, struct hs_shared *s);
+
+struct hs_client_info {
+    struct hs_conn_id conn;
+    uint32_t reactor;
+    char peer[64], local[64]; /* ip:port, or the unix socket's path */
+    bool unix_socket, loopback, tls, ipv6;
+};
+
+enum hs_client_verdict {
+    HS_CLIENT_OK,    /* all complete commands have run */
+    HS_CLIENT_MORE,  /* the time slice ended with input left; call feed() later with n = 0 */
+    HS_CLIENT_AMID,  /* like HS_CLIENT_MORE, but inside a multi-part reply, so pushes must wait */
+    HS_CLIENT_WAIT,  /* pass *request to the owner, and only buffer input until reply(); if *request
+                        is NULL, hs_client_answer() supplies the reply */
+    HS_CLIENT_CLOSE, /* send what is queued, then close */
+};
+
+/* The client protocol's callbacks. All run on the connection's reactor thread. */
+struct hs_client_ops {
+    void *ctx;
+    /* Creates a session for a new connection, or writes an error to `out` and returns NULL. */
+    void *(*open)(void *ctx, const struct hs_client_info *info, struct hs_outbuf *out);
+    /* Processes n new bytes, or resumes buffered input if n is 0. The session buffers incomplete
+     * commands, and starts no command after `ns` nanoseconds. With ns = 0, it only buffers. */
+    enum hs_client_verdict (*feed)(void *session, const uint8_t *p, size_t n, int64_t ns,
+                                   struct hs_outbuf *out, void **request);
+    /* Returns an answered request to the session; feed() with n = 0 follows. A false result means
+     * that feed() must finish the reply, and pushes wait until then. */
+    bool (*reply)(void *session, void *request, struct hs_outbuf *out);
+    /* Whether the session awaits pushes, which exempts it from the idle timeout. May be NULL. */
+    bool (*listens)(void *session);
+    /* Report memory use. *unread_n is the part held by commands that have not run, and *missing_n
+     * what the current argument still lacks. A request's size must not change while the owner has
+     * the request. Both callbacks may be NULL. */
+    size_t (*session_bytes)(void *session, size_t *unread_n, size_t *missing_n);
+    size_t (*request_bytes)(void *request);
+    /* close() ends a session. If a request was pending, drop() receives it once it is answered. */
+    void (*close)(void *session);
+    void (*drop)(void *ctx, void *request);
+    /* Delivers a message to the reactor's subscribers, and returns the number of receivers. */
+    uint32_t (*deliver)(void *ctx, uint32_t reactor, const struct hs_publish *p, bool sharded);
+    /* Announces a new snapshot. Called only on reactors that have subscribers. */
+    void (*changed)(void *ctx, uint32_t reactor);
+    /* Runs once per iteration, before output is flushed. May be NULL. Other threads can trigger a
+     * call with hs_net_wake(). */
+    void (*turn)(void *ctx, uint32_t reactor);
+};
+
+/* Call the hs_client_*() functions only on the thread of the client's reactor. */
+
+/* Queues an unsolicited message, after the reply to any pending request. Returns false if the
+ * client is gone. A client that exceeds the limit hs_net_tune.push is closed. */
+bool hs_client_push(struct hs_net *n, struct hs_conn_id conn, const void *p, size_t len);
+/* Like hs_client_push(), but references the bytes instead of copying them. */
+bool hs_client_push_shared(struct hs_net *n, struct hs_conn_id conn, struct hs_shared *s);
+/* Answers a waiting client in place of the owner. Call only from hs_client_ops.turn(). */
+void hs_client_answer(struct hs_net *n, struct hs_conn_id conn, void *request);
+/* Schedules a client to be closed after the caller returns. A session may kill its own client. */
+bool hs_client_kill(struct hs_net *n, struct hs_conn_id conn);
+/* Schedules every client whose unsent output references s to be closed, and returns their number.
+ * Scans all of the reactor's connections that have output. */
+uint32_t hs_client_cut(struct hs_net *n, uint32_t reactor, const struct hs_shared *s);
+
+/* Tells the owner whether a reactor needs pub/sub deliveries. Call on that reactor's thread. */
+void hs_net_set_subscribers(struct hs_net *n, uint32_t reactor, bool any);
+bool hs_net_has_subscribers(const struct hs_net *n, uint32_t reactor);
+/* Makes the reactor start a new iteration. Thread-safe. */
+void hs_net_wake(struct hs_net *n, uint32_t reactor);
+
+/* Returns a link's queued and in-flight bytes, or 0 if the link is gone. Thread-safe. */
+uint64_t hs_net_unsent(const struct hs_net *n, struct hs_conn_id id);
+
+/* Limits a client's unsent output to `hard` bytes at any time, and to `soft` bytes for soft_s
+ * consecutive seconds. 0 means no limit. */
+struct hs_net_limit {
+    uint64_t hard, soft;
+    uint32_t soft_s;
+};
+
+/* The connection limit per IP address. Loopback addresses are exempt unless `loopback` is set. */
+struct hs_net_share {
+    uint32_t max;
+    bool loopback;
+};
+
+/* Settings that may change while reactors run. */
+struct hs_net_tune {
+    uint64_t sendbuf_limit;      /* cluster-link-sendbuf-limit; 0 for none. A link above it at two
+                                    checks, 100 ms apart, is closed. */
+    uint64_t clients_memory_max; /* maxmemory-clients; 0 for no limit */
+    uint32_t clients_max;        /* across all reactors; lowering it closes no client */
+    uint32_t dial_timeout_ms;    /* must be positive */
+    uint32_t stall_timeout_ms;   /* closes a link whose send makes no progress; positive */
+    uint32_t client_timeout_s;   /* closes idle clients; 0 for never */
+    uint32_t tcp_keepalive_s;    /* TCP keepalive idle time of new clients; 0 disables it */
+    uint32_t link_keepalive_s;   /* TCP keepalive idle time of links. An unresponsive link closes
+                                    after about twice this time, even during a send. */
+    bool verify_senders;         /* with TLS: a peer's certificate must hold its node id */
+    struct hs_net_share links_per_ip, clients_per_ip; /* only inbound links count */
+    struct hs_net_limit reply;                        /* output limit for replies */
+    struct hs_net_limit push;                         /* output limit for pushes */
+};
+
+struct hs_net_conf {
+    struct hs_net_tune tune;     /* initial values */
+    uint32_t reactors;           /* 1..HS_REACTORS_MAX */
+    uint32_t conns_max;          /* per reactor, bus and clients together */
+    uint32_t client_places;      /* the part of conns_max for clients; links get the rest */
+    uint32_t frame_max;          /* hs_wire_frame_max() */
+    uint32_t frame_bytes_max;    /* frame memory per reactor; links pause at the limit */
+    uint32_t send_pending_max;   /* queued control entries per link; more close the link */
+    uint32_t pubsub_pending_max; /* queued pub/sub entries per link; more are dropped */
+    uint32_t pubsub_bytes_max;   /* queued pub/sub bytes per link; more are dropped */
+    uint32_t client_outbuf_max;  /* cap on a client's output buffer, regardless of `tune` */
+    uint32_t
+        cqes_max; /* completion queue size, or 0 for the default; the kernel buffers any overflow */
+    bool epoll;   /* use epoll instead of io_uring */
+    int backlog;
+    struct hs_tls *tls;         /* borrowed; NULL if TLS is unused */
+    bool bus_tls;               /* inbound and outbound links use TLS */
+    bool has_small_segments;    /* links cross tunnels that silently drop full-sized packets */
+    struct hs_keyring *keyring; /* borrowed; if not NULL, links use it instead of `tls` */
+};
+
+struct hs_net *hs_net_create(const struct hs_net_conf *conf, const struct hs_client_ops *ops,
+                             struct hs_wake *owner_wake);
+void hs_net_destroy(struct hs_net *n);
+/* Call both before the reactors run. They return 0 or a negative errno. The first takes over a
+ * blocking socket that listens. A shared socket keeps listening after hs_net_destroy(). */
+int hs_net_listen(struct hs_net *n, int fd, enum hs_listen kind, bool is_shared);
+int hs_net_listen_unix(struct hs_net *n, const char *path, unsigned mode);
+/* Leaves new clients in the kernel's queue. Begin before the reactors run, and wake them after the
+ * end. */
+void hs_net_hold_clients(struct hs_net *n, bool holds);
+/* Sets the source address of outbound connections; "" for any. Call before the reactors run. */
+void hs_net_dial_from(struct hs_net *n, const char *ip);
+struct hs_port hs_net_port(struct hs_net *n, uint32_t reactor);
+/* Replaces the table that reactors compare gossip with; no wake-up is needed. Takes ownership of t,
+ * which hs_free() must accept. Call from one thread only. Returns false if out of memory. */
+bool hs_net_publish_table(struct hs_net *n, struct hs_prefilter_table *t);
+/* Wakes the reactors, which apply the settings by their next iteration. Calls must not overlap. */
+void hs_net_tune(struct hs_net *n, const struct hs_net_tune *tune);
+uint32_t hs_net_reactor_of(const struct hs_net *n, struct hs_conn_id conn);
+/* Chooses the reactor for a new link. A peer's two links usually share a thread. A reactor that has
+ * over a quarter more links than another gets none, because a few links can carry a whole
+ * broadcast. */
+uint32_t hs_net_reactor_for(const struct hs_net *n, const char *ip);
+
+/* Tests the required io_uring features. Returns 0, or a negative errno with the cause and a remedy
+ * in `why`. */
+int hs_net_probe(char *why, size_t why_n);
+/* Returns "io_uring" or "epoll". */
+const char *hs_net_backend(const struct hs_net *n);
+
+/* Runs until HS_OUT_STOP. Returns at once if it cannot create the io_uring or epoll instance, which
+ * must happen on the reactor's own thread. */
+void hs_reactor_run(struct hs_net *n, uint32_t reactor);
+/* The two parts of hs_reactor_run(), for one thread. Call the second only if the first succeeds. */
+bool hs_reactor_open(struct hs_net *n, uint32_t reactor);
+void hs_reactor_finish(struct hs_net *n, uint32_t reactor);
+/* Between those two calls, the owner may run the only reactor on its own thread. The first function
+ * does a bounded amount of work. The second sleeps until I/O, a post to hs_port.wake or a
+ * timeout. */
+void hs_inline_work(struct hs_net *n);
+void hs_inline_wait(struct hs_net *n, int64_t max_ms);
+/* Waits until every reactor thread has initialized. Call once, after starting the threads. Returns
+ * 0, or the negative errno of a reactor that failed. */
+int hs_net_await_open(struct hs_net *n);
+
+/* Any thread. Sets how many stalled peers the broadcast trees have found. The counter pubsub_stuck
+ * includes them, because a send window can fill up before the socket does. */
+void hs_net_set_tree_stalls(struct hs_net *n, uint64_t total);
+
+/* Counters of all reactors, summed with relaxed loads; names are static. */
+uint32_t hs_net_counters(const struct hs_net *n, const char *const **names, uint64_t *values,
+                         uint32_t max);
+
+#endif

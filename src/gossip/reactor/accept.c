@@ -1,0 +1,193 @@
+/* accept.c - accepts connections and applies the admission limits.
+ *
+ * Only reactor 0 accepts links. The owner then assigns each link with hs_net_reactor_for().
+ * Every reactor accepts its own clients, so a busy owner does not delay them.
+ *
+ * Limits apply per address (address_limit.c) and per kind of connection (conn.c). At the inbound
+ * link limit, the oldest link that never sent a frame is evicted; if there is none, the new link is
+ * closed. When descriptors run out, accepting pauses for ACCEPT_BACKOFF_MS.
+ */
+#include "bus/bus.h"
+#include "clients/clients.h"
+#include "dispatch.h"
+#include "tls/secure.h"
+
+#include "hearsay/retry.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+static bool is_ours(const struct hs_reactor *r, const struct listener *l)
+{
+    return l->kind == HS_LISTEN_BUS ? r->ix == 0 : !atomic_load(&r->net->holds_clients);
+}
+
+void accept_arm_due(struct hs_reactor *r)
+{
+    for (uint32_t i = 0; i < r->net->listeners_n; i++)
+        if (!r->accept_armed[i] && is_ours(r, &r->net->listeners[i]) &&
+            r->now_ms >= r->accept_ms[i])
+            r->accept_armed[i] = r->io->accept(r, i); /* the next iteration retries a failure */
+}
+
+bool accept_waits(const struct hs_reactor *r)
+{
+    for (uint32_t i = 0; i < r->net->listeners_n; i++)
+        if (!r->accept_armed[i] && is_ours(r, &r->net->listeners[i]))
+            return true;
+    return false;
+}
+
+static void refuse(struct hs_reactor *r, int fd)
+{
+    count_add(r->counts, COUNT_conns_refused, 1);
+    close(fd);
+}
+
+/* Closes a socket that the peer has already reset. There is no address to log. */
+static void gone(struct hs_reactor *r, int fd)
+{
+    count_add(r->counts, COUNT_conns_gone, 1);
+    close(fd);
+}
+
+/* Passes an accepted link to the owner, which assigns a reactor with HS_OUT_ADOPT. */
+static void offer(struct hs_reactor *r, int fd, enum hs_listen kind)
+{
+    struct hs_conn_up *up = hs_alloc(sizeof(*up));
+    struct hs_in in = {.kind = HS_IN_ACCEPTED, .number = fd, .dial = (uint32_t)kind, .up = up};
+    uint16_t port;
+
+    if (up == NULL) {
+        refuse(r, fd);
+        return;
+    }
+    conn_address(fd, true, up->peer_ip, sizeof(up->peer_ip), &port);
+    if (up->peer_ip[0] == '\0') {
+        hs_free(up);
+        gone(r, fd);
+        return;
+    }
+    conn_address(fd, false, up->local_ip, sizeof(up->local_ip), &port);
+    to_owner(r, &in);
+}
+
+static void take(struct hs_reactor *r, int fd, enum hs_listen kind)
+{
+    count_add(r->counts, COUNT_accepted, 1);
+    if (r->phase != RUNNING || r->pending_n >= PENDING_GATE)
+        refuse(r, fd);
+    else if (kind == HS_LISTEN_BUS)
+        offer(r, fd, kind);
+    else
+        accept_adopt(r, fd, kind);
+}
+
+void accept_done(struct hs_reactor *r, uint32_t listener, int res, bool more)
+{
+    HS_ASSERT(listener < r->net->listeners_n);
+    r->accept_armed[listener] = more;
+    if (res >= 0) {
+        take(r, res, r->net->listeners[listener].kind);
+        return;
+    }
+    if (res == -ECONNABORTED || res == -EINTR || res == -EPROTO)
+        return; /* only this connection failed, so no back-off is needed */
+    count_add(r->counts, COUNT_accept_errors, 1);
+    r->accept_ms[listener] = r->now_ms + ACCEPT_BACKOFF_MS;
+    hs_retry_note("accept connections", -res);
+}
+
+/* Makes room for an inbound link, if necessary by evicting a link that never sent a frame. */
+static bool make_room(struct hs_reactor *r)
+{
+    struct conn *oldest = list_first(r, &r->silent);
+
+    if (conn_inbound_room(r))
+        return true;
+    if (oldest == NULL)
+        oldest = handshakes_cheapest_inbound(r);
+    if (oldest == NULL || !conn_link_room(r))
+        return false;
+    count_add(r->counts, COUNT_conns_silent, 1);
+    conn_close(r, oldest, ETIMEDOUT);
+    return true;
+}
+
+static void say(int fd, enum hs_listen kind, const char *text)
+{
+    if (kind == HS_LISTEN_BUS ||
+        kind == HS_LISTEN_CLIENT_TLS) /* these peers cannot read plain text */
+        return;
+    ssize_t n = send(fd, text, strlen(text), MSG_DONTWAIT | MSG_NOSIGNAL);
+    (void)n; /* best effort: the socket is closed next */
+}
+
+static void turn_client_away(struct hs_reactor *r, int fd, enum hs_listen kind)
+{
+    say(fd, kind, "-ERR max number of clients reached\r\n");
+    count_add(r->counts, COUNT_clients_refused, 1);
+    close(fd);
+}
+
+static void adopt_client(struct hs_reactor *r, int fd, enum hs_listen kind, hs_ix address)
+{
+    if (atomic_fetch_add(&r->net->clients_n, 1) >= NET_TUNE(r, clients_max) ||
+        !conn_client_room(r)) {
+        atomic_fetch_sub(&r->net->clients_n, 1);
+        address_release(r->net, address);
+        turn_client_away(r, fd, kind);
+        return;
+    }
+    struct conn *c = conn_open(r, fd, CONN_CLIENT);
+    HS_ASSERT(c != NULL);
+    c->address = address;
+    if (kind != HS_LISTEN_UNIX)
+        conn_tune(r, c);
+    if (kind == HS_LISTEN_CLIENT_TLS)
+        handshakes_open(r, c, HS_TLS_CLIENT_PORT);
+    else
+        client_open(r, c, kind);
+}
+
+static void adopt_link(struct hs_reactor *r, int fd, hs_ix address)
+{
+    if (!make_room(r)) {
+        address_release(r->net, address);
+        refuse(r, fd);
+        return;
+    }
+    struct conn *c = conn_open(r, fd, CONN_BUS);
+    HS_ASSERT(c != NULL);
+    c->address = address;
+    conn_tune(r, c);
+    if (r->net->conf.bus_tls)
+        handshakes_open(r, c, HS_TLS_BUS_IN);
+    else
+        conn_up(r, c);
+}
+
+void accept_adopt(struct hs_reactor *r, int fd, enum hs_listen kind)
+{
+    bool bus = kind == HS_LISTEN_BUS;
+    hs_ix address = HS_NIL;
+    enum address_result result = ADDRESS_OK;
+
+    if (r->phase != RUNNING) {
+        refuse(r, fd);
+        return;
+    }
+    if (kind != HS_LISTEN_UNIX)
+        result = address_admit(r, fd, bus, &address);
+    if (result == ADDRESS_GONE) {
+        gone(r, fd);
+    } else if (result == ADDRESS_FULL) {
+        say(fd, kind, "-ERR max number of clients of one address reached\r\n");
+        close(fd);
+    } else if (bus) {
+        adopt_link(r, fd, address);
+    } else {
+        adopt_client(r, fd, kind, address);
+    }
+}

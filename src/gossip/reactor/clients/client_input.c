@@ -1,0 +1,220 @@
+/* client_input.c - moves bytes between client sockets and their sessions.
+ *
+ * Clients must not delay the bus. Each client gets a time slice of CLIENT_NS, and all clients share
+ * CLIENTS_NS per iteration. Clients with work left join a queue, which has a second such budget. A
+ * queued client buffers at most the input of one receive operation.
+ *
+ * The input of queued and waiting clients is copied to their sessions. Otherwise one client could
+ * exhaust the receive buffers, because each packet takes a buffer.
+ */
+#include "clients/clients.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/un.h>
+
+enum { ALONE_MAX = 2 << 20 }; /* bytes per send if no other connection has output */
+
+/* Formats the peer or local address as ip:port or [ip]:port. Returns true for IPv6. */
+static bool describe(int fd, bool peer, char *text, size_t n, bool *loopback)
+{
+    char ip[HS_IP_LEN];
+    uint16_t port;
+
+    conn_address(fd, peer, ip, sizeof(ip), &port);
+    bool ipv6 = strchr(ip, ':') != NULL;
+    *loopback = strncmp(ip, "127.", 4) == 0 || strcmp(ip, "::1") == 0;
+    snprintf(text, n, ipv6 ? "[%s]:%u" : "%s:%u", ip, (unsigned)port);
+    return ipv6;
+}
+
+static void describe_unix(int fd, struct hs_client_info *info)
+{
+    struct sockaddr_un a = {0};
+    socklen_t len = sizeof(a) - 1;
+
+    getsockname(fd, (struct sockaddr *)&a, &len);
+    snprintf(info->peer, sizeof(info->peer), "%.*s:0", (int)sizeof(info->peer) - 3, a.sun_path);
+    snprintf(info->local, sizeof(info->local), "%.*s:0", (int)sizeof(info->local) - 3, a.sun_path);
+    info->unix_socket = info->loopback = true;
+}
+
+bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind)
+{
+    struct hs_client_info info = {
+        .conn = conn_id(r, c), .reactor = r->ix, .tls = kind == HS_LISTEN_CLIENT_TLS};
+    bool local_is_loopback;
+
+    c->client = hs_alloc(sizeof(*c->client));
+    if (c->client == NULL) {
+        conn_close(r, c, ENOMEM);
+        return false;
+    }
+    c->client->out.max = c->client->fly.max = r->net->conf.client_outbuf_max;
+    c->client->held.max = r->net->conf.client_outbuf_max;
+    c->client->out.meter = c->client->fly.meter = c->client->held.meter = &r->memory.used;
+    c->clock_ms = r->now_ms;
+    list_append(r, &r->idle, c);
+    if (kind == HS_LISTEN_UNIX) {
+        describe_unix(c->fd, &info);
+    } else {
+        info.ipv6 = describe(c->fd, true, info.peer, sizeof(info.peer), &info.loopback);
+        describe(c->fd, false, info.local, sizeof(info.local), &local_is_loopback);
+    }
+    c->client->session = r->net->ops.open(r->net->ops.ctx, &info, &c->client->out);
+    if (c->client->session == NULL)
+        c->ending = true;
+    else if (c->recv == RECV_IDLE) /* a TLS handshake may have left a receive armed */
+        conn_set_run(r, c, RUN_REARM);
+    conn_want_flush(r, c);
+    return true;
+}
+
+/* Feeds the session within the time budget. A queued client only buffers the input, which frees the
+ * receive buffer for other clients. */
+static enum hs_client_verdict feed_in_time(struct hs_reactor *r, struct conn *c, const uint8_t *p,
+                                           size_t n, void **request)
+{
+    struct client *cl = c->client;
+    /* After a full buffer, more input usually follows; wait for it to form a larger batch. */
+    bool now = c->run != RUN_QUEUED && n < CLIENT_BUF && r->clients_ns < CLIENTS_NS;
+    int64_t began_ns = hs_clock_ns();
+    enum hs_client_verdict verdict =
+        r->net->ops.feed(cl->session, p, n, now ? CLIENT_NS : 0, &cl->out, request);
+
+    r->clients_ns += hs_clock_ns() - began_ns;
+    return verdict;
+}
+
+void client_feed(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t n)
+{
+    struct client *cl = c->client;
+    void *request = NULL;
+
+    client_touch(r, c);
+    enum hs_client_verdict verdict = feed_in_time(r, c, p, n, &request);
+    cl->amid = verdict == HS_CLIENT_AMID;
+    if (verdict == HS_CLIENT_MORE || verdict == HS_CLIENT_AMID) {
+        if (c->run != RUN_QUEUED) {
+            count_add(r->counts, COUNT_clients_queued, n < CLIENT_BUF);
+            conn_set_run(r, c, RUN_QUEUED);
+        }
+    } else if (verdict == HS_CLIENT_WAIT) {
+        struct hs_in in = {.kind = HS_IN_REQUEST, .conn = conn_id(r, c), .ptr = request};
+        cl->waiting = true;
+        if (request != NULL) {
+            client_memory_request(r, request, true);
+            to_owner(r, &in);
+        }
+    } else if (verdict == HS_CLIENT_CLOSE) {
+        c->ending = true;
+    }
+    if (client_is_slow(r, cl, &r->net->tune.reply, &cl->reply_soft_ms, 0)) {
+        count_add(r->counts, COUNT_clients_slow, 1);
+        conn_doom(c);
+    }
+    client_let_pushes_go(cl);
+    client_memory_update(r, cl, n);
+    conn_want_flush(r, c);
+}
+
+void client_keep(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t n)
+{
+    struct client *cl = c->client;
+    void *none = NULL;
+
+    cl->kept_n += (uint32_t)n;
+    if (r->net->ops.feed(cl->session, p, n, 0, &cl->out, &none) != HS_CLIENT_CLOSE) {
+        client_memory_update(r, cl, n);
+        return;
+    }
+    conn_doom(c); /* out of memory, or the client was killed */
+    conn_want_flush(r, c);
+}
+
+/* A client that waits for the server is not idle. As in Redis, that includes subscribers. */
+static bool is_waiting(const struct hs_reactor *r, const struct conn *c)
+{
+    const struct client *cl = c->client;
+
+    return cl->waiting || c->run == RUN_QUEUED || c->run == RUN_PARKED ||
+           (r->net->ops.listens != NULL && cl->session != NULL && r->net->ops.listens(cl->session));
+}
+
+void client_expire(struct hs_reactor *r)
+{
+    int64_t limit_ms = (int64_t)NET_TUNE(r, client_timeout_s) * 1000;
+    struct conn *c;
+
+    if (limit_ms == 0)
+        return;
+    while ((c = list_first(r, &r->idle)) != NULL && r->now_ms - c->clock_ms >= limit_ms) {
+        if (is_waiting(r, c)) {
+            client_touch(r, c);
+            continue;
+        }
+        count_add(r->counts, COUNT_clients_idle, 1);
+        conn_close(r, c, ETIMEDOUT);
+    }
+}
+
+/* Splitting a long reply into several sends costs up to 50% more. Sends are therefore large, and
+ * shrink only when other connections have output. */
+static size_t flight_max(const struct hs_reactor *r)
+{
+    size_t share = ALONE_MAX / (r->flush.n + r->bulk[1].n + 1);
+
+    return share > FLIGHT_MAX ? share : FLIGHT_MAX;
+}
+
+void client_flush(struct hs_reactor *r, struct conn *c)
+{
+    if (!client_unsent(c)) {
+        if (c->ending)
+            conn_close(r, c, 0);
+        return;
+    }
+    struct scratch *s = r->io->scratch(r);
+    if (s == NULL)
+        conn_want_flush(r, c); /* retry in the next iteration */
+    else
+        send_begin(r, c, s, outbuf_iov(&c->client->fly, s->iov, IOV_MAX_N, flight_max(r)));
+}
+
+void recv_stop_clients(struct hs_reactor *r)
+{
+    for (struct conn *next, *c = list_first(r, &r->idle); c != NULL; c = next) {
+        next = list_next(r, &r->idle, c);
+        recv_stop(r, c);
+    }
+}
+
+void client_process_input(struct hs_reactor *r, struct conn *c)
+{
+    size_t n;
+
+    for (const uint8_t *p;
+         !c->ending && c->life != LIFE_DOOMED && (p = recv_plain(r, c, &n)) != NULL;) {
+        (c->client->waiting ? client_keep : client_feed)(r, c, p, n);
+        recv_plain_used(r, c, n);
+    }
+    if (c->life == LIFE_CLOSING)
+        return;
+    if (c->ending || c->life == LIFE_DOOMED)
+        input_discard(r, c); /* the client is about to close */
+    else if (c->client->waiting && c->client->kept_n >= KEPT_MAX)
+        recv_stop(r, c); /* older kernels do not limit a multishot receive */
+    else if (c->client->waiting || c->run == RUN_QUEUED)
+        return; /* clients_resume() or client_reply() continues this client later */
+    else if (c->eof && client_has_output(c)) {
+        c->ending = true;
+        conn_want_flush(r, c);
+    } else if (!c->eof && !client_input_admits(r, c)) {
+        recv_stop(r, c);
+        conn_set_run(r, c, RUN_PARKED);
+    } else if (c->eof)
+        conn_close(r, c, 0);
+    else if (c->recv == RECV_IDLE)
+        conn_set_run(r, c, RUN_REARM);
+}

@@ -1,0 +1,75 @@
+/* address_limit.c - the connection limit per IP address.
+ *
+ * All reactors share one table of counters for clients and one for links. IPv6 addresses count per
+ * /64, because one host can own a whole prefix. Addresses whose hashes collide share a limit.
+ * Collisions are rare with 65,536 counters, and a random hash key prevents deliberate ones.
+ *
+ * At the limit, new connections are closed and counted, and one per second is logged.
+ */
+#include "conn/conn.h"
+
+#include <arpa/inet.h>
+#include <inttypes.h>
+#include <string.h>
+
+enum { PREFIX_LEN = 8 };
+
+/* Uses the PRNG's first output as a hash of its seed. */
+static hs_ix slot_of(const struct hs_net *n, const char *ip, bool bus)
+{
+    uint8_t bytes[16] = {0};
+    uint64_t seed;
+    struct hs_prng mix;
+
+    if (inet_pton(AF_INET6, ip, bytes) != 1)
+        inet_pton(AF_INET, ip, bytes);
+    memcpy(&seed, bytes, PREFIX_LEN);
+    hs_prng_seed(&mix, seed ^ n->address_key);
+    return (hs_ix)(hs_prng_next(&mix) % ADDRESS_SLOTS) + (bus ? ADDRESS_SLOTS : 0);
+}
+
+static bool is_loopback(const char *ip)
+{
+    return strncmp(ip, "127.", 4) == 0 || strcmp(ip, "::1") == 0;
+}
+
+static void tell(struct hs_reactor *r, const char *ip, bool bus, uint32_t max)
+{
+    char more[48];
+
+    if (net_may_log(r, bus ? &r->links_limit : &r->clients_limit, more, sizeof(more)))
+        hs_log_with(HS_LOG_WARNING, &(struct hs_log_field){"peer", ip}, 1,
+                    "Refused a %s from %s: this address has %" PRIu32 " already, the limit that "
+                    "%s sets.%s",
+                    bus ? "cluster bus connection" : "client", ip, max,
+                    bus ? "cluster-links-per-address" : "maxclients-per-address", more);
+}
+
+enum address_result address_admit(struct hs_reactor *r, int fd, bool bus, hs_ix *slot)
+{
+    char ip[HS_IP_LEN];
+    uint16_t port;
+    struct hs_net_share share = bus ? NET_TUNE(r, links_per_ip) : NET_TUNE(r, clients_per_ip);
+
+    *slot = HS_NIL;
+    conn_address(fd, true, ip, sizeof(ip), &port);
+    if (ip[0] == '\0')
+        return ADDRESS_GONE;
+    if (is_loopback(ip) && !share.loopback)
+        return ADDRESS_OK;
+    hs_ix at = slot_of(r->net, ip, bus);
+    if (atomic_fetch_add(&r->net->address_counts[at], 1) < share.max) {
+        *slot = at;
+        return ADDRESS_OK;
+    }
+    address_release(r->net, at);
+    count_add(r->counts, bus ? COUNT_links_per_ip : COUNT_clients_per_ip, 1);
+    tell(r, ip, bus, share.max);
+    return ADDRESS_FULL;
+}
+
+void address_release(struct hs_net *n, hs_ix slot)
+{
+    if (slot != HS_NIL)
+        atomic_fetch_sub(&n->address_counts[slot], 1);
+}

@@ -1,0 +1,133 @@
+/* close.c - closes connections.
+ *
+ * Closing is asynchronous. shutdown(2) makes pending operations complete. Only after the last
+ * completion is the descriptor closed, the owner notified and the table entry freed. A completion
+ * therefore never refers to a reused entry.
+ */
+#include "bus/bus.h"
+#include "clients/clients.h"
+#include "tls/secure.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+static void leave_clock(struct hs_reactor *r, struct conn *c)
+{
+    if (!list_has(c, LINK_CLOCK))
+        return;
+    list_remove(r,
+                c->setup == SETUP_HANDSHAKE ? &r->handshakes[c->secure->stage]
+                : c->kind == CONN_DIALING   ? &r->dialing
+                : c->kind == CONN_CLIENT    ? &r->idle
+                                            : &r->partial,
+                c);
+}
+
+static void leave_lists(struct hs_reactor *r, struct conn *c)
+{
+    conn_set_run(r, c, RUN_NONE);
+    leave_clock(r, c);
+    if (list_has(c, LINK_SEND))
+        list_remove(r, &r->sends, c);
+    if (list_has(c, LINK_SILENT))
+        list_remove(r, &r->silent, c);
+    if (list_has(c, LINK_FLUSH))
+        list_remove(r, &r->flush, c);
+    if (list_has(c, LINK_BULK))
+        list_remove(r, &r->bulk[c->kind == CONN_CLIENT], c);
+}
+
+/* Frees the incomplete frame. If the kernel may still write to it, drop_late_frame() does so
+ * later. */
+static void drop_frame(struct hs_reactor *r, struct conn *c)
+{
+    if (c->kind != CONN_BUS)
+        return;
+    if (c->recv != RECV_IDLE && c->recv_mode == MODE_DIRECT && c->framer.frame != NULL)
+        r->frames_out++;
+    else
+        framer_reset(&c->framer, &r->slab);
+}
+
+static void drop_late_frame(struct hs_reactor *r, struct conn *c)
+{
+    if (c->kind != CONN_BUS || c->framer.frame == NULL)
+        return;
+    framer_reset(&c->framer, &r->slab);
+    r->frames_out--;
+}
+
+/* close(2) resets a connection with unread input. A pending receive could drain that input first,
+ * without reopening the TCP window, and the client would then block in send(2) for a minute. */
+static void shut_down(const struct conn *c)
+{
+    const struct linger reset = {.l_onoff = 1};
+    bool had_input = c->kind == CONN_CLIENT && conn_has_unread(c);
+
+    shutdown(c->fd, SHUT_RDWR);
+    if (had_input || (c->kind == CONN_CLIENT && conn_has_unread(c)))
+        setsockopt(c->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+}
+
+/* See HS_IN_DIAL_FAILED. */
+static int handshake_error(int err)
+{
+    if (err == ECONNRESET || err == EPIPE)
+        return EAGAIN;
+    return err == ETIMEDOUT ? ETIME : err;
+}
+
+void conn_close(struct hs_reactor *r, struct conn *c, int err)
+{
+    HS_ASSERT(c->kind != CONN_FREE);
+    if (c->life == LIFE_CLOSING)
+        return;
+    c->life = LIFE_CLOSING;
+    c->err = c->setup == SETUP_HANDSHAKE ? handshake_error(err) : err;
+    leave_lists(r, c);
+    shut_down(c);
+    r->io->end(r, c);
+    input_discard(r, c);
+    drop_frame(r, c);
+    send_drop_all(r, c);
+    backpressure_end(r, c);
+    count_add(r->counts, COUNT_closed, 1);
+    conn_settle(r, c);
+}
+
+static void free_secure(struct conn *c)
+{
+    if (c->secure == NULL)
+        return;
+    hs_tls_close(c->secure->tls);
+    hs_free(c->secure->left);
+    hs_free(c->secure->hello);
+    hs_free(c->secure);
+    c->secure = NULL;
+}
+
+static void tell_end(struct hs_reactor *r, struct conn *c)
+{
+    struct hs_in in = {.kind = HS_IN_DOWN, .conn = conn_id(r, c), .number = c->err};
+
+    if (c->kind == CONN_CLIENT)
+        client_closed(r, c);
+    else if (c->setup == SETUP_ANNOUNCED)
+        to_owner(r, &in);
+    else if (c->outbound)
+        to_owner_dial_failed(r, c->dial, c->err);
+}
+
+void conn_settle(struct hs_reactor *r, struct conn *c)
+{
+    if (c->life != LIFE_CLOSING || c->recv != RECV_IDLE || c->sending ||
+        c->setup == SETUP_CONNECTING)
+        return;
+    HS_ASSERT(c->flight.head == HS_NIL && c->listed == 0 && c->input_n == 0);
+    drop_late_frame(r, c);
+    close(c->fd);
+    free_secure(c);
+    address_release(r->net, c->address);
+    tell_end(r, c);
+    conn_give_back(r, c);
+}

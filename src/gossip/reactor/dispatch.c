@@ -1,0 +1,253 @@
+/* dispatch.c - passes each I/O event to the code for the connection's kind: link, client or TLS. */
+#include "dispatch.h"
+#include "bus/bus.h"
+#include "clients/clients.h"
+#include "tls/secure.h"
+
+#include <errno.h>
+#include <linux/tcp.h>
+
+/* Serves queued clients round-robin. */
+static void clients_resume(struct hs_reactor *r)
+{
+    r->clients_ns = 0;
+    for (uint32_t n = r->queued_clients.n; n > 0 && r->clients_ns < CLIENTS_NS; n--) {
+        struct conn *c = list_first(r, &r->queued_clients);
+        if (c == NULL)
+            break;
+        conn_set_run(r, c, RUN_NONE);
+        if (!c->ending && c->life != LIFE_DOOMED)
+            client_feed(r, c, NULL, 0);
+        recv_work(r, c);
+    }
+    r->clients_ns = 0;
+}
+
+void client_reply(struct hs_reactor *r, const struct hs_out *out)
+{
+    struct conn *c = conn_find(r, out->conn);
+
+    if (c == NULL || c->life == LIFE_CLOSING || c->kind != CONN_CLIENT) {
+        r->net->ops.drop(r->net->ops.ctx, out->ptr);
+        return;
+    }
+    struct client *cl = c->client;
+    HS_ASSERT(cl->waiting);
+    cl->waiting = false;
+    cl->kept_n = 0;
+    cl->amid = !r->net->ops.reply(cl->session, out->ptr, &cl->out);
+    client_let_pushes_go(cl);
+    client_feed(r, c, NULL, 0);
+    recv_work(r, c);
+}
+
+void hs_client_answer(struct hs_net *n, struct hs_conn_id conn, void *request)
+{
+    struct hs_out out = {.kind = HS_OUT_REPLY, .conn = conn, .ptr = request};
+    client_reply(&n->reactors[hs_net_reactor_of(n, conn)], &out);
+}
+
+void recv_resume(struct hs_reactor *r)
+{
+    for (uint32_t n = r->ready.n; n > 0; n--) {
+        struct conn *c = list_first(r, &r->ready);
+        if (c == NULL)
+            break; /* this loop has evicted the remaining links */
+        conn_set_run(r, c, RUN_NONE);
+        recv_work(r, c);
+    }
+    for (uint32_t n = r->parked.n; n > 0 && to_owner_has_room(r); n--) {
+        struct conn *c = list_first(r, &r->parked);
+        if (c == NULL)
+            break;
+        conn_set_run(r, c, RUN_NONE);
+        recv_work(r, c);
+    }
+    clients_resume(r);
+}
+
+struct recv_wanted recv_wanted(struct hs_reactor *r, struct conn *c)
+{
+    if (c->kind == CONN_BUS)
+        return bus_recv_wanted(r, c);
+    uint32_t ration = client_input_ration(r, c);
+
+    return (struct recv_wanted){.len = ration > 0 ? ration : CLIENT_BUF, .once = ration > 0};
+}
+
+void recv_work(struct hs_reactor *r, struct conn *c)
+{
+    if (c->setup == SETUP_HANDSHAKE)
+        handshakes_input(r, c);
+    if (c->setup == SETUP_HANDSHAKE || c->life == LIFE_CLOSING)
+        return;
+    if (c->kind == CONN_CLIENT)
+        client_process_input(r, c);
+    else
+        bus_process_input(r, c);
+    if (c->secure != NULL && c->life != LIFE_CLOSING)
+        secure_keep(r, c);
+}
+
+static void failed(struct hs_reactor *r, struct conn *c, int err)
+{
+    if (err == ENOBUFS) {
+        count_add(r->counts, COUNT_enobufs, 1);
+    } else if (err != ECANCELED && err != EAGAIN) {
+        conn_close(r, c, err);
+        return;
+    }
+    if (c->run == RUN_NONE && c->input_n == 0)
+        recv_work(r, c);
+}
+
+/* Stops receiving on a paused connection. An unlimited multishot receive would otherwise drain the
+ * buffer pool or keep growing the session's input. */
+static void stop_if_waiting(struct hs_reactor *r, struct conn *c)
+{
+    if (c->input_n >= INPUT_BUFS_MAX || c->run == RUN_QUEUED)
+        recv_stop(r, c);
+}
+
+void recv_done(struct hs_reactor *r, struct conn *c, int res, uint16_t buf, bool more)
+{
+    HS_ASSERT(c->recv != RECV_IDLE);
+    if (!more)
+        c->recv = RECV_IDLE;
+    if (buf != BUF_NIL && (c->life == LIFE_CLOSING || c->ending || res <= 0))
+        bufs_post(recv_group(r, c), buf);
+    else if (buf != BUF_NIL)
+        input_append(r, c, buf, (uint32_t)res);
+    else if (res > 0 && c->life != LIFE_CLOSING && !c->ending)
+        framer_came(&c->framer, r->net->conf.frame_max, (uint32_t)res);
+    if (res > 0)
+        count_add(r->counts, COUNT_bytes_in, (uint64_t)res);
+    if (c->life == LIFE_CLOSING) {
+        conn_settle(r, c);
+        return;
+    }
+    if (res < 0) {
+        failed(r, c, -res);
+        return;
+    }
+    c->eof = c->eof || res == 0;
+    if (c->run == RUN_NONE || c->run == RUN_REARM) {
+        conn_set_run(r, c, RUN_NONE);
+        recv_work(r, c);
+    } else {
+        if (c->run == RUN_QUEUED)
+            recv_work(r, c); /* only copies the input to the session */
+        stop_if_waiting(r, c);
+    }
+}
+
+void send_flush(struct hs_reactor *r, struct conn *c)
+{
+    if (c->kind == CONN_CLIENT && c->life != LIFE_DOOMED)
+        client_end_if_over(r, c);
+    if (c->life == LIFE_DOOMED)
+        conn_close(r, c, ECONNABORTED);
+    else if (c->sending || c->kind == CONN_DIALING)
+        return;
+    else if (c->secure != NULL)
+        secure_flush(r, c);
+    else if (c->kind == CONN_CLIENT)
+        client_flush(r, c);
+    else
+        bus_flush(r, c);
+}
+
+/* Whether nothing but pub/sub waits for the connection. */
+static bool is_bulk(const struct conn *c)
+{
+    if (c->ending || c->life == LIFE_DOOMED)
+        return false;
+    return c->kind == CONN_CLIENT ? c->bulk : c->queued_n == 0 && c->pubsub_n > 0;
+}
+
+void send_done(struct hs_reactor *r, struct conn *c, int res)
+{
+    c->sending = false;
+    if (list_has(c, LINK_SEND))
+        list_remove(r, &r->sends, c);
+    if (res > 0)
+        count_add(r->counts, COUNT_bytes_out, (uint64_t)res);
+    if (c->life == LIFE_CLOSING) {
+        send_drop_all(r, c);
+        conn_settle(r, c);
+    } else if (res < 0) {
+        conn_close(r, c, -res);
+    } else {
+        if (c->secure != NULL)
+            secure_sent(r, c, (uint32_t)res);
+        else if (c->kind == CONN_CLIENT)
+            client_sent(r, c, res);
+        else
+            send_advance(r, c, (uint32_t)res);
+        c->over = c->over && bus_is_over_limit(r, c);
+        backpressure_check(r, c);
+        (is_bulk(c) ? conn_want_bulk : conn_want_flush)(r, c);
+    }
+}
+
+/* Returns the bytes that TCP has acknowledged, or 0 for other sockets. A send completes only as a
+ * whole, so this is the only sign that a slow send makes progress. */
+static uint64_t acknowledged(const struct conn *c)
+{
+    struct tcp_info info = {0};
+    socklen_t len = sizeof(info);
+
+    return getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 ? info.tcpi_bytes_acked : 0;
+}
+
+/* Clients have output limits instead of a stall timeout, except during a TLS handshake and the
+ * final flush. */
+static bool may_stall(const struct conn *c)
+{
+    return c->kind == CONN_CLIENT && !c->ending && c->setup != SETUP_HANDSHAKE;
+}
+
+/* Closes stalled connections. That takes one to two timeouts, because the first check may only
+ * record the baseline of acknowledged bytes. */
+void send_expire(struct hs_reactor *r)
+{
+    struct conn *c;
+
+    while ((c = list_first(r, &r->sends)) != NULL &&
+           r->now_ms - c->moved_ms >= NET_TUNE(r, stall_timeout_ms)) {
+        uint64_t acked = acknowledged(c);
+        if (acked == c->acked && !may_stall(c)) {
+            count_add(r->counts, COUNT_links_stalled, 1);
+            conn_close(r, c, ETIMEDOUT);
+            continue;
+        }
+        list_remove(r, &r->sends, c);
+        c->acked = acked;
+        c->moved_ms = r->now_ms;
+        list_append(r, &r->sends, c);
+    }
+}
+
+/* Only connections with a send in flight can have a lasting backlog. */
+void send_look(struct hs_reactor *r)
+{
+    struct conn *next;
+
+    if (r->now_ms < r->look_ms)
+        return;
+    r->look_ms = r->now_ms + SEND_LOOK_MS;
+    for (struct conn *c = list_first(r, &r->sends); c != NULL; c = next) {
+        next = list_next(r, &r->sends, c);
+        if (c->kind == CONN_CLIENT)
+            client_look(r, c);
+        backpressure_check(r, c);
+        if (!bus_is_over_limit(r, c)) {
+            c->over = false;
+        } else if (!c->over) {
+            c->over = true;
+        } else {
+            count_add(r->counts, COUNT_links_over_limit, 1);
+            conn_close(r, c, ENOBUFS);
+        }
+    }
+}

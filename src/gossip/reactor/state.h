@@ -1,0 +1,368 @@
+/* state.h - the state of a reactor and of its connections.
+ *
+ * After set-up, only a reactor's own thread uses its state, apart from rings and atomics.
+ * Connections live in a table, whose entries are called places. The event loop walks intrusive
+ * lists instead of that table. A connection is on at most one list of each kind.
+ */
+#ifndef REACTOR_STATE_H
+#define REACTOR_STATE_H
+
+#include "backend/io.h"
+#include "buffers/outbuf.h"
+#include "buffers/recv_pool.h"
+#include "buffers/slab.h"
+#include "bus/framer.h"
+#include "conn/address_limit.h"
+#include "conn/counters.h"
+
+#include "hearsay/reactor.h"
+#include "hearsay/tls.h"
+#include "hearsay/wire_shake.h"
+
+#include <netinet/in.h>
+#include <semaphore.h>
+#include <stdio.h>
+#include <sys/socket.h>
+
+enum {
+    BUS_BUF = 64 * 1024,       /* bytes per link receive buffer; most frames fit uncopied */
+    CLIENT_BUF = 64 * 1024,    /* bytes per client receive buffer; fits a PUBLISH pipeline */
+    BUS_BUFS = 64,             /* receive buffers for links; a power of two */
+    CLIENT_BUFS = 64,          /* a separate pool, so paused links cannot starve clients */
+    LENT_MAX = 2048,           /* frames that the owner may hold in receive buffers */
+    LENT_PART = 4,             /* small frames are copied once under 1/4 of buffers is free */
+    FLIGHT_MAX = 256 * 1024,   /* a send takes no more queue entries beyond this many bytes */
+    FRAMES_PER_TURN = 64,      /* frames per connection and loop iteration, for fairness */
+    CLIENT_NS = 1000000,       /* one client's time slice */
+    CLIENTS_NS = 5000000,      /* time per iteration for new input, and again for queued clients */
+    PUBSUB_FLIGHT = 64 * 1024, /* pub/sub bytes per send; more would delay control messages */
+    OUT_PER_TURN = 4096,       /* entries taken from the `out` ring per iteration */
+    BURST_MIN = 4,             /* heartbeats per iteration that count as a burst */
+    NEWS_MAX = 16,             /* queued mesh updates that wake the owner despite batching */
+    BATCH_MAX = 128,           /* heartbeats that are collected before the owner is woken */
+    IN_SLOTS = 4096,
+    OUT_SLOTS_MIN = 1024, /* the `out` ring also has at least one slot per connection */
+    NODES_PER_SLOT = 4,   /* send queue nodes per slot of the `out` ring */
+    INPUT_BUFS_MAX = 4,   /* unprocessed buffers at which a connection stops receiving */
+    KEPT_MAX = 32 * 1024, /* input buffered while a client waits for the owner */
+    PENDING_GATE = 256,   /* length of `pending` at which new connections are refused */
+    LISTENERS_MAX = 64,
+    ACCEPT_BACKOFF_MS = 1000, /* pause in accepting when descriptors or memory run out */
+    STOP_FLUSH_MS = 1000,     /* at shutdown: time limit for sending replies */
+    STOP_CLOSE_MS = 1000,     /* at shutdown: time limit for pending I/O to complete */
+    WAIT_MIN_MS = 250,        /* lower bound of an idle reactor's sleep */
+    WAIT_TIMEOUT_PART = 8,    /* an idle reactor wakes this many times per node timeout */
+    BLOCK_WAIT_MS = 100,      /* how long a large frame waits for the owner to free memory */
+    RESERVE_MS = 1000,        /* how long an incomplete frame may block the slab's reserve */
+    LOOK_AGAIN_MS = 5,        /* poll interval while waiting for the owner to free space */
+    SLOW_FRAME_STALLS = 4,    /* time limit for receiving a frame, in stall timeouts */
+    HANDSHAKES_MAX = 256,     /* concurrent TLS handshakes, about 50 KiB each */
+    HANDSHAKE_YIELDS = 3,     /* iterations that go first after an expensive handshake step */
+    HANDSHAKE_BYTES_MAX = 64 * 1024, /* input per handshake; fits a long certificate chain */
+    SECURE_FLIGHT = 64 * 1024,       /* ciphertext per send, plus a record; a run may have more */
+    FORGET_MS = 10 * 1000,           /* interval for returning unused memory to the kernel */
+    TELL_MS = 1000,                  /* minimum interval of log lines that peers can trigger */
+    DROPPERS_MAX = 64,               /* peers tracked to avoid logging their bad frames twice */
+};
+
+enum phase { RUNNING, STOPPING, FLUSHING, CLOSING };
+
+enum conn_kind { CONN_FREE, CONN_DIALING, CONN_BUS, CONN_CLIENT };
+
+/* Progress of a connection's set-up. The state at the time of closing determines which event the
+ * owner thread receives. */
+enum setup_state {
+    SETUP_NONE,       /* no step is in progress; also the final state of a client */
+    SETUP_CONNECTING, /* a connect is pending */
+    SETUP_HANDSHAKE,  /* the TLS handshake is in progress */
+    SETUP_ANNOUNCED,  /* the owner was sent HS_IN_UP; the final state of a link */
+};
+
+/* A connection only moves forward through these states, and may skip LIFE_DOOMED. */
+enum life_state {
+    LIFE_OPEN,
+    LIFE_DOOMED,  /* a client that the next flush closes, without sending its output */
+    LIFE_CLOSING, /* shut down; freed once no I/O is pending */
+};
+
+/* A receive's last completion returns the connection to RECV_IDLE. */
+enum recv_state { RECV_IDLE, RECV_ARMED, RECV_CANCELLING };
+
+/* How io_uring.c submitted the latest receive. */
+enum recv_mode {
+    MODE_POOLED,  /* receives into pooled buffers */
+    MODE_LIMITED, /* multishot into pooled buffers, with a byte limit that older kernels refuse */
+    MODE_DIRECT,  /* receives straight into the frame being assembled */
+};
+
+/* Whether io_epoll.c has registered the socket, and whether the socket may have input. */
+enum poll_state { SOCKET_UNWATCHED, SOCKET_DRAINED, SOCKET_READABLE };
+
+/* A connection's scheduling state. The reactor has a list for each state except RUN_NONE. */
+enum run_state {
+    RUN_NONE,   /* waits for the kernel or the owner */
+    RUN_REARM,  /* needs a new receive operation */
+    RUN_READY,  /* has input left after using up its budget */
+    RUN_PARKED, /* paused until the `in` ring or memory has room */
+    RUN_QUEUED, /* a client that used up its time slice; its session buffers the input */
+};
+
+/* The lists a connection may be on at the same time. */
+enum link_kind {
+    LINK_RUN,    /* the list for the connection's enum run_state */
+    LINK_CLOCK,  /* timeouts: connect, TLS handshake, incomplete frame or idle client */
+    LINK_SEND,   /* sends in flight, ordered by last progress */
+    LINK_SILENT, /* accepted links that have not sent a frame yet */
+    LINK_FLUSH,  /* to be flushed or closed at the end of the iteration */
+    LINK_BULK,   /* connections with only pub/sub to send (bulk.c) */
+    LINK_IO,     /* io_epoll.c: readable sockets with an armed receive */
+    LINKS_N
+};
+
+struct link {
+    hs_ix prev, next;
+};
+
+struct list {
+    hs_ix head, tail;
+    uint32_t n;
+    enum link_kind kind;
+};
+
+/* An HS_OUT_SEND that is queued or in flight. */
+struct send_node {
+    struct hs_chunk *chunk;
+    const struct hs_outline *outline; /* points into the chunk, or is NULL */
+    uint32_t off, len;                /* the unsent range of the outlined frame or the chunk */
+    hs_ix next;
+    bool control;
+};
+
+struct send_queue {
+    hs_ix head, tail;
+};
+
+struct client {
+    void *session;
+    size_t session_bytes, unread_n, missing_n; /* last results of hs_client_ops.session_bytes() */
+    size_t evicted_bytes;                      /* if evicted: the memory that closing will free */
+    struct hs_outbuf out;                      /* collects output while `fly` is being sent */
+    struct hs_outbuf fly;
+    struct hs_outbuf held; /* push messages delayed until the current reply ends */
+    bool waiting;          /* a request is pending, so input is only buffered */
+    uint32_t kept_n;       /* bytes buffered during the pending request */
+    bool is_slow_sender;   /* sent a large command too slowly to keep priority (read_throttle.c) */
+    bool amid;             /* a multi-part reply is incomplete, so pushes are held */
+    int64_t reply_soft_ms, push_soft_ms; /* when each soft limit was exceeded, or 0 */
+};
+
+/* Rate limiter for one kind of log line. */
+struct log_limit {
+    int64_t at_ms; /* when the last line was written */
+    uint32_t more; /* lines suppressed since at_ms */
+};
+
+enum { LANE_FAST, LANE_SLOW, LANES_N };
+
+/* The permission to finish a large command while memory is short (read_throttle.c). */
+struct lane {
+    struct conn *conn; /* the client that holds the permission, or NULL */
+    size_t unread_n;   /* the client's buffered input bytes at moved_ms */
+    int64_t moved_ms;  /* when the client last made enough progress */
+};
+
+/* The memory of one reactor's clients (client_memory.c). */
+struct client_memory {
+    uint64_t used;          /* output buffers, sessions and requests */
+    uint64_t requests;      /* the part of `used` in requests held by the owner thread */
+    uint64_t evicted;       /* the part of `used` that belongs to evicted clients */
+    uint64_t reported;      /* this reactor's part of net->clients_memory */
+    int64_t short_until_ms; /* client reads are throttled until this time */
+    bool has_freed_lane;    /* one of `lanes` was freed in this iteration; retry paused clients */
+    struct lane lanes[LANES_N];
+    struct log_limit log;
+};
+
+/* A peer whose dropped frames have been logged. */
+struct dropper {
+    char ip[HS_IP_LEN], id[HS_ID_LEN + 1];
+    uint32_t reasons; /* reasons already logged: 1 << enum hs_wire_err */
+};
+
+enum { REVOKE_PAUSE_MS = 20 };
+
+struct revocation {
+    uint32_t removals_n; /* hs_keyring_removals() when the scan began */
+    uint32_t left_n;     /* connections that the scan has yet to visit */
+    int64_t closed_ms;
+};
+
+struct conn {
+    int fd;
+    hs_ix ix;     /* index in the connection table */
+    uint32_t gen; /* 1..GEN_MAX; advances when the table entry is reused */
+    uint8_t kind; /* enum conn_kind */
+    uint8_t run;  /* enum run_state */
+    enum setup_state setup : 2;
+    enum life_state life : 2;
+    enum recv_state recv : 2;
+    enum recv_mode recv_mode : 2;
+    enum poll_state poll : 2;
+    bool hung_up : 1; /* io_epoll.c: epoll reported a hang-up or an error */
+    bool sending : 1; /* a send is in flight */
+    bool ending : 1;  /* discard input, and close once all output is sent */
+    bool outbound : 1;
+    bool stuck : 1;      /* already counted in COUNT_parked; cleared by the next frame */
+    bool eof : 1;        /* the peer has sent its last byte */
+    bool over : 1;       /* exceeded sendbuf_limit at the last check */
+    bool has_pubsub : 1; /* backpressure.c: the link has carried pub/sub */
+    bool wide : 1;       /* tcp_window.c: the receive window was enlarged */
+    bool has_tree : 1;   /* the link carries tree broadcasts, so large frames may follow */
+    bool bulk : 1;       /* bulk.c: only pub/sub was queued since the last bulk send */
+    bool behind : 1;     /* has a pub/sub backlog, counted in flow.behind (backpressure.c) */
+    bool stuck_send : 1; /* backpressure.c: the send was stalled at the last check */
+    uint32_t listed;     /* list membership: one bit per enum link_kind */
+    hs_ix address;       /* index of the per-address counter, or HS_NIL */
+    int err;             /* the errno passed to conn_close() */
+    uint32_t dial;
+    uint16_t input_head, input_tail, input_n; /* queue of unprocessed receive buffers */
+    uint32_t input_off;                       /* bytes consumed from the first held buffer */
+    uint32_t frame_len;                       /* length of the previous frame */
+    struct link link[LINKS_N];
+    int64_t clock_ms; /* when the connection joined its LINK_CLOCK list */
+    int64_t moved_ms; /* when the current send began or last made progress */
+    uint64_t acked;   /* bytes that TCP had acknowledged at the last stall check */
+    union {
+        struct framer framer;     /* CONN_BUS */
+        struct client *client;    /* CONN_CLIENT */
+        struct sockaddr_in6 addr; /* CONN_DIALING; also holds IPv4 addresses */
+    };
+    struct secure *secure; /* NULL without TLS */
+    struct send_queue control, normal, flight;
+    uint32_t queued_n, pubsub_n;         /* queued control entries; queued pub/sub entries */
+    uint64_t queued_bytes, pubsub_bytes; /* all unsent bytes; the pub/sub part */
+};
+
+_Static_assert(sizeof(struct conn) <= 256, "ten thousand of them are to fit into the cache");
+
+enum { SEND_LOOK_MS = 100, PROGRESS_MS = 100 };
+
+enum { GEN_MAX = 0xffffff };
+
+struct listener {
+    int fd;
+    enum hs_listen kind;
+    bool is_shared; /* with the service manager, so the socket outlasts this process */
+};
+
+struct hs_reactor {
+    /* Set up by hs_net_create(). */
+    struct hs_net *net;
+    uint32_t ix;
+    struct hs_wake wake;
+    struct hs_in_ring in;
+    struct hs_out_ring out;
+    struct hs_frame_ring frames;
+    struct hs_chunk_ring chunks;
+    struct conn *conns;
+    hs_ix *free_places;        /* stack of freed indexes into `conns` */
+    uint32_t free_n, places_n; /* stack depth; first index that was never used */
+    struct send_node *nodes;
+    hs_ix nodes_free;       /* head of the free list in `nodes` */
+    uint32_t nodes_touched; /* first index in `nodes` that was never used */
+    uint32_t nodes_n, nodes_free_n;
+    struct hs_in *pending; /* overflow queue for the `in` ring */
+    uint32_t pending_head, pending_n, pending_max;
+    struct hs_out *deliveries; /* circular queue of messages for subscribers; size chunk_slots */
+    uint32_t deliveries_at, deliveries_n;
+    uint32_t in_slots, out_slots, frame_slots, chunk_slots;
+    void *ring_mem; /* the slots of the four rings */
+    struct slab slab;
+    int64_t reserve_ms;  /* when the slab's reserve was last taken */
+    uint32_t frames_out; /* frames held by the owner, or by a closed link's pending receive */
+    uint32_t lent_n;     /* the part of frames_out that is in receive buffers */
+
+    _Atomic uint64_t *queued; /* unsent bytes per connection, for hs_net_unsent() */
+
+    /* Private to the reactor's thread. */
+    const struct io *io;
+    union {
+        struct uring *uring;
+        struct poller *poller;
+    };
+    struct buf_group bufs[2]; /* [0] for links, [1] for clients */
+    int64_t now_ms;
+    int64_t look_ms;        /* when send_look() is due */
+    int64_t progress_ms;    /* when slow_frames_report() last ran */
+    int64_t forgot_ms;      /* when unused memory was last released */
+    bool wake_owner;        /* wake the owner at the end of this iteration */
+    bool may_receive;       /* a receive could not be armed yet, so the reactor must not sleep */
+    bool has_news;          /* this iteration passed a mesh update to the owner */
+    uint32_t heartbeats_n;  /* heartbeats passed to the owner in this iteration */
+    uint32_t unannounced_n; /* heartbeats passed since the owner was last woken */
+    enum phase phase;
+    int64_t phase_ms;                 /* when the phase began */
+    int64_t accept_ms[LISTENERS_MAX]; /* end of the back-off after an accept error */
+    bool accept_armed[LISTENERS_MAX];
+    struct list rearm[2]; /* connections that need a new receive: [0] bus, [1] client */
+    struct list ready, parked, queued_clients; /* one list per enum run_state value */
+    struct list dialing, partial, idle;        /* timeout lists, oldest connection first */
+    struct list handshakes[HS_SHAKE_STAGES];
+    struct list bulk[2];  /* connections with only pub/sub to send: [0] bus, [1] client */
+    int64_t delivered_ns; /* time spent in bulk.c's current delivery phase */
+    struct list sends, silent, flush, readable;
+    uint32_t conns_n, clients_n, inbound_n; /* inbound_n counts accepted links */
+    uint8_t plain[HS_TLS_RECORD_MAX];       /* scratch space for one TLS record */
+    uint32_t handshake_yields_n; /* iterations that may still go before the next handshake step */
+    int64_t clients_ns;          /* time spent so far from the CLIENTS_NS budget */
+    struct revocation revocation;
+    struct log_limit secure_limit, links_limit, clients_limit, dropped_limit;
+    struct client_memory memory;
+    struct dropper droppers[DROPPERS_MAX];
+    uint32_t droppers_next;
+
+    alignas(HS_CACHE_LINE) net_count counts[COUNTERS_N];
+    net_count verdicts[HS_WIRE_ERRS];
+    atomic_bool has_subscribers;
+    atomic_bool waits; /* the reactor waits for the owner thread to return frames */
+    struct hs_pubsub_flow flow;
+    atomic_int_least64_t turned_ms; /* when the latest loop iteration began */
+};
+
+/* The reactors' copy of struct hs_net_tune. Each field is atomic, but the whole is not. */
+struct net_tune {
+    _Atomic uint64_t sendbuf_limit, clients_memory_max;
+    _Atomic uint32_t clients_max, dial_timeout_ms, stall_timeout_ms, client_timeout_s,
+        tcp_keepalive_s, link_keepalive_s;
+    atomic_bool verify_senders;
+    _Atomic struct hs_net_share links_per_ip, clients_per_ip;
+    struct net_limit {
+        _Atomic uint64_t hard, soft;
+        _Atomic uint32_t soft_s;
+    } reply, push;
+};
+
+struct hs_net {
+    struct hs_net_conf conf;
+    char source_ip[HS_IP_LEN];
+    struct net_tune tune;
+    struct hs_client_ops ops;
+    struct hs_wake *owner_wake;
+    struct listener listeners[LISTENERS_MAX];
+    uint32_t listeners_n;
+    atomic_bool holds_clients;       /* see hs_net_hold_clients() */
+    _Atomic uint32_t clients_n;      /* total over all reactors */
+    _Atomic uint64_t clients_memory; /* total over all reactors */
+    _Atomic uint64_t tree_stalls;
+    _Atomic uint32_t
+        *address_counts; /* connection counts, indexed by a hash of the peer's address */
+    uint64_t address_key;
+    struct hs_snapshot *tables; /* the current struct hs_prefilter_table, read by all reactors */
+    struct hs_reactor *reactors;
+    sem_t opened; /* posted by each reactor after its initialization, even a failed one */
+    atomic_int open_error;
+};
+
+#define NET_TUNE(r, field) atomic_load_explicit(&(r)->net->tune.field, memory_order_relaxed)
+
+#endif
