@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # test: group=waiting load=25 jobs=rest,asan,tsan-nightly
 """HEARSAY ASK and REPLY, PUBSUB NUMSUB, and hearsayctl ask and answer, among real members."""
+import contextlib
 import json
 import signal
 import subprocess
@@ -175,6 +176,21 @@ class Changes(AskCase):
         nodes[2].process.wait()
         got = result(nodes[0].call("HEARSAY", "ASK", "c", "m", "TIMEOUT", 60000))
         self.assertEqual((got["confirmed"], got["missing"]), (2, [["n2", "restarted"]]))
+
+    def test_a_stopping_member_runs_a_publish_or_closes_the_connection(self):
+        stopping, other = self.cluster(2, "--fleet", "asks")
+        inbox, client = self.subscribe(other, "c"), self.enterContext(stopping.client())
+        acknowledged = 0
+        with contextlib.suppress(OSError):
+            while True:
+                self.assertEqual(client.call("PUBLISH", "c", acknowledged), 0)
+                acknowledged += 1
+                if acknowledged == 100:
+                    stopping.process.send_signal(signal.SIGUSR2)
+        stopping.process.wait()
+        other.call("PUBLISH", "c", "end")
+        self.assertEqual([inbox.read()[2] for _ in range(acknowledged + 1)],
+                         [*map(str, range(acknowledged)), "end"])
 
     def test_a_restart_and_a_crash_end_the_wait(self):
         nodes = [self.node("--fleet", "asks", "--name", f"n{i}") for i in range(5)]

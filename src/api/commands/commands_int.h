@@ -286,7 +286,8 @@ bool commands_refresh_asked(struct session *s, const struct hs_published *view);
  * the handler returns. */
 struct commands_request *commands_request_new(struct call *c, enum hs_request_kind kind);
 void commands_request_answer(struct session *s, struct commands_request *r);
-/* The answer to what the owner did not do, since it stops. */
+/* Closes the connection instead of replying, because the owner stops. Redis does the same, and
+ * client libraries then repeat the command. */
 void commands_stopping(struct session *s);
 void commands_request_free(struct commands_request *r);
 

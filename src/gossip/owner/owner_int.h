@@ -215,7 +215,7 @@ struct hs_owner {
     uint64_t undelivered_n; /* lost messages that were not reported yet */
     int64_t undelivered_ms; /* when lost messages were last reported */
     bool has_backlog;       /* the value last sent with HS_CMD_BACKLOG */
-    bool is_flushing;       /* shutting down: PUBLISH is refused */
+    bool is_flushing;       /* shutting down: PUBLISH waits */
 
     struct hs_conf conf;
     uint64_t conf_n;  /* configuration version */

@@ -220,13 +220,18 @@ static bool refuses_ask(struct hs_owner *o, struct hs_request *req)
     return true;
 }
 
+/* Other members might not get a further message. The client waits until the process ends, because
+ * a client that was closed earlier would reconnect to this process. */
+static bool is_ending(const struct hs_owner *o)
+{
+    return o->is_flushing || hs_core_is_leaving(o->core);
+}
+
 /* Returns false if some of the request's messages must wait. */
 static bool publish(struct hs_owner *o, struct hs_request *req)
 {
-    if (hs_core_is_leaving(o->core))
-        owner_request_refuse(req);
     while (req->cmd.publish_n > 0 && !refuses_ask(o, req))
-        if (awaits_audience(o, req) || !publish_part(o, req))
+        if (is_ending(o) || awaits_audience(o, req) || !publish_part(o, req))
             return false;
     answer_if_done(o, req);
     return true;
@@ -257,11 +262,6 @@ static void expire(struct hs_owner *o)
 void owner_publish(struct hs_owner *o, struct hs_request *req)
 {
     req->expires_ms = o->now.mono.ms + req->cmd.ask.timeout_ms;
-    if (o->is_flushing) {
-        owner_request_refuse(req);
-        owner_answer(o, req);
-        return;
-    }
     if (o->publishes == NULL && publish(o, req))
         return;
     o->counters[HS_OWNER_PUBLISHES_HELD] += req->cmd.publish_n;
@@ -273,13 +273,13 @@ void owner_publish(struct hs_owner *o, struct hs_request *req)
 
 bool owner_publishes_await_cluster(const struct hs_owner *o)
 {
-    return o->publishes != NULL && awaits_cluster(o, o->publishes);
+    return o->publishes != NULL && !is_ending(o) && awaits_cluster(o, o->publishes);
 }
 
 bool owner_publishes_ready(const struct hs_owner *o)
 {
-    if (o->publishes != NULL && hs_core_is_leaving(o->core))
-        return true;
+    if (is_ending(o))
+        return false;
     return o->publishes != NULL && !o->publishes_starved && !awaits_cluster(o, o->publishes) &&
            !awaits_audience(o, o->publishes) && reactors_take(o);
 }

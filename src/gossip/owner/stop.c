@@ -69,7 +69,6 @@ void owner_flush_stream(struct hs_owner *o)
     if (hs_core_is_flushed(o->core))
         return;
     o->is_flushing = true;
-    owner_publishes_abandon(o);
     if (owner_may_step(o))
         owner_step(o, &(struct hs_event){.type = HS_EV_COMMAND,
                                          .cmd = &(struct hs_cmd){.type = HS_CMD_FLUSH}});

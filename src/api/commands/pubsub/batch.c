@@ -89,11 +89,8 @@ static void answer(struct hs_resp_sink *out, struct session *s, struct commands_
     uint32_t left = r->base.err == HS_CMD_ERR_STOPPING ? (uint32_t)r->base.number : 0;
     for (uint32_t i = 0; i < r->batch->n - left; i++)
         hs_resp_int(out, r->batch->receivers[i].n);
-    for (; left > 0; left--) {
+    if (left > 0)
         commands_stopping(s);
-        if (left > 1) /* the session counts the last failure */
-            commands_cmdstats_failed_late(s);
-    }
 }
 
 /* The batch has room for this command and the input behind it. */

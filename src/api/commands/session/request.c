@@ -16,7 +16,7 @@ struct commands_request *commands_request_new(struct call *c, enum hs_request_ki
 
 void commands_stopping(struct session *s)
 {
-    commands_error(s, "ERR The server is shutting down: this was not done");
+    s->closing = true;
 }
 
 void commands_request_answer(struct session *s, struct commands_request *r)

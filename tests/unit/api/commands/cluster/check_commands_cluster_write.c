@@ -242,8 +242,11 @@ START_TEST(what_the_owner_did_not_do_since_it_stops_is_not_ok)
                                         ("hearsay why " BBBB)};
     fake.admin->conf.config_file = "/no/such/file";
     fake.err = HS_CMD_ERR_STOPPING;
-    for (size_t i = 0; i < sizeof(asked) / sizeof(asked[0]); i++)
-        ck_line(asked[i], "-ERR The server is shutting down: this was not done");
+    for (size_t i = 0; i < sizeof(asked) / sizeof(asked[0]); i++) {
+        ck_reply(asked[i], "");
+        ck_assert_int_eq(fake.verdict, HS_CLIENT_CLOSE);
+        ((struct session *)fake.session)->closing = false;
+    }
     ck_reply("shutdown", "");
 }
 END_TEST

@@ -195,16 +195,12 @@ START_TEST(one_that_is_killed_meanwhile_is_answered_and_carries_out_no_more)
 }
 END_TEST
 
-START_TEST(what_was_not_sent_since_the_node_stops_is_told_so)
+START_TEST(a_stop_closes_the_connection_after_the_published_messages)
 {
     fake.err = HS_CMD_ERR_STOPPING;
     fake.number = 2;
-    ck_pipeline("PUBLISH a 1\nPUBLISH b 2\nPUBLISH c 3\n", "a=1 b=2 c=3 |",
-                ":2\r\n-ERR The server is shutting down: this was not done\r\n"
-                "-ERR The server is shutting down: this was not done\r\n");
-    fake.err = HS_CMD_OK;
-    ck_assert_ptr_nonnull(strstr(fake_run("INFO commandstats"), "failed_calls=2\r\n"));
-    ck_assert_ptr_nonnull(strstr(fake_run("INFO errorstats"), "errorstat_ERR:count=2\r\n"));
+    ck_pipeline("PUBLISH a 1\nPUBLISH b 2\nPUBLISH c 3\n", "a=1 b=2 c=3 |", ":2\r\n");
+    ck_assert_int_eq(fake.verdict, HS_CLIENT_CLOSE);
 }
 END_TEST
 
@@ -224,7 +220,7 @@ int main(void)
     tcase_add_test(t, each_is_counted_as_a_command);
     tcase_add_test(t, a_client_may_go_while_the_owner_has_its_batch);
     tcase_add_test(t, one_that_is_killed_meanwhile_is_answered_and_carries_out_no_more);
-    tcase_add_test(t, what_was_not_sent_since_the_node_stops_is_told_so);
+    tcase_add_test(t, a_stop_closes_the_connection_after_the_published_messages);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
