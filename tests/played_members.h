@@ -18,6 +18,8 @@ static struct {
     uint64_t published_n, incarnation;
     struct hs_ask_member second; /* member 1, apart from its ID */
     bool has_passed;
+    uint64_t changes_n; /* of member 1; with 0, the core has no journal */
+    uint64_t visits_n;
 } played = {.members_n = 1, .incarnation = PLAYED_INCARNATION};
 
 static inline struct hs_ask_member played_member(uint32_t i)
@@ -42,17 +44,30 @@ bool hs_core_knows_audience(const struct hs_core *c)
     return true;
 }
 
-uint32_t hs_core_members_n(const struct hs_core *c)
+uint64_t hs_core_changes_n(const struct hs_core *c)
+{
+    (void)c;
+    return played.changes_n;
+}
+
+hs_ix hs_core_changed_member(const struct hs_core *c, uint64_t entry)
+{
+    (void)c, (void)entry;
+    return 1;
+}
+
+hs_ix hs_core_members_end(const struct hs_core *c)
 {
     (void)c;
     return played.members_n;
 }
 
-struct hs_ask_member hs_core_member_at(const struct hs_core *c, uint32_t rank, const char **name)
+struct hs_ask_member hs_core_member_at(const struct hs_core *c, hs_ix ix, const char **name)
 {
     (void)c;
-    *name = rank == 1 ? "second" : "";
-    return played_member(rank);
+    played.visits_n++;
+    *name = ix == 1 ? "second" : "";
+    return played_member(ix);
 }
 
 struct hs_ask_member hs_core_member_with(const struct hs_core *c, const struct hs_node_id *id)

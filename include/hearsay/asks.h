@@ -5,7 +5,9 @@
  *
  * Threads: a struct hs_asks belongs to the thread of its core.
  * Errors:  without memory, a member stays silent and is named as missing. It is never miscounted.
- * Memory:  at most HS_ASKS_KEPT_MAX asks. Values are cut at HS_ASKS_BYTES_MAX.
+ * Memory:  this member's asks and other members' asks have separate limits, and each group has
+ *          HS_ASKS_BYTES_MAX for replies. An open ask also takes 1 byte per member, or 9 with
+ *          replies.
  */
 #ifndef HEARSAY_ASKS_H
 #define HEARSAY_ASKS_H
@@ -16,8 +18,9 @@ enum {
     HS_ASK_TIMEOUT_MS = 5000,
     HS_ASK_TIMEOUT_MS_MAX = 60000, /* the time for which the trees repair a message */
     HS_ASKS_OPEN_MAX = 1024,       /* of this member's clients; a further ask is refused */
-    HS_ASKS_KEPT_MAX = 4096,       /* of all members; the oldest ask of another member is dropped */
+    HS_ASKS_KEPT_MAX = 4096,       /* of other members; the oldest ask is dropped */
     HS_ASKS_BYTES_MAX = 64 << 20,
+    HS_ASK_LINGER_MS = 1000, /* an abandoned ask lasts this long, for a client that half-closes */
     /* A result is truncated beyond these limits. */
     HS_ASK_RESULT_BYTES_MAX = 4 << 20,       /* of the distinct values */
     HS_ASK_RESULT_VALUES_MAX = HS_NODES_MAX, /* one for each member of the largest fleet */
@@ -39,6 +42,12 @@ struct hs_ask_absentee {
     enum hs_ask_reason reason;
 };
 
+/* A confirmed member whose subscribers owe replies. */
+struct hs_ask_debtor {
+    const char *name;
+    uint32_t owed_n;
+};
+
 struct hs_ask_answer {
     const uint8_t *bytes;
     const char *const *names; /* of the members with this reply, each once */
@@ -48,11 +57,13 @@ struct hs_ask_answer {
 
 /* One block, which its receiver frees with hs_free(). */
 struct hs_ask_result {
+    size_t size; /* of the block */
     uint64_t subscribers_n;
-    uint32_t members_n, confirmed_n, answers_n;
+    uint32_t members_n, confirmed_n, answers_n, unanswered_n;
     bool is_truncated;
     const struct hs_ask_absentee *missing; /* members_n - confirmed_n */
     const struct hs_ask_answer *answers;   /* the most frequent first */
+    const struct hs_ask_debtor *unanswered;
 };
 
 struct hs_asks_counts {
@@ -61,7 +72,7 @@ struct hs_asks_counts {
     uint64_t evicted; /* other members' asks, dropped before this member's part was done */
 };
 
-/* Neither callback may call this module or step the core. */
+/* No callback may call this module or step the core. */
 struct hs_asks_conf {
     const struct hs_core *core;
     /* The frame is borrowed, and may be lost. */
@@ -69,6 +80,10 @@ struct hs_asks_conf {
     /* Ends an ask of this member. `result` is NULL if memory has run out. */
     void (*finish)(void *ctx, void *tag, struct hs_ask_result *result);
     void *ctx;
+    /* Whether the client of an open ask has gone. May be NULL. */
+    bool (*is_abandoned)(const void *tag);
+    /* The size of the results that the caller still holds. They count as replies. May be NULL. */
+    const size_t *held_bytes;
 };
 
 struct hs_asks;
@@ -80,7 +95,7 @@ const struct hs_asks_counts *hs_asks_counts(const struct hs_asks *a);
 const char *hs_ask_reason_name(enum hs_ask_reason reason);
 
 /* Whether hs_asks_start() may follow. */
-bool hs_asks_have_room(struct hs_asks *a);
+bool hs_asks_have_room(const struct hs_asks *a);
 /* Call right after the step of a command that has `ask` set. `finish` gets the tag exactly once.
  * Returns the ID for hs_asks_handed(). */
 struct hs_ask_id hs_asks_start(struct hs_asks *a, hs_mono now, const struct hs_cmd *cmd, void *tag);
@@ -92,9 +107,9 @@ bool hs_asks_receive(struct hs_asks *a, hs_mono now, const struct hs_event *ev,
 void hs_asks_handed(struct hs_asks *a, hs_mono now, const struct hs_ask_id *id,
                     uint32_t subscribers_n, bool is_lost);
 /* A reply of at most HS_ASK_VALUE_MAX bytes. False if no question with this token awaits a reply.
- * If `value` is NULL, the call only tests that. */
+ * If `value` is NULL, the call only tests that. `replier` identifies the connection. */
 bool hs_asks_reply(struct hs_asks *a, hs_mono now, const uint8_t token[HS_ASK_TOKEN_LEN],
-                   const uint8_t *value, uint32_t len);
+                   uint64_t replier, const uint8_t *value, uint32_t len);
 
 /* Sends what is due, and finishes asks. Call after each batch of steps and calls. */
 void hs_asks_advance(struct hs_asks *a, hs_mono now);

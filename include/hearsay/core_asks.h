@@ -18,9 +18,14 @@ struct hs_ask_member {
 
 /* False while a fleet member's short list would make an ask look complete. */
 bool hs_core_knows_audience(const struct hs_core *c);
-uint32_t hs_core_members_n(const struct hs_core *c);
-/* The member with this rank in ID order. *name may be "", and is valid until the next step. */
-struct hs_ask_member hs_core_member_at(const struct hs_core *c, uint32_t rank, const char **name);
+/* No member has this index or a higher index. */
+hs_ix hs_core_members_end(const struct hs_core *c);
+/* An index without a member has left. *name may be "", and is valid until the next step. */
+struct hs_ask_member hs_core_member_at(const struct hs_core *c, hs_ix ix, const char **name);
+/* The length of the journal of changed members. Its last entry also stands for later changes. */
+uint64_t hs_core_changes_n(const struct hs_core *c);
+/* The index in this entry of the journal. HS_NIL if any member may have changed since. */
+hs_ix hs_core_changed_member(const struct hs_core *c, uint64_t entry);
 /* A node that is no member has left. */
 struct hs_ask_member hs_core_member_with(const struct hs_core *c, const struct hs_node_id *id);
 /* The key and the process of this node. */

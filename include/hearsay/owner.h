@@ -41,6 +41,7 @@ enum { HS_OWNER_SEND_BYTES = 64 << 20 }; /* limit on all send buffers together *
 struct hs_receivers {
     struct hs_request *of;
     uint32_t n;
+    bool lacked_list;             /* owner only: the ask started without the member list */
     struct hs_ask_result *result; /* with cmd.ask, instead of n. The session frees the result */
 };
 
@@ -56,9 +57,13 @@ struct hs_request {
     const char *path; /* HS_REQ_REWRITE: the configuration file */
     char *why;        /* HS_REQ_REWRITE: session-owned, HS_WHY_MAX bytes of error text */
     struct hs_receivers *receivers; /* HS_REQ_PUBLISH: session-owned, one per message */
+    bool is_count; /* the asks of PUBSUB NUMSUB, which prefer a short member list to an error */
+    atomic_bool is_abandoned; /* the session sets this when the client of its asks has gone */
     enum hs_cmd_err err;
     int64_t number;
+    int64_t arrived_ms;      /* owner only: monotonic */
     int64_t expires_ms;      /* owner only: the monotonic time of an ask's timeout */
+    size_t results_size;     /* owner only: the results that wait for the request's other asks */
     uint32_t waits;          /* owner only: deliveries that reactors have not confirmed */
     struct hs_request *next; /* owner only: list link */
 };

@@ -218,6 +218,9 @@ struct hs_client_ops {
     bool (*reply)(void *session, void *request, struct hs_outbuf *out);
     /* Whether the session awaits pushes, which exempts it from the idle timeout. May be NULL. */
     bool (*listens)(void *session);
+    /* Tells a session that awaits the owner whether the client's input has ended. Returns whether
+     * the reactor must keep reading to notice that end. May be NULL. */
+    bool (*watch_input)(void *session, bool has_ended);
     /* Report memory use. *unread_n is the part held by commands that have not run, and *missing_n
      * what the current argument still lacks. A request's size must not change while the owner has
      * the request. Both callbacks may be NULL. */

@@ -44,7 +44,9 @@ struct hs_ask_value {
 /* The values of hs_ask_item.value that are no index. */
 enum { HS_ASK_SKIPPED = 0xfffe, HS_ASK_CONFIRMED = 0xffff };
 
-/* A member's confirmation, its admission of a loss, or one of its replies. */
+/* A member's confirmation, its admission of a loss, or one of its replies. A confirmation with the
+ * complement of the member's key is a notice: the member had sent `number` items before a reminder.
+ */
 struct hs_ask_item {
     uint64_t key;
     uint32_t process;

@@ -4,6 +4,7 @@
 import contextlib
 import json
 import signal
+import socket
 import subprocess
 
 import lib
@@ -43,6 +44,8 @@ class Fleet(AskCase):
 
     def setUp(self):
         self.settle(self.nodes)
+        for node in self.nodes:  # waits for the member list
+            node.call("HEARSAY", "ASK", "ready", "m", "TIMEOUT", LONG_MS)
 
     def ask(self, *words):
         return result(self.nodes[0].call("HEARSAY", "ASK", *words))
@@ -55,7 +58,7 @@ class Fleet(AskCase):
                         resp.encode("PUBLISH", "order", "c"))
             self.assertEqual([client.read() for _ in range(3)],
                              [2, ["members", 5, "confirmed", 5, "subscribers", 4, "missing", [],
-                                  "replies", [], "truncated", 0], 2])
+                                  "replies", [], "truncated", 0, "unanswered", []], 2])
         for inbox in inboxes:
             self.assertEqual([inbox.read()[2] for _ in range(3)], ["a", "b", "c"])
 
@@ -73,6 +76,39 @@ class Fleet(AskCase):
         common, long = result(asker.read())["replies"]
         self.assertEqual((common[:2], sorted(common[2])), (["v2", 3], ["n1", "n3"]))
         self.assertEqual(long, ["x" * 65536, 1, ["n0"]])
+
+    def test_pipelined_asks_are_open_together_and_answered_in_order(self):
+        inbox = self.subscribe(self.nodes[1], "many")
+        client = self.enterContext(self.nodes[0].client())
+        client.send(b"".join(resp.encode("HEARSAY", "ASK", "many", i, "REPLIES", "TIMEOUT", ms)
+                             for i, ms in enumerate([LONG_MS] * 20 + [0])))
+        for question in reversed([inbox.read()[2] for _ in range(20)]):
+            self.nodes[1].call("HEARSAY", "REPLY", *question.split())
+        self.assertEqual([result(client.read())["replies"] for _ in range(20)],
+                         [[[str(i), 1, ["n1"]]] for i in range(20)])
+        self.assertIn("TIMEOUT must be", resp.read_plain(client.file))
+
+    def test_a_repeated_reply_does_not_displace_another_connection(self):
+        inbox, _ = (self.subscribe(self.nodes[1], "twice") for _ in range(2))
+        asker = self.begin(self.nodes[0], "twice", "m", "REPLIES", "TIMEOUT", LONG_MS)
+        token = inbox.read()[2].split()[0]
+        with self.nodes[1].client() as client:
+            for _ in range(2):
+                client.call("HEARSAY", "REPLY", token, "done")
+        self.nodes[1].call("HEARSAY", "REPLY", token, "failed")
+        self.assertEqual([row[0] for row in result(asker.read())["replies"]], ["done", "failed"])
+
+    def test_a_member_with_a_silent_subscriber_is_named(self):
+        self.subscribe(self.nodes[2], "silent")
+        words = "ask", "silent", "m", "--replies", "--timeout", "2s"
+        self.assertRegex(ctl(self.nodes[0], *words).stdout, r"UNANSWERED +SUBSCRIBERS\nn2 +1\n")
+        got = json.loads(ctl(self.nodes[0], "--json", *words).stdout)
+        self.assertEqual((got["ok"], got["unanswered"]), (True, [{"name": "n2", "count": 1}]))
+
+    def test_a_client_that_half_closes_gets_its_result(self):
+        asker = self.begin(self.nodes[0], "c", "m")
+        asker.sock.shutdown(socket.SHUT_WR)
+        self.assertEqual(result(asker.read())["members"], 5)
 
     def test_a_frozen_member_is_named(self):
         self.nodes[4].pause()
@@ -109,8 +145,8 @@ class Fleet(AskCase):
         self.addCleanup(node.call, "CONFIG", "SET", "pubsub-count-scope", "local")
         self.assertEqual(node.call(*words), ["room", 4, "none", 0])
         self.assertEqual(node.call("PUBSUB", "NUMSUB"), [])
-        self.assertEqual(len(node.call("PUBSUB", "NUMSUB", *range(256))), 512)
-        self.assertIn("at most 256 channels", node.call("PUBSUB", "NUMSUB", *range(257)))
+        self.assertEqual(node.call("PUBSUB", "NUMSUB", *["room"] * 1100), ["room", 4] * 1100)
+        self.assertEqual(node.call("PUBSUB", "NUMSUB", "room", "x" * 2**20)[1::2], [4, 0])
         node.call("PUBLISH", "first", "m")
         self.assertEqual(inbox.read()[2], "first")
 
@@ -158,10 +194,14 @@ class Changes(AskCase):
     def test_a_member_without_its_list_waits_and_then_refuses_to_ask(self):
         node = self.node("--fleet", "asks", "--join", f"127.0.0.1:{lib.free_port()}",
                          "--pubsub-count-scope", "fleet").start()
-        for words in ("HEARSAY", "ASK", "c", "m", "TIMEOUT", 100), ("PUBSUB", "NUMSUB", "c"):
-            self.assertIn("does not have the cluster's member list", node.call(*words))
+        self.assertIn("does not have the cluster's member list",
+                      node.call("HEARSAY", "ASK", "c", "m", "TIMEOUT", 100))
+        self.subscribe(node, "c")
+        self.assertEqual(node.call("PUBSUB", "NUMSUB", "c"), ["c", 1])
+        self.wait(lambda: "owner_counts_incomplete:1" in node.call("INFO", "hearsay"))
         seed = self.node("--fleet", "asks").start()
         asker = self.begin(node, "c", "m", "TIMEOUT", LONG_MS)
+        self.assertEqual(node.call("PUBLISH", "c", "m"), 1)
         seed.call("CLUSTER", "MEET", "127.0.0.1", node.port)
         self.assertEqual(result(asker.read())["confirmed"], 2)
 
@@ -198,6 +238,7 @@ class Changes(AskCase):
             node.args += join(nodes[0])
             node.start()
         self.settle(nodes)
+        nodes[0].call("HEARSAY", "ASK", "ready", "m", "TIMEOUT", LONG_MS)
         inbox = self.subscribe(nodes[0], "c")
         for node in nodes[3:]:
             node.pause()
@@ -211,16 +252,21 @@ class Changes(AskCase):
         self.assertIn(dict(got["missing"]), [{"n3": reason, "n4": "failed"}
                                              for reason in ("restarted", "failed")])
 
-    def test_open_asks_have_a_limit_and_end_with_the_process(self):
+    def test_open_asks_have_a_limit_and_end_with_their_connection_or_the_process(self):
         node = self.node("--maxclients", 2000, "--pubsub-count-scope", "fleet").start()
         inbox = self.subscribe(node, "c")
         asker = self.begin(node, "c", "m", "REPLIES", "TIMEOUT", 60000)
-        for _ in range(1023):
-            with node.client() as vanishing:
-                vanishing.send(resp.encode("HEARSAY", "ASK", "c", "m", "REPLIES", "TIMEOUT", 60000))
-                inbox.read()
         inbox.read()
-        self.assertIn("too many open asks", node.call("HEARSAY", "ASK", "c", "m"))
+        command = resp.encode("HEARSAY", "ASK", "c", "m", "REPLIES", "TIMEOUT", 60000)
+        with contextlib.ExitStack() as clients:
+            for _ in range(33):
+                clients.enter_context(node.client()).send(command * 31)
+                for _ in range(31):
+                    inbox.read()
+            self.assertIn("too many open asks", node.call("HEARSAY", "ASK", "c", "m"))
+            self.assertEqual(node.call("PUBSUB", "NUMSUB", "c"), ["c", 1])
+        self.wait(lambda: "connected_clients:3\r" in node.call("INFO", "clients"), 20)
+        self.assertEqual(result(node.call("HEARSAY", "ASK", "c", "m"))["confirmed"], 1)
         self.assertEqual(node.stop(), 0)
         self.assertEqual(result(asker.read())["confirmed"], 1)
 

@@ -25,11 +25,11 @@ static bool shift_answer(struct hs_reply *list, struct answer *a)
            hs_reply_shift(&item, &a->count) && hs_reply_shift(&item, &a->names);
 }
 
-static bool shift_absentee(struct hs_reply *list, struct hs_reply *name, struct hs_reply *reason)
+static bool shift_pair(struct hs_reply *list, struct hs_reply *name, struct hs_reply *value)
 {
     struct hs_reply item;
     return hs_reply_shift(list, &item) && hs_reply_shift(&item, name) &&
-           hs_reply_shift(&item, reason);
+           hs_reply_shift(&item, value);
 }
 
 static int64_t replies_in(struct hs_reply result)
@@ -39,6 +39,21 @@ static int64_t replies_in(struct hs_reply result)
     for (struct answer a; shift_answer(&list, &a);)
         n += a.count.number;
     return n;
+}
+
+/* Version 1.7 does not send this field. */
+static void json_unanswered(struct hs_reply list)
+{
+    if (list.type != HS_REPLY_ARRAY)
+        return;
+    json_open("unanswered", '[');
+    for (struct hs_reply name, count; shift_pair(&list, &name, &count);) {
+        json_open(NULL, '{');
+        json_text("name", name.text, name.n);
+        json_number("count", count.number);
+        json_close('}');
+    }
+    json_close(']');
 }
 
 static void print_json(struct hs_reply result, bool ok)
@@ -51,7 +66,7 @@ static void print_json(struct hs_reply result, bool ok)
     for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++)
         json_number(counts[i], reply_field(result, counts[i]).number);
     json_open("missing", '[');
-    while (shift_absentee(&missing, &name, &reason)) {
+    while (shift_pair(&missing, &name, &reason)) {
         json_open(NULL, '{');
         json_text("name", name.text, name.n);
         json_text("reason", reason.text, reason.n);
@@ -71,6 +86,7 @@ static void print_json(struct hs_reply result, bool ok)
     }
     json_close(']');
     json_bool("truncated", reply_field(result, "truncated").number != 0);
+    json_unanswered(reply_field(result, "unanswered"));
     json_close('}');
 }
 
@@ -148,9 +164,22 @@ static void print_missing(struct hs_reply missing)
     struct table t;
     say_end();
     table_init(&t, headings, sizeof(headings) / sizeof(headings[0]));
-    for (struct hs_reply name, reason; shift_absentee(&missing, &name, &reason);) {
+    for (struct hs_reply name, reason; shift_pair(&missing, &name, &reason);) {
         table_add(&t, PLAIN, "%.*s", REPLY_TEXT(name));
         table_add(&t, RED, "%.*s", REPLY_TEXT(reason));
+    }
+    table_print(&t);
+}
+
+static void print_unanswered(struct hs_reply list)
+{
+    static const char *const headings[] = {"UNANSWERED", "SUBSCRIBERS"};
+    struct table t;
+    say_end();
+    table_init(&t, headings, sizeof(headings) / sizeof(headings[0]));
+    for (struct hs_reply name, count; shift_pair(&list, &name, &count);) {
+        table_add(&t, PLAIN, "%.*s", REPLY_TEXT(name));
+        table_add(&t, YELLOW, "%" PRId64, count.number);
     }
     table_print(&t);
 }
@@ -174,6 +203,8 @@ static void print_text(struct hs_reply result, bool ok, bool wants_replies)
         print_replies(reply_field(result, "replies"));
     if (reply_field(result, "missing").number > 0)
         print_missing(reply_field(result, "missing"));
+    if (reply_field(result, "unanswered").number > 0)
+        print_unanswered(reply_field(result, "unanswered"));
 }
 
 enum exit_status run_ask(const struct options *o)

@@ -123,6 +123,7 @@ struct hs_client_ops hs_commands_ops(struct hs_commands *a)
         .feed = commands_feed,
         .reply = commands_reply,
         .listens = commands_listens,
+        .watch_input = commands_watch_input,
         .session_bytes = commands_session_bytes,
         .request_bytes = commands_request_bytes,
         .close = commands_close,

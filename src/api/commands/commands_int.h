@@ -214,6 +214,7 @@ struct session {
     struct tracking tracking;
     struct hs_zone_memory zone_memory; /* of the service that this client follows */
     struct commands_request *request;  /* to hand to the owner at the end of this call */
+    struct hs_request *asks;           /* the request with asks that the owner has, or NULL */
     struct commands_request *reads;    /* the same, once its files are read */
     struct delivery *delivery;         /* the listing that it waits for, or NULL */
     struct rendering **rendered;       /* the cache entry of its last topology command */
@@ -249,6 +250,8 @@ struct batch {
     uint8_t *bytes; /* channel, message, channel, message */
     size_t size, bytes_n, bytes_max;
     uint32_t n, max;
+    /* Adds the parsed command if it is alike, and cannot fail. NULL if no command may join. */
+    bool (*join)(struct session *s);
     struct hs_publish messages[];
 };
 
@@ -297,6 +300,7 @@ enum hs_client_verdict commands_feed(void *session, const uint8_t *p, size_t n, 
                                      struct hs_outbuf *out, void **request);
 bool commands_reply(void *session, void *request, struct hs_outbuf *out);
 bool commands_listens(void *session);
+bool commands_watch_input(void *session, bool has_ended);
 size_t commands_session_bytes(void *session, size_t *unread_n, size_t *missing_n);
 size_t commands_request_bytes(void *request);
 void commands_close(void *session);

@@ -9,7 +9,9 @@ struct hs_asks *hs_asks_create(const struct hs_asks_conf *conf)
         return NULL;
     a->conf = *conf;
     a->due_ms = a->sweep_at = INT64_MAX;
+    a->own_budget.held_bytes = conf->held_bytes;
     TAILQ_INIT(&a->active);
+    TAILQ_INIT(&a->finished);
     TAILQ_INIT(&a->relayed);
     return a;
 }
@@ -23,7 +25,7 @@ void hs_asks_destroy(struct hs_asks *a)
     while (!TAILQ_EMPTY(&a->relayed))
         table_remove(a, TAILQ_FIRST(&a->relayed));
     audience_drop(a, a->audience);
-    HS_ASSERT(a->bytes == 0);
+    HS_ASSERT(a->own_budget.bytes + a->relay_budget.bytes + a->list_budget.bytes == 0);
     hs_free(a);
 }
 
@@ -32,9 +34,9 @@ const struct hs_asks_counts *hs_asks_counts(const struct hs_asks *a)
     return &a->counts;
 }
 
-bool hs_asks_have_room(struct hs_asks *a)
+bool hs_asks_have_room(const struct hs_asks *a)
 {
-    return a->open_n < HS_ASKS_OPEN_MAX && table_make_room(a);
+    return a->open_n < HS_ASKS_OPEN_MAX && budget_used(&a->own_budget) <= ROOMY_BYTES;
 }
 
 struct hs_ask_id hs_asks_start(struct hs_asks *a, hs_mono now, const struct hs_cmd *cmd, void *tag)
@@ -47,7 +49,7 @@ struct hs_ask_id hs_asks_start(struct hs_asks *a, hs_mono now, const struct hs_c
     a->counts.started++;
     if (id.incarnation == 0)
         id.number = a->local_n++;
-    struct tally *t = tally_create(a, cmd->ask.timeout_ms, tag);
+    struct tally *t = tally_create(a, cmd->ask, tag);
 
     if (t == NULL || table_add(a, &id, cmd->ask, cmd->publish, t) == NULL) {
         tally_destroy(a, t);
@@ -67,12 +69,18 @@ static void finish(struct hs_asks *a, struct ask *ask)
     a->conf.finish(a->conf.ctx, tag, r);
 }
 
+static bool is_abandoned(const struct hs_asks *a, const struct ask *ask)
+{
+    return a->now_ms - ask_started_at(ask) >= HS_ASK_LINGER_MS && a->conf.is_abandoned != NULL &&
+           a->conf.is_abandoned(ask->tally->tag);
+}
+
 /* Returns when the ask next has work. */
 static int64_t advance(struct hs_asks *a, struct ask *ask)
 {
     if (ask->tally != NULL) {
         int64_t due_ms = tally_advance(a, ask);
-        if (ask->tally->awaited_n > 0 && a->now_ms < ask->ends_at)
+        if (ask->tally->awaited_n > 0 && a->now_ms < ask->ends_at && !is_abandoned(a, ask))
             return due_ms;
         finish(a, ask);
         return INT64_MAX;
@@ -93,6 +101,7 @@ void hs_asks_advance(struct hs_asks *a, hs_mono now)
     a->due_ms = table_sweep(a);
     for (struct ask *ask = TAILQ_FIRST(&a->active), *next; ask != NULL; ask = next) {
         next = TAILQ_NEXT(ask, in_active);
+        a->due_ms = hs_min(a->due_ms, own_advance(a, ask));
         a->due_ms = hs_min(a->due_ms, advance(a, ask));
     }
 }

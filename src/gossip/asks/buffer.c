@@ -4,7 +4,7 @@
 enum { FIRST_BYTES = 128 };
 
 /* Appends `len` zeroed bytes, and returns them. NULL if there is no memory. */
-void *buffer_extend(struct hs_asks *a, struct buffer *b, uint32_t len)
+void *buffer_extend(struct budget *budget, struct buffer *b, uint32_t len)
 {
     if (b->p == NULL || len > b->max - b->n) {
         uint32_t max = (uint32_t)hs_max(hs_max(2 * (int64_t)b->max, b->n + len), FIRST_BYTES);
@@ -14,7 +14,7 @@ void *buffer_extend(struct hs_asks *a, struct buffer *b, uint32_t len)
         if (b->p != NULL)
             memcpy(p, b->p, b->n);
         hs_free(b->p);
-        a->bytes += max - b->max;
+        budget->bytes += max - b->max;
         b->p = p;
         b->max = max;
     }
@@ -22,9 +22,9 @@ void *buffer_extend(struct hs_asks *a, struct buffer *b, uint32_t len)
     return memset(b->p + b->n - len, 0, len);
 }
 
-void buffer_free(struct hs_asks *a, struct buffer *b)
+void buffer_free(struct budget *budget, struct buffer *b)
 {
-    a->bytes -= b->max;
+    budget->bytes -= b->max;
     hs_free(b->p);
     *b = (struct buffer){0};
 }

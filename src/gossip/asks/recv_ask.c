@@ -1,7 +1,7 @@
 /* recv_ask.c - receives the message of an ask, reports and reminders. */
 #include "asks_int.h"
 
-/* Returns false if this member has no room to take part. */
+/* Returns false if this member has no memory to take part. */
 static bool begin(struct hs_asks *a, const struct hs_event *ev, const struct hs_ask_id *id,
                   uint32_t sender)
 {
@@ -9,7 +9,8 @@ static bool begin(struct hs_asks *a, const struct hs_event *ev, const struct hs_
     struct hs_publish message;
 
     hs_wire_read_body(ev->msg->frame + HS_RUN_HDR_LEN, &message);
-    struct ask *ask = table_make_room(a) ? table_add(a, id, mark, &message, NULL) : NULL;
+    table_make_room(a, 1);
+    struct ask *ask = table_add(a, id, mark, &message, NULL);
 
     if (ask == NULL) {
         a->forgotten_until = hs_max(a->forgotten_until, a->now_ms + mark.timeout_ms);
@@ -22,20 +23,22 @@ static bool begin(struct hs_asks *a, const struct hs_event *ev, const struct hs_
 }
 
 static void read_items(struct hs_asks *a, struct ask *ask, const struct hs_view *v,
-                       uint32_t values_n)
+                       const struct hs_ask_header *h)
 {
     uint32_t off = HS_ASK_HDR_LEN;
     struct hs_ask_value value;
 
-    for (uint32_t i = 0; i < values_n; i++) {
+    for (uint32_t i = 0; i < h->values_n; i++) {
         a->value_offs[i] = off;
         off += hs_wire_read_ask_value(v->frame + off, &value);
     }
     for (; off < v->len; off += HS_ASK_ITEM_LEN) {
         struct hs_ask_item item = hs_wire_ask_item(v->frame + off);
-        bool is_reply = item.value < values_n;
+        bool is_reply = item.value < h->values_n;
         if (is_reply)
             hs_wire_read_ask_value(v->frame + a->value_offs[item.value], &value);
+        if (ask->tally != NULL)
+            reminders_read(a, ask, &item, h->round);
         (ask->tally != NULL ? tally_add : relay_add)(a, ask, &item, is_reply ? &value : NULL);
     }
 }
@@ -59,8 +62,7 @@ static void join_round(struct hs_asks *a, struct ask *ask, const struct hs_event
     r->has_finished = false;
     r->is_self_unwanted = !wants_self(a, ev->msg);
     if (!r->is_self_unwanted)
-        ask->own.told_n = 0;
-    own_tell(a, ask);
+        own_repeat(a, ask);
 }
 
 static void read_frame(struct hs_asks *a, const struct hs_event *ev, uint32_t sender)
@@ -68,7 +70,7 @@ static void read_frame(struct hs_asks *a, const struct hs_event *ev, uint32_t se
     struct hs_ask_header h = hs_wire_ask_header(ev->msg);
 
     if (h.values_n > 0)
-        table_make_room(a);
+        table_make_room(a, 0);
     struct ask *ask = table_find(a, &h.id);
 
     if (ask == NULL) {
@@ -81,7 +83,7 @@ static void read_frame(struct hs_asks *a, const struct hs_event *ev, uint32_t se
     table_activate(a, ask, true);
     a->counts.reports += ask->tally != NULL;
     if (!h.is_reminder)
-        read_items(a, ask, ev->msg, h.values_n);
+        read_items(a, ask, ev->msg, &h);
     else if (h.round > ask->round && ask->tally == NULL)
         join_round(a, ask, ev, h.round, sender);
     else if ((sender & hs_core_ask_peers(a->conf.core)) == 0)

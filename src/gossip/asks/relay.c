@@ -13,8 +13,8 @@ enum {
 
 void relay_clear(struct hs_asks *a, struct relay *r)
 {
-    values_free(a, &r->values);
-    buffer_free(a, &r->items);
+    values_free(&a->relay_budget, &r->values);
+    buffer_free(&a->relay_budget, &r->items);
 }
 
 /* Without a link that reads asks, the items are dropped. The next reminder collects them again. */
@@ -60,12 +60,13 @@ void relay_add(struct hs_asks *a, struct ask *ask, const struct hs_ask_item *ite
     if (!has_room(r, value))
         send_report(a, ask, false);
     if (value != NULL) {
-        kept.value = values_intern(a, &r->values, value, HS_ASK_RESULT_BYTES_MAX - r->forwarded_n);
+        kept.value = values_intern(&a->relay_budget, &r->values, value,
+                                   HS_ASK_RESULT_BYTES_MAX - r->forwarded_n);
         if (kept.value == NO_VALUE)
             return;
     }
     r->held_at = r->items.n == 0 ? a->now_ms : r->held_at;
-    uint8_t *dst = buffer_extend(a, &r->items, HS_ASK_ITEM_LEN);
+    uint8_t *dst = buffer_extend(&a->relay_budget, &r->items, HS_ASK_ITEM_LEN);
 
     if (dst != NULL)
         hs_wire_put_ask_item(dst, &kept);

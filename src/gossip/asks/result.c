@@ -14,11 +14,14 @@ const char *hs_ask_reason_name(enum hs_ask_reason reason)
     return names[reason];
 }
 
-static int compare_mentions(const void *left, const void *right)
+static int compare_mentions(const void *left, const void *right, void *audience)
 {
     const struct mention *x = left, *y = right;
 
-    return x->value != y->value ? x->value - y->value : x->member - y->member;
+    if (x->value != y->value)
+        return x->value - y->value;
+    return memcmp(audience_at(audience, x->member)->member.id.hex,
+                  audience_at(audience, y->member)->member.id.hex, HS_ID_LEN);
 }
 
 static int compare_answers(const void *left, const void *right)
@@ -38,36 +41,64 @@ static void *carve(uint8_t **end, size_t len)
     return *end - len;
 }
 
-static void list_missing(const struct tally *t, struct hs_ask_result *r, const char *names,
-                         struct hs_ask_absentee *missing)
+static const char *copy_name(const struct tally *t, uint32_t place, uint8_t **end)
 {
-    r->missing = missing;
-    for (uint32_t i = 0; i < r->members_n; i++) {
-        const struct outcome *o = tally_outcome(t, i);
-        r->subscribers_n += o->subscribers_n;
-        if (!o->is_confirmed)
-            *missing++ = (struct hs_ask_absentee){names + audience_at(t->audience, i)->name_off,
-                                                  (enum hs_ask_reason)o->reason};
+    const char *name = audience_name(t->audience, place);
+    size_t size = strlen(name) + 1;
+
+    return memcpy(carve(end, size), name, size);
+}
+
+static bool is_missing(const struct tally *t, uint32_t place)
+{
+    return (t->outcomes.p[place] & (OUTCOME_CONFIRMED | OUTCOME_RETIRED)) == 0;
+}
+
+static uint32_t owed_by(const struct tally *t, uint32_t place)
+{
+    if (t->progress.n == 0)
+        return 0;
+    return (uint32_t)(tally_progress(t, place)->subscribers_n -
+                      tally_progress(t, place)->replies_n);
+}
+
+/* The places to search for members that are missing or owe replies. A complete ask has none. */
+static uint32_t searched_n(const struct tally *t)
+{
+    bool has_all_replies =
+        t->progress.n == 0 || t->mentions.n / sizeof(struct mention) == t->subscribers_n;
+
+    return t->confirmed_n == t->members_n && has_all_replies ? 0 : t->outcomes.n;
+}
+
+static void list_members(const struct tally *t, struct hs_ask_absentee *missing,
+                         struct hs_ask_debtor *unanswered, uint8_t **end)
+{
+    for (uint32_t i = 0, n = searched_n(t); i < n; i++) {
+        enum hs_ask_reason reason = (enum hs_ask_reason)(t->outcomes.p[i] & OUTCOME_REASON);
+        if (is_missing(t, i))
+            *missing++ = (struct hs_ask_absentee){copy_name(t, i, end), reason};
+        else if (owed_by(t, i) > 0)
+            *unanswered++ = (struct hs_ask_debtor){copy_name(t, i, end), owed_by(t, i)};
     }
 }
 
 /* Lists the values that are not cut. `listed` has room for all mentions, and `bytes` for the
- * values.
- */
-static void list_answers(struct tally *t, struct hs_ask_result *r, const char *names,
-                         struct hs_ask_answer *answers, const char **listed, uint8_t *bytes)
+ * values and the names. */
+static void list_answers(struct tally *t, struct hs_ask_result *r, struct hs_ask_answer *answers,
+                         const char **listed, uint8_t *bytes)
 {
     struct mention *m = (struct mention *)(void *)t->mentions.p;
     size_t mentions_n = t->mentions.n / sizeof(*m), k = 0;
 
     if (m != NULL)
-        qsort(m, mentions_n, sizeof(*m), compare_mentions);
+        qsort_r(m, mentions_n, sizeof(*m), compare_mentions, t->audience);
     for (uint32_t i = 0; i < values_count(&t->values); i++) {
         const struct hs_ask_value *v = values_at(&t->values, i);
         struct hs_ask_answer answer = {.names = listed, .len = v->len, .count = *tally_count(t, i)};
         for (; k < mentions_n && m[k].value == i; k++)
             if (answer.names_n == 0 || m[k].member != m[k - 1].member)
-                listed[answer.names_n++] = names + audience_at(t->audience, m[k].member)->name_off;
+                listed[answer.names_n++] = copy_name(t, m[k].member, &bytes);
         r->is_truncated |= v->bytes == NULL;
         if (v->bytes == NULL)
             continue;
@@ -82,29 +113,41 @@ static void list_answers(struct tally *t, struct hs_ask_result *r, const char *n
 /* NULL if there is no memory. */
 struct hs_ask_result *result_create(struct tally *t)
 {
-    const struct audience *u = t->audience;
-    uint32_t confirmed_n = 0;
+    const struct mention *m = (const struct mention *)(const void *)t->mentions.p;
+    size_t mentions_n = t->mentions.n / sizeof(*m), names_len = 0;
+    uint32_t unanswered_n = 0;
 
-    for (uint32_t i = 0; i < u->n; i++)
-        confirmed_n += tally_outcome(t, i)->is_confirmed;
-    size_t missing_len = (u->n - confirmed_n) * sizeof(struct hs_ask_absentee);
+    for (uint32_t i = 0, n = searched_n(t); i < n; i++) {
+        unanswered_n += owed_by(t, i) > 0;
+        if (is_missing(t, i) || owed_by(t, i) > 0)
+            names_len += strlen(audience_name(t->audience, i)) + 1;
+    }
+    for (size_t k = 0; k < mentions_n; k++)
+        names_len += strlen(audience_name(t->audience, m[k].member)) + 1;
+    size_t missing_len = (t->members_n - t->confirmed_n) * sizeof(struct hs_ask_absentee);
+    size_t unanswered_len = unanswered_n * sizeof(struct hs_ask_debtor);
     size_t answers_len = values_count(&t->values) * sizeof(struct hs_ask_answer);
-    size_t listed_len = t->mentions.n / sizeof(struct mention) * sizeof(char *);
-    size_t names_len = missing_len + listed_len > 0 ? u->names.n : 0;
-    uint8_t *end = hs_alloc_raw(sizeof(struct hs_ask_result) + missing_len + answers_len +
-                                listed_len + names_len + t->values.bytes_n);
+    size_t size = sizeof(struct hs_ask_result) + missing_len + unanswered_len + answers_len +
+                  mentions_n * sizeof(char *) + names_len + t->values.bytes_n;
+    uint8_t *end = hs_alloc_raw(size);
 
     if (end == NULL)
         return NULL;
     struct hs_ask_result *r = carve(&end, sizeof(*r));
     struct hs_ask_absentee *missing = carve(&end, missing_len);
+    struct hs_ask_debtor *unanswered = carve(&end, unanswered_len);
     struct hs_ask_answer *answers = carve(&end, answers_len);
-    const char **listed = carve(&end, listed_len);
-    const char *names = memcpy(carve(&end, names_len), u->names.p, names_len);
+    const char **listed = carve(&end, mentions_n * sizeof(char *));
 
-    *r = (struct hs_ask_result){
-        .members_n = u->n, .confirmed_n = confirmed_n, .is_truncated = t->is_truncated};
-    list_missing(t, r, names, missing);
-    list_answers(t, r, names, answers, listed, end);
+    *r = (struct hs_ask_result){.size = size,
+                                .subscribers_n = t->subscribers_n,
+                                .members_n = t->members_n,
+                                .confirmed_n = t->confirmed_n,
+                                .unanswered_n = unanswered_n,
+                                .is_truncated = t->is_truncated,
+                                .missing = missing,
+                                .unanswered = unanswered};
+    list_members(t, missing, unanswered, &end);
+    list_answers(t, r, answers, listed, end);
     return r;
 }

@@ -5,10 +5,7 @@
  */
 #include "asks_int.h"
 
-enum {
-    SWEEP_MS = 100,
-    ROOMY_BYTES = HS_ASKS_BYTES_MAX / 4 * 3, /* the rest is for the replies of the kept asks */
-};
+enum { SWEEP_MS = 100 };
 
 /* The hash omits the incarnation, which can change. */
 static uint32_t bucket_of(const struct hs_ask_id *id)
@@ -29,10 +26,13 @@ struct ask *table_find(struct hs_asks *a, const struct hs_ask_id *id)
 
 void table_activate(struct hs_asks *a, struct ask *ask, bool is_active)
 {
-    if (is_active && !ask->is_active)
-        TAILQ_INSERT_TAIL(&a->active, ask, in_active);
-    if (!is_active && ask->is_active)
-        TAILQ_REMOVE(&a->active, ask, in_active);
+    struct ask_queue *from = is_active ? &a->finished : &a->active;
+    struct ask_queue *to = is_active ? &a->active : &a->finished;
+
+    if (is_active == ask->is_active)
+        return;
+    TAILQ_REMOVE(from, ask, in_active);
+    TAILQ_INSERT_TAIL(to, ask, in_active);
     ask->is_active = is_active;
 }
 
@@ -56,7 +56,8 @@ struct ask *table_add(struct hs_asks *a, const struct hs_ask_id *id, struct hs_a
         TAILQ_INSERT_TAIL(&a->relayed, ask, in_relayed);
         a->sweep_at = hs_min(a->sweep_at, ask->ends_at);
     }
-    table_activate(a, ask, true);
+    TAILQ_INSERT_TAIL(&a->active, ask, in_active);
+    ask->is_active = true;
     a->n++;
     a->open_n += tally != NULL;
     return ask;
@@ -68,37 +69,27 @@ void table_remove(struct hs_asks *a, struct ask *ask)
     if (ask->tally == NULL)
         TAILQ_REMOVE(&a->relayed, ask, in_relayed);
     table_activate(a, ask, false);
+    TAILQ_REMOVE(&a->finished, ask, in_active);
     a->n--;
     a->open_n -= ask->tally != NULL;
+    values_free(budget_of(a, ask), &ask->own.replies);
+    values_free(budget_of(a, ask), &ask->own.repliers);
+    values_free(budget_of(a, ask), &ask->own.spares);
     tally_destroy(a, ask->tally);
     relay_clear(a, &ask->relay);
-    values_free(a, &ask->own.replies);
     hs_free(ask);
 }
 
-/* NULL if the table has only this member's asks. */
-static struct ask *least_needed(const struct hs_asks *a)
+/* Drops asks of other members until `more_n` further asks fit. */
+void table_make_room(struct hs_asks *a, uint32_t more_n)
 {
-    struct ask *ask = TAILQ_FIRST(&a->relayed);
-
-    while (ask != NULL && ask->is_active)
-        ask = TAILQ_NEXT(ask, in_relayed);
-    return ask != NULL ? ask : TAILQ_FIRST(&a->relayed);
-}
-
-/* Drops asks of other members until a further ask fits. False if this member's asks leave no room.
- */
-bool table_make_room(struct hs_asks *a)
-{
-    while (a->n >= HS_ASKS_KEPT_MAX || a->bytes > ROOMY_BYTES) {
-        struct ask *oldest = least_needed(a);
-        if (oldest == NULL)
-            return false;
+    while (a->n - a->open_n + more_n > HS_ASKS_KEPT_MAX || a->relay_budget.bytes > ROOMY_BYTES) {
+        struct ask *oldest = TAILQ_FIRST(TAILQ_EMPTY(&a->finished) ? &a->relayed : &a->finished);
+        HS_ASSERT(oldest != NULL);
         a->forgotten_until = hs_max(a->forgotten_until, oldest->ends_at);
         a->counts.evicted += oldest->is_active;
         table_remove(a, oldest);
     }
-    return true;
 }
 
 /* Frees the ended asks of other members, and returns when the next call is due. */

@@ -1,60 +1,45 @@
-/* tally.c - the asker counts the items of each member once, and reminds the missing members. */
+/* tally.c - the asker counts the items of each member once. */
 #include "asks_int.h"
 
-enum {
-    REVIEW_MS = 50,    /* between two searches for failed members; most asks end before the first */
-    REMINDER_MS = 250, /* the first pause; a tree repairs the loss of a relay within this time */
-    PAUSE_PART = 4,    /* no pause is longer than this part of the timeout */
-    /* No reminder is sent in this last part of the timeout, in which a member with a fast clock
-     * may already have dropped the ask. */
-    QUIET_PART = 8,
-};
+enum { REVIEW_MS = 50 }; /* between two searches for failed members; most asks end earlier */
 
-static void settle(struct tally *t, struct outcome *o)
+static void settle(struct tally *t, uint8_t *o)
 {
-    t->awaited_n -= !o->is_settled;
-    o->is_settled = true;
+    t->awaited_n -= (*o & OUTCOME_SETTLED) == 0;
+    *o |= OUTCOME_SETTLED;
 }
 
 /* The first reason stays. A confirmation may still follow. */
-static void give_up(struct tally *t, struct outcome *o, enum hs_ask_reason reason)
+static void give_up(struct tally *t, uint8_t *o, enum hs_ask_reason reason)
 {
-    o->reason = o->is_settled ? o->reason : (uint8_t)reason;
+    if ((*o & OUTCOME_SETTLED) == 0)
+        *o |= (uint8_t)reason;
     settle(t, o);
 }
 
-static int64_t pause_max_ms(uint16_t timeout_ms)
-{
-    return hs_max(timeout_ms / PAUSE_PART, 1);
-}
-
 /* NULL if there is no memory. */
-struct tally *tally_create(struct hs_asks *a, uint16_t timeout_ms, void *tag)
+struct tally *tally_create(struct hs_asks *a, struct hs_ask_mark mark, void *tag)
 {
-    struct tally *t = hs_alloc(sizeof(*t));
+    struct tally *t = audience_refresh(a) ? hs_alloc(sizeof(*t)) : NULL;
+    struct audience *u = a->audience;
 
     if (t == NULL)
         return NULL;
-    t->audience = audience_take(a);
-    if (t->audience == NULL ||
-        buffer_extend(a, &t->outcomes, t->audience->n * (uint32_t)sizeof(struct outcome)) == NULL) {
+    if (buffer_extend(&a->list_budget, &t->outcomes, u->n) == NULL ||
+        (mark.wants_replies && buffer_extend(&a->list_budget, &t->progress,
+                                             u->n * (uint32_t)sizeof(struct progress)) == NULL)) {
         tally_destroy(a, t);
         return NULL;
     }
+    memcpy(t->outcomes.p, u->outcomes.p, u->n);
+    u->refs++;
+    t->audience = u;
     t->tag = tag;
-    t->awaited_n = t->audience->n;
-    t->reviewed_version = t->audience->version;
+    t->members_n = u->members_n;
+    t->awaited_n = u->awaited_n;
+    t->reviewed_version = a->members_version;
     t->review_at = a->now_ms + REVIEW_MS;
-    t->remind_ms = hs_min(REMINDER_MS, pause_max_ms(timeout_ms));
-    t->remind_at = a->now_ms + t->remind_ms;
-    for (uint32_t i = 0; i < t->audience->n; i++) {
-        const struct hs_ask_member *m = &audience_at(t->audience, i)->member;
-        tally_outcome(t, i)->process = m->process;
-        if (m->is_restarting)
-            give_up(t, tally_outcome(t, i), HS_MISSING_RESTARTED);
-        else if (m->lacks_asks)
-            give_up(t, tally_outcome(t, i), HS_MISSING_UNSUPPORTED);
-    }
+    reminders_start(a, t, mark.timeout_ms);
     return t;
 }
 
@@ -64,10 +49,11 @@ void tally_destroy(struct hs_asks *a, struct tally *t)
     if (t == NULL)
         return;
     audience_drop(a, t->audience);
-    values_free(a, &t->values);
-    buffer_free(a, &t->outcomes);
-    buffer_free(a, &t->counts);
-    buffer_free(a, &t->mentions);
+    values_free(&a->own_budget, &t->values);
+    buffer_free(&a->list_budget, &t->outcomes);
+    buffer_free(&a->list_budget, &t->progress);
+    buffer_free(&a->own_budget, &t->counts);
+    buffer_free(&a->own_budget, &t->mentions);
     hs_free(t);
 }
 
@@ -76,15 +62,16 @@ static void count_reply(struct hs_asks *a, struct tally *t, uint32_t member,
 {
     /* A new value must find its count. */
     bool has_count = t->counts.n / sizeof(uint64_t) > values_count(&t->values) ||
-                     buffer_extend(a, &t->counts, sizeof(uint64_t)) != NULL;
-    uint16_t place =
-        has_count ? values_intern(a, &t->values, value, HS_ASK_RESULT_BYTES_MAX) : NO_VALUE;
+                     buffer_extend(&a->own_budget, &t->counts, sizeof(uint64_t)) != NULL;
+    uint16_t place = has_count
+                         ? values_intern(&a->own_budget, &t->values, value, HS_ASK_RESULT_BYTES_MAX)
+                         : NO_VALUE;
     struct mention *m = NULL;
 
     if (place != NO_VALUE)
         ++*tally_count(t, place);
     if (place != NO_VALUE && t->mentions.n / sizeof(*m) < HS_ASK_RESULT_NAMES_MAX)
-        m = buffer_extend(a, &t->mentions, sizeof(*m));
+        m = buffer_extend(&a->own_budget, &t->mentions, sizeof(*m));
     if (m != NULL)
         *m = (struct mention){.value = place, .member = (uint16_t)member};
     else
@@ -97,85 +84,68 @@ void tally_add(struct hs_asks *a, struct ask *ask, const struct hs_ask_item *ite
                const struct hs_ask_value *value)
 {
     struct tally *t = ask->tally;
-    uint32_t place = audience_find(t->audience, item->key);
+    uint32_t place = audience_find(t, item->key);
 
     if (place == HS_NIL)
         return;
-    struct outcome *o = tally_outcome(t, place);
+    uint8_t *o = &t->outcomes.p[place];
+    struct progress none = {0}, *p = ask->mark.wants_replies ? tally_progress(t, place) : &none;
+    uint32_t process = audience_at(t->audience, place)->member.process;
 
-    /* While items arrive, the fleet may only be busy, and a reminder would add to its load. */
-    if (ask->round == 0)
-        t->remind_at = hs_min(a->now_ms + t->remind_ms, ask->ends_at - ask->mark.timeout_ms +
-                                                            pause_max_ms(ask->mark.timeout_ms));
-    if (o->process != 0 && item->process != o->process) {
+    if ((process != 0 && item->process != process) ||
+        (p->process != 0 && p->process != (uint16_t)item->process)) {
         give_up(t, o, HS_MISSING_RESTARTED);
         return;
     }
     if (item->value == HS_ASK_SKIPPED) {
         give_up(t, o, HS_MISSING_SKIPPED);
-    } else if (value == NULL && !o->is_confirmed) {
-        o->is_confirmed = true;
-        o->process = item->process;
-        o->subscribers_n = item->number;
-    } else if (value != NULL && item->number == o->replies_n && o->replies_n < o->subscribers_n) {
-        o->replies_n++;
+    } else if (value == NULL && (*o & OUTCOME_CONFIRMED) == 0 && item->number <= SUBSCRIBERS_MAX) {
+        *o |= OUTCOME_CONFIRMED;
+        *p = (struct progress){.subscribers_n = item->number & SUBSCRIBERS_MAX,
+                               .process = (uint16_t)item->process};
+        t->confirmed_n++;
+        t->subscribers_n += item->number;
+    } else if (value != NULL && item->number == p->replies_n && p->replies_n < p->subscribers_n) {
+        p->replies_n++;
         count_reply(a, t, place, value);
     }
-    if (o->is_confirmed && (!ask->mark.wants_replies || o->replies_n == o->subscribers_n))
+    bool owes_replies = ask->mark.wants_replies && p->replies_n < p->subscribers_n;
+
+    if ((*o & OUTCOME_CONFIRMED) != 0 && !owes_replies)
         settle(t, o);
 }
 
 /* Stops waiting for the members whose process has gone. */
 static void review(struct hs_asks *a, struct tally *t)
 {
-    uint64_t version = hs_core_version(a->conf.core);
-
     t->review_at = a->now_ms + REVIEW_MS;
-    for (uint32_t i = 0; version != t->reviewed_version && i < t->audience->n; i++) {
-        struct outcome *o = tally_outcome(t, i);
-        if (o->is_settled)
+    if (audience_refresh(a) && t->reviewed_version == a->members_version)
+        return;
+    for (uint32_t i = tally_next_awaited(t, 0); i != HS_NIL; i = tally_next_awaited(t, i + 1)) {
+        if (t->audience == a->audience && (t->audience->outcomes.p[i] & OUTCOME_RETIRED) == 0)
             continue;
+        uint8_t *o = &t->outcomes.p[i];
+        uint32_t process = audience_at(t->audience, i)->member.process;
         struct hs_ask_member m =
             hs_core_member_with(a->conf.core, &audience_at(t->audience, i)->member.id);
 
         if (m.presence != HS_PRESENCE_UP)
             give_up(t, o, m.presence == HS_PRESENCE_LEFT ? HS_MISSING_LEFT : HS_MISSING_FAILED);
-        else if (m.is_restarting || (m.process != 0 && o->process != 0 && m.process != o->process))
+        else if (m.is_restarting || (m.process != 0 && process != 0 && m.process != process))
             give_up(t, o, HS_MISSING_RESTARTED);
         else if (m.lacks_asks)
             give_up(t, o, HS_MISSING_UNSUPPORTED);
     }
-    t->reviewed_version = version;
-}
-
-static void remind(struct hs_asks *a, struct ask *ask)
-{
-    struct tally *t = ask->tally;
-    uint8_t frame[HS_ASK_REMINDER_LEN] = {0};
-
-    for (uint32_t i = 0; i < t->audience->n; i++)
-        if (!tally_outcome(t, i)->is_settled)
-            hs_wire_ask_want(frame + HS_ASK_HDR_LEN, audience_at(t->audience, i)->key);
-    hs_wire_finish_ask(
-        frame, &(struct hs_ask_header){.id = ask->id, .round = ++ask->round, .is_reminder = true},
-        sizeof(frame));
-    relay_remind(a, frame, UINT32_MAX);
-    a->counts.reminders++;
-    t->remind_ms = hs_min(2 * t->remind_ms, pause_max_ms(ask->mark.timeout_ms));
-    t->remind_at = a->now_ms + t->remind_ms;
+    t->reviewed_version = a->members_version;
 }
 
 /* Returns when the tally next has work. */
 int64_t tally_advance(struct hs_asks *a, struct ask *ask)
 {
     struct tally *t = ask->tally;
-    int64_t quiet_at = ask->ends_at - ask->mark.timeout_ms / QUIET_PART;
 
     ask->id.incarnation = hs_core_own_incarnation(a->conf.core, &ask->id);
     if (a->now_ms >= hs_min(t->review_at, ask->ends_at))
         review(a, t);
-    if (t->awaited_n > 0 && a->now_ms >= t->remind_at && a->now_ms < quiet_at)
-        remind(a, ask);
-    return hs_min(hs_min(t->review_at, ask->ends_at),
-                  hs_max(t->remind_at, a->now_ms) < quiet_at ? t->remind_at : INT64_MAX);
+    return hs_min(hs_min(t->review_at, ask->ends_at), reminders_advance(a, ask));
 }

@@ -8,11 +8,11 @@
 enum { SLOTS_MIN = 16 };
 
 /* Gives a cut value its bytes, if the limits allow. */
-static void fill(struct hs_asks *a, struct values *v, struct hs_ask_value *kept,
+static void fill(struct budget *budget, struct values *v, struct hs_ask_value *kept,
                  const uint8_t *bytes, uint32_t bytes_max)
 {
     if (kept->bytes != NULL || bytes == NULL || v->bytes_n + kept->len > bytes_max ||
-        a->bytes + kept->len > HS_ASKS_BYTES_MAX)
+        budget_used(budget) + kept->len > HS_ASKS_BYTES_MAX)
         return;
     uint8_t *copy = hs_alloc_raw(kept->len + 1);
 
@@ -20,13 +20,13 @@ static void fill(struct hs_asks *a, struct values *v, struct hs_ask_value *kept,
         return;
     kept->bytes = memcpy(copy, bytes, kept->len);
     v->bytes_n += kept->len;
-    a->bytes += kept->len;
+    budget->bytes += kept->len;
 }
 
-static struct hs_ask_value *append_cut(struct hs_asks *a, struct values *v,
+static struct hs_ask_value *append_cut(struct budget *budget, struct values *v,
                                        const struct hs_ask_value *value)
 {
-    struct hs_ask_value *kept = buffer_extend(a, &v->list, sizeof(*kept));
+    struct hs_ask_value *kept = buffer_extend(budget, &v->list, sizeof(*kept));
 
     if (kept != NULL)
         *kept = (struct hs_ask_value){.hash = value->hash, .len = value->len};
@@ -34,12 +34,12 @@ static struct hs_ask_value *append_cut(struct hs_asks *a, struct values *v,
 }
 
 /* Adds a value without merging it. False if there is no memory. */
-bool values_append(struct hs_asks *a, struct values *v, const struct hs_ask_value *value)
+bool values_append(struct budget *budget, struct values *v, const struct hs_ask_value *value)
 {
-    struct hs_ask_value *kept = append_cut(a, v, value);
+    struct hs_ask_value *kept = append_cut(budget, v, value);
 
     if (kept != NULL)
-        fill(a, v, kept, value->bytes, HS_ASK_RESULT_BYTES_MAX);
+        fill(budget, v, kept, value->bytes, HS_ASK_RESULT_BYTES_MAX);
     return kept != NULL;
 }
 
@@ -62,13 +62,14 @@ static uint16_t *slot_of(const struct values *v, const struct hs_ask_value *valu
 }
 
 /* Keeps the index at most half full. */
-static bool grow_index(struct hs_asks *a, struct values *v)
+static bool grow_index(struct budget *budget, struct values *v)
 {
     uint32_t slots_n = v->index.n / (uint32_t)sizeof(uint16_t), n = values_count(v);
 
     if (2 * n < slots_n)
         return true;
-    if (buffer_extend(a, &v->index, (uint32_t)hs_max(v->index.n, 2 * (int64_t)SLOTS_MIN)) == NULL)
+    if (buffer_extend(budget, &v->index, (uint32_t)hs_max(v->index.n, 2 * (int64_t)SLOTS_MIN)) ==
+        NULL)
         return false;
     memset(v->index.p, 0, v->index.n);
     for (uint32_t i = 0; i < n; i++)
@@ -77,28 +78,28 @@ static bool grow_index(struct hs_asks *a, struct values *v)
 }
 
 /* Returns the place of the value, or NO_VALUE if the list is full. */
-uint16_t values_intern(struct hs_asks *a, struct values *v, const struct hs_ask_value *value,
+uint16_t values_intern(struct budget *budget, struct values *v, const struct hs_ask_value *value,
                        uint32_t bytes_max)
 {
-    if (!grow_index(a, v))
+    if (!grow_index(budget, v))
         return NO_VALUE;
     uint16_t *slot = slot_of(v, value);
 
     if (*slot == 0) {
-        if (values_count(v) == HS_ASK_RESULT_VALUES_MAX || append_cut(a, v, value) == NULL)
+        if (values_count(v) == HS_ASK_RESULT_VALUES_MAX || append_cut(budget, v, value) == NULL)
             return NO_VALUE;
         *slot = (uint16_t)values_count(v);
     }
-    fill(a, v, values_at(v, *slot - 1U), value->bytes, bytes_max);
+    fill(budget, v, values_at(v, *slot - 1U), value->bytes, bytes_max);
     return (uint16_t)(*slot - 1);
 }
 
-void values_free(struct hs_asks *a, struct values *v)
+void values_free(struct budget *budget, struct values *v)
 {
     for (uint32_t i = 0; i < values_count(v); i++)
         hs_free((void *)(uintptr_t)values_at(v, i)->bytes);
-    a->bytes -= v->bytes_n;
+    budget->bytes -= v->bytes_n;
     v->bytes_n = 0;
-    buffer_free(a, &v->list);
-    buffer_free(a, &v->index);
+    buffer_free(budget, &v->list);
+    buffer_free(budget, &v->index);
 }

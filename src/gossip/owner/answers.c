@@ -6,6 +6,7 @@
 void owner_answer(struct hs_owner *o, struct hs_request *req)
 {
     o->answers_show = o->answers_show || (req->kind != HS_REQ_PUBLISH && req->kind != HS_REQ_REPLY);
+    o->results_size -= req->results_size;
     req->next = NULL;
     *o->answers_end = req;
     o->answers_end = &req->next;

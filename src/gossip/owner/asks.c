@@ -1,6 +1,8 @@
 /* asks.c - connects the asks module with the links, the subscribers and the waiting clients. */
 #include "owner_int.h"
 
+#include "hearsay/core_asks.h"
+
 /* The frame counts as pub/sub, so it is dropped if the link is behind. */
 static void send_frame(void *ctx, struct hs_link link, const uint8_t *frame, uint32_t len)
 {
@@ -17,17 +19,32 @@ static void send_frame(void *ctx, struct hs_link link, const uint8_t *frame, uin
 
 static void finish(void *ctx, void *tag, struct hs_ask_result *result)
 {
+    struct hs_owner *o = ctx;
     struct hs_receivers *to = tag;
+    size_t size = result != NULL ? result->size : 0;
+    bool is_complete =
+        result != NULL && result->confirmed_n == result->members_n && !to->lacked_list;
 
+    o->counters[HS_OWNER_COUNTS_INCOMPLETE] += to->of->is_count && !is_complete;
+    o->results_size += size;
+    to->of->results_size += size;
     to->result = result;
     to->of->waits--;
     if (to->of->cmd.publish_n == 0 && to->of->waits == 0)
-        owner_answer(ctx, to->of);
+        owner_answer(o, to->of);
+}
+
+static bool is_abandoned(const void *tag)
+{
+    const struct hs_receivers *to = tag;
+
+    return atomic_load(&to->of->is_abandoned);
 }
 
 bool owner_asks_create(struct hs_owner *o)
 {
-    o->asks = hs_asks_create(&(struct hs_asks_conf){o->core, send_frame, finish, o});
+    o->asks = hs_asks_create(
+        &(struct hs_asks_conf){o->core, send_frame, finish, o, is_abandoned, &o->results_size});
     return o->asks != NULL;
 }
 
@@ -38,6 +55,16 @@ struct handover *owner_handover_begin(const struct hs_ask_id *id)
     if (h != NULL)
         *h = (struct handover){.id = *id, .waits = 1};
     return h;
+}
+
+struct handover *owner_ask_start(struct hs_owner *o, struct hs_request *req)
+{
+    req->waits++;
+    req->receivers->lacked_list = !hs_core_knows_audience(o->core);
+    o->admission.started_ms = o->now.mono.ms;
+    struct hs_ask_id id = hs_asks_start(o->asks, o->now.mono, &req->cmd, req->receivers);
+
+    return owner_handover_begin(&id);
 }
 
 void owner_handover_end(struct hs_owner *o, struct handover *h)
@@ -52,9 +79,10 @@ void owner_handover_end(struct hs_owner *o, struct handover *h)
 void owner_ask_reply(struct hs_owner *o, struct hs_request *req)
 {
     const struct hs_publish *p = req->cmd.publish;
+    uint64_t replier = (uint64_t)req->conn.gen << 32 | req->conn.ix;
 
     HS_ASSERT(p->channel_len == HS_ASK_TOKEN_LEN);
-    if (!hs_asks_reply(o->asks, o->now.mono, p->channel, req->cmd.hard ? p->message : NULL,
+    if (!hs_asks_reply(o->asks, o->now.mono, p->channel, replier, req->cmd.hard ? p->message : NULL,
                        p->message_len))
         req->err = HS_CMD_ERR_NO_QUESTION;
     owner_answer(o, req);

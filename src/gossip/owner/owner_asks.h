@@ -1,4 +1,4 @@
-/* owner_asks.h - the owner's part in asks (asks.c). */
+/* owner_asks.h - the owner's part in asks (asks.c, ask_admission.c). */
 #ifndef HEARSAY_OWNER_ASKS_H
 #define HEARSAY_OWNER_ASKS_H
 
@@ -14,6 +14,24 @@ struct handover {
     bool is_lost;
 };
 
+/* The requests whose next ask waits for the member list or for a place. */
+struct ask_admission {
+    struct hs_request *first, *last;
+    int64_t started_ms; /* when an ask last started */
+    int64_t review_ms;  /* when the requests behind the first are next checked */
+};
+
+/* Refuses the rest of a request whose next ask may wait no longer. */
+bool owner_ask_refuse(struct hs_owner *o, struct hs_request *req);
+/* Takes the request, and returns true, if its next ask cannot start yet. */
+bool owner_ask_park(struct hs_owner *o, struct hs_request *req);
+/* Removes and returns a request that can go on or must be refused; or NULL. */
+struct hs_request *owner_ask_unpark(struct hs_owner *o);
+/* When owner_ask_unpark() may next have a request, in monotonic ms; INT64_MAX for never. */
+int64_t owner_ask_unpark_ms(const struct hs_owner *o);
+
+/* Call right after the step that has published the request's next message. */
+struct handover *owner_ask_start(struct hs_owner *o, struct hs_request *req);
 /* Returns false if out of memory. */
 bool owner_asks_create(struct hs_owner *o);
 /* Returns NULL if out of memory. The member then stays silent. */

@@ -176,6 +176,8 @@ struct hs_owner {
     struct hs_viewer *viewer;
     bool has_definitions_frame; /* the frame of the last step is for the viewer */
     struct hs_asks *asks;
+    struct ask_admission admission;
+    size_t results_size;                /* the sum over all requests */
     const struct hs_action *ask_action; /* of the last step, if its frame is for `asks` */
     struct hs_now now;                  /* sampled once per batch */
     hs_mono ticked_at;                  /* time of the core's last tick */

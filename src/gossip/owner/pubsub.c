@@ -12,8 +12,6 @@
  */
 #include "owner_int.h"
 
-#include "hearsay/core_asks.h"
-
 #include <string.h>
 
 /* The body of a PUBLISH frame: two lengths, channel, message. */
@@ -142,15 +140,6 @@ static bool awaits_cluster(const struct hs_owner *o, const struct hs_request *re
     return !req->cmd.sharded && !hs_core_may_publish(o->core, hs_wire_body_len(req->cmd.publish));
 }
 
-/* Call right after the step that has published the request's next message. */
-static struct handover *start_ask(struct hs_owner *o, struct hs_request *req)
-{
-    req->waits++;
-    struct hs_ask_id id = hs_asks_start(o->asks, o->now.mono, &req->cmd, req->receivers);
-
-    return owner_handover_begin(&id);
-}
-
 /* Publishes the request's next batch of messages. Returns false if the batch must wait. */
 static bool publish_part(struct hs_owner *o, struct hs_request *req)
 {
@@ -171,7 +160,7 @@ static bool publish_part(struct hs_owner *o, struct hs_request *req)
         req->cmd.ask.timeout_ms = (uint16_t)(req->expires_ms - o->now.mono.ms);
     owner_step_into(o, chunk, &ev);
     o->publish_sends = o->acts.n - o->relays_n;
-    struct handover *h = is_ask(req) ? start_ask(o, req) : NULL;
+    struct handover *h = is_ask(req) ? owner_ask_start(o, req) : NULL;
 
     for (uint32_t i = 0; i < n && anybody_listens(o); i++) {
         const struct hs_publish *p = &req->cmd.publish[i];
@@ -195,29 +184,9 @@ static bool publish_part(struct hs_owner *o, struct hs_request *req)
     return true;
 }
 
-static bool awaits_audience(const struct hs_owner *o, const struct hs_request *req)
-{
-    return is_ask(req) && !hs_core_knows_audience(o->core);
-}
-
-static enum hs_cmd_err ask_obstacle(struct hs_owner *o, const struct hs_request *req)
-{
-    if (o->now.mono.ms >= req->expires_ms)
-        return awaits_audience(o, req) ? HS_CMD_ERR_NO_LIST : HS_CMD_ERR_ASK_HELD;
-    return hs_asks_have_room(o->asks) ? HS_CMD_OK : HS_CMD_ERR_ASKS_FULL;
-}
-
-/* Refuses the rest of a request whose next ask cannot start. */
 static bool refuses_ask(struct hs_owner *o, struct hs_request *req)
 {
-    enum hs_cmd_err err = is_ask(req) ? ask_obstacle(o, req) : HS_CMD_OK;
-
-    if (err == HS_CMD_OK)
-        return false;
-    req->err = err;
-    req->cmd.publish_n = 0;
-    o->counters[HS_OWNER_ASKS_REFUSED]++;
-    return true;
+    return is_ask(req) && owner_ask_refuse(o, req);
 }
 
 /* Other members might not get a further message. The client waits until the process ends, because
@@ -227,12 +196,15 @@ static bool is_ending(const struct hs_owner *o)
     return o->is_flushing || hs_core_is_leaving(o->core);
 }
 
-/* Returns false if some of the request's messages must wait. */
+/* Returns false if some of the request's messages must wait in the queue of publishers. */
 static bool publish(struct hs_owner *o, struct hs_request *req)
 {
-    while (req->cmd.publish_n > 0 && !refuses_ask(o, req))
-        if (is_ending(o) || awaits_audience(o, req) || !publish_part(o, req))
+    while (req->cmd.publish_n > 0 && !refuses_ask(o, req)) {
+        if (is_ask(req) && owner_ask_park(o, req))
+            return true;
+        if (is_ending(o) || !publish_part(o, req))
             return false;
+    }
     answer_if_done(o, req);
     return true;
 }
@@ -259,9 +231,8 @@ static void expire(struct hs_owner *o)
     }
 }
 
-void owner_publish(struct hs_owner *o, struct hs_request *req)
+static void submit(struct hs_owner *o, struct hs_request *req)
 {
-    req->expires_ms = o->now.mono.ms + req->cmd.ask.timeout_ms;
     if (o->publishes == NULL && publish(o, req))
         return;
     o->counters[HS_OWNER_PUBLISHES_HELD] += req->cmd.publish_n;
@@ -269,6 +240,13 @@ void owner_publish(struct hs_owner *o, struct hs_request *req)
     req->next = NULL;
     *o->publishes_end = req;
     o->publishes_end = &req->next;
+}
+
+void owner_publish(struct hs_owner *o, struct hs_request *req)
+{
+    req->arrived_ms = o->now.mono.ms;
+    req->expires_ms = o->now.mono.ms + req->cmd.ask.timeout_ms;
+    submit(o, req);
 }
 
 bool owner_publishes_await_cluster(const struct hs_owner *o)
@@ -281,11 +259,13 @@ bool owner_publishes_ready(const struct hs_owner *o)
     if (is_ending(o))
         return false;
     return o->publishes != NULL && !o->publishes_starved && !awaits_cluster(o, o->publishes) &&
-           !awaits_audience(o, o->publishes) && reactors_take(o);
+           reactors_take(o);
 }
 
 void owner_publishes_resume(struct hs_owner *o)
 {
+    for (struct hs_request *req; (req = owner_ask_unpark(o)) != NULL;)
+        submit(o, req);
     if (o->expires_ms != 0 && o->now.mono.ms >= o->expires_ms)
         expire(o);
     while (o->publishes != NULL) {
@@ -299,6 +279,8 @@ void owner_publishes_resume(struct hs_owner *o)
 
 void owner_publishes_abandon(struct hs_owner *o)
 {
+    *o->publishes_end = o->admission.first;
+    o->admission.first = NULL;
     while (o->publishes != NULL) {
         struct hs_request *req = o->publishes;
         o->publishes = req->next;

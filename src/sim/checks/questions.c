@@ -161,6 +161,25 @@ static void check_answer(struct hs_sim *s, struct question *q, const struct hs_a
                   (unsigned long long)a->count, a->names_n, (unsigned long long)sent_n);
 }
 
+/* A member owes at least the replies that were never sent, and all debts add up to the shortfall.
+ */
+static void check_unanswered(struct hs_sim *s, struct question *q, const struct hs_ask_result *r,
+                             uint64_t replies_n)
+{
+    uint64_t owed_n = 0;
+
+    for (uint32_t k = 0; k < r->unanswered_n; k++) {
+        const struct truth *t = truth_of(q, r->unanswered[k].name);
+        uint32_t n = r->unanswered[k].owed_n;
+        if (t == NULL || t->verdict != 0 || n == 0 || n > subscribers_of(q, &t->id) ||
+            n + t->replies_n < subscribers_of(q, &t->id))
+            owed_n = UINT32_MAX;
+        owed_n += n;
+    }
+    if (owed_n != (q->kind == QUESTION_ASK ? 0 : r->subscribers_n - replies_n))
+        violation(s, q->asker, "does not name exactly the members that owe replies");
+}
+
 /* Before the timeout, only the loss of a member can explain a lacking reply. */
 static void check_replies(struct hs_sim *s, struct question *q, const struct hs_ask_result *r)
 {
@@ -178,6 +197,7 @@ static void check_replies(struct hs_sim *s, struct question *q, const struct hs_
         clocks_now(s, q->asker).mono.ms < q->ends_ms)
         violation(s, q->asker, "ends an ask early, with %llu replies of %llu subscribers",
                   (unsigned long long)replies_n, (unsigned long long)r->subscribers_n);
+    check_unanswered(s, q, r, replies_n);
 }
 
 void questions_ended(struct hs_sim *s, struct question *q, const struct hs_ask_result *r)

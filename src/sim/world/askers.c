@@ -49,7 +49,8 @@ static struct hs_asks *asks_of(struct hs_sim *s, uint32_t i)
 
     a->sim = s;
     if (a->asks == NULL)
-        a->asks = hs_asks_create(&(struct hs_asks_conf){s->nodes[i].core, send_frame, finish, a});
+        a->asks = hs_asks_create(&(struct hs_asks_conf){
+            .core = s->nodes[i].core, .send = send_frame, .finish = finish, .ctx = a});
     HS_ASSERT(a->asks != NULL);
     return a->asks;
 }
@@ -101,7 +102,7 @@ static void carry_out(struct hs_sim *s, uint32_t i, const struct chore *chore)
 
     if (chore->is_reply) {
         uint8_t value = questions_reply(s, q, i);
-        hs_asks_reply(asks_of(s, i), now, chore->token, &value, 1);
+        hs_asks_reply(asks_of(s, i), now, chore->token, q->sent_n[i], &value, 1);
     } else {
         hs_asks_handed(asks_of(s, i), now, &chore->id, questions_subscribers(s, q, i), false);
     }

@@ -9,33 +9,29 @@
 
 #include <inttypes.h>
 
-enum {
-    COUNT_TIMEOUT_MS = 1000, /* Socket.IO counts before each request, and allows that 5 s */
-    COUNT_CHANNELS_MAX = 256,
-};
+/* A member's first count also builds its tree, which takes several round trips between zones.
+ * Socket.IO counts before each request, and allows that 5 s. */
+enum { COUNT_TIMEOUT_MS = 3000 };
 
-/* Replies with an error unless every message has a result. */
-static bool has_results(struct session *s, const struct commands_request *r)
+/* Replies to an ask without a result. `err` is HS_CMD_OK if the message was published. */
+static void put_failure(struct session *s, enum hs_cmd_err err)
 {
-    uint32_t n = 0;
-
-    while (n < r->batch->n && r->batch->receivers[n].result != NULL)
-        n++;
-    if (r->base.err == HS_CMD_ERR_STOPPING)
+    if (s->erred) /* the session counts only one failure */
+        commands_cmdstats_failed_late(s);
+    if (err == HS_CMD_ERR_STOPPING)
         commands_stopping(s);
-    else if (r->base.err == HS_CMD_ERR_ASKS_FULL)
+    else if (err == HS_CMD_ERR_ASKS_FULL)
         commands_error(s,
                        "ERR too many open asks: a member takes %d, with %d MiB of replies. The "
                        "message was not published. Try again later",
                        HS_ASKS_OPEN_MAX, HS_ASKS_BYTES_MAX >> 20);
-    else if (r->base.err == HS_CMD_ERR_ASK_HELD)
+    else if (err == HS_CMD_ERR_ASK_HELD)
         commands_error(s, "ERR other members were behind until the timeout. The message was not "
                           "published. Try again with a longer TIMEOUT");
-    else if (r->base.err == HS_CMD_ERR_NO_LIST)
+    else if (err == HS_CMD_ERR_NO_LIST)
         commands_error(s, "ERR " HS_CATALOG_NO_LIST ". The message was not published");
-    else if (n < r->batch->n)
+    else
         commands_error(s, "ERR out of memory: the message was published, but its result is lost");
-    return r->base.err == HS_CMD_OK && n == r->batch->n;
 }
 
 static void put_count(struct hs_resp_sink *out, const char *name, uint64_t n)
@@ -59,14 +55,11 @@ static void put_replies(struct hs_resp_sink *out, const struct hs_ask_result *re
     }
 }
 
-static void answer_ask(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
+static void put_result(struct hs_resp_sink *out, const struct hs_ask_result *result)
 {
-    if (!has_results(s, r))
-        return;
-    const struct hs_ask_result *result = r->batch->receivers[0].result;
     uint32_t missing_n = result->members_n - result->confirmed_n;
 
-    hs_resp_map(out, 6);
+    hs_resp_map(out, 7);
     put_count(out, "members", result->members_n);
     put_count(out, "confirmed", result->confirmed_n);
     put_count(out, "subscribers", result->subscribers_n);
@@ -79,62 +72,104 @@ static void answer_ask(struct hs_resp_sink *out, struct session *s, struct comma
     }
     put_replies(out, result);
     put_count(out, "truncated", result->is_truncated);
+    hs_resp_bulk_str(out, "unanswered");
+    hs_resp_array(out, result->unanswered_n);
+    for (uint32_t i = 0; i < result->unanswered_n; i++) {
+        hs_resp_array(out, 2);
+        put_count(out, result->unanswered[i].name, result->unanswered[i].owed_n);
+    }
 }
 
-/* False after an error reply. */
-static bool read_options(struct call *c, struct hs_ask_mark *mark)
+static void answer_asks(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
+{
+    int64_t published_n = r->batch->n - (r->base.err != HS_CMD_OK ? r->base.number : 0);
+
+    for (uint32_t i = 0; i < r->batch->n; i++)
+        if (r->batch->receivers[i].result != NULL)
+            put_result(out, r->batch->receivers[i].result);
+        else
+            put_failure(s, i < published_n ? HS_CMD_OK : r->base.err);
+}
+
+enum options_verdict { OPTIONS_VALID, OPTIONS_BAD_SYNTAX, OPTIONS_BAD_TIMEOUT };
+
+static enum options_verdict read_options(const struct hs_arg *argv, size_t argc,
+                                         struct hs_ask_mark *mark)
 {
     int64_t ms = HS_ASK_TIMEOUT_MS;
 
-    for (size_t i = 4; i < c->argc; i++) {
-        if (commands_arg_is(&c->argv[i], "replies")) {
+    for (size_t i = 4; i < argc; i++)
+        if (commands_arg_is(&argv[i], "replies"))
             mark->wants_replies = true;
-        } else if (!commands_arg_is(&c->argv[i], "timeout") || ++i == c->argc) {
-            commands_syntax(c);
-            return false;
-        } else if (!commands_arg_int(&c->argv[i], &ms) || ms < 1 || ms > HS_ASK_TIMEOUT_MS_MAX) {
-            commands_error(c->s, "ERR TIMEOUT must be between 1 and %d ms", HS_ASK_TIMEOUT_MS_MAX);
-            return false;
-        }
-    }
+        else if (!commands_arg_is(&argv[i], "timeout") || ++i == argc)
+            return OPTIONS_BAD_SYNTAX;
+        else if (!commands_arg_int(&argv[i], &ms) || ms < 1 || ms > HS_ASK_TIMEOUT_MS_MAX)
+            return OPTIONS_BAD_TIMEOUT;
     mark->timeout_ms = (uint16_t)ms;
-    return true;
+    return OPTIONS_VALID;
 }
 
-/* Writes the ID and a space. The run ID is random, and a client has one ask at a time. The prefix
+/* Writes the ID and a space. The run ID is random, and a client has one batch at a time. The prefix
  * tells a question from a message that starts with a hash. */
-static void put_token(struct call *c, uint8_t *dst)
+static void put_token(const struct session *s, uint8_t *dst)
 {
     char text[HS_ASK_TOKEN_LEN + 2];
-    uint64_t asker = hs_wire_id_hash(c->s->id, c->a->run_id);
+    uint64_t asker = hs_wire_mix(hs_wire_id_hash(s->id, s->admin->run_id), s->request->batch->n);
 
     snprintf(text, sizeof(text), "ask:%012" PRIx64 " ",
              hs_wire_mix(asker, (uint64_t)hs_clock_ns()) >> 16);
     memcpy(dst, text, HS_ASK_TOKEN_LEN + 1);
 }
 
+static size_t prefix_len(struct hs_ask_mark mark)
+{
+    return mark.wants_replies ? HS_ASK_TOKEN_LEN + 1 : 0;
+}
+
+static void add_ask(struct session *s, const struct hs_arg *argv)
+{
+    size_t prefix_n = prefix_len(s->request->base.cmd.ask);
+    uint8_t *dst = commands_batch_add(s->request, &argv[2], prefix_n + argv[3].n);
+
+    if (prefix_n > 0)
+        put_token(s, dst);
+    memcpy(dst + prefix_n, argv[3].p, argv[3].n);
+}
+
+static bool join_ask(struct session *s)
+{
+    const struct hs_arg *argv = s->parser.args;
+    struct hs_ask_mark mark = {0}, first = s->request->base.cmd.ask;
+
+    if (s->parser.args_n < 4 || !commands_arg_is(&argv[1], "ask") ||
+        read_options(argv, s->parser.args_n, &mark) != OPTIONS_VALID ||
+        mark.timeout_ms != first.timeout_ms || mark.wants_replies != first.wants_replies ||
+        !commands_batch_takes(s, &argv[2], prefix_len(mark) + argv[3].n))
+        return false;
+    add_ask(s, argv);
+    return true;
+}
+
 void commands_hearsay_ask(struct call *c)
 {
-    const struct hs_arg *channel = &c->argv[2], *message = &c->argv[3];
     struct hs_ask_mark mark = {0};
+    enum options_verdict verdict = read_options(c->argv, c->argc, &mark);
+    size_t n = prefix_len(mark) + c->argv[3].n;
 
-    if (!read_options(c, &mark))
+    if (verdict == OPTIONS_BAD_SYNTAX)
+        commands_syntax(c);
+    if (verdict == OPTIONS_BAD_TIMEOUT)
+        commands_error(c->s, "ERR TIMEOUT must be between 1 and %d ms", HS_ASK_TIMEOUT_MS_MAX);
+    if (verdict != OPTIONS_VALID || !commands_may_publish(c, &c->argv[2], n))
         return;
-    size_t prefix_n = mark.wants_replies ? HS_ASK_TOKEN_LEN + 1 : 0, n = prefix_n + message->n;
-
-    if (!commands_may_publish(c, channel, n))
-        return;
-    struct commands_request *r = commands_batch_request(c, HS_REQ_PUBLISH, 1, channel->n + n);
+    struct commands_request *r = commands_batch_open(c, c->argv[2].n + n, join_ask);
 
     if (r == NULL)
         return;
-    uint8_t *dst = commands_batch_add(r, channel, n);
-
-    if (mark.wants_replies)
-        put_token(c, dst);
-    memcpy(dst + prefix_n, message->p, message->n);
     r->base.cmd.ask = mark;
-    r->answer = answer_ask;
+    r->answer = answer_asks;
+    c->s->asks = &r->base;
+    add_ask(c->s, c->argv);
 }
 
 static void refuse_reply(struct session *s)
@@ -177,38 +212,39 @@ void commands_hearsay_reply(struct call *c)
     r->answer = answer_reply;
 }
 
+/* Redis never fails this command, so client libraries do not expect an error. */
 static void answer_counts(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
 {
-    if (!has_results(s, r))
+    if (r->base.err == HS_CMD_ERR_STOPPING) {
+        commands_stopping(s);
         return;
+    }
     hs_resp_array(out, 2 * (size_t)r->batch->n);
     for (uint32_t i = 0; i < r->batch->n; i++) {
+        const struct hs_receivers *to = &r->batch->receivers[i];
         hs_resp_bulk(out, r->batch->messages[i].message, r->batch->messages[i].message_len);
-        hs_resp_int(out, (int64_t)r->batch->receivers[i].result->subscribers_n);
+        hs_resp_int(out,
+                    hs_max(to->n, to->result != NULL ? (int64_t)to->result->subscribers_n : 0));
     }
 }
 
-void commands_ask_counts(struct call *c)
+struct batch *commands_ask_counts(struct call *c)
 {
     const struct hs_arg channel = {.p = COUNT_CHANNEL, .n = sizeof(COUNT_CHANNEL) - 1};
     size_t bytes = 0;
 
     for (size_t i = 2; i < c->argc; i++)
         bytes += channel.n + c->argv[i].n;
-    if (c->argc - 2 > COUNT_CHANNELS_MAX || bytes > HS_PUBLISH_MAX) {
-        commands_error(c->s,
-                       "ERR with 'pubsub-count-scope fleet', NUMSUB takes at most %d channels, and "
-                       "%d bytes in total",
-                       COUNT_CHANNELS_MAX, HS_PUBLISH_MAX);
-        return;
-    }
     struct commands_request *r =
         commands_batch_request(c, HS_REQ_PUBLISH, (uint32_t)c->argc - 2, bytes);
 
     if (r == NULL)
-        return;
+        return NULL;
     for (size_t i = 2; i < c->argc; i++)
         memcpy(commands_batch_add(r, &channel, c->argv[i].n), c->argv[i].p, c->argv[i].n);
     r->base.cmd.ask.timeout_ms = COUNT_TIMEOUT_MS;
+    r->base.is_count = true;
     r->answer = answer_counts;
+    c->s->asks = &r->base;
+    return r->batch;
 }

@@ -1,4 +1,4 @@
-/* batch.c - pipelined PUBLISH commands of one client go to the owner as one request.
+/* batch.c - pipelined PUBLISH or ASK commands of one client go to the owner as one request.
  *
  * A batch costs one round trip to the owner, and one send and one wake-up at every other node. A
  * command joins the batch only if it cannot fail, because replies must stay in order. All commands
@@ -93,15 +93,46 @@ static void answer(struct hs_resp_sink *out, struct session *s, struct commands_
         commands_stopping(s);
 }
 
-/* The batch has room for this command and the input behind it. */
-void commands_batch_begin(struct call *c, bool sharded)
+struct commands_request *commands_batch_open(struct call *c, size_t first,
+                                             bool (*join)(struct session *s))
 {
-    size_t first = c->argv[1].n + c->argv[2].n;
     /* ASKING applies to one command only. */
     size_t rest = c->asking || first >= BATCH_BYTES_MAX ? 0 : c->s->parser.len - c->s->parser.cmd;
     size_t max = least(rest == 0 ? 1 : BATCH_MIN + rest / (COMMAND_MIN + first), BATCH_MAX);
     size_t bytes = rest == 0 ? first : least(first + rest, BATCH_BYTES_MAX);
     struct commands_request *r = commands_batch_request(c, HS_REQ_PUBLISH, (uint32_t)max, bytes);
+    if (r != NULL)
+        r->batch->join = join;
+    return r;
+}
+
+bool commands_batch_takes(const struct session *s, const struct hs_arg *channel, size_t message_n)
+{
+    const struct batch *b = s->request->batch;
+    if (channel->n + message_n > b->bytes_max - b->bytes_n)
+        return false;
+    /* A user with channel restrictions was checked only for the first channel. */
+    if (s->free_in == 0 &&
+        (channel->n != b->messages[0].channel_len || memcmp(channel->p, b->bytes, channel->n) != 0))
+        return false;
+    if (!s->request->base.cmd.sharded)
+        return !commands_is_event_channel(channel->p, channel->n);
+    return commands_key_slot(channel->p, channel->n) ==
+           commands_key_slot((const char *)b->bytes, b->messages[0].channel_len);
+}
+
+static bool join_publish(struct session *s)
+{
+    const struct hs_arg *argv = s->parser.args;
+    if (s->parser.args_n != 3 || !commands_batch_takes(s, &argv[1], argv[2].n))
+        return false;
+    put(s->request, &argv[1], &argv[2]);
+    return true;
+}
+
+void commands_batch_begin(struct call *c, bool sharded)
+{
+    struct commands_request *r = commands_batch_open(c, c->argv[1].n + c->argv[2].n, join_publish);
     if (r == NULL)
         return;
     r->answer = answer;
@@ -109,33 +140,14 @@ void commands_batch_begin(struct call *c, bool sharded)
     put(r, &c->argv[1], &c->argv[2]);
 }
 
-/* Whether the parsed command is of the same kind, fits, and is certain to be accepted. */
-static bool is_alike(const struct session *s, const struct commands_cmd *cmd)
-{
-    const struct hs_arg *argv = s->parser.args;
-    const struct batch *b = s->request->batch;
-    if (s->parser.args_n != 3 || !commands_is_named(cmd, &argv[0]))
-        return false;
-    if (argv[1].n + argv[2].n > b->bytes_max - b->bytes_n)
-        return false;
-    /* A user with channel restrictions was checked only for the first channel. */
-    if (s->free_in == 0 &&
-        (argv[1].n != b->messages[0].channel_len || memcmp(argv[1].p, b->bytes, argv[1].n) != 0))
-        return false;
-    if (!s->request->base.cmd.sharded)
-        return !commands_is_event_channel(argv[1].p, argv[1].n);
-    return commands_key_slot(argv[1].p, argv[1].n) ==
-           commands_key_slot((const char *)b->bytes, b->messages[0].channel_len);
-}
-
-static bool join(struct session *s)
+static bool join_next(struct session *s)
 {
     const struct commands_cmd *cmd = atomic_load_explicit(&s->last_cmd, memory_order_relaxed);
-    struct call c = {.s = s, .a = s->admin, .top = cmd, .cmd = cmd};
+    const struct commands_cmd *sub = atomic_load_explicit(&s->last_sub, memory_order_relaxed);
+    struct call c = {.s = s, .a = s->admin, .top = cmd, .cmd = sub != NULL ? sub : cmd};
     int64_t began_ns = hs_clock_ns();
-    if (!is_alike(s, cmd))
+    if (!commands_is_named(cmd, &s->parser.args[0]) || !s->request->batch->join(s))
         return false;
-    put(s->request, &s->parser.args[1], &s->parser.args[2]);
     atomic_fetch_add_explicit(&s->reactor->commands, 1, memory_order_relaxed);
     commands_cmdstats_ran(&c, (uint64_t)(hs_clock_ns() - began_ns), false);
     return true;
@@ -152,10 +164,10 @@ static bool may_grow(const struct session *s)
 void commands_batch_fill(struct session *s)
 {
     struct commands_request *r = s->request;
-    if (r == NULL || r->batch == NULL)
+    if (r == NULL || r->batch == NULL || r->batch->join == NULL)
         return;
     while (may_grow(s) && hs_resp_next(&s->parser) == HS_RESP_OK) {
-        if (!join(s)) {
+        if (!join_next(s)) {
             hs_resp_put_back(&s->parser);
             break;
         }

@@ -160,9 +160,18 @@ size_t commands_request_bytes(void *request)
     return r->batch == NULL ? 0 : r->batch->size;
 }
 
+bool commands_watch_input(void *session, bool has_ended)
+{
+    struct session *s = session;
+    if (s->asks != NULL && has_ended)
+        atomic_store(&s->asks->is_abandoned, true);
+    return s->asks != NULL && !has_ended;
+}
+
 void commands_close(void *session)
 {
     struct session *s = session;
+    commands_watch_input(s, true);
     list_remove(s->admin, s);
     commands_unsubscribe_all(s);
     commands_tracking_off(s);
@@ -281,6 +290,7 @@ bool commands_reply(void *session, void *request, struct hs_outbuf *out)
     struct session *s = session;
     struct commands_request *r = request;
     s->asked = s->erred = false;
+    s->asks = NULL;
     if (r->has_read) {
         r->has_read = false;
         s->request = r; /* feed() gives it to the owner */

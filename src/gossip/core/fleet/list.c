@@ -120,11 +120,7 @@ void fleet_review_list(struct hs_core *c)
         complete(c);
 }
 
-/* A new fleet knows its members while it waits to found a list. */
 bool hs_core_knows_audience(const struct hs_core *c)
 {
-    const struct list_wait *l = &c->fleet.list;
-
-    return !is_fleet(c) || core_list_is_complete(c) ||
-           (l->founds_at != NEVER && l->table_at != 0 && l->peer_until == 0);
+    return !is_fleet(c) || core_list_is_complete(c);
 }

@@ -190,6 +190,14 @@ void recv_stop_clients(struct hs_reactor *r)
     }
 }
 
+/* Lets a waiting session notice that its client has gone. */
+static void watch_input(struct hs_reactor *r, struct conn *c)
+{
+    if (r->net->ops.watch_input != NULL && r->net->ops.watch_input(c->client->session, c->eof) &&
+        c->recv == RECV_IDLE && c->run == RUN_NONE)
+        conn_set_run(r, c, RUN_REARM);
+}
+
 void client_process_input(struct hs_reactor *r, struct conn *c)
 {
     size_t n;
@@ -205,8 +213,10 @@ void client_process_input(struct hs_reactor *r, struct conn *c)
         input_discard(r, c); /* the client is about to close */
     else if (c->client->waiting && c->client->kept_n >= KEPT_MAX)
         recv_stop(r, c); /* older kernels do not limit a multishot receive */
-    else if (c->client->waiting || c->run == RUN_QUEUED)
-        return; /* clients_resume() or client_reply() continues this client later */
+    else if (c->client->waiting)
+        watch_input(r, c); /* client_reply() continues this client later */
+    else if (c->run == RUN_QUEUED)
+        return; /* clients_resume() continues this client later */
     else if (c->eof && client_has_output(c)) {
         c->ending = true;
         conn_want_flush(r, c);

@@ -2,13 +2,52 @@
 /* test: group=compute jobs=quick,asan */
 #include "played_asks.h"
 
-static bool reply(uint32_t len)
+static bool reply_from(uint64_t replier, uint32_t content, uint32_t len)
 {
-    bool is_taken = hs_asks_reply(asks, now, question, value_of(1, len).bytes, len);
+    bool is_taken = hs_asks_reply(asks, now, question, replier, value_of(content, len).bytes, len);
 
     pass_ms(0);
     return is_taken;
 }
+
+static bool reply(uint32_t len)
+{
+    static uint64_t replier;
+
+    return reply_from(++replier, 1, len);
+}
+
+START_TEST(a_second_reply_of_a_connection_takes_only_a_place_that_stays_free)
+{
+    played.members_n = 1;
+    start(true);
+    handed(2);
+    ck_assert(reply_from(1, 8, 4) && reply_from(1, 8, 4) && !reply_from(1, 8, 4));
+    pass_ms(TIMEOUT_MS / 4 * 3 - 1);
+    ck_assert_ptr_null(result);
+    if (_i)
+        ck_assert(reply_from(2, 9, 4));
+    else
+        pass_ms(1);
+    ck_assert_int_eq(result->answers_n, _i ? 2 : 1);
+    ck_assert_uint_eq(result->unanswered_n, 0);
+}
+END_TEST
+
+START_TEST(own_asks_leave_room_for_relayed_asks)
+{
+    while (hs_asks_have_room(asks)) {
+        start(true);
+        handed(0);
+        confirms(1, 1);
+        replies(1, 0, value_of(1, HS_ASK_VALUE_MAX));
+    }
+    ck_assert_uint_lt(asks->open_n, HS_ASKS_OPEN_MAX);
+    for (uint64_t i = 0; i < HS_ASKS_KEPT_MAX; i++)
+        run_arrives(0, HS_ACT_ASK, i);
+    ck_assert_uint_eq(hs_asks_counts(asks)->evicted, 0);
+}
+END_TEST
 
 START_TEST(one_report_follows_the_last_child_and_the_last_reply)
 {
@@ -54,7 +93,7 @@ START_TEST(a_reminder_is_passed_on_once_and_gives_a_new_way_up)
     ck_assert(sent[3].frames_n == 1 && sent[3].last.is_reminder && sent[2].frames_n == 0);
     item_arrives(3, (struct hs_ask_header){.round = 1, .is_last = true}, confirmation(2, 0), NULL);
     ck_assert(sent[2].frames_n == 1 && sent[2].last.is_last && sent[2].last.round == 1);
-    ck_assert_int_eq(sent[2].items_n, 1 + _i);
+    ck_assert_int_eq(sent[2].items_n, 1 + 2 * _i); /* a notice precedes the confirmation */
 }
 END_TEST
 
@@ -101,7 +140,7 @@ START_TEST(kept_replies_stay_within_the_memory_limit)
         run_arrives(0, HS_ACT_ASK, i);
         handed(1);
         ck_assert(reply(HS_ASK_VALUE_MAX));
-        ck_assert_uint_le(asks->bytes, HS_ASKS_BYTES_MAX);
+        ck_assert_uint_le(asks->relay_budget.bytes, HS_ASKS_BYTES_MAX);
     }
     ck_assert_uint_eq(sent[0].cut_n, 0);
 }
@@ -127,7 +166,7 @@ START_TEST(nothing_remains_after_the_timeout)
     pass_ms(TIMEOUT_MS - 1);
     ck_assert(reply(4));
     pass_ms(1);
-    ck_assert(asks->n == 0 && asks->bytes == 0 && !reply(4));
+    ck_assert(asks->n == 0 && asks->relay_budget.bytes == 0 && !reply(4));
     ck_assert_int_eq(hs_asks_due_ms(asks), INT64_MAX);
 }
 END_TEST
@@ -148,6 +187,8 @@ int main(void)
     tcase_add_test(t, kept_replies_stay_within_the_memory_limit);
     tcase_add_test(t, a_relay_forwards_no_more_than_a_result_holds);
     tcase_add_test(t, nothing_remains_after_the_timeout);
+    tcase_add_loop_test(t, a_second_reply_of_a_connection_takes_only_a_place_that_stays_free, 0, 2);
+    tcase_add_test(t, own_asks_leave_room_for_relayed_asks);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

@@ -158,6 +158,107 @@ START_TEST(open_asks_have_a_limit_and_end_at_a_stop)
 }
 END_TEST
 
+START_TEST(churn_neither_shrinks_the_table_nor_causes_scans)
+{
+    played.members_n = 5000;
+    for (uint32_t i = 0; i < HS_ASKS_OPEN_MAX; i++) {
+        played.second.process++;
+        played.changes_n = ++version;
+        start(true);
+    }
+    ck_assert_uint_le(played.visits_n, played.members_n + 2 * HS_ASKS_OPEN_MAX);
+    ck_assert_uint_eq(asks->audience->refs, HS_ASKS_OPEN_MAX + 1);
+}
+END_TEST
+
+START_TEST(an_ask_keeps_the_audience_of_its_start)
+{
+    start(false);
+    struct hs_ask_id first = id;
+
+    played.members_n++;
+    for (int i = 0; i < 200; i++, version++) { /* enough for a new list */
+        played.second.process++;
+        start(false);
+    }
+    ck_assert_uint_lt(asks->audience->n, 100);
+    id = first;
+    handed(0);
+    for (uint32_t member = 3; member > 0; member--)
+        confirms(member, member);
+    ck_assert(result->members_n == 3 && result->confirmed_n == 3 && result->subscribers_n == 3);
+}
+END_TEST
+
+START_TEST(a_result_names_the_members_that_owe_replies)
+{
+    start(true);
+    handed(0);
+    confirms(1, 3);
+    replies(1, 0, value_of(8, 4));
+    pass_ms(TIMEOUT_MS);
+    ck_assert(result->confirmed_n == 2 && result->unanswered_n == 1);
+    ck_assert_str_eq(result->unanswered[0].name, "second");
+    ck_assert_uint_eq(result->unanswered[0].owed_n, 2);
+}
+END_TEST
+
+enum silence { OWN_SUBSCRIBER, OTHER_SUBSCRIBER, OTHER_MEMBER };
+
+static void start_100_asks(enum silence silence)
+{
+    for (int i = 0; i < 100; i++) {
+        start(true);
+        handed(silence == OWN_SUBSCRIBER);
+        confirms(2, 0);
+        if (silence != OTHER_MEMBER)
+            confirms(1, silence == OTHER_SUBSCRIBER);
+    }
+}
+
+START_TEST(open_asks_share_their_reminders)
+{
+    const uint64_t reminders[] = {[OWN_SUBSCRIBER] = 0, [OTHER_SUBSCRIBER] = 2, [OTHER_MEMBER] = 5};
+
+    start_100_asks((enum silence)_i);
+    while (result == NULL)
+        pass_ms(hs_asks_due_ms(asks) - now.ms);
+    ck_assert_uint_eq(hs_asks_counts(asks)->reminders, reminders[_i]);
+}
+END_TEST
+
+START_TEST(only_a_lost_item_gives_each_ask_a_reminder)
+{
+    const struct {
+        uint32_t noticed_n, reminders_n;
+    } c[] = {{1, 1}, {2, 100}, {0, 100}}; /* a slow reply, a lost reply, and version 1.7 */
+    struct hs_ask_header h = {.round = 1};
+    struct hs_ask_item notice = confirmation(1, c[_i].noticed_n);
+    struct hs_ask_value value = value_of(8, 4);
+
+    start_100_asks(OTHER_SUBSCRIBER);
+    pass_ms(1000);
+    id = sent[1].last.id;
+    notice.key = ~notice.key;
+    if (notice.number > 0)
+        item_arrives(1, h, notice, NULL);
+    item_arrives(1, h, (struct hs_ask_item){played_key(1), PLAYED_PROCESS, 0, 0}, &value);
+    ck_assert_uint_eq(hs_asks_counts(asks)->reminders, c[_i].reminders_n);
+}
+END_TEST
+
+START_TEST(held_results_count_as_replies)
+{
+    static size_t held_bytes = ROOMY_BYTES;
+
+    hs_asks_destroy(asks);
+    asks = hs_asks_create(&(struct hs_asks_conf){.held_bytes = &held_bytes});
+    ck_assert(hs_asks_have_room(asks));
+    held_bytes++;
+    ck_assert(!hs_asks_have_room(asks));
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("asks tally");
@@ -173,6 +274,12 @@ int main(void)
     tcase_add_loop_test(t, a_result_is_truncated_only_beyond_a_limit, 0, 6);
     tcase_add_test(t, a_cut_copy_counts_for_a_value_that_arrives_whole);
     tcase_add_test(t, open_asks_have_a_limit_and_end_at_a_stop);
+    tcase_add_test(t, churn_neither_shrinks_the_table_nor_causes_scans);
+    tcase_add_test(t, an_ask_keeps_the_audience_of_its_start);
+    tcase_add_test(t, a_result_names_the_members_that_owe_replies);
+    tcase_add_loop_test(t, open_asks_share_their_reminders, 0, 3);
+    tcase_add_loop_test(t, only_a_lost_item_gives_each_ask_a_reminder, 0, 3);
+    tcase_add_test(t, held_results_count_as_replies);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

@@ -60,18 +60,36 @@ static struct hs_ask_member describe(const struct hs_core *c, uint16_t ix)
     return m;
 }
 
-uint32_t hs_core_members_n(const struct hs_core *c)
+hs_ix hs_core_members_end(const struct hs_core *c)
 {
-    return c->members.n;
+    return c->nodes_hi;
 }
 
-struct hs_ask_member hs_core_member_at(const struct hs_core *c, uint32_t rank, const char **name)
+struct hs_ask_member hs_core_member_at(const struct hs_core *c, hs_ix ix, const char **name)
 {
-    uint16_t ix = c->members.nodes[rank];
-    struct member_texts texts = core_texts_of(c, ix);
+    *name = "";
+    if (ix >= c->nodes_hi || !is_used(c, ix) || has_flag(c, ix, HS_NODE_HANDSHAKE))
+        return (struct hs_ask_member){.presence = HS_PRESENCE_LEFT};
+    struct member_texts texts = core_texts_of(c, (uint16_t)ix);
 
     *name = texts.nodename[0] != '\0' ? texts.nodename : texts.hostname;
-    return describe(c, ix);
+    return describe(c, (uint16_t)ix);
+}
+
+uint64_t hs_core_changes_n(const struct hs_core *c)
+{
+    return c->changes.n;
+}
+
+/* The journal omits what a direct member's headers change. */
+hs_ix hs_core_changed_member(const struct hs_core *c, uint64_t entry)
+{
+    const struct changes *j = &c->changes;
+
+    if (entry >= j->n || j->n - entry > CHANGES_MAX || !core_may_have_clones(c) ||
+        has_direct_members(c))
+        return HS_NIL;
+    return j->nodes[entry % CHANGES_MAX];
 }
 
 struct hs_ask_member hs_core_member_with(const struct hs_core *c, const struct hs_node_id *id)

@@ -21,10 +21,9 @@ uint64_t tree_key_sum(const struct hs_core *c, const struct stream *s, uint64_t 
     return sum;
 }
 
+/* For a failed member. */
 static int64_t counts_until(const struct hs_core *c, uint16_t ix)
 {
-    if (!has_flag(c, ix, HS_NODE_FAIL))
-        return NEVER;
     return past_of(c, ix)->has_left ? 0 : past_of(c, ix)->fail_at + RETENTION_MS;
 }
 
@@ -34,15 +33,18 @@ const struct receivers *tree_receivers(const struct hs_core *c)
 
     if (r->version == c->version + 1 && c->now.mono.ms < r->valid_until)
         return r;
-    *r = (struct receivers){.version = c->version + 1, .valid_until = NEVER};
+    *r = (struct receivers){
+        .key_sum = c->members.hash, .version = c->version + 1, .valid_until = NEVER};
     for (uint32_t i = 0; i < c->members.n; i++) {
         uint16_t ix = c->members.nodes[i];
+        if (!has_flag(c, ix, HS_NODE_FAIL))
+            continue;
         int64_t until = counts_until(c, ix);
         if (c->now.mono.ms >= until) {
             r->gone_n += is_overlay(c, ix);
+            r->key_sum -= tree_key_of(c, ix);
             continue;
         }
-        r->key_sum += tree_key_of(c, ix);
         r->valid_until = sooner(r->valid_until, until);
     }
     return r;
