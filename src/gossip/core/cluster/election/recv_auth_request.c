@@ -1,8 +1,8 @@
 /* recv_auth_request.c - decides on a vote request. saves.c sends the vote once it is on disk. */
 #include "cluster/calls.h"
 
-/* False if a requested slot has an owner with a higher config epoch than the candidate claims. */
-static bool knows_latest_owners(const struct hs_core *c, const struct message *m)
+/* An owner of a requested slot with a higher config epoch than the candidate claims, or NIL16. */
+static uint16_t newer_owner(const struct hs_core *c, const struct message *m)
 {
     for (uint32_t s = 0; s < HS_SLOTS; s += 64) {
         uint64_t wanted = core_slots_word(m->slots, s);
@@ -11,10 +11,10 @@ static bool knows_latest_owners(const struct hs_core *c, const struct message *m
         for (; wanted != 0; wanted &= wanted - 1) {
             uint16_t owner = c->slots.owner[s + (uint32_t)__builtin_ctzll(wanted)];
             if (owner != NIL16 && cold_of(c, owner)->config_epoch > m->config_epoch)
-                return false;
+                return owner;
         }
     }
-    return true;
+    return NIL16;
 }
 
 /* How long a vote for one hearsayd blocks the other replicas of its shard. Relayed votes can be
@@ -66,7 +66,7 @@ static enum hs_refusal refusal_of(const struct hs_core *c, uint16_t ix, const st
         return HS_REFUSAL_MASTER_NOT_FAILED;
     if (is_bound(c, master, ix, m))
         return HS_REFUSAL_VOTED_FOR_SHARD;
-    if (!knows_latest_owners(c, m))
+    if (newer_owner(c, m) != NIL16)
         return HS_REFUSAL_SLOT_EPOCH;
     return !m->is_relayed && c->vote.pending_n == VOTES_PENDING_MAX ? HS_REFUSAL_BUSY
                                                                     : HS_REFUSAL_NONE;
@@ -107,6 +107,9 @@ void core_recv_auth_request(struct hs_core *c, uint16_t sender, const struct mes
     if (why != HS_REFUSAL_NONE) {
         COUNT(c, votes_refused);
         core_note(c, HS_NOTE_VOTE_REFUSED, sender, HS_NIL, (int64_t)why);
+        /* As in Valkey. No heartbeat corrects a replica that has its dead master's slots right. */
+        if (why == HS_REFUSAL_SLOT_EPOCH)
+            core_send_update(c, sender, newer_owner(c, m));
         return;
     }
     grant(c, sender, m);
