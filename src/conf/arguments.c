@@ -171,6 +171,13 @@ static void settle(struct conf_loader *l)
     l->c->cluster_databases = 1;
 }
 
+static void warn_count_scope(struct conf_loader *l)
+{
+    if (l->c->count_scope == HS_COUNT_FLEET && !hs_conf_is_fleet(l->c))
+        conf_warn(l, "'pubsub-count-scope fleet' is set outside a fleet: cluster clients add up "
+                     "the counts of all nodes, and so count each subscriber several times");
+}
+
 /* Nobody would see it before a master is dead, and no quorum there. */
 static void warn_guard(struct conf_loader *l)
 {
@@ -265,6 +272,7 @@ int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result
     warn_loopback(&l);
     warn_default_user(&l);
     warn_guard(&l);
+    warn_count_scope(&l);
     return 0;
 }
 

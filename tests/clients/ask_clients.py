@@ -15,6 +15,8 @@ from lib.fleet_case import FleetCase
 class Libraries(FleetCase):
     def setUp(self):
         self.nodes = self.cluster(3, "--fleet", "apps", "--pubsub-count-scope", "fleet")
+        for node in self.nodes:  # waits for the member list
+            node.call("HEARSAY", "ASK", "ready", "m", "TIMEOUT", 30000)
 
     def assert_polled(self, reply, protocol):
         self.assertIsInstance(reply, dict if protocol == 3 else list)
@@ -22,7 +24,7 @@ class Libraries(FleetCase):
         (value, count, names), = got.pop("replies")
         self.assertEqual((value, count, len(names)), ("v1", 3, 3))
         self.assertEqual(got, {"members": 3, "confirmed": 3, "subscribers": 3, "missing": [],
-                               "truncated": 0})
+                               "truncated": 0, "unanswered": []})
 
     def node_js(self, check):
         script = os.path.join(os.environ["HS_NODE_MODULES"], "asks.js")

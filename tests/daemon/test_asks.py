@@ -254,6 +254,7 @@ class Changes(AskCase):
 
     def test_open_asks_have_a_limit_and_end_with_their_connection_or_the_process(self):
         node = self.node("--maxclients", 2000, "--pubsub-count-scope", "fleet").start()
+        self.assertIn("is set outside a fleet", node.read_log())
         inbox = self.subscribe(node, "c")
         asker = self.begin(node, "c", "m", "REPLIES", "TIMEOUT", 60000)
         inbox.read()
