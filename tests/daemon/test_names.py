@@ -124,6 +124,21 @@ class Keys(FleetCase):
     def test_an_unnamed_full_mesh_rotates_its_key(self):
         self.rotate()
 
+    def test_the_key_check_blames_only_an_excluded_member(self):
+        first = self.keyed(self.old, "--fleet", "one")
+        second, third = (self.keyed(self.old, "--fleet", "one", "--name", name, *join(first))
+                         for name in ("good", "bad"))
+        self.settle([first, second, third])
+        for text in self.old + self.new, self.new + self.old, self.new:
+            self.assertIn("bad still has", ctl(first, "keys", "--except", "bad").stdout)
+            self.install([first, second], text)
+            self.wait(lambda: ctl(first, "keys", "--except", "bad").returncode == 0)
+        self.wait(lambda: states(first)[my_id(third)] == "fail")
+        advice = ctl(first, "keys").stdout.splitlines()[3:]
+        self.assertEqual({line.split()[0] for line in advice}, {"bad"})
+        for wrong in "nobody", my_id(first):
+            self.assertEqual(ctl(first, "keys", "--except", wrong).returncode, 2)
+
     def test_the_key_check_names_a_stopped_member(self):
         first = self.keyed(self.old, "--fleet", "one")
         second = self.keyed(self.old, "--fleet", "one", "--name", "away", *join(first))

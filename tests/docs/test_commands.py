@@ -208,6 +208,11 @@ class Pages(unittest.TestCase):
         stop = "```sh\nkill $(cat [123]/pid [12]/web)\n```\n"
         self.check(start + (ROOT / "docs/guides/fleets.md").read_text() + stop)
 
+    def test_the_security_guide_excludes_a_host_of_the_tutorials_fleet(self):
+        start, _ = (ROOT / "docs/tutorial.md").read_text().split("## 3. Kill a member")
+        stop = "```sh\nkill $(cat [123]/pid [12]/web)\n```\n"
+        self.check(start + (ROOT / "docs/guides/security.md").read_text() + stop)
+
     def test_the_broadcast_guide_asks_the_tutorials_fleet(self):
         start, _ = (ROOT / "docs/tutorial.md").read_text().split("## 3. Kill a member")
         stop = "```sh\nkill $(cat [123]/pid [12]/web)\n```\n"

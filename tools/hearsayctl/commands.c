@@ -77,7 +77,7 @@ const struct command commands[] = {
      "leave"},
     {"keygen", "", "", 0, 0, run_keygen, "Print a new key for cluster-key-file.",
      "The command needs no node.", "keygen"},
-    {"keys", "", "wM", 0, 0, run_keys, "Show which members have which shared keys.",
+    {"keys", "", "BwM", 0, 0, run_keys, "Show which members have which shared keys.",
      "The exit status is 0 only if all members that have not left have the same keys, and connect\n"
      "with the same key. Wait for that after each step of a rotation. Members that have left\n"
      "are named, but not checked. A node without the complete member list gives the status 1.",

@@ -44,6 +44,7 @@ static const struct {
     {'W', "--wait DURATION", "For create, the limit for each wait on gossip (default 2m)."},
     {'y', "-y, --yes", "Do not ask for confirmation. Only create asks."},
     {'O', "--to NODE", "For switchover, the replica to promote."},
+    {'B', "--except NODE", "For keys, the name, address or ID of a member to leave out."},
     {'G', "--tag TAG", "For members (KEY=VALUE), services and watch, a filter. Can be repeated."},
     {'X', "--state STATE", "For members and services, only those in this state."},
     {'Y', "--summary", "For services, count the instances of each service by state."},

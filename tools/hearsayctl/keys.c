@@ -16,6 +16,7 @@ struct key {
 
 struct survey {
     struct hs_reply members;
+    const char *except; /* or NULL */
     struct standing standing;
     struct key *keys;
     uint32_t keys_n, members_n;
@@ -38,12 +39,23 @@ enum exit_status run_keygen(const struct options *o)
     return EXIT_OK;
 }
 
+static bool is_excepted(const struct survey *s, struct hs_reply member)
+{
+    static const char *const fields[] = {"name", "address", "ip", "id"};
+    for (size_t i = 0; s->except != NULL && i < sizeof(fields) / sizeof(fields[0]); i++) {
+        struct hs_reply value = reply_field(member, fields[i]);
+        if (value.n > 0 && hs_reply_equals(&value, s->except))
+            return true;
+    }
+    return false;
+}
+
 /* Failed members count, because a member behind a partition needs a common key to return. */
-static bool next_member(struct hs_reply *members, struct hs_reply *member)
+static bool next_member(const struct survey *s, struct hs_reply *members, struct hs_reply *member)
 {
     while (hs_reply_shift(members, member)) {
         struct hs_reply state = reply_field(*member, "state");
-        if (!hs_reply_equals(&state, "left"))
+        if (!hs_reply_equals(&state, "left") && !is_excepted(s, *member))
             return true;
     }
     return false;
@@ -52,7 +64,8 @@ static bool next_member(struct hs_reply *members, struct hs_reply *member)
 static void count_keys(struct survey *s)
 {
     s->keys = allocate((size_t)s->members.number * HS_KEYS_MAX, sizeof(*s->keys));
-    for (struct hs_reply rest = s->members, member; next_member(&rest, &member); s->members_n++) {
+    for (struct hs_reply rest = s->members, member; next_member(s, &rest, &member);
+         s->members_n++) {
         struct hs_reply ids = reply_field(member, "keys"), id;
         for (uint32_t i = 0; i < HS_KEYS_MAX && hs_reply_shift(&ids, &id); i++) {
             struct key *key = s->keys;
@@ -76,10 +89,62 @@ static int position_of(struct hs_reply member, const struct key *key)
     return -1;
 }
 
+/* Whether the key remains only on members that lack the asked node's key, or are down. Advice to
+ * install such a key would admit an excluded host again. */
+static bool is_revoked(const struct survey *s, const struct key *key)
+{
+    for (struct hs_reply rest = s->members, member; next_member(s, &rest, &member);) {
+        struct hs_reply state = reply_field(member, "state");
+        if (position_of(member, key) >= 0 && position_of(member, s->keys) >= 0 &&
+            (key == s->keys || hs_reply_equals(&state, "ok")))
+            return false;
+    }
+    return true;
+}
+
+static void print_holders(const struct survey *s, const struct key *key)
+{
+    for (struct hs_reply rest = s->members, member; next_member(s, &rest, &member);) {
+        struct hs_reply name = reply_field(member, "name"), state = reply_field(member, "state");
+        struct hs_reply address = reply_field(member, "address");
+        if (position_of(member, key) >= 0)
+            say_line(YELLOW,
+                     "%.*s%s%.*s (%.*s) has the key %s, which this node refuses: update its key "
+                     "file, or forget the member",
+                     REPLY_TEXT(name), name.n > 0 ? " " : "", REPLY_TEXT(address),
+                     REPLY_TEXT(state), key->id);
+    }
+}
+
+/* Whether the member of --except shares a key with another member. */
+static bool excepted_has_key(const struct survey *s)
+{
+    for (struct hs_reply rest = s->members, member; hs_reply_shift(&rest, &member);)
+        for (uint32_t i = 0; i < s->keys_n; i++)
+            if (is_excepted(s, member) && position_of(member, &s->keys[i]) >= 0)
+                return true;
+    return false;
+}
+
+/* A second match would be locked out unnoticed. The asked node is the first member. */
+static void check_exception(const struct survey *s)
+{
+    uint32_t matches_n = 0, i = 0;
+    for (struct hs_reply rest = s->members, member; hs_reply_shift(&rest, &member); i++) {
+        matches_n += is_excepted(s, member);
+        if (i == 0 && matches_n > 0)
+            die(EXIT_CANNOT_ASK, "--except matches the asked node. Ask a member that stays.");
+    }
+    if (matches_n != 1)
+        die(EXIT_CANNOT_ASK,
+            "--except '%s' matches %u members. Give one member's name, address or ID.", s->except,
+            matches_n);
+}
+
 /* The first key of the survey is the key with which the asked node connects. */
 static void print_differences(const struct survey *s, const struct key *key)
 {
-    for (struct hs_reply rest = s->members, member; next_member(&rest, &member);) {
+    for (struct hs_reply rest = s->members, member; next_member(s, &rest, &member);) {
         struct hs_reply name = reply_field(member, "name"), state = reply_field(member, "state");
         struct hs_reply address = reply_field(member, "address");
         int position = position_of(member, key);
@@ -98,7 +163,7 @@ static void print_stopped(const struct survey *s)
     for (struct hs_reply rest = s->members, member; hs_reply_shift(&rest, &member);) {
         struct hs_reply name = reply_field(member, "name"), state = reply_field(member, "state");
         struct hs_reply address = reply_field(member, "address");
-        if (!hs_reply_equals(&state, "left"))
+        if (!hs_reply_equals(&state, "left") || is_excepted(s, member))
             continue;
         if (output_is_json())
             json_text(NULL, address.text, address.n);
@@ -123,6 +188,7 @@ static void print_json(const struct survey *s, bool agree)
         json_open("lacking", '[');
         print_differences(s, key);
         json_close(']');
+        json_bool("revoked", is_revoked(s, key));
         json_close('}');
     }
     json_close(']');
@@ -130,6 +196,8 @@ static void print_json(const struct survey *s, bool agree)
     print_stopped(s);
     json_close(']');
     json_bool("complete", s->standing.has_list);
+    if (s->except != NULL)
+        json_bool("excepted_has_key", excepted_has_key(s));
     json_close('}');
 }
 
@@ -145,19 +213,24 @@ static void print_table(const struct survey *s)
     }
     table_print(&t);
     for (const struct key *key = s->keys; key < s->keys + s->keys_n; key++)
-        print_differences(s, key);
+        (is_revoked(s, key) ? print_holders : print_differences)(s, key);
     print_stopped(s);
+    if (s->except != NULL)
+        say_line(PLAIN, "%s %s", s->except,
+                 excepted_has_key(s) ? "still has an accepted key" : "has no accepted key");
 }
 
 enum exit_status run_keys(const struct options *o)
 {
     struct server server;
     server_open(&server, o, NULL, 0);
-    struct survey s = {.standing = standing_ask(&server)};
+    struct survey s = {.except = o->except, .standing = standing_ask(&server)};
     s.members = server_call(&server, WORDS("HEARSAY", "MEMBERS"));
     if (s.members.type != HS_REPLY_ARRAY || s.members.number > UINT16_MAX)
         die(EXIT_CANNOT_ASK, "%s sent a malformed reply to HEARSAY MEMBERS", server.address);
     standing_update(&s.standing, s.members);
+    if (s.except != NULL)
+        check_exception(&s);
     count_keys(&s);
     if (s.keys_n == 0)
         die(EXIT_REFUSED, "%s has no cluster-key-file, or has left its fleet", server.address);
