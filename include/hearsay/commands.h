@@ -11,6 +11,7 @@
 #define HEARSAY_COMMANDS_H
 
 #include "hearsay/base.h"
+#include "hearsay/dns.h"
 #include "hearsay/events.h"
 #include "hearsay/guard_io.h"
 #include "hearsay/health.h"
@@ -32,6 +33,7 @@ struct hs_commands_conf {
     const char *config_file; /* absolute path, "" if none */
     const char *executable;
     struct hs_net *const *net;    /* *net is set before reactors run */
+    struct hs_dns *const *dns;    /* may be NULL; *dns is set before reactors run, or stays NULL */
     struct hs_tls *tls;           /* NULL without TLS */
     struct hs_events *watch;      /* the event journal */
     struct hs_guard_io *guard_io; /* NULL unless this node is a guard */
@@ -108,6 +110,7 @@ const char *hs_commands_counter_name(enum hs_commands_counter i);
 /* A snapshot of this node's health facts, and the resulting report. */
 struct hs_commands_health {
     char join_error[HS_COMMANDS_JOIN_LEN], throttling[HS_COMMANDS_THROTTLING_LEN];
+    char dns_overflow[HS_HEALTH_TEXT_LEN];
     struct hs_commands_reload reload;
     char refusal[384];
     const struct hs_published *cluster; /* the monitored cluster, or else the node's own */

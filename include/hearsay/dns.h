@@ -24,7 +24,8 @@ enum hs_dns_counter {
     HS_DNS_REFUSED,
     HS_DNS_DROPPED, /* messages that got no reply */
     HS_DNS_TRUNCATED,
-    HS_DNS_EVICTED, /* TCP clients that timed out or were displaced */
+    HS_DNS_EVICTED,    /* TCP clients that timed out or were displaced */
+    HS_DNS_OVERFLOWED, /* UDP queries that the kernel has dropped since the sockets were opened */
     HS_DNS_COUNTERS,
 };
 
@@ -43,5 +44,7 @@ void hs_dns_stop(struct hs_dns *d);
 
 uint64_t hs_dns_value(const struct hs_dns *d, enum hs_dns_counter i);
 const char *hs_dns_counter_name(enum hs_dns_counter i);
+/* Describes recent drops by the kernel and their remedy, or writes "". Any thread. */
+void hs_dns_describe_overflow(struct hs_dns *d, char *text, size_t size);
 
 #endif

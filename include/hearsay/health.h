@@ -84,7 +84,10 @@ struct hs_health_facts {
     const struct hs_guard_io_crash *crashes;
     uint32_t crashes_n;
     const char *refusal; /* a registration that the Consul API has refused; NULL or "" for none */
-    const char *throttling;           /* by a CPU limit; NULL or "" for none */
+    const char *throttling; /* by a CPU limit; NULL or "" for none */
+    bool has_certificate;
+    int64_t certificate_left_s;       /* until the earliest expiry in this node's chains */
+    const char *dns_overflow;         /* queries that the kernel has dropped; NULL or "" for none */
     const struct hs_topo_node *focus; /* a node whose problems are always listed, or NULL */
     /* Each is NULL if the node does not have that role. */
     const struct hs_monitor_status *monitor;
@@ -129,6 +132,7 @@ enum hs_health_severity {
     X(SAVE_HANGS, "save-hangs", IMPAIRED, "This node's disk hangs") \
     X(RELOAD_FAILED, "reload-failed", IMPAIRED, "The last reload failed") \
     X(CALL_FAILS, "system-call-fails", IMPAIRED, "A system call keeps failing") \
+    X(CERTIFICATE_EXPIRED, "certificate-expired", IMPAIRED, "A certificate has expired") \
     X(GUARD_OFF, "guard-off", UNPROTECTED, "This guard is turned off") \
     X(GUARD_OBSERVES, "guard-observes", UNPROTECTED, "This guard only observes") \
     X(PAUSED, "guards-paused", UNPROTECTED, "The guards are paused") \
@@ -146,6 +150,8 @@ enum hs_health_severity {
     X(NO_SHARD, "no-shard-protected", UNPROTECTED, "The guards protect no shard") \
     X(NO_ACCESS, "server-access", UNPROTECTED, "This guard cannot watch some servers") \
     X(AGENT_ALONE, "agent-without-guards", UNPROTECTED, "This agent reaches no guard") \
+    X(CERTIFICATE_ENDS, "certificate-ends", ADVICE, "A certificate expires soon") \
+    X(DNS_OVERFLOW, "dns-overflow", ADVICE, "The kernel has dropped DNS queries") \
     X(NO_REPLICA, "no-replica", ADVICE, "Shards without a replica") \
     X(LEFT_TO_SERVERS, "left-to-servers", ADVICE, "would be left to the servers") \
     X(FAILOVER_WAITS, "failover-waits", ADVICE, "would be replaced after a wait") \

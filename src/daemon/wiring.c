@@ -208,6 +208,7 @@ static int build_net(struct daemon *d)
         .config_file = d->loaded.file,
         .executable = d->executable,
         .net = &d->net,
+        .dns = &d->dns,
         .tls = d->tls,
         .watch = d->watch,
         .guard_io = d->guard_io,

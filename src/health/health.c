@@ -176,6 +176,18 @@ static void summarise_members(const struct assessment *a, uint32_t down_n, char 
                  a->report->tolerated_max);
 }
 
+static void summarise_fleet(const struct hs_topo *t, char *text, size_t n)
+{
+    uint32_t restarting_n = 0;
+    for (uint32_t ix = 0; ix < t->nodes_n; ix++)
+        restarting_n += t->nodes[ix].is_restarting;
+    if (restarting_n == 0)
+        snprintf(text, n, "all members of the fleet are up");
+    else
+        snprintf(text, n, "%u member%s restarting, and all others are up", restarting_n,
+                 restarting_n == 1 ? " is" : "s are");
+}
+
 static void summarise(const struct assessment *a, char *text, size_t n)
 {
     const struct hs_health_report *r = a->report;
@@ -196,7 +208,7 @@ static void summarise(const struct assessment *a, char *text, size_t n)
     else if (r->counts[HS_HEALTH_TOLERATED] > 0)
         summarise_members(a, r->counts[HS_HEALTH_TOLERATED], text, n);
     else if (a->topo->is_fleet)
-        snprintf(text, n, "all members of the fleet are up");
+        summarise_fleet(a->topo, text, n);
     else if (r->scope == HS_HEALTH_MEMBERSHIP)
         snprintf(text, n, "a membership cluster: all members are up, and no slots are assigned");
     else

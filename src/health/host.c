@@ -7,6 +7,7 @@ enum {
     OWNER_SILENT_MS = 5000, /* the owner publishes once a second */
     SERVER_SILENT_MS = 2000,
     DISK_HANGS_MS = 30000,
+    CERTIFICATE_WARNING_S = 7 * 86400, /* as for the event +certificate-ends */
 };
 
 static void judge_process(struct assessment *a)
@@ -29,6 +30,8 @@ static void judge_process(struct assessment *a)
                    "Remove or raise the limit (resources.limits.cpu, CPUQuota). 'hearsayd "
                    "--explain' prints the lowest limit with which a node recovers from a fault",
                    "%s", f->throttling);
+    if (f->dns_overflow != NULL && f->dns_overflow[0] != '\0')
+        health_add(a, HS_HEALTH_DNS_OVERFLOW, NULL, "", "%s", f->dns_overflow);
     const char *error = f->save_error;
     if (error == NULL && a->guard != NULL)
         error = a->guard->save_error;
@@ -41,6 +44,21 @@ static void judge_process(struct assessment *a)
                                        : "this node cannot save its state, and neither votes nor "
                                          "takes a new epoch until it can: %s",
                    error);
+}
+
+static void judge_certificate(struct assessment *a)
+{
+    const char *remedy = "Renew the certificate, its intermediate or its CA, and send SIGHUP";
+    int64_t left_s = a->facts->certificate_left_s;
+    if (!a->facts->has_certificate || left_s > CERTIFICATE_WARNING_S)
+        return;
+    if (left_s <= 0)
+        health_add(a, HS_HEALTH_CERTIFICATE_EXPIRED, NULL, remedy,
+                   "a certificate in this node's chain has expired, so new TLS connections fail");
+    else
+        health_add(a, HS_HEALTH_CERTIFICATE_ENDS, NULL, remedy,
+                   "a certificate in this node's chain expires within %" PRId64 " h",
+                   (left_s + 3599) / 3600);
 }
 
 static void judge_reload(struct assessment *a)
@@ -83,6 +101,7 @@ void health_judge_host(struct assessment *a)
 {
     const struct hs_health_agent *agent = a->facts->agent;
     judge_process(a);
+    judge_certificate(a);
     judge_reload(a);
     if (agent == NULL)
         return;

@@ -15,8 +15,6 @@
 #include <strings.h>
 #include <sys/stat.h>
 
-enum { DAY_S = 24 * 60 * 60 };
-
 struct complaint {
     char *why;
     size_t n;
@@ -72,15 +70,11 @@ static struct pair client_pair(const struct hs_conf *c)
                          c->tls_client_key_file, c->tls_client_key_file_pass};
 }
 
-static bool check_dates(struct hs_tls_keys *k, const struct pair *p, const X509 *cert,
-                        const struct complaint *to)
+static bool check_dates(const struct pair *p, const X509 *cert, const struct complaint *to)
 {
     int days, seconds;
     if (ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(cert)) != 1)
         return complain(to, p->cert_directive, p->cert);
-    int64_t end_s = hs_clock().wall.ms / 1000 + (int64_t)days * DAY_S + seconds;
-    if (k->end_s == 0 || end_s < k->end_s)
-        k->end_s = end_s;
     if (X509_cmp_current_time(X509_get0_notBefore(cert)) > 0) {
         snprintf(to->why, to->n, "%s '%.400s' is not valid yet", p->cert_directive, p->cert);
         return false;
@@ -112,7 +106,7 @@ static bool use_pair(struct hs_tls_keys *k, SSL_CTX *ctx, const struct pair *p,
     SSL_CTX_set_default_passwd_cb_userdata(ctx, NULL);
     SSL_CTX_set_default_passwd_cb(ctx, NULL);
     tls_warn_permissions(k, p->key_directive, p->key);
-    return check_dates(k, p, SSL_CTX_get0_certificate(ctx), to);
+    return check_dates(p, SSL_CTX_get0_certificate(ctx), to);
 }
 
 static bool use_authorities(SSL_CTX *ctx, const struct hs_conf *c, const struct complaint *to)
@@ -217,6 +211,8 @@ static bool use_all(struct hs_tls_keys *k, const struct hs_conf *c, enum hs_tls_
     if (!use_protocols(ctx, c->tls_protocols, to) || !use_pair(k, ctx, &pair, to) ||
         !use_authorities(ctx, c, to))
         return false;
+    int64_t end_s = tls_chain_end_s(ctx);
+    k->end_s = k->end_s == 0 ? end_s : hs_min(k->end_s, end_s);
     if (c->tls_cluster && side != HS_TLS_CLIENT_PORT)
         tls_warn_refusal(k, ctx, pair.cert_directive, pair.cert);
     return use_ciphers(ctx, c, to);

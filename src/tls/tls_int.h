@@ -72,6 +72,10 @@ uint32_t tls_session_key(const struct hs_tls_session *s); /* 0 for none */
 /* outcome.c: says the same as ok, and notes whose certificate was refused. */
 int tls_verified(int ok, X509_STORE_CTX *store);
 
+/* chain.c: the context must have its certificate and its authorities. */
+int tls_chain_error(SSL_CTX *ctx); /* an X509_V_* code */
+int64_t tls_chain_end_s(SSL_CTX *ctx);
+
 /* warnings.c: each may set the one warning of these keys; the last one stays. */
 void tls_warn_permissions(struct hs_tls_keys *k, const char *directive, const char *file);
 void tls_warn_refusal(struct hs_tls_keys *k, SSL_CTX *ctx, const char *directive, const char *file);

@@ -52,16 +52,10 @@ void tls_warn_authorities(struct hs_tls_keys *k, const struct hs_conf *c)
 /* The nodes of a cluster trust the same authorities, so what we would refuse, the others do too. */
 void tls_warn_refusal(struct hs_tls_keys *k, SSL_CTX *ctx, const char *directive, const char *file)
 {
-    STACK_OF(X509) *chain = NULL;
-    X509_STORE_CTX *v = X509_STORE_CTX_new();
-    SSL_CTX_get0_chain_certs(ctx, &chain);
-    if (v != NULL &&
-        X509_STORE_CTX_init(v, SSL_CTX_get_cert_store(ctx), SSL_CTX_get0_certificate(ctx), chain) ==
-            1 &&
-        X509_verify_cert(v) != 1)
+    int error = tls_chain_error(ctx);
+    if (error != X509_V_OK)
         snprintf(k->warning, sizeof(k->warning),
                  "%s '%.100s' would be refused by nodes that trust the same CAs "
                  "(tls-ca-cert-file, -dir): %s",
-                 directive, file, X509_verify_cert_error_string(X509_STORE_CTX_get_error(v)));
-    X509_STORE_CTX_free(v);
+                 directive, file, X509_verify_cert_error_string(error));
 }

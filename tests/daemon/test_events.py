@@ -202,8 +202,10 @@ class Certificate(lib.Case):
                    at + "key", "--tls-ca-cert-file", at + "cert")
         version = node.call("HEARSAY", "TOPOLOGY", "SINCE", 0)[1]
         self.wait(lambda: "watch_certificate_ends_now:1" in node.call("INFO", "hearsay"))
+        self.assertIn("certificate-ends", str(node.call("HEARSAY", "STATUS")))
         self.assertIn("watch_certificate_expired:0", node.call("INFO", "hearsay"))
         self.wait(lambda: "watch_certificate_expired_now:1" in node.call("INFO", "hearsay"))
+        self.assertIn("certificate-expired", str(node.call("HEARSAY", "STATUS")))
         # A moment later:
         self.wait(lambda: "watch_certificate_ends_now:0" in node.call("INFO", "hearsay"))
         self.assertEqual(node.read_log().count("+certificate-expired "), 1)

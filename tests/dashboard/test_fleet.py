@@ -52,6 +52,19 @@ class Fleet(PageTest):
         if "HS_SHOTS" in os.environ:
             self.page.screenshot(f"{os.environ['HS_SHOTS']}/{name}.png")
 
+    def test_a_restarting_member_is_shown(self):
+        self.open()
+        web = self.member("web", "--join", f"127.0.0.1:{self.seed.port}",
+                          "--fleet-restart-grace", 120000)
+        self.shows(ROWS, "lb,web")
+        web.stop(signal.SIGUSR2)
+        self.shows("byId('member-rows').rows[1].cells[1].textContent", "restarting")
+        self.page.until("byId('verdict').textContent.includes('1 member is restarting')")
+        status = subprocess.check_output([lib.CTL, "-p", str(self.seed.port), "status"], text=True)
+        self.assertRegex(status, r"(?s)healthy \(1 member is restarting.* web .* ok +restarting")
+        web.start()
+        self.shows("byId('member-rows').rows[1].cells[1].textContent", "ok")
+
     def test_services_members_events_and_commands(self):
         self.open("--service", "db", free_port(), "--tag", "note=<img src=x> a=b",
                   "--tag", "long=" + "x" * 300)

@@ -38,6 +38,19 @@ class Dns(DiscoveryCase):
                 f"{WEB} +edns=1 +noednsnegotiation": "BADVERS"}.items():
             self.assertEqual(status(node, *query.split()), code, query)
 
+    def test_queries_that_the_kernel_drops_are_counted_and_reported(self):
+        node = self.member(1, *SERVES)
+        self.assertNotIn("dns-overflow", str(node.call("HEARSAY", "STATUS")))
+        node.pause()
+        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as client:
+            for _ in range(20000):
+                client.sendto(QUERY, (host(1), DNS_PORT))
+        node.resume()
+        dropped = metric(node, "hearsay_dns_overflowed_total")
+        self.assertGreater(dropped, 10000)
+        self.assertRegex(str(node.call("HEARSAY", "STATUS")),
+                         rf"dns-overflow.*dropped {dropped:.0f} DNS queries.*buffer of \d+ bytes")
+
     def test_the_apex_names_this_node_and_errors_keep_edns(self):
         node = self.member(1)
         own = node.call("CLUSTER", "MYID")[:12] + ".node.hearsay."

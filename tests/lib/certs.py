@@ -32,7 +32,7 @@ class Authority:
         self.crt, self.key = self.dir / "ca.crt", self.dir / "ca.key"
         (self.dir / "index.txt").touch()
         (self.dir / "ca.cnf").write_text(CONFIG.format(dir=self.dir))
-        _openssl("req", "-x509", *self._new_key(self.key), "-out", self.crt, "-days", 2,
+        _openssl("req", "-x509", *self._new_key(self.key), "-out", self.crt, "-days", 9000,
                  "-subj", f"/CN={name}")
 
     @staticmethod

@@ -25,7 +25,7 @@ static enum node_state parse_state(const struct hs_reply *name)
 /* Releases up to 1.2.1 do not send these fields. */
 static void parse_optional_fields(struct node *n, struct hs_reply row)
 {
-    struct hs_reply name, bus_port, offset, replication, lag, unstable;
+    struct hs_reply name, bus_port, offset, replication, lag, unstable, restarting;
     if (!hs_reply_shift(&row, &name) || !hs_reply_shift(&row, &bus_port) ||
         !hs_reply_shift(&row, &offset))
         return;
@@ -37,6 +37,7 @@ static void parse_optional_fields(struct node *n, struct hs_reply row)
     reply_copy(&replication, n->replication, sizeof(n->replication));
     n->lag = lag.number;
     n->is_unstable = hs_reply_shift(&row, &unstable) && unstable.number != 0;
+    n->is_restarting = hs_reply_shift(&row, &restarting) && restarting.number != 0;
 }
 
 static void parse_node(struct node *n, const struct server *s, struct hs_reply row)

@@ -35,6 +35,7 @@ struct node {
     uint16_t admin_port;       /* where its hearsayd listens, once member_locate() has found it */
     bool is_replica;
     bool is_unstable; /* its state is then pfail */
+    bool is_restarting;
     enum node_state state;
     int64_t epoch, offset;
     char replication[WORD_LEN]; /* "" if it is not reported */

@@ -177,7 +177,7 @@ static void add_row(struct table *t, const struct cluster *c, const struct row *
     add_replication(t, n);
     table_add(t, PLAIN, "%s", n->zone);
     table_add(t, PLAIN, "%s", n->hostname);
-    table_add(t, YELLOW, "%s", n->is_unstable ? "unstable" : "");
+    table_add(t, YELLOW, "%s", n->is_unstable ? "unstable" : n->is_restarting ? "restarting" : "");
 }
 
 static void print_nodes(const struct cluster *c, const struct rows *h, bool all)
@@ -229,6 +229,8 @@ static void json_node(const struct node *n)
     json_close(']');
     if (n->is_unstable)
         json_bool("unstable", true);
+    if (n->is_restarting)
+        json_bool("restarting", true);
     json_close('}');
 }
 

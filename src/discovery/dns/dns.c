@@ -10,10 +10,9 @@
 #include <unistd.h>
 
 enum {
-    SWEEP_MS = 1000,              /* between searches for idle TCP clients */
-    TCP_SEND_BUFFER = 64 << 10,   /* bounds the kernel's memory for a client that does not read */
-    UDP_RECEIVE_BUFFER = 2 << 20, /* about 5,000 queries, which wait there during a restart */
-    FINISH_MS = 250,              /* at a stop, for the TCP clients that await a reply */
+    SWEEP_MS = 1000,            /* between searches for idle TCP clients */
+    TCP_SEND_BUFFER = 64 << 10, /* bounds the kernel's memory for a client that does not read */
+    FINISH_MS = 250,            /* at a stop, for the TCP clients that await a reply */
 };
 
 struct hs_dns *hs_dns_create(const char *domain, struct hs_snapshot *snapshot, uint32_t reader)
@@ -91,6 +90,7 @@ int hs_dns_listen(struct hs_dns *d, int udp, int tcp)
     *l = (struct listener){udp, tcp, udp_batch_create()};
     if (l->batch == NULL)
         return -ENOMEM;
+    overflow_inherit(d, udp);
     return prepare_udp(udp) && prepare_tcp(tcp) ? 0 : -errno;
 }
 
@@ -146,6 +146,8 @@ void hs_dns_stop(struct hs_dns *d)
 
 uint64_t hs_dns_value(const struct hs_dns *d, enum hs_dns_counter i)
 {
+    if (i == HS_DNS_OVERFLOWED)
+        return overflow_count(d);
     return atomic_load_explicit(&d->counters[i], memory_order_relaxed);
 }
 
@@ -153,7 +155,7 @@ const char *hs_dns_counter_name(enum hs_dns_counter i)
 {
     static const char *const names[HS_DNS_COUNTERS] = {
         "noerror", "formerr", "servfail",  "nxdomain", "notimp",
-        "refused", "dropped", "truncated", "evicted",
+        "refused", "dropped", "truncated", "evicted",  "overflowed",
     };
     HS_ASSERT(i < HS_DNS_COUNTERS);
     return names[i];

@@ -34,6 +34,8 @@ struct client {
     uint8_t query[TCP_PREFIX_LEN + QUERY_MAX];
 };
 
+enum { UDP_RECEIVE_BUFFER = 2 << 20 }; /* about 5,000 queries, which wait there during a restart */
+
 struct listener {
     int udp, tcp;
     struct udp_batch *batch;
@@ -44,6 +46,8 @@ struct hs_dns {
     atomic_bool is_stopping;
     atomic_uint running_n; /* calls of hs_dns_run() */
     _Atomic uint64_t counters[HS_DNS_COUNTERS];
+    _Atomic uint64_t noticed_drops_n;
+    _Atomic int64_t overflow_until_ms; /* the end of the warning about those drops */
     struct listener listeners[HS_DNS_BIND_MAX];
     uint32_t listeners_n;
     ldns_rdf *domain; /* in lower case */
@@ -125,5 +129,9 @@ bool tcp_owes_reply(const struct hs_dns *d);
 /* Closes idle clients, and fills fds up to d->clients_end. */
 void tcp_prepare(struct hs_dns *d, struct pollfd *fds);
 void tcp_close(struct client *c);
+
+/* overflow.c */
+void overflow_inherit(struct hs_dns *d, int udp);
+uint64_t overflow_count(const struct hs_dns *d);
 
 #endif

@@ -179,6 +179,12 @@ struct hs_commands_health *hs_commands_health_begin(const struct hs_commands *a,
     if (conf->refusal != NULL)
         conf->refusal(conf->refusal_ctx, h->refusal, sizeof(h->refusal));
     h->facts.refusal = h->refusal;
+    if (conf->dns != NULL && *conf->dns != NULL)
+        hs_dns_describe_overflow(*conf->dns, h->dns_overflow, sizeof(h->dns_overflow));
+    h->facts.dns_overflow = h->dns_overflow;
+    int64_t end_s = conf->tls != NULL ? hs_tls_end_s(conf->tls) : 0;
+    h->facts.has_certificate = end_s != 0;
+    h->facts.certificate_left_s = end_s - hs_clock().wall.ms / 1000;
     h->facts.monitor = conf->monitor != NULL ? &h->monitor : NULL;
     if (conf->agent != NULL)
         add_agent(h, conf->agent);

@@ -6,7 +6,7 @@
 
 #include <inttypes.h>
 
-enum { NODE_FIELDS = 17, STATUS_PAIRS = 19 + REPORT_PAIRS };
+enum { NODE_FIELDS = 18, STATUS_PAIRS = 19 + REPORT_PAIRS };
 
 struct report {
     const struct hs_topo *topo; /* the cluster that is described */
@@ -54,6 +54,7 @@ static void put_node(struct hs_resp_sink *out, const struct report *r, uint32_t 
     hs_resp_bulk_str(out, hs_health_replication_name(h.replication));
     hs_resp_int(out, h.lag);
     hs_resp_int(out, n->is_unstable && h.state == HS_HEALTH_NODE_PFAIL);
+    hs_resp_int(out, n->is_restarting);
 }
 
 static void put_nodes(struct hs_resp_sink *out, const struct report *r)

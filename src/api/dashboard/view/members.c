@@ -75,6 +75,12 @@ static struct view_row row_of(const struct survey *s, uint32_t node)
     return row;
 }
 
+static void put_restart(struct hs_dashboard_text *out, const struct hs_topo_node *n)
+{
+    if (n->is_restarting)
+        json_put_bool(out, "restarting", true);
+}
+
 void members_put_page(struct hs_dashboard_text *out, const struct survey *s)
 {
     struct view_row *rows = hs_alloc_raw((s->topo->nodes_n + 1) * sizeof(*rows));
@@ -94,6 +100,7 @@ void members_put_page(struct hs_dashboard_text *out, const struct survey *s)
     for (const struct view_row *row = page.v; row < page.v + page.n; row++) {
         json_open(out, '{');
         view_put_member(out, s, row->index);
+        put_restart(out, &s->topo->nodes[row->index]);
         json_put_tags(out, &s->topo->nodes[row->index]);
         put_row_instances(out, s, row->index);
         json_close(out, '}');
@@ -109,6 +116,7 @@ void members_put_chosen(struct hs_dashboard_text *out, const struct survey *s)
     json_key(out, "chosen");
     json_open(out, '{');
     dashboard_put_node_keys(out, s->topo, s->source->about, s->chosen);
+    put_restart(out, n);
     json_put_number(out, "hold_left_s", hs_topo_hold_left_s(n, s->topo->taken_ms));
     json_key(out, "services");
     json_open(out, '[');

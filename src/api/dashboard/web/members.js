@@ -28,7 +28,8 @@ function instanceElements({id, shown = [], instances = 0, unused, status}) {
 }
 
 function memberRow(node) {
-  const status = node.status === 'ok' && isStale() ? 'unknown' : node.status || node.state;
+  const status = node.status === 'ok' && isStale() ? 'unknown'
+    : node.status === 'ok' && node.restarting ? 'restarting' : node.status || node.state;
   return el('tr', {class: node.id === page.state.node ? 'chosen' : null},
     el('th', {scope: 'row'}, link(node.id, nameOf(node))), el('td', {}, badge(MEMBER_TONES[status] || 'plain', status)),
     el('td', {}, clientAddress(node.address)), el('td', {class: 'soft zone'}, node.zone),

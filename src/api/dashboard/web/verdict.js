@@ -46,7 +46,7 @@ function verdictOf(view) {
   const worst = problems[0]?.severity, tone = worst === 'outage' ? 'bad' : worst && worst !== 'advice' ? 'warn' : 'good';
   if (isPaged(view) && isFleet(view) && problems[0]?.code === 'node-down')
     return [tone, troubleOfMembers(view.totals)];
-  if (verdict === 'healthy' && toleratesLosses(view))
+  if (verdict === 'healthy' && (toleratesLosses(view) || summary.includes('restarting')))
     return [tone, capital(summary)];
   if (scope !== 'slots')
     return [tone, verdict !== 'healthy' ? capital(summary) : scope === 'host' ? 'This agent works' : 'All members are up'];

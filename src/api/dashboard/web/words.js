@@ -174,6 +174,8 @@ function explain(node, view) {
     return ['This node serves the dashboard.'];
   if (node.status === 'left')
     return ['It has left the fleet.'];
+  if (node.restarting)
+    return ['It is in a planned restart. Its instances keep their states.'];
   if (node.status === 'unstable')
     return [`It keeps failing, so its instances are only a reserve. It can return in ${span(node.hold_left_s * 1000)}.`];
   if (node.status === 'suspected' && !node.flags.includes('fail?'))

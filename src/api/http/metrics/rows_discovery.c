@@ -79,6 +79,9 @@ static const struct metrics_row rows[] = {
     COUNTER_OF(
         DNS, "hearsay_dns_dropped_total", "", "", "dropped", 0,
         "DNS messages that got no reply: too short, too long, no query, or not deliverable."),
+    COUNTER_OF(DNS, "hearsay_dns_overflowed_total", "", "", "overflowed", 0,
+               "DNS queries that the kernel dropped from a full UDP receive buffer. A kept socket "
+               "keeps its count over a restart."),
     COUNTER_OF(DNS, "hearsay_dns_truncated_total", "", "", "truncated", 0,
                "DNS replies that had no room for all instances."),
     COUNTER_OF(

@@ -24,7 +24,7 @@ static const struct metrics_row rows[] = {
                "client load."),
     GAUGE_OF(PROCESS, "hearsay_tls_certificate_end_seconds", "seconds", "",
              "end of the TLS certificate", 0,
-             "The earliest expiry of this node's certificates, as Unix time; 0 without TLS."),
+             "The earliest expiry of this node's certificate chains, as Unix time; 0 without TLS."),
 
     /* The cluster, as seen from here. */
     FAMILY(GAUGE, "hearsay_health", metrics_put_health, "verdict",

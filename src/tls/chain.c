@@ -1,0 +1,57 @@
+/* chain.c - verifies this node's own certificate as a peer would, and finds when that will fail.
+ *
+ * Only the chain in use counts, because a bundle may keep an expired or unrelated CA.
+ */
+#include "tls_int.h"
+
+#include <openssl/x509.h>
+
+enum { DAY_S = 24 * 60 * 60 };
+enum { RENEWALS_MAX = 8 }; /* successive chains for one certificate; later chains are ignored */
+
+/* In Unix seconds. An unreadable date counts as expired. */
+static int64_t end_of(const X509 *cert)
+{
+    int days = 0, seconds = 0;
+    ASN1_TIME *epoch = ASN1_TIME_set(NULL, 0);
+    bool is_known =
+        epoch != NULL && ASN1_TIME_diff(&days, &seconds, epoch, X509_get0_notAfter(cert)) == 1;
+    ASN1_TIME_free(epoch);
+    return is_known ? (int64_t)days * DAY_S + seconds : hs_clock().wall.ms / 1000;
+}
+
+/* Returns an X509_V_* code. *end_s is the earliest expiry in the chain, as far as it was found. */
+static int verify_at(SSL_CTX *ctx, int64_t at_s, int64_t *end_s)
+{
+    STACK_OF(X509) *chain = NULL;
+    X509 *leaf = SSL_CTX_get0_certificate(ctx);
+    X509_STORE_CTX *v = X509_STORE_CTX_new();
+    int error = X509_V_ERR_OUT_OF_MEM;
+    *end_s = end_of(leaf);
+    SSL_CTX_get0_chain_certs(ctx, &chain);
+    if (v != NULL && X509_STORE_CTX_init(v, SSL_CTX_get_cert_store(ctx), leaf, chain) == 1) {
+        X509_STORE_CTX_set_time(v, 0, (time_t)at_s);
+        error = X509_verify_cert(v) == 1 ? X509_V_OK : X509_STORE_CTX_get_error(v);
+        chain = X509_STORE_CTX_get0_chain(v);
+        for (int i = 0; i < sk_X509_num(chain); i++)
+            *end_s = hs_min(*end_s, end_of(sk_X509_value(chain, i)));
+    }
+    X509_STORE_CTX_free(v);
+    return error;
+}
+
+int tls_chain_error(SSL_CTX *ctx)
+{
+    int64_t end_s;
+    return verify_at(ctx, hs_clock().wall.ms / 1000, &end_s);
+}
+
+/* A renewed CA in the same bundle takes over when its predecessor expires. */
+int64_t tls_chain_end_s(SSL_CTX *ctx)
+{
+    int64_t end_s, next_s;
+    verify_at(ctx, hs_clock().wall.ms / 1000, &end_s);
+    for (int i = 0; i < RENEWALS_MAX && verify_at(ctx, end_s + 1, &next_s) == X509_V_OK; i++)
+        end_s = next_s;
+    return end_s;
+}
