@@ -23,19 +23,14 @@
 #include "hearsay/resp.h"
 #include "hearsay/wire.h"
 #include "os/sys.h"
-#include "output/fleet_figures.h"
-#include "output/histogram.h"
-#include "output/units.h"
+#include "output/result.h"
 #include "target/target.h"
 
 enum {
     OUT_MAX = 256,           /* messages queued on one link, beyond which it is closed */
     SEEDS_MAX = 8,           /* peers that MEET the target and gossip about the others */
     PEER_CLIENT_PORT = 6379, /* announced to the target; with --answer the peers listen there */
-    SAMPLE_MS = 100,         /* the period of Redis's cluster timer */
-    SAMPLES_MAX = 36000,
-    FRAME_MAX = 4 << 20,  /* above a message that names every node */
-    RECV_MAX = 256 << 10, /* bytes of one read */
+    FRAME_MAX = 4 << 20,     /* above a message that names every node */
 };
 
 enum handle_kind { HANDLE_LISTEN, HANDLE_CONN, HANDLE_CLIENT, HANDLE_PORT, HANDLE_SERVER };
@@ -99,39 +94,6 @@ uint32_t peer_of_id(const struct world *w, const uint8_t *id);
 
 /* ---- counters (counts.c): each has one writer, and any thread reads them ---- */
 
-enum count {
-    N_RX, /* messages */
-    N_TX,
-    N_RX_BYTES,
-    N_TX_BYTES,
-    N_RX_ENTRIES,
-    N_TX_ENTRIES,
-    N_ANSWERED,  /* PINGs that the target answered */
-    N_PINGED,    /* PINGs of the target */
-    N_PUBLISHED, /* messages that reached a peer */
-    N_UPDATES,
-    N_FAILS,   /* FAIL frames */
-    N_REPLIES, /* of the client port */
-    N_REPLY_BYTES,
-    N_ASKED, /* commands on the client ports of peers */
-    N_ACCEPTED,
-    N_FORMED,      /* peers the target has connected to and pinged */
-    N_LINKED,      /* outbound links that got a reply */
-    N_CLOSED,      /* links the target closed */
-    N_TLS_FAILED,  /* handshakes */
-    N_UNSENT,      /* requests that were due, and that the tool could not send */
-    N_UNANSWERED,  /* queries about services that got no reply, or an error */
-    N_CHANGES,     /* of a fleet; joins in join mode */
-    N_OVERDUE,     /* changes that no answer has shown within --loss-timeout */
-    N_MESSAGES,    /* that members of a fleet have published */
-    N_DEFINITIONS, /* requests for them that members have answered */
-    N_ACCUSED,     /* living members of a fleet that the target has suspected */
-    N_REFERRED,    /* joiners that the target has sent to another member */
-    N_RETRIES,     /* of joins */
-    N_CPU_NS,      /* of the worker's thread */
-    COUNTS,
-};
-
 enum fault { /* kinds of wrong replies */
              BAD_FRAME,
              BAD_SENDER,
@@ -177,7 +139,6 @@ enum suspicion { ALIVE, DEAD, REPORTED_FAIL }; /* FAIL comes from the target */
 struct conn;
 struct client;
 struct server;
-struct result;
 
 /* The gossip of all peers at one moment. A change of state creates a new board, because queued
  * messages still point into the old board. */
@@ -326,33 +287,7 @@ bool worker_start(struct worker *w);
 void worker_join(struct worker *w);
 void worker_fini(struct worker *w); /* after all workers were joined */
 
-/* ---- results (result.c, report.c, svg.c) and runs (measure.c, run.c, compare.c) ---- */
-
-#define NEAR_LIMIT 0.85 /* of a core: above this, the load generator may limit the result */
-
-struct sample {
-    float at_s, rate, p50_us, p99_us;
-};
-
-struct result {
-    double form_s, measured_s, last_fail_s;
-    bool is_complete;  /* the figures are valid, even if the cleanup failed */
-    bool target_known; /* the target's CPU time and memory were measured */
-    bool is_from_info; /* they come from INFO, because no local process was found */
-    bool is_bus_tls;
-    uint64_t counts[COUNTS], faults;
-    uint64_t formed, linked, accept_max, failed_n, suspected_n, killed_n, told_n;
-    double p50_us, p90_us, p99_us, p999_us, max_us;
-    double late_p999_us, late_max_us; /* of this tool's heartbeats */
-    double target_cpu_s, target_user_s, target_system_s, own_cpu_s, busiest, others;
-    double form_cpu_s, owner_cpu_s;
-    uint64_t rss_kb, peak_kb;
-    uint32_t samples_n;
-    bool is_fleet; /* the latencies are those of changes or joins */
-    struct fleet_result fleet;
-    struct relay_result relay;
-    struct ramp_result ramp;
-};
+/* ---- runs (measure.c, run.c, compare.c) ---- */
 
 /* The phases of a run, with the workers running. Returns 0, or 2 after printing the reason. */
 int measure_run(struct bench *b, struct result *r, struct sample *samples);
@@ -360,35 +295,6 @@ int measure_run(struct bench *b, struct result *r, struct sample *samples);
 void outcome_check(struct bench *b, struct result *r);
 /* Returns the exit status: 0 all replies were correct, 1 some were wrong, 2 it could not run. */
 int run(const struct options *o, struct result *r, struct sample *samples);
-void report_text(FILE *f, const struct options *o, const struct result *r);
-bool report_json(const struct options *o, const struct result *r);
-/* The parts that all modes share. report_json_begin() returns NULL after printing the reason. */
-void report_latency(FILE *f, const char *title, const struct result *r);
-void report_unsent(FILE *f, const struct result *r);
-void report_json_number(FILE *f, const char *name, double v);
-FILE *report_json_begin(const struct options *o, const struct result *r);
-void report_json_latency(FILE *f, const char *prefix, const struct result *r);
-bool report_json_end(FILE *f);
-/* The lines and fields that only a fleet has. */
-void report_fleet_text(FILE *f, const struct options *o, const struct result *r);
-void report_fleet_json(FILE *f, const struct options *o, const struct result *r);
-bool report_svg(const struct options *o, const struct result *r, const struct sample *samples);
-/* The mode's unit of work (PINGs, replies or deliveries), its rate, and its cost to the target. */
-const char *result_unit(const struct options *o, const struct result *r);
-double result_rate(const struct options *o, const struct result *r);
-double result_cost_us(const struct options *o, const struct result *r);
-/* The target's CPU time beyond that of a fleet at rest, for each of the counted events. */
-double result_cost_each_us(const struct result *r, enum count c);
-double result_per_s(const struct result *r, enum count c);
-/* Whether more than 1 % of the queries stayed unanswered, which fails the run. */
-bool result_lacks_answers(const struct result *r);
-/* Whether no step of a ramp has held, or another run has missed a --within of the command line. */
-bool result_misses_deadline(const struct options *o, const struct result *r);
-void result_set_latencies(struct result *r, const struct histogram_copy *h);
-/* Sets the CPU times of a period of r->measured_s. busy_s is the time of all cores. */
-void result_set_usage(struct result *r, const struct usage *before, const struct usage *after,
-                      double own_s, double busy_s);
-enum count result_counts(const struct options *o, const struct result *r);
 int fleet_run(const struct options *o, struct result *r, struct sample *samples);
 /* Runs any mode but broadcast once, and returns the exit status. */
 int dispatch_run(const struct options *o, struct result *r, struct sample *samples);

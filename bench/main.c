@@ -32,8 +32,7 @@ static int run_once(const struct options *o)
         return refuse("not enough memory");
     int status = dispatch_run(o, &r, samples);
     if (r.is_complete) {
-        bool is_json_on_stdout = o->json != NULL && strcmp(o->json, "-") == 0;
-        report_text(is_json_on_stdout ? stderr : stdout, o, &r);
+        report_text(report_stream(o), o, &r);
         if ((o->json != NULL && !report_json(o, &r)) ||
             (o->plot != NULL && !report_svg(o, &r, samples)))
             status = 2;

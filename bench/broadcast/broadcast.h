@@ -8,6 +8,7 @@
 
 #include "bench.h"
 #include "tally.h"
+#include "target/pipeline.h"
 
 enum session_state {
     SESSION_CLOSED,
@@ -21,11 +22,7 @@ struct session { /* a publisher or a subscriber */
     enum session_state state;
     uint32_t ix; /* among the publishers, or among the subscribers */
     char name[HOST_MAX + 16];
-    struct stream stream;
-    struct hs_reply_reader replies;
-    char *out;
-    size_t out_off, out_n;
-    bool is_blocked;    /* epoll is asked for room to send */
+    struct pipeline pipeline;
     struct tally tally; /* of a publisher */
     int64_t waiting_ns; /* since when it awaits its next reply */
     uint64_t first;     /* the number of its first message in this phase */
@@ -36,23 +33,24 @@ struct broadcast {
     struct target target;
     char channel[24];
     int epoll_fd;
-    struct session *publishers, *subscribers;
+    struct session *publishers, *subscribers; /* one array; a token is an index into it */
     uint32_t members_n, unreachable_n, publishers_n, subscribers_n;
+    uint32_t failed_n;                   /* members; counted only for --within */
     uint32_t sessions_n[SESSION_STATES]; /* CLOSED: those that have failed */
     uint64_t client_bytes;
     int64_t began_ns; /* of this phase */
     int64_t heard_ns; /* the last reply or message */
     struct totals totals;
-    struct histogram_copy sampled; /* the latencies up to the last sample */
+    struct sampler sampler;
     struct result result;
     struct sample samples[SAMPLES_MAX];
 };
 
 /* ---- sessions.c ---- */
 
-/* Takes over s->stream. False: out of memory. Call session_close() in either case. */
+/* Takes over the pipeline's stream. Call session_close() in either case. */
 bool session_start(struct broadcast *b, struct session *s, enum session_state state);
-void session_close(struct session *s);
+void session_close(struct broadcast *b, struct session *s);
 /* Prints the reason, and ends the connection. */
 void session_fail(struct broadcast *b, struct session *s, const char *why);
 /* When the publisher's next message is due. Needs a --rate. */

@@ -8,8 +8,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#define NS_PER_MS INT64_C(1000000)
-
 enum { OTHER_FILES = 32, WAIT_MS = 10 };
 enum {
     WAIT_NS_MIN = 100000
@@ -17,7 +15,7 @@ enum {
 
 struct period {
     const char *name;
-    int64_t began_ns, ends_ns, sampled_ns;
+    int64_t began_ns, ends_ns;
     int64_t tried_ns; /* the publishers have had their turn for all messages due before this time */
     uint64_t messages_max;
 };
@@ -82,22 +80,11 @@ static uint64_t count_unsent(const struct broadcast *b, const struct period *p)
     return n;
 }
 
-static void sample(struct broadcast *b, struct period *p, int64_t now_ns)
+static void sample(struct broadcast *b, const struct period *p, int64_t now_ns)
 {
-    struct histogram_copy all = {0}, recent;
-    histogram_add(&all, &b->totals.latency);
-    recent = all;
-    histogram_subtract(&recent, &b->sampled);
-    struct sample s = {
-        .at_s = (float)(now_ns - p->began_ns) / 1e9f,
-        .rate = (float)recent.total * 1e9f / (float)(now_ns - p->sampled_ns),
-        .p50_us = (float)histogram_quantile(&recent, 0.5) / 1000,
-        .p99_us = (float)histogram_quantile(&recent, 0.99) / 1000,
-    };
-    b->sampled = all;
-    p->sampled_ns = now_ns;
-    if (b->result.samples_n < SAMPLES_MAX)
-        b->samples[b->result.samples_n++] = s;
+    struct histogram_copy all = histogram_read(&b->totals.latency);
+    sampler_add(&b->sampler, &b->result, &all, all.total, now_ns);
+    struct sample s = b->sampler.latest;
     if (b->o->progress)
         fprintf(stderr, "%-10s %6.1f s %9.0f deliveries/s, p99 %8s\r", p->name, (double)s.at_s,
                 (double)s.rate, TIME_TEXT(s.p99_us));
@@ -112,7 +99,6 @@ static void reset_figures(struct broadcast *b)
     memset(&b->totals.latency, 0, sizeof(b->totals.latency));
     memset(&b->totals.reach_all, 0, sizeof(b->totals.reach_all));
     memset(&b->totals.confirmation, 0, sizeof(b->totals.confirmation));
-    b->sampled = (struct histogram_copy){0};
     b->result.samples_n = 0;
 }
 
@@ -120,16 +106,17 @@ static void run_period(struct broadcast *b, const char *name, uint32_t ms, uint3
 {
     int64_t now_ns = mono_ns(), sending_ns = now_ns;
     clock_t cpu = clock();
-    struct period p = {name,   now_ns, now_ns + ms * NS_PER_MS,
-                       now_ns, now_ns, messages > 0 ? messages : UINT64_MAX};
+    struct period p = {name, now_ns, now_ns + ms * NS_PER_MS, now_ns,
+                       messages > 0 ? messages : UINT64_MAX};
     reset_figures(b);
     b->began_ns = now_ns;
+    b->sampler = (struct sampler){.samples = b->samples, .began_ns = now_ns, .last_ns = now_ns};
     for (bool is_busy = true; is_busy; now_ns = mono_ns()) {
         if (is_interrupted || b->sessions_n[SESSION_SUBSCRIBED] == 0)
             p.ends_ns = p.ends_ns <= now_ns ? p.ends_ns : now_ns + 1;
         if (now_ns < p.ends_ns && b->totals.published < p.messages_max)
             sending_ns = now_ns;
-        if (now_ns - p.sampled_ns >= SAMPLE_MS * NS_PER_MS)
+        if (now_ns - b->sampler.last_ns >= SAMPLE_MS * NS_PER_MS)
             sample(b, &p, now_ns);
         is_busy = false;
         for (uint32_t i = 0; i < b->publishers_n; i++)
@@ -181,7 +168,7 @@ int broadcast_run(const struct options *o)
     (void)proc_raise_files(sessions_n + OTHER_FILES);
     status = measure(b);
     for (uint32_t i = 0; i < sessions_n; i++)
-        session_close(&sessions[i]);
+        session_close(b, &sessions[i]);
     target_close(&b->target);
     if (status == 0)
         status = summary_write(b);

@@ -67,7 +67,7 @@ static bool dial(const struct broadcast *b, const struct member *m, struct sessi
         memcpy(&t.address, found->ai_addr, found->ai_addrlen);
         freeaddrinfo(found);
     }
-    return target_dial(&t, &s->stream, why);
+    return target_dial(&t, &s->pipeline.stream, why);
 }
 
 static int start(struct broadcast *b, struct member *members, bool publishes)
@@ -102,6 +102,15 @@ static int start(struct broadcast *b, struct member *members, bool publishes)
     return 0;
 }
 
+/* CLUSTER NODES does not tell a failed member of a fleet from a member that has left. */
+static uint32_t count_failed(struct target *t)
+{
+    struct hs_reply failed;
+    return t->is_hearsay && TARGET_ASK(t, &failed, "HEARSAY", "MEMBERS", "STATE", "fail")
+               ? (uint32_t)failed.number
+               : t->self.failed_n;
+}
+
 int members_connect(struct broadcast *b)
 {
     struct target *t = &b->target;
@@ -114,6 +123,9 @@ int members_connect(struct broadcast *b)
         return refuse("not enough memory for %u members", b->members_n);
     list(t->reply, members);
     qsort(members, b->members_n, sizeof(*members), by_id);
+    (void)target_identify(t); /* an ACL user needs no permission for INFO */
+    memcpy(b->result.target_version, t->version, VERSION_TEXT_SIZE);
+    b->failed_n = options_has(b->o, "within") ? count_failed(t) : 0;
     int status = start(b, members, false);
     if (status == 0)
         status = start(b, members, true);

@@ -2,12 +2,11 @@
 #include "broadcast.h"
 
 #include <inttypes.h>
-#include <string.h>
+#include <math.h>
 
 static void set_latencies(struct result *r, const struct histogram *h)
 {
-    struct histogram_copy copy = {0};
-    histogram_add(&copy, h);
+    struct histogram_copy copy = histogram_read(h);
     result_set_latencies(r, &copy);
 }
 
@@ -55,7 +54,26 @@ static void write_text(FILE *f, const struct broadcast *b, const struct result *
                 b->sessions_n[SESSION_CLOSED], t->unacknowledged);
     if (b->unreachable_n > 0)
         fprintf(f, "unreachable    %u of the members\n", b->unreachable_n);
-    (void)fflush(f); /* an interrupted run ends with its signal */
+}
+
+/* Prints a line for each way in which the run has missed --within. True if there is none. */
+static bool write_verdict(FILE *f, const struct broadcast *b, const struct result *reach_all)
+{
+    struct histogram_copy confirmation = histogram_read(&b->totals.confirmation);
+    double p99_us = fmax(reach_all->p99_us, histogram_quantile(&confirmation, 0.99) / 1000);
+    uint64_t unsent_n = b->result.counts[N_UNSENT], due_n = unsent_n + b->totals.published;
+    uint32_t absent_n = b->unreachable_n + b->failed_n;
+    bool is_late = p99_us > b->o->within_ms * 1000.0, is_behind = 100 * unsent_n > due_n;
+    if (is_late)
+        fprintf(f, "FAIL: the p99 latency is %s, and --within is %s\n", TIME_TEXT(p99_us),
+                TIME_TEXT(b->o->within_ms * 1000.0));
+    if (is_behind)
+        fprintf(f, "FAIL: %" PRIu64 " of %" PRIu64 " due messages stayed unsent\n", unsent_n,
+                due_n);
+    if (absent_n > 0)
+        fprintf(f, "FAIL: %u member%s unreachable or failed\n", absent_n,
+                absent_n == 1 ? " is" : "s are");
+    return !is_late && !is_behind && absent_n == 0;
 }
 
 static bool write_json(const struct broadcast *b, const struct result *reach_all)
@@ -107,11 +125,12 @@ int summary_write(struct broadcast *b)
     b->result.counts[N_PUBLISHED] = t->delivered;
     set_latencies(&b->result, &t->latency);
     set_latencies(&reach_all, &t->reach_all);
-    write_text(o.json != NULL && strcmp(o.json, "-") == 0 ? stderr : stdout, b, &reach_all);
+    write_text(report_stream(&o), b, &reach_all);
+    bool has_missed = options_has(&o, "within") && !write_verdict(report_stream(&o), b, &reach_all);
     if ((o.json != NULL && !write_json(b, &reach_all)) ||
         (o.plot != NULL && !report_svg(&o, &b->result, b->samples)))
         return 2;
-    return t->lost + t->duplicated + t->reordered + t->incomplete + t->miscounted +
-               b->sessions_n[SESSION_CLOSED] >
-           0;
+    return has_missed || t->lost + t->duplicated + t->reordered + t->incomplete + t->miscounted +
+                                 b->sessions_n[SESSION_CLOSED] >
+                             0;
 }

@@ -57,7 +57,7 @@ static const struct {
     {"idle-streams", FLEET},
     {"allow-restarts", FLEET},
     {"ramp", FLEET},
-    {"within", FLEET},
+    {"within", FLEET | BROADCAST},
     {"heartbeats", FLEET},
     {"clients", PUBLISH | TOPOLOGY},
     {"threads", CLUSTER},

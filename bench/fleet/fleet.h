@@ -12,8 +12,6 @@
 #include "pulse.h"
 #include "streams.h"
 
-#define NS_PER_MS INT64_C(1000000)
-
 enum {
     RELAYS = HS_MESH_RINGS,
     DNS_IDS = 1 << 16,
@@ -71,16 +69,8 @@ struct load { /* per second */
 struct period {
     int64_t began_ns;
     struct usage target;
-    double own_s, busy_s;
+    double own_s, busy_s, waited_s;
     uint64_t counts[COUNTS];
-};
-
-struct sampler {
-    const struct histogram *histogram;
-    struct sample *samples;
-    struct histogram_copy last;
-    int64_t began_ns, last_ns;
-    uint64_t last_n;
 };
 
 struct fleet {

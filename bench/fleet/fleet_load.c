@@ -78,9 +78,8 @@ int load_measure(struct fleet *f, struct sampler *s)
 
 static double quantile_us(const struct histogram *h, double q)
 {
-    struct histogram_copy copy = {0};
+    struct histogram_copy copy = histogram_read(h);
 
-    histogram_add(&copy, h);
     return histogram_quantile(&copy, q) / 1000;
 }
 
@@ -105,6 +104,8 @@ void load_collect(struct fleet *f)
     r->fleet.lag_p99_us = quantile_us(&f->lag, 0.99);
     r->late_p999_us = quantile_us(&f->pulse.lateness, 0.999);
     r->late_max_us = quantile_us(&f->pulse.lateness, 1);
+    r->fleet.replies = histogram_read(&f->replies);
+    r->relay.latency = histogram_read(&f->relay_times);
     r->relay.p50_us = quantile_us(&f->relay_times, 0.5);
     r->relay.p99_us = quantile_us(&f->relay_times, 0.99);
     r->relay.p999_us = quantile_us(&f->relay_times, 0.999);

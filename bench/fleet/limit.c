@@ -34,6 +34,8 @@ void limit_judge(const struct options *o, struct result *r)
     f->worst_p99_us = fmax(load_p99_us(o, r), fmax(f->heartbeat_p99_us, f->lag_p99_us));
     if (f->worst_p99_us <= within_us && has_served_all)
         f->limit = LIMIT_NONE;
+    else if (result_is_starved(r))
+        f->limit = LIMIT_MACHINE;
     else if (is_saturated || has_dropped_replies || may_await_queries ||
              f->lag_p99_us > within_us / 2)
         f->limit = LIMIT_TOOL;

@@ -9,6 +9,7 @@ void period_start(struct fleet *f, struct period *m)
     m->began_ns = mono_ns();
     m->own_s = proc_own_cpu_s();
     m->busy_s = proc_busy_s();
+    m->waited_s = proc_waited_s(f->target.pid);
     memcpy(m->counts, f->counts, sizeof(m->counts));
 }
 
@@ -22,6 +23,7 @@ void period_read(struct fleet *f, const struct period *m, struct result *r)
         r->counts[c] = f->counts[c] - m->counts[c];
     result_set_usage(r, &m->target, &u, proc_own_cpu_s() - m->own_s, proc_busy_s() - m->busy_s);
     r->busiest = r->own_cpu_s / r->measured_s;
+    r->waiting = (proc_waited_s(f->target.pid) - m->waited_s) / r->measured_s;
     r->rss_kb = u.rss_kb;
     r->peak_kb = u.peak_kb;
 }
@@ -47,23 +49,11 @@ bool period_pass(struct fleet *f, const char *phase, uint32_t ms)
 
 void period_sample(struct fleet *f, struct sampler *s)
 {
-    struct histogram_copy all = {0}, recent;
+    struct histogram_copy all = histogram_read(f->joiners != NULL ? &f->joins
+                                               : f->o->rate > 0   ? &f->relay_times
+                                                                  : &f->judge.visible);
 
-    if (f->result->samples_n == SAMPLES_MAX)
-        return;
-    histogram_add(&all, s->histogram);
-    recent = all;
-    histogram_subtract(&recent, &s->last);
-    s->samples[f->result->samples_n++] = (struct sample){
-        .at_s = (float)(f->now_ns - s->began_ns) / 1e9f,
-        .rate = (float)(f->counts[result_counts(f->o, f->result)] - s->last_n) * 1e9f /
-                (float)(f->now_ns - s->last_ns),
-        .p50_us = (float)histogram_quantile(&recent, 0.5) / 1000,
-        .p99_us = (float)histogram_quantile(&recent, 0.99) / 1000,
-    };
-    s->last = all;
-    s->last_ns = f->now_ns;
-    s->last_n = f->counts[result_counts(f->o, f->result)];
+    sampler_add(s, f->result, &all, f->counts[result_counts(f->o, f->result)], f->now_ns);
 }
 
 void period_sample_from(struct fleet *f, struct sampler *s, const struct period *m)

@@ -154,7 +154,7 @@ static int measure_rest(struct fleet *f)
 static int measure_rush(struct fleet *f, struct joiner *joiners, struct sample *samples)
 {
     struct result *r = f->result;
-    struct sampler s = {.histogram = &f->joins, .samples = samples};
+    struct sampler s = {.samples = samples};
     struct period m;
 
     joiners[0].state = JOINER_JOINED;
@@ -182,8 +182,7 @@ static int measure_rush(struct fleet *f, struct joiner *joiners, struct sample *
 
 static int measure_fleet(struct fleet *f, struct sample *samples)
 {
-    struct sampler s = {.histogram = f->o->rate > 0 ? &f->relay_times : &f->judge.visible,
-                        .samples = samples};
+    struct sampler s = {.samples = samples};
 
     if (start_pulse(f) != 0 || (f->roster.has_streams && messages_open(f) != 0) ||
         measure_rest(f) != 0)

@@ -136,6 +136,7 @@ static int benchmark(struct fleet *f, struct joiner *joiners, struct sample *sam
 
     f->roster.target_id = f->target.self.id;
     f->now_ns = mono_ns();
+    memcpy(r->target_version, f->target.version, VERSION_TEXT_SIZE);
     r->is_from_info = f->target.pid == 0;
     r->is_bus_tls = f->target.is_bus_tls || f->target.keyring != NULL;
     if (phases_run(f, joiners, samples) != 0)

@@ -92,27 +92,38 @@ static uint64_t field_kb(const char *status, const char *name)
     return at == NULL ? 0 : strtoull(at + strlen(name), NULL, 10);
 }
 
-/* CPU seconds of the thread that hearsayd names "owner", or 0. */
-static double owner_cpu_s(pid_t pid)
+struct thread_times {
+    double owner_s;  /* the CPU time of the thread that hearsayd names "owner", or 0 */
+    double waited_s; /* of all threads, for a core */
+};
+
+static struct thread_times thread_times_of(pid_t pid)
 {
-    char path[320], text[128];
-    double cpu_s = 0;
+    char path[320], text[128], *rest;
+    struct thread_times times = {0};
     struct dirent *e;
     DIR *d;
 
     snprintf(path, sizeof(path), "/proc/%d/task", (int)pid);
     d = opendir(path);
     while (d != NULL && (e = readdir(d)) != NULL) {
-        snprintf(path, sizeof(path), "/proc/%d/task/%s/comm", (int)pid, e->d_name);
-        if (!read_file(path, text, sizeof(text)) || strcmp(text, "owner\n") != 0)
-            continue;
         snprintf(path, sizeof(path), "/proc/%d/task/%s/schedstat", (int)pid, e->d_name);
-        if (read_file(path, text, sizeof(text)))
-            cpu_s = strtod(text, NULL) / 1e9;
+        if (e->d_name[0] == '.' || !read_file(path, text, sizeof(text)))
+            continue;
+        double cpu_s = strtod(text, &rest) / 1e9;
+        times.waited_s += strtod(rest, NULL) / 1e9;
+        snprintf(path, sizeof(path), "/proc/%d/task/%s/comm", (int)pid, e->d_name);
+        if (read_file(path, text, sizeof(text)) && strcmp(text, "owner\n") == 0)
+            times.owner_s = cpu_s;
     }
     if (d != NULL)
         closedir(d);
-    return cpu_s;
+    return times;
+}
+
+double proc_waited_s(pid_t target)
+{
+    return thread_times_of(getpid()).waited_s + thread_times_of(target).waited_s;
 }
 
 bool proc_usage(pid_t pid, struct usage *u)
@@ -133,7 +144,7 @@ bool proc_usage(pid_t pid, struct usage *u)
     u->cpu_s = u->user_s + u->system_s; /* in steps of 10 ms, unless the clock can be read */
     if (clock_getcpuclockid(pid, &clock) == 0 && clock_gettime(clock, &exact) == 0)
         u->cpu_s = (double)exact.tv_sec + (double)exact.tv_nsec / 1e9;
-    u->owner_s = owner_cpu_s(pid);
+    u->owner_s = thread_times_of(pid).owner_s;
     snprintf(path, sizeof(path), "/proc/%d/status", (int)pid);
     if (!read_file(path, buf, sizeof(buf)))
         return false;
@@ -183,6 +194,18 @@ uint64_t proc_files_of(pid_t pid)
     struct rlimit l;
 
     return pid != 0 && prlimit(pid, RLIMIT_NOFILE, NULL, &l) == 0 ? l.rlim_cur : 0;
+}
+
+void proc_cpu_model(char *buf, size_t n)
+{
+    static const char label[] = "model name\t: ";
+    struct utsname name = {0};
+    char text[1024];
+    const char *at = read_file("/proc/cpuinfo", text, sizeof(text)) ? strstr(text, label) : NULL;
+
+    (void)uname(&name);
+    at = at != NULL ? at + strlen(label) : name.machine; /* arm64 has no such line */
+    snprintf(buf, n, "%.*s", (int)strcspn(at, "\n"), at);
 }
 
 void proc_machine(char *buf, size_t n)

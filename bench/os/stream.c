@@ -106,6 +106,11 @@ ssize_t stream_write(struct stream *s, struct iovec *iov, size_t iov_n)
     return result > 0 ? result : tls_error(s, result);
 }
 
+const char *stream_error(ssize_t result)
+{
+    return result == 0 ? "the server closed the connection" : strerror((int)-result);
+}
+
 void stream_close(struct stream *s)
 {
     SSL_free(s->ssl);

@@ -14,6 +14,8 @@
 
 /* ---- sys.c ---- */
 
+#define NS_PER_MS INT64_C(1000000)
+
 int64_t mono_ns(void);
 void sleep_ms(uint32_t ms);
 /* Prints why the benchmark cannot run, and returns its exit status, 2. */
@@ -38,6 +40,8 @@ bool address_is_ipv4_loopback(const union address *a);
 
 /* ---- stream.c: a non-blocking socket, with or without TLS ---- */
 
+enum { RECV_MAX = 256 << 10 }; /* bytes of one read */
+
 struct ssl_ctx_st;
 struct ssl_st;
 struct hs_keyring;
@@ -59,6 +63,8 @@ int stream_handshake(struct stream *s);
  * the next write must offer at least as many bytes again. */
 ssize_t stream_read(struct stream *s, void *buf, size_t n);
 ssize_t stream_write(struct stream *s, struct iovec *iov, size_t iov_n);
+/* The reason for a result of 0 or less. */
+const char *stream_error(ssize_t result);
 void stream_close(struct stream *s);
 
 /* ---- proc.c ---- */
@@ -73,9 +79,12 @@ pid_t proc_listening_on(uint32_t port); /* 0 if no such process is visible */
 bool proc_usage(pid_t pid, struct usage *u);
 double proc_own_cpu_s(void);
 double proc_busy_s(void); /* of all cores, since boot */
+/* How long the threads of the tool and of the target, which may be 0, have waited for a core. */
+double proc_waited_s(pid_t target);
 /* Descriptors allowed after raising the limit as far as it goes. */
 uint64_t proc_raise_files(uint64_t wanted);
 uint64_t proc_files_of(pid_t pid); /* allowed to another process; 0 if that is not known */
+void proc_cpu_model(char *buf, size_t n);
 void proc_machine(char *buf, size_t n);
 
 #endif

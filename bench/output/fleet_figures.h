@@ -2,12 +2,15 @@
 #ifndef HEARSAY_BENCH_FLEET_FIGURES_H
 #define HEARSAY_BENCH_FLEET_FIGURES_H
 
+#include "histogram.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { RAMP_STEPS_MAX = 32 }; /* enough to double a rate of 1 up to every limit */
+enum { RAMP_STEPS_MAX = 64 }; /* twice what a ramp from a rate of 1 to any limit needs */
 
-enum limit { LIMIT_NONE, LIMIT_TARGET, LIMIT_TOOL };
+/* What made a load miss. A later cause casts doubt on the earlier causes. */
+enum limit { LIMIT_NONE, LIMIT_TARGET, LIMIT_TOOL, LIMIT_MACHINE };
 
 struct fleet_result {
     double rest_s, rest_cores; /* a period without changes and messages, and its CPU use */
@@ -19,6 +22,7 @@ struct fleet_result {
     uint64_t dropped_n; /* DNS replies for which the tool's own socket had no room */
     uint32_t node_timeout_ms, links_n;
     bool has_dns;
+    struct histogram_copy replies;
 };
 
 struct relay_result {
@@ -26,6 +30,7 @@ struct relay_result {
     uint64_t lost_n, out_of_order_n; /* deliveries, in the whole run */
     uint32_t children_n;
     double p50_us, p99_us, p999_us, max_us;
+    struct histogram_copy latency;
 };
 
 struct ramp_step {

@@ -15,7 +15,7 @@ static uint32_t bucket_of(uint64_t ns)
     return shift * HISTOGRAM_SUB + (uint32_t)(ns >> shift);
 }
 
-static double middle_of(uint32_t bucket)
+double histogram_middle(uint32_t bucket)
 {
     uint32_t shift;
 
@@ -48,6 +48,14 @@ void histogram_add(struct histogram_copy *to, const struct histogram *h)
     }
 }
 
+struct histogram_copy histogram_read(const struct histogram *h)
+{
+    struct histogram_copy copy = {0};
+
+    histogram_add(&copy, h);
+    return copy;
+}
+
 void histogram_subtract(struct histogram_copy *to, const struct histogram_copy *what)
 {
     for (uint32_t i = 0; i < HISTOGRAM_BUCKETS; i++)
@@ -67,7 +75,7 @@ double histogram_quantile(const struct histogram_copy *h, double q)
     for (uint32_t i = 0; i < HISTOGRAM_BUCKETS; i++) {
         seen += h->bucket[i];
         if (seen > wanted)
-            return middle_of(i);
+            return histogram_middle(i);
     }
     return 0;
 }

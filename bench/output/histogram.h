@@ -28,7 +28,10 @@ void histogram_record(struct histogram *h, uint64_t ns);
 void histogram_clear(struct histogram *h);
 /* Adds what h holds now. */
 void histogram_add(struct histogram_copy *to, const struct histogram *h);
+struct histogram_copy histogram_read(const struct histogram *h);
 void histogram_subtract(struct histogram_copy *to, const struct histogram_copy *what);
+/* The value that stands for all values of a bucket. */
+double histogram_middle(uint32_t bucket);
 /* The quantile q (0..1), or 0 for an empty histogram. */
 double histogram_quantile(const struct histogram_copy *h, double q);
 

@@ -213,9 +213,13 @@ FILE *report_json_begin(const struct options *o, const struct result *r)
         return NULL;
     }
     proc_machine(machine, sizeof(machine));
-    fprintf(f, "{\n  \"mode\": \"%s\",\n  \"machine\": ", mode_name(o->mode));
-    hs_json_print(f, machine, strlen(machine));
-    fprintf(f, ",\n  \"unit\": \"%s\"", result_unit(o, r));
+    fprintf(f, "{\n  \"mode\": \"%s\"", mode_name(o->mode));
+    report_json_text(f, "machine", machine);
+    report_json_text(f, "unit", result_unit(o, r));
+    proc_cpu_model(machine, sizeof(machine));
+    report_json_text(f, "cpu_model", machine);
+    report_json_text(f, "tool_version", hs_build_version);
+    report_json_text(f, "target_version", r->target_version);
     return f;
 }
 

@@ -5,8 +5,8 @@ enum { QUEUEING_US = 50000 }; /* a median heartbeat this slow has waited behind 
 
 static const double COST_FACTOR_MIN = 1.25; /* of the CPU use at rest; anything less is noise */
 
-static const char *const outcomes[] = {"held", "missed by the target", "missed by the tool"};
-static const char *const limits[] = {"none", "target", "tool"};
+static const char *const outcomes[] = {"held", "missed by the target", "missed by the tool",
+                                       "missed on a busy machine"};
 
 static int rate_decimals(const struct result *r, enum count c)
 {
@@ -117,8 +117,10 @@ static void text_ramp(FILE *f, const struct options *o, const struct ramp_result
 {
     static const char *const units[] = {
         [RAMP_CHURN] = "changes", [RAMP_QUERIES] = "queries", [RAMP_RATE] = "messages"};
-    static const char *const causes[] = {"the highest rate of this tool", "limited by the target",
-                                         "limited by the tool, so the target may be faster"};
+    static const char *const causes[] = {
+        "the highest rate of this tool", "limited by the target",
+        "limited by the tool, so the target may be faster",
+        "limited by other processes, so repeat the run on an idle machine"};
 
     for (const struct ramp_step *s = ramp->steps; s < ramp->steps + ramp->steps_n; s++)
         fprintf(f, "step           %u %s/s: p99 %s, target CPU %.0f %% of a core, %s%s\n", s->rate,
@@ -174,6 +176,7 @@ static void json_relay(FILE *f, const struct options *o, const struct result *r)
     report_json_number(f, "relayed", (double)r->relay.relayed_n);
     report_json_number(f, "relay_p50_us", r->relay.p50_us);
     report_json_number(f, "relay_p99_us", r->relay.p99_us);
+    report_json_histogram(f, "relay", &r->relay.latency);
     report_json_number(f, "cpu_per_message_us", result_cost_each_us(r, N_MESSAGES));
     report_json_number(f, "lost", (double)r->relay.lost_n);
     report_json_number(f, "out_of_order", (double)r->relay.out_of_order_n);
@@ -181,13 +184,11 @@ static void json_relay(FILE *f, const struct options *o, const struct result *r)
 
 static void json_limit(FILE *f, const struct options *o, const struct result *r)
 {
-    bool is_ramp = o->ramp != RAMP_NONE;
-
     report_json_number(f, "within_ms", o->within_ms);
-    if (is_ramp)
-        report_json_number(f, "highest_rate", r->ramp.highest_rate);
-    fprintf(f, ",\n  \"limited_by\": \"%s\"",
-            limits[is_ramp ? r->ramp.limited_by : r->fleet.limit]);
+    if (o->ramp != RAMP_NONE)
+        report_json_ramp(f, &r->ramp);
+    else
+        report_json_limit(f, r->fleet.limit);
 }
 
 void report_fleet_json(FILE *f, const struct options *o, const struct result *r)
@@ -208,6 +209,7 @@ void report_fleet_json(FILE *f, const struct options *o, const struct result *r)
     report_json_number(f, "unanswered", (double)r->counts[N_UNANSWERED]);
     report_json_number(f, "reply_p50_us", r->fleet.reply_p50_us);
     report_json_number(f, "reply_p99_us", r->fleet.reply_p99_us);
+    report_json_histogram(f, "reply", &r->fleet.replies);
     report_json_number(f, "heartbeat_max_ms", r->fleet.heartbeat_max_us / 1000);
     report_json_number(f, "own_change_lateness_p99_us", r->fleet.change_late_p99_us);
     report_json_number(f, "bus_bytes_from_target_per_s", result_per_s(r, N_RX_BYTES));

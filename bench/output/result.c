@@ -1,5 +1,10 @@
 /* result.c - the figures that follow from the counters of a run. */
-#include "bench.h"
+#include "result.h"
+
+/* Less foreign load is within the error of the kernel's accounting. */
+static const double OTHER_CORES_MIN = 0.25;
+/* Threads also wait briefly at each wake-up, which limits no rate. */
+static const double WAITING_THREADS_MIN = 0.5;
 
 enum count result_counts(const struct options *o, const struct result *r)
 {
@@ -33,6 +38,7 @@ void result_set_usage(struct result *r, const struct usage *before, const struct
 
 void result_set_latencies(struct result *r, const struct histogram_copy *h)
 {
+    r->latency = *h;
     r->p50_us = histogram_quantile(h, 0.5) / 1000;
     r->p90_us = histogram_quantile(h, 0.9) / 1000;
     r->p99_us = histogram_quantile(h, 0.99) / 1000;
@@ -66,6 +72,11 @@ double result_cost_us(const struct options *o, const struct result *r)
 bool result_lacks_answers(const struct result *r)
 {
     return 100 * r->counts[N_UNANSWERED] > r->counts[N_ASKED];
+}
+
+bool result_is_starved(const struct result *r)
+{
+    return r->others >= OTHER_CORES_MIN && r->waiting >= WAITING_THREADS_MIN;
 }
 
 bool result_misses_deadline(const struct options *o, const struct result *r)

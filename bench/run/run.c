@@ -59,6 +59,7 @@ static int benchmark(struct bench *b, struct result *r, struct sample *samples)
 {
     struct usage at_end = {0};
 
+    memcpy(r->target_version, b->target.version, VERSION_TEXT_SIZE);
     r->is_from_info = b->target.pid == 0;
     r->is_bus_tls = b->target.is_bus_tls;
     for (uint32_t i = 0; i < b->workers_n; i++)

@@ -140,7 +140,7 @@ def run_tool(server: Server, words: list[str], cores: Sequence[int], log: pathli
         out.write(f"{server.name}: {' '.join(words)}\n{done.stderr}\n")
     if not done.stdout:
         raise Failure((done.stderr.strip().splitlines() or ["no figures"])[0])
-    return {k: v for k, v in json.loads(done.stdout).items() if not isinstance(v, str)}
+    return {k: v for k, v in json.loads(done.stdout).items() if isinstance(v, (int, float))}
 
 
 def measure(server: Server, load: Load, log: pathlib.Path, options: Sequence[str] = ()) -> Figures:

@@ -46,20 +46,9 @@ static int check_members(struct target *t)
     return 0;
 }
 
-/* A process on this machine counts only if it is the one that answers INFO. */
-static pid_t find_process(const struct target *t, const char *info)
-{
-    char ours[HS_IP_LEN], theirs[HS_IP_LEN];
-    bool is_local = address_is_ipv4_loopback(&t->address) ||
-                    strcmp(address_ip(&t->local, ours), address_ip(&t->address, theirs)) == 0;
-    pid_t pid = is_local ? proc_listening_on(t->o->port) : 0;
-
-    return pid == (pid_t)info_number(info, "process_id") ? pid : 0;
-}
-
 static int check_info(struct target *t)
 {
-    const char *info = TARGET_CALL(t, "INFO");
+    const char *info = target_identify(t);
 
     if (info == NULL)
         return refuse_command(t, "INFO");
@@ -67,8 +56,6 @@ static int check_info(struct target *t)
         return refuse_used(t, "holds data");
     if (info_number(info, "connected_slaves") != 0)
         return refuse_used(t, "has replicas");
-    t->is_hearsay = strstr(info, "\nserver_name:hearsay\r") != NULL;
-    t->pid = t->o->target_pid != 0 ? (pid_t)t->o->target_pid : find_process(t, info);
     return 0;
 }
 

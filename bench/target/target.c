@@ -10,7 +10,7 @@
 #include <string.h>
 
 enum {
-    CONNECT_MS = 5000,
+    CONNECT_MS = 4000,    /* enough for a SYN and two retransmissions */
     REPLY_MS = 20000,     /* a target under load can be slow */
     REPLY_MAX = 16 << 20, /* above CLUSTER NODES for the largest cluster */
 };
@@ -174,6 +174,37 @@ double info_number(const char *info, const char *name)
     struct hs_arg value = hs_info_find((struct hs_arg){info, strlen(info)}, name);
 
     return value.n > 0 ? strtod(value.p, NULL) : 0;
+}
+
+/* A process on this machine counts only if it is the one that answers INFO. */
+static pid_t find_process(const struct target *t, const char *info)
+{
+    char ours[HS_IP_LEN], theirs[HS_IP_LEN];
+    bool is_local = address_is_ipv4_loopback(&t->address) ||
+                    strcmp(address_ip(&t->local, ours), address_ip(&t->address, theirs)) == 0;
+    pid_t pid = is_local ? proc_listening_on(t->o->port) : 0;
+
+    return pid == (pid_t)info_number(info, "process_id") ? pid : 0;
+}
+
+const char *target_identify(struct target *t)
+{
+    /* All servers have redis_version, so that field comes last. */
+    static const char *const fields[] = {"hearsay_version", "valkey_version", "redis_version"};
+    const char *info = TARGET_CALL(t, "INFO");
+
+    if (info == NULL)
+        return NULL;
+    t->is_hearsay = strstr(info, "\nserver_name:hearsay\r") != NULL;
+    t->pid = t->o->target_pid != 0 ? (pid_t)t->o->target_pid : find_process(t, info);
+    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]) && t->version[0] == '\0'; i++) {
+        struct hs_arg v = hs_info_find((struct hs_arg){info, strlen(info)}, fields[i]);
+        if (v.n > 0)
+            snprintf(t->version, sizeof(t->version), "%.*s %.*s", (int)strcspn(fields[i], "_"),
+                     fields[i], (int)v.n, v.p);
+    }
+    hs_make_printable(t->version);
+    return info;
 }
 
 uint32_t target_setting(struct target *t, const char *directive)

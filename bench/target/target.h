@@ -9,6 +9,7 @@
 #include "hearsay/client.h"
 #include "hearsay/keyring.h"
 #include "os/sys.h"
+#include "output/result.h"
 
 /* Every emulated peer's ID ends with this mark, so that leftovers of any run are recognized. */
 #define PEER_ID_MARK "be0c4be0"
@@ -34,6 +35,7 @@ struct target {
     struct ssl_ctx_st *tls;
     struct hs_keyring *keyring; /* NULL unless the bus uses a shared key */
     bool is_bus_tls, is_hearsay;
+    char version[VERSION_TEXT_SIZE];
     uint32_t bus_port;
     uint32_t cluster_name; /* the hash in its headers */
     uint32_t probe_ms;     /* if not 0, a new connection must answer within this time */
@@ -72,6 +74,8 @@ const char *target_call(struct target *t, const char *const *words, size_t words
 struct hs_reply reply_value(struct hs_reply map, const char *key);
 /* The number in the line "name:number" of an INFO reply, or 0. */
 double info_number(const char *info, const char *name);
+/* Reads the kind, the version and the process of the target. Returns its INFO, or NULL. */
+const char *target_identify(struct target *t);
 /* The value of a numeric directive, or 0. */
 uint32_t target_setting(struct target *t, const char *directive);
 /* Leaves t->error empty if the target has answered. */

@@ -94,6 +94,21 @@ class Broadcast(hosts.BenchCase):
                            0, "skipping the member")
         self.assertEqual([run[k] for k in ("delivered", "members_unreachable")], [40, 1])
 
+    def test_a_given_deadline_is_a_demand(self):
+        nodes = self.cluster([REDIS] * 3, "--cluster-node-timeout", 60000)
+        target = nodes[0].target
+        run = self.figures(self.begin(target, "--messages", 20, "--within", "1min"))
+        self.assertEqual(sum(n for _, n in run["latency_histogram"]), 60)
+        self.assertRegex(run["target_version"], r"(redis|valkey) \d")
+        for options, within, reason in (
+                (("--messages", 20, "--payload", 1000000), "1ms", "FAIL: the p99 latency"),
+                (("--rate", 1e7, "--window", 1, "--duration", "1s"), "1min", "stayed unsent")):
+            self.finish(self.begin(target, *options), 0)
+            self.finish(self.begin(target, *options, "--within", within), 1, reason)
+        nodes[2].kill()
+        self.finish(self.begin(target, "--messages", 20, "--within", "1min"), 1,
+                    "FAIL: 1 member is unreachable")
+
     def test_an_interrupted_run_reports_a_crashed_and_a_stalled_member(self):
         nodes = self.cluster([REDIS] * 3)
         bench = self.begin(nodes[0].target, "--loss-timeout", "3s")

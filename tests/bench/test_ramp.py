@@ -1,6 +1,7 @@
 # test: group=waiting load=25 jobs=rest
 """--ramp finds a limit and names its cause, and a backlog is never a wrong reply."""
 import json
+import os
 import signal
 import time
 
@@ -45,6 +46,17 @@ class Ramp(BenchCase):
 
     def test_a_slow_tool_is_the_limit(self):
         self.assertEqual(self.stalled_ramp(True, "--ramp", "rate", "--rate", 20), (0, "tool", 0))
+
+    def test_a_starved_target_is_not_the_limit(self):
+        core = min(os.sched_getaffinity(0))
+        node, bench, path = self.begin("--ramp", "rate", "--rate", 1e8, "--duration", "1s")
+        for thread in os.listdir(f"/proc/{node.process.pid}/task"):
+            os.sched_setaffinity(int(thread), {core})
+            os.setpriority(os.PRIO_PROCESS, int(thread), os.nice(0) + 10)
+        self.spawn("taskset", "-c", core, "sh", "-c", "while :; do :; done")
+        self.finish(bench, 1, "limited by other processes")
+        run = json.loads(path.read_text())
+        self.assertEqual((run["limited_by"], run["machine_starved"]), ("tool", 1))
 
     def test_the_wait_for_a_rare_query_is_the_tools_limit(self):
         _, bench, path = self.begin("--ramp", "churn", "--queries", 1, "--within", "500ms",
