@@ -296,9 +296,11 @@ void outcome_check(struct bench *b, struct result *r);
 /* Returns the exit status: 0 all replies were correct, 1 some were wrong, 2 it could not run. */
 int run(const struct options *o, struct result *r, struct sample *samples);
 int fleet_run(const struct options *o, struct result *r, struct sample *samples);
-/* Runs any mode but broadcast once, and returns the exit status. */
+int subscribers_run(const struct options *o, struct result *r, struct sample *samples);
+/* Runs any mode but broadcast and check once, and returns the exit status. */
 int dispatch_run(const struct options *o, struct result *r, struct sample *samples);
 int broadcast_run(const struct options *o);
+int check_run(const struct options *o);
 int compare_run(const struct options *o);
 int echo_serve(uint16_t port, uint32_t reply_len); /* returns only on failure */
 int echo_run(const struct options *o, struct result *r);

@@ -63,6 +63,7 @@ int main(int argc, char **argv)
         interrupt_catch();
     status = o.compare[0] != NULL       ? compare_run(&o)
              : o.mode == MODE_BROADCAST ? broadcast_run(&o)
+             : o.mode == MODE_CHECK     ? check_run(&o)
                                         : run_once(&o);
     interrupt_raise();
     return status;

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Forms a fleet of real processes with a key, broadcasts, asks, and kills a tenth."""
+"""Forms a fleet of real processes with a key, broadcasts, asks, checks, and kills a tenth."""
 import argparse
 import itertools
 import os
@@ -20,11 +20,13 @@ import redis  # type: ignore[import]
 from demo import HEARSAYD, HOST, ROOT, Trouble
 
 HEARSAYCTL = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build"), "hearsayctl")
+BENCH = HEARSAYCTL.with_name("hearsay-bench")
 BUS_OFFSET = 10000
 PORTS_END = 32768 - BUS_OFFSET  # Linux gives the higher ports to outgoing connections
 NODES_MIN, NODES_MAX = 20, 300  # two connections per node fit into 1,024 descriptors
 MESSAGES = 100
 FROZEN, FROZEN_MS = 2, 1500  # the ask ends before the fleet gives up on these members
+LOAD = "--rate 100 --payload 1000 --within 5s --warmup 1s --duration 2s"  # all share one machine
 WAIT_S = 60
 
 
@@ -139,6 +141,16 @@ def confirm(nodes: list[Node]) -> None:
         raise Trouble(f"the living member {missing[0]} did not confirm")
 
 
+def check_under_load(nodes: list[Node]) -> None:
+    words = f"--mode check --target {HOST}:{nodes[0].port} --members {len(nodes)} {LOAD}"
+    report("load", f"hearsay-bench {words}")
+    done = subprocess.run([BENCH, *words.split()], capture_output=True, text=True, check=False)
+    for line in done.stdout.splitlines()[1:]:
+        report("", line)
+    if done.returncode != 0:
+        raise Trouble(f"the fleet did not pass the check\n{done.stderr.strip()}")
+
+
 def freeze(asker: Node, victims: list[Node]) -> None:
     """The victims stay frozen until they are killed."""
     wait_for_all([asker], Node.has_list, "know that the list is complete")
@@ -192,6 +204,7 @@ def play(home: pathlib.Path, ports: list[int], nodes: list[Node]) -> None:
         node.receive(1)
     broadcast(nodes)
     confirm(nodes)
+    check_under_load(nodes)
     victims, survivors = nodes[:len(nodes) // 10], nodes[len(nodes) // 10:]
     crash(victims, survivors)
     broadcast(survivors)

@@ -114,7 +114,9 @@ static uint32_t count_failed(struct target *t)
 int members_connect(struct broadcast *b)
 {
     struct target *t = &b->target;
-    if (!target_open(t, b->o) || !target_members(t, &t->self))
+    if (target_attach(t, b->o) != 0)
+        return 2;
+    if (!target_members(t, &t->self))
         return refuse("cannot read the members from %s port %u: %s", b->o->host, b->o->port,
                       t->error);
     b->members_n = list(t->reply, NULL);
@@ -123,7 +125,6 @@ int members_connect(struct broadcast *b)
         return refuse("not enough memory for %u members", b->members_n);
     list(t->reply, members);
     qsort(members, b->members_n, sizeof(*members), by_id);
-    (void)target_identify(t); /* an ACL user needs no permission for INFO */
     memcpy(b->result.target_version, t->version, VERSION_TEXT_SIZE);
     b->failed_n = options_has(b->o, "within") ? count_failed(t) : 0;
     int status = start(b, members, false);

@@ -9,7 +9,7 @@ static const char options[] =
     "\n"
     "Emulates all other members of a cluster against one fresh node (hearsayd, redis-server or\n"
     "valkey-server). Checks every reply, and reports rate, latency, CPU and memory.\n"
-    "Broadcast mode instead measures PUBLISH in a running cluster, and changes nothing there.\n"
+    "The modes check, broadcast and subscribers instead act as clients, and change nothing.\n"
     "\n"
     "  --target HOST:PORT   Client port of the node. HOST is a name, IPv4 or [IPv6]. A redis\n"
     "                       or rediss URL also works.\n"
@@ -44,12 +44,15 @@ static const char load[] =
     "                       fleet     a fleet with changes, DNS queries and broadcasts\n"
     "                       echo      similar traffic to an --echo server, as a baseline\n"
     "                       broadcast  publish and subscribe on a running cluster\n"
+    "                       subscribers  publish to many subscribers on the target itself\n"
+    "                       check     judge a running fleet through one member: PASS or FAIL\n"
     "  --links N            Peers that also connect to the target (default: 64 in flood\n"
     "                       mode, 0 in topology mode, otherwise all, or 3 hearsayd peers).\n"
     "                       For a fleet in join mode, the peers that join at the same time.\n"
     "  --window N           Requests in flight per connection, 1 to 64 (default: 4 in flood\n"
     "                       mode, 32 in publish mode, otherwise 1). In broadcast mode, up to\n"
-    "                       8192 undelivered messages per publisher (default 250).\n"
+    "                       8192 undelivered messages per publisher (default 250). The same\n"
+    "                       in check mode, and in subscribers mode (default: 16 per channel).\n"
     "  --clients N          Client connections (default: 16 for topology, 4 for publish).\n"
     "  --threads N          Threads of the load generator (default 1).\n"
     "  --warmup TIME        Time before measuring (default 2s; with --full-rate, half a\n"
@@ -72,21 +75,28 @@ static const char load[] =
     "  --answer             Peers answer PING and INFO on port 6379, for measuring a guard.\n"
     "  --command WORD       In topology mode, SLOTS, SHARDS or NODES (default SLOTS).\n"
     "  --payload BYTES      In publish mode, the message size, 1 to 4000 (default 64). In\n"
-    "                       broadcast mode, 16 to 1000000. In fleet mode, 1 to 1000000.\n";
+    "                       broadcast and subscribers mode, 16 to 1000000. In fleet and check\n"
+    "                       mode, 1 to 1000000.\n";
 
 static const char broadcast[] =
     "  --publishers N       In broadcast mode, members to publish on (default 4). In fleet mode,\n"
-    "                       emulated members that share --rate (default 1).\n"
-    "  --subscribers N      In broadcast mode, members to subscribe on (default 16).\n"
+    "                       emulated members that share --rate (default 1). In subscribers mode,\n"
+    "                       connections (default 4).\n"
+    "  --subscribers N      In broadcast mode, members to subscribe on (default 16). In\n"
+    "                       subscribers mode, connections, 1 to 16000 (default 1000).\n"
+    "  --channels N         In subscribers mode, channels that share the subscribers (default 1).\n"
+    "  --members N          In check mode, fail with fewer members (default: all members that\n"
+    "                       have not left).\n"
     "  --rate N             In broadcast mode, messages per second of all publishers together\n"
     "                       (default 1000). With 0, only --window limits the rate. In fleet mode,\n"
-    "                       messages per second that the target must relay (default: none).\n"
+    "                       messages per second that the target must relay (default: none). The\n"
+    "                       default is 0 in subscribers mode, and 100 in check mode.\n"
     "  --asks N             Selects broadcast mode, and sends N times HEARSAY ASK per second in\n"
     "                       place of PUBLISH. With 0, each of the --publishers asks without a "
     "pause.\n"
     "  --messages N         In broadcast mode, measure this many messages instead of 10s.\n"
-    "  --loss-timeout TIME  In broadcast and fleet mode, the wait for a message, a change or a\n"
-    "                       reply (default 10s).\n";
+    "  --loss-timeout TIME  The wait for a message, a change, a reply or the end of a backlog\n"
+    "                       (default 10s).\n";
 
 static const char fleet[] =
     "  --services N         In a fleet, service instances per peer, 0 to 64 (default 3).\n"
@@ -107,10 +117,13 @@ static const char fleet[] =
     "  --ramp LOAD          In fleet mode, raise churn, queries or rate in steps, and report the\n"
     "                       highest rate that held. The option of that name sets the first step\n"
     "                       (default: 100 for churn, otherwise 1000). --warmup and --duration\n"
-    "                       apply to each step (default 500ms and 2s).\n"
+    "                       apply to each step (default 500ms and 2s). Check mode raises only\n"
+    "                       the rate, from 100, in steps of 5s.\n"
     "  --within TIME        The p99 latency that a step of --ramp must keep (default 250ms). Any\n"
     "                       other run in fleet mode warns if it misses the default, and fails if\n"
-    "                       it misses a given time.\n";
+    "                       it misses a given time. Broadcast mode also fails if it misses a\n"
+    "                       given time. In check mode, the p99 time until all members have\n"
+    "                       confirmed (default 1s).\n";
 
 static const char general[] =
     "  --seed N             Seed for node IDs, gossip, crashed peers and churn (default 1).\n"
@@ -131,7 +144,7 @@ static const char notes[] =
     "names\n"
     "the options that a run ignores on standard error.\n"
     "\n"
-    "Except in broadcast mode, the target must be fresh.\n"
+    "Except in check, broadcast and subscribers mode, the target must be fresh.\n"
     "A node that belongs to a cluster, holds data or is a guard is refused. Any other node gets\n"
     "CLUSTER RESET HARD before and after the run, also after SIGINT or SIGTERM. If the tool is\n"
     "killed, send that command yourself. A target on another machine must be able to connect to\n"
@@ -141,13 +154,15 @@ static const char notes[] =
     "  hearsayd --port 7100 --dir $(mktemp -d) --daemonize yes\n"
     "  hearsay-bench --target localhost:7100 --mode flood --duration 3s\n"
     "  hearsay-bench --target localhost:7100 --mode broadcast --duration 3s\n"
+    "  hearsay-bench --target localhost:7100 --mode check --duration 3s\n"
     "  hearsay-bench --mode flood --compare 'hearsayd --port {port}' \\\n"
     "      'redis-server --port {port} --cluster-enabled yes'\n"
     "\n"
     "Exit status: 0 all replies were correct, 1 some were wrong, 2 the benchmark could not run.\n"
     "Fleet mode also exits with 1 if more than 1 % of its queries stay unanswered, if a\n"
     "change does not show within --loss-timeout, if no step of --ramp holds, or if a run\n"
-    "without --ramp misses a given --within.\n";
+    "without --ramp misses a given --within. With --within, broadcast mode also exits with 1 on\n"
+    "unsent messages and unreachable members. Check mode exits with 0 for PASS and 1 for FAIL.\n";
 
 void help_print(void)
 {

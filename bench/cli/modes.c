@@ -12,6 +12,12 @@ enum {
     STEP_MS = 2000,
     RAMP_CHURN_FIRST = 100, /* enough changes in one step for a 99th percentile */
     LOOKS_MIN = 10,         /* queries per --within; with fewer, a change mostly waits for one */
+    SUBSCRIBERS = 1000,
+    CHANNEL_WINDOW =
+        16,           /* messages per publisher and channel, so that a socket call carries many */
+    CHECK_RATE = 100, /* harmless in production */
+    CHECK_WITHIN_MS = 1000, /* allows for distant zones */
+    CHECK_STEP_MS = 5000,   /* send windows hide the overload of a shorter step */
     PAYLOAD_MAX = 4000,     /* two commands fit into a client's send buffer */
 };
 
@@ -39,10 +45,12 @@ static void apply_load_defaults(struct options *o)
 {
     bool is_fleet = o->mode == MODE_FLEET;
 
-    if (!is_fleet)
+    if (!is_fleet && o->mode != MODE_CHECK)
         o->ramp = RAMP_NONE;
     if (o->has_asks)
         o->rate = o->asks;
+    set_default(&o->within_ms, 250);
+    set_default(&o->subscribers, 16);
     set_default(&o->publishers, is_fleet ? 1 : 4);
     set_default_rate(&o->rate, !is_fleet || o->ramp == RAMP_RATE ? 1000 : 0);
     set_default_rate(&o->churn, o->ramp == RAMP_CHURN ? RAMP_CHURN_FIRST : o->rate > 0 ? 0 : 10);
@@ -63,11 +71,28 @@ uint32_t ramp_max(enum ramp ramp)
     return ramp == RAMP_CHURN ? CHURN_MAX : ramp == RAMP_QUERIES ? QUERIES_MAX : RATE_MAX;
 }
 
+static void apply_client_defaults(struct options *o)
+{
+    if (o->mode == MODE_SUBSCRIBERS) {
+        set_default(&o->subscribers, SUBSCRIBERS);
+        set_default(&o->window,
+                    (uint32_t)hs_min((int64_t)CHANNEL_WINDOW * o->channels, BROADCAST_WINDOW_MAX));
+        set_default_rate(&o->rate, 0);
+    } else if (o->mode == MODE_CHECK) {
+        set_default(&o->window, 250);
+        set_default(&o->within_ms, CHECK_WITHIN_MS);
+        set_default_rate(&o->rate, CHECK_RATE);
+        if (o->ramp != RAMP_NONE)
+            set_default(&o->duration_ms, CHECK_STEP_MS);
+    }
+}
+
 void mode_apply_defaults(struct options *o)
 {
     bool clients = o->mode == MODE_TOPOLOGY || o->mode == MODE_PUBLISH;
     bool flood = o->mode == MODE_FLOOD || (o->mode == MODE_ECHO && !o->full_rate);
 
+    apply_client_defaults(o);
     apply_load_defaults(o);
     if (o->mode == MODE_ECHO && o->reply_len > 0 && o->links == UNSET)
         o->links = TOPOLOGY_CLIENTS;
@@ -124,8 +149,32 @@ static const char *fleet_conflict(const struct options *o)
     return NULL;
 }
 
+static const char *check_conflict(const struct options *o)
+{
+    if (o->port == 0 || o->compare[0] != NULL)
+        return "check mode needs one member of a running fleet in --target, and no --compare";
+    if (o->rate == 0)
+        return "check mode needs a --rate above 0. --ramp rate finds the highest rate";
+    if (o->ramp != RAMP_NONE && o->ramp != RAMP_RATE)
+        return "check mode supports only --ramp rate";
+    if (o->within_ms != UNSET && o->within_ms > CHECK_WITHIN_MS_MAX)
+        return "check mode needs a --within of at most 60s";
+    return o->duration_ms == 0 ? "check mode needs a --duration above 0" : NULL;
+}
+
+static const char *subscribers_conflict(const struct options *o)
+{
+    if (o->payload_len < BROADCAST_PAYLOAD_MIN)
+        return "subscribers mode needs a --payload of at least 16 bytes";
+    if (o->channels > (o->subscribers != UNSET ? o->subscribers : SUBSCRIBERS))
+        return "--channels must not exceed --subscribers";
+    return NULL;
+}
+
 const char *mode_conflict(const struct options *o)
 {
+    bool has_only_clients =
+        o->mode == MODE_BROADCAST || o->mode == MODE_SUBSCRIBERS || o->mode == MODE_CHECK;
     bool has_tls_option = o->tls.ca_file != NULL || o->tls.ca_dir != NULL || o->sni != NULL ||
                           o->tls.key_file != NULL || o->tls.is_insecure;
 
@@ -133,10 +182,14 @@ const char *mode_conflict(const struct options *o)
         return "broadcast mode needs one member of a running cluster in --target, and no --compare";
     if (o->mode == MODE_BROADCAST && o->payload_len < BROADCAST_PAYLOAD_MIN)
         return "broadcast mode needs a --payload of at least 16 bytes";
-    if (o->mode != MODE_BROADCAST && o->mode != MODE_FLEET && o->payload_len > PAYLOAD_MAX)
-        return "--payload needs a number, 1 to 4000, except in broadcast and fleet mode";
-    if (o->mode != MODE_BROADCAST && o->window != UNSET && o->window > WINDOW_MAX)
-        return "--window needs a number, 1 to 64, except in broadcast mode";
+    if (o->mode == MODE_CHECK && check_conflict(o) != NULL)
+        return check_conflict(o);
+    if (o->mode == MODE_SUBSCRIBERS && subscribers_conflict(o) != NULL)
+        return subscribers_conflict(o);
+    if (!has_only_clients && o->mode != MODE_FLEET && o->payload_len > PAYLOAD_MAX)
+        return "--payload needs a number, 1 to 4000, in this mode";
+    if (!has_only_clients && o->window != UNSET && o->window > WINDOW_MAX)
+        return "--window needs a number, 1 to 64, in this mode";
     if (o->port == 0 && o->compare[0] == NULL && o->echo_port == 0)
         return "no target given. Name a fresh node with --target HOST:PORT";
     if (o->compare[0] != NULL && o->json != NULL && strcmp(o->json, "-") == 0)

@@ -14,15 +14,17 @@
 
 enum {
     BROADCAST_PAYLOAD_MAX = 1000000,
-    BROADCAST_WINDOW_MAX = 8192, /* half of the messages that the tool remembers */
-    INSTANCE_TAGS_MAX = 16,      /* 64 such instances stay within a member's limit for tags */
-    ROW_FIRST = 256, /* getopt_long() returns this plus the row, above every short option */
+    INSTANCE_TAGS_MAX = 16, /* 64 such instances stay within a member's limit for tags */
+    ROW_FIRST = 256,        /* getopt_long() returns this plus the row, above every short option */
 };
 
 static const char *const modes[MODES + 1] = {
-    [MODE_STEADY] = "steady",   [MODE_FLOOD] = "flood",         [MODE_STORM] = "storm",
-    [MODE_PUBLISH] = "publish", [MODE_TOPOLOGY] = "topology",   [MODE_JOIN] = "join",
-    [MODE_ECHO] = "echo",       [MODE_BROADCAST] = "broadcast", [MODE_FLEET] = "fleet",
+    [MODE_STEADY] = "steady",     [MODE_FLOOD] = "flood",
+    [MODE_STORM] = "storm",       [MODE_PUBLISH] = "publish",
+    [MODE_TOPOLOGY] = "topology", [MODE_JOIN] = "join",
+    [MODE_ECHO] = "echo",         [MODE_BROADCAST] = "broadcast",
+    [MODE_FLEET] = "fleet",       [MODE_SUBSCRIBERS] = "subscribers",
+    [MODE_CHECK] = "check",
 };
 static const char *const ramps[RAMPS + 1] = {"", "churn", "queries", "rate"};
 static const char *const commands[] = {"SLOTS", "SHARDS", "NODES", NULL};
@@ -52,7 +54,8 @@ static const char *const formats[] = {
     [PASS_FILE] = "a file that holds the password",
     [SEED] = "a number",
     [TARGET] = "a host and a port, such as localhost:7100 or [::1]:7100",
-    [MODE] = "steady, flood, storm, publish, topology, join, echo, broadcast or fleet",
+    [MODE] = ("steady, flood, storm, publish, topology, join, echo, broadcast, fleet, "
+              "subscribers or check"),
     [RAMP] = "churn, queries or rate",
     [PEER_TYPE] = "redis or hearsayd",
     [COMMAND] = "SLOTS, SHARDS or NODES",
@@ -90,6 +93,8 @@ static const struct row {
     {"window", NUMBER, AT(window), 1, BROADCAST_WINDOW_MAX},
     {"publishers", NUMBER, AT(publishers), 1, 1000},
     {"subscribers", NUMBER, AT(subscribers), 1, PEERS_MAX},
+    {"channels", NUMBER, AT(channels), 1, PEERS_MAX},
+    {"members", NUMBER, AT(members), 1, MEMBERS_MAX},
     {"rate", RATE, AT(rate), 0, RATE_MAX},
     {"asks", RATE, AT(asks), 0, RATE_MAX},
     {"messages", NUMBER, AT(messages), 1, INT32_MAX},
@@ -352,9 +357,10 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
                           .heartbeats = UNSET,
                           .churn = UNSET,
                           .queries = UNSET,
-                          .within_ms = 250,
+                          .within_ms = UNSET,
                           .publishers = UNSET,
-                          .subscribers = 16,
+                          .subscribers = UNSET,
+                          .channels = 1,
                           .rate = UNSET,
                           .loss_ms = 10000,
                           .seed = 1,

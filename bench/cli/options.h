@@ -8,10 +8,13 @@
 #include "hearsay/client.h"
 
 enum {
-    PEERS_MAX = 16000, /* a slot for each, and below the largest table of any server */
+    PEERS_MAX = 16000,   /* a slot for each, and below the largest table of any server */
+    MEMBERS_MAX = 16384, /* the largest table of hearsayd */
     THREADS_MAX = 64,
     WINDOW_MAX = 64, /* requests in flight on one connection */
     BROADCAST_PAYLOAD_MIN = 16,
+    BROADCAST_WINDOW_MAX = 8192, /* half of the messages that the tool remembers */
+    CHECK_WITHIN_MS_MAX = 60000, /* the longest timeout of an ask */
     DAY_MS = 86400000,
     ROUNDS_MAX = 100,
     OPTIONS_MAX = 64,
@@ -34,6 +37,8 @@ enum mode {
     MODE_ECHO,
     MODE_BROADCAST,
     MODE_FLEET,
+    MODE_SUBSCRIBERS,
+    MODE_CHECK,
     MODES
 };
 
@@ -58,6 +63,8 @@ struct options {
     double rate; /* 0: no limit in broadcast mode, and no messages in a fleet */
     double asks; /* broadcast: the rate of HEARSAY ASK, which replaces PUBLISH */
     bool has_asks;
+    uint32_t channels;                            /* subscribers */
+    uint32_t members;                             /* check; 0: all that have not left */
     uint32_t messages;                            /* broadcast; 0: no limit */
     double churn, queries;                        /* fleet */
     uint32_t services, instance_tags, heartbeats; /* fleet */

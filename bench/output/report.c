@@ -10,7 +10,7 @@ static double owner_share(const struct result *r)
     return r->target_cpu_s > 0 ? r->owner_cpu_s / r->target_cpu_s : 0;
 }
 
-static void text_limits(FILE *f, const struct result *r)
+static void text_limits(FILE *f, const struct options *o, const struct result *r)
 {
     double cores = (double)sysconf(_SC_NPROCESSORS_ONLN);
     double used =
@@ -28,7 +28,9 @@ static void text_limits(FILE *f, const struct result *r)
     }
     if (r->busiest > NEAR_LIMIT) {
         fputs("               The load generator is saturated, so the target may be faster.\n", f);
-        if (!r->is_fleet)
+        if (o->mode == MODE_SUBSCRIBERS)
+            fputs("               Use --threads, or compare the CPU time per delivery.\n", f);
+        else if (!r->is_fleet)
             fputs("               Use --threads, fewer --links or a smaller --window.\n", f);
     }
     if (used > NEAR_LIMIT * cores) {
@@ -54,6 +56,22 @@ static void text_storm(FILE *f, const struct options *o, const struct result *r)
             (unsigned long long)r->told_n, r->last_fail_s, o->node_timeout_ms / 1000.0);
 }
 
+static void text_cpu(FILE *f, const struct options *o, const struct result *r)
+{
+    if (r->target_known) {
+        fprintf(f,
+                "target CPU     %.1f %% of a core (user %.2f s, system %.2f s), %.2f s per "
+                "million %s\n",
+                r->target_cpu_s / r->measured_s * 100, r->target_user_s, r->target_system_s,
+                result_cost_us(o, r), result_unit(o, r));
+    }
+    if (r->owner_cpu_s > 0) {
+        fprintf(f, "owner thread   %.3f of the target's CPU, %.2f s per million %s\n",
+                owner_share(r), owner_share(r) * result_cost_us(o, r), result_unit(o, r));
+    }
+    text_limits(f, o, r);
+}
+
 static void text_measured(FILE *f, const struct options *o, const struct result *r)
 {
     fprintf(f, "%-14s %.0f/s for %.1f s\n", result_unit(o, r), result_rate(o, r), r->measured_s);
@@ -73,21 +91,10 @@ static void text_measured(FILE *f, const struct options *o, const struct result 
               "               understated. Measure for half a node timeout, or omit --warmup.\n",
               f);
     }
-    if (r->target_known) {
-        fprintf(f,
-                "target CPU     %.1f %% of a core (user %.2f s, system %.2f s), %.2f s per "
-                "million %s\n",
-                r->target_cpu_s / r->measured_s * 100, r->target_user_s, r->target_system_s,
-                result_cost_us(o, r), result_unit(o, r));
-    }
-    if (r->owner_cpu_s > 0) {
-        fprintf(f, "owner thread   %.3f of the target's CPU, %.2f s per million %s\n",
-                owner_share(r), owner_share(r) * result_cost_us(o, r), result_unit(o, r));
-    }
-    text_limits(f, r);
+    text_cpu(f, o, r);
 }
 
-static void text_ending(FILE *f, const struct result *r)
+static void text_memory(FILE *f, const struct result *r)
 {
     if (r->target_known) {
         fprintf(f, "target memory  %.1f MiB, peak %.1f MiB%s\n", (double)r->rss_kb / 1024,
@@ -95,6 +102,11 @@ static void text_ending(FILE *f, const struct result *r)
     } else {
         fputs("The target's CPU time and memory could not be read.\n", f);
     }
+}
+
+static void text_ending(FILE *f, const struct result *r)
+{
+    text_memory(f, r);
     if (r->counts[N_CLOSED] > 0) {
         fprintf(f, "links          %llu closed by the target during the measurement\n",
                 (unsigned long long)r->counts[N_CLOSED]);
@@ -115,8 +127,29 @@ static void text_fleet(FILE *f, const struct options *o, const struct result *r,
     if (r->counts[N_ACCUSED] > 0)
         fprintf(f, "suspicions     %llu of living members\n",
                 (unsigned long long)r->counts[N_ACCUSED]);
-    text_limits(f, r);
+    text_limits(f, o, r);
     text_ending(f, r);
+}
+
+static void text_subscribers(FILE *f, const struct options *o, const struct result *r,
+                             const char *machine)
+{
+    fprintf(f, "subscribers, %u on %u channel%s, %u publisher%s, %u bytes, window %u, %s; %s\n",
+            o->subscribers, o->channels, o->channels == 1 ? "" : "s", o->publishers,
+            o->publishers == 1 ? "" : "s", o->payload_len, o->window, o->use_tls ? "TLS" : "no TLS",
+            machine);
+    fprintf(f, "subscribed     in %.2f s\n", r->form_s);
+    if (r->measured_s > 0) {
+        fprintf(f, "published      %.0f/s\n", result_per_s(r, N_MESSAGES));
+        fprintf(f, "deliveries     %.0f/s for %.1f s\n", result_rate(o, r), r->measured_s);
+        report_latency(f, "to each", r);
+        text_cpu(f, o, r);
+        text_memory(f, r);
+    }
+    report_unsent(f, r);
+    fprintf(f, "lost           %llu\n", (unsigned long long)r->clients.lost_n);
+    fprintf(f, "out of order   %llu\n", (unsigned long long)r->clients.out_of_order_n);
+    fprintf(f, "failed clients %llu\n", (unsigned long long)r->clients.failed_n);
 }
 
 void report_text(FILE *f, const struct options *o, const struct result *r)
@@ -124,6 +157,10 @@ void report_text(FILE *f, const struct options *o, const struct result *r)
     char machine[256];
 
     proc_machine(machine, sizeof(machine));
+    if (o->mode == MODE_SUBSCRIBERS) {
+        text_subscribers(f, o, r, machine);
+        return;
+    }
     if (r->is_fleet) {
         text_fleet(f, o, r, machine);
         return;
@@ -161,6 +198,43 @@ void report_text(FILE *f, const struct options *o, const struct result *r)
     text_ending(f, r);
 }
 
+static void json_usage(FILE *f, const struct result *r)
+{
+    report_json_latency(f, "latency", r);
+    report_json_number(f, "target_cpu_s", r->target_cpu_s);
+    report_json_number(f, "target_user_s", r->target_user_s);
+    report_json_number(f, "target_system_s", r->target_system_s);
+    report_json_number(f, "owner_cpu_s", r->owner_cpu_s);
+    report_json_number(f, "owner_share", owner_share(r));
+    report_json_number(f, "target_rss_kb", (double)r->rss_kb);
+    report_json_number(f, "target_peak_kb", (double)r->peak_kb);
+    report_json_number(f, "unsent", (double)r->counts[N_UNSENT]);
+}
+
+static void json_subscribers(FILE *f, const struct options *o, const struct result *r)
+{
+    report_json_number(f, "subscribers", o->subscribers);
+    report_json_number(f, "channels", o->channels);
+    report_json_number(f, "publishers", o->publishers);
+    report_json_number(f, "payload_bytes", o->payload_len);
+    report_json_number(f, "window", o->window);
+    report_json_number(f, "threads", o->threads);
+    report_json_number(f, "joined_s", r->form_s);
+    report_json_number(f, "measured_s", r->measured_s);
+    report_json_number(f, "published", (double)r->counts[N_MESSAGES]);
+    report_json_number(f, "delivered", (double)r->counts[N_PUBLISHED]);
+    report_json_number(f, "rate_per_s", result_rate(o, r));
+    report_json_number(f, "cpu_us_each", result_cost_us(o, r));
+    report_json_number(f, "lost", (double)r->clients.lost_n);
+    report_json_number(f, "out_of_order", (double)r->clients.out_of_order_n);
+    report_json_number(f, "clients_failed", (double)r->clients.failed_n);
+    report_json_number(f, "wrong_answers", (double)r->faults);
+    report_json_number(f, "own_cpu_s", r->own_cpu_s);
+    report_json_number(f, "own_busiest_thread", r->busiest);
+    report_json_number(f, "others_cpu_cores", r->others);
+    json_usage(f, r);
+}
+
 static void json_numbers(FILE *f, const struct options *o, const struct result *r)
 {
     report_json_number(f, "joined_s", r->form_s);
@@ -178,15 +252,7 @@ static void json_numbers(FILE *f, const struct options *o, const struct result *
     report_json_number(f, "bytes_from_target_per_s",
                        result_per_s(r, N_RX_BYTES) + result_per_s(r, N_REPLY_BYTES));
     report_json_number(f, "asked_of_peers_per_s", result_per_s(r, N_ASKED));
-    report_json_latency(f, "latency", r);
-    report_json_number(f, "target_cpu_s", r->target_cpu_s);
-    report_json_number(f, "target_user_s", r->target_user_s);
-    report_json_number(f, "target_system_s", r->target_system_s);
-    report_json_number(f, "owner_cpu_s", r->owner_cpu_s);
-    report_json_number(f, "owner_share", owner_share(r));
-    report_json_number(f, "target_rss_kb", (double)r->rss_kb);
-    report_json_number(f, "target_peak_kb", (double)r->peak_kb);
-    report_json_number(f, "unsent", (double)r->counts[N_UNSENT]);
+    json_usage(f, r);
     report_json_number(f, "links_closed", (double)r->counts[N_CLOSED]);
     report_json_number(f, "updates", (double)r->counts[N_UPDATES]);
     report_json_number(f, "killed", (double)r->killed_n);
@@ -235,6 +301,10 @@ bool report_json(const struct options *o, const struct result *r)
 
     if (f == NULL)
         return false;
+    if (o->mode == MODE_SUBSCRIBERS) {
+        json_subscribers(f, o, r);
+        return report_json_end(f);
+    }
     fprintf(f, ",\n  \"peer_type\": \"%s\"", o->is_overlay || r->is_fleet ? "hearsayd" : "redis");
     report_json_number(f, "peers", o->peers);
     report_json_number(f, "links", o->mode == MODE_FLEET ? r->fleet.links_n : o->links);

@@ -10,18 +10,29 @@ enum count result_counts(const struct options *o, const struct result *r)
 {
     if (r->is_fleet)
         return o->mode == MODE_FLEET && o->rate > 0 ? N_MESSAGES : N_CHANGES;
-    return o->mode == MODE_TOPOLOGY                               ? N_REPLIES
-           : o->mode == MODE_PUBLISH || o->mode == MODE_BROADCAST ? N_PUBLISHED
-                                                                  : N_ANSWERED;
+    switch (o->mode) {
+    case MODE_TOPOLOGY:
+        return N_REPLIES;
+    case MODE_PUBLISH:
+    case MODE_BROADCAST:
+    case MODE_SUBSCRIBERS:
+        return N_PUBLISHED;
+    case MODE_CHECK:
+        return N_MESSAGES;
+    default:
+        return N_ANSWERED;
+    }
 }
 
 const char *result_unit(const struct options *o, const struct result *r)
 {
-    if (r->is_fleet)
-        return o->mode == MODE_JOIN ? "joins" : o->rate > 0 ? "messages" : "changes";
-    return o->mode == MODE_TOPOLOGY                               ? "replies"
-           : o->mode == MODE_PUBLISH || o->mode == MODE_BROADCAST ? "deliveries"
-                                                                  : "PINGs answered";
+    static const char *const units[COUNTS] = {[N_MESSAGES] = "messages",
+                                              [N_CHANGES] = "changes",
+                                              [N_REPLIES] = "replies",
+                                              [N_PUBLISHED] = "deliveries",
+                                              [N_ANSWERED] = "PINGs answered"};
+
+    return r->is_fleet && o->mode == MODE_JOIN ? "joins" : units[result_counts(o, r)];
 }
 
 void result_set_usage(struct result *r, const struct usage *before, const struct usage *after,

@@ -76,6 +76,9 @@ struct result {
     struct fleet_result fleet;
     struct relay_result relay;
     struct ramp_result ramp;
+    struct {
+        uint64_t lost_n, out_of_order_n, failed_n;
+    } clients; /* of subscribers mode, with the warm-up */
 };
 
 struct sampler {

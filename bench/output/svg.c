@@ -87,6 +87,7 @@ bool report_svg(const struct options *o, const struct result *r, const struct sa
 {
     uint32_t n = r->samples_n;
     double end_s = n > 0 ? (double)samples[n - 1].at_s : 1;
+    bool has_peers = o->mode != MODE_SUBSCRIBERS;
     FILE *f = fopen(o->plot, "w");
 
     if (f == NULL) {
@@ -100,13 +101,14 @@ bool report_svg(const struct options *o, const struct result *r, const struct sa
         f,
         "<svg xmlns='http://www.w3.org/2000/svg' width='%d' height='%d' font-family='sans-serif'"
         " font-size='12'>\n<rect width='100%%' height='100%%' fill='white'/>\n"
-        "<text x='%d' y='22' font-size='15'>%s, %u peers: %.0f %s/s, p99 %s</text>\n"
+        "<text x='%d' y='22' font-size='15'>%s, %u %s: %.0f %s/s, p99 %s</text>\n"
         "<text x='%d' y='42'>%s per second</text>\n"
         "<text x='%d' y='%d'>microseconds: <tspan fill='#06c'>p50</tspan> "
         "<tspan fill='#c30'>p99</tspan></text>\n"
         "<text x='%d' y='%d' text-anchor='end'>%.1f s</text>\n",
-        WIDTH, HEIGHT, LEFT, mode_name(o->mode), o->peers, result_rate(o, r), result_unit(o, r),
-        TIME_TEXT(r->p99_us), LEFT, result_unit(o, r), LEFT, TOP + PANEL + GAP - 8, WIDTH - RIGHT,
+        WIDTH, HEIGHT, LEFT, mode_name(o->mode), has_peers ? o->peers : o->subscribers,
+        has_peers ? "peers" : "clients", result_rate(o, r), result_unit(o, r), TIME_TEXT(r->p99_us),
+        LEFT, result_unit(o, r), LEFT, TOP + PANEL + GAP - 8, WIDTH - RIGHT,
         TOP + 2 * PANEL + GAP + 18, end_s);
     rules(&rate);
     curve(&rate, samples, n, 0, "#093");

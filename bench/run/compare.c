@@ -98,7 +98,7 @@ static void stop(pid_t pid)
 
 static struct figures figures_of(const struct options *o, const struct result *r)
 {
-    bool has_relayed = r->counts[N_MESSAGES] > 0;
+    bool has_relayed = r->is_fleet && r->counts[N_MESSAGES] > 0;
 
     return (struct figures){
         .rate = result_rate(o, r),
@@ -238,5 +238,7 @@ int compare_run(const struct options *o)
     line("joined s", f, o->rounds, offsetof(struct figures, joined_s));
     if (o->mode == MODE_STORM)
         line("last FAIL s", f, o->rounds, offsetof(struct figures, failed_s));
+    if (status != 0)
+        puts("Warning: a run has failed, so these ratios are not valid. See its report above.");
     return status;
 }

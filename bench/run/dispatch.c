@@ -15,6 +15,8 @@ int dispatch_run(const struct options *o, struct result *r, struct sample *sampl
 {
     if (o->mode == MODE_ECHO)
         return echo_run(o, r);
+    if (o->mode == MODE_SUBSCRIBERS)
+        return subscribers_run(o, r, samples);
     bool is_fleet = o->mode == MODE_FLEET || (o->mode == MODE_JOIN && has_fleet_target(o));
 
     if (o->mode == MODE_JOIN && o->compare[0] == NULL)

@@ -4,7 +4,6 @@
     report [NAME...]   measures and rewrites the tables `servers` and `broadcast` of
                        docs/reference/measurements.md; a case's name selects its whole table
     compare [CASE...]  prints a longer table, with the owner thread and an echo server as baseline
-    scaling [PEERS]    prints throughput against the number of reactors, on this machine's cores
     grow [PEERS...]    prints cost against the number of peers
 
 Every round of a case runs each server once, so the servers alternate. A table is rewritten only if
@@ -20,30 +19,23 @@ from typing import Callable, NamedTuple, Sequence
 
 import bench_runs
 import published
-from bench_runs import BUILD, CORES, ECHO, HEARSAYD, ROOT, VALKEY, Failure, Load, Server
-from bench_table import Measure, Rounds, caveats, row, short, spread, table, values
+from bench_runs import BUILD, BUSY_CORES, ECHO, HEARSAYD, ROOT, VALKEY, Failure, Load, Server
+from bench_table import Measure, Rounds, caveats, row, short, table
 
 PEER_PROGRAMS = ("redis-server", f"{ROOT}/peers/redis-8.8/redis-server", VALKEY)
 LARGEST = 9950  # peers whose two links fit under 20,000 descriptors, the usual hard limit
-BUSY_CORES = 0.2  # less foreign load is within the error of the kernel's accounting
-REACTORS = (1, 2, 3, 4, 6, 8, 12, 16)
 
 
 def reported(name: str, divisor: float = 1) -> Callable[[bench_runs.Figures], float]:
     return lambda figures: figures[name] / divisor
 
 
-def owner_ceiling(figures: bench_runs.Figures) -> float:
-    """The PINGs per second at which the owner thread would fill one core."""
-    return figures["rate_per_s"] * figures["measured_s"] / max(figures["owner_cpu_s"], 1e-9)
-
-
 CPU = Measure("CPU per PING, µs", reported("cpu_us_each"))
 RATE = Measure("PINGs per second", reported("rate_per_s"), is_rate=True)
 OWNER = Measure("owner thread's share of the CPU", reported("owner_share"), baseline="none",
                 is_on_page=False)
-CEILING = Measure("owner's ceiling, PINGs per second (computed)", owner_ceiling, baseline="none",
-                  is_on_page=False)
+CEILING = Measure("owner's ceiling, PINGs per second (computed)", bench_runs.owner_ceiling,
+                  baseline="none", is_on_page=False)
 CORE = Measure("CPU, % of a core", lambda f: 100 * f["target_cpu_s"] / f["measured_s"])
 TAIL = Measure("p99.9 heartbeat latency, ms", reported("latency_p999_us", 1000))
 PEAK = Measure("peak memory, MB", reported("target_peak_kb", 1024))
@@ -255,38 +247,10 @@ def grow(sizes: Sequence[int], results: Results) -> None:
     print(f"{published.machine()}.\n\n{results.text(cases)}")
 
 
-def scaling_load(reactors: int, peers: int, cores: Sequence[int], s: Sizes) -> Load:
-    """Every thread gets its own core if the load generator then has as many as the reactors."""
-    is_dedicated = 2 * reactors + 1 <= len(cores)
-    server, tool = (cores[:reactors + 1], cores[reactors + 1:]) if is_dedicated else (cores, cores)
-    threads = min(len(tool), 2 * reactors) if is_dedicated else max(len(cores) // 2, 1)
-    return Load("flood", peers, (*s.brief, "--threads", str(threads), "--links",
-                                 str(max(64, 32 * reactors))), s.timeout_ms, server, tool)
-
-
-def scaling(peers: int, rounds_n: int, results: Results) -> None:
-    loads = {n: scaling_load(n, peers, CORES, results.sizes) for n in REACTORS
-             if n <= 3 or 2 * n + 1 <= len(CORES)}
-    rounds: Rounds = {str(n): [] for n in loads}
-    for _ in range(rounds_n):
-        for n, load in loads.items():
-            rounds[str(n)].append(bench_runs.measure(HEARSAYD, load, results.log,
-                                                     ("--reactors", str(n))))
-    busiest = Measure("busiest generator thread, %", reported("own_busiest_thread", 0.01))
-    measures = (RATE, CPU, OWNER, CEILING, busiest)
-    print(f"{published.machine()}. PING flood, {peers:,} peers.\n\n" + table(
-        ["reactors", "cores", *(measure.title for measure in measures)],
-        ([str(n), "shared" if load.server_cores == load.tool_cores else "dedicated",
-          *(spread(values(measure, rounds, str(n))) for measure in measures)]
-         for n, load in loads.items())))
-    wrong = sum(figures["wrong_answers"] for runs in rounds.values() for figures in runs)
-    print(f"\nWrong replies: {wrong:,.0f}. With shared cores, the machine limits the rate.")
-
-
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("verb", choices=("report", "compare", "scaling", "grow"))
+    parser.add_argument("verb", choices=("report", "compare", "grow"))
     parser.add_argument("names", nargs="*", metavar="CASE|PEERS")
     parser.add_argument("--peer", action="append", metavar="PROGRAM", help="a server to compare "
                         "with (default: redis-server, and Redis 8.8 and Valkey 9.1 in peers/)")
@@ -302,7 +266,7 @@ def main() -> None:
     parser.add_argument("--log", type=pathlib.Path, default=BUILD / "bench-all.log")
     parser.add_argument("--tiny", action="store_true", help="use tiny sizes, to test this program")
     args = parser.parse_intermixed_args()
-    if args.verb in ("scaling", "grow") and not all(name.isdigit() for name in args.names):
+    if args.verb == "grow" and not all(name.isdigit() for name in args.names):
         parser.error(f"{args.verb} takes numbers of peers")
     if args.rounds < 1:
         parser.error("--rounds must be at least 1")
@@ -312,13 +276,11 @@ def main() -> None:
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     args.log.write_text("")
-    programs = [] if args.verb == "scaling" or args.alone else args.peer or PEER_PROGRAMS
+    programs = [] if args.alone else args.peer or PEER_PROGRAMS
     sizes = Sizes(members=args.members, broadcast=Sizes().broadcast._replace(nodes=args.nodes))
     results = Results([bench_runs.peer_server(program) for program in programs],
                       TINY if args.tiny else sizes, args.log)
-    if args.verb == "scaling":
-        scaling(int(args.names[0]) if args.names else 1000, args.rounds, results)
-    elif args.verb == "grow":
+    if args.verb == "grow":
         grow(list(map(int, args.names)) or (100, 1000, 3000, 5000, LARGEST), results)
     elif args.verb == "compare":
         compare(args, results)

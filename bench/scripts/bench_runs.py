@@ -18,6 +18,7 @@ VALKEY = str(ROOT / "peers/valkey-9.1/valkey-server")
 CORES = sorted(os.sched_getaffinity(0))
 SLOTS = 16384
 BUS_OFFSET = 10000  # from a client port to its bus port
+BUSY_CORES = 0.2  # less foreign load is within the error of the kernel's accounting
 RUN_S = 300  # the limit of one run
 
 Figures = dict[str, float]
@@ -37,13 +38,11 @@ ECHO = Server("echo server", TOOL)
 
 
 class Load(NamedTuple):
-    """A run of hearsay-bench. By default the server gets one core, and the tool all others."""
+    """A run of hearsay-bench. The server gets one core, and the tool all others."""
     mode: str
     peers: int
     options: tuple[str, ...]
     timeout_ms: int = 15000
-    server_cores: Sequence[int] = CORES[:1]
-    tool_cores: Sequence[int] = CORES[1:] or CORES
 
 
 def peer_server(program: str) -> Server:
@@ -143,15 +142,21 @@ def run_tool(server: Server, words: list[str], cores: Sequence[int], log: pathli
     return {k: v for k, v in json.loads(done.stdout).items() if isinstance(v, (int, float))}
 
 
-def measure(server: Server, load: Load, log: pathlib.Path, options: Sequence[str] = ()) -> Figures:
+def owner_ceiling(figures: Figures) -> float:
+    """The rate at which the owner thread would fill one core."""
+    return figures["rate_per_s"] * figures["measured_s"] / max(figures["owner_cpu_s"], 1e-9)
+
+
+def measure(server: Server, load: Load, log: pathlib.Path) -> Figures:
     """Runs hearsay-bench against a fresh process."""
+    options = []
     if server == HEARSAYD and load.peers > 7000:  # to stay within 20,000 descriptors
-        options = [*options, "--cluster-nodes-max", str(load.peers + 5), "--maxclients", "32"]
-    with started(server, load.timeout_ms, load.server_cores, options) as node:
+        options = ["--cluster-nodes-max", str(load.peers + 5), "--maxclients", "32"]
+    with started(server, load.timeout_ms, CORES[:1], options) as node:
         words = ["--target", f"127.0.0.1:{node.port}", "--target-pid", str(node.pid), "--mode",
                  "echo" if server == ECHO else load.mode, "--peers", str(load.peers),
                  "--node-timeout", str(load.timeout_ms), "--form-timeout", "40s", *load.options]
-        figures = run_tool(server, words, load.tool_cores, log)
+        figures = run_tool(server, words, CORES[1:] or CORES, log)
         if load.mode != "steady" and figures["rate_per_s"] == 0:  # its cost would read as 0
             raise Failure("no request was completed during the measurement")
         if server == HEARSAYD:

@@ -3,7 +3,7 @@
 
 Each table's script rewrites its table once all rounds have succeeded. After a failure, the other
 tables are still measured. The page's statement of the machine, the README's figures and the picture
-then follow from the tables. The machine should be idle, and `recovery` needs root.
+then follow from the tables. The machine should be idle, and `recovery` and `scaling` need root.
 """
 import argparse
 import concurrent.futures
@@ -34,6 +34,7 @@ TABLES = {
     **{name: script(minutes, "fleets.py", name) for name, minutes in (
         ("dns", 1), ("restart", 1), ("relay", 1), ("publisher", 2), ("nats", 2), ("hop", 3),
         ("sizes", 6), ("news", 4), ("asks", 2), ("serf", 6))},
+    "scaling": script(6, "scaling.py"),
     "servers": script(19, "bench.py", "report", "servers"),
     "broadcast": script(10, "bench.py", "report", "broadcast", "--peer", VALKEY),
     **{name: script(minutes, "transcribe.py", name) for name, minutes in (

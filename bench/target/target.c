@@ -43,7 +43,8 @@ static bool dial(const struct target *t, struct hs_remote *r, char why[ERROR_TEX
         err = hs_remote_auth(r, o->user, o->password, &reply);
     else if (err == 0 && t->probe_ms > 0) /* the kernel accepts connections for a frozen process */
         err = hs_remote_call(r, (const char *const[]){"PING"}, 1, &pong);
-    if (err == 0 && hs_reply_starts(&pong, "DENIED")) /* protected mode closes the connection */
+    /* Protected mode and maxclients close the connection. */
+    if (err == 0 && (hs_reply_starts(&pong, "DENIED") || hs_reply_starts(&pong, "ERR max")))
         reply = pong;
     /* REDISCLI_AUTH is often set for other servers. A node without a password needs none. */
     if (err == 0 && (reply.type != HS_REPLY_ERROR || hs_reply_starts(&reply, "ERR AUTH")))
@@ -56,30 +57,55 @@ static bool dial(const struct target *t, struct hs_remote *r, char why[ERROR_TEX
     return false;
 }
 
+/* Turns the connection into a stream. */
+static bool release(struct hs_remote *r, struct stream *s, char why[ERROR_TEXT_MAX])
+{
+    struct ssl_st *ssl = r->conn.tls != NULL ? hs_tls_release(r->conn.tls, r->conn.fd) : NULL;
+    bool ok = r->conn.tls == NULL || ssl != NULL;
+
+    if (ok) {
+        *s = (struct stream){.fd = r->conn.fd, .ssl = ssl};
+        r->conn.fd = -1;
+    } else {
+        snprintf(why, ERROR_TEXT_MAX, "out of memory");
+    }
+    hs_remote_close(r);
+    return ok;
+}
+
 bool target_dial(const struct target *t, struct stream *s, char why[ERROR_TEXT_MAX])
 {
     struct hs_remote r;
 
-    if (!dial(t, &r, why))
-        return false;
-    *s = (struct stream){.fd = r.conn.fd,
-                         .ssl = r.conn.tls != NULL ? hs_tls_release(r.conn.tls, r.conn.fd) : NULL};
-    bool ok = r.conn.tls == NULL || s->ssl != NULL;
-    if (ok)
-        r.conn.fd = -1; /* the stream owns the socket now */
-    else
-        snprintf(why, ERROR_TEXT_MAX, "out of memory");
-    hs_remote_close(&r);
-    return ok;
+    return dial(t, &r, why) && release(&r, s, why);
 }
 
-/* Of the errors, the first one is kept: it belongs to the preferred address. */
+bool target_subscribe(const struct target *t, struct stream *s, const char *channel,
+                      char why[ERROR_TEXT_MAX])
+{
+    struct hs_remote r;
+    struct hs_reply reply;
+
+    if (!dial(t, &r, why))
+        return false;
+    if (HS_REMOTE_CALL(&r, &reply, "SUBSCRIBE", channel) != 0)
+        snprintf(why, ERROR_TEXT_MAX, "%s", r.error);
+    else if (reply.type != HS_REPLY_ARRAY)
+        snprintf(why, ERROR_TEXT_MAX, "%.*s", (int)reply.n, reply.text);
+    else
+        return release(&r, s, why);
+    hs_remote_close(&r);
+    return false;
+}
+
+/* Of the errors, the first one is kept: it belongs to the preferred address. A frozen
+ * target is probed only once. */
 static bool dial_any(struct target *t, const struct addrinfo *all, int family)
 {
     char why[ERROR_TEXT_MAX];
 
     for (const struct addrinfo *a = all; a != NULL; a = a->ai_next) {
-        if (a->ai_family != family)
+        if (a->ai_family != family || (t->probe_ms > 0 && t->control.was_accepted))
             continue;
         memcpy(&t->address, a->ai_addr, a->ai_addrlen);
         if (dial(t, &t->control, t->error[0] == '\0' ? t->error : why))
@@ -88,12 +114,12 @@ static bool dial_any(struct target *t, const struct addrinfo *all, int family)
     return false;
 }
 
-bool target_open(struct target *t, const struct options *o)
+static bool open_control(struct target *t, const struct options *o, uint32_t probe_ms)
 {
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *all;
     socklen_t len = sizeof(t->local);
 
-    *t = (struct target){.o = o, .cancel = &is_interrupted};
+    *t = (struct target){.o = o, .probe_ms = probe_ms, .cancel = &is_interrupted};
     if (o->use_tls || o->tls.cert_file != NULL) {
         t->tls = hs_remote_tls_create(&o->tls, t->error, sizeof(t->error));
         if (t->tls == NULL)
@@ -108,6 +134,23 @@ bool target_open(struct target *t, const struct options *o)
     bool is_open = dial_any(t, all, AF_INET) || dial_any(t, all, AF_INET6);
     freeaddrinfo(all);
     return is_open && getsockname(t->control.conn.fd, &t->local.any, &len) == 0;
+}
+
+bool target_open(struct target *t, const struct options *o)
+{
+    return open_control(t, o, 0);
+}
+
+int target_attach(struct target *t, const struct options *o)
+{
+    if (!open_control(t, o, CONNECT_MS))
+        return refuse("cannot connect to %s port %u: %s", o->host, o->port, t->error);
+    t->control.reply_ms = t->probe_ms = REPLY_MS;
+    /* An ACL user needs no permission for INFO. */
+    if (target_identify(t) == NULL && strncmp(t->error, "NOAUTH", 6) == 0)
+        return refuse("cannot use %s port %u: %s Set REDISCLI_AUTH or use --pass.", o->host,
+                      o->port, t->error);
+    return 0;
 }
 
 void target_close(struct target *t)

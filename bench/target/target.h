@@ -53,9 +53,14 @@ struct target {
 /* Connects and authenticates. On failure, returns false with the reason in t->error. Call
  * target_close() in either case. */
 bool target_open(struct target *t, const struct options *o);
+/* Opens and identifies a target that the run will not change. A frozen target fails in seconds. */
+int target_attach(struct target *t, const struct options *o);
 void target_close(struct target *t);
 /* Opens another authenticated client connection. Any thread may call it. */
 bool target_dial(const struct target *t, struct stream *s, char why[ERROR_TEXT_MAX]);
+/* The same, with a confirmed subscription. Nothing may be published on the channel meanwhile. */
+bool target_subscribe(const struct target *t, struct stream *s, const char *channel,
+                      char why[ERROR_TEXT_MAX]);
 /* Starts TLS on a bus link, if the target's bus needs it. False: out of memory. */
 bool target_secure_link(const struct target *t, struct stream *s, bool is_server);
 /* Sends a command. The reply is valid until the next command. Returns false with the reason in

@@ -67,12 +67,6 @@ class Rows(unittest.TestCase):
                                               "A": runs("wrong_answers", 2, 3)}),
                          ["A sent 5 wrong replies", "hearsayd did not examine every gossip entry"])
 
-    def test_scaling_separates_the_server_from_the_generator_if_cores_allow(self):
-        load = bench.scaling_load(3, 1000, range(8), bench.TINY)
-        self.assertEqual((load.server_cores, load.tool_cores), (range(4), range(4, 8)))
-        load = bench.scaling_load(3, 1000, range(6), bench.TINY)
-        self.assertEqual((load.server_cores, load.tool_cores), (range(6), range(6)))
-
 
 class Program(unittest.TestCase):
     def setUp(self):
@@ -169,11 +163,6 @@ class Program(unittest.TestCase):
                         "--page", self.page], check=True, timeout=200)
         self.assertRegex(self.page.read_text(),
                          r"\| Time to the last member, p50, ms( \| [2-9]\.\d){2} \|")
-
-    def test_scaling_has_a_row_for_each_number_of_reactors(self):
-        text = subprocess.check_output([*self.command, "scaling", "20"], text=True, timeout=120)
-        for reactors in (1, 2, 3):
-            self.assertRegex(text, rf"\n\| {reactors} \| (shared|dedicated) \| [1-9]")
 
 
 if __name__ == "__main__":

@@ -33,7 +33,7 @@ class Demo(lib.Case):
         output = demo.stdout.read()
         self.assertEqual(demo.wait(), 0, output)
         self.assertRegex(output, f"(?s)ports {PORT + 2}-.*all 20 members.*all 20 nodes.*"
-                         "20 of 20 members confirmed.*18 of 20 members confirmed, and "
+                         "20 of 20 members confirmed.* PASS\n.*18 of 20 members confirmed, and "
                          f"demo-{PORT + 2} and demo-{PORT + 3} are missing.*"
                          "all 18 survivors.*all 18 nodes.* 2 nodes were ever marked FAIL, 0 of")
         self.assert_nothing_is_left()

@@ -59,10 +59,18 @@ verb_bench() {
         bench_all "${@:2}"
         return
         ;;
-    report | compare | grow | scaling)
+    scaling)
+        need_to_try
+        need gnuplot-nox
+        build_to_try
+        /usr/bin/python3 bench/scripts/scaling.py "${@:2}"
+        [[ " $* " =~ \ (--load|--page|--help|-h) ]] || bench_all --derived
+        return
+        ;;
+    report | compare | grow)
         need_test
         verb_build
-        [ "$1" = scaling ] || [[ " $* " == *" --peer "* ]] || verb_peers ""
+        [[ " $* " == *" --peer "* ]] || verb_peers ""
         bench_page "$@"
         return
         ;;

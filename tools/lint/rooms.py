@@ -85,7 +85,7 @@ def place(rel, table, cmake):
     module = layout.module_of(table, rel)
     if top in ("include", "src"):
         return module.name, module.uses | {module.name}, top == "src" and "src" / module.path
-    if rel.is_relative_to("tests/unit/bench"):
+    if rel.is_relative_to("tests/unit/bench") or name.startswith("fuzz_bench_"):
         return None, floors(table, "daemon"), pathlib.PurePath("bench")
     if top == "bench" and rel.parts[1] == "micro":
         module = table[micro_room(cmake, table, name)]

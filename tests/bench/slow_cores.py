@@ -1,0 +1,1 @@
+../../bench/scripts/slow_cores.py
