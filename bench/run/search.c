@@ -44,5 +44,6 @@ uint32_t search_next(struct ramp_result *ramp, struct ramp_step step, uint32_t r
 
     if (missed - held > hs_max(precision, 1))
         return (held + missed) / 2;
-    return misses_n < tries ? missed : 0;
+    /* If nothing has held, the misses of the higher rates confirm the result. */
+    return (held > 0 ? misses_n : ramp->steps_n) < tries ? missed : 0;
 }
