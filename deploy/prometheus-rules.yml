@@ -380,9 +380,10 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the members of {{ $labels.job }} are lost"
           runbook: "Run hearsayctl members, and look for a zone or a network that the lost members share."
           docs: "docs/guides/troubleshooting.md#fleets"
+      # One member must stay short for minutes. In a rollout, each scrape meets another new process.
       - alert: HearsayFleetSplit
-        expr: min by (job, namespace, service) (hearsay_fleet_members{state="ok"}) < 0.9 * max by (job, namespace, service) (hearsay_fleet_members{state="ok"})
-        for: 5m
+        expr: min by (job, namespace, service) (max_over_time(hearsay_fleet_members{state="ok"}[3m]) and hearsay_fleet_members and hearsay_fleet_members offset 3m) < 0.9 * max by (job, namespace, service) (hearsay_fleet_members{state="ok"})
+        for: 2m
         labels: {severity: warning}
         annotations:
           summary: "A member of {{ $labels.job }} reaches only {{ $value }} members, far fewer than the others do"

@@ -138,7 +138,7 @@ render nodes -f $NODES
 has nodes 'kind: DaemonSet' 'maxUnavailable: 5%' 'tolerations: [{"operator":"Exists"}]' \
     'hostNetwork: true' 'path: /var/lib/hearsay-pods/default/hearsay' 'fleet-tolerate-failed 1%'
 lacks fleet DaemonSet
-has nodes 'kind: PriorityClass' 'priorityClassName: default-hearsay-member' '"values":["fargate"]' \
+has nodes 'kind: ResourceQuota' 'priorityClassName: system-node-critical' '"values":["fargate"]' \
     'fleet-restart-on-terminate yes' 'join hearsay-nodes.default.svc.cluster.local.:7380' \
     volumeClaimTemplates
 [ "$(grep -c prometheus.io/scrape "$WORK/nodes.out")" = 1 ] || fail "the members ask for scrapes"
@@ -152,6 +152,11 @@ YAML
 has zones 'name: hearsay-member-eu-1a' '"topology.kubernetes.io/zone":"2"' 'value: "2"' \
     'maxUnavailable: 20' 'tolerations: []' 'priorityClassName: high' 'cluster-nodes-max 9000'
 lacks zones 'kind: PriorityClass'
+render ranked -f $NODES --set everyNode.priority=1000000
+has ranked 'kind: PriorityClass' 'priorityClassName: default-hearsay-member'
+render unranked -f $NODES --set everyNode.priority=0
+lacks unranked priorityClassName
+has fleet preStop
 
 # Without access to the cluster, an upgrade cannot know that the release was open.
 render upgraded --is-upgrade

@@ -104,7 +104,7 @@ class Releases(PodCase):
         values = f"--values={CHART.parent}/values-every-node.yaml"
         self.helm("install", "nodes", values, is_open=False)
         self.assertNotIn("volumeClaimTemplates", self.manifest("StatefulSet")["spec"])
-        self.assertEqual(self.manifest("PriorityClass")["value"], 1000000)
+        self.assertEqual(self.manifest("ResourceQuota")["spec"]["hard"], {"pods": "1M"})
         default = {"storageclass.kubernetes.io/is-default-class": "true"}
         subprocess.run(["kubectl", "apply", "-f", "-"], check=True, text=True, input=json.dumps(
             {"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "provisioner": "none",

@@ -246,6 +246,8 @@ no_query_fails() {
 
 has_event() { hearsayctl -p 7381 events | grep -- "$1"; }
 
+has_restored() { journalctl -q -u "$1" | grep 'Restored the previous'; }
+
 crash() { systemctl kill --kill-whom=main -s KILL hearsayd@fleet; }
 
 a_fleet_member_restarts() {
@@ -253,13 +255,23 @@ a_fleet_member_restarts() {
     cp $conf /tmp/fleet.conf
     printf 'fleet default\nport 7381\n' >/etc/hearsay/7381.conf
     printf 'join 127.0.0.1:7381\ndns-port 53\nservice web 7381 tcp\n' >>$conf
+    hearsayctl keygen | install -m 640 -g hearsay /dev/stdin /etc/hearsay/fleet.key
+    head -c 24 /dev/urandom | base64 | install -m 640 -g hearsay /dev/stdin /etc/hearsay/token
+    echo 'cluster-key-file /etc/hearsay/fleet.key' | tee -a $conf >>/etc/hearsay/7381.conf
+    printf '%s\n' "requirepass $(cat /etc/hearsay/token)" 'consul-port 8500' \
+        'consul-register yes' 'consul-token-file /etc/hearsay/token' >>$conf
     systemctl start hearsayd@7381 hearsayd@fleet
+    claim "a member with only a key is not dumpable" \
+        [ "$(stat -c %U "/proc/$(systemctl show -P MainPID hearsayd@7381)/status")" != hearsay ]
     claim "an instance has its CPU weight in system.slice" shows Slice system.slice hearsayd@fleet
     claim "a member lists its instance" within 60 is_answered
     claim "a restart loses no query" no_query_fails systemctl restart hearsayd@fleet
+    claim "and hands its view over" within 60 has_restored hearsayd@fleet
     claim "a crash loses no query" no_query_fails crash
     claim "neither is a failure" not has_event +fail
     claim "neither is a leave" not has_event +left
+    systemctl restart hearsayd@7381
+    claim "a restart with PrivateUsers is planned too" within 60 has_restored hearsayd@7381
     sed -i 's/^dns-port 53/dns-port 54/' $conf
     systemctl restart hearsayd@fleet
     claim "a changed port closes the old socket" within 60 not grep :0035 /proc/net/udp
@@ -268,7 +280,19 @@ a_fleet_member_restarts() {
     claim "and closes the sockets" not grep :0036 /proc/net/udp
     systemctl stop hearsayd@7381
     cat /tmp/fleet.conf >$conf
-    rm /etc/hearsay/7381.conf
+    rm /etc/hearsay/{7381.conf,fleet.key,token}
+}
+
+a_member_that_cannot_start_holds_nobody_up() {
+    systemctl enable -q hearsayd@fleet
+    claim "the boot does not wait for a member" \
+        not sh -c 'systemctl show -P After multi-user.target | grep hearsayd'
+    claim "but a shutdown stops the member" shows Conflicts shutdown.target hearsayd@fleet
+    systemctl disable -q hearsayd@fleet
+    printf 'fleet default\nport 7382\ncluster-port 7001\n' >/etc/hearsay/7382.conf
+    systemctl start --no-block hearsayd@7382
+    claim "a busy port fails the unit in the end" within 170 shows ActiveState failed hearsayd@7382
+    rm /etc/hearsay/7382.conf
 }
 
 # A shell without a handler for SIGUSR2 stands for version 1.6.
@@ -331,6 +355,7 @@ a_guard_runs
 an_agent_runs
 a_fleet_member_runs
 a_fleet_member_restarts
+a_member_that_cannot_start_holds_nobody_up
 an_earlier_version_stops_cleanly
 an_upgrade_takes_what_it_finds
 it_goes

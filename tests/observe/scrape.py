@@ -115,6 +115,12 @@ class Prometheus(lib.Case):
         series[0]["values"] = "0x20 1 1"  # the window reaches beyond the last sample
         self.assert_alerts(series, {"23m": {}})
 
+    def test_a_rollout_is_no_split(self):
+        for before in "20", "_":  # a restarted member, and a new member
+            series = [{"series": f'hearsay_fleet_members{{job="j",instance="m{i}",state="ok"}}',
+                       "values": " ".join([before] * i + ["1", "20x20"])} for i in range(12)]
+            self.assert_alerts(series, {"10m": {}})
+
     def test_a_fault_of_a_fleet_raises_its_own_alert_and_no_other(self):
         for name, (everywhere, on_one, alerts) in FLEET_FAULTS.items():
             series = [{"series": metric.replace("{", f'{{job="j",instance="m{i}",'),

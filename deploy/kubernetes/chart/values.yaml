@@ -69,10 +69,11 @@ everyNode:
   # The default tolerates every taint. Karpenter does not evict such a pod from a node that it
   # removes, so that member fails instead of leaving. With Karpenter, list your nodes' taints.
   tolerations: [{operator: Exists}]
-  # A member needs a high priority to find room on a full node. Empty: the chart creates a
-  # PriorityClass with the value `priority`. A priority of 0 creates none.
+  # Empty: system-node-critical. Such a pod finds room on a full node. It also stops after the
+  # applications when its node shuts down, and so can still withdraw their instances.
   priorityClassName: ""
-  priority: 1000000
+  # A number: the chart creates and uses a PriorityClass with this value instead. 0: no class.
+  priority:
   # true: the annotations ask Prometheus to scrape every member, and not only the seeds.
   scrape: false
   # Each host keeps its member's ID and registrations in NAMESPACE/RELEASE below this directory.

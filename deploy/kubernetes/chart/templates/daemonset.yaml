@@ -5,7 +5,22 @@
 {{- else if not $node.stateDirectory }}
 {{- fail "everyNode.stateDirectory is empty. In place of --reuse-values, use --reset-then-reuse-values." }}
 {{- end }}
-{{- if and $node.priority (not $node.priorityClassName) }}
+{{- $class := $node.priorityClassName }}
+{{- if and (not $class) (kindIs "invalid" $node.priority) }}
+{{- $class = "system-node-critical" }}
+---
+# Some clusters admit this class outside kube-system only in a namespace with such a quota.
+apiVersion: v1
+kind: ResourceQuota
+metadata:
+  name: {{ .Release.Name }}-member
+spec:
+  hard: {pods: 1M}
+  scopeSelector:
+    matchExpressions:
+      - {scopeName: PriorityClass, operator: In, values: [system-node-critical]}
+{{- else if and $node.priority (not $class) }}
+{{- $class = include "hearsay.priorityClass" . }}
 ---
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass
@@ -51,8 +66,8 @@ spec:
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet # for the seeds' name
 {{- include "hearsay.podSecurity" . }}
-{{- if or $node.priorityClassName $node.priority }}
-      priorityClassName: {{ $node.priorityClassName | default (include "hearsay.priorityClass" .) }}
+{{- if $class }}
+      priorityClassName: {{ $class }}
 {{- end }}
       affinity: {{ $node.affinity | default dict | toJson }}
       nodeSelector: {{ merge (ternary (dict "topology.kubernetes.io/zone" (toString $zone)) dict (not (empty $zone))) ($node.nodeSelector | default dict) | toJson }}
@@ -117,6 +132,11 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 3
             failureThreshold: 1
+          # When the node shuts down, the checks get time to notice that the applications have ended.
+          lifecycle:
+            preStop:
+              exec:
+                command: [sleep, "5"]
 {{- include "hearsay.server" . }}
 {{- include "hearsay.keysContainer" . }}
 {{- include "hearsay.volumes" . }}

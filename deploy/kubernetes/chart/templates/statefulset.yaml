@@ -99,7 +99,13 @@ spec:
 {{- end }}
             periodSeconds: 5
             timeoutSeconds: 3
-{{- if not (or .Values.guard.monitor (.Values.fleet).name) }}
+{{- if (.Values.fleet).name }}
+          # A seed answers until the Service has stopped sending queries to it.
+          lifecycle:
+            preStop:
+              exec:
+                command: [sleep, "5"]
+{{- else if not .Values.guard.monitor }}
           lifecycle:
             preStop:
               exec:
