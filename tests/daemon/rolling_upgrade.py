@@ -3,9 +3,11 @@
 
 `tools/dev previous` runs this with the previous release.
 """
+import contextlib
 import itertools
 import os
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -15,6 +17,7 @@ import time
 import lib
 from lib.daemon import HEARSAYD
 from lib.fleet_case import CTL, FleetCase, events, join, my_id, states
+from lib.systemd import Unit
 
 OLD = sys.argv.pop(1)
 SIZE = 8
@@ -52,7 +55,7 @@ class Subscriber(threading.Thread):
                 self.numbers[channel].append(int(message))
 
 
-class RollingUpgrade(FleetCase):
+class Releases(FleetCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
@@ -65,6 +68,33 @@ class RollingUpgrade(FleetCase):
         super().settle(nodes)
         self.wait(lambda: all(services(node) == len(nodes) for node in nodes), 30)
 
+
+class PlannedRestart(Releases):
+    """Needs version 1.7 or later."""
+
+    def test_planned_restarts_keep_sockets_and_results_on_the_way_up_and_down(self):
+        first, = self.cluster(1, *self.flags, program=(OLD,))
+        backend = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        node = self.node(*self.flags, *join(first), "--fleet-restart-grace", "2min", "--service",
+                         "db", backend.getsockname()[1], "/", "timeout=50s", program=(OLD,))
+        unit = self.enterContext(contextlib.closing(Unit(node)))
+        node.start()
+        with backend.accept()[0] as probe:  # no later probe gets a reply
+            probe.recv(4096)
+            probe.sendall(b"HTTP/1.0 200 OK\r\n\r\n")
+        self.wait(lambda: "passing" in str(first.call("HEARSAY", "SERVICES", "db")))
+        for program in HEARSAYD, HEARSAYD, OLD:
+            self.wait(unit.is_ready)
+            node.stop(signal.SIGUSR2)
+            with node.connect() as waiting:
+                waiting.sendall(b"HEARSAY SERVICES db\r\n")
+                node.program = (program,)
+                node.start()
+                self.assertIn(b"passing", waiting.recv(4096))
+        self.assertFalse({"+left", "+pfail", "+fail"} & set(events(first)))
+
+
+class RollingUpgrade(Releases):
     def test_no_member_fails_on_the_way_up_or_down(self):
         nodes = self.cluster(SIZE, *self.flags, program=(OLD,))
         ids = [my_id(node) for node in nodes]

@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # previous: earlier releases and their tests, against this tree's programs.
 
-PREVIOUS_RELEASE=306181c1bb9bcc1035a77fdb75b33c7b20a5dfeb # update it after each release
+PREVIOUS_RELEASE=38623ac95e12a6231295de8b53842d0aa49ca635 # update it after each release
+RELEASE_1_6=306181c1bb9bcc1035a77fdb75b33c7b20a5dfeb # the last without planned restarts
 RELEASE_1_5=1e79218142f6675a9351dfb18e1655b53dc7709c # the first with tags on instances
 RELEASE_1_4=f006c1fa53985c074223c60a8601f5f27b2cb839 # the first with fleets
 PREVIOUS_LABELS='^(daemon|discovery|interop|monitor|ctl|dashboard)$'
@@ -35,11 +36,11 @@ previous_build() {
     compile "$dir/build" hearsayd
 }
 
-# previous_upgrade [COMMIT]
+# previous_upgrade [COMMIT [TEST...]]
 previous_upgrade() {
     local commit=${1:-$PREVIOUS_RELEASE}
     previous_build "$commit"
-    tests/daemon/rolling_upgrade.py "$(hearsayd_of "$commit")" ||
+    tests/daemon/rolling_upgrade.py "$(hearsayd_of "$commit")" "${@:2}" ||
         die "a fleet cannot be upgraded from the release $commit"
 }
 
@@ -55,7 +56,7 @@ unpack_previous_tests() {
     ! metric_names "$1/$page" | grep -vxFf <(metric_names $page) ||
         die "the metrics above were released, and no longer exist"
     cp $page "$1/$page" # the old tests require the page to list the new metrics too
-    patch -s -f -p1 -d "$1" <tests/previous.patch
+    ! grep -q '^--- ' tests/previous.patch || patch -s -f -p1 -d "$1" <tests/previous.patch
 }
 
 previous_replies() {
@@ -69,9 +70,10 @@ previous_replies() {
 
 previous_fleets() {
     local commit
-    for commit in $RELEASE_1_4 $RELEASE_1_5 $PREVIOUS_RELEASE; do
-        previous_upgrade "$commit"
+    for commit in $RELEASE_1_4 $RELEASE_1_5 $RELEASE_1_6; do
+        previous_upgrade "$commit" RollingUpgrade
     done
+    previous_upgrade
     for commit in $RELEASE_1_5 $PREVIOUS_RELEASE; do
         HS_OTHER_HEARSAYD=$(hearsayd_of "$commit") tests/discovery/test_promises.py ||
             die "a fleet with members of the release $commit gives wrong answers"
