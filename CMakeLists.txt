@@ -71,10 +71,10 @@ function(hs_module path)
   set(modules ${modules} ${name} PARENT_SCOPE)
 endfunction()
 
-hs_module(base HEADERS base file growth retry LIBS ${MIMALLOC_LIB})
+hs_module(base HEADERS base boot file growth retry LIBS ${MIMALLOC_LIB})
 hs_module(sync HEADERS sync renderer USES base LIBS ${CK_LIB})
 hs_module(format/wire HEADERS wire wire_layout wire_read wire_write wire_mesh wire_tree
-          wire_hash wire_marks wire_ask wire_shake)
+          wire_hash wire_marks wire_ask wire_shake wire_checkpoint)
 hs_module(format/resp)
 hs_module(format/topo HEADERS topo tags USES base wire)
 hs_module(services/definitions HEADERS definitions services offer deltas USES base wire)
@@ -86,7 +86,8 @@ hs_module(tls HEADERS tls keyring USES base sync wire resp conf LIBS ${SSL_LIB} 
 hs_module(client HEADERS client transport session server_text USES base wire resp tls
           LIBS ${SSL_LIB} ${CRYPTO_LIB})
 hs_module(gossip/prefilter USES base wire)
-hs_module(gossip/core HEADERS core core_asks USES base wire topo definitions prefilter)
+hs_module(gossip/core HEADERS core core_asks core_checkpoint
+          USES base wire topo definitions prefilter)
 hs_module(gossip/viewer USES base wire topo definitions catalog core)
 hs_module(gossip/asks USES base wire core)
 hs_module(gossip/published USES base sync topo catalog conf core)

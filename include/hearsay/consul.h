@@ -13,6 +13,7 @@
 
 #include "hearsay/registry.h"
 #include "hearsay/sync.h"
+#include "hearsay/wire_checkpoint.h"
 
 enum {
     HS_CONSUL_SPARE_CONNECTIONS = 32, /* no blocking query gets these, so heartbeats find room */
@@ -69,5 +70,9 @@ struct hs_consul_dir_report {
  * After an error it returns false, and `fields` must not be used. */
 bool hs_consul_load_dir(const char *dir, struct hs_field_buffer *fields,
                         const struct hs_consul_dir_report *to);
+/* These carry the refusals across a planned restart. hs_consul_run() must not be running. */
+void hs_consul_checkpoint(const struct hs_consul *s, const struct hs_node_id *self,
+                          struct hs_checkpoint_writer *w);
+void hs_consul_restore(struct hs_consul *s, struct hs_checkpoint_reader r);
 
 #endif

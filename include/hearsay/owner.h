@@ -17,6 +17,7 @@
 #include "hearsay/store.h"
 #include "hearsay/sync.h"
 #include "hearsay/tls.h"
+#include "hearsay/wire_checkpoint.h"
 
 struct hs_owner;
 struct hs_ask_result; /* asks.h */
@@ -75,6 +76,7 @@ struct hs_owner_conf {
     struct hs_conf conf;
     struct hs_core_opts core;
     const struct hs_topo *boot;
+    struct hs_checkpoint_reader checkpoint; /* of the previous process; may be empty */
     struct hs_net *net;
     struct hs_tls *tls; /* NULL without TLS */
     uint32_t reactors;
@@ -101,6 +103,8 @@ void hs_owner_destroy(struct hs_owner *o);
  * conf.inline_reactor, call it between hs_reactor_open() and hs_reactor_finish(). */
 void hs_owner_run(struct hs_owner *o);
 void hs_owner_stop(struct hs_owner *o);
+/* Call after hs_owner_run() has returned. The result is that of hs_core_checkpoint(). */
+bool hs_owner_checkpoint(struct hs_owner *o, struct hs_checkpoint_writer *w);
 /* Queues an internal command, from any thread. cmd->token must be 0: there is no reply, and the
  * result appears in the snapshot. The copy is shallow, so referenced data must stay valid. Returns
  * false if an earlier command is still pending. */

@@ -218,6 +218,8 @@ struct hs_topo {
     /* The local fleet member is held down, and members fall silent. Its link has probably failed
      * again, so it may not reach the members that are still `ok`. */
     bool doubts_reach;
+    bool is_catching_up; /* it has restored a checkpoint, and awaits the changes since then */
+    bool is_rejoining;   /* it had a link before its planned restart, and has had none since */
     enum hs_address_source address_source; /* of a fleet member's own address */
     char local_ip[HS_IP_LEN];    /* the host's address that a fleet member has chosen, or "" */
     char unproven_ip[HS_IP_LEN]; /* local_ip or a better address, while it is tested; or "" */

@@ -14,6 +14,7 @@
 
 #include "hearsay/catalog.h"
 #include "hearsay/core.h"
+#include "hearsay/wire_checkpoint.h"
 
 enum { HS_VIEWER_DEFINITIONS_BYTES_MAX = 256 << 20 };
 
@@ -43,6 +44,14 @@ struct hs_viewer_settings {
  * NULL. If out of memory, destroys *t, sets it to NULL and returns false. */
 bool hs_viewer_fill(struct hs_viewer *v, struct hs_now now, const struct hs_viewer_settings *s,
                     const struct hs_topo *seen, struct hs_topo **t);
+
+/* ---- checkpoints: as in core_checkpoint.h, for the core and the viewer together ---- */
+
+/* `t` is the last topology. Definitions that do not fit only count in w->omitted_n. */
+bool hs_viewer_checkpoint(const struct hs_viewer *v, const struct hs_topo *t,
+                          struct hs_checkpoint_writer *w);
+bool hs_viewer_restore(struct hs_viewer *v, hs_mono now, struct hs_checkpoint_reader r,
+                       struct hs_actions *scratch);
 
 /* ---- definitions. The first three functions may run steps. ---- */
 

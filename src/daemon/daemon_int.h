@@ -13,6 +13,7 @@
 #include "hearsay/consul.h"
 #include "hearsay/cpu_limit.h"
 #include "hearsay/events.h"
+#include "hearsay/file.h"
 #include "hearsay/guard_io.h"
 #include "hearsay/host.h"
 #include "hearsay/http.h"
@@ -131,10 +132,15 @@ struct daemon {
     bool watchdog_alive;
     struct daemon_inherited inherited[DAEMON_INHERITED_MAX];
     uint32_t inherited_n;
+    char stored[DAEMON_INHERITED_MAX][DAEMON_SOCKET_NAME_SIZE]; /* in use, and in systemd's store */
+    uint32_t stored_n;
     bool holds_clients; /* they wait at inherited sockets until this member can answer */
     bool has_instances; /* at the start */
     int64_t started_ms, extends_ms; /* mono; the second is the next message of readiness.c */
     enum daemon_stop stop;
+    uint32_t grace_ms;   /* of the planned restart that this process has announced, or 0 */
+    bool has_checkpoint; /* the file had contents at the start */
+    struct hs_save *checkpoint_save;
     atomic_bool has_shutdown; /* a client has sent SHUTDOWN */
 };
 
@@ -225,7 +231,7 @@ int daemon_discovery_start(struct daemon *d);
 int daemon_discovery_serve(struct daemon *d);
 /* For the owner's thread. */
 void daemon_discovery_moved(void *daemon);
-void daemon_discovery_stop(struct daemon *d, bool restarts);
+void daemon_discovery_stop(struct daemon *d);
 /* Replaces the configured instances with these `service` lines and the definition files. On false,
  * the instances stay as they are. */
 bool daemon_reload_services(struct daemon *d, const struct hs_conf_services *lines, char *why,
@@ -247,8 +253,8 @@ void daemon_reload(struct daemon *d);
 /* orders.c */
 /* False if the owner thread is stalled. */
 bool daemon_order(struct daemon *d, const struct hs_cmd *cmd);
-/* Waits until a fleet member has announced its leave or its restart. True for a restart. */
-bool daemon_leave(struct daemon *d);
+/* Waits until a fleet member has announced its leave or its restart. Sets d->grace_ms. */
+void daemon_leave(struct daemon *d);
 
 /* duplicate_id.c: refuses to be a node that runs elsewhere. */
 int daemon_check_twin(const struct daemon *d);
@@ -266,6 +272,8 @@ void daemon_sockets_inherit(struct daemon *d);
 int daemon_socket(struct daemon *d, const struct hs_listening *l, bool is_kept);
 /* Closes the inherited sockets that this process does not need, also in systemd. */
 void daemon_sockets_release(struct daemon *d);
+/* After a failed start: empties the store, so that clients are refused instead of waiting. */
+void daemon_sockets_abandon(struct daemon *d);
 
 /* readiness.c. Both return an exit code. */
 int daemon_serve_clients(struct daemon *d);
@@ -305,6 +313,8 @@ int64_t daemon_throttling_review(struct daemon *d);
 
 /* signals.c */
 void daemon_signals_init(void);
+/* Call first. A reload or a restart then waits for the start, which SIGTERM can still interrupt. */
+void daemon_signals_defer(void);
 /* Until a signal or a client asks for a stop. Answers SIGHUP itself, and feeds
  * the watchdog. Returns an exit code. */
 int daemon_signals_wait(struct daemon *d);
@@ -346,5 +356,16 @@ struct daemon_listings {
 struct daemon_listings daemon_listings(const struct daemon *d);
 /* Returns the worst case in MiB, or infinity. */
 double daemon_print_worst_case(const struct daemon *d);
+
+/* ---- checkpoint_file.c ---- */
+
+/* Of the host, with the time of any suspend. */
+int64_t daemon_uptime_ms(void);
+/* Sets *r if the file has a recent checkpoint. The caller frees the result after reading *r. */
+void *daemon_checkpoint_load(struct daemon *d, struct hs_checkpoint_reader *r);
+/* Call once the start has succeeded, so that a failed start leaves the checkpoint for the next. */
+void daemon_checkpoint_discard(struct daemon *d);
+/* Call when the owner has stopped. Only a planned restart writes the file. */
+void daemon_checkpoint_save(struct daemon *d);
 
 #endif

@@ -1,8 +1,6 @@
 /* discovery.c - starts and stops the service checks, the DNS server and the Consul API. */
 #include "daemon_int.h"
 
-#include <time.h>
-
 enum { QUEUED_REPORTS_MS = 500 }; /* to read the requests that have waited for this process */
 
 static bool announce(void *daemon, const struct hs_offer *a)
@@ -14,13 +12,6 @@ static bool announce(void *daemon, const struct hs_offer *a)
 static bool drain(void *daemon, bool is_drained)
 {
     return daemon_order(daemon, &(struct hs_cmd){.type = HS_CMD_DRAIN, .hard = is_drained});
-}
-
-static int64_t uptime_ms(void)
-{
-    struct timespec up;
-    clock_gettime(CLOCK_BOOTTIME, &up);
-    return up.tv_sec * 1000 + up.tv_nsec / 1000000;
 }
 
 static void *run_checks(void *checks)
@@ -48,7 +39,7 @@ static bool create_checks(struct daemon *d)
         .reader = daemon_reader(d, READER_CHECKS),
         .announce = announce,
         .ctx = d,
-        .uptime_ms = uptime_ms,
+        .uptime_ms = daemon_uptime_ms,
         .progress = d->consul != NULL ? hs_consul_wake(d->consul) : NULL,
         .stem = hs_conf_is_fleet(&d->conf) ? d->conf.cluster_config_file : NULL};
     return d->checks != NULL || (d->checks = hs_checks_create(&conf)) != NULL;
@@ -171,14 +162,14 @@ void daemon_discovery_moved(void *daemon)
         hs_checks_moved(k);
 }
 
-void daemon_discovery_stop(struct daemon *d, bool restarts)
+void daemon_discovery_stop(struct daemon *d)
 {
     if (d->consul_started) {
         hs_consul_stop(d->consul);
         pthread_join(d->consul_thread, NULL);
     }
     if (d->checks_started) {
-        hs_checks_stop(d->checks, restarts);
+        hs_checks_stop(d->checks, d->grace_ms != 0);
         pthread_join(d->checks_thread, NULL);
     }
     if (d->dns_threads_n > 0)

@@ -103,6 +103,7 @@ static int serve(struct daemon *d)
     if (code == DAEMON_OK && !d->holds_clients)
         code = daemon_serve_clients(d);
     if (code == DAEMON_OK) {
+        daemon_checkpoint_discard(d);
         daemon_announce_keys(d);
         daemon_write_pidfile(d);
         announce(d);
@@ -114,9 +115,9 @@ static int serve(struct daemon *d)
         daemon_supervise_stopping(&d->conf);
     }
     daemon_signals_last();
-    bool restarts = daemon_leave(d);
+    daemon_leave(d);
     daemon_join_stop(d);
-    daemon_discovery_stop(d, restarts);
+    daemon_discovery_stop(d);
     daemon_stop_threads(d);
     return code;
 }
@@ -127,6 +128,7 @@ int main(int argc, char **argv)
     int code = DAEMON_OK;
     d.argc = argc;
     d.argv = argv;
+    daemon_signals_defer();
     open_standard_streams();
     if (daemon_options(&d, argc, argv, &code))
         return code;
@@ -139,6 +141,8 @@ int main(int argc, char **argv)
         code = daemon_discovery_build(&d);
     if (code == DAEMON_OK)
         code = serve(&d);
+    if (code != DAEMON_OK)
+        daemon_sockets_abandon(&d);
     daemon_demolish(&d);
     daemon_report(&d, code);
     if (code == DAEMON_OK)

@@ -33,15 +33,15 @@ static struct hs_cmd last_command(struct daemon *d)
     return restarts ? restart : (struct hs_cmd){.type = HS_CMD_LEAVE, .hard = true};
 }
 
-bool daemon_leave(struct daemon *d)
+void daemon_leave(struct daemon *d)
 {
     if (!hs_conf_is_fleet(&d->conf) || !d->owner_started)
-        return false;
+        return;
     struct hs_cmd cmd = last_command(d);
     int64_t until_ms = hs_clock().mono.ms + WAIT_MS;
     uint32_t leaves_n = hs_owner_leaves(d->owner);
     bool waits = daemon_order(d, &cmd);
     while (waits && hs_owner_leaves(d->owner) == leaves_n)
         waits = sleep_before(until_ms);
-    return cmd.type == HS_CMD_RESTART;
+    d->grace_ms = cmd.type == HS_CMD_RESTART ? (uint32_t)cmd.epoch : 0;
 }

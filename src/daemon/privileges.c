@@ -9,9 +9,9 @@
 /* Keys, and passwords of ours or of the servers that a guard speaks to. */
 static bool has_secrets(const struct hs_conf *c)
 {
-    return hs_conf_has_tls(c) || c->metrics_tls || c->requirepass[0] != '\0' ||
-           c->guard_auth_pass[0] != '\0' || c->metrics_password[0] != '\0' || c->users[0] != '\0' ||
-           c->consul_token_file[0] != '\0';
+    return hs_conf_has_tls(c) || hs_conf_has_key(c) || c->metrics_tls ||
+           c->requirepass[0] != '\0' || c->guard_auth_pass[0] != '\0' ||
+           c->metrics_password[0] != '\0' || c->users[0] != '\0' || c->consul_token_file[0] != '\0';
 }
 
 /* The limit alone would not do: the kernel does not apply it to a core that it

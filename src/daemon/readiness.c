@@ -9,16 +9,20 @@ enum {
     EXTEND_EVERY_MS = 10000,
 };
 
+/* A member that answers from its checkpoint is not ready, so that a bad key stops a rollout. */
+enum readiness { LACKS_LIST, ANSWERS, IS_READY };
+
 /* The owner takes this node's instances in its first turn, which follows its first snapshot. */
-static bool can_answer(struct daemon *d)
+static enum readiness readiness_of(struct daemon *d)
 {
     const struct hs_published *view = hs_snapshot_begin(d->snapshot, daemon_reader(d, READER_MAIN));
-    bool can =
+    bool answers =
         !view->topo->is_fleet ||
         (view->topo->has_list && (!d->has_instances || view->owner_counters[HS_OWNER_BATCHES] > 0));
+    bool is_rejoining = view->topo->is_rejoining;
 
     hs_snapshot_end(d->snapshot, daemon_reader(d, READER_MAIN));
-    return can;
+    return !answers ? LACKS_LIST : is_rejoining ? ANSWERS : IS_READY;
 }
 
 int daemon_serve_clients(struct daemon *d)
@@ -38,15 +42,16 @@ int daemon_serve_clients(struct daemon *d)
 int daemon_readiness_review(struct daemon *d, int64_t *due_ms)
 {
     int64_t now_ms = hs_clock().mono.ms;
-    bool is_ready = can_answer(d);
+    enum readiness readiness = readiness_of(d);
+    bool answers = readiness != LACKS_LIST, is_ready = readiness == IS_READY;
     int code = DAEMON_OK;
 
-    if (d->holds_clients && !is_ready && now_ms >= d->started_ms + HOLD_MS)
+    if (d->holds_clients && !answers && now_ms >= d->started_ms + HOLD_MS)
         hs_log(HS_LOG_WARNING,
                "This member has no member list after %d s, so its waiting clients get errors. "
                "Check the seeds and the network.",
                HOLD_MS / 1000);
-    if (d->holds_clients && (is_ready || now_ms >= d->started_ms + HOLD_MS))
+    if (d->holds_clients && (answers || now_ms >= d->started_ms + HOLD_MS))
         code = daemon_serve_clients(d);
     if (is_ready && code == DAEMON_OK) {
         daemon_supervise_ready(&d->conf);

@@ -67,14 +67,23 @@ static void on_restart(int signal)
     (void)signal;
 }
 
+void daemon_signals_defer(void)
+{
+    sigset_t set;
+    sigemptyset(&set);
+    sigaddset(&set, SIGHUP);
+    sigaddset(&set, SIGUSR2);
+    pthread_sigmask(SIG_BLOCK, &set, NULL);
+    struct sigaction restart = {.sa_handler = on_restart};
+    sigaction(SIGUSR2, &restart, NULL);
+}
+
 void daemon_signals_init(void)
 {
     sigset_t set = waited_for();
     pthread_sigmask(SIG_BLOCK, &set, NULL);
     struct sigaction ignore = {.sa_handler = SIG_IGN};
     sigaction(SIGPIPE, &ignore, NULL);
-    struct sigaction restart = {.sa_handler = on_restart};
-    sigaction(SIGUSR2, &restart, NULL);
     struct sigaction broken = {.sa_handler = on_abort};
     sigaction(SIGABRT, &broken, NULL);
     struct sigaction crash = {.sa_sigaction = on_crash, .sa_flags = SA_SIGINFO};

@@ -76,6 +76,19 @@ void daemon_sockets_release(struct daemon *d)
         release(d, d->inherited_n - 1);
 }
 
+void daemon_sockets_abandon(struct daemon *d)
+{
+    daemon_sockets_release(d);
+    while (d->stored_n > 0)
+        daemon_supervise_unstore(d->stored[--d->stored_n]);
+}
+
+static void note_stored(struct daemon *d, const char *name)
+{
+    HS_ASSERT(d->stored_n < DAEMON_INHERITED_MAX);
+    snprintf(d->stored[d->stored_n++], DAEMON_SOCKET_NAME_SIZE, "%s", name);
+}
+
 /* A socket on another address of the same port may be in the way, as a wildcard is. */
 static void release_port(struct daemon *d, uint16_t port)
 {
@@ -97,6 +110,7 @@ static int take_over(struct daemon *d, const struct hs_listening *l, const char 
             continue;
         d->inherited[i] = d->inherited[--d->inherited_n];
         d->holds_clients = true;
+        note_stored(d, name);
         return fd;
     }
     return -1;
@@ -116,7 +130,9 @@ int daemon_socket(struct daemon *d, const struct hs_listening *l, bool is_kept)
         release_port(d, l->port);
         nanosleep(&(struct timespec){.tv_nsec = LINGER_STEP_MS * 1000000L}, NULL);
     }
-    if (fd >= 0 && is_kept)
+    if (fd >= 0 && is_kept) {
         daemon_supervise_store(fd, name);
+        note_stored(d, name);
+    }
     return fd;
 }

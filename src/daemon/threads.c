@@ -299,6 +299,7 @@ void daemon_stop_threads(struct daemon *d)
         hs_owner_stop(d->owner);
         pthread_join(d->owner_thread, NULL);
     }
+    daemon_checkpoint_save(d);
     stop_watch(d);
     stopped = join_reactors(d);
     if (d->store_started)

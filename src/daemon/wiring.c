@@ -258,7 +258,11 @@ static int build_owner(struct daemon *d)
     };
     if (!draw(&conf.core.seed, sizeof(conf.core.seed)))
         return daemon_fail(d, DAEMON_REFUSED, "getrandom() failed: %s.", strerror(errno));
+    void *checkpoint = daemon_checkpoint_load(d, &conf.checkpoint);
     d->owner = hs_owner_create(&conf);
+    if (d->consul != NULL)
+        hs_consul_restore(d->consul, conf.checkpoint);
+    hs_free(checkpoint);
     d->boot_id = d->boot->nodes[0].id;
     d->boot_nodes_n = d->boot->nodes_n;
     hs_topo_destroy(d->boot);

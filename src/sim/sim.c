@@ -145,6 +145,7 @@ void hs_sim_destroy(struct hs_sim *s)
         hs_free(s->nodes[i].publisher.receipts);
         disk_fini(&s->nodes[i].disk);
         hs_topo_destroy(s->nodes[i].fleet.backup);
+        upgrades_forget(&s->nodes[i].fleet.restart);
     }
     for (uint32_t i = 0; s->heap.events != NULL && i < s->heap.events_hi; i++) {
         if (s->heap.events[i].frame != NULL) {

@@ -38,6 +38,17 @@ class Files(FleetCase):
 
 
 class Reload(Files):
+    def test_a_reload_during_the_start_waits(self):
+        os.mkfifo(self.file)
+        node = self.node("--fleet", "one", program=(HEARSAYD, self.file))
+        node.process = node.spawn()
+        with self.file.open("w") as pipe:  # opens when the node reads its configuration
+            self.file.unlink()
+            self.reload(node, "tag version 2\n")
+            pipe.write("tag version 1\n")
+        node.wait_ready()
+        self.wait(lambda: node.call("HEARSAY", "MEMBERS", "TAG", "version", 2))
+
     def test_edited_tags_spread_and_survive_a_rewrite_and_a_restart(self):
         node = self.member("tag version 1\ntag old x\n", "--tag", "flag=1")
         other = self.node("--fleet", "one", *join(node)).start()

@@ -9,12 +9,14 @@ import errno
 import os
 import resource
 import signal
+import subprocess
 import tempfile
 import unittest
 
 import lib
 from lib import daemon
 from lib.daemon import Node
+from lib.fleet_case import CTL
 
 LANDLOCK_CREATE_RULESET, VERSION_ONLY = 444, 1
 
@@ -128,7 +130,10 @@ class Dumps(lib.Case):
         own = resource.getrlimit(resource.RLIMIT_CORE)[1]
         allowed = "unlimited" if own == resource.RLIM_INFINITY else str(own)
         self.assertEqual(self.most(), allowed)
+        key = self.enterContext(tempfile.NamedTemporaryFile())
+        subprocess.run([CTL, "keygen"], stdout=key, check=True)
         for held in (("--requirepass", "secret"), ("--guard-auth-pass", "secret"),
+                     ("--cluster-key-file", key.name),
                      ("--metrics-user", "me", "--metrics-password", "secret")):
             self.assertEqual(self.most(*held), "0", held[0])
 

@@ -97,6 +97,14 @@ class Store(ConsulCase):
         self.first.resume()
         self.wait(self.unit.is_ready)
 
+    def test_a_failed_start_refuses_clients_and_leaves_the_checkpoint(self):
+        self.node.stop(signal.SIGUSR2)
+        with socket.create_server((host(2), PORT + 10000)):
+            self.assertEqual(self.unit.spawn().wait(60), 2)
+        self.becomes(lambda: self.unit.stored, {})
+        self.assertRaises(ConnectionRefusedError, self.connect, PORT)
+        self.assertIn("Restored the previous", self.node.start().read_log())
+
     def test_changed_settings_close_the_old_sockets(self):
         self.node.stop(signal.SIGUSR2)
         changed = "--consul-port", 0, "--consul-register", "no", "--dns-port", DNS_PORT + 1

@@ -6,7 +6,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
     char text[RESULTS_TEXT_SIZE] = "";
     struct check c = {.target = 1, .damping.announced = HS_CHECK_PENDING};
-    const struct boot_time now = {.boot_id = 7, .uptime_ms = 5000, .wall_ms = 9000};
+    const struct hs_boot_time now = {.boot_id = 7, .uptime_ms = 5000, .wall_ms = 9000};
 
     memcpy(text, data, n < sizeof(text) ? n : sizeof(text) - 1);
     results_text_read(text, now, 1000, (struct check *[]){&c}, 1);

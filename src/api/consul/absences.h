@@ -7,6 +7,7 @@
 #define ABSENCES_H
 
 #include "hearsay/base.h"
+#include "hearsay/wire_checkpoint.h"
 
 enum {
     ABSENCES_MAX = 8,
@@ -28,5 +29,8 @@ void absences_note(struct absences *all, const char *kind, const char *id, const
                    hs_mono now);
 /* The text of the latest absence, or "". */
 const char *absences_latest(const struct absences *all, hs_mono now);
+void absences_checkpoint(const struct absences *all, const struct hs_node_id *self,
+                         struct hs_checkpoint_writer *w);
+void absences_restore(struct absences *all, struct hs_checkpoint_reader r);
 
 #endif

@@ -204,6 +204,17 @@ void hs_consul_refusal(struct hs_consul *s, char *text, size_t size)
     hs_lock_release(s->lock);
 }
 
+void hs_consul_checkpoint(const struct hs_consul *s, const struct hs_node_id *self,
+                          struct hs_checkpoint_writer *w)
+{
+    absences_checkpoint(&s->absences, self, w);
+}
+
+void hs_consul_restore(struct hs_consul *s, struct hs_checkpoint_reader r)
+{
+    absences_restore(&s->absences, r);
+}
+
 void hs_consul_stop(struct hs_consul *s)
 {
     atomic_store(&s->stop, true);

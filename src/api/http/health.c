@@ -41,6 +41,10 @@ bool http_is_ready(const struct hs_commands_health *h, char *why, size_t n)
         snprintf(why, n, "not ready: " HS_CATALOG_NO_LIST);
         return false;
     }
+    if (r->verdict <= HS_HEALTH_DEGRADED && h->facts.topo->is_rejoining) {
+        snprintf(why, n, "not ready: this member has reached no other member since its restart");
+        return false;
+    }
     if (r->verdict == HS_HEALTH_HEALTHY)
         snprintf(why, n, "ok, %u nodes known", count_known(h->facts.topo));
     else if (r->verdict == HS_HEALTH_DEGRADED)

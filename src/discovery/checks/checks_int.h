@@ -2,6 +2,7 @@
 #ifndef CHECKS_INT_H
 #define CHECKS_INT_H
 
+#include "hearsay/boot.h"
 #include "hearsay/checks.h"
 
 #include "hearsay/wire.h"
@@ -149,12 +150,6 @@ struct check {
     int64_t failing_at; /* mono ms since which the check is critical and no probe succeeded, or 0 */
 };
 
-/* A moment in one boot of the host. */
-struct boot_time {
-    uint64_t boot_id;
-    int64_t uptime_ms, wall_ms;
-};
-
 /* The file of results. */
 struct results {
     struct hs_save *save;
@@ -162,7 +157,7 @@ struct results {
     bool may_exist;   /* the file may have a result */
     bool has_failed;  /* the last save */
     uint64_t boot_id; /* a hash, or 0 if the kernel's ID cannot be read */
-    struct boot_time inherited_at;
+    struct hs_boot_time inherited_at;
 };
 
 struct hs_checks {
@@ -195,12 +190,12 @@ int64_t schedule_next_at(const struct check *c);
 enum { RESULTS_LINE_SIZE = 128, RESULTS_TEXT_SIZE = (HS_CHECKS_MAX + 2) * RESULTS_LINE_SIZE };
 
 /* Returns the length, or 0 if no probe has a result. */
-size_t results_text_write(struct check *const *all, uint32_t n, struct boot_time now,
+size_t results_text_write(struct check *const *all, uint32_t n, struct hs_boot_time now,
                           char text[RESULTS_TEXT_SIZE]);
 /* Gives each probed check its saved state, if the text is from this boot and young enough. */
 /* Returns the time of the text, if it is recent. */
-struct boot_time results_text_read(const char *text, struct boot_time now, int64_t age_max_ms,
-                                   struct check *const *all, uint32_t n);
+struct hs_boot_time results_text_read(const char *text, struct hs_boot_time now, int64_t age_max_ms,
+                                      struct check *const *all, uint32_t n);
 
 /* ---- results.c ---- */
 

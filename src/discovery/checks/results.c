@@ -13,15 +13,12 @@ enum {
     STOP_WAIT_MS = 500,
 };
 
-static struct boot_time read_clocks(struct hs_checks *k)
+static struct hs_boot_time read_clocks(struct hs_checks *k)
 {
     struct results *r = &k->results;
-    char id[64];
-    ssize_t n =
-        r->boot_id == 0 ? hs_file_read("/proc/sys/kernel/random/boot_id", id, sizeof(id)) : 0;
-    if (n > 0)
-        r->boot_id = hs_hash(id, (size_t)n);
-    return (struct boot_time){r->boot_id, k->conf.uptime_ms(), hs_clock().wall.ms};
+    if (r->boot_id == 0)
+        r->boot_id = hs_boot_id();
+    return (struct hs_boot_time){r->boot_id, k->conf.uptime_ms(), hs_clock().wall.ms};
 }
 
 static const char *path_of(const struct hs_checks *k, char path[PATH_MAX])
@@ -52,7 +49,7 @@ static void end_save(struct hs_checks *k, int err)
 }
 
 /* An inherited result keeps its age, or repeated restarts could renew it for ever. */
-static struct boot_time time_of_results(struct hs_checks *k)
+static struct hs_boot_time time_of_results(struct hs_checks *k)
 {
     for (uint32_t i = 0; i < k->n; i++)
         if (k->v[i]->is_inherited)

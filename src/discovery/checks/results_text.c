@@ -9,14 +9,12 @@
 
 #define FIRST_WORDS "hearsay-results 1 "
 
-enum { DRIFT_MAX_MS = 1000 }; /* between the two clocks; more shows a reboot or a step */
-
 static bool has_result(const struct check *c)
 {
     return c->ttl_ms == 0 && c->damping.announced != HS_CHECK_PENDING;
 }
 
-size_t results_text_write(struct check *const *all, uint32_t n, struct boot_time now,
+size_t results_text_write(struct check *const *all, uint32_t n, struct hs_boot_time now,
                           char text[RESULTS_TEXT_SIZE])
 {
     char *lines = text + snprintf(text, RESULTS_LINE_SIZE,
@@ -46,18 +44,15 @@ static bool read_numbers(const char **p, uint64_t *numbers, size_t n)
     return true;
 }
 
-/* A sandbox may hide the boot ID. Both clocks then still have to show the same age. */
-static bool is_recent(const char *p, struct boot_time now, int64_t age_max_ms,
-                      struct boot_time *written)
+static bool is_recent(const char *p, struct hs_boot_time now, int64_t age_max_ms,
+                      struct hs_boot_time *written)
 {
     enum { BOOT_ID, UPTIME, WALL, NUMBERS };
     uint64_t v[NUMBERS];
-    if (!read_numbers(&p, v, NUMBERS) || v[BOOT_ID] != now.boot_id ||
-        v[UPTIME] > (uint64_t)now.uptime_ms || v[WALL] > INT64_MAX / 2)
+    if (!read_numbers(&p, v, NUMBERS))
         return false;
-    int64_t age_ms = now.uptime_ms - (int64_t)v[UPTIME];
-    *written = (struct boot_time){v[BOOT_ID], (int64_t)v[UPTIME], (int64_t)v[WALL]};
-    return age_ms <= age_max_ms && llabs(now.wall_ms - (int64_t)v[WALL] - age_ms) <= DRIFT_MAX_MS;
+    *written = (struct hs_boot_time){v[BOOT_ID], (int64_t)v[UPTIME], (int64_t)v[WALL]};
+    return hs_boot_is_recent(*written, now, age_max_ms);
 }
 
 static void read_line(const char *p, struct check *const *all, uint32_t n)
@@ -84,13 +79,13 @@ static void read_line(const char *p, struct check *const *all, uint32_t n)
     }
 }
 
-struct boot_time results_text_read(const char *text, struct boot_time now, int64_t age_max_ms,
-                                   struct check *const *all, uint32_t n)
+struct hs_boot_time results_text_read(const char *text, struct hs_boot_time now, int64_t age_max_ms,
+                                      struct check *const *all, uint32_t n)
 {
-    struct boot_time written;
+    struct hs_boot_time written;
     if (strncmp(text, FIRST_WORDS, strlen(FIRST_WORDS)) != 0 ||
         !is_recent(text + strlen(FIRST_WORDS), now, age_max_ms, &written))
-        return (struct boot_time){0};
+        return (struct hs_boot_time){0};
     for (const char *end = strchr(text, '\n'); end != NULL; end = strchr(end + 1, '\n'))
         read_line(end + 1, all, n);
     return written;

@@ -37,6 +37,7 @@ void core_recv(struct hs_core *c, const struct hs_event *ev);
 
 /* recv_mesh.c */
 void core_recv_mesh(struct hs_core *c, uint16_t sender, const struct hs_event *ev);
+void core_recv_saved_record(struct hs_core *c, struct hs_item *item);
 uint16_t core_recv_introduction(struct hs_core *c, const struct hs_event *ev);
 
 /* saves.c */

@@ -108,14 +108,6 @@ static void take_life(struct hs_core *c, struct source from, uint16_t ix, struct
         store_life(c, ix, &life);
 }
 
-/* A record's version is twice the Unix time at which its member wrote the record. */
-static void note_age(struct hs_core *c, uint64_t version)
-{
-    int64_t age_ms = later(c->now.wall.ms - (int64_t)(version / 2), 0);
-
-    hs_histogram_add(&c->histograms[HS_CORE_CHANGE_AGE_MS], (uint64_t)age_ms);
-}
-
 /* A fleet reads a member's texts from its record. Only a member's first record may be paced. */
 static void note_fleet_record(struct hs_core *c, uint16_t ix, uint64_t version,
                               const struct hs_record_fields *fields)
@@ -128,7 +120,9 @@ static void note_fleet_record(struct hs_core *c, uint16_t ix, uint64_t version,
     if (!is_record_version(e->version))
         return;
     core_hurry_all(c);
-    note_age(c, version);
+    /* A record's version is twice the Unix time at which its member wrote the record. */
+    hs_histogram_add(&c->histograms[HS_CORE_CHANGE_AGE_MS],
+                     (uint64_t)later(c->now.wall.ms - (int64_t)(version / 2), 0));
 }
 
 static void take_record(struct hs_core *c, struct source from, uint16_t ix, struct hs_item *item)
@@ -285,6 +279,11 @@ static void read_item(struct hs_core *c, struct source from, struct hs_item *ite
         core_mesh_read_votes(c, from.neighbour, item, from.members);
     else if (item->type == HS_ITEM_SUMMARY)
         read_summary(c, from, item->data);
+}
+
+void core_recv_saved_record(struct hs_core *c, struct hs_item *item)
+{
+    read_item(c, (struct source){.link = &(struct link){0}, .ix = SELF}, item);
 }
 
 /* Queues a summary if hashes differ (rule 17), once per heartbeat: updates may be in flight. */

@@ -115,7 +115,8 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     o->started_ms = o->now.wall.ms;
     owner_caches_init(&o->caches, hs_core_cache_max(&conf->core));
     if (!owner_chunks_init(&o->chunks, hs_core_bytes_max(&conf->core)) || !create_tables(o, conf) ||
-        !create_core(o, conf) || !create_viewer(o) || !owner_asks_create(o)) {
+        !create_core(o, conf) || !create_viewer(o) || !owner_restore(o, conf) ||
+        !owner_asks_create(o)) {
         hs_owner_destroy(o);
         return NULL;
     }

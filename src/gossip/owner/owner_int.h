@@ -411,4 +411,9 @@ enum hs_log_level owner_note_text(enum hs_note note, const struct owner_note_arg
 /* Whether the rate limit allows a line. If so, *dropped gets the number of suppressed lines. */
 bool owner_bucket_take(struct owner_bucket *b, int64_t now_ms, uint32_t *dropped);
 
+/* ---- checkpoint.c ---- */
+
+/* False if out of memory. */
+bool owner_restore(struct hs_owner *o, const struct hs_owner_conf *conf);
+
 #endif

@@ -78,10 +78,11 @@ static bool is_followed(const struct hs_owner *o)
            owner_has_subscribers(o);
 }
 
-/* The daemon waits for a fleet member's first list. */
+/* The daemon waits for a fleet member's first list and first link. */
 static bool is_on_demand(const struct hs_owner *o, const struct hs_topo *t)
 {
-    return t->nodes_n > OWNER_SMALL_NODES && (t->has_list || !t->is_fleet) && !is_followed(o);
+    return t->nodes_n > OWNER_SMALL_NODES && (t->has_list || !t->is_fleet) && !t->is_rejoining &&
+           !is_followed(o);
 }
 
 static int64_t later(int64_t a, int64_t b)

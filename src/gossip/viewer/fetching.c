@@ -141,7 +141,7 @@ static void fill(struct hs_viewer *v, struct stored *e, struct hs_definitions *d
     v->store.due_ms = v->now_ms;
 }
 
-void fetching_add_own(struct hs_viewer *v, struct hs_definitions *d)
+void fetching_add(struct hs_viewer *v, struct hs_definitions *d)
 {
     if (d == NULL)
         return;
@@ -157,8 +157,8 @@ void hs_viewer_announce(struct hs_viewer *v, hs_mono now, const struct hs_offer 
 {
     struct hs_cmd cmd = {.type = HS_CMD_SERVICES, .offer = o};
     v->now_ms = now.ms;
-    fetching_add_own(v, v->own);
-    fetching_add_own(v, o->definitions);
+    fetching_add(v, v->own);
+    fetching_add(v, o->definitions);
     struct hs_definitions *d =
         o->definitions != NULL ? fetching_find(&v->store, o->definitions->hash) : NULL;
     hs_definitions_drop(v->own); /* the store has a reference too */

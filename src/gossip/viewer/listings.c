@@ -33,6 +33,7 @@ struct backlog {
     int64_t since_ms;       /* when the member's listing became outdated */
     uint64_t listed_hash;   /* of the definitions in the member's listing, or 0 without one */
     bool is_over, is_reachable;
+    bool is_inherited; /* the listing may be as old as the checkpoint */
 };
 
 /* ---- backlogs ---- */
@@ -60,6 +61,7 @@ static void end(struct backlog *b)
     while (b->oldest != NULL)
         drop(&b->oldest);
     b->is_over = true;
+    b->is_inherited = false;
 }
 
 void listings_fini(struct listings *l)
@@ -117,6 +119,14 @@ static bool append(struct hs_viewer *v, struct backlog *b, const struct hs_servi
     if (b->is_reachable)
         fetching_redirect(v, w->entry, &b->member, b->listed_hash);
     return true;
+}
+
+void listings_restore(struct hs_viewer *v, const struct hs_node_id *member,
+                      const struct hs_services_summary *s)
+{
+    struct backlog *b = begin(v, member);
+    if (b == NULL || !append(v, b, s))
+        v->store.refused_n++;
 }
 
 /* Drops the summaries before the newest whose definitions have arrived, and returns that summary.
@@ -185,6 +195,8 @@ static bool attach_late(struct hs_viewer *v, const struct hs_topo *seen, struct 
         return false;
     b->is_reachable = hs_topo_member_state(n) == HS_MEMBER_OK || n->is_unstable;
     struct waiting *w = newest_arrived(b);
+    b->is_inherited = (v->is_restored && v->listings.first_list == FIRST_LIST_MISSING) ||
+                      (b->is_inherited && w == NULL);
     if (w == NULL) {
         keep_last(seen, t, node);
     } else {
@@ -262,7 +274,7 @@ void listings_await_first(struct hs_viewer *v, struct hs_topo *t, uint32_t wait_
     if (!t->has_list || l->first_list == FIRST_LIST_COMPLETE)
         return;
     for (const struct backlog *b = l->backlogs; b != NULL; b = b->next)
-        unlisted_n += !b->is_over && b->is_reachable && b->listed_hash == 0;
+        unlisted_n += !b->is_over && b->is_reachable && (b->listed_hash == 0 || b->is_inherited);
     if (l->first_list == FIRST_LIST_MISSING)
         l->started_ms = v->now_ms;
     if (l->first_list == FIRST_LIST_MISSING || unlisted_n < l->unlisted_min) {

@@ -10,11 +10,14 @@
 
 _Static_assert((int)HS_OUTAGE_NAME_SIZE == (int)HS_SERVICE_NAME_SIZE, "an outage holds any name");
 
+static bool is_at(const struct hs_topo *t, const struct hs_node_id *id, uint32_t node)
+{
+    return node < t->nodes_n && memcmp(&t->nodes[node].id, id, HS_ID_LEN) == 0;
+}
+
 static uint16_t find(const struct hs_topo *t, const struct hs_node_id *id, uint32_t guess)
 {
-    return guess < t->nodes_n && memcmp(&t->nodes[guess].id, id, HS_ID_LEN) == 0
-               ? (uint16_t)guess
-               : hs_topo_find(t, id);
+    return is_at(t, id, guess) ? (uint16_t)guess : hs_topo_find(t, id);
 }
 
 static bool passes(const struct hs_topo *t, const char *name)
@@ -41,27 +44,67 @@ static void add(struct hs_viewer *v, const char *name, const struct hs_topo *t, 
 }
 
 /* An operator removes a service by draining it first, and a new instance has not failed yet. */
-static void note_leave(struct hs_viewer *v, const struct hs_topo *seen, const struct hs_topo *t,
-                       uint32_t node)
+static bool has_failed(const struct hs_topo *t, const struct hs_topo_node *n,
+                       const struct hs_service *s)
 {
-    uint16_t was = find(seen, &t->nodes[node].id, node);
+    return hs_catalog_state(t, n, s) == HS_INSTANCE_FAILING && s->result != HS_CHECK_PENDING;
+}
+
+/* `was` is a place in `seen`. Only a member with a failed service is looked up, as that is a scan.
+ */
+static void note_leave(struct hs_viewer *v, const struct hs_topo *seen, const struct hs_topo *t,
+                       uint32_t was)
+{
     struct hs_service s;
-    if (was == HS_TOPO_NONE)
+    for (uint32_t i = 0; hs_catalog_instance_at(seen, was, i, &s); i++) {
+        if (!has_failed(seen, &seen->nodes[was], &s) || passes(seen, s.name))
+            continue;
+        uint16_t node = find(t, &seen->nodes[was].id, was);
+        if (node == HS_TOPO_NONE || !t->nodes[node].has_left)
+            return;
+        add(v, s.name, t, node);
+    }
+}
+
+/* Only the final record shows an instance that has failed while no process ran here. */
+static void note_missed_leave(struct hs_viewer *v, const struct hs_topo *t, uint32_t node)
+{
+    struct hs_topo_node before = {.is_drained = t->nodes[node].is_drained};
+    const char *list = t->nodes[node].services != NULL ? t->nodes[node].services : "";
+    struct hs_services_summary summary;
+    struct hs_service s = {0};
+    if (!hs_services_read_summary(list, &summary)) {
+        while (hs_services_next(&list, &s))
+            if (has_failed(t, &before, &s) && !passes(t, s.name))
+                add(v, s.name, t, node);
         return;
-    for (uint32_t i = 0; hs_catalog_instance_at(seen, was, i, &s); i++)
-        if (hs_catalog_state(seen, &seen->nodes[was], &s) == HS_INSTANCE_FAILING &&
-            s.result != HS_CHECK_PENDING && !passes(seen, s.name))
-            add(v, s.name, t, node);
+    }
+    const struct hs_definitions *d = fetching_find(&v->store, summary.hash);
+    for (uint32_t i = 0; d != NULL && d->checks_n == summary.n && i < d->n; i++) {
+        s.result = hs_definition_result(&d->v[i], summary.results);
+        if (has_failed(t, &before, &s) && !passes(t, d->v[i].name))
+            add(v, d->v[i].name, t, node);
+    }
+}
+
+static void note_change(struct hs_viewer *v, const struct hs_topo *seen, const struct hs_topo *t,
+                        uint32_t was)
+{
+    const struct hs_node_id *id = &seen->nodes[was].id;
+    if (seen->nodes[was].has_left || (is_at(t, id, was) && !t->nodes[was].has_left))
+        return;
+    if (seen->is_catching_up && is_at(t, id, was))
+        note_missed_leave(v, t, was);
+    else
+        note_leave(v, seen, t, was);
 }
 
 void outages_update(struct hs_viewer *v, const struct hs_topo *seen, struct hs_topo *t)
 {
     struct hs_topo_changes changes = hs_topo_changes(seen, t);
-    for (uint32_t k = 0; seen != NULL && seen->catalog != NULL && k < changes.n; k++) {
-        uint32_t node = hs_topo_changed(changes, k);
-        if (node < t->nodes_n && t->nodes[node].has_left)
-            note_leave(v, seen, t, node);
-    }
+    for (uint32_t k = 0; seen != NULL && seen->catalog != NULL && k < changes.n; k++)
+        if (hs_topo_changed(changes, k) < seen->nodes_n)
+            note_change(v, seen, t, hs_topo_changed(changes, k));
     t->outages.n = 0;
     for (uint32_t i = v->outages_n; i-- > 0;) {
         struct outage *o = &v->outages[i];

@@ -52,6 +52,7 @@ struct hs_viewer {
     struct hs_viewer_conf conf;
     int64_t now_ms;
     uint32_t links_lost_n; /* the last value of hs_core_links_lost() */
+    bool is_restored;      /* from a checkpoint */
     struct store store;
     struct listings listings;
     struct outage outages[HS_OUTAGES_MAX]; /* the oldest first */
@@ -65,8 +66,8 @@ struct hs_viewer {
 /* ---- fetching.c ---- */
 
 void fetching_fini(struct store *s);
-/* Stores definitions of this node, and restarts the time for which they stay. `d` may be NULL. */
-void fetching_add_own(struct hs_viewer *v, struct hs_definitions *d);
+/* Stores the definitions, and restarts the time for which they stay. `d` may be NULL. */
+void fetching_add(struct hs_viewer *v, struct hs_definitions *d);
 /* NULL unless the definitions have arrived. */
 struct hs_definitions *fetching_find(const struct store *s, uint64_t hash);
 /* Finds the entry, or requests it. NULL at the limit, or if out of memory. */
@@ -84,6 +85,9 @@ void fetching_advance(struct hs_viewer *v);
 /* ---- listings.c ---- */
 
 void listings_fini(struct listings *l);
+/* Lists the member with this summary until newer definitions arrive. */
+void listings_restore(struct hs_viewer *v, const struct hs_node_id *member,
+                      const struct hs_services_summary *s);
 /* Gives the nodes of t their listings, and asks for missing definitions. `follows` says that t has
  * the listings of the topology before `seen`. False if out of memory. */
 bool listings_attach(struct hs_viewer *v, const struct hs_topo *seen, struct hs_topo *t,

@@ -116,14 +116,19 @@ static bool has_worked(const struct look *k, uint32_t member, int64_t since)
 }
 
 /* A member can notice a loss only while it runs itself. Later news of the lost member, from across
- * a healed partition, restarts the time to notice. */
+ * a healed partition, restarts the time to notice. A planned restart extends no time of a loss
+ * that the old process had to notice. */
 static bool is_lost_for(const struct look *k, uint32_t member, int64_t us)
 {
     struct reach r = reach_of(k->s, k->host, member);
     const struct node *own = &k->s->nodes[k->host];
+    bool was_noticed = hs_max(r.since, own->fleet.restart.ran_since) + LOST_LEAVES_US <=
+                           own->fleet.restart.announced_at &&
+                       own->fleet.knows_since < own->fleet.started_at;
+    int64_t runs_since = was_noticed ? own->fleet.restart.ran_since : own->fleet.started_at;
 
     return r.kind == REACH_LOST && has_lasted(k, r.heard_at, LOST_LEAVES_US) &&
-           has_lasted(k, hs_max(r.since, hs_max(own->paused_until, own->fleet.started_at)), us);
+           has_lasted(k, hs_max(r.since, hs_max(own->paused_until, runs_since)), us);
 }
 
 static bool is_wanted(const struct look *k, uint32_t slot, const struct instance *in)
@@ -373,5 +378,6 @@ void answers_check(struct hs_sim *s)
         if (inputs != n->fleet.checked || s->now >= n->fleet.check_at)
             check_member(s, i);
         n->fleet.checked = inputs;
+        continuity_check(s, i);
     }
 }

@@ -50,9 +50,8 @@ struct answers_host {
     /* When this host lost most of the members that it had reached: a ring. */
     int64_t mass_losses[MASS_LOSSES_MAX];
     uint32_t mass_losses_n;
-    int64_t search_us;       /* the further time to find a living member without a seed */
-    bool has_only_witnesses; /* of its last planned restart (restarts.c) */
-    bool was_awake;          /* at the last update of reach.c */
+    int64_t search_us; /* the further time to find a living member without a seed */
+    bool was_awake;    /* at the last update of reach.c */
     struct hs_zone_memory zone_memories[QUERIES];
 };
 
@@ -124,6 +123,13 @@ bool reach_lost_most(const struct hs_sim *s, uint32_t host, uint32_t member);
 void restarts_announced(struct hs_sim *s, uint32_t i,
                         bool (*must_list)(struct hs_sim *s, uint32_t host, uint32_t member));
 bool restarts_must_keep(const struct hs_sim *s, uint32_t host, uint32_t member);
+
+/* ---- continuity.c ---- */
+
+/* Call with the first topology after a planned restart, before any step. */
+void continuity_started(struct hs_sim *s, uint32_t i, bool is_restored);
+/* Call in each fleet step. */
+void continuity_check(struct hs_sim *s, uint32_t i);
 
 /* ---- answers.c ---- */
 

@@ -5,24 +5,11 @@
  * that were in force before. A new fault ends it, unless the announcement has spread and the member
  * is still down: the fault may stop the announcement, or may hit the next process.
  *
- * A witness that starts again takes its list from another member. Its duty goes on if every member
- * that it can reach is a witness too, and if one of those has a list at all times.
+ * A witness's own planned restart does not end its duty.
  */
 #include "sim_int.h"
 
 #define SPREAD_US SECOND
-
-/* Whether a process that `host` can reach, other than its own, knows of the restart of `member`. */
-static bool is_remembered(const struct hs_sim *s, uint32_t host, uint32_t member)
-{
-    for (uint32_t i = 0; i < s->n; i++) {
-        const struct node *n = &s->nodes[i];
-        if (i != host && s->answers.is_witness[(size_t)i * s->n + member] && n->running &&
-            !n->fleet.is_restarting && n->fleet.waits_since == NEVER && !net_blocked(s, host, i))
-            return true;
-    }
-    return false;
-}
 
 void restarts_announced(struct hs_sim *s, uint32_t i,
                         bool (*must_list)(struct hs_sim *s, uint32_t host, uint32_t member))
@@ -30,18 +17,10 @@ void restarts_announced(struct hs_sim *s, uint32_t i,
     if (s->answers.hosts == NULL)
         return;
     uint32_t member = reach_member(s, &s->nodes[i].id);
-    bool are_all_witnesses = true;
 
-    for (uint32_t host = 0; host < s->n; host++) {
-        bool is_witness = member != HS_NIL && host != i && must_list(s, host, member);
-
-        s->answers.is_witness[(size_t)host * s->n + i] = is_witness;
-        are_all_witnesses &=
-            is_witness || host == i || !s->nodes[host].running || net_blocked(s, host, i);
-        if (s->answers.is_witness[(size_t)i * s->n + host] && !is_remembered(s, i, host))
-            s->answers.hosts[host].has_only_witnesses = false;
-    }
-    s->answers.hosts[i].has_only_witnesses = are_all_witnesses;
+    for (uint32_t host = 0; host < s->n; host++)
+        s->answers.is_witness[(size_t)host * s->n + i] =
+            member != HS_NIL && host != i && must_list(s, host, member);
 }
 
 bool restarts_must_keep(const struct hs_sim *s, uint32_t host, uint32_t member)
@@ -54,8 +33,7 @@ bool restarts_must_keep(const struct hs_sim *s, uint32_t host, uint32_t member)
     if (!s->answers.is_witness[(size_t)host * s->n + m->host] ||
         memcmp(&n->id, &m->id, HS_ID_LEN) != 0)
         return false;
-    if (s->nodes[host].fleet.started_at >= r->announced_at &&
-        (r->troubled_at != 0 || !s->answers.hosts[m->host].has_only_witnesses))
+    if (s->nodes[host].fleet.knows_since >= r->announced_at)
         return false;
     if (r->troubled_at != 0)
         return r->exited_at != 0 && r->troubled_at >= r->exited_at + SPREAD_US &&

@@ -52,7 +52,7 @@ void fleet_next(struct hs_sim *s)
             continue;
         fleet_seen(s, i);
         if (n->fleet.has_left)
-            world_stop(s, i, false);
+            upgrades_exit(s, i);
         else if (!n->fleet.is_configured && s->now > n->paused_until &&
                  s->now >= i / FIRST_STARTS_PER_STEP * FLEET_STEP_US)
             configure(s, i);

@@ -19,11 +19,18 @@ struct planned_restart {
     int64_t listed_at;   /* the next process had its member list */
     int64_t troubled_at; /* the first other fault since the announcement */
     int64_t pause_us;    /* between the two processes */
+    /* What the old process has left. The pointers are NULL until it has exited. */
+    uint8_t *checkpoint;
+    size_t checkpoint_len;
+    struct hs_topo *last_view;
+    int64_t ran_since;   /* its start, or the end of its last pause */
+    int64_t knows_since; /* as in the old process's struct fleet_host */
 };
 
 /* Everything but the backup and the planned restart ends with the process. */
 struct fleet_host {
     int64_t started_at;
+    int64_t knows_since;   /* the last start without a checkpoint */
     int64_t changed_at;    /* of the process or its address */
     uint32_t remembered_n; /* members that were alive according to nodes.conf */
     bool is_configured, is_leaving, has_left;
@@ -56,6 +63,9 @@ bool fleet_apply(struct hs_sim *s, const struct words *w, uint8_t *set);
 bool upgrades_apply(struct hs_sim *s, const struct words *w, uint8_t *set);
 /* Call in each fleet step. */
 void upgrades_turn(struct hs_sim *s, uint32_t i);
+/* Ends a process that has finished its leave. */
+void upgrades_exit(struct hs_sim *s, uint32_t i);
+void upgrades_forget(struct planned_restart *r);
 void upgrades_troubled(struct hs_sim *s);
 
 /* fleet_checks.c */

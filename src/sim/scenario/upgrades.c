@@ -14,11 +14,59 @@ bool upgrades_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
         if (set[i] == 0 || !n->running || s->now <= n->paused_until || n->fleet.is_leaving)
             continue;
         restarts_announced(s, i, answers_must_list);
+        upgrades_forget(&n->fleet.restart);
         n->fleet.restart = (struct planned_restart){.announced_at = s->now, .pause_us = pause_us};
         n->fleet.is_leaving = n->fleet.is_restarting = true;
         world_command(s, i, &(struct hs_cmd){.type = HS_CMD_RESTART, .epoch = GRACE_US / MS});
     }
     return true;
+}
+
+void upgrades_forget(struct planned_restart *r)
+{
+    hs_free(r->checkpoint);
+    hs_topo_destroy(r->last_view);
+    r->checkpoint = NULL;
+    r->last_view = NULL;
+}
+
+static void save_checkpoint(struct hs_sim *s, uint32_t i)
+{
+    struct node *n = &s->nodes[i];
+    struct planned_restart *r = &n->fleet.restart;
+    struct hs_checkpoint_writer w = {.p = hs_reserve(HS_CHECKPOINT_BYTES_MAX),
+                                     .max = HS_CHECKPOINT_BYTES_MAX};
+
+    HS_ASSERT(w.p != NULL);
+    snapshots_publish(s, i);
+    r->checkpoint = w.p;
+    r->checkpoint_len = hs_viewer_checkpoint(n->snapshots.viewer, n->snapshots.seen, &w) ? w.n : 0;
+    r->ran_since = hs_max(n->fleet.started_at, n->paused_until);
+    r->knows_since = n->fleet.knows_since;
+    r->last_view = n->snapshots.seen;
+    n->snapshots.seen = NULL;
+}
+
+void upgrades_exit(struct hs_sim *s, uint32_t i)
+{
+    if (s->nodes[i].fleet.is_restarting)
+        save_checkpoint(s, i);
+    world_stop(s, i, false);
+}
+
+static void restore_checkpoint(struct hs_sim *s, uint32_t i)
+{
+    struct fleet_host *h = &s->nodes[i].fleet;
+    struct planned_restart *r = &h->restart;
+    bool is_restored = hs_viewer_restore(
+        snapshots_viewer(s, i), clocks_now(s, i).mono,
+        (struct hs_checkpoint_reader){r->checkpoint, r->checkpoint_len}, &s->acts);
+
+    if (is_restored)
+        h->knows_since = r->knows_since;
+    hs_core_check(s->nodes[i].core);
+    snapshots_publish(s, i);
+    continuity_started(s, i, is_restored);
 }
 
 /* The daemon hands its instances to the core before the first step. */
@@ -35,6 +83,8 @@ void upgrades_turn(struct hs_sim *s, uint32_t i)
     if (s->now < r->exited_at + r->pause_us || s->addr_node[n->addr] != i)
         return;
     world_restart(s, i);
+    if (n->running && r->checkpoint != NULL)
+        restore_checkpoint(s, i);
     instances_announce(s, i);
 }
 

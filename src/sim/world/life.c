@@ -10,6 +10,7 @@ static void start_member(struct hs_sim *s, uint32_t i, const struct hs_topo *boo
     n->fleet = (struct fleet_host){.backup = n->fleet.backup,
                                    .restart = n->fleet.restart,
                                    .started_at = s->now,
+                                   .knows_since = s->now,
                                    .waits_since = s->now,
                                    .due_since = NEVER};
     if (n->fleet.restart.started_at == 0)

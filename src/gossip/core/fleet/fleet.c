@@ -69,6 +69,7 @@ void core_fleet_restart(struct hs_core *c, uint32_t grace_ms, bool leaves_after_
 {
     HS_ASSERT(grace_ms > 0 && grace_ms <= HS_GRACE_MS_MAX);
     if (!hs_core_is_leaving(c) && !core_is_departing(c)) {
+        c->fleet.restart.was_linked = fleet_has_working_link(c) || fleet_is_rejoining(c);
         c->own.grace_ms = grace_ms;
         c->own.leaves_after_grace = leaves_after_grace;
         core_node_changed(c, SELF);
@@ -76,10 +77,14 @@ void core_fleet_restart(struct hs_core *c, uint32_t grace_ms, bool leaves_after_
     core_fleet_leave(c, true);
 }
 
-/* Waits for pub/sub to drain, because neighbours disconnect once this node announces its leave. */
+/* Waits for pub/sub to drain, because neighbours disconnect once this node announces its leave.
+ * A process that has just started also waits for its first member, or nobody would hear the leave.
+ */
 static void finish_drain(struct hs_core *c)
 {
-    if (c->now.mono.ms < c->fleet.released_at && !hs_core_is_flushed(c))
+    bool awaits_member = c->members.n == 1 && !core_list_is_complete(c) && fleet_awaited_n(c) > 0;
+
+    if (c->now.mono.ms < c->fleet.released_at && (awaits_member || !hs_core_is_flushed(c)))
         return;
     c->fleet.released_at =
         c->now.mono.ms + sooner(LEAVE_TIMEOUTS * (int64_t)c->conf.node_timeout_ms, LEAVE_MS_MAX);
@@ -147,6 +152,8 @@ void core_fleet_show(const struct hs_core *c, struct hs_topo *t)
     const struct fleet *f = &c->fleet;
 
     t->has_list = core_list_is_complete(c);
+    t->is_catching_up = f->restart.is_catching_up;
+    t->is_rejoining = fleet_is_rejoining(c);
     t->kept_n = f->counts[MEMBER_KEPT];
     t->confirmations = is_slotless(c) ? fleet_quorum(c, SELF) : 0;
     t->seeds = f->join.results;

@@ -13,6 +13,7 @@ enum {
     WATCHES_MAX = NEIGHBOURS_MAX + 128, /* further probes wait */
     ATTEMPTS_MAX = 8,                   /* further seeds and contacts wait for the next round */
     REFERRALS_MAX = 3,
+    SCORE_MAX = 8,
     SMALL_FLEET_MAX = 16,     /* members, most of which are linked to each other */
     ADDRESS_TESTS_MAX = 3,    /* in a request: the proposed, the announced and a second choice */
     CANDIDATES_MAX = 8,       /* of the daemon's list; further addresses are ignored */
@@ -41,6 +42,7 @@ struct member {
     bool leaves_after_grace : 1; /* from the member's record */
     bool is_displaced : 1;       /* another node has answered at the address of this record */
     bool is_reporter : 1;        /* the member may be in another member's `reporters` */
+    bool is_inherited : 1;       /* only the checkpoint has told this process of the member */
 };
 
 /* A member with which this node has a link, or wants a link. */
@@ -103,6 +105,15 @@ struct list_wait {
     int64_t founds_at;  /* when this node may declare its own list complete */
     int64_t asked_at;
     uint32_t awaited_n; /* contacts that were awaited at the start */
+    int64_t current_at; /* when the checkpoint's list was current; 0 without a complete list */
+};
+
+/* This node's own planned restart (restarts.c). */
+struct restart {
+    bool is_catching_up;   /* this process has a checkpoint, and no neighbour's table yet */
+    bool was_linked;       /* when the last restart was announced */
+    int64_t resumed_at;    /* the first review with the checkpoint, or 0 */
+    int64_t excuses_until; /* a grace that began while no process ran may last until then */
 };
 
 enum address_standing {
@@ -181,6 +192,7 @@ struct fleet {
     struct own_health health;
     struct join join;
     struct list_wait list;
+    struct restart restart;
     struct own_address address;
     uint16_t linked[LINKED_MAX]; /* the last working neighbours (saved_contacts.c); SELF for none */
 

@@ -53,6 +53,21 @@ static inline bool fleet_is_missing(const struct hs_core *c, uint16_t ix)
            (c->fleet.members[ix].state == MEMBER_UNSTABLE && past_of(c, ix)->keeps_until != 0);
 }
 
+/* Whether the member may be back from its restart, and may have dialled this node in vain. */
+static inline bool fleet_may_have_returned(const struct hs_core *c, uint16_t ix)
+{
+    return c->fleet.members[ix].state == MEMBER_RESTARTING && c->fleet.members[ix].is_inherited;
+}
+
+/* Whether the member may have announced a restart while this node had no process. */
+static inline bool fleet_may_be_restarting(const struct hs_core *c, uint16_t ix)
+{
+    const struct member *m = &c->fleet.members[ix];
+
+    return m->is_inherited && !m->is_displaced && c->mesh.entries[ix].status == HS_MESH_ALIVE &&
+           c->now.mono.ms < c->fleet.restart.excuses_until;
+}
+
 /* Whether this node suspects the member without having told other nodes. */
 static inline bool fleet_is_doubted(const struct hs_core *c, uint16_t ix)
 {
@@ -225,6 +240,7 @@ void core_fleet_set_seeds(struct hs_core *c, const struct hs_cmd *cmd);
 void fleet_review_join(struct hs_core *c);
 
 /* list.c */
+uint32_t fleet_awaited_n(const struct hs_core *c);
 void core_fleet_list_reset(struct hs_core *c);
 bool fleet_has_table(const struct hs_core *c, const struct neighbour *n, uint64_t hash);
 void core_fleet_list_compare(struct hs_core *c, struct neighbour *n, uint64_t hash);
@@ -233,6 +249,8 @@ void fleet_review_list(struct hs_core *c);
 /* member_states.c */
 void fleet_end_grace(struct hs_core *c, uint16_t ix);
 void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event);
+void fleet_member_restore(struct hs_core *c, uint16_t ix, enum member_state state,
+                          enum hs_mesh_status status);
 void core_fleet_entry_changed(struct hs_core *c, uint16_t ix);
 void fleet_suspect(struct hs_core *c, uint16_t ix, int64_t lost_at);
 void fleet_revive(struct hs_core *c, uint16_t ix);
@@ -288,6 +306,7 @@ void core_life_event(struct hs_core *c, enum life_event event);
 
 /* reaper.c */
 void core_reap(struct hs_core *c);
+void fleet_reap_outlasted(struct hs_core *c, int64_t absence_ms);
 void core_fleet_stalled(struct hs_core *c, int64_t stall_ms);
 
 /* recv_fleet.c */
@@ -304,6 +323,10 @@ void core_fleet_own_status(struct hs_core *c, uint16_t sender, const struct hs_i
 
 /* restarts.c */
 void fleet_review_graces(struct hs_core *c);
+void core_fleet_resume(struct hs_core *c, int64_t grace_ms);
+void fleet_end_catching_up(struct hs_core *c);
+void fleet_review_restart(struct hs_core *c);
+bool fleet_is_rejoining(const struct hs_core *c);
 
 /* review.c */
 void core_fleet_tick(struct hs_core *c);

@@ -17,7 +17,8 @@ static bool is_worth_dialling(const struct hs_core *c, uint16_t ix)
 
     return core_fleet_covers(c, ix) && m->state != MEMBER_LEFT &&
            !(m->is_displaced && fleet_is_shunned(c, ix)) &&
-           (fleet_is_missing(c, ix) || !fleet_has_working_link(c));
+           (fleet_is_missing(c, ix) || fleet_may_have_returned(c, ix) ||
+            !fleet_has_working_link(c));
 }
 
 static uint16_t predecessor(const struct hs_core *c, uint32_t rank, uint32_t k)

@@ -71,7 +71,8 @@ static int64_t member_pause_ms(const struct hs_core *c)
 static bool is_listed(const struct hs_core *c, const struct hs_seed *s)
 {
     for (uint16_t i = 1; i < c->nodes_hi && c->own.life == HS_LIFE_MEMBER; i++) {
-        if (!is_used(c, i) || has_flag(c, i, HS_NODE_HANDSHAKE) || fleet_is_missing(c, i))
+        if (!is_used(c, i) || has_flag(c, i, HS_NODE_HANDSHAKE) || fleet_is_missing(c, i) ||
+            fleet_may_have_returned(c, i))
             continue;
         struct address address = core_known_address(c, i);
         if (address.cport == s->cport && strcmp(address.ip, s->ip) == 0)

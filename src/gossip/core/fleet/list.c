@@ -15,7 +15,7 @@ enum {
 };
 
 /* The contacts that were alive when last seen, and of which nothing is known since. */
-static uint32_t count_awaited(const struct hs_core *c)
+uint32_t fleet_awaited_n(const struct hs_core *c)
 {
     uint32_t n = 0;
 
@@ -40,7 +40,7 @@ void core_fleet_list_reset(struct hs_core *c)
 
     c->list = (struct list_trust){.complete_at = is_founder ? c->now.mono.ms : NEVER};
     c->fleet.list = (struct list_wait){
-        .started_at = c->now.mono.ms, .founds_at = NEVER, .awaited_n = count_awaited(c)};
+        .started_at = c->now.mono.ms, .founds_at = NEVER, .awaited_n = fleet_awaited_n(c)};
     core_changed(c);
 }
 
@@ -70,6 +70,8 @@ void core_fleet_list_compare(struct hs_core *c, struct neighbour *n, uint64_t ha
         l->table_at = now;
         c->fleet.size_at_beat = c->members.n;
     }
+    if (has_table && (n->flags & HS_MESH_NO_LIST) == 0)
+        fleet_end_catching_up(c);
     if (core_list_is_complete(c))
         return;
     if ((n->flags & HS_MESH_MISSES_MOST) != 0 && c->list.reach != REACHES_FEW)
@@ -89,9 +91,20 @@ void core_fleet_list_compare(struct hs_core *c, struct neighbour *n, uint64_t ha
 /* The members that are present count against the members that this node remembers. */
 static bool misses_most(const struct hs_core *c)
 {
-    uint32_t missed_n = count_awaited(c), present_n = fleet_trusted_n(c) - 1;
+    uint32_t missed_n = fleet_awaited_n(c), present_n = fleet_trusted_n(c) - 1;
 
     return missed_n > present_n && 2 * missed_n > c->fleet.list.awaited_n;
+}
+
+/* A checkpoint's list lacks the changes of the downtime, so it waits for a neighbour's table. That
+ * wait at most doubles the downtime, unless such a table is on its way. */
+static int64_t checkpoint_serves_at(const struct hs_core *c)
+{
+    const struct list_wait *l = &c->fleet.list;
+    int64_t resumed_at = c->fleet.restart.resumed_at;
+
+    return sooner(later(resumed_at + (resumed_at - l->current_at), l->peer_until),
+                  resumed_at + c->conf.node_timeout_ms);
 }
 
 void fleet_review_list(struct hs_core *c)
@@ -106,6 +119,11 @@ void fleet_review_list(struct hs_core *c)
         l->table_at = now;
     if (core_list_is_complete(c) || core_is_departing(c))
         return;
+    if (l->current_at != 0) {
+        if (fleet_is_due(c, checkpoint_serves_at(c)))
+            complete(c);
+        return;
+    }
     c->list.reach = misses_most(c) ? REACHES_FEW : REACHES_MOST;
     if (c->list.reach == REACHES_FEW ||
         !(is_linked || f->join.results.is_only_seed || !c->conf.has_seeds))
@@ -120,7 +138,8 @@ void fleet_review_list(struct hs_core *c)
         complete(c);
 }
 
+/* A checkpoint lacks the members that have joined during the downtime. */
 bool hs_core_knows_audience(const struct hs_core *c)
 {
-    return !is_fleet(c) || core_list_is_complete(c);
+    return !is_fleet(c) || (core_list_is_complete(c) && !c->fleet.restart.is_catching_up);
 }

@@ -4,6 +4,7 @@
 
 #include "hearsay/base.h"
 
+/* Checkpoints store these values, so a new state goes last. */
 enum member_state {
     MEMBER_UNKNOWN,  /* no record has arrived, so the fleet's detector does not cover the member */
     MEMBER_ALIVE,    /* shown as ok */

@@ -57,11 +57,11 @@ static void end_suspicion(struct hs_core *c, uint16_t ix)
 }
 
 /* Every change of a member's state goes through here. */
-void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event)
+static void set_state(struct hs_core *c, uint16_t ix, enum member_state state)
 {
     struct fleet *f = &c->fleet;
     struct member *m = &f->members[ix];
-    enum member_state old = m->state, state = member_next(old, event);
+    enum member_state old = m->state;
     uint16_t flags = flags_of(state);
 
     m->state = (uint8_t)state;
@@ -82,6 +82,22 @@ void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event)
         if (old != MEMBER_SUSPECT ? state != MEMBER_SUSPECT : state != MEMBER_ALIVE)
             core_node_changed(c, ix);
     }
+}
+
+/* A settled member draws no conclusion from its status, so the status is set in such a state. */
+void fleet_member_restore(struct hs_core *c, uint16_t ix, enum member_state state,
+                          enum hs_mesh_status status)
+{
+    set_state(c, ix, MEMBER_FAILED);
+    core_mesh_raise(c, ix, status);
+    set_state(c, ix, state);
+}
+
+void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event)
+{
+    enum member_state state = member_next(c->fleet.members[ix].state, event);
+
+    set_state(c, ix, state);
     if (event == MEMBER_HAS_FAILED)
         edit_past(c, ix)->failed_version = c->mesh.entries[ix].version;
     if (event <= MEMBER_IS_DROPPED || member_has_ended(state))
@@ -207,7 +223,7 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
         c->fleet.list.table_at != 0)
         m->joined_at = c->now.mono.ms;
     m->came_suspected = m->state == MEMBER_UNKNOWN && status != NULL;
-    m->is_displaced = false;
+    m->is_displaced = m->is_inherited = false;
     m->hold_s = life->hold_s;
     m->is_throttled = life->is_throttled;
     m->reporters_n = 0;

@@ -5,7 +5,6 @@
 #include "fleet/fleet_calls.h"
 
 enum {
-    SCORE_MAX = 8,
     SCORE_UNHEALTHY = 5, /* three missed replies, or half of a node's links */
     SCORE_HEALTHY = 1,   /* far below, so that a lucky reply does not end the state */
     TROUBLE_BEATS = 2,

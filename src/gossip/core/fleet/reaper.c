@@ -85,6 +85,22 @@ void core_reap(struct hs_core *c)
         c->nodes_n == left ? now : later(next_at, now + later(TICK_MS, c->nodes_n / SWEPT_PER_MS));
 }
 
+/* Removes the members that the fleet may have reaped while this node was absent. */
+void fleet_reap_outlasted(struct hs_core *c, int64_t absence_ms)
+{
+    bool has_dropped_living = false;
+
+    for (uint16_t i = 1; i < c->nodes_hi; i++) {
+        uint32_t ms = core_expires(c, i) ? c->mesh.entries[i].reap_after_ms : c->conf.reap_after_ms;
+        if (!is_reapable(c, i) || !life_outlasts(absence_ms, ms, c->conf.node_timeout_ms))
+            continue;
+        has_dropped_living |= core_mesh_is_alive(c, i);
+        reap(c, i);
+    }
+    if (has_dropped_living)
+        core_fleet_list_reset(c);
+}
+
 /* After a long local stall, removes members, which also discards their stale unread frames. */
 void core_fleet_stalled(struct hs_core *c, int64_t stall_ms)
 {
@@ -98,15 +114,5 @@ void core_fleet_stalled(struct hs_core *c, int64_t stall_ms)
         c->fleet.stalled_at = c->now.mono.ms - stall_ms;
         c->fleet.backlog_until = c->now.mono.ms + core_mesh_beat_ms(c);
     }
-    bool has_dropped_living = false;
-
-    for (uint16_t i = 1; i < c->nodes_hi; i++) {
-        uint32_t ms = core_expires(c, i) ? c->mesh.entries[i].reap_after_ms : c->conf.reap_after_ms;
-        if (!is_reapable(c, i) || !life_outlasts(stall_ms, ms, c->conf.node_timeout_ms))
-            continue;
-        has_dropped_living |= core_mesh_is_alive(c, i);
-        reap(c, i);
-    }
-    if (has_dropped_living)
-        core_fleet_list_reset(c);
+    fleet_reap_outlasted(c, stall_ms);
 }

@@ -142,6 +142,7 @@ void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, con
     }
     if (!core_fleet_covers(c, ix))
         return;
+    c->fleet.members[ix].is_inherited = false;
     fleet_watch(c, ix);
     repeat_verdict(c, l, ix);
     if ((flags & HS_MESH_CLOSING) != 0 && !c->links[l.ix].outbound)

@@ -1,4 +1,4 @@
-/* restarts.c - ends the grace of a member that has not returned from its planned restart.
+/* restarts.c - the timers of planned restarts (docs/internals/restarts.md).
  *
  * The announcement is a final record, so it spreads and is acknowledged like a leave, and earlier
  * versions take it for a leave. Each node ends the grace by itself, because the member's own record
@@ -31,4 +31,55 @@ void fleet_review_graces(struct hs_core *c)
     f->graces_end_at = later(next_at, c->now.mono.ms + TICK_MS);
     if (next_at != NEVER)
         fleet_is_due(c, overdue_at(c, f->graces_end_at));
+}
+
+/* ---- this node's own restart ---- */
+
+/* Call once a checkpoint is restored. The first record that any member gets must have the hold. */
+void core_fleet_resume(struct hs_core *c, int64_t grace_ms)
+{
+    struct restart *r = &c->fleet.restart;
+
+    r->is_catching_up = true;
+    r->excuses_until = c->now.mono.ms + grace_ms;
+    fleet_flag_health(c);
+    if (c->fleet.health.steady_at != 0)
+        fleet_write_record(c);
+    fleet_take_census(c);
+}
+
+void fleet_end_catching_up(struct hs_core *c)
+{
+    if (!c->fleet.restart.is_catching_up)
+        return;
+    c->fleet.restart.is_catching_up = false;
+    fleet_review_soon(c);
+    core_changed(c);
+}
+
+void fleet_review_restart(struct hs_core *c)
+{
+    struct restart *r = &c->fleet.restart;
+
+    if (r->is_catching_up && r->resumed_at == 0)
+        r->resumed_at = c->now.mono.ms;
+    if (r->is_catching_up && fleet_is_due(c, r->resumed_at + c->conf.node_timeout_ms))
+        fleet_end_catching_up(c);
+    if (r->excuses_until != 0 && fleet_is_due(c, r->excuses_until)) {
+        r->excuses_until = 0;
+        c->fleet.rings[0].is_due = true; /* an excused member needs a watcher again */
+    }
+}
+
+/* The wait for a link ends when no member is left in service. */
+bool fleet_is_rejoining(const struct hs_core *c)
+{
+    const struct fleet *f = &c->fleet;
+
+    if (!f->restart.was_linked || f->joined_at != 0)
+        return false;
+    for (enum member_state state = 0; state < MEMBER_STATES; state++)
+        if (member_may_be_listed(state) && f->counts[state] > 0)
+            return true;
+    return false;
 }

@@ -32,12 +32,15 @@ static void review(struct hs_core *c)
         fleet_ask_neighbours(c, true);
         core_tree_announce_active(c);
     }
+    fleet_review_restart(c);
     fleet_review_join(c);
     fleet_take_census(c);
     if (f->suspects_n > 0 && !f->health.is_unhealthy && is_slotless(c))
         fleet_observe_predecessors(c); /* with slots, only the voters may start a failover */
-    fleet_review_suspects(c);
-    fleet_review_graces(c);
+    if (!f->restart.is_catching_up) {  /* or a member may have met its deadline unseen */
+        fleet_review_suspects(c);
+        fleet_review_graces(c);
+    }
     fleet_relay_reports(c);
     fleet_review_watches(c, fleet_review_successors(c));
     fleet_review_search(c);

@@ -151,6 +151,10 @@ void core_fleet_dial_failed(struct hs_core *c, uint16_t ix, bool is_refused)
     if (w == NULL || !is_refused)
         return;
     w->wanted_until = 0;
+    if (fleet_may_be_restarting(c, ix)) {
+        edit_past(c, ix)->shunned_until = c->fleet.restart.excuses_until;
+        return;
+    }
     if (fleet_is_shunned(c, ix) && fleet_is_trusted(c, ix))
         return; /* the member has refuted, so a firewall refuses this node */
     shun(c, ix);

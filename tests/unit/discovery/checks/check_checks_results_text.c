@@ -5,10 +5,10 @@
 
 enum { AGE_MAX_MS = 15000 };
 
-static const struct boot_time saved_at = {.boot_id = 7, .uptime_ms = 50000, .wall_ms = 9000000};
+static const struct hs_boot_time saved_at = {.boot_id = 7, .uptime_ms = 50000, .wall_ms = 9000000};
 static const struct damping flapping = {HS_CHECK_FLAPS, 3, 2, 0, 4, true};
 
-static struct check restore(const char *text, struct boot_time now, struct check c)
+static struct check restore(const char *text, struct hs_boot_time now, struct check c)
 {
     results_text_read(text, now, AGE_MAX_MS, (struct check *[]){&c}, 1);
     return c;
@@ -24,7 +24,7 @@ static const struct check probed = {
     .target = UINT64_MAX, .own_ip = "fd00::1", .damping = {HS_CHECK_FLAPS, 3, 2, 0, 4, true}};
 
 static const struct {
-    struct boot_time now;
+    struct hs_boot_time now;
     bool is_taken;
 } starts[] = {
     {{7, 50000, 9000000}, true},  {{7, 65000, 9015000}, true},  {{7, 65001, 9015001}, false},

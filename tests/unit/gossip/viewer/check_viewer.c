@@ -265,7 +265,7 @@ START_TEST(every_topology_lists_the_instances_that_the_core_has)
     hs_prng_seed(&prng, (uint64_t)_i);
     core.is_fleet = _i > 0;
     for (uint32_t k = 0; k < VERSIONS; k++)
-        fetching_add_own(viewer, versions[k]);
+        fetching_add(viewer, versions[k]);
     for (uint32_t i = 0; i < MEMBERS; i++)
         chosen[i] = VERSIONS;
     for (uint32_t round = 0; round < 300; round++) {

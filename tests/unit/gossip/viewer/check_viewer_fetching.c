@@ -67,7 +67,7 @@ START_TEST(a_lost_link_repeats_the_unanswered_first_requests_and_keeps_their_tim
     has_room = false;
     fetching_ask_again(v);
     has_room = true;
-    fetching_add_own(v, versions[1]);
+    fetching_add(v, versions[1]);
     fetching_ask_again(v);
     ck_assert(asked_n[0] == 2 && asked_n[1] == 1 && asked_n[2] == 2 && last_attempt == 0);
     ck_assert(asked_n[31] == 2 && asked_n[32] == 0);
@@ -95,7 +95,7 @@ END_TEST
 
 START_TEST(nothing_is_sent_while_the_caller_has_no_room)
 {
-    fetching_add_own(v, versions[1]);
+    fetching_add(v, versions[1]);
     wait_for(versions[0]->hash);
     has_room = false;
     is_requested(1, (struct hs_link){1, 1});

@@ -1,0 +1,182 @@
+/* check_core_checkpoint.c - what the next process takes from a checkpoint, and when it answers. */
+/* test: group=compute jobs=quick,asan */
+#include "scripted_fleet.h"
+
+#include <hearsay/core_checkpoint.h>
+
+enum { PEERS = 6, GRACE_MS = 10000 };
+
+static uint8_t bytes[1 << 14];
+static struct hs_checkpoint_writer written;
+
+static bool write_checkpoint(size_t room)
+{
+    written = (struct hs_checkpoint_writer){.p = bytes, .max = room};
+    return hs_core_checkpoint(s.core, &written);
+}
+
+/* The test may then change the settings and the peers of the next process. */
+static void stop_for(int64_t pause_ms, uint32_t grace_ms)
+{
+    command((struct hs_cmd){.type = HS_CMD_RESTART, .epoch = grace_ms});
+    ck_assert(write_checkpoint(sizeof(bytes)));
+    stall(pause_ms);
+    struct hs_now now = s.now;
+
+    stop();
+    prepare_fleet();
+    s.conf.has_seeds = true;
+    s.now = now;
+}
+
+static bool resume(void)
+{
+    start_from(nodes_conf(0));
+    bool is_restored =
+        hs_core_restore(s.core, (struct hs_checkpoint_reader){bytes, written.n}, &s.acts);
+
+    hs_core_check(s.core);
+    return is_restored;
+}
+
+START_TEST(states_and_bans_return_without_being_counted_again)
+{
+    start_calm(PEERS);
+    leaves(2);
+    forget(3);
+    failed_record_arrives(9, 5000);
+    stop_for(1000, GRACE_MS);
+    ck_assert(resume());
+    ck_assert_int_eq(state_of(1), HS_MEMBER_OK);
+    ck_assert_int_eq(state_of(2), HS_MEMBER_LEFT);
+    ck_assert_int_eq(state_of(9), HS_MEMBER_FAIL);
+    ck_assert(!is_listed(3) && core_blacklisted(s.core, id_of(3)));
+    ck_assert_uint_eq(COUNTER(fail), 0);
+    RUN_UNTIL(!is_listed(9));
+    ck_assert_int_ge(script.waited_ms, REAP_MS - 6000);
+    ck_assert_int_le(script.waited_ms, REAP_MS - 6000 + BEAT_MS); /* a sweep waits for a tick */
+}
+END_TEST
+
+START_TEST(a_checkpoint_expires_with_its_grace)
+{
+    start_calm(PEERS);
+    stop_for(GRACE_MS + _i, GRACE_MS);
+    ck_assert_int_eq(resume(), _i == 0);
+    ck_assert_int_eq(is_listed(1), _i == 0);
+}
+END_TEST
+
+START_TEST(another_fleet_another_id_and_a_cut_entry_restore_nothing)
+{
+    enum { FIRST_ID_OFF = 6 };
+
+    start_calm(PEERS);
+    stop_for(0, GRACE_MS);
+    s.conf.cluster_name = _i == 0 ? OTHER_NAME : NAME;
+    if (_i == 1)
+        memcpy(bytes + FIRST_ID_OFF, id_of(9), HS_ID_LEN);
+    written.n -= _i == 2;
+    ck_assert(!resume());
+    ck_assert(!is_listed(1));
+}
+END_TEST
+
+START_TEST(an_entry_of_a_later_version_is_skipped)
+{
+    start_calm(PEERS);
+    stop_for(0, GRACE_MS);
+    hs_wire_checkpoint_put(&written, &(struct hs_checkpoint_entry){.type = 200, .id = peers[1].id});
+    ck_assert(resume());
+}
+END_TEST
+
+START_TEST(a_checkpoint_needs_a_restart_and_room_for_every_member)
+{
+    start_calm(PEERS);
+    ck_assert(!write_checkpoint(sizeof(bytes)));
+    command((struct hs_cmd){.type = HS_CMD_RESTART, .epoch = GRACE_MS});
+    ck_assert(write_checkpoint(sizeof(bytes)));
+    ck_assert(write_checkpoint(written.n));
+    ck_assert(!write_checkpoint(written.n - 1));
+    ck_assert_uint_eq(written.omitted_n, 1);
+}
+END_TEST
+
+START_TEST(the_wait_for_a_table_lasts_the_downtime_and_at_most_a_timeout)
+{
+    start_calm(PEERS);
+    stop_for(_i == 0 ? 400 : 9000, GRACE_MS);
+    silence(1, PEERS);
+    ck_assert(resume());
+    ASSERT_AFTER(_i == 0 ? 400 : TIMEOUT_MS, view()->has_list);
+    ck_assert(view()->is_rejoining);
+    joins(1);
+    ck_assert(!view()->is_rejoining);
+}
+END_TEST
+
+START_TEST(a_list_that_lacks_members_is_not_served)
+{
+    start_calm(PEERS);
+    stop_for(_i == 0 ? REAP_MS : 0, REAP_MS); /* the fleet may have reaped members */
+    if (_i == 1)
+        s.opts.nodes_max = PEERS;
+    silence(1, PEERS);
+    ck_assert(resume());
+    run(2 * (int64_t)TIMEOUT_MS);
+    ck_assert(!is_listed(PEERS) && !view()->has_list);
+}
+END_TEST
+
+START_TEST(a_grace_that_ran_out_during_the_downtime_waits_for_a_table)
+{
+    start_calm(PEERS);
+    peers[2].life.grace_ms = 1000;
+    leaves(2);
+    stop_for(5000, GRACE_MS);
+    silence(1, PEERS);
+    ck_assert(resume());
+    ASSERT_AFTER(TIMEOUT_MS, state_of(2) == HS_MEMBER_FAIL);
+}
+END_TEST
+
+START_TEST(a_hold_keeps_its_end)
+{
+    start_calm(PEERS);
+    s.core->fleet.health.steady_at = s.now.mono.ms + 8000;
+    stop_for(2000, GRACE_MS);
+    s.conf.hold_down_ms = 30000;
+    ck_assert(resume());
+    ASSERT_AFTER(6000, !view()->nodes[0].is_unstable);
+}
+END_TEST
+
+START_TEST(without_a_checkpoint_a_leave_waits_for_a_first_member)
+{
+    silence(1, PEERS);
+    start_from(nodes_conf(PEERS));
+    command((struct hs_cmd){.type = HS_CMD_LEAVE, .hard = true});
+    ASSERT_AFTER(2000, script.notes[HS_NOTE_LEFT] == 1);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core_checkpoint");
+    TCase *t = tcase_create("all");
+
+    tcase_add_checked_fixture(t, prepare_fleet, stop);
+    tcase_add_test(t, states_and_bans_return_without_being_counted_again);
+    tcase_add_loop_test(t, a_checkpoint_expires_with_its_grace, 0, 2);
+    tcase_add_loop_test(t, another_fleet_another_id_and_a_cut_entry_restore_nothing, 0, 3);
+    tcase_add_test(t, an_entry_of_a_later_version_is_skipped);
+    tcase_add_test(t, a_checkpoint_needs_a_restart_and_room_for_every_member);
+    tcase_add_loop_test(t, the_wait_for_a_table_lasts_the_downtime_and_at_most_a_timeout, 0, 2);
+    tcase_add_loop_test(t, a_list_that_lacks_members_is_not_served, 0, 2);
+    tcase_add_test(t, a_grace_that_ran_out_during_the_downtime_waits_for_a_table);
+    tcase_add_test(t, a_hold_keeps_its_end);
+    tcase_add_test(t, without_a_checkpoint_a_leave_waits_for_a_first_member);
+    suite_add_tcase(suite, t);
+    return hs_test_main(suite);
+}
