@@ -92,7 +92,8 @@ hs_module(gossip/viewer USES base wire topo definitions catalog core)
 hs_module(gossip/asks USES base wire core)
 hs_module(gossip/published USES base sync topo catalog conf core)
 hs_module(gossip/store USES base sync wire resp topo)
-hs_module(gossip/reactor USES base sync wire tls prefilter LIBS ${URING_LIB})
+hs_module(gossip/reactor HEADERS reactor delivery USES base sync wire tls prefilter
+          LIBS ${URING_LIB})
 hs_module(gossip/owner USES base sync wire topo conf tls prefilter core viewer asks published
           store reactor)
 hs_module(events USES base sync wire topo catalog conf tls published)

@@ -163,6 +163,10 @@ uint32_t hs_prng_below(struct hs_prng *r, uint32_t bound);
 void *hs_alloc(size_t n);
 /* Like hs_alloc(), but the bytes are not zeroed. For buffers that are filled at once. */
 void *hs_alloc_raw(size_t n);
+/* For numerous or short-lived objects: not zeroed, without a header, and aligned only as malloc()
+ * does. Any thread may pass the block, or NULL, to hs_free_plain(). */
+void *hs_alloc_plain(size_t n);
+void hs_free_plain(void *p);
 /* Like hs_alloc(), but maps whole pages, which take no RAM until they are touched. For sparse
  * tables and temporary buffers. Costs system calls. */
 void *hs_reserve(size_t n);

@@ -16,6 +16,7 @@
 #define HEARSAY_REACTOR_H
 
 #include "hearsay/base.h"
+#include "hearsay/delivery.h"
 #include "hearsay/prefilter.h"
 #include "hearsay/sync.h"
 #include "hearsay/wire.h"
@@ -60,8 +61,7 @@ enum hs_in_kind {
     HS_IN_RECEIVING,   /* more bytes of a slow, incomplete frame have arrived on `conn` */
     HS_IN_REQUEST,     /* `ptr` is an opaque request from client `conn` */
     HS_IN_ACCEPTED,    /* A new bus socket: `number` is the fd, `dial` the enum hs_listen. The owner
-                          picks a reactor by the address in `up`, and sends HS_OUT_ADOPT. Clients
-                          stay on the reactor that accepted them. */
+                          picks a reactor by the address in `up`, and sends HS_OUT_ADOPT.  */
 };
 
 enum hs_listen { HS_LISTEN_BUS, HS_LISTEN_CLIENT, HS_LISTEN_CLIENT_TLS, HS_LISTEN_UNIX };
@@ -97,8 +97,9 @@ enum hs_out_kind {
                        identifies the attempt. The chunk is returned as for a send. */
     HS_OUT_REPLY,   /* `ptr` is the answered HS_IN_REQUEST of client `conn`. */
     HS_OUT_ADOPT,   /* Takes over an accepted socket: `len` is the fd, `dial` the enum hs_listen. */
-    HS_OUT_DELIVER, /* Delivers `messages` PUBLISH bodies at chunk, off, len to subscribers. `dial`
-                       is 1 if sharded. A single message's `tag` returns with the chunk. */
+    HS_OUT_DELIVER, /* Delivers `len` entries of the log `ptr` (delivery.h), from position `off`.
+                       They follow any entries that the reactor has not finished. If `dial` is 1,
+                       progress wakes the owner. */
     HS_OUT_COPY, /* Copies from offset `dial` of the struct hs_frame `tag` to chunk, off, len, and
                     releases the frame. The chunk is returned as for a send. */
     HS_OUT_CHANGED, /* Announces a new snapshot to hs_client_ops.changed(). */
@@ -126,7 +127,7 @@ struct hs_out {
 
 static inline bool hs_out_is_pubsub(const struct hs_out *out)
 {
-    return out->kind == HS_OUT_DELIVER || (out->kind == HS_OUT_SEND && !out->control);
+    return out->kind == HS_OUT_SEND && !out->control;
 }
 
 _Static_assert(sizeof(struct hs_in) == 128, "two cache lines");
@@ -141,16 +142,19 @@ struct hs_frame_ref {
 struct hs_chunk_ref {
     struct hs_chunk *chunk;
     struct hs_chunk *lender; /* the gossip cache copy that the sent frame pointed into */
-    void *tag;               /* from HS_OUT_DELIVER, or NULL */
-    uint32_t number;         /* clients that received the tagged message */
 };
 HS_RING(hs_frame_ring, hs_frame_ref)
 HS_RING(hs_chunk_ring, hs_chunk_ref)
 
-/* A reactor's pub/sub progress, which the owner reads to apply backpressure. */
+/* The backpressure of pub/sub between a reactor and the owner. */
 struct hs_pubsub_flow {
-    _Atomic uint64_t taken;         /* total pub/sub bytes queued on links or delivered */
+    /* The reactor writes these fields. */
+    _Atomic uint64_t taken;         /* total pub/sub bytes queued on links */
     _Atomic uint32_t links, behind; /* links that carry pub/sub; those with a backlog */
+    _Atomic uint32_t delivered_n;   /* total log entries delivered; wraps around */
+    /* The owner sets these fields. */
+    atomic_bool lacks_chunks;   /* slow links must give up their queues; the reactor clears it */
+    atomic_bool is_log_filling; /* the log will lose messages if deliveries pause any longer */
 };
 
 /* The owner's interface to one reactor. */
@@ -177,10 +181,11 @@ void hs_outbuf_put(struct hs_outbuf *b, const void *p, size_t n);
  * each unsent reply hold a reference. Releasing the final reference calls `last`. Only one
  * reactor's thread may use the object, so the counts are not atomic. */
 struct hs_shared {
-    const void *bytes;
+    const void *bytes; /* NULL if the bytes are scattered */
+    /* Describes scattered bytes from `off` onwards in 1 to `max` iovecs, and returns the count. */
+    uint32_t (*parts)(const struct hs_shared *s, uint32_t off, struct iovec *iov, uint32_t max);
     uint32_t len, refs;
-    uint32_t queued_n;  /* references held by output buffers; initially 0 */
-    bool has_own_limit; /* counts neither as a client's memory, nor towards client_outbuf_max */
+    bool has_own_limit; /* its reader is exempt from maxmemory-clients and client_outbuf_max */
     void (*last)(struct hs_shared *s);
 };
 void hs_shared_hold(struct hs_shared *s);
@@ -221,16 +226,20 @@ struct hs_client_ops {
     /* Tells a session that awaits the owner whether the client's input has ended. Returns whether
      * the reactor must keep reading to notice that end. May be NULL. */
     bool (*watch_input)(void *session, bool has_ended);
-    /* Report memory use. *unread_n is the part held by commands that have not run, and *missing_n
-     * what the current argument still lacks. A request's size must not change while the owner has
-     * the request. Both callbacks may be NULL. */
-    size_t (*session_bytes)(void *session, size_t *unread_n, size_t *missing_n);
+    /* Whether a push may precede the reply to the pending request. May be NULL, for never. */
+    bool (*may_overtake)(void *session);
+    /* Report the memory of input. *missing_n is what the current argument still lacks. A request's
+     * size must not change while the owner has the request. Both callbacks may be NULL. */
+    size_t (*session_bytes)(void *session, size_t *missing_n);
     size_t (*request_bytes)(void *request);
     /* close() ends a session. If a request was pending, drop() receives it once it is answered. */
     void (*close)(void *session);
     void (*drop)(void *ctx, void *request);
-    /* Delivers a message to the reactor's subscribers, and returns the number of receivers. */
-    uint32_t (*deliver)(void *ctx, uint32_t reactor, const struct hs_publish *p, bool sharded);
+    /* Delivers a series of n messages to the reactor's subscribers. Each subscriber or pattern
+     * takes one of *steps_n. Returns false if the steps ran out; the next call continues the
+     * series. */
+    bool (*deliver)(void *ctx, uint32_t reactor, struct hs_delivery *series, uint32_t n,
+                    int32_t *steps_n);
     /* Announces a new snapshot. Called only on reactors that have subscribers. */
     void (*changed)(void *ctx, uint32_t reactor);
     /* Runs once per iteration, before output is flushed. May be NULL. Other threads can trigger a
@@ -240,11 +249,14 @@ struct hs_client_ops {
 
 /* Call the hs_client_*() functions only on the thread of the client's reactor. */
 
-/* Queues an unsolicited message, after the reply to any pending request. Returns false if the
+/* Queues an unsolicited message, behind any incomplete reply. Returns false if the
  * client is gone. A client that exceeds the limit hs_net_tune.push is closed. */
 bool hs_client_push(struct hs_net *n, struct hs_conn_id conn, const void *p, size_t len);
 /* Like hs_client_push(), but references the bytes instead of copying them. */
 bool hs_client_push_shared(struct hs_net *n, struct hs_conn_id conn, struct hs_shared *s);
+/* Counts the memory of a struct hs_shared towards maxmemory-clients. A negative number takes it
+ * back, on any reactor. */
+void hs_client_charge(struct hs_net *n, uint32_t reactor, int64_t bytes);
 /* Answers a waiting client in place of the owner. Call only from hs_client_ops.turn(). */
 void hs_client_answer(struct hs_net *n, struct hs_conn_id conn, void *request);
 /* Schedules a client to be closed after the caller returns. A session may kill its own client. */

@@ -161,6 +161,16 @@ void *hs_alloc_raw(size_t n)
     return alloc(n, MAP_FROM, false);
 }
 
+void *hs_alloc_plain(size_t n)
+{
+    return malloc(n);
+}
+
+void hs_free_plain(void *p)
+{
+    free(p);
+}
+
 void *hs_reserve(size_t n)
 {
     return alloc(n, MAP_TABLE_FROM, true);

@@ -47,6 +47,13 @@ uint32_t hs_client_cut(struct hs_net *n, uint32_t reactor, const struct hs_share
     return 0;
 }
 
+void hs_client_charge(struct hs_net *n, uint32_t reactor, int64_t bytes)
+{
+    (void)n;
+    (void)reactor;
+    (void)bytes;
+}
+
 bool hs_client_push_shared(struct hs_net *n, struct hs_conn_id conn, struct hs_shared *s)
 {
     return hs_client_push(n, conn, s->bytes, s->len);

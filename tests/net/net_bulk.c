@@ -52,20 +52,26 @@ START_TEST(a_control_message_leaves_before_a_broadcast_that_was_queued_first)
 }
 END_TEST
 
-/* Takes at least 0.1 ms, as a message for a few thousand subscribers does. */
-static uint32_t deliver_slowly(void *ctx, uint32_t reactor, const struct hs_publish *p,
-                               bool sharded)
+static bool deliver_quickly(void *ctx, uint32_t reactor, struct hs_delivery *series, uint32_t n,
+                            int32_t *steps_n)
 {
-    (void)ctx, (void)reactor, (void)sharded;
+    (void)ctx, (void)reactor, (void)steps_n;
+    delivered_n += n;
+    return hs_client_push(net, first_id, series->message.message, series->message.message_len);
+}
+
+/* Takes at least 0.1 ms, as a message for a few thousand subscribers does. */
+static bool deliver_slowly(void *ctx, uint32_t reactor, struct hs_delivery *series, uint32_t n,
+                           int32_t *steps_n)
+{
     usleep(100);
-    delivered_n++;
-    return hs_client_push(net, first_id, p->message, p->message_len);
+    *steps_n = 0;
+    return deliver_quickly(ctx, reactor, series, n, steps_n);
 }
 
 START_TEST(messages_reach_a_subscriber_in_order_and_in_slices_of_half_a_millisecond)
 {
-    enum { N = 250, BODY = 10 };
-    struct hs_chunk *chunk = fix_chunk();
+    enum { N = 250 };
     uint8_t got[N];
 
     toy_clients();
@@ -79,12 +85,7 @@ START_TEST(messages_reach_a_subscriber_in_order_and_in_slices_of_half_a_millisec
     say(fd, "echo ready\n");
     expect(fd, "ready\n");
     fix_hold();
-    for (uint32_t i = 0; i < N; i++) {
-        memcpy(chunk->bytes + i * BODY, (uint8_t[]){0, 0, 0, 1, 0, 0, 0, 1, 'c', (uint8_t)i}, BODY);
-        chunk->refs++;
-        fix_push(0, &(struct hs_out){
-                        .kind = HS_OUT_DELIVER, .chunk = chunk, .off = i * BODY, .len = BODY});
-    }
+    fix_deliver(N, 1);
     fix_let_go();
     ck_assert(peer_read(fd, got, N));
     for (uint32_t i = 0; i < N; i++)
@@ -95,32 +96,24 @@ START_TEST(messages_reach_a_subscriber_in_order_and_in_slices_of_half_a_millisec
 }
 END_TEST
 
-static uint32_t count_delivery(void *ctx, uint32_t reactor, const struct hs_publish *p,
-                               bool sharded)
-{
-    (void)ctx, (void)reactor, (void)p, (void)sharded;
-    delivered_n++;
-    return 0;
-}
-
 START_TEST(an_iteration_delivers_one_portion_of_100_kib)
 {
-    enum { N = 100, BODY = 10 * 1024, HEAD = 8 };
-    struct hs_chunk *chunk = fix_chunk();
+    enum { N = 30, BODY = 10 * 1024 };
+    static uint8_t got[N * BODY];
 
+    toy_clients();
     net_ops.turn = watch_turn;
-    net_ops.deliver = count_delivery;
+    net_ops.deliver = deliver_quickly;
     fix_create();
+    client_port = fix_free_port();
+    fix_listen(HS_LISTEN_CLIENT, "127.0.0.1", client_port);
     fix_start();
-    hs_put32(chunk->bytes, 0);
-    hs_put32(chunk->bytes + 4, BODY - HEAD);
-    fix_hold();
-    for (uint32_t i = 0; i < N; i++) {
-        chunk->refs++;
-        fix_push(0, &(struct hs_out){.kind = HS_OUT_DELIVER, .chunk = chunk, .len = BODY});
-    }
-    fix_let_go();
-    FIX_UNTIL(chunk->done == N);
+    int fd = peer_connect(client_port);
+    say(fd, "echo ready\n");
+    expect(fd, "ready\n");
+    fix_deliver(N, BODY);
+    ck_assert(peer_read(fd, got, sizeof(got)));
+    close(fd);
     fix_stop();
     ck_assert_uint_eq(turn_delivered_max, 10);
 }

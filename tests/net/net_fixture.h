@@ -513,4 +513,18 @@ static inline uint32_t peer_frame(uint8_t *dst, uint32_t len, uint32_t seed)
     return len;
 }
 
+/* Announces n messages of `len` bytes, each in a batch of its own. Message i starts with byte i. */
+static inline void fix_deliver(uint32_t n, uint32_t len)
+{
+    static struct hs_delivery log[1000];
+    static uint8_t bytes[64 * 1024];
+
+    for (uint32_t i = 0; i < n; i++) {
+        bytes[i] = (uint8_t)i;
+        log[i] = (struct hs_delivery){.message = {.message = bytes + i, .message_len = len},
+                                      .starts_batch = true};
+    }
+    fix_push(0, &(struct hs_out){.kind = HS_OUT_DELIVER, .ptr = log, .len = n});
+}
+
 #endif

@@ -157,35 +157,28 @@ static atomic_bool crawls;
 static atomic_uint delivered;
 
 /* As if each message were for thousands of clients. */
-static uint32_t deliver_slowly(void *ctx, uint32_t reactor, const struct hs_publish *p,
-                               bool sharded)
+static bool deliver_slowly(void *ctx, uint32_t reactor, struct hs_delivery *series, uint32_t n,
+                           int32_t *steps_n)
 {
-    (void)ctx, (void)reactor, (void)p, (void)sharded;
+    (void)ctx, (void)reactor, (void)series;
+    *steps_n = 0;
     for (int i = 0; i < 20 && atomic_load(&crawls); i++)
         usleep(1000);
-    atomic_fetch_add(&delivered, 1);
-    return 0;
+    atomic_fetch_add(&delivered, n);
+    return true;
 }
 
 START_TEST(what_links_are_sent_does_not_wait_for_messages_to_clients)
 {
     enum { N = 1000 };
-    static const uint8_t body[] = {0, 0, 0, 1, 0, 0, 0, 1, 'c', 'm'};
     static uint8_t frame[64], got[64];
-    struct hs_chunk *chunk = fix_chunk();
 
     net_ops.deliver = deliver_slowly;
     fix_create();
     fix_start();
     int fd = connect_small();
     atomic_store(&crawls, true);
-    memcpy(chunk->bytes, body, sizeof(body));
-    chunk->used = sizeof(body);
-    for (uint32_t i = 0; i < N; i++) {
-        struct hs_out out = {.kind = HS_OUT_DELIVER, .chunk = chunk, .len = sizeof(body)};
-        chunk->refs++;
-        fix_push(0, &out);
-    }
+    fix_deliver(N, 1);
     fix_send(seen.last_up, frame, peer_frame(frame, sizeof(frame), 1), true, fix_chunk());
     ck_assert(peer_read(fd, got, sizeof(got)));
     ck_assert_uint_lt(atomic_load(&delivered), N);

@@ -78,8 +78,10 @@ struct hs_commands *hs_commands_create(const struct hs_commands_conf *conf)
     a->next_client_id = 1;
     a->samples[0].at_ms = a->samples[1].at_ms = hs_clock().mono.ms;
     channels_init(&a->directory, random_seed());
-    for (uint32_t r = 0; r < conf->reactors; r++)
+    for (uint32_t r = 0; r < conf->reactors; r++) {
+        reactors[r].admin = a;
         channels_init(&reactors[r].channels, random_seed());
+    }
     make_run_id(a->run_id);
     if (commands_listings_init(a))
         return a;
@@ -99,6 +101,7 @@ void hs_commands_destroy(struct hs_commands *a)
     HS_ASSERT(a->clients_n == 0);
     hs_renderer_destroy(a->renderer);
     for (uint32_t r = 0; r < a->conf.reactors; r++) {
+        commands_departed_end(&a->reactors[r], UINT32_MAX);
         channels_fini(&a->reactors[r].channels);
         commands_rendered_fini(&a->reactors[r]);
         if (a->reactors[r].switchover != NULL)
@@ -124,6 +127,7 @@ struct hs_client_ops hs_commands_ops(struct hs_commands *a)
         .reply = commands_reply,
         .listens = commands_listens,
         .watch_input = commands_watch_input,
+        .may_overtake = commands_may_overtake,
         .session_bytes = commands_session_bytes,
         .request_bytes = commands_request_bytes,
         .close = commands_close,

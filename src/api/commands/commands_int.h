@@ -124,6 +124,9 @@ struct reactor {
     uint32_t *stats_subs;                        /* per command: where its subcommands' begin */
     _Atomic uint64_t events_lost, events_forged; /* not delivered: too old; not ours */
     uint64_t events_seen;                        /* the last one delivered */
+    struct hs_commands *admin;
+    struct session *departed; /* closed sessions that still have subscriptions */
+    _Atomic uint64_t subscriptions_refused;
     struct channels channels;
     uint64_t slots_seen;                 /* the topology by which shard channels were last judged */
     atomic_bool kills;                   /* some of its sessions are to be closed */
@@ -156,12 +159,18 @@ struct hs_commands {
      * with every subscription and never for a message. */
     struct hs_lock *directory_lock;
     struct channels directory;
+    _Atomic size_t subscriptions_bytes; /* beyond the allowance of each client */
     struct hs_renderer *renderer;
     struct slowlog *slowlog;
     struct acl_log *acl_log;
     struct sample samples[2];     /* the older one first; under clients_lock */
     struct hs_tls_loader *loader; /* NULL without TLS */
 };
+
+static inline void commands_charge(const struct reactor *r, int64_t bytes)
+{
+    hs_client_charge(*r->admin->conf.net, (uint32_t)(r - r->admin->reactors), bytes);
+}
 
 enum reply_mode { REPLY_ON, REPLY_OFF, REPLY_SKIP_NEXT, REPLY_SKIP };
 
@@ -208,6 +217,7 @@ struct session {
     struct queued *queue, **queue_end;
     struct queued *executing; /* what EXEC has not run yet */
     bool executes;            /* the command being carried out is one of EXEC's */
+    bool waits_in_exec;       /* the pending request is one of those commands */
     uint32_t queue_n;
     size_t queue_bytes;
     struct listening listening;
@@ -301,7 +311,8 @@ enum hs_client_verdict commands_feed(void *session, const uint8_t *p, size_t n, 
 bool commands_reply(void *session, void *request, struct hs_outbuf *out);
 bool commands_listens(void *session);
 bool commands_watch_input(void *session, bool has_ended);
-size_t commands_session_bytes(void *session, size_t *unread_n, size_t *missing_n);
+bool commands_may_overtake(void *session);
+size_t commands_session_bytes(void *session, size_t *missing_n);
 size_t commands_request_bytes(void *request);
 void commands_close(void *session);
 void commands_drop(void *ctx, void *request);
@@ -405,17 +416,25 @@ bool commands_subscribe(struct call *c, enum topic_kind kind, const struct hs_ar
 void commands_unsubscribe(struct session *s, struct subscription *sub);
 /* Without a word to the client. */
 void commands_unsubscribe_all(struct session *s);
+/* Takes over a closed session, which is freed with its last subscription. */
+void commands_depart(struct session *s);
+/* Ends up to n subscriptions of closed sessions. Does not call the reactor. */
+void commands_departed_end(struct reactor *r, uint32_t n);
+void commands_departed_turn(struct hs_commands *a, uint32_t reactor);
 bool commands_is_event_channel(const void *channel, size_t n);
 /* True for patterns that may match these: those that begin as they do. */
 bool commands_names_events(const struct hs_arg *pattern);
 /* What happened before this is not for those who listen from now on. */
 void commands_events_catch_up(struct hs_commands *a, struct reactor *r);
 
-/* ---- deliver.c ---- */
-/* To those who listen to that channel, or to a pattern it matches. */
-uint32_t commands_deliver_channel(struct hs_commands *a, const struct channels *channels,
-                                  const struct hs_publish *p);
-uint32_t commands_deliver(void *ctx, uint32_t reactor, const struct hs_publish *p, bool sharded);
+/* ---- fanout.c ---- */
+/* Pushes an event of this node to the topic `only`, or if that is NULL, to all matching topics. */
+void commands_deliver_event(struct reactor *r, const struct topic *only,
+                            const struct hs_publish *p);
+bool commands_deliver(void *ctx, uint32_t reactor, struct hs_delivery *series, uint32_t n,
+                      int32_t *steps_n);
+
+/* ---- moved_shards.c ---- */
 void commands_changed(void *ctx, uint32_t reactor);
 
 /* ---- events.c ---- */

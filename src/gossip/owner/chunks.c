@@ -117,13 +117,7 @@ void owner_chunks_filled(struct hs_chunk *c, uint32_t n)
     c->used += aligned < room ? aligned : room;
 }
 
-bool owner_chunks_have_room(const struct owner_chunks *p, uint32_t need)
-{
-    return bytes_in_use(p) + need <= OWNER_CHUNKS_BYTES / 2 && p->large_n < OWNER_LARGE_MAX &&
-           p->free_n + p->max - p->n >= 2;
-}
-
-struct hs_chunk *owner_chunks_take_for_publish(struct owner_chunks *p, uint32_t need)
+static struct hs_chunk *take_for_publish(struct owner_chunks *p, uint32_t need)
 {
     if (bytes_in_use(p) > OWNER_CHUNKS_BYTES / 2)
         return NULL;
@@ -134,6 +128,14 @@ struct hs_chunk *owner_chunks_take_for_publish(struct owner_chunks *p, uint32_t 
         p->large[p->large_n++] = c;
         p->held += need;
     }
+    return c;
+}
+
+struct hs_chunk *owner_chunks_take_for_publish(struct owner_chunks *p, uint32_t need)
+{
+    struct hs_chunk *c = take_for_publish(p, need);
+
+    p->is_short = p->is_short || c == NULL;
     return c;
 }
 

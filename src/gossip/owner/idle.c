@@ -9,7 +9,7 @@ enum { LONG_MS = 1000 }; /* unused memory is released before a sleep of this len
 static bool has_work(struct hs_owner *o)
 {
     if ((atomic_load(&o->stop) && !o->is_flushing) || owner_rewrites_ready(o) ||
-        owner_publishes_ready(o) ||
+        owner_publishes_ready(o) || owner_deliveries_must_retire(o) ||
         (!o->starved && (owner_order_waits(o) || hs_store_saved(o->store) != o->saved_seq)))
         return true;
     for (uint32_t r = 0; r < o->ports_n; r++) {
@@ -26,6 +26,7 @@ static bool has_work(struct hs_owner *o)
 static bool waits_for_room(const struct hs_owner *o)
 {
     bool waits = o->starved || o->is_flushing || o->has_backlog ||
+                 owner_deliveries_are_unannounced(o) ||
                  (o->publishes != NULL && !owner_publishes_await_cluster(o));
     for (uint32_t r = 0; r < o->ports_n; r++)
         waits = waits || owner_port_is_blocked(&o->ports[r]);

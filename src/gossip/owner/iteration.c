@@ -61,7 +61,7 @@ static void take_frame(struct hs_owner *o, struct owner_port *p, const struct hs
         .msg = &in->view,
         .parsed = &in->parsed,
         .caller_stores = true,
-        .cannot_deliver = in->view.type == HS_MSG_RUN && !owner_can_deliver(o, in->view.len),
+        .cannot_deliver = in->view.type == HS_MSG_RUN && !owner_can_deliver(o),
     };
     owner_step_unrelayed(o, &ev);
     if (o->has_definitions_frame) {
@@ -125,9 +125,8 @@ void owner_take_back_chunks(struct hs_owner *o)
             owner_chunks_done(&o->chunks, ref.chunk);
             if (ref.lender != NULL)
                 owner_chunks_done(&o->chunks, ref.lender);
-            if (ref.tag != NULL)
-                owner_delivered(o, ref.tag, ref.number);
         }
+    owner_deliveries_retire(o);
     owner_runs_take_back(o);
 }
 
@@ -236,6 +235,7 @@ static void forget_unused(struct hs_owner *o)
         return;
     o->forgot_ms = o->now.mono.ms;
     owner_chunks_forget(&o->chunks);
+    owner_deliveries_forget(&o->log);
     hs_forget_freed(); /* a large fleet never lets the owner sleep for long */
     for (uint32_t r = 0; r < o->ports_n; r++) {
         hs_out_ring_forget(o->ports[r].ends.out);
@@ -253,6 +253,8 @@ void owner_turn(struct hs_owner *o)
     take_save_failure(o);
     for (uint32_t r = 0; r < o->ports_n; r++)
         drain(o, &o->ports[r]);
+    owner_deliveries_announce(o);
+    owner_demand_chunks(o);
     owner_table_renew(o);
     take_saved(o);
     if (owner_order_waits(o) && owner_may_step(o))

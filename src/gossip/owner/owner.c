@@ -115,8 +115,8 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     o->started_ms = o->now.wall.ms;
     owner_caches_init(&o->caches, hs_core_cache_max(&conf->core));
     if (!owner_chunks_init(&o->chunks, hs_core_bytes_max(&conf->core)) || !create_tables(o, conf) ||
-        !create_core(o, conf) || !create_viewer(o) || !owner_restore(o, conf) ||
-        !owner_asks_create(o)) {
+        !owner_deliveries_init(&o->log) || !create_core(o, conf) || !create_viewer(o) ||
+        !owner_restore(o, conf) || !owner_asks_create(o)) {
         hs_owner_destroy(o);
         return NULL;
     }
@@ -139,6 +139,7 @@ void hs_owner_destroy(struct hs_owner *o)
         return;
     for (uint32_t r = 0; r < o->ports_n; r++)
         owner_port_fini(&o->ports[r]);
+    owner_deliveries_fini(&o->log);
     owner_caches_fini(&o->caches);
     owner_views_fini(o);
     hs_viewer_destroy(o->viewer);

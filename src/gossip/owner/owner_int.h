@@ -7,6 +7,7 @@
 #ifndef HEARSAY_OWNER_INT_H
 #define HEARSAY_OWNER_INT_H
 
+#include "delivery_log.h"
 #include "hearsay/owner.h"
 #include "hearsay/viewer.h"
 #include "owner_asks.h"
@@ -43,7 +44,7 @@ enum {
     OWNER_QUIET_MS = 2000,         /* time without changes after which the state has converged */
     OWNER_BURST_MAX_MS = 600000,   /* a longer burst of changes is recorded in parts */
     OWNER_FLUSH_MS = 2000,         /* how long shutdown waits for peers to fetch messages */
-    OWNER_BACKLOG_BYTES = 2 << 20, /* a reactor's backlog at which upstream nodes must pause */
+    OWNER_BACKLOG_BYTES = 2 << 20, /* size of the delivery log at which publishers pause */
     OWNER_STOP_MS = 2000,          /* how long shutdown waits for the reactors */
 };
 
@@ -59,6 +60,7 @@ struct owner_chunks {
     struct hs_chunk *large[OWNER_LARGE_MAX]; /* each holds one oversized message */
     uint32_t n, max, free_n, large_n;
     uint32_t size; /* capacity of a pooled chunk */
+    bool is_short; /* pub/sub found no room since the last owner_demand_chunks() */
     uint64_t held; /* bytes in chunks that are neither current nor free */
 };
 
@@ -70,8 +72,6 @@ struct hs_chunk *owner_chunks_take(struct owner_chunks *p, uint32_t need);
 /* Like owner_chunks_take(), for pub/sub: allows any size, but only half of the pool. Call
  * owner_chunks_unused() if the chunk ends up without a reference. */
 struct hs_chunk *owner_chunks_take_for_publish(struct owner_chunks *p, uint32_t need);
-/* Whether pub/sub may take `need` more bytes. */
-bool owner_chunks_have_room(const struct owner_chunks *p, uint32_t need);
 void owner_chunks_unused(struct owner_chunks *p, struct hs_chunk *c);
 /* Points `out` at a copy of out->len bytes of pub/sub. Returns false if the pool has no room. */
 bool owner_chunks_copy(struct owner_chunks *p, const uint8_t *bytes, struct hs_out *out);
@@ -110,6 +110,8 @@ struct owner_runs {
 bool owner_runs_store(struct hs_owner *o, const struct hs_in *in);
 /* Points `out` at out->len bytes from this offset in the buffer. False: no memory. */
 bool owner_runs_borrow(struct hs_owner *o, uint32_t off, struct hs_out *out);
+/* Lends the block that contains this offset. Returns NULL if too many blocks are lent. */
+struct hs_chunk *owner_runs_lend(struct hs_owner *o, uint32_t off);
 void owner_runs_take_back(struct hs_owner *o);
 
 /* ---- ports.c: the owner's output to one reactor ---- */
@@ -121,9 +123,11 @@ struct owner_port {
     struct hs_request *replies, **replies_end; /* intrusive list of replies that await ring space */
     uint64_t pubsub_in;                        /* total pub/sub bytes pushed */
     uint32_t lent_n;                           /* chunk references not yet returned */
-    bool dirty;                                /* the reactor must be woken */
-    bool gave_back; /* frames were returned: wake the reactor if it waits */
-    bool stop_told; /* HS_OUT_STOP was pushed, after all answers */
+    uint32_t log_next;    /* the first log position that was neither announced nor skipped */
+    uint32_t announced_n; /* total log entries announced; wraps around */
+    bool dirty;           /* the reactor must be woken */
+    bool gave_back;       /* frames were returned: wake the reactor if it waits */
+    bool stop_told;       /* HS_OUT_STOP was pushed, after all answers */
 };
 
 void owner_port_init(struct owner_port *p, struct hs_port ends, uint32_t conns_max);
@@ -139,8 +143,8 @@ void owner_post_wakes(struct hs_owner *o);
 void owner_port_took_back(struct owner_port *p);
 /* Whether the reactor's backlog and outstanding references are low enough for more pub/sub. */
 bool owner_port_takes_pubsub(const struct owner_port *p);
-/* Bytes of pub/sub that the reactor has not queued on a link or delivered yet. */
-uint64_t owner_port_backlog(const struct owner_port *p);
+/* Makes slow links give up their queued pub/sub, if pub/sub has found no chunk. */
+void owner_demand_chunks(struct hs_owner *o);
 /* Whether output waits for ring space. The owner then takes no input from this reactor. */
 bool owner_port_is_blocked(const struct owner_port *p);
 
@@ -189,6 +193,7 @@ struct hs_owner {
     struct owner_chunks chunks;
     struct owner_caches caches;
     struct owner_runs runs;
+    struct owner_deliveries log;
     struct owner_port *ports;
     uint32_t ports_n;
     uint32_t adopt_next;      /* round-robin cursor over the reactors */
@@ -204,7 +209,6 @@ struct hs_owner {
     int64_t expires_ms;     /* the earliest timeout among those requests, or 0 */
     bool publishes_starved; /* the first delayed PUBLISH waits for a chunk */
     uint32_t publish_sends; /* number of actions of the last PUBLISH step */
-    uint32_t deliveries_n;  /* local deliveries not yet confirmed */
     struct hs_request *rewrites, **rewrites_end; /* FIFO; the store thread runs the first */
     uint64_t rewrites_n;                         /* completed CONFIG REWRITE requests */
     bool deliver, deliver_sharded;               /* this step's frame goes to local subscribers */
@@ -327,12 +331,8 @@ bool owner_publishes_ready(const struct hs_owner *o);
 bool owner_publishes_await_cluster(const struct hs_owner *o);
 /* At shutdown, refuses the delayed PUBLISH requests. */
 void owner_publishes_abandon(struct hs_owner *o);
-/* A reactor has handed a client's message to n of its clients. */
-void owner_delivered(struct hs_owner *o, struct hs_receivers *to, uint32_t n);
 /* Tells the core about waiting publishers and about a backlog of deliveries. */
 void owner_pubsub_report(struct hs_owner *o);
-/* Whether owner_keep_frame() will find room for a frame of this length after the next step. */
-bool owner_can_deliver(struct hs_owner *o, uint32_t len);
 /* Stores a frame that the core has just processed, and delivers it to local subscribers, as the
  * core requested. Returns true if the frame was returned to its reactor. */
 bool owner_keep_frame(struct hs_owner *o, const struct hs_in *in, const struct hs_event *ev);

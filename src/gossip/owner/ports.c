@@ -6,7 +6,7 @@
  * The limits are OWNER_QUEUE_MAX queued entries and lent_max outstanding chunk references.
  * Publishing pauses at 5/8 of lent_max; link queues hold up to 3/8 of it (send.c). The rest is
  * for one step and for control messages. At a limit:
- * - A control SEND closes its link (dispatch.c). A pub/sub SEND or a DELIVER is dropped.
+ * - A control SEND closes its link (dispatch.c). A pub/sub SEND is dropped.
  * - A DIAL fails at once, and an ADOPT closes the new connection.
  * - CLOSE and STOP use reserved room. One CLOSE per table entry suffices, because the owner
  *   learns of no new connection while the queue is in use. STOP is sent once.
@@ -34,8 +34,7 @@ void owner_port_fini(struct owner_port *p)
 /* Whether the entry holds a chunk reference, which returns through the `chunks` ring. */
 static bool is_lent(const struct hs_out *out)
 {
-    return out->kind == HS_OUT_SEND || out->kind == HS_OUT_DELIVER || out->kind == HS_OUT_DIAL ||
-           out->kind == HS_OUT_COPY;
+    return out->kind == HS_OUT_SEND || out->kind == HS_OUT_DIAL || out->kind == HS_OUT_COPY;
 }
 
 static bool push(struct owner_port *p, const struct hs_out *out)
@@ -70,7 +69,8 @@ void owner_port_took_back(struct owner_port *p)
     p->lent_n--;
 }
 
-uint64_t owner_port_backlog(const struct owner_port *p)
+/* Bytes of pub/sub that the reactor has not queued on a link yet. */
+static uint64_t backlog(const struct owner_port *p)
 {
     return p->pubsub_in - atomic_load_explicit(&p->ends.flow->taken, memory_order_relaxed);
 }
@@ -78,7 +78,16 @@ uint64_t owner_port_backlog(const struct owner_port *p)
 bool owner_port_takes_pubsub(const struct owner_port *p)
 {
     return p->queue_n == 0 && hs_out_ring_size(p->ends.out) < OWNER_PUBSUB_N &&
-           owner_port_backlog(p) < OWNER_PUBSUB_BYTES && p->lent_n < p->ends.lent_max / 8 * 5;
+           backlog(p) < OWNER_PUBSUB_BYTES && p->lent_n < p->ends.lent_max / 8 * 5;
+}
+
+void owner_demand_chunks(struct hs_owner *o)
+{
+    for (uint32_t r = 0; r < o->ports_n && o->chunks.is_short; r++) {
+        atomic_store_explicit(&o->ports[r].ends.flow->lacks_chunks, true, memory_order_relaxed);
+        o->ports[r].dirty = true;
+    }
+    o->chunks.is_short = false;
 }
 
 static bool push_reply(struct owner_port *p, struct hs_request *req)

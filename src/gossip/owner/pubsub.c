@@ -1,84 +1,18 @@
-/* pubsub.c - routes published messages to local subscribers and to peers.
+/* pubsub.c - publishes the messages of local clients, or makes the clients wait.
  *
- * The core sends a client's PUBLISH to the other nodes. All reactors with subscribers then share
- * one copy in a chunk. Each reactor returns its reference with a receiver count, so only the owner
- * adds up counts. The last return triggers the reply. Messages from one link or client stay in
- * order.
+ * The core sends a client's PUBLISH to the other nodes, and the delivery log takes it to the local
+ * subscribers. The reply follows that delivery. The messages of one client stay in order.
  *
- * A PUBLISH blocks its client while half of the chunk pool is in use, a reactor has a backlog
- * (OWNER_PUBSUB_N, OWNER_PUBSUB_BYTES), or the core reports that the cluster is behind. This also
- * bounds the delay of control messages in the ring. If there is no room for a peer's messages, a
- * run (a batch from hearsayd) is fetched again later, but a Redis PUBLISH is lost and reported.
+ * A PUBLISH blocks its client while half of the chunk pool is in use, a reactor or the delivery log
+ * has a backlog, or the core reports that the cluster is behind. This also bounds the delay of
+ * control messages in the ring.
  */
 #include "owner_int.h"
-
-#include <string.h>
-
-/* The body of a PUBLISH frame: two lengths, channel, message. */
-enum { LENGTHS = 8 };
-
-static void put_body(uint8_t *dst, const struct hs_publish *p)
-{
-    hs_put32(dst, p->channel_len);
-    hs_put32(dst + 4, p->message_len);
-    memcpy(dst + LENGTHS, p->channel, p->channel_len);
-    memcpy(dst + LENGTHS + p->channel_len, p->message, p->message_len);
-}
-
-static bool anybody_listens(const struct hs_owner *o)
-{
-    for (uint32_t r = 0; r < o->ports_n; r++)
-        if (hs_net_has_subscribers(o->net, r))
-            return true;
-    return false;
-}
-
-static void lose(struct hs_owner *o, uint32_t n, struct handover *h)
-{
-    if (h != NULL)
-        h->is_lost = true;
-    o->counters[HS_OWNER_PUBLISHES_LOST] += n;
-    o->undelivered_n += n;
-}
-
-/* Hands an HS_OUT_DELIVER to all reactors with subscribers. `h` is NULL except for an ask. */
-static void deliver(struct hs_owner *o, struct hs_out *out, struct handover *h)
-{
-    struct hs_receivers *to = h != NULL ? &h->receivers : out->tag; /* or NULL, from a peer */
-
-    out->tag = to;
-    for (uint32_t r = 0; r < o->ports_n; r++) {
-        if (!hs_net_has_subscribers(o->net, r))
-            continue;
-        if (!owner_port_push(&o->ports[r], out)) {
-            lose(o, out->messages, h);
-            continue;
-        }
-        out->chunk->refs++;
-        if (to != NULL) {
-            ++*(h != NULL ? &h->waits : &to->of->waits);
-            o->deliveries_n++;
-        }
-    }
-}
 
 static void answer_if_done(struct hs_owner *o, struct hs_request *req)
 {
     if (req->cmd.publish_n == 0 && req->waits == 0)
         owner_answer(o, req);
-}
-
-void owner_delivered(struct hs_owner *o, struct hs_receivers *to, uint32_t n)
-{
-    to->n += n;
-    o->deliveries_n--;
-    if (to->of == NULL) {
-        owner_handover_end(o, (struct handover *)to);
-        return;
-    }
-    HS_ASSERT(to->of->waits > 0);
-    to->of->waits--;
-    answer_if_done(o, to->of);
 }
 
 static bool is_ask(const struct hs_request *req)
@@ -89,7 +23,7 @@ static bool is_ask(const struct hs_request *req)
 /* The chunk space that a message needs, including alignment padding. */
 static uint32_t need_of(const struct hs_owner *o, const struct hs_publish *p)
 {
-    return hs_core_publish_need(o->core, p) + hs_wire_body_len(p) + OWNER_CHUNK_ALIGN;
+    return hs_core_publish_need(o->core, p) + OWNER_CHUNK_ALIGN;
 }
 
 /* Returns how many of the request's messages the next step publishes. They must fit into a chunk
@@ -114,21 +48,15 @@ static uint32_t part_of(const struct hs_owner *o, const struct hs_request *req, 
     return n;
 }
 
-static bool has_backlog_at(const struct hs_owner *o, uint32_t r, uint64_t bytes)
-{
-    return hs_net_has_subscribers(o->net, r) && owner_port_backlog(&o->ports[r]) > bytes;
-}
-
 /* Whether all reactors, and at least half of the links, keep up with pub/sub. */
 static bool reactors_take(const struct hs_owner *o)
 {
     uint32_t links = 0, behind = 0;
-    bool all = true;
+    /* Local publishers must not sustain a backlog, which would starve remote publishers. */
+    bool all = !owner_deliveries_have_backlog(o) && !o->has_backlog;
     for (uint32_t r = 0; r < o->ports_n; r++) {
         const struct hs_pubsub_flow *flow = o->ports[r].ends.flow;
         all = all && owner_port_takes_pubsub(&o->ports[r]);
-        /* Local publishers must not sustain a backlog, which would starve remote publishers. */
-        all = all && !has_backlog_at(o, r, OWNER_BACKLOG_BYTES) && !o->has_backlog;
         links += atomic_load_explicit(&flow->links, memory_order_relaxed);
         behind += atomic_load_explicit(&flow->behind, memory_order_relaxed);
     }
@@ -162,19 +90,7 @@ static bool publish_part(struct hs_owner *o, struct hs_request *req)
     o->publish_sends = o->acts.n - o->relays_n;
     struct handover *h = is_ask(req) ? owner_ask_start(o, req) : NULL;
 
-    for (uint32_t i = 0; i < n && anybody_listens(o); i++) {
-        const struct hs_publish *p = &req->cmd.publish[i];
-        put_body(chunk->bytes + chunk->used, p);
-        struct hs_out out = {.kind = HS_OUT_DELIVER,
-                             .chunk = chunk,
-                             .off = chunk->used,
-                             .len = hs_wire_body_len(p),
-                             .tag = &req->receivers[i],
-                             .dial = req->cmd.sharded,
-                             .messages = 1};
-        deliver(o, &out, h);
-        owner_chunks_filled(chunk, out.len);
-    }
+    owner_deliver_local(o, req, n, h);
     owner_handover_end(o, h);
     owner_chunks_unused(&o->chunks, chunk);
     owner_relay(o);
@@ -297,11 +213,9 @@ static void tell_core(struct hs_owner *o, const struct hs_cmd *cmd)
 
 void owner_pubsub_report(struct hs_owner *o)
 {
-    bool has_backlog = false;
+    bool has_backlog = owner_deliveries_have_backlog(o);
 
     hs_net_set_tree_stalls(o->net, hs_core_publish_stalls(o->core));
-    for (uint32_t r = 0; r < o->ports_n; r++)
-        has_backlog |= has_backlog_at(o, r, OWNER_BACKLOG_BYTES);
     if (has_backlog != o->has_backlog && owner_may_step(o)) {
         o->has_backlog = has_backlog;
         tell_core(o, &(struct hs_cmd){.type = HS_CMD_BACKLOG, .hard = has_backlog});
@@ -316,18 +230,6 @@ void owner_pubsub_report(struct hs_owner *o)
     }
 }
 
-bool owner_can_deliver(struct hs_owner *o, uint32_t len)
-{
-    for (uint32_t r = 0; r < o->ports_n; r++) {
-        const struct owner_port *p = &o->ports[r];
-        if (hs_net_has_subscribers(o->net, r) &&
-            (p->queue_n > OWNER_QUEUE_MAX / 2 || p->lent_n > p->ends.lent_max / 4 * 3 ||
-             !owner_chunks_have_room(&o->chunks, len + hs_core_bytes_need(o->core))))
-            return false;
-    }
-    return true;
-}
-
 /* Returns the handover if the last step has delivered an ask. */
 static struct handover *receive_ask(struct hs_owner *o, const struct hs_event *ev)
 {
@@ -340,32 +242,16 @@ static struct handover *receive_ask(struct hs_owner *o, const struct hs_event *e
     return owner_handover_begin(&id);
 }
 
+/* Storing comes last, because it can release the frame. */
 bool owner_keep_frame(struct hs_owner *o, const struct hs_in *in, const struct hs_event *ev)
 {
-    struct handover *h = receive_ask(o, ev); /* first, because storing can release the frame */
-    bool is_wanted = o->deliver && anybody_listens(o), is_stored = o->runs.is_store_due;
-    uint32_t n = 0, off = is_wanted ? hs_wire_bodies(&in->view, o->deliver_skipped_n, &n) : 0;
-    bool is_returned = is_stored && owner_runs_store(o, in);
+    struct handover *h = receive_ask(o, ev);
 
+    if (o->deliver)
+        owner_deliver_frame(o, &in->view, h);
     o->deliver = false;
-    if (!is_wanted) {
-        owner_handover_end(o, h);
-        return is_returned;
-    }
-    struct hs_out out = {.kind = HS_OUT_DELIVER,
-                         .len = in->view.len - off,
-                         .dial = o->deliver_sharded,
-                         .messages = (uint16_t)n};
-
-    if (is_stored ? owner_runs_borrow(o, o->runs.store_off + off, &out)
-                  : owner_chunks_copy(&o->chunks, in->view.frame + off, &out)) {
-        deliver(o, &out, h);
-        owner_chunks_unused(&o->chunks, out.chunk);
-    } else {
-        lose(o, n, h);
-    }
     owner_handover_end(o, h);
-    return is_returned;
+    return o->runs.is_store_due && owner_runs_store(o, in);
 }
 
 void owner_tell_changed(struct hs_owner *o)

@@ -15,8 +15,7 @@ enum {
     PREFAULT_MIN = 16 * 1024, /* a smaller batch has too few pages to repay a system call */
 };
 
-/* Lends the block that contains this offset. Returns NULL if too many blocks are lent. */
-static struct hs_chunk *lend(struct hs_owner *o, uint32_t off)
+struct hs_chunk *owner_runs_lend(struct hs_owner *o, uint32_t off)
 {
     uint32_t ix = off / HS_FRAME_FLOOR;
     uint64_t lent = o->acts.lent_blocks | (uint64_t)1 << ix;
@@ -45,7 +44,7 @@ void owner_runs_take_back(struct hs_owner *o)
 
 bool owner_runs_borrow(struct hs_owner *o, uint32_t off, struct hs_out *out)
 {
-    out->chunk = lend(o, off);
+    out->chunk = owner_runs_lend(o, off);
     out->off = off % HS_FRAME_FLOOR;
     if (out->chunk != NULL)
         return true;
@@ -77,7 +76,7 @@ bool owner_runs_store(struct hs_owner *o, const struct hs_in *in)
 
     o->runs.is_store_due = false;
     prefault(o, off, out.len);
-    out.chunk = o->ports_n == 1 && out.len >= DELEGATED_MIN ? lend(o, off) : NULL;
+    out.chunk = o->ports_n == 1 && out.len >= DELEGATED_MIN ? owner_runs_lend(o, off) : NULL;
     if (out.chunk != NULL && owner_port_push(&o->ports[0], &out)) {
         out.chunk->refs++;
         return true;

@@ -90,12 +90,13 @@ void owner_wind_down(struct hs_owner *o)
     int64_t until = hs_clock_ns() + OWNER_STOP_MS * OWNER_NS_PER_MS;
     for (;;) {
         bool late = hs_clock_ns() >= until;
+        owner_deliveries_announce(o);
         owner_take_back_chunks(o);
         owner_rewrites_take(o);
         owner_answers_flush(o); /* replies to PUBLISH requests that have just completed */
         for (uint32_t r = 0; r < o->ports_n; r++) {
             struct owner_port *p = &o->ports[r];
-            bool answered = p->replies == NULL && o->deliveries_n == 0;
+            bool answered = p->replies == NULL && o->log.first == NULL;
             if (!p->stop_told && (answered || late))
                 tell_stop(p);
             if (p->stop_told)

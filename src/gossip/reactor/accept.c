@@ -1,7 +1,7 @@
 /* accept.c - accepts connections and applies the admission limits.
  *
- * Only reactor 0 accepts links. The owner then assigns each link with hs_net_reactor_for().
- * Every reactor accepts its own clients, so a busy owner does not delay them.
+ * Only reactor 0 accepts. The owner assigns each link with hs_net_reactor_for(). A client goes
+ * straight to a reactor with the fewest clients, so a busy owner does not delay the client.
  *
  * Limits apply per address (address_limit.c) and per kind of connection (conn.c). At the inbound
  * link limit, the oldest link that never sent a frame is evicted; if there is none, the new link is
@@ -20,7 +20,7 @@
 
 static bool is_ours(const struct hs_reactor *r, const struct listener *l)
 {
-    return l->kind == HS_LISTEN_BUS ? r->ix == 0 : !atomic_load(&r->net->holds_clients);
+    return r->ix == 0 && (l->kind == HS_LISTEN_BUS || !atomic_load(&r->net->holds_clients));
 }
 
 void accept_arm_due(struct hs_reactor *r)
@@ -124,31 +124,83 @@ static void say(int fd, enum hs_listen kind, const char *text)
     (void)n; /* best effort: the socket is closed next */
 }
 
-static void turn_client_away(struct hs_reactor *r, int fd, enum hs_listen kind)
+static void forget_client(struct hs_reactor *r, const struct arrival *a)
 {
-    say(fd, kind, "-ERR max number of clients reached\r\n");
-    count_add(r->counts, COUNT_clients_refused, 1);
-    close(fd);
+    atomic_fetch_sub(&r->net->clients_n, 1);
+    address_release(r->net, a->address);
 }
 
-static void adopt_client(struct hs_reactor *r, int fd, enum hs_listen kind, hs_ix address)
+static void open_client(struct hs_reactor *r, const struct arrival *a)
 {
-    if (atomic_fetch_add(&r->net->clients_n, 1) >= NET_TUNE(r, clients_max) ||
-        !conn_client_room(r)) {
-        atomic_fetch_sub(&r->net->clients_n, 1);
-        address_release(r->net, address);
-        turn_client_away(r, fd, kind);
+    if (r->phase != RUNNING) {
+        atomic_fetch_sub(&r->assigned_n, 1);
+        forget_client(r, a);
+        refuse(r, a->fd);
         return;
     }
-    struct conn *c = conn_open(r, fd, CONN_CLIENT);
+    struct conn *c = conn_open(r, a->fd, CONN_CLIENT);
     HS_ASSERT(c != NULL);
-    c->address = address;
-    if (kind != HS_LISTEN_UNIX)
+    c->address = a->address;
+    if (a->kind != HS_LISTEN_UNIX)
         conn_tune(r, c);
-    if (kind == HS_LISTEN_CLIENT_TLS)
+    if (a->kind == HS_LISTEN_CLIENT_TLS)
         handshakes_open(r, c, HS_TLS_CLIENT_PORT);
     else
-        client_open(r, c, kind);
+        client_open(r, c, a->kind);
+}
+
+void accept_arrivals(struct hs_reactor *r)
+{
+    enum { PER_TURN = 64 }; /* about a millisecond */
+    struct arrival a;
+
+    for (int n = PER_TURN; n > 0 && arrival_ring_pop(&r->arrivals, &a); n--)
+        open_client(r, &a);
+}
+
+/* Ties are broken at random. Applications that each open a publisher and a subscriber would
+ * otherwise leave every second reactor without subscribers. */
+static struct hs_reactor *choose_reactor(struct hs_reactor *r)
+{
+    uint32_t n = r->net->conf.reactors, least_n = UINT32_MAX;
+    uint64_t first = hs_wire_mix(r->net->address_key, r->counts[COUNT_accepted]) % n;
+    struct hs_reactor *chosen = r;
+
+    for (uint32_t i = 0; i < n; i++) {
+        struct hs_reactor *other = &r->net->reactors[(first + i) % n];
+        uint32_t clients_n = atomic_load(&other->assigned_n);
+        if (clients_n < least_n && arrival_ring_size(&other->arrivals) < ARRIVAL_SLOTS - 1) {
+            chosen = other;
+            least_n = clients_n;
+        }
+    }
+    return chosen;
+}
+
+/* Clients and links have separate quotas of places, so that neither can displace the other. */
+static void adopt_client(struct hs_reactor *r, int fd, enum hs_listen kind, hs_ix address)
+{
+    struct arrival a = {fd, kind, address};
+    struct hs_reactor *to = choose_reactor(r);
+
+    HS_ASSERT(r->ix == 0); /* the only producer of all arrival rings */
+    if (atomic_fetch_add(&r->net->clients_n, 1) >= NET_TUNE(r, clients_max) ||
+        atomic_load(&to->assigned_n) >= r->net->conf.client_places) {
+        forget_client(r, &a);
+        say(fd, kind, "-ERR max number of clients reached\r\n");
+        count_add(r->counts, COUNT_clients_refused, 1);
+        close(fd);
+        return;
+    }
+    atomic_fetch_add(&to->assigned_n, 1);
+    if (to == r) {
+        open_client(r, &a);
+        return;
+    }
+    bool pushed = arrival_ring_push(&to->arrivals, &a);
+
+    HS_ASSERT(pushed);
+    hs_wake_post(&to->wake);
 }
 
 static void adopt_link(struct hs_reactor *r, int fd, hs_ix address)

@@ -27,16 +27,16 @@ void client_reply(struct hs_reactor *r, const struct hs_out *out)
 {
     struct conn *c = conn_find(r, out->conn);
 
-    if (c == NULL || c->life == LIFE_CLOSING || c->kind != CONN_CLIENT) {
+    if (c == NULL || c->life != LIFE_OPEN || c->kind != CONN_CLIENT) {
         r->net->ops.drop(r->net->ops.ctx, out->ptr);
         return;
     }
     struct client *cl = c->client;
     HS_ASSERT(cl->waiting);
-    cl->waiting = false;
+    cl->waiting = cl->is_overtaken = false;
     cl->kept_n = 0;
     cl->amid = !r->net->ops.reply(cl->session, out->ptr, &cl->out);
-    client_let_pushes_go(cl);
+    client_let_pushes_go(r, c);
     client_feed(r, c, NULL, 0);
     recv_work(r, c);
 }
@@ -66,13 +66,17 @@ void recv_resume(struct hs_reactor *r)
     clients_resume(r);
 }
 
-struct recv_wanted recv_wanted(struct hs_reactor *r, struct conn *c)
+struct recv_plan recv_wanted(struct hs_reactor *r, struct conn *c)
 {
-    if (c->kind == CONN_BUS)
-        return bus_recv_wanted(r, c);
-    uint32_t ration = client_input_ration(r, c);
+    return c->kind == CONN_BUS ? bus_recv_wanted(r, c) : throttle_plan(r, c);
+}
 
-    return (struct recv_wanted){.len = ration > 0 ? ration : CLIENT_BUF, .once = ration > 0};
+static void close_broken(struct hs_reactor *r, struct conn *c, int err)
+{
+    if (conn_has_session(c))
+        conn_doom(r, c);
+    else
+        conn_close(r, c, err);
 }
 
 void recv_work(struct hs_reactor *r, struct conn *c)
@@ -94,7 +98,7 @@ static void failed(struct hs_reactor *r, struct conn *c, int err)
     if (err == ENOBUFS) {
         count_add(r->counts, COUNT_enobufs, 1);
     } else if (err != ECANCELED && err != EAGAIN) {
-        conn_close(r, c, err);
+        close_broken(r, c, err);
         return;
     }
     if (c->run == RUN_NONE && c->input_n == 0)
@@ -131,7 +135,7 @@ void recv_done(struct hs_reactor *r, struct conn *c, int res, uint16_t buf, bool
         return;
     }
     c->eof = c->eof || res == 0;
-    if (c->run == RUN_NONE || c->run == RUN_REARM) {
+    if (c->run == RUN_NONE || c->run == RUN_REARM || c->run == RUN_THROTTLED) {
         conn_set_run(r, c, RUN_NONE);
         recv_work(r, c);
     } else {
@@ -139,30 +143,6 @@ void recv_done(struct hs_reactor *r, struct conn *c, int res, uint16_t buf, bool
             recv_work(r, c); /* only copies the input to the session */
         stop_if_waiting(r, c);
     }
-}
-
-void send_flush(struct hs_reactor *r, struct conn *c)
-{
-    if (c->kind == CONN_CLIENT && c->life != LIFE_DOOMED)
-        client_end_if_over(r, c);
-    if (c->life == LIFE_DOOMED)
-        conn_close(r, c, ECONNABORTED);
-    else if (c->sending || c->kind == CONN_DIALING)
-        return;
-    else if (c->secure != NULL)
-        secure_flush(r, c);
-    else if (c->kind == CONN_CLIENT)
-        client_flush(r, c);
-    else
-        bus_flush(r, c);
-}
-
-/* Whether nothing but pub/sub waits for the connection. */
-static bool is_bulk(const struct conn *c)
-{
-    if (c->ending || c->life == LIFE_DOOMED)
-        return false;
-    return c->kind == CONN_CLIENT ? c->bulk : c->queued_n == 0 && c->pubsub_n > 0;
 }
 
 void send_done(struct hs_reactor *r, struct conn *c, int res)
@@ -176,17 +156,18 @@ void send_done(struct hs_reactor *r, struct conn *c, int res)
         send_drop_all(r, c);
         conn_settle(r, c);
     } else if (res < 0) {
-        conn_close(r, c, -res);
+        close_broken(r, c, -res);
+    } else if (conn_has_session(c)) {
+        client_sent(r, c, (uint32_t)res);
     } else {
         if (c->secure != NULL)
-            secure_sent(r, c, (uint32_t)res);
-        else if (c->kind == CONN_CLIENT)
-            client_sent(r, c, res);
+            hs_tls_sent(c->secure->tls, (uint32_t)res);
         else
             send_advance(r, c, (uint32_t)res);
         c->over = c->over && bus_is_over_limit(r, c);
         backpressure_check(r, c);
-        (is_bulk(c) ? conn_want_bulk : conn_want_flush)(r, c);
+        bool has_only_pubsub = !c->ending && c->queued_n == 0 && c->pubsub_n > 0;
+        (has_only_pubsub ? conn_want_bulk : conn_want_flush)(r, c);
     }
 }
 
@@ -225,29 +206,5 @@ void send_expire(struct hs_reactor *r)
         c->acked = acked;
         c->moved_ms = r->now_ms;
         list_append(r, &r->sends, c);
-    }
-}
-
-/* Only connections with a send in flight can have a lasting backlog. */
-void send_look(struct hs_reactor *r)
-{
-    struct conn *next;
-
-    if (r->now_ms < r->look_ms)
-        return;
-    r->look_ms = r->now_ms + SEND_LOOK_MS;
-    for (struct conn *c = list_first(r, &r->sends); c != NULL; c = next) {
-        next = list_next(r, &r->sends, c);
-        if (c->kind == CONN_CLIENT)
-            client_look(r, c);
-        backpressure_check(r, c);
-        if (!bus_is_over_limit(r, c)) {
-            c->over = false;
-        } else if (!c->over) {
-            c->over = true;
-        } else {
-            count_add(r->counts, COUNT_links_over_limit, 1);
-            conn_close(r, c, ENOBUFS);
-        }
     }
 }

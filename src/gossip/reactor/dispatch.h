@@ -11,6 +11,8 @@ bool accept_waits(const struct hs_reactor *r);
 /* `res` is a descriptor or a negative errno. `more` means that the accept stays armed. */
 void accept_done(struct hs_reactor *r, uint32_t listener, int res, bool more);
 void accept_adopt(struct hs_reactor *r, int fd, enum hs_listen kind);
+/* Opens the clients that reactor 0 has assigned to this reactor. */
+void accept_arrivals(struct hs_reactor *r);
 
 /* ---- dispatch.c ---- */
 /* Completes a receive. `res` is a byte count, 0 for EOF, or a negative errno. The data is in `buf`,
@@ -19,20 +21,15 @@ void accept_adopt(struct hs_reactor *r, int fd, enum hs_listen kind);
 void recv_done(struct hs_reactor *r, struct conn *c, int res, uint16_t buf, bool more);
 /* Processes received input until the input, the memory or the budget runs out. */
 void recv_work(struct hs_reactor *r, struct conn *c);
-void send_flush(struct hs_reactor *r, struct conn *c);
 /* Completes a send. `res` is a negative errno or the bytes sent, which may be short or 0. */
 void send_done(struct hs_reactor *r, struct conn *c, int res);
 void send_expire(struct hs_reactor *r);
-/* Every SEND_LOOK_MS, closes the links that exceeded sendbuf_limit at two consecutive checks. */
-void send_look(struct hs_reactor *r);
 /* Resumes the connections that ran out of budget, ring space or memory. */
 void recv_resume(struct hs_reactor *r);
 void client_reply(struct hs_reactor *r, const struct hs_out *out);
-struct recv_wanted recv_wanted(struct hs_reactor *r, struct conn *c);
+struct recv_plan recv_wanted(struct hs_reactor *r, struct conn *c);
 
-/* ---- bulk.c ---- */
-/* Each iteration calls bulk_deliver() before the other sends, and bulk_send() after them. */
-void bulk_deliver(struct hs_reactor *r);
-void bulk_send(struct hs_reactor *r);
+/* ---- flush.c ---- */
+void flush_all(struct hs_reactor *r);
 
 #endif

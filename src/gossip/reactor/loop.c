@@ -53,7 +53,7 @@ static void take_entry(struct hs_reactor *r, const struct hs_out *out)
         accept_adopt(r, (int)out->len, (enum hs_listen)out->dial);
         break;
     case HS_OUT_DELIVER:
-        deliver_later(r, out);
+        deliveries_add(r, out);
         break;
     case HS_OUT_COPY:
         memcpy(out->chunk->bytes + out->off, (const uint8_t *)out->tag + out->dial, out->len);
@@ -83,24 +83,6 @@ static void take_out(struct hs_reactor *r)
     }
     if (pubsub > 0)
         atomic_fetch_add_explicit(&r->flow.taken, pubsub, memory_order_relaxed);
-}
-
-static void flush(struct hs_reactor *r)
-{
-    for (uint32_t n = r->flush.n; n > 0; n--) {
-        struct conn *c = list_first(r, &r->flush);
-        if (c == NULL)
-            break;
-        list_remove(r, &r->flush, c);
-        send_flush(r, c);
-    }
-}
-
-static void flush_all(struct hs_reactor *r)
-{
-    flush(r);
-    bulk_send(r);
-    flush(r); /* handle sends that completed synchronously, which saves an iteration */
 }
 
 /* Waking the owner thread costs as much as processing many heartbeats. While heartbeats keep
@@ -209,8 +191,11 @@ static int64_t idle_ms(struct hs_reactor *r)
     int64_t client_ms = (int64_t)NET_TUNE(r, client_timeout_s) * 1000;
     int64_t wait_ms = rest_ms(r);
 
-    if (waits_for_frames(r) || r->pending_n > 0 || r->phase != RUNNING)
+    if (waits_for_frames(r) || r->pending_n > 0 || r->phase != RUNNING || r->deliveries.n > 0 ||
+        r->throttled.n > 0 || r->throttle.uploader != NULL)
         wait_ms = LOOK_AGAIN_MS;
+    if (r->stalled.n > 0)
+        wait_ms = hs_min(wait_ms, slow_clients_interval_ms(r));
     earlier(r, &r->dialing, NET_TUNE(r, dial_timeout_ms), &wait_ms);
     wait_ms = hs_min(wait_ms, handshakes_idle_ms(r));
     if (r->partial.n > 0 && wait_ms > PROGRESS_MS)
@@ -239,15 +224,15 @@ static void forget_unused(struct hs_reactor *r)
 
 static bool has_arrivals(struct hs_reactor *r)
 {
-    return hs_out_ring_size(&r->out) > 0 || hs_frame_ring_size(&r->frames) > 0;
+    return hs_out_ring_size(&r->out) > 0 || hs_frame_ring_size(&r->frames) > 0 ||
+           arrival_ring_size(&r->arrivals) > 0;
 }
 
 static void sleep_or_go_on(struct hs_reactor *r, int64_t max_ms)
 {
-    bool work_left = r->may_receive || r->memory.has_freed_lane || r->unannounced_n > 0 ||
-                     r->ready.n + r->queued_clients.n + r->flush.n + r->bulk[0].n + r->bulk[1].n +
-                             r->deliveries_n >
-                         0;
+    bool work_left =
+        r->may_receive || r->unannounced_n > 0 || deliveries_may_run(r) ||
+        r->ready.n + r->queued_clients.n + r->flush.n + r->bulk.n + conn_queued_clients(r) > 0;
     int64_t wait_ms = work_left ? 0 : hs_min(idle_ms(r), max_ms);
 
     atomic_store_explicit(&r->waits, waits_for_frames(r), memory_order_relaxed);
@@ -272,8 +257,7 @@ static bool work(struct hs_reactor *r)
     take_frames(r);
     to_owner_flush(r);
     take_out(r);
-    if (client_input_review(r))
-        recv_stop_clients(r);
+    accept_arrivals(r);
     recv_resume(r);
     dial_expire(r);
     handshakes_serve(r);
@@ -283,14 +267,17 @@ static bool work(struct hs_reactor *r)
     send_expire(r);
     send_look(r);
     client_expire(r);
-    client_memory_enforce(r);
+    bus_shed(r);
+    slow_clients_review(r);
+    throttle_review(r);
     if (r->net->ops.turn != NULL)
         r->net->ops.turn(r->net->ops.ctx, r->ix);
     accept_arm_due(r);
     bool over = r->phase != RUNNING && stop_progress(r);
-    bulk_deliver(r);
+    deliveries_run(r);
     r->may_receive = recv_arm_due(r);
     flush_all(r);
+    client_memory_report(r);
     count_set(r->counts, COUNT_frame_bytes_now, r->slab.used);
     wake_owner(r);
     forget_unused(r);
@@ -330,8 +317,6 @@ void hs_reactor_finish(struct hs_net *n, uint32_t reactor)
     r->io->close(r);
     for_each_conn(r, abandon);
     take_out(r);
-    while (r->deliveries_n > 0)
-        deliver_some(r, INT64_MAX / 2); /* no clients remain; this only returns the chunks */
     hs_wake_post(n->owner_wake);
 }
 

@@ -37,11 +37,12 @@ static bool alloc_rings(struct hs_reactor *r)
     size_t out_n = r->out_slots * sizeof(struct hs_out);
     size_t frames_n = r->frame_slots * sizeof(struct hs_frame_ref);
     size_t chunks_n = r->chunk_slots * sizeof(struct hs_chunk_ref);
-    char *mem = hs_reserve(in_n + out_n + frames_n + chunks_n);
+    char *mem =
+        hs_reserve(in_n + out_n + frames_n + chunks_n + ARRIVAL_SLOTS * sizeof(struct arrival));
     r->ring_mem = mem;
     r->pending = hs_reserve((size_t)r->pending_max * sizeof(r->pending[0]));
-    r->deliveries = hs_reserve(r->chunk_slots * sizeof(struct hs_out));
-    if (mem == NULL || r->pending == NULL || r->deliveries == NULL)
+    r->gathered = hs_reserve(GATHER_BYTES);
+    if (mem == NULL || r->pending == NULL || r->gathered == NULL)
         return false;
     hs_in_ring_init(&r->in, (struct hs_in *)(void *)mem, r->in_slots);
     hs_out_ring_init(&r->out, (struct hs_out *)(void *)(mem + in_n), r->out_slots);
@@ -49,6 +50,9 @@ static bool alloc_rings(struct hs_reactor *r)
                        r->frame_slots);
     hs_chunk_ring_init(&r->chunks, (struct hs_chunk_ref *)(void *)(mem + in_n + out_n + frames_n),
                        r->chunk_slots);
+    arrival_ring_init(&r->arrivals,
+                      (struct arrival *)(void *)(mem + in_n + out_n + frames_n + chunks_n),
+                      ARRIVAL_SLOTS);
     return true;
 }
 
@@ -83,9 +87,13 @@ static void init_lists(struct hs_reactor *r)
     list_init(&r->sends, LINK_SEND);
     list_init(&r->silent, LINK_SILENT);
     list_init(&r->flush, LINK_FLUSH);
-    list_init(&r->bulk[0], LINK_BULK);
-    list_init(&r->bulk[1], LINK_BULK);
-    list_init(&r->readable, LINK_IO);
+    for (int q = 0; q < QUEUES_N; q++)
+        list_init(&r->client_queues[q], LINK_FLUSH);
+    list_init(&r->throttled, LINK_RUN);
+    list_init(&r->stalled, LINK_STALLED);
+    list_init(&r->bulk, LINK_BULK);
+    list_init(&r->readable[0], LINK_IO);
+    list_init(&r->readable[1], LINK_IO);
 }
 
 static bool reactor_init(struct hs_net *n, uint32_t ix)
@@ -106,7 +114,10 @@ static void drain(struct hs_reactor *r)
 {
     struct hs_in in;
     struct hs_out out;
+    struct arrival client;
 
+    while (r->arrivals.slots != NULL && arrival_ring_pop(&r->arrivals, &client))
+        close(client.fd);
     to_owner_flush(r);
     while (r->in.slots != NULL && hs_in_ring_pop(&r->in, &in)) {
         to_owner_flush(r);
@@ -131,7 +142,7 @@ static void reactor_fini(struct hs_reactor *r)
     slab_fini(&r->slab);
     hs_free(r->ring_mem);
     hs_free(r->pending);
-    hs_free(r->deliveries);
+    hs_free(r->gathered);
     hs_free(r->conns);
     hs_free(r->free_places);
     hs_free(r->queued);

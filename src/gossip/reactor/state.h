@@ -25,21 +25,25 @@
 #include <sys/socket.h>
 
 enum {
-    BUS_BUF = 64 * 1024,       /* bytes per link receive buffer; most frames fit uncopied */
-    CLIENT_BUF = 64 * 1024,    /* bytes per client receive buffer; fits a PUBLISH pipeline */
-    BUS_BUFS = 64,             /* receive buffers for links; a power of two */
-    CLIENT_BUFS = 64,          /* a separate pool, so paused links cannot starve clients */
-    LENT_MAX = 2048,           /* frames that the owner may hold in receive buffers */
-    LENT_PART = 4,             /* small frames are copied once under 1/4 of buffers is free */
-    FLIGHT_MAX = 256 * 1024,   /* a send takes no more queue entries beyond this many bytes */
-    FRAMES_PER_TURN = 64,      /* frames per connection and loop iteration, for fairness */
-    CLIENT_NS = 1000000,       /* one client's time slice */
-    CLIENTS_NS = 5000000,      /* time per iteration for new input, and again for queued clients */
-    PUBSUB_FLIGHT = 64 * 1024, /* pub/sub bytes per send; more would delay control messages */
-    OUT_PER_TURN = 4096,       /* entries taken from the `out` ring per iteration */
-    BURST_MIN = 4,             /* heartbeats per iteration that count as a burst */
-    NEWS_MAX = 16,             /* queued mesh updates that wake the owner despite batching */
-    BATCH_MAX = 128,           /* heartbeats that are collected before the owner is woken */
+    BUS_BUF = 64 * 1024,        /* bytes per link receive buffer; most frames fit uncopied */
+    CLIENT_BUF = 64 * 1024,     /* bytes per client receive buffer; fits a PUBLISH pipeline */
+    BUS_BUFS = 64,              /* receive buffers for links; a power of two */
+    CLIENT_BUFS = 64,           /* a separate pool, so paused links cannot starve clients */
+    LENT_MAX = 2048,            /* frames that the owner may hold in receive buffers */
+    LENT_PART = 4,              /* small frames are copied once under 1/4 of buffers is free */
+    FLIGHT_MAX = 256 * 1024,    /* a send takes no more queue entries beyond this many bytes */
+    FRAMES_PER_TURN = 64,       /* frames per connection and loop iteration, for fairness */
+    CLIENT_NS = 1000000,        /* one client's time slice */
+    CLIENTS_NS = 2000000,       /* time per iteration for new input, and again for queued clients */
+    PUBSUB_FLIGHT = 64 * 1024,  /* pub/sub bytes per send; more would delay control messages */
+    OUT_PER_TURN = 4096,        /* entries taken from the `out` ring per iteration */
+    BURST_MIN = 4,              /* heartbeats per iteration that count as a burst */
+    NEWS_MAX = 16,              /* queued mesh updates that wake the owner despite batching */
+    BATCH_MAX = 128,            /* heartbeats that are collected before the owner is woken */
+    PORTION_BYTES = 100 * 1024, /* pushes for one send; more would leave the CPU's cache */
+    PORTION_REFS = 64,         /* references for one send; more would take memory and save little */
+    GATHER_BYTES = 256 * 1024, /* short pieces of one send to a client */
+    ARRIVAL_SLOTS = 1024,      /* new clients for a busy reactor; further clients go elsewhere */
     IN_SLOTS = 4096,
     OUT_SLOTS_MIN = 1024, /* the `out` ring also has at least one slot per connection */
     NODES_PER_SLOT = 4,   /* send queue nodes per slot of the `out` ring */
@@ -100,11 +104,12 @@ enum poll_state { SOCKET_UNWATCHED, SOCKET_DRAINED, SOCKET_READABLE };
 
 /* A connection's scheduling state. The reactor has a list for each state except RUN_NONE. */
 enum run_state {
-    RUN_NONE,   /* waits for the kernel or the owner */
-    RUN_REARM,  /* needs a new receive operation */
-    RUN_READY,  /* has input left after using up its budget */
-    RUN_PARKED, /* paused until the `in` ring or memory has room */
-    RUN_QUEUED, /* a client that used up its time slice; its session buffers the input */
+    RUN_NONE,      /* waits for the kernel or the owner */
+    RUN_REARM,     /* needs a new receive operation */
+    RUN_READY,     /* has input left after using up its budget */
+    RUN_PARKED,    /* a link that is paused until the `in` ring or memory has room */
+    RUN_THROTTLED, /* a client whose long command waits for memory */
+    RUN_QUEUED,    /* a client that used up its time slice; its session buffers the input */
 };
 
 /* The lists a connection may be on at the same time. */
@@ -114,9 +119,10 @@ enum link_kind {
     LINK_SEND,   /* sends in flight, ordered by last progress */
     LINK_SILENT, /* accepted links that have not sent a frame yet */
     LINK_FLUSH,  /* to be flushed or closed at the end of the iteration */
-    LINK_BULK,   /* connections with only pub/sub to send (bulk.c) */
+    LINK_BULK,   /* links with only pub/sub to send (flush.c) */
     LINK_IO,     /* io_epoll.c: readable sockets with an armed receive */
-    LINKS_N
+    LINKS_N,
+    LINK_STALLED = LINK_BULK, /* for clients only (slow_clients.c) */
 };
 
 struct link {
@@ -135,6 +141,7 @@ struct send_node {
     const struct hs_outline *outline; /* points into the chunk, or is NULL */
     uint32_t off, len;                /* the unsent range of the outlined frame or the chunk */
     hs_ix next;
+    uint16_t messages;
     bool control;
 };
 
@@ -142,18 +149,32 @@ struct send_queue {
     hs_ix head, tail;
 };
 
+/* Clients wait for the reactor's time in these queues, the most urgent first (flush.c). */
+enum client_queue {
+    QUEUE_CLOSES,
+    QUEUE_PORTIONS, /* subscribers with a whole send of pushes; deliveries wait for this queue */
+    QUEUE_REPLIES,
+    QUEUE_PUSHES,
+    QUEUES_N
+};
+
 struct client {
+    struct hs_outbuf out;
+    uint32_t pushed_bytes;  /* bytes pushed and not yet matched by sent bytes */
+    uint32_t pushed_refs_n; /* references pushed since the last send */
+    bool waiting;           /* a request is pending, so input is only buffered */
+    bool amid;              /* a multi-part reply is incomplete */
+    bool is_overtaken;      /* pushes no longer wait for the pending request */
+    bool is_rationed;       /* the pending receive has a small limit (read_throttle.c) */
+    uint8_t probe;          /* the byte in flight while the socket is full (client_output.c) */
+    int64_t push_soft_ms, reply_soft_ms; /* when each soft limit was exceeded, or 0 */
+    struct hs_outbuf deferred;           /* pushes that wait for the end of a reply */
     void *session;
-    size_t session_bytes, unread_n, missing_n; /* last results of hs_client_ops.session_bytes() */
-    size_t evicted_bytes;                      /* if evicted: the memory that closing will free */
-    struct hs_outbuf out;                      /* collects output while `fly` is being sent */
-    struct hs_outbuf fly;
-    struct hs_outbuf held; /* push messages delayed until the current reply ends */
-    bool waiting;          /* a request is pending, so input is only buffered */
-    uint32_t kept_n;       /* bytes buffered during the pending request */
-    bool is_slow_sender;   /* sent a large command too slowly to keep priority (read_throttle.c) */
-    bool amid;             /* a multi-part reply is incomplete, so pushes are held */
-    int64_t reply_soft_ms, push_soft_ms; /* when each soft limit was exceeded, or 0 */
+    size_t session_bytes, missing_n; /* last results of hs_client_ops.session_bytes() */
+    uint32_t kept_n;                 /* bytes buffered during the pending request */
+    uint32_t owed_n;                 /* the unsent part of the output that lag_ms refers to */
+    int64_t lag_ms;     /* how long that output has waited for the client, in earlier stalls */
+    int64_t stalled_ms; /* when the current stall began */
 };
 
 /* Rate limiter for one kind of log line. */
@@ -162,26 +183,32 @@ struct log_limit {
     uint32_t more; /* lines suppressed since at_ms */
 };
 
-enum { LANE_FAST, LANE_SLOW, LANES_N };
+/* The uses of maxmemory-clients (client_memory.c). */
+enum memory_use { MEMORY_INPUT, MEMORY_REQUESTS, MEMORY_OUTPUT, MEMORY_USES };
 
-/* The permission to finish a large command while memory is short (read_throttle.c). */
-struct lane {
-    struct conn *conn; /* the client that holds the permission, or NULL */
-    size_t unread_n;   /* the client's buffered input bytes at moved_ms */
-    int64_t moved_ms;  /* when the client last made enough progress */
+/* read_throttle.c */
+struct throttle {
+    bool is_on;
+    struct conn *uploader; /* the client that may finish its command, or NULL */
+    size_t uploaded_n;     /* that client's bytes since moved_ms */
+    int64_t moved_ms;
 };
 
-/* The memory of one reactor's clients (client_memory.c). */
-struct client_memory {
-    uint64_t used;          /* output buffers, sessions and requests */
-    uint64_t requests;      /* the part of `used` in requests held by the owner thread */
-    uint64_t evicted;       /* the part of `used` that belongs to evicted clients */
-    uint64_t reported;      /* this reactor's part of net->clients_memory */
-    int64_t short_until_ms; /* client reads are throttled until this time */
-    bool has_freed_lane;    /* one of `lanes` was freed in this iteration; retry paused clients */
-    struct lane lanes[LANES_N];
-    struct log_limit log;
+/* The entries of the delivery log that the reactor has yet to deliver (deliveries.c). */
+struct deliveries {
+    struct hs_delivery *log;
+    uint32_t next, n;
+    uint32_t awaited_n; /* leading entries for which the owner waits */
 };
+
+/* An admitted client on its way from reactor 0 to its own reactor (accept.c). */
+struct arrival {
+    int fd;
+    enum hs_listen kind;
+    hs_ix address;
+};
+
+HS_RING(arrival_ring, arrival)
 
 /* A peer whose dropped frames have been logged. */
 struct dropper {
@@ -199,10 +226,11 @@ struct revocation {
 
 struct conn {
     int fd;
-    hs_ix ix;     /* index in the connection table */
-    uint32_t gen; /* 1..GEN_MAX; advances when the table entry is reused */
-    uint8_t kind; /* enum conn_kind */
-    uint8_t run;  /* enum run_state */
+    hs_ix ix;                    /* index in the connection table */
+    uint32_t gen;                /* 1..GEN_MAX; advances when the table entry is reused */
+    uint8_t kind;                /* enum conn_kind */
+    uint8_t run;                 /* enum run_state */
+    enum client_queue queue : 3; /* of a client that is on a LINK_FLUSH list */
     enum setup_state setup : 2;
     enum life_state life : 2;
     enum recv_state recv : 2;
@@ -218,7 +246,6 @@ struct conn {
     bool has_pubsub : 1; /* backpressure.c: the link has carried pub/sub */
     bool wide : 1;       /* tcp_window.c: the receive window was enlarged */
     bool has_tree : 1;   /* the link carries tree broadcasts, so large frames may follow */
-    bool bulk : 1;       /* bulk.c: only pub/sub was queued since the last bulk send */
     bool behind : 1;     /* has a pub/sub backlog, counted in flow.behind (backpressure.c) */
     bool stuck_send : 1; /* backpressure.c: the send was stalled at the last check */
     uint32_t listed;     /* list membership: one bit per enum link_kind */
@@ -239,6 +266,7 @@ struct conn {
     };
     struct secure *secure; /* NULL without TLS */
     struct send_queue control, normal, flight;
+    uint32_t backlog_ms;                 /* low bits of when the pub/sub backlog began */
     uint32_t queued_n, pubsub_n;         /* queued control entries; queued pub/sub entries */
     uint64_t queued_bytes, pubsub_bytes; /* all unsent bytes; the pub/sub part */
 };
@@ -273,10 +301,10 @@ struct hs_reactor {
     uint32_t nodes_n, nodes_free_n;
     struct hs_in *pending; /* overflow queue for the `in` ring */
     uint32_t pending_head, pending_n, pending_max;
-    struct hs_out *deliveries; /* circular queue of messages for subscribers; size chunk_slots */
-    uint32_t deliveries_at, deliveries_n;
+    struct arrival_ring arrivals;
+    uint8_t *gathered; /* GATHER_BYTES of scratch space for one send to a client */
     uint32_t in_slots, out_slots, frame_slots, chunk_slots;
-    void *ring_mem; /* the slots of the four rings */
+    void *ring_mem; /* the slots of all rings */
     struct slab slab;
     int64_t reserve_ms;  /* when the slab's reserve was last taken */
     uint32_t frames_out; /* frames held by the owner, or by a closed link's pending receive */
@@ -308,21 +336,28 @@ struct hs_reactor {
     struct list ready, parked, queued_clients; /* one list per enum run_state value */
     struct list dialing, partial, idle;        /* timeout lists, oldest connection first */
     struct list handshakes[HS_SHAKE_STAGES];
-    struct list bulk[2];  /* connections with only pub/sub to send: [0] bus, [1] client */
-    int64_t delivered_ns; /* time spent in bulk.c's current delivery phase */
-    struct list sends, silent, flush, readable;
+    struct list bulk; /* links with only pub/sub to send */
+    struct list client_queues[QUEUES_N];
+    struct list throttled, stalled; /* clients that wait for memory; clients that take no output */
+    int64_t reviewed_ms;            /* when slow_clients_review() last ran */
+    struct list sends, silent, flush, readable[2];
     uint32_t conns_n, clients_n, inbound_n; /* inbound_n counts accepted links */
     uint8_t plain[HS_TLS_RECORD_MAX];       /* scratch space for one TLS record */
     uint32_t handshake_yields_n; /* iterations that may still go before the next handshake step */
     int64_t clients_ns;          /* time spent so far from the CLIENTS_NS budget */
     struct revocation revocation;
     struct log_limit secure_limit, links_limit, clients_limit, dropped_limit;
-    struct client_memory memory;
+    struct log_limit evicted_limit;
+    int64_t unreported[MEMORY_USES]; /* changes that net->memory lacks */
+    struct throttle throttle;
+    struct deliveries deliveries;
     struct dropper droppers[DROPPERS_MAX];
     uint32_t droppers_next;
 
     alignas(HS_CACHE_LINE) net_count counts[COUNTERS_N];
     net_count verdicts[HS_WIRE_ERRS];
+    _Atomic uint32_t assigned_n;  /* its clients, including `arrivals` */
+    _Atomic int64_t worst_lag_ms; /* among its stalled clients */
     atomic_bool has_subscribers;
     atomic_bool waits; /* the reactor waits for the owner thread to return frames */
     struct hs_pubsub_flow flow;
@@ -350,9 +385,9 @@ struct hs_net {
     struct hs_wake *owner_wake;
     struct listener listeners[LISTENERS_MAX];
     uint32_t listeners_n;
-    atomic_bool holds_clients;       /* see hs_net_hold_clients() */
-    _Atomic uint32_t clients_n;      /* total over all reactors */
-    _Atomic uint64_t clients_memory; /* total over all reactors */
+    atomic_bool holds_clients;           /* see hs_net_hold_clients() */
+    _Atomic uint32_t clients_n;          /* total over all reactors */
+    _Atomic int64_t memory[MEMORY_USES]; /* of the clients of all reactors */
     _Atomic uint64_t tree_stalls;
     _Atomic uint32_t
         *address_counts; /* connection counts, indexed by a hash of the peer's address */

@@ -36,6 +36,7 @@ static void take_out(struct reactor *r, struct rendering *x)
         at = &(*at)->newer;
     *at = x->newer;
     x->is_superseded = false;
+    commands_charge(r, -(int64_t)x->text.n);
     set_pinned(r, r->pinned_bytes - x->text.cap);
 }
 
@@ -66,6 +67,7 @@ static void supersede(struct rendering *x)
         end = &(*end)->newer;
     *end = x;
     x->is_superseded = true;
+    commands_charge(r, (int64_t)x->text.n);
     set_pinned(r, r->pinned_bytes + x->text.cap);
     hs_shared_release(&x->shared);
 }

@@ -12,6 +12,9 @@
 
 enum { LAST_N = 20 }; /* as many as fit on a screen, unless told otherwise */
 
+/* With few subscriptions, a reactor reads the whole journal at once, before it is overwritten. */
+enum { SLICED_FROM = 16, SLICE_NS = 1000000 };
+
 /* The topic of HEARSAY EVENTS is a list of patterns with a blank between them. */
 static bool is_asked_for(const struct topic *t, const char *name)
 {
@@ -26,23 +29,7 @@ static bool is_asked_for(const struct topic *t, const char *name)
     return false;
 }
 
-static void push_to(struct hs_commands *a, const struct topic *t, const char *name,
-                    const char *text)
-{
-    for (const struct subscription *sub = t->first; sub != NULL; sub = sub->next) {
-        struct text push = {0};
-        struct hs_resp_sink out = commands_text_sink(&push, sub->session->sink.proto);
-        hs_resp_push(&out, 3);
-        hs_resp_bulk_str(&out, "hearsay-event");
-        hs_resp_bulk_str(&out, name);
-        hs_resp_bulk_str(&out, text);
-        if (!push.failed)
-            hs_client_push(*a->conf.net, sub->session->info.conn, push.p, push.n);
-        commands_text_free(&push);
-    }
-}
-
-static void deliver(struct hs_commands *a, struct reactor *r, const char *name, const char *text)
+static void deliver(struct reactor *r, const char *name, const char *text)
 {
     char channel[sizeof(EVENTS_PREFIX) + 32];
     int n = snprintf(channel, sizeof(channel), EVENTS_PREFIX "%s", name);
@@ -53,11 +40,13 @@ static void deliver(struct hs_commands *a, struct reactor *r, const char *name, 
         .channel_len = (uint32_t)n,
         .message_len = (uint32_t)strlen(text),
     };
-    commands_deliver_channel(a, &r->channels, &p);
+    commands_deliver_event(r, NULL, &p);
+    p.channel = (const uint8_t *)name;
+    p.channel_len = (uint32_t)strlen(name);
     const struct topic *t = r->channels.kinds[TOPIC_EVENTS].first;
     for (; t != NULL; t = t->next)
         if (is_asked_for(t, name))
-            push_to(a, t, name, text);
+            commands_deliver_event(r, t, &p);
 }
 
 void commands_events_deliver(struct hs_commands *a, uint32_t reactor)
@@ -72,14 +61,19 @@ void commands_events_deliver(struct hs_commands *a, uint32_t reactor)
     struct hs_events_entry event;
     uint64_t lost = 0;
     char text[64];
+    int64_t until_ns = hs_clock_ns() + SLICE_NS;
     while (hs_events_next(a->conf.watch, &r->events_seen, &event, &lost)) {
         if (lost > 0) {
             atomic_fetch_add_explicit(&r->events_lost, lost, memory_order_relaxed);
             snprintf(text, sizeof(text), "n=%llu", (unsigned long long)lost);
-            deliver(a, r, hs_events_row(HS_EVENTS_LOST)->name, text);
+            deliver(r, hs_events_row(HS_EVENTS_LOST)->name, text);
             lost = 0;
         }
-        deliver(a, r, hs_events_row(event.kind)->name, event.text);
+        deliver(r, hs_events_row(event.kind)->name, event.text);
+        if (r->channels.n > SLICED_FROM && hs_clock_ns() >= until_ns) {
+            hs_net_wake(*a->conf.net, reactor);
+            return;
+        }
     }
 }
 

@@ -108,12 +108,12 @@ struct topic *channels_find(const struct channels *c, enum topic_kind kind, cons
 static struct topic *topic_add(struct channels *c, enum topic_kind kind, const char *name, size_t n)
 {
     struct topics *all = &c->kinds[kind];
-    struct topic *t = n <= UINT32_MAX ? hs_alloc(sizeof(*t) + n) : NULL;
+    struct topic *t = n <= UINT32_MAX ? hs_alloc_plain(sizeof(*t) + n) : NULL;
     if (t == NULL)
         return NULL;
-    t->entry.hash = hash_name(c, name, n);
+    *t = (struct topic){.entry.hash = hash_name(c, name, n)};
     if (!table_add(&all->by_name, &t->entry)) {
-        hs_free(t);
+        hs_free_plain(t);
         return NULL;
     }
     t->kind = kind;
@@ -130,10 +130,12 @@ static void topic_remove_if_unused(struct channels *c, struct topic *t)
     struct topics *all = &c->kinds[t->kind];
     if (t->listeners_n > 0)
         return;
+    if (c->fanout.pattern == t)
+        c->fanout.pattern = t->next;
     table_remove(&all->by_name, &t->entry);
     *(t->prev != NULL ? &t->prev->next : &all->first) = t->next;
     *(t->next != NULL ? &t->next->prev : &all->last) = t->prev;
-    hs_free(t);
+    hs_free_plain(t);
 }
 
 static struct topic *topic_get(struct channels *c, enum topic_kind kind, const char *name, size_t n)
@@ -209,16 +211,17 @@ struct subscription *channels_subscribe(struct channels *c, enum topic_kind kind
                                         struct listening *mine, const char *name, size_t n)
 {
     struct topic *t = topic_get(c, kind, name, n);
-    struct subscription *sub = t != NULL ? hs_alloc(sizeof(*sub)) : NULL;
+    struct subscription *sub = t != NULL ? hs_alloc_plain(sizeof(*sub)) : NULL;
     if (sub != NULL) {
-        *sub = (struct subscription){.topic = t, .session = s, .entry.hash = hash_pair(t, s)};
+        *sub = (struct subscription){
+            .topic = t, .session = s, .served = c->fanout.number, .entry.hash = hash_pair(t, s)};
         if (table_add(&c->subscriptions, &sub->entry)) {
             join(sub, mine);
             c->n++;
             return sub;
         }
     }
-    hs_free(sub);
+    hs_free_plain(sub);
     if (t != NULL)
         topic_remove_if_unused(c, t);
     return NULL;
@@ -227,9 +230,11 @@ struct subscription *channels_subscribe(struct channels *c, enum topic_kind kind
 void channels_unsubscribe(struct channels *c, struct listening *mine, struct subscription *sub)
 {
     struct topic *t = sub->topic;
+    if (c->fanout.next == sub)
+        c->fanout.next = sub->next;
     table_remove(&c->subscriptions, &sub->entry);
     leave(sub, mine);
     c->n--;
-    hs_free(sub);
+    hs_free_plain(sub);
     topic_remove_if_unused(c, t);
 }

@@ -47,6 +47,7 @@ struct subscription {
     struct session *session;
     struct subscription *prev, *next;           /* of the topic */
     struct subscription *mine_prev, *mine_next; /* of the session and kind */
+    uint64_t served; /* the latest fan-out that owes this subscription nothing more */
 };
 
 /* What one session listens to, oldest first. */
@@ -57,7 +58,16 @@ struct listening {
     } kinds[TOPIC_KINDS];
 };
 
+/* The progress of one series of messages (fanout.c). An unsubscription moves the pointers on. */
+struct fanout {
+    struct subscription *next; /* of a matching topic, or NULL */
+    struct topic *pattern;     /* the next pattern to test, or NULL */
+    uint64_t number;           /* counts the series; 0 for an event, which is never interrupted */
+    uint32_t pass, passes_n;   /* equal between two series */
+};
+
 struct channels {
+    struct fanout fanout;
     uint64_t seed; /* so that nobody can choose names that collide */
     struct topics kinds[TOPIC_KINDS];
     struct table subscriptions; /* by topic and session */

@@ -1,6 +1,18 @@
 /* subscriptions.c - who listens to what: a session's own, its reactor's set of channels, and
- * a count of all in the directory. */
+ * a count of all in the directory.
+ *
+ * Subscriptions never compete with input or output for memory. Each client has ALLOWANCE_BYTES for
+ * them, and all clients share a further maxmemory-clients. Beyond that, a subscription is refused.
+ */
 #include "commands_int.h"
+
+#include <inttypes.h>
+
+enum {
+    ALLOWANCE_BYTES = 4096,
+    ENDS_AT_CLOSE = 64, /* subscriptions that end with their connection; the rest ends in slices */
+    ENDS_PER_TURN = 2048, /* about a millisecond */
+};
 
 static uint32_t subscriptions_n(const struct session *s)
 {
@@ -71,8 +83,42 @@ void commands_events_catch_up(struct hs_commands *a, struct reactor *r)
 /* At most: the subscription, and a topic in both the reactor's table and the directory. */
 static size_t bytes_of(size_t name_len)
 {
-    const size_t allocation = 128; /* a block's header, its alignment and a hash bucket */
+    const size_t allocation = 16; /* a block's padding and a hash bucket */
     return sizeof(struct subscription) + 2 * (sizeof(struct topic) + name_len) + 3 * allocation;
+}
+
+static size_t excess(size_t bytes)
+{
+    return bytes > ALLOWANCE_BYTES ? bytes - ALLOWANCE_BYTES : 0;
+}
+
+static void set_bytes(struct session *s, size_t bytes)
+{
+    atomic_fetch_add_explicit(&s->admin->subscriptions_bytes,
+                              excess(bytes) - excess(s->subscriptions_bytes), memory_order_relaxed);
+    s->subscriptions_bytes = bytes;
+}
+
+/* False after an error reply. */
+static bool has_room(struct call *c, size_t name_len)
+{
+    struct session *s = c->s;
+    uint64_t max = c->view->conf.maxmemory_clients;
+    size_t more =
+        excess(s->subscriptions_bytes + bytes_of(name_len)) - excess(s->subscriptions_bytes);
+
+    if (subscriptions_n(s) >= COMMANDS_SUBSCRIPTIONS_MAX)
+        commands_error(s, "ERR a client may have %d subscriptions at most",
+                       COMMANDS_SUBSCRIPTIONS_MAX);
+    else if (max > 0 && more > 0 && c->a->subscriptions_bytes + more > max)
+        commands_error(s,
+                       "ERR the subscriptions of all clients exceed maxmemory-clients (%" PRIu64
+                       " bytes). Raise that limit",
+                       max);
+    else
+        return true;
+    atomic_fetch_add_explicit(&s->reactor->subscriptions_refused, 1, memory_order_relaxed);
+    return false;
 }
 
 bool commands_subscribe(struct call *c, enum topic_kind kind, const struct hs_arg *name)
@@ -81,16 +127,13 @@ bool commands_subscribe(struct call *c, enum topic_kind kind, const struct hs_ar
     struct channels *channels = &s->reactor->channels;
     if (channels_subscription(channels, kind, s, name->p, name->n) != NULL)
         return true;
-    if (subscriptions_n(s) >= COMMANDS_SUBSCRIPTIONS_MAX) {
-        commands_error(s, "ERR a client may have %d subscriptions at most",
-                       COMMANDS_SUBSCRIPTIONS_MAX);
+    if (!has_room(c, name->n))
         return false;
-    }
     if (channels->n == 0)
         commands_events_catch_up(s->admin, s->reactor);
     bool counted = directory_up(s->admin, kind, name->p, name->n);
     if (counted && channels_subscribe(channels, kind, s, &s->listening, name->p, name->n) != NULL) {
-        s->subscriptions_bytes += bytes_of(name->n);
+        set_bytes(s, s->subscriptions_bytes + bytes_of(name->n));
         tell(s, kind);
         return true;
     }
@@ -100,12 +143,17 @@ bool commands_subscribe(struct call *c, enum topic_kind kind, const struct hs_ar
     return false;
 }
 
+static void end(struct session *s, struct subscription *sub)
+{
+    set_bytes(s, s->subscriptions_bytes - bytes_of(sub->topic->n));
+    directory_down(s->admin, sub->topic->kind, sub->topic->name, sub->topic->n);
+    channels_unsubscribe(&s->reactor->channels, &s->listening, sub);
+}
+
 void commands_unsubscribe(struct session *s, struct subscription *sub)
 {
     enum topic_kind kind = sub->topic->kind;
-    s->subscriptions_bytes -= bytes_of(sub->topic->n);
-    directory_down(s->admin, kind, sub->topic->name, sub->topic->n);
-    channels_unsubscribe(&s->reactor->channels, &s->listening, sub);
+    end(s, sub);
     tell(s, kind);
 }
 
@@ -114,4 +162,39 @@ void commands_unsubscribe_all(struct session *s)
     for (int k = 0; k < TOPIC_KINDS; k++)
         while (s->listening.kinds[k].first != NULL)
             commands_unsubscribe(s, s->listening.kinds[k].first);
+}
+
+void commands_departed_end(struct reactor *r, uint32_t n)
+{
+    for (struct session *s; (s = r->departed) != NULL; hs_free(s)) {
+        for (int k = 0; k < TOPIC_KINDS; k++)
+            for (; n > 0 && s->listening.kinds[k].first != NULL; n--)
+                end(s, s->listening.kinds[k].first);
+        if (commands_is_subscriber(s))
+            return;
+        r->departed = s->next;
+    }
+}
+
+static void end_some(struct hs_commands *a, uint32_t reactor, uint32_t n)
+{
+    struct reactor *r = &a->reactors[reactor];
+
+    commands_departed_end(r, n);
+    hs_net_set_subscribers(*a->conf.net, reactor, r->channels.n > 0);
+    if (r->departed != NULL)
+        hs_net_wake(*a->conf.net, reactor);
+}
+
+void commands_depart(struct session *s)
+{
+    s->next = s->reactor->departed;
+    s->reactor->departed = s;
+    end_some(s->admin, s->info.reactor, ENDS_AT_CLOSE);
+}
+
+void commands_departed_turn(struct hs_commands *a, uint32_t reactor)
+{
+    if (a->reactors[reactor].departed != NULL)
+        end_some(a, reactor, ENDS_PER_TURN);
 }

@@ -189,7 +189,7 @@ static void section_hearsay(struct text *out, struct call *c)
                              hs_events_counter(c->a->conf.watch, i));
     uint64_t counts[HS_COMMANDS_COUNTERS];
     hs_commands_counters(c->a, counts);
-    for (int i = HS_COMMANDS_RENDERS; i <= HS_COMMANDS_REPLIES_REFUSED; i++)
+    for (int i = HS_COMMANDS_RENDERS; i <= HS_COMMANDS_SUBSCRIPTIONS_REFUSED; i++)
         commands_text_printf(out, "%s:%" PRIu64 "\r\n",
                              hs_commands_counter_name((enum hs_commands_counter)i), counts[i]);
 }

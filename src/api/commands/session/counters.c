@@ -21,6 +21,7 @@ static const char *const names[HS_COMMANDS_COUNTERS] = {
     [HS_COMMANDS_EVENTS_FORGED] = "admin_events_forged",
     [HS_COMMANDS_LOG_LINES_LOST] = "log_lines_lost",
     [HS_COMMANDS_REPLIES_REFUSED] = "admin_replies_refused",
+    [HS_COMMANDS_SUBSCRIPTIONS_REFUSED] = "admin_subscriptions_refused",
     [HS_COMMANDS_RSS] = "used_memory_rss",
     [HS_COMMANDS_RSS_PEAK] = "used_memory_peak",
     [HS_COMMANDS_CPU_SYS_US] = "used_cpu_sys",
@@ -84,6 +85,8 @@ void hs_commands_counters(struct hs_commands *a, uint64_t values[HS_COMMANDS_COU
         values[HS_COMMANDS_BYTES_IN] += atomic_load_explicit(&r->bytes_in, memory_order_relaxed);
         values[HS_COMMANDS_CONNECTIONS] +=
             atomic_load_explicit(&r->connections, memory_order_relaxed);
+        values[HS_COMMANDS_SUBSCRIPTIONS_REFUSED] +=
+            atomic_load_explicit(&r->subscriptions_refused, memory_order_relaxed);
         values[HS_COMMANDS_EVENTS_LOST] +=
             atomic_load_explicit(&r->events_lost, memory_order_relaxed);
         values[HS_COMMANDS_EVENTS_FORGED] +=

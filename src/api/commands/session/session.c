@@ -142,16 +142,20 @@ bool commands_listens(void *session)
     return commands_is_subscriber(session);
 }
 
-size_t commands_session_bytes(void *session, size_t *unread_n, size_t *missing_n)
+bool commands_may_overtake(void *session)
+{
+    const struct session *s = session;
+    return !s->waits_in_exec;
+}
+
+size_t commands_session_bytes(void *session, size_t *missing_n)
 {
     const struct session *s = session;
     const struct hs_resp_parser *p = &s->parser;
-    *unread_n = p->len - p->cmd;
     size_t end = p->bulk_len < 0 ? 0 : p->off + (size_t)p->bulk_len;
     *missing_n = end > p->len ? end - p->len : 0;
     return (p->len > p->cap / 2 ? p->len : p->cap / 2) + p->args_cap * sizeof(p->args[0]) +
-           s->queue_bytes + s->subscriptions_bytes + s->tracking.prefixes.cap +
-           commands_listing_bytes(s);
+           s->queue_bytes + s->tracking.prefixes.cap + commands_listing_bytes(s);
 }
 
 size_t commands_request_bytes(void *request)
@@ -173,13 +177,12 @@ void commands_close(void *session)
     struct session *s = session;
     commands_watch_input(s, true);
     list_remove(s->admin, s);
-    commands_unsubscribe_all(s);
     commands_tracking_off(s);
     commands_config_forget(s);
     commands_listing_forget(s);
     hs_resp_fini(&s->parser);
     commands_multi_free(s);
-    hs_free(s);
+    commands_depart(s);
 }
 
 /* Says what is wrong with the bytes and ends the session. */
@@ -199,6 +202,7 @@ static void run_queued(struct session *s, const struct hs_published *view)
     s->executes = true;
     commands_dispatch(s, view, q->argv, q->argc);
     s->executes = false;
+    s->waits_in_exec = s->request != NULL;
     hs_free(q);
 }
 
@@ -297,6 +301,7 @@ bool commands_reply(void *session, void *request, struct hs_outbuf *out)
         return s->executing == NULL;
     }
     s->out = out;
+    s->waits_in_exec = false;
     commands_request_answer(s, r);
     if (s->erred)
         commands_cmdstats_failed_late(s);
@@ -312,6 +317,7 @@ void commands_turn(void *ctx, uint32_t reactor)
 {
     struct hs_commands *a = ctx;
     commands_events_deliver(a, reactor);
+    commands_departed_turn(a, reactor);
     commands_switchover_answer(a, reactor);
     commands_config_read(a, reactor);
     commands_listings_turn(a, reactor);

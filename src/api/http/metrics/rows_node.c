@@ -108,6 +108,9 @@ static const struct metrics_row rows[] = {
              "Runs of notification-script in progress."),
     COUNTER_OF(CLIENTS, "hearsay_admin_events_lost_total", "", "", "admin_events_lost", 0,
                "Events that clients missed because they read too slowly."),
+    COUNTER_OF(CLIENTS, "hearsay_admin_subscriptions_refused_total", "", "",
+               "admin_subscriptions_refused", 0,
+               "Subscriptions refused at the limit per client or at maxmemory-clients."),
     COUNTER_OF(CLIENTS, "hearsay_admin_events_forged_total", "", "", "admin_events_forged", 0,
                "Messages from peers on an event channel, which were dropped."),
 };

@@ -36,6 +36,8 @@ struct io {
     /* Reserves storage and queue space for the next send(). Returns NULL if there is none. */
     struct scratch *(*scratch)(struct hs_reactor *r);
     void (*send)(struct hs_reactor *r, struct conn *c, struct scratch *s, uint32_t n);
+    /* Starts the queued sends now, instead of in wait(). */
+    void (*submit)(struct hs_reactor *r);
 
     /* Cancels the receive, which completes with ECANCELED now or later. */
     void (*stop_receive)(struct hs_reactor *r, struct conn *c);

@@ -17,6 +17,7 @@
 
 enum {
     EVENTS_N = 512,       /* most events per epoll_wait() */
+    ROUNDS_MAX = 16,      /* most such calls per loop iteration */
     ACCEPTS_PER_TURN = 64 /* most accepts per listener and loop iteration */
 };
 
@@ -105,14 +106,14 @@ static bool begin_receive(struct hs_reactor *r, struct conn *c)
     if (!watch_conn(r, c))
         conn_close(r, c, ENOMEM);
     else if (c->poll == SOCKET_READABLE)
-        list_append(r, &r->readable, c);
+        list_append(r, &r->readable[c->kind == CONN_CLIENT], c);
     return true;
 }
 
 /* A connection with more to read must begin a new receive, behind the other connections. */
 static void receive(struct hs_reactor *r, struct conn *c)
 {
-    struct recv_wanted w = recv_wanted(r, c);
+    struct recv_plan w = recv_wanted(r, c);
     struct buf_group *g = recv_group(r, c);
     uint16_t buf = w.to == NULL ? bufs_take(g) : BUF_NIL;
 
@@ -132,12 +133,12 @@ static void receive(struct hs_reactor *r, struct conn *c)
     recv_done(r, c, res, buf, c->poll != SOCKET_READABLE);
 }
 
-static void receive_all(struct hs_reactor *r)
+static void receive_some(struct hs_reactor *r, struct list *l, uint32_t max)
 {
     struct conn *c;
 
-    for (uint32_t n = r->readable.n; n > 0 && (c = list_first(r, &r->readable)) != NULL; n--) {
-        list_remove(r, &r->readable, c);
+    for (uint32_t n = l->n < max ? l->n : max; n > 0 && (c = list_first(r, l)) != NULL; n--) {
+        list_remove(r, l, c);
         receive(r, c);
     }
 }
@@ -159,17 +160,23 @@ static void begin_send(struct hs_reactor *r, struct conn *c, struct scratch *s, 
         send_done(r, c, -ENOMEM);
 }
 
+/* begin_send() queues nothing. */
+static void submit_nothing(struct hs_reactor *r)
+{
+    (void)r;
+}
+
 static void stop_receive(struct hs_reactor *r, struct conn *c)
 {
     if (list_has(c, LINK_IO))
-        list_remove(r, &r->readable, c);
+        list_remove(r, &r->readable[c->kind == CONN_CLIENT], c);
     recv_done(r, c, -ECANCELED, BUF_NIL, false);
 }
 
 static void end(struct hs_reactor *r, struct conn *c)
 {
     if (list_has(c, LINK_IO))
-        list_remove(r, &r->readable, c);
+        list_remove(r, &r->readable[c->kind == CONN_CLIENT], c);
     conn_forget_io(c);
     /* Discard unread input. Otherwise close() sends a reset, and our last output may be lost. */
     ssize_t n = recv(c->fd, NULL, INT_MAX, MSG_DONTWAIT | MSG_TRUNC);
@@ -180,9 +187,7 @@ static bool begin_accept(struct hs_reactor *r, uint32_t listener)
 {
     int fd = r->net->listeners[listener].fd;
 
-    /* accept() must not block, because another reactor may take the connection first. */
-    return unblock(fd) &&
-           watch(r, fd, EPOLLIN | EPOLLEXCLUSIVE, (uint64_t)OF_LISTENER << OF_SHIFT | listener);
+    return unblock(fd) && watch(r, fd, EPOLLIN, (uint64_t)OF_LISTENER << OF_SHIFT | listener);
 }
 
 static void accept_some(struct hs_reactor *r, uint32_t listener)
@@ -226,23 +231,28 @@ static void happened(struct hs_reactor *r, const struct epoll_event *e)
     if (c->sending && (c->hung_up || (e->events & EPOLLOUT) != 0))
         send_done(r, c, 0); /* an empty completion retries the send */
     if (c->recv != RECV_IDLE && c->poll == SOCKET_READABLE && !list_has(c, LINK_IO))
-        list_append(r, &r->readable, c);
+        list_append(r, &r->readable[c->kind == CONN_CLIENT], c);
 }
 
+/* A link's event may be queued behind the events of thousands of clients. */
 static void take(struct hs_reactor *r)
 {
     struct poller *p = r->poller;
 
-    for (int i = 0; i < p->events_n; i++)
-        happened(r, &p->events[i]);
-    p->events_n = 0;
-    receive_all(r);
+    for (int rounds_n = ROUNDS_MAX; p->events_n > 0; rounds_n--) {
+        for (int i = 0; i < p->events_n; i++)
+            happened(r, &p->events[i]);
+        p->events_n =
+            p->events_n == EVENTS_N && rounds_n > 1 ? epoll_wait(p->fd, p->events, EVENTS_N, 0) : 0;
+    }
+    receive_some(r, &r->readable[0], UINT32_MAX);
+    receive_some(r, &r->readable[1], CLIENT_BUFS);
 }
 
 static void wait_events(struct hs_reactor *r, int64_t timeout_ms)
 {
     struct poller *p = r->poller;
-    bool at_once = r->readable.n > 0 || r->flush.n > 0;
+    bool at_once = r->readable[0].n + r->readable[1].n > 0 || r->flush.n > 0;
     int n = epoll_wait(p->fd, p->events, EVENTS_N, at_once ? 0 : (int)timeout_ms);
 
     if (n < 0 && errno != EINTR) {
@@ -260,6 +270,7 @@ const struct io io_by_epoll = {
     .receive = begin_receive,
     .scratch = get_scratch,
     .send = begin_send,
+    .submit = submit_nothing,
     .stop_receive = stop_receive,
     .end = end,
     .take = take,

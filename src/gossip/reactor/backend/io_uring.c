@@ -135,7 +135,7 @@ static bool begin_receive(struct hs_reactor *r, struct conn *c)
 
     if (sqe == NULL)
         return false;
-    struct recv_wanted w = recv_wanted(r, c);
+    struct recv_plan w = recv_wanted(r, c);
     HS_ASSERT(w.to == NULL || w.once);
     if (w.to != NULL)
         c->recv_mode = MODE_DIRECT;
@@ -175,8 +175,7 @@ static bool send_alone(struct hs_reactor *r, struct conn *c, const struct msghdr
 {
     bool is_long_ciphertext = c->secure != NULL && msg->msg_iov[0].iov_len > SECURE_FLIGHT;
 
-    if (!is_long_ciphertext &&
-        (r->flush.n + r->bulk[0].n + r->bulk[1].n > 0 || r->uring->scratch_n > 1))
+    if (!is_long_ciphertext && (r->flush.n + r->bulk.n > 0 || r->uring->scratch_n > 1))
         return false;
     ssize_t sent = sendmsg(c->fd, msg, MSG_NOSIGNAL | MSG_DONTWAIT);
     if (sent < 0 && errno == EAGAIN)
@@ -193,6 +192,12 @@ static void begin_send(struct hs_reactor *r, struct conn *c, struct scratch *s, 
     struct io_uring_sqe *sqe = get_sqe(r, user_data(OP_SEND, c));
     HS_ASSERT(sqe != NULL); /* get_scratch() ensured a free SQE */
     io_uring_prep_sendmsg(sqe, c->fd, &s->msg, MSG_NOSIGNAL | MSG_WAITALL);
+}
+
+static void submit_sends(struct hs_reactor *r)
+{
+    if (r->uring->scratch_n > 0)
+        submit(r);
 }
 
 static void cancel(struct hs_reactor *r, enum op op, const struct conn *c)
@@ -219,7 +224,7 @@ static void end(struct hs_reactor *r, struct conn *c)
  * slab. */
 static void end_if_large(struct hs_reactor *r, struct conn *c)
 {
-    struct recv_wanted w = recv_wanted(r, c);
+    struct recv_plan w = recv_wanted(r, c);
 
     if (c->life == LIFE_CLOSING || c->recv != RECV_ARMED || !w.large || w.to == NULL)
         return;
@@ -244,7 +249,7 @@ static void received(struct hs_reactor *r, struct conn *c, const struct io_uring
         res = -EAGAIN;
     }
     recv_done(r, c, res, buf, more);
-    if (more) /* the pending receive keeps c allocated */
+    if (more && c->kind == CONN_BUS) /* the pending receive keeps c allocated */
         end_if_large(r, c);
 }
 
@@ -322,6 +327,7 @@ const struct io io_by_uring = {
     .receive = begin_receive,
     .scratch = get_scratch,
     .send = begin_send,
+    .submit = submit_sends,
     .stop_receive = stop_receive,
     .end = end,
     .take = take,

@@ -1,19 +1,23 @@
-/* outbuf.c - a client's output buffer: a sequence of copied and shared pieces.
+/* outbuf.c - a client's output queue: references to shared bytes, and copied bytes between them.
  *
- * Small replies are copied. Large data for many clients is sent by reference.
- *
- * `max` limits the unsent bytes of both kinds together. A slow client therefore pins no more memory
- * than copies would take, apart from one partly sent block.
+ * The kernel never reads the queue outside a system call, so its arrays can move at any time. An
+ * empty queue has no memory.
  */
 #include "buffers/outbuf.h"
 
 #include <string.h>
 
 enum {
-    BYTES_FIRST = 4096, /* initial capacity */
-    PIECES_FIRST = 8,
-    SLACK_MAX = 512 * 1024, /* most spare capacity that is charged; the rest is not resident */
-    SHARED_MIN = 2048,      /* fewer bytes are cheaper to copy than to send as an iovec */
+    CAP_MIN = 128,       /* eight references, or a few short replies */
+    LARGE = 256 * 1024,  /* larger arrays get less spare capacity, and can shrink */
+    IN_PLACE_MIN = 1024, /* fewer bytes are cheaper to join than to send as an iovec */
+    PARTS_N = 64,        /* parts of scattered bytes per call */
+};
+
+struct ref {
+    struct hs_shared *shared;
+    uint32_t off;      /* the shared bytes that were sent */
+    uint32_t before_n; /* unsent copied bytes in front of the reference */
 };
 
 void hs_shared_hold(struct hs_shared *s)
@@ -29,86 +33,6 @@ void hs_shared_release(struct hs_shared *s)
         s->last(s);
 }
 
-static void meter_add(struct hs_outbuf *b, int64_t bytes)
-{
-    if (b->meter != NULL)
-        *b->meter += (uint64_t)bytes;
-}
-
-static void charge(struct hs_outbuf *b)
-{
-    uint32_t bytes = b->cap < b->used + SLACK_MAX ? b->cap : b->used + SLACK_MAX;
-
-    bytes += b->pieces_cap * (uint32_t)sizeof(b->pieces[0]);
-    if (bytes > b->charged) {
-        meter_add(b, bytes - b->charged);
-        b->charged = bytes;
-    }
-}
-
-static void drop_shared(struct hs_outbuf *b, struct hs_shared *s)
-{
-    if (--s->queued_n == 0 && !s->has_own_limit)
-        meter_add(b, -(int64_t)s->len);
-    hs_shared_release(s);
-}
-
-size_t outbuf_share_of_memory(const struct hs_outbuf *b)
-{
-    size_t bytes = b->charged;
-
-    for (uint32_t i = b->first; i < b->pieces_n; i++)
-        if (b->pieces[i].shared != NULL && !b->pieces[i].shared->has_own_limit)
-            bytes += b->pieces[i].shared->len / b->pieces[i].shared->queued_n;
-    return bytes;
-}
-
-/* Reallocates to `cap` bytes and preserves the first n. On failure, returns NULL and keeps
- * `old`. */
-static void *grown(void *old, size_t n, size_t cap)
-{
-    void *larger = hs_alloc_raw(cap);
-
-    if (larger == NULL)
-        return NULL;
-    if (n > 0)
-        memcpy(larger, old, n);
-    hs_free(old);
-    return larger;
-}
-
-static bool room_for_bytes(struct hs_outbuf *b, size_t n)
-{
-    size_t cap = b->cap == 0 ? BYTES_FIRST : b->cap;
-
-    if (b->used + n <= b->cap)
-        return true;
-    /* A stream would otherwise be copied through all smaller sizes before each send. */
-    while (cap < b->used + n || (cap > BYTES_FIRST && cap < b->expected))
-        cap *= 2;
-    uint8_t *bytes = grown(b->bytes, b->used, cap);
-    if (bytes == NULL)
-        return false;
-    b->bytes = bytes;
-    b->cap = (uint32_t)cap;
-    return true;
-}
-
-static bool room_for_piece(struct hs_outbuf *b)
-{
-    uint32_t cap = b->pieces_cap == 0 ? PIECES_FIRST : b->pieces_cap * 2;
-
-    if (b->pieces_n < b->pieces_cap)
-        return true;
-    struct piece *pieces =
-        grown(b->pieces, b->pieces_n * sizeof(b->pieces[0]), cap * sizeof(b->pieces[0]));
-    if (pieces == NULL)
-        return false;
-    b->pieces = pieces;
-    b->pieces_cap = cap;
-    return true;
-}
-
 /* After an overflow, all further output is dropped, because a gap would corrupt the reply
  * stream. */
 static bool has_room(struct hs_outbuf *b, size_t n)
@@ -117,61 +41,136 @@ static bool has_room(struct hs_outbuf *b, size_t n)
     return !b->over && n > 0;
 }
 
+/* Moves the contents to an array with room for n more bytes. Returns false if out of memory. */
+static bool fifo_resize(struct fifo *f, uint32_t n, int64_t *meter)
+{
+    uint32_t used = f->tail - f->head;
+    uint32_t cap = (uint32_t)hs_max(CAP_MIN, used + n + (used < LARGE ? used : used / 4));
+    uint8_t *bytes = hs_alloc_plain(cap);
+
+    if (bytes == NULL)
+        return false;
+    if (used > 0)
+        memcpy(bytes, f->bytes + f->head, used);
+    hs_free_plain(f->bytes);
+    *meter += (int64_t)cap - f->cap;
+    *f = (struct fifo){.bytes = bytes, .tail = used, .cap = cap};
+    return true;
+}
+
+static bool fifo_append(struct fifo *f, const void *p, uint32_t n, int64_t *meter)
+{
+    if (n > f->cap - f->tail && !fifo_resize(f, n, meter))
+        return false;
+    memcpy(f->bytes + f->tail, p, n);
+    f->tail += n;
+    return true;
+}
+
+static void fifo_trim(struct fifo *f, int64_t *meter)
+{
+    if (f->head == f->tail) {
+        hs_free_plain(f->bytes);
+        *meter -= f->cap;
+        *f = (struct fifo){0};
+    } else if (f->cap > LARGE && f->tail - f->head < f->cap / 4) {
+        fifo_resize(f, 0, meter); /* without memory, the larger array stays */
+    }
+}
+
+static struct ref *ref_at(const struct hs_outbuf *b, uint32_t off)
+{
+    return (struct ref *)(void *)(b->refs.bytes + off);
+}
+
 void hs_outbuf_put(struct hs_outbuf *b, const void *p, size_t n)
 {
     if (!has_room(b, n))
         return;
-    bool follows = b->pieces_n > 0 && b->pieces[b->pieces_n - 1].shared == NULL;
-    if (!room_for_bytes(b, n) || (!follows && !room_for_piece(b))) {
+    if (!fifo_append(&b->copies, p, (uint32_t)n, b->meter)) {
         b->over = true;
         return;
     }
-    if (!follows)
-        b->pieces[b->pieces_n++] = (struct piece){.off = b->used};
-    memcpy(b->bytes + b->used, p, n);
-    b->pieces[b->pieces_n - 1].len += (uint32_t)n;
-    b->used += (uint32_t)n;
+    b->trailing_n += (uint32_t)n;
     b->len += (uint32_t)n;
-    charge(b);
 }
 
 void hs_outbuf_share(struct hs_outbuf *b, struct hs_shared *s)
 {
-    if (s->len < SHARED_MIN) {
-        hs_outbuf_put(b, s->bytes, s->len);
+    struct ref ref = {.shared = s, .before_n = b->trailing_n};
+
+    if (s->has_own_limit ? b->over || s->len == 0 : !has_room(b, s->len))
         return;
-    }
-    if (s->has_own_limit ? b->over : !has_room(b, s->len))
-        return;
-    if (!room_for_piece(b)) {
+    if (!fifo_append(&b->refs, &ref, sizeof(ref), b->meter)) {
         b->over = true;
         return;
     }
     hs_shared_hold(s);
-    b->pieces[b->pieces_n++] = (struct piece){.shared = s, .len = s->len};
+    b->trailing_n = 0;
     b->len += s->len;
     b->exempt_n += s->has_own_limit ? s->len : 0;
-    if (s->queued_n++ == 0 && !s->has_own_limit)
-        meter_add(b, s->len);
-    charge(b);
 }
 
-static const uint8_t *start_of(const struct hs_outbuf *b, const struct piece *p)
+static void gather_bytes(struct gather *g, const uint8_t *p, size_t n)
 {
-    return (p->shared != NULL ? (const uint8_t *)p->shared->bytes : b->bytes) + p->off;
-}
+    n = n < g->left_n ? n : g->left_n;
+    bool is_copied = n < IN_PLACE_MIN && n <= g->scratch_n;
+    bool extends = is_copied && g->ends_in_scratch;
 
-uint32_t outbuf_iov(const struct hs_outbuf *b, struct iovec *iov, uint32_t max, size_t bytes_max)
-{
-    uint32_t n = 0;
-    size_t bytes = 0;
-
-    for (uint32_t i = b->first; i < b->pieces_n && n < max && bytes < bytes_max; i++) {
-        const struct piece *p = &b->pieces[i];
-        size_t len = p->len < bytes_max - bytes ? p->len : bytes_max - bytes;
-        iov[n++] = (struct iovec){(void *)(uintptr_t)start_of(b, p), len};
-        bytes += len;
+    if (n == 0 || (!extends && g->iov_n == g->iov_max)) {
+        g->left_n = 0;
+        return;
     }
+    if (is_copied) {
+        p = memcpy(g->scratch, p, n);
+        g->scratch += n;
+        g->scratch_n -= n;
+    }
+    if (extends)
+        g->iov[g->iov_n - 1].iov_len += n;
+    else
+        g->iov[g->iov_n++] = (struct iovec){(void *)(uintptr_t)p, n};
+    g->ends_in_scratch = is_copied;
+    g->left_n -= n;
+    g->len += n;
+}
+
+static void gather_shared(struct gather *g, const struct hs_shared *s, uint32_t off)
+{
+    struct iovec parts[PARTS_N];
+
+    if (s->bytes != NULL) {
+        gather_bytes(g, (const uint8_t *)s->bytes + off, s->len - off);
+        return;
+    }
+    while (off < s->len && g->left_n > 0)
+        for (uint32_t i = 0, n = s->parts(s, off, parts, PARTS_N); i < n; i++) {
+            gather_bytes(g, parts[i].iov_base, parts[i].iov_len);
+            off += (uint32_t)parts[i].iov_len;
+        }
+}
+
+void outbuf_gather(const struct hs_outbuf *b, struct gather *g)
+{
+    uint32_t copied = b->copies.head;
+
+    for (uint32_t at = b->refs.head; at < b->refs.tail && g->left_n > 0; at += sizeof(struct ref)) {
+        const struct ref *ref = ref_at(b, at);
+        if (ref->before_n > 0)
+            gather_bytes(g, b->copies.bytes + copied, ref->before_n);
+        copied += ref->before_n;
+        gather_shared(g, ref->shared, ref->off);
+    }
+    if (b->trailing_n > 0)
+        gather_bytes(g, b->copies.bytes + copied, b->trailing_n);
+}
+
+/* Takes up to `max` from *sent, and returns the amount. */
+static uint32_t take(uint32_t *sent, uint32_t max)
+{
+    uint32_t n = *sent < max ? *sent : max;
+
+    *sent -= n;
     return n;
 }
 
@@ -179,39 +178,53 @@ void outbuf_advance(struct hs_outbuf *b, uint32_t sent)
 {
     HS_ASSERT(sent <= b->len);
     b->len -= sent;
-    while (sent > 0) {
-        struct piece *p = &b->pieces[b->first];
-        uint32_t n = sent < p->len ? sent : p->len;
-        p->off += n;
-        p->len -= n;
-        sent -= n;
-        b->exempt_n -= p->shared != NULL && p->shared->has_own_limit ? n : 0;
-        if (p->len > 0)
-            return;
-        b->first++;
-        if (p->shared != NULL)
-            drop_shared(b, p->shared);
-    }
-    if (b->len == 0)
-        b->first = b->pieces_n = b->used = 0;
-}
+    while (sent > 0 && b->refs.head < b->refs.tail) {
+        struct ref *ref = ref_at(b, b->refs.head);
+        uint32_t copied_n = take(&sent, ref->before_n);
+        uint32_t shared_n = take(&sent, ref->shared->len - ref->off);
 
-bool outbuf_holds(const struct hs_outbuf *b, const struct hs_shared *s)
-{
-    for (uint32_t i = b->first; i < b->pieces_n; i++)
-        if (b->pieces[i].shared == s)
-            return true;
-    return false;
+        ref->before_n -= copied_n;
+        b->copies.head += copied_n;
+        ref->off += shared_n;
+        b->exempt_n -= ref->shared->has_own_limit ? shared_n : 0;
+        if (ref->off == ref->shared->len) {
+            b->refs.head += sizeof(*ref);
+            hs_shared_release(ref->shared);
+        }
+    }
+    b->trailing_n -= sent;
+    b->copies.head += sent;
+    fifo_trim(&b->refs, b->meter);
+    fifo_trim(&b->copies, b->meter);
 }
 
 void outbuf_release(struct hs_outbuf *b)
 {
-    for (uint32_t i = b->first; i < b->pieces_n; i++)
-        if (b->pieces[i].shared != NULL)
-            drop_shared(b, b->pieces[i].shared);
-    hs_free(b->pieces);
-    hs_free(b->bytes);
-    meter_add(b, -(int64_t)b->charged);
-    *b = (struct hs_outbuf){
-        .expected = b->expected, .max = b->max, .meter = b->meter, .over = b->over};
+    outbuf_advance(b, b->len);
+}
+
+void outbuf_move(struct hs_outbuf *to, struct hs_outbuf *from)
+{
+    uint32_t copied = from->copies.head;
+
+    for (uint32_t at = from->refs.head; at < from->refs.tail; at += sizeof(struct ref)) {
+        const struct ref *ref = ref_at(from, at);
+        HS_ASSERT(ref->off == 0);
+        if (ref->before_n > 0)
+            hs_outbuf_put(to, from->copies.bytes + copied, ref->before_n);
+        copied += ref->before_n;
+        hs_outbuf_share(to, ref->shared);
+    }
+    if (from->trailing_n > 0)
+        hs_outbuf_put(to, from->copies.bytes + copied, from->trailing_n);
+    to->over = to->over || from->over;
+    outbuf_release(from);
+}
+
+bool outbuf_references(const struct hs_outbuf *b, const struct hs_shared *s)
+{
+    for (uint32_t at = b->refs.head; at < b->refs.tail; at += sizeof(struct ref))
+        if (ref_at(b, at)->shared == s)
+            return true;
+    return false;
 }

@@ -1,4 +1,4 @@
-/* outbuf.h - a client's output buffer. */
+/* outbuf.h - a client's output queue. */
 #ifndef REACTOR_OUTBUF_H
 #define REACTOR_OUTBUF_H
 
@@ -6,33 +6,42 @@
 
 #include <sys/uio.h>
 
-/* A contiguous range of output. */
-struct piece {
-    struct hs_shared *shared; /* NULL if the range is in hs_outbuf.bytes */
-    uint32_t off, len;        /* the unsent part */
+/* A growing array whose bytes from `head` to `tail` are in use. */
+struct fifo {
+    uint8_t *bytes;
+    uint32_t head, tail, cap;
 };
 
 struct hs_outbuf {
-    uint8_t *bytes; /* storage for copied output */
-    uint32_t used, cap;
-    uint32_t expected; /* the copied bytes of the previous send; outlasts outbuf_release() */
-    struct piece *pieces;
-    uint32_t first, pieces_n, pieces_cap; /* `first` is the first unsent piece */
-    uint32_t len;                         /* total unsent bytes */
-    uint32_t exempt_n; /* the part of len in shared bytes that have their own limit */
-    uint32_t max;      /* limit on the rest of len; an overflow sets `over` and drops output */
-    uint32_t charged;  /* bytes added to *meter for `bytes` and `pieces` */
-    uint64_t *meter;   /* the reactor's memory counter, or NULL; shared bytes count once */
+    struct fifo refs;    /* of struct ref */
+    struct fifo copies;  /* the bytes between those references */
+    uint32_t trailing_n; /* copied bytes behind the last reference */
+    uint32_t len;        /* total unsent bytes */
+    uint32_t exempt_n;   /* the part of len in shared bytes that have their own limit */
+    uint32_t max;        /* limit on the rest of len; an overflow sets `over` and drops output */
+    int64_t *meter;      /* counts the capacity of both arrays */
     bool over;
 };
 
-/* Describes up to bytes_max unsent bytes in up to `max` iovecs, and returns the iovec count. */
-uint32_t outbuf_iov(const struct hs_outbuf *b, struct iovec *iov, uint32_t max, size_t bytes_max);
+/* The arguments of one send. The caller sets the fields up to `left_n`, and zeroes the others. */
+struct gather {
+    struct iovec *iov;
+    uint32_t iov_max;
+    uint8_t *scratch; /* short pieces are joined here */
+    size_t scratch_n;
+    size_t left_n; /* bytes that may still be added */
+    size_t len;
+    uint32_t iov_n;
+    bool ends_in_scratch;
+};
+
+/* Describes the first unsent bytes. The result is valid until the queue changes. */
+void outbuf_gather(const struct hs_outbuf *b, struct gather *g);
 void outbuf_advance(struct hs_outbuf *b, uint32_t sent);
-bool outbuf_holds(const struct hs_outbuf *b, const struct hs_shared *s);
-/* Returns the buffer's own memory plus its proportional share of each shared block. */
-size_t outbuf_share_of_memory(const struct hs_outbuf *b);
-/* Discards unsent output and frees the buffer's memory. */
+/* Moves all output of `from`, of which nothing was sent, to the end of `to`. */
+void outbuf_move(struct hs_outbuf *to, struct hs_outbuf *from);
+bool outbuf_references(const struct hs_outbuf *b, const struct hs_shared *s);
+/* Discards unsent output and frees the queue's memory. */
 void outbuf_release(struct hs_outbuf *b);
 
 #endif

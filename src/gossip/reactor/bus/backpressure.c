@@ -47,6 +47,8 @@ void backpressure_add(struct hs_reactor *r, struct conn *c, uint32_t bytes)
 {
     if (!c->has_pubsub)
         begin(r, c);
+    if (c->pubsub_bytes <= PUBSUB_BEHIND)
+        c->backlog_ms = (uint32_t)r->now_ms;
     c->pubsub_bytes += bytes;
     judge(r, c);
 }
@@ -62,6 +64,11 @@ void backpressure_check(struct hs_reactor *r, struct conn *c)
 {
     c->stuck_send = c->sending && r->now_ms - c->moved_ms >= PUBSUB_STUCK_MS;
     judge(r, c);
+}
+
+bool backpressure_is_slow(const struct hs_reactor *r, const struct conn *c)
+{
+    return c->stuck_send || (c->behind && (uint32_t)r->now_ms - c->backlog_ms >= PUBSUB_STUCK_MS);
 }
 
 void backpressure_end(struct hs_reactor *r, struct conn *c)

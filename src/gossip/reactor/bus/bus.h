@@ -26,7 +26,7 @@ void dial_expire(struct hs_reactor *r);
 /* Chooses the size and destination of the next receive, to avoid copies. A link's frames mostly
  * have the same length, so the size is a multiple of the last length. For frames larger than a
  * buffer, the length prefix is read first, and the rest goes directly into a slab block. */
-struct recv_wanted bus_recv_wanted(struct hs_reactor *r, struct conn *c);
+struct recv_plan bus_recv_wanted(struct hs_reactor *r, struct conn *c);
 /* Releases a frame's memory. */
 void recv_frame_done(struct hs_reactor *r, struct hs_frame *frame);
 void bus_process_input(struct hs_reactor *r, struct conn *c);
@@ -41,6 +41,8 @@ void backpressure_add(struct hs_reactor *r, struct conn *c, uint32_t bytes);
 void backpressure_remove(struct hs_reactor *r, struct conn *c, uint32_t bytes);
 /* Checks whether the link's send has stalled. Call periodically and after each send. */
 void backpressure_check(struct hs_reactor *r, struct conn *c);
+/* Whether the link's send has stalled, or its backlog has lasted as long as such a stall. */
+bool backpressure_is_slow(const struct hs_reactor *r, const struct conn *c);
 void backpressure_end(struct hs_reactor *r, struct conn *c);
 
 /* ---- send_queue.c ---- */
@@ -55,11 +57,17 @@ uint32_t send_pieces(const struct hs_reactor *r, const struct conn *c, struct io
  * them. */
 struct iovec send_gather(struct hs_reactor *r, struct conn *c, uint8_t *to, size_t max);
 void send_advance(struct hs_reactor *r, struct conn *c, uint32_t sent);
+/* Drops and counts the pub/sub that is not in flight. */
+void send_drop_pubsub(struct hs_reactor *r, struct conn *c);
 void send_drop_all(struct hs_reactor *r, struct conn *c);
 
 /* ---- bus_output.c ---- */
 void send_queue_entry(struct hs_reactor *r, const struct hs_out *out);
 bool bus_is_over_limit(const struct hs_reactor *r, const struct conn *c);
+/* Every SEND_LOOK_MS, closes the links that exceeded sendbuf_limit at two consecutive checks. */
+void send_look(struct hs_reactor *r);
+/* Drops the pub/sub of slow links, if other links need its chunks or queue nodes. */
+void bus_shed(struct hs_reactor *r);
 void bus_flush(struct hs_reactor *r, struct conn *c);
 
 #endif

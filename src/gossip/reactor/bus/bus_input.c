@@ -4,15 +4,14 @@
  * rearmed, so TCP slows the peer. No data is dropped.
  */
 #include "bus/bus.h"
-#include "dispatch.h"
 #include "tls/secure.h"
 
 #include <errno.h>
 
-struct recv_wanted bus_recv_wanted(struct hs_reactor *r, struct conn *c)
+struct recv_plan bus_recv_wanted(struct hs_reactor *r, struct conn *c)
 {
     uint32_t size = recv_group(r, c)->size, next;
-    struct recv_wanted w = {.len = size};
+    struct recv_plan w = {.len = size};
 
     if (c->secure != NULL)
         return w;
@@ -20,7 +19,7 @@ struct recv_wanted bus_recv_wanted(struct hs_reactor *r, struct conn *c)
     uint8_t *to = framer_next(&c->framer, &next);
     w.large = len > size;
     if (to != NULL && c->input_n == 0 && (w.large || c->framer.want > 0))
-        return (struct recv_wanted){.to = to, .len = next, .once = true, .large = w.large};
+        return (struct recv_plan){.to = to, .len = next, .once = true, .large = w.large};
     w.once = c->framer.want > 0 && next > 0 && next < size;
     if (w.once)
         w.len = next;

@@ -70,3 +70,38 @@ void bus_flush(struct hs_reactor *r, struct conn *c)
     }
     send_begin(r, c, s, send_pieces(r, c, s->iov));
 }
+
+/* Only connections with a send in flight can have a lasting backlog. */
+void send_look(struct hs_reactor *r)
+{
+    struct conn *next;
+
+    if (r->now_ms < r->look_ms)
+        return;
+    r->look_ms = r->now_ms + SEND_LOOK_MS;
+    for (struct conn *c = list_first(r, &r->sends); c != NULL; c = next) {
+        next = list_next(r, &r->sends, c);
+        backpressure_check(r, c);
+        if (!bus_is_over_limit(r, c)) {
+            c->over = false;
+        } else if (!c->over) {
+            c->over = true;
+        } else {
+            count_add(r->counts, COUNT_links_over_limit, 1);
+            conn_close(r, c, ENOBUFS);
+        }
+    }
+}
+
+/* A queued entry pins its whole chunk, so a link can exhaust the pool far below its own limit. */
+void bus_shed(struct hs_reactor *r)
+{
+    bool lacks_chunks = atomic_load_explicit(&r->flow.lacks_chunks, memory_order_relaxed);
+
+    if (!lacks_chunks && r->nodes_free_n > r->nodes_n / 2)
+        return;
+    atomic_store_explicit(&r->flow.lacks_chunks, false, memory_order_relaxed);
+    for (struct conn *c = list_first(r, &r->sends); c != NULL; c = list_next(r, &r->sends, c))
+        if (backpressure_is_slow(r, c))
+            send_drop_pubsub(r, c);
+}

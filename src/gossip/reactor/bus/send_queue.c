@@ -73,6 +73,12 @@ static void drop(struct hs_reactor *r, struct conn *c, struct send_queue *q)
         finish(r, c, ix);
 }
 
+void send_drop_pubsub(struct hs_reactor *r, struct conn *c)
+{
+    for (hs_ix ix; (ix = take(r, &c->normal)) != HS_NIL; finish(r, c, ix))
+        count_add(r->counts, COUNT_pubsub_dropped, r->nodes[ix].messages);
+}
+
 void send_drop_all(struct hs_reactor *r, struct conn *c)
 {
     drop(r, c, &c->control);
@@ -106,6 +112,7 @@ void send_append(struct hs_reactor *r, struct conn *c, const struct hs_out *out)
                                       .outline = send_outline(out),
                                       .off = out->dial == 0 ? out->off : 0,
                                       .len = out->len,
+                                      .messages = out->messages,
                                       .control = out->control};
     append(r, out->control ? &c->control : &c->normal, ix);
     *(out->control ? &c->queued_n : &c->pubsub_n) += 1;

@@ -1,4 +1,4 @@
-/* client_input.c - moves bytes between client sockets and their sessions.
+/* client_input.c - passes the clients' bytes to their sessions.
  *
  * Clients must not delay the bus. Each client gets a time slice of CLIENT_NS, and all clients share
  * CLIENTS_NS per iteration. Clients with work left join a queue, which has a second such budget. A
@@ -13,8 +13,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/un.h>
-
-enum { ALONE_MAX = 2 << 20 }; /* bytes per send if no other connection has output */
 
 /* Formats the peer or local address as ip:port or [ip]:port. Returns true for IPv6. */
 static bool describe(int fd, bool peer, char *text, size_t n, bool *loopback)
@@ -51,9 +49,8 @@ bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind)
         conn_close(r, c, ENOMEM);
         return false;
     }
-    c->client->out.max = c->client->fly.max = r->net->conf.client_outbuf_max;
-    c->client->held.max = r->net->conf.client_outbuf_max;
-    c->client->out.meter = c->client->fly.meter = c->client->held.meter = &r->memory.used;
+    c->client->out = c->client->deferred = (struct hs_outbuf){
+        .max = r->net->conf.client_outbuf_max, .meter = &r->unreported[MEMORY_OUTPUT]};
     c->clock_ms = r->now_ms;
     list_append(r, &r->idle, c);
     if (kind == HS_LISTEN_UNIX) {
@@ -71,6 +68,12 @@ bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind)
     return true;
 }
 
+/* Further replies must wait if memory is short, and this reactor has replies left to send. */
+static bool awaits_sends(const struct hs_reactor *r)
+{
+    return r->client_queues[QUEUE_REPLIES].n > 0 && client_memory_lacks_output(r);
+}
+
 /* Feeds the session within the time budget. A queued client only buffers the input, which frees the
  * receive buffer for other clients. */
 static enum hs_client_verdict feed_in_time(struct hs_reactor *r, struct conn *c, const uint8_t *p,
@@ -78,7 +81,8 @@ static enum hs_client_verdict feed_in_time(struct hs_reactor *r, struct conn *c,
 {
     struct client *cl = c->client;
     /* After a full buffer, more input usually follows; wait for it to form a larger batch. */
-    bool now = c->run != RUN_QUEUED && n < CLIENT_BUF && r->clients_ns < CLIENTS_NS;
+    bool now =
+        c->run != RUN_QUEUED && n < CLIENT_BUF && r->clients_ns < CLIENTS_NS && !awaits_sends(r);
     int64_t began_ns = hs_clock_ns();
     enum hs_client_verdict verdict =
         r->net->ops.feed(cl->session, p, n, now ? CLIENT_NS : 0, &cl->out, request);
@@ -110,27 +114,24 @@ void client_feed(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t 
     } else if (verdict == HS_CLIENT_CLOSE) {
         c->ending = true;
     }
-    if (client_is_slow(r, cl, &r->net->tune.reply, &cl->reply_soft_ms, 0)) {
-        count_add(r->counts, COUNT_clients_slow, 1);
-        conn_doom(c);
-    }
-    client_let_pushes_go(cl);
-    client_memory_update(r, cl, n);
-    conn_want_flush(r, c);
+    if (client_is_slow(r, cl, &r->net->tune.reply, &cl->reply_soft_ms, 0))
+        client_close_slow(r, c);
+    client_let_pushes_go(r, c);
+    throttle_account(r, c, n);
+    client_want_send(r, c, QUEUE_REPLIES);
 }
 
-void client_keep(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t n)
+static void client_keep(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t n)
 {
     struct client *cl = c->client;
     void *none = NULL;
 
     cl->kept_n += (uint32_t)n;
     if (r->net->ops.feed(cl->session, p, n, 0, &cl->out, &none) != HS_CLIENT_CLOSE) {
-        client_memory_update(r, cl, n);
+        throttle_account(r, c, n);
         return;
     }
-    conn_doom(c); /* out of memory, or the client was killed */
-    conn_want_flush(r, c);
+    conn_doom(r, c); /* out of memory, or the client was killed */
 }
 
 /* A client that waits for the server is not idle. As in Redis, that includes subscribers. */
@@ -138,7 +139,7 @@ static bool is_waiting(const struct hs_reactor *r, const struct conn *c)
 {
     const struct client *cl = c->client;
 
-    return cl->waiting || c->run == RUN_QUEUED || c->run == RUN_PARKED ||
+    return cl->waiting || c->run == RUN_QUEUED || c->run == RUN_THROTTLED ||
            (r->net->ops.listens != NULL && cl->session != NULL && r->net->ops.listens(cl->session));
 }
 
@@ -155,38 +156,8 @@ void client_expire(struct hs_reactor *r)
             continue;
         }
         count_add(r->counts, COUNT_clients_idle, 1);
-        conn_close(r, c, ETIMEDOUT);
-    }
-}
-
-/* Splitting a long reply into several sends costs up to 50% more. Sends are therefore large, and
- * shrink only when other connections have output. */
-static size_t flight_max(const struct hs_reactor *r)
-{
-    size_t share = ALONE_MAX / (r->flush.n + r->bulk[1].n + 1);
-
-    return share > FLIGHT_MAX ? share : FLIGHT_MAX;
-}
-
-void client_flush(struct hs_reactor *r, struct conn *c)
-{
-    if (!client_unsent(c)) {
-        if (c->ending)
-            conn_close(r, c, 0);
-        return;
-    }
-    struct scratch *s = r->io->scratch(r);
-    if (s == NULL)
-        conn_want_flush(r, c); /* retry in the next iteration */
-    else
-        send_begin(r, c, s, outbuf_iov(&c->client->fly, s->iov, IOV_MAX_N, flight_max(r)));
-}
-
-void recv_stop_clients(struct hs_reactor *r)
-{
-    for (struct conn *next, *c = list_first(r, &r->idle); c != NULL; c = next) {
-        next = list_next(r, &r->idle, c);
-        recv_stop(r, c);
+        client_touch(r, c);
+        conn_doom(r, c);
     }
 }
 
@@ -220,11 +191,11 @@ void client_process_input(struct hs_reactor *r, struct conn *c)
     else if (c->eof && client_has_output(c)) {
         c->ending = true;
         conn_want_flush(r, c);
-    } else if (!c->eof && !client_input_admits(r, c)) {
+    } else if (!c->eof && !throttle_admits(r, c)) {
+        conn_set_run(r, c, RUN_THROTTLED);
         recv_stop(r, c);
-        conn_set_run(r, c, RUN_PARKED);
     } else if (c->eof)
-        conn_close(r, c, 0);
+        conn_doom(r, c);
     else if (c->recv == RECV_IDLE)
         conn_set_run(r, c, RUN_REARM);
 }

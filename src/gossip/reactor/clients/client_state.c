@@ -1,30 +1,15 @@
-/* client_state.c - a client's session and output buffers.
+/* client_state.c - what a client waits for, and how long output has waited for the client.
  *
- * Output is double-buffered: `out` collects replies while the kernel sends `fly`. Both are freed
- * when empty, so an idle client holds no output memory.
+ * A client is stalled while its socket is full, or while its own command keeps pushes back. Its lag
+ * adds up the stalls until it has taken all output that was queued at the first stall.
  */
 #include "clients/clients.h"
 #include "tls/secure.h"
 
 bool client_has_output(const struct conn *c)
 {
-    return c->sending || c->client->out.len > 0 || c->client->fly.len > 0 ||
+    return c->sending || c->client->out.len > 0 ||
            (c->secure != NULL && hs_tls_pending(c->secure->tls) > 0);
-}
-
-void client_closed(struct hs_reactor *r, struct conn *c)
-{
-    atomic_fetch_sub(&r->net->clients_n, 1);
-    if (c->client == NULL)
-        return;
-    if (c->client->session != NULL)
-        r->net->ops.close(c->client->session);
-    outbuf_release(&c->client->out);
-    outbuf_release(&c->client->fly);
-    outbuf_release(&c->client->held);
-    client_memory_release(r, c->client);
-    hs_free(c->client);
-    c->client = NULL;
 }
 
 void client_touch(struct hs_reactor *r, struct conn *c)
@@ -34,48 +19,86 @@ void client_touch(struct hs_reactor *r, struct conn *c)
     list_append(r, &r->idle, c);
 }
 
-void client_end_if_over(struct hs_reactor *r, struct conn *c)
+void client_track_stall(struct hs_reactor *r, struct conn *c)
 {
-    if (c->client == NULL || !c->client->out.over || c->ending)
+    struct client *cl = c->client;
+    bool is_stalled = c->life != LIFE_CLOSING && (c->sending || cl->deferred.len > 0);
+
+    if (is_stalled == list_has(c, LINK_STALLED))
         return;
-    count_add(r->counts, COUNT_clients_over, 1);
-    c->ending = true;
+    if (is_stalled) {
+        list_append(r, &r->stalled, c);
+        cl->stalled_ms = r->now_ms;
+        if (cl->owed_n == 0) {
+            cl->owed_n = cl->out.len + cl->deferred.len;
+            cl->lag_ms = 0;
+        }
+        return;
+    }
+    list_remove(r, &r->stalled, c);
+    cl->lag_ms += r->now_ms - cl->stalled_ms;
+    if (r->stalled.n == 0)
+        atomic_store_explicit(&r->worst_lag_ms, 0, memory_order_relaxed);
 }
 
-bool client_unsent(struct conn *c)
+bool client_has_portion(const struct client *cl)
+{
+    return cl->pushed_bytes >= PORTION_BYTES || cl->pushed_refs_n >= PORTION_REFS;
+}
+
+/* If the socket is full, client_sent() schedules the next send. */
+void client_want_send(struct hs_reactor *r, struct conn *c, enum client_queue queue)
+{
+    if (c->client->out.over && !c->ending) {
+        count_add(r->counts, COUNT_clients_over, 1);
+        c->ending = true; /* closes once the earlier output is sent or stalls */
+    }
+    if (!c->sending && (c->ending || client_has_output(c)))
+        conn_enqueue(r, c, client_has_portion(c->client) ? QUEUE_PORTIONS : queue);
+}
+
+/* Inside a multi-part reply, such as that of EXEC, the client would mistake a push for an element.
+ * As in Redis 7.2, a publisher also gets its reply before its own message. */
+bool client_defers_pushes(const struct client *cl)
+{
+    return cl->amid || (cl->waiting && !cl->is_overtaken);
+}
+
+void client_let_pushes_go(struct hs_reactor *r, struct conn *c)
 {
     struct client *cl = c->client;
 
-    if (cl->fly.len == 0 && cl->out.len > 0) {
-        struct hs_outbuf empty = cl->fly;
-        empty.over = cl->out.over;
-        empty.expected = cl->out.used < FLIGHT_MAX ? cl->out.used : FLIGHT_MAX;
-        cl->fly = cl->out;
-        cl->out = empty;
-    }
-    if (cl->fly.len > 0)
-        return true;
-    outbuf_release(&cl->out);
-    outbuf_release(&cl->fly);
-    cl->reply_soft_ms = cl->push_soft_ms = 0; /* restart the soft limits' timers */
-    return false;
-}
-
-void client_sent(struct hs_reactor *r, struct conn *c, int res)
-{
-    client_touch(r, c);
-    outbuf_advance(&c->client->fly, (uint32_t)res);
-    if (c->client->fly.len == 0)
-        outbuf_release(&c->client->fly);
-}
-
-/* Inside a multi-part reply, such as that of EXEC, the client would mistake a push for an
- * element. */
-void client_let_pushes_go(struct client *cl)
-{
-    if (cl->waiting || cl->amid)
+    if (client_defers_pushes(cl) || (cl->deferred.len == 0 && !cl->deferred.over))
         return;
-    hs_outbuf_put(&cl->out, cl->held.bytes, cl->held.len);
-    cl->out.over = cl->out.over || cl->held.over;
-    outbuf_release(&cl->held);
+    outbuf_move(&cl->out, &cl->deferred);
+    client_track_stall(r, c);
+    client_want_send(r, c, QUEUE_PUSHES);
+}
+
+void client_let_pushes_overtake(struct hs_reactor *r, struct conn *c)
+{
+    struct client *cl = c->client;
+    const struct hs_client_ops *ops = &r->net->ops;
+
+    cl->is_overtaken = cl->waiting && ops->may_overtake != NULL && ops->may_overtake(cl->session);
+    client_let_pushes_go(r, c);
+}
+
+void client_closed(struct hs_reactor *r, struct conn *c)
+{
+    struct client *cl = c->client;
+
+    atomic_fetch_sub(&r->net->clients_n, 1);
+    atomic_fetch_sub(&r->assigned_n, 1);
+    if (cl == NULL)
+        return;
+    if (cl->session != NULL)
+        r->net->ops.close(cl->session);
+    outbuf_release(&cl->out);
+    outbuf_release(&cl->deferred);
+    r->unreported[MEMORY_INPUT] -= (int64_t)cl->session_bytes;
+    if (r->throttle.uploader == c)
+        r->throttle.uploader = NULL;
+    hs_free(cl);
+    c->client = NULL;
 }

@@ -6,62 +6,71 @@
 #include "conn/conn.h"
 
 /* ---- client_input.c ---- */
-/* Stops the receives of all clients, which are then armed again with new limits. */
-void recv_stop_clients(struct hs_reactor *r);
 bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind);
 /* Runs the session on n new bytes, or resumes its buffered input if n is 0. */
 void client_feed(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t n);
-/* Buffers input in the session while the client waits for the owner. */
-void client_keep(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t n);
-void client_flush(struct hs_reactor *r, struct conn *c);
-void client_expire(struct hs_reactor *r);
 void client_process_input(struct hs_reactor *r, struct conn *c);
+void client_expire(struct hs_reactor *r);
+
+/* ---- client_output.c ---- */
+/* Makes one send. May free c. */
+void client_flush(struct hs_reactor *r, struct conn *c);
+/* Completes the send that has waited for room in the socket. */
+void client_sent(struct hs_reactor *r, struct conn *c, uint32_t n);
 
 /* ---- client_state.c ---- */
 bool client_has_output(const struct conn *c);
-/* If the output buffer has overflowed, closes the client once the earlier output is sent or
- * stalls. */
-void client_end_if_over(struct hs_reactor *r, struct conn *c);
-/* Whether the client has unsent output. If so, puts the next bytes to send in client.fly. */
-bool client_unsent(struct conn *c);
-void client_sent(struct hs_reactor *r, struct conn *c, int res);
+/* Whether the client has enough pushes for an efficient send. */
+bool client_has_portion(const struct client *cl);
+/* Schedules a send, if there is output and the socket may have room. */
+void client_want_send(struct hs_reactor *r, struct conn *c, enum client_queue queue);
 /* Restarts the client's idle timer. */
 void client_touch(struct hs_reactor *r, struct conn *c);
-/* Moves delayed push messages to the output buffer, unless a reply is still incomplete. */
-void client_let_pushes_go(struct client *cl);
+/* Call after a change of c->sending, c->life or the deferred pushes. */
+void client_track_stall(struct hs_reactor *r, struct conn *c);
+bool client_defers_pushes(const struct client *cl);
+/* Moves deferred pushes to the output, unless they must still wait. */
+void client_let_pushes_go(struct hs_reactor *r, struct conn *c);
+/* Sends pushes ahead of a slow request's reply, if the protocol allows that. */
+void client_let_pushes_overtake(struct hs_reactor *r, struct conn *c);
 void client_closed(struct hs_reactor *r, struct conn *c);
 
 /* ---- client_memory.c ---- */
-/* Updates the accounting after a session has run. Both functions may evict any client. */
-void client_memory_update(struct hs_reactor *r, struct client *cl, size_t fed_n);
-void client_memory_enforce(struct hs_reactor *r);
+bool client_memory_lacks_input(const struct hs_reactor *r);
+/* Whether the owner's replies will free much memory. */
+bool client_memory_awaits_owner(const struct hs_reactor *r);
+bool client_memory_lacks_output(const struct hs_reactor *r);
+/* Whether output has grown well beyond the limit. */
+bool client_memory_is_overdrawn(const struct hs_reactor *r);
+/* Shows this reactor's changes to the other reactors. */
+void client_memory_report(struct hs_reactor *r);
 /* Accounts for a request that goes to the owner (is_out) or returns. */
 void client_memory_request(struct hs_reactor *r, void *request, bool is_out);
-void client_memory_release(struct hs_reactor *r, const struct client *cl);
-/* The memory of all reactors' clients, without the evicted clients. */
-uint64_t client_memory_total(struct hs_reactor *r);
 /* Disconnects a client to free memory. Logs `why`, followed by the limit's name. */
 void client_memory_evict(struct hs_reactor *r, struct conn *c, const char *why);
 
 /* ---- read_throttle.c ---- */
-/* Call once per iteration. True if read throttling starts; pending receives must then stop. */
-bool client_input_review(struct hs_reactor *r);
+/* Call once per iteration. */
+void throttle_review(struct hs_reactor *r);
+/* Call after the session has taken fed_n bytes, or has run. */
+void throttle_account(struct hs_reactor *r, struct conn *c, size_t fed_n);
 /* False if the rest of the client's command has to stay in its socket for now. */
-bool client_input_admits(struct hs_reactor *r, struct conn *c);
-/* The byte limit of the client's next receive, or 0 if reads are not throttled. */
-uint32_t client_input_ration(struct hs_reactor *r, const struct conn *c);
+bool throttle_admits(const struct hs_reactor *r, const struct conn *c);
+struct recv_plan throttle_plan(const struct hs_reactor *r, struct conn *c);
 
-/* ---- pushes.c ---- */
-/* Queues an HS_OUT_DELIVER for deliver_some(). */
-void deliver_later(struct hs_reactor *r, const struct hs_out *out);
-/* Delivers queued messages in order, for up to `ns` nanoseconds. Returns true if it has stopped at
- * a full portion, which should be sent now. */
-bool deliver_some(struct hs_reactor *r, int64_t ns);
+/* ---- slow_clients.c ---- */
 /* Whether the client's unsent output plus `more` bytes violates the limit. *since_ms tracks when
  * the soft limit was first exceeded. */
 bool client_is_slow(const struct hs_reactor *r, const struct client *cl,
                     const struct net_limit *limit, int64_t *since_ms, size_t more);
-/* Enforces the soft limits periodically, so that they also apply without new output. */
-void client_look(struct hs_reactor *r, struct conn *c);
+void client_close_slow(struct hs_reactor *r, struct conn *c);
+/* While a client is stalled, call slow_clients_review() at least this often. */
+int64_t slow_clients_interval_ms(const struct hs_reactor *r);
+void slow_clients_review(struct hs_reactor *r);
+
+/* ---- deliveries.c ---- */
+void deliveries_add(struct hs_reactor *r, const struct hs_out *out);
+bool deliveries_may_run(const struct hs_reactor *r);
+void deliveries_run(struct hs_reactor *r);
 
 #endif

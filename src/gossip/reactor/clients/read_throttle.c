@@ -1,114 +1,96 @@
-/* read_throttle.c - throttles reads from clients, so that excess input stays in their sockets.
+/* read_throttle.c - leaves input in the sockets while its memory is short.
  *
- * Throttling starts at a quarter of maxmemory-clients. Each client then reads a small allowance at
- * a time. A longer command needs one of two exclusive permits (lanes), or incomplete commands could
- * fill the memory and none could finish.
- *
- * - The fast lane is open up to 3/4 of the bound. A client that cannot keep it busy becomes a slow
- *   sender, so slow uploads delay other commands only briefly.
- * - Slow senders read their allowance freely up to 5/8 of the bound.
- * - The slow lane is open to all. Above 3/4 of the bound, a client that stalls there is closed.
+ * Each client still reads RATION_BYTES at a time, so short commands keep working. A client with
+ * more unfinished input waits. Unfinished commands alone could fill the memory, so one client per
+ * reactor, the uploader, may finish its command. An uploader that falls behind is closed.
  */
 #include "clients/clients.h"
 
 enum {
-    SHORT_MS = 1000, /* minimum time to throttle reads; each start visits all clients */
-    ALLOWANCE_MIN = 256,
-    ALLOWANCE_MAX = 16 * 1024,
-    ALLOWANCES_PART = 16, /* all read allowances together get 1/16 of maxmemory-clients */
-    REQUESTS_PART = 6,    /* requests queued for the owner get 1/6 of maxmemory-clients */
+    RATION_BYTES = 2048,
+    UPLOAD_BYTES = 16 * 1024, /* the uploader must send this much in every UPLOAD_MS */
+    UPLOAD_MS = 2000,
 };
 
-/* To keep its permit to send a large command, a client must send `bytes` every `ms`. */
-static const struct {
-    uint32_t bytes, ms;
-} paces[LANES_N] = {[LANE_FAST] = {64 * 1024, 20}, [LANE_SLOW] = {16 * 1024, 2000}};
-
-static bool is_above(struct hs_reactor *r, uint32_t eighths)
+void throttle_account(struct hs_reactor *r, struct conn *c, size_t fed_n)
 {
-    uint64_t max = NET_TUNE(r, clients_memory_max);
+    struct client *cl = c->client;
+    size_t before = cl->session_bytes;
 
-    return max > 0 && client_memory_total(r) > max / 8 * eighths;
-}
-
-static bool is_rationed(const struct hs_reactor *r)
-{
-    return r->now_ms < r->memory.short_until_ms;
-}
-
-static size_t allowance(const struct hs_reactor *r)
-{
-    uint64_t bytes = NET_TUNE(r, clients_memory_max) / ALLOWANCES_PART /
-                     (atomic_load_explicit(&r->net->clients_n, memory_order_relaxed) + 1);
-
-    return bytes < ALLOWANCE_MIN ? ALLOWANCE_MIN : bytes > ALLOWANCE_MAX ? ALLOWANCE_MAX : bytes;
-}
-
-static bool has_lane(const struct hs_reactor *r, const struct conn *c)
-{
-    return r->memory.lanes[LANE_FAST].conn == c || r->memory.lanes[LANE_SLOW].conn == c;
-}
-
-/* Whether input waits for this node to process it, in which case the client is not slow. */
-static bool has_pending_input(const struct conn *c)
-{
-    return c->run == RUN_QUEUED || conn_has_unread(c);
-}
-
-static void review_lane(struct hs_reactor *r, int k)
-{
-    struct lane *l = &r->memory.lanes[k];
-    struct conn *c = l->conn;
-
-    if (c == NULL)
+    if (r->net->ops.session_bytes == NULL)
         return;
-    if (c->ending || c->life == LIFE_DOOMED || c->life == LIFE_CLOSING) {
-        l->conn = NULL;
-    } else if (c->client->unread_n >= l->unread_n + paces[k].bytes) {
-        *l = (struct lane){c, c->client->unread_n, r->now_ms};
-    } else if (r->now_ms - l->moved_ms >= paces[k].ms && !has_pending_input(c)) {
-        l->conn = NULL;
-        c->client->is_slow_sender = true;
-        if (k == LANE_SLOW && is_above(r, 6))
-            client_memory_evict(r, c, "its upload has stalled, and clients use most of");
+    cl->session_bytes = r->net->ops.session_bytes(cl->session, &cl->missing_n);
+    r->unreported[MEMORY_INPUT] += (int64_t)cl->session_bytes - (int64_t)before;
+    if (r->throttle.uploader != c)
+        return;
+    r->throttle.uploaded_n += fed_n;
+    if (cl->waiting || cl->session_bytes < RATION_BYTES || cl->session_bytes < before / 2)
+        r->throttle.uploader = NULL;
+}
+
+bool throttle_admits(const struct hs_reactor *r, const struct conn *c)
+{
+    return !r->throttle.is_on || c->client->session_bytes < RATION_BYTES ||
+           r->throttle.uploader == c;
+}
+
+struct recv_plan throttle_plan(const struct hs_reactor *r, struct conn *c)
+{
+    struct client *cl = c->client;
+
+    if (cl != NULL)
+        cl->is_rationed = r->throttle.is_on;
+    if (cl == NULL || !cl->is_rationed)
+        return (struct recv_plan){.len = CLIENT_BUF};
+    size_t len = RATION_BYTES + (r->throttle.uploader == c ? cl->missing_n : 0);
+
+    return (struct recv_plan){.len = len < CLIENT_BUF ? (uint32_t)len : CLIENT_BUF, .once = true};
+}
+
+/* The receives are armed again with a ration, which an idle client then keeps. */
+static void stop_unlimited_receives(struct hs_reactor *r)
+{
+    for (struct conn *next, *c = list_first(r, &r->idle); c != NULL; c = next) {
+        next = list_next(r, &r->idle, c);
+        if (!c->client->is_rationed || !throttle_admits(r, c))
+            recv_stop(r, c);
     }
 }
 
-bool client_input_review(struct hs_reactor *r)
+static void review_uploader(struct hs_reactor *r)
 {
-    bool was_rationed = is_rationed(r);
+    struct throttle *t = &r->throttle;
+    struct conn *c = t->uploader;
 
-    r->memory.has_freed_lane = false;
-    for (int k = 0; k < LANES_N; k++)
-        review_lane(r, k);
-    if (is_above(r, 2))
-        r->memory.short_until_ms = r->now_ms + SHORT_MS;
-    return !was_rationed && is_rationed(r);
+    if (c->life != LIFE_OPEN)
+        return; /* client_closed() makes room for the next uploader */
+    if (c->ending)
+        t->uploader = NULL;
+    else if (t->uploaded_n >= UPLOAD_BYTES)
+        *t = (struct throttle){.is_on = true, .uploader = c, .moved_ms = r->now_ms};
+    else if (r->now_ms - t->moved_ms >= UPLOAD_MS && c->run != RUN_QUEUED && !conn_has_unread(c))
+        client_memory_evict(r, c, "its upload has stalled, and clients use most of");
 }
 
-bool client_input_admits(struct hs_reactor *r, struct conn *c)
+void throttle_review(struct hs_reactor *r)
 {
-    const struct client *cl = c->client;
-    struct client_memory *m = &r->memory;
+    struct throttle *t = &r->throttle;
 
-    if (!is_rationed(r) || cl->unread_n < allowance(r) || has_lane(r, c) ||
-        (cl->is_slow_sender && !is_above(r, 5)))
-        return true;
-    struct lane *l = &m->lanes[cl->is_slow_sender || is_above(r, 6) ? LANE_SLOW : LANE_FAST];
-
-    if (l->conn != NULL ||
-        m->requests > NET_TUNE(r, clients_memory_max) / REQUESTS_PART / r->net->conf.reactors)
-        return false;
-    *l = (struct lane){c, cl->unread_n, r->now_ms};
-    return true;
-}
-
-/* A permit (lane) covers only the current command; later input gets the normal allowance. */
-uint32_t client_input_ration(struct hs_reactor *r, const struct conn *c)
-{
-    if (!is_rationed(r) || c->client == NULL)
-        return 0;
-    size_t len = allowance(r) + (has_lane(r, c) ? c->client->missing_n : 0);
-
-    return len < CLIENT_BUF ? (uint32_t)len : CLIENT_BUF;
+    if (!client_memory_lacks_input(r)) {
+        *t = (struct throttle){0};
+        if (r->throttled.n > 0) /* one at a time, or the clients would fill the memory again */
+            conn_set_run(r, list_first(r, &r->throttled), RUN_READY);
+        return;
+    }
+    if (!t->is_on) {
+        t->is_on = true;
+        stop_unlimited_receives(r);
+    }
+    if (t->uploader != NULL) {
+        review_uploader(r);
+    } else if (r->throttled.n > 0 && !client_memory_awaits_owner(r)) {
+        struct conn *c = list_first(r, &r->throttled);
+        *t = (struct throttle){.is_on = true, .uploader = c, .moved_ms = r->now_ms};
+        conn_set_run(r, c, RUN_READY);
+    }
 }

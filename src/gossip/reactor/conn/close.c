@@ -32,9 +32,11 @@ static void leave_lists(struct hs_reactor *r, struct conn *c)
     if (list_has(c, LINK_SILENT))
         list_remove(r, &r->silent, c);
     if (list_has(c, LINK_FLUSH))
-        list_remove(r, &r->flush, c);
-    if (list_has(c, LINK_BULK))
-        list_remove(r, &r->bulk[c->kind == CONN_CLIENT], c);
+        list_remove(r, c->kind == CONN_CLIENT ? &r->client_queues[c->queue] : &r->flush, c);
+    if (conn_has_session(c))
+        client_track_stall(r, c);
+    else if (list_has(c, LINK_BULK))
+        list_remove(r, &r->bulk, c);
 }
 
 /* Frees the incomplete frame. If the kernel may still write to it, drop_late_frame() does so

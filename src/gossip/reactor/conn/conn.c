@@ -20,11 +20,11 @@ struct hs_conn_id conn_id(const struct hs_reactor *r, const struct conn *c)
 
 struct conn *conn_find(struct hs_reactor *r, struct hs_conn_id id)
 {
-    uint32_t max = r->net->conf.conns_max;
+    uint32_t max = r->net->conf.conns_max, ix = id.ix - r->ix * max;
 
-    if (id.ix / max != r->ix)
+    if (ix >= max)
         return NULL;
-    struct conn *c = &r->conns[id.ix % max];
+    struct conn *c = &r->conns[ix];
     return c->kind != CONN_FREE && c->gen == id.gen ? c : NULL;
 }
 
@@ -85,12 +85,6 @@ void conn_give_back(struct hs_reactor *r, struct conn *c)
     c->kind = CONN_FREE;
     c->fd = -1;
     r->free_places[r->free_n++] = c->ix;
-}
-
-/* Clients and links have separate quotas, so that neither can crowd out the other. */
-bool conn_client_room(const struct hs_reactor *r)
-{
-    return r->clients_n < r->net->conf.client_places;
 }
 
 static uint32_t link_places(const struct hs_reactor *r)
@@ -171,6 +165,8 @@ static struct list *run_list(struct hs_reactor *r, const struct conn *c, enum ru
         return &r->ready;
     case RUN_PARKED:
         return &r->parked;
+    case RUN_THROTTLED:
+        return &r->throttled;
     case RUN_QUEUED:
         return &r->queued_clients;
     case RUN_NONE:
@@ -186,11 +182,12 @@ void conn_set_setup(struct conn *c, enum setup_state from, enum setup_state to)
     c->setup = to;
 }
 
-void conn_doom(struct conn *c)
+void conn_doom(struct hs_reactor *r, struct conn *c)
 {
     HS_ASSERT(c->kind == CONN_CLIENT);
     HS_ASSERT(c->life != LIFE_CLOSING);
     c->life = LIFE_DOOMED;
+    conn_enqueue(r, c, QUEUE_CLOSES);
 }
 
 void conn_forget_io(struct conn *c)
@@ -210,17 +207,37 @@ void conn_set_run(struct hs_reactor *r, struct conn *c, enum run_state run)
         list_append(r, run_list(r, c, run), c);
 }
 
+void conn_enqueue(struct hs_reactor *r, struct conn *c, enum client_queue queue)
+{
+    if (list_has(c, LINK_FLUSH) && c->queue <= queue)
+        return;
+    if (list_has(c, LINK_FLUSH))
+        list_remove(r, &r->client_queues[c->queue], c);
+    c->queue = queue;
+    list_append(r, &r->client_queues[queue], c);
+}
+
+uint32_t conn_queued_clients(const struct hs_reactor *r)
+{
+    uint32_t n = 0;
+
+    for (int q = 0; q < QUEUES_N; q++)
+        n += r->client_queues[q].n;
+    return n;
+}
+
 void conn_want_flush(struct hs_reactor *r, struct conn *c)
 {
-    c->bulk = false;
-    if (!list_has(c, LINK_FLUSH))
+    if (c->kind == CONN_CLIENT)
+        conn_enqueue(r, c, QUEUE_REPLIES);
+    else if (!list_has(c, LINK_FLUSH))
         list_append(r, &r->flush, c);
 }
 
 void conn_want_bulk(struct hs_reactor *r, struct conn *c)
 {
     if (!list_has(c, LINK_BULK) && !c->sending) /* send_done() reschedules a busy connection */
-        list_append(r, &r->bulk[c->kind == CONN_CLIENT], c);
+        list_append(r, &r->bulk, c);
 }
 
 bool conn_has_unread(const struct conn *c)

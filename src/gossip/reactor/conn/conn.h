@@ -4,12 +4,18 @@
 
 #include "state.h"
 
-struct recv_wanted {
+struct recv_plan {
     uint8_t *to;  /* destination, or NULL to use a pooled buffer */
     uint32_t len; /* maximum bytes per read */
     bool once;    /* single-shot, because later bytes need another destination */
     bool large;   /* the link's frames are larger than a pooled buffer */
 };
+
+/* Whether c is a client past its TLS handshake. */
+static inline bool conn_has_session(const struct conn *c)
+{
+    return c->kind == CONN_CLIENT && c->client != NULL;
+}
 
 /* ---- counters.c ---- */
 /* Whether the rate limit allows a log line. If so, `more` gets a suffix with the number of
@@ -33,20 +39,22 @@ struct hs_conn_id conn_id(const struct hs_reactor *r, const struct conn *c);
 void conn_give_back(struct hs_reactor *r, struct conn *c);
 /* Asserts that the state is `from`. Every transition leaves or enters SETUP_NONE. */
 void conn_set_setup(struct conn *c, enum setup_state from, enum setup_state to);
-/* Marks a client to be closed by its next flush, which the caller must request. */
-void conn_doom(struct conn *c);
+/* Queues a client to be closed without its output. A mass disconnect thus runs in slices. */
+void conn_doom(struct hs_reactor *r, struct conn *c);
 /* Marks all I/O as finished. Call only when no completion can arrive any more. */
 void conn_forget_io(struct conn *c);
 void conn_set_run(struct hs_reactor *r, struct conn *c, enum run_state run);
 bool conn_has_unread(const struct conn *c); /* whether the kernel holds received bytes */
+/* Puts a client into the queue, unless the client is in a more urgent queue. */
+void conn_enqueue(struct hs_reactor *r, struct conn *c, enum client_queue queue);
+uint32_t conn_queued_clients(const struct hs_reactor *r);
 void conn_want_flush(struct hs_reactor *r, struct conn *c);
-/* Like conn_want_flush(), but for pub/sub, which may be delayed by several iterations. */
+/* Like conn_want_flush(), but for a link's pub/sub, which may be delayed by several iterations. */
 void conn_want_bulk(struct hs_reactor *r, struct conn *c);
 /* Sets TCP_NODELAY and the keepalive options. */
 void conn_tune(const struct hs_reactor *r, const struct conn *c);
 void conn_address(int fd, bool peer, char *ip, size_t n, uint16_t *port);
-/* Whether the table has room for another client, link or inbound link. */
-bool conn_client_room(const struct hs_reactor *r);
+/* Whether the table has room for another link or inbound link. */
 bool conn_link_room(const struct hs_reactor *r);
 bool conn_inbound_room(const struct hs_reactor *r);
 /* Starts a send of n iovecs. May free c. */
@@ -68,7 +76,6 @@ void to_owner_flush(struct hs_reactor *r);
 /* Returns a chunk reference to the owner. `control` is the flag from struct hs_out. */
 void to_owner_chunk(struct hs_reactor *r, struct hs_chunk *chunk, const struct hs_outline *outline,
                     bool control);
-void to_owner_delivered(struct hs_reactor *r, const struct hs_out *out, uint32_t clients_n);
 void to_owner_dial_failed(struct hs_reactor *r, uint32_t dial, int err);
 
 /* ---- receive.c ---- */

@@ -40,8 +40,20 @@ void hs_net_set_tree_stalls(struct hs_net *n, uint64_t total)
     atomic_store_explicit(&n->tree_stalls, total, memory_order_relaxed);
 }
 
+/* A reactor can report freed bytes before another reactor has reported their allocation. */
+static uint64_t client_bytes(const struct hs_net *n)
+{
+    int64_t bytes = 0;
+
+    for (int use = 0; use < MEMORY_USES; use++)
+        bytes += atomic_load_explicit(&n->memory[use], memory_order_relaxed);
+    return (uint64_t)hs_max(bytes, 0);
+}
+
 static uint64_t sum(const struct hs_net *n, uint32_t i)
 {
+    if (i == COUNT_client_bytes_now)
+        return client_bytes(n);
     uint64_t total =
         i == COUNT_pubsub_stuck ? atomic_load_explicit(&n->tree_stalls, memory_order_relaxed) : 0;
 

@@ -41,29 +41,18 @@ bool to_owner_has_room(struct hs_reactor *r)
     return r->pending_n == 0 && hs_in_ring_size(&r->in) < r->in_slots - 1;
 }
 
-/* Wakes the owner only if a publisher may be waiting for space or for a receiver count (`awaited`).
- * Otherwise the owner collects chunks when it next runs, and polls if it is short of them. Nothing
- * waits for blocks of the repair buffer. */
-static void give_back(struct hs_reactor *r, const struct hs_chunk_ref *ref, bool awaited)
-{
-    bool pushed = hs_chunk_ring_push(&r->chunks, ref);
-
-    HS_ASSERT(pushed); /* the ring has a slot for every outstanding reference */
-    r->wake_owner = r->wake_owner || awaited;
-}
-
+/* Wakes the owner only if a publisher may be waiting for space. Otherwise the owner collects chunks
+ * when it next runs, and polls if it is short of them. Nothing waits for blocks of the repair
+ * buffer. */
 void to_owner_chunk(struct hs_reactor *r, struct hs_chunk *chunk, const struct hs_outline *outline,
                     bool control)
 {
     struct hs_chunk_ref ref = {.chunk = chunk, .lender = outline == NULL ? NULL : outline->lender};
 
-    give_back(r, &ref, !control && !chunk->cache);
-}
+    r->wake_owner = r->wake_owner || (!control && !chunk->cache);
+    bool pushed = hs_chunk_ring_push(&r->chunks, &ref);
 
-void to_owner_delivered(struct hs_reactor *r, const struct hs_out *out, uint32_t clients_n)
-{
-    give_back(r, &(struct hs_chunk_ref){.chunk = out->chunk, .tag = out->tag, .number = clients_n},
-              out->tag != NULL || !out->chunk->cache);
+    HS_ASSERT(pushed); /* the ring has a slot for every outstanding reference */
 }
 
 void to_owner_dial_failed(struct hs_reactor *r, uint32_t dial, int err)

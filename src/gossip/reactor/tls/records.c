@@ -4,7 +4,6 @@
  * buffers. Output is encrypted one send at a time, so the send queue's limits still apply.
  */
 #include "bus/bus.h"
-#include "clients/clients.h"
 #include "tls/secure.h"
 
 #include <errno.h>
@@ -186,18 +185,6 @@ static bool encrypt_bus(struct hs_reactor *r, struct conn *c, bool *ok)
     return true;
 }
 
-static bool encrypt_client(struct conn *c, bool *ok)
-{
-    struct iovec next;
-
-    if (!client_unsent(c))
-        return false;
-    outbuf_iov(&c->client->fly, &next, 1, HS_TLS_RECORD_MAX);
-    *ok = hs_tls_write(c->secure->tls, next.iov_base, next.iov_len);
-    outbuf_advance(&c->client->fly, (uint32_t)next.iov_len);
-    return true;
-}
-
 /* A run goes out in one send, which wakes its receiver once. No heartbeat can overtake the rest of
  * a frame anyway. Only the few links of the broadcast trees may hold that much ciphertext. */
 static size_t plan_flight(struct hs_reactor *r, struct conn *c)
@@ -213,7 +200,7 @@ static size_t plan_flight(struct hs_reactor *r, struct conn *c)
 static void encrypt(struct hs_reactor *r, struct conn *c, bool *ok)
 {
     for (size_t max = plan_flight(r, c); *ok && hs_tls_pending(c->secure->tls) < max;) {
-        bool some = c->kind == CONN_CLIENT ? encrypt_client(c, ok) : encrypt_bus(r, c, ok);
+        bool some = encrypt_bus(r, c, ok);
         if (!some && c->ending)
             hs_tls_goodbye(c->secure->tls);
         if (!some)
@@ -246,11 +233,4 @@ void secure_flush(struct hs_reactor *r, struct conn *c)
     }
     s->iov[0] = (struct iovec){(void *)(uintptr_t)p, n};
     send_begin(r, c, s, 1);
-}
-
-void secure_sent(struct hs_reactor *r, struct conn *c, uint32_t n)
-{
-    hs_tls_sent(c->secure->tls, n);
-    if (c->kind == CONN_CLIENT && c->setup != SETUP_HANDSHAKE)
-        client_touch(r, c);
 }

@@ -39,8 +39,8 @@ void secure_used(struct conn *c, size_t n);
 bool secure_is_sender(struct hs_reactor *r, struct conn *c, const struct hs_view *v);
 /* Saves unprocessed plaintext. Call before the reactor serves another connection. */
 void secure_keep(struct hs_reactor *r, struct conn *c);
+/* Sends the output of a link or of a handshake. */
 void secure_flush(struct hs_reactor *r, struct conn *c);
-void secure_sent(struct hs_reactor *r, struct conn *c, uint32_t n);
 
 /* handshakes.c */
 /* Starts a handshake. At the handshake limit or if out of memory, closes c. */

@@ -50,6 +50,7 @@ struct fake {
     /* net's part */
     struct hs_net *net; /* never looked into */
     bool has_subscribers;
+    int64_t charged;
     uint32_t pushed_to[FAKE_PUSHES_MAX], pushes_n; /* connections, by ix */
     uint32_t killed[FAKE_KILLS_MAX], killed_n;
     _Atomic uint32_t wakes_n; /* the renderer wakes too */
@@ -92,9 +93,23 @@ uint32_t hs_client_cut(struct hs_net *n, uint32_t reactor, const struct hs_share
     return 1;
 }
 
+void hs_client_charge(struct hs_net *n, uint32_t reactor, int64_t bytes)
+{
+    (void)n;
+    (void)reactor;
+    fake.charged += bytes;
+}
+
 bool hs_client_push_shared(struct hs_net *n, struct hs_conn_id conn, struct hs_shared *s)
 {
-    return hs_client_push(n, conn, s->bytes, s->len);
+    struct iovec part;
+    if (s->bytes != NULL)
+        return hs_client_push(n, conn, s->bytes, s->len);
+    for (uint32_t off = 0; off < s->len; off++) { /* a send can end at any byte */
+        ck_assert_uint_eq(s->parts(s, off, &part, 1), 1);
+        hs_outbuf_put(&fake.out, part.iov_base, 1);
+    }
+    return hs_client_push(n, conn, "", 0);
 }
 
 bool hs_client_push(struct hs_net *n, struct hs_conn_id conn, const void *p, size_t len)
@@ -330,6 +345,17 @@ static void fake_feed(const char *p, size_t n)
         request = NULL;
         fake.verdict = fake.ops.feed(fake.session, NULL, 0, FAKE_TIME_NS, &fake.out, &request);
     }
+}
+
+/* Returns the number of receivers. */
+static inline uint32_t fake_deliver(const struct hs_publish *p, bool sharded)
+{
+    struct hs_delivery d = {.message = *p, .is_sharded = sharded};
+    while (!fake.ops.deliver(fake.ops.ctx, 0, &d, 1, &(int32_t){1}))
+        ;
+    hs_encoded_release(d.encoded);
+    ck_assert_int_eq(fake.charged, 0);
+    return d.receivers_n;
 }
 
 /* The reply to an inline command. */

@@ -117,21 +117,15 @@ END_TEST
 
 START_TEST(receivers_are_counted_for_each_message_and_all_are_waited_for)
 {
-    struct hs_out delivered[3];
     atomic_store(&has_subscribers, true);
     begin(NULL);
     struct hs_request req = publish(3, 10);
     ask(&req);
-    for (int i = 0; i < 3; i++) {
-        delivered[i] = get_kind(HS_OUT_DELIVER);
-        ck_assert_ptr_eq(delivered[i].tag, &receivers[i]);
-    }
-    for (int i = 2; i >= 0; i--) {
+    struct hs_out batch = get_kind(HS_OUT_DELIVER);
+    ck_assert_uint_eq(batch.len, 3);
+    for (uint32_t i = 0; i < 3; i++) {
         ck_owner_goes_on();
-        struct hs_chunk_ref ref = {
-            .chunk = delivered[i].chunk, .tag = delivered[i].tag, .number = 10 + (uint32_t)i};
-        ck_assert(hs_chunk_ring_push(&chunk_ring, &ref));
-        let_go();
+        deliver_entry(&batch, i, 10 + i);
     }
     ck_answer(&req);
     for (uint32_t i = 0; i < 3; i++)
@@ -145,18 +139,18 @@ START_TEST(a_batch_of_which_a_part_waits_is_answered_when_that_is_delivered)
 {
     atomic_store(&has_subscribers, true);
     begin(send_one);
-    struct hs_request req = publish(3, 12000); /* a chunk has room for one */
+    struct hs_request req = publish(3, 20000); /* a chunk has room for one */
     send_len = OWNER_PUBSUB_BYTES;
     ask(&req);
     for (uint64_t i = 1; i <= 3; i++) {
         struct hs_out sent = get_kind(HS_OUT_SEND), delivered = get_kind(HS_OUT_DELIVER);
-        ck_assert_ptr_eq(delivered.tag, &receivers[i - 1]);
+        ck_assert_uint_eq(delivered.len, 1);
         give_back(&sent);
         give_back(&delivered);
         if (i == 3)
             break;
         ck_owner_goes_on();
-        atomic_fetch_add(&flow.taken, sent.len + delivered.len);
+        atomic_fetch_add(&flow.taken, sent.len);
         let_go();
     }
     ck_answer(&req);
@@ -241,7 +235,7 @@ START_TEST(what_has_not_come_back_is_bounded_however_fast_a_reactor_is)
     static struct hs_out slots[ROOM];
     static struct hs_out_ring ring;
     struct owner_port p;
-    struct hs_out out = {.kind = HS_OUT_DELIVER}, any;
+    struct hs_out out = {.kind = HS_OUT_SEND}, any;
     hs_out_ring_init(&ring, slots, ROOM);
     owner_port_init(&p, (struct hs_port){.out = &ring, .flow = &flow, .lent_max = LENT}, 1);
     for (uint32_t i = 0; i < LENT; i++) {
@@ -267,7 +261,7 @@ START_TEST(what_waits_at_the_end_is_answered_with_what_was_delivered_and_what_wa
 {
     atomic_store(&has_subscribers, true);
     begin(send_one);
-    struct hs_request req = publish(2, 12000); /* a chunk has room for one */
+    struct hs_request req = publish(2, 20000); /* a chunk has room for one */
     send_len = OWNER_PUBSUB_BYTES;
     ask(&req);
     struct hs_out sent = get_kind(HS_OUT_SEND), delivered = get_kind(HS_OUT_DELIVER);

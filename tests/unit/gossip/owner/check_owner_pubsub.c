@@ -61,10 +61,7 @@ START_TEST(a_publish_is_answered_when_its_deliveries_came_back)
         out = get();
     while (out.kind == HS_OUT_CHANGED);
     ck_assert_int_eq(out.kind, HS_OUT_DELIVER);
-    const uint8_t *p = out.chunk->bytes + out.off;
-    ck_assert_uint_eq(hs_get32(p), 4);
-    ck_assert_uint_eq(hs_get32(p + 4), 5);
-    ck_assert_int_eq(memcmp(p + 8, "chanhello", 9), 0);
+    ck_assert_mem_eq(&entry_of(&out, 0)->message, &message, sizeof(message));
     give_back(&out);
     do
         out = get();
@@ -96,12 +93,36 @@ START_TEST(a_message_of_a_peer_is_copied_for_the_reactors_and_its_frame_goes_bac
         out = get();
     while (out.kind == HS_OUT_CHANGED);
     ck_assert_int_eq(out.kind, HS_OUT_DELIVER);
-    ck_assert_uint_eq(out.dial, 1);
-    ck_assert_ptr_null(out.tag);
-    ck_assert_int_eq(memcmp(out.chunk->bytes + out.off + 8, "chanhello", 9), 0);
+    ck_assert(entry_of(&out, 0)->is_sharded);
+    ck_assert_uint_eq(out.dial, 0);
+    memset(bytes, 0, sizeof(bytes));
+    ck_assert_int_eq(memcmp(entry_of(&out, 0)->message.channel, "chanhello", 9), 0);
     give_back(&out);
     ck_assert_ptr_eq(get_frame(), in.frame);
     end();
+}
+END_TEST
+
+START_TEST(a_full_delivery_log_loses_messages_and_takes_no_chunk)
+{
+    enum { LEN = 1000000, FITTING = HS_DELIVERIES_BYTES / LEN };
+    static uint8_t text[LEN], bytes[LEN + 256];
+    struct hs_view view;
+    message.message = text;
+    message.message_len = LEN;
+    atomic_store(&has_subscribers, true);
+    uint32_t len = hs_wire_build_publish(bytes, HS_MSG_PUBLISH, &message, true);
+    ck_assert_int_eq(hs_wire_check(bytes, len, &view), HS_WIRE_OK);
+    for (uint32_t i = 0; i <= FITTING; i++) {
+        ck_assert_uint_eq(owner->counters[HS_OWNER_PUBLISHES_LOST], 0);
+        ck_assert_int_eq(owner_can_deliver(owner), i <= FITTING / 2);
+        owner_deliver_frame(owner, &view, NULL);
+    }
+    owner_deliveries_announce(owner);
+    ck_assert(flow.is_log_filling);
+    ck_assert_uint_eq(owner->counters[HS_OWNER_PUBLISHES_LOST], 1);
+    ck_assert_uint_eq(hs_out_ring_size(&out_ring), 1);
+    ck_assert_uint_eq(owner->ports[0].lent_n + owner_chunks_out(&owner->chunks), 0);
 }
 END_TEST
 
@@ -151,6 +172,7 @@ int main(void)
     tcase_add_test(t, a_message_of_a_peer_is_copied_for_the_reactors_and_its_frame_goes_back);
     tcase_add_test(t, a_large_message_has_a_chunk_of_its_own_that_goes_with_it);
     tcase_add_test(t, publishes_wait_when_half_of_the_chunks_are_out_and_control_does_not);
+    tcase_add_test(t, a_full_delivery_log_loses_messages_and_takes_no_chunk);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

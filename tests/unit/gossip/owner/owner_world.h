@@ -202,15 +202,26 @@ static inline void give(const struct hs_in *in)
     hs_wake_post(&owner_wake);
 }
 
+static inline struct hs_delivery *entry_of(const struct hs_out *out, uint32_t i)
+{
+    ck_assert_uint_lt(i, out->len);
+    return (struct hs_delivery *)out->ptr + out->off + i;
+}
+
+static inline void deliver_entry(const struct hs_out *out, uint32_t i, uint32_t clients_n)
+{
+    entry_of(out, i)->receivers_n += clients_n;
+    flow.delivered_n++;
+    hs_wake_post(&owner_wake);
+}
+
 static inline void give_back(const struct hs_out *out)
 {
-    if (out->kind != HS_OUT_SEND && out->kind != HS_OUT_DIAL && out->kind != HS_OUT_DELIVER)
+    for (uint32_t i = 0; out->kind == HS_OUT_DELIVER && i < out->len; i++)
+        deliver_entry(out, i, 3);
+    if (out->kind != HS_OUT_SEND && out->kind != HS_OUT_DIAL)
         return;
     struct hs_chunk_ref ref = {.chunk = out->chunk};
-    if (out->kind == HS_OUT_DELIVER) {
-        ref.tag = out->tag;
-        ref.number = 3; /* as if three clients had it */
-    }
     ck_assert(hs_chunk_ring_push(&chunk_ring, &ref));
     hs_wake_post(&owner_wake);
 }

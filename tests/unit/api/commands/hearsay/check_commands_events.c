@@ -75,11 +75,11 @@ START_TEST(a_peers_message_on_an_event_channel_is_dropped_and_counted)
                            .message_len = 1};
     fake_run("PSUBSCRIBE *");
     fake.out.n = 0;
-    ck_assert_uint_eq(fake.ops.deliver(fake.ops.ctx, 0, &p, false), 0);
+    ck_assert_uint_eq(fake_deliver(&p, false), 0);
     ck_assert_uint_eq(fake.out.n, 0);
     ck_assert_uint_eq(fake.admin->reactors[0].events_forged, 1);
     p.channel_len = 11;
-    ck_assert_uint_eq(fake.ops.deliver(fake.ops.ctx, 0, &p, false), 1);
+    ck_assert_uint_eq(fake_deliver(&p, false), 1);
 }
 END_TEST
 

@@ -12,7 +12,7 @@ static uint32_t deliver(const char *channel, const char *message, bool sharded)
     };
     fake.out.n = 0;
     fake.out.p[0] = '\0';
-    return fake.ops.deliver(fake.ops.ctx, 0, &p, sharded);
+    return fake_deliver(&p, sharded);
 }
 
 START_TEST(a_channel_is_delivered_to_its_subscriber_in_both_protocols)
@@ -51,9 +51,9 @@ START_TEST(names_may_hold_any_byte)
     static const char subscribe[] = "*2\r\n$9\r\nSUBSCRIBE\r\n$3\r\na\0b\r\n";
     fake_feed(subscribe, sizeof(subscribe) - 1);
     struct hs_publish p = {.channel = (const uint8_t *)"a\0b", .channel_len = 3};
-    ck_assert_uint_eq(fake.ops.deliver(fake.ops.ctx, 0, &p, false), 1);
+    ck_assert_uint_eq(fake_deliver(&p, false), 1);
     p.channel = (const uint8_t *)"a\0c";
-    ck_assert_uint_eq(fake.ops.deliver(fake.ops.ctx, 0, &p, false), 0);
+    ck_assert_uint_eq(fake_deliver(&p, false), 0);
 }
 END_TEST
 

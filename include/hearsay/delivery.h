@@ -1,0 +1,44 @@
+/* delivery.h - the log of messages for local subscribers, which all reactors read.
+ *
+ * The owner appends to a circular array, and announces each batch with one HS_OUT_DELIVER per
+ * reactor. The owner retires an entry once every such reactor has passed the entry. Until then, the
+ * message's bytes stay valid, and reactors may change only the atomic fields.
+ *
+ * A series is a number of consecutive messages of one batch and one channel. All reactors divide
+ * the log into the same series.
+ */
+#ifndef HEARSAY_DELIVERY_H
+#define HEARSAY_DELIVERY_H
+
+#include "hearsay/base.h"
+#include "hearsay/wire.h"
+
+#include <stdatomic.h>
+
+enum {
+    HS_DELIVERIES_BYTES = 32 << 20, /* limit on the log; further messages are lost and counted */
+    HS_DELIVERY_OVERHEAD = 128,     /* bytes that an entry counts besides its message */
+    HS_DELIVERIES_MAX = HS_DELIVERIES_BYTES / HS_DELIVERY_OVERHEAD, /* a power of two */
+};
+
+/* The start of the only encoded copy of a series, in a block from hs_alloc_plain(). */
+struct hs_encoded {
+    _Atomic uint32_t refs;
+};
+
+static inline void hs_encoded_release(struct hs_encoded *e)
+{
+    if (e != NULL && atomic_fetch_sub_explicit(&e->refs, 1, memory_order_acq_rel) == 1)
+        hs_free_plain(e);
+}
+
+struct hs_delivery {
+    struct hs_publish message;
+    /* In the first entry of a series: a reference, set by the first reactor that needs the copy. */
+    _Atomic(struct hs_encoded *) encoded;
+    _Atomic uint32_t receivers_n; /* each reactor adds its subscribers */
+    bool is_sharded;
+    bool starts_batch; /* also set at the start of the array */
+};
+
+#endif

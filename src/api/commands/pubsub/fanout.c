@@ -1,0 +1,174 @@
+/* fanout.c - finds one reactor's subscribers for a series of messages, in resumable steps.
+ *
+ * Most clients get the whole series as one reference, in the first pass. A client that can match a
+ * channel twice must get all pushes of a message before the next message. Such clients take one
+ * pass per message.
+ */
+#include "ask.h"
+#include "encoded.h"
+
+/* A message for a topic's only subscriber is copied up to this size, where sharing needs about
+ * twice the memory. */
+enum { COPY_MAX = 256 };
+
+/* One call's part of a fan-out. */
+struct slice {
+    struct reactor *reactor;
+    struct fanout *progress;
+    struct hs_delivery *series;
+    uint32_t n;
+    int32_t steps_n;
+};
+
+static bool can_match_twice(const struct subscription *sub)
+{
+    const struct listening *l = &sub->session->listening;
+    uint32_t patterns_n = l->kinds[TOPIC_PATTERN].n;
+
+    return patterns_n > 0 && patterns_n + l->kinds[TOPIC_CHANNEL].n > 1;
+}
+
+/* *shared caches the result of commands_pushes_share(). Returns false if the client is gone. */
+static bool push(struct reactor *r, const struct session *s, const struct pushes *p,
+                 struct hs_shared **shared)
+{
+    struct hs_net *net = *r->admin->conf.net;
+    char copy[COPY_MAX];
+    size_t n = p->topic->listeners_n == 1 ? commands_pushes_copy(p, copy, sizeof(copy)) : 0;
+
+    if (n > 0)
+        return hs_client_push(net, s->info.conn, copy, n);
+    if (*shared == NULL)
+        *shared = commands_pushes_share(r, p);
+    if (*shared != NULL)
+        return hs_client_push_shared(net, s->info.conn, *shared);
+    hs_client_kill(net, s->info.conn); /* a closed connection is a gap that the client can see */
+    return false;
+}
+
+static void count(struct hs_delivery *first, uint32_t n, uint32_t receivers_n)
+{
+    for (uint32_t i = 0; i < n && receivers_n > 0; i++)
+        atomic_fetch_add_explicit(&first[i].receivers_n, receivers_n, memory_order_relaxed);
+}
+
+static void serve_topic(struct slice *s)
+{
+    struct fanout *f = s->progress;
+    struct pushes p = {
+        .series = s->series, .series_n = s->n, .first = f->pass, .topic = f->next->topic};
+    struct hs_shared *shared[4] = {0}; /* by is_whole and protocol */
+    uint32_t receivers_n[2] = {0};     /* by is_whole */
+
+    for (; f->next != NULL && s->steps_n > 0; f->next = f->next->next, s->steps_n--) {
+        struct subscription *sub = f->next;
+        if (f->number != 0 && sub->served == f->number)
+            continue;
+        bool is_whole = s->n > 1 && f->pass == 0 && !can_match_twice(sub);
+        if (is_whole)
+            sub->served = f->number;
+        else
+            f->passes_n = s->n;
+        p.n = is_whole ? s->n : 1;
+        p.proto = sub->session->sink.proto;
+        receivers_n[is_whole] +=
+            push(s->reactor, sub->session, &p, &shared[2 * is_whole + (p.proto == 3)]);
+    }
+    count(s->series, s->n, receivers_n[true]);
+    count(s->series + f->pass, 1, receivers_n[false]);
+    for (int k = 0; k < 4; k++)
+        if (shared[k] != NULL)
+            hs_shared_release(shared[k]);
+}
+
+static void begin_pass(const struct slice *s)
+{
+    const struct channels *channels = &s->reactor->channels;
+    const struct hs_delivery *d = s->series;
+    const struct topic *t = channels_find(channels, d->is_sharded ? TOPIC_SHARD : TOPIC_CHANNEL,
+                                          (const char *)d->message.channel, d->message.channel_len);
+
+    s->progress->next = t != NULL ? t->first : NULL;
+    s->progress->pattern = d->is_sharded ? NULL : channels->kinds[TOPIC_PATTERN].first;
+}
+
+static bool matches(const struct topic *t, const struct hs_publish *m)
+{
+    struct hs_arg pattern = {.p = t->name, .n = t->n};
+    struct hs_arg channel = {.p = (const char *)m->channel, .n = m->channel_len};
+
+    return (!commands_is_event_channel(channel.p, channel.n) || commands_names_events(&pattern)) &&
+           commands_glob(&pattern, &channel, false);
+}
+
+/* Returns false if the steps ran out. */
+static bool run(struct slice *s)
+{
+    struct fanout *f = s->progress;
+
+    for (;;) {
+        if (f->next == NULL && f->pattern == NULL) {
+            if (++f->pass == f->passes_n)
+                return true;
+            begin_pass(s);
+        } else if (s->steps_n <= 0) {
+            return false;
+        } else if (f->next != NULL) {
+            serve_topic(s);
+        } else {
+            f->next = matches(f->pattern, &s->series->message) ? f->pattern->first : NULL;
+            f->pattern = f->pattern->next;
+            s->steps_n--;
+        }
+    }
+}
+
+void commands_deliver_event(struct reactor *r, const struct topic *only, const struct hs_publish *p)
+{
+    struct hs_delivery event = {.message = *p};
+    struct fanout progress = {.passes_n = 1};
+    struct slice s = {r, &progress, &event, 1, INT32_MAX};
+
+    if (only != NULL)
+        progress.next = only->first;
+    else
+        begin_pass(&s);
+    run(&s);
+    hs_encoded_release(event.encoded);
+}
+
+/* Returns the subscribers that a message on COUNT_CHANNEL asks for. Other events are forged. */
+static uint32_t count_subscribers(struct reactor *r, const struct hs_publish *p)
+{
+    if (p->channel_len != sizeof(COUNT_CHANNEL) - 1 ||
+        memcmp(p->channel, COUNT_CHANNEL, p->channel_len) != 0) {
+        atomic_fetch_add_explicit(&r->events_forged, 1, memory_order_relaxed);
+        return 0;
+    }
+    const struct topic *t =
+        channels_find(&r->channels, TOPIC_CHANNEL, (const char *)p->message, p->message_len);
+    return t != NULL ? t->listeners_n : 0;
+}
+
+bool commands_deliver(void *ctx, uint32_t reactor, struct hs_delivery *series, uint32_t n,
+                      int32_t *steps_n)
+{
+    struct reactor *r = &((struct hs_commands *)ctx)->reactors[reactor];
+    struct fanout *f = &r->channels.fanout;
+    struct slice s = {r, f, series, n, *steps_n};
+
+    if (!series->is_sharded &&
+        commands_is_event_channel(series->message.channel, series->message.channel_len)) {
+        for (uint32_t i = 0; i < n; i++)
+            count(&series[i], 1, count_subscribers(r, &series[i].message));
+        return true;
+    }
+    if (f->pass == f->passes_n) {
+        *f = (struct fanout){.number = f->number + 1, .passes_n = 1};
+        begin_pass(&s);
+    }
+    bool is_done = run(&s);
+
+    *steps_n = s.steps_n;
+    return is_done;
+}

@@ -1,0 +1,281 @@
+/* delivery_log.c - passes messages to the reactors that have subscribers (hearsay/delivery.h).
+ *
+ * An entry points into the publisher's request, into the repair buffer, or into a copy of a peer's
+ * frame. The log uses no send buffer, so neither control messages nor stalled links compete with
+ * it.
+ *
+ * Publishers pause at OWNER_BACKLOG_BYTES, and runs are refused from half of HS_DELIVERIES_BYTES.
+ * The other half is for messages that cannot be fetched again: SPUBLISH, and PUBLISH from Redis.
+ */
+#include "owner_int.h"
+
+#include <string.h>
+
+/* A reactor that has deliveries left gets no further batch while its ring has this many entries. */
+enum { BUSY_RING_N = 64 };
+
+/* Consecutive entries from one request or frame. */
+struct source {
+    struct source *next;
+    struct hs_receivers *receivers; /* of a PUBLISH request, or NULL */
+    struct handover *handover;      /* of an ask, or NULL */
+    struct hs_request *request;     /* contains the bytes, or is NULL */
+    struct hs_chunk *block;         /* contains the bytes, or is NULL */
+    uint32_t first, n, bytes;
+    uint8_t copy[];
+};
+
+static const size_t LOG_SIZE = HS_DELIVERIES_MAX * sizeof(struct hs_delivery);
+
+static struct hs_delivery *entry_at(const struct owner_deliveries *log, uint32_t position)
+{
+    return &log->entries[position % HS_DELIVERIES_MAX];
+}
+
+bool owner_deliveries_init(struct owner_deliveries *log)
+{
+    *log = (struct owner_deliveries){.entries = hs_reserve(LOG_SIZE)};
+    return log->entries != NULL;
+}
+
+static void remove_first(struct owner_deliveries *log)
+{
+    struct source *s = log->first;
+
+    for (uint32_t i = 0; i < s->n; i++)
+        hs_encoded_release(
+            atomic_load_explicit(&entry_at(log, s->first + i)->encoded, memory_order_relaxed));
+    log->bytes -= s->bytes;
+    log->first = s->next;
+    hs_free_plain(s);
+}
+
+void owner_deliveries_fini(struct owner_deliveries *log)
+{
+    while (log->first != NULL) {
+        hs_free(log->first->handover);
+        remove_first(log);
+    }
+    hs_free(log->entries);
+}
+
+void owner_deliveries_forget(struct owner_deliveries *log)
+{
+    if (log->first == NULL)
+        hs_forget(log->entries, LOG_SIZE);
+}
+
+bool owner_can_deliver(const struct hs_owner *o)
+{
+    return o->log.bytes < HS_DELIVERIES_BYTES / 2;
+}
+
+bool owner_deliveries_have_backlog(const struct hs_owner *o)
+{
+    return o->log.bytes > OWNER_BACKLOG_BYTES;
+}
+
+static bool is_awaited(const struct source *s)
+{
+    return s->request != NULL || s->handover != NULL;
+}
+
+/* Appends a copy of `like`, with room for copy_n bytes. Returns NULL if its messages are lost. */
+static struct source *add_source(struct hs_owner *o, const struct source *like, uint32_t copy_n)
+{
+    struct owner_deliveries *log = &o->log;
+    uint32_t bytes = like->bytes + like->n * HS_DELIVERY_OVERHEAD;
+    struct source *s =
+        log->bytes + bytes <= HS_DELIVERIES_BYTES ? hs_alloc_plain(sizeof(*s) + copy_n) : NULL;
+
+    if (s == NULL) {
+        if (like->handover != NULL)
+            like->handover->is_lost = true;
+        o->counters[HS_OWNER_PUBLISHES_LOST] += like->n;
+        o->undelivered_n += like->n;
+        return NULL;
+    }
+    *s = *like;
+    s->first = log->end;
+    s->bytes = bytes;
+    *(log->first == NULL ? &log->first : &log->last->next) = s;
+    log->last = s;
+    log->bytes += bytes;
+    log->awaited_n += is_awaited(s);
+    if (s->request != NULL)
+        s->request->waits++;
+    if (s->handover != NULL)
+        s->handover->waits++;
+    if (s->block != NULL)
+        s->block->refs++;
+    return s;
+}
+
+static void add_entry(struct owner_deliveries *log, const struct hs_publish *message,
+                      bool is_sharded)
+{
+    *entry_at(log, log->end) = (struct hs_delivery){
+        .message = *message,
+        .is_sharded = is_sharded,
+        .starts_batch = log->end == log->batch || log->end % HS_DELIVERIES_MAX == 0};
+    log->end++;
+}
+
+/* An ask's request can end at its timeout, before the delivery. Its message is therefore copied. */
+static void deliver_ask(struct hs_owner *o, struct hs_publish p, struct handover *h)
+{
+    uint32_t len = hs_wire_body_len(&p);
+    struct source *s = add_source(o, &(struct source){.handover = h, .n = 1, .bytes = len}, len);
+
+    if (s == NULL)
+        return;
+    p.channel = memcpy(s->copy, p.channel, p.channel_len);
+    p.message = memcpy(s->copy + p.channel_len, p.message, p.message_len);
+    add_entry(&o->log, &p, false);
+}
+
+void owner_deliver_local(struct hs_owner *o, struct hs_request *req, uint32_t n, struct handover *h)
+{
+    struct source like = {.receivers = req->receivers, .request = req, .n = n};
+
+    if (!owner_has_subscribers(o))
+        return;
+    if (h != NULL) {
+        HS_ASSERT(n == 1);
+        deliver_ask(o, *req->cmd.publish, h);
+        return;
+    }
+    for (uint32_t i = 0; i < n; i++)
+        like.bytes += hs_wire_body_len(&req->cmd.publish[i]);
+    if (add_source(o, &like, 0) == NULL)
+        return;
+    for (uint32_t i = 0; i < n; i++)
+        add_entry(&o->log, &req->cmd.publish[i], req->cmd.sharded);
+}
+
+/* The lengths are read from the frame, because the run is not in the repair buffer yet. */
+void owner_deliver_frame(struct hs_owner *o, const struct hs_view *frame, struct handover *h)
+{
+    struct source like = {.handover = h};
+
+    if (!owner_has_subscribers(o))
+        return;
+    uint32_t off = hs_wire_bodies(frame, o->deliver_skipped_n, &like.n);
+    const uint8_t *bodies = frame->frame + off, *at = bodies;
+
+    like.bytes = frame->len - off;
+    like.block = o->runs.is_store_due ? owner_runs_lend(o, o->runs.store_off) : NULL;
+    struct source *s = add_source(o, &like, like.block == NULL ? like.bytes : 0);
+
+    if (s == NULL)
+        return;
+    const uint8_t *kept = like.block == NULL ? memcpy(s->copy, bodies, like.bytes)
+                                             : hs_core_runs(o->core) + o->runs.store_off + off;
+
+    for (uint32_t i = 0; i < like.n; i++) {
+        struct hs_publish p;
+        at += hs_wire_read_body(at, &p);
+        p.channel = kept + (p.channel - bodies);
+        p.message = kept + (p.message - bodies);
+        add_entry(&o->log, &p, o->deliver_sharded);
+    }
+}
+
+static uint32_t undelivered_n(const struct owner_port *p)
+{
+    return p->announced_n - atomic_load_explicit(&p->ends.flow->delivered_n, memory_order_acquire);
+}
+
+static void announce_to(struct hs_owner *o, uint32_t r)
+{
+    struct owner_port *p = &o->ports[r];
+    struct hs_out out = {.kind = HS_OUT_DELIVER,
+                         .ptr = o->log.entries,
+                         .off = p->log_next,
+                         .len = o->log.end - p->log_next,
+                         .dial = o->log.awaited_n > 0};
+
+    if (out.len == 0)
+        return;
+    if (undelivered_n(p) > 0) {
+        if (p->queue_n > 0 || hs_out_ring_size(p->ends.out) >= BUSY_RING_N)
+            return;
+    } else if (!hs_net_has_subscribers(o->net, r)) {
+        p->log_next = o->log.end;
+        return;
+    }
+    if (owner_port_push(p, &out)) {
+        p->log_next = o->log.end;
+        p->announced_n += out.len;
+    }
+}
+
+void owner_deliveries_announce(struct hs_owner *o)
+{
+    bool is_filling = o->log.bytes > HS_DELIVERIES_BYTES / 4 * 3;
+
+    for (uint32_t r = 0; r < o->ports_n && is_filling != o->log.is_filling; r++)
+        atomic_store_explicit(&o->ports[r].ends.flow->is_log_filling, is_filling,
+                              memory_order_relaxed);
+    o->log.is_filling = is_filling;
+    o->log.batch = o->log.end;
+    for (uint32_t r = 0; r < o->ports_n && o->log.first != NULL; r++)
+        announce_to(o, r);
+}
+
+bool owner_deliveries_are_unannounced(const struct hs_owner *o)
+{
+    for (uint32_t r = 0; r < o->ports_n; r++)
+        if (o->ports[r].log_next != o->log.end)
+            return true;
+    return false;
+}
+
+/* The number of newest entries that some reactor may still read. */
+static uint32_t needed_n(const struct hs_owner *o)
+{
+    int64_t n = 0;
+
+    for (const struct owner_port *p = o->ports; p < o->ports + o->ports_n; p++)
+        n = hs_max(n, o->log.end - p->log_next + undelivered_n(p));
+    return (uint32_t)n;
+}
+
+static bool may_retire(const struct owner_deliveries *log, uint32_t kept_n)
+{
+    return log->first != NULL && log->end - (log->first->first + log->first->n) >= kept_n;
+}
+
+bool owner_deliveries_must_retire(const struct hs_owner *o)
+{
+    return o->log.awaited_n > 0 && may_retire(&o->log, needed_n(o));
+}
+
+static void complete(struct hs_owner *o, const struct source *s)
+{
+    for (uint32_t i = 0; i < s->n && is_awaited(s); i++)
+        (s->handover != NULL ? &s->handover->receivers : &s->receivers[i])->n +=
+            atomic_load_explicit(&entry_at(&o->log, s->first + i)->receivers_n,
+                                 memory_order_relaxed);
+    o->log.awaited_n -= is_awaited(s);
+    if (s->block != NULL)
+        owner_chunks_done(&o->chunks, s->block);
+    if (s->request != NULL && --s->request->waits == 0 && s->request->cmd.publish_n == 0)
+        owner_answer(o, s->request);
+    owner_handover_end(o, s->handover);
+}
+
+void owner_deliveries_retire(struct hs_owner *o)
+{
+    struct owner_deliveries *log = &o->log;
+
+    if (log->first == NULL)
+        return;
+    for (uint32_t kept_n = needed_n(o); may_retire(log, kept_n); remove_first(log))
+        complete(o, log->first);
+    if (log->first != NULL)
+        return;
+    log->end = log->batch = 0; /* reuse the entries that are resident and cached */
+    for (uint32_t r = 0; r < o->ports_n; r++)
+        o->ports[r].log_next = 0;
+}

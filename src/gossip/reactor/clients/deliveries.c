@@ -1,0 +1,91 @@
+/* deliveries.c - reads the delivery log (hearsay/delivery.h) in slices of time.
+ *
+ * A delivery only queues references. Subscribers are sent their queues in turn, so the busier the
+ * reactor is, the more messages each socket call carries. Deliveries pause while the sends are
+ * behind, or while the memory for output is short. The log then fills, and publishers wait.
+ */
+#include "clients/clients.h"
+
+#include <string.h>
+
+enum {
+    SLICE_NS = 500000,
+    STEPS_N = 512,            /* subscribers between two readings of the clock */
+    SERIES_MAX = 256,         /* messages; a pattern's name is sent with each of them */
+    SERIES_BYTES = 32 * 1024, /* a series ends with the message that reaches this size */
+};
+
+void deliveries_add(struct hs_reactor *r, const struct hs_out *out)
+{
+    struct deliveries *d = &r->deliveries;
+
+    if (d->n == 0)
+        *d = (struct deliveries){.log = out->ptr, .next = out->off};
+    HS_ASSERT(out->off == d->next + d->n);
+    d->n += out->len;
+    if (out->dial != 0)
+        d->awaited_n = d->n;
+}
+
+static bool continues(const struct hs_delivery *first, const struct hs_delivery *next)
+{
+    return !next->starts_batch && next->is_sharded == first->is_sharded &&
+           next->message.channel_len == first->message.channel_len &&
+           memcmp(next->message.channel, first->message.channel, first->message.channel_len) == 0;
+}
+
+/* Returns the number of messages in the next series, and their size in *bytes. */
+static uint32_t next_series(const struct deliveries *d, uint32_t *bytes)
+{
+    const struct hs_delivery *first = &d->log[d->next % HS_DELIVERIES_MAX];
+    uint32_t n = 1;
+
+    *bytes = hs_wire_body_len(&first->message);
+    while (n < d->n && n < SERIES_MAX && *bytes < SERIES_BYTES &&
+           continues(first, &d->log[(d->next + n) % HS_DELIVERIES_MAX]))
+        *bytes += hs_wire_body_len(&first[n++].message);
+    return n;
+}
+
+bool deliveries_may_run(const struct hs_reactor *r)
+{
+    return r->deliveries.n > 0 && r->client_queues[QUEUE_PORTIONS].n == 0 &&
+           !client_memory_lacks_output(r);
+}
+
+/* Encoding a kilobyte takes about as long as one step. */
+static void take_steps(struct hs_reactor *r)
+{
+    struct deliveries *d = &r->deliveries;
+    const struct hs_client_ops *ops = &r->net->ops;
+
+    for (int32_t steps_n = STEPS_N;
+         steps_n > 0 && d->n > 0 && r->client_queues[QUEUE_PORTIONS].n == 0;) {
+        uint32_t bytes, n = next_series(d, &bytes);
+        if (!ops->deliver(ops->ctx, r->ix, &d->log[d->next % HS_DELIVERIES_MAX], n, &steps_n))
+            return;
+        steps_n -= (int32_t)(n + bytes / 1024);
+        d->next += n;
+        d->n -= n;
+    }
+}
+
+void deliveries_run(struct hs_reactor *r)
+{
+    struct deliveries *d = &r->deliveries;
+    uint32_t first = d->next;
+
+    if (!deliveries_may_run(r))
+        return;
+    int64_t until_ns = hs_clock_ns() + SLICE_NS;
+
+    do {
+        take_steps(r);
+        client_memory_report(r);
+    } while (deliveries_may_run(r) && hs_clock_ns() < until_ns);
+    uint32_t n = d->next - first;
+
+    atomic_fetch_add_explicit(&r->flow.delivered_n, n, memory_order_release);
+    r->wake_owner = r->wake_owner || (n > 0 && d->awaited_n > 0);
+    d->awaited_n -= n < d->awaited_n ? n : d->awaited_n;
+}

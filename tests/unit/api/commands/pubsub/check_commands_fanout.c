@@ -1,0 +1,133 @@
+/* A series of messages reaches each subscriber once and in order, also across interruptions. */
+/* test: group=compute jobs=quick,asan */
+#include "commands_fake.h"
+
+#define MESSAGE(text) "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\n" text "\r\n"
+#define PMESSAGE(text) "*4\r\n$8\r\npmessage\r\n$1\r\n*\r\n$1\r\nc\r\n$1\r\n" text "\r\n"
+
+static struct hs_delivery series[2];
+
+static void begin_series(void)
+{
+    for (int i = 0; i < 2; i++)
+        series[i] = (struct hs_delivery){.message = {.channel = (const uint8_t *)"c",
+                                                     .channel_len = 1,
+                                                     .message = (const uint8_t *)&"12"[i],
+                                                     .message_len = 1}};
+    fake.out.n = 0;
+}
+
+static bool step(void)
+{
+    return fake.ops.deliver(fake.ops.ctx, 0, series, 2, &(int32_t){1});
+}
+
+static void end_series(uint32_t receivers_n)
+{
+    while (!step())
+        ;
+    ck_assert_uint_eq(series[0].receivers_n, receivers_n);
+    ck_assert_uint_eq(series[1].receivers_n, receivers_n);
+    ck_assert_int_eq(fake.charged, 0);
+    hs_encoded_release(series[0].encoded);
+}
+
+START_TEST(a_series_is_one_reference)
+{
+    fake_run("PSUBSCRIBE *");
+    begin_series();
+    end_series(1);
+    ck_assert_str_eq(fake.out.p, PMESSAGE("1") PMESSAGE("2"));
+    ck_assert_uint_eq(fake.pushes_n, 1);
+}
+END_TEST
+
+START_TEST(a_client_with_two_matches_gets_both_pushes_before_the_next_message)
+{
+    fake_run("PSUBSCRIBE *");
+    fake_run("SUBSCRIBE c");
+    begin_series();
+    end_series(2);
+    ck_assert_str_eq(fake.out.p, MESSAGE("1") PMESSAGE("1") MESSAGE("2") PMESSAGE("2"));
+}
+END_TEST
+
+START_TEST(subscriptions_may_change_between_two_steps)
+{
+    void *sessions[4];
+
+    for (int i = 0; i < 4; i++) {
+        if (i > 0)
+            fake_open();
+        sessions[i] = fake.session;
+        fake_run(i < 3 ? "SUBSCRIBE c" : "PSUBSCRIBE *");
+    }
+    begin_series();
+    ck_assert(!step());
+    fake.ops.close(sessions[1]); /* the next subscriber */
+    fake.ops.close(sessions[3]); /* the next pattern */
+    fake.session = sessions[0];  /* has the series already */
+    fake_run("UNSUBSCRIBE c");
+    fake_run("SUBSCRIBE c");
+    end_series(2);
+    fake.ops.close(sessions[2]);
+}
+END_TEST
+
+/* Subscribes to further channels until an error, and returns their number. */
+static uint32_t fill(uint32_t max)
+{
+    char line[32];
+    uint32_t n = 0;
+
+    do
+        snprintf(line, sizeof(line), "SUBSCRIBE %016u", n);
+    while (fake_run(line)[0] != '-' && ++n < max);
+    return n;
+}
+
+START_TEST(subscriptions_beyond_the_limit_are_refused_but_each_client_has_an_allowance)
+{
+    void *first = fake.session;
+
+    ck_assert_uint_eq(fill(UINT32_MAX), COMMANDS_SUBSCRIPTIONS_MAX);
+    fake_open();
+    void *second = fake.session;
+
+    ck_assert_uint_gt(fill(UINT32_MAX), 50000);
+    ck_assert_ptr_nonnull(strstr(fake.out.p, "maxmemory-clients (41943040 bytes)"));
+    fake_open();
+    ck_assert_uint_ge(fill(UINT32_MAX), 14);
+    ck_assert_uint_eq(fake.admin->reactors[0].subscriptions_refused, 3);
+    fake.ops.close(first);
+    fake.ops.close(second);
+}
+END_TEST
+
+START_TEST(the_subscriptions_of_a_closed_client_end_in_slices)
+{
+    uint32_t turns_n = 0;
+
+    ck_assert_uint_eq(fill(10000), 10000);
+    fake.ops.close(fake.session);
+    fake.session = NULL;
+    for (; fake.has_subscribers; turns_n++) {
+        ck_assert_uint_eq(fake.wakes_n, turns_n + 1);
+        fake.ops.turn(fake.ops.ctx, 0);
+    }
+    ck_assert_uint_eq(turns_n, 5);
+    ck_assert_uint_eq(fake.admin->subscriptions_bytes, 0);
+}
+END_TEST
+
+int main(void)
+{
+    const TTest *const tests[] = {
+        a_series_is_one_reference,
+        a_client_with_two_matches_gets_both_pushes_before_the_next_message,
+        subscriptions_may_change_between_two_steps,
+        subscriptions_beyond_the_limit_are_refused_but_each_client_has_an_allowance,
+        the_subscriptions_of_a_closed_client_end_in_slices,
+    };
+    return hs_test_main(fake_suite("fan-out", tests, sizeof(tests) / sizeof(const TTest *)));
+}
