@@ -71,7 +71,7 @@ foreach(name net_clients net_links net_secure)
 endforeach()
 
 # tests/SUITE/test_WHAT.py is the test SUITE_WHAT. tests/lib finds the programs through HS_BUILD.
-set(preloads clock_jump exec_probe old_kernel save_fault slow_log)
+set(preloads clock_jump exec_probe large_host old_kernel save_fault slow_log)
 foreach(name ${preloads})
   add_library(${name} MODULE tests/daemon/${name}.c)
 endforeach()
@@ -104,6 +104,16 @@ foreach(name asks publish)
   hs_test(daemon_inline_${name} daemon FILE ${tests}/daemon/test_${name}.py NEEDS hearsayd hearsayctl
           COMMAND ${HS_PYTHON} ${tests}/daemon/test_${name}.py
           ENV ${python_env} HS_INLINE_REACTOR=yes)
+endforeach()
+# These tests run again with eight reactors, as on a large host.
+foreach(name daemon/asks daemon/live daemon/publish daemon/streams discovery/restart
+        discovery/socket_store)
+  string(REPLACE / /test_ path ${name}.py)
+  get_filename_component(name ${name} NAME)
+  hs_test(spread_${name} daemon AS "group=waiting load=25 jobs=rest,asan-nightly,tsan"
+          COMMAND ${HS_PYTHON} ${tests}/${path} NEEDS hearsayd hearsayctl hearsay-bench ${preloads}
+          ENV ${python_env} HS_REACTORS=8)
+  read_declaration(spread_${name} ${tests}/${path}) # for its skips
 endforeach()
 hs_test(tool_decode tools FILE ${tests}/tools/decode.py NEEDS hearsay-decode
         COMMAND ${HS_PYTHON} ${tests}/tools/decode.py $<TARGET_FILE:hearsay-decode>)

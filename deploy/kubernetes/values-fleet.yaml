@@ -7,7 +7,7 @@ nodeTimeoutMs: 3000
 # instances of three tags each.
 resources:
   memory: 352Mi
-  memoryLimit: 1152Mi
+  memoryLimit: 1280Mi
 
 fleet:
   name: prod

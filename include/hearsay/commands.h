@@ -48,6 +48,8 @@ struct hs_commands_conf {
     void *refusal_ctx;
 };
 
+enum { HS_COMMANDS_SUBSCRIPTIONS_BYTES = 4096 }; /* that each client may always use */
+
 /* Why the last round of `join` did not succeed, or "". Any thread may set the text. */
 enum { HS_COMMANDS_JOIN_LEN = 384 };
 void hs_commands_set_join_error(struct hs_commands *a, const char *text);
@@ -55,6 +57,9 @@ void hs_commands_set_join_error(struct hs_commands *a, const char *text);
 /* How a CPU limit has recently throttled this process, or "". Any thread may set the text. */
 enum { HS_COMMANDS_THROTTLING_LEN = 384 };
 void hs_commands_set_throttling(struct hs_commands *a, const char *text);
+
+/* Any thread. */
+void hs_commands_set_threads(struct hs_commands *a, const struct hs_health_threads *threads);
 
 /* The outcome of the last SIGHUP. Both texts are "" if everything was applied. */
 struct hs_commands_reload {

@@ -67,6 +67,13 @@ struct hs_health_agent {
     uint32_t servers_n, guards_up;
 };
 
+/* The saturated threads. A percentage is 0 for a thread that is not saturated. */
+struct hs_health_threads {
+    uint32_t owner_percent;
+    uint32_t reactors_n, saturated_n, busiest, busiest_percent;
+    bool is_inline;
+};
+
 struct hs_health_facts {
     const struct hs_topo *topo; /* the monitored cluster, or else this node's own */
     const char *cluster_name;   /* for display; NULL or "" for none */
@@ -84,6 +91,7 @@ struct hs_health_facts {
     const struct hs_guard_io_crash *crashes;
     uint32_t crashes_n;
     const char *refusal; /* a registration that the Consul API has refused; NULL or "" for none */
+    struct hs_health_threads threads;
     const char *throttling; /* by a CPU limit; NULL or "" for none */
     bool has_certificate;
     int64_t certificate_left_s;       /* until the earliest expiry in this node's chains */
@@ -172,6 +180,8 @@ enum hs_health_severity {
     X(SERVER_SETTING, "server-setting", ADVICE, "Settings of the servers") \
     X(TOLERATED, "member-tolerated", ADVICE, "is down, which fleet-tolerate-failed allows") \
     X(ZONE_MISSING, "zone-missing", ADVICE, "Members have no zone") \
+    X(REACTOR_SATURATED, "reactor-saturated", ADVICE, "A reactor thread is saturated") \
+    X(OWNER_SATURATED, "owner-saturated", ADVICE, "The owner thread is saturated") \
     X(CPU_THROTTLED, "cpu-throttled", ADVICE, "A CPU limit throttles this node")
 
 enum hs_health_code {

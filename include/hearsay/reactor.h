@@ -319,6 +319,7 @@ struct hs_net_conf {
     uint32_t
         cqes_max; /* completion queue size, or 0 for the default; the kernel buffers any overflow */
     bool epoll;   /* use epoll instead of io_uring */
+    bool may_use_epoll; /* if the kernel has no memory for the rings of all reactors */
     int backlog;
     struct hs_tls *tls;         /* borrowed; NULL if TLS is unused */
     bool bus_tls;               /* inbound and outbound links use TLS */
@@ -374,6 +375,14 @@ int hs_net_await_open(struct hs_net *n);
 /* Any thread. Sets how many stalled peers the broadcast trees have found. The counter pubsub_stuck
  * includes them, because a send window can fill up before the socket does. */
 void hs_net_set_tree_stalls(struct hs_net *n, uint64_t total);
+
+struct hs_reactor_load {
+    int64_t busy_ns; /* see hs_thread_busy_ns() */
+    uint64_t links_n, clients_n;
+};
+
+/* Any thread. Returns the number of reactors. */
+uint32_t hs_net_loads(const struct hs_net *n, struct hs_reactor_load loads[HS_REACTORS_MAX]);
 
 /* Counters of all reactors, summed with relaxed loads; names are static. */
 uint32_t hs_net_counters(const struct hs_net *n, const char *const **names, uint64_t *values,

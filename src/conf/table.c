@@ -237,9 +237,9 @@ const struct conf_row conf_table[] = {
           "Close a client that announces a longer command. The largest PUBLISH needs 1 MiB."),
     OTHER(CONF_CLIENTS, CONF_MEMORY, "maxmemory-clients", maxmemory_clients, 0, INT64_MAX,
           "41943040", "bytes", LIVE,
-          "Memory for the commands, unread output and subscriptions of all clients together. "
-          "Beyond it, the largest clients are closed. 0 disables the limit. A percentage selects "
-          "the default."),
+          "Memory for the commands and unread output of all clients together. At the limit, "
+          "publishers wait, and clients that lag are closed. Subscriptions may take as much again. "
+          "0 disables the limit. A percentage selects the default."),
     NUMBER(CONF_CLIENTS, "slowlog-log-slower-than", "commandlog-execution-slower-than",
            slowlog_slower_us, -1, INT64_MAX, "10000", "us", LIVE,
            "Record commands that take at least this long in SLOWLOG. -1 records none."),
@@ -558,7 +558,8 @@ const struct conf_row conf_table[] = {
            "Largest cluster that this node can be part of. It sizes the node's tables and its "
            "file descriptor limit."),
     NUMBER(CONF_OURS, "reactors", NULL, reactors, 0, 64, "0", "threads", ONCE,
-           "Number of network threads. 0 means the number of cores minus one, and at least one."),
+           "Number of network threads. 0 means the number of cores minus one, and at least one. "
+           "The CPU limit of a container lowers the number of cores."),
     NUMBER(CONF_OURS, "io-threads", NULL, io_threads, 1, 128, "1", "threads", ONCE,
            "Number of network threads if it is above 1 and 'reactors' is 0. It is accepted for "
            "compatibility with redis.conf."),
@@ -586,7 +587,7 @@ const struct conf_row conf_table[] = {
            "Serve HTTPS on metrics-port, with tls-cert-file and tls-key-file."),
     WORD(CONF_OURS, "io-backend", io_backend, io_backends, "auto", ONCE,
          "Kernel interface for network I/O. 'auto' uses io_uring, and epoll where io_uring is "
-         "unavailable."),
+         "unavailable or exceeds the locked-memory limit."),
 };
 
 const uint32_t conf_table_n = sizeof(conf_table) / sizeof(conf_table[0]);

@@ -63,6 +63,15 @@ struct daemon_inherited { /* from systemd, and not taken over yet */
 
 enum daemon_stop { DAEMON_ENDS, DAEMON_TERMINATES /* SIGTERM */, DAEMON_RESTARTS /* SIGUSR2 */ };
 
+#define DAEMON_RINGS_DO_NOT_FIT \
+    "epoll (no io_uring: its rings exceed the locked memory limit; raise 'ulimit -l' or " \
+    "LimitMEMLOCK, or use fewer 'reactors')"
+
+/* The threads' busy times at the last review (saturation.c). */
+struct daemon_loads {
+    int64_t read_ns, owner_ns, reactors_ns[HS_REACTORS_MAX];
+};
+
 struct daemon {
     struct hs_conf conf;
     struct hs_conf started; /* conf as it was loaded, before start-up adjusted it */
@@ -97,6 +106,8 @@ struct daemon {
     bool has_owner_wake;
     struct hs_tls *tls; /* NULL without TLS */
     struct hs_cpu_throttling throttling;
+    struct daemon_loads loads;
+    atomic_int owner_tid;       /* 0 with an inline reactor, whose load includes the owner */
     struct hs_keyring *keyring; /* NULL without cluster-key-file */
     struct hs_net *net;
     struct hs_owner *owner;
@@ -307,6 +318,9 @@ bool daemon_is_wildcard(const char *ip);
 const char *daemon_source_address(const struct daemon *d);
 /* For a node without `join` that needs other nodes. */
 void daemon_join_warn(const struct daemon *d);
+
+/* saturation.c */
+void daemon_saturation_review(struct daemon *d);
 
 /* throttling.c. Returns the time of the next review. */
 int64_t daemon_throttling_review(struct daemon *d);

@@ -9,6 +9,9 @@ void daemon_count_reactors(struct daemon *d)
 {
     cpu_set_t cpus;
     uint32_t n = daemon_cpus(&cpus);
+    int64_t millicores = hs_cpu_limit_read("").millicores;
+    if (millicores != 0)
+        n = (uint32_t)hs_min(n, (millicores + 999) / 1000);
     /* One CPU is the owner's. io-threads of an old redis.conf is a wish, too. */
     d->reactors_n = n > 1 && !d->conf.inline_reactor ? n - 1 : 1;
     if (d->conf.reactors != 0)

@@ -133,8 +133,10 @@ int daemon_signals_wait(struct daemon *d)
     int64_t due_ms = beat_ms != 0 ? hs_clock().mono.ms + beat_ms : INT64_MAX, review_ms = 0;
     int64_t throttling_ms = 0;
     for (;;) {
-        if (hs_clock().mono.ms >= throttling_ms)
+        if (hs_clock().mono.ms >= throttling_ms) {
             throttling_ms = daemon_throttling_review(d);
+            daemon_saturation_review(d);
+        }
         if (hs_clock().mono.ms >= review_ms && daemon_readiness_review(d, &review_ms) != DAEMON_OK)
             return DAEMON_REFUSED;
         int signal = next_signal(&set, hs_min(hs_min(due_ms, review_ms), throttling_ms));

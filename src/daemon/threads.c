@@ -57,7 +57,9 @@ static void *run_reactor(void *p)
 
 static void *run_owner(void *p)
 {
-    hs_owner_run(p);
+    struct daemon *d = p;
+    d->owner_tid = gettid();
+    hs_owner_run(d->owner);
     return NULL;
 }
 
@@ -150,6 +152,8 @@ static int await_reactors(struct daemon *d)
                            "A reactor could not start its %s: %s. Allow the process more memory "
                            "and open files, or use fewer 'reactors'.",
                            hs_net_backend(d->net), strerror(-err));
+    if (!d->epoll && strcmp(hs_net_backend(d->net), "epoll") == 0)
+        snprintf(d->net_offers, sizeof(d->net_offers), DAEMON_RINGS_DO_NOT_FIT);
     return DAEMON_OK;
 }
 
@@ -166,7 +170,7 @@ static int start_owner(struct daemon *d)
     bool is_inline = d->conf.inline_reactor;
     int code = is_inline
                    ? daemon_start_thread(d, &d->owner_thread, "owner", run_owner_and_reactor, d)
-                   : daemon_start_thread(d, &d->owner_thread, "owner", run_owner, d->owner);
+                   : daemon_start_thread(d, &d->owner_thread, "owner", run_owner, d);
     d->owner_started = code == DAEMON_OK;
     if (d->owner_started && d->conf.cpu_pinning)
         pin(d->owner_thread, 0);

@@ -190,6 +190,7 @@ static int build_net(struct daemon *d)
         .pubsub_bytes_max = PUBSUB_BYTES,
         .client_outbuf_max = CLIENT_OUTBUF,
         .epoll = d->epoll,
+        .may_use_epoll = c->io_backend == HS_IO_AUTO,
         .backlog = (int)c->tcp_backlog,
         .tls = d->tls,
         .has_small_segments = hs_conf_is_fleet(c),
@@ -286,11 +287,11 @@ static int save_first(struct daemon *d)
                        d->conf.dir, d->conf.cluster_config_file, why);
 }
 
-/* Missing or refused, by whatever means. Want of memory or descriptors is neither: epoll would
- * hide it until it hurts. */
+/* ENOMEM comes from the locked-memory limit, which epoll does not need. A lack of descriptors is an
+ * error, because epoll would only hide it. */
 static bool is_refused(int err)
 {
-    return err == -EPERM || err == -EACCES || err == -ENOSYS || err == -EINVAL;
+    return err == -EPERM || err == -EACCES || err == -ENOSYS || err == -EINVAL || err == -ENOMEM;
 }
 
 static int choose_backend(struct daemon *d)
@@ -300,7 +301,9 @@ static int choose_backend(struct daemon *d)
     d->epoll = wanted == HS_IO_EPOLL || (wanted == HS_IO_AUTO && is_refused(err));
     if (err != 0 && !d->epoll)
         return daemon_fail(d, DAEMON_REFUSED, "%s", d->net_offers);
-    if (d->epoll)
+    if (err == -ENOMEM)
+        snprintf(d->net_offers, sizeof(d->net_offers), DAEMON_RINGS_DO_NOT_FIT);
+    else if (d->epoll)
         snprintf(d->net_offers, sizeof(d->net_offers),
                  err == 0 ? "epoll" : "epoll (no io_uring: %s)", strerror(-err));
     return DAEMON_OK;
@@ -312,8 +315,8 @@ int daemon_build(struct daemon *d)
     int code = choose_backend(d);
     if (code != DAEMON_OK)
         return code;
-    /* A burst of links may go to one reactor, and so may all clients: the kernel
-     * gives a new one to whoever sleeps. */
+    /* A burst of links may go to one reactor, and so may all clients while the other reactors
+     * stall. */
     d->conns_max = 2 * c->nodes_max + c->maxclients + DAEMON_CONNS_SPARE;
     code = daemon_load_keys(d);
     if (code == DAEMON_OK)

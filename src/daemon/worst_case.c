@@ -94,6 +94,9 @@ double daemon_print_worst_case(const struct daemon *d)
                       HS_OWNER_SEND_BYTES / mib + (is_secure ? RUN_CIPHER_MIB : 0));
     sum +=
         print_part("repair buffer of PUBLISH", HS_REPAIR_MIB + HS_LENT_BLOCKS_MAX + RUN_INDEX_MIB);
+    /* The log's messages, and their encoded copies while one reactor is ahead of another. */
+    sum += print_part("messages for subscribers",
+                      (d->reactors_n > 1 ? 2 : 1) * HS_DELIVERIES_BYTES / mib);
     sum += print_part("idle clients (maxclients)", clients * CLIENT_BYTES / mib);
     if (sessions > 0)
         sum += print_part("TLS sessions", sessions * TLS_BYTES / mib);
@@ -107,6 +110,9 @@ double daemon_print_worst_case(const struct daemon *d)
         printf("  %-28s unlimited, because maxmemory-clients is 0\n", "worst case");
         return INFINITY;
     }
+    sum += print_part("subscriptions",
+                      ((double)c->maxmemory_clients + clients * HS_COMMANDS_SUBSCRIPTIONS_BYTES) /
+                          mib);
     /* An estimate of what the allocator keeps of buffers that have grown or were freed. */
     sum += print_part("maxmemory-clients, and slack", (double)c->maxmemory_clients / mib * 5 / 3);
     return print_part("worst case", sum);

@@ -61,6 +61,30 @@ static void judge_certificate(struct assessment *a)
                    (left_s + 3599) / 3600);
 }
 
+static const char *remedy_for_reactors(const struct hs_health_threads *t)
+{
+    if (t->is_inline)
+        return "Set 'inline-reactor no', and give the node a free core for each thread";
+    if (t->saturated_n * 2 <= t->reactors_n)
+        return "Spread the load over more connections, because one reactor serves each connection";
+    return "Raise 'reactors' if the host has idle cores. Otherwise add cores, or move load to "
+           "other nodes";
+}
+
+static void judge_threads(struct assessment *a)
+{
+    const struct hs_health_threads *t = &a->facts->threads;
+    if (t->saturated_n > 0)
+        health_add(a, HS_HEALTH_REACTOR_SATURATED, NULL, remedy_for_reactors(t),
+                   "reactor-%u is busy for %u %% of the time (saturated reactors: %u of %u)",
+                   t->busiest, t->busiest_percent, t->saturated_n, t->reactors_n);
+    if (t->owner_percent > 0)
+        health_add(a, HS_HEALTH_OWNER_SATURATED, NULL,
+                   "More reactors do not help. Give the owner a free core, pipeline PUBLISH, or "
+                   "move publishers to other nodes",
+                   "the owner thread is busy for %u %% of the time", t->owner_percent);
+}
+
 static void judge_reload(struct assessment *a)
 {
     const struct hs_health_facts *f = a->facts;
@@ -102,6 +126,7 @@ void health_judge_host(struct assessment *a)
     const struct hs_health_agent *agent = a->facts->agent;
     judge_process(a);
     judge_certificate(a);
+    judge_threads(a);
     judge_reload(a);
     if (agent == NULL)
         return;

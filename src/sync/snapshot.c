@@ -93,6 +93,10 @@ const void *hs_snapshot_begin(struct hs_snapshot *s, uint32_t reader)
     HS_ASSERT(s->readers[reader].active == 0);
 
     ck_epoch_begin(&s->readers[reader], NULL);
+    /* Up to version 0.7.2, ck_epoch_begin() ends without a load fence. On arm64, the load below
+     * could then pass the load of the epoch, and return a value that this epoch does not protect.
+     */
+    ck_pr_fence_load();
     struct holder *h = ck_pr_load_ptr(&s->current);
     return h == NULL ? NULL : h->value;
 }

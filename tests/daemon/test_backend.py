@@ -69,7 +69,7 @@ class Backend(lib.Case):
 
     def test_what_runs_out_is_told_and_not_hidden(self):
         for error, word in ((errno.ENOMEM, "memory"), (errno.EMFILE, "open files")):
-            node = self.node("--io-backend", "auto")
+            node = self.node("--io-backend", "io_uring" if error == errno.ENOMEM else "auto")
             code, _, err = run(*node.args, preexec_fn=refusing(error))
             self.assertEqual(code, 2, err)
             self.assertIn(word, err)

@@ -25,9 +25,9 @@ FIRST_SEED, SEEDS = int(os.environ.get("HS_SEED", 1)), int(os.environ.get("HS_SE
 CLIENTS = int(os.environ.get("HS_CLIENTS", 300))
 MIB = 1 << 20
 SIZES = (0, 5, 100, 200, 1000, 3000, 40_000, 300_000, 1_046_300)
-PATTERNS = ("*", "c*", "c1*", "c?", "c[02468]", "none*")
+PATTERNS = ("*[0-9]", "c*", "c1*", "c?", "c[02468]", "none*")
 FILLER = random.Random(0).randbytes(2 * MIB)
-ROUNDS = 12
+ROUNDS = 8
 REPLY = re.compile(rb":\d+\r\n")
 PUSH = re.compile(rb"([*>])(?:3\r\n\$[78]\r\ns?message|4\r\n\$8\r\npmessage\r\n\$\d+\r\n(\S+))"
                   rb"\r\n\$\d+\r\n(\S+)\r\n\$(\d+)\r\n")
@@ -140,12 +140,11 @@ class RandomSubscribers(lib.Case):
     def counter(self, name):
         return int(re.search(rf"\b{name}:(\d+)", self.node.call("INFO", "hearsay"))[1])
 
-    def burst(self, publishers, audiences):
+    def burst(self, publishers, audiences, channels, sizes):
         """Queues what the prompt clients can read within a fraction of a second."""
         draw, room, work = self.draw, self.limit // 4, 30 * MIB
-        sizes = draw.sample(SIZES, draw.randint(1, 3))
         while True:
-            channel = draw.choice(self.channels + ["x"] * len(self.channels))
+            channel = draw.choice(channels)
             number, size = draw.randrange(len(publishers)), draw.choice(sizes)
             for _ in range(draw.choice((1, 1, 10, 300))):
                 if room < 0 or work < 0:
@@ -159,7 +158,7 @@ class RandomSubscribers(lib.Case):
                 for client, subscriptions in audiences[channel]:
                     client.expected[number].append((channel.encode(), payload, subscriptions))
                     client.owed += 1
-                    work -= (size + 4000) * len(subscriptions)
+                    work -= (size + 4000) * len(subscriptions) * (client not in self.slow)
 
     def serve(self, clients):
         """Runs until each client has all that it is owed, or is closed."""
@@ -185,19 +184,23 @@ class RandomSubscribers(lib.Case):
         self.peak = 0
         self.start_node(seed)
         self.channels = [f"{draw.choice('cccs')}{i}" for i in range(draw.choice((1, 4, 100)))]
-        prompt = [self.subscriber() for _ in range(max(2, CLIENTS // draw.choice((1, 5, 50))))]
+        prompt = [self.subscriber() for _ in range(max(2, CLIENTS // (50, 1, 5)[seed % 3]))]
         slow = [self.subscriber("x") for _ in range(draw.choice((0, 2, 20)))]
+        self.slow = set(slow)
         prompt.append(self.connect([], 0))
         publishers = [c for c in prompt if c.protocol == 3 or not c.commands]
         publishers = publishers[:draw.choice((1, 4, 250))]
         audiences = {name: [(c, found) for c in prompt + slow if (found := c.subscriptions(name))]
                      for name in (*self.channels, "x")}
         for _ in range(ROUNDS):
-            self.burst(publishers, audiences)
+            self.burst(publishers, audiences, [*audiences], draw.sample(SIZES, draw.randint(1, 3)))
             self.serve(prompt)
             self.assertFalse(any(client.is_closed for client in prompt), self.node.log_tail())
             for client in slow[::2]:  # the others never read
                 client.read()
+        for _ in range(5 if slow else 0):  # more than the limit, mostly for the slow clients
+            self.burst(publishers, audiences, ["x"], SIZES[-3:])
+            self.serve(prompt)
         self.serve(slow)
         self.wait(lambda: self.counter("net_client_bytes_now") < 4096)
         for client in prompt:

@@ -15,6 +15,7 @@ from lib import HEARSAYD, free_port, resp  # noqa: F401
 # What every node is told, so that all tests can run with either.
 IO_BACKEND = ["--io-backend", os.environ["HS_IO_BACKEND"]] if "HS_IO_BACKEND" in os.environ else []
 INLINE = os.environ.get("HS_INLINE_REACTOR") == "yes"
+REACTORS = ["--reactors", os.environ["HS_REACTORS"]] if "HS_REACTORS" in os.environ else []
 START_S, STOP_S = lib.Server.start_s, lib.Server.stop_s
 MEET_S, MEET_AGAIN_S = 60, 10
 
@@ -132,6 +133,7 @@ class Node(lib.Server):
         is_free = reactors[-1:] in ([], ["1"]) and "--inline-reactor" not in args
         is_inline = INLINE and is_free and HEARSAYD in self.program
         return [*self.program, *self.args, *self.more,
+                *(() if "--inline-reactor" in args else REACTORS),
                 *(("--inline-reactor", "yes") if is_inline else ())]
 
     def start(self, *more):

@@ -127,7 +127,7 @@ anonymousAdmin: auto
 resources:
   cpu: 100m
   memory: 96Mi
-  memoryLimit: 320Mi
+  memoryLimit: 448Mi
 
 # The volume holds only state files, a few hundred bytes for each node.
 storage:

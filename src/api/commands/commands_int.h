@@ -143,7 +143,8 @@ struct sample {
 };
 
 struct hs_commands {
-    struct hs_lock *join_lock; /* of join_error, throttling and reload */
+    struct hs_lock *join_lock; /* of join_error, throttling, threads and reload */
+    struct hs_health_threads threads;
     struct hs_commands_reload reload;
     char join_error[HS_COMMANDS_JOIN_LEN], throttling[HS_COMMANDS_THROTTLING_LEN];
     struct hs_commands_conf conf;

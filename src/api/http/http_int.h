@@ -38,6 +38,8 @@ struct metrics_now {
     uint64_t values[METRICS_SOURCES][VALUES_MAX];
     uint64_t errors[HS_COMMANDS_ERROR_CODES];
     const uint64_t *http_refused; /* by enum http_limit */
+    struct hs_reactor_load loads[HS_REACTORS_MAX];
+    uint32_t reactors_n;
     bool is_guard, is_agent;
 };
 
@@ -107,6 +109,10 @@ void metrics_put_errors(struct metrics_text *t, const struct metrics_row *row,
                         const struct metrics_now *now);
 void metrics_put_http_refused(struct metrics_text *t, const struct metrics_row *row,
                               const struct metrics_now *now);
+void metrics_put_reactor_busy(struct metrics_text *t, const struct metrics_row *row,
+                              const struct metrics_now *now);
+void metrics_put_reactor_connections(struct metrics_text *t, const struct metrics_row *row,
+                                     const struct metrics_now *now);
 void metrics_put_build(struct metrics_text *t, const struct metrics_row *row,
                        const struct metrics_now *now);
 void metrics_put_instance(struct metrics_text *t, const struct metrics_row *row,

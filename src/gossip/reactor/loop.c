@@ -11,6 +11,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 static void take_frames(struct hs_reactor *r)
 {
@@ -191,8 +192,8 @@ static int64_t idle_ms(struct hs_reactor *r)
     int64_t client_ms = (int64_t)NET_TUNE(r, client_timeout_s) * 1000;
     int64_t wait_ms = rest_ms(r);
 
-    if (waits_for_frames(r) || r->pending_n > 0 || r->phase != RUNNING || r->deliveries.n > 0 ||
-        r->throttled.n > 0 || r->throttle.uploader != NULL)
+    if (waits_for_frames(r) || r->pending_n + r->requesting.n > 0 || r->phase != RUNNING ||
+        r->deliveries.n > 0 || r->throttled.n > 0 || r->throttle.uploader != NULL)
         wait_ms = LOOK_AGAIN_MS;
     if (r->stalled.n > 0)
         wait_ms = hs_min(wait_ms, slow_clients_interval_ms(r));
@@ -272,6 +273,7 @@ static bool work(struct hs_reactor *r)
     throttle_review(r);
     if (r->net->ops.turn != NULL)
         r->net->ops.turn(r->net->ops.ctx, r->ix);
+    client_pass_requests(r);
     accept_arm_due(r);
     bool over = r->phase != RUNNING && stop_progress(r);
     deliveries_run(r);
@@ -296,9 +298,9 @@ bool hs_reactor_open(struct hs_net *n, uint32_t reactor)
 {
     HS_ASSERT(reactor < n->conf.reactors);
     struct hs_reactor *r = &n->reactors[reactor];
-    r->io = n->conf.epoll ? &io_by_epoll : &io_by_uring;
-    int rc = r->io->open(r);
+    int rc = io_open(r);
 
+    r->tid = gettid();
     if (rc < 0) {
         r->io->close(r);
         atomic_store(&n->open_error, rc);

@@ -90,6 +90,7 @@ static void init_lists(struct hs_reactor *r)
     for (int q = 0; q < QUEUES_N; q++)
         list_init(&r->client_queues[q], LINK_FLUSH);
     list_init(&r->throttled, LINK_RUN);
+    list_init(&r->requesting, LINK_REQUEST);
     list_init(&r->stalled, LINK_STALLED);
     list_init(&r->bulk, LINK_BULK);
     list_init(&r->readable[0], LINK_IO);
@@ -205,6 +206,7 @@ struct hs_net *hs_net_create(const struct hs_net_conf *conf, const struct hs_cli
     if (n == NULL)
         return NULL;
     n->conf = *conf;
+    n->uses_epoll = conf->epoll;
     hs_net_tune(n, &conf->tune);
     n->ops = *ops;
     n->owner_wake = owner_wake;

@@ -45,11 +45,12 @@ enum {
     GATHER_BYTES = 256 * 1024, /* short pieces of one send to a client */
     ARRIVAL_SLOTS = 1024,      /* new clients for a busy reactor; further clients go elsewhere */
     IN_SLOTS = 4096,
-    OUT_SLOTS_MIN = 1024, /* the `out` ring also has at least one slot per connection */
-    NODES_PER_SLOT = 4,   /* send queue nodes per slot of the `out` ring */
-    INPUT_BUFS_MAX = 4,   /* unprocessed buffers at which a connection stops receiving */
-    KEPT_MAX = 32 * 1024, /* input buffered while a client waits for the owner */
-    PENDING_GATE = 256,   /* length of `pending` at which new connections are refused */
+    IN_REQUESTS_MAX = 1024, /* requests wait while the ring has this many entries; frames do not */
+    OUT_SLOTS_MIN = 1024,   /* the `out` ring also has at least one slot per connection */
+    NODES_PER_SLOT = 4,     /* send queue nodes per slot of the `out` ring */
+    INPUT_BUFS_MAX = 4,     /* unprocessed buffers at which a connection stops receiving */
+    KEPT_MAX = 32 * 1024,   /* input buffered while a client waits for the owner */
+    PENDING_GATE = 256,     /* length of `pending` at which new connections are refused */
     LISTENERS_MAX = 64,
     ACCEPT_BACKOFF_MS = 1000, /* pause in accepting when descriptors or memory run out */
     STOP_FLUSH_MS = 1000,     /* at shutdown: time limit for sending replies */
@@ -122,7 +123,8 @@ enum link_kind {
     LINK_BULK,   /* links with only pub/sub to send (flush.c) */
     LINK_IO,     /* io_epoll.c: readable sockets with an armed receive */
     LINKS_N,
-    LINK_STALLED = LINK_BULK, /* for clients only (slow_clients.c) */
+    LINK_REQUEST = LINK_SILENT, /* for clients only: a request waits for room in the `in` ring */
+    LINK_STALLED = LINK_BULK,   /* for clients only (slow_clients.c) */
 };
 
 struct link {
@@ -170,6 +172,7 @@ struct client {
     int64_t push_soft_ms, reply_soft_ms; /* when each soft limit was exceeded, or 0 */
     struct hs_outbuf deferred;           /* pushes that wait for the end of a reply */
     void *session;
+    void *request;                   /* while the client is on a LINK_REQUEST list */
     size_t session_bytes, missing_n; /* last results of hs_client_ops.session_bytes() */
     uint32_t kept_n;                 /* bytes buffered during the pending request */
     uint32_t owed_n;                 /* the unsent part of the output that lag_ms refers to */
@@ -340,7 +343,7 @@ struct hs_reactor {
     struct list client_queues[QUEUES_N];
     struct list throttled, stalled; /* clients that wait for memory; clients that take no output */
     int64_t reviewed_ms;            /* when slow_clients_review() last ran */
-    struct list sends, silent, flush, readable[2];
+    struct list sends, silent, requesting, flush, readable[2];
     uint32_t conns_n, clients_n, inbound_n; /* inbound_n counts accepted links */
     uint8_t plain[HS_TLS_RECORD_MAX];       /* scratch space for one TLS record */
     uint32_t handshake_yields_n; /* iterations that may still go before the next handshake step */
@@ -358,6 +361,7 @@ struct hs_reactor {
     net_count verdicts[HS_WIRE_ERRS];
     _Atomic uint32_t assigned_n;  /* its clients, including `arrivals` */
     _Atomic int64_t worst_lag_ms; /* among its stalled clients */
+    atomic_int tid;
     atomic_bool has_subscribers;
     atomic_bool waits; /* the reactor waits for the owner thread to return frames */
     struct hs_pubsub_flow flow;
@@ -396,6 +400,8 @@ struct hs_net {
     struct hs_reactor *reactors;
     sem_t opened; /* posted by each reactor after its initialization, even a failed one */
     atomic_int open_error;
+    _Atomic uint32_t rings_tried_n;
+    atomic_bool uses_epoll;
 };
 
 #define NET_TUNE(r, field) atomic_load_explicit(&(r)->net->tune.field, memory_order_relaxed)

@@ -154,13 +154,23 @@ static void send_rendered(struct session *s, const struct hs_rendered *text, uin
     send_cached(s, limit);
 }
 
-static void reply(struct call *c, enum render what, size_t items_n, listing_put *put)
+/* A range of slots costs about as much as a node. CLUSTER SLOTS lists only nodes that serve slots.
+ */
+static bool is_long(const struct hs_topo *t, enum render what)
+{
+    size_t items_n = what == RENDER_SLOTS && t->is_fleet && t->slots_assigned == 0 ? 0 : t->nodes_n;
+    for (uint32_t slot = 1; slot < HS_SLOTS && items_n <= HS_RENDER_INLINE_MAX; slot++)
+        items_n += t->owner[slot] != t->owner[slot - 1];
+    return items_n > HS_RENDER_INLINE_MAX;
+}
+
+static void reply(struct call *c, enum render what, listing_put *put)
 {
     struct listing l = commands_listing_of(c);
     int form = (c->out->proto < 3 ? 0 : 1) + (l.to.tls ? 2 : 0) + (l.to.ipv6 ? 4 : 0);
     struct rendering **place = c->s->rendered = &c->s->reactor->rendered[what][form];
     bool is_cached = is_current(*place, c->view->version);
-    if (!is_cached && items_n > HS_RENDER_INLINE_MAX) {
+    if (!is_cached && is_long(c->view->topo, what)) {
         commands_list_later(c, put, send_rendered);
         return;
     }
@@ -176,19 +186,17 @@ static void reply(struct call *c, enum render what, size_t items_n, listing_put 
 
 void commands_cluster_nodes(struct call *c)
 {
-    reply(c, RENDER_NODES, c->view->topo->nodes_n, put_nodes);
+    reply(c, RENDER_NODES, put_nodes);
 }
 
-/* The reply lists only nodes that serve slots. */
 void commands_cluster_slots(struct call *c)
 {
-    const struct hs_topo *t = c->view->topo;
-    reply(c, RENDER_SLOTS, t->is_fleet && t->slots_assigned == 0 ? 0 : t->nodes_n, put_slots);
+    reply(c, RENDER_SLOTS, put_slots);
 }
 
 void commands_cluster_shards(struct call *c)
 {
-    reply(c, RENDER_SHARDS, c->view->topo->nodes_n, put_shards);
+    reply(c, RENDER_SHARDS, put_shards);
 }
 
 void commands_rendered_fini(struct reactor *r)

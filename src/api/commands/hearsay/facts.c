@@ -170,6 +170,7 @@ struct hs_commands_health *hs_commands_health_begin(const struct hs_commands *a,
     add_process(h, own);
     hs_lock_take(a->join_lock);
     h->facts.join_error = memcpy(h->join_error, a->join_error, sizeof(h->join_error));
+    h->facts.threads = a->threads;
     h->facts.throttling = memcpy(h->throttling, a->throttling, sizeof(h->throttling));
     h->reload = a->reload;
     hs_lock_release(a->join_lock);
@@ -219,6 +220,13 @@ void hs_commands_set_throttling(struct hs_commands *a, const char *text)
 {
     hs_lock_take(a->join_lock);
     snprintf(a->throttling, sizeof(a->throttling), "%s", text);
+    hs_lock_release(a->join_lock);
+}
+
+void hs_commands_set_threads(struct hs_commands *a, const struct hs_health_threads *threads)
+{
+    hs_lock_take(a->join_lock);
+    a->threads = *threads;
     hs_lock_release(a->join_lock);
 }
 

@@ -9,7 +9,7 @@
 #include <inttypes.h>
 
 enum {
-    ALLOWANCE_BYTES = 4096,
+    ALLOWANCE_BYTES = HS_COMMANDS_SUBSCRIPTIONS_BYTES,
     ENDS_AT_CLOSE = 64, /* subscriptions that end with their connection; the rest ends in slices */
     ENDS_PER_TURN = 2048, /* about a millisecond */
 };

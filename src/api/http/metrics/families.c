@@ -42,6 +42,25 @@ void metrics_put_http_refused(struct metrics_text *t, const struct metrics_row *
                        now->http_refused[i]);
 }
 
+void metrics_put_reactor_busy(struct metrics_text *t, const struct metrics_row *row,
+                              const struct metrics_now *now)
+{
+    for (uint32_t r = 0; r < now->reactors_n; r++)
+        metrics_printf(t, "%s{reactor=\"%u\"} %.3f\n", row->name, r,
+                       (double)now->loads[r].busy_ns / 1e9);
+}
+
+void metrics_put_reactor_connections(struct metrics_text *t, const struct metrics_row *row,
+                                     const struct metrics_now *now)
+{
+    for (uint32_t r = 0; r < now->reactors_n; r++) {
+        metrics_printf(t, "%s{reactor=\"%u\",kind=\"bus\"} %" PRIu64 "\n", row->name, r,
+                       now->loads[r].links_n);
+        metrics_printf(t, "%s{reactor=\"%u\",kind=\"client\"} %" PRIu64 "\n", row->name, r,
+                       now->loads[r].clients_n);
+    }
+}
+
 void metrics_put_build(struct metrics_text *t, const struct metrics_row *row,
                        const struct metrics_now *now)
 {

@@ -3,6 +3,10 @@
 
 static const struct metrics_row rows[] = {
     /* The network. */
+    FAMILY(COUNTER, "hearsay_reactor_busy_seconds_total", metrics_put_reactor_busy, "reactor",
+           "Time for which a reactor has run or waited for a CPU. A rate near 1 means saturation."),
+    FAMILY(GAUGE, "hearsay_reactor_connections", metrics_put_reactor_connections, "reactor, kind",
+           "Open connections of a reactor: bus or client."),
     COUNTER_OF(NET, "hearsay_net_accepted_total", "", "", "accepted", 0,
                "Connections accepted, bus and clients."),
     COUNTER_OF(NET, "hearsay_net_accept_errors_total", "", "", "accept_errors", 0,

@@ -270,6 +270,7 @@ void metrics_gather(const struct hs_http_conf *conf, struct metrics_now *now)
     hs_commands_counters(conf->admin, now->values[FROM_CLIENTS]);
     for (uint32_t code = 0; code < HS_COMMANDS_ERROR_CODES; code++)
         now->errors[code] = hs_commands_errors(conf->admin, code);
+    now->reactors_n = hs_net_loads(conf->net, now->loads);
     hs_net_counters(conf->net, &names, now->values[FROM_NET], VALUES_MAX);
     memcpy(now->values[FROM_OWNER], view->owner_counters, sizeof(view->owner_counters));
     for (uint32_t i = 0; i < hs_events_counters_n(); i++)

@@ -51,6 +51,9 @@ struct io {
 
 extern const struct io io_by_uring, io_by_epoll;
 
+/* Sets r->io, and returns the result of its open(). */
+int io_open(struct hs_reactor *r);
+
 /* 0 if io_by_uring works here, or a negative errno. */
 int io_try_uring(void);
 

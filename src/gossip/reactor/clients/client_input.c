@@ -105,12 +105,9 @@ void client_feed(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t 
             conn_set_run(r, c, RUN_QUEUED);
         }
     } else if (verdict == HS_CLIENT_WAIT) {
-        struct hs_in in = {.kind = HS_IN_REQUEST, .conn = conn_id(r, c), .ptr = request};
         cl->waiting = true;
-        if (request != NULL) {
-            client_memory_request(r, request, true);
-            to_owner(r, &in);
-        }
+        if (request != NULL)
+            client_queue_request(r, c, request);
     } else if (verdict == HS_CLIENT_CLOSE) {
         c->ending = true;
     }

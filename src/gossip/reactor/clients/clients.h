@@ -12,6 +12,13 @@ void client_feed(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t 
 void client_process_input(struct hs_reactor *r, struct conn *c);
 void client_expire(struct hs_reactor *r);
 
+/* ---- requests.c ---- */
+void client_queue_request(struct hs_reactor *r, struct conn *c, void *request);
+/* Call once per iteration, after the sessions have run. */
+void client_pass_requests(struct hs_reactor *r);
+/* Passes a queued request at once. A command runs even if its client has gone. */
+void client_pass_request(struct hs_reactor *r, struct conn *c);
+
 /* ---- client_output.c ---- */
 /* Makes one send. May free c. */
 void client_flush(struct hs_reactor *r, struct conn *c);

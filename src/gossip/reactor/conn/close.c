@@ -29,7 +29,9 @@ static void leave_lists(struct hs_reactor *r, struct conn *c)
     leave_clock(r, c);
     if (list_has(c, LINK_SEND))
         list_remove(r, &r->sends, c);
-    if (list_has(c, LINK_SILENT))
+    if (c->kind == CONN_CLIENT && list_has(c, LINK_REQUEST))
+        client_pass_request(r, c);
+    else if (list_has(c, LINK_SILENT))
         list_remove(r, &r->silent, c);
     if (list_has(c, LINK_FLUSH))
         list_remove(r, c->kind == CONN_CLIENT ? &r->client_queues[c->queue] : &r->flush, c);

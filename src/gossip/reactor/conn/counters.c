@@ -78,5 +78,5 @@ uint32_t hs_net_counters(const struct hs_net *n, const char *const **names, uint
 
 const char *hs_net_backend(const struct hs_net *n)
 {
-    return n->conf.epoll ? "epoll" : "io_uring";
+    return n->uses_epoll ? "epoll" : "io_uring";
 }

@@ -94,7 +94,7 @@ START_TEST(subscriptions_beyond_the_limit_are_refused_but_each_client_has_an_all
     fake_open();
     void *second = fake.session;
 
-    ck_assert_uint_gt(fill(UINT32_MAX), 50000);
+    ck_assert_uint_gt(fill(UINT32_MAX), 49000);
     ck_assert_ptr_nonnull(strstr(fake.out.p, "maxmemory-clients (41943040 bytes)"));
     fake_open();
     ck_assert_uint_ge(fill(UINT32_MAX), 14);

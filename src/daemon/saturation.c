@@ -1,0 +1,36 @@
+/* saturation.c - finds the threads that have hardly slept since the last review. */
+#include "daemon_int.h"
+
+#include "hearsay/thread_load.h"
+
+enum { SATURATED_PERCENT = 90 };
+
+/* Returns 0 unless the thread is saturated. Updates *last_ns. */
+static uint32_t saturation(int64_t *last_ns, int64_t busy_ns, int64_t interval_ns)
+{
+    int64_t percent = *last_ns == 0 ? 0 : 100 * (busy_ns - *last_ns) / interval_ns;
+
+    *last_ns = busy_ns;
+    return percent < SATURATED_PERCENT ? 0 : (uint32_t)hs_min(percent, 100);
+}
+
+void daemon_saturation_review(struct daemon *d)
+{
+    struct hs_reactor_load loads[HS_REACTORS_MAX];
+    struct hs_health_threads found = {.reactors_n = hs_net_loads(d->net, loads),
+                                      .is_inline = d->conf.inline_reactor};
+    struct daemon_loads *last = &d->loads;
+    int64_t interval_ns = hs_max(hs_clock_ns() - last->read_ns, 1);
+
+    last->read_ns += interval_ns;
+    found.owner_percent = saturation(&last->owner_ns, hs_thread_busy_ns(d->owner_tid), interval_ns);
+    for (uint32_t r = 0; r < found.reactors_n; r++) {
+        uint32_t percent = saturation(&last->reactors_ns[r], loads[r].busy_ns, interval_ns);
+        found.saturated_n += percent > 0;
+        if (percent > found.busiest_percent) {
+            found.busiest = r;
+            found.busiest_percent = percent;
+        }
+    }
+    hs_commands_set_threads(d->admin, &found);
+}
