@@ -91,8 +91,11 @@ static void finish_drain(struct hs_core *c)
     core_life_event(c, LIFE_DRAINED);
 }
 
+/* A restarting member remembers this node, and would take an unheard leave for a failure. */
 static bool has_living_member(const struct hs_core *c)
 {
+    if (c->own.grace_ms == 0 && c->fleet.counts[MEMBER_RESTARTING] > 0)
+        return true;
     for (uint16_t i = 1; i < c->nodes_hi; i++)
         if (c->mesh.entries[i].key != 0 && core_mesh_is_alive(c, i))
             return true;
