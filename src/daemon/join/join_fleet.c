@@ -1,6 +1,6 @@
 /* join_fleet.c - the join thread of a fleet member.
  *
- * The core dials the seeds (src/gossip/core/fleet/join.c). This thread does what needs the
+ * The core dials the seeds (src/gossip/core/fleet/life/join.c). This thread does what needs the
  * operating system: it resolves the names, and chooses this member's address. It asks a seed itself
  * only after the core has failed there, to tell the operator why.
  */

@@ -5,7 +5,7 @@
 #ifndef HEARSAY_CORE_FLEET_H
 #define HEARSAY_CORE_FLEET_H
 
-#include "member.h"
+#include "fleet/detector/member.h"
 #include "overlay/mesh.h"
 
 enum {

@@ -2,7 +2,7 @@
 #ifndef HEARSAY_CORE_FLEET_CALLS_H
 #define HEARSAY_CORE_FLEET_CALLS_H
 
-#include "lifecycle.h"
+#include "fleet/life/lifecycle.h"
 #include "overlay/overlay.h"
 
 enum score_change {
@@ -186,41 +186,6 @@ static inline bool core_table_is_crowded(const struct hs_core *c, uint32_t membe
     return members_n + 2 + c->opts.nodes_max / 64 > c->opts.nodes_max;
 }
 
-/* address_proof.c */
-const char *fleet_unproven_address(const struct hs_core *c);
-void fleet_prove_address(struct hs_core *c, const struct link *link, const char *peer_announces);
-bool fleet_test_addresses(struct hs_core *c, uint16_t ix, const struct hs_view *v);
-void fleet_address_beat(struct hs_core *c);
-
-/* attempts.c */
-bool fleet_has_departed(const struct hs_core *c, const struct hs_seed *target);
-bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum target_kind kind);
-void fleet_attempt_removed(struct hs_core *c, uint16_t ix);
-void core_fleet_attempt_found_self(struct hs_core *c, uint16_t ix);
-void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, bool is_refused,
-                               enum hs_shake_end shake_end);
-void fleet_attempt_connected(struct hs_core *c, struct hs_link l, uint16_t ix);
-void core_fleet_attempt_admitted(struct hs_core *c, uint16_t placeholder, uint16_t ix);
-void fleet_attempt_answered(struct hs_core *c, struct hs_link l, uint16_t sender,
-                            const struct message *m);
-void fleet_review_attempts(struct hs_core *c);
-
-/* census.c */
-uint32_t fleet_trusted_n(const struct hs_core *c);
-uint32_t fleet_quorum(const struct hs_core *c, uint16_t suspect);
-void fleet_take_census(struct hs_core *c);
-int64_t fleet_reports_at(const struct hs_core *c, uint16_t ix);
-
-/* own_flags.c */
-void core_fleet_lagged(struct hs_core *c, int64_t ms);
-void fleet_flag_health(struct hs_core *c);
-
-/* doubts.c */
-void fleet_doubt(struct hs_core *c, uint16_t ix);
-void fleet_share_doubts(struct hs_core *c);
-void fleet_end_doubt(struct hs_core *c, uint16_t replier);
-void fleet_doubts_compare(struct hs_core *c, const struct neighbour *n, uint64_t hash);
-
 /* fleet.c */
 void core_fleet_leave(struct hs_core *c, bool is_stopping);
 void core_fleet_restart(struct hs_core *c, uint32_t grace_ms, bool leaves_after_grace);
@@ -235,80 +200,6 @@ void fleet_request_tests(struct hs_core *c, struct hs_link l,
 void fleet_answer_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
                         const struct message *m, uint8_t marks);
 
-/* join.c */
-void core_fleet_set_seeds(struct hs_core *c, const struct hs_cmd *cmd);
-void fleet_review_join(struct hs_core *c);
-
-/* list.c */
-uint32_t fleet_awaited_n(const struct hs_core *c);
-void core_fleet_list_reset(struct hs_core *c);
-bool fleet_has_table(const struct hs_core *c, const struct neighbour *n, uint64_t hash);
-void core_fleet_list_compare(struct hs_core *c, struct neighbour *n, uint64_t hash);
-void fleet_review_list(struct hs_core *c);
-
-/* member_states.c */
-void fleet_end_grace(struct hs_core *c, uint16_t ix);
-void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event);
-void fleet_member_restore(struct hs_core *c, uint16_t ix, enum member_state state,
-                          enum hs_mesh_status status);
-void core_fleet_entry_changed(struct hs_core *c, uint16_t ix);
-void fleet_suspect(struct hs_core *c, uint16_t ix, int64_t lost_at);
-void fleet_revive(struct hs_core *c, uint16_t ix);
-void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life,
-                       const struct hs_item *status);
-void core_fleet_show_member(const struct hs_core *c, uint16_t ix, struct hs_topo_node *n);
-void core_fleet_show_reports(const struct hs_core *c, uint16_t ix, struct hs_topo_node *n);
-
-/* observers.c */
-int64_t fleet_probe_at(const struct hs_core *c, uint16_t ix);
-void core_fleet_read_reports(struct hs_core *c, uint16_t ix, struct neighbour *from,
-                             const struct hs_item *item, uint64_t members);
-uint32_t core_fleet_put_reports(const struct hs_core *c, uint16_t ix, uint8_t *dst);
-void fleet_drop_reports_by(struct hs_core *c, uint16_t by);
-void fleet_observe_predecessors(struct hs_core *c);
-void fleet_relay_reports(struct hs_core *c);
-
-/* overdue.c */
-void fleet_review_suspects(struct hs_core *c);
-
-/* own_address.c */
-void core_fleet_conf_address(struct hs_core *c);
-void core_fleet_take_address(struct hs_core *c, const struct hs_cmd *cmd);
-void fleet_set_address(struct hs_core *c, const char *ip, enum hs_address_source source,
-                       enum address_standing standing);
-bool fleet_may_announce(const char *ip);
-void fleet_learn_address(struct hs_core *c, const struct link *link);
-
-/* healing.c */
-void fleet_healing_beat(struct hs_core *c);
-void fleet_test_doubts(struct hs_core *c);
-
-/* growth.c */
-bool core_fleet_has_rush(const struct hs_core *c);
-void fleet_growth_beat(struct hs_core *c);
-
-/* crowding.c */
-void fleet_note_floods(struct hs_core *c);
-int64_t core_fleet_crowded_pause_ms(const struct hs_core *c);
-int64_t fleet_patience_ms(const struct hs_core *c);
-
-/* own_health.c */
-void fleet_troubled(struct hs_core *c);
-void fleet_health_beat(struct hs_core *c);
-void fleet_score(struct hs_core *c, enum score_change change);
-int64_t core_fleet_margin_ms(const struct hs_core *c);
-void core_fleet_accused(struct hs_core *c, const struct hs_item *status);
-int64_t fleet_record_at(const struct hs_core *c);
-void fleet_write_record(struct hs_core *c);
-
-/* own_life.c */
-void core_life_event(struct hs_core *c, enum life_event event);
-
-/* reaper.c */
-void core_reap(struct hs_core *c);
-void fleet_reap_outlasted(struct hs_core *c, int64_t absence_ms);
-void core_fleet_stalled(struct hs_core *c, int64_t stall_ms);
-
 /* recv_fleet.c */
 void core_fleet_connected(struct hs_core *c, struct hs_link l, uint16_t ix);
 void core_fleet_wrong_id(struct hs_core *c, uint16_t ix, const struct message *m);
@@ -321,37 +212,99 @@ void core_fleet_own_record(struct hs_core *c, const struct hs_item *item,
                            const struct hs_item *status);
 void core_fleet_own_status(struct hs_core *c, uint16_t sender, const struct hs_item *status);
 
-/* restarts.c */
-void fleet_review_graces(struct hs_core *c);
-void core_fleet_resume(struct hs_core *c, int64_t grace_ms);
-void fleet_end_catching_up(struct hs_core *c);
-void fleet_review_restart(struct hs_core *c);
-bool fleet_is_rejoining(const struct hs_core *c);
-
 /* review.c */
 void core_fleet_tick(struct hs_core *c);
 int64_t core_fleet_tick_at(const struct hs_core *c);
 void core_fleet_node_leaves(struct hs_core *c, uint16_t ix);
 void core_fleet_check(const struct hs_core *c);
 
-/* saved_contacts.c */
-void fleet_contacts_beat(struct hs_core *c);
-void core_contacts_show(const struct hs_core *c, struct hs_topo *t);
+/* address/address_proof.c */
+const char *fleet_unproven_address(const struct hs_core *c);
+void fleet_prove_address(struct hs_core *c, const struct link *link, const char *peer_announces);
+bool fleet_test_addresses(struct hs_core *c, uint16_t ix, const struct hs_view *v);
+void fleet_address_beat(struct hs_core *c);
 
-/* zone_link.c */
-void fleet_zone_link_spare(struct hs_core *c, struct neighbour *n);
-void fleet_zone_link_beat(struct hs_core *c);
+/* address/own_address.c */
+void core_fleet_conf_address(struct hs_core *c);
+void core_fleet_take_address(struct hs_core *c, const struct hs_cmd *cmd);
+void fleet_set_address(struct hs_core *c, const char *ip, enum hs_address_source source,
+                       enum address_standing standing);
+bool fleet_may_announce(const char *ip);
+void fleet_learn_address(struct hs_core *c, const struct link *link);
 
-/* search.c */
+/* detector/census.c */
+uint32_t fleet_trusted_n(const struct hs_core *c);
+uint32_t fleet_quorum(const struct hs_core *c, uint16_t suspect);
+void fleet_take_census(struct hs_core *c);
+int64_t fleet_reports_at(const struct hs_core *c, uint16_t ix);
+
+/* detector/crowding.c */
+void fleet_note_floods(struct hs_core *c);
+int64_t core_fleet_crowded_pause_ms(const struct hs_core *c);
+int64_t fleet_patience_ms(const struct hs_core *c);
+
+/* detector/doubts.c */
+void fleet_doubt(struct hs_core *c, uint16_t ix);
+void fleet_share_doubts(struct hs_core *c);
+void fleet_end_doubt(struct hs_core *c, uint16_t replier);
+void fleet_doubts_compare(struct hs_core *c, const struct neighbour *n, uint64_t hash);
+
+/* detector/growth.c */
+bool core_fleet_has_rush(const struct hs_core *c);
+void fleet_growth_beat(struct hs_core *c);
+
+/* detector/healing.c */
+void fleet_healing_beat(struct hs_core *c);
+void fleet_test_doubts(struct hs_core *c);
+
+/* detector/member_states.c */
+void fleet_end_grace(struct hs_core *c, uint16_t ix);
+void fleet_member_event(struct hs_core *c, uint16_t ix, enum member_event event);
+void fleet_member_restore(struct hs_core *c, uint16_t ix, enum member_state state,
+                          enum hs_mesh_status status);
+void core_fleet_entry_changed(struct hs_core *c, uint16_t ix);
+void fleet_suspect(struct hs_core *c, uint16_t ix, int64_t lost_at);
+void fleet_revive(struct hs_core *c, uint16_t ix);
+void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life,
+                       const struct hs_item *status);
+void core_fleet_show_member(const struct hs_core *c, uint16_t ix, struct hs_topo_node *n);
+void core_fleet_show_reports(const struct hs_core *c, uint16_t ix, struct hs_topo_node *n);
+
+/* detector/observers.c */
+int64_t fleet_probe_at(const struct hs_core *c, uint16_t ix);
+void core_fleet_read_reports(struct hs_core *c, uint16_t ix, struct neighbour *from,
+                             const struct hs_item *item, uint64_t members);
+uint32_t core_fleet_put_reports(const struct hs_core *c, uint16_t ix, uint8_t *dst);
+void fleet_drop_reports_by(struct hs_core *c, uint16_t by);
+void fleet_observe_predecessors(struct hs_core *c);
+void fleet_relay_reports(struct hs_core *c);
+
+/* detector/overdue.c */
+void fleet_review_suspects(struct hs_core *c);
+
+/* detector/own_flags.c */
+void core_fleet_lagged(struct hs_core *c, int64_t ms);
+void fleet_flag_health(struct hs_core *c);
+
+/* detector/own_health.c */
+void fleet_troubled(struct hs_core *c);
+void fleet_health_beat(struct hs_core *c);
+void fleet_score(struct hs_core *c, enum score_change change);
+int64_t core_fleet_margin_ms(const struct hs_core *c);
+void core_fleet_accused(struct hs_core *c, const struct hs_item *status);
+int64_t fleet_record_at(const struct hs_core *c);
+void fleet_write_record(struct hs_core *c);
+
+/* detector/search.c */
 void fleet_search_missed(struct hs_core *c, uint16_t ix);
 bool fleet_search_is_wide(const struct hs_core *c);
 void fleet_review_search(struct hs_core *c);
 
-/* successors.c */
+/* detector/successors.c */
 bool fleet_review_successors(struct hs_core *c);
 void fleet_successors_beat(struct hs_core *c);
 
-/* watch_table.c */
+/* detector/watch_table.c */
 struct watch *fleet_watch(struct hs_core *c, uint16_t ix);
 struct watch *fleet_want(struct hs_core *c, uint16_t ix, int64_t ms);
 uint32_t fleet_working_links_n(const struct hs_core *c);
@@ -359,7 +312,7 @@ bool fleet_has_healthy_neighbour(const struct hs_core *c);
 bool fleet_has_prompt_link(const struct hs_core *c);
 bool fleet_has_working_link(const struct hs_core *c);
 
-/* watches.c */
+/* detector/watches.c */
 void fleet_unwatch(struct hs_core *c, uint16_t ix);
 void fleet_linger(struct hs_core *c, uint16_t ix);
 void fleet_ask(struct hs_core *c, uint16_t ix);
@@ -371,5 +324,52 @@ void core_fleet_link_lost(struct hs_core *c, uint16_t ix, bool was_neighbour);
 void core_fleet_dial_failed(struct hs_core *c, uint16_t ix, bool is_refused);
 void fleet_review_watches(struct hs_core *c, bool has_successors);
 void fleet_ask_neighbours(struct hs_core *c, bool asks_all);
+
+/* detector/zone_link.c */
+void fleet_zone_link_spare(struct hs_core *c, struct neighbour *n);
+void fleet_zone_link_beat(struct hs_core *c);
+
+/* life/attempts.c */
+bool fleet_has_departed(const struct hs_core *c, const struct hs_seed *target);
+bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum target_kind kind);
+void fleet_attempt_removed(struct hs_core *c, uint16_t ix);
+void core_fleet_attempt_found_self(struct hs_core *c, uint16_t ix);
+void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, bool is_refused,
+                               enum hs_shake_end shake_end);
+void fleet_attempt_connected(struct hs_core *c, struct hs_link l, uint16_t ix);
+void core_fleet_attempt_admitted(struct hs_core *c, uint16_t placeholder, uint16_t ix);
+void fleet_attempt_answered(struct hs_core *c, struct hs_link l, uint16_t sender,
+                            const struct message *m);
+void fleet_review_attempts(struct hs_core *c);
+
+/* life/join.c */
+void core_fleet_set_seeds(struct hs_core *c, const struct hs_cmd *cmd);
+void fleet_review_join(struct hs_core *c);
+
+/* life/list.c */
+uint32_t fleet_awaited_n(const struct hs_core *c);
+void core_fleet_list_reset(struct hs_core *c);
+bool fleet_has_table(const struct hs_core *c, const struct neighbour *n, uint64_t hash);
+void core_fleet_list_compare(struct hs_core *c, struct neighbour *n, uint64_t hash);
+void fleet_review_list(struct hs_core *c);
+
+/* life/own_life.c */
+void core_life_event(struct hs_core *c, enum life_event event);
+
+/* life/reaper.c */
+void core_reap(struct hs_core *c);
+void fleet_reap_outlasted(struct hs_core *c, int64_t absence_ms);
+void core_fleet_stalled(struct hs_core *c, int64_t stall_ms);
+
+/* life/restarts.c */
+void fleet_review_graces(struct hs_core *c);
+void core_fleet_resume(struct hs_core *c, int64_t grace_ms);
+void fleet_end_catching_up(struct hs_core *c);
+void fleet_review_restart(struct hs_core *c);
+bool fleet_is_rejoining(const struct hs_core *c);
+
+/* life/saved_contacts.c */
+void fleet_contacts_beat(struct hs_core *c);
+void core_contacts_show(const struct hs_core *c, struct hs_topo *t);
 
 #endif

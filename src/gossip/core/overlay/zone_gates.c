@@ -2,8 +2,8 @@
  *
  * A zone's gates for a member are the first members of that zone behind it on the first ring. A
  * gate's predecessor is in the member's zone, or in a zone with an earlier gate, so every zone is
- * reached. The origins that a gate serves lie on an arc of the ring, which fleet/zone_link.c
- * measures. An origin is named by its key.
+ * reached. The origins that a gate serves lie on an arc of the ring, which
+ * fleet/detector/zone_link.c measures. An origin is named by its key.
  */
 #include "overlay/overlay.h"
 

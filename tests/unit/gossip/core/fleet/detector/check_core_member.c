@@ -1,6 +1,6 @@
 /* check_core_member.c - the transition function of another member's state. */
 /* test: group=compute jobs=quick,asan */
-#include "fleet/member.h"
+#include "fleet/detector/member.h"
 #include "hs_test.h"
 
 #include <signal.h>

@@ -1,6 +1,6 @@
 /* check_core_lifecycle.c - the decisions of the life cycle, at their boundaries. */
 /* test: group=compute jobs=quick,asan */
-#include "fleet/lifecycle.h"
+#include "fleet/life/lifecycle.h"
 #include "hs_test.h"
 
 START_TEST(only_a_meet_brings_a_departed_node_back)
