@@ -215,6 +215,7 @@ void core_fleet_own_status(struct hs_core *c, uint16_t sender, const struct hs_i
 /* review.c */
 void core_fleet_tick(struct hs_core *c);
 int64_t core_fleet_tick_at(const struct hs_core *c);
+void core_fleet_stalled(struct hs_core *c, int64_t stall_ms);
 void core_fleet_node_leaves(struct hs_core *c, uint16_t ix);
 void core_fleet_check(const struct hs_core *c);
 
@@ -238,24 +239,24 @@ uint32_t fleet_quorum(const struct hs_core *c, uint16_t suspect);
 void fleet_take_census(struct hs_core *c);
 int64_t fleet_reports_at(const struct hs_core *c, uint16_t ix);
 
-/* detector/crowding.c */
-void fleet_note_floods(struct hs_core *c);
-int64_t core_fleet_crowded_pause_ms(const struct hs_core *c);
-int64_t fleet_patience_ms(const struct hs_core *c);
-
 /* detector/doubts.c */
 void fleet_doubt(struct hs_core *c, uint16_t ix);
 void fleet_share_doubts(struct hs_core *c);
 void fleet_end_doubt(struct hs_core *c, uint16_t replier);
 void fleet_doubts_compare(struct hs_core *c, const struct neighbour *n, uint64_t hash);
 
-/* detector/growth.c */
-bool core_fleet_has_rush(const struct hs_core *c);
-void fleet_growth_beat(struct hs_core *c);
-
 /* detector/healing.c */
 void fleet_healing_beat(struct hs_core *c);
 void fleet_test_doubts(struct hs_core *c);
+
+/* detector/local_load.c */
+bool core_fleet_has_rush(const struct hs_core *c);
+void fleet_growth_beat(struct hs_core *c);
+void fleet_note_floods(struct hs_core *c);
+int64_t core_fleet_crowded_pause_ms(const struct hs_core *c);
+int64_t fleet_patience_ms(const struct hs_core *c);
+void core_fleet_lagged(struct hs_core *c, int64_t ms);
+void fleet_flag_health(struct hs_core *c);
 
 /* detector/member_states.c */
 void fleet_end_grace(struct hs_core *c, uint16_t ix);
@@ -281,10 +282,6 @@ void fleet_relay_reports(struct hs_core *c);
 
 /* detector/overdue.c */
 void fleet_review_suspects(struct hs_core *c);
-
-/* detector/own_flags.c */
-void core_fleet_lagged(struct hs_core *c, int64_t ms);
-void fleet_flag_health(struct hs_core *c);
 
 /* detector/own_health.c */
 void fleet_troubled(struct hs_core *c);
@@ -359,7 +356,6 @@ void core_life_event(struct hs_core *c, enum life_event event);
 /* life/reaper.c */
 void core_reap(struct hs_core *c);
 void fleet_reap_outlasted(struct hs_core *c, int64_t absence_ms);
-void core_fleet_stalled(struct hs_core *c, int64_t stall_ms);
 
 /* life/restarts.c */
 void fleet_review_graces(struct hs_core *c);

@@ -79,6 +79,22 @@ int64_t core_fleet_tick_at(const struct hs_core *c)
     return later(sooner(at, core_mesh_flush_at(c)), c->now.mono.ms);
 }
 
+/* After a long local stall, removes members, which also discards their stale unread frames. */
+void core_fleet_stalled(struct hs_core *c, int64_t stall_ms)
+{
+    if (stall_ms >= c->conf.node_timeout_ms - core_mesh_beat_ms(c) / 2) {
+        fleet_troubled(c);
+        c->fleet.health.stalled_until = c->fleet.health.troubled_until;
+    }
+    /* A longer stall closes the links, so it leaves no backlog. */
+    if (stall_ms >= c->conf.node_timeout_ms &&
+        !life_outlasts(stall_ms, c->conf.reap_after_ms, c->conf.node_timeout_ms)) {
+        c->fleet.stalled_at = c->now.mono.ms - stall_ms;
+        c->fleet.backlog_until = c->now.mono.ms + core_mesh_beat_ms(c);
+    }
+    fleet_reap_outlasted(c, stall_ms);
+}
+
 /* Call before the node is removed from the table, once its links are closed. */
 void core_fleet_node_leaves(struct hs_core *c, uint16_t ix)
 {

@@ -100,19 +100,3 @@ void fleet_reap_outlasted(struct hs_core *c, int64_t absence_ms)
     if (has_dropped_living)
         core_fleet_list_reset(c);
 }
-
-/* After a long local stall, removes members, which also discards their stale unread frames. */
-void core_fleet_stalled(struct hs_core *c, int64_t stall_ms)
-{
-    if (stall_ms >= c->conf.node_timeout_ms - core_mesh_beat_ms(c) / 2) {
-        fleet_troubled(c);
-        c->fleet.health.stalled_until = c->fleet.health.troubled_until;
-    }
-    /* A longer stall closes the links, so it leaves no backlog. */
-    if (stall_ms >= c->conf.node_timeout_ms &&
-        !life_outlasts(stall_ms, c->conf.reap_after_ms, c->conf.node_timeout_ms)) {
-        c->fleet.stalled_at = c->now.mono.ms - stall_ms;
-        c->fleet.backlog_until = c->now.mono.ms + core_mesh_beat_ms(c);
-    }
-    fleet_reap_outlasted(c, stall_ms);
-}

@@ -1,4 +1,5 @@
-/* check_core_crowding.c - when a shortage of CPU time slows a member down, and how (rule 4). */
+/* check_core_local_load_crowding.c - when a shortage of CPU time slows a member down, and how (rule
+ * 4). */
 /* test: group=compute jobs=quick,asan */
 #include "fleet/fleet_calls.h"
 #include "scripted_fleet.h"

@@ -1,4 +1,5 @@
-/* check_core_growth.c - what slows a member down: a rush of joins, its score, and delays. */
+/* check_core_local_load_growth.c - what slows a member down: a rush of joins, its score, and
+ * delays. */
 /* test: group=compute jobs=quick,asan */
 #include "scripted_fleet.h"
 

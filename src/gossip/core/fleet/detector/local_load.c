@@ -1,0 +1,115 @@
+/* local_load.c - what a member does when it is short of CPU time (rule 4).
+ *
+ * table/delay.c measures the member's waits for the CPU. A member whose waits recur during a rush
+ * of joins, or during false suspicions, is crowded. It then gives its peers more time, and sends
+ * fewer frames. The member's frames tell its neighbours when it is overloaded.
+ *
+ * On a shared host, one handshake can stall its member for seconds, while that member's neighbours
+ * wait only milliseconds. Each false suspicion then floods the fleet twice, and each join once.
+ * Those floods stall further members.
+ */
+#include "fleet/fleet_calls.h"
+
+/* ---- a rush of joins ---- */
+
+enum {
+    RUSH_PART = 256, /* a rush adds more than 1/256 of the members within a beat, */
+    RUSH_MIN = 3,    /* and more than this many */
+    RUSH_BEATS = 5,  /* for which a rush lasts; paced records arrive in waves */
+};
+
+static bool has_grown(const struct hs_core *c)
+{
+    const struct fleet *f = &c->fleet;
+
+    return f->list.table_at != 0 &&
+           c->members.n > f->size_at_beat + later(f->size_at_beat / RUSH_PART, RUSH_MIN);
+}
+
+/* Whether so many members join that their first records must share frames. */
+bool core_fleet_has_rush(const struct hs_core *c)
+{
+    return c->now.mono.ms < c->fleet.rush_until || has_grown(c);
+}
+
+void fleet_growth_beat(struct hs_core *c)
+{
+    struct fleet *f = &c->fleet;
+
+    if (has_grown(c))
+        f->rush_until = c->now.mono.ms + RUSH_BEATS * core_mesh_beat_ms(c);
+    if (core_fleet_has_rush(c))
+        fleet_note_floods(c);
+    f->size_at_beat = c->members.n;
+}
+
+/* ---- crowding ---- */
+
+enum {
+    PAUSE_MS_PER_MEMBER = 5, /* a flood's cost grows with the fleet */
+    CROWDED_PAUSES = 10,     /* the last joiners arrive too slowly to count as a rush */
+    PATIENCE_BEATS = 5,      /* a lost host must still leave the answers within 15 s */
+};
+
+static int64_t pause_ms(const struct hs_core *c)
+{
+    return sooner((int64_t)c->members.n * PAUSE_MS_PER_MEMBER, c->conf.node_timeout_ms);
+}
+
+static bool is_crowded(const struct hs_core *c)
+{
+    return c->now.mono.ms < c->fleet.crowded_until;
+}
+
+/* Call while floods are frequent. They do no harm if this node gets the CPU at once. */
+void fleet_note_floods(struct hs_core *c)
+{
+    if (core_delay_recurs(c))
+        c->fleet.crowded_until = c->now.mono.ms + CROWDED_PAUSES * pause_ms(c);
+}
+
+/* The further time that a reply may take. The margin for this node's own delay counts towards
+ * that time. */
+int64_t fleet_patience_ms(const struct hs_core *c)
+{
+    int64_t ms = is_crowded(c) ? PATIENCE_BEATS * core_mesh_beat_ms(c) : 0;
+
+    return later(ms - core_delay_margin_ms(c), 0);
+}
+
+/* How long routine updates may wait because of crowding. */
+int64_t core_fleet_crowded_pause_ms(const struct hs_core *c)
+{
+    return is_crowded(c) ? pause_ms(c) : 0;
+}
+
+/* ---- the flags of every frame ---- */
+
+/* A node that does not refute also holds back the changes of its instances, so its table is no list
+ * for a joiner. After the record, the joiner gets a beat to fetch the new definitions. */
+static bool is_outdated(const struct hs_core *c)
+{
+    if (fleet_is_accused(c) && c->mesh.is_own_due)
+        return true;
+    return (c->mesh.own_flags & HS_MESH_NO_LIST) != 0 &&
+           c->now.mono.ms < c->mesh.entries[SELF].since + core_mesh_beat_ms(c);
+}
+
+/* An overloaded node notices its own faults late, so it must end nobody's doubts. */
+void fleet_flag_health(struct hs_core *c)
+{
+    bool is_unsure = c->fleet.health.is_unhealthy || fleet_is_overloaded(c);
+
+    c->mesh.own_flags =
+        (is_unsure ? HS_MESH_UNHEALTHY : 0) | (is_outdated(c) ? HS_MESH_NO_LIST : 0);
+}
+
+/* Records that a timer has run late, or that input was read late. */
+void core_fleet_lagged(struct hs_core *c, int64_t ms)
+{
+    bool was_overloaded = fleet_is_overloaded(c);
+
+    core_delay_observe(c, ms);
+    c->counters[COUNT_fleet_overloads] += fleet_is_overloaded(c) && !was_overloaded;
+    fleet_flag_health(c);
+}
