@@ -4,6 +4,7 @@
 
 #include "hs_test.h"
 
+#include "hearsay/core_checkpoint.h"
 #include "owner_int.h"
 #include "played_members.h"
 
@@ -164,6 +165,21 @@ uint32_t hs_core_links_lost(const struct hs_core *c)
 {
     (void)c;
     return 0;
+}
+
+bool hs_core_checkpoint(const struct hs_core *c, struct hs_checkpoint_writer *w)
+{
+    (void)c;
+    (void)w;
+    return false;
+}
+
+bool hs_core_restore(struct hs_core *c, struct hs_checkpoint_reader r, struct hs_actions *scratch)
+{
+    (void)c;
+    (void)r;
+    (void)scratch;
+    return false;
 }
 
 bool hs_core_has_member(struct hs_core *c, const struct hs_node_id *id)
