@@ -209,6 +209,9 @@ static void restore_state(struct hs_core *c, uint16_t ix, const int64_t *v, int6
     p->fail_at = v[PEER_FAIL_AT];
     p->returns_by = v[PEER_RETURNS_BY];
     p->suspect_at = v[PEER_SUSPECT_AT];
+    /* On a small side, the member may have had nobody else to whom it could refute its verdict. */
+    if (m->is_suspected && v[PEER_STATUS] == HS_MESH_FAIL)
+        p->suspect_at = c->now.mono.ms;
     p->split_at = v[PEER_SPLIT_AT];
     /* A running process would have renewed this time in each census. */
     p->keeps_until =

@@ -5,7 +5,9 @@
  * that were in force before. A new fault ends it, unless the announcement has spread and the member
  * is still down: the fault may stop the announcement, or may hit the next process.
  *
- * A witness's own planned restart does not end its duty.
+ * A witness's own planned restart does not end its duty. If the witness was down during the
+ * announcement, nobody may have heard it. A member that returns from a pause or a partition then
+ * takes the restart for a crash, so that duty needs a fleet without such members.
  */
 #include "sim_int.h"
 
@@ -18,9 +20,12 @@ void restarts_announced(struct hs_sim *s, uint32_t i,
         return;
     uint32_t member = reach_member(s, &s->nodes[i].id);
 
-    for (uint32_t host = 0; host < s->n; host++)
+    s->answers.hosts[i].had_paused_peer = false;
+    for (uint32_t host = 0; host < s->n; host++) {
+        s->answers.hosts[i].had_paused_peer |= s->now <= s->nodes[host].paused_until;
         s->answers.is_witness[(size_t)host * s->n + i] =
             member != HS_NIL && host != i && must_list(s, host, member);
+    }
 }
 
 bool restarts_must_keep(const struct hs_sim *s, uint32_t host, uint32_t member)
@@ -33,7 +38,12 @@ bool restarts_must_keep(const struct hs_sim *s, uint32_t host, uint32_t member)
     if (!s->answers.is_witness[(size_t)host * s->n + m->host] ||
         memcmp(&n->id, &m->id, HS_ID_LEN) != 0)
         return false;
-    if (s->nodes[host].fleet.knows_since >= r->announced_at)
+    const struct fleet_host *own = &s->nodes[host].fleet;
+    bool was_down =
+        own->started_at >= r->announced_at && own->restart.exited_at < r->announced_at + SPREAD_US;
+
+    if (own->knows_since >= r->announced_at ||
+        (was_down && (r->troubled_at != 0 || s->answers.hosts[m->host].had_paused_peer)))
         return false;
     if (r->troubled_at != 0)
         return r->exited_at != 0 && r->troubled_at >= r->exited_at + SPREAD_US &&

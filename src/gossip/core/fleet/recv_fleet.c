@@ -137,12 +137,12 @@ void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, con
             fleet_zone_link_spare(c, n);
         n->flags = flags;
         n->owes_summary = n->owes_summary && hash != c->mesh.hash;
+        c->fleet.members[ix].is_inherited &= !fleet_has_table(c, n, hash);
         core_fleet_list_compare(c, n, hash);
         fleet_doubts_compare(c, n, hash);
     }
     if (!core_fleet_covers(c, ix))
         return;
-    c->fleet.members[ix].is_inherited = false;
     fleet_watch(c, ix);
     repeat_verdict(c, l, ix);
     if ((flags & HS_MESH_CLOSING) != 0 && !c->links[l.ix].outbound)
