@@ -18,6 +18,21 @@ static bool read_members(struct check *c)
     return true;
 }
 
+/* A new member holds asks until its member list is complete, which is no fault of the fleet. */
+static void await_list(struct check *c)
+{
+    int64_t until_ns = mono_ns() + c->o->loss_ms * NS_PER_MS;
+    struct hs_reply status;
+
+    while (mono_ns() < until_ns && !is_interrupted &&
+           TARGET_ASK(&c->target, &status, "HEARSAY", "STATUS", "MYSELF")) {
+        struct hs_reply has_list = reply_value(status, "has-list");
+        if (!hs_reply_equals(&has_list, "0"))
+            return;
+        sleep_ms(SAMPLE_MS);
+    }
+}
+
 /* An ask omits the members that have failed before, so only the member list shows them. */
 static void name_missing(struct check *c)
 {
@@ -79,6 +94,7 @@ static int judge(struct check *c)
 
     if (target_attach(&c->target, o) != 0)
         return 2;
+    await_list(c);
     if (!read_members(c))
         return refuse("check mode needs hearsayd, and HEARSAY STATUS failed: %s", c->target.error);
     if (exchange_open(c) != 0)

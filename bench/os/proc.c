@@ -94,7 +94,7 @@ static uint64_t field_kb(const char *status, const char *name)
 
 struct thread_times {
     double owner_s;  /* the CPU time of the thread that hearsayd names "owner", or 0 */
-    double waited_s; /* of all threads, for a core */
+    double waited_s; /* for a core, by the threads of hearsayd that carry load */
 };
 
 static struct thread_times thread_times_of(pid_t pid)
@@ -111,10 +111,15 @@ static struct thread_times thread_times_of(pid_t pid)
         if (e->d_name[0] == '.' || !read_file(path, text, sizeof(text)))
             continue;
         double cpu_s = strtod(text, &rest) / 1e9;
-        times.waited_s += strtod(rest, NULL) / 1e9;
+        double waited_s = strtod(rest, NULL) / 1e9;
         snprintf(path, sizeof(path), "/proc/%d/task/%s/comm", (int)pid, e->d_name);
-        if (read_file(path, text, sizeof(text)) && strcmp(text, "owner\n") == 0)
+        if (!read_file(path, text, sizeof(text)))
+            continue;
+        bool is_owner = strcmp(text, "owner\n") == 0;
+        if (is_owner)
             times.owner_s = cpu_s;
+        if (is_owner || strncmp(text, "reactor-", 8) == 0 || strcmp(text, "dns\n") == 0)
+            times.waited_s += waited_s;
     }
     if (d != NULL)
         closedir(d);
@@ -123,7 +128,10 @@ static struct thread_times thread_times_of(pid_t pid)
 
 double proc_waited_s(pid_t target)
 {
-    return thread_times_of(getpid()).waited_s + thread_times_of(target).waited_s;
+    char own[128] = "";
+
+    (void)read_file("/proc/self/schedstat", own, sizeof(own));
+    return strtod(own + strcspn(own, " "), NULL) / 1e9 + thread_times_of(target).waited_s;
 }
 
 bool proc_usage(pid_t pid, struct usage *u)

@@ -79,7 +79,7 @@ pid_t proc_listening_on(uint32_t port); /* 0 if no such process is visible */
 bool proc_usage(pid_t pid, struct usage *u);
 double proc_own_cpu_s(void);
 double proc_busy_s(void); /* of all cores, since boot */
-/* How long the threads of the tool and of the target, which may be 0, have waited for a core. */
+/* How long the tool and a hearsayd, which may be 0, have waited for a core. */
 double proc_waited_s(pid_t target);
 /* Descriptors allowed after raising the limit as far as it goes. */
 uint64_t proc_raise_files(uint64_t wanted);

@@ -34,13 +34,15 @@ class Load(typing.NamedTuple):
     unit: str
     tool: str
     node: str = ""
+    warmup: str = "500ms"
 
 
 LOADS = {
     "ping": Load("PING flood, {peers:,} peers", "PINGs",
                  "--mode flood --peers {peers} --links 256 --window 8 --threads {threads}"),
     "mesh": Load("PUBLISH to 200 Redis peers", "deliveries",
-                 "--mode publish --peers 200 --light --window 64 --threads {threads}"),
+                 "--mode publish --peers 200 --light --window 64 --threads {threads}",
+                 warmup="2500ms"),  # a slow reactor needs this long to reach its steady rate
     "relay": Load("Encrypted relay, 1,000 B", "messages",
                   "--mode fleet --peers {peers} --cluster-key-file {key} --queries 0 "
                   "--publishers 4 --payload 1000 --rate 100000000",
@@ -86,8 +88,8 @@ def measure(load: Load, reactors: int, layout: Layout, options: argparse.Namespa
             stack.enter_context(slow_cores.limited(node.pid, layout.share, slow_cores.own_group()))
         run = bench_runs.run_tool(HEARSAYD, [
             "--target", f"127.0.0.1:{node.port}", "--target-pid", str(node.pid), *tool_words,
-            "--warmup", f"{options.seconds * 250:.0f}ms", "--duration",
-            f"{options.seconds * 1000:.0f}ms"], layout.tool, options.log)
+            "--warmup", load.warmup, "--duration", f"{options.seconds * 1000:.0f}ms"],
+            layout.tool, options.log)
     if run["wrong_answers"] > 0 or run["rate_per_s"] == 0:
         raise Failure(f"a run with {reactors} reactors failed; see {options.log}")
     return run

@@ -17,9 +17,8 @@ static uint64_t receive(const char *bytes, size_t n, size_t piece)
     inbox_start(&inbox, &group, 0);
     for (size_t at = 0; at < n && is_intact; at += piece)
         is_intact = inbox_receive(&inbox, &group, bytes + at, piece < n - at ? piece : n - at, 0);
-    uint64_t counters[] = {is_intact, passed[0], passed[1], group.skipped_n, group.out_of_order_n};
-
-    return hs_hash(counters, sizeof(counters));
+    return is_intact + 3 * passed[0] + 31 * passed[1] + 331 * group.skipped_n +
+           3331 * group.out_of_order_n;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
