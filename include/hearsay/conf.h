@@ -213,6 +213,11 @@ enum { HS_REAL_PATH_MAX = 4096 }; /* the kernel's PATH_MAX */
 enum { HS_CONF_WARNINGS_MAX = 64, HS_CONF_WARNING_LEN = 800 };
 enum { HS_CONF_FILES_MAX = 16, HS_CONF_FILE_LEN = 512, HS_CONF_ROWS_MAX = 160 };
 
+/* The CPU time of a fixed task on this host: after a sleep, and with warm caches. 0: unknown. */
+struct hs_conf_speed {
+    double cold_us, warm_us;
+};
+
 /* What --explain assumes of a fleet. The defaults are those of hearsay-bench. */
 struct hs_conf_workload {
     double services, tags; /* instances per member, and tags per instance */
@@ -224,6 +229,7 @@ struct hs_conf_workload {
     double extra_bytes;              /* per configured instance, beyond the usual size */
     double rate, payload, zones;     /* of a broadcast; messages per second, or 0 for none */
     bool has_broadcast, has_payload; /* on the command line: any of these three, and `payload` */
+    struct hs_conf_speed speed;
 };
 
 /* The outcome of hs_conf_load(). */

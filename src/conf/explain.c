@@ -175,6 +175,8 @@ void hs_conf_print_explain(const struct hs_conf *c, uint32_t nodes,
         print_cluster(c, nodes);
     if (w->rate > 0)
         conf_explain_broadcast(c, nodes, w);
+    if (hs_conf_is_fleet(c) || w->rate > 0)
+        conf_print_speed(w);
 }
 
 void hs_conf_print_explain_warnings(const struct hs_conf *c, uint32_t nodes,

@@ -46,6 +46,7 @@ void conf_print_volume(double bytes_per_s);
 double conf_fleet_cores(const struct hs_conf *c, const struct hs_conf_workload *w,
                         double heartbeats);
 double conf_relay_cores(const struct hs_conf *c, const struct hs_conf_workload *w);
+void conf_print_speed(const struct hs_conf_workload *w);
 void conf_warn_of_load(const struct hs_conf *c, const struct hs_conf_workload *w);
 
 #endif

@@ -18,6 +18,8 @@ enum {
     HOP_US = 1100,                       /* to the last member, for each hop of the mean path */
     UPLINK_BYTES = 125000000,            /* per second */
     QUEUED_COPIES = 4,                   /* that the relays of the slowest path send, likewise */
+    WINDOW_BYTES = 1 << 20,              /* that one publisher sends per round trip, at most */
+    DISTANT_MS = 250,                    /* a round trip between continents */
     BRIEF_BYTES = 38,                    /* a frame that announces a position */
     STANDBY_RATE = 25,       /* such frames per second from a member's standby, at most */
     STEADY_STANDBY_RATE = 8, /* the same for a steady stream of short runs */
@@ -107,6 +109,15 @@ static void print_bandwidth(const struct broadcast *b)
     }
 }
 
+static void print_window(const struct broadcast *b)
+{
+    double messages = (double)WINDOW_BYTES / (b->payload + MESSAGE_BYTES);
+
+    printf("\nOne publisher sends at most 1 MiB per round trip to the farthest zone. At %d ms,\n"
+           "that is %.0f messages per second. This rate needs a round trip below %.1f ms.\n",
+           DISTANT_MS, messages * 1000 / DISTANT_MS, 1000 * messages / b->rate);
+}
+
 static struct broadcast broadcast_of(const struct hs_conf *c, uint32_t nodes,
                                      const struct hs_conf_workload *w)
 {
@@ -134,6 +145,8 @@ void conf_explain_broadcast(const struct hs_conf *c, uint32_t nodes,
     printf("  the busiest relay uses       about %.2f %% of a core\n",
            100 * conf_relay_cores(c, w));
     print_bandwidth(&b);
+    if (b.zones > 1)
+        print_window(&b);
     printf("\nThe time assumes a local network with 1 Gbit/s per host. The bytes exclude TLS and "
            "TCP.\n'hearsay-bench --mode fleet --rate N' measures a relay's CPU time.\n");
 }

@@ -164,6 +164,9 @@ void conf_explain_fleet(const struct hs_conf *c, uint32_t nodes, const struct hs
     print_workload(c, nodes, w);
     printf("  CPU time                     about %.2f %% of a core\n",
            100 * conf_fleet_cores(c, w, heartbeats));
+    if (w->rate > 0)
+        printf("  CPU total, with broadcasts   about %.2f %% of a core, on the busiest relay\n",
+               100 * conf_member_cores(c, w));
     printf("  memory                       about %.1f MiB in use\n",
            conf_fleet_bytes(c, nodes, w) / (1 << 20));
     print_traffic(nodes, w, heartbeats);

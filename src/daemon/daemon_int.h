@@ -359,6 +359,9 @@ void daemon_watchdog_beat(struct daemon *d);
 /* missed.c */
 void daemon_tell_missed(void *events, const char *publisher, uint64_t n);
 
+/* host_speed.c. Takes about half a second. */
+struct hs_conf_speed daemon_measure_speed(void);
+
 /* explain.c */
 void daemon_explain(struct daemon *d);
 

@@ -122,6 +122,8 @@ void daemon_explain(struct daemon *d)
 {
     char why[DAEMON_WHY_SIZE];
     bool has_all_instances = count_instances(d, why);
+    if (hs_conf_is_fleet(&d->conf) || d->loaded.workload.rate > 0)
+        d->loaded.workload.speed = daemon_measure_speed();
     hs_conf_print_explain(&d->conf, d->loaded.explain_nodes, &d->loaded.workload);
     print_provision(d, daemon_print_worst_case(d));
     hs_conf_print_explain_warnings(&d->conf, d->loaded.explain_nodes, &d->loaded.workload);

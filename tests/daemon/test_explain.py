@@ -124,7 +124,7 @@ class Explain(lib.Case):
     def test_the_warnings_are_the_last_paragraphs(self):
         directory = self.directory()
         (directory / "db.json").write_text("{")
-        text = explain("--fleet", "test", "--nodes", "5000", "--rate", "1000000", "--queries", "5",
+        text = explain("--fleet", "test", "--nodes", "5000", "--rate", "10000000", "--queries", "5",
                        "--cluster-nodes-max", "100", "--consul-service-dir", str(directory))
         self.assertIn("ignores --queries", text)
         last = text[text.index("Warning:"):].split("\n\n")
@@ -132,12 +132,12 @@ class Explain(lib.Case):
 
     def test_an_excessive_load_or_size_gets_a_warning(self):
         fleet = ("--fleet", "test", "--dns-port", "8600", "--nodes", "5000")
-        self.assertNotIn("Warning", explain(*fleet, "--churn", "5000", "--queries", "20000"))
+        self.assertNotIn("Warning", explain(*fleet, "--churn", "500", "--queries", "2000"))
         self.assertNotIn("Warning", explain(*fleet, "--cluster-nodes-max", "5081"))
         for options, words in (
-                (("--churn", "50000"), "exceeds what a member can do"),
-                (("--queries", "500000"), "exceeds what a member can do"),
-                (("--rate", "1000000"), "exceeds what a member can do"),
+                (("--churn", "100000"), "exceeds what a member can do"),
+                (("--queries", "1000000"), "exceeds what a member can do"),
+                (("--rate", "10000000"), "exceeds what a member can do"),
                 (("--cluster-nodes-max", "4999"), "cannot hold that many nodes"),
                 (("--cluster-nodes-max", "5080"), "the member table is nearly full"),
                 (("--nodes", "16000", "--services", "64", "--instance-tags", "8"),

@@ -58,6 +58,16 @@ class Broadcast(lib.Case):
         self.assert_predicts(explain("--fleet", "test", *load), "the busiest relay sends",
                              run["bus_bytes_from_target_per_s"] * 5 / run["children"])
 
+    def test_the_total_and_the_limit_include_the_broadcast(self):
+        text = explain("--fleet", "test", "--nodes", 5000, "--rate", 1000, "--payload", 1000,
+                       "--zones", 3)
+        own, relay, total, limit = (float(re.search(rf"  {line}\D+([\d.]+)", text)[1]) for line in (
+            "CPU time", "the busiest relay uses", "CPU total", "CPU limit"))
+        self.assertAlmostEqual(total, own + relay, delta=0.02)
+        self.assertGreater(limit, 10 * total)
+        self.assertIn("calibrated on this host", text)
+        self.assertRegex(text, r"At 250 ms,\nthat is 39\d\d messages .* below 9\d\d\.\d ms")
+
     def test_the_flags_apply_or_are_named(self):
         self.assertNotIn("broadcast", explain("--nodes", 50))
         self.assertIn("no --rate is set", explain("--nodes", 50, "--zones", 3))

@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
 # test: group=alone jobs=nightly
-"""--explain predicts the CPU time that the load tool measures, within a factor of two.
+"""--explain predicts the CPU time that the load tool measures, within 30 %.
 
-The model is fitted to one kind of machine. A ratio between two loads holds on other machines too,
-so each load is compared relative to the load of 1,000 changes per second.
+None of these loads was used to fit the model. The machine must be idle.
 """
 import json
 import re
@@ -12,29 +11,36 @@ import subprocess
 import lib
 from lib.daemon import HEARSAYD, Node
 
-REFERENCE = ("--churn", 1000, "--queries", 100)
-LOADS = (("--churn", 100, "--queries", 200), ("--churn", 5000, "--queries", 100),
-         ("--churn", 0, "--queries", 20000))
+LOADS = ("--peers 700 --churn 50 --queries 500",
+         "--peers 4000 --services 10 --instance-tags 2 --churn 60 --queries 300 --rate 200",
+         "--peers 15000 --services 6 --churn 250 --queries 2000 --rate 500 --payload 500")
 
 
 class Cpu(lib.Case):
     def ratio(self, *load):
         """The predicted CPU time, divided by the measured CPU time."""
         member = ("--fleet", "test", "--dns-port", str(lib.free_port()))
-        load = ("--peers", "5000", *map(str, load))
+        key = self.directory() / "key"
+        key.touch(0o600)
+        key.write_bytes(subprocess.check_output([lib.CTL, "keygen"]))
+        secure = ("--cluster-key-file", key)
+        load = (*load, *secure)
         text = subprocess.check_output([HEARSAYD, "--explain", *member, *load], text=True)
-        node = self.keep(Node(*member)).start()
+        node = self.keep(Node(*member, *secure)).start()
         run = json.loads(subprocess.check_output(
             [lib.BENCH, "--mode", "fleet", "--target", f"127.0.0.1:{node.port}", *load,
-             "--warmup", "1s", "--duration", "3s", "--json", "-"], timeout=200))
+             "--warmup", "1s", "--duration", "3s", "--json", "-"], stderr=subprocess.DEVNULL,
+            timeout=200))
         node.stop()
-        return float(re.search(r"CPU time +about ([\d.]+)", text)[1]) / 100 / run["cpu_cores"]
+        total = re.findall(r"  CPU (?:time|total)\D+([\d.]+)", text)[-1]
+        return float(total) / 100 / run["cpu_cores"]
 
     def test_the_cpu_time_follows_the_load(self):
-        reference = self.ratio(*REFERENCE)
         for load in LOADS:
             with self.subTest(load):
-                self.assertTrue(0.5 <= (ratio := self.ratio(*load) / reference) <= 2, ratio)
+                ratios = sorted(round(self.ratio(*load.split()), 2) for _ in range(3))
+                print(f"{load}: {ratios}", flush=True)
+                self.assertAlmostEqual(ratios[1], 1, delta=0.3)
 
 
 if __name__ == "__main__":

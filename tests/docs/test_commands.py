@@ -221,7 +221,11 @@ class Pages(unittest.TestCase):
     def test_large_clusters_shows_what_explain_prints(self):
         blocks = blocks_of(large_clusters("2. Size a member", "A cluster with slots"))[:-1]
         for block, output in zip(blocks, self.run_blocks(blocks)):
-            self.assertEqual([line for line in block.shown if line not in output.splitlines()], [])
+            for line in block.shown:
+                if "% of a core" in line:  # calibrated on this host
+                    self.assertTrue(is_shown_in(line, output), line)
+                else:
+                    self.assertIn(line, output.splitlines())
             self.assertNotIn("Warning:", output)
 
     def test_large_clusters_finds_the_limits_of_a_member(self):
