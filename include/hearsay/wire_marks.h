@@ -14,10 +14,12 @@ struct hs_marks {
     uint32_t tags_stamp; /* as at HS_OFF_TAGS_STAMP; 0 if folded */
     uint8_t abilities;   /* as at HS_OFF_ABILITIES */
     uint8_t mesh;        /* enum hs_wire_mesh */
-    bool is_hearsay;
-    bool reads_asks;   /* as at HS_OFF_READS_ASKS */
-    bool reads_folded; /* false for version 1.4 and older */
+    bool is_hearsay : 1;
+    bool reads_asks : 1;   /* as at HS_OFF_READS_ASKS */
+    bool reads_folded : 1; /* false for version 1.4 and older */
 };
+
+_Static_assert(sizeof(struct hs_marks) == 8, "every heartbeat returns it often, in one register");
 
 /* Reads the marks of a full header, folded or not. A checksum is not mistaken for marks. */
 struct hs_marks hs_wire_marks(const uint8_t *header);

@@ -130,8 +130,20 @@ void owner_take_back_chunks(struct hs_owner *o)
     owner_runs_take_back(o);
 }
 
-/* Prefetches the next frame's header, which the reactor read a batch ago, perhaps on another
- * CPU. */
+/* Guesses that the replies of this step and the next step are as long as the last reply. */
+static void prefetch_reply(const struct hs_owner *o)
+{
+    const struct hs_chunk *c = o->chunks.current;
+    uint32_t len = o->acts.bytes_n;
+
+    if (len < HS_HDR_LEN || len > 2 * HS_HDR_LEN || c->used + 3 * len > c->size)
+        return;
+    for (uint32_t off = HS_OFF_SLAVEOF; off < len + 2 * HS_CACHE_LINE; off += HS_CACHE_LINE)
+        __builtin_prefetch(c->bytes + c->used + len + off, 1);
+}
+
+/* Prefetches the next frame's header, which the reactor read a batch ago, perhaps on another CPU.
+ */
 static void prefetch_step(const struct hs_owner *o, const struct hs_in *in,
                           const struct hs_in *next)
 {
@@ -145,6 +157,9 @@ static void prefetch_step(const struct hs_owner *o, const struct hs_in *in,
     __builtin_prefetch(frame + HS_HDR_LEN - 1);
     __builtin_prefetch(frame + next->view.ext_off);
     __builtin_prefetch(frame + next->view.len - 1);
+    __builtin_prefetch(next + 1); /* the ring has the following entry there, unless it wraps */
+    __builtin_prefetch((const char *)(next + 1) + HS_CACHE_LINE);
+    prefetch_reply(o);
     if (next->conn.ix != in->conn.ix)
         hs_core_expect(o->core, (struct hs_link){next->conn.ix, next->conn.gen}, NULL, 0, 0);
 }
