@@ -32,11 +32,28 @@ static inline void hs_encoded_release(struct hs_encoded *e)
         hs_free_plain(e);
 }
 
+/* Not keyed: a collision only costs a look at the channel's name. The node's own channels start
+ * with two underscores, and get 0, which no reactor passes over. */
+static inline uint16_t hs_channel_hash(const void *name, size_t n)
+{
+    const uint8_t *p = name;
+    uint64_t h = 0;
+
+    if (n >= 2 && p[0] == '_' && p[1] == '_')
+        return 0;
+    for (; n >= sizeof(h); p += sizeof(h), n -= sizeof(h))
+        h = (h ^ h >> 32 ^ hs_get64(p)) * UINT64_C(0x9e3779b97f4a7c15);
+    for (; n > 0; p++, n--)
+        h = (h << 8 | h >> 56) ^ *p;
+    return (uint16_t)((h ^ h >> 32) * UINT64_C(0x9e3779b97f4a7c15) >> 48);
+}
+
 struct hs_delivery {
     struct hs_publish message;
     /* In the first entry of a series: a reference, set by the first reactor that needs the copy. */
     _Atomic(struct hs_encoded *) encoded;
     _Atomic uint32_t receivers_n; /* each reactor adds its subscribers */
+    uint16_t channel_hash;        /* lets a reactor pass over a message without reading it */
     bool is_sharded;
     bool starts_batch; /* also set at the start of the array */
 };

@@ -232,6 +232,8 @@ struct hs_client_ops {
      * size must not change while the owner has the request. Both callbacks may be NULL. */
     size_t (*session_bytes)(void *session, size_t *missing_n);
     size_t (*request_bytes)(void *request);
+    /* Whether the reply follows the delivery of messages at once. May be NULL, for never. */
+    bool (*publishes)(void *request);
     /* close() ends a session. If a request was pending, drop() receives it once it is answered. */
     void (*close)(void *session);
     void (*drop)(void *ctx, void *request);

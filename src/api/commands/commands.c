@@ -130,6 +130,7 @@ struct hs_client_ops hs_commands_ops(struct hs_commands *a)
         .may_overtake = commands_may_overtake,
         .session_bytes = commands_session_bytes,
         .request_bytes = commands_request_bytes,
+        .publishes = commands_request_publishes,
         .close = commands_close,
         .drop = commands_drop,
         .deliver = commands_deliver,

@@ -196,11 +196,11 @@ struct session {
     size_t subscriptions_bytes;
     struct hs_commands *admin;
     struct reactor *reactor;
+    struct hs_resp_sink sink; /* a fan-out reads sink.proto and info.conn from one cache line */
     struct hs_client_info info;
     struct session *prev, *next; /* under clients_lock */
     struct hs_resp_parser parser;
     struct hs_outbuf *out; /* only while a call from net lasts */
-    struct hs_resp_sink sink;
     uint64_t id;
     int64_t created_ms;
     bool authenticated, readonly, asking, closing;
@@ -315,6 +315,7 @@ bool commands_watch_input(void *session, bool has_ended);
 bool commands_may_overtake(void *session);
 size_t commands_session_bytes(void *session, size_t *missing_n);
 size_t commands_request_bytes(void *request);
+bool commands_request_publishes(void *request);
 void commands_close(void *session);
 void commands_drop(void *ctx, void *request);
 void commands_turn(void *ctx, uint32_t reactor);

@@ -111,14 +111,20 @@ static struct source *add_source(struct hs_owner *o, const struct source *like, 
     return s;
 }
 
-static void add_entry(struct owner_deliveries *log, const struct hs_publish *message,
-                      bool is_sharded)
+/* Returns the entry's copy of *message. */
+static struct hs_publish *add_entry(struct owner_deliveries *log, const struct hs_publish *message,
+                                    bool is_sharded)
 {
-    *entry_at(log, log->end) = (struct hs_delivery){
-        .message = *message,
-        .is_sharded = is_sharded,
-        .starts_batch = log->end == log->batch || log->end % HS_DELIVERIES_MAX == 0};
+    struct hs_delivery *d = entry_at(log, log->end);
+
+    d->message = *message;
+    atomic_init(&d->encoded, NULL);
+    atomic_init(&d->receivers_n, 0);
+    d->channel_hash = hs_channel_hash(message->channel, message->channel_len);
+    d->is_sharded = is_sharded;
+    d->starts_batch = log->end == log->batch || d == log->entries;
     log->end++;
+    return &d->message;
 }
 
 /* An ask's request can end at its timeout, before the delivery. Its message is therefore copied. */
@@ -175,9 +181,9 @@ void owner_deliver_frame(struct hs_owner *o, const struct hs_view *frame, struct
     for (uint32_t i = 0; i < like.n; i++) {
         struct hs_publish p;
         at += hs_wire_read_body(at, &p);
-        p.channel = kept + (p.channel - bodies);
-        p.message = kept + (p.message - bodies);
-        add_entry(&o->log, &p, o->deliver_sharded);
+        struct hs_publish *entry = add_entry(&o->log, &p, o->deliver_sharded);
+        entry->channel = kept + (p.channel - bodies);
+        entry->message = kept + (p.message - bodies);
     }
 }
 

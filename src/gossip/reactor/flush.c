@@ -80,6 +80,7 @@ void flush_all(struct hs_reactor *r)
     flush_control(r);
     flush_bulk(r);
     flush_control(r); /* handle sends that completed synchronously, which saves an iteration */
-    for (int q = 0; q < QUEUES_N; q++)
+    linger_review(r);
+    for (int q = 0; q < conn_queues_served(r); q++)
         flush_clients(r, &r->client_queues[q]);
 }

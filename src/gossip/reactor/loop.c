@@ -48,6 +48,7 @@ static void take_entry(struct hs_reactor *r, const struct hs_out *out)
         break;
     case HS_OUT_REPLY:
         client_memory_request(r, out->ptr, false);
+        linger_count(r, out->ptr, false);
         client_reply(r, out);
         break;
     case HS_OUT_ADOPT:
@@ -195,6 +196,8 @@ static int64_t idle_ms(struct hs_reactor *r)
     if (waits_for_frames(r) || r->pending_n + r->requesting.n > 0 || r->phase != RUNNING ||
         r->deliveries.n > 0 || r->throttled.n > 0 || r->throttle.uploader != NULL)
         wait_ms = LOOK_AGAIN_MS;
+    if (r->is_lingering)
+        wait_ms = hs_min(wait_ms, r->linger_until_ms - r->now_ms);
     if (r->stalled.n > 0)
         wait_ms = hs_min(wait_ms, slow_clients_interval_ms(r));
     earlier(r, &r->dialing, NET_TUNE(r, dial_timeout_ms), &wait_ms);

@@ -352,6 +352,8 @@ struct hs_reactor {
     struct log_limit secure_limit, links_limit, clients_limit, dropped_limit;
     struct log_limit evicted_limit;
     int64_t unreported[MEMORY_USES]; /* changes that net->memory lacks */
+    int64_t linger_until_ms;
+    int32_t new_publishes_n; /* the change that net->publishes_n lacks */
     struct throttle throttle;
     struct deliveries deliveries;
     struct dropper droppers[DROPPERS_MAX];
@@ -362,6 +364,7 @@ struct hs_reactor {
     _Atomic uint32_t assigned_n;  /* its clients, including `arrivals` */
     _Atomic int64_t worst_lag_ms; /* among its stalled clients */
     atomic_int tid;
+    atomic_bool is_lingering; /* QUEUE_PUSHES waits (linger.c) */
     atomic_bool has_subscribers;
     atomic_bool waits; /* the reactor waits for the owner thread to return frames */
     struct hs_pubsub_flow flow;
@@ -392,6 +395,7 @@ struct hs_net {
     atomic_bool holds_clients;           /* see hs_net_hold_clients() */
     _Atomic uint32_t clients_n;          /* total over all reactors */
     _Atomic int64_t memory[MEMORY_USES]; /* of the clients of all reactors */
+    _Atomic int32_t publishes_n;         /* PUBLISH requests at the owner */
     _Atomic uint64_t tree_stalls;
     _Atomic uint32_t
         *address_counts; /* connection counts, indexed by a hash of the peer's address */

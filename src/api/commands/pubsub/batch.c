@@ -140,19 +140,6 @@ void commands_batch_begin(struct call *c, bool sharded)
     put(r, &c->argv[1], &c->argv[2]);
 }
 
-static bool join_next(struct session *s)
-{
-    const struct commands_cmd *cmd = atomic_load_explicit(&s->last_cmd, memory_order_relaxed);
-    const struct commands_cmd *sub = atomic_load_explicit(&s->last_sub, memory_order_relaxed);
-    struct call c = {.s = s, .a = s->admin, .top = cmd, .cmd = sub != NULL ? sub : cmd};
-    int64_t began_ns = hs_clock_ns();
-    if (!commands_is_named(cmd, &s->parser.args[0]) || !s->request->batch->join(s))
-        return false;
-    atomic_fetch_add_explicit(&s->reactor->commands, 1, memory_order_relaxed);
-    commands_cmdstats_ran(&c, (uint64_t)(hs_clock_ns() - began_ns), false);
-    return true;
-}
-
 /* Nothing may run between the commands of EXEC, and CLIENT REPLY SKIP omits only one reply. */
 static bool may_grow(const struct session *s)
 {
@@ -166,10 +153,16 @@ void commands_batch_fill(struct session *s)
     struct commands_request *r = s->request;
     if (r == NULL || r->batch == NULL || r->batch->join == NULL)
         return;
-    while (may_grow(s) && hs_resp_next(&s->parser) == HS_RESP_OK) {
-        if (!join_next(s)) {
+    const struct commands_cmd *cmd = atomic_load_explicit(&s->last_cmd, memory_order_relaxed);
+    uint32_t n = 0;
+    for (; may_grow(s) && hs_resp_next(&s->parser) == HS_RESP_OK; n++) {
+        if (!commands_is_named(cmd, &s->parser.args[0]) || !r->batch->join(s)) {
             hs_resp_put_back(&s->parser);
             break;
         }
     }
+    if (n == 0)
+        return;
+    atomic_fetch_add_explicit(&s->reactor->commands, n, memory_order_relaxed);
+    commands_cmdstats_repeated(s, n, (uint64_t)(hs_clock_ns() - s->clock_ns));
 }

@@ -4,6 +4,8 @@
  * set. A topic lives as long as somebody listens to it. */
 #include "channels.h"
 
+#include "hearsay/delivery.h"
+
 #include <string.h>
 
 enum { BUCKETS_FIRST = 16 };
@@ -116,6 +118,7 @@ static struct topic *topic_add(struct channels *c, enum topic_kind kind, const c
         hs_free_plain(t);
         return NULL;
     }
+    c->filter[hs_channel_hash(name, n) % CHANNELS_FILTER_N]++;
     t->kind = kind;
     t->n = (uint32_t)n;
     memcpy(t->name, name, n);
@@ -132,6 +135,7 @@ static void topic_remove_if_unused(struct channels *c, struct topic *t)
         return;
     if (c->fanout.pattern == t)
         c->fanout.pattern = t->next;
+    c->filter[hs_channel_hash(t->name, t->n) % CHANNELS_FILTER_N]--;
     table_remove(&all->by_name, &t->entry);
     *(t->prev != NULL ? &t->prev->next : &all->first) = t->next;
     *(t->next != NULL ? &t->next->prev : &all->last) = t->prev;

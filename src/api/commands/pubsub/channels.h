@@ -66,9 +66,12 @@ struct fanout {
     uint32_t pass, passes_n;   /* equal between two series */
 };
 
+enum { CHANNELS_FILTER_N = 2048 };
+
 struct channels {
     struct fanout fanout;
-    uint64_t seed; /* so that nobody can choose names that collide */
+    uint32_t filter[CHANNELS_FILTER_N]; /* topics, by the low bits of hs_channel_hash() */
+    uint64_t seed;                      /* so that nobody can choose names that collide */
     struct topics kinds[TOPIC_KINDS];
     struct table subscriptions; /* by topic and session */
     uint32_t n;

@@ -31,11 +31,17 @@ struct view {
     char head[];
 };
 
-/* `ctx` points to the end of the bytes so far. */
-static void append(void *ctx, const void *p, size_t n)
+/* Like hs_resp_bulk(), whose three calls through a sink cost more than a short message. */
+static char *write_bulk(char *to, const void *p, uint32_t n)
 {
-    char **end = ctx;
-    *end = mempcpy(*end, p, n);
+    *to++ = '$';
+    for (uint32_t rest = n; rest >= 10; rest /= 10)
+        to++;
+    char *digit = to++;
+
+    for (uint32_t rest = n; digit == to - 1 || rest > 0; rest /= 10)
+        *digit-- = (char)('0' + rest % 10);
+    return mempcpy(mempcpy(mempcpy(to, "\r\n", 2), p, n), "\r\n", 2);
 }
 
 static size_t head_max(const struct pushes *p)
@@ -58,20 +64,13 @@ static char *write_head(char *to, const struct pushes *p)
     };
 
     *to++ = p->proto == 3 ? '>' : '*';
-    append(&to, WORDS[p->topic->kind], strlen(WORDS[p->topic->kind]));
-    if (p->topic->kind == TOPIC_PATTERN)
-        hs_resp_bulk(&(struct hs_resp_sink){.put = append, .ctx = &to}, p->topic->name,
-                     p->topic->n);
-    return to;
+    to = mempcpy(to, WORDS[p->topic->kind], strlen(WORDS[p->topic->kind]));
+    return p->topic->kind == TOPIC_PATTERN ? write_bulk(to, p->topic->name, p->topic->n) : to;
 }
 
 static char *write_tail(char *to, const struct hs_publish *m)
 {
-    struct hs_resp_sink out = {.put = append, .ctx = &to};
-
-    hs_resp_bulk(&out, m->channel, m->channel_len);
-    hs_resp_bulk(&out, m->message, m->message_len);
-    return to;
+    return write_bulk(write_bulk(to, m->channel, m->channel_len), m->message, m->message_len);
 }
 
 size_t commands_pushes_copy(const struct pushes *p, char *to, size_t max)

@@ -52,6 +52,15 @@ static void count(struct hs_delivery *first, uint32_t n, uint32_t receivers_n)
         atomic_fetch_add_explicit(&first[i].receivers_n, receivers_n, memory_order_relaxed);
 }
 
+static void prefetch(const struct subscription *sub)
+{
+    if (sub == NULL)
+        return;
+    __builtin_prefetch(sub->next);
+    __builtin_prefetch(&sub->session->sink.proto);
+    __builtin_prefetch(&sub->session->listening.kinds[TOPIC_PATTERN].n);
+}
+
 static void serve_topic(struct slice *s)
 {
     struct fanout *f = s->progress;
@@ -62,6 +71,7 @@ static void serve_topic(struct slice *s)
 
     for (; f->next != NULL && s->steps_n > 0; f->next = f->next->next, s->steps_n--) {
         struct subscription *sub = f->next;
+        prefetch(sub->next);
         if (f->number != 0 && sub->served == f->number)
             continue;
         bool is_whole = s->n > 1 && f->pass == 0 && !can_match_twice(sub);
@@ -150,6 +160,12 @@ static uint32_t count_subscribers(struct reactor *r, const struct hs_publish *p)
     return t != NULL ? t->listeners_n : 0;
 }
 
+static bool may_match(const struct channels *c, const struct hs_delivery *d)
+{
+    return d->channel_hash == 0 || c->filter[d->channel_hash % CHANNELS_FILTER_N] > 0 ||
+           c->kinds[TOPIC_PATTERN].first != NULL;
+}
+
 bool commands_deliver(void *ctx, uint32_t reactor, struct hs_delivery *series, uint32_t n,
                       int32_t *steps_n)
 {
@@ -157,6 +173,8 @@ bool commands_deliver(void *ctx, uint32_t reactor, struct hs_delivery *series, u
     struct fanout *f = &r->channels.fanout;
     struct slice s = {r, f, series, n, *steps_n};
 
+    if (f->pass == f->passes_n && !may_match(&r->channels, series))
+        return true;
     if (!series->is_sharded &&
         commands_is_event_channel(series->message.channel, series->message.channel_len)) {
         for (uint32_t i = 0; i < n; i++)

@@ -67,16 +67,25 @@ uint64_t commands_cmdstats_time_ns(uint32_t i)
     return ((uint64_t)1032 << i) - 1;
 }
 
+static void add_runs(struct cmdstat *s, uint32_t n, uint64_t total_ns)
+{
+    uint32_t i = 0;
+    while (i < CMDSTAT_TIMES - 1 && total_ns > n * commands_cmdstats_time_ns(i))
+        i++;
+    add(&s->ns, total_ns);
+    add(&s->times[i], n);
+}
+
 void commands_cmdstats_ran(struct call *c, uint64_t ns, bool failed)
 {
-    struct cmdstat *s = place_of(c);
-    uint32_t i = 0;
-    while (i < CMDSTAT_TIMES - 1 && ns > commands_cmdstats_time_ns(i))
-        i++;
-    add(&s->ns, ns);
-    add(&s->times[i], 1);
+    add_runs(place_of(c), 1, ns);
     if (failed)
-        add(&s->failed, 1);
+        add(&place_of(c)->failed, 1);
+}
+
+void commands_cmdstats_repeated(struct session *s, uint32_t n, uint64_t total_ns)
+{
+    add_runs(place(s->reactor, s->last_cmd, s->last_sub), n, total_ns);
 }
 
 void commands_cmdstats_rejected(struct call *c)

@@ -28,6 +28,8 @@ struct cmdstat {
 bool commands_cmdstats_init(struct reactor *r);
 void commands_cmdstats_fini(struct reactor *r);
 void commands_cmdstats_ran(struct call *c, uint64_t ns, bool failed);
+/* The session's last command has run n more times, in one batch. */
+void commands_cmdstats_repeated(struct session *s, uint32_t n, uint64_t total_ns);
 void commands_cmdstats_rejected(struct call *c);
 /* The owner's answer to the session's last command was an error. */
 void commands_cmdstats_failed_late(struct session *s);

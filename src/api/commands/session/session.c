@@ -172,6 +172,12 @@ bool commands_watch_input(void *session, bool has_ended)
     return s->asks != NULL && !has_ended;
 }
 
+bool commands_request_publishes(void *request)
+{
+    const struct hs_request *r = request;
+    return r->kind == HS_REQ_PUBLISH && r->cmd.ask.timeout_ms == 0;
+}
+
 void commands_close(void *session)
 {
     struct session *s = session;

@@ -75,6 +75,13 @@ void client_close_slow(struct hs_reactor *r, struct conn *c);
 int64_t slow_clients_interval_ms(const struct hs_reactor *r);
 void slow_clients_review(struct hs_reactor *r);
 
+/* ---- linger.c ---- */
+/* Call when deliveries have started to fill QUEUE_PUSHES. */
+void linger_begin(struct hs_reactor *r, uint32_t messages_n);
+/* Counts a request that goes to the owner (is_out) or returns. */
+void linger_count(struct hs_reactor *r, void *request, bool is_out);
+void linger_review(struct hs_reactor *r);
+
 /* ---- deliveries.c ---- */
 void deliveries_add(struct hs_reactor *r, const struct hs_out *out);
 bool deliveries_may_run(const struct hs_reactor *r);

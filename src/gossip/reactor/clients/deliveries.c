@@ -29,7 +29,8 @@ void deliveries_add(struct hs_reactor *r, const struct hs_out *out)
 
 static bool continues(const struct hs_delivery *first, const struct hs_delivery *next)
 {
-    return !next->starts_batch && next->is_sharded == first->is_sharded &&
+    return !next->starts_batch && next->channel_hash == first->channel_hash &&
+           next->is_sharded == first->is_sharded &&
            next->message.channel_len == first->message.channel_len &&
            memcmp(next->message.channel, first->message.channel, first->message.channel_len) == 0;
 }
@@ -78,6 +79,7 @@ void deliveries_run(struct hs_reactor *r)
     if (!deliveries_may_run(r))
         return;
     int64_t until_ns = hs_clock_ns() + SLICE_NS;
+    bool was_idle = r->client_queues[QUEUE_PUSHES].n == 0;
 
     do {
         take_steps(r);
@@ -85,6 +87,8 @@ void deliveries_run(struct hs_reactor *r)
     } while (deliveries_may_run(r) && hs_clock_ns() < until_ns);
     uint32_t n = d->next - first;
 
+    if (was_idle)
+        linger_begin(r, n + d->n);
     atomic_fetch_add_explicit(&r->flow.delivered_n, n, memory_order_release);
     r->wake_owner = r->wake_owner || (n > 0 && d->awaited_n > 0);
     d->awaited_n -= n < d->awaited_n ? n : d->awaited_n;

@@ -221,7 +221,7 @@ uint32_t conn_queued_clients(const struct hs_reactor *r)
 {
     uint32_t n = 0;
 
-    for (int q = 0; q < QUEUES_N; q++)
+    for (int q = 0; q < conn_queues_served(r); q++)
         n += r->client_queues[q].n;
     return n;
 }

@@ -17,6 +17,11 @@ static inline bool conn_has_session(const struct conn *c)
     return c->kind == CONN_CLIENT && c->client != NULL;
 }
 
+static inline int conn_queues_served(const struct hs_reactor *r)
+{
+    return r->is_lingering ? QUEUE_PUSHES : QUEUES_N;
+}
+
 /* ---- counters.c ---- */
 /* Whether the rate limit allows a log line. If so, `more` gets a suffix with the number of
  * suppressed lines, or "". */
