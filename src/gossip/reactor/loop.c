@@ -10,6 +10,7 @@
 #include "tls/secure.h"
 
 #include <errno.h>
+#include <sched.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -239,6 +240,9 @@ static void sleep_or_go_on(struct hs_reactor *r, int64_t max_ms)
         r->ready.n + r->queued_clients.n + r->flush.n + r->bulk.n + conn_queued_clients(r) > 0;
     int64_t wait_ms = work_left ? 0 : hs_min(idle_ms(r), max_ms);
 
+    /* The kernel's time slices are longer than ours, and the other reactors have heartbeats too. */
+    if (r->net->shares_cores && conn_queued_clients(r) + r->queued_clients.n > 0)
+        sched_yield();
     atomic_store_explicit(&r->waits, waits_for_frames(r), memory_order_relaxed);
     hs_doze_begin(&r->wake.doze);
     if (has_arrivals(r))

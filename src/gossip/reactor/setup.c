@@ -6,6 +6,7 @@
 #include "conn/conn.h"
 
 #include <errno.h>
+#include <sched.h>
 #include <string.h>
 #include <sys/random.h>
 #include <sys/stat.h>
@@ -206,6 +207,9 @@ struct hs_net *hs_net_create(const struct hs_net_conf *conf, const struct hs_cli
     if (n == NULL)
         return NULL;
     n->conf = *conf;
+    cpu_set_t cpus;
+    n->shares_cores =
+        sched_getaffinity(0, sizeof(cpus), &cpus) == 0 && CPU_COUNT(&cpus) < (int)conf->reactors;
     n->uses_epoll = conf->epoll;
     hs_net_tune(n, &conf->tune);
     n->ops = *ops;

@@ -404,6 +404,7 @@ struct hs_net {
     struct hs_reactor *reactors;
     sem_t opened; /* posted by each reactor after its initialization, even a failed one */
     atomic_int open_error;
+    bool shares_cores; /* there are more reactors than cores */
     _Atomic uint32_t rings_tried_n;
     atomic_bool uses_epoll;
 };
