@@ -2,6 +2,7 @@
  *
  * Nothing here runs per command: it makes what the sessions share, and hands
  * net the functions that feed them. */
+#include "cluster/long_reply.h"
 #include "session/listing.h"
 
 #include <stdlib.h>
@@ -83,7 +84,8 @@ struct hs_commands *hs_commands_create(const struct hs_commands_conf *conf)
         channels_init(&reactors[r].channels, random_seed());
     }
     make_run_id(a->run_id);
-    if (commands_listings_init(a))
+    a->long_replies_lock = hs_lock_create();
+    if (commands_listings_init(a) && a->long_replies_lock != NULL)
         return a;
     hs_commands_destroy(a);
     return NULL;
@@ -107,6 +109,9 @@ void hs_commands_destroy(struct hs_commands *a)
         if (a->reactors[r].switchover != NULL)
             commands_request_free(a->reactors[r].switchover);
     }
+    for (int form = 0; form < RENDERS * RENDER_FORMS; form++)
+        commands_long_reply_release(a->long_replies[form]);
+    hs_lock_destroy(a->long_replies_lock);
     channels_fini(&a->directory);
     commands_slowlog_destroy(a->slowlog);
     commands_acl_log_destroy(a->acl_log);

@@ -104,7 +104,8 @@ enum { RENDER_FORMS = 8 }; /* RESP2 or RESP3, without or with TLS, for IPv4 or I
 struct rendering {
     struct hs_shared shared; /* first: what net gives back */
     struct reactor *reactor;
-    struct rendering *newer; /* among the superseded */
+    struct rendering *newer;   /* among the superseded */
+    struct long_reply *lender; /* owns `text`, or is NULL */
     struct text text;
     uint64_t version;
     bool is_superseded; /* on its reactor's list */
@@ -162,6 +163,8 @@ struct hs_commands {
     struct channels directory;
     _Atomic size_t subscriptions_bytes; /* beyond the allowance of each client */
     struct hs_renderer *renderer;
+    struct hs_lock *long_replies_lock;
+    struct long_reply *long_replies[RENDERS * RENDER_FORMS]; /* the newest of each form */
     struct slowlog *slowlog;
     struct acl_log *acl_log;
     struct sample samples[2];     /* the older one first; under clients_lock */
@@ -229,6 +232,7 @@ struct session {
     struct commands_request *reads;    /* the same, once its files are read */
     struct delivery *delivery;         /* the listing that it waits for, or NULL */
     struct rendering **rendered;       /* the cache entry of its last topology command */
+    uint32_t rendered_form;            /* that entry's index in hs_commands.long_replies */
     bool asked;                        /* there is one: what comes waits for its answer */
     int64_t clock_ns, until_ns;        /* when its last command ended; when this call is to */
     /* Read by CLIENT LIST on other reactors. */

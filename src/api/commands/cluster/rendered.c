@@ -9,6 +9,7 @@
  * Bounds: a client holds no more than its output buffer may have; all together
  * PINNED_MAX bytes of superseded renderings per reactor. At that the oldest go: the
  * clients that have still not read them are closed, and counted. */
+#include "long_reply.h"
 #include "session/listing.h"
 
 enum { PINNED_MAX = 64 << 20 }; /* the most one client may leave unread */
@@ -23,9 +24,18 @@ static void set_pinned(struct reactor *r, uint64_t bytes)
     atomic_store_explicit(&r->pinned_bytes, bytes, memory_order_relaxed);
 }
 
+static void drop_text(struct rendering *x)
+{
+    if (x->lender == NULL)
+        commands_text_free(&x->text);
+    commands_long_reply_release(x->lender);
+    x->lender = NULL;
+    x->text = (struct text){0};
+}
+
 static void destroy(struct rendering *x)
 {
-    commands_text_free(&x->text);
+    drop_text(x);
     hs_free(x);
 }
 
@@ -92,6 +102,8 @@ static struct rendering *renew(struct hs_commands *a, struct reactor *r, struct 
     }
     if (*place == NULL)
         *place = create(r);
+    if (*place != NULL && (*place)->lender != NULL)
+        drop_text(*place);
     if (*place != NULL)
         (*place)->text.n = 0;
     return *place;
@@ -143,13 +155,16 @@ static void send_cached(struct session *s, size_t limit)
         hs_outbuf_share(s->out, &x->shared);
 }
 
-/* The cache takes a copy, so that the renderer's memory is free for other listings. */
 static void send_rendered(struct session *s, const struct hs_rendered *text, uint64_t version,
                           size_t limit)
 {
     if (!is_current(*s->rendered, version) && renew(s->admin, s->reactor, s->rendered) != NULL) {
-        commands_text_put(&(*s->rendered)->text, text->text, text->n);
-        finish(*s->rendered, version);
+        struct rendering *x = *s->rendered;
+        drop_text(x);
+        x->lender = commands_long_reply(s->admin, s->rendered_form, text, version);
+        if (x->lender != NULL)
+            x->text = x->lender->text;
+        finish(x, version);
     }
     send_cached(s, limit);
 }
@@ -169,6 +184,7 @@ static void reply(struct call *c, enum render what, listing_put *put)
     struct listing l = commands_listing_of(c);
     int form = (c->out->proto < 3 ? 0 : 1) + (l.to.tls ? 2 : 0) + (l.to.ipv6 ? 4 : 0);
     struct rendering **place = c->s->rendered = &c->s->reactor->rendered[what][form];
+    c->s->rendered_form = what * RENDER_FORMS + (uint32_t)form;
     bool is_cached = is_current(*place, c->view->version);
     if (!is_cached && is_long(c->view->topo, what)) {
         commands_list_later(c, put, send_rendered);
