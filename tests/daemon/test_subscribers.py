@@ -3,6 +3,8 @@
 """Subscribers beside waiting commands, full memory and a stalled peer."""
 import re
 import socket
+import struct
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import lib
@@ -69,6 +71,22 @@ class Subscribers(lib.Case):
         question = client.call("HEARSAY", "ASK", "c", "m", "REPLIES", "TIMEOUT", 60000)
         self.assertEqual(node.call("HEARSAY", "REPLY", question[2].split()[0], "done"), "OK")
         self.assertEqual(client.read()["replies"][0][:2], ["done", 1])
+
+    def test_askers_may_be_reset_just_as_their_results_arrive(self):
+        node = self.node("--reactors", 1)
+        self.subscriber(node, "SUBSCRIBE", "c")
+        socks = [self.enterContext(node.connect()) for _ in range(400)]
+        for sock in socks:
+            sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+            sock.sendall(encode("HEARSAY", "ASK", "c", "m", "REPLIES", "TIMEOUT", 1000))
+        node.call("PUBLISH", "c", "behind the asks")
+        node.pause()
+        for sock in socks:
+            sock.close()
+        time.sleep(1)  # the asks end as soon as the node resumes
+        node.resume()
+        self.wait(lambda: counter(node, "net_clients_now") == 2)
+        self.assertEqual(node.stop(), 0)
 
     def test_no_message_enters_the_reply_of_a_transaction(self):
         client = self.subscriber(self.node(), "SUBSCRIBE", "c", protocol=3)

@@ -28,6 +28,8 @@ void client_reply(struct hs_reactor *r, const struct hs_out *out)
     struct conn *c = conn_find(r, out->conn);
 
     if (c == NULL || c->life != LIFE_OPEN || c->kind != CONN_CLIENT) {
+        if (c != NULL && conn_has_session(c) && r->net->ops.watch_input != NULL)
+            r->net->ops.watch_input(c->client->session, true);
         r->net->ops.drop(r->net->ops.ctx, out->ptr);
         return;
     }

@@ -167,9 +167,11 @@ size_t commands_request_bytes(void *request)
 bool commands_watch_input(void *session, bool has_ended)
 {
     struct session *s = session;
-    if (s->asks != NULL && has_ended)
+    if (s->asks != NULL && has_ended) {
         atomic_store(&s->asks->is_abandoned, true);
-    return s->asks != NULL && !has_ended;
+        s->asks = NULL; /* the request may be dropped before the session is closed */
+    }
+    return s->asks != NULL;
 }
 
 bool commands_request_publishes(void *request)
