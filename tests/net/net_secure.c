@@ -129,6 +129,29 @@ START_TEST(among_too_many_handshakes_the_same)
 }
 END_TEST
 
+START_TEST(the_handshakes_of_clients_give_way_to_a_link)
+{
+    enum { SHAKES = 256 };
+    int fds[SHAKES + 1];
+
+    net_conf.conns_max = 4 * SHAKES;
+    net_conf.client_places = net_conf.tune.clients_max = SHAKES;
+    fix_create();
+    client_port = fix_free_port();
+    fix_listen(HS_LISTEN_CLIENT_TLS, "127.0.0.1", client_port);
+    fix_start();
+    for (uint32_t i = 0; i < SHAKES; i++)
+        fds[i] = peer_connect(client_port);
+    FIX_UNTIL(fix_count("clients_now") == SHAKES);
+    crowd(fds + SHAKES, 1);
+    FIX_UNTIL(fix_count("tls_evicted") + fix_count("tls_refused") == 1);
+    ck_assert_uint_eq(fix_count("tls_refused"), 0);
+    for (uint32_t i = 0; i <= SHAKES; i++)
+        close(fds[i]);
+    fix_stop();
+}
+END_TEST
+
 START_TEST(a_handshake_that_was_silent_for_a_second_gives_way_to_a_newcomer)
 {
     enum { SHAKES = 256, OLD_MS = 1000 };
@@ -344,6 +367,7 @@ int main(void)
     tcase_add_test(tc, links_are_probed_with_tls_as_without);
     tcase_add_test(tc, slow_readers_are_looked_for_past_a_client_in_its_handshake);
     tcase_add_loop_test(tc, long_frames_arrive_whole_and_mostly_without_a_copy, 0, 2);
+    tcase_add_test(tc, the_handshakes_of_clients_give_way_to_a_link);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }

@@ -43,7 +43,18 @@ struct conn *handshakes_cheapest_inbound(struct hs_reactor *r)
     return c != NULL ? c : first_inbound(r, HS_SHAKE_WAITING);
 }
 
-/* An inbound newcomer evicts only a silent peer, or an overloaded seed would finish no handshake.
+static struct conn *first_client(struct hs_reactor *r)
+{
+    for (int stage = HS_SHAKE_STAGES - 1; stage >= 0; stage--)
+        for (struct conn *c = list_first(r, &r->handshakes[stage]); c != NULL;
+             c = list_next(r, &r->handshakes[stage], c))
+            if (c->kind == CONN_CLIENT)
+                return c;
+    return NULL;
+}
+
+/* A link may evict any client. Otherwise an inbound newcomer evicts only a silent peer, or an
+ * overloaded seed would finish no handshake.
  */
 static bool make_room(struct hs_reactor *r, const struct conn *newcomer)
 {
@@ -55,6 +66,8 @@ static bool make_room(struct hs_reactor *r, const struct conn *newcomer)
         return true;
     struct conn *evicted = newcomer->outbound ? handshakes_cheapest_inbound(r) : silent_inbound(r);
 
+    if (evicted == NULL && newcomer->kind != CONN_CLIENT)
+        evicted = first_client(r);
     if (evicted == NULL)
         return false;
     count_add(r->counts, COUNT_tls_evicted, 1);
