@@ -95,6 +95,28 @@ class Subscribers(lib.Case):
         self.assertEqual(client.call("EXEC"), [1, 1])
         self.assertEqual([client.read()[-1] == LARGE for _ in range(2)], [True] * 2)
 
+    def test_running_transactions_count_as_input(self):
+        node = self.node()
+        self.subscriber(node, "SUBSCRIBE", "c")
+        client = self.enterContext(node.client())
+        client.send(b"MULTI\r\nHEARSAY ASK c m REPLIES TIMEOUT 60000\r\n"
+                    + encode("PUBLISH", "c", LARGE) + b"EXEC\r\n")
+        self.wait(lambda: counter(node, "owner_asks") == 1)
+        self.assertGreater(counter(node, "net_client_bytes_now"), len(LARGE))
+
+    def test_a_short_command_passes_stalled_uploads(self):
+        node = self.node("--reactors", 1, "--maxmemory-clients", "1mb")
+        for _ in range(100):
+            self.enterContext(node.connect()).sendall(encode("PUBLISH", "c", LARGE)[:50_000])
+        self.assertEqual(node.call("PUBLISH", "c", "x" * 20_000), 0)
+
+    def test_a_closed_connection_ends_a_deep_pipeline_of_asks(self):
+        node = self.node()
+        self.subscriber(node, "SUBSCRIBE", "c")
+        with node.connect() as sock:
+            sock.sendall(encode("HEARSAY", "ASK", "c", "m", "REPLIES", "TIMEOUT", 60000) * 8000)
+        self.wait(lambda: counter(node, "net_clients_now") == 2, 30)
+
     def test_a_frozen_replica_does_not_keep_the_chunks_of_publishers(self):
         """A large message takes a chunk of twice its size, so the pool fills before the link."""
         master, replica = nodes = [self.node("--cluster-nodes-max", 10) for _ in range(2)]

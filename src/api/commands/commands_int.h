@@ -223,7 +223,7 @@ struct session {
     bool executes;            /* the command being carried out is one of EXEC's */
     bool waits_in_exec;       /* the pending request is one of those commands */
     uint32_t queue_n;
-    size_t queue_bytes;
+    size_t queue_bytes, executing_bytes; /* the latter counts until the last command has begun */
     struct listening listening;
     struct tracking tracking;
     struct hs_zone_memory zone_memory; /* of the service that this client follows */

@@ -28,6 +28,7 @@ enum {
     NODES_PER_SLOT = 4,     /* send queue nodes per slot of the `out` ring */
     INPUT_BUFS_MAX = 4,     /* unprocessed buffers at which a connection stops receiving */
     KEPT_MAX = 32 * 1024,   /* input buffered while a client waits for the owner */
+    WATCHED_MAX = 2 << 20,  /* the same, if the session must see the end of the input behind it */
     PENDING_GATE = 256,     /* length of `pending` at which new connections are refused */
     LISTENERS_MAX = 64,
     ACCEPT_BACKOFF_MS = 1000, /* pause in accepting when descriptors or memory run out */

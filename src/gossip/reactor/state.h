@@ -115,6 +115,15 @@ enum client_queue {
     QUEUES_N
 };
 
+/* The uses of maxmemory-clients (client_memory.c). */
+enum memory_use {
+    MEMORY_SHORT_INPUT, /* unfinished commands and transactions, which wait for their clients */
+    MEMORY_LONG_INPUT,
+    MEMORY_REQUESTS, /* requests and other input that wait for this node */
+    MEMORY_OUTPUT,
+    MEMORY_USES
+};
+
 struct client {
     struct hs_outbuf out;
     uint32_t pushed_bytes;  /* bytes pushed and not yet matched by sent bytes */
@@ -129,6 +138,8 @@ struct client {
     void *session;
     void *request;                   /* while the client is on a LINK_REQUEST list */
     size_t session_bytes, missing_n; /* last results of hs_client_ops.session_bytes() */
+    int64_t fed_ms;                  /* when the session last ran */
+    enum memory_use session_use;     /* of session_bytes */
     uint32_t kept_n;                 /* bytes buffered during the pending request */
     uint32_t owed_n;                 /* the unsent part of the output that lag_ms refers to */
     int64_t lag_ms;     /* how long that output has waited for the client, in earlier stalls */
@@ -140,9 +151,6 @@ struct log_limit {
     int64_t at_ms; /* when the last line was written */
     uint32_t more; /* lines suppressed since at_ms */
 };
-
-/* The uses of maxmemory-clients (client_memory.c). */
-enum memory_use { MEMORY_INPUT, MEMORY_REQUESTS, MEMORY_OUTPUT, MEMORY_USES };
 
 /* read_throttle.c */
 struct throttle {

@@ -104,6 +104,7 @@ void commands_cmd_exec(struct call *c)
     struct queued *q = s->queue;
     hs_resp_array(c->out, s->queue_n);
     s->queue = NULL;
+    s->executing_bytes = s->queue_bytes;
     commands_multi_free(s);
     s->executing = q;
 }

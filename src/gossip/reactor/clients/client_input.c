@@ -161,8 +161,14 @@ void client_expire(struct hs_reactor *r)
 /* Lets a waiting session notice that its client has gone. */
 static void watch_input(struct hs_reactor *r, struct conn *c)
 {
-    if (r->net->ops.watch_input != NULL && r->net->ops.watch_input(c->client->session, c->eof) &&
-        c->recv == RECV_IDLE && c->run == RUN_NONE)
+    const struct client *cl = c->client;
+    bool is_watched =
+        r->net->ops.watch_input != NULL && r->net->ops.watch_input(cl->session, c->eof);
+
+    if (is_watched ? cl->session_bytes >= WATCHED_MAX || !throttle_admits(r, c)
+                   : cl->kept_n >= KEPT_MAX)
+        recv_stop(r, c); /* older kernels do not limit a multishot receive */
+    else if (is_watched && c->recv == RECV_IDLE && c->run == RUN_NONE)
         conn_set_run(r, c, RUN_REARM);
 }
 
@@ -179,8 +185,6 @@ void client_process_input(struct hs_reactor *r, struct conn *c)
         return;
     if (c->ending || c->life == LIFE_DOOMED)
         input_discard(r, c); /* the client is about to close */
-    else if (c->client->waiting && c->client->kept_n >= KEPT_MAX)
-        recv_stop(r, c); /* older kernels do not limit a multishot receive */
     else if (c->client->waiting)
         watch_input(r, c); /* client_reply() continues this client later */
     else if (c->run == RUN_QUEUED)

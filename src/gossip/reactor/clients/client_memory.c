@@ -17,7 +17,7 @@ static int64_t used(const struct hs_reactor *r, enum memory_use use)
 
 static int64_t input(const struct hs_reactor *r)
 {
-    return used(r, MEMORY_INPUT) + used(r, MEMORY_REQUESTS);
+    return used(r, MEMORY_SHORT_INPUT) + used(r, MEMORY_LONG_INPUT) + used(r, MEMORY_REQUESTS);
 }
 
 static bool exceeds(const struct hs_reactor *r, int64_t bytes, int64_t eighths)
@@ -38,6 +38,18 @@ bool client_memory_awaits_owner(const struct hs_reactor *r)
     return exceeds(r, used(r, MEMORY_REQUESTS), 1);
 }
 
+static bool overdraws(const struct hs_reactor *r, int64_t bytes)
+{
+    return exceeds(r, bytes - (int64_t)r->net->conf.reactors * OVERDRAFT_BYTES, 8);
+}
+
+/* A short transaction can become a long one, so the total needs a bound too. */
+bool client_memory_takes_short_input(const struct hs_reactor *r)
+{
+    return !exceeds(r, used(r, MEMORY_SHORT_INPUT) + used(r, MEMORY_REQUESTS), 1) &&
+           !overdraws(r, input(r));
+}
+
 bool client_memory_lacks_output(const struct hs_reactor *r)
 {
     int64_t output = used(r, MEMORY_OUTPUT);
@@ -47,7 +59,7 @@ bool client_memory_lacks_output(const struct hs_reactor *r)
 
 bool client_memory_is_overdrawn(const struct hs_reactor *r)
 {
-    return exceeds(r, used(r, MEMORY_OUTPUT) - (int64_t)r->net->conf.reactors * OVERDRAFT_BYTES, 8);
+    return overdraws(r, used(r, MEMORY_OUTPUT));
 }
 
 void client_memory_report(struct hs_reactor *r)

@@ -96,7 +96,7 @@ void client_closed(struct hs_reactor *r, struct conn *c)
         r->net->ops.close(cl->session);
     outbuf_release(&cl->out);
     outbuf_release(&cl->deferred);
-    r->unreported[MEMORY_INPUT] -= (int64_t)cl->session_bytes;
+    r->unreported[cl->session_use] -= (int64_t)cl->session_bytes;
     if (r->throttle.uploader == c)
         r->throttle.uploader = NULL;
     hs_free(cl);

@@ -46,6 +46,8 @@ void client_closed(struct hs_reactor *r, struct conn *c);
 bool client_memory_lacks_input(const struct hs_reactor *r);
 /* Whether the owner's replies will free much memory. */
 bool client_memory_awaits_owner(const struct hs_reactor *r);
+/* Whether short commands have room, whatever long commands occupy. */
+bool client_memory_takes_short_input(const struct hs_reactor *r);
 bool client_memory_lacks_output(const struct hs_reactor *r);
 /* Whether output has grown well beyond the limit. */
 bool client_memory_is_overdrawn(const struct hs_reactor *r);

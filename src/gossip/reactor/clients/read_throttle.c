@@ -8,9 +8,19 @@
 
 enum {
     RATION_BYTES = 2048,
+    SHORT_BYTES = 64 * 1024,  /* shorter commands do not queue behind slow uploads */
     UPLOAD_BYTES = 16 * 1024, /* the uploader must send this much in every UPLOAD_MS */
     UPLOAD_MS = 2000,
 };
+
+static enum memory_use use_of(const struct conn *c)
+{
+    const struct client *cl = c->client;
+
+    if (cl->waiting || c->run == RUN_QUEUED)
+        return MEMORY_REQUESTS;
+    return cl->session_bytes + cl->missing_n < SHORT_BYTES ? MEMORY_SHORT_INPUT : MEMORY_LONG_INPUT;
+}
 
 void throttle_account(struct hs_reactor *r, struct conn *c, size_t fed_n)
 {
@@ -20,7 +30,10 @@ void throttle_account(struct hs_reactor *r, struct conn *c, size_t fed_n)
     if (r->net->ops.session_bytes == NULL)
         return;
     cl->session_bytes = r->net->ops.session_bytes(cl->session, &cl->missing_n);
-    r->unreported[MEMORY_INPUT] += (int64_t)cl->session_bytes - (int64_t)before;
+    r->unreported[cl->session_use] -= (int64_t)before;
+    cl->session_use = use_of(c);
+    r->unreported[cl->session_use] += (int64_t)cl->session_bytes;
+    cl->fed_ms = r->now_ms;
     if (r->throttle.uploader != c)
         return;
     r->throttle.uploaded_n += fed_n;
@@ -31,7 +44,8 @@ void throttle_account(struct hs_reactor *r, struct conn *c, size_t fed_n)
 bool throttle_admits(const struct hs_reactor *r, const struct conn *c)
 {
     return !r->throttle.is_on || c->client->session_bytes < RATION_BYTES ||
-           r->throttle.uploader == c;
+           r->throttle.uploader == c ||
+           (c->client->session_use == MEMORY_SHORT_INPUT && client_memory_takes_short_input(r));
 }
 
 struct recv_plan throttle_plan(const struct hs_reactor *r, struct conn *c)
@@ -90,7 +104,9 @@ void throttle_review(struct hs_reactor *r)
         review_uploader(r);
     } else if (r->throttled.n > 0 && !client_memory_awaits_owner(r)) {
         struct conn *c = list_first(r, &r->throttled);
-        *t = (struct throttle){.is_on = true, .uploader = c, .moved_ms = r->now_ms};
+        int64_t since_ms = conn_has_unread(c) ? r->now_ms : c->client->fed_ms;
+
+        *t = (struct throttle){.is_on = true, .uploader = c, .moved_ms = since_ms};
         conn_set_run(r, c, RUN_READY);
     }
 }
