@@ -45,6 +45,7 @@ class ThisTree(lib.Case):
         info = dict(re.findall(r"(\w+):(.*)\r", node.start().call("INFO", "server")))
         build = (lib.BUILD / "version.txt").read_text().strip()
         self.assertEqual((info["hearsay_version"], info["hearsay_build"]), (RELEASE, build))
+        self.wait(lambda: "Ready to accept" in node.read_log())  # the reactors start first
         self.assertIn(f"hearsayd {RELEASE} started", node.read_log())
         self.assertEqual(f"Build {build}\n" in node.read_log(), build != RELEASE)
         for program in lib.HEARSAYD, lib.CTL, lib.BENCH:

@@ -193,7 +193,8 @@ static void act(struct world *w, int i, const struct hs_action *a)
         break;
     case HS_ACT_NOTE:
         w->node[i].notes[a->note]++;
-        w->last_number = a->number;
+        if (a->note == HS_NOTE_VOTE_REFUSED)
+            w->last_refusal = a->number;
         break;
     case HS_ACT_DEFINITIONS:
     case HS_ACT_ASK:

@@ -66,7 +66,7 @@ struct world {
     struct hs_actions acts;
     struct hs_topo *spare;
     uint64_t sent_n;
-    int64_t last_number; /* of the last note */
+    int64_t last_refusal; /* of a vote */
     void (*tap)(struct world *w, int from, int to, const struct hs_view *v);
     struct hs_core_conf conf; /* for world_add() */
     uint32_t nodes_max;

@@ -306,7 +306,7 @@ static enum hs_refusal ask(uint64_t current_epoch, uint8_t mflags)
     ck_assert_uint_eq(granted + refused + 1, w.node[0].notes[HS_NOTE_VOTE_GRANTED] +
                                                  core(0)->counters[COUNT_votes_refused]);
     return w.node[0].notes[HS_NOTE_VOTE_GRANTED] > granted ? HS_REFUSAL_NONE
-                                                           : (enum hs_refusal)w.last_number;
+                                                           : (enum hs_refusal)w.last_refusal;
 }
 
 /* Its replica asks only when a test makes it. */
