@@ -265,8 +265,8 @@ struct batch {
     uint8_t *bytes; /* channel, message, channel, message */
     size_t size, bytes_n, bytes_max;
     uint32_t n, max;
-    /* Adds the parsed command if it is alike, and cannot fail. NULL if no command may join. */
-    bool (*join)(struct session *s);
+    /* Adds a command if it is alike, and cannot fail. NULL if no command may join. */
+    bool (*join)(struct session *s, const struct hs_arg *argv, size_t argc);
     struct hs_publish messages[];
 };
 

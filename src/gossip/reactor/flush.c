@@ -16,6 +16,7 @@ enum {
     BULK_BYTES = 512 * 1024, /* the slice of the links' pub/sub, about 0.2 ms */
     CALL_BYTES = 16 * 1024,  /* fixed cost of a socket call, expressed in bytes */
     QUEUE_NS = 1000000,      /* the slice of each queue of clients */
+    PUSHES_NS = 400000, /* shorter, because a publisher without a pipeline waits for each slice */
 };
 
 static void flush(struct hs_reactor *r, struct conn *c)
@@ -63,12 +64,12 @@ static void flush_bulk(struct hs_reactor *r)
     }
 }
 
-static void flush_clients(struct hs_reactor *r, struct list *queue)
+static void flush_clients(struct hs_reactor *r, struct list *queue, int64_t ns)
 {
     if (queue->n == 0)
         return;
     r->io->submit(r); /* the links' sends must not wait for the clients */
-    int64_t until_ns = hs_clock_ns() + QUEUE_NS;
+    int64_t until_ns = hs_clock_ns() + ns;
 
     do
         flush_first(r, queue);
@@ -82,5 +83,5 @@ void flush_all(struct hs_reactor *r)
     flush_control(r); /* handle sends that completed synchronously, which saves an iteration */
     linger_review(r);
     for (int q = 0; q < conn_queues_served(r); q++)
-        flush_clients(r, &r->client_queues[q]);
+        flush_clients(r, &r->client_queues[q], q == QUEUE_PUSHES ? PUSHES_NS : QUEUE_NS);
 }

@@ -136,14 +136,13 @@ static void add_ask(struct session *s, const struct hs_arg *argv)
     memcpy(dst + prefix_n, argv[3].p, argv[3].n);
 }
 
-static bool join_ask(struct session *s)
+static bool join_ask(struct session *s, const struct hs_arg *argv, size_t argc)
 {
-    const struct hs_arg *argv = s->parser.args;
     struct hs_ask_mark mark = {0}, first = s->request->base.cmd.ask;
 
-    if (s->parser.args_n < 4 || !commands_arg_is(&argv[1], "ask") ||
-        read_options(argv, s->parser.args_n, &mark) != OPTIONS_VALID ||
-        mark.timeout_ms != first.timeout_ms || mark.wants_replies != first.wants_replies ||
+    if (argc < 4 || !commands_arg_is(&argv[1], "ask") ||
+        read_options(argv, argc, &mark) != OPTIONS_VALID || mark.timeout_ms != first.timeout_ms ||
+        mark.wants_replies != first.wants_replies ||
         !commands_batch_takes(s, &argv[2], prefix_len(mark) + argv[3].n))
         return false;
     add_ask(s, argv);

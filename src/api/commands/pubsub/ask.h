@@ -22,7 +22,8 @@ struct commands_request *commands_batch_request(struct call *c, enum hs_request_
                                                 uint32_t max, size_t bytes);
 /* A request for this command, which needs `first` bytes, and for the input behind it. */
 struct commands_request *commands_batch_open(struct call *c, size_t first,
-                                             bool (*join)(struct session *s));
+                                             bool (*join)(struct session *s,
+                                                          const struct hs_arg *argv, size_t argc));
 /* Whether a further message fits into the session's batch, and is certain to be accepted. */
 bool commands_batch_takes(const struct session *s, const struct hs_arg *channel, size_t message_n);
 /* Adds a message, and returns the place for its `message_n` bytes. */

@@ -94,10 +94,13 @@ static void answer(struct hs_resp_sink *out, struct session *s, struct commands_
 }
 
 struct commands_request *commands_batch_open(struct call *c, size_t first,
-                                             bool (*join)(struct session *s))
+                                             bool (*join)(struct session *s,
+                                                          const struct hs_arg *argv, size_t argc))
 {
     /* ASKING applies to one command only. */
-    size_t rest = c->asking || first >= BATCH_BYTES_MAX ? 0 : c->s->parser.len - c->s->parser.cmd;
+    size_t queued = c->s->executing != NULL ? c->s->executing_bytes : 0;
+    size_t rest =
+        c->asking || first >= BATCH_BYTES_MAX ? 0 : queued + c->s->parser.len - c->s->parser.cmd;
     size_t max = least(rest == 0 ? 1 : BATCH_MIN + rest / (COMMAND_MIN + first), BATCH_MAX);
     size_t bytes = rest == 0 ? first : least(first + rest, BATCH_BYTES_MAX);
     struct commands_request *r = commands_batch_request(c, HS_REQ_PUBLISH, (uint32_t)max, bytes);
@@ -121,10 +124,9 @@ bool commands_batch_takes(const struct session *s, const struct hs_arg *channel,
            commands_key_slot((const char *)b->bytes, b->messages[0].channel_len);
 }
 
-static bool join_publish(struct session *s)
+static bool join_publish(struct session *s, const struct hs_arg *argv, size_t argc)
 {
-    const struct hs_arg *argv = s->parser.args;
-    if (s->parser.args_n != 3 || !commands_batch_takes(s, &argv[1], argv[2].n))
+    if (argc != 3 || !commands_batch_takes(s, &argv[1], argv[2].n))
         return false;
     put(s->request, &argv[1], &argv[2]);
     return true;
@@ -140,12 +142,38 @@ void commands_batch_begin(struct call *c, bool sharded)
     put(r, &c->argv[1], &c->argv[2]);
 }
 
-/* Nothing may run between the commands of EXEC, and CLIENT REPLY SKIP omits only one reply. */
+/* CLIENT REPLY SKIP omits only one reply. */
 static bool may_grow(const struct session *s)
 {
     const struct batch *b = s->request->batch;
-    return s->executing == NULL && s->reply != REPLY_SKIP && !s->closing && b->n < b->max &&
+    return s->reply != REPLY_SKIP && !s->closing && !s->leaves && b->n < b->max &&
            b->bytes_n < BATCH_BYTES_MAX;
+}
+
+static bool joins(struct session *s, const struct hs_arg *argv, size_t argc)
+{
+    const struct commands_cmd *cmd = atomic_load_explicit(&s->last_cmd, memory_order_relaxed);
+    return commands_is_named(cmd, &argv[0]) && s->request->batch->join(s, argv, argc);
+}
+
+static bool join_queued(struct session *s)
+{
+    struct queued *q = s->executing;
+    if (!joins(s, q->argv, q->argc))
+        return false;
+    s->executing = q->next;
+    hs_free(q);
+    return true;
+}
+
+static bool join_parsed(struct session *s)
+{
+    if (hs_resp_next(&s->parser) != HS_RESP_OK)
+        return false;
+    if (joins(s, s->parser.args, s->parser.args_n))
+        return true;
+    hs_resp_put_back(&s->parser);
+    return false;
 }
 
 void commands_batch_fill(struct session *s)
@@ -153,14 +181,9 @@ void commands_batch_fill(struct session *s)
     struct commands_request *r = s->request;
     if (r == NULL || r->batch == NULL || r->batch->join == NULL)
         return;
-    const struct commands_cmd *cmd = atomic_load_explicit(&s->last_cmd, memory_order_relaxed);
     uint32_t n = 0;
-    for (; may_grow(s) && hs_resp_next(&s->parser) == HS_RESP_OK; n++) {
-        if (!commands_is_named(cmd, &s->parser.args[0]) || !r->batch->join(s)) {
-            hs_resp_put_back(&s->parser);
-            break;
-        }
-    }
+    while (may_grow(s) && (s->executing != NULL ? join_queued(s) : join_parsed(s)))
+        n++;
     if (n == 0)
         return;
     atomic_fetch_add_explicit(&s->reactor->commands, n, memory_order_relaxed);

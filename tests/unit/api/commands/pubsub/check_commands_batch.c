@@ -3,7 +3,7 @@
 /* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
-enum { BATCH_N = 256, BATCH_BYTES = 256 * 1024, CASES_N = 13, BYTES_CASES_N = 7 };
+enum { BATCH_N = 256, BATCH_BYTES = 256 * 1024, CASES_N = 14, BYTES_CASES_N = 8 };
 
 static void feed(const char *text)
 {
@@ -39,8 +39,10 @@ START_TEST(what_follows_goes_along_if_it_is_more_of_the_same)
          "-ERR unknown command 'NEVER', with args beginning with: 'x' 'y' \r\n"},
         {"PUBLISH a 1\nPUBLISH __hearsay__:a x\nPUBLISH b 2\n", "a=1 |b=2 |",
          ":7\r\n-" EVENTS "\r\n:7\r\n"},
-        {"MULTI\nPUBLISH a 1\nPUBLISH b 2\nEXEC\nPUBLISH c 3\nPING\n", "a=1 |b=2 c=3 |",
-         "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:7\r\n:7\r\n:8\r\n+PONG\r\n"},
+        {"MULTI\nPUBLISH a 1\nPUBLISH b 2\nEXEC\nPUBLISH c 3\nPING\n", "a=1 b=2 c=3 |",
+         "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:7\r\n:8\r\n:9\r\n+PONG\r\n"},
+        {"MULTI\nPUBLISH a 1\nPING\nEXEC\nPUBLISH b 2\n", "a=1 |b=2 |",
+         "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:7\r\n+PONG\r\n:7\r\n"},
         {"PUBLISH a 1\nMULTI\nPUBLISH b 2\nDISCARD\nPUBLISH c 3\n", "a=1 |c=3 |",
          ":7\r\n+OK\r\n+QUEUED\r\n+OK\r\n:7\r\n"},
         {"CLIENT REPLY SKIP\nPUBLISH a 1\nPUBLISH b 2\nPUBLISH c 3\n", "a=1 |b=2 c=3 |",
