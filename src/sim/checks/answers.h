@@ -50,9 +50,10 @@ struct answers_host {
     /* When this host lost most of the members that it had reached: a ring. */
     int64_t mass_losses[MASS_LOSSES_MAX];
     uint32_t mass_losses_n;
-    int64_t search_us;    /* the further time to find a living member without a seed */
-    bool had_paused_peer; /* at its last planned restart (restarts.c) */
-    bool was_awake;       /* at the last update of reach.c */
+    int64_t search_us;       /* the further time to find a living member without a seed */
+    bool has_only_witnesses; /* of its last planned restart (restarts.c) */
+    bool had_paused_peer;    /* at that restart */
+    bool was_awake;          /* at the last update of reach.c */
     struct hs_zone_memory zone_memories[QUERIES];
 };
 
