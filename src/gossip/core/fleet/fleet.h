@@ -36,7 +36,7 @@ struct member {
     bool is_suspected : 1;   /* the member is in fleet.suspects */
     bool is_gone : 1;        /* the member's host has refused a connection during this suspicion */
     bool is_shared : 1;      /* the suspicion is the status of the entry, and no mere doubt */
-    bool came_suspected : 1; /* this node has never known the member without its status */
+    bool came_suspected : 1; /* the suspicion began before this process could hear of it */
     bool owes_reports : 1;   /* reports of other observers wait to be relayed */
     bool is_throttled : 1;   /* from the member's record */
     bool leaves_after_grace : 1; /* from the member's record */
@@ -61,6 +61,7 @@ struct own_health {
     uint32_t bad_beats_n;   /* in a row, in which this node was unhealthy or split off */
     uint32_t apart_beats_n; /* in a row, in which only unhealthy neighbours replied, and in time */
     bool is_unhealthy;
+    int64_t refutes_until;      /* bad health delays no refutation until then */
     int64_t troubled_until;     /* a verdict about this node is believed until then */
     int64_t stalled_until;      /* the same, if the trouble is a stall */
     uint64_t suspected_version; /* the last record of this node that was suspected, */

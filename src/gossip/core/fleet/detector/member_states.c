@@ -141,6 +141,16 @@ static bool is_verdict_sudden(const struct hs_core *c, uint16_t ix)
            c->now.mono.ms < later(fleet_sudden_until(c, ix), past_of(c, ix)->keeps_until);
 }
 
+/* A restarted node is as late as a joiner for the suspicions of its downtime. If the node was cut
+ * off before, its first table may come from the other side. */
+static bool is_news_of_downtime(const struct hs_core *c, uint16_t ix)
+{
+    const struct fleet *f = &c->fleet;
+
+    return f->restart.is_catching_up && !f->is_split && !f->health.is_unhealthy &&
+           past_of(c, ix)->keeps_until == 0;
+}
+
 void core_fleet_entry_changed(struct hs_core *c, uint16_t ix)
 {
     const struct entry *e = &c->mesh.entries[ix];
@@ -150,6 +160,7 @@ void core_fleet_entry_changed(struct hs_core *c, uint16_t ix)
         fleet_member_event(c, ix, MEMBER_IS_DROPPED);
     if (e->status == HS_MESH_ALIVE || m->state == MEMBER_UNKNOWN || member_is_settled(m->state))
         return;
+    m->came_suspected |= is_news_of_downtime(c, ix);
     fleet_suspect(c, ix, c->now.mono.ms);
     core_fleet_down_since(c, ix, past_of(c, ix)->suspect_at);
     m->is_gone = m->is_gone || e->status == HS_MESH_GONE;

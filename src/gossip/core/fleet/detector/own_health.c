@@ -54,6 +54,13 @@ void fleet_health_beat(struct hs_core *c)
         fleet_troubled(c);
 }
 
+/* The neighbour may be this node's only peer on a small side, and will answer no further heartbeat.
+ * Its next process needs this node's refutation with the first table. */
+void fleet_unhealthy_neighbour_restarts(struct hs_core *c)
+{
+    c->fleet.health.refutes_until = c->now.mono.ms + APART_BEATS * core_mesh_beat_ms(c);
+}
+
 void fleet_score(struct hs_core *c, enum score_change change)
 {
     struct own_health *h = &c->fleet.health;
@@ -152,7 +159,7 @@ int64_t fleet_record_at(const struct hs_core *c)
 
     if (!fleet_is_accused(c) || core_is_departing(c))
         return at;
-    if (is_at_fault(c))
+    if (is_at_fault(c) && c->now.mono.ms >= h->refutes_until)
         return NEVER; /* the observers can finish */
     bool awaits_verdict = c->conf.hold_down_ms != 0 && h->suspected_at < h->troubled_until &&
                           !is_merely_slow(c, h->suspected_at);
