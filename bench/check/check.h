@@ -85,6 +85,7 @@ struct check {
     const char *phase;
     struct step step;
     struct member_list listed;  /* the members that have not left, by name */
+    bool is_outsider;           /* the target would confirm its own asks, as a fleet of one */
     struct member_list missing; /* of this step's worst ask, and failed members */
     struct histogram timed;     /* of this step */
     struct histogram plotted;   /* of the whole run */

@@ -8,6 +8,18 @@
 
 enum { TRIES = 2 }; /* of the rate that ends a ramp; each miss delays the fleet's own messages */
 
+static bool has_problem(struct hs_reply status, const char *wanted)
+{
+    struct hs_reply problems = reply_value(reply_value(status, "health"), "problems");
+
+    for (struct hs_reply problem; hs_reply_shift(&problems, &problem);) {
+        struct hs_reply code = reply_value(problem, "code");
+        if (hs_reply_equals(&code, wanted))
+            return true;
+    }
+    return false;
+}
+
 static bool read_members(struct check *c)
 {
     struct hs_reply status;
@@ -15,6 +27,7 @@ static bool read_members(struct check *c)
     if (!TARGET_ASK(&c->target, &status, "HEARSAY", "STATUS"))
         return false;
     list_read_status(&c->listed, reply_value(status, "nodes"));
+    c->is_outsider = has_problem(status, "not-joined");
     return true;
 }
 
@@ -97,6 +110,8 @@ static int judge(struct check *c)
     await_list(c);
     if (!read_members(c))
         return refuse("check mode needs hearsayd, and HEARSAY STATUS failed: %s", c->target.error);
+    if (c->is_outsider)
+        return refuse("the target is not a member of its fleet. 'hearsayctl status' says why");
     if (exchange_open(c) != 0)
         return 2;
     verdict_print_head(c);

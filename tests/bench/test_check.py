@@ -65,6 +65,11 @@ class RealFleet(CheckCase):
         self.assertGreaterEqual(run["highest_rate"], 50)
         self.assertEqual(states(nodes[0]), before)
 
+    def test_a_target_that_has_not_joined_is_no_fleet_of_one(self):
+        node = self.node("--fleet", "test", "--join", f"127.0.0.1:{lib.free_port()}",
+                         "--service-hold-time", 1).start()
+        self.finish(self.begin(node.port), 2, "not a member of its fleet")
+
     def test_a_member_that_freezes_ends_the_check_and_is_named(self):
         nodes = self.fleet("--cluster-node-timeout", 60000)
         bench = self.endless(nodes[0].port, "--within", "2s")
