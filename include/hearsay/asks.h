@@ -20,6 +20,7 @@ enum {
     HS_ASKS_OPEN_MAX = 1024,       /* of this member's clients; a further ask is refused */
     HS_ASKS_KEPT_MAX = 4096,       /* of other members; the oldest ask is dropped */
     HS_ASKS_BYTES_MAX = 64 << 20,
+    HS_ASKS_ROOMY_BYTES = HS_ASKS_BYTES_MAX / 4 * 3, /* the rest is for the kept asks' replies */
     HS_ASK_LINGER_MS = 1000, /* an abandoned ask lasts this long, for a client that half-closes */
     /* A result is truncated beyond these limits. */
     HS_ASK_RESULT_BYTES_MAX = 4 << 20,       /* of the distinct values */

@@ -36,7 +36,7 @@ const struct hs_asks_counts *hs_asks_counts(const struct hs_asks *a)
 
 bool hs_asks_have_room(const struct hs_asks *a)
 {
-    return a->open_n < HS_ASKS_OPEN_MAX && budget_used(&a->own_budget) <= ROOMY_BYTES;
+    return a->open_n < HS_ASKS_OPEN_MAX && budget_used(&a->own_budget) <= HS_ASKS_ROOMY_BYTES;
 }
 
 struct hs_ask_id hs_asks_start(struct hs_asks *a, hs_mono now, const struct hs_cmd *cmd, void *tag)

@@ -15,7 +15,6 @@
 enum {
     REPORT_BYTES_MAX = 256 * 1024, /* as for a run: a longer frame would delay heartbeats */
     BUCKETS = HS_ASKS_KEPT_MAX,
-    ROOMY_BYTES = HS_ASKS_BYTES_MAX / 4 * 3, /* the rest is for the replies of the kept asks */
     NO_VALUE = 0xffff,
 };
 

@@ -83,7 +83,8 @@ void table_remove(struct hs_asks *a, struct ask *ask)
 /* Drops asks of other members until `more_n` further asks fit. */
 void table_make_room(struct hs_asks *a, uint32_t more_n)
 {
-    while (a->n - a->open_n + more_n > HS_ASKS_KEPT_MAX || a->relay_budget.bytes > ROOMY_BYTES) {
+    while (a->n - a->open_n + more_n > HS_ASKS_KEPT_MAX ||
+           a->relay_budget.bytes > HS_ASKS_ROOMY_BYTES) {
         struct ask *oldest = TAILQ_FIRST(TAILQ_EMPTY(&a->finished) ? &a->relayed : &a->finished);
         HS_ASSERT(oldest != NULL);
         a->forgotten_until = hs_max(a->forgotten_until, oldest->ends_at);

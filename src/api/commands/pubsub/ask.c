@@ -24,7 +24,7 @@ static void put_failure(struct session *s, enum hs_cmd_err err)
         commands_error(s,
                        "ERR too many open asks: a member takes %d, with %d MiB of replies. The "
                        "message was not published. Try again later",
-                       HS_ASKS_OPEN_MAX, HS_ASKS_BYTES_MAX >> 20);
+                       HS_ASKS_OPEN_MAX, HS_ASKS_ROOMY_BYTES >> 20);
     else if (err == HS_CMD_ERR_ASK_HELD)
         commands_error(s, "ERR other members were behind until the timeout. The message was not "
                           "published. Try again with a longer TIMEOUT");

@@ -249,7 +249,7 @@ END_TEST
 
 START_TEST(held_results_count_as_replies)
 {
-    static size_t held_bytes = ROOMY_BYTES;
+    static size_t held_bytes = HS_ASKS_ROOMY_BYTES;
 
     hs_asks_destroy(asks);
     asks = hs_asks_create(&(struct hs_asks_conf){.held_bytes = &held_bytes});
