@@ -71,6 +71,22 @@ class Checkpoint(ConsulCase):
         self.assertIsNone(metric(self.third, PASSING % "web"))
         self.assertIn("refused to register", ctl(self.third, "status").stdout)
 
+    def test_an_alert_ends_if_its_service_is_removed_during_a_restart(self):
+        node = self.agent(4)
+        node.api.register(Name="db", Port=80, Check={"TTL": "1h", "Status": "passing"})
+        node.api.put("check/fail/service:db")
+        self.becomes(lambda: metric(self.third, PASSING % "db"), 0)
+        node.stop()
+        self.wait(lambda: "its last member left" in ctl(self.third, "status").stdout)
+        self.third.stop(signal.SIGUSR2)
+        node.start()
+        self.resolves(node, 1, 2)
+        node.api.put("service/deregister/db")
+        self.becomes(lambda: metric(self.others[0], PASSING % "db"), None)
+        node.stop()
+        self.start()
+        self.becomes(lambda: metric(self.third, PASSING % "db"), None)
+
     def test_a_restart_goes_on_without_its_file(self):
         os.mkdir(f"{self.file}.tmp")
         self.assertEqual(self.third.stop(signal.SIGUSR2), 0)

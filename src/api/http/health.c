@@ -42,7 +42,7 @@ bool http_is_ready(const struct hs_commands_health *h, char *why, size_t n)
         return false;
     }
     if (r->verdict <= HS_HEALTH_DEGRADED && h->facts.topo->is_rejoining) {
-        snprintf(why, n, "not ready: this member has reached no other member since its restart");
+        snprintf(why, n, "not ready: this member has not rejoined its fleet since its restart");
         return false;
     }
     if (r->verdict == HS_HEALTH_HEALTHY)

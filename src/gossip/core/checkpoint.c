@@ -36,6 +36,7 @@ enum {
     PEER_SPLIT_AT,
     PEER_KEEPS_UNTIL,
     PEER_IS_GONE,
+    PEER_IS_WITNESS,
 };
 enum { BAN_UNTIL, BAN_LIFTED_UNTIL, BAN_VERSION };
 enum { CONTACT_PORT, CONTACT_CPORT, CONTACT_ADDED_AT };
@@ -74,6 +75,8 @@ static void put_member(const struct hs_core *c, uint16_t ix, struct hs_checkpoin
     hs_wire_finish_mesh(frame, &(struct hs_mesh_hdr){0}, len);
     v[PEER_STATE] = c->fleet.members[ix].state;
     v[PEER_HAS_LISTED_US] = entry->has_listed_us;
+    v[PEER_IS_WITNESS] =
+        c->fleet.restart.awaits_witness ? c->fleet.members[ix].is_witness : fleet_is_trusted(c, ix);
     if (!fleet_is_trusted(c, ix)) {
         v[PEER_STATUS] = entry->status;
         v[PEER_STATUS_AT] = entry->since;
@@ -232,6 +235,7 @@ static bool restore_member(struct hs_core *c, const struct hs_checkpoint_entry *
     if (ix == NIL16 || !core_fleet_covers(c, ix) || v[PEER_STATUS] < c->mesh.entries[ix].status)
         return false;
     c->fleet.members[ix].is_inherited = true;
+    c->fleet.members[ix].is_witness = v[PEER_IS_WITNESS] != 0;
     c->mesh.entries[ix].has_listed_us = v[PEER_HAS_LISTED_US] != 0;
     if (v[PEER_STATUS] != HS_MESH_ALIVE || v[PEER_SUSPECT_AT] != 0)
         restore_state(c, ix, v, saved_at);

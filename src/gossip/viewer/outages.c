@@ -87,6 +87,25 @@ static void note_missed_leave(struct hs_viewer *v, const struct hs_topo *t, uint
     }
 }
 
+/* The member may have removed the service, and left again, while no process ran here. Unknown
+ * definitions prove nothing. */
+static bool has_left_without(struct hs_viewer *v, const struct hs_topo_node *n, const char *name)
+{
+    const char *list = n->services != NULL ? n->services : "";
+    struct hs_services_summary summary;
+    if (!hs_services_read_summary(list, &summary)) {
+        for (struct hs_service s; hs_services_next(&list, &s);)
+            if (strcmp(s.name, name) == 0)
+                return false;
+        return n->has_left;
+    }
+    const struct hs_definitions *d = fetching_find(&v->store, summary.hash);
+    for (uint32_t i = 0; d != NULL && i < d->n; i++)
+        if (strcmp(d->v[i].name, name) == 0)
+            return false;
+    return n->has_left && d != NULL;
+}
+
 static void note_change(struct hs_viewer *v, const struct hs_topo *seen, const struct hs_topo *t,
                         uint32_t was)
 {
@@ -111,7 +130,9 @@ void outages_update(struct hs_viewer *v, const struct hs_topo *seen, struct hs_t
         o->place = find(t, &o->member, o->place);
         bool is_listed = hs_catalog_find(t, o->service) != NULL;
         if (o->place == HS_TOPO_NONE || passes(t, o->service) ||
-            (!t->nodes[o->place].has_left && !is_listed))
+            (!t->nodes[o->place].has_left && !is_listed) ||
+            (seen != NULL && seen->is_catching_up &&
+             has_left_without(v, &t->nodes[o->place], o->service)))
             drop(v, i);
         else if (!is_listed)
             memcpy(t->outages.services[t->outages.n++], o->service, sizeof(o->service));

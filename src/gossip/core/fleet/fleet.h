@@ -42,7 +42,8 @@ struct member {
     bool leaves_after_grace : 1; /* from the member's record */
     bool is_displaced : 1;       /* another node has answered at the address of this record */
     bool is_reporter : 1;        /* the member may be in another member's `reporters` */
-    bool is_inherited : 1;       /* only the checkpoint has told this process of the member */
+    bool is_witness : 1;   /* its process was trusted before this node's restart (restarts.c) */
+    bool is_inherited : 1; /* only the checkpoint has told this process of the member */
 };
 
 /* A member with which this node has a link, or wants a link. */
@@ -112,6 +113,7 @@ struct list_wait {
 /* This node's own planned restart (restarts.c). */
 struct restart {
     bool is_catching_up;   /* this process has a checkpoint, and no neighbour's table yet */
+    bool awaits_witness;   /* no witness has accepted this process's settings yet */
     bool was_linked;       /* when the last restart was announced */
     int64_t resumed_at;    /* the first review with the checkpoint, or 0 */
     int64_t excuses_until; /* a grace that began while no process ran may last until then */

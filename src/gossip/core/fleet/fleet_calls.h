@@ -363,6 +363,8 @@ void fleet_review_graces(struct hs_core *c);
 void core_fleet_resume(struct hs_core *c, int64_t grace_ms);
 void fleet_end_catching_up(struct hs_core *c);
 void fleet_review_restart(struct hs_core *c);
+void fleet_restart_table_arrived(struct hs_core *c, uint16_t sender);
+void fleet_restart_beat(struct hs_core *c);
 bool fleet_is_rejoining(const struct hs_core *c);
 
 /* life/saved_contacts.c */

@@ -137,7 +137,8 @@ void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, con
             fleet_zone_link_spare(c, n);
         n->flags = flags;
         n->owes_summary = n->owes_summary && hash != c->mesh.hash;
-        c->fleet.members[ix].is_inherited &= !fleet_has_table(c, n, hash);
+        if (fleet_has_table(c, n, hash))
+            fleet_restart_table_arrived(c, ix);
         core_fleet_list_compare(c, n, hash);
         fleet_doubts_compare(c, n, hash);
     }

@@ -19,6 +19,7 @@ static void beat(struct hs_core *c)
     fleet_health_beat(c);
     fleet_address_beat(c);
     fleet_contacts_beat(c);
+    fleet_restart_beat(c);
 }
 
 static void review(struct hs_core *c)

@@ -39,6 +39,12 @@ static bool resume(void)
     return is_restored;
 }
 
+static void joins_with_table(uint32_t i)
+{
+    joins(i);
+    mesh_frame(peers[i].in, HS_MESH_NEIGHBOUR | HS_MESH_TABLE_END);
+}
+
 START_TEST(states_and_bans_return_without_being_counted_again)
 {
     start_calm(PEERS);
@@ -111,7 +117,31 @@ START_TEST(the_wait_for_a_table_lasts_the_downtime_and_at_most_a_timeout)
     ck_assert(resume());
     ASSERT_AFTER(_i == 0 ? 400 : TIMEOUT_MS, view()->has_list);
     ck_assert(view()->is_rejoining);
-    joins(1);
+    joins_with_table(1);
+    ck_assert(!view()->is_rejoining);
+}
+END_TEST
+
+START_TEST(members_that_restart_together_do_not_prove_their_settings)
+{
+    start_calm(PEERS);
+    for (int restarts_n = 0; restarts_n < 2; restarts_n++) {
+        stop_for(400, GRACE_MS);
+        silence(2, PEERS);
+        ck_assert(resume());
+        peers[1].life.process++;
+        peers[1].version += 2;
+        joins_with_table(1);
+        run(3 * (int64_t)TIMEOUT_MS);
+        ck_assert(view()->is_rejoining);
+    }
+    if (_i == 0) {
+        joins_with_table(2);
+    } else { /* the whole fleet has the new settings */
+        for (uint32_t i = 2; i <= PEERS; i++)
+            peers[i].life.process++;
+        refute(2, PEERS);
+    }
     ck_assert(!view()->is_rejoining);
 }
 END_TEST
@@ -138,6 +168,22 @@ START_TEST(a_grace_that_ran_out_during_the_downtime_waits_for_a_table)
     silence(1, PEERS);
     ck_assert(resume());
     ASSERT_AFTER(TIMEOUT_MS, state_of(2) == HS_MEMBER_FAIL);
+}
+END_TEST
+
+START_TEST(a_seed_that_was_lost_before_the_restart_still_counts)
+{
+    start_calm(PEERS);
+    stop_for(0, GRACE_MS);
+    silence(1, PEERS);
+    struct hs_topo *saved = nodes_conf(1);
+    struct hs_seed seed = seed_of(1);
+
+    saved->nodes[1].flags |= HS_NODE_FAIL;
+    start_from(saved);
+    ck_assert(fleet_has_departed(s.core, &seed));
+    ck_assert(hs_core_restore(s.core, (struct hs_checkpoint_reader){bytes, written.n}, &s.acts));
+    ck_assert(!fleet_has_departed(s.core, &seed));
 }
 END_TEST
 
@@ -175,6 +221,8 @@ int main(void)
     tcase_add_loop_test(t, the_wait_for_a_table_lasts_the_downtime_and_at_most_a_timeout, 0, 2);
     tcase_add_loop_test(t, a_list_that_lacks_members_is_not_served, 0, 2);
     tcase_add_test(t, a_grace_that_ran_out_during_the_downtime_waits_for_a_table);
+    tcase_add_loop_test(t, members_that_restart_together_do_not_prove_their_settings, 0, 2);
+    tcase_add_test(t, a_seed_that_was_lost_before_the_restart_still_counts);
     tcase_add_test(t, a_hold_keeps_its_end);
     tcase_add_test(t, without_a_checkpoint_a_leave_waits_for_a_first_member);
     suite_add_tcase(suite, t);

@@ -235,6 +235,7 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
         m->joined_at = c->now.mono.ms;
     m->came_suspected = m->state == MEMBER_UNKNOWN && status != NULL;
     m->is_displaced = m->is_inherited = false;
+    m->is_witness &= life->process == c->mesh.entries[ix].process && !life->has_left;
     m->hold_s = life->hold_s;
     m->is_throttled = life->is_throttled;
     m->reporters_n = 0;

@@ -57,7 +57,8 @@ bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum t
     return true;
 }
 
-/* Whether the last member that this node knew at the address has left, or is down. */
+/* Whether the last member that this node knew at the address has left, or is down. A member
+ * of the checkpoint is still awaited, as it was by the previous process. */
 bool fleet_has_departed(const struct hs_core *c, const struct hs_seed *target)
 {
     bool is_known = false;
@@ -65,7 +66,9 @@ bool fleet_has_departed(const struct hs_core *c, const struct hs_seed *target)
     for (uint32_t i = 0; i < c->contacts.n; i++) {
         if (!is_target(target, c->contacts.v[i].ip, c->contacts.v[i].cport))
             continue;
-        if (c->contacts.v[i].is_awaited)
+        uint16_t ix = core_index_find(c, c->contacts.v[i].id.hex);
+        if (c->contacts.v[i].is_awaited || (ix != NIL16 && c->fleet.members[ix].is_inherited &&
+                                            c->fleet.members[ix].state != MEMBER_LEFT))
             return false;
         is_known = true;
     }

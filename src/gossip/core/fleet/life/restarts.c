@@ -40,6 +40,7 @@ void core_fleet_resume(struct hs_core *c, int64_t grace_ms)
 {
     struct restart *r = &c->fleet.restart;
 
+    r->awaits_witness = r->was_linked;
     r->is_catching_up = true;
     r->excuses_until = c->now.mono.ms + grace_ms;
     fleet_flag_health(c);
@@ -71,11 +72,55 @@ void fleet_review_restart(struct hs_core *c)
     }
 }
 
+/* Members that restart with the same wrong key accept each other. Only a witness, whose process ran
+ * before the restart, proves the new settings. Returns a witness in service, or NIL16. */
+static uint16_t find_witness(const struct hs_core *c)
+{
+    for (uint32_t k = 0; k < c->members.n; k++) {
+        uint16_t ix = c->members.nodes[(c->own.process + c->mesh.beats_n + k) % c->members.n];
+        const struct member *m = &c->fleet.members[ix];
+        if (m->is_witness && member_may_be_listed(m->state))
+            return ix;
+    }
+    return NIL16;
+}
+
+static void end_wait_for_witness(struct hs_core *c)
+{
+    c->fleet.restart.awaits_witness = false;
+    core_changed(c);
+}
+
+/* The table has the sender's current record, which names its process. */
+void fleet_restart_table_arrived(struct hs_core *c, uint16_t sender)
+{
+    struct member *m = &c->fleet.members[sender];
+
+    m->is_inherited = false;
+    if (c->fleet.restart.awaits_witness && m->is_witness)
+        end_wait_for_witness(c);
+}
+
+/* All neighbours may have restarted too, so a linked node dials one witness per beat. */
+void fleet_restart_beat(struct hs_core *c)
+{
+    if (!c->fleet.restart.awaits_witness || c->own.life != HS_LIFE_MEMBER)
+        return;
+    uint16_t ix = find_witness(c);
+
+    if (ix == NIL16)
+        end_wait_for_witness(c);
+    else
+        fleet_want(c, ix, core_mesh_beat_ms(c));
+}
+
 /* The wait for a link ends when no member is left in service. */
 bool fleet_is_rejoining(const struct hs_core *c)
 {
     const struct fleet *f = &c->fleet;
 
+    if (f->restart.awaits_witness && find_witness(c) != NIL16)
+        return true;
     if (!f->restart.was_linked || f->joined_at != 0)
         return false;
     for (enum member_state state = 0; state < MEMBER_STATES; state++)
