@@ -52,8 +52,9 @@ void fleet_review_search(struct hs_core *c)
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
         if (core_neighbour_of(c, i) != NULL || cold_of(c, i)->link_state == LINK_UP)
             continue;
-        if (fleet_may_be_restarting(c, i) && fleet_is_trusted(c, i) && fleet_is_shunned(c, i))
-            continue; /* its host has refused a dial, and so is not silent */
+        if (fleet_may_be_restarting(c, i) && fleet_is_trusted(c, i) &&
+            (fleet_is_shunned(c, i) || c->fleet.restart.is_catching_up))
+            continue; /* its host has refused a dial, or this process has had no time to dial */
         fleet_doubt(c, i);
         if (!is_alone && fleet_is_doubted(c, i))
             core_mesh_raise(c, i, HS_MESH_SUSPECT);
