@@ -131,7 +131,11 @@ class Keys(FleetCase):
         self.settle([first, second, third])
         for text in self.old + self.new, self.new + self.old, self.new:
             self.assertIn("bad still has", ctl(first, "keys", "--except", "bad").stdout)
-            self.install([first, second], text)
+            self.install([first], text)
+            if text == self.new:
+                self.wait(lambda: f"{second.port} (ok) has the key"
+                          in ctl(first, "keys", "--except", "bad").stdout)
+            self.install([second], text)
             self.wait(lambda: ctl(first, "keys", "--except", "bad").returncode == 0)
         self.wait(lambda: states(first)[my_id(third)] == "fail")
         advice = ctl(first, "keys").stdout.splitlines()[3:]

@@ -89,6 +89,18 @@ static int position_of(struct hs_reply member, const struct key *key)
     return -1;
 }
 
+/* Whether the member of --except has the key, and the asked node has already dropped that key. */
+static bool is_being_revoked(const struct survey *s, const struct key *key)
+{
+    struct hs_reply rest = s->members, member;
+    if (!hs_reply_shift(&rest, &member) || position_of(member, key) >= 0)
+        return false;
+    while (hs_reply_shift(&rest, &member))
+        if (is_excepted(s, member))
+            return position_of(member, key) >= 0;
+    return false;
+}
+
 /* Whether the key remains only on members that lack the asked node's key, or are down. Advice to
  * install such a key would admit an excluded host again. */
 static bool is_revoked(const struct survey *s, const struct key *key)
@@ -97,7 +109,7 @@ static bool is_revoked(const struct survey *s, const struct key *key)
         struct hs_reply state = reply_field(member, "state");
         if (position_of(member, key) >= 0 && position_of(member, s->keys) >= 0 &&
             (key == s->keys || hs_reply_equals(&state, "ok")))
-            return false;
+            return is_being_revoked(s, key);
     }
     return true;
 }
