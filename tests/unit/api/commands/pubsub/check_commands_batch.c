@@ -3,7 +3,7 @@
 /* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
-enum { BATCH_N = 256, BATCH_BYTES = 256 * 1024, CASES_N = 14, BYTES_CASES_N = 8 };
+enum { BATCH_N = 256, BATCH_BYTES = 256 * 1024, CASES_N = 14, BYTES_CASES_N = 7 };
 
 static void feed(const char *text)
 {
