@@ -33,7 +33,8 @@ void linger_count(struct hs_reactor *r, void *request, bool is_out)
 /* Once per iteration, so the total stays positive between two requests of a pipeline. */
 static void report_publishes(struct hs_reactor *r)
 {
-    bool was_last = r->new_publishes_n != 0 && (r->net->publishes_n += r->new_publishes_n) == 0;
+    int32_t change = r->new_publishes_n;
+    bool was_last = change != 0 && atomic_fetch_add(&r->net->publishes_n, change) == -change;
 
     r->new_publishes_n = 0;
     for (uint32_t i = 0; was_last && i < r->net->conf.reactors; i++)
