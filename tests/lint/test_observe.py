@@ -12,7 +12,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 # What stands in an expression besides metrics.
 WORDS = set("""abs and avg avg_over_time by clamp_max count histogram_quantile increase irate
 label_values le max max_over_time min or rate sum time unless without up on
-ignoring""".split())
+ignoring offset""".split())
 
 
 def known():
