@@ -41,7 +41,8 @@ static char *write_bulk(char *to, const void *p, uint32_t n)
 
     for (uint32_t rest = n; digit == to - 1 || rest > 0; rest /= 10)
         *digit-- = (char)('0' + rest % 10);
-    return mempcpy(mempcpy(mempcpy(to, "\r\n", 2), p, n), "\r\n", 2);
+    to = mempcpy(to, "\r\n", 2);
+    return mempcpy(n > 0 ? mempcpy(to, p, n) : to, "\r\n", 2);
 }
 
 static size_t head_max(const struct pushes *p)
