@@ -7,8 +7,7 @@
 
 /* The delivery of an ask's message to the local subscribers. */
 struct handover {
-    struct hs_receivers
-        receivers; /* first, because it is the tag of HS_OUT_DELIVER; without `of` */
+    struct hs_receivers receivers; /* without `of` */
     struct hs_ask_id id;
     uint32_t waits; /* for the reactors, and for the caller of owner_handover_begin() */
     bool is_lost;
