@@ -197,7 +197,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} failed over a crashed master"
           runbook: "The log names both servers. Find out why the old master exited, and restart it to restore the replica count."
-          docs: "docs/guides/maintenance.md#after-a-failover"
+          docs: "docs/guides/failover-guards.md#after-a-failover"
       - alert: HearsayMasterWouldBeReplaced
         expr: increase(hearsay_guard_would_tell_total[10m]) > 0
         labels: {severity: warning}
@@ -257,7 +257,7 @@ groups:
         annotations:
           summary: "One host holds a whole shard, or half of the masters"
           runbook: "HEARSAY GUARD CHECK lists them. Move masters with HEARSAY GUARD SWITCHOVER, and give each shard a replica on another host."
-          docs: "docs/guides/maintenance.md#switchover"
+          docs: "docs/guides/failover-guards.md#switchover"
       - alert: HearsayGuardsDisagree
         expr: hearsay_problems{code="no-quorum"} > 0
         for: 1m
@@ -289,7 +289,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no current view of the monitored cluster"
           runbook: "GET /readyz gives the cause. Check that the servers run, and that this node can reach them and log in."
-          docs: "docs/guides/maintenance.md#monitored-clusters"
+          docs: "docs/guides/failover-guards.md#monitored-clusters"
       - alert: HearsayMonitorForeignAddress
         expr: hearsay_monitor_foreign_addresses > 0
         for: 5m
@@ -297,14 +297,14 @@ groups:
         annotations:
           summary: "{{ $value }} addresses known to {{ $labels.instance }} belong to another cluster"
           runbook: "HEARSAY EVENTS LAST has +monitor-foreign with the address. Correct the 'monitor' seeds, or remove the old node from the cluster."
-          docs: "docs/guides/maintenance.md#monitored-clusters"
+          docs: "docs/guides/failover-guards.md#monitored-clusters"
       - alert: HearsayMonitorRecreated
         expr: increase(hearsay_monitor_recreated_total[10m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "The cluster that {{ $labels.instance }} monitors was recreated"
           runbook: "All node IDs have changed. If that was not intended, the servers have lost their nodes.conf and perhaps their data."
-          docs: "docs/guides/maintenance.md#monitored-clusters"
+          docs: "docs/guides/failover-guards.md#monitored-clusters"
       - alert: HearsayHttpRefused
         expr: rate(hearsay_http_refused_total[5m]) > 0
         for: 10m
@@ -312,7 +312,7 @@ groups:
         annotations:
           summary: "The metrics port of {{ $labels.instance }} refuses requests at its {{ $labels.limit }} limit"
           runbook: "The log names the client address. Close unused dashboards, or spread them over several nodes."
-          docs: "docs/reference/http.md#limits"
+          docs: "docs/guides/monitoring.md#limits"
   - name: hearsay-fleet
     rules:
       - alert: HearsayMemberNotJoined
@@ -369,7 +369,7 @@ groups:
         annotations:
           summary: "Members of {{ $labels.job }} keep failing, and are unstable"
           runbook: "The dashboard and hearsayctl events name the unstable members. Check the load and the network of their hosts."
-          docs: "docs/reference/members.md#unstable-members"
+          docs: "docs/guides/fleets.md#unstable-members"
       - alert: HearsayManyMembersLost
         # The smallest of three zones has less than a third of the members.
         # All scraped members must agree, except a member that knows only itself.

@@ -56,14 +56,13 @@ def main() -> None:
     p.add_argument("--rounds", type=int, default=3)
     p.add_argument("--listing-seconds", type=float, default=25, metavar="S",
                    help="the time for all listings among 16,000 members (25)")
-    p.add_argument("--page", type=pathlib.Path, help="the page with the table (the manual's)")
+    p.add_argument("--page", type=pathlib.Path, default=published.MEASUREMENTS)
     p.add_argument("--log", type=pathlib.Path, default=BUILD / "bench-fleets.log")
     p.add_argument("--tiny", action="store_true", help="use short runs, to test this program")
     p.set_defaults(build=BUILD, key=True, args="", reserve=1, upgrade_from=None)
     options = p.parse_intermixed_args()
     if options.rounds < 1 or min(options.sizes, default=12) < 12:
         p.error("use at least one round and 12 members")
-    options.page = options.page or published.page_of(options.verb)
     published.split(options.page, options.verb)
     measure, default_sizes = VERBS[options.verb]
     options.sizes = options.sizes or default_sizes

@@ -5,7 +5,7 @@ import typing
 
 import published
 
-PICTURE = published.PERFORMANCE.with_name("fleet-scale.png")
+PICTURE = published.MEASUREMENTS.with_name("fleet-scale.png")
 MEMBERS = re.compile(r"(\d[\d,]*) (?:\w+ )?members")  # in the head of a column of hearsay
 # Both colour and shape show the kind, so that the picture also works in grey.
 COLOURS = {"real": "#d55e00", "emulated": "#0072b2", "simulated": "#555555"}

@@ -1,6 +1,6 @@
 """Reads and writes the manual's measured tables, which lie between markers.
 
-A file beside the pages records the version and the machine of each table.
+A file beside the page records the version and the machine of each table.
 """
 import contextlib
 import fcntl
@@ -13,7 +13,6 @@ import typing
 
 from bench_runs import CORES, HEARSAYD, ROOT, Failure
 
-PERFORMANCE = ROOT / "docs/reference/performance.md"
 MEASUREMENTS = ROOT / "docs/reference/measurements.md"
 Origins = dict[str, dict[str, str]]  # by table: its version and, unless simulated, its machine
 
@@ -77,16 +76,12 @@ def write_table(page: pathlib.Path, name: str, text: str) -> None:
     record(page, name)
 
 
-def page_of(name: str) -> pathlib.Path:
-    return PERFORMANCE if f"<!-- {name} -->" in PERFORMANCE.read_text() else MEASUREMENTS
-
-
 def medians(name: str, title: str, case: str = "") -> dict[str, str]:
     """One row of a published table, by column. It is empty if the table is not measured yet.
 
     In a table of cases, `case` is the start of the case's title.
     """
-    lines = split(page_of(name), name)[1].splitlines()
+    lines = split(MEASUREMENTS, name)[1].splitlines()
     rows = [[cell.strip(" *") for cell in line.split("|")[1:-1]]
             for line in lines if line.startswith("| ")]
     if not rows:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Simulates fleets of several sizes, and rewrites a table of docs/reference/performance.md.
+"""Simulates fleets of several sizes, and rewrites a table of docs/reference/measurements.md.
 
     simulated.py 100 500 2000
 
@@ -73,7 +73,7 @@ def main() -> None:
                                 formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("sizes", type=int, nargs="+", metavar="MEMBERS")
     p.add_argument("--minutes", type=int, default=1, help="of replacements (1)")
-    p.add_argument("--page", type=pathlib.Path, default=published.PERFORMANCE)
+    p.add_argument("--page", type=pathlib.Path, default=published.MEASUREMENTS)
     options = p.parse_args()
     if min(options.sizes) < 12 or options.minutes < 1:
         p.error("use at least 12 members and one minute")

@@ -2,7 +2,7 @@
  *
  * The agent tells the guards when a local server exits. With a fence, it holds a lease for each
  * local master, and the kernel closes the master's client ports when that lease expires. It also
- * grants leases to the masters of local replicas. See docs/internals/agent.md.
+ * grants leases to the masters of local replicas. See docs/internals/lease.md.
  *
  * Threads: the agent starts its own threads. Create, start, stop and destroy belong to one thread;
  *          any thread may call the rest.

@@ -68,7 +68,7 @@ struct hs_sim_sample {
     bool agree;
 };
 
-/* Limits of the Redis Cluster protocol: see docs/reference/slot-limitations.md. */
+/* Limits of the Redis Cluster protocol: see docs/reference/limitations.md. */
 enum hs_sim_limit { HS_SIM_NO_LIMIT, HS_SIM_MOVE_RACED, HS_SIM_SHARD_VOTED_TWICE };
 
 /* Whether hits_n in runs_n susceptible runs is within the limit's documented rate. */

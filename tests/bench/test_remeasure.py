@@ -20,12 +20,12 @@ FLEETS = """import sys, published
 name = sys.argv[1]
 if name == "dns":
     sys.exit("no gdnsd")
-old = published.split(published.page_of(name), name)[1].strip()
+old = published.split(published.MEASUREMENTS, name)[1].strip()
 head, _, *rows = old.splitlines()
 rows = [f"|{row.split('|')[1]}| 4,200 (1 to 9,000) | 77 | 55 |" for row in rows]
-published.write_table(published.page_of(name), name, "\\n".join([head, *rows]))
+published.write_table(published.MEASUREMENTS, name, "\\n".join([head, *rows]))
 """
-PAGES = ("docs/reference/measurements.md", "docs/reference/performance.md")
+PAGE = "docs/reference/measurements.md"
 ORIGINS = "docs/reference/origins.json"
 
 
@@ -63,7 +63,7 @@ class Driver(unittest.TestCase):
         self.assertEqual(after["dns"], before["dns"])
         self.assertIn(after["nats"]["version"],
                       subprocess.check_output([lib.HEARSAYD, "--version"], text=True))
-        self.assertIn(f": {after['nats']['machine']}.\n", self.read(PAGES[0]))
+        self.assertIn(f": {after['nats']['machine']}.\n", self.read(PAGE))
         self.assertEqual(self.drive("nats").returncode, 0)
 
     def test_the_page_names_exceptions_only_while_the_machines_differ(self) -> None:
@@ -71,17 +71,17 @@ class Driver(unittest.TestCase):
             (self.root / ORIGINS).write_text(json.dumps(
                 {f"t{i}": {"machine": m, "version": "1.0.0"} for i, m in enumerate(machines)}))
             self.assertEqual(self.drive("--derived").returncode, 0)
-            self.assertIn(f"\n\n- Machine: A.\n{said}- Version: 1.0.0.\n\n", self.read(PAGES[0]))
+            self.assertIn(f"\n\n- Machine: A.\n{said}- Version: 1.0.0.\n\n", self.read(PAGE))
 
     def test_the_committed_text_agrees_with_the_tables(self) -> None:
         done = self.drive("--derived")
         self.assertEqual(done.returncode, 0, done.stderr)
-        for name in "README.md", *PAGES:
+        for name in "README.md", PAGE:
             self.assertEqual(self.read(name), (lib.ROOT / name).read_text(),
                              "run `tools/dev bench all --derived`")
 
     def test_every_table_is_listed_and_states_its_kind_and_its_encryption(self) -> None:
-        text = "".join(map(self.read, PAGES))
+        text = self.read(PAGE)
         listed = re.findall(r"(?m)^(\S+) +\d+ min$", self.drive("--list").stdout)
         self.assertCountEqual([*listed, "origin"], re.findall(r"<!-- end (\S+) -->", text))
         for name in listed:

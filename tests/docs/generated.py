@@ -1,7 +1,6 @@
 """Renders the reference pages whose whole content comes from the programs and their tables."""
 import collections
 import re
-import subprocess
 
 
 def page(title, source, guide, lines):
@@ -12,15 +11,6 @@ def page(title, source, guide, lines):
 def table(head, rows):
     return ["| " + " | ".join(head) + " |", "|---" * len(head) + "|",
             *("| " + " | ".join(row) + " |" for row in rows), ""]
-
-
-def options(build):
-    lines = []
-    for program in ("hearsayctl", "hearsay-bench"):
-        text = subprocess.check_output([build / program, "--help"], text=True)
-        lines += [f"## {program}", "", "```text", text.rstrip(), "```", ""]
-    return page("Command-line options", "each program's `--help`",
-                "[hearsayctl](hearsayctl.md) and [Benchmarking](../guides/benchmarking.md)", lines)
 
 
 def problems(root):

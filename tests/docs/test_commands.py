@@ -51,9 +51,9 @@ SMALLER = {
     "members=200 batch=50": "members=12 batch=3",
     "fleet-tolerate-failed 1%": "fleet-tolerate-failed 10%",
     "--peers 5000": "--peers 100 --warmup 100ms --duration 200ms",
-    "create --nodes 5000": "create --nodes 6",
     "limited by the target": "...",
 }
+ON_PATH = '```sh\nexport PATH="$PWD/build:$PATH"\n```\n'
 RAMP_STEP = re.compile(r"^step .*\n", re.M)
 SIX_NODES_WITH_SLOTS = """```sh
 for port in $(seq 7001 7006); do
@@ -91,7 +91,12 @@ def large_clusters(*titles):
         assert large in text, large
         text = text.replace(large, small)
     sections = (section(text, title) for title in ("1. Choose the flags", *titles))
-    return '```sh\nexport PATH="$PWD/build:$PATH"\n```\n' + "".join(sections)
+    return ON_PATH + "".join(sections)
+
+
+def thousands_with_slots():
+    text = section((ROOT / "docs/guides/slots.md").read_text(), "Thousands of nodes")
+    return ON_PATH + text.replace("create --nodes 5000", "create --nodes 6")
 
 
 def shape(line):
@@ -219,7 +224,7 @@ class Pages(unittest.TestCase):
         self.check(start + (ROOT / "docs/guides/broadcast.md").read_text() + stop)
 
     def test_large_clusters_shows_what_explain_prints(self):
-        blocks = blocks_of(large_clusters("2. Size a member", "A cluster with slots"))[:-1]
+        blocks = blocks_of(large_clusters("2. Size a member") + thousands_with_slots())[:-1]
         for block, output in zip(blocks, self.run_blocks(blocks)):
             for line in block.shown:
                 if "% of a core" in line:  # calibrated on this host
@@ -234,8 +239,8 @@ class Pages(unittest.TestCase):
     def test_large_clusters_starts_watches_and_restarts_a_fleet(self):
         self.check(large_clusters("5. Start the fleet", "6. Watch the fleet", "7. Upgrade"))
 
-    def test_large_clusters_creates_a_cluster_with_slots(self):
-        before, mark, create = large_clusters("A cluster with slots").rpartition("```sh\n")
+    def test_the_guide_to_slots_creates_a_cluster(self):
+        before, mark, create = thousands_with_slots().rpartition("```sh\n")
         stop = "```sh\nkill $(cat */pid)\n```\n"
         self.check(before + SIX_NODES_WITH_SLOTS + mark + create + stop)
 

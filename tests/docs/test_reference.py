@@ -28,7 +28,6 @@ def current_configuration():
 def current_pages(node):
     return {CONFIGURATION: current_configuration(),
             COMMAND_LIST: generated.command_list(node),
-            ROOT / "docs/reference/options.md": generated.options(BUILD),
             ROOT / "docs/reference/problems.md": generated.problems(ROOT)}
 
 

@@ -1,4 +1,4 @@
-"""Decides whether hearsay made an episode worse. docs/internals/episodes.md explains each rule."""
+"""Decides whether hearsay made an episode worse. docs/internals/testing.md explains each rule."""
 import enum
 import typing
 

@@ -2,7 +2,7 @@
 """Plays seeded episodes of faults on real servers, with hearsay and without, and compares them.
 
 The exit status is 0 if hearsay made no episode worse, 1 if it did or if the run proves too little,
-and 2 after a usage error. docs/internals/episodes.md explains the output.
+and 2 after a usage error. docs/internals/testing.md explains the output.
 """
 import argparse
 import contextlib

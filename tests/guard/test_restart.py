@@ -134,7 +134,7 @@ class Restart(Claims):
         self.assertEqual(cluster.told(), 0)
 
     def test_a_backup_that_is_restored_under_a_pause_is_kept(self) -> None:
-        """As docs/guides/maintenance.md has it."""
+        """As docs/guides/failover-guards.md has it."""
         cluster = self.filled()
         master = cluster.masters[0]
         master.call("SAVE")

@@ -45,7 +45,7 @@ def fill(guard: Guard, home: pathlib.Path) -> None:
 
 class Upkeep(Claims):
     def test_servers_are_upgraded_one_by_one_and_no_write_fails_for_long(self) -> None:
-        """As docs/guides/maintenance.md has it: replicas first, and a switchover for a master."""
+        """As in docs/guides/failover-guards.md: replicas first, and a switchover for a master."""
         cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE).start()
         writers = Writers(cluster)
         for server in [*cluster.replicas, *cluster.masters]:

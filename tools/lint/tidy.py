@@ -2,7 +2,7 @@
 """tidy.py [ROOT] - the house rules no compiler checks.
 
 Each rule is one function from a file to complaints. What a machine can settle
-is settled here, so that a review can be about the rest (docs/internals/style.md).
+is settled here, so that a review can be about the rest (docs/CONTRIBUTING.md).
 """
 import ast
 import os

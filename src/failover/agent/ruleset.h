@@ -2,7 +2,7 @@
  *
  * A port is closed while it is in the set `enforced` and not in the set `open`. The elements of
  * both sets have timeouts. The agent refreshes them with commands: datagrams to itself, which the
- * table's own rules execute and then drop. See docs/internals/agent.md.
+ * table's own rules execute and then drop. See docs/internals/lease.md.
  *
  * Errors: 0 or a negative errno.
  */

@@ -28,7 +28,7 @@ static bool has_voted(const struct checks *k, const struct claim *c, uint64_t ep
     return c->epoch < epoch && v != NULL && v->candidate == to;
 }
 
-/* The known limit of the protocol's majorities (docs/reference/slot-limitations.md): a replaced
+/* The known limit of the protocol's majorities (docs/reference/limitations.md): a replaced
  * master voted for one winner, and its successor voted for the other. */
 static bool shard_voted_twice(const struct checks *k, uint32_t n, uint64_t epoch, uint32_t one,
                               uint32_t other)

@@ -2,7 +2,7 @@
  *
  * The Redis Cluster protocol takes no vote on a slot move. A node that takes a new epoch without
  * knowing of a move, in a failover or an epoch collision, can therefore undo the move or leave the
- * slot in dispute (docs/reference/slot-limitations.md). This file marks the slots that such a race
+ * slot in dispute (docs/reference/limitations.md). This file marks the slots that such a race
  * touched. A failed expectation counts as that limit only if the run had a fault or a manual
  * failover, and every wrong slot is marked and still has an owner.
  */
@@ -112,7 +112,7 @@ uint32_t races_lost_slot(struct hs_sim *s)
     return HS_NIL;
 }
 
-/* The rates are those of docs/reference/slot-limitations.md. The margin for chance is one run and
+/* The rates are those of docs/reference/limitations.md. The margin for chance is one run and
  * three standard deviations. */
 bool hs_sim_limit_is_rare(enum hs_sim_limit limit, uint64_t hits_n, uint64_t runs_n)
 {
