@@ -18,10 +18,10 @@
 #define HEARSAY_CORE_H
 
 #include "hearsay/base.h"
+#include "hearsay/handshake_order.h"
 #include "hearsay/offer.h"
 #include "hearsay/topo.h"
 #include "hearsay/wire.h"
-#include "hearsay/wire_shake.h"
 
 struct hs_core;            /* src/gossip/core/state.h */
 struct hs_prefilter_table; /* prefilter.h */

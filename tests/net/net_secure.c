@@ -5,8 +5,8 @@
 #include "net_toy.h"
 
 #include "hearsay/conf.h"
+#include "hearsay/handshake_order.h"
 #include "hearsay/tls.h"
-#include "hearsay/wire_shake.h"
 
 static char dir[64];
 static struct hs_tls *tls;

@@ -9,8 +9,8 @@ from collections.abc import Callable, Iterator
 CORE = pathlib.PurePath("src/gossip/core")
 # The layers that each layer may call and include, besides itself.
 BELOW: dict[str, set[str]] = {
-    "table": set(), "overlay": {"table"}, "cluster": {"table", "overlay"},
-    "fleet": {"table", "overlay"}}
+    "table": set(), "load": {"table"}, "overlay": {"table", "load"},
+    "cluster": {"table", "load", "overlay"}, "fleet": {"table", "load", "overlay"}}
 # Words that the code of a layer may not contain, because they name another layer's state.
 FOREIGN = {
     "overlay": re.compile(r"\w*(voter|slot|fleet)\w*", re.IGNORECASE),

@@ -180,32 +180,6 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
 
 /* ---- the step ---- */
 
-static int64_t pause_ms(const struct hs_core *c)
-{
-    return later((int64_t)c->conf.node_timeout_ms / PAUSE_TIMEOUT_PART, PAUSE_MS_MIN);
-}
-
-static bool is_pause(const struct hs_core *c, int64_t ms)
-{
-    return ms > pause_ms(c);
-}
-
-/* Postpones PFAIL after a local stall, so that replies that arrived meanwhile are read first. */
-static void delay_pfail(struct hs_core *c, int64_t ms)
-{
-    struct pause *p = &c->pause;
-
-    p->longest_ms = later(ms, c->now.mono.ms - ms < p->pfail_after ? p->longest_ms : 0);
-    p->pfail_after = c->now.mono.ms + (int64_t)c->conf.node_timeout_ms / 2;
-}
-
-static void note_pause(struct hs_core *c, int64_t ms)
-{
-    delay_pfail(c, ms);
-    COUNT(c, resumed);
-    core_note(c, HS_NOTE_RESUMED, HS_NIL, HS_NIL, ms);
-}
-
 static void observe_delay(struct hs_core *c, int64_t ms)
 {
     (is_fleet(c) ? core_fleet_lagged : core_delay_observe)(c, ms);
@@ -219,29 +193,8 @@ static void notice_pause(struct hs_core *c)
     observe_delay(c, late_ms);
     if (!is_fleet(c) && c->mesh.is_sparse)
         core_lag_observe(c, late_ms);
-    if (is_pause(c, late_ms)) {
-        c->pause.resumed_at = c->now.mono.ms;
-        if (late_ms >= (int64_t)c->conf.node_timeout_ms)
-            c->pause.absent_until = c->now.mono.ms;
-        note_pause(c, late_ms);
-        if (is_fleet(c))
-            core_fleet_stalled(c, late_ms);
-    }
-}
-
-/* Detects stalled reactor threads. The stall is logged once, at its start, because it may never
- * end. Time within a stall of the whole process does not count again. */
-static void notice_late_reads(struct hs_core *c, int64_t deaf_ms)
-{
-    int64_t ms = sooner(deaf_ms, c->now.mono.ms - c->pause.resumed_at);
-    bool reads_late = is_pause(c, ms);
-
-    observe_delay(c, ms - pause_ms(c) / 2); /* an idle reactor sleeps that long */
-    if (reads_late && !c->pause.reads_late)
-        note_pause(c, ms);
-    else if (reads_late || c->pause.reads_late)
-        delay_pfail(c, ms);
-    c->pause.reads_late = reads_late;
+    if (core_notice_pause(c, late_ms) && is_fleet(c))
+        core_fleet_stalled(c, late_ms);
 }
 
 /* Tracks the offset that converts monotonic timestamps to wall time. Small changes are sampling
@@ -305,7 +258,7 @@ static void apply(struct hs_core *c, const struct hs_event *ev)
 {
     switch (ev->type) {
     case HS_EV_TICK:
-        notice_late_reads(c, ev->deaf_ms);
+        observe_delay(c, core_notice_late_reads(c, ev->deaf_ms));
         tick(c);
         break;
     case HS_EV_LINK_UP:

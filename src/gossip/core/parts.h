@@ -265,14 +265,14 @@ struct slotless {
     uint32_t quorum;
 };
 
-/* Stalls of this process or of its reactor threads (core.c). */
+/* Stalls of this process or of its reactor threads (load/lateness.c). */
 struct pause {
     int64_t next_tick_at; /* mono ms of the tick asked for after the last step */
     int64_t resumed_at;   /* mono ms of the end of the last pause */
     int64_t absent_until; /* mono ms the last stall of a node timeout or more ended, or 0 */
     int64_t pfail_after;  /* mono ms until which PFAIL and FAIL are suppressed after a stall */
     int64_t longest_ms;   /* the longest stall of the current suppression period */
-    bool reads_late;      /* input was read late at the last tick: see notice_late_reads() */
+    bool reads_late;      /* input was read late at the last tick */
 };
 
 /* The timer wheel (timer_wheel.c). */

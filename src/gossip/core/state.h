@@ -28,9 +28,6 @@ enum {
     NOTES_MAX = 256,       /* per step; further notes are dropped and counted */
     REPORT_NOTES_MAX = 16, /* a step with this many notes logs no more failure reports */
     WALL_SLACK_MS = 100,   /* smaller wall clock jumps are ignored */
-    PAUSE_MS_MIN = 500,
-    /* A stall of more than 1/4 of the node timeout, and of PAUSE_MS_MIN, postpones PFAIL. */
-    PAUSE_TIMEOUT_PART = 4,
 };
 
 /* Higher epochs are rejected, because they could make the counter wrap. One epoch per microsecond
@@ -49,7 +46,7 @@ struct changes {
     uint16_t nodes[CHANGES_MAX];
 };
 
-/* delay.c */
+/* load/lateness.c */
 struct delay {
     int64_t ms, decays_at;
     int64_t series_until; /* a wait before this time continues the series */

@@ -43,7 +43,7 @@ static int64_t idle_ms(const struct hs_owner *o)
 {
     if (waits_for_room(o))
         return OWNER_STARVED_MS;
-    int64_t copy_ms = (owner_publish_next_ns(o) + OWNER_NS_PER_MS - 1) / OWNER_NS_PER_MS;
+    int64_t copy_ms = (owner_snapshot_next_ns(o) + OWNER_NS_PER_MS - 1) / OWNER_NS_PER_MS;
     int64_t due_ms = sooner(hs_core_next_tick(o->core).ms, copy_ms);
     due_ms = sooner(due_ms, hs_viewer_due_ms(o->viewer));
     due_ms = sooner(due_ms, owner_ask_unpark_ms(o));

@@ -67,7 +67,7 @@ static void take_frame(struct hs_owner *o, struct owner_port *p, const struct hs
     if (o->has_definitions_frame) {
         o->has_definitions_frame = false;
         if (hs_viewer_receive(o->viewer, o->now.mono, ev.link, &in->view))
-            owner_publish_soon(o);
+            owner_snapshot_soon(o);
     }
     if (!owner_keep_frame(o, in, &ev))
         owner_give_back_frame(p, in->frame);
@@ -281,7 +281,7 @@ void owner_turn(struct hs_owner *o)
     owner_save_if_due(o);
     if (hs_viewer_advance(o->viewer, o->now.mono))
         o->published_stale = true;
-    owner_publish_if_due(o);
+    owner_snapshot_if_due(o);
     owner_answers_flush(o);
     owner_post_wakes(o);
     forget_unused(o);

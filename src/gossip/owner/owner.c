@@ -125,7 +125,7 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     /* Saving now makes a new node ID durable before peers see it, and detects a bad disk early. */
     bool ok = owner_save_first(o);
     /* Publish before the reactors start, so that readers always find a snapshot. */
-    owner_publish_if_due(o);
+    owner_snapshot_if_due(o);
     if (!ok || o->seen == NULL) {
         hs_owner_destroy(o);
         return NULL;

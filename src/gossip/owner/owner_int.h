@@ -355,12 +355,12 @@ void owner_save_if_due(struct hs_owner *o);
 bool owner_save_first(struct hs_owner *o);
 void owner_save_last(struct hs_owner *o);
 
-/* publish.c */
-void owner_publish_if_due(struct hs_owner *o);
+/* snapshots.c */
+void owner_snapshot_if_due(struct hs_owner *o);
 /* Lets a large fleet's next snapshot precede the next batch of news. */
-void owner_publish_soon(struct hs_owner *o);
+void owner_snapshot_soon(struct hs_owner *o);
 /* Returns when the next snapshot or save is due. */
-int64_t owner_publish_next_ns(const struct hs_owner *o);
+int64_t owner_snapshot_next_ns(const struct hs_owner *o);
 
 /* views.c */
 /* Whether a snapshot would need new memory only because a reader still has the last but one. */

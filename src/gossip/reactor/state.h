@@ -16,9 +16,9 @@
 #include "conn/counters.h"
 #include "constants.h"
 
+#include "hearsay/handshake_order.h"
 #include "hearsay/reactor.h"
 #include "hearsay/tls.h"
-#include "hearsay/wire_shake.h"
 
 #include <netinet/in.h>
 #include <semaphore.h>

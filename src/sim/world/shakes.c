@@ -1,4 +1,4 @@
-/* shakes.c - TLS handshakes, in the order of hearsay/wire_shake.h.
+/* shakes.c - TLS handshakes, in the order of hearsay/handshake_order.h.
  *
  * The dialling end makes a key, the accepting end makes a key and derives the secret, and the
  * dialling end derives the secret. Each step costs its CPU time, also if the peer has given up.

@@ -1,6 +1,6 @@
 /* refresh.c - a command waits for a current view.
  *
- * In a large cluster the owner publishes views on demand (owner/publish.c). The command stays in
+ * In a large cluster the owner publishes views on demand (owner/snapshots.c). The command stays in
  * the parser until the owner has answered, and then runs whatever the view's age. */
 #include "commands_int.h"
 

@@ -2,8 +2,8 @@
 #ifndef HEARSAY_CORE_OVERLAY_H
 #define HEARSAY_CORE_OVERLAY_H
 
+#include "load/lateness.h"
 #include "overlay/tree/tree_calls.h"
-#include "table/table.h"
 
 enum { MESH_FRAME_MAX = 32 * 1024 }; /* a frame holds fewer status items than NOTES_MAX */
 

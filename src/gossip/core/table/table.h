@@ -203,11 +203,6 @@ bool core_folds_marks(const struct hs_core *c, const struct link *link);
 bool core_dial_is_current(const struct hs_core *c, struct hs_dial d);
 bool core_link_up(struct hs_core *c, struct hs_link l, const struct hs_link_up *up);
 
-/* delay.c */
-void core_delay_observe(struct hs_core *c, int64_t ms);
-bool core_delay_recurs(const struct hs_core *c);
-int64_t core_delay_margin_ms(const struct hs_core *c);
-
 /* links.c */
 struct link *core_link(struct hs_core *c, struct hs_link l);
 const uint8_t *core_link_last_sender(const struct hs_core *c, const struct link *link);

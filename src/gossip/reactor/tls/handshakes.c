@@ -1,4 +1,4 @@
-/* handshakes.c - schedules TLS handshakes, by the rule of hearsay/wire_shake.h.
+/* handshakes.c - schedules TLS handshakes, by the rule of hearsay/handshake_order.h.
  *
  * The owner and the sessions see a connection only after its handshake. A peer's first message is
  * copied, because a queue of handshakes would otherwise hold all receive buffers.

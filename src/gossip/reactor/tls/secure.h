@@ -4,10 +4,10 @@
 
 #include "conn/conn.h"
 
+#include "hearsay/handshake_order.h"
 #include "hearsay/keyring.h"
 #include "hearsay/tls.h"
 #include "hearsay/wire.h"
-#include "hearsay/wire_shake.h"
 
 /* A connection's TLS state. `plain` points to unprocessed plaintext, which is in the reactor's
  * scratch buffer, or in `left` while the connection is paused. */

@@ -81,7 +81,7 @@ START_TEST(a_save_that_does_not_end_is_told_with_the_moment_it_began)
     owner_measure(owner);
     ck_assert_int_eq(owner->save_waits_ms, since);
     owner->published_ns = 0; /* due */
-    owner_publish_if_due(owner);
+    owner_snapshot_if_due(owner);
     const struct hs_published *p = hs_snapshot_begin(snapshot, 0);
     ck_assert_int_eq(p->save_waits_ms, since);
     ck_assert_int_ge(p->published_ms, since);

@@ -5,7 +5,7 @@
 static const struct hs_published *publish(void)
 {
     owner->published_ns = 0; /* due */
-    owner_publish_if_due(owner);
+    owner_snapshot_if_due(owner);
     const struct hs_published *p = hs_snapshot_begin(snapshot, 0);
     hs_snapshot_end(snapshot, 0);
     return p;

@@ -1,6 +1,6 @@
 /* local_load.c - what a member does when it is short of CPU time (rule 4).
  *
- * table/delay.c measures the member's waits for the CPU. A member whose waits recur during a rush
+ * load/lateness.c measures the member's waits for the CPU. A member whose waits recur during a rush
  * of joins, or during false suspicions, is crowded. It then gives its peers more time, and sends
  * fewer frames. The member's frames tell its neighbours when it is overloaded.
  *

@@ -1,4 +1,4 @@
-/* publish.c - decides when to publish a new snapshot of the core.
+/* snapshots.c - decides when to publish a new snapshot of the core.
  *
  * A snapshot costs O(nodes), so only a waiting reply gets one immediately. Other changes wait for
  * 20 times the cost of the last snapshot, which keeps copying below 5% of the owner's time. Without
@@ -138,7 +138,7 @@ static int64_t gap_ns(const struct hs_owner *o)
 }
 
 /* Only a snapshot notices missing definitions, so their change has already waited for one batch. */
-void owner_publish_soon(struct hs_owner *o)
+void owner_snapshot_soon(struct hs_owner *o)
 {
     o->gap_ns = hs_min(o->gap_ns, SOON_MS * OWNER_NS_PER_MS);
 }
@@ -203,7 +203,7 @@ static bool postpones(struct hs_owner *o, int64_t now_ns)
     return now_ns - o->postponed_ns < POSTPONE_MS * OWNER_NS_PER_MS;
 }
 
-void owner_publish_if_due(struct hs_owner *o)
+void owner_snapshot_if_due(struct hs_owner *o)
 {
     int64_t from = hs_clock_ns();
     bool early = !is_stale(o) && o->ticked_at.ms == o->now.mono.ms;
@@ -213,7 +213,7 @@ void owner_publish_if_due(struct hs_owner *o)
         set_refresh_time(o);
 }
 
-int64_t owner_publish_next_ns(const struct hs_owner *o)
+int64_t owner_snapshot_next_ns(const struct hs_owner *o)
 {
     int64_t publish = publish_due_ns(o), save = owner_save_due_ns(o);
     if (o->postponed_ns != 0)

@@ -1,11 +1,11 @@
-/* wire_shake.h - the order of a node's TLS handshakes: finish what is started.
+/* handshake_order.h - the order of a node's TLS handshakes: finish what is started.
  *
  * Each handshake waits in the queue of its stage. A loop iteration first serves the established
  * connections, and then takes a step of the oldest handshake in the first queue that has one. The
  * reactors and the simulator share this rule. docs/internals/threading.md has the reasons.
  */
-#ifndef HEARSAY_WIRE_SHAKE_H
-#define HEARSAY_WIRE_SHAKE_H
+#ifndef HEARSAY_HANDSHAKE_ORDER_H
+#define HEARSAY_HANDSHAKE_ORDER_H
 
 #include <stdint.h>
 

@@ -25,7 +25,7 @@ static void grow(uint32_t nodes)
     save_now(1, false, true);
     ck_assert_uint_eq(atomic_load(&submitted_seq), 1); /* a joining node saves at once */
     owner->published_ns = 0;
-    owner_publish_if_due(owner);
+    owner_snapshot_if_due(owner);
 }
 
 static int64_t in_ms(int64_t at_ns)
@@ -125,21 +125,21 @@ static void change_later(void)
     owner->published_ns -= 500 * OWNER_NS_PER_MS;
     owner->publish_cost_ns = OWNER_NS_PER_MS;
     atomic_fetch_add(&version, 1);
-    owner_publish_if_due(owner);
+    owner_snapshot_if_due(owner);
 }
 
 START_TEST(without_readers_a_change_is_published_on_request)
 {
     grow(LARGE);
     ck_assert_int_gt(atomic_load(&owner->shown->refresh_at_ms), hs_clock().mono.ms);
-    ck_assert_int_ge(in_ms(owner_publish_next_ns(owner)), 15000);
+    ck_assert_int_ge(in_ms(owner_snapshot_next_ns(owner)), 15000);
     change_later();
     ck_assert_uint_ne(owner->seen->version, atomic_load(&version));
     ck_assert_int_le(atomic_load(&owner->shown->refresh_at_ms), hs_clock().mono.ms);
-    ck_assert_int_eq(owner_publish_next_ns(owner) - owner->published_ns, 5000 * OWNER_NS_PER_MS);
+    ck_assert_int_eq(owner_snapshot_next_ns(owner) - owner->published_ns, 5000 * OWNER_NS_PER_MS);
     struct hs_request req = {.kind = HS_REQ_REFRESH, .conn = {1, 1}};
     owner_request(owner, &req);
-    owner_publish_if_due(owner);
+    owner_snapshot_if_due(owner);
     owner_answers_flush(owner);
     ck_assert_uint_eq(owner->seen->version, atomic_load(&version));
 }
@@ -170,10 +170,11 @@ START_TEST(arrived_definitions_do_not_wait_for_the_next_batch_of_news)
     has_places = true;
     owner->publish_cost_ns = 2 * OWNER_NS_PER_MS; /* a costly snapshot delays no later snapshot */
     atomic_fetch_add(&version, 1);
-    ck_assert_int_ge(owner_publish_next_ns(owner) - owner->published_ns,
+    ck_assert_int_ge(owner_snapshot_next_ns(owner) - owner->published_ns,
                      BATCH_MS * OWNER_NS_PER_MS);
-    owner_publish_soon(owner);
-    ck_assert_int_eq(owner_publish_next_ns(owner) - owner->published_ns, SOON_MS * OWNER_NS_PER_MS);
+    owner_snapshot_soon(owner);
+    ck_assert_int_eq(owner_snapshot_next_ns(owner) - owner->published_ns,
+                     SOON_MS * OWNER_NS_PER_MS);
     has_places = false;
 }
 END_TEST

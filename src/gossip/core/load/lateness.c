@@ -1,0 +1,104 @@
+/* lateness.c - measures how late this node runs.
+ *
+ * A node that waits for the CPU cannot tell whether a reply is late or unread. It also saves time
+ * by sending its news in larger batches.
+ */
+#include "load/lateness.h"
+
+enum {
+    FREE_MS = 50,        /* ordinary scheduling delays */
+    WAITS = 12,          /* a dial, its handshake and the first reply wait this often for the CPU */
+    DECAY_PART = 6,      /* of the delay, */
+    DECAY_MS = 1000,     /* which fades in this time */
+    STEP_PART = 8,       /* of the node timeout, per wait; one pause proves no lasting shortage */
+    SERIES_WAIT_MS = 10, /* several time slices of other threads */
+    SERIES = 3,          /* such waits, at most this many node timeouts apart, show contention */
+    PAUSE_MS_MIN = 500,
+    /* A stall of more than 1/4 of the node timeout, and of PAUSE_MS_MIN, postpones PFAIL. */
+    PAUSE_TIMEOUT_PART = 4,
+};
+
+/* Records that a timer has run late, or that input was read late. Each step calls this. */
+void core_delay_observe(struct hs_core *c, int64_t ms)
+{
+    struct delay *d = &c->delay;
+    int64_t timeout_ms = c->conf.node_timeout_ms;
+
+    for (; d->ms > 0 && c->now.mono.ms >= d->decays_at; d->decays_at += DECAY_MS)
+        d->ms = d->ms * (DECAY_PART - 1) / DECAY_PART;
+    if (d->ms == 0)
+        d->decays_at = c->now.mono.ms + DECAY_MS;
+    int64_t max_ms = sooner(d->ms + timeout_ms / STEP_PART, timeout_ms / 2);
+
+    d->ms = later(d->ms, sooner(ms - FREE_MS, max_ms));
+    if (ms < SERIES_WAIT_MS)
+        return;
+    d->series_n = c->now.mono.ms < d->series_until ? d->series_n + 1 : 1;
+    d->series_until = c->now.mono.ms + SERIES * timeout_ms;
+}
+
+/* Whether this node keeps waiting for the CPU, if only briefly. */
+bool core_delay_recurs(const struct hs_core *c)
+{
+    return c->delay.series_n >= SERIES && c->now.mono.ms < c->delay.series_until;
+}
+
+/* The time that the delay adds to a request. */
+int64_t core_delay_margin_ms(const struct hs_core *c)
+{
+    return WAITS * c->delay.ms;
+}
+
+static int64_t pause_ms(const struct hs_core *c)
+{
+    return later((int64_t)c->conf.node_timeout_ms / PAUSE_TIMEOUT_PART, PAUSE_MS_MIN);
+}
+
+static bool is_pause(const struct hs_core *c, int64_t ms)
+{
+    return ms > pause_ms(c);
+}
+
+/* Postpones PFAIL after a local stall, so that replies that arrived meanwhile are read first. */
+static void delay_pfail(struct hs_core *c, int64_t ms)
+{
+    struct pause *p = &c->pause;
+
+    p->longest_ms = later(ms, c->now.mono.ms - ms < p->pfail_after ? p->longest_ms : 0);
+    p->pfail_after = c->now.mono.ms + (int64_t)c->conf.node_timeout_ms / 2;
+}
+
+static void note_pause(struct hs_core *c, int64_t ms)
+{
+    delay_pfail(c, ms);
+    COUNT(c, resumed);
+    core_note(c, HS_NOTE_RESUMED, HS_NIL, HS_NIL, ms);
+}
+
+/* Returns whether a timer that runs this late shows a stall of the process. */
+bool core_notice_pause(struct hs_core *c, int64_t late_ms)
+{
+    if (!is_pause(c, late_ms))
+        return false;
+    c->pause.resumed_at = c->now.mono.ms;
+    if (late_ms >= (int64_t)c->conf.node_timeout_ms)
+        c->pause.absent_until = c->now.mono.ms;
+    note_pause(c, late_ms);
+    return true;
+}
+
+/* Detects stalled reactor threads. The stall is logged once, at its start, because it may never
+ * end. Time within a stall of the whole process does not count again. Returns how late input is
+ * read. */
+int64_t core_notice_late_reads(struct hs_core *c, int64_t deaf_ms)
+{
+    int64_t ms = sooner(deaf_ms, c->now.mono.ms - c->pause.resumed_at);
+    bool reads_late = is_pause(c, ms);
+
+    if (reads_late && !c->pause.reads_late)
+        note_pause(c, ms);
+    else if (reads_late || c->pause.reads_late)
+        delay_pfail(c, ms);
+    c->pause.reads_late = reads_late;
+    return ms - pause_ms(c) / 2; /* an idle reactor sleeps that long */
+}
