@@ -134,32 +134,32 @@ enum hs_cmd_type {
     HS_CMD_BUMPEPOCH,
     HS_CMD_COUNT_REPORTS, /* id */
     HS_CMD_FAILOVER,      /* failover */
-    HS_CMD_OFFSET,        /* epoch: the local data store's replication offset */
+    HS_CMD_OFFSET,        /* offset: the local data store's replication offset */
     HS_CMD_CONF,          /* conf */
     HS_CMD_RESETSTAT,
     HS_CMD_KILL_LINK,     /* id, kill_to, kill_from: a DEBUG command, like the next two */
-    HS_CMD_DROP_FILTER,   /* epoch: messages of that type are dropped; -1 none, -2 all */
-    HS_CMD_DROP_CLOSES,   /* hard: whether a dropped message also closes its link */
+    HS_CMD_DROP_FILTER,   /* dropped_type: a message type; -1 none, -2 all */
+    HS_CMD_DROP_CLOSES,   /* closes_link: whether a dropped message also closes its link */
     HS_CMD_PUBLISH,       /* publish, publish_n > 0, sharded; replies with the receiver count */
     HS_CMD_TAGS_SET,      /* tags; TAGS_SET and TAGS_DEL reply after the save */
     HS_CMD_TAGS_DEL,      /* tags: the keys to delete; values are ignored */
-    HS_CMD_PUBLISH_WAITS, /* epoch: byte count that hs_core_may_publish() has just refused */
-    HS_CMD_BACKLOG,       /* hard: whether deliveries to local subscribers are piling up */
+    HS_CMD_PUBLISH_WAITS, /* waiting_bytes, which hs_core_may_publish() has just refused */
+    HS_CMD_BACKLOG,       /* has_backlog: deliveries to local subscribers are piling up */
     HS_CMD_SAVE_FAILED,   /* commands that wait for the disk get HS_CMD_ERR_NOT_SAVED */
     HS_CMD_FLUSH,         /* the process is about to stop: see hs_core_is_flushed() */
-    HS_CMD_LEAVE,         /* hard: the process is stopping. HS_NOTE_LEFT follows. */
-    HS_CMD_RESTART,       /* a stop with a grace of `epoch` ms; hard: it may end as a leave */
+    HS_CMD_LEAVE,         /* is_stopping. HS_NOTE_LEFT follows. */
+    HS_CMD_RESTART,       /* grace_ms, leaves_after_grace */
     HS_CMD_KEYS,          /* keys: the shared keys that this node has loaded */
     HS_CMD_SERVICES,      /* offer, and the four fields after it; gets no reply */
-    HS_CMD_DRAIN,         /* hard: true to drain, false to undrain; the reply waits for the disk */
+    HS_CMD_DRAIN,         /* is_drained; the reply waits for the disk */
     HS_CMD_NO_SEED,       /* `join` has found that this node is its only seed */
-    HS_CMD_SEEDS,         /* in a fleet: seeds; hard: every name in `join` is resolved */
-    /* In a fleet: ip, routed_ip, source; seeds: the host's candidates; hard: ip is a proposal. */
+    HS_CMD_SEEDS,         /* in a fleet: seeds; are_resolved: all names in `join` */
+    /* In a fleet: ip, routed_ip, source; seeds: the host's candidates; is_proposal. */
     HS_CMD_ADDRESS,
     /* These three have `definitions`, and the id of a member with that hash. They get no reply. */
     HS_CMD_DEFINITIONS_ASK,
     HS_CMD_DEFINITIONS_SEND,
-    HS_CMD_DEFINITIONS_KNOWN, /* marks the member as changed; hard: all members */
+    HS_CMD_DEFINITIONS_KNOWN, /* marks the member as changed; is_for_all: all members */
 };
 
 enum hs_failover { HS_FAILOVER_DEFAULT, HS_FAILOVER_FORCE, HS_FAILOVER_TAKEOVER };
@@ -192,12 +192,18 @@ struct hs_cmd {
     char routed_ip[HS_IP_LEN]; /* another address of the host, from which connections start */
     uint16_t port, cport;
     uint16_t slot;
-    bool hard;
+    union { /* a command has at most one of these flags */
+        bool hard, closes_link, has_backlog, is_stopping, leaves_after_grace;
+        bool is_drained, are_resolved, is_proposal, is_for_all;
+        bool has_value; /* of a subscriber's reply to an ask, which the owner handles */
+    };
     bool kill_to, kill_from;
     bool is_automatic; /* no operator asked for the command */
     struct hs_key_ids keys;
     enum hs_failover failover;
-    int64_t epoch;
+    union { /* a command has at most one of these numbers */
+        int64_t epoch, offset, dropped_type, waiting_bytes, grace_ms;
+    };
     /* In the caller's order. If ranges_bad, the argument after the last range
      * was invalid: errors in the ranges before it are reported first. */
     const struct hs_slot_range *ranges;

@@ -11,7 +11,7 @@ static bool announce(void *daemon, const struct hs_offer *a)
 
 static bool drain(void *daemon, bool is_drained)
 {
-    return daemon_order(daemon, &(struct hs_cmd){.type = HS_CMD_DRAIN, .hard = is_drained});
+    return daemon_order(daemon, &(struct hs_cmd){.type = HS_CMD_DRAIN, .is_drained = is_drained});
 }
 
 static void *run_checks(void *checks)

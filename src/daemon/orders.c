@@ -25,12 +25,12 @@ static struct hs_cmd last_command(struct daemon *d)
 {
     const struct hs_published *view = hs_snapshot_begin(d->snapshot, daemon_reader(d, READER_MAIN));
     struct hs_cmd restart = {.type = HS_CMD_RESTART,
-                             .epoch = view->conf.restart_grace_ms,
-                             .hard = d->stop == DAEMON_TERMINATES};
+                             .grace_ms = view->conf.restart_grace_ms,
+                             .leaves_after_grace = d->stop == DAEMON_TERMINATES};
     bool restarts = d->stop == DAEMON_RESTARTS ||
                     (d->stop == DAEMON_TERMINATES && view->conf.restart_on_terminate);
     hs_snapshot_end(d->snapshot, daemon_reader(d, READER_MAIN));
-    return restarts ? restart : (struct hs_cmd){.type = HS_CMD_LEAVE, .hard = true};
+    return restarts ? restart : (struct hs_cmd){.type = HS_CMD_LEAVE, .is_stopping = true};
 }
 
 void daemon_leave(struct daemon *d)
@@ -43,5 +43,5 @@ void daemon_leave(struct daemon *d)
     bool waits = daemon_order(d, &cmd);
     while (waits && hs_owner_leaves(d->owner) == leaves_n)
         waits = sleep_before(until_ms);
-    d->grace_ms = cmd.type == HS_CMD_RESTART ? (uint32_t)cmd.epoch : 0;
+    d->grace_ms = cmd.type == HS_CMD_RESTART ? (uint32_t)cmd.grace_ms : 0;
 }

@@ -195,7 +195,8 @@ static void start(uint32_t i, uint32_t id)
     free(hosts[i].core);
     hosts[i].core = hs_core_init(memset(aligned_alloc(64, size), 0, size), &own, &conf, boot, now);
     hs_topo_destroy(boot);
-    command(i, (struct hs_cmd){.type = HS_CMD_SEEDS, .seeds = seeds, .seeds_n = 2, .hard = true});
+    command(i, (struct hs_cmd){
+                   .type = HS_CMD_SEEDS, .seeds = seeds, .seeds_n = 2, .are_resolved = true});
 }
 
 static void elapse(uint32_t ms)

@@ -50,7 +50,7 @@ static void update_core(struct join *j, const struct hs_host_facts *f,
     struct hs_seed list[HS_HOST_CANDIDATES_MAX] = {0};
     struct hs_cmd cmd = {.type = HS_CMD_ADDRESS,
                          .source = c->source,
-                         .hard = c->action != HS_HOST_TAKE,
+                         .is_proposal = c->action != HS_HOST_TAKE,
                          .seeds_n = hs_host_candidates(&j->addresses, f, ips)};
     for (uint32_t i = 0; i < cmd.seeds_n; i++)
         snprintf(list[i].ip, HS_IP_LEN, "%s", ips[i]);

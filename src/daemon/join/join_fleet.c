@@ -98,7 +98,7 @@ static void update_core(struct join *j, struct fleet_join *f, bool is_complete)
     join_order(j, &(struct hs_cmd){.type = HS_CMD_SEEDS,
                                    .seeds = f->given,
                                    .seeds_n = f->given_n,
-                                   .hard = is_complete});
+                                   .are_resolved = is_complete});
 }
 
 static bool has_failed_seed(const struct fleet_join *f)

@@ -237,13 +237,13 @@ static enum hs_cmd_err simple(struct hs_core *c, const struct hs_cmd *cmd)
     case HS_CMD_FAILOVER:
         return core_failover(c, cmd->failover);
     case HS_CMD_OFFSET:
-        core_offset(c, cmd->epoch);
+        core_offset(c, cmd->offset);
         return HS_CMD_OK;
     case HS_CMD_LEAVE:
-        core_fleet_leave(c, cmd->hard);
+        core_fleet_leave(c, cmd->is_stopping);
         return HS_CMD_OK;
     case HS_CMD_RESTART:
-        core_fleet_restart(c, (uint32_t)cmd->epoch, cmd->hard);
+        core_fleet_restart(c, (uint32_t)cmd->grace_ms, cmd->leaves_after_grace);
         return HS_CMD_OK;
     case HS_CMD_KEYS:
         core_node_keys(c, SELF, &cmd->keys);
@@ -270,10 +270,10 @@ static enum hs_cmd_err simple(struct hs_core *c, const struct hs_cmd *cmd)
         core_tree_command(c, cmd);
         return HS_CMD_OK;
     case HS_CMD_DROP_FILTER:
-        c->drop.type = cmd->epoch;
+        c->drop.type = cmd->dropped_type;
         return HS_CMD_OK;
     case HS_CMD_DROP_CLOSES:
-        c->drop.closes_link = cmd->hard;
+        c->drop.closes_link = cmd->closes_link;
         return HS_CMD_OK;
     default: /* run() handles the other commands */
         return HS_CMD_OK;

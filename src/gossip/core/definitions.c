@@ -101,7 +101,7 @@ void core_cmd_definitions(struct hs_core *c, const struct hs_cmd *cmd)
         send_item(c, m->link, &item);
         COUNT(c, definitions_sent);
     } else if (cmd->type == HS_CMD_DEFINITIONS_KNOWN) {
-        if (cmd->hard)
+        if (cmd->is_for_all)
             core_all_nodes_changed(c);
         else if (ix != NIL16)
             core_node_changed(c, ix);

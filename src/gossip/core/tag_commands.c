@@ -30,7 +30,7 @@ void core_cmd_services(struct hs_core *c, const struct hs_cmd *cmd)
 
     if (drains && !core_reply_when_saved(c, cmd->token))
         core_reply(c, cmd->token, HS_CMD_ERR_SAVES_WAITING, 0);
-    else if (drains ? core_services_set_drained(c, cmd->hard)
+    else if (drains ? core_services_set_drained(c, cmd->is_drained)
                     : core_services_set_own(c, cmd->offer))
         core_announce_unsaved(c);
 }

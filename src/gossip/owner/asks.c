@@ -82,8 +82,8 @@ void owner_ask_reply(struct hs_owner *o, struct hs_request *req)
     uint64_t replier = (uint64_t)req->conn.gen << 32 | req->conn.ix;
 
     HS_ASSERT(p->channel_len == HS_ASK_TOKEN_LEN);
-    if (!hs_asks_reply(o->asks, o->now.mono, p->channel, replier, req->cmd.hard ? p->message : NULL,
-                       p->message_len))
+    if (!hs_asks_reply(o->asks, o->now.mono, p->channel, replier,
+                       req->cmd.has_value ? p->message : NULL, p->message_len))
         req->err = HS_CMD_ERR_NO_QUESTION;
     owner_answer(o, req);
 }

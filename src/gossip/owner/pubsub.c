@@ -218,11 +218,12 @@ void owner_pubsub_report(struct hs_owner *o)
     hs_net_set_tree_stalls(o->net, hs_core_publish_stalls(o->core));
     if (has_backlog != o->has_backlog && owner_may_step(o)) {
         o->has_backlog = has_backlog;
-        tell_core(o, &(struct hs_cmd){.type = HS_CMD_BACKLOG, .hard = has_backlog});
+        tell_core(o, &(struct hs_cmd){.type = HS_CMD_BACKLOG, .has_backlog = has_backlog});
     }
     if (owner_publishes_await_cluster(o) && owner_may_step(o))
-        tell_core(o, &(struct hs_cmd){.type = HS_CMD_PUBLISH_WAITS,
-                                      .epoch = hs_wire_body_len(o->publishes->cmd.publish)});
+        tell_core(o,
+                  &(struct hs_cmd){.type = HS_CMD_PUBLISH_WAITS,
+                                   .waiting_bytes = hs_wire_body_len(o->publishes->cmd.publish)});
     if (o->undelivered_n > 0 && o->now.mono.ms - o->undelivered_ms >= OWNER_RETRY_MS) {
         owner_missed(o, &(struct hs_node_id){{0}}, o->undelivered_n);
         o->undelivered_n = 0;

@@ -22,9 +22,10 @@ static void configure(struct hs_sim *s, uint32_t i)
     s->nodes[i].fleet.is_configured = true;
     announce_address(s, i);
     instances_announce(s, i);
-    world_command(s, i,
-                  &(struct hs_cmd){
-                      .type = HS_CMD_SEEDS, .seeds = seeds, .seeds_n = FLEET_SEEDS, .hard = true});
+    world_command(
+        s, i,
+        &(struct hs_cmd){
+            .type = HS_CMD_SEEDS, .seeds = seeds, .seeds_n = FLEET_SEEDS, .are_resolved = true});
 }
 
 static void serve_answers(struct hs_sim *s)
@@ -109,7 +110,7 @@ static void apply_to(struct hs_sim *s, const char *verb, uint32_t i, uint32_t so
     if (is(verb, "leave")) {
         if (n->running && s->now > n->paused_until) {
             n->fleet.is_leaving = true;
-            world_command(s, i, &(struct hs_cmd){.type = HS_CMD_LEAVE, .hard = true});
+            world_command(s, i, &(struct hs_cmd){.type = HS_CMD_LEAVE, .is_stopping = true});
         }
     } else if (is(verb, "renumber")) {
         renumber(s, i);

@@ -10,7 +10,7 @@ static void report(struct hs_sim *s, uint32_t i)
 {
     const struct node *n = &s->nodes[i];
     struct hs_cmd cmd = {.type = HS_CMD_OFFSET,
-                         .epoch = s->now < n->store.empty_until ? 0 : n->store.offset};
+                         .offset = s->now < n->store.empty_until ? 0 : n->store.offset};
 
     if (n->running && s->now >= n->paused_until)
         world_command(s, i, &cmd);

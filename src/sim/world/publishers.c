@@ -16,7 +16,7 @@ static void publish(struct hs_sim *s, uint32_t i, uint32_t len)
 static bool offer(struct hs_sim *s, uint32_t i, uint32_t len)
 {
     if (!hs_core_may_publish(s->nodes[i].core, len))
-        world_command(s, i, &(struct hs_cmd){.type = HS_CMD_PUBLISH_WAITS, .epoch = len});
+        world_command(s, i, &(struct hs_cmd){.type = HS_CMD_PUBLISH_WAITS, .waiting_bytes = len});
     if (!hs_core_may_publish(s->nodes[i].core, len))
         return false;
     publish(s, i, len);

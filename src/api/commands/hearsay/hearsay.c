@@ -23,7 +23,7 @@ void commands_hearsay_offset(struct call *c)
     if (r == NULL)
         return;
     r->base.cmd.type = HS_CMD_OFFSET;
-    r->base.cmd.epoch = offset;
+    r->base.cmd.offset = offset;
     r->answer = answer_ok;
 }
 
@@ -58,6 +58,6 @@ void commands_hearsay_drain(struct call *c)
     if (r == NULL)
         return;
     r->base.cmd.type = HS_CMD_DRAIN;
-    r->base.cmd.hard = commands_arg_is(&c->argv[1], "drain");
+    r->base.cmd.is_drained = commands_arg_is(&c->argv[1], "drain");
     r->answer = answer_drain;
 }

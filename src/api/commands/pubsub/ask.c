@@ -207,7 +207,7 @@ void commands_hearsay_reply(struct call *c)
     if (r == NULL)
         return;
     memcpy(commands_batch_add(r, token, value->n), value->p, value->n);
-    r->base.cmd.hard = value != &none;
+    r->base.cmd.has_value = value != &none;
     r->answer = answer_reply;
 }
 

@@ -104,7 +104,7 @@ void commands_debug_drop(struct call *c)
     if (r == NULL)
         return;
     r->base.cmd.type = HS_CMD_DROP_FILTER;
-    r->base.cmd.epoch = type;
+    r->base.cmd.dropped_type = type;
     r->answer = answer_ok;
 }
 
@@ -118,6 +118,6 @@ void commands_debug_drop_closes(struct call *c)
     if (r == NULL)
         return;
     r->base.cmd.type = HS_CMD_DROP_CLOSES;
-    r->base.cmd.hard = on != 0;
+    r->base.cmd.closes_link = on != 0;
     r->answer = answer_ok;
 }

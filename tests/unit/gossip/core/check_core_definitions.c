@@ -236,7 +236,7 @@ START_TEST(new_definitions_of_a_member_change_the_topology_version)
 
     command((struct hs_cmd){.type = HS_CMD_DEFINITIONS_KNOWN,
                             .id = peers[known[_i].member].id,
-                            .hard = known[_i].is_for_all,
+                            .is_for_all = known[_i].is_for_all,
                             .definitions = &(struct hs_definitions_message){.hash = HASH}});
     ck_assert_int_eq(hs_core_version(s.core) > version, known[_i].changes);
 }

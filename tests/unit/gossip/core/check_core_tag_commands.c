@@ -17,7 +17,7 @@ static void set_tags(const char *tags)
 
 static void drain(void)
 {
-    command((struct hs_cmd){.type = HS_CMD_DRAIN, .hard = true});
+    command((struct hs_cmd){.type = HS_CMD_DRAIN, .is_drained = true});
 }
 
 START_TEST(tags_that_do_not_fit_are_refused_and_change_nothing)

@@ -129,8 +129,8 @@ void set_seed(uint32_t i)
 
 void set_seeds(const struct hs_seed *seeds, uint32_t n, bool are_resolved)
 {
-    command(
-        (struct hs_cmd){.type = HS_CMD_SEEDS, .seeds = seeds, .seeds_n = n, .hard = are_resolved});
+    command((struct hs_cmd){
+        .type = HS_CMD_SEEDS, .seeds = seeds, .seeds_n = n, .are_resolved = are_resolved});
 }
 
 void start_calm(uint32_t n)

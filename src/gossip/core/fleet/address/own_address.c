@@ -87,7 +87,7 @@ void core_fleet_take_address(struct hs_core *c, const struct hs_cmd *cmd)
     for (uint32_t i = 0; i < a->candidates_n; i++)
         memcpy(a->candidates[i], cmd->seeds[i].ip, HS_IP_LEN);
     core_changed(c);
-    if (cmd->hard) {
+    if (cmd->is_proposal) {
         propose(c, cmd->ip, cmd->source);
         return;
     }

@@ -50,7 +50,7 @@ void core_fleet_set_seeds(struct hs_core *c, const struct hs_cmd *cmd)
     j->seeds_n = cmd->seeds_n;
     for (uint32_t i = 0; i < cmd->seeds_n; i++)
         j->seeds[i] = cmd->seeds[i];
-    j->knows_seeds = cmd->hard;
+    j->knows_seeds = cmd->are_resolved;
     j->results = (struct hs_topo_seeds){.failures_n = j->results.failures_n};
     j->untried_n = 0;
     j->has_other_seed = true; /* the interrupted round proves nothing */

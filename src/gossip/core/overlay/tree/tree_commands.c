@@ -41,9 +41,9 @@ void core_tree_command(struct hs_core *c, const struct hs_cmd *cmd)
     if (t == NULL)
         return;
     if (cmd->type == HS_CMD_BACKLOG) {
-        set_backlog(t, cmd->hard);
+        set_backlog(t, cmd->has_backlog);
     } else if (cmd->type == HS_CMD_PUBLISH_WAITS) {
-        tree_ticket_wanted(c, (uint32_t)cmd->epoch);
+        tree_ticket_wanted(c, (uint32_t)cmd->waiting_bytes);
         tree_schedule(c);
     } else {
         start_flush(c);

@@ -167,7 +167,8 @@ static const struct hs_core *start_joiner(void)
         &w, i,
         (struct hs_cmd){.type = HS_CMD_ADDRESS, .source = HS_ADDRESS_BOUND, .ip = "10.0.0.8"});
     world_command(
-        &w, i, (struct hs_cmd){.type = HS_CMD_SEEDS, .seeds = seeds, .seeds_n = 2, .hard = true});
+        &w, i,
+        (struct hs_cmd){.type = HS_CMD_SEEDS, .seeds = seeds, .seeds_n = 2, .are_resolved = true});
     return w.node[i].core;
 }
 
@@ -189,7 +190,7 @@ END_TEST
 /* The joiner's first record of that member is the final record. */
 START_TEST(a_joiner_does_not_shorten_the_listing_of_a_member_that_has_left)
 {
-    world_command(&w, VICTIM, (struct hs_cmd){.type = HS_CMD_LEAVE, .hard = true});
+    world_command(&w, VICTIM, (struct hs_cmd){.type = HS_CMD_LEAVE, .is_stopping = true});
     world_run(&w, TIMEOUT_MS);
     world_kill(&w, VICTIM);
     start_joiner();

@@ -7,7 +7,7 @@ enum { DRAIN_MS = 2000, LEAVE_MS = 2 * TIMEOUT_MS, LINGER_MS = 100 };
 
 static void leave(bool is_stopping)
 {
-    command((struct hs_cmd){.type = HS_CMD_LEAVE, .hard = is_stopping});
+    command((struct hs_cmd){.type = HS_CMD_LEAVE, .is_stopping = is_stopping});
 }
 
 static void leave_and_be_released(bool is_stopping)

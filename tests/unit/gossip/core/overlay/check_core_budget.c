@@ -137,7 +137,7 @@ START_TEST(beyond_the_burst_the_newest_state_waits_until_the_last_record_is_paid
     int64_t wait_ms = within_budget_in_ms();
     uint64_t delayed_n = COUNTER(changes_delayed);
 
-    command((struct hs_cmd){.type = HS_CMD_DRAIN, .hard = true, .token = 1});
+    command((struct hs_cmd){.type = HS_CMD_DRAIN, .is_drained = true, .token = 1});
     offer(last);
     ck_assert_str_eq(hs_topo_services(shown(SELF)), last->services);
     ck_assert_uint_eq(COUNTER(changes_delayed), delayed_n + 2);

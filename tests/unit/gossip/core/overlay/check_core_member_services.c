@@ -76,7 +76,7 @@ START_TEST(a_drain_reaches_the_record_before_the_save_ends)
     struct hs_record_fields fields;
 
     start_sparse(solo_topo(3));
-    command((struct hs_cmd){.type = HS_CMD_DRAIN, .hard = true});
+    command((struct hs_cmd){.type = HS_CMD_DRAIN, .is_drained = true});
     ck_assert_uint_eq(solo_count(&s, HS_ACT_REPLY), 0);
     pass_ms(500);
     hs_wire_record_read(s.core->mesh.own, s.core->mesh.own_len, &fields);
@@ -104,7 +104,7 @@ START_TEST(a_direct_member_gets_the_drain_with_the_tags_that_it_asks_for)
     struct hs_ext ext;
 
     start_cluster(solo_topo(2));
-    command((struct hs_cmd){.type = HS_CMD_DRAIN, .hard = true});
+    command((struct hs_cmd){.type = HS_CMD_DRAIN, .is_drained = true});
     peers[PEER].reads_folded = true;
     peers[PEER].tags_stamp = HS_STAMP_ASKS;
     pings(h);

@@ -9,7 +9,7 @@ static bool is_news(int64_t offset)
 {
     uint64_t version = s.core->mesh.entries[SELF].version;
 
-    command_succeeds((struct hs_cmd){.type = HS_CMD_OFFSET, .epoch = offset});
+    command_succeeds((struct hs_cmd){.type = HS_CMD_OFFSET, .offset = offset});
     run(100);
     return s.core->mesh.entries[SELF].version != version;
 }

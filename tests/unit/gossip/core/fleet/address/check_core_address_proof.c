@@ -7,7 +7,8 @@
 
 static void order(const char *ip, const char *routed_ip, bool is_proposal)
 {
-    struct hs_cmd cmd = {.type = HS_CMD_ADDRESS, .source = HS_ADDRESS_ROUTED, .hard = is_proposal};
+    struct hs_cmd cmd = {
+        .type = HS_CMD_ADDRESS, .source = HS_ADDRESS_ROUTED, .is_proposal = is_proposal};
 
     snprintf(cmd.ip, HS_IP_LEN, "%s", ip);
     snprintf(cmd.routed_ip, HS_IP_LEN, "%s", routed_ip);

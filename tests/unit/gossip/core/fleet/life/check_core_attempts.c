@@ -198,7 +198,7 @@ START_TEST(an_invalid_id_or_a_leave_on_either_side_ends_the_attempt)
     if (_i == SEED_LEAVES)
         peers[SEED].abilities |= HS_NAMED_LEFT;
     if (_i == WE_LEAVE)
-        command((struct hs_cmd){.type = HS_CMD_LEAVE, .hard = true});
+        command((struct hs_cmd){.type = HS_CMD_LEAVE, .is_stopping = true});
     hello(l, HS_MSG_PONG);
     ck_assert(!is_up(l));
     ck_assert(!has_own_record(SEED));

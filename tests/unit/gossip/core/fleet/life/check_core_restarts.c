@@ -69,7 +69,8 @@ START_TEST(the_final_record_has_the_grace_rounded_up)
     static const uint32_t sent_ms[] = {100, 10000, 10100, HS_GRACE_MS_MAX};
 
     start_with(2);
-    command((struct hs_cmd){.type = HS_CMD_RESTART, .epoch = asked_ms[_i], .hard = _i % 2 == 1});
+    command((struct hs_cmd){
+        .type = HS_CMD_RESTART, .grace_ms = asked_ms[_i], .leaves_after_grace = _i % 2 == 1});
     run(FLUSH_MS);
     ck_assert(peers[SELF].life.has_left);
     ck_assert_uint_eq(peers[SELF].life.grace_ms, sent_ms[_i]);
@@ -81,7 +82,7 @@ START_TEST(a_restart_does_not_bring_a_leaving_member_back)
 {
     start_with(2);
     command((struct hs_cmd){.type = HS_CMD_LEAVE});
-    command((struct hs_cmd){.type = HS_CMD_RESTART, .epoch = GRACE_MS});
+    command((struct hs_cmd){.type = HS_CMD_RESTART, .grace_ms = GRACE_MS});
     run(FLUSH_MS);
     ck_assert(peers[SELF].life.has_left);
     ck_assert_uint_eq(peers[SELF].life.grace_ms, 0);

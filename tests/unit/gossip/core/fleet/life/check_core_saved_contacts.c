@@ -19,7 +19,7 @@ START_TEST(the_linked_members_are_saved_first_even_after_their_links_have_closed
 {
     start_with_distant_neighbours();
     if (_i == 1) {
-        command((struct hs_cmd){.type = HS_CMD_LEAVE, .hard = true});
+        command((struct hs_cmd){.type = HS_CMD_LEAVE, .is_stopping = true});
         closes(peers[LAST].in);
         run_past_beat(FLUSH_MS);
     }

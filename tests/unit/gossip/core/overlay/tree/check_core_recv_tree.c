@@ -266,7 +266,7 @@ END_TEST
 
 START_TEST(a_backlog_withholds_acknowledgements_until_it_ends)
 {
-    solo_command(&s, (struct hs_cmd){.type = HS_CMD_BACKLOG, .hard = true});
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_BACKLOG, .has_backlog = true});
     run_arrives(0, 2, 1, LARGE);
     pass_calm_ms(1000);
     ck_assert_uint_gt(tree()->peers[0].received, LARGE);

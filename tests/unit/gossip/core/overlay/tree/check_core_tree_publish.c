@@ -36,7 +36,7 @@ static uint32_t publish_until_held(void)
     uint32_t n = 0;
 
     /* Peers of version 1.3 see no tickets, so the large window is ours at once. */
-    solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH_WAITS, .epoch = MESSAGE});
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH_WAITS, .waiting_bytes = MESSAGE});
     for (; hs_core_may_publish(s.core, 0) && n < 1000; n++)
         publish(1, MESSAGE);
     return n;
@@ -81,7 +81,7 @@ START_TEST(a_batch_that_almost_completes_a_quarter_of_the_window_is_a_checkpoint
     s.acts.bytes = run_frame;
     s.acts.bytes_max = sizeof(run_frame);
     publish(1, 10);
-    solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH_WAITS, .epoch = MESSAGE});
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH_WAITS, .waiting_bytes = MESSAGE});
     ck_assert_uint_eq(hs_core_publish_window(s.core), WINDOW_MAX);
     for (uint32_t i = 0; i < 4; i++)
         publish(5, SPACINGS[_i].len);
@@ -165,7 +165,7 @@ END_TEST
 /* Another publisher has the only turn. It ends the turn, or has crashed. */
 START_TEST(a_large_message_waits_for_its_turn)
 {
-    struct hs_cmd waits = {.type = HS_CMD_PUBLISH_WAITS, .epoch = HS_PUBLISH_MAX};
+    struct hs_cmd waits = {.type = HS_CMD_PUBLISH_WAITS, .waiting_bytes = HS_PUBLISH_MAX};
 
     announces(0, (struct hs_announcement){.flags = HS_TREE_TICKETS, .next = 1, .held_n = 1}, 0);
     stream()->ticket = tree()->window.highest_ticket = 1;

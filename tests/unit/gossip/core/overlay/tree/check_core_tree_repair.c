@@ -55,7 +55,7 @@ END_TEST
 START_TEST(a_node_with_a_backlog_does_not_blame_its_parent)
 {
     holds(0, 0, 9);
-    solo_command(&s, (struct hs_cmd){.type = HS_CMD_BACKLOG, .hard = true});
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_BACKLOG, .has_backlog = true});
     pass_calm_ms(1000);
     ck_assert_uint_eq(counted(COUNT_tree_repairs), 0);
 }

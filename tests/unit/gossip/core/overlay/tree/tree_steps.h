@@ -15,7 +15,7 @@ static inline void publish(uint32_t len)
 
 static inline void publish_waits(uint32_t len)
 {
-    solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH_WAITS, .epoch = len});
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH_WAITS, .waiting_bytes = len});
 }
 
 /* The peer becomes a child in one of the core's own streams, at position `next`. */
