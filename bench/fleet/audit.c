@@ -125,7 +125,7 @@ static void await_backlog(struct fleet *f)
                 break;
             if (!f->relays[k]->is_asking) {
                 f->relays[k]->is_asking = has_asked = true;
-                send_heartbeat(f, f->relays[k], HS_MESH_ASK);
+                send_heartbeat(f, f->relays[k], HS_MESH_WANTS_REPLY);
             }
             loop_once(f, limit_ns);
             if (f->now_ns >= limit_ns) {

@@ -114,7 +114,7 @@ void joiner_heard_pong(struct fleet *f, struct link *l, const struct hs_view *v)
         l->is_neighbour = true;
         if (f->admits_by_record)
             joiner_greeted(f, l);
-        send_heartbeat(f, l, HS_MESH_ASK);
+        send_heartbeat(f, l, HS_MESH_WANTS_REPLY);
     }
 }
 

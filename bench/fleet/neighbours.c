@@ -44,7 +44,7 @@ void neighbours_tick(struct fleet *f)
     struct link *l = f->relays[f->beats_n++ % f->relays_n];
     if (l != NULL && l->is_neighbour && !l->is_asking) {
         l->is_asking = true;
-        send_heartbeat(f, l, HS_MESH_ASK);
+        send_heartbeat(f, l, HS_MESH_WANTS_REPLY);
     }
     /* Beats that the tool has slept through are skipped, or its lag would add up. */
     while (f->beat_ns <= f->now_ns)
@@ -108,7 +108,7 @@ static void read_heartbeat(struct fleet *f, struct link *l, uint64_t flags)
 {
     if ((flags & HS_MESH_REPLY) != 0)
         l->is_asking = false;
-    if ((flags & HS_MESH_ASK) != 0) {
+    if ((flags & HS_MESH_WANTS_REPLY) != 0) {
         f->counts[N_PINGED]++;
         send_heartbeat(f, l, HS_MESH_REPLY);
     }
@@ -131,7 +131,7 @@ static void read_mesh(struct fleet *f, struct link *l, const struct hs_view *v)
         joiner_greeted(f, l);
     else if (is_greeting)
         send_entry(f, l, l->place, true);
-    if ((flags & (HS_MESH_ASK | HS_MESH_REPLY)) != 0)
+    if ((flags & (HS_MESH_WANTS_REPLY | HS_MESH_REPLY)) != 0)
         read_heartbeat(f, l, flags);
     for (uint32_t off = HS_MESH_HDR_LEN; !l->is_closed && hs_wire_item_next(v, &off, &item);)
         read_item(f, l, &item);
@@ -161,7 +161,7 @@ static void read_header(struct fleet *f, struct link *l, const struct hs_view *v
         joiner_heard_pong(f, l, v);
     } else if (l->role == LINK_RELAY && !l->is_neighbour) {
         l->is_neighbour = true;
-        send_heartbeat(f, l, HS_MESH_ASK);
+        send_heartbeat(f, l, HS_MESH_WANTS_REPLY);
     }
 }
 

@@ -64,9 +64,10 @@ static void ask(struct probe *b)
     uint8_t frame[HS_MESH_HDR_LEN];
     uint64_t members = atomic_load(&p->members_hash) & ~(uint64_t)HS_MESH_FLAGS;
 
-    hs_wire_finish_mesh(
-        frame, &(struct hs_mesh_hdr){.flags = members | HS_MESH_ASK, .hash = atomic_load(&p->hash)},
-        sizeof(frame));
+    hs_wire_finish_mesh(frame,
+                        &(struct hs_mesh_hdr){.flags = members | HS_MESH_WANTS_REPLY,
+                                              .hash = atomic_load(&p->hash)},
+                        sizeof(frame));
     send_frame(b, frame, sizeof(frame), ASKING);
 }
 

@@ -10,7 +10,7 @@
 enum { /* as in a real member */
        ACK_BYTES = 256 << 10,
        ROUTINE_MS = 100, /* a target without paths expects every position this often */
-       FRUGAL_ROUTINE_MS = 400,
+       ON_DEMAND_ROUTINE_MS = 400,
 };
 
 static bool open_peer(struct fleet *f, struct tree_peer *p, uint32_t place)
@@ -178,7 +178,7 @@ static void announce_routinely(struct fleet *f)
                 !peer_is_down(f, p))
                 announce(f, p, ix);
     t->routine_ns =
-        f->now_ns + (t->peers[0].has_paths ? FRUGAL_ROUTINE_MS : ROUTINE_MS) * NS_PER_MS;
+        f->now_ns + (t->peers[0].has_paths ? ON_DEMAND_ROUTINE_MS : ROUTINE_MS) * NS_PER_MS;
 }
 
 static void publish(struct fleet *f)

@@ -256,7 +256,8 @@ bool conn_ping(struct worker *w, struct conn *c, int64_t planned_ns)
     if (!c->is_meshed)
         conn_send(w, c, HS_MSG_PING, HS_NIL);
     else /* the first peers stand for the target's predecessors */
-        conn_send_heartbeat(w, c, HS_MESH_ASK | (c->peer < OVERLAY_RINGS ? HS_MESH_NEIGHBOUR : 0));
+        conn_send_heartbeat(
+            w, c, HS_MESH_WANTS_REPLY | (c->peer < OVERLAY_RINGS ? HS_MESH_NEIGHBOUR : 0));
     return true;
 }
 

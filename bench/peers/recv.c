@@ -49,7 +49,7 @@ static void mesh(struct worker *w, struct conn *c, const struct hs_view *v)
     atomic_store(&w->b->mesh_hash, hs_get64(v->frame + HS_OFF_MESH_HASH));
     if ((flags & HS_MESH_REPLY) != 0)
         pong(w, c);
-    if ((flags & HS_MESH_ASK) == 0)
+    if ((flags & HS_MESH_WANTS_REPLY) == 0)
         return;
     count_add(w, N_PINGED, 1);
     conn_send_heartbeat(w, c, HS_MESH_REPLY | (flags & HS_MESH_NEIGHBOUR));

@@ -266,13 +266,13 @@ struct hs_event {
     enum hs_event_type type;
     struct hs_link link;
     struct hs_dial dial;
-    bool refused;        /* DIAL_FAILED: ECONNREFUSED */
-    uint8_t shake_end;   /* DIAL_FAILED: enum hs_shake_end */
-    bool is_rejected;    /* DIAL_FAILED: the TLS handshake failed */
-    bool is_self;        /* DIAL_FAILED: the TLS handshake has reached this process */
-    bool cannot_deliver; /* RECV of HS_MSG_RUN: the core must refetch these messages later */
-    bool caller_stores;  /* RECV of HS_MSG_RUN: the caller copies the frame on HS_ACT_STORE */
-    uint32_t waited_ms;  /* RECV: how long the frame was queued */
+    bool refused;          /* DIAL_FAILED: ECONNREFUSED */
+    uint8_t handshake_end; /* DIAL_FAILED: enum hs_handshake_end */
+    bool is_rejected;      /* DIAL_FAILED: the TLS handshake failed */
+    bool is_self;          /* DIAL_FAILED: the TLS handshake has reached this process */
+    bool cannot_deliver;   /* RECV of HS_MSG_RUN: the core must refetch these messages later */
+    bool caller_stores;    /* RECV of HS_MSG_RUN: the caller copies the frame on HS_ACT_STORE */
+    uint32_t waited_ms;    /* RECV: how long the frame was queued */
     uint64_t saved_seq;
     int64_t deaf_ms; /* TICK: the longest time that input may have waited unread */
     const struct hs_link_up *up;

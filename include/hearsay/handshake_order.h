@@ -9,39 +9,39 @@
 
 #include <stdint.h>
 
-enum hs_shake_stage {
-    HS_SHAKE_STARTED, /* this node has spent CPU time, and has the peer's next message */
-    HS_SHAKE_DIALLED, /* this node has connected, and has not sent its first message */
-    HS_SHAKE_ASKED,   /* this node has the peer's first message */
-    HS_SHAKE_WAITING, /* for the peer, so no step is possible */
-    HS_SHAKE_STAGES
+enum hs_handshake_stage {
+    HS_HANDSHAKE_STARTED,  /* this node has spent CPU time, and has the peer's next message */
+    HS_HANDSHAKE_DIALLED,  /* this node has connected, and has not sent its first message */
+    HS_HANDSHAKE_ACCEPTED, /* this node has the peer's first message */
+    HS_HANDSHAKE_WAITING,  /* for the peer, so no step is possible */
+    HS_HANDSHAKE_STAGES
 };
 
 /* How the handshake of a dial has ended for lack of time. */
-enum hs_shake_end {
-    HS_SHAKE_NO_END,   /* the dial has failed in another way */
-    HS_SHAKE_DEFERRED, /* this node has not started the handshake */
-    HS_SHAKE_SHED,     /* the peer has closed the connection */
-    HS_SHAKE_HUNG,     /* the peer has stayed silent */
+enum hs_handshake_end {
+    HS_HANDSHAKE_NO_END,   /* the dial has failed in another way */
+    HS_HANDSHAKE_DEFERRED, /* this node has not started the handshake */
+    HS_HANDSHAKE_SHED,     /* the peer has closed the connection */
+    HS_HANDSHAKE_HUNG,     /* the peer has stayed silent */
 };
 
 enum {
-    HS_SHAKE_PEER_MS = 10000, /* the longest wait for the peer */
+    HS_HANDSHAKE_PEER_MS = 10000, /* the longest wait for the peer */
     /* The longest wait for the first step. A later start could not finish before the peer ends its
      * own wait. */
-    HS_SHAKE_START_MS = HS_SHAKE_PEER_MS / 2,
+    HS_HANDSHAKE_START_MS = HS_HANDSHAKE_PEER_MS / 2,
     /* A full peer evicts a connection that is silent for this long, so a dial starts within this
      * time or is given back. A node that is short of CPU time thus starts only a few. */
-    HS_SHAKE_SILENT_MS = 1000,
+    HS_HANDSHAKE_SILENT_MS = 1000,
 };
 
 /* A handshake is closed after this time in one stage. */
-static inline int64_t hs_shake_limit_ms(enum hs_shake_stage stage)
+static inline int64_t hs_handshake_limit_ms(enum hs_handshake_stage stage)
 {
-    static const int64_t limits_ms[] = {[HS_SHAKE_STARTED] = INT32_MAX,
-                                        [HS_SHAKE_DIALLED] = HS_SHAKE_SILENT_MS,
-                                        [HS_SHAKE_ASKED] = HS_SHAKE_START_MS,
-                                        [HS_SHAKE_WAITING] = HS_SHAKE_PEER_MS};
+    static const int64_t limits_ms[] = {[HS_HANDSHAKE_STARTED] = INT32_MAX,
+                                        [HS_HANDSHAKE_DIALLED] = HS_HANDSHAKE_SILENT_MS,
+                                        [HS_HANDSHAKE_ACCEPTED] = HS_HANDSHAKE_START_MS,
+                                        [HS_HANDSHAKE_WAITING] = HS_HANDSHAKE_PEER_MS};
 
     return limits_ms[stage];
 }

@@ -2,7 +2,7 @@
  *
  * The owner feeds the reactors' input to the core, turns the core's actions into sends, saves and
  * log lines, and publishes snapshots ("views") for other threads. It never waits for a socket, a
- * file or a client. It waits for a lock only during a brief handover.
+ * file or a client. It waits for a lock only during a brief exchange.
  *
  * Threads: hs_owner_run() needs its own thread. Any thread may call hs_owner_stop().
  */

@@ -188,7 +188,7 @@ struct hs_shared {
     bool has_own_limit; /* its reader is exempt from maxmemory-clients and client_outbuf_max */
     void (*last)(struct hs_shared *s);
 };
-void hs_shared_hold(struct hs_shared *s);
+void hs_shared_retain(struct hs_shared *s);
 void hs_shared_release(struct hs_shared *s);
 /* Appends the bytes by reference. They count towards the buffer's limit as a copy would. */
 void hs_outbuf_share(struct hs_outbuf *b, struct hs_shared *s);
@@ -338,7 +338,7 @@ int hs_net_listen(struct hs_net *n, int fd, enum hs_listen kind, bool is_shared)
 int hs_net_listen_unix(struct hs_net *n, const char *path, unsigned mode);
 /* Leaves new clients in the kernel's queue. Begin before the reactors run, and wake them after the
  * end. */
-void hs_net_hold_clients(struct hs_net *n, bool holds);
+void hs_net_defer_clients(struct hs_net *n, bool defers);
 /* Sets the source address of outbound connections; "" for any. Call before the reactors run. */
 void hs_net_dial_from(struct hs_net *n, const char *ip);
 struct hs_port hs_net_port(struct hs_net *n, uint32_t reactor);

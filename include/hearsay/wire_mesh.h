@@ -13,7 +13,7 @@ enum hs_mesh_status { HS_MESH_ALIVE, HS_MESH_SUSPECT, HS_MESH_GONE, HS_MESH_FAIL
 /* The flags of a mesh frame. The other 56 bits of their field are a hash of the sender's members.
  */
 enum {
-    HS_MESH_ASK = 1,
+    HS_MESH_WANTS_REPLY = 1,
     HS_MESH_REPLY = 2,
     HS_MESH_NEIGHBOUR = 4,
     HS_MESH_NO_LIST = 8,      /* the sender's member list may be incomplete or outdated */

@@ -145,8 +145,8 @@ struct daemon {
     uint32_t inherited_n;
     char stored[DAEMON_INHERITED_MAX][DAEMON_SOCKET_NAME_SIZE]; /* in use, and in systemd's store */
     uint32_t stored_n;
-    bool holds_clients; /* they wait at inherited sockets until this member can answer */
-    bool has_instances; /* at the start */
+    bool defers_clients; /* they wait at inherited sockets until this member can answer */
+    bool has_instances;  /* at the start */
     int64_t started_ms, extends_ms; /* mono; the second is the next message of readiness.c */
     enum daemon_stop stop;
     uint32_t grace_ms;   /* of the planned restart that this process has announced, or 0 */

@@ -69,7 +69,7 @@ static int build(struct daemon *d, const struct hs_conf_services *services)
     if (!create_checks(d))
         return daemon_fail(d, DAEMON_REFUSED,
                            "Cannot check the services: out of memory or file descriptors.");
-    if (d->holds_clients)
+    if (d->defers_clients)
         hs_registry_await_reports(hs_checks_registry(d->checks), d->conf.restart_grace_ms,
                                   INT64_MAX);
     if (d->conf.consul_register &&
@@ -140,7 +140,7 @@ int daemon_discovery_start(struct daemon *d)
 int daemon_discovery_serve(struct daemon *d)
 {
     int code = DAEMON_OK;
-    if (d->checks != NULL && d->holds_clients)
+    if (d->checks != NULL && d->defers_clients)
         hs_registry_await_reports(hs_checks_registry(d->checks), d->conf.restart_grace_ms,
                                   hs_clock().mono.ms + QUEUED_REPORTS_MS);
     while (code == DAEMON_OK && d->dns != NULL && d->dns_threads_n < hs_dns_threads(d->dns)) {

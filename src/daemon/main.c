@@ -95,12 +95,12 @@ static int serve(struct daemon *d)
         hs_commands_set_join_error(d->admin, "no seed has answered yet");
     daemon_drop_privileges(d);
     daemon_enter_sandbox(d);
-    hs_net_hold_clients(d->net, d->holds_clients);
+    hs_net_defer_clients(d->net, d->defers_clients);
     d->started_ms = hs_clock().mono.ms;
     int code = daemon_start_threads(d);
     if (code == DAEMON_OK)
         code = daemon_discovery_start(d);
-    if (code == DAEMON_OK && !d->holds_clients)
+    if (code == DAEMON_OK && !d->defers_clients)
         code = daemon_serve_clients(d);
     if (code == DAEMON_OK) {
         daemon_checkpoint_discard(d);

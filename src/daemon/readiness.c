@@ -29,13 +29,13 @@ int daemon_serve_clients(struct daemon *d)
 {
     int code = daemon_start_metrics(d);
 
-    if (d->holds_clients) {
-        hs_net_hold_clients(d->net, false);
+    if (d->defers_clients) {
+        hs_net_defer_clients(d->net, false);
         for (uint32_t r = 0; r < d->reactors_n; r++)
             hs_net_wake(d->net, r);
     }
     code = code == DAEMON_OK ? daemon_discovery_serve(d) : code;
-    d->holds_clients = false;
+    d->defers_clients = false;
     return code;
 }
 
@@ -46,12 +46,12 @@ int daemon_readiness_review(struct daemon *d, int64_t *due_ms)
     bool answers = readiness != LACKS_LIST, is_ready = readiness == IS_READY;
     int code = DAEMON_OK;
 
-    if (d->holds_clients && !answers && now_ms >= d->started_ms + HOLD_MS)
+    if (d->defers_clients && !answers && now_ms >= d->started_ms + HOLD_MS)
         hs_log(HS_LOG_WARNING,
                "This member has no member list after %d s, so its waiting clients get errors. "
                "Check the seeds and the network.",
                HOLD_MS / 1000);
-    if (d->holds_clients && (answers || now_ms >= d->started_ms + HOLD_MS))
+    if (d->defers_clients && (answers || now_ms >= d->started_ms + HOLD_MS))
         code = daemon_serve_clients(d);
     if (is_ready && code == DAEMON_OK) {
         daemon_supervise_ready(&d->conf);
@@ -59,7 +59,7 @@ int daemon_readiness_review(struct daemon *d, int64_t *due_ms)
         d->extends_ms = now_ms + EXTEND_EVERY_MS;
         daemon_supervise_waiting(&d->conf, 3 * EXTEND_EVERY_MS);
     }
-    *due_ms = d->holds_clients                            ? now_ms + HOLD_STEP_MS
+    *due_ms = d->defers_clients                           ? now_ms + HOLD_STEP_MS
               : !is_ready && daemon_has_systemd(&d->conf) ? now_ms + STEP_MS
                                                           : INT64_MAX;
     return code;

@@ -109,7 +109,7 @@ static int take_over(struct daemon *d, const struct hs_listening *l, const char 
             (!l->is_datagram && listen(fd, l->backlog) != 0))
             continue;
         d->inherited[i] = d->inherited[--d->inherited_n];
-        d->holds_clients = true;
+        d->defers_clients = true;
         note_stored(d, name);
         return fd;
     }

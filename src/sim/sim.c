@@ -138,7 +138,7 @@ void hs_sim_destroy(struct hs_sim *s)
     for (uint32_t i = 0; s->nodes != NULL && i < s->n; i++) {
         snapshots_fini(&s->nodes[i].snapshots);
         askers_stopped(&s->nodes[i].asker);
-        shakes_fini(&s->nodes[i].shakes);
+        handshakes_fini(&s->nodes[i].handshakes);
         hs_free(s->nodes[i].mem);
         hs_free(s->nodes[i].cache);
         hs_free(s->nodes[i].table);

@@ -26,7 +26,7 @@
 #include "world/askers.h"
 #include "world/bottleneck.h"
 #include "world/cpu.h"
-#include "world/shakes.h"
+#include "world/handshakes.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -54,20 +54,20 @@ enum event_type {
     EV_DOWN,
     EV_DIAL_FAILED,
     EV_SAVED,
-    EV_SYN,           /* a connection attempt reaches its address */
-    EV_FLUSH,         /* deferred saves are due */
-    EV_STORY,         /* number: the step */
-    EV_SAMPLE,        /* look at the cluster as a whole */
-    EV_JOIN,          /* the set-up's next move */
-    EV_MOVE,          /* the next order of who moves slots; number: its token */
-    EV_SECURING,      /* a connection is open, and its TLS handshake starts */
-    EV_WAKE,          /* the node's own processor may be free */
-    EV_SHAKE_MESSAGE, /* of the peer's handshake */
-    EV_SHAKE_TURN,    /* the node chooses a handshake step, */
-    EV_SHAKE_STEP,    /* and has computed that step */
-    EV_SHAKE_LIMIT,   /* a wait for the peer may have timed out */
-    EV_CARRY,         /* the queue between two zones has room; number: the link */
-    EV_RECEIVING,     /* more bytes of a long frame have crossed that link */
+    EV_SYN,               /* a connection attempt reaches its address */
+    EV_FLUSH,             /* deferred saves are due */
+    EV_STORY,             /* number: the step */
+    EV_SAMPLE,            /* look at the cluster as a whole */
+    EV_JOIN,              /* the set-up's next move */
+    EV_MOVE,              /* the next order of who moves slots; number: its token */
+    EV_SECURING,          /* a connection is open, and its TLS handshake starts */
+    EV_WAKE,              /* the node's own processor may be free */
+    EV_HANDSHAKE_MESSAGE, /* of the peer's handshake */
+    EV_HANDSHAKE_TURN,    /* the node chooses a handshake step, */
+    EV_HANDSHAKE_STEP,    /* and has computed that step */
+    EV_HANDSHAKE_LIMIT,   /* a wait for the peer may have timed out */
+    EV_CARRY,             /* the queue between two zones has room; number: the link */
+    EV_RECEIVING,         /* more bytes of a long frame have crossed that link */
 };
 
 enum { LANES = 4 };
@@ -88,10 +88,10 @@ struct event {
     uint32_t node, life; /* for whom; dropped if it started again meanwhile */
     uint8_t type;
     bool outbound;
-    bool refused;      /* EV_DIAL_FAILED: by a kernel that has nobody for it */
-    uint8_t shake_end; /* EV_DIAL_FAILED: enum hs_shake_end */
-    bool is_charged;   /* to the shared processor (cpu.c) */
-    bool has_crossed;  /* the link between two zones (bottleneck.c) */
+    bool refused;          /* EV_DIAL_FAILED: by a kernel that has nobody for it */
+    uint8_t handshake_end; /* EV_DIAL_FAILED: enum hs_handshake_end */
+    bool is_charged;       /* to the shared processor (cpu.c) */
+    bool has_crossed;      /* the link between two zones (bottleneck.c) */
     struct hs_link link;
     struct hs_dial dial;
     uint32_t peer_addr, local_addr;
@@ -216,7 +216,7 @@ struct node {
     uint32_t news_n;
     int64_t held_at; /* when the node last held itself down, or 0 */
     struct processor cpu;
-    struct shakes shakes;
+    struct handshakes handshakes;
     struct publisher publisher;
     struct asker asker;
     struct disk disk;

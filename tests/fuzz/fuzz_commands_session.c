@@ -28,7 +28,7 @@ void hs_outbuf_share(struct hs_outbuf *b, struct hs_shared *s)
     hs_outbuf_put(b, s->bytes, s->len);
 }
 
-void hs_shared_hold(struct hs_shared *s)
+void hs_shared_retain(struct hs_shared *s)
 {
     s->refs++;
 }

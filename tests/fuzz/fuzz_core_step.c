@@ -243,7 +243,7 @@ static void dial_failed(struct run *r)
         step(r, &(struct hs_event){.type = HS_EV_SECURING, .dial = r->dials[0]});
     step(r, &(struct hs_event){.type = HS_EV_DIAL_FAILED,
                                .refused = r->dials_n % 2 == 0,
-                               .shake_end = r->conf.tls_cluster ? (uint8_t)(r->dials_n % 4) : 0,
+                               .handshake_end = r->conf.tls_cluster ? (uint8_t)(r->dials_n % 4) : 0,
                                .dial = r->dials[r->dials_n]});
 }
 

@@ -208,7 +208,7 @@ START_TEST(handshakes_that_cannot_start_in_time_are_shed)
     net_conf.conns_max = 4 * BURST;
     net_conf.client_places = 0;
     net_ops.turn = stall_after_steps;
-    stall_ms = _i == 0 ? 10 : HS_SHAKE_START_MS + 10;
+    stall_ms = _i == 0 ? 10 : HS_HANDSHAKE_START_MS + 10;
     start();
     crowd(fds, BURST);
     FIX_UNTIL(fix_count("buses_now") == BURST);
@@ -217,7 +217,7 @@ START_TEST(handshakes_that_cannot_start_in_time_are_shed)
         peer_write(fds[i], hello, hello_n);
     hs_tls_close(client);
     fix_let_go();
-    fix_play_ms(_i * HS_SHAKE_START_MS);
+    fix_play_ms(_i * HS_HANDSHAKE_START_MS);
     FIX_UNTIL(answered_n(fds, BURST) + fix_count("tls_refused") == BURST);
     ck_assert_int_eq(fix_count("tls_refused") > 0, _i == 1);
     for (int i = 0; i < BURST; i++)
@@ -268,7 +268,7 @@ START_TEST(slow_readers_are_looked_for_past_a_client_in_its_handshake)
 {
     toy_clients();
     block_renew();
-    hs_shared_hold(&block->shared);
+    hs_shared_retain(&block->shared);
     block_renew();
     fix_create();
     client_port = fix_free_port();

@@ -65,8 +65,11 @@ static const struct {
     uint32_t flags, frames_n;
     bool wakes;
 } mesh_frames[] = {
-    {false, 0, 1, true},          {true, 0, 15, false},           {true, 0, 16, true},
-    {true, HS_MESH_ASK, 1, true}, {true, HS_MESH_REPLY, 1, true},
+    {false, 0, 1, true},
+    {true, 0, 15, false},
+    {true, 0, 16, true},
+    {true, HS_MESH_WANTS_REPLY, 1, true},
+    {true, HS_MESH_REPLY, 1, true},
 };
 
 START_TEST(only_a_few_frames_of_news_wait_for_a_batching_owner)

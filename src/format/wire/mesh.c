@@ -177,7 +177,7 @@ static uint32_t put_member(uint8_t *dst, const struct hs_item *item)
 bool hs_view_is_news(const struct hs_view *v)
 {
     if (v->type != HS_MSG_MESH || (v->marks & HS_VIEW_LIGHT) == 0 ||
-        (hs_get64(v->frame + HS_OFF_MESH_FLAGS) & (HS_MESH_ASK | HS_MESH_REPLY)) != 0)
+        (hs_get64(v->frame + HS_OFF_MESH_FLAGS) & (HS_MESH_WANTS_REPLY | HS_MESH_REPLY)) != 0)
         return false;
     uint16_t type = v->len > HS_MESH_HDR_LEN ? hs_get16(v->frame + HS_MESH_HDR_LEN + I_TYPE) : 0;
 

@@ -5,9 +5,9 @@
  * for a dead member, but that member would not refute its suspicion. */
 static bool is_only_busy(const struct hs_core *c, const struct hs_event *ev, uint16_t ix)
 {
-    return ev->shake_end == HS_SHAKE_SHED && is_overlay(c, ix) &&
+    return ev->handshake_end == HS_HANDSHAKE_SHED && is_overlay(c, ix) &&
            c->mesh.entries[ix].status == HS_MESH_ALIVE &&
-           c->now.mono.ms - cold_of(c, ix)->reconnect_at >= HS_SHAKE_START_MS;
+           c->now.mono.ms - cold_of(c, ix)->reconnect_at >= HS_HANDSHAKE_START_MS;
 }
 
 /* A handshake that had no CPU time is no miss. The dial is repeated if it is still wanted. */
@@ -23,8 +23,8 @@ static void failed(struct hs_core *c, const struct hs_event *ev, uint16_t ix)
     if (is_join_attempt(c, ix) && ev->is_self) {
         core_fleet_attempt_found_self(c, ix);
     } else if (is_join_attempt(c, ix)) {
-        core_fleet_attempt_failed(c, ix, ev->refused, ev->shake_end);
-    } else if (ev->shake_end == HS_SHAKE_DEFERRED && !has_flag(c, ix, HS_NODE_HANDSHAKE)) {
+        core_fleet_attempt_failed(c, ix, ev->refused, ev->handshake_end);
+    } else if (ev->handshake_end == HS_HANDSHAKE_DEFERRED && !has_flag(c, ix, HS_NODE_HANDSHAKE)) {
         withdraw_request(c, ix);
     } else if (is_only_busy(c, ev, ix)) {
         withdraw_request(c, ix);

@@ -125,7 +125,7 @@ static bool is_refused(struct hs_core *c, struct hs_link l, const struct message
     if (admission == ADMITTED || m->type > HS_MSG_MEET)
         return admission != ADMITTED;
     if (link->outbound && is_join_attempt(c, link->node))
-        core_fleet_attempt_failed(c, link->node, true, HS_SHAKE_NO_END);
+        core_fleet_attempt_failed(c, link->node, true, HS_HANDSHAKE_NO_END);
     else if (link->outbound && has_flag(c, link->node, HS_NODE_HANDSHAKE))
         core_node_remove(c, link->node);
     else if (link->outbound)
@@ -179,7 +179,7 @@ static uint16_t counted_type(const struct hs_view *v)
 {
     if (v->type != HS_MSG_MESH || (v->marks & HS_VIEW_LIGHT) == 0)
         return v->type;
-    return hs_get64(v->frame + HS_OFF_MESH_FLAGS) & HS_MESH_ASK ? HS_MSG_PING : HS_MSG_PONG;
+    return hs_get64(v->frame + HS_OFF_MESH_FLAGS) & HS_MESH_WANTS_REPLY ? HS_MSG_PING : HS_MSG_PONG;
 }
 
 /* A node that joins a fleet is no stranger, unless it is banned or has this node's ID. */

@@ -295,7 +295,7 @@ static void compare_hash(struct hs_core *c, struct neighbour *n, uint64_t hash)
     int64_t flight_ms = beat_ms + core_fleet_crowded_pause_ms(c);
     bool is_futile = diff == m->summary_diff || c->now.mono.ms - m->changed_at < flight_ms;
 
-    if (n == NULL || !(n->is_spared ? core_suspects_lost_change(c, diff) : diff != 0) ||
+    if (n == NULL || !(n->is_suppressed ? core_suspects_lost_change(c, diff) : diff != 0) ||
         c->now.mono.ms < m->summary_at + (is_futile ? FUTILE_SUMMARY_BEATS * flight_ms : 0))
         return;
     m->summary_at = c->now.mono.ms + beat_ms;
@@ -321,13 +321,13 @@ static void read_heartbeat(struct hs_core *c, struct hs_link l, uint16_t ix, con
     /* After a partition, the member may have no other link on which to hear its verdict. */
     if ((flags & HS_MESH_NEIGHBOUR) != 0 || c->mesh.entries[ix].is_fail_due)
         core_mesh_accept(c, l);
-    if ((flags & HS_MESH_ASK) != 0)
+    if ((flags & HS_MESH_WANTS_REPLY) != 0)
         core_mesh_send(c, l, HS_MESH_REPLY, HS_MESH_HDR_LEN);
     if ((flags & HS_MESH_REPLY) != 0 && core_fleet_covers(c, ix))
         core_fleet_answered(c, ix);
     else if ((flags & HS_MESH_REPLY) != 0 && link->outbound)
         core_answered(c, ix);
-    if ((flags & (HS_MESH_ASK | HS_MESH_REPLY)) != 0)
+    if ((flags & (HS_MESH_WANTS_REPLY | HS_MESH_REPLY)) != 0)
         compare_hash(c, core_neighbour_of(c, ix), hs_get64(frame + HS_OFF_MESH_HASH));
 }
 
@@ -391,7 +391,8 @@ uint16_t core_recv_introduction(struct hs_core *c, const struct hs_event *ev)
 
     if (ix != NIL16 && link->outbound)
         core_fleet_attempt_admitted(c, placeholder, ix);
-    else if (ix == NIL16 && (hs_get64(ev->msg->frame + HS_OFF_MESH_FLAGS) & HS_MESH_ASK) != 0)
+    else if (ix == NIL16 &&
+             (hs_get64(ev->msg->frame + HS_OFF_MESH_FLAGS) & HS_MESH_WANTS_REPLY) != 0)
         core_mesh_send(c, ev->link, HS_MESH_REPLY | HS_MESH_NEIGHBOUR, HS_MESH_HDR_LEN);
     return link->up ? link->node : NIL16;
 }

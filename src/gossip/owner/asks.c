@@ -48,26 +48,26 @@ bool owner_asks_create(struct hs_owner *o)
     return o->asks != NULL;
 }
 
-struct handover *owner_handover_begin(const struct hs_ask_id *id)
+struct ask_delivery *owner_ask_delivery_begin(const struct hs_ask_id *id)
 {
-    struct handover *h = hs_alloc_raw(sizeof(*h));
+    struct ask_delivery *h = hs_alloc_raw(sizeof(*h));
 
     if (h != NULL)
-        *h = (struct handover){.id = *id, .waits = 1};
+        *h = (struct ask_delivery){.id = *id, .waits = 1};
     return h;
 }
 
-struct handover *owner_ask_start(struct hs_owner *o, struct hs_request *req)
+struct ask_delivery *owner_ask_start(struct hs_owner *o, struct hs_request *req)
 {
     req->waits++;
     req->receivers->lacked_list = !hs_core_knows_audience(o->core);
     o->admission.started_ms = o->now.mono.ms;
     struct hs_ask_id id = hs_asks_start(o->asks, o->now.mono, &req->cmd, req->receivers);
 
-    return owner_handover_begin(&id);
+    return owner_ask_delivery_begin(&id);
 }
 
-void owner_handover_end(struct hs_owner *o, struct handover *h)
+void owner_ask_delivery_end(struct hs_owner *o, struct ask_delivery *h)
 {
     if (h == NULL || --h->waits > 0)
         return;

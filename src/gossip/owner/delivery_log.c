@@ -17,10 +17,10 @@ enum { BUSY_RING_N = 64 };
 /* Consecutive entries from one request or frame. */
 struct source {
     struct source *next;
-    struct hs_receivers *receivers; /* of a PUBLISH request, or NULL */
-    struct handover *handover;      /* of an ask, or NULL */
-    struct hs_request *request;     /* contains the bytes, or is NULL */
-    struct hs_chunk *block;         /* contains the bytes, or is NULL */
+    struct hs_receivers *receivers;    /* of a PUBLISH request, or NULL */
+    struct ask_delivery *ask_delivery; /* of an ask, or NULL */
+    struct hs_request *request;        /* contains the bytes, or is NULL */
+    struct hs_chunk *block;            /* contains the bytes, or is NULL */
     uint32_t first, n, bytes;
     uint8_t copy[];
 };
@@ -53,7 +53,7 @@ static void remove_first(struct owner_deliveries *log)
 void owner_deliveries_fini(struct owner_deliveries *log)
 {
     while (log->first != NULL) {
-        hs_free(log->first->handover);
+        hs_free(log->first->ask_delivery);
         remove_first(log);
     }
     hs_free(log->entries);
@@ -77,7 +77,7 @@ bool owner_deliveries_have_backlog(const struct hs_owner *o)
 
 static bool is_awaited(const struct source *s)
 {
-    return s->request != NULL || s->handover != NULL;
+    return s->request != NULL || s->ask_delivery != NULL;
 }
 
 /* Appends a copy of `like`, with room for copy_n bytes. Returns NULL if its messages are lost. */
@@ -89,8 +89,8 @@ static struct source *add_source(struct hs_owner *o, const struct source *like, 
         log->bytes + bytes <= HS_DELIVERIES_BYTES ? hs_alloc_plain(sizeof(*s) + copy_n) : NULL;
 
     if (s == NULL) {
-        if (like->handover != NULL)
-            like->handover->is_lost = true;
+        if (like->ask_delivery != NULL)
+            like->ask_delivery->is_lost = true;
         o->counters[HS_OWNER_PUBLISHES_LOST] += like->n;
         o->undelivered_n += like->n;
         return NULL;
@@ -104,8 +104,8 @@ static struct source *add_source(struct hs_owner *o, const struct source *like, 
     log->awaited_n += is_awaited(s);
     if (s->request != NULL)
         s->request->waits++;
-    if (s->handover != NULL)
-        s->handover->waits++;
+    if (s->ask_delivery != NULL)
+        s->ask_delivery->waits++;
     if (s->block != NULL)
         s->block->refs++;
     return s;
@@ -128,10 +128,11 @@ static struct hs_publish *add_entry(struct owner_deliveries *log, const struct h
 }
 
 /* An ask's request can end at its timeout, before the delivery. Its message is therefore copied. */
-static void deliver_ask(struct hs_owner *o, struct hs_publish p, struct handover *h)
+static void deliver_ask(struct hs_owner *o, struct hs_publish p, struct ask_delivery *h)
 {
     uint32_t len = hs_wire_body_len(&p);
-    struct source *s = add_source(o, &(struct source){.handover = h, .n = 1, .bytes = len}, len);
+    struct source *s =
+        add_source(o, &(struct source){.ask_delivery = h, .n = 1, .bytes = len}, len);
 
     if (s == NULL)
         return;
@@ -140,7 +141,8 @@ static void deliver_ask(struct hs_owner *o, struct hs_publish p, struct handover
     add_entry(&o->log, &p, false);
 }
 
-void owner_deliver_local(struct hs_owner *o, struct hs_request *req, uint32_t n, struct handover *h)
+void owner_deliver_local(struct hs_owner *o, struct hs_request *req, uint32_t n,
+                         struct ask_delivery *h)
 {
     struct source like = {.receivers = req->receivers, .request = req, .n = n};
 
@@ -160,9 +162,9 @@ void owner_deliver_local(struct hs_owner *o, struct hs_request *req, uint32_t n,
 }
 
 /* The lengths are read from the frame, because the run is not in the repair buffer yet. */
-void owner_deliver_frame(struct hs_owner *o, const struct hs_view *frame, struct handover *h)
+void owner_deliver_frame(struct hs_owner *o, const struct hs_view *frame, struct ask_delivery *h)
 {
-    struct source like = {.handover = h};
+    struct source like = {.ask_delivery = h};
 
     if (!owner_has_subscribers(o))
         return;
@@ -260,7 +262,7 @@ bool owner_deliveries_must_retire(const struct hs_owner *o)
 static void complete(struct hs_owner *o, const struct source *s)
 {
     for (uint32_t i = 0; i < s->n && is_awaited(s); i++)
-        (s->handover != NULL ? &s->handover->receivers : &s->receivers[i])->n +=
+        (s->ask_delivery != NULL ? &s->ask_delivery->receivers : &s->receivers[i])->n +=
             atomic_load_explicit(&entry_at(&o->log, s->first + i)->receivers_n,
                                  memory_order_relaxed);
     o->log.awaited_n -= is_awaited(s);
@@ -268,7 +270,7 @@ static void complete(struct hs_owner *o, const struct source *s)
         owner_chunks_done(&o->chunks, s->block);
     if (s->request != NULL && --s->request->waits == 0 && s->request->cmd.publish_n == 0)
         owner_answer(o, s->request);
-    owner_handover_end(o, s->handover);
+    owner_ask_delivery_end(o, s->ask_delivery);
 }
 
 void owner_deliveries_retire(struct hs_owner *o)

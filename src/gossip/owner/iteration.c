@@ -94,10 +94,10 @@ static void take(struct hs_owner *o, struct owner_port *p, const struct hs_in *i
         ev.refused = in->number == ECONNREFUSED;
         ev.is_self = in->number == ELOOP;
         ev.is_rejected = in->number == EPROTO || ev.is_self;
-        ev.shake_end = in->number == EBUSY    ? HS_SHAKE_DEFERRED
-                       : in->number == EAGAIN ? HS_SHAKE_SHED
-                       : in->number == ETIME  ? HS_SHAKE_HUNG
-                                              : HS_SHAKE_NO_END;
+        ev.handshake_end = in->number == EBUSY    ? HS_HANDSHAKE_DEFERRED
+                           : in->number == EAGAIN ? HS_HANDSHAKE_SHED
+                           : in->number == ETIME  ? HS_HANDSHAKE_HUNG
+                                                  : HS_HANDSHAKE_NO_END;
         owner_meet_failed(o, (uint16_t)in->dial, ev.is_self ? EPROTO : in->number);
         ev.dial = dial_of(in->dial);
         owner_step(o, &ev);

@@ -6,10 +6,10 @@
 #include "hearsay/owner.h"
 
 /* The delivery of an ask's message to the local subscribers. */
-struct handover {
+struct ask_delivery {
     struct hs_receivers receivers; /* without `of` */
     struct hs_ask_id id;
-    uint32_t waits; /* for the reactors, and for the caller of owner_handover_begin() */
+    uint32_t waits; /* for the reactors, and for the caller of owner_ask_delivery_begin() */
     bool is_lost;
 };
 
@@ -30,13 +30,13 @@ struct hs_request *owner_ask_unpark(struct hs_owner *o);
 int64_t owner_ask_unpark_ms(const struct hs_owner *o);
 
 /* Call right after the step that has published the request's next message. */
-struct handover *owner_ask_start(struct hs_owner *o, struct hs_request *req);
+struct ask_delivery *owner_ask_start(struct hs_owner *o, struct hs_request *req);
 /* Returns false if out of memory. */
 bool owner_asks_create(struct hs_owner *o);
 /* Returns NULL if out of memory. The member then stays silent. */
-struct handover *owner_handover_begin(const struct hs_ask_id *id);
+struct ask_delivery *owner_ask_delivery_begin(const struct hs_ask_id *id);
 /* Ends one wait. The last call confirms the message and frees `h`, which may be NULL. */
-void owner_handover_end(struct hs_owner *o, struct handover *h);
+void owner_ask_delivery_end(struct hs_owner *o, struct ask_delivery *h);
 void owner_ask_reply(struct hs_owner *o, struct hs_request *req);
 void owner_asks_advance(struct hs_owner *o);
 

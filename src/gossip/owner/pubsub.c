@@ -88,10 +88,10 @@ static bool publish_part(struct hs_owner *o, struct hs_request *req)
         req->cmd.ask.timeout_ms = (uint16_t)(req->expires_ms - o->now.mono.ms);
     owner_step_into(o, chunk, &ev);
     o->publish_sends = o->acts.n - o->relays_n;
-    struct handover *h = is_ask(req) ? owner_ask_start(o, req) : NULL;
+    struct ask_delivery *h = is_ask(req) ? owner_ask_start(o, req) : NULL;
 
     owner_deliver_local(o, req, n, h);
-    owner_handover_end(o, h);
+    owner_ask_delivery_end(o, h);
     owner_chunks_unused(&o->chunks, chunk);
     owner_relay(o);
     req->cmd.publish += n;
@@ -231,8 +231,8 @@ void owner_pubsub_report(struct hs_owner *o)
     }
 }
 
-/* Returns the handover if the last step has delivered an ask. */
-static struct handover *receive_ask(struct hs_owner *o, const struct hs_event *ev)
+/* Returns the delivery if the last step has delivered an ask. */
+static struct ask_delivery *receive_ask(struct hs_owner *o, const struct hs_event *ev)
 {
     const struct hs_action *action = o->ask_action;
     struct hs_ask_id id;
@@ -240,18 +240,18 @@ static struct handover *receive_ask(struct hs_owner *o, const struct hs_event *e
     o->ask_action = NULL;
     if (action == NULL || !hs_asks_receive(o->asks, o->now.mono, ev, action, &id))
         return NULL;
-    return owner_handover_begin(&id);
+    return owner_ask_delivery_begin(&id);
 }
 
 /* Storing comes last, because it can release the frame. */
 bool owner_keep_frame(struct hs_owner *o, const struct hs_in *in, const struct hs_event *ev)
 {
-    struct handover *h = receive_ask(o, ev);
+    struct ask_delivery *h = receive_ask(o, ev);
 
     if (o->deliver)
         owner_deliver_frame(o, &in->view, h);
     o->deliver = false;
-    owner_handover_end(o, h);
+    owner_ask_delivery_end(o, h);
     return o->runs.is_store_due && owner_runs_store(o, in);
 }
 

@@ -20,7 +20,7 @@
 
 static bool is_ours(const struct hs_reactor *r, const struct listener *l)
 {
-    return r->ix == 0 && (l->kind == HS_LISTEN_BUS || !atomic_load(&r->net->holds_clients));
+    return r->ix == 0 && (l->kind == HS_LISTEN_BUS || !atomic_load(&r->net->defers_clients));
 }
 
 void accept_arm_due(struct hs_reactor *r)

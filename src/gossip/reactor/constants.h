@@ -7,7 +7,7 @@ enum {
     CLIENT_BUF = 64 * 1024,     /* bytes per client receive buffer; fits a PUBLISH pipeline */
     BUS_BUFS = 64,              /* receive buffers for links; a power of two */
     CLIENT_BUFS = 64,           /* a separate pool, so paused links cannot starve clients */
-    LENT_MAX = 2048,            /* frames that the owner may hold in receive buffers */
+    LENT_MAX = 2048,            /* frames that the owner may keep in receive buffers */
     LENT_PART = 4,              /* small frames are copied once under 1/4 of buffers is free */
     FLIGHT_MAX = 256 * 1024,    /* a send takes no more queue entries beyond this many bytes */
     FRAMES_PER_TURN = 64,       /* frames per connection and loop iteration, for fairness */

@@ -81,7 +81,7 @@ static void init_lists(struct hs_reactor *r)
     list_init(&r->parked, LINK_RUN);
     list_init(&r->queued_clients, LINK_RUN);
     list_init(&r->dialing, LINK_CLOCK);
-    for (int stage = 0; stage < HS_SHAKE_STAGES; stage++)
+    for (int stage = 0; stage < HS_HANDSHAKE_STAGES; stage++)
         list_init(&r->handshakes[stage], LINK_CLOCK);
     list_init(&r->partial, LINK_CLOCK);
     list_init(&r->idle, LINK_CLOCK);
@@ -258,9 +258,9 @@ int hs_net_listen(struct hs_net *n, int fd, enum hs_listen kind, bool is_shared)
     return 0;
 }
 
-void hs_net_hold_clients(struct hs_net *n, bool holds)
+void hs_net_defer_clients(struct hs_net *n, bool defers)
 {
-    atomic_store(&n->holds_clients, holds);
+    atomic_store(&n->defers_clients, defers);
 }
 
 int hs_net_listen_unix(struct hs_net *n, const char *path, unsigned mode)

@@ -219,7 +219,7 @@ struct conn {
     int err;             /* the errno passed to conn_close() */
     uint32_t dial;
     uint16_t input_head, input_tail, input_n; /* queue of unprocessed receive buffers */
-    uint32_t input_off;                       /* bytes consumed from the first held buffer */
+    uint32_t input_off;                       /* bytes consumed from the first queued buffer */
     uint32_t frame_len;                       /* length of the previous frame */
     struct link link[LINKS_N];
     int64_t clock_ms; /* when the connection joined its LINK_CLOCK list */
@@ -228,7 +228,7 @@ struct conn {
     union {
         struct framer framer;     /* CONN_BUS */
         struct client *client;    /* CONN_CLIENT */
-        struct sockaddr_in6 addr; /* CONN_DIALING; also holds IPv4 addresses */
+        struct sockaddr_in6 addr; /* CONN_DIALING; also contains IPv4 addresses */
     };
     struct secure *secure; /* NULL without TLS */
     struct send_queue control, normal, flight;
@@ -273,7 +273,7 @@ struct hs_reactor {
     void *ring_mem; /* the slots of all rings */
     struct slab slab;
     int64_t reserve_ms;  /* when the slab's reserve was last taken */
-    uint32_t frames_out; /* frames held by the owner, or by a closed link's pending receive */
+    uint32_t frames_out; /* frames in use by the owner, or by a closed link's pending receive */
     uint32_t lent_n;     /* the part of frames_out that is in receive buffers */
 
     _Atomic uint64_t *queued; /* unsent bytes per connection, for hs_net_unsent() */
@@ -301,7 +301,7 @@ struct hs_reactor {
     struct list rearm[2]; /* connections that need a new receive: [0] bus, [1] client */
     struct list ready, parked, queued_clients; /* one list per enum run_state value */
     struct list dialing, partial, idle;        /* timeout lists, oldest connection first */
-    struct list handshakes[HS_SHAKE_STAGES];
+    struct list handshakes[HS_HANDSHAKE_STAGES];
     struct list bulk; /* links with only pub/sub to send */
     struct list client_queues[QUEUES_N];
     struct list throttled, stalled; /* clients that wait for memory; clients that take no output */
@@ -355,7 +355,7 @@ struct hs_net {
     struct hs_wake *owner_wake;
     struct listener listeners[LISTENERS_MAX];
     uint32_t listeners_n;
-    atomic_bool holds_clients;           /* see hs_net_hold_clients() */
+    atomic_bool defers_clients;          /* see hs_net_defer_clients() */
     _Atomic uint32_t clients_n;          /* total over all reactors */
     _Atomic int64_t memory[MEMORY_USES]; /* of the clients of all reactors */
     _Atomic int32_t publishes_n;         /* PUBLISH requests at the owner */

@@ -70,7 +70,7 @@ static void deliver_down(struct hs_sim *s, const struct event *e)
         return;
     trace_event(s, e, NULL);
     net_free_end(s, e->node, e->link);
-    if (!shakes_closed(s, e->node, e->link))
+    if (!handshakes_closed(s, e->node, e->link))
         world_step(s, e->node, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = e->link});
 }
 
@@ -92,13 +92,13 @@ static void deliver_dial_failed(struct hs_sim *s, const struct event *e)
                &(struct hs_event){.type = HS_EV_DIAL_FAILED,
                                   .dial = e->dial,
                                   .refused = e->refused,
-                                  .shake_end = e->shake_end});
+                                  .handshake_end = e->handshake_end});
 }
 
 static void deliver_securing(struct hs_sim *s, const struct event *e)
 {
     trace_event(s, e, NULL);
-    shakes_dialled(s, e);
+    handshakes_dialled(s, e);
     world_step(s, e->node, &(struct hs_event){.type = HS_EV_SECURING, .dial = e->dial});
 }
 
@@ -133,18 +133,18 @@ static void deliver(struct hs_sim *s, uint32_t ev)
     case EV_SECURING:
         deliver_securing(s, &e);
         break;
-    case EV_SHAKE_MESSAGE:
-        shakes_message(s, &e);
+    case EV_HANDSHAKE_MESSAGE:
+        handshakes_message(s, &e);
         break;
-    case EV_SHAKE_TURN:
-        shakes_turn(s, e.node);
+    case EV_HANDSHAKE_TURN:
+        handshakes_turn(s, e.node);
         break;
-    case EV_SHAKE_STEP:
-        if (shakes_step(s, &e))
+    case EV_HANDSHAKE_STEP:
+        if (handshakes_step(s, &e))
             deliver_up(s, &e);
         break;
-    case EV_SHAKE_LIMIT:
-        shakes_expire(s, e.node);
+    case EV_HANDSHAKE_LIMIT:
+        handshakes_expire(s, e.node);
         break;
     case EV_SAVED:
         deliver_saved(s, &e);

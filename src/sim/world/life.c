@@ -99,7 +99,7 @@ void world_stop(struct hs_sim *s, uint32_t i, bool power)
         net_drop_all(s, i, power);
         snapshots_fini(&n->snapshots);
         askers_stopped(&n->asker);
-        shakes_fini(&n->shakes);
+        handshakes_fini(&n->handshakes);
         cpu_stopped(s, i);
         hs_free(n->mem);
         hs_free(n->cache);

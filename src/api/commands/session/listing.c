@@ -172,12 +172,12 @@ void commands_listings_turn(struct hs_commands *a, uint32_t reactor)
         return;
     struct delivery *d = LIST_FIRST(&r->deliveries);
     if (d != NULL)
-        hs_shared_hold(&d->shared);
+        hs_shared_retain(&d->shared);
     while (d != NULL) {
         serve(a, reactor, d);
         struct delivery *next = LIST_NEXT(d, link);
         if (next != NULL)
-            hs_shared_hold(&next->shared);
+            hs_shared_retain(&next->shared);
         hs_shared_release(&d->shared);
         d = next;
     }

@@ -105,7 +105,7 @@ struct list_wait {
     int64_t table_at;   /* when a neighbour's whole table had arrived, or 0 */
     int64_t peer_until; /* a peer that may have the list is reachable until then */
     int64_t founds_at;  /* when this node may declare its own list complete */
-    int64_t asked_at;
+    int64_t requested_at;
     uint32_t awaited_n; /* contacts that were awaited at the start */
     int64_t current_at; /* when the checkpoint's list was current; 0 without a complete list */
 };
@@ -130,8 +130,8 @@ struct address_test {
     char proposed_ip[HS_IP_LEN]; /* the daemon prefers this address, or "" */
     enum hs_address_source proposed_source;
     char link_ip[HS_IP_LEN]; /* another address from which a working link has started, or "" */
-    int64_t asks_at;         /* 0 before the first request */
-    uint32_t asks_n;
+    int64_t requests_at;     /* 0 before the first request */
+    uint32_t requests_n;
     uint32_t second_ix; /* the next second choice to test */
     bool has_witness;   /* a member on another host could have connected */
     bool is_agreed;     /* by a neighbour */
@@ -179,13 +179,13 @@ struct fleet {
     bool doubts_reach;       /* see hs_topo.doubts_reach */
     bool doubts_await_table; /* see fleet_end_doubt() */
     bool has_loss;           /* a member was lost since the shunning was last reviewed */
-    bool must_ask_all;       /* the next review tests all links */
+    bool must_test_links;    /* the next review tests all links */
     int64_t review_at, reviewed_at;
-    int64_t alarm_at;      /* when a suspicion last made this node test all links */
-    int64_t relay_at;      /* when the waiting reports are relayed, or 0 */
-    int64_t rush_until;    /* see core_fleet_has_rush() */
-    int64_t crowded_until; /* see local_load.c */
-    int64_t graces_end_at; /* no restarting member's grace ends before this time */
+    int64_t alarm_at;         /* when a suspicion last made this node test all links */
+    int64_t relay_at;         /* when the waiting reports are relayed, or 0 */
+    int64_t join_burst_until; /* see core_fleet_has_join_burst() */
+    int64_t crowded_until;    /* see local_load.c */
+    int64_t graces_end_at;    /* no restarting member's grace ends before this time */
     int64_t rebalance_at;
     int64_t unshuns_at; /* no loss ends the shunning before this time */
     uint32_t size_at_beat;

@@ -181,7 +181,7 @@ static inline void core_fleet_down_since(struct hs_core *c, uint16_t ix, int64_t
 
 /* Whether down members must be reaped early. The spare entries are for handshakes, and for the
  * joins of one step. */
-static inline bool core_table_is_crowded(const struct hs_core *c, uint32_t members_n)
+static inline bool core_table_is_nearly_full(const struct hs_core *c, uint32_t members_n)
 {
     return members_n + 2 + c->opts.nodes_max / 64 > c->opts.nodes_max;
 }
@@ -250,7 +250,7 @@ void fleet_healing_beat(struct hs_core *c);
 void fleet_test_doubts(struct hs_core *c);
 
 /* detector/local_load.c */
-bool core_fleet_has_rush(const struct hs_core *c);
+bool core_fleet_has_join_burst(const struct hs_core *c);
 void fleet_growth_beat(struct hs_core *c);
 void fleet_note_floods(struct hs_core *c);
 int64_t core_fleet_crowded_pause_ms(const struct hs_core *c);
@@ -313,18 +313,18 @@ bool fleet_has_working_link(const struct hs_core *c);
 /* detector/watches.c */
 void fleet_unwatch(struct hs_core *c, uint16_t ix);
 void fleet_linger(struct hs_core *c, uint16_t ix);
-void fleet_ask(struct hs_core *c, uint16_t ix);
-void fleet_ask_again(struct hs_core *c, uint16_t ix);
+void fleet_send_heartbeat(struct hs_core *c, uint16_t ix);
+void fleet_repeat_heartbeat(struct hs_core *c, uint16_t ix);
 void fleet_greet(struct hs_core *c, uint16_t ix);
 void core_fleet_answered(struct hs_core *c, uint16_t ix);
 void core_fleet_closing(struct hs_core *c, uint16_t ix);
 void core_fleet_link_lost(struct hs_core *c, uint16_t ix, bool was_neighbour);
 void core_fleet_dial_failed(struct hs_core *c, uint16_t ix, bool is_refused);
 void fleet_review_watches(struct hs_core *c, bool has_successors);
-void fleet_ask_neighbours(struct hs_core *c, bool asks_all);
+void fleet_send_heartbeats(struct hs_core *c, bool tests_all);
 
 /* detector/zone_link.c */
-void fleet_zone_link_spare(struct hs_core *c, struct neighbour *n);
+void fleet_zone_link_suppress(struct hs_core *c, struct neighbour *n);
 void fleet_zone_link_beat(struct hs_core *c);
 
 /* life/attempts.c */
@@ -333,7 +333,7 @@ bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum t
 void fleet_attempt_removed(struct hs_core *c, uint16_t ix);
 void core_fleet_attempt_found_self(struct hs_core *c, uint16_t ix);
 void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, bool is_refused,
-                               enum hs_shake_end shake_end);
+                               enum hs_handshake_end handshake_end);
 void fleet_attempt_connected(struct hs_core *c, struct hs_link l, uint16_t ix);
 void core_fleet_attempt_admitted(struct hs_core *c, uint16_t placeholder, uint16_t ix);
 void fleet_attempt_answered(struct hs_core *c, struct hs_link l, uint16_t sender,

@@ -1,6 +1,6 @@
 /* hello.c - the PING, PONG and MEET with which a fleet member opens a link.
  *
- * These frames check the name and the ID of the peer. A later PING may ask for an address test.
+ * These frames check the name and the ID of the peer. A later PING may request an address test.
  */
 #include "fleet/fleet_calls.h"
 
@@ -55,7 +55,7 @@ void fleet_send_hello(struct hs_core *c, struct hs_link l, uint16_t type, uint8_
     finish(c, l, p, type, referrals_n);
 }
 
-/* Asks the peer to connect to each address that is not empty. */
+/* Requests a connection from the peer to each address that is not empty. */
 void fleet_request_tests(struct hs_core *c, struct hs_link l,
                          const char *const ips[ADDRESS_TESTS_MAX])
 {

@@ -134,7 +134,7 @@ void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, con
     if (n != NULL) {
         uint64_t hash = hs_get64(frame + HS_OFF_MESH_HASH);
         if (n->flags == 0)
-            fleet_zone_link_spare(c, n);
+            fleet_zone_link_suppress(c, n);
         n->flags = flags;
         n->owes_summary = n->owes_summary && hash != c->mesh.hash;
         if (fleet_has_table(c, n, hash))
@@ -181,7 +181,7 @@ bool core_fleet_admits(struct hs_core *c, const struct hs_item *item, const stru
 
     return reap_after_ms == 0 ||
            (life_admits_down(status->down_ms, reap_after_ms, c->conf.node_timeout_ms) &&
-            !core_table_is_crowded(c, c->members.n + 1));
+            !core_table_is_nearly_full(c, c->members.n + 1));
 }
 
 /* Handles a received record that carries this node's own ID. */

@@ -15,7 +15,7 @@ static void beat(struct hs_core *c)
     fleet_zone_link_beat(c);
     fleet_healing_beat(c);
     fleet_test_doubts(c);
-    fleet_ask_neighbours(c, c->fleet.health.score > 0);
+    fleet_send_heartbeats(c, c->fleet.health.score > 0);
     fleet_health_beat(c);
     fleet_address_beat(c);
     fleet_contacts_beat(c);
@@ -28,9 +28,9 @@ static void review(struct hs_core *c)
 
     f->review_at = NEVER;
     f->reviewed_at = c->now.mono.ms;
-    if (f->must_ask_all) {
-        f->must_ask_all = false;
-        fleet_ask_neighbours(c, true);
+    if (f->must_test_links) {
+        f->must_test_links = false;
+        fleet_send_heartbeats(c, true);
         core_tree_announce_active(c);
     }
     fleet_review_restart(c);

@@ -90,11 +90,11 @@ struct neighbour {
     uint32_t owed_n;    /* members with pending updates */
     uint16_t node;      /* SELF for an unused element */
     bool owes_summary, owes_bans;
-    bool owes_end;  /* mark the frame that carries the last pending update */
-    uint8_t flags;  /* HS_MESH_* of the neighbour's last frame */
-    bool lists_ids; /* member lists differ, so send tallies as IDs, not bitmaps */
-    bool is_urgent; /* send the pending updates with the next urgent flush */
-    bool is_spared; /* gets the changes of other origins from its own zone */
+    bool owes_end;      /* mark the frame that carries the last pending update */
+    uint8_t flags;      /* HS_MESH_* of the neighbour's last frame */
+    bool lists_ids;     /* member lists differ, so send tallies as IDs, not bitmaps */
+    bool is_urgent;     /* send the pending updates with the next urgent flush */
+    bool is_suppressed; /* gets the changes of other origins from its own zone */
 };
 
 /* Limits the rate of flushes (mesh_time.c). */
@@ -157,7 +157,7 @@ struct mesh {
     int64_t majority_suspect_at; /* mono ms since when most voters are suspect, or 0 */
     uint64_t hash;               /* sum of the hashes of all entries */
     uint64_t summary_diff;       /* neighbour's hash minus `hash` when a summary was last sent */
-    uint64_t far_diff;           /* the same for the last heartbeat of a spared neighbour */
+    uint64_t far_diff;           /* the same for the last heartbeat of a suppressed neighbour */
     int64_t far_diff_at;         /* mono ms since when that difference is unchanged */
     int64_t alarm_until;    /* mono ms until which a new suspicion suggests that gates are lost */
     uint64_t gate_arc;      /* the origins for which this node is a gate; 0 if unknown */

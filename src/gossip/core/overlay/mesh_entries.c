@@ -79,7 +79,7 @@ void core_entry_set(struct hs_core *c, uint16_t ix, uint64_t version, enum hs_me
 
     HS_ASSERT(version > e->version || (version == e->version && status > e->status));
     if (core_change_uses_gates(c, ix, status))
-        core_owe_unspared(c, ix, what);
+        core_owe_unsuppressed(c, ix, what);
     else
         core_owe_all(c, ix, what);
     if (status == HS_MESH_SUSPECT)

@@ -56,11 +56,11 @@ void core_owe_all(struct hs_core *c, uint16_t ix, uint32_t what)
             core_owe(c, &c->mesh.neighbours[i], ix, what);
 }
 
-void core_owe_unspared(struct hs_core *c, uint16_t ix, uint32_t what)
+void core_owe_unsuppressed(struct hs_core *c, uint16_t ix, uint32_t what)
 {
     for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {
         struct neighbour *n = &c->mesh.neighbours[i];
-        if (n->node != SELF && !core_is_spared(c, n, c->mesh.entries[ix].key))
+        if (n->node != SELF && !core_is_suppressed(c, n, c->mesh.entries[ix].key))
             core_owe(c, n, ix, what);
     }
 }

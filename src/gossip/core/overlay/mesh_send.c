@@ -38,7 +38,8 @@ void core_mesh_send(struct hs_core *c, struct hs_link l, uint32_t flags, uint32_
     };
 
     hs_wire_finish_mesh(c->out->bytes + c->out->bytes_n, &h, len);
-    core_send(c, l, core_msg_end(c, len), len, flags & HS_MESH_ASK ? HS_MSG_PING : HS_MSG_PONG);
+    core_send(c, l, core_msg_end(c, len), len,
+              flags & HS_MESH_WANTS_REPLY ? HS_MSG_PING : HS_MSG_PONG);
     COUNT(c, mesh_frames_sent);
 }
 

@@ -112,7 +112,7 @@ struct neighbour *core_neighbour_of(const struct hs_core *c, uint16_t ix);
 void core_owe(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what);
 void core_owe_no_more(struct hs_core *c, struct neighbour *n, uint16_t ix, uint32_t what);
 void core_owe_all(struct hs_core *c, uint16_t ix, uint32_t what);
-void core_owe_unspared(struct hs_core *c, uint16_t ix, uint32_t what);
+void core_owe_unsuppressed(struct hs_core *c, uint16_t ix, uint32_t what);
 void core_hurry(struct hs_core *c, struct neighbour *n);
 void core_hurry_all(struct hs_core *c);
 void core_mesh_accept(struct hs_core *c, struct hs_link l);
@@ -152,7 +152,7 @@ bool core_record_publish(struct hs_core *c, uint64_t ask_epoch, bool is_forced);
 
 /* zone_gates.c */
 bool core_is_gate(const struct hs_core *c, uint64_t origin);
-bool core_is_spared(const struct hs_core *c, const struct neighbour *n, uint64_t origin);
+bool core_is_suppressed(const struct hs_core *c, const struct neighbour *n, uint64_t origin);
 bool core_change_uses_gates(const struct hs_core *c, uint16_t ix, enum hs_mesh_status status);
 bool core_suspects_lost_change(struct hs_core *c, uint64_t diff);
 

@@ -25,9 +25,9 @@ bool core_is_gate(const struct hs_core *c, uint64_t origin)
 
 /* Whether the neighbour gets the origin's news from its own zone. The origin itself is on every
  * arc, and so hears the acknowledgement of its leave. */
-bool core_is_spared(const struct hs_core *c, const struct neighbour *n, uint64_t origin)
+bool core_is_suppressed(const struct hs_core *c, const struct neighbour *n, uint64_t origin)
 {
-    return n->is_spared && !is_on_arc(c, origin, n->node, n->gate_arc);
+    return n->is_suppressed && !is_on_arc(c, origin, n->node, n->gate_arc);
 }
 
 /* Whether the change is neither a suspicion, nor a verdict, nor a refutation. */
@@ -49,15 +49,15 @@ static bool is_near_origin(const struct hs_core *c, uint16_t ix)
            (core_is_gate(c, e->key) && core_shares_zone(c, ix));
 }
 
-/* Whether spared neighbours can do without the change. Call before the entry gets its new version
- * and `status`. */
+/* Whether suppressed neighbours can do without the change. Call before the entry gets its new
+ * version and `status`. */
 bool core_change_uses_gates(const struct hs_core *c, uint16_t ix, enum hs_mesh_status status)
 {
     return c->mesh.entries[ix].has_texts && is_planned(c, ix, status) && !is_near_origin(c, ix);
 }
 
-/* Whether the difference to a spared neighbour's hash is worth a summary. Each change makes many
- * links differ for a moment, so a difference has to last, unless hosts have just been lost.
+/* Whether the difference to a suppressed neighbour's hash is worth a summary. Each change makes
+ * many links differ for a moment, so a difference has to last, unless hosts have just been lost.
  * Steady changes can hide a lasting difference, so a sample of constant size counts too. */
 bool core_suspects_lost_change(struct hs_core *c, uint64_t diff)
 {

@@ -20,7 +20,7 @@ struct ref {
     uint32_t before_n; /* unsent copied bytes in front of the reference */
 };
 
-void hs_shared_hold(struct hs_shared *s)
+void hs_shared_retain(struct hs_shared *s)
 {
     HS_ASSERT(s->refs > 0);
     s->refs++;
@@ -105,7 +105,7 @@ void hs_outbuf_share(struct hs_outbuf *b, struct hs_shared *s)
         b->over = true;
         return;
     }
-    hs_shared_hold(s);
+    hs_shared_retain(s);
     b->trailing_n = 0;
     b->len += s->len;
     b->exempt_n += s->has_own_limit ? s->len : 0;

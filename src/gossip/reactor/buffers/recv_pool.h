@@ -1,7 +1,7 @@
 /* recv_pool.h - a reactor's pool of equal-sized, reference-counted receive buffers. Not
  * thread-safe.
  *
- * A buffer is taken only when data arrives, so idle connections hold none. With io_uring, the
+ * A buffer is taken only when data arrives, so idle connections use none. With io_uring, the
  * kernel takes it from a buffer ring; with epoll, bufs_take() does.
  *
  * The kernel cycles through the whole ring, so a full ring would always yield cache-cold memory.

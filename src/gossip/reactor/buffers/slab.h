@@ -51,7 +51,7 @@ void slab_fini(struct slab *s);
 /* Returns a block for at least `size` bytes, or NULL if none is free. */
 struct hs_frame *slab_get(struct slab *s, uint32_t size);
 /* Returns the single maximum-size reserve block, or NULL if it is in use. The reserve lets one
- * frame complete when incomplete frames hold all other memory. */
+ * frame complete when incomplete frames occupy all other memory. */
 struct hs_frame *slab_get_reserve(struct slab *s);
 void slab_put(struct slab *s, struct hs_frame *f);
 

@@ -46,7 +46,7 @@ bool backpressure_is_slow(const struct hs_reactor *r, const struct conn *c);
 void backpressure_end(struct hs_reactor *r, struct conn *c);
 
 /* ---- send_queue.c ---- */
-/* Returns NULL if the entry holds encoded frames instead of an outline. */
+/* Returns NULL if the entry contains encoded frames instead of an outline. */
 const struct hs_outline *send_outline(const struct hs_out *out);
 void send_append(struct hs_reactor *r, struct conn *c, const struct hs_out *out);
 /* Moves the entries for the next send to c->flight, and returns their bytes. */

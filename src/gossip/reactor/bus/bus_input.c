@@ -109,7 +109,7 @@ static void lend(struct hs_reactor *r, struct conn *c, const uint8_t *p, uint32_
     input_consume(r, c, len);
 }
 
-/* Handles a full slab. If the owner holds no frame, incomplete frames hold all memory, and complete
+/* Handles a full slab. If the owner has no frame, incomplete frames occupy all memory, and complete
  * one at a time in the reserve. After RESERVE_MS, the link with the oldest incomplete frame is
  * closed, which may be c. */
 static void await_memory(struct hs_reactor *r, struct conn *c)

@@ -1,8 +1,8 @@
 /* send_queue.c - a link's send queues.
  *
- * Only one send per connection is in flight, which keeps the bytes in order. Each entry holds whole
- * frames, so control entries can overtake pub/sub entries that are not yet in flight. Each entry's
- * chunk reference is returned exactly once, even if the link closes.
+ * Only one send per connection is in flight, which keeps the bytes in order. Each entry contains
+ * whole frames, so control entries can overtake pub/sub entries that are not yet in flight. Each
+ * entry's chunk reference is returned exactly once, even if the link closes.
  */
 #include "bus/bus.h"
 

@@ -49,7 +49,7 @@ void conn_doom(struct hs_reactor *r, struct conn *c);
 /* Marks all I/O as finished. Call only when no completion can arrive any more. */
 void conn_forget_io(struct conn *c);
 void conn_set_run(struct hs_reactor *r, struct conn *c, enum run_state run);
-bool conn_has_unread(const struct conn *c); /* whether the kernel holds received bytes */
+bool conn_has_unread(const struct conn *c); /* whether the kernel has received bytes */
 /* Puts a client into the queue, unless the client is in a more urgent queue. */
 void conn_enqueue(struct hs_reactor *r, struct conn *c, enum client_queue queue);
 uint32_t conn_queued_clients(const struct hs_reactor *r);

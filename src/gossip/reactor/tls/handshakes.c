@@ -1,7 +1,7 @@
 /* handshakes.c - schedules TLS handshakes, by the rule of hearsay/handshake_order.h.
  *
  * The owner and the sessions see a connection only after its handshake. A peer's first message is
- * copied, because a queue of handshakes would otherwise hold all receive buffers.
+ * copied, because a queue of handshakes would otherwise occupy all receive buffers.
  */
 #include "bus/bus.h"
 #include "clients/clients.h"
@@ -10,7 +10,7 @@
 #include <errno.h>
 #include <string.h>
 
-static void enter(struct hs_reactor *r, struct conn *c, enum hs_shake_stage stage)
+static void enter(struct hs_reactor *r, struct conn *c, enum hs_handshake_stage stage)
 {
     if (list_has(c, LINK_CLOCK))
         list_remove(r, &r->handshakes[c->secure->stage], c);
@@ -19,7 +19,7 @@ static void enter(struct hs_reactor *r, struct conn *c, enum hs_shake_stage stag
     list_append(r, &r->handshakes[stage], c);
 }
 
-static struct conn *first_inbound(struct hs_reactor *r, enum hs_shake_stage stage)
+static struct conn *first_inbound(struct hs_reactor *r, enum hs_handshake_stage stage)
 {
     struct conn *c = list_first(r, &r->handshakes[stage]);
 
@@ -30,22 +30,22 @@ static struct conn *first_inbound(struct hs_reactor *r, enum hs_shake_stage stag
 
 static struct conn *silent_inbound(struct hs_reactor *r)
 {
-    struct conn *c = first_inbound(r, HS_SHAKE_WAITING);
+    struct conn *c = first_inbound(r, HS_HANDSHAKE_WAITING);
 
-    return c != NULL && r->now_ms - c->secure->answered_ms >= HS_SHAKE_SILENT_MS ? c : NULL;
+    return c != NULL && r->now_ms - c->secure->answered_ms >= HS_HANDSHAKE_SILENT_MS ? c : NULL;
 }
 
 struct conn *handshakes_cheapest_inbound(struct hs_reactor *r)
 {
     struct conn *c = silent_inbound(r);
 
-    c = c != NULL ? c : first_inbound(r, HS_SHAKE_ASKED);
-    return c != NULL ? c : first_inbound(r, HS_SHAKE_WAITING);
+    c = c != NULL ? c : first_inbound(r, HS_HANDSHAKE_ACCEPTED);
+    return c != NULL ? c : first_inbound(r, HS_HANDSHAKE_WAITING);
 }
 
 static struct conn *first_client(struct hs_reactor *r)
 {
-    for (int stage = HS_SHAKE_STAGES - 1; stage >= 0; stage--)
+    for (int stage = HS_HANDSHAKE_STAGES - 1; stage >= 0; stage--)
         for (struct conn *c = list_first(r, &r->handshakes[stage]); c != NULL;
              c = list_next(r, &r->handshakes[stage], c))
             if (c->kind == CONN_CLIENT)
@@ -60,7 +60,7 @@ static bool make_room(struct hs_reactor *r, const struct conn *newcomer)
 {
     uint32_t n = 0;
 
-    for (int stage = 0; stage < HS_SHAKE_STAGES; stage++)
+    for (int stage = 0; stage < HS_HANDSHAKE_STAGES; stage++)
         n += r->handshakes[stage].n;
     if (n < HANDSHAKES_MAX)
         return true;
@@ -89,7 +89,7 @@ void handshakes_open(struct hs_reactor *r, struct conn *c, enum hs_tls_side side
     }
     conn_set_setup(c, SETUP_NONE, SETUP_HANDSHAKE);
     c->secure->answered_ms = r->now_ms;
-    enter(r, c, c->outbound ? HS_SHAKE_DIALLED : HS_SHAKE_WAITING);
+    enter(r, c, c->outbound ? HS_HANDSHAKE_DIALLED : HS_HANDSHAKE_WAITING);
     conn_set_run(r, c, RUN_REARM);
 }
 
@@ -142,16 +142,16 @@ void handshakes_input(struct hs_reactor *r, struct conn *c)
 {
     struct secure *s = c->secure;
 
-    if (c->life == LIFE_CLOSING || s->stage == HS_SHAKE_STARTED)
+    if (c->life == LIFE_CLOSING || s->stage == HS_HANDSHAKE_STARTED)
         return;
     if (c->input_n > 0 && (s->has_answered || c->outbound)) {
-        enter(r, c, HS_SHAKE_STARTED);
+        enter(r, c, HS_HANDSHAKE_STARTED);
         return;
     }
     if (!copy_hello(r, c))
         return;
-    if (s->hello_n > 0 && s->stage == HS_SHAKE_WAITING)
-        enter(r, c, HS_SHAKE_ASKED);
+    if (s->hello_n > 0 && s->stage == HS_HANDSHAKE_WAITING)
+        enter(r, c, HS_HANDSHAKE_ACCEPTED);
     rest(r, c);
 }
 
@@ -194,8 +194,8 @@ static void await_peer(struct hs_reactor *r, struct conn *c, bool has_answered)
 
     s->has_answered |= has_answered;
     s->answered_ms = has_answered ? r->now_ms : s->answered_ms;
-    enter(r, c, HS_SHAKE_WAITING);
-    if (r->now_ms - s->answered_ms >= HS_SHAKE_PEER_MS)
+    enter(r, c, HS_HANDSHAKE_WAITING);
+    if (r->now_ms - s->answered_ms >= HS_HANDSHAKE_PEER_MS)
         time_out(r, c);
     else
         rest(r, c);
@@ -235,7 +235,7 @@ static struct conn *next_to_serve(struct hs_reactor *r)
 {
     struct conn *c = NULL;
 
-    for (int stage = 0; stage < HS_SHAKE_WAITING && c == NULL; stage++)
+    for (int stage = 0; stage < HS_HANDSHAKE_WAITING && c == NULL; stage++)
         c = list_first(r, &r->handshakes[stage]);
     return c;
 }
@@ -246,21 +246,21 @@ static bool has_traffic(struct hs_reactor *r)
     return r->frames_out > 0 || r->flush.n > 0 || hs_out_ring_size(&r->out) > 0;
 }
 
-static void expire(struct hs_reactor *r, enum hs_shake_stage stage)
+static void expire(struct hs_reactor *r, enum hs_handshake_stage stage)
 {
     struct conn *c;
 
     while ((c = list_first(r, &r->handshakes[stage])) != NULL &&
-           r->now_ms - c->clock_ms >= hs_shake_limit_ms(stage))
-        (stage == HS_SHAKE_WAITING ? time_out : refuse)(r, c);
+           r->now_ms - c->clock_ms >= hs_handshake_limit_ms(stage))
+        (stage == HS_HANDSHAKE_WAITING ? time_out : refuse)(r, c);
 }
 
 /* Under a CPU limit, one expensive step can stall the process for a second. The heartbeats that
  * have arrived meanwhile are answered before the next step, which takes a few iterations. */
 void handshakes_serve(struct hs_reactor *r)
 {
-    for (int stage = 0; stage < HS_SHAKE_STAGES; stage++)
-        expire(r, (enum hs_shake_stage)stage);
+    for (int stage = 0; stage < HS_HANDSHAKE_STAGES; stage++)
+        expire(r, (enum hs_handshake_stage)stage);
     if (next_to_serve(r) == NULL)
         return;
     if (r->handshake_yields_n > 0 && has_traffic(r)) {
@@ -276,10 +276,10 @@ void handshakes_serve(struct hs_reactor *r)
 
 int64_t handshakes_idle_ms(struct hs_reactor *r)
 {
-    struct conn *waiting = list_first(r, &r->handshakes[HS_SHAKE_WAITING]);
+    struct conn *waiting = list_first(r, &r->handshakes[HS_HANDSHAKE_WAITING]);
 
     if (next_to_serve(r) != NULL)
         return r->handshake_yields_n > 0 && has_traffic(r) ? 1 : 0;
     return waiting == NULL ? INT64_MAX
-                           : hs_max(waiting->clock_ms + HS_SHAKE_PEER_MS - r->now_ms, 1);
+                           : hs_max(waiting->clock_ms + HS_HANDSHAKE_PEER_MS - r->now_ms, 1);
 }

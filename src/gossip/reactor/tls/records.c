@@ -186,7 +186,7 @@ static bool encrypt_bus(struct hs_reactor *r, struct conn *c, bool *ok)
 }
 
 /* A run goes out in one send, which wakes its receiver once. No heartbeat can overtake the rest of
- * a frame anyway. Only the few links of the broadcast trees may hold that much ciphertext. */
+ * a frame anyway. Only the few links of the broadcast trees may keep that much ciphertext. */
 static size_t plan_flight(struct hs_reactor *r, struct conn *c)
 {
     size_t n = c->has_tree && hs_tls_pending(c->secure->tls) == 0 ? send_fill_flight(r, c) : 0;

@@ -22,9 +22,9 @@ struct secure {
     uint32_t plain_n, hello_n;
     uint32_t handshake_bytes;  /* bytes received during the handshake */
     uint8_t sender[HS_ID_LEN]; /* the node ID last verified against the certificate */
-    bool verified;             /* `sender` holds a verified node ID */
+    bool verified;             /* `sender` has a verified node ID */
     bool has_answered;         /* this node has produced a handshake message */
-    uint8_t stage;             /* enum hs_shake_stage */
+    uint8_t stage;             /* enum hs_handshake_stage */
 };
 
 /* Creates the TLS state. Returns false if out of memory. */

@@ -71,7 +71,7 @@ void hs_outbuf_share(struct hs_outbuf *b, struct hs_shared *s)
     fake.shared[fake.shared_n++] = s;
 }
 
-void hs_shared_hold(struct hs_shared *s)
+void hs_shared_retain(struct hs_shared *s)
 {
     s->refs++;
 }

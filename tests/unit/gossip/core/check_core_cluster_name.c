@@ -72,7 +72,7 @@ START_TEST(a_refused_link_cannot_introduce_a_member)
     hello(connects(1), HS_MSG_PING);
     peers[1].life.cluster_name = NAME;
     add_record(1);
-    mesh_frame(peers[1].in, HS_MESH_ASK);
+    mesh_frame(peers[1].in, HS_MESH_WANTS_REPLY);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SEND), 0);
     ck_assert(!is_listed(1));
 }

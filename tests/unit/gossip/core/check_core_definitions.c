@@ -250,7 +250,7 @@ START_TEST(a_request_or_reply_of_a_member_goes_to_the_caller_and_has_no_other_ef
 
     start_fleet();
     add_item(item);
-    mesh_frame(peers[OTHER].in, HS_MESH_ASK);
+    mesh_frame(peers[OTHER].in, HS_MESH_WANTS_REPLY);
     ck_assert_uint_eq(s.acts.n, 1);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_DEFINITIONS), 1);
     hello(connects(STRANGER), HS_MSG_PING);

@@ -65,7 +65,7 @@ START_TEST(a_sender_with_an_invalid_id_gets_no_heartbeat_reply)
     start_with(0);
     peers[STRANGER].id.hex[0] = '!';
     hello(connects(STRANGER), HS_MSG_PING);
-    mesh_frame(peers[STRANGER].in, HS_MESH_ASK);
+    mesh_frame(peers[STRANGER].in, HS_MESH_WANTS_REPLY);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SEND), 0);
 }
 END_TEST

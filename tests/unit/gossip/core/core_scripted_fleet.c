@@ -67,7 +67,7 @@ void joins(uint32_t i)
 {
     hello(connects(i), HS_MSG_PING);
     add_record(i);
-    mesh_frame(peers[i].in, HS_MESH_ASK | HS_MESH_NEIGHBOUR);
+    mesh_frame(peers[i].in, HS_MESH_WANTS_REPLY | HS_MESH_NEIGHBOUR);
 }
 
 void start_with(uint32_t n)

@@ -56,10 +56,10 @@ static void record_frame(const struct hs_action *a)
         return;
     r.to = REACT_ASK;
     r.flags = p->got_flags = (uint8_t)hs_get64(v.frame + HS_OFF_MESH_FLAGS);
-    p->asks_n += (r.flags & HS_MESH_ASK) != 0;
-    script.asks_n += (r.flags & HS_MESH_ASK) != 0;
+    p->asks_n += (r.flags & HS_MESH_WANTS_REPLY) != 0;
+    script.asks_n += (r.flags & HS_MESH_WANTS_REPLY) != 0;
     p->closings_n += (r.flags & HS_MESH_CLOSING) != 0;
-    if ((r.flags & HS_MESH_ASK) != 0)
+    if ((r.flags & HS_MESH_WANTS_REPLY) != 0)
         expect_reaction(r);
     for (uint32_t off = HS_MESH_HDR_LEN; hs_wire_item_next(&v, &off, &item);) {
         p->got_items[item.type]++;

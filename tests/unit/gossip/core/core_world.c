@@ -95,7 +95,8 @@ static void connect_to(struct world *w, int i, const struct hs_action *a)
         post(w, i, DELAY_MS, HS_EV_SECURING)->dial = a->dial;
         struct world_event *e = post(w, i, w->node[j].sheds_after_ms, HS_EV_DIAL_FAILED);
         e->dial = a->dial;
-        e->shake_end = w->node[j].sheds_after_ms < HS_SHAKE_PEER_MS ? HS_SHAKE_SHED : HS_SHAKE_HUNG;
+        e->handshake_end = w->node[j].sheds_after_ms < HS_HANDSHAKE_PEER_MS ? HS_HANDSHAKE_SHED
+                                                                            : HS_HANDSHAKE_HUNG;
         return;
     }
     struct hs_link mine = take_link(w, i, j), theirs = take_link(w, j, i);
@@ -243,7 +244,7 @@ static void deliver(struct world *w, struct world_event *e)
                           .link = e->link,
                           .dial = e->dial,
                           .refused = e->refused,
-                          .shake_end = e->shake_end,
+                          .handshake_end = e->handshake_end,
                           .up = &e->up,
                           .saved_seq = e->saved_seq};
     struct hs_view v;

@@ -22,7 +22,7 @@ struct world_event {
     struct hs_link link;
     struct hs_dial dial;
     bool refused;
-    uint8_t shake_end;
+    uint8_t handshake_end;
     struct hs_link_up up;
     uint64_t saved_seq;
     uint8_t *bytes; /* of a frame */

@@ -66,7 +66,7 @@ static void ask(struct hs_core *c)
     HS_ASSERT(e->phase == ELECTION_PLANNED || e->phase == ELECTION_ASKED);
     e->phase = ELECTION_SAVING;
     e->at = later(e->at, c->now.mono.ms); /* a retry gets the whole timeout again */
-    e->is_crowded = false;
+    e->is_contested = false;
     e->is_forced = c->manual.end_at != 0;
     e->votes_n = 0;
     e->epoch = c->current_epoch + 1;
@@ -108,7 +108,7 @@ void core_election_request(struct hs_core *c)
         core_retry_at(c, c->now.mono.ms + core_retry_backoff_ms(c, auth_timeout_ms(c))) +
         core_relayed_delay_ms(c);
     c->election.asks_n++;
-    c->election.is_crowded = core_election_is_relayed(c); /* a relay may lose votes */
+    c->election.is_contested = core_election_is_relayed(c); /* a relay may lose votes */
     core_send_auth_request(c, c->election.epoch, c->election.is_forced, NIL16);
 }
 
@@ -142,7 +142,7 @@ void core_resend_auth_request(struct hs_core *c, uint16_t ix)
 int64_t core_election_at(const struct hs_core *c)
 {
     const struct election *e = &c->election;
-    bool waits = e->phase == ELECTION_PLANNED || (e->phase == ELECTION_ASKED && e->is_crowded);
+    bool waits = e->phase == ELECTION_PLANNED || (e->phase == ELECTION_ASKED && e->is_contested);
     bool is_held = e->phase == ELECTION_SAVING && e->save_seq <= c->saves.done_seq;
 
     if ((!waits && !is_held) || !core_may_be_candidate(c))
@@ -192,7 +192,7 @@ static bool is_over(const struct hs_core *c)
 /* The time since the planned start, or since the planned retry. */
 static int64_t age_of(const struct election *e, int64_t now_ms)
 {
-    bool again = e->phase == ELECTION_PLANNED || (e->phase == ELECTION_ASKED && e->is_crowded);
+    bool again = e->phase == ELECTION_PLANNED || (e->phase == ELECTION_ASKED && e->is_contested);
 
     return now_ms - (again ? later(e->at, e->ask_at) : e->at);
 }

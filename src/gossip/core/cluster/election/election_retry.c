@@ -55,7 +55,7 @@ void core_election_rival(struct hs_core *c, uint16_t ix, uint64_t epoch)
         return;
     if (c->election.phase == ELECTION_ASKED && epoch >= c->election.epoch &&
         c->now.mono.ms - c->election.sent_at < RETRY_MS / 2)
-        c->election.is_crowded = true;
+        c->election.is_contested = true;
     if (master == NIL16 || cold_of(c, ix)->master != master || core_relayed_outranks(c, ix))
         return;
     if (core_election_is_relayed(c) || c->voters_down_n > 1)

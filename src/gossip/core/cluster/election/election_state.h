@@ -49,7 +49,7 @@ struct election {
     enum election_phase phase;
     bool has_shard_epoch; /* see core_relayed_take_epoch() */
     bool is_forced;       /* a manual failover */
-    bool is_crowded;      /* rival elections may take the votes, so retry at `ask_at` */
+    bool is_contested;    /* rival elections may take the votes, so retry at `ask_at` */
     int64_t at;           /* mono ms of the planned or actual start */
     uint64_t epoch;
     uint64_t save_seq;

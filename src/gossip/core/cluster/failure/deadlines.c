@@ -62,7 +62,7 @@ static int64_t secure_handshake_ends_at(const struct hs_core *c, uint16_t ix)
 {
     const struct cold *n = cold_of(c, ix);
     int64_t busy_at = later(n->link_up_at, n->data_received[true]);
-    int64_t wait_ms = n->data_received[true] != 0 ? BUSY_PEER_MS : HS_SHAKE_PEER_MS;
+    int64_t wait_ms = n->data_received[true] != 0 ? BUSY_PEER_MS : HS_HANDSHAKE_PEER_MS;
     int64_t at = busy_at == 0 ? 0 : busy_at + later(timeout_ms(c), wait_ms);
 
     return sooner(n->link_state == LINK_SECURING ? NEVER : at,
@@ -111,7 +111,7 @@ static bool is_being_introduced(const struct hs_core *c, uint16_t ix)
 /* When a node with an unanswered PING becomes PFAIL. */
 int64_t core_pfail_at(const struct hs_core *c, uint16_t ix)
 {
-    int64_t ms = later(silence_ms(c, ix), is_being_introduced(c, ix) ? HS_SHAKE_PEER_MS : 0);
+    int64_t ms = later(silence_ms(c, ix), is_being_introduced(c, ix) ? HS_HANDSHAKE_PEER_MS : 0);
     int64_t since = later(c->hot[ix].ping_sent, last_data_received(c, ix));
 
     return later(since + ms + 1, core_silence_guard_until(c, since));
@@ -138,7 +138,7 @@ int64_t core_reconnect_at(const struct hs_core *c, uint16_t ix)
     int64_t at = sooner(later(silent, n->link_up_at + silence_ms(c, ix)), no_answer);
 
     /* Replacing a young TLS link would only add a handshake to the load that delays the reply. */
-    return later(at, is_bus_secure(c) ? n->link_up_at + HS_SHAKE_PEER_MS : 0) + 1;
+    return later(at, is_bus_secure(c) ? n->link_up_at + HS_HANDSHAKE_PEER_MS : 0) + 1;
 }
 
 /* Whether a node is PFAIL while so many voters are down that FAIL needs most of the others. */

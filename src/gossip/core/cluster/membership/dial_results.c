@@ -40,7 +40,7 @@ void core_dial_failed(struct hs_core *c, const struct hs_event *ev)
     int64_t again_at = c->now.mono.ms + sooner(pause_ms << n->dial_fails, max_ms);
     if (is_overlay(c, d.node) && hs_core_is_overloaded(c)) /* the next review may end the probe */
         again_at += 2 * core_mesh_batch_ms(c);
-    if (ev->shake_end != HS_SHAKE_NO_END && has_flag(c, d.node, HS_NODE_HANDSHAKE))
+    if (ev->handshake_end != HS_HANDSHAKE_NO_END && has_flag(c, d.node, HS_NODE_HANDSHAKE))
         n->data_received[true] = c->now.mono.ms; /* see core_handshake_ends_at() */
     if (ev->refused)
         again_at = sooner(again_at, core_link_refused(c, d.node, n->reconnect_at));

@@ -148,7 +148,8 @@ void core_mesh_greet(struct hs_core *c, uint16_t ix)
     if (!link->reads_mesh || link->was_greeted || !is_needed)
         return;
     link->was_greeted = true;
-    core_mesh_send(c, n->outbound, HS_MESH_ASK | (needs_neighbour(c, ix) ? HS_MESH_NEIGHBOUR : 0U),
+    core_mesh_send(c, n->outbound,
+                   HS_MESH_WANTS_REPLY | (needs_neighbour(c, ix) ? HS_MESH_NEIGHBOUR : 0U),
                    HS_MESH_HDR_LEN);
 }
 

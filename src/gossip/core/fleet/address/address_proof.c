@@ -1,9 +1,9 @@
 /* address_proof.c - a member moves only to an address at which another member has reached it.
  *
- * An outbound connection proves nothing, because NAT may hide its source. The node therefore asks
- * its neighbours to connect to the addresses in question: the daemon's proposal, and the node's
- * own address if no member has connected there and the host has a second choice. If only a second
- * choice can be reached, the node takes it. A host with one address has nothing to ask.
+ * An outbound connection proves nothing, because NAT may hide its source. The node therefore
+ * invites its neighbours to connect to the addresses in question: the daemon's proposal, and the
+ * node's own address if no member has connected there and the host has a second choice. If only a
+ * second choice can be reached, the node takes it. A host with one address has nothing to test.
  */
 #include "fleet/fleet_calls.h"
 
@@ -115,8 +115,8 @@ void fleet_prove_address(struct hs_core *c, const struct link *link, const char 
         reached_at(c, local);
 }
 
-/* Connects to the addresses in a member's PING, if it asks for that. `ix` may be NIL16. Returns
- * whether any attempt has started. */
+/* Connects to the addresses in a member's PING, if the PING requests that. `ix` may be NIL16.
+ * Returns whether any attempt has started. */
 bool fleet_test_addresses(struct hs_core *c, uint16_t ix, const struct hs_view *v)
 {
     if ((v->frame[HS_OFF_FLEET] & HS_FLEET_TEST) == 0 || ix == NIL16 || core_is_departing(c))
@@ -133,12 +133,12 @@ bool fleet_test_addresses(struct hs_core *c, uint16_t ix, const struct hs_view *
     return has_started;
 }
 
-/* Returns whether there was a neighbour to ask. The second choices take turns. */
-static bool ask_neighbours(struct hs_core *c)
+/* Returns whether a neighbour got the request. The second choices take turns. */
+static bool request_tests(struct hs_core *c)
 {
     struct own_address *a = &c->fleet.address;
     const char *ips[ADDRESS_TESTS_MAX] = {a->test.proposed_ip, is_in_doubt(a) ? a->ip : "", ""};
-    bool has_asked = false;
+    bool has_requested = false;
 
     if (may_fall_back(a)) {
         uint32_t ix = next_second_choice(a, a->test.second_ix);
@@ -150,9 +150,9 @@ static bool ask_neighbours(struct hs_core *c)
         if (n->node == SELF || !c->links[n->link.ix].is_fleet_link)
             continue;
         fleet_request_tests(c, n->link, ips);
-        has_asked = true;
+        has_requested = true;
     }
-    return has_asked;
+    return has_requested;
 }
 
 /* Each request has at least a node timeout to succeed. A lone node, or a node among older versions,
@@ -163,9 +163,10 @@ void fleet_address_beat(struct hs_core *c)
     struct own_address *a = &c->fleet.address;
     struct address_test *t = &a->test;
 
-    if (fleet_unproven_address(c)[0] == '\0' || core_is_departing(c) || c->now.mono.ms < t->asks_at)
+    if (fleet_unproven_address(c)[0] == '\0' || core_is_departing(c) ||
+        c->now.mono.ms < t->requests_at)
         return;
-    if (t->asks_at != 0) {
+    if (t->requests_at != 0) {
         t->outcome = t->is_agreed ? HS_TEST_UNREACHED : HS_TEST_UNHEARD;
         core_changed(c);
     }
@@ -174,6 +175,6 @@ void fleet_address_beat(struct hs_core *c)
         fleet_set_address(c, a->lost_ip, t->proposed_source, ADDRESS_SETTLED);
         return;
     }
-    t->asks_n = ask_neighbours(c) ? (uint32_t)sooner(t->asks_n + 1, PAUSE_TIMEOUTS_MAX) : 1;
-    t->asks_at = c->now.mono.ms + t->asks_n * (int64_t)c->conf.node_timeout_ms;
+    t->requests_n = request_tests(c) ? (uint32_t)sooner(t->requests_n + 1, PAUSE_TIMEOUTS_MAX) : 1;
+    t->requests_at = c->now.mono.ms + t->requests_n * (int64_t)c->conf.node_timeout_ms;
 }

@@ -52,6 +52,7 @@ void fleet_test_doubts(struct hs_core *c)
             fleet_want(c, ix, TICK_MS);
             break;
         }
-        fleet_ask_again(c, ix); /* only a reply ends a doubt; a neighbour that talks is not asked */
+        fleet_repeat_heartbeat(
+            c, ix); /* only a reply ends a doubt; a neighbour that talks gets no heartbeat */
     }
 }

@@ -1,8 +1,8 @@
 /* local_load.c - what a member does when it is short of CPU time (rule 4).
  *
- * load/lateness.c measures the member's waits for the CPU. A member whose waits recur during a rush
- * of joins, or during false suspicions, is crowded. It then gives its peers more time, and sends
- * fewer frames. The member's frames tell its neighbours when it is overloaded.
+ * load/lateness.c measures the member's waits for the CPU. A member whose waits recur during a join
+ * burst of joins, or during false suspicions, is crowded. It then gives its peers more time, and
+ * sends fewer frames. The member's frames tell its neighbours when it is overloaded.
  *
  * On a shared host, one handshake can stall its member for seconds, while that member's neighbours
  * wait only milliseconds. Each false suspicion then floods the fleet twice, and each join once.
@@ -10,12 +10,12 @@
  */
 #include "fleet/fleet_calls.h"
 
-/* ---- a rush of joins ---- */
+/* ---- a join burst ---- */
 
 enum {
-    RUSH_PART = 256, /* a rush adds more than 1/256 of the members within a beat, */
-    RUSH_MIN = 3,    /* and more than this many */
-    RUSH_BEATS = 5,  /* for which a rush lasts; paced records arrive in waves */
+    BURST_PART = 256, /* a join burst adds more than 1/256 of the members within a beat, */
+    BURST_MIN = 3,    /* and more than this many */
+    BURST_BEATS = 5,  /* for which a join burst lasts; paced records arrive in waves */
 };
 
 static bool has_grown(const struct hs_core *c)
@@ -23,13 +23,13 @@ static bool has_grown(const struct hs_core *c)
     const struct fleet *f = &c->fleet;
 
     return f->list.table_at != 0 &&
-           c->members.n > f->size_at_beat + later(f->size_at_beat / RUSH_PART, RUSH_MIN);
+           c->members.n > f->size_at_beat + later(f->size_at_beat / BURST_PART, BURST_MIN);
 }
 
 /* Whether so many members join that their first records must share frames. */
-bool core_fleet_has_rush(const struct hs_core *c)
+bool core_fleet_has_join_burst(const struct hs_core *c)
 {
-    return c->now.mono.ms < c->fleet.rush_until || has_grown(c);
+    return c->now.mono.ms < c->fleet.join_burst_until || has_grown(c);
 }
 
 void fleet_growth_beat(struct hs_core *c)
@@ -37,8 +37,8 @@ void fleet_growth_beat(struct hs_core *c)
     struct fleet *f = &c->fleet;
 
     if (has_grown(c))
-        f->rush_until = c->now.mono.ms + RUSH_BEATS * core_mesh_beat_ms(c);
-    if (core_fleet_has_rush(c))
+        f->join_burst_until = c->now.mono.ms + BURST_BEATS * core_mesh_beat_ms(c);
+    if (core_fleet_has_join_burst(c))
         fleet_note_floods(c);
     f->size_at_beat = c->members.n;
 }
@@ -47,7 +47,7 @@ void fleet_growth_beat(struct hs_core *c)
 
 enum {
     PAUSE_MS_PER_MEMBER = 5, /* a flood's cost grows with the fleet */
-    CROWDED_PAUSES = 10,     /* the last joiners arrive too slowly to count as a rush */
+    CROWDED_PAUSES = 10,     /* the last joiners arrive too slowly to count as a join burst */
     PATIENCE_BEATS = 5,      /* a lost host must still leave the answers within 15 s */
 };
 
@@ -85,7 +85,7 @@ int64_t core_fleet_crowded_pause_ms(const struct hs_core *c)
 
 /* ---- the flags of every frame ---- */
 
-/* A node that does not refute also holds back the changes of its instances, so its table is no list
+/* A node that does not refute also postpones the changes of its instances, so its table is no list
  * for a joiner. After the record, the joiner gets a beat to fetch the new definitions. */
 static bool is_outdated(const struct hs_core *c)
 {

@@ -116,7 +116,7 @@ void fleet_suspect(struct hs_core *c, uint16_t ix, int64_t lost_at)
         return;
     if (c->mesh.entries[ix].status <= HS_MESH_SUSPECT && now - f->alarm_at > 2 * beat_ms) {
         f->alarm_at = now;
-        f->must_ask_all = true;
+        f->must_test_links = true;
     }
     uint32_t place = f->suspects_n++;
 

@@ -141,16 +141,16 @@ static void observe(struct hs_core *c, uint16_t ix)
     if (w == NULL)
         return;
     if (fleet_is_due(c, c->hot[ix].pong_received + core_mesh_beat_ms(c)))
-        fleet_ask(c, ix);
+        fleet_send_heartbeat(c, ix);
     if (w->refused_at != 0 && w->refused_at < from && cold_of(c, ix)->link_state == LINK_NONE)
         edit_cold(c, ix)->reconnect_at = c->now.mono.ms;
-    int64_t asked_at = c->hot[ix].ping_sent;
+    int64_t requested_at = c->hot[ix].ping_sent;
     int64_t silent_at =
-        later(asked_at + c->conf.node_timeout_ms / 2 + core_fleet_margin_ms(c),
-              later(fleet_silent_at(c, ix), core_stall_guard_until(c, ix, asked_at)));
+        later(requested_at + c->conf.node_timeout_ms / 2 + core_fleet_margin_ms(c),
+              later(fleet_silent_at(c, ix), core_stall_guard_until(c, ix, requested_at)));
 
     if ((m->is_gone && w->refused_at >= from) ||
-        (may_time_out && asked_at != 0 && fleet_is_due(c, silent_at)))
+        (may_time_out && requested_at != 0 && fleet_is_due(c, silent_at)))
         add_report(c, ix, SELF);
 }
 

@@ -1,6 +1,6 @@
 /* own_health.c - this node's health score, its refutations, and its hold (rules 3 and 11).
  *
- * The score asks whether other members hear this node, as memberlist's awareness does.
+ * The score estimates whether other members hear this node, as memberlist's awareness does.
  */
 #include "fleet/fleet_calls.h"
 

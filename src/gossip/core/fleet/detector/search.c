@@ -1,7 +1,7 @@
 /* search.c - decides how many members a node tries, and when it need not try the others (rule 5).
  *
  * A search begins with a miss, and ends when the node has its links and no score. The trusted
- * members that the node asks meanwhile are its sample of the fleet.
+ * members that the node dials meanwhile are its sample of the fleet.
  */
 #include "fleet/fleet_calls.h"
 

@@ -68,7 +68,7 @@ static void replace(struct hs_core *c, uint32_t ring, bool has_failed)
     s->node = next != SELF && fleet_watch(c, next) != NULL ? next : SELF;
     s->is_due = false;
     if (ring == 0 && core_neighbour_of(c, next) != NULL)
-        fleet_zone_link_spare(c, core_neighbour_of(c, next));
+        fleet_zone_link_suppress(c, core_neighbour_of(c, next));
     for (uint32_t k = 1; next != SELF && k < width; k++)
         if ((next = find_next(c, ring, next)) != SELF)
             fleet_want(c, next, core_mesh_timeout_ms(c));
@@ -119,7 +119,7 @@ static void rebalance(struct hs_core *c)
 
     f->rebalance_at = c->now.mono.ms + REBALANCE_MS / 2 + hs_prng_below(&c->prng, REBALANCE_MS);
     f->rings[0].is_due = true; /* a member may no longer be shunned */
-    if (!core_fleet_has_rush(c) && c->delay.ms == 0)
+    if (!core_fleet_has_join_burst(c) && c->delay.ms == 0)
         f->rings[1 + hs_prng_below(&c->prng, RINGS - 1)].is_due = true;
 }
 
@@ -136,5 +136,5 @@ void fleet_successors_beat(struct hs_core *c)
     for (uint32_t k = 0; k < RINGS; k++) /* a young or small fleet has too few links otherwise */
         if (f->rings[k].node == SELF || (c->members.n <= SMALL_FLEET_MAX && k != 0))
             f->rings[k].is_due = true;
-    fleet_ask(c, f->rings[c->mesh.beats_n % RINGS].node);
+    fleet_send_heartbeat(c, f->rings[c->mesh.beats_n % RINGS].node);
 }

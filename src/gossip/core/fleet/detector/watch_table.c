@@ -65,8 +65,8 @@ bool fleet_has_prompt_link(const struct hs_core *c)
     int64_t now = c->now.mono.ms;
 
     for (const struct watch *w = f->watches; w < f->watches + f->watches_n; w++) {
-        int64_t asked_at = c->hot[w->node].ping_sent;
-        if (core_neighbour_of(c, w->node) != NULL && (asked_at == 0 || asked_at == now) &&
+        int64_t requested_at = c->hot[w->node].ping_sent;
+        if (core_neighbour_of(c, w->node) != NULL && (requested_at == 0 || requested_at == now) &&
             now - c->hot[w->node].pong_received <= core_mesh_beat_ms(c) + TICK_MS)
             return true;
     }

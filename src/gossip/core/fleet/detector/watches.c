@@ -37,7 +37,7 @@ void fleet_linger(struct hs_core *c, uint16_t ix)
 }
 
 /* Sends a heartbeat to a neighbour, unless a request is pending. */
-void fleet_ask(struct hs_core *c, uint16_t ix)
+void fleet_send_heartbeat(struct hs_core *c, uint16_t ix)
 {
     const struct neighbour *n = core_neighbour_of(c, ix);
     struct watch *w = fleet_watch_of(c, ix);
@@ -45,22 +45,22 @@ void fleet_ask(struct hs_core *c, uint16_t ix)
     if (n == NULL || w == NULL || c->hot[ix].ping_sent != 0 || w->closes_at != 0)
         return;
     set_request(c, w, c->now.mono.ms);
-    core_mesh_send(c, n->link, HS_MESH_ASK, HS_MESH_HDR_LEN);
+    core_mesh_send(c, n->link, HS_MESH_WANTS_REPLY, HS_MESH_HDR_LEN);
     c->fleet.review_at = sooner(c->fleet.review_at, c->now.mono.ms + core_mesh_timeout_ms(c));
 }
 
 /* The pending request may have been a dial, or may have been lost with another link. */
-void fleet_ask_again(struct hs_core *c, uint16_t ix)
+void fleet_repeat_heartbeat(struct hs_core *c, uint16_t ix)
 {
     const struct neighbour *n = core_neighbour_of(c, ix);
 
     if (n != NULL && c->hot[ix].ping_sent != 0)
-        core_mesh_send(c, n->link, HS_MESH_ASK, HS_MESH_HDR_LEN);
+        core_mesh_send(c, n->link, HS_MESH_WANTS_REPLY, HS_MESH_HDR_LEN);
     else
-        fleet_ask(c, ix);
+        fleet_send_heartbeat(c, ix);
 }
 
-/* Asks the peer of a new outbound link to become a neighbour. */
+/* Invites the peer of a new outbound link to become a neighbour. */
 void fleet_greet(struct hs_core *c, uint16_t ix)
 {
     struct watch *w = fleet_watch(c, ix);
@@ -76,7 +76,7 @@ void fleet_greet(struct hs_core *c, uint16_t ix)
     if (c->hot[ix].ping_sent == 0)
         set_request(c, w, c->now.mono.ms);
     c->links[l.ix].was_greeted = true;
-    core_mesh_send(c, l, HS_MESH_ASK | HS_MESH_NEIGHBOUR, HS_MESH_HDR_LEN);
+    core_mesh_send(c, l, HS_MESH_WANTS_REPLY | HS_MESH_NEIGHBOUR, HS_MESH_HDR_LEN);
     fleet_review_soon(c);
 }
 
@@ -206,7 +206,7 @@ static void review_request(struct hs_core *c, struct watch *w, bool is_healthy)
     if (neighbour != NULL)
         since = later(since, n->data_received[c->links[neighbour->link.ix].outbound]);
     else if (is_bus_secure(c) && n->link_state >= LINK_SECURING && n->dial_fails == 0)
-        extra_ms = HS_SHAKE_PEER_MS;
+        extra_ms = HS_HANDSHAKE_PEER_MS;
     else if (n->link_state == LINK_UP)
         since = later(since, n->link_up_at);
     int64_t guard = core_stall_guard_until(c, ix, since);
@@ -245,7 +245,7 @@ static bool awaits_turn(struct hs_core *c)
         const struct cold *n = cold_of(c, c->fleet.watches[i].node);
         if ((n->link_state == LINK_CONNECTING && !fleet_is_due(c, n->reconnect_at + TICK_MS)) ||
             (n->link_state == LINK_SECURING &&
-             !fleet_is_due(c, n->reconnect_at + HS_SHAKE_START_MS)))
+             !fleet_is_due(c, n->reconnect_at + HS_HANDSHAKE_START_MS)))
             return true;
     }
     return false;
@@ -322,21 +322,21 @@ void fleet_review_watches(struct hs_core *c, bool has_successors)
  * On a slow link, an earlier repetition would bring a second reply, which would look timely. */
 static bool is_request_lost(const struct hs_core *c, uint16_t ix)
 {
-    int64_t asked_at = c->hot[ix].ping_sent;
+    int64_t requested_at = c->hot[ix].ping_sent;
 
-    return asked_at != 0 && last_data_received(c, ix) > asked_at + c->conf.node_timeout_ms;
+    return requested_at != 0 && last_data_received(c, ix) > requested_at + c->conf.node_timeout_ms;
 }
 
 /* A link that has been silent for RINGS beats has missed its dialler's heartbeat. */
-void fleet_ask_neighbours(struct hs_core *c, bool asks_all)
+void fleet_send_heartbeats(struct hs_core *c, bool tests_all)
 {
     int64_t silent_since = c->now.mono.ms - RINGS * core_mesh_beat_ms(c) - TICK_MS;
 
     for (uint32_t i = 0; i < c->fleet.watches_n; i++) {
         uint16_t ix = c->fleet.watches[i].node;
-        if (asks_all && is_request_lost(c, ix))
-            fleet_ask_again(c, ix);
-        else if (asks_all || last_data_received(c, ix) <= silent_since)
-            fleet_ask(c, ix);
+        if (tests_all && is_request_lost(c, ix))
+            fleet_repeat_heartbeat(c, ix);
+        else if (tests_all || last_data_received(c, ix) <= silent_since)
+            fleet_send_heartbeat(c, ix);
     }
 }

@@ -81,30 +81,30 @@ static uint64_t renew_arc(const struct hs_core *c, uint16_t gate, uint64_t arc)
 
 /* Decides which changes the neighbour gets. Call for a new neighbour or successor, and at each
  * beat. */
-void fleet_zone_link_spare(struct hs_core *c, struct neighbour *n)
+void fleet_zone_link_suppress(struct hs_core *c, struct neighbour *n)
 {
     const struct fleet *f = &c->fleet;
     int64_t settled_at = c->now.mono.ms - SETTLED_BEATS * core_mesh_beat_ms(c);
     bool is_remote = f->zone_link.node != SELF && !core_shares_zone(c, n->node);
 
     n->gate_arc = is_remote && n->node == f->rings[0].node ? renew_arc(c, n->node, n->gate_arc) : 0;
-    n->is_spared = is_remote && f->zone_link.is_large &&
-                   core_neighbour_of(c, f->zone_link.node) != NULL &&
-                   fleet_is_trusted(c, n->node) && f->members[n->node].joined_at <= settled_at;
+    n->is_suppressed = is_remote && f->zone_link.is_large &&
+                       core_neighbour_of(c, f->zone_link.node) != NULL &&
+                       fleet_is_trusted(c, n->node) && f->members[n->node].joined_at <= settled_at;
 }
 
-/* During a rush the next member keeps changing, and the rings need the handshakes more. */
+/* During a join burst the next member keeps changing, and the rings need the handshakes more. */
 void fleet_zone_link_beat(struct hs_core *c)
 {
     struct zone_link *z = &c->fleet.zone_link;
 
     if (c->conf.zone[0] == '\0')
         *z = (struct zone_link){0};
-    else if (c->fleet.list.table_at != 0 && !core_fleet_has_rush(c))
+    else if (c->fleet.list.table_at != 0 && !core_fleet_has_join_burst(c))
         choose(c);
     if (z->node != SELF && fleet_is_candidate(c, z->node))
         fleet_want(c, z->node, WANTED_BEATS * core_mesh_beat_ms(c));
     c->mesh.gate_arc = z->node != SELF ? renew_arc(c, SELF, c->mesh.gate_arc) : 0;
     for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++)
-        fleet_zone_link_spare(c, &c->mesh.neighbours[i]);
+        fleet_zone_link_suppress(c, &c->mesh.neighbours[i]);
 }

@@ -113,18 +113,18 @@ static void stop_awaiting(struct hs_core *c, const struct attempt *a)
 /* A seed that sheds a handshake is overloaded, and so are probably the others. Each retry costs
  * both ends CPU time, so the joiner pauses in proportion to its wait. */
 void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, bool is_refused,
-                               enum hs_shake_end shake_end)
+                               enum hs_handshake_end handshake_end)
 {
     struct attempt *a = attempt_of(c, ix);
-    int64_t waited_ms = sooner(c->now.mono.ms - a->started_at, HS_SHAKE_START_MS);
+    int64_t waited_ms = sooner(c->now.mono.ms - a->started_at, HS_HANDSHAKE_START_MS);
 
     if (is_refused)
         stop_awaiting(c, a);
-    if (shake_end == HS_SHAKE_SHED && a->kind == TARGET_SEED)
+    if (handshake_end == HS_HANDSHAKE_SHED && a->kind == TARGET_SEED)
         c->fleet.join.seeds_at =
             c->now.mono.ms + fleet_jitter(c, SHED_PAUSE_FACTOR * waited_ms + 1);
-    if (shake_end != HS_SHAKE_NO_END)
-        end(c, a, shake_end == HS_SHAKE_HUNG ? FOUND_HUNG : FOUND_BUSY);
+    if (handshake_end != HS_HANDSHAKE_NO_END)
+        end(c, a, handshake_end == HS_HANDSHAKE_HUNG ? FOUND_HUNG : FOUND_BUSY);
     else
         end(c, a, is_refused ? FOUND_GONE : FOUND_NOTHING);
 }
@@ -216,7 +216,7 @@ static void introduce(struct hs_core *c, struct hs_link l)
     len += core_mesh_put_member(c, SELF, frame + len);
     if (!is_fleet_link)
         len += core_mesh_put_summary(c, frame + len);
-    core_mesh_send(c, l, HS_MESH_ASK | HS_MESH_NEIGHBOUR, len);
+    core_mesh_send(c, l, HS_MESH_WANTS_REPLY | HS_MESH_NEIGHBOUR, len);
 }
 
 static void meet_stranger(struct hs_core *c, struct hs_link l, struct attempt *a,

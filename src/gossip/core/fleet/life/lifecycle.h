@@ -8,7 +8,7 @@ enum life_event {
     LIFE_LINKED,   /* a member exchanges records with this node */
     LIFE_ISOLATED, /* no member exchanges records with this node */
     LIFE_LEAVE,    /* SIGTERM or HEARSAY LEAVE */
-    LIFE_DRAINED,  /* other nodes hold the published messages, or the wait is over */
+    LIFE_DRAINED,  /* other nodes have the published messages, or the wait is over */
     LIFE_RELEASED, /* a remaining member has acknowledged the leave, or the wait is over */
     LIFE_RESET,    /* CLUSTER RESET */
     LIFE_MEET,     /* an operator's CLUSTER MEET, from either side */

@@ -9,9 +9,10 @@
 
 enum {
     FOUNDING_MS = 5000,   /* time for an existing fleet to find seeds that have lost their files */
-    GROWTH_MS_MAX = 9000, /* a rush adds this at most, so a member answers within 15 s */
-    PEER_WAIT_MS_MIN = 15000, /* a peer gets this long to send its list, whatever the hold time */
-    OLD_PEER_BEATS = 5,       /* only fleet members after version 1.4 mark the end of their table */
+    GROWTH_MS_MAX = 9000, /* a join burst adds this at most, so a member answers within 15 s */
+    PEER_WAIT_MS_MIN =
+        15000,          /* a peer gets this long to send its list, whatever service-hold-time is */
+    OLD_PEER_BEATS = 5, /* only fleet members after version 1.4 mark the end of their table */
 };
 
 /* The contacts that were alive when last seen, and of which nothing is known since. */
@@ -49,10 +50,10 @@ void core_fleet_list_reset(struct hs_core *c)
 static bool has_unmarked_table(const struct hs_core *c, const struct neighbour *n)
 {
     return !c->links[n->link.ix].is_fleet_link && c->fleet.list.table_at != 0 &&
-           !core_fleet_has_rush(c);
+           !core_fleet_has_join_burst(c);
 }
 
-/* The end of a table, or an equal hash, proves that this node holds every record of the neighbour.
+/* The end of a table, or an equal hash, proves that this node has every record of the neighbour.
  */
 bool fleet_has_table(const struct hs_core *c, const struct neighbour *n, uint64_t hash)
 {
@@ -81,8 +82,8 @@ void core_fleet_list_compare(struct hs_core *c, struct neighbour *n, uint64_t ha
     l->peer_until = later(l->peer_until, now + 2 * (int64_t)c->conf.node_timeout_ms);
     if (has_table || has_unmarked_table(c, n)) {
         complete(c);
-    } else if (l->table_at != 0 && now - l->asked_at >= core_mesh_beat_ms(c)) {
-        l->asked_at = now;
+    } else if (l->table_at != 0 && now - l->requested_at >= core_mesh_beat_ms(c)) {
+        l->requested_at = now;
         n->owes_summary = true;
         core_hurry(c, n);
     }
@@ -130,7 +131,7 @@ void fleet_review_list(struct hs_core *c)
         l->founds_at = NEVER;
     else if (l->founds_at == NEVER)
         l->founds_at = now + FOUNDING_MS;
-    int64_t at = later(l->founds_at, sooner(f->rush_until, l->founds_at + GROWTH_MS_MAX));
+    int64_t at = later(l->founds_at, sooner(f->join_burst_until, l->founds_at + GROWTH_MS_MAX));
 
     at = sooner(at, l->started_at + later(c->conf.keep_ms, FOUNDING_MS));
     at = sooner(later(at, l->peer_until), l->started_at + later(c->conf.keep_ms, PEER_WAIT_MS_MIN));

@@ -46,7 +46,7 @@ static void reap(struct hs_core *c, uint16_t ix)
 
 static void make_room(struct hs_core *c)
 {
-    while (core_table_is_crowded(c, c->members.n)) {
+    while (core_table_is_nearly_full(c, c->members.n)) {
         uint16_t oldest = NIL16;
         for (uint16_t i = 1; i < c->nodes_hi; i++)
             if (is_reapable(c, i) && is_down(c, i) &&

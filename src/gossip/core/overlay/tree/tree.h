@@ -287,7 +287,7 @@ static inline uint32_t tree_audience(const struct tree *t, const struct stream *
 
 /* The peers that get only the announcements that they need. Older versions expect every position,
  * and a direct member's announcements are its sign of life (tree_choice.c). */
-static inline uint32_t tree_frugal_peers(const struct tree *t)
+static inline uint32_t tree_on_demand_peers(const struct tree *t)
 {
     return t->reads_paths & ~(t->chosen | t->choosers);
 }
@@ -352,7 +352,7 @@ void tree_owe(struct hs_core *c, struct stream *s, uint32_t peers);
 void tree_owe_soon(struct hs_core *c, struct stream *s, uint32_t peers);
 void tree_owe_now(struct hs_core *c, struct stream *s, uint32_t peers);
 void tree_owe_notice(struct hs_core *c, struct stream *s, uint32_t peers);
-bool tree_peer_is_spared(const struct hs_core *c, const struct stream *s, uint32_t peer);
+bool tree_peer_is_suppressed(const struct hs_core *c, const struct stream *s, uint32_t peer);
 void tree_owe_position(struct hs_core *c, struct stream *s, uint32_t len);
 int64_t tree_frames_at(const struct tree *t);
 void tree_frames_tick(struct hs_core *c);

@@ -65,11 +65,11 @@ static bool needs_position(const struct hs_core *c, const struct stream *s, uint
     const struct tree *t = c->mesh.tree;
     const struct edge *e = &s->edges[peer];
 
-    if ((tree_frugal_peers(t) & ~s->covered & peer_bit(peer)) == 0)
+    if ((tree_on_demand_peers(t) & ~s->covered & peer_bit(peer)) == 0)
         return true;
     if (e->next >= s->next || ((s->children & peer_bit(peer)) != 0 && e->sent >= s->next))
         return false;
-    return !tree_peer_is_spared(c, s, peer);
+    return !tree_peer_is_suppressed(c, s, peer);
 }
 
 static uint32_t put_stream(struct hs_core *c, struct stream *s, uint32_t peer, uint8_t *dst)

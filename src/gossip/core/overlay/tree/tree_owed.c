@@ -106,16 +106,16 @@ void tree_owe_notice(struct hs_core *c, struct stream *s, uint32_t peers)
 }
 
 /* Whether the peer hears of the stream's messages in its own zone. */
-bool tree_peer_is_spared(const struct hs_core *c, const struct stream *s, uint32_t peer)
+bool tree_peer_is_suppressed(const struct hs_core *c, const struct stream *s, uint32_t peer)
 {
     const struct tree *t = c->mesh.tree;
     uint32_t relatives = s->children | s->covered | peer_bit(s->parent);
 
-    if ((tree_frugal_peers(t) & t->remote & ~relatives & peer_bit(peer)) == 0)
+    if ((tree_on_demand_peers(t) & t->remote & ~relatives & peer_bit(peer)) == 0)
         return false;
     uint16_t place = c->mesh.entries[t->peers[peer].node].neighbour;
 
-    return place != 0 && core_is_spared(c, &c->mesh.neighbours[place - 1], tree_origin_of(s));
+    return place != 0 && core_is_suppressed(c, &c->mesh.neighbours[place - 1], tree_origin_of(s));
 }
 
 /* An announcement wakes more threads than a small run does, so the small runs of a steady stream
@@ -135,7 +135,7 @@ void tree_owe_position(struct hs_core *c, struct stream *s, uint32_t len)
 
     tree_owe_now(c, s, s->children & t->reads_paths & ~s->told);
     owe_within(c, s, s->covered, standby_ms(c, s, len));
-    owe_within(c, s, ~tree_frugal_peers(t), ROUTINE_MS);
+    owe_within(c, s, ~tree_on_demand_peers(t), ROUTINE_MS);
     owe_lazily(c, s, t->open);
     s->unannounced_bytes += len;
     if (s->unannounced_bytes < staggered(c, ANNOUNCED_BYTES))
@@ -143,7 +143,7 @@ void tree_owe_position(struct hs_core *c, struct stream *s, uint32_t len)
     s->unannounced_bytes = 0;
     for (uint32_t left = t->open & ~s->stale; left != 0;) {
         uint32_t peer = peers_pop(&left);
-        s->stale |= tree_peer_is_spared(c, s, peer) ? 0 : peer_bit(peer);
+        s->stale |= tree_peer_is_suppressed(c, s, peer) ? 0 : peer_bit(peer);
     }
     owe_within(c, s, s->stale & t->open, ROUTINE_MS);
 }

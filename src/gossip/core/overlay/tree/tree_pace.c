@@ -24,11 +24,11 @@ static void insert(uint64_t lows[HS_TREE_LOWS], uint64_t position)
     }
 }
 
-/* The position that the peer must have reported by now. Between two checkpoints, a frugal peer
+/* The position that the peer must have reported by now. Between two checkpoints, an on-demand peer
  * reports only after many bytes. */
 static uint64_t due_position(const struct tree *t, const struct stream *s, uint32_t peer)
 {
-    return (tree_frugal_peers(t) & peer_bit(peer)) != 0 ? s->marks[0] : s->next;
+    return (tree_on_demand_peers(t) & peer_bit(peer)) != 0 ? s->marks[0] : s->next;
 }
 
 /* Call before this node's position or its checkpoints advance. */
@@ -218,7 +218,7 @@ static void count_stalls(struct hs_core *c, const struct stream *s)
     struct tree *t = c->mesh.tree;
     uint32_t stalled = 0;
 
-    uint32_t others = tree_frugal_peers(t) & s->attached & ~s->children; /* they do not report */
+    uint32_t others = tree_on_demand_peers(t) & s->attached & ~s->children; /* they do not report */
 
     for (uint32_t left = tree_audience(t, s) & ~others; left != 0;) {
         uint32_t peer = peers_pop(&left);

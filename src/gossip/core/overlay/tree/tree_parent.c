@@ -218,7 +218,7 @@ static void give_up(struct hs_core *c, struct stream *s, int64_t waited_ms)
 {
     uint32_t peer = longest_holder(c->mesh.tree, s);
 
-    /* A frugal peer may hold the message without having said so. */
+    /* An on-demand peer may hold the message without having said so. */
     if (s->asked_for != s->next + 1) {
         s->asked_for = s->next + 1;
         s->asked = c->mesh.tree->reads_paths;

@@ -220,7 +220,7 @@ void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position,
         uint32_t peer = peers_pop(&left);
         lacking |= s->edges[peer].next < position ? peer_bit(peer) : 0;
     }
-    for (uint32_t left = lacking & ~tree_frugal_peers(t); left != 0;) {
+    for (uint32_t left = lacking & ~tree_on_demand_peers(t); left != 0;) {
         struct tree_peer *p = &t->peers[peers_pop(&left)];
         p->awaited_at = p->awaited_at != 0 ? p->awaited_at : c->now.mono.ms;
     }

@@ -221,12 +221,12 @@ END_TEST
 
 START_TEST(a_hanging_seed_causes_no_pause)
 {
-    w.node[0].sheds_after_ms = w.node[1].sheds_after_ms = HS_SHAKE_PEER_MS;
+    w.node[0].sheds_after_ms = w.node[1].sheds_after_ms = HS_HANDSHAKE_PEER_MS;
     const struct hs_core *joiner = start_joiner();
 
     world_run(&w, 1000);
     w.node[0].sheds_after_ms = w.node[1].sheds_after_ms = 0;
-    world_run(&w, HS_SHAKE_PEER_MS);
+    world_run(&w, HS_HANDSHAKE_PEER_MS);
     ck_assert_int_eq(joiner->own.life, HS_LIFE_MEMBER);
 }
 END_TEST

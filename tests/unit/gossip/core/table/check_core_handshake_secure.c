@@ -45,9 +45,10 @@ static struct hs_dial accepted_by(uint16_t ix)
 
 static void fails(struct hs_dial d, bool is_busy)
 {
-    solo_step(&s, &(struct hs_event){.type = HS_EV_DIAL_FAILED,
-                                     .dial = d,
-                                     .shake_end = is_busy ? HS_SHAKE_HUNG : HS_SHAKE_NO_END});
+    solo_step(
+        &s, &(struct hs_event){.type = HS_EV_DIAL_FAILED,
+                               .dial = d,
+                               .handshake_end = is_busy ? HS_HANDSHAKE_HUNG : HS_HANDSHAKE_NO_END});
 }
 
 static void meet(void)

@@ -4,7 +4,7 @@
 #include "fleet/fleet_calls.h"
 #include "scripted_fleet.h"
 
-enum { NEIGHBOURS = 20, MEMBERS = 600, REFUTER = 10, RUSH_JOINS = 4, FREE_MS = 50, SERIES = 3 };
+enum { NEIGHBOURS = 20, MEMBERS = 600, REFUTER = 10, BURST_JOINS = 4, FREE_MS = 50, SERIES = 3 };
 
 static uint32_t joiner;
 
@@ -36,10 +36,10 @@ static const struct {
     int64_t late_ms, pause_ms;
     uint32_t waits_n, joins_n;
     bool is_patient;
-} alarms[] = {{FREE_MS, BEAT_MS, SERIES, RUSH_JOINS - 1, false},
-              {9, BEAT_MS, SERIES, RUSH_JOINS, false},
-              {10, BEAT_MS, SERIES, RUSH_JOINS, true},
-              {FREE_MS + 1, BEAT_MS, SERIES - 1, RUSH_JOINS, false},
+} alarms[] = {{FREE_MS, BEAT_MS, SERIES, BURST_JOINS - 1, false},
+              {9, BEAT_MS, SERIES, BURST_JOINS, false},
+              {10, BEAT_MS, SERIES, BURST_JOINS, true},
+              {FREE_MS + 1, BEAT_MS, SERIES - 1, BURST_JOINS, false},
               {FREE_MS + 1, BEAT_MS, SERIES, 0, true},
               {FREE_MS + 1, 7 * TIMEOUT_MS, SERIES, 0, true},
               {FREE_MS + 1, 10 * TIMEOUT_MS, SERIES, 0, false}};
@@ -116,7 +116,8 @@ static const struct {
     int64_t pause_ms;
     uint32_t waits_n;
     bool is_accepted;
-} turns[] = {{0, SERIES - 1, false}, {TICK_MS, SERIES, false}, {HS_SHAKE_START_MS, SERIES, true}};
+} turns[] = {
+    {0, SERIES - 1, false}, {TICK_MS, SERIES, false}, {HS_HANDSHAKE_START_MS, SERIES, true}};
 
 START_TEST(a_starved_member_dials_one_peer_at_a_time)
 {

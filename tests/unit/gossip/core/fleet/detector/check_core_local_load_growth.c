@@ -1,9 +1,9 @@
-/* check_core_local_load_growth.c - what slows a member down: a rush of joins, its score, and
+/* check_core_local_load_growth.c - what slows a member down: a join burst, its score, and
  * delays. */
 /* test: group=compute jobs=quick,asan */
 #include "scripted_fleet.h"
 
-enum { BATCH_MS = 20, FIRST_JOINER = 4, RUSH_JOINS = 20, RUSH_STEP_MS = 10 };
+enum { BATCH_MS = 20, FIRST_JOINER = 4, BURST_JOINS = 20, BURST_STEP_MS = 10 };
 
 static uint32_t joiner;
 
@@ -25,23 +25,23 @@ static bool is_relayed_within(uint32_t i, int64_t ms)
 }
 
 /* Ends just after a flush. */
-static void rush(void)
+static void join_burst(void)
 {
-    while (joiner < FIRST_JOINER + RUSH_JOINS)
-        is_relayed_within(joiner++, RUSH_STEP_MS);
+    while (joiner < FIRST_JOINER + BURST_JOINS)
+        is_relayed_within(joiner++, BURST_STEP_MS);
     run(s.core->mesh.routine.at - s.now.mono.ms);
 }
 
-START_TEST(a_rush_paces_the_records_of_new_members)
+START_TEST(a_join_burst_paces_the_records_of_new_members)
 {
-    rush();
+    join_burst();
     ck_assert(!is_relayed_within(joiner, BATCH_MS + 1));
 }
 END_TEST
 
 START_TEST(steady_joins_are_not_paced)
 {
-    for (int i = 0; i < RUSH_JOINS; i++) {
+    for (int i = 0; i < BURST_JOINS; i++) {
         run(BEAT_MS / 2);
         ck_assert(is_relayed_within(joiner++, 0));
         ck_assert_int_eq(s.core->mesh.routine.pause_ms, BATCH_MS);
@@ -49,9 +49,9 @@ START_TEST(steady_joins_are_not_paced)
 }
 END_TEST
 
-START_TEST(a_rush_delays_no_change_of_a_listed_member)
+START_TEST(a_join_burst_delays_no_change_of_a_listed_member)
 {
-    rush();
+    join_burst();
     peers[3].services = "web 80 0\n"; /* a first instance */
     peers[3].version += 2;
     ck_assert(is_relayed_within(3, BATCH_MS));
@@ -69,9 +69,9 @@ START_TEST(news_waits_only_for_the_flush_that_would_relay_it)
 }
 END_TEST
 
-START_TEST(a_rush_extends_no_timeout)
+START_TEST(a_join_burst_extends_no_timeout)
 {
-    rush();
+    join_burst();
     ck_assert_int_eq(core_mesh_timeout_ms(s.core), BEAT_MS);
 }
 END_TEST
@@ -93,13 +93,13 @@ START_TEST(the_age_of_a_listed_members_change_is_measured)
 }
 END_TEST
 
-START_TEST(more_than_three_joins_in_a_beat_start_a_rush_that_lasts_five_beats)
+START_TEST(more_than_three_joins_in_a_beat_start_a_join_burst_that_lasts_five_beats)
 {
     run_past_beat(0);
     records_arrive(FIRST_JOINER, FIRST_JOINER + 2);
-    ck_assert(!core_fleet_has_rush(s.core));
+    ck_assert(!core_fleet_has_join_burst(s.core));
     record_arrives(FIRST_JOINER + 3);
-    ASSERT_AFTER(BEAT_MS + 5000, !core_fleet_has_rush(s.core));
+    ASSERT_AFTER(BEAT_MS + 5000, !core_fleet_has_join_burst(s.core));
 }
 END_TEST
 
@@ -109,7 +109,7 @@ START_TEST(a_neighbour_gets_no_summary_once_its_hash_is_equal)
     silence(1, 3);
     s.core->mesh.summary_at = 0;
     peers[1].got_items[HS_ITEM_SUMMARY] = 0;
-    mesh_frame(peers[1].in, HS_MESH_ASK);
+    mesh_frame(peers[1].in, HS_MESH_WANTS_REPLY);
     mesh_frame_with(peers[1].in, (struct hs_mesh_hdr){.hash = s.core->mesh.hash + (_i == 0)});
     run(FLUSH_MS);
     ck_assert_uint_eq(peers[1].got_items[HS_ITEM_SUMMARY], _i == 0);
@@ -120,8 +120,8 @@ END_TEST
 
 static uint8_t flags_of_reply(void)
 {
-    mesh_frame(peers[1].in, HS_MESH_ASK);
-    return peers[1].got_flags & (HS_MESH_ASK | HS_MESH_UNHEALTHY);
+    mesh_frame(peers[1].in, HS_MESH_WANTS_REPLY);
+    return peers[1].got_flags & (HS_MESH_WANTS_REPLY | HS_MESH_UNHEALTHY);
 }
 
 START_TEST(a_member_is_unhealthy_from_a_score_of_5_until_the_score_is_1)
@@ -200,13 +200,13 @@ int main(void)
     TCase *t = tcase_create("all");
 
     tcase_add_checked_fixture(t, set_up, stop);
-    tcase_add_test(t, a_rush_paces_the_records_of_new_members);
+    tcase_add_test(t, a_join_burst_paces_the_records_of_new_members);
     tcase_add_test(t, steady_joins_are_not_paced);
-    tcase_add_test(t, a_rush_delays_no_change_of_a_listed_member);
+    tcase_add_test(t, a_join_burst_delays_no_change_of_a_listed_member);
     tcase_add_test(t, news_waits_only_for_the_flush_that_would_relay_it);
-    tcase_add_test(t, a_rush_extends_no_timeout);
+    tcase_add_test(t, a_join_burst_extends_no_timeout);
     tcase_add_test(t, the_age_of_a_listed_members_change_is_measured);
-    tcase_add_test(t, more_than_three_joins_in_a_beat_start_a_rush_that_lasts_five_beats);
+    tcase_add_test(t, more_than_three_joins_in_a_beat_start_a_join_burst_that_lasts_five_beats);
     tcase_add_loop_test(t, a_neighbour_gets_no_summary_once_its_hash_is_equal, 0, 2);
     tcase_add_test(t, a_member_is_unhealthy_from_a_score_of_5_until_the_score_is_1);
     tcase_add_loop_test(t, a_wait_beyond_50_ms_counts_twelve_times_and_fades_by_a_sixth_per_second,

@@ -267,7 +267,7 @@ START_TEST(a_healthy_node_asks_a_doubted_neighbour_again_at_the_next_beat)
     silence(i, i);
     RUN_UNTIL(is_kept_unhealthy() && is_doubted(i));
     ck_assert_uint_eq(COUNTER(mesh_suspicions), 0);
-    s.core->fleet.must_ask_all = false; /* that would ask the neighbour at once */
+    s.core->fleet.must_test_links = false; /* that would ask the neighbour at once */
     peers[i].host = HOST_ANSWERS;
     while (core_fleet_margin_ms(s.core) > 0)
         fleet_score(s.core, SCORE_ANSWERED);

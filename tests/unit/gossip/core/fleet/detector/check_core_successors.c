@@ -234,7 +234,7 @@ START_TEST(one_working_link_is_replaced_every_30_to_90_seconds)
 }
 END_TEST
 
-START_TEST(no_working_link_is_replaced_during_a_rush)
+START_TEST(no_working_link_is_replaced_during_a_join_burst)
 {
     start_unbalanced();
     records_arrive(32, 31 + 3 + (uint32_t)_i);
@@ -274,7 +274,7 @@ int main(void)
         t, a_replaced_link_stays_while_its_member_is_down_or_a_reply_or_a_successor_is_missing, 0,
         EXCUSES);
     tcase_add_loop_test(t, one_working_link_is_replaced_every_30_to_90_seconds, 0, 4);
-    tcase_add_loop_test(t, no_working_link_is_replaced_during_a_rush, 0, 2);
+    tcase_add_loop_test(t, no_working_link_is_replaced_during_a_join_burst, 0, 2);
     tcase_add_test(t, no_working_link_is_replaced_while_cpu_time_is_short);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);

@@ -171,7 +171,7 @@ START_TEST(an_overloaded_referral_does_not_pause_the_seeds)
     peers[SEED].gossip_n = 1;
     hello(connect_to_seed(), HS_MSG_PONG);
     run(2000);
-    dial_fails(1, (struct hs_event){.shake_end = HS_SHAKE_SHED});
+    dial_fails(1, (struct hs_event){.handshake_end = HS_HANDSHAKE_SHED});
     run(1000);
     ck_assert_uint_eq(peers[SEED].dials_n, 2);
 }

@@ -246,7 +246,7 @@ START_TEST(a_neighbour_that_has_a_list_postpones_a_new_list_by_two_timeouts)
 }
 END_TEST
 
-START_TEST(a_rush_postpones_a_new_list)
+START_TEST(a_join_burst_postpones_a_new_list)
 {
     for (uint32_t i = 1; i <= 10; i++)
         peers[i].flags |= HS_MESH_NO_LIST;
@@ -321,7 +321,7 @@ int main(void)
     tcase_add_loop_test(
         t, a_neighbour_that_gets_its_list_later_is_asked_for_its_table_once_per_beat, 0, 2);
     tcase_add_test(t, a_neighbour_that_has_a_list_postpones_a_new_list_by_two_timeouts);
-    tcase_add_loop_test(t, a_rush_postpones_a_new_list, 0, 2);
+    tcase_add_loop_test(t, a_join_burst_postpones_a_new_list, 0, 2);
     tcase_add_loop_test(t, a_node_waits_for_its_silent_contacts_only_if_they_are_more_than_half, 0,
                         2);
     tcase_add_loop_test(t, a_refusal_or_a_stranger_ends_the_wait_for_the_only_contact, 0, 2);

@@ -11,7 +11,7 @@ static void fill_table(uint32_t first, uint32_t members_n)
         record_arrives(i);
 }
 
-START_TEST(a_crowded_table_loses_the_member_that_has_been_down_longest)
+START_TEST(a_nearly_full_table_loses_the_member_that_has_been_down_longest)
 {
     s.opts.nodes_max = TABLE;
     peers[5].life.reap_after_ms = 0;
@@ -203,7 +203,7 @@ START_TEST(a_member_that_is_down_may_take_the_last_spare_place)
 }
 END_TEST
 
-START_TEST(a_crowded_table_may_lose_its_first_member)
+START_TEST(a_nearly_full_table_may_lose_its_first_member)
 {
     s.opts.nodes_max = TABLE;
     start_with(2);
@@ -280,7 +280,7 @@ int main(void)
     TCase *t = tcase_create("all");
 
     tcase_add_checked_fixture(t, prepare_fleet, stop);
-    tcase_add_test(t, a_crowded_table_loses_the_member_that_has_been_down_longest);
+    tcase_add_test(t, a_nearly_full_table_loses_the_member_that_has_been_down_longest);
     tcase_add_test(t, a_full_table_keeps_its_living_members_and_refuses_a_new_member);
     tcase_add_test(t, a_member_that_is_down_does_not_crowd_the_table);
     tcase_add_test(t, voters_replicas_their_masters_and_members_without_a_reap_time_stay);
@@ -292,7 +292,7 @@ int main(void)
     tcase_add_test(t, a_cluster_reaps_a_fleet_member_that_has_left_but_no_saved_member);
     tcase_add_loop_test(t, a_voter_or_a_member_without_a_reap_time_cannot_leave, 0, 2);
     tcase_add_test(t, a_member_that_is_down_may_take_the_last_spare_place);
-    tcase_add_test(t, a_crowded_table_may_lose_its_first_member);
+    tcase_add_test(t, a_nearly_full_table_may_lose_its_first_member);
     tcase_add_loop_test(t, a_member_is_reaped_on_time_and_stays_a_contact_unless_it_has_left, 0, 2);
     tcase_add_test(
         t, sweeps_are_between_100_ms_and_10_s_apart_and_a_member_in_service_is_retried_each_beat);
