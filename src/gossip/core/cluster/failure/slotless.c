@@ -1,4 +1,4 @@
-/* slotless.c - FAIL in a cluster without slots (docs/internals/membership.md).
+/* slotless.c - FAIL in a cluster without slots (docs/internals/mesh.md).
  *
  * Such a cluster has no voters, and its verdicts start no failover. Every member therefore reports
  * its own failed probes, and a few reports make a verdict. Reports travel as they do among voters.

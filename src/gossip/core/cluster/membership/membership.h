@@ -1,4 +1,4 @@
-/* membership.h - member tags, and FAIL in a cluster without slots (docs/internals/membership.md).
+/* membership.h - member tags, and FAIL in a cluster without slots (docs/internals/mesh.md).
  */
 #ifndef HEARSAY_CORE_MEMBERSHIP_H
 #define HEARSAY_CORE_MEMBERSHIP_H
