@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import socket
 import subprocess
 import tempfile
@@ -15,6 +16,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build")).resolve()
 TOOL = str(BUILD / "hearsay-bench")
 VALKEY = str(ROOT / "peers/valkey-9.1/valkey-server")
+NATS = str(ROOT / "peers/nats/nats")
 CORES = sorted(os.sched_getaffinity(0))
 SLOTS = 16384
 BUS_OFFSET = 10000  # from a client port to its bus port
@@ -51,6 +53,17 @@ def peer_server(program: str) -> Server:
     if found is None:
         raise Failure(f"{program} is neither Redis nor Valkey")
     return Server(f"{found[1]} {found[2]}", os.path.abspath(program) if "/" in program else program)
+
+
+def version_of(program: str) -> str:
+    """A Debian package's version comes first, because Serf 0.9.4 calls itself 0.8.2."""
+    query = ["dpkg-query", "--show", "--showformat=${Version}", program]
+    is_packaged = shutil.which(program) == f"/usr/bin/{program}" and shutil.which(query[0])
+    text = subprocess.check_output(query if is_packaged else [program, "--version"], text=True)
+    found = re.search(r"\d+\.\d+\.\d+", text)
+    if found is None:
+        raise Failure(f"{program} --version prints no version")
+    return found[0]
 
 
 def call(port: int, command: str) -> str:

@@ -25,6 +25,7 @@ from crowd import PORT, Crowd, Failed, call, enter_namespaces, host, number, rep
 
 SEEDS = 3
 COSTS = ("ms of CPU", "kB sent", "kB written")
+VERDICT = r"(?:Marking node|FAIL message received .* about) (\w{40})"  # in a member's log
 
 
 class Fleet(Crowd):
@@ -101,8 +102,7 @@ class Fleet(Crowd):
         report("a leave is known to all after", f"{last - began:.2f} s")
 
     def require_no_false_failure(self) -> None:
-        pattern = r"(?:Marking node|FAIL message received .* about) (\w{40})"
-        verdicts = [found for i in self.sample for found in self.logged(i, pattern)]
+        verdicts = [found for i in self.sample for found in self.logged(i, VERDICT)]
         wrong = {node for at, node in verdicts if at < self.killed_at.get(node, time.time())}
         report("members marked FAIL", f"{len({node for _, node in verdicts})}, {len(wrong)} alive")
         if wrong:

@@ -10,13 +10,14 @@ import socket
 import subprocess
 import time
 
-from bench_runs import Figures, field
+from bench_runs import Figures, field, version_of
 from churn import Fleet
 from crowd import PORT, Failed, host
 from rounds import alternate, cpu_us, scratch
 
 PUBLISHERS, WINDOW, PAYLOAD = 4, 250, 1000
 ROUTE_PORT = 6222
+POOLED_SINCE, POOLED_ROUTES = (2, 10), 4  # the default pool of three, and the system's route
 STAMP, STAMP_LEN = re.compile(rb"<(\d):(\d{8})>"), 12  # a publisher and a serial number
 
 
@@ -116,12 +117,14 @@ class Nats(Members):
             return True
 
     def settle(self) -> None:
-        """Waits until every server has a route to each other server."""
+        """Waits until every server has its routes to each other server."""
         def count_routes() -> int:
             return subprocess.check_output(
                 ["ss", "-Htn", "state", "established", f"dport = :{ROUTE_PORT}"]).count(b"\n")
 
-        self.wait(lambda: count_routes() == self.n * (self.n - 1) // 2, "the routes are up")
+        version = tuple(map(int, version_of(self.options.nats).split(".")))
+        routes = self.n * (self.n - 1) // 2 * (POOLED_ROUTES if version >= POOLED_SINCE else 1)
+        self.wait(lambda: count_routes() == routes, "the routes are up")
 
 
 def receive(s: object) -> bytes:
@@ -143,4 +146,4 @@ def measure(options: argparse.Namespace) -> str:
 
     options.each = 300 if options.tiny else 3000
     return alternate({f"hearsay, {options.nodes:,} members": lambda: run(Members),
-                      "NATS": lambda: run(Nats)}, options.rounds)
+                      f"NATS {version_of(options.nats)}": lambda: run(Nats)}, options.rounds)

@@ -1,19 +1,33 @@
 """Real members beside Serf agents, both with a key: the cost of rest and of one replacement."""
 import argparse
 import base64
+import contextlib
 import json
 import secrets
 import subprocess
 import time
 import typing
 
-from bench_runs import Figures
+from bench_runs import Figures, version_of
 from churn import SEEDS, Fleet
 from crowd import call, host
 from rounds import alternate, scratch
 
 SERF_KEY = base64.b64encode(secrets.token_bytes(16)).decode()  # AES-128, as in hearsay
 CALM_KB_PER_S = 0.6  # twice what a member of either program sends at rest
+
+
+@contextlib.contextmanager
+def unplugged(members: typing.Iterable[int]) -> typing.Iterator[None]:
+    """Drops all packets from and to these members."""
+    hosts = ", ".join(map(host, members))
+    subprocess.run(["nft", "table ip lost { chain in { type filter hook input priority 0; "
+                    f"ip saddr {{ {hosts} }} drop; ip daddr {{ {hosts} }} drop; }}; }}"],
+                   check=True)
+    try:
+        yield
+    finally:
+        subprocess.run(["nft", "delete table ip lost"], check=True)
 
 
 class Members(Fleet):
@@ -25,15 +39,10 @@ class Members(Fleet):
     def lose_a_host(self) -> float:
         """Seconds until a member no longer lists a host whose packets vanish."""
         i = max(set(self.processes) - set(self.sample))
-        rules = (f"table ip lost {{ chain in {{ type filter hook input priority 0; "
-                 f"ip saddr {host(i)} drop; ip daddr {host(i)} drop; }}; }}")
-        subprocess.run(["nft", rules], check=True)
-        began = time.monotonic()
-        try:
+        with unplugged([i]):
+            began = time.monotonic()
             self.wait(lambda: self.count_living(self.sample[0]) < self.n, "the loss is noticed")
             return time.monotonic() - began
-        finally:
-            subprocess.run(["nft", "delete table ip lost"], check=True)
 
     def is_calm(self) -> bool:
         seconds, (_, sent_kb, _) = self.measure(lambda: time.sleep(self.options.calm / 3))
@@ -84,4 +93,4 @@ def measure(options: argparse.Namespace) -> str:
     # The calm after the last replacement outlasts the time that Serf needs to notice a crash.
     options.changes, options.pause, options.calm = (1, 1, 1) if options.tiny else (5, 2, 13)
     return alternate({f"hearsay, {options.nodes:,} members": lambda: run(Members),
-                      "Serf": lambda: run(Agents)}, options.rounds)
+                      f"Serf {version_of(options.serf)}": lambda: run(Agents)}, options.rounds)

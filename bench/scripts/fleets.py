@@ -5,7 +5,8 @@
     fleets.py news [MEMBERS]     the time until a change is everywhere (200)
     fleets.py serf [MEMBERS]     real members beside Serf agents (100); needs serf and nftables
     fleets.py asks [MEMBERS]     HEARSAY ASK beside Serf's queries (100); needs serf
-    fleets.py nats [MEMBERS]     a broadcast beside NATS (30); needs nats-server
+    fleets.py nats [MEMBERS]     a broadcast beside NATS (30); `tools/dev bench all` fetches NATS
+    fleets.py thousand [MEMBERS]   real members join, rest and lose hosts (1000); needs nftables
     fleets.py hop [MEMBERS]      single small broadcasts beside Valkey with TLS (30)
     fleets.py relay [PEERS]      the broadcasts that one member relays among emulated members (5000)
     fleets.py publisher [PEERS...]   a publisher among emulated peers, beside Valkey (1000 5000)
@@ -32,15 +33,16 @@ import fleet_relay
 import fleet_restart
 import fleet_serf
 import fleet_sizes
+import fleet_thousand
 import published
-from bench_runs import BUILD, VALKEY, Failure
+from bench_runs import BUILD, NATS, VALKEY, Failure
 from crowd import Failed, enter_namespaces
 
 VERBS = {"sizes": (fleet_sizes.measure, [1000, 16000]), "news": (fleet_news.measure, [200]),
          "serf": (fleet_serf.measure, [100]), "nats": (fleet_nats.measure, [30]),
          "relay": (fleet_relay.measure, [5000]), "asks": (fleet_asks.measure, [100]),
          "publisher": (fleet_publisher.measure, [1000, 5000]),
-         "restart": (fleet_restart.measure, [5000]),
+         "restart": (fleet_restart.measure, [5000]), "thousand": (fleet_thousand.measure, [1000]),
          "dns": (fleet_dns.measure, [1]), "hop": (fleet_hop.measure, [30])}
 
 
@@ -50,7 +52,7 @@ def main() -> None:
     p.add_argument("verb", choices=VERBS)
     p.add_argument("sizes", type=int, nargs="*", metavar="N")
     p.add_argument("--serf", default="serf", metavar="PROGRAM")
-    p.add_argument("--nats", default="/usr/sbin/nats-server", metavar="PROGRAM")
+    p.add_argument("--nats", default=NATS, metavar="PROGRAM")
     p.add_argument("--gdnsd", default="/usr/sbin/gdnsd", metavar="PROGRAM")
     p.add_argument("--valkey", default=VALKEY, metavar="PROGRAM")
     p.add_argument("--rounds", type=int, default=3)

@@ -1,4 +1,4 @@
-"""Draws the picture of the performance page from the published tables, with gnuplot."""
+"""Draws the picture of a fleet's costs from the published tables, with gnuplot."""
 import re
 import subprocess
 import typing

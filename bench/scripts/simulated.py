@@ -15,6 +15,7 @@ import resource
 import subprocess
 import sys
 import tempfile
+import typing
 
 import published
 from bench_runs import BUILD, Failure, Figures
@@ -42,15 +43,23 @@ def phases(nodes: int, churn_end_s: int) -> list[str]:
             f"at {churn_end_s + SETTLE_S}s unplug zone 1; {until(churn_end_s + 2 * SETTLE_S)}"]
 
 
-def simulate(nodes: int, minutes: int) -> Figures:
-    churn_end_s = CHURN_S + 60 * minutes
-    first, *rest = phases(nodes, churn_end_s)
+def run_phases(scenarios: list[str]) -> list[typing.Any]:
+    """The simulator's report after each phase."""
+    first, *rest = scenarios
     with tempfile.TemporaryDirectory(prefix="hearsay-simulated-") as folder:
         subprocess.run([BUILD / "hearsay-sim", "--quiet", "--in-turn", "--json", f"{folder}/run",
                         "--story", first, *(word for text in rest for word in ("--then", text))],
                        check=True)
-        start, leave, churn, zone = (json.loads(path.read_text())
-                                     for path in sorted(pathlib.Path(folder).iterdir()))
+        return [json.loads(path.read_text()) for path in sorted(pathlib.Path(folder).iterdir())]
+
+
+def peak_memory_gb() -> float:
+    return resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss * 1024 / 1e9
+
+
+def simulate(nodes: int, minutes: int) -> Figures:
+    churn_end_s = CHURN_S + 60 * minutes
+    start, leave, churn, zone = run_phases(phases(nodes, churn_end_s))
 
     def traffic(from_s: int, to_s: int) -> float:
         sent: int = sum(row[2] for row in zone["samples"] if from_s < row[0] / 1000 <= to_s)
@@ -64,8 +73,7 @@ def simulate(nodes: int, minutes: int) -> Figures:
             "At rest, kB/s": traffic(REST_S, LEAVE_S),
             "During replacements, kB/s": traffic(CHURN_S, churn_end_s),
             # The peak of all runs so far, which is this run's because the sizes ascend.
-            "The simulator's memory, GB":
-                resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss * 1024 / 1e9}
+            "The simulator's memory, GB": peak_memory_gb()}
 
 
 def main() -> None:

@@ -17,7 +17,7 @@ import sys
 import typing
 
 import published
-from bench_runs import HEARSAYD, ROOT, VALKEY, Failure, Figures, peer_server
+from bench_runs import HEARSAYD, ROOT, VALKEY, Failure, Figures, peer_server, version_of
 from bench_table import spread, table
 from rounds import alternate, count_of
 
@@ -65,7 +65,7 @@ def consul(options: argparse.Namespace) -> str:
 
     runs = list(map(json.loads, output("tests/consul/benchmark.py", "Benchmark.test_rounds",
                                        HS_ROUNDS=str(options.rounds)).splitlines()))
-    return table([count_of(options.rounds), "hearsayd", "Consul"],
+    return table([count_of(options.rounds), "hearsayd", f"Consul {version_of('consul')}"],
                  ([title, cell("hearsayd", key), cell("consul", key)]
                   for title, key in CONSUL_ROWS.items()))
 

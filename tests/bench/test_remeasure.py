@@ -57,7 +57,7 @@ class Driver(unittest.TestCase):
         self.assertEqual((done.returncode, done.stdout.splitlines()[-2:]),
                          (1, ["1 rewritten, 1 failed", "To resume: tools/dev bench all dns"]))
         self.assertIn("no gdnsd", self.read("build/bench-all/dns.log"))
-        self.assertRegex(self.read("README.md"), r"delivers 4,200 broadcasts .* NATS delivers 77 ")
+        self.assertRegex(self.read("README.md"), r"\| 4,200 µs \| NATS [\d.]+: \*\*77 µs\*\* \|")
         self.assertIn("\n30 4200\n", self.read("docs/reference/fleet-scale.png"))
         after = json.loads(self.read(ORIGINS))
         self.assertEqual(after["dns"], before["dns"])
@@ -65,6 +65,24 @@ class Driver(unittest.TestCase):
                       subprocess.check_output([lib.HEARSAYD, "--version"], text=True))
         self.assertIn(f": {after['nats']['machine']}.\n", self.read(PAGE))
         self.assertEqual(self.drive("nats").returncode, 0)
+
+    def publish_hop(self, heads: str, figures: str) -> None:
+        table = (f"\n| | hearsay | {heads} |\n| CPU per message and node, µs | {figures} |\n"
+                 f"| p50 time to reach all nodes, ms | {figures} |\n")
+        (self.root / PAGE).write_text(
+            re.sub(r"(?s)(?<=<!-- hop -->).*(?=<!-- end hop -->)", table, self.read(PAGE)))
+
+    def test_the_readme_names_the_best_competitor_and_marks_the_winner(self) -> None:
+        for figures, shown in (("5 | 1 | 1,000 | 900", "**5 µs** | Valkey 9.1: 900 µs"),
+                               ("5 | 1 | 4 (3 to 9) | 6", "5 µs | Redis 8.8: **4 µs**"),
+                               ("5 | 1 | - | 5", "5 µs | Valkey 9.1: 5 µs")):
+            self.publish_hop("With `inline-reactor` | Redis 8.8 | Valkey 9.1", figures)
+            self.assertEqual(self.drive("--derived").stderr, "")
+            self.assertIn(f"| {shown} | `hop` |", self.read("README.md"))
+
+    def test_a_competitor_without_a_version_is_refused(self) -> None:
+        self.publish_hop("Valkey", "5 | 6")
+        self.assertIn("a competitor with its version", self.drive("--derived").stderr)
 
     def test_the_page_names_exceptions_only_while_the_machines_differ(self) -> None:
         for machines, said in (("AAA", ""), ("BAA", "  - Except `t0`: B.\n")):

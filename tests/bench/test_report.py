@@ -1,6 +1,7 @@
 # test: group=waiting load=100 jobs=nightly
 """bench/scripts/bench.py picks the right baseline, fills every row, and writes whole tables."""
 # may skip: needs serf and nft
+# may skip: needs nft
 # may skip: needs /usr/sbin/nats-server
 # may skip: needs /usr/sbin/gdnsd and dnsperf
 import pathlib
@@ -130,7 +131,9 @@ class Program(unittest.TestCase):
                 ("restart", ("20",), "From the last answer to the next, s", 1),
                 ("serf", ("12",), "A lost host is detected, s", 3, "serf", "nft"),
                 ("asks", ("12",), "Median ask, ms", 3, "serf", "nft"),
-                ("nats", ("12",), "Messages per second", 3, "/usr/sbin/nats-server"),
+                ("thousand", ("12",), "Living members marked FAIL", 1, "nft"),
+                ("nats", ("12", "--nats", "/usr/sbin/nats-server"), "Messages per second", 3,
+                 "/usr/sbin/nats-server"),
                 ("dns", (), "CPU per answer at saturation, µs", 3, "/usr/sbin/gdnsd", "dnsperf")):
             with self.subTest(verb):
                 if not all(map(shutil.which, programs)):
@@ -156,6 +159,12 @@ class Program(unittest.TestCase):
         self.assertRegex(self.page.read_text(), r"\| A zone has failed, s( \| [3-9]\.\d){2} \|")
         self.assertRegex(self.page.read_text(),
                          r"\| A change under churn \(p99\), s( \| 0\.0\d+){2} \|")
+
+    def test_a_simulated_fleet_loses_a_zone(self):
+        self.page.write_text("<!-- simulated-zone -->old<!-- end simulated-zone -->\n")
+        subprocess.run([sys.executable, ROOT / "bench/scripts/lost_zone.py", "30",
+                        "--page", self.page], check=True, timeout=200)
+        self.assertRegex(self.page.read_text(), r"knows of the loss, s \| [3-9]\.\d \|")
 
     def test_the_simulated_reach_has_a_column_for_each_size(self):
         self.page.write_text("<!-- simulated-reach -->old<!-- end simulated-reach -->\n")

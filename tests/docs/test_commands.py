@@ -30,7 +30,8 @@ PR_SET_CHILD_SUBREAPER = 36
 SEPARATOR = "=== next block ==="
 COLOUR = re.compile(r"\x1b\[[\d;]*m")
 
-EACH_HOST, ANY_HOST = "# On each host", "# On any host"
+EACH_HOST = "# On each host"
+SMALLER_FLOOD = "--peers 1000 --duration 2s", "--peers 100 --warmup 100ms --duration 300ms"
 # What the README's text promises: three instances, a dashboard and a log.
 FLEET_WORKS = """
 until [ "$(dig @127.0.0.1 -p 8600 +short web.service.hearsay | sort | xargs)" = \\
@@ -168,8 +169,6 @@ class Pages(unittest.TestCase):
 
     def across_hosts(self, block, others):
         """Each other host has its own directory, and keeps the variable `web` between blocks."""
-        if block.commands.startswith(ANY_HOST):
-            return block._replace(commands=block.commands + FLEET_WORKS)
         if not block.commands.startswith(EACH_HOST):
             return block
         script = shlex.quote(f"touch shell; . ./shell\n{block.commands}declare -p web >shell")
@@ -197,7 +196,9 @@ class Pages(unittest.TestCase):
 
     def test_the_readme(self):
         text = (ROOT / "README.md").read_text()
-        output = self.check(text)
+        output = self.check(text.replace("sleep 10\n", FLEET_WORKS).replace(*SMALLER_FLOOD))
+        self.assertRegex(output, r"rate/s +\d")
+        self.assertIn("all 16384 slots are served", output)
         predicted = re.search(r"# FAIL after ([\d.]+ s)", text)[1]
         self.assertRegex(output, rf"FAIL.*{re.escape(predicted)}")
 

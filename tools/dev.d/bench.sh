@@ -30,6 +30,25 @@ bench_page() {
     python3 bench/scripts/bench.py "$@" || die "no figures (above, and in build/bench-all.log)"
 }
 
+# Debian's newest NATS is in the unstable suite. It is unpacked like the servers of peers.sh.
+bench_nats() {
+    local dir=peers/nats libraries package
+    # shellcheck disable=SC2034 # peers_lists reads the suites
+    local PEER_SUITES=(unstable)
+    [ ! -x $dir/nats ] || return 0
+    peers_lists
+    mapfile -t libraries < <(peer_libraries unstable nats-server)
+    mkdir -p $dir/root/usr/bin
+    (cd $dir && quietly ../.apt/download.log peers_apt apt-get -q download nats-server \
+        "${libraries[@]}") || return 1
+    for package in "$dir"/*.deb; do
+        dpkg-deb -x "$package" $dir/root || return 1
+    done
+    rm -rf "$dir"/*.deb peers/.apt
+    # `tools/dev interop` would take a program named *-server for Redis or Valkey.
+    mv "$dir"/root/usr/*bin/nats-server $dir/root/usr/bin/nats && peer_program $dir nats
+}
+
 # A server that cannot be fetched fails only the tables that need that server.
 bench_all() {
     local services
@@ -38,13 +57,14 @@ bench_all() {
     *" --derived "*) need gnuplot-nox ;;
     *)
         need_test
-        mapfile -t services < <(missing_packages serf nats-server gdnsd)
+        mapfile -t services < <(missing_packages serf gdnsd)
         need gnuplot-nox dnsperf "${services[@]}"
         if [ ${#services[@]} -gt 0 ] && have systemctl; then # nobody wants them at the next boot
             as_root systemctl disable "${services[@]}" >/dev/null 2>&1 || true
         fi
         verb_build
         tools/dev peers || say "The tables that need a missing server will fail."
+        (bench_nats) || say "The table 'nats' will fail."
         (consul_programs consul) || say "The table 'consul' will fail."
         ;;
     esac
