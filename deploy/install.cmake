@@ -67,7 +67,8 @@ install(FILES ${made}/changelog.gz ${made}/changelog.Debian.gz
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hearsay)
 # Not README.md, whose first commands are those of a checkout; these link to each other only.
 install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hearsay
-        FILES_MATCHING PATTERN "*.md" PATTERN "*.svg" PATTERN "*.png" PATTERN "*.py")
+        FILES_MATCHING PATTERN "*.md" PATTERN "*.svg" PATTERN "*.png" PATTERN "*.py"
+        PATTERN "*.sh")
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_SET_DESTDIR ON) # some files are for /etc, outside the prefix

@@ -19,14 +19,14 @@ static void print_row(const struct conf_row *row)
     conf_value_range(row, range, sizeof(range));
     printf("\n### %s\n\n", row->name);
     conf_print_wrapped("", row->help);
-    printf("\n- %s: `%s`%s%s\n", type_of(row), range, row->unit[0] == '\0' ? "" : " ", row->unit);
+    printf("\n%s: `%s`%s%s.", type_of(row), range, row->unit[0] == '\0' ? "" : " ", row->unit);
     if (row->initial[0] == '\0')
-        printf("- Default: none\n");
+        printf(" Default: none.");
     else
-        printf("- Default: `%s`\n", row->initial);
-    printf("- Changeable at run time: %s\n", row->live ? "yes" : "no");
+        printf(" Default: `%s`.", row->initial);
     if (row->alias != NULL)
-        printf("- Alias: `%s`\n", row->alias);
+        printf(" Alias: `%s`.", row->alias);
+    printf("%s\n", row->live ? " Live." : "");
 }
 
 void hs_conf_print_reference(void)

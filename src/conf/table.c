@@ -281,7 +281,8 @@ const struct conf_row conf_table[] = {
     NUMBER(CONF_CLUSTER, "cluster-node-timeout", NULL, node_timeout_ms, 1, INT32_MAX, "15000", "ms",
            LIVE,
            "Suspect a node (PFAIL) that has not answered a ping for this long. Use the same "
-           "value on all nodes, and at least 100 ms."),
+           "value on all nodes, and at least 100 ms. In a fleet, the default is 3000, and a silent "
+           "member stays ok until other members confirm its failure."),
     NUMBER(CONF_CLUSTER, "cluster-restart-timeout", NULL, restart_timeout_ms, 0, INT32_MAX, "1000",
            "ms", LIVE,
            "Suspect a node whose process has exited and has not restarted within this time. 0 "
@@ -309,7 +310,7 @@ const struct conf_row conf_table[] = {
            "Port of the cluster bus. 0 means the client port plus 10000."),
     TEXT(CONF_CLUSTER, "cluster-announce-ip", announce_ip, address, "", LIVE,
          "IP address announced to other nodes. By default they use the source address of this "
-         "node's connections."),
+         "node's connections, and a fleet member chooses one of its host's addresses."),
     NUMBER(CONF_CLUSTER, "cluster-announce-port", NULL, announce_port, 0, 65535, "0", "port", LIVE,
            "Client port announced to other nodes. 0 means 'port'."),
     NUMBER(CONF_CLUSTER, "cluster-announce-tls-port", NULL, announce_tls_port, 0, 65535, "0",

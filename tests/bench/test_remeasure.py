@@ -21,9 +21,9 @@ name = sys.argv[1]
 if name == "dns":
     sys.exit("no gdnsd")
 old = published.split(published.MEASUREMENTS, name)[1].strip()
-head, _, *rows = old.splitlines()
+head, rule, *rows = old.splitlines()
 rows = [f"|{row.split('|')[1]}| 4,200 (1 to 9,000) | 77 | 55 |" for row in rows]
-published.write_table(published.MEASUREMENTS, name, "\\n".join([head, *rows]))
+published.write_table(published.MEASUREMENTS, name, "\\n".join([head, rule, *rows]))
 """
 PAGE = "docs/reference/measurements.md"
 ORIGINS = "docs/reference/origins.json"

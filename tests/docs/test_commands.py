@@ -46,16 +46,13 @@ NOT_RUN = {
     "tools/dev demo cluster": "it rebuilds the tree and starts this test; tests/ctl runs the demo",
 }
 
-# The guide to large clusters, at a size that one machine runs in seconds. A ramp's last steps, and
-# what limits the ramp, depend on the machine.
+# The guide to large clusters, at a size that one machine runs in seconds.
 SMALLER = {
-    "members=200 batch=50": "members=12 batch=3",
+    "prod.conf 200": "prod.conf 12",
     "fleet-tolerate-failed 1%": "fleet-tolerate-failed 10%",
     "--peers 5000": "--peers 100 --warmup 100ms --duration 200ms",
-    "limited by the target": "...",
 }
 ON_PATH = '```sh\nexport PATH="$PWD/build:$PATH"\n```\n'
-RAMP_STEP = re.compile(r"^step .*\n", re.M)
 SIX_NODES_WITH_SLOTS = """```sh
 for port in $(seq 7001 7006); do
   mkdir $port
@@ -146,7 +143,8 @@ class Pages(unittest.TestCase):
         self.home = pathlib.Path(tempfile.mkdtemp(prefix="hearsay-")).resolve()
         self.addCleanup(shutil.rmtree, self.home)
         self.addCleanup(kill_children)
-        (self.home / "tools").symlink_to(ROOT / "tools")
+        for name in "tools", "docs":
+            (self.home / name).symlink_to(ROOT / name)
         (self.home / "build").mkdir()
         for program in PROGRAMS:
             shutil.copy(BUILD / program, self.home / "build")
@@ -196,7 +194,7 @@ class Pages(unittest.TestCase):
 
     def test_the_readme(self):
         text = (ROOT / "README.md").read_text()
-        output = self.check(text.replace("sleep 10\n", FLEET_WORKS).replace(*SMALLER_FLOOD))
+        output = self.check(text.replace("sleep 10", FLEET_WORKS).replace(*SMALLER_FLOOD))
         self.assertRegex(output, r"rate/s +\d")
         self.assertIn("all 16384 slots are served", output)
         predicted = re.search(r"# FAIL after ([\d.]+ s)", text)[1]
@@ -212,7 +210,8 @@ class Pages(unittest.TestCase):
     def test_the_fleet_guide_rotates_the_key_of_the_tutorials_fleet(self):
         start, _ = (ROOT / "docs/tutorial.md").read_text().split("## 3. Kill a member")
         stop = "```sh\nkill $(cat [123]/pid [12]/web)\n```\n"
-        self.check(start + (ROOT / "docs/guides/fleets.md").read_text() + stop)
+        output = self.check(start + (ROOT / "docs/guides/fleets.md").read_text() + stop)
+        self.assertRegex(output, r"3 of 3 +3 of 3")
 
     def test_the_security_guide_excludes_a_host_of_the_tutorials_fleet(self):
         start, _ = (ROOT / "docs/tutorial.md").read_text().split("## 3. Kill a member")
@@ -224,7 +223,7 @@ class Pages(unittest.TestCase):
         stop = "```sh\nkill $(cat [123]/pid [12]/web)\n```\n"
         self.check(start + (ROOT / "docs/guides/broadcast.md").read_text() + stop)
 
-    def test_large_clusters_shows_what_explain_prints(self):
+    def test_the_guides_show_what_explain_prints(self):
         blocks = blocks_of(large_clusters("2. Size a member") + thousands_with_slots())[:-1]
         for block, output in zip(blocks, self.run_blocks(blocks)):
             for line in block.shown:
@@ -235,20 +234,19 @@ class Pages(unittest.TestCase):
             self.assertNotIn("Warning:", output)
 
     def test_large_clusters_finds_the_limits_of_a_member(self):
-        self.check(RAMP_STEP.sub("", large_clusters("3. Find a member's limits")))
+        self.check(large_clusters("3. Find a member's limits") + "```text\n"
+                   "highest rate ... changes/s within 250 ms, ...\n"
+                   "highest rate ... messages/s within 250 ms, ...\nwrong replies 0\n```\n")
 
     def test_large_clusters_starts_watches_and_restarts_a_fleet(self):
-        self.check(large_clusters("5. Start the fleet", "6. Watch the fleet", "7. Upgrade"))
+        self.assertRegex(self.check(large_clusters("Rehearse on one machine")),
+                         r"(?s)web +12 +12 .*\nPASS\n.*healthy \(1 member is down.*"
+                         r"Notice: +node host-9 .*healthy \(all members of the fleet are up\)")
 
     def test_the_guide_to_slots_creates_a_cluster(self):
         before, mark, create = thousands_with_slots().rpartition("```sh\n")
         stop = "```sh\nkill $(cat */pid)\n```\n"
         self.check(before + SIX_NODES_WITH_SLOTS + mark + create + stop)
-
-    def test_the_guide_to_slots_shows_what_explain_prints(self):
-        block = blocks_of(section((ROOT / "docs/guides/slots.md").read_text(), "Tuning"))[0]
-        output, = self.run_blocks([Block("build/" + block.commands, [])])
-        self.assertEqual(block.shown, [line for line in output.splitlines() if line])
 
     def test_the_tls_reference_makes_a_valid_certificate(self):
         self.run_blocks([*blocks_of((ROOT / "docs/reference/access.md").read_text()), Block(
