@@ -46,7 +46,7 @@ bench_nats() {
     done
     rm -rf "$dir"/*.deb peers/.apt
     # `tools/dev interop` would take a program named *-server for Redis or Valkey.
-    mv "$dir"/root/usr/*bin/nats-server $dir/root/usr/bin/nats && peer_program $dir nats
+    mv "$dir/root/usr/"*bin/nats-server $dir/root/usr/bin/nats && peer_program $dir nats
 }
 
 # A server that cannot be fetched fails only the tables that need that server.
