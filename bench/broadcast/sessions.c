@@ -105,8 +105,8 @@ static bool take(void *ctx, uint32_t token, struct hs_reply r)
 void sessions_wait(struct broadcast *b, int64_t timeout_ns)
 {
     struct epoll_event events[EVENTS_MAX];
-    int n = epoll_pwait2(b->epoll_fd, events, EVENTS_MAX, &(struct timespec){.tv_nsec = timeout_ns},
-                         NULL);
+    int n =
+        epoll_wait_for(b->epoll_fd, events, EVENTS_MAX, (struct timespec){.tv_nsec = timeout_ns});
     for (int i = 0; i < n; i++) {
         struct session *s = &b->publishers[events[i].data.u32];
         if ((events[i].events & EPOLLIN) != 0)

@@ -45,8 +45,8 @@ void loop_once(struct fleet *f, int64_t until_ns)
     struct epoll_event events[EVENTS_MAX];
     int64_t due_ns = sooner(do_due_work(f), until_ns);
     int64_t wait_ns = sooner(due_ns - mono_ns(), WAIT_MS_MAX * NS_PER_MS);
-    int n = epoll_pwait2(f->epoll_fd, events, EVENTS_MAX,
-                         &(struct timespec){.tv_nsec = wait_ns > 0 ? wait_ns : 0}, NULL);
+    int n = epoll_wait_for(f->epoll_fd, events, EVENTS_MAX,
+                           (struct timespec){.tv_nsec = wait_ns > 0 ? wait_ns : 0});
 
     for (int i = 0; i < n; i++) {
         const struct handle *h = events[i].data.ptr;

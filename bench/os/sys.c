@@ -4,11 +4,15 @@
 #include "hearsay/base.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <time.h>
+#include <unistd.h>
 
 atomic_bool is_interrupted;
 static atomic_int caught_signal;
@@ -19,6 +23,18 @@ int64_t mono_ns(void)
 
     clock_gettime(CLOCK_MONOTONIC, &ts);
     return (int64_t)ts.tv_sec * 1000000000 + ts.tv_nsec;
+}
+
+/* glibc 2.34 has no wrapper for epoll_pwait2, and Linux has the system call only since 5.11. */
+int epoll_wait_for(int epoll_fd, struct epoll_event *events, int events_max,
+                   struct timespec timeout)
+{
+    int n = (int)syscall(SYS_epoll_pwait2, epoll_fd, events, events_max, &timeout, NULL, 0L);
+
+    if (n >= 0 || errno == EINTR)
+        return n;
+    n = ppoll(&(struct pollfd){.fd = epoll_fd, .events = POLLIN}, 1, &timeout, NULL);
+    return n > 0 ? epoll_wait(epoll_fd, events, events_max, 0) : n;
 }
 
 void sleep_ms(uint32_t ms)

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/epoll.h>
 #include <sys/types.h>
 #include <sys/uio.h>
 
@@ -18,6 +19,9 @@
 
 int64_t mono_ns(void);
 void sleep_ms(uint32_t ms);
+/* Like epoll_wait(), with a timeout that is finer than a millisecond. */
+int epoll_wait_for(int epoll_fd, struct epoll_event *events, int events_max,
+                   struct timespec timeout);
 /* Prints why the benchmark cannot run, and returns its exit status, 2. */
 int refuse(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 

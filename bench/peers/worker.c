@@ -55,7 +55,7 @@ static void *work(void *arg)
 
     while (atomic_load_explicit(&w->b->phase, memory_order_relaxed) != PHASE_STOP) {
         struct timespec rest = {.tv_nsec = beat_rest_ns(w, TICK_MS * 1000000)};
-        int n = epoll_pwait2(w->epoll_fd, events, EVENTS_MAX, &rest, NULL);
+        int n = epoll_wait_for(w->epoll_fd, events, EVENTS_MAX, rest);
         /* An event may name a link that another worker is still handing over. */
         pthread_mutex_lock(&w->conns_lock);
         pthread_mutex_unlock(&w->conns_lock);

@@ -193,7 +193,7 @@ static bool drive(struct load *l, uint32_t ms)
 
     while (mono_ns() < until && !is_interrupted) {
         struct timespec rest = beat(l);
-        int n = epoll_pwait2(l->epoll_fd, events, EVENTS_MAX, &rest, NULL);
+        int n = epoll_wait_for(l->epoll_fd, events, EVENTS_MAX, rest);
         for (int i = 0; i < n; i++)
             if (!pull(l, &l->ends[events[i].data.u64]))
                 return false;

@@ -24,8 +24,8 @@ void reader_wait(struct reader *r, int64_t timeout_ns)
 {
     struct fanout *f = r->fanout;
     struct epoll_event events[EVENTS_MAX];
-    int n = epoll_pwait2(r->epoll_fd, events, EVENTS_MAX, &(struct timespec){.tv_nsec = timeout_ns},
-                         NULL);
+    int n =
+        epoll_wait_for(r->epoll_fd, events, EVENTS_MAX, (struct timespec){.tv_nsec = timeout_ns});
 
     for (int i = 0; i < n; i++) {
         uint32_t token = events[i].data.u32;

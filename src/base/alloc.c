@@ -98,9 +98,9 @@ void hs_forget_freed(void)
 __attribute__((constructor)) static void keep_freed_pages(void)
 {
     enum { KEEP_MS = 250 };
-#if MI_MALLOC_VERSION >= 200 && MI_MALLOC_VERSION < 210
+#if MI_MALLOC_VERSION >= 200 && MI_MALLOC_VERSION < 212
     mi_option_set_default(mi_option_decommit_delay, KEEP_MS);
-#elif MI_MALLOC_VERSION >= 210
+#elif MI_MALLOC_VERSION >= 212
     mi_option_set_default(mi_option_purge_delay, KEEP_MS);
 #endif
 }

@@ -4,6 +4,7 @@
 #include <curl/curl.h>
 #include <curl/mprintf.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 enum {
     REPLY_BYTES_MAX = 4 << 20,
@@ -119,6 +120,26 @@ static bool set_grpc(struct probe *p, struct hs_fields check)
            append(&p->headers, "TE: trailers");
 }
 
+/* The libcurl of the binary archive knows only Debian's path. */
+static const char *system_bundle(CURL *easy)
+{
+    static const char *const OTHERS[] = {
+        "/etc/pki/tls/certs/ca-bundle.crt",                  /* RHEL and Amazon Linux */
+        "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* Fedora */
+        "/etc/ssl/ca-bundle.pem",                            /* SUSE */
+    };
+    char *bundle = getenv("SSL_CERT_FILE");
+    if (bundle != NULL)
+        return bundle;
+    curl_easy_getinfo(easy, CURLINFO_CAINFO, &bundle);
+    if (bundle != NULL && access(bundle, F_OK) == 0)
+        return bundle;
+    for (size_t i = 0; i < sizeof(OTHERS) / sizeof(OTHERS[0]); i++)
+        if (access(OTHERS[i], F_OK) == 0)
+            return OTHERS[i];
+    return bundle;
+}
+
 /* Parsing the system's bundle stops the thread for tens of ms, whereas only the needed certificate
  * is read from the system's directory. Either may have an authority that the other lacks, so a
  * check changes to the other when a certificate is refused. libcurl caches a bundle only if it gets
@@ -127,12 +148,11 @@ static bool set_tls(struct probe *p, struct hs_fields check)
 {
     const char *own = hs_fields_get(check, "ca=", NULL);
     bool verifies = strcmp(hs_fields_get(check, "verify=", ""), "no") != 0;
-    char *bundle = getenv("SSL_CERT_FILE"), *directory = getenv("SSL_CERT_DIR");
-    if (bundle == NULL)
-        curl_easy_getinfo(p->easy, CURLINFO_CAINFO, &bundle);
+    char *directory = getenv("SSL_CERT_DIR");
     if (directory == NULL)
         curl_easy_getinfo(p->easy, CURLINFO_CAPATH, &directory);
-    const char *file = own != NULL ? own : p->uses_bundle || directory == NULL ? bundle : NULL;
+    bool needs_bundle = own == NULL && (p->uses_bundle || directory == NULL);
+    const char *file = needs_bundle ? system_bundle(p->easy) : own;
     curl_easy_setopt(p->easy, CURLOPT_SSL_VERIFYPEER, (long)verifies);
     curl_easy_setopt(p->easy, CURLOPT_SSL_VERIFYHOST, verifies ? 2L : 0L);
     curl_easy_setopt(p->easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
