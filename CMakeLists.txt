@@ -36,22 +36,7 @@ if(HS_COVERAGE)
   add_link_options(-fprofile-instr-generate)
 endif()
 
-find_library(URING_LIB uring REQUIRED)
-find_library(CK_LIB ck REQUIRED)
-find_library(SSL_LIB ssl REQUIRED)
-find_library(CRYPTO_LIB crypto REQUIRED)
-find_library(MICROHTTPD_LIB microhttpd REQUIRED)
-find_library(LDNS_LIB ldns REQUIRED)
-find_library(CURL_LIB curl REQUIRED)
-find_library(JANSSON_LIB jansson REQUIRED)
-find_library(NFTNL_LIB nftnl REQUIRED)
-find_library(MNL_LIB mnl REQUIRED)
-# Linking mimalloc replaces malloc in the whole process; sanitizers bring their own.
-if(HS_SANITIZE)
-  set(MIMALLOC_LIB "")
-else()
-  find_library(MIMALLOC_LIB mimalloc REQUIRED)
-endif()
+include(tools/libraries.cmake)
 
 # A module is one static library of all C files under src/PATH. Its name is the last part of PATH.
 # Its public headers are include/hearsay/NAME.h, or those after HEADERS. It may use only the
