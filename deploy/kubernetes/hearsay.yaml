@@ -274,7 +274,7 @@ spec:
             failureThreshold: 3
           resources:
             requests:
-              cpu: 100m
+              cpu: 200m
               memory: 96Mi
             limits:
               memory: 320Mi

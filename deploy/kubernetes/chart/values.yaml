@@ -125,7 +125,7 @@ anonymousAdmin: auto
 # From `hearsayd --explain --nodes 1000 --cluster-nodes-max 1000`, with room for TLS and clients.
 # There is no CPU limit: a throttled node sends its heartbeats late, and its peers then suspect it.
 resources:
-  cpu: 100m
+  cpu: 200m
   memory: 96Mi
   memoryLimit: 448Mi
 
