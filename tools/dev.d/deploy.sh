@@ -1,8 +1,7 @@
 # shellcheck shell=bash
-# package, and deploy: what is in deploy/ is built, installed and used.
+# deploy: what is in deploy/ is built, installed and used.
 
 DEPLOY_PACKAGES=(dpkg-dev lintian debootstrap systemd-container zsh git ansible-core python3-yaml)
-PACKAGE_DIR=build-package
 BASE_PACKAGES=systemd,systemd-sysv,dbus,logrotate,procps,nftables
 # A Debian to install into, kept for the next time as long as it is to hold the same.
 BASE=$PACKAGE_DIR/base-$(cksum <<<"$BASE_PACKAGES" | cut -d' ' -f1).tar
@@ -15,25 +14,6 @@ LINTIAN_OFF+=,maintainer-script-calls-systemctl
 
 need_deploy() {
     need "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}" "${DEPLOY_PACKAGES[@]}"
-}
-
-the_package() {
-    find $PACKAGE_DIR -maxdepth 1 -name 'hearsay_*.deb'
-}
-
-# With the flags that Debian builds its own packages with.
-verb_package() {
-    local flags
-    need "${BUILD_PACKAGES[@]}" dpkg-dev file
-    flags="$(dpkg-buildflags --get CFLAGS) $(dpkg-buildflags --get CPPFLAGS)"
-    mkdir -p $PACKAGE_DIR
-    rm -f $PACKAGE_DIR/hearsay_*.deb
-    CFLAGS="$flags -fPIE" LDFLAGS="$(dpkg-buildflags --get LDFLAGS) -pie" configure $PACKAGE_DIR \
-        -DCMAKE_BUILD_TYPE=Release -DCMAKE_INSTALL_PREFIX=/usr -DBUILD_TESTING=OFF
-    cmake --build $PACKAGE_DIR -j "$JOBS" --target deploy -- --quiet ||
-        die "the package's programs do not build (above)"
-    (cd $PACKAGE_DIR && quietly cpack.log cpack -G DEB) || die "cpack failed (above)"
-    echo "The package is $(the_package)."
 }
 
 deploy_lintian() {
@@ -113,12 +93,33 @@ deploy_docker() {
     as_root tests/deploy/docker.sh "$(the_package)" $BASE $PACKAGE_DIR/docker
 }
 
-# The Ansible role, on hosts that are containers.
-deploy_hosts() {
+# The binary archive, in a root with only glibc 2.34 and OpenSSL, and in a minimal Debian 13.
+deploy_archive() {
+    local sysroot=$ROOT/$PACKAGE_DIR/sysroot debian=$ROOT/$PACKAGE_DIR/debian13
+    local glibc=$sysroot/x86_64-conda-linux-gnu/sysroot
+    package_tar
+    [ -d "$glibc" ] || conda_install "$sysroot" sysroot_linux-64=2.34 ||
+        die "this test needs conda-forge's glibc 2.34"
+    [ -d "$debian" ] || on_debian trixie amd64 "$debian"
+    as_root env HS_BUILD="$ROOT/$PACKAGE_DIR" HS_ARCHIVE="$ROOT/$(the_archive)" \
+        HS_GLIBC="$glibc" HS_DEBIAN="$debian" tests/deploy/archive.py
+}
+
+# role_on_hosts FILE: the Ansible role installs the file on hosts that are containers.
+role_on_hosts() {
     local dir=$PACKAGE_DIR/hosts
     deploy_base
-    as_root tests/deploy/hosts.sh unpack "$(the_package)" $BASE $dir
-    as_root unshare --net tests/deploy/hosts.sh play "$(the_package)" $BASE $dir
+    as_root tests/deploy/hosts.sh unpack "$1" $BASE $dir
+    as_root unshare --net tests/deploy/hosts.sh play "$1" $BASE $dir
+}
+
+deploy_hosts() {
+    role_on_hosts "$(the_package)"
+}
+
+deploy_archive-hosts() {
+    package_tar
+    role_on_hosts "$(the_archive)"
 }
 
 # from_conda PROGRAM PACKAGE: puts conda-forge's build on PATH, unless the program is installed.
@@ -222,13 +223,13 @@ deploy_compose() {
     HS_BUILD=$ROOT/$PACKAGE_DIR tests/deploy/compose.py
 }
 
-DEPLOY_STEPS="lintian chart pods prefix ansible playbook compose boot"
-DEPLOY_LONG="clone docker hosts releases" # only by name
+DEPLOY_STEPS="lintian chart pods prefix archive ansible playbook compose boot"
+DEPLOY_LONG="clone docker hosts archive-hosts releases" # only by name
 
 verb_deploy() {
     local passed=0 failed=0 name
     need_deploy
-    verb_package
+    package_deb
     # shellcheck disable=SC2086 # a list of words
     [ $# -gt 0 ] || set -- $DEPLOY_STEPS
     for name in "$@"; do
