@@ -5,6 +5,8 @@
 #   ansible-playbook -i hosts deploy/ansible/hearsay.yml --forks 50 \
 #       -e hearsay_deb=$(realpath build-package/hearsay_*.deb)
 #
+# For other distributions, run `tools/dev package tar` and set hearsay_archive instead.
+#
 # With any_errors_fatal, Ansible runs the later batches after an unreachable host. Each play therefore
 # allows no failure, and ends each batch with reached.yml.
 - name: Find the members of a fleet that may restart together

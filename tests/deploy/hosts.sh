@@ -1,13 +1,18 @@
 #!/usr/bin/env bash
 # hosts.sh unpack|play PACKAGE BASE DIRECTORY - the Ansible role puts PACKAGE on two hosts
 # that have nothing yet, makes them one cluster, and changes its configuration while it works.
-# Then the role makes them and four more hosts a fleet, in batches.
+# Then the role makes them a fleet. With the Debian package, four more hosts follow in batches.
+# PACKAGE may also be the binary archive, whose hosts have no package manager and no redis-cli.
 # The hosts are containers booted from BASE, the archive of a minimal Debian. "unpack" needs
 # the mirror; "play" a network namespace of its own (unshare --net), which the hosts are in.
 set -euo pipefail
 WHAT=$1 PACKAGE=$(realpath "$2") BASE=$(realpath "$3") DIR=$(realpath -m "$4")
 PLAYBOOK=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../../deploy/ansible/hearsay.yml")
 HOSTS="1 2 3 4 5 6" BOOT_S=120 LATER_S=60
+KIND=deb PREFIX=usr
+[[ $PACKAGE == *.deb ]] || KIND=archive PREFIX=usr/local HOSTS="1 2"
+SMALL_FLEET=(-e hearsay_fleet=prod -e hearsay_dns_port=53 -e '{"hearsay_services": ["web 80 none"]}'
+    -e hearsay_consul_port=8500 -e hearsay_consul_register=true -e hearsay_consul_token=secret)
 
 fail() {
     echo "hosts: $*" >&2
@@ -25,6 +30,17 @@ within() {
 }
 
 # What Ansible asks of a host, and what the package and the role would fetch there.
+prepare_for_deb() {
+    chroot "$DIR/1" apt-get -q install -y --no-install-recommends python3-apt redis-tools &&
+        chroot "$DIR/1" apt-get -q satisfy -y --no-install-recommends \
+            "$(dpkg-deb -f "$PACKAGE" Depends)"
+}
+
+prepare_for_archive() {
+    chroot "$DIR/1" apt-get -q install -y --no-install-recommends python3 &&
+        rm "$DIR/1"/usr/bin/{apt,dpkg}*
+}
+
 unpack() {
     local n
     rm -rf "$DIR"
@@ -32,9 +48,7 @@ unpack() {
     tar -C "$DIR/1" -xf "$BASE"
     {
         chroot "$DIR/1" apt-get -q update
-        chroot "$DIR/1" apt-get -q install -y --no-install-recommends python3-apt redis-tools
-        chroot "$DIR/1" apt-get -q satisfy -y --no-install-recommends \
-            "$(dpkg-deb -f "$PACKAGE" Depends)"
+        prepare_for_$KIND
     } >"$DIR/apt.log" 2>&1 || { tail -n 20 "$DIR/apt.log" >&2; fail "apt-get failed (above)"; }
     for n in ${HOSTS#1 }; do
         cp -a "$DIR/1" "$DIR/$n"
@@ -98,7 +112,7 @@ finish() {
 }
 
 ask() { # ask HOST COMMAND...
-    enter "$1" --all env REDISCLI_AUTH="two words" redis-cli "${@:2}" | tr -d '\r'
+    enter "$1" --net env REDISCLI_AUTH="two words" redis-cli "${@:2}" | tr -d '\r'
 }
 
 says() { # says HOST WANTED COMMAND...
@@ -109,7 +123,7 @@ says() { # says HOST WANTED COMMAND...
 run_playbook() {
     ANSIBLE_SSH_EXECUTABLE=$DIR/ssh ANSIBLE_SSH_TRANSFER_METHOD=piped ANSIBLE_HOST_KEY_CHECKING=no \
         ANSIBLE_PIPELINING=yes ansible-playbook -i "$DIR/hosts" "$PLAYBOOK" \
-        -e "hearsay_deb=$PACKAGE" -e '{"hearsay_password": "two words"}' "$@" >"$DIR/play.log" 2>&1
+        -e "hearsay_$KIND=$PACKAGE" -e '{"hearsay_password": "two words"}' "$@" >"$DIR/play.log" 2>&1
 }
 
 apply() {
@@ -119,9 +133,16 @@ apply() {
 # Another package of the same version.
 built_anew() {
     rm -rf "$DIR/anew"
-    dpkg-deb -R "$PACKAGE" "$DIR/anew"
-    echo again >"$DIR/anew/usr/share/hearsay/again"
-    dpkg-deb --root-owner-group -b "$DIR/anew" "$DIR/anew.deb" >/dev/null
+    if [ $KIND = deb ]; then
+        dpkg-deb -R "$PACKAGE" "$DIR/anew"
+        echo again >"$DIR/anew/usr/share/hearsay/again"
+        dpkg-deb --root-owner-group -b "$DIR/anew" "$DIR/anew.deb" >/dev/null
+    else
+        mkdir "$DIR/anew"
+        tar -xzf "$PACKAGE" -C "$DIR/anew" --strip-components=1
+        echo again >"$DIR/anew/share/hearsay/again"
+        tar -czf "$DIR/anew.archive" -C "$DIR" anew
+    fi
 }
 
 play() {
@@ -130,7 +151,7 @@ play() {
     printf 'node-%s ansible_host=10.0.0.%s ansible_user=root\n' 1 1 2 2 >>"$DIR/hosts"
     start
     apply --check
-    [ ! -e "$DIR/1/usr/bin/hearsayd" ] || fail "--check installs the package"
+    [ ! -e "$DIR/1/$PREFIX/bin/hearsayd" ] || fail "--check installs the package"
     apply
     within $LATER_S says 1 cluster_known_nodes:2 cluster info || fail "the hosts do not meet"
     ask 1 cluster addslotsrange 0 16383 >/dev/null
@@ -139,18 +160,40 @@ play() {
     apply
     grep -q 'node-1 .* changed=0 ' "$DIR/play.log" || fail "a second run changes something"
     built_anew
-    apply --check -e "hearsay_deb=$DIR/anew.deb" -e '{"hearsay_extra": ["loglevel verbose"]}'
+    apply --check -e "hearsay_$KIND=$DIR/anew.$KIND" -e '{"hearsay_extra": ["loglevel verbose"]}'
     ! grep -q 'changed=0 ' "$DIR/play.log" || fail "--check shows no change"
     [ "$(hosts_with 'loglevel verbose')" = 0 ] || fail "--check changes the configuration"
     apply -v -e '{"hearsay_extra": ["loglevel verbose"]}'
+    grep -A 1 'Remember the hosts of each' "$DIR/play.log" | grep -q ^ok || fail "there is no plan"
     grep -q "10.0.0.2:6379 is the master now" "$DIR/play.log" || fail "no slots were handed over"
     within $LATER_S says 1 verbose config get loglevel || fail "the new line is not in force"
     within $LATER_S says 1 cluster_state:ok cluster info || fail "the cluster is not whole again"
-    hold_package_lock 1 &
-    apply -e "hearsay_deb=$DIR/anew.deb" -e '{"hearsay_extra": ["loglevel verbose"]}'
-    [ -s "$DIR/1/usr/share/hearsay/again" ] || fail "another build of that version is not installed"
+    if [ $KIND = deb ]; then
+        hold_package_lock 1 &
+    fi
+    apply -e "hearsay_$KIND=$DIR/anew.$KIND" -e '{"hearsay_extra": ["loglevel verbose"]}'
+    [ -s "$DIR/1/$PREFIX/share/hearsay/again" ] || fail "another build of that version is not installed"
     become_a_fleet
-    grow_in_batches
+    if [ $KIND = deb ]; then
+        grow_in_batches
+    else
+        upgrade_from_archives
+    fi
+}
+
+upgrade_from_archives() {
+    local fleet=("${SMALL_FLEET[@]}" -e "hearsay_keys=$KEY")
+    ! run_playbook "${fleet[@]}" -e hearsay_archive= || fail "a host gets both kinds of package"
+    grep -A 1 'does not get both' "$DIR/play.log" | grep -q ^fatal || fail "$(tail "$DIR/play.log")"
+    echo damaged >"$DIR/anew/lib/hearsay/libcurl.so.4"
+    tar -czf "$DIR/damaged.archive" -C "$DIR" anew
+    ! run_playbook "${fleet[@]}" -e "hearsay_archive=$DIR/damaged.archive" ||
+        fail "the playbook accepts an archive that cannot run"
+    enter 1 --all hearsayd --version >/dev/null || fail "a refused archive replaces files"
+    apply "${fleet[@]}"
+    enter 2 --all journalctl -q -u hearsayd | grep 'Restored the previous' >/dev/null ||
+        fail "an upgrade is not a planned restart"
+    both_have passing services || fail "an upgrade loses an instance"
 }
 
 # Holds the lock until the role's apt-get has waited for two seconds.
@@ -170,8 +213,7 @@ both_have() { # both_have PATTERN HEARSAYCTL_COMMAND
 
 become_a_fleet() {
     local n new pid
-    local fleet=(-e "hearsay_deb=$DIR/anew.deb" -e hearsay_fleet=prod -e hearsay_dns_port=53
-        -e '{"hearsay_services": ["web 80 none"]}')
+    local fleet=(-e "hearsay_$KIND=$DIR/anew.$KIND" "${SMALL_FLEET[@]}")
     for n in 1 2; do
         enter "$n" --all sh -c 'systemctl stop hearsayd && rm /var/lib/hearsay/nodes.conf'
     done
@@ -197,7 +239,7 @@ hosts_with() { # hosts_with TEXT: counts the hosts whose configuration has the t
 
 # The seeds are last in the inventory, and new. The service's check probes the member's own port.
 grow_in_batches() {
-    local n fleet=(-e "hearsay_deb=$DIR/anew.deb" -e "hearsay_keys=$KEY")
+    local n fleet=(-e "hearsay_$KIND=$DIR/anew.$KIND" -e "hearsay_keys=$KEY")
     {
         echo '[hearsay]'
         for n in $HOSTS; do

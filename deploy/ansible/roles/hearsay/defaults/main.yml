@@ -1,5 +1,8 @@
 # The package on this machine; tools/dev package makes it.
 hearsay_deb: build-package/hearsay.deb
+# The binary archive on this machine, from tools/dev package tar. If set, the role unpacks the archive
+# into /usr/local instead, and uses no package manager.
+hearsay_archive: ""
 hearsay_port: 6379
 # What the node listens on beside loopback, and tells the others.
 hearsay_address: "{{ ansible_host }}"

@@ -8,7 +8,7 @@
 
 # A cluster that was down before the restart, or has no slots yet, need not be ok afterwards.
 - name: Look how the cluster is before
-  ansible.builtin.command: "redis-cli -p {{ hearsay_port }} cluster info"
+  ansible.builtin.command: "{{ hearsay_cli }} -p {{ hearsay_port }} cluster info"
   environment: "{{ hearsay_client_env }}"
   register: hearsay_before
   failed_when: false
@@ -17,7 +17,7 @@
   listen: Restart the node
 
 - name: Hand the slots over
-  ansible.builtin.command: /usr/share/hearsay/hand-over 30
+  ansible.builtin.command: "{{ hearsay_prefix }}/share/hearsay/hand-over 30"
   environment: "{{ hearsay_client_env }}"
   when: "'cluster_state:' in hearsay_before.stdout and not hearsay_fleet and not ansible_check_mode"
   # Without a password, replicas take no commands from other hosts.
@@ -35,7 +35,7 @@
   listen: Restart the node
 
 - name: Wait until the node is back, and sees the cluster as well as before
-  ansible.builtin.command: "redis-cli -p {{ hearsay_port }} cluster info"
+  ansible.builtin.command: "{{ hearsay_cli }} -p {{ hearsay_port }} cluster info"
   environment: "{{ hearsay_client_env }}"
   register: hearsay_info
   until: >-

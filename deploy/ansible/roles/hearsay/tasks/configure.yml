@@ -5,7 +5,7 @@
     owner: root
     group: hearsay
     mode: "0640"
-    validate: /usr/bin/hearsayd --cluster-key-file %s --check-config
+    validate: "{{ hearsay_prefix }}/bin/hearsayd --cluster-key-file %s --check-config"
   diff: false
   when: hearsay_keys | length > 0
   notify: Reload the node
@@ -30,8 +30,8 @@
     mode: "0640"
     # As the service's user, who must be able to read every file that the configuration names.
     validate: >-
-      /bin/sh -c 'runuser -u hearsay -- /usr/bin/hearsayd - --dir /var/lib/hearsay --check-config
-      < "$0"' %s
+      /bin/sh -c 'runuser -u hearsay -- {{ hearsay_prefix }}/bin/hearsayd - --dir /var/lib/hearsay
+      --check-config < "$0"' %s
   notify: Restart the node
 
 - name: The unit has a directory for drop-ins
@@ -57,7 +57,7 @@
 
 - name: The kernel settings are in place
   ansible.builtin.copy:
-    src: /usr/share/hearsay/60-hearsay.conf
+    src: "{{ hearsay_prefix }}/share/hearsay/60-hearsay.conf"
     dest: /etc/sysctl.d/60-hearsay.conf
     remote_src: true
     mode: "0644"

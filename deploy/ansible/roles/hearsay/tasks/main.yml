@@ -5,6 +5,14 @@
     quiet: true
   when: hearsay_fleet | length > 0
 
+# The archive's units would hide those of the package, and removing the package stops the node.
+- name: The host does not get both the archive and the Debian package, or else uninstall first
+  ansible.builtin.stat:
+    path: "{{ '/usr/bin/hearsayd' if hearsay_archive else '/usr/local/lib/hearsay' }}"
+    get_checksum: false
+  register: hearsay_other
+  failed_when: hearsay_other.stat.exists and not hearsay_other.stat.islnk
+
 - name: Look whether the member is healthy, and which of its services pass
   ansible.builtin.script: member-health 0
   environment: "{{ hearsay_client_env }}"
@@ -28,42 +36,8 @@
     mode: "0644"
   changed_when: false
 
-- name: The package is on the host
-  ansible.builtin.copy:
-    src: "{{ hearsay_deb }}"
-    dest: /var/cache/hearsay.deb
-    mode: "0644"
-  register: hearsay_copied
-
-- name: Look which packages are installed
-  ansible.builtin.shell: >-
-    dpkg-deb -f /var/cache/hearsay.deb Version | sed 's/^/wanted /';
-    dpkg-query -Wf '${db:Status-Status} ${Package}\n${Package} ${Version}\n' hearsay redis-tools
-  register: hearsay_packages
-  failed_when: false
-  changed_when: false
-  check_mode: false
-
-# Two builds can have the same version, so a new file is always installed.
-- name: Look whether the package must be installed
-  ansible.builtin.debug:
-    msg: The host gets {{ hearsay_deb | basename }}.
-  when: >-
-    hearsay_copied is changed or hearsay_unfinished is changed or not hearsay_is_installed | bool
-    or hearsay_packages.stdout_lines[0] | replace('wanted', 'hearsay') not in hearsay_packages.stdout_lines
-  changed_when: true
-  register: hearsay_pending
-  notify: Restart the node
-
-# The apt module runs dpkg for a file, and dpkg does not wait for the package lock.
-- name: The package is installed
-  ansible.builtin.command: >-
-    {{ hearsay_apt_install }} --reinstall --allow-downgrades /var/cache/hearsay.deb
-  when: hearsay_pending is changed
-
-- name: A client for the hand-over is installed
-  ansible.builtin.command: "{{ hearsay_apt_install }} redis-tools"
-  when: "'installed redis-tools' not in hearsay_packages.stdout_lines"
+- name: Install the programs
+  ansible.builtin.include_tasks: "{{ 'archive' if hearsay_archive else 'deb' }}.yml"
 
 # Without the package, --check finds no user, directory or unit to compare.
 - name: Configure the node

@@ -12,15 +12,17 @@
 
     - name: The package is in that directory
       ansible.builtin.copy:
-        src: "{{ hearsay_deb }}"
-        dest: "{{ hearsay_scratch.path }}/hearsay.deb"
+        src: "{{ hearsay_archive or hearsay_deb }}"
+        dest: "{{ hearsay_scratch.path }}/package"
         mode: "0644"
       changed_when: false
 
     # Only a refusal has the status 1. After any other error, the hosts go one at a time.
     - name: The cluster is healthy, or else repair it or set hearsay_one_at_a_time
       ansible.builtin.shell:
-        cmd: dpkg-deb -x hearsay.deb . && usr/bin/hearsayctl -p {{ hearsay_port }} --json batches
+        cmd: >-
+          {{ 'mkdir usr && tar -xzf package -C usr --strip-components=1' if hearsay_archive
+          else 'dpkg-deb -x package .' }} && usr/bin/hearsayctl -p {{ hearsay_port }} --json batches
         chdir: "{{ hearsay_scratch.path }}"
       environment: "{{ hearsay_client_env }}"
       register: hearsay_answer

@@ -7,7 +7,7 @@
 # Guards, agents and new nodes neither own slots nor replicate a master.
 - name: Look whether the node belongs to a shard
   ansible.builtin.shell: >-
-    timeout 10 redis-cli -p {{ hearsay_port }} cluster nodes |
+    timeout 10 {{ hearsay_cli }} -p {{ hearsay_port }} cluster nodes |
     awk '$3 ~ /myself/ && ($3 ~ /slave/ || NF > 8) { print $1 }'
   environment: "{{ hearsay_client_env }}"
   register: hearsay_shard_node

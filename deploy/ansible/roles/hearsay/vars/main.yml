@@ -1,8 +1,11 @@
-# redis-cli would send an empty password, too.
-hearsay_client_env: "{{ {'HEARSAY_PORT': hearsay_port | string}
+hearsay_prefix: "{{ '/usr/local' if hearsay_archive else '/usr' }}"
+hearsay_cli: "{{ '/usr/local/share/hearsay/send-command' if hearsay_archive else 'redis-cli' }}"
+# RHEL's sudo leaves /usr/local/bin out of PATH. redis-cli would send an empty password, too.
+hearsay_client_env: "{{ {'HEARSAY_PORT': hearsay_port | string, 'HEARSAY_CLI': hearsay_cli}
+  | combine({'PATH': '/usr/local/bin:/usr/bin:/bin'} if hearsay_archive else {})
   | combine({'REDISCLI_AUTH': hearsay_password} if hearsay_password else {}) }}"
-hearsay_agent_drop_in: /usr/lib/systemd/system/hearsayd@agent.service.d/agent.conf
-hearsay_fleet_drop_in: /usr/lib/systemd/system/hearsayd@fleet.service.d/fleet.conf
+hearsay_agent_drop_in: "{{ hearsay_prefix }}/lib/systemd/system/hearsayd@agent.service.d/agent.conf"
+hearsay_fleet_drop_in: "{{ hearsay_prefix }}/lib/systemd/system/hearsayd@fleet.service.d/fleet.conf"
 # A boot applies all changes, and empties /run.
 hearsay_unfinished_file: /run/hearsay-role-unfinished
 # The drop-in also allows ports below 1024.
@@ -11,7 +14,8 @@ hearsay_needs_fleet_drop_in: "{{ hearsay_fleet | length > 0
 # `join` takes 12 seeds. A fleet's seeds come from the inventory, so that --limit cannot split it.
 hearsay_seed_hosts: "{{ (groups.hearsay_seeds | default(groups.hearsay) | default(ansible_play_hosts_all)
   if hearsay_fleet else hearsay_first_hosts | default(ansible_play_hosts_all))[:12] }}"
-hearsay_is_installed: "{{ 'installed hearsay' in hearsay_packages.stdout_lines }}"
+hearsay_is_installed: "{{ 'installed hearsay'
+  in (hearsay_unpacked if hearsay_archive else hearsay_packages).stdout_lines }}"
 hearsay_apt_install: >-
   env DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends --no-remove
   -o Dpkg::Options::=--force-confold -o DPkg::Lock::Timeout={{ hearsay_lock_seconds | int }}
