@@ -26,13 +26,14 @@ hearsayd_of() {
 }
 
 # previous_build [COMMIT]: without optimisation, which takes a quarter of the time.
+# Without __OPTIMIZE__, every file compiles all functions of Concurrency Kit's headers.
 previous_build() {
     local commit=${1:-$PREVIOUS_RELEASE}
     local dir=build/releases/$commit
     [ ! -x "$(hearsayd_of "$commit")" ] || return 0
     unpack_release "$commit" "$dir"
     quietly "$dir/configure.log" cmake -S "$dir" -B "$dir/build" -G Ninja -DBUILD_TESTING=OFF \
-        -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG=-O0
+        -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG='-O0 -D__OPTIMIZE__'
     compile "$dir/build" hearsayd
 }
 
