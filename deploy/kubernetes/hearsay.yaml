@@ -277,7 +277,7 @@ spec:
               cpu: 200m
               memory: 96Mi
             limits:
-              memory: 320Mi
+              memory: 448Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
