@@ -211,17 +211,13 @@ static void deny(struct hs_owner *o, const struct hs_conn_up *up)
 
 void owner_adopt(struct hs_owner *o, const struct hs_in *in)
 {
-    uint32_t r = 0;
-    if (in->dial == HS_LISTEN_BUS && in->up != NULL && !is_welcome(o, in->up)) {
+    if (!is_welcome(o, in->up)) {
         deny(o, in->up);
         hs_free(in->up);
         close(in->number);
         return;
     }
-    if (in->dial == HS_LISTEN_BUS && in->up != NULL)
-        r = hs_net_reactor_for(o->net, in->up->peer_ip);
-    else
-        r = o->adopt_next++ % o->ports_n;
+    uint32_t r = hs_net_reactor_for(o->net, in->up->peer_ip);
     hs_free(in->up);
 
     struct hs_out out = {.kind = HS_OUT_ADOPT, .len = (uint32_t)in->number, .dial = in->dial};

@@ -196,7 +196,6 @@ struct hs_owner {
     struct owner_deliveries log;
     struct owner_port *ports;
     uint32_t ports_n;
-    uint32_t adopt_next;      /* round-robin cursor over the reactors */
     uint32_t *closed;         /* per link index: 1 + the generation last sent HS_OUT_CLOSE */
     struct hs_dial *undialed; /* connects that could not be queued, to be reported as failed */
     uint32_t undialed_n, undialed_max;
