@@ -30,4 +30,18 @@ static inline int hs_test_main(Suite *s)
     return passed ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
+/* In a program of several files, the file's main() becomes a static function for unit_main.c. */
+#ifdef HS_SHARED_PROGRAM
+#include "unit_main.h"
+
+#define main hs_test_file_main
+static int hs_test_file_main(void);
+
+__attribute__((constructor)) static void hs_test_register_this_file(void)
+{
+    static struct hs_test_file this_file = {.path = __BASE_FILE__, .run = hs_test_file_main};
+    hs_test_file_register(&this_file);
+}
+#endif
+
 #endif

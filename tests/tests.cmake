@@ -9,9 +9,9 @@ find_program(HS_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 set(tests ${CMAKE_SOURCE_DIR}/tests)
 set(emulator ${CMAKE_CROSSCOMPILING_EMULATOR})
 
-# Hundreds of test programs take longer to build than the product. They are therefore compiled
-# without optimisation, and linked by a faster linker if one is installed.
-set(test_compile -O0 -g1)
+# Tests are compiled without optimisation, and linked by a faster linker if one is installed.
+# Concurrency Kit's functions are inline only with __OPTIMIZE__; otherwise GCC compiles them all.
+set(test_compile -O0 -g1 $<$<C_COMPILER_ID:GNU>:-D__OPTIMIZE__>)
 set(test_link -fuse-ld=gold)
 if(HS_SANITIZE) # gold cannot export the symbols of a sanitizer's runtime
   set(test_link -fuse-ld=lld)
@@ -22,21 +22,42 @@ if(NOT HS_HAS_FAST_LINKER)
   set(test_link "")
 endif()
 
-# c_test(PATH SUITE MODULE INCLUDE_DIRECTORY...)
-function(c_test path suite module)
-  get_filename_component(name ${path} NAME_WE)
-  add_executable(${name} ${path})
-  if(TARGET test_${module} AND suite STREQUAL unit)
-    target_link_libraries(${name} PRIVATE test_${module})
-  endif()
-  target_include_directories(${name} PRIVATE include ${ARGN})
+# c_program(NAME SOURCE...) uses the variables `includes` and `libraries`.
+function(c_program name)
+  add_executable(${name} ${ARGN})
+  target_include_directories(${name} PRIVATE include ${includes})
   target_compile_definitions(${name} PRIVATE HS_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
   target_compile_options(${name} PRIVATE ${test_compile})
   target_link_options(${name} PRIVATE ${test_link})
-  target_link_libraries(${name} PRIVATE hs_${module} ${CHECK_LIB} ${SUBUNIT_LIB} m rt
+  target_link_libraries(${name} PRIVATE ${libraries} ${CHECK_LIB} ${SUBUNIT_LIB} m rt
                                         Threads::Threads)
+endfunction()
+
+function(test_with_own_program path suite)
+  get_filename_component(name ${path} NAME_WE)
+  c_program(${name} ${path})
   hs_test(${name} ${suite} FILE ${path} COMMAND ${emulator} $<TARGET_FILE:${name}> NEEDS ${name})
 endfunction()
+
+function(test_in_shared_program path program)
+  get_filename_component(name ${path} NAME_WE)
+  if(NOT TARGET ${program})
+    c_program(${program} $<TARGET_OBJECTS:unit_main>)
+    target_compile_definitions(${program} PRIVATE HS_SHARED_PROGRAM)
+  endif()
+  target_sources(${program} PRIVATE ${path})
+  hs_test(${name} unit FILE ${path} COMMAND ${emulator} $<TARGET_FILE:${program}> ${name}.c
+          NEEDS ${program})
+endfunction()
+
+# A module's unit tests share the program unit_MODULE. A file gets its own program if it replaces
+# functions at link time, through one of these headers or by itself, or if a tool runs it by name.
+string(JOIN | replacing_headers commands_fake counted_heap owner_core owner_world played_asks
+            played_core sample_catalog)
+set(replacing_tests check_conf_rewrite check_dns_query check_store_memory check_store_start)
+set(tests_run_by_name check_core_prefilter_table check_events_table check_guard_days
+                      check_guard_holds check_guard_leases_random)
+add_library(unit_main OBJECT tests/unit_main.c)
 
 # tests/unit mirrors src. A file check_MODULE_WHAT.c links its module and may include the module's
 # private headers. The files MODULE_WHAT.c in the module's test directory are shared helpers.
@@ -44,23 +65,33 @@ set(path_of_bench bench)
 foreach(module ${modules} bench)
   set(dir tests/unit/${path_of_${module}})
   set(includes src/${path_of_${module}} ${dir} tests)
+  set(libraries hs_${module})
   file(GLOB helpers CONFIGURE_DEPENDS ${dir}/${module}_*.c)
   if(helpers)
     add_library(test_${module} STATIC ${helpers})
     target_include_directories(test_${module} PRIVATE ${includes})
     target_compile_options(test_${module} PRIVATE -O1 -g1)
     target_link_libraries(test_${module} PUBLIC hs_${module} ${CHECK_LIB})
+    list(PREPEND libraries test_${module})
   endif()
   file(GLOB_RECURSE paths CONFIGURE_DEPENDS ${dir}/check_*.c)
   foreach(path ${paths})
-    c_test(${path} unit ${module} ${includes})
+    get_filename_component(name ${path} NAME_WE)
+    file(STRINGS ${path} replaces REGEX "^#include \"(${replacing_headers})\\.h\"")
+    if(replaces OR name IN_LIST replacing_tests OR name IN_LIST tests_run_by_name)
+      test_with_own_program(${path} unit)
+    else()
+      test_in_shared_program(${path} unit_${module})
+    endif()
   endforeach()
 endforeach()
 
 # tests/net/net_WHAT.c: real sockets and rings over loopback.
+set(includes tests)
+set(libraries hs_reactor)
 file(GLOB paths CONFIGURE_DEPENDS tests/net/net_*.c)
 foreach(path ${paths})
-  c_test(${path} net reactor tests)
+  test_with_own_program(${path} net)
 endforeach()
 # These programs run again with epoll in place of io_uring.
 hs_test(net_echo_epoll net AS "group=alone jobs=rest,asan,tsan" NEEDS net_echo

@@ -259,7 +259,7 @@ verb_cover() {
     LLVM_PROFILE_FILE="$ROOT/build-cover/profiles/%p-%m.profraw" run_tests build-cover \
         -L '^(unit|sim)$'
     llvm-profdata merge -sparse build-cover/profiles/*.profraw -o build-cover/all.profdata
-    for file in build-cover/hearsay-sim build-cover/check_*; do
+    for file in build-cover/hearsay-sim build-cover/{check,unit}_*; do
         [ ! -x "$file" ] || objects+=("-object=$file")
     done
     first=${objects[0]#-object=}
