@@ -80,7 +80,7 @@ function(hs_test name suite)
   if(group STREQUAL compute) # it gets only the CPU time that the other tests leave
     add_test(NAME ${name} COMMAND ${at_idle_priority} ${T_COMMAND})
     set_tests_properties(${name} PROPERTIES RESOURCE_GROUPS compute:1 TIMEOUT 1200 COST 1)
-    list(APPEND T_ENV CK_DEFAULT_TIMEOUT=1200)
+    list(APPEND T_ENV CK_DEFAULT_TIMEOUT=120 CK_TIMEOUT_MULTIPLIER=10) # also for explicit limits
   else()
     # Tests that run alone start first, while compute tests are left to use the idle cores. The
     # heaviest tests follow, and then the lightest, which wait longest.

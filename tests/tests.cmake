@@ -94,7 +94,7 @@ foreach(path ${paths})
   test_with_own_program(${path} net)
 endforeach()
 # These programs run again with epoll in place of io_uring.
-hs_test(net_echo_epoll net AS "group=alone jobs=rest,asan,tsan" NEEDS net_echo
+hs_test(net_echo_epoll net AS "group=alone jobs=nightly,asan,tsan" NEEDS net_echo
         COMMAND ${emulator} $<TARGET_FILE:net_echo> ENV HS_IO_BACKEND=epoll)
 foreach(name net_clients net_links net_secure)
   hs_test(${name}_epoll net AS "group=alone jobs=rest,asan-nightly,tsan-nightly" NEEDS ${name}
@@ -141,7 +141,7 @@ foreach(name daemon/asks daemon/live daemon/publish daemon/streams discovery/res
         discovery/socket_store)
   string(REPLACE / /test_ path ${name}.py)
   get_filename_component(name ${name} NAME)
-  hs_test(spread_${name} daemon AS "group=waiting load=25 jobs=rest,asan-nightly,tsan"
+  hs_test(spread_${name} daemon AS "group=waiting load=20 jobs=nightly,asan-nightly,tsan"
           COMMAND ${HS_PYTHON} ${tests}/${path} NEEDS hearsayd hearsayctl hearsay-bench ${preloads}
           ENV ${python_env} HS_REACTORS=8)
   read_declaration(spread_${name} ${tests}/${path}) # for its skips

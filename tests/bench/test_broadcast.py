@@ -1,4 +1,4 @@
-# test: group=waiting load=25 jobs=rest,asan
+# test: group=waiting load=25 jobs=nightly,asan
 """Broadcast mode measures running clusters on another host, and reports their faults."""
 import json
 import signal

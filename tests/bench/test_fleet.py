@@ -1,4 +1,4 @@
-# test: group=waiting load=25 jobs=quick
+# test: group=waiting load=35 jobs=rest
 """Fleet mode and join mode load one fleet member, check its answers, and leave it fresh."""
 import json
 import signal
@@ -130,4 +130,4 @@ class Fleet(BenchCase):
 
 
 if __name__ == "__main__":
-    lib.main(needs_namespace=True)
+    lib.main(needs_namespace=True, side_by_side=3)

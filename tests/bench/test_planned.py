@@ -1,4 +1,4 @@
-# test: group=waiting load=25 jobs=quick
+# test: group=waiting load=10 jobs=nightly
 """Latencies count from the planned time, so a stalled server cannot hide its own delay.
 
 The server stops for 3 s of 10. The slowest 30 % of the requests then wait evenly between 0 and 3 s,

@@ -1,4 +1,4 @@
-# test: group=waiting load=25 jobs=rest
+# test: group=waiting load=25 jobs=nightly
 """--ramp finds a limit and names its cause, and a backlog is never a wrong reply."""
 import json
 import os

@@ -1,4 +1,4 @@
-# test: group=waiting load=35 jobs=quick
+# test: group=waiting load=25 jobs=quick
 """hearsay-bench refuses a node that somebody depends on, and leaves that node unchanged."""
 import signal
 

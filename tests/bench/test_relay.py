@@ -1,4 +1,4 @@
-# test: group=waiting load=25 jobs=quick
+# test: group=waiting load=10 jobs=rest
 """Emulated members publish through a fleet member, and the tool checks what the member relays."""
 import contextlib
 import json

@@ -1,4 +1,4 @@
-# test: group=waiting load=100 jobs=rest
+# test: group=waiting load=35 jobs=nightly
 # may skip: this user cannot set a CPU quota
 """`tools/dev bench scaling` chooses its cores, keeps to its own cgroup, and rewrites the manual."""
 import os

@@ -1,4 +1,4 @@
-# test: group=waiting load=50 jobs=rest,asan,tsan-nightly
+# test: group=waiting load=50 jobs=rest,asan-nightly,tsan-nightly
 """Subscribers mode loads the clients of one server, and notices each kind of fault."""
 import subprocess
 

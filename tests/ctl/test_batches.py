@@ -1,4 +1,4 @@
-# test: group=waiting load=25 jobs=quick,asan
+# test: group=waiting load=25 jobs=quick,asan-nightly
 """hearsayctl batches: the order of a rolling upgrade."""
 import lib
 from rig import CtlCase, ctl, encode, report

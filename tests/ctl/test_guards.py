@@ -1,4 +1,4 @@
-# test: group=waiting load=25 jobs=rest,asan
+# test: group=waiting load=25 jobs=rest,asan-nightly
 """hearsayctl with three guards beside a real Redis cluster."""
 import subprocess
 

@@ -1,4 +1,4 @@
-# test: group=waiting load=50 jobs=quick,asan
+# test: group=waiting load=50 jobs=quick,asan-nightly
 """The pages about hearsayctl and hearsay-bench match the programs."""
 import re
 import subprocess

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=quick,asan
+# test: group=waiting load=20 jobs=quick,asan-nightly
 """Tags, a cluster without slots, and leaving a cluster, with real hearsayd processes."""
 import subprocess
 

@@ -1,4 +1,4 @@
-# test: group=waiting load=50 jobs=quick,asan
+# test: group=waiting load=50 jobs=quick,asan-nightly
 """hearsayctl status, why and events, and how the tool connects."""
 import json
 import os

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan,tsan-nightly
+# test: group=waiting load=15 jobs=nightly,asan,tsan-nightly
 """HEARSAY ASK and REPLY, PUBSUB NUMSUB, and hearsayctl ask and answer, among real members."""
 import contextlib
 import json

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=quick,asan,tsan-nightly
+# test: group=waiting load=25 jobs=quick,asan-nightly,tsan-nightly
 """io-backend: where io_uring is refused a node runs on epoll, says so, and is a member like any
 other; where only something runs out, the start says what."""
 import errno

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=quick,asan
+# test: group=waiting load=25 jobs=quick,asan-nightly
 """The health report has the earliest expiry in the chain that a node uses."""
 import re
 import subprocess

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan,tsan
+# test: group=waiting load=15 jobs=nightly,asan,tsan
 """Three nodes find each other, agree, stop, and find each other again."""
 
 import lib

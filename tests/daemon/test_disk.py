@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=15 jobs=quick,asan,tsan-nightly
+# test: group=waiting load=15 jobs=quick,asan-nightly,tsan-nightly
 """A disk without room: a running node goes on, says so once, and saves when there is room."""
 
 import os

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=15 jobs=rest,asan,tsan
+# test: group=waiting load=10 jobs=nightly,asan-nightly,tsan
 """The notification script of a running node: called for what happens, with whatever names
 peers have, and refused at the start if it cannot be called. And a full disk is an event."""
 

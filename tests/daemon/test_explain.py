@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=15 jobs=quick,asan,tsan-nightly
+# test: group=waiting load=35 jobs=quick,asan-nightly,tsan-nightly
 # may skip: a sanitizer's memory is not the program's
 """What --explain predicts is what a node uses."""
 
@@ -221,4 +221,4 @@ class Explain(lib.Case):
 
 
 if __name__ == "__main__":
-    lib.main()
+    lib.main(side_by_side=3)

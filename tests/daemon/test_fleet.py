@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=quick,asan,tsan
+# test: group=waiting load=35 jobs=quick,asan,tsan-nightly
 """The life cycle of fleet members, with real processes."""
 import os
 import shutil
@@ -183,4 +183,4 @@ class Fleet(FleetCase):
 
 
 if __name__ == "__main__":
-    lib.main()
+    lib.main(side_by_side=3)

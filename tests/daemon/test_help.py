@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=quick,asan,tsan
+# test: group=waiting load=95 jobs=quick,asan-nightly,tsan-nightly
 """The diagnostics script in docs/reference/files.md removes every password and keeps
 everything else."""
 import os

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=15 jobs=quick,asan-nightly,tsan-nightly
+# test: group=waiting load=10 jobs=quick,asan-nightly,tsan-nightly
 # may skip: a sanitizer has memory and a thread of its own
 """What a member of a small, quiet cluster costs: it sleeps but for heartbeats, and has memory
 of its own only for the nodes there are, whatever it is prepared for."""

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=15 jobs=quick,asan,tsan
+# test: group=waiting load=15 jobs=quick,asan-nightly,tsan
 """With inline-reactor, the owner's thread does the network I/O."""
 
 import os

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=quick,asan-nightly,tsan-nightly
+# test: group=waiting load=100 jobs=rest,asan-nightly,tsan-nightly
 # may skip: nobody installs these programs
 """What is installed below a directory is all there, and runs from there."""
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=quick,asan,tsan-nightly
+# test: group=waiting load=25 jobs=quick,asan-nightly,tsan-nightly
 """A node that is told of a cluster's servers becomes a member by itself."""
 
 import contextlib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=quick
+# test: group=waiting load=25 jobs=rest
 """tests/lib does what no other test would miss: it adds no flags, reports faults, and fails."""
 import os
 import pathlib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=15 jobs=quick,asan,tsan-nightly
+# test: group=waiting load=15 jobs=quick,asan-nightly,tsan-nightly
 """Start, stop, restart: the id stays, signals do what they should."""
 
 import os

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=75 jobs=quick,asan,tsan
+# test: group=waiting load=75 jobs=quick,asan-nightly,tsan-nightly
 """bind takes an address that only counts on one interface, as stock servers do: fe80::1%eth0."""
 import socket
 import subprocess

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=35 jobs=rest,asan,tsan
+# test: group=waiting load=35 jobs=nightly,asan-nightly,tsan
 """What is changed at a running node takes effect at once, on every reactor."""
 
 import os

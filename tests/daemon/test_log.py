@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=rest,asan,tsan
+# test: group=waiting load=50 jobs=nightly,asan-nightly,tsan
 """The log in its three formats, for people and for machines."""
 
 import json

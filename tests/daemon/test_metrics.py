@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=15 jobs=rest,asan,tsan
+# test: group=waiting load=10 jobs=nightly,asan,tsan-nightly
 """/metrics, /healthz and /readyz as a scraper and a supervisor see them."""
 
 import http.client

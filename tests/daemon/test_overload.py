@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan,tsan-nightly
+# test: group=waiting load=20 jobs=rest,asan,tsan-nightly
 # may skip: this user may not have a mount namespace
 """The handshakes of a member that is short of CPU time, and what the operator sees of that."""
 import contextlib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=35 jobs=quick,asan,tsan
+# test: group=waiting load=35 jobs=quick,asan,tsan-nightly
 """A burst exceeds a reactor's rings: publishers wait, and every message is answered."""
 
 import time

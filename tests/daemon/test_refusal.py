@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=quick,asan,tsan
+# test: group=waiting load=100 jobs=quick,asan,tsan-nightly
 """A client whose command is too large learns of the refusal while it is still sending."""
 import socket
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=quick,asan,tsan
+# test: group=waiting load=65 jobs=quick,asan,tsan-nightly
 """What the operator wrote takes effect, or is named: in flags, at the start and on SIGHUP."""
 import json
 import os

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=quick,asan,tsan
+# test: group=waiting load=25 jobs=quick,asan-nightly,tsan-nightly
 # may skip: a sanitizer allows no library before its own
 """A node that dies at any step of a save comes back as itself, and knows of no older an epoch
 than it has told; one whose directory can no longer be written goes on, and saves later."""

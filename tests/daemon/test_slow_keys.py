@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=75 jobs=quick,asan,tsan
+# test: group=waiting load=60 jobs=quick,asan-nightly,tsan-nightly
 """CONFIG SET reads certificates while a node goes on, also when their disk does not answer. A pipe
 is such a disk: who opens it waits for somebody at the other end."""
 import os

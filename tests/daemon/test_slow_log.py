@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=15 jobs=quick,asan,tsan
+# test: group=waiting load=15 jobs=quick,asan-nightly,tsan-nightly
 # may skip: a sanitizer allows no library before its own
 """A log that hangs, on a disk or at a terminal, holds up no node; and one that is only slow loses
 no line of a start, a stop or a crash."""

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=35 jobs=quick,asan,tsan-nightly
+# test: group=waiting load=20 jobs=quick,asan-nightly,tsan-nightly
 """What keeps hearsayd from starting: each with its exit code and a sentence that helps."""
 
 import fcntl

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=75 jobs=quick,asan,tsan
+# test: group=waiting load=70 jobs=quick,asan,tsan-nightly
 """docs/guides/sidecar/store.py, a store behind hearsayds by docs/guides/sidecar.md:
 clients are sent to the one that
 has the key, a replica takes over with all of it, and redis-cli moves slots and what is in them."""

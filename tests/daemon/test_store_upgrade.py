@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-# test: group=waiting load=100 jobs=rest
+# test: group=waiting load=95 jobs=rest
 """A cluster with the example store is upgraded in the batches of hearsayctl, while redis-py writes.
 HS_NODES sets the size, and HS_OTHER_HEARSAYD the program that the nodes run at first."""
 import concurrent.futures

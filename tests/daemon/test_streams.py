@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=35 jobs=quick,asan,tsan
+# test: group=waiting load=30 jobs=quick,asan-nightly,tsan-nightly
 """The guarantee of PUBLISH and the bound on clients' memory, with real processes."""
 
 import contextlib

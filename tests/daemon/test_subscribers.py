@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=quick,asan,tsan
+# test: group=waiting load=50 jobs=quick,asan,tsan-nightly
 """Subscribers beside waiting commands, full memory and a stalled peer."""
 import re
 import socket

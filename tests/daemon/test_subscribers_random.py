@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=quick,asan,tsan
+# test: group=waiting load=100 jobs=nightly,asan,tsan
 """Random subscribers and publishers on real sockets.
 
 Every prompt client stays connected, and gets each message once per subscription and in order. A

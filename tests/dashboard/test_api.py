@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=quick
+# test: group=waiting load=50 jobs=rest
 """/api/cluster and /api/events, and who gets them."""
 
 import http.client

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=quick
+# test: group=waiting load=35 jobs=rest
 """A report of hearsay-sim: the page with a run inside, opened as a file."""
 
 import os

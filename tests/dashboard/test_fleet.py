@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=rest
+# test: group=waiting load=35 jobs=nightly
 """The page of a fleet. HS_SHOTS names a directory for screenshots."""
 import json
 import os

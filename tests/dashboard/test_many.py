@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=75 jobs=rest
+# test: group=waiting load=55 jobs=nightly
 """The page of a cluster of 5,000 nodes, which the load tool plays."""
 
 import signal

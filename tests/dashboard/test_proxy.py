@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=quick
+# test: group=waiting load=35 jobs=rest
 """Requests as reverse proxies and login proxies send them, over plain sockets."""
 
 import re

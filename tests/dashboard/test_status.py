@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=35 jobs=rest
+# test: group=waiting load=30 jobs=rest
 """Dashboard, API, WHY and metrics of a node that monitors real servers, while those fail."""
 
 import json

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=quick
+# test: group=waiting load=35 jobs=quick
 """Man pages and completions say what --help says, and their readers accept them."""
 import pathlib
 import re

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=quick
+# test: group=waiting load=40 jobs=quick
 """Under the seccomp profile, guards resolve names through DNS and use TLS, as in the chart.
 
 The test has its own network and mounts, and is its own name server."""

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=compute jobs=quick
+# test: group=compute jobs=rest
 """The version has one source, and a build says whether it is the release."""
 import re
 import shutil

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan,tsan-nightly
+# test: group=waiting load=25 jobs=nightly,asan,tsan-nightly
 """After a planned restart, a member answers and alerts as it would have without the restart."""
 import os
 import pathlib

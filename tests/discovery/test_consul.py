@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=35 jobs=rest,asan,tsan
+# test: group=waiting load=30 jobs=nightly,asan,tsan-nightly
 """Consul's HTTP API: reads, blocking queries, registration and refusals."""
 import json
 import signal

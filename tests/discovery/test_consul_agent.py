@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=rest,asan,tsan
+# test: group=waiting load=80 jobs=nightly,asan,tsan
 """Consul's agent API: checks of their own, local reads, remote writes and definition files."""
 import codecs
 import json

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan,tsan
+# test: group=waiting load=25 jobs=nightly,asan-nightly,tsan
 """What other members see of a member that changes often."""
 import itertools
 

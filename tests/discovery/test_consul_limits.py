@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=75 jobs=rest,asan,tsan
+# test: group=waiting load=75 jobs=rest,asan-nightly,tsan-nightly
 """Consul's HTTP API with too many, silent, slow and flooding clients."""
 import itertools
 import os

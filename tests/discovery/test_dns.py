@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=quick,asan,tsan
+# test: group=waiting load=25 jobs=quick,asan,tsan-nightly
 """The DNS server, as dig and bad clients see it."""
 import re
 import select

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan,tsan-nightly
+# test: group=waiting load=20 jobs=rest,asan-nightly,tsan-nightly
 """A node must not give a short list while it starts or is cut off."""
 import signal
 import subprocess

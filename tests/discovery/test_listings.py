@@ -1,4 +1,4 @@
-# test: group=waiting load=50 jobs=quick,asan,tsan
+# test: group=waiting load=50 jobs=quick,asan-nightly,tsan-nightly
 """Listings of more than 1,024 members or instances, which the renderers write."""
 import json
 import socket

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan-nightly,tsan-nightly
+# test: group=waiting load=20 jobs=rest,asan-nightly,tsan-nightly
 """Every running member keeps the promises of the discovery reference during random faults.
 
 HS_SEED chooses the faults, but not their exact timing. HS_SECONDS is the length of the run.

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=35 jobs=rest,asan,tsan
+# test: group=waiting load=35 jobs=nightly,asan,tsan-nightly
 """A result belongs to one target and has an age, through changes, restarts and upgrades."""
 import json
 import os

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=15 jobs=rest,asan,tsan
+# test: group=waiting load=15 jobs=nightly,asan,tsan-nightly
 """Every consumer gets the same selection: the reserve, zones, and the names that lead to them."""
 import json
 import signal

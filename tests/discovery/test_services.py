@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=35 jobs=quick,asan,tsan
+# test: group=waiting load=25 jobs=quick,asan-nightly,tsan
 """Checks, drains and reloads, as other members see them."""
 import base64
 import os

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan,tsan
+# test: group=waiting load=20 jobs=nightly,asan,tsan-nightly
 """What a member's own clients see of a restart under systemd."""
 import contextlib
 import signal

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=quick,asan,tsan-nightly
+# test: group=waiting load=50 jobs=quick,asan-nightly,tsan-nightly
 """hearsayctl in a fleet: watch, forget and the tables."""
 import json
 import os

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=alone jobs=rest
+# test: group=alone jobs=nightly
 """A few episodes on real servers, played at once. tests/episodes/run.py plays any others."""
 import concurrent.futures
 import unittest

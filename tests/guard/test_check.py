@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=35 jobs=rest,asan
+# test: group=waiting load=25 jobs=nightly,asan
 """Claims: HEARSAY GUARD CHECK names what would prevent or delay a failover, and guards work with
 the minimal ACL without filling the servers' ACL LOG."""
 import lib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=75 jobs=rest,asan-nightly
+# test: group=waiting load=45 jobs=rest,asan-nightly
 """The differential test: with guards, no step loses more acknowledged writes or has a longer
 outage than without them.
 

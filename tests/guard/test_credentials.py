@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=35 jobs=rest,asan
+# test: group=waiting load=25 jobs=rest,asan-nightly
 """Claims: no secret reaches a bus member that only claims a role, the servers' credentials stay
 inside guard-auth-networks, and guards that authenticate each other still fail over."""
 import socket

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=quick,asan
+# test: group=waiting load=50 jobs=quick,asan-nightly
 """Claims: a master whose process has died is replaced at once, whatever killed it; nothing
 is lost that its replica had, and the other shards notice nothing."""
 import os

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan-nightly
+# test: group=waiting load=20 jobs=rest,asan-nightly
 """Claims: guards notice any difference between a replica and its master, GUARD CHECK names it, and
 a healthy replica is never called diverged."""
 import re

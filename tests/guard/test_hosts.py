@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=rest,asan-nightly
+# test: group=waiting load=55 jobs=rest,asan-nightly
 """Claim: across hosts, the first command that an operator is told to run replaces a dead
 master. Loopback would hide what only strangers are refused, and addresses that are only
 right where they were found.

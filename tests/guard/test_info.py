@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=quick,asan
+# test: group=waiting load=25 jobs=quick,asan-nightly
 """Claims: every field of INFO has a class, and guards act on what those fields report."""
 import itertools
 import os

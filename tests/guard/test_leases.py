@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=quick,asan
+# test: group=waiting load=50 jobs=quick,asan-nightly
 """Claims: a guard serves lease requests only from a node that proves the key, and shows what
 agents report. The test plays the agent; tests/hosts runs real ones."""
 import hashlib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan
+# test: group=waiting load=25 jobs=rest,asan-nightly
 """Claims: guards give up no write that a new or an outside replica has confirmed."""
 import re
 

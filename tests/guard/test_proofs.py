@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=quick,asan
+# test: group=waiting load=50 jobs=quick,asan-nightly
 """Claims: guards leave a shard to the servers while a proof for the promotion is missing, and
 GUARD CHECK says so in advance."""
 import lib

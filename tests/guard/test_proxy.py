@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=75 jobs=rest,asan
+# test: group=waiting load=50 jobs=rest,asan-nightly
 """Claims: a proxy before a master's ports neither hides the master's crash from the guards nor
 makes them replace a master that is alive."""
 import time

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=rest,asan
+# test: group=waiting load=50 jobs=nightly,asan
 """Claims: a master that a supervisor restarts at once never takes its replica's data with it,
 whatever it was doing when it died and whatever it loads. A restore under a pause is kept."""
 import shutil

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=rest,asan-nightly
+# test: group=waiting load=45 jobs=rest,asan-nightly
 """Claims: a guard's page says in plain words who agreed that a master is dead, what replaced it
 and how long that took; the pages of the other guards tell it as far as they know."""
 

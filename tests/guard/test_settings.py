@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=rest,asan
+# test: group=waiting load=50 jobs=rest,asan-nightly
 """Claims: guards respect every setting by which an operator restricts failover, also when it was
 changed a moment before the crash, and they prefer a replica that will accept writes."""
 import time

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=75 jobs=rest,asan
+# test: group=waiting load=45 jobs=rest,asan-nightly
 """Leases work with a password, in protected mode, and on nodes that are guard and agent at once."""
 import socket
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=rest,asan,tsan
+# test: group=waiting load=70 jobs=nightly,asan,tsan-nightly
 """The agent on its host: start-up, finding the server, taking over and leaving."""
 import os
 import pathlib

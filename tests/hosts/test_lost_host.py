@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=35 jobs=rest,asan,tsan
+# test: group=waiting load=35 jobs=rest,asan-nightly,tsan
 """With agents, a lost host fails over at once, and two masters never take writes together.
 
 The times here only tell a lease from the node timeout. figures.py measures them.

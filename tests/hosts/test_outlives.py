@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=75 jobs=rest,asan-nightly
+# test: group=waiting load=50 jobs=rest,asan-nightly
 """The cluster outlives hearsay: losing, stopping or upgrading its processes leaves the masters
 open to clients."""
 import time

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=75 jobs=rest,asan-nightly
+# test: group=waiting load=50 jobs=rest,asan-nightly
 """A master behind a proxy or address translation is either fenced or has no lease."""
 import subprocess
 import sys

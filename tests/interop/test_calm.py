@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=quick,asan-nightly
+# test: group=waiting load=20 jobs=quick,asan-nightly
 """Claims: a mixed cluster is of one mind soon after MEET, from whichever side it was said, and then
 nobody in it suspects anybody."""
 import os

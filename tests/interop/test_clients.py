@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=quick,asan
+# test: group=waiting load=25 jobs=quick,asan-nightly
 """Claims: redis clients of any make find at the client port what they know: both
 protocols, inline commands, pipelines, and the commands they begin with."""
 import lib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=quick,asan
+# test: group=waiting load=100 jobs=quick,asan-nightly
 """Claims: CONFIG REWRITE keeps the file's own lines and order, and a restart
 finds the values that were set."""
 import lib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=15 jobs=rest,asan-nightly
+# test: group=waiting load=35 jobs=rest,asan-nightly
 """Claims: what happens in a cluster with real Redis nodes is told by a hearsay node, in
 the order it happened and with old and new values, and explained when asked."""
 import io
@@ -343,4 +343,4 @@ def counter(node, name):
 
 
 if __name__ == "__main__":
-    lib.main()
+    lib.main(side_by_side=3)

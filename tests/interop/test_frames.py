@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=15 jobs=rest,asan
+# test: group=waiting load=10 jobs=nightly,asan
 """Claims about what a node says: every frame it sends is one a stock peer of any
 age can bear, and it says it when it should. A Python node listens."""
 import ipaddress

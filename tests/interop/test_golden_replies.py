@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=quick,asan
+# test: group=waiting load=15 jobs=quick,asan-nightly
 """Claim: commands are answered as the stock server of our compatibility level
 answers them. Replies recorded from 7.2 (tests/golden/command-replies.json) are
 replayed here, wherever the situation they were recorded in can be made again."""

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=75 jobs=quick,asan
+# test: group=waiting load=75 jobs=quick,asan-nightly
 """Claims about the tests' own tools: they read and write what real servers wrote,
 and they see the faults they are there to see."""
 import pathlib

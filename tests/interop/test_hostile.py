@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=alone jobs=rest,asan
+# test: group=alone jobs=nightly,asan
 """Claims: nobody who can reach the bus port can harm the cluster with it. Each bad
 frame costs its sender at most the link, and shows in a counter."""
 import contextlib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=15 jobs=rest,asan
+# test: group=waiting load=15 jobs=nightly,asan
 """Claims: who is not in bus-allow, or has no certificate where there is TLS, reads
 nothing from a cluster, joins it not, and can neither have a node forgotten nor failed
 over. Each bound on strangers is reached and counted.

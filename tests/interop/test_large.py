@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=alone jobs=rest,asan-nightly
+# test: group=alone jobs=nightly,asan-nightly
 """Claim: a node in a 1,000-node table forms its links and then stays quiet. 999 Python
 peers, each with an address of its own on 127.1.0.0/16, listen, dial, answer every PING
 and send their own with a tenth of the table as gossip."""

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=quick,asan
+# test: group=waiting load=100 jobs=quick,asan-nightly
 """Claim: what monitoring tools, GUIs and client libraries ask every node of a cluster
 is answered as a stock server with nothing to tell answers it."""
 import lib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan-nightly
+# test: group=waiting load=20 jobs=rest,asan-nightly
 # may skip: another version: 7.0 has no shard ids
 """Claims: what nodes tell of themselves in extensions arrives, in both directions:
 host names, names for people, addresses for clients, and which nodes are one shard."""

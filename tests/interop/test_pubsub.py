@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=35 jobs=rest,asan
+# test: group=waiting load=25 jobs=nightly,asan
 """Claims: a message published on any node reaches the subscribers of every
 other, whatever kind the nodes are, once and in order; sharded ones stay in
 their shard; and who does not read is cut while the others go on."""

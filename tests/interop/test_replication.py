@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=15 jobs=rest,asan-nightly
+# test: group=waiting load=10 jobs=rest,asan-nightly
 """Claims: a stock replica of a hearsay node, which has no data to copy, asks for it
 once a second and no more, and takes its place if it may; and a hearsay node without
 data never takes the place of a master that has some, unless it is told to."""

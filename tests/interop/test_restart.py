@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan-nightly
+# test: group=waiting load=20 jobs=rest,asan-nightly
 """Claims: what a node knows survives its death, its file is the stock file, and a
 file that is damaged or in use is left alone."""
 import signal

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan-nightly
+# test: group=waiting load=20 jobs=rest,asan-nightly
 """Claims: who owns a slot is decided by epochs, told to those who are behind, and
 clients are sent to the owner, across kinds."""
 import lib

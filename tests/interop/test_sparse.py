@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=rest,asan-nightly
+# test: group=waiting load=100 jobs=nightly,asan-nightly
 """Claims: just above the size at which hearsayd nodes stop linking to everybody, a cluster looks
 and behaves as a small one does: alone, with Redis members, and with TLS on the bus."""
 import pathlib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=50 jobs=quick,asan
+# test: group=waiting load=50 jobs=quick,asan-nightly
 """Tags and the rule for FAIL without slots do not affect a server that knows neither."""
 import lib
 from lib.interop import harness

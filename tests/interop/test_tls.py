@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=25 jobs=rest,asan
+# test: group=waiting load=25 jobs=rest,asan-nightly
 """Claims: with TLS on the bus and on the client port a cluster works as without it,
 hearsay and Redis mixed; who has no good certificate is refused with the reason; new
 certificates are taken while the node runs."""

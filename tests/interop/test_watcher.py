@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=15 jobs=rest,asan-nightly
+# test: group=waiting load=10 jobs=rest,asan-nightly
 """Claims: a node that only watches (cluster-watch-only yes) harms nobody. What
 redis-cli --cluster does to a cluster with data, it does as if the watcher were not there;
 no slot and no replica ends up with it, and somebody who follows it all the same is told of."""

@@ -1,4 +1,4 @@
-# test: group=waiting load=25 jobs=rest,asan,tsan-nightly
+# test: group=waiting load=25 jobs=nightly,asan,tsan-nightly
 """How a monitor reaches real servers: names, IPv6, TLS, passwords and permissions."""
 import socket
 

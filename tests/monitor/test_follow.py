@@ -1,4 +1,4 @@
-# test: group=waiting load=25 jobs=quick,asan,tsan
+# test: group=waiting load=20 jobs=quick,asan-nightly,tsan
 """A monitor follows real servers through changes, and never mixes two clusters."""
 import re
 

@@ -1,5 +1,5 @@
 /* What a peer can do to us has an end: each bound, what happens there, and its counter. */
-/* test: group=alone jobs=rest,asan,tsan-nightly */
+/* test: group=alone jobs=nightly,asan,tsan-nightly */
 #include "net_fixture.h"
 
 #include <sys/resource.h>

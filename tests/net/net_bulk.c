@@ -1,5 +1,5 @@
 /* Pub/sub is sent and delivered in portions, so that no loop iteration delays a heartbeat. */
-/* test: group=alone jobs=quick,asan,tsan */
+/* test: group=alone jobs=nightly,asan,tsan */
 #include "net_toy.h"
 
 enum { LINKS = 60, ENTRY = 16 * 1024, CONTROL = 100, TURN_MAX = 512 * 1024 };

@@ -1,5 +1,5 @@
 /* Client connections, with the toy protocol of net_toy.h behind them. */
-/* test: group=alone jobs=rest,asan,tsan */
+/* test: group=alone jobs=nightly,asan,tsan */
 #include "net_toy.h"
 
 #include <sys/stat.h>

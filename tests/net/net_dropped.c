@@ -1,5 +1,5 @@
 /* Frames that are dropped have a line in the log, once for each peer and reason. */
-/* test: group=alone jobs=quick,asan,tsan */
+/* test: group=alone jobs=nightly,asan,tsan */
 #include "net_fixture.h"
 
 #include <stdio.h>

@@ -3,7 +3,7 @@
  * Each peer sends a sequence of frames whose length and content follow from
  * the peer and the frame's number, so the owner can tell exactly what is due.
  */
-/* test: group=alone jobs=rest,asan,tsan */
+/* test: group=alone jobs=nightly,asan-nightly,tsan */
 #include "net_fixture.h"
 
 enum { PEERS_N = 64, FRAMES_EACH = 300, LEN_MAX = 9000, WRITERS_N = 4 };

@@ -1,5 +1,5 @@
 /* Frames stay where they were received until the owner has read them. */
-/* test: group=alone jobs=quick,asan,tsan */
+/* test: group=alone jobs=nightly,asan,tsan */
 #include "net_fixture.h"
 
 #include <dirent.h>

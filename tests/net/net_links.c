@@ -1,5 +1,5 @@
 /* The life of bus links: dialing, closing from either side, names that are stale. */
-/* test: group=alone jobs=rest,asan,tsan */
+/* test: group=alone jobs=nightly,asan,tsan */
 #include "net_fixture.h"
 
 #include <linux/filter.h>

@@ -6,7 +6,7 @@
  * This program stands between the reactor and liburing, and makes such receives wrong in
  * a way that every kernel refuses with the same error.
  */
-/* test: group=alone jobs=quick,asan,tsan */
+/* test: group=alone jobs=nightly,asan,tsan */
 #include "net_fixture.h"
 
 #include <dlfcn.h>

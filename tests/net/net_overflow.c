@@ -1,7 +1,7 @@
 /* More completions at once than the reactor's ring has room for: the kernel keeps them
  * back, ends receives for it, and nothing that was sent is lost.
  */
-/* test: group=alone jobs=quick,asan,tsan */
+/* test: group=alone jobs=nightly,asan,tsan */
 #include "net_toy.h"
 
 enum { ROOM = 8, CLIENTS_N = 100, LINKS_N = 50, ROUNDS = 5, FRAME_LEN = 1000 };

@@ -1,6 +1,6 @@
 /* Links that do not keep up with pub/sub: what publishers are told of them, and that
  * control messages need not wait behind it. */
-/* test: group=alone jobs=quick,asan,tsan */
+/* test: group=alone jobs=nightly,asan,tsan */
 #include "net_fixture.h"
 
 enum { ENTRY = 16 * 1024, RECV_BUF = 64 * 1024 };

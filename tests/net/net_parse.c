@@ -1,5 +1,5 @@
 /* Reactors compare gossip with the table that the owner published last. */
-/* test: group=alone jobs=quick,asan,tsan */
+/* test: group=alone jobs=nightly,asan,tsan */
 #include "net_fixture.h"
 
 enum { ENTRIES = 3, LEN = HS_HDR_LEN + ENTRIES * HS_GOSSIP_LEN, NOW_S = 1700000000, PEERS = 8 };

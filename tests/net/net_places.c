@@ -1,5 +1,5 @@
 /* Who gets a place when there are many: clients as many as are allowed, and peers theirs. */
-/* test: group=alone jobs=quick,asan,tsan */
+/* test: group=alone jobs=nightly,asan,tsan */
 #include "net_toy.h"
 
 static void setup(void)

@@ -1,6 +1,6 @@
 /* TLS handshakes on sockets: who gives way when there are too many, and what there
  * is of a client before it has one. Also frames that span several records. */
-/* test: group=alone jobs=rest,asan,tsan */
+/* test: group=alone jobs=nightly,asan,tsan-nightly */
 #include "hs_certs.h"
 #include "net_toy.h"
 

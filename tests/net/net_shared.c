@@ -1,6 +1,6 @@
 /* Blocks that many clients are sent: whole, in order, and in memory exactly as long
  * as somebody is sent them. */
-/* test: group=alone jobs=quick,asan,tsan */
+/* test: group=alone jobs=nightly,asan,tsan */
 #include "net_toy.h"
 
 enum { OUTBUF = 64 << 20, MANY = 64 }; /* MANY blocks fill every buffer of the kernel */

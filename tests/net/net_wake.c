@@ -1,6 +1,6 @@
 /* For what a reactor wakes the owner, which is not for memory that comes back, unless those
  * who publish wait for it; and that it wakes itself, to show that it can. */
-/* test: group=alone jobs=quick,asan,tsan */
+/* test: group=alone jobs=nightly,asan,tsan */
 #include "net_fixture.h"
 
 static bool sleeps(struct hs_wake *w)

@@ -1,6 +1,6 @@
 /* Links have a wide receive window once heartbeats are large, and not before. A large frame
  * that arrives slowly is reported. */
-/* test: group=alone jobs=quick,asan,tsan */
+/* test: group=alone jobs=nightly,asan,tsan */
 #include "net_fixture.h"
 
 enum { LARGE = 200, WIDE = 1 << 20 };

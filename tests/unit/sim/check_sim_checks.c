@@ -1,5 +1,5 @@
 /* Each checker fires on what it is there for, and on nothing less. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "hs_test.h"
 #include "sim_int.h"
 

@@ -1,5 +1,5 @@
 /* What a disk holds, and what a node finds on it. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "hs_test.h"
 #include "sim_int.h"
 

@@ -1,5 +1,5 @@
 /* The virtual world's own rules: order, time, blocked ways, crashes. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "hs_test.h"
 #include "sim_int.h"
 

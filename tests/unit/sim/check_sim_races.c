@@ -1,5 +1,5 @@
 /* A failure counts as a known limit of the protocol only if a race explains it. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "hs_test.h"
 
 #include "hearsay/sim.h"

@@ -1,6 +1,6 @@
 /* check_guard_conditions.c - failovers under the servers' settings, behind proxies and in monitor
  * mode. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "guard_int.h"
 #include "guard_world.h"
 #include "guard_world_int.h"

@@ -1,6 +1,6 @@
 /* check_guard_doubts.c - what a guard must not take for granted: of a replica that said all is
  * well a while ago, and of a host that only it cannot reach. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "guard_int.h"
 #include "guard_invariants.h"
 #include "guard_world.h"

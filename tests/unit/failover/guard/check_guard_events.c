@@ -1,6 +1,6 @@
 /* check_guard_events.c - the invariants hold for any sequence of events, even one that no real
  * cluster would produce, and when a step has more to do than fits into its actions. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "guard_int.h"
 #include "guard_invariants.h"
 #include "hs_test.h"

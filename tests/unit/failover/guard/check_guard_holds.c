@@ -2,7 +2,7 @@
  *
  * `check_guard_holds --print` prints docs/reference/reasons.md.
  */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "hs_test.h"
 
 #include "hearsay/guard.h"

@@ -2,7 +2,7 @@
  *
  * Length: one short scenario for each failure, all on the same fixture.
  */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "guard_hosts.h"
 #include "hs_test.h"
 

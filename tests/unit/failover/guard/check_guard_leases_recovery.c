@@ -1,5 +1,5 @@
 /* check_guard_leases_recovery.c - the fence after a silent grantor, a reload or a restart. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "guard_hosts.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* check_guard_many_agents.c - guards find and keep each other among hundreds of agents. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "hs_test.h"
 
 #include "hearsay/guard.h"

@@ -1,5 +1,5 @@
 /* check_guard_newcomers.c - writes that a replica confirmed without being in the view's shard. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "proofs_fixture.h"
 
 enum { NEWCOMER = 6 };

@@ -1,6 +1,6 @@
 /* check_guard_pause.c - an operator's last word holds on all guards, whoever was cut off when it
  * was given. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "guard_world.h"
 #include "guard_world_int.h"
 #include "hs_test.h"

@@ -1,5 +1,5 @@
 /* check_guard_proofs.c - a promotion needs every proof. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "proofs_fixture.h"
 
 /* ---- the replica has the data ---- */

@@ -1,5 +1,5 @@
 /* check_guard_proofs_outcomes.c - promote now, wait for the master, or leave it to the servers. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "guard_int.h"
 #include "proofs_fixture.h"
 

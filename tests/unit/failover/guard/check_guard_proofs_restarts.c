@@ -1,5 +1,5 @@
 /* check_guard_proofs_restarts.c - the proofs when a master comes back: rescues and the grace. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "proofs_fixture.h"
 
 START_TEST(an_unfit_replica_is_promoted_only_to_save_over_a_hundredth_of_the_keys)

@@ -1,5 +1,5 @@
 /* check_guard_proofs_slots.c - crashes during and just after a slot migration. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "guard_int.h"
 #include "proofs_fixture.h"
 

@@ -1,5 +1,5 @@
 /* check_guard_repair.c - damage must be certain, and stays on record until a full sync. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "proofs_fixture.h"
 
 static const char *forecast(void)

@@ -1,5 +1,5 @@
 /* check_guard_rescue.c - a rescue ranks the copies by their data. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "proofs_fixture.h"
 
 /* Master 0 restarts empty after 300 ms. Its replica 6 has more data than its replica 3. */

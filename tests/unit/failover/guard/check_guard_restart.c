@@ -1,5 +1,5 @@
 /* check_guard_restart.c - a master that came back without its data gives way, and no other. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "guard_world.h"
 #include "guard_world_int.h"
 #include "hs_test.h"

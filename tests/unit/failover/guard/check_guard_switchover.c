@@ -2,7 +2,7 @@
  *
  * Length: the cases share one scripted cluster.
  */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "guard_invariants.h"
 #include "guard_world.h"
 #include "hs_test.h"

@@ -1,5 +1,5 @@
 /* check_guard_zones.c - guards know where the others stand, and say once what is wrong. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "guard_world.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* check_core_checkpoint.c - what the next process takes from a checkpoint, and when it answers. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 #include <hearsay/core_checkpoint.h>

@@ -1,5 +1,5 @@
 /* check_core_cluster_name.c - which peers and records a node admits by their cluster name. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 static void start_cluster(uint32_t name, uint32_t members_n)

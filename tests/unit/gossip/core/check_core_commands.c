@@ -1,5 +1,5 @@
 /* What commands refuse, and what they do to one core. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

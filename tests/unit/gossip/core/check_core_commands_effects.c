@@ -1,6 +1,6 @@
 /* What an operator's command changes besides what it is for (epochs, saves, marks),
  * and what an election needs. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

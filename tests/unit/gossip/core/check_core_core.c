@@ -1,6 +1,6 @@
 /* What a core takes from nodes.conf; and that nobody is accused of what was not heard while we, or
  * part of us, stood still. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* check_core_definitions.c - whom the core asks for definitions, and how it carries the replies. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 /* MEMBER is no neighbour. SOURCE has delivered its record. */

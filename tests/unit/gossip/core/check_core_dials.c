@@ -1,5 +1,5 @@
 /* check_core_dials.c - dials whose handshakes get no CPU time, at either end. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 enum { PEER = 10 };

@@ -1,5 +1,5 @@
 /* Every kind of frame, from members and from strangers: whom it counts for, and what it does. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -2,7 +2,7 @@
  *
  * Length: short cases that all need the same scripted neighbour.
  */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

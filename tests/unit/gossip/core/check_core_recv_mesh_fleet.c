@@ -1,5 +1,5 @@
 /* check_core_recv_mesh_fleet.c - unusual frames and items that reach a fleet member. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 enum { PEER = 2, SEED = 3, STRANGER = 4 };

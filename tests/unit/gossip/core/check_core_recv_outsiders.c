@@ -1,5 +1,5 @@
 /* Nodes that must not become members, and servers that announce a host name. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* What waits for the disk: a new role is announced when it is saved, once. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,6 +1,6 @@
 /* What changes is saved, shows in the next view, and leaves nothing behind; and
  * what our own headers say. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* check_core_tag_commands.c - how changes of tags and services reach the disk and the peers. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 #include "hearsay/tags.h"

@@ -1,5 +1,5 @@
 /* What changes in the core shows: in our next header, in the next view, on disk. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* check_core_view_patch.c - when a fleet's snapshot can be patched, and when it must be retaken. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 enum { ROOMY = 8 * HS_TOPO_NODE_TEXTS_MAX };

@@ -1,7 +1,7 @@
 /* What the view tells about peers for those who explain: who accuses since
  * when, how long answers take, what was heard on which link, who claims what
  * another has, and who is no member. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* Bounds of what one core does at once, and what is odd at the edge of a table. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

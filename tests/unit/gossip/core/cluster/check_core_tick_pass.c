@@ -1,6 +1,6 @@
 /* When those who are well are asked: the pass over them, and what a jump of the wall
  * clock changes in it. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

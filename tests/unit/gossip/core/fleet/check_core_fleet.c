@@ -1,5 +1,5 @@
 /* check_core_fleet.c - the detector, the hold, the address and the join, with real cores. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_world.h"
 
 enum { N = 7, VICTIM = N - 1, TIMEOUT_MS = 3000, HOLD_MS = 20000 };

@@ -1,5 +1,5 @@
 /* check_core_fleet_leave.c - how a member leaves its fleet, and what brings it back. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "overlay/tree/tree.h"
 #include "scripted_fleet.h"
 

@@ -1,5 +1,5 @@
 /* check_core_hello.c - the first frames of a link: referrals, marks, and the wait for a seed. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 enum { SEED = 20, JOINER = 21 };

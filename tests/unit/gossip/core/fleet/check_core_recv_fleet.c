@@ -1,5 +1,5 @@
 /* check_core_recv_fleet.c - how a member learns that it was removed, or that it has a clone. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 /* Makes the core dial a neighbour that has answered its heartbeats. */

@@ -1,5 +1,5 @@
 /* check_core_budget.c - how long the changes of a fleet member wait for their record. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 enum { RATE = 7000, DEFAULT_RATE = 24000, BURST_MS = 20000, WAIT_MS_MAX = 2000, CALM_MS = 5000 };

@@ -1,5 +1,5 @@
 /* Services and the drain travel behind the tags, and malformed lists count as empty. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_cluster.h"
 
 #define TAGS "a=1\n"

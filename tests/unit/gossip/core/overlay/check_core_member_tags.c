@@ -1,5 +1,5 @@
 /* check_core_member_tags.c - tags are fetched once per change, and only over our own connection. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 
 static struct solo s;

@@ -1,5 +1,5 @@
 /* A fleet member takes the other nodes of its nodes.conf as contacts. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_cluster.h"
 
 static const struct contacts *start(struct hs_topo *boot)

@@ -1,5 +1,5 @@
 /* check_core_details.c - what a fleet member stores about the members that it has no link with. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_world.h"
 
 enum { N = WORLD_MAX, TIMEOUT_MS = 3000, REAP_MS = 20000 };

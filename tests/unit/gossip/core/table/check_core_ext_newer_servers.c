@@ -1,7 +1,7 @@
 /* What Redis 8 and Valkey 9 show that older servers did not, and what has to be
  * left alone because it comes from a version that is still to be written.
  */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

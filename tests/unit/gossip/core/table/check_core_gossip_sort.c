@@ -1,5 +1,5 @@
 /* The gossip cache in the order of ids, and how sections are looked up along it. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_world.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* The answer that ends a handshake: who it is, and what else it says. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

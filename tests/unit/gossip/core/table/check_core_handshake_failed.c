@@ -1,5 +1,5 @@
 /* Handshakes that failed here and not there: the other end takes itself for a member. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* Meeting, learning of each other, and settling who is who. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_world.h"
 #include "hs_test.h"
 

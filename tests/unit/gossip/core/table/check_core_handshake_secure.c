@@ -1,5 +1,5 @@
 /* Peers that accept a connection, but are slow to finish the TLS handshake. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,6 +1,6 @@
 /* check_core_link_marks.c - only a peer that has shown itself as hearsayd gets bytes 2216 to 2223.
  */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 
 /* What node 1 sends in bytes 2216 to 2223. */

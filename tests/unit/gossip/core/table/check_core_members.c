@@ -1,5 +1,5 @@
 /* Whom a core knows, in the order of ids, and the number that two nodes compare. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

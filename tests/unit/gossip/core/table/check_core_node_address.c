@@ -1,5 +1,5 @@
 /* check_core_node_address.c - addresses on both sides of the length that is stored in place. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_world.h"
 
 static const char *const ips[] = {

@@ -2,7 +2,7 @@
  *
  * Length: slots, epochs and votes share one cluster.
  */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_world.h"
 #include "hs_test.h"
 

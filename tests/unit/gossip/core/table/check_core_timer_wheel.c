@@ -1,5 +1,5 @@
 /* The timer wheel against a search through all nodes. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

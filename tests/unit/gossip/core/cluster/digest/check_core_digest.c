@@ -1,5 +1,5 @@
 /* What a core tells of all members at once, and whom. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* How large a cluster has to be for digests. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,6 +1,6 @@
 /* How news of members get around among nodes that have digests: who is asked in a second,
  * who is told a lot, and what is told first. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

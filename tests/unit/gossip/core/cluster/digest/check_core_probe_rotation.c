@@ -1,6 +1,6 @@
 /* Short node timeouts among our own kind: everybody is asked in turns, who does not answer is
  * missed, and voters look for themselves. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

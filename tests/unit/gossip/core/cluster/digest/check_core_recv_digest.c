@@ -1,6 +1,6 @@
 /* What is taken from a digest, and what is not: nodes 1 to 5 answer the core, and
  * then 1 and 2 tell it of the others. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

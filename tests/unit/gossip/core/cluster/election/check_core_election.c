@@ -1,5 +1,5 @@
 /* Replicas that take over: by vote, on request, by force; and replicas that move. */
-/* test: group=compute jobs=rest,asan */
+/* test: group=compute jobs=rest,asan-nightly */
 #include "core_world.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* Many masters failed at once, and their replicas ask for votes at the same time. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

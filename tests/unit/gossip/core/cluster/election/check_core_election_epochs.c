@@ -1,5 +1,5 @@
 /* An epoch stands for what was decided under it: an election, a vote. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

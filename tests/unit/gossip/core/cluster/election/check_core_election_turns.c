@@ -1,5 +1,5 @@
 /* Ten masters failed at once: their replicas ask for votes one after the other. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* Which votes and requests count in elections. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 
 static struct solo s;

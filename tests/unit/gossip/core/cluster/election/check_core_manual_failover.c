@@ -1,5 +1,5 @@
 /* Which requests and positions count in manual failovers. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

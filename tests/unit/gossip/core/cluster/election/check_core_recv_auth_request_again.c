@@ -1,6 +1,6 @@
 /* How long a voter says yes to nobody else of a shard, so that not one replica after
  * another wins: as stock servers, or shorter where the candidate is of our own kind. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* A won election stays won, on the side of the old master and on the side of the winner. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "hs_test.h"
 #include "scripted_cluster.h"
 

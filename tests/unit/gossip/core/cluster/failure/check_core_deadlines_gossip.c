@@ -1,6 +1,6 @@
 /* Who is asked itself, though others say they heard from it: gossip has no word of
  * what a node thinks of others, or of whom it follows. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

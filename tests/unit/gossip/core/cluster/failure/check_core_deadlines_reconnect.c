@@ -1,5 +1,5 @@
 /* Connections that bring nothing, and when they are made anew. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

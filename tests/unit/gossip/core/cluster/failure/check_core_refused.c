@@ -1,6 +1,6 @@
 /* A process that has ended is accused once it has been gone for longer than a restart may
  * take, whatever the node timeout; one that is silent, or that restarts, is not. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* Failure reports of more nodes than a square of them holds, beside a model of them. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

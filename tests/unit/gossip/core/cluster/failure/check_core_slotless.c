@@ -1,5 +1,5 @@
 /* check_core_slotless.c - whose reports count without slots, and where such a verdict stops. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 
 enum { NODES = 7, SUSPECT = 6 };

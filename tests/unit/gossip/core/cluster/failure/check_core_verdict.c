@@ -1,5 +1,5 @@
 /* From silence to PFAIL, from opinions to FAIL, and back. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_world.h"
 #include "hs_test.h"
 

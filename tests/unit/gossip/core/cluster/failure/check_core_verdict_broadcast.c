@@ -1,6 +1,6 @@
 /* How others are told of verdicts: everybody of all, without a crowd of messages
  * at once, and who was not connected; and when one is taken back. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* Marks of PFAIL and FAIL: who sets and ends them; and who missed a FAIL is sent it again. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,7 +1,7 @@
 /* Whom a voter tells of its suspicions at once, in clusters whose members hear of
  * each other in digests: the next three voters behind the part
  * of the order that the suspect is in. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

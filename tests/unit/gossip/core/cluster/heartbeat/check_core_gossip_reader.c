@@ -2,7 +2,7 @@
  * which extensions. One core, its peers played by hand-made frames.
  *
  * Length: the frames' makers serve all three. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_world.h"
 #include "hs_test.h"
 

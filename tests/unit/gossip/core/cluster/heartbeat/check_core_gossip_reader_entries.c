@@ -1,5 +1,5 @@
 /* Gossip entries that are odd, late, or about somebody who is known otherwise. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

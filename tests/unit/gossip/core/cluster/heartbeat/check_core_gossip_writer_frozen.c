@@ -2,7 +2,7 @@
  *
  * Whoever sends for the core puts the message together; here the tests do.
  */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_section.h"
 #include "core_world.h"
 #include "hs_test.h"

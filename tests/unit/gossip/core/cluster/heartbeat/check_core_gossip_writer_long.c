@@ -1,5 +1,5 @@
 /* Long windows of a frozen gossip cache: several messages have the same one, and none copies it. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_section.h"
 #include "core_solo.h"
 #include "hs_test.h"

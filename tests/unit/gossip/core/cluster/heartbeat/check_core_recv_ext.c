@@ -1,5 +1,5 @@
 /* Names, shards and forgotten nodes in the extensions of a message. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

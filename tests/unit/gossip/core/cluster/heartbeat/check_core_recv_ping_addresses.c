@@ -1,5 +1,5 @@
 /* Addresses that a PING, PONG or MEET tells, of its sender and of us. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

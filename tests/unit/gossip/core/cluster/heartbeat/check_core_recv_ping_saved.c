@@ -1,6 +1,6 @@
 /* What we take from messages about their senders and others: addresses, roles,
  * masters, names. It is saved, and nothing else changes with it. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

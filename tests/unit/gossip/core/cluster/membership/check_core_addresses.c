@@ -1,5 +1,5 @@
 /* A node that is heard from another address than the one we have: moved, or there twice. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* A known node appears with other ports, or at a second address while the table is full. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_cluster.h"
 
 static struct hs_hdr elsewhere(uint32_t node)

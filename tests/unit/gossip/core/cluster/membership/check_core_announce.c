@@ -1,5 +1,5 @@
 /* Who is told of our own slots, when, and how often. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

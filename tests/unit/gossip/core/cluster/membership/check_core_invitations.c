@@ -1,5 +1,5 @@
 /* Empty seeds of a named cluster accept the automatic MEET of only one cluster with slots. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_cluster.h"
 
 /* The lifetime of an invitation, and the time for the other seeds to hear of it. */

@@ -2,7 +2,7 @@
  *
  * docs/reference/discovery.md states the rules, under "Starts and partitions".
  */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 enum { QUIET_MS = 2000, FOUNDING_MS = 5000, GROWTH_MS = 30000, SLACK_MS = 500 };

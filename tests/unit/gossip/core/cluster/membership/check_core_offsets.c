@@ -1,5 +1,5 @@
 /* Which replication offsets are news, and which source of a member's offset wins. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_cluster.h"
 
 enum { MEMBER = 3 };

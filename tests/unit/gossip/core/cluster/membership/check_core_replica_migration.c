@@ -1,5 +1,5 @@
 /* Which spare replica moves to a master that has none, and when. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,6 +1,6 @@
 /* Who becomes a replica or a master by what a header says, and what goes along: slots, epoch,
  * shard. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* A node that only watches: no way leads to slots or to a master. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* A restarted node of a cluster without slots asks its peers about the members in nodes.conf. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_cluster.h"
 
 enum { SAVED = 2, STRANGER = 20 };

@@ -1,5 +1,5 @@
 /* Twelve cores on a sparse mesh: four masters, each with two replicas. */
-/* test: group=compute jobs=rest,asan */
+/* test: group=compute jobs=rest,asan-nightly */
 #include "core_world.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* When a voter among hundreds suspects and probes a member. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

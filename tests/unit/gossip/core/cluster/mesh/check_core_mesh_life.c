@@ -1,5 +1,5 @@
 /* A named cluster with slots follows the departures and restarts of members that expire. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_cluster.h"
 
 enum { MEMBER = 3, REAP_MS = 3600000, PROCESS = 5 };

@@ -1,5 +1,5 @@
 /* Records that arrive out of order or are unusable, and the limits on records and votes. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_cluster.h"
 
 enum { VOTER = 2, MEMBER = 3, LATE = 4, ALL_REAPPLIED_MS = 5 * BEAT_MS_MAX };

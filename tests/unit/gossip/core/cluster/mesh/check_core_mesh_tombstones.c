@@ -1,5 +1,5 @@
 /* What a tombstone does to the member that it names, and how a MEET lifts a ban. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_cluster.h"
 
 enum { VOTER = 2, MEMBER = 3, BAN_S = 60 };

@@ -1,5 +1,5 @@
 /* Statuses and failure reports from the mesh: late verdicts, direct members and damaged sets. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_cluster.h"
 
 enum { VOTER = 2, MEMBER = 3, JUDGE = 4, NODES = 5 };

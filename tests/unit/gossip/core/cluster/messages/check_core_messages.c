@@ -1,5 +1,5 @@
 /* What our messages say, and on which connection: epochs, flags, extensions, votes. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* Whom a message of pub/sub goes to, in which form, and what DEBUG drops. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_world.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* Direct copies of a PUBLISH next to the broadcast tree: who gets a copy, and who drops it. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "overlay/tree/tree.h"
 #include "scripted_cluster.h"
 

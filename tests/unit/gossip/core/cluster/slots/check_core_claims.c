@@ -1,5 +1,5 @@
 /* Slots that headers claim, compared with our view; and who is told of a newer owner. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

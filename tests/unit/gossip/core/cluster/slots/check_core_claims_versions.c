@@ -1,7 +1,7 @@
 /* What peers of one version do and those of another do not: extensions that go
  * away, open slots whose other end fails over, claims about masters unknown here.
  */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

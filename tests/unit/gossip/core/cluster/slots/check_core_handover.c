@@ -1,5 +1,5 @@
 /* Imports, and the claims that compete with an import or take a shard's last slot. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_cluster.h"
 
 /* As three_voters_among(): SOURCE owns the slot with its number, and so does PEER. */

@@ -1,6 +1,6 @@
 /* A master that may have been replaced takes no new epoch by finishing an import; all else that
  * mends a cluster without a majority is allowed. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

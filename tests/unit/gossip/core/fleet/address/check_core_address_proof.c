@@ -1,5 +1,5 @@
 /* check_core_address_proof.c - a fleet member moves only where another member has reached it. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 #define HOME "10.0.0.1" /* the local end of every link, unless a test changes that */

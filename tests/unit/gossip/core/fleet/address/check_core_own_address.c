@@ -1,5 +1,5 @@
 /* check_core_own_address.c - which address a fleet member puts into its record. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 static void choose(const char *ip, enum hs_address_source source)

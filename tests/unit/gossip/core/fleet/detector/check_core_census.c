@@ -3,7 +3,7 @@
  * These are the rules 6 and 9 of docs/internals/fleet-detector.md, with each deadline
  * just before and just after it passes.
  */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 enum { RECOVERY_MS = 2 * TIMEOUT_MS, UNCONFIRMED_MS = 3 * TIMEOUT_MS };

@@ -1,5 +1,5 @@
 /* check_core_healing.c - which missing members a fleet member dials to heal a partition. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 enum { MEMBERS_MAX = 200 };

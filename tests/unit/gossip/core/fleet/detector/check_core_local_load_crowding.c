@@ -1,6 +1,6 @@
 /* check_core_local_load_crowding.c - when a shortage of CPU time slows a member down, and how (rule
  * 4). */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "fleet/fleet_calls.h"
 #include "scripted_fleet.h"
 

@@ -1,6 +1,6 @@
 /* check_core_local_load_growth.c - what slows a member down: a join burst, its score, and
  * delays. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 enum { BATCH_MS = 20, FIRST_JOINER = 4, BURST_JOINS = 20, BURST_STEP_MS = 10 };

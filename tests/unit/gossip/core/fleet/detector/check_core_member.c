@@ -1,5 +1,5 @@
 /* check_core_member.c - the transition function of another member's state. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "fleet/detector/member.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* check_core_member_states.c - what records, statuses and doubts do to a member's state. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 enum { PEER = 2 };

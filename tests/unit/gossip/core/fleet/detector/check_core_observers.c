@@ -3,7 +3,7 @@
  * These are the rules 6, 8 and 9 of docs/internals/fleet-detector.md. A suspect that keeps
  * answering the core gets no report from the core, so the test supplies every report.
  */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 enum { SUSPECT = 2, MEMBERS = 9, STRANGER = 20 };

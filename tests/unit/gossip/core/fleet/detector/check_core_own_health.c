@@ -2,7 +2,7 @@
  *
  * These are the rules 3 and 11 of docs/internals/fleet-detector.md.
  */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "fleet/fleet_calls.h"
 #include "scripted_fleet.h"
 

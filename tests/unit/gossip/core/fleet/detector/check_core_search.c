@@ -2,7 +2,7 @@
  *
  * This is rule 5 of docs/internals/fleet-detector.md.
  */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 enum { MEMBERS = 90, SAMPLE = 20, WIDTH = 8 };

@@ -1,5 +1,5 @@
 /* check_core_successors.c - which members a fleet member dials, and which links it gives up. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 static void set_up(void)

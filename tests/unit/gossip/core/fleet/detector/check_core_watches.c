@@ -2,7 +2,7 @@
  *
  * These are the rules 1, 2 and 3 of docs/internals/fleet-detector.md.
  */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 enum { PEER = 2 };

@@ -1,5 +1,5 @@
 /* check_core_watches_timing.c - the deadlines of heartbeats, dials and probes. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 enum { PEER = 2 };

@@ -1,5 +1,5 @@
 /* check_core_attempts.c - what a fleet member does with the node that answers at an address. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 enum { SEED = 9, SLOTS_MET_MS = 60000, ROUND_MS_MAX = 8000 };

@@ -1,5 +1,5 @@
 /* check_core_join.c - when a fleet member tries its seeds and contacts, and founds a list. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 enum { SEED = 9, FOUNDING_MS = 5000, HOUR_MS = 3600000 };

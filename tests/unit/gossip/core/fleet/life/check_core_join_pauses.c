@@ -1,5 +1,5 @@
 /* check_core_join_pauses.c - the pauses between the dials of seeds and contacts. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 enum { SEED = 200 };

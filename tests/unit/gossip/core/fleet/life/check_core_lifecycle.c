@@ -1,5 +1,5 @@
 /* check_core_lifecycle.c - the decisions of the life cycle, at their boundaries. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "fleet/life/lifecycle.h"
 #include "hs_test.h"
 

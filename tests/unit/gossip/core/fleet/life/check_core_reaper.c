@@ -1,5 +1,5 @@
 /* check_core_reaper.c - when a node removes members that are down. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 enum { TABLE = 16, CROWD = TABLE - 1 }; /* two places must stay free */

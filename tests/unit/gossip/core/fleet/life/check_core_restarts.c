@@ -1,5 +1,5 @@
 /* check_core_restarts.c - the grace of a planned restart, at the member and at the others. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 enum { PEER = 2, GRACE_MS = 10000 };

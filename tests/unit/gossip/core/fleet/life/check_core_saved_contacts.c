@@ -1,5 +1,5 @@
 /* check_core_saved_contacts.c - which members a fleet member writes to nodes.conf. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "scripted_fleet.h"
 
 enum { LAST = 40 };

@@ -1,5 +1,5 @@
 /* A relay in a broadcast tree: delivery, forwarding, repair and the limits. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "tree_solo.h"
 
 enum { RESENDS = HS_TREE_PARENT | HS_TREE_RESEND, LARGE = 500 * 1000 };

@@ -1,5 +1,5 @@
 /* check_core_tree_crossing.c - when a node fetches a stream from another zone. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "tree_attached.h"
 
 enum { CROSS_MS = 500, TURN_MS = 20, HOPS = 4 };

@@ -1,5 +1,5 @@
 /* An ordinary PUBLISH that also carries its position in the publisher's stream. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "core_solo.h"
 #include "hs_test.h"
 

@@ -1,5 +1,5 @@
 /* check_core_tree_paths.c - shorter paths, the standby, and which announcements a peer gets. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "tree_attached.h"
 
 enum { SILENT_MS = 20, CALM_MS = 10000, STEADY_MS = 100, IDLE_MS = 5000 };

@@ -1,5 +1,5 @@
 /* The publisher of a broadcast tree: runs, incarnations and backpressure. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "tree_solo.h"
 
 enum { MESSAGE = 30 * 1000, IN_WINDOW = 28 }; /* a marked first run, and three more marks */

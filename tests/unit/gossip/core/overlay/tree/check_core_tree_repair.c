@@ -1,5 +1,5 @@
 /* A relay's unusual cases: runs that it must not take, gaps without a holder, and its buffer. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "tree_steps.h"
 
 enum { LARGE = 500 * 1000, BLOCKS = 8, BLOCKS_HEALTHY = 5 };

@@ -1,5 +1,5 @@
 /* A publisher's streams across restarts, and next to other processes with the same node ID. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "tree_steps.h"
 
 static void restart_with(struct hs_topo_stream saved)

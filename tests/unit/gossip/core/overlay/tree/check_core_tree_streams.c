@@ -1,5 +1,5 @@
 /* The table of streams: which streams a node records, passes on and forgets. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "tree_steps.h"
 
 enum { OTHER = 9, FIRST_FILLER = 1000, MANY = 520 };

@@ -1,5 +1,5 @@
 /* A publisher's turn for the large window, its stalled peers, and its flush before a stop. */
-/* test: group=compute jobs=quick,asan */
+/* test: group=compute jobs=quick,asan-nightly */
 #include "tree_steps.h"
 
 enum { MESSAGE = 30000, RIVAL = NODES - 1 };
