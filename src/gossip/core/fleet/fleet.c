@@ -77,6 +77,12 @@ void core_fleet_restart(struct hs_core *c, uint32_t grace_ms, bool leaves_after_
     core_fleet_leave(c, true);
 }
 
+/* A restarting member remembers this node, and would take an unheard leave for a restart. */
+static bool awaits_restarting_member(const struct hs_core *c)
+{
+    return c->own.grace_ms == 0 && c->fleet.counts[MEMBER_RESTARTING] > 0;
+}
+
 /* Waits for pub/sub to drain, because neighbours disconnect once this node announces its leave.
  * A process that has just started also waits for its first member, or nobody would hear the leave.
  */
@@ -86,15 +92,15 @@ static void finish_drain(struct hs_core *c)
 
     if (c->now.mono.ms < c->fleet.released_at && (awaits_member || !hs_core_is_flushed(c)))
         return;
-    c->fleet.released_at =
-        c->now.mono.ms + sooner(LEAVE_TIMEOUTS * (int64_t)c->conf.node_timeout_ms, LEAVE_MS_MAX);
+    int64_t wait_ms = sooner(LEAVE_TIMEOUTS * (int64_t)c->conf.node_timeout_ms, LEAVE_MS_MAX);
+
+    c->fleet.released_at = c->now.mono.ms + (awaits_restarting_member(c) ? LEAVE_MS_MAX : wait_ms);
     core_life_event(c, LIFE_DRAINED);
 }
 
-/* A restarting member remembers this node, and would take an unheard leave for a failure. */
 static bool has_living_member(const struct hs_core *c)
 {
-    if (c->own.grace_ms == 0 && c->fleet.counts[MEMBER_RESTARTING] > 0)
+    if (awaits_restarting_member(c))
         return true;
     for (uint16_t i = 1; i < c->nodes_hi; i++)
         if (c->mesh.entries[i].key != 0 && core_mesh_is_alive(c, i))

@@ -64,8 +64,14 @@ static inline bool fleet_may_be_restarting(const struct hs_core *c, uint16_t ix)
 {
     const struct member *m = &c->fleet.members[ix];
 
-    return m->is_inherited && !m->is_displaced && c->mesh.entries[ix].status == HS_MESH_ALIVE &&
-           c->now.mono.ms < c->fleet.restart.excuses_until;
+    return m->is_inherited && !m->is_displaced && c->now.mono.ms < c->fleet.restart.excuses_until;
+}
+
+/* Whether the member's accusers may have missed such an announcement too. A witness has not. */
+static inline bool fleet_verdict_awaits_witness(const struct hs_core *c, uint16_t ix)
+{
+    return c->fleet.restart.awaits_witness && c->fleet.members[ix].is_witness &&
+           fleet_may_be_restarting(c, ix) && !fleet_is_missing(c, ix);
 }
 
 /* Whether this node suspects the member without having told other nodes. */
@@ -265,6 +271,7 @@ void fleet_member_restore(struct hs_core *c, uint16_t ix, enum member_state stat
                           enum hs_mesh_status status);
 void core_fleet_entry_changed(struct hs_core *c, uint16_t ix);
 void fleet_suspect(struct hs_core *c, uint16_t ix, int64_t lost_at);
+void fleet_apply_verdict(struct hs_core *c, uint16_t ix);
 void fleet_revive(struct hs_core *c, uint16_t ix);
 void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life,
                        const struct hs_item *status);

@@ -151,6 +151,14 @@ static bool is_news_of_downtime(const struct hs_core *c, uint16_t ix)
            past_of(c, ix)->keeps_until == 0;
 }
 
+/* Fails a suspect that has a verdict, unless that verdict has to wait. */
+void fleet_apply_verdict(struct hs_core *c, uint16_t ix)
+{
+    if (c->mesh.entries[ix].status == HS_MESH_FAIL && !is_verdict_sudden(c, ix) &&
+        !fleet_verdict_awaits_witness(c, ix))
+        fleet_member_event(c, ix, MEMBER_HAS_FAILED);
+}
+
 void core_fleet_entry_changed(struct hs_core *c, uint16_t ix)
 {
     const struct entry *e = &c->mesh.entries[ix];
@@ -167,8 +175,7 @@ void core_fleet_entry_changed(struct hs_core *c, uint16_t ix)
     if (e->status == HS_MESH_FAIL && !m->is_shared) /* the member could not refute a doubt */
         edit_past(c, ix)->suspect_at = c->now.mono.ms;
     m->is_shared = true;
-    if (e->status == HS_MESH_FAIL && !is_verdict_sudden(c, ix))
-        fleet_member_event(c, ix, MEMBER_HAS_FAILED);
+    fleet_apply_verdict(c, ix);
 }
 
 /* A member that returns gets its links back, or the links would stop being a random sample. A

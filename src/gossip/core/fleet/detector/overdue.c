@@ -40,6 +40,8 @@ static void review_suspect(struct hs_core *c, uint16_t ix, bool is_alone)
     const struct member *m = &c->fleet.members[ix];
     bool has_verdict = c->mesh.entries[ix].status == HS_MESH_FAIL;
 
+    if ((has_verdict || m->is_gone) && fleet_verdict_awaits_witness(c, ix))
+        return;
     if (!has_verdict && m->reporters_n == QUORUM - 1 && fleet_quorum(c, ix) < QUORUM)
         core_mesh_raise(c, ix, HS_MESH_FAIL);
     else if ((m->state == MEMBER_KEPT && !has_verdict) ||

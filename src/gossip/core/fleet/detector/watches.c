@@ -151,7 +151,7 @@ void core_fleet_dial_failed(struct hs_core *c, uint16_t ix, bool is_refused)
     if (w == NULL || !is_refused)
         return;
     w->wanted_until = 0;
-    if (fleet_may_be_restarting(c, ix)) {
+    if (fleet_may_be_restarting(c, ix) && c->mesh.entries[ix].status == HS_MESH_ALIVE) {
         edit_past(c, ix)->shunned_until = c->fleet.restart.excuses_until;
         return;
     }

@@ -6,6 +6,9 @@
  */
 #include "fleet/fleet_calls.h"
 
+/* A crash looks like an unheard restart, and a lost host must leave the answers within 15 s. */
+enum { EXCUSE_MS_MAX = 10000 };
+
 /* The member's next record may wait unread while this node lags or has just stalled. */
 static int64_t overdue_at(const struct hs_core *c, int64_t returns_by)
 {
@@ -42,7 +45,7 @@ void core_fleet_resume(struct hs_core *c, int64_t grace_ms)
 
     r->awaits_witness = r->was_linked;
     r->is_catching_up = true;
-    r->excuses_until = c->now.mono.ms + grace_ms;
+    r->excuses_until = c->now.mono.ms + sooner(grace_ms, EXCUSE_MS_MAX);
     fleet_flag_health(c);
     if (c->fleet.health.steady_at != 0)
         fleet_write_record(c);
@@ -58,6 +61,16 @@ void fleet_end_catching_up(struct hs_core *c)
     core_changed(c);
 }
 
+/* Call when fleet_verdict_awaits_witness() has become false for all members. */
+static void apply_deferred_verdicts(struct hs_core *c)
+{
+    const struct fleet *f = &c->fleet;
+
+    for (uint32_t i = f->suspects_n; i-- > 0;)
+        if (f->members[f->suspects[i]].is_witness)
+            fleet_apply_verdict(c, f->suspects[i]);
+}
+
 void fleet_review_restart(struct hs_core *c)
 {
     struct restart *r = &c->fleet.restart;
@@ -69,6 +82,8 @@ void fleet_review_restart(struct hs_core *c)
     if (r->excuses_until != 0 && fleet_is_due(c, r->excuses_until)) {
         r->excuses_until = 0;
         c->fleet.rings[0].is_due = true; /* an excused member needs a watcher again */
+        if (r->awaits_witness)
+            apply_deferred_verdicts(c);
     }
 }
 
@@ -88,6 +103,7 @@ static uint16_t find_witness(const struct hs_core *c)
 static void end_wait_for_witness(struct hs_core *c)
 {
     c->fleet.restart.awaits_witness = false;
+    apply_deferred_verdicts(c);
     core_changed(c);
 }
 
