@@ -133,6 +133,8 @@ def ask(asker: Node, timeout_ms: int) -> tuple[int, int, list[str]]:
 
 
 def confirm(nodes: list[Node]) -> None:
+    """A new fleet holds asks for about 5 s, in case an older fleet finds the seed."""
+    wait_for_all(nodes[:1], Node.has_list, "know that the list is complete")
     began = time.monotonic()
     members, confirmed, missing = ask(nodes[0], WAIT_S * 500)
     report("ask", f"{confirmed} of {members} members confirmed a message "
@@ -153,7 +155,6 @@ def check_under_load(nodes: list[Node]) -> None:
 
 def freeze(asker: Node, victims: list[Node]) -> None:
     """The victims stay frozen until they are killed."""
-    wait_for_all([asker], Node.has_list, "know that the list is complete")
     for node in victims:
         node.process.send_signal(signal.SIGSTOP)
         os.waitid(os.P_PID, node.process.pid, os.WSTOPPED)

@@ -108,9 +108,9 @@ bool hs_asks_receive(struct hs_asks *a, hs_mono now, const struct hs_event *ev,
 void hs_asks_handed(struct hs_asks *a, hs_mono now, const struct hs_ask_id *id,
                     uint32_t subscribers_n, bool is_lost);
 /* A reply of at most HS_ASK_VALUE_MAX bytes. False if no question with this token awaits a reply.
- * If `value` is NULL, the call only tests that. `replier` identifies the connection. */
+ * If `value` is NULL, the call only tests that. Each subscriber's token takes one reply. */
 bool hs_asks_reply(struct hs_asks *a, hs_mono now, const uint8_t token[HS_ASK_TOKEN_LEN],
-                   uint64_t replier, const uint8_t *value, uint32_t len);
+                   const uint8_t *value, uint32_t len);
 
 /* Sends what is due, and finishes asks. Call after each batch of steps and calls. */
 void hs_asks_advance(struct hs_asks *a, hs_mono now);

@@ -54,8 +54,9 @@ struct hs_delivery {
     _Atomic(struct hs_encoded *) encoded;
     _Atomic uint32_t receivers_n; /* each reactor adds its subscribers */
     uint16_t channel_hash;        /* lets a reactor pass over a message without reading it */
-    bool is_sharded;
-    bool starts_batch; /* also set at the start of the array */
+    bool is_sharded : 1;
+    bool is_question : 1; /* starts with an ID that differs by subscriber; a series of its own */
+    bool starts_batch;    /* also set at the start of the array */
 };
 
 #endif

@@ -58,6 +58,12 @@ struct hs_ask_item {
 void hs_wire_mark_ask(uint8_t *run, struct hs_ask_mark mark);
 struct hs_ask_mark hs_wire_ask_mark(const uint8_t *run);
 
+/* Turns the asker's ID into the ID for a member's subscriber. A malformed ID stays as it is. */
+void hs_wire_ask_token_assign(uint8_t token[HS_ASK_TOKEN_LEN], uint32_t subscriber);
+/* The subscriber to which `token` would be assigned, or UINT32_MAX. */
+uint32_t hs_wire_ask_token_subscriber(const uint8_t asked[HS_ASK_TOKEN_LEN],
+                                      const uint8_t token[HS_ASK_TOKEN_LEN]);
+
 bool hs_wire_record_reads_asks(const uint8_t *record);
 
 /* In a checked report, the values start at HS_ASK_HDR_LEN, and items fill the rest. The readers and

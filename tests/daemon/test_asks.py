@@ -66,11 +66,10 @@ class Fleet(AskCase):
         places = [self.nodes[i] for i in (0, 1, 1, 3)]
         inboxes = [self.subscribe(node, "poll") for node in places]
         asker = self.begin(self.nodes[2], "poll", "two words", "REPLIES", "TIMEOUT", LONG_MS)
-        (token, text), = {tuple(inbox.read()[2].split(" ", 1)) for inbox in inboxes}
-        self.assertEqual(text, "two words")
-        said = [node.call("HEARSAY", "REPLY", token, value) for node, value in (
-            (places[1], "x" * 65537), (places[1], "v2"), (places[1], "v2"), (places[1], "more"),
-            (places[0], "x" * 65536), (places[3], "v2"))]
+        tokens, texts = zip(*(inbox.read()[2].split(" ", 1) for inbox in inboxes))
+        self.assertEqual(set(texts), {"two words"})
+        said = [places[i].call("HEARSAY", "REPLY", tokens[i], value) for i, value in (
+            (1, "x" * 65537), (1, "v2"), (2, "v2"), (1, "more"), (0, "x" * 65536), (3, "v2"))]
         self.assertEqual([text[:17] for text in said],
                          ["ERR a reply may h", "OK", "OK", "ERR no question w", "OK", "OK"])
         common, long = result(asker.read())["replies"]
@@ -88,15 +87,20 @@ class Fleet(AskCase):
                          [[[str(i), 1, ["n1"]]] for i in range(20)])
         self.assertIn("TIMEOUT must be", resp.read_plain(client.file))
 
-    def test_a_repeated_reply_does_not_displace_another_connection(self):
-        inbox, _ = (self.subscribe(self.nodes[1], "twice") for _ in range(2))
-        asker = self.begin(self.nodes[0], "twice", "m", "REPLIES", "TIMEOUT", LONG_MS)
-        token = inbox.read()[2].split()[0]
-        with self.nodes[1].client() as client:
-            for _ in range(2):
-                client.call("HEARSAY", "REPLY", token, "done")
-        self.nodes[1].call("HEARSAY", "REPLY", token, "failed")
-        self.assertEqual([row[0] for row in result(asker.read())["replies"]], ["done", "failed"])
+    def test_subscribers_share_a_connection_and_none_replies_twice(self):
+        node = self.nodes[1]
+        inboxes = [self.subscribe(node, "twice") for _ in range(20)]
+        inboxes[0].call("PSUBSCRIBE", "twi*")
+        client = self.enterContext(node.client())
+        for origin, text in (0, ""), (0, "m" * 100000), (1, "m" * 300):
+            asker = self.begin(self.nodes[origin], "twice", text, "REPLIES", "TIMEOUT", LONG_MS)
+            for inbox in inboxes + inboxes[:1]:
+                token, got = inbox.read()[-1].split(" ")
+                self.assertRegex(token, "^ask:[0-9a-f]{12}$")
+                self.assertEqual(got, text)
+                self.assertEqual(client.call("HEARSAY", "REPLY", token, "done"), "OK")
+                self.assertIn("no question", node.call("HEARSAY", "REPLY", token, "again"))
+            self.assertEqual(result(asker.read())["replies"], [["done", 21, ["n1"]]])
 
     def test_a_member_with_a_silent_subscriber_is_named(self):
         self.subscribe(self.nodes[2], "silent")
@@ -191,6 +195,12 @@ class Fleet(AskCase):
 
 
 class Changes(AskCase):
+    def test_a_member_that_never_joined_is_no_fleet_of_one(self):
+        node = self.node("--fleet", "asks", "--join", f"127.0.0.1:{lib.free_port()}",
+                         "--service-hold-time", 1).start()
+        self.wait(lambda: result(node.call("HEARSAY", "STATUS", "MYSELF"))["has-list"])
+        self.assertIn("member list", node.call("HEARSAY", "ASK", "c", "m", "TIMEOUT", 100))
+
     def test_a_member_without_its_list_waits_and_then_refuses_to_ask(self):
         node = self.node("--fleet", "asks", "--join", f"127.0.0.1:{lib.free_port()}",
                          "--pubsub-count-scope", "fleet").start()

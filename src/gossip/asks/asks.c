@@ -101,7 +101,6 @@ void hs_asks_advance(struct hs_asks *a, hs_mono now)
     a->due_ms = table_sweep(a);
     for (struct ask *ask = TAILQ_FIRST(&a->active), *next; ask != NULL; ask = next) {
         next = TAILQ_NEXT(ask, in_active);
-        a->due_ms = hs_min(a->due_ms, own_advance(a, ask));
         a->due_ms = hs_min(a->due_ms, advance(a, ask));
     }
 }

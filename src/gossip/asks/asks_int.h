@@ -121,8 +121,7 @@ struct relay {
 /* What this member itself has to say. */
 struct own_part {
     struct values replies;
-    struct values repliers; /* the connections that have replied, as cut values */
-    struct values spares;   /* their further replies, which other connections may displace */
+    struct buffer replied; /* a bitmap of the subscribers */
     int64_t replied_at;
     uint32_t subscribers_n;
     uint32_t told_n; /* items that were passed on: the confirmation, and then the replies */
@@ -277,7 +276,6 @@ int64_t table_sweep(struct hs_asks *a);
 /* own_part.c */
 void own_tell(struct hs_asks *a, struct ask *ask);
 void own_repeat(struct hs_asks *a, struct ask *ask);
-int64_t own_advance(struct hs_asks *a, struct ask *ask);
 bool own_is_awaited(const struct ask *ask);
 
 #endif

@@ -2,15 +2,13 @@
  *
  * A reply can arrive before the number of subscribers is known. It then waits for the confirmation.
  *
- * All subscribers get the same ID, so only the connection tells two repliers apart. A connection's
- * further replies may be repeats, or may speak for other subscribers. They wait as spares, and take
- * only the places that are still free shortly before the timeout.
+ * Each subscriber gets its own ID, so a repeated reply is recognized on any connection.
  */
 #include "asks_int.h"
 
 enum {
-    RETURN_PART = 4,    /* spares get this last part of the timeout to reach the asker */
-    UNDER_WAY_MS = 500, /* relays may still hold a reply of this age */
+    EARLY_SUBSCRIBERS_MAX = 1 << 20, /* higher numbers are refused until the count is known */
+    UNDER_WAY_MS = 500,              /* relays may still hold a reply of this age */
 };
 
 /* The number of items that this member will have in the end. */
@@ -56,31 +54,6 @@ void own_repeat(struct hs_asks *a, struct ask *ask)
     own_tell(a, ask);
 }
 
-static bool take_reply(struct hs_asks *a, struct ask *ask, const struct hs_ask_value *value)
-{
-    if (!values_append(budget_of(a, ask), &ask->own.replies, value))
-        return false;
-    ask->own.replied_at = a->now_ms;
-    own_tell(a, ask);
-    return true;
-}
-
-/* Gives the free places to the spares when that is due. Returns that time, or INT64_MAX. */
-int64_t own_advance(struct hs_asks *a, struct ask *ask)
-{
-    struct values *spares = &ask->own.spares;
-    int64_t due_ms = ask->ends_at - ask->mark.timeout_ms / RETURN_PART;
-
-    if (values_count(spares) == 0)
-        return INT64_MAX;
-    if (a->now_ms < due_ms)
-        return due_ms;
-    for (uint32_t i = 0; i < values_count(spares) && own_is_awaited(ask); i++)
-        take_reply(a, ask, values_at(spares, i));
-    values_free(budget_of(a, ask), spares);
-    return INT64_MAX;
-}
-
 void hs_asks_handed(struct hs_asks *a, hs_mono now, const struct hs_ask_id *id,
                     uint32_t subscribers_n, bool is_lost)
 {
@@ -95,45 +68,46 @@ void hs_asks_handed(struct hs_asks *a, hs_mono now, const struct hs_ask_id *id,
     own_tell(a, ask);
 }
 
-static bool awaits_reply(const struct hs_asks *a, const struct ask *ask, const uint8_t *token)
+static bool awaits_reply(const struct hs_asks *a, const struct ask *ask, uint32_t subscriber)
 {
-    return ask->mark.wants_replies && a->now_ms < ask->ends_at &&
-           memcmp(ask->token, token, HS_ASK_TOKEN_LEN) == 0 &&
-           (!ask->own.is_handed || values_count(&ask->own.replies) < ask->own.subscribers_n);
+    const struct own_part *own = &ask->own;
+
+    return subscriber < (own->is_handed ? own->subscribers_n : EARLY_SUBSCRIBERS_MAX) &&
+           ask->mark.wants_replies && a->now_ms < ask->ends_at &&
+           (subscriber / 8 >= own->replied.n ||
+            (own->replied.p[subscriber / 8] >> subscriber % 8 & 1) == 0);
 }
 
-/* Remembers the connection. Beyond HS_ASK_RESULT_VALUES_MAX connections, every reply is a first. */
-static bool has_replied(struct hs_asks *a, struct ask *ask, uint64_t replier)
-{
-    uint32_t known_n = values_count(&ask->own.repliers);
-
-    return values_intern(budget_of(a, ask), &ask->own.repliers,
-                         &(struct hs_ask_value){.hash = replier}, 0) < known_n;
-}
-
-static bool keep_spare(struct hs_asks *a, struct ask *ask, const struct hs_ask_value *value)
+/* Returns false if out of memory. */
+static bool take_reply(struct hs_asks *a, struct ask *ask, uint32_t subscriber,
+                       const uint8_t *value, uint32_t len)
 {
     struct own_part *own = &ask->own;
+    struct budget *budget = budget_of(a, ask);
+    uint32_t off = subscriber / 8;
 
-    if (own->is_handed &&
-        values_count(&own->replies) + values_count(&own->spares) >= own->subscribers_n)
+    if (off >= own->replied.n &&
+        buffer_extend(budget, &own->replied, off + 1 - own->replied.n) == NULL)
         return false;
-    return values_append(budget_of(a, ask), &own->spares, value);
+    if (!values_append(budget, &own->replies,
+                       &(struct hs_ask_value){value, hs_hash(value, len), len}))
+        return false;
+    own->replied.p[off] |= (uint8_t)(1U << subscriber % 8);
+    own->replied_at = a->now_ms;
+    own_tell(a, ask);
+    return true;
 }
 
 bool hs_asks_reply(struct hs_asks *a, hs_mono now, const uint8_t token[HS_ASK_TOKEN_LEN],
-                   uint64_t replier, const uint8_t *value, uint32_t len)
+                   const uint8_t *value, uint32_t len)
 {
     HS_ASSERT(len <= HS_ASK_VALUE_MAX);
     a->now_ms = now.ms;
     table_make_room(a, 0);
-    struct ask *ask = TAILQ_FIRST(&a->active);
-
-    while (ask != NULL && !awaits_reply(a, ask, token))
-        ask = TAILQ_NEXT(ask, in_active);
-    if (ask == NULL || value == NULL)
-        return ask != NULL;
-    struct hs_ask_value reply = {value, hs_hash(value, len), len};
-
-    return has_replied(a, ask, replier) ? keep_spare(a, ask, &reply) : take_reply(a, ask, &reply);
+    for (struct ask *ask = TAILQ_FIRST(&a->active); ask != NULL; ask = TAILQ_NEXT(ask, in_active)) {
+        uint32_t subscriber = hs_wire_ask_token_subscriber(ask->token, token);
+        if (awaits_reply(a, ask, subscriber))
+            return value == NULL || take_reply(a, ask, subscriber, value, len);
+    }
+    return false;
 }

@@ -73,8 +73,7 @@ void table_remove(struct hs_asks *a, struct ask *ask)
     a->n--;
     a->open_n -= ask->tally != NULL;
     values_free(budget_of(a, ask), &ask->own.replies);
-    values_free(budget_of(a, ask), &ask->own.repliers);
-    values_free(budget_of(a, ask), &ask->own.spares);
+    buffer_free(budget_of(a, ask), &ask->own.replied);
     tally_destroy(a, ask->tally);
     relay_clear(a, &ask->relay);
     hs_free(ask);

@@ -48,12 +48,12 @@ bool owner_asks_create(struct hs_owner *o)
     return o->asks != NULL;
 }
 
-struct ask_delivery *owner_ask_delivery_begin(const struct hs_ask_id *id)
+struct ask_delivery *owner_ask_delivery_begin(const struct hs_ask_id *id, struct hs_ask_mark mark)
 {
     struct ask_delivery *h = hs_alloc_raw(sizeof(*h));
 
     if (h != NULL)
-        *h = (struct ask_delivery){.id = *id, .waits = 1};
+        *h = (struct ask_delivery){.id = *id, .waits = 1, .wants_replies = mark.wants_replies};
     return h;
 }
 
@@ -64,7 +64,7 @@ struct ask_delivery *owner_ask_start(struct hs_owner *o, struct hs_request *req)
     o->admission.started_ms = o->now.mono.ms;
     struct hs_ask_id id = hs_asks_start(o->asks, o->now.mono, &req->cmd, req->receivers);
 
-    return owner_ask_delivery_begin(&id);
+    return owner_ask_delivery_begin(&id, req->cmd.ask);
 }
 
 void owner_ask_delivery_end(struct hs_owner *o, struct ask_delivery *h)
@@ -79,11 +79,10 @@ void owner_ask_delivery_end(struct hs_owner *o, struct ask_delivery *h)
 void owner_ask_reply(struct hs_owner *o, struct hs_request *req)
 {
     const struct hs_publish *p = req->cmd.publish;
-    uint64_t replier = (uint64_t)req->conn.gen << 32 | req->conn.ix;
 
     HS_ASSERT(p->channel_len == HS_ASK_TOKEN_LEN);
-    if (!hs_asks_reply(o->asks, o->now.mono, p->channel, replier,
-                       req->cmd.has_value ? p->message : NULL, p->message_len))
+    if (!hs_asks_reply(o->asks, o->now.mono, p->channel, req->cmd.has_value ? p->message : NULL,
+                       p->message_len))
         req->err = HS_CMD_ERR_NO_QUESTION;
     owner_answer(o, req);
 }

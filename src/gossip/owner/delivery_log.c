@@ -111,17 +111,19 @@ static struct source *add_source(struct hs_owner *o, const struct source *like, 
     return s;
 }
 
-/* Returns the entry's copy of *message. */
+/* Adds a message of the last source. Returns the entry's copy of *message. */
 static struct hs_publish *add_entry(struct owner_deliveries *log, const struct hs_publish *message,
                                     bool is_sharded)
 {
     struct hs_delivery *d = entry_at(log, log->end);
+    const struct ask_delivery *h = log->last->ask_delivery;
 
     d->message = *message;
     atomic_init(&d->encoded, NULL);
     atomic_init(&d->receivers_n, 0);
     d->channel_hash = hs_channel_hash(message->channel, message->channel_len);
     d->is_sharded = is_sharded;
+    d->is_question = h != NULL && h->wants_replies && message->message_len >= HS_ASK_TOKEN_LEN;
     d->starts_batch = log->end == log->batch || d == log->entries;
     log->end++;
     return &d->message;

@@ -10,7 +10,7 @@ struct ask_delivery {
     struct hs_receivers receivers; /* without `of` */
     struct hs_ask_id id;
     uint32_t waits; /* for the reactors, and for the caller of owner_ask_delivery_begin() */
-    bool is_lost;
+    bool wants_replies, is_lost;
 };
 
 /* The requests whose next ask waits for the member list or for a place. */
@@ -34,7 +34,7 @@ struct ask_delivery *owner_ask_start(struct hs_owner *o, struct hs_request *req)
 /* Returns false if out of memory. */
 bool owner_asks_create(struct hs_owner *o);
 /* Returns NULL if out of memory. The member then stays silent. */
-struct ask_delivery *owner_ask_delivery_begin(const struct hs_ask_id *id);
+struct ask_delivery *owner_ask_delivery_begin(const struct hs_ask_id *id, struct hs_ask_mark mark);
 /* Ends one wait. The last call confirms the message and frees `h`, which may be NULL. */
 void owner_ask_delivery_end(struct hs_owner *o, struct ask_delivery *h);
 void owner_ask_reply(struct hs_owner *o, struct hs_request *req);

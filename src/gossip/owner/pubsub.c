@@ -240,7 +240,7 @@ static struct ask_delivery *receive_ask(struct hs_owner *o, const struct hs_even
     o->ask_action = NULL;
     if (action == NULL || !hs_asks_receive(o->asks, o->now.mono, ev, action, &id))
         return NULL;
-    return owner_ask_delivery_begin(&id);
+    return owner_ask_delivery_begin(&id, hs_wire_ask_mark(ev->msg->frame));
 }
 
 /* Storing comes last, because it can release the frame. */

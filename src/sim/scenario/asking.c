@@ -14,6 +14,7 @@ static void ask(struct hs_sim *s, uint32_t i, enum question_kind kind, uint16_t 
                          .publish_n = 1,
                          .ask = {timeout_ms, kind != QUESTION_ASK}};
 
+    memset(s->message + HS_ASK_TOKEN_LEN / 2, 'f', HS_ASK_TOKEN_LEN / 2); /* the ID's digits */
     world_command(s, i, &cmd);
     askers_start(s, i, &cmd, questions_started(s, i, kind, &cmd));
     world_schedule_tick(s, i);

@@ -18,6 +18,7 @@ struct chore {
     int64_t at;
     struct hs_ask_id id;
     uint8_t token[HS_ASK_TOKEN_LEN];
+    uint32_t subscriber; /* of a reply */
     bool is_reply;
 };
 
@@ -90,9 +91,11 @@ static void deliver(struct hs_sim *s, uint32_t i, const struct hs_ask_id *id, co
     questions_handed(s, q, i);
     plan(s, i, chore);
     chore.is_reply = true;
-    for (uint32_t k = 0; q->kind != QUESTION_ASK && k < questions_subscribers(s, q, i); k++)
+    for (uint32_t k = 0; q->kind != QUESTION_ASK && k < questions_subscribers(s, q, i); k++) {
+        chore.subscriber = k;
         if (!happens(s, q, LOST_ONE_IN))
             plan(s, i, chore);
+    }
 }
 
 static void carry_out(struct hs_sim *s, uint32_t i, const struct chore *chore)
@@ -101,8 +104,11 @@ static void carry_out(struct hs_sim *s, uint32_t i, const struct chore *chore)
     hs_mono now = clocks_now(s, i).mono;
 
     if (chore->is_reply) {
-        uint8_t value = questions_reply(s, q, i);
-        hs_asks_reply(asks_of(s, i), now, chore->token, q->sent_n[i], &value, 1);
+        uint8_t value = questions_reply(s, q, i), token[HS_ASK_TOKEN_LEN];
+        hs_wire_ask_token_assign(memcpy(token, chore->token, sizeof(token)), chore->subscriber);
+        hs_asks_reply(asks_of(s, i), now, token, &value, 1);
+        if (hs_asks_reply(asks_of(s, i), now, token, &value, 1))
+            violation(s, i, "takes a second reply of one subscriber");
     } else {
         hs_asks_handed(asks_of(s, i), now, &chore->id, questions_subscribers(s, q, i), false);
     }

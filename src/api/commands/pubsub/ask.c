@@ -174,7 +174,7 @@ void commands_hearsay_ask(struct call *c)
 static void refuse_reply(struct session *s)
 {
     commands_error(s, "ERR no question with this ID awaits a reply here: the ask has ended or was "
-                      "evicted, or all subscribers of this member have replied");
+                      "evicted, or this subscriber has replied");
 }
 
 static void answer_reply(struct hs_resp_sink *out, struct session *s, struct commands_request *r)

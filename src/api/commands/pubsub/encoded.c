@@ -3,7 +3,8 @@
  * A push has a head, which depends on the protocol and the topic, and a tail with the channel and
  * the message. The stored copy has the head that was needed first, unless that head names a
  * pattern. Subscribers reference a view, which belongs to one reactor and can replace the head.
- * Only the views therefore need atomic reference counts.
+ * Only the views therefore need atomic reference counts. A question's head extends to the end of
+ * its ID, so each subscriber has its own view.
  *
  * The copy counts towards maxmemory-clients while it has a view. Otherwise the delivery log bounds
  * it.
@@ -31,8 +32,7 @@ struct view {
     char head[];
 };
 
-/* Like hs_resp_bulk(), whose three calls through a sink cost more than a short message. */
-static char *write_bulk(char *to, const void *p, uint32_t n)
+static char *write_length(char *to, uint32_t n)
 {
     *to++ = '$';
     for (uint32_t rest = n; rest >= 10; rest /= 10)
@@ -41,18 +41,35 @@ static char *write_bulk(char *to, const void *p, uint32_t n)
 
     for (uint32_t rest = n; digit == to - 1 || rest > 0; rest /= 10)
         *digit-- = (char)('0' + rest % 10);
-    to = mempcpy(to, "\r\n", 2);
+    return mempcpy(to, "\r\n", 2);
+}
+
+/* Like hs_resp_bulk(), whose three calls through a sink cost more than a short message. */
+static char *write_bulk(char *to, const void *p, uint32_t n)
+{
+    to = write_length(to, n);
     return mempcpy(n > 0 ? mempcpy(to, p, n) : to, "\r\n", 2);
 }
 
 static size_t head_max(const struct pushes *p)
 {
-    return HEAD_MAX + (p->topic->kind == TOPIC_PATTERN ? (size_t)p->topic->n : 0);
+    size_t question_n = p->series->is_question
+                            ? TAIL_MAX + (size_t)p->series->message.channel_len + HS_ASK_TOKEN_LEN
+                            : 0;
+
+    return HEAD_MAX + question_n + (p->topic->kind == TOPIC_PATTERN ? (size_t)p->topic->n : 0);
 }
 
 static size_t tail_max(const struct hs_publish *m)
 {
     return TAIL_MAX + (size_t)m->channel_len + m->message_len;
+}
+
+static char *write_question_head(char *to, const struct hs_publish *m, uint32_t subscriber)
+{
+    to = write_length(write_bulk(to, m->channel, m->channel_len), m->message_len);
+    hs_wire_ask_token_assign(memcpy(to, m->message, HS_ASK_TOKEN_LEN), subscriber);
+    return to + HS_ASK_TOKEN_LEN;
 }
 
 static char *write_head(char *to, const struct pushes *p)
@@ -66,21 +83,30 @@ static char *write_head(char *to, const struct pushes *p)
 
     *to++ = p->proto == 3 ? '>' : '*';
     to = mempcpy(to, WORDS[p->topic->kind], strlen(WORDS[p->topic->kind]));
-    return p->topic->kind == TOPIC_PATTERN ? write_bulk(to, p->topic->name, p->topic->n) : to;
+    if (p->topic->kind == TOPIC_PATTERN)
+        to = write_bulk(to, p->topic->name, p->topic->n);
+    return p->series->is_question ? write_question_head(to, &p->series->message, p->subscriber)
+                                  : to;
 }
 
-static char *write_tail(char *to, const struct hs_publish *m)
+static char *write_tail(char *to, const struct hs_delivery *d)
 {
+    const struct hs_publish *m = &d->message;
+
+    if (d->is_question) {
+        to = mempcpy(to, m->message + HS_ASK_TOKEN_LEN, m->message_len - HS_ASK_TOKEN_LEN);
+        return mempcpy(to, "\r\n", 2);
+    }
     return write_bulk(write_bulk(to, m->channel, m->channel_len), m->message, m->message_len);
 }
 
 size_t commands_pushes_copy(const struct pushes *p, char *to, size_t max)
 {
-    const struct hs_publish *m = &p->series[p->first].message;
+    const struct hs_delivery *d = &p->series[p->first];
 
-    if (p->n > 1 || head_max(p) + tail_max(m) > max)
+    if (p->n > 1 || head_max(p) + tail_max(&d->message) > max)
         return 0;
-    return (size_t)(write_tail(write_head(to, p), m) - to);
+    return (size_t)(write_tail(write_head(to, p), d) - to);
 }
 
 /* The result has one reference, for the delivery log. */
@@ -99,7 +125,7 @@ static struct encoded *encode(const struct pushes *p, const char *head, uint32_t
     *e = (struct encoded){.base.refs = 1, .size = (uint32_t)size, .head_n = head_n, .bytes = end};
     e->starts[0] = 0;
     for (uint32_t i = 0; i < p->series_n; i++) {
-        end = write_tail(mempcpy(end, head, head_n), &p->series[i].message);
+        end = write_tail(mempcpy(end, head, head_n), &p->series[i]);
         e->starts[i + 1] = (uint32_t)(end - e->bytes);
     }
     return e;

@@ -10,6 +10,7 @@ struct pushes {
     uint32_t first, n; /* the messages to send */
     const struct topic *topic;
     int proto;
+    uint32_t subscriber; /* of a question: the number of its only receiver */
 };
 
 /* Writes a single message to `to`, and returns its length. Returns 0 for several messages, or if

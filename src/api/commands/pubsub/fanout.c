@@ -34,7 +34,9 @@ static bool push(struct reactor *r, const struct session *s, const struct pushes
 {
     struct hs_net *net = *r->admin->conf.net;
     char copy[COPY_MAX];
-    size_t n = p->topic->listeners_n == 1 ? commands_pushes_copy(p, copy, sizeof(copy)) : 0;
+    size_t n = p->topic->listeners_n == 1 || p->series->is_question
+                   ? commands_pushes_copy(p, copy, sizeof(copy))
+                   : 0;
 
     if (n > 0)
         return hs_client_push(net, s->info.conn, copy, n);
@@ -91,6 +93,24 @@ static void serve_topic(struct slice *s)
             hs_shared_release(shared[k]);
 }
 
+/* The count numbers the subscribers of all reactors. A client that the push closes has a number
+ * too, so the ask reports its reply as missing. */
+static void serve_question(struct slice *s)
+{
+    struct fanout *f = s->progress;
+    struct pushes p = {.series = s->series, .series_n = 1, .n = 1, .topic = f->next->topic};
+
+    HS_ASSERT(s->n == 1);
+    for (; f->next != NULL && s->steps_n > 0; f->next = f->next->next, s->steps_n--) {
+        struct hs_shared *view = NULL;
+        p.proto = f->next->session->sink.proto;
+        p.subscriber = atomic_fetch_add_explicit(&s->series->receivers_n, 1, memory_order_relaxed);
+        push(s->reactor, f->next->session, &p, &view);
+        if (view != NULL)
+            hs_shared_release(view);
+    }
+}
+
 static void begin_pass(const struct slice *s)
 {
     const struct channels *channels = &s->reactor->channels;
@@ -123,6 +143,8 @@ static bool run(struct slice *s)
             begin_pass(s);
         } else if (s->steps_n <= 0) {
             return false;
+        } else if (f->next != NULL && s->series->is_question) {
+            serve_question(s);
         } else if (f->next != NULL) {
             serve_topic(s);
         } else {

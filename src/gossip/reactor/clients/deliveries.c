@@ -30,7 +30,7 @@ void deliveries_add(struct hs_reactor *r, const struct hs_out *out)
 static bool continues(const struct hs_delivery *first, const struct hs_delivery *next)
 {
     return !next->starts_batch && next->channel_hash == first->channel_hash &&
-           next->is_sharded == first->is_sharded &&
+           next->is_sharded == first->is_sharded && !first->is_question && !next->is_question &&
            next->message.channel_len == first->message.channel_len &&
            memcmp(next->message.channel, first->message.channel, first->message.channel_len) == 0;
 }

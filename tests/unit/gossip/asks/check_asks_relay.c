@@ -2,9 +2,12 @@
 /* test: group=compute jobs=quick,asan */
 #include "played_asks.h"
 
-static bool reply_from(uint64_t replier, uint32_t content, uint32_t len)
+static bool reply_from(uint32_t subscriber, uint32_t content, uint32_t len)
 {
-    bool is_taken = hs_asks_reply(asks, now, question, replier, value_of(content, len).bytes, len);
+    uint8_t token[HS_ASK_TOKEN_LEN];
+
+    hs_wire_ask_token_assign(memcpy(token, question, sizeof(token)), subscriber);
+    bool is_taken = hs_asks_reply(asks, now, token, value_of(content, len).bytes, len);
 
     pass_ms(0);
     return is_taken;
@@ -12,25 +15,35 @@ static bool reply_from(uint64_t replier, uint32_t content, uint32_t len)
 
 static bool reply(uint32_t len)
 {
-    static uint64_t replier;
-
-    return reply_from(++replier, 1, len);
+    return reply_from(0, 1, len) || reply_from(1, 1, len);
 }
 
-START_TEST(a_second_reply_of_a_connection_takes_only_a_place_that_stays_free)
+START_TEST(a_second_reply_takes_no_place)
 {
     played.members_n = 1;
     start(true);
+    ck_assert(reply_from(1, 8, 4) && !reply_from(1, 8, 4));
     handed(2);
-    ck_assert(reply_from(1, 8, 4) && reply_from(1, 8, 4) && !reply_from(1, 8, 4));
-    pass_ms(TIMEOUT_MS / 4 * 3 - 1);
+    ck_assert(!reply_from(1, 8, 4) && !reply_from(2, 8, 4));
+    pass_ms(TIMEOUT_MS - 1);
     ck_assert_ptr_null(result);
     if (_i)
-        ck_assert(reply_from(2, 9, 4));
+        ck_assert(reply_from(0, 9, 4));
     else
         pass_ms(1);
     ck_assert_int_eq(result->answers_n, _i ? 2 : 1);
-    ck_assert_uint_eq(result->unanswered_n, 0);
+    ck_assert_int_eq(result->unanswered_n, _i ? 0 : 1);
+}
+END_TEST
+
+START_TEST(a_reply_needs_an_id_that_a_subscriber_may_have)
+{
+    run_arrives(0, HS_ACT_ASK, 0);
+    ck_assert(!hs_asks_reply(asks, now, (const uint8_t *)"0123456789abcdeg", NULL, 0));
+    ck_assert(!hs_asks_reply(asks, now, (const uint8_t *)"1123456789abcdef", NULL, 0));
+    ck_assert(reply_from((1 << 20) - 1, 1, 4) && !reply_from(1 << 20, 1, 4));
+    handed(2 << 20);
+    ck_assert(reply_from(1 << 20, 1, 4));
 }
 END_TEST
 
@@ -177,6 +190,7 @@ int main(void)
     TCase *t = tcase_create("relay");
     tcase_add_checked_fixture(t, setup, teardown);
     tcase_set_timeout(t, 60);
+    tcase_add_test(t, a_reply_needs_an_id_that_a_subscriber_may_have);
     tcase_add_test(t, one_report_follows_the_last_child_and_the_last_reply);
     tcase_add_test(t, a_silent_child_holds_items_only_briefly);
     tcase_add_test(t, the_sender_of_a_copy_need_not_wait);
@@ -187,7 +201,7 @@ int main(void)
     tcase_add_test(t, kept_replies_stay_within_the_memory_limit);
     tcase_add_test(t, a_relay_forwards_no_more_than_a_result_holds);
     tcase_add_test(t, nothing_remains_after_the_timeout);
-    tcase_add_loop_test(t, a_second_reply_of_a_connection_takes_only_a_place_that_stays_free, 0, 2);
+    tcase_add_loop_test(t, a_second_reply_takes_no_place, 0, 2);
     tcase_add_test(t, own_asks_leave_room_for_relayed_asks);
     suite_add_tcase(s, t);
     return hs_test_main(s);

@@ -139,8 +139,16 @@ void fleet_review_list(struct hs_core *c)
         complete(c);
 }
 
+/* Such a node serves its own instances after service-hold-time, but knows nothing of its fleet. */
+static bool has_never_joined(const struct hs_core *c)
+{
+    return c->fleet.joined_at == 0 && c->members.n == 1 && !has_direct_members(c) &&
+           c->conf.has_seeds && !c->fleet.join.results.is_only_seed;
+}
+
 /* A checkpoint lacks the members that have joined during the downtime. */
 bool hs_core_knows_audience(const struct hs_core *c)
 {
-    return !is_fleet(c) || (core_list_is_complete(c) && !c->fleet.restart.is_catching_up);
+    return !is_fleet(c) ||
+           (core_list_is_complete(c) && !c->fleet.restart.is_catching_up && !has_never_joined(c));
 }
