@@ -46,6 +46,24 @@ int tls_chain_error(SSL_CTX *ctx)
     return verify_at(ctx, hs_clock().wall.ms / 1000, &end_s);
 }
 
+/* An intermediate that the verification passes over, such as an old cross-signature, does no harm.
+ */
+bool tls_chain_has_expired_intermediate(SSL_CTX *ctx)
+{
+    STACK_OF(X509) *chain = NULL;
+    int64_t end_s;
+    if (verify_at(ctx, hs_clock().wall.ms / 1000, &end_s) != X509_V_ERR_CERT_HAS_EXPIRED)
+        return false;
+    SSL_CTX_get0_chain_certs(ctx, &chain);
+    for (int i = 0; i < sk_X509_num(chain); i++) {
+        const X509 *cert = sk_X509_value(chain, i);
+        if (end_of(cert) == end_s &&
+            X509_NAME_cmp(X509_get_subject_name(cert), X509_get_issuer_name(cert)) != 0)
+            return true;
+    }
+    return false;
+}
+
 /* A renewed CA in the same bundle takes over when its predecessor expires. */
 int64_t tls_chain_end_s(SSL_CTX *ctx)
 {

@@ -211,6 +211,11 @@ static bool use_all(struct hs_tls_keys *k, const struct hs_conf *c, enum hs_tls_
     if (!use_protocols(ctx, c->tls_protocols, to) || !use_pair(k, ctx, &pair, to) ||
         !use_authorities(ctx, c, to))
         return false;
+    if (tls_chain_has_expired_intermediate(ctx)) {
+        snprintf(to->why, to->n, "%s '%.400s' has an intermediate certificate that has expired",
+                 pair.cert_directive, pair.cert);
+        return false;
+    }
     int64_t end_s = tls_chain_end_s(ctx);
     k->end_s = k->end_s == 0 ? end_s : hs_min(k->end_s, end_s);
     if (c->tls_cluster && side != HS_TLS_CLIENT_PORT)

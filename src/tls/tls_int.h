@@ -74,6 +74,7 @@ int tls_verified(int ok, X509_STORE_CTX *store);
 
 /* chain.c: the context must have its certificate and its authorities. */
 int tls_chain_error(SSL_CTX *ctx); /* an X509_V_* code */
+bool tls_chain_has_expired_intermediate(SSL_CTX *ctx);
 int64_t tls_chain_end_s(SSL_CTX *ctx);
 
 /* warnings.c: each may set the one warning of these keys; the last one stays. */

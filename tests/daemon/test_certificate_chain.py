@@ -30,6 +30,7 @@ class Chain(FleetCase):
                          "--tls-cert-file", self.home / "chain",
                          "--tls-key-file", self.home / "leaf.key",
                          "--tls-ca-cert-file", self.home / "bundle").start()
+        self.last = node
         done = ctl(node, "status")
         self.assertEqual(done.returncode, 0, done.stdout)
         return re.findall(r"expires within (\d+) h", done.stdout)
@@ -38,6 +39,19 @@ class Chain(FleetCase):
         self.assertEqual(self.warned_hours([("ca", 2)]), ["48"])
         self.assertEqual(self.warned_hours([("ca", 100)], middle_days=3), ["72"])
         self.assertEqual(self.warned_hours([("ca", 100)], leaf_days=7), ["168"])
+
+    def test_an_expired_intermediate_does_not_replace_a_working_chain(self):
+        self.warned_hours([("ca", 100)])
+        expired = subprocess.check_output(
+            "openssl req -new -key middle.key -subj /CN=middle -addext basicConstraints=CA:true | "
+            "openssl x509 -req -copy_extensions copy -CA ca -CAkey ca.key -days -1",
+            shell=True, cwd=self.home, text=True)
+        (self.home / "old").write_text((self.home / "leaf").read_text() + expired)
+        words = "CONFIG", "SET", "tls-cert-file", str(self.home / "old")
+        self.assertNotEqual(self.last.call(*words), "OK")
+        with open(self.home / "bundle", "a") as bundle:
+            bundle.write((self.home / "middle").read_text())
+        self.assertEqual(self.last.call(*words), "OK")
 
     def test_an_unrelated_or_renewed_authority_does_not_count(self):
         self.assertEqual(self.warned_hours([("other", 1), ("ca", 8)]), [])
