@@ -85,6 +85,7 @@ struct check {
     const char *phase;
     struct step step;
     struct member_list listed;  /* the members that have not left, by name */
+    uint32_t expected_n;        /* the fewest confirmations with which an ask passes */
     bool is_outsider;           /* the target would confirm its own asks, as a fleet of one */
     struct member_list missing; /* of this step's worst ask, and failed members */
     struct histogram timed;     /* of this step */

@@ -37,7 +37,7 @@ uint32_t step_timeout_ms(const struct options *o)
 
 bool step_lacks_members(const struct check *c)
 {
-    return c->step.confirmed_min < c->o->members;
+    return c->step.confirmed_min < c->expected_n;
 }
 
 bool step_is_late(const struct step *s)

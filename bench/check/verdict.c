@@ -55,7 +55,7 @@ static void print_reasons(FILE *f, const struct check *c, const char *prefix)
                 s->due_n);
     if (step_lacks_members(c))
         fprintf(f, "%sonly %u of %u expected members confirmed\n", prefix, s->confirmed_min,
-                c->o->members);
+                c->expected_n);
     for (uint32_t i = 0; i < c->missing.n; i += print_group(f, c, &c->missing.all[i]))
         fputs(prefix, f);
 }

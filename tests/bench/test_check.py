@@ -88,6 +88,13 @@ class RealFleet(CheckCase):
         self.assertEqual(run["reasons"], ["1 member in zone c did not confirm (failed): n-c"])
         self.finish(self.begin(nodes[0].port, "--members", 1), 0, "PASS")
 
+    def test_a_target_that_is_left_alone_fails(self):
+        first, *others = self.fleet()
+        bench = self.endless(first.port)
+        for node in others:
+            node.stop()
+        self.finish(bench, 1, "FAIL: only 1 of 2 expected members confirmed")
+
     def test_neither_an_interrupt_nor_a_lost_target_is_a_pass(self):
         node = self.node("--fleet", "test").start()
         bench = self.endless(node.port)
