@@ -84,7 +84,7 @@ hs_module(gossip/owner USES base sync wire topo conf tls prefilter core viewer a
 hs_module(events USES base sync wire topo catalog conf tls published)
 hs_module(discovery/checks USES base sync wire topo definitions catalog registry conf published
           LIBS ${CURL_LIB})
-hs_module(discovery/dns USES base sync topo catalog conf published LIBS ${LDNS_LIB})
+hs_module(discovery/dns USES base sync wire topo catalog conf published LIBS ${LDNS_LIB})
 hs_module(failover/lease USES base wire)
 hs_module(failover/lease_io HEADERS channel ledger USES base wire resp client lease
           LIBS ${CRYPTO_LIB})

@@ -10,6 +10,7 @@
 
 #include "hearsay/conf.h"
 #include "hearsay/sync.h"
+#include "hearsay/wire_checkpoint.h"
 
 enum { HS_DNS_CLIENTS_MAX = 64 }; /* a further client displaces the longest-idle client */
 
@@ -46,5 +47,9 @@ uint64_t hs_dns_value(const struct hs_dns *d, enum hs_dns_counter i);
 const char *hs_dns_counter_name(enum hs_dns_counter i);
 /* Describes recent drops by the kernel and their remedy, or writes "". Any thread. */
 void hs_dns_describe_overflow(struct hs_dns *d, char *text, size_t size);
+/* Carry that warning across a planned restart. Restore before any other thread uses `d`. */
+void hs_dns_checkpoint(struct hs_dns *d, const struct hs_node_id *self,
+                       struct hs_checkpoint_writer *w);
+void hs_dns_restore(struct hs_dns *d, struct hs_checkpoint_reader r);
 
 #endif

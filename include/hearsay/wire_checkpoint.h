@@ -27,6 +27,7 @@ enum hs_checkpoint_type {
     HS_CHECKPOINT_DEFINITIONS, /* data: the fields */
     HS_CHECKPOINT_LISTING,     /* data: a hash of definitions, and two bytes for each result */
     HS_CHECKPOINT_REFUSAL,     /* data: the hash of a refused registration, and the reason */
+    HS_CHECKPOINT_DNS_DROPS,   /* the warning about dropped queries */
 };
 
 struct hs_checkpoint_entry {

@@ -127,6 +127,8 @@ void daemon_checkpoint_save(struct daemon *d)
     if (err == 0 && hs_owner_checkpoint(d->owner, &w)) {
         if (d->consul != NULL)
             hs_consul_checkpoint(d->consul, &d->boot_id, &w);
+        if (d->dns != NULL)
+            hs_dns_checkpoint(d->dns, &d->boot_id, &w);
         err = write_file(d, &w);
     }
     hs_free(w.p);

@@ -263,6 +263,8 @@ static int build_owner(struct daemon *d)
     d->owner = hs_owner_create(&conf);
     if (d->consul != NULL)
         hs_consul_restore(d->consul, conf.checkpoint);
+    if (d->dns != NULL)
+        hs_dns_restore(d->dns, conf.checkpoint);
     hs_free(checkpoint);
     d->boot_id = d->boot->nodes[0].id;
     d->boot_nodes_n = d->boot->nodes_n;

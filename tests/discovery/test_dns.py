@@ -3,6 +3,7 @@
 """The DNS server, as dig and bad clients see it."""
 import re
 import select
+import signal
 import socket
 import struct
 
@@ -48,8 +49,10 @@ class Dns(DiscoveryCase):
         node.resume()
         dropped = metric(node, "hearsay_dns_overflowed_total")
         self.assertGreater(dropped, 10000)
-        self.assertRegex(str(node.call("HEARSAY", "STATUS")),
-                         rf"dns-overflow.*dropped {dropped:.0f} DNS queries.*buffer of \d+ bytes")
+        warning = rf"dns-overflow.*dropped {dropped:.0f} DNS queries.*buffer of \d+ bytes"
+        self.assertRegex(str(node.call("HEARSAY", "STATUS")), warning)
+        node.stop(signal.SIGUSR2)
+        self.assertRegex(str(node.start().call("HEARSAY", "STATUS")), warning)
 
     def test_the_apex_names_this_node_and_errors_keep_edns(self):
         node = self.member(1)

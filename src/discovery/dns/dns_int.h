@@ -48,6 +48,7 @@ struct hs_dns {
     _Atomic uint64_t counters[HS_DNS_COUNTERS];
     _Atomic uint64_t noticed_drops_n;
     _Atomic int64_t overflow_until_ms; /* the end of the warning about those drops */
+    uint64_t restored_drops_n;         /* of the previous process, whose sockets may be gone */
     struct listener listeners[HS_DNS_BIND_MAX];
     uint32_t listeners_n;
     ldns_rdf *domain; /* in lower case */

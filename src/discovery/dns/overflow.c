@@ -9,7 +9,8 @@
 #include <stdio.h>
 #include <sys/socket.h>
 
-enum { WARNING_MS = 3600 * 1000 }; /* long enough to be seen after a rollout */
+enum { WARNING_MS = 3600 * 1000 };              /* long enough to be seen after a rollout */
+enum { SAVED_UNTIL, SAVED_DROPS, SAVED_BYTES }; /* the numbers of the checkpoint's entry */
 
 /* One of SK_MEMINFO_*; 0 if the kernel does not tell. */
 static uint32_t figure_of(int fd, int which)
@@ -34,18 +35,54 @@ uint64_t overflow_count(const struct hs_dns *d)
     return n;
 }
 
-void hs_dns_describe_overflow(struct hs_dns *d, char *text, size_t size)
+/* Returns the drops to warn of, or 0. */
+static uint64_t notice_drops(struct hs_dns *d)
 {
     uint64_t drops_n = overflow_count(d);
     int64_t now_ms = hs_clock().mono.ms;
-    char remedy[80] = "Check the node's CPU time, and the rate of queries";
-    text[0] = '\0';
     if (atomic_exchange(&d->noticed_drops_n, drops_n) != drops_n)
         d->overflow_until_ms = now_ms + WARNING_MS;
     if (now_ms >= d->overflow_until_ms)
+        return 0;
+    return drops_n > 0 ? drops_n : d->restored_drops_n;
+}
+
+/* The kernel doubles the size that was set, for its own overhead. */
+static uint32_t buffer_bytes(const struct hs_dns *d)
+{
+    return figure_of(d->listeners[0].udp, SK_MEMINFO_RCVBUF) / 2;
+}
+
+void hs_dns_checkpoint(struct hs_dns *d, const struct hs_node_id *self,
+                       struct hs_checkpoint_writer *w)
+{
+    struct hs_checkpoint_entry e = {.type = HS_CHECKPOINT_DNS_DROPS, .id = *self};
+    e.numbers[SAVED_DROPS] = (int64_t)notice_drops(d);
+    e.numbers[SAVED_UNTIL] = d->overflow_until_ms;
+    e.numbers[SAVED_BYTES] = buffer_bytes(d);
+    if (e.numbers[SAVED_DROPS] > 0)
+        hs_wire_checkpoint_put(w, &e);
+}
+
+/* A restart with another buffer size is the remedy, and ends the warning. */
+void hs_dns_restore(struct hs_dns *d, struct hs_checkpoint_reader r)
+{
+    for (struct hs_checkpoint_entry e; hs_wire_checkpoint_next(&r, &e);) {
+        if (e.type != HS_CHECKPOINT_DNS_DROPS || e.numbers[SAVED_BYTES] != buffer_bytes(d))
+            continue;
+        d->restored_drops_n = (uint64_t)e.numbers[SAVED_DROPS];
+        d->overflow_until_ms = e.numbers[SAVED_UNTIL];
+    }
+}
+
+void hs_dns_describe_overflow(struct hs_dns *d, char *text, size_t size)
+{
+    uint64_t drops_n = notice_drops(d);
+    char remedy[80] = "Check the node's CPU time, and the rate of queries";
+    text[0] = '\0';
+    if (drops_n == 0)
         return;
-    /* The kernel doubles the size that was set, to allow for its own overhead. */
-    uint32_t bytes = figure_of(d->listeners[0].udp, SK_MEMINFO_RCVBUF) / 2;
+    uint32_t bytes = buffer_bytes(d);
     if (bytes < UDP_RECEIVE_BUFFER)
         snprintf(remedy, sizeof(remedy), "Raise net.core.rmem_max to %d, and restart the node",
                  UDP_RECEIVE_BUFFER);
