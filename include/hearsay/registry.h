@@ -124,6 +124,8 @@ void hs_registry_set_shown(struct hs_registry *r, uint64_t number);
 
 /* Sets hs_beat.failing_at. */
 void hs_registry_note_failure(struct hs_registry *r, uint64_t target, int64_t failing_at);
+/* The mono ms at which a client last registered the check with this process, or 0. */
+int64_t hs_registry_registered_at(struct hs_registry *r, uint64_t target);
 /* Reports may wait in a socket until the mono ms `until`. Meanwhile each TTL is `ms` longer. */
 void hs_registry_await_reports(struct hs_registry *r, int64_t ms, int64_t until);
 /* For a TTL check. Marks the check as expired if its time has come, and returns the mono ms at

@@ -291,6 +291,20 @@ class Registration(ConsulCase):
             {"HTTP": page + "a/b", "Body": "{}", "Header": {"Content-Type": ["a/b"]}, **post}])
         self.becomes(lambda: node.api.health("web"), {"web": [UP] * 4})
 
+    def test_planned_restarts_do_not_keep_a_failing_instance_registered(self):
+        node = self.agent(1)
+        node.stop()
+        self.registrations(node).write_text(
+            "hearsay-services 1\nservice=web\nid=b\nport=1\ncheck=d\ntcp=\n"
+            "deregister-after=2000\nend\n")
+        for _ in range(20):
+            node.start()
+            time.sleep(0.5)
+            if not node.api.get("agent/services"):
+                break
+            node.stop(signal.SIGUSR2)
+        self.assertIn("Deregistered the instance b", node.read_log())
+
     def test_the_file_of_version_1_opens_and_a_damaged_file_is_named(self):
         node = self.agent(1)
         node.stop()

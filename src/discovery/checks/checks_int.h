@@ -148,6 +148,7 @@ struct check {
     bool is_flapping;                        /* the log has said so since the check last passed */
     int64_t started_at, next_at, timeout_at; /* mono ms */
     int64_t failing_at; /* mono ms since which the check is critical and no probe succeeded, or 0 */
+    int64_t failed_ms;  /* that duration, only on its way to or from the file of results */
 };
 
 /* The file of results. */
@@ -187,9 +188,9 @@ int64_t schedule_next_at(const struct check *c);
 
 /* ---- results_text.c: pure ---- */
 
-enum { RESULTS_LINE_SIZE = 128, RESULTS_TEXT_SIZE = (HS_CHECKS_MAX + 2) * RESULTS_LINE_SIZE };
+enum { RESULTS_LINE_SIZE = 128, RESULTS_TEXT_SIZE = (2 * HS_CHECKS_MAX + 2) * RESULTS_LINE_SIZE };
 
-/* Returns the length, or 0 if no probe has a result. */
+/* Returns the length, or 0 if there is nothing to save. */
 size_t results_text_write(struct check *const *all, uint32_t n, struct hs_boot_time now,
                           char text[RESULTS_TEXT_SIZE]);
 /* Gives each probed check its saved state, if the text is from this boot and young enough. */

@@ -27,6 +27,24 @@ static const char *path_of(const struct hs_checks *k, char path[PATH_MAX])
     return path;
 }
 
+/* Only a planned restart hands this time over, because a crash may hide a later success or
+ * registration. The downtime does not count, because no client could report meanwhile. */
+static void suspend_failure(struct hs_checks *k, struct check *c)
+{
+    if (c->failing_at != 0)
+        c->failed_ms = hs_clock().mono.ms -
+                       hs_max(c->failing_at, hs_registry_registered_at(k->registry, c->target));
+}
+
+static void resume_failure(struct hs_checks *k, struct check *c)
+{
+    if (c->failed_ms == 0)
+        return;
+    c->failing_at = hs_max(hs_clock().mono.ms - c->failed_ms, 1);
+    c->failed_ms = 0;
+    hs_registry_note_failure(k->registry, c->target, c->failing_at);
+}
+
 void results_restore(struct hs_checks *k, uint32_t pause_ms)
 {
     char path[PATH_MAX], text[RESULTS_TEXT_SIZE] = "";
@@ -35,6 +53,8 @@ void results_restore(struct hs_checks *k, uint32_t pause_ms)
     k->results.may_exist = true;
     k->results.inherited_at =
         results_text_read(text, read_clocks(k), RENEW_MS + (int64_t)pause_ms, k->v, k->n);
+    for (uint32_t i = 0; i < k->n; i++)
+        resume_failure(k, k->v[i]);
 }
 
 static void end_save(struct hs_checks *k, int err)
@@ -91,6 +111,8 @@ void results_finish(struct hs_checks *k, bool keeps)
     struct results *r = &k->results;
     hs_mono until = {hs_clock().mono.ms + STOP_WAIT_MS};
     int err;
+    for (uint32_t i = 0; i < k->n; i++)
+        suspend_failure(k, k->v[i]);
     hs_save_wait(r->save, until);
     if (k->conf.stem != NULL && (r->save == NULL || hs_save_collect(&r->save, &err)))
         begin_save(k, keeps ? k->n : 0);

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #define FIRST_WORDS "hearsay-results 1 "
+#define FAILED_WORD "failed " /* older versions skip such a line */
 
 static bool has_result(const struct check *c)
 {
@@ -27,6 +28,9 @@ size_t results_text_write(struct check *const *all, uint32_t n, struct hs_boot_t
             p += snprintf(p, RESULTS_LINE_SIZE, "%" PRIu64 " %u %u %u %u %u %d %s\n",
                           all[i]->target, d->announced, d->age, d->successes, d->failures, d->flaps,
                           d->is_damped, all[i]->own_ip);
+        if (all[i]->failed_ms > 0)
+            p += snprintf(p, RESULTS_LINE_SIZE, FAILED_WORD "%" PRIu64 " %" PRId64 " \n",
+                          all[i]->target, all[i]->failed_ms);
     }
     return p > lines ? (size_t)(p - text) : 0;
 }
@@ -55,7 +59,18 @@ static bool is_recent(const char *p, struct hs_boot_time now, int64_t age_max_ms
     return hs_boot_is_recent(*written, now, age_max_ms);
 }
 
-static void read_line(const char *p, struct check *const *all, uint32_t n)
+static void read_failure(const char *p, struct check *const *all, uint32_t n)
+{
+    enum { TARGET, MS, NUMBERS };
+    uint64_t v[NUMBERS];
+    if (!read_numbers(&p, v, NUMBERS) || v[MS] > INT64_MAX)
+        return;
+    for (uint32_t i = 0; i < n; i++)
+        if (all[i]->target == v[TARGET])
+            all[i]->failed_ms = (int64_t)v[MS];
+}
+
+static void read_result(const char *p, struct check *const *all, uint32_t n)
 {
     enum { TARGET, RESULT, AGE, SUCCESSES, FAILURES, FLAPS, IS_DAMPED, NUMBERS };
     uint64_t v[NUMBERS];
@@ -87,6 +102,9 @@ struct hs_boot_time results_text_read(const char *text, struct hs_boot_time now,
         !is_recent(text + strlen(FIRST_WORDS), now, age_max_ms, &written))
         return (struct hs_boot_time){0};
     for (const char *end = strchr(text, '\n'); end != NULL; end = strchr(end + 1, '\n'))
-        read_line(end + 1, all, n);
+        if (strncmp(end + 1, FAILED_WORD, strlen(FAILED_WORD)) == 0)
+            read_failure(end + 1 + strlen(FAILED_WORD), all, n);
+        else
+            read_result(end + 1, all, n);
     return written;
 }

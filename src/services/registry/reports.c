@@ -12,6 +12,15 @@ void hs_registry_note_failure(struct hs_registry *r, uint64_t target, int64_t fa
     hs_lock_release(r->lock);
 }
 
+int64_t hs_registry_registered_at(struct hs_registry *r, uint64_t target)
+{
+    hs_lock_take(r->lock);
+    const struct hs_beat *b = beats_find_target(&r->beats, target);
+    int64_t at = b != NULL ? b->registered_at : 0;
+    hs_lock_release(r->lock);
+    return at;
+}
+
 bool hs_registry_reap(struct hs_registry *r, const char *id, uint64_t target, int64_t *failing_at)
 {
     hs_lock_take(r->lock);
