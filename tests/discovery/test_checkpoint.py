@@ -29,6 +29,13 @@ class Checkpoint(ConsulCase):
         self.third.start()
         self.wait(lambda: status(self.third, WEB) != "SERVFAIL")
 
+    def test_members_that_crash_unseen_do_not_get_a_long_grace(self):
+        self.third.stop(signal.SIGUSR2)
+        for node in self.others:
+            node.kill()
+        self.start()
+        self.resolves(self.third)
+
     def test_a_member_that_reaches_nobody_answers_but_is_not_ready(self):
         self.third.stop(signal.SIGUSR2)
         whole = self.file.read_bytes()
