@@ -71,7 +71,7 @@ hs_module(tls HEADERS tls keyring USES base sync wire resp conf LIBS ${SSL_LIB} 
 hs_module(client HEADERS client transport session server_text USES base wire resp tls
           LIBS ${SSL_LIB} ${CRYPTO_LIB})
 hs_module(gossip/prefilter USES base wire)
-hs_module(gossip/core HEADERS core core_asks core_checkpoint
+hs_module(gossip/core HEADERS core core_asks core_checkpoint core_load
           USES base wire topo definitions prefilter)
 hs_module(gossip/viewer USES base wire topo definitions catalog core)
 hs_module(gossip/asks USES base wire core)

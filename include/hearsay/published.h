@@ -9,6 +9,7 @@
 #include "hearsay/base.h"
 #include "hearsay/conf.h"
 #include "hearsay/core.h"
+#include "hearsay/core_load.h"
 #include "hearsay/sync.h"
 #include "hearsay/topo.h"
 
@@ -63,6 +64,7 @@ struct hs_published {
     uint64_t conf_n; /* number of configuration changes */
     uint64_t core_counters[128];
     uint32_t core_counters_n;
+    enum hs_load_state load_state;
     uint64_t owner_counters[HS_OWNER_COUNTERS];
     struct hs_histogram core_histograms[HS_CORE_HISTOGRAMS];
     struct hs_histogram owner_histograms[HS_OWNER_HISTOGRAMS];

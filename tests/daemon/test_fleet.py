@@ -25,7 +25,7 @@ class Fleet(FleetCase):
         """Every field before outdated-members has its position of version 1.5."""
         general = ("state monitors watch-only port tls-port bus-port epoch hash open-slots "
                    "events-oldest events-newest problems guard health members failovers")
-        rest = "has-list drained known handshakes nodes outdated-members"
+        rest = "has-list drained known handshakes nodes outdated-members load-state"
         for args, own in ((), ""), (FLEET, "fleet life ip ip-source"):
             node = self.node(*args).start()
             for words in (), ("MYSELF",):

@@ -3,6 +3,7 @@
 # may skip: this user may not have a mount namespace
 """The handshakes of a member that is short of CPU time, and what the operator sees of that."""
 import contextlib
+import json
 import pathlib
 import re
 import signal
@@ -11,6 +12,7 @@ import ssl
 import subprocess
 import tempfile
 import time
+import urllib.request
 
 import lib
 from lib.daemon import HEARSAYD, with_mounts
@@ -47,6 +49,21 @@ class Overload(FleetCase):
         for peer in peers:
             peer.sendall(hello)
         return peers
+
+    def test_the_log_the_metrics_and_the_status_show_a_stall_and_its_end(self):
+        port = lib.free_port()
+        node = self.node(*self.flags, "--metrics-port", port,
+                         "--cluster-node-timeout", 8000).start()
+        node.process.send_signal(signal.SIGSTOP)
+        time.sleep(4)  # a quarter of the node timeout, after a timer that is up to 1.5 s away
+        node.process.send_signal(signal.SIGCONT)
+        self.wait(lambda: "Load:     stalled" in ctl(node, "status").stdout)
+        self.wait(lambda: json.loads(ctl(node, "--json", "status").stdout)["load_state"] == "slow")
+        with urllib.request.urlopen(f"http://{node.host}:{port}/metrics", timeout=20) as reply:
+            states = re.findall(r'hearsay_load_state{state="(\w+)"} (\d)', reply.read().decode())
+        self.assertEqual(dict(states),
+                         {"normal": "0", "contended": "0", "slow": "1", "stalled": "0"})
+        self.assertEqual(node.log_tail(100).count("Load state: stalled."), 1)
 
     def test_a_peer_that_has_gone_costs_no_handshake(self):
         node = self.node(*self.flags).start()

@@ -81,6 +81,7 @@ void cluster_parse(struct cluster *c, const struct server *s, struct hs_reply re
     struct hs_reply hash = reply_field(reply, "hash"), fleet = reply_field(reply, "fleet");
     struct hs_reply has_list = reply_field(reply, "has-list");
     struct hs_reply ip = reply_field(reply, "ip"), ip_source = reply_field(reply, "ip-source");
+    struct hs_reply load_state = reply_field(reply, "load-state");
     struct hs_reply problems = reply_field(reply, "problems"), item;
     if (nodes.type != HS_REPLY_ARRAY || nodes.number > UINT16_MAX)
         reject(s);
@@ -108,6 +109,7 @@ void cluster_parse(struct cluster *c, const struct server *s, struct hs_reply re
     reply_copy(&hash, c->hash, sizeof(c->hash));
     reply_copy(&ip, c->ip, sizeof(c->ip));
     reply_copy(&ip_source, c->ip_source, sizeof(c->ip_source));
+    reply_copy(&load_state, c->load_state, sizeof(c->load_state));
     report_parse(&c->report, s, reply);
     parse_guard(c, reply_field(reply, "guard"));
     while (c->problems_n < HS_MONITOR_PROBLEMS_MAX && hs_reply_shift(&problems, &item))

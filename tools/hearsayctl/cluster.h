@@ -51,6 +51,7 @@ struct cluster {
     bool is_fleet, is_drained, lacks_list;
     char fleet[NAME_LEN];
     char ip[HS_IP_LEN], ip_source[16]; /* of a fleet member; "" before version 1.5 */
+    char load_state[16];               /* "" before version 1.8 */
     bool monitors, is_watch_only;      /* of the node that answered */
     uint16_t own_port, own_bus_port;   /* on which that node listens; 0 if unknown */
     char hash[HASH_LEN];

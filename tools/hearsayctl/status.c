@@ -115,6 +115,9 @@ static void print_header(const struct server *s, const struct cluster *c, const 
     else if (c->is_fleet)
         say_line(PLAIN, "Fleet:    %s", c->fleet);
     print_address(c);
+    if (c->load_state[0] != '\0' && strcmp(c->load_state, "normal") != 0)
+        say_line(YELLOW, "Load:     %s (this node has recently waited for CPU time)",
+                 c->load_state);
     peers_print_failover(c, "Failover: ", NULL);
     print_problems(c, all);
     if (c->lacks_list && !c->is_fleet && !c->monitors && !is_agent &&
@@ -283,6 +286,7 @@ static void json_status(const struct cluster *c, const struct rows *h)
     for (uint32_t i = 0; i < c->nodes_n; i++)
         json_node(h->v[i].node);
     json_close(']');
+    json_string("load_state", or_null(c->load_state));
     json_close('}');
 }
 

@@ -72,12 +72,12 @@ static int64_t batch_delay_ms(const struct hs_core *c)
     return is_fleet(c) ? 0 : core_lag_margin_ms(c) / 2;
 }
 
-/* A fleet's routine updates back off only in a join burst, and on crowded hosts. */
+/* A fleet's routine updates back off only in a join burst, and on contended hosts. */
 static int64_t routine_max_ms(const struct hs_core *c, int64_t usual_ms)
 {
     if (!is_fleet(c))
         return usual_ms;
-    return later(core_fleet_has_join_burst(c) ? usual_ms : 0, core_fleet_crowded_pause_ms(c));
+    return later(core_fleet_has_join_burst(c) ? usual_ms : 0, core_fleet_contended_pause_ms(c));
 }
 
 static bool batches_news(const struct hs_core *c)

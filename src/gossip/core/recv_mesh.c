@@ -292,7 +292,7 @@ static void compare_hash(struct hs_core *c, struct neighbour *n, uint64_t hash)
     struct mesh *m = &c->mesh;
     uint64_t diff = hash - m->hash;
     int64_t beat_ms = core_mesh_beat_ms(c);
-    int64_t flight_ms = beat_ms + core_fleet_crowded_pause_ms(c);
+    int64_t flight_ms = beat_ms + core_fleet_contended_pause_ms(c);
     bool is_futile = diff == m->summary_diff || c->now.mono.ms - m->changed_at < flight_ms;
 
     if (n == NULL || !(n->is_suppressed ? core_suspects_lost_change(c, diff) : diff != 0) ||

@@ -51,6 +51,7 @@ struct delay {
     int64_t ms, decays_at;
     int64_t series_until; /* a wait before this time continues the series */
     int64_t series_n;     /* waits in that series */
+    int64_t contended_until;
 };
 
 struct hs_core {

@@ -276,6 +276,7 @@ void owner_turn(struct hs_owner *o)
         owner_order_take(o);
     owner_rewrites_take(o);
     tick(o);
+    owner_load_log(&o->load_log, hs_core_load_state(o->core), o->now.mono.ms);
     owner_pubsub_report(o);
     owner_asks_advance(o);
     owner_save_if_due(o);

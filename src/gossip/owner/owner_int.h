@@ -10,6 +10,7 @@
 #include "delivery_log.h"
 #include "hearsay/owner.h"
 #include "hearsay/viewer.h"
+#include "load_log.h"
 #include "owner_asks.h"
 
 enum {
@@ -246,6 +247,7 @@ struct hs_owner {
     uint32_t saved_nodes_n;   /* node count of the last full save */
 
     struct owner_bucket notes[HS_NOTES];
+    struct load_log load_log;
     struct owner_meet meets[OWNER_MEETS_MAX];
     uint32_t meets_n;
     struct owner_bucket denied; /* rate limit for logging bus-allow refusals */

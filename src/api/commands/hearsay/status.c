@@ -6,7 +6,7 @@
 
 #include <inttypes.h>
 
-enum { NODE_FIELDS = 18, STATUS_PAIRS = 19 + REPORT_PAIRS };
+enum { NODE_FIELDS = 18, STATUS_PAIRS = 20 + REPORT_PAIRS };
 
 struct report {
     const struct hs_topo *topo; /* the cluster that is described */
@@ -138,6 +138,7 @@ static void put_status(const struct listing *l, const struct report *r)
     put_nodes(out, r);
     /* Programs read the fields by position, so a new field goes to the end. */
     report_number(out, "outdated-members", l->view->topo->outdated_n);
+    report_text(out, "load-state", hs_load_state_name(l->view->load_state));
 }
 
 static const char *put_reply(const struct listing *l)

@@ -42,8 +42,19 @@ static void put_throttled(struct metrics_text *t, const struct metrics_row *row,
     metrics_printf(t, "%s %d\n", row->name, now->cluster->topo->nodes[0].is_throttled);
 }
 
+static void put_load_state(struct metrics_text *t, const struct metrics_row *row,
+                           const struct metrics_now *now)
+{
+    for (enum hs_load_state state = 0; state < HS_LOAD_STATES; state++)
+        metrics_printf(t, "%s{state=\"%s\"} %d\n", row->name, hs_load_state_name(state),
+                       state == now->view->load_state);
+}
+
 static const struct metrics_row rows[] = {
     /* Time. */
+    FAMILY(GAUGE, "hearsay_load_state", put_load_state, "state",
+           "1 for the state that this node's waits for CPU time cause: normal, contended, slow or "
+           "stalled."),
     DISTRIBUTION("hearsay_pong_seconds", "seconds", pong_time, 0, 16, 1e-3, "core",
                  "From the first unanswered PING to its PONG, in steps of a millisecond."),
     DISTRIBUTION("hearsay_failure_agreement_seconds", "seconds", agree_time, 4, 18, 1e-3, "core",

@@ -184,7 +184,6 @@ struct fleet {
     int64_t alarm_at;         /* when a suspicion last made this node test all links */
     int64_t relay_at;         /* when the waiting reports are relayed, or 0 */
     int64_t join_burst_until; /* see core_fleet_has_join_burst() */
-    int64_t crowded_until;    /* see local_load.c */
     int64_t graces_end_at;    /* no restarting member's grace ends before this time */
     int64_t rebalance_at;
     int64_t unshuns_at; /* no loss ends the shunning before this time */

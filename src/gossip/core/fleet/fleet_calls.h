@@ -80,12 +80,6 @@ static inline bool fleet_is_doubted(const struct hs_core *c, uint16_t ix)
     return c->fleet.members[ix].is_suspected && c->mesh.entries[ix].status == HS_MESH_ALIVE;
 }
 
-/* Whether this node's delay adds a beat to its margin (rule 4). */
-static inline bool fleet_is_overloaded(const struct hs_core *c)
-{
-    return core_delay_margin_ms(c) >= core_mesh_beat_ms(c);
-}
-
 /* Whether another node has suspected this node's current record. */
 static inline bool fleet_is_accused(const struct hs_core *c)
 {
@@ -245,6 +239,10 @@ uint32_t fleet_quorum(const struct hs_core *c, uint16_t suspect);
 void fleet_take_census(struct hs_core *c);
 int64_t fleet_reports_at(const struct hs_core *c, uint16_t ix);
 
+/* detector/dial_limit.c */
+bool fleet_is_opening_link(const struct hs_core *c);
+bool fleet_dial_must_wait(struct hs_core *c);
+
 /* detector/doubts.c */
 void fleet_doubt(struct hs_core *c, uint16_t ix);
 void fleet_share_doubts(struct hs_core *c);
@@ -259,7 +257,7 @@ void fleet_test_doubts(struct hs_core *c);
 bool core_fleet_has_join_burst(const struct hs_core *c);
 void fleet_growth_beat(struct hs_core *c);
 void fleet_note_floods(struct hs_core *c);
-int64_t core_fleet_crowded_pause_ms(const struct hs_core *c);
+int64_t core_fleet_contended_pause_ms(const struct hs_core *c);
 int64_t fleet_patience_ms(const struct hs_core *c);
 void core_fleet_lagged(struct hs_core *c, int64_t ms);
 void fleet_flag_health(struct hs_core *c);

@@ -1,7 +1,22 @@
-/* lateness.c - measures how late this node runs.
+/* lateness.c - answers "is this node slow?"
  *
- * A node that waits for the CPU cannot tell whether a reply is late or unread. It also saves time
- * by sending its news in larger batches.
+ * A node that waits for the CPU cannot tell a late reply from an unread reply. Each step therefore
+ * measures one wait: the time since the requested tick, or since the reactors last read input. The
+ * delay is the longest recent wait beyond 50 ms, and fades by a sixth per second. A fleet's
+ * timeouts, the batches of updates and the trees' repairs all grow with the delay.
+ *
+ * The load state is the first row that applies. T is the node timeout, 3 s in the examples.
+ *
+ *   stalled     A wait of over T/4 (750 ms) has ended within the last T/2. The node reads its
+ *               input before it suspects a peer. A stalled node is slow too.
+ *   slow        The delay (84 ms) adds T/3 to a request. A fleet member tells its neighbours, and
+ *               excuses verdicts against itself. If its waits recur, it dials one peer at a time.
+ *   contended   Waits of 10 ms have recurred while a fleet flooded many updates. Other members on
+ *               this host may be stalled, so the member gives peers more time, and floods less.
+ *   normal      Otherwise.
+ *
+ * A node that loses packets is not slow, but unhealthy (fleet/detector/own_health.c). One number
+ * cannot say both, because a slow member must stay in the answers, and a lossy member must not.
  */
 #include "load/lateness.h"
 
@@ -13,6 +28,8 @@ enum {
     STEP_PART = 8,       /* of the node timeout, per wait; one pause proves no lasting shortage */
     SERIES_WAIT_MS = 10, /* several time slices of other threads */
     SERIES = 3,          /* such waits, at most this many node timeouts apart, show contention */
+    SLOW_PART = 3,       /* a slow node's margin reaches this part of the node timeout, */
+    SLOW_MS_MAX = 1500,  /* or this time; that is a fleet's heartbeat period */
     PAUSE_MS_MIN = 500,
     /* A stall of more than 1/4 of the node timeout, and of PAUSE_MS_MIN, postpones PFAIL. */
     PAUSE_TIMEOUT_PART = 4,
@@ -37,7 +54,8 @@ void core_delay_observe(struct hs_core *c, int64_t ms)
     d->series_until = c->now.mono.ms + SERIES * timeout_ms;
 }
 
-/* Whether this node keeps waiting for the CPU, if only briefly. */
+/* Whether this node keeps waiting for the CPU, if only briefly. The delay misses such waits, which
+ * are the only warning when 1,000 processes with a key start on two cores. */
 bool core_delay_recurs(const struct hs_core *c)
 {
     return c->delay.series_n >= SERIES && c->now.mono.ms < c->delay.series_until;
@@ -101,4 +119,27 @@ int64_t core_notice_late_reads(struct hs_core *c, int64_t deaf_ms)
         delay_pfail(c, ms);
     c->pause.reads_late = reads_late;
     return ms - pause_ms(c) / 2; /* an idle reactor sleeps that long */
+}
+
+/* Call while floods are frequent. They do no harm if this node gets the CPU at once. */
+void core_notice_floods(struct hs_core *c, int64_t duration_ms)
+{
+    if (core_delay_recurs(c))
+        c->delay.contended_until = c->now.mono.ms + duration_ms;
+}
+
+/* Contention can continue while the node is in a worse state. */
+bool core_is_contended(const struct hs_core *c)
+{
+    return c->now.mono.ms < c->delay.contended_until;
+}
+
+enum hs_load_state hs_core_load_state(const struct hs_core *c)
+{
+    if (c->now.mono.ms < c->pause.pfail_after)
+        return HS_LOAD_STALLED;
+    if (c->delay.ms > 0 &&
+        core_delay_margin_ms(c) >= sooner(c->conf.node_timeout_ms / SLOW_PART, SLOW_MS_MAX))
+        return HS_LOAD_SLOW;
+    return core_is_contended(c) ? HS_LOAD_CONTENDED : HS_LOAD_NORMAL;
 }

@@ -203,6 +203,12 @@ hs_mono hs_core_news_at(const struct hs_core *c)
     return (hs_mono){atomic_load(&news_at_ms)};
 }
 
+enum hs_load_state hs_core_load_state(const struct hs_core *c)
+{
+    (void)c;
+    return HS_LOAD_NORMAL;
+}
+
 static atomic_bool is_overloaded;
 
 bool hs_core_is_overloaded(const struct hs_core *c)

@@ -1,8 +1,10 @@
 /* mesh_lag.c - the local health that extends the periods of the sparse mesh.
  *
- * Local health is one number, the lag: the longest recent delay of a timer, a reply or a TLS
- * handshake. A lagging node suspects other members later, and sends fewer and larger frames.
- * memberlist's Lifeguard extension has the same purpose.
+ * The lag is the longest recent wait for the CPU (load/lateness.c), a reply or a TLS handshake. A
+ * lagging node suspects other members later, and sends fewer and larger frames.
+ *
+ * The load state cannot replace the lag, because an idle voter must remember that its peers are
+ * slow. Otherwise 2,000 processes on one host do not recover from a mass failure (tools/crowd.py).
  */
 #include "cluster/calls.h"
 

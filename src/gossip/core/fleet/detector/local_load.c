@@ -1,8 +1,6 @@
 /* local_load.c - what a member does when it is short of CPU time (rule 4).
  *
- * load/lateness.c measures the member's waits for the CPU. A member whose waits recur during a join
- * burst of joins, or during false suspicions, is crowded. It then gives its peers more time, and
- * sends fewer frames. The member's frames tell its neighbours when it is overloaded.
+ * load/lateness.c has the states. A join burst and false suspicions both flood many updates.
  *
  * On a shared host, one handshake can stall its member for seconds, while that member's neighbours
  * wait only milliseconds. Each false suspicion then floods the fleet twice, and each join once.
@@ -43,11 +41,11 @@ void fleet_growth_beat(struct hs_core *c)
     f->size_at_beat = c->members.n;
 }
 
-/* ---- crowding ---- */
+/* ---- contention ---- */
 
 enum {
     PAUSE_MS_PER_MEMBER = 5, /* a flood's cost grows with the fleet */
-    CROWDED_PAUSES = 10,     /* the last joiners arrive too slowly to count as a join burst */
+    CONTENDED_PAUSES = 10,   /* the last joiners arrive too slowly to count as a join burst */
     PATIENCE_BEATS = 5,      /* a lost host must still leave the answers within 15 s */
 };
 
@@ -56,31 +54,24 @@ static int64_t pause_ms(const struct hs_core *c)
     return sooner((int64_t)c->members.n * PAUSE_MS_PER_MEMBER, c->conf.node_timeout_ms);
 }
 
-static bool is_crowded(const struct hs_core *c)
-{
-    return c->now.mono.ms < c->fleet.crowded_until;
-}
-
-/* Call while floods are frequent. They do no harm if this node gets the CPU at once. */
 void fleet_note_floods(struct hs_core *c)
 {
-    if (core_delay_recurs(c))
-        c->fleet.crowded_until = c->now.mono.ms + CROWDED_PAUSES * pause_ms(c);
+    core_notice_floods(c, CONTENDED_PAUSES * pause_ms(c));
 }
 
 /* The further time that a reply may take. The margin for this node's own delay counts towards
  * that time. */
 int64_t fleet_patience_ms(const struct hs_core *c)
 {
-    int64_t ms = is_crowded(c) ? PATIENCE_BEATS * core_mesh_beat_ms(c) : 0;
+    int64_t ms = core_is_contended(c) ? PATIENCE_BEATS * core_mesh_beat_ms(c) : 0;
 
     return later(ms - core_delay_margin_ms(c), 0);
 }
 
-/* How long routine updates may wait because of crowding. */
-int64_t core_fleet_crowded_pause_ms(const struct hs_core *c)
+/* How long routine updates may wait because of contention. */
+int64_t core_fleet_contended_pause_ms(const struct hs_core *c)
 {
-    return is_crowded(c) ? pause_ms(c) : 0;
+    return core_is_contended(c) ? pause_ms(c) : 0;
 }
 
 /* ---- the flags of every frame ---- */
@@ -95,10 +86,10 @@ static bool is_outdated(const struct hs_core *c)
            c->now.mono.ms < c->mesh.entries[SELF].since + core_mesh_beat_ms(c);
 }
 
-/* An overloaded node notices its own faults late, so it must end nobody's doubts. */
+/* A slow node notices its own faults late, so it must end nobody's doubts. */
 void fleet_flag_health(struct hs_core *c)
 {
-    bool is_unsure = c->fleet.health.is_unhealthy || fleet_is_overloaded(c);
+    bool is_unsure = c->fleet.health.is_unhealthy || core_is_slow(c);
 
     c->mesh.own_flags =
         (is_unsure ? HS_MESH_UNHEALTHY : 0) | (is_outdated(c) ? HS_MESH_NO_LIST : 0);
@@ -107,9 +98,9 @@ void fleet_flag_health(struct hs_core *c)
 /* Records that a timer has run late, or that input was read late. */
 void core_fleet_lagged(struct hs_core *c, int64_t ms)
 {
-    bool was_overloaded = fleet_is_overloaded(c);
+    bool was_slow = core_is_slow(c);
 
     core_delay_observe(c, ms);
-    c->counters[COUNT_fleet_overloads] += fleet_is_overloaded(c) && !was_overloaded;
+    c->counters[COUNT_fleet_overloads] += core_is_slow(c) && !was_slow;
     fleet_flag_health(c);
 }

@@ -91,10 +91,11 @@ static bool would_hold_most(const struct hs_core *c)
 }
 
 /* Whether this node is short of CPU time, as during the handshakes after a partition, but has not
- * stalled for long enough to deserve a verdict. */
+ * stalled for long enough to deserve a verdict. One handshake can cause the load state "stalled",
+ * so that state cannot decide (tests/sim/recovery-slow-member.scn). */
 static bool is_merely_slow(const struct hs_core *c, int64_t accused_at)
 {
-    return fleet_is_overloaded(c) && accused_at >= c->fleet.health.stalled_until;
+    return core_is_slow(c) && accused_at >= c->fleet.health.stalled_until;
 }
 
 /* A verdict about an earlier process is no failure. Nor is a verdict that arrives with its

@@ -83,17 +83,6 @@ static bool is_table_ready(struct hs_core *c)
            (f->list.table_at != 0 && fleet_is_due(c, f->list.table_at + core_mesh_beat_ms(c)));
 }
 
-/* New links are opened one at a time, because handshakes that share a CPU all finish late. */
-static bool is_opening_link(const struct hs_core *c)
-{
-    for (uint32_t k = 0; k < RINGS; k++) {
-        uint16_t ix = c->fleet.rings[k].node;
-        if (ix != SELF && core_neighbour_of(c, ix) == NULL)
-            return true;
-    }
-    return false;
-}
-
 /* Returns whether every ring has its successor, with a link that works. */
 bool fleet_review_successors(struct hs_core *c)
 {
@@ -103,7 +92,7 @@ bool fleet_review_successors(struct hs_core *c)
         struct successor *s = &c->fleet.rings[k];
         bool has_failed = s->node != SELF && !is_usable(c, k, s->node);
 
-        if (has_failed || (s->is_due && !is_opening_link(c) && is_table_ready(c)))
+        if (has_failed || (s->is_due && !fleet_is_opening_link(c) && is_table_ready(c)))
             replace(c, k, has_failed);
         bool is_linked = s->node != SELF && core_neighbour_of(c, s->node) != NULL;
 
@@ -127,7 +116,7 @@ void fleet_successors_beat(struct hs_core *c)
 {
     struct fleet *f = &c->fleet;
 
-    if (f->health.score == 0 && !is_opening_link(c))
+    if (f->health.score == 0 && !fleet_is_opening_link(c))
         f->search = (struct search){0};
     if (f->has_loss && c->now.mono.ms >= f->unshuns_at)
         end_shunning(c);

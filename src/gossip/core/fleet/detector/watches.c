@@ -192,8 +192,8 @@ static void miss(struct hs_core *c, struct watch *w, bool is_healthy)
 }
 
 /* A host that has accepted a connection is reachable. Its first reply takes a further round trip,
- * and its TLS handshake may need CPU time. A crowded host still accepts at once, so the search for
- * living members keeps its pace. */
+ * and its TLS handshake may need CPU time. A contended host still accepts at once, so the search
+ * for living members keeps its pace. */
 static void review_request(struct hs_core *c, struct watch *w, bool is_healthy)
 {
     uint16_t ix = w->node;
@@ -235,22 +235,6 @@ static bool needs_dial(const struct hs_core *c, uint16_t ix)
             (!c->links[n->link.ix].is_fleet_link || c->fleet.address.standing == ADDRESS_GUESSED));
 }
 
-/* A starved node finishes one dial before it starts the next. Its handshakes would otherwise expire
- * together, and each failure causes further dials. A silent or hung peer soon loses its turn. */
-static bool awaits_turn(struct hs_core *c)
-{
-    if (!is_bus_secure(c) || !fleet_is_overloaded(c) || !core_delay_recurs(c))
-        return false;
-    for (uint32_t i = 0; i < c->fleet.watches_n; i++) {
-        const struct cold *n = cold_of(c, c->fleet.watches[i].node);
-        if ((n->link_state == LINK_CONNECTING && !fleet_is_due(c, n->reconnect_at + TICK_MS)) ||
-            (n->link_state == LINK_SECURING &&
-             !fleet_is_due(c, n->reconnect_at + HS_HANDSHAKE_START_MS)))
-            return true;
-    }
-    return false;
-}
-
 /* Two processes with one node ID displace each other's link. Each link must last until the records
  * have shown the duplicate. */
 static void dial(struct hs_core *c, struct watch *w)
@@ -259,7 +243,7 @@ static void dial(struct hs_core *c, struct watch *w)
     bool has_link = core_neighbour_of(c, w->node) != NULL;
     bool is_refuted = w->has_missed && fleet_is_trusted(c, w->node); /* it may be missed again */
 
-    if (!fleet_is_due(c, w->dials_at) || awaits_turn(c))
+    if (!fleet_is_due(c, w->dials_at) || fleet_dial_must_wait(c))
         return;
     if (!has_link && (c->hot[w->node].ping_sent == 0 || is_refuted)) {
         /* A new inbound link becomes a neighbour's link with its next frame. */

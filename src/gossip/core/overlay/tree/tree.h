@@ -188,7 +188,6 @@ struct tree {
     int64_t lazy_at;        /* monotonic ms from which a tick sends all announcements, or 0 */
     int64_t joined_at;      /* monotonic ms when this node joined the cluster, or 0 */
     int64_t owed_from;      /* streams begun after this monotonic ms must arrive in full */
-    int64_t late_ms;        /* how late the timer ran recently */
     int64_t parent_late_ms; /* how long parents recently sent a message after its announcement */
     int64_t faded_at;       /* monotonic ms when both last faded */
     int64_t changed_at;     /* monotonic ms of the last peer change while streams existed, or 0 */
@@ -247,7 +246,7 @@ static inline uint32_t peers_pop(uint32_t *set)
  * then delay its own replacement. */
 static inline int64_t tree_slack_ms(const struct hs_core *c)
 {
-    return sooner(4 * c->mesh.tree->late_ms, SLACK_MAX_MS);
+    return sooner(4 * c->delay.ms, SLACK_MAX_MS);
 }
 
 static inline struct stream *source_of(const struct tree *t, bool has_tickets)

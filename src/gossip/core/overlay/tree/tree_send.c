@@ -8,7 +8,7 @@ enum {
     STEP_RUNS = 256,
     ACTIONS_KEPT = 16, /* output actions reserved for the rest of the core's step */
     ACTIVE_MS = 1000,
-    FADE_MS = 100, /* in which a late timer fades by 1/8, and a late parent by 1/32 */
+    FADE_MS = 100, /* in which the lateness of parents fades by 1/32 */
     FADE_STEPS_MAX = 256,
     /* A batch queued on one link pins a whole send buffer that other links share. Sending to a peer
      * therefore pauses if this many bytes are stored while its acknowledgement is due. */
@@ -105,18 +105,14 @@ int64_t core_tree_tick_at(const struct hs_core *c)
     return has_output(t) ? c->now.mono.ms : later(timer_at(t), c->now.mono.ms);
 }
 
-static void measure_lateness(struct hs_core *c)
+static void fade_parent_lateness(struct hs_core *c)
 {
     struct tree *t = c->mesh.tree;
     int64_t steps_n = (c->now.mono.ms - t->faded_at) / FADE_MS;
 
     t->faded_at += steps_n * FADE_MS;
-    for (int64_t k = sooner(steps_n, FADE_STEPS_MAX); k > 0; k--) {
-        t->late_ms = t->late_ms * 7 / 8;
+    for (int64_t k = sooner(steps_n, FADE_STEPS_MAX); k > 0; k--)
         t->parent_late_ms = t->parent_late_ms * 31 / 32;
-    }
-    if (timer_at(t) < c->now.mono.ms)
-        t->late_ms = later(t->late_ms, sooner(c->now.mono.ms - timer_at(t), SLACK_MAX_MS));
 }
 
 /* Returns whether the stream has further work. */
@@ -163,7 +159,7 @@ void core_tree_tick(struct hs_core *c)
 
     if (t == NULL || (!t->is_streaming && t->tick_at == 0))
         return;
-    measure_lateness(c);
+    fade_parent_lateness(c);
     if ((t->tick_at != 0 && now >= t->tick_at) || (t->lazy_at != 0 && now >= t->lazy_at))
         review(c);
     tree_introduction_tick(c);

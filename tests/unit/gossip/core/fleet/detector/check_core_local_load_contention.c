@@ -1,5 +1,5 @@
-/* check_core_local_load_crowding.c - when a shortage of CPU time slows a member down, and how (rule
- * 4). */
+/* check_core_local_load_contention.c - when a shortage of CPU time slows a member down, and how
+ * (rule 4). */
 /* test: group=compute jobs=quick,asan-nightly */
 #include "fleet/fleet_calls.h"
 #include "scripted_fleet.h"
@@ -85,7 +85,7 @@ START_TEST(a_dial_of_a_silent_host_gets_no_more_time)
 END_TEST
 
 /* Each update is due just after a flush. */
-START_TEST(only_a_crowded_member_pauses_routine_updates_for_a_timeout)
+START_TEST(only_a_contended_member_pauses_routine_updates_for_a_timeout)
 {
     wait_for_cpu(SERIES, FREE_MS + _i);
     hear_false_alarm();
@@ -98,7 +98,7 @@ START_TEST(only_a_crowded_member_pauses_routine_updates_for_a_timeout)
 END_TEST
 
 /* The hashes of the scripted peers always differ. */
-START_TEST(a_crowded_member_repeats_a_futile_summary_less_often)
+START_TEST(a_contended_member_repeats_a_futile_summary_less_often)
 {
     wait_for_cpu(SERIES, FREE_MS + _i);
     hear_false_alarm();
@@ -136,7 +136,7 @@ END_TEST
 
 int main(void)
 {
-    Suite *suite = suite_create("core_crowding");
+    Suite *suite = suite_create("core_contention");
     TCase *t = tcase_create("all");
 
     tcase_add_checked_fixture(t, set_up, stop);
@@ -144,8 +144,8 @@ int main(void)
                         ROWS(alarms));
     tcase_add_test(t, a_series_of_waits_ends_after_three_timeouts);
     tcase_add_test(t, a_dial_of_a_silent_host_gets_no_more_time);
-    tcase_add_loop_test(t, only_a_crowded_member_pauses_routine_updates_for_a_timeout, 0, 2);
-    tcase_add_loop_test(t, a_crowded_member_repeats_a_futile_summary_less_often, 0, 2);
+    tcase_add_loop_test(t, only_a_contended_member_pauses_routine_updates_for_a_timeout, 0, 2);
+    tcase_add_loop_test(t, a_contended_member_repeats_a_futile_summary_less_often, 0, 2);
     tcase_add_loop_test(t, a_starved_member_dials_one_peer_at_a_time, 0, ROWS(turns));
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
