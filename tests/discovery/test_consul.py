@@ -297,13 +297,13 @@ class Registration(ConsulCase):
         self.registrations(node).write_text(
             "hearsay-services 1\nservice=web\nid=b\nport=1\ncheck=d\ntcp=\n"
             "deregister-after=2000\nend\n")
-        for _ in range(20):
+
+        def short_run_deregisters():
             node.start()
             time.sleep(0.5)
-            if not node.api.get("agent/services"):
-                break
             node.stop(signal.SIGUSR2)
-        self.assertIn("Deregistered the instance b", node.read_log())
+            return "Deregistered the instance b" in node.read_log()
+        self.wait(short_run_deregisters, 60)
 
     def test_the_file_of_version_1_opens_and_a_damaged_file_is_named(self):
         node = self.agent(1)

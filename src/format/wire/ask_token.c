@@ -15,10 +15,10 @@ static bool read_digits(const uint8_t *token, uint32_t *n)
 {
     *n = 0;
     for (uint32_t i = FIXED_LEN; i < HS_ASK_TOKEN_LEN; i++) {
-        const char *digit = memchr(DIGITS, token[i], sizeof(DIGITS) - 1);
-        if (digit == NULL)
+        uint32_t digit = (uint32_t)(token[i] <= '9' ? token[i] - '0' : token[i] - 'a' + 10) & 15;
+        if (token[i] != (uint8_t)DIGITS[digit])
             return false;
-        *n = *n << 4 | (uint32_t)(digit - DIGITS);
+        *n = *n << 4 | digit;
     }
     return true;
 }
