@@ -107,21 +107,6 @@ START_TEST(the_check_fails_for_one_hopeless_shard_or_if_none_is_protected)
 }
 END_TEST
 
-START_TEST(a_saturated_owner_is_reported_with_its_load)
-{
-    assess();
-    uint32_t before_n = report.problems_n, found_n = 0;
-
-    facts.threads.owner_percent = 97;
-    assess();
-    ck_assert_uint_eq(report.problems_n, before_n + 1);
-    for (uint32_t i = 0; i < report.problems_n; i++)
-        found_n += report.problems[i].code == HS_HEALTH_OWNER_SATURATED &&
-                   strstr(report.problems[i].evidence, "97 %") != NULL;
-    ck_assert_uint_eq(found_n, 1);
-}
-END_TEST
-
 START_TEST(a_silent_master_is_not_reported_as_exited)
 {
     facts.crashes = &(struct hs_guard_io_crash){topo->nodes[0].id, 0, HS_GUARD_BY_SILENCE};
@@ -399,7 +384,6 @@ int main(void)
     tcase_add_loop_test(t, a_node_is_ok_only_without_any_evidence_against_it, 0,
                         (int)(sizeof(states) / sizeof(states[0])));
     tcase_add_test(t, a_member_does_not_wait_for_a_ping_once_both_links_have_closed);
-    tcase_add_test(t, a_saturated_owner_is_reported_with_its_load);
     tcase_add_test(t, each_role_judges_only_what_it_watches);
     tcase_add_test(t, every_problem_is_counted_and_the_first_of_each_code_are_described);
     tcase_add_test(t, a_full_list_keeps_the_most_severe_problems);

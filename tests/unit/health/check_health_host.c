@@ -1,0 +1,37 @@
+/* check_health_host.c - the problems of a node's own threads. */
+/* test: group=compute jobs=quick,asan */
+#include "hs_test.h"
+
+#include "hearsay/health.h"
+
+#include <string.h>
+
+START_TEST(a_saturated_owner_is_reported_with_its_load)
+{
+    static struct hs_health_report report;
+    struct hs_health_node node;
+    struct hs_topo *t = hs_topo_create(1, 0, 0);
+    struct hs_health_facts facts = {.topo = t};
+
+    ck_assert_ptr_nonnull(t);
+    t->is_fleet = t->has_list = true;
+    t->nodes[t->nodes_n++] = (struct hs_topo_node){.master = HS_TOPO_NONE, .zone = ""};
+    hs_health_assess(&facts, &node, &report);
+    ck_assert_uint_eq(report.problems_n, 0);
+    facts.threads.owner_percent = 97;
+    hs_health_assess(&facts, &node, &report);
+    ck_assert_uint_eq(report.problems_n, 1);
+    ck_assert_int_eq(report.problems[0].code, HS_HEALTH_OWNER_SATURATED);
+    ck_assert_ptr_nonnull(strstr(report.problems[0].evidence, "97 %"));
+    hs_topo_destroy(t);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("health_host");
+    TCase *t = tcase_create("threads");
+    tcase_add_test(t, a_saturated_owner_is_reported_with_its_load);
+    suite_add_tcase(s, t);
+    return hs_test_main(s);
+}
