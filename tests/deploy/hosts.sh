@@ -123,7 +123,8 @@ says() { # says HOST WANTED COMMAND...
 run_playbook() {
     ANSIBLE_SSH_EXECUTABLE=$DIR/ssh ANSIBLE_SSH_TRANSFER_METHOD=piped ANSIBLE_HOST_KEY_CHECKING=no \
         ANSIBLE_PIPELINING=yes ansible-playbook -i "$DIR/hosts" "$PLAYBOOK" \
-        -e "hearsay_$KIND=$PACKAGE" -e '{"hearsay_password": "two words"}' "$@" >"$DIR/play.log" 2>&1
+        -e "hearsay_$KIND=$PACKAGE" -e '{"hearsay_password": "two words"}' "$@" \
+        >"$DIR/play.log" 2>&1
 }
 
 apply() {
@@ -172,7 +173,8 @@ play() {
         hold_package_lock 1 &
     fi
     apply -e "hearsay_$KIND=$DIR/anew.$KIND" -e '{"hearsay_extra": ["loglevel verbose"]}'
-    [ -s "$DIR/1/$PREFIX/share/hearsay/again" ] || fail "another build of that version is not installed"
+    [ -s "$DIR/1/$PREFIX/share/hearsay/again" ] ||
+        fail "another build of that version is not installed"
     become_a_fleet
     if [ $KIND = deb ]; then
         grow_in_batches
