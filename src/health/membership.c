@@ -71,6 +71,15 @@ static void judge_zones(struct assessment *a)
                    first->nodename[0] != '\0' ? first->nodename : ADDRESS(first));
 }
 
+/* A member has no link while all its peers restart. */
+static bool awaits_peer(const struct hs_topo *t)
+{
+    for (uint32_t ix = 1; ix < t->nodes_n && !t->is_rejoining; ix++)
+        if (t->nodes[ix].is_restarting)
+            return true;
+    return false;
+}
+
 void health_judge_membership(struct assessment *a)
 {
     const struct hs_topo *t = a->topo;
@@ -80,7 +89,8 @@ void health_judge_membership(struct assessment *a)
     judge_address(a);
     judge_zones(a);
     const struct hs_topo_node *unlisting = find_unlisting_member(t);
-    bool is_alone = t->is_fleet ? t->life == HS_LIFE_JOINING : health_members(t) == 1 && !t->ok;
+    bool is_alone = t->is_fleet ? t->life == HS_LIFE_JOINING && !awaits_peer(t)
+                                : health_members(t) == 1 && !t->ok;
     if (t->is_fleet && t->nodes[0].has_left)
         health_add(a, HS_HEALTH_NOT_JOINED, NULL, "Restart the node to join again",
                    "this node has left its fleet");

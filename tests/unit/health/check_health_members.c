@@ -120,6 +120,21 @@ START_TEST(only_a_connected_fleet_member_with_its_list_tolerates_losses)
 }
 END_TEST
 
+START_TEST(the_restart_of_its_only_peer_is_no_outage_of_a_member)
+{
+    static struct hs_health_report report;
+    struct hs_health_node nodes[2];
+    struct hs_topo *t = fleet_with((struct losses){.ok_n = 2});
+
+    t->life = HS_LIFE_JOINING;
+    t->nodes[1].is_restarting = _i > 0;
+    t->is_rejoining = _i == 2;
+    hs_health_assess(&(struct hs_health_facts){.topo = t, .join_error = "refused"}, nodes, &report);
+    ck_assert_int_eq(report.verdict == HS_HEALTH_DOWN, _i != 1);
+    hs_topo_destroy(t);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("health members");
@@ -128,6 +143,7 @@ int main(void)
     tcase_add_loop_test(t, lost_members_within_the_tolerance_are_a_notice, 0,
                         sizeof(tolerances) / sizeof(tolerances[0]));
     tcase_add_test(t, only_a_connected_fleet_member_with_its_list_tolerates_losses);
+    tcase_add_loop_test(t, the_restart_of_its_only_peer_is_no_outage_of_a_member, 0, 3);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
