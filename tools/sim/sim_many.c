@@ -270,8 +270,7 @@ static int conclude(const struct tool *t, const struct totals *totals)
         printf(", %llu hit a known limit", (unsigned long long)known_n);
     printf(", %llu failed\n", (unsigned long long)totals->failed_n);
     if (!are_rare)
-        printf(
-            "Known limits exceed their documented rate: see docs/reference/limitations.md.\n");
+        printf("Known limits exceed their documented rate: see docs/reference/limitations.md.\n");
     return totals->failed_n == 0 && are_rare ? 0 : 1;
 }
 
