@@ -36,6 +36,18 @@ class Checkpoint(ConsulCase):
         self.start()
         self.resolves(self.third)
 
+    def test_a_suspicion_from_the_downtime_keeps_its_age(self):
+        witness, lost = self.others
+        timeout_s = int(witness.call("CONFIG", "GET", "cluster-node-timeout")[1]) / 1000
+        self.third.stop(signal.SIGUSR2)
+        lost.pause()
+        self.resolves(witness, 1)
+        for _ in lib.during(3 * timeout_s, pause_s=0.5):
+            self.assertEqual(answers(witness, WEB), hosts(1))
+        self.start()
+        self.assertEqual(answers(self.third, WEB), hosts(1))
+        lost.resume()
+
     def test_a_member_that_reaches_nobody_answers_but_is_not_ready(self):
         self.third.stop(signal.SIGUSR2)
         whole = self.file.read_bytes()

@@ -20,6 +20,7 @@ enum {
     SELF_IS_UNHEALTHY,
     SELF_FAILED_AT,
     SELF_STEADY_AT,
+    SELF_WAITS_UNTIL, /* the end of a running wait for a witness, or 0 */
 };
 enum {
     PEER_STATE,
@@ -59,7 +60,19 @@ static void put_self(const struct hs_core *c, struct hs_checkpoint_writer *w)
     v[SELF_IS_UNHEALTHY] = f->health.is_unhealthy;
     v[SELF_FAILED_AT] = f->health.failed_at;
     v[SELF_STEADY_AT] = f->health.steady_at;
+    v[SELF_WAITS_UNTIL] = f->restart.awaits_witness ? f->restart.excuses_until : 0;
     hs_wire_checkpoint_put(w, &e);
+}
+
+/* A suspect may well be running, because a healed partition brings many false suspicions. */
+static bool is_witness(const struct hs_core *c, uint16_t ix)
+{
+    const struct member *m = &c->fleet.members[ix];
+
+    if (c->fleet.restart.awaits_witness)
+        return m->is_witness && (!m->is_gone || fleet_may_be_restarting(c, ix));
+    return fleet_is_trusted(c, ix) ||
+           (m->state == MEMBER_SUSPECT && c->mesh.entries[ix].status == HS_MESH_SUSPECT);
 }
 
 static void put_member(const struct hs_core *c, uint16_t ix, struct hs_checkpoint_writer *w)
@@ -75,8 +88,7 @@ static void put_member(const struct hs_core *c, uint16_t ix, struct hs_checkpoin
     hs_wire_finish_mesh(frame, &(struct hs_mesh_hdr){0}, len);
     v[PEER_STATE] = c->fleet.members[ix].state;
     v[PEER_HAS_LISTED_US] = entry->has_listed_us;
-    v[PEER_IS_WITNESS] =
-        c->fleet.restart.awaits_witness ? c->fleet.members[ix].is_witness : fleet_is_trusted(c, ix);
+    v[PEER_IS_WITNESS] = is_witness(c, ix);
     if (!fleet_is_trusted(c, ix)) {
         v[PEER_STATUS] = entry->status;
         v[PEER_STATUS_AT] = entry->since;
@@ -212,9 +224,6 @@ static void restore_state(struct hs_core *c, uint16_t ix, const int64_t *v, int6
     p->fail_at = v[PEER_FAIL_AT];
     p->returns_by = v[PEER_RETURNS_BY];
     p->suspect_at = v[PEER_SUSPECT_AT];
-    /* On a small side, the member may have had nobody else to whom it could refute its verdict. */
-    if (m->is_suspected && v[PEER_STATUS] == HS_MESH_FAIL)
-        p->suspect_at = c->now.mono.ms;
     p->split_at = v[PEER_SPLIT_AT];
     /* A running process would have renewed this time in each census. */
     p->keeps_until =
@@ -277,10 +286,13 @@ static void restore_self(struct hs_core *c, const int64_t *v, bool has_all_membe
     f->health.steady_at = v[SELF_STEADY_AT];
     f->list.current_at = has_all_members ? v[SELF_CURRENT_AT] : 0;
     f->restart.was_linked = v[SELF_WAS_LINKED] != 0;
+    f->restart.stopped_at = v[SELF_SAVED_AT];
     int64_t absent_at = v[SELF_CURRENT_AT] != 0 ? v[SELF_CURRENT_AT] : v[SELF_SAVED_AT];
 
     fleet_reap_outlasted(c, c->now.mono.ms - absent_at);
     core_fleet_resume(c, v[SELF_GRACE_MS]);
+    if (v[SELF_WAITS_UNTIL] > 0)
+        f->restart.excuses_until = sooner(f->restart.excuses_until, v[SELF_WAITS_UNTIL]);
 }
 
 /* The predecessor has logged and counted these members' changes, so this process does neither. */

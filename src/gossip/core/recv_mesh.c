@@ -230,7 +230,7 @@ static void read_status(struct hs_core *c, struct source from, const struct hs_i
             e->since -= item->age_ms;
     }
     if (e->status != HS_MESH_ALIVE && core_expires(c, ix) && !core_fleet_awaits_restart(c, ix))
-        core_fleet_down_since(c, ix, core_fleet_sent_at(c) - item->down_ms);
+        core_fleet_reported_down(c, ix, core_fleet_sent_at(c) - item->down_ms);
     if (item->small == e->status)
         core_owe_no_more(c, from.neighbour, ix, OWES_STATUS);
 }

@@ -269,6 +269,7 @@ void fleet_member_restore(struct hs_core *c, uint16_t ix, enum member_state stat
                           enum hs_mesh_status status);
 void core_fleet_entry_changed(struct hs_core *c, uint16_t ix);
 void fleet_suspect(struct hs_core *c, uint16_t ix, int64_t lost_at);
+void core_fleet_reported_down(struct hs_core *c, uint16_t ix, int64_t since);
 void fleet_apply_verdict(struct hs_core *c, uint16_t ix);
 void fleet_revive(struct hs_core *c, uint16_t ix);
 void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life,

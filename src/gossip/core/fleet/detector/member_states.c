@@ -151,6 +151,14 @@ static bool is_news_of_downtime(const struct hs_core *c, uint16_t ix)
            past_of(c, ix)->keeps_until == 0;
 }
 
+/* Applies the time in a peer's status. A suspicion from this node's downtime keeps its age. */
+void core_fleet_reported_down(struct hs_core *c, uint16_t ix, int64_t since)
+{
+    core_fleet_down_since(c, ix, since);
+    if (is_news_of_downtime(c, ix) && since > c->fleet.restart.stopped_at)
+        edit_past(c, ix)->suspect_at = sooner(past_of(c, ix)->suspect_at, since);
+}
+
 /* Fails a suspect that has a verdict, unless that verdict has to wait. */
 void fleet_apply_verdict(struct hs_core *c, uint16_t ix)
 {

@@ -4,6 +4,16 @@
  */
 #include "fleet/fleet_calls.h"
 
+/* On a small side, a member may have had nobody to whom it could refute while this node restarted.
+ */
+static int64_t refutable_until(const struct hs_core *c, uint16_t ix)
+{
+    const struct restart *r = &c->fleet.restart;
+
+    return past_of(c, ix)->suspect_at <= r->stopped_at ? r->resumed_at + c->conf.node_timeout_ms
+                                                       : 0;
+}
+
 /* When to stop waiting for a verdict, or for the refutation of a sudden verdict. */
 static int64_t overdue_at(const struct hs_core *c, uint16_t ix, bool is_alone)
 {
@@ -18,7 +28,7 @@ static int64_t overdue_at(const struct hs_core *c, uint16_t ix, bool is_alone)
         e->since <= p->suspect_at && e->since - p->absent_at < 3 * core_mesh_beat_ms(c) / 2;
 
     if (e->status == HS_MESH_FAIL) /* observers need two beats to confirm a silence */
-        return was_quick ? fleet_sudden_until(c, ix) : last_at;
+        return later(was_quick ? fleet_sudden_until(c, ix) : last_at, refutable_until(c, ix));
     if (is_gone && (is_alone || is_split)) /* a refusal needs no confirmation */
         return sooner(fleet_silent_at(c, ix), fleet_probe_at(c, ix));
     if (is_split && !is_pair && c->now.mono.ms >= p->keeps_until) /* it may yet become kept */
