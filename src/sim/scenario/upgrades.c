@@ -15,7 +15,8 @@ bool upgrades_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
             continue;
         restarts_announced(s, i, answers_must_list);
         upgrades_forget(&n->fleet.restart);
-        n->fleet.restart = (struct planned_restart){.announced_at = s->now, .pause_us = pause_us};
+        n->fleet.restart = (struct planned_restart){
+            .announced_at = s->now, .pause_us = pause_us, .ran_since = n->fleet.restart.ran_since};
         n->fleet.is_leaving = n->fleet.is_restarting = true;
         world_command(s, i, &(struct hs_cmd){.type = HS_CMD_RESTART, .grace_ms = GRACE_US / MS});
     }
