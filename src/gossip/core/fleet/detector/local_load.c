@@ -76,6 +76,13 @@ int64_t core_fleet_contended_pause_ms(const struct hs_core *c)
 
 /* ---- the flags of every frame ---- */
 
+/* Whether this node has just returned from a long stall, and may have missed the fleet's news. */
+static bool was_absent(const struct hs_core *c)
+{
+    return c->pause.absent_until != 0 &&
+           c->now.mono.ms < c->pause.absent_until + c->conf.node_timeout_ms;
+}
+
 /* A node that does not refute also postpones the changes of its instances, so its table is no list
  * for a joiner. After the record, the joiner gets a beat to fetch the new definitions. */
 static bool is_outdated(const struct hs_core *c)
@@ -91,8 +98,8 @@ void fleet_flag_health(struct hs_core *c)
 {
     bool is_unsure = c->fleet.health.is_unhealthy || core_is_slow(c);
 
-    c->mesh.own_flags =
-        (is_unsure ? HS_MESH_UNHEALTHY : 0) | (is_outdated(c) ? HS_MESH_NO_LIST : 0);
+    c->mesh.own_flags = (is_unsure ? HS_MESH_UNHEALTHY : 0) |
+                        (is_outdated(c) || was_absent(c) ? HS_MESH_NO_LIST : 0);
 }
 
 /* Records that a timer has run late, or that input was read late. */
