@@ -4,6 +4,7 @@
 import os
 import pathlib
 import signal
+import subprocess
 import urllib.error
 
 import lib
@@ -114,5 +115,33 @@ class Checkpoint(ConsulCase):
         self.assertEqual(answers(self.third, WEB), hosts(1, 2))
 
 
+class WrongKey(ConsulCase):
+    def test_half_of_a_fleet_does_not_become_ready_by_itself(self):
+        key = self.directory() / "key"
+        key.touch(mode=0o600)
+        right, wrong = (subprocess.check_output([lib.CTL, "keygen"]) for _ in range(2))
+        key.write_bytes(right)
+        nodes = [self.agent(i, "--cluster-key-file", key) for i in (1, 2, 3, 4)]
+        for node in nodes:
+            node.api.register(Name="web", Port=WEB_PORT)
+        for node in nodes:
+            self.resolves(node, 1, 2, 3, 4)
+
+        def restart_half(text):
+            key.write_bytes(text)
+            for node in nodes[2:]:
+                node.stop(signal.SIGUSR2)
+            for node in nodes[2:]:
+                node.start()
+
+        readyz = f"http://{host(3)}:{HTTP_PORT}/readyz"
+        restart_half(wrong)
+        for _ in lib.during(12, pause_s=0.5):
+            with self.assertRaisesRegex(urllib.error.HTTPError, "503"):
+                get(readyz)
+        restart_half(right)
+        lib.wait_until(lambda: get(readyz), 30, tolerated=(urllib.error.HTTPError,))
+
+
 if __name__ == "__main__":
-    lib.main(needs_namespace=True)
+    lib.main(needs_namespace=True, side_by_side=2)

@@ -64,15 +64,13 @@ static void put_self(const struct hs_core *c, struct hs_checkpoint_writer *w)
     hs_wire_checkpoint_put(w, &e);
 }
 
-/* A suspect may well be running, because a healed partition brings many false suspicions. */
 static bool is_witness(const struct hs_core *c, uint16_t ix)
 {
     const struct member *m = &c->fleet.members[ix];
 
     if (c->fleet.restart.awaits_witness)
         return m->is_witness && (!m->is_gone || fleet_may_be_restarting(c, ix));
-    return fleet_is_trusted(c, ix) ||
-           (m->state == MEMBER_SUSPECT && c->mesh.entries[ix].status == HS_MESH_SUSPECT);
+    return fleet_is_trusted(c, ix) || fleet_may_refute(c, ix);
 }
 
 static void put_member(const struct hs_core *c, uint16_t ix, struct hs_checkpoint_writer *w)

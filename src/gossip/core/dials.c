@@ -45,6 +45,8 @@ void core_dial_outcome(struct hs_core *c, const struct hs_event *ev, uint16_t ix
         c->fleet.is_rejected = true;
         core_changed(c);
     }
+    if (ev->is_rejected && core_fleet_covers(c, ix))
+        c->fleet.restart.is_rejected |= c->fleet.members[ix].is_witness;
     if (ev->type == HS_EV_LINK_UP) {
         (is_fleets ? core_fleet_connected : core_dial_succeeded)(c, ev->link, ix);
     } else if (ev->type == HS_EV_SECURING) {

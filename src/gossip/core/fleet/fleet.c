@@ -103,7 +103,7 @@ static bool has_living_member(const struct hs_core *c)
     if (awaits_restarting_member(c))
         return true;
     for (uint16_t i = 1; i < c->nodes_hi; i++)
-        if (c->mesh.entries[i].key != 0 && core_mesh_is_alive(c, i))
+        if (c->mesh.entries[i].key != 0 && (core_mesh_is_alive(c, i) || fleet_may_refute(c, i)))
             return true;
     return false;
 }

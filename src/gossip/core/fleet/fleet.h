@@ -114,6 +114,7 @@ struct list_wait {
 struct restart {
     bool is_catching_up;   /* this process has a checkpoint, and no neighbour's table yet */
     bool awaits_witness;   /* no witness has accepted this process's settings yet */
+    bool is_rejected;      /* a TLS handshake with a witness has failed */
     bool was_linked;       /* when the last restart was announced */
     int64_t stopped_at;    /* when the checkpoint was written */
     int64_t resumed_at;    /* the first review with the checkpoint, or 0 */

@@ -45,6 +45,13 @@ static inline bool fleet_is_trusted(const struct hs_core *c, uint16_t ix)
     return m->state == MEMBER_ALIVE || (m->state == MEMBER_UNSTABLE && !m->is_suspected);
 }
 
+/* Such a suspect may well be running, because a healed partition brings many false suspicions. */
+static inline bool fleet_may_refute(const struct hs_core *c, uint16_t ix)
+{
+    return c->fleet.members[ix].state == MEMBER_SUSPECT &&
+           c->mesh.entries[ix].status == HS_MESH_SUSPECT;
+}
+
 /* Whether the member is down or out of sight. An unstable member keeps its state, and so gets no
  * flag, for as long as another member would be kept. */
 static inline bool fleet_is_missing(const struct hs_core *c, uint16_t ix)

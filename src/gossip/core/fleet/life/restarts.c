@@ -88,13 +88,15 @@ void fleet_review_restart(struct hs_core *c)
 }
 
 /* Members that restart with the same wrong key accept each other. Only a witness, whose process ran
- * before the restart, proves the new settings. Returns a witness in service, or NIL16. */
+ * before the restart, proves the new settings. Returns a witness that is in service, or whose
+ * silence a rejected handshake explains, or NIL16. */
 static uint16_t find_witness(const struct hs_core *c)
 {
     for (uint32_t k = 0; k < c->members.n; k++) {
         uint16_t ix = c->members.nodes[(c->own.process + c->mesh.beats_n + k) % c->members.n];
         const struct member *m = &c->fleet.members[ix];
-        if (m->is_witness && member_may_be_listed(m->state))
+        bool may_run = c->fleet.restart.is_rejected && m->state == MEMBER_SILENT;
+        if (m->is_witness && (member_may_be_listed(m->state) || may_run))
             return ix;
     }
     return NIL16;
