@@ -131,7 +131,9 @@ void fleet_review_list(struct hs_core *c)
         l->founds_at = NEVER;
     else if (l->founds_at == NEVER)
         l->founds_at = now + FOUNDING_MS;
-    int64_t at = later(l->founds_at, sooner(f->join_burst_until, l->founds_at + GROWTH_MS_MAX));
+    /* A join burst is noticed up to a beat after its last join. */
+    int64_t calm_at = f->join_burst_until - core_mesh_beat_ms(c);
+    int64_t at = later(l->founds_at, sooner(calm_at, l->founds_at + GROWTH_MS_MAX));
 
     at = sooner(at, l->started_at + later(c->conf.keep_ms, FOUNDING_MS));
     at = sooner(later(at, l->peer_until), l->started_at + later(c->conf.keep_ms, PEER_WAIT_MS_MIN));

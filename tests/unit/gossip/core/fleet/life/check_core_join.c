@@ -255,7 +255,7 @@ START_TEST(a_join_burst_postpones_a_new_list)
     joins(1);
     run(4000);
     records_arrive(2, 4 + (uint32_t)_i);
-    ASSERT_AFTER(_i == 0 ? 1000 : 500 + 5 * BEAT_MS, view()->has_list);
+    ASSERT_AFTER(_i == 0 ? 1000 : 500 + 4 * BEAT_MS, view()->has_list);
 }
 END_TEST
 
