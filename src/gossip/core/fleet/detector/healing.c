@@ -26,6 +26,22 @@ static uint16_t predecessor(const struct hs_core *c, uint32_t rank, uint32_t k)
     return c->members.nodes[(rank + c->members.n - k) % c->members.n];
 }
 
+/* A restarted node that reaches nobody ends the inherited graces before it misses any member. */
+static void dial_restarting_members(struct hs_core *c)
+{
+    const struct restart *r = &c->fleet.restart;
+
+    if (!r->is_catching_up || r->resumed_at == 0 || fleet_has_working_link(c))
+        return;
+    for (uint32_t k = 0, dials_n = 0; k < c->members.n && dials_n < RINGS; k++) {
+        uint16_t ix = c->members.nodes[(c->own.process + k) % c->members.n];
+        if (fleet_may_have_returned(c, ix)) {
+            fleet_want(c, ix, TICK_MS);
+            dials_n++;
+        }
+    }
+}
+
 void fleet_healing_beat(struct hs_core *c)
 {
     uint32_t rank = core_member_rank(c, SELF), gap_n = 0;
@@ -37,6 +53,7 @@ void fleet_healing_beat(struct hs_core *c)
     for (uint32_t k = 1 + c->mesh.beats_n % round_beats; k <= gap_n; k += round_beats)
         if (is_worth_dialling(c, predecessor(c, rank, k)))
             fleet_want(c, predecessor(c, rank, k), TICK_MS);
+    dial_restarting_members(c);
 }
 
 /* Dials one doubted member per beat. */
