@@ -128,9 +128,9 @@ if(CMAKE_C_COMPILER_ID STREQUAL GNU AND NOT CMAKE_BUILD_TYPE STREQUAL Debug AND 
 endif()
 
 # tools/dev compiles sanitized builds without optimisation, which takes a quarter of the time. Under
-# AddressSanitizer the tests spend their time in these modules, so optimising them pays.
+# AddressSanitizer CI's tests spend their time in these modules, so optimising them pays.
 if(HS_SANITIZE MATCHES address AND NOT HS_FUZZ)
-  foreach(module base wire resp topo definitions catalog conf prefilter core lease guard)
+  foreach(module base wire resp topo definitions catalog prefilter)
     target_compile_options(hs_${module} PRIVATE -O1)
   endforeach()
 endif()

@@ -5,17 +5,13 @@ set(test_jobs quick rest nightly asan asan-nightly tsan tsan-nightly)
 set(other_runners "guard: trials" "hosts: trials" "consul: consul")
 
 # Two pools limit how many tests run at once. `compute` has one slot per core. `load` is the share
-# of the cores, in percent, that waiting tests may use. Sanitized programs need more of it.
+# of the cores, in percent, that waiting tests may use.
 include(ProcessorCount)
 ProcessorCount(cores)
 if(cores EQUAL 0)
   set(cores 1)
 endif()
-if(HS_SANITIZE)
-  math(EXPR load_max "${cores} * 75")
-else()
-  math(EXPR load_max "${cores} * 100")
-endif()
+math(EXPR load_max "${cores} * 100")
 set(CTEST_RESOURCE_SPEC_FILE ${CMAKE_BINARY_DIR}/test-pools.json)
 file(WRITE ${CTEST_RESOURCE_SPEC_FILE} "{\"version\": {\"major\": 1, \"minor\": 0}, \"local\": [{
   \"compute\": [{\"id\": \"0\", \"slots\": ${cores}}],

@@ -178,8 +178,9 @@ class Dev(unittest.TestCase):
         self.assertEqual(re.findall(r"^(\w+) .* \d+ s$", done.stdout, re.M),
                          [*self.listed("run"), "total"])
         self.assertEqual((self.root / "build/logs/tsan.log").read_text(), "ran tsan --quick\n")
-        self.assertEqual((self.root / "build/logs/prebuild.log").read_text(),
-                         "ran deps dev\nran prebuild\n")
+        for job in "asan", "tsan":
+            self.assertEqual((self.root / f"build/logs/prebuild-{job}.log").read_text(),
+                             f"ran deps dev\nran prebuild {job}\n")
 
     def listed(self, script):
         return subprocess.check_output([self.root / ".ci" / script, "--list"], text=True).split()

@@ -194,12 +194,11 @@ verb_tsan() {
     sanitized tsan thread "$@"
 }
 
-# Compiles what `asan --quick` and `tsan --quick` run.
+# prebuild asan|tsan: compiles what that job runs with --quick.
 verb_prebuild() {
-    configure_sanitized build-asan address,undefined
-    compile build-asan tests-asan
-    configure_sanitized build-tsan thread
-    compile build-tsan tests-tsan
+    local -A sanitizers=([asan]='address,undefined' [tsan]=thread)
+    configure_sanitized "build-$1" "${sanitizers[$1]}"
+    compile "build-$1" "tests-$1"
 }
 
 fuzz_one() {
