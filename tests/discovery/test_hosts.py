@@ -1,4 +1,4 @@
-# test: group=waiting load=75 jobs=rest,asan-nightly,tsan-nightly
+# test: group=waiting load=75 jobs=nightly,asan-nightly,tsan-nightly
 """Fleets on hosts that have two IPv4 addresses and an IPv6 address each.
 
 Host i is a network namespace with 10.0.0.i, 10.0.0.(100 + i) and fd00::i. Members get the README's

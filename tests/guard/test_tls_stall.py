@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test: group=waiting load=100 jobs=rest,asan-nightly
+# test: group=waiting load=100 jobs=nightly,asan-nightly
 """A guard waits for a stalled TLS master without using the CPU."""
 import pathlib
 import tempfile
