@@ -69,7 +69,7 @@ void fleet_test_doubts(struct hs_core *c)
             fleet_want(c, ix, TICK_MS);
             break;
         }
-        fleet_repeat_heartbeat(
-            c, ix); /* only a reply ends a doubt; a neighbour that talks gets no heartbeat */
+        /* Only a reply ends a doubt, and a neighbour that talks gets no heartbeat. */
+        fleet_repeat_heartbeat(c, ix);
     }
 }
