@@ -43,7 +43,8 @@ struct member {
     bool is_displaced : 1;       /* another node has answered at the address of this record */
     bool is_reporter : 1;        /* the member may be in another member's `reporters` */
     bool is_witness : 1;   /* its process was trusted before this node's restart (restarts.c) */
-    bool is_inherited : 1; /* only the checkpoint has told this process of the member */
+    bool is_inherited : 1; /* this process may know the member only from checkpoints */
+    bool is_excused : 1;   /* its host has refused a connection, which a restart may explain */
 };
 
 /* A member with which this node has a link, or wants a link. */

@@ -332,6 +332,7 @@ void fleet_greet(struct hs_core *c, uint16_t ix);
 void core_fleet_answered(struct hs_core *c, uint16_t ix);
 void core_fleet_closing(struct hs_core *c, uint16_t ix);
 void core_fleet_link_lost(struct hs_core *c, uint16_t ix, bool was_neighbour);
+void fleet_suspect_crash(struct hs_core *c, uint16_t ix);
 void core_fleet_dial_failed(struct hs_core *c, uint16_t ix, bool is_refused);
 void fleet_review_watches(struct hs_core *c, bool has_successors);
 void fleet_send_heartbeats(struct hs_core *c, bool tests_all);

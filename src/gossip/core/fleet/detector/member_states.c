@@ -249,8 +249,10 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
         c->fleet.list.table_at != 0)
         m->joined_at = c->now.mono.ms;
     m->came_suspected = m->state == MEMBER_UNKNOWN && status != NULL;
-    m->is_displaced = m->is_inherited = false;
-    m->is_witness &= life->process == c->mesh.entries[ix].process && !life->has_left;
+    m->is_displaced = false;
+    /* Another record of the same process may come from a peer's checkpoint, and proves no life. */
+    if (life->process != c->mesh.entries[ix].process || life->has_left)
+        m->is_inherited = m->is_witness = m->is_excused = false;
     m->hold_s = life->hold_s;
     m->is_throttled = life->is_throttled;
     m->reporters_n = 0;

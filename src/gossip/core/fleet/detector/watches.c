@@ -134,6 +134,16 @@ static void shun(struct hs_core *c, uint16_t ix)
         c->now.mono.ms + SHUN_TIMEOUTS * (int64_t)c->conf.node_timeout_ms;
 }
 
+/* Concludes from a refused connection that the member's process has ended. */
+void fleet_suspect_crash(struct hs_core *c, uint16_t ix)
+{
+    shun(c, ix);
+    if (c->fleet.health.is_unhealthy)
+        fleet_doubt(c, ix);
+    else
+        core_mesh_raise(c, ix, HS_MESH_GONE);
+}
+
 /* Ends the current dial. A refusal, or another node at the address, shows that no process runs. */
 void core_fleet_dial_failed(struct hs_core *c, uint16_t ix, bool is_refused)
 {
@@ -153,15 +163,12 @@ void core_fleet_dial_failed(struct hs_core *c, uint16_t ix, bool is_refused)
     w->wanted_until = 0;
     if (fleet_may_be_restarting(c, ix) && c->mesh.entries[ix].status == HS_MESH_ALIVE) {
         edit_past(c, ix)->shunned_until = c->fleet.restart.excuses_until;
+        c->fleet.members[ix].is_excused = true;
         return;
     }
     if (fleet_is_shunned(c, ix) && fleet_is_trusted(c, ix))
         return; /* the member has refuted, so a firewall refuses this node */
-    shun(c, ix);
-    if (c->fleet.health.is_unhealthy)
-        fleet_doubt(c, ix);
-    else
-        core_mesh_raise(c, ix, HS_MESH_GONE);
+    fleet_suspect_crash(c, ix);
 }
 
 /* ---- the review ---- */

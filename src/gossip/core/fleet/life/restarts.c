@@ -71,6 +71,23 @@ static void apply_deferred_verdicts(struct hs_core *c)
             fleet_apply_verdict(c, f->suspects[i]);
 }
 
+/* A refusal counts now, because a further dial may meet silence, which takes longer to confirm. */
+static void end_excuses(struct hs_core *c)
+{
+    struct fleet *f = &c->fleet;
+
+    f->restart.excuses_until = 0;
+    f->rings[0].is_due = true; /* a shunned member needs a watcher again */
+    if (f->restart.awaits_witness)
+        apply_deferred_verdicts(c);
+    for (uint16_t i = 1; i < c->nodes_hi; i++) {
+        if (f->members[i].is_excused && fleet_is_trusted(c, i)) {
+            fleet_suspect_crash(c, i);
+            fleet_want(c, i, TICK_MS); /* the member may have returned unseen */
+        }
+    }
+}
+
 void fleet_review_restart(struct hs_core *c)
 {
     struct restart *r = &c->fleet.restart;
@@ -79,12 +96,8 @@ void fleet_review_restart(struct hs_core *c)
         r->resumed_at = c->now.mono.ms;
     if (r->is_catching_up && fleet_is_due(c, r->resumed_at + c->conf.node_timeout_ms))
         fleet_end_catching_up(c);
-    if (r->excuses_until != 0 && fleet_is_due(c, r->excuses_until)) {
-        r->excuses_until = 0;
-        c->fleet.rings[0].is_due = true; /* an excused member needs a watcher again */
-        if (r->awaits_witness)
-            apply_deferred_verdicts(c);
-    }
+    if (r->excuses_until != 0 && fleet_is_due(c, r->excuses_until))
+        end_excuses(c);
 }
 
 /* Members that restart with the same wrong key accept each other. Only a witness, whose process ran
@@ -114,7 +127,7 @@ void fleet_restart_table_arrived(struct hs_core *c, uint16_t sender)
 {
     struct member *m = &c->fleet.members[sender];
 
-    m->is_inherited = false;
+    m->is_inherited = m->is_excused = false;
     if (c->fleet.restart.awaits_witness && m->is_witness)
         end_wait_for_witness(c);
 }
