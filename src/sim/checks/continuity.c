@@ -67,6 +67,29 @@ void continuity_started(struct hs_sim *s, uint32_t i, bool is_restored)
         violation(s, i, "continuous: its restart has ended its hold");
 }
 
+/* A paused or restarting member returns by itself. */
+static bool is_near(const struct hs_sim *s, uint32_t i, uint32_t host)
+{
+    return !net_blocked(s, i, host) &&
+           (s->nodes[host].running || s->nodes[host].fleet.is_restarting);
+}
+
+/* Whether the members that were lost with that member, or later, outnumber the near side. If not, a
+ * process that never restarts stops keeping the member too. */
+static bool is_lost_with_most(struct hs_sim *s, uint32_t i, const struct hs_topo *old,
+                              const struct hs_node_id *id)
+{
+    int64_t lost_at = reach_of(s, i, reach_member(s, id)).since;
+    uint32_t near_n = 0, far_n = 0;
+
+    for (uint32_t host = 0; host < s->n; host++)
+        near_n += host == i || is_near(s, i, host);
+    for (const struct hs_topo_node *n = old->nodes + 1; n < old->nodes + old->nodes_n; n++)
+        far_n += n->is_kept && !is_near(s, i, fleet_id_of(s, &n->id)->node) &&
+                 reach_of(s, i, reach_member(s, &n->id)).since >= lost_at;
+    return far_n > near_n;
+}
+
 /* A member becomes kept within SETTLED_US of the suspicion from which service-hold-time counts. */
 static void check_far_side(struct hs_sim *s, uint32_t i, const struct hs_topo *old)
 {
@@ -80,7 +103,7 @@ static void check_far_side(struct hs_sim *s, uint32_t i, const struct hs_topo *o
         uint16_t node = hs_topo_find(t, &n->id);
 
         if (net_blocked(s, i, host) && node != HS_TOPO_NONE &&
-            !hs_catalog_is_in_service(&t->nodes[node]))
+            !hs_catalog_is_in_service(&t->nodes[node]) && is_lost_with_most(s, i, old, &n->id))
             violation(s, i, "continuous: it has stopped keeping host %u after its restart", host);
     }
 }
@@ -95,6 +118,6 @@ void continuity_check(struct hs_sim *s, uint32_t i)
         return;
     if (!s->nodes[i].snapshots.seen->has_list && s->now > h->started_at + WORKS_US)
         violation(s, i, "continuous: it has given no answer since its restart");
-    if (2 * old->kept_n > old->nodes_n && s->healed_at + SETTLED_US <= r->announced_at)
+    if (s->healed_at + SETTLED_US <= r->announced_at)
         check_far_side(s, i, old);
 }

@@ -17,6 +17,8 @@ static void start_member(struct hs_sim *s, uint32_t i, const struct hs_topo *boo
         n->fleet.restart.started_at = s->now;
     for (uint32_t k = 1; k < boot->nodes_n; k++)
         n->fleet.remembered_n += (boot->nodes[k].flags & HS_NODE_FAIL) == 0;
+    if (s->answers.hosts != NULL) /* the process has no instances before its first offer */
+        announced_offer(&s->answers.hosts[i], "");
     fleet_seen(s, i);
 }
 
