@@ -14,5 +14,8 @@ bool hs_core_checkpoint(const struct hs_core *c, struct hs_checkpoint_writer *w)
  * a step, and its contents are discarded. Returns false, and changes nothing, if the checkpoint is
  * malformed, belongs to another node or fleet, or is older than its grace. */
 bool hs_core_restore(struct hs_core *c, struct hs_checkpoint_reader r, struct hs_actions *scratch);
+/* Call before the first step, if the previous process has left a checkpoint, even an invalid one.
+ */
+void hs_core_follow_restart(struct hs_core *c);
 
 #endif

@@ -77,6 +77,7 @@ struct hs_owner_conf {
     struct hs_core_opts core;
     const struct hs_topo *boot;
     struct hs_checkpoint_reader checkpoint; /* of the previous process; may be empty */
+    bool follows_restart;                   /* that process has left a checkpoint, valid or not */
     struct hs_net *net;
     struct hs_tls *tls; /* NULL without TLS */
     uint32_t reactors;

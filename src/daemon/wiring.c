@@ -260,6 +260,7 @@ static int build_owner(struct daemon *d)
     if (!draw(&conf.core.seed, sizeof(conf.core.seed)))
         return daemon_fail(d, DAEMON_REFUSED, "getrandom() failed: %s.", strerror(errno));
     void *checkpoint = daemon_checkpoint_load(d, &conf.checkpoint);
+    conf.follows_restart = d->has_checkpoint;
     d->owner = hs_owner_create(&conf);
     if (d->consul != NULL)
         hs_consul_restore(d->consul, conf.checkpoint);

@@ -107,6 +107,15 @@ class Checkpoint(ConsulCase):
         self.start()
         self.becomes(lambda: metric(self.third, PASSING % "db"), None)
 
+    def test_without_a_valid_file_a_member_waits_for_peers_that_may_be_restarting(self):
+        for node in self.third, *self.others:
+            node.stop(signal.SIGUSR2)
+        self.file.write_text("damaged")
+        self.third.start()
+        for _ in lib.during(7, pause_s=0.5):  # longer than a new fleet waits
+            self.assertEqual(status(self.third, WEB), "SERVFAIL")
+        self.becomes(lambda: status(self.third, WEB), "NXDOMAIN")
+
     def test_a_restart_goes_on_without_its_file(self):
         os.mkdir(f"{self.file}.tmp")
         self.assertEqual(self.third.stop(signal.SIGUSR2), 0)

@@ -2,10 +2,14 @@
  * after its last step. */
 #include "owner_int.h"
 
+#include <hearsay/core_checkpoint.h>
+
 bool owner_restore(struct hs_owner *o, const struct hs_owner_conf *conf)
 {
     struct hs_actions scratch = {
         .v = o->acts.v, .max = o->acts.max, .bytes_max = hs_core_bytes_max(&conf->core)};
+    if (conf->follows_restart)
+        hs_core_follow_restart(o->core);
     if (conf->checkpoint.left == 0)
         return true;
     scratch.bytes = hs_reserve(scratch.bytes_max);

@@ -1,6 +1,8 @@
 /* upgrades.c - planned restarts of fleet members, as a service manager makes them. */
 #include "sim_int.h"
 
+#include <hearsay/core_checkpoint.h>
+
 /* "upgrade SET for TIME": each next process starts that long after its predecessor has ended. */
 bool upgrades_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
 {
@@ -63,6 +65,7 @@ static void restore_checkpoint(struct hs_sim *s, uint32_t i)
         snapshots_viewer(s, i), clocks_now(s, i).mono,
         (struct hs_checkpoint_reader){r->checkpoint, r->checkpoint_len}, &s->acts);
 
+    hs_core_follow_restart(s->nodes[i].core);
     if (is_restored)
         h->knows_since = r->knows_since;
     hs_core_check(s->nodes[i].core);

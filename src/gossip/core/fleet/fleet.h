@@ -109,6 +109,7 @@ struct list_wait {
     int64_t requested_at;
     uint32_t awaited_n; /* contacts that were awaited at the start */
     int64_t current_at; /* when the checkpoint's list was current; 0 without a complete list */
+    int64_t peers_restart_until; /* a contact that refuses may be part of this node's rollout */
 };
 
 /* This node's own planned restart (restarts.c). */
@@ -116,6 +117,7 @@ struct restart {
     bool is_catching_up;   /* this process has a checkpoint, and no neighbour's table yet */
     bool awaits_witness;   /* no witness has accepted this process's settings yet */
     bool is_rejected;      /* a TLS handshake with a witness has failed */
+    bool has_excused;      /* a member's refusal has been excused */
     bool was_linked;       /* when the last restart was announced */
     int64_t stopped_at;    /* when the checkpoint was written */
     int64_t resumed_at;    /* the first review with the checkpoint, or 0 */
@@ -210,6 +212,7 @@ struct fleet {
     bool stops_in_service;       /* that stop did not follow a leave */
     bool is_unlisted, is_cloned; /* removed by the fleet; duplicate ID. Handled at step end. */
     int64_t released_at;         /* deadline of the DRAINING or LEAVING state */
+    int64_t dials_kept_until;    /* see dial_kept_members() */
     int64_t joined_at, sweep_at;
     int64_t stalled_at, backlog_until; /* start of the last stall; end of its input backlog */
 };

@@ -126,6 +126,14 @@ static inline struct watch *fleet_watch_of(const struct hs_core *c, uint16_t ix)
     return place == 0 ? NULL : &c->fleet.watches[place - 1];
 }
 
+/* The end of a table, or an equal hash, proves that this node has every record of the neighbour.
+ */
+static inline bool fleet_has_table(const struct hs_core *c, const struct neighbour *n,
+                                   uint64_t hash)
+{
+    return (n->flags & HS_MESH_TABLE_END) != 0 || hash == c->mesh.hash;
+}
+
 static inline void fleet_review_soon(struct hs_core *c)
 {
     c->fleet.review_at = 0;
@@ -361,7 +369,6 @@ void fleet_review_join(struct hs_core *c);
 /* life/list.c */
 uint32_t fleet_awaited_n(const struct hs_core *c);
 void core_fleet_list_reset(struct hs_core *c);
-bool fleet_has_table(const struct hs_core *c, const struct neighbour *n, uint64_t hash);
 void core_fleet_list_compare(struct hs_core *c, struct neighbour *n, uint64_t hash);
 void fleet_review_list(struct hs_core *c);
 

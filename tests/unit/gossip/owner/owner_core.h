@@ -182,6 +182,11 @@ bool hs_core_restore(struct hs_core *c, struct hs_checkpoint_reader r, struct hs
     return false;
 }
 
+void hs_core_follow_restart(struct hs_core *c)
+{
+    (void)c;
+}
+
 bool hs_core_has_member(struct hs_core *c, const struct hs_node_id *id)
 {
     (void)c;

@@ -93,13 +93,21 @@ static bool is_outdated(const struct hs_core *c)
            c->now.mono.ms < c->mesh.entries[SELF].since + core_mesh_beat_ms(c);
 }
 
+/* A joiner would take the refusal of an excused member for a crash. */
+static bool is_list_provisional(const struct hs_core *c)
+{
+    const struct restart *r = &c->fleet.restart;
+
+    return r->awaits_witness && r->has_excused && c->now.mono.ms < r->excuses_until;
+}
+
 /* A slow node notices its own faults late, so it must end nobody's doubts. */
 void fleet_flag_health(struct hs_core *c)
 {
     bool is_unsure = c->fleet.health.is_unhealthy || core_is_slow(c);
+    bool lacks_list = is_outdated(c) || was_absent(c) || is_list_provisional(c);
 
-    c->mesh.own_flags = (is_unsure ? HS_MESH_UNHEALTHY : 0) |
-                        (is_outdated(c) || was_absent(c) ? HS_MESH_NO_LIST : 0);
+    c->mesh.own_flags = (is_unsure ? HS_MESH_UNHEALTHY : 0) | (lacks_list ? HS_MESH_NO_LIST : 0);
 }
 
 /* Records that a timer has run late, or that input was read late. */

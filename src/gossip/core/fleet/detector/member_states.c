@@ -236,6 +236,20 @@ static void begin_grace(struct hs_core *c, uint16_t ix, const struct hs_life_ext
     c->fleet.graces_end_at = sooner(c->fleet.graces_end_at, c->now.mono.ms + left_ms);
 }
 
+/* A record's version is twice the Unix time at which its member wrote the record. */
+static int64_t written_at(const struct hs_core *c, uint16_t ix)
+{
+    return (int64_t)(c->mesh.entries[ix].version / 2);
+}
+
+/* A frame may have waited for any part of this node's stall. The wall clocks tell which part. */
+static int64_t final_record_age_ms(const struct hs_core *c, uint16_t ix, int64_t stated_ms)
+{
+    int64_t unread_ms = c->now.mono.ms - core_fleet_sent_at(c);
+
+    return later(stated_ms, sooner(c->now.wall.ms - written_at(c, ix), stated_ms + unread_ms));
+}
+
 /* Applies a member's new record. `status` is the status that came with the record, or NULL. Call
  * before the life cycle of the record is stored. */
 void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life,
@@ -257,7 +271,7 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
     m->is_throttled = life->is_throttled;
     m->reporters_n = 0;
     if (life->has_left) {
-        int64_t elapsed_ms = status != NULL ? status->down_ms : 0;
+        int64_t elapsed_ms = final_record_age_ms(c, ix, status != NULL ? status->down_ms : 0);
 
         if (life->grace_ms != 0)
             begin_grace(c, ix, life, elapsed_ms);
@@ -288,7 +302,5 @@ void core_fleet_show_member(const struct hs_core *c, uint16_t ix, struct hs_topo
         ix == SELF || n->is_restarting ? hold_s != 0 : m->state == MEMBER_UNSTABLE;
     if (ix != SELF)
         n->has_left = m->state == MEMBER_LEFT;
-    /* A record's version is twice the Unix time at which its member wrote the record. */
-    n->steady_ms =
-        hold_s == 0 ? 0 : (int64_t)(c->mesh.entries[ix].version / 2) + 1000 * (int64_t)hold_s;
+    n->steady_ms = hold_s == 0 ? 0 : written_at(c, ix) + 1000 * (int64_t)hold_s;
 }

@@ -163,7 +163,8 @@ void core_fleet_dial_failed(struct hs_core *c, uint16_t ix, bool is_refused)
     w->wanted_until = 0;
     if (fleet_may_be_restarting(c, ix) && c->mesh.entries[ix].status == HS_MESH_ALIVE) {
         edit_past(c, ix)->shunned_until = c->fleet.restart.excuses_until;
-        c->fleet.members[ix].is_excused = true;
+        c->fleet.members[ix].is_excused = c->fleet.restart.has_excused = true;
+        fleet_flag_health(c);
         return;
     }
     if (fleet_is_shunned(c, ix) && fleet_is_trusted(c, ix))

@@ -53,13 +53,6 @@ static bool has_unmarked_table(const struct hs_core *c, const struct neighbour *
            !core_fleet_has_join_burst(c);
 }
 
-/* The end of a table, or an equal hash, proves that this node has every record of the neighbour.
- */
-bool fleet_has_table(const struct hs_core *c, const struct neighbour *n, uint64_t hash)
-{
-    return (n->flags & HS_MESH_TABLE_END) != 0 || hash == c->mesh.hash;
-}
-
 /* Call after the items of each frame. */
 void core_fleet_list_compare(struct hs_core *c, struct neighbour *n, uint64_t hash)
 {
@@ -135,6 +128,8 @@ void fleet_review_list(struct hs_core *c)
     int64_t calm_at = f->join_burst_until - core_mesh_beat_ms(c);
     int64_t at = later(l->founds_at, sooner(calm_at, l->founds_at + GROWTH_MS_MAX));
 
+    if (fleet_trusted_n(c) <= l->awaited_n)
+        at = later(at, l->peers_restart_until);
     at = sooner(at, l->started_at + later(c->conf.keep_ms, FOUNDING_MS));
     at = sooner(later(at, l->peer_until), l->started_at + later(c->conf.keep_ms, PEER_WAIT_MS_MIN));
     if (fleet_is_due(c, at))

@@ -6,6 +6,8 @@
  */
 #include "fleet/fleet_calls.h"
 
+#include <hearsay/core_checkpoint.h>
+
 /* A crash looks like an unheard restart, and a lost host must leave the answers within 15 s. */
 enum { EXCUSE_MS_MAX = 10000 };
 
@@ -37,6 +39,11 @@ void fleet_review_graces(struct hs_core *c)
 }
 
 /* ---- this node's own restart ---- */
+
+void hs_core_follow_restart(struct hs_core *c)
+{
+    c->fleet.list.peers_restart_until = c->now.mono.ms + EXCUSE_MS_MAX;
+}
 
 /* Call once a checkpoint is restored. The first record that any member gets must have the hold. */
 void core_fleet_resume(struct hs_core *c, int64_t grace_ms)

@@ -63,6 +63,25 @@ START_TEST(a_node_that_hears_late_grants_only_the_rest_of_the_grace)
 }
 END_TEST
 
+START_TEST(a_stalled_node_counts_the_time_for_which_the_announcement_was_unread)
+{
+    enum { STALL_MS = 5000 };
+    /* The first clock and the last clock are wrong. */
+    static const int64_t age_ms[] = {-60000, 2000, 60000}, unread_ms[] = {0, 2000, STALL_MS};
+
+    start_calm(4);
+    stall(STALL_MS);
+    peers[PEER].version = 2 * (uint64_t)(s.now.wall.ms - age_ms[_i]);
+    announces_restart(PEER, GRACE_MS);
+    uint16_t ix = core_index_find(s.core, id_of(PEER));
+    int64_t counted_ms = s.now.mono.ms + GRACE_MS - past_of(s.core, ix)->returns_by;
+
+    /* A stall counts from the first missed tick. */
+    ck_assert_int_le(counted_ms, unread_ms[_i]);
+    ck_assert_int_ge(counted_ms, unread_ms[_i] - BEAT_MS);
+}
+END_TEST
+
 START_TEST(the_final_record_has_the_grace_rounded_up)
 {
     static const uint32_t asked_ms[] = {1, 10000, 10001, HS_GRACE_MS_MAX};
@@ -99,6 +118,8 @@ int main(void)
     tcase_add_test(t, a_return_ends_the_grace_without_a_failure);
     tcase_add_test(t, each_member_has_its_own_grace);
     tcase_add_test(t, a_node_that_hears_late_grants_only_the_rest_of_the_grace);
+    tcase_add_loop_test(t, a_stalled_node_counts_the_time_for_which_the_announcement_was_unread, 0,
+                        3);
     tcase_add_loop_test(t, the_final_record_has_the_grace_rounded_up, 0, 4);
     tcase_add_test(t, a_restart_does_not_bring_a_leaving_member_back);
     suite_add_tcase(suite, t);
