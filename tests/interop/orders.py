@@ -219,7 +219,7 @@ class Orders(Slots):
 
     def swap(self) -> Told:
         """A node that has no keys goes on as a process of the other kind, with the same file."""
-        node = self.pick(n for n in self.up() if n.name[0] == "h")
+        node = self.pick(n for n in self.up() if n.name[0] == "h" and not self.has_keys(n.me()))
         node.stop()
         kind = process.Hearsay if node.binary == self.c.kinds["s"].binary else self.c.kinds["s"]
         node.binary = kind.binary
