@@ -75,7 +75,8 @@ static bool is_near(const struct hs_sim *s, uint32_t i, uint32_t host)
 }
 
 /* Whether the members that were lost with that member, or later, outnumber the near side. If not, a
- * process that never restarts stops keeping the member too. */
+ * process that never restarts stops keeping the member too. So does a process that pauses during
+ * the loss, and therefore sees two smaller losses. */
 static bool is_lost_with_most(struct hs_sim *s, uint32_t i, const struct hs_topo *old,
                               const struct hs_node_id *id)
 {
@@ -87,7 +88,7 @@ static bool is_lost_with_most(struct hs_sim *s, uint32_t i, const struct hs_topo
     for (const struct hs_topo_node *n = old->nodes + 1; n < old->nodes + old->nodes_n; n++)
         far_n += n->is_kept && !is_near(s, i, fleet_id_of(s, &n->id)->node) &&
                  reach_of(s, i, reach_member(s, &n->id)).since >= lost_at;
-    return far_n > near_n;
+    return far_n > near_n && s->nodes[i].fleet.restart.woke_at <= lost_at;
 }
 
 /* A member becomes kept within SETTLED_US of the suspicion from which service-hold-time counts. */

@@ -17,6 +17,7 @@ enum { FLEET_SEEDS = 3 }; /* the first addresses are in every member's `join` */
 struct planned_restart {
     int64_t announced_at, exited_at, started_at;
     int64_t listed_at;   /* the next process had its member list */
+    int64_t woke_at;     /* the end of the last pause of any earlier process */
     int64_t troubled_at; /* the first other fault since the announcement */
     int64_t pause_us;    /* between the two processes */
     /* What the old process has left. The pointers are NULL until it has exited. */

@@ -17,8 +17,10 @@ bool upgrades_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
             continue;
         restarts_announced(s, i, answers_must_list);
         upgrades_forget(&n->fleet.restart);
-        n->fleet.restart = (struct planned_restart){
-            .announced_at = s->now, .pause_us = pause_us, .ran_since = n->fleet.restart.ran_since};
+        n->fleet.restart = (struct planned_restart){.announced_at = s->now,
+                                                    .pause_us = pause_us,
+                                                    .ran_since = n->fleet.restart.ran_since,
+                                                    .woke_at = n->fleet.restart.woke_at};
         n->fleet.is_leaving = n->fleet.is_restarting = true;
         world_command(s, i, &(struct hs_cmd){.type = HS_CMD_RESTART, .grace_ms = GRACE_US / MS});
     }
@@ -45,6 +47,7 @@ static void save_checkpoint(struct hs_sim *s, uint32_t i)
     r->checkpoint = w.p;
     r->checkpoint_len = hs_viewer_checkpoint(n->snapshots.viewer, n->snapshots.seen, &w) ? w.n : 0;
     r->ran_since = hs_max(n->fleet.started_at, n->paused_until);
+    r->woke_at = hs_max(r->woke_at, n->paused_until);
     r->knows_since = n->fleet.knows_since;
     r->last_view = n->snapshots.seen;
     n->snapshots.seen = NULL;
