@@ -112,6 +112,7 @@ class Checkpoint(ConsulCase):
             node.stop(signal.SIGUSR2)
         self.file.write_text("damaged")
         self.third.start()
+        self.agent(4, seed=3)
         for _ in lib.during(7, pause_s=0.5):  # longer than a new fleet waits
             self.assertEqual(status(self.third, WEB), "SERVFAIL")
         self.becomes(lambda: status(self.third, WEB), "NXDOMAIN")

@@ -86,12 +86,11 @@ static bool awaits_restarting_member(const struct hs_core *c)
 /* A partition may have healed since the last dial, and an unheard restart counts as a crash. */
 static void dial_kept_members(struct hs_core *c)
 {
-    struct fleet *f = &c->fleet;
+    const struct fleet *f = &c->fleet;
 
     for (uint32_t i = f->suspects_n, dials_n = 0; i-- > 0 && dials_n < RINGS;) {
         if (f->members[f->suspects[i]].state == MEMBER_KEPT) {
             fleet_want(c, f->suspects[i], core_mesh_beat_ms(c));
-            f->dials_kept_until = c->now.mono.ms + core_mesh_beat_ms(c);
             dials_n++;
         }
     }
@@ -109,17 +108,31 @@ static void finish_drain(struct hs_core *c)
     int64_t wait_ms = sooner(LEAVE_TIMEOUTS * (int64_t)c->conf.node_timeout_ms, LEAVE_MS_MAX);
 
     c->fleet.released_at = c->now.mono.ms + (awaits_restarting_member(c) ? LEAVE_MS_MAX : wait_ms);
+    c->fleet.announced_at = c->now.mono.ms;
     if (c->own.grace_ms != 0 && !fleet_has_working_link(c))
         dial_kept_members(c);
     core_life_event(c, LIFE_DRAINED);
 }
 
+/* The wait uses up a restart's grace, so a suspect then gets only the time for a refutation. */
+static bool may_acknowledge(const struct hs_core *c, uint16_t ix)
+{
+    const struct member *m = &c->fleet.members[ix];
+
+    if (c->own.grace_ms == 0)
+        return core_mesh_is_alive(c, ix) || fleet_may_refute(c, ix);
+    if (core_mesh_is_alive(c, ix))
+        return !m->is_excused;
+    return (fleet_may_refute(c, ix) || m->state == MEMBER_KEPT) &&
+           c->now.mono.ms < c->fleet.announced_at + 3 * core_mesh_beat_ms(c) / 2;
+}
+
 static bool has_living_member(const struct hs_core *c)
 {
-    if (awaits_restarting_member(c) || c->now.mono.ms < c->fleet.dials_kept_until)
+    if (awaits_restarting_member(c))
         return true;
     for (uint16_t i = 1; i < c->nodes_hi; i++)
-        if (c->mesh.entries[i].key != 0 && (core_mesh_is_alive(c, i) || fleet_may_refute(c, i)))
+        if (c->mesh.entries[i].key != 0 && may_acknowledge(c, i))
             return true;
     return false;
 }

@@ -212,7 +212,7 @@ struct fleet {
     bool stops_in_service;       /* that stop did not follow a leave */
     bool is_unlisted, is_cloned; /* removed by the fleet; duplicate ID. Handled at step end. */
     int64_t released_at;         /* deadline of the DRAINING or LEAVING state */
-    int64_t dials_kept_until;    /* see dial_kept_members() */
+    int64_t announced_at;        /* start of the LEAVING state */
     int64_t joined_at, sweep_at;
     int64_t stalled_at, backlog_until; /* start of the last stall; end of its input backlog */
 };

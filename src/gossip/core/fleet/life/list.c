@@ -90,6 +90,15 @@ static bool misses_most(const struct hs_core *c)
     return missed_n > present_n && 2 * missed_n > c->fleet.list.awaited_n;
 }
 
+/* Whether a missing member may be restarting too. The time for founding completes this wait. */
+static bool awaits_rollout(struct hs_core *c)
+{
+    const struct list_wait *l = &c->fleet.list;
+
+    return fleet_trusted_n(c) <= l->awaited_n &&
+           !fleet_is_due(c, l->peers_restart_until - FOUNDING_MS);
+}
+
 /* A checkpoint's list lacks the changes of the downtime, so it waits for a neighbour's table. That
  * wait at most doubles the downtime, unless such a table is on its way. */
 static int64_t checkpoint_serves_at(const struct hs_core *c)
@@ -118,7 +127,7 @@ void fleet_review_list(struct hs_core *c)
             complete(c);
         return;
     }
-    c->list.reach = misses_most(c) ? REACHES_FEW : REACHES_MOST;
+    c->list.reach = misses_most(c) || awaits_rollout(c) ? REACHES_FEW : REACHES_MOST;
     if (c->list.reach == REACHES_FEW ||
         !(is_linked || f->join.results.is_only_seed || !c->conf.has_seeds))
         l->founds_at = NEVER;
@@ -128,8 +137,6 @@ void fleet_review_list(struct hs_core *c)
     int64_t calm_at = f->join_burst_until - core_mesh_beat_ms(c);
     int64_t at = later(l->founds_at, sooner(calm_at, l->founds_at + GROWTH_MS_MAX));
 
-    if (fleet_trusted_n(c) <= l->awaited_n)
-        at = later(at, l->peers_restart_until);
     at = sooner(at, l->started_at + later(c->conf.keep_ms, FOUNDING_MS));
     at = sooner(later(at, l->peer_until), l->started_at + later(c->conf.keep_ms, PEER_WAIT_MS_MIN));
     if (fleet_is_due(c, at))

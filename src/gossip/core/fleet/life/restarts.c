@@ -92,6 +92,7 @@ static void end_excuses(struct hs_core *c)
             fleet_suspect_crash(c, i);
             fleet_want(c, i, TICK_MS); /* the member may have returned unseen */
         }
+        f->members[i].is_excused = false;
     }
 }
 

@@ -73,8 +73,7 @@ START_TEST(a_stalled_node_counts_the_time_for_which_the_announcement_was_unread)
     stall(STALL_MS);
     peers[PEER].version = 2 * (uint64_t)(s.now.wall.ms - age_ms[_i]);
     announces_restart(PEER, GRACE_MS);
-    uint16_t ix = core_index_find(s.core, id_of(PEER));
-    int64_t counted_ms = s.now.mono.ms + GRACE_MS - past_of(s.core, ix)->returns_by;
+    int64_t counted_ms = s.now.mono.ms + GRACE_MS - past_of(s.core, ix_of(PEER))->returns_by;
 
     /* A stall counts from the first missed tick. */
     ck_assert_int_le(counted_ms, unread_ms[_i]);
@@ -94,6 +93,19 @@ START_TEST(the_final_record_has_the_grace_rounded_up)
     ck_assert(peers[SELF].life.has_left);
     ck_assert_uint_eq(peers[SELF].life.grace_ms, sent_ms[_i]);
     ck_assert_int_eq(peers[SELF].life.leaves_after_grace, _i % 2 == 1);
+}
+END_TEST
+
+START_TEST(a_silent_suspect_does_not_use_up_the_grace)
+{
+    start_calm(4);
+    silence(2, 4);
+    suspect(2, 4);
+    announces_restart(1, GRACE_MS);
+    command((struct hs_cmd){.type = HS_CMD_RESTART, .grace_ms = GRACE_MS});
+    RUN_UNTIL(script.notes[HS_NOTE_LEFT] == 1);
+    ck_assert_int_gt(script.waited_ms, BEAT_MS);
+    ck_assert_int_le(script.waited_ms, 2 * (int64_t)BEAT_MS);
 }
 END_TEST
 
@@ -121,6 +133,7 @@ int main(void)
     tcase_add_loop_test(t, a_stalled_node_counts_the_time_for_which_the_announcement_was_unread, 0,
                         3);
     tcase_add_loop_test(t, the_final_record_has_the_grace_rounded_up, 0, 4);
+    tcase_add_test(t, a_silent_suspect_does_not_use_up_the_grace);
     tcase_add_test(t, a_restart_does_not_bring_a_leaving_member_back);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
