@@ -156,6 +156,16 @@ class Mixed(InteropCase):
             self.assertEqual([s.read()[2] for _ in range(2)], ["1", "2"])
             s.client.close()
 
+    def test_a_transaction_goes_on_after_its_subscription(self):
+        words = ["MULTI", "SUBSCRIBE own", "PUBLISH other x", "PUBSUB NUMSUB own", "EXEC",
+                 "PUBLISH other x"]
+        for node in (self.cluster.h[0], self.cluster.r[0]):
+            with node.client() as client:
+                client.send(b"".join(resp.encode(*w.split()) for w in words))
+                *_, executed, after = [client.read() for _ in words]
+            self.assertEqual(executed, [["subscribe", "own", 1], 0, ["own", 1]])
+            self.assertIn("Can't execute", str(after))
+
     def test_subscribers_on_both_reactors_are_counted_once_each(self):
         node = self.cluster.h[0]
         subs = [Subscriber(self, node, "SUBSCRIBE", "many") for _ in range(16)]
