@@ -307,7 +307,7 @@ void fleet_review_suspects(struct hs_core *c);
 /* detector/own_health.c */
 void fleet_troubled(struct hs_core *c);
 void fleet_health_beat(struct hs_core *c);
-void fleet_unhealthy_neighbour_restarts(struct hs_core *c);
+void fleet_last_peer_restarts(struct hs_core *c);
 void fleet_score(struct hs_core *c, enum score_change change);
 int64_t core_fleet_margin_ms(const struct hs_core *c);
 void core_fleet_accused(struct hs_core *c, const struct hs_item *status);

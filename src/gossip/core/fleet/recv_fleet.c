@@ -147,7 +147,7 @@ void core_fleet_read_frame(struct hs_core *c, struct hs_link l, uint16_t ix, con
     fleet_watch(c, ix);
     repeat_verdict(c, l, ix);
     if ((flags & HS_MESH_UNHEALTHY) != 0 && core_fleet_awaits_restart(c, ix))
-        fleet_unhealthy_neighbour_restarts(c);
+        fleet_last_peer_restarts(c);
     if ((flags & HS_MESH_CLOSING) != 0 && !c->links[l.ix].outbound)
         core_fleet_closing(c, ix);
 }

@@ -259,6 +259,8 @@ void core_fleet_record(struct hs_core *c, uint16_t ix, const struct hs_life_ext 
 
     if (life->process != c->mesh.entries[ix].process)
         edit_past(c, ix)->shunned_until = 0;
+    if (life->process != c->mesh.entries[ix].process && m->is_suspected && fleet_trusted_n(c) == 1)
+        fleet_last_peer_restarts(c);
     if ((m->state == MEMBER_UNKNOWN || member_has_signed_off(m->state)) &&
         c->fleet.list.table_at != 0)
         m->joined_at = c->now.mono.ms;

@@ -54,9 +54,9 @@ void fleet_health_beat(struct hs_core *c)
         fleet_troubled(c);
 }
 
-/* The neighbour may be this node's only peer on a small side, and will answer no further heartbeat.
- * Its next process needs this node's refutation with the first table. */
-void fleet_unhealthy_neighbour_restarts(struct hs_core *c)
+/* Without a running peer, no reply can lower the score. The peer's next process needs this node's
+ * refutation with the first table. */
+void fleet_last_peer_restarts(struct hs_core *c)
 {
     c->fleet.health.refutes_until = c->now.mono.ms + APART_BEATS * core_mesh_beat_ms(c);
 }

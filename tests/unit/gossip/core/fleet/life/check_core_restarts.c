@@ -67,9 +67,10 @@ START_TEST(a_stalled_node_counts_the_time_for_which_the_announcement_was_unread)
 {
     enum { STALL_MS = 5000 };
     /* The first clock and the last clock are wrong. */
-    static const int64_t age_ms[] = {-60000, 2000, 60000}, unread_ms[] = {0, 2000, STALL_MS};
+    static const int64_t age_ms[] = {-8000, 2000, 8000}, unread_ms[] = {0, 2000, STALL_MS};
 
     start_calm(4);
+    run(STALL_MS); /* so that each new record has a higher version */
     stall(STALL_MS);
     peers[PEER].version = 2 * (uint64_t)(s.now.wall.ms - age_ms[_i]);
     announces_restart(PEER, GRACE_MS);
