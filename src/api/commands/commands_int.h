@@ -224,7 +224,6 @@ struct session {
     bool waits_in_exec;       /* the pending request is one of those commands */
     uint32_t queue_n;
     size_t queue_bytes, executing_bytes; /* the latter counts until the last command has begun */
-    bool runs_queued;                    /* the current command is part of an EXEC */
     struct listening listening;
     struct tracking tracking;
     struct hs_zone_memory zone_memory; /* of the service that this client follows */

@@ -30,7 +30,7 @@ bool commands_is_subscriber(const struct session *s)
 bool commands_allowed_to_subscriber(struct call *c)
 {
     if (c->s->sink.proto != 2 || (c->cmd->flags & SUBSCRIBED) != 0 ||
-        !commands_is_subscriber(c->s) || c->s->runs_queued)
+        !commands_is_subscriber(c->s) || c->s->executes)
         return true;
     bool is_sub = c->top != c->cmd;
     commands_error(

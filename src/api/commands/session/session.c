@@ -209,9 +209,7 @@ static void run_queued(struct session *s, const struct hs_published *view)
     struct queued *q = s->executing;
     s->executing = q->next;
     s->executes = true;
-    s->runs_queued = true;
     commands_dispatch(s, view, q->argv, q->argc);
-    s->runs_queued = false;
     s->executes = false;
     s->waits_in_exec = s->request != NULL;
     hs_free(q);
