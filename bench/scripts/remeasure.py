@@ -34,7 +34,7 @@ TABLES = {
     **{name: script(minutes, "fleets.py", name) for name, minutes in (
         ("dns", 1), ("restart", 1), ("relay", 1), ("publisher", 2), ("nats", 2), ("hop", 3),
         ("sizes", 6), ("news", 4), ("asks", 2), ("serf", 6))},
-    "thousand": script(7, "fleets.py", "thousand", "--rounds", 1),
+    "thousand": script(4, "fleets.py", "thousand", "--rounds", 1),
     "scaling": script(6, "scaling.py"),
     "servers": script(19, "bench.py", "report", "servers"),
     "broadcast": script(10, "bench.py", "report", "broadcast", "--peer", VALKEY),
@@ -42,7 +42,7 @@ TABLES = {
         ("agents", 1), ("guards", 5), ("consul", 3), ("crowd", 8))},
     "recovery": script(12, "recovery.py", "--serf", "serf", "--build", BUILD,
                        "--page", published.MEASUREMENTS),
-    "simulated-zone": script(15, "lost_zone.py", 5000),
+    "simulated-zone": script(10, "lost_zone.py", 5000),
     "simulated-pairs": script(14, "../../tools/scale.py", "pairs", "2000:10"),
     "simulated-clusters": script(3, "../../tools/scale.py", "sim", 100, 300, 1000),
     "simulated-fleets": script(4, "simulated.py", 100, 500, 2000),
