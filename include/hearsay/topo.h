@@ -359,8 +359,17 @@ struct hs_topo_crowd {
 };
 
 void hs_topo_crowd(const struct hs_topo *t, enum hs_topo_places by, struct hs_topo_crowd *out);
-/* The node's failure domain: an address or a zone, or "" if unknown. */
-const char *hs_topo_place(const struct hs_topo_node *n, enum hs_topo_places by);
+
+/* Names the host of a node whose address does not, such as a pod. */
+#define HS_TOPO_HOST_TAG "kubernetes.io/hostname"
+
+struct hs_topo_place {
+    const char *name; /* not NUL-terminated */
+    size_t name_n;    /* 0 if the place is unknown */
+};
+
+/* The node's failure domain: its zone, or the value of HS_TOPO_HOST_TAG, or else its address. */
+struct hs_topo_place hs_topo_place(const struct hs_topo_node *n, enum hs_topo_places by);
 
 /* How many links to and from other nodes are up. */
 uint32_t hs_topo_links(const struct hs_topo *t);

@@ -7,16 +7,19 @@ static void judge(struct assessment *a, enum hs_topo_places by)
     const char *place = by == HS_TOPO_HOSTS ? "host" : "zone";
     struct hs_topo_crowd c;
     hs_topo_crowd(a->topo, by, &c);
-    if (c.masters_n > 0)
+    if (c.masters_n > 0) {
+        struct hs_topo_place at = hs_topo_place(&a->topo->nodes[c.master], by);
         health_add(a, code, NULL, "Spread them with 'hearsayctl switchover'",
-                   "%u of %u masters share %s %s: its failure would leave no majority", c.masters_n,
-                   c.voters_n, place, hs_topo_place(&a->topo->nodes[c.master], by));
+                   "%u of %u masters share %s %.*s: its failure would leave no majority",
+                   c.masters_n, c.voters_n, place, (int)at.name_n, at.name);
+    }
     uint32_t i = 0;
     for (; i < c.shards_n && i < HS_TOPO_CROWD_SHOWN; i++) {
         const struct hs_topo_node *n = &a->topo->nodes[c.shards[i]];
+        struct hs_topo_place at = hs_topo_place(n, by);
         health_add(a, code, NULL, "Move a replica elsewhere",
-                   "%s and all its replicas share %s %s: its failure would take down the shard",
-                   ADDRESS(n), place, hs_topo_place(n, by));
+                   "%s and all its replicas share %s %.*s: its failure would take down the shard",
+                   ADDRESS(n), place, (int)at.name_n, at.name);
     }
     a->report->counts[code] += c.shards_n - i;
     a->report->is_spread[by] = c.is_spread;

@@ -38,6 +38,22 @@ class Create(CtlCase):
         for shard in shards:
             self.assertNotEqual(zones[shard["master"]], zones[shard["replicas"][0]])
 
+    def test_pods_of_one_zone_are_spread_over_the_hosts_in_their_tags(self):
+        nodes, hosts = [], {}
+        for i, host in enumerate(("n1", "n1", "n10", "n2", "n10", "n2"), 1):
+            join = ("--join", nodes[0].address) if nodes else ()
+            nodes.append(self.node("--availability-zone", "a", *join, "--tag",
+                                   f"kubernetes.io/hostname={host}", host=f"127.0.0.{i}"))
+            hosts[nodes[-1].address] = host
+        shards = report(nodes[0].port, "create", "--nodes", 6, "--replicas", 1, "--yes")["shards"]
+        self.assertEqual({hosts[shard["master"]] for shard in shards}, {"n1", "n10", "n2"})
+        for shard in shards:
+            self.assertNotEqual(hosts[shard["master"]], hosts[shard["replicas"][0]])
+        self.assertNotIn("share host", ctl(nodes[0].port, "status").stdout)
+        self.expect(ctl(nodes[0].port, "switchover", shards[0]["master"]), 0)
+        warning = f"2 of 3 masters share host {hosts[shards[0]['replicas'][0]]}:"
+        until(lambda: warning in ctl(nodes[0].port, "status").stdout)
+
     def test_it_resumes_after_any_number_of_steps(self):
         for done in (1, 2, 3):
             with self.subTest(steps=done):

@@ -30,6 +30,7 @@ struct node {
     char id[HS_ID_LEN + 1], master_id[HS_ID_LEN + 1]; /* master_id is "" for a master */
     char ip[HS_IP_LEN], hostname[NAME_LEN], zone[NAME_LEN], name[NAME_LEN];
     char address[ADDRESS_LEN]; /* ip:port */
+    char host[NAME_LEN];       /* HS_TOPO_HOST_TAG, once survey() has read it; or "" */
     uint16_t port;             /* the TLS port if the connection uses TLS */
     uint16_t bus_port;         /* 0 if unknown */
     uint16_t admin_port;       /* where its hearsayd listens, once member_locate() has found it */

@@ -26,12 +26,19 @@ static int by_address(const void *a, const void *b)
     return node_compare(((const struct seat *)a)->node, ((const struct seat *)b)->node);
 }
 
+static const char *host_of(const struct seat *s)
+{
+    return s->node->host[0] != '\0' ? s->node->host : s->node->ip;
+}
+
 static void number_places(struct plan *p)
 {
     for (struct seat *s = p->seats; s < p->seats + p->seats_n; s++) {
         const struct seat *peer = p->seats;
-        bool is_new_host = s == p->seats || strcmp(s[-1].node->ip, s->node->ip) != 0;
-        s->host = is_new_host ? p->hosts_n++ : s[-1].host;
+        while (strcmp(host_of(peer), host_of(s)) != 0)
+            peer++;
+        s->host = peer == s ? p->hosts_n++ : peer->host;
+        peer = p->seats;
         while (strcmp(peer->node->zone, s->node->zone) != 0)
             peer++;
         s->zone = peer == s ? p->zones_n++ : peer->zone;

@@ -39,6 +39,19 @@ static void adopt_role(struct node *n, struct node *own)
     own->ranges = gossip.ranges;
 }
 
+/* The asked node is the first member. */
+static void ask_host(struct server *s, struct node *n)
+{
+    struct hs_reply members, self;
+    if (HS_REMOTE_CALL(&s->remote, &members, "HEARSAY", "MEMBERS") != 0)
+        die(EXIT_CANNOT_ASK, "%s did not answer HEARSAY MEMBERS", s->address);
+    if (members.type != HS_REPLY_ARRAY || !hs_reply_shift(&members, &self))
+        return; /* an older release, or a user without that command */
+    struct hs_reply host = reply_field(reply_field(self, "tags"), HS_TOPO_HOST_TAG);
+    if (host.n > 0)
+        reply_copy(&host, n->host, sizeof(n->host));
+}
+
 static bool ask_members(struct cluster *c, const struct options *o, bool *watches,
                         char why[WHY_LEN])
 {
@@ -49,6 +62,8 @@ static bool ask_members(struct cluster *c, const struct options *o, bool *watche
         progress("Checking nodes: %u of %u", i, c->nodes_n);
         member_locate(&c->nodes[i], c, o);
         member_open(&s, o, &c->nodes[i], &self);
+        if (i == 0 || c->nodes[0].host[0] != '\0') /* spares other clusters the long replies */
+            ask_host(&s, &c->nodes[i]);
         server_close(&s);
         if (self.open_slots > 0)
             die(EXIT_REFUSED, "%s is migrating slots, so this cluster is in use", s.address);

@@ -1,10 +1,11 @@
 /* hosts.c - finds a host or zone whose loss would take a whole shard, or the majority of the
  * voters.
  *
- * A host is identified by its address. Pods have an address each, and nodes behind NAT share one,
- * so a cluster with a single location gets no warning. A node without a known location never counts
- * as co-located.
+ * A host is identified by a tag, or else by its address. Nodes behind NAT share an address, so a
+ * cluster with a single location gets no warning. A node without a known location never counts as
+ * co-located.
  */
+#include "hearsay/tags.h"
 #include "hearsay/topo.h"
 
 #include <string.h>
@@ -23,15 +24,21 @@ static bool is_set(const struct bits *b, uint32_t i)
     return (b->word[i / 64] >> i % 64 & 1) != 0;
 }
 
-const char *hs_topo_place(const struct hs_topo_node *n, enum hs_topo_places by)
+struct hs_topo_place hs_topo_place(const struct hs_topo_node *n, enum hs_topo_places by)
 {
-    return by == HS_TOPO_ZONES ? n->zone : n->ip;
+    struct hs_tag host;
+    if (by == HS_TOPO_ZONES)
+        return (struct hs_topo_place){n->zone, strlen(n->zone)};
+    if (hs_tags_find(hs_topo_tags(n), HS_TOPO_HOST_TAG, strlen(HS_TOPO_HOST_TAG), &host) &&
+        host.value_n > 0)
+        return (struct hs_topo_place){host.value, host.value_n};
+    return (struct hs_topo_place){n->ip, strlen(n->ip)};
 }
 
 static bool is_together(const struct hs_topo *t, enum hs_topo_places by, uint32_t a, uint32_t b)
 {
-    const char *place = hs_topo_place(&t->nodes[a], by);
-    return place[0] != '\0' && strcmp(place, hs_topo_place(&t->nodes[b], by)) == 0;
+    struct hs_topo_place x = hs_topo_place(&t->nodes[a], by), y = hs_topo_place(&t->nodes[b], by);
+    return x.name_n > 0 && x.name_n == y.name_n && memcmp(x.name, y.name, x.name_n) == 0;
 }
 
 /* Whoever is not there cannot take over. */
@@ -100,7 +107,7 @@ static bool is_spread(const struct hs_topo *t, enum hs_topo_places by)
     uint32_t first = HS_TOPO_NONE;
     for (uint32_t i = 0; i < t->nodes_n; i++) {
         if ((t->nodes[i].slots_n == 0 && t->nodes[i].master == HS_TOPO_NONE) ||
-            hs_topo_place(&t->nodes[i], by)[0] == '\0')
+            hs_topo_place(&t->nodes[i], by).name_n == 0)
             continue;
         if (first != HS_TOPO_NONE && !is_together(t, by, first, i))
             return true;
