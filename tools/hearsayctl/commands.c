@@ -77,11 +77,12 @@ const struct command commands[] = {
      "leave"},
     {"keygen", "", "", 0, 0, run_keygen, "Print a new key for cluster-key-file.",
      "The command needs no node.", "keygen"},
-    {"keys", "", "BwM", 0, 0, run_keys, "Show which members have which shared keys.",
+    {"keys", "", "BFwM", 0, 0, run_keys, "Show which members have which shared keys.",
      "The exit status is 0 only if all members that have not left have the same keys, and connect\n"
-     "with the same key. Wait for that after each step of a rotation. Members that have left\n"
+     "with the same key. After each step of a rotation, wait for that with --expect and the new\n"
+     "key file, because the members also agree before the step arrives. Members that have left\n"
      "are named, but not checked. A node without the complete member list gives the status 1.",
-     "keys"},
+     "keys --expect fleet.key"},
     {"pause", " DURATION [REASON]", "", 1, INT_MAX, run_pause,
      "Stop all guards from failing over, for up to 7d.",
      "Send this command to any one guard. The servers' own failover is not affected. The guards\n"
@@ -91,7 +92,7 @@ const struct command commands[] = {
      "resume"},
     {"forget", " NODE", "", 1, 1, run_forget,
      "Remove a member, guard or agent that will not return.",
-     "In a cluster without slots, send this command to any member. To remove a guard or an agent,\n"
+     "To remove a member without slots, send this command to any member. For a guard or an agent,\n"
      "send it to a guard. It is refused while NODE still answers. A lost guard counts toward the\n"
      "quorum until it is forgotten.",
      "forget 10.0.0.13:7379"},

@@ -45,6 +45,7 @@ static const struct {
     {'y', "-y, --yes", "Do not ask for confirmation. Only create asks."},
     {'O', "--to NODE", "For switchover, the replica to promote."},
     {'B', "--except NODE", "For keys, the name, address or ID of a member to leave out."},
+    {'F', "--expect FILE", "For keys, the key file that every member must have loaded."},
     {'G', "--tag TAG", "For members (KEY=VALUE), services and watch, a filter. Can be repeated."},
     {'X', "--state STATE", "For members and services, only those in this state."},
     {'Y', "--summary", "For services, count the instances of each service by state."},

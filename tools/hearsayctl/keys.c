@@ -20,6 +20,8 @@ struct survey {
     struct standing standing;
     struct key *keys;
     uint32_t keys_n, members_n;
+    struct key expected[HS_KEYS_MAX];
+    uint32_t expected_n; /* 0 without --expect */
 };
 
 enum exit_status run_keygen(const struct options *o)
@@ -186,6 +188,56 @@ static void print_stopped(const struct survey *s)
     }
 }
 
+static void read_expected(struct survey *s, const char *path)
+{
+    struct hs_key_ids ids = key_ids_read(path);
+    for (; s->expected_n < HS_KEYS_MAX && ids.v[s->expected_n] != 0; s->expected_n++)
+        snprintf(s->expected[s->expected_n].id, KEY_ID_LEN, "%08x", ids.v[s->expected_n]);
+}
+
+static bool has_expected_keys(const struct survey *s, struct hs_reply member)
+{
+    for (uint32_t i = 1; i < s->expected_n; i++)
+        if (position_of(member, &s->expected[i]) < 0)
+            return false;
+    return position_of(member, s->expected) == 0 &&
+           reply_field(member, "keys").number == s->expected_n;
+}
+
+static uint32_t count_differing(const struct survey *s)
+{
+    uint32_t n = 0;
+    for (struct hs_reply rest = s->members, member; next_member(s, &rest, &member);)
+        n += !has_expected_keys(s, member);
+    return n;
+}
+
+static void print_expected_json(const struct survey *s)
+{
+    json_open("expected", '[');
+    for (uint32_t i = 0; i < s->expected_n; i++)
+        json_string(NULL, s->expected[i].id);
+    json_close(']');
+    json_open("differing", '[');
+    for (struct hs_reply rest = s->members, member; next_member(s, &rest, &member);) {
+        struct hs_reply address = reply_field(member, "address");
+        if (!has_expected_keys(s, member))
+            json_text(NULL, address.text, address.n);
+    }
+    json_close(']');
+}
+
+static void print_expected(const struct survey *s)
+{
+    uint32_t differing_n = count_differing(s);
+    say(differing_n == 0 ? GREEN : YELLOW,
+        "%u of %u members have loaded the expected keys:", s->members_n - differing_n,
+        s->members_n);
+    for (uint32_t i = 0; i < s->expected_n; i++)
+        say(PLAIN, " %s", s->expected[i].id);
+    say_end();
+}
+
 static void print_json(const struct survey *s, bool agree)
 {
     json_open(NULL, '{');
@@ -210,6 +262,8 @@ static void print_json(const struct survey *s, bool agree)
     json_bool("complete", s->standing.has_list);
     if (s->except != NULL)
         json_bool("excepted_has_key", excepted_has_key(s));
+    if (s->expected_n > 0)
+        print_expected_json(s);
     json_close('}');
 }
 
@@ -230,13 +284,18 @@ static void print_table(const struct survey *s)
     if (s->except != NULL)
         say_line(PLAIN, "%s %s", s->except,
                  excepted_has_key(s) ? "still has an accepted key" : "has no accepted key");
+    if (s->expected_n > 0)
+        print_expected(s);
 }
 
 enum exit_status run_keys(const struct options *o)
 {
     struct server server;
+    struct survey s = {.except = o->except};
+    if (o->expect != NULL)
+        read_expected(&s, o->expect);
     server_open(&server, o, NULL, 0);
-    struct survey s = {.except = o->except, .standing = standing_ask(&server)};
+    s.standing = standing_ask(&server);
     s.members = server_call(&server, WORDS("HEARSAY", "MEMBERS"));
     if (s.members.type != HS_REPLY_ARRAY || s.members.number > UINT16_MAX)
         die(EXIT_CANNOT_ASK, "%s sent a malformed reply to HEARSAY MEMBERS", server.address);
@@ -249,6 +308,7 @@ enum exit_status run_keys(const struct options *o)
     bool agree = s.standing.has_list && s.keys[0].first_n == s.members_n;
     for (uint32_t i = 0; i < s.keys_n; i++)
         agree = agree && s.keys[i].held_n == s.members_n;
+    agree = agree && (o->expect == NULL || count_differing(&s) == 0);
     if (output_is_json())
         print_json(&s, agree);
     else

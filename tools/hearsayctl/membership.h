@@ -32,4 +32,7 @@ char *tag_split(const char *word, const char **value);
  * Ends the program if there is none, or if the slots do not move. */
 void handover_slots(struct server *s, const struct options *o, struct cluster *c);
 
+/* key_ids.c. Ends the program unless the path has a valid key file. */
+struct hs_key_ids key_ids_read(const char *path);
+
 #endif

@@ -20,6 +20,7 @@ static const struct option long_options[] = {
     {"interval", 1, NULL, 'M'},
     {"to", 1, NULL, 'O'},
     {"except", 1, NULL, 'B'},
+    {"expect", 1, NULL, 'F'},
     {"tag", 1, NULL, 'G'},
     {"state", 1, NULL, 'X'},
     {"summary", 0, NULL, 'Y'},
@@ -49,7 +50,7 @@ static const struct option long_options[] = {
     {0},
 };
 static const char short_options[] = ":h:u:p:s:a:t:yfw";
-static const char command_options[] = "ARNWyLfwMOGXYZB", tls_options[] = "CDEKSI";
+static const char command_options[] = "ARNWyLfwMOGXYZBF", tls_options[] = "CDEKSI";
 
 /* What the options say, before the environment and URLs are considered. */
 struct given {
@@ -87,12 +88,12 @@ static int64_t duration(int letter)
 
 static const char **text_option(struct options *o, struct given *g, int letter)
 {
-    const char *letters = "huPsaUCDEKSOXB", *at = strchr(letters, letter);
+    const char *letters = "huPsaUCDEKSOXBF", *at = strchr(letters, letter);
     const char **fields[] = {
         &g->hosts,         &g->hosts,        &g->password_file, &o->remote.socket_path,
         &o->password,      &o->user,         &o->tls.ca_file,   &o->tls.ca_dir,
         &o->tls.cert_file, &o->tls.key_file, &o->remote.sni,    &o->to,
-        &o->state,         &o->except};
+        &o->state,         &o->except,       &o->expect};
     return at != NULL ? fields[at - letters] : NULL;
 }
 
