@@ -140,6 +140,20 @@ class Members(harness.InteropCase):
                   "the replica misses its master")
         self.expect(ctl(replica.port, "leave"), 1, "only working replica")
 
+    def test_a_cluster_with_slots_forgets_only_a_lost_node_without_slots(self):
+        master, other, spare = nodes = self.cluster(3)
+        master.call("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+        self.wait(lambda: all(x.info()["cluster_state"] == "ok" for x in nodes), "ok")
+        for node in nodes:
+            node.call("CONFIG", "SET", "cluster-node-timeout", 3000)
+        self.expect(ctl(master.port, "forget", spare.id[:8]), 1, "is running")
+        spare.kill()
+        self.wait(lambda: ctl(master.port, "forget", spare.id[:8]).returncode == 0, "the removal")
+        self.wait(lambda: spare.id not in other.view(), "the removal spreads")
+        master.kill()
+        self.wait(lambda: "still has slots" in ctl(other.port, "forget", master.id).stderr,
+                  "the refusal")
+
     def test_slots_gained_while_leaving_are_handed_over(self):
         master, replica, spare = self.shard_and_spare()
         spare.pause()  # leave waits for a member after it has read the replica's role

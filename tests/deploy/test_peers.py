@@ -112,6 +112,30 @@ class Peers(Scripts):
         self.wait(lambda: "fail" in self.view(self.nodes[1])[a][2])
         self.assertIn("no replica that works", self.hand_over(self.nodes[1]))
 
+    def test_a_node_that_leaves_is_not_met_until_its_next_start(self):
+        def sizes():
+            return [len(self.view(node)) for node in self.nodes]
+
+        def sizes_after_more_looks():
+            looks = self.looks.stat().st_size
+            self.wait(lambda: self.looks.stat().st_size >= looks + 12)
+            return sizes()
+
+        self.start(1)
+        ids = {node.call("cluster", "myid") for node in self.nodes}
+        self.wait(lambda: all(self.view(node).keys() == ids for node in self.nodes))
+        self.assertEqual(sizes_after_more_looks(), [3, 3, 3])
+        leaver = self.nodes[2]
+        leaver.call("config", "set", "cluster-watch-only", "yes")  # as in an interrupted leave
+        self.nodes[0].call("cluster", "forget", leaver.call("cluster", "myid"))
+        self.wait(lambda: sizes()[:2] == [2, 2])
+        self.assertEqual(sizes_after_more_looks()[:2], [2, 2])
+        subprocess.run([lib.CTL, "-h", leaver.address, "-p", str(leaver.port), "leave"], check=True)
+        self.assertEqual(sizes_after_more_looks(), [2, 2, 1])
+        self.assertEqual(leaver.stop(), 0)
+        leaver.start("--bind", leaver.address, "--cluster-announce-ip", leaver.address)
+        self.wait(lambda: sizes() == [3, 3, 3])
+
 
 class Watchers(Scripts):
     def test_a_node_that_is_never_to_stand_is_met_no_more_often_than_others(self):

@@ -117,6 +117,9 @@ static enum exit_status forget_member(struct server *s, struct cluster *c, const
         die(EXIT_REFUSED, "%s is running. Use 'hearsayctl leave' on that member.", name);
     if (lost == NULL)
         node_reject(name);
+    if (lost->slots_n > 0)
+        die(EXIT_REFUSED,
+            "%s still has slots. Restart it, or give its slots to another node first.", name);
     if (may_be_running(c, lost))
         die(EXIT_REFUSED,
             "%s is only suspected, and may be running. Wait until its state is fail, or send "
@@ -137,7 +140,10 @@ enum exit_status run_forget(const struct options *o)
     char message[2 * MESSAGE_LEN];
     server_open(&s, o, NULL, 0);
     cluster_fetch(&c, &s);
-    if (strcmp(c.report.scope, hs_health_scope_name(HS_HEALTH_MEMBERSHIP)) == 0)
+    bool is_plain_hearsayd =
+        c.own_bus_port != 0 && !c.monitors && !c.guard.is_present && c.report.peers_n == 0;
+    if (is_plain_hearsayd ||
+        strcmp(c.report.scope, hs_health_scope_name(HS_HEALTH_MEMBERSHIP)) == 0)
         return forget_member(&s, &c, o->node);
     if (c.report.peers_n == 0)
         die(EXIT_REFUSED,
