@@ -45,7 +45,8 @@ struct hs_registry_change hs_registry_configure(struct hs_registry *r,
 /* Adds the one instance in `fields`, or replaces the registered instance with its ID. The instance
  * keeps its maintenance and the checks of hs_registry_add(), or all checks if `fields` has none.
  * The TTLs in `fields` and all times until deregistration start again.
- * On a full member, the instance replaces the longest-critical instances of its service. */
+ * On a full member, the instance replaces the longest-critical instances of its service.
+ * An instance that is new at its address and port replaces the abandoned instances there. */
 struct hs_registry_change hs_registry_register(struct hs_registry *r, struct hs_fields fields);
 /* The same, but keeps only the checks in `fields`. */
 struct hs_registry_change hs_registry_replace(struct hs_registry *r, struct hs_fields fields);
@@ -96,6 +97,8 @@ struct hs_beat {
     int64_t at;            /* mono ms of the last report, or of the registration */
     int64_t registered_at; /* mono ms of the last registration; 0 for a restored check */
     int64_t failing_at;    /* mono ms of the first of the latest failures, or 0 */
+    bool has_passed;       /* a probe has succeeded since the last registration */
+    int64_t doubted_until; /* mono ms until which a recovery may be due to another program */
 };
 
 struct hs_beats {
@@ -122,6 +125,8 @@ void hs_registry_set_member_checks(struct hs_registry *r, struct hs_listing *l);
 /* Call once this node's snapshot has the changes up to that number. */
 void hs_registry_set_shown(struct hs_registry *r, uint64_t number);
 
+/* Sets hs_beat.has_passed. */
+void hs_registry_note_pass(struct hs_registry *r, uint64_t target);
 /* Sets hs_beat.failing_at. */
 void hs_registry_note_failure(struct hs_registry *r, uint64_t target, int64_t failing_at);
 /* The mono ms at which a client last registered the check with this process, or 0. */

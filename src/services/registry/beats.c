@@ -100,14 +100,14 @@ void beats_restart(struct hs_registry *r, const char *instance_id, struct hs_fie
     for (const char *id; (id = hs_fields_next(&checks, "check=")) != NULL;) {
         struct hs_beat *b = hs_beats_find(&r->beats, id);
         HS_ASSERT(b != NULL);
-        b->registered_at = now;
+        takeover_note_registration(b, now);
         beats_touch(r, b);
     }
     if (instance_id == NULL ||
         !sections_find_instance(hs_fields_of(&r->registered), instance_id, &checks))
         return;
     for (const char *id; (id = hs_fields_next(&checks, "check=")) != NULL;)
-        hs_beats_find(&r->beats, id)->registered_at = now;
+        takeover_note_registration(hs_beats_find(&r->beats, id), now);
 }
 
 /* The thread of the checks may not have seen the latest report yet. */

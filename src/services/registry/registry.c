@@ -191,6 +191,19 @@ static bool evict_another(struct hs_registry *r, struct registration *g)
     return chosen != NULL;
 }
 
+/* A repeated registration shows no new program, and so evicts nothing. */
+static void evict_abandoned(struct hs_registry *r, struct registration *g)
+{
+    struct hs_fields rest = hs_fields_of(&r->registered), f;
+    if (sections_find_instance(rest, g->id, &f) && takeover_shares_endpoint(f, g->fields))
+        return;
+    while (hs_fields_shift(&rest, "service=", &f))
+        if (takeover_shares_endpoint(f, g->fields) &&
+            takeover_is_abandoned(&r->beats, f, hs_clock().mono.ms))
+            snprintf(g->evicted[g->evicted_n++], HS_INSTANCE_ID_SIZE, "%s",
+                     hs_fields_get(f, "id=", ""));
+}
+
 static struct hs_registry_change enrol(struct hs_registry *r, struct hs_fields fields,
                                        bool keeps_checks)
 {
@@ -200,13 +213,21 @@ static struct hs_registry_change enrol(struct hs_registry *r, struct hs_fields f
     if (has_instance(&r->configured, g.id))
         change.why = IN_CONFIGURATION;
     if (change.why == NULL)
+        evict_abandoned(r, &g);
+    uint32_t abandoned_n = g.evicted_n;
+    if (change.why == NULL)
         do
             change = try_registration(r, &g);
         while (hs_definitions_is_full(change.why) && evict_another(r, &g));
     if (change.why == NULL)
         beats_restart(r, g.id, fields);
     hs_lock_release(r->lock);
-    for (uint32_t i = 0; change.why == NULL && i < g.evicted_n; i++)
+    for (uint32_t i = 0; change.why == NULL && i < abandoned_n; i++)
+        hs_log(HS_LOG_WARNING,
+               "Deregistered the instance %s: its check has failed, and the instance %s has taken "
+               "its address and port.",
+               g.evicted[i], g.id);
+    for (uint32_t i = abandoned_n; change.why == NULL && i < g.evicted_n; i++)
         hs_log(HS_LOG_WARNING,
                "This node is full, so the instance %s replaces %s, the longest-critical instance "
                "of the service %s.",

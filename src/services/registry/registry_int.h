@@ -98,6 +98,16 @@ void beats_restart(struct hs_registry *r, const char *instance_id, struct hs_fie
 /* Lower for an instance that has been critical for longer. INT64_MAX if it is not critical. */
 int64_t beats_eviction_rank(struct hs_beats *all, struct hs_fields instance);
 
+/* ---- takeover.c: pure ---- */
+
+/* The time that a program may take between its registration and listening, in either order. */
+enum { TAKEOVER_START_MS = 60000 };
+
+void takeover_note_registration(struct hs_beat *b, int64_t now);
+void takeover_note_failure(struct hs_beat *b, int64_t failing_at, int64_t now);
+bool takeover_shares_endpoint(struct hs_fields a, struct hs_fields b);
+bool takeover_is_abandoned(struct hs_beats *all, struct hs_fields instance, int64_t now);
+
 /* ---- conflicts.c: the caller holds the lock ---- */
 
 /* The scratch buffer has valid configured sections. Appends what can stay of the registered

@@ -3,12 +3,21 @@
 
 enum { AWAIT_STEP_MS = 50 };
 
+void hs_registry_note_pass(struct hs_registry *r, uint64_t target)
+{
+    hs_lock_take(r->lock);
+    struct hs_beat *b = beats_find_target(&r->beats, target);
+    if (b != NULL)
+        b->has_passed = true;
+    hs_lock_release(r->lock);
+}
+
 void hs_registry_note_failure(struct hs_registry *r, uint64_t target, int64_t failing_at)
 {
     hs_lock_take(r->lock);
     struct hs_beat *b = beats_find_target(&r->beats, target);
     if (b != NULL)
-        b->failing_at = failing_at;
+        takeover_note_failure(b, failing_at, hs_clock().mono.ms);
     hs_lock_release(r->lock);
 }
 
