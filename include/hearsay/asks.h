@@ -21,7 +21,7 @@ enum {
     HS_ASKS_KEPT_MAX = 4096,       /* of other members; the oldest ask is dropped */
     HS_ASKS_BYTES_MAX = 64 << 20,
     HS_ASKS_ROOMY_BYTES = HS_ASKS_BYTES_MAX / 4 * 3, /* the rest is for the kept asks' replies */
-    HS_ASK_LINGER_MS = 1000, /* an abandoned ask lasts this long, for a client that half-closes */
+    HS_ASK_LINGER_MS = 1000, /* the ask of a half-closed client lasts this long in a full table */
     /* A result is truncated beyond these limits. */
     HS_ASK_RESULT_BYTES_MAX = 4 << 20,       /* of the distinct values */
     HS_ASK_RESULT_VALUES_MAX = HS_NODES_MAX, /* one for each member of the largest fleet */
@@ -81,8 +81,9 @@ struct hs_asks_conf {
     /* Ends an ask of this member. `result` is NULL if memory has run out. */
     void (*finish)(void *ctx, void *tag, struct hs_ask_result *result);
     void *ctx;
-    /* Whether the client of an open ask has gone. May be NULL. */
-    bool (*is_abandoned)(const void *tag);
+    /* Whether the client of an open ask has gone. If the table is full, a client that has only
+     * closed its sending side counts too. May be NULL. */
+    bool (*is_abandoned)(const void *tag, bool is_full);
     /* The size of the results that the caller still holds. They count as replies. May be NULL. */
     const size_t *held_bytes;
 };

@@ -6,6 +6,10 @@
  *
  * A series is a number of consecutive messages of one batch and one channel. All reactors divide
  * the log into the same series.
+ *
+ * The log is the node's only order. A position counts the entries since the start, and wraps
+ * around. A notice or a change of a subscription takes the position of the log's end. It takes
+ * effect between two series, once its reactor has reached that position (pubsub/order.c).
  */
 #ifndef HEARSAY_DELIVERY_H
 #define HEARSAY_DELIVERY_H
@@ -20,6 +24,11 @@ enum {
     HS_DELIVERY_OVERHEAD = 128,     /* bytes that an entry counts besides its message */
     HS_DELIVERIES_MAX = HS_DELIVERIES_BYTES / HS_DELIVERY_OVERHEAD, /* a power of two */
 };
+
+static inline bool hs_position_has_reached(uint32_t position, uint32_t goal)
+{
+    return (int32_t)(position - goal) >= 0;
+}
 
 /* The start of the only encoded copy of a series, in a block from hs_alloc_plain(). */
 struct hs_encoded {

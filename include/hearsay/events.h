@@ -117,6 +117,7 @@ struct hs_events_entry {
     uint64_t seq;
     int64_t at_ms; /* Unix ms */
     enum hs_events_kind kind;
+    uint32_t position; /* the end of the delivery log when the event was recorded */
     char text[HS_EVENTS_TEXT_MAX];
 };
 
@@ -135,6 +136,8 @@ struct hs_events_conf {
 
 /* NULL: no memory. */
 struct hs_events *hs_events_create(const struct hs_events_conf *conf);
+/* Gives events their positions (delivery.h). Call before other threads run. */
+void hs_events_follow_log(struct hs_events *w, const _Atomic uint32_t *log_end);
 void hs_events_destroy(struct hs_events *w);
 /* Runs until any thread calls hs_events_stop(). */
 void hs_events_run(struct hs_events *w);

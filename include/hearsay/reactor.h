@@ -153,6 +153,7 @@ struct hs_pubsub_flow {
     _Atomic uint32_t links, behind; /* links that carry pub/sub; those with a backlog */
     _Atomic uint32_t delivered_n;   /* total log entries delivered; wraps around */
     /* The owner sets these fields. */
+    _Atomic uint32_t skipped_n; /* total log entries for which the reactor had no subscriber */
     atomic_bool lacks_chunks;   /* slow links must give up their queues; the reactor clears it */
     atomic_bool is_log_filling; /* the log will lose messages if deliveries pause any longer */
 };
@@ -166,6 +167,7 @@ struct hs_port {
     struct hs_wake *wake;         /* owner posts after pushing to `out` */
     const atomic_bool *waits;     /* if set, owner also posts after pushing to `frames` */
     struct hs_pubsub_flow *flow;
+    _Atomic uint32_t *log_end; /* the end of the delivery log; all reactors share this position */
     /* Monotonic start time of the reactor's last iteration. An idle reactor also iterates
      * periodically, so an old value means that the reactor has stalled. */
     const atomic_int_least64_t *turned_ms;
@@ -201,12 +203,26 @@ struct hs_client_info {
 };
 
 enum hs_client_verdict {
-    HS_CLIENT_OK,    /* all complete commands have run */
-    HS_CLIENT_MORE,  /* the time slice ended with input left; call feed() later with n = 0 */
-    HS_CLIENT_AMID,  /* like HS_CLIENT_MORE, but inside a multi-part reply, so pushes must wait */
-    HS_CLIENT_WAIT,  /* pass *request to the owner, and only buffer input until reply(); if *request
-                        is NULL, hs_client_answer() supplies the reply */
-    HS_CLIENT_CLOSE, /* send what is queued, then close */
+    HS_CLIENT_OK,   /* all complete commands have run */
+    HS_CLIENT_MORE, /* the time slice ended with input left; call feed() later with n = 0 */
+    HS_CLIENT_AMID, /* like HS_CLIENT_MORE, but inside a multi-part reply, so pushes must wait */
+    HS_CLIENT_WAIT, /* pass *request to the owner, and only buffer input until reply(); if *request
+                       is NULL, hs_client_answer() supplies the reply */
+    HS_CLIENT_BEHIND, /* like HS_CLIENT_WAIT without a request, but the client waits for pushes */
+    HS_CLIENT_CLOSE,  /* send what is queued, then close */
+};
+
+/* The notices and commands that wait for their position in the delivery log. */
+enum hs_settlement {
+    HS_SETTLED,      /* nothing waits */
+    HS_SETTLE_LATER, /* something waits for a later position */
+    HS_SETTLE_AGAIN, /* the time slice has ended, and the next series must not start yet */
+};
+
+enum hs_client_presence {
+    HS_CLIENT_PRESENT,
+    HS_CLIENT_HALF_CLOSED, /* a full close looks the same, until a send fails */
+    HS_CLIENT_GONE,
 };
 
 /* The client protocol's callbacks. All run on the connection's reactor thread. */
@@ -223,9 +239,9 @@ struct hs_client_ops {
     bool (*reply)(void *session, void *request, struct hs_outbuf *out);
     /* Whether the session awaits pushes, which exempts it from the idle timeout. May be NULL. */
     bool (*listens)(void *session);
-    /* Tells a session that awaits the owner whether the client's input has ended. Returns whether
-     * the reactor must keep reading to notice that end. May be NULL. */
-    bool (*watch_input)(void *session, bool has_ended);
+    /* Tells a session that awaits the owner whether the client has closed. Returns whether
+     * the reactor must keep reading to notice a close. May be NULL. */
+    bool (*watch_input)(void *session, enum hs_client_presence presence);
     /* Whether a push may precede the reply to the pending request. May be NULL, for never. */
     bool (*may_overtake)(void *session);
     /* Report the memory of input. *missing_n is what the current argument still lacks. A request's
@@ -242,6 +258,9 @@ struct hs_client_ops {
      * series. */
     bool (*deliver)(void *ctx, uint32_t reactor, struct hs_delivery *series, uint32_t n,
                     int32_t *steps_n);
+    /* Applies what is due at the reactor's position. Runs between any two series, and in each
+     * iteration outside a series. May be NULL. */
+    enum hs_settlement (*settle)(void *ctx, uint32_t reactor);
     /* Announces a new snapshot. Called only on reactors that have subscribers. */
     void (*changed)(void *ctx, uint32_t reactor);
     /* Runs once per iteration, before output is flushed. May be NULL. Other threads can trigger a
@@ -259,7 +278,7 @@ bool hs_client_push_shared(struct hs_net *n, struct hs_conn_id conn, struct hs_s
 /* Counts the memory of a struct hs_shared towards maxmemory-clients. A negative number takes it
  * back, on any reactor. */
 void hs_client_charge(struct hs_net *n, uint32_t reactor, int64_t bytes);
-/* Answers a waiting client in place of the owner. Call only from hs_client_ops.turn(). */
+/* Answers a waiting client in place of the owner. Call only from turn() or settle(). */
 void hs_client_answer(struct hs_net *n, struct hs_conn_id conn, void *request);
 /* Schedules a client to be closed after the caller returns. A session may kill its own client. */
 bool hs_client_kill(struct hs_net *n, struct hs_conn_id conn);
@@ -270,6 +289,11 @@ uint32_t hs_client_cut(struct hs_net *n, uint32_t reactor, const struct hs_share
 /* Tells the owner whether a reactor needs pub/sub deliveries. Call on that reactor's thread. */
 void hs_net_set_subscribers(struct hs_net *n, uint32_t reactor, bool any);
 bool hs_net_has_subscribers(const struct hs_net *n, uint32_t reactor);
+/* Positions in the delivery log: its end, and the reactor's next entry. Call on that reactor. */
+struct hs_log_positions {
+    uint32_t end, reached;
+};
+struct hs_log_positions hs_net_log_positions(const struct hs_net *n, uint32_t reactor);
 /* Makes the reactor start a new iteration. Thread-safe. */
 void hs_net_wake(struct hs_net *n, uint32_t reactor);
 
@@ -339,6 +363,9 @@ int hs_net_listen_unix(struct hs_net *n, const char *path, unsigned mode);
 /* Leaves new clients in the kernel's queue. Begin before the reactors run, and wake them after the
  * end. */
 void hs_net_defer_clients(struct hs_net *n, bool defers);
+/* For a node that stops: accepts no further client, and closes each client once it is idle.
+ * Subscribers that have never published stay. Thread-safe. */
+void hs_net_dismiss_clients(struct hs_net *n);
 /* Sets the source address of outbound connections; "" for any. Call before the reactors run. */
 void hs_net_dial_from(struct hs_net *n, const char *ip);
 struct hs_port hs_net_port(struct hs_net *n, uint32_t reactor);

@@ -37,6 +37,7 @@ void daemon_leave(struct daemon *d)
 {
     if (!hs_conf_is_fleet(&d->conf) || !d->owner_started)
         return;
+    hs_net_dismiss_clients(d->net);
     struct hs_cmd cmd = last_command(d);
     int64_t until_ms = hs_clock().mono.ms + WAIT_MS;
     uint32_t leaves_n = hs_owner_leaves(d->owner);

@@ -300,6 +300,7 @@ void daemon_stop_threads(struct daemon *d)
         hs_owner_stop(d->owner);
         hs_owner_run(d->owner);
     } else if (d->owner_started) {
+        hs_net_dismiss_clients(d->net);
         hs_owner_stop(d->owner);
         pthread_join(d->owner_thread, NULL);
     }

@@ -226,7 +226,10 @@ static int build_net(struct daemon *d)
         return no_memory(d, "the client port");
     struct hs_client_ops ops = hs_commands_ops(d->admin);
     d->net = hs_net_create(&conf, &ops, &d->owner_wake);
-    return d->net != NULL ? DAEMON_OK : no_memory(d, "the connections");
+    if (d->net == NULL)
+        return no_memory(d, "the connections");
+    hs_events_follow_log(d->watch, hs_net_port(d->net, 0).log_end);
+    return DAEMON_OK;
 }
 
 static int build_owner(struct daemon *d)

@@ -50,12 +50,13 @@ void line_at(struct line *l, const char *key, const char *ip, uint16_t port, uin
 
 struct journal {
     struct hs_lock *lock;
-    struct journal_entry *v; /* HS_JOURNAL_MAX, by seq */
-    char *texts;             /* a ring */
-    uint32_t end;            /* of the newest text */
-    bool has_crash;          /* a guard has reported a crash in this run */
-    uint64_t first;          /* seq of the first event of this run */
-    _Atomic uint64_t newest; /* seq of the last one; first - 1 for none */
+    struct journal_entry *v;         /* HS_JOURNAL_MAX, by seq */
+    char *texts;                     /* a ring */
+    uint32_t end;                    /* of the newest text */
+    const _Atomic uint32_t *log_end; /* or NULL */
+    bool has_crash;                  /* a guard has reported a crash in this run */
+    uint64_t first;                  /* seq of the first event of this run */
+    _Atomic uint64_t newest;         /* seq of the last one; first - 1 for none */
 };
 
 bool journal_init(struct journal *j, uint64_t before_first);

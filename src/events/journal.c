@@ -19,6 +19,7 @@ enum {
 struct journal_entry {
     int64_t at_ms;
     uint32_t off; /* of its text in the ring */
+    uint32_t position;
     uint16_t size, kind;
 };
 
@@ -38,6 +39,11 @@ void journal_fini(struct journal *j)
         hs_lock_destroy(j->lock);
     hs_free(j->v);
     hs_free(j->texts);
+}
+
+void hs_events_follow_log(struct hs_events *w, const _Atomic uint32_t *log_end)
+{
+    w->journal.log_end = log_end;
 }
 
 static uint64_t newest(const struct journal *j)
@@ -78,8 +84,12 @@ static void add(struct journal *j, enum hs_events_kind kind, const char *text, i
     if (j->end % BLOCK + len + 1 > BLOCK)
         j->end += BLOCK - j->end % BLOCK;
     j->end %= RING;
-    *entry_of(j, seq) = (struct journal_entry){
-        .at_ms = at_ms, .off = j->end, .size = (uint16_t)(len + 1), .kind = (uint16_t)kind};
+    *entry_of(j, seq) =
+        (struct journal_entry){.at_ms = at_ms,
+                               .off = j->end,
+                               .position = j->log_end != NULL ? atomic_load(j->log_end) : 0,
+                               .size = (uint16_t)(len + 1),
+                               .kind = (uint16_t)kind};
     memcpy(j->texts + j->end, text, len);
     j->texts[j->end + len] = '\0';
     j->end += len + 1;
@@ -212,6 +222,7 @@ bool hs_events_next(struct hs_events *w, uint64_t *seq, struct hs_events_entry *
     ++*seq;
     const struct journal_entry *e = entry_of(j, *seq);
     out->seq = *seq;
+    out->position = e->position;
     out->at_ms = e->at_ms;
     out->kind = (enum hs_events_kind)e->kind;
     memcpy(out->text, text_of(j, e), e->size);

@@ -110,12 +110,24 @@ class Subscribers(lib.Case):
             self.enterContext(node.connect()).sendall(encode("PUBLISH", "c", LARGE)[:50_000])
         self.assertEqual(node.call("PUBLISH", "c", "x" * 20_000), 0)
 
-    def test_a_closed_connection_ends_a_deep_pipeline_of_asks(self):
+    def test_a_reset_connection_ends_a_deep_pipeline_of_asks(self):
         node = self.node()
-        self.subscriber(node, "SUBSCRIBE", "c")
+        inbox = self.subscriber(node, "SUBSCRIBE", "c")
         with node.connect() as sock:
+            sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
             sock.sendall(encode("HEARSAY", "ASK", "c", "m", "REPLIES", "TIMEOUT", 60000) * 8000)
+            inbox.read()
         self.wait(lambda: counter(node, "net_clients_now") == 2, 30)
+
+    def test_a_stalled_client_gains_no_long_pause_by_reconnecting(self):
+        node, pauses = self.node("--maxmemory-clients", "2mb"), []
+        for _ in range(5):
+            self.subscriber(node, "SUBSCRIBE", "c")
+            began = time.monotonic()
+            self.wait(lambda: [node.call("PUBLISH", "c", LARGE) for _ in range(8)][-1] == 0)
+            pauses.append(time.monotonic() - began)
+        self.assertEqual(counter(node, "net_clients_evicted"), 5)
+        self.assertLess(min(pauses), 1, "each client got the whole lag of 1 s")
 
     def test_a_frozen_replica_does_not_keep_the_chunks_of_publishers(self):
         """A large message takes a chunk of twice its size, so the pool fills before the link."""

@@ -68,6 +68,12 @@ bool hs_client_push(struct hs_net *n, struct hs_conn_id conn, const void *p, siz
     return true;
 }
 
+struct hs_log_positions hs_net_log_positions(const struct hs_net *n, uint32_t reactor)
+{
+    (void)n, (void)reactor;
+    return (struct hs_log_positions){0};
+}
+
 void hs_net_set_subscribers(struct hs_net *n, uint32_t reactor, bool any)
 {
     (void)n;

@@ -31,8 +31,10 @@ static void make_run_id(char id[HS_ID_LEN + 1])
 static bool init_reactors(struct reactor *reactors, uint32_t n)
 {
     bool ok = true;
-    for (uint32_t r = 0; r < n; r++)
+    for (uint32_t r = 0; r < n; r++) {
+        TAILQ_INIT(&reactors[r].order.line);
         ok = commands_cmdstats_init(&reactors[r]) && ok;
+    }
     return ok;
 }
 
@@ -103,6 +105,7 @@ void hs_commands_destroy(struct hs_commands *a)
     HS_ASSERT(a->clients_n == 0);
     hs_renderer_destroy(a->renderer);
     for (uint32_t r = 0; r < a->conf.reactors; r++) {
+        a->reactors[r].channels.fanout = (struct fanout){0}; /* a stop can interrupt a series */
         commands_departed_end(&a->reactors[r], UINT32_MAX);
         channels_fini(&a->reactors[r].channels);
         commands_rendered_fini(&a->reactors[r]);
@@ -139,6 +142,7 @@ struct hs_client_ops hs_commands_ops(struct hs_commands *a)
         .close = commands_close,
         .drop = commands_drop,
         .deliver = commands_deliver,
+        .settle = commands_settle,
         .changed = commands_changed,
         .turn = commands_turn,
     };

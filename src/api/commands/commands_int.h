@@ -11,6 +11,7 @@
 #include "acl/permissions.h"
 #include "handlers.h"
 #include "pubsub/channels.h"
+#include "pubsub/order.h"
 #include "session/cmdstats.h"
 
 #include "hearsay/commands.h"
@@ -50,10 +51,12 @@ enum {
     NOMULTI = 8192, /* refused between MULTI and EXEC */
     ATONCE = 16384, /* runs between MULTI and EXEC instead of being queued */
     PUBSUB = 32768,
-    SUBSCRIBED = 65536, /* allowed to a RESP2 client that has subscriptions */
-    UNLOGGED = 131072,  /* never in the slow log: what it runs is */
-    PAIRS = 262144,     /* each of the counted keys has a value behind it */
-    GUESTS = 524288,    /* allowed to other members past protected mode */
+    SUBSCRIBED = 65536,        /* allowed to a RESP2 client that has subscriptions */
+    UNLOGGED = 131072,         /* never in the slow log: what it runs is */
+    PAIRS = 262144,            /* each of the counted keys has a value behind it */
+    GUESTS = 524288,           /* allowed to other members past protected mode */
+    SUBSCRIBES = 1 << 20,      /* takes effect at a position in the delivery log */
+    MAY_UNSUBSCRIBE = 1 << 21, /* likewise, if the client has subscriptions */
 };
 
 struct call;
@@ -129,6 +132,7 @@ struct reactor {
     struct session *departed; /* closed sessions that still have subscriptions */
     _Atomic uint64_t subscriptions_refused;
     struct channels channels;
+    struct log_waits order;
     uint64_t slots_seen;                 /* the topology by which shard channels were last judged */
     atomic_bool kills;                   /* some of its sessions are to be closed */
     atomic_bool judges;                  /* rights have changed: some may not stay */
@@ -225,6 +229,7 @@ struct session {
     uint32_t queue_n;
     size_t queue_bytes, executing_bytes; /* the latter counts until the last command has begun */
     struct listening listening;
+    struct place place;
     struct tracking tracking;
     struct hs_zone_memory zone_memory; /* of the service that this client follows */
     struct commands_request *request;  /* to hand to the owner at the end of this call */
@@ -315,7 +320,7 @@ enum hs_client_verdict commands_feed(void *session, const uint8_t *p, size_t n, 
                                      struct hs_outbuf *out, void **request);
 bool commands_reply(void *session, void *request, struct hs_outbuf *out);
 bool commands_listens(void *session);
-bool commands_watch_input(void *session, bool has_ended);
+bool commands_watch_input(void *session, enum hs_client_presence presence);
 bool commands_may_overtake(void *session);
 size_t commands_session_bytes(void *session, size_t *missing_n);
 size_t commands_request_bytes(void *request);
@@ -442,10 +447,12 @@ bool commands_deliver(void *ctx, uint32_t reactor, struct hs_delivery *series, u
 
 /* ---- moved_shards.c ---- */
 void commands_changed(void *ctx, uint32_t reactor);
+void commands_moved_shards_end(struct reactor *r, uint32_t reached);
 
 /* ---- events.c ---- */
 void commands_events_off(struct session *s);
-void commands_events_deliver(struct hs_commands *a, uint32_t reactor);
+/* Delivers the events up to that position. Returns false if the time slice has ended first. */
+bool commands_events_deliver(struct reactor *r, uint32_t reached);
 
 /* ---- topology replies ---- */
 /* Who owns which slots, prepared in one pass. */

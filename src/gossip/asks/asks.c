@@ -71,8 +71,9 @@ static void finish(struct hs_asks *a, struct ask *ask)
 
 static bool is_abandoned(const struct hs_asks *a, const struct ask *ask)
 {
-    return a->now_ms - ask_started_at(ask) >= HS_ASK_LINGER_MS && a->conf.is_abandoned != NULL &&
-           a->conf.is_abandoned(ask->tally->tag);
+    bool must_yield = !hs_asks_have_room(a) && a->now_ms - ask_started_at(ask) >= HS_ASK_LINGER_MS;
+
+    return a->conf.is_abandoned != NULL && a->conf.is_abandoned(ask->tally->tag, must_yield);
 }
 
 /* Returns when the ask next has work. */

@@ -25,6 +25,11 @@ static enum hs_cmd_err obstacle_of(const struct hs_owner *o, const struct hs_req
     return hs_asks_have_room(o->asks) ? HS_CMD_OK : HS_CMD_ERR_ASKS_FULL;
 }
 
+bool owner_ask_is_abandoned(const struct hs_request *req, bool is_full)
+{
+    return atomic_load(&req->presence) >= (is_full ? HS_CLIENT_HALF_CLOSED : HS_CLIENT_GONE);
+}
+
 static enum hs_cmd_err refusal_of(const struct hs_owner *o, const struct hs_request *req)
 {
     const struct hs_publish *p = req->cmd.publish;
@@ -35,8 +40,9 @@ static enum hs_cmd_err refusal_of(const struct hs_owner *o, const struct hs_requ
         return obstacle != HS_CMD_OK ? obstacle : HS_CMD_ERR_ASK_HELD;
     if (obstacle == HS_CMD_ERR_ASKS_FULL && o->now.mono.ms - o->admission.started_ms >= PATIENCE_MS)
         return obstacle;
-    return atomic_load(&req->is_abandoned) && waited_ms(o, req) >= HS_ASK_LINGER_MS ? obstacle
-                                                                                    : HS_CMD_OK;
+    bool is_abandoned = owner_ask_is_abandoned(req, obstacle == HS_CMD_ERR_ASKS_FULL);
+
+    return is_abandoned && waited_ms(o, req) >= HS_ASK_LINGER_MS ? obstacle : HS_CMD_OK;
 }
 
 bool owner_ask_refuse(struct hs_owner *o, struct hs_request *req)

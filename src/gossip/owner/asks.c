@@ -34,11 +34,11 @@ static void finish(void *ctx, void *tag, struct hs_ask_result *result)
         owner_answer(o, to->of);
 }
 
-static bool is_abandoned(const void *tag)
+static bool is_abandoned(const void *tag, bool is_full)
 {
     const struct hs_receivers *to = tag;
 
-    return atomic_load(&to->of->is_abandoned);
+    return owner_ask_is_abandoned(to->of, is_full);
 }
 
 bool owner_asks_create(struct hs_owner *o)

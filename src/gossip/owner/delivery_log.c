@@ -126,6 +126,7 @@ static struct hs_publish *add_entry(struct owner_deliveries *log, const struct h
     d->is_question = h != NULL && h->wants_replies && message->message_len >= HS_ASK_TOKEN_LEN;
     d->starts_batch = log->end == log->batch || d == log->entries;
     log->end++;
+    log->total_n++;
     return &d->message;
 }
 
@@ -191,6 +192,7 @@ void owner_deliver_frame(struct hs_owner *o, const struct hs_view *frame, struct
     }
 }
 
+/* Pairs with the release in deliveries_run(), after which the reactor reads no passed entry. */
 static uint32_t undelivered_n(const struct owner_port *p)
 {
     return p->announced_n - atomic_load_explicit(&p->ends.flow->delivered_n, memory_order_acquire);
@@ -212,12 +214,24 @@ static void announce_to(struct hs_owner *o, uint32_t r)
             return;
     } else if (!hs_net_has_subscribers(o->net, r)) {
         p->log_next = o->log.end;
+        atomic_store_explicit(&p->ends.flow->skipped_n, o->log.total_n - p->announced_n,
+                              memory_order_relaxed);
         return;
     }
     if (owner_port_push(p, &out)) {
         p->log_next = o->log.end;
         p->announced_n += out.len;
     }
+}
+
+/* The store precedes announce_to()'s test for subscribers. An entry that a new subscriber's reactor
+ * skips thus lies before any later unsubscription. */
+void owner_deliveries_end_batch(struct hs_owner *o)
+{
+    if (o->log.batch == o->log.end)
+        return;
+    o->log.batch = o->log.end;
+    atomic_store(o->ports[0].ends.log_end, o->log.total_n);
 }
 
 void owner_deliveries_announce(struct hs_owner *o)
@@ -228,7 +242,7 @@ void owner_deliveries_announce(struct hs_owner *o)
         atomic_store_explicit(&o->ports[r].ends.flow->is_log_filling, is_filling,
                               memory_order_relaxed);
     o->log.is_filling = is_filling;
-    o->log.batch = o->log.end;
+    owner_deliveries_end_batch(o);
     for (uint32_t r = 0; r < o->ports_n && o->log.first != NULL; r++)
         announce_to(o, r);
 }

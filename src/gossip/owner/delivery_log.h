@@ -10,9 +10,10 @@ struct owner_deliveries {
     struct source *first, *last; /* where the entries came from, oldest first */
     uint32_t end;                /* the position of the next entry */
     uint32_t batch;              /* the position at which the unannounced batch begins */
-    uint32_t bytes;              /* towards HS_DELIVERIES_BYTES */
-    uint32_t awaited_n;          /* sources whose delivery completes a request or an ask */
-    bool is_filling;             /* as the reactors were last told */
+    uint32_t total_n;   /* the end as the reactors count it; `end` returns to 0 in an empty log */
+    uint32_t bytes;     /* towards HS_DELIVERIES_BYTES */
+    uint32_t awaited_n; /* sources whose delivery completes a request or an ask */
+    bool is_filling;    /* as the reactors were last told */
 };
 
 /* Returns false if out of memory. */
@@ -26,6 +27,8 @@ void owner_deliver_frame(struct hs_owner *o, const struct hs_view *frame, struct
 /* Whether the log takes a run. A refused run is fetched again later. */
 bool owner_can_deliver(const struct hs_owner *o);
 bool owner_deliveries_have_backlog(const struct hs_owner *o);
+/* Ends the batch, so that a notice from now on follows all entries so far. */
+void owner_deliveries_end_batch(struct hs_owner *o);
 /* Gives each reactor with subscribers the new entries, as one batch. */
 void owner_deliveries_announce(struct hs_owner *o);
 /* Whether a reactor had no room for its batch, so the owner must poll. */

@@ -351,6 +351,7 @@ void owner_missed(struct hs_owner *o, const struct hs_node_id *publisher, uint64
 
     memcpy(id, publisher->hex, HS_ID_LEN);
     o->published_stale = true; /* INFO must show the loss by the time it is announced */
+    owner_deliveries_end_batch(o);
     if (o->missed != NULL)
         o->missed(o->missed_ctx, id, n);
 }

@@ -39,5 +39,7 @@ struct ask_delivery *owner_ask_delivery_begin(const struct hs_ask_id *id, struct
 void owner_ask_delivery_end(struct hs_owner *o, struct ask_delivery *h);
 void owner_ask_reply(struct hs_owner *o, struct hs_request *req);
 void owner_asks_advance(struct hs_owner *o);
+/* Whether the asks may end early. A half-closed client loses its asks only to a full table. */
+bool owner_ask_is_abandoned(const struct hs_request *req, bool is_full);
 
 #endif

@@ -20,7 +20,8 @@
 
 static bool is_ours(const struct hs_reactor *r, const struct listener *l)
 {
-    return r->ix == 0 && (l->kind == HS_LISTEN_BUS || !atomic_load(&r->net->defers_clients));
+    return r->ix == 0 && (l->kind == HS_LISTEN_BUS ||
+                          !(r->is_dismissing || atomic_load(&r->net->defers_clients)));
 }
 
 void accept_arm_due(struct hs_reactor *r)
@@ -92,6 +93,8 @@ void accept_done(struct hs_reactor *r, uint32_t listener, int res, bool more)
         take(r, res, r->net->listeners[listener].kind);
         return;
     }
+    if (!is_ours(r, &r->net->listeners[listener]))
+        return; /* dismissal.c has ended the accept */
     if (res == -ECONNABORTED || res == -EINTR || res == -EPROTO)
         return; /* only this connection failed, so no back-off is needed */
     count_add(r->counts, COUNT_accept_errors, 1);

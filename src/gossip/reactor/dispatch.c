@@ -29,7 +29,7 @@ void client_reply(struct hs_reactor *r, const struct hs_out *out)
 
     if (c == NULL || c->life != LIFE_OPEN || c->kind != CONN_CLIENT) {
         if (c != NULL && conn_has_session(c) && r->net->ops.watch_input != NULL)
-            r->net->ops.watch_input(c->client->session, true);
+            r->net->ops.watch_input(c->client->session, HS_CLIENT_GONE);
         r->net->ops.drop(r->net->ops.ctx, out->ptr);
         return;
     }
@@ -76,7 +76,7 @@ struct recv_plan recv_wanted(struct hs_reactor *r, struct conn *c)
 static void close_broken(struct hs_reactor *r, struct conn *c, int err)
 {
     if (conn_has_session(c))
-        conn_doom(r, c);
+        client_break(r, c);
     else
         conn_close(r, c, err);
 }
@@ -100,6 +100,7 @@ static void failed(struct hs_reactor *r, struct conn *c, int err)
     if (err == ENOBUFS) {
         count_add(r->counts, COUNT_enobufs, 1);
     } else if (err != ECANCELED && err != EAGAIN) {
+        c->eof = true;
         close_broken(r, c, err);
         return;
     }

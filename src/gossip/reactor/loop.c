@@ -195,7 +195,7 @@ static int64_t idle_ms(struct hs_reactor *r)
     int64_t wait_ms = rest_ms(r);
 
     if (waits_for_frames(r) || r->pending_n + r->requesting.n > 0 || r->phase != RUNNING ||
-        r->deliveries.n > 0 || r->throttled.n > 0 || r->throttle.uploader != NULL)
+        deliveries_are_pending(r) || r->throttled.n > 0 || r->throttle.uploader != NULL)
         wait_ms = LOOK_AGAIN_MS;
     if (r->is_lingering)
         wait_ms = hs_min(wait_ms, r->linger_until_ms - r->now_ms);
@@ -275,18 +275,20 @@ static bool work(struct hs_reactor *r)
     send_expire(r);
     send_look(r);
     client_expire(r);
+    dismissal_review(r);
     bus_shed(r);
     slow_clients_review(r);
     throttle_review(r);
     if (r->net->ops.turn != NULL)
         r->net->ops.turn(r->net->ops.ctx, r->ix);
-    client_pass_requests(r);
     accept_arm_due(r);
     bool over = r->phase != RUNNING && stop_progress(r);
     deliveries_run(r);
+    client_pass_requests(r);
     r->may_receive = recv_arm_due(r);
     flush_all(r);
     client_memory_report(r);
+    slow_clients_time_pause(r);
     count_set(r->counts, COUNT_frame_bytes_now, r->slab.used);
     wake_owner(r);
     forget_unused(r);

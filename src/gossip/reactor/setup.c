@@ -298,6 +298,7 @@ struct hs_port hs_net_port(struct hs_net *n, uint32_t reactor)
         .wake = &r->wake,
         .waits = &r->waits,
         .flow = &r->flow,
+        .log_end = &n->log_end,
         .turned_ms = &r->turned_ms,
         .lent_max = r->chunk_slots - 1,
     };
@@ -323,5 +324,5 @@ uint32_t hs_net_reactor_for(const struct hs_net *n, const char *ip)
 
 bool hs_net_has_subscribers(const struct hs_net *n, uint32_t reactor)
 {
-    return atomic_load_explicit(&n->reactors[reactor].has_subscribers, memory_order_relaxed);
+    return atomic_load(&n->reactors[reactor].has_subscribers);
 }

@@ -131,8 +131,10 @@ struct client {
     bool waiting;           /* a request is pending, so input is only buffered */
     bool amid;              /* a multi-part reply is incomplete */
     bool is_overtaken;      /* pushes no longer wait for the pending request */
-    bool is_rationed;       /* the pending receive has a small limit (read_throttle.c) */
-    uint8_t probe;          /* the byte in flight while the socket is full (client_output.c) */
+    bool is_gone; /* the connection is broken: its input still runs, and its output is dropped */
+    bool has_published;
+    bool is_rationed; /* the pending receive has a small limit (read_throttle.c) */
+    uint8_t probe;    /* the byte in flight while the socket is full (client_output.c) */
     int64_t push_soft_ms, reply_soft_ms; /* when each soft limit was exceeded, or 0 */
     struct hs_outbuf deferred;           /* pushes that wait for the end of a reply */
     void *session;
@@ -164,7 +166,17 @@ struct throttle {
 struct deliveries {
     struct hs_delivery *log;
     uint32_t next, n;
-    uint32_t awaited_n; /* leading entries for which the owner waits */
+    uint32_t delivered_n; /* the total, which flow.delivered_n gets after each slice */
+    uint32_t awaited_n;   /* leading entries for which the owner waits */
+    bool is_amid;         /* the first series has begun */
+    enum hs_settlement settlement;
+};
+
+/* How long the oldest deliveries have waited for clients to free memory (slow_clients.c). */
+struct pause {
+    uint32_t until_n; /* deliveries.delivered_n at the end of those deliveries */
+    int64_t total_ms;
+    int64_t since_ms; /* the last iteration, if its deliveries waited; else 0 */
 };
 
 /* An admitted client on its way from reactor 0 to its own reactor (accept.c). */
@@ -294,6 +306,7 @@ struct hs_reactor {
     bool has_news;          /* this iteration passed a mesh update to the owner */
     uint32_t heartbeats_n;  /* heartbeats passed to the owner in this iteration */
     uint32_t unannounced_n; /* heartbeats passed since the owner was last woken */
+    bool is_dismissing;     /* dismissal.c has seen net->dismisses_clients */
     enum phase phase;
     int64_t phase_ms;                 /* when the phase began */
     int64_t accept_ms[LISTENERS_MAX]; /* end of the back-off after an accept error */
@@ -319,6 +332,7 @@ struct hs_reactor {
     int32_t new_publishes_n; /* the change that net->publishes_n lacks */
     struct throttle throttle;
     struct deliveries deliveries;
+    struct pause pause;
     struct dropper droppers[DROPPERS_MAX];
     uint32_t droppers_next;
 
@@ -356,9 +370,12 @@ struct hs_net {
     struct listener listeners[LISTENERS_MAX];
     uint32_t listeners_n;
     atomic_bool defers_clients;          /* see hs_net_defer_clients() */
+    atomic_bool dismisses_clients;       /* see hs_net_dismiss_clients() */
+    _Atomic int64_t strict_until_ms;     /* slow_clients.c */
     _Atomic uint32_t clients_n;          /* total over all reactors */
     _Atomic int64_t memory[MEMORY_USES]; /* of the clients of all reactors */
     _Atomic int32_t publishes_n;         /* PUBLISH requests at the owner */
+    _Atomic uint32_t log_end;            /* see hs_port */
     _Atomic uint64_t tree_stalls;
     _Atomic uint32_t
         *address_counts; /* connection counts, indexed by a hash of the peer's address */

@@ -49,32 +49,43 @@ static void deliver(struct reactor *r, const char *name, const char *text)
             commands_deliver_event(r, t, &p);
 }
 
-void commands_events_deliver(struct hs_commands *a, uint32_t reactor)
+static void report_lost(struct reactor *r, uint64_t n)
 {
-    struct reactor *r = &a->reactors[reactor];
-    if (r->events_seen == hs_events_newest(a->conf.watch))
-        return;
-    if (r->channels.n == 0) {
-        commands_events_catch_up(a, r);
-        return;
-    }
-    struct hs_events_entry event;
-    uint64_t lost = 0;
     char text[64];
-    int64_t until_ns = hs_clock_ns() + SLICE_NS;
-    while (hs_events_next(a->conf.watch, &r->events_seen, &event, &lost)) {
-        if (lost > 0) {
-            atomic_fetch_add_explicit(&r->events_lost, lost, memory_order_relaxed);
-            snprintf(text, sizeof(text), "n=%llu", (unsigned long long)lost);
-            deliver(r, hs_events_row(HS_EVENTS_LOST)->name, text);
-            lost = 0;
-        }
-        deliver(r, hs_events_row(event.kind)->name, event.text);
-        if (r->channels.n > SLICED_FROM && hs_clock_ns() >= until_ns) {
-            hs_net_wake(*a->conf.net, reactor);
-            return;
-        }
+
+    atomic_fetch_add_explicit(&r->events_lost, n, memory_order_relaxed);
+    snprintf(text, sizeof(text), "n=%llu", (unsigned long long)n);
+    deliver(r, hs_events_row(HS_EVENTS_LOST)->name, text);
+}
+
+bool commands_events_deliver(struct reactor *r, uint32_t reached)
+{
+    struct hs_events *journal = r->admin->conf.watch;
+    struct notice *next = &r->order.event;
+
+    if (r->channels.n == 0) {
+        commands_events_catch_up(r->admin, r);
+        return true;
     }
+    if (r->events_seen == hs_events_newest(journal) ||
+        (next->waits && !hs_position_has_reached(reached, next->position)))
+        return true;
+    struct hs_events_entry event;
+    int64_t until_ns = hs_clock_ns() + SLICE_NS;
+
+    for (uint64_t seq = r->events_seen, lost = 0; hs_events_next(journal, &seq, &event, &lost);
+         lost = 0) {
+        *next = (struct notice){!hs_position_has_reached(reached, event.position), event.position};
+        if (next->waits)
+            break;
+        r->events_seen = seq;
+        if (lost > 0)
+            report_lost(r, lost);
+        deliver(r, hs_events_row(event.kind)->name, event.text);
+        if (r->channels.n > SLICED_FROM && hs_clock_ns() >= until_ns)
+            return false;
+    }
+    return true;
 }
 
 /* ---- HEARSAY EVENTS LAST [n]: what happened before, for people ---- */

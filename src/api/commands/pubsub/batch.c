@@ -168,7 +168,8 @@ static bool join_queued(struct session *s)
 
 static bool join_parsed(struct session *s)
 {
-    if (hs_resp_next(&s->parser) != HS_RESP_OK)
+    /* The transaction's reply ends first, and its subscriptions may forbid the next command. */
+    if (s->waits_in_exec || hs_resp_next(&s->parser) != HS_RESP_OK)
         return false;
     if (joins(s, s->parser.args, s->parser.args_n))
         return true;

@@ -119,7 +119,7 @@ static struct topic *topic_add(struct channels *c, enum topic_kind kind, const c
         return NULL;
     }
     c->filter[hs_channel_hash(name, n) % CHANNELS_FILTER_N]++;
-    t->kind = kind;
+    t->kind = (uint8_t)kind;
     t->n = (uint32_t)n;
     memcpy(t->name, name, n);
     t->prev = all->last;
@@ -133,8 +133,6 @@ static void topic_remove_if_unused(struct channels *c, struct topic *t)
     struct topics *all = &c->kinds[t->kind];
     if (t->listeners_n > 0)
         return;
-    if (c->fanout.pattern == t)
-        c->fanout.pattern = t->next;
     c->filter[hs_channel_hash(t->name, t->n) % CHANNELS_FILTER_N]--;
     table_remove(&all->by_name, &t->entry);
     *(t->prev != NULL ? &t->prev->next : &all->first) = t->next;
@@ -214,11 +212,11 @@ static void leave(struct subscription *sub, struct listening *mine)
 struct subscription *channels_subscribe(struct channels *c, enum topic_kind kind, struct session *s,
                                         struct listening *mine, const char *name, size_t n)
 {
+    HS_ASSERT(kind == TOPIC_EVENTS || !channels_are_amid(c));
     struct topic *t = topic_get(c, kind, name, n);
     struct subscription *sub = t != NULL ? hs_alloc_plain(sizeof(*sub)) : NULL;
     if (sub != NULL) {
-        *sub = (struct subscription){
-            .topic = t, .session = s, .served = c->fanout.number, .entry.hash = hash_pair(t, s)};
+        *sub = (struct subscription){.topic = t, .session = s, .entry.hash = hash_pair(t, s)};
         if (table_add(&c->subscriptions, &sub->entry)) {
             join(sub, mine);
             c->n++;
@@ -234,8 +232,7 @@ struct subscription *channels_subscribe(struct channels *c, enum topic_kind kind
 void channels_unsubscribe(struct channels *c, struct listening *mine, struct subscription *sub)
 {
     struct topic *t = sub->topic;
-    if (c->fanout.next == sub)
-        c->fanout.next = sub->next;
+    HS_ASSERT(t->kind == TOPIC_EVENTS || !channels_are_amid(c));
     table_remove(&c->subscriptions, &sub->entry);
     leave(sub, mine);
     c->n--;

@@ -32,7 +32,9 @@ struct topic {
     struct subscription *first, *last; /* of this reactor; none in the directory */
     uint32_t listeners_n;
     uint32_t n;
-    enum topic_kind kind;
+    uint32_t moved_at; /* the position in the delivery log, if has_moved */
+    uint8_t kind;      /* enum topic_kind */
+    bool has_moved;    /* a shard channel whose slot has left this shard */
     char name[];
 };
 
@@ -47,7 +49,7 @@ struct subscription {
     struct session *session;
     struct subscription *prev, *next;           /* of the topic */
     struct subscription *mine_prev, *mine_next; /* of the session and kind */
-    uint64_t served; /* the latest fan-out that owes this subscription nothing more */
+    struct subscription *again_next;            /* in the next pass of the fan-out */
 };
 
 /* What one session listens to, oldest first. */
@@ -56,14 +58,16 @@ struct listening {
         struct subscription *first, *last;
         uint32_t n;
     } kinds[TOPIC_KINDS];
+    uint32_t matches_n; /* its subscriptions in the later passes of the fan-out */
 };
 
-/* The progress of one series of messages (fanout.c). An unsubscription moves the pointers on. */
+/* The progress of one series of messages (fanout.c). */
 struct fanout {
-    struct subscription *next; /* of a matching topic, or NULL */
-    struct topic *pattern;     /* the next pattern to test, or NULL */
-    uint64_t number;           /* counts the series; 0 for an event, which is never interrupted */
-    uint32_t pass, passes_n;   /* equal between two series */
+    struct subscription *next;                     /* of a matching topic, or NULL */
+    struct topic *pattern;                         /* the next pattern to test, or NULL */
+    struct subscription *again_first, *again_last; /* those that need a further pass */
+    uint32_t pass;
+    bool is_running;
 };
 
 enum { CHANNELS_FILTER_N = 2048 };
@@ -76,6 +80,12 @@ struct channels {
     struct table subscriptions; /* by topic and session */
     uint32_t n;
 };
+
+/* While a series is under way, no subscription to messages may begin or end. */
+static inline bool channels_are_amid(const struct channels *c)
+{
+    return c->fanout.is_running;
+}
 
 void channels_init(struct channels *c, uint64_t seed);
 /* Nobody listens any more: only the tables are left. */

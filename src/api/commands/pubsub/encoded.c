@@ -19,7 +19,7 @@ enum {
 struct encoded {
     struct hs_encoded base;
     _Atomic uint32_t views_n;
-    uint32_t size, head_n;
+    uint32_t size, head_n, series_n;
     char *bytes;
     uint32_t starts[]; /* of each push, and the end of the last push */
 };
@@ -122,7 +122,11 @@ static struct encoded *encode(const struct pushes *p, const char *head, uint32_t
         return NULL;
     char *end = (char *)&e->starts[p->series_n + 1];
 
-    *e = (struct encoded){.base.refs = 1, .size = (uint32_t)size, .head_n = head_n, .bytes = end};
+    *e = (struct encoded){.base.refs = 1,
+                          .size = (uint32_t)size,
+                          .head_n = head_n,
+                          .series_n = p->series_n,
+                          .bytes = end};
     e->starts[0] = 0;
     for (uint32_t i = 0; i < p->series_n; i++) {
         end = write_tail(mempcpy(end, head, head_n), &p->series[i]);
@@ -195,7 +199,8 @@ struct hs_shared *commands_pushes_share(struct reactor *r, const struct pushes *
     v->head_n = (uint32_t)(write_head(v->head, p) - v->head);
     struct encoded *e = v->encoded = find_or_encode(p, v);
 
-    if (e == NULL || offset_of(v, v->n) > INT32_MAX) { /* far above every output limit */
+    HS_ASSERT(e == NULL || e->series_n == p->series_n); /* the reactors agree on each series */
+    if (e == NULL || offset_of(v, v->n) > INT32_MAX) {  /* far above every output limit */
         hs_free_plain(v);
         return NULL;
     }

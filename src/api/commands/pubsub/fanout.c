@@ -1,8 +1,9 @@
 /* fanout.c - finds one reactor's subscribers for a series of messages, in resumable steps.
  *
  * Most clients get the whole series as one reference, in the first pass. A client that can match a
- * channel twice must get all pushes of a message before the next message. Such clients take one
- * pass per message.
+ * channel twice must get all pushes of a message before the next message. The first pass gives
+ * such clients one message, and lists their matches. Later passes visit only that list. A client
+ * with one match then gets the rest at once, and the others take one pass per message.
  */
 #include "ask.h"
 #include "encoded.h"
@@ -63,30 +64,44 @@ static void prefetch(const struct subscription *sub)
     __builtin_prefetch(&sub->session->listening.kinds[TOPIC_PATTERN].n);
 }
 
+/* Returns whether the subscription gets the rest of the series now, or else lists it again. */
+static bool takes_rest(struct fanout *f, struct subscription *sub, uint32_t rest_n)
+{
+    struct listening *l = &sub->session->listening;
+
+    if (f->pass == 0 && (rest_n == 1 || !can_match_twice(sub)))
+        return true;
+    if (f->pass > 0 && (rest_n == 1 || l->matches_n == 1)) {
+        l->matches_n = 0;
+        return true;
+    }
+    l->matches_n += f->pass == 0;
+    sub->again_next = NULL;
+    *(f->again_first == NULL ? &f->again_first : &f->again_last->again_next) = sub;
+    f->again_last = sub;
+    return false;
+}
+
 static void serve_topic(struct slice *s)
 {
     struct fanout *f = s->progress;
     struct pushes p = {
         .series = s->series, .series_n = s->n, .first = f->pass, .topic = f->next->topic};
-    struct hs_shared *shared[4] = {0}; /* by is_whole and protocol */
-    uint32_t receivers_n[2] = {0};     /* by is_whole */
+    struct hs_shared *shared[4] = {0}; /* by is_rest and protocol */
+    uint32_t receivers_n[2] = {0};     /* by is_rest */
+    uint32_t rest_n = s->n - f->pass;
 
-    for (; f->next != NULL && s->steps_n > 0; f->next = f->next->next, s->steps_n--) {
+    for (; f->next != NULL && f->next->topic == p.topic && s->steps_n > 0; s->steps_n--) {
         struct subscription *sub = f->next;
-        prefetch(sub->next);
-        if (f->number != 0 && sub->served == f->number)
-            continue;
-        bool is_whole = s->n > 1 && f->pass == 0 && !can_match_twice(sub);
-        if (is_whole)
-            sub->served = f->number;
-        else
-            f->passes_n = s->n;
-        p.n = is_whole ? s->n : 1;
+        f->next = f->pass == 0 ? sub->next : sub->again_next;
+        prefetch(f->next);
+        bool is_rest = takes_rest(f, sub, rest_n);
+        p.n = is_rest ? rest_n : 1;
         p.proto = sub->session->sink.proto;
-        receivers_n[is_whole] +=
-            push(s->reactor, sub->session, &p, &shared[2 * is_whole + (p.proto == 3)]);
+        receivers_n[is_rest] +=
+            push(s->reactor, sub->session, &p, &shared[2 * is_rest + (p.proto == 3)]);
     }
-    count(s->series, s->n, receivers_n[true]);
+    count(s->series + f->pass, rest_n, receivers_n[true]);
     count(s->series + f->pass, 1, receivers_n[false]);
     for (int k = 0; k < 4; k++)
         if (shared[k] != NULL)
@@ -111,7 +126,7 @@ static void serve_question(struct slice *s)
     }
 }
 
-static void begin_pass(const struct slice *s)
+static void begin(const struct slice *s)
 {
     const struct channels *channels = &s->reactor->channels;
     const struct hs_delivery *d = s->series;
@@ -138,9 +153,11 @@ static bool run(struct slice *s)
 
     for (;;) {
         if (f->next == NULL && f->pattern == NULL) {
-            if (++f->pass == f->passes_n)
+            if (f->again_first == NULL)
                 return true;
-            begin_pass(s);
+            f->next = f->again_first;
+            f->again_first = NULL;
+            f->pass++;
         } else if (s->steps_n <= 0) {
             return false;
         } else if (f->next != NULL && s->series->is_question) {
@@ -158,13 +175,13 @@ static bool run(struct slice *s)
 void commands_deliver_event(struct reactor *r, const struct topic *only, const struct hs_publish *p)
 {
     struct hs_delivery event = {.message = *p};
-    struct fanout progress = {.passes_n = 1};
+    struct fanout progress = {0};
     struct slice s = {r, &progress, &event, 1, INT32_MAX};
 
     if (only != NULL)
         progress.next = only->first;
     else
-        begin_pass(&s);
+        begin(&s);
     run(&s);
     hs_encoded_release(event.encoded);
 }
@@ -195,7 +212,7 @@ bool commands_deliver(void *ctx, uint32_t reactor, struct hs_delivery *series, u
     struct fanout *f = &r->channels.fanout;
     struct slice s = {r, f, series, n, *steps_n};
 
-    if (f->pass == f->passes_n && !may_match(&r->channels, series))
+    if (!f->is_running && !may_match(&r->channels, series))
         return true;
     if (!series->is_sharded &&
         commands_is_event_channel(series->message.channel, series->message.channel_len)) {
@@ -203,12 +220,11 @@ bool commands_deliver(void *ctx, uint32_t reactor, struct hs_delivery *series, u
             count(&series[i], 1, count_subscribers(r, &series[i].message));
         return true;
     }
-    if (f->pass == f->passes_n) {
-        *f = (struct fanout){.number = f->number + 1, .passes_n = 1};
-        begin_pass(&s);
+    if (!f->is_running) {
+        *f = (struct fanout){0};
+        begin(&s);
     }
-    bool is_done = run(&s);
-
+    f->is_running = !run(&s);
     *steps_n = s.steps_n;
-    return is_done;
+    return !f->is_running;
 }

@@ -79,6 +79,7 @@ bool commands_names_events(const struct hs_arg *pattern)
 void commands_events_catch_up(struct hs_commands *a, struct reactor *r)
 {
     r->events_seen = hs_events_newest(a->conf.watch);
+    r->order.event.waits = false;
 }
 
 /* At most: the subscription, and a topic in both the reactor's table and the directory. */
@@ -183,15 +184,20 @@ static void end_some(struct hs_commands *a, uint32_t reactor, uint32_t n)
 
     commands_departed_end(r, n);
     hs_net_set_subscribers(*a->conf.net, reactor, r->channels.n > 0);
-    if (r->departed != NULL)
-        hs_net_wake(*a->conf.net, reactor);
 }
 
 void commands_depart(struct session *s)
 {
-    s->next = s->reactor->departed;
-    s->reactor->departed = s;
-    end_some(s->admin, s->info.reactor, ENDS_AT_CLOSE);
+    struct reactor *r = s->reactor;
+    uint32_t reactor = s->info.reactor;
+
+    s->next = r->departed;
+    r->departed = s;
+    if (channels_are_amid(&r->channels))
+        return; /* commands_settle() follows the series */
+    end_some(r->admin, reactor, ENDS_AT_CLOSE);
+    if (r->departed != NULL)
+        hs_net_wake(*r->admin->conf.net, reactor);
 }
 
 void commands_departed_turn(struct hs_commands *a, uint32_t reactor)

@@ -145,7 +145,7 @@ bool commands_listens(void *session)
 bool commands_may_overtake(void *session)
 {
     const struct session *s = session;
-    return !s->waits_in_exec;
+    return !s->waits_in_exec && s->executing == NULL;
 }
 
 size_t commands_session_bytes(void *session, size_t *missing_n)
@@ -165,14 +165,14 @@ size_t commands_request_bytes(void *request)
     return r->batch == NULL ? 0 : r->batch->size;
 }
 
-bool commands_watch_input(void *session, bool has_ended)
+bool commands_watch_input(void *session, enum hs_client_presence presence)
 {
     struct session *s = session;
-    if (s->asks != NULL && has_ended) {
-        atomic_store(&s->asks->is_abandoned, true);
+    if (s->asks != NULL)
+        atomic_store(&s->asks->presence, presence);
+    if (presence == HS_CLIENT_GONE)
         s->asks = NULL; /* the request may be dropped before the session is closed */
-    }
-    return s->asks != NULL;
+    return s->asks != NULL && presence == HS_CLIENT_PRESENT;
 }
 
 bool commands_request_publishes(void *request)
@@ -184,8 +184,9 @@ bool commands_request_publishes(void *request)
 void commands_close(void *session)
 {
     struct session *s = session;
-    commands_watch_input(s, true);
+    commands_watch_input(s, HS_CLIENT_GONE);
     list_remove(s->admin, s);
+    commands_order_forget(s);
     commands_tracking_off(s);
     commands_config_forget(s);
     commands_listing_forget(s);
@@ -227,11 +228,16 @@ static bool goes_on(struct session *s)
 /* Until there are no more, one needs the owner, or the time is over. */
 static enum hs_client_verdict run_commands(struct session *s, const struct hs_published *view)
 {
+    bool was_amid = s->executing != NULL; /* pushes may wait for the end of that reply */
+
     while (goes_on(s)) {
-        bool over = s->clock_ns >= s->until_ns;
+        bool is_due = s->place.state == PLACE_IS_DUE;
+        bool over = !is_due && s->clock_ns >= s->until_ns;
         if (s->executing != NULL) {
             if (over)
                 return HS_CLIENT_AMID;
+            if (commands_order_holds(s, &s->executing->argv[0]))
+                return HS_CLIENT_BEHIND;
             run_queued(s, view);
             continue;
         }
@@ -244,12 +250,17 @@ static enum hs_client_verdict run_commands(struct session *s, const struct hs_pu
             protocol_error(s, e);
             break;
         }
-        if (over) { /* only now it is known that there is more */
+        if (over || was_amid) { /* only now it is known that there is more */
             hs_resp_put_back(&s->parser);
             return HS_CLIENT_MORE;
         }
-        if (!commands_refresh_asked(s, view))
-            commands_dispatch(s, view, s->parser.args, s->parser.args_n);
+        if (!is_due && commands_refresh_asked(s, view))
+            continue;
+        if (commands_order_holds(s, &s->parser.args[0])) {
+            hs_resp_put_back(&s->parser);
+            return HS_CLIENT_BEHIND;
+        }
+        commands_dispatch(s, view, s->parser.args, s->parser.args_n);
     }
     commands_batch_fill(s);
     if (s->request != NULL && s->request->batch != NULL)
@@ -266,6 +277,7 @@ enum hs_client_verdict commands_feed(void *session, const uint8_t *p, size_t n, 
     if (atomic_load_explicit(&s->killed, memory_order_relaxed))
         return HS_CLIENT_CLOSE;
     atomic_fetch_add_explicit(&s->reactor->bytes_in, n, memory_order_relaxed);
+    s->place.fed_n += n;
     if (s->asked) /* an error in it is answered behind that */
         return hs_resp_feed(&s->parser, p, n) ? HS_CLIENT_OK : HS_CLIENT_CLOSE;
     s->out = out;
@@ -285,7 +297,7 @@ enum hs_client_verdict commands_feed(void *session, const uint8_t *p, size_t n, 
     bool is_for_owner =
         s->request != s->reactor->switchover && s->request != s->reads && s->delivery == NULL;
     *request = is_for_owner ? s->request : NULL;
-    s->asked = s->request != NULL;
+    s->asked = s->request != NULL || verdict == HS_CLIENT_BEHIND;
     s->request = NULL;
     return verdict;
 }
@@ -304,6 +316,8 @@ bool commands_reply(void *session, void *request, struct hs_outbuf *out)
     struct commands_request *r = request;
     s->asked = s->erred = false;
     s->asks = NULL;
+    if (r == NULL) /* the wait was for a position in the delivery log */
+        return s->executing == NULL;
     if (r->has_read) {
         r->has_read = false;
         s->request = r; /* feed() gives it to the owner */
@@ -325,8 +339,6 @@ bool commands_reply(void *session, void *request, struct hs_outbuf *out)
 void commands_turn(void *ctx, uint32_t reactor)
 {
     struct hs_commands *a = ctx;
-    commands_events_deliver(a, reactor);
-    commands_departed_turn(a, reactor);
     commands_switchover_answer(a, reactor);
     commands_config_read(a, reactor);
     commands_listings_turn(a, reactor);
@@ -338,5 +350,6 @@ void commands_turn(void *ctx, uint32_t reactor)
 
 void commands_drop(void *ctx, void *request)
 {
-    end_request(ctx, request);
+    if (request != NULL)
+        end_request(ctx, request);
 }

@@ -144,7 +144,7 @@ const struct commands_cmd commands_pubsub_subs[] = {
     {0},
 };
 
-enum { LISTEN = PUBSUB | NOSCRIPT | LOADING | STALE | SUBSCRIBED };
+enum { LISTEN = PUBSUB | NOSCRIPT | LOADING | STALE | SUBSCRIBED | SUBSCRIBES };
 
 static const struct commands_cmd table[] = {
     CMD_SUBS("acl", -2, 0, "server", "6.0.0", "About users", NULL, commands_acl_subs),
@@ -166,8 +166,8 @@ static const struct commands_cmd table[] = {
         "Drops the transaction", commands_cmd_discard),
     CMD("echo", 2, FAST | LOADING | STALE, "connection", "1.0.0", "Returns its argument",
         commands_cmd_echo),
-    CMD("exec", 1, NOSCRIPT | LOADING | STALE | ATONCE | UNLOGGED, "transactions", "1.2.0",
-        "Runs the transaction", commands_cmd_exec),
+    CMD("exec", 1, NOSCRIPT | LOADING | STALE | ATONCE | UNLOGGED | MAY_UNSUBSCRIBE, "transactions",
+        "1.2.0", "Runs the transaction", commands_cmd_exec),
     CMD("failover", -1, ADMIN | NOSCRIPT | STALE, "server", "6.2.0",
         "Not in a cluster: see CLUSTER FAILOVER", commands_cmd_refused),
     CMD("flushall", -1, WRITE, "server", "1.0.0", "Does nothing: there are no keys",
@@ -202,8 +202,8 @@ static const struct commands_cmd table[] = {
         "Sends a message to a channel's subscribers on all nodes", commands_cmd_publish),
     CMD_SUBS("pubsub", -2, 0, "pubsub", "2.8.0", "About channels", NULL, commands_pubsub_subs),
     CMD("punsubscribe", -1, LISTEN, "pubsub", "2.0.0", "Ends PSUBSCRIBE", commands_cmd_unsubscribe),
-    CMD("quit", -1, FAST | NOAUTH | LOADING | STALE | ATONCE | SUBSCRIBED, "connection", "1.0.0",
-        "Closes the connection", commands_cmd_quit),
+    CMD("quit", -1, FAST | NOAUTH | LOADING | STALE | ATONCE | SUBSCRIBED | MAY_UNSUBSCRIBE,
+        "connection", "1.0.0", "Closes the connection", commands_cmd_quit),
     CMD("randomkey", 1, READ, "generic", "1.0.0", "No key", commands_cmd_null),
     CMD("readonly", 1, FAST | LOADING | STALE, "cluster", "3.0.0", "Allows reads from a replica",
         commands_cmd_readonly),
@@ -213,8 +213,8 @@ static const struct commands_cmd table[] = {
         "Accepted from replicas on their way to PSYNC", commands_cmd_replconf),
     CMD("replicaof", 3, ADMIN | NOSCRIPT | STALE, "server", "5.0.0",
         "Not in a cluster: see CLUSTER REPLICATE", commands_cmd_refused),
-    CMD("reset", 1, FAST | NOAUTH | LOADING | STALE | ATONCE | SUBSCRIBED, "connection", "6.2.0",
-        "Resets the connection", commands_cmd_reset),
+    CMD("reset", 1, FAST | NOAUTH | LOADING | STALE | ATONCE | SUBSCRIBED | MAY_UNSUBSCRIBE,
+        "connection", "6.2.0", "Resets the connection", commands_cmd_reset),
     CMD("role", 1, FAST | LOADING | STALE, "server", "2.8.12", "Master or replica",
         commands_cmd_role),
     CMD("scan", -2, READ, "generic", "2.8.0", "No keys", commands_cmd_scan),

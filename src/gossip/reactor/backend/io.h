@@ -39,6 +39,8 @@ struct io {
     /* Starts the queued sends now, instead of in wait(). */
     void (*submit)(struct hs_reactor *r);
 
+    /* Leaves further connections in the queue of the listener. A completion may still follow. */
+    void (*stop_accept)(struct hs_reactor *r, uint32_t listener);
     /* Cancels the receive, which completes with ECANCELED now or later. */
     void (*stop_receive)(struct hs_reactor *r, struct conn *c);
     /* Ends the pending operations of a socket after shutdown(). They may complete later. */

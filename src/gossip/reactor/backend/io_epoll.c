@@ -190,6 +190,11 @@ static bool begin_accept(struct hs_reactor *r, uint32_t listener)
     return unblock(fd) && watch(r, fd, EPOLLIN, (uint64_t)OF_LISTENER << OF_SHIFT | listener);
 }
 
+static void stop_accept(struct hs_reactor *r, uint32_t listener)
+{
+    epoll_ctl(r->poller->fd, EPOLL_CTL_DEL, r->net->listeners[listener].fd, NULL);
+}
+
 static void accept_some(struct hs_reactor *r, uint32_t listener)
 {
     int at = r->net->listeners[listener].fd;
@@ -200,7 +205,7 @@ static void accept_some(struct hs_reactor *r, uint32_t listener)
         if (res == -EAGAIN)
             return;
         if (res < 0)
-            epoll_ctl(r->poller->fd, EPOLL_CTL_DEL, at, NULL);
+            stop_accept(r, listener);
         accept_done(r, listener, res, res >= 0);
         if (res < 0)
             return;
@@ -271,6 +276,7 @@ const struct io io_by_epoll = {
     .scratch = get_scratch,
     .send = begin_send,
     .submit = submit_nothing,
+    .stop_accept = stop_accept,
     .stop_receive = stop_receive,
     .end = end,
     .take = take,

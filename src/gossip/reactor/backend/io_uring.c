@@ -116,6 +116,15 @@ static bool begin_accept(struct hs_reactor *r, uint32_t listener)
     return true;
 }
 
+static void stop_accept(struct hs_reactor *r, uint32_t listener)
+{
+    struct io_uring_sqe *sqe = get_sqe(r, (uint64_t)OP_CANCEL << OP_SHIFT);
+
+    if (sqe != NULL)
+        io_uring_prep_cancel64(sqe, (uint64_t)OP_ACCEPT << OP_SHIFT | listener, 0);
+    submit(r);
+}
+
 static bool begin_connect(struct hs_reactor *r, struct conn *c, socklen_t len)
 {
     struct io_uring_sqe *sqe = get_sqe(r, user_data(OP_CONNECT, c));
@@ -328,6 +337,7 @@ const struct io io_by_uring = {
     .scratch = get_scratch,
     .send = begin_send,
     .submit = submit_sends,
+    .stop_accept = stop_accept,
     .stop_receive = stop_receive,
     .end = end,
     .take = take,

@@ -108,6 +108,9 @@ void client_feed(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t 
         cl->waiting = true;
         if (request != NULL)
             client_queue_request(r, c, request);
+    } else if (verdict == HS_CLIENT_BEHIND) {
+        cl->waiting = true;
+        client_let_pushes_overtake(r, c);
     } else if (verdict == HS_CLIENT_CLOSE) {
         c->ending = true;
     }
@@ -162,8 +165,11 @@ void client_expire(struct hs_reactor *r)
 static void watch_input(struct hs_reactor *r, struct conn *c)
 {
     const struct client *cl = c->client;
+    enum hs_client_presence presence = cl->is_gone ? HS_CLIENT_GONE
+                                       : c->eof    ? HS_CLIENT_HALF_CLOSED
+                                                   : HS_CLIENT_PRESENT;
     bool is_watched =
-        r->net->ops.watch_input != NULL && r->net->ops.watch_input(cl->session, c->eof);
+        r->net->ops.watch_input != NULL && r->net->ops.watch_input(cl->session, presence);
 
     if (is_watched ? cl->session_bytes >= WATCHED_MAX || !throttle_admits(r, c)
                    : cl->kept_n >= KEPT_MAX)
@@ -189,7 +195,7 @@ void client_process_input(struct hs_reactor *r, struct conn *c)
         watch_input(r, c); /* client_reply() continues this client later */
     else if (c->run == RUN_QUEUED)
         return; /* clients_resume() continues this client later */
-    else if (c->eof && client_has_output(c)) {
+    else if (c->eof ? client_has_output(c) : dismissal_is_due(r, c)) {
         c->ending = true;
         conn_want_flush(r, c);
     } else if (!c->eof && !throttle_admits(r, c)) {

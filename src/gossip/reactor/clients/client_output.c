@@ -98,13 +98,18 @@ static void await_room(struct hs_reactor *r, struct conn *c)
     c->client->probe = *(const uint8_t *)s->iov[0].iov_base;
     s->iov[0] = (struct iovec){&c->client->probe, 1};
     send_begin(r, c, s, 1);
-    client_track_stall(r, c); /* an error has only doomed the client */
+    client_track_stall(r, c); /* an error does not free the client */
 }
 
 void client_flush(struct hs_reactor *r, struct conn *c)
 {
     struct iovec iov[IOV_MAX_N];
 
+    if (c->client->is_gone) {
+        if (c->ending)
+            conn_close(r, c, EPIPE);
+        return;
+    }
     if (c->secure != NULL && !encrypt(r, c)) {
         secure_fail(r, c);
         return;
@@ -120,7 +125,7 @@ void client_flush(struct hs_reactor *r, struct conn *c)
                            MSG_NOSIGNAL | MSG_DONTWAIT);
 
     if (sent < 0 && errno != EAGAIN) {
-        conn_close(r, c, errno);
+        client_break(r, c);
         return;
     }
     if (sent > 0) {
@@ -137,7 +142,8 @@ void client_sent(struct hs_reactor *r, struct conn *c, uint32_t n)
 {
     if (c->life == LIFE_DOOMED)
         return; /* its output may be gone */
-    advance(r, c, n);
+    if (!c->client->is_gone)
+        advance(r, c, n);
     client_track_stall(r, c);
     client_want_send(r, c, QUEUE_REPLIES);
 }

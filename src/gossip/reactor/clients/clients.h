@@ -40,6 +40,8 @@ bool client_defers_pushes(const struct client *cl);
 void client_let_pushes_go(struct hs_reactor *r, struct conn *c);
 /* Sends pushes ahead of a slow request's reply, if the protocol allows that. */
 void client_let_pushes_overtake(struct hs_reactor *r, struct conn *c);
+/* Call after a socket error. As in Redis, the commands that have arrived still run. */
+void client_break(struct hs_reactor *r, struct conn *c);
 void client_closed(struct hs_reactor *r, struct conn *c);
 
 /* ---- client_memory.c ---- */
@@ -76,17 +78,25 @@ void client_close_slow(struct hs_reactor *r, struct conn *c);
 /* While a client is stalled, call slow_clients_review() at least this often. */
 int64_t slow_clients_interval_ms(const struct hs_reactor *r);
 void slow_clients_review(struct hs_reactor *r);
+/* Call at the end of each iteration. */
+void slow_clients_time_pause(struct hs_reactor *r);
+
+/* ---- dismissal.c ---- */
+/* Whether a stopping node closes this client now. */
+bool dismissal_is_due(const struct hs_reactor *r, const struct conn *c);
+void dismissal_review(struct hs_reactor *r);
 
 /* ---- linger.c ---- */
 /* Call when deliveries have started to fill QUEUE_PUSHES. */
 void linger_begin(struct hs_reactor *r, uint32_t messages_n);
-/* Counts a request that goes to the owner (is_out) or returns. */
-void linger_count(struct hs_reactor *r, void *request, bool is_out);
+/* Counts a request that goes to the owner (is_out) or returns. False if it is no PUBLISH. */
+bool linger_count(struct hs_reactor *r, void *request, bool is_out);
 void linger_review(struct hs_reactor *r);
 
 /* ---- deliveries.c ---- */
 void deliveries_add(struct hs_reactor *r, const struct hs_out *out);
 bool deliveries_may_run(const struct hs_reactor *r);
+bool deliveries_are_pending(const struct hs_reactor *r);
 void deliveries_run(struct hs_reactor *r);
 
 #endif

@@ -19,8 +19,9 @@ void deliveries_add(struct hs_reactor *r, const struct hs_out *out)
 {
     struct deliveries *d = &r->deliveries;
 
+    d->log = out->ptr;
     if (d->n == 0)
-        *d = (struct deliveries){.log = out->ptr, .next = out->off};
+        d->next = out->off;
     HS_ASSERT(out->off == d->next + d->n);
     d->n += out->len;
     if (out->dial != 0)
@@ -48,10 +49,41 @@ static uint32_t next_series(const struct deliveries *d, uint32_t *bytes)
     return n;
 }
 
+struct hs_log_positions hs_net_log_positions(const struct hs_net *n, uint32_t reactor)
+{
+    const struct hs_reactor *r = &n->reactors[reactor];
+    uint32_t reached = atomic_load(&r->flow.skipped_n) + r->deliveries.delivered_n;
+
+    return (struct hs_log_positions){.end = atomic_load(&n->log_end), .reached = reached};
+}
+
+static void settle(struct hs_reactor *r)
+{
+    const struct hs_client_ops *ops = &r->net->ops;
+
+    if (ops->settle != NULL && !r->deliveries.is_amid)
+        r->deliveries.settlement = ops->settle(ops->ctx, r->ix);
+}
+
+static bool has_series(const struct hs_reactor *r)
+{
+    return r->deliveries.n > 0 && r->deliveries.settlement != HS_SETTLE_AGAIN &&
+           r->client_queues[QUEUE_PORTIONS].n == 0;
+}
+
+static bool may_deliver(const struct hs_reactor *r)
+{
+    return has_series(r) && !client_memory_lacks_output(r);
+}
+
 bool deliveries_may_run(const struct hs_reactor *r)
 {
-    return r->deliveries.n > 0 && r->client_queues[QUEUE_PORTIONS].n == 0 &&
-           !client_memory_lacks_output(r);
+    return r->deliveries.settlement == HS_SETTLE_AGAIN || may_deliver(r);
+}
+
+bool deliveries_are_pending(const struct hs_reactor *r)
+{
+    return r->deliveries.n > 0 || r->deliveries.settlement != HS_SETTLED;
 }
 
 /* Encoding a kilobyte takes about as long as one step. */
@@ -60,14 +92,17 @@ static void take_steps(struct hs_reactor *r)
     struct deliveries *d = &r->deliveries;
     const struct hs_client_ops *ops = &r->net->ops;
 
-    for (int32_t steps_n = STEPS_N;
-         steps_n > 0 && d->n > 0 && r->client_queues[QUEUE_PORTIONS].n == 0;) {
+    for (int32_t steps_n = STEPS_N; steps_n > 0 && has_series(r);) {
         uint32_t bytes, n = next_series(d, &bytes);
-        if (!ops->deliver(ops->ctx, r->ix, &d->log[d->next % HS_DELIVERIES_MAX], n, &steps_n))
+        d->is_amid =
+            !ops->deliver(ops->ctx, r->ix, &d->log[d->next % HS_DELIVERIES_MAX], n, &steps_n);
+        if (d->is_amid)
             return;
         steps_n -= (int32_t)(n + bytes / 1024);
         d->next += n;
+        d->delivered_n += n;
         d->n -= n;
+        settle(r);
     }
 }
 
@@ -76,7 +111,8 @@ void deliveries_run(struct hs_reactor *r)
     struct deliveries *d = &r->deliveries;
     uint32_t first = d->next;
 
-    if (!deliveries_may_run(r))
+    settle(r);
+    if (!may_deliver(r))
         return;
     int64_t until_ns = hs_clock_ns() + SLICE_NS;
     bool was_idle = r->client_queues[QUEUE_PUSHES].n == 0;
@@ -84,12 +120,13 @@ void deliveries_run(struct hs_reactor *r)
     do {
         take_steps(r);
         client_memory_report(r);
-    } while (deliveries_may_run(r) && hs_clock_ns() < until_ns);
+    } while (may_deliver(r) && hs_clock_ns() < until_ns);
     uint32_t n = d->next - first;
 
     if (was_idle)
         linger_begin(r, n + d->n);
-    atomic_fetch_add_explicit(&r->flow.delivered_n, n, memory_order_release);
+    /* Pairs with undelivered_n() in delivery_log.c. The owner may then free these messages. */
+    atomic_store_explicit(&r->flow.delivered_n, d->delivered_n, memory_order_release);
     r->wake_owner = r->wake_owner || (n > 0 && d->awaited_n > 0);
     d->awaited_n -= n < d->awaited_n ? n : d->awaited_n;
 }

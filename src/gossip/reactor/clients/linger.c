@@ -24,10 +24,12 @@ void linger_begin(struct hs_reactor *r, uint32_t messages_n)
     r->is_lingering = true;
 }
 
-void linger_count(struct hs_reactor *r, void *request, bool is_out)
+bool linger_count(struct hs_reactor *r, void *request, bool is_out)
 {
-    if (r->net->ops.publishes != NULL && r->net->ops.publishes(request))
-        r->new_publishes_n += is_out ? 1 : -1;
+    if (r->net->ops.publishes == NULL || !r->net->ops.publishes(request))
+        return false;
+    r->new_publishes_n += is_out ? 1 : -1;
+    return true;
 }
 
 /* Once per iteration, so the total stays positive between two requests of a pipeline. */

@@ -15,7 +15,7 @@ static bool push(struct hs_net *n, struct hs_conn_id id, const void *p, size_t l
     struct hs_reactor *r = &n->reactors[hs_net_reactor_of(n, id)];
     struct conn *c = find_client(r, id);
 
-    if (c == NULL || c->life == LIFE_DOOMED || c->ending)
+    if (c == NULL || c->life == LIFE_DOOMED || c->ending || c->client->is_gone)
         return false;
     struct client *cl = c->client;
     struct hs_outbuf *to = client_defers_pushes(cl) ? &cl->deferred : &cl->out;
@@ -63,7 +63,7 @@ bool hs_client_kill(struct hs_net *n, struct hs_conn_id id)
 
 void hs_net_set_subscribers(struct hs_net *n, uint32_t reactor, bool any)
 {
-    atomic_store_explicit(&n->reactors[reactor].has_subscribers, any, memory_order_relaxed);
+    atomic_store(&n->reactors[reactor].has_subscribers, any);
 }
 
 void hs_net_wake(struct hs_net *n, uint32_t reactor)

@@ -4,10 +4,19 @@
  * for which its unsent output has waited for the client, and not for this node (client_state.c).
  * While the memory for output is short, deliveries pause, so a prompt client catches up. The
  * clients with the longest lag are closed once that lag reaches LAG_MS.
+ *
+ * A pause delays every subscriber and publisher, so no message waits for longer than PAUSE_MS. The
+ * node is then strict, and allows only STRICT_LAG_MS. Each eviction keeps the node strict, so a
+ * stalled client gains no new pause by reconnecting.
  */
 #include "clients/clients.h"
 
-enum { LAG_MS = 1000 }; /* half the time after which other nodes stop waiting for this node */
+enum {
+    LAG_MS = 1000,       /* half the time after which other nodes stop waiting for this node */
+    PAUSE_MS = 200,      /* as long as one lost packet delays a message */
+    STRICT_LAG_MS = 150, /* below PAUSE_MS, so the client that causes a pause has this lag */
+    STRICT_MS = 10000,   /* longer than the usual back-off of a client library */
+};
 
 bool client_is_slow(const struct hs_reactor *r, const struct client *cl,
                     const struct net_limit *limit, int64_t *since_ms, size_t more)
@@ -76,14 +85,46 @@ static bool can_wait(const struct hs_reactor *r)
            !atomic_load_explicit(&r->flow.is_log_filling, memory_order_relaxed);
 }
 
+static void become_strict(struct hs_reactor *r)
+{
+    atomic_store_explicit(&r->net->strict_until_ms, r->now_ms + STRICT_MS, memory_order_relaxed);
+}
+
+/* A reactor that has output left to send waits for itself, and not for its clients. */
+void slow_clients_time_pause(struct hs_reactor *r)
+{
+    const struct deliveries *d = &r->deliveries;
+    struct pause *p = &r->pause;
+
+    if (hs_position_has_reached(d->delivered_n, p->until_n))
+        *p = (struct pause){.until_n = d->delivered_n + d->n};
+    if (p->since_ms != 0)
+        p->total_ms += r->now_ms - p->since_ms;
+    bool waits = d->n > 0 && conn_queued_clients(r) == 0 && client_memory_lacks_output(r);
+
+    p->since_ms = waits ? r->now_ms : 0;
+    if (waits && p->total_ms >= PAUSE_MS)
+        become_strict(r);
+}
+
+static int64_t allowed_lag_ms(const struct hs_reactor *r)
+{
+    if (!can_wait(r))
+        return 0;
+    return r->now_ms < atomic_load_explicit(&r->net->strict_until_ms, memory_order_relaxed)
+               ? STRICT_LAG_MS
+               : LAG_MS;
+}
+
 static void evict_laggards(struct hs_reactor *r)
 {
     int64_t from_ms = worst_lag_of_node(r) * 3 / 4;
 
     for (struct conn *c = list_first(r, &r->stalled); c != NULL && client_memory_lacks_output(r);
          c = list_next(r, &r->stalled, c)) {
-        if (lag_of(r, c->client) < hs_max(from_ms, can_wait(r) ? LAG_MS : 0))
+        if (lag_of(r, c->client) < hs_max(from_ms, allowed_lag_ms(r)))
             continue;
+        become_strict(r);
         if (c->life == LIFE_OPEN)
             client_memory_evict(r, c, "it does not keep up with its output, and clients exceed");
         outbuf_release(&c->client->out);

@@ -50,6 +50,7 @@ struct fake {
     /* net's part */
     struct hs_net *net; /* never looked into */
     bool has_subscribers;
+    struct hs_log_positions log;
     int64_t charged;
     uint32_t pushed_to[FAKE_PUSHES_MAX], pushes_n; /* connections, by ix */
     uint32_t killed[FAKE_KILLS_MAX], killed_n;
@@ -119,6 +120,12 @@ bool hs_client_push(struct hs_net *n, struct hs_conn_id conn, const void *p, siz
     fake.pushed_to[fake.pushes_n++] = conn.ix;
     hs_outbuf_put(&fake.out, p, len);
     return true;
+}
+
+struct hs_log_positions hs_net_log_positions(const struct hs_net *n, uint32_t reactor)
+{
+    (void)n, (void)reactor;
+    return fake.log;
 }
 
 void hs_net_set_subscribers(struct hs_net *n, uint32_t reactor, bool any)
@@ -330,9 +337,10 @@ static void fake_feed(const char *p, size_t n)
     void *request = NULL;
     fake.verdict =
         fake.ops.feed(fake.session, (const uint8_t *)p, n, FAKE_TIME_NS, &fake.out, &request);
-    while (fake.verdict == HS_CLIENT_WAIT) {
+    while (fake.verdict == HS_CLIENT_WAIT || fake.verdict == HS_CLIENT_MORE) {
         if (request == NULL) {
-            fake_await_listing();
+            if (fake.verdict == HS_CLIENT_WAIT)
+                fake_await_listing();
             fake.verdict = fake.ops.feed(fake.session, NULL, 0, FAKE_TIME_NS, &fake.out, &request);
             continue;
         }

@@ -22,6 +22,7 @@ static atomic_bool reactor_waits, has_subscribers;
 static struct hs_pubsub_flow flow;
 static atomic_int_least64_t reactor_turned_ms;
 static struct hs_net_tune net_tune;
+static _Atomic uint32_t log_end;
 
 void hs_net_tune(struct hs_net *n, const struct hs_net_tune *tune)
 {
@@ -38,6 +39,7 @@ struct hs_port hs_net_port(struct hs_net *n, uint32_t reactor)
         .frames = &frame_ring,
         .chunks = &chunk_ring,
         .wake = &reactor_wake,
+        .log_end = &log_end,
         .waits = &reactor_waits,
         .flow = &flow,
         .turned_ms = &reactor_turned_ms,

@@ -8,7 +8,7 @@ static void deliver(void)
 {
     fake.out.n = 0;
     fake.out.p[0] = '\0';
-    fake.ops.turn(fake.ops.ctx, 0);
+    fake.ops.settle(fake.ops.ctx, 0);
 }
 
 static void tell(enum hs_events_kind kind, const char *text)

@@ -15,6 +15,7 @@ static void begin_series(void)
                                                      .message = (const uint8_t *)&"12"[i],
                                                      .message_len = 1}};
     fake.out.n = 0;
+    fake.log.end += 2;
 }
 
 static bool step(void)
@@ -30,6 +31,7 @@ static void end_series(uint32_t receivers_n)
     ck_assert_uint_eq(series[1].receivers_n, receivers_n);
     ck_assert_int_eq(fake.charged, 0);
     hs_encoded_release(series[0].encoded);
+    fake.log.reached += 2;
 }
 
 START_TEST(a_series_is_one_reference)
@@ -52,25 +54,50 @@ START_TEST(a_client_with_two_matches_gets_both_pushes_before_the_next_message)
 }
 END_TEST
 
-START_TEST(subscriptions_may_change_between_two_steps)
-{
-    void *sessions[4];
+#define UNSUBSCRIBED "*3\r\n$11\r\nunsubscribe\r\n$1\r\nc\r\n:1\r\n"
+#define PSUBSCRIBED "*3\r\n$10\r\npsubscribe\r\n$1\r\n*\r\n:2\r\n"
 
-    for (int i = 0; i < 4; i++) {
-        if (i > 0)
-            fake_open();
-        sessions[i] = fake.session;
-        fake_run(i < 3 ? "SUBSCRIBE c" : "PSUBSCRIBE *");
-    }
+START_TEST(a_pipeline_of_changes_waits_once_for_the_log)
+{
+    void *other = fake.session;
+
+    fake.log = (struct hs_log_positions){UINT32_MAX, UINT32_MAX};
+    fake_run("SUBSCRIBE c");
+    fake_open();
+    fake_run("SUBSCRIBE c");
     begin_series();
     ck_assert(!step());
-    fake.ops.close(sessions[1]); /* the next subscriber */
-    fake.ops.close(sessions[3]); /* the next pattern */
-    fake.session = sessions[0];  /* has the series already */
-    fake_run("UNSUBSCRIBE c");
-    fake_run("SUBSCRIBE c");
+    ck_reply("PSUBSCRIBE *\nUNSUBSCRIBE c\n", "");
+    fake.ops.close(other);
+    fake.log.end += 100; /* later messages do not extend the wait */
     end_series(2);
-    fake.ops.close(sessions[2]);
+    fake.ops.settle(fake.ops.ctx, 0);
+    fake_feed("", 0);
+    ck_assert_str_eq(fake.out.p, MESSAGE("1") MESSAGE("2") PSUBSCRIBED UNSUBSCRIBED);
+    ck_reply("PUNSUBSCRIBE", "");
+    ck_assert_int_eq(fake.ops.settle(fake.ops.ctx, 0), HS_SETTLE_LATER);
+}
+END_TEST
+
+START_TEST(later_passes_visit_only_the_clients_that_can_match_twice)
+{
+    void *others[10];
+    uint32_t steps_n = 1;
+
+    for (int i = 0; i < 10; i++) {
+        fake_run("SUBSCRIBE c");
+        others[i] = fake.session;
+        fake_open();
+    }
+    fake_run("PSUBSCRIBE *");
+    fake_run("SUBSCRIBE other");
+    for (begin_series(); !step();)
+        steps_n++;
+    ck_assert_uint_eq(steps_n, 10 + 1 + 2); /* the channel, the pattern, and its client */
+    ck_assert_uint_eq(series[1].receivers_n, 11);
+    hs_encoded_release(series[0].encoded);
+    for (int i = 0; i < 10; i++)
+        fake.ops.close(others[i]);
 }
 END_TEST
 
@@ -111,9 +138,10 @@ START_TEST(the_subscriptions_of_a_closed_client_end_in_slices)
     ck_assert_uint_eq(fill(10000), 10000);
     fake.ops.close(fake.session);
     fake.session = NULL;
+    ck_assert_uint_eq(fake.wakes_n, 1);
     for (; fake.has_subscribers; turns_n++) {
-        ck_assert_uint_eq(fake.wakes_n, turns_n + 1);
-        fake.ops.turn(fake.ops.ctx, 0);
+        enum hs_settlement settlement = fake.ops.settle(fake.ops.ctx, 0);
+        ck_assert_int_eq(settlement, fake.has_subscribers ? HS_SETTLE_AGAIN : HS_SETTLED);
     }
     ck_assert_uint_eq(turns_n, 5);
     ck_assert_uint_eq(fake.admin->subscriptions_bytes, 0);
@@ -125,7 +153,8 @@ int main(void)
     const TTest *const tests[] = {
         a_series_is_one_reference,
         a_client_with_two_matches_gets_both_pushes_before_the_next_message,
-        subscriptions_may_change_between_two_steps,
+        a_pipeline_of_changes_waits_once_for_the_log,
+        later_passes_visit_only_the_clients_that_can_match_twice,
         subscriptions_beyond_the_limit_are_refused_but_each_client_has_an_allowance,
         the_subscriptions_of_a_closed_client_end_in_slices,
     };

@@ -146,8 +146,13 @@ START_TEST(a_shard_channel_ends_when_its_slot_goes)
     ck_assert_uint_eq(deliver("x", "m", true), 1);
     fake.topo->owner[slot] = 1;
     fake.topo->version++;
-    fake.out.n = 0;
+    fake.log.end++; /* a message from before the move */
     fake.ops.changed(fake.ops.ctx, 0);
+    ck_assert_int_eq(fake.ops.settle(fake.ops.ctx, 0), HS_SETTLE_LATER);
+    ck_assert_uint_eq(deliver("x", "m", true), 1);
+    fake.log.reached++;
+    fake.out.n = 0;
+    ck_assert_int_eq(fake.ops.settle(fake.ops.ctx, 0), HS_SETTLED);
     ck_assert_str_eq(fake.out.p, "*3\r\n$12\r\nsunsubscribe\r\n$1\r\nx\r\n:1\r\n"
                                  "*3\r\n$12\r\nsunsubscribe\r\n$4\r\n{x}2\r\n:0\r\n");
     ck_assert(!fake.has_subscribers);

@@ -1,0 +1,71 @@
+#!/usr/bin/env python3
+# test: group=waiting load=30 jobs=quick,asan,tsan-nightly
+"""The end of a client's connection: by the client, and by a member that stops."""
+import select
+import signal
+import socket
+
+import lib
+from lib.fleet_case import FleetCase
+from lib.resp import encode
+
+ASK = encode("HEARSAY", "ASK", "c", "m", "REPLIES", "TIMEOUT", 60000)
+
+
+class Closes(FleetCase):
+    backend = "auto"
+
+    def node(self, *args):
+        return super().node("--reactors", 4, "--io-backend", self.backend, *args)
+
+    def subscriber(self, node):
+        client = self.enterContext(node.client())
+        client.call("SUBSCRIBE", "c")
+        return client
+
+    def test_commands_that_arrived_before_a_close_still_run(self):
+        node = self.node().start()
+        inbox = self.subscriber(node)
+        for pairs_n in 5, 500:
+            with node.connect() as sock:
+                sock.sendall(b"".join(encode("PUBLISH", "c", i) + encode("PING")
+                                      for i in range(pairs_n)))
+            self.assertEqual([int(inbox.read()[2]) for _ in range(pairs_n)], [*range(pairs_n)])
+        self.wait(lambda: "connected_clients:2" in node.call("INFO", "clients"))
+
+    def test_an_ask_outlives_a_half_close_until_the_table_is_full(self):
+        node = self.node().start()
+        inbox, askers, questions = self.subscriber(node), [], []
+        for _ in range(2):
+            askers.append(self.enterContext(node.client()))
+            askers[-1].send(ASK)
+            askers[-1].sock.shutdown(socket.SHUT_WR)
+            questions.append(inbox.read()[2].split()[0])
+        self.assertEqual(select.select([asker.sock for asker in askers], [], [], 2)[0], [])
+        self.assertEqual(node.call("HEARSAY", "REPLY", questions[0], "done"), "OK")
+        self.assertIn("done", str(askers[0].read()))
+        for _ in range(8):
+            self.enterContext(node.connect()).sendall(ASK * 128)
+        self.assertIn("unanswered", askers[1].read())
+
+    def test_a_stopping_member_closes_idle_clients_at_once_and_subscribers_last(self):
+        node, frozen = self.cluster(2, "--fleet", "closes", "--cluster-node-timeout", 60000)
+        inbox, idle = self.subscriber(node), self.enterContext(node.client())
+        self.assertEqual(idle.call("PING"), "PONG")
+        frozen.pause()  # the stop waits for this member
+        node.process.send_signal(signal.SIGUSR2)
+        self.assertTrue(idle.at_eof())
+        self.assertEqual(inbox.call("PING"), ["pong", ""])
+        with self.assertRaises(ConnectionError), node.client() as late:
+            late.call("PING")
+        frozen.resume()
+        self.assertTrue(inbox.at_eof())
+        self.assertNotIn("Invalid argument", node.read_log())
+
+
+class ClosesWithEpoll(Closes):
+    backend = "epoll"
+
+
+if __name__ == "__main__":
+    lib.main()
