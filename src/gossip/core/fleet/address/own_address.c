@@ -6,10 +6,11 @@
  */
 #include "fleet/fleet_calls.h"
 
-/* Call after c->conf was replaced. Without cluster-announce-ip, the chosen address is announced. */
+/* Call after c->conf was replaced. Unless cluster-announce-ip has an IP address, the chosen address
+ * is announced. */
 void core_fleet_conf_address(struct hs_core *c)
 {
-    c->fleet.address.is_announced = c->conf.announce_ip[0] != '\0';
+    c->fleet.address.is_announced = hs_wire_ip_valid(c->conf.announce_ip);
     if (!c->fleet.address.is_announced)
         memcpy(c->conf.announce_ip, c->fleet.address.ip, HS_IP_LEN);
 }

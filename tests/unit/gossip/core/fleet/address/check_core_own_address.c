@@ -37,6 +37,15 @@ START_TEST(the_configured_address_overrides_the_chosen_address_until_it_is_unset
 }
 END_TEST
 
+START_TEST(a_configured_host_name_leaves_the_chosen_address)
+{
+    strcpy(s.conf.announce_ip, "node-1");
+    start_at("10.0.0.5", HS_ADDRESS_BOUND);
+    joins(1);
+    ck_assert_str_eq(announced(), "10.0.0.5");
+}
+END_TEST
+
 START_TEST(an_address_that_has_left_the_host_stays_until_a_link_shows_another)
 {
     start_at("10.0.0.5", HS_ADDRESS_BOUND);
@@ -152,6 +161,7 @@ int main(void)
     tcase_add_test(t, a_loopback_address_may_replace_another_loopback_address);
     tcase_add_loop_test(t, a_link_from_the_network_replaces_a_loopback_address_unless_that_is_bound,
                         0, 2);
+    tcase_add_test(t, a_configured_host_name_leaves_the_chosen_address);
     tcase_add_test(t, a_routed_loopback_address_needs_no_proof);
     tcase_add_test(t, only_an_outbound_link_corrects_a_routed_address);
     tcase_add_loop_test(t, a_link_with_an_unknown_or_link_local_address_proves_nothing, 0, 3);
