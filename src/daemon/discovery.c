@@ -115,7 +115,7 @@ static const char *configure(struct daemon *d, const struct hs_conf_services *se
     for (const char *name; (name = hs_fields_next(&f, "service=")) != NULL;)
         n += name[0] != '\0'; /* a check that is defined on its own follows an empty name */
     if (why == NULL)
-        hs_log(HS_LOG_NOTICE, "Reloaded the services; this node has %zu.", n);
+        hs_log(HS_LOG_NOTICE, "Reloaded the services; this node has %zu configured.", n);
     return why;
 }
 

@@ -99,6 +99,8 @@ static void end_probe(struct hs_checks *k, struct check *c, uint16_t result, int
         k->must_announce = true;
     }
     note_result(k, c, result, c->started_at, now);
+    if (result == HS_CHECK_PASSED)
+        hs_registry_note_pass(k->registry, c->target);
     c->next_at = hs_min(c->next_at, deadline_of(c));
 }
 
