@@ -218,6 +218,8 @@ void daemon_demolish(struct daemon *d);
 void daemon_remove_files(struct daemon *d);
 
 /* agent.c */
+void daemon_tell_seed(const struct daemon *d, const char *ip, uint16_t port);
+bool daemon_may_forget(const struct daemon *d, const struct hs_node_id *id);
 int daemon_build_agent(struct daemon *d, uint32_t reader);
 /* An hs_channel_witness whose context is the agent. */
 bool daemon_witness(void *agent, const struct hs_lease_request *q, struct hs_lease_reply *out);

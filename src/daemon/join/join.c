@@ -205,7 +205,7 @@ void daemon_join_start(struct daemon *d, uint32_t reader)
     if (d->conf.join_n == 0)
         daemon_join_warn(d);
     if (d->conf.join_n == 0 && !hs_conf_is_fleet(&d->conf) &&
-        (d->guard_io == NULL || d->conf.monitor_n == 0))
+        (d->conf.guard == HS_GUARD_NO || d->conf.monitor_n == 0))
         return; /* a single guard has nobody to join, but has agents to forget */
     d->join_reader = reader;
     int err = -hs_wake_init(&d->join_wake);

@@ -38,9 +38,9 @@ void daemon_join_warn(const struct daemon *d)
 {
     if (d->boot_nodes_n > 1)
         return;
-    if (d->guard_io != NULL && d->conf.monitor_n == 0)
+    if (d->conf.guard != HS_GUARD_NO && d->conf.monitor_n == 0)
         hs_log(HS_LOG_WARNING, "Guard: there is no cluster to guard. Set 'monitor' to the "
                                "address of one of its servers.");
-    if (d->agent != NULL && d->guard_io == NULL)
+    if (d->conf.agent_for_n > 0 && d->conf.guard == HS_GUARD_NO)
         hs_log(HS_LOG_WARNING, "Agent: no guard is known. Set 'join' to the guards' addresses.");
 }

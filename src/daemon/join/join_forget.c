@@ -16,19 +16,12 @@ static bool is_gone(const struct hs_topo_node *n, int64_t since_ms)
 
 uint32_t join_find_gone(const struct daemon *d, struct hs_node_id out[JOIN_GONE_MAX])
 {
-    uint64_t values[HS_GUARD_IO_VALUES];
     uint32_t n = 0;
-    if (d->guard_io == NULL || d->conf.monitor_n == 0)
-        return 0;
-    hs_guard_io_values(d->guard_io, values);
-    if (values[HS_GUARD_IO_QUORUM] == 0) /* this guard may be the one that is cut off */
-        return 0;
     const struct hs_published *view = hs_snapshot_begin(d->snapshot, d->join_reader);
     const struct hs_topo *t = view->topo;
     int64_t since_ms = hs_clock().wall.ms - (int64_t)GONE_TIMEOUTS * view->conf.node_timeout_ms;
     for (uint32_t i = 1; i < t->nodes_n && n < JOIN_GONE_MAX; i++)
-        if (is_gone(&t->nodes[i], since_ms) &&
-            hs_guard_io_is_no_guard(d->guard_io, &t->nodes[i].id))
+        if (is_gone(&t->nodes[i], since_ms) && daemon_may_forget(d, &t->nodes[i].id))
             out[n++] = t->nodes[i].id;
     hs_snapshot_end(d->snapshot, d->join_reader);
     return n;

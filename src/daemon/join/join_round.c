@@ -58,10 +58,8 @@ static void act(struct join *j, const struct seed *s)
 {
     char text[2 * JOIN_WHY_LEN];
     bool is_welcome = s->verdict == JOIN_MEET || s->verdict == JOIN_MEMBER;
-    if (j->d->guard_io != NULL && is_welcome)
-        hs_guard_io_seed(j->d->guard_io, s->ip, s->port);
-    if (j->d->agent != NULL && is_welcome)
-        hs_agent_seed(j->d->agent, s->ip, s->port);
+    if (is_welcome)
+        daemon_tell_seed(j->d, s->ip, s->port);
     if (s->verdict == JOIN_MEET) {
         bool is_guess = s->why[0] != '\0';
         snprintf(j->reports.warning, sizeof(j->reports.warning),
