@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # on: every verb in a Debian of its own, which has nothing of this machine but its kernel
-# and these sources. Its files and what it builds are in build-on/PLACE.
+# and these sources. Its files and what it builds are in build-on/PLACE. guest.sh has the places
+# with another kernel.
 
 # place, Debian's release (none: this machine's), the processor that is built for
 PLACES=("debian13 trixie amd64" "container - amd64" "arm64 - arm64")
@@ -27,8 +28,13 @@ on_debian() {
 # Each build directory of the sources is there one of the place's own.
 verb_on() {
     local place=${1:-} name release arch dir options=()
+    if [[ $# -gt 1 && -v KERNELS[$place] ]]; then
+        on_kernel "$@"
+        return
+    fi
     read -r name release arch < <(printf '%s\n' "${PLACES[@]}" | grep "^$place ") ||
-        die "on takes debian13, container or arm64 and a verb, such as: on arm64 test check_ net_"
+        die "on takes debian13, container, arm64, linux-5.10, linux-6.1 or linux-6.12, and a" \
+            "verb, such as: on arm64 test check_ net_"
     need debootstrap systemd-container
     mkdir -p "build-on/$name"
     [ -d "build-on/$name/root" ] || on_debian "$release" "$arch" "build-on/$name/root"
