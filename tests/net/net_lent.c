@@ -167,7 +167,7 @@ START_TEST(frames_of_one_length_are_read_where_they_lie)
     enum { LEN = 20000, N = 5 };
     static uint8_t long_frame[LEN];
 
-    net_conf.epoll = true; /* an io_uring can do it from Linux 6.17 on */
+    net_conf.epoll = true; /* a multishot receive keeps the length with which it began */
     net_ops.turn = fix_hold_up;
     start();
     int fd = connect_and_wait();

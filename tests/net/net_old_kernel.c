@@ -76,6 +76,43 @@ START_TEST(who_comes_at_once_on_an_older_kernel_stays)
 }
 END_TEST
 
+static _Atomic uint64_t most_in_turn;
+
+static void count_turn(void *ctx, uint32_t reactor)
+{
+    static uint64_t before;
+    uint64_t bytes = fix_count("bytes_in");
+
+    if (bytes - before > most_in_turn)
+        most_in_turn = bytes - before;
+    before = bytes;
+    fix_hold_up(ctx, reactor);
+}
+
+START_TEST(a_link_with_a_backlog_takes_one_buffer_per_turn)
+{
+    enum { LEN = 16 * 1024, BURST = 16, ROUNDS = 20, BUFFER = 64 * 1024 };
+    static uint8_t frame[LEN];
+
+    net_conf.epoll = false;
+    net_ops.turn = count_turn;
+    fix_create();
+    fix_start();
+    int fd = peer_connect(bus_port);
+    FIX_UNTIL(seen.up_n == 1);
+    for (uint32_t round = 1; round <= ROUNDS; round++) {
+        fix_hold();
+        for (uint32_t i = 0; i < BURST; i++)
+            peer_write(fd, frame, peer_frame(frame, LEN, i));
+        fix_let_go();
+        FIX_UNTIL(seen.frames_n == round * BURST);
+    }
+    ck_assert_uint_le(most_in_turn, BUFFER);
+    close(fd);
+    fix_stop();
+}
+END_TEST
+
 int main(void)
 {
     if (!fix_has_uring())
@@ -86,6 +123,7 @@ int main(void)
     tcase_add_checked_fixture(tc, fix_conf, NULL);
     tcase_set_timeout(tc, 120);
     tcase_add_test(tc, who_comes_at_once_on_an_older_kernel_stays);
+    tcase_add_test(tc, a_link_with_a_backlog_takes_one_buffer_per_turn);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }

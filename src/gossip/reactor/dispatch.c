@@ -108,7 +108,7 @@ static void failed(struct hs_reactor *r, struct conn *c, int err)
         recv_work(r, c);
 }
 
-/* Stops receiving on a paused connection. An unlimited multishot receive would otherwise drain the
+/* Stops receiving on a paused connection. A receive that stays armed would otherwise drain the
  * buffer pool or keep growing the session's input. */
 static void stop_if_waiting(struct hs_reactor *r, struct conn *c)
 {

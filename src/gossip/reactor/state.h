@@ -50,12 +50,12 @@ enum recv_state { RECV_IDLE, RECV_ARMED, RECV_CANCELLING };
 
 /* How io_uring.c submitted the latest receive. */
 enum recv_mode {
-    MODE_POOLED,  /* receives into pooled buffers */
+    MODE_POOLED,  /* one read into a pooled buffer */
     MODE_LIMITED, /* multishot into pooled buffers, with a byte limit that older kernels refuse */
     MODE_DIRECT,  /* receives straight into the frame being assembled */
 };
 
-/* Whether io_epoll.c has registered the socket, and whether the socket may have input. */
+/* Whether the socket may have input, and whether io_epoll.c has registered the socket. */
 enum poll_state { SOCKET_UNWATCHED, SOCKET_DRAINED, SOCKET_READABLE };
 
 /* A connection's scheduling state. The reactor has a list for each state except RUN_NONE. */

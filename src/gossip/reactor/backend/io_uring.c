@@ -135,8 +135,9 @@ static bool begin_connect(struct hs_reactor *r, struct conn *c, socklen_t len)
     return true;
 }
 
-/* If the kernel supports it, a multishot receive is limited to a few buffers of w.len bytes
- * each. */
+/* A multishot receive is limited to a few buffers of w.len bytes each. Without that limit, it would
+ * take buffers for as long as its socket has data, so older kernels get one read per request. Such
+ * requests cost up to a tenth more CPU time for short commands. */
 static bool begin_receive(struct hs_reactor *r, struct conn *c)
 {
     const struct buf_group *g = recv_group(r, c);
@@ -150,13 +151,15 @@ static bool begin_receive(struct hs_reactor *r, struct conn *c)
         c->recv_mode = MODE_DIRECT;
     else
         c->recv_mode = !w.once && r->uring->recv_limited ? MODE_LIMITED : MODE_POOLED;
-    if (w.once)
+    if (c->recv_mode != MODE_LIMITED)
         io_uring_prep_recv(sqe, c->fd, w.to, w.len < STRAIGHT_MAX ? w.len : STRAIGHT_MAX,
                            c->recv_mode == MODE_DIRECT ? MSG_WAITALL : 0);
     else
         io_uring_prep_recv_multishot(sqe, c->fd, NULL, c->recv_mode == MODE_LIMITED ? w.len : 0, 0);
     if (c->recv_mode == MODE_LIMITED) /* newer headers call this field optlen */
         sqe->file_index = (c->kind == CONN_CLIENT ? SESSION_BUFS : LINK_BUFS) * w.len;
+    if (c->recv_mode != MODE_LIMITED && c->poll == SOCKET_DRAINED) /* a read would find nothing */
+        sqe->ioprio |= IORING_RECVSEND_POLL_FIRST;
     if (c->recv_mode == MODE_DIRECT)
         return true;
     sqe->flags |= IOSQE_BUFFER_SELECT;
@@ -241,6 +244,14 @@ static void end_if_large(struct hs_reactor *r, struct conn *c)
     cancel(r, OP_RECV, c);
 }
 
+/* As with epoll, a client's receive stays armed while each read drains the socket. A link's next
+ * read depends on the bytes of this read, so bus_input.c rearms links. */
+static bool stays_armed(struct hs_reactor *r, struct conn *c)
+{
+    return c->kind == CONN_CLIENT && c->recv_mode == MODE_POOLED && c->poll == SOCKET_DRAINED &&
+           c->recv == RECV_ARMED && c->life == LIFE_OPEN && !recv_wanted(r, c).once;
+}
+
 static void received(struct hs_reactor *r, struct conn *c, const struct io_uring_cqe *cqe)
 {
     bool more = (cqe->flags & IORING_CQE_F_MORE) != 0;
@@ -254,9 +265,14 @@ static void received(struct hs_reactor *r, struct conn *c, const struct io_uring
     if (res == -ENOBUFS && bufs_missed(recv_group(r, c)))
         res = -EAGAIN;
     if (res == -EINVAL && c->recv_mode == MODE_LIMITED) {
-        r->uring->recv_limited = false; /* Linux before 6.17: retry without the limit */
+        r->uring->recv_limited = false; /* Linux before 6.17 */
         res = -EAGAIN;
     }
+    bool is_drained = res > 0 && res < (int)recv_group(r, c)->size &&
+                      (cqe->flags & IORING_CQE_F_SOCK_NONEMPTY) == 0;
+    c->poll = is_drained ? SOCKET_DRAINED : SOCKET_READABLE;
+    if (stays_armed(r, c))
+        more = begin_receive(r, c);
     recv_done(r, c, res, buf, more);
     if (more && c->kind == CONN_BUS) /* the pending receive keeps c allocated */
         end_if_large(r, c);
