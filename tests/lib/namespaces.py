@@ -9,6 +9,17 @@ import typing
 CLONE_NEWNS = 0x20000
 SKIPPED = 77  # CTest's exit code for a test that cannot run here
 NEEDS_NETWORK = "needs a network namespace"
+# Gives a new namespace the TCP stack of Debian 12: its buffers, CUBIC, and SYNs after 0, 1, 3 and
+# 7 s. A namespace may choose CUBIC as its default only if the host allows that, but any route may.
+STOCK_TCP = """ip link set lo up && (
+    cd /proc/sys/net/ipv4
+    echo 4096 131072 6291456 >tcp_rmem
+    echo 4096 16384 4194304 >tcp_wmem
+    [ ! -e tcp_syn_linear_timeouts ] || echo 0 >tcp_syn_linear_timeouts
+    echo cubic >tcp_congestion_control || for to in 127.0.0.0/8 127.0.0.1; do
+        ip route replace local $to dev lo proto kernel src 127.0.0.1 congctl cubic
+    done
+) 2>/dev/null"""
 
 
 @functools.cache
@@ -19,7 +30,7 @@ def own_network(as_root: bool = True) -> typing.Optional[typing.List[str]]:
     `as_root` the command gets the user's own ID back, so that file permissions apply as usual.
     """
     prefix = ["unshare", "--net", "sh", "-c",
-              'ip link set lo up && export HS_NAMESPACE=$$ && exec "$@"', "sh"]
+              STOCK_TCP + ' && export HS_NAMESPACE=$$ && exec "$@"', "sh"]
     if os.geteuid() != 0:
         prefix.insert(1, "--map-root-user")
         if not as_root:

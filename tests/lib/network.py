@@ -1,11 +1,13 @@
 """Hosts as network namespaces, on a switch that can lose power, partition and delete them.
 
 Call these from inside the test's own namespace (`needs_namespace`), which holds the switch.
+A host has a stock TCP stack on any kernel: CUBIC, an MTU of 1,500, and Linux 6.1's SYN timing.
 """
 import contextlib
 import ctypes
 import fcntl
 import heapq
+import ipaddress
 import itertools
 import multiprocessing
 import os
@@ -17,6 +19,7 @@ import subprocess
 import time
 
 from lib.launcher import spawn
+from lib.namespaces import STOCK_TCP
 
 CLONE_NEWNET = 0x40000000
 TUNSETIFF, IFF_TUN_NO_PI = 0x400454CA, 0x1001
@@ -31,6 +34,18 @@ def add_address(address, device="eth0"):
     return f"address add {address}/{'64 nodad' if ':' in address else '24'} dev {device}"
 
 
+def bring_up(addresses, device="eth0"):
+    """The commands for a device with these addresses. Each subnet's route selects CUBIC."""
+    routes = {}
+    for address in addresses:
+        subnet = ipaddress.ip_interface(f"{address}/{64 if ':' in address else 24}").network
+        routes.setdefault(subnet, "metric 256" if ":" in address else f"src {address}")
+    return [*(add_address(address, device) for address in addresses),
+            f"link set {device} mtu 1500 up",
+            *(f"route replace {subnet} dev {device} proto kernel {more} congctl cubic"
+              for subnet, more in routes.items())]
+
+
 def setns(fd):
     if LIBC.setns(fd, CLONE_NEWNET) != 0:
         raise OSError(ctypes.get_errno(), "setns")
@@ -42,7 +57,7 @@ class Host:
     def __init__(self, number, address):
         self.port, self.address = f"host{number}", address
         self.holder = spawn("unshare", "--net", "sh", "-c",
-                            "ip link set lo up && echo && exec sleep infinity",
+                            STOCK_TCP + " && echo && exec sleep infinity",
                             stdout=subprocess.PIPE)
         self.holder.stdout.readline()
         self.holder.stdout.close()
@@ -88,7 +103,7 @@ class Switch:
 
     def attach(self, *addresses):
         """Puts the test's own namespace on the switch too."""
-        ip(*(add_address(address, "majority") for address in addresses))
+        ip(*bring_up(addresses, "majority"))
 
     def host(self, *addresses):
         """Without addresses, host N has 10.0.0.N or fd00::N."""
@@ -98,7 +113,7 @@ class Switch:
         self.hosts.append(host)
         ip(f"link add {host.port} type veth peer name eth0 netns {host.holder.pid}",
            f"link set {host.port} master majority up")
-        ip(*map(add_address, addresses), "link set eth0 up", inside=host.inside)
+        ip(*bring_up(addresses), inside=host.inside)
         return host
 
     def start(self):
@@ -146,7 +161,7 @@ class LossySwitch:
             device = os.open("/dev/net/tun", os.O_RDWR)
         fcntl.ioctl(device, TUNSETIFF, struct.pack("16sH", b"eth0", IFF_TUN_NO_PI))
         self.devices[socket.inet_aton(host.address)] = device
-        ip(add_address(host.address), "link set eth0 up", inside=host.inside)
+        ip(*bring_up([host.address]), inside=host.inside)
         return host
 
     def start(self):
