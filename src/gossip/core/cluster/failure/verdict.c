@@ -150,6 +150,33 @@ static uint32_t reports_needed(const struct hs_core *c, uint16_t ix)
     return core_slotless_covers(c, ix) ? c->slotless.quorum : UINT32_MAX;
 }
 
+/* Whether gossip names the node as a master, but neither a header, a record nor nodes.conf has told
+ * its slots. Gossip carries no epoch. Only a voter trusts its file, because a new node may have
+ * saved a partial map. */
+static bool has_unknown_slots(const struct hs_core *c, uint16_t ix)
+{
+    const struct cold *n = cold_of(c, ix);
+
+    if (ix == SELF || (is_voter(c, SELF) && past_of(c, ix)->was_saved))
+        return false;
+    return has_flag(c, ix, HS_NODE_MASTER) && n->slots_n == 0 && n->config_epoch == 0 &&
+           !n->confirms && !n->needs_voters &&
+           !(is_overlay(c, ix) && c->mesh.entries[ix].record_len > 0);
+}
+
+/* Whether the votes remain a majority if every master with unknown slots turns out to be a voter. A
+ * new node would otherwise take the few voters that it knows for all voters. */
+static bool outweighs_unknown_voters(const struct hs_core *c, uint32_t votes)
+{
+    uint32_t voters_n = c->state.size;
+
+    if (voters_n == 0 || c->slots.assigned_n == HS_SLOTS)
+        return true;
+    for (uint32_t i = 0; i < c->members.n; i++)
+        voters_n += has_unknown_slots(c, c->members.nodes[i]);
+    return votes > voters_n / 2;
+}
+
 /* Whether this node counts as a reporter. A non-voter must have probed a mesh member itself. */
 static bool has_own_report(const struct hs_core *c, uint16_t ix)
 {
@@ -172,7 +199,7 @@ void core_fail_if_majority(struct hs_core *c, uint16_t ix)
         return; /* avoids counting the tally, which is O(members) */
     uint32_t votes = core_reports_n(c, ix) + has_own_report(c, ix);
 
-    if (votes < needed)
+    if (votes < needed || !outweighs_unknown_voters(c, votes))
         return;
     core_mark_fail(c, ix, NIL16, votes);
     c->fails.last_at = c->now.mono.ms;

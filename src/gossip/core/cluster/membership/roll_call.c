@@ -13,12 +13,12 @@ enum {
 
 void core_roll_start(struct hs_core *c)
 {
+    for (uint16_t i = 1; i < c->nodes_hi; i++)
+        edit_past(c, i)->was_saved = true;
     if (!is_slotless(c))
         return;
-    for (uint16_t i = 1; i < c->nodes_hi; i++) {
-        edit_past(c, i)->was_saved = true;
+    for (uint16_t i = 1; i < c->nodes_hi; i++)
         core_set_standing(c, i, STANDING_SAVED);
-    }
     c->roll.at = c->now.mono.ms + c->conf.node_timeout_ms / START_PART;
 }
 

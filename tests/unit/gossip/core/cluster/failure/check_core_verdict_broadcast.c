@@ -160,6 +160,7 @@ static void start_with_a_place_taken(uint16_t flags)
     s.core->out = &s.acts;
     core_node_remove(s.core, DEAD_B);
     ck_assert_uint_eq(core_node_add(s.core, &id, flags), DEAD_B);
+    edit_cold(s.core, DEAD_B)->needs_voters = true; /* a header has shown that it has no slots */
     core_reschedule(s.core, DEAD_B);
 }
 

@@ -144,6 +144,31 @@ START_TEST(hundreds_that_die_together_have_few_judges_who_are_told_of_all_at_onc
 }
 END_TEST
 
+/* Node 1 is the only known voter, and accuses node 2. Only gossip has named the masters 2 and 3. */
+START_TEST(a_partial_slot_map_gives_no_verdict_until_the_unknown_masters_cannot_outvote_it)
+{
+    uint8_t slots[2][HS_SLOTS_BYTES] = {{1}, {2}};
+    struct hs_hdr first = solo_hdr(1), second = solo_hdr(3);
+    struct hs_gossip report = {.id = solo_id(2), .ip = "", .flags = HS_NODE_MASTER | HS_NODE_PFAIL};
+
+    solo_init(&s);
+    solo_start(&s, solo_topo(4));
+    first.slots = slots[0];
+    second.slots = slots[1];
+    struct hs_link link = solo_accept(&s);
+    solo_ping(&s, link, HS_MSG_PING, &first, NULL);
+    s.core->out = &s.acts;
+    s.core->hot[2].ping_sent = s.now.mono.ms;
+    core_mark_pfail(s.core, 2);
+    solo_ping(&s, link, HS_MSG_PING, &first, &report);
+    ck_assert_uint_eq(s.core->state.size, 1);
+    ck_assert_uint_eq(core_report_count(s.core, 2), 1);
+    ck_assert(!has_flag(s.core, 2, HS_NODE_FAIL));
+    solo_ping(&s, solo_accept(&s), HS_MSG_PING, &second, &report);
+    ck_assert(has_flag(s.core, 2, HS_NODE_FAIL));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core/failure_reports");
@@ -153,6 +178,8 @@ int main(void)
     tcase_add_loop_test(tc, the_next_three_voters_behind_a_suspect_are_told_at_once, 0,
                         sizeof(cases) / sizeof(cases[0]));
     tcase_add_test(tc, hundreds_that_die_together_have_few_judges_who_are_told_of_all_at_once);
+    tcase_add_test(tc,
+                   a_partial_slot_map_gives_no_verdict_until_the_unknown_masters_cannot_outvote_it);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }
