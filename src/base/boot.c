@@ -14,11 +14,14 @@ uint64_t hs_boot_id(void)
     return n > 0 ? hs_hash(id, (size_t)n) : 0;
 }
 
-/* A sandbox may hide the boot ID. Both clocks then still have to show the same age. */
+/* A sandbox may hide the boot ID from either process, as the unit of version 1.8 does. Both clocks
+ * then still have to show the same age. */
 bool hs_boot_is_recent(struct hs_boot_time then, struct hs_boot_time now, int64_t age_max_ms)
 {
-    if (then.boot_id != now.boot_id || then.uptime_ms < 0 || then.uptime_ms > now.uptime_ms ||
-        then.wall_ms < 0 || then.wall_ms > INT64_MAX / 2)
+    bool is_other_boot = then.boot_id != now.boot_id && then.boot_id != 0 && now.boot_id != 0;
+
+    if (is_other_boot || then.uptime_ms < 0 || then.uptime_ms > now.uptime_ms || then.wall_ms < 0 ||
+        then.wall_ms > INT64_MAX / 2)
         return false;
     int64_t age_ms = now.uptime_ms - then.uptime_ms;
     return age_ms <= age_max_ms && llabs(now.wall_ms - then.wall_ms - age_ms) <= DRIFT_MAX_MS;

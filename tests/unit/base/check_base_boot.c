@@ -1,0 +1,32 @@
+/* A file stays valid if a sandbox hides the boot ID from its writer or from its reader. */
+/* test: group=compute jobs=quick,asan-nightly */
+#include "hs_test.h"
+
+#include "hearsay/boot.h"
+
+static const struct {
+    uint64_t written_id, read_id;
+    bool is_recent;
+} BOOTS[] = {{7, 7, true}, {7, 8, false}, {0, 7, true}, {7, 0, true}, {0, 0, true}};
+
+START_TEST(only_the_clocks_decide_if_a_boot_id_is_hidden)
+{
+    struct hs_boot_time then = {BOOTS[_i].written_id, 50000, 9000000};
+    struct hs_boot_time now = {BOOTS[_i].read_id, 51000, 9001000};
+
+    ck_assert(hs_boot_is_recent(then, now, 10000) == BOOTS[_i].is_recent);
+    now.wall_ms += 50000; /* the same uptime after a reboot */
+    ck_assert(!hs_boot_is_recent(then, now, 10000));
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("base boot");
+    TCase *tc = tcase_create("boot");
+
+    tcase_add_loop_test(tc, only_the_clocks_decide_if_a_boot_id_is_hidden, 0,
+                        sizeof(BOOTS) / sizeof(BOOTS[0]));
+    suite_add_tcase(s, tc);
+    return hs_test_main(s);
+}
