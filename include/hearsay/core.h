@@ -374,6 +374,7 @@ struct hs_action {
     uint8_t type; /* enum hs_action_type */
     uint8_t note; /* enum hs_note */
     bool sync, sharded;
+    bool is_backlog;    /* RELAY: the run is old, so the peer is catching up */
     bool is_deferrable; /* SAVE: only the two epochs and other nodes changed; see HS_ACT_SAVE */
     bool control;       /* SEND: overtakes queued pub/sub on the same link */
     uint16_t err;       /* enum hs_cmd_err */

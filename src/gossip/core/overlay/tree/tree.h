@@ -146,6 +146,12 @@ struct straggler {
     bool is_too_slow;
 };
 
+/* The receivers of this node's messages, apart from stragglers (tree_catch_up.c). */
+struct catch_up {
+    uint64_t position;
+    uint64_t allowed; /* limit of tree.published while the receivers catch up, and otherwise 0 */
+};
+
 /* The members for which the repair buffer keeps messages (tree_stable.c). */
 struct receivers {
     uint64_t key_sum;
@@ -205,6 +211,7 @@ struct tree {
     uint64_t evicted_missed_n; /* unreported lost messages of evicted streams */
     struct receivers receivers;
     struct straggler straggler;
+    struct catch_up catch_up;
     uint32_t stalled;  /* peers that have stopped taking this node's messages */
     uint64_t stalls_n; /* how often a peer has entered `stalled` */
     struct window_turn window;
@@ -412,6 +419,10 @@ void tree_pace_watch(struct hs_core *c);
 bool tree_pace_has_spread(const struct hs_core *c, const struct stream *s, uint64_t position);
 bool tree_pace_is_stuck(const struct hs_core *c, const struct stream *s, uint32_t peer);
 bool tree_pace_report(struct hs_core *c, struct stream *s, bool is_tick);
+
+/* tree_catch_up.c */
+void tree_catch_up_watch(struct hs_core *c, const struct stream *s, uint64_t position);
+bool tree_catch_up_allows(const struct tree *t, uint32_t len);
 
 /* tree_stable.c */
 const struct receivers *tree_receivers(const struct hs_core *c);

@@ -245,6 +245,7 @@ void tree_pace_watch(struct hs_core *c)
         return;
     count_stalls(c, s);
     tree_pace_lows(c, s, lows);
+    tree_catch_up_watch(c, s, bulk_of(c, lows));
     if (lows[0] >= s->marks[0] || lows[0] == bulk_of(c, lows)) {
         *g = (struct straggler){.position = lows[0], .since = c->now.mono.ms};
     } else if (lows[0] < g->position) {
@@ -280,7 +281,7 @@ bool hs_core_may_publish(const struct hs_core *c, uint32_t len)
 
     if (len > window)
         return false;
-    if (t == NULL || own_stream(t) == NULL)
+    if (t == NULL || own_stream(t) == NULL || tree_catch_up_allows(t, len))
         return true;
     while (k > 0 && t->published - t->published_at_mark[k] + len > window)
         k--;

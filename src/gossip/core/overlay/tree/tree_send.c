@@ -42,6 +42,7 @@ static void offer_run(struct hs_core *c, uint32_t peer, uint64_t seq)
     a->off = r->off;
     a->len = r->len;
     a->number = r->messages_n;
+    a->is_backlog = (uint32_t)c->now.mono.ms - r->at >= STUCK_MS;
     s->edges[peer].sent = r->end;
     if (p->in_flight < ACK_BYTES)
         p->waits_at = t->stored;

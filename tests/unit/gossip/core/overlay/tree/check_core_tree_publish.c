@@ -147,6 +147,43 @@ START_TEST(stalled_children_hold_the_publisher_for_two_seconds)
 }
 END_TEST
 
+/* Returns how many messages fit, without the last message's overshoot of the window. */
+static uint32_t publish_what_fits(uint32_t len)
+{
+    uint32_t n = 0;
+
+    for (; hs_core_may_publish(s.core, len) && n < 1000; n++)
+        publish(1, len);
+    return n;
+}
+
+/* The share is one of bytes, so smaller new messages get a larger number. */
+START_TEST(a_subtree_that_returns_far_behind_leaves_the_publisher_half_of_its_progress)
+{
+    enum { BACKLOG = 300, STEP = 10 };
+    uint32_t per_old = _i == 0 ? 1 : 3, published_n = 0;
+
+    publish_until_held();
+    while (own()->next < BACKLOG)
+        publish(1, MESSAGE);
+    reports(1, BACKLOG, BACKLOG);
+    reports(0, 0, 0);
+    ck_assert_uint_eq(publish_what_fits(MESSAGE), WINDOW_MAX / (MESSAGE + HS_RUN_COST));
+    for (uint64_t position = STEP; position <= BACKLOG; position += STEP) {
+        reports(1, own()->next, own()->next);
+        reports(0, position, position);
+        uint32_t n = publish_what_fits(MESSAGE / per_old);
+        ck_assert_uint_gt(n, 0);
+        published_n += n;
+    }
+    ck_assert_uint_le(published_n, per_old * (BACKLOG / 2 + 1));
+    ck_assert_uint_ge(published_n, per_old * BACKLOG * 45 / 100);
+    reports(1, own()->next, own()->next);
+    reports(0, own()->next, own()->next);
+    ck_assert_uint_eq(tree()->catch_up.allowed, 0);
+}
+END_TEST
+
 START_TEST(a_stop_waits_until_the_peers_have_the_last_message)
 {
     ck_assert(hs_core_is_flushed(s.core));
@@ -276,6 +313,8 @@ int main(void)
     tcase_add_test(t, the_publisher_waits_for_a_single_straggler_only_briefly);
     tcase_add_test(t, a_stalled_child_does_not_hold_the_publisher_for_its_subtree);
     tcase_add_test(t, stalled_children_hold_the_publisher_for_two_seconds);
+    tcase_add_loop_test(
+        t, a_subtree_that_returns_far_behind_leaves_the_publisher_half_of_its_progress, 0, 2);
     tcase_add_test(t, a_stop_waits_until_the_peers_have_the_last_message);
     tcase_add_loop_test(t, a_large_message_waits_for_its_turn, 0, 2);
     tcase_add_test(t, a_clone_ends_the_stream_and_its_lost_messages_are_counted);
