@@ -118,7 +118,7 @@ class Node(NamedTuple):
 
 @contextlib.contextmanager
 def started(server: Server, timeout_ms: int, cores: Sequence[int],
-            options: Sequence[str] = ()) -> Iterator[Node]:
+            options: Sequence[str] = (), env: dict[str, str] | None = None) -> Iterator[Node]:
     port = next(PORTS)
     words = ["--echo", str(port)] if server == ECHO else [
         "--port", str(port), "--bind", "127.0.0.1", "--cluster-node-timeout", str(timeout_ms)]
@@ -130,7 +130,8 @@ def started(server: Server, timeout_ms: int, cores: Sequence[int],
         log = pathlib.Path(directory, "log")
         with log.open("wb") as out:
             process = subprocess.Popen([*pinned(cores), server.program, *words, *options],
-                                       cwd=directory, stdout=out, stderr=out)
+                                       cwd=directory, stdout=out, stderr=out,
+                                       env=os.environ | (env or {}))
         try:
             until(lambda: process.poll() is not None or listens(port), f"{server.name} to start")
             if process.poll() is not None:

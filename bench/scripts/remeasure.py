@@ -36,6 +36,7 @@ TABLES = {
         ("sizes", 6), ("news", 4), ("asks", 2), ("serf", 6))},
     "thousand": script(4, "fleets.py", "thousand", "--rounds", 1),
     "scaling": script(6, "scaling.py"),
+    "backends": script(4, "backends.py"),
     "servers": script(19, "bench.py", "report", "servers"),
     "broadcast": script(10, "bench.py", "report", "broadcast", "--peer", VALKEY),
     **{name: script(minutes, "transcribe.py", name) for name, minutes in (
