@@ -91,7 +91,8 @@ struct hs_in {
 
 enum hs_out_kind {
     HS_OUT_SEND,    /* Sends the whole frames at chunk, off, len. If `dial` is 1, `off` locates a
-                       struct hs_outline instead. `messages` counts the pub/sub messages inside. */
+                       struct hs_outline instead. `messages` counts the pub/sub messages inside,
+                       and is 0 for a run, whose loss the core repairs. */
     HS_OUT_CLOSE,   /* Closes `conn`, and discards output that is not yet in flight. */
     HS_OUT_DIAL,    /* Connects to `port` at the NUL-terminated IP address at chunk, off. `dial`
                        identifies the attempt. The chunk is returned as for a send. */
@@ -121,8 +122,10 @@ struct hs_out {
         uint16_t port;
         uint16_t messages;
     };
-    uint8_t kind; /* enum hs_out_kind */
-    bool control; /* overtakes queued pub/sub on the same connection */
+    uint8_t kind;           /* enum hs_out_kind */
+    bool control : 1;       /* overtakes queued pub/sub on the same connection */
+    bool crosses_zones : 1; /* SEND: the peer is in another zone */
+    bool is_backlog : 1;    /* SEND: the peer is catching up, and the core paces the publishers */
 };
 
 static inline bool hs_out_is_pubsub(const struct hs_out *out)

@@ -83,6 +83,30 @@ START_TEST(a_link_is_behind_until_its_peer_has_read)
 }
 END_TEST
 
+START_TEST(a_link_whose_peer_catches_up_is_not_waited_for)
+{
+    enum { N = 64 };
+    fix_create();
+    fix_start();
+    int fd = connect_small();
+    struct hs_out run = {
+        .kind = HS_OUT_SEND, .conn = seen.last_up, .chunk = fix_chunk(), .len = ENTRY};
+
+    for (uint32_t i = 0; i < N; i++) {
+        run.is_backlog = i < N * 3 / 4; /* new runs wait behind the old runs */
+        run.chunk->refs++;
+        fix_push(0, &run);
+    }
+    FIX_UNTIL(atomic_load(&ports[0].flow->taken) == N * ENTRY);
+    read_all(fd, N);
+    ck_assert_uint_eq(fix_count("pubsub_behind"), 0);
+    send_entries(N, 'p', false);
+    FIX_UNTIL(fix_count("pubsub_behind") > 0);
+    close(fd);
+    fix_stop();
+}
+END_TEST
+
 START_TEST(a_link_that_takes_nothing_is_not_waited_for)
 {
     enum { N = 64 };
@@ -196,6 +220,7 @@ int main(void)
     tcase_add_checked_fixture(t, fix_conf, NULL);
     tcase_set_timeout(t, 120);
     tcase_add_test(t, a_link_is_behind_until_its_peer_has_read);
+    tcase_add_test(t, a_link_whose_peer_catches_up_is_not_waited_for);
     tcase_add_test(t, a_link_that_takes_nothing_is_not_waited_for);
     tcase_add_test(t, control_goes_before_pubsub_that_the_peer_has_no_room_for);
     tcase_add_loop_test(t, what_is_dropped_is_counted_in_messages, 0, 2);

@@ -49,6 +49,7 @@ static void send(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_act
         .len = a->len,
         .messages = a->control ? 0 : (uint16_t)a->number,
         .control = a->control,
+        .crosses_zones = hs_core_link_crosses_zones(o->core, a->link),
     };
     if (was_closed(o, out.conn))
         return;
@@ -170,7 +171,11 @@ void owner_relay(struct hs_owner *o)
         if (a->type != HS_ACT_RELAY)
             continue;
         o->relays_n--;
-        struct hs_out out = {.kind = HS_OUT_SEND, .conn = conn_of(a->link), .len = a->len};
+        struct hs_out out = {.kind = HS_OUT_SEND,
+                             .conn = conn_of(a->link),
+                             .len = a->len,
+                             .crosses_zones = hs_core_link_crosses_zones(o->core, a->link),
+                             .is_backlog = a->is_backlog};
         if (was_closed(o, out.conn) || !owner_runs_borrow(o, a->off, &out))
             continue;
         if (owner_port_push(port_of(o, out.conn), &out))

@@ -5,7 +5,6 @@
 #include "tls/secure.h"
 
 #include <errno.h>
-#include <linux/tcp.h>
 
 /* Serves queued clients round-robin. */
 static void clients_resume(struct hs_reactor *r)
@@ -174,16 +173,6 @@ void send_done(struct hs_reactor *r, struct conn *c, int res)
     }
 }
 
-/* Returns the bytes that TCP has acknowledged, or 0 for other sockets. A send completes only as a
- * whole, so this is the only sign that a slow send makes progress. */
-static uint64_t acknowledged(const struct conn *c)
-{
-    struct tcp_info info = {0};
-    socklen_t len = sizeof(info);
-
-    return getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 ? info.tcpi_bytes_acked : 0;
-}
-
 /* Clients have output limits instead of a stall timeout, except during a TLS handshake and the
  * final flush. */
 static bool may_stall(const struct conn *c)
@@ -199,7 +188,8 @@ void send_expire(struct hs_reactor *r)
 
     while ((c = list_first(r, &r->sends)) != NULL &&
            r->now_ms - c->moved_ms >= NET_TUNE(r, stall_timeout_ms)) {
-        uint64_t acked = acknowledged(c);
+        /* A send completes only as a whole, so only TCP shows that a slow send advances. */
+        uint64_t acked = tcp_sample_of(c->fd).acked_bytes;
         if (acked == c->acked && !may_stall(c)) {
             count_add(r->counts, COUNT_links_stalled, 1);
             conn_close(r, c, ETIMEDOUT);

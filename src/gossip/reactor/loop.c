@@ -274,6 +274,7 @@ static bool work(struct hs_reactor *r)
     slow_frames_report(r);
     send_expire(r);
     send_look(r);
+    zone_links_review(r);
     client_expire(r);
     dismissal_review(r);
     bus_shed(r);

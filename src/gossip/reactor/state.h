@@ -12,6 +12,7 @@
 #include "buffers/recv_pool.h"
 #include "buffers/slab.h"
 #include "bus/framer.h"
+#include "bus/zone_links.h"
 #include "conn/address_limit.h"
 #include "conn/counters.h"
 #include "constants.h"
@@ -226,9 +227,12 @@ struct conn {
     bool has_tree : 1;   /* the link carries tree broadcasts, so large frames may follow */
     bool behind : 1;     /* has a pub/sub backlog, counted in flow.behind (backpressure.c) */
     bool stuck_send : 1; /* backpressure.c: the send was stalled at the last check */
-    uint32_t listed;     /* list membership: one bit per enum link_kind */
-    hs_ix address;       /* index of the per-address counter, or HS_NIL */
-    int err;             /* the errno passed to conn_close() */
+    bool catches_up : 1; /* backpressure.c: the queued pub/sub began with old runs */
+    bool crosses_zones : 1, has_bbr : 1;
+    bool has_sole_copies : 1; /* zone_links.c: a reset could lose pub/sub that has no repair */
+    uint32_t listed;          /* list membership: one bit per enum link_kind */
+    hs_ix address;            /* index of the per-address counter, or HS_NIL */
+    int err;                  /* the errno passed to conn_close() */
     uint32_t dial;
     uint16_t input_head, input_tail, input_n; /* queue of unprocessed receive buffers */
     uint32_t input_off;                       /* bytes consumed from the first queued buffer */
@@ -333,6 +337,7 @@ struct hs_reactor {
     struct throttle throttle;
     struct deliveries deliveries;
     struct pause pause;
+    struct zone_links zone_links;
     struct dropper droppers[DROPPERS_MAX];
     uint32_t droppers_next;
 
@@ -386,7 +391,7 @@ struct hs_net {
     atomic_int open_error;
     bool shares_cores; /* there are more reactors than cores */
     _Atomic uint32_t rings_tried_n;
-    atomic_bool uses_epoll;
+    atomic_bool uses_epoll, has_advised_bbr;
 };
 
 #define NET_TUNE(r, field) atomic_load_explicit(&(r)->net->tune.field, memory_order_relaxed)

@@ -16,3 +16,14 @@ bool core_shares_zone(const struct hs_core *c, uint32_t ix)
 {
     return strcmp(core_zone_of(c, ix), c->conf.zone) == 0;
 }
+
+bool hs_core_link_crosses_zones(const struct hs_core *c, struct hs_link l)
+{
+    const struct link *link = &c->links[l.ix];
+
+    if (c->conf.zone[0] == '\0' || !link->up || link->gen != l.gen || link->node == NIL16)
+        return false;
+    const char *zone = core_zone_of(c, link->node);
+
+    return zone[0] != '\0' && strcmp(zone, c->conf.zone) != 0;
+}

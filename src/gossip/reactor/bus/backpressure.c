@@ -3,6 +3,7 @@
  * A link is behind while more than PUBSUB_BEHIND bytes of pub/sub are queued on it. The owner
  * delays PUBLISH while more than half of the links with pub/sub are behind. A slower peer loses
  * the messages beyond its queue limit (bus_output.c). A link whose send has stalled does not count.
+ * Neither does a link whose peer catches up, because its queue stays full without any publisher.
  *
  * Control messages cannot overtake data in the kernel, so a link with pub/sub limits the
  * kernel's unsent data to PUBSUB_UNSENT.
@@ -19,7 +20,7 @@ enum {
 
 static void judge(struct hs_reactor *r, struct conn *c)
 {
-    bool much = c->has_pubsub && c->pubsub_bytes > PUBSUB_BEHIND;
+    bool much = c->has_pubsub && !c->catches_up && c->pubsub_bytes > PUBSUB_BEHIND;
     bool behind = much && !c->stuck_send;
 
     if (behind == c->behind)
@@ -43,13 +44,14 @@ static void begin(struct hs_reactor *r, struct conn *c)
     atomic_fetch_add_explicit(&r->flow.links, 1, memory_order_relaxed);
 }
 
-void backpressure_add(struct hs_reactor *r, struct conn *c, uint32_t bytes)
+void backpressure_add(struct hs_reactor *r, struct conn *c, const struct hs_out *out)
 {
     if (!c->has_pubsub)
         begin(r, c);
     if (c->pubsub_bytes <= PUBSUB_BEHIND)
         c->backlog_ms = (uint32_t)r->now_ms;
-    c->pubsub_bytes += bytes;
+    c->catches_up = out->is_backlog || (c->catches_up && c->pubsub_bytes > 0 && out->messages == 0);
+    c->pubsub_bytes += out->len;
     judge(r, c);
 }
 
@@ -68,7 +70,8 @@ void backpressure_check(struct hs_reactor *r, struct conn *c)
 
 bool backpressure_is_slow(const struct hs_reactor *r, const struct conn *c)
 {
-    return c->stuck_send || (c->behind && (uint32_t)r->now_ms - c->backlog_ms >= PUBSUB_STUCK_MS);
+    return c->stuck_send || (c->pubsub_bytes > PUBSUB_BEHIND &&
+                             (uint32_t)r->now_ms - c->backlog_ms >= PUBSUB_STUCK_MS);
 }
 
 void backpressure_end(struct hs_reactor *r, struct conn *c)

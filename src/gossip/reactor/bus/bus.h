@@ -37,13 +37,18 @@ void slow_frames_expire(struct hs_reactor *r);
 
 /* ---- backpressure.c ---- */
 /* Account for pub/sub bytes that enter or leave a link's send queue. */
-void backpressure_add(struct hs_reactor *r, struct conn *c, uint32_t bytes);
+void backpressure_add(struct hs_reactor *r, struct conn *c, const struct hs_out *out);
 void backpressure_remove(struct hs_reactor *r, struct conn *c, uint32_t bytes);
 /* Checks whether the link's send has stalled. Call periodically and after each send. */
 void backpressure_check(struct hs_reactor *r, struct conn *c);
 /* Whether the link's send has stalled, or its backlog has lasted as long as such a stall. */
 bool backpressure_is_slow(const struct hs_reactor *r, const struct conn *c);
 void backpressure_end(struct hs_reactor *r, struct conn *c);
+
+/* ---- zone_links.c ---- */
+/* Call for each entry that is queued for another zone. */
+void zone_links_add(struct hs_reactor *r, struct conn *c, const struct hs_out *out);
+void zone_links_review(struct hs_reactor *r);
 
 /* ---- send_queue.c ---- */
 /* Returns NULL if the entry contains encoded frames instead of an outline. */

@@ -51,6 +51,8 @@ void send_queue_entry(struct hs_reactor *r, const struct hs_out *out)
         conn_close(r, c, ENOBUFS);
         return;
     }
+    if (out->crosses_zones)
+        zone_links_add(r, c, out);
     send_append(r, c, out);
     (out->control ? conn_want_flush : conn_want_bulk)(r, c);
 }

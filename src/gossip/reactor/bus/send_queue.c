@@ -117,7 +117,7 @@ void send_append(struct hs_reactor *r, struct conn *c, const struct hs_out *out)
     append(r, out->control ? &c->control : &c->normal, ix);
     *(out->control ? &c->queued_n : &c->pubsub_n) += 1;
     if (!out->control)
-        backpressure_add(r, c, out->len);
+        backpressure_add(r, c, out);
     add_queued(r, c, out->len);
 }
 

@@ -6,17 +6,14 @@
 #include "bus/bus.h"
 
 #include <errno.h>
-#include <linux/tcp.h>
 
 enum { PROGRESS_BYTES = 16 * 1024 }; /* shorter frames arrive too fast to need reports */
 
 static bool is_receiving(const struct conn *c)
 {
-    struct tcp_info info = {0};
-    socklen_t len = sizeof(info);
+    struct tcp_sample tcp = tcp_sample_of(c->fd);
 
-    return getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 &&
-           info.tcpi_last_data_recv < 2 * PROGRESS_MS;
+    return tcp.is_valid && tcp.silent_ms < 2 * PROGRESS_MS;
 }
 
 void slow_frames_report(struct hs_reactor *r)

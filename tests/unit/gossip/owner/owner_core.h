@@ -105,6 +105,13 @@ void hs_net_set_tree_stalls(struct hs_net *n, uint64_t total)
     (void)n, (void)total;
 }
 
+bool hs_core_link_crosses_zones(const struct hs_core *c, struct hs_link l)
+{
+    (void)c;
+    (void)l;
+    return false;
+}
+
 uint64_t hs_core_publish_stalls(const struct hs_core *c)
 {
     (void)c;

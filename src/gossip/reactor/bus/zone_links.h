@@ -1,0 +1,24 @@
+/* zone_links.h - the state of zone_links.c. */
+#ifndef REACTOR_ZONE_LINKS_H
+#define REACTOR_ZONE_LINKS_H
+
+#include "bus/flow_loss.h"
+
+#include "hearsay/reactor.h"
+
+/* Half of the entries are reserved for links with runs, of which a node has 16. The other links are
+ * only a sample. */
+enum { ZONE_LINKS_MAX = 32 };
+
+/* The links to other zones that the current period compares. */
+struct zone_links {
+    struct zone_link {
+        struct hs_conn_id conn;
+        struct tcp_sample first, last;
+    } v[ZONE_LINKS_MAX];
+    uint32_t n;
+    int64_t review_ms;
+    struct flow_backoff backoff;
+};
+
+#endif
