@@ -352,7 +352,6 @@ struct hs_net_conf {
     int backlog;
     struct hs_tls *tls;         /* borrowed; NULL if TLS is unused */
     bool bus_tls;               /* inbound and outbound links use TLS */
-    bool has_small_segments;    /* links cross tunnels that silently drop full-sized packets */
     struct hs_keyring *keyring; /* borrowed; if not NULL, links use it instead of `tls` */
 };
 

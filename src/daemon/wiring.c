@@ -193,7 +193,6 @@ static int build_net(struct daemon *d)
         .may_use_epoll = c->io_backend == HS_IO_AUTO,
         .backlog = (int)c->tcp_backlog,
         .tls = d->tls,
-        .has_small_segments = hs_conf_is_fleet(c),
         .bus_tls = c->tls_cluster || d->keyring != NULL,
         .keyring = d->keyring,
     };

@@ -38,8 +38,9 @@ static int open_socket(const struct hs_reactor *r, int family, const char *ip)
     if (fd < 0)
         return -errno;
     hs_socket_avoid_temporary(fd, family);
-    /* The SYN announces the size, so it limits both directions. */
-    if (r->net->conf.has_small_segments && !hs_wire_ip_is_loopback(ip))
+    /* A tunnel may silently drop full-sized packets. The SYN announces the size, so the limit
+     * applies to both directions. */
+    if (!hs_wire_ip_is_loopback(ip))
         setsockopt(fd, IPPROTO_TCP, TCP_MAXSEG, &(int){HS_SMALL_SEGMENT}, sizeof(int));
     int rc = bind_source(r, fd, family);
     if (rc < 0) {
