@@ -383,8 +383,8 @@ uint32_t hs_net_reactor_of(const struct hs_net *n, struct hs_conn_id conn);
 uint32_t hs_net_reactor_for(const struct hs_net *n, const char *ip);
 
 /* Tests the required io_uring features. Returns 0, or a negative errno with the cause and a remedy
- * in `why`. */
-int hs_net_probe(char *why, size_t why_n);
+ * in `why`. After a failure, `step` names what failed. */
+int hs_net_probe(char *why, size_t why_n, const char **step);
 /* Returns "io_uring" or "epoll". */
 const char *hs_net_backend(const struct hs_net *n);
 

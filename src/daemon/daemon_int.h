@@ -63,9 +63,9 @@ struct daemon_inherited { /* from systemd, and not taken over yet */
 
 enum daemon_stop { DAEMON_ENDS, DAEMON_TERMINATES /* SIGTERM */, DAEMON_RESTARTS /* SIGUSR2 */ };
 
-#define DAEMON_RINGS_DO_NOT_FIT \
-    "epoll (no io_uring: its rings exceed the locked memory limit; raise 'ulimit -l' or " \
-    "LimitMEMLOCK, or use fewer 'reactors')"
+#define DAEMON_RINGS_ADVICE \
+    "; if its rings exceed the locked memory limit, raise 'ulimit -l' or LimitMEMLOCK, or use " \
+    "fewer 'reactors'"
 
 /* The threads' busy times at the last review (saturation.c). */
 struct daemon_loads {

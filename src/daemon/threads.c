@@ -153,7 +153,9 @@ static int await_reactors(struct daemon *d)
                            "and open files, or use fewer 'reactors'.",
                            hs_net_backend(d->net), strerror(-err));
     if (!d->epoll && strcmp(hs_net_backend(d->net), "epoll") == 0)
-        snprintf(d->net_offers, sizeof(d->net_offers), DAEMON_RINGS_DO_NOT_FIT);
+        snprintf(
+            d->net_offers, sizeof(d->net_offers),
+            "epoll (no io_uring: no memory for the rings of all reactors)" DAEMON_RINGS_ADVICE);
     return DAEMON_OK;
 }
 

@@ -292,25 +292,28 @@ static int save_first(struct daemon *d)
                        d->conf.dir, d->conf.cluster_config_file, why);
 }
 
-/* ENOMEM comes from the locked-memory limit, which epoll does not need. A lack of descriptors is an
- * error, because epoll would only hide it. */
+/* ENOMEM usually comes from the locked-memory limit, which epoll does not need. A lack of
+ * descriptors is an error, because epoll would only hide it. */
 static bool is_refused(int err)
 {
-    return err == -EPERM || err == -EACCES || err == -ENOSYS || err == -EINVAL || err == -ENOMEM;
+    return err == -EPERM || err == -EACCES || err == -ENOSYS || err == -EINVAL ||
+           err == -EOPNOTSUPP || err == -ENOMEM;
 }
 
 static int choose_backend(struct daemon *d)
 {
     enum hs_io_backend wanted = d->conf.io_backend;
-    int err = wanted == HS_IO_EPOLL ? 0 : hs_net_probe(d->net_offers, sizeof(d->net_offers));
+    const char *step = "";
+    int err = wanted == HS_IO_EPOLL ? 0 : hs_net_probe(d->net_offers, sizeof(d->net_offers), &step);
     d->epoll = wanted == HS_IO_EPOLL || (wanted == HS_IO_AUTO && is_refused(err));
     if (err != 0 && !d->epoll)
         return daemon_fail(d, DAEMON_REFUSED, "%s", d->net_offers);
-    if (err == -ENOMEM)
-        snprintf(d->net_offers, sizeof(d->net_offers), DAEMON_RINGS_DO_NOT_FIT);
-    else if (d->epoll)
+    if (err != 0)
         snprintf(d->net_offers, sizeof(d->net_offers),
-                 err == 0 ? "epoll" : "epoll (no io_uring: %s)", strerror(-err));
+                 "epoll (no io_uring: %s), because %s failed%s", strerror(-err), step,
+                 err == -ENOMEM ? DAEMON_RINGS_ADVICE : "");
+    else if (d->epoll)
+        snprintf(d->net_offers, sizeof(d->net_offers), "epoll");
     return DAEMON_OK;
 }
 

@@ -62,10 +62,19 @@ class Backend(lib.Case):
                 self.assertIn(said, r.read(100000).decode(), path)
 
     def test_every_way_to_refuse_it_counts(self):
-        for error in (errno.EACCES, errno.ENOSYS, errno.EINVAL):
+        for error in (errno.EACCES, errno.ENOSYS, errno.EINVAL, errno.EOPNOTSUPP):
             node = self.node("--io-backend", "auto", preexec_fn=refusing(error)).start()
             self.assertEqual(self.backend(node), "epoll", error)
             self.assertEqual(node.stop(), 0, node.read_log())
+
+    @unittest.skipUnless(has_io_uring(), "needs io_uring")
+    def test_a_fallback_names_the_step_that_failed(self):
+        for call, name in (425, "setup"), (426, "enter"), (427, "register"):
+            refuse = functools.partial(refuse_io_uring, errno.EINVAL, call)
+            log = self.node("--io-backend", "auto", preexec_fn=refuse).start().read_log()
+            self.assertIn(f"(no io_uring: Invalid argument), because io_uring_{name} ", log)
+            code, _, err = run(*self.node("--io-backend", "io_uring").args, preexec_fn=refuse)
+            self.assertEqual((code, "Linux 6.1" in err), (2, name == "setup"), err)
 
     def test_what_runs_out_is_told_and_not_hidden(self):
         for error, word in ((errno.ENOMEM, "memory"), (errno.EMFILE, "open files")):

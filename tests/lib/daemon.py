@@ -51,17 +51,19 @@ def run(*args, timeout=START_S, **popen):
 
 
 def has_io_uring():
-    """Containers refuse it, also to tests."""
-    libc = ctypes.CDLL(None, use_errno=True)
-    libc.syscall(SYS_IO_URING_SETUP, 0, None)  # wrong in any case
-    return ctypes.get_errno() not in (errno.EPERM, errno.ENOSYS)
+    """Containers refuse io_uring, also to tests. Before Linux 6.1, it lacks what hearsayd needs."""
+    params = (ctypes.c_uint32 * 30)(0, 0, 3 << 12)  # a single issuer, and deferred work
+    ring = ctypes.CDLL(None).syscall(SYS_IO_URING_SETUP, 1, params)
+    if ring >= 0:
+        os.close(ring)
+    return ring >= 0
 
 
-def refuse_io_uring(error=errno.EPERM):
-    """For preexec_fn: io_uring_setup answers with this error from here on."""
+def refuse_io_uring(error=errno.EPERM, call=SYS_IO_URING_SETUP):
+    """For preexec_fn: the system call answers with this error from here on."""
     load_filter(
         (0x20, 0, 0, 0),           # A = number of the system call
-        (0x15, 0, 1, SYS_IO_URING_SETUP),
+        (0x15, 0, 1, call),
         (0x06, 0, 0, 0x00050000 | error),
         (0x06, 0, 0, 0x7fff0000))  # allowed
 

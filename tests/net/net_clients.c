@@ -349,9 +349,10 @@ END_TEST
 START_TEST(what_the_kernel_offers_is_said_in_a_sentence)
 {
     char why[256];
-    int err = hs_net_probe(why, sizeof(why));
+    int err = hs_net_probe(why, sizeof(why), &(const char *){NULL});
 
-    ck_assert(err == 0 || err == -EPERM || err == -ENOSYS); /* in containers, and emulators */
+    ck_assert(err == 0 || err == -EPERM || err == -ENOSYS || /* in containers, and emulators */
+              err == -EINVAL);                               /* before Linux 6.1 */
     ck_assert_uint_gt(strlen(why), 10);
 }
 END_TEST

@@ -60,7 +60,7 @@ static inline bool fix_has_uring(void)
     pid_t child = fork();
 
     if (child == 0)
-        _exit(hs_net_probe(why, sizeof(why)) == 0 ? 0 : 1);
+        _exit(hs_net_probe(why, sizeof(why), &(const char *){NULL}) == 0 ? 0 : 1);
     return child > 0 && waitpid(child, &status, 0) == child && status == 0;
 }
 

@@ -56,7 +56,7 @@ extern const struct io io_by_uring, io_by_epoll;
 /* Sets r->io, and returns the result of its open(). */
 int io_open(struct hs_reactor *r);
 
-/* 0 if io_by_uring works here, or a negative errno. */
-int io_try_uring(void);
+/* 0 if io_by_uring works here, or a negative errno. `step` names the last step. */
+int io_try_uring(const char **step);
 
 #endif

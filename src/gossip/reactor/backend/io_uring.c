@@ -39,7 +39,7 @@ static uint64_t user_data(enum op op, const struct conn *c)
     return (uint64_t)op << OP_SHIFT | (uint64_t)c->gen << GEN_SHIFT | c->ix;
 }
 
-static int open_ring(struct hs_reactor *r)
+static int create_ring(struct hs_reactor *r)
 {
     struct uring *u = hs_reserve(sizeof(*u));
 
@@ -53,8 +53,22 @@ static int open_ring(struct hs_reactor *r)
     u->recv_limited = true;
     u->wake_armed = r->net != NULL && uring_ring_wake_on(&u->queues, r->wake.fd);
     r->uring = u;
-    rc = bufs_open(&u->queues.ring, &r->bufs[0], 0, BUS_BUFS, BUS_BUF);
-    return rc == 0 ? bufs_open(&u->queues.ring, &r->bufs[1], 1, CLIENT_BUFS, CLIENT_BUF) : rc;
+    return 0;
+}
+
+static int register_buffers(struct hs_reactor *r)
+{
+    struct io_uring *ring = &r->uring->queues.ring;
+    int rc = bufs_open(ring, &r->bufs[0], 0, BUS_BUFS, BUS_BUF);
+
+    return rc == 0 ? bufs_open(ring, &r->bufs[1], 1, CLIENT_BUFS, CLIENT_BUF) : rc;
+}
+
+static int open_ring(struct hs_reactor *r)
+{
+    int rc = create_ring(r);
+
+    return rc == 0 ? register_buffers(r) : rc;
 }
 
 static void close_ring(struct hs_reactor *r)
@@ -361,13 +375,20 @@ const struct io io_by_uring = {
 };
 
 /* Creates a ring and also enters it, because a seccomp filter may allow only the creation. */
-int io_try_uring(void)
+int io_try_uring(const char **step)
 {
     struct hs_reactor *r = hs_alloc(sizeof(*r));
-    int rc = r == NULL ? -ENOMEM : open_ring(r);
+    int rc = r == NULL ? -ENOMEM : create_ring(r);
 
-    if (rc == 0)
+    *step = "io_uring_setup with the flags of Linux 6.1";
+    if (rc == 0) {
+        *step = "io_uring_register for a buffer ring";
+        rc = register_buffers(r);
+    }
+    if (rc == 0) {
+        *step = "io_uring_enter";
         rc = io_uring_submit_and_get_events(&r->uring->queues.ring);
+    }
     if (r != NULL)
         close_ring(r);
     hs_free(r);

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static void explain(int rc, char *why, size_t n)
+static void explain(int rc, const char *step, char *why, size_t n)
 {
     static const char WAYS_OUT[] =
         "set 'io-backend auto' for epoll instead, or allow it (in a container: a seccomp profile "
@@ -14,7 +14,7 @@ static void explain(int rc, char *why, size_t n)
 
     if (rc == -ENOMEM)
         snprintf(why, n,
-                 "io_uring: no memory for the ring: raise RLIMIT_MEMLOCK (ulimit -l, or "
+                 "io_uring: no memory for the ring: free some, raise RLIMIT_MEMLOCK (ulimit -l, or "
                  "LimitMEMLOCK= in a unit), or use fewer reactors");
     else if (rc == -EMFILE || rc == -ENFILE)
         snprintf(why, n, "io_uring: %s: raise 'ulimit -n' (systemd: LimitNOFILE)", strerror(-rc));
@@ -23,22 +23,20 @@ static void explain(int rc, char *why, size_t n)
     else if (rc == -ENOSYS)
         snprintf(why, n, "io_uring is missing or hidden by seccomp (%s): %s", strerror(-rc),
                  WAYS_OUT);
-    else if (rc == -EINVAL)
-        snprintf(
-            why, n,
-            "io_uring here is too old (no single-issuer rings with deferred work or no "
-            "buffer rings): set 'io-backend auto' for epoll instead, or use Linux 6.1 or later");
     else
-        snprintf(why, n, "io_uring cannot be set up: %s", strerror(-rc));
+        snprintf(why, n,
+                 "io_uring cannot be set up, because %s failed (%s): set 'io-backend auto' for "
+                 "epoll instead, or use another kernel",
+                 step, strerror(-rc));
 }
 
-int hs_net_probe(char *why, size_t why_n)
+int hs_net_probe(char *why, size_t why_n, const char **step)
 {
-    int rc = io_try_uring();
+    int rc = io_try_uring(step);
 
     if (rc == 0)
         snprintf(why, why_n, "io_uring: single issuer, buffer rings");
     else
-        explain(rc, why, why_n);
+        explain(rc, *step, why, why_n);
     return rc;
 }
