@@ -1,5 +1,6 @@
 - name: Load the kernel settings
-  ansible.builtin.command: sysctl --system
+  # A kernel without BBR still gets the other settings.
+  ansible.builtin.shell: modprobe tcp_bbr; sysctl --system
 
 - name: Reload the node
   ansible.builtin.systemd:

@@ -55,6 +55,15 @@
     state: "{{ 'link' if hearsay_needs_fleet_drop_in | bool else 'absent' }}"
   notify: Restart the node
 
+- name: The kernel loads BBR at each boot
+  ansible.builtin.lineinfile:
+    path: /etc/modules-load.d/hearsay-modules.conf
+    line: tcp_bbr
+    create: true
+    mode: "0644"
+  when: hearsay_sysctl | bool
+  notify: Load the kernel settings
+
 - name: The kernel settings are in place
   ansible.builtin.copy:
     src: "{{ hearsay_prefix }}/share/hearsay/60-hearsay.conf"
