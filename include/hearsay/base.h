@@ -170,7 +170,14 @@ void hs_free_plain(void *p);
 /* Like hs_alloc(), but maps whole pages, which take no RAM until they are touched. For sparse
  * tables and temporary buffers. Costs system calls. */
 void *hs_reserve(size_t n);
+/* Like hs_reserve(), but a part is writable only after hs_commit(). Strict overcommit charges only
+ * those parts, and hs_commit() returns false if the kernel refuses. */
+void *hs_reserve_uncommitted(size_t n);
+bool hs_commit(void *p, size_t n);
 void hs_free(void *p);
+/* Call both before any other thread starts. A huge page makes 2 MiB resident for one byte. */
+void hs_refuse_huge_pages(void);
+void hs_limit_thread_stacks(void);
 /* Discards n bytes of an allocation: the whole pages among them return to the kernel. */
 void hs_forget(void *p, size_t n);
 /* Returns this thread's free heap memory to the kernel. Takes several microseconds. */

@@ -59,6 +59,8 @@ struct hs_core_opts {
     bool has_asks;                   /* the caller handles HS_ACT_ASK with asks.h */
     uint64_t seed;                   /* the core's only source of randomness */
     struct hs_record_store *records; /* outlives the core; NULL: the core stores its own records */
+    /* Makes a part of the core's memory writable, or returns false. NULL: all is writable. */
+    bool (*commit)(void *p, size_t n);
 };
 
 /* Settings that CONFIG SET may change. The names follow redis.conf. */
@@ -456,7 +458,8 @@ size_t hs_core_size(const struct hs_core_opts *opts);
 
 /* Builds a core in `mem`, which must be zeroed, 64-byte aligned and hs_core_size() long. `boot` is
  * the content of nodes.conf, with the local node first, and must fit nodes_max. A new node passes
- * only its ID and shard ID. To destroy the core, free the memory. */
+ * only its ID and shard ID. To destroy the core, free the memory. Returns NULL if
+ * opts->commit fails. */
 struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
                              const struct hs_core_conf *conf, const struct hs_topo *boot,
                              struct hs_now now);

@@ -33,10 +33,9 @@ struct block {
 
 _Static_assert(sizeof(struct block) == LINE, "the block after it stays aligned");
 
-static bool map(size_t n, struct block *b)
+static bool map(size_t n, int access, struct block *b)
 {
-    void *p =
-        mmap(NULL, n, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    void *p = mmap(NULL, n, access, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
 
     if (p == MAP_FAILED)
         return false;
@@ -62,7 +61,7 @@ static const size_t UNWATCHED_FROM = (size_t)1 << 28;
  * large, but aligned to 16 only. */
 static void *take(size_t n, size_t map_from, bool zeroes, struct block *b)
 {
-    if (n >= UNWATCHED_FROM && map(n, b))
+    if (n >= UNWATCHED_FROM && map(n, PROT_READ | PROT_WRITE, b))
         return b->start;
     if (n < map_from)
         return posix_memalign(&b->start, LINE, n) == 0 ? memset(b->start, zeroes ? 0 : 0xa5, n)
@@ -109,7 +108,8 @@ static void *take(size_t n, size_t map_from, bool zeroes, struct block *b)
 {
     size_t lines = (n + LINE - 1) / LINE * LINE; /* any other size is padded for its alignment */
 
-    if (n < map_from || !map(n, b)) /* the heap may have what others have freed */
+    if (n < map_from ||
+        !map(n, PROT_READ | PROT_WRITE, b)) /* the heap may have what others have freed */
         b->start = zeroes ? mi_zalloc_aligned(lines, LINE) : mi_malloc_aligned(lines, LINE);
     return b->start;
 }
@@ -174,6 +174,29 @@ void hs_free_plain(void *p)
 void *hs_reserve(size_t n)
 {
     return alloc(n, MAP_TABLE_FROM, true);
+}
+
+void *hs_reserve_uncommitted(size_t n)
+{
+    struct block b = {.mark = BLOCK_MARK};
+
+    if (!map(n + LINE, PROT_READ, &b))
+        return NULL;
+    struct block *head = b.start;
+
+    if (!hs_commit(head, LINE)) {
+        give_back(&b);
+        return NULL;
+    }
+    *head = b;
+    return head + 1;
+}
+
+bool hs_commit(void *p, size_t n)
+{
+    uintptr_t off = (uintptr_t)p % (uintptr_t)sysconf(_SC_PAGESIZE);
+
+    return mprotect((char *)p - off, n + off, PROT_READ | PROT_WRITE) == 0;
 }
 
 void hs_free(void *p)

@@ -1,6 +1,6 @@
 /* spawn.c - starting a program of somebody else's.
  */
-#include "hearsay/base.h"
+#include "base_int.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -54,9 +54,11 @@ int hs_spawn(pid_t *pid, int out, const char *const argv[])
         err = set_actions(&actions, out);
         if (err == 0)
             err = set_attributes(&attributes);
+        base_allow_huge_pages(true);
         if (err == 0) /* it takes them as char *, and leaves them alone */
             err = posix_spawn(pid, argv[0], &actions, &attributes, (char *const *)(uintptr_t)argv,
                               env);
+        base_allow_huge_pages(false);
         posix_spawnattr_destroy(&attributes);
     }
     posix_spawn_file_actions_destroy(&actions);

@@ -310,7 +310,7 @@ int daemon_start_metrics(struct daemon *d);
 void daemon_stop_threads(struct daemon *d);
 
 /* join.c: `reader` of the published view is its own. Stop it before the other threads. */
-void daemon_join_start(struct daemon *d, uint32_t reader);
+int daemon_join_start(struct daemon *d, uint32_t reader);
 void daemon_join_stop(struct daemon *d);
 /* Refuses `monitor` with the nodes.conf of a cluster member. Returns an exit code. */
 int daemon_join_check(const struct daemon *d);

@@ -102,13 +102,14 @@ static int serve(struct daemon *d)
         code = daemon_discovery_start(d);
     if (code == DAEMON_OK && !d->defers_clients)
         code = daemon_serve_clients(d);
+    if (code == DAEMON_OK)
+        code = daemon_join_start(d, daemon_reader(d, READER_JOIN));
     if (code == DAEMON_OK) {
         daemon_checkpoint_discard(d);
         daemon_announce_keys(d);
         daemon_write_pidfile(d);
         announce(d);
         daemon_report(d, DAEMON_OK);
-        daemon_join_start(d, daemon_reader(d, READER_JOIN));
         daemon_supervise_started(&d->conf);
         hs_forget_freed();
         code = daemon_signals_wait(d);
@@ -122,12 +123,19 @@ static int serve(struct daemon *d)
     return code;
 }
 
+#ifndef HS_SANITIZE
+/* The constructors of libraries already touch the heap. */
+__attribute__((section(".preinit_array"),
+               used)) static void (*const before_libraries)(void) = hs_refuse_huge_pages;
+#endif
+
 int main(int argc, char **argv)
 {
     static struct daemon d = {.parent_fd = -1, .own_log_from = -1};
     int code = DAEMON_OK;
     d.argc = argc;
     d.argv = argv;
+    hs_limit_thread_stacks();
     daemon_signals_defer();
     open_standard_streams();
     if (daemon_options(&d, argc, argv, &code))

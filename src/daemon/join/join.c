@@ -173,14 +173,9 @@ static void run_named(struct join *j)
 
 static void *run(void *p)
 {
-    struct daemon *d = p;
-    struct join *j = hs_reserve(sizeof(*j)); /* zeroed; only the seeds in use take memory */
+    struct join *j = p;
+    struct daemon *d = j->d;
     pthread_setname_np(pthread_self(), "join");
-    if (j == NULL) {
-        hs_log(HS_LOG_WARNING, "join: out of memory. Use CLUSTER MEET.");
-        return NULL;
-    }
-    j->d = d;
     j->asker.conf = &d->conf;
     j->asker.stop = &d->join_stop;
     j->asker.source_ip = daemon_source_address(d);
@@ -200,20 +195,26 @@ static void *run(void *p)
     return NULL;
 }
 
-void daemon_join_start(struct daemon *d, uint32_t reader)
+int daemon_join_start(struct daemon *d, uint32_t reader)
 {
     if (d->conf.join_n == 0)
         daemon_join_warn(d);
     if (d->conf.join_n == 0 && !hs_conf_is_fleet(&d->conf) &&
         (d->conf.guard == HS_GUARD_NO || d->conf.monitor_n == 0))
-        return; /* a single guard has nobody to join, but has agents to forget */
+        return DAEMON_OK; /* a single guard has nobody to join, but has agents to forget */
     d->join_reader = reader;
+    struct join *j = hs_reserve(sizeof(*j)); /* zeroed; only the seeds in use take memory */
+    if (j == NULL)
+        return daemon_fail(d, DAEMON_REFUSED, "Cannot start the thread 'join': no memory.");
+    j->d = d;
     int err = -hs_wake_init(&d->join_wake);
-    if (err == 0 && (err = pthread_create(&d->join_thread, NULL, run, d)) != 0)
+    if (err == 0 && (err = pthread_create(&d->join_thread, NULL, run, j)) != 0)
         hs_wake_fini(&d->join_wake);
     d->join_started = err == 0;
-    if (err != 0)
-        hs_log(HS_LOG_WARNING, "join: cannot start a thread: %s. Use CLUSTER MEET.", strerror(err));
+    if (err == 0)
+        return DAEMON_OK;
+    hs_free(j);
+    return daemon_fail(d, DAEMON_REFUSED, "Cannot start the thread 'join': %s.", strerror(err));
 }
 
 void daemon_join_stop(struct daemon *d)

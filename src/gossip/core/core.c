@@ -129,9 +129,9 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
     HS_ASSERT(boot->nodes_n >= 1 && (boot->nodes_n <= opts->nodes_max || conf->reap_after_ms != 0));
     HS_ASSERT(now.mono.ms > 0); /* a timestamp of 0 means "never" */
 
-    c->opts = *opts;
+    if (!core_carve(c, opts) || !core_grow_for_nodes(c, boot->nodes_n))
+        return NULL;
     c->above = core_above();
-    core_carve(c, opts);
     hs_prng_seed(&c->prng, opts->seed);
     c->index.seed = hs_prng_next(&c->prng);
     c->now = now;

@@ -27,7 +27,7 @@ void core_cmd_definitions(struct hs_core *c, const struct hs_cmd *cmd);
 bool core_recv_definitions(struct hs_core *c, const struct hs_event *ev);
 
 /* memory.c */
-void core_carve(struct hs_core *c, const struct hs_core_opts *o);
+bool core_carve(struct hs_core *c, const struct hs_core_opts *o);
 
 /* dials.c */
 void core_dial_outcome(struct hs_core *c, const struct hs_event *ev, uint16_t ix);

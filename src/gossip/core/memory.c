@@ -1,6 +1,7 @@
 /* memory.c - the layout of a core's memory block.
  *
- * All sizes follow from the options, so a core cannot run out of memory after initialisation.
+ * All sizes follow from the options. The growing tables (table/growing.h) come last, and the rest
+ * is committed at the start.
  */
 #include "core_int.h"
 
@@ -31,9 +32,6 @@ enum part {
     ADDRESSES,
     IP_TAILS,
     SHARDS,
-    NAMES,
-    MEMBER_TAGS,
-    MEMBER_SERVICES,
     CACHE,
     SUMMARIES,
     TAGS,
@@ -52,23 +50,28 @@ enum part {
     BLACKLIST_ORDER,
     ROWS,
     ACCUSERS,
-    STAMPS_,
-    SINCE,
     ENTRIES,
     MESH_BUCKETS,
     OWN_RECORD,
     NEIGHBOURS,
     OWED,
     OWED_BANS,
-    ARENA,
     TALLIES,
-    TALLY_BITS,
     VOTED,
     TREE,
     FLEET_MEMBERS,
     SUSPECTS,
     WATCHES,
-    PARTS
+    FIXED_PARTS,
+    NAMES = FIXED_PARTS + GROWING_NAMES,
+    MEMBER_TAGS = FIXED_PARTS + GROWING_TAGS,
+    MEMBER_SERVICES = FIXED_PARTS + GROWING_SERVICES,
+    TALLY_BITS = FIXED_PARTS + GROWING_TALLY_BITS,
+    STAMPS_ = FIXED_PARTS + GROWING_STAMPS,
+    SINCE = FIXED_PARTS + GROWING_SINCE,
+    ARENA = FIXED_PARTS + GROWING_ARENA,
+    STREAMS = FIXED_PARTS + GROWING_STREAMS,
+    PARTS = FIXED_PARTS + GROWING_TABLES
 };
 
 static size_t mesh_part_size(const struct hs_core_opts *o, enum part part)
@@ -103,6 +106,15 @@ static size_t mesh_part_size(const struct hs_core_opts *o, enum part part)
     default:
         return 0;
     }
+}
+
+static size_t overlay_part_size(const struct hs_core_opts *o, enum part part)
+{
+    if (part == TREE)
+        return core_tree_size(o);
+    if (part == STREAMS)
+        return core_tree_streams_size(o);
+    return o->mesh_nodes == 0 ? 0 : mesh_part_size(o, part);
 }
 
 static size_t part_size(const struct hs_core_opts *o, enum part part)
@@ -169,10 +181,8 @@ static size_t part_size(const struct hs_core_opts *o, enum part part)
         return core_reports_max(o);
     case SINCE:
         return core_reports_max(o) * sizeof(uint16_t);
-    case TREE:
-        return core_tree_size(o);
     default:
-        return o->mesh_nodes == 0 ? 0 : mesh_part_size(o, part);
+        return overlay_part_size(o, part);
     }
 }
 
@@ -185,7 +195,7 @@ size_t hs_core_size(const struct hs_core_opts *opts)
     return n;
 }
 
-void core_carve(struct hs_core *c, const struct hs_core_opts *o)
+bool core_carve(struct hs_core *c, const struct hs_core_opts *o)
 {
     uint8_t *at[PARTS];
     uint8_t *p = (uint8_t *)c;
@@ -194,6 +204,11 @@ void core_carve(struct hs_core *c, const struct hs_core_opts *o)
         at[i] = p;
         p += align64(part_size(o, i));
     }
+    if (o->commit != NULL && !o->commit(c, (size_t)(at[FIXED_PARTS] - at[CORE])))
+        return false;
+    c->opts = *o;
+    for (enum part i = FIXED_PARTS; i < PARTS; i++)
+        c->growing[i - FIXED_PARTS] = (struct growing){.bytes = at[i], .size = part_size(o, i)};
     c->hot = (struct hot *)(void *)at[HOT];
     c->details = (struct details *)(void *)at[DETAILS];
     c->colds = (struct cold *)(void *)at[COLD];
@@ -243,5 +258,6 @@ void core_carve(struct hs_core *c, const struct hs_core_opts *o)
     c->fleet.members = (struct member *)(void *)at[FLEET_MEMBERS];
     c->fleet.suspects = (uint16_t *)(void *)at[SUSPECTS];
     c->fleet.watches = (struct watch *)(void *)at[WATCHES];
-    c->mesh.tree = core_tree_size(o) == 0 ? NULL : core_tree_init(at[TREE], o);
+    c->mesh.tree = core_tree_size(o) == 0 ? NULL : core_tree_init(at[TREE], at[STREAMS], o);
+    return core_grow(c, GROWING_STREAMS, 1); /* a full table must have a stream to evict */
 }

@@ -8,6 +8,7 @@
 #include "fleet/fleet.h"
 #include "overlay/mesh.h"
 #include "parts.h"
+#include "table/growing.h"
 #include "table/prefilter_state.h"
 
 #include <string.h>
@@ -154,6 +155,7 @@ struct hs_core {
     struct failed_handshake *failed_handshakes; /* a ring of FAILED_HANDSHAKES_MAX */
     struct slots slots;
     struct changes changes;
+    struct growing growing[GROWING_TABLES];
 };
 
 /* The result may be the shared copy, which does not show later edits. Only a fleet member without

@@ -1,6 +1,10 @@
 /* owner.c - creates and destroys the owner, and runs its main loop. */
 #include "owner_int.h"
 
+#include "hearsay/retry.h"
+
+#include <errno.h>
+
 static const char *const counter_names[HS_OWNER_COUNTERS] = {
     [HS_OWNER_BATCHES] = "batches",
     [HS_OWNER_STEPS] = "steps",
@@ -34,18 +38,28 @@ const char *hs_owner_counter_name(uint32_t i)
     return counter_names[i];
 }
 
+static bool commit(void *p, size_t n)
+{
+    if (hs_commit(p, n))
+        return true;
+    hs_retry_note("commit memory for the cluster's tables", errno);
+    return false;
+}
+
 static bool create_core(struct hs_owner *o, const struct hs_owner_conf *conf)
 {
     struct hs_core_conf core_conf;
     hs_owner_core_conf(&conf->conf, &core_conf);
-    void *mem = hs_reserve(hs_core_size(&conf->core));
+    void *mem = hs_reserve_uncommitted(hs_core_size(&conf->core));
     if (mem == NULL)
         return false;
     struct hs_core_opts opts = conf->core;
     opts.has_asks = true;
+    opts.commit = commit;
     o->core = hs_core_init(mem, &opts, &core_conf, conf->boot, o->now);
-    HS_ASSERT((void *)o->core == mem);
-    return true;
+    if (o->core == NULL)
+        hs_free(mem);
+    return o->core != NULL;
 }
 
 static bool create_tables(struct hs_owner *o, const struct hs_owner_conf *conf)

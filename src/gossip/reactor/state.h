@@ -189,6 +189,15 @@ struct arrival {
 
 HS_RING(arrival_ring, arrival)
 
+/* The fields of a struct hs_in that is no frame. */
+struct pending {
+    struct hs_conn_id conn;
+    void *ptr;
+    uint32_t dial;
+    int32_t number;
+    uint8_t kind;
+};
+
 /* A peer whose dropped frames have been logged. */
 struct dropper {
     char ip[HS_IP_LEN], id[HS_ID_LEN + 1];
@@ -281,7 +290,7 @@ struct hs_reactor {
     hs_ix nodes_free;       /* head of the free list in `nodes` */
     uint32_t nodes_touched; /* first index in `nodes` that was never used */
     uint32_t nodes_n, nodes_free_n;
-    struct hs_in *pending; /* overflow queue for the `in` ring */
+    struct pending *pending; /* overflow queue for the `in` ring */
     uint32_t pending_head, pending_n, pending_max;
     struct arrival_ring arrivals;
     uint8_t *gathered; /* GATHER_BYTES of scratch space for one send to a client */

@@ -137,7 +137,8 @@ bool core_entry_store(struct hs_core *c, uint16_t ix, const uint8_t *record, uin
         return true;
     }
     if (len != e->record_len) {
-        if (m->arena_live + PREFIX_LEN + len > size) {
+        if (m->arena_live + PREFIX_LEN + len > size ||
+            !core_grow(c, GROWING_ARENA, m->arena_n + PREFIX_LEN + len)) {
             COUNT(c, mesh_records_refused);
             return false;
         }

@@ -70,7 +70,7 @@ uint16_t core_node_add(struct hs_core *c, const struct hs_node_id *id, uint16_t 
 {
     uint16_t ix;
 
-    if (c->nodes_n == c->opts.nodes_max) {
+    if (c->nodes_n == c->opts.nodes_max || !core_grow_for_nodes(c, c->nodes_n + 1U)) {
         COUNT(c, table_full);
         return NIL16;
     }

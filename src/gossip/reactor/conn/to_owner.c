@@ -20,16 +20,23 @@ static bool push(struct hs_reactor *r, const struct hs_in *in)
 
 void to_owner(struct hs_reactor *r, const struct hs_in *in)
 {
+    HS_ASSERT(in->kind != HS_IN_FRAME);
     if (r->pending_n == 0 && push(r, in))
         return;
     HS_ASSERT(r->pending_n < r->pending_max);
-    r->pending[(r->pending_head + r->pending_n) % r->pending_max] = *in;
+    r->pending[(r->pending_head + r->pending_n) % r->pending_max] =
+        (struct pending){in->conn, in->ptr, in->dial, in->number, in->kind};
     r->pending_n++;
 }
 
 void to_owner_flush(struct hs_reactor *r)
 {
-    while (r->pending_n > 0 && push(r, &r->pending[r->pending_head])) {
+    while (r->pending_n > 0) {
+        const struct pending *p = &r->pending[r->pending_head];
+        struct hs_in in = {
+            .conn = p->conn, .ptr = p->ptr, .kind = p->kind, .dial = p->dial, .number = p->number};
+        if (!push(r, &in))
+            return;
         r->pending_head = (r->pending_head + 1) % r->pending_max;
         r->pending_n--;
     }

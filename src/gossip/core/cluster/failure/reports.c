@@ -115,6 +115,14 @@ static void clear_stamps(struct hs_core *c, const struct row *row)
 
 /* ---- rows ---- */
 
+static bool grow_by_row(struct hs_core *c)
+{
+    size_t n =
+        (size_t)squares(c->reports.rows_used + 1) * squares(c->opts.nodes_max) * SQUARE * SQUARE;
+
+    return core_grow(c, GROWING_STAMPS, n) && core_grow(c, GROWING_SINCE, n * sizeof(uint16_t));
+}
+
 /* The current time as a value of reports.since. 0 is reserved for "too old to represent". */
 static uint16_t since_now(const struct hs_core *c)
 {
@@ -185,7 +193,7 @@ static struct row *take_row(struct hs_core *c, uint16_t suspect)
 
     if (ix != NIL16) {
         c->reports.row_free = c->reports.rows[ix].suspect;
-    } else if (c->reports.rows_used < c->reports.rows_max) {
+    } else if (c->reports.rows_used < c->reports.rows_max && grow_by_row(c)) {
         ix = (uint16_t)c->reports.rows_used++;
     } else {
         COUNT(c, reports_refused); /* this can delay FAIL, but never cause it */

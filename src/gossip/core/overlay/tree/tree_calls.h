@@ -7,7 +7,8 @@
 
 /* tree_memory.c */
 size_t core_tree_size(const struct hs_core_opts *opts);
-struct tree *core_tree_init(void *mem, const struct hs_core_opts *opts);
+size_t core_tree_streams_size(const struct hs_core_opts *opts);
+struct tree *core_tree_init(void *mem, void *streams, const struct hs_core_opts *opts);
 void core_tree_stop(struct hs_core *c);
 void core_tree_check(const struct hs_core *c);
 

@@ -18,15 +18,19 @@ size_t core_tree_size(const struct hs_core_opts *opts)
 {
     if (opts->repair_mib == 0 && opts->mesh_nodes == 0)
         return 0;
-    return sizeof(struct tree) +
-           (size_t)STREAMS_PER_NODE * opts->nodes_max *
-               (sizeof(struct stream) + 3 * sizeof(uint32_t)) +
+    return sizeof(struct tree) + (size_t)STREAMS_PER_NODE * opts->nodes_max * 3 * sizeof(uint32_t) +
            blocks_of(opts) * (BLOCK_RUNS * sizeof(struct stored_run) + BLOCK_BYTES) +
            (size_t)HS_LENT_BLOCKS_MAX * BLOCK_BYTES;
 }
 
-/* `mem` must point to core_tree_size() zeroed bytes. */
-struct tree *core_tree_init(void *mem, const struct hs_core_opts *opts)
+size_t core_tree_streams_size(const struct hs_core_opts *opts)
+{
+    return core_tree_size(opts) == 0 ? 0
+                                     : sizeof(struct stream) * STREAMS_PER_NODE * opts->nodes_max;
+}
+
+/* `mem` and `streams` must point to zeroed memory of those two sizes. */
+struct tree *core_tree_init(void *mem, void *streams, const struct hs_core_opts *opts)
 {
     struct tree *t = mem;
 
@@ -34,8 +38,8 @@ struct tree *core_tree_init(void *mem, const struct hs_core_opts *opts)
     HS_ASSERT(t->blocks_max <= BLOCKS_MAX);
     HS_ASSERT((t->blocks_max & (t->blocks_max - 1)) == 0);
     t->streams_max = STREAMS_PER_NODE * opts->nodes_max;
-    t->streams = (struct stream *)(t + 1);
-    t->runs = (struct stored_run *)(t->streams + t->streams_max);
+    t->streams = streams;
+    t->runs = (struct stored_run *)(t + 1);
     t->buckets = (uint32_t *)(t->runs + (size_t)t->blocks_max * BLOCK_RUNS);
     t->owes = t->buckets + t->streams_max;
     t->listed = t->owes + t->streams_max;

@@ -113,7 +113,8 @@ static struct stream *take_place(struct hs_core *c)
     struct tree *t = c->mesh.tree;
     struct stream *s = find_obsolete(c);
 
-    if (s == NULL && t->streams_n < t->streams_max) {
+    if (s == NULL && t->streams_n < t->streams_max &&
+        core_grow(c, GROWING_STREAMS, (t->streams_n + 1) * sizeof(*s))) {
         t->streams[t->streams_n].is_listed = false;
         return &t->streams[t->streams_n++];
     }
