@@ -277,7 +277,7 @@ spec:
               cpu: 200m
               memory: 96Mi
             limits:
-              memory: 448Mi
+              memory: 1024Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -175,8 +175,8 @@ void *hs_reserve(size_t n);
 void *hs_reserve_uncommitted(size_t n);
 bool hs_commit(void *p, size_t n);
 void hs_free(void *p);
-/* Call both before any other thread starts. A huge page makes 2 MiB resident for one byte. */
-void hs_refuse_huge_pages(void);
+/* Refuses huge pages, and commits the heap on demand. Call before the first allocation. */
+void hs_limit_heap_pages(void);
 void hs_limit_thread_stacks(void);
 /* Discards n bytes of an allocation: the whole pages among them return to the kernel. */
 void hs_forget(void *p, size_t n);
@@ -265,6 +265,15 @@ struct hs_listening {
 int hs_socket_listen(const struct hs_listening *l);
 /* Returns 0 or a negative errno. */
 int hs_socket_unblock(int fd);
+
+enum {
+    HS_SOCKET_BUFFER_BYTES = 128 * 1024, /* 1 Gbit/s at a round trip of 1 ms */
+    HS_SOCKET_SEND_BYTES = HS_SOCKET_BUFFER_BYTES + 64 * 1024, /* the last segment can exceed it */
+};
+/* The first function fixes both buffers at that size. The second limits only the bytes that the
+ * peer has no room for. Accepted sockets inherit either limit. */
+void hs_socket_limit_buffers(int fd);
+void hs_socket_limit_unsent(int fd);
 /* Makes connections start from a stable IPv6 address, also where temporary ones are preferred. */
 void hs_socket_avoid_temporary(int fd, int family);
 /* TCP segments of this size fit every IPv6 link, and every common tunnel. */

@@ -26,6 +26,7 @@ struct hs_reactor;
 struct hs_tls;
 
 enum { HS_REACTORS_MAX = 64 };
+enum { HS_DISTANT_CLIENTS_MAX = 16 }; /* whose socket buffers may grow (client_socket.c) */
 
 /* A connection handle, with the layout of struct hs_link. ix is reactor * conns_max + table index.
  * gen changes whenever the table entry is reused. */

@@ -90,6 +90,10 @@ void hs_forget_freed(void)
 {
 }
 
+void base_commit_heap_lazily(void)
+{
+}
+
 #else
 
 /* mimalloc 2 returns freed pages after 10 to 25 ms. Send buffers are freed between the bursts of a
@@ -134,6 +138,13 @@ void hs_forget(void *p, size_t n)
 void hs_forget_freed(void)
 {
     mi_collect(true);
+}
+
+void base_commit_heap_lazily(void)
+{
+#if MI_MALLOC_VERSION < 210 /* later versions read the host's overcommit mode */
+    mi_option_set_default(mi_option_eager_commit, 0);
+#endif
 }
 
 #endif

@@ -66,7 +66,9 @@ void base_queue_remove_first(void);
 uint64_t base_queue_end(void);
 bool base_queue_is_past(uint64_t end);
 
-/* Suspends hs_refuse_huge_pages(), which a new child process would inherit. */
+/* By default, the heap commits 32 MiB at a time. */
+void base_commit_heap_lazily(void);
+/* Suspends the refusal of huge pages, which a new child process would inherit. */
 void base_allow_huge_pages(bool allows);
 
 #endif

@@ -9,8 +9,10 @@ enum { STACK_BYTES = 2 << 20 };
 
 static bool has_refused; /* huge pages, which the parent process allowed */
 
-void hs_refuse_huge_pages(void)
+/* A huge page makes 2 MiB resident for one byte. */
+void hs_limit_heap_pages(void)
 {
+    base_commit_heap_lazily();
     has_refused =
         prctl(PR_GET_THP_DISABLE, 0, 0, 0, 0) == 0 && prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0) == 0;
 }

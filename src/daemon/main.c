@@ -126,7 +126,7 @@ static int serve(struct daemon *d)
 #ifndef HS_SANITIZE
 /* The constructors of libraries already touch the heap. */
 __attribute__((section(".preinit_array"),
-               used)) static void (*const before_libraries)(void) = hs_refuse_huge_pages;
+               used)) static void (*const before_libraries)(void) = hs_limit_heap_pages;
 #endif
 
 int main(int argc, char **argv)

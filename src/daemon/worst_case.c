@@ -1,4 +1,5 @@
-/* worst_case.c - a part of --explain: resident memory when every buffer is at its limit. */
+/* worst_case.c - a part of --explain: the memory that a cgroup is charged when every buffer is at
+ * its limit. */
 #include "daemon_int.h"
 
 #include "hearsay/renderer.h"
@@ -78,6 +79,27 @@ static double print_instances(const struct daemon *d)
     return sum;
 }
 
+/* The servers of HTTP and DNS read all input at once, so only their output stays in a socket. */
+static double print_sockets(const struct hs_conf *c)
+{
+    enum {
+        GROWN_MIB = 10, /* the kernel's default limits in tcp_rmem and tcp_wmem */
+        BUS_MIB = 32,   /* 1 MiB of unacknowledged runs from and to each of 16 neighbours */
+        HTTP_CLIENTS = 128,
+        DNS_CLIENTS = 64,
+        CONSUL_CLIENTS = 4096,
+    };
+    const double mib = 1 << 20;
+    double readers = (c->metrics_port != 0) * HTTP_CLIENTS + (c->dns_port != 0) * DNS_CLIENTS +
+                     (c->consul_port != 0) * CONSUL_CLIENTS;
+    double bytes = (double)c->maxclients * (HS_SOCKET_SEND_BYTES + HS_SOCKET_BUFFER_BYTES) +
+                   readers * HS_SOCKET_SEND_BYTES;
+    double distant = (double)hs_min(c->maxclients, HS_DISTANT_CLIENTS_MAX);
+    double sum = print_part("sockets of clients", bytes / mib + distant * GROWN_MIB);
+
+    return sum + print_part("sockets of the bus", BUS_MIB);
+}
+
 double daemon_print_worst_case(const struct daemon *d)
 {
     const struct hs_conf *c = &d->conf;
@@ -85,8 +107,7 @@ double daemon_print_worst_case(const struct daemon *d)
     double sessions = (c->tls_cluster ? 2 * nodes : 0) + (c->tls_port != 0 ? clients : 0), sum = 0;
     bool is_secure = c->tls_cluster || hs_conf_has_key(c);
 
-    printf(
-        "\nWith every buffer at its limit at once, and without the kernel's socket buffers:\n\n");
+    printf("\nWith every buffer at its limit at once, including the kernel's socket buffers:\n\n");
     sum += print_part("process and member tables", PROCESS_MIB + nodes * NODE_BYTES / mib);
     sum += print_instances(d);
     sum += print_part("receive buffers (reactors)", (double)d->reactors_n * REACTOR_MIB);
@@ -106,6 +127,7 @@ double daemon_print_worst_case(const struct daemon *d)
         sum += print_part("DNS replies", DNS_MIB);
     if (c->consul_port != 0)
         sum += print_part("Consul API", CONSUL_MIB);
+    sum += print_sockets(c);
     if (c->maxmemory_clients == 0) {
         printf("  %-28s unlimited, because maxmemory-clients is 0\n", "worst case");
         return INFINITY;

@@ -127,7 +127,7 @@ anonymousAdmin: auto
 resources:
   cpu: 200m
   memory: 96Mi
-  memoryLimit: 448Mi
+  memoryLimit: 1024Mi
 
 # The volume holds only state files, a few hundred bytes for each node.
 storage:

@@ -134,6 +134,7 @@ struct client {
     bool is_overtaken;      /* pushes no longer wait for the pending request */
     bool is_gone; /* the connection is broken: its input still runs, and its output is dropped */
     bool has_published;
+    bool is_distant;  /* counts in net->distant_n (client_socket.c) */
     bool is_rationed; /* the pending receive has a small limit (read_throttle.c) */
     uint8_t probe;    /* the byte in flight while the socket is full (client_output.c) */
     int64_t push_soft_ms, reply_soft_ms; /* when each soft limit was exceeded, or 0 */
@@ -383,9 +384,10 @@ struct hs_net {
     struct hs_wake *owner_wake;
     struct listener listeners[LISTENERS_MAX];
     uint32_t listeners_n;
-    atomic_bool defers_clients;          /* see hs_net_defer_clients() */
-    atomic_bool dismisses_clients;       /* see hs_net_dismiss_clients() */
-    _Atomic int64_t strict_until_ms;     /* slow_clients.c */
+    atomic_bool defers_clients;      /* see hs_net_defer_clients() */
+    atomic_bool dismisses_clients;   /* see hs_net_dismiss_clients() */
+    _Atomic int64_t strict_until_ms; /* slow_clients.c */
+    _Atomic uint32_t distant_n;
     _Atomic uint32_t clients_n;          /* total over all reactors */
     _Atomic int64_t memory[MEMORY_USES]; /* of the clients of all reactors */
     _Atomic int32_t publishes_n;         /* PUBLISH requests at the owner */

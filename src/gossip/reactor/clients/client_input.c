@@ -51,6 +51,7 @@ bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind)
     }
     c->client->out = c->client->deferred = (struct hs_outbuf){
         .max = r->net->conf.client_outbuf_max, .meter = &r->unreported[MEMORY_OUTPUT]};
+    client_socket_open(r, c);
     c->clock_ms = r->now_ms;
     list_append(r, &r->idle, c);
     if (kind == HS_LISTEN_UNIX) {

@@ -44,6 +44,11 @@ void client_let_pushes_overtake(struct hs_reactor *r, struct conn *c);
 void client_break(struct hs_reactor *r, struct conn *c);
 void client_closed(struct hs_reactor *r, struct conn *c);
 
+/* ---- client_socket.c ---- */
+void client_socket_open(struct hs_reactor *r, struct conn *c);
+/* Whether the socket has output that it would keep for minutes after a close. */
+bool client_socket_is_stalled(const struct conn *c);
+
 /* ---- client_memory.c ---- */
 bool client_memory_lacks_input(const struct hs_reactor *r);
 /* Whether the owner's replies will free much memory. */

@@ -62,14 +62,16 @@ static void drop_late_frame(struct hs_reactor *r, struct conn *c)
 }
 
 /* close(2) resets a connection with unread input. A pending receive could drain that input first,
- * without reopening the TCP window, and the client would then block in send(2) for a minute. */
+ * without reopening the TCP window, and the client would then block in send(2) for a minute.
+ * A reset also frees the output of a client that was closed against its will. */
 static void shut_down(const struct conn *c)
 {
     const struct linger reset = {.l_onoff = 1};
-    bool had_input = c->kind == CONN_CLIENT && conn_has_unread(c);
+    bool needs_reset = c->kind == CONN_CLIENT &&
+                       (conn_has_unread(c) || (c->err != 0 && client_socket_is_stalled(c)));
 
     shutdown(c->fd, SHUT_RDWR);
-    if (had_input || (c->kind == CONN_CLIENT && conn_has_unread(c)))
+    if (needs_reset || (c->kind == CONN_CLIENT && conn_has_unread(c)))
         setsockopt(c->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
 }
 
