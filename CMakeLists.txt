@@ -59,7 +59,7 @@ endfunction()
 hs_module(base HEADERS base boot file growth retry thread_load handshake_order LIBS ${MIMALLOC_LIB})
 hs_module(sync HEADERS sync renderer USES base LIBS ${CK_LIB})
 hs_module(format/wire HEADERS wire wire_layout wire_read wire_write wire_mesh wire_tree
-          wire_hash wire_marks wire_ask wire_checkpoint)
+          wire_hash wire_marks wire_ask wire_checkpoint linger)
 hs_module(format/resp)
 hs_module(format/topo HEADERS topo tags USES base wire)
 hs_module(services/definitions HEADERS definitions services offer deltas USES base wire)

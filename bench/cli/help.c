@@ -113,6 +113,8 @@ static const char fleet[] =
     "                       or 200 with --kill).\n"
     "  --idle-streams N     In fleet mode, further members that have published once, 0 to 16000\n"
     "                       (default 0).\n"
+    "  --broadcast-linger TIME  In fleet mode, that setting of the emulated publishers\n"
+    "                       (default 5ms).\n"
     "  --allow-restarts     In fleet mode, keep the fleet running while the target is down.\n"
     "  --ramp LOAD          In fleet mode, raise churn, queries or rate in steps, and report the\n"
     "                       highest rate that held. The option of that name sets the first step\n"

@@ -60,6 +60,7 @@ static const struct {
     {"churn", FLEET},
     {"queries", FLEET_QUERIES},
     {"idle-streams", FLEET},
+    {"broadcast-linger", FLEET},
     {"allow-restarts", FLEET},
     {"ramp", FLEET | CHECK},
     {"within", FLEET | BROADCAST | CHECK},

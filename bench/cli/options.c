@@ -4,6 +4,8 @@
 #include "hearsay/definitions.h"
 #include "os/sys.h"
 
+#include "hearsay/linger.h"
+
 #include <errno.h>
 #include <getopt.h>
 #include <stddef.h>
@@ -104,6 +106,7 @@ static const struct row {
     {"churn", RATE, AT(churn), 0, CHURN_MAX},
     {"queries", RATE, AT(queries), 0, QUERIES_MAX},
     {"idle-streams", NUMBER, AT(idle_streams), 0, PEERS_MAX},
+    {"broadcast-linger", TIME, AT(linger_ms), 0, 0},
     {"allow-restarts", FLAG, AT(allows_restarts), 0, 0},
     {"ramp", RAMP, 0, 0, 0},
     {"within", TIME, AT(within_ms), 1, 0},
@@ -363,6 +366,7 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
                           .channels = 1,
                           .rate = UNSET,
                           .loss_ms = 10000,
+                          .linger_ms = HS_LINGER_MS,
                           .seed = 1,
                           .command = "SLOTS",
                           .payload_len = 64,

@@ -68,7 +68,7 @@ struct options {
     uint32_t messages;                            /* broadcast; 0: no limit */
     double churn, queries;                        /* fleet */
     uint32_t services, instance_tags, heartbeats; /* fleet */
-    uint32_t idle_streams, within_ms;             /* fleet */
+    uint32_t idle_streams, within_ms, linger_ms;  /* fleet */
     bool allows_restarts;                         /* fleet */
     enum ramp ramp;
     const char *key_file; /* the shared key of the bus */

@@ -1,6 +1,8 @@
 /* messages.c - starts and stops the publishers, and counts what the children have missed. */
 #include "tree.h"
 
+#include "hearsay/linger.h"
+
 enum { STARTED_TOGETHER = 256 }; /* streams, whose first messages then share frames */
 
 static bool awaits(const struct fleet *f, const struct tree_peer *p, uint32_t ix)
@@ -67,7 +69,10 @@ int messages_open(struct fleet *f)
 
 void messages_start(struct fleet *f, double rate)
 {
-    streams_plan(&f->tree->streams, rate, f->now_ns);
+    uint32_t batch_n =
+        (uint32_t)hs_run_messages(rate / f->o->publishers, f->o->payload, f->o->linger_ms);
+
+    streams_plan(&f->tree->streams, rate, batch_n, f->now_ns);
     f->tree->planned_n = 0;
     f->tree->is_publishing = rate > 0;
 }

@@ -43,9 +43,10 @@ uint32_t streams_find(const struct streams *s, uint64_t key)
     return entry == 0 ? HS_NIL : entry - 1;
 }
 
-void streams_plan(struct streams *s, double rate, int64_t now_ns)
+void streams_plan(struct streams *s, double rate, uint32_t batch_n, int64_t now_ns)
 {
     s->rate = rate;
+    s->batch_n = batch_n;
     s->began_ns = now_ns;
     for (uint32_t ix = 0; ix < s->publishers_n; ix++) {
         s->all[ix].planned_from = s->all[ix].next;
@@ -55,7 +56,8 @@ void streams_plan(struct streams *s, double rate, int64_t now_ns)
 
 uint64_t streams_planned_n(const struct streams *s, int64_t now_ns)
 {
-    return (uint64_t)((double)(now_ns - s->began_ns) * s->rate / 1e9) + 1;
+    return ((uint64_t)((double)(now_ns - s->began_ns) * s->rate / 1e9) / s->batch_n + 1) *
+           s->batch_n;
 }
 
 int64_t streams_plan_ns(const struct streams *s, uint64_t k)
@@ -65,14 +67,17 @@ int64_t streams_plan_ns(const struct streams *s, uint64_t k)
 
 uint64_t streams_due_n(const struct streams *s, uint32_t ix, uint64_t planned_n)
 {
-    uint64_t own_n = (planned_n + s->publishers_n - 1 - ix) / s->publishers_n;
+    uint64_t own_n =
+        (planned_n / s->batch_n + s->publishers_n - 1 - ix) / s->publishers_n * s->batch_n;
 
     return s->all[ix].planned_from + own_n - s->all[ix].next;
 }
 
 int64_t streams_message_ns(const struct streams *s, uint32_t ix, uint64_t number)
 {
-    return streams_plan_ns(s, (number - s->all[ix].planned_from) * s->publishers_n + ix);
+    uint64_t turn = (number - s->all[ix].planned_from) / s->batch_n;
+
+    return streams_plan_ns(s, (turn * s->publishers_n + ix) * s->batch_n);
 }
 
 /* An old message fills a gap if there is one. Otherwise it is a duplicate, which also breaks the

@@ -35,6 +35,7 @@ struct streams {
     uint32_t *by_key; /* an open hash table of index + 1, with 2 * n entries */
     uint64_t incarnation;
     double rate;      /* of all publishers together */
+    uint32_t batch_n; /* messages that a publisher sends in one turn */
     int64_t began_ns; /* of the plan */
 };
 
@@ -56,7 +57,7 @@ void streams_fini(struct streams *s);
 uint32_t streams_find(const struct streams *s, uint64_t key);
 
 /* Plans `rate` messages per second, which the publishers take in turn. */
-void streams_plan(struct streams *s, double rate, int64_t now_ns);
+void streams_plan(struct streams *s, double rate, uint32_t batch_n, int64_t now_ns);
 /* The number of messages of all publishers that the plan has until now_ns. */
 uint64_t streams_planned_n(const struct streams *s, int64_t now_ns);
 /* The time of the plan's message number k, counted over all publishers. */

@@ -8,6 +8,7 @@
     fleets.py nats [MEMBERS]     a broadcast beside NATS (30); `tools/dev bench all` fetches NATS
     fleets.py thousand [MEMBERS]   real members join, rest and lose hosts (1000); needs nftables
     fleets.py hop [MEMBERS]      single small broadcasts beside Valkey with TLS (30)
+    fleets.py paced [MEMBERS]    single messages at rising rates, beside NATS and Valkey (8)
     fleets.py relay [PEERS]      the broadcasts that one member relays among emulated members (5000)
     fleets.py publisher [PEERS...]   a publisher among emulated peers, beside Valkey (1000 5000)
     fleets.py restart [PEERS]    the pause in the answers of a member that restarts (5000)
@@ -28,6 +29,7 @@ import fleet_dns
 import fleet_hop
 import fleet_nats
 import fleet_news
+import fleet_paced
 import fleet_publisher
 import fleet_relay
 import fleet_restart
@@ -41,6 +43,7 @@ from crowd import Failed, enter_namespaces
 VERBS = {"sizes": (fleet_sizes.measure, [1000, 16000]), "news": (fleet_news.measure, [200]),
          "serf": (fleet_serf.measure, [100]), "nats": (fleet_nats.measure, [30]),
          "relay": (fleet_relay.measure, [5000]), "asks": (fleet_asks.measure, [100]),
+         "paced": (fleet_paced.measure, [8]),
          "publisher": (fleet_publisher.measure, [1000, 5000]),
          "restart": (fleet_restart.measure, [5000]), "thousand": (fleet_thousand.measure, [1000]),
          "dns": (fleet_dns.measure, [1]), "hop": (fleet_hop.measure, [30])}

@@ -3,8 +3,9 @@
 
     reach.py 100 1000 5000
 
-One member publishes 100 messages in a fleet at rest. Hosts are at least 1 ms apart. A run fails if
-a member misses a message. Time and memory grow with the square of the size.
+One member publishes 100 messages in a fleet at rest. A second run publishes 300 messages at 1,000
+per second, which share frames. Hosts are at least 1 ms apart. A run fails if a member misses a
+message. Time and memory grow with the square of the size.
 """
 import argparse
 import json
@@ -20,20 +21,27 @@ from bench_table import short, table
 ROWS = {"Time to the last member, p50, ms": "reach_p50_ms",
         "Time to the last member, p99, ms": "reach_p99_ms",
         "Hops to a member, mean": "hops_mean", "Hops to the deepest member": "hops_max",
-        "Copies per message and member": "copies"}
+        "Copies per message and member": "copies",
+        "At 1,000 per second: added time, p50, ms": "added_ms"}
 
 
-def simulate(nodes: int) -> Figures:
+def simulate(nodes: int, pace: str) -> Figures:
     """The first message builds the tree, and is not measured."""
     publish = f"publish 1 from {nodes // 2}"
     with tempfile.NamedTemporaryFile(prefix="hearsay-reach-") as out:
         subprocess.run([BUILD / "hearsay-sim", "--quiet", "--json", out.name, "--story",
                         f"nodes {nodes}; fleet 1h; timeout 3s; at 0s slow all by 850us; "
                         f"at 30s expect listed; {publish}; at 35s measure; "
-                        f"at 35s every 50ms until 39950ms {publish}; "
+                        f"at 35s {pace} {publish}; "
                         "at 41s expect complete to all"], check=True)
         figures: Figures = json.loads(pathlib.Path(out.name).read_text())
     return figures
+
+
+def measure(nodes: int) -> Figures:
+    lone = simulate(nodes, "every 50ms until 39950ms")
+    busy = simulate(nodes, "every 1ms until 35299ms")
+    return lone | {"added_ms": busy["reach_p50_ms"] - lone["reach_p50_ms"]}
 
 
 def main() -> None:
@@ -45,7 +53,7 @@ def main() -> None:
     if min(options.sizes) < 12:
         p.error("use at least 12 members")
     published.split(options.page, "simulated-reach")
-    results = {nodes: simulate(nodes) for nodes in sorted(options.sizes)}
+    results = {nodes: measure(nodes) for nodes in sorted(options.sizes)}
     text = table(["", *(f"{nodes:,} simulated members" for nodes in results)],
                  ([title, *(short(figures[name]) for figures in results.values())]
                   for title, name in ROWS.items()))

@@ -14,6 +14,7 @@ import typing
 
 import derived
 import picture
+import picture_paced
 import published
 from bench_runs import BUILD, ROOT, VALKEY, Failure
 
@@ -33,7 +34,7 @@ def script(minutes: int, name: str, *words: object) -> Table:
 TABLES = {
     **{name: script(minutes, "fleets.py", name) for name, minutes in (
         ("dns", 1), ("restart", 1), ("relay", 1), ("publisher", 2), ("nats", 2), ("hop", 3),
-        ("sizes", 6), ("news", 4), ("asks", 2), ("serf", 6))},
+        ("sizes", 6), ("news", 4), ("asks", 2), ("serf", 6), ("paced", 3))},
     "thousand": script(4, "fleets.py", "thousand", "--rounds", 1),
     "scaling": script(6, "scaling.py"),
     "backends": script(4, "backends.py"),
@@ -101,6 +102,7 @@ def main() -> None:
     finally:
         derived.rewrite()
         picture.draw()
+        picture_paced.draw()
     sys.exit(1 if failed else 0)
 
 

@@ -149,7 +149,7 @@ struct hs_conf {
     uint32_t restart_grace_ms;
     bool restart_on_terminate;
     struct hs_conf_share tolerate_failed;
-    uint32_t gossip_interval_ms;
+    uint32_t gossip_interval_ms, linger_ms;
     bool admit_unnamed;
     /* service discovery */
     uint32_t service_hold_s;

@@ -19,6 +19,7 @@
 
 #include "hearsay/base.h"
 #include "hearsay/handshake_order.h"
+#include "hearsay/linger.h"
 #include "hearsay/offer.h"
 #include "hearsay/topo.h"
 #include "hearsay/wire.h"
@@ -83,6 +84,7 @@ struct hs_core_conf {
     bool has_seeds;                 /* `join` is set */
     uint32_t keep_ms;               /* service-hold-time */
     uint32_t hold_down_ms;          /* fleet-hold-down */
+    uint32_t linger_ms;             /* broadcast-linger */
     uint32_t gossip_interval_ms;    /* between two batches of news; 0: the default */
     uint32_t change_rate;           /* fleet-change-rate; 0 outside a fleet */
     bool admits_unnamed;            /* also accept peers that have no cluster name */
@@ -217,7 +219,8 @@ struct hs_cmd {
     const struct hs_definitions_message *definitions;
     const struct hs_publish *publish; /* each at most HS_PUBLISH_MAX */
     uint32_t publish_n;
-    struct hs_ask_mark ask; /* PUBLISH of one unsharded message */
+    struct hs_ask_mark ask;          /* PUBLISH of one unsharded message */
+    struct hs_linger_client *client; /* PUBLISH updates this state; NULL: the messages never wait */
     const struct hs_seed *seeds;
     uint32_t seeds_n; /* at most HS_SEEDS_MAX */
     enum hs_address_source source;

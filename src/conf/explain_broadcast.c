@@ -6,23 +6,24 @@
  */
 #include "explain.h"
 
+#include "hearsay/linger.h"
 #include "hearsay/wire.h"
 
 #include <stdio.h>
 
 enum {
     RING_LINKS = 2 * HS_MESH_RINGS,
-    ZONE_LINKS = 2,    /* to the previous and the next member of the same zone */
-    DIRECT_NODES = 13, /* in a cluster with slots up to this size, a message takes one hop */
-    MESSAGE_BYTES = HS_RUN_HDR_LEN + 16, /* a frame of its own, two lengths and a short channel */
-    HOP_US = 1100,                       /* to the last member, for each hop of the mean path */
-    UPLINK_BYTES = 125000000,            /* per second */
-    QUEUED_COPIES = 4,                   /* that the relays of the slowest path send, likewise */
-    WINDOW_BYTES = 1 << 20,              /* that one publisher sends per round trip, at most */
-    DISTANT_MS = 250,                    /* a round trip between continents */
-    BRIEF_BYTES = 38,                    /* a frame that announces a position */
-    STANDBY_RATE = 25,       /* such frames per second from a member's standby, at most */
-    STEADY_STANDBY_RATE = 8, /* the same for a steady stream of short runs */
+    ZONE_LINKS = 2,           /* to the previous and the next member of the same zone */
+    DIRECT_NODES = 13,        /* in a cluster with slots up to this size, a message takes one hop */
+    BODY_BYTES = 16,          /* two lengths and a short channel */
+    HOP_US = 1100,            /* to the last member, for each hop of the mean path */
+    UPLINK_BYTES = 125000000, /* per second */
+    QUEUED_COPIES = 4,        /* that the relays of the slowest path send, likewise */
+    WINDOW_BYTES = 1 << 20,   /* that one publisher sends per round trip, at most */
+    DISTANT_MS = 250,         /* a round trip between continents */
+    BRIEF_BYTES = 38,         /* a frame that announces a position */
+    STANDBY_RATE = 25,        /* such frames per second from a member's standby, at most */
+    STEADY_STANDBY_RATE = 8,  /* the same for a steady stream of short runs */
     SHORT_RUN_BYTES = 4096,
     FULL_BYTES = 62,        /* a frame with a full announcement, which every link carries */
     ANNOUNCED_BYTES = 5120, /* after this much of the stream, on average */
@@ -39,7 +40,13 @@ struct broadcast {
     uint32_t nodes, zones, payload;
     double rate; /* messages per second of one publisher */
     bool is_fleet;
+    double batch_n; /* messages per frame */
 };
+
+static double message_bytes(const struct broadcast *b)
+{
+    return b->payload + BODY_BYTES + HS_RUN_HDR_LEN / b->batch_n;
+}
 
 /* The mean distance from one of n members to the others. At each hop, a part of the links leads to
  * members that have the message already. */
@@ -73,17 +80,19 @@ static void print_paths(const struct broadcast *b)
         depth = ZONED_DEPTH;
     }
     uint32_t deepest = (uint32_t)(mean * depth + 0.5);
-    double sending_us = 1e6 * QUEUED_COPIES * (b->payload + MESSAGE_BYTES) / UPLINK_BYTES;
+    double sending_us = 1e6 * QUEUED_COPIES * b->batch_n * message_bytes(b) / UPLINK_BYTES;
+    double linger_ms = (b->batch_n - 1) / 2 * 1000 / b->rate;
 
     printf("  hops to a member             about %.1f\n", mean);
     printf("  hops to the deepest member   about %u\n", deepest);
-    printf("  time to the last member      about %.1f ms%s\n", mean * (HOP_US + sending_us) / 1000,
+    printf("  time to the last member      about %.1f ms%s\n",
+           linger_ms + mean * (HOP_US + sending_us) / 1000,
            b->zones > 1 ? ", plus the delay between two zones" : "");
 }
 
 static void print_bandwidth(const struct broadcast *b)
 {
-    double links = links_of(b), stream = b->rate * (b->payload + MESSAGE_BYTES);
+    double links = links_of(b), stream = b->rate * message_bytes(b);
     double full =
         FULL_BYTES * at_most(at_most(stream / ANNOUNCED_BYTES, b->rate), FULL_RATE) * links;
     double lazy = BRIEF_BYTES * at_most(b->rate, LAZY_RATE) * LAZY_LINKS;
@@ -111,7 +120,7 @@ static void print_bandwidth(const struct broadcast *b)
 
 static void print_window(const struct broadcast *b)
 {
-    double messages = (double)WINDOW_BYTES / (b->payload + MESSAGE_BYTES);
+    double messages = (double)WINDOW_BYTES / message_bytes(b);
 
     printf("\nOne publisher sends at most 1 MiB per round trip to the farthest zone. At %d ms,\n"
            "that is %.0f messages per second. This rate needs a round trip below %.1f ms.\n",
@@ -121,8 +130,12 @@ static void print_window(const struct broadcast *b)
 static struct broadcast broadcast_of(const struct hs_conf *c, uint32_t nodes,
                                      const struct hs_conf_workload *w)
 {
-    return (struct broadcast){nodes, (uint32_t)at_most(w->zones, nodes), (uint32_t)w->payload,
-                              w->rate, hs_conf_is_fleet(c)};
+    return (struct broadcast){nodes,
+                              (uint32_t)at_most(w->zones, nodes),
+                              (uint32_t)w->payload,
+                              w->rate,
+                              hs_conf_is_fleet(c),
+                              hs_run_messages(w->rate, w->payload, c->linger_ms)};
 }
 
 void conf_warn_of_bandwidth(const struct hs_conf *c, uint32_t nodes,
@@ -130,7 +143,7 @@ void conf_warn_of_bandwidth(const struct hs_conf *c, uint32_t nodes,
 {
     struct broadcast b = broadcast_of(c, nodes, w);
 
-    if (links_of(&b) * b.rate * (b.payload + MESSAGE_BYTES) > UPLINK_BYTES)
+    if (links_of(&b) * b.rate * message_bytes(&b) > UPLINK_BYTES)
         printf("\nWarning: The publisher needs more than 1 Gbit/s for this rate.\n");
 }
 
@@ -145,6 +158,11 @@ void conf_explain_broadcast(const struct hs_conf *c, uint32_t nodes,
     printf("  the busiest relay uses       about %.2f %% of a core\n",
            100 * conf_relay_cores(c, w));
     print_bandwidth(&b);
+    if (b.batch_n > 1)
+        printf("\nAbout %.1f messages of one publisher share a frame. If many members share this "
+               "rate,\n"
+               "add --broadcast-linger 0 for an upper bound.\n",
+               b.batch_n);
     if (b.zones > 1)
         print_window(&b);
     printf("\nThe time assumes a local network with 1 Gbit/s per host. The bytes exclude TLS and "

@@ -7,6 +7,8 @@
  */
 #include "explain.h"
 
+#include "hearsay/linger.h"
+
 #include <stdio.h>
 
 static const struct hs_conf_speed REFERENCE = {.cold_us = 250, .warm_us = 80};
@@ -73,9 +75,11 @@ static struct use use_of_queries(const struct hs_conf *c, const struct hs_conf_w
 static struct use use_of_relay(const struct hs_conf *c, const struct hs_conf_workload *w)
 {
     bool is_encrypted = hs_conf_has_key(c) || c->tls_cluster;
+    const struct cost *cost = is_encrypted ? &ENCRYPTED_MESSAGE : &MESSAGE;
+    double batch_n = hs_run_messages(w->rate, w->payload, c->linger_ms);
+    double bytes_us = w->payload * (is_encrypted ? ENCRYPTED_BYTE_US : BYTE_US);
 
-    return use_of(w, is_encrypted ? &ENCRYPTED_MESSAGE : &MESSAGE, w->rate,
-                  w->payload * (is_encrypted ? ENCRYPTED_BYTE_US : BYTE_US));
+    return use_of(w, cost, w->rate / batch_n, batch_n * bytes_us + (batch_n - 1) * cost->event_us);
 }
 
 double conf_fleet_cores(const struct hs_conf *c, const struct hs_conf_workload *w,

@@ -304,6 +304,9 @@ const struct conf_row conf_table[] = {
     NUMBER(CONF_CLUSTER, "gossip-interval", NULL, gossip_interval_ms, 1, 1000, "20", "ms", LIVE,
            "The pause between two batches of news in a fleet or sparse mesh, at most one heartbeat "
            "period. A longer pause saves CPU time while much changes, and delays each hop."),
+    NUMBER(CONF_CLUSTER, "broadcast-linger", NULL, linger_ms, 0, 100, "5", "ms", LIVE,
+           "The longest time for which a busy publisher holds messages back, so that they share a "
+           "frame. A longer time saves CPU time on every member. 0 sends each message at once."),
     NUMBER(CONF_CLUSTER, "cluster-blacklist-ttl", NULL, blacklist_ttl_s, 0, INT32_MAX, "60", "s",
            LIVE, "Time after CLUSTER FORGET during which gossip cannot add the node again."),
     NUMBER(CONF_CLUSTER, "cluster-port", NULL, cluster_port, 0, 65535, "0", "port", ONCE,

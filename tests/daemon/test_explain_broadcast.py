@@ -58,6 +58,13 @@ class Broadcast(lib.Case):
         self.assert_predicts(explain("--fleet", "test", *load), "the busiest relay sends",
                              run["bus_bytes_from_target_per_s"] * 5 / run["children"])
 
+    def test_a_busy_stream_shares_frames(self):
+        load = ("--fleet", "test", "--nodes", 50, "--rate", 1000, "--payload", 8)
+        run = self.simulate(50, 1, "at 30s every 1ms until 31s publish 1 from 7;")
+        self.assert_predicts(explain(*load), "time to the last member", run["reach_p50_ms"])
+        self.assertIn("About 5.0 messages of one publisher share a frame", explain(*load))
+        self.assertNotIn("share a frame", explain(*load, "--broadcast-linger", 0))
+
     def test_the_total_and_the_limit_include_the_broadcast(self):
         text = explain("--fleet", "test", "--nodes", 5000, "--rate", 1000, "--payload", 1000,
                        "--zones", 3)
@@ -66,7 +73,7 @@ class Broadcast(lib.Case):
         self.assertAlmostEqual(total, own + relay, delta=0.02)
         self.assertGreater(limit, 10 * total)
         self.assertIn("calibrated on this host", text)
-        self.assertRegex(text, r"At 250 ms,\nthat is 39\d\d messages .* below 9\d\d\.\d ms")
+        self.assertRegex(text, r"At 250 ms,\nthat is 40\d\d messages .* below 10\d\d\.\d ms")
 
     def test_the_flags_apply_or_are_named(self):
         self.assertNotIn("broadcast", explain("--nodes", 50))

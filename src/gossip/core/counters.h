@@ -77,6 +77,7 @@
     X(tree_streams_evicted) \
     X(tree_tickets) \
     X(tree_runs_refused) \
+    X(tree_lingered) \
     X(blacklist_full) \
     X(resumed) /* stalls of this process */ \
     X(saves) \

@@ -152,6 +152,7 @@ void hs_owner_core_conf(const struct hs_conf *conf, struct hs_core_conf *out)
         .has_seeds = conf->join_n > 0,
         .keep_ms = conf->service_hold_s * 1000,
         .hold_down_ms = conf->hold_down_s * 1000,
+        .linger_ms = conf->linger_ms,
         .gossip_interval_ms = conf->gossip_interval_ms,
         .change_rate = hs_conf_is_fleet(conf) ? conf->change_rate : 0,
         .admits_unnamed = conf->admit_unnamed,

@@ -38,7 +38,7 @@ START_TEST(publishers_take_the_planned_messages_in_turn)
         ck_assert_uint_eq(streams_find(&s, s.all[ix].key), ix);
     ck_assert_uint_eq(streams_find(&s, 0), HS_NIL);
     s.all[1].next = 7;
-    streams_plan(&s, 10, SECOND_NS);
+    streams_plan(&s, 10, 1, SECOND_NS);
     uint64_t planned_n = streams_planned_n(&s, 2 * SECOND_NS);
 
     ck_assert_uint_eq(planned_n, 11);

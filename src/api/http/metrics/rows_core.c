@@ -267,6 +267,8 @@ static const struct metrics_row rows[] = {
     COUNTER_OF(
         CORE, "hearsay_core_tree_runs_refused_total", "", "", "tree_runs_refused", 0,
         "Batches of messages that had to be fetched again because delivery queues were full."),
+    COUNTER_OF(CORE, "hearsay_core_tree_lingered_total", "", "", "tree_lingered", 0,
+               "Published messages that waited to share a frame (broadcast-linger)."),
     COUNTER_OF(CORE, "hearsay_core_tree_streams_evicted_total", "", "", "tree_streams_evicted", 0,
                "Idle publishers that were forgotten because the table of streams was full."),
 };

@@ -119,8 +119,10 @@ uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd)
         if (len[form] == 0) {
             off[form] = c->out->bytes_n;
             len[form] = build_publishes(c, cmd, type, form == FORM_LIGHT);
-            if (is_relayed && form != FORM_LIGHT)
+            if (is_relayed && form != FORM_LIGHT) {
+                core_tree_send_batch(c); /* a waiting message has no number yet */
                 core_tree_number(c, c->out->bytes + off[form], cmd->publish_n);
+            }
             if (form == FORM_FULL && c->conf.cluster_name == 0)
                 fold_marks(c->out->bytes + off[form], cmd->publish_n);
         }

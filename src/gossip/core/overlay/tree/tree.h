@@ -10,6 +10,7 @@
 #ifndef HEARSAY_CORE_TREE_H
 #define HEARSAY_CORE_TREE_H
 
+#include "linger.h"
 #include "overlay/overlay.h"
 
 enum {
@@ -217,6 +218,9 @@ struct tree {
     struct window_turn window;
     uint32_t active_n; /* streams with a message in the last second */
 
+    struct linger linger;
+    uint32_t batch_n, batch_bytes; /* of the messages that wait (tree_batch.c) */
+
     uint32_t streams_n, listed_n;
     uint32_t obsolete_ix;         /* where the search for an obsolete stream continues */
     uint64_t runs_from, runs_end; /* range of sequence numbers in use in `runs` */
@@ -233,6 +237,8 @@ struct tree {
     struct stream *streams;
     struct stored_run *runs; /* ring buffer, indexed by run_at() */
     uint8_t *bytes;
+    struct hs_publish batch[HS_LINGER_MESSAGES];
+    uint8_t batch_text[HS_LINGER_BYTES];
 };
 
 static inline uint32_t peer_bit(uint32_t peer)
@@ -429,7 +435,12 @@ const struct receivers *tree_receivers(const struct hs_core *c);
 uint64_t tree_key_sum(const struct hs_core *c, const struct stream *s, uint64_t position);
 void tree_stable_update(struct hs_core *c, struct stream *s);
 
+/* tree_batch.c */
+int64_t tree_batch_due_at(const struct hs_core *c);
+
 /* tree_publish.c */
+void tree_publish_now(struct hs_core *c, const struct hs_publish *messages, uint32_t n,
+                      struct hs_ask_mark ask);
 bool tree_own_heard(struct hs_core *c, const struct hs_announcement *a);
 void tree_publish_ticket(struct hs_core *c, uint64_t ticket);
 

@@ -31,8 +31,11 @@ void core_tree_announce_active(struct hs_core *c);
 /* tree_commands.c */
 void core_tree_command(struct hs_core *c, const struct hs_cmd *cmd);
 
-/* tree_publish.c */
+/* tree_batch.c */
 void core_tree_publish(struct hs_core *c, const struct hs_cmd *cmd);
+void core_tree_send_batch(struct hs_core *c);
+
+/* tree_publish.c */
 void core_tree_number(struct hs_core *c, uint8_t *frames, uint32_t n);
 void core_tree_yield_id(struct hs_core *c);
 void core_tree_restore(struct hs_core *c, const struct hs_topo_stream *saved);

@@ -46,6 +46,7 @@ void core_tree_command(struct hs_core *c, const struct hs_cmd *cmd)
         tree_ticket_wanted(c, (uint32_t)cmd->waiting_bytes);
         tree_schedule(c);
     } else {
+        core_tree_send_batch(c);
         start_flush(c);
     }
 }
@@ -57,6 +58,8 @@ bool hs_core_is_flushed(const struct hs_core *c)
 
     if (t != NULL && t->window.state != TURN_NONE)
         return false; /* the claim on a large send window must be released first */
+    if (t != NULL && t->batch_n > 0)
+        return false;
     if (s == NULL)
         return true;
     for (uint32_t left = t->open; left != 0;) {

@@ -63,18 +63,20 @@ static uint32_t publish_run(struct hs_core *c, struct stream *s, const struct hs
     return run.messages_n;
 }
 
-void core_tree_publish(struct hs_core *c, const struct hs_cmd *cmd)
+void tree_publish_now(struct hs_core *c, const struct hs_publish *messages, uint32_t n,
+                      struct hs_ask_mark ask)
 {
+    struct tree *t = c->mesh.tree;
     struct stream *s = open_source(c, false);
 
+    linger_sent(&t->linger, c->now.mono.ms, c->conf.linger_ms);
     tree_pace_watch(c);
     tree_stable_update(c, s);
-    for (uint32_t done = 0; done < cmd->publish_n;)
-        done += publish_run(c, s, cmd->publish + done, cmd->publish_n - done);
-    if (cmd->ask.timeout_ms != 0) {
-        HS_ASSERT(cmd->publish_n == 1);
-        hs_wire_mark_ask(c->mesh.tree->bytes + run_at(c->mesh.tree, s->runs_end - 1)->off,
-                         cmd->ask);
+    for (uint32_t done = 0; done < n;)
+        done += publish_run(c, s, messages + done, n - done);
+    if (ask.timeout_ms != 0) {
+        HS_ASSERT(n == 1);
+        hs_wire_mark_ask(t->bytes + run_at(t, s->runs_end - 1)->off, ask);
     }
 }
 

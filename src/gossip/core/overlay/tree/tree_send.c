@@ -79,6 +79,8 @@ void core_tree_step_end(struct hs_core *c)
     core_tree_join(c);
     if (t->is_streaming && tree_choose_peers(c))
         tree_schedule(c);
+    if (c->now.mono.ms >= tree_batch_due_at(c))
+        core_tree_send_batch(c);
     tree_ticket_review(c);
     if (!has_output(t))
         return;
@@ -103,7 +105,8 @@ int64_t core_tree_tick_at(const struct hs_core *c)
 
     if (t == NULL)
         return NEVER;
-    return has_output(t) ? c->now.mono.ms : later(timer_at(t), c->now.mono.ms);
+    return has_output(t) ? c->now.mono.ms
+                         : later(sooner(timer_at(t), tree_batch_due_at(c)), c->now.mono.ms);
 }
 
 static void fade_parent_lateness(struct hs_core *c)

@@ -1,0 +1,70 @@
+/* tree_batch.c - keeps this node's messages until they are sent as one run (see linger.c).
+ *
+ * A message gets its number only then, so no peer knows of a message that waits.
+ */
+#include "tree.h"
+
+/* Waiting messages do not count towards the window, so they get only a part of its size. */
+static bool has_room(const struct hs_core *c, const struct hs_cmd *cmd)
+{
+    const struct tree *t = c->mesh.tree;
+    int64_t bytes = t->batch_bytes;
+
+    for (uint32_t i = 0; i < cmd->publish_n; i++)
+        bytes += cmd->publish[i].channel_len + cmd->publish[i].message_len;
+    return t->batch_n + cmd->publish_n < HS_LINGER_MESSAGES &&
+           bytes < sooner(HS_LINGER_BYTES, hs_core_publish_window(c) / MARKS);
+}
+
+static const uint8_t *keep_bytes(struct tree *t, const uint8_t *p, uint32_t n)
+{
+    uint8_t *to = t->batch_text + t->batch_bytes;
+
+    t->batch_bytes += n;
+    return n > 0 ? memcpy(to, p, n) : to;
+}
+
+static void keep(struct tree *t, const struct hs_cmd *cmd)
+{
+    for (uint32_t i = 0; i < cmd->publish_n; i++) {
+        struct hs_publish m = cmd->publish[i];
+        m.channel = keep_bytes(t, m.channel, m.channel_len);
+        m.message = keep_bytes(t, m.message, m.message_len);
+        t->batch[t->batch_n++] = m;
+    }
+}
+
+void core_tree_send_batch(struct hs_core *c)
+{
+    struct tree *t = c->mesh.tree;
+
+    if (t->batch_n == 0)
+        return;
+    tree_publish_now(c, t->batch, t->batch_n, (struct hs_ask_mark){0});
+    t->batch_n = t->batch_bytes = 0;
+}
+
+int64_t tree_batch_due_at(const struct hs_core *c)
+{
+    const struct tree *t = c->mesh.tree;
+
+    return t->batch_n > 0 ? t->linger.sent_at + c->conf.linger_ms : NEVER;
+}
+
+void core_tree_publish(struct hs_core *c, const struct hs_cmd *cmd)
+{
+    struct tree *t = c->mesh.tree;
+    bool may_join =
+        cmd->client != NULL && cmd->ask.timeout_ms == 0 && !t->is_flushing && has_room(c, cmd);
+
+    if (may_join && linger_holds(&t->linger, cmd->client, c->now.mono.ms, c->conf.linger_ms)) {
+        c->counters[COUNT_tree_lingered] += cmd->publish_n;
+        keep(t, cmd);
+    } else if (may_join && t->batch_n > 0) {
+        keep(t, cmd);
+        core_tree_send_batch(c);
+    } else {
+        core_tree_send_batch(c);
+        tree_publish_now(c, cmd->publish, cmd->publish_n, cmd->ask);
+    }
+}

@@ -1,0 +1,38 @@
+#!/usr/bin/env python3
+# test: group=waiting load=50 jobs=quick,asan,tsan-nightly
+"""broadcast-linger between real members."""
+import itertools
+import re
+import signal
+
+import lib
+from lib.fleet_case import FleetCase
+
+
+def lingered(node):
+    node.call("CONFIG", "SET", "loglevel", "notice")  # renews the snapshot of the counters
+    return int(re.search(r"core_tree_lingered:(\d+)", node.call("INFO", "hearsay"))[1])
+
+
+class Linger(FleetCase):
+    def test_the_setting_is_live_and_a_stop_sends_what_waits(self):
+        for how in signal.SIGTERM, signal.SIGUSR2:
+            reader, node = self.cluster(2, "--fleet", "linger", "--broadcast-linger", 0)
+            inbox, out = self.enterContext(reader.client()), self.enterContext(node.client())
+            inbox.call("SUBSCRIBE", "c")
+            numbers = itertools.count()
+            for _ in lib.during(0.3, 0.001):
+                out.call("PUBLISH", "c", next(numbers))
+            self.assertEqual(lingered(node), 0)
+            self.assertEqual(node.call("CONFIG", "SET", "broadcast-linger", "100ms"), "OK")
+            lib.wait_until(lambda: out.call("PUBLISH", "c", next(numbers)) or lingered(node) > 0,
+                           self.patience_s, node.log_tail, pause_s=0.001)
+            for _ in range(20):
+                out.call("PUBLISH", "c", next(numbers))
+            self.assertEqual(node.stop(how), 0)
+            n = next(numbers)
+            self.assertEqual([int(inbox.read()[2]) for _ in range(n)], [*range(n)])
+
+
+if __name__ == "__main__":
+    lib.main()
