@@ -172,9 +172,10 @@ class Dev(unittest.TestCase):
     def test_ci_runs_and_times_every_job_although_one_fails(self):
         self.replace('[ "$1" = ci ] || { echo "ran $*"; [ "$*" != test ]; exit; }')
         done = self.dev("ci")
-        self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (1, "3 passed, 1 failed"))
+        self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (1, "4 passed, 1 failed"))
         self.assertEqual(re.findall("^ran (.*)", done.stdout, re.M),
-                         ["test", "test --rest", "asan --quick", "tsan --quick"])
+                         ["test", "test --rest", "asan --quick", "tsan --quick",
+                          "on linux-6.1 test ^(net_busy|net_lent|daemon_test_idle)$"])
         self.assertEqual(re.findall(r"^(\w+) .* \d+ s$", done.stdout, re.M),
                          [*self.listed("run"), "total"])
         self.assertEqual((self.root / "build/logs/tsan.log").read_text(), "ran tsan --quick\n")

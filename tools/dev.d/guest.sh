@@ -97,19 +97,19 @@ END
 
 # guest_run PLACE COMMAND...
 guest_run() (
-    local kernel=$ROOT/build-on/$1 machine status
+    local kernel=$ROOT/build-on/$1 machine kind status
     mkdir -p build-on
     WORK=$(mktemp -d "$ROOT/build-on/guest.XXXXXX")
     trap 'rm -rf "$WORK"' EXIT
     [ -d "$kernel" ] || guest_fetch "${KERNELS[$1]}" "$kernel" "$WORK"
     if [ -c /dev/kvm ] && (: <>/dev/kvm) 2>/dev/null; then
-        export HS_GUEST=KVM
+        kind=KVM
         machine=(-accel kvm -cpu host -smp "$JOBS")
     else # The clock counts 1 ns per instruction, so that timeouts hold however slow the host is.
-        export HS_GUEST=emulated
+        kind=emulated
         machine=(-cpu "max,la57=off" -icount shift=0)
     fi
-    guest_job "$kernel" "${@:2}" >"$WORK/job"
+    HS_GUEST=$kind guest_job "$kernel" "${@:2}" >"$WORK/job"
     guest_initrd "$kernel" "$WORK" >"$WORK/initrd.cpio"
     qemu-system-x86_64 -nodefaults -display none -no-reboot -nic none "${machine[@]}" -m 4G \
         -kernel "$kernel/vmlinux" -initrd "$WORK/initrd.cpio" \
