@@ -99,7 +99,7 @@ hs_module(api/dashboard HEADERS dashboard dashboard_view USES base wire topo def
           lease guard monitor guard_io health)
 hs_module(api/commands USES base sync wire resp topo catalog conf tls core asks published reactor
           owner events dns lease lease_io guard monitor agent guard_io health LIBS ${CRYPTO_LIB})
-hs_module(api/consul USES base sync wire resp topo definitions catalog registry conf published
+hs_module(discovery/consul USES base sync wire resp topo definitions catalog registry conf published
           LIBS ${MICROHTTPD_LIB} ${JANSSON_LIB})
 hs_module(api/http USES base sync wire topo catalog conf tls core published reactor owner events monitor
           agent guard_io health dashboard commands dns consul LIBS ${MICROHTTPD_LIB})
