@@ -36,18 +36,31 @@ if(HS_COVERAGE)
   add_link_options(-fprofile-instr-generate)
 endif()
 
+# The one list of plug-ins (docs/internals/plugins.md). Each is a folder of src, and has an option:
+# HS_FAILOVER and HS_DISCOVERY.
+foreach(plugin failover discovery)
+  string(TOUPPER HS_${plugin} option)
+  option(${option} "build the ${plugin} plug-in" ON)
+  if(${option})
+    list(APPEND plugins ${plugin})
+  else()
+    list(APPEND omitted ${option})
+  endif()
+endforeach()
+
 include(tools/libraries.cmake)
 
 # A module is one static library of all C files under src/PATH. Its name is the last part of PATH.
 # Its public headers are include/hearsay/NAME.h, or those after HEADERS. It may use only the
 # modules after USES. The linters read these lines (tools/lint/layout.py) and check every #include
-# against them.
+# against them. The module FOLDER/plugin has the name FOLDER.
 function(hs_module path)
   cmake_parse_arguments(M "" "" "HEADERS;USES;LIBS" ${ARGN})
-  get_filename_component(name ${path} NAME)
+  string(REGEX REPLACE "/plugin$" "" name ${path})
+  get_filename_component(name ${name} NAME)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS src/${path}/*.c)
   add_library(hs_${name} STATIC ${sources})
-  target_include_directories(hs_${name} PUBLIC include PRIVATE src/${path})
+  target_include_directories(hs_${name} PUBLIC include ${plugin_headers} PRIVATE src/${path})
   foreach(used ${M_USES})
     target_link_libraries(hs_${name} PUBLIC hs_${used})
   endforeach()
@@ -66,7 +79,7 @@ hs_module(services/definitions HEADERS definitions services offer deltas USES ba
 hs_module(services/catalog HEADERS catalog selection USES base topo definitions)
 hs_module(services/registry USES base sync definitions)
 hs_module(host HEADERS host cpu_limit USES base wire topo LIBS ${MNL_LIB})
-hs_module(conf USES base wire resp topo definitions LIBS ${CRYPTO_LIB})
+hs_module(conf HEADERS conf omitted USES base wire resp topo definitions LIBS ${CRYPTO_LIB})
 hs_module(tls HEADERS tls keyring USES base sync wire resp conf LIBS ${SSL_LIB} ${CRYPTO_LIB})
 hs_module(client HEADERS client transport session server_text USES base wire resp tls
           LIBS ${SSL_LIB} ${CRYPTO_LIB})
@@ -82,28 +95,31 @@ hs_module(gossip/reactor HEADERS reactor delivery USES base sync wire tls prefil
 hs_module(gossip/owner USES base sync wire topo conf tls prefilter core viewer asks published
           store reactor)
 hs_module(events USES base sync wire topo catalog conf tls published)
-hs_module(discovery/checks USES base sync wire topo definitions catalog registry conf published
-          LIBS ${CURL_LIB})
-hs_module(discovery/dns USES base sync wire topo catalog conf published LIBS ${LDNS_LIB})
-hs_module(failover/lease USES base wire)
-hs_module(failover/lease_io HEADERS channel ledger USES base wire resp client lease
-          LIBS ${CRYPTO_LIB})
-hs_module(failover/guard HEADERS guard guard_reasons USES base wire topo lease)
-hs_module(failover/monitor USES base sync wire resp topo conf tls client published events)
-hs_module(failover/agent USES base sync wire resp topo conf tls client published events lease
-          lease_io LIBS ${NFTNL_LIB} ${MNL_LIB})
-hs_module(failover/guard_io USES base sync wire resp topo conf tls client published events lease
-          lease_io guard monitor)
-hs_module(health USES base wire topo catalog conf lease guard monitor agent guard_io)
+hs_module(health HEADERS health monitored USES base wire topo catalog conf)
 hs_module(api/dashboard HEADERS dashboard dashboard_view USES base wire topo definitions catalog
-          lease guard monitor guard_io health)
-hs_module(api/commands USES base sync wire resp topo catalog conf tls core asks published reactor
-          owner events dns lease lease_io guard monitor agent guard_io health LIBS ${CRYPTO_LIB})
-hs_module(discovery/consul USES base sync wire resp topo definitions catalog registry conf published
-          LIBS ${MICROHTTPD_LIB} ${JANSSON_LIB})
-hs_module(api/http USES base sync wire topo catalog conf tls core published reactor owner events monitor
-          agent guard_io health dashboard commands dns consul LIBS ${MICROHTTPD_LIB})
+          health)
+hs_module(api/commands HEADERS commands call USES base sync wire resp topo catalog conf tls core
+          asks published reactor owner events health LIBS ${CRYPTO_LIB})
+hs_module(api/http HEADERS http metrics USES base sync wire topo catalog conf tls core published
+          reactor owner events health dashboard commands LIBS ${MICROHTTPD_LIB})
+hs_module(plugin HEADERS plugin server USES commands http)
 hs_module(sim USES base wire topo definitions catalog prefilter core viewer asks)
+
+# A plug-in keeps its public headers in its own folder, where the server cannot find them. Only the
+# generated plugin_list.c names the plug-ins.
+add_library(plugin_list OBJECT ${CMAKE_BINARY_DIR}/plugin_list.c)
+target_link_libraries(plugin_list PUBLIC hs_plugin)
+foreach(plugin ${plugins})
+  set(plugin_headers src/${plugin}/include)
+  include(src/${plugin}/modules.cmake)
+  target_link_libraries(plugin_list PRIVATE hs_${plugin})
+  string(APPEND plugin_includes "#include \"hearsay/${plugin}.h\"\n")
+  string(APPEND plugin_items "&hs_${plugin}_plugin, ")
+endforeach()
+foreach(option ${omitted})
+  string(APPEND omitted_items "\"${option}\", ")
+endforeach()
+configure_file(src/plugin/plugin_list.c.in plugin_list.c @ONLY)
 
 # The dashboard's sources become part of the program, so a change to them recompiles files.c.
 file(GLOB web_files CONFIGURE_DEPENDS src/api/dashboard/web/*)
@@ -114,7 +130,7 @@ file(GLOB_RECURSE daemon_sources CONFIGURE_DEPENDS src/daemon/*.c)
 add_executable(hearsayd ${daemon_sources})
 target_include_directories(hearsayd PRIVATE src/daemon)
 target_link_libraries(hearsayd PRIVATE hs_http hs_commands hs_owner hs_reactor hs_store hs_conf hs_core
-                                       hs_client hs_host hs_checks hs_consul Threads::Threads)
+                                       hs_client hs_host plugin_list Threads::Threads)
 
 # A heartbeat passes through these modules after a sleep, when none of their code is in a cache.
 # In hearsayd they are optimised as one, which makes that way shorter. The archives keep their plain
@@ -138,7 +154,7 @@ endif()
 
 file(GLOB ctl_sources CONFIGURE_DEPENDS tools/hearsayctl/*.c)
 add_executable(hearsayctl ${ctl_sources})
-target_link_libraries(hearsayctl PRIVATE hs_tls hs_client hs_health)
+target_link_libraries(hearsayctl PRIVATE hs_tls hs_client hs_events hs_health)
 
 file(GLOB decode_sources CONFIGURE_DEPENDS tools/decode/*.c)
 add_executable(hearsay-decode ${decode_sources})
@@ -150,7 +166,7 @@ target_link_libraries(hearsay-sim PRIVATE hs_sim hs_dashboard hs_resp)
 
 # These two generate reference pages for `tools/dev docs`.
 add_executable(metrics-page tools/metrics-page/metrics-page.c)
-target_link_libraries(metrics-page PRIVATE hs_http)
+target_link_libraries(metrics-page PRIVATE hs_plugin plugin_list)
 add_executable(config-page tools/config-page/config-page.c)
 target_link_libraries(config-page PRIVATE hs_conf)
 
@@ -161,7 +177,7 @@ list(FILTER bench_sources EXCLUDE REGEX "/micro/[^/]*$")
 add_library(hs_bench STATIC ${bench_sources}) # a library, so that unit tests can link it
 target_include_directories(hs_bench PUBLIC bench)
 target_link_libraries(hs_bench PUBLIC hs_wire hs_base hs_resp hs_topo hs_definitions hs_tls hs_client
-                                      ${LDNS_LIB} m Threads::Threads)
+                                      resolv m Threads::Threads)
 add_executable(hearsay-bench bench/main.c)
 target_link_libraries(hearsay-bench PRIVATE hs_bench hs_wire hs_base hs_resp hs_topo hs_tls
                                             hs_client)

@@ -34,9 +34,7 @@ EQUIVALENTS = Path("tests/mutants.txt")
 
 FLAGS = ["-std=gnu11", "-O1", "-w", "-fPIC", "-D_GNU_SOURCE", '-DHS_VERSION="mutant"']
 LIBS = ["-lcheck", "-lsubunit", "-lmimalloc", "-lm", "-lrt", "-lpthread"]
-# The simulator's recordings include a health report, which needs these files and the lease module.
-HEALTH = ("src/health/*.c", "src/failover/guard/actions.c", "src/failover/monitor/names.c")
-SIMULATOR = ("src/sim/**/*.c", "src/api/dashboard/*.c", "tools/sim/*.c", *HEALTH)
+SIMULATOR = ("src/sim/**/*.c", "src/api/dashboard/*.c", "tools/sim/*.c", "src/health/*.c")
 # The fleet's random days: churn, gray failures, hosts and answers.
 FLEET_DAYS = ((20, 30 * 10**15), (7, 35 * 10**15), (20, 355 * 10**14), (20, 358 * 10**14))
 
@@ -101,7 +99,7 @@ class Bench:
 
     def flags(self, path: Path) -> list[str]:
         module = layout.module_of(self.modules, path)
-        places = ["include", "tests", "tools/sim", str(path.parent)]
+        places = [*layout.include_dirs(self.root), "tests", "tools/sim", str(path.parent)]
         if module is not None:
             places += [f"src/{module.path}", f"tests/unit/{module.path}"]
         return [*FLAGS, f'-DHS_SOURCE_DIR="{self.root}"', *(f"-I{self.root / p}" for p in places)]

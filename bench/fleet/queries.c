@@ -8,8 +8,9 @@
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
-#include <ldns/ldns.h>
 #include <linux/sock_diag.h>
+#include <resolv.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <unistd.h>
@@ -20,7 +21,10 @@ enum {
     RECEIVE_BUFFER = 4 << 20,
     RECEIVES_MAX = 256, /* before the links get their turn */
     SENDS_MAX = 256,
-    SRV_PORT_FIELD = 2,
+    SRV_PORT_OFF = 4,
+    QUESTIONS_OFF = 4, /* two counts in the header */
+    ADDITIONALS_OFF = 10,
+    OPT_LEN = 1 + NS_RRFIXEDSZ, /* the EDNS record, whose name is the root */
 };
 
 /* A backlog can outlast all DNS IDs. A reply repeats the case of its question, so the case of this
@@ -157,9 +161,9 @@ static void ask_client_port(struct fleet *f, const struct query *q)
 /* ---- DNS ---- */
 
 /* Members that share an address differ only in their ports, which an A record lacks. */
-static ldns_rr_type query_type(const struct fleet *f)
+static uint16_t query_type(const struct fleet *f)
 {
-    return f->endpoints.is_loopback ? LDNS_RR_TYPE_A : LDNS_RR_TYPE_SRV;
+    return f->endpoints.is_loopback ? ns_t_a : ns_t_srv;
 }
 
 static void write_name(const struct fleet *f, const struct query *q, char name[NAME_SIZE])
@@ -174,28 +178,37 @@ static void write_name(const struct fleet *f, const struct query *q, char name[N
              has_tag ? "." : "", service, label, f->domain);
 }
 
+/* `wire` has zeros. Returns the length, or 0 for an invalid name. */
+static size_t write_query(const struct fleet *f, const char *name, uint8_t wire[NS_PACKETSZ])
+{
+    int name_n = dn_comp(name, wire + NS_HFIXEDSZ, NS_MAXCDNAME, NULL, NULL);
+
+    if (name_n < 0)
+        return 0;
+    uint8_t *question = wire + NS_HFIXEDSZ + name_n, *opt = question + NS_QFIXEDSZ;
+    ns_put16(f->query_id, wire);
+    ns_put16(1, wire + QUESTIONS_OFF);
+    ns_put16(1, wire + ADDITIONALS_OFF);
+    ns_put16(query_type(f), question);
+    ns_put16(ns_c_in, question + NS_INT16SZ);
+    ns_put16(ns_t_opt, opt + 1);
+    ns_put16(DATAGRAM_MAX, opt + 1 + NS_INT16SZ);
+    return (size_t)(opt + OPT_LEN - wire);
+}
+
 static void ask_dns(struct fleet *f, struct query *q)
 {
     char name[NAME_SIZE];
-    ldns_pkt *packet = NULL;
-    uint8_t *wire = NULL;
-    size_t n;
+    uint8_t wire[NS_PACKETSZ] = {0};
 
     q->generation = f->queries[++f->query_id].generation + 1;
     write_name(f, q, name);
-    bool is_sent = ldns_pkt_query_new_frm_str(&packet, name, query_type(f), LDNS_RR_CLASS_IN, 0) ==
-                   LDNS_STATUS_OK;
-    if (is_sent) {
-        ldns_pkt_set_id(packet, f->query_id);
-        ldns_pkt_set_edns_udp_size(packet, DATAGRAM_MAX);
+    size_t n = write_query(f, name, wire);
+    if (n > 0) {
         count_unanswered(f, &f->queries[f->query_id]);
         f->queries[f->query_id] = *q;
-        is_sent =
-            ldns_pkt2wire(&wire, packet, &n) == LDNS_STATUS_OK && send(f->dns_fd, wire, n, 0) > 0;
     }
-    f->counts[N_UNSENT] += !is_sent;
-    free(wire);
-    ldns_pkt_free(packet);
+    f->counts[N_UNSENT] += n == 0 || send(f->dns_fd, wire, n, 0) < 0;
 }
 
 void queries_ask(struct fleet *f, struct question question, int64_t planned_ns)
@@ -210,57 +223,57 @@ void queries_ask(struct fleet *f, struct question question, int64_t planned_ns)
 }
 
 /* HS_NIL if the record names no instance of the service. */
-static uint32_t slot_of(const struct fleet *f, uint32_t service, const ldns_rr *rr)
+static uint32_t slot_of(const struct fleet *f, uint32_t service, const ns_rr *rr)
 {
-    if (ldns_rr_get_type(rr) != query_type(f) || ldns_rr_rd_count(rr) == 0)
+    if (rr->type != query_type(f))
         return HS_NIL;
-    if (query_type(f) == LDNS_RR_TYPE_SRV) {
-        const ldns_rdf *port = ldns_rr_rdf(rr, SRV_PORT_FIELD);
-        return port == NULL ? HS_NIL : roster_slot_of_port(ldns_rdf2native_int16(port));
-    }
-    uint32_t place = endpoint_peer_at(&f->endpoints, ldns_rdf2native_int32(ldns_rr_rdf(rr, 0)));
+    if (rr->type == ns_t_srv)
+        return rr->rdlength < SRV_PORT_OFF + NS_INT16SZ
+                   ? HS_NIL
+                   : roster_slot_of_port(ns_get16(rr->rdata + SRV_PORT_OFF));
+    if (rr->rdlength != NS_INADDRSZ)
+        return HS_NIL;
+    uint32_t place = endpoint_peer_at(&f->endpoints, (uint32_t)ns_get32(rr->rdata));
     uint32_t slot = place / f->roster.groups_n;
     return place != HS_NIL && roster_instance(&f->roster, service, slot) == place ? slot : HS_NIL;
 }
 
 /* Whether the reply is for an earlier query with the same ID, which has counted as unanswered. */
-static bool is_outdated(const struct fleet *f, const ldns_pkt *reply, const struct query *q)
+static bool is_outdated(const struct fleet *f, ns_msg *reply, const struct query *q)
 {
-    const ldns_rr *question = ldns_rr_list_rr(ldns_pkt_question(reply), 0);
+    ns_rr question;
     char name[NAME_SIZE];
 
-    if (question == NULL || f->counts[N_ASKED] <= DNS_IDS)
+    if (f->counts[N_ASKED] <= DNS_IDS || ns_parserr(reply, ns_s_qd, 0, &question) != 0)
         return false;
     write_name(f, q, name);
-    ldns_rdf *asked = ldns_dname_new_frm_str(name);
-    bool differs = asked == NULL || ldns_rdf_compare(asked, ldns_rr_owner(question)) != 0;
-
-    ldns_rdf_deep_free(asked);
-    return differs;
+    return strncmp(name, question.name, strlen(name) - strlen(f->domain)) != 0;
 }
 
 /* Returns whether the reply shows an awaited change. */
-static bool take_reply(struct fleet *f, const ldns_pkt *reply)
+static bool take_reply(struct fleet *f, ns_msg *reply)
 {
-    struct query q = f->queries[ldns_pkt_id(reply)];
-    const ldns_rr_list *records = ldns_pkt_answer(reply);
-    ldns_pkt_rcode code = ldns_pkt_get_rcode(reply);
+    struct query q = f->queries[ns_msg_id(*reply)];
+    ns_rr record;
+    int code = ns_msg_getflag(*reply, ns_f_rcode);
     uint32_t slots = 0;
 
     if (is_outdated(f, reply, &q))
         return false;
-    f->queries[ldns_pkt_id(reply)].asked_ns = 0;
-    if (code == LDNS_RCODE_SERVFAIL) { /* the target lacks the list, as after a long stall */
+    f->queries[ns_msg_id(*reply)].asked_ns = 0;
+    if (code == ns_r_servfail) { /* the target lacks the list, as after a long stall */
         count_unanswered(f, &q);
         return false;
     }
-    if (q.asked_ns == 0 || ldns_pkt_tc(reply) ||
-        (code != LDNS_RCODE_NOERROR && code != LDNS_RCODE_NXDOMAIN)) {
+    if (q.asked_ns == 0 || ns_msg_getflag(*reply, ns_f_tc) != 0 ||
+        (code != ns_r_noerror && code != ns_r_nxdomain)) {
         fleet_fault(f, "a DNS reply is unrequested, truncated or an error (RCODE %d)", code);
         return false;
     }
-    for (size_t i = 0; i < ldns_rr_list_rr_count(records); i++) {
-        uint32_t slot = slot_of(f, q.question.service, ldns_rr_list_rr(records, i));
+    for (int i = 0; i < ns_msg_count(*reply, ns_s_an); i++) {
+        uint32_t slot = ns_parserr(reply, ns_s_an, i, &record) == 0
+                            ? slot_of(f, q.question.service, &record)
+                            : HS_NIL;
         if (slot == HS_NIL || (slots >> slot & 1) != 0)
             fleet_fault(f, "a DNS answer has a record twice, or a record of another service");
         else
@@ -294,13 +307,12 @@ void queries_receive(struct fleet *f)
     ssize_t n;
 
     for (int i = 0; i < RECEIVES_MAX && (n = recv(f->dns_fd, wire, sizeof(wire), 0)) >= 0; i++) {
-        ldns_pkt *reply = NULL;
+        ns_msg reply;
         f->counts[N_REPLY_BYTES] += (size_t)n;
-        if (ldns_wire2pkt(&reply, wire, (size_t)n) != LDNS_STATUS_OK)
+        if (ns_initparse(wire, (int)n, &reply) != 0)
             fleet_fault(f, "a DNS reply is malformed");
-        else if (take_reply(f, reply) && ask_awaited(f, f->now_ns))
+        else if (take_reply(f, &reply) && ask_awaited(f, f->now_ns))
             f->queries_ahead++; /* changes become visible in batches */
-        ldns_pkt_free(reply);
     }
 }
 

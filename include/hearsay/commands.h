@@ -11,11 +11,8 @@
 #define HEARSAY_COMMANDS_H
 
 #include "hearsay/base.h"
-#include "hearsay/dns.h"
 #include "hearsay/events.h"
-#include "hearsay/guard_io.h"
 #include "hearsay/health.h"
-#include "hearsay/monitor.h"
 #include "hearsay/owner.h"
 #include "hearsay/reactor.h"
 
@@ -26,26 +23,17 @@ struct hs_commands;
 struct hs_commands_conf {
     struct hs_snapshot *snapshot;  /* holds a struct hs_published; reactor i is reader i */
     struct hs_snapshot *monitored; /* the monitored cluster; NULL without `monitor` */
-    struct hs_monitor *monitor;    /* NULL without `monitor` */
     uint32_t reactors;
     uint32_t render_reader;  /* the snapshot reader of the thread that renders large replies */
     uint32_t clients_max;    /* the table size, and so the upper limit of maxclients */
     const char *config_file; /* absolute path, "" if none */
     const char *executable;
-    struct hs_net *const *net;    /* *net is set before reactors run */
-    struct hs_dns *const *dns;    /* may be NULL; *dns is set before reactors run, or stays NULL */
-    struct hs_tls *tls;           /* NULL without TLS */
-    struct hs_events *watch;      /* the event journal */
-    struct hs_guard_io *guard_io; /* NULL unless this node is a guard */
-    struct hs_agent *agent;       /* NULL unless this node is an agent */
-    hs_channel_witness *witness;  /* NULL unless this node is an agent */
-    void *witness_ctx;
+    struct hs_net *const *net; /* *net is set before reactors run */
+    struct hs_tls *tls;        /* NULL without TLS */
+    struct hs_events *watch;   /* the event journal */
     /* Called on a reactor once the snapshot has new TLS paths from CONFIG SET. May be NULL. */
     void (*renewed)(void *ctx);
     void *renewed_ctx;
-    /* Describes a refused registration, or writes "". Called on any thread. May be NULL. */
-    void (*refusal)(void *ctx, char *text, size_t size);
-    void *refusal_ctx;
 };
 
 enum { HS_COMMANDS_SUBSCRIPTIONS_BYTES = 4096 }; /* that each client may always use */
@@ -116,22 +104,21 @@ const char *hs_commands_counter_name(enum hs_commands_counter i);
 /* A snapshot of this node's health facts, and the resulting report. */
 struct hs_commands_health {
     char join_error[HS_COMMANDS_JOIN_LEN], throttling[HS_COMMANDS_THROTTLING_LEN];
-    char dns_overflow[HS_HEALTH_TEXT_LEN];
     struct hs_commands_reload reload;
-    char refusal[384];
+    const struct hs_published *own;
     const struct hs_published *cluster; /* the monitored cluster, or else the node's own */
     struct hs_health_facts facts;
     struct hs_health_report report;
-    /* What the facts point to; zero for a role that this node does not have. */
-    struct hs_monitor_status monitor;
-    struct hs_health_guard guard;
-    struct hs_health_agent agent;
-    struct hs_health_server *servers;
-    struct hs_health_member *members;
-    struct hs_guard_io_crash crashes[HS_GUARD_IO_CRASHES_MAX];
-    struct hs_guard_io_order orders[HS_GUARD_IO_ORDERS_MAX];
-    const struct hs_published *monitored; /* kept; NULL without `monitor` */
+    struct hs_monitor_status monitor; /* zero without `monitor` */
 };
+
+/* Adds a plug-in's facts with hs_health_extend(). May replace h->cluster with a kept snapshot,
+ * which the report then owns. Runs on any thread, whose reader it gets. Returns false if out of
+ * memory. */
+typedef bool hs_commands_gather(struct hs_commands_health *h, uint32_t reader);
+enum { HS_COMMANDS_SOURCES_MAX = 4 }; /* asserted */
+/* Call before any thread starts. */
+void hs_commands_add_facts(hs_commands_gather *gather);
 
 /* Any thread. Until hs_commands_health_end(), `own` must stay valid. `reader` is the calling
  * thread's. Returns NULL if out of memory. */

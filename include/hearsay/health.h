@@ -11,60 +11,45 @@
 #ifndef HEARSAY_HEALTH_H
 #define HEARSAY_HEALTH_H
 
-#include "hearsay/agent.h"
 #include "hearsay/catalog.h"
 #include "hearsay/conf.h"
-#include "hearsay/guard_io.h"
-#include "hearsay/monitor.h"
+#include "hearsay/monitored.h"
 #include "hearsay/retry.h"
 #include "hearsay/topo.h"
 
 /* ---- facts ---- */
 
-/* What a guard knows about one node of the watched cluster. */
-struct hs_health_server {
-    bool is_watched; /* a master with slots, or a replica; otherwise all fields are zero */
-    bool answers;
-    bool is_empty;           /* the server restarted without data that a replica still has */
-    bool has_refused;        /* the server has replied CLUSTERDOWN to clients */
-    int64_t refused_ms;      /* time since the server last replied CLUSTERDOWN */
-    enum hs_guard_hold hold; /* a master: why no replica would be promoted at once */
-    int64_t wait_ms;         /* the delay, if the outcome of `hold` is HS_GUARD_WAIT */
-    char difference[HS_GUARD_IO_DIFFERENCE_LEN];
-    struct hs_guard_divergence divergence; /* how a replica's data differs from its master's */
-    uint16_t survivor; /* hs_guard_survivor() as an index of the topology, or HS_TOPO_NONE */
-    struct hs_guard_cover cover;
-    struct hs_guard_io_server io;
+/* A node that is known to be gone, before the cluster flags it. */
+struct hs_health_crash {
+    struct hs_node_id id;
+    int64_t at_ms; /* Unix ms of the first sign */
+    enum hs_health_proof {
+        HS_HEALTH_EXITED,
+        HS_HEALTH_FENCED,   /* the process may still run, but serves no client */
+        HS_HEALTH_GIVEN_UP, /* the process may still serve clients */
+    } proof;
 };
 
-/* A guard or an agent, this node included; with `monitor`, any member of the guards' cluster. */
-struct hs_health_member {
+struct hs_health_peer {
     const struct hs_topo_node *node;
-    bool is_self, is_guard;
-    struct hs_guard_peer peer; /* valid if is_guard */
-    enum hs_guard_io_link link;
-    uint32_t servers_n, reported_n; /* servers that this agent has reported: ever, and recently */
+    const char *role, *state;
+    uint32_t servers_n;
+    bool is_guard;
 };
 
-struct hs_health_guard {
-    enum hs_guard_mode mode;
-    struct hs_guard_state state;
-    uint64_t values[HS_GUARD_IO_VALUES];
-    bool has_key, shares_key; /* requirepass is set; it equals guard-auth-pass */
-    bool is_spread;           /* the guards are spread over zones; see `zones` */
-    char zones[HS_GUARD_IO_ZONES_LEN];
-    char refusal[HS_GUARD_IO_REFUSAL_LEN];
-    const char *save_error, *promises_error; /* NULL for none */
-    const struct hs_health_server *servers;  /* one for each node of the topology */
-    const struct hs_health_member *members;
-    uint32_t members_n;
-    const struct hs_guard_io_order *orders; /* for display */
-    uint32_t orders_n;
+struct hs_health_failover {
+    struct hs_node_id guard, master, replica;
+    int64_t at_ms; /* Unix ms */
 };
 
-struct hs_health_agent {
-    struct hs_agent_server servers[HS_AGENT_FOR_MAX];
-    uint32_t servers_n, guards_up;
+/* The fields about guards in HEARSAY STATUS and /api/cluster. All builds have the same formats. */
+struct hs_health_guards {
+    bool acts, is_ready;
+    uint32_t known_n, up_n;
+    int64_t paused_s;
+    const struct hs_health_peer *peers;
+    const struct hs_health_failover *failovers;
+    uint32_t peers_n, failovers_n;
 };
 
 /* The saturated threads. A percentage is 0 for a thread that is not saturated. */
@@ -88,19 +73,18 @@ struct hs_health_facts {
     const char *reload_error, *restart_for; /* see struct hs_commands_reload; NULL or "" for none */
     struct hs_retry_failure failures[HS_RETRY_SERIES_MAX];
     uint32_t failures_n;
-    const struct hs_guard_io_crash *crashes;
+    const struct hs_health_crash *crashes;
     uint32_t crashes_n;
-    const char *refusal; /* a registration that the Consul API has refused; NULL or "" for none */
     struct hs_health_threads threads;
     const char *throttling; /* by a CPU limit; NULL or "" for none */
     bool has_certificate;
     int64_t certificate_left_s;       /* until the earliest expiry in this node's chains */
-    const char *dns_overflow;         /* queries that the kernel has dropped; NULL or "" for none */
     const struct hs_topo_node *focus; /* a node whose problems are always listed, or NULL */
     /* Each is NULL if the node does not have that role. */
     const struct hs_monitor_status *monitor;
-    const struct hs_health_guard *guard;
-    const struct hs_health_agent *agent;
+    const struct hs_health_guards *guards;
+    const char *host_summary;               /* of a healthy node that watches only its host */
+    struct hs_health_extension *extensions; /* a list, or NULL */
 };
 
 /* ---- the report ---- */
@@ -230,9 +214,10 @@ enum hs_health_replication {
 struct hs_health_node {
     enum hs_health_state state;
     enum hs_health_replication replication;
-    int64_t lag;                           /* bytes behind its master; -1: unknown */
-    uint32_t working_n;                    /* a master: its replicas that work and replicate */
-    const struct hs_guard_io_crash *crash; /* points into the facts; or NULL */
+    int64_t lag;                         /* bytes behind its master; -1: unknown */
+    uint32_t working_n;                  /* a master: its replicas that work and replicate */
+    const struct hs_health_crash *crash; /* points into the facts; or NULL */
+    const char *lease, *lease_text;      /* static; NULL where leases do not apply */
 };
 
 enum {
@@ -272,9 +257,33 @@ void hs_health_assess(const struct hs_health_facts *f, struct hs_health_node *no
 /* Assesses a single node, such as another guard, without the guard's facts about servers. */
 struct hs_health_node hs_health_node(const struct hs_health_facts *f, uint32_t ix);
 
-/* The lease of a master. NULL for other nodes, and unless this is a guard of a cluster with agents.
- */
-const struct hs_guard_cover *hs_health_lease(const struct hs_health_facts *f, uint32_t ix);
+/* ---- the rules of plug-ins ---- */
+
+/* The first member of a plug-in's own facts. Only `judge` and `release` are required. */
+struct hs_health_extension {
+    struct hs_health_extension *next;
+    /* May worsen the state of one node, before that state is reported. */
+    void (*judge_node)(const struct hs_health_extension *x, const struct hs_health_facts *f,
+                       struct hs_health_report *r, uint32_t ix);
+    /* Returns whether a replica that is up is a working copy of its master. */
+    bool (*judge_replica)(const struct hs_health_extension *x, const struct hs_health_facts *f,
+                          struct hs_health_report *r, uint32_t ix);
+    /* Runs after the server's rules, and before the verdict. */
+    void (*judge)(const struct hs_health_extension *x, const struct hs_health_facts *f,
+                  struct hs_health_report *r);
+    void (*release)(void *x); /* for the owner of the facts */
+};
+
+static inline void hs_health_extend(struct hs_health_facts *f, struct hs_health_extension *x)
+{
+    x->next = f->extensions;
+    f->extensions = x;
+}
+
+/* Reports a problem. `fmt` gives the evidence. */
+void hs_health_add(const struct hs_health_facts *f, struct hs_health_report *r,
+                   enum hs_health_code code, const struct hs_topo_node *subject, const char *remedy,
+                   const char *fmt, ...) __attribute__((format(printf, 6, 7)));
 
 /* ---- names ---- */
 
@@ -288,10 +297,6 @@ const char *hs_health_state_name(enum hs_health_state s);
 /* The same, but "disconnected" for "unreachable", as HEARSAY WHY and hearsay_nodes spell it. */
 const char *hs_health_state_label(enum hs_health_state s);
 const char *hs_health_replication_name(enum hs_health_replication r); /* "" if unreported */
-/* "guard", "observer", "agent", "guard+agent", "observer+agent" or "member". */
-const char *hs_health_member_role(const struct hs_health_member *m);
-/* "ok", "hindered" or "down". */
-const char *hs_health_member_state(const struct hs_health_member *m);
 /* "ip:port", or the ID of a node without an address. Returns out. */
 const char *hs_health_address(const struct hs_topo_node *n, char out[HS_HEALTH_ADDRESS_LEN]);
 

@@ -11,13 +11,9 @@
 #ifndef HEARSAY_HTTP_H
 #define HEARSAY_HTTP_H
 
-#include "hearsay/agent.h"
 #include "hearsay/base.h"
 #include "hearsay/commands.h"
-#include "hearsay/consul.h"
-#include "hearsay/dns.h"
 #include "hearsay/events.h"
-#include "hearsay/guard_io.h"
 #include "hearsay/reactor.h"
 #include "hearsay/sync.h"
 #include "hearsay/tls.h"
@@ -27,21 +23,15 @@
 struct hs_http;
 
 struct hs_http_conf {
-    const struct hs_conf *conf;    /* start-up values; must outlive the server */
-    struct hs_snapshot *snapshot;  /* holds a struct hs_published */
-    struct hs_snapshot *monitored; /* the monitored cluster; NULL without `monitor` */
-    struct hs_monitor *monitor;    /* NULL without `monitor` */
-    uint32_t reader;               /* the HTTP thread's snapshot reader index */
-    uint32_t render_reader;        /* that of the thread that renders large replies */
-    int fd;                        /* the listening socket */
+    const struct hs_conf *conf;   /* start-up values; must outlive the server */
+    struct hs_snapshot *snapshot; /* holds a struct hs_published */
+    uint32_t reader;              /* the HTTP thread's snapshot reader index */
+    uint32_t render_reader;       /* that of the thread that renders large replies */
+    int fd;                       /* the listening socket */
     const struct hs_net *net;
     struct hs_commands *admin;
     struct hs_tls *tls; /* NULL without TLS */
     struct hs_events *watch;
-    struct hs_guard_io *guard_io;   /* NULL unless this node is a guard */
-    struct hs_agent *agent;         /* NULL unless this node is an agent */
-    const struct hs_dns *dns;       /* NULL without dns-port */
-    const struct hs_consul *consul; /* NULL without consul-port */
 };
 
 /* Takes over conf->fd on success. On failure, returns NULL and sets *err to a negative errno. */

@@ -85,6 +85,8 @@ int hs_conf_set(struct hs_conf *c, uint32_t i, const char *value, size_t n, char
 {
     char text[CONF_VALUE_MAX];
     HS_ASSERT(i < conf_table_n);
+    if (conf_is_omitted(&conf_table[i], why, why_n))
+        return -1;
     if (n >= sizeof(text) || memchr(value, '\0', n) != NULL) {
         snprintf(why, why_n, "argument is too long or has a NUL byte");
         return -1;

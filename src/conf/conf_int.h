@@ -61,6 +61,9 @@ struct conf_row {
 extern const struct conf_row conf_table[];
 extern const uint32_t conf_table_n;
 
+/* omitted.c: whether the directive needs a plug-in that this build lacks. */
+bool conf_is_omitted(const struct conf_row *row, char *why, size_t why_n);
+
 /* help.c */
 extern const char *const conf_group_titles[CONF_GROUPS];
 void conf_print_wrapped(const char *indent, const char *text);

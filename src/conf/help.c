@@ -35,7 +35,7 @@ void conf_print_wrapped(const char *indent, const char *text)
 
 static void print_row(const struct conf_row *row)
 {
-    char range[160];
+    char range[160], why[80];
     conf_value_range(row, range, sizeof(range));
     const char *unit = row->unit[0] == '\0' ? "" : " ";
     printf("  --%s  [%s%s%s; default %s%s]\n", row->name, range, unit, row->unit,
@@ -43,6 +43,8 @@ static void print_row(const struct conf_row *row)
     conf_print_wrapped("        ", row->help);
     if (row->alias != NULL)
         printf("        Alias: %s.\n", row->alias);
+    if (conf_is_omitted(row, why, sizeof(why)))
+        printf("        Not available: %s.\n", why);
 }
 
 /* Last, because that is the part a terminal shows. */

@@ -292,7 +292,7 @@ static bool exposes_key(const char *name, const struct hs_arg *args, int n)
 
 bool conf_load_words(struct conf_loader *l, const struct hs_arg *args, int n)
 {
-    char name[CONF_VALUE_MAX], value[CONF_VALUE_MAX];
+    char name[CONF_VALUE_MAX], value[CONF_VALUE_MAX], why[80];
     if (!conf_words_join(args, 1, name))
         return conf_refuse(l, "the directive's name is too long");
     for (char *p = name; *p != '\0'; p++)
@@ -302,6 +302,9 @@ bool conf_load_words(struct conf_loader *l, const struct hs_arg *args, int n)
                            "the value of '%.100s' is a secret key; save the key in a file, and "
                            "give the path of that file",
                            name);
+    uint32_t i = hs_conf_find(name, strlen(name));
+    if (i != HS_NIL && conf_is_omitted(&conf_table[i], why, sizeof(why)))
+        return conf_refuse(l, "'%s': %s; remove the directive, or use a full build", name, why);
     if (strcmp(name, "user") == 0)
         return load_user(l, args + 1, n - 1);
     if (strcmp(name, "service") == 0)
@@ -309,7 +312,7 @@ bool conf_load_words(struct conf_loader *l, const struct hs_arg *args, int n)
     if (conf_is_tags(&args[0]))
         return load_tag(l, args, n);
     /* Long lists (save points) belong to directives we ignore. */
-    if (!conf_words_join(args + 1, n - 1, value) && hs_conf_find(name, strlen(name)) != HS_NIL)
+    if (!conf_words_join(args + 1, n - 1, value) && i != HS_NIL)
         return conf_refuse(l, "the value of '%.100s' is too long", name);
     return directive(l, name, value, n - 1);
 }

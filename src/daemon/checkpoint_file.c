@@ -11,7 +11,6 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #define FIRST_LINE "hearsay-checkpoint 1\n"
 
@@ -26,16 +25,9 @@ enum {
 };
 enum { FILE_MODE = 0600, SAVE_WAIT_MS = 1000 }; /* the page cache takes the largest file by then */
 
-int64_t daemon_uptime_ms(void)
-{
-    struct timespec up;
-    clock_gettime(CLOCK_BOOTTIME, &up);
-    return up.tv_sec * 1000 + up.tv_nsec / 1000000;
-}
-
 static struct hs_boot_time read_clocks(void)
 {
-    return (struct hs_boot_time){hs_boot_id(), daemon_uptime_ms(), hs_clock().wall.ms};
+    return (struct hs_boot_time){hs_boot_id(), hs_server_uptime_ms(), hs_clock().wall.ms};
 }
 
 static const char *path_of(const struct daemon *d, char path[PATH_MAX])
@@ -125,10 +117,9 @@ void daemon_checkpoint_save(struct daemon *d)
         .p = hs_reserve(HS_CHECKPOINT_BYTES_MAX), .n = HEADER_LEN, .max = HS_CHECKPOINT_BYTES_MAX};
     int err = disk_hangs ? -ETIMEDOUT : w.p == NULL ? -ENOMEM : 0;
     if (err == 0 && hs_owner_checkpoint(d->owner, &w)) {
-        if (d->consul != NULL)
-            hs_consul_checkpoint(d->consul, &d->boot_id, &w);
-        if (d->dns != NULL)
-            hs_dns_checkpoint(d->dns, &d->boot_id, &w);
+        DAEMON_EACH_PLUGIN (p)
+            if (p->save != NULL)
+                p->save(&d->server, &w);
         err = write_file(d, &w);
     }
     hs_free(w.p);

@@ -6,20 +6,16 @@
 #ifndef HEARSAY_DAEMON_INT_H
 #define HEARSAY_DAEMON_INT_H
 
-#include "hearsay/agent.h"
-#include "hearsay/checks.h"
 #include "hearsay/commands.h"
 #include "hearsay/conf.h"
-#include "hearsay/consul.h"
 #include "hearsay/cpu_limit.h"
 #include "hearsay/events.h"
 #include "hearsay/file.h"
-#include "hearsay/guard_io.h"
 #include "hearsay/host.h"
 #include "hearsay/http.h"
 #include "hearsay/keyring.h"
-#include "hearsay/monitor.h"
 #include "hearsay/owner.h"
+#include "hearsay/plugin.h"
 #include "hearsay/reactor.h"
 #include "hearsay/store.h"
 #include "hearsay/tls.h"
@@ -30,15 +26,16 @@
 #include <sys/stat.h>
 
 enum { /* exit codes */
-       DAEMON_OK = 0,
-       DAEMON_BAD_CONF = 1,
-       DAEMON_REFUSED = 2, /* by the environment */
-       DAEMON_BROKEN = 3,  /* an invariant */
+       DAEMON_OK = HS_EXIT_OK,
+       DAEMON_BAD_CONF = HS_EXIT_BAD_CONF,
+       DAEMON_REFUSED = HS_EXIT_REFUSED, /* by the environment */
+       DAEMON_BROKEN = 3,                /* an invariant */
 };
 
 /* The log of a node that runs in the background without `logfile`; it is in `dir`. */
 #define DAEMON_OWN_LOG "hearsayd.log"
 
+enum { DAEMON_WHY_SIZE = 2 * HS_PATH_MAX };
 enum { DAEMON_CONNS_SPARE = 64 }; /* places of each reactor: handshakes, strangers */
 
 /* A guard or an agent. */
@@ -73,6 +70,7 @@ struct daemon_loads {
 };
 
 struct daemon {
+    struct hs_server server; /* first: the part that plug-ins see */
     struct hs_conf conf;
     struct hs_conf started; /* conf as it was loaded, before start-up adjusted it */
     struct hs_conf_result loaded;
@@ -84,7 +82,7 @@ struct daemon {
     uint32_t reactors_n, conns_max; /* conns_max: of one reactor */
     int parent_fd;                  /* daemonized: who waits for our start, or -1 */
     char executable[HS_REAL_PATH_MAX];
-    char net_offers[512]; /* what the guard thread found */
+    char net_offers[512]; /* what hs_net_probe() found */
     bool epoll;           /* and so it is not io_uring */
 
     struct hs_topo *boot; /* until the owner has copied it; these two stay: */
@@ -94,13 +92,8 @@ struct daemon {
     struct hs_store *store;
     struct hs_snapshot *snapshot;
     struct hs_snapshot *monitored; /* NULL without `monitor` */
-    struct hs_monitor *monitor;    /* NULL without `monitor` */
-    char monitor_file[HS_PATH_MAX + 16];
     struct hs_events *watch;
-    struct hs_script *script;     /* NULL: none is configured */
-    struct hs_guard_io *guard_io; /* NULL: this is no guard */
-    char probe_file[HS_PATH_MAX + 8];
-    struct hs_agent *agent; /* NULL without `agent-for` */
+    struct hs_script *script; /* NULL: none is configured */
     struct hs_commands *admin;
     struct hs_wake owner_wake;
     bool has_owner_wake;
@@ -111,25 +104,15 @@ struct daemon {
     struct hs_keyring *keyring; /* NULL without cluster-key-file */
     struct hs_net *net;
     struct hs_owner *owner;
-    struct hs_http *metrics;  /* NULL: metrics-port is 0 */
-    struct hs_dns *dns;       /* NULL: dns-port is 0 */
-    struct hs_consul *consul; /* NULL: consul-port is 0 */
-    struct hs_checks *checks; /* NULL until the node has a service, or may get one */
-    _Atomic(struct hs_checks *) running_checks; /* `checks`, for the owner's thread */
-    bool has_logfile;
+    struct hs_http *metrics; /* NULL: metrics-port is 0 */
     off_t own_log_from; /* where this run begins in DAEMON_OWN_LOG; -1 if that file is not used */
     bool skips_pidfile, skips_unixsocket; /* another process uses them */
     struct daemon_file pidfile, unixsocket;
 
-    pthread_t owner_thread, store_thread, events_thread, script_thread, guard_io_thread,
-        metrics_thread, reactor_threads[HS_REACTORS_MAX];
+    pthread_t owner_thread, store_thread, events_thread, script_thread, metrics_thread,
+        reactor_threads[HS_REACTORS_MAX];
     uint32_t reactors_started;
-    bool owner_started, store_started, events_started, script_started, guard_io_started,
-        metrics_started;
-    pthread_t monitor_thread, checks_thread, consul_thread;
-    bool monitor_started, checks_started, consul_started;
-    pthread_t dns_threads[HS_DNS_THREADS_MAX];
-    uint32_t dns_threads_n;
+    bool owner_started, store_started, events_started, script_started, metrics_started;
     pthread_t join_thread;
     bool join_started;
     struct hs_wake join_wake; /* while the thread runs */
@@ -146,7 +129,6 @@ struct daemon {
     char stored[DAEMON_INHERITED_MAX][DAEMON_SOCKET_NAME_SIZE]; /* in use, and in systemd's store */
     uint32_t stored_n;
     bool defers_clients; /* they wait at inherited sockets until this member can answer */
-    bool has_instances;  /* at the start */
     int64_t started_ms, extends_ms; /* mono; the second is the next message of readiness.c */
     enum daemon_stop stop;
     uint32_t grace_ms;   /* of the planned restart that this process has announced, or 0 */
@@ -156,22 +138,15 @@ struct daemon {
 };
 
 /* Each thread that reads a snapshot needs a reader number of its own. The reactors have the first
- * numbers. The threads from READER_AGENT on read only the owner's snapshot. */
+ * numbers. */
 enum daemon_reader {
     READER_EVENTS,
     READER_HTTP,
-    READER_GUARD,
     READER_JOIN,
-    READER_MONITOR,
-    READER_CHECKS,
-    READER_DNS,
-    READER_CONSUL,
     READER_MAIN,
     READER_RENDER_CLIENTS,
     READER_RENDER_HTTP,
-    READER_RENDER_CONSUL,
-    READER_AGENT,
-    READER_SERVER_POLLERS, /* the first of agent_for_n; the agent counts on from its own number */
+    READER_PLUGINS, /* the first of theirs */
 };
 
 static inline uint32_t daemon_reader(const struct daemon *d, enum daemon_reader thread)
@@ -179,10 +154,7 @@ static inline uint32_t daemon_reader(const struct daemon *d, enum daemon_reader 
     return d->reactors_n + (uint32_t)thread;
 }
 
-/* errors.c: one sentence to standard error and to the log file, if there is
- * one. Returns code. */
-int daemon_fail(const struct daemon *d, int code, const char *fmt, ...)
-    __attribute__((format(printf, 3, 4)));
+#define daemon_fail(d, ...) hs_server_fail(&(d)->server, __VA_ARGS__)
 
 /* options.c: true if there is nothing to run: something else was asked for, or
  * the configuration is wrong. Then *code is how to exit. */
@@ -202,8 +174,8 @@ int daemon_detach(struct daemon *d);
 int daemon_raise_fd_limit(struct daemon *d);
 /* The limit of open files that lowers no setting, in a cluster of `nodes` nodes. */
 uint64_t daemon_fds_needed(const struct daemon *d, uint32_t nodes);
-/* What the limit of open files leaves for the connections of consul-port. */
-uint32_t daemon_consul_connections(const struct daemon *d);
+/* What the limit of open files leaves for plug-ins goes to d->server. */
+void daemon_count_optional_fds(struct daemon *d);
 void daemon_write_pidfile(struct daemon *d);
 /* Tells whoever waits for our start how it went. */
 void daemon_report(struct daemon *d, int code);
@@ -217,12 +189,17 @@ void daemon_demolish(struct daemon *d);
 /* The pid file and the socket. */
 void daemon_remove_files(struct daemon *d);
 
-/* agent.c */
+/* plugins.c */
+#define DAEMON_EACH_PLUGIN(p) \
+    for (const struct hs_plugin *const *each = hs_plugins, *(p); ((p) = *each) != NULL; each++)
+/* Before the configuration is read. */
+void daemon_plugins_register(struct daemon *d);
+struct hs_plugin_needs daemon_plugins_needs(const struct daemon *d);
+int daemon_plugins_start(struct daemon *d, enum hs_start_step step);
+void daemon_plugins_stop(struct daemon *d, enum hs_stop_step step);
+void daemon_tell_address(void *unused);
 void daemon_tell_seed(const struct daemon *d, const char *ip, uint16_t port);
 bool daemon_may_forget(const struct daemon *d, const struct hs_node_id *id);
-int daemon_build_agent(struct daemon *d, uint32_t reader);
-/* An hs_channel_witness whose context is the agent. */
-bool daemon_witness(void *agent, const struct hs_lease_request *q, struct hs_lease_reply *out);
 
 /* keys.c */
 /* Loads what TLS needs, if it is asked for. */
@@ -235,30 +212,6 @@ int daemon_load_keyring(struct daemon *d);
 bool daemon_reload_keyring(struct daemon *d, char *why, size_t why_n);
 /* Tells the members which keys this node has. */
 void daemon_announce_keys(struct daemon *d);
-
-/* discovery.c */
-/* Reads the registered instances, before any thread runs. */
-int daemon_discovery_build(struct daemon *d);
-/* The first starts the checks, and the second starts the DNS server and the Consul API. */
-int daemon_discovery_start(struct daemon *d);
-int daemon_discovery_serve(struct daemon *d);
-/* For the owner's thread. */
-void daemon_discovery_moved(void *daemon);
-void daemon_discovery_stop(struct daemon *d);
-/* Replaces the configured instances with these `service` lines and the definition files. On false,
- * the instances stay as they are. */
-bool daemon_reload_services(struct daemon *d, const struct hs_conf_services *lines, char *why,
-                            size_t why_n);
-
-/* consul_files.c */
-enum { DAEMON_WHY_SIZE = 2 * HS_PATH_MAX };
-bool daemon_load_token(struct daemon *d, char *why, size_t why_n);
-/* The `service` lines with the definitions of consul-service-dir, or NULL. hs_free() them. */
-struct hs_conf_services *daemon_load_services(struct daemon *d,
-                                              const struct hs_conf_services *lines, char *why,
-                                              size_t why_n);
-/* Both of the above, for the start. */
-int daemon_load_consul_files(struct daemon *d, struct hs_conf_services **services);
 
 /* reload.c: everything that SIGHUP does. */
 void daemon_reload(struct daemon *d);
@@ -277,6 +230,9 @@ void daemon_own_file(struct daemon_file *f, const char *path);
 
 /* listen.c */
 int daemon_listen(struct daemon *d);
+/* The last port. Releases the inherited sockets that nobody has taken. */
+int daemon_listen_last(struct daemon *d);
+int daemon_open_port(struct daemon *d, struct hs_listening l);
 
 /* sockets.c */
 /* Before the process forks, or opens any file that it keeps. */
@@ -301,8 +257,6 @@ void daemon_enter_sandbox(const struct daemon *d);
 
 /* threads.c */
 uint32_t daemon_cpus(cpu_set_t *set);
-int daemon_start_thread(struct daemon *d, pthread_t *thread, const char *name, void *(*run)(void *),
-                        void *arg);
 int daemon_start_threads(struct daemon *d);
 int daemon_start_metrics(struct daemon *d);
 /* The owner first, since it tells the reactors to stop; the store last, since
@@ -378,8 +332,6 @@ double daemon_print_worst_case(const struct daemon *d);
 
 /* ---- checkpoint_file.c ---- */
 
-/* Of the host, with the time of any suspend. */
-int64_t daemon_uptime_ms(void);
 /* Sets *r if the file has a recent checkpoint. The caller frees the result after reading *r. */
 void *daemon_checkpoint_load(struct daemon *d, struct hs_checkpoint_reader *r);
 /* Call once the start has succeeded, so that a failed start leaves the checkpoint for the next. */

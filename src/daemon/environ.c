@@ -12,12 +12,8 @@
 #include <unistd.h>
 
 enum {
-    FDS_OWN = 64,      /* log, lock, listeners, temporary files, the monitor's 19 connections */
-    FDS_METRICS = 136, /* 128 connections, the listener, what its library opens */
-    FDS_DNS = HS_DNS_CLIENTS_MAX + 2 * HS_DNS_BIND_MAX + 2,
-    FDS_PER_CHECK = 3,       /* the socket, and a pair for a name's look-up */
-    CONSUL_CLIENTS_MIN = 64, /* consul-port has more connections if the limit allows */
-    FDS_CONSUL = CONSUL_CLIENTS_MIN + HS_DNS_BIND_MAX + 4,
+    FDS_OWN = 64,        /* log, lock, listeners, temporary files, the monitor's 19 connections */
+    FDS_METRICS = 136,   /* 128 connections, the listener, what its library opens */
     FDS_PER_REACTOR = 4, /* ring, doorbell, and what a library may open */
     CLIENTS_MIN = 16,    /* fewer are of no use: redis-cli --cluster needs several */
     NODES_MIN = 16,
@@ -35,6 +31,7 @@ int daemon_enter_dir(struct daemon *d)
             "The directory '%s' cannot be used: %s. nodes.conf has to be written there: create the "
             "directory, give this user write permission, or change 'dir'.",
             full, strerror(errno));
+    d->server.is_in_dir = true;
     /* From here on relative to itself it would be somewhere else. */
     char absolute[HS_PATH_MAX];
     if (getcwd(absolute, sizeof(absolute)) != NULL)
@@ -97,11 +94,10 @@ void daemon_report(struct daemon *d, int code)
     d->parent_fd = -1;
 }
 
-/* Two links: ours to it, and its to us. A guard asks it, and keeps a silent connection and,
- * for a moment, the one that replaces it. */
+/* One link in each direction. */
 static uint32_t fds_per_peer(const struct daemon *d)
 {
-    return d->conf.guard == HS_GUARD_NO ? 2 : 5;
+    return 2 + daemon_plugins_needs(d).fds_per_peer;
 }
 
 static uint64_t fds_for(const struct daemon *d, uint32_t nodes, uint32_t clients)
@@ -110,12 +106,7 @@ static uint64_t fds_for(const struct daemon *d, uint32_t nodes, uint32_t clients
     if (hs_conf_is_fleet(&d->conf) && peers > FLEET_PEERS_MAX)
         peers = FLEET_PEERS_MAX;
     return fds_per_peer(d) * (uint64_t)peers + clients + FDS_OWN + FDS_PER_REACTOR * d->reactors_n +
-           (d->conf.metrics_port != 0 ? FDS_METRICS : 0) + (d->conf.dns_port != 0 ? FDS_DNS : 0) +
-           (d->conf.consul_port != 0 ? FDS_CONSUL : 0) +
-           FDS_PER_CHECK *
-               (d->conf.consul_register || d->conf.consul_service_dir[0] != '\0'
-                    ? HS_CHECKS_MAX
-                    : hs_fields_count(hs_fields_of(&d->conf.services.fields), "check="));
+           (d->conf.metrics_port != 0 ? FDS_METRICS : 0) + daemon_plugins_needs(d).fds;
 }
 
 /* Each reactor has places for links of all peers, and strangers may take them. Then nodes.conf is
@@ -125,30 +116,24 @@ static uint64_t fds_at_most(const struct daemon *d)
     const struct hs_conf *c = &d->conf;
     uint64_t links = 2 * (uint64_t)c->nodes_max + DAEMON_CONNS_SPARE;
     return fds_for(d, c->nodes_max, c->maxclients) + d->reactors_n * links +
-           (c->consul_port != 0 ? HS_CONSUL_CONNECTIONS_MAX : 0);
+           daemon_plugins_needs(d).optional_fds;
 }
 
 uint64_t daemon_fds_needed(const struct daemon *d, uint32_t nodes)
 {
     const struct hs_conf *c = &d->conf;
     return fds_for(d, nodes > c->nodes_max ? nodes : c->nodes_max, c->maxclients) +
-           (c->consul_port != 0 ? HS_CONSUL_CONNECTIONS_MAX - CONSUL_CLIENTS_MIN : 0);
+           daemon_plugins_needs(d).optional_fds;
 }
 
 /* The bus and the client port keep what they need. */
-uint32_t daemon_consul_connections(const struct daemon *d)
+void daemon_count_optional_fds(struct daemon *d)
 {
     struct rlimit limit = {0};
     uint64_t taken = fds_for(d, d->conf.nodes_max, d->conf.maxclients);
     getrlimit(RLIMIT_NOFILE, &limit);
-    uint64_t n = CONSUL_CLIENTS_MIN + (limit.rlim_cur > taken ? limit.rlim_cur - taken : 0);
-    if (n >= HS_CONSUL_CONNECTIONS_MAX)
-        return HS_CONSUL_CONNECTIONS_MAX;
-    hs_log(HS_LOG_WARNING,
-           "consul-port serves %" PRIu64 " connections instead of %d: the limit of open files is "
-           "%" PRIu64 ". Raise 'ulimit -n'.",
-           n, HS_CONSUL_CONNECTIONS_MAX, (uint64_t)limit.rlim_cur);
-    return (uint32_t)n;
+    d->server.fds_max = limit.rlim_cur;
+    d->server.optional_fds = limit.rlim_cur > taken ? limit.rlim_cur - taken : 0;
 }
 
 /* The soft limit after asking for need. Only a privileged process may raise the

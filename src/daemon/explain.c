@@ -15,22 +15,6 @@ enum {
     CROWD_PLACES = 2, /* plus these places */
 };
 
-/* Returns false if the definition files cannot be read. Their directory may be relative to `dir`.
- */
-static bool count_instances(struct daemon *d, char why[DAEMON_WHY_SIZE])
-{
-    struct hs_conf_services *all = NULL;
-    snprintf(why, DAEMON_WHY_SIZE, "'dir' cannot be entered");
-    hs_log_set_level(HS_LOG_NOTHING); /* --check-config gives the warnings about those files */
-    if (d->conf.consul_service_dir[0] == '/' || chdir(d->conf.dir) == 0)
-        all = daemon_load_services(d, &d->conf.services, why, DAEMON_WHY_SIZE);
-    bool is_complete = all != NULL || d->conf.consul_service_dir[0] == '\0';
-    hs_conf_count_instances(&d->loaded.workload,
-                            hs_fields_of(all != NULL ? &all->fields : &d->conf.services.fields));
-    hs_free(all);
-    return is_complete;
-}
-
 /* Covers a flood of changes, a full repair buffer, and one longest listing on each port. */
 static uint64_t provision_mib(const struct daemon *d, double worst_mib)
 {
@@ -120,14 +104,18 @@ static void warn_of_size(const struct daemon *d)
 
 void daemon_explain(struct daemon *d)
 {
-    char why[DAEMON_WHY_SIZE];
-    bool has_all_instances = count_instances(d, why);
+    char omitted[2 * DAEMON_WHY_SIZE] = "";
+    hs_log_set_level(HS_LOG_NOTHING); /* --check-config gives the warnings about files */
+    d->server.is_in_dir = chdir(d->conf.dir) == 0;
+    DAEMON_EACH_PLUGIN (p)
+        if (p->explain != NULL)
+            p->explain(&d->server, &d->loaded.workload, omitted, sizeof(omitted));
     if (hs_conf_is_fleet(&d->conf) || d->loaded.workload.rate > 0)
         d->loaded.workload.speed = daemon_measure_speed();
     hs_conf_print_explain(&d->conf, d->loaded.explain_nodes, &d->loaded.workload);
     print_provision(d, daemon_print_worst_case(d));
     hs_conf_print_explain_warnings(&d->conf, d->loaded.explain_nodes, &d->loaded.workload);
-    if (!has_all_instances)
-        printf("\nWarning: This estimate omits the instances of consul-service-dir: %s.\n", why);
+    if (omitted[0] != '\0')
+        printf("\nWarning: This estimate omits %s.\n", omitted);
     warn_of_size(d);
 }

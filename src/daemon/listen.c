@@ -10,15 +10,6 @@
 
 enum { ADDRESS_N = HS_IP_LEN + IF_NAMESIZE }; /* fe80::1%eth0 */
 
-/* The address family, the address or its interface does not exist here: what a leading
- * '-' forgives. */
-static bool is_absent(int err)
-{
-    return err == -EADDRNOTAVAIL || err == -EAFNOSUPPORT || err == -EPFNOSUPPORT ||
-           err == -EPROTONOSUPPORT || err == -ESOCKTNOSUPPORT || err == -ENOPROTOOPT ||
-           err == -ENODEV;
-}
-
 struct endpoint {
     enum hs_listen kind;
     uint16_t port;
@@ -51,7 +42,7 @@ static int listen_at(struct daemon *d, const struct endpoint *e, const char *ip)
     return fd < 0 ? fd : hs_net_listen(d->net, fd, e->kind, is_kept);
 }
 
-static int open_port(struct daemon *d, struct hs_listening l)
+int daemon_open_port(struct daemon *d, struct hs_listening l)
 {
     l.backlog = SOMAXCONN;
     return daemon_socket(d, &l, daemon_keeps_sockets(&d->conf));
@@ -96,7 +87,7 @@ static int listen_on_all(struct daemon *d, const struct endpoint *e)
         int err = listen_at(d, e, ip);
         if (err == 0)
             snprintf(d->bound_ips[bound++], HS_IP_LEN, "%.*s", HS_IP_LEN - 1, ip);
-        else if (!optional || !is_absent(err))
+        else if (!optional || !hs_server_lacks_address(err))
             return refuse(d, e, ip, err);
     }
     d->bound_n = bound;
@@ -122,68 +113,6 @@ static int listen_unix(struct daemon *d)
     return DAEMON_OK;
 }
 
-static int listen_dns_at(struct daemon *d, const char *ip)
-{
-    int udp = open_port(d, (struct hs_listening){ip, d->conf.dns_port, .is_datagram = true});
-    if (udp < 0)
-        return udp;
-    int tcp = open_port(d, (struct hs_listening){.ip = ip, .port = d->conf.dns_port});
-    if (tcp >= 0)
-        return hs_dns_listen(d->dns, udp, tcp);
-    close(udp);
-    return tcp;
-}
-
-static int listen_dns(struct daemon *d)
-{
-    const struct hs_conf *c = &d->conf;
-    char ip[HS_IP_LEN] = "";
-    bool is_optional, is_bound = false;
-    if (c->dns_port == 0)
-        return DAEMON_OK;
-    d->dns = hs_dns_create(c->dns_domain, d->snapshot, daemon_reader(d, READER_DNS));
-    if (d->dns == NULL)
-        return daemon_fail(d, DAEMON_REFUSED, "Not enough memory for the DNS server.");
-    for (const char *at = c->dns_bind; hs_conf_next_address(&at, ip, &is_optional);) {
-        int err = listen_dns_at(d, ip);
-        if (err != 0 && !(is_optional && is_absent(err)))
-            return daemon_fail(
-                d, DAEMON_REFUSED,
-                "Cannot listen on %s, DNS port %u: %s. Check 'dns-bind' and 'dns-port'.", ip,
-                (unsigned)c->dns_port, strerror(-err));
-        is_bound = is_bound || err == 0;
-    }
-    return is_bound
-               ? DAEMON_OK
-               : daemon_fail(d, DAEMON_REFUSED, "No address of 'dns-bind' exists on this host.");
-}
-
-static int listen_consul(struct daemon *d)
-{
-    const struct hs_conf *c = &d->conf;
-    char ip[HS_IP_LEN] = "";
-    bool is_optional, is_bound = false;
-    if (c->consul_port == 0)
-        return DAEMON_OK;
-    d->consul = hs_consul_create(d->snapshot, daemon_reader(d, READER_CONSUL),
-                                 daemon_consul_connections(d));
-    if (d->consul == NULL)
-        return daemon_fail(d, DAEMON_REFUSED, "Not enough memory or open files for consul-port.");
-    for (const char *at = c->consul_bind; hs_conf_next_address(&at, ip, &is_optional);) {
-        int fd = open_port(d, (struct hs_listening){.ip = ip, .port = c->consul_port});
-        int err = fd < 0 ? fd : hs_consul_listen(d->consul, fd);
-        if (err != 0 && !(is_optional && is_absent(err)))
-            return daemon_fail(
-                d, DAEMON_REFUSED,
-                "Cannot listen on %s, Consul port %u: %s. Check 'consul-bind' and 'consul-port'.",
-                ip, (unsigned)c->consul_port, strerror(-err));
-        is_bound = is_bound || err == 0;
-    }
-    return is_bound
-               ? DAEMON_OK
-               : daemon_fail(d, DAEMON_REFUSED, "No address of 'consul-bind' exists on this host.");
-}
-
 static int listen_metrics(struct daemon *d)
 {
     const struct hs_conf *c = &d->conf;
@@ -196,15 +125,9 @@ static int listen_metrics(struct daemon *d)
                                 .net = d->net,
                                 .admin = d->admin,
                                 .tls = d->tls,
-                                .watch = d->watch,
-                                .monitored = d->monitored,
-                                .monitor = d->monitor,
-                                .guard_io = d->guard_io,
-                                .dns = d->dns,
-                                .consul = d->consul,
-                                .agent = d->agent};
+                                .watch = d->watch};
     struct endpoint e = {.port = c->metrics_port, "metrics port", "metrics-port"};
-    int err = conf.fd = open_port(
+    int err = conf.fd = daemon_open_port(
         d, (struct hs_listening){c->metrics_bind, c->metrics_port, .is_dual_stack = true});
     if (conf.fd >= 0 && (d->metrics = hs_http_create(&conf, &err)) != NULL)
         return DAEMON_OK;
@@ -238,12 +161,12 @@ int daemon_listen(struct daemon *d)
         hs_net_dial_from(d->net, daemon_source_address(d));
     if (code == DAEMON_OK)
         code = listen_unix(d);
-    if (code == DAEMON_OK)
-        code = listen_dns(d);
-    if (code == DAEMON_OK)
-        code = listen_consul(d);
-    if (code == DAEMON_OK)
-        code = listen_metrics(d);
+    return code;
+}
+
+int daemon_listen_last(struct daemon *d)
+{
+    int code = listen_metrics(d);
     if (code == DAEMON_OK)
         daemon_sockets_release(d);
     return code;

@@ -42,7 +42,7 @@ static void open_own_log(struct daemon *d)
                DAEMON_OWN_LOG, strerror(-err));
         return;
     }
-    d->has_logfile = true;
+    d->server.has_logfile = true;
     d->own_log_from = stat(DAEMON_OWN_LOG, &st) == 0 && S_ISREG(st.st_mode) ? st.st_size : -1;
 }
 
@@ -54,7 +54,7 @@ int daemon_open_log(struct daemon *d)
     int err = hs_log_open(c->logfile);
     if (err != 0 && judge_error(d, -err) != DAEMON_OK)
         return DAEMON_REFUSED;
-    d->has_logfile = err == 0 && c->logfile[0] != '\0';
+    d->server.has_logfile = err == 0 && c->logfile[0] != '\0';
     if (c->daemonize && c->logfile[0] == '\0' && !c->syslog_enabled)
         open_own_log(d);
     err = c->syslog_enabled ? hs_log_syslog(c->syslog_ident, c->syslog_facility) : 0;

@@ -73,11 +73,9 @@ static void announce(const struct daemon *d)
         hs_log(HS_LOG_NOTICE, "Metrics: http://%s%s%s:%u/metrics",
                strchr(c->metrics_bind, ':') != NULL ? "[" : "", c->metrics_bind,
                strchr(c->metrics_bind, ':') != NULL ? "]" : "", (unsigned)c->metrics_port);
-    if (c->dns_port != 0)
-        hs_log(HS_LOG_NOTICE, "DNS: port %u, domain %s", (unsigned)c->dns_port, c->dns_domain);
-    if (c->consul_port != 0)
-        hs_log(HS_LOG_NOTICE, "Consul API: port %u, datacenter %s, registration %s",
-               (unsigned)c->consul_port, hs_conf_datacenter(c), c->consul_register ? "on" : "off");
+    DAEMON_EACH_PLUGIN (p)
+        if (p->log_start != NULL)
+            p->log_start(c);
     /* Tools that start a stock server wait for its words. */
     char tls[48] = "";
     if (c->tls_port != 0)
@@ -99,7 +97,7 @@ static int serve(struct daemon *d)
     d->started_ms = hs_clock().mono.ms;
     int code = daemon_start_threads(d);
     if (code == DAEMON_OK)
-        code = daemon_discovery_start(d);
+        code = daemon_plugins_start(d, HS_START_RUN);
     if (code == DAEMON_OK && !d->defers_clients)
         code = daemon_serve_clients(d);
     if (code == DAEMON_OK)
@@ -118,7 +116,7 @@ static int serve(struct daemon *d)
     daemon_signals_last();
     daemon_leave(d);
     daemon_join_stop(d);
-    daemon_discovery_stop(d);
+    daemon_plugins_stop(d, HS_STOP_FINISH);
     daemon_stop_threads(d);
     return code;
 }
@@ -138,6 +136,7 @@ int main(int argc, char **argv)
     hs_limit_thread_stacks();
     daemon_signals_defer();
     open_standard_streams();
+    daemon_plugins_register(&d);
     if (daemon_options(&d, argc, argv, &code))
         return code;
     daemon_signals_init();
@@ -146,7 +145,7 @@ int main(int argc, char **argv)
     if (code == DAEMON_OK)
         code = daemon_build(&d);
     if (code == DAEMON_OK)
-        code = daemon_discovery_build(&d);
+        code = daemon_plugins_start(&d, HS_START_LOAD);
     if (code == DAEMON_OK)
         code = serve(&d);
     if (code != DAEMON_OK)

@@ -27,7 +27,6 @@ void daemon_count_reactors(struct daemon *d)
 static int check_start(struct daemon *d)
 {
     char why[1024];
-    struct hs_conf_services *services = NULL;
     hs_log_set_level(HS_LOG_NOTHING); /* what is only lowered is valid */
     daemon_count_reactors(d);
     int code = daemon_enter_dir(d);
@@ -38,8 +37,7 @@ static int check_start(struct daemon *d)
     if (code == DAEMON_OK)
         code = daemon_load_keyring(d);
     if (code == DAEMON_OK)
-        code = daemon_load_consul_files(d, &services);
-    hs_free(services);
+        code = daemon_plugins_start(d, HS_START_CHECK);
     if (code != DAEMON_OK || !hs_conf_has_tls(&d->conf))
         return code;
     struct hs_tls_keys *keys = hs_tls_load(&d->conf, why, sizeof(why));

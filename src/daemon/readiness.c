@@ -16,9 +16,9 @@ enum readiness { LACKS_LIST, ANSWERS, IS_READY };
 static enum readiness readiness_of(struct daemon *d)
 {
     const struct hs_published *view = hs_snapshot_begin(d->snapshot, daemon_reader(d, READER_MAIN));
-    bool answers =
-        !view->topo->is_fleet ||
-        (view->topo->has_list && (!d->has_instances || view->owner_counters[HS_OWNER_BATCHES] > 0));
+    bool answers = !view->topo->is_fleet ||
+                   (view->topo->has_list &&
+                    (!d->server.has_instances || view->owner_counters[HS_OWNER_BATCHES] > 0));
     bool is_rejoining = view->topo->is_rejoining;
 
     hs_snapshot_end(d->snapshot, daemon_reader(d, READER_MAIN));
@@ -34,7 +34,7 @@ int daemon_serve_clients(struct daemon *d)
         for (uint32_t r = 0; r < d->reactors_n; r++)
             hs_net_wake(d->net, r);
     }
-    code = code == DAEMON_OK ? daemon_discovery_serve(d) : code;
+    code = code == DAEMON_OK ? daemon_plugins_start(d, HS_START_SERVE) : code;
     d->defers_clients = false;
     return code;
 }

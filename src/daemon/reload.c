@@ -1,4 +1,4 @@
-/* reload.c - SIGHUP: reopens the log, and reloads the keys, the token, the services and the tags.
+/* reload.c - SIGHUP: reopens the log, and reloads the keys, the tags and the plug-ins.
  *
  * The key files and the configuration succeed or fail independently. The health report shows the
  * outcome until the next reload.
@@ -11,14 +11,6 @@ struct reload {
     struct hs_conf written;
     struct hs_conf_result loaded;
 };
-
-static void fail(struct hs_commands_reload *outcome, const char *effect, const char *why)
-{
-    hs_log(HS_LOG_WARNING, "%s: %s.", effect, why);
-    if (outcome->error[0] == '\0')
-        snprintf(outcome->error, sizeof(outcome->error), "%.*s", (int)sizeof(outcome->error) - 1,
-                 why);
-}
 
 static void note_change(void *ctx, const char *directive, const char *sentence)
 {
@@ -72,12 +64,12 @@ static const char *apply_tags(struct daemon *d, char tags[HS_TAGS_SIZE], const c
     return NULL;
 }
 
-static void apply_services(struct daemon *d, const struct hs_conf_services *lines,
+static void reload_plugins(struct daemon *d, const struct hs_conf *written,
                            struct hs_commands_reload *outcome)
 {
-    char why[DAEMON_WHY_SIZE];
-    if (!daemon_reload_services(d, lines, why, sizeof(why)))
-        fail(outcome, "The services stay as they are", why);
+    DAEMON_EACH_PLUGIN (p)
+        if (p->reload != NULL)
+            p->reload(&d->server, written, outcome);
 }
 
 /* The log already has the warnings of the start. */
@@ -108,8 +100,8 @@ static void apply(struct daemon *d, const struct reload *r, struct hs_commands_r
     hs_snapshot_end(d->snapshot, reader);
     const char *why = apply_tags(d, tags, r->written.announce_tags);
     if (why != NULL)
-        fail(outcome, "The tags stay as they are", why);
-    apply_services(d, &r->written.services, outcome);
+        hs_server_reload_failed(outcome, "The tags stay as they are", why);
+    reload_plugins(d, &r->written, outcome);
 }
 
 static void reload_configuration(struct daemon *d, struct hs_commands_reload *outcome)
@@ -117,18 +109,17 @@ static void reload_configuration(struct daemon *d, struct hs_commands_reload *ou
     if (d->loaded.is_from_pipe)
         hs_log(HS_LOG_WARNING, "The services and tags stay as they are: the configuration is not a "
                                "regular file, so it cannot be read again.");
-    /* Flags cannot have changed, but the definition files can. */
+    /* Flags cannot have changed, but a plug-in's files can. */
     if (d->loaded.files_n == 0 || d->loaded.is_from_pipe) {
-        if (d->conf.consul_service_dir[0] != '\0')
-            apply_services(d, &d->conf.services, outcome);
+        reload_plugins(d, NULL, outcome);
         return;
     }
     struct reload *r = hs_reserve(sizeof(*r));
     if (r != NULL && hs_conf_reload(&d->started, d->argc, d->argv, &r->written, &r->loaded))
         apply(d, r, outcome);
     else
-        fail(outcome, "The services and tags stay as they are",
-             r != NULL ? r->loaded.why : "out of memory");
+        hs_server_reload_failed(outcome, "The services and tags stay as they are",
+                                r != NULL ? r->loaded.why : "out of memory");
     hs_free(r);
 }
 
@@ -138,11 +129,12 @@ void daemon_reload(struct daemon *d)
     char why[1024];
     hs_log_reopen();
     if (!daemon_reload_keys(d, why, sizeof(why)))
-        fail(&outcome, "TLS keeps its old certificates and keys", why);
+        hs_server_reload_failed(&outcome, "TLS keeps its old certificates and keys", why);
     if (!daemon_reload_keyring(d, why, sizeof(why)))
-        fail(&outcome, "The loaded keys stay in force", why);
-    if (!daemon_load_token(d, why, sizeof(why)))
-        fail(&outcome, "The loaded token stays in force", why);
+        hs_server_reload_failed(&outcome, "The loaded keys stay in force", why);
+    DAEMON_EACH_PLUGIN (p)
+        if (p->reload_secrets != NULL)
+            p->reload_secrets(&d->server, &outcome);
     reload_configuration(d, &outcome);
     hs_commands_set_reload(d->admin, &outcome);
     if (d->metrics != NULL)

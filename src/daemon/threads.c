@@ -91,38 +91,10 @@ static void *run_script(void *p)
     return NULL;
 }
 
-static void *run_probe(void *p)
-{
-    hs_guard_io_run(p);
-    return NULL;
-}
-
-static void *run_monitor(void *p)
-{
-    hs_monitor_run(p);
-    return NULL;
-}
-
 static void *run_metrics(void *p)
 {
     hs_http_run(p);
     return NULL;
-}
-
-int daemon_start_thread(struct daemon *d, pthread_t *thread, const char *name, void *(*run)(void *),
-                        void *arg)
-{
-    /* It inherits the name. Another thread's is a file under /proc, which a
-     * process that has shut itself in cannot write. */
-    char own[16];
-    pthread_getname_np(pthread_self(), own, sizeof(own));
-    pthread_setname_np(pthread_self(), name);
-    int err = pthread_create(thread, NULL, run, arg);
-    pthread_setname_np(pthread_self(), own);
-    if (err != 0)
-        return daemon_fail(d, DAEMON_REFUSED, "Cannot start the thread '%s': %s.", name,
-                           strerror(err));
-    return DAEMON_OK;
 }
 
 static int start_reactor(struct daemon *d, uint32_t r)
@@ -133,7 +105,7 @@ static int start_reactor(struct daemon *d, uint32_t r)
     if (arg == NULL)
         return daemon_fail(d, DAEMON_REFUSED, "Cannot start the thread '%s': no memory.", name);
     *arg = (struct reactor_arg){.d = d, .reactor = r};
-    int code = daemon_start_thread(d, &d->reactor_threads[r], name, run_reactor, arg);
+    int code = hs_server_start_thread(&d->server, &d->reactor_threads[r], name, run_reactor, arg);
     if (code != DAEMON_OK) {
         hs_free(arg);
         return code;
@@ -171,8 +143,9 @@ static int start_owner(struct daemon *d)
 {
     bool is_inline = d->conf.inline_reactor;
     int code = is_inline
-                   ? daemon_start_thread(d, &d->owner_thread, "owner", run_owner_and_reactor, d)
-                   : daemon_start_thread(d, &d->owner_thread, "owner", run_owner, d);
+                   ? hs_server_start_thread(&d->server, &d->owner_thread, "owner",
+                                            run_owner_and_reactor, d)
+                   : hs_server_start_thread(&d->server, &d->owner_thread, "owner", run_owner, d);
     d->owner_started = code == DAEMON_OK;
     if (d->owner_started && d->conf.cpu_pinning)
         pin(d->owner_thread, 0);
@@ -185,34 +158,23 @@ int daemon_start_threads(struct daemon *d)
     if (log_err != 0)
         return daemon_fail(d, DAEMON_REFUSED, "Cannot start the thread 'log': %s.",
                            strerror(-log_err));
-    int code = daemon_start_thread(d, &d->store_thread, "store", run_store, d->store);
+    int code = hs_server_start_thread(&d->server, &d->store_thread, "store", run_store, d->store);
     d->store_started = code == DAEMON_OK;
     if (code == DAEMON_OK && !d->conf.inline_reactor)
         code = start_reactors(d);
     if (code == DAEMON_OK) {
-        code = daemon_start_thread(d, &d->events_thread, "watch", run_watch, d->watch);
+        code = hs_server_start_thread(&d->server, &d->events_thread, "watch", run_watch, d->watch);
         d->events_started = code == DAEMON_OK;
     }
     if (code == DAEMON_OK && d->script != NULL) {
-        code = daemon_start_thread(d, &d->script_thread, "script", run_script, d->script);
+        code =
+            hs_server_start_thread(&d->server, &d->script_thread, "script", run_script, d->script);
         d->script_started = code == DAEMON_OK;
-    }
-    if (code == DAEMON_OK && d->guard_io != NULL) {
-        code = daemon_start_thread(d, &d->guard_io_thread, "guard", run_probe, d->guard_io);
-        d->guard_io_started = code == DAEMON_OK;
-    }
-    if (code == DAEMON_OK && d->monitor != NULL) {
-        code = daemon_start_thread(d, &d->monitor_thread, "monitor", run_monitor, d->monitor);
-        d->monitor_started = code == DAEMON_OK;
     }
     if (code != DAEMON_OK)
         return code;
     code = start_owner(d);
-    int err = code == DAEMON_OK && d->agent != NULL ? hs_agent_start(d->agent) : 0;
-    if (err != 0)
-        return daemon_fail(d, DAEMON_REFUSED, "Cannot start the agent's threads: %s.",
-                           strerror(-err));
-    err = code == DAEMON_OK && d->metrics != NULL ? hs_http_start(d->metrics) : 0;
+    int err = code == DAEMON_OK && d->metrics != NULL ? hs_http_start(d->metrics) : 0;
     if (err != 0)
         return daemon_fail(d, DAEMON_REFUSED, "Cannot serve metrics: %s. Set 'metrics-port 0'.",
                            strerror(-err));
@@ -223,7 +185,8 @@ int daemon_start_metrics(struct daemon *d)
 {
     if (d->metrics == NULL)
         return DAEMON_OK;
-    int code = daemon_start_thread(d, &d->metrics_thread, "metrics", run_metrics, d->metrics);
+    int code =
+        hs_server_start_thread(&d->server, &d->metrics_thread, "metrics", run_metrics, d->metrics);
     d->metrics_started = code == DAEMON_OK;
     return code;
 }
@@ -253,14 +216,6 @@ static bool join_reactors(struct daemon *d)
 
 static void stop_watch(struct daemon *d)
 {
-    if (d->monitor_started) {
-        hs_monitor_stop(d->monitor);
-        pthread_join(d->monitor_thread, NULL);
-    }
-    if (d->guard_io_started) {
-        hs_guard_io_stop(d->guard_io);
-        pthread_join(d->guard_io_thread, NULL);
-    }
     if (d->events_started) {
         hs_events_stop(d->watch);
         pthread_join(d->events_thread, NULL);
@@ -289,10 +244,6 @@ static void stop_store(struct daemon *d)
 void daemon_stop_threads(struct daemon *d)
 {
     bool stopped = true;
-    if (d->agent != NULL) /* ending the leases needs the other threads */
-        hs_agent_stop(d->agent);
-    if (d->guard_io_started)
-        nanosleep(&(struct timespec){.tv_nsec = hs_guard_io_leave(d->guard_io) * 1000000}, NULL);
     if (d->metrics_started) {
         hs_http_stop(d->metrics);
         pthread_join(d->metrics_thread, NULL);
@@ -307,6 +258,7 @@ void daemon_stop_threads(struct daemon *d)
         pthread_join(d->owner_thread, NULL);
     }
     daemon_checkpoint_save(d);
+    daemon_plugins_stop(d, HS_STOP_JOIN);
     stop_watch(d);
     stopped = join_reactors(d);
     if (d->store_started)

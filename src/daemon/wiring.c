@@ -101,77 +101,12 @@ static int build_events(struct daemon *d)
     return d->script != NULL ? DAEMON_OK : no_memory(d, "the notification script");
 }
 
-/* On the monitor's thread. */
-static void topology_changed(void *ctx)
-{
-    const struct daemon *d = ctx;
-    if (d->guard_io != NULL)
-        hs_guard_io_changed(d->guard_io);
-}
-
-static int build_monitor(struct daemon *d)
-{
-    if (d->monitored == NULL)
-        return DAEMON_OK;
-    snprintf(d->monitor_file, sizeof(d->monitor_file), "%s.monitor", d->conf.cluster_config_file);
-    struct hs_monitor_conf conf = {
-        .conf = &d->conf,
-        .snapshot = d->snapshot,
-        .reader = daemon_reader(d, READER_MONITOR),
-        .monitored = d->monitored,
-        .tls = d->tls,
-        .watch = d->watch,
-        .state_file = d->monitor_file,
-        .changed = topology_changed,
-        .changed_ctx = d,
-    };
-    d->monitor = hs_monitor_create(&conf);
-    return d->monitor != NULL ? DAEMON_OK : no_memory(d, "the monitor");
-}
-
-/* On the guard's thread: a client waits to hear how its switchover ended. */
-static void switched(void *ctx)
-{
-    const struct daemon *d = ctx;
-    for (uint32_t r = 0; r < d->reactors_n; r++)
-        hs_net_wake(d->net, r);
-}
-
-static int build_guard(struct daemon *d)
-{
-    if (d->conf.guard == HS_GUARD_NO)
-        return DAEMON_OK;
-    snprintf(d->probe_file, sizeof(d->probe_file), "%s.guard", d->conf.cluster_config_file);
-    struct hs_guard_io_conf conf = {
-        .snapshot = d->snapshot,
-        .monitored = d->monitored,
-        .monitor = d->monitor,
-        .reader = daemon_reader(d, READER_GUARD),
-        .nodes_max = d->conf.nodes_max,
-        .tls = d->tls,
-        .watch = d->watch,
-        .state_file = d->probe_file,
-        .switched = switched,
-        .switched_ctx = d,
-        .witness = d->agent != NULL ? daemon_witness : NULL,
-        .witness_ctx = d->agent,
-    };
-    d->guard_io = hs_guard_io_create(&conf);
-    return d->guard_io != NULL ? DAEMON_OK : no_memory(d, "the guard");
-}
-
 /* On a reactor. */
 static void renewed(void *ctx)
 {
     const struct daemon *d = ctx;
     if (d->metrics != NULL)
         hs_http_renew(d->metrics);
-}
-
-static void refusal(void *ctx, char *text, size_t size)
-{
-    const struct daemon *d = ctx;
-    hs_consul_refusal(d->consul, text, size);
 }
 
 static int build_net(struct daemon *d)
@@ -201,24 +136,16 @@ static int build_net(struct daemon *d)
     struct hs_commands_conf admin = {
         .snapshot = d->snapshot,
         .monitored = d->monitored,
-        .monitor = d->monitor,
         .reactors = d->reactors_n,
         .render_reader = daemon_reader(d, READER_RENDER_CLIENTS),
         .clients_max = c->maxclients,
         .config_file = d->loaded.file,
         .executable = d->executable,
         .net = &d->net,
-        .dns = &d->dns,
         .tls = d->tls,
         .watch = d->watch,
-        .guard_io = d->guard_io,
-        .agent = d->agent,
-        .witness = d->agent != NULL ? daemon_witness : NULL,
-        .witness_ctx = d->agent,
         .renewed = renewed,
         .renewed_ctx = d,
-        .refusal = c->consul_port != 0 ? refusal : NULL,
-        .refusal_ctx = d,
     };
     d->admin = hs_commands_create(&admin);
     if (d->admin == NULL)
@@ -229,6 +156,33 @@ static int build_net(struct daemon *d)
         return no_memory(d, "the connections");
     hs_events_follow_log(d->watch, hs_net_port(d->net, 0).log_end);
     return DAEMON_OK;
+}
+
+static int listen_for_plugin(struct hs_server *s, struct hs_listening l)
+{
+    return daemon_open_port((struct daemon *)s, l);
+}
+
+static bool order_for_plugin(struct hs_server *s, const struct hs_cmd *cmd)
+{
+    return daemon_order((struct daemon *)s, cmd);
+}
+
+static int open_plugins(struct daemon *d)
+{
+    struct hs_server *s = &d->server;
+    s->id = d->boot->nodes[0].id;
+    s->snapshot = d->snapshot;
+    s->monitored = d->monitored;
+    s->events = d->watch;
+    s->tls = d->tls;
+    s->net = d->net;
+    s->reactors_n = d->reactors_n;
+    s->next_reader = daemon_reader(d, READER_PLUGINS);
+    s->listen = listen_for_plugin;
+    s->order = order_for_plugin;
+    daemon_count_optional_fds(d);
+    return daemon_plugins_start(d, HS_START_OPEN);
 }
 
 static int build_owner(struct daemon *d)
@@ -250,24 +204,24 @@ static int build_owner(struct daemon *d)
         .store = d->store,
         .snapshot = d->snapshot,
         .wake = &d->owner_wake,
-        .published = d->monitor != NULL ? hs_monitor_wake(d->monitor) : hs_events_wake(d->watch),
-        .followed = d->consul != NULL ? hs_consul_wake(d->consul) : NULL,
+        .published =
+            d->server.on_snapshot != NULL ? d->server.on_snapshot : hs_events_wake(d->watch),
+        .followed = d->server.on_change,
         .shutdown = daemon_signals_stop,
         .shutdown_ctx = d,
         .missed = daemon_tell_missed,
         .missed_ctx = d->watch,
-        .moved = daemon_discovery_moved,
-        .moved_ctx = d,
+        .moved = daemon_tell_address,
     };
     if (!draw(&conf.core.seed, sizeof(conf.core.seed)))
         return daemon_fail(d, DAEMON_REFUSED, "getrandom() failed: %s.", strerror(errno));
     void *checkpoint = daemon_checkpoint_load(d, &conf.checkpoint);
     conf.follows_restart = d->has_checkpoint;
     d->owner = hs_owner_create(&conf);
-    if (d->consul != NULL)
-        hs_consul_restore(d->consul, conf.checkpoint);
-    if (d->dns != NULL)
-        hs_dns_restore(d->dns, conf.checkpoint);
+    d->server.owner = d->owner;
+    DAEMON_EACH_PLUGIN (p)
+        if (p->restore != NULL)
+            p->restore(conf.checkpoint);
     hs_free(checkpoint);
     d->boot_id = d->boot->nodes[0].id;
     d->boot_nodes_n = d->boot->nodes_n;
@@ -343,23 +297,21 @@ int daemon_build(struct daemon *d)
     if (err != 0)
         return daemon_fail(d, DAEMON_REFUSED, "Cannot create an eventfd: %s.", strerror(-err));
     d->has_owner_wake = true;
-    d->snapshot = hs_snapshot_create(daemon_reader(d, READER_SERVER_POLLERS) + c->agent_for_n,
-                                     hs_published_destroy);
+    d->server.readers_n = daemon_reader(d, READER_PLUGINS) + daemon_plugins_needs(d).readers;
+    d->snapshot = hs_snapshot_create(d->server.readers_n, hs_published_destroy);
     if (c->monitor_n > 0)
-        d->monitored = hs_snapshot_create(daemon_reader(d, READER_AGENT), hs_published_destroy);
+        d->monitored = hs_snapshot_create(d->server.readers_n, hs_published_destroy);
     if (d->snapshot == NULL || (c->monitor_n > 0 && d->monitored == NULL))
         return no_memory(d, "the snapshots");
     code = build_events(d);
     if (code == DAEMON_OK)
-        code = build_monitor(d);
-    if (code == DAEMON_OK)
-        code = daemon_build_agent(d, daemon_reader(d, READER_AGENT));
-    if (code == DAEMON_OK)
-        code = build_guard(d);
-    if (code == DAEMON_OK)
         code = build_net(d);
     if (code == DAEMON_OK)
         code = daemon_listen(d);
+    if (code == DAEMON_OK)
+        code = open_plugins(d);
+    if (code == DAEMON_OK)
+        code = daemon_listen_last(d);
     if (code == DAEMON_OK)
         code = build_owner(d);
     return code == DAEMON_OK ? save_first(d) : code;
@@ -372,17 +324,12 @@ void daemon_demolish(struct daemon *d)
     hs_http_destroy(d->metrics);
     d->metrics = NULL; /* a CONFIG SET that nobody answers any more would wake it */
     hs_owner_destroy(d->owner);
-    hs_checks_destroy(d->checks);
-    hs_dns_destroy(d->dns);
-    hs_consul_destroy(d->consul);
     if (d->net != NULL)
         hs_net_destroy(d->net);
-    hs_monitor_destroy(d->monitor);
-    hs_agent_destroy(d->agent);
+    daemon_plugins_stop(d, HS_STOP_CLOSE);
     hs_tls_destroy(d->tls);
     hs_keyring_destroy(d->keyring);
     hs_commands_destroy(d->admin);
-    hs_guard_io_destroy(d->guard_io);
     hs_script_destroy(d->script);
     hs_events_destroy(d->watch);
     if (d->snapshot != NULL)

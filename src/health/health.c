@@ -7,7 +7,7 @@
 static enum hs_health_scope scope_of(const struct hs_health_facts *f)
 {
     const struct hs_topo *t = f->topo;
-    if (f->agent != NULL && !t->is_monitored)
+    if (f->host_summary != NULL && !t->is_monitored)
         return HS_HEALTH_HOST;
     bool is_membership =
         (t->is_fleet || (health_members(t) > 1 && !f->expects_slots)) && hs_topo_is_membership(t);
@@ -39,32 +39,6 @@ static void count_shards(struct assessment *a)
         r->slots_served += r->nodes[ix].state == HS_HEALTH_NODE_OK ? slots_n : 0;
         r->bare_n += r->nodes[ix].working_n == 0;
     }
-}
-
-/* A server that is down has a problem of its own, and its last listing says nothing. */
-static void judge_redirects(struct assessment *a)
-{
-    struct hs_health_report *r = a->report;
-    bool is_reported[HS_SLOTS] = {false};
-    uint32_t lost_n = 0; /* a lower bound, because several masters may count the same slots */
-    for (uint32_t ix = 0; ix < a->topo->nodes_n; ix++) {
-        const struct hs_health_server *s = health_master(a, ix);
-        if (s == NULL || s->io.dead_end.slots_n == 0 || r->nodes[ix].state != HS_HEALTH_NODE_OK)
-            continue;
-        const struct hs_guard_io_dead_end *d = &s->io.dead_end;
-        uint16_t to = hs_topo_find(a->topo, &d->target);
-        if (to == HS_TOPO_NONE || r->nodes[to].state != HS_HEALTH_NODE_OK || is_reported[d->slot])
-            continue;
-        is_reported[d->slot] = true;
-        if (a->topo->owner[d->slot] != HS_TOPO_NONE && d->slots_n > lost_n)
-            lost_n = d->slots_n;
-        health_add(a, HS_HEALTH_SLOT_UNSERVED, &a->topo->nodes[ix],
-                   "Run 'redis-cli --cluster fix', or correct both nodes with CLUSTER SETSLOT",
-                   "master %s redirects %sslot %u to %s, which does not %s that slot",
-                   ADDRESS(&a->topo->nodes[ix]), d->is_migrating ? "new keys of " : "", d->slot,
-                   ADDRESS(&a->topo->nodes[to]), d->is_migrating ? "import" : "own");
-    }
-    r->slots_served -= lost_n < r->slots_served ? lost_n : r->slots_served;
 }
 
 static void add_cluster_down(struct assessment *a)
@@ -104,8 +78,6 @@ static void judge_slots(struct assessment *a)
     const struct hs_topo *t = a->topo;
     struct hs_health_report *r = a->report;
     count_shards(a);
-    judge_redirects(a);
-    r->slots_unavailable = t->ok && !r->is_stale ? HS_SLOTS - r->slots_served : HS_SLOTS;
     if (r->is_stale)
         return;
     if (!t->ok || r->masters_up <= r->masters_n / 2)
@@ -115,7 +87,7 @@ static void judge_slots(struct assessment *a)
                    "'hearsayctl create' assigns slots to hearsayd nodes, and 'redis-cli --cluster "
                    "create' or 'fix' to servers",
                    "%u slots are not assigned", HS_SLOTS - t->slots_assigned);
-    if (r->bare_n > 0 && a->guard == NULL) /* a guard names each such shard */
+    if (r->bare_n > 0 && a->facts->guards == NULL) /* a guard names each such shard */
         health_add(a, HS_HEALTH_NO_REPLICA, NULL, "Such a shard cannot fail over",
                    "%u of %u shard%s %s no working replica", r->bare_n, r->masters_n,
                    health_plural(r->masters_n), r->bare_n == 1 ? "has" : "have");
@@ -154,7 +126,7 @@ static void summarise_slots(const struct assessment *a, char *text, size_t n)
                  replicas_n == 1 ? " does" : "s do");
     else if (r->verdict != HS_HEALTH_HEALTHY)
         snprintf(text, n, "%s", r->problems[0].evidence);
-    else if (a->topo->is_monitored && a->guard == NULL)
+    else if (a->topo->is_monitored && a->facts->guards == NULL)
         snprintf(text, n,
                  "the servers list no failure; only a guard checks that they serve clients");
     else
@@ -212,14 +184,13 @@ static void summarise(const struct assessment *a, char *text, size_t n)
     else if (r->scope == HS_HEALTH_MEMBERSHIP)
         snprintf(text, n, "a membership cluster: all members are up, and no slots are assigned");
     else
-        snprintf(text, n, "this agent watches %u local server%s; ask a guard about the cluster",
-                 a->facts->agent->servers_n, health_plural(a->facts->agent->servers_n));
+        snprintf(text, n, "%s", a->facts->host_summary);
 }
 
 void hs_health_assess(const struct hs_health_facts *f, struct hs_health_node *nodes,
                       struct hs_health_report *out)
 {
-    struct assessment a = {.facts = f, .topo = f->topo, .guard = f->guard, .report = out};
+    struct assessment a = {.facts = f, .topo = f->topo, .report = out};
     memset(out, 0, offsetof(struct hs_health_report, problems));
     out->nodes = nodes;
     out->scope = scope_of(f);
@@ -233,12 +204,10 @@ void hs_health_assess(const struct hs_health_facts *f, struct hs_health_node *no
     health_judge_nodes(&a);
     if (out->scope == HS_HEALTH_SLOTS)
         judge_slots(&a);
-    if (f->guard != NULL) {
-        health_judge_guards(&a);
-        health_judge_shards(&a);
-        health_judge_leases(&a);
-        health_judge_settings(&a);
-    }
+    for (const struct hs_health_extension *x = f->extensions; x != NULL; x = x->next)
+        x->judge(x, f, out);
+    if (out->scope == HS_HEALTH_SLOTS)
+        out->slots_unavailable = HS_SLOTS - (f->topo->ok && !out->is_stale ? out->slots_served : 0);
     out->verdict = verdict_of(out);
     summarise(&a, out->summary, sizeof(out->summary));
 }

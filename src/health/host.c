@@ -1,11 +1,10 @@
-/* host.c - this process, its disk, and an agent's local servers. */
+/* host.c - this process and its disk. */
 #include "health_int.h"
 
 #include <string.h>
 
 enum {
     OWNER_SILENT_MS = 5000, /* the owner publishes once a second */
-    SERVER_SILENT_MS = 2000,
     DISK_HANGS_MS = 30000,
     CERTIFICATE_WARNING_S = 7 * 86400, /* as for the event +certificate-ends */
 };
@@ -30,20 +29,13 @@ static void judge_process(struct assessment *a)
                    "Remove or raise the limit (resources.limits.cpu, CPUQuota). 'hearsayd "
                    "--explain' prints the lowest limit with which a node recovers from a fault",
                    "%s", f->throttling);
-    if (f->dns_overflow != NULL && f->dns_overflow[0] != '\0')
-        health_add(a, HS_HEALTH_DNS_OVERFLOW, NULL, "", "%s", f->dns_overflow);
-    const char *error = f->save_error;
-    if (error == NULL && a->guard != NULL)
-        error = a->guard->save_error;
-    if (error != NULL)
+    if (f->save_error != NULL && f->guards == NULL) /* a guard has its own rule */
         health_add(a, HS_HEALTH_SAVE_FAILS, NULL, "",
-                   a->guard != NULL ? "this guard cannot save its state, and may forget a pause or "
-                                      "the cluster when it restarts: %s"
-                   : a->topo->is_fleet ? "this member cannot save its state, so a restart loses a "
-                                         "drain, changed tags and perhaps its ID: %s"
-                                       : "this node cannot save its state, and neither votes nor "
-                                         "takes a new epoch until it can: %s",
-                   error);
+                   a->topo->is_fleet ? "this member cannot save its state, so a restart loses a "
+                                       "drain, changed tags and perhaps its ID: %s"
+                                     : "this node cannot save its state, and neither votes nor "
+                                       "takes a new epoch until it can: %s",
+                   f->save_error);
 }
 
 static void judge_certificate(struct assessment *a)
@@ -97,43 +89,10 @@ static void judge_reload(struct assessment *a)
                    "the last reload could not apply these changed directives: %s", f->restart_for);
 }
 
-static void judge_local_server(struct assessment *a, const struct hs_agent_server *s)
-{
-    if (s->is_closed)
-        health_add(a, HS_HEALTH_PORT_CLOSED, NULL,
-                   "Restore this agent's connections to the guards. A guard knows whether a "
-                   "replica has taken over",
-                   "the fence has closed the client port %u, because its lease expired", s->port);
-    else if (s->error[0] != '\0')
-        health_add(a, HS_HEALTH_SERVER_UNREACHABLE, NULL, health_remedy_for(s->error),
-                   "the local server on port %u answers \"%s\"", s->port, s->error);
-    else if (s->silent_ms > SERVER_SILENT_MS)
-        health_add(a, HS_HEALTH_SERVER_UNREACHABLE, NULL, "Check its process and its slow log",
-                   "the local server on port %u has not answered for %" PRId64 " s", s->port,
-                   s->silent_ms / 1000);
-    else if (!s->is_connected)
-        health_add(a, HS_HEALTH_SERVER_UNREACHABLE, NULL,
-                   "Start the server, or read in this agent's log why the login fails",
-                   "this agent is not logged in to the local server on port %u", s->port);
-    if (s->state.fence == HS_LEASE_FENCE_BROKEN)
-        health_add(a, HS_HEALTH_FENCE_BROKEN, NULL, "",
-                   "the server on port %u can get no lease: %s", s->port,
-                   hs_lease_flaw_text(s->state.flaw));
-}
-
 void health_judge_host(struct assessment *a)
 {
-    const struct hs_health_agent *agent = a->facts->agent;
     judge_process(a);
     judge_certificate(a);
     judge_threads(a);
     judge_reload(a);
-    if (agent == NULL)
-        return;
-    for (uint32_t i = 0; i < agent->servers_n; i++)
-        judge_local_server(a, &agent->servers[i]);
-    if (agent->guards_up == 0 && a->guard == NULL)
-        health_add(a, HS_HEALTH_AGENT_ALONE, NULL,
-                   "Name the guards in 'join', and give all the same requirepass",
-                   "no guard answers this agent");
 }

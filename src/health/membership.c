@@ -103,7 +103,7 @@ void health_judge_membership(struct assessment *a)
     else if (is_alone && t->was_removed)
         health_add(a, HS_HEALTH_NOT_JOINED, NULL, "The node joins again when any ban has ended",
                    "the fleet has reaped or forgotten this node");
-    else if (unlisting != NULL && a->guard == NULL && !t->is_fleet)
+    else if (unlisting != NULL && a->facts->guards == NULL && !t->is_fleet)
         health_add(a, HS_HEALTH_NOT_JOINED, NULL,
                    "If this node was forgotten, use CLUSTER MEET. Otherwise open its bus port",
                    "%s answers, but no member connects to this node, so the members do not list or "

@@ -70,24 +70,6 @@ const char *hs_health_replication_name(enum hs_health_replication r)
     return names[r];
 }
 
-const char *hs_health_member_role(const struct hs_health_member *m)
-{
-    if (!m->is_guard)
-        return m->servers_n > 0 ? "agent" : "member";
-    if (m->peer.up && !m->peer.acts)
-        return m->servers_n > 0 ? "observer+agent" : "observer";
-    return m->servers_n > 0 ? "guard+agent" : "guard";
-}
-
-const char *hs_health_member_state(const struct hs_health_member *m)
-{
-    if (m->is_guard)
-        return !m->peer.up ? "down" : m->peer.is_hindered ? "hindered" : "ok";
-    if (m->servers_n > 0)
-        return m->reported_n > 0 ? "ok" : "down";
-    return hs_topo_is_connected(m->node) ? "ok" : "down";
-}
-
 const char *hs_health_address(const struct hs_topo_node *n, char out[HS_HEALTH_ADDRESS_LEN])
 {
     if (n->ip[0] == '\0')
@@ -95,4 +77,16 @@ const char *hs_health_address(const struct hs_topo_node *n, char out[HS_HEALTH_A
     else
         snprintf(out, HS_HEALTH_ADDRESS_LEN, "%s:%u", n->ip, n->port != 0 ? n->port : n->tls_port);
     return out;
+}
+
+const char *hs_monitor_state_name(enum hs_monitor_state state)
+{
+    static const char *const names[] = {
+        [HS_MONITOR_SEARCHING] = "searching",
+        [HS_MONITOR_FOLLOWING] = "following",
+        [HS_MONITOR_LOST] = "lost",
+        [HS_MONITOR_AMBIGUOUS] = "ambiguous",
+    };
+    HS_ASSERT((size_t)state < sizeof(names) / sizeof(names[0]));
+    return names[state];
 }

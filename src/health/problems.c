@@ -10,11 +10,11 @@ static bool is_always_listed(enum hs_health_code code)
     return code == HS_HEALTH_SERVER_SETTING || code == HS_HEALTH_GUARD_SETTING;
 }
 
-void health_add(struct assessment *a, enum hs_health_code code, const struct hs_topo_node *subject,
-                const char *remedy, const char *fmt, ...)
+void hs_health_add(const struct hs_health_facts *f, struct hs_health_report *r,
+                   enum hs_health_code code, const struct hs_topo_node *subject, const char *remedy,
+                   const char *fmt, ...)
 {
-    struct hs_health_report *r = a->report;
-    bool is_focus = subject != NULL && subject == a->facts->focus;
+    bool is_focus = subject != NULL && subject == f->focus;
     if (r->counts[code]++ >= HS_HEALTH_ALIKE_MAX && !is_focus && !is_always_listed(code))
         return;
     uint32_t at = r->problems_n;

@@ -18,10 +18,6 @@ void health_judge_services(struct assessment *a)
             "this node is cut off from most members, and keeps %u silent member%s in service "
             "until service-hold-time ends",
             t->kept_n, health_plural(t->kept_n));
-    if (a->facts->refusal != NULL && a->facts->refusal[0] != '\0')
-        health_add(a, HS_HEALTH_REFUSED, NULL,
-                   "Correct the registration or make room for it, and register it again",
-                   "this node has refused to register %s", a->facts->refusal);
     uint32_t n;
     const struct hs_catalog_service *const *all = hs_catalog_select(t, NULL, &n);
     for (uint32_t i = 0; t->has_list && i < n; i++)

@@ -4,6 +4,8 @@
 
 #include "hearsay/topo.h"
 
+#include "hearsay/failover.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -193,6 +195,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
         hs_snapshot_publish(snapshot, &view);
         struct hs_events *watch =
             hs_events_create(&(struct hs_events_conf){.snapshot = snapshot, .nodes_max = 16});
+        hs_commands_add(hs_failover_commands);
         admin = hs_commands_create(&(struct hs_commands_conf){.snapshot = snapshot,
                                                               .reactors = 1,
                                                               .config_file = "",

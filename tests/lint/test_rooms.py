@@ -56,6 +56,12 @@ class Rooms(unittest.TestCase):
         self.accepts("src/gossip/core/a.c",
                      '#include "hearsay/wire.h"\n#include "hearsay/core.h"\n')
 
+    def test_the_server_includes_no_header_of_a_plugin(self):
+        self.put("src/discovery/modules.cmake", "hs_module(discovery/dns USES base)\n")
+        self.put("src/discovery/include/hearsay/dns.h", '#include "hearsay/base.h"\n')
+        self.accepts("src/discovery/dns/a.c", '#include "hearsay/dns.h"\n')
+        self.refuses("src/daemon/a.c", '#include "hearsay/dns.h"\n', "the plug-in discovery")
+
     def test_a_table_line_may_be_broken(self):
         self.accepts("src/gossip/reactor/a.c", '#include "hearsay/sync.h"\n')
 

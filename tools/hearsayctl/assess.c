@@ -6,7 +6,7 @@
 #include <string.h>
 
 /* The server's view is second-hand, like a monitor's. */
-static struct hs_topo *topology_of(const struct cluster *c, struct hs_guard_io_crash *crashes,
+static struct hs_topo *topology_of(const struct cluster *c, struct hs_health_crash *crashes,
                                    uint32_t *crashes_n)
 {
     struct rows rows;
@@ -66,7 +66,7 @@ void cluster_assess(struct cluster *c)
     bool is_stale = c->state == CLUSTER_UNKNOWN || c->nodes_n == 0;
     struct hs_monitor_status monitor = {.state = is_stale ? HS_MONITOR_LOST : HS_MONITOR_FOLLOWING,
                                         .problems_n = c->problems_n};
-    struct hs_guard_io_crash *crashes = allocate(c->nodes_n, sizeof(*crashes));
+    struct hs_health_crash *crashes = allocate(c->nodes_n, sizeof(*crashes));
     struct hs_health_node *nodes = allocate(c->nodes_n, sizeof(*nodes));
     struct hs_health_report *report = allocate(1, sizeof(*report));
     struct hs_health_facts facts = {.monitor = &monitor, .crashes = crashes};

@@ -1,4 +1,4 @@
-"""The modules of the source tree, as the hs_module() lines of CMakeLists.txt declare them."""
+"""The modules of the source tree, as the hs_module() lines of the CMake files declare them."""
 import re
 from dataclasses import dataclass
 from pathlib import Path, PurePath
@@ -17,10 +17,11 @@ FOLDER_USES = {
     "client": "base format tls",
     "gossip": "base sync format services conf tls",
     "events": "base sync format services conf tls gossip/published",
-    "discovery": "base sync format services conf gossip/published",
-    "failover": "base sync format conf tls client gossip/published events",
-    "health": "base format services conf failover",
-    "api": "base sync format services conf tls gossip events discovery failover health",
+    "health": "base format services conf",
+    "api": "base sync format services conf tls gossip events health",
+    "plugin": "api",
+    "discovery": "base sync format services conf gossip/published plugin",
+    "failover": "base sync format conf tls client gossip/published events health plugin",
     "sim": "base format services gossip",
 }
 
@@ -42,19 +43,31 @@ class Module:
         return sorted((root / "src" / self.path).rglob("*.c"))
 
 
+def plugins(root: Path) -> list[str]:
+    """The folders of src that are plug-ins."""
+    return sorted(path.parent.name for path in root.glob("src/*/modules.cmake"))
+
+
+def include_dirs(root: Path) -> list[str]:
+    return ["include", *(f"src/{name}/include" for name in plugins(root))]
+
+
 def words_after(keyword: str, text: str) -> frozenset[str]:
     found = re.search(rf"\b{keyword}\b([a-z_\s]*)", text)
     return frozenset(found[1].split() if found else ())
 
 
 def read(root: Path) -> dict[str, Module]:
-    """The modules by name, in their order. The daemon comes last and uses all others."""
+    """The modules by name, in their order. The daemon comes last and uses all but the plug-ins."""
     modules: dict[str, Module] = {}
-    for path, rest in MODULE_LINE.findall((root / "CMakeLists.txt").read_text()):
-        name = PurePath(path).name
+    folders = plugins(root)
+    files = ["CMakeLists.txt", *(f"src/{name}/modules.cmake" for name in folders)]
+    for path, rest in MODULE_LINE.findall("\n".join((root / f).read_text() for f in files)):
+        name = PurePath(path.removesuffix("/plugin")).name
         headers = words_after("HEADERS", rest) or frozenset([name])
         modules[name] = Module(name, PurePath(path), headers, words_after("USES", rest))
-    modules["daemon"] = Module("daemon", PurePath("daemon"), frozenset(), frozenset(modules))
+    server = frozenset(m.name for m in modules.values() if m.path.parts[0] not in folders)
+    modules["daemon"] = Module("daemon", PurePath("daemon"), frozenset(), server)
     return modules
 
 
@@ -63,7 +76,7 @@ def module_of(modules: dict[str, Module], file: PurePath) -> Module | None:
     for module in sorted(modules.values(), key=lambda m: -len(m.name)):
         if (file.is_relative_to("src" / module.path)
                 or file.is_relative_to("tests/unit" / module.path)
-                or file.is_relative_to("include") and file.stem in module.headers
+                or "include" in file.parts and file.stem in module.headers
                 or file.is_relative_to("tests")
                 and not file.is_relative_to("tests/unit")
                 and re.match(rf"(fuzz_)?{module.name}_", file.name)):

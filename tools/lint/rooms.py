@@ -27,11 +27,11 @@ SYSTEM_ONLY_IN = [
     (r"ldns/", {"dns"}),
     (r"libnftnl/", {"agent"}),
     (r"libmnl/", {"agent", "host"}),
-    (r"pthread\.h$|threads\.h$", {"agent", "base", "sync", "store", "daemon"}),
+    (r"pthread\.h$|threads\.h$", {"agent", "base", "sync", "store", "daemon", "plugin"}),
     (r"sys/socket\.h$|netinet/tcp\.h$|netdb\.h$|sys/un\.h$",
      {"reactor", "daemon", "base", "http", "guard_io", "monitor", "client", "agent", "checks", "dns",
       "consul"}),
-    (r"sys/time\.h$|time\.h$", {"agent", "base", "store", "owner", "daemon"}),
+    (r"sys/time\.h$|time\.h$", {"agent", "base", "store", "owner", "daemon", "plugin", "failover"}),
 ]
 
 LINK_LINE = re.compile(r"target_link_libraries\(\s*([\w-]+)\s([^)]*)\)")
@@ -84,14 +84,16 @@ def place(rel, table, cmake):
     top, name = rel.parts[0], rel.stem
     module = layout.module_of(table, rel)
     if top in ("include", "src"):
-        return module.name, module.uses | {module.name}, top == "src" and "src" / module.path
+        is_private = "include" not in rel.parts
+        return module.name, module.uses | {module.name}, is_private and "src" / module.path
     if rel.is_relative_to("tests/unit/bench") or name.startswith("fuzz_bench_"):
         return None, floors(table, "daemon"), pathlib.PurePath("bench")
     if top == "bench" and rel.parts[1] == "micro":
         module = table[micro_room(cmake, table, name)]
     if top == "tests" or module:
         module = module or table["daemon"]
-        return None, floors(table, module.name), "src" / module.path
+        plugins = {m.name for m in table.values() if m.path.parts[1:] == ("plugin",)}
+        return None, floors(table, module.name) | plugins, "src" / module.path
     doors = set()
     folder = rel.parts[1]
     for program in ["hearsay-bench"] if top == "bench" else [name, folder, f"hearsay-{folder}"]:
@@ -104,7 +106,10 @@ def check_include(root, rel, table, where, kind, what, bad):
     room, doors, private = where
     if what.startswith("hearsay/"):
         target = layout.module_of(table, pathlib.PurePath("include", what))
-        if target is None or target.name not in doors:
+        if target and room and target.path.parts[0] in set(layout.plugins(root)) - {rel.parts[1]}:
+            bad.append(f"{room} may not include {what}, which belongs to the plug-in "
+                       f"{target.path.parts[0]}; add a hook to hearsay/plugin.h")
+        elif target is None or target.name not in doors:
             bad.append(f"{room or rel.name} may not include {what}: it does not use that module")
     elif kind == '"':
         places = [rel.parent] if "/" not in what else []

@@ -157,7 +157,8 @@ def header_alone(src):
     module = layout.module_of(layout.read(src.root), src.rel) if has_modules else None
     room = module.path if module else ""
     cmd = [cc, "-std=c11", "-D_GNU_SOURCE", '-DHS_VERSION="0"', '-DHS_SOURCE_DIR="."', "-fsyntax-only",
-           f"-I{src.root}/include", f"-I{what.parent}", f"-I{src.root}/src/{room}",
+           *(f"-I{src.root}/{d}" for d in layout.include_dirs(src.root)),
+           f"-I{what.parent}", f"-I{src.root}/src/{room}",
            f"-I{src.root}/tests", f"-I{src.root}/tests/unit/{room}", f"-I{src.root}/bench",
            "-x", "c", "-"]
     done = subprocess.run(cmd, input=f'#include "{what}"\n', text=True, capture_output=True,

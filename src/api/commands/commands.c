@@ -109,8 +109,10 @@ void hs_commands_destroy(struct hs_commands *a)
         commands_departed_end(&a->reactors[r], UINT32_MAX);
         channels_fini(&a->reactors[r].channels);
         commands_rendered_fini(&a->reactors[r]);
-        if (a->reactors[r].switchover != NULL)
-            commands_request_free(a->reactors[r].switchover);
+        for (struct commands_request *q; (q = a->reactors[r].deferred) != NULL;) {
+            a->reactors[r].deferred = q->next_deferred;
+            commands_request_free(q);
+        }
     }
     for (int form = 0; form < RENDERS * RENDER_FORMS; form++)
         commands_long_reply_release(a->long_replies[form]);

@@ -14,12 +14,14 @@
 #include "pubsub/order.h"
 #include "session/cmdstats.h"
 
+#include "hearsay/call.h"
 #include "hearsay/commands.h"
 #include "hearsay/renderer.h"
 #include "hearsay/resp.h"
 #include "hearsay/selection.h"
 
 #include <stdalign.h>
+#include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
@@ -57,6 +59,7 @@ enum {
     GUESTS = 524288,           /* allowed to other members past protected mode */
     SUBSCRIBES = 1 << 20,      /* takes effect at a position in the delivery log */
     MAY_UNSUBSCRIBE = 1 << 21, /* likewise, if the client has subscriptions */
+    PLUGIN = 1 << 22,          /* added by hs_commands_add() */
 };
 
 struct call;
@@ -90,6 +93,8 @@ struct text {
 void commands_text_put(struct text *t, const void *p, size_t n);
 void commands_text_printf(struct text *t, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
+void commands_text_vprintf(struct text *t, const char *fmt, va_list ap)
+    __attribute__((format(printf, 2, 0)));
 void commands_text_free(struct text *t);
 struct hs_resp_sink commands_text_sink(struct text *t, int proto);
 /* A command's name as its help and errors have it. */
@@ -133,12 +138,12 @@ struct reactor {
     _Atomic uint64_t subscriptions_refused;
     struct channels channels;
     struct log_waits order;
-    uint64_t slots_seen;                 /* the topology by which shard channels were last judged */
-    atomic_bool kills;                   /* some of its sessions are to be closed */
-    atomic_bool judges;                  /* rights have changed: some may not stay */
-    struct commands_request *switchover; /* the guard answers it, not the owner; or NULL */
-    struct session *reader;              /* whose CONFIG SET waits for files of TLS; or NULL */
-    int64_t browser_told_ms;             /* when the log last told of one; 0 for never */
+    uint64_t slots_seen;               /* the topology by which shard channels were last judged */
+    atomic_bool kills;                 /* some of its sessions are to be closed */
+    atomic_bool judges;                /* rights have changed: some may not stay */
+    struct commands_request *deferred; /* the calls that plug-ins answer, newest first */
+    struct session *reader;            /* whose CONFIG SET waits for files of TLS; or NULL */
+    int64_t browser_told_ms;           /* when the log last told of one; 0 for never */
 };
 
 /* What was counted when INFO was asked for, to tell how fast that grows. */
@@ -215,10 +220,10 @@ struct session {
     uint64_t free_in; /* one more than the conf_n in which it may do everything */
     bool is_guest;    /* of another host in protected mode: what a guard asks, no more */
     bool is_guard;    /* it knows requirepass here: whatever else, it may ask that */
-    struct hs_channel guard_channel; /* opened by HEARSAY GUARD HELLO */
-    bool is_replica, rdb_only;       /* by REPLCONF: it replicates; it wants a file and no more */
-    bool erred;                      /* the command being carried out was answered with an error */
-    bool is_refreshed; /* the owner was asked for a current view for the next command */
+    void *plugin_states[HS_SUBCOMMANDS_MAX]; /* of hs_call_state() */
+    bool is_replica, rdb_only; /* by REPLCONF: it replicates; it wants a file and no more */
+    bool erred;                /* the command being carried out was answered with an error */
+    bool is_refreshed;         /* the owner was asked for a current view for the next command */
     enum reply_mode reply;
     /* MULTI */
     bool multi, multi_failed;
@@ -289,6 +294,8 @@ struct commands_request {
     bool has_read;       /* they are: now the owner is to have it */
     int64_t deleted;     /* HS_REQ_CONF: how many users are gone with it */
     char text[128];      /* the argument that error texts repeat */
+    hs_call_poll *poll;  /* of a deferred call */
+    struct commands_request *next_deferred;
 };
 
 /* ---- reply.c ---- */
@@ -364,8 +371,9 @@ extern const struct commands_cmd commands_table_modules[];
 extern const size_t commands_table_modules_n;
 extern const struct commands_cmd commands_acl_subs[], commands_cluster_subs[],
     commands_client_subs[], commands_config_subs[], commands_command_subs[], commands_debug_subs[],
-    commands_function_subs[], commands_hearsay_subs[], commands_latency_subs[],
-    commands_module_subs[], commands_pubsub_subs[], commands_script_subs[], commands_slowlog_subs[];
+    commands_function_subs[], commands_latency_subs[], commands_module_subs[],
+    commands_pubsub_subs[], commands_script_subs[], commands_slowlog_subs[];
+extern struct commands_cmd commands_hearsay_subs[]; /* constant once threads run */
 /* What it does, and how long its usage before that is. */
 const char *commands_sub_summary(const struct commands_cmd *sub, int *usage_n);
 /* "X HELP", from X's table of subcommands. */
@@ -554,17 +562,20 @@ void commands_put_filtered(struct call *c, const struct hs_arg *by, const struct
 bool commands_multi_queue(struct call *c);
 void commands_multi_free(struct session *s);
 
-/* ---- guard_peers.c ---- */
-/* False: this is not a request of a guard or an agent, and nothing was replied. */
-bool commands_guard_serve_peer(struct call *c);
+/* ---- table_plugins.c; `cmd` has the flag PLUGIN ---- */
+void commands_plugin_add(const struct hs_subcommand *sub);
+bool commands_plugin_has(const struct hs_arg *name);
+size_t commands_plugin_ix(const struct commands_cmd *cmd);
+const struct hs_subcommand *commands_plugin_of(const struct commands_cmd *cmd);
+enum hs_call_access commands_plugin_access(const struct commands_cmd *cmd,
+                                           const struct hs_arg *argv, size_t argc);
 
-/* ---- guard_check.c ---- */
-void commands_guard_check(struct call *c, struct text *t);
-
-/* ---- switchover.c ---- */
-void commands_switchover(struct call *c);
-/* Its answer, if the guard has one by now. */
-void commands_switchover_answer(struct hs_commands *a, uint32_t reactor);
+/* ---- plugin_calls.c ---- */
+void commands_plugin_run(struct call *c);
+/* Answers the deferred calls that have a result. */
+void commands_plugins_turn(struct hs_commands *a, uint32_t reactor);
+/* Frees the states of hs_call_state(). */
+void commands_plugins_forget(struct session *s);
 
 /* ---- batch.c ---- */
 /* Makes a request of a PUBLISH or SPUBLISH that is in order, or replies that there

@@ -111,7 +111,6 @@ void commands_debug_drop(struct call *c);
 void commands_debug_drop_closes(struct call *c);
 void commands_hearsay_offset(struct call *c);
 void commands_hearsay_events(struct call *c);
-void commands_hearsay_guard(struct call *c);
 void commands_hearsay_leave(struct call *c);
 void commands_hearsay_links(struct call *c);
 void commands_hearsay_members(struct call *c);

@@ -56,19 +56,19 @@ static void put_monitor(struct hs_dashboard_text *out, const struct hs_monitor_s
     json_close(out, '}');
 }
 
-static void put_member(struct hs_dashboard_text *out, const struct hs_health_member *m)
+static void put_member(struct hs_dashboard_text *out, const struct hs_health_peer *m)
 {
     json_open(out, '{');
     put_id(out, "id", &m->node->id);
     json_put_text(out, "name", m->node->nodename);
     json_put_address(out, m->node);
-    json_put_text(out, "role", hs_health_member_role(m));
-    json_put_text(out, "state", hs_health_member_state(m));
+    json_put_text(out, "role", m->role);
+    json_put_text(out, "state", m->state);
     json_put_number(out, "servers", m->servers_n);
     json_close(out, '}');
 }
 
-static void put_failover(struct hs_dashboard_text *out, const struct hs_guard_io_order *o)
+static void put_failover(struct hs_dashboard_text *out, const struct hs_health_failover *o)
 {
     json_open(out, '{');
     put_id(out, "guard", &o->guard);
@@ -78,23 +78,23 @@ static void put_failover(struct hs_dashboard_text *out, const struct hs_guard_io
     json_close(out, '}');
 }
 
-static void put_guards(struct hs_dashboard_text *out, const struct hs_health_guard *g)
+static void put_guards(struct hs_dashboard_text *out, const struct hs_health_guards *g)
 {
     json_key(out, "guards");
     json_open(out, '{');
-    json_put_number(out, "known", g->state.guards);
-    json_put_number(out, "up", g->state.guards_up);
-    json_put_number(out, "paused_s", (int64_t)g->values[HS_GUARD_IO_PAUSED_S]);
-    json_put_bool(out, "can_act", g->values[HS_GUARD_IO_READY] != 0);
+    json_put_number(out, "known", g->known_n);
+    json_put_number(out, "up", g->up_n);
+    json_put_number(out, "paused_s", g->paused_s);
+    json_put_bool(out, "can_act", g->is_ready);
     json_key(out, "members");
     json_open(out, '[');
-    for (uint32_t i = 0; i < g->members_n; i++)
-        put_member(out, &g->members[i]);
+    for (uint32_t i = 0; i < g->peers_n; i++)
+        put_member(out, &g->peers[i]);
     json_close(out, ']');
     json_key(out, "failovers");
     json_open(out, '[');
-    for (uint32_t i = 0; i < g->orders_n; i++)
-        put_failover(out, &g->orders[i]);
+    for (uint32_t i = 0; i < g->failovers_n; i++)
+        put_failover(out, &g->failovers[i]);
     json_close(out, ']');
     json_close(out, '}');
 }
@@ -107,15 +107,15 @@ void dashboard_put_health(struct hs_dashboard_text *out, const struct hs_dashboa
         json_put_text(out, "cluster_name", name);
     if (about->facts->monitor != NULL)
         put_monitor(out, about->facts->monitor, about->report->is_stale);
-    if (about->facts->guard != NULL)
-        put_guards(out, about->facts->guard);
+    if (about->facts->guards != NULL)
+        put_guards(out, about->facts->guards);
 }
 
 static bool is_guard(const struct hs_health_facts *f, uint16_t ix)
 {
-    for (uint32_t i = 0; f->guard != NULL && f->monitor == NULL && i < f->guard->members_n; i++)
-        if (f->guard->members[i].node == &f->topo->nodes[ix])
-            return f->guard->members[i].is_guard;
+    for (uint32_t i = 0; f->guards != NULL && f->monitor == NULL && i < f->guards->peers_n; i++)
+        if (f->guards->peers[i].node == &f->topo->nodes[ix])
+            return f->guards->peers[i].is_guard;
     return false;
 }
 
@@ -123,21 +123,19 @@ void dashboard_put_node_health(struct hs_dashboard_text *out,
                                const struct hs_dashboard_about *about, uint16_t ix)
 {
     const struct hs_health_node *h = &about->report->nodes[ix];
-    const struct hs_guard_cover *lease = hs_health_lease(about->facts, ix);
     json_put_text(out, "health", hs_health_state_name(h->state));
     if (h->replication != HS_HEALTH_UNREPORTED)
         json_put_text(out, "replication", hs_health_replication_name(h->replication));
     if (h->lag >= 0)
         json_put_number(out, "lag_bytes", h->lag);
-    if (h->crash != NULL && h->crash->evidence != HS_GUARD_BY_SILENCE)
-        json_put_number(out,
-                        h->crash->evidence == HS_GUARD_BY_REVOCATION ? "fenced_since_ms"
-                                                                     : "crashed_since_ms",
-                        about->now_ms > h->crash->at_ms ? about->now_ms - h->crash->at_ms : 0);
+    if (h->crash != NULL && h->crash->proof != HS_HEALTH_GIVEN_UP)
+        json_put_number(
+            out, h->crash->proof == HS_HEALTH_FENCED ? "fenced_since_ms" : "crashed_since_ms",
+            about->now_ms > h->crash->at_ms ? about->now_ms - h->crash->at_ms : 0);
     if (is_guard(about->facts, ix))
         json_put_bool(out, "guard", true);
-    if (lease != NULL) {
-        json_put_text(out, "lease", hs_lease_cover_name(lease->cover));
-        json_put_text(out, "lease_text", hs_lease_cover_text(lease->cover));
+    if (h->lease != NULL) {
+        json_put_text(out, "lease", h->lease);
+        json_put_text(out, "lease_text", h->lease_text);
     }
 }

@@ -4,9 +4,11 @@
 
 #include "hearsay/http.h"
 
+#include "hearsay/metrics.h"
 #include "hearsay/owner.h"
 
 enum { VALUES_MAX = 128 }; /* of one source; asserted */
+enum { GROUPS_MAX = 8 };   /* of all plug-ins together; asserted */
 
 /* Why the HTTP server refused a request. */
 enum http_limit { LIMIT_LISTENERS, LIMIT_CONNECTIONS, LIMIT_HEADERS, LIMIT_REPLIES, HTTP_LIMITS };
@@ -21,12 +23,8 @@ enum metrics_source {
     FROM_OWNER,
     FROM_CORE,
     FROM_WATCH,
-    FROM_GUARD,   /* only a guard has it */
-    FROM_AGENT,   /* only an agent has it */
-    FROM_MONITOR, /* only with `monitor` */
-    FROM_DNS,
-    FROM_CONSUL,
-    METRICS_SOURCES
+    FROM_PLUGINS, /* one source for each group */
+    METRICS_SOURCES = FROM_PLUGINS + GROUPS_MAX
 };
 
 /* Everything there is to tell at one moment. */
@@ -40,7 +38,7 @@ struct metrics_now {
     const uint64_t *http_refused; /* by enum http_limit */
     struct hs_reactor_load loads[HS_REACTORS_MAX];
     uint32_t reactors_n;
-    bool is_guard, is_agent;
+    bool is_omitted[METRICS_SOURCES];
 };
 
 /* Fills view, cluster, health and now, which are valid until metrics_end(). False: out of memory.
@@ -73,6 +71,7 @@ struct metrics_row {
     const struct hs_histogram *(*histogram)(const struct hs_published *view);
     uint32_t bucket_first, bucket_last; /* a histogram's bounds are 2^first .. 2^last */
     const char *help;
+    const struct hs_metric *origin; /* of a plug-in's row */
 };
 
 uint32_t metrics_table_n(void);
@@ -80,12 +79,22 @@ const struct metrics_row *metrics_table_row(uint32_t i);
 /* Whether the row begins a metric: HELP and TYPE are told once. */
 bool metrics_row_is_first(uint32_t i);
 
+/* ---- rows_plugins.c ---- */
+
+/* NULL unless a plug-in has added that source. */
+const struct hs_metric_group *metrics_group(enum metrics_source from);
+
 /* ---- text.c: the exposition format ---- */
 
 struct metrics_text {
     char *p;
     size_t n, max;
     bool cut; /* it did not fit */
+};
+
+struct hs_series {
+    struct metrics_text *text;
+    const char *name;
 };
 
 void metrics_printf(struct metrics_text *t, const char *fmt, ...)
@@ -126,8 +135,6 @@ void metrics_put_nodes(struct metrics_text *t, const struct metrics_row *row,
 void metrics_put_health(struct metrics_text *t, const struct metrics_row *row,
                         const struct metrics_now *now);
 void metrics_put_problems(struct metrics_text *t, const struct metrics_row *row,
-                          const struct metrics_now *now);
-void metrics_put_unleased(struct metrics_text *t, const struct metrics_row *row,
                           const struct metrics_now *now);
 
 /* ---- health.c ---- */

@@ -102,12 +102,13 @@ void commands_set_user(struct session *s, const struct hs_arg *name)
 
 /* ---- what a command is ---- */
 
-/* HEARSAY GUARD shows, and so does CHECK; with other words it changes what guards do. */
+/* The categories of a plug-in's subcommand depend on its arguments. */
 static const struct commands_cmd *judged_as(const struct commands_order *o)
 {
-    static const struct commands_cmd shows = {.name = "guard", .group = "hearsay", .flags = READ};
-    bool only_shows = o->argc == 2 || (o->argc == 3 && commands_arg_is(&o->argv[2], "check"));
-    return o->cmd->run == commands_hearsay_guard && only_shows ? &shows : o->cmd;
+    static const struct commands_cmd shows = {.name = "", .group = "hearsay", .flags = READ};
+    bool only_shows = (o->cmd->flags & PLUGIN) != 0 &&
+                      commands_plugin_access(o->cmd, o->argv, o->argc) == HS_CALL_READ;
+    return only_shows ? &shows : o->cmd;
 }
 
 static bool is_in(const char *const *names, size_t n, const struct hs_arg *category)

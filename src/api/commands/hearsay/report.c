@@ -43,7 +43,7 @@ static void put_health(struct hs_resp_sink *out, const struct hs_health_report *
     report_problems(out, r, NULL);
 }
 
-static void put_member(struct hs_resp_sink *out, const struct hs_health_member *m)
+static void put_member(struct hs_resp_sink *out, const struct hs_health_peer *m)
 {
     hs_resp_map(out, 8);
     report_id(out, "node", &m->node->id);
@@ -51,12 +51,12 @@ static void put_member(struct hs_resp_sink *out, const struct hs_health_member *
     report_text(out, "ip", m->node->ip);
     report_number(out, "port", m->node->port);
     report_number(out, "tls-port", m->node->tls_port);
-    report_text(out, "role", hs_health_member_role(m));
-    report_text(out, "state", hs_health_member_state(m));
+    report_text(out, "role", m->role);
+    report_text(out, "state", m->state);
     report_number(out, "servers", m->servers_n);
 }
 
-static void put_failover(struct hs_resp_sink *out, const struct hs_guard_io_order *o)
+static void put_failover(struct hs_resp_sink *out, const struct hs_health_failover *o)
 {
     int64_t ago_ms = hs_clock().wall.ms - o->at_ms;
     hs_resp_map(out, 4);
@@ -68,15 +68,17 @@ static void put_failover(struct hs_resp_sink *out, const struct hs_guard_io_orde
 
 void report_put(struct hs_resp_sink *out, const struct hs_commands_health *h)
 {
+    static const struct hs_health_guards none;
+    const struct hs_health_guards *g = h->facts.guards != NULL ? h->facts.guards : &none;
     put_health(out, &h->report);
     hs_resp_bulk_str(out, "members");
-    hs_resp_array(out, h->guard.members_n);
-    for (uint32_t i = 0; i < h->guard.members_n; i++)
-        put_member(out, &h->members[i]);
+    hs_resp_array(out, g->peers_n);
+    for (uint32_t i = 0; i < g->peers_n; i++)
+        put_member(out, &g->peers[i]);
     hs_resp_bulk_str(out, "failovers");
-    hs_resp_array(out, h->guard.orders_n);
-    for (uint32_t i = 0; i < h->guard.orders_n; i++)
-        put_failover(out, &h->orders[i]);
+    hs_resp_array(out, g->failovers_n);
+    for (uint32_t i = 0; i < g->failovers_n; i++)
+        put_failover(out, &g->failovers[i]);
 }
 
 void report_tags(struct hs_resp_sink *out, const struct hs_topo_node *n)

@@ -81,7 +81,7 @@ static void put_problems(struct hs_resp_sink *out, const struct hs_monitor_statu
         hs_resp_bulk_str(out, m->problems[i].text);
 }
 
-static void put_guard(struct hs_resp_sink *out, const struct hs_health_guard *g)
+static void put_guard(struct hs_resp_sink *out, const struct hs_health_guards *g)
 {
     hs_resp_bulk_str(out, "guard");
     if (g == NULL) {
@@ -89,11 +89,11 @@ static void put_guard(struct hs_resp_sink *out, const struct hs_health_guard *g)
         return;
     }
     hs_resp_map(out, 5);
-    report_text(out, "mode", g->mode == HS_GUARD_YES ? "yes" : "observe");
-    report_number(out, "ready", (int64_t)g->values[HS_GUARD_IO_READY]);
-    report_number(out, "up", g->state.guards_up);
-    report_number(out, "known", g->state.guards);
-    report_number(out, "paused-s", (int64_t)g->values[HS_GUARD_IO_PAUSED_S]);
+    report_text(out, "mode", g->acts ? "yes" : "observe");
+    report_number(out, "ready", g->is_ready);
+    report_number(out, "up", g->up_n);
+    report_number(out, "known", g->known_n);
+    report_number(out, "paused-s", g->paused_s);
 }
 
 static void put_status(const struct listing *l, const struct report *r)
@@ -107,7 +107,7 @@ static void put_status(const struct listing *l, const struct report *r)
     snprintf(hash, sizeof(hash), "%016" PRIx64, hs_topo_hash(t));
     hs_resp_map(out, STATUS_PAIRS + (t->is_fleet ? 4U : 0U));
     report_text(out, "state", is_stale ? "unknown" : t->ok ? "ok" : "fail");
-    report_number(out, "monitors", l->a->conf.monitor != NULL);
+    report_number(out, "monitors", l->a->conf.monitored != NULL);
     report_number(out, "watch-only", hs_conf_watches_only(&l->view->conf));
     report_number(out, "port", l->view->conf.port);
     report_number(out, "tls-port", l->view->conf.tls_port);
@@ -118,7 +118,7 @@ static void put_status(const struct listing *l, const struct report *r)
     report_number(out, "events-oldest", (int64_t)hs_events_oldest(l->a->conf.watch));
     report_number(out, "events-newest", (int64_t)hs_events_newest(l->a->conf.watch));
     put_problems(out, &h->monitor);
-    put_guard(out, h->facts.guard);
+    put_guard(out, h->facts.guards);
     report_put(out, h);
     if (t->is_fleet) {
         static const char *const lives[HS_LIVES] = {"member", "joining", "draining", "leaving",

@@ -137,9 +137,9 @@ static void explain(const struct question *q, struct text *t)
             q->health->monitor.age_ms, state == HS_HEALTH_NODE_UNKNOWN ? "" : "; ");
     if (q->is.crash != NULL)
         commands_text_printf(t, "%s, and %s; ",
-                             q->is.crash->evidence == HS_GUARD_BY_SILENCE
+                             q->is.crash->proof == HS_HEALTH_GIVEN_UP
                                  ? "lost: it is unreachable, its process may still run"
-                             : q->is.crash->evidence == HS_GUARD_BY_REVOCATION
+                             : q->is.crash->proof == HS_HEALTH_FENCED
                                  ? "lost: it is unreachable, the guards revoked its lease"
                                  : "crashed: this guard saw its process exit",
                              q->node->slots_n > 0 ? "its slots are not served" : "it was replaced");

@@ -111,25 +111,19 @@ static bool resolve(struct call *c)
     return true;
 }
 
-/* PING, and the unsigned requests of guards and agents. */
-static bool is_for_guests(const struct call *c)
+static bool needs_no_user(const struct call *c)
 {
-    return (c->cmd->flags & GUESTS) != 0 &&
-           (c->cmd == c->top || (c->argc > 2 && (commands_arg_is(&c->argv[2], "ask") ||
-                                                 commands_arg_is(&c->argv[2], "lease"))));
-}
-
-/* These carry their own proof, and do not authenticate the connection. */
-static bool is_guard_handshake(const struct call *c)
-{
-    return c->cmd->run == commands_hearsay_guard && c->argc == 5 &&
-           (commands_arg_is(&c->argv[2], "hello") || commands_arg_is(&c->argv[2], "signed"));
+    bool is_peer = c->s->is_guest || c->s->is_guard;
+    if ((c->cmd->flags & PLUGIN) == 0)
+        return is_peer && (c->cmd->flags & GUESTS) != 0;
+    enum hs_call_access access = commands_plugin_access(c->cmd, c->argv, c->argc);
+    return access == HS_CALL_SIGNED || (is_peer && access == HS_CALL_PEER);
 }
 
 static bool allowed(struct call *c)
 {
     struct session *s = c->s;
-    if (is_guard_handshake(c) || ((s->is_guest || s->is_guard) && is_for_guests(c)))
+    if (needs_no_user(c))
         return true;
     if (s->is_guard && s->is_guest && (c->cmd->flags & NOAUTH) == 0) {
         commands_acl_denied(c, COMMANDS_DENIED_CMD, NULL, commands_now_ms());
@@ -207,7 +201,8 @@ void commands_reset(struct session *s, const struct hs_published *view)
     s->sink.proto = 2;
     s->flags_proto = 2;
     s->is_guest = s->is_guest && !s->is_guard;
-    s->is_guard = s->guard_channel.is_open = false;
+    s->is_guard = false;
+    commands_plugins_forget(s);
     s->authenticated = commands_begins_authenticated(&view->conf);
     commands_set_user(s, &(struct hs_arg){.p = "default", .n = 7});
     s->parser.limited = !s->authenticated || s->is_guest;

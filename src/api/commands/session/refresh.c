@@ -9,14 +9,14 @@ static void answer_nothing(struct hs_resp_sink *out, struct session *s, struct c
     (void)out, (void)s, (void)r;
 }
 
-/* Health checks and publishers read no topology, and should not cause copies of it. A guard's
- * request must not wait for the owner. */
+/* Health checks and publishers read no topology, and should not cause copies of it. A plug-in's
+ * subcommand must not wait for the owner. */
 static bool needs_view(const struct session *s)
 {
     const struct hs_arg *name = &s->parser.args[0];
-    bool is_from_guard = s->parser.args_n > 2 && commands_arg_is(name, "hearsay") &&
-                         commands_arg_is(&s->parser.args[1], "guard");
-    return s->authenticated && !is_from_guard && !commands_arg_is(name, "ping") &&
+    bool is_for_plugin = s->parser.args_n > 1 && commands_arg_is(name, "hearsay") &&
+                         commands_plugin_has(&s->parser.args[1]);
+    return s->authenticated && !is_for_plugin && !commands_arg_is(name, "ping") &&
            !commands_arg_is(name, "publish");
 }
 

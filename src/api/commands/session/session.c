@@ -189,6 +189,7 @@ void commands_close(void *session)
     commands_order_forget(s);
     commands_tracking_off(s);
     commands_config_forget(s);
+    commands_plugins_forget(s);
     commands_listing_forget(s);
     hs_resp_fini(&s->parser);
     commands_multi_free(s);
@@ -295,7 +296,7 @@ enum hs_client_verdict commands_feed(void *session, const uint8_t *p, size_t n, 
     s->out = NULL;
     atomic_store_explicit(&s->used_ms, commands_now_ms(), memory_order_relaxed);
     bool is_for_owner =
-        s->request != s->reactor->switchover && s->request != s->reads && s->delivery == NULL;
+        s->request != s->reactor->deferred && s->request != s->reads && s->delivery == NULL;
     *request = is_for_owner ? s->request : NULL;
     s->asked = s->request != NULL || verdict == HS_CLIENT_BEHIND;
     s->request = NULL;
@@ -339,7 +340,7 @@ bool commands_reply(void *session, void *request, struct hs_outbuf *out)
 void commands_turn(void *ctx, uint32_t reactor)
 {
     struct hs_commands *a = ctx;
-    commands_switchover_answer(a, reactor);
+    commands_plugins_turn(a, reactor);
     commands_config_read(a, reactor);
     commands_listings_turn(a, reactor);
     if (atomic_exchange(&a->reactors[reactor].kills, false))

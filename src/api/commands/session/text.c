@@ -24,10 +24,9 @@ void commands_text_put(struct text *t, const void *p, size_t n)
     t->n += n;
 }
 
-void commands_text_printf(struct text *t, const char *fmt, ...)
+void commands_text_vprintf(struct text *t, const char *fmt, va_list ap)
 {
-    va_list ap, again;
-    va_start(ap, fmt);
+    va_list again;
     va_copy(again, ap);
     int n = reserve(t, 0) ? vsnprintf(t->p + t->n, t->cap - t->n, fmt, ap) : -1;
     if (n > 0 && (size_t)n >= t->cap - t->n)
@@ -35,6 +34,13 @@ void commands_text_printf(struct text *t, const char *fmt, ...)
     if (n > 0)
         t->n += (size_t)n;
     va_end(again);
+}
+
+void commands_text_printf(struct text *t, const char *fmt, ...)
+{
+    va_list ap;
+    va_start(ap, fmt);
+    commands_text_vprintf(t, fmt, ap);
     va_end(ap);
 }
 

@@ -1,7 +1,9 @@
 /* table_hearsay.c - the subcommands of HEARSAY. */
 #include "pubsub/ask.h"
 
-const struct commands_cmd commands_hearsay_subs[] = {
+enum { ROWS_MAX = 32 + HS_SUBCOMMANDS_MAX }; /* with the empty last row */
+
+struct commands_cmd commands_hearsay_subs[ROWS_MAX] = {
     CMD("ask", -4, PUBSUB | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
         "<channel> <message> [TIMEOUT <ms>] [REPLIES]: publishes, and waits for every member",
         commands_hearsay_ask),
@@ -11,10 +13,6 @@ const struct commands_cmd commands_hearsay_subs[] = {
     CMD("events", -3, READ | PUBSUB | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
         "LAST [<n>]|ON [<pattern> ...]|OFF: lists past events, or subscribes to new ones",
         commands_hearsay_events),
-    CMD("guard", -2, ADMIN | NOSCRIPT | LOADING | STALE | GUESTS, "hearsay", "7.2.0",
-        "[CHECK|PAUSE <seconds> [<reason>]|RESUME|SWITCHOVER <master> [TO <replica>]]: what this "
-        "guard sees, and may do",
-        commands_hearsay_guard),
     CMD("help", 2, LOADING | STALE, "hearsay", "7.2.0", ": this text", commands_help),
     CMD("leave", 2, ADMIN | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
         ": this node leaves its fleet, until a restart or CLUSTER MEET", commands_hearsay_leave),
@@ -49,3 +47,27 @@ const struct commands_cmd commands_hearsay_subs[] = {
         "<node>: explains a node's state and lists its failure reports", commands_hearsay_why),
     {0},
 };
+
+/* The rows stay in the order of their names. */
+static void insert(const struct hs_subcommand *sub)
+{
+    struct commands_cmd *rows = commands_hearsay_subs;
+    size_t at = 0;
+    HS_ASSERT(rows[ROWS_MAX - 2].name == NULL);
+    HS_ASSERT(strstr(sub->help, ": ") != NULL);
+    while (rows[at].name != NULL && strcmp(rows[at].name, sub->name) < 0)
+        at++;
+    HS_ASSERT(rows[at].name == NULL || strcmp(rows[at].name, sub->name) != 0);
+    memmove(&rows[at + 1], &rows[at], (ROWS_MAX - 1 - at) * sizeof(*rows));
+    rows[at] =
+        (struct commands_cmd)CMD(sub->name, sub->arity, PLUGIN | ADMIN | NOSCRIPT | LOADING | STALE,
+                                 "hearsay", "7.2.0", sub->help, commands_plugin_run);
+}
+
+void hs_commands_add(const struct hs_subcommand *table)
+{
+    for (const struct hs_subcommand *sub = table; sub->name != NULL; sub++) {
+        insert(sub);
+        commands_plugin_add(sub);
+    }
+}

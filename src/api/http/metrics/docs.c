@@ -6,7 +6,7 @@
 static const char *const intro =
     "# Metrics\n"
     "\n"
-    "`tools/dev docs` generates this page from `src/api/http/metrics/rows_*.c`. The\n"
+    "`tools/dev docs` generates this page from the tables in the source. The\n"
     "[monitoring guide](../guides/monitoring.md) explains how to scrape and protect the port.\n"
     "\n"
     "- Metrics that redis_exporter also has keep its names, so existing dashboards still work.\n"
@@ -29,16 +29,16 @@ static void print_source(FILE *out, const struct metrics_row *row)
     static const char *const prefixes[METRICS_SOURCES] = {
         [FROM_CLUSTER] = "",     [FROM_CLIENTS] = "",     [FROM_PROCESS] = "",
         [FROM_NET] = "net_",     [FROM_OWNER] = "owner_", [FROM_CORE] = "core_",
-        [FROM_WATCH] = "watch_", [FROM_GUARD] = "guard_", [FROM_MONITOR] = "",
-        [FROM_AGENT] = "agent_", [FROM_DNS] = "",         [FROM_CONSUL] = "",
+        [FROM_WATCH] = "watch_",
     };
+    const struct hs_metric_group *group = metrics_group(row->from);
     if (row->histogram != NULL)
         fprintf(out, "histogram of %s", row->where);
     else if (row->put != NULL)
         fprintf(out, "labels: %s", row->where);
     else
-        fprintf(out, strchr(row->key, ' ') != NULL ? "%s%s" : "`%s%s`", prefixes[row->from],
-                row->key);
+        fprintf(out, strchr(row->key, ' ') != NULL ? "%s%s" : "`%s%s`",
+                group != NULL ? group->key_prefix : prefixes[row->from], row->key);
 }
 
 void hs_http_print_metrics_page(FILE *out)

@@ -13,8 +13,9 @@ struct metrics_rows {
     uint32_t n;
 };
 
-extern const struct metrics_rows metrics_rows_redis, metrics_rows_node, metrics_rows_guard,
-    metrics_rows_agent, metrics_rows_discovery, metrics_rows_core, metrics_rows_io;
+extern const struct metrics_rows metrics_rows_redis, metrics_rows_node, metrics_rows_fleet,
+    metrics_rows_core, metrics_rows_io;
+extern struct metrics_rows metrics_rows_plugins[HS_METRICS_SUBJECTS];
 
 #define ROWS(array) \
     { \

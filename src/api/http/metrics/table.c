@@ -4,8 +4,13 @@
 #include <string.h>
 
 static const struct metrics_rows *const parts[] = {
-    &metrics_rows_redis,     &metrics_rows_node, &metrics_rows_guard, &metrics_rows_agent,
-    &metrics_rows_discovery, &metrics_rows_core, &metrics_rows_io,
+    &metrics_rows_redis,
+    &metrics_rows_node,
+    &metrics_rows_plugins[HS_METRICS_CLUSTER],
+    &metrics_rows_fleet,
+    &metrics_rows_plugins[HS_METRICS_SERVICES],
+    &metrics_rows_core,
+    &metrics_rows_io,
 };
 
 uint32_t metrics_table_n(void)

@@ -53,6 +53,11 @@ static void put_value(struct metrics_text *t, const struct metrics_row *row, uin
                        (double)v * row->scale);
 }
 
+void hs_metrics_put(struct hs_series *out, const char *labels, uint64_t value)
+{
+    metrics_printf(out->text, "%s{%s} %" PRIu64 "\n", out->name, labels, value);
+}
+
 void metrics_put_histogram(struct metrics_text *t, const struct metrics_row *row,
                            const struct hs_histogram *h)
 {
@@ -71,10 +76,7 @@ void metrics_put_all(struct metrics_text *t, const uint16_t *ix, const struct me
 {
     for (uint32_t i = 0; i < metrics_table_n(); i++) {
         const struct metrics_row *row = metrics_table_row(i);
-        if ((row->from == FROM_GUARD && !now->is_guard) ||
-            (row->from == FROM_AGENT && !now->is_agent))
-            continue; /* zeros would look like a guard in trouble */
-        if (row->from == FROM_MONITOR && !now->cluster->topo->is_monitored)
+        if (now->is_omitted[row->from])
             continue;
         if (metrics_row_is_first(i))
             put_head(t, row);

@@ -48,24 +48,6 @@ static const char *const cluster_names[CLUSTER_VALUES] = {
     [SLOTS_UNAVAILABLE] = "states of the slots' owners",
 };
 
-/* They follow the monitor's counters. */
-enum monitor_value {
-    FRESH = HS_MONITOR_COUNTERS,
-    AGE_MS,
-    VIEWS,
-    FOREIGN,
-    PROBLEMS,
-    MONITOR_VALUES
-};
-
-static const char *const monitor_names[MONITOR_VALUES] = {
-    [FRESH] = "state of the monitor",
-    [AGE_MS] = "time of the last reply",
-    [VIEWS] = "servers polled",
-    [FOREIGN] = "foreign addresses",
-    [PROBLEMS] = "problems of the monitor",
-};
-
 enum process_value {
     UP,
     UPTIME_S,
@@ -127,30 +109,12 @@ uint32_t metrics_names(const struct hs_http_conf *conf, enum metrics_source from
         for (; n < hs_events_counters_n(); n++)
             names[n] = hs_events_counter_name(n);
         return n;
-    case FROM_GUARD:
-        for (; n < HS_GUARD_IO_VALUES; n++)
-            names[n] = hs_guard_io_value_name(n);
+    default:
+        for (const struct hs_metric_group *g = metrics_group(from); g != NULL && n < g->values_n;
+             n++)
+            names[n] = g->name_of(n);
         return n;
-    case FROM_AGENT:
-        for (; n < HS_AGENT_VALUES; n++)
-            names[n] = hs_agent_value_name(n);
-        return n;
-    case FROM_CONSUL:
-        for (; n < HS_CONSUL_COUNTERS; n++)
-            names[n] = hs_consul_counter_name((enum hs_consul_counter)n);
-        return n;
-    case FROM_DNS:
-        for (; n < HS_DNS_COUNTERS; n++)
-            names[n] = hs_dns_counter_name((enum hs_dns_counter)n);
-        return n;
-    case FROM_MONITOR:
-        for (; n < MONITOR_VALUES; n++)
-            names[n] = n < HS_MONITOR_COUNTERS ? hs_monitor_counter_name(n) : monitor_names[n];
-        return n;
-    case METRICS_SOURCES:
-        break;
     }
-    return 0;
 }
 
 static uint64_t sum(const uint64_t *counts)
@@ -224,18 +188,6 @@ static void gather_process(const struct metrics_now *now, uint64_t *v)
     v[VIEW_AGE_MS] = span(mono_ms - view->published_ms);
 }
 
-static void gather_monitor(const struct hs_monitor *m, const struct metrics_now *now, uint64_t *v)
-{
-    const struct hs_monitor_status *s = &now->health->monitor;
-    for (uint32_t i = 0; i < HS_MONITOR_COUNTERS; i++)
-        v[i] = hs_monitor_counter(m, i);
-    v[FRESH] = !now->health->report.is_stale;
-    v[AGE_MS] = span(s->age_ms >= 0 ? s->age_ms : now->now.wall.ms - now->view->started_ms);
-    v[VIEWS] = s->views_n;
-    v[FOREIGN] = s->foreign_n;
-    v[PROBLEMS] = s->problems_n;
-}
-
 bool metrics_begin(const struct hs_http_conf *conf, struct metrics_now *now)
 {
     now->view = hs_snapshot_begin(conf->snapshot, conf->reader);
@@ -261,8 +213,6 @@ void metrics_gather(const struct hs_http_conf *conf, struct metrics_now *now)
     const struct hs_published *view = now->view;
     memset(now->values, 0, sizeof(now->values));
     gather_cluster(now, now->values[FROM_CLUSTER]);
-    if (conf->monitor != NULL)
-        gather_monitor(conf->monitor, now, now->values[FROM_MONITOR]);
     gather_process(now, now->values[FROM_PROCESS]);
     now->values[FROM_PROCESS][TLS_END_S] =
         conf->tls == NULL ? 0 : (uint64_t)hs_tls_end_s(conf->tls);
@@ -275,15 +225,9 @@ void metrics_gather(const struct hs_http_conf *conf, struct metrics_now *now)
     memcpy(now->values[FROM_OWNER], view->owner_counters, sizeof(view->owner_counters));
     for (uint32_t i = 0; i < hs_events_counters_n(); i++)
         now->values[FROM_WATCH][i] = hs_events_counter(conf->watch, i);
-    for (enum hs_dns_counter i = 0; conf->dns != NULL && i < HS_DNS_COUNTERS; i++)
-        now->values[FROM_DNS][i] = hs_dns_value(conf->dns, i);
-    for (enum hs_consul_counter i = 0; conf->consul != NULL && i < HS_CONSUL_COUNTERS; i++)
-        now->values[FROM_CONSUL][i] = hs_consul_value(conf->consul, i);
-    now->is_guard = conf->guard_io != NULL;
-    memcpy(now->values[FROM_GUARD], now->health->guard.values, sizeof(now->health->guard.values));
-    now->is_agent = conf->agent != NULL;
-    if (now->is_agent)
-        hs_agent_values(conf->agent, now->values[FROM_AGENT]);
+    for (enum metrics_source from = FROM_PLUGINS; from < METRICS_SOURCES; from++)
+        if (metrics_group(from) != NULL)
+            now->is_omitted[from] = !metrics_group(from)->read(now->health, now->values[from]);
     memcpy(now->values[FROM_CORE], view->core_counters,
            view->core_counters_n * sizeof(view->core_counters[0]));
 }

@@ -142,10 +142,10 @@ START_TEST(guards_are_told_apart)
     struct hs_topo *t = view();
     static struct hs_health_report report;
     struct hs_health_node nodes[4] = {{.lag = -1}};
-    const struct hs_health_server servers[4] = {{.is_watched = false}};
-    const struct hs_health_member member = {.node = &t->nodes[2], .is_guard = true};
-    const struct hs_health_guard known = {.servers = servers, .members = &member, .members_n = 1};
-    const struct hs_health_facts facts = {.topo = t, .guard = &known};
+    const struct hs_health_peer member = {
+        .node = &t->nodes[2], .role = "guard", .state = "down", .is_guard = true};
+    const struct hs_health_guards known = {.peers = &member, .peers_n = 1};
+    const struct hs_health_facts facts = {.topo = t, .guards = &known};
     struct hs_dashboard_about about = {.facts = &facts, .report = &report};
     hs_health_assess(&facts, nodes, &report);
     hs_dashboard_put_cluster(&out, t, &about);

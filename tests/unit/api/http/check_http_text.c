@@ -4,6 +4,9 @@
 
 #include "http_int.h"
 
+#include "hearsay/discovery.h"
+#include "hearsay/failover.h"
+
 #include <ctype.h>
 #include <string.h>
 
@@ -81,6 +84,8 @@ static bool ends_with(const char *s, const char *end)
 
 START_TEST(every_row_follows_the_conventions_of_its_type)
 {
+    hs_metrics_add(hs_failover_plugin.metrics);
+    hs_metrics_add(hs_discovery_plugin.metrics);
     for (uint32_t i = 0; i < metrics_table_n(); i++) {
         const struct metrics_row *row = metrics_table_row(i);
         for (const char *p = row->name; *p != 0; p++)

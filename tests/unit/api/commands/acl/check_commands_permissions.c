@@ -3,6 +3,8 @@
 /* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
+#include "hearsay/failover.h"
+
 /* As docs/reference/access.md advises for who only looks. */
 #define VIEWER "on >pw &* +@all -@dangerous -@write -publish -spublish +info +role"
 
@@ -374,6 +376,7 @@ END_TEST
 
 int main(void)
 {
+    hs_commands_add(hs_failover_commands);
     const TTest *const tests[] = {
         who_only_looks_may_run_these_commands_and_no_others,
         every_command_reads_or_changes,

@@ -3,7 +3,7 @@
 /* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
-#include "hearsay/guard_io.h"
+#include "hearsay/failover.h"
 
 static struct hs_guard_io *guard_io;
 static hs_mono now; /* to the guard it stands still, however slow this machine is */
@@ -38,7 +38,7 @@ static void begin(void)
         &(struct hs_guard_io_conf){.snapshot = fake.snapshot, .nodes_max = 8, .state_file = ""});
     ck_assert_ptr_nonnull(guard_io);
     now = hs_clock().mono;
-    fake.admin->conf.guard_io = guard_io;
+    hs_failover.guard = guard_io;
     fake.view.conf.guard = HS_GUARD_YES;
     fake.view.published_ms = INT64_MAX / 2; /* the owner never looks stalled */
 }
@@ -281,6 +281,8 @@ END_TEST
 
 int main(void)
 {
+    hs_commands_add(hs_failover_commands);
+    hs_commands_add_facts(hs_failover_gather);
     const TTest *const tests[] = {
         servers_that_stand_well_are_one_good_line,
         a_shard_on_one_host_is_named_with_it,

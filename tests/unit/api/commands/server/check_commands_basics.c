@@ -4,6 +4,8 @@
 /* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
 
+#include "hearsay/failover.h"
+
 static void reopen(void)
 {
     fake.ops.close(fake.session);
@@ -495,6 +497,7 @@ END_TEST
 
 int main(void)
 {
+    hs_commands_add(hs_failover_commands);
     const TTest *tests[] = {
         tables_are_in_the_order_of_names,
         hello_3_is_a_map,

@@ -1,0 +1,67 @@
+/* rows_fleet.c - metrics of a fleet's members, and of their services. */
+#include "rows.h"
+
+#include "hearsay/dashboard_view.h"
+
+enum { SERVICES_SHOWN_MAX = 512 }; /* with passing instances, and as many without */
+
+static void put_passing(struct metrics_text *t, const struct metrics_row *row,
+                        const struct metrics_now *now)
+{
+    const struct hs_topo *topo = now->cluster->topo;
+    uint32_t shown_n[2] = {0}, n;
+    const struct hs_catalog_service *const *all = hs_catalog_select(topo, NULL, &n);
+    for (uint32_t i = 0; topo->has_list && i < n; i++) {
+        uint32_t passing_n = hs_catalog_passing(all[i]);
+        if (shown_n[passing_n > 0]++ < SERVICES_SHOWN_MAX)
+            metrics_printf(t, "%s{name=\"%s\"} %u\n", row->name, all[i]->name, passing_n);
+    }
+    for (uint32_t i = 0; topo->has_list && i < topo->outages.n; i++)
+        if (shown_n[0]++ < SERVICES_SHOWN_MAX)
+            metrics_printf(t, "%s{name=\"%s\"} 0\n", row->name, topo->outages.services[i]);
+}
+
+/* Only fleet members have these series, so an alert can tell them from other nodes. */
+static void put_members(struct metrics_text *t, const struct metrics_row *row,
+                        const struct metrics_now *now)
+{
+    const struct hs_topo *topo = now->cluster->topo;
+    uint32_t counts[HS_VIEW_STATES + 1] = {0};
+    for (uint32_t i = 0; topo->is_fleet && i < topo->nodes_n; i++)
+        counts[hs_view_state(&topo->nodes[i], &now->health->report.nodes[i])]++;
+    for (enum hs_view_state state = 0; topo->is_fleet && state < HS_VIEW_STATES; state++)
+        metrics_printf(t, "%s{state=\"%s\"} %u\n", row->name, hs_view_state_name(state),
+                       counts[state]);
+}
+
+static void put_restarting(struct metrics_text *t, const struct metrics_row *row,
+                           const struct metrics_now *now)
+{
+    const struct hs_topo *topo = now->cluster->topo;
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < topo->nodes_n; i++)
+        n += topo->nodes[i].is_restarting;
+    if (topo->is_fleet)
+        metrics_printf(t, "%s %u\n", row->name, n);
+}
+
+static void put_tolerance(struct metrics_text *t, const struct metrics_row *row,
+                          const struct metrics_now *now)
+{
+    if (now->cluster->topo->is_fleet)
+        metrics_printf(t, "%s %u\n", row->name, now->health->report.tolerated_max);
+}
+
+static const struct metrics_row rows[] = {
+    FAMILY(GAUGE, "hearsay_fleet_members", put_members, "state",
+           "Members by state: ok, suspected, unstable, failed or left. Only in a fleet."),
+    FAMILY(GAUGE, "hearsay_fleet_restarting_members", put_restarting, "",
+           "Members within the grace of a planned restart. They count as ok. Only in a fleet."),
+    FAMILY(GAUGE, "hearsay_fleet_tolerate_failed", put_tolerance, "",
+           "The number of members that fleet-tolerate-failed allows to be down. Only in a fleet."),
+    FAMILY(GAUGE, "hearsay_service_passing_instances", put_passing, "name",
+           "Passing instances of each service in the cluster. At most 512 services with such "
+           "instances are listed, and 512 without."),
+};
+
+const struct metrics_rows metrics_rows_fleet = ROWS(rows);

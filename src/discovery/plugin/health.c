@@ -1,0 +1,35 @@
+/* health.c - the health problems of the DNS server and the Consul API. */
+#include "discovery_int.h"
+
+struct discovery_facts {
+    struct hs_health_extension extension;
+    char overflow[HS_HEALTH_TEXT_LEN]; /* queries that the kernel has dropped, or "" */
+    char refusal[384];                 /* a registration that was refused, or "" */
+};
+
+static void judge(const struct hs_health_extension *x, const struct hs_health_facts *f,
+                  struct hs_health_report *r)
+{
+    const struct discovery_facts *own = (const struct discovery_facts *)x;
+    if (own->overflow[0] != '\0')
+        hs_health_add(f, r, HS_HEALTH_DNS_OVERFLOW, NULL, "", "%s", own->overflow);
+    if (own->refusal[0] != '\0')
+        hs_health_add(f, r, HS_HEALTH_REFUSED, NULL,
+                      "Correct the registration or make room for it, and register it again",
+                      "this node has refused to register %s", own->refusal);
+}
+
+bool discovery_gather(struct hs_commands_health *h, uint32_t reader)
+{
+    struct discovery_facts *own = hs_alloc(sizeof(*own));
+    (void)reader;
+    if (own == NULL)
+        return false;
+    if (discovery.dns != NULL)
+        hs_dns_describe_overflow(discovery.dns, own->overflow, sizeof(own->overflow));
+    if (discovery.consul != NULL)
+        hs_consul_refusal(discovery.consul, own->refusal, sizeof(own->refusal));
+    own->extension = (struct hs_health_extension){.judge = judge, .release = hs_free};
+    hs_health_extend(&h->facts, &own->extension);
+    return true;
+}
