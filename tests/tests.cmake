@@ -64,14 +64,14 @@ string(JOIN | replacing_headers commands_fake counted_heap owner_core owner_worl
 set(replacing_tests check_conf_rewrite check_dns_query check_store_memory check_store_start)
 set(tests_run_by_name check_core_prefilter_table check_events_table check_guard_days
                       check_guard_holds check_guard_leases_random)
-add_library(unit_main OBJECT tests/unit_main.c)
+add_library(unit_main OBJECT tests/support/unit_main.c)
 
 # tests/unit mirrors src. A file check_MODULE_WHAT.c links its module and may include the module's
 # private headers. The files MODULE_WHAT.c in the module's test directory are shared helpers.
 set(path_of_bench bench)
 foreach(module ${modules} bench)
   set(dir tests/unit/${path_of_${module}})
-  set(includes src/${path_of_${module}} ${dir} tests)
+  set(includes src/${path_of_${module}} ${dir} tests/support)
   set(libraries hs_${module})
   file(GLOB helpers CONFIGURE_DEPENDS ${dir}/${module}_*.c)
   if(helpers)
@@ -98,7 +98,7 @@ foreach(module ${modules} bench)
 endforeach()
 
 # tests/net/net_WHAT.c: real sockets and rings over loopback.
-set(includes tests)
+set(includes tests/support)
 set(libraries hs_reactor)
 file(GLOB paths CONFIGURE_DEPENDS tests/net/net_*.c)
 foreach(path ${paths})
@@ -193,7 +193,7 @@ foreach(path ${paths})
   else() # never built, but clang-tidy needs the compile command
     add_library(${name} OBJECT EXCLUDE_FROM_ALL ${path})
   endif()
-  target_include_directories(${name} PRIVATE src/${path_of_${module}} tests)
+  target_include_directories(${name} PRIVATE src/${path_of_${module}} tests/support)
   find_used_plugins(${path})
   target_link_libraries(${name} PRIVATE hs_${module} ${used})
 endforeach()

@@ -99,7 +99,7 @@ class Bench:
 
     def flags(self, path: Path) -> list[str]:
         module = layout.module_of(self.modules, path)
-        places = [*layout.include_dirs(self.root), "tests", "tools/sim", str(path.parent)]
+        places = [*layout.include_dirs(self.root), "tests/support", "tools/sim", str(path.parent)]
         if module is not None:
             places += [f"src/{module.path}", f"tests/unit/{module.path}"]
         return [*FLAGS, f'-DHS_SOURCE_DIR="{self.root}"', *(f"-I{self.root / p}" for p in places)]

@@ -139,7 +139,7 @@ class Dev(unittest.TestCase):
 
     def test_a_c_test_fails_if_a_tcase_is_in_no_suite(self):
         for more, status in ("", 0), ('tcase_create("b");', 1):
-            subprocess.run(["cc", f"-I{lib.ROOT}/tests", "-xc", "-", "-o", self.root / "t",
+            subprocess.run(["cc", f"-I{lib.ROOT}/tests/support", "-xc", "-", "-o", self.root / "t",
                             "-lcheck", "-lsubunit", "-lm"], check=True, text=True, input=f"""
                 #include "hs_test.h"
                 START_TEST(a) {{}} END_TEST

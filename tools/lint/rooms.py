@@ -115,7 +115,8 @@ def check_include(root, rel, table, where, kind, what, bad):
         places = [rel.parent] if "/" not in what else []
         places += [private] if private else []
         if rel.parts[0] == "tests":
-            places += [p for p in rel.parents if p.parts and "/" not in what]
+            shared = [*rel.parents, pathlib.PurePath("tests/support")]
+            places += [p for p in shared if p.parts and "/" not in what]
         if ".." in what or not any((root / p / what).exists() for p in places):
             bad.append(f"{what} is another module's private header")
     elif room is not None:

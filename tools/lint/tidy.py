@@ -159,8 +159,8 @@ def header_alone(src):
     cmd = [cc, "-std=c11", "-D_GNU_SOURCE", '-DHS_VERSION="0"', '-DHS_SOURCE_DIR="."', "-fsyntax-only",
            *(f"-I{src.root}/{d}" for d in layout.include_dirs(src.root)),
            f"-I{what.parent}", f"-I{src.root}/src/{room}",
-           f"-I{src.root}/tests", f"-I{src.root}/tests/unit/{room}", f"-I{src.root}/bench",
-           "-x", "c", "-"]
+           f"-I{src.root}/tests/support", f"-I{src.root}/tests/unit/{room}",
+           f"-I{src.root}/bench", "-x", "c", "-"]
     done = subprocess.run(cmd, input=f'#include "{what}"\n', text=True, capture_output=True,
                           check=False, timeout=60)
     if done.returncode != 0:
