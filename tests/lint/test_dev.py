@@ -311,7 +311,7 @@ class Dev(unittest.TestCase):
     def test_help_names_every_verb(self):
         done = self.dev("help")
         for verb in ("up", "down", "test", "build", "deps", "fmt", "lint", "asan", "tsan", "fuzz",
-                     "cover", "promises", "mutate", "ci", "nightly"):
+                     "cover", "seeded-bugs", "mutate", "ci", "nightly"):
             self.assertRegex(done.stdout, rf"\b{verb}\b")
 
     def test_down_kills_no_process_but_a_node_of_this_tree(self):

@@ -267,11 +267,11 @@ verb_cover() {
     tools/cover.py build-cover/all.json "${COVERED[@]}"
 }
 
-verb_promises() {
+verb_seeded-bugs() {
     need "${BUILD_PACKAGES[@]}" patch
     configure build
     compile build hearsay-sim hearsayd hearsay-bench check_guard_{days,leases_random}
-    tools/promises.py . "$@"
+    tools/checks/seeded_bugs.py . "$@"
 }
 
 verb_mutate() {

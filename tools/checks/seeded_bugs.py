@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""promises.py ROOT [NAME...] - checks that the simulations detect seeded bugs.
+"""seeded_bugs.py ROOT [NAME...] - checks that the simulations detect seeded bugs.
 
-Each patch in tests/promises breaks one promise. Its `run:` line has the options of hearsay-sim, and
-its `says:` line has the expected complaint. That run must pass without the patch, and fail with the
-patch in these words. Every checker in src/sim must report at least one patch. CI tries the patches
-that have the line `quick: yes`.
+Each patch in tests/seeded-bugs breaks one promise. Its `run:` line has the options of hearsay-sim,
+and its `says:` line has the expected complaint. That run must pass without the patch, and fail with
+the patch in these words. Every checker in src/sim must report at least one patch. CI tries the
+patches that have the line `quick: yes`.
 
 The patches named guard-* seed bugs into the guard. Their `run:` line gives the seed at which the
 guard's model test starts to look for the bug. That seed only saves time: if a change has shifted
@@ -176,17 +176,17 @@ def silent(root: Path, heard: list[str]) -> Iterator[str]:
 def main() -> int:
     parser = argparse.ArgumentParser(description=str(__doc__).split("\n", maxsplit=1)[0])
     parser.add_argument("root", type=Path)
-    parser.add_argument("names", nargs="*", help="parts of names in tests/promises; default: all")
+    parser.add_argument("names", nargs="*", help="parts of file names; default: all")
     parser.add_argument("--build", type=Path, help="the build directory; default: ROOT/build")
     parser.add_argument("--quick", action="store_true", help="only the patches that CI tries")
     args = parser.parse_intermixed_args()
     root = args.root.resolve()
     build = (args.build or root / "build").resolve()
-    patches = [p for p in sorted(root.glob("tests/promises/*.patch"))
+    patches = [p for p in sorted(root.glob("tests/seeded-bugs/*.patch"))
                if (not args.names or any(name in p.stem for name in args.names))
                and (not args.quick or header(p).get("quick") == "yes")]
     if not patches:
-        parser.error("no patch in tests/promises matches")
+        parser.error("no patch in tests/seeded-bugs matches")
     kinds = {p: MODELS.get(p.stem.split("-")[0], Simulator) for p in patches}
     programs = {kind: kind(root, build) for kind in set(kinds.values())}
     passed = failed = 0

@@ -12,7 +12,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 class SeededBugs(unittest.TestCase):
     def test_every_patch_applies_with_its_whole_context(self):
-        patches = sorted(ROOT.glob("tests/promises/*.patch"))
+        patches = sorted(ROOT.glob("tests/seeded-bugs/*.patch"))
         self.assertTrue(patches)
         for path in patches:
             with self.subTest(path.name):
