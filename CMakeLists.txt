@@ -145,7 +145,7 @@ endif()
 
 # tools/dev compiles sanitized builds without optimisation, which takes a quarter of the time. Under
 # AddressSanitizer CI's tests spend their time in these modules, so optimising them pays.
-# Without optimisation, the bytewise comparison of two cores in tests/support/split_step.h is unreliable.
+# Without optimisation, the bytewise comparison of two cores in split_step.h is unreliable.
 if(HS_SANITIZE MATCHES address AND NOT HS_FUZZ)
   foreach(module base wire resp topo definitions catalog prefilter core)
     target_compile_options(hs_${module} PRIVATE -O1)

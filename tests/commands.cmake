@@ -42,8 +42,8 @@ sim_batch(batch_sites batch nightly 200 35800000000001000)
 sim_batch(batch_mesh batch nightly 100 100000000000000)
 
 compute_test(models lint nightly ${tests}/models/run.sh)
-compute_test(seeded_bugs lint rest ${CMAKE_SOURCE_DIR}/tools/checks/seeded_bugs.py ${CMAKE_SOURCE_DIR}
-             --build ${CMAKE_BINARY_DIR} --quick)
+compute_test(seeded_bugs lint rest ${CMAKE_SOURCE_DIR}/tools/checks/seeded_bugs.py
+             ${CMAKE_SOURCE_DIR} --build ${CMAKE_BINARY_DIR} --quick)
 set_tests_properties(models sim_seeds PROPERTIES COST 2) # the longest
 
 # `tools/dev lint` as tests, so that the linters use the cores while other tests wait.

@@ -45,8 +45,8 @@ TABLES = {
     "recovery": script(12, "recovery.py", "--serf", "serf", "--build", BUILD,
                        "--page", published.MEASUREMENTS),
     "simulated-zone": script(10, "lost_zone.py", 5000),
-    "simulated-pairs": script(14, "../../tools/scale.py", "pairs", "2000:10"),
-    "simulated-clusters": script(3, "../../tools/scale.py", "sim", 100, 300, 1000),
+    "simulated-pairs": script(14, "scale.py", "pairs", "2000:10"),
+    "simulated-clusters": script(3, "scale.py", "sim", 100, 300, 1000),
     "simulated-fleets": script(4, "simulated.py", 100, 500, 2000),
     "simulated-reach": script(6, "reach.py", 100, 1000, 5000)}
 

@@ -1,7 +1,7 @@
 /* Directives of a data store (Redis 4.0 to 8.10, Valkey 8 and 9), so that an existing
- * redis.conf starts hearsay unchanged; tools/directives.py adds those of new versions. They are
- * read over and named in one log line; CONFIG SET accepts them, as tools set them without looking
- * back. tls-dh-params-file is among them because key exchange is by elliptic curves, and
+ * redis.conf starts hearsay unchanged; tools/servers/directives.py adds those of new versions. They
+ * are read over and named in one log line; CONFIG SET accepts them, as tools set them without
+ * looking back. tls-dh-params-file is among them because key exchange is by elliptic curves, and
  * tls-auth-clients-user because a user needs its password. Those that somebody may rely on,
  * access control first, get a warning of their own.
  */

@@ -1,1 +1,1 @@
-../../tools/mutants.py
+../../tools/checks/mutants.py

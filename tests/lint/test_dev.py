@@ -34,7 +34,7 @@ class Dev(unittest.TestCase):
         self.root = pathlib.Path(held.name).resolve()
         (self.root / "tools").mkdir()
         shutil.copy(TOOLS / "dev", self.root / "tools/dev")
-        shutil.copy(TOOLS / "interop.py", self.root / "tools/interop.py")
+        shutil.copytree(TOOLS / "servers", self.root / "tools/servers")
         shutil.copytree(TOOLS / "dev.d", self.root / "tools/dev.d")
         shutil.copytree(lib.ROOT / ".ci", self.root / ".ci")
 

@@ -61,8 +61,8 @@ class Mutate(unittest.TestCase):
                    f"int main(void) {{ return !({condition}); }}\n")
         self.write("tests/mutants.txt",
                    "".join(f"{listed_in}\n  A reason.\n    {name}\n" for name in listed))
-        done = subprocess.run([ROOT / "tools/mutate.py", self.root, *words], capture_output=True,
-                              text=True, check=False, timeout=300)
+        done = subprocess.run([ROOT / "tools/checks/mutate.py", self.root, *words],
+                              capture_output=True, text=True, check=False, timeout=300)
         return done.returncode, done.stdout + done.stderr
 
     def test_three_of_five_fail_and_a_mutant_that_does_not_compile_is_not_counted(self):

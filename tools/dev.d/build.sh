@@ -145,7 +145,7 @@ verb_interop() {
     for server in "${servers[@]}"; do
         interop_with "$server" "${arguments[@]}" || status=1
     done
-    tools/interop.py "${page[@]}" "${REPORTS[@]}"
+    tools/servers/interop.py "${page[@]}" "${REPORTS[@]}"
     return $status
 }
 
@@ -154,7 +154,7 @@ verb_interop() {
 verb_sim() {
     verb_build
     case ${1:-} in
-    --scale) tools/scale.py sim "${@:2}" ;;
+    --scale) bench/scripts/scale.py sim "${@:2}" ;;
     *) build/hearsay-sim --jobs $((JOBS < 64 ? JOBS : 64)) "$@" ;; # it has no more
     esac
 }

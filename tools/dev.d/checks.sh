@@ -264,7 +264,7 @@ verb_cover() {
     first=${objects[0]#-object=}
     llvm-cov export "$first" "${objects[@]:1}" -instr-profile build-cover/all.profdata \
         -skip-expansions -skip-functions >build-cover/all.json
-    tools/cover.py build-cover/all.json "${COVERED[@]}"
+    tools/checks/cover.py build-cover/all.json "${COVERED[@]}"
 }
 
 verb_seeded-bugs() {
@@ -276,7 +276,7 @@ verb_seeded-bugs() {
 
 verb_mutate() {
     need_build
-    tools/mutate.py . "$@"
+    tools/checks/mutate.py . "$@"
 }
 
 # Builds and installs the programs as a packager would, without Check and Python, and without

@@ -4,7 +4,7 @@
  * lagging node suspects other members later, and sends fewer and larger frames.
  *
  * The load state cannot replace the lag, because an idle voter must remember that its peers are
- * slow. Otherwise 2,000 processes on one host do not recover from a mass failure (tools/crowd.py).
+ * slow. Otherwise 2,000 processes on one host do not recover from a mass failure.
  */
 #include "cluster/calls.h"
 

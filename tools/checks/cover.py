@@ -9,9 +9,10 @@ import json
 import sys
 from pathlib import Path
 
-from lint import layout
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "lint"))
+import layout
 
-ROOT = Path(__file__).resolve().parents[1]
+ROOT = Path(__file__).resolve().parents[2]
 ENOUGH = 95
 
 

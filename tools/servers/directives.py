@@ -15,7 +15,7 @@ import tempfile
 import textwrap
 import time
 
-ROOM = pathlib.Path(__file__).resolve().parent.parent / "src/conf"
+ROOM = pathlib.Path(__file__).resolve().parents[2] / "src/conf"
 LIST = re.compile(r"(?<=conf_ignored\[\] = \{\n)(.*?)(?=    NULL,\n\};)", re.DOTALL)
 START_S = 10
 

@@ -24,7 +24,7 @@ from pathlib import Path
 import mutants
 from mutants import Mutant
 
-sys.path.insert(0, str(Path(__file__).resolve().parent / "lint"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "lint"))
 import layout  # noqa: E402
 
 THRESHOLD_PERCENT = 80

@@ -15,8 +15,7 @@ import pathlib
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[1]
-sys.path.insert(0, str(ROOT / "bench/scripts"))
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 import published
 
 SIM = pathlib.Path(os.environ.get("HS_SIM", ROOT / "build" / "hearsay-sim"))

@@ -13,7 +13,7 @@ import sys
 import xml.etree.ElementTree as tree
 from typing import NamedTuple
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 PAGE = ROOT / "docs/reference/compatibility.md"
 BEGIN, END = "<!-- interop -->", "<!-- end interop -->"
 

@@ -1,1 +1,0 @@
-../bench/scripts/crowd.py
