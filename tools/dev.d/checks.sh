@@ -279,6 +279,24 @@ verb_mutate() {
     tools/checks/mutate.py . "$@"
 }
 
+# Headers with an #error hide the plug-ins' libraries, which the other builds need on this machine.
+verb_small() {
+    local hidden=$ROOT/build-small/hidden header
+    need_dev
+    for header in curl/curl.h ldns/ldns.h jansson.h libnftnl/rule.h; do
+        mkdir -p "$(dirname "$hidden/$header")"
+        echo '#error only a plug-in may use this library' >"$hidden/$header"
+    done
+    configure build-small -DHS_FAILOVER=OFF -DHS_DISCOVERY=OFF "-DCMAKE_C_FLAGS=-I$hidden"
+    ! grep -E '^(CURL|LDNS|JANSSON|NFTNL)_' build-small/CMakeCache.txt ||
+        die "the small build looks for the library of a plug-in (above)"
+    compile build-small
+    build-small/hearsay-bench --mode flood --peers 1000 --duration 2s --rounds 1 --compare \
+        "$ROOT/build-small/hearsayd --port {port} --bind 127.0.0.1" \
+        "redis-server --port {port} --bind 127.0.0.1 --cluster-enabled yes"
+    run_tests build-small
+}
+
 # Builds and installs the programs as a packager would, without Check and Python, and without
 # optimisation. Then checks that a seed gives the same simulation with every compiler.
 verb_other-builds() {
