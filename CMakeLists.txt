@@ -48,7 +48,7 @@ foreach(plugin failover discovery)
   endif()
 endforeach()
 
-include(tools/libraries.cmake)
+include(tools/cmake/libraries.cmake)
 
 # A module is one static library of all C files under src/PATH. Its name is the last part of PATH.
 # Its public headers are include/hearsay/NAME.h, or those after HEADERS. It may use only the

@@ -16,8 +16,8 @@ endforeach()
 add_custom_command(
   OUTPUT ${pages}
   COMMAND ${CMAKE_COMMAND} -E env "HS_EMULATOR=${CMAKE_CROSSCOMPILING_EMULATOR}"
-          ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tools/manual.py ${made} ${program_files}
-  DEPENDS ${programs} ${CMAKE_SOURCE_DIR}/tools/manual.py
+          ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tools/cmake/manual.py ${made} ${program_files}
+  DEPENDS ${programs} ${CMAKE_SOURCE_DIR}/tools/cmake/manual.py
   VERBATIM)
 
 set(gzipped)

@@ -11,7 +11,7 @@ import tempfile
 
 import lib
 
-DEMO = pathlib.Path(__file__).resolve().parents[2] / "tools/demo_cluster.py"
+DEMO = pathlib.Path(__file__).resolve().parents[2] / "tools/demo/demo_cluster.py"
 PORT = lib.free_port(30)
 
 

@@ -23,7 +23,8 @@ class Manual(CtlCase):
 
     def test_commands_are_in_the_man_page_and_the_completions(self):
         out = self.directory()
-        self.expect(run(ROOT / "tools/manual.py", out, BUILD / "hearsayd", BUILD / "hearsayctl"), 0)
+        programs = BUILD / "hearsayd", BUILD / "hearsayctl"
+        self.expect(run(ROOT / "tools/cmake/manual.py", out, *programs), 0)
         self.assertIn(".It switchover NODE", (out / "man/hearsayctl.1").read_text())
         self.assertRegex((out / "zsh/_hearsayctl").read_text(), "switchover .*pause resume")
         for words, offered in (("-p 7000 s", "status switchover services"), ("-p s", ""),

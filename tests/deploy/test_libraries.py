@@ -21,7 +21,7 @@ class Libraries(lib.Case):
         self.project = self.directory()
         (self.project / "CMakeLists.txt").write_text(
             "cmake_minimum_required(VERSION 3.25)\nproject(libraries C)\n"
-            f'include("{lib.ROOT}/tools/libraries.cmake")\n')
+            f'include("{lib.ROOT}/tools/cmake/libraries.cmake")\n')
 
     def prefix(self, versions):
         """Returns the option that makes CMake find libraries of these versions."""

@@ -25,7 +25,7 @@ class Manual(unittest.TestCase):
         cls.held = tempfile.TemporaryDirectory()
         cls.addClassCleanup(cls.held.cleanup)
         cls.dir = pathlib.Path(cls.held.name)
-        done = out(ROOT / "tools/manual.py", cls.dir, *(BUILD / p for p in PROGRAMS))
+        done = out(ROOT / "tools/cmake/manual.py", cls.dir, *(BUILD / p for p in PROGRAMS))
         if done.returncode != 0:
             raise RuntimeError(done.stderr)
         cls.help = {p: out(BUILD / p, "--help").stdout for p in PROGRAMS}

@@ -148,8 +148,8 @@ class Consumers(DiscoveryCase):
         self.becomes(lambda: series(alert, "name"), {"web": "1"})
 
     def test_the_demo(self):
-        output = subprocess.check_output([sys.executable, ROOT / "tools/demo_fleet.py"], text=True,
-                                         timeout=200)
+        output = subprocess.check_output([sys.executable, ROOT / "tools/demo/demo_fleet.py"],
+                                         text=True, timeout=200)
         self.assertRegex(output, r"upgrade +8 members .*: 0 answers changed; 0 of [1-9]")
         self.assertRegex(output, r"client +[1-9][\d,]+ requests in total, 0 failed")
 

@@ -219,7 +219,8 @@ class Dev(unittest.TestCase):
             steps.write('step() { echo "${*:2}"; }\n')
         nightly = {line.removeprefix("tools/dev ")
                    for line in self.dev("nightly").stdout.splitlines()}
-        self.assertLessEqual({"asan", "tsan", "other-builds", "promises", "fuzz all 400", "deploy",
+        self.assertLessEqual({"asan", "tsan", "other-builds", "seeded-bugs", "small",
+                              "fuzz all 400", "deploy",
                               "observe", "interop chosen", "clients", "previous", "cover",
                               "test --nightly"}, nightly)
         self.assertEqual(sorted(log.stem for log in self.root.glob("build/logs/nightly/*")),

@@ -62,7 +62,8 @@ stop_nodes() {
 
 verb_down() {
     STOPPED=()
-    if [ -d build/demo ] && /usr/bin/python3 tools/demo.py stop && [ -z "$(our_nodes)" ]; then
+    if [ -d build/demo ] && /usr/bin/python3 tools/demo/demo.py stop &&
+        [ -z "$(our_nodes)" ]; then
         return
     fi
     stop_nodes

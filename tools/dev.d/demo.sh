@@ -12,7 +12,7 @@ verb_demo() {
         [ "$1" != fleet ] || need haproxy
         [ -x build/hearsayd ] || say "Building hearsay. The first build takes about two minutes."
         build_to_try
-        exec /usr/bin/python3 "tools/demo_$1.py" "${@:2}"
+        exec /usr/bin/python3 "tools/demo/demo_$1.py" "${@:2}"
         ;;
     *) die "demo: unknown option '$1'; use 'demo cluster', 'demo fleet', 'demo' or 'demo --stay'" ;;
     esac
@@ -25,7 +25,7 @@ verb_demo() {
         die "port $busy is in use. 'tools/dev down' stops this tree's demo or cluster;" \
             "'ss -ltnp sport = :$busy' shows any other program that uses the port."
     build_to_try
-    /usr/bin/python3 tools/demo.py "$@"
+    /usr/bin/python3 tools/demo/demo.py "$@"
 }
 
 # stock_servers [VERSION|all]: the programs of that version, such as 7.0 or valkey-8.1.

@@ -42,7 +42,7 @@ verb_on() {
         mkdir -p "$dir" "build-on/$name/$dir"
         options+=("--bind=$ROOT/build-on/$name/$dir:/src/$dir")
     done
-    [ "$arch" = amd64 ] || options+=("--setenv=CMAKE_TOOLCHAIN_FILE=/src/tools/$arch.cmake"
+    [ "$arch" = amd64 ] || options+=("--setenv=CMAKE_TOOLCHAIN_FILE=/src/tools/cmake/$arch.cmake"
         --setenv=HS_IO_BACKEND=epoll) # qemu has no io_uring
     if [ "$name" = container ]; then
         options+=("--drop-capability=$FEWER" "--system-call-filter=~$URING")

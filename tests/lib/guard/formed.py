@@ -1,1 +1,1 @@
-../../../tools/formed.py
+../../../tools/demo/formed.py

@@ -16,7 +16,7 @@ import typing
 from demo import HOST, Trouble
 from demo_cluster import WAIT_S, Node, free_ports, kill, report, run, wait_for_all
 
-GUIDE = pathlib.Path(__file__).resolve().parents[1] / "docs/guides/discovery.md"
+GUIDE = pathlib.Path(__file__).resolve().parents[2] / "docs/guides/discovery.md"
 BACKENDS, WINDOW, PAUSE_S = 8, 40, 0.005
 
 

@@ -25,8 +25,9 @@ import redis.crc  # type: ignore[import]
 
 import formed
 
-ROOT = pathlib.Path(__file__).resolve().parents[1]
-HEARSAYD = os.environ.get("HS_HEARSAYD", ROOT / "build" / "hearsayd")
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+BUILD = pathlib.Path(os.environ.get("HS_BUILD", ROOT / "build"))
+HEARSAYD = os.environ.get("HS_HEARSAYD", BUILD / "hearsayd")
 HOME = ROOT / "build" / "demo"
 HOST = "127.0.0.1"
 SERVERS, GUARDS = range(7000, 7006), range(7100, 7103)
