@@ -17,13 +17,17 @@ RUN tools/dev package
 FROM $BASE
 COPY --from=build /src/build-package/hearsay_*.deb /tmp/
 # redis-cli is for people, and for what Kubernetes runs before it stops a node. HTTPS checks
-# need ca-certificates.
-RUN apt-get update \
+# need ca-certificates. The user's number must not change, because it owns the files of volumes.
+RUN groupadd --system --gid 999 hearsay \
+    && useradd --system --uid 999 --gid 999 --home-dir /var/lib/hearsay \
+        --shell /usr/sbin/nologin hearsay \
+    && apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
         /tmp/hearsay_*.deb redis-tools ca-certificates \
     && rm -rf /tmp/hearsay_*.deb /var/lib/apt/lists/* /var/cache/apt/*.bin \
     && install -d -o hearsay -g hearsay -m 0750 /var/lib/hearsay
-USER hearsay
+USER 999:999
+WORKDIR /var/lib/hearsay
 VOLUME /var/lib/hearsay
 EXPOSE 6379 16379
 STOPSIGNAL SIGTERM
