@@ -18,7 +18,10 @@ build_for_packages() {
     flags="$(dpkg-buildflags --get CFLAGS) $(dpkg-buildflags --get CPPFLAGS)"
     CFLAGS="$flags -fPIE" LDFLAGS="$(dpkg-buildflags --get LDFLAGS) -pie" configure $PACKAGE_DIR \
         -DCMAKE_BUILD_TYPE=Release -DCMAKE_INSTALL_PREFIX=/usr -DBUILD_TESTING=OFF
-    compile $PACKAGE_DIR deploy
+    say "Compiling the programs, which takes a few minutes the first time"
+    with_huge_pages cmake --build $PACKAGE_DIR -j "$JOBS" --target deploy |
+        sed -uE 's,^\[([0-9]*00)/([0-9]+)\] .*,  \1 of \2 files,; /^\[[0-9]+\//d' >&2 ||
+        die "the build in $PACKAGE_DIR failed (above)"
 }
 
 package_deb() {
@@ -42,6 +45,7 @@ package_tar() {
     mv $stage/usr/share/zsh/{vendor-completions,site-functions}
     sed -i 's,^ExecStart=/usr/,&local/,' $stage/usr/lib/systemd/system/*.service
     install deploy/send-command $stage/usr/share/hearsay
+    say "Bundling the libraries"
     deploy/bundle.sh $stage/usr ||
         die "the programs cannot be made portable (above). The archive must be built on Debian 12."
     mv $stage/usr "$stage/$name"
