@@ -70,13 +70,16 @@ metadata:
     kubernetes.io/service-account.name: hearsay-admin
 ---
 # Source: hearsay/templates/configmap.yaml
+# Each version of the settings has its own name, so a pod keeps its settings until it is replaced.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: hearsay
+  name: hearsay-1bd6323c6f
   labels:
     app.kubernetes.io/name: hearsay
     app.kubernetes.io/instance: hearsay
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
 data:
   hearsay.conf: |
     port 6379
@@ -162,10 +165,9 @@ spec:
         app.kubernetes.io/name: hearsay
         app.kubernetes.io/instance: hearsay
       annotations:
-        # A change of the configuration changes this value, which restarts the pods.
-        checksum/config: 7a25eea5438b55e25227bbf7907a44468f6cdd6bd4b17ed30769091c759e63cb
-        prometheus.io/scrape: "true"
+        kubectl.kubernetes.io/default-container: hearsayd
         prometheus.io/port: "9121"
+        prometheus.io/scrape: "true"
     spec:
       automountServiceAccountToken: false
       securityContext:
@@ -231,7 +233,18 @@ spec:
             - $(POD_IP)
             - --cluster-announce-hostname
             - $(POD_NAME).hearsay-nodes.$(POD_NAMESPACE).svc.cluster.local
+            - --availability-zone
+            - $(ZONE)
+            # `hearsayctl create` and `status` learn from this tag which pods share a node.
+            - --cluster-announce-tag
+            - kubernetes.io/hostname=$(NODE_NAME)
           env:
+            - name: NODE_NAME
+              valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
+            - name: ZONE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['topology.kubernetes.io/zone']
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             - name: POD_NAME
@@ -252,10 +265,11 @@ spec:
             httpGet: {path: /healthz, port: metrics}
             periodSeconds: 5
             timeoutSeconds: 3
+          # The node answers until the Service has stopped sending clients to it.
           lifecycle:
             preStop:
               exec:
-                command: [/usr/share/hearsay/hand-over, "30"]
+                command: [/bin/sh, -c, "sleep 5; /usr/share/hearsay/hand-over 30"]
           ports:
             - name: client
               containerPort: 6379
@@ -296,6 +310,13 @@ spec:
           imagePullPolicy: IfNotPresent
           command: [/usr/share/hearsay/meet-peers]
           args: ["hearsay-nodes", "16379"]
+          # A node that is alone knows no slots, and must get no clients from the Service. A new
+          # node has the delay to meet its peers. The operator creates the file before a leave.
+          readinessProbe:
+            exec: {command: [test, "!", -e, /dev/shm/leaving]}
+            initialDelaySeconds: 10
+            periodSeconds: 5
+            timeoutSeconds: 5
           env:
             - name: HEARSAY_PORT
               value: "6379"
@@ -315,7 +336,7 @@ spec:
             seccompProfile: {type: RuntimeDefault}
       volumes:
         - name: config
-          configMap: {name: hearsay}
+          configMap: {name: hearsay-1bd6323c6f}
         - name: auth
           emptyDir: {medium: Memory}
   volumeClaimTemplates:

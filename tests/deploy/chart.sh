@@ -85,7 +85,7 @@ lacks observing meet-peers
 # An unquoted yes or no is a boolean in YAML.
 render acting -f $GUARDS -f - <<<'guard: {mode: yes}'
 has acting 'guard yes'
-lacks acting "$(grep checksum/config "$WORK/observing.out")"
+lacks acting "$(grep 'configMap:' "$WORK/observing.out")"
 render dashboard -f - <<<'guard: {mode: no, monitor: ["192.0.2.1:6379", "192.0.2.2:6379"]}'
 has dashboard 'guard no' 'monitor 192.0.2.1:6379 192.0.2.2:6379'
 
@@ -159,8 +159,38 @@ lacks unranked priorityClassName
 has fleet preStop
 
 # Without access to the cluster, an upgrade cannot know that the release was open.
-render upgraded --is-upgrade
+render upgraded --is-upgrade --no-hooks
 cmp "$WORK/defaults.out" "$WORK/upgraded.out" || fail "a second rendering differs"
+render checked --is-upgrade -f $NODES -f - <<'YAML'
+imagePullSecrets: [{name: first}, second]
+nodeSelector: {pool: 1}
+tolerations: [{key: reserved, operator: Exists}]
+podLabels: {team: 7, app.kubernetes.io/name: replaced}
+podAnnotations: {prometheus.io/scrape: false}
+service: {clusterIP: 10.96.0.20}
+YAML
+has checked 'helm.sh/hook: pre-upgrade' 'clusterIP: "10.96.0.20"'
+lacks checked '"replaced"'
+for wanted in '3 name: "first"' '3 name: "second"' '3 "team": "7"' '3 scrape: "false"' \
+    '2 "pool": "1"' '2 "key":"reserved"' '1 sidecar.istio.io'; do
+    [ "$(grep -cF "${wanted#* }" "$WORK/checked.out")" = "${wanted%% *}" ] ||
+        fail "the number of pods is not as in '$wanted'"
+done
+has defaults kubernetes.io/hostname= --availability-zone
+render zoned --set 'extraConfig=availability-zone a'
+lacks zoned --availability-zone
+
+# Releases without a schema accepted all of these values.
+render loose --set-string replicas=3,port=7000,anonymousAdmin=false,nodeTimeoutMs=5s \
+    --set image.tag=2,resources.cpu=1,dns.port=,consul=null,everyNode.zones= \
+    --set replicaCount=3,resources.limits.memory=1Gi,global.team=a
+has loose 'ignores these unknown values: replicaCount, resources.limits.'
+lacks checked 'unknown values'
+for value in replicas=many port=70000 image.pullPolicy=Sometimes resources.memory=1GB \
+    tolerations=all; do
+    refuses schema --set $value
+done
+
 render open --set anonymousAdmin=true
 has open 'protected-mode no' '# WARNING'
 lacks open 'user default'
@@ -177,7 +207,7 @@ refuses 'dns.port must be 1024 or more' -f $NODES --set dns.port=53
 refuses 'needs fleet.name, because' --set storage.persistent=false
 refuses 'both set' -f $GUARDS --set guard.join=192.0.2.1:6379
 
-node "$WORK/validate.js" "$WORK"/*.out "$WORK/sidecar.yaml"
+node "$WORK/validate.js" "$WORK"/*.out "$WORK/sidecar.yaml" deploy/kubernetes/example-pod.yaml
 
 # The validator must reject a wrong type and a misspelled field name.
 for change in 's/periodSeconds: 5/periodSeconds: often/' \

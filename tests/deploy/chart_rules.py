@@ -2,6 +2,7 @@
 """chart_rules.py DIRECTORY HEARSAYD - checks the manifests that chart.sh has rendered: whom the
 NetworkPolicy admits to the bus port, that the served ports are open, and that the memory limit
 covers the worst case."""
+import json
 import pathlib
 import re
 import subprocess
@@ -61,6 +62,16 @@ def check_seeds(name):
     assert not manifest(name, "Service")["spec"]["selector"].items() <= labels.items(), labels
 
 
+def check_schema(values, schema):
+    assert values.keys() == schema["properties"].keys(), values.keys() ^ schema["properties"].keys()
+    for name, part in schema["properties"].items():
+        if "properties" in part:
+            check_schema(values[name], part)
+
+
+CHART = pathlib.Path("deploy/kubernetes/chart")
+check_schema(yaml.safe_load((CHART / "values.yaml").read_text()),
+             json.loads((CHART / "values.schema.json").read_text()))
 for values, expected in (("defaults", {"release"}), ("observing", {"release"}),
                          ("keyless", {"release", "labelled"}), ("fleet", set(PEERS))):
     assert admitted(values) == expected, f"{values}: the bus port admits {admitted(values)}"

@@ -2,7 +2,7 @@
 # release: sets the version, and commits it.
 
 # tests/deploy/test_version.py fails if another file under deploy/ names a version.
-VERSION_COPIES=(deploy/kubernetes/{chart/Chart.yaml,hearsay.yaml,agent-sidecar.yaml})
+VERSION_COPIES=(deploy/kubernetes/{chart/Chart,hearsay,agent-sidecar,example-pod}.yaml)
 
 # tools/version/describe.cmake recognises a release by this commit.
 verb_release() {

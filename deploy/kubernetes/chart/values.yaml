@@ -1,5 +1,5 @@
 # Number of nodes. Three masters with one replica each is the smallest cluster that survives the
-# loss of a node. You assign the slots once: see docs/guides/deployment.md.
+# loss of a node. You assign the slots once: see docs/guides/kubernetes.md.
 # With everyNode, these pods are the seeds.
 replicas: 6
 
@@ -8,6 +8,20 @@ image:
   # Empty: the version of the chart.
   tag: ""
   pullPolicy: IfNotPresent
+# The Secrets for a private registry, such as [{name: registry}].
+imagePullSecrets: []
+
+# Where the StatefulSet's pods run. everyNode has its own settings.
+nodeSelector: {}
+tolerations: []
+# For all pods.
+podLabels: {}
+podAnnotations: {}
+
+service:
+  # A free address of the cluster's range for Services, which then survives a reinstallation. An
+  # installed Service cannot change its address. Empty: Kubernetes chooses the address.
+  clusterIP: ""
 
 port: 6379
 busPort: 16379
@@ -26,9 +40,10 @@ nodesMax: ""
 maxclients: 1000
 # Network threads. The state-owner thread comes in addition.
 reactors: 1
-# Networks that may connect to the bus. "auto" allows all private networks.
+# Networks that may connect to the bus. "auto" allows all private networks, and any address
+# with a key. Without a key, name the pods' network if it is public IPv6 or in 240.0.0.0/4.
 busAllow: auto
-# Additional lines for hearsay.conf.
+# Additional lines for hearsay.conf. A line replaces the chart's line of that directive, also `join`.
 extraConfig: ""
 
 # true: a pod stays pending rather than unbalance the zones. Every host then needs the label
@@ -41,6 +56,9 @@ fleet:
   # Name of a Secret whose key `keys` is the cluster-key-file. Without a key, only pods with the
   # label hearsay-fleet: NAME can join.
   keySecret: ""
+  # Adding, removing or replacing keySecret splits a running release until all pods have restarted.
+  # Such an upgrade needs the new name here too, or "none".
+  confirmKeySecret: ""
   # Up to this many failed members, or this share of them, are not a problem. Empty: none.
   tolerateFailed: ""
   # How long the fleet keeps the instances of a stopped pod. A pod that is not back by then has left.
@@ -72,7 +90,8 @@ everyNode:
   # Empty: system-node-critical. Such a pod finds room on a full node. It also stops after the
   # applications when its node shuts down, and so can still withdraw their instances.
   priorityClassName: ""
-  # A number: the chart creates and uses a PriorityClass with this value instead. 0: no class.
+  # A number: the chart creates and uses a PriorityClass with this value instead. 0: no class,
+  # and no ResourceQuota, which a namespace's administrator may not create.
   priority:
   # true: the annotations ask Prometheus to scrape every member, and not only the seeds.
   scrape: false
@@ -134,11 +153,12 @@ storage:
   # false: a fleet's seeds need no StorageClass, but a replaced seed is a new member without
   # registrations. auto: true, unless everyNode is installed in a cluster without a default
   # StorageClass. A change needs `kubectl delete statefulset RELEASE --cascade=orphan` first.
+  # With everyNode, auto needs the right to list StorageClasses.
   persistent: auto
   size: 64Mi
   class: ""
 
-# Empty selects the runtime's default profile, which refuses io_uring, so the nodes use epoll.
+# Empty selects the runtime's default profile, which may refuse io_uring. The nodes then use epoll.
 # For io_uring, copy deploy/seccomp.json below /var/lib/kubelet/seccomp on every host and give
 # its relative path here.
 seccompProfile: ""

@@ -32,12 +32,22 @@ claims. Without access to the cluster, lookup finds nothing, and the pods get cl
 {{- end -}}
 {{- else if and (eq $chosen "auto") (.Values.everyNode).enabled (not .Values.storage.class) -}}
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name -}}
-{{- $classes := lookup "storage.k8s.io/v1" "StorageClass" "" "" -}}
 {{- if $installed -}}
 {{- if not $installed.spec.volumeClaimTemplates -}}yes{{- end -}}
-{{- else if and $classes (not (contains "is-default-class\":\"true\"" (toJson $classes))) -}}yes
+{{- else -}}
+{{- include "hearsay.lacksDefaultClass (without the right to list StorageClasses, set storage.persistent)" . -}}
 {{- end -}}
 {{- end -}}
+{{- end -}}
+
+{{/* A template cannot catch a refused lookup, but Helm's error shows this name. */}}
+{{- define "hearsay.lacksDefaultClass (without the right to list StorageClasses, set storage.persistent)" -}}
+{{- $classes := lookup "storage.k8s.io/v1" "StorageClass" "" "" -}}
+{{- if and $classes (not (contains "is-default-class\":\"true\"" (toJson $classes))) -}}yes{{- end -}}
+{{- end -}}
+
+{{- define "hearsay.configName" -}}
+{{ .Release.Name }}-{{ include "hearsay.settings" . | sha256sum | trunc 10 }}
 {{- end -}}
 
 {{/* Addresses separated by spaces, from a string or from a list. */}}
@@ -59,18 +69,6 @@ claims. Without access to the cluster, lookup finds nothing, and the pods get cl
 {{/* Non-empty if the configuration in the argument sets the login of the default user. */}}
 {{- define "hearsay.setsLogin" -}}
 {{- if regexMatch "(?im)^\\s*(requirepass|user\\s+default)\\s" . -}}yes{{- end -}}
-{{- end -}}
-
-{{/*
-Non-empty if the installed release gives every client administrative commands. Without access to
-the cluster, as in `helm template`, lookup finds nothing, and the result is the safe default.
-*/}}
-{{- define "hearsay.wasOpen" -}}
-{{- if .Release.IsUpgrade -}}
-{{- $files := (lookup "v1" "ConfigMap" .Release.Namespace .Release.Name).data | default dict -}}
-{{- $text := values $files | join "\n" -}}
-{{- if and (contains "protected-mode no" $text) (not (include "hearsay.setsLogin" $text)) -}}yes{{- end -}}
-{{- end -}}
 {{- end -}}
 
 {{/*

@@ -5,18 +5,46 @@
           imagePullPolicy: {{ .Values.image.pullPolicy }}
 {{- end }}
 
-{{- define "hearsay.annotations" }}
-      annotations:
-        # A change of the configuration changes this value, which restarts the pods.
-        checksum/config: {{ include (print .Template.BasePath "/configmap.yaml") . | sha256sum }}
+{{/* Continues a pod's labels. The labels of the selectors cannot be replaced. */}}
+{{- define "hearsay.podLabels" }}
+{{- range $key, $value := omit (.Values.podLabels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" "hearsay-zone" }}
+        {{ quote $key }}: {{ toString $value | quote }}
+{{- end }}
 {{- end }}
 
-{{- define "hearsay.scrape" }}
-        prometheus.io/scrape: "true"
-        prometheus.io/port: "{{ .Values.metricsPort }}"
+{{/* The arguments are the values, and whether Prometheus should scrape the pod. */}}
+{{- define "hearsay.annotations" }}
+{{- $values := first . }}
+{{- $all := dict "kubectl.kubernetes.io/default-container" "hearsayd" }}
+{{- if last . }}
+{{- $_ := merge $all (dict "prometheus.io/scrape" "true" "prometheus.io/port" (toString $values.metricsPort)) }}
+{{- end }}
+{{- range $key, $value := $values.podAnnotations }}
+{{- $_ := set $all $key (toString $value) }}
+{{- end }}
+      annotations:
+{{- toYaml $all | nindent 8 }}
+{{- end }}
+
+{{- define "hearsay.scheduling" }}
+{{- with .Values.nodeSelector }}
+      nodeSelector:
+{{- range $key, $value := . }}
+        {{ quote $key }}: {{ toString $value | quote }}
+{{- end }}
+{{- end }}
+{{- with .Values.tolerations }}
+      tolerations: {{ toJson . }}
+{{- end }}
 {{- end }}
 
 {{- define "hearsay.podSecurity" }}
+{{- with .Values.imagePullSecrets }}
+      imagePullSecrets:
+{{- range . }}
+        - name: {{ if kindIs "map" . }}{{ quote .name }}{{ else }}{{ quote . }}{{ end }}
+{{- end }}
+{{- end }}
       automountServiceAccountToken: false
 {{- if (.Values.fleet).keySecret }}
       shareProcessNamespace: true # for the container `keys`
@@ -90,6 +118,10 @@
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
+{{- include "hearsay.mounts" . }}
+{{- end }}
+
+{{- define "hearsay.mounts" }}
           volumeMounts:
             - name: state
               mountPath: /var/lib/hearsay
@@ -154,7 +186,11 @@
 {{- define "hearsay.volumes" }}
       volumes:
         - name: config
-          configMap: {name: {{ .Release.Name }}}
+          configMap: {name: {{ include "hearsay.configName" . }}}
+{{- include "hearsay.secretVolumes" . }}
+{{- end }}
+
+{{- define "hearsay.secretVolumes" }}
 {{- if (.Values.fleet).keySecret }}
         - name: keys
           secret: {secretName: {{ .Values.fleet.keySecret }}, defaultMode: 0440}

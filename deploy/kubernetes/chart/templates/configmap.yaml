@@ -1,11 +1,4 @@
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: {{ .Release.Name }}
-  labels:
-    app.kubernetes.io/name: hearsay
-    app.kubernetes.io/instance: {{ .Release.Name }}
-data:
+{{- define "hearsay.settings" }}
   hearsay.conf: |
     port {{ .Values.port }}
     cluster-port {{ .Values.busPort }}
@@ -49,7 +42,7 @@ data:
 {{- end }}
 {{- if (.Values.dns).port }}
 {{- if and (.Values.everyNode).enabled (lt (int .Values.dns.port) 1024) }}
-{{- fail "With everyNode, dns.port must be 1024 or more, because the members do not run as root. Forward the domain in CoreDNS instead; see docs/guides/deployment.md." }}
+{{- fail "With everyNode, dns.port must be 1024 or more, because the members do not run as root. Forward the domain in CoreDNS instead; see docs/guides/kubernetes.md." }}
 {{- end }}
     dns-port {{ .Values.dns.port }}
     dns-bind {{ or .Values.metricsBind "0.0.0.0" }}
@@ -85,4 +78,30 @@ data:
 {{- if .Values.extraConfig }}
     include /etc/hearsay/extra.conf
   extra.conf: {{ quote .Values.extraConfig }}
+{{- end }}
+{{- end }}
+{{- include "hearsay.checkKeyChange" . -}}
+# Each version of the settings has its own name, so a pod keeps its settings until it is replaced.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "hearsay.configName" . }}
+  labels:
+    app.kubernetes.io/name: hearsay
+    app.kubernetes.io/instance: {{ .Release.Name }}
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+data:
+{{- include "hearsay.settings" . }}
+{{- range $name, $data := include "hearsay.earlierSettings" . | fromJson }}
+---
+# The settings of an earlier revision, which pods may still use.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+  labels:
+    app.kubernetes.io/name: hearsay
+    app.kubernetes.io/instance: {{ $.Release.Name }}
+data: {{ toJson $data }}
 {{- end }}

@@ -58,10 +58,8 @@ spec:
         app.kubernetes.io/name: hearsay-member
         app.kubernetes.io/instance: {{ .Release.Name }}
         hearsay-zone: {{ quote $zone }}
-{{- include "hearsay.annotations" . }}
-{{- if $node.scrape }}
-{{- include "hearsay.scrape" . }}
-{{- end }}
+{{- include "hearsay.podLabels" . }}
+{{- include "hearsay.annotations" (list .Values $node.scrape) }}
     spec:
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet # for the seeds' name

@@ -30,6 +30,9 @@ metadata:
     app.kubernetes.io/name: hearsay
     app.kubernetes.io/instance: {{ .Release.Name }}
 spec:
+{{- with (.Values.service).clusterIP }}
+  clusterIP: {{ quote . }}
+{{- end }}
   selector:
     app.kubernetes.io/name: hearsay
     app.kubernetes.io/instance: {{ .Release.Name }}

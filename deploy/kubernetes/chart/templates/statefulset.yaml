@@ -1,3 +1,10 @@
+{{- $hasSlots := not (or (include "hearsay.guards" .) (.Values.fleet).name) }}
+{{- $setsZone := regexMatch "(?im)^\\s*availability-zone\\s" (.Values.extraConfig | default "") }}
+{{- $takesZone := or (.Values.everyNode).enabled (and $hasSlots (not $setsZone)) }}
+{{- $needsZone := and (.Values.everyNode).enabled (.Values.everyNode).zones }}
+{{- with include "hearsay.unknownValues" . }}
+# {{ . }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -21,10 +28,11 @@ spec:
       labels:
         app.kubernetes.io/name: hearsay
         app.kubernetes.io/instance: {{ .Release.Name }}
-{{- include "hearsay.annotations" . }}
-{{- include "hearsay.scrape" . }}
+{{- include "hearsay.podLabels" . }}
+{{- include "hearsay.annotations" (list .Values true) }}
     spec:
 {{- include "hearsay.podSecurity" . }}
+{{- include "hearsay.scheduling" . }}
       # Covers the preStop hook and the shutdown.
       terminationGracePeriodSeconds: 60
       # Spread the pods over zones, and then over hosts.
@@ -53,6 +61,10 @@ spec:
       containers:
         - name: hearsayd
 {{- include "hearsay.image" . }}
+{{- if $needsZone }}
+          # All other members have a zone. Without a zone label, a seed's node stands for its zone.
+          command: [/bin/sh, -c, 'exec hearsayd "$@" --availability-zone "${ZONE:-$NODE_NAME}"', sh]
+{{- end }}
           # A restarted pod has a new address and the same name. The node announces both.
           args:
             - /etc/hearsay/hearsay.conf
@@ -63,14 +75,23 @@ spec:
 {{- if include "hearsay.guards" . }}
             - --guard-zone
             - $(ZONE)
-{{- else if (.Values.everyNode).enabled }}
+{{- else if and $takesZone (not $needsZone) }}
             - --availability-zone
             - $(ZONE)
 {{- end }}
+{{- if $hasSlots }}
+            # `hearsayctl create` and `status` learn from this tag which pods share a node.
+            - --cluster-announce-tag
+            - kubernetes.io/hostname=$(NODE_NAME)
+{{- end }}
           env:
-{{- if or (include "hearsay.guards" .) (.Values.everyNode).enabled }}
+{{- if or $hasSlots $needsZone }}
+            - name: NODE_NAME
+              valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
+{{- end }}
+{{- if or (include "hearsay.guards" .) $takesZone }}
             - name: ZONE
-{{- if eq .Values.guard.zoneFrom "zone" }}
+{{- if or $hasSlots (eq .Values.guard.zoneFrom "zone") }}
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['topology.kubernetes.io/zone']
@@ -106,10 +127,11 @@ spec:
               exec:
                 command: [sleep, "5"]
 {{- else if not .Values.guard.monitor }}
+          # The node answers until the Service has stopped sending clients to it.
           lifecycle:
             preStop:
               exec:
-                command: [/usr/share/hearsay/hand-over, "{{ .Values.handOverSeconds }}"]
+                command: [/bin/sh, -c, "sleep 5; /usr/share/hearsay/hand-over {{ .Values.handOverSeconds }}"]
 {{- end }}
 {{- include "hearsay.server" . }}
 {{- if not (or .Values.guard.monitor (.Values.fleet).name) }}
@@ -119,6 +141,13 @@ spec:
 {{- include "hearsay.image" . }}
           command: [/usr/share/hearsay/meet-peers]
           args: ["{{ .Release.Name }}-nodes", "{{ .Values.busPort }}"]
+          # A node that is alone knows no slots, and must get no clients from the Service. A new
+          # node has the delay to meet its peers. The operator creates the file before a leave.
+          readinessProbe:
+            exec: {command: [test, "!", -e, /dev/shm/leaving]}
+            initialDelaySeconds: 10
+            periodSeconds: 5
+            timeoutSeconds: 5
           env:
 {{- include "hearsay.clientEnv" . }}
 {{- include "hearsay.helperLimits" . }}
