@@ -9,6 +9,8 @@
 #
 # With any_errors_fatal, Ansible runs the later batches after an unreachable host. Each play therefore
 # allows no failure, and ends each batch with reached.yml.
+#
+# Ansible 2.14 runs a handler once for each import of its role, so post_tasks import plain files.
 - name: Find the members of a fleet that may restart together
   hosts: hearsay
   gather_facts: false
@@ -42,21 +44,31 @@
   roles:
     - hearsay
   post_tasks:
-    - ansible.builtin.import_role: {name: hearsay, tasks_from: whole}
-    - ansible.builtin.import_role: {name: hearsay, tasks_from: reached}
+    - ansible.builtin.import_tasks: roles/hearsay/tasks/whole.yml
+    - ansible.builtin.import_tasks: roles/hearsay/tasks/reached.yml
 
-- name: The seeds have formed a fleet
+- name: The seeds have formed a fleet, or the nodes a cluster
   hosts: hearsay:!hearsay_batched
   become: true
   gather_facts: false
   max_fail_percentage: 0
   tasks:
     - ansible.builtin.import_role: {name: hearsay, tasks_from: healthy}
-      when: hearsay_fleet | length > 0
+      when: hearsay_fleet | length > 0 or hearsay_join == hearsay_seed_addresses
     - ansible.builtin.import_role: {name: hearsay, tasks_from: reached}
 
+- name: The members that are unreachable, or that an earlier run has left unverified
+  hosts: hearsay_unverified
+  become: true
+  serial: "{{ hostvars[groups.hearsay[0]].hearsay_batches | default([1, 10, '5%']) }}"
+  max_fail_percentage: 0
+  roles:
+    - hearsay
+  post_tasks:
+    - ansible.builtin.import_tasks: roles/hearsay/tasks/reached.yml
+
 - name: The other members of a fleet, in batches
-  hosts: hearsay_batched
+  hosts: hearsay_batched:!hearsay_unverified
   become: true
   serial: "{{ hostvars[groups.hearsay[0]].hearsay_batches | default([1, 10, '5%']) }}"
   # Neighbours in an inventory often run the same service, which a bad change must not stop.
@@ -65,4 +77,13 @@
   roles:
     - hearsay
   post_tasks:
+    - ansible.builtin.import_tasks: roles/hearsay/tasks/reached.yml
+
+- name: All members have loaded the new keys
+  hosts: hearsay_rekeyed
+  become: true
+  gather_facts: false
+  max_fail_percentage: 0
+  tasks:
+    - ansible.builtin.import_role: {name: hearsay, tasks_from: keys}
     - ansible.builtin.import_role: {name: hearsay, tasks_from: reached}

@@ -1,16 +1,19 @@
 #!/usr/bin/env bash
-# hosts.sh unpack|play PACKAGE BASE DIRECTORY - the Ansible role puts PACKAGE on two hosts
-# that have nothing yet, makes them one cluster, and changes its configuration while it works.
+# hosts.sh unpack|play|inventories PACKAGE BASE DIRECTORY - the Ansible role puts PACKAGE on two
+# empty hosts, makes them one cluster, and changes its configuration while it works.
 # Then the role makes them a fleet. With the Debian package, four more hosts follow in batches.
 # PACKAGE may also be the binary archive, whose hosts have no package manager and no redis-cli.
 # The hosts are containers booted from BASE, the archive of a minimal Debian. "unpack" needs
 # the mirror; "play" a network namespace of its own (unshare --net), which the hosts are in.
+# "inventories" replaces "play": four hosts with names and a second network form a fleet, and runs
+# fail and are repeated. HS_ANSIBLE names another ansible-playbook.
 set -euo pipefail
 WHAT=$1 PACKAGE=$(realpath "$2") BASE=$(realpath "$3") DIR=$(realpath -m "$4")
 PLAYBOOK=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../../deploy/ansible/hearsay.yml")
 HOSTS="1 2 3 4 5 6" BOOT_S=120 LATER_S=60
 KIND=deb PREFIX=usr
 [[ $PACKAGE == *.deb ]] || KIND=archive PREFIX=usr/local HOSTS="1 2"
+[ "$WHAT" != inventories ] || HOSTS="1 2 3 4"
 SMALL_FLEET=(-e hearsay_fleet=prod -e hearsay_dns_port=53 -e '{"hearsay_services": ["web 80 none"]}'
     -e hearsay_consul_port=8500 -e hearsay_consul_register=true -e hearsay_consul_token=secret)
 
@@ -31,7 +34,8 @@ within() {
 
 # What Ansible asks of a host, and what the package and the role would fetch there.
 prepare_for_deb() {
-    chroot "$DIR/1" apt-get -q install -y --no-install-recommends python3-apt redis-tools &&
+    chroot "$DIR/1" apt-get -q install -y --no-install-recommends python3-apt redis-tools \
+        iproute2 &&
         chroot "$DIR/1" apt-get -q satisfy -y --no-install-recommends \
             "$(dpkg-deb -f "$PACKAGE" Depends)"
 }
@@ -122,7 +126,7 @@ says() { # says HOST WANTED COMMAND...
 # run_playbook [ARGUMENTS...]: the playbook, as its page says.
 run_playbook() {
     ANSIBLE_SSH_EXECUTABLE=$DIR/ssh ANSIBLE_SSH_TRANSFER_METHOD=piped ANSIBLE_HOST_KEY_CHECKING=no \
-        ANSIBLE_PIPELINING=yes ansible-playbook -i "$DIR/hosts" "$PLAYBOOK" \
+        ANSIBLE_PIPELINING=yes "${HS_ANSIBLE:-ansible-playbook}" -i "$DIR/hosts" "$PLAYBOOK" \
         -e "hearsay_$KIND=$PACKAGE" -e '{"hearsay_password": "two words"}' "$@" \
         >"$DIR/play.log" 2>&1
 }
@@ -278,7 +282,100 @@ grow_in_batches() {
     [ "$(hosts_with 'fleet other')" = 1 ] || fail "the playbook continues after a failed seed"
 }
 
+# refused TEXT ARGUMENTS...: the run fails, and says why.
+refused() {
+    ! run_playbook "${@:2}" || fail "the playbook accepts ${*:2}"
+    grep -qF -- "$1" "$DIR/play.log" || fail "no '$1' in: $(tail -n 30 "$DIR/play.log")"
+    echo "ok: a run ends with '$1'"
+}
+
+have_started() { # have_started COUNTS: how often each host has started hearsayd
+    local n counts
+    counts=$(for n in $HOSTS; do
+        enter "$n" --all journalctl -q -u hearsayd | grep -c 'Ready to accept connections'
+    done | xargs)
+    [ "$counts" = "$1" ] || fail "the hosts have started $counts times, and not $1 times"
+    echo "ok: the hosts have started $1 times"
+}
+
+# As on Debian, a host resolves its own name to loopback. Only Ansible uses 10.0.1.0/24.
+name_the_hosts() {
+    local n
+    for n in $HOSTS; do
+        printf '10.0.0.%s node-%s\n' 1 1 2 2 3 3 4 4 >"$DIR/$n/etc/hosts"
+    done
+    sed -i 's/^10.0.0.1 /127.0.1.1 /' "$DIR/1/etc/hosts"
+    for n in 2 3 4; do
+        enter "$n" --net ip addr add "10.0.1.$n/24" dev host0
+    done
+    cat >"$DIR/hosts" <<'INVENTORY'
+[hearsay_seeds]
+node-1
+second ansible_host=10.0.1.2 hearsay_address="{{ ansible_facts.host0.ipv4.address }}"
+[hearsay]
+third ansible_host=node-3
+fourth ansible_host=10.0.1.4 hearsay_address=10.0.0.4
+[hearsay:children]
+hearsay_seeds
+[hearsay:vars]
+ansible_user=root
+hearsay_fleet=prod
+hearsay_dns_port=8600
+hearsay_batches=[1]
+hearsay_services=["web 6379 tcp"]
+INVENTORY
+    echo "hearsay_key_file=$DIR/keys" >>"$DIR/hosts"
+}
+
+resolves_all() {
+    [ "$(enter 1 --net dig @127.0.0.1 -p 8600 +short web.service.hearsay | sort | xargs)" = \
+        "10.0.0.1 10.0.0.2 10.0.0.3 10.0.0.4" ]
+}
+
+inventories() {
+    local members=(--limit '!hearsay_seeds' -e hearsay_wait_seconds=10)
+    be_ssh
+    start
+    name_the_hosts
+    dpkg-deb -x "$PACKAGE" "$DIR/programs"
+    "$DIR/programs/usr/bin/hearsayctl" keygen >"$DIR/keys"
+    apply
+    within $LATER_S resolves_all || fail "DNS lacks a host"
+    [ "$(hosts_with 'join node-1:6379 10.0.0.2:6379')" = 3 ] || fail "the hosts have other seeds"
+    have_started "1 1 1 1"
+    apply --limit third -e '{"hearsay_extra": ["loglevel verbose"]}'
+    have_started "1 1 2 1"
+    sed -i 's/^third .*/& hearsay_extra="[\\"loglevel verbose\\"]"/' "$DIR/hosts"
+
+    "$DIR/programs/usr/bin/hearsayctl" keygen >>"$DIR/keys"
+    refused 'passes only the first key' -e "hearsay_keys=$(<"$DIR/keys")"
+    refused '2 of 4 members have loaded' "${members[@]}"
+    apply
+    have_started "1 1 2 1"
+
+    for _ in 1 2 3; do
+        refused 'passed before, and fail: web' "${members[@]}" \
+            -e '{"hearsay_services": ["web 81 tcp"]}'
+        [ "$(hosts_with 'web 81')" = 1 ] || fail "a repeated run breaks another host"
+    done
+    apply --limit '!hearsay_seeds'
+    within $LATER_S resolves_all || fail "the corrected run does not repair the host"
+
+    echo $'[hearsay]\nlost ansible_host=unreachable' >>"$DIR/hosts"
+    refused 'UNREACHABLE' "${members[@]}" -e hearsay_zone=new
+    [ "$(hosts_with availability-zone)" = 0 ] || fail "the run continues after an unreachable host"
+
+    # A member that is its own only seed is healthy, but in a fleet of its own.
+    members=(--limit fourth -e hearsay_wait_seconds=15 -e hearsay_fleet=other)
+    enter 4 --all sh -c 'systemctl stop hearsayd && rm /var/lib/hearsay/nodes.conf*'
+    refused 'The seeds do not list fourth' "${members[@]}" -e '{"hearsay_join": []}'
+    refused '10.0.0.99:6379' "${members[@]}" -e '{"hearsay_join": ["10.0.0.99:6379"]}'
+}
+
 case $WHAT in
-unpack | play) $WHAT ;;
-enter) enter "${5##*.}" --all /bin/sh -c "$6" ;;
+unpack | play | inventories) $WHAT ;;
+enter)
+    [ "$5" != unreachable ] || exit 255
+    enter "${5##*[.-]}" --all /bin/sh -c "$6"
+    ;;
 esac

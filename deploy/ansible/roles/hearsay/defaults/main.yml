@@ -4,12 +4,15 @@ hearsay_deb: build-package/hearsay.deb
 # into /usr/local instead, and uses no package manager.
 hearsay_archive: ""
 hearsay_port: 6379
-# What the node listens on beside loopback, and tells the others.
-hearsay_address: "{{ ansible_host }}"
+# What the node listens on beside loopback, and tells the others: an IP address or a host name. Set it
+# in the inventory if SSH uses another network. All hosts must be able to resolve the seeds' names.
+hearsay_address: "{{ ansible_host | default(inventory_hostname) }}"
 # The name of a fleet. Empty: the hosts form a cluster with slots.
 hearsay_fleet: ""
 # The text of the key file, from `hearsayctl keygen`; keep it in a vault. A fleet needs a key.
-hearsay_keys: ""
+hearsay_keys: "{{ lookup('file', hearsay_key_file | expanduser | realpath) if hearsay_key_file else '' }}"
+# Instead, the path of the key file on this machine. ansible-vault may have encrypted the file.
+hearsay_key_file: ""
 # This host's services, each as "NAME PORT [CHECK] [OPTION=VALUE...]".
 hearsay_services: []
 # The ports of the DNS server and of Consul's HTTP API, usually 8600 and 8500. 0: off.
@@ -29,13 +32,12 @@ hearsay_consul_service_dir: ""
 hearsay_node_timeout_ms: "{{ 3000 if hearsay_fleet else 15000 }}"
 # The seeds, as HOST:PORT. By default, a fleet has the first 12 hosts of the group hearsay_seeds, or
 # else of the group hearsay. Any other cluster has the play's first 12 hosts.
-hearsay_join: "{{ hearsay_seed_hosts | map('extract', hostvars, 'ansible_host')
-  | product([hearsay_port]) | map('join', ':') | list }}"
+hearsay_join: "{{ hearsay_seed_addresses }}"
 # This host's availability zone.
 hearsay_zone: ""
 # In a fleet, up to this many failed members, or this share of them, are not a problem. Empty: none.
 hearsay_tolerate_failed: ""
-# How long a fleet member may take to join and to pass its checks again, or a cluster with slots to
+# How long a node may take to start, to join and to pass its checks again, or a cluster with slots to
 # become healthy again. Then the batch fails.
 hearsay_wait_seconds: 120
 # How long to wait for another program that holds the package lock.

@@ -6,6 +6,7 @@
   ansible.builtin.systemd:
     name: hearsayd
     state: reloaded
+  when: hearsay_unit.status.ActiveState == 'active'
 
 # A cluster that was down before the restart, or has no slots yet, need not be ok afterwards.
 - name: Look how the cluster is before
@@ -32,7 +33,22 @@
   ansible.builtin.systemd:
     name: hearsayd
     state: restarted
+    no_block: true
   when: hearsay_is_installed | bool or not ansible_check_mode
+  listen: Restart the node
+
+# The start of a member that reaches no seed does not end by itself.
+- name: Wait until the start has ended
+  ansible.builtin.shell: >-
+    test -z "$(systemctl show --value -p Job hearsayd)" && systemctl -q is-active hearsayd ||
+    { systemctl status --no-pager --full hearsayd; hearsayctl -p {{ hearsay_port }} status; false; }
+  environment: "{{ hearsay_client_env }}"
+  register: hearsay_started
+  until: hearsay_started.rc == 0
+  retries: "{{ hearsay_wait_seconds }}"
+  delay: 1
+  changed_when: false
+  when: not ansible_check_mode
   listen: Restart the node
 
 - name: Wait until the node is back, and sees the cluster as well as before

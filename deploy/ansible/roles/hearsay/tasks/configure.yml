@@ -10,6 +10,19 @@
   when: hearsay_keys | length > 0
   notify: Reload the node
 
+- name: Look whether all members are known to have these keys
+  ansible.builtin.command: sha256sum --check --status {{ hearsay_agreed_keys_file }}
+  register: hearsay_agreed
+  failed_when: false
+  changed_when: false
+  when: hearsay_keys | length > 0 and not ansible_check_mode
+
+- name: Otherwise the run ends with a check of all members' keys
+  ansible.builtin.group_by:
+    key: hearsay_rekeyed
+  when: hearsay_agreed.rc | default(0) != 0
+  changed_when: false
+
 - name: The token of the Consul API is in place
   ansible.builtin.copy:
     content: "{{ hearsay_consul_token }}\n"
@@ -75,9 +88,16 @@
   when: hearsay_sysctl | bool
   notify: Load the kernel settings
 
-- name: The node runs, now and after a boot
+- name: The node starts after a boot
   ansible.builtin.systemd:
     name: hearsayd
     enabled: true
-    state: started
     daemon_reload: true
+  register: hearsay_unit
+
+- name: Look whether the node must be started
+  ansible.builtin.debug:
+    msg: The unit is {{ hearsay_unit.status.ActiveState }}.
+  when: hearsay_unit.status.ActiveState != 'active'
+  changed_when: true
+  notify: Restart the node

@@ -1,9 +1,16 @@
 - name: A fleet has a key
   ansible.builtin.assert:
     that: hearsay_keys | length > 0
-    fail_msg: hearsay_fleet needs hearsay_keys. Create a key with `hearsayctl keygen`.
+    fail_msg: hearsay_fleet needs hearsay_key_file or hearsay_keys. Create a key with `hearsayctl keygen`.
     quiet: true
   when: hearsay_fleet | length > 0
+
+# Ansible ends the value of -e NAME=VALUE at the first white space, and keeps the rest here.
+- name: The command line has lost no key
+  ansible.builtin.assert:
+    that: _raw_params | default('') is not search('hearsay-[0-9a-f]{8}-')
+    fail_msg: -e hearsay_keys=... passes only the first key. Use -e hearsay_key_file=FILE.
+    quiet: true
 
 # The archive's units would hide those of the package, and removing the package stops the node.
 - name: The host does not get both the archive and the Debian package, or else uninstall first
@@ -13,13 +20,16 @@
   register: hearsay_other
   failed_when: hearsay_other.stat.exists and not hearsay_other.stat.islnk
 
-- name: Look whether the member is healthy, and which of its services pass
-  ansible.builtin.script: member-health 0
+- name: Record whether the member is healthy and which services pass, unless a failed run has
+  ansible.builtin.script: member-health --record {{ hearsay_unverified_file }}
   environment: "{{ hearsay_client_env }}"
   register: hearsay_member_before
-  failed_when: false
   changed_when: false
   when: hearsay_fleet | length > 0
+
+- name: Find the address of a host name
+  ansible.builtin.include_tasks: address.yml
+  when: hearsay_address is not match('[0-9.]+$|.*:')
 
 # A run that stops loses its handlers, and the next run finds nothing left to change.
 - name: Look whether an earlier run has stopped before it applied its changes

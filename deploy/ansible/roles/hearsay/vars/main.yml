@@ -16,8 +16,26 @@ hearsay_seed_hosts: "{{ (groups.hearsay_seeds | default(groups.hearsay) | defaul
   if hearsay_fleet else hearsay_first_hosts | default(ansible_play_hosts_all))[:12] }}"
 hearsay_is_installed: "{{ 'installed hearsay'
   in (hearsay_unpacked if hearsay_archive else hearsay_packages).stdout_lines }}"
+# The package lists of a new host are empty or stale. A host without a mirror may need no download.
 hearsay_apt_install: >-
+  sh -c '"$@" || { apt-get update; "$@"; }' sh
   env DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends --no-remove
   -o Dpkg::Options::=--force-confold -o DPkg::Lock::Timeout={{ hearsay_lock_seconds | int }}
-hearsay_was_healthy: "{{ hearsay_member_before.rc | default(1) == 0 }}"
-hearsay_passed_before: "{{ hearsay_member_before.stdout_lines if hearsay_was_healthy | bool else [] }}"
+# hostvars lacks the role's defaults. A host may resolve its own name to a loopback address.
+hearsay_seed_addresses: >-
+  {%- set all = [] -%}
+  {%- for name in hearsay_seed_hosts -%}
+  {%- set seed = hostvars[name] -%}
+  {%- set address = hearsay_ip | default(hearsay_address) if name == inventory_hostname
+      else seed.hearsay_address if 'hearsay_address' in seed.keys() | list
+      else seed.ansible_host | default(name) -%}
+  {%- set _ = all.append(address ~ ':' ~ seed.hearsay_port | default(hearsay_port)) -%}
+  {%- endfor -%}
+  {{ all }}
+# Exists from before the first change until the member is healthy. A member that was healthy before
+# has the line "healthy" there, and then the services that passed.
+hearsay_unverified_file: /var/lib/hearsay-role-unverified
+hearsay_was_healthy: "{{ 'healthy' in hearsay_member_before.stdout_lines | default([]) }}"
+hearsay_passed_before: "{{ (hearsay_member_before.stdout | default('')).split()[1:] }}"
+# The checksum of the last key file that all members were seen to have.
+hearsay_agreed_keys_file: /var/lib/hearsay-role-keys.sha256
