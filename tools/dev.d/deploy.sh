@@ -105,12 +105,12 @@ deploy_archive() {
         HS_GLIBC="$glibc" HS_DEBIAN="$debian" tests/deploy/archive.py
 }
 
-# role_on_hosts FILE: the Ansible role installs the file on hosts that are containers.
+# role_on_hosts FILE [PART [ANSIBLE]]: the Ansible role installs the file in containers.
 role_on_hosts() {
     local dir=$PACKAGE_DIR/hosts
     deploy_base
     as_root tests/deploy/hosts.sh unpack "$1" $BASE $dir
-    as_root unshare --net tests/deploy/hosts.sh play "$1" $BASE $dir
+    as_root env HS_ANSIBLE="${3:-}" unshare --net tests/deploy/hosts.sh "${2:-play}" "$1" $BASE $dir
 }
 
 deploy_hosts() {
@@ -141,22 +141,42 @@ deploy_chart() {
     tests/deploy/chart.sh $PACKAGE_DIR/chart
 }
 
-# The chart's pods, as processes in network namespaces.
-deploy_pods() {
-    helm_on_path
-    as_root env PATH="$PATH" HS_BUILD="$ROOT/$PACKAGE_DIR" tests/deploy/chart_pods.py
+# The packages are only unpacked, so that no container runtime starts on this machine.
+kubernetes_programs() {
+    local package
+    for package in kubernetes-{server,client}=1.34 etcd coredns; do
+        [ -d "$1/tools/${package%=*}/bin" ] || conda_install "$1/tools/${package%=*}" "$package" ||
+            die "this test needs conda-forge's $package"
+    done
+    mkdir -p "$1/bin"
+    ln -sf "$1"/tools/*/bin/{kube*,etcd,coredns} "$(command -v helm)" "$1/bin/"
+    [ ! -x "$1/runtime/usr/sbin/runc" ] || return 0
+    (cd "$1" && quietly download.log apt-get download containerd containernetworking-plugins runc)
+    for package in "$1"/*.deb; do
+        dpkg-deb -x "$package" "$1/runtime"
+        rm "$package"
+    done
 }
 
-# Installs and upgrades on a real API server.
-deploy_releases() {
-    local old=$ROOT/$PACKAGE_DIR/old
+# The manual's commands on a local cluster. With HS_KUBE_IMAGE, on the current kubectl context.
+deploy_kubernetes() {
+    local dir=$ROOT/$PACKAGE_DIR/kubernetes previous=$ROOT/build/releases/$PREVIOUS_RELEASE
+    local variables=(HS_BUILD="$ROOT/$PACKAGE_DIR" HS_OPEN_TREE="$dir/open")
     helm_on_path
-    from_conda etcd etcd
-    from_conda kubectl kubernetes-client
-    from_conda kube-apiserver kubernetes-server
-    unpack_release "$RELEASE_1_5" "$old"
-    as_root env PATH="$PATH" HS_BUILD="$ROOT/$PACKAGE_DIR" \
-        HS_OLD_CHART="$old/deploy/kubernetes/chart" tests/deploy/chart_releases.py
+    unpack_release "$RELEASE_1_5" "$dir/open"
+    if [ -n "${HS_KUBE_IMAGE:-}" ]; then
+        env "${variables[@]}" tests/deploy/kubernetes/run.sh
+        return
+    fi
+    need nftables iproute2 openssl
+    kubernetes_programs "$dir"
+    previous_build
+    compile "$previous/build" hearsayctl
+    [ -x "$dir/debian/usr/bin/apt-get" ] || quietly "$dir/debootstrap.log" \
+        as_root debootstrap --variant=minbase "$(debian_release)" "$dir/debian" "$(debian_mirror)"
+    as_root tests/deploy/kubernetes/images.sh "$dir" "$(the_package)" "$previous"
+    as_root env "${variables[@]}" HS_PREVIOUS_TREE="$previous" K8S_DIR="$dir" \
+        tests/deploy/kubernetes/cluster.sh with tests/deploy/kubernetes/run.sh
 }
 
 # The role's syntax, and its configurations. Its fleet member must join the other deployments.
@@ -209,22 +229,33 @@ deploy_ansible() {
     tests/deploy/one_fleet.py $PACKAGE_DIR $dir
 }
 
-# The playbook's batches, with Debian's Ansible and with the newer one of conda-forge.
-deploy_playbook() {
-    local newest=$ROOT/$PACKAGE_DIR/ansible-core program
+# with_each_ansible COMMAND...: appends Debian's ansible-playbook, and then conda-forge's.
+with_each_ansible() {
+    local newest=$ROOT/$PACKAGE_DIR/ansible-core
     [ -x "$newest/bin/ansible-playbook" ] || conda_install "$newest" ansible-core ||
         die "this test needs conda-forge's ansible-core"
-    for program in ansible-playbook "$newest/bin/ansible-playbook"; do
-        as_root env HS_BUILD="$ROOT/$PACKAGE_DIR" HS_ANSIBLE="$program" tests/deploy/playbook.py
-    done
+    "$@" ansible-playbook
+    "$@" "$newest/bin/ansible-playbook"
+}
+
+plan_batches() {
+    as_root env HS_BUILD="$ROOT/$PACKAGE_DIR" HS_ANSIBLE="$1" tests/deploy/playbook.py
+}
+
+deploy_playbook() {
+    with_each_ansible plan_batches
+}
+
+deploy_inventories() {
+    with_each_ansible role_on_hosts "$(the_package)" inventories
 }
 
 deploy_compose() {
     HS_BUILD=$ROOT/$PACKAGE_DIR tests/deploy/compose.py
 }
 
-DEPLOY_STEPS="lintian chart pods prefix archive ansible playbook compose boot"
-DEPLOY_LONG="clone docker hosts archive-hosts releases" # only by name
+DEPLOY_STEPS="lintian chart prefix archive ansible playbook compose boot"
+DEPLOY_LONG="clone docker hosts archive-hosts inventories kubernetes" # only by name
 
 verb_deploy() {
     local passed=0 failed=0 name

@@ -1,0 +1,25 @@
+#!/usr/bin/env bash
+# client.sh KIND... - runs in a pod, and asks a release twice per second. Prints each answer after
+# the time and its kind.
+trap 'exit 0' TERM
+
+slots() {
+    timeout 5 redis-cli -h hearsay cluster info 2>/dev/null | tr -d '\r' |
+        sed -n 's/^cluster_state://p' | grep . || echo unanswered
+}
+
+dns() {
+    getent ahostsv4 web.service.hearsay. | grep -c STREAM
+}
+
+consul() {
+    exec 3<>/dev/tcp/fleet/8500 || return
+    printf 'GET /v1/health/service/web?passing HTTP/1.0\r\n\r\n' >&3
+    timeout 5 cat <&3 | grep -o '"Service": *"web"' | wc -l
+}
+
+while sleep 0.5; do
+    for kind in "$@"; do
+        printf '%(%T)T %s %s\n' -1 "$kind" "$("$kind")"
+    done
+done
