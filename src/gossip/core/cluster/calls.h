@@ -172,6 +172,10 @@ void core_forget_heard(struct hs_core *c, uint16_t sender, const uint8_t *id, ui
 void core_ext_read(struct hs_core *c, uint16_t sender, const struct message *m);
 void core_recv_ping(struct hs_core *c, struct hs_link l, uint16_t sender, const struct message *m);
 void core_wrong_id(struct hs_core *c, uint16_t node);
+void core_learn_own_address(struct hs_core *c, struct hs_link l, const struct message *m);
+void core_meet_sender(struct hs_core *c, struct hs_link l, const struct message *m);
+bool core_check_identity(struct hs_core *c, struct hs_link l, uint16_t node, uint16_t *sender,
+                         const struct message *m);
 void core_answered(struct hs_core *c, uint16_t ix);
 
 /* cluster/membership/ */
