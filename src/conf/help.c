@@ -1,4 +1,4 @@
-/* --help and --version. tools/cmake/manual.py builds the man pages and completions from this text. */
+/* --help and --version. tools/cmake/manual.py builds the man pages and completions from these. */
 #include "conf_int.h"
 
 #include <stdio.h>
