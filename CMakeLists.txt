@@ -5,7 +5,7 @@ set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
-set(HS_SANITIZE "" CACHE STRING "address,undefined | thread | empty")
+set(HS_SANITIZE "" CACHE STRING "address,undefined | thread | memory | empty")
 option(BUILD_TESTING "build the tests (needs Check and Python 3)" ON)
 option(HS_WERROR "treat compiler warnings as errors" OFF)
 option(HS_FUZZ "build the libFuzzer targets (clang only)" OFF)
@@ -145,7 +145,6 @@ endif()
 
 # tools/dev compiles sanitized builds without optimisation, which takes a quarter of the time. Under
 # AddressSanitizer CI's tests spend their time in these modules, so optimising them pays.
-# Without optimisation, the bytewise comparison of two cores in split_step.h is unreliable.
 if(HS_SANITIZE MATCHES address AND NOT HS_FUZZ)
   foreach(module base wire resp topo definitions catalog prefilter core)
     target_compile_options(hs_${module} PRIVATE -O1)

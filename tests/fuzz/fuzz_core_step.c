@@ -370,10 +370,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct run r = {.in = {data, size}, .self = id_of(5), .step = step};
 
     r.now = (struct hs_now){.mono = {1000000}, .wall = {INT64_C(1700000000000)}};
-    r.opts = (struct hs_core_opts){.nodes_max = 2U + take(&r.in) % (NODES_MAX - 1U),
-                                   .links_max = LINKS,
-                                   .connects_max = 4,
-                                   .seed = take(&r.in)};
+    memset(&r.opts, 0, sizeof(r.opts)); /* the core copies the padding too */
+    r.opts.nodes_max = 2U + take(&r.in) % (NODES_MAX - 1U);
+    r.opts.links_max = LINKS;
+    r.opts.connects_max = 4;
+    r.opts.seed = take(&r.in);
     take_conf(&r.in, &r.conf);
     r.acts.max = hs_core_actions_max(&r.opts);
     r.acts.v = malloc(r.acts.max * sizeof(r.acts.v[0]));

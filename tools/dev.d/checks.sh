@@ -249,6 +249,15 @@ verb_fuzz() {
     [ $failed = 0 ]
 }
 
+# MemorySanitizer needs instrumented libraries, so only the pure core runs under it.
+verb_msan() {
+    need_dev
+    CFLAGS=-fsanitize-memory-track-origins configure_sanitized build-msan memory
+    compile build-msan fuzz_core_step
+    build-msan/fuzz_core_step -runs=0 -error_exitcode=1 -artifact_prefix=build-msan/ \
+        tests/fuzz/corpus/fuzz_core_step
+}
+
 verb_cover() {
     local objects=() file first
     need_dev

@@ -186,6 +186,8 @@ static void ignore(const struct hs_core *c, uint8_t *copy, const void *p, size_t
     memcpy(copy + ((const uint8_t *)p - (const uint8_t *)c), p, n);
 }
 
+/* Compares padding too. Assigning a compound literal can copy stack bytes into unnamed padding, so
+ * such structs name their padding. `tools/dev msan` finds a struct that needs such a member. */
 void hs_core_check_same(const struct hs_core *c, void *copy)
 {
     ignore(c, copy, c->found, c->opts.nodes_max * sizeof(c->found[0]));

@@ -308,7 +308,8 @@ struct turn {
 enum { OVERDUE_MAX = 256 };
 struct overdue {
     uint16_t ix;
-    int64_t told_at; /* mono ms */
+    uint16_t padding[3]; /* see hs_core_check_same() */
+    int64_t told_at;     /* mono ms */
 };
 
 /* Work counters for the limits per tick and per slice, and where to resume (tick.c). */
@@ -354,6 +355,7 @@ struct announcement {
     bool is_urgent;
     bool is_news_to_shard; /* this node's replicas have not been sent the change yet */
     bool has_unsaved;      /* a pending change may be broadcast without a save */
+    uint32_t padding;      /* see hs_core_check_same() */
 };
 
 /* The DEBUG filter for incoming frames (recv.c). */

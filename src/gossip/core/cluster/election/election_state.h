@@ -8,6 +8,7 @@
 struct vote_pending {
     uint64_t seq, epoch;
     uint16_t node, gen;
+    uint32_t padding; /* see hs_core_check_same() */
 };
 
 /* This node's votes (recv_auth_request.c), which are sent once they are on disk (saves.c). */
@@ -78,6 +79,7 @@ struct succession {
         challenged_at;   /* mono ms a replica last requested votes or claimed slots; 0 for never */
     int64_t promoted_at; /* mono ms of the promotion; 0 once the predecessor has stepped down */
     uint16_t predecessor, predecessor_gen;
+    uint32_t padding; /* see hs_core_check_same() */
 };
 
 #endif
