@@ -98,8 +98,10 @@ function(hs_test name suite)
       list(APPEND T_ENV CK_DEFAULT_TIMEOUT=120)
     endif()
   endif()
-  set_tests_properties(${name} PROPERTIES LABELS "${suite};${group};${jobs}" SKIP_RETURN_CODE 77
-                                          ENVIRONMENT "${T_ENV}")
+  set_tests_properties(${name} PROPERTIES LABELS "${suite};${group};${jobs}" ENVIRONMENT "${T_ENV}")
+  if(NOT suite STREQUAL fuzz) # libFuzzer reports a crash with this status
+    set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77)
+  endif()
 endfunction()
 
 # Call last. Refuses a file that looks like a test, but that no rule has found.

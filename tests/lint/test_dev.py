@@ -114,6 +114,10 @@ class Dev(unittest.TestCase):
                 self.assertEqual(done.returncode, status, done.stdout)
                 self.assertEqual("t: FAILED: undeclared skip" in done.stdout, status == 1)
 
+    def test_a_crash_of_a_fuzzer_is_no_skip(self):
+        crash = 'hs_test(f fuzz AS "group=alone jobs=quick" COMMAND sh -c "exit 77")\n'
+        self.assertEqual(self.summary(crash), (1, "0 passed, 1 failed"))
+
     def test_a_missing_or_wrong_declaration_is_refused(self):
         for line, complaint in (("", "needs one line"), (DECLARED * 2, "needs one line"),
                                 ("# test: group=fast jobs=quick\n", "cannot read"),
