@@ -17,6 +17,9 @@ compute_test(sim_tool sim quick ${tests}/sim/tool.sh ${sim})
 # Random faults. The seeds are fixed, so that luck decides nothing; the nightly job tries new ones.
 # seeds.txt has the seeds that once failed.
 compute_test(sim_seeds sim rest ${sim} --seeds ${tests}/sim/seeds.txt --whole)
+compute_test(sim_known_failures sim rest ${tests}/sim/known_failures.sh ${sim})
+compute_test(sim_one_fault sim rest ${tests}/sim/one_fault.sh ${sim} 2)
+compute_test(batch_one_fault batch nightly ${tests}/sim/one_fault.sh ${sim} 30)
 compute_test(sim_days sim quick ${sim} --many 20 --whole)
 function(sim_batch name suite job count first)
   compute_test(${name} ${suite} ${job} ${sim} --many ${count} --seed-from ${first} ${ARGN})
