@@ -70,7 +70,7 @@ int messages_open(struct fleet *f)
 void messages_start(struct fleet *f, double rate)
 {
     uint32_t batch_n =
-        (uint32_t)hs_run_messages(rate / f->o->publishers, f->o->payload, f->o->linger_ms);
+        (uint32_t)hs_run_messages(rate / f->o->publishers, f->o->payload_len, f->o->linger_ms);
 
     streams_plan(&f->tree->streams, rate, batch_n, f->now_ns);
     f->tree->planned_n = 0;
