@@ -2,7 +2,6 @@
  * becomes of connections when rights change. */
 /* test: group=waiting load=50 jobs=quick,asan */
 #include "commands_fake.h"
-
 #include "hearsay/failover.h"
 
 /* As docs/reference/access.md advises for who only looks. */
