@@ -237,9 +237,9 @@ START_TEST(who_waits_for_its_turn_can_be_closed)
     start();
     int leaves = client(), killed = client(), stopped = client();
     hold();
-    say_often(leaves, "work\necho x\n", 1000); /* its end is noticed when it is answered */
+    say_often(leaves, "work\necho x\n", 20); /* these still run after its reset */
     say(killed, "work\nkill\nwork\necho never\n");
-    say_often(stopped, "work\n", 1000);
+    say_often(stopped, "work\n", 2000);
     go_on();
     FIX_UNTIL(atomic_load(&worked_n) > 3);
     peer_reset(leaves);

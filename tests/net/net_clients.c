@@ -92,10 +92,11 @@ START_TEST(what_is_pushed_during_a_request_comes_behind_the_whole_reply)
     FIX_UNTIL(asked_n == 3);
     say(teller, "tell\necho told\n");
     expect(teller, "told\n");
-    peer_reset(asker); /* with one held */
+    say(teller, "evict\n"); /* with one held */
     FIX_UNTIL(atomic_load(&closed_n) == 1);
     answer(&asked[2]);
     FIX_UNTIL(atomic_load(&dropped_n) == 1);
+    close(asker);
     close(teller);
     stop();
 }
@@ -132,17 +133,17 @@ START_TEST(many_requests_in_one_pipeline_are_all_answered)
 }
 END_TEST
 
-START_TEST(an_answer_for_a_client_that_left_is_dropped)
+START_TEST(commands_behind_a_request_still_run_after_a_reset)
 {
     start();
     answer_at_once = false;
     int fd = peer_connect(client_port);
-    say(fd, "ask me\n");
+    say(fd, "ask me\nwork\n");
     FIX_UNTIL(asked_n == 1);
     peer_reset(fd);
-    FIX_UNTIL(atomic_load(&closed_n) == 1);
     answer(&asked[0]);
-    FIX_UNTIL(atomic_load(&dropped_n) == 1);
+    FIX_UNTIL(atomic_load(&closed_n) == 1);
+    ck_assert_int_eq(atomic_load(&worked_n), 1);
     stop();
 }
 END_TEST
@@ -384,7 +385,7 @@ int main(void)
     tcase_add_test(tc, what_is_pushed_during_a_request_comes_behind_the_whole_reply);
     tcase_add_test(tc, clients_over_ipv6_are_known_as_such);
     tcase_add_test(tc, many_requests_in_one_pipeline_are_all_answered);
-    tcase_add_test(tc, an_answer_for_a_client_that_left_is_dropped);
+    tcase_add_test(tc, commands_behind_a_request_still_run_after_a_reset);
     tcase_add_test(tc, a_closing_verdict_sends_what_is_queued_first);
     tcase_add_test(tc, replies_to_a_client_that_closed_its_side_still_reach_it);
     tcase_add_test(tc, replies_past_the_limit_close_the_client);

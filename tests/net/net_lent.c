@@ -73,9 +73,26 @@ END_TEST
 enum { FULL_LEN = 40000, BUFFERS_N = 64 };
 static uint8_t full[FULL_LEN];
 
+/* The reactor's end of the connection. */
+static int other_end(int fd)
+{
+    struct sockaddr_in own = {0}, peer = {0};
+
+    ck_assert_int_eq(getsockname(fd, (struct sockaddr *)&own, &(socklen_t){sizeof(own)}), 0);
+    for (int other = 0; other < FD_SETSIZE; other++)
+        if (getpeername(other, (struct sockaddr *)&peer, &(socklen_t){sizeof(peer)}) == 0 &&
+            memcmp(&own, &peer, sizeof(own)) == 0)
+            return other;
+    return -1;
+}
+
 /* Sends one more frame than there are receive buffers, to an owner that keeps every frame. */
 static void lend_all_buffers(int fd)
 {
+    int whole = FULL_LEN;
+
+    /* Before Linux 6.15, the ring receives each segment even while the reactor is held. */
+    ck_assert_int_eq(setsockopt(other_end(fd), SOL_SOCKET, SO_RCVLOWAT, &whole, sizeof(whole)), 0);
     on_frame = keep;
     for (uint32_t i = 0; i <= BUFFERS_N; i++) {
         fix_hold(); /* a frame that arrives in two parts is copied */

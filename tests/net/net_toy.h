@@ -134,6 +134,8 @@ static enum hs_client_verdict run_line(struct session *s, struct hs_outbuf *out,
         s->parts = strtol(s->line + 6, NULL, 10);
     } else if (strcmp(s->line, "kill") == 0) {
         ck_assert(hs_client_kill(net, s->id));
+    } else if (strcmp(s->line, "evict") == 0) { /* the client that connected first */
+        ck_assert(hs_client_kill(net, first_id));
     } else if (strcmp(s->line, "tell") == 0) {
         ck_assert(hs_client_push(net, first_id, "hello\n", 6));
     }
