@@ -22,7 +22,7 @@ static void use_bbr(struct hs_reactor *r, struct conn *c)
     if (!atomic_exchange(&r->net->has_advised_bbr, true))
         hs_log(HS_LOG_WARNING,
                "Links to other zones cannot use BBR (%s), so packet loss between zones can slow "
-               "all publishers. Run 'modprobe tcp_bbr', and add bbr to the sysctl "
+               "all publishers. Run 'modprobe tcp_bbr', and keep bbr in the sysctl "
                "net.ipv4.tcp_allowed_congestion_control.",
                err == ENOENT ? "its module is not loaded" : strerror(err));
 }
