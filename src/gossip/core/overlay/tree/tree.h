@@ -427,7 +427,8 @@ bool tree_pace_is_stuck(const struct hs_core *c, const struct stream *s, uint32_
 bool tree_pace_report(struct hs_core *c, struct stream *s, bool is_tick);
 
 /* tree_catch_up.c */
-void tree_catch_up_watch(struct hs_core *c, const struct stream *s, uint64_t position);
+void tree_catch_up_watch(struct tree *t, const struct stream *s, uint64_t position,
+                         uint64_t window);
 bool tree_catch_up_allows(const struct tree *t, uint32_t len);
 
 /* tree_stable.c */

@@ -36,11 +36,10 @@ static uint64_t bytes_between(const struct tree *t, const struct stream *s, uint
 
 /* `position` is what all nodes but a few stragglers have reached. That position falls only when the
  * reports include receivers for which the publisher had stopped waiting. */
-void tree_catch_up_watch(struct hs_core *c, const struct stream *s, uint64_t position)
+void tree_catch_up_watch(struct tree *t, const struct stream *s, uint64_t position, uint64_t window)
 {
-    struct tree *t = c->mesh.tree;
     struct catch_up *u = &t->catch_up;
-    uint64_t window = hs_core_publish_window(c), most = t->published + window;
+    uint64_t most = t->published + window;
 
     if (position >= s->marks[MARKS - 1]) {
         u->allowed = 0;

@@ -245,7 +245,7 @@ void tree_pace_watch(struct hs_core *c)
         return;
     count_stalls(c, s);
     tree_pace_lows(c, s, lows);
-    tree_catch_up_watch(c, s, bulk_of(c, lows));
+    tree_catch_up_watch(c->mesh.tree, s, bulk_of(c, lows), hs_core_publish_window(c));
     if (lows[0] >= s->marks[0] || lows[0] == bulk_of(c, lows)) {
         *g = (struct straggler){.position = lows[0], .since = c->now.mono.ms};
     } else if (lows[0] < g->position) {
