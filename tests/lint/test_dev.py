@@ -179,7 +179,7 @@ class Dev(unittest.TestCase):
         self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (1, "4 passed, 1 failed"))
         self.assertEqual(re.findall("^ran (.*)", done.stdout, re.M),
                          ["test", "test --rest", "asan --quick", "tsan --quick",
-                          "on linux-6.1 test ^(net_busy|net_lent|daemon_test_idle)$"])
+                          "on linux-6.1 test ^(net_old_kernel|daemon_test_idle)$"])
         self.assertEqual(re.findall(r"^(\w+) .* \d+ s$", done.stdout, re.M),
                          [*self.listed("run"), "total"])
         self.assertEqual((self.root / "build/logs/tsan.log").read_text(), "ran tsan --quick\n")
