@@ -352,8 +352,7 @@ START_TEST(what_the_kernel_offers_is_said_in_a_sentence)
     char why[256];
     int err = hs_net_probe(why, sizeof(why), &(const char *){NULL});
 
-    ck_assert(err == 0 || err == -EPERM || err == -ENOSYS || /* in containers, and emulators */
-              err == -EINVAL);                               /* before Linux 6.1 */
+    ck_assert(err == 0 || err == -EPERM || err == -ENOSYS || err == -EINVAL); /* hidden, or old */
     ck_assert_uint_gt(strlen(why), 10);
 }
 END_TEST
@@ -364,8 +363,7 @@ START_TEST(a_stop_lets_queued_replies_leave)
     int fd = peer_connect(client_port);
     say(fd, "big 900000\n");
     FIX_UNTIL(fix_count("bytes_in") == 11);
-    struct hs_out out = {.kind = HS_OUT_STOP};
-    fix_push(0, &out);
+    fix_push(0, &(struct hs_out){.kind = HS_OUT_STOP});
     static char buf[900000]; /* read at once, as a stop waits for a second only */
     ck_assert(peer_read(fd, buf, sizeof(buf)));
     expect_end(fd);

@@ -3,6 +3,8 @@
  * After set-up, only a reactor's own thread uses its state, apart from rings and atomics.
  * Connections live in a table, whose entries are called places. The event loop walks intrusive
  * lists instead of that table. A connection is on at most one list of each kind.
+ *
+ * Length: one state, which all files of the reactor share.
  */
 #ifndef REACTOR_STATE_H
 #define REACTOR_STATE_H
