@@ -20,7 +20,7 @@ def report(server: str, sender: str = AGENT) -> str:
 
 
 class Channel:
-    """The signed requests of include/hearsay/channel.h, on a connection that has not logged in."""
+    """The signed requests of hearsay/channel.h, on a connection that has not logged in."""
 
     def __init__(self, guard: Guard) -> None:
         self.client = lib.resp.Client.over(socket.create_connection((guard.host, guard.port)))
