@@ -55,8 +55,8 @@ install(PROGRAMS deploy/alive deploy/kubernetes/hand-over deploy/kubernetes/meet
                  deploy/kubernetes/reload-keys
         DESTINATION ${CMAKE_INSTALL_DATADIR}/hearsay)
 install(FILES deploy/60-hearsay.conf deploy/seccomp.json deploy/prometheus-rules.yml
-              deploy/grafana-dashboard.json deploy/kubernetes/example-pod.yaml deploy/kubernetes/agent-sidecar.yaml
-              deploy/hearsay-modules.conf
+              deploy/grafana-dashboard.json deploy/kubernetes/agent-sidecar.yaml
+              deploy/hearsay-modules.conf deploy/kubernetes/example-pod.yaml
         DESTINATION ${CMAKE_INSTALL_DATADIR}/hearsay)
 install(FILES deploy/hearsay.conf deploy/guard.conf deploy/agent.conf deploy/fleet.conf
               deploy/logrotate.conf

@@ -6,6 +6,7 @@ BASE_PACKAGES=systemd,systemd-sysv,dbus,logrotate,procps,nftables
 # A Debian to install into, kept for the next time as long as it is to hold the same.
 BASE=$PACKAGE_DIR/base-$(cksum <<<"$BASE_PACKAGES" | cut -d' ' -f1).tar
 BOOT_S=600
+CHART_RELEASE=37cb8215aefbd8f0dd30dd540a3a63b367d31722 # 1.8.0, whose pods share one ConfigMap
 LANDLOCK='landlock_create_ruleset landlock_add_rule landlock_restrict_self'
 # There is no address for the maintainer yet, nor a bug to close; and the units are
 # stopped by systemctl, since deb-systemd-invoke is debhelper's.
@@ -160,7 +161,7 @@ kubernetes_programs() {
 
 # The manual's commands on a local cluster. With HS_KUBE_IMAGE, on the current kubectl context.
 deploy_kubernetes() {
-    local dir=$ROOT/$PACKAGE_DIR/kubernetes previous=$ROOT/build/releases/$PREVIOUS_RELEASE
+    local dir=$ROOT/$PACKAGE_DIR/kubernetes previous=$ROOT/build/releases/$CHART_RELEASE
     local variables=(HS_BUILD="$ROOT/$PACKAGE_DIR" HS_OPEN_TREE="$dir/open")
     helm_on_path
     unpack_release "$RELEASE_1_5" "$dir/open"
@@ -170,7 +171,7 @@ deploy_kubernetes() {
     fi
     need nftables iproute2 openssl
     kubernetes_programs "$dir"
-    previous_build
+    previous_build $CHART_RELEASE
     compile "$previous/build" hearsayctl
     [ -x "$dir/debian/usr/bin/apt-get" ] || quietly "$dir/debootstrap.log" \
         as_root debootstrap --variant=minbase "$(debian_release)" "$dir/debian" "$(debian_mirror)"
