@@ -38,6 +38,9 @@ bool damping_is_counting(const struct damping *d);
 
 enum { LOOKUP_ADDRESSES_SIZE = 512 }; /* further addresses of a name are not tried */
 
+/* The result of a probe whose resolver gave no answer, and which knows no earlier address. */
+enum { CHECK_UNSENT = CHECK_RUNS - 1 };
+
 struct lookups;
 struct lookup;
 
@@ -45,7 +48,7 @@ struct lookup;
  * Creates *all if it is NULL. Returns NULL if resources are short. */
 struct lookup *lookups_join(struct lookups **all, const char *name, int wake_fd);
 /* CHECK_RUNS, a failure, or HS_CHECK_PASSED with a list of addresses for CURLOPT_RESOLVE. */
-uint16_t lookups_result(const struct lookup *l, const char **addresses);
+uint16_t lookups_result(const struct lookup *l, bool is_overdue, const char **addresses);
 void lookups_leave(struct lookup *l);
 /* Does not wait for running look-ups. */
 void lookups_destroy(struct lookups *all);
@@ -118,6 +121,9 @@ void probe_close(struct probe *p, struct transfers *all);
 uint16_t transfer_start(struct probe *p, struct transfers *all, struct hs_fields check,
                         const char *url, enum protocol protocol);
 uint16_t transfer_continue(struct probe *p, struct transfers *all, struct hs_fields check);
+/* Continues in PROBE_RESOLVING. An overdue probe takes the last addresses of its host. */
+uint16_t transfer_resolve(struct probe *p, struct transfers *all, struct hs_fields check,
+                          bool is_overdue);
 void transfer_close(struct probe *p, struct transfers *all);
 /* Like poll(). Also advances the transfers, and sets the code of each that has ended. */
 void transfers_poll(struct transfers *all, struct pollfd *fds, uint32_t n, int timeout_ms);

@@ -1,7 +1,8 @@
 /* lookups.c - resolves the host names of checks, with at most one thread for each name.
  *
  * getaddrinfo() cannot be cancelled, and may outlast many probes. Later probes therefore join a
- * running look-up, and nothing ever waits for its thread. No result is cached.
+ * running look-up, and nothing ever waits for its thread. A name keeps its last
+ * addresses, which stand in only while the resolver gives no answer.
  */
 #include "checks_int.h"
 
@@ -19,6 +20,7 @@ struct lookup {
     uint32_t probes_n;
     uint16_t result;
     char name[HS_ENDPOINT_TEXT_LEN], addresses[LOOKUP_ADDRESSES_SIZE];
+    char last[LOOKUP_ADDRESSES_SIZE]; /* of the last answer before this look-up, or "" */
 };
 
 struct lookups {
@@ -64,6 +66,8 @@ static void resolve(void *lookup)
         freeaddrinfo(found);
     } else if (err == EAI_MEMORY || sockets_result_of(0) == HS_CHECK_NO_RESOURCES) {
         l->result = HS_CHECK_NO_RESOURCES;
+    } else if (err == EAI_AGAIN) {
+        l->result = CHECK_UNSENT;
     }
     atomic_store(&l->is_running, false);
     eventfd_write(all->wake_fd, 1);
@@ -84,6 +88,11 @@ static struct lookups *create(int wake_fd)
 
 static struct lookup *begin(struct lookups *all, struct lookup *l, const char *name)
 {
+    if (strcasecmp(l->name, name) != 0 || l->result == HS_CHECK_UNRESOLVED)
+        l->last[0] = '\0';
+    else if (l->result == HS_CHECK_PASSED)
+        memcpy(l->last, l->addresses, sizeof(l->last));
+    l->result = HS_CHECK_NO_RESOURCES;
     l->all = all;
     snprintf(l->name, sizeof(l->name), "%s", name);
     atomic_store(&l->is_running, true);
@@ -104,21 +113,26 @@ struct lookup *lookups_join(struct lookups **all, const char *name, int wake_fd)
         return NULL;
     for (struct lookup *l = (*all)->v; l < (*all)->v + (*all)->n; l++) {
         bool is_running = atomic_load(&l->is_running);
-        if (is_running && strcasecmp(l->name, name) == 0) {
+        if (strcasecmp(l->name, name) == 0) {
+            if (!is_running && l->probes_n == 0)
+                return begin(*all, l, name);
             l->probes_n++;
             return l;
         }
         unused = !is_running && l->probes_n == 0 ? l : unused;
     }
-    if (unused == NULL && (*all)->n < LOOKUPS_MAX)
+    if ((*all)->n < LOOKUPS_MAX)
         unused = &(*all)->v[(*all)->n++];
     return unused != NULL ? begin(*all, unused, name) : NULL;
 }
 
-uint16_t lookups_result(const struct lookup *l, const char **addresses)
+uint16_t lookups_result(const struct lookup *l, bool is_overdue, const char **addresses)
 {
-    *addresses = l->addresses;
-    return atomic_load(&l->is_running) ? CHECK_RUNS : l->result;
+    uint16_t result = !atomic_load(&l->is_running) ? l->result
+                      : is_overdue                 ? CHECK_UNSENT
+                                                   : CHECK_RUNS;
+    *addresses = result == CHECK_UNSENT ? l->last : l->addresses;
+    return result == CHECK_UNSENT && l->last[0] != '\0' ? HS_CHECK_PASSED : result;
 }
 
 void lookups_leave(struct lookup *l)

@@ -83,18 +83,26 @@ static void note_result(struct hs_checks *k, struct check *c, uint16_t result, i
 
 static void end_probe(struct hs_checks *k, struct check *c, uint16_t result, int64_t now)
 {
+    bool is_unsent = result == CHECK_UNSENT;
     probe_close(&c->probe, &k->transfers);
+    result = is_unsent ? HS_CHECK_NO_RESOURCES : result;
     if (result == HS_CHECK_NO_RESOURCES && !c->is_starved)
         hs_log(HS_LOG_WARNING,
-               "Cannot check the service %s: this node lacks file descriptors or memory. A passing "
-               "instance stays in rotation. Raise 'ulimit -n'. Instance: %s.",
-               c->instance->name, c->instance->id);
+               "Cannot check the service %s: %s. A passing instance stays in rotation. %s. "
+               "Instance: %s.",
+               c->instance->name,
+               is_unsent ? "the resolver does not answer"
+                         : "this node lacks file descriptors or memory, or its host lacks ports",
+               is_unsent ? "Check /etc/resolv.conf"
+                         : "Raise 'ulimit -n' or net.ipv4.ip_local_port_range",
+               c->instance->id);
     c->is_starved = result == HS_CHECK_NO_RESOURCES;
     if (c->is_inherited && !c->is_starved) {
         c->is_inherited = false;
         k->results.save_at = 0;
     }
-    if (damping_step(&c->damping, c->thresholds, result)) {
+    bool shows_name = is_unsent && hs_services_is_critical(c->damping.announced);
+    if (damping_step(&c->damping, c->thresholds, shows_name ? HS_CHECK_UNRESOLVED : result)) {
         schedule_log(c);
         k->must_announce = true;
     }
@@ -151,10 +159,16 @@ void schedule_advance(struct hs_checks *k, struct check *c, bool is_ready, int64
         if (now >= c->next_at)
             c->next_at = hs_registry_expire(k->registry, c->target, now);
         note_result(k, c, c->damping.announced, now, now);
+    } else if (c->probe.state == PROBE_RESOLVING) {
+        result = transfer_resolve(&c->probe, &k->transfers, c->fields, now >= c->timeout_at);
+        /* The resolver's time is not the service's fault. */
+        if (c->probe.state != PROBE_RESOLVING &&
+            (c->probe.redirects_n == 0 || now >= c->timeout_at))
+            c->timeout_at = now + hs_fields_ms(c->fields, "timeout=", TIMEOUT_MS);
     } else if (c->probe.state != PROBE_IDLE) {
         result = probe_continue(&c->probe, &k->transfers, c->fields, is_ready);
         if (result == CHECK_RUNS && now >= c->timeout_at)
-            result = c->probe.state == PROBE_RESOLVING ? HS_CHECK_UNRESOLVED : HS_CHECK_TIMED_OUT;
+            result = HS_CHECK_TIMED_OUT;
     } else if (now >= c->next_at) {
         result = start_probe(k, c, now);
     }

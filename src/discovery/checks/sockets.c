@@ -6,6 +6,17 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+/* EADDRNOTAVAIL also means that this host has no source address for the target. */
+static bool lacks_ports(void)
+{
+    struct sockaddr_in any = {.sin_family = AF_INET};
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    bool lacks = fd >= 0 && bind(fd, (struct sockaddr *)&any, sizeof(any)) != 0;
+    if (fd >= 0)
+        close(fd);
+    return lacks;
+}
+
 /* libcurl and the resolver hide a shortage behind other errors, so this asks the kernel again. */
 uint16_t sockets_result_of(int err)
 {
@@ -16,7 +27,8 @@ uint16_t sockets_result_of(int err)
         close(fd);
     else
         err = errno;
-    bool is_short = err == EMFILE || err == ENFILE || err == ENOBUFS || err == ENOMEM;
+    bool is_short = err == EMFILE || err == ENFILE || err == ENOBUFS || err == ENOMEM ||
+                    (err == EADDRNOTAVAIL && lacks_ports());
     return is_short ? HS_CHECK_NO_RESOURCES : HS_CHECK_UNREACHABLE;
 }
 

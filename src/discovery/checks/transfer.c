@@ -176,13 +176,21 @@ static uint16_t follow_redirect(struct probe *p, struct transfers *all, struct h
     return go_to(p, all, check, location->value);
 }
 
-uint16_t transfer_continue(struct probe *p, struct transfers *all, struct hs_fields check)
+uint16_t transfer_resolve(struct probe *p, struct transfers *all, struct hs_fields check,
+                          bool is_overdue)
 {
     const char *addresses;
-    if (p->state == PROBE_RESOLVING) {
-        uint16_t result = lookups_result(p->lookup, &addresses);
-        return result == HS_CHECK_PASSED ? send_request(p, all, check, addresses) : result;
-    }
+    uint16_t result = lookups_result(p->lookup, is_overdue, &addresses);
+    if (result != HS_CHECK_PASSED)
+        return result == CHECK_UNSENT && p->redirects_n > 0 ? HS_CHECK_UNRESOLVED : result;
+    result = send_request(p, all, check, addresses);
+    lookups_leave(p->lookup);
+    p->lookup = NULL;
+    return result;
+}
+
+uint16_t transfer_continue(struct probe *p, struct transfers *all, struct hs_fields check)
+{
     if (p->code < 0)
         return CHECK_RUNS;
     bool is_untrusted =
