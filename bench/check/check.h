@@ -11,6 +11,7 @@
 #include "target/pipeline.h"
 
 enum {
+    EVIDENCE_LEN = 512,
     ASKERS = 12, /* connections with one ask each; a further ask waits, and that time counts */
     CHECK_PUBLISHER = ASKERS, /* its token; an asker's token is its index */
 };
@@ -84,12 +85,13 @@ struct check {
     int64_t now_ns, progress_ns;
     const char *phase;
     struct step step;
-    struct member_list listed;  /* the members that have not left, by name */
-    uint32_t expected_n;        /* the fewest confirmations with which an ask passes */
-    bool is_outsider;           /* the target would confirm its own asks, as a fleet of one */
-    struct member_list missing; /* of this step's worst ask, and failed members */
-    struct histogram timed;     /* of this step */
-    struct histogram plotted;   /* of the whole run */
+    struct member_list listed;     /* the members that have not left, by name */
+    uint32_t expected_n;           /* the fewest confirmations with which an ask passes */
+    char not_joined[EVIDENCE_LEN]; /* why the target is no member of its fleet, or "" */
+    char diagnosis[EVIDENCE_LEN];  /* what the target's status says about broadcasts, or "" */
+    struct member_list missing;    /* of this step's worst ask, and failed members */
+    struct histogram timed;        /* of this step */
+    struct histogram plotted;      /* of the whole run */
     struct sampler sampler;
     struct result result;
     struct sample samples[SAMPLES_MAX];

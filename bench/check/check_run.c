@@ -8,16 +8,19 @@
 
 enum { TRIES = 2 }; /* of the rate that ends a ramp; each miss delays the fleet's own messages */
 
-static bool has_problem(struct hs_reply status, const char *wanted)
+/* Copies the evidence of the target's problem with this code, or "". */
+static void read_problem(struct hs_reply status, const char *wanted, char out[EVIDENCE_LEN])
 {
     struct hs_reply problems = reply_value(reply_value(status, "health"), "problems");
 
+    out[0] = '\0';
     for (struct hs_reply problem; hs_reply_shift(&problems, &problem);) {
-        struct hs_reply code = reply_value(problem, "code");
+        struct hs_reply code = reply_value(problem, "code"),
+                        evidence = reply_value(problem, "evidence");
         if (hs_reply_equals(&code, wanted))
-            return true;
+            snprintf(out, EVIDENCE_LEN, "%.*s", (int)evidence.n, evidence.text);
     }
-    return false;
+    hs_make_printable(out);
 }
 
 static bool read_members(struct check *c)
@@ -27,7 +30,11 @@ static bool read_members(struct check *c)
     if (!TARGET_ASK(&c->target, &status, "HEARSAY", "STATUS"))
         return false;
     list_read_status(&c->listed, reply_value(status, "nodes"));
-    c->is_outsider = has_problem(status, "not-joined");
+    read_problem(status, "not-joined", c->not_joined);
+    static const char *const codes[] = {"no-member-list", "publishers-wait", "deliveries-lag"};
+    c->diagnosis[0] = '\0';
+    for (size_t i = 0; i < sizeof(codes) / sizeof(codes[0]) && c->diagnosis[0] == '\0'; i++)
+        read_problem(status, codes[i], c->diagnosis);
     return true;
 }
 
@@ -110,17 +117,16 @@ static int judge(struct check *c)
     await_list(c);
     if (!read_members(c))
         return refuse("check mode needs hearsayd, and HEARSAY STATUS failed: %s", c->target.error);
-    if (c->is_outsider)
-        return refuse("the target is not a member of its fleet. 'hearsayctl status' says why");
+    if (c->not_joined[0] != '\0')
+        return refuse("the target is not a member of its fleet: %s", c->not_joined);
     if (exchange_open(c) != 0)
         return 2;
-    c->expected_n = o->members;
+    /* Members may leave, but the target alone proves nothing. */
+    c->expected_n = o->members != 0 ? o->members : 2;
     verdict_print_head(c);
     bool holds = holds_at_rest(c, step_timeout_ms(o));
     struct step shown = c->step;
 
-    if (holds && o->members == 0) /* members may leave, but the target alone proves nothing */
-        c->expected_n = (uint32_t)hs_min(shown.confirmed_min, 2);
     if (!holds) {
         c->result.ramp.limited_by = step_has_missed(c) ? LIMIT_TARGET : LIMIT_NONE;
     } else if (o->ramp != RAMP_NONE) {

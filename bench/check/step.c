@@ -164,6 +164,9 @@ void step_ask_at_rest(struct check *c, uint32_t timeout_ms)
     c->now_ns = mono_ns();
     ask_once(c, ASK_UNTIMED, c->now_ns, timeout_ms);
     await_asks(c);
+    if (c->step.refusal[0] != '\0') /* by the load of other publishers */
+        find_slowest(c);
+    await_asks(c);
 }
 
 void step_load(struct check *c)

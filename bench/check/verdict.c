@@ -58,6 +58,8 @@ static void print_reasons(FILE *f, const struct check *c, const char *prefix)
                 c->expected_n);
     for (uint32_t i = 0; i < c->missing.n; i += print_group(f, c, &c->missing.all[i]))
         fputs(prefix, f);
+    if (step_has_missed(c) && c->diagnosis[0] != '\0')
+        fprintf(f, "%sthe target reports: %s\n", prefix, c->diagnosis);
 }
 
 void verdict_print_head(const struct check *c)
