@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # previous: earlier releases and their tests, against this tree's programs.
 
-PREVIOUS_RELEASE=38623ac95e12a6231295de8b53842d0aa49ca635 # update it after each release
+PREVIOUS_RELEASE=37cb8215aefbd8f0dd30dd540a3a63b367d31722 # update it after each release
+RELEASE_1_7=38623ac95e12a6231295de8b53842d0aa49ca635 # the last without checkpoints
 RELEASE_1_6=306181c1bb9bcc1035a77fdb75b33c7b20a5dfeb # the last without planned restarts
 RELEASE_1_5=1e79218142f6675a9351dfb18e1655b53dc7709c # the first with tags on instances
 RELEASE_1_4=f006c1fa53985c074223c60a8601f5f27b2cb839 # the first with fleets
@@ -71,7 +72,7 @@ previous_replies() {
 
 previous_fleets() {
     local commit
-    for commit in $RELEASE_1_4 $RELEASE_1_5 $RELEASE_1_6; do
+    for commit in $RELEASE_1_4 $RELEASE_1_5 $RELEASE_1_6 $RELEASE_1_7; do
         previous_upgrade "$commit" RollingUpgrade
     done
     previous_upgrade
