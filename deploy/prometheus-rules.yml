@@ -51,7 +51,8 @@ groups:
           runbook: "Open the service on any member's dashboard, or run hearsayctl services NAME. Both give the reason for each instance."
           docs: "docs/reference/discovery.md#instances"
       - alert: HearsayDegraded
-        expr: hearsay_problems{impact="impaired"} > 0 unless (hearsay_problems{code=~"node-down|no-member-list|outdated-instances|cut-off"} and on (job, instance) hearsay_fleet_members)
+        # Conditions have their own alerts.
+        expr: hearsay_problems{impact="impaired",code!~"split|twin|one-way|tls-refused|follower|bus-unreached|publishers-wait|deliveries-lag"} > 0 unless (hearsay_problems{code=~"node-down|no-member-list|outdated-instances|cut-off"} and on (job, instance) hearsay_fleet_members)
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -107,13 +108,28 @@ groups:
           runbook: "Compare their CLUSTER NODES or /api/cluster. CLUSTER MEET a missing node, and CLUSTER FORGET a removed one."
           docs: "docs/guides/slots.md#network-and-membership"
       - alert: HearsayConditionHolds
-        expr: hearsay_condition > 0
+        expr: hearsay_condition{kind!~"publishers_wait|deliveries_lag"} > 0
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "The condition {{ $labels.kind }} is active on {{ $labels.instance }}"
-          runbook: "HEARSAY EVENTS LAST has the event of the same name, which identifies the nodes."
+          runbook: "Run hearsayctl status on that node. It names the nodes and the remedy."
           docs: "docs/reference/events.md"
+      - alert: HearsayBroadcastsSlow
+        expr: hearsay_condition{kind=~"publishers_wait|deliveries_lag"} > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Publishers are held back, or deliveries lag ({{ $labels.kind }}), on {{ $labels.instance }}"
+          runbook: "Run hearsayctl status on that node. It names the slow peer, its zone and the state of the link."
+          docs: "docs/guides/troubleshooting.md#fleets"
+      - alert: HearsayMessagesMissed
+        expr: increase(hearsay_core_mesh_relays_dropped_total[10m]) > 0 or increase(hearsay_owner_publishes_lost_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The subscribers of {{ $labels.instance }} have missed messages"
+          runbook: "The event +missed names the publisher. Have the subscribers reload their state, and look for a partition or a slow link."
+          docs: "docs/guides/troubleshooting.md#fleets"
       - alert: HearsaySavesFail
         expr: hearsay_save_failing == 1
         for: 30s

@@ -13,12 +13,21 @@
 #include "hearsay/base.h"
 #include "hearsay/events.h"
 #include "hearsay/health.h"
+#include "hearsay/link_facts.h"
 #include "hearsay/owner.h"
 #include "hearsay/reactor.h"
 
 #define HS_COMMANDS_REDIS_VERSION "7.2.4" /* the compatibility level */
 
 struct hs_commands;
+
+/* The latest connection test of a peer, for HEARSAY WHY. */
+struct hs_link_test {
+    bool is_pending;            /* a newer result will follow */
+    const char *cause, *remedy; /* static; NULL without a result */
+    char evidence[HS_HEALTH_TEXT_LEN];
+    int64_t ended_ms; /* monotonic */
+};
 
 struct hs_commands_conf {
     struct hs_snapshot *snapshot;  /* holds a struct hs_published; reactor i is reader i */
@@ -34,6 +43,12 @@ struct hs_commands_conf {
     /* Called on a reactor once the snapshot has new TLS paths from CONFIG SET. May be NULL. */
     void (*renewed)(void *ctx);
     void *renewed_ctx;
+    const struct hs_links *links; /* may be NULL */
+    /* Starts a test unless a result is fresh, and never blocks. With `pings`, the test goes beyond
+     * TCP. Called on a reactor. May be NULL. */
+    struct hs_link_test (*test_link)(void *ctx, const struct hs_published *view,
+                                     const struct hs_topo_node *peer, bool pings);
+    void *test_link_ctx;
 };
 
 enum { HS_COMMANDS_SUBSCRIPTIONS_BYTES = 4096 }; /* that each client may always use */

@@ -160,6 +160,7 @@ enum hs_cmd_type {
     HS_CMD_SEEDS,         /* in a fleet: seeds; are_resolved: all names in `join` */
     /* In a fleet: ip, routed_ip, source; seeds: the host's candidates; is_proposal. */
     HS_CMD_ADDRESS,
+    HS_CMD_TEST_PORT, /* ip: a fleet member invites its neighbours to connect there */
     /* These three have `definitions`, and the id of a member with that hash. They get no reply. */
     HS_CMD_DEFINITIONS_ASK,
     HS_CMD_DEFINITIONS_SEND,

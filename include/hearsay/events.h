@@ -100,8 +100,19 @@ enum hs_events_kind {
     HS_EVENTS_CERTIFICATE_ENDS_OVER,
     HS_EVENTS_CERTIFICATE_EXPIRED,
     HS_EVENTS_CERTIFICATE_EXPIRED_OVER,
+    HS_EVENTS_PUBLISHERS_WAIT,
+    HS_EVENTS_PUBLISHERS_WAIT_OVER,
+    HS_EVENTS_DELIVERIES_LAG,
+    HS_EVENTS_DELIVERIES_LAG_OVER,
+    HS_EVENTS_BUS_UNREACHED,
+    HS_EVENTS_BUS_UNREACHED_OVER,
+    HS_EVENTS_BUS_DENIED,
+    HS_EVENTS_BUS_DENIED_OVER,
     HS_EVENTS_KINDS,
 };
+
+/* The index of a condition among all conditions. */
+#define HS_CONDITION_IX(kind) (((kind)-HS_EVENTS_SPLIT) / 2)
 
 struct hs_events_row {
     const char *name;   /* "+fail" */
@@ -128,6 +139,7 @@ struct hs_events_conf {
     struct hs_snapshot *snapshot;  /* holds a struct hs_published */
     struct hs_snapshot *monitored; /* the monitored cluster; NULL without `monitor` */
     struct hs_tls *tls;            /* NULL without TLS */
+    const struct hs_links *links;  /* link_facts.h; may be NULL */
     uint32_t reader;               /* the event thread's snapshot reader index */
     uint32_t nodes_max;
     void (*told)(void *ctx); /* called on the event thread after events were added */
@@ -174,6 +186,16 @@ struct hs_events_switch {
 };
 bool hs_events_last_switch(struct hs_events *w, const struct hs_node_id *id,
                            struct hs_events_switch *out);
+
+/* A condition that has begun and not ended. */
+struct hs_condition {
+    enum hs_events_kind kind;
+    char text[1024]; /* as in its event, but current */
+};
+/* Copies up to `max` of them, and returns how many exist. Any thread. */
+uint32_t hs_events_conditions(struct hs_events *w, struct hs_condition *out, uint32_t max);
+/* Copies the escaped value of a key in an event's text. "" if the value is missing or '-'. */
+void hs_events_value(const char *text, const char *key, char *to, size_t n);
 
 /* Counters, for any thread. "_now" and "_max" values are gauges. */
 uint32_t hs_events_counters_n(void);

@@ -60,12 +60,13 @@ struct hs_health_threads {
 };
 
 struct hs_health_facts {
-    const struct hs_topo *topo; /* the monitored cluster, or else this node's own */
-    const char *cluster_name;   /* for display; NULL or "" for none */
+    const struct hs_topo *topo;   /* the monitored cluster, or else this node's own */
+    const struct hs_links *links; /* of `topo`, for display (link_facts.h); may be NULL */
+    const char *cluster_name;     /* for display; NULL or "" for none */
     int64_t node_timeout_ms;
     struct hs_conf_share tolerate_failed;
     bool expects_slots; /* this node is a guard or a sidecar */
-    bool owes_list;     /* this fleet member or DNS server should have the list by now */
+    bool owes_list;     /* a fleet member or DNS server, which cannot answer without the list */
     int64_t silent_ms, save_waits_ms;   /* age of the snapshot; age of the pending save, or 0 */
     const char *save_file, *save_error; /* save_error is NULL while saves succeed */
     const char *join_error; /* why the last `join` attempt failed; NULL or "" for none */
@@ -125,6 +126,14 @@ enum hs_health_severity {
     X(RELOAD_FAILED, "reload-failed", IMPAIRED, "The last reload failed") \
     X(CALL_FAILS, "system-call-fails", IMPAIRED, "A system call keeps failing") \
     X(CERTIFICATE_EXPIRED, "certificate-expired", IMPAIRED, "A certificate has expired") \
+    X(SPLIT, "split", IMPAIRED, "claims another master's slot") \
+    X(TWIN, "twin", IMPAIRED, "has a duplicate") \
+    X(ONE_WAY, "one-way", IMPAIRED, "is linked in one direction only") \
+    X(TLS_REFUSED, "tls-refused", IMPAIRED, "TLS handshakes keep failing") \
+    X(FOLLOWER, "follower", IMPAIRED, "replicates a node without data") \
+    X(BUS_UNREACHED, "bus-unreached", IMPAIRED, "No member can connect to this node") \
+    X(PUBLISHERS_WAIT, "publishers-wait", IMPAIRED, "Publishers are waiting") \
+    X(DELIVERIES_LAG, "deliveries-lag", IMPAIRED, "Broadcasts arrive late") \
     X(GUARD_OFF, "guard-off", UNPROTECTED, "This guard is turned off") \
     X(GUARD_OBSERVES, "guard-observes", UNPROTECTED, "This guard only observes") \
     X(PAUSED, "guards-paused", UNPROTECTED, "The guards are paused") \
@@ -163,6 +172,10 @@ enum hs_health_severity {
     X(GUARD_SETTING, "guard-setting", ADVICE, "Settings of the guards") \
     X(SERVER_SETTING, "server-setting", ADVICE, "Settings of the servers") \
     X(TOLERATED, "member-tolerated", ADVICE, "is down, which fleet-tolerate-failed allows") \
+    X(EQUAL_EPOCHS, "equal-epochs", ADVICE, "has another master's config epoch") \
+    X(SUB_REPLICA, "sub-replica", ADVICE, "replicates a replica") \
+    X(FOREIGN, "foreign", ADVICE, "An unknown node keeps sending") \
+    X(BUS_DENIED, "bus-denied", ADVICE, "bus-allow refuses connections") \
     X(ZONE_MISSING, "zone-missing", ADVICE, "Members have no zone") \
     X(REACTOR_SATURATED, "reactor-saturated", ADVICE, "A reactor thread is saturated") \
     X(OWNER_SATURATED, "owner-saturated", ADVICE, "The owner thread is saturated") \

@@ -79,7 +79,8 @@ struct hs_owner_conf {
     struct hs_checkpoint_reader checkpoint; /* of the previous process; may be empty */
     bool follows_restart;                   /* that process has left a checkpoint, valid or not */
     struct hs_net *net;
-    struct hs_tls *tls; /* NULL without TLS */
+    struct hs_links *links; /* link_facts.h; may be NULL */
+    struct hs_tls *tls;     /* NULL without TLS */
     uint32_t reactors;
     struct hs_store *store;
     struct hs_snapshot *snapshot;

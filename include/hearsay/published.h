@@ -51,6 +51,16 @@ enum hs_owner_histogram {
     HS_OWNER_HISTOGRAMS,
 };
 
+/* Lasting faults that only the owner sees. An ID of zero bytes names no node. */
+struct hs_troubles {
+    bool publishers_wait, subscribers_lag, peer_lags, is_unreached;
+    bool awaits_relay;         /* the slow members are behind `awaited` in the broadcast tree */
+    struct hs_node_id awaited; /* by the publishers */
+    struct hs_node_id lagging;
+    int64_t denied_ms; /* monotonic; when bus-allow last refused a connection, or 0 */
+    char denied_ip[HS_IP_LEN];
+};
+
 /* A snapshot is replaced as a whole, and is immutable while a reader holds it. */
 struct hs_published {
     _Atomic uint32_t keepers; /* reference count */
@@ -65,6 +75,7 @@ struct hs_published {
     uint64_t core_counters[128];
     uint32_t core_counters_n;
     enum hs_load_state load_state;
+    struct hs_troubles troubles;
     uint64_t owner_counters[HS_OWNER_COUNTERS];
     struct hs_histogram core_histograms[HS_CORE_HISTOGRAMS];
     struct hs_histogram owner_histograms[HS_OWNER_HISTOGRAMS];

@@ -336,6 +336,7 @@ struct hs_net_tune {
 };
 
 struct hs_net_conf {
+    struct hs_links *links;      /* link_facts.h; may be NULL */
     struct hs_net_tune tune;     /* initial values */
     uint32_t reactors;           /* 1..HS_REACTORS_MAX */
     uint32_t conns_max;          /* per reactor, bus and clients together */

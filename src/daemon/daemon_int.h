@@ -103,6 +103,10 @@ struct daemon {
     atomic_int owner_tid;       /* 0 with an inline reactor, whose load includes the owner */
     struct hs_keyring *keyring; /* NULL without cluster-key-file */
     struct hs_net *net;
+    struct hs_links *links;
+    struct link_tests *link_tests;
+    int64_t status_due_ms;
+    char status_line[HS_HEALTH_TEXT_LEN + 48]; /* as systemd shows it */
     struct hs_owner *owner;
     struct hs_http *metrics; /* NULL: metrics-port is 0 */
     off_t own_log_from; /* where this run begins in DAEMON_OWN_LOG; -1 if that file is not used */
@@ -302,6 +306,7 @@ void daemon_supervise_unstore(const char *name);
 /* For Upstart, which stops the process and so cannot wait until a member answers. */
 void daemon_supervise_started(const struct hs_conf *c);
 /* Extends systemd's time limit for the start. */
+void daemon_supervise_status(const char *line);
 void daemon_supervise_waiting(const struct hs_conf *c, uint32_t further_ms);
 void daemon_supervise_ready(const struct hs_conf *c);
 void daemon_supervise_stopping(const struct hs_conf *c);
@@ -338,5 +343,15 @@ void *daemon_checkpoint_load(struct daemon *d, struct hs_checkpoint_reader *r);
 void daemon_checkpoint_discard(struct daemon *d);
 /* Call when the owner has stopped. Only a planned restart writes the file. */
 void daemon_checkpoint_save(struct daemon *d);
+
+/* link_test/pool.c. NULL if out of memory. */
+struct link_tests *daemon_link_tests_create(const struct daemon *d);
+void daemon_link_tests_destroy(struct link_tests *all);
+/* See test_link in struct hs_commands_conf. */
+struct hs_link_test daemon_test_link(void *tests, const struct hs_published *view,
+                                     const struct hs_topo_node *peer, bool pings);
+
+/* status_line.c: gives systemd the summary of the health report, if that has changed. */
+void daemon_status_review(struct daemon *d, bool is_ready);
 
 #endif

@@ -6,6 +6,7 @@ enum {
     HOLD_MS = 8000, /* a whole fleet that has restarted at once has a list by then */
     HOLD_STEP_MS = 5,
     STEP_MS = 50,
+    STATUS_MS = 1000,
     EXTEND_EVERY_MS = 10000,
 };
 
@@ -55,9 +56,14 @@ int daemon_readiness_review(struct daemon *d, int64_t *due_ms)
         code = daemon_serve_clients(d);
     if (is_ready && code == DAEMON_OK) {
         daemon_supervise_ready(&d->conf);
+        snprintf(d->status_line, sizeof(d->status_line), "Ready");
     } else if (now_ms >= d->extends_ms) {
         d->extends_ms = now_ms + EXTEND_EVERY_MS;
         daemon_supervise_waiting(&d->conf, 3 * EXTEND_EVERY_MS);
+    }
+    if (!is_ready && now_ms >= d->status_due_ms) {
+        d->status_due_ms = now_ms + STATUS_MS;
+        daemon_status_review(d, false);
     }
     *due_ms = d->defers_clients                           ? now_ms + HOLD_STEP_MS
               : !is_ready && daemon_has_systemd(&d->conf) ? now_ms + STEP_MS

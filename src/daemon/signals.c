@@ -136,6 +136,8 @@ int daemon_signals_wait(struct daemon *d)
         if (hs_clock().mono.ms >= throttling_ms) {
             throttling_ms = daemon_throttling_review(d);
             daemon_saturation_review(d);
+            if (review_ms == INT64_MAX)
+                daemon_status_review(d, true);
         }
         if (hs_clock().mono.ms >= review_ms && daemon_readiness_review(d, &review_ms) != DAEMON_OK)
             return DAEMON_REFUSED;

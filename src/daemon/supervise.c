@@ -87,11 +87,17 @@ void daemon_supervise_unstore(const char *name)
     notify(text);
 }
 
+void daemon_supervise_status(const char *line)
+{
+    char text[2 * HS_HEALTH_TEXT_LEN];
+    snprintf(text, sizeof(text), "STATUS=%s\n", line);
+    notify(text);
+}
+
 void daemon_supervise_waiting(const struct hs_conf *c, uint32_t further_ms)
 {
     char text[128];
-    snprintf(text, sizeof(text), "EXTEND_TIMEOUT_USEC=%u000\nSTATUS=Waiting for the member list\n",
-             (unsigned)further_ms);
+    snprintf(text, sizeof(text), "EXTEND_TIMEOUT_USEC=%u000\n", (unsigned)further_ms);
     if (daemon_has_systemd(c))
         notify(text);
 }

@@ -68,6 +68,13 @@ static int open_store(struct daemon *d)
     return DAEMON_OK;
 }
 
+static int build_links(struct daemon *d)
+{
+    d->links = hs_links_create(d->reactors_n * d->conns_max);
+    d->link_tests = daemon_link_tests_create(d);
+    return d->links != NULL && d->link_tests != NULL ? DAEMON_OK : no_memory(d, "the links");
+}
+
 /* On the event thread's thread: events are there for who wants them. */
 static void told(void *ctx)
 {
@@ -87,6 +94,7 @@ static int build_events(struct daemon *d)
         .snapshot = d->snapshot,
         .monitored = d->monitored,
         .tls = d->tls,
+        .links = d->links,
         .reader = daemon_reader(d, READER_EVENTS),
         .nodes_max = d->conf.nodes_max,
         .told = told,
@@ -116,6 +124,7 @@ static int build_net(struct daemon *d)
     uint32_t frames_least = frame_max * FRAMES_MIN;
     struct hs_net_conf conf = {
         .reactors = d->reactors_n,
+        .links = d->links,
         .conns_max = d->conns_max,
         .client_places = c->maxclients,
         .frame_max = frame_max,
@@ -146,6 +155,9 @@ static int build_net(struct daemon *d)
         .watch = d->watch,
         .renewed = renewed,
         .renewed_ctx = d,
+        .links = d->links,
+        .test_link = daemon_test_link,
+        .test_link_ctx = d->link_tests,
     };
     d->admin = hs_commands_create(&admin);
     if (d->admin == NULL)
@@ -199,6 +211,7 @@ static int build_owner(struct daemon *d)
             },
         .boot = d->boot,
         .net = d->net,
+        .links = d->links,
         .tls = d->tls,
         .reactors = d->reactors_n,
         .store = d->store,
@@ -303,7 +316,9 @@ int daemon_build(struct daemon *d)
         d->monitored = hs_snapshot_create(d->server.readers_n, hs_published_destroy);
     if (d->snapshot == NULL || (c->monitor_n > 0 && d->monitored == NULL))
         return no_memory(d, "the snapshots");
-    code = build_events(d);
+    code = build_links(d);
+    if (code == DAEMON_OK)
+        code = build_events(d);
     if (code == DAEMON_OK)
         code = build_net(d);
     if (code == DAEMON_OK)
@@ -327,6 +342,8 @@ void daemon_demolish(struct daemon *d)
     if (d->net != NULL)
         hs_net_destroy(d->net);
     daemon_plugins_stop(d, HS_STOP_CLOSE);
+    daemon_link_tests_destroy(d->link_tests);
+    hs_links_destroy(d->links);
     hs_tls_destroy(d->tls);
     hs_keyring_destroy(d->keyring);
     hs_commands_destroy(d->admin);

@@ -66,7 +66,7 @@ static void check_sub_replica(struct hs_events *w, const struct look *k,
 
 static void check_one_way(struct hs_events *w, const struct look *k, const struct hs_topo_node *n)
 {
-    enum hs_one_way way = hs_topo_one_way(n, k->new->taken_ms, k->timeout_ms);
+    enum hs_one_way way = hs_links_one_way(w->conf.links, n, k->new->taken_ms, k->timeout_ms);
     if (way == HS_ONE_WAY_NO)
         return;
     int64_t heard_ms = way == HS_ONE_WAY_TO ? n->heard_to_ms : n->heard_from_ms;
@@ -332,6 +332,7 @@ static void check_bus(struct hs_events *w, const struct look *k)
     check_foreign(w, k);
     check_clone(w, k);
     check_refusals(w, k);
+    events_check_troubles(w, k);
 }
 
 void events_check(struct hs_events *w, const struct look *k)

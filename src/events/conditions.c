@@ -13,7 +13,7 @@ enum { HOLD_MS_MIN = 1000 };
 
 static uint32_t counter_of(enum hs_events_kind kind)
 {
-    return (uint32_t)(kind - HS_EVENTS_SPLIT) / 2;
+    return (uint32_t)HS_CONDITION_IX(kind);
 }
 
 /* Those whose line the module that found them has logged already. */
@@ -57,12 +57,11 @@ static bool may_log(struct hs_events *w, enum hs_events_kind kind, int64_t now_m
     return true;
 }
 
-/* The value of a key, "" if the line has none or it is '-'. */
-static void value_of(const struct line *l, const char *key, char *to, size_t n)
+void hs_events_value(const char *text, const char *key, char *to, size_t n)
 {
     size_t key_n = strlen(key);
     to[0] = '\0';
-    for (const char *p = l->text; *p != '\0';) {
+    for (const char *p = text; *p != '\0';) {
         size_t len = strcspn(p, " ");
         if (len > key_n && memcmp(p, key, key_n) == 0 && p[key_n] == '=')
             snprintf(to, n, "%.*s", (int)(len - key_n - 1), p + key_n + 1);
@@ -85,7 +84,7 @@ static void log_line(enum hs_log_level level, const struct line *l)
     struct hs_log_field fields[KEYS];
     uint32_t n = 0;
     for (size_t i = 0; i < KEYS; i++) {
-        value_of(l, keys[i][0], values[i], sizeof(values[i]));
+        hs_events_value(l->text, keys[i][0], values[i], sizeof(values[i]));
         if (values[i][0] != '\0')
             fields[n++] = (struct hs_log_field){keys[i][1], values[i]};
     }
@@ -151,6 +150,30 @@ void events_found(struct hs_events *w, const struct look *k, const struct line *
         begin(w, c, k->now.mono.ms);
 }
 
+static void share_raised(struct hs_events *w)
+{
+    hs_lock_take(w->journal.lock);
+    w->raised_n = 0;
+    for (const struct condition *c = w->conditions; c < w->conditions + w->conditions_n; c++) {
+        if (!c->raised)
+            continue;
+        struct hs_condition *to = &w->raised[w->raised_n++];
+        to->kind = c->kind;
+        snprintf(to->text, sizeof(to->text), "%.*s", (int)sizeof(to->text) - 1, c->line.text);
+    }
+    hs_lock_release(w->journal.lock);
+}
+
+uint32_t hs_events_conditions(struct hs_events *w, struct hs_condition *out, uint32_t max)
+{
+    hs_lock_take(w->journal.lock);
+    uint32_t n = w->raised_n;
+    for (uint32_t i = 0; i < n && i < max; i++)
+        out[i] = w->raised[i];
+    hs_lock_release(w->journal.lock);
+    return n;
+}
+
 void events_settle(struct hs_events *w, const struct look *k)
 {
     int64_t hold_ms = k->timeout_ms > HOLD_MS_MIN ? k->timeout_ms : HOLD_MS_MIN;
@@ -167,4 +190,5 @@ void events_settle(struct hs_events *w, const struct look *k)
             end(w, c, k->now.mono.ms);
         *c = w->conditions[--w->conditions_n];
     }
+    share_raised(w);
 }

@@ -36,6 +36,14 @@ static const char *const condition_names[2 * EVENTS_CONDITION_KINDS] = {
     "certificate_ends_now",
     "certificate_expired",
     "certificate_expired_now",
+    "publishers_wait",
+    "publishers_wait_now",
+    "deliveries_lag",
+    "deliveries_lag_now",
+    "bus_unreached",
+    "bus_unreached_now",
+    "bus_denied",
+    "bus_denied_now",
 };
 
 uint32_t hs_events_counters_n(void)
@@ -190,6 +198,7 @@ static void compare(struct hs_events *w, const struct hs_published *own,
         .asked_for_data_ms = atomic_load_explicit(&w->asked_for_data_ms, memory_order_relaxed),
         .certificate_end_s = w->conf.tls != NULL ? hs_tls_end_s(w->conf.tls) : 0,
         .save_error = own->save_error,
+        .troubles = own->troubles,
         .save_failures = own->save_failures,
     };
     if (w->conf.tls != NULL)

@@ -7,6 +7,8 @@
 #define HEARSAY_EVENTS_INT_H
 
 #include "hearsay/events.h"
+#include "hearsay/link_facts.h"
+#include "hearsay/published.h"
 #include "hearsay/tls.h"
 #include "hearsay/topo.h"
 
@@ -107,7 +109,7 @@ enum events_counter {
 };
 
 /* How often each condition began, and how many there are now. */
-enum { EVENTS_CONDITION_KINDS = (HS_EVENTS_KINDS - HS_EVENTS_SPLIT) / 2 };
+enum { EVENTS_CONDITION_KINDS = HS_CONDITION_IX(HS_EVENTS_KINDS) };
 
 /* A node that was not suspected has ended its connection to us: until then it lived. */
 struct ended {
@@ -127,6 +129,7 @@ struct look {
     uint64_t save_failures;
     struct hs_tls_refusal refusals[HS_TLS_REFUSALS_MAX];
     uint32_t refusals_n;
+    struct hs_troubles troubles;
 };
 
 struct hs_events {
@@ -147,6 +150,8 @@ struct hs_events {
     uint32_t buckets_n;
     struct condition conditions[EVENTS_CONDITIONS_MAX];
     uint32_t conditions_n;
+    uint32_t raised_n; /* the journal's lock protects this copy for other threads */
+    struct hs_condition raised[EVENTS_CONDITIONS_MAX];
     uint64_t found_n;                     /* ever, told or not */
     struct ended ended[EVENTS_ENDED_MAX]; /* a ring */
     uint32_t ended_n;
@@ -192,6 +197,8 @@ void events_found(struct hs_events *w, const struct look *k, const struct line *
 /* Ends what was not found in this look, nor for hold_ms. */
 void events_settle(struct hs_events *w, const struct look *k);
 void events_check(struct hs_events *w, const struct look *k);
+/* owner_checks.c */
+void events_check_troubles(struct hs_events *w, const struct look *k);
 
 /* hashes: of an id, of an address */
 uint64_t events_hash(const void *p, size_t n, uint64_t seed);

@@ -191,6 +191,26 @@ static const struct hs_events_row rows[HS_EVENTS_KINDS] = {
                                        "that verify it cannot connect."},
     [HS_EVENTS_CERTIFICATE_EXPIRED_OVER] = {"-certificate-expired", "ends_in_s lasted_ms", true,
                                             "The expired certificate was replaced."},
+    [HS_EVENTS_PUBLISHERS_WAIT] = {"+publishers-wait", ABOUT "zone why", false,
+                                   "Local publishers keep waiting: for that 'peer', for members in "
+                                   "its 'subtree', or for this node's 'queues'."},
+    [HS_EVENTS_PUBLISHERS_WAIT_OVER] = {"-publishers-wait", ABOUT "zone why lasted_ms", false,
+                                        "Local publishers no longer wait."},
+    [HS_EVENTS_DELIVERIES_LAG] =
+        {"+deliveries-lag", ABOUT "zone why", false,
+         "Broadcasts keep arriving late: at that 'peer', or at this node's 'subscribers'."},
+    [HS_EVENTS_DELIVERIES_LAG_OVER] = {"-deliveries-lag", ABOUT "zone why lasted_ms", false,
+                                       "Broadcasts arrive in time again."},
+    [HS_EVENTS_BUS_UNREACHED] = {"+bus-unreached", "ip port", false,
+                                 "Other members have tried to connect to this member's bus port, "
+                                 "and no connection has arrived."},
+    [HS_EVENTS_BUS_UNREACHED_OVER] = {"-bus-unreached", "ip port lasted_ms", false,
+                                      "A connection has arrived, or no member tries any more."},
+    [HS_EVENTS_BUS_DENIED] =
+        {"+bus-denied", "ip", false,
+         "bus-allow keeps refusing connections, most recently from this address."},
+    [HS_EVENTS_BUS_DENIED_OVER] = {"-bus-denied", "ip lasted_ms", false,
+                                   "bus-allow has stopped refusing connections."},
 };
 
 const struct hs_events_row *hs_events_row(enum hs_events_kind kind)

@@ -168,6 +168,10 @@ static void summarise(const struct assessment *a, char *text, size_t n)
         snprintf(text, n, "%s",
                  a->topo->nodes_n > 0 ? "this node's view is stale; the last known state follows"
                                       : "this node has not found the monitored cluster");
+    else if (r->verdict <= HS_HEALTH_DEGRADED && a->topo->is_fleet && !a->topo->has_list)
+        snprintf(text, n, HS_CATALOG_NO_LIST);
+    else if (r->verdict <= HS_HEALTH_DEGRADED && a->topo->is_rejoining)
+        snprintf(text, n, "this member has not rejoined its fleet since its restart");
     else if (r->scope == HS_HEALTH_SLOTS && r->verdict <= HS_HEALTH_DEGRADED)
         summarise_slots(a, text, n);
     else if (r->verdict == HS_HEALTH_DEGRADED && down_n > 0 &&
@@ -175,8 +179,6 @@ static void summarise(const struct assessment *a, char *text, size_t n)
         summarise_members(a, down_n, text, n);
     else if (r->verdict != HS_HEALTH_HEALTHY)
         snprintf(text, n, "%s", r->problems[0].evidence);
-    else if (a->topo->is_fleet && !a->topo->has_list)
-        snprintf(text, n, "this node has just started, and still waits for the member list");
     else if (r->counts[HS_HEALTH_TOLERATED] > 0)
         summarise_members(a, r->counts[HS_HEALTH_TOLERATED], text, n);
     else if (a->topo->is_fleet)

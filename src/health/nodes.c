@@ -109,11 +109,13 @@ static void add_down(struct assessment *a, uint32_t ix)
                    "been steady for fleet-hold-down. It can return in %" PRId64 " s",
                    label_of(a, n, (char[LABEL_LEN]){0}), hs_topo_hold_left_s(n, a->topo->taken_ms));
     else if (n->slots_n == 0)
-        health_add(a, code, n,
-                   a->topo->is_fleet
-                       ? "Start it, or wait until the fleet reaps it"
-                       : "Start it, or remove it with CLUSTER FORGET if it will not return",
-                   "%s", text);
+        health_add(
+            a, code, n,
+            a->topo->is_fleet
+                ? "'hearsayctl why NODE' names the cause. The fleet reaps a member that stays down"
+                : "See 'hearsayctl why NODE'. Remove the node with CLUSTER FORGET if it will not "
+                  "return",
+            "%s", text);
     else
         health_add(
             a, h->state == HS_HEALTH_NODE_FAIL ? HS_HEALTH_MASTER_FAILED : HS_HEALTH_MASTER_DOWN, n,

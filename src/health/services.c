@@ -5,8 +5,10 @@ void health_judge_services(struct assessment *a)
 {
     const struct hs_topo *t = a->topo;
     if (a->facts->owes_list && !t->has_list)
-        health_add(a, HS_HEALTH_NO_LIST, NULL, "Check the seeds and the network of this host",
-                   HS_CATALOG_NO_LIST ", so it lists no services, and DNS answers SERVFAIL");
+        health_add(
+            a, HS_HEALTH_NO_LIST, NULL,
+            "A start takes up to 10 s. After that, check the seeds and the network of this host",
+            HS_CATALOG_NO_LIST ", so it lists no services, and DNS answers SERVFAIL");
     if (t->has_list && t->outdated_n > 0)
         health_add(a, HS_HEALTH_OUTDATED_LIST, NULL, "Check the network between the members",
                    "the newest instances of %u member%s have not arrived, so answers may lack "

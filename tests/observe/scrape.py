@@ -108,6 +108,15 @@ class Prometheus(lib.Case):
                        "values": "0x10 1x5"})
         self.assert_alerts(series, {"10m": {}, "11m": {"MasterFenced": 1}})
 
+    def test_each_fault_of_broadcasts_raises_one_alert(self):
+        target = 'job="hearsay",instance="a"'
+        values = {f'hearsay_condition{{{target},kind="publishers_wait"}}': "1x30",
+                  f'hearsay_problems{{{target},code="publishers-wait",impact="impaired"}}': "1x30",
+                  f"hearsay_core_mesh_relays_dropped_total{{{target}}}": "0x20 5x10"}
+        self.assert_alerts([{"series": k, "values": v} for k, v in values.items()],
+                           {"15m": {"BroadcastsSlow": 1},
+                            "25m": {"BroadcastsSlow": 1, "MessagesMissed": 1}})
+
     def test_only_a_second_stall_raises_an_alert(self):
         series = [{"series": 'hearsay_core_resumed_total{job="j",instance="m"}',
                    "values": "0x20 1x5 2x5"}]

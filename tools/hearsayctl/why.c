@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { KEY_LEN = 64, ACCUSERS_SHOWN = 10 };
+enum { KEY_LEN = 64, ACCUSERS_SHOWN = 10, TEST_POLL_MS = 25, TEST_POLLS_MAX = 600 };
 
-/* RESP2 has no type for fractions, so they arrive as strings under a key that ends in "ms". */
+/* RESP2 has no type for fractions, so they arrive as strings under a key that names the unit. */
 static void json_scalar(const char *key, const struct hs_reply *value)
 {
     size_t n = strlen(key);
@@ -17,7 +17,7 @@ static void json_scalar(const char *key, const struct hs_reply *value)
         json_string(key, NULL);
     else if (value->type == HS_REPLY_INTEGER)
         json_number(key, value->number);
-    else if (n > 3 && strcmp(key + n - 3, "_ms") == 0)
+    else if ((n > 3 && strcmp(key + n - 3, "_ms") == 0) || strstr(key, "_percent") != NULL)
         json_decimal(key, strtod(text, NULL));
     else
         json_text(key, value->text, value->n);
@@ -86,6 +86,47 @@ static void print_accusers(struct hs_reply accusers, const struct cluster *c)
         say_line(PLAIN, "... and %" PRId64 " more. Use --json to list them.", accusers.number);
 }
 
+static double fraction_of(struct hs_reply map, const char *key)
+{
+    struct hs_reply value = reply_field(map, key);
+    char text[32];
+    reply_copy(&value, text, sizeof(text));
+    return strtod(text, NULL);
+}
+
+static void print_link(struct hs_reply link)
+{
+    struct hs_reply error = reply_field(link, "last-error"),
+                    age = reply_field(link, "last-error-ms");
+    struct hs_reply control = reply_field(link, "congestion-control"),
+                    unsent = reply_field(link, "unsent-bytes");
+    if (unsent.type == HS_REPLY_INTEGER)
+        say_line(PLAIN,
+                 "TCP:             %.1f ms round trip, %.1f %% retransmitted, %" PRId64
+                 " bytes unsent, %.*s",
+                 fraction_of(link, "tcp-rtt-ms"), fraction_of(link, "retransmitted-percent"),
+                 unsent.number, REPLY_TEXT(control));
+    if (age.type == HS_REPLY_INTEGER)
+        say_line(PLAIN, "Last link error: %.*s, %s ago", REPLY_TEXT(error),
+                 duration_text(age.number));
+}
+
+static void print_test(struct hs_reply why, bool ok)
+{
+    struct hs_reply cause = reply_field(why, "cause"),
+                    evidence = reply_field(why, "cause-evidence");
+    struct hs_reply remedy = reply_field(why, "cause-remedy");
+    if (reply_field(why, "testing").number != 0) {
+        say_line(PLAIN, "Cause:           unknown, because the node is busy with other tests");
+    } else if (remedy.type != HS_REPLY_NIL) {
+        say_line(RED, "%-17s%.*s", ok ? "New connections:" : "Cause:", REPLY_TEXT(cause));
+        say_line(PLAIN, "Evidence:        %.*s", REPLY_TEXT(evidence));
+        say_line(PLAIN, "Remedy:          %.*s", REPLY_TEXT(remedy));
+    } else if (evidence.type != HS_REPLY_NIL && !ok) {
+        say_line(PLAIN, "Connection:      %.*s", REPLY_TEXT(evidence));
+    }
+}
+
 static void print_why(struct hs_reply why, const struct report *r, const struct cluster *c,
                       const struct node *n, bool ok)
 {
@@ -106,13 +147,15 @@ static void print_why(struct hs_reply why, const struct report *r, const struct 
     say_line(ok ? GREEN : RED, "%.*s%s", REPLY_TEXT(state),
              n != NULL && n->is_unstable ? " (unstable)" : "");
     say_line(PLAIN, "Explanation:     %.*s", REPLY_TEXT(reason));
+    print_test(why, ok);
     if (n != NULL && n->replication[0] != '\0')
         say_line(PLAIN, "Replication:     %s", n->replication);
     for (uint32_t i = 0; i < r->problems_n; i++) {
         const struct problem *p = &r->problems[i];
+        const char *remedy = strstr(p->remedy, "hearsayctl why") == NULL ? p->remedy : "";
         say_line(PLAIN, "%s%s%s%s",
                  p->severity == HS_HEALTH_ADVICE ? "Advice:          " : "Problem:         ",
-                 p->evidence, p->remedy[0] != '\0' ? ". " : "", p->remedy);
+                 p->evidence, remedy[0] != '\0' ? ". " : "", remedy);
     }
     if (n != NULL)
         peers_print_failover(c, "Ordered by:      ", n->id);
@@ -126,6 +169,8 @@ static void print_why(struct hs_reply why, const struct report *r, const struct 
     print_time(link, "unanswered-ms", "Unanswered for:", "");
     if (rtt.type != HS_REPLY_NIL)
         say_line(PLAIN, "Round trip:      %.*s ms", REPLY_TEXT(rtt));
+    if (!has_left)
+        print_link(link);
     if (reports > 0 && reports < quorum && hs_reply_equals(&state, "fail"))
         say_line(PLAIN,
                  "Reports:         at least %" PRId64
@@ -140,6 +185,19 @@ static void print_why(struct hs_reply why, const struct report *r, const struct 
         print_accusers(accusers, c);
 }
 
+/* Waits for the connection test. Servers before 1.9 refuse the word TEST. */
+static struct hs_reply ask(struct server *s, const char *name)
+{
+    for (int polls = 0;; polls++) {
+        struct hs_reply why = server_try(s, WORDS("HEARSAY", "WHY", name, "TEST"));
+        if (why.type == HS_REPLY_ERROR)
+            return server_try(s, WORDS("HEARSAY", "WHY", name));
+        if (reply_field(why, "testing").number == 0 || polls == TEST_POLLS_MAX)
+            return why;
+        sleep_ms(TEST_POLL_MS);
+    }
+}
+
 enum exit_status run_why(const struct options *o)
 {
     struct server s;
@@ -151,7 +209,7 @@ enum exit_status run_why(const struct options *o)
     const struct peer *peer = n == NULL ? peer_find(&c.report, o->node, false) : NULL;
     char name[ADDRESS_LEN];
     hs_redact(n != NULL ? n->id : peer != NULL ? peer->id : o->node, name, sizeof(name));
-    struct hs_reply why = server_try(&s, WORDS("HEARSAY", "WHY", name));
+    struct hs_reply why = ask(&s, name);
     if (why.type == HS_REPLY_ERROR && hs_reply_starts(&why, "ERR Unknown node"))
         node_reject(o->node);
     server_require_success(&s, &why);

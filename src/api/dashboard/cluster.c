@@ -4,6 +4,8 @@
  */
 #include "dashboard_int.h"
 
+#include "hearsay/link_facts.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -57,11 +59,28 @@ static void put_flags(struct hs_dashboard_text *out, uint16_t flags)
     json_close(out, ']');
 }
 
+static void put_kernel_facts(struct hs_dashboard_text *out, struct hs_link_facts f)
+{
+    if (f.error != NULL) {
+        json_put_text(out, "last_error", f.error);
+        json_put_number(out, "last_error_ms", f.error_age_ms);
+    }
+    if (!f.is_open)
+        return;
+    json_key(out, "tcp_rtt_ms");
+    hs_dashboard_printf(out, "%.3f", f.rtt_us / 1e3);
+    json_key(out, "retransmitted_percent");
+    hs_dashboard_printf(out, "%.2f", 100 * hs_link_retransmitted(&f));
+    json_put_number(out, "unsent_bytes", (int64_t)f.unsent_bytes);
+    json_put_text(out, "congestion_control", f.congestion_control);
+}
+
 static void put_link(struct hs_dashboard_text *out, const struct view *v,
                      const struct hs_topo_node *n)
 {
     static const char *const one_way[] = {
         [HS_ONE_WAY_NO] = "no", [HS_ONE_WAY_TO] = "to", [HS_ONE_WAY_FROM] = "from"};
+    const struct hs_links *links = v->about->facts != NULL ? v->about->facts->links : NULL;
     json_key(out, "link");
     json_open(out, '{');
     put_ago(out, v, "to_up_ms", n->link_to_ms);
@@ -75,8 +94,10 @@ static void put_link(struct hs_dashboard_text *out, const struct view *v,
         json_key(out, "rtt_smoothed_ms");
         hs_dashboard_printf(out, "%.3f", (double)n->rtt_smooth_8 / 8);
     }
-    json_put_text(out, "one_way",
-                  one_way[hs_topo_one_way(n, v->topo->taken_ms, v->about->node_timeout_ms)]);
+    json_put_text(
+        out, "one_way",
+        one_way[hs_links_one_way(links, n, v->topo->taken_ms, v->about->node_timeout_ms)]);
+    put_kernel_facts(out, hs_links_read(links, n));
     json_close(out, '}');
 }
 

@@ -37,12 +37,9 @@ bool http_is_ready(const struct hs_commands_health *h, char *why, size_t n)
     const struct hs_health_report *r = &h->report;
     if (!http_is_healthy(h, why, n))
         return false;
-    if (r->verdict <= HS_HEALTH_DEGRADED && h->facts.topo->is_fleet && !h->facts.topo->has_list) {
-        snprintf(why, n, "not ready: " HS_CATALOG_NO_LIST);
-        return false;
-    }
-    if (r->verdict <= HS_HEALTH_DEGRADED && h->facts.topo->is_rejoining) {
-        snprintf(why, n, "not ready: this member has not rejoined its fleet since its restart");
+    const struct hs_topo *t = h->facts.topo;
+    if (r->verdict <= HS_HEALTH_DEGRADED && ((t->is_fleet && !t->has_list) || t->is_rejoining)) {
+        snprintf(why, n, "not ready: %s", r->summary);
         return false;
     }
     if (r->verdict == HS_HEALTH_HEALTHY)

@@ -28,6 +28,19 @@ enum metrics_source {
 };
 
 /* Everything there is to tell at one moment. */
+enum { LINK_GROUPS_MAX = 64 }; /* the last group takes all further peers, with the labels "other" */
+
+/* The peers of each zone, by a second label. */
+struct link_groups {
+    uint32_t n;
+    struct link_group {
+        const char *zone;
+        char label[48];
+        uint32_t peers_n;
+        struct hs_link_facts sum;
+    } v[LINK_GROUPS_MAX];
+};
+
 struct metrics_now {
     const struct hs_published *view;    /* of this node */
     const struct hs_published *cluster; /* the monitored cluster, or the same as view */
@@ -38,6 +51,7 @@ struct metrics_now {
     const uint64_t *http_refused; /* by enum http_limit */
     struct hs_reactor_load loads[HS_REACTORS_MAX];
     uint32_t reactors_n;
+    struct link_groups open_links, failed_links;
     bool is_omitted[METRICS_SOURCES];
 };
 
@@ -108,6 +122,19 @@ void metrics_put_histogram(struct metrics_text *t, const struct metrics_row *row
 void metrics_put_all(struct metrics_text *t, const uint16_t *ix, const struct metrics_now *now);
 /* Fills ix, one per row of the table. A row whose value does not exist is a bug. */
 void metrics_resolve(const struct hs_http_conf *conf, uint16_t *ix);
+
+/* links.c */
+void metrics_gather_links(struct metrics_now *now);
+void metrics_put_link_peers(struct metrics_text *t, const struct metrics_row *row,
+                            const struct metrics_now *now);
+void metrics_put_link_rtt(struct metrics_text *t, const struct metrics_row *row,
+                          const struct metrics_now *now);
+void metrics_put_link_retransmitted(struct metrics_text *t, const struct metrics_row *row,
+                                    const struct metrics_now *now);
+void metrics_put_link_unsent(struct metrics_text *t, const struct metrics_row *row,
+                             const struct metrics_now *now);
+void metrics_put_link_errors(struct metrics_text *t, const struct metrics_row *row,
+                             const struct metrics_now *now);
 
 /* families.c: the put functions of the table */
 void metrics_put_messages_sent(struct metrics_text *t, const struct metrics_row *row,

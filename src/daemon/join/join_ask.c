@@ -33,8 +33,10 @@ static int dial(struct hs_remote *r, const struct join_asker *a, const char *ip,
                                     .source_ip = a->source_ip,
                                     .has_small_segments = true,
                                     .connect_ms = CONNECT_MS,
-                                    .handshake_ms = a->probe != NULL ? BUSY_SEED_MS : 0,
-                                    .reply_ms = ANSWER_MS,
+                                    .handshake_ms = a->probe != NULL && a->patience_ms == 0
+                                                        ? BUSY_SEED_MS
+                                                        : a->patience_ms,
+                                    .reply_ms = a->patience_ms != 0 ? a->patience_ms : ANSWER_MS,
                                     .reply_max = NODES_REPLY_MAX,
                                     .stop = a->stop});
 }
@@ -158,13 +160,14 @@ static void explain_closed_bus(struct seed *s, const char *error, const char *no
 /* The small packets of the TCP handshake have arrived, and the first large ones may not have. */
 static void explain_silent_bus(struct seed *s)
 {
+    s->is_silent = true;
     snprintf(s->why, sizeof(s->why),
              "bus port %u accepts the connection, but does not answer. The seed hangs, or the path "
              "drops large packets: check the MTU of tunnels",
              (unsigned)s->cport);
 }
 
-static bool ask_bus(const struct join_asker *a, struct seed *s, const char *note)
+bool join_ask_bus(const struct join_asker *a, struct seed *s, const char *note)
 {
     struct hs_remote r;
     bool is_named = a->conf->cluster_name[0] != '\0', is_listed = !is_named && note[0] == '\0';
@@ -188,7 +191,7 @@ static bool ask_bus(const struct join_asker *a, struct seed *s, const char *note
         snprintf(s->why, sizeof(s->why),
                  "bus port %u closes the connection. Check that 'tls-cluster' and "
                  "'cluster-key-file' are the same on both "
-                 "nodes, and that the seed's 'bus-allow' includes this host",
+                 "nodes, and that its 'bus-allow' includes this host",
                  (unsigned)s->cport);
     else if (err == -ETIMEDOUT)
         explain_silent_bus(s);
@@ -206,7 +209,7 @@ bool join_ask(const struct join_asker *a, struct seed *s)
     struct hs_remote r;
     char note[NOTE_LEN] = "";
     if (a->conf->cluster_name[0] != '\0' && s->cport != 0)
-        return ask_bus(a, s, note);
+        return join_ask_bus(a, s, note);
     int err = dial(&r, a, s->ip, s->port, NULL);
     if (err != 0) {
         snprintf(s->why, sizeof(s->why), "client port %u: %s", (unsigned)s->port, strerror(-err));
@@ -222,7 +225,7 @@ bool join_ask(const struct join_asker *a, struct seed *s)
             snprintf(note, sizeof(note), "the client port failed: %.100s", r.error);
     }
     if (s->cport != 0)
-        return ask_bus(a, s, note);
+        return join_ask_bus(a, s, note);
     snprintf(s->why, sizeof(s->why), "%s, so the bus port is unknown", note);
     return false;
 }

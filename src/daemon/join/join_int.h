@@ -44,6 +44,7 @@ struct seed {
     struct hs_node_id id;
     bool is_hearsay, is_monitor;
     bool is_named, has_other_name, has_left;
+    bool is_silent;          /* the bus port accepts a connection, and then does not answer */
     bool is_dialled_by_core; /* this thread only finds out why the core has failed to join */
     struct join_view view;
     enum join_verdict verdict;
@@ -74,12 +75,19 @@ struct join_asker {
     struct ssl_ctx_st *probe; /* of the keyring, or NULL; only for the bus */
     const char *source_ip;
     bool admits_unnamed;
+    int patience_ms;          /* for a handshake or a reply; 0 for the defaults */
     uint8_t ping[HS_HDR_LEN]; /* the frame that asks */
 };
+
+/* join_asker.c. The caller destroys a->tls. */
+void join_asker_build_ping(struct join_asker *a, const struct hs_topo *t);
+bool join_asker_load_tls(struct join_asker *a, char why[JOIN_WHY_LEN]);
 
 /* Fills in what the seed says of itself, and returns true; or false with s->why. A true result may
  * have a why too. Takes a few seconds at most, and ends early when *stop is set. */
 bool join_ask(const struct join_asker *a, struct seed *s);
+/* The same through the bus port alone. `note` says why the client port gave no list, or is "". */
+bool join_ask_bus(const struct join_asker *a, struct seed *s, const char *note);
 
 /* ---- join_forget.c ---- */
 

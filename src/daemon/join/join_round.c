@@ -11,21 +11,11 @@ enum { ORDER_STEP_NS = 1000000 };
 /* Loaded for each round that needs it, so that renewed certificates are used. */
 static bool load_tls(struct join *j)
 {
-    const struct hs_conf *c = &j->d->conf;
-    bool own = c->tls_client_cert_file[0] != '\0';
     char why[JOIN_WHY_LEN];
-    if (!c->tls_cluster || j->asker.tls != NULL)
-        return true;
-    struct hs_remote_tls_conf conf = {
-        .ca_file = c->tls_ca_cert_file[0] != '\0' ? c->tls_ca_cert_file : NULL,
-        .ca_dir = c->tls_ca_cert_dir[0] != '\0' ? c->tls_ca_cert_dir : NULL,
-        .cert_file = own ? c->tls_client_cert_file : c->tls_cert_file,
-        .key_file = own ? c->tls_client_key_file : c->tls_key_file,
-        .key_password = own ? c->tls_client_key_file_pass : c->tls_key_file_pass};
-    j->asker.tls = hs_remote_tls_create(&conf, why, sizeof(why));
-    if (j->asker.tls == NULL)
+    bool is_loaded = join_asker_load_tls(&j->asker, why);
+    if (!is_loaded)
         join_report(&j->reports, HS_LOG_WARNING, "over TLS", why);
-    return j->asker.tls != NULL;
+    return is_loaded;
 }
 
 static void ask_all(struct join *j)

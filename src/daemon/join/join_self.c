@@ -3,25 +3,6 @@
 
 #include <string.h>
 
-/* With tls-cluster-verify-node-id a peer accepts only the id in this node's certificate. */
-static void build_ping(struct join *j, const struct hs_topo *t)
-{
-    struct hs_hdr h = {.myip = "", .flags = HS_NODE_MASTER, .state = 1};
-    const struct hs_topo_node *self = &t->nodes[0];
-    memset(h.sender.hex, '0', sizeof(h.sender.hex));
-    if (j->d->conf.tls_cluster && j->d->conf.verify_node_id) {
-        h.sender = self->id;
-        h.flags = self->flags;
-        h.slaveof = self->master == HS_TOPO_NONE ? NULL : &t->nodes[self->master].id;
-    }
-    hs_wire_build_hdr(j->asker.ping, &h);
-    j->asker.ping[HS_OFF_MODE] = j->self.is_monitor ? HS_MODE_MONITOR : HS_MODE_MEMBER;
-    hs_put32(j->asker.ping + HS_OFF_CLUSTER_NAME, hs_conf_name_hash(&j->d->conf));
-    if (j->asker.admits_unnamed && hs_conf_name_hash(&j->d->conf) != 0)
-        j->asker.ping[HS_OFF_ABILITIES] = HS_NAMED_ADMITS;
-    hs_wire_finish(j->asker.ping, HS_MSG_PING, 0, 0, HS_HDR_LEN);
-}
-
 /* A seed that is a member but marked down has moved, or another node has its address. A guard that
  * has forgotten this node still answers its pings, but opens no link of its own. */
 static void mark_members(struct join *j, const struct hs_topo_node *n)
@@ -105,7 +86,7 @@ static void read_topo(struct join *j, const struct hs_topo *t)
     /* Guards reach each other even when they have lost every server. */
     if (!j->self.is_named)
         j->is_in_touch = t->slots_assigned > t->nodes[0].slots_n ? has_link_to_slots : has_link;
-    build_ping(j, t);
+    join_asker_build_ping(&j->asker, t);
 }
 
 void join_read_view(struct join *j)

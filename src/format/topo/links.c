@@ -30,6 +30,9 @@ enum hs_one_way hs_topo_one_way(const struct hs_topo_node *n, int64_t now_ms, in
     bool unanswered = n->ping_sent_ms != 0 && now_ms - n->ping_sent_ms > recent_ms / 2;
     if ((n->flags & (HS_NODE_MYSELF | HS_NODE_NOADDR | HS_NODE_HANDSHAKE)) != 0)
         return HS_ONE_WAY_NO;
+    /* Neighbours of a sparse mesh use one link in both directions, whoever has opened it. */
+    if (n->mesh != HS_TOPO_FULL_MESH && n->link_from_ms != 0)
+        return HS_ONE_WAY_NO;
     if (is_since(n->heard_from_ms, now_ms, recent_ms) && !is_reached && unanswered)
         return HS_ONE_WAY_TO;
     /* Silence alone says nothing: gossip spares pings, and pairs of a sound cluster

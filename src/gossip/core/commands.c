@@ -259,6 +259,9 @@ static enum hs_cmd_err simple(struct hs_core *c, const struct hs_cmd *cmd)
     case HS_CMD_ADDRESS:
         core_fleet_take_address(c, cmd);
         return HS_CMD_OK;
+    case HS_CMD_TEST_PORT:
+        core_fleet_test_port(c, cmd->ip);
+        return HS_CMD_OK;
     case HS_CMD_KILL_LINK:
         return kill_link(c, cmd);
     case HS_CMD_SAVE_FAILED:

@@ -216,7 +216,10 @@ static void deny(struct hs_owner *o, const struct hs_conn_up *up)
 
 void owner_adopt(struct hs_owner *o, const struct hs_in *in)
 {
-    if (!is_welcome(o, in->up)) {
+    bool is_denied = !is_welcome(o, in->up);
+
+    owner_troubles_accepted(o, in->up, is_denied);
+    if (is_denied) {
         deny(o, in->up);
         hs_free(in->up);
         close(in->number);

@@ -85,8 +85,12 @@ static void take(struct hs_owner *o, struct owner_port *p, const struct hs_in *i
         take_up(o, in);
         break;
     case HS_IN_DOWN:
+        ev.type = HS_EV_LINK_DOWN;
+        owner_troubles_link_ended(o, &ev, in->number);
+        owner_step(o, &ev);
+        break;
     case HS_IN_RECEIVING:
-        ev.type = in->kind == HS_IN_DOWN ? HS_EV_LINK_DOWN : HS_EV_RECEIVING;
+        ev.type = HS_EV_RECEIVING;
         owner_step(o, &ev);
         break;
     case HS_IN_DIAL_FAILED:
@@ -100,6 +104,7 @@ static void take(struct hs_owner *o, struct owner_port *p, const struct hs_in *i
                                                   : HS_HANDSHAKE_NO_END;
         owner_meet_failed(o, (uint16_t)in->dial, ev.is_self ? EPROTO : in->number);
         ev.dial = dial_of(in->dial);
+        owner_troubles_link_ended(o, &ev, in->number);
         owner_step(o, &ev);
         break;
     case HS_IN_SECURING:
@@ -263,6 +268,7 @@ void owner_turn(struct hs_owner *o)
     o->counters[HS_OWNER_BATCHES]++;
     owner_look_at_clocks(o);
     owner_take_back_chunks(o);
+    owner_troubles_review(o);
     owner_publishes_resume(o);
     owner_cache_renew(o);
     take_save_failure(o);

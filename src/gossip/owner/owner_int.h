@@ -12,6 +12,7 @@
 #include "hearsay/viewer.h"
 #include "load_log.h"
 #include "owner_asks.h"
+#include "troubles.h"
 
 enum {
     OWNER_BATCH = 256,           /* entries per reactor and iteration, for fairness */
@@ -248,6 +249,7 @@ struct hs_owner {
 
     struct owner_bucket notes[HS_NOTES];
     struct load_log load_log;
+    struct troubles troubles;
     struct owner_meet meets[OWNER_MEETS_MAX];
     uint32_t meets_n;
     struct owner_bucket denied; /* rate limit for logging bus-allow refusals */

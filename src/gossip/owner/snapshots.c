@@ -52,6 +52,7 @@ static struct hs_published *build(struct hs_owner *o, int64_t from)
     memcpy(p->core_counters, values, n * sizeof(values[0]));
     p->core_counters_n = n;
     p->load_state = hs_core_load_state(o->core);
+    p->troubles = o->troubles.shown;
     memcpy(p->owner_counters, o->counters, sizeof(p->owner_counters));
     for (int i = 0; i < HS_CORE_HISTOGRAMS; i++)
         p->core_histograms[i] = *hs_core_histogram(o->core, (enum hs_core_histogram)i);

@@ -189,7 +189,7 @@ void send_expire(struct hs_reactor *r)
     while ((c = list_first(r, &r->sends)) != NULL &&
            r->now_ms - c->moved_ms >= NET_TUNE(r, stall_timeout_ms)) {
         /* A send completes only as a whole, so only TCP shows that a slow send advances. */
-        uint64_t acked = tcp_sample_of(c->fd).acked_bytes;
+        uint64_t acked = hs_tcp_sample_of(c->fd).acked_bytes;
         if (acked == c->acked && !may_stall(c)) {
             count_add(r->counts, COUNT_links_stalled, 1);
             conn_close(r, c, ETIMEDOUT);

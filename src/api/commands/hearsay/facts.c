@@ -1,9 +1,8 @@
 /* facts.c - collects what this node's threads know, and has the health model judge it. */
 #include "commands_int.h"
+#include "conditions.h"
 
 #include <string.h>
-
-enum { JOIN_MS = 10000 }; /* a new cluster needs about half of this for its member list */
 
 static hs_commands_gather *sources[HS_COMMANDS_SOURCES_MAX];
 static uint32_t sources_n;
@@ -25,8 +24,7 @@ static void add_process(struct hs_commands_health *h, const struct hs_published 
     f->node_timeout_ms = h->cluster->conf.node_timeout_ms;
     f->tolerate_failed = c->tolerate_failed;
     f->expects_slots = c->guard != HS_GUARD_NO || is_sidecar;
-    f->owes_list = (c->dns_port != 0 || own->topo->is_fleet) && h->cluster == own &&
-                   own->topo->taken_ms - own->started_ms > JOIN_MS;
+    f->owes_list = (c->dns_port != 0 || own->topo->is_fleet) && h->cluster == own;
     f->other_port = hs_conf_port_unlike_seed(c);
     f->silent_ms = now_ms - own->published_ms;
     f->save_waits_ms = own->save_waits_ms != 0 ? now_ms - own->save_waits_ms : 0;
@@ -46,6 +44,8 @@ struct hs_commands_health *hs_commands_health_begin(const struct hs_commands *a,
     for (uint32_t i = 0; i < sources_n && has_memory; i++)
         has_memory = sources[i](h, reader);
     add_process(h, own);
+    h->facts.links = h->cluster == own ? conf->links : NULL;
+    has_memory = has_memory && conditions_gather(conf->watch, &h->facts);
     hs_lock_take(a->join_lock);
     h->facts.join_error = memcpy(h->join_error, a->join_error, sizeof(h->join_error));
     h->facts.threads = a->threads;

@@ -13,6 +13,8 @@ struct question {
     const struct hs_topo_node *node;
     struct hs_commands_health *health;
     struct hs_health_node is;
+    const struct hs_links *links;
+    struct hs_link_test test;
     int64_t now_ms, timeout_ms;
     uint32_t others_n, ours, needed; /* who accuses it: other voters, we as one */
 };
@@ -88,10 +90,17 @@ static int64_t silence_ms(const struct question *q)
 
 static void explain_silence(const struct question *q, struct text *t)
 {
-    commands_text_printf(t,
-                         "not suspected yet: the node has not answered for %" PRId64
-                         " ms, and is suspected after %" PRId64 " ms",
-                         silence_ms(q), q->timeout_ms);
+    if (silence_ms(q) > q->timeout_ms)
+        commands_text_printf(t,
+                             "the node has not answered for %" PRId64
+                             " ms. Suspicion is overdue: other traffic of the node, or a delay of "
+                             "this node, postpones it",
+                             silence_ms(q));
+    else
+        commands_text_printf(t,
+                             "not suspected yet: the node has not answered for %" PRId64
+                             " ms, and is suspected after %" PRId64 " ms",
+                             silence_ms(q), q->timeout_ms);
 }
 
 static void explain_ok(const struct question *q, struct text *t)
@@ -220,7 +229,7 @@ static void put_why(struct hs_resp_sink *out, const struct question *q, const st
     const struct hs_topo_node *n = q->node;
     struct text why = {0};
     explain(q, &why);
-    hs_resp_map(out, 3 + 9 + 2 + SWITCH_PAIRS + 3);
+    hs_resp_map(out, 3 + 9 + 2 + SWITCH_PAIRS + 3 + LINK_TEST_PAIRS);
     links_put_node(out, n);
     report_text(out, "role", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
     report_text(out, "state", hs_health_state_label(q->is.state));
@@ -239,15 +248,26 @@ static void put_why(struct hs_resp_sink *out, const struct question *q, const st
         put_accuser(out, q, &v[i]);
     hs_resp_bulk_str(out, "link");
     hs_resp_map(out, LINK_PAIRS);
-    links_put(out, n, q->now_ms, q->timeout_ms);
+    links_put(out, q->links, n, q->now_ms, q->timeout_ms);
     put_switch(out, w, &n->id, hs_clock().wall.ms);
     links_put_ago(out, "crashed-ms", q->is.crash != NULL ? q->is.crash->at_ms : 0,
                   hs_clock().wall.ms);
     report_text(out, "cluster-state", cluster_state(q));
     report_problems(out, &q->health->report, n);
+    links_put_test(out, &q->test);
 }
 
-static void answer_why(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
+static void test_link(struct question *q, const struct hs_commands_conf *conf, bool is_requested)
+{
+    const struct hs_topo_node *n = q->node;
+    bool is_ok = q->is.state == HS_HEALTH_NODE_OK;
+    if (conf->test_link != NULL && (is_requested || !is_ok) && !n->has_left && !n->is_restarting &&
+        (n->flags & (HS_NODE_MYSELF | HS_NODE_NOADDR)) == 0)
+        q->test = conf->test_link(conf->test_link_ctx, q->health->own, n, !is_ok);
+}
+
+static void answer(struct hs_resp_sink *out, struct session *s, struct commands_request *r,
+                   bool tests)
 {
     const uint16_t down = HS_NODE_PFAIL | HS_NODE_FAIL;
     struct hs_snapshot *snapshot = s->admin->conf.snapshot;
@@ -262,6 +282,7 @@ static void answer_why(struct hs_resp_sink *out, struct session *s, struct comma
         struct question q = {
             .topo = t,
             .node = n,
+            .links = s->admin->conf.links,
             .health = h,
             .is = assess(h, t, ix),
             .now_ms = t->taken_ms,
@@ -271,10 +292,21 @@ static void answer_why(struct hs_resp_sink *out, struct session *s, struct comma
             .needed = hs_topo_quorum(t),
         };
         uint32_t told = q.others_n < r->base.accusers_max ? q.others_n : r->base.accusers_max;
+        test_link(&q, &s->admin->conf, tests);
         put_why(out, &q, r->base.accusers, told, s->admin->conf.watch);
         hs_commands_health_end(h);
     }
     hs_snapshot_end(snapshot, s->info.reactor);
+}
+
+static void answer_why(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
+{
+    answer(out, s, r, false);
+}
+
+static void answer_test(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
+{
+    answer(out, s, r, true);
 }
 
 static bool has_host_name(const struct hs_topo_node *n, const struct hs_arg *a)
@@ -330,6 +362,10 @@ static bool why_monitored(struct call *c)
 
 void commands_hearsay_why(struct call *c)
 {
+    if (c->argc > 4 || (c->argc == 4 && !commands_arg_is(&c->argv[3], "test"))) {
+        commands_error(c->s, "ERR wrong number of arguments for 'hearsay|why' command");
+        return;
+    }
     if (c->a->conf.monitored != NULL && why_monitored(c))
         return;
     const struct hs_topo *t = c->view->topo;
@@ -351,5 +387,5 @@ void commands_hearsay_why(struct call *c)
     r->base.accusers_max = t->nodes_n;
     r->base.cmd.id = t->nodes[ix].id;
     commands_arg_text(&c->argv[2], r->text, sizeof(r->text));
-    r->answer = answer_why;
+    r->answer = c->argc == 4 ? answer_test : answer_why;
 }

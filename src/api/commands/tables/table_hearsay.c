@@ -43,8 +43,9 @@ struct commands_cmd commands_hearsay_subs[ROWS_MAX] = {
         commands_hearsay_topology),
     CMD("undrain", 2, ADMIN | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
         ": puts this node's services back into rotation", commands_hearsay_drain),
-    CMD("why", 3, READ | LOADING | STALE, "hearsay", "7.2.0",
-        "<node>: explains a node's state and lists its failure reports", commands_hearsay_why),
+    CMD("why", -3, READ | LOADING | STALE, "hearsay", "7.2.0",
+        "<node> [TEST]: explains a node's state and lists its failure reports",
+        commands_hearsay_why),
     {0},
 };
 

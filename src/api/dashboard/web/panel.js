@@ -38,6 +38,9 @@ function linkRows({link: l}) {
     ['Outbound link', l.to_up_ms === null ? 'no connection' : `up for ${span(l.to_up_ms)}, last answer ${ago(l.heard_to_ms)}`],
     ['Inbound link', l.from_up_ms === null ? 'no connection' : `up for ${span(l.from_up_ms)}, last heard ${ago(l.heard_from_ms)}`],
     ...trips,
+    ...l.tcp_rtt_ms === undefined ? [] : [['TCP', `${l.tcp_rtt_ms.toFixed(1)} ms round trip, ` +
+      `${l.retransmitted_percent} % retransmitted, ${l.unsent_bytes} bytes unsent, ${l.congestion_control}`]],
+    ...l.last_error === undefined ? [] : [['Last error', `${l.last_error}, ${ago(l.last_error_ms)}`]],
     ...l.one_way === 'no' ? [] : [['One way only', l.one_way === 'to' ? 'this node cannot reach it' : 'it cannot reach this node']],
   ];
 }

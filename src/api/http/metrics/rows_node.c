@@ -63,6 +63,10 @@ static const struct metrics_row rows[] = {
     CONDITION("disk"),
     CONDITION("certificate_ends"),
     CONDITION("certificate_expired"),
+    CONDITION("publishers_wait"),
+    CONDITION("deliveries_lag"),
+    CONDITION("bus_unreached"),
+    CONDITION("bus_denied"),
     CONDITIONS("split"),
     CONDITIONS("equal_epochs"),
     CONDITIONS("sub_replica"),
@@ -74,6 +78,10 @@ static const struct metrics_row rows[] = {
     CONDITIONS("disk"),
     CONDITIONS("certificate_ends"),
     CONDITIONS("certificate_expired"),
+    CONDITIONS("publishers_wait"),
+    CONDITIONS("deliveries_lag"),
+    CONDITIONS("bus_unreached"),
+    CONDITIONS("bus_denied"),
 
     /* The event thread and its events. */
     COUNTER_OF(WATCH, "hearsay_watch_looks_total", "", "", "looks", 0,

@@ -209,6 +209,7 @@ void metrics_end(const struct hs_http_conf *conf, struct metrics_now *now)
 
 void metrics_gather(const struct hs_http_conf *conf, struct metrics_now *now)
 {
+    metrics_gather_links(now);
     const char *const *names;
     const struct hs_published *view = now->view;
     memset(now->values, 0, sizeof(now->values));

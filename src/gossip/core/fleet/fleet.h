@@ -175,6 +175,7 @@ struct zone_link {
 };
 
 struct fleet {
+    bool is_port_tested; /* see hs_core_port_is_tested() */
     struct member *members;
     uint16_t *suspects; /* the suspected members, by ascending past.lost_at */
     struct watch *watches;

@@ -238,6 +238,7 @@ void core_fleet_check(const struct hs_core *c);
 const char *fleet_unproven_address(const struct hs_core *c);
 void fleet_prove_address(struct hs_core *c, const struct link *link, const char *peer_announces);
 bool fleet_test_addresses(struct hs_core *c, uint16_t ix, const struct hs_view *v);
+void core_fleet_test_port(struct hs_core *c, const char *ip);
 void fleet_address_beat(struct hs_core *c);
 
 /* address/own_address.c */

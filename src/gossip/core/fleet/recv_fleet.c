@@ -86,7 +86,7 @@ void core_fleet_read_hello(struct hs_core *c, struct hs_link l, uint16_t sender,
         fleet_answer_hello(c, l, sender, m,
                            fleet_test_addresses(c, sender, m->view) ? HS_FLEET_TEST : 0);
     else if ((frame[HS_OFF_FLEET] & HS_FLEET_TEST) != 0)
-        c->fleet.address.test.is_agreed = true;
+        c->fleet.address.test.is_agreed = c->fleet.is_port_tested = true;
     if (m->type != HS_MSG_PONG || !link->outbound)
         return;
     if (!core_is_departing(c))

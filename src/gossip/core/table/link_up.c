@@ -1,6 +1,8 @@
 /* link_up.c - registers a new inbound or outbound connection. */
 #include "table/table.h"
 
+#include "hearsay/core_diagnosis.h"
+
 /* Returns an entry of the full table that no link uses, or 0. */
 static uint32_t find_unused_ip(const struct hs_core *c)
 {
@@ -56,4 +58,26 @@ bool core_link_up(struct hs_core *c, struct hs_link l, const struct hs_link_up *
     COUNT(c, stale_links);
     core_close(c, l); /* the node is gone, or was given another address */
     return false;
+}
+
+static uint16_t node_of(const struct hs_core *c, const struct hs_event *ev)
+{
+    if (ev->type == HS_EV_DIAL_FAILED)
+        return core_dial_is_current(c, ev->dial) ? ev->dial.node : NIL16;
+    const struct link *l = &c->links[ev->link.ix];
+
+    return l->up && l->gen == ev->link.gen ? l->node : NIL16;
+}
+
+struct hs_seed hs_core_peer_of(const struct hs_core *c, const struct hs_event *ev)
+{
+    uint16_t ix = node_of(c, ev);
+    struct hs_seed peer = {0};
+
+    if (ix != NIL16) {
+        struct address a = core_known_address(c, ix);
+        memcpy(peer.ip, a.ip, HS_IP_LEN);
+        peer.cport = a.cport;
+    }
+    return peer;
 }

@@ -10,18 +10,18 @@ enum {
     JITTER_US = 2000,         /* growth that busy hosts cause without a queue */
 };
 
-struct flow_loss flow_loss_between(const struct tcp_sample *from, const struct tcp_sample *to)
+struct flow_loss flow_loss_between(const struct hs_tcp_sample *from, const struct hs_tcp_sample *to)
 {
     return (struct flow_loss){.segments_n = to->segments_n - from->segments_n,
                               .repeats_n = to->repeats_n - from->repeats_n};
 }
 
-static bool meets_queue(const struct tcp_sample *s)
+static bool meets_queue(const struct hs_tcp_sample *s)
 {
     return s->rtt_us > (uint64_t)s->rtt_min_us + s->rtt_min_us / QUEUE_PART + JITTER_US;
 }
 
-bool flow_is_lossy(const struct tcp_sample *from, const struct tcp_sample *to, bool has_bbr,
+bool flow_is_lossy(const struct hs_tcp_sample *from, const struct hs_tcp_sample *to, bool has_bbr,
                    struct flow_loss all)
 {
     struct flow_loss own = flow_loss_between(from, to);

@@ -6,7 +6,7 @@
 #ifndef REACTOR_FLOW_LOSS_H
 #define REACTOR_FLOW_LOSS_H
 
-#include "conn/tcp_sample.h"
+#include "hearsay/tcp_sample.h"
 
 enum {
     FLOW_PERIOD_MS = 4000,      /* a throttled flow loses several segments in this time */
@@ -24,9 +24,10 @@ struct flow_backoff {
     int64_t until_ms, pause_ms;
 };
 
-struct flow_loss flow_loss_between(const struct tcp_sample *from, const struct tcp_sample *to);
+struct flow_loss flow_loss_between(const struct hs_tcp_sample *from,
+                                   const struct hs_tcp_sample *to);
 /* `all` is the sum over this flow and its neighbours. Silent neighbours count as free of loss. */
-bool flow_is_lossy(const struct tcp_sample *from, const struct tcp_sample *to, bool has_bbr,
+bool flow_is_lossy(const struct hs_tcp_sample *from, const struct hs_tcp_sample *to, bool has_bbr,
                    struct flow_loss all);
 /* Whether a connection may be replaced now. If so, starts the next pause. */
 bool flow_backoff_take(struct flow_backoff *b, int64_t now_ms);

@@ -1,6 +1,8 @@
 /* link_up.c - announces a new link to the owner. */
 #include "bus/bus.h"
 
+#include "hearsay/link_facts.h"
+
 #include <errno.h>
 
 void conn_up(struct hs_reactor *r, struct conn *c)
@@ -18,6 +20,7 @@ void conn_up(struct hs_reactor *r, struct conn *c)
     conn_address(c->fd, true, up->peer_ip, sizeof(up->peer_ip), &port);
     conn_address(c->fd, false, up->local_ip, sizeof(up->local_ip), &port);
     struct hs_in in = {.kind = HS_IN_UP, .conn = conn_id(r, c), .up = up};
+    hs_links_open(r->net->conf.links, in.conn.ix, in.conn.gen, c->fd);
     to_owner(r, &in);
     if (!c->outbound)
         list_append(r, &r->silent, c);

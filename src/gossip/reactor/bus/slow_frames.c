@@ -11,7 +11,7 @@ enum { PROGRESS_BYTES = 16 * 1024 }; /* shorter frames arrive too fast to need r
 
 static bool is_receiving(const struct conn *c)
 {
-    struct tcp_sample tcp = tcp_sample_of(c->fd);
+    struct hs_tcp_sample tcp = hs_tcp_sample_of(c->fd);
 
     return tcp.is_valid && tcp.silent_ms < 2 * PROGRESS_MS;
 }

@@ -38,7 +38,7 @@ static void watch(struct hs_reactor *r, const struct conn *c, bool is_run)
     for (uint32_t i = 0; i < z->n; i++)
         if (z->v[i].conn.ix == id.ix && z->v[i].conn.gen == id.gen)
             return;
-    z->v[z->n++] = (struct zone_link){.conn = id, .first = tcp_sample_of(c->fd)};
+    z->v[z->n++] = (struct zone_link){.conn = id, .first = hs_tcp_sample_of(c->fd)};
 }
 
 void zone_links_add(struct hs_reactor *r, struct conn *c, const struct hs_out *out)
@@ -90,7 +90,7 @@ void zone_links_review(struct hs_reactor *r)
         return;
     for (struct zone_link *l = z->v; l < z->v + z->n; l++) {
         const struct conn *c = open_conn_of(r, l);
-        l->last = c != NULL ? tcp_sample_of(c->fd) : l->first;
+        l->last = c != NULL ? hs_tcp_sample_of(c->fd) : l->first;
         struct flow_loss loss = flow_loss_between(&l->first, &l->last);
         all.segments_n += loss.segments_n;
         all.repeats_n += loss.repeats_n;

@@ -14,7 +14,7 @@ enum { ZONE_LINKS_MAX = 32 };
 struct zone_links {
     struct zone_link {
         struct hs_conn_id conn;
-        struct tcp_sample first, last;
+        struct hs_tcp_sample first, last;
     } v[ZONE_LINKS_MAX];
     uint32_t n;
     int64_t review_ms;

@@ -6,18 +6,16 @@
  */
 #include "clients/clients.h"
 
+#include "hearsay/tcp_sample.h"
+
 #include <linux/sockios.h>
-#include <linux/tcp.h>
 #include <sys/ioctl.h>
 
 enum { DISTANT_US = 3000 }; /* the fixed buffers allow about 30 MB/s at this round trip */
 
 static bool takes_distant_place(struct hs_reactor *r, const struct conn *c)
 {
-    struct tcp_info info = {0};
-
-    getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof(info)});
-    if (info.tcpi_rtt < DISTANT_US)
+    if (hs_tcp_sample_of(c->fd).rtt_us < DISTANT_US)
         return false;
     if (atomic_fetch_add(&r->net->distant_n, 1) < HS_DISTANT_CLIENTS_MAX)
         return true;

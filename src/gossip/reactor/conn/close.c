@@ -8,6 +8,8 @@
 #include "clients/clients.h"
 #include "tls/secure.h"
 
+#include "hearsay/link_facts.h"
+
 #include <errno.h>
 #include <unistd.h>
 
@@ -131,6 +133,8 @@ void conn_settle(struct hs_reactor *r, struct conn *c)
         return;
     HS_ASSERT(c->flight.head == HS_NIL && c->listed == 0 && c->input_n == 0);
     drop_late_frame(r, c);
+    if (c->kind == CONN_BUS)
+        hs_links_close(r->net->conf.links, conn_id(r, c).ix);
     close(c->fd);
     free_secure(c);
     address_release(r->net, c->address);

@@ -1,6 +1,8 @@
 /* conn.c - the connection table, socket options, addresses and scheduling lists. */
 #include "conn/conn.h"
 
+#include "hearsay/link_facts.h"
+
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
 #include <sys/ioctl.h>
@@ -249,6 +251,8 @@ bool conn_has_unread(const struct conn *c)
 
 void send_begin(struct hs_reactor *r, struct conn *c, struct scratch *s, uint32_t n)
 {
+    if (c->moved_ms / HS_LINK_PERIOD_MS != r->now_ms / HS_LINK_PERIOD_MS && c->kind == CONN_BUS)
+        hs_links_begin_period(r->net->conf.links, conn_id(r, c).ix);
     c->sending = true;
     c->moved_ms = r->now_ms;
     list_append(r, &r->sends, c);

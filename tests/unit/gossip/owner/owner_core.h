@@ -8,6 +8,8 @@
 #include "owner_int.h"
 #include "played_members.h"
 
+#include "hearsay/core_diagnosis.h"
+
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
@@ -98,6 +100,31 @@ void hs_inline_wait(struct hs_net *n, int64_t max_ms)
 {
     (void)max_ms;
     hs_inline_work(n);
+}
+
+struct hs_seed hs_core_peer_of(const struct hs_core *c, const struct hs_event *ev)
+{
+    (void)c, (void)ev;
+    return (struct hs_seed){0};
+}
+
+const struct hs_node_id *hs_core_slowest_peer(const struct hs_core *c, bool *is_relay)
+{
+    (void)c;
+    *is_relay = false;
+    return NULL;
+}
+
+const struct hs_node_id *hs_core_lagging_peer(const struct hs_core *c, int64_t ms)
+{
+    (void)c, (void)ms;
+    return NULL;
+}
+
+bool hs_core_port_is_tested(const struct hs_core *c)
+{
+    (void)c;
+    return false;
 }
 
 void hs_net_set_tree_stalls(struct hs_net *n, uint64_t total)

@@ -26,11 +26,11 @@ static const struct {
 START_TEST(only_a_flow_that_a_new_path_could_help_is_lossy)
 {
     struct flow_loss own = FLOWS[_i].own, all = FLOWS[_i].others;
-    struct tcp_sample from = {.unsent_bytes = FLOWS[_i].unsent_bytes,
-                              .segments_n = UINT32_MAX, /* the counter wraps */
-                              .rtt_us = FLOWS[_i].rtt_us,
-                              .rtt_min_us = 80000};
-    struct tcp_sample to = from;
+    struct hs_tcp_sample from = {.unsent_bytes = FLOWS[_i].unsent_bytes,
+                                 .segments_n = UINT32_MAX, /* the counter wraps */
+                                 .rtt_us = FLOWS[_i].rtt_us,
+                                 .rtt_min_us = 80000};
+    struct hs_tcp_sample to = from;
 
     to.acked_bytes += FLOWS[_i].acked_bytes;
     to.segments_n += (uint32_t)own.segments_n;

@@ -7,6 +7,8 @@
  */
 #include "fleet/fleet_calls.h"
 
+#include "hearsay/core_diagnosis.h"
+
 enum { PAUSE_TIMEOUTS_MAX = 10 }; /* between two requests, so an opened firewall is soon noticed */
 
 /* The source of a working link, and then the daemon's candidates. "" for a gap in that list. */
@@ -133,18 +135,11 @@ bool fleet_test_addresses(struct hs_core *c, uint16_t ix, const struct hs_view *
     return has_started;
 }
 
-/* Returns whether a neighbour got the request. The second choices take turns. */
-static bool request_tests(struct hs_core *c)
+/* Returns whether a neighbour got the request. */
+static bool invite_neighbours(struct hs_core *c, const char *const ips[ADDRESS_TESTS_MAX])
 {
-    struct own_address *a = &c->fleet.address;
-    const char *ips[ADDRESS_TESTS_MAX] = {a->test.proposed_ip, is_in_doubt(a) ? a->ip : "", ""};
     bool has_requested = false;
 
-    if (may_fall_back(a)) {
-        uint32_t ix = next_second_choice(a, a->test.second_ix);
-        ips[ADDRESS_TESTS_MAX - 1] = second_choice(a, ix);
-        a->test.second_ix = ix + 1;
-    }
     for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {
         const struct neighbour *n = &c->mesh.neighbours[i];
         if (n->node == SELF || !c->links[n->link.ix].is_fleet_link)
@@ -153,6 +148,32 @@ static bool request_tests(struct hs_core *c)
         has_requested = true;
     }
     return has_requested;
+}
+
+void core_fleet_test_port(struct hs_core *c, const char *ip)
+{
+    c->fleet.is_port_tested = false;
+    if (is_fleet(c) && !core_is_departing(c))
+        invite_neighbours(c, (const char *const[ADDRESS_TESTS_MAX]){ip, "", ""});
+}
+
+bool hs_core_port_is_tested(const struct hs_core *c)
+{
+    return c->fleet.is_port_tested;
+}
+
+/* The second choices take turns. */
+static bool request_tests(struct hs_core *c)
+{
+    struct own_address *a = &c->fleet.address;
+    const char *ips[ADDRESS_TESTS_MAX] = {a->test.proposed_ip, is_in_doubt(a) ? a->ip : "", ""};
+
+    if (may_fall_back(a)) {
+        uint32_t ix = next_second_choice(a, a->test.second_ix);
+        ips[ADDRESS_TESTS_MAX - 1] = second_choice(a, ix);
+        a->test.second_ix = ix + 1;
+    }
+    return invite_neighbours(c, ips);
 }
 
 /* Each request has at least a node timeout to succeed. A lone node, or a node among older versions,

@@ -1,20 +1,25 @@
-/* tcp_sample.h - what the kernel knows about a TCP connection. */
-#ifndef REACTOR_TCP_SAMPLE_H
-#define REACTOR_TCP_SAMPLE_H
+/* tcp_sample.h - what the kernel knows about a TCP connection.
+ *
+ * Threads: any.
+ */
+#ifndef HEARSAY_TCP_SAMPLE_H
+#define HEARSAY_TCP_SAMPLE_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-struct tcp_sample {
+struct hs_tcp_sample {
     uint64_t acked_bytes;
     uint32_t unsent_bytes;          /* written, but still waiting for TCP's windows */
     uint32_t segments_n, repeats_n; /* data segments sent, and the retransmitted part; both wrap */
     uint32_t rtt_us, rtt_min_us;
     uint32_t silent_ms; /* since data last arrived */
+    uint32_t acked_ms;  /* since an acknowledgement last arrived */
+    uint32_t unacked_n; /* segments */
     bool is_valid;      /* if not, as for a Unix socket, all fields are 0 */
 };
 
 /* Costs one system call. */
-struct tcp_sample tcp_sample_of(int fd);
+struct hs_tcp_sample hs_tcp_sample_of(int fd);
 
 #endif

@@ -1,0 +1,47 @@
+/* causes.c - the name and the remedy of each result of a connection test. */
+#include "link_test.h"
+
+#include <stdarg.h>
+
+static const struct {
+    const char *name, *remedy;
+} causes[] = {
+    [CAUSE_NONE] = {"none", NULL},
+    [CAUSE_REFUSED] = {"refused",
+                       "Start the process, and read its log to learn why it ended. If it runs, "
+                       "check its 'bind' and any firewall rule that sends resets"},
+    [CAUSE_HUNG] = {"hung", "Check on that host whether the process is stopped, frozen, swapping "
+                            "or short of CPU time. Resume or restart it"},
+    [CAUSE_DROPPED] = {"dropped", "Check that the host is running. Then look for a firewall, "
+                                  "security group or link that drops packets, in both directions"},
+    [CAUSE_REJECTED] = {"rejected", "Allow the bus port in that firewall"},
+    [CAUSE_NO_ROUTE] = {"no-route",
+                        "Restore the route. 'ip route get ADDRESS' shows the choice of a host"},
+    [CAUSE_NO_HOST] = {"no-host", "Check that the host is running, connected, and still has that "
+                                  "address. If a router has sent the report, check its routes too"},
+    [CAUSE_LARGE_PACKETS] = {"large-packets",
+                             "Check the MTU of the path, and of any tunnel. Heavy packet loss, or "
+                             "a stalled owner thread of the peer, has the same effect"},
+    [CAUSE_HANDSHAKE] =
+        {"handshake",
+         "Compare the keys, the TLS settings and bus-allow of both nodes, and read the peer's log"},
+    [CAUSE_OTHER_NODE] =
+        {"other-node",
+         "Forget the old node if its host was reinstalled. Otherwise look for a duplicate address"},
+    [CAUSE_UNTESTED] = {"untested", "Correct that error on this host, or ask another member"},
+};
+
+void link_probe_end(struct link_probe *p, enum link_cause cause, const char *fmt, ...)
+{
+    struct hs_link_test *r = &p->result;
+    va_list ap;
+    int n = snprintf(r->evidence, sizeof(r->evidence),
+                     "this node has tested the bus port %u at %s: ", p->port, p->ip);
+
+    va_start(ap, fmt);
+    vsnprintf(r->evidence + n, sizeof(r->evidence) - (size_t)n, fmt, ap);
+    va_end(ap);
+    r->cause = causes[cause].name;
+    r->remedy = causes[cause].remedy;
+    r->ended_ms = hs_clock().mono.ms;
+}

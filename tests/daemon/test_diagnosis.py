@@ -1,0 +1,169 @@
+#!/usr/bin/env python3
+# test: group=waiting load=30 jobs=rest,asan-nightly,tsan-nightly
+"""`why` and `status` name the cause of a fault between hosts."""
+import json
+import signal
+import subprocess
+import threading
+
+import lib
+from lib.discovery_case import HTTP_PORT, DiscoveryCase, Member, get
+from lib.fleet_case import CTL, my_id, states
+from lib.network import LossySwitch, Switch, ip
+from lib.systemd import Unit
+
+PROHIBITED = "reject with icmpx type admin-prohibited"
+
+
+def as_map(pairs):
+    return dict(zip(pairs[::2], pairs[1::2]))
+
+
+def ctl(node, *words):
+    return subprocess.run([*node.inside, CTL, *words], capture_output=True, text=True, timeout=60,
+                          check=False)
+
+
+def problems(node):
+    health = as_map(as_map(node.call("HEARSAY", "STATUS"))["health"])
+    return {p["code"]: p["evidence"] for p in map(as_map, health["problems"])}
+
+
+def page(node, path):
+    with node.place.entered():
+        return get(f"http://127.0.0.1:{HTTP_PORT}/{path}")
+
+
+def firewall(host, rule):
+    host.run("nft", "-f", "-", text="flush ruleset\ntable inet test { chain input { "
+             f"type filter hook input priority 0; iifname eth0 {rule}; }}; }}")
+
+
+class Hosts(DiscoveryCase):
+    ipv6 = False
+
+    def start(self, host, *args):
+        return self.keep(Member(host, "--fleet", "prod", "--metrics-port", HTTP_PORT,
+                                "--join", "[fd00::1]" if self.ipv6 else "10.0.0.1", *args)).start()
+
+    def fleet(self, zones, switch=None):
+        self.switch = switch or Switch(self.ipv6)
+        self.addCleanup(self.switch.close)
+        hosts = [self.switch.host() for _ in zones]
+        self.switch.start()
+        nodes = [self.start(h, "--availability-zone", zone) for h, zone in zip(hosts, zones)]
+        self.settle(nodes)
+        return nodes
+
+
+class Causes(Hosts):
+    def expect(self, cause):
+        """A result stays fresh for a second, so the first reply may describe the last fault."""
+        def found():
+            return json.loads(ctl(self.asked, "--json", "why", self.id).stdout)["cause"]
+        self.becomes(found, cause)
+
+    def test_each_fault_has_its_own_cause(self):
+        self.asked, _, lost = self.fleet("aaa")
+        self.id, address = my_id(lost), lost.place.address
+        self.expect("none")
+        lost.process.send_signal(signal.SIGSTOP)
+        self.expect("hung")
+        self.wait(lambda: states(self.asked)[self.id] == "fail")
+        firewall(lost.place, "meta l4proto tcp drop")
+        self.expect("dropped")
+        firewall(lost.place, f"meta l4proto tcp {PROHIBITED}")
+        self.expect("rejected")
+        ip(f"route add unreachable {address}", inside=self.asked.inside)
+        self.expect("no-route")
+        ip(f"route del unreachable {address}", inside=self.asked.inside)
+        lost.process.kill()
+        firewall(lost.place, "accept")
+        self.expect("refused")
+        self.assertIn("Remedy:          Start the process", ctl(self.asked, "why", self.id).stdout)
+        self.wait(lambda: 'hearsay_link_failing_peers{zone="a",error="Connection refused"} 1'
+                  in page(self.asked, "metrics"))
+        self.switch.unplug(lost.place)
+        ip("neigh flush all", inside=self.asked.inside)
+        self.expect("no-host")
+
+
+class CausesWithIpv6(Causes):
+    ipv6 = True
+
+
+class Conditions(Hosts):
+    def test_a_flood_of_questions_makes_one_test(self):
+        node, peer = self.fleet("aa")
+        peer_id = my_id(peer)
+        firewall(peer.place, "tcp flags syn drop")
+        with node.client() as client:
+            replies = [as_map(client.call("HEARSAY", "WHY", peer_id, "TEST")) for _ in range(200)]
+        self.assertEqual(replies[0]["testing"], 1)
+        self.assertLess(len(node.place.run("ss", "-Htn", "state", "syn-sent").splitlines()), 3)
+        node.process.terminate()
+        self.assertEqual(node.process.wait(20), 0)
+
+    def test_a_closed_bus_port_is_a_problem_but_the_member_stays_ready(self):
+        old = self.fleet("aa")
+        host = self.switch.host()
+        firewall(host, f"tcp dport 16379 {PROHIBITED}")
+        node = self.start(host)
+        self.wait(lambda: "16379 at 10.0.0.3" in problems(node).get("bus-unreached", ""))
+        self.assertEqual(ctl(node, "status").returncode, 1)
+        self.assertIn("ok, but degraded: other members cannot connect", page(node, "readyz"))
+        self.assertNotIn("bus-unreached", "".join(n.read_log() for n in old))
+        firewall(host, "accept")
+        self.assertEqual(ctl(old[0], "why", my_id(node)).returncode, 0)
+        self.wait(lambda: "bus-unreached" not in problems(node))
+
+    def test_systemd_shows_the_reason_of_status(self):
+        node = self.node("--fleet", "prod", "--join", "127.0.0.1:1")
+        unit = Unit(node)
+        self.addCleanup(unit.close)
+        node.start()
+        self.wait(lambda: any(problems(node).get("not-joined", "?") in fields.get("STATUS", "")
+                              for fields in unit.said))
+        self.assertFalse(unit.is_ready())
+
+    def test_a_peer_that_bus_allow_refuses_is_named(self):
+        node, = self.fleet("a")
+        node.call("CONFIG", "SET", "bus-allow", "10.9.0.0/16")
+        self.start(self.switch.host())
+        self.wait(lambda: "from 10.0.0.2" in problems(node).get("bus-denied", ""))
+
+    def test_a_held_publisher_names_the_lossy_zone(self):
+        """A publisher would outrun a single slow member."""
+        node, *far = self.fleet("abb", LossySwitch(0.02, 0, 0))
+        for member in far:
+            firewall(member.place, "ip length > 500 limit rate over 300 kbytes/second drop")
+        stop = threading.Event()
+
+        def publish():
+            with node.client() as client:
+                while not stop.is_set():
+                    client.call("PUBLISH", "c", "x" * 20000)
+
+        publisher = threading.Thread(target=publish)
+        publisher.start()
+        try:
+            for code in "publishers-wait", "deliveries-lag":
+                self.wait(lambda: ":6379 in zone b" in problems(node).get(code, ""))
+            link = max(map(as_map, node.call("HEARSAY", "LINKS")),
+                       key=lambda link: float(link["retransmitted-percent"] or 0))
+            self.assertGreater(float(link["tcp-rtt-ms"]), 39)
+            self.assertGreater(float(link["retransmitted-percent"]), 0)
+            self.assertIn(link["congestion-control"], ("bbr", "cubic"))
+            self.assertIn('hearsay_link_unsent_bytes{zone="b",', page(node, "metrics"))
+            self.assertIn('"retransmitted_percent"', page(node, "api/cluster"))
+        finally:
+            stop.set()
+            for member in far:
+                firewall(member.place, "accept")
+            publisher.join()
+        self.becomes(lambda: problems(node), {})
+        self.assertNotIn("+one-way", node.read_log())
+
+
+if __name__ == "__main__":
+    lib.main(needs_namespace=True)
