@@ -76,14 +76,18 @@ def write_table(page: pathlib.Path, name: str, text: str) -> None:
     record(page, name)
 
 
+def rows_of(page: pathlib.Path, name: str) -> list[list[str]]:
+    """The cells of a published table, beginning with its heads."""
+    return [[cell.strip(" *") for cell in line.split("|")[1:-1]]
+            for line in split(page, name)[1].splitlines() if line.startswith("| ")]
+
+
 def medians(name: str, title: str, case: str = "") -> dict[str, str]:
     """One row of a published table, by column. It is empty if the table is not measured yet.
 
     In a table of cases, `case` is the start of the case's title.
     """
-    lines = split(MEASUREMENTS, name)[1].splitlines()
-    rows = [[cell.strip(" *") for cell in line.split("|")[1:-1]]
-            for line in lines if line.startswith("| ")]
+    rows = rows_of(MEASUREMENTS, name)
     if not rows:
         return {}
     current = ""

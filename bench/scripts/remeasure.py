@@ -2,7 +2,7 @@
 """Remeasures the tables of the manual on this machine: `tools/dev bench all`.
 
 Each table's script rewrites its table once all rounds have succeeded. After a failure, the other
-tables are still measured. The page's statement of the machine, the README's figures and the picture
+tables are still measured. The page's statement of the machine, the README's figures and pictures
 then follow from the tables. The machine should be idle, and `recovery` and `scaling` need root.
 """
 import argparse
@@ -13,8 +13,8 @@ import time
 import typing
 
 import derived
-import picture
 import picture_paced
+import picture_scaling
 import published
 from bench_runs import BUILD, ROOT, VALKEY, Failure
 
@@ -101,7 +101,7 @@ def main() -> None:
         failed = [] if options.derived else measure_all(options.tables or list(TABLES))
     finally:
         derived.rewrite()
-        picture.draw()
+        picture_scaling.draw(published.MEASUREMENTS)
         picture_paced.draw()
     sys.exit(1 if failed else 0)
 

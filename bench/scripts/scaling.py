@@ -17,6 +17,7 @@ import sys
 import typing
 
 import bench_runs
+import picture_scaling
 import published
 import slow_cores
 from bench_runs import BUILD, CORES, HEARSAYD, Failure, Figures
@@ -126,22 +127,6 @@ def text_of(results: dict[Load, Runs], layout: Layout, options: argparse.Namespa
     return "\n".join([table(head, rows), "", f"- {layout.text}.", *notes])
 
 
-def draw(results: dict[Load, Runs], layout: Layout) -> bytes:
-    lines = ["set terminal pngcairo size 1100,680 font 'sans,10' noenhanced",
-             f"set multiplot layout 2,3 title '{layout.text}. Dashed: linear growth' font ',12'",
-             "set grid", "unset key", "set xlabel 'Reactors'", "set format y '%.1s %c'",
-             "set yrange [0:*]", "set lmargin 13"]
-    for load, runs in results.items():
-        slope = statistics.median(rates(runs[min(runs)])) / min(runs)
-        lines += [f"set title '{load.title}'", f"set ylabel '{load.unit} per second'",
-                  f"set xrange [0:{max(runs) * 1.05}]", f"set xtics ({','.join(map(str, runs))})",
-                  f"plot {slope} * x dt 2 lc rgb '#555555', "
-                  "'-' with yerrorlines pt 7 lw 2 lc rgb '#0072b2'",
-                  *(f"{n} {statistics.median(rates(r))} {min(rates(r))} {max(rates(r))}"
-                    for n, r in runs.items()), "e"]
-    return subprocess.check_output(["gnuplot"], input="\n".join(lines).encode())
-
-
 def counts(text: str) -> list[int]:
     return sorted({int(word) for word in text.split(",")})
 
@@ -186,8 +171,8 @@ def main() -> None:
     text = text_of(results, layout, options)
     print(text)
     if not options.load:
-        options.page.with_name("scaling.png").write_bytes(draw(results, layout))
         published.write_table(options.page, "scaling", text)
+        picture_scaling.draw(options.page)
 
 
 if __name__ == "__main__":

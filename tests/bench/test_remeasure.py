@@ -58,7 +58,7 @@ class Driver(unittest.TestCase):
                          (1, ["1 rewritten, 1 failed", "To resume: tools/dev bench all dns"]))
         self.assertIn("no gdnsd", self.read("build/bench-all/dns.log"))
         self.assertRegex(self.read("README.md"), r"\| 4,200 µs \| NATS [\d.]+: \*\*77 µs\*\* \|")
-        self.assertIn("\n30 4200\n", self.read("docs/reference/fleet-scale.png"))
+        self.assertIn("\nplot ", self.read("docs/reference/scaling.png"))
         after = json.loads(self.read(ORIGINS))
         self.assertEqual(after["dns"], before["dns"])
         self.assertIn(after["nats"]["version"],
@@ -66,11 +66,21 @@ class Driver(unittest.TestCase):
         self.assertIn(f": {after['nats']['machine']}.\n", self.read(PAGE))
         self.assertEqual(self.drive("nats").returncode, 0)
 
+    def publish(self, name: str, table: str) -> None:
+        (self.root / PAGE).write_text(re.sub(
+            rf"(?s)(?<=<!-- {name} -->).*(?=<!-- end {name} -->)", f"\n{table}\n", self.read(PAGE)))
+
     def publish_hop(self, heads: str, figures: str) -> None:
-        table = (f"\n| | hearsay | {heads} |\n| CPU per message and node, µs | {figures} |\n"
-                 f"| p50 time to reach all nodes, ms | {figures} |\n")
-        (self.root / PAGE).write_text(
-            re.sub(r"(?s)(?<=<!-- hop -->).*(?=<!-- end hop -->)", table, self.read(PAGE)))
+        self.publish("hop", f"| | hearsay | {heads} |\n"
+                            f"| CPU per message and node, µs | {figures} |")
+
+    def test_the_picture_of_scaling_is_one_panel_of_speed_up(self) -> None:
+        self.publish("scaling", "| | 2 reactors | 8 reactors | Gain |\n"
+                     + "| A load: PINGs per second | 2,000 | 7,000 | 9 |\n" * 5 + "- Slow cores.")
+        self.assertEqual(self.drive("--derived").stderr, "")
+        picture = self.read("docs/reference/scaling.png")
+        self.assertEqual((picture.count("\nplot "), picture.count("\n2 1\n8 3.5\ne")), (1, 5))
+        self.assertIn("set title 'Slow cores'", picture)
 
     def test_the_readme_names_the_best_competitor_and_marks_the_winner(self) -> None:
         for figures, shown in (("5 | 1 | 1,000 | 900", "**5 µs** | Valkey 9.1: 900 µs"),

@@ -63,7 +63,8 @@ class Scaling(lib.Case):
                         home / "log"], env=os.environ | {"PATH": f"{home}:{os.environ['PATH']}"},
                        check=True, timeout=200)
         self.assertRegex((home / "page").read_text(), r"(second \| [1-9].* 1.0 \| [1-9].*\n.*){5}")
-        self.assertEqual((home / "scaling.png").read_text().count("\nplot "), 5)
+        picture = (home / "scaling.png").read_text()
+        self.assertEqual((picture.count("\nplot "), picture.count("\n2 1\ne")), (1, 5))
 
 
 if __name__ == "__main__":
