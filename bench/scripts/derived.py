@@ -1,6 +1,7 @@
 """Rewrites what follows from the published tables: their origin, and the README's figures."""
 import collections
 import re
+import textwrap
 import typing
 
 import published
@@ -20,8 +21,6 @@ class Row(typing.NamedTuple):
 
 
 ROWS = (
-    Row("CPU per `PING`: flood, 1,000 emulated Redis peers",
-        "servers", "CPU per PING, µs", "PING flood, 1,000 peers"),
     Row("Peak memory: heartbeats, 5,000 emulated Redis peers",
         "servers", "peak memory, MB", "Normal heartbeat rate, 5,000 peers"),
     Row("CPU per broadcast and node: flood, 1,000 B, 30 encrypted nodes",
@@ -71,6 +70,33 @@ def comparison() -> str:
                  map(cells, ROWS))
 
 
+def results() -> str:
+    """The three results of the README's first screen."""
+    def beside(found: dict[str, str], server: str, best: typing.Callable[..., str]) -> str:
+        head = best((head for head in found if head.startswith(server)),
+                    key=lambda head: value(found[head]))
+        return f"{head}: {found[head]}"
+
+    def thousand(title: str) -> str:
+        return published.medians("thousand", title)["1,000 members"]
+
+    pings = published.medians("servers", "PINGs per second", "PING flood, 1,000 peers")
+    cpu = published.medians("servers", "CPU per delivery, µs", "PUBLISH flood, 200 peers")
+    return "\n".join(textwrap.fill(text, 110, subsequent_indent="  ") for text in (
+        f"- **{pings['hearsayd']} heartbeats per second** ({beside(pings, 'Redis', max)}). "
+        "One core answers a `PING` flood of 1,000 emulated Redis peers, unencrypted.",
+        f"- **{cpu['hearsayd']} µs of CPU per delivery** ({beside(cpu, 'Valkey', min)} µs, "
+        f"{beside(cpu, 'Redis', min)} µs). One core sends a flood of 64-byte messages to 200 "
+        "emulated Redis peers, unencrypted and with full headers.",
+        "- **1,000 real nodes confirm a broadcast in "
+        f"{thousand('All members have confirmed a broadcast, median of 12, s')} s,** encrypted, "
+        f"with {thousand('Private memory per member, MiB')} MiB of private memory each. "
+        "All survivors detect 20 lost hosts within "
+        f"{thousand('Every survivor has marked the lost hosts (20) FAIL, s')} s. The nodes "
+        "share both cores, with a node timeout of 5 s and a gossip interval of 1 s."))
+
+
 def rewrite() -> None:
     published.replace(published.MEASUREMENTS, "origin", f"{origin('machine')}\n{origin('version')}")
+    published.replace(README, "results", results())
     published.replace(README, "comparison", comparison())

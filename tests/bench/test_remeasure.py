@@ -90,6 +90,10 @@ class Driver(unittest.TestCase):
             self.assertEqual(self.drive("--derived").stderr, "")
             self.assertIn(f"| {shown} | `hop` |", self.read("README.md"))
 
+    def test_the_first_screen_follows_the_tables(self) -> None:
+        self.assertEqual(self.drive("thousand").returncode, 0)
+        self.assertIn("confirm a broadcast in 4,200 s", self.read("README.md"))
+
     def test_a_competitor_without_a_version_is_refused(self) -> None:
         self.publish_hop("Valkey", "5 | 6")
         self.assertIn("a competitor with its version", self.drive("--derived").stderr)

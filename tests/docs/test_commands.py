@@ -40,10 +40,26 @@ python3 -c 'import http.client as h; c = h.HTTPConnection("127.0.0.1:9379"); c.r
 assert c.getresponse().status == 200'
 grep -q Ready hearsayd.log
 """
+# The README's command that joins Redis runs in the foreground, and needs a cluster.
+JOIN_REDIS = "build/hearsayd --port 7390"
+AMONG_REDIS = """```sh
+for port in 7000 7001 7002; do
+  mkdir $port
+  redis-server --port $port --dir $port --cluster-enabled yes --save "" >/dev/null &
+  until redis-cli -p $port ping; do sleep 0.1; done
+done
+redis-cli --cluster create 127.0.0.1:{7000..7002} --cluster-yes
+JOIN &
+until [[ $(redis-cli -p 7002 cluster nodes) = *:7390@17390*master* &&
+         $(redis-cli -p 7390 cluster info) = *cluster_slots_ok:16384* ]]; do sleep 0.1; done
+kill $(jobs -p)
+```
+"""
 
 # Blocks that are not run, by their first words, with the reason.
 NOT_RUN = {
     "tools/dev demo cluster": "it rebuilds the tree and starts this test; tests/ctl runs the demo",
+    JOIN_REDIS: "it has its own test",
 }
 
 # The guide to large clusters, at a size that one machine runs in seconds.
@@ -197,8 +213,12 @@ class Pages(unittest.TestCase):
         output = self.check(text.replace("sleep 10", FLEET_WORKS).replace(*SMALLER_FLOOD))
         self.assertRegex(output, r"rate/s +\d")
         self.assertIn("all 16384 slots are served", output)
-        predicted = re.search(r"# FAIL after ([\d.]+ s)", text)[1]
-        self.assertRegex(output, rf"FAIL.*{re.escape(predicted)}")
+        for line in blocks_of(section(text, "Tune"))[0].shown:
+            self.assertIn(line.removesuffix("..."), output)
+
+    def test_the_readme_joins_real_redis_servers(self):
+        command = re.search(rf"^{JOIN_REDIS}.*", (ROOT / "README.md").read_text(), re.M)[0]
+        self.check(AMONG_REDIS.replace("JOIN", command))
 
     def test_the_tutorial(self):
         self.check((ROOT / "docs/tutorial.md").read_text())

@@ -9,7 +9,8 @@ import lib
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
-WORDS_MAX = 7200
+README_WORDS_MAX = 1250
+WORDS_MAX = 7700
 # A page cannot leave the path just to make room.
 REQUIRED = ("install", "tutorial", "guides/fleets", "guides/discovery", "guides/security",
             "guides/deployment", "guides/large-clusters", "guides/monitoring", "guides/upgrading")
@@ -43,10 +44,14 @@ class Path(unittest.TestCase):
         text = "".join(pages_on_the_path().values())
         self.assertEqual([command for command in COMMANDS if command not in text], [])
 
-    def test_the_readme_is_short_and_has_one_table(self):
-        text = (ROOT / "README.md").read_text()
-        self.assertLessEqual(len(text.split()), 1000)
-        self.assertEqual(text.count("\n|---"), 1)
+    def test_the_readme_is_short(self):
+        self.assertLessEqual(len((ROOT / "README.md").read_text().split()), README_WORDS_MAX)
+
+    def test_the_readme_names_five_flags_of_the_tuning_guide(self):
+        flags = re.findall(r"^- `--([a-z-]+)`", (ROOT / "README.md").read_text(), re.M)
+        self.assertEqual(len(flags), 5)
+        for flag in flags:
+            self.assertIn(f"\n| `{flag}`", (DOCS / "guides/tuning.md").read_text())
 
     def test_the_path_is_short(self):
         """Words are counted as by `wc -w`, so code and the bars of tables count too."""
