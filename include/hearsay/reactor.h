@@ -11,6 +11,8 @@
  * The `out` ring is consumed in every iteration.
  *
  * Errors are negative errno values. The process must ignore SIGPIPE.
+ *
+ * Length: both directions of one contract, with the owner and with the client port.
  */
 #ifndef HEARSAY_REACTOR_H
 #define HEARSAY_REACTOR_H

@@ -64,7 +64,7 @@ class Causes(Hosts):
         self.becomes(found, cause)
 
     def test_each_fault_has_its_own_cause(self):
-        self.asked, _, lost = self.fleet("aaa")
+        self.asked, other, lost = self.fleet("aaa")
         self.id, address = my_id(lost), lost.place.address
         self.expect("none")
         lost.process.send_signal(signal.SIGSTOP)
@@ -82,7 +82,7 @@ class Causes(Hosts):
         self.expect("refused")
         self.assertIn("Remedy:          Start the process", ctl(self.asked, "why", self.id).stdout)
         self.wait(lambda: 'hearsay_link_failing_peers{zone="a",error="Connection refused"} 1'
-                  in page(self.asked, "metrics"))
+                  in page(self.asked, "metrics") + page(other, "metrics"))  # one of them redials
         self.switch.unplug(lost.place)
         ip("neigh flush all", inside=self.asked.inside)
         self.expect("no-host")

@@ -203,7 +203,8 @@ class Explain(lib.Case):
         values = pathlib.Path(__file__).parents[2] / "deploy/kubernetes/chart/values.yaml"
         limit = int(re.search(r"memoryLimit: (\d+)Mi", values.read_text())[1])
         self.assertLess(number("worst case", explain(*chart)), limit)
-        self.assertGreater(number("worst case", explain(*chart, "--maxmemory-clients", "1g")), limit)
+        self.assertGreater(number("worst case", explain(*chart, "--maxmemory-clients", "1g")),
+                           limit)
         self.assertIn("unlimited", explain(*chart, "--maxmemory-clients", "0"))
 
     @unittest.skipIf(lib.SANITIZED, "a sanitizer's memory is not the program's")

@@ -16,7 +16,7 @@ FOLDER_USES = {
     "tls": "base sync format conf",
     "client": "base format tls",
     "gossip": "base sync format services conf tls",
-    "events": "base sync format services conf tls gossip/published",
+    "events": "base sync format services conf tls gossip/published gossip/links",
     "health": "base format services conf",
     "api": "base sync format services conf tls gossip events health",
     "plugin": "api",

@@ -123,7 +123,7 @@ void metrics_put_all(struct metrics_text *t, const uint16_t *ix, const struct me
 /* Fills ix, one per row of the table. A row whose value does not exist is a bug. */
 void metrics_resolve(const struct hs_http_conf *conf, uint16_t *ix);
 
-/* links.c */
+/* link_groups.c, links.c */
 void metrics_gather_links(struct metrics_now *now);
 void metrics_put_link_peers(struct metrics_text *t, const struct metrics_row *row,
                             const struct metrics_now *now);

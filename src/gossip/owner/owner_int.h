@@ -307,6 +307,8 @@ void owner_wind_down(struct hs_owner *o);
 void owner_dispatch(struct hs_owner *o, struct hs_chunk *chunk);
 /* Executes the last step's HS_ACT_RELAY actions. Call after owner_chunks_filled(). */
 void owner_relay(struct hs_owner *o);
+
+/* adoption.c */
 /* Assigns an accepted connection to a reactor, or closes it if bus-allow excludes the peer. */
 void owner_adopt(struct hs_owner *o, const struct hs_in *in);
 

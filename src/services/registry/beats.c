@@ -94,20 +94,27 @@ void beats_touch(struct hs_registry *r, struct hs_beat *b)
     }
 }
 
+static void note_registration(struct hs_beat *b, int64_t now)
+{
+    b->registered_at = now;
+    b->has_passed = false;
+    b->doubted_until = 0;
+}
+
 void beats_restart(struct hs_registry *r, const char *instance_id, struct hs_fields checks)
 {
     int64_t now = hs_clock().mono.ms;
     for (const char *id; (id = hs_fields_next(&checks, "check=")) != NULL;) {
         struct hs_beat *b = hs_beats_find(&r->beats, id);
         HS_ASSERT(b != NULL);
-        takeover_note_registration(b, now);
+        note_registration(b, now);
         beats_touch(r, b);
     }
     if (instance_id == NULL ||
         !sections_find_instance(hs_fields_of(&r->registered), instance_id, &checks))
         return;
     for (const char *id; (id = hs_fields_next(&checks, "check=")) != NULL;)
-        takeover_note_registration(hs_beats_find(&r->beats, id), now);
+        note_registration(hs_beats_find(&r->beats, id), now);
 }
 
 /* The thread of the checks may not have seen the latest report yet. */

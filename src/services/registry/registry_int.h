@@ -103,7 +103,6 @@ int64_t beats_eviction_rank(struct hs_beats *all, struct hs_fields instance);
 /* The time that a program may take between its registration and listening, in either order. */
 enum { TAKEOVER_START_MS = 60000 };
 
-void takeover_note_registration(struct hs_beat *b, int64_t now);
 void takeover_note_failure(struct hs_beat *b, int64_t failing_at, int64_t now);
 bool takeover_shares_endpoint(struct hs_fields a, struct hs_fields b);
 bool takeover_is_abandoned(struct hs_beats *all, struct hs_fields instance, int64_t now);

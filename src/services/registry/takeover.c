@@ -13,13 +13,6 @@ static bool fails_after_start(const struct hs_beat *b, int64_t now)
            (b->has_passed || b->registered_at == 0 || now - b->registered_at >= TAKEOVER_START_MS);
 }
 
-void takeover_note_registration(struct hs_beat *b, int64_t now)
-{
-    b->registered_at = now;
-    b->has_passed = false;
-    b->doubted_until = 0;
-}
-
 void takeover_note_failure(struct hs_beat *b, int64_t failing_at, int64_t now)
 {
     if (failing_at == 0 && fails_after_start(b, now))

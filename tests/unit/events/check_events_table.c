@@ -96,11 +96,10 @@ END_TEST
 START_TEST(counters_are_named_after_conditions)
 {
     uint32_t n = hs_events_counters_n();
-    ck_assert_str_eq(hs_events_counter_name(n - 2), "certificate_expired");
-    ck_assert_str_eq(hs_events_counter_name(n - 1), "certificate_expired_now");
+    ck_assert_str_eq(hs_events_counter_name(n - 2), "bus_denied");
+    ck_assert_str_eq(hs_events_counter_name(n - 1), "bus_denied_now");
     ck_assert_str_eq(
-        hs_events_counter_name(n - 2 * (HS_EVENTS_CERTIFICATE_EXPIRED - HS_EVENTS_SPLIT) / 2 - 2),
-        "split");
+        hs_events_counter_name(n - 2 * (HS_EVENTS_BUS_DENIED - HS_EVENTS_SPLIT) / 2 - 2), "split");
 }
 END_TEST
 

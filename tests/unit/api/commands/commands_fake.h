@@ -1,5 +1,6 @@
 /* commands_fake.h - a client of the client port, without net or owner: bytes go in
- * through the ops, replies come back as text, and the test plays the owner. */
+ * through the ops, replies come back as text, and the test plays the owner.
+ * Length: one fake for each function that the client port calls. */
 #ifndef COMMANDS_FAKE_H
 #define COMMANDS_FAKE_H
 

@@ -1,4 +1,5 @@
-/* owner_core.h - a core for the tests of the owner, which does what the test's script says. */
+/* owner_core.h - a core for the tests of the owner, which does what the test's script says.
+ * Length: one fake for each function that the owner calls. */
 #ifndef OWNER_CORE_H
 #define OWNER_CORE_H
 
