@@ -12,8 +12,10 @@ static const struct {
                        "check its 'bind' and any firewall rule that sends resets"},
     [CAUSE_HUNG] = {"hung", "Check on that host whether the process is stopped, frozen, swapping "
                             "or short of CPU time. Resume or restart it"},
-    [CAUSE_DROPPED] = {"dropped", "Check that the host is running. Then look for a firewall, "
-                                  "security group or link that drops packets, in both directions"},
+    [CAUSE_DROPPED] =
+        {"dropped",
+         "Look for a firewall, security group, link or missing route that drops packets, in both "
+         "directions. If no member reaches the host, check that it is running"},
     [CAUSE_REJECTED] = {"rejected", "Allow the bus port in that firewall"},
     [CAUSE_NO_ROUTE] = {"no-route",
                         "Restore the route. 'ip route get ADDRESS' shows the choice of a host"},

@@ -98,7 +98,20 @@ static const struct condition_wording *wording_of(const struct hs_condition *c)
     return NULL;
 }
 
-/* HEARSAY WHY shows a problem of two nodes for either node. */
+/* HEARSAY WHY shows a problem for each node that its event names. The members of another zone
+ * share the links into that zone. */
+static bool concerns_focus(const struct hs_health_facts *f, const struct hs_condition *c)
+{
+    const struct hs_topo_node *n = node_of(f->topo, c, "node");
+
+    if (f->focus == NULL || n == NULL)
+        return false;
+    if (f->focus == n || f->focus == node_of(f->topo, c, "other"))
+        return true;
+    return strstr(c->text, " zone=") != NULL && strcmp(f->focus->zone, n->zone) == 0 &&
+           strcmp(n->zone, f->topo->nodes[0].zone) != 0;
+}
+
 static void add_problem(const struct hs_health_facts *f, struct hs_health_report *r,
                         const struct hs_condition *c)
 {
@@ -109,7 +122,7 @@ static void add_problem(const struct hs_health_facts *f, struct hs_health_report
 
     if (w == NULL || (p->has_subject && subject == NULL))
         return;
-    if (f->focus != NULL && f->focus == node_of(f->topo, c, "other"))
+    if (concerns_focus(f, c))
         subject = f->focus;
     put_evidence(&evidence, f, c, w->evidence);
     if (evidence.failed)
