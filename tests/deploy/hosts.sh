@@ -369,7 +369,7 @@ inventories() {
     members=(--limit fourth -e hearsay_wait_seconds=15 -e hearsay_fleet=other)
     enter 4 --all sh -c 'systemctl stop hearsayd && rm /var/lib/hearsay/nodes.conf*'
     refused 'The seeds do not list fourth' "${members[@]}" -e '{"hearsay_join": []}'
-    refused '10.0.0.99:6379' "${members[@]}" -e '{"hearsay_join": ["10.0.0.99:6379"]}'
+    refused 'cannot join: seed 10.0.0.99' "${members[@]}" -e '{"hearsay_join": ["10.0.0.99:6379"]}'
 }
 
 case $WHAT in
