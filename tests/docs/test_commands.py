@@ -66,7 +66,7 @@ NOT_RUN = {
 SMALLER = {
     "prod.conf 200": "prod.conf 12",
     "fleet-tolerate-failed 1%": "fleet-tolerate-failed 10%",
-    "--peers 5000": "--peers 100 --warmup 100ms --duration 200ms",
+    "fleet.key --nodes 5000": "fleet.key --nodes 100 --warmup 100ms --duration 200ms",
 }
 ON_PATH = '```sh\nexport PATH="$PWD/build:$PATH"\n```\n'
 SIX_NODES_WITH_SLOTS = """```sh
