@@ -1,0 +1,1 @@
+../../bench/scripts/picture_scaling.py
