@@ -32,7 +32,8 @@ def copies(tree):
 
 def copies_of(version):
     return {(name, version)
-            for name in ("Chart.yaml", "hearsay.yaml", "agent-sidecar.yaml", "CHANGELOG.md")}
+            for name in ("Chart.yaml", "hearsay.yaml", "agent-sidecar.yaml", "example-pod.yaml",
+                         "CHANGELOG.md")}
 
 
 class ThisTree(lib.Case):
