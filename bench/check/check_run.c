@@ -31,7 +31,8 @@ static bool read_members(struct check *c)
         return false;
     list_read_status(&c->listed, reply_value(status, "nodes"));
     read_problem(status, "not-joined", c->not_joined);
-    static const char *const codes[] = {"no-member-list", "publishers-wait", "deliveries-lag"};
+    static const char *const codes[] = {"no-member-list", "cut-off",       "publishers-wait",
+                                        "deliveries-lag", "bus-unreached", "twin"};
     c->diagnosis[0] = '\0';
     for (size_t i = 0; i < sizeof(codes) / sizeof(codes[0]) && c->diagnosis[0] == '\0'; i++)
         read_problem(status, codes[i], c->diagnosis);

@@ -134,6 +134,7 @@ enum hs_health_severity {
     X(BUS_UNREACHED, "bus-unreached", IMPAIRED, "No member can connect to this node") \
     X(PUBLISHERS_WAIT, "publishers-wait", IMPAIRED, "Publishers are waiting") \
     X(DELIVERIES_LAG, "deliveries-lag", IMPAIRED, "Broadcasts arrive late") \
+    X(PROBES_UNSENT, "probes-unsent", IMPAIRED, "This node cannot check its instances") \
     X(GUARD_OFF, "guard-off", UNPROTECTED, "This guard is turned off") \
     X(GUARD_OBSERVES, "guard-observes", UNPROTECTED, "This guard only observes") \
     X(PAUSED, "guards-paused", UNPROTECTED, "The guards are paused") \

@@ -57,6 +57,7 @@ int daemon_readiness_review(struct daemon *d, int64_t *due_ms)
     if (is_ready && code == DAEMON_OK) {
         daemon_supervise_ready(&d->conf);
         snprintf(d->status_line, sizeof(d->status_line), "Ready");
+        daemon_status_review(d, true);
     } else if (now_ms >= d->extends_ms) {
         d->extends_ms = now_ms + EXTEND_EVERY_MS;
         daemon_supervise_waiting(&d->conf, 3 * EXTEND_EVERY_MS);

@@ -119,8 +119,9 @@ static void add_down(struct assessment *a, uint32_t ix)
     else
         health_add(
             a, h->state == HS_HEALTH_NODE_FAIL ? HS_HEALTH_MASTER_FAILED : HS_HEALTH_MASTER_DOWN, n,
-            "Check its process, its host and its network", "%s. It has %u slot%s", text, n->slots_n,
-            health_plural(n->slots_n));
+            a->topo->is_monitored ? "Check its process, its host and its network"
+                                  : "'hearsayctl why NODE' names the cause",
+            "%s. It has %u slot%s", text, n->slots_n, health_plural(n->slots_n));
 }
 
 static void add_throttled(struct assessment *a, const struct hs_topo_node *n)

@@ -42,6 +42,7 @@ class Fleet(FleetCase):
         self.assertEqual(stopped.stop(), 0)
         self.assertEqual(ctl(told, "leave").returncode, 0)
         self.wait(lambda: [states(seed)[i] for i in ids] == ["left", "left"])
+        self.wait(lambda: isinstance(seed.call("HEARSAY", "SERVICES"), list))  # it has the list
         self.assertEqual(ctl(seed, "status").returncode, 0)
         self.expect_problem(told, "has left")
         why = ctl(seed, "why", ids[0]).stdout

@@ -61,6 +61,7 @@ class CheckerFaults(DiscoveryCase):
             self.wait(lambda: "lacks ports" in node.read_log())
             time.sleep(1)  # ten further probes
             self.assertEqual(instances(client), {"web:80": "passing"})
+            self.assertIn("probes-unsent", str(client.call("HEARSAY", "STATUS")))
 
     def test_the_last_address_is_probed_while_the_resolver_fails(self):
         node = self.start("web.test")

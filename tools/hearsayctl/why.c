@@ -122,7 +122,7 @@ static void print_test(struct hs_reply why, bool ok)
         say_line(RED, "%-17s%.*s", ok ? "New connections:" : "Cause:", REPLY_TEXT(cause));
         say_line(PLAIN, "Evidence:        %.*s", REPLY_TEXT(evidence));
         say_line(PLAIN, "Remedy:          %.*s", REPLY_TEXT(remedy));
-    } else if (evidence.type != HS_REPLY_NIL && !ok) {
+    } else if (evidence.type != HS_REPLY_NIL) {
         say_line(PLAIN, "Connection:      %.*s", REPLY_TEXT(evidence));
     }
 }

@@ -191,7 +191,7 @@ bool join_ask_bus(const struct join_asker *a, struct seed *s, const char *note)
         snprintf(s->why, sizeof(s->why),
                  "bus port %u closes the connection. Check that 'tls-cluster' and "
                  "'cluster-key-file' are the same on both "
-                 "nodes, and that its 'bus-allow' includes this host",
+                 "nodes, and that the seed's 'bus-allow' includes this host",
                  (unsigned)s->cport);
     else if (err == -ETIMEDOUT)
         explain_silent_bus(s);

@@ -44,6 +44,10 @@ void link_probe_end(struct link_probe *p, enum link_cause cause, const char *fmt
     vsnprintf(r->evidence + n, sizeof(r->evidence) - (size_t)n, fmt, ap);
     va_end(ap);
     r->cause = causes[cause].name;
-    r->remedy = causes[cause].remedy;
+    bool is_closed = !p->pings && (cause == CAUSE_REFUSED || cause == CAUSE_DROPPED);
+
+    r->remedy = is_closed ? "The node still counts as up. If that lasts, open its bus port for "
+                            "inbound connections, or correct the address and port that it announces"
+                          : causes[cause].remedy;
     r->ended_ms = hs_clock().mono.ms;
 }

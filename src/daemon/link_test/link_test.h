@@ -30,7 +30,7 @@ struct link_probe {
     struct hs_node_id id;
     char ip[HS_IP_LEN];
     uint16_t port;
-    bool pings;
+    bool pings; /* the peer is not ok */
     struct hs_link_test result;
 };
 

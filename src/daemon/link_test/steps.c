@@ -15,6 +15,7 @@
 
 enum {
     CONNECT_MS = 3400, /* the kernel gives up ARP after 3 s */
+    ATTEMPT_MS = 150,
     STOP_MS = 50,
     ICMP6_POLICY_FAILED = 5,
 };
@@ -77,9 +78,8 @@ static bool explain_icmp(struct link_probe *p, int fd)
 static void explain_error(struct link_probe *p, int err, bool was_sent)
 {
     if (err == ECONNREFUSED)
-        link_probe_end(
-            p, CAUSE_REFUSED,
-            "the host refuses the connection, as after a crash or an exit of the process");
+        link_probe_end(p, CAUSE_REFUSED, "the host refuses the connection%s",
+                       p->pings ? ", as after a crash or an exit of the process" : "");
     else if (err == EPERM)
         link_probe_end(p, CAUSE_REJECTED,
                        "a firewall of this node's own host rejects the connection");
@@ -90,18 +90,59 @@ static void explain_error(struct link_probe *p, int err, bool was_sent)
         link_probe_end(p, CAUSE_UNTESTED, "the connection failed: %s", strerror(err));
 }
 
-static bool connects(struct link_probe *p, int fd, const struct sockaddr_in6 *to, uint32_t len)
+/* Starts to connect from the source address of the bus links. Returns the socket, or -1. */
+static int dial(const struct link_probe *p, int *err)
 {
-    int err = connect(fd, (const struct sockaddr *)to, len) == 0 ? 0 : errno;
+    struct sockaddr_in6 from = {0}, to = {0};
+    uint32_t len = hs_socket_address(p->ip, p->port, &to);
+    bool is_v6 = to.sin6_family == AF_INET6;
+    bool binds =
+        p->asker.source_ip != NULL && hs_socket_address(p->asker.source_ip, 0, &from) == len;
+    int fd = socket(to.sin6_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+    if (fd < 0 || (binds && bind(fd, (struct sockaddr *)&from, len) != 0)) {
+        *err = errno;
+        if (fd >= 0)
+            close(fd);
+        return -1;
+    }
+    hs_socket_avoid_temporary(fd, to.sin6_family);
+    setsockopt(fd, is_v6 ? IPPROTO_IPV6 : IPPROTO_IP, is_v6 ? IPV6_RECVERR : IP_RECVERR, &(int){1},
+               sizeof(int));
+    *err = connect(fd, (struct sockaddr *)&to, len) == 0 ? 0 : errno;
+    return fd;
+}
+
+/* Linux sends one ICMP error per second to a host, and this node's own redials compete for it.
+ * Short further attempts therefore run beside a silent first attempt. */
+static bool gets_reply(struct link_probe *p, int fd)
+{
+    bool has_reply = await(p, fd, POLLOUT, ATTEMPT_MS);
+
+    for (int ms = ATTEMPT_MS; ms < CONNECT_MS && !has_reply && !atomic_load(p->asker.stop);
+         ms += ATTEMPT_MS) {
+        int err, further = dial(p, &err);
+        has_reply = await(p, fd, POLLOUT, ATTEMPT_MS);
+        if (further < 0)
+            continue;
+        bool is_explained = explain_icmp(p, further);
+        close(further);
+        if (is_explained)
+            return false;
+    }
+    if (!has_reply)
+        link_probe_end(p, CAUSE_DROPPED,
+                       "nothing came back within %d s, not even an error, so packets are dropped%s",
+                       CONNECT_MS / 1000, p->pings ? " or the host is off" : "");
+    return has_reply;
+}
+
+static bool connects(struct link_probe *p, int fd, int err)
+{
     bool was_sent = err == EINPROGRESS;
 
-    if (was_sent && !await(p, fd, POLLOUT, CONNECT_MS)) {
-        link_probe_end(p, CAUSE_DROPPED,
-                       "nothing came back within %d s, not even an error, so packets are dropped "
-                       "or the host is off",
-                       CONNECT_MS / 1000);
+    if (was_sent && !gets_reply(p, fd))
         return false;
-    }
     if (explain_icmp(p, fd))
         return false;
     if (was_sent)
@@ -131,30 +172,17 @@ static bool reacts(struct link_probe *p, int fd)
     return false;
 }
 
-/* Uses the source address of the bus links. Sets errno on failure. */
-static bool prepare(const struct link_probe *p, int fd, int family)
-{
-    struct sockaddr_in6 from;
-    uint32_t len = p->asker.source_ip != NULL ? hs_socket_address(p->asker.source_ip, 0, &from) : 0;
-
-    hs_socket_avoid_temporary(fd, family);
-    setsockopt(fd, family == AF_INET6 ? IPPROTO_IPV6 : IPPROTO_IP,
-               family == AF_INET6 ? IPV6_RECVERR : IP_RECVERR, &(int){1}, sizeof(int));
-    return len == 0 || from.sin6_family != family || bind(fd, (struct sockaddr *)&from, len) == 0;
-}
-
 static bool reaches_process(struct link_probe *p)
 {
-    struct sockaddr_in6 to = {0};
-    uint32_t len = hs_socket_address(p->ip, p->port, &to);
-    int fd = socket(to.sin6_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    bool ok = fd >= 0 && prepare(p, fd, to.sin6_family);
+    int err = 0, fd = dial(p, &err);
 
-    if (!ok)
-        link_probe_end(p, CAUSE_UNTESTED, "this node cannot open a socket: %s", strerror(errno));
-    ok = ok && connects(p, fd, &to, len) && reacts(p, fd);
-    if (fd >= 0)
-        close(fd);
+    if (fd < 0) {
+        link_probe_end(p, CAUSE_UNTESTED, "this node cannot open a socket: %s", strerror(err));
+        return false;
+    }
+    bool ok = connects(p, fd, err) && reacts(p, fd);
+
+    close(fd);
     return ok;
 }
 

@@ -274,9 +274,18 @@ void hs_checks_run(struct hs_checks *k)
         int64_t now = hs_clock().mono.ms;
         if (atomic_exchange(&k->has_moved, false))
             schedule_follow_move(k);
-        for (uint32_t i = 0; i < k->n; i++)
+        uint32_t starved_n = 0;
+        for (uint32_t i = 0; i < k->n; i++) {
             schedule_advance(k, k->v[i], fds[i].revents != 0, now);
+            starved_n += k->v[i]->is_starved;
+        }
+        atomic_store(&k->starved_n, starved_n);
     }
     results_finish(k, atomic_load(&k->restarts));
     hs_registry_finish_saves(k->registry);
+}
+
+uint32_t hs_checks_starved(const struct hs_checks *k)
+{
+    return atomic_load(&k->starved_n);
 }

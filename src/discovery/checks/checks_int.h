@@ -33,6 +33,8 @@ bool damping_step(struct damping *d, struct thresholds t, uint16_t result);
 bool damping_is_valid(const struct damping *d);
 /* Whether the latest probes count towards a threshold that they have not reached. */
 bool damping_is_counting(const struct damping *d);
+/* Whether the result stays while no probe can be sent. */
+bool damping_keeps(const struct damping *d);
 
 /* ---- lookups.c: host names, resolved on threads of their own ---- */
 
@@ -171,6 +173,7 @@ struct hs_checks {
     struct hs_checks_conf conf;
     struct hs_wake wake;
     atomic_bool stop, restarts, has_moved;
+    _Atomic uint32_t starved_n;
     struct hs_registry *registry;
     /* The thread's own. */
     struct hs_definitions *all, *public, *member;

@@ -65,13 +65,17 @@ bool damping_is_counting(const struct damping *d)
     return d->is_damped || (hs_services_is_critical(d->announced) ? d->successes : d->failures) > 0;
 }
 
+bool damping_keeps(const struct damping *d)
+{
+    return is_success(d->announced) || d->announced == HS_CHECK_WORSENS || d->is_damped;
+}
+
 bool damping_step(struct damping *d, struct thresholds t, uint16_t result)
 {
     HS_ASSERT(result <= HS_CHECK_STATUS_MAX);
     uint16_t shown = d->announced, before = d->is_damped ? HS_CHECK_FLAPS : shown;
     bool is_first = d->successes == 0 && d->failures == 0;
-    if (result == HS_CHECK_NO_RESOURCES &&
-        (is_success(before) || before == HS_CHECK_WORSENS || d->is_damped))
+    if (result == HS_CHECK_NO_RESOURCES && damping_keeps(d))
         return false; /* this says nothing about the service */
     d->age += d->age < STABLE_CHECKS;
     d->successes = is_success(result) ? d->successes + (d->successes < UINT32_MAX) : 0;

@@ -101,7 +101,7 @@ static void end_probe(struct hs_checks *k, struct check *c, uint16_t result, int
         c->is_inherited = false;
         k->results.save_at = 0;
     }
-    bool shows_name = is_unsent && hs_services_is_critical(c->damping.announced);
+    bool shows_name = is_unsent && !damping_keeps(&c->damping);
     if (damping_step(&c->damping, c->thresholds, shows_name ? HS_CHECK_UNRESOLVED : result)) {
         schedule_log(c);
         k->must_announce = true;

@@ -1,16 +1,24 @@
-/* health.c - the health problems of the DNS server and the Consul API. */
+/* health.c - the health problems of the checks, the DNS server and the Consul API. */
 #include "discovery_int.h"
 
 struct discovery_facts {
     struct hs_health_extension extension;
     char overflow[HS_HEALTH_TEXT_LEN]; /* queries that the kernel has dropped, or "" */
     char refusal[384];                 /* a registration that was refused, or "" */
+    uint32_t starved_n;
 };
 
 static void judge(const struct hs_health_extension *x, const struct hs_health_facts *f,
                   struct hs_health_report *r)
 {
     const struct discovery_facts *own = (const struct discovery_facts *)x;
+    if (own->starved_n > 0)
+        hs_health_add(
+            f, r, HS_HEALTH_PROBES_UNSENT, NULL,
+            "The log says what this host lacks: ports, descriptors, memory or its resolver",
+            "this node cannot send the probes of %u of its checks, so passing instances stay "
+            "listed unchecked",
+            own->starved_n);
     if (own->overflow[0] != '\0')
         hs_health_add(f, r, HS_HEALTH_DNS_OVERFLOW, NULL, "", "%s", own->overflow);
     if (own->refusal[0] != '\0')
@@ -25,6 +33,8 @@ bool discovery_gather(struct hs_commands_health *h, uint32_t reader)
     (void)reader;
     if (own == NULL)
         return false;
+    const struct hs_checks *checks = atomic_load(&discovery.running_checks);
+    own->starved_n = checks != NULL ? hs_checks_starved(checks) : 0;
     if (discovery.dns != NULL)
         hs_dns_describe_overflow(discovery.dns, own->overflow, sizeof(own->overflow));
     if (discovery.consul != NULL)

@@ -96,9 +96,9 @@ void owner_troubles_accepted(struct hs_owner *o, const struct hs_conn_up *up, bo
     if (is_denied) {
         t->shown.denied_ms = o->now.mono.ms;
         memcpy(t->shown.denied_ip, up->peer_ip, HS_IP_LEN);
-    } else if (strcmp(up->peer_ip, up->local_ip) != 0 || t->port == PORT_INVITED) {
-        t->port = PORT_REACHED;
     }
+    if (strcmp(up->peer_ip, up->local_ip) != 0 || t->port == PORT_INVITED)
+        t->port = PORT_REACHED;
 }
 
 void owner_troubles_link_ended(struct hs_owner *o, const struct hs_event *ev, int err)

@@ -17,7 +17,7 @@ START_TEST(a_fleet_names_an_unstable_member_and_is_not_healthy_without_its_list)
         t->nodes[t->nodes_n] = (struct hs_topo_node){
             .master = HS_TOPO_NONE, .ip = "10.0.0.1", .port = 7000, .nodename = "web", .zone = ""};
     hs_health_assess(&(struct hs_health_facts){.topo = t}, nodes, &report);
-    ck_assert_ptr_nonnull(strstr(report.summary, "waits for the member list"));
+    ck_assert_str_eq(report.summary, HS_CATALOG_NO_LIST);
     hs_health_assess(&(struct hs_health_facts){.topo = t, .owes_list = true}, nodes, &report);
     ck_assert_int_eq(report.verdict, HS_HEALTH_DEGRADED);
     ck_assert_int_eq(report.problems[0].code, HS_HEALTH_NO_LIST);

@@ -1,6 +1,6 @@
 /* facts.c - collects what this node's threads know, and has the health model judge it. */
 #include "commands_int.h"
-#include "conditions.h"
+#include "conditions/conditions.h"
 
 #include <string.h>
 

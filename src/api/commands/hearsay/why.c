@@ -261,8 +261,15 @@ static void test_link(struct question *q, const struct hs_commands_conf *conf, b
 {
     const struct hs_topo_node *n = q->node;
     bool is_ok = q->is.state == HS_HEALTH_NODE_OK;
-    if (conf->test_link != NULL && (is_requested || !is_ok) && !n->has_left && !n->is_restarting &&
-        (n->flags & (HS_NODE_MYSELF | HS_NODE_NOADDR)) == 0)
+    if ((n->flags & HS_NODE_NOADDR) != 0)
+        q->test = (struct hs_link_test){
+            .cause = "other-node",
+            .evidence =
+                "the node has lost its address, as when a node with another ID answers there",
+            .remedy = "If the node has lost its nodes.conf, run CLUSTER FORGET for this ID, and "
+                      "CLUSTER MEET for its address"};
+    else if (conf->test_link != NULL && (is_requested || !is_ok) && !n->has_left &&
+             !n->is_restarting && (n->flags & HS_NODE_MYSELF) == 0)
         q->test = conf->test_link(conf->test_link_ctx, q->health->own, n, !is_ok);
 }
 

@@ -37,5 +37,7 @@ void hs_checks_run(struct hs_checks *k);
 void hs_checks_stop(struct hs_checks *k, bool restarts);
 /* Call from any thread, once the snapshot has another address of this node. */
 void hs_checks_moved(struct hs_checks *k);
+/* The checks whose last probe could not be sent. Any thread. */
+uint32_t hs_checks_starved(const struct hs_checks *k);
 
 #endif

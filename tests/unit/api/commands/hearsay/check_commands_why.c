@@ -16,13 +16,13 @@ START_TEST(links_are_those_to_members_and_never_is_null)
     fake.topo->nodes[1].rtt_smooth_8 = 36;
     fake_run("HELLO 3");
     const char *reply = fake_run("HEARSAY LINKS");
-    const char *expected = "*3\r\n%12\r\n$4\r\nnode\r\n$40\r\n" B "\r\n$4\r\nname\r\n$0\r\n\r\n"
+    const char *expected = "*3\r\n%18\r\n$4\r\nnode\r\n$40\r\n" B "\r\n$4\r\nname\r\n$0\r\n\r\n"
                            "$7\r\naddress\r\n$20\r\n127.0.0.1:7001@17001\r\n"
                            "$8\r\nto-up-ms\r\n:8999\r\n$10\r\nfrom-up-ms\r\n:8000\r\n"
                            "$11\r\nheard-to-ms\r\n:1000\r\n$13\r\nheard-from-ms\r\n_\r\n"
                            "$13\r\nunanswered-ms\r\n_\r\n$6\r\nrtt-ms\r\n,7\r\n"
                            "$10\r\nrtt-min-ms\r\n,2\r\n$15\r\nrtt-smoothed-ms\r\n,4.5\r\n"
-                           "$7\r\none-way\r\n$2\r\nno\r\n";
+                           "$7\r\none-way\r\n$2\r\nno\r\n$10\r\nlast-error\r\n_\r\n";
     ck_assert_msg(strncmp(reply, expected, strlen(expected)) == 0, "%s", reply);
 }
 END_TEST

@@ -1,6 +1,6 @@
 /* Each condition is a problem of the same name, and its wording uses only fields of its event. */
 /* test: group=waiting load=50 jobs=quick,asan */
-#include "hearsay/conditions.h"
+#include "conditions/conditions.h"
 #include "hs_test.h"
 
 #include <stdio.h>
