@@ -122,12 +122,15 @@ static int judge(struct check *c)
         return refuse("the target is not a member of its fleet: %s", c->not_joined);
     if (exchange_open(c) != 0)
         return 2;
-    /* Members may leave, but the target alone proves nothing. */
-    c->expected_n = o->members != 0 ? o->members : 2;
+    c->expected_n = o->members;
     verdict_print_head(c);
     bool holds = holds_at_rest(c, step_timeout_ms(o));
     struct step shown = c->step;
 
+    if (holds && o->members == 0) { /* members may leave, but the target alone proves nothing */
+        c->expected_n = 2;
+        holds = !step_lacks_members(c);
+    }
     if (!holds) {
         c->result.ramp.limited_by = step_has_missed(c) ? LIMIT_TARGET : LIMIT_NONE;
     } else if (o->ramp != RAMP_NONE) {

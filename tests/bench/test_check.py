@@ -112,7 +112,9 @@ class RealFleet(CheckCase):
                                (("--rate", 0), "above 0"), (("--ramp", "churn"), "only --ramp"),
                                (("--within", "61s"), "at most 60s")):
             self.finish(self.begin(node.port, *options), 2, words)
-        self.finish(self.begin(node.port, "-a", "secret", "--within", "60s"), 0, "PASS")
+        allowed = node.port, "-a", "secret", "--within", "60s"
+        self.finish(self.begin(*allowed), 1, "only 1 of 2 expected members")
+        self.finish(self.begin(*allowed, "--members", "1"), 0, "PASS")
         self.finish(self.begin(lib.free_port()), 2, "cannot connect")
         node.pause()
         self.finish(self.begin(node.port), 2, "cannot connect")
