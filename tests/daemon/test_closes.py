@@ -4,6 +4,7 @@
 import select
 import signal
 import socket
+import time
 
 import lib
 from lib.fleet_case import FleetCase
@@ -32,6 +33,14 @@ class Closes(FleetCase):
                                       for i in range(pairs_n)))
             self.assertEqual([int(inbox.read()[2]) for _ in range(pairs_n)], [*range(pairs_n)])
         self.wait(lambda: "connected_clients:2" in node.call("INFO", "clients"))
+
+    def test_a_half_close_keeps_the_replies_that_wait_in_the_kernel(self):
+        node = self.node().start()
+        with node.client() as client:
+            client.send(encode("ECHO", "x" * 1000) * 200)
+            client.sock.shutdown(socket.SHUT_WR)
+            time.sleep(0.5)  # the client reads only after the node's close
+            self.assertEqual([client.read() for _ in range(200)], ["x" * 1000] * 200)
 
     def test_an_ask_outlives_a_half_close_until_the_table_is_full(self):
         node = self.node().start()

@@ -196,7 +196,8 @@ void client_process_input(struct hs_reactor *r, struct conn *c)
         watch_input(r, c); /* client_reply() continues this client later */
     else if (c->run == RUN_QUEUED)
         return; /* clients_resume() continues this client later */
-    else if (c->eof ? client_has_output(c) : dismissal_is_due(r, c)) {
+    else if (c->eof ? client_has_output(c) || client_socket_is_stalled(c)
+                    : dismissal_is_due(r, c)) {
         c->ending = true;
         conn_want_flush(r, c);
     } else if (!c->eof && !throttle_admits(r, c)) {
