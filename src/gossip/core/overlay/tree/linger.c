@@ -5,6 +5,8 @@
  * - The node must be busy: its messages have come more often than that for a few milliseconds.
  * - The client must not depend on the delivery. A client that awaits an answer falls silent during
  *   each wait, and publishes soon afterwards. Such a client becomes exempt, for longer each time.
+ *   A program may change its connection for each request, so the test also covers all clients as
+ * one.
  */
 #include "linger.h"
 
@@ -55,17 +57,25 @@ static void review_wait(const struct linger *l, struct hs_linger_client *client,
     }
 }
 
+static void begin_wait(const struct linger *l, struct hs_linger_client *client, int64_t now)
+{
+    if (client->wait != HS_WAIT_NONE)
+        return;
+    client->wait = HS_WAIT_BEGUN;
+    client->waits_since = now;
+    client->batch = l->batch;
+}
+
 bool linger_holds(struct linger *l, struct hs_linger_client *client, int64_t now, int64_t linger_ms)
 {
     review_wait(l, client, now, linger_ms);
-    client->published_at = now;
-    if (!is_busy(l, now, linger_ms) || now < client->exempt_until || now >= l->sent_at + linger_ms)
+    review_wait(l, &l->all, now, linger_ms);
+    client->published_at = l->all.published_at = now;
+    if (!is_busy(l, now, linger_ms) || now < hs_max(client->exempt_until, l->all.exempt_until) ||
+        now >= l->sent_at + linger_ms)
         return false;
-    if (client->wait == HS_WAIT_NONE) {
-        client->wait = HS_WAIT_BEGUN;
-        client->waits_since = now;
-        client->batch = l->batch;
-    }
+    begin_wait(l, client, now);
+    begin_wait(l, &l->all, now);
     return true;
 }
 

@@ -59,6 +59,18 @@ START_TEST(lone_messages_and_short_bursts_never_wait)
 }
 END_TEST
 
+START_TEST(requests_on_new_connections_rarely_wait)
+{
+    for (int i = 0; i < 2000; i++) {
+        publish_as(&(struct hs_linger_client){0}, 10, 0);
+        while (tree()->batch_n > 0)
+            solo_tick(&s, 1);
+        solo_tick(&s, 1); /* until the answer */
+    }
+    ck_assert_uint_lt(counted(COUNT_tree_lingered), 40);
+}
+END_TEST
+
 START_TEST(an_ask_a_full_batch_and_a_stop_end_the_wait)
 {
     static const uint32_t MORE_N[] = {1, 1, 0};
