@@ -17,6 +17,16 @@ const struct hs_node_id *hs_core_slowest_peer(const struct hs_core *c, bool *is_
 /* A peer that has not confirmed messages which this node has had for `ms`, or NULL. */
 const struct hs_node_id *hs_core_lagging_peer(const struct hs_core *c, int64_t ms);
 
+enum { HS_RECEIVERS_MAX = 16 };
+
+struct hs_receiver {
+    const struct hs_node_id *id;
+    struct hs_link link;
+};
+
+/* Lists the peers with unconfirmed messages, while any stream is active. Returns their number. */
+uint32_t hs_core_receivers(const struct hs_core *c, struct hs_receiver out[HS_RECEIVERS_MAX]);
+
 /* Whether a member has agreed to connect since the last HS_CMD_TEST_PORT. */
 bool hs_core_port_is_tested(const struct hs_core *c);
 

@@ -20,5 +20,6 @@ struct hs_tcp_sample hs_tcp_sample_of(int fd)
                                   .silent_ms = info.tcpi_last_data_recv,
                                   .acked_ms = info.tcpi_last_ack_recv,
                                   .unacked_n = info.tcpi_unacked,
+                                  .window_bytes = (uint64_t)info.tcpi_snd_cwnd * info.tcpi_snd_mss,
                                   .is_valid = true};
 }

@@ -22,8 +22,8 @@ static const struct {
     [CAUSE_NO_HOST] = {"no-host", "Check that the host is running, connected, and still has that "
                                   "address. If a router has sent the report, check its routes too"},
     [CAUSE_LARGE_PACKETS] = {"large-packets",
-                             "Check the MTU of the path, and of any tunnel. Heavy packet loss, or "
-                             "a stalled owner thread of the peer, has the same effect"},
+                             "Check the MTU of the path, and of any tunnel. A full or very lossy "
+                             "link, or a stalled owner thread of the peer, has the same effect"},
     [CAUSE_HANDSHAKE] =
         {"handshake",
          "Compare the keys, the TLS settings and bus-allow of both nodes, and read the peer's log"},

@@ -179,3 +179,14 @@ enum hs_one_way hs_links_one_way(const struct hs_links *t, const struct hs_topo_
 
     return way == HS_ONE_WAY_TO && hs_links_read(t, peer).is_draining ? HS_ONE_WAY_NO : way;
 }
+
+/* TCP sends one window per round trip. */
+int64_t hs_links_delay_ms(const struct hs_links *t, struct hs_topo_link id)
+{
+    struct hs_tcp_sample s =
+        t != NULL ? add_link(t, id, &(struct hs_link_facts){0}) : (struct hs_tcp_sample){0};
+
+    if (s.unacked_n == 0 || s.window_bytes == 0)
+        return 0;
+    return (int64_t)(s.rtt_us * (s.window_bytes + s.unsent_bytes) / s.window_bytes / 1000);
+}

@@ -33,10 +33,22 @@ static void weigh(struct hs_owner *o, bool *lasts, int64_t *score_ms, bool holds
     show(o, lasts, *score_ms >= (*lasts ? LASTING_MS / 2 : LASTING_MS));
 }
 
+/* Peers confirm a thin stream rarely, so only the kernel sees its backlog early. */
+static const struct hs_node_id *find_lagging_peer(const struct hs_owner *o)
+{
+    struct hs_receiver v[HS_RECEIVERS_MAX];
+
+    for (uint32_t i = 0, n = hs_core_receivers(o->core, v); i < n; i++)
+        if (hs_links_delay_ms(o->troubles.links,
+                              (struct hs_topo_link){v[i].link.ix, v[i].link.gen}) > LAG_MS)
+            return v[i].id;
+    return hs_core_lagging_peer(o->core, LAG_MS);
+}
+
 static void review_broadcasts(struct hs_owner *o)
 {
     struct troubles *t = &o->troubles;
-    const struct hs_node_id *lagging = hs_core_lagging_peer(o->core, LAG_MS);
+    const struct hs_node_id *lagging = find_lagging_peer(o);
 
     if (lagging != NULL)
         t->shown.lagging = *lagging;

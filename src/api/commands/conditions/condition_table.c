@@ -3,9 +3,9 @@
 
 #define IX(name) HS_CONDITION_IX(HS_EVENTS_##name)
 
-static const char slow_peer[] =
-    "With unsent bytes, check the path's bandwidth and packet loss. Without them, check that "
-    "member's CPU and subscribers. Publish less meanwhile";
+static const char slow_peer[] = "With unsent bytes, check the path's bandwidth and packet loss, "
+                                "and this host's own link if HEARSAY LINKS shows such bytes for "
+                                "all peers. Otherwise check that member's CPU and subscribers";
 
 static const struct condition_problem problems[] = {
     [IX(SPLIT)] = {HS_HEALTH_SPLIT,

@@ -122,6 +122,12 @@ const struct hs_node_id *hs_core_lagging_peer(const struct hs_core *c, int64_t m
     return NULL;
 }
 
+uint32_t hs_core_receivers(const struct hs_core *c, struct hs_receiver out[HS_RECEIVERS_MAX])
+{
+    (void)c, (void)out;
+    return 0;
+}
+
 bool hs_core_port_is_tested(const struct hs_core *c)
 {
     (void)c;

@@ -57,3 +57,17 @@ const struct hs_node_id *hs_core_lagging_peer(const struct hs_core *c, int64_t m
         peer = lagging_child(c, &t->streams[t->listed[i]], ms);
     return id_of(c, peer);
 }
+
+uint32_t hs_core_receivers(const struct hs_core *c, struct hs_receiver out[HS_RECEIVERS_MAX])
+{
+    _Static_assert((int)PEERS_MAX <= HS_RECEIVERS_MAX, "all peers fit");
+    const struct tree *t = c->mesh.tree;
+    uint32_t n = 0;
+
+    for (uint32_t left = t != NULL && t->listed_n > 0 ? t->open : 0; left != 0;) {
+        uint32_t peer = peers_pop(&left);
+        if (t->peers[peer].in_flight > 0)
+            out[n++] = (struct hs_receiver){id_of(c, peer), t->peers[peer].link};
+    }
+    return n;
+}
