@@ -127,6 +127,7 @@ int main(void)
     tcase_add_checked_fixture(t, start, teardown);
     tcase_add_test(t, a_busy_stream_sends_one_run_per_wait);
     tcase_add_test(t, lone_messages_and_short_bursts_never_wait);
+    tcase_add_test(t, requests_on_new_connections_rarely_wait);
     tcase_add_loop_test(t, an_ask_a_full_batch_and_a_stop_end_the_wait, 0, 3);
     tcase_add_test(t, a_batch_has_a_bounded_number_of_messages);
     tcase_add_loop_test(t, a_client_that_awaits_answers_keeps_its_pace, 0, 4);
