@@ -45,8 +45,9 @@ void hs_links_fail(struct hs_links *t, const char *ip, uint16_t cport, int err);
 
 /* `peer` must be a node of this node's own cluster. Costs two system calls for each open link. */
 struct hs_link_facts hs_links_read(const struct hs_links *t, const struct hs_topo_node *peer);
-/* Estimates the time until a byte that is written now is acknowledged. 0 for an idle link. */
-int64_t hs_links_delay_ms(const struct hs_links *t, struct hs_topo_link id);
+/* How long written bytes have recently waited for their acknowledgement, at least. Only the owner
+ * may call this, and its calls are the samples. */
+int64_t hs_links_delay_ms(struct hs_links *t, struct hs_topo_link id);
 /* Like hs_topo_one_way(), but a link that is merely slow works. */
 enum hs_one_way hs_links_one_way(const struct hs_links *t, const struct hs_topo_node *peer,
                                  int64_t now_ms, int64_t timeout_ms);

@@ -13,11 +13,11 @@ struct hs_tcp_sample {
     uint32_t unsent_bytes;          /* written, but still waiting for TCP's windows */
     uint32_t segments_n, repeats_n; /* data segments sent, and the retransmitted part; both wrap */
     uint32_t rtt_us, rtt_min_us;
-    uint32_t silent_ms;    /* since data last arrived */
-    uint32_t acked_ms;     /* since an acknowledgement last arrived */
-    uint32_t unacked_n;    /* segments */
-    uint64_t window_bytes; /* the congestion window */
-    bool is_valid;         /* if not, as for a Unix socket, all fields are 0 */
+    uint32_t silent_ms;     /* since data last arrived */
+    uint32_t acked_ms;      /* since an acknowledgement last arrived */
+    uint32_t unacked_n;     /* segments */
+    uint64_t written_bytes; /* sent or unsent */
+    bool is_valid;          /* if not, as for a Unix socket, all fields are 0 */
 };
 
 /* Costs one system call. */

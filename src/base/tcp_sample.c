@@ -20,6 +20,7 @@ struct hs_tcp_sample hs_tcp_sample_of(int fd)
                                   .silent_ms = info.tcpi_last_data_recv,
                                   .acked_ms = info.tcpi_last_ack_recv,
                                   .unacked_n = info.tcpi_unacked,
-                                  .window_bytes = (uint64_t)info.tcpi_snd_cwnd * info.tcpi_snd_mss,
+                                  .written_bytes = info.tcpi_bytes_sent - info.tcpi_bytes_retrans +
+                                                   info.tcpi_notsent_bytes,
                                   .is_valid = true};
 }

@@ -306,9 +306,8 @@ void daemon_supervise_unstore(const char *name);
 /* For Upstart, which stops the process and so cannot wait until a member answers. */
 void daemon_supervise_started(const struct hs_conf *c);
 /* Extends systemd's time limit for the start. */
-void daemon_supervise_status(const char *line);
+void daemon_supervise_status(const char *line, bool becomes_ready);
 void daemon_supervise_waiting(const struct hs_conf *c, uint32_t further_ms);
-void daemon_supervise_ready(const struct hs_conf *c);
 void daemon_supervise_stopping(const struct hs_conf *c);
 /* A watchdog that would kill a healthy node is refused. */
 int daemon_check_watchdog(const struct daemon *d);
@@ -352,6 +351,7 @@ struct hs_link_test daemon_test_link(void *tests, const struct hs_published *vie
                                      const struct hs_topo_node *peer, bool pings);
 
 /* status_line.c: gives systemd the summary of the health report, if that has changed. */
-void daemon_status_review(struct daemon *d, bool is_ready);
+enum status_phase { STATUS_WAITS, STATUS_BECOMES_READY, STATUS_RUNS };
+void daemon_status_review(struct daemon *d, enum status_phase phase);
 
 #endif

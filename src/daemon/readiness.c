@@ -55,16 +55,14 @@ int daemon_readiness_review(struct daemon *d, int64_t *due_ms)
     if (d->defers_clients && (answers || now_ms >= d->started_ms + HOLD_MS))
         code = daemon_serve_clients(d);
     if (is_ready && code == DAEMON_OK) {
-        daemon_supervise_ready(&d->conf);
-        snprintf(d->status_line, sizeof(d->status_line), "Ready");
-        daemon_status_review(d, true);
+        daemon_status_review(d, STATUS_BECOMES_READY);
     } else if (now_ms >= d->extends_ms) {
         d->extends_ms = now_ms + EXTEND_EVERY_MS;
         daemon_supervise_waiting(&d->conf, 3 * EXTEND_EVERY_MS);
     }
     if (!is_ready && now_ms >= d->status_due_ms) {
         d->status_due_ms = now_ms + STATUS_MS;
-        daemon_status_review(d, false);
+        daemon_status_review(d, STATUS_WAITS);
     }
     *due_ms = d->defers_clients                           ? now_ms + HOLD_STEP_MS
               : !is_ready && daemon_has_systemd(&d->conf) ? now_ms + STEP_MS

@@ -137,7 +137,7 @@ int daemon_signals_wait(struct daemon *d)
             throttling_ms = daemon_throttling_review(d);
             daemon_saturation_review(d);
             if (review_ms == INT64_MAX)
-                daemon_status_review(d, true);
+                daemon_status_review(d, STATUS_RUNS);
         }
         if (hs_clock().mono.ms >= review_ms && daemon_readiness_review(d, &review_ms) != DAEMON_OK)
             return DAEMON_REFUSED;

@@ -16,10 +16,10 @@ static void describe(const struct hs_health_report *r, bool is_ready, char *line
     hs_make_printable(line);
 }
 
-void daemon_status_review(struct daemon *d, bool is_ready)
+void daemon_status_review(struct daemon *d, enum status_phase phase)
 {
     uint32_t reader = daemon_reader(d, READER_MAIN);
-    char line[sizeof(d->status_line)] = "";
+    char line[sizeof(d->status_line)] = "Out of memory";
 
     if (!daemon_has_systemd(&d->conf))
         return;
@@ -32,10 +32,11 @@ void daemon_status_review(struct daemon *d, bool is_ready)
         hs_health_assess(&h->facts, h->report.nodes, &h->report);
     }
     if (h != NULL) {
-        describe(&h->report, is_ready, line, sizeof(line));
+        describe(&h->report, phase != STATUS_WAITS, line, sizeof(line));
         hs_commands_health_end(h);
     }
     hs_snapshot_end(d->snapshot, reader);
-    if (line[0] != '\0' && strcmp(line, d->status_line) != 0)
-        daemon_supervise_status(memcpy(d->status_line, line, sizeof(line)));
+    if (phase == STATUS_BECOMES_READY || strcmp(line, d->status_line) != 0)
+        daemon_supervise_status(memcpy(d->status_line, line, sizeof(line)),
+                                phase == STATUS_BECOMES_READY);
 }

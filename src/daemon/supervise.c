@@ -87,10 +87,10 @@ void daemon_supervise_unstore(const char *name)
     notify(text);
 }
 
-void daemon_supervise_status(const char *line)
+void daemon_supervise_status(const char *line, bool becomes_ready)
 {
     char text[2 * HS_HEALTH_TEXT_LEN];
-    snprintf(text, sizeof(text), "STATUS=%s\n", line);
+    snprintf(text, sizeof(text), "%sSTATUS=%s\n", becomes_ready ? "READY=1\n" : "", line);
     notify(text);
 }
 
@@ -100,12 +100,6 @@ void daemon_supervise_waiting(const struct hs_conf *c, uint32_t further_ms)
     snprintf(text, sizeof(text), "EXTEND_TIMEOUT_USEC=%u000\n", (unsigned)further_ms);
     if (daemon_has_systemd(c))
         notify(text);
-}
-
-void daemon_supervise_ready(const struct hs_conf *c)
-{
-    if (daemon_has_systemd(c))
-        notify("READY=1\nSTATUS=Ready\n");
 }
 
 void daemon_supervise_started(const struct hs_conf *c)

@@ -97,10 +97,10 @@ class RealFleet(CheckCase):
 
     def test_neither_an_interrupt_nor_a_lost_target_is_a_pass(self):
         node = self.node("--fleet", "test").start()
-        bench = self.endless(node.port)
+        bench = self.endless(node.port, "--members", 1)
         bench.send_signal(signal.SIGINT)
         self.assertGreater(self.finish(bench, -signal.SIGINT, r"INTERRUPTED\n\Z")["published"], 0)
-        bench = self.endless(node.port)
+        bench = self.endless(node.port, "--members", 1)
         node.kill()
         self.finish(bench, 1, "FAIL: the target stopped answering")
 

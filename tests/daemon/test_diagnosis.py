@@ -132,6 +132,12 @@ class Conditions(Hosts):
         self.start(self.switch.host())
         self.wait(lambda: "from 10.0.0.2" in problems(node).get("bus-denied", ""))
 
+    def test_the_lag_of_a_thin_stream_is_a_problem(self):
+        node, far = self.fleet("ab", LossySwitch(0.01, 0, 0))
+        firewall(far.place, "ip length > 500 limit rate over 6 kbytes/second drop")
+        publish = lib.every(0.1, lambda: node.call("PUBLISH", "c", "x" * 1000))
+        self.wait(lambda: (publish(), "in zone b" in problems(node).get("deliveries-lag", ""))[1])
+
     def test_a_held_publisher_names_the_lossy_zone(self):
         """A publisher would outrun a single slow member."""
         node, *far = self.fleet("abb", LossySwitch(0.02, 0, 0))

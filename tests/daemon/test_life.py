@@ -202,7 +202,6 @@ class Life(lib.Case):
             for n, notified in ((node, s), (other, others)):
                 n.start()
                 self.assertIn(b"READY=1", notified.recv(1000))
-                self.assertIn(b"STATUS=Running, but down: no slots", notified.recv(1000))
             for _ in range(80):
                 if select.select([s], [], [], 0.05)[0]:
                     break

@@ -19,6 +19,11 @@ struct link {
     _Atomic uint64_t socket;          /* the generation, and the descriptor + 1; 0 if closed */
     _Atomic uint64_t previous_period; /* the kernel's segments and retransmissions at its start */
     uint64_t period;
+    struct timed_byte {
+        uint32_t gen;
+        uint64_t position;
+        int64_t written_ms, waited_ms, previous_wait_ms;
+    } timed; /* the owner's own */
 };
 
 struct hs_links {
@@ -180,13 +185,22 @@ enum hs_one_way hs_links_one_way(const struct hs_links *t, const struct hs_topo_
     return way == HS_ONE_WAY_TO && hs_links_read(t, peer).is_draining ? HS_ONE_WAY_NO : way;
 }
 
-/* TCP sends one window per round trip. */
-int64_t hs_links_delay_ms(const struct hs_links *t, struct hs_topo_link id)
+/* Follows the newest byte until its acknowledgement, and then takes the next newest byte. */
+int64_t hs_links_delay_ms(struct hs_links *t, struct hs_topo_link id)
 {
     struct hs_tcp_sample s =
         t != NULL ? add_link(t, id, &(struct hs_link_facts){0}) : (struct hs_tcp_sample){0};
 
-    if (s.unacked_n == 0 || s.window_bytes == 0)
+    if (!s.is_valid || s.unacked_n + s.unsent_bytes == 0)
         return 0;
-    return (int64_t)(s.rtt_us * (s.window_bytes + s.unsent_bytes) / s.window_bytes / 1000);
+    struct timed_byte *b = &t->links[id.ix].timed;
+    int64_t now_ms = hs_clock().mono.ms;
+
+    if (b->gen != id.gen || s.acked_bytes >= b->position)
+        *b = (struct timed_byte){.gen = id.gen,
+                                 .position = s.written_bytes,
+                                 .written_ms = now_ms,
+                                 .previous_wait_ms = b->gen == id.gen ? b->waited_ms : 0};
+    b->waited_ms = now_ms - b->written_ms;
+    return hs_max(b->waited_ms, b->previous_wait_ms);
 }
