@@ -116,12 +116,13 @@ groups:
           runbook: "Run hearsayctl status on that node. It names the nodes and the remedy."
           docs: "docs/reference/events.md"
       - alert: HearsayBroadcastsSlow
-        expr: hearsay_condition{kind=~"publishers_wait|deliveries_lag"} > 0
-        for: 2m
+        # The member that relays over a slow link can change.
+        expr: sum by (job, namespace, service, kind) (max_over_time(hearsay_condition{kind=~"publishers_wait|deliveries_lag"}[2m])) > 0
+        for: 4m
         labels: {severity: warning}
         annotations:
-          summary: "Publishers are held back, or deliveries lag ({{ $labels.kind }}), on {{ $labels.instance }}"
-          runbook: "Run hearsayctl status on that node. It names the slow peer, its zone and the state of the link."
+          summary: "Publishers are held back, or deliveries lag ({{ $labels.kind }}), on {{ $value }} nodes"
+          runbook: "hearsay_condition lists the nodes. hearsayctl status there names the slow peer, its zone and the state of the link."
           docs: "docs/guides/troubleshooting.md#fleets"
       - alert: HearsayMessagesMissed
         expr: increase(hearsay_core_mesh_relays_dropped_total[10m]) > 0 or increase(hearsay_owner_publishes_lost_total[10m]) > 0
