@@ -61,7 +61,9 @@ class Metrics(lib.Case):
         self.assertEqual(set(page.types) - set(page.metric_of.values()),
                          {"hearsay_guard_master_unleased", "hearsay_service_passing_instances",
                           "hearsay_fleet_members", "hearsay_fleet_tolerate_failed",
-                          "hearsay_fleet_restarting_members"})
+                          "hearsay_fleet_restarting_members", "hearsay_link_peers",
+                          "hearsay_link_failing_peers", "hearsay_link_retransmitted_ratio",
+                          "hearsay_link_rtt_seconds", "hearsay_link_unsent_bytes"})
         for name, kind in page.types.items():
             self.assertEqual(name.endswith("_total"), kind == "counter", name)
 
