@@ -69,9 +69,15 @@ static void finish(struct hs_asks *a, struct ask *ask)
     a->conf.finish(a->conf.ctx, tag, r);
 }
 
-static bool is_abandoned(const struct hs_asks *a, const struct ask *ask)
+/* A full table ends all asks of half-closed clients, and not only the first ask that makes room. */
+static bool is_abandoned(struct hs_asks *a, const struct ask *ask)
 {
-    bool must_yield = !hs_asks_have_room(a) && a->now_ms - ask_started_at(ask) >= HS_ASK_LINGER_MS;
+    enum { CROWDED_MS = 3 * HS_ASK_LINGER_MS };
+
+    if (!hs_asks_have_room(a))
+        a->crowded_until = a->now_ms + CROWDED_MS;
+    bool must_yield =
+        a->now_ms < a->crowded_until && a->now_ms - ask_started_at(ask) >= HS_ASK_LINGER_MS;
 
     return a->conf.is_abandoned != NULL && a->conf.is_abandoned(ask->tally->tag, must_yield);
 }

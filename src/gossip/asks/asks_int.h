@@ -149,6 +149,7 @@ struct hs_asks {
     struct hs_asks_conf conf;
     struct hs_asks_counts counts;
     int64_t now_ms, due_ms;
+    int64_t crowded_until;    /* asks of half-closed clients end until then */
     int64_t sweep_at;         /* when ended asks are next freed */
     int64_t forgotten_until;  /* the latest end of an ask that this member lacks for want of room */
     uint64_t local_n;         /* asks that no tree has carried */
