@@ -322,7 +322,7 @@ struct hs_reactor {
     bool has_news;          /* this iteration passed a mesh update to the owner */
     uint32_t heartbeats_n;  /* heartbeats passed to the owner in this iteration */
     uint32_t unannounced_n; /* heartbeats passed since the owner was last woken */
-    bool is_dismissing;     /* dismissal.c has seen net->dismisses_clients */
+    bool is_dismissing;     /* dismissal.c has seen net->dismissing_n */
     enum phase phase;
     int64_t phase_ms;                 /* when the phase began */
     int64_t accept_ms[LISTENERS_MAX]; /* end of the back-off after an accept error */
@@ -387,7 +387,7 @@ struct hs_net {
     struct listener listeners[LISTENERS_MAX];
     uint32_t listeners_n;
     atomic_bool defers_clients;      /* see hs_net_defer_clients() */
-    atomic_bool dismisses_clients;   /* see hs_net_dismiss_clients() */
+    _Atomic uint32_t dismissing_n;   /* the first reactors; see hs_net_dismiss_clients() */
     _Atomic int64_t strict_until_ms; /* slow_clients.c */
     _Atomic uint32_t distant_n;
     _Atomic uint32_t clients_n;          /* total over all reactors */

@@ -9,9 +9,8 @@
 
 void hs_net_dismiss_clients(struct hs_net *n)
 {
-    atomic_store(&n->dismisses_clients, true);
-    for (uint32_t i = 0; i < n->conf.reactors; i++)
-        hs_net_wake(n, i);
+    atomic_compare_exchange_strong(&n->dismissing_n, &(uint32_t){0}, 1);
+    hs_net_wake(n, 0);
 }
 
 bool dismissal_is_due(const struct hs_reactor *r, const struct conn *c)
@@ -41,11 +40,16 @@ static void stop_accepting(struct hs_reactor *r)
 
 void dismissal_review(struct hs_reactor *r)
 {
-    if (r->is_dismissing || !atomic_load_explicit(&r->net->dismisses_clients, memory_order_relaxed))
+    if (r->is_dismissing ||
+        r->ix >= atomic_load_explicit(&r->net->dismissing_n, memory_order_relaxed))
         return;
     r->is_dismissing = true;
-    if (r->ix == 0)
+    if (r->ix == 0) { /* first, because a closed client reconnects at once */
         stop_accepting(r);
+        atomic_store(&r->net->dismissing_n, r->net->conf.reactors);
+        for (uint32_t i = 1; i < r->net->conf.reactors; i++)
+            hs_net_wake(r->net, i);
+    }
     for (struct conn *c = list_first(r, &r->idle); c != NULL; c = list_next(r, &r->idle, c)) {
         if (dismissal_is_due(r, c)) {
             c->ending = true;
