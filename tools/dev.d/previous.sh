@@ -93,7 +93,7 @@ verb_previous() {
     unpack_previous_tests $dir
     cd $dir || return
     configure build
-    compile build clock_jump exec_probe save_fault slow_log
+    compile build clock_jump exec_probe large_host save_fault slow_log
     cp "$ROOT"/build/{hearsayd,hearsayctl,hearsay-bench,hearsay-sim} build
     names=$(IFS='|' && echo "$*")
     run_tests build -L "$PREVIOUS_LABELS" -E "$PREVIOUS_LEFT_OUT" ${names:+-R "$names"}
