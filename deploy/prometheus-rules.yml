@@ -122,7 +122,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Publishers are held back, or deliveries lag ({{ $labels.kind }}), on {{ $value }} nodes"
-          runbook: "hearsay_condition lists the nodes. hearsayctl status there names the slow peer, its zone and the state of the link."
+          runbook: "The metric hearsay_condition lists the nodes. hearsayctl status there names the slow peer, its zone and the state of the link."
           docs: "docs/guides/troubleshooting.md#fleets"
       - alert: HearsayMessagesMissed
         expr: increase(hearsay_core_mesh_relays_dropped_total[10m]) > 0 or increase(hearsay_owner_publishes_lost_total[10m]) > 0
