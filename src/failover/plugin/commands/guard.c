@@ -14,7 +14,7 @@ static void put_address(struct hs_call *c, const struct hs_guard_node *n)
     hs_call_printf(c, "%s:%u", n->ip, (unsigned)(n->port != 0 ? n->port : n->tls_port));
 }
 
-/* Each master with the replica that would be told, or why there is none. */
+/* Lists each master with the replica that a failover would promote, or why none qualifies. */
 static void put_shards(struct hs_call *c, struct hs_guard_io *p)
 {
     uint32_t shard = 0;
