@@ -38,14 +38,6 @@ enum hs_request_kind {
 enum { HS_WHY_MAX = 512 };
 enum { HS_OWNER_SEND_BYTES = 64 << 20 }; /* limit on all send buffers together */
 
-/* The number of local clients that received one message of an HS_REQ_PUBLISH. */
-struct hs_receivers {
-    struct hs_request *of;
-    uint32_t n;
-    bool lacked_list;             /* owner only: the ask started without the member list */
-    struct hs_ask_result *result; /* with cmd.ask, instead of n. The session frees the result */
-};
-
 struct hs_request {
     enum hs_request_kind kind;
     struct hs_conn_id conn; /* the client that gets the reply */

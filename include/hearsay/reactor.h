@@ -92,6 +92,23 @@ struct hs_in {
     struct hs_parsed parsed;
 };
 
+/* The number of local clients that received one message of an HS_REQ_PUBLISH. */
+struct hs_receivers {
+    struct hs_request *of;
+    uint32_t n;
+    bool lacked_list;             /* owner only: the ask started without the member list */
+    struct hs_ask_result *result; /* with cmd.ask, instead of n. The session frees the result */
+};
+
+/* A PUBLISH that the reactor answers after the delivery, which saves a wake-up of both threads. Its
+ * messages end the batch. This struct is valid for as long as their entries. */
+struct hs_delegated_reply {
+    struct hs_conn_id conn;
+    void *request;
+    struct hs_receivers *receivers;
+    uint32_t first, n; /* the entries */
+};
+
 enum hs_out_kind {
     HS_OUT_SEND,    /* Sends the whole frames at chunk, off, len. If `dial` is 1, `off` locates a
                        struct hs_outline instead. `messages` counts the pub/sub messages inside,
@@ -103,7 +120,7 @@ enum hs_out_kind {
     HS_OUT_ADOPT,   /* Takes over an accepted socket: `len` is the fd, `dial` the enum hs_listen. */
     HS_OUT_DELIVER, /* Delivers `len` entries of the log `ptr` (delivery.h), from position `off`.
                        They follow any entries that the reactor has not finished. If `dial` is 1,
-                       progress wakes the owner. */
+                       progress wakes the owner. `tag` is a struct hs_delegated_reply, or NULL. */
     HS_OUT_COPY, /* Copies from offset `dial` of the struct hs_frame `tag` to chunk, off, len, and
                     releases the frame. The chunk is returned as for a send. */
     HS_OUT_CHANGED, /* Announces a new snapshot to hs_client_ops.changed(). */

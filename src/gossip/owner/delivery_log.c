@@ -21,6 +21,7 @@ struct source {
     struct ask_delivery *ask_delivery; /* of an ask, or NULL */
     struct hs_request *request;        /* contains the bytes, or is NULL */
     struct hs_chunk *block;            /* contains the bytes, or is NULL */
+    struct hs_delegated_reply reply;   /* replaces `request` */
     uint32_t first, n, bytes;
     uint8_t copy[];
 };
@@ -198,6 +199,44 @@ static uint32_t undelivered_n(const struct owner_port *p)
     return p->announced_n - atomic_load_explicit(&p->ends.flow->delivered_n, memory_order_acquire);
 }
 
+/* The number of newest entries that the reactor may still read. */
+static uint32_t needed_by(const struct hs_owner *o, const struct owner_port *p)
+{
+    return o->log.end - p->log_next + undelivered_n(p);
+}
+
+/* Whether the owner would wake only to answer the last request, which only its own reactor reads.
+ */
+static bool may_delegate(const struct hs_owner *o, uint32_t r)
+{
+    const struct hs_request *req = o->log.last->request;
+
+    if (req == NULL || req->cmd.publish_n > 0 || o->log.awaited_n > 1 ||
+        hs_net_reactor_of(o->net, req->conn) != r || undelivered_n(&o->ports[r]) > 0)
+        return false;
+    for (uint32_t other = 0; other < o->ports_n; other++)
+        if (other != r && needed_by(o, &o->ports[other]) > 0)
+            return false;
+    return true;
+}
+
+static bool push_batch(struct hs_owner *o, uint32_t r, struct hs_out *out)
+{
+    struct source *s = o->log.last;
+
+    if (!may_delegate(o, r))
+        return owner_port_push(&o->ports[r], out);
+    s->reply =
+        (struct hs_delegated_reply){s->request->conn, s->request, s->receivers, s->first, s->n};
+    out->tag = &s->reply;
+    out->dial = 0;
+    if (!owner_port_push(&o->ports[r], out))
+        return false;
+    s->request = NULL; /* the reactor may already have freed the request */
+    o->log.awaited_n = 0;
+    return true;
+}
+
 static void announce_to(struct hs_owner *o, uint32_t r)
 {
     struct owner_port *p = &o->ports[r];
@@ -218,7 +257,7 @@ static void announce_to(struct hs_owner *o, uint32_t r)
                               memory_order_relaxed);
         return;
     }
-    if (owner_port_push(p, &out)) {
+    if (push_batch(o, r, &out)) {
         p->log_next = o->log.end;
         p->announced_n += out.len;
     }
@@ -243,8 +282,13 @@ void owner_deliveries_announce(struct hs_owner *o)
                               memory_order_relaxed);
     o->log.is_filling = is_filling;
     owner_deliveries_end_batch(o);
-    for (uint32_t r = 0; r < o->ports_n && o->log.first != NULL; r++)
-        announce_to(o, r);
+    if (o->log.first == NULL)
+        return;
+    const struct hs_request *req = o->log.last->request;
+    uint32_t last = req != NULL ? hs_net_reactor_of(o->net, req->conn) : o->ports_n - 1;
+
+    for (uint32_t i = 1; i <= o->ports_n; i++) /* may_delegate() needs the other reactors' turns */
+        announce_to(o, (last + i) % o->ports_n);
 }
 
 bool owner_deliveries_are_unannounced(const struct hs_owner *o)
@@ -261,7 +305,7 @@ static uint32_t needed_n(const struct hs_owner *o)
     int64_t n = 0;
 
     for (const struct owner_port *p = o->ports; p < o->ports + o->ports_n; p++)
-        n = hs_max(n, o->log.end - p->log_next + undelivered_n(p));
+        n = hs_max(n, needed_by(o, p));
     return (uint32_t)n;
 }
 

@@ -88,6 +88,14 @@ static void take_out(struct hs_reactor *r)
         atomic_fetch_add_explicit(&r->flow.taken, pubsub, memory_order_relaxed);
 }
 
+static void deliver(struct hs_reactor *r)
+{
+    struct hs_out reply = deliveries_run(r);
+
+    if (reply.ptr != NULL)
+        take_entry(r, &reply);
+}
+
 /* Waking the owner thread costs as much as processing many heartbeats. While heartbeats keep
  * arriving in bursts and memory for frames is plentiful, the reactor collects a batch first. It
  * does not sleep meanwhile. */
@@ -284,7 +292,7 @@ static bool work(struct hs_reactor *r)
         r->net->ops.turn(r->net->ops.ctx, r->ix);
     accept_arm_due(r);
     bool over = r->phase != RUNNING && stop_progress(r);
-    deliveries_run(r);
+    deliver(r);
     client_pass_requests(r);
     r->may_receive = recv_arm_due(r);
     flush_all(r);

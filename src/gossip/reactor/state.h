@@ -169,6 +169,7 @@ struct throttle {
 /* The entries of the delivery log that the reactor has yet to deliver (deliveries.c). */
 struct deliveries {
     struct hs_delivery *log;
+    const struct hs_delegated_reply *reply; /* due after its last entry, or NULL */
     uint32_t next, n;
     uint32_t delivered_n; /* the total, which flow.delivered_n gets after each slice */
     uint32_t awaited_n;   /* leading entries for which the owner waits */

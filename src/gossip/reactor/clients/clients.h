@@ -102,6 +102,7 @@ void linger_review(struct hs_reactor *r);
 void deliveries_add(struct hs_reactor *r, const struct hs_out *out);
 bool deliveries_may_run(const struct hs_reactor *r);
 bool deliveries_are_pending(const struct hs_reactor *r);
-void deliveries_run(struct hs_reactor *r);
+/* Returns a delegated HS_OUT_REPLY that has become due. Otherwise `ptr` is NULL. */
+struct hs_out deliveries_run(struct hs_reactor *r);
 
 #endif

@@ -26,6 +26,10 @@ void deliveries_add(struct hs_reactor *r, const struct hs_out *out)
     d->n += out->len;
     if (out->dial != 0)
         d->awaited_n = d->n;
+    if (out->tag != NULL) {
+        HS_ASSERT(d->reply == NULL);
+        d->reply = out->tag;
+    }
 }
 
 static bool continues(const struct hs_delivery *first, const struct hs_delivery *next)
@@ -106,14 +110,28 @@ static void take_steps(struct hs_reactor *r)
     }
 }
 
-void deliveries_run(struct hs_reactor *r)
+/* Returns the delegated reply once its messages are delivered. Otherwise `ptr` is NULL. */
+static struct hs_out take_reply(struct deliveries *d)
+{
+    const struct hs_delegated_reply *reply = d->reply;
+
+    if (reply == NULL || !hs_position_has_reached(d->next, reply->first + reply->n))
+        return (struct hs_out){0};
+    for (uint32_t i = 0; i < reply->n; i++)
+        reply->receivers[i].n += atomic_load_explicit(
+            &d->log[(reply->first + i) % HS_DELIVERIES_MAX].receivers_n, memory_order_relaxed);
+    d->reply = NULL;
+    return (struct hs_out){.kind = HS_OUT_REPLY, .conn = reply->conn, .ptr = reply->request};
+}
+
+struct hs_out deliveries_run(struct hs_reactor *r)
 {
     struct deliveries *d = &r->deliveries;
     uint32_t first = d->next;
 
     settle(r);
     if (!may_deliver(r))
-        return;
+        return (struct hs_out){0};
     int64_t until_ns = hs_clock_ns() + SLICE_NS;
     bool was_idle = r->client_queues[QUEUE_PUSHES].n == 0;
 
@@ -122,6 +140,7 @@ void deliveries_run(struct hs_reactor *r)
         client_memory_report(r);
     } while (may_deliver(r) && hs_clock_ns() < until_ns);
     uint32_t n = d->next - first;
+    struct hs_out reply = take_reply(d);
 
     if (was_idle)
         linger_begin(r, n + d->n);
@@ -129,4 +148,5 @@ void deliveries_run(struct hs_reactor *r)
     atomic_store_explicit(&r->flow.delivered_n, d->delivered_n, memory_order_release);
     r->wake_owner = r->wake_owner || (n > 0 && d->awaited_n > 0);
     d->awaited_n -= n < d->awaited_n ? n : d->awaited_n;
+    return reply;
 }

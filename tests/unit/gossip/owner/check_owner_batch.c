@@ -119,9 +119,13 @@ START_TEST(receivers_are_counted_for_each_message_and_all_are_waited_for)
 {
     atomic_store(&has_subscribers, true);
     begin(NULL);
-    struct hs_request req = publish(3, 10);
+    struct hs_request earlier = publish(1, 10), req = publish(3, 10);
+    ask(&earlier);
+    struct hs_out unfinished = get_kind(HS_OUT_DELIVER);
     ask(&req);
     struct hs_out batch = get_kind(HS_OUT_DELIVER);
+    ck_assert_ptr_null(batch.tag); /* a reactor keeps only one delegated reply */
+    give_back(&unfinished);
     ck_assert_uint_eq(batch.len, 3);
     for (uint32_t i = 0; i < 3; i++) {
         ck_owner_goes_on();
@@ -142,17 +146,21 @@ START_TEST(a_batch_of_which_a_part_waits_is_answered_when_that_is_delivered)
     struct hs_request req = publish(3, 20000); /* a chunk has room for one */
     send_len = OWNER_PUBSUB_BYTES;
     ask(&req);
+    struct hs_out parts[3];
     for (uint64_t i = 1; i <= 3; i++) {
         struct hs_out sent = get_kind(HS_OUT_SEND), delivered = get_kind(HS_OUT_DELIVER);
         ck_assert_uint_eq(delivered.len, 1);
+        ck_assert_ptr_null(delivered.tag);
         give_back(&sent);
-        give_back(&delivered);
-        if (i == 3)
-            break;
+        parts[i - 1] = delivered;
+        if (i == 1)
+            give_back(&delivered);
         ck_owner_goes_on();
         atomic_fetch_add(&flow.taken, sent.len);
         let_go();
     }
+    give_back(&parts[1]);
+    give_back(&parts[2]);
     ck_answer(&req);
     end();
     for (int i = 0; i < 3; i++)

@@ -50,7 +50,7 @@ START_TEST(without_subscribers_a_publish_is_sent_and_answered_with_none)
 }
 END_TEST
 
-START_TEST(a_publish_is_answered_when_its_deliveries_came_back)
+START_TEST(an_idle_reactor_gets_the_reply_with_the_delivery)
 {
     atomic_store(&has_subscribers, true);
     begin(NULL);
@@ -62,13 +62,18 @@ START_TEST(a_publish_is_answered_when_its_deliveries_came_back)
     while (out.kind == HS_OUT_CHANGED);
     ck_assert_int_eq(out.kind, HS_OUT_DELIVER);
     ck_assert_mem_eq(&entry_of(&out, 0)->message, &message, sizeof(message));
+    const struct hs_delegated_reply *reply = out.tag;
+    ck_assert(reply->request == &req && reply->receivers == &receivers);
+    ck_assert(reply->first == out.off && reply->n == 1);
+    ck_assert_uint_eq(out.dial, 0);
     give_back(&out);
+    hs_owner_stop(owner);
     do
         out = get();
     while (out.kind == HS_OUT_CHANGED);
-    ck_assert_int_eq(out.kind, HS_OUT_REPLY);
-    ck_assert_uint_eq(receivers.n, 3);
-    end();
+    ck_assert_int_eq(out.kind, HS_OUT_STOP); /* the owner sends no second reply */
+    pthread_join(thread, NULL);
+    ck_assert_uint_eq(receivers.n, 0);
 }
 END_TEST
 
@@ -168,7 +173,7 @@ int main(void)
     TCase *t = tcase_create("pubsub");
     tcase_add_checked_fixture(t, setup, teardown);
     tcase_add_test(t, without_subscribers_a_publish_is_sent_and_answered_with_none);
-    tcase_add_test(t, a_publish_is_answered_when_its_deliveries_came_back);
+    tcase_add_test(t, an_idle_reactor_gets_the_reply_with_the_delivery);
     tcase_add_test(t, a_message_of_a_peer_is_copied_for_the_reactors_and_its_frame_goes_back);
     tcase_add_test(t, a_large_message_has_a_chunk_of_its_own_that_goes_with_it);
     tcase_add_test(t, publishes_wait_when_half_of_the_chunks_are_out_and_control_does_not);
