@@ -107,7 +107,8 @@ guest_run() (
         machine=(-accel kvm -cpu host -smp "$JOBS")
     else # The clock counts 1 ns per instruction, so that timeouts hold however slow the host is.
         kind=emulated
-        machine=(-cpu "max,la57=off" -icount shift=0)
+        # With ERMS, the kernel would clear each page byte by byte.
+        machine=(-cpu "max,la57=off,erms=off" -icount shift=0)
     fi
     HS_GUEST=$kind guest_job "$kernel" "${@:2}" >"$WORK/job"
     guest_initrd "$kernel" "$WORK" >"$WORK/initrd.cpio"
