@@ -136,9 +136,10 @@ struct client {
     bool is_overtaken;      /* pushes no longer wait for the pending request */
     bool is_gone; /* the connection is broken: its input still runs, and its output is dropped */
     bool has_published;
-    bool is_distant;  /* counts in net->distant_n (client_socket.c) */
-    bool is_rationed; /* the pending receive has a small limit (read_throttle.c) */
-    uint8_t probe;    /* the byte in flight while the socket is full (client_output.c) */
+    uint8_t buffers;      /* enum socket_buffers */
+    uint32_t moved_bytes; /* recent traffic, up to the size of a fixed socket buffer */
+    bool is_rationed;     /* the pending receive has a small limit (read_throttle.c) */
+    uint8_t probe;        /* the byte in flight while the socket is full (client_output.c) */
     int64_t push_soft_ms, reply_soft_ms; /* when each soft limit was exceeded, or 0 */
     struct hs_outbuf deferred;           /* pushes that wait for the end of a reply */
     void *session;
@@ -164,6 +165,19 @@ struct throttle {
     struct conn *uploader; /* the client that may finish its command, or NULL */
     size_t uploaded_n;     /* that client's bytes since moved_ms */
     int64_t moved_ms;
+};
+
+enum socket_buffers {
+    BUFFERS_NEAR,    /* fixed for good */
+    BUFFERS_DISTANT, /* fixed until the client is busy */
+    BUFFERS_GROWING,
+};
+
+/* This reactor's clients with BUFFERS_GROWING (client_socket.c). */
+struct growing {
+    uint32_t n;
+    int64_t reviewed_ms;
+    struct conn *conns[HS_DISTANT_CLIENTS_MAX];
 };
 
 /* The entries of the delivery log that the reactor has yet to deliver (deliveries.c). */
@@ -315,8 +329,9 @@ struct hs_reactor {
     };
     struct buf_group bufs[2]; /* [0] for links, [1] for clients */
     int64_t now_ms;
-    int64_t look_ms;        /* when send_look() is due */
-    int64_t progress_ms;    /* when slow_frames_report() last ran */
+    int64_t look_ms;     /* when send_look() is due */
+    int64_t progress_ms; /* when slow_frames_report() last ran */
+    struct growing growing;
     int64_t forgot_ms;      /* when unused memory was last released */
     bool wake_owner;        /* wake the owner at the end of this iteration */
     bool may_receive;       /* a receive could not be armed yet, so the reactor must not sleep */
@@ -387,10 +402,10 @@ struct hs_net {
     struct hs_wake *owner_wake;
     struct listener listeners[LISTENERS_MAX];
     uint32_t listeners_n;
-    atomic_bool defers_clients;      /* see hs_net_defer_clients() */
-    _Atomic uint32_t dismissing_n;   /* the first reactors; see hs_net_dismiss_clients() */
-    _Atomic int64_t strict_until_ms; /* slow_clients.c */
-    _Atomic uint32_t distant_n;
+    atomic_bool defers_clients;          /* see hs_net_defer_clients() */
+    _Atomic uint32_t dismissing_n;       /* the first reactors; see hs_net_dismiss_clients() */
+    _Atomic int64_t strict_until_ms;     /* slow_clients.c */
+    _Atomic uint32_t growing_n;          /* clients with BUFFERS_GROWING */
     _Atomic uint32_t clients_n;          /* total over all reactors */
     _Atomic int64_t memory[MEMORY_USES]; /* of the clients of all reactors */
     _Atomic int32_t publishes_n;         /* PUBLISH requests at the owner */

@@ -78,7 +78,7 @@ static const struct metrics_row rows[] = {
                "Clients closed because all clients together exceeded maxmemory-clients."),
     COUNTER_OF(
         NET, "hearsay_net_clients_distant_limited_total", "", "", "clients_distant_limited", 0,
-        "Distant clients that got small socket buffers, because 16 others had large buffers."),
+        "Times that a distant client kept small socket buffers, because 16 others were busy."),
     GAUGE_OF(NET, "hearsay_net_client_bytes", "", "", "client_bytes_now", 0,
              "Memory that counts towards maxmemory-clients."),
     COUNTER_OF(NET, "hearsay_net_pubsub_dropped_total", "", "", "pubsub_dropped", 0,

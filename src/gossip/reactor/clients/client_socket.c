@@ -1,8 +1,8 @@
 /* client_socket.c - bounds what the kernel holds for a client.
  *
  * A stalled client must lag in this node's queue, which stores a message once for all clients.
- * Small buffers would limit the rate of a distant client, so a few such clients keep the kernel's
- * sizes.
+ * Small buffers would limit the rate of a distant client, so the buffers of a few such clients may
+ * grow. A quiet client returns that right, and a busy client takes the right when it is free.
  */
 #include "clients/clients.h"
 
@@ -11,28 +11,110 @@
 #include <linux/sockios.h>
 #include <sys/ioctl.h>
 
-enum { DISTANT_US = 3000 }; /* the fixed buffers allow about 30 MB/s at this round trip */
+enum {
+    DISTANT_US = 3000, /* the fixed buffers allow about 30 MB/s at this round trip */
+    WINDOW_BYTES = 2 << 20,
+    REVIEW_MS = 1000, /* a client is quiet if its traffic of this time fits the fixed buffers */
+};
 
-static bool takes_distant_place(struct hs_reactor *r, const struct conn *c)
+/* Lets the kernel choose the sizes again. Fails before Linux 5.14. */
+static bool unlock_buffers(int fd)
 {
-    if (hs_tcp_sample_of(c->fd).rtt_us < DISTANT_US)
+    return setsockopt(fd, SOL_SOCKET, SO_BUF_LOCK, &(int){0}, sizeof(int)) == 0;
+}
+
+/* The kernel enlarges a receive buffer only when the rate exceeds the connection's earlier peak. A
+ * high SO_RCVLOWAT enlarges the buffer at once, and net.core.rmem_max does not limit that size. */
+static void enlarge_receive_buffer(int fd)
+{
+    setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &(int){WINDOW_BYTES}, sizeof(int));
+    setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &(int){1}, sizeof(int));
+}
+
+static bool grow(struct hs_reactor *r, struct conn *c)
+{
+    if (atomic_fetch_add(&r->net->growing_n, 1) >= HS_DISTANT_CLIENTS_MAX) {
+        atomic_fetch_sub(&r->net->growing_n, 1);
         return false;
-    if (atomic_fetch_add(&r->net->distant_n, 1) < HS_DISTANT_CLIENTS_MAX)
-        return true;
-    atomic_fetch_sub(&r->net->distant_n, 1);
-    count_add(r->counts, COUNT_clients_distant_limited, 1);
-    return false;
+    }
+    r->growing.conns[r->growing.n++] = c;
+    c->client->buffers = BUFFERS_GROWING;
+    hs_socket_limit_unsent(c->fd);
+    return true;
 }
 
 void client_socket_open(struct hs_reactor *r, struct conn *c)
 {
-    c->client->is_distant = takes_distant_place(r, c);
-    (c->client->is_distant ? hs_socket_limit_unsent : hs_socket_limit_buffers)(c->fd);
+    bool is_distant = hs_tcp_sample_of(c->fd).rtt_us >= DISTANT_US;
+
+    c->client->buffers = is_distant ? BUFFERS_DISTANT : BUFFERS_NEAR;
+    /* An old kernel cannot make fixed buffers grow again, so the first clients keep the right. */
+    if (!is_distant || unlock_buffers(c->fd) || !grow(r, c))
+        hs_socket_limit_buffers(c->fd);
+}
+
+void client_socket_count(struct hs_reactor *r, struct conn *c, uint32_t bytes)
+{
+    struct client *cl = c->client;
+
+    cl->moved_bytes = (uint32_t)hs_min((int64_t)cl->moved_bytes + bytes, HS_SOCKET_BUFFER_BYTES);
+    if (cl->buffers != BUFFERS_DISTANT || cl->moved_bytes < HS_SOCKET_BUFFER_BYTES)
+        return;
+    if (grow(r, c) && unlock_buffers(c->fd)) {
+        enlarge_receive_buffer(c->fd);
+        return;
+    }
+    client_socket_release(r, c);
+    cl->moved_bytes = 0;
+    count_add(r->counts, COUNT_clients_distant_limited, 1);
+}
+
+void client_socket_release(struct hs_reactor *r, struct conn *c)
+{
+    struct growing *g = &r->growing;
+    uint32_t i = 0;
+
+    if (c->client->buffers != BUFFERS_GROWING)
+        return;
+    while (g->conns[i] != c)
+        i++;
+    g->conns[i] = g->conns[--g->n];
+    c->client->buffers = BUFFERS_DISTANT;
+    atomic_fetch_sub(&r->net->growing_n, 1);
+}
+
+static int queued_bytes(const struct conn *c, unsigned long queue)
+{
+    int n = 0;
+
+    return ioctl(c->fd, queue, &n) == 0 ? n : 0;
+}
+
+static bool is_quiet(const struct conn *c)
+{
+    return c->client->moved_bytes < HS_SOCKET_BUFFER_BYTES &&
+           queued_bytes(c, SIOCOUTQ) <= HS_SOCKET_SEND_BYTES &&
+           queued_bytes(c, SIOCINQ) <= HS_SOCKET_BUFFER_BYTES;
+}
+
+void client_sockets_review(struct hs_reactor *r)
+{
+    struct growing *g = &r->growing;
+
+    if (g->n == 0 || r->now_ms - g->reviewed_ms < REVIEW_MS)
+        return;
+    g->reviewed_ms = r->now_ms;
+    for (uint32_t i = g->n; i-- > 0;) {
+        struct conn *c = g->conns[i];
+        if (is_quiet(c) && unlock_buffers(c->fd)) { /* false on an old kernel */
+            hs_socket_limit_buffers(c->fd);
+            client_socket_release(r, c);
+        }
+        c->client->moved_bytes = 0;
+    }
 }
 
 bool client_socket_is_stalled(const struct conn *c)
 {
-    int unsent_n = 0;
-
-    return ioctl(c->fd, SIOCOUTQNSD, &unsent_n) == 0 && unsent_n > 0;
+    return queued_bytes(c, SIOCOUTQNSD) > 0;
 }

@@ -107,8 +107,7 @@ void client_closed(struct hs_reactor *r, struct conn *c)
     atomic_fetch_sub(&r->assigned_n, 1);
     if (cl == NULL)
         return;
-    if (cl->is_distant)
-        atomic_fetch_sub(&r->net->distant_n, 1);
+    client_socket_release(r, c);
     if (cl->session != NULL)
         r->net->ops.close(cl->session);
     outbuf_release(&cl->out);

@@ -1,0 +1,65 @@
+#!/usr/bin/env python3
+# test: group=waiting load=60 jobs=rest,asan-nightly,tsan-nightly
+# may skip: needs Linux 5.14
+"""Large socket buffers go to the distant clients that are busy, and to at most 16 at a time."""
+import re
+import socket
+
+import lib
+from lib import resp
+from lib.discovery_case import Member
+from lib.network import LossySwitch
+
+FIXED, PLACES, SO_BUF_LOCK = 128 * 1024, 16, 72
+
+
+class Distant(lib.Case):
+    def setUp(self):
+        super().setUp()
+        with socket.socket() as probe:
+            try:
+                probe.setsockopt(socket.SOL_SOCKET, SO_BUF_LOCK, 0)
+            except OSError:
+                self.skipTest("needs Linux 5.14")
+        switch = LossySwitch(0.01, 0, 0)
+        self.addCleanup(switch.close)
+        self.node = self.keep(Member(switch.host(), "--fleet", "one", "--reactors", 2,
+                                     "--protected-mode", "no"))
+        self.far = switch.host()
+        switch.start()
+        self.node.start()
+
+    def client(self):
+        with self.far.entered():
+            return self.enterContext(resp.Client.over(
+                socket.create_connection((self.node.place.address, self.node.port), 60)))
+
+    def grown(self, buffer):
+        """The number of clients whose send buffer (tb) or receive buffer (rb) has grown."""
+        text = self.node.place.run("ss", "-Htnm", "dst", self.far.address)
+        return sum(int(size) > FIXED for size in re.findall(rf",{buffer}(\d+)", text))
+
+    def test_idle_clients_leave_the_large_buffers_to_a_busy_client(self):
+        clients = [self.client() for _ in range(PLACES + 1)]
+        for _ in range(2):
+            self.wait(lambda: clients[-1].call("ECHO", "x" * 900_000)
+                      and self.grown("tb") == self.grown("rb") == 1)
+            self.wait(lambda: self.grown("tb") == self.grown("rb") == 0)
+
+    def test_only_16_busy_clients_get_large_buffers(self):
+        clients = [self.client() for _ in range(PLACES + 2)]
+        for client in clients:
+            client.call("SUBSCRIBE", "c")
+
+        def is_refused():
+            self.node.call("PUBLISH", "c", "x" * 400_000)
+            for client in clients:
+                client.read()
+            self.assertLessEqual(self.grown("tb"), PLACES)
+            return "net_clients_distant_limited:0" not in self.node.call("INFO", "everything")
+
+        self.wait(lambda: is_refused() and self.grown("tb") > 0)
+
+
+if __name__ == "__main__":
+    lib.main()
