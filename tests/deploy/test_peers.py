@@ -65,9 +65,10 @@ class Peers(Scripts):
             node.address = self.net + str(first + i)
             node.start("--bind", node.address, "--cluster-announce-ip", node.address)
         self.names.write_text("".join(f"{n.address}  STREAM\n" for n in self.nodes))
+        log = self.enterContext((self.dir / "log").open("a"))
         for node in self.nodes:
             self.helpers.append(lib.spawn(SCRIPTS / "meet-peers", "nodes.test", env=self.env(node),
-                                          stdout=subprocess.DEVNULL))
+                                          stdout=log))
 
     def stop_helpers(self):
         for helper in self.helpers:
@@ -114,7 +115,7 @@ class Peers(Scripts):
 
     def test_a_node_that_leaves_is_not_met_until_its_next_start(self):
         def sizes():
-            return [len(self.view(node)) for node in self.nodes]
+            return [len(self.view(node)) for node in self.nodes if node.alive()]
 
         def sizes_after_more_looks():
             looks = self.looks.stat().st_size
@@ -133,6 +134,10 @@ class Peers(Scripts):
         subprocess.run([lib.CTL, "-h", leaver.address, "-p", str(leaver.port), "leave"], check=True)
         self.assertEqual(sizes_after_more_looks(), [2, 2, 1])
         self.assertEqual(leaver.stop(), 0)
+        sizes_after_more_looks()
+        meetings = (self.dir / "log").read_text()
+        self.assertEqual(sizes_after_more_looks(), [2, 2])  # although DNS still has the address
+        self.assertEqual((self.dir / "log").read_text(), meetings)
         leaver.start("--bind", leaver.address, "--cluster-announce-ip", leaver.address)
         self.wait(lambda: sizes() == [3, 3, 3])
 
