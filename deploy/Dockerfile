@@ -18,8 +18,8 @@ FROM $BASE
 COPY --from=build /src/build-package/hearsay_*.deb /tmp/
 # redis-cli is for people, and for what Kubernetes runs before it stops a node. HTTPS checks
 # need ca-certificates. The user's number must not change, because it owns the files of volumes.
-RUN groupadd --system --gid 999 hearsay \
-    && useradd --system --uid 999 --gid 999 --home-dir /var/lib/hearsay \
+RUN groupadd --system --non-unique --gid 999 hearsay \
+    && useradd --system --non-unique --uid 999 --gid 999 --home-dir /var/lib/hearsay \
         --shell /usr/sbin/nologin hearsay \
     && apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
