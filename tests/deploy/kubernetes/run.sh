@@ -101,14 +101,14 @@ expect_answer() {
     ANSWER=$1 JUDGED=$(kubectl logs client | wc -l)
 }
 
-# A Service may lead to a node with slots that has just stopped. Cluster clients then ask again.
+# judge_answers [N]: N requests to a cluster with slots may have stayed unanswered.
 judge_answers() {
     eventually answers_are "$ANSWER"
     kubectl logs client | tail -n +$((JUDGED + 1)) >answers
     cut -d ' ' -f 2- answers | sort | uniq -c
     [ -s answers ] || fail "the client has asked nothing"
     ! grep -v -e " $ANSWER\$" -e 'slots unanswered$' answers || fail "wrong answers (above)"
-    (($(grep -c unanswered answers) * 10 < $(wc -l <answers))) || fail "many answers are missing"
+    (($(grep -c unanswered answers) <= ${1:-0})) || fail "$(grep unanswered answers)"
     JUDGED=$((JUDGED + $(wc -l <answers)))
 }
 

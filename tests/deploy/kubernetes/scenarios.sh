@@ -208,15 +208,19 @@ upgrade_previous() { # upgrade_previous RELEASE OPTION...
     helm upgrade "$1" "$CHART" --wait --timeout 15m "${@:2}"
     kubectl get pod -o 'jsonpath={..spec.containers[*].image}' >images
     ! grep hearsay:previous images || fail "a pod was not upgraded"
-    judge_answers
+    judge_answers "${UNANSWERED:-0}"
     on "$1-0" hearsayctl status
 }
 
+# Each of the six pods of 1.8.0 stops at once, up to a second before the Service omits that pod.
 scenario_upgrade_slots() {
     install_previous hearsay
     on hearsay-0 hearsayctl create --nodes 6 --replicas 1 --yes
     start_client ok slots
-    upgrade_previous hearsay
+    UNANSWERED=12 upgrade_previous hearsay
+    kubectl rollout restart statefulset/hearsay
+    kubectl rollout status statefulset/hearsay
+    judge_answers
 }
 
 scenario_upgrade_fleet() {
