@@ -64,14 +64,16 @@ static void take_frame(struct hs_owner *o, struct owner_port *p, const struct hs
         .cannot_deliver = in->view.type == HS_MSG_RUN && !owner_can_deliver(o),
     };
     owner_step_unrelayed(o, &ev);
-    if (o->has_definitions_frame) {
+    bool is_kept = owner_keep_frame(o, in, &ev);
+
+    owner_relay(o); /* after the delivery, because only a relay can be repeated if room runs out */
+    if (o->has_definitions_frame) { /* last, because the viewer runs further steps */
         o->has_definitions_frame = false;
         if (hs_viewer_receive(o->viewer, o->now.mono, ev.link, &in->view))
             owner_snapshot_soon(o);
     }
-    if (!owner_keep_frame(o, in, &ev))
+    if (!is_kept)
         owner_give_back_frame(p, in->frame);
-    owner_relay(o); /* last, because only a relay can be repeated if room runs out */
 }
 
 static void take(struct hs_owner *o, struct owner_port *p, const struct hs_in *in)

@@ -24,6 +24,7 @@ void owner_step(struct hs_owner *o, const struct hs_event *ev)
 
 void owner_step_into(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_event *ev)
 {
+    HS_ASSERT(o->relays_n == 0); /* this step overwrites the last step's actions */
     o->acts.bytes = chunk->bytes + chunk->used;
     o->acts.bytes_max = chunk->size - chunk->used;
     int64_t from = o->in_frames ? o->stepped_ns : hs_clock_ns();

@@ -66,6 +66,46 @@ START_TEST(a_batch_below_an_earlier_batch_costs_no_system_call)
 }
 END_TEST
 
+static void relay_in_every_step(const struct hs_event *ev, struct hs_actions *out)
+{
+    bool is_request = ev->type == HS_EV_RECV;
+
+    if (is_request)
+        add(out, HS_ACT_DEFINITIONS);
+    else if (ev->type == HS_EV_COMMAND)
+        add_send(out, 3, SMALL);
+    else
+        return;
+    struct hs_action *a = add(out, HS_ACT_RELAY);
+    a->link = (struct hs_link){is_request ? 1 : 2, 1};
+    a->len = SMALL;
+}
+
+/* The reply is a step of its own, which overwrites the actions of the request's step. */
+START_TEST(a_request_for_definitions_during_a_backlog_loses_no_relay)
+{
+    static const uint32_t links[] = {1, 3, 2};
+    static const char none[1];
+    struct hs_offer offer = {.definitions = hs_definitions_create((struct hs_fields){none, none})};
+    struct hs_item item = {.type = HS_ITEM_DEFINITIONS_WANTED,
+                           .id = (const uint8_t *)hs_core_node_id(NULL, 0)->hex,
+                           .number = offer.definitions->hash};
+    struct hs_in in = frame_in();
+
+    hs_viewer_announce(owner->viewer, hs_clock().mono, &offer);
+    hs_definitions_drop(offer.definitions);
+    in.view = (struct hs_view){
+        .frame = frame, .len = HS_MESH_HDR_LEN + hs_wire_put_item(frame + HS_MESH_HDR_LEN, &item)};
+    script = relay_in_every_step;
+    give(&in);
+    owner_turn(owner);
+    ck_assert_uint_eq(hs_out_ring_size(&out_ring), 3);
+    for (int i = 0; i < 3; i++)
+        ck_assert_uint_eq(get().conn.ix, links[i]);
+    ck_assert_ptr_eq(get_frame(), in.frame);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("owner runs");
@@ -76,6 +116,7 @@ int main(void)
     tcase_add_test(tc, the_owner_copies_a_small_batch);
     tcase_add_test(tc, the_reactor_copies_a_large_batch_into_resident_pages);
     tcase_add_test(tc, a_batch_below_an_earlier_batch_costs_no_system_call);
+    tcase_add_test(tc, a_request_for_definitions_during_a_backlog_loses_no_relay);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }
