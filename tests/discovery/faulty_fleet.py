@@ -6,6 +6,7 @@ import contextlib
 import json
 import multiprocessing
 import os
+import random
 import signal
 import socket
 import struct
@@ -28,6 +29,7 @@ class Sites(LossySwitch):
     def __init__(self):
         super().__init__(0, 0, 0)
         self.link_s = multiprocessing.RawValue("d", 0)  # the delay, or negative while it is down
+        self.link_loss = multiprocessing.RawValue("d", 0)
         self.is_unplugged = multiprocessing.RawArray("b", 256)
 
     def path_s(self, a, b):
@@ -35,7 +37,9 @@ class Sites(LossySwitch):
         return None if delay_s < 0 or self.is_unplugged[a] or self.is_unplugged[b] else delay_s
 
     def travel_s(self, packet):
-        return self.path_s(packet[15], packet[19])
+        a, b = packet[15], packet[19]
+        is_lost = (a in FAR) != (b in FAR) and random.random() < self.link_loss.value
+        return None if is_lost else self.path_s(a, b)
 
 
 def read_name(reply, at):
@@ -57,6 +61,7 @@ class Machine(Node):
         super().__init__(port=6379)
         self.number, self.place, self.binary = number, host, binary
         self.servers, self.passing, self.is_paused = {}, {}, False
+        self.outages_n = 0
         self.args = ["--dir", self.dir, "--fleet", "prod", "--name", f"m{number}",
                      "--cluster-key-file", key, "--join", *(f"10.0.0.{i}" for i in PERMANENT),
                      "--dns-port", DNS_PORT, "--consul-port", CONSUL_PORT,
@@ -73,6 +78,10 @@ class Machine(Node):
     def start(self, *more):
         self.inside, self.program = self.place.inside, (self.binary,)
         return super().start(*more)
+
+    def client(self):
+        with self.place.entered():
+            return super().client()
 
     def close(self):
         for sock in (self.resolver, *self.servers.values()):
@@ -131,8 +140,7 @@ class FaultyFleet:
         hosts = {i: self.sites.host() for i in PERMANENT + WORKERS}
         self.sites.start()  # first, or the relay's process would keep the servers' sockets open
         for i, host in hosts.items():
-            self.machines[i] = Machine(i, host, binaries(i), key)
-            case.addCleanup(self.machines[i].close)
+            self.machines[i] = case.keep(Machine(i, host, binaries(i), key))
 
     def start(self, *hosts):
         for i in hosts:
@@ -184,6 +192,12 @@ class FaultyFleet:
         self.set_link(rng.choice([0, 0.05, 0.1]))
         yield rng.choice([5, 20])
 
+    def lossy_link(self, rng):
+        self.sites.link_loss.value = loss = rng.choice([0.005, 0.02, 0.05])
+        self.tell(f"the link loses {loss:.1%} of its packets")
+        yield rng.choice([20, 40])
+        self.sites.link_loss.value = 0
+
     def pauses(self, rng):
         with self.some(rng, rng.choice([1, 1, 2]), rng.choice([PERMANENT, DATABASES])) as hosts:
             for _ in range(rng.choice([1, 2, 3])):
@@ -199,6 +213,7 @@ class FaultyFleet:
             self.sites.is_unplugged[i] = kind == "vanish"
         for i in hosts:
             self.machines[i].stop(signal.SIGTERM if kind == "leave" else signal.SIGKILL)
+            self.machines[i].outages_n += 1
         yield rng.choice([1, 8, 20])
 
     def restarts(self, rng):

@@ -1,8 +1,18 @@
 # shellcheck shell=bash
-# release: sets the version, and commits it.
+# soak and release: the last steps before a tag.
 
 # tests/deploy/test_version.py fails if another file under deploy/ names a version.
 VERSION_COPIES=(deploy/kubernetes/{chart/Chart,hearsay,agent-sidecar,example-pod}.yaml)
+
+verb_soak() {
+    local minutes=${1:-30}
+    [[ $minutes =~ ^[1-9][0-9]*$ ]] || die "soak takes a number of minutes, not '$minutes'"
+    need_test
+    build_to_try
+    previous_build "$PREVIOUS_RELEASE"
+    HS_SECONDS=$((60 * minutes)) HS_OTHER_HEARSAYD=$(hearsayd_of "$PREVIOUS_RELEASE") \
+        /usr/bin/python3 tests/discovery/soak.py
+}
 
 # tools/version/describe.cmake recognises a release by this commit.
 verb_release() {
