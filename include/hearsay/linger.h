@@ -29,7 +29,8 @@ struct hs_linger_client {
     int64_t published_at, waits_since, exempt_until;
     uint32_t batch; /* in which its message waits */
     enum hs_wait_state wait;
-    uint32_t futile_n; /* consecutive waits that only delayed this client */
+    uint16_t futile_n; /* consecutive waits that only delayed this client */
+    uint16_t slow_n; /* consecutive gaps that were longer than a wait, since the exemption began */
 };
 
 #endif

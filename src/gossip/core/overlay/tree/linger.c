@@ -5,8 +5,11 @@
  * - The node must be busy: its messages have come more often than that for a few milliseconds.
  * - The client must not depend on the delivery. A client that awaits an answer falls silent during
  *   each wait, and publishes soon afterwards. Such a client becomes exempt, for longer each time.
- *   A program may change its connection for each request, so the test also covers all clients as
- * one.
+ *   A connection of a pool looks the same, but gets no faster without the wait. An exemption
+ *   therefore applies only while the client is fast.
+ *
+ * A program may change its connection for each request, so the second test also covers all clients
+ * as one.
  */
 #include "linger.h"
 
@@ -18,6 +21,7 @@ enum {
     BURST_MS = 2,     /* messages that follow sooner may belong to one request */
     ANSWER_WAITS = 3, /* a request and its answer can each wait once */
     FUTILE_MIN = 10,  /* a random stream of 400 messages per second rarely has such a series */
+    TRIALS_N = 2,     /* exempt messages in which a client must become fast */
     FUTILE_MAX = 16,  /* the exemption then lasts for 128 waits, so a further test costs 1 % */
 };
 
@@ -37,7 +41,11 @@ static void count_futile_wait(struct hs_linger_client *client, int64_t now, int6
         client->futile_n /= 2; /* the wait is not what paces this client */
         return;
     }
-    client->futile_n += client->futile_n < FUTILE_MAX;
+    if (now < client->exempt_until)
+        return;
+    client->slow_n = 0;
+    if (client->futile_n < FUTILE_MAX)
+        client->futile_n++;
     if (client->futile_n >= FUTILE_MIN)
         client->exempt_until = now + (2 * linger_ms << (client->futile_n - FUTILE_MIN));
 }
@@ -57,6 +65,19 @@ static void review_wait(const struct linger *l, struct hs_linger_client *client,
     }
 }
 
+/* Returns whether the message is exempt. An answer that waits once still counts as fast. */
+static bool review_message(const struct linger *l, struct hs_linger_client *client, int64_t now,
+                           int64_t linger_ms)
+{
+    review_wait(l, client, now, linger_ms);
+    if (now - client->published_at <= linger_ms + 1)
+        client->slow_n = 0;
+    else if (client->slow_n <= TRIALS_N)
+        client->slow_n++;
+    client->published_at = now;
+    return now < client->exempt_until && client->slow_n <= TRIALS_N;
+}
+
 static void begin_wait(const struct linger *l, struct hs_linger_client *client, int64_t now)
 {
     if (client->wait != HS_WAIT_NONE)
@@ -68,11 +89,10 @@ static void begin_wait(const struct linger *l, struct hs_linger_client *client, 
 
 bool linger_holds(struct linger *l, struct hs_linger_client *client, int64_t now, int64_t linger_ms)
 {
-    review_wait(l, client, now, linger_ms);
-    review_wait(l, &l->all, now, linger_ms);
-    client->published_at = l->all.published_at = now;
-    if (!is_busy(l, now, linger_ms) || now < hs_max(client->exempt_until, l->all.exempt_until) ||
-        now >= l->sent_at + linger_ms)
+    bool is_exempt = review_message(l, client, now, linger_ms);
+    bool are_all_exempt = review_message(l, &l->all, now, linger_ms);
+
+    if (!is_busy(l, now, linger_ms) || is_exempt || are_all_exempt || now >= l->sent_at + linger_ms)
         return false;
     begin_wait(l, client, now);
     begin_wait(l, &l->all, now);

@@ -118,6 +118,42 @@ START_TEST(a_client_that_awaits_answers_keeps_its_pace)
 }
 END_TEST
 
+/* Each connection falls silent during a wait, as if it awaited an answer. */
+START_TEST(a_stream_through_a_pool_of_connections_shares_runs)
+{
+    struct hs_linger_client pool[20] = {0};
+    uint64_t runs_from = 0;
+
+    for (int ms = -2000; ms < 3000; ms++) { /* the trials become rare during the first seconds */
+        runs_from = ms == 0 ? tree()->runs_end : runs_from;
+        solo_tick(&s, 1);
+        publish_as(&pool[(ms + 2000) % _i], 10, 0);
+    }
+    ck_assert_uint_le(tree()->runs_end - runs_from, 3000 / HS_LINGER_MS * 5 / 4);
+}
+END_TEST
+
+/* The answering node sends only in every fifth ms, and each way takes 1 ms. */
+START_TEST(a_client_whose_answers_wait_too_does_not_wait_twice)
+{
+    int answered_ms = 0, requests_n = 0;
+    uint64_t awaited = 0;
+
+    for (int ms = 0; ms < 3000; ms++) {
+        solo_tick(&s, 1);
+        publish_as(&streamer, 10, 0);
+        if (ms == answered_ms) {
+            publish_as(&asker, 10, 0);
+            awaited = own_stream(tree())->next + tree()->batch_n;
+            requests_n++;
+        }
+        if (answered_ms <= ms && own_stream(tree())->next >= awaited)
+            answered_ms = ms + HS_LINGER_MS - (ms + _i) % HS_LINGER_MS + 1;
+    }
+    ck_assert_int_gt(requests_n, 3000 / HS_LINGER_MS * 9 / 10);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("core_tree_batch");
@@ -131,6 +167,8 @@ int main(void)
     tcase_add_loop_test(t, an_ask_a_full_batch_and_a_stop_end_the_wait, 0, 3);
     tcase_add_test(t, a_batch_has_a_bounded_number_of_messages);
     tcase_add_loop_test(t, a_client_that_awaits_answers_keeps_its_pace, 0, 4);
+    tcase_add_loop_test(t, a_stream_through_a_pool_of_connections_shares_runs, 7, 18);
+    tcase_add_loop_test(t, a_client_whose_answers_wait_too_does_not_wait_twice, 0, HS_LINGER_MS);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
 }
