@@ -39,6 +39,7 @@ static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *r
     const struct hs_view *v = ev->msg;
     uint64_t end = run->first + run->messages_n;
 
+    tree_report_missed(c, s); /* subscribers must hear of a gap before its end */
     /* If this node disables the sparse mesh, a version 1.3 publisher sends it a direct copy. */
     if (s->has_tickets) {
         tree_ticket_read(c, s, v);

@@ -99,6 +99,8 @@ START_TEST(messages_that_no_peer_holds_are_skipped_and_counted)
     pass_calm_ms(300);
     ck_assert_uint_eq(stream()->parent, 1);
     ck_assert_uint_eq(run_arrives(1, 12, 1, 1), 1);
+    ck_assert_uint_eq(s.acts.v[0].type, HS_ACT_NOTE); /* the notice precedes the delivery */
+    ck_assert_uint_eq(s.acts.v[0].note, HS_NOTE_MISSED);
     ck_assert_uint_eq(counted(COUNT_mesh_relays_dropped), 10);
 }
 END_TEST
