@@ -137,7 +137,7 @@ void recv_done(struct hs_reactor *r, struct conn *c, int res, uint16_t buf, bool
         return;
     }
     if (conn_has_session(c))
-        client_socket_count(r, c, (uint32_t)res);
+        client_socket_count_input(r, c, (uint32_t)res);
     c->eof = c->eof || res == 0;
     if (c->run == RUN_NONE || c->run == RUN_REARM || c->run == RUN_THROTTLED) {
         conn_set_run(r, c, RUN_NONE);

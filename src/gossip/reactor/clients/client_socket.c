@@ -8,11 +8,13 @@
 
 #include "hearsay/tcp_sample.h"
 
+#include <linux/socket.h>
 #include <linux/sockios.h>
 #include <sys/ioctl.h>
 
 enum {
     DISTANT_US = 3000, /* the fixed buffers allow about 30 MB/s at this round trip */
+    INPUT_WEIGHT = 8,
     WINDOW_BYTES = 2 << 20,
     REVIEW_MS = 1000, /* a client is quiet if its traffic of this time fits the fixed buffers */
 };
@@ -24,11 +26,13 @@ static bool unlock_buffers(int fd)
 }
 
 /* The kernel enlarges a receive buffer only when the rate exceeds the connection's earlier peak. A
- * high SO_RCVLOWAT enlarges the buffer at once, and net.core.rmem_max does not limit that size. */
+ * high SO_RCVLOWAT enlarges the buffer at once, and net.core.rmem_max does not limit that size. The
+ * lock then stops further growth, for which new kernels allow 32 MiB. */
 static void enlarge_receive_buffer(int fd)
 {
     setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &(int){WINDOW_BYTES}, sizeof(int));
     setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &(int){1}, sizeof(int));
+    setsockopt(fd, SOL_SOCKET, SO_BUF_LOCK, &(int){SOCK_RCVBUF_LOCK}, sizeof(int));
 }
 
 static bool grow(struct hs_reactor *r, struct conn *c)
@@ -67,6 +71,13 @@ void client_socket_count(struct hs_reactor *r, struct conn *c, uint32_t bytes)
     client_socket_release(r, c);
     cl->moved_bytes = 0;
     count_add(r->counts, COUNT_clients_distant_limited, 1);
+}
+
+/* The client may still have the window of an earlier large buffer. Input counts several times, so
+ * that the buffer grows before TCP's slow start overruns the buffer. */
+void client_socket_count_input(struct hs_reactor *r, struct conn *c, uint32_t bytes)
+{
+    client_socket_count(r, c, INPUT_WEIGHT * bytes);
 }
 
 void client_socket_release(struct hs_reactor *r, struct conn *c)

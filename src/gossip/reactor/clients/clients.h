@@ -46,8 +46,8 @@ void client_closed(struct hs_reactor *r, struct conn *c);
 
 /* ---- client_socket.c ---- */
 void client_socket_open(struct hs_reactor *r, struct conn *c);
-void client_socket_count(struct hs_reactor *r, struct conn *c,
-                         uint32_t bytes); /* sent or received */
+void client_socket_count(struct hs_reactor *r, struct conn *c, uint32_t bytes);
+void client_socket_count_input(struct hs_reactor *r, struct conn *c, uint32_t bytes);
 void client_socket_release(struct hs_reactor *r, struct conn *c);
 void client_sockets_review(struct hs_reactor *r);
 /* Whether the socket has output that it would keep for minutes after a close. */
