@@ -163,16 +163,17 @@ render upgraded --is-upgrade --no-hooks
 cmp "$WORK/defaults.out" "$WORK/upgraded.out" || fail "a second rendering differs"
 render checked --is-upgrade -f $NODES -f - <<'YAML'
 imagePullSecrets: [{name: first}, second]
-nodeSelector: {pool: 1}
+nodeSelector: {pool: 123456789012}
 tolerations: [{key: reserved, operator: Exists}]
-podLabels: {team: 7, app.kubernetes.io/name: replaced}
+podLabels: {team: 20270102, empty: null, app.kubernetes.io/name: replaced}
 podAnnotations: {prometheus.io/scrape: false}
 service: {clusterIP: 10.96.0.20}
 YAML
 has checked 'helm.sh/hook: pre-upgrade' 'clusterIP: "10.96.0.20"'
 lacks checked '"replaced"'
-for wanted in '3 name: "first"' '3 name: "second"' '3 "team": "7"' '3 scrape: "false"' \
-    '2 "pool": "1"' '2 "key":"reserved"' '1 sidecar.istio.io'; do
+lacks checked '<nil>'
+for wanted in '3 name: "first"' '3 name: "second"' '3 "team": "20270102"' '3 scrape: "false"' \
+    '2 "pool": "123456789012"' '2 "key":"reserved"' '1 sidecar.istio.io'; do
     [ "$(grep -cF "${wanted#* }" "$WORK/checked.out")" = "${wanted%% *}" ] ||
         fail "the number of pods is not as in '$wanted'"
 done

@@ -100,3 +100,8 @@ user too, so that its clients can switch to the password before the release is c
 {{- define "hearsay.hasAdmin" -}}
 {{- if and (has (include "hearsay.anonymous" .) (list "no-admin" "everything")) (not (include "hearsay.guards" .)) -}}yes{{- end -}}
 {{- end -}}
+
+{{/* A value as text. toString would write a large number of a values file as 2.0270102e+07. */}}
+{{- define "hearsay.text" -}}
+{{- if kindIs "float64" . }}{{ toJson . }}{{ else if not (kindIs "invalid" .) }}{{ . }}{{ end -}}
+{{- end -}}

@@ -1,14 +1,14 @@
 {{/* The parts of a pod that the StatefulSet and the DaemonSet share. */}}
 
 {{- define "hearsay.image" }}
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: "{{ .Values.image.repository }}:{{ include "hearsay.text" (.Values.image.tag | default .Chart.AppVersion) }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
 {{- end }}
 
 {{/* Continues a pod's labels. The labels of the selectors cannot be replaced. */}}
 {{- define "hearsay.podLabels" }}
 {{- range $key, $value := omit (.Values.podLabels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" "hearsay-zone" }}
-        {{ quote $key }}: {{ toString $value | quote }}
+        {{ quote $key }}: {{ include "hearsay.text" $value | quote }}
 {{- end }}
 {{- end }}
 
@@ -20,7 +20,7 @@
 {{- $_ := merge $all (dict "prometheus.io/scrape" "true" "prometheus.io/port" (toString $values.metricsPort)) }}
 {{- end }}
 {{- range $key, $value := $values.podAnnotations }}
-{{- $_ := set $all $key (toString $value) }}
+{{- $_ := set $all $key (include "hearsay.text" $value) }}
 {{- end }}
       annotations:
 {{- toYaml $all | nindent 8 }}
@@ -30,7 +30,7 @@
 {{- with .Values.nodeSelector }}
       nodeSelector:
 {{- range $key, $value := . }}
-        {{ quote $key }}: {{ toString $value | quote }}
+        {{ quote $key }}: {{ include "hearsay.text" $value | quote }}
 {{- end }}
 {{- end }}
 {{- with .Values.tolerations }}
