@@ -188,6 +188,11 @@ deploy_ansible() {
     sed -n '/^# .hearsay_seeds/,/^$/s/^# //p' deploy/ansible/hosts.example >$dir/fleet.ini
     ansible-playbook -i $dir/fleet.ini --syntax-check deploy/ansible/hearsay.yml \
         -e '{"hearsay_batches": [2, "20%"]}'
+    printf '%s\n' '[hearsay_seeds]' '[hearsay]' 'a ansible_host=fd00::1 hearsay_port=7000' \
+        'b ansible_ssh_host=192.0.2.2' >$dir/mixed.ini
+    ansible a -i $dir/mixed.ini -c local -m ansible.builtin.debug -e "@$role/vars/main.yml" \
+        -a 'msg={{ hearsay_seed_addresses | join(" ") }}' -e hearsay_fleet=prod \
+        -e hearsay_ip=fd00::1 | grep -F '[fd00::1]:7000 192.0.2.2:6379'
     ansible all -i localhost, -c local -m ansible.builtin.template -a \
         "src=$ROOT/$role/templates/hearsay.conf.j2 dest=$ROOT/$dir/hearsay.conf" \
         -e "@$role/defaults/main.yml" -e ansible_host=127.0.0.1 -e '{"hearsay_join": []}' \

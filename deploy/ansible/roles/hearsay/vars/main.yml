@@ -12,7 +12,8 @@ hearsay_unfinished_file: /run/hearsay-role-unfinished
 hearsay_needs_fleet_drop_in: "{{ hearsay_fleet | length > 0
   or [hearsay_port, hearsay_dns_port, hearsay_consul_port] | map('int') | select | min < 1024 }}"
 # `join` takes 12 seeds. A fleet's seeds come from the inventory, so that --limit cannot split it.
-hearsay_seed_hosts: "{{ (groups.hearsay_seeds | default(groups.hearsay) | default(ansible_play_hosts_all)
+hearsay_seed_hosts: "{{ (groups.hearsay_seeds | default(groups.hearsay, true)
+  | default(ansible_play_hosts_all)
   if hearsay_fleet else hearsay_first_hosts | default(ansible_play_hosts_all))[:12] }}"
 hearsay_is_installed: "{{ 'installed hearsay'
   in (hearsay_unpacked if hearsay_archive else hearsay_packages).stdout_lines }}"
@@ -24,12 +25,15 @@ hearsay_apt_install: >-
 # hostvars lacks the role's defaults. A host may resolve its own name to a loopback address.
 hearsay_seed_addresses: >-
   {%- set all = [] -%}
+  {%- set usual_port = 6379 if 'hearsay_port' in hostvars[inventory_hostname].keys() | list
+      else hearsay_port -%}
   {%- for name in hearsay_seed_hosts -%}
   {%- set seed = hostvars[name] -%}
   {%- set address = hearsay_ip | default(hearsay_address) if name == inventory_hostname
       else seed.hearsay_address if 'hearsay_address' in seed.keys() | list
-      else seed.ansible_host | default(name) -%}
-  {%- set _ = all.append(address ~ ':' ~ seed.hearsay_port | default(hearsay_port)) -%}
+      else seed.ansible_host | default(seed.ansible_ssh_host) | default(name) -%}
+  {%- set _ = all.append(('[%s]:%s' if ':' in address else '%s:%s')
+      | format(address, seed.hearsay_port | default(usual_port))) -%}
   {%- endfor -%}
   {{ all }}
 # Exists from before the first change until the member is healthy. A member that was healthy before
