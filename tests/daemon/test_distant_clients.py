@@ -34,17 +34,25 @@ class Distant(lib.Case):
             return self.enterContext(resp.Client.over(
                 socket.create_connection((self.node.place.address, self.node.port), 60)))
 
-    def grown(self, buffer):
+    def grown(self, buffer, client=None):
         """The number of clients whose send buffer (tb) or receive buffer (rb) has grown."""
-        text = self.node.place.run("ss", "-Htnm", "dst", self.far.address)
+        port = client.sock.getsockname()[1] if client else "*"
+        text = self.node.place.run("ss", "-Htnm", "dst", f"{self.far.address}:{port}")
         return sum(int(size) > FIXED for size in re.findall(rf",{buffer}(\d+)", text))
 
-    def test_idle_clients_leave_the_large_buffers_to_a_busy_client(self):
-        clients = [self.client() for _ in range(PLACES + 1)]
-        for _ in range(2):
-            self.wait(lambda: clients[-1].call("ECHO", "x" * 900_000)
-                      and self.grown("tb") == self.grown("rb") == 1)
-            self.wait(lambda: self.grown("tb") == self.grown("rb") == 0)
+    def grow(self, client):
+        self.wait(lambda: client.call("ECHO", "x" * 500_000)
+                  and self.grown("tb", client) == self.grown("rb", client) == 1)
+
+    def test_a_quiet_client_returns_its_buffers_only_when_all_places_are_taken(self):
+        *others, client = (self.client() for _ in range(PLACES + 1))
+        self.grow(client)
+        for _ in lib.during(2.5):
+            client.call("PING")
+        self.assertEqual(self.grown("rb"), 1)
+        self.wait(lambda: all(other.call("ECHO", "x" * 20_000) for other in others)
+                  and self.grown("rb", client) == 0)
+        self.grow(client)
 
     def test_only_16_busy_clients_get_large_buffers(self):
         clients = [self.client() for _ in range(PLACES + 2)]

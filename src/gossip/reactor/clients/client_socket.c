@@ -2,7 +2,8 @@
  *
  * A stalled client must lag in this node's queue, which stores a message once for all clients.
  * Small buffers would limit the rate of a distant client, so the buffers of a few such clients may
- * grow. A quiet client returns that right, and a busy client takes the right when it is free.
+ * grow. A busy client takes that right. Quiet clients return the right only when no other client
+ * could get it, because a smaller buffer drops what TCP's old window allows.
  */
 #include "clients/clients.h"
 
@@ -115,9 +116,11 @@ void client_sockets_review(struct hs_reactor *r)
     if (g->n == 0 || r->now_ms - g->reviewed_ms < REVIEW_MS)
         return;
     g->reviewed_ms = r->now_ms;
+    bool is_short = r->net->growing_n >= HS_DISTANT_CLIENTS_MAX;
+
     for (uint32_t i = g->n; i-- > 0;) {
         struct conn *c = g->conns[i];
-        if (is_quiet(c) && unlock_buffers(c->fd)) { /* false on an old kernel */
+        if (is_short && is_quiet(c) && unlock_buffers(c->fd)) { /* false on an old kernel */
             hs_socket_limit_buffers(c->fd);
             client_socket_release(r, c);
         }
