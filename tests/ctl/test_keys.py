@@ -36,6 +36,8 @@ class Expect(CtlCase):
             self.assertEqual(outcome(), (False, [first.address, last.address]))
             first.process.send_signal(signal.SIGHUP)
             until(lambda: outcome() == (False, [last.address]))
+            self.expect(ctl(last.port, "keys", "--expect", self.file), 1,
+                        f"{last.address} (ok) has other keys")
             last.process.send_signal(signal.SIGHUP)
             until(lambda: outcome() == (True, []))
 

@@ -230,6 +230,12 @@ static void print_expected_json(const struct survey *s)
 static void print_expected(const struct survey *s)
 {
     uint32_t differing_n = count_differing(s);
+    for (struct hs_reply rest = s->members, member; next_member(s, &rest, &member);) {
+        struct hs_reply address = reply_field(member, "address"),
+                        state = reply_field(member, "state");
+        if (!has_expected_keys(s, member))
+            say_line(YELLOW, "%.*s (%.*s) has other keys", REPLY_TEXT(address), REPLY_TEXT(state));
+    }
     say(differing_n == 0 ? GREEN : YELLOW,
         "%u of %u members have loaded the expected keys:", s->members_n - differing_n,
         s->members_n);
@@ -279,7 +285,10 @@ static void print_table(const struct survey *s)
     }
     table_print(&t);
     for (const struct key *key = s->keys; key < s->keys + s->keys_n; key++)
-        (is_revoked(s, key) ? print_holders : print_differences)(s, key);
+        if (is_revoked(s, key))
+            print_holders(s, key);
+        else if (s->expected_n == 0)
+            print_differences(s, key);
     print_stopped(s);
     if (s->except != NULL)
         say_line(PLAIN, "%s %s", s->except,
