@@ -33,21 +33,22 @@ spec:
         - bash
         - -c
         - |
-          put() ( # put PATH [BODY]; the image has no curl
+          call() ( # call METHOD PATH GOOD_STATUS [BODY]; the image has no curl
             exec 3<>"/dev/tcp/$HOST_IP/8500" || exit
-            printf 'PUT /v1/agent/service/%s HTTP/1.0\r\nX-Consul-Token: %s\r\n' "$1" "$TOKEN" >&3
-            printf 'Content-Length: %d\r\n\r\n%s' "${#2}" "$2" >&3
+            printf '%s /v1/agent/service/%s HTTP/1.0\r\nX-Consul-Token: %s\r\n' "$1" "$2" "$TOKEN" >&3
+            printf 'Content-Length: %d\r\n\r\n%s' "${#4}" "$4" >&3
             reply=$(timeout 5 cat <&3)
-            [[ $reply =~ ^HTTP/1..\ (200|404) ]] || { echo "$1: $reply" >&2; exit 1; }
+            [[ $reply =~ ^HTTP/1..\ ($3) ]] || { echo "$2: $reply" >&2; exit 1; }
           )
           [[ $POD_IP == *:* ]] && host="[$POD_IP]" || host=$POD_IP
           # A killed pod cannot deregister, so the member removes an instance that keeps failing.
           printf -v instance '{"ID": "%s", "Name": "%s", "Address": "%s", "Port": %d, "Check":
             {"HTTP": "%s", "Interval": "2s", "DeregisterCriticalServiceAfter": "1m"}}' \
             "$ID" "$SERVICE" "$POD_IP" "$PORT" "http://$host:$PORT$HEALTH_PATH"
-          trap 'until put "deregister/$ID"; do sleep 1; done; exit 0' TERM
-          # The repetition restores a registration that the member has lost.
+          trap 'until call PUT "deregister/$ID" "200|404"; do sleep 1; done; exit 0' TERM
+          # Restores a lost registration. A needless repetition would look like a restart of the
+          # application, which protects a failing instance from removal.
           while :; do
-            put register "$instance" && pause=30 || pause=1
+            call GET "$ID" 200 2>/dev/null || call PUT register 200 "$instance" && pause=30 || pause=1
             sleep $pause & wait $!
           done

@@ -162,6 +162,9 @@ scenario_guards() {
     manual kubernetes.md Guards
     eventually says '3 of 3 guards' on guard-0 hearsayctl check
     says NOAUTH anonymous guard-0 hearsay members
+    kubectl create secret generic no-password --from-file=auth.conf
+    refused pre-upgrade helm upgrade guard "$CHART" --reuse-values --timeout 40s \
+        --set authSecret=no-password
     helm upgrade guard "$CHART" --reuse-values --wait --set authSecret=
     eventually says '3 of 3 guards' on guard-0 hearsayctl check
     is_closed guard-0

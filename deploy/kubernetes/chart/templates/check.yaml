@@ -50,6 +50,10 @@ spec:
               echo 'user admin on >unused ~* &* +@all' >/etc/hearsay-auth/auth.conf
 {{- end }}
               exec hearsayd /etc/hearsay/hearsay.conf --check-config
+{{- if .Values.authSecret }}
+          env:
+{{- include "hearsay.clientEnv" . }}
+{{- end }}
           terminationMessagePolicy: FallbackToLogsOnError
 {{- include "hearsay.helperLimits" . }}
 {{- include "hearsay.mounts" . }}
