@@ -1,12 +1,13 @@
 """The cost of single messages against their rate, among encrypted nodes of three programs.
 
-The clusters run side by side, with a subscriber on every node, and get each load in turn. Messages
-have random times. A flood instead keeps a window of pipelined messages in flight.
+Every node has a subscriber. Messages have random times. A flood instead keeps a window of pipelined
+messages in flight. Each round starts new clusters, because NATS frees memory long after a flood.
 """
 import argparse
 import collections
 import contextlib
 import functools
+import pathlib
 import random
 import select
 import socket
@@ -84,11 +85,40 @@ class Stream:
         return times
 
 
-def run_round(cluster: Cluster, seconds: float) -> Figures:
+def local(nodes: list[Node]) -> Cluster:
+    return Cluster(Members, [("127.0.0.1", n.port) for n in nodes], [n.pid for n in nodes])
+
+
+def form_hearsay(stack: contextlib.ExitStack, options: argparse.Namespace,
+                 folder: pathlib.Path) -> Cluster:
+    return local(form_fleet(stack, options.nodes, "--cluster-key-file", str(folder / "key")))
+
+
+def form_nats(stack: contextlib.ExitStack, options: argparse.Namespace,
+              folder: pathlib.Path) -> Cluster:
+    nats = Nats(options, folder)
+    stack.enter_context(nats)
+    for i in range(options.nodes):
+        nats.start(i)
+    nats.settle()
+    return Cluster(Nats, [(host(i), PORT) for i in range(options.nodes)],
+                   [p.pid for p in nats.processes.values()])
+
+
+def form_valkey(stack: contextlib.ExitStack, options: argparse.Namespace,
+                folder: pathlib.Path) -> Cluster:
+    valkey = bench_runs.peer_server(options.valkey)
+    return local(bench_runs.form(stack, valkey, options.nodes,
+                                 bench_runs.encryption(valkey, folder)))
+
+
+def run_round(form: typing.Callable[..., Cluster], options: argparse.Namespace) -> Figures:
     figures: Figures = {}
+    seconds = 0.2 if options.tiny else 2
     with contextlib.ExitStack() as stack:
+        cluster = form(stack, options, stack.enter_context(scratch()))
         stream = Stream(stack, cluster)
-        time.sleep(1)  # for NATS to spread the subscriptions
+        time.sleep(1 if options.tiny else 5)  # for the subscriptions and the cluster to settle
         stream.run(100, 0.1)  # the first message builds the tree
         time.sleep(seconds / 2)
         before_us = cpu_us(cluster.pids)
@@ -105,26 +135,8 @@ def run_round(cluster: Cluster, seconds: float) -> Figures:
 
 
 def measure(options: argparse.Namespace) -> str:
-    def local(nodes: list[Node]) -> Cluster:
-        return Cluster(Members, [("127.0.0.1", n.port) for n in nodes], [n.pid for n in nodes])
-
-    valkey, size = bench_runs.peer_server(options.valkey), options.nodes
-    with contextlib.ExitStack() as stack:
-        folders = [stack.enter_context(scratch()) for _ in range(2)]
-        key = ("--cluster-key-file", str(folders[0] / "key"))
-        nats = Nats(options, folders[0])
-        stack.enter_context(nats)
-        for i in range(size):
-            nats.start(i)
-        nats.settle()
-        clusters = {
-            f"hearsay, {size} members": local(form_fleet(stack, size, *key)),
-            f"NATS {version_of(options.nats)}": Cluster(
-                Nats, [(host(i), PORT) for i in range(size)],
-                [p.pid for p in nats.processes.values()]),
-            valkey.name: local(bench_runs.form(stack, valkey, size,
-                                               bench_runs.encryption(valkey, folders[1])))}
-        time.sleep(1 if options.tiny else 8)
-        text = alternate({name: functools.partial(run_round, cluster, 0.2 if options.tiny else 2)
-                          for name, cluster in clusters.items()}, options.rounds)
-    return text
+    forms = {f"hearsay, {options.nodes} members": form_hearsay,
+             f"NATS {version_of(options.nats)}": form_nats,
+             bench_runs.peer_server(options.valkey).name: form_valkey}
+    return alternate({name: functools.partial(run_round, form, options)
+                      for name, form in forms.items()}, options.rounds)
