@@ -11,12 +11,14 @@
     fleets.py paced [MEMBERS]    single messages at rising rates, beside NATS and Valkey (8)
     fleets.py relay [PEERS]      the broadcasts that one member relays among emulated members (5000)
     fleets.py publisher [PEERS...]   a publisher among emulated peers, beside Valkey (1000 5000)
+    fleets.py subscribers [CLIENTS...]   one node's subscribers, beside Valkey (1000 9000)
     fleets.py restart [PEERS]    the pause in the answers of a member that restarts (5000)
     fleets.py dns                DNS answers beside gdnsd; needs gdnsd, dnsperf and bind9-dnsutils
 
-Every fleet has a key. `publisher` uses a cluster with slots, without encryption. Valkey comes from
-`tools/dev peers`, and the other programs are Debian packages. Each cell has the median and the
-range of the rounds. A ratio divides the first by the second column, round by round.
+Every fleet with several members has a key. `publisher` uses a cluster with slots, without
+encryption. Valkey comes from `tools/dev peers`, and the other programs are Debian packages. Each
+cell has the median and the range of the rounds. A ratio divides the first by the second column,
+round by round.
 """
 import argparse
 import pathlib
@@ -35,6 +37,7 @@ import fleet_relay
 import fleet_restart
 import fleet_serf
 import fleet_sizes
+import fleet_subscribers
 import fleet_thousand
 import published
 from bench_runs import BUILD, NATS, VALKEY, Failure
@@ -44,6 +47,7 @@ VERBS = {"sizes": (fleet_sizes.measure, [1000, 16000]), "news": (fleet_news.meas
          "serf": (fleet_serf.measure, [100]), "nats": (fleet_nats.measure, [30]),
          "relay": (fleet_relay.measure, [5000]), "asks": (fleet_asks.measure, [100]),
          "paced": (fleet_paced.measure, [8]),
+         "subscribers": (fleet_subscribers.measure, [1000, 9000]),
          "publisher": (fleet_publisher.measure, [1000, 5000]),
          "restart": (fleet_restart.measure, [5000]), "thousand": (fleet_thousand.measure, [1000]),
          "dns": (fleet_dns.measure, [1]), "hop": (fleet_hop.measure, [30])}

@@ -127,6 +127,8 @@ class Program(unittest.TestCase):
                 ("relay", ("20",), "Flood of 100 B: messages per second", 1),
                 ("publisher", ("70", "--valkey", "redis-server"),
                  "Messages of 1,000 B per second, 70 emulated peers", 2),
+                ("subscribers", ("20", "--valkey", "redis-server"),
+                 "Deliveries per second, 20 subscribers", 3),
                 ("hop", ("12", "--valkey", "redis-server"), "p50 time to reach all nodes, ms", 3),
                 ("restart", ("20",), "From the last answer to the next, s", 1),
                 ("serf", ("12",), "A lost host is detected, s", 3, "serf", "nft"),
