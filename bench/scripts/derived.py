@@ -81,13 +81,12 @@ def results() -> str:
         return published.medians("thousand", title)["1,000 members"]
 
     pings = published.medians("servers", "PINGs per second", "PING flood, 1,000 peers")
-    cpu = published.medians("servers", "CPU per delivery, µs", "PUBLISH flood, 200 peers")
+    sent = published.medians("subscribers", "Deliveries per second, 9,000 subscribers")
     return "\n".join(textwrap.fill(text, 110, subsequent_indent="  ") for text in (
         f"- **{pings['hearsayd']} heartbeats per second** ({beside(pings, 'Redis', max)}). "
         "One core answers a `PING` flood of 1,000 emulated Redis peers, unencrypted.",
-        f"- **{cpu['hearsayd']} µs of CPU per delivery** ({beside(cpu, 'Valkey', min)} µs, "
-        f"{beside(cpu, 'Redis', min)} µs). One core sends a flood of 64-byte messages to 200 "
-        "emulated Redis peers, unencrypted and with full headers.",
+        f"- **{sent['hearsayd']} deliveries per second** ({beside(sent, 'Valkey', max)}). "
+        "One core sends a flood of 100-byte messages to 9,000 subscribers, unencrypted.",
         "- **1,000 real nodes confirm a broadcast in "
         f"{thousand('All members have confirmed a broadcast, median of 12, s')} s,** encrypted, "
         f"with {thousand('Private memory per member, MiB')} MiB of private memory each. "
