@@ -1,7 +1,7 @@
 """The cost of single messages against their rate, among encrypted nodes of three programs.
 
 Every node has a subscriber. Messages have random times. A flood instead keeps a window of pipelined
-messages in flight. Each round starts new clusters, because NATS frees memory long after a flood.
+messages in flight. Each round starts new clusters, so no flood affects a later round.
 """
 import argparse
 import collections
