@@ -88,9 +88,9 @@ class Mixed(Tls):
             plain = {x[2][1] for x in n.call("CLUSTER", "SLOTS")}
             self.assertEqual(plain, {x.port for x in self.c.nodes})
             _, slots = self.cli(n, "cluster", "slots")
-            for x in self.c.nodes:
-                self.assertIn(str(tls_port(x)), slots.split())
-                self.assertNotIn(str(x.port), slots.split())
+            words = slots.split()
+            self.assertEqual({int(port) for ip, port in zip(words, words[1:]) if ip == "127.0.0.1"},
+                             {tls_port(x) for x in self.c.nodes})
 
     @hearsay_only("the words are ours")
     def test_hearsayctl_always_reports_why_the_server_refuses(self):
