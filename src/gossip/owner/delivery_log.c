@@ -205,13 +205,10 @@ static uint32_t needed_by(const struct hs_owner *o, const struct owner_port *p)
     return o->log.end - p->log_next + undelivered_n(p);
 }
 
-/* Whether the owner would wake only to answer the last request, which only its own reactor reads.
- */
-static bool may_delegate(const struct hs_owner *o, uint32_t r)
+/* Whether only the last request's own reactor delivers, and the owner awaits nothing else. */
+static bool may_delegate(const struct hs_owner *o, const struct hs_request *req, uint32_t r)
 {
-    const struct hs_request *req = o->log.last->request;
-
-    if (req == NULL || req->cmd.publish_n > 0 || o->log.awaited_n > 1 ||
+    if (req->cmd.publish_n > 0 || o->log.awaited_n > 1 ||
         hs_net_reactor_of(o->net, req->conn) != r || undelivered_n(&o->ports[r]) > 0)
         return false;
     for (uint32_t other = 0; other < o->ports_n; other++)
@@ -223,11 +220,11 @@ static bool may_delegate(const struct hs_owner *o, uint32_t r)
 static bool push_batch(struct hs_owner *o, uint32_t r, struct hs_out *out)
 {
     struct source *s = o->log.last;
+    struct hs_request *req = s->request;
 
-    if (!may_delegate(o, r))
+    if (req == NULL || !may_delegate(o, req, r))
         return owner_port_push(&o->ports[r], out);
-    s->reply =
-        (struct hs_delegated_reply){s->request->conn, s->request, s->receivers, s->first, s->n};
+    s->reply = (struct hs_delegated_reply){req->conn, req, s->receivers, s->first, s->n};
     out->tag = &s->reply;
     out->dial = 0;
     if (!owner_port_push(&o->ports[r], out))
