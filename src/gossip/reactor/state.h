@@ -168,9 +168,9 @@ struct throttle {
 };
 
 enum socket_buffers {
-    BUFFERS_NEAR,    /* fixed for good */
-    BUFFERS_DISTANT, /* fixed until the client is busy */
-    BUFFERS_GROWING,
+    BUFFERS_NEAR,    /* a nearby client: always the small size */
+    BUFFERS_DISTANT, /* a distant client: the small size until the client is busy */
+    BUFFERS_GROWING, /* a distant client with large buffers */
 };
 
 /* This reactor's clients with BUFFERS_GROWING (client_socket.c). */
