@@ -2,6 +2,8 @@
 # test: group=waiting load=15 jobs=rest,asan-nightly
 """Claims: what DEBUG does to a node's links and messages is what its peers see,
 and is over when it is taken back. HEARSAY OFFSET is what peers are told."""
+import time
+
 import lib
 from lib.interop import harness
 from lib.interop.harness import Cluster, InteropCase
@@ -43,6 +45,21 @@ class Debug(InteropCase):
                 d for d, t in created(c.h[0], c.r[0]).items() if t != b[d]} == g,
                 5, f"{direction}: exactly these links are new")
         c.wait_equal(5, "links were killed")
+
+    def test_redis_recovers_from_a_filtered_ping_while_other_frames_arrive(self):
+        c = self.cluster
+        node, redis = c.h[1], c.r[0]
+
+        def ping_age_s():
+            node.call("PUBLISH", "c", "m")  # Redis keeps its link to a peer that sends anything
+            line, = (x for x in redis.call("CLUSTER", "NODES").splitlines() if node.id in x)
+            sent_ms = int(line.split()[4])
+            return sent_ms and time.time() - sent_ms / 1000
+
+        node.call("DEBUG", "DROP-CLUSTER-PACKET-FILTER", PING)
+        c.wait(lambda: ping_age_s() > 0.5, 20, "a PING of Redis was dropped")
+        node.call("DEBUG", "DROP-CLUSTER-PACKET-FILTER", -1)
+        c.wait(lambda: ping_age_s() == 0, 10, "Redis has received a PONG")
 
     def test_wrong_uses_are_refused(self):
         h = self.cluster.h[0]

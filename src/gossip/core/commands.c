@@ -187,6 +187,20 @@ static enum hs_cmd_err kill_link(struct hs_core *c, const struct hs_cmd *cmd)
     return HS_CMD_OK;
 }
 
+/* DEBUG DROP-CLUSTER-PACKET-FILTER. Redis repeats a lost PING only on a new link, and keeps the old
+ * link while this node sends anything. The end of a filter for PINGs therefore closes that link. */
+static void set_filter(struct hs_core *c, int64_t type)
+{
+    bool dropped_pings = core_is_filtered(c, HS_MSG_PING);
+
+    c->drop.type = type;
+    if (!dropped_pings || core_is_filtered(c, HS_MSG_PING))
+        return;
+    for (uint16_t i = 1; i < c->nodes_hi; i++)
+        if (is_used(c, i))
+            core_close_inbound(c, i);
+}
+
 static void reply_reports(struct hs_core *c, const struct hs_cmd *cmd)
 {
     uint16_t ix = core_index_find(c, cmd->id.hex);
@@ -273,7 +287,7 @@ static enum hs_cmd_err simple(struct hs_core *c, const struct hs_cmd *cmd)
         core_tree_command(c, cmd);
         return HS_CMD_OK;
     case HS_CMD_DROP_FILTER:
-        c->drop.type = cmd->dropped_type;
+        set_filter(c, cmd->dropped_type);
         return HS_CMD_OK;
     case HS_CMD_DROP_CLOSES:
         c->drop.closes_link = cmd->closes_link;

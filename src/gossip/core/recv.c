@@ -219,7 +219,7 @@ void core_recv(struct hs_core *c, const struct hs_event *ev)
     uint16_t type = counted_type(v);
     if (type < HS_MSG_TYPES)
         c->received[type]++;
-    if (c->drop.type == type || c->drop.type == -2) {
+    if (core_is_filtered(c, type)) {
         COUNT(c, filtered);
         if (c->drop.closes_link)
             drop_link(c, l);

@@ -228,6 +228,11 @@ static inline bool is_used(const struct hs_core *c, uint32_t ix)
     return c->hot[ix].gen % 2 == 1;
 }
 
+static inline bool core_is_filtered(const struct hs_core *c, uint16_t type)
+{
+    return c->drop.type == type || c->drop.type == -2;
+}
+
 static inline bool i_am_master(const struct hs_core *c)
 {
     return has_flag(c, SELF, HS_NODE_MASTER);
