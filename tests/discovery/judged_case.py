@@ -79,6 +79,9 @@ class JudgedCase(DiscoveryCase):
         passing = fleet.passing() | {(i, 0): True for i in fleet.started}
         runs = {(i, fleet.machines[i].process.pid) for i in fleet.running()}
         self.judges = {run: self.judges.get(run) or Judge(run[0], HOLD_S, now) for run in runs}
+        for judge, other in itertools.permutations(self.judges.values(), 2):
+            if other.host in fleet.reached_by(judge.host) - judge.reached:
+                judge.meet(other)
         for (i, _), judge in self.judges.items():
             judge.observe(now, set(fleet.started), fleet.reached_by(i), passing,
                           self.with_list & set(PERMANENT))  # only those are seeds

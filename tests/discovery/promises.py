@@ -27,6 +27,14 @@ class Judge:
         self.host, self.hold_s, self.now = host, hold_s, now
         self.working, self.failed, self.lost, self.helped = Since(), Since(), Since(), Since()
         self.reached, self.losses, self.answered_at = set(), [], now
+        self.reached_at = {}
+
+    def meet(self, other):
+        """A healed partition brings the other member's news. The time starts again for a lost host
+        that the other member reached later than this member did, and may still list."""
+        for host, at in other.reached_at.items():
+            if at > max(self.reached_at.get(host, -math.inf), other.now - LOST_S):
+                self.lost.pop(host, None)
 
     def observe(self, now, hosts, reached, passing, with_list):
         """`hosts` have ever run a member, and this member can reach the members on `reached`.
@@ -35,6 +43,7 @@ class Judge:
         if newly := missed - self.lost.keys():
             self.losses.append((now, newly, self.reached | reached | newly))
         self.now, self.reached = now, reached
+        self.reached_at.update(dict.fromkeys(reached, now))
         self.lost.note(missed, now)
         near = [x for x in passing if x[0] in reached]
         self.working.note([x for x in near if passing[x]], now)

@@ -64,6 +64,16 @@ class Bounds(unittest.TestCase):
             self.assertEqual(list(self.judged(bound_s - 0.1, **truth).answer(asked, listed)), [])
             self.assertIn(promise, next(self.judged(bound_s + 0.1, **truth).answer(asked, listed)))
 
+    def test_only_recent_news_across_a_healed_partition_restarts_the_time(self):
+        for lost_at, now, is_wrong in (99, 114.9, False), (99, 115.1, True), (84, 100, True):
+            judge, other = self.judged(99, {1, 2, 3}), Judge(4, HOLD_S, 0)
+            other.observe(lost_at, self.HOSTS, {4, 5}, {}, set())
+            other.observe(100, self.HOSTS, {4}, {}, set())
+            judge.meet(other)
+            for at in 100, now:
+                judge.observe(at, self.HOSTS, {1, 2, 3, 4}, {}, set())
+            self.assertEqual(any(judge.answer({(5, 80)}, {(5, 80)})), is_wrong)
+
     def test_refusals(self):
         for bound_s, truth in ((15, {"reached": {1, 2}}),
                                (15, {"reached": {1, 2, 3}, "with_list": set()}),
