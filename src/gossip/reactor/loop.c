@@ -143,6 +143,15 @@ static void end_now(struct hs_reactor *r, struct conn *c)
     conn_close(r, c, ECONNABORTED);
 }
 
+/* A subscriber's backlog is in this process, and not in the kernel. A subscriber that has been
+ * stalled for long does not delay the stop. */
+static void end_unless_draining(struct hs_reactor *r, struct conn *c)
+{
+    if (!conn_has_session(c) || !client_listens(r, c) ||
+        r->now_ms - c->clock_ms >= STOP_FLUSH_MS + STOP_DRAIN_MS)
+        end_now(r, c);
+}
+
 /* Frees a connection after the I/O back end has closed, when no completion can arrive. */
 static void abandon(struct hs_reactor *r, struct conn *c)
 {
@@ -163,6 +172,10 @@ static bool stop_progress(struct hs_reactor *r)
         set_phase(r, FLUSHING);
     }
     if (r->phase == FLUSHING && r->now_ms - r->phase_ms >= STOP_FLUSH_MS) {
+        for_each_conn(r, end_unless_draining);
+        set_phase(r, DRAINING);
+    }
+    if (r->phase == DRAINING && r->now_ms - r->phase_ms >= STOP_DRAIN_MS) {
         for_each_conn(r, end_now);
         set_phase(r, CLOSING);
     }

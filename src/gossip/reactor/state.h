@@ -28,7 +28,7 @@
 #include <stdio.h>
 #include <sys/socket.h>
 
-enum phase { RUNNING, STOPPING, FLUSHING, CLOSING };
+enum phase { RUNNING, STOPPING, FLUSHING, DRAINING, CLOSING };
 
 enum conn_kind { CONN_FREE, CONN_DIALING, CONN_BUS, CONN_CLIENT };
 
