@@ -401,7 +401,7 @@ uint32_t hs_net_reactor_of(const struct hs_net *n, struct hs_conn_id conn);
 /* Chooses the reactor for a new link. A peer's two links usually share a thread. A reactor that has
  * over a quarter more links than another gets none, because a few links can carry a whole
  * broadcast. */
-uint32_t hs_net_reactor_for(const struct hs_net *n, const char *ip);
+uint32_t hs_net_reactor_for(struct hs_net *n, const char *ip);
 
 /* Tests the required io_uring features. Returns 0, or a negative errno with the cause and a remedy
  * in `why`. After a failure, `step` names what failed. */

@@ -77,6 +77,21 @@ START_TEST(clients_and_peers_do_not_take_each_others_places)
 }
 END_TEST
 
+START_TEST(a_burst_of_links_is_spread_before_any_reactor_has_run)
+{
+    uint32_t links_n[4] = {0};
+
+    net_conf.reactors = 4;
+    fix_create();
+    for (int i = 0; i < 400; i++)
+        links_n[hs_net_reactor_for(net, "192.0.2.1")]++;
+    for (int i = 0; i < 4; i++)
+        ck_assert_uint_ge(links_n[i], 90);
+    fix_start();
+    fix_stop();
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("net places");
@@ -86,6 +101,7 @@ int main(void)
     tcase_set_timeout(tc, 120);
     tcase_add_test(tc, one_client_too_many_is_told_so);
     tcase_add_test(tc, clients_and_peers_do_not_take_each_others_places);
+    tcase_add_test(tc, a_burst_of_links_is_spread_before_any_reactor_has_run);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }

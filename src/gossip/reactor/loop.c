@@ -86,6 +86,9 @@ static void take_out(struct hs_reactor *r)
     }
     if (pubsub > 0)
         atomic_fetch_add_explicit(&r->flow.taken, pubsub, memory_order_relaxed);
+    if (atomic_load_explicit(&r->offered_n, memory_order_relaxed) > 0 &&
+        hs_out_ring_size(&r->out) == 0)
+        atomic_store_explicit(&r->offered_n, 0, memory_order_relaxed);
 }
 
 static void deliver(struct hs_reactor *r)

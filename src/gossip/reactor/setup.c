@@ -304,13 +304,16 @@ struct hs_port hs_net_port(struct hs_net *n, uint32_t reactor)
     };
 }
 
+/* Without the offered links, a reactor that waits for a core would get a whole burst. */
 static uint64_t links_of(const struct hs_net *n, uint32_t reactor)
 {
-    return atomic_load_explicit(&n->reactors[reactor].counts[COUNT_buses_now],
-                                memory_order_relaxed);
+    const struct hs_reactor *r = &n->reactors[reactor];
+
+    return atomic_load_explicit(&r->counts[COUNT_buses_now], memory_order_relaxed) +
+           atomic_load_explicit(&r->offered_n, memory_order_relaxed);
 }
 
-uint32_t hs_net_reactor_for(const struct hs_net *n, const char *ip)
+uint32_t hs_net_reactor_for(struct hs_net *n, const char *ip)
 {
     enum { EXCESS_PART = 4 }; /* a hash spreads hundreds of addresses more evenly than this */
     uint32_t hashed = (uint32_t)(hs_hash(ip, strlen(ip)) % n->conf.reactors), idlest = hashed;
@@ -318,8 +321,10 @@ uint32_t hs_net_reactor_for(const struct hs_net *n, const char *ip)
     for (uint32_t i = 0; i < n->conf.reactors; i++)
         idlest = links_of(n, i) < links_of(n, idlest) ? i : idlest;
     uint64_t least_n = links_of(n, idlest);
+    uint32_t chosen = links_of(n, hashed) > least_n + least_n / EXCESS_PART ? idlest : hashed;
 
-    return links_of(n, hashed) > least_n + least_n / EXCESS_PART ? idlest : hashed;
+    atomic_fetch_add_explicit(&n->reactors[chosen].offered_n, 1, memory_order_relaxed);
+    return chosen;
 }
 
 bool hs_net_has_subscribers(const struct hs_net *n, uint32_t reactor)

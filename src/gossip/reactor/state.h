@@ -372,6 +372,7 @@ struct hs_reactor {
     alignas(HS_CACHE_LINE) net_count counts[COUNTERS_N];
     net_count verdicts[HS_WIRE_ERRS];
     _Atomic uint32_t assigned_n;  /* its clients, including `arrivals` */
+    _Atomic uint32_t offered_n;   /* links assigned since `out` was last empty */
     _Atomic int64_t worst_lag_ms; /* among its stalled clients */
     atomic_int tid;
     atomic_bool is_lingering; /* QUEUE_PUSHES waits (linger.c) */

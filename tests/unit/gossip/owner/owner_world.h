@@ -53,7 +53,7 @@ uint32_t hs_net_reactor_of(const struct hs_net *n, struct hs_conn_id conn)
     return 0;
 }
 
-uint32_t hs_net_reactor_for(const struct hs_net *n, const char *ip)
+uint32_t hs_net_reactor_for(struct hs_net *n, const char *ip)
 {
     (void)n, (void)ip;
     return 0;
