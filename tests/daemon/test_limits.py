@@ -19,6 +19,7 @@ from lib.daemon import Node, with_limit
 
 PATIENCE_S = 30
 ENOUGH_MB = 576  # of address space for two reactors; they need between 528 and 544 MB
+SIZES = "--cluster-nodes-max", 7400, "--maxclients", 5000  # the defaults follow `ulimit -Hn`
 
 
 class Starts(lib.Case):
@@ -27,7 +28,7 @@ class Starts(lib.Case):
         refused = 0
         for megabytes in (32, 40, 48, 56, 64, 96, 128, 160, 192, 256,
                           *range(296, 344, 8), 360, 384, 512, ENOUGH_MB):
-            node = Node("--reactors", 2, preexec_fn=with_limit(
+            node = Node("--reactors", 2, *SIZES, preexec_fn=with_limit(
                 resource.RLIMIT_AS, megabytes << 20))
             try:
                 node.start()
