@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
 # test: group=alone jobs=nightly
+# may skip: needs a real CPU
 """--explain predicts the CPU time that the load tool measures, within 30 %.
 
 None of these loads was used to fit the model. The machine must be idle.
 """
 import json
+import os
 import re
 import subprocess
+import unittest
 
 import lib
 from lib.daemon import HEARSAYD, Node
@@ -16,6 +19,8 @@ LOADS = ("--peers 700 --churn 50 --queries 500",
          "--peers 15000 --services 6 --churn 250 --queries 2000 --rate 500 --payload 500")
 
 
+@unittest.skipIf(os.environ.get("HS_GUEST") == "emulated",
+                 "needs a real CPU: an emulated clock charges nothing for cache misses or wake-ups")
 class Cpu(lib.Case):
     def ratio(self, *load):
         """The predicted CPU time, divided by the measured CPU time."""
