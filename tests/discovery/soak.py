@@ -21,7 +21,7 @@ from streams import Streams
 
 SEED, SECONDS = int(os.environ.get("HS_SEED", time.time())), int(os.environ["HS_SECONDS"])
 ROUNDS, RECOVERY_S, LASTING = 3, 30, (1, 6)
-GROWTH_MIB = 6  # after the first round; a longer partition takes more of the repair buffer
+GROWTH_MIB = 6  # after the first round; the repair buffer's index of 2 MiB is still filling
 MORE_DESCRIPTORS = 6  # visitors and service checks come and go
 
 
