@@ -1,4 +1,4 @@
-/* orders.c - the main thread's commands to the owner thread. */
+/* orders.c - the main thread's commands to the owner thread, and its waits before a stop. */
 #include "daemon_int.h"
 
 #include <time.h>
@@ -31,6 +31,21 @@ static struct hs_cmd last_command(struct daemon *d)
                     (d->stop == DAEMON_TERMINATES && view->conf.restart_on_terminate);
     hs_snapshot_end(d->snapshot, daemon_reader(d, READER_MAIN));
     return restarts ? restart : (struct hs_cmd){.type = HS_CMD_LEAVE, .is_stopping = true};
+}
+
+void daemon_await_clients(struct daemon *d)
+{
+    enum { CATCH_UP_MS = 4000 };
+    int64_t until_ms = hs_clock().mono.ms + CATCH_UP_MS;
+
+    while (hs_net_has_stalled_clients(d->net)) {
+        if (sleep_before(until_ms))
+            continue;
+        hs_log(HS_LOG_NOTICE,
+               "Clients still lag after %d ms, and may lose their remaining output at this stop.",
+               CATCH_UP_MS);
+        return;
+    }
 }
 
 void daemon_leave(struct daemon *d)

@@ -71,20 +71,22 @@ class Closes(FleetCase):
         self.assertTrue(inbox.at_eof())
         self.assertNotIn("Invalid argument", node.read_log())
 
-    def test_a_stop_waits_up_to_5_s_for_subscribers_that_lag(self):
-        node = self.node().start()
+    def test_a_member_keeps_serving_while_its_stop_waits_for_subscribers_that_lag(self):
+        node = self.node("--fleet", "closes").start()
         paused, stuck = self.subscriber(node), self.subscriber(node)
         messages = [f"{i:020000}" for i in range(100)]
         for message in messages:
             self.assertEqual(node.call("PUBLISH", "c", message), 2)
-        node.process.terminate()
-        time.sleep(2.5)
+        node.process.send_signal(signal.SIGUSR2)
+        time.sleep(1.5)
+        self.assertEqual(node.call("PING"), "PONG")
         self.assertTrue([paused.read()[2] for _ in messages] == messages)
         self.assertTrue(paused.at_eof())
         self.assertEqual(node.process.wait(15), 0)
         with self.assertRaises(ConnectionError):
             for _ in messages:
                 stuck.read()
+        self.assertIn("Clients still lag", node.read_log())
 
 
 class ClosesWithEpoll(Closes):

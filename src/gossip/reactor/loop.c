@@ -146,15 +146,6 @@ static void end_now(struct hs_reactor *r, struct conn *c)
     conn_close(r, c, ECONNABORTED);
 }
 
-/* A subscriber's backlog is in this process, and not in the kernel. A subscriber that has been
- * stalled for long does not delay the stop. */
-static void end_unless_draining(struct hs_reactor *r, struct conn *c)
-{
-    if (!conn_has_session(c) || !client_listens(r, c) ||
-        r->now_ms - c->clock_ms >= STOP_FLUSH_MS + STOP_DRAIN_MS)
-        end_now(r, c);
-}
-
 /* Frees a connection after the I/O back end has closed, when no completion can arrive. */
 static void abandon(struct hs_reactor *r, struct conn *c)
 {
@@ -175,10 +166,6 @@ static bool stop_progress(struct hs_reactor *r)
         set_phase(r, FLUSHING);
     }
     if (r->phase == FLUSHING && r->now_ms - r->phase_ms >= STOP_FLUSH_MS) {
-        for_each_conn(r, end_unless_draining);
-        set_phase(r, DRAINING);
-    }
-    if (r->phase == DRAINING && r->now_ms - r->phase_ms >= STOP_DRAIN_MS) {
         for_each_conn(r, end_now);
         set_phase(r, CLOSING);
     }
@@ -268,6 +255,7 @@ static void sleep_or_go_on(struct hs_reactor *r, int64_t max_ms)
     if (r->net->shares_cores && conn_queued_clients(r) + r->queued_clients.n > 0)
         sched_yield();
     atomic_store_explicit(&r->waits, waits_for_frames(r), memory_order_relaxed);
+    atomic_store_explicit(&r->has_stalled, r->stalled.n > 0, memory_order_relaxed);
     hs_doze_begin(&r->wake.doze);
     if (has_arrivals(r))
         wait_ms = 0;

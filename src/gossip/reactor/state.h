@@ -28,7 +28,7 @@
 #include <stdio.h>
 #include <sys/socket.h>
 
-enum phase { RUNNING, STOPPING, FLUSHING, DRAINING, CLOSING };
+enum phase { RUNNING, STOPPING, FLUSHING, CLOSING };
 
 enum conn_kind { CONN_FREE, CONN_DIALING, CONN_BUS, CONN_CLIENT };
 
@@ -377,7 +377,8 @@ struct hs_reactor {
     atomic_int tid;
     atomic_bool is_lingering; /* QUEUE_PUSHES waits (linger.c) */
     atomic_bool has_subscribers;
-    atomic_bool waits; /* the reactor waits for the owner thread to return frames */
+    atomic_bool waits;        /* the reactor waits for the owner thread to return frames */
+    _Atomic bool has_stalled; /* `stalled` held a client at the end of the last iteration */
     struct hs_pubsub_flow flow;
     atomic_int_least64_t turned_ms; /* when the latest loop iteration began */
 };

@@ -94,7 +94,6 @@ void slow_clients_time_pause(struct hs_reactor *r);
 /* Whether a stopping node closes this client now. */
 bool dismissal_is_due(const struct hs_reactor *r, const struct conn *c);
 void dismissal_review(struct hs_reactor *r);
-bool client_listens(const struct hs_reactor *r, const struct conn *c);
 
 /* ---- linger.c ---- */
 /* Call when deliveries have started to fill QUEUE_PUSHES. */

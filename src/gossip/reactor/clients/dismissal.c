@@ -13,20 +13,15 @@ void hs_net_dismiss_clients(struct hs_net *n)
     hs_net_wake(n, 0);
 }
 
-bool client_listens(const struct hs_reactor *r, const struct conn *c)
-{
-    const struct hs_client_ops *ops = &r->net->ops;
-
-    return c->client->session != NULL && ops->listens != NULL && ops->listens(c->client->session);
-}
-
 bool dismissal_is_due(const struct hs_reactor *r, const struct conn *c)
 {
     const struct client *cl = c->client;
+    const struct hs_client_ops *ops = &r->net->ops;
 
     if (!r->is_dismissing || cl->session == NULL || cl->waiting || c->run == RUN_QUEUED)
         return false;
-    return (cl->has_published || !client_listens(r, c)) && c->input_n == 0 && !conn_has_unread(c);
+    return (cl->has_published || ops->listens == NULL || !ops->listens(cl->session)) &&
+           c->input_n == 0 && !conn_has_unread(c);
 }
 
 /* A shared socket queues new clients for the next process. Any other socket refuses them. */
