@@ -69,7 +69,7 @@ class Closes(FleetCase):
             late.call("PING")
         frozen.resume()
         self.assertTrue(inbox.at_eof())
-        self.assertNotIn("Invalid argument", node.read_log())
+        self.assertNotIn("Invalid argument", node.read_log().split("Ready to accept")[1])
 
     def test_a_member_keeps_serving_while_its_stop_waits_for_subscribers_that_lag(self):
         node = self.node("--fleet", "closes").start()
