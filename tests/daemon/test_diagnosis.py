@@ -141,8 +141,8 @@ class Conditions(Hosts):
     def test_a_held_publisher_names_the_lossy_zone(self):
         """A publisher would outrun a single slow member."""
         node, *far = self.fleet("abb", LossySwitch(0.02, 0, 0))
-        for member in far:
-            firewall(member.place, "ip length > 500 limit rate over 300 kbytes/second drop")
+        for member in far:  # a link's backlog of about 200 kB must last over a second
+            firewall(member.place, "ip length > 500 limit rate over 120 kbytes/second drop")
         stop = threading.Event()
 
         def publish():

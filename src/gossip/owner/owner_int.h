@@ -334,6 +334,8 @@ void owner_publishes_resume(struct hs_owner *o);
 bool owner_publishes_ready(const struct hs_owner *o);
 /* Whether the first delayed PUBLISH waits for other nodes, so polling cannot help. */
 bool owner_publishes_await_cluster(const struct hs_owner *o);
+/* Whether most links with pub/sub have a backlog, which also delays publishers. */
+bool owner_links_are_behind(const struct hs_owner *o);
 /* At shutdown, refuses the delayed PUBLISH requests. */
 void owner_publishes_abandon(struct hs_owner *o);
 /* Tells the core about waiting publishers and about a backlog of deliveries. */

@@ -48,19 +48,25 @@ static uint32_t part_of(const struct hs_owner *o, const struct hs_request *req, 
     return n;
 }
 
-/* Whether all reactors, and at least half of the links, keep up with pub/sub. */
-static bool reactors_take(const struct hs_owner *o)
+bool owner_links_are_behind(const struct hs_owner *o)
 {
     uint32_t links = 0, behind = 0;
-    /* Local publishers must not sustain a backlog, which would starve remote publishers. */
-    bool all = !owner_deliveries_have_backlog(o) && !o->has_backlog;
     for (uint32_t r = 0; r < o->ports_n; r++) {
         const struct hs_pubsub_flow *flow = o->ports[r].ends.flow;
-        all = all && owner_port_takes_pubsub(&o->ports[r]);
         links += atomic_load_explicit(&flow->links, memory_order_relaxed);
         behind += atomic_load_explicit(&flow->behind, memory_order_relaxed);
     }
-    return all && behind <= links / 2;
+    return behind > links / 2;
+}
+
+/* Whether all reactors, and at least half of the links, keep up with pub/sub. */
+static bool reactors_take(const struct hs_owner *o)
+{
+    /* Local publishers must not sustain a backlog, which would starve remote publishers. */
+    bool all = !owner_deliveries_have_backlog(o) && !o->has_backlog;
+    for (uint32_t r = 0; r < o->ports_n; r++)
+        all = all && owner_port_takes_pubsub(&o->ports[r]);
+    return all && !owner_links_are_behind(o);
 }
 
 static bool awaits_cluster(const struct hs_owner *o, const struct hs_request *req)

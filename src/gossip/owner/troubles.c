@@ -53,9 +53,11 @@ static void review_broadcasts(struct hs_owner *o)
     if (lagging != NULL)
         t->shown.lagging = *lagging;
     if (o->publishes != NULL) {
-        const struct hs_node_id *awaited =
-            owner_publishes_await_cluster(o) ? hs_core_slowest_peer(o->core, &t->shown.awaits_relay)
-                                             : NULL;
+        bool awaits_link = owner_links_are_behind(o), is_relay = false;
+        const struct hs_node_id *awaited = awaits_link || owner_publishes_await_cluster(o)
+                                               ? hs_core_slowest_peer(o->core, &is_relay)
+                                               : NULL;
+        t->shown.awaits_relay = is_relay && !awaits_link;
         t->shown.awaited = awaited != NULL ? *awaited : (struct hs_node_id){{0}};
     }
     weigh(o, &t->shown.publishers_wait, &t->wait_ms, o->publishes != NULL);
