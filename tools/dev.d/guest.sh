@@ -95,6 +95,12 @@ busybox reboot -f
 END
 }
 
+# Without the processor's support, /dev/kvm can belong to a software hypervisor such as PVM. A stock
+# kernel does not boot there.
+guest_has_kvm() {
+    grep -qwE 'vmx|svm' /proc/cpuinfo && [ -c /dev/kvm ] && (: <>/dev/kvm) 2>/dev/null
+}
+
 # guest_run PLACE COMMAND...
 guest_run() (
     local kernel=$ROOT/build-on/$1 machine kind status
@@ -102,7 +108,7 @@ guest_run() (
     WORK=$(mktemp -d "$ROOT/build-on/guest.XXXXXX")
     trap 'rm -rf "$WORK"' EXIT
     [ -d "$kernel" ] || guest_fetch "${KERNELS[$1]}" "$kernel" "$WORK"
-    if [ -c /dev/kvm ] && (: <>/dev/kvm) 2>/dev/null; then
+    if guest_has_kvm; then
         kind=KVM
         machine=(-accel kvm -cpu host -smp "$JOBS")
     else # The clock counts 1 ns per instruction, so that timeouts hold however slow the host is.
