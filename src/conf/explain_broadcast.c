@@ -118,9 +118,10 @@ static void print_bandwidth(const struct broadcast *b)
     }
 }
 
+/* The limit must also hold for a publisher whose messages share no frames. */
 static void print_window(const struct broadcast *b)
 {
-    double messages = (double)WINDOW_BYTES / message_bytes(b);
+    double messages = (double)WINDOW_BYTES / (b->payload + BODY_BYTES + HS_RUN_HDR_LEN);
 
     printf("\nOne publisher sends at most 1 MiB per round trip to the farthest zone. At %d ms,\n"
            "that is %.0f messages per second. This rate needs a round trip below %.1f ms.\n",
