@@ -70,7 +70,7 @@ class Releases(FleetCase):
 
 
 class PlannedRestart(Releases):
-    """Needs version 1.7 or later."""
+    """Needs version 1.8 or later."""
 
     def test_planned_restarts_keep_sockets_and_results_on_the_way_up_and_down(self):
         first, = self.cluster(1, *self.flags, program=(OLD,))
@@ -92,6 +92,29 @@ class PlannedRestart(Releases):
                 node.start()
                 self.assertIn(b"passing", waiting.recv(4096))
         self.assertFalse({"+left", "+pfail", "+fail"} & set(events(first)))
+
+    def test_the_checkpoint_keeps_the_answers_on_the_way_up_and_down(self):
+        """No peer runs, so only the checkpoint has the list."""
+        def answers():
+            return states(node), node.call("HEARSAY", "SERVICES")
+
+        nodes = node, *peers, lost = self.cluster(
+            4, *self.flags, "--fleet-restart-grace", "2min", program=(OLD,))
+        lost_id = my_id(lost)
+        lost.stop(signal.SIGKILL)
+        self.wait(lambda: states(node)[lost_id] == "fail")
+        for peer in peers:
+            peer.stop(signal.SIGUSR2)
+        self.wait(lambda: "member-failed" in str(answers()))
+        before = answers()
+        self.assertEqual((sorted(before[0].values()), len(before[1])),
+                         (["fail", "ok", "ok", "ok"], len(nodes)))
+        for program in HEARSAYD, OLD:
+            node.stop(signal.SIGUSR2)
+            node.program = (program,)
+            node.start()
+            self.wait(lambda: services(node) is not None)
+            self.assertEqual(answers(), before)
 
 
 class RollingUpgrade(Releases):
