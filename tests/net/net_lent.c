@@ -3,6 +3,7 @@
 #include "net_fixture.h"
 
 #include <dirent.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
 
 static uint8_t frame[8192];
@@ -89,10 +90,13 @@ static int other_end(int fd)
 /* Sends one more frame than there are receive buffers, to an owner that keeps every frame. */
 static void lend_all_buffers(int fd)
 {
-    int whole = FULL_LEN;
+    int own = other_end(fd), whole = FULL_LEN, window = 5 * FULL_LEN;
 
-    /* Before Linux 6.15, the ring receives each segment even while the reactor is held. */
-    ck_assert_int_eq(setsockopt(other_end(fd), SOL_SOCKET, SO_RCVLOWAT, &whole, sizeof(whole)), 0);
+    /* Before Linux 6.15, the ring receives each segment even while the reactor is held. TCP ignores
+     * the low-water mark while the window has room for only one more segment. */
+    ck_assert_int_eq(setsockopt(own, SOL_SOCKET, SO_RCVBUF, &window, sizeof(window)), 0);
+    ck_assert_int_eq(setsockopt(own, IPPROTO_TCP, TCP_WINDOW_CLAMP, &window, sizeof(window)), 0);
+    ck_assert_int_eq(setsockopt(own, SOL_SOCKET, SO_RCVLOWAT, &whole, sizeof(whole)), 0);
     on_frame = keep;
     for (uint32_t i = 0; i <= BUFFERS_N; i++) {
         fix_hold(); /* a frame that arrives in two parts is copied */
