@@ -129,11 +129,18 @@ static void for_each_conn(struct hs_reactor *r, void (*f)(struct hs_reactor *, s
             f(r, &r->conns[i]);
 }
 
+/* A wait for such a client would add STOP_FLUSH_MS to the downtime of every restart. */
+static bool is_stuck_client(const struct hs_reactor *r, const struct conn *c)
+{
+    return c->kind == CONN_CLIENT && c->sending && list_has(c, LINK_STALLED) &&
+           r->now_ms - c->client->stalled_ms >= STOP_FLUSH_MS;
+}
+
 static void end_when_sent(struct hs_reactor *r, struct conn *c)
 {
     if (c->life == LIFE_CLOSING)
         return;
-    if (c->kind == CONN_DIALING) {
+    if (c->kind == CONN_DIALING || is_stuck_client(r, c)) {
         conn_close(r, c, ECONNABORTED);
         return;
     }
