@@ -138,7 +138,8 @@ struct daemon {
     uint32_t grace_ms;   /* of the planned restart that this process has announced, or 0 */
     bool has_checkpoint; /* the file had contents at the start */
     struct hs_save *checkpoint_save;
-    atomic_bool has_shutdown; /* a client has sent SHUTDOWN */
+    atomic_bool has_shutdown;     /* a client has sent SHUTDOWN */
+    atomic_bool has_shutdown_now; /* the same with NOW */
 };
 
 /* Each thread that reads a snapshot needs a reader number of its own. The reactors have the first
@@ -296,7 +297,9 @@ void daemon_signals_defer(void);
  * the watchdog. Returns an exit code. */
 int daemon_signals_wait(struct daemon *d);
 /* From any thread: ends daemon_signals_wait(). */
-void daemon_signals_stop(void *daemon);
+void daemon_signals_stop(void *daemon, bool is_now);
+/* Whether SHUTDOWN NOW or a further SIGINT has arrived. Consumes that signal. */
+bool daemon_signals_hurry(struct daemon *d);
 /* From here a second SIGINT ends the process at once. */
 void daemon_signals_last(void);
 

@@ -113,8 +113,8 @@ static int serve(struct daemon *d)
         code = daemon_signals_wait(d);
         daemon_supervise_stopping(&d->conf);
     }
-    daemon_signals_last();
     daemon_await_clients(d);
+    daemon_signals_last();
     daemon_leave(d);
     daemon_join_stop(d);
     daemon_plugins_stop(d, HS_STOP_FINISH);

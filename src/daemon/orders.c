@@ -38,7 +38,12 @@ void daemon_await_clients(struct daemon *d)
     enum { CATCH_UP_MS = 4000 };
     int64_t until_ms = hs_clock().mono.ms + CATCH_UP_MS;
 
-    while (hs_net_has_stalled_clients(d->net)) {
+    if (!hs_net_has_stalled_clients(d->net) || daemon_signals_hurry(d))
+        return;
+    hs_log(HS_LOG_NOTICE,
+           "Waiting up to %d ms for clients that lag. SIGINT or SHUTDOWN NOW ends this wait.",
+           CATCH_UP_MS);
+    while (hs_net_has_stalled_clients(d->net) && !daemon_signals_hurry(d)) {
         if (sleep_before(until_ms))
             continue;
         hs_log(HS_LOG_NOTICE,

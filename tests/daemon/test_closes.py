@@ -7,7 +7,7 @@ import socket
 import time
 
 import lib
-from lib.fleet_case import FleetCase
+from lib.fleet_case import FleetCase, my_id, states
 from lib.resp import encode
 
 ASK = encode("HEARSAY", "ASK", "c", "m", "REPLIES", "TIMEOUT", 60000)
@@ -87,6 +87,27 @@ class Closes(FleetCase):
             for _ in messages:
                 stuck.read()
         self.assertIn("Clients still lag", node.read_log())
+
+    def member_with_stuck_subscriber(self):
+        peer, node = self.cluster(2, "--fleet", "closes")
+        self.subscriber(node)
+        for _ in range(100):
+            self.assertEqual(node.call("PUBLISH", "c", "x" * 20000), 1)
+        return node, peer
+
+    def test_a_second_sigint_or_shutdown_now_ends_the_wait_and_the_member_leaves(self):
+        for ends_by_signal in True, False:
+            node, peer = self.member_with_stuck_subscriber()
+            node_id = my_id(node)
+            node.process.send_signal(signal.SIGINT)
+            self.wait(lambda: "Waiting up to 4000 ms for clients" in node.read_log())
+            if ends_by_signal:
+                node.process.send_signal(signal.SIGINT)
+            else:
+                self.enterContext(node.connect()).sendall(encode("SHUTDOWN", "NOW"))
+            self.assertEqual(node.process.wait(15), 0)
+            self.assertNotIn("Clients still lag", node.read_log())
+            self.wait(lambda: states(peer)[node_id] == "left")
 
 
 class ClosesWithEpoll(Closes):

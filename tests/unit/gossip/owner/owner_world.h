@@ -142,9 +142,10 @@ static struct hs_snapshot *snapshot;
 static pthread_t thread;
 static atomic_uint shutdowns;
 
-static void on_shutdown(void *ctx)
+static void on_shutdown(void *ctx, bool is_now)
 {
     (void)ctx;
+    (void)is_now;
     atomic_fetch_add(&shutdowns, 1);
 }
 
