@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
 """Measures hearsayd beside Redis and Valkey with hearsay-bench.
 
-    report [NAME...]   measures and rewrites the tables `servers` and `broadcast` of
-                       docs/reference/measurements.md; a case's name selects its whole table
+    report             measures and rewrites the table `servers` of docs/reference/measurements.md
     compare [CASE...]  prints a longer table, with the owner thread and an echo server as baseline
     grow [PEERS...]    prints cost against the number of peers
 
-Every round of a case runs each server once, so the servers alternate. A table is rewritten only if
+Every round of a case runs each server once, so the servers alternate. The table is rewritten only if
 hearsayd has completed each of its cases, so all its rows come from one build and one machine.
 """
 import argparse
@@ -23,6 +22,7 @@ from bench_runs import BUILD, BUSY_CORES, ECHO, HEARSAYD, ROOT, VALKEY, Failure,
 from bench_table import Measure, Rounds, caveats, row, short, table
 
 PEER_PROGRAMS = ("redis-server", f"{ROOT}/peers/redis-8.8/redis-server", VALKEY)
+TABLE = "servers"
 LARGEST = 9950  # peers whose two links fit under 20,000 descriptors, the usual hard limit
 
 
@@ -121,14 +121,8 @@ def all_cases(s: Sizes) -> list[Case]:
 
 def page_cases(s: Sizes) -> list[Case]:
     cases = [case._replace(measures=tuple(m for m in case.measures if m.is_on_page))
-             for case in all_cases(s)]
+             for case in all_cases(s) if not isinstance(case.load, Broadcast)]
     return [case for case in cases if case.measures]
-
-
-def page_tables(s: Sizes) -> dict[str, list[Case]]:
-    cases = page_cases(s)
-    return {"servers": [case for case in cases if case.name != "broadcast"],
-            "broadcast": [case for case in cases if case.name == "broadcast"]}
 
 
 class Results:
@@ -224,15 +218,13 @@ def compare(args: argparse.Namespace, results: Results) -> None:
 
 
 def report(args: argparse.Namespace, results: Results) -> None:
-    tables, deadline = page_tables(results.sizes), time.monotonic() + args.seconds
-    require_known(args.names, [*tables, *(case.name for case in page_cases(results.sizes))])
-    for name, cases in tables.items():
-        if not args.names or {name, *(case.name for case in cases)} & set(args.names):
-            published.split(args.page, name)
-            run_cases(cases, args.rounds, deadline, results)
-            if not all(map(results.is_complete, cases)):
-                raise Failure(f"a case of hearsayd is missing, so the table '{name}' is unchanged")
-            published.write_table(args.page, name, results.text(cases))
+    cases = page_cases(results.sizes)
+    require_known(args.names, [TABLE])
+    published.split(args.page, TABLE)
+    run_cases(cases, args.rounds, time.monotonic() + args.seconds, results)
+    if not all(map(results.is_complete, cases)):
+        raise Failure(f"a case of hearsayd is missing, so the table '{TABLE}' is unchanged")
+    published.write_table(args.page, TABLE, results.text(cases))
 
 
 def grow(sizes: Sequence[int], results: Results) -> None:

@@ -16,7 +16,7 @@ import derived
 import picture_paced
 import picture_scaling
 import published
-from bench_runs import BUILD, ROOT, VALKEY, Failure
+from bench_runs import BUILD, ROOT, Failure
 
 LOGS = BUILD / "bench-all"
 LANES = 2  # simulations run in virtual time, so they can share the machine
@@ -38,8 +38,7 @@ TABLES = {
     "thousand": script(4, "fleets.py", "thousand", "--rounds", 1),
     "scaling": script(6, "scaling.py"),
     "backends": script(4, "backends.py"),
-    "servers": script(19, "bench.py", "report", "servers"),
-    "broadcast": script(10, "bench.py", "report", "broadcast", "--peer", VALKEY),
+    "servers": script(19, "bench.py", "report"),
     **{name: script(minutes, "transcribe.py", name) for name, minutes in (
         ("agents", 1), ("guards", 5), ("consul", 3), ("crowd", 8))},
     "recovery": script(12, "recovery.py", "--serf", "serf", "--build", BUILD,

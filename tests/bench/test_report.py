@@ -40,10 +40,10 @@ class Rows(unittest.TestCase):
                          ["0", "0.036", "1.0", "10", "300", "170,000"])
 
     def test_the_page_has_the_rows_that_a_report_writes(self):
-        for name, cases in bench.page_tables(bench.TINY).items():
-            lines = published.split(published.MEASUREMENTS, name)[1].splitlines()
-            titles = [line.split("|")[2].strip() for line in lines if line.startswith("| ")]
-            self.assertEqual(titles[1:], [m.title for case in cases for m in case.measures])
+        lines = published.split(published.MEASUREMENTS, bench.TABLE)[1].splitlines()
+        titles = [line.split("|")[2].strip() for line in lines if line.startswith("| ")]
+        self.assertEqual(titles[1:],
+                         [m.title for case in bench.page_cases(bench.TINY) for m in case.measures])
 
     def test_every_round_runs_every_server_that_has_not_failed(self):
         results = bench.Results([Server("A", "a"), Server("B", "b")], bench.TINY, None)
@@ -74,13 +74,12 @@ class Program(unittest.TestCase):
         held = tempfile.TemporaryDirectory()
         self.addCleanup(held.cleanup)
         self.page = pathlib.Path(held.name, "page")
-        self.page.write_text("before\n<!-- servers -->\nold\n<!-- end servers -->\n"
-                             "<!-- broadcast -->\nold\n<!-- end broadcast -->\nafter\n")
+        self.page.write_text("before\n<!-- servers -->\nold\n<!-- end servers -->\nafter\n")
         self.command = ["env", "--default-signal", sys.executable, ROOT / "bench/scripts/bench.py",
                         "--tiny", "--rounds", "1", "--peer", "redis-server", "--page", self.page,
                         "--log", self.page.with_name("log")]
 
-    def test_a_report_fills_both_tables_and_records_their_machine(self):
+    def test_a_report_fills_its_table_and_records_the_machine(self):
         subprocess.run([*self.command, "report"], check=True, stdout=subprocess.DEVNULL,
                        timeout=250)
         text = self.page.read_text()
@@ -88,22 +87,22 @@ class Program(unittest.TestCase):
         for missing in ("| - |", "failed", "\nold\n"):
             self.assertNotIn(missing, text)
         self.assertEqual({name: of["machine"] for name, of in published.origins(self.page).items()},
-                         dict.fromkeys(("servers", "broadcast"), published.machine()))
+                         {"servers": published.machine()})
 
-    def test_a_named_table_has_three_rounds_and_the_other_table_stays(self):
+    def test_a_compared_case_has_three_rounds_and_the_table_stays(self):
         command = [word for word in self.command if word not in ("--rounds", "1")]
-        subprocess.run([*command, "report", "broadcast"], check=True, stdout=subprocess.DEVNULL,
-                       timeout=120)
-        self.assertRegex(self.page.read_text(),
-                         r"encrypted \(3 rounds\) \|[^|]*(\| \S+ \(\S+ to \S+\) ){3}\|")
+        text = subprocess.check_output([*command, "compare", "broadcast"], text=True, timeout=120)
+        self.assertRegex(text, r"encrypted \(3 rounds\) \|[^|]*(\| \S+ \(\S+ to \S+\) ){3}\|")
+        for missing in ("| - |", "failed"):
+            self.assertNotIn(missing, text)
         self.assertEqual(published.split(self.page, "servers")[1], "\nold\n")
 
     def test_no_round_starts_after_the_time_limit_and_the_table_stays(self):
         done = subprocess.run([*self.command, "--seconds", "0", "report"], text=True,
                               capture_output=True, timeout=60, check=False)
         self.assertEqual(done.stdout.count("No time for a round"),
-                         len(bench.page_tables(bench.TINY)["servers"]))
-        self.assertEqual((done.returncode, self.page.read_text().count("\nold\n")), (1, 2))
+                         len(bench.page_cases(bench.TINY)))
+        self.assertEqual((done.returncode, self.page.read_text().count("\nold\n")), (1, 1))
 
     def test_a_flood_without_a_reply_is_a_failure_and_not_a_cost_of_zero(self):
         flood = bench.all_cases(bench.TINY)[0]
