@@ -371,23 +371,6 @@ START_TEST(a_stop_lets_queued_replies_leave)
 }
 END_TEST
 
-START_TEST(a_stop_does_not_wait_for_a_client_that_is_already_stuck)
-{
-    static char buf[900000];
-
-    start();
-    int stuck = peer_connect(client_port), idle = peer_connect(client_port);
-    say(stuck, "big 900000\n");
-    FIX_UNTIL(hs_net_has_stalled_clients(net) && atomic_load(&open_n) == 2);
-    fix_play_ms(1100);
-    fix_push(0, &(struct hs_out){.kind = HS_OUT_STOP});
-    expect_end(idle);
-    ck_assert(!peer_read(stuck, buf, sizeof(buf)));
-    close(stuck);
-    stop();
-}
-END_TEST
-
 int main(void)
 {
     Suite *s = suite_create("net clients");
@@ -412,7 +395,6 @@ int main(void)
     tcase_add_test(tc, a_unix_socket_is_known_as_one_and_a_session_may_be_refused);
     tcase_add_test(tc, what_the_kernel_offers_is_said_in_a_sentence);
     tcase_add_test(tc, a_stop_lets_queued_replies_leave);
-    tcase_add_test(tc, a_stop_does_not_wait_for_a_client_that_is_already_stuck);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }

@@ -130,17 +130,17 @@ static void for_each_conn(struct hs_reactor *r, void (*f)(struct hs_reactor *, s
 }
 
 /* A wait for such a client would add STOP_FLUSH_MS to the downtime of every restart. */
-static bool is_stuck_client(const struct hs_reactor *r, const struct conn *c)
+static bool has_old_backlog(const struct hs_reactor *r, const struct conn *c)
 {
-    return c->kind == CONN_CLIENT && c->sending && list_has(c, LINK_STALLED) &&
-           r->now_ms - c->client->stalled_ms >= STOP_FLUSH_MS;
+    return c->kind == CONN_CLIENT && c->client != NULL && c->client->backlog_ms != 0 &&
+           r->now_ms - c->client->backlog_ms >= STOP_FLUSH_MS;
 }
 
 static void end_when_sent(struct hs_reactor *r, struct conn *c)
 {
     if (c->life == LIFE_CLOSING)
         return;
-    if (c->kind == CONN_DIALING || is_stuck_client(r, c)) {
+    if (c->kind == CONN_DIALING || has_old_backlog(r, c)) {
         conn_close(r, c, ECONNABORTED);
         return;
     }

@@ -151,6 +151,7 @@ struct client {
     uint32_t owed_n;                 /* the unsent part of the output that lag_ms refers to */
     int64_t lag_ms;     /* how long that output has waited for the client, in earlier stalls */
     int64_t stalled_ms; /* when the current stall began */
+    int64_t backlog_ms; /* when the socket was first full since `out` was last empty; or 0 */
 };
 
 /* Rate limiter for one kind of log line. */

@@ -26,6 +26,8 @@ void client_track_stall(struct hs_reactor *r, struct conn *c)
     struct client *cl = c->client;
     bool is_stalled = c->life != LIFE_CLOSING && (c->sending || cl->deferred.len > 0);
 
+    if (c->sending && cl->out.len > 0 && cl->backlog_ms == 0)
+        cl->backlog_ms = r->now_ms;
     if (is_stalled == list_has(c, LINK_STALLED))
         return;
     if (is_stalled) {

@@ -1,0 +1,81 @@
+/* Which clients a stopping reactor waits for. */
+/* test: group=alone jobs=nightly,asan */
+#include "net_toy.h"
+
+static char buf[900000];
+static int slow, idle;
+
+static void setup(void)
+{
+    fix_conf();
+    toy_clients();
+    fix_create();
+    client_port = fix_free_port();
+    fix_listen(HS_LISTEN_CLIENT, "127.0.0.1", client_port);
+    fix_start();
+    slow = peer_connect(client_port);
+    idle = peer_connect(client_port);
+    ck_assert_int_eq(setsockopt(slow, SOL_SOCKET, SO_RCVBUF, &(int){65536}, sizeof(int)), 0);
+    say(idle, "echo connected\n");
+    expect(idle, "connected\n");
+}
+
+static void teardown(void)
+{
+    close(slow);
+    close(idle);
+    fix_stop();
+}
+
+static void request_backlog(void)
+{
+    say(slow, "big 900000\n");
+    ck_assert_int_eq(recv(slow, buf, 1, MSG_PEEK), 1);
+    FIX_UNTIL(hs_net_has_stalled_clients(net));
+}
+
+/* The idle client's close shows that the reactor has judged all clients. */
+static void begin_stop(void)
+{
+    fix_push(0, &(struct hs_out){.kind = HS_OUT_STOP});
+    ck_assert(!peer_read(idle, buf, 1));
+}
+
+/* The client reads nothing in the first run, and reads slowly in the second run. */
+START_TEST(a_stop_does_not_wait_for_an_old_backlog)
+{
+    size_t left = sizeof(buf), step = 20000 * (size_t)_i;
+
+    request_backlog();
+    for (int i = 0; i < 15; i++, left -= step) {
+        ck_assert(peer_read(slow, buf, step));
+        fix_play_ms(100);
+    }
+    begin_stop();
+    ck_assert(!peer_read(slow, buf, left));
+}
+END_TEST
+
+START_TEST(a_client_that_has_caught_up_gets_time_for_its_next_backlog)
+{
+    request_backlog();
+    fix_play_ms(1100);
+    ck_assert(peer_read(slow, buf, sizeof(buf)));
+    request_backlog();
+    begin_stop();
+    ck_assert(peer_read(slow, buf, sizeof(buf)));
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("net stop");
+    TCase *tc = tcase_create("stop");
+
+    tcase_add_checked_fixture(tc, setup, teardown);
+    tcase_set_timeout(tc, 120);
+    tcase_add_loop_test(tc, a_stop_does_not_wait_for_an_old_backlog, 0, 2);
+    tcase_add_test(tc, a_client_that_has_caught_up_gets_time_for_its_next_backlog);
+    suite_add_tcase(s, tc);
+    return hs_test_main(s);
+}
