@@ -435,7 +435,7 @@ struct hs_reactor_load {
 
 /* Any thread. Returns the number of reactors. */
 uint32_t hs_net_loads(const struct hs_net *n, struct hs_reactor_load loads[HS_REACTORS_MAX]);
-/* Any thread. Whether the output of some client waits at a full socket. */
+/* Any thread. Whether some client has filled its socket, and may still have a backlog. */
 bool hs_net_has_stalled_clients(const struct hs_net *n);
 
 /* Counters of all reactors, summed with relaxed loads; names are static. */

@@ -42,7 +42,7 @@ static void begin_stop(void)
 }
 
 /* The client reads nothing in the first run, and reads slowly in the second run. */
-START_TEST(a_stop_does_not_wait_for_an_old_backlog)
+START_TEST(a_stop_does_not_wait_for_a_client_that_is_far_behind)
 {
     size_t left = sizeof(buf), step = 20000 * (size_t)_i;
 
@@ -67,6 +67,22 @@ START_TEST(a_client_that_has_caught_up_gets_time_for_its_next_backlog)
 }
 END_TEST
 
+/* The client always has a backlog, but is only about 150 ms behind. */
+START_TEST(a_busy_client_that_keeps_up_gets_time_for_its_backlog)
+{
+    request_backlog();
+    for (int i = 0; i < 30; i++) {
+        uint64_t in_n = fix_count("bytes_in");
+        ck_assert(peer_read(slow, buf, 300000));
+        say(slow, "big 300000\n");
+        FIX_UNTIL(fix_count("bytes_in") > in_n);
+        fix_play_ms(50);
+    }
+    begin_stop();
+    ck_assert(peer_read(slow, buf, sizeof(buf)));
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("net stop");
@@ -74,8 +90,9 @@ int main(void)
 
     tcase_add_checked_fixture(tc, setup, teardown);
     tcase_set_timeout(tc, 120);
-    tcase_add_loop_test(tc, a_stop_does_not_wait_for_an_old_backlog, 0, 2);
+    tcase_add_loop_test(tc, a_stop_does_not_wait_for_a_client_that_is_far_behind, 0, 2);
     tcase_add_test(tc, a_client_that_has_caught_up_gets_time_for_its_next_backlog);
+    tcase_add_test(tc, a_busy_client_that_keeps_up_gets_time_for_its_backlog);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }

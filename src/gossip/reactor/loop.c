@@ -129,18 +129,17 @@ static void for_each_conn(struct hs_reactor *r, void (*f)(struct hs_reactor *, s
             f(r, &r->conns[i]);
 }
 
-/* A wait for such a client would add STOP_FLUSH_MS to the downtime of every restart. */
-static bool has_old_backlog(const struct hs_reactor *r, const struct conn *c)
+/* Such a client is unlikely to catch up in time, and would only add to a restart's downtime. */
+static bool is_far_behind(const struct hs_reactor *r, const struct conn *c)
 {
-    return c->kind == CONN_CLIENT && c->client != NULL && c->client->backlog_ms != 0 &&
-           r->now_ms - c->client->backlog_ms >= STOP_FLUSH_MS;
+    return c->kind == CONN_CLIENT && c->client != NULL && client_peak_lag_ms(r, c) >= STOP_FLUSH_MS;
 }
 
 static void end_when_sent(struct hs_reactor *r, struct conn *c)
 {
     if (c->life == LIFE_CLOSING)
         return;
-    if (c->kind == CONN_DIALING || has_old_backlog(r, c)) {
+    if (c->kind == CONN_DIALING || is_far_behind(r, c)) {
         conn_close(r, c, ECONNABORTED);
         return;
     }
@@ -262,7 +261,8 @@ static void sleep_or_go_on(struct hs_reactor *r, int64_t max_ms)
     if (r->net->shares_cores && conn_queued_clients(r) + r->queued_clients.n > 0)
         sched_yield();
     atomic_store_explicit(&r->waits, waits_for_frames(r), memory_order_relaxed);
-    atomic_store_explicit(&r->has_stalled, r->stalled.n > 0, memory_order_relaxed);
+    if (r->stalled.n > 0 || conn_queued_clients(r) == 0) /* a client is queued between stalls */
+        atomic_store_explicit(&r->has_stalled, r->stalled.n > 0, memory_order_relaxed);
     hs_doze_begin(&r->wake.doze);
     if (has_arrivals(r))
         wait_ms = 0;

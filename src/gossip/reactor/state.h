@@ -149,9 +149,9 @@ struct client {
     enum memory_use session_use;     /* of session_bytes */
     uint32_t kept_n;                 /* bytes buffered during the pending request */
     uint32_t owed_n;                 /* the unsent part of the output that lag_ms refers to */
-    int64_t lag_ms;     /* how long that output has waited for the client, in earlier stalls */
-    int64_t stalled_ms; /* when the current stall began */
-    int64_t backlog_ms; /* when the socket was first full since `out` was last empty; or 0 */
+    int64_t lag_ms;      /* how long that output has waited for the client, in earlier stalls */
+    int64_t stalled_ms;  /* when the current stall began */
+    int64_t peak_lag_ms; /* the highest lag_ms since `out` was last empty */
 };
 
 /* Rate limiter for one kind of log line. */
@@ -379,7 +379,7 @@ struct hs_reactor {
     atomic_bool is_lingering; /* QUEUE_PUSHES waits (linger.c) */
     atomic_bool has_subscribers;
     atomic_bool waits;        /* the reactor waits for the owner thread to return frames */
-    _Atomic bool has_stalled; /* `stalled` held a client at the end of the last iteration */
+    _Atomic bool has_stalled; /* a client has stalled, and may still have a backlog */
     struct hs_pubsub_flow flow;
     atomic_int_least64_t turned_ms; /* when the latest loop iteration began */
 };

@@ -35,6 +35,8 @@ void client_want_send(struct hs_reactor *r, struct conn *c, enum client_queue qu
 void client_touch(struct hs_reactor *r, struct conn *c);
 /* Call after a change of c->sending, c->life or the deferred pushes. */
 void client_track_stall(struct hs_reactor *r, struct conn *c);
+/* The client's highest lag since its output was last empty. */
+int64_t client_peak_lag_ms(const struct hs_reactor *r, const struct conn *c);
 bool client_defers_pushes(const struct client *cl);
 /* Moves deferred pushes to the output, unless they must still wait. */
 void client_let_pushes_go(struct hs_reactor *r, struct conn *c);
