@@ -12,6 +12,7 @@ import random
 
 import lib
 from lib.daemon import Node
+from lib.interop import harness
 from lib.resp import encode
 
 FIRST_SEED, SEEDS = int(os.environ.get("HS_SEED", 1)), int(os.environ.get("HS_SEEDS", 20))
@@ -61,6 +62,7 @@ def exchange(client, commands):
     return [(type(item).__name__, str(item)) for item in output]
 
 
+@harness.redis_is(since=(7, 0), why="6.2 has no sharded channels")
 class RandomCommands(lib.Case):
     @lib.every_version
     def test_each_client_gets_the_same_output(self):
