@@ -221,12 +221,14 @@ void daemon_announce_keys(struct daemon *d);
 /* reload.c: everything that SIGHUP does. */
 void daemon_reload(struct daemon *d);
 
-/* orders.c */
-/* False if the owner thread is stalled. */
-bool daemon_order(struct daemon *d, const struct hs_cmd *cmd);
+/* catch_up.c */
 /* Lets stalled clients catch up, because their backlog ends with the process. Call it before
  * anything stops, so that the wait causes no outage and takes nothing from a restart's grace. */
 void daemon_await_clients(struct daemon *d);
+
+/* orders.c */
+/* False if the owner thread is stalled. */
+bool daemon_order(struct daemon *d, const struct hs_cmd *cmd);
 /* Waits until a fleet member has announced its leave or its restart. Sets d->grace_ms. */
 void daemon_leave(struct daemon *d);
 

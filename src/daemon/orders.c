@@ -1,4 +1,4 @@
-/* orders.c - the main thread's commands to the owner thread, and its waits before a stop. */
+/* orders.c - the main thread's commands to the owner thread. */
 #include "daemon_int.h"
 
 #include <time.h>
@@ -31,26 +31,6 @@ static struct hs_cmd last_command(struct daemon *d)
                     (d->stop == DAEMON_TERMINATES && view->conf.restart_on_terminate);
     hs_snapshot_end(d->snapshot, daemon_reader(d, READER_MAIN));
     return restarts ? restart : (struct hs_cmd){.type = HS_CMD_LEAVE, .is_stopping = true};
-}
-
-void daemon_await_clients(struct daemon *d)
-{
-    enum { CATCH_UP_MS = 4000 };
-    int64_t until_ms = hs_clock().mono.ms + CATCH_UP_MS;
-
-    if (!hs_net_has_stalled_clients(d->net) || daemon_signals_hurry(d))
-        return;
-    hs_log(HS_LOG_NOTICE,
-           "Waiting up to %d ms for clients that lag. SIGINT or SHUTDOWN NOW ends this wait.",
-           CATCH_UP_MS);
-    while (hs_net_has_stalled_clients(d->net) && !daemon_signals_hurry(d)) {
-        if (sleep_before(until_ms))
-            continue;
-        hs_log(HS_LOG_NOTICE,
-               "Clients still lag after %d ms, and may lose their remaining output at this stop.",
-               CATCH_UP_MS);
-        return;
-    }
 }
 
 void daemon_leave(struct daemon *d)
