@@ -7,8 +7,8 @@
 Each member has a cgroup of its own. Its limit is a multiple of its measured idle use. The
 network is cut in half for 20 s. The fleet is right once a sample lists every member as alive, and
 calm once it also uses less than twice its idle CPU time. The fleets of a round run side by side.
-Needs root, nft and the cpu controller. Exit status 0: hearsay has recovered in every run, or --page
-has got its table. See docs/reference/measurements.md.
+Needs root, nft and the cpu controller. Exit status 0: hearsay has recovered in every run.
+Serf idles at more CPU time, so the same multiple gives Serf more spare time.
 """
 import argparse
 import base64
@@ -24,7 +24,6 @@ import tempfile
 import time
 import typing
 
-import published
 from bench_runs import Failure
 from bench_table import table
 from crowd import PORT, Crowd, Failed, call, enter_namespaces, host
@@ -185,7 +184,6 @@ def parse_options() -> argparse.Namespace:
     p.add_argument("--rounds", type=int, default=3, help="(3)")
     p.add_argument("--patience", type=float, default=120, metavar="S", help="per recovery (120)")
     p.add_argument("--build", default="build", metavar="DIR")
-    p.add_argument("--page", type=pathlib.Path, help="rewrite the table of this page")
     p.set_defaults(args="", reserve=1, upgrade_from=None)
     options = p.parse_args()
     if options.nodes < 6 or min(options.times) < 1 or options.rounds < 1:
@@ -199,8 +197,6 @@ def main() -> None:
     options = parse_options()
     enter_namespaces()
     names, has_recovered = [*options.groups, *(["Serf"] if options.serf else [])], True
-    if options.page:
-        published.split(options.page, "recovery")
     rows = []
     for times in options.times:
         with concurrent.futures.ThreadPoolExecutor(len(names)) as pool:
@@ -212,12 +208,9 @@ def main() -> None:
             spare = (times - 1) * statistics.median(idle for idle, _ in runs)
             rows.append([f"{times:g}", f"hearsay, {name}" if name in GROUPS else name,
                          f"{spare:.1f}", show(right), show(calm)])
-    text = table(["Limit, times idle", "Fleet", "Spare, ms/s", "Right after, s", "Calm after, s"],
-                 rows)
-    print(text)
-    if options.page:
-        published.write_table(options.page, "recovery", text)
-    sys.exit(0 if has_recovered or options.page else 1)
+    print(table(["Limit, times idle", "Fleet", "Spare, ms/s", "Right after, s", "Calm after, s"],
+                rows))
+    sys.exit(0 if has_recovered else 1)
 
 
 if __name__ == "__main__":

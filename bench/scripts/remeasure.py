@@ -3,7 +3,7 @@
 
 Each table's script rewrites its table once all rounds have succeeded. After a failure, the other
 tables are still measured. The page's statement of the machine, the README's figures and pictures
-then follow from the tables. The machine should be idle, and `recovery` and `scaling` need root.
+then follow from the tables. The machine should be idle, and `scaling` needs root.
 """
 import argparse
 import concurrent.futures
@@ -41,10 +41,7 @@ TABLES = {
     "servers": script(19, "bench.py", "report"),
     **{name: script(minutes, "transcribe.py", name) for name, minutes in (
         ("agents", 1), ("guards", 5), ("consul", 3), ("crowd", 8))},
-    "recovery": script(12, "recovery.py", "--serf", "serf", "--build", BUILD,
-                       "--page", published.MEASUREMENTS),
     "simulated-zone": script(10, "lost_zone.py", 5000),
-    "simulated-pairs": script(14, "scale.py", "pairs", "2000:10"),
     "simulated-clusters": script(3, "scale.py", "sim", 100, 300, 1000),
     "simulated-fleets": script(4, "simulated.py", 100, 500, 2000),
     "simulated-reach": script(6, "reach.py", 100, 1000, 5000)}

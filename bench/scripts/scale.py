@@ -4,7 +4,7 @@
     scale.py sim [NODES[:STEADY_S[:NODE_TIMEOUT_S]]...]   in virtual time
     scale.py full [NODES[:STEADY_S[:NODE_TIMEOUT_S]]...]  the same with cluster-mesh full
     scale.py pairs [NODES[:STEADY_S[:NODE_TIMEOUT_S]]...] the same with one replica per master
-    scale.py page                              the tables again, from what is there
+    scale.py page                              the table again, from what is there
 
 Every run's figures are a line of docs/reference/scale/runs.jsonl; a run replaces the line of an
 earlier one of its kind, size and node timeout. The table is made from these lines alone.
@@ -33,7 +33,7 @@ HEAL_S = 20
 TIMEOUT_S = 15
 FAULTS = ("one", "10 %", "33 %", "50 % less one")
 SILENT = "33 %, hosts vanish"
-TABLES = {"sim": "simulated-clusters", "pairs": "simulated-pairs"}
+TABLE = "simulated-clusters"
 PAIRS_SIZES = ("2000",)  # the size for which Valkey publishes its recovery times
 
 
@@ -184,11 +184,12 @@ def page():
     head = ["Nodes", "Node timeout, s", "Formed, s", "Idle kB/s per node",
             "Recovery from crashes, s", "Recovery from lost hosts, s", "Living nodes marked FAIL"]
     print(table(["Kind", *head], [[r["kind"], *row_of(r)] for r in runs]))
+    if any(r["kind"] == "pairs" for r in runs):
+        print(pairs_table(runs))
     rows = [row_of(r) for r in runs if r["kind"] == "sim"]
     if not rows:
         sys.exit("scale.py: no simulated run yet; `tools/dev sim --scale` makes them")
-    published.replace(PAGE, TABLES["sim"], table(head, rows))
-    published.replace(PAGE, TABLES["pairs"], pairs_table(runs))
+    published.replace(PAGE, TABLE, table(head, rows))
     print(f"Wrote {len(rows)} rows to {PAGE.relative_to(ROOT)}")
 
 
@@ -201,8 +202,8 @@ def main():
     elif args != ["page"]:
         sys.exit(__doc__)
     page()
-    if args[0] in TABLES:
-        published.record(PAGE, TABLES[args[0]])
+    if args[0] == "sim":
+        published.record(PAGE, TABLE)
 
 
 if __name__ == "__main__":
