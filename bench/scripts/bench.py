@@ -5,8 +5,8 @@
     compare [CASE...]  prints a longer table, with the owner thread and an echo server as baseline
     grow [PEERS...]    prints cost against the number of peers
 
-Every round of a case runs each server once, so the servers alternate. The table is rewritten only if
-hearsayd has completed each of its cases, so all its rows come from one build and one machine.
+Every round of a case runs each server once, so the servers alternate. The table is rewritten only
+if hearsayd has completed each of its cases, so all its rows come from one build and one machine.
 """
 import argparse
 import pathlib
