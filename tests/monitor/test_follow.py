@@ -56,6 +56,7 @@ class Follow(MonitorCase):
             server.move(free_port())
             until(lambda: f":{server.port}" in monitor.nodes()[id]["address"])
             until(lambda: all(f":{server.port}@" in s.call("cluster", "nodes") for s in servers))
+        until(lambda: monitor.events().count("+address") >= len(servers))  # events follow replies
         self.assertEqual(monitor.events().count("+address"), len(servers))
         self.assertNotRegex(monitor.events(), r"\+monitor-")
         state = monitor.dir / "nodes.conf.monitor"
