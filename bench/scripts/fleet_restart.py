@@ -12,7 +12,7 @@ from bench_runs import BUILD, HEARSAYD, Figures
 from crowd import Crowd, Failed
 from rounds import alternate, scratch
 
-PORT, DNS_PORT, INSTANCES = 7100, 8600, 16
+PORT, DNS_PORT, BACKEND_PORT, INSTANCES = 7100, 8600, 8080, 16
 QUERY = b"\0\1\0\0\0\1" + bytes(6) + b"\3own\7service\7hearsay\0\0\1\0\1"
 
 
@@ -41,7 +41,7 @@ class Fleet(Crowd):
         self.spawn(PORT, [str(word) for word in (
             HEARSAYD.program, "--fleet", "bench", "--port", PORT, "--dir", self.folder / str(PORT),
             "--cluster-key-file", self.folder / "key", "--dns-port", DNS_PORT,
-            "--service", f"own {PORT} tcp")])
+            "--service", f"own {BACKEND_PORT} tcp")])
 
     def has_instances(self) -> bool:
         """The load tool keeps some instances failing."""
@@ -72,6 +72,8 @@ class Fleet(Crowd):
 
 
 def measure(options: argparse.Namespace) -> str:
-    with scratch() as folder, Fleet(options, folder) as fleet:
+    """The instance has its own listener, because a stopping member closes its client port."""
+    with (socket.create_server(("127.0.0.1", BACKEND_PORT), backlog=1024), scratch() as folder,
+          Fleet(options, folder) as fleet):
         fleet.form()
         return alternate({f"{options.nodes:,} members": fleet.restart}, options.rounds)
