@@ -101,16 +101,27 @@ START_TEST(only_a_few_frames_of_news_wait_for_a_batching_owner)
 }
 END_TEST
 
+static atomic_uint turns_n;
+
+static void count_turn(void *ctx, uint32_t reactor)
+{
+    (void)ctx, (void)reactor;
+    atomic_fetch_add(&turns_n, 1);
+}
+
 START_TEST(a_reactor_that_sleeps_is_told_of_new_limits)
 {
     net_conf.tune.dial_timeout_ms = 100 * FIX_WAIT_MS;
+    net_ops.turn = count_turn;
     fix_create();
     fix_start();
-    fix_play_ms(10);
-    int64_t before_ms = atomic_load(ports[0].turned_ms);
+    fix_play_ms(100); /* the start causes turns of its own */
+    FIX_STAND_STILL_UNTIL(sleeps(ports[0].wake));
+    atomic_store(&turns_n, 0);
     hs_net_tune(net, &net_conf.tune);
-    FIX_STAND_STILL_UNTIL(atomic_load(ports[0].turned_ms) != before_ms);
+    FIX_STAND_STILL_UNTIL(atomic_load(&turns_n) > 0);
     fix_stop();
+    net_ops.turn = NULL;
 }
 END_TEST
 
@@ -132,14 +143,6 @@ START_TEST(a_reactor_without_work_turns_a_few_times_a_second)
     fix_stop();
 }
 END_TEST
-
-static atomic_uint turns_n;
-
-static void count_turn(void *ctx, uint32_t reactor)
-{
-    (void)ctx, (void)reactor;
-    atomic_fetch_add(&turns_n, 1);
-}
 
 START_TEST(a_single_send_needs_no_second_turn)
 {
