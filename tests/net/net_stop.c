@@ -2,6 +2,9 @@
 /* test: group=alone jobs=nightly,asan */
 #include "net_toy.h"
 
+#include <poll.h>
+#include <sys/ioctl.h>
+
 static char buf[900000];
 static int slow, idle;
 
@@ -9,6 +12,7 @@ static void setup(void)
 {
     fix_conf();
     toy_clients();
+    net_ops.turn = fix_hold_up;
     fix_create();
     client_port = fix_free_port();
     fix_listen(HS_LISTEN_CLIENT, "127.0.0.1", client_port);
@@ -34,34 +38,52 @@ static void request_backlog(void)
     FIX_UNTIL(hs_net_has_stalled_clients(net));
 }
 
-/* The idle client's close shows that the reactor has judged all clients. */
+/* The idle client's close shows that the reactor has begun its stop. */
 static void begin_stop(void)
 {
     fix_push(0, &(struct hs_out){.kind = HS_OUT_STOP});
     ck_assert(!peer_read(idle, buf, 1));
 }
 
-/* The client reads nothing in the first run, and reads slowly in the second run. */
-START_TEST(a_stop_does_not_wait_for_a_client_that_is_far_behind)
+static void expect_reset(void)
 {
-    size_t left = sizeof(buf), step = 20000 * (size_t)_i;
+    ssize_t n;
 
+    while ((n = recv(slow, buf, sizeof(buf), 0)) > 0)
+        ;
+    ck_assert_int_eq(n, -1);
+    ck_assert_int_eq(errno, ECONNRESET);
+}
+
+/* The replicas of a master that is down for a second take over. */
+START_TEST(a_stalled_client_delays_a_stop_by_well_under_a_second)
+{
     request_backlog();
-    for (int i = 0; i < 15; i++, left -= step) {
-        ck_assert(peer_read(slow, buf, step));
-        fix_play_ms(100);
-    }
     begin_stop();
-    ck_assert(!peer_read(slow, buf, left));
+    ck_assert_int_eq(poll(&(struct pollfd){.fd = slow}, 1, 750), 1);
+    expect_reset();
 }
 END_TEST
 
-START_TEST(a_client_that_has_caught_up_gets_time_for_its_next_backlog)
+START_TEST(a_client_that_loses_output_gets_a_reset_after_it_has_emptied_its_socket)
+{
+    request_backlog();
+    begin_stop();
+    fix_hold();
+    for (int i = 0, n; i < 11; i++) { /* until the stop's last deadline has passed */
+        ck_assert_int_eq(ioctl(slow, FIONREAD, &n), 0);
+        ck_assert(peer_read(slow, buf, (size_t)n));
+        usleep(100000);
+    }
+    fix_let_go();
+    expect_reset();
+}
+END_TEST
+
+START_TEST(a_client_that_resumes_at_the_stop_gets_its_backlog)
 {
     request_backlog();
     fix_play_ms(1100);
-    ck_assert(peer_read(slow, buf, sizeof(buf)));
-    request_backlog();
     begin_stop();
     ck_assert(peer_read(slow, buf, sizeof(buf)));
 }
@@ -90,8 +112,9 @@ int main(void)
 
     tcase_add_checked_fixture(tc, setup, teardown);
     tcase_set_timeout(tc, 120);
-    tcase_add_loop_test(tc, a_stop_does_not_wait_for_a_client_that_is_far_behind, 0, 2);
-    tcase_add_test(tc, a_client_that_has_caught_up_gets_time_for_its_next_backlog);
+    tcase_add_test(tc, a_stalled_client_delays_a_stop_by_well_under_a_second);
+    tcase_add_test(tc, a_client_that_loses_output_gets_a_reset_after_it_has_emptied_its_socket);
+    tcase_add_test(tc, a_client_that_resumes_at_the_stop_gets_its_backlog);
     tcase_add_test(tc, a_busy_client_that_keeps_up_gets_time_for_its_backlog);
     suite_add_tcase(s, tc);
     return hs_test_main(s);

@@ -129,17 +129,11 @@ static void for_each_conn(struct hs_reactor *r, void (*f)(struct hs_reactor *, s
             f(r, &r->conns[i]);
 }
 
-/* Such a client is unlikely to catch up in time, and would only add to a restart's downtime. */
-static bool is_far_behind(const struct hs_reactor *r, const struct conn *c)
-{
-    return c->kind == CONN_CLIENT && c->client != NULL && client_peak_lag_ms(r, c) >= STOP_FLUSH_MS;
-}
-
 static void end_when_sent(struct hs_reactor *r, struct conn *c)
 {
     if (c->life == LIFE_CLOSING)
         return;
-    if (c->kind == CONN_DIALING || is_far_behind(r, c)) {
+    if (c->kind == CONN_DIALING) {
         conn_close(r, c, ECONNABORTED);
         return;
     }
@@ -149,6 +143,8 @@ static void end_when_sent(struct hs_reactor *r, struct conn *c)
 
 static void end_now(struct hs_reactor *r, struct conn *c)
 {
+    if (conn_has_session(c) && c->life != LIFE_CLOSING && client_has_output(c))
+        client_socket_reset(c);
     conn_close(r, c, ECONNABORTED);
 }
 
@@ -171,6 +167,8 @@ static bool stop_progress(struct hs_reactor *r)
         for_each_conn(r, end_when_sent);
         set_phase(r, FLUSHING);
     }
+    while (r->phase == FLUSHING && r->now_ms - r->phase_ms >= STOP_STALL_MS && r->stalled.n > 0)
+        end_now(r, list_first(r, &r->stalled));
     if (r->phase == FLUSHING && r->now_ms - r->phase_ms >= STOP_FLUSH_MS) {
         for_each_conn(r, end_now);
         set_phase(r, CLOSING);

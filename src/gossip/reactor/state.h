@@ -149,9 +149,8 @@ struct client {
     enum memory_use session_use;     /* of session_bytes */
     uint32_t kept_n;                 /* bytes buffered during the pending request */
     uint32_t owed_n;                 /* the unsent part of the output that lag_ms refers to */
-    int64_t lag_ms;      /* how long that output has waited for the client, in earlier stalls */
-    int64_t stalled_ms;  /* when the current stall began */
-    int64_t peak_lag_ms; /* the highest lag_ms since `out` was last empty */
+    int64_t lag_ms;     /* how long that output has waited for the client, in earlier stalls */
+    int64_t stalled_ms; /* when the current stall began */
 };
 
 /* Rate limiter for one kind of log line. */

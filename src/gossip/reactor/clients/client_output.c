@@ -41,7 +41,7 @@ static void consume(struct client *cl, uint32_t n)
     cl->pushed_bytes -= n < cl->pushed_bytes ? n : cl->pushed_bytes;
     cl->pushed_refs_n = 0;
     if (cl->out.len == 0)
-        cl->reply_soft_ms = cl->push_soft_ms = cl->peak_lag_ms = 0;
+        cl->reply_soft_ms = cl->push_soft_ms = 0;
 }
 
 /* Returns false after a TLS error. */

@@ -132,3 +132,9 @@ bool client_socket_is_stalled(const struct conn *c)
 {
     return queued_bytes(c, SIOCOUTQNSD) > 0;
 }
+
+/* A Unix socket has no reset, and refuses the call. */
+void client_socket_reset(const struct conn *c)
+{
+    (void)connect(c->fd, &(struct sockaddr){.sa_family = AF_UNSPEC}, sizeof(struct sockaddr));
+}

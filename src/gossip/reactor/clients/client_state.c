@@ -39,18 +39,8 @@ void client_track_stall(struct hs_reactor *r, struct conn *c)
     }
     list_remove(r, &r->stalled, c);
     cl->lag_ms += r->now_ms - cl->stalled_ms;
-    if (cl->out.len > 0)
-        cl->peak_lag_ms = hs_max(cl->peak_lag_ms, cl->lag_ms);
     if (r->stalled.n == 0)
         atomic_store_explicit(&r->worst_lag_ms, 0, memory_order_relaxed);
-}
-
-int64_t client_peak_lag_ms(const struct hs_reactor *r, const struct conn *c)
-{
-    const struct client *cl = c->client;
-    bool is_full = c->sending && list_has(c, LINK_STALLED);
-
-    return hs_max(cl->peak_lag_ms, is_full ? cl->lag_ms + r->now_ms - cl->stalled_ms : 0);
 }
 
 bool client_has_portion(const struct client *cl)

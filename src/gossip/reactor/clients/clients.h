@@ -35,8 +35,6 @@ void client_want_send(struct hs_reactor *r, struct conn *c, enum client_queue qu
 void client_touch(struct hs_reactor *r, struct conn *c);
 /* Call after a change of c->sending, c->life or the deferred pushes. */
 void client_track_stall(struct hs_reactor *r, struct conn *c);
-/* The client's highest lag since its output was last empty. */
-int64_t client_peak_lag_ms(const struct hs_reactor *r, const struct conn *c);
 bool client_defers_pushes(const struct client *cl);
 /* Moves deferred pushes to the output, unless they must still wait. */
 void client_let_pushes_go(struct hs_reactor *r, struct conn *c);
@@ -54,6 +52,8 @@ void client_socket_release(struct hs_reactor *r, struct conn *c);
 void client_sockets_review(struct hs_reactor *r);
 /* Whether the socket has output that it would keep for minutes after a close. */
 bool client_socket_is_stalled(const struct conn *c);
+/* Resets a TCP connection at once. A reader could see the FIN that precedes a reset by close(2). */
+void client_socket_reset(const struct conn *c);
 
 /* ---- client_memory.c ---- */
 bool client_memory_lacks_input(const struct hs_reactor *r);
