@@ -273,6 +273,8 @@ struct hs_client_ops {
     size_t (*request_bytes)(void *request);
     /* Whether the reply follows the delivery of messages at once. May be NULL, for never. */
     bool (*publishes)(void *request);
+    /* Whether the request stops the process. May be NULL, for never. */
+    bool (*stops)(void *request);
     /* close() ends a session. If a request was pending, drop() receives it once it is answered. */
     void (*close)(void *session);
     void (*drop)(void *ctx, void *request);

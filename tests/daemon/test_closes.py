@@ -109,6 +109,14 @@ class Closes(FleetCase):
             self.assertNotIn("Clients still lag", node.read_log())
             self.wait(lambda: states(peer)[node_id] == "left")
 
+    def test_a_restart_can_follow_the_end_of_shutdown_at_once(self):
+        node, _ = self.member_with_stuck_subscriber()
+        with node.client() as client:
+            client.send(encode("SHUTDOWN", "NOW"))
+            self.assertTrue(client.at_eof())
+        self.assertIn("ready to exit", node.read_log())
+        self.assertEqual(node.process.wait(15), 0)
+
 
 class ClosesWithEpoll(Closes):
     backend = "epoll"

@@ -141,6 +141,7 @@ struct hs_client_ops hs_commands_ops(struct hs_commands *a)
         .session_bytes = commands_session_bytes,
         .request_bytes = commands_request_bytes,
         .publishes = commands_request_publishes,
+        .stops = commands_request_stops,
         .close = commands_close,
         .drop = commands_drop,
         .deliver = commands_deliver,

@@ -334,6 +334,7 @@ bool commands_may_overtake(void *session);
 size_t commands_session_bytes(void *session, size_t *missing_n);
 size_t commands_request_bytes(void *request);
 bool commands_request_publishes(void *request);
+bool commands_request_stops(void *request);
 void commands_close(void *session);
 void commands_drop(void *ctx, void *request);
 void commands_turn(void *ctx, uint32_t reactor);

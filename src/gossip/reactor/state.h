@@ -136,6 +136,7 @@ struct client {
     bool is_overtaken;      /* pushes no longer wait for the pending request */
     bool is_gone; /* the connection is broken: its input still runs, and its output is dropped */
     bool has_published;
+    bool awaits_exit;     /* the client has asked the process to stop (close.c) */
     uint8_t buffers;      /* enum socket_buffers */
     uint32_t moved_bytes; /* recent traffic, up to the size of a fixed socket buffer */
     bool is_rationed;     /* the pending receive has a small limit (read_throttle.c) */

@@ -181,6 +181,12 @@ bool commands_request_publishes(void *request)
     return r->kind == HS_REQ_PUBLISH && r->cmd.ask.timeout_ms == 0;
 }
 
+bool commands_request_stops(void *request)
+{
+    const struct hs_request *r = request;
+    return r->kind == HS_REQ_SHUTDOWN;
+}
+
 void commands_close(void *session)
 {
     struct session *s = session;

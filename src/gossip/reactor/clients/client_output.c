@@ -60,7 +60,7 @@ static bool encrypt(struct hs_reactor *r, struct conn *c)
             return false;
         consume(cl, (uint32_t)g.len);
     }
-    if (cl->out.len == 0 && c->ending)
+    if (cl->out.len == 0 && c->ending && !cl->awaits_exit)
         hs_tls_goodbye(c->secure->tls);
     return true;
 }

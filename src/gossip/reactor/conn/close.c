@@ -63,6 +63,13 @@ static void drop_late_frame(struct hs_reactor *r, struct conn *c)
     r->frames_out--;
 }
 
+/* A script restarts the node as soon as SHUTDOWN returns. Only the exit therefore closes that
+ * client's socket, after the ports and the state files are free. */
+static bool is_left_to_exit(const struct conn *c)
+{
+    return conn_has_session(c) && c->client->awaits_exit && c->err == 0;
+}
+
 /* close(2) resets a connection with unread input. A pending receive could drain that input first,
  * without reopening the TCP window, and the client would then block in send(2) for a minute.
  * A reset also frees the output of a client that was closed against its will. */
@@ -72,7 +79,7 @@ static void shut_down(const struct conn *c)
     bool needs_reset = c->kind == CONN_CLIENT &&
                        (conn_has_unread(c) || (c->err != 0 && client_socket_is_stalled(c)));
 
-    shutdown(c->fd, SHUT_RDWR);
+    shutdown(c->fd, is_left_to_exit(c) ? SHUT_RD : SHUT_RDWR);
     if (needs_reset || (c->kind == CONN_CLIENT && conn_has_unread(c)))
         setsockopt(c->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
 }
@@ -135,7 +142,8 @@ void conn_settle(struct hs_reactor *r, struct conn *c)
     drop_late_frame(r, c);
     if (c->kind == CONN_BUS)
         hs_links_close(r->net->conf.links, conn_id(r, c).ix);
-    close(c->fd);
+    if (!is_left_to_exit(c))
+        close(c->fd);
     free_secure(c);
     address_release(r->net, c->address);
     tell_end(r, c);
