@@ -115,7 +115,7 @@ void daemon_supervise_started(const struct hs_conf *c)
 void daemon_supervise_stopping(const struct hs_conf *c)
 {
     if (daemon_has_systemd(c))
-        notify("STOPPING=1\nSTATUS=Saving the state\n");
+        notify("STOPPING=1\nSTATUS=Stopping\n");
 }
 
 /* What systemd waits for a beat, or 0: it does not. */
