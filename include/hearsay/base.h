@@ -270,9 +270,11 @@ enum {
     HS_SOCKET_BUFFER_BYTES = 128 * 1024, /* 1 Gbit/s at a round trip of 1 ms */
     HS_SOCKET_SEND_BYTES = HS_SOCKET_BUFFER_BYTES + 64 * 1024, /* the last segment can exceed it */
 };
-/* The first function fixes both buffers at that size. The second limits only the bytes that the
- * peer has no room for. Accepted sockets inherit either limit. */
+/* The first function fixes both buffers at that size, and the second only the receive buffer. The
+ * third limits only the bytes that the peer has no room for. Accepted sockets inherit each limit.
+ */
 void hs_socket_limit_buffers(int fd);
+void hs_socket_limit_input(int fd);
 void hs_socket_limit_unsent(int fd);
 /* Makes connections start from a stable IPv6 address, also where temporary ones are preferred. */
 void hs_socket_avoid_temporary(int fd, int family);

@@ -26,7 +26,7 @@ struct hs_ask_result; /* asks.h */
 enum hs_request_kind {
     HS_REQ_COMMAND,  /* runs `cmd`; the result is in `err` and `number` */
     HS_REQ_CONF,     /* applies `conf`, a complete and validated configuration */
-    HS_REQ_SHUTDOWN, /* returns when the owner stops, without a reply; `number` is 1 for NOW */
+    HS_REQ_SHUTDOWN, /* returns when the owner stops; the client gets no reply */
     HS_REQ_SLEEP,    /* DEBUG SLEEP: blocks the owner for `number` ms */
     HS_REQ_ACCUSERS, /* lists the nodes that report cmd.id as failing; `number` is their count */
     HS_REQ_PUBLISH,  /* publishes the messages left in `cmd`, and fills `receivers` */
@@ -76,11 +76,10 @@ struct hs_owner_conf {
     uint32_t reactors;
     struct hs_store *store;
     struct hs_snapshot *snapshot;
-    struct hs_wake *wake;      /* unused with conf.inline_reactor: the reactor's serves both */
-    struct hs_wake *published; /* posted for new snapshots; may be NULL */
-    struct hs_wake *followed;  /* posted for snapshots with a change; may be NULL */
-    /* Called for a client's SHUTDOWN. `is_now` says whether the command had the option NOW. */
-    void (*shutdown)(void *ctx, bool is_now);
+    struct hs_wake *wake;        /* unused with conf.inline_reactor: the reactor's serves both */
+    struct hs_wake *published;   /* posted for new snapshots; may be NULL */
+    struct hs_wake *followed;    /* posted for snapshots with a change; may be NULL */
+    void (*shutdown)(void *ctx); /* called for a client's SHUTDOWN */
     void *shutdown_ctx;
     /* Called when n pub/sub messages were lost. `publisher` is "" if unknown. May be NULL. */
     void (*missed)(void *ctx, const char *publisher, uint64_t n);

@@ -437,8 +437,6 @@ struct hs_reactor_load {
 
 /* Any thread. Returns the number of reactors. */
 uint32_t hs_net_loads(const struct hs_net *n, struct hs_reactor_load loads[HS_REACTORS_MAX]);
-/* Any thread. Whether some client has filled its socket, and may still have a backlog. */
-bool hs_net_has_stalled_clients(const struct hs_net *n);
 
 /* Counters of all reactors, summed with relaxed loads; names are static. */
 uint32_t hs_net_counters(const struct hs_net *n, const char *const **names, uint64_t *values,

@@ -138,8 +138,7 @@ struct daemon {
     uint32_t grace_ms;   /* of the planned restart that this process has announced, or 0 */
     bool has_checkpoint; /* the file had contents at the start */
     struct hs_save *checkpoint_save;
-    atomic_bool has_shutdown;     /* a client has sent SHUTDOWN */
-    atomic_bool has_shutdown_now; /* the same with NOW */
+    atomic_bool has_shutdown; /* a client has sent SHUTDOWN */
 };
 
 /* Each thread that reads a snapshot needs a reader number of its own. The reactors have the first
@@ -221,11 +220,6 @@ void daemon_announce_keys(struct daemon *d);
 /* reload.c: everything that SIGHUP does. */
 void daemon_reload(struct daemon *d);
 
-/* catch_up.c */
-/* Lets stalled clients catch up, because their backlog ends with the process. Call it before
- * anything stops, so that the wait causes no outage and takes nothing from a restart's grace. */
-void daemon_await_clients(struct daemon *d);
-
 /* orders.c */
 /* False if the owner thread is stalled. */
 bool daemon_order(struct daemon *d, const struct hs_cmd *cmd);
@@ -299,9 +293,7 @@ void daemon_signals_defer(void);
  * the watchdog. Returns an exit code. */
 int daemon_signals_wait(struct daemon *d);
 /* From any thread: ends daemon_signals_wait(). */
-void daemon_signals_stop(void *daemon, bool is_now);
-/* Whether SHUTDOWN NOW or a further SIGINT has arrived. Consumes that signal. */
-bool daemon_signals_hurry(struct daemon *d);
+void daemon_signals_stop(void *daemon);
 /* From here a second SIGINT ends the process at once. */
 void daemon_signals_last(void);
 

@@ -113,7 +113,6 @@ static int serve(struct daemon *d)
         code = daemon_signals_wait(d);
         daemon_supervise_stopping(&d->conf);
     }
-    daemon_await_clients(d);
     daemon_signals_last();
     daemon_leave(d);
     daemon_join_stop(d);

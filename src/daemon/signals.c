@@ -160,23 +160,10 @@ int daemon_signals_wait(struct daemon *d)
     }
 }
 
-void daemon_signals_stop(void *daemon, bool is_now)
+void daemon_signals_stop(void *daemon)
 {
-    struct daemon *d = daemon;
-
-    if (is_now)
-        atomic_store(&d->has_shutdown_now, true);
-    atomic_store(&d->has_shutdown, true);
+    atomic_store(&((struct daemon *)daemon)->has_shutdown, true);
     kill(getpid(), SIGTERM);
-}
-
-bool daemon_signals_hurry(struct daemon *d)
-{
-    sigset_t set;
-
-    sigemptyset(&set);
-    sigaddset(&set, SIGINT);
-    return next_signal(&set, 0) == SIGINT || atomic_load(&d->has_shutdown_now);
 }
 
 void daemon_signals_last(void)

@@ -7,8 +7,11 @@ import socket
 import time
 
 import lib
-from lib.fleet_case import FleetCase, my_id, states
-from lib.resp import encode
+from lib import certs
+from lib.discovery_case import Member
+from lib.fleet_case import FleetCase, my_id
+from lib.network import Switch
+from lib.resp import Client, connect, encode
 
 ASK = encode("HEARSAY", "ASK", "c", "m", "REPLIES", "TIMEOUT", 60000)
 
@@ -16,8 +19,8 @@ ASK = encode("HEARSAY", "ASK", "c", "m", "REPLIES", "TIMEOUT", 60000)
 class Closes(FleetCase):
     backend = "auto"
 
-    def node(self, *args):
-        return super().node("--reactors", 4, "--io-backend", self.backend, *args)
+    def node(self, *args, **more):
+        return super().node("--reactors", 4, "--io-backend", self.backend, *args, **more)
 
     def subscriber(self, node):
         client = self.enterContext(node.client())
@@ -71,51 +74,79 @@ class Closes(FleetCase):
         self.assertTrue(inbox.at_eof())
         self.assertNotIn("Invalid argument", node.read_log().split("Ready to accept")[1])
 
-    def test_a_member_keeps_serving_while_its_stop_waits_for_subscribers_that_lag(self):
-        node = self.node("--fleet", "closes").start()
-        paused, stuck = self.subscriber(node), self.subscriber(node)
-        messages = [f"{i:020000}" for i in range(100)]
+    def backlog(self, node, messages_n, subscribers_n=1):
+        messages = [f"{i:020000}" for i in range(messages_n)]
         for message in messages:
-            self.assertEqual(node.call("PUBLISH", "c", message), 2)
-        node.process.send_signal(signal.SIGUSR2)
-        time.sleep(1.5)
-        self.assertEqual(node.call("PING"), "PONG")
-        self.assertTrue([paused.read()[2] for _ in messages] == messages)
-        self.assertTrue(paused.at_eof())
-        self.assertEqual(node.process.wait(15), 0)
-        with self.assertRaises(ConnectionError):
-            for _ in messages:
-                stuck.read()
-        self.assertIn("Clients still lag", node.read_log())
+            self.assertEqual(node.call("PUBLISH", "c", message), subscribers_n)
+        return messages
 
-    def member_with_stuck_subscriber(self):
+    def node_with_tls(self, *args):
+        """The node, and a function that opens a TLS client."""
+        authority, port = certs.Authority(self.directory() / "ca"), lib.free_port()
+        files = certs.directives(authority, authority.sign("node"))
+        node = self.node("--tls-port", port, "--tls-auth-clients", "no", *args,
+                         *(word for name, path in files.items() for word in (f"--{name}", path)))
+        return node.start(), lambda: self.enterContext(
+            Client.over(authority.context().wrap_socket(connect(port))))
+
+    def test_subscribers_read_their_backlog_after_the_exit(self):
+        node, open_tls = self.node_with_tls("--fleet", "closes")
+        inboxes = [self.subscriber(node), open_tls()]
+        inboxes[1].call("SUBSCRIBE", "c")
+        messages = self.backlog(node, 50, 2)
+        self.assertEqual(node.stop(signal.SIGUSR2), 0)
+        for inbox in inboxes:
+            self.assertTrue([inbox.read()[2] for _ in messages] == messages)
+            self.assertTrue(inbox.at_eof())
+
+    def test_a_stop_enlarges_the_fixed_buffer_of_a_subscriber_on_another_host(self):
+        switch = self.enterContext(Switch())
+        node = self.keep(Member(switch.host(), "--protected-mode", "no",
+                                "--io-backend", self.backend)).start()
+        with switch.host().entered():
+            sock = self.enterContext(socket.socket())
+        sock.settimeout(self.patience_s)
+        sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 8192)
+        sock.connect((node.place.address, node.port))
+        inbox = self.enterContext(Client.over(sock))
+        inbox.call("SUBSCRIBE", "c")
+        messages = self.backlog(node, 13)  # over 192 KiB, and within a stock net.core.wmem_max
+        self.assertEqual(node.stop(), 0)
+        self.assertTrue([inbox.read()[2] for _ in messages] == messages)
+
+    def test_a_large_message_of_a_peer_outlives_a_stop_that_follows_at_once(self):
         peer, node = self.cluster(2, "--fleet", "closes")
+        inbox, message = self.subscriber(node), "x" * 900000
+        peer.call("PUBLISH", "c", message)
+        self.assertEqual(select.select([inbox.sock], [], [], 30)[0], [inbox.sock])
+        self.assertEqual(node.stop(), 0)
+        self.assertTrue(inbox.read()[2] == message)
+
+    def test_a_stop_uses_only_the_kernel_memory_of_unused_client_places(self):
+        node = self.node("--maxclients", 7).start()  # five unused places hold one backlog
+        inboxes = [self.subscriber(node) for _ in range(2)]
+        messages, whole_n = self.backlog(node, 60, 2), 0
+        self.assertEqual(node.stop(), 0)
+        for inbox in inboxes:
+            whole_n += messages[-1].encode() in inbox.file.read()
+        self.assertEqual(whole_n, 1)
+        self.assertIn("lose output at this stop", node.read_log())
+
+    def assert_shutdown_returns_at_the_exit(self, node, client):
         self.subscriber(node)
-        for _ in range(100):
-            self.assertEqual(node.call("PUBLISH", "c", "x" * 20000), 1)
-        return node, peer
-
-    def test_a_second_sigint_or_shutdown_now_ends_the_wait_and_the_member_leaves(self):
-        for ends_by_signal in True, False:
-            node, peer = self.member_with_stuck_subscriber()
-            node_id = my_id(node)
-            node.process.send_signal(signal.SIGINT)
-            self.wait(lambda: "Waiting up to 4000 ms for clients" in node.read_log())
-            if ends_by_signal:
-                node.process.send_signal(signal.SIGINT)
-            else:
-                self.enterContext(node.connect()).sendall(encode("SHUTDOWN", "NOW"))
-            self.assertEqual(node.process.wait(15), 0)
-            self.assertNotIn("Clients still lag", node.read_log())
-            self.wait(lambda: states(peer)[node_id] == "left")
-
-    def test_a_restart_can_follow_the_end_of_shutdown_at_once(self):
-        node, _ = self.member_with_stuck_subscriber()
-        with node.client() as client:
-            client.send(encode("SHUTDOWN", "NOW"))
-            self.assertTrue(client.at_eof())
+        self.backlog(node, 400)  # more than the kernel takes, so that the stop lasts
+        client.send(encode("SHUTDOWN"))
+        self.assertTrue(client.at_eof())
         self.assertIn("ready to exit", node.read_log())
         self.assertEqual(node.process.wait(15), 0)
+
+    def test_shutdown_returns_at_the_exit(self):
+        node = self.node("--fleet", "closes").start()
+        self.assert_shutdown_returns_at_the_exit(node, self.enterContext(node.client()))
+
+    def test_shutdown_over_tls_returns_at_the_exit(self):
+        node, open_tls = self.node_with_tls("--fleet", "closes")
+        self.assert_shutdown_returns_at_the_exit(node, open_tls())
 
 
 class ClosesWithEpoll(Closes):

@@ -1,9 +1,6 @@
-/* Which clients a stopping reactor waits for. */
+/* What a stopping reactor does with a backlog for which the kernel gets no room. */
 /* test: group=alone jobs=nightly,asan */
 #include "net_toy.h"
-
-#include <poll.h>
-#include <sys/ioctl.h>
 
 static char buf[900000];
 static int slow, idle;
@@ -12,7 +9,7 @@ static void setup(void)
 {
     fix_conf();
     toy_clients();
-    net_ops.turn = fix_hold_up;
+    net_conf.tune.clients_max = 2; /* no place is unused */
     fix_create();
     client_port = fix_free_port();
     fix_listen(HS_LISTEN_CLIENT, "127.0.0.1", client_port);
@@ -35,7 +32,6 @@ static void request_backlog(void)
 {
     say(slow, "big 900000\n");
     ck_assert_int_eq(recv(slow, buf, 1, MSG_PEEK), 1);
-    FIX_UNTIL(hs_net_has_stalled_clients(net));
 }
 
 /* The idle client's close shows that the reactor has begun its stop. */
@@ -45,38 +41,19 @@ static void begin_stop(void)
     ck_assert(!peer_read(idle, buf, 1));
 }
 
-static void expect_reset(void)
+START_TEST(a_client_that_stays_stalled_keeps_the_output_in_its_socket)
 {
+    size_t read_n = 0;
     ssize_t n;
 
+    request_backlog();
+    begin_stop();
+    FIX_UNTIL(fix_count("closed") == 2);
     while ((n = recv(slow, buf, sizeof(buf), 0)) > 0)
-        ;
-    ck_assert_int_eq(n, -1);
-    ck_assert_int_eq(errno, ECONNRESET);
-}
-
-/* The replicas of a master that is down for a second take over. */
-START_TEST(a_stalled_client_delays_a_stop_by_well_under_a_second)
-{
-    request_backlog();
-    begin_stop();
-    ck_assert_int_eq(poll(&(struct pollfd){.fd = slow}, 1, 750), 1);
-    expect_reset();
-}
-END_TEST
-
-START_TEST(a_client_that_loses_output_gets_a_reset_after_it_has_emptied_its_socket)
-{
-    request_backlog();
-    begin_stop();
-    fix_hold();
-    for (int i = 0, n; i < 11; i++) { /* until the stop's last deadline has passed */
-        ck_assert_int_eq(ioctl(slow, FIONREAD, &n), 0);
-        ck_assert(peer_read(slow, buf, (size_t)n));
-        usleep(100000);
-    }
-    fix_let_go();
-    expect_reset();
+        read_n += (size_t)n;
+    ck_assert_int_eq(n, 0);
+    ck_assert_uint_eq(read_n, fix_count("bytes_out") - strlen("connected\n"));
+    ck_assert_uint_lt(read_n, sizeof(buf));
 }
 END_TEST
 
@@ -112,8 +89,7 @@ int main(void)
 
     tcase_add_checked_fixture(tc, setup, teardown);
     tcase_set_timeout(tc, 120);
-    tcase_add_test(tc, a_stalled_client_delays_a_stop_by_well_under_a_second);
-    tcase_add_test(tc, a_client_that_loses_output_gets_a_reset_after_it_has_emptied_its_socket);
+    tcase_add_test(tc, a_client_that_stays_stalled_keeps_the_output_in_its_socket);
     tcase_add_test(tc, a_client_that_resumes_at_the_stop_gets_its_backlog);
     tcase_add_test(tc, a_busy_client_that_keeps_up_gets_time_for_its_backlog);
     suite_add_tcase(s, tc);

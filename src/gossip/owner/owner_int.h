@@ -215,7 +215,7 @@ struct hs_owner {
     bool deliver, deliver_sharded;               /* this step's frame goes to local subscribers */
     uint32_t deliver_skipped_n;                  /* leading messages of the frame to skip */
     uint32_t relays_n;                           /* this step's unsent HS_ACT_RELAY actions */
-    void (*shutdown)(void *ctx, bool is_now);
+    void (*shutdown)(void *ctx);
     void *shutdown_ctx;
     void (*missed)(void *ctx, const char *publisher, uint64_t n);
     void *missed_ctx;

@@ -105,7 +105,7 @@ void owner_request(struct hs_owner *o, struct hs_request *req)
     case HS_REQ_SHUTDOWN:
         req->next = o->shutdowns;
         o->shutdowns = req;
-        o->shutdown(o->shutdown_ctx, req->number != 0);
+        o->shutdown(o->shutdown_ctx);
         break;
     case HS_REQ_SLEEP:
         stand_still(o, req->number);

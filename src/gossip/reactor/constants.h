@@ -32,7 +32,6 @@ enum {
     PENDING_GATE = 256,     /* length of `pending` at which new connections are refused */
     LISTENERS_MAX = 64,
     ACCEPT_BACKOFF_MS = 1000, /* pause in accepting when descriptors or memory run out */
-    STOP_STALL_MS = 250,      /* at shutdown: the most downtime that a stalled client adds */
     STOP_FLUSH_MS = 1000,     /* at shutdown: time limit for sending replies */
     STOP_CLOSE_MS = 1000,     /* at shutdown: time limit for pending I/O to complete */
     WAIT_MIN_MS = 250,        /* lower bound of an idle reactor's sleep */

@@ -13,11 +13,3 @@ uint32_t hs_net_loads(const struct hs_net *n, struct hs_reactor_load loads[HS_RE
     }
     return n->conf.reactors;
 }
-
-bool hs_net_has_stalled_clients(const struct hs_net *n)
-{
-    for (uint32_t i = 0; i < n->conf.reactors; i++)
-        if (atomic_load_explicit(&n->reactors[i].has_stalled, memory_order_relaxed))
-            return true;
-    return false;
-}

@@ -137,15 +137,16 @@ static void end_when_sent(struct hs_reactor *r, struct conn *c)
         conn_close(r, c, ECONNABORTED);
         return;
     }
+    if (conn_has_session(c))
+        client_socket_hand_over(r, c);
     c->ending = true;
     conn_want_flush(r, c);
 }
 
+/* A client gets an orderly close, because a reset would also drop the output in the kernel. */
 static void end_now(struct hs_reactor *r, struct conn *c)
 {
-    if (conn_has_session(c) && c->life != LIFE_CLOSING && client_has_output(c))
-        client_socket_reset(c);
-    conn_close(r, c, ECONNABORTED);
+    conn_close(r, c, conn_has_session(c) ? 0 : ECONNABORTED);
 }
 
 /* Frees a connection after the I/O back end has closed, when no completion can arrive. */
@@ -167,9 +168,12 @@ static bool stop_progress(struct hs_reactor *r)
         for_each_conn(r, end_when_sent);
         set_phase(r, FLUSHING);
     }
-    while (r->phase == FLUSHING && r->now_ms - r->phase_ms >= STOP_STALL_MS && r->stalled.n > 0)
-        end_now(r, list_first(r, &r->stalled));
     if (r->phase == FLUSHING && r->now_ms - r->phase_ms >= STOP_FLUSH_MS) {
+        if (r->stalled.n > 0)
+            hs_log(HS_LOG_WARNING,
+                   "%u client(s) lose output at this stop: their backlog did not fit into the "
+                   "kernel's buffers within %d ms.",
+                   (unsigned)r->stalled.n, STOP_FLUSH_MS);
         for_each_conn(r, end_now);
         set_phase(r, CLOSING);
     }
@@ -259,8 +263,6 @@ static void sleep_or_go_on(struct hs_reactor *r, int64_t max_ms)
     if (r->net->shares_cores && conn_queued_clients(r) + r->queued_clients.n > 0)
         sched_yield();
     atomic_store_explicit(&r->waits, waits_for_frames(r), memory_order_relaxed);
-    if (r->stalled.n > 0 || conn_queued_clients(r) == 0) /* a client is queued between stalls */
-        atomic_store_explicit(&r->has_stalled, r->stalled.n > 0, memory_order_relaxed);
     hs_doze_begin(&r->wake.doze);
     if (has_arrivals(r))
         wait_ms = 0;

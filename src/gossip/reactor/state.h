@@ -169,6 +169,7 @@ struct throttle {
 };
 
 enum socket_buffers {
+    BUFFERS_LOCAL,   /* a client on this host: the kernel's send buffer, with few unsent bytes */
     BUFFERS_NEAR,    /* a nearby client: always the small size */
     BUFFERS_DISTANT, /* a distant client: the small size until the client is busy */
     BUFFERS_GROWING, /* a distant client with large buffers */
@@ -378,8 +379,7 @@ struct hs_reactor {
     atomic_int tid;
     atomic_bool is_lingering; /* QUEUE_PUSHES waits (linger.c) */
     atomic_bool has_subscribers;
-    atomic_bool waits;        /* the reactor waits for the owner thread to return frames */
-    _Atomic bool has_stalled; /* a client has stalled, and may still have a backlog */
+    atomic_bool waits; /* the reactor waits for the owner thread to return frames */
     struct hs_pubsub_flow flow;
     atomic_int_least64_t turned_ms; /* when the latest loop iteration began */
 };
@@ -409,6 +409,7 @@ struct hs_net {
     _Atomic uint32_t dismissing_n;       /* the first reactors; see hs_net_dismiss_clients() */
     _Atomic int64_t strict_until_ms;     /* slow_clients.c */
     _Atomic uint32_t growing_n;          /* clients with BUFFERS_GROWING */
+    _Atomic int64_t handed_bytes;        /* see client_socket_hand_over() */
     _Atomic uint32_t clients_n;          /* total over all reactors */
     _Atomic int64_t memory[MEMORY_USES]; /* of the clients of all reactors */
     _Atomic int32_t publishes_n;         /* PUBLISH requests at the owner */

@@ -177,10 +177,8 @@ void commands_cmd_shutdown(struct call *c)
         return;
     }
     struct commands_request *r = commands_request_new(c, HS_REQ_SHUTDOWN);
-    if (r == NULL)
-        return;
-    r->base.number = given[NOW];
-    r->answer = answer_shutdown;
+    if (r != NULL)
+        r->answer = answer_shutdown;
 }
 
 void commands_module_refused(struct call *c)

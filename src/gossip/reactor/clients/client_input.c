@@ -38,6 +38,13 @@ static void describe_unix(int fd, struct hs_client_info *info)
     info->unix_socket = info->loopback = true;
 }
 
+static bool is_local_tcp(const struct hs_client_info *info)
+{
+    size_t ip_n = (size_t)(strrchr(info->peer, ':') - info->peer) + 1;
+
+    return !info->unix_socket && (info->loopback || strncmp(info->peer, info->local, ip_n) == 0);
+}
+
 bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind)
 {
     struct hs_client_info info = {
@@ -51,7 +58,6 @@ bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind)
     }
     c->client->out = c->client->deferred = (struct hs_outbuf){
         .max = r->net->conf.client_outbuf_max, .meter = &r->unreported[MEMORY_OUTPUT]};
-    client_socket_open(r, c);
     c->clock_ms = r->now_ms;
     list_append(r, &r->idle, c);
     if (kind == HS_LISTEN_UNIX) {
@@ -60,6 +66,7 @@ bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind)
         info.ipv6 = describe(c->fd, true, info.peer, sizeof(info.peer), &info.loopback);
         describe(c->fd, false, info.local, sizeof(info.local), &local_is_loopback);
     }
+    client_socket_open(r, c, is_local_tcp(&info));
     c->client->session = r->net->ops.open(r->net->ops.ctx, &info, &c->client->out);
     if (c->client->session == NULL)
         c->ending = true;

@@ -4,6 +4,10 @@
  * Small buffers would limit the rate of a distant client, so the buffers of a few such clients may
  * grow. A busy client takes that right. Quiet clients return the right only when no other client
  * could get it, because a smaller buffer drops what TCP's old window allows.
+ *
+ * A stop lifts the bound, because only the kernel can deliver a backlog after the exit.
+ * net.core.wmem_max limits the growth of a fixed buffer, usually to 416 KiB. A client on this host
+ * has no bytes in flight, so a limit on the unsent bytes bounds its socket without a fixed buffer.
  */
 #include "clients/clients.h"
 
@@ -11,13 +15,16 @@
 
 #include <linux/socket.h>
 #include <linux/sockios.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/ioctl.h>
 
 enum {
     DISTANT_US = 3000, /* the fixed buffers allow about 30 MB/s at this round trip */
     INPUT_WEIGHT = 8,
     WINDOW_BYTES = 2 << 20,
-    REVIEW_MS = 1000, /* a client is quiet if its traffic of this time fits the fixed buffers */
+    HANDED_MAX = 4 << 20, /* the kernel's default limit in tcp_wmem */
+    REVIEW_MS = 1000,     /* a client is quiet if its traffic of this time fits the fixed buffers */
 };
 
 /* Lets the kernel choose the sizes again. Fails before Linux 5.14. */
@@ -48,10 +55,18 @@ static bool grow(struct hs_reactor *r, struct conn *c)
     return true;
 }
 
-void client_socket_open(struct hs_reactor *r, struct conn *c)
+void client_socket_open(struct hs_reactor *r, struct conn *c, bool is_local_tcp)
 {
-    bool is_distant = hs_tcp_sample_of(c->fd).rtt_us >= DISTANT_US;
+    /* A slow TLS client raises the average. Without a sample, the minimum is UINT32_MAX. */
+    struct hs_tcp_sample tcp = hs_tcp_sample_of(c->fd);
+    bool is_distant = hs_min(tcp.rtt_us, tcp.rtt_min_us) >= DISTANT_US;
 
+    if (is_local_tcp && !is_distant) {
+        c->client->buffers = BUFFERS_LOCAL;
+        hs_socket_limit_input(c->fd);
+        hs_socket_limit_unsent(c->fd);
+        return;
+    }
     c->client->buffers = is_distant ? BUFFERS_DISTANT : BUFFERS_NEAR;
     /* An old kernel cannot make fixed buffers grow again, so the first clients keep the right. */
     if (!is_distant || unlock_buffers(c->fd) || !grow(r, c))
@@ -133,8 +148,32 @@ bool client_socket_is_stalled(const struct conn *c)
     return queued_bytes(c, SIOCOUTQNSD) > 0;
 }
 
-/* A Unix socket has no reset, and refuses the call. */
-void client_socket_reset(const struct conn *c)
+/* The worst case of --explain reserves both buffers for each of maxclients. Backlogs get only the
+ * share of the unused places, so that a stop stays within that worst case. */
+static bool reserve(struct hs_reactor *r, int64_t bytes)
 {
-    (void)connect(c->fd, &(struct sockaddr){.sa_family = AF_UNSPEC}, sizeof(struct sockaddr));
+    int64_t unused_n = (int64_t)NET_TUNE(r, clients_max) - r->net->clients_n;
+
+    if (atomic_fetch_add(&r->net->handed_bytes, bytes) + bytes <=
+        unused_n * (HS_SOCKET_SEND_BYTES + HS_SOCKET_BUFFER_BYTES))
+        return true;
+    atomic_fetch_sub(&r->net->handed_bytes, bytes);
+    return false;
+}
+
+void client_socket_hand_over(struct hs_reactor *r, const struct conn *c)
+{
+    const struct client *cl = c->client;
+    int64_t backlog = (int64_t)cl->out.len + cl->deferred.len;
+
+    if (backlog == 0 && !client_socket_is_stalled(c))
+        return;
+    /* The close frees the client's place, but not the output that is in the socket already. */
+    if (!reserve(r, hs_min(backlog + HS_SOCKET_SEND_BYTES, HANDED_MAX)))
+        return;
+    setsockopt(c->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){HANDED_MAX}, sizeof(int));
+    if (cl->buffers == BUFFERS_LOCAL || cl->buffers == BUFFERS_GROWING)
+        return;
+    setsockopt(c->fd, SOL_SOCKET, SO_SNDBUF, &(int){HANDED_MAX / 2}, sizeof(int));
+    unlock_buffers(c->fd);
 }

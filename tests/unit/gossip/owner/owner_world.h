@@ -142,10 +142,9 @@ static struct hs_snapshot *snapshot;
 static pthread_t thread;
 static atomic_uint shutdowns;
 
-static void on_shutdown(void *ctx, bool is_now)
+static void on_shutdown(void *ctx)
 {
     (void)ctx;
-    (void)is_now;
     atomic_fetch_add(&shutdowns, 1);
 }
 
