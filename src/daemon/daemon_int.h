@@ -139,6 +139,7 @@ struct daemon {
     bool has_checkpoint; /* the file had contents at the start */
     struct hs_save *checkpoint_save;
     atomic_bool has_shutdown; /* a client has sent SHUTDOWN */
+    int dir_fd;               /* carries the lock of stop_lock.c */
 };
 
 /* Each thread that reads a snapshot needs a reader number of its own. The reactors have the first
@@ -219,6 +220,12 @@ void daemon_announce_keys(struct daemon *d);
 
 /* reload.c: everything that SIGHUP does. */
 void daemon_reload(struct daemon *d);
+
+/* stop_lock.c */
+/* Call before opening the state file. */
+void daemon_await_predecessor(struct daemon *d);
+/* Call before anything shows the stop to other processes. */
+void daemon_lock_stop(const struct daemon *d);
 
 /* orders.c */
 /* False if the owner thread is stalled. */

@@ -114,6 +114,7 @@ static int serve(struct daemon *d)
         daemon_supervise_stopping(&d->conf);
     }
     daemon_signals_last();
+    daemon_lock_stop(d);
     daemon_leave(d);
     daemon_join_stop(d);
     daemon_plugins_stop(d, HS_STOP_FINISH);

@@ -132,6 +132,29 @@ class Closes(FleetCase):
         self.assertEqual(whole_n, 1)
         self.assertIn("lose output at this stop", node.read_log())
 
+    def successor(self, node):
+        successor = self.node(port=node.port)
+        successor.args = node.args
+        return successor
+
+    def test_a_start_waits_for_a_stopping_predecessor_but_not_for_a_running_node(self):
+        node, frozen = self.cluster(2, "--fleet", "closes", "--cluster-node-timeout", 60000)
+        node_id, idle = my_id(node), self.enterContext(node.client())
+        successor = self.successor(node)
+        self.assertEqual(successor.spawn().wait(60), 2)
+        self.assertNotIn("still stopping", successor.read_log())
+        self.assertEqual(idle.call("PING"), "PONG")
+        frozen.pause()  # the stop waits for this member
+        node.process.send_signal(signal.SIGUSR2)
+        self.assertTrue(idle.at_eof())
+        node.pause()
+        successor.process = successor.spawn()
+        self.wait(lambda: "still stopping" in successor.read_log() or not successor.alive())
+        frozen.resume()
+        node.resume()
+        successor.wait_ready()
+        self.assertEqual((node.reap(), my_id(successor)), (0, node_id))
+
     def assert_shutdown_returns_at_the_exit(self, node, client):
         self.subscriber(node)
         self.backlog(node, 400)  # more than the kernel takes, so that the stop lasts
