@@ -25,7 +25,8 @@ enum hs_start_step {
 
 /* These also follow a failed start. The last plug-in takes each step first. */
 enum hs_stop_step {
-    HS_STOP_FINISH, /* end the work that needs the owner or the client port */
+    HS_STOP_BEGIN,  /* the client port is about to close, and a fleet member to leave */
+    HS_STOP_FINISH, /* end the work that needs the owner; a fleet's client port is closed */
     HS_STOP_JOIN,   /* end the remaining threads; the owner has stopped */
     HS_STOP_CLOSE,  /* free everything; no other thread calls the plug-in any more */
     HS_STOP_STEPS,

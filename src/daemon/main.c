@@ -115,6 +115,7 @@ static int serve(struct daemon *d)
     }
     daemon_signals_last();
     daemon_lock_stop(d);
+    daemon_plugins_stop(d, HS_STOP_BEGIN);
     daemon_leave(d);
     daemon_join_stop(d);
     daemon_plugins_stop(d, HS_STOP_FINISH);

@@ -38,6 +38,19 @@ class Restart(DiscoveryCase):
         self.becomes(lambda: seen(self.first, "m2"), ("ok", None))
         self.assertEqual({"+left", "+fail", "+pfail"} & set(events(self.first)), set())
 
+    def test_a_check_of_the_client_port_does_not_fail_during_the_stop(self):
+        first, second = self.member(1), self.member(2)
+        self.assertEqual(second.stop(), 0)
+        second.start("--service", "web", second.port, "fall=1", "--service-check-interval", 100,
+                     "--fleet-restart-grace", "2min")
+        self.resolves(first, 2)
+        first.pause()  # the stop waits for this member
+        self.assertEqual(second.stop(signal.SIGUSR2), 0)
+        first.resume()
+        self.becomes(lambda: seen(first, "m2"), ("ok", 1))
+        self.assertNotIn("is failing", second.read_log())
+        self.assertEqual(answers(first, WEB), hosts(2))
+
     def test_a_member_that_does_not_return_fails(self):
         self.pair("--fleet-restart-grace", "1s")
         self.second.stop(signal.SIGUSR2)

@@ -55,6 +55,11 @@ struct hs_registry *hs_checks_registry(struct hs_checks *k)
     return k->registry;
 }
 
+void hs_checks_ignore_probes(struct hs_checks *k)
+{
+    atomic_store(&k->ignores_probes, true);
+}
+
 void hs_checks_stop(struct hs_checks *k, bool restarts)
 {
     atomic_store(&k->restarts, restarts);

@@ -172,7 +172,7 @@ struct results {
 struct hs_checks {
     struct hs_checks_conf conf;
     struct hs_wake wake;
-    atomic_bool stop, restarts, has_moved;
+    atomic_bool ignores_probes, stop, restarts, has_moved;
     _Atomic uint32_t starved_n;
     struct hs_registry *registry;
     /* The thread's own. */

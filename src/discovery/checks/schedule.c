@@ -85,6 +85,8 @@ static void end_probe(struct hs_checks *k, struct check *c, uint16_t result, int
 {
     bool is_unsent = result == CHECK_UNSENT;
     probe_close(&c->probe, &k->transfers);
+    if (atomic_load(&k->ignores_probes))
+        return;
     result = is_unsent ? HS_CHECK_NO_RESOURCES : result;
     if (result == HS_CHECK_NO_RESOURCES && !c->is_starved)
         hs_log(HS_LOG_WARNING,

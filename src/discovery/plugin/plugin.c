@@ -37,6 +37,13 @@ static int serve(struct hs_server *s)
     return code;
 }
 
+static void begin_stop(struct hs_server *s)
+{
+    (void)s;
+    if (discovery.checks != NULL)
+        hs_checks_ignore_probes(discovery.checks);
+}
+
 static void stop(struct hs_server *s)
 {
     if (discovery.consul_started) {
@@ -114,6 +121,7 @@ const struct hs_plugin hs_discovery_plugin = {
     .start[HS_START_LOAD] = discovery_load,
     .start[HS_START_RUN] = discovery_start_checks,
     .start[HS_START_SERVE] = serve,
+    .stop[HS_STOP_BEGIN] = begin_stop,
     .stop[HS_STOP_FINISH] = stop,
     .stop[HS_STOP_CLOSE] = close_all,
     .log_start = discovery_log_ports,

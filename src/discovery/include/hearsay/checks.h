@@ -33,6 +33,8 @@ struct hs_registry *hs_checks_registry(struct hs_checks *k);
  * process that ended at most `pause_ms` ago. Blocks. Returns whether there are instances. */
 bool hs_checks_resume(struct hs_checks *k, uint32_t pause_ms);
 void hs_checks_run(struct hs_checks *k);
+/* Call before a stop closes any port, because a check can depend on this process. Any thread. */
+void hs_checks_ignore_probes(struct hs_checks *k);
 /* Only a restart leaves the results to the next process. */
 void hs_checks_stop(struct hs_checks *k, bool restarts);
 /* Call from any thread, once the snapshot has another address of this node. */
