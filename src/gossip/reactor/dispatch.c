@@ -175,11 +175,11 @@ void send_done(struct hs_reactor *r, struct conn *c, int res)
     }
 }
 
-/* Clients have output limits instead of a stall timeout, except during a TLS handshake and the
- * final flush. */
+/* Clients have output limits instead of a stall timeout, except during a TLS handshake and after
+ * their output has overflowed. */
 static bool may_stall(const struct conn *c)
 {
-    return c->kind == CONN_CLIENT && !c->ending && c->setup != SETUP_HANDSHAKE;
+    return conn_has_session(c) && !c->client->out.over;
 }
 
 /* Closes stalled connections. That takes one to two timeouts, because the first check may only
