@@ -122,10 +122,14 @@ class Closes(FleetCase):
         self.assertEqual(node.stop(), 0)
         self.assertTrue(inbox.read()[2] == message)
 
-    def test_a_stop_uses_only_the_kernel_memory_of_unused_client_places(self):
-        node = self.node("--maxclients", 7).start()  # five unused places hold one backlog
+    def test_maxclients_limits_the_backlogs_that_a_stop_leaves_to_the_kernel(self):
+        node = self.node("--maxclients", 12).start()  # 1.5 MiB hold one backlog
         inboxes = [self.subscriber(node) for _ in range(2)]
-        messages, whole_n = self.backlog(node, 60, 2), 0
+        for inbox in inboxes:
+            inbox.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65536)
+        messages, whole_n = self.backlog(node, 65, 2), 0
+        for _ in range(9):  # idle clients take nothing from that limit
+            self.assertEqual(self.enterContext(node.client()).call("PING"), "PONG")
         self.assertEqual(node.stop(), 0)
         for inbox in inboxes:
             whole_n += messages[-1].encode() in inbox.file.read()

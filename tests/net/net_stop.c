@@ -9,7 +9,7 @@ static void setup(void)
 {
     fix_conf();
     toy_clients();
-    net_conf.tune.clients_max = 2; /* no place is unused */
+    net_conf.tune.clients_max = 2; /* leaves 256 KiB for backlogs */
     fix_create();
     client_port = fix_free_port();
     fix_listen(HS_LISTEN_CLIENT, "127.0.0.1", client_port);

@@ -148,14 +148,13 @@ bool client_socket_is_stalled(const struct conn *c)
     return queued_bytes(c, SIOCOUTQNSD) > 0;
 }
 
-/* The worst case of --explain reserves both buffers for each of maxclients. Backlogs get only the
- * share of the unused places, so that a stop stays within that worst case. */
+/* The worst case of --explain has a receive buffer for each of maxclients. A stop needs no more
+ * input, so backlogs take that memory. */
 static bool reserve(struct hs_reactor *r, int64_t bytes)
 {
-    int64_t unused_n = (int64_t)NET_TUNE(r, clients_max) - r->net->clients_n;
+    int64_t limit = (int64_t)NET_TUNE(r, clients_max) * HS_SOCKET_BUFFER_BYTES;
 
-    if (atomic_fetch_add(&r->net->handed_bytes, bytes) + bytes <=
-        unused_n * (HS_SOCKET_SEND_BYTES + HS_SOCKET_BUFFER_BYTES))
+    if (atomic_fetch_add(&r->net->handed_bytes, bytes) + bytes <= limit)
         return true;
     atomic_fetch_sub(&r->net->handed_bytes, bytes);
     return false;
@@ -166,10 +165,7 @@ void client_socket_hand_over(struct hs_reactor *r, const struct conn *c)
     const struct client *cl = c->client;
     int64_t backlog = (int64_t)cl->out.len + cl->deferred.len;
 
-    if (backlog == 0 && !client_socket_is_stalled(c))
-        return;
-    /* The close frees the client's place, but not the output that is in the socket already. */
-    if (!reserve(r, hs_min(backlog + HS_SOCKET_SEND_BYTES, HANDED_MAX)))
+    if ((backlog == 0 && !client_socket_is_stalled(c)) || !reserve(r, hs_min(backlog, HANDED_MAX)))
         return;
     setsockopt(c->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){HANDED_MAX}, sizeof(int));
     if (cl->buffers == BUFFERS_LOCAL || cl->buffers == BUFFERS_GROWING)
