@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # test: group=alone jobs=nightly
-# may skip: needs a real CPU
+# may skip: needs a real CPU: an emulated clock charges nothing for cache misses or wake-ups
 """--explain predicts the CPU time that the load tool measures, within 30 %.
 
 None of these loads was used to fit the model. The machine must be idle.

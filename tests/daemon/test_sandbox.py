@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 # test: group=waiting load=50 jobs=quick,asan-nightly,tsan-nightly
+# may skip: this kernel has no Landlock
 # may skip: a sanitizer allows no library before its own
 """Once it is up a node writes beside its own files only, whatever it is made to do: the
 kernel says no, to root as well. What it has to write it still can."""
