@@ -114,6 +114,22 @@ class Closes(FleetCase):
         self.assertEqual(node.stop(), 0)
         self.assertTrue([inbox.read()[2] for _ in messages] == messages)
 
+    def test_a_node_that_gets_little_cpu_time_still_moves_the_backlog_into_the_socket(self):
+        node, open_tls = self.node_with_tls("--reactors", 1)
+        inboxes = [open_tls() for _ in range(40)]
+        for inbox in inboxes:
+            inbox.call("SUBSCRIBE", "c")
+        messages = self.backlog(node, 50, len(inboxes))
+        idle = self.subscriber(node)  # its close shows that the reactor's stop has begun
+        node.process.terminate()
+        self.assertTrue(idle.at_eof())
+        node.pause()
+        time.sleep(1.2)  # longer than a stalled client may delay the exit
+        node.resume()
+        self.assertEqual(node.reap(), 0)
+        for inbox in inboxes:
+            self.assertTrue([inbox.read()[2] for _ in messages] == messages)
+
     def test_a_large_message_of_a_peer_outlives_a_stop_that_follows_at_once(self):
         peer, node = self.cluster(2, "--fleet", "closes")
         inbox, message = self.subscriber(node), "x" * 900000

@@ -161,6 +161,12 @@ static void abandon(struct hs_reactor *r, struct conn *c)
     }
 }
 
+/* A queued client waits for this reactor, which can need seconds to fill all sockets. */
+static bool is_flush_over(const struct hs_reactor *r)
+{
+    return r->now_ms - r->phase_ms >= (conn_queued_clients(r) > 0 ? STOP_BUSY_MS : STOP_FLUSH_MS);
+}
+
 /* Advances the shutdown. Returns true when the loop may exit. */
 static bool stop_progress(struct hs_reactor *r)
 {
@@ -168,12 +174,13 @@ static bool stop_progress(struct hs_reactor *r)
         for_each_conn(r, end_when_sent);
         set_phase(r, FLUSHING);
     }
-    if (r->phase == FLUSHING && r->now_ms - r->phase_ms >= STOP_FLUSH_MS) {
-        if (r->stalled.n > 0)
+    if (r->phase == FLUSHING && is_flush_over(r)) {
+        uint32_t behind_n = r->stalled.n + conn_queued_clients(r);
+        if (behind_n > 0)
             hs_log(HS_LOG_WARNING,
-                   "%u client(s) lose output at this stop: their backlog did not fit into the "
-                   "kernel's buffers within %d ms.",
-                   (unsigned)r->stalled.n, STOP_FLUSH_MS);
+                   "%u client(s) lose output at this stop: the kernel's buffers did not take their "
+                   "backlog in time.",
+                   (unsigned)behind_n);
         for_each_conn(r, end_now);
         set_phase(r, CLOSING);
     }
