@@ -225,23 +225,6 @@ START_TEST(a_client_may_read_later_than_links_may_stall_within_its_limit)
 }
 END_TEST
 
-START_TEST(a_client_that_has_half_closed_may_read_later_than_links_may_stall)
-{
-    static char buf[900000];
-
-    net_conf.tune.stall_timeout_ms = 50;
-    start();
-    int fd = peer_connect(client_port);
-    setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &(int){65536}, sizeof(int));
-    say(fd, "big 900000\n");
-    ck_assert_int_eq(shutdown(fd, SHUT_WR), 0);
-    fix_play_ms(500);
-    ck_assert(peer_read(fd, buf, sizeof(buf)));
-    expect_end(fd);
-    stop();
-}
-END_TEST
-
 START_TEST(one_client_can_be_told_something_by_another_and_kill_itself)
 {
     start();
@@ -405,7 +388,6 @@ int main(void)
     tcase_add_test(tc, replies_to_a_client_that_closed_its_side_still_reach_it);
     tcase_add_test(tc, replies_past_the_limit_close_the_client);
     tcase_add_test(tc, a_client_may_read_later_than_links_may_stall_within_its_limit);
-    tcase_add_test(tc, a_client_that_has_half_closed_may_read_later_than_links_may_stall);
     tcase_add_test(tc, one_client_can_be_told_something_by_another_and_kill_itself);
     tcase_add_test(tc, another_thread_wakes_a_sleeping_reactor_for_a_turn);
     tcase_add_test(tc, an_address_has_its_share_of_clients_and_no_more);

@@ -1,4 +1,4 @@
-/* What a stopping reactor does with a backlog for which the kernel gets no room. */
+/* A connection ends, by a stop or a half-close, with a backlog that its socket cannot take. */
 /* test: group=alone jobs=nightly,asan */
 #include "net_toy.h"
 
@@ -82,6 +82,18 @@ START_TEST(a_busy_client_that_keeps_up_gets_time_for_its_backlog)
 }
 END_TEST
 
+START_TEST(a_client_that_has_half_closed_may_read_later_than_links_may_stall)
+{
+    net_conf.tune.stall_timeout_ms = 50;
+    hs_net_tune(net, &net_conf.tune);
+    request_backlog();
+    ck_assert_int_eq(shutdown(slow, SHUT_WR), 0);
+    fix_play_ms(500);
+    ck_assert(peer_read(slow, buf, sizeof(buf)));
+    ck_assert(!peer_read(slow, buf, 1));
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("net stop");
@@ -92,6 +104,7 @@ int main(void)
     tcase_add_test(tc, a_client_that_stays_stalled_keeps_the_output_in_its_socket);
     tcase_add_test(tc, a_client_that_resumes_at_the_stop_gets_its_backlog);
     tcase_add_test(tc, a_busy_client_that_keeps_up_gets_time_for_its_backlog);
+    tcase_add_test(tc, a_client_that_has_half_closed_may_read_later_than_links_may_stall);
     suite_add_tcase(s, tc);
     return hs_test_main(s);
 }
