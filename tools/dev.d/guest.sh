@@ -104,6 +104,7 @@ guest_has_kvm() {
 # guest_run PLACE COMMAND...
 guest_run() (
     local kernel=$ROOT/build-on/$1 machine kind status
+    local options="console=ttyS0 loglevel=3 panic=-1 mitigations=off cryptomgr.notests"
     mkdir -p build-on
     WORK=$(mktemp -d "$ROOT/build-on/guest.XXXXXX")
     trap 'rm -rf "$WORK"' EXIT
@@ -115,12 +116,14 @@ guest_run() (
         kind=emulated
         # With ERMS, the kernel would clear each page byte by byte.
         machine=(-cpu "max,la57=off,erms=off" -icount shift=0)
+        # QEMU would translate a program again for each random address, and emulate the clearing
+        # of each allocation.
+        options+=" norandmaps init_on_alloc=0"
     fi
     HS_GUEST=$kind guest_job "$kernel" "${@:2}" >"$WORK/job"
     guest_initrd "$kernel" "$WORK" >"$WORK/initrd.cpio"
     qemu-system-x86_64 -nodefaults -display none -no-reboot -nic none "${machine[@]}" -m 4G \
-        -kernel "$kernel/vmlinux" -initrd "$WORK/initrd.cpio" \
-        -append "console=ttyS0 loglevel=3 panic=-1 mitigations=off cryptomgr.notests" \
+        -kernel "$kernel/vmlinux" -initrd "$WORK/initrd.cpio" -append "$options" \
         -virtfs local,path=/,mount_tag=host,security_model=none,readonly=on,multidevs=remap \
         -serial stdio -serial "file:$WORK/status" </dev/null | cat
     status=$(tr -dc 0-9 <"$WORK/status")
