@@ -44,6 +44,8 @@ finish() {
     docker ps --all --quiet | xargs -r docker rm --force --volumes >/dev/null || true
     kill "$DAEMON"
     wait "$DAEMON" || true
+    # dockerd leaves the host's network namespace mounted, and rm cannot remove a mount point.
+    ! mountpoint -q "$DIR/exec/netns/default" || umount "$DIR/exec/netns/default"
 }
 
 claim() {
