@@ -5,6 +5,7 @@ import select
 import signal
 import socket
 import time
+from pathlib import Path
 
 import lib
 from lib import certs
@@ -14,6 +15,15 @@ from lib.network import Switch
 from lib.resp import Client, connect, encode
 
 ASK = encode("HEARSAY", "ASK", "c", "m", "REPLIES", "TIMEOUT", 60000)
+
+
+def has_input_in_kernel(client):
+    """Whether bytes of the client wait in its own socket or in the node's socket."""
+    port = f":{client.sock.getsockname()[1]:04X}"
+    peer = f":{client.sock.getpeername()[1]:04X}"
+    rows = [line.split() for line in Path("/proc/net/tcp").read_text().splitlines()[1:]]
+    queues = {(row[1][-5:], row[2][-5:]): row[4].split(":") for row in rows}
+    return int(queues[port, peer][0], 16) + int(queues[peer, port][1], 16) > 0
 
 
 class Closes(FleetCase):
@@ -98,6 +108,32 @@ class Closes(FleetCase):
         for inbox in inboxes:
             self.assertTrue([inbox.read()[2] for _ in messages] == messages)
             self.assertTrue(inbox.at_eof())
+
+    def test_commands_after_the_start_of_a_stop_do_not_drop_the_backlog(self):
+        node, frozen = self.cluster(2, "--fleet", "closes", "--cluster-node-timeout", 60000)
+        idle, inbox = self.enterContext(node.client()), self.enterContext(node.client())
+        self.assertEqual(inbox.call("PUBLISH", "other", "m"), 0)  # a publisher is closed early
+        inbox.call("SUBSCRIBE", "c")
+        messages = self.backlog(node, 50)
+        self.assertEqual(idle.call("PING"), "PONG")
+        frozen.pause()  # the stop waits for this member
+        node.process.send_signal(signal.SIGUSR2)
+        self.assertTrue(idle.at_eof())
+        for count in 1, 20000:  # the second batch needs several receives
+            inbox.send(encode("PING") * count)
+            self.wait(lambda: not has_input_in_kernel(inbox))
+        frozen.resume()
+        self.assertEqual(node.reap(), 0)
+        self.assertTrue([inbox.read()[2] for _ in messages] == messages)
+
+    def test_commands_after_quit_do_not_drop_the_backlog(self):
+        node = self.node().start()
+        inbox = self.subscriber(node)
+        messages = self.backlog(node, 50)
+        inbox.send(encode("QUIT") + encode("PING") * 20000)
+        self.wait(lambda: not has_input_in_kernel(inbox))
+        self.assertEqual(node.stop(), 0)
+        self.assertTrue([inbox.read()[2] for _ in messages] == messages)
 
     def test_a_stop_enlarges_the_fixed_buffer_of_a_subscriber_on_another_host(self):
         switch = self.enterContext(Switch())

@@ -186,6 +186,15 @@ static void watch_input(struct hs_reactor *r, struct conn *c)
         conn_set_run(r, c, RUN_REARM);
 }
 
+/* A client that is about to close can still have a backlog. Unread input would turn the close into
+ * a reset, which drops that backlog, so the receives continue. */
+static void ignore_input(struct hs_reactor *r, struct conn *c)
+{
+    input_discard(r, c);
+    if (c->life == LIFE_OPEN && !c->eof && c->recv == RECV_IDLE && c->run == RUN_NONE)
+        conn_set_run(r, c, RUN_REARM);
+}
+
 void client_process_input(struct hs_reactor *r, struct conn *c)
 {
     size_t n;
@@ -198,7 +207,7 @@ void client_process_input(struct hs_reactor *r, struct conn *c)
     if (c->life == LIFE_CLOSING)
         return;
     if (c->ending || c->life == LIFE_DOOMED)
-        input_discard(r, c); /* the client is about to close */
+        ignore_input(r, c);
     else if (c->client->waiting)
         watch_input(r, c); /* client_reply() continues this client later */
     else if (c->run == RUN_QUEUED)
@@ -206,6 +215,7 @@ void client_process_input(struct hs_reactor *r, struct conn *c)
     else if (c->eof ? client_has_output(c) || client_socket_is_stalled(c)
                     : dismissal_is_due(r, c)) {
         c->ending = true;
+        ignore_input(r, c);
         conn_want_flush(r, c);
     } else if (!c->eof && !throttle_admits(r, c)) {
         conn_set_run(r, c, RUN_THROTTLED);
