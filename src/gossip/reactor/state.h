@@ -152,6 +152,7 @@ struct client {
     uint32_t owed_n;                 /* the unsent part of the output that lag_ms refers to */
     int64_t lag_ms;     /* how long that output has waited for the client, in earlier stalls */
     int64_t stalled_ms; /* when the current stall began */
+    int64_t idle_ms;    /* how long the client was idle before clock_ms (idle_clients.c) */
 };
 
 /* Rate limiter for one kind of log line. */

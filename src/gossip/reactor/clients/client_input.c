@@ -142,33 +142,6 @@ static void client_keep(struct hs_reactor *r, struct conn *c, const uint8_t *p, 
     conn_doom(r, c); /* out of memory, or the client was killed */
 }
 
-/* A client that waits for the server is not idle. As in Redis, that includes subscribers. */
-static bool is_waiting(const struct hs_reactor *r, const struct conn *c)
-{
-    const struct client *cl = c->client;
-
-    return cl->waiting || c->run == RUN_QUEUED || c->run == RUN_THROTTLED ||
-           (r->net->ops.listens != NULL && cl->session != NULL && r->net->ops.listens(cl->session));
-}
-
-void client_expire(struct hs_reactor *r)
-{
-    int64_t limit_ms = (int64_t)NET_TUNE(r, client_timeout_s) * 1000;
-    struct conn *c;
-
-    if (limit_ms == 0)
-        return;
-    while ((c = list_first(r, &r->idle)) != NULL && r->now_ms - c->clock_ms >= limit_ms) {
-        if (is_waiting(r, c)) {
-            client_touch(r, c);
-            continue;
-        }
-        count_add(r->counts, COUNT_clients_idle, 1);
-        client_touch(r, c);
-        conn_doom(r, c);
-    }
-}
-
 /* Lets a waiting session notice that its client has gone. */
 static void watch_input(struct hs_reactor *r, struct conn *c)
 {

@@ -18,6 +18,7 @@ void client_touch(struct hs_reactor *r, struct conn *c)
 {
     list_remove(r, &r->idle, c);
     c->clock_ms = r->now_ms;
+    c->client->idle_ms = 0;
     list_append(r, &r->idle, c);
 }
 

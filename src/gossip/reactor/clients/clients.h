@@ -10,6 +10,8 @@ bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind);
 /* Runs the session on n new bytes, or resumes its buffered input if n is 0. */
 void client_feed(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t n);
 void client_process_input(struct hs_reactor *r, struct conn *c);
+
+/* ---- idle_clients.c ---- */
 void client_expire(struct hs_reactor *r);
 
 /* ---- requests.c ---- */
