@@ -109,12 +109,14 @@ class Closes(FleetCase):
             self.assertTrue([inbox.read()[2] for _ in messages] == messages)
             self.assertTrue(inbox.at_eof())
 
-    def test_commands_after_the_start_of_a_stop_do_not_drop_the_backlog(self):
+    def dismiss_with_backlog(self, messages_n):
+        """A stopping node, its frozen peer, and a lagging client that has sent further commands."""
         node, frozen = self.cluster(2, "--fleet", "closes", "--cluster-node-timeout", 60000)
         idle, inbox = self.enterContext(node.client()), self.enterContext(node.client())
         self.assertEqual(inbox.call("PUBLISH", "other", "m"), 0)  # a publisher is closed early
         inbox.call("SUBSCRIBE", "c")
-        messages = self.backlog(node, 50)
+        inbox.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65536)
+        messages = self.backlog(node, messages_n)
         self.assertEqual(idle.call("PING"), "PONG")
         frozen.pause()  # the stop waits for this member
         node.process.send_signal(signal.SIGUSR2)
@@ -122,9 +124,23 @@ class Closes(FleetCase):
         for count in 1, 20000:  # the second batch needs several receives
             inbox.send(encode("PING") * count)
             self.wait(lambda: not has_input_in_kernel(inbox))
-        frozen.resume()
-        self.assertEqual(node.reap(), 0)
+        return node, frozen, inbox, messages
+
+    def test_commands_after_the_start_of_a_stop_do_not_drop_the_backlog(self):
+        for messages_n in 9, 50:  # the socket holds the whole of the smaller backlog
+            node, frozen, inbox, messages = self.dismiss_with_backlog(messages_n)
+            frozen.resume()
+            self.assertEqual(node.reap(), 0)
+            self.assertTrue([inbox.read()[2] for _ in messages] == messages)
+
+    def test_a_lagging_client_sees_the_close_before_the_stop_ends(self):
+        node, frozen, inbox, messages = self.dismiss_with_backlog(9)
+        node.pause()
         self.assertTrue([inbox.read()[2] for _ in messages] == messages)
+        self.assertTrue(inbox.at_eof())
+        frozen.resume()
+        node.resume()
+        self.assertEqual(node.reap(), 0)
 
     def test_commands_after_quit_do_not_drop_the_backlog(self):
         node = self.node().start()

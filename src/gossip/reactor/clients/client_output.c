@@ -102,6 +102,17 @@ static void await_room(struct hs_reactor *r, struct conn *c)
     client_track_stall(r, c); /* an error does not free the client */
 }
 
+/* A closed socket answers a command with a reset, which drops the socket's output. A client cannot
+ * foresee a dismissal, so the node keeps discarding that client's input until the reactor stops. */
+static void end_output(struct hs_reactor *r, struct conn *c)
+{
+    if (r->is_dismissing && r->phase == RUNNING && !c->client->awaits_exit &&
+        client_socket_is_stalled(c))
+        shutdown(c->fd, SHUT_WR);
+    else
+        conn_close(r, c, 0);
+}
+
 void client_flush(struct hs_reactor *r, struct conn *c)
 {
     struct iovec iov[IOV_MAX_N];
@@ -119,7 +130,7 @@ void client_flush(struct hs_reactor *r, struct conn *c)
 
     if (g.len == 0) {
         if (c->ending)
-            conn_close(r, c, 0);
+            end_output(r, c);
         return;
     }
     ssize_t sent = sendmsg(c->fd, &(struct msghdr){.msg_iov = iov, .msg_iovlen = g.iov_n},
