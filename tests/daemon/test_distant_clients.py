@@ -4,6 +4,7 @@
 """Large socket buffers go to the distant clients that are busy, and to at most 16 at a time."""
 import re
 import socket
+import time
 
 import lib
 from lib import resp
@@ -67,6 +68,25 @@ class Distant(lib.Case):
             return "net_clients_distant_limited:0" not in self.node.call("INFO", "everything")
 
         self.wait(lambda: is_refused() and self.grown("tb") > 0)
+
+    def test_a_stop_keeps_the_backlog_of_a_client_that_has_returned_its_buffers(self):
+        with socket.socket() as probe:  # net.core.wmem_max limits this buffer
+            probe.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1_200_000)
+            room = probe.getsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF)
+        messages = [f"{i:010000}" for i in range(room // 16000)]
+        clients = [self.client() for _ in range(PLACES)]
+        for client in clients:
+            client.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65536)
+            client.call("SUBSCRIBE", "c")
+        for message in messages:
+            self.assertEqual(self.node.call("PUBLISH", "c", message), PLACES)
+        time.sleep(3)  # the clients take all places, and then stall
+        self.wait(lambda: self.grown("rb") < PLACES)
+        returned = [client for client in clients if self.grown("rb", client) == 0]
+        self.assertTrue(returned)
+        self.assertEqual(self.node.stop(), 0)
+        for client in returned:
+            self.assertTrue([client.read()[2] for _ in messages] == messages)
 
 
 if __name__ == "__main__":

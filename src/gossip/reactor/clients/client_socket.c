@@ -73,12 +73,19 @@ void client_socket_open(struct hs_reactor *r, struct conn *c, bool is_local_tcp)
         hs_socket_limit_buffers(c->fd);
 }
 
+/* At a stop, a change of the buffers would undo client_socket_hand_over(). */
+static bool keeps_bounds(const struct hs_reactor *r)
+{
+    return r->phase == RUNNING;
+}
+
 void client_socket_count(struct hs_reactor *r, struct conn *c, uint32_t bytes)
 {
     struct client *cl = c->client;
 
     cl->moved_bytes = (uint32_t)hs_min((int64_t)cl->moved_bytes + bytes, HS_SOCKET_BUFFER_BYTES);
-    if (cl->buffers != BUFFERS_DISTANT || cl->moved_bytes < HS_SOCKET_BUFFER_BYTES)
+    if (cl->buffers != BUFFERS_DISTANT || cl->moved_bytes < HS_SOCKET_BUFFER_BYTES ||
+        !keeps_bounds(r))
         return;
     if (grow(r, c) && unlock_buffers(c->fd)) {
         enlarge_receive_buffer(c->fd);
@@ -128,7 +135,7 @@ void client_sockets_review(struct hs_reactor *r)
 {
     struct growing *g = &r->growing;
 
-    if (g->n == 0 || r->now_ms - g->reviewed_ms < REVIEW_MS)
+    if (g->n == 0 || r->now_ms - g->reviewed_ms < REVIEW_MS || !keeps_bounds(r))
         return;
     g->reviewed_ms = r->now_ms;
     bool is_short = r->net->growing_n >= HS_DISTANT_CLIENTS_MAX;
