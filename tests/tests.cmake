@@ -198,4 +198,5 @@ foreach(path ${paths})
 endforeach()
 
 include(tests/commands.cmake)
+include(tests/serial.cmake)
 refuse_stray_tests(${tests})

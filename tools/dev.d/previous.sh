@@ -91,6 +91,7 @@ verb_previous() {
     compile build hearsay-sim
     [ $# -gt 0 ] || previous_fleets
     unpack_previous_tests $dir
+    cat tests/serial.cmake >>$dir/CMakeLists.txt
     cd $dir || return
     configure build
     compile build clock_jump exec_probe large_host save_fault slow_log
