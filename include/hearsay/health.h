@@ -168,6 +168,7 @@ enum hs_health_severity {
     X(SAVE_FAILS, "save-fails", ADVICE, "This node cannot save its state") \
     X(RESTART_NEEDED, "restart-needed", ADVICE, "Changed settings are not in effect") \
     X(REFUSED, "registration-refused", ADVICE, "A registration was refused") \
+    X(CONTESTED, "registration-contested", ADVICE, "A registration may lead to another program") \
     X(MONITOR, "monitor", ADVICE, "Monitor") \
     X(SERVER_LINK, "server-link", ADVICE, "Connections to servers") \
     X(GUARD_SETTING, "guard-setting", ADVICE, "Settings of the guards") \

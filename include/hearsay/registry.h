@@ -64,6 +64,15 @@ struct hs_registry_change hs_registry_remove(struct hs_registry *r, const char *
 struct hs_registry_change hs_registry_report(struct hs_registry *r, const char *check_id,
                                              uint16_t result);
 
+/* The IDs of two instances at one address and port. The check of `kept` had just recovered when
+ * another instance registered there, so `kept` may lead to the wrong program. */
+struct hs_registry_contest {
+    char kept[HS_INSTANCE_ID_SIZE], newer[HS_INSTANCE_ID_SIZE];
+};
+
+/* False if there is no such pair. A new registration of `kept` settles the contest. */
+bool hs_registry_find_contest(struct hs_registry *r, struct hs_registry_contest *c);
+
 enum { HS_DRAIN_REASON_SIZE = 1024 };
 #define HS_DRAIN_FIELD "drain-reason=" /* in each announced instance, after its other fields */
 /* Keeps and announces why the member is drained, cut to size and made printable. "" for none. */
@@ -99,6 +108,7 @@ struct hs_beat {
     int64_t failing_at;    /* mono ms of the first of the latest failures, or 0 */
     bool has_passed;       /* a probe has succeeded since the last registration */
     int64_t doubted_until; /* mono ms until which a recovery may be due to another program */
+    bool is_contested;     /* another instance has come to the address and port in that time */
 };
 
 struct hs_beats {

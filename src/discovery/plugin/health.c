@@ -6,6 +6,8 @@ struct discovery_facts {
     char overflow[HS_HEALTH_TEXT_LEN]; /* queries that the kernel has dropped, or "" */
     char refusal[384];                 /* a registration that was refused, or "" */
     uint32_t starved_n;
+    bool has_contest;
+    struct hs_registry_contest contest;
 };
 
 static void judge(const struct hs_health_extension *x, const struct hs_health_facts *f,
@@ -25,6 +27,12 @@ static void judge(const struct hs_health_extension *x, const struct hs_health_fa
         hs_health_add(f, r, HS_HEALTH_REFUSED, NULL,
                       "Correct the registration or make room for it, and register it again",
                       "this node has refused to register %s", own->refusal);
+    if (own->has_contest)
+        hs_health_add(f, r, HS_HEALTH_CONTESTED, NULL,
+                      "Deregister the older instance if its program has gone, or register it again",
+                      "the instance %s has recovered from a failure, and the newer instance %s has "
+                      "the same address and port",
+                      own->contest.kept, own->contest.newer);
 }
 
 bool discovery_gather(struct hs_commands_health *h, uint32_t reader)
@@ -33,8 +41,10 @@ bool discovery_gather(struct hs_commands_health *h, uint32_t reader)
     (void)reader;
     if (own == NULL)
         return false;
-    const struct hs_checks *checks = atomic_load(&discovery.running_checks);
+    struct hs_checks *checks = atomic_load(&discovery.running_checks);
     own->starved_n = checks != NULL ? hs_checks_starved(checks) : 0;
+    own->has_contest =
+        checks != NULL && hs_registry_find_contest(hs_checks_registry(checks), &own->contest);
     if (discovery.dns != NULL)
         hs_dns_describe_overflow(discovery.dns, own->overflow, sizeof(own->overflow));
     if (discovery.consul != NULL)

@@ -99,6 +99,7 @@ static void note_registration(struct hs_beat *b, int64_t now)
     b->registered_at = now;
     b->has_passed = false;
     b->doubted_until = 0;
+    b->is_contested = false;
 }
 
 void beats_restart(struct hs_registry *r, const char *instance_id, struct hs_fields checks)

@@ -191,17 +191,37 @@ static bool evict_another(struct hs_registry *r, struct registration *g)
     return chosen != NULL;
 }
 
-/* A repeated registration shows no new program, and so evicts nothing. */
-static void evict_abandoned(struct hs_registry *r, struct registration *g)
+/* A repeated registration shows no new program. */
+static bool is_new_at_endpoint(const struct hs_registry *r, const struct registration *g)
 {
-    struct hs_fields rest = hs_fields_of(&r->registered), f;
-    if (sections_find_instance(rest, g->id, &f) && takeover_shares_endpoint(f, g->fields))
-        return;
-    while (hs_fields_shift(&rest, "service=", &f))
+    struct hs_fields old;
+    return !sections_find_instance(hs_fields_of(&r->registered), g->id, &old) ||
+           !takeover_shares_endpoint(old, g->fields);
+}
+
+static void evict_abandoned(struct hs_registry *r, struct registration *g, int64_t now)
+{
+    for (struct hs_fields rest = hs_fields_of(&r->registered), f;
+         hs_fields_shift(&rest, "service=", &f);)
         if (takeover_shares_endpoint(f, g->fields) &&
-            takeover_is_abandoned(&r->beats, f, hs_clock().mono.ms))
+            takeover_judge(&r->beats, f, now) == TAKEOVER_ABANDONED)
             snprintf(g->evicted[g->evicted_n++], HS_INSTANCE_ID_SIZE, "%s",
                      hs_fields_get(f, "id=", ""));
+}
+
+static void contest_doubtful(struct hs_registry *r, const struct registration *g, int64_t now)
+{
+    for (struct hs_fields rest = hs_fields_of(&r->registered), f;
+         hs_fields_shift(&rest, "service=", &f);) {
+        if (!takeover_shares_endpoint(f, g->fields) ||
+            takeover_judge(&r->beats, f, now) != TAKEOVER_DOUBTFUL)
+            continue;
+        takeover_contest(&r->beats, f);
+        hs_log(HS_LOG_WARNING,
+               "Kept the instance %s, whose check recovered just before the instance %s registered "
+               "at its address and port. Deregister the older instance if its program has gone.",
+               hs_fields_get(f, "id=", ""), g->id);
+    }
 }
 
 static struct hs_registry_change enrol(struct hs_registry *r, struct hs_fields fields,
@@ -210,10 +230,12 @@ static struct hs_registry_change enrol(struct hs_registry *r, struct hs_fields f
     struct registration g = {fields, hs_fields_get(fields, "id=", ""), keeps_checks, 0, {""}};
     struct hs_registry_change change = registry_refusal(hs_definitions_check(fields), false);
     hs_lock_take(r->lock);
+    int64_t now = hs_clock().mono.ms;
     if (has_instance(&r->configured, g.id))
         change.why = IN_CONFIGURATION;
-    if (change.why == NULL)
-        evict_abandoned(r, &g);
+    bool is_new = change.why == NULL && is_new_at_endpoint(r, &g);
+    if (is_new)
+        evict_abandoned(r, &g, now);
     uint32_t abandoned_n = g.evicted_n;
     if (change.why == NULL)
         do
@@ -221,6 +243,8 @@ static struct hs_registry_change enrol(struct hs_registry *r, struct hs_fields f
         while (hs_definitions_is_full(change.why) && evict_another(r, &g));
     if (change.why == NULL)
         beats_restart(r, g.id, fields);
+    if (change.why == NULL && is_new)
+        contest_doubtful(r, &g, now);
     hs_lock_release(r->lock);
     for (uint32_t i = 0; change.why == NULL && i < abandoned_n; i++)
         hs_log(HS_LOG_WARNING,

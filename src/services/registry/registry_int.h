@@ -103,9 +103,21 @@ int64_t beats_eviction_rank(struct hs_beats *all, struct hs_fields instance);
 /* The time that a program may take between its registration and listening, in either order. */
 enum { TAKEOVER_START_MS = 60000 };
 
+/* What a new registration at an instance's address and port does to that instance. */
+enum takeover_state {
+    TAKEOVER_OWNED,     /* nothing */
+    TAKEOVER_DOUBTFUL,  /* the instance stays, and the node reports the doubt */
+    TAKEOVER_ABANDONED, /* the instance is removed */
+};
+
 void takeover_note_failure(struct hs_beat *b, int64_t failing_at, int64_t now);
 bool takeover_shares_endpoint(struct hs_fields a, struct hs_fields b);
-bool takeover_is_abandoned(struct hs_beats *all, struct hs_fields instance, int64_t now);
+enum takeover_state takeover_judge(struct hs_beats *all, struct hs_fields instance, int64_t now);
+/* Sets hs_beat.is_contested for the instance's checks. */
+void takeover_contest(struct hs_beats *all, struct hs_fields instance);
+/* Finds a contested instance, and an uncontested instance at its address and port. */
+bool takeover_find_contest(struct hs_beats *all, struct hs_fields registered,
+                           struct hs_fields *kept, struct hs_fields *newer);
 
 /* ---- conflicts.c: the caller holds the lock ---- */
 

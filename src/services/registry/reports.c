@@ -21,6 +21,19 @@ void hs_registry_note_failure(struct hs_registry *r, uint64_t target, int64_t fa
     hs_lock_release(r->lock);
 }
 
+bool hs_registry_find_contest(struct hs_registry *r, struct hs_registry_contest *c)
+{
+    struct hs_fields kept, newer;
+    hs_lock_take(r->lock);
+    bool is_found = takeover_find_contest(&r->beats, hs_fields_of(&r->registered), &kept, &newer);
+    if (is_found) {
+        snprintf(c->kept, sizeof(c->kept), "%s", hs_fields_get(kept, "id=", ""));
+        snprintf(c->newer, sizeof(c->newer), "%s", hs_fields_get(newer, "id=", ""));
+    }
+    hs_lock_release(r->lock);
+    return is_found;
+}
+
 int64_t hs_registry_registered_at(struct hs_registry *r, uint64_t target)
 {
     hs_lock_take(r->lock);

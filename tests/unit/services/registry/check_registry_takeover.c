@@ -5,25 +5,39 @@
 #define WEB "service=web|id=web|port=80|address=h|check=c|tcp="
 #define BILLING "service=billing|id=billing"
 #define SAME BILLING "|port=80|address=h"
+#define EPHEMERAL WEB "|deregister-after=60000"
 
-/* The steps: the probe (p)asses or (f)ails, and the (o)ld or the (n)ew instance registers. */
+enum outcome { STAYS, CONTESTED, GOES };
+
+/* The steps: the probe (p)asses or (f)ails, the (o)ld or the (n)ew instance registers, the old
+ * instance enters (m)aintenance, and the new instance is (d)eregistered. */
 static const struct {
     const char *old, *new, *steps;
-    bool stays;
+    enum outcome outcome;
 } histories[] = {
-    {WEB, SAME, "opfn", false},
-    {WEB, SAME, "opfpn", false},
-    {WEB, SAME, "opn", true},
-    {WEB, SAME, "ofn", true},
-    {WEB, SAME, "ofpn", true},
-    {WEB, SAME, "opfon", true},
-    {WEB, SAME, "opfpon", true},
-    {WEB, SAME, "onpfn", true},
-    {WEB, BILLING "|port=81|address=h", "opfn", true},
-    {WEB, BILLING "|port=80|address=g", "opfn", true},
-    {WEB "|check=d" TTL, SAME, "opfn", true},
-    {"service=web|id=web|port=80|check=c|tcp=", BILLING "|port=80", "opfn", false},
-    {"service=web|id=web|port=0|check=c|tcp=h:1", BILLING "|port=0", "opfn", true},
+    {WEB, SAME, "opfn", GOES},
+    {EPHEMERAL, SAME, "opfpn", GOES},
+    {EPHEMERAL, SAME, "opn", STAYS},
+    {WEB, SAME, "opfpn", CONTESTED},
+    {WEB, SAME, "opfpnn", CONTESTED},
+    {WEB, SAME, "opfpno", STAYS},
+    {WEB, SAME, "opfpnd", STAYS},
+    {WEB, SAME "|check=d|tcp=", "opfpn", CONTESTED},
+    {WEB, SAME, "onpfpdn", CONTESTED},
+    {WEB, SAME, "onpfpn", STAYS},
+    {WEB, SAME, "opfmn", STAYS},
+    {WEB, SAME, "opn", STAYS},
+    {WEB, SAME, "ofn", STAYS},
+    {WEB, SAME, "ofpn", STAYS},
+    {WEB, SAME, "opfon", STAYS},
+    {WEB, SAME, "opfpon", STAYS},
+    {WEB, SAME, "onpfn", STAYS},
+    {WEB, BILLING "|port=81|address=h", "opfn", STAYS},
+    {WEB, BILLING "|port=81|address=h", "opfpn", STAYS},
+    {WEB, BILLING "|port=80|address=g", "opfn", STAYS},
+    {WEB "|check=d" TTL, SAME, "opfn", STAYS},
+    {"service=web|id=web|port=80|check=c|tcp=", BILLING "|port=80", "opfn", GOES},
+    {"service=web|id=web|port=0|check=c|tcp=h:1", BILLING "|port=0", "opfn", STAYS},
 };
 
 START_TEST(only_an_abandoned_instance_is_replaced)
@@ -32,13 +46,24 @@ START_TEST(only_an_abandoned_instance_is_replaced)
         if (*step == 'o' || *step == 'n')
             ACCEPTS(hs_registry_register(
                 r, fields("%s", *step == 'o' ? histories[_i].old : histories[_i].new)));
+        else if (*step == 'm')
+            ACCEPTS(hs_registry_maintain(r, "web", "repair"));
+        else if (*step == 'd')
+            ACCEPTS(hs_registry_deregister(r, "billing"));
         else
             hs_registry_note_failure(r, beat("c")->target, *step == 'f' ? hs_clock().mono.ms : 0);
         if (*step == 'p')
             hs_registry_note_pass(r, beat("c")->target);
     }
-    ck_assert_int_eq(hs_registry_deregister(r, "web").why == NULL, histories[_i].stays);
-    ACCEPTS(hs_registry_deregister(r, "billing"));
+    struct hs_registry_contest contest;
+    ck_assert_int_eq(hs_registry_find_contest(r, &contest), histories[_i].outcome == CONTESTED);
+    if (histories[_i].outcome == CONTESTED) {
+        ck_assert_str_eq(contest.kept, "web");
+        ck_assert_str_eq(contest.newer, "billing");
+    }
+    ck_assert_int_eq(hs_registry_deregister(r, "web").why != NULL, histories[_i].outcome == GOES);
+    if (strchr(strrchr(histories[_i].steps, 'n'), 'd') == NULL)
+        ACCEPTS(hs_registry_deregister(r, "billing"));
 }
 END_TEST
 
@@ -48,12 +73,14 @@ START_TEST(a_start_and_a_recovery_each_take_a_minute)
     int64_t now = beat("c")->registered_at;
     takeover_note_failure(beat("c"), now, now);
     now += TAKEOVER_START_MS;
-    ck_assert(!takeover_is_abandoned(&r->beats, fields(WEB), now - 1));
-    ck_assert(takeover_is_abandoned(&r->beats, fields(WEB), now));
+    ck_assert_int_eq(takeover_judge(&r->beats, fields(WEB), now - 1), TAKEOVER_OWNED);
+    ck_assert_int_eq(takeover_judge(&r->beats, fields(WEB), now), TAKEOVER_ABANDONED);
     takeover_note_failure(beat("c"), 0, now);
     now += TAKEOVER_START_MS;
-    ck_assert(takeover_is_abandoned(&r->beats, fields(WEB), now - 1));
-    ck_assert(!takeover_is_abandoned(&r->beats, fields(WEB), now));
+    ck_assert_int_eq(takeover_judge(&r->beats, fields(WEB), now - 1), TAKEOVER_DOUBTFUL);
+    ck_assert_int_eq(takeover_judge(&r->beats, fields(EPHEMERAL), now - 1), TAKEOVER_ABANDONED);
+    ck_assert_int_eq(takeover_judge(&r->beats, fields(WEB), now), TAKEOVER_OWNED);
+    ck_assert_int_eq(takeover_judge(&r->beats, fields(EPHEMERAL), now), TAKEOVER_OWNED);
 }
 END_TEST
 
