@@ -148,7 +148,8 @@ class Members(harness.InteropCase):
             node.call("CONFIG", "SET", "cluster-node-timeout", 3000)
         self.expect(ctl(master.port, "forget", spare.id[:8]), 1, "is running")
         spare.kill()
-        self.wait(lambda: ctl(master.port, "forget", spare.id[:8]).returncode == 0, "the removal")
+        self.wait(lambda: "fail" in master.view()[spare.id].flags, "the verdict")
+        self.expect(ctl(master.port, "forget", spare.id[:8]), 0, "any Redis server before 7.2")
         self.wait(lambda: spare.id not in other.view(), "the removal spreads")
         master.kill()
         self.wait(lambda: "still has slots" in ctl(other.port, "forget", master.id).stderr,

@@ -100,7 +100,7 @@ static bool may_be_running(const struct cluster *c, const struct node *n)
     return n->state == NODE_PFAIL && c->nodes_n > 2;
 }
 
-/* hearsayd nodes spread the removal by gossip, so one node is enough. */
+/* hearsayd nodes spread the removal by gossip, but Redis before 7.2 ignores that gossip. */
 static enum exit_status forget_member(struct server *s, struct cluster *c, const char *name)
 {
     char message[MESSAGE_LEN];
@@ -126,7 +126,11 @@ static enum exit_status forget_member(struct server *s, struct cluster *c, const
             "CLUSTER FORGET %s.",
             name, lost->id);
     server_call(s, WORDS("CLUSTER", "FORGET", lost->id));
-    snprintf(message, sizeof(message), "The cluster forgets %s (%s).", lost->address, lost->id);
+    snprintf(message, sizeof(message), "The cluster forgets %s (%s).%s", lost->address, lost->id,
+             c->is_fleet
+                 ? ""
+                 : " Send CLUSTER FORGET with that ID to any Redis server before 7.2 within "
+                   "a minute, or the node returns.");
     server_close(s);
     cluster_free(c);
     return say_outcome(true, message);
