@@ -91,7 +91,8 @@ def local(nodes: list[Node]) -> Cluster:
 
 def form_hearsay(stack: contextlib.ExitStack, options: argparse.Namespace,
                  folder: pathlib.Path) -> Cluster:
-    return local(form_fleet(stack, options.nodes, "--cluster-key-file", str(folder / "key")))
+    return local(form_fleet(stack, options.nodes, "--cluster-key-file", str(folder / "key"),
+                            "--broadcast-linger", "5"))
 
 
 def form_nats(stack: contextlib.ExitStack, options: argparse.Namespace,

@@ -30,7 +30,8 @@ def simulate(nodes: int, pace: str) -> Figures:
     publish = f"publish 1 from {nodes // 2}"
     with tempfile.NamedTemporaryFile(prefix="hearsay-reach-") as out:
         subprocess.run([BUILD / "hearsay-sim", "--quiet", "--json", out.name, "--story",
-                        f"nodes {nodes}; fleet 1h; timeout 3s; at 0s slow all by 850us; "
+                        f"nodes {nodes}; fleet 1h; timeout 3s; linger 5ms; "
+                        "at 0s slow all by 850us; "
                         f"at 30s expect listed; {publish}; at 35s measure; "
                         f"at 35s {pace} {publish}; "
                         "at 41s expect complete to all"], check=True)

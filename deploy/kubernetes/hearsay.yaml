@@ -74,7 +74,7 @@ metadata:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: hearsay-1bd6323c6f
+  name: hearsay-a3c87a26d6
   labels:
     app.kubernetes.io/name: hearsay
     app.kubernetes.io/instance: hearsay
@@ -93,6 +93,7 @@ data:
     reactors 1
     bus-allow auto
     cluster-preferred-endpoint-type hostname
+    service-replace-on-reuse yes
     metrics-port 9121
     metrics-bind 0.0.0.0
     include /etc/hearsay-auth/auth.conf
@@ -291,7 +292,7 @@ spec:
               cpu: 200m
               memory: 96Mi
             limits:
-              memory: 1024Mi
+              memory: 1536Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -336,7 +337,7 @@ spec:
             seccompProfile: {type: RuntimeDefault}
       volumes:
         - name: config
-          configMap: {name: hearsay-1bd6323c6f}
+          configMap: {name: hearsay-a3c87a26d6}
         - name: auth
           emptyDir: {medium: Memory}
   volumeClaimTemplates:

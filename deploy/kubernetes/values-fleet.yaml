@@ -7,7 +7,7 @@ nodeTimeoutMs: 3000
 # instances of three tags each.
 resources:
   memory: 352Mi
-  memoryLimit: 2560Mi
+  memoryLimit: 3072Mi
 
 fleet:
   name: prod

@@ -270,12 +270,14 @@ enum {
     HS_SOCKET_BUFFER_BYTES = 128 * 1024, /* 1 Gbit/s at a round trip of 1 ms */
     HS_SOCKET_SEND_BYTES = HS_SOCKET_BUFFER_BYTES + 64 * 1024, /* the last segment can exceed it */
 };
-/* The first function fixes both buffers at that size, and the second only the receive buffer. The
- * third limits only the bytes that the peer has no room for. Accepted sockets inherit each limit.
- */
-void hs_socket_limit_buffers(int fd);
-void hs_socket_limit_input(int fd);
-void hs_socket_limit_unsent(int fd);
+/* Limits the unsent bytes of an accepted TCP socket to that size, and the receive buffer too if the
+ * peer is near. Leaves other sockets alone. */
+void hs_socket_limit_client(int fd);
+/* Lets the kernel size the buffers again. A listener that version 1.9 has handed over has fixed
+ * sizes, which accepted sockets would inherit. Has no effect before Linux 5.14. */
+void hs_socket_unlock_buffers(int fd);
+/* Lets the socket take `bytes` of output, as far as the kernel allows. Never shrinks the buffer. */
+void hs_socket_widen_output(int fd, int bytes);
 /* Makes connections start from a stable IPv6 address, also where temporary ones are preferred. */
 void hs_socket_avoid_temporary(int fd, int family);
 /* TCP segments of this size fit every IPv6 link, and every common tunnel. */

@@ -30,6 +30,7 @@ enum hs_agent_fence { HS_AGENT_FENCE_NO, HS_AGENT_FENCE_NFTABLES };
 enum hs_cluster_mesh { HS_CLUSTER_MESH_AUTO, HS_CLUSTER_MESH_FULL };
 
 enum hs_io_backend { HS_IO_AUTO, HS_IO_URING, HS_IO_EPOLL };
+enum hs_zone_bbr { HS_ZONE_BBR_AUTO, HS_ZONE_BBR_YES, HS_ZONE_BBR_NO };
 
 enum hs_tls_auth { HS_TLS_AUTH_NO, HS_TLS_AUTH_YES, HS_TLS_AUTH_OPTIONAL };
 
@@ -158,7 +159,7 @@ struct hs_conf {
     char dns_bind[HS_DNS_BIND_MAX * (HS_IP_LEN + 1)], dns_domain[128];
     uint16_t consul_port; /* 0: no Consul API */
     char consul_bind[HS_DNS_BIND_MAX * (HS_IP_LEN + 1)];
-    bool consul_register;
+    bool consul_register, replace_on_reuse;
     struct hs_ranges consul_register_from;
     char consul_token_file[HS_PATH_MAX], consul_service_dir[HS_PATH_MAX]; /* "" for none */
     /* guarding a cluster */
@@ -196,6 +197,7 @@ struct hs_conf {
     char metrics_user[256], metrics_password[513]; /* "": no authentication */
     bool metrics_tls;
     enum hs_io_backend io_backend;
+    enum hs_zone_bbr zone_bbr;
     /* At start; the topology has the services in effect. Last, for hs_conf_copy(). */
     struct hs_conf_services services;
 };

@@ -19,7 +19,6 @@
 
 #include "hearsay/base.h"
 #include "hearsay/handshake_order.h"
-#include "hearsay/linger.h"
 #include "hearsay/offer.h"
 #include "hearsay/topo.h"
 #include "hearsay/wire.h"
@@ -220,8 +219,7 @@ struct hs_cmd {
     const struct hs_definitions_message *definitions;
     const struct hs_publish *publish; /* each at most HS_PUBLISH_MAX */
     uint32_t publish_n;
-    struct hs_ask_mark ask;          /* PUBLISH of one unsharded message */
-    struct hs_linger_client *client; /* PUBLISH updates this state; NULL: the messages never wait */
+    struct hs_ask_mark ask; /* PUBLISH of one unsharded message */
     const struct hs_seed *seeds;
     uint32_t seeds_n; /* at most HS_SEEDS_MAX */
     enum hs_address_source source;

@@ -28,7 +28,6 @@ struct hs_reactor;
 struct hs_tls;
 
 enum { HS_REACTORS_MAX = 64 };
-enum { HS_DISTANT_CLIENTS_MAX = 16 }; /* whose socket buffers may grow (client_socket.c) */
 
 /* A connection handle, with the layout of struct hs_link. ix is reactor * conns_max + table index.
  * gen changes whenever the table entry is reused. */
@@ -356,6 +355,9 @@ struct hs_net_tune {
     struct hs_net_limit push;                         /* output limit for pushes */
 };
 
+/* When a link to another zone changes to BBR. */
+enum hs_net_bbr { HS_BBR_AFTER_LOSS, HS_BBR_AT_ONCE, HS_BBR_NEVER };
+
 struct hs_net_conf {
     struct hs_links *links;      /* link_facts.h; may be NULL */
     struct hs_net_tune tune;     /* initial values */
@@ -372,6 +374,7 @@ struct hs_net_conf {
         cqes_max; /* completion queue size, or 0 for the default; the kernel buffers any overflow */
     bool epoll;   /* use epoll instead of io_uring */
     bool may_use_epoll; /* if the kernel has no memory for the rings of all reactors */
+    enum hs_net_bbr bbr;
     int backlog;
     struct hs_tls *tls;         /* borrowed; NULL if TLS is unused */
     bool bus_tls;               /* inbound and outbound links use TLS */

@@ -19,6 +19,7 @@ struct hs_registry;
 struct hs_registry_conf {
     struct hs_wake *work;     /* posted for the worker; NULL if there is no worker */
     struct hs_wake *progress; /* posted when hs_registry_progress() has news; may be NULL */
+    bool replaces_on_reuse;   /* service-replace-on-reuse */
 };
 
 /* NULL: no memory. */
@@ -46,7 +47,8 @@ struct hs_registry_change hs_registry_configure(struct hs_registry *r,
  * keeps its maintenance and the checks of hs_registry_add(), or all checks if `fields` has none.
  * The TTLs in `fields` and all times until deregistration start again.
  * On a full member, the instance replaces the longest-critical instances of its service.
- * An instance that is new at its address and port replaces the abandoned instances there. */
+ * With replaces_on_reuse, an instance that is new at its address and port replaces the failing
+ * instances there. */
 struct hs_registry_change hs_registry_register(struct hs_registry *r, struct hs_fields fields);
 /* The same, but keeps only the checks in `fields`. */
 struct hs_registry_change hs_registry_replace(struct hs_registry *r, struct hs_fields fields);
@@ -64,7 +66,7 @@ struct hs_registry_change hs_registry_remove(struct hs_registry *r, const char *
 struct hs_registry_change hs_registry_report(struct hs_registry *r, const char *check_id,
                                              uint16_t result);
 
-/* The IDs of two instances at one address and port. The check of `kept` had just recovered when
+/* The IDs of two instances at one address and port. The check of `kept` had an outage just before
  * another instance registered there, so `kept` may lead to the wrong program. */
 struct hs_registry_contest {
     char kept[HS_INSTANCE_ID_SIZE], newer[HS_INSTANCE_ID_SIZE];
@@ -109,6 +111,7 @@ struct hs_beat {
     bool has_passed;       /* a probe has succeeded since the last registration */
     int64_t doubted_until; /* mono ms until which a recovery may be due to another program */
     bool is_contested;     /* another instance has come to the address and port in that time */
+    uint64_t departed;     /* a hash of the ID that has last left the address and port, or 0 */
 };
 
 struct hs_beats {

@@ -47,7 +47,7 @@ struct hs_sim_opts {
     uint32_t bottleneck_kb_s; /* not 0: the bandwidth from one zone into another */
     uint32_t queue_us;        /* the longest wait in the queue of that link */
     uint32_t interval_ms;     /* gossip-interval; 0: as in hearsayd */
-    int32_t linger_ms;        /* broadcast-linger; 0: as in hearsayd; negative: none */
+    uint32_t linger_ms;       /* broadcast-linger */
     uint32_t handshake_us;    /* not 0: links use TLS, which costs each end this CPU time */
     bool is_slotless;         /* the nodes meet, and get no slots and no replicas */
     bool alone;               /* the nodes start without meeting each other */

@@ -12,6 +12,7 @@ struct hs_tcp_sample {
     uint64_t acked_bytes;
     uint32_t unsent_bytes;          /* written, but still waiting for TCP's windows */
     uint32_t segments_n, repeats_n; /* data segments sent, and the retransmitted part; both wrap */
+    uint32_t needless_n;            /* retransmissions that the peer reported as duplicates */
     uint32_t rtt_us, rtt_min_us;
     uint32_t silent_ms;     /* since data last arrived */
     uint32_t acked_ms;      /* since an acknowledgement last arrived */

@@ -15,6 +15,7 @@ struct hs_tcp_sample hs_tcp_sample_of(int fd)
                                   .unsent_bytes = info.tcpi_notsent_bytes,
                                   .segments_n = info.tcpi_data_segs_out,
                                   .repeats_n = info.tcpi_total_retrans,
+                                  .needless_n = info.tcpi_dsack_dups,
                                   .rtt_us = info.tcpi_rtt,
                                   .rtt_min_us = info.tcpi_min_rtt,
                                   .silent_ms = info.tcpi_last_data_recv,

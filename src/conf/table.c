@@ -82,6 +82,13 @@ static const struct conf_word io_backends[] = {
     {NULL, 0},
 };
 
+static const struct conf_word zone_bbrs[] = {
+    {"auto", HS_ZONE_BBR_AUTO},
+    {"yes", HS_ZONE_BBR_YES},
+    {"no", HS_ZONE_BBR_NO},
+    {NULL, 0},
+};
+
 static bool made_of(const char *text, const char *others)
 {
     for (; *text != '\0'; text++) {
@@ -236,7 +243,7 @@ const struct conf_row conf_table[] = {
           INT64_MAX, "8388608", "bytes", LIVE,
           "Close a client that announces a longer command. The largest PUBLISH needs 1 MiB."),
     OTHER(CONF_CLIENTS, CONF_MEMORY, "maxmemory-clients", maxmemory_clients, 0, INT64_MAX,
-          "41943040", "bytes", LIVE,
+          "268435456", "bytes", LIVE,
           "Memory for the commands and unread output of all clients together. At the limit, "
           "publishers wait, and clients that lag are closed. Subscriptions may take as much again. "
           "0 disables the limit. A percentage selects the default."),
@@ -304,9 +311,10 @@ const struct conf_row conf_table[] = {
     NUMBER(CONF_CLUSTER, "gossip-interval", NULL, gossip_interval_ms, 1, 1000, "20", "ms", LIVE,
            "The pause between two batches of news in a fleet or sparse mesh, at most one heartbeat "
            "period. A longer pause saves CPU time while much changes, and delays each hop."),
-    NUMBER(CONF_CLUSTER, "broadcast-linger", NULL, linger_ms, 0, 100, "5", "ms", LIVE,
+    NUMBER(CONF_CLUSTER, "broadcast-linger", NULL, linger_ms, 0, 100, "0", "ms", LIVE,
            "The longest time for which a busy publisher holds messages back, so that they share a "
-           "frame. A longer time saves CPU time on every member. 0 sends each message at once."),
+           "frame. That saves CPU time on every member, but slows requests beside a stream, and a "
+           "crash loses the waiting messages. 0 sends each message at once."),
     NUMBER(CONF_CLUSTER, "cluster-blacklist-ttl", NULL, blacklist_ttl_s, 0, INT32_MAX, "60", "s",
            LIVE, "Time after CLUSTER FORGET during which gossip cannot add the node again."),
     NUMBER(CONF_CLUSTER, "cluster-port", NULL, cluster_port, 0, 65535, "0", "port", ONCE,
@@ -339,6 +347,10 @@ const struct conf_row conf_table[] = {
     TEXT(CONF_CLUSTER, "availability-zone", availability_zone, announced_zone, "", LIVE,
          "Availability zone announced to other nodes and their clients (Valkey 9). A steady "
          "broadcast enters each zone once, and takes up to about twice as many hops."),
+    WORD(CONF_CLUSTER, "zone-link-bbr", zone_bbr, zone_bbrs, "auto", ONCE,
+         "Whether links to other zones use the congestion control BBR, which keeps its rate under "
+         "packet loss, but stalls a stream for about 0.3 s up to every 10 s. 'auto' keeps the "
+         "host's choice until a link loses packets while messages wait. 'no' always keeps it."),
     {"cluster-announce-tag", "tag", CONF_CLUSTER, CONF_TAGS, FIELD(announce_tags), 0, 0, NULL, NULL,
      "", "", ONCE,
      "A tag of this node, by which applications find it with HEARSAY MEMBERS. Repeat the "
@@ -419,6 +431,9 @@ const struct conf_row conf_table[] = {
     NUMBER(CONF_DISCOVERY, "service-check-interval", NULL, services.interval_ms, 50, 3600000,
            "1000", "ms", ONCE,
            "Time between two checks of a service. SIGHUP reloads it with the services."),
+    YES_NO(CONF_DISCOVERY, "service-replace-on-reuse", NULL, replace_on_reuse, "no", ONCE,
+           "Let a new registration replace each failing registration at its address and port. Use "
+           "this where addresses go from one program to another, as among pods."),
     NUMBER(CONF_DISCOVERY, "service-hold-time", NULL, service_hold_s, 0, 86400, "300", "s", LIVE,
            "How long this node keeps serving the instances of silent members while it is cut off "
            "from most members."),

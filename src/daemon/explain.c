@@ -81,7 +81,10 @@ static void print_provision(const struct daemon *d, double worst_mib)
     if (!hs_conf_is_outside(&d->conf))
         print_cpu_limit(d);
     printf("\nThat memory covers bursts of changes, messages and listings. The worst case\n"
-           "arises only with many slow clients and peers at once.\n");
+           "arises only with many slow clients and peers at once.\n"
+           "The worst case omits socket memory that only the kernel bounds: output in flight\n"
+           "to a client, up to net.ipv4.tcp_wmem, and the unread input of a client that is\n"
+           "at least 3 ms away, up to net.ipv4.tcp_rmem.\n");
 }
 
 static void warn_of_size(const struct daemon *d)

@@ -136,6 +136,9 @@ static int build_net(struct daemon *d)
         .client_outbuf_max = CLIENT_OUTBUF,
         .epoll = d->epoll,
         .may_use_epoll = c->io_backend == HS_IO_AUTO,
+        .bbr = c->zone_bbr == HS_ZONE_BBR_AUTO  ? HS_BBR_AFTER_LOSS
+               : c->zone_bbr == HS_ZONE_BBR_YES ? HS_BBR_AT_ONCE
+                                                : HS_BBR_NEVER,
         .backlog = (int)c->tcp_backlog,
         .tls = d->tls,
         .bus_tls = c->tls_cluster || d->keyring != NULL,

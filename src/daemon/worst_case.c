@@ -83,8 +83,7 @@ static double print_instances(const struct daemon *d)
 static double print_sockets(const struct hs_conf *c)
 {
     enum {
-        GROWN_MIB = 10, /* the kernel's default limits in tcp_rmem and tcp_wmem */
-        BUS_MIB = 32,   /* 1 MiB of unacknowledged runs from and to each of 16 neighbours */
+        BUS_MIB = 32, /* 1 MiB of unacknowledged runs from and to each of 16 neighbours */
         HTTP_CLIENTS = 128,
         DNS_CLIENTS = 64,
         CONSUL_CLIENTS = 4096,
@@ -94,8 +93,7 @@ static double print_sockets(const struct hs_conf *c)
                      (c->consul_port != 0) * CONSUL_CLIENTS;
     double bytes = (double)c->maxclients * (HS_SOCKET_SEND_BYTES + HS_SOCKET_BUFFER_BYTES) +
                    readers * HS_SOCKET_SEND_BYTES;
-    double distant = (double)hs_min(c->maxclients, HS_DISTANT_CLIENTS_MAX);
-    double sum = print_part("sockets of clients", bytes / mib + distant * GROWN_MIB);
+    double sum = print_part("sockets of clients", bytes / mib);
 
     return sum + print_part("sockets of the bus", BUS_MIB);
 }

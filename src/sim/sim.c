@@ -52,27 +52,26 @@ static void choose(struct hs_sim *s, const struct hs_sim_opts *opts)
     s->core_opts.mesh_nodes = o->mesh_nodes != 0 ? o->mesh_nodes : HS_MESH_NODES;
     s->core_opts.repair_mib = REPAIR_MIB;
     s->core_opts.frozen_min = o->frozen_min;
-    s->conf = (struct hs_core_conf){
-        .reap_after_ms = o->reap_after_ms,
-        .cluster_name = o->reap_after_ms != 0,
-        .watch_only = o->reap_after_ms != 0,
-        .has_key = o->handshake_us != 0,
-        .node_timeout_ms = o->node_timeout_ms,
-        .digest_nodes = o->digest_nodes == 0 ? 32 : o->digest_nodes,
-        .restart_timeout_ms = 1000,
-        .has_seeds = o->reap_after_ms != 0,
-        .hold_down_ms = 30000,
-        .gossip_interval_ms = o->interval_ms,
-        .linger_ms = o->linger_ms == 0 ? HS_LINGER_MS : (uint32_t)hs_max(o->linger_ms, 0),
-        .change_rate = o->reap_after_ms != 0 ? CHANGE_RATE : 0,
-        .keep_ms = o->reap_after_ms != 0 ? o->keep_ms : 0,
-        .blacklist_ttl_s = 60,
-        .migration_barrier = 1,
-        .replica_validity_factor = 0, /* nobody here has data */
-        .require_full_coverage = true,
-        .allow_replica_migration = true,
-        .port = CLIENT_PORT,
-        .cport = BUS_PORT};
+    s->conf = (struct hs_core_conf){.reap_after_ms = o->reap_after_ms,
+                                    .cluster_name = o->reap_after_ms != 0,
+                                    .watch_only = o->reap_after_ms != 0,
+                                    .has_key = o->handshake_us != 0,
+                                    .node_timeout_ms = o->node_timeout_ms,
+                                    .digest_nodes = o->digest_nodes == 0 ? 32 : o->digest_nodes,
+                                    .restart_timeout_ms = 1000,
+                                    .has_seeds = o->reap_after_ms != 0,
+                                    .hold_down_ms = 30000,
+                                    .gossip_interval_ms = o->interval_ms,
+                                    .linger_ms = o->linger_ms,
+                                    .change_rate = o->reap_after_ms != 0 ? CHANGE_RATE : 0,
+                                    .keep_ms = o->reap_after_ms != 0 ? o->keep_ms : 0,
+                                    .blacklist_ttl_s = 60,
+                                    .migration_barrier = 1,
+                                    .replica_validity_factor = 0, /* nobody here has data */
+                                    .require_full_coverage = true,
+                                    .allow_replica_migration = true,
+                                    .port = CLIENT_PORT,
+                                    .cport = BUS_PORT};
 }
 
 static bool take_memory(struct hs_sim *s)

@@ -60,10 +60,11 @@ class Broadcast(lib.Case):
 
     def test_a_busy_stream_shares_frames(self):
         load = ("--fleet", "test", "--nodes", 50, "--rate", 1000, "--payload", 8)
-        run = self.simulate(50, 1, "at 30s every 1ms until 31s publish 1 from 7;")
-        self.assert_predicts(explain(*load), "time to the last member", run["reach_p50_ms"])
-        self.assertIn("About 5.0 messages of one publisher share a frame", explain(*load))
-        self.assertNotIn("share a frame", explain(*load, "--broadcast-linger", 0))
+        run = self.simulate(50, 1, "linger 5ms; at 30s every 1ms until 31s publish 1 from 7;")
+        text = explain(*load, "--broadcast-linger", 5)
+        self.assert_predicts(text, "time to the last member", run["reach_p50_ms"])
+        self.assertIn("About 5.0 messages of one publisher share a frame", text)
+        self.assertNotIn("share a frame", explain(*load))
 
     def test_the_total_and_the_limit_include_the_broadcast(self):
         text = explain("--fleet", "test", "--nodes", 5000, "--rate", 1000, "--payload", 1000,

@@ -4,6 +4,7 @@
 import itertools
 import re
 import signal
+import time
 
 import lib
 from lib.fleet_case import FleetCase
@@ -15,11 +16,32 @@ def lingered(node):
 
 
 class Linger(FleetCase):
+    def pair(self):
+        """A member, its client, and a subscriber on another member."""
+        reader, node = self.cluster(2, "--fleet", "linger")
+        inbox, out = self.enterContext(reader.client()), self.enterContext(node.client())
+        inbox.call("SUBSCRIBE", "c")
+        return node, out, inbox
+
+    def test_by_default_no_invalidation_waits_behind_its_reply(self):
+        node, out, inbox = self.pair()
+        for i in range(300):
+            out.call("PUBLISH", "c", i)
+            time.sleep(0.002)
+        self.assertEqual([int(inbox.read()[2]) for _ in range(300)], [*range(300)])
+        self.assertEqual(lingered(node), 0)
+
+    def test_by_default_no_request_waits_beside_a_stream(self):
+        node, out, inbox = self.pair()
+        for i in range(300):
+            out.call("PUBLISH", "events", "e")
+            out.call("PUBLISH", "c", i)
+            self.assertEqual(int(inbox.read()[2]), i)
+        self.assertEqual(lingered(node), 0)
+
     def test_the_setting_is_live_and_a_stop_sends_what_waits(self):
         for how in signal.SIGTERM, signal.SIGUSR2:
-            reader, node = self.cluster(2, "--fleet", "linger", "--broadcast-linger", 0)
-            inbox, out = self.enterContext(reader.client()), self.enterContext(node.client())
-            inbox.call("SUBSCRIBE", "c")
+            node, out, inbox = self.pair()
             numbers = itertools.count()
             for _ in lib.during(0.3, 0.001):
                 out.call("PUBLISH", "c", next(numbers))

@@ -52,21 +52,47 @@ class Links(FleetCase):
             node.start()
         return nodes
 
-    def fleet(self, switch, zones, **popen):
-        nodes = self.start(switch, zones, "--fleet", "prod", "--join", "10.0.0.1", **popen)
+    def fleet(self, switch, zones, *args, **popen):
+        nodes = self.start(switch, zones, "--fleet", "prod", "--join", "10.0.0.1", *args, **popen)
         self.settle(nodes)
         return nodes
 
-    def test_only_links_between_zones_use_bbr(self):
+    def need_bbr(self):
         with socket.socket() as probe:
             try:
                 probe.setsockopt(socket.IPPROTO_TCP, socket.TCP_CONGESTION, b"bbr")
             except OSError:
                 self.skipTest("the kernel refuses BBR")
-        node, near, far = self.fleet(Switch(), "aab")
+
+    def stream(self, node):
+        """A function that publishes 400 kB/s while it is called."""
+        return lib.every(0.05, lambda: node.call("PUBLISH", "c", "x" * 20000))
+
+    def test_the_directive_gives_bbr_only_to_links_between_zones(self):
+        self.need_bbr()
+        node, near, far = self.fleet(Switch(), "aab", "--zone-link-bbr", "yes")
         self.wait(lambda: algorithms(node, far) == algorithms(far, node) == {"bbr"})
         self.wait(lambda: algorithms(node, near) == {"cubic"})
         self.assertNotIn(REMEDY, node.read_log())
+
+    def test_a_link_keeps_the_hosts_algorithm_until_it_loses_packets(self):
+        self.need_bbr()
+        node, far = self.fleet(LossySwitch(0.04, 0, 0), "ab")
+        publish = self.stream(node)
+        for _ in lib.during(3):
+            publish()
+        self.assertEqual(algorithms(node, far), {"cubic"})
+        drop(far.place, "ip protocol tcp numgen inc mod 50 == 0")
+        self.wait(lambda: publish() or "bbr" in algorithms(node, far))
+
+    def test_the_directive_keeps_the_hosts_algorithm_on_a_lossy_link(self):
+        node, far = self.fleet(LossySwitch(0.04, 0, 0), "ab", "--zone-link-bbr", "no")
+        drop(far.place, "ip protocol tcp numgen inc mod 50 == 0")
+        publish = self.stream(node)
+        for _ in lib.during(3):
+            publish()
+        self.assertEqual(algorithms(node, far), {"cubic"})
+        self.assertEqual(counter(node, "net_links_without_bbr"), 0)
 
     def test_without_bbr_a_lossy_connection_is_replaced_and_no_message_is_lost(self):
         node, far = self.fleet(LossySwitch(0.03, 0, 0), "ab", preexec_fn=refuse_bbr)
@@ -86,7 +112,7 @@ class Links(FleetCase):
                 self.assertEqual(subscriber.read(), ["message", "c", message])
         self.assertIn("Replacing the link to 10.0.0.2", node.read_log())
         self.assertEqual(node.read_log().count(REMEDY), 1)
-        self.assertGreater(counter(node, "net_links_without_bbr"), 1)
+        self.assertGreater(counter(node, "net_links_without_bbr"), 0)
 
     def test_a_cluster_with_slots_forms_through_a_tunnel_that_drops_large_packets(self):
         first, second = nodes = self.start(Switch(), "ab")

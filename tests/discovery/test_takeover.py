@@ -12,9 +12,8 @@ PORT = 8080
 
 
 class Takeover(ConsulCase):
-    def setUp(self):
-        super().setUp()
-        self.node = self.agent(1)
+    def start(self, *args):
+        self.node = self.agent(1, *args)
         self.ready(self.node)
 
     def register(self, name, **more):
@@ -24,13 +23,13 @@ class Takeover(ConsulCase):
     def web_becomes(self, status):
         self.becomes(lambda: self.node.api.health("web"), {"web": ["passing", status]})
 
-    def listen(self):
-        listener = self.enterContext(socket.create_server((host(1), PORT), backlog=512))
+    def listen(self, port=PORT):
+        listener = self.enterContext(socket.create_server((host(1), port), backlog=512))
         self.web_becomes("passing")
         return listener
 
-    def fail_web(self, **more):
-        self.register("web", **more)
+    def fail_web(self):
+        self.register("web")
         self.listen().close()
         self.web_becomes("critical")
 
@@ -42,18 +41,45 @@ class Takeover(ConsulCase):
         self.assertEqual(result.returncode, 0, result.stdout)
         return " ".join(result.stdout.split())
 
-    def test_a_failing_registration_is_replaced(self):
+    def test_the_directive_replaces_a_failing_registration(self):
+        self.start("--service-replace-on-reuse", "yes")
         self.fail_web()
         self.register("shop")
         self.assertEqual(self.registered(), {"shop"})
+        self.assertIn("Deregistered the instance web", self.node.read_log())
 
-    def test_a_recovered_registration_that_allows_its_removal_is_replaced(self):
-        self.fail_web(DeregisterCriticalServiceAfter="1m")
-        self.listen()
-        self.register("shop")
-        self.assertEqual(self.registered(), {"shop"})
+    def test_a_program_that_registers_at_its_start_keeps_the_other_name_of_its_port(self):
+        """The program returns before it listens, as Vault does, and then after it listens."""
+        self.start()
+        self.register("web", DeregisterCriticalServiceAfter="30m")
+        self.register("own")
+        listener = self.listen()
+        for listens_first in False, True:
+            self.node.api.put("service/deregister/own")
+            listener.close()
+            self.web_becomes("critical")
+            if not listens_first:
+                self.register("own")
+            listener = self.listen()
+            self.register("own")
+            self.assertEqual(self.registered(), {"web", "own"})
+            self.assertNotIn("instance own", self.status())
+
+    def test_a_new_site_of_a_proxy_keeps_a_failing_site(self):
+        self.start()
+        self.enterContext(socket.create_server((host(1), PORT), backlog=512))
+        self.register("blog")
+        self.becomes(lambda: self.node.api.health("blog"), {"blog": ["passing", "passing"]})
+        self.register("web", TCP=f"{host(1)}:{PORT + 1}")
+        self.listen(PORT + 1).close()
+        self.web_becomes("critical")
+        self.register("wiki")
+        self.listen(PORT + 1)
+        self.assertEqual(self.registered(), {"blog", "web", "wiki"})
+        self.assertNotIn("instance wiki", self.status())
 
     def test_a_restarted_server_keeps_its_services_when_it_gains_another(self):
+        self.start()
         self.fail_web()
         self.listen()
         self.register("shop")
@@ -63,6 +89,7 @@ class Takeover(ConsulCase):
         self.becomes(lambda: answers(self.node, "web.service.hearsay"), [host(1)])
 
     def test_status_names_the_doubt_until_the_registration_is_repeated(self):
+        self.start()
         self.fail_web()
         self.listen()
         self.register("shop")

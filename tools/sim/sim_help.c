@@ -59,7 +59,7 @@ static const char help_story[] =
     "  skew P%                     the first P% of the nodes are in zone 0 instead\n"
     "  distance TIME               the delay between two zones, in each direction\n"
     "  interval TIME               gossip-interval (default 20ms)\n"
-    "  linger TIME                 broadcast-linger (default 5ms)\n"
+    "  linger TIME                 broadcast-linger (default 0ms)\n"
     "  uplink NKB/s                the bandwidth that a node's connections share for sending\n"
     "  bottleneck NKB/s            the bandwidth that all connections from a zone to another "
     "share\n"

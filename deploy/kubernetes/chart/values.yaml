@@ -146,7 +146,7 @@ anonymousAdmin: auto
 resources:
   cpu: 200m
   memory: 96Mi
-  memoryLimit: 1024Mi
+  memoryLimit: 1536Mi
 
 # The volume holds only state files, a few hundred bytes for each node.
 storage:

@@ -235,7 +235,6 @@ struct session {
     size_t queue_bytes, executing_bytes; /* the latter counts until the last command has begun */
     struct listening listening;
     struct place place;
-    struct hs_linger_client linger;
     struct tracking tracking;
     struct hs_zone_memory zone_memory; /* of the service that this client follows */
     struct commands_request *request;  /* to hand to the owner at the end of this call */
@@ -272,7 +271,6 @@ struct call {
 
 /* Messages that go to the owner together, in one allocation of `size` bytes. */
 struct batch {
-    struct hs_linger_client linger; /* a copy, because the request can outlive its session */
     struct hs_receivers *receivers;
     uint8_t *bytes; /* channel, message, channel, message */
     size_t size, bytes_n, bytes_max;

@@ -125,6 +125,8 @@ void limits_track(void *ctx, struct MHD_Connection *c, void **socket_ctx,
             *p = l->peers[--l->peers_n];
         return;
     }
+    hs_socket_limit_client(
+        MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd);
     if (connections_of(l, &address) >= OPEN_PER_ADDRESS)
         displace(l, &address);
     if (l->peers_n >= OPEN_MAX)

@@ -18,7 +18,8 @@ struct hs_checks *hs_checks_create(const struct hs_checks_conf *conf)
     }
     k->conf = *conf;
     k->transfers.wake_fd = k->wake.fd;
-    k->registry = hs_registry_create(&(struct hs_registry_conf){&k->wake, conf->progress});
+    k->registry = hs_registry_create(
+        &(struct hs_registry_conf){&k->wake, conf->progress, conf->replaces_on_reuse});
     if (k->registry != NULL)
         return k;
     hs_checks_destroy(k);

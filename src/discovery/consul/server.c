@@ -87,7 +87,7 @@ int hs_consul_listen(struct hs_consul *s, int fd)
     HS_ASSERT(s->listeners_n < HS_DNS_BIND_MAX);
     int *listener = &s->listeners[s->listeners_n++];
     *listener = fd;
-    hs_socket_limit_buffers(fd); /* accepted sockets inherit the sizes */
+    hs_socket_unlock_buffers(fd);
     return watch(s, EPOLL_CTL_ADD, fd, EPOLLIN, listener) ? hs_socket_unblock(fd) : -errno;
 }
 
@@ -123,6 +123,7 @@ static void accept_clients(struct hs_consul *s, int listener)
         }
         if (fd < 0)
             return;
+        hs_socket_limit_client(fd);
         if (s->connections_n >= s->connections_max)
             clients_turn_away(s, fd);
         else

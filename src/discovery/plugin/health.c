@@ -30,8 +30,8 @@ static void judge(const struct hs_health_extension *x, const struct hs_health_fa
     if (own->has_contest)
         hs_health_add(f, r, HS_HEALTH_CONTESTED, NULL,
                       "Deregister the older instance if its program has gone, or register it again",
-                      "the instance %s has recovered from a failure, and the newer instance %s has "
-                      "the same address and port",
+                      "the instance %.150s had an outage, and the newer instance %.150s may have "
+                      "inherited its address and port",
                       own->contest.kept, own->contest.newer);
 }
 

@@ -28,6 +28,7 @@ static bool create_checks(struct hs_server *s)
         .ctx = s,
         .uptime_ms = hs_server_uptime_ms,
         .progress = discovery.consul != NULL ? hs_consul_wake(discovery.consul) : NULL,
+        .replaces_on_reuse = s->conf->replace_on_reuse,
         .stem = hs_conf_is_fleet(s->conf) ? s->conf->cluster_config_file : NULL};
     return discovery.checks != NULL || (discovery.checks = hs_checks_create(&conf)) != NULL;
 }

@@ -136,8 +136,6 @@ void recv_done(struct hs_reactor *r, struct conn *c, int res, uint16_t buf, bool
         failed(r, c, -res);
         return;
     }
-    if (conn_has_session(c))
-        client_socket_count_input(r, c, (uint32_t)res);
     c->eof = c->eof || res == 0;
     if (c->run == RUN_NONE || c->run == RUN_REARM || c->run == RUN_THROTTLED) {
         conn_set_run(r, c, RUN_NONE);

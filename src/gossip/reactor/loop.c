@@ -306,7 +306,6 @@ static bool work(struct hs_reactor *r)
     bus_shed(r);
     slow_clients_review(r);
     throttle_review(r);
-    client_sockets_review(r);
     if (r->net->ops.turn != NULL)
         r->net->ops.turn(r->net->ops.ctx, r->ix);
     accept_arm_due(r);

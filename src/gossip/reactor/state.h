@@ -136,11 +136,9 @@ struct client {
     bool is_overtaken;      /* pushes no longer wait for the pending request */
     bool is_gone; /* the connection is broken: its input still runs, and its output is dropped */
     bool has_published;
-    bool awaits_exit;     /* the client has asked the process to stop (close.c) */
-    uint8_t buffers;      /* enum socket_buffers */
-    uint32_t moved_bytes; /* recent traffic, up to the size of a fixed socket buffer */
-    bool is_rationed;     /* the pending receive has a small limit (read_throttle.c) */
-    uint8_t probe;        /* the byte in flight while the socket is full (client_output.c) */
+    bool awaits_exit; /* the client has asked the process to stop (close.c) */
+    bool is_rationed; /* the pending receive has a small limit (read_throttle.c) */
+    uint8_t probe;    /* the byte in flight while the socket is full (client_output.c) */
     int64_t push_soft_ms, reply_soft_ms; /* when each soft limit was exceeded, or 0 */
     struct hs_outbuf deferred;           /* pushes that wait for the end of a reply */
     void *session;
@@ -167,20 +165,6 @@ struct throttle {
     struct conn *uploader; /* the client that may finish its command, or NULL */
     size_t uploaded_n;     /* that client's bytes since moved_ms */
     int64_t moved_ms;
-};
-
-enum socket_buffers {
-    BUFFERS_LOCAL,   /* a client on this host: the kernel's send buffer, with few unsent bytes */
-    BUFFERS_NEAR,    /* a nearby client: always the small size */
-    BUFFERS_DISTANT, /* a distant client: the small size until the client is busy */
-    BUFFERS_GROWING, /* a distant client with large buffers */
-};
-
-/* This reactor's clients with BUFFERS_GROWING (client_socket.c). */
-struct growing {
-    uint32_t n;
-    int64_t reviewed_ms;
-    struct conn *conns[HS_DISTANT_CLIENTS_MAX];
 };
 
 /* The entries of the delivery log that the reactor has yet to deliver (deliveries.c). */
@@ -258,15 +242,17 @@ struct conn {
     bool behind : 1;     /* has a pub/sub backlog, counted in flow.behind (backpressure.c) */
     bool stuck_send : 1; /* backpressure.c: the send was stalled at the last check */
     bool catches_up : 1; /* backpressure.c: the queued pub/sub began with old runs */
-    bool crosses_zones : 1, has_bbr : 1;
+    bool has_tried_bbr : 1, has_bbr : 1;
     bool has_sole_copies : 1; /* zone_links.c: a reset could lose pub/sub that has no repair */
+    unsigned checked_s : 4;   /* zone_links.c: low bits of the time of the last check */
     uint32_t listed;          /* list membership: one bit per enum link_kind */
     hs_ix address;            /* index of the per-address counter, or HS_NIL */
     int err;                  /* the errno passed to conn_close() */
     uint32_t dial;
     uint16_t input_head, input_tail, input_n; /* queue of unprocessed receive buffers */
-    uint32_t input_off;                       /* bytes consumed from the first queued buffer */
-    uint32_t frame_len;                       /* length of the previous frame */
+    uint16_t lost_n;    /* zone_links.c: low bits of the lost segments at checked_s */
+    uint32_t input_off; /* bytes consumed from the first queued buffer */
+    uint32_t frame_len; /* length of the previous frame */
     struct link link[LINKS_N];
     int64_t clock_ms; /* when the connection joined its LINK_CLOCK list */
     int64_t moved_ms; /* when the current send began or last made progress */
@@ -332,9 +318,8 @@ struct hs_reactor {
     };
     struct buf_group bufs[2]; /* [0] for links, [1] for clients */
     int64_t now_ms;
-    int64_t look_ms;     /* when send_look() is due */
-    int64_t progress_ms; /* when slow_frames_report() last ran */
-    struct growing growing;
+    int64_t look_ms;        /* when send_look() is due */
+    int64_t progress_ms;    /* when slow_frames_report() last ran */
     int64_t forgot_ms;      /* when unused memory was last released */
     bool wake_owner;        /* wake the owner at the end of this iteration */
     bool may_receive;       /* a receive could not be armed yet, so the reactor must not sleep */
@@ -409,7 +394,6 @@ struct hs_net {
     atomic_bool defers_clients;          /* see hs_net_defer_clients() */
     _Atomic uint32_t dismissing_n;       /* the first reactors; see hs_net_dismiss_clients() */
     _Atomic int64_t strict_until_ms;     /* slow_clients.c */
-    _Atomic uint32_t growing_n;          /* clients with BUFFERS_GROWING */
     _Atomic int64_t handed_bytes;        /* see client_socket_hand_over() */
     _Atomic uint32_t clients_n;          /* total over all reactors */
     _Atomic int64_t memory[MEMORY_USES]; /* of the clients of all reactors */

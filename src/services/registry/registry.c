@@ -199,29 +199,24 @@ static bool is_new_at_endpoint(const struct hs_registry *r, const struct registr
            !takeover_shares_endpoint(old, g->fields);
 }
 
-static void evict_abandoned(struct hs_registry *r, struct registration *g, int64_t now)
+static void evict_failing(struct hs_registry *r, struct registration *g)
 {
     for (struct hs_fields rest = hs_fields_of(&r->registered), f;
          hs_fields_shift(&rest, "service=", &f);)
-        if (takeover_shares_endpoint(f, g->fields) &&
-            takeover_judge(&r->beats, f, now) == TAKEOVER_ABANDONED)
+        if (takeover_shares_endpoint(f, g->fields) && takeover_is_failing(&r->beats, f))
             snprintf(g->evicted[g->evicted_n++], HS_INSTANCE_ID_SIZE, "%s",
                      hs_fields_get(f, "id=", ""));
 }
 
-static void contest_doubtful(struct hs_registry *r, const struct registration *g, int64_t now)
+static void contest_older(struct hs_registry *r, const struct registration *g)
 {
-    for (struct hs_fields rest = hs_fields_of(&r->registered), f;
-         hs_fields_shift(&rest, "service=", &f);) {
-        if (!takeover_shares_endpoint(f, g->fields) ||
-            takeover_judge(&r->beats, f, now) != TAKEOVER_DOUBTFUL)
-            continue;
-        takeover_contest(&r->beats, f);
-        hs_log(HS_LOG_WARNING,
-               "Kept the instance %s, whose check recovered just before the instance %s registered "
-               "at its address and port. Deregister the older instance if its program has gone.",
-               hs_fields_get(f, "id=", ""), g->id);
-    }
+    const char *kept =
+        takeover_contest(&r->beats, hs_fields_of(&r->registered), g->fields, hs_clock().mono.ms);
+    if (kept != NULL)
+        hs_log(HS_LOG_NOTICE,
+               "Kept the instance %s, whose check failed before the instance %s registered at its "
+               "address and port. Deregister the older instance if its program has gone.",
+               kept, g->id);
 }
 
 static struct hs_registry_change enrol(struct hs_registry *r, struct hs_fields fields,
@@ -230,13 +225,12 @@ static struct hs_registry_change enrol(struct hs_registry *r, struct hs_fields f
     struct registration g = {fields, hs_fields_get(fields, "id=", ""), keeps_checks, 0, {""}};
     struct hs_registry_change change = registry_refusal(hs_definitions_check(fields), false);
     hs_lock_take(r->lock);
-    int64_t now = hs_clock().mono.ms;
     if (has_instance(&r->configured, g.id))
         change.why = IN_CONFIGURATION;
     bool is_new = change.why == NULL && is_new_at_endpoint(r, &g);
-    if (is_new)
-        evict_abandoned(r, &g, now);
-    uint32_t abandoned_n = g.evicted_n;
+    if (is_new && r->conf.replaces_on_reuse)
+        evict_failing(r, &g);
+    uint32_t replaced_n = g.evicted_n;
     if (change.why == NULL)
         do
             change = try_registration(r, &g);
@@ -244,14 +238,14 @@ static struct hs_registry_change enrol(struct hs_registry *r, struct hs_fields f
     if (change.why == NULL)
         beats_restart(r, g.id, fields);
     if (change.why == NULL && is_new)
-        contest_doubtful(r, &g, now);
+        contest_older(r, &g);
     hs_lock_release(r->lock);
-    for (uint32_t i = 0; change.why == NULL && i < abandoned_n; i++)
+    for (uint32_t i = 0; change.why == NULL && i < replaced_n; i++)
         hs_log(HS_LOG_WARNING,
                "Deregistered the instance %s: its check has failed, and the instance %s has taken "
-               "its address and port.",
+               "its address and port (service-replace-on-reuse).",
                g.evicted[i], g.id);
-    for (uint32_t i = abandoned_n; change.why == NULL && i < g.evicted_n; i++)
+    for (uint32_t i = replaced_n; change.why == NULL && i < g.evicted_n; i++)
         hs_log(HS_LOG_WARNING,
                "This node is full, so the instance %s replaces %s, the longest-critical instance "
                "of the service %s.",
@@ -276,6 +270,7 @@ struct hs_registry_change registry_deregister(struct hs_registry *r, const char 
         return registry_refusal(IN_CONFIGURATION, false);
     if (!sections_find_instance(all, id, &old))
         return registry_refusal(NO_INSTANCE, true);
+    takeover_note_departure(&r->beats, all, old);
     begin(r);
     hs_fields_append(&r->scratch, (struct hs_fields){all.p, old.p});
     hs_fields_append(&r->scratch, (struct hs_fields){old.end, all.end});

@@ -100,21 +100,19 @@ int64_t beats_eviction_rank(struct hs_beats *all, struct hs_fields instance);
 
 /* ---- takeover.c: pure ---- */
 
-/* The time that a program may take between its registration and listening, in either order. */
-enum { TAKEOVER_START_MS = 60000 };
+/* The time that a new program may listen before it registers. */
+enum { TAKEOVER_DOUBT_MS = 60000 };
 
-/* What a new registration at an instance's address and port does to that instance. */
-enum takeover_state {
-    TAKEOVER_OWNED,     /* nothing */
-    TAKEOVER_DOUBTFUL,  /* the instance stays, and the node reports the doubt */
-    TAKEOVER_ABANDONED, /* the instance is removed */
-};
-
-void takeover_note_failure(struct hs_beat *b, int64_t failing_at, int64_t now);
 bool takeover_shares_endpoint(struct hs_fields a, struct hs_fields b);
-enum takeover_state takeover_judge(struct hs_beats *all, struct hs_fields instance, int64_t now);
-/* Sets hs_beat.is_contested for the instance's checks. */
-void takeover_contest(struct hs_beats *all, struct hs_fields instance);
+bool takeover_is_failing(struct hs_beats *all, struct hs_fields instance);
+void takeover_note_failure(struct hs_beat *b, int64_t failing_at, int64_t now);
+/* Call before a registered instance is removed. */
+void takeover_note_departure(struct hs_beats *all, struct hs_fields registered,
+                             struct hs_fields departing);
+/* Call after `newer` has come to its endpoint. If all probes there have had a recent outage, marks
+ * their instances as contested, and returns the ID of the last. Otherwise returns NULL. */
+const char *takeover_contest(struct hs_beats *all, struct hs_fields registered,
+                             struct hs_fields newer, int64_t now);
 /* Finds a contested instance, and an uncontested instance at its address and port. */
 bool takeover_find_contest(struct hs_beats *all, struct hs_fields registered,
                            struct hs_fields *kept, struct hs_fields *newer);

@@ -25,7 +25,6 @@ struct publisher {
     int64_t aging_at;     /* when the present period began */
     uint32_t waiting_n;   /* messages of a burst that wait for the cluster */
     int64_t stop_at;      /* when a clean stop gives up its flush; 0 while the node does not stop */
-    struct hs_linger_client client;
     struct receipt *receipts; /* by receiver; NULL until the first message */
 };
 

@@ -93,7 +93,7 @@ static bool network_option(const struct words *w, struct hs_sim_opts *o, const c
     } else if (is(name, "linger")) {
         *good = words_time(value, &n) && n <= 100 * MS;
         *wanted = "the broadcast-linger, 0ms to 100ms";
-        o->linger_ms = n >= MS ? (int32_t)(n / MS) : -1;
+        o->linger_ms = (uint32_t)(n / MS);
     } else if (is(name, "uplink")) {
         *good = paths_amount("clog", value, &kind, &n) && n <= UINT32_MAX;
         *wanted = "a host's bandwidth, such as 125000KB/s";

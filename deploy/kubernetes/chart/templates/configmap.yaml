@@ -13,6 +13,7 @@
     reactors {{ .Values.reactors }}
     bus-allow {{ .Values.busAllow }}
     cluster-preferred-endpoint-type hostname
+    service-replace-on-reuse yes
     metrics-port {{ .Values.metricsPort }}
     metrics-bind {{ or .Values.metricsBind "0.0.0.0" }}
 {{- if include "hearsay.guards" . }}

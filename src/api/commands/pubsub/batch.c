@@ -89,7 +89,6 @@ static void answer(struct hs_resp_sink *out, struct session *s, struct commands_
     uint32_t left = r->base.err == HS_CMD_ERR_STOPPING ? (uint32_t)r->base.number : 0;
     for (uint32_t i = 0; i < r->batch->n - left; i++)
         hs_resp_int(out, r->batch->receivers[i].n);
-    s->linger = r->batch->linger;
     if (left > 0)
         commands_stopping(s);
 }
@@ -140,8 +139,6 @@ void commands_batch_begin(struct call *c, bool sharded)
         return;
     r->answer = answer;
     r->base.cmd.sharded = sharded;
-    r->batch->linger = c->s->linger;
-    r->base.cmd.client = &r->batch->linger;
     put(r, &c->argv[1], &c->argv[2]);
 }
 

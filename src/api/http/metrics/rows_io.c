@@ -76,9 +76,8 @@ static const struct metrics_row rows[] = {
                "Subscribers closed: they left too much unread."),
     COUNTER_OF(NET, "hearsay_net_clients_evicted_total", "", "", "clients_evicted", 0,
                "Clients closed because all clients together exceeded maxmemory-clients."),
-    COUNTER_OF(
-        NET, "hearsay_net_clients_distant_limited_total", "", "", "clients_distant_limited", 0,
-        "Times that a distant client kept small socket buffers, because 16 others were busy."),
+    COUNTER_OF(NET, "hearsay_net_clients_distant_limited_total", "", "", "clients_distant_limited",
+               0, "Deprecated and always 0."),
     GAUGE_OF(NET, "hearsay_net_client_bytes", "", "", "client_bytes_now", 0,
              "Memory that counts towards maxmemory-clients."),
     COUNTER_OF(NET, "hearsay_net_pubsub_dropped_total", "", "", "pubsub_dropped", 0,

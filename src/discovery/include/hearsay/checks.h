@@ -20,6 +20,7 @@ struct hs_checks_conf {
     bool (*announce)(void *ctx, const struct hs_offer *a);
     void *ctx;
     struct hs_wake *progress; /* for hs_registry_conf.progress */
+    bool replaces_on_reuse;   /* for the registry too */
     const char *stem; /* the results are kept in STEM.results; NULL for no file. Must outlast k */
     int64_t (*uptime_ms)(void); /* of the host, with the time of any suspend */
 };

@@ -1,8 +1,9 @@
 /* zone_links.c - keeps packet loss on one link between zones from slowing all publishers.
  *
- * Such links use BBR, which does not take random loss for congestion. While runs cross, the reactor
- * also compares the links' retransmissions, and resets a link on a lossy path (flow_loss.h). The
- * core then dials again, and repairs the lost runs.
+ * BBR does not take random loss for congestion, but regularly stalls a stream to measure the round
+ * trip. A link therefore changes to BBR only once loss holds its data back. While runs cross, the
+ * reactor also compares the links' retransmissions, and resets a link on a lossy path
+ * (flow_loss.h). The core then dials again, and repairs the lost runs.
  */
 #include "bus/bus.h"
 
@@ -13,6 +14,7 @@
 
 static void use_bbr(struct hs_reactor *r, struct conn *c)
 {
+    c->has_tried_bbr = true;
     c->has_bbr = setsockopt(c->fd, IPPROTO_TCP, TCP_CONGESTION, "bbr", sizeof("bbr")) == 0;
     if (c->has_bbr)
         return;
@@ -25,6 +27,29 @@ static void use_bbr(struct hs_reactor *r, struct conn *c)
                "all publishers. Run 'modprobe tcp_bbr', and keep bbr in the sysctl "
                "net.ipv4.tcp_allowed_congestion_control.",
                err == ENOENT ? "its module is not loaded" : strerror(err));
+}
+
+/* Whether the link has lost packets since the last check, and data waits in its socket. Checks at
+ * most once per second. */
+static bool is_held_back_by_loss(const struct hs_reactor *r, struct conn *c)
+{
+    unsigned now_s = (unsigned)(r->now_ms / 1000) & 0xf;
+    uint16_t lost_before = c->lost_n;
+
+    if (now_s == c->checked_s)
+        return false;
+    struct hs_tcp_sample tcp = hs_tcp_sample_of(c->fd);
+
+    c->checked_s = now_s & 0xf;
+    c->lost_n = (uint16_t)(tcp.repeats_n - tcp.needless_n);
+    return (int16_t)(c->lost_n - lost_before) > 0 && tcp.unsent_bytes > 0;
+}
+
+static bool wants_bbr(const struct hs_reactor *r, struct conn *c, const struct hs_out *out)
+{
+    if (r->net->conf.bbr == HS_BBR_AFTER_LOSS)
+        return !out->control && is_held_back_by_loss(r, c);
+    return r->net->conf.bbr == HS_BBR_AT_ONCE;
 }
 
 /* Includes the link in this period's comparison, if there is room. */
@@ -46,9 +71,8 @@ void zone_links_add(struct hs_reactor *r, struct conn *c, const struct hs_out *o
     struct zone_links *z = &r->zone_links;
     bool is_run = !out->control && out->messages == 0;
 
-    if (!c->crosses_zones)
+    if (!c->has_tried_bbr && wants_bbr(r, c, out))
         use_bbr(r, c);
-    c->crosses_zones = true;
     c->has_sole_copies |= !out->control && !is_run;
     if (z->n == 0 && !is_run)
         return;

@@ -38,13 +38,6 @@ static void describe_unix(int fd, struct hs_client_info *info)
     info->unix_socket = info->loopback = true;
 }
 
-static bool is_local_tcp(const struct hs_client_info *info)
-{
-    size_t ip_n = (size_t)(strrchr(info->peer, ':') - info->peer) + 1;
-
-    return !info->unix_socket && (info->loopback || strncmp(info->peer, info->local, ip_n) == 0);
-}
-
 bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind)
 {
     struct hs_client_info info = {
@@ -66,7 +59,7 @@ bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind)
         info.ipv6 = describe(c->fd, true, info.peer, sizeof(info.peer), &info.loopback);
         describe(c->fd, false, info.local, sizeof(info.local), &local_is_loopback);
     }
-    client_socket_open(r, c, is_local_tcp(&info));
+    hs_socket_limit_client(c->fd);
     c->client->session = r->net->ops.open(r->net->ops.ctx, &info, &c->client->out);
     if (c->client->session == NULL)
         c->ending = true;

@@ -84,7 +84,6 @@ static void advance(struct hs_reactor *r, struct conn *c, uint32_t sent)
     else
         consume(c->client, sent);
     client_touch(r, c);
-    client_socket_count(r, c, sent);
 }
 
 static void await_room(struct hs_reactor *r, struct conn *c)

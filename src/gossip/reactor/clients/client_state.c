@@ -108,7 +108,6 @@ void client_closed(struct hs_reactor *r, struct conn *c)
     atomic_fetch_sub(&r->assigned_n, 1);
     if (cl == NULL)
         return;
-    client_socket_release(r, c);
     if (cl->session != NULL)
         r->net->ops.close(cl->session);
     outbuf_release(&cl->out);

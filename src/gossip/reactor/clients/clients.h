@@ -47,11 +47,6 @@ void client_break(struct hs_reactor *r, struct conn *c);
 void client_closed(struct hs_reactor *r, struct conn *c);
 
 /* ---- client_socket.c ---- */
-void client_socket_open(struct hs_reactor *r, struct conn *c, bool is_local_tcp);
-void client_socket_count(struct hs_reactor *r, struct conn *c, uint32_t bytes);
-void client_socket_count_input(struct hs_reactor *r, struct conn *c, uint32_t bytes);
-void client_socket_release(struct hs_reactor *r, struct conn *c);
-void client_sockets_review(struct hs_reactor *r);
 /* Whether the socket has output that it would keep for minutes after a close. */
 bool client_socket_is_stalled(const struct conn *c);
 /* At a stop: makes room in the socket for the client's backlog, which then outlives the process. */

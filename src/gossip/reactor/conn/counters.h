@@ -59,7 +59,7 @@
     X(clients_now)             /* open client connections */ \
     X(links_lossy)             /* reset: the path to another zone lost packets */ \
     X(links_without_bbr)       /* links to other zones for which the kernel refused BBR */ \
-    X(clients_distant_limited) /* refusals of large socket buffers */
+    X(clients_distant_limited) /* deprecated and always 0 */
 
 enum net_counter {
 #define NET_COUNTER_ID(name) COUNT_##name,

@@ -54,10 +54,9 @@ int64_t tree_batch_due_at(const struct hs_core *c)
 void core_tree_publish(struct hs_core *c, const struct hs_cmd *cmd)
 {
     struct tree *t = c->mesh.tree;
-    bool may_join =
-        cmd->client != NULL && cmd->ask.timeout_ms == 0 && !t->is_flushing && has_room(c, cmd);
+    bool may_join = cmd->ask.timeout_ms == 0 && !t->is_flushing && has_room(c, cmd);
 
-    if (may_join && linger_holds(&t->linger, cmd->client, c->now.mono.ms, c->conf.linger_ms)) {
+    if (may_join && linger_holds(&t->linger, c->now.mono.ms, c->conf.linger_ms)) {
         c->counters[COUNT_tree_lingered] += cmd->publish_n;
         keep(t, cmd);
     } else if (may_join && t->batch_n > 0) {

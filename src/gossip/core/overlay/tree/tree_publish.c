@@ -69,7 +69,7 @@ void tree_publish_now(struct hs_core *c, const struct hs_publish *messages, uint
     struct tree *t = c->mesh.tree;
     struct stream *s = open_source(c, false);
 
-    linger_sent(&t->linger, c->now.mono.ms, c->conf.linger_ms);
+    t->linger.sent_at = c->now.mono.ms;
     tree_pace_watch(c);
     tree_stable_update(c, s);
     for (uint32_t done = 0; done < n;)

@@ -117,6 +117,7 @@ START_TEST(subscriptions_beyond_the_limit_are_refused_but_each_client_has_an_all
 {
     void *first = fake.session;
 
+    fake.view.conf.maxmemory_clients = 40 << 20;
     ck_assert_uint_eq(fill(UINT32_MAX), COMMANDS_SUBSCRIPTIONS_MAX);
     fake_open();
     void *second = fake.session;

@@ -27,7 +27,7 @@ START_TEST(what_holds_without_data_is_shown)
     ck_reply("config get Save timeout",
              "*4\r\n$7\r\ntimeout\r\n$1\r\n0\r\n$4\r\nSave\r\n$0\r\n\r\n");
     ck_reply("config get maxmem* data*",
-             "*8\r\n$17\r\nmaxmemory-clients\r\n$8\r\n41943040\r\n"
+             "*8\r\n$17\r\nmaxmemory-clients\r\n$9\r\n268435456\r\n"
              "$9\r\ndatabases\r\n$1\r\n1\r\n$9\r\nmaxmemory\r\n$1\r\n0\r\n"
              "$16\r\nmaxmemory-policy\r\n$10\r\nnoeviction\r\n");
     const char *name, *value;
