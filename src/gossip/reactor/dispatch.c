@@ -15,7 +15,7 @@ static void clients_resume(struct hs_reactor *r)
         if (c == NULL)
             break;
         conn_set_run(r, c, RUN_NONE);
-        if (!c->ending && c->life != LIFE_DOOMED)
+        if (conn_takes_input(c))
             client_feed(r, c, NULL, 0);
         recv_work(r, c);
     }
@@ -26,7 +26,7 @@ void client_reply(struct hs_reactor *r, const struct hs_out *out)
 {
     struct conn *c = conn_find(r, out->conn);
 
-    if (c == NULL || c->life != LIFE_OPEN || c->kind != CONN_CLIENT) {
+    if (c == NULL || !conn_is_live(c) || c->kind != CONN_CLIENT) {
         if (c != NULL && conn_has_session(c) && r->net->ops.watch_input != NULL)
             r->net->ops.watch_input(c->client->session, HS_CLIENT_GONE);
         r->net->ops.drop(r->net->ops.ctx, out->ptr);
@@ -120,11 +120,11 @@ void recv_done(struct hs_reactor *r, struct conn *c, int res, uint16_t buf, bool
     HS_ASSERT(c->recv != RECV_IDLE);
     if (!more)
         c->recv = RECV_IDLE;
-    if (buf != BUF_NIL && (c->life == LIFE_CLOSING || c->ending || res <= 0))
+    if (buf != BUF_NIL && (!conn_takes_input(c) || res <= 0))
         bufs_post(recv_group(r, c), buf);
     else if (buf != BUF_NIL)
         input_append(r, c, buf, (uint32_t)res);
-    else if (res > 0 && c->life != LIFE_CLOSING && !c->ending)
+    else if (res > 0 && conn_takes_input(c))
         framer_came(&c->framer, r->net->conf.frame_max, (uint32_t)res);
     if (res > 0)
         count_add(r->counts, COUNT_bytes_in, (uint64_t)res);
@@ -168,16 +168,25 @@ void send_done(struct hs_reactor *r, struct conn *c, int res)
             send_advance(r, c, (uint32_t)res);
         c->over = c->over && bus_is_over_limit(r, c);
         backpressure_check(r, c);
-        bool has_only_pubsub = !c->ending && c->queued_n == 0 && c->pubsub_n > 0;
+        bool has_only_pubsub = !conn_drains(c) && c->queued_n == 0 && c->pubsub_n > 0;
         (has_only_pubsub ? conn_want_bulk : conn_want_flush)(r, c);
     }
 }
 
-/* Clients have output limits instead of a stall timeout, except during a TLS handshake and after
- * their output has overflowed. */
+/* A client with a session has output limits instead of a stall timeout. */
 static bool may_stall(const struct conn *c)
 {
-    return conn_has_session(c) && !c->client->out.over;
+    return conn_has_session(c) && !end_has_time_limit(c->end_cause);
+}
+
+static void close_stalled(struct hs_reactor *r, struct conn *c)
+{
+    if (c->kind == CONN_CLIENT) {
+        client_end(r, c, END_STALLED);
+        return;
+    }
+    count_add(r->counts, COUNT_links_stalled, 1);
+    conn_close(r, c, ETIMEDOUT);
 }
 
 /* Closes stalled connections. That takes one to two timeouts, because the first check may only
@@ -191,8 +200,7 @@ void send_expire(struct hs_reactor *r)
         /* A send completes only as a whole, so only TCP shows that a slow send advances. */
         uint64_t acked = hs_tcp_sample_of(c->fd).acked_bytes;
         if (acked == c->acked && !may_stall(c)) {
-            count_add(r->counts, COUNT_links_stalled, 1);
-            conn_close(r, c, ETIMEDOUT);
+            close_stalled(r, c);
             continue;
         }
         list_remove(r, &r->sends, c);

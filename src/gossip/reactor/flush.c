@@ -10,8 +10,6 @@
 #include "dispatch.h"
 #include "tls/secure.h"
 
-#include <errno.h>
-
 enum {
     BULK_BYTES = 512 * 1024, /* the slice of the links' pub/sub, about 0.2 ms */
     CALL_BYTES = 16 * 1024,  /* fixed cost of a socket call, expressed in bytes */
@@ -22,7 +20,7 @@ enum {
 static void flush(struct hs_reactor *r, struct conn *c)
 {
     if (c->life == LIFE_DOOMED)
-        conn_close(r, c, ECONNABORTED);
+        client_end(r, c, END_DROPPED);
     else if (c->sending || c->kind == CONN_DIALING)
         return;
     else if (conn_has_session(c))

@@ -137,16 +137,22 @@ static void end_when_sent(struct hs_reactor *r, struct conn *c)
         conn_close(r, c, ECONNABORTED);
         return;
     }
+    if (c->kind == CONN_BUS) {
+        conn_drain_link(r, c);
+        return;
+    }
     if (conn_has_session(c))
         client_socket_hand_over(r, c);
-    c->ending = true;
-    conn_want_flush(r, c);
+    client_end(r, c, END_STOP);
+    conn_want_flush(r, c); /* the socket of a client that was already draining has more room now */
 }
 
-/* A client gets an orderly close, because a reset would also drop the output in the kernel. */
 static void end_now(struct hs_reactor *r, struct conn *c)
 {
-    conn_close(r, c, conn_has_session(c) ? 0 : ECONNABORTED);
+    if (c->kind == CONN_CLIENT)
+        client_end(r, c, END_STOP_OVER);
+    else
+        conn_close(r, c, ECONNABORTED);
 }
 
 /* Frees a connection after the I/O back end has closed, when no completion can arrive. */

@@ -15,8 +15,10 @@
 #include "buffers/slab.h"
 #include "bus/framer.h"
 #include "bus/zone_links.h"
+#include "clients/end_rules.h"
 #include "conn/address_limit.h"
 #include "conn/counters.h"
+#include "conn/life.h"
 #include "constants.h"
 
 #include "hearsay/handshake_order.h"
@@ -39,13 +41,6 @@ enum setup_state {
     SETUP_CONNECTING, /* a connect is pending */
     SETUP_HANDSHAKE,  /* the TLS handshake is in progress */
     SETUP_ANNOUNCED,  /* the owner was sent HS_IN_UP; the final state of a link */
-};
-
-/* A connection only moves forward through these states, and may skip LIFE_DOOMED. */
-enum life_state {
-    LIFE_OPEN,
-    LIFE_DOOMED,  /* a client that the next flush closes, without sending its output */
-    LIFE_CLOSING, /* shut down; freed once no I/O is pending */
 };
 
 /* A receive's last completion returns the connection to RECV_IDLE. */
@@ -134,9 +129,8 @@ struct client {
     bool waiting;           /* a request is pending, so input is only buffered */
     bool amid;              /* a multi-part reply is incomplete */
     bool is_overtaken;      /* pushes no longer wait for the pending request */
-    bool is_gone; /* the connection is broken: its input still runs, and its output is dropped */
     bool has_published;
-    bool awaits_exit; /* the client has asked the process to stop (close.c) */
+    bool awaits_exit; /* the client has asked the process to stop */
     bool is_rationed; /* the pending receive has a small limit (read_throttle.c) */
     uint8_t probe;    /* the byte in flight while the socket is full (client_output.c) */
     int64_t push_soft_ms, reply_soft_ms; /* when each soft limit was exceeded, or 0 */
@@ -225,13 +219,13 @@ struct conn {
     uint8_t run;                 /* enum run_state */
     enum client_queue queue : 3; /* of a client that is on a LINK_FLUSH list */
     enum setup_state setup : 2;
-    enum life_state life : 2;
+    enum life_state life : 3;
+    enum end_cause end_cause : 5; /* of a client */
     enum recv_state recv : 2;
     enum recv_mode recv_mode : 2;
     enum poll_state poll : 2;
     bool hung_up : 1; /* io_epoll.c: epoll reported a hang-up or an error */
     bool sending : 1; /* a send is in flight */
-    bool ending : 1;  /* discard input, and close once all output is sent */
     bool outbound : 1;
     bool stuck : 1;      /* already counted in COUNT_parked; cleared by the next frame */
     bool eof : 1;        /* the peer has sent its last byte */
@@ -247,7 +241,7 @@ struct conn {
     unsigned checked_s : 4;   /* zone_links.c: low bits of the time of the last check */
     uint32_t listed;          /* list membership: one bit per enum link_kind */
     hs_ix address;            /* index of the per-address counter, or HS_NIL */
-    int err;                  /* the errno passed to conn_close() */
+    int err;                  /* of a link: the errno passed to conn_close() */
     uint32_t dial;
     uint16_t input_head, input_tail, input_n; /* queue of unprocessed receive buffers */
     uint16_t lost_n;    /* zone_links.c: low bits of the lost segments at checked_s */

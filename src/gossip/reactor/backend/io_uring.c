@@ -263,7 +263,7 @@ static void end_if_large(struct hs_reactor *r, struct conn *c)
 static bool stays_armed(struct hs_reactor *r, struct conn *c)
 {
     return c->kind == CONN_CLIENT && c->recv_mode == MODE_POOLED && c->poll == SOCKET_DRAINED &&
-           c->recv == RECV_ARMED && c->life == LIFE_OPEN && !recv_wanted(r, c).once;
+           c->recv == RECV_ARMED && conn_is_live(c) && !recv_wanted(r, c).once;
 }
 
 static void received(struct hs_reactor *r, struct conn *c, const struct io_uring_cqe *cqe)

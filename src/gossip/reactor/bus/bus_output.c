@@ -61,7 +61,7 @@ void bus_flush(struct hs_reactor *r, struct conn *c)
 {
     send_fill_flight(r, c);
     if (c->flight.head == HS_NIL) {
-        if (c->ending)
+        if (conn_drains(c))
             conn_close(r, c, 0);
         return;
     }

@@ -101,7 +101,7 @@ static struct conn *open_conn_of(struct hs_reactor *r, const struct zone_link *l
 {
     struct conn *c = conn_find(r, l->conn);
 
-    return c != NULL && c->life == LIFE_OPEN ? c : NULL;
+    return c != NULL && conn_is_live(c) ? c : NULL;
 }
 
 void zone_links_review(struct hs_reactor *r)

@@ -62,7 +62,7 @@ bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind)
     hs_socket_limit_client(c->fd);
     c->client->session = r->net->ops.open(r->net->ops.ctx, &info, &c->client->out);
     if (c->client->session == NULL)
-        c->ending = true;
+        client_end(r, c, END_REFUSED);
     else if (c->recv == RECV_IDLE) /* a TLS handshake may have left a receive armed */
         conn_set_run(r, c, RUN_REARM);
     conn_want_flush(r, c);
@@ -113,10 +113,10 @@ void client_feed(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t 
         cl->waiting = true;
         client_let_pushes_overtake(r, c);
     } else if (verdict == HS_CLIENT_CLOSE) {
-        c->ending = true;
+        client_end(r, c, END_QUIT);
     }
     if (client_is_slow(r, cl, &r->net->tune.reply, &cl->reply_soft_ms, 0))
-        client_close_slow(r, c);
+        client_end(r, c, END_SLOW);
     client_let_pushes_go(r, c);
     throttle_account(r, c, n);
     client_want_send(r, c, QUEUE_REPLIES);
@@ -132,16 +132,16 @@ static void client_keep(struct hs_reactor *r, struct conn *c, const uint8_t *p, 
         throttle_account(r, c, n);
         return;
     }
-    conn_doom(r, c); /* out of memory, or the client was killed */
+    client_end(r, c, END_KILLED);
 }
 
 /* Lets a waiting session notice that its client has gone. */
 static void watch_input(struct hs_reactor *r, struct conn *c)
 {
     const struct client *cl = c->client;
-    enum hs_client_presence presence = cl->is_gone ? HS_CLIENT_GONE
-                                       : c->eof    ? HS_CLIENT_HALF_CLOSED
-                                                   : HS_CLIENT_PRESENT;
+    enum hs_client_presence presence = c->life == LIFE_BROKEN ? HS_CLIENT_GONE
+                                       : c->eof               ? HS_CLIENT_HALF_CLOSED
+                                                              : HS_CLIENT_PRESENT;
     bool is_watched =
         r->net->ops.watch_input != NULL && r->net->ops.watch_input(cl->session, presence);
 
@@ -157,37 +157,38 @@ static void watch_input(struct hs_reactor *r, struct conn *c)
 static void ignore_input(struct hs_reactor *r, struct conn *c)
 {
     input_discard(r, c);
-    if (c->life == LIFE_OPEN && !c->eof && c->recv == RECV_IDLE && c->run == RUN_NONE)
+    if (conn_is_live(c) && !c->eof && c->recv == RECV_IDLE && c->run == RUN_NONE)
         conn_set_run(r, c, RUN_REARM);
+}
+
+/* For a client that has run all its input. */
+static void await_input(struct hs_reactor *r, struct conn *c)
+{
+    if (c->eof || dismissal_is_due(r, c)) {
+        client_end(r, c, c->eof ? END_EOF : END_DISMISSED);
+        ignore_input(r, c);
+    } else if (!throttle_admits(r, c)) {
+        conn_set_run(r, c, RUN_THROTTLED);
+        recv_stop(r, c);
+    } else if (c->recv == RECV_IDLE) {
+        conn_set_run(r, c, RUN_REARM);
+    }
 }
 
 void client_process_input(struct hs_reactor *r, struct conn *c)
 {
     size_t n;
 
-    for (const uint8_t *p;
-         !c->ending && c->life != LIFE_DOOMED && (p = recv_plain(r, c, &n)) != NULL;) {
+    for (const uint8_t *p; conn_takes_input(c) && (p = recv_plain(r, c, &n)) != NULL;) {
         (c->client->waiting ? client_keep : client_feed)(r, c, p, n);
         recv_plain_used(r, c, n);
     }
     if (c->life == LIFE_CLOSING)
         return;
-    if (c->ending || c->life == LIFE_DOOMED)
+    if (!conn_takes_input(c))
         ignore_input(r, c);
     else if (c->client->waiting)
-        watch_input(r, c); /* client_reply() continues this client later */
-    else if (c->run == RUN_QUEUED)
-        return; /* clients_resume() continues this client later */
-    else if (c->eof ? client_has_output(c) || client_socket_is_stalled(c)
-                    : dismissal_is_due(r, c)) {
-        c->ending = true;
-        ignore_input(r, c);
-        conn_want_flush(r, c);
-    } else if (!c->eof && !throttle_admits(r, c)) {
-        conn_set_run(r, c, RUN_THROTTLED);
-        recv_stop(r, c);
-    } else if (c->eof)
-        conn_doom(r, c);
-    else if (c->recv == RECV_IDLE)
-        conn_set_run(r, c, RUN_REARM);
+        watch_input(r, c);         /* client_reply() continues this client later */
+    else if (c->run != RUN_QUEUED) /* clients_resume() continues a queued client */
+        await_input(r, c);
 }

@@ -98,6 +98,5 @@ void client_memory_evict(struct hs_reactor *r, struct conn *c, const char *why)
                ip, (unsigned)port, cl->session_bytes + cl->out.len + cl->deferred.len, why,
                NET_TUNE(r, clients_memory_max), more);
     }
-    count_add(r->counts, COUNT_clients_evicted, 1);
-    conn_doom(r, c);
+    client_end(r, c, END_EVICTED);
 }

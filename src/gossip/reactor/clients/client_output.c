@@ -60,7 +60,7 @@ static bool encrypt(struct hs_reactor *r, struct conn *c)
             return false;
         consume(cl, (uint32_t)g.len);
     }
-    if (cl->out.len == 0 && c->ending && !cl->awaits_exit)
+    if (cl->out.len == 0 && conn_drains(c) && !cl->awaits_exit)
         hs_tls_goodbye(c->secure->tls);
     return true;
 }
@@ -101,26 +101,12 @@ static void await_room(struct hs_reactor *r, struct conn *c)
     client_track_stall(r, c); /* an error does not free the client */
 }
 
-/* A closed socket answers a command with a reset, which drops the socket's output. A client cannot
- * foresee a dismissal, so the node keeps discarding that client's input until the reactor stops. */
-static void end_output(struct hs_reactor *r, struct conn *c)
-{
-    if (r->is_dismissing && r->phase == RUNNING && !c->client->awaits_exit &&
-        client_socket_is_stalled(c))
-        shutdown(c->fd, SHUT_WR);
-    else
-        conn_close(r, c, 0);
-}
-
 void client_flush(struct hs_reactor *r, struct conn *c)
 {
     struct iovec iov[IOV_MAX_N];
 
-    if (c->client->is_gone) {
-        if (c->ending)
-            conn_close(r, c, EPIPE);
+    if (c->life == LIFE_BROKEN)
         return;
-    }
     if (c->secure != NULL && !encrypt(r, c)) {
         secure_fail(r, c);
         return;
@@ -128,8 +114,8 @@ void client_flush(struct hs_reactor *r, struct conn *c)
     struct gather g = unsent(r, c, iov, send_max(r));
 
     if (g.len == 0) {
-        if (c->ending)
-            end_output(r, c);
+        if (conn_drains(c))
+            client_end(r, c, END_SENT);
         return;
     }
     ssize_t sent = sendmsg(c->fd, &(struct msghdr){.msg_iov = iov, .msg_iovlen = g.iov_n},
@@ -153,7 +139,7 @@ void client_sent(struct hs_reactor *r, struct conn *c, uint32_t n)
 {
     if (c->life == LIFE_DOOMED)
         return; /* its output may be gone */
-    if (!c->client->is_gone)
+    if (c->life != LIFE_BROKEN)
         advance(r, c, n);
     client_track_stall(r, c);
     client_want_send(r, c, QUEUE_REPLIES);

@@ -8,7 +8,7 @@
 
 bool client_has_output(const struct conn *c)
 {
-    if (c->client->is_gone)
+    if (c->life == LIFE_BROKEN)
         return false;
     return c->sending || c->client->out.len > 0 ||
            (c->secure != NULL && hs_tls_pending(c->secure->tls) > 0);
@@ -52,20 +52,17 @@ bool client_has_portion(const struct client *cl)
 /* If the socket is full, client_sent() schedules the next send. */
 void client_want_send(struct hs_reactor *r, struct conn *c, enum client_queue queue)
 {
-    if (c->client->is_gone)
+    if (c->life == LIFE_BROKEN)
         outbuf_release(&c->client->out);
-    if (c->client->out.over && !c->ending) {
-        count_add(r->counts, COUNT_clients_over, 1);
-        c->ending = true; /* closes once the earlier output is sent or stalls */
-    }
-    if (!c->sending && (c->ending || client_has_output(c)))
+    if (c->client->out.over)
+        client_end(r, c, END_OVERFLOW);
+    if (!c->sending && (conn_drains(c) || client_has_output(c)))
         conn_enqueue(r, c, client_has_portion(c->client) ? QUEUE_PORTIONS : queue);
 }
 
 void client_break(struct hs_reactor *r, struct conn *c)
 {
-    c->client->is_gone = true;
-    shutdown(c->fd, SHUT_RDWR); /* the input ends behind the bytes that have arrived */
+    client_end(r, c, END_SOCKET_ERROR);
     outbuf_release(&c->client->deferred);
     client_track_stall(r, c);
     client_want_send(r, c, QUEUE_REPLIES);

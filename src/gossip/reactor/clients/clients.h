@@ -11,6 +11,11 @@ bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind);
 void client_feed(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t n);
 void client_process_input(struct hs_reactor *r, struct conn *c);
 
+/* ---- client_end.c ---- */
+/* Applies a cause of the client's end. A cause whose row has LIFE_CLOSING may free c. */
+void client_end(struct hs_reactor *r, struct conn *c, enum end_cause cause);
+bool client_is_left_to_exit(const struct conn *c);
+
 /* ---- idle_clients.c ---- */
 void client_expire(struct hs_reactor *r);
 
@@ -82,7 +87,6 @@ struct recv_plan throttle_plan(const struct hs_reactor *r, struct conn *c);
  * the soft limit was first exceeded. */
 bool client_is_slow(const struct hs_reactor *r, const struct client *cl,
                     const struct net_limit *limit, int64_t *since_ms, size_t more);
-void client_close_slow(struct hs_reactor *r, struct conn *c);
 /* While a client is stalled, call slow_clients_review() at least this often. */
 int64_t slow_clients_interval_ms(const struct hs_reactor *r);
 void slow_clients_review(struct hs_reactor *r);

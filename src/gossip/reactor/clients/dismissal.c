@@ -50,10 +50,7 @@ void dismissal_review(struct hs_reactor *r)
         for (uint32_t i = 1; i < r->net->conf.reactors; i++)
             hs_net_wake(r->net, i);
     }
-    for (struct conn *c = list_first(r, &r->idle); c != NULL; c = list_next(r, &r->idle, c)) {
-        if (dismissal_is_due(r, c)) {
-            c->ending = true;
-            conn_want_flush(r, c);
-        }
-    }
+    for (struct conn *c = list_first(r, &r->idle); c != NULL; c = list_next(r, &r->idle, c))
+        if (dismissal_is_due(r, c))
+            client_end(r, c, END_DISMISSED);
 }

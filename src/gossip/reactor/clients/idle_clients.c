@@ -42,7 +42,6 @@ void client_expire(struct hs_reactor *r)
             c->client->idle_ms = idle_ms;
             continue;
         }
-        count_add(r->counts, COUNT_clients_idle, 1);
-        conn_doom(r, c);
+        client_end(r, c, END_IDLE);
     }
 }

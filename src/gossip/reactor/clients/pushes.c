@@ -15,13 +15,13 @@ static bool push(struct hs_net *n, struct hs_conn_id id, const void *p, size_t l
     struct hs_reactor *r = &n->reactors[hs_net_reactor_of(n, id)];
     struct conn *c = find_client(r, id);
 
-    if (c == NULL || c->life == LIFE_DOOMED || c->ending || c->client->is_gone)
+    if (c == NULL || c->life != LIFE_OPEN)
         return false;
     struct client *cl = c->client;
     struct hs_outbuf *to = client_defers_pushes(cl) ? &cl->deferred : &cl->out;
 
     if (client_is_slow(r, cl, &n->tune.push, &cl->push_soft_ms, len)) {
-        client_close_slow(r, c);
+        client_end(r, c, END_SLOW);
         return true;
     }
     if (shared != NULL)
@@ -57,7 +57,7 @@ bool hs_client_kill(struct hs_net *n, struct hs_conn_id id)
     struct conn *c = find_client(r, id);
 
     if (c != NULL)
-        conn_doom(r, c);
+        client_end(r, c, END_KILLED);
     return c != NULL;
 }
 

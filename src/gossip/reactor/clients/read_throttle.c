@@ -76,9 +76,9 @@ static void review_uploader(struct hs_reactor *r)
     struct throttle *t = &r->throttle;
     struct conn *c = t->uploader;
 
-    if (c->life != LIFE_OPEN)
+    if (!conn_is_live(c))
         return; /* client_closed() makes room for the next uploader */
-    if (c->ending)
+    if (conn_drains(c))
         t->uploader = NULL;
     else if (t->uploaded_n >= UPLOAD_BYTES)
         *t = (struct throttle){.is_on = true, .uploader = c, .moved_ms = r->now_ms};

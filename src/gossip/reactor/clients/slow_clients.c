@@ -37,12 +37,6 @@ bool client_is_slow(const struct hs_reactor *r, const struct client *cl,
     return r->now_ms - *since_ms >= most_ms;
 }
 
-void client_close_slow(struct hs_reactor *r, struct conn *c)
-{
-    count_add(r->counts, COUNT_clients_slow, 1);
-    conn_doom(r, c);
-}
-
 /* The soft limits apply without new output too. */
 static void check_soft_limits(struct hs_reactor *r, struct conn *c)
 {
@@ -51,7 +45,7 @@ static void check_soft_limits(struct hs_reactor *r, struct conn *c)
 
     if ((cl->reply_soft_ms != 0 && client_is_slow(r, cl, &t->reply, &cl->reply_soft_ms, 0)) ||
         (cl->push_soft_ms != 0 && client_is_slow(r, cl, &t->push, &cl->push_soft_ms, 0)))
-        client_close_slow(r, c);
+        client_end(r, c, END_SLOW);
 }
 
 /* Returns -1 if closing the client would free nothing. */
@@ -125,7 +119,7 @@ static void evict_laggards(struct hs_reactor *r)
         if (lag_of(r, c->client) < hs_max(from_ms, allowed_lag_ms(r)))
             continue;
         become_strict(r);
-        if (c->life == LIFE_OPEN)
+        if (conn_is_live(c))
             client_memory_evict(r, c, "it does not keep up with its output, and clients exceed");
         outbuf_release(&c->client->out);
         outbuf_release(&c->client->deferred);
@@ -148,9 +142,9 @@ void slow_clients_review(struct hs_reactor *r)
     r->reviewed_ms = r->now_ms;
     for (struct conn *next, *c = list_first(r, &r->stalled); c != NULL; c = next) {
         next = list_next(r, &r->stalled, c);
-        if (c->life == LIFE_OPEN)
+        if (conn_is_live(c))
             check_soft_limits(r, c);
-        if (c->life == LIFE_OPEN && r->now_ms - c->client->stalled_ms >= SEND_LOOK_MS)
+        if (conn_is_live(c) && r->now_ms - c->client->stalled_ms >= SEND_LOOK_MS)
             client_let_pushes_overtake(r, c);
         if (list_has(c, LINK_STALLED))
             worst_ms = hs_max(worst_ms, lag_of(r, c->client));
@@ -166,8 +160,8 @@ static uint32_t cut_listed(struct hs_reactor *r, const struct list *l, const str
 
     for (struct conn *next, *c = list_first(r, l); c != NULL; c = next) {
         next = list_next(r, l, c);
-        if (c->life == LIFE_OPEN && c->client != NULL && outbuf_references(&c->client->out, s)) {
-            client_close_slow(r, c);
+        if (conn_is_live(c) && c->client != NULL && outbuf_references(&c->client->out, s)) {
+            client_end(r, c, END_SLOW);
             n++;
         }
     }

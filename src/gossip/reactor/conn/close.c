@@ -63,27 +63,6 @@ static void drop_late_frame(struct hs_reactor *r, struct conn *c)
     r->frames_out--;
 }
 
-/* A script restarts the node as soon as SHUTDOWN returns. Only the exit therefore closes that
- * client's socket, after the ports and the state files are free. */
-static bool is_left_to_exit(const struct conn *c)
-{
-    return conn_has_session(c) && c->client->awaits_exit && c->err == 0;
-}
-
-/* close(2) resets a connection with unread input. A pending receive could drain that input first,
- * without reopening the TCP window, and the client would then block in send(2) for a minute.
- * A reset also frees the output of a client that was closed against its will. */
-static void shut_down(const struct conn *c)
-{
-    const struct linger reset = {.l_onoff = 1};
-    bool needs_reset = c->kind == CONN_CLIENT &&
-                       (conn_has_unread(c) || (c->err != 0 && client_socket_is_stalled(c)));
-
-    shutdown(c->fd, is_left_to_exit(c) ? SHUT_RD : SHUT_RDWR);
-    if (needs_reset || (c->kind == CONN_CLIENT && conn_has_unread(c)))
-        setsockopt(c->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
-}
-
 /* See HS_IN_DIAL_FAILED. */
 static int handshake_error(int err)
 {
@@ -97,10 +76,28 @@ void conn_close(struct hs_reactor *r, struct conn *c, int err)
     HS_ASSERT(c->kind != CONN_FREE);
     if (c->life == LIFE_CLOSING)
         return;
+    if (c->kind == CONN_CLIENT) {
+        client_end(r, c, err == 0 ? END_SENT : END_FAULT);
+        return;
+    }
     c->life = LIFE_CLOSING;
     c->err = c->setup == SETUP_HANDSHAKE ? handshake_error(err) : err;
+    shutdown(c->fd, SHUT_RDWR);
+    conn_release(r, c);
+}
+
+void conn_drain_link(struct hs_reactor *r, struct conn *c)
+{
+    HS_ASSERT(c->kind == CONN_BUS);
+    HS_ASSERT(c->life == LIFE_OPEN);
+    c->life = LIFE_DRAINING;
+    conn_want_flush(r, c);
+}
+
+void conn_release(struct hs_reactor *r, struct conn *c)
+{
+    HS_ASSERT(c->life == LIFE_CLOSING);
     leave_lists(r, c);
-    shut_down(c);
     r->io->end(r, c);
     input_discard(r, c);
     drop_frame(r, c);
@@ -142,7 +139,7 @@ void conn_settle(struct hs_reactor *r, struct conn *c)
     drop_late_frame(r, c);
     if (c->kind == CONN_BUS)
         hs_links_close(r->net->conf.links, conn_id(r, c).ix);
-    if (!is_left_to_exit(c))
+    if (c->kind != CONN_CLIENT || !client_is_left_to_exit(c))
         close(c->fd);
     free_secure(c);
     address_release(r->net, c->address);

@@ -184,14 +184,6 @@ void conn_set_setup(struct conn *c, enum setup_state from, enum setup_state to)
     c->setup = to;
 }
 
-void conn_doom(struct hs_reactor *r, struct conn *c)
-{
-    HS_ASSERT(c->kind == CONN_CLIENT);
-    HS_ASSERT(c->life != LIFE_CLOSING);
-    c->life = LIFE_DOOMED;
-    conn_enqueue(r, c, QUEUE_CLOSES);
-}
-
 void conn_forget_io(struct conn *c)
 {
     c->recv = RECV_IDLE;

@@ -17,6 +17,23 @@ static inline bool conn_has_session(const struct conn *c)
     return c->kind == CONN_CLIENT && c->client != NULL;
 }
 
+/* Whether the connection is not yet bound to close without its output. */
+static inline bool conn_is_live(const struct conn *c)
+{
+    return c->life < LIFE_DOOMED;
+}
+
+static inline bool conn_takes_input(const struct conn *c)
+{
+    return c->life < LIFE_DRAINING;
+}
+
+/* Whether the connection closes once its output is sent. */
+static inline bool conn_drains(const struct conn *c)
+{
+    return c->life == LIFE_DRAINING || c->life == LIFE_SHUT;
+}
+
 static inline int conn_queues_served(const struct hs_reactor *r)
 {
     return r->is_lingering ? QUEUE_PUSHES : QUEUES_N;
@@ -44,8 +61,6 @@ struct hs_conn_id conn_id(const struct hs_reactor *r, const struct conn *c);
 void conn_give_back(struct hs_reactor *r, struct conn *c);
 /* Asserts that the state is `from`. Every transition leaves or enters SETUP_NONE. */
 void conn_set_setup(struct conn *c, enum setup_state from, enum setup_state to);
-/* Queues a client to be closed without its output. A mass disconnect thus runs in slices. */
-void conn_doom(struct hs_reactor *r, struct conn *c);
 /* Marks all I/O as finished. Call only when no completion can arrive any more. */
 void conn_forget_io(struct conn *c);
 void conn_set_run(struct hs_reactor *r, struct conn *c, enum run_state run);
@@ -66,8 +81,13 @@ bool conn_inbound_room(const struct hs_reactor *r);
 void send_begin(struct hs_reactor *r, struct conn *c, struct scratch *s, uint32_t n);
 
 /* ---- close.c ---- */
-/* Starts closing a connection, which may be freed before this returns. */
+/* Starts closing a connection, which may be freed before this returns. For a client, `err` selects
+ * END_FAULT, or END_SENT if it is 0. */
 void conn_close(struct hs_reactor *r, struct conn *c, int err);
+/* Closes a link once its output is sent. */
+void conn_drain_link(struct hs_reactor *r, struct conn *c);
+/* Ends the I/O of a connection that has just entered LIFE_CLOSING. May free c. */
+void conn_release(struct hs_reactor *r, struct conn *c);
 /* Frees a closing connection once it has no pending I/O. Call after each completion. */
 void conn_settle(struct hs_reactor *r, struct conn *c);
 

@@ -201,7 +201,7 @@ static void encrypt(struct hs_reactor *r, struct conn *c, bool *ok)
 {
     for (size_t max = plan_flight(r, c); *ok && hs_tls_pending(c->secure->tls) < max;) {
         bool some = encrypt_bus(r, c, ok);
-        if (!some && c->ending)
+        if (!some && conn_drains(c))
             hs_tls_goodbye(c->secure->tls);
         if (!some)
             return;
@@ -222,7 +222,7 @@ void secure_flush(struct hs_reactor *r, struct conn *c)
     }
     const uint8_t *p = hs_tls_flight(tls, &n);
     if (p == NULL) {
-        if (c->ending)
+        if (conn_drains(c))
             conn_close(r, c, 0);
         return;
     }
