@@ -92,7 +92,7 @@ hs_module(gossip/asks USES base wire core)
 hs_module(gossip/published USES base sync topo catalog conf core)
 hs_module(gossip/store USES base sync wire resp topo)
 hs_module(gossip/links HEADERS link_facts USES base wire topo)
-hs_module(gossip/reactor HEADERS reactor delivery USES base sync wire tls prefilter links
+hs_module(gossip/reactor HEADERS reactor reactor_out delivery USES base sync wire tls prefilter links
           LIBS ${URING_LIB})
 hs_module(gossip/owner USES base sync wire topo conf tls prefilter core viewer asks published
           store links reactor)

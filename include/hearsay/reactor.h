@@ -20,6 +20,7 @@
 #include "hearsay/base.h"
 #include "hearsay/delivery.h"
 #include "hearsay/prefilter.h"
+#include "hearsay/reactor_out.h"
 #include "hearsay/sync.h"
 #include "hearsay/wire.h"
 
@@ -28,12 +29,6 @@ struct hs_reactor;
 struct hs_tls;
 
 enum { HS_REACTORS_MAX = 64 };
-
-/* A connection handle, with the layout of struct hs_link. ix is reactor * conns_max + table index.
- * gen changes whenever the table entry is reused. */
-struct hs_conn_id {
-    uint32_t ix, gen;
-};
 
 /* The memory of a received frame: a slab block, or a receive buffer shared by several frames. The
  * owner returns it through the `frames` ring, once per frame. */
@@ -65,8 +60,6 @@ enum hs_in_kind {
     HS_IN_ACCEPTED,    /* A new bus socket: `number` is the fd, `dial` the enum hs_listen. The owner
                           picks a reactor by the address in `up`, and sends HS_OUT_ADOPT.  */
 };
-
-enum hs_listen { HS_LISTEN_BUS, HS_LISTEN_CLIENT, HS_LISTEN_CLIENT_TLS, HS_LISTEN_UNIX };
 
 struct hs_conn_up {
     bool outbound;
@@ -108,52 +101,7 @@ struct hs_delegated_reply {
     uint32_t first, n; /* the entries */
 };
 
-enum hs_out_kind {
-    HS_OUT_SEND,    /* Sends the whole frames at chunk, off, len. If `dial` is 1, `off` locates a
-                       struct hs_outline instead. `messages` counts the pub/sub messages inside,
-                       and is 0 for a run, whose loss the core repairs. */
-    HS_OUT_CLOSE,   /* Closes `conn`, and discards output that is not yet in flight. */
-    HS_OUT_DIAL,    /* Connects to `port` at the NUL-terminated IP address at chunk, off. `dial`
-                       identifies the attempt. The chunk is returned as for a send. */
-    HS_OUT_REPLY,   /* `ptr` is the answered HS_IN_REQUEST of client `conn`. */
-    HS_OUT_ADOPT,   /* Takes over an accepted socket: `len` is the fd, `dial` the enum hs_listen. */
-    HS_OUT_DELIVER, /* Delivers `len` entries of the log `ptr` (delivery.h), from position `off`.
-                       They follow any entries that the reactor has not finished. If `dial` is 1,
-                       progress wakes the owner. `tag` is a struct hs_delegated_reply, or NULL. */
-    HS_OUT_COPY, /* Copies from offset `dial` of the struct hs_frame `tag` to chunk, off, len, and
-                    releases the frame. The chunk is returned as for a send. */
-    HS_OUT_CHANGED, /* Announces a new snapshot to hs_client_ops.changed(). */
-    HS_OUT_STOP,    /* Flushes replies, closes all connections and ends hs_reactor_run(). */
-};
-
-struct hs_out {
-    union {
-        struct hs_chunk *chunk;
-        void *ptr;
-    };
-    union {
-        struct hs_conn_id conn;
-        void *tag;
-    };
-    uint32_t off, len;
-    uint32_t dial;
-    union {
-        uint16_t port;
-        uint16_t messages;
-    };
-    uint8_t kind;           /* enum hs_out_kind */
-    bool control : 1;       /* overtakes queued pub/sub on the same connection */
-    bool crosses_zones : 1; /* SEND: the peer is in another zone */
-    bool is_backlog : 1;    /* SEND: the peer is catching up, and the core paces the publishers */
-};
-
-static inline bool hs_out_is_pubsub(const struct hs_out *out)
-{
-    return out->kind == HS_OUT_SEND && !out->control;
-}
-
 _Static_assert(sizeof(struct hs_in) == 128, "two cache lines");
-_Static_assert(sizeof(struct hs_out) == 32, "half a cache line");
 
 HS_RING(hs_in_ring, hs_in)
 HS_RING(hs_out_ring, hs_out)

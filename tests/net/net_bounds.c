@@ -186,9 +186,12 @@ static void cut_a_slow_reader(const char *counter)
 
     while (seen.down_n == 0 && hs_clock().mono.ms < until_ms) {
         struct hs_chunk *chunk = fix_chunk();
-        struct hs_out out = {
-            .kind = HS_OUT_SEND, .conn = slow_id, .chunk = chunk, .len = 1 << 19, .control = true};
-        chunk->used = out.len;
+        struct hs_out out = {.send = {.kind = HS_OUT_SEND,
+                                      .conn = slow_id,
+                                      .chunk = chunk,
+                                      .len = 1 << 19,
+                                      .control = true}};
+        chunk->used = out.send.len;
         chunk->refs++;
         fix_push(0, &out);
         fix_send(good_id, "ok", 2, false, chunk);
@@ -260,11 +263,11 @@ static void send_chunks(uint32_t n)
 {
     for (uint32_t i = 0; i < n; i++) {
         struct hs_chunk *chunk = fix_chunk();
-        struct hs_out out = {.kind = HS_OUT_SEND,
-                             .conn = seen.last_up,
-                             .chunk = chunk,
-                             .len = 1 << 19,
-                             .messages = 1};
+        struct hs_out out = {.send = {.kind = HS_OUT_SEND,
+                                      .conn = seen.last_up,
+                                      .chunk = chunk,
+                                      .len = 1 << 19,
+                                      .messages = 1}};
         chunk->refs++;
         fix_push(0, &out);
     }
@@ -307,7 +310,7 @@ START_TEST(a_slow_but_moving_reader_is_not_stalled)
     for (int i = 0; i < 20; i++) {
         struct hs_chunk *chunk = fix_chunk();
         struct hs_out out = {
-            .kind = HS_OUT_SEND, .conn = seen.last_up, .chunk = chunk, .len = 1 << 19};
+            .send = {.kind = HS_OUT_SEND, .conn = seen.last_up, .chunk = chunk, .len = 1 << 19}};
         chunk->refs++;
         fix_push(0, &out);
     }

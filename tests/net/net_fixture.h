@@ -163,7 +163,8 @@ static inline void fix_give_back(const struct hs_in *in)
 
 static inline void fix_adopt(const struct hs_in *in)
 {
-    struct hs_out out = {.kind = HS_OUT_ADOPT, .len = (uint32_t)in->number, .dial = in->dial};
+    struct hs_out out = {
+        .adopt = {.kind = HS_OUT_ADOPT, .fd = in->number, .listener = (enum hs_listen)in->dial}};
 
     fix_push(hs_net_reactor_for(net, in->up->peer_ip), &out);
     hs_free(in->up);
@@ -310,12 +311,12 @@ static inline void fix_send(struct hs_conn_id conn, const void *p, size_t n, boo
 {
     ck_assert_uint_le(chunk->used + n, chunk->size);
     memcpy(chunk->bytes + chunk->used, p, n);
-    struct hs_out out = {.kind = HS_OUT_SEND,
-                         .conn = conn,
-                         .chunk = chunk,
-                         .off = chunk->used,
-                         .len = (uint32_t)n,
-                         .control = control};
+    struct hs_out out = {.send = {.kind = HS_OUT_SEND,
+                                  .conn = conn,
+                                  .chunk = chunk,
+                                  .off = chunk->used,
+                                  .len = (uint32_t)n,
+                                  .control = control}};
     chunk->used += (uint32_t)n;
     chunk->refs++;
     fix_push(hs_net_reactor_of(net, conn), &out);
@@ -328,13 +329,13 @@ static inline void fix_send_outline(struct hs_conn_id conn, const uint8_t *p, si
     size_t piece = n / HS_OUTLINE_PIECES + 1;
     chunk->used = (chunk->used + 7) / 8 * 8;
     struct hs_outline *o = (void *)(chunk->bytes + chunk->used);
-    struct hs_out out = {.kind = HS_OUT_SEND,
-                         .conn = conn,
-                         .chunk = chunk,
-                         .off = chunk->used,
-                         .len = (uint32_t)n,
-                         .dial = 1,
-                         .control = true};
+    struct hs_out out = {.send = {.kind = HS_OUT_SEND,
+                                  .conn = conn,
+                                  .chunk = chunk,
+                                  .off = chunk->used,
+                                  .len = (uint32_t)n,
+                                  .is_outlined = 1,
+                                  .control = true}};
 
     ck_assert_uint_le(chunk->used + sizeof(*o) + n, chunk->size);
     chunk->used += (uint32_t)(sizeof(*o) + n);
@@ -374,7 +375,7 @@ static inline void fix_dial(uint32_t reactor, const char *ip, uint16_t port, uin
     memcpy(chunk->bytes, ip, n);
     chunk->used = (uint32_t)n;
     chunk->refs = 1;
-    struct hs_out out = {.kind = HS_OUT_DIAL, .chunk = chunk, .dial = dial, .port = port};
+    struct hs_out out = {.dial = {.kind = HS_OUT_DIAL, .chunk = chunk, .id = dial, .port = port}};
     fix_push(reactor, &out);
 }
 
@@ -524,7 +525,7 @@ static inline void fix_deliver(uint32_t n, uint32_t len)
         log[i] = (struct hs_delivery){.message = {.message = bytes + i, .message_len = len},
                                       .starts_batch = true};
     }
-    fix_push(0, &(struct hs_out){.kind = HS_OUT_DELIVER, .ptr = log, .len = n});
+    fix_push(0, &(struct hs_out){.deliver = {.kind = HS_OUT_DELIVER, .log = log, .n = n}});
 }
 
 #endif

@@ -45,7 +45,7 @@ static int connect_and_wait(void)
 
 static void close_link(struct hs_conn_id id)
 {
-    struct hs_out out = {.kind = HS_OUT_CLOSE, .conn = id};
+    struct hs_out out = {.close = {.kind = HS_OUT_CLOSE, .conn = id}};
 
     fix_push(hs_net_reactor_of(net, id), &out);
 }

@@ -30,12 +30,12 @@ static void send_entries(uint32_t n, uint8_t byte, bool control)
 
     memset(chunk->bytes, byte, ENTRY);
     for (uint32_t i = 0; i < n; i++) {
-        struct hs_out out = {.kind = HS_OUT_SEND,
-                             .conn = seen.last_up,
-                             .chunk = chunk,
-                             .len = ENTRY,
-                             .messages = control ? 0 : 1,
-                             .control = control};
+        struct hs_out out = {.send = {.kind = HS_OUT_SEND,
+                                      .conn = seen.last_up,
+                                      .chunk = chunk,
+                                      .len = ENTRY,
+                                      .messages = control ? 0 : 1,
+                                      .control = control}};
         chunk->refs++;
         fix_push(0, &out);
     }
@@ -90,11 +90,11 @@ START_TEST(a_link_whose_peer_catches_up_is_not_waited_for)
     fix_start();
     int fd = connect_small();
     struct hs_out run = {
-        .kind = HS_OUT_SEND, .conn = seen.last_up, .chunk = fix_chunk(), .len = ENTRY};
+        .send = {.kind = HS_OUT_SEND, .conn = seen.last_up, .chunk = fix_chunk(), .len = ENTRY}};
 
     for (uint32_t i = 0; i < N; i++) {
-        run.is_backlog = i < N * 3 / 4; /* new runs wait behind the old runs */
-        run.chunk->refs++;
+        run.send.is_backlog = i < N * 3 / 4; /* new runs wait behind the old runs */
+        run.send.chunk->refs++;
         fix_push(0, &run);
     }
     FIX_UNTIL(atomic_load(&ports[0].flow->taken) == N * ENTRY);
@@ -160,8 +160,11 @@ START_TEST(what_is_dropped_is_counted_in_messages)
     fix_start();
     int fd = connect_small();
     struct hs_chunk *chunk = fix_chunk();
-    struct hs_out out = {
-        .kind = HS_OUT_SEND, .conn = seen.last_up, .chunk = chunk, .len = ENTRY, .messages = EACH};
+    struct hs_out out = {.send = {.kind = HS_OUT_SEND,
+                                  .conn = seen.last_up,
+                                  .chunk = chunk,
+                                  .len = ENTRY,
+                                  .messages = EACH}};
 
     chunk->refs = N;
     for (int i = 0; i < N; i++)

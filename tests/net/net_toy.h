@@ -218,7 +218,7 @@ static void session_drop(void *ctx, void *request)
 
 static void answer(const struct hs_in *in)
 {
-    struct hs_out out = {.kind = HS_OUT_REPLY, .conn = in->conn, .ptr = in->ptr};
+    struct hs_out out = {.reply = {.kind = HS_OUT_REPLY, .conn = in->conn, .request = in->ptr}};
 
     fix_push(hs_net_reactor_of(net, in->conn), &out);
 }

@@ -49,7 +49,8 @@ void owner_adopt(struct hs_owner *o, const struct hs_in *in)
     uint32_t r = hs_net_reactor_for(o->net, in->up->peer_ip);
     hs_free(in->up);
 
-    struct hs_out out = {.kind = HS_OUT_ADOPT, .len = (uint32_t)in->number, .dial = in->dial};
+    struct hs_out out = {
+        .adopt = {.kind = HS_OUT_ADOPT, .fd = in->number, .listener = (enum hs_listen)in->dial}};
     if (owner_port_push(&o->ports[r], &out))
         return;
     o->counters[HS_OWNER_REFUSALS]++;

@@ -7,14 +7,15 @@
 static void send_frame(void *ctx, struct hs_link link, const uint8_t *frame, uint32_t len)
 {
     struct hs_owner *o = ctx;
-    struct hs_out out = {.kind = HS_OUT_SEND, .conn = {.ix = link.ix, .gen = link.gen}, .len = len};
+    struct hs_out out = {
+        .send = {.kind = HS_OUT_SEND, .conn = {.ix = link.ix, .gen = link.gen}, .len = len}};
 
-    if (!owner_chunks_copy(&o->chunks, frame, &out))
+    if (!owner_chunks_copy(&o->chunks, frame, &out.send))
         return;
-    if (owner_port_push(&o->ports[hs_net_reactor_of(o->net, out.conn)], &out))
-        out.chunk->refs++;
+    if (owner_port_push(&o->ports[hs_net_reactor_of(o->net, out.send.conn)], &out))
+        out.send.chunk->refs++;
     else
-        owner_chunks_unused(&o->chunks, out.chunk);
+        owner_chunks_unused(&o->chunks, out.send.chunk);
 }
 
 static void finish(void *ctx, void *tag, struct hs_ask_result *result)

@@ -139,7 +139,7 @@ struct hs_chunk *owner_chunks_take_for_publish(struct owner_chunks *p, uint32_t 
     return c;
 }
 
-bool owner_chunks_copy(struct owner_chunks *p, const uint8_t *bytes, struct hs_out *out)
+bool owner_chunks_copy(struct owner_chunks *p, const uint8_t *bytes, struct hs_out_send *out)
 {
     out->chunk = owner_chunks_take_for_publish(p, out->len);
     if (out->chunk == NULL)

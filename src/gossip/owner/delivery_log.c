@@ -225,8 +225,8 @@ static bool push_batch(struct hs_owner *o, uint32_t r, struct hs_out *out)
     if (req == NULL || !may_delegate(o, req, r))
         return owner_port_push(&o->ports[r], out);
     s->reply = (struct hs_delegated_reply){req->conn, req, s->receivers, s->first, s->n};
-    out->tag = &s->reply;
-    out->dial = 0;
+    out->deliver.reply = &s->reply;
+    out->deliver.wakes_owner = false;
     if (!owner_port_push(&o->ports[r], out))
         return false;
     s->request = NULL; /* the reactor may already have freed the request */
@@ -237,13 +237,13 @@ static bool push_batch(struct hs_owner *o, uint32_t r, struct hs_out *out)
 static void announce_to(struct hs_owner *o, uint32_t r)
 {
     struct owner_port *p = &o->ports[r];
-    struct hs_out out = {.kind = HS_OUT_DELIVER,
-                         .ptr = o->log.entries,
-                         .off = p->log_next,
-                         .len = o->log.end - p->log_next,
-                         .dial = o->log.awaited_n > 0};
+    struct hs_out out = {.deliver = {.kind = HS_OUT_DELIVER,
+                                     .log = o->log.entries,
+                                     .first = p->log_next,
+                                     .n = o->log.end - p->log_next,
+                                     .wakes_owner = o->log.awaited_n > 0}};
 
-    if (out.len == 0)
+    if (out.deliver.n == 0)
         return;
     if (undelivered_n(p) > 0) {
         if (p->queue_n > 0 || hs_out_ring_size(p->ends.out) >= BUSY_RING_N)
@@ -256,7 +256,7 @@ static void announce_to(struct hs_owner *o, uint32_t r)
     }
     if (push_batch(o, r, &out)) {
         p->log_next = o->log.end;
-        p->announced_n += out.len;
+        p->announced_n += out.deliver.n;
     }
 }
 

@@ -32,7 +32,7 @@ static void close_conn(struct hs_owner *o, struct hs_conn_id conn)
     if (was_closed(o, conn))
         return;
     o->closed[conn.ix] = conn.gen + 1;
-    struct hs_out out = {.kind = HS_OUT_CLOSE, .conn = conn, .control = true};
+    struct hs_out out = {.close = {.kind = HS_OUT_CLOSE, .conn = conn}};
     bool pushed = owner_port_push(port_of(o, conn), &out);
     HS_ASSERT(pushed);
 }
@@ -40,7 +40,7 @@ static void close_conn(struct hs_owner *o, struct hs_conn_id conn)
 /* If the reactor's queue is full, a control message closes the link, and pub/sub is dropped. */
 static void send(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_action *a)
 {
-    struct hs_out out = {
+    struct hs_out_send out = {
         .kind = HS_OUT_SEND,
         .conn = conn_of(a->link),
         .chunk = chunk,
@@ -55,9 +55,9 @@ static void send(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_act
     if (a->outline != NULL) {
         a->outline->lender = o->caches.current;
         out.off = (uint32_t)((uint8_t *)a->outline - chunk->bytes);
-        out.dial = 1;
+        out.is_outlined = true;
     }
-    if (owner_port_push(port_of(o, out.conn), &out)) {
+    if (owner_port_push(port_of(o, out.conn), &(struct hs_out){.send = out})) {
         chunk->refs++;
         if (a->outline != NULL)
             o->caches.current->refs++;
@@ -75,18 +75,17 @@ static void dial(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_act
     HS_ASSERT(a->len > 0 && a->len <= HS_IP_LEN);
     HS_ASSERT(memchr(ip, 0, a->len) != NULL);
 
-    struct hs_out out = {
+    struct hs_out_dial out = {
         .kind = HS_OUT_DIAL,
         .chunk = chunk,
-        .off = chunk->used + a->off,
-        .len = a->len,
-        .dial = a->dial.node | (uint32_t)a->dial.gen << 16,
+        .ip_off = chunk->used + a->off,
+        .id = a->dial.node | (uint32_t)a->dial.gen << 16,
         .port = a->port,
     };
     uint32_t r = hs_net_reactor_for(o->net, ip);
     HS_ASSERT(r < o->ports_n);
     owner_meet_dialed(o, ip, a->port, a->dial.node);
-    if (owner_port_push(&o->ports[r], &out)) {
+    if (owner_port_push(&o->ports[r], &(struct hs_out){.dial = out})) {
         chunk->refs++;
         return;
     }
@@ -170,14 +169,14 @@ void owner_relay(struct hs_owner *o)
         if (a->type != HS_ACT_RELAY)
             continue;
         o->relays_n--;
-        struct hs_out out = {.kind = HS_OUT_SEND,
-                             .conn = conn_of(a->link),
-                             .len = a->len,
-                             .crosses_zones = hs_core_link_crosses_zones(o->core, a->link),
-                             .is_backlog = a->is_backlog};
+        struct hs_out_send out = {.kind = HS_OUT_SEND,
+                                  .conn = conn_of(a->link),
+                                  .len = a->len,
+                                  .crosses_zones = hs_core_link_crosses_zones(o->core, a->link),
+                                  .is_backlog = a->is_backlog};
         if (was_closed(o, out.conn) || !owner_runs_borrow(o, a->off, &out))
             continue;
-        if (owner_port_push(port_of(o, out.conn), &out))
+        if (owner_port_push(port_of(o, out.conn), &(struct hs_out){.send = out}))
             out.chunk->refs++;
         else
             owner_chunks_unused(&o->chunks, out.chunk);

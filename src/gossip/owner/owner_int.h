@@ -76,7 +76,7 @@ struct hs_chunk *owner_chunks_take(struct owner_chunks *p, uint32_t need);
 struct hs_chunk *owner_chunks_take_for_publish(struct owner_chunks *p, uint32_t need);
 void owner_chunks_unused(struct owner_chunks *p, struct hs_chunk *c);
 /* Points `out` at a copy of out->len bytes of pub/sub. Returns false if the pool has no room. */
-bool owner_chunks_copy(struct owner_chunks *p, const uint8_t *bytes, struct hs_out *out);
+bool owner_chunks_copy(struct owner_chunks *p, const uint8_t *bytes, struct hs_out_send *out);
 /* Marks n more bytes of the chunk as used. */
 void owner_chunks_filled(struct hs_chunk *c, uint32_t n);
 /* Releases one reference, and recycles a pooled chunk after its last reference. */
@@ -111,7 +111,7 @@ struct owner_runs {
 /* Copies a received batch to the repair buffer. True if the frame went back to its reactor. */
 bool owner_runs_store(struct hs_owner *o, const struct hs_in *in);
 /* Points `out` at out->len bytes from this offset in the buffer. False: no memory. */
-bool owner_runs_borrow(struct hs_owner *o, uint32_t off, struct hs_out *out);
+bool owner_runs_borrow(struct hs_owner *o, uint32_t off, struct hs_out_send *out);
 /* Lends the block that contains this offset. Returns NULL if too many blocks are lent. */
 struct hs_chunk *owner_runs_lend(struct hs_owner *o, uint32_t off);
 void owner_runs_take_back(struct hs_owner *o);

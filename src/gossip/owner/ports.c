@@ -58,7 +58,7 @@ bool owner_port_push(struct owner_port *p, const struct hs_out *out)
     p->dirty = p->dirty || out->kind != HS_OUT_COPY;
     bool pushed = push(p, out);
     if (pushed && hs_out_is_pubsub(out))
-        p->pubsub_in += out->len;
+        p->pubsub_in += out->send.len;
     p->lent_n += pushed && is_lent(out);
     return pushed;
 }
@@ -92,7 +92,7 @@ void owner_demand_chunks(struct hs_owner *o)
 
 static bool push_reply(struct owner_port *p, struct hs_request *req)
 {
-    struct hs_out out = {.kind = HS_OUT_REPLY, .conn = req->conn, .ptr = req};
+    struct hs_out out = {.reply = {.kind = HS_OUT_REPLY, .conn = req->conn, .request = req}};
     return hs_out_ring_push(p->ends.out, &out);
 }
 

@@ -42,7 +42,7 @@ void owner_runs_take_back(struct hs_owner *o)
     }
 }
 
-bool owner_runs_borrow(struct hs_owner *o, uint32_t off, struct hs_out *out)
+bool owner_runs_borrow(struct hs_owner *o, uint32_t off, struct hs_out_send *out)
 {
     out->chunk = owner_runs_lend(o, off);
     out->off = off % HS_FRAME_FLOOR;
@@ -68,16 +68,16 @@ static void prefault(struct hs_owner *o, uint32_t off, uint32_t len)
 bool owner_runs_store(struct hs_owner *o, const struct hs_in *in)
 {
     uint32_t off = o->runs.store_off;
-    struct hs_out out = {.kind = HS_OUT_COPY,
-                         .tag = in->frame,
-                         .off = off % HS_FRAME_FLOOR,
-                         .len = in->view.len,
-                         .dial = (uint32_t)(in->view.frame - (const uint8_t *)in->frame)};
+    struct hs_out_copy out = {.kind = HS_OUT_COPY,
+                              .frame = in->frame,
+                              .chunk_off = off % HS_FRAME_FLOOR,
+                              .len = in->view.len,
+                              .frame_off = (uint32_t)(in->view.frame - (const uint8_t *)in->frame)};
 
     o->runs.is_store_due = false;
     prefault(o, off, out.len);
     out.chunk = o->ports_n == 1 && out.len >= DELEGATED_MIN ? owner_runs_lend(o, off) : NULL;
-    if (out.chunk != NULL && owner_port_push(&o->ports[0], &out)) {
+    if (out.chunk != NULL && owner_port_push(&o->ports[0], &(struct hs_out){.copy = out})) {
         out.chunk->refs++;
         return true;
     }

@@ -22,21 +22,21 @@ static void clients_resume(struct hs_reactor *r)
     r->clients_ns = 0;
 }
 
-void client_reply(struct hs_reactor *r, const struct hs_out *out)
+void client_reply(struct hs_reactor *r, const struct hs_out_reply *out)
 {
     struct conn *c = conn_find(r, out->conn);
 
     if (c == NULL || !conn_is_live(c) || c->kind != CONN_CLIENT) {
         if (c != NULL && conn_has_session(c) && r->net->ops.watch_input != NULL)
             r->net->ops.watch_input(c->client->session, HS_CLIENT_GONE);
-        r->net->ops.drop(r->net->ops.ctx, out->ptr);
+        r->net->ops.drop(r->net->ops.ctx, out->request);
         return;
     }
     struct client *cl = c->client;
     HS_ASSERT(cl->waiting);
     cl->waiting = cl->is_overtaken = false;
     cl->kept_n = 0;
-    cl->amid = !r->net->ops.reply(cl->session, out->ptr, &cl->out);
+    cl->amid = !r->net->ops.reply(cl->session, out->request, &cl->out);
     client_let_pushes_go(r, c);
     client_feed(r, c, NULL, 0);
     recv_work(r, c);
@@ -44,7 +44,7 @@ void client_reply(struct hs_reactor *r, const struct hs_out *out)
 
 void hs_client_answer(struct hs_net *n, struct hs_conn_id conn, void *request)
 {
-    struct hs_out out = {.kind = HS_OUT_REPLY, .conn = conn, .ptr = request};
+    struct hs_out_reply out = {.kind = HS_OUT_REPLY, .conn = conn, .request = request};
     client_reply(&n->reactors[hs_net_reactor_of(n, conn)], &out);
 }
 

@@ -26,7 +26,7 @@ void send_done(struct hs_reactor *r, struct conn *c, int res);
 void send_expire(struct hs_reactor *r);
 /* Resumes the connections that ran out of budget, ring space or memory. */
 void recv_resume(struct hs_reactor *r);
-void client_reply(struct hs_reactor *r, const struct hs_out *out);
+void client_reply(struct hs_reactor *r, const struct hs_out_reply *out);
 struct recv_plan recv_wanted(struct hs_reactor *r, struct conn *c);
 
 /* ---- flush.c ---- */

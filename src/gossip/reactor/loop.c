@@ -31,38 +31,49 @@ static void set_phase(struct hs_reactor *r, enum phase phase)
     r->phase_ms = r->now_ms;
 }
 
+static void take_reply(struct hs_reactor *r, const struct hs_out_reply *reply)
+{
+    client_memory_request(r, reply->request, false);
+    linger_count(r, reply->request, false);
+    client_reply(r, reply);
+}
+
+static void take_copy(struct hs_reactor *r, const struct hs_out_copy *copy)
+{
+    memcpy(copy->chunk->bytes + copy->chunk_off, (const uint8_t *)copy->frame + copy->frame_off,
+           copy->len);
+    r->frames_out--;
+    recv_frame_done(r, copy->frame);
+    to_owner_chunk(r, copy->chunk, NULL, true);
+}
+
 static void take_entry(struct hs_reactor *r, const struct hs_out *out)
 {
     struct conn *c;
 
     switch ((enum hs_out_kind)out->kind) {
     case HS_OUT_SEND:
-        send_queue_entry(r, out);
+        send_queue_entry(r, &out->send);
         break;
     case HS_OUT_CLOSE:
-        c = conn_find(r, out->conn);
+        c = conn_find(r, out->close.conn);
         if (c != NULL)
             conn_close(r, c, ECONNABORTED);
         break;
     case HS_OUT_DIAL:
-        dial_start(r, out);
+        dial_start(r, &out->dial);
         break;
     case HS_OUT_REPLY:
-        client_memory_request(r, out->ptr, false);
-        linger_count(r, out->ptr, false);
-        client_reply(r, out);
+        take_reply(r, &out->reply);
         break;
     case HS_OUT_ADOPT:
-        accept_adopt(r, (int)out->len, (enum hs_listen)out->dial);
+        accept_adopt(r, out->adopt.fd, out->adopt.listener);
         break;
     case HS_OUT_DELIVER:
-        deliveries_add(r, out);
+        deliveries_add(r, &out->deliver);
         break;
     case HS_OUT_COPY:
-        memcpy(out->chunk->bytes + out->off, (const uint8_t *)out->tag + out->dial, out->len);
-        r->frames_out--;
-        recv_frame_done(r, out->tag);
-        to_owner_chunk(r, out->chunk, NULL, true);
+        take_copy(r, &out->copy);
         break;
     case HS_OUT_CHANGED:
         if (r->net->ops.changed != NULL)
@@ -81,7 +92,7 @@ static void take_out(struct hs_reactor *r)
     uint64_t pubsub = 0;
 
     for (int n = OUT_PER_TURN; n > 0 && hs_out_ring_pop(&r->out, &out); n--) {
-        pubsub += out.kind == HS_OUT_SEND && !out.control ? out.len : 0;
+        pubsub += hs_out_is_pubsub(&out) ? out.send.len : 0;
         take_entry(r, &out);
     }
     if (pubsub > 0)
@@ -93,10 +104,10 @@ static void take_out(struct hs_reactor *r)
 
 static void deliver(struct hs_reactor *r)
 {
-    struct hs_out reply = deliveries_run(r);
+    struct hs_out_reply reply = deliveries_run(r);
 
-    if (reply.ptr != NULL)
-        take_entry(r, &reply);
+    if (reply.request != NULL)
+        take_reply(r, &reply);
 }
 
 /* Waking the owner thread costs as much as processing many heartbeats. While heartbeats keep

@@ -132,9 +132,9 @@ static void drain(struct hs_reactor *r)
     }
     while (r->out.slots != NULL && hs_out_ring_pop(&r->out, &out))
         if (out.kind == HS_OUT_ADOPT)
-            close((int)out.len);
+            close(out.adopt.fd);
         else if (out.kind == HS_OUT_REPLY)
-            r->net->ops.drop(r->net->ops.ctx, out.ptr);
+            r->net->ops.drop(r->net->ops.ctx, out.reply.request);
 }
 
 static void reactor_fini(struct hs_reactor *r)

@@ -44,7 +44,7 @@ static void begin(struct hs_reactor *r, struct conn *c)
     atomic_fetch_add_explicit(&r->flow.links, 1, memory_order_relaxed);
 }
 
-void backpressure_add(struct hs_reactor *r, struct conn *c, const struct hs_out *out)
+void backpressure_add(struct hs_reactor *r, struct conn *c, const struct hs_out_send *out)
 {
     if (!c->has_pubsub)
         begin(r, c);

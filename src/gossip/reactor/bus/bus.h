@@ -18,7 +18,7 @@ void window_fit(struct conn *c, const struct hs_view *frame);
 void conn_up(struct hs_reactor *r, struct conn *c);
 
 /* ---- dial.c ---- */
-void dial_start(struct hs_reactor *r, const struct hs_out *out);
+void dial_start(struct hs_reactor *r, const struct hs_out_dial *out);
 void dial_done(struct hs_reactor *r, struct conn *c, int res);
 void dial_expire(struct hs_reactor *r);
 
@@ -37,7 +37,7 @@ void slow_frames_expire(struct hs_reactor *r);
 
 /* ---- backpressure.c ---- */
 /* Account for pub/sub bytes that enter or leave a link's send queue. */
-void backpressure_add(struct hs_reactor *r, struct conn *c, const struct hs_out *out);
+void backpressure_add(struct hs_reactor *r, struct conn *c, const struct hs_out_send *out);
 void backpressure_remove(struct hs_reactor *r, struct conn *c, uint32_t bytes);
 /* Checks whether the link's send has stalled. Call periodically and after each send. */
 void backpressure_check(struct hs_reactor *r, struct conn *c);
@@ -47,13 +47,13 @@ void backpressure_end(struct hs_reactor *r, struct conn *c);
 
 /* ---- zone_links.c ---- */
 /* Call for each entry that is queued for another zone. */
-void zone_links_add(struct hs_reactor *r, struct conn *c, const struct hs_out *out);
+void zone_links_add(struct hs_reactor *r, struct conn *c, const struct hs_out_send *out);
 void zone_links_review(struct hs_reactor *r);
 
 /* ---- send_queue.c ---- */
 /* Returns NULL if the entry contains encoded frames instead of an outline. */
-const struct hs_outline *send_outline(const struct hs_out *out);
-void send_append(struct hs_reactor *r, struct conn *c, const struct hs_out *out);
+const struct hs_outline *send_outline(const struct hs_out_send *out);
+void send_append(struct hs_reactor *r, struct conn *c, const struct hs_out_send *out);
 /* Moves the entries for the next send to c->flight, and returns their bytes. */
 uint64_t send_fill_flight(struct hs_reactor *r, struct conn *c);
 /* Describes c->flight in up to IOV_MAX_N iovecs, and returns their number. */
@@ -67,7 +67,7 @@ void send_drop_pubsub(struct hs_reactor *r, struct conn *c);
 void send_drop_all(struct hs_reactor *r, struct conn *c);
 
 /* ---- bus_output.c ---- */
-void send_queue_entry(struct hs_reactor *r, const struct hs_out *out);
+void send_queue_entry(struct hs_reactor *r, const struct hs_out_send *out);
 bool bus_is_over_limit(const struct hs_reactor *r, const struct conn *c);
 /* Every SEND_LOOK_MS, closes the links that exceeded sendbuf_limit at two consecutive checks. */
 void send_look(struct hs_reactor *r);

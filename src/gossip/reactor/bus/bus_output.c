@@ -31,7 +31,7 @@ static bool is_dropped(const struct hs_reactor *r, const struct conn *c, uint32_
            c->pubsub_bytes + len > conf->pubsub_bytes_max || r->nodes_free_n <= r->nodes_n / 4;
 }
 
-void send_queue_entry(struct hs_reactor *r, const struct hs_out *out)
+void send_queue_entry(struct hs_reactor *r, const struct hs_out_send *out)
 {
     struct conn *c = conn_find(r, out->conn);
 

@@ -81,15 +81,15 @@ static int start(struct hs_reactor *r, const char *ip, uint16_t port, uint32_t d
     return 0;
 }
 
-void dial_start(struct hs_reactor *r, const struct hs_out *out)
+void dial_start(struct hs_reactor *r, const struct hs_out_dial *out)
 {
     char ip[HS_IP_LEN];
 
-    snprintf(ip, sizeof(ip), "%s", (const char *)out->chunk->bytes + out->off);
+    snprintf(ip, sizeof(ip), "%s", (const char *)out->chunk->bytes + out->ip_off);
     to_owner_chunk(r, out->chunk, NULL, true);
-    int rc = start(r, ip, out->port, out->dial);
+    int rc = start(r, ip, out->port, out->id);
     if (rc < 0)
-        to_owner_dial_failed(r, out->dial, -rc);
+        to_owner_dial_failed(r, out->id, -rc);
 }
 
 void dial_done(struct hs_reactor *r, struct conn *c, int res)

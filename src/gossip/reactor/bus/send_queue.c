@@ -100,17 +100,17 @@ static hs_ix take_node(struct hs_reactor *r)
     return ix;
 }
 
-const struct hs_outline *send_outline(const struct hs_out *out)
+const struct hs_outline *send_outline(const struct hs_out_send *out)
 {
-    return out->dial == 0 ? NULL : (const void *)(out->chunk->bytes + out->off);
+    return out->is_outlined ? (const void *)(out->chunk->bytes + out->off) : NULL;
 }
 
-void send_append(struct hs_reactor *r, struct conn *c, const struct hs_out *out)
+void send_append(struct hs_reactor *r, struct conn *c, const struct hs_out_send *out)
 {
     hs_ix ix = take_node(r);
     r->nodes[ix] = (struct send_node){.chunk = out->chunk,
                                       .outline = send_outline(out),
-                                      .off = out->dial == 0 ? out->off : 0,
+                                      .off = out->is_outlined ? 0 : out->off,
                                       .len = out->len,
                                       .messages = out->messages,
                                       .control = out->control};

@@ -45,7 +45,7 @@ static bool is_held_back_by_loss(const struct hs_reactor *r, struct conn *c)
     return (int16_t)(c->lost_n - lost_before) > 0 && tcp.unsent_bytes > 0;
 }
 
-static bool wants_bbr(const struct hs_reactor *r, struct conn *c, const struct hs_out *out)
+static bool wants_bbr(const struct hs_reactor *r, struct conn *c, const struct hs_out_send *out)
 {
     if (r->net->conf.bbr == HS_BBR_AFTER_LOSS)
         return !out->control && is_held_back_by_loss(r, c);
@@ -66,7 +66,7 @@ static void watch(struct hs_reactor *r, const struct conn *c, bool is_run)
     z->v[z->n++] = (struct zone_link){.conn = id, .first = hs_tcp_sample_of(c->fd)};
 }
 
-void zone_links_add(struct hs_reactor *r, struct conn *c, const struct hs_out *out)
+void zone_links_add(struct hs_reactor *r, struct conn *c, const struct hs_out_send *out)
 {
     struct zone_links *z = &r->zone_links;
     bool is_run = !out->control && out->messages == 0;

@@ -106,10 +106,10 @@ bool linger_count(struct hs_reactor *r, void *request, bool is_out);
 void linger_review(struct hs_reactor *r);
 
 /* ---- deliveries.c ---- */
-void deliveries_add(struct hs_reactor *r, const struct hs_out *out);
+void deliveries_add(struct hs_reactor *r, const struct hs_out_deliver *out);
 bool deliveries_may_run(const struct hs_reactor *r);
 bool deliveries_are_pending(const struct hs_reactor *r);
-/* Returns a delegated HS_OUT_REPLY that has become due. Otherwise `ptr` is NULL. */
-struct hs_out deliveries_run(struct hs_reactor *r);
+/* Returns a delegated HS_OUT_REPLY that has become due. Otherwise `request` is NULL. */
+struct hs_out_reply deliveries_run(struct hs_reactor *r);
 
 #endif

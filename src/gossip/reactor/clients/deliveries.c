@@ -15,20 +15,20 @@ enum {
     SERIES_BYTES = 32 * 1024, /* a series ends with the message that reaches this size */
 };
 
-void deliveries_add(struct hs_reactor *r, const struct hs_out *out)
+void deliveries_add(struct hs_reactor *r, const struct hs_out_deliver *out)
 {
     struct deliveries *d = &r->deliveries;
 
-    d->log = out->ptr;
+    d->log = out->log;
     if (d->n == 0)
-        d->next = out->off;
-    HS_ASSERT(out->off == d->next + d->n);
-    d->n += out->len;
-    if (out->dial != 0)
+        d->next = out->first;
+    HS_ASSERT(out->first == d->next + d->n);
+    d->n += out->n;
+    if (out->wakes_owner)
         d->awaited_n = d->n;
-    if (out->tag != NULL) {
+    if (out->reply != NULL) {
         HS_ASSERT(d->reply == NULL);
-        d->reply = out->tag;
+        d->reply = out->reply;
     }
 }
 
@@ -110,28 +110,29 @@ static void take_steps(struct hs_reactor *r)
     }
 }
 
-/* Returns the delegated reply once its messages are delivered. Otherwise `ptr` is NULL. */
-static struct hs_out take_reply(struct deliveries *d)
+/* Returns the delegated reply once its messages are delivered. Otherwise `request` is NULL. */
+static struct hs_out_reply take_reply(struct deliveries *d)
 {
     const struct hs_delegated_reply *reply = d->reply;
 
     if (reply == NULL || !hs_position_has_reached(d->next, reply->first + reply->n))
-        return (struct hs_out){0};
+        return (struct hs_out_reply){0};
     for (uint32_t i = 0; i < reply->n; i++)
         reply->receivers[i].n += atomic_load_explicit(
             &d->log[(reply->first + i) % HS_DELIVERIES_MAX].receivers_n, memory_order_relaxed);
     d->reply = NULL;
-    return (struct hs_out){.kind = HS_OUT_REPLY, .conn = reply->conn, .ptr = reply->request};
+    return (struct hs_out_reply){
+        .kind = HS_OUT_REPLY, .conn = reply->conn, .request = reply->request};
 }
 
-struct hs_out deliveries_run(struct hs_reactor *r)
+struct hs_out_reply deliveries_run(struct hs_reactor *r)
 {
     struct deliveries *d = &r->deliveries;
     uint32_t first = d->next;
 
     settle(r);
     if (!may_deliver(r))
-        return (struct hs_out){0};
+        return (struct hs_out_reply){0};
     int64_t until_ns = hs_clock_ns() + SLICE_NS;
     bool was_idle = r->client_queues[QUEUE_PUSHES].n == 0;
 
@@ -140,7 +141,7 @@ struct hs_out deliveries_run(struct hs_reactor *r)
         client_memory_report(r);
     } while (may_deliver(r) && hs_clock_ns() < until_ns);
     uint32_t n = d->next - first;
-    struct hs_out reply = take_reply(d);
+    struct hs_out_reply reply = take_reply(d);
 
     if (was_idle)
         linger_begin(r, n + d->n);

@@ -98,7 +98,7 @@ void to_owner(struct hs_reactor *r, const struct hs_in *in);
 bool to_owner_has_room(struct hs_reactor *r);
 void to_owner_frame(struct hs_reactor *r, struct hs_in *in);
 void to_owner_flush(struct hs_reactor *r);
-/* Returns a chunk reference to the owner. `control` is the flag from struct hs_out. */
+/* Returns a chunk reference to the owner. `control` is the flag from struct hs_out_send. */
 void to_owner_chunk(struct hs_reactor *r, struct hs_chunk *chunk, const struct hs_outline *outline,
                     bool control);
 void to_owner_dial_failed(struct hs_reactor *r, uint32_t dial, int err);

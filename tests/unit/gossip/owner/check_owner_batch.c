@@ -55,7 +55,7 @@ static struct hs_out get_kind(enum hs_out_kind kind)
 static void ck_answer(const struct hs_request *req)
 {
     struct hs_out out = get_kind(HS_OUT_REPLY);
-    ck_assert_ptr_eq(out.ptr, req);
+    ck_assert_ptr_eq(out.reply.request, req);
 }
 
 /* So many of its messages, the last ones, were not sent since the owner stops. */
@@ -86,7 +86,7 @@ START_TEST(a_batch_goes_out_in_few_steps_and_has_one_answer)
     ask(&req);
     for (uint32_t left = MESSAGES_MAX; left > 0;) {
         struct hs_out sent = get_kind(HS_OUT_SEND);
-        uint32_t n = sent.messages; /* as many as a chunk has room for */
+        uint32_t n = sent.send.messages; /* as many as a chunk has room for */
         ck_assert(n == left || (n < left && n >= MESSAGES_MAX / 2));
         give_back(&sent);
         left -= n;
@@ -124,9 +124,9 @@ START_TEST(receivers_are_counted_for_each_message_and_all_are_waited_for)
     struct hs_out unfinished = get_kind(HS_OUT_DELIVER);
     ask(&req);
     struct hs_out batch = get_kind(HS_OUT_DELIVER);
-    ck_assert_ptr_null(batch.tag); /* a reactor keeps only one delegated reply */
+    ck_assert_ptr_null(batch.deliver.reply); /* a reactor keeps only one delegated reply */
     give_back(&unfinished);
-    ck_assert_uint_eq(batch.len, 3);
+    ck_assert_uint_eq(batch.deliver.n, 3);
     for (uint32_t i = 0; i < 3; i++) {
         ck_owner_goes_on();
         deliver_entry(&batch, i, 10 + i);
@@ -149,14 +149,14 @@ START_TEST(a_batch_of_which_a_part_waits_is_answered_when_that_is_delivered)
     struct hs_out parts[3];
     for (uint64_t i = 1; i <= 3; i++) {
         struct hs_out sent = get_kind(HS_OUT_SEND), delivered = get_kind(HS_OUT_DELIVER);
-        ck_assert_uint_eq(delivered.len, 1);
-        ck_assert_ptr_null(delivered.tag);
+        ck_assert_uint_eq(delivered.deliver.n, 1);
+        ck_assert_ptr_null(delivered.deliver.reply);
         give_back(&sent);
         parts[i - 1] = delivered;
         if (i == 1)
             give_back(&delivered);
         ck_owner_goes_on();
-        atomic_fetch_add(&flow.taken, sent.len);
+        atomic_fetch_add(&flow.taken, sent.send.len);
         let_go();
     }
     give_back(&parts[1]);
@@ -221,7 +221,7 @@ START_TEST(a_reactor_takes_publishes_until_so_many_entries_wait)
     static struct hs_out slots[BIG];
     static struct hs_out_ring ring;
     struct owner_port p;
-    struct hs_out out = {.kind = HS_OUT_SEND, .control = true};
+    struct hs_out out = {.send = {.kind = HS_OUT_SEND, .control = true}};
     hs_out_ring_init(&ring, slots, BIG);
     owner_port_init(&p, (struct hs_port){.out = &ring, .flow = &flow, .lent_max = 2 * BIG}, 1);
     for (uint32_t i = 0; i < OWNER_PUBSUB_N; i++) {
@@ -252,7 +252,7 @@ START_TEST(what_has_not_come_back_is_bounded_however_fast_a_reactor_is)
         ck_assert(hs_out_ring_pop(&ring, &any));
     }
     ck_assert(!owner_port_push(&p, &out));
-    out = (struct hs_out){.kind = HS_OUT_SEND, .control = true};
+    out = (struct hs_out){.send = {.kind = HS_OUT_SEND, .control = true}};
     ck_assert(!owner_port_push(&p, &out));
     out = (struct hs_out){.kind = HS_OUT_CLOSE};
     ck_assert(owner_port_push(&p, &out)); /* has nothing to come back */

@@ -28,7 +28,8 @@ START_TEST(a_link_whose_reactor_takes_nothing_is_closed_once)
         out.kind = HS_OUT_SEND;
         while (hs_out_ring_pop(&out_ring, &out)) {
             closes += out.kind == HS_OUT_CLOSE;
-            ck_assert(out.kind != HS_OUT_CLOSE || (out.conn.ix == 9 && out.conn.gen == 1));
+            ck_assert(out.kind != HS_OUT_CLOSE ||
+                      (out.close.conn.ix == 9 && out.close.conn.gen == 1));
         }
     } while (owner_port_is_blocked(&owner->ports[0]));
     ck_assert_uint_eq(closes, 1);
@@ -58,10 +59,10 @@ START_TEST(a_dial_carries_address_and_name_and_its_failure_brings_the_name_back)
     give(&in);
     struct hs_out out = get();
     ck_assert_int_eq(out.kind, HS_OUT_DIAL);
-    ck_assert_str_eq((const char *)out.chunk->bytes + out.off, "127.0.0.1");
-    ck_assert_uint_eq(out.port, 17001);
+    ck_assert_str_eq((const char *)out.dial.chunk->bytes + out.dial.ip_off, "127.0.0.1");
+    ck_assert_uint_eq(out.dial.port, 17001);
     give_back(&out);
-    struct hs_in failed = {.kind = HS_IN_DIAL_FAILED, .dial = out.dial};
+    struct hs_in failed = {.kind = HS_IN_DIAL_FAILED, .dial = out.dial.id};
     give(&failed);
     wait_for(&steps[HS_EV_DIAL_FAILED], 1);
     end();
@@ -135,8 +136,8 @@ START_TEST(an_accepted_connection_is_sent_to_its_reactor)
     give(&in);
     struct hs_out out = get();
     ck_assert_int_eq(out.kind, HS_OUT_ADOPT);
-    ck_assert_uint_eq(out.len, 12345);
-    ck_assert_uint_eq(out.dial, HS_LISTEN_BUS);
+    ck_assert_uint_eq(out.adopt.fd, 12345);
+    ck_assert_uint_eq(out.adopt.listener, HS_LISTEN_BUS);
     end();
 }
 END_TEST

@@ -20,11 +20,11 @@ START_TEST(a_frame_becomes_a_step_and_its_sends_and_goes_back)
     give(&in);
     struct hs_out a = get(), b = get();
     ck_assert_int_eq(a.kind, HS_OUT_SEND);
-    ck_assert_uint_eq(a.conn.ix, 1);
-    ck_assert_uint_eq(a.len, 100);
-    ck_assert_int_eq(a.chunk->bytes[a.off + 99], 'b');
-    ck_assert_uint_eq(b.len, 50);
-    ck_assert_int_eq(b.chunk->bytes[b.off], 'c');
+    ck_assert_uint_eq(a.send.conn.ix, 1);
+    ck_assert_uint_eq(a.send.len, 100);
+    ck_assert_int_eq(a.send.chunk->bytes[a.send.off + 99], 'b');
+    ck_assert_uint_eq(b.send.len, 50);
+    ck_assert_int_eq(b.send.chunk->bytes[b.send.off], 'c');
     ck_assert_ptr_eq(get_frame(), in.frame);
     give_back(&a);
     give_back(&b);
@@ -47,12 +47,12 @@ static void send_outline(const struct hs_event *ev, struct hs_actions *out)
 
 static struct hs_chunk *lender_of(const struct hs_out *out)
 {
-    return ((const struct hs_outline *)(void *)(out->chunk->bytes + out->off))->lender;
+    return ((const struct hs_outline *)(void *)(out->send.chunk->bytes + out->send.off))->lender;
 }
 
 static void give_back_outline(const struct hs_out *out)
 {
-    struct hs_chunk_ref ref = {.chunk = out->chunk, .lender = lender_of(out)};
+    struct hs_chunk_ref ref = {.chunk = out->send.chunk, .lender = lender_of(out)};
 
     ck_assert(hs_chunk_ring_push(&chunk_ring, &ref));
 }
@@ -72,9 +72,9 @@ START_TEST(an_outline_keeps_its_cache_as_it_was)
         give(&in);
         lent[i] = get();
         ck_assert_int_eq(lent[i].kind, HS_OUT_SEND);
-        ck_assert_uint_eq(lent[i].dial, 1);
-        ck_assert_uint_eq(lent[i].len, 400);
-        ck_assert(lender_of(&lent[i])->cache && !lent[i].chunk->cache);
+        ck_assert_uint_eq(lent[i].send.is_outlined, 1);
+        ck_assert_uint_eq(lent[i].send.len, 400);
+        ck_assert(lender_of(&lent[i])->cache && !lent[i].send.chunk->cache);
     }
     for (uint32_t i = 0; i < OWNER_CACHES; i++)
         ck_assert_uint_eq(lender_of(&lent[i])->bytes[299], i + 1);
@@ -201,10 +201,11 @@ START_TEST(links_share_one_copy_of_a_run_of_any_length)
     for (int i = 0; i < 3; i++) {
         sent[i] = get();
         ck_assert_int_eq(sent[i].kind, HS_OUT_SEND);
-        ck_assert(!sent[i].control);
-        ck_assert_mem_eq(sent[i].chunk->bytes + sent[i].off, runs + i / 2, HS_FRAME_FLOOR);
+        ck_assert(!sent[i].send.control);
+        ck_assert_mem_eq(sent[i].send.chunk->bytes + sent[i].send.off, runs + i / 2,
+                         HS_FRAME_FLOOR);
     }
-    ck_assert_ptr_eq(sent[0].chunk, sent[1].chunk);
+    ck_assert_ptr_eq(sent[0].send.chunk, sent[1].send.chunk);
     for (int i = 0; i < 3; i++)
         give_back(&sent[i]);
     end();

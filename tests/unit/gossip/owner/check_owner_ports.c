@@ -23,7 +23,7 @@ static void teardown(void)
 
 static bool push(enum hs_out_kind kind, uint32_t mark)
 {
-    struct hs_out out = {.kind = (uint8_t)kind, .len = mark};
+    struct hs_out out = {.send = {.kind = (uint8_t)kind, .len = mark}};
     return owner_port_push(&port, &out);
 }
 
@@ -37,7 +37,7 @@ START_TEST(entries_keep_their_order_through_the_queue)
         if (i % 2 == 0)
             owner_port_flush(&port);
         ck_assert(hs_out_ring_pop(&ring, &out));
-        ck_assert_uint_eq(out.len, i);
+        ck_assert_uint_eq(out.send.len, i);
     }
     ck_assert(!owner_port_is_blocked(&port));
 }
@@ -54,7 +54,7 @@ START_TEST(nothing_overtakes_what_waits_when_the_ring_has_room_again)
     for (uint32_t i = 1; i <= SLOTS; i++) {
         owner_port_flush(&port);
         ck_assert(hs_out_ring_pop(&ring, &out));
-        ck_assert_uint_eq(out.len, i);
+        ck_assert_uint_eq(out.send.len, i);
     }
     for (uint32_t i = 0; i < SLOTS; i++)
         owner_port_reply(&port, &reqs[i]);
@@ -63,7 +63,7 @@ START_TEST(nothing_overtakes_what_waits_when_the_ring_has_room_again)
     for (uint32_t i = 1; i <= SLOTS; i++) {
         owner_port_flush(&port);
         ck_assert(hs_out_ring_pop(&ring, &out));
-        ck_assert_ptr_eq(out.ptr, &reqs[i]);
+        ck_assert_ptr_eq(out.reply.request, &reqs[i]);
     }
 }
 END_TEST
@@ -83,7 +83,7 @@ START_TEST(beyond_the_bound_a_send_is_refused_and_every_link_can_still_be_closed
     for (uint32_t i = 0; i <= n + CONNS; i++) {
         owner_port_flush(&port);
         ck_assert(hs_out_ring_pop(&ring, &out));
-        ck_assert_uint_eq(out.len, i);
+        ck_assert_uint_eq(out.send.len, i);
     }
     ck_assert(!hs_out_ring_pop(&ring, &out));
 }
@@ -100,7 +100,7 @@ START_TEST(replies_wait_without_a_bound_and_in_order)
         owner_port_flush(&port);
         ck_assert(hs_out_ring_pop(&ring, &out));
         ck_assert_int_eq(out.kind, HS_OUT_REPLY);
-        ck_assert_ptr_eq(out.ptr, &reqs[i]);
+        ck_assert_ptr_eq(out.reply.request, &reqs[i]);
     }
     owner_port_flush(&port);
     ck_assert(!owner_port_is_blocked(&port));

@@ -40,9 +40,9 @@ START_TEST(without_subscribers_a_publish_is_sent_and_answered_with_none)
     ask(&req);
     struct hs_out sent = get(), answer = get();
     ck_assert_int_eq(sent.kind, HS_OUT_SEND);
-    ck_assert(!sent.control);
+    ck_assert(!sent.send.control);
     ck_assert_int_eq(answer.kind, HS_OUT_REPLY);
-    ck_assert_ptr_eq(answer.ptr, &req);
+    ck_assert_ptr_eq(answer.reply.request, &req);
     ck_assert_uint_eq(receivers.n, 0);
     give_back(&sent);
     end();
@@ -62,10 +62,10 @@ START_TEST(an_idle_reactor_gets_the_reply_with_the_delivery)
     while (out.kind == HS_OUT_CHANGED);
     ck_assert_int_eq(out.kind, HS_OUT_DELIVER);
     ck_assert_mem_eq(&entry_of(&out, 0)->message, &message, sizeof(message));
-    const struct hs_delegated_reply *reply = out.tag;
+    const struct hs_delegated_reply *reply = out.deliver.reply;
     ck_assert(reply->request == &req && reply->receivers == &receivers);
-    ck_assert(reply->first == out.off && reply->n == 1);
-    ck_assert_uint_eq(out.dial, 0);
+    ck_assert(reply->first == out.deliver.first && reply->n == 1);
+    ck_assert_uint_eq(out.deliver.wakes_owner, 0);
     give_back(&out);
     hs_owner_stop(owner);
     do
@@ -99,7 +99,7 @@ START_TEST(a_message_of_a_peer_is_copied_for_the_reactors_and_its_frame_goes_bac
     while (out.kind == HS_OUT_CHANGED);
     ck_assert_int_eq(out.kind, HS_OUT_DELIVER);
     ck_assert(entry_of(&out, 0)->is_sharded);
-    ck_assert_uint_eq(out.dial, 0);
+    ck_assert_uint_eq(out.deliver.wakes_owner, 0);
     memset(bytes, 0, sizeof(bytes));
     ck_assert_int_eq(memcmp(entry_of(&out, 0)->message.channel, "chanhello", 9), 0);
     give_back(&out);
@@ -141,7 +141,7 @@ START_TEST(a_large_message_has_a_chunk_of_its_own_that_goes_with_it)
     ask(&req);
     struct hs_out sent = get(), answer = get();
     ck_assert_int_eq(answer.kind, HS_OUT_REPLY);
-    ck_assert_uint_gt(sent.chunk->size, LARGE);
+    ck_assert_uint_gt(sent.send.chunk->size, LARGE);
     give_back(&sent);
     end();
     ck_assert_uint_eq(owner->chunks.large_n, 0);

@@ -90,25 +90,25 @@ START_TEST(rewrites_are_the_stores_one_at_a_time_and_with_the_newest_values)
     struct hs_request set = {.kind = HS_REQ_CONF, .conn = {1, 1}, .conf = &changed};
     struct hs_in in = {.kind = HS_IN_REQUEST, .conn = {1, 1}, .ptr = &set};
     give(&in); /* nobody waits for the store but who asked for it */
-    ck_assert_ptr_eq(get().ptr, &set);
+    ck_assert_ptr_eq(get().reply.request, &set);
     ck_assert_uint_eq(atomic_load(&asks_n), 1);
     do_asked();
-    ck_assert_ptr_eq(get().ptr, &reqs[0]);
+    ck_assert_ptr_eq(get().reply.request, &reqs[0]);
     ck_assert_int_ne(reqs[0].number, 0);
     ck_assert_ptr_nonnull(strstr(why[0], "/no/such/file"));
     wait_ask(2);
     ck_assert_uint_eq(conf[1].maxclients, 5);
     hs_owner_stop(owner);
-    ck_assert_ptr_eq(get().ptr, &reqs[2]); /* a stop waits for the one that was begun */
+    ck_assert_ptr_eq(get().reply.request, &reqs[2]); /* a stop waits for the one that was begun */
     ck_assert_int_eq(reqs[2].err, HS_CMD_ERR_STOPPING);
     ck_assert_int_eq(get().kind, HS_OUT_STOP);
     struct hs_request late = {.kind = HS_REQ_COMMAND, .conn = {1, 1}};
     in.ptr = &late;
     give(&in);
-    ck_assert_ptr_eq(get().ptr, &late);
+    ck_assert_ptr_eq(get().reply.request, &late);
     ck_assert_int_eq(late.err, HS_CMD_ERR_STOPPING);
     do_asked();
-    ck_assert_ptr_eq(get().ptr, &reqs[1]);
+    ck_assert_ptr_eq(get().reply.request, &reqs[1]);
     pthread_join(thread, NULL);
     ck_assert_uint_eq(atomic_load(&steps[HS_EV_COMMAND]), 1); /* the changed configuration's */
 }

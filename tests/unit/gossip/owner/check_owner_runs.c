@@ -53,7 +53,7 @@ START_TEST(the_reactor_copies_a_large_batch_into_resident_pages)
     ck_assert(!is_resident(runs + (size_t)2 * LARGE + LARGE / 2));
     ck_assert(hs_out_ring_pop(&out_ring, &out));
     ck_assert_int_eq(out.kind, HS_OUT_COPY);
-    ck_assert_ptr_eq(out.chunk->bytes + out.off, runs + LARGE);
+    ck_assert_ptr_eq(out.send.chunk->bytes + out.send.off, runs + LARGE);
 }
 END_TEST
 
@@ -101,7 +101,7 @@ START_TEST(a_request_for_definitions_during_a_backlog_loses_no_relay)
     owner_turn(owner);
     ck_assert_uint_eq(hs_out_ring_size(&out_ring), 3);
     for (int i = 0; i < 3; i++)
-        ck_assert_uint_eq(get().conn.ix, links[i]);
+        ck_assert_uint_eq(get().send.conn.ix, links[i]);
     ck_assert_ptr_eq(get_frame(), in.frame);
 }
 END_TEST

@@ -43,7 +43,7 @@ START_TEST(what_waits_in_the_core_is_refused_before_the_stop_is_told)
     for (uint32_t i = 0; i < ASKED; i++) {
         struct hs_out out = get();
         ck_assert_int_eq(out.kind, HS_OUT_REPLY);
-        ck_assert_int_eq(((struct hs_request *)out.ptr)->err, HS_CMD_ERR_STOPPING);
+        ck_assert_int_eq(((struct hs_request *)out.reply.request)->err, HS_CMD_ERR_STOPPING);
     }
     for (uint32_t i = 0; i < ASKED; i++)
         ck_assert_int_eq(reqs[i].err, HS_CMD_ERR_STOPPING);

@@ -206,8 +206,8 @@ static inline void give(const struct hs_in *in)
 
 static inline struct hs_delivery *entry_of(const struct hs_out *out, uint32_t i)
 {
-    ck_assert_uint_lt(i, out->len);
-    return (struct hs_delivery *)out->ptr + out->off + i;
+    ck_assert_uint_lt(i, out->deliver.n);
+    return (struct hs_delivery *)out->deliver.log + out->deliver.first + i;
 }
 
 static inline void deliver_entry(const struct hs_out *out, uint32_t i, uint32_t clients_n)
@@ -219,11 +219,12 @@ static inline void deliver_entry(const struct hs_out *out, uint32_t i, uint32_t 
 
 static inline void give_back(const struct hs_out *out)
 {
-    for (uint32_t i = 0; out->kind == HS_OUT_DELIVER && i < out->len; i++)
+    for (uint32_t i = 0; out->kind == HS_OUT_DELIVER && i < out->deliver.n; i++)
         deliver_entry(out, i, 3);
     if (out->kind != HS_OUT_SEND && out->kind != HS_OUT_DIAL)
         return;
-    struct hs_chunk_ref ref = {.chunk = out->chunk};
+    struct hs_chunk_ref ref = {.chunk =
+                                   out->kind == HS_OUT_SEND ? out->send.chunk : out->dial.chunk};
     ck_assert(hs_chunk_ring_push(&chunk_ring, &ref));
     hs_wake_post(&owner_wake);
 }
