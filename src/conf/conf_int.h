@@ -44,8 +44,11 @@ struct conf_word {
     int value;
 };
 
+enum conf_owner { CONF_OF_SERVER, CONF_OF_FAILOVER, CONF_OF_DISCOVERY };
+
 struct conf_row {
     const char *name, *alias; /* alias: another spelling, or NULL */
+    enum conf_owner owner;
     enum conf_group group;
     enum conf_kind kind;
     size_t off, size; /* of the field in struct hs_conf */
