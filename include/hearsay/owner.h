@@ -97,6 +97,8 @@ void hs_owner_destroy(struct hs_owner *o);
  * conf.inline_reactor, call it between hs_reactor_open() and hs_reactor_finish(). */
 void hs_owner_run(struct hs_owner *o);
 void hs_owner_stop(struct hs_owner *o);
+/* Shortens the waits of the stop, so that they end before the deadline. Call before the stop. */
+void hs_owner_limit_stop(struct hs_owner *o, hs_mono deadline);
 /* Call after hs_owner_run() has returned. The result is that of hs_core_checkpoint(). */
 bool hs_owner_checkpoint(struct hs_owner *o, struct hs_checkpoint_writer *w);
 /* Queues an internal command, from any thread. cmd->token must be 0: there is no reply, and the

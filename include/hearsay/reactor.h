@@ -336,9 +336,12 @@ void hs_net_destroy(struct hs_net *n);
  * blocking socket that listens. A shared socket keeps listening after hs_net_destroy(). */
 int hs_net_listen(struct hs_net *n, int fd, enum hs_listen kind, bool is_shared);
 int hs_net_listen_unix(struct hs_net *n, const char *path, unsigned mode);
-/* Leaves new clients in the kernel's queue. Begin before the reactors run, and wake them after the
- * end. */
-void hs_net_defer_clients(struct hs_net *n, bool defers);
+/* Leaves new clients in the kernel's queue, from the first call until the second. Make the first
+ * call before the reactors run. */
+void hs_net_hold_clients(struct hs_net *n);
+void hs_net_admit_clients(struct hs_net *n);
+/* Makes the reactors end their stop before the deadline. Call before HS_OUT_STOP. Thread-safe. */
+void hs_net_limit_stop(struct hs_net *n, hs_mono deadline);
 /* For a node that stops: accepts no further client, and closes each client once it is idle.
  * Subscribers that have never published stay. Thread-safe. */
 void hs_net_dismiss_clients(struct hs_net *n);

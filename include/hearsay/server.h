@@ -17,6 +17,12 @@ enum hs_exit {
     HS_EXIT_REFUSED, /* by the environment */
 };
 
+/* Starts zeroed. */
+struct hs_thread {
+    pthread_t id;
+    bool is_started;
+};
+
 struct hs_server {
     const struct hs_conf *conf; /* as of the start */
     bool only_checks;           /* --check-config, which has no log */
@@ -60,8 +66,11 @@ int hs_server_fail(const struct hs_server *s, int code, const char *fmt, ...)
 void hs_server_reload_failed(struct hs_commands_reload *outcome, const char *effect,
                              const char *why);
 /* Returns an exit code. */
-int hs_server_start_thread(const struct hs_server *s, pthread_t *thread, const char *name,
+int hs_server_start_thread(const struct hs_server *s, struct hs_thread *thread, const char *name,
                            void *(*run)(void *), void *arg);
+/* Does nothing unless the thread has started. The deadline of the stop bounds the wait, by ending
+ * the process. */
+void hs_server_join_thread(struct hs_thread *thread);
 /* Whether an error of `listen` means that this host lacks the address, its family or its interface.
  * A leading '-' in a directive forgives that. */
 bool hs_server_lacks_address(int err);

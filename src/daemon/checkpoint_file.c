@@ -6,6 +6,7 @@
 #include "daemon_int.h"
 
 #include "hearsay/boot.h"
+#include "hearsay/deadline.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -79,7 +80,8 @@ void daemon_checkpoint_discard(struct daemon *d)
 static int finish_save(struct daemon *d)
 {
     int err = 0;
-    hs_save_wait(d->checkpoint_save, (hs_mono){hs_clock().mono.ms + SAVE_WAIT_MS});
+    hs_save_wait(d->checkpoint_save,
+                 (hs_mono){hs_clock().mono.ms + hs_deadline_share_ms(d->deadline, SAVE_WAIT_MS)});
     if (d->checkpoint_save != NULL && !hs_save_collect(&d->checkpoint_save, &err))
         err = -ETIMEDOUT;
     hs_save_release(d->checkpoint_save);

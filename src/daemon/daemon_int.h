@@ -22,6 +22,7 @@
 
 #include <pthread.h>
 #include <sched.h>
+#include <semaphore.h>
 #include <stdatomic.h>
 #include <sys/stat.h>
 
@@ -57,6 +58,16 @@ struct daemon_inherited { /* from systemd, and not taken over yet */
     int fd;
     char name[DAEMON_SOCKET_NAME_SIZE];
 };
+
+enum { DAEMON_PORTS_MAX = DAEMON_INHERITED_MAX + HS_BIND_MAX }; /* with the bus */
+
+struct daemon_port {
+    int fd;
+    ino_t inode; /* tells the socket from a later descriptor with its number */
+};
+
+/* The longest stop. systemd's unit and the Helm chart each allow at least 5 s more. */
+enum { DAEMON_STOP_MS = 20000 };
 
 enum daemon_stop { DAEMON_ENDS, DAEMON_TERMINATES /* SIGTERM */, DAEMON_RESTARTS /* SIGUSR2 */ };
 
@@ -113,12 +124,9 @@ struct daemon {
     bool skips_pidfile, skips_unixsocket; /* another process uses them */
     struct daemon_file pidfile, unixsocket;
 
-    pthread_t owner_thread, store_thread, events_thread, script_thread, metrics_thread,
-        reactor_threads[HS_REACTORS_MAX];
-    uint32_t reactors_started;
-    bool owner_started, store_started, events_started, script_started, metrics_started;
-    pthread_t join_thread;
-    bool join_started;
+    struct hs_thread owner_thread, store_thread, events_thread, script_thread, metrics_thread,
+        join_thread, reactor_threads[HS_REACTORS_MAX];
+    sem_t owner_stopped;      /* the owner's thread goes on if it also runs the reactor */
     struct hs_wake join_wake; /* while the thread runs */
     uint32_t join_reader;     /* which of the view's it is */
     atomic_bool join_stop;
@@ -134,8 +142,11 @@ struct daemon {
     uint32_t stored_n;
     bool defers_clients; /* they wait at inherited sockets until this member can answer */
     int64_t started_ms, extends_ms; /* mono; the second is the next message of readiness.c */
+    struct daemon_port ports[DAEMON_PORTS_MAX]; /* that systemd does not keep */
+    uint32_t ports_n;
     enum daemon_stop stop;
-    uint32_t grace_ms;   /* of the planned restart that this process has announced, or 0 */
+    hs_mono deadline;    /* of the stop's steps */
+    uint32_t grace_ms;   /* of the planned restart that this process announces, or 0 */
     bool has_checkpoint; /* the file had contents at the start */
     struct hs_save *checkpoint_save;
     atomic_bool has_shutdown; /* a client has sent SHUTDOWN */
@@ -230,7 +241,7 @@ void daemon_lock_stop(const struct daemon *d);
 /* orders.c */
 /* False if the owner thread is stalled. */
 bool daemon_order(struct daemon *d, const struct hs_cmd *cmd);
-/* Waits until a fleet member has announced its leave or its restart. Sets d->grace_ms. */
+/* Waits until a fleet member has announced its leave or its restart. */
 void daemon_leave(struct daemon *d);
 
 /* duplicate_id.c: refuses to be a node that runs elsewhere. */
@@ -254,6 +265,8 @@ int daemon_socket(struct daemon *d, const struct hs_listening *l, bool is_kept);
 void daemon_sockets_release(struct daemon *d);
 /* After a failed start: empties the store, so that clients are refused instead of waiting. */
 void daemon_sockets_abandon(struct daemon *d);
+/* Closes the ports just before an exit that a thread in the kernel may delay. Any thread. */
+void daemon_sockets_close(const struct daemon *d);
 
 /* readiness.c. Both return an exit code. */
 int daemon_serve_clients(struct daemon *d);
@@ -270,9 +283,9 @@ void daemon_enter_sandbox(const struct daemon *d);
 uint32_t daemon_cpus(cpu_set_t *set);
 int daemon_start_threads(struct daemon *d);
 int daemon_start_metrics(struct daemon *d);
-/* The owner first, since it tells the reactors to stop; the store last, since
- * it writes what the owner left. */
-void daemon_stop_threads(struct daemon *d);
+
+/* stop.c: everything from a request to stop, or a failed start, to the exit with `code`. */
+void daemon_stop(struct daemon *d, int code);
 
 /* join.c: `reader` of the published view is its own. Stop it before the other threads. */
 int daemon_join_start(struct daemon *d, uint32_t reader);

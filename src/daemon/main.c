@@ -93,7 +93,8 @@ static int serve(struct daemon *d)
         hs_commands_set_join_error(d->admin, "no seed has answered yet");
     daemon_drop_privileges(d);
     daemon_enter_sandbox(d);
-    hs_net_defer_clients(d->net, d->defers_clients);
+    if (d->defers_clients)
+        hs_net_hold_clients(d->net);
     d->started_ms = hs_clock().mono.ms;
     int code = daemon_start_threads(d);
     if (code == DAEMON_OK)
@@ -113,13 +114,7 @@ static int serve(struct daemon *d)
         code = daemon_signals_wait(d);
         daemon_supervise_stopping(&d->conf);
     }
-    daemon_signals_last();
-    daemon_lock_stop(d);
-    daemon_plugins_stop(d, HS_STOP_BEGIN);
-    daemon_leave(d);
-    daemon_join_stop(d);
-    daemon_plugins_stop(d, HS_STOP_FINISH);
-    daemon_stop_threads(d);
+    daemon_stop(d, code);
     return code;
 }
 
@@ -149,13 +144,10 @@ int main(int argc, char **argv)
     if (code == DAEMON_OK)
         code = daemon_plugins_start(&d, HS_START_LOAD);
     if (code == DAEMON_OK)
-        code = serve(&d);
-    if (code != DAEMON_OK)
-        daemon_sockets_abandon(&d);
+        return serve(&d);
+    daemon_sockets_abandon(&d);
     daemon_demolish(&d);
     daemon_report(&d, code);
-    if (code == DAEMON_OK)
-        hs_log(HS_LOG_WARNING, "hearsayd is now ready to exit, bye bye...");
     hs_log_flush();
     return code;
 }

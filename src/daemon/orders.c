@@ -1,9 +1,14 @@
 /* orders.c - the main thread's commands to the owner thread. */
 #include "daemon_int.h"
 
+#include "hearsay/deadline.h"
+
 #include <time.h>
 
-enum { WAIT_MS = 14000, STEP_NS = 5000000 }; /* a leave takes at most 12 s */
+enum {
+    STALL_MS = 14000, /* an owner that takes no order for this long counts as stalled */
+    STEP_NS = 5000000,
+};
 
 static bool sleep_before(int64_t until_ms)
 {
@@ -11,38 +16,31 @@ static bool sleep_before(int64_t until_ms)
     return hs_clock().mono.ms < until_ms;
 }
 
-bool daemon_order(struct daemon *d, const struct hs_cmd *cmd)
+static bool order_before(struct daemon *d, const struct hs_cmd *cmd, int64_t until_ms)
 {
-    int64_t until_ms = hs_clock().mono.ms + WAIT_MS;
     while (!hs_owner_order(d->owner, cmd))
         if (!sleep_before(until_ms))
             return false;
     return true;
 }
 
-/* CONFIG SET may have changed the settings. */
-static struct hs_cmd last_command(struct daemon *d)
+bool daemon_order(struct daemon *d, const struct hs_cmd *cmd)
 {
-    const struct hs_published *view = hs_snapshot_begin(d->snapshot, daemon_reader(d, READER_MAIN));
-    struct hs_cmd restart = {.type = HS_CMD_RESTART,
-                             .grace_ms = view->conf.restart_grace_ms,
-                             .leaves_after_grace = d->stop == DAEMON_TERMINATES};
-    bool restarts = d->stop == DAEMON_RESTARTS ||
-                    (d->stop == DAEMON_TERMINATES && view->conf.restart_on_terminate);
-    hs_snapshot_end(d->snapshot, daemon_reader(d, READER_MAIN));
-    return restarts ? restart : (struct hs_cmd){.type = HS_CMD_LEAVE, .is_stopping = true};
+    return order_before(d, cmd, hs_clock().mono.ms + STALL_MS);
 }
 
 void daemon_leave(struct daemon *d)
 {
-    if (!hs_conf_is_fleet(&d->conf) || !d->owner_started)
+    if (!hs_conf_is_fleet(&d->conf) || !d->owner_thread.is_started)
         return;
     hs_net_dismiss_clients(d->net);
-    struct hs_cmd cmd = last_command(d);
-    int64_t until_ms = hs_clock().mono.ms + WAIT_MS;
+    struct hs_cmd leave = {.type = HS_CMD_LEAVE, .is_stopping = true};
+    struct hs_cmd restart = {.type = HS_CMD_RESTART,
+                             .grace_ms = d->grace_ms,
+                             .leaves_after_grace = d->stop == DAEMON_TERMINATES};
+    int64_t until_ms = hs_clock().mono.ms + hs_deadline_share_ms(d->deadline, INT64_MAX);
     uint32_t leaves_n = hs_owner_leaves(d->owner);
-    bool waits = daemon_order(d, &cmd);
+    bool waits = order_before(d, d->grace_ms != 0 ? &restart : &leave, until_ms);
     while (waits && hs_owner_leaves(d->owner) == leaves_n)
         waits = sleep_before(until_ms);
-    d->grace_ms = cmd.type == HS_CMD_RESTART ? (uint32_t)cmd.grace_ms : 0;
 }

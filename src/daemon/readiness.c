@@ -30,11 +30,7 @@ int daemon_serve_clients(struct daemon *d)
 {
     int code = daemon_start_metrics(d);
 
-    if (d->defers_clients) {
-        hs_net_defer_clients(d->net, false);
-        for (uint32_t r = 0; r < d->reactors_n; r++)
-            hs_net_wake(d->net, r);
-    }
+    hs_net_admit_clients(d->net);
     code = code == DAEMON_OK ? daemon_plugins_start(d, HS_START_SERVE) : code;
     d->defers_clients = false;
     return code;

@@ -18,8 +18,8 @@ enum {
     FIRST_FD = 3, /* of LISTEN_FDS */
     /* The kernel takes a killed process's io_uring apart a moment after the exit, and systemd
      * closes a released socket a moment after the request. The port is in use until then. */
-    LINGER_MS = 2000,
-    LINGER_STEP_MS = 20,
+    BIND_RETRY_MS = 2000,
+    BIND_STEP_MS = 20,
 };
 
 static long number_in(const char *variable)
@@ -116,6 +116,14 @@ static int take_over(struct daemon *d, const struct hs_listening *l, const char 
     return -1;
 }
 
+/* Returns 0 unless the descriptor is a socket. */
+static ino_t inode_of(int fd)
+{
+    struct stat st;
+
+    return fstat(fd, &st) == 0 && S_ISSOCK(st.st_mode) ? st.st_ino : 0;
+}
+
 int daemon_socket(struct daemon *d, const struct hs_listening *l, bool is_kept)
 {
     char name[DAEMON_SOCKET_NAME_SIZE];
@@ -125,14 +133,28 @@ int daemon_socket(struct daemon *d, const struct hs_listening *l, bool is_kept)
 
     if (fd >= 0)
         return fd;
-    for (int ms = 0; (fd = hs_socket_listen(l)) == -EADDRINUSE && ms < LINGER_MS;
-         ms += LINGER_STEP_MS) {
+    for (int ms = 0; (fd = hs_socket_listen(l)) == -EADDRINUSE && ms < BIND_RETRY_MS;
+         ms += BIND_STEP_MS) {
         release_port(d, l->port);
-        nanosleep(&(struct timespec){.tv_nsec = LINGER_STEP_MS * 1000000L}, NULL);
+        nanosleep(&(struct timespec){.tv_nsec = BIND_STEP_MS * 1000000L}, NULL);
     }
     if (fd >= 0 && is_kept) {
         daemon_supervise_store(fd, name);
         note_stored(d, name);
+    } else if (fd >= 0) {
+        HS_ASSERT(d->ports_n < DAEMON_PORTS_MAX);
+        d->ports[d->ports_n++] = (struct daemon_port){fd, inode_of(fd)};
     }
     return fd;
+}
+
+/* An io_uring keeps a listener open after close(2), so the shutdown is needed too. */
+void daemon_sockets_close(const struct daemon *d)
+{
+    for (const struct daemon_port *p = d->ports; p < d->ports + d->ports_n; p++) {
+        if (inode_of(p->fd) != p->inode)
+            continue;
+        shutdown(p->fd, SHUT_RDWR);
+        close(p->fd);
+    }
 }

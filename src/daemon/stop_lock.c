@@ -13,7 +13,8 @@
 #include <string.h>
 #include <time.h>
 
-enum { WAIT_MS = 30000, STEP_NS = 5000000 }; /* a leave alone takes up to 12 s */
+enum { WAIT_MS = 30000, STEP_NS = 5000000 };
+_Static_assert((int)WAIT_MS > (int)DAEMON_STOP_MS, "a start outwaits every stop");
 
 static struct flock lock_of(const struct daemon *d, short type)
 {

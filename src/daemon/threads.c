@@ -1,5 +1,6 @@
 /* threads.c - one thread per reactor, one for the owner, one for the disk, and
- * those that the configuration wants. An inline reactor shares the owner's thread.
+ * those that the configuration wants. stop.c ends them. An inline reactor shares the owner's
+ * thread.
  *
  * With cpu-pinning the owner has the first CPU this process may use, and the
  * reactors the following ones, in turn if there are fewer.
@@ -8,12 +9,7 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
-
-/* A host that stops hundreds of processes at once leaves each little time: of 290 on two
- * busy cores dozens needed more than 5 s. Half of what our systemd unit allows. */
-enum { REACTOR_STOP_S = 15, JOIN_STEP_NS = 2000000 };
 
 struct reactor_arg {
     struct daemon *d;
@@ -60,16 +56,19 @@ static void *run_owner(void *p)
     struct daemon *d = p;
     d->owner_tid = gettid();
     hs_owner_run(d->owner);
+    sem_post(&d->owner_stopped);
     return NULL;
 }
 
 static void *run_owner_and_reactor(void *p)
 {
     struct daemon *d = p;
-    if (!hs_reactor_open(d->net, 0))
-        return NULL;
-    hs_owner_run(d->owner);
-    hs_reactor_finish(d->net, 0);
+    bool is_open = hs_reactor_open(d->net, 0);
+    if (is_open)
+        hs_owner_run(d->owner);
+    sem_post(&d->owner_stopped);
+    if (is_open)
+        hs_reactor_finish(d->net, 0);
     return NULL;
 }
 
@@ -110,9 +109,8 @@ static int start_reactor(struct daemon *d, uint32_t r)
         hs_free(arg);
         return code;
     }
-    d->reactors_started++;
     if (d->conf.cpu_pinning)
-        pin(d->reactor_threads[r], r + 1);
+        pin(d->reactor_threads[r].id, r + 1);
     return DAEMON_OK;
 }
 
@@ -142,14 +140,14 @@ static int start_reactors(struct daemon *d)
 static int start_owner(struct daemon *d)
 {
     bool is_inline = d->conf.inline_reactor;
+    sem_init(&d->owner_stopped, 0, 0);
     int code = is_inline
                    ? hs_server_start_thread(&d->server, &d->owner_thread, "owner",
                                             run_owner_and_reactor, d)
                    : hs_server_start_thread(&d->server, &d->owner_thread, "owner", run_owner, d);
-    d->owner_started = code == DAEMON_OK;
-    if (d->owner_started && d->conf.cpu_pinning)
-        pin(d->owner_thread, 0);
-    return d->owner_started && is_inline ? await_reactors(d) : code;
+    if (code == DAEMON_OK && d->conf.cpu_pinning)
+        pin(d->owner_thread.id, 0);
+    return code == DAEMON_OK && is_inline ? await_reactors(d) : code;
 }
 
 int daemon_start_threads(struct daemon *d)
@@ -159,17 +157,13 @@ int daemon_start_threads(struct daemon *d)
         return daemon_fail(d, DAEMON_REFUSED, "Cannot start the thread 'log': %s.",
                            strerror(-log_err));
     int code = hs_server_start_thread(&d->server, &d->store_thread, "store", run_store, d->store);
-    d->store_started = code == DAEMON_OK;
     if (code == DAEMON_OK && !d->conf.inline_reactor)
         code = start_reactors(d);
-    if (code == DAEMON_OK) {
+    if (code == DAEMON_OK)
         code = hs_server_start_thread(&d->server, &d->events_thread, "watch", run_watch, d->watch);
-        d->events_started = code == DAEMON_OK;
-    }
     if (code == DAEMON_OK && d->script != NULL) {
         code =
             hs_server_start_thread(&d->server, &d->script_thread, "script", run_script, d->script);
-        d->script_started = code == DAEMON_OK;
     }
     if (code != DAEMON_OK)
         return code;
@@ -185,89 +179,6 @@ int daemon_start_metrics(struct daemon *d)
 {
     if (d->metrics == NULL)
         return DAEMON_OK;
-    int code =
-        hs_server_start_thread(&d->server, &d->metrics_thread, "metrics", run_metrics, d->metrics);
-    d->metrics_started = code == DAEMON_OK;
-    return code;
-}
-
-/* By the monotonic clock, which pthread_timedjoin_np() does not know; thread sanitizers do
- * not know pthread_clockjoin_np(). */
-static bool join_until(pthread_t thread, int64_t until_ms)
-{
-    while (pthread_tryjoin_np(thread, NULL) != 0) {
-        if (hs_clock().mono.ms >= until_ms)
-            return false;
-        nanosleep(&(struct timespec){.tv_nsec = JOIN_STEP_NS}, NULL);
-    }
-    return true;
-}
-
-/* A reactor that hangs must not keep the state off the disk, nor the process
- * alive; what it holds cannot be freed then. */
-static bool join_reactors(struct daemon *d)
-{
-    int64_t until_ms = hs_clock().mono.ms + REACTOR_STOP_S * INT64_C(1000);
-    bool all = true;
-    for (uint32_t r = 0; r < d->reactors_started; r++)
-        all = join_until(d->reactor_threads[r], until_ms) && all;
-    return all;
-}
-
-static void stop_watch(struct daemon *d)
-{
-    if (d->events_started) {
-        hs_events_stop(d->watch);
-        pthread_join(d->events_thread, NULL);
-    }
-    if (d->script_started) {
-        hs_script_stop(d->script);
-        pthread_join(d->script_thread, NULL);
-    }
-}
-
-/* A fleet member does not wait for a hanging disk. The thread still uses the store, so nothing can
- * be freed. */
-static void stop_store(struct daemon *d)
-{
-    hs_store_stop(d->store);
-    while (!join_until(d->store_thread, hs_clock().mono.ms + 100)) {
-        if (!hs_store_hangs(d->store))
-            continue;
-        hs_log(HS_LOG_WARNING, "The disk does not respond, so this member stops without saving.");
-        daemon_remove_files(d);
-        hs_log_flush();
-        _exit(DAEMON_OK);
-    }
-}
-
-void daemon_stop_threads(struct daemon *d)
-{
-    bool stopped = true;
-    if (d->metrics_started) {
-        hs_http_stop(d->metrics);
-        pthread_join(d->metrics_thread, NULL);
-    }
-    if (d->owner != NULL && d->reactors_started > 0 && !d->owner_started) {
-        /* The owner alone can tell reactors to stop: it runs here, just for that. */
-        hs_owner_stop(d->owner);
-        hs_owner_run(d->owner);
-    } else if (d->owner_started) {
-        hs_net_dismiss_clients(d->net);
-        hs_owner_stop(d->owner);
-        pthread_join(d->owner_thread, NULL);
-    }
-    daemon_checkpoint_save(d);
-    daemon_plugins_stop(d, HS_STOP_JOIN);
-    stop_watch(d);
-    stopped = join_reactors(d);
-    if (d->store_started)
-        stop_store(d);
-    if (!stopped) {
-        hs_log(HS_LOG_WARNING, "A reactor did not stop within %d s. The state was saved.",
-               REACTOR_STOP_S);
-        daemon_remove_files(d);
-        hs_log_flush();
-        _exit(DAEMON_BROKEN);
-    }
+    return hs_server_start_thread(&d->server, &d->metrics_thread, "metrics", run_metrics,
+                                  d->metrics);
 }

@@ -29,7 +29,7 @@ void hs_server_reload_failed(struct hs_commands_reload *outcome, const char *eff
                  why);
 }
 
-int hs_server_start_thread(const struct hs_server *s, pthread_t *thread, const char *name,
+int hs_server_start_thread(const struct hs_server *s, struct hs_thread *thread, const char *name,
                            void *(*run)(void *), void *arg)
 {
     /* It inherits the name. Another thread's is a file under /proc, which a
@@ -37,12 +37,20 @@ int hs_server_start_thread(const struct hs_server *s, pthread_t *thread, const c
     char own[16];
     pthread_getname_np(pthread_self(), own, sizeof(own));
     pthread_setname_np(pthread_self(), name);
-    int err = pthread_create(thread, NULL, run, arg);
+    int err = pthread_create(&thread->id, NULL, run, arg);
+    thread->is_started = err == 0;
     pthread_setname_np(pthread_self(), own);
     if (err != 0)
         return hs_server_fail(s, HS_EXIT_REFUSED, "Cannot start the thread '%s': %s.", name,
                               strerror(err));
     return HS_EXIT_OK;
+}
+
+void hs_server_join_thread(struct hs_thread *thread)
+{
+    if (thread->is_started)
+        pthread_join(thread->id, NULL);
+    thread->is_started = false;
 }
 
 uint32_t hs_server_readers(struct hs_server *s, uint32_t n)

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # test: group=waiting load=50 jobs=quick,asan,tsan-nightly
 """broadcast-linger between real members."""
+import contextlib
 import itertools
 import re
 import signal
@@ -16,9 +17,9 @@ def lingered(node):
 
 
 class Linger(FleetCase):
-    def pair(self):
+    def pair(self, kind="--fleet"):
         """A member, its client, and a subscriber on another member."""
-        reader, node = self.cluster(2, "--fleet", "linger")
+        reader, node = self.cluster(2, kind, "linger")
         inbox, out = self.enterContext(reader.client()), self.enterContext(node.client())
         inbox.call("SUBSCRIBE", "c")
         return node, out, inbox
@@ -39,21 +40,31 @@ class Linger(FleetCase):
             self.assertEqual(int(inbox.read()[2]), i)
         self.assertEqual(lingered(node), 0)
 
+    def assert_a_stop_sends_what_waits(self, how, *args):
+        node, out, inbox = self.pair(*args)
+        numbers = itertools.count()
+        for _ in lib.during(0.3, 0.001):
+            out.call("PUBLISH", "c", next(numbers))
+        self.assertEqual(lingered(node), 0)
+        self.assertEqual(node.call("CONFIG", "SET", "broadcast-linger", "100ms"), "OK")
+        lib.wait_until(lambda: out.call("PUBLISH", "c", next(numbers)) or lingered(node) > 0,
+                       self.patience_s, node.log_tail, pause_s=0.001)
+        for _ in range(20):
+            out.call("PUBLISH", "c", next(numbers))
+        self.assertEqual(node.stop(how), 0)
+        n = next(numbers)
+        received = []
+        with contextlib.suppress(TimeoutError):
+            while len(received) < n:
+                received.append(int(inbox.read()[2]))
+        self.assertEqual(received, [*range(n)])
+
     def test_the_setting_is_live_and_a_stop_sends_what_waits(self):
         for how in signal.SIGTERM, signal.SIGUSR2:
-            node, out, inbox = self.pair()
-            numbers = itertools.count()
-            for _ in lib.during(0.3, 0.001):
-                out.call("PUBLISH", "c", next(numbers))
-            self.assertEqual(lingered(node), 0)
-            self.assertEqual(node.call("CONFIG", "SET", "broadcast-linger", "100ms"), "OK")
-            lib.wait_until(lambda: out.call("PUBLISH", "c", next(numbers)) or lingered(node) > 0,
-                           self.patience_s, node.log_tail, pause_s=0.001)
-            for _ in range(20):
-                out.call("PUBLISH", "c", next(numbers))
-            self.assertEqual(node.stop(how), 0)
-            n = next(numbers)
-            self.assertEqual([int(inbox.read()[2]) for _ in range(n)], [*range(n)])
+            self.assert_a_stop_sends_what_waits(how)
+
+    def test_a_stop_outside_a_fleet_sends_what_waits(self):
+        self.assert_a_stop_sends_what_waits(signal.SIGTERM, "--cluster-name")
 
 
 if __name__ == "__main__":

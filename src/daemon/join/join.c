@@ -175,7 +175,6 @@ static void *run(void *p)
 {
     struct join *j = p;
     struct daemon *d = j->d;
-    pthread_setname_np(pthread_self(), "join");
     j->asker.conf = &d->conf;
     j->asker.stop = &d->join_stop;
     j->asker.source_ip = daemon_source_address(d);
@@ -208,21 +207,23 @@ int daemon_join_start(struct daemon *d, uint32_t reader)
         return daemon_fail(d, DAEMON_REFUSED, "Cannot start the thread 'join': no memory.");
     j->d = d;
     int err = -hs_wake_init(&d->join_wake);
-    if (err == 0 && (err = pthread_create(&d->join_thread, NULL, run, j)) != 0)
-        hs_wake_fini(&d->join_wake);
-    d->join_started = err == 0;
-    if (err == 0)
+    int code = err == 0 ? hs_server_start_thread(&d->server, &d->join_thread, "join", run, j)
+                        : daemon_fail(d, DAEMON_REFUSED, "Cannot start the thread 'join': %s.",
+                                      strerror(err));
+    if (code == DAEMON_OK)
         return DAEMON_OK;
+    if (err == 0)
+        hs_wake_fini(&d->join_wake);
     hs_free(j);
-    return daemon_fail(d, DAEMON_REFUSED, "Cannot start the thread 'join': %s.", strerror(err));
+    return code;
 }
 
 void daemon_join_stop(struct daemon *d)
 {
-    if (!d->join_started)
+    if (!d->join_thread.is_started)
         return;
     atomic_store(&d->join_stop, true);
     hs_wake_force(&d->join_wake);
-    pthread_join(d->join_thread, NULL);
+    hs_server_join_thread(&d->join_thread);
     hs_wake_fini(&d->join_wake);
 }

@@ -20,8 +20,7 @@ extern struct discovery {
     struct hs_checks *checks; /* NULL until the node has a service, or may get one */
     _Atomic(struct hs_checks *) running_checks; /* `checks`, for other threads */
     uint32_t checks_reader;
-    pthread_t checks_thread, consul_thread, dns_threads[HS_DNS_THREADS_MAX];
-    bool checks_started, consul_started;
+    struct hs_thread checks_thread, consul_thread, dns_threads[HS_DNS_THREADS_MAX];
     uint32_t dns_threads_n;
 } discovery;
 

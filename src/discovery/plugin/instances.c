@@ -36,10 +36,9 @@ static bool create_checks(struct hs_server *s)
 static bool start_checks(struct hs_server *s)
 {
     atomic_store(&discovery.running_checks, discovery.checks);
-    discovery.checks_started = discovery.checks_started ||
-                               hs_server_start_thread(s, &discovery.checks_thread, "checks",
-                                                      run_checks, discovery.checks) == HS_EXIT_OK;
-    return discovery.checks_started;
+    return discovery.checks_thread.is_started ||
+           hs_server_start_thread(s, &discovery.checks_thread, "checks", run_checks,
+                                  discovery.checks) == HS_EXIT_OK;
 }
 
 static struct hs_registry_change load(const struct hs_conf_services *services)

@@ -32,7 +32,6 @@ static int serve(struct hs_server *s)
     if (code == HS_EXIT_OK && discovery.consul != NULL) {
         code = hs_server_start_thread(s, &discovery.consul_thread, "consul", run_consul,
                                       discovery.consul);
-        discovery.consul_started = code == HS_EXIT_OK;
     }
     return code;
 }
@@ -46,18 +45,18 @@ static void begin_stop(struct hs_server *s)
 
 static void stop(struct hs_server *s)
 {
-    if (discovery.consul_started) {
+    if (discovery.consul_thread.is_started) {
         hs_consul_stop(discovery.consul);
-        pthread_join(discovery.consul_thread, NULL);
+        hs_server_join_thread(&discovery.consul_thread);
     }
-    if (discovery.checks_started) {
+    if (discovery.checks_thread.is_started) {
         hs_checks_stop(discovery.checks, s->restarts);
-        pthread_join(discovery.checks_thread, NULL);
+        hs_server_join_thread(&discovery.checks_thread);
     }
     if (discovery.dns_threads_n > 0)
         hs_dns_stop(discovery.dns);
     for (uint32_t i = 0; i < discovery.dns_threads_n; i++)
-        pthread_join(discovery.dns_threads[i], NULL);
+        hs_server_join_thread(&discovery.dns_threads[i]);
 }
 
 static void close_all(struct hs_server *s)

@@ -4,8 +4,7 @@
 #include <string.h>
 #include <time.h>
 
-static pthread_t guard_thread, monitor_thread;
-static bool guard_started, monitor_started;
+static struct hs_thread guard_thread, monitor_thread;
 
 static void *run_guard(void *p)
 {
@@ -22,14 +21,11 @@ static void *run_monitor(void *p)
 static int start_threads(struct hs_server *s)
 {
     int code = HS_EXIT_OK;
-    if (hs_failover.guard != NULL) {
+    if (hs_failover.guard != NULL)
         code = hs_server_start_thread(s, &guard_thread, "guard", run_guard, hs_failover.guard);
-        guard_started = code == HS_EXIT_OK;
-    }
     if (code == HS_EXIT_OK && hs_failover.monitor != NULL) {
         code =
             hs_server_start_thread(s, &monitor_thread, "monitor", run_monitor, hs_failover.monitor);
-        monitor_started = code == HS_EXIT_OK;
     }
     int err =
         code == HS_EXIT_OK && hs_failover.agent != NULL ? hs_agent_start(hs_failover.agent) : 0;
@@ -45,7 +41,7 @@ static void finish(struct hs_server *s)
     (void)s;
     if (hs_failover.agent != NULL)
         hs_agent_stop(hs_failover.agent);
-    if (guard_started)
+    if (guard_thread.is_started)
         nanosleep(&(struct timespec){.tv_nsec = hs_guard_io_leave(hs_failover.guard) * 1000000},
                   NULL);
 }
@@ -53,13 +49,13 @@ static void finish(struct hs_server *s)
 static void join_threads(struct hs_server *s)
 {
     (void)s;
-    if (monitor_started) {
+    if (monitor_thread.is_started) {
         hs_monitor_stop(hs_failover.monitor);
-        pthread_join(monitor_thread, NULL);
+        hs_server_join_thread(&monitor_thread);
     }
-    if (guard_started) {
+    if (guard_thread.is_started) {
         hs_guard_io_stop(hs_failover.guard);
-        pthread_join(guard_thread, NULL);
+        hs_server_join_thread(&guard_thread);
     }
 }
 

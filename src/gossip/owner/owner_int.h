@@ -264,6 +264,7 @@ struct hs_owner {
     atomic_int order_state;
     _Atomic uint32_t leaves_n; /* times that this node has left its fleet */
     atomic_bool stop;
+    _Atomic int64_t deadline_ms;  /* of the stop, or 0 */
     atomic_int_least64_t beat_ms; /* ticked_at, for other threads */
 };
 

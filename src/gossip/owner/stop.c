@@ -5,7 +5,16 @@
  */
 #include "owner_int.h"
 
+#include "hearsay/deadline.h"
+
 #include <unistd.h>
+
+static int64_t wait_ms_of(const struct hs_owner *o, int64_t own_limit_ms)
+{
+    hs_mono deadline = {atomic_load(&o->deadline_ms)};
+
+    return deadline.ms != 0 ? hs_deadline_share_ms(deadline, own_limit_ms) : own_limit_ms;
+}
 
 static void refuse(struct owner_port *p, struct hs_request *req)
 {
@@ -64,7 +73,8 @@ static bool is_settled(struct hs_owner *o)
 
 void owner_flush_stream(struct hs_owner *o)
 {
-    int64_t until = hs_clock_ns() + OWNER_FLUSH_MS * OWNER_NS_PER_MS;
+    int64_t wait_ms = wait_ms_of(o, OWNER_FLUSH_MS);
+    int64_t until = hs_clock_ns() + wait_ms * OWNER_NS_PER_MS;
 
     if (hs_core_is_flushed(o->core))
         return;
@@ -80,14 +90,14 @@ void owner_flush_stream(struct hs_owner *o)
         hs_log(HS_LOG_WARNING,
                "Other nodes did not confirm the last published messages within %d ms. Their "
                "subscribers may miss those messages.",
-               OWNER_FLUSH_MS);
+               (int)wait_ms);
 }
 
 void owner_wind_down(struct hs_owner *o)
 {
     owner_save_last(o);
     answer_all(o);
-    int64_t until = hs_clock_ns() + OWNER_STOP_MS * OWNER_NS_PER_MS;
+    int64_t until = hs_clock_ns() + wait_ms_of(o, OWNER_STOP_MS) * OWNER_NS_PER_MS;
     for (;;) {
         bool late = hs_clock_ns() >= until;
         owner_deliveries_announce(o);
@@ -107,6 +117,11 @@ void owner_wind_down(struct hs_owner *o)
             return;
         owner_await_reactors(o);
     }
+}
+
+void hs_owner_limit_stop(struct hs_owner *o, hs_mono deadline)
+{
+    atomic_store(&o->deadline_ms, deadline.ms);
 }
 
 void hs_owner_stop(struct hs_owner *o)

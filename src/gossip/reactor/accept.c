@@ -20,8 +20,7 @@
 
 static bool is_ours(const struct hs_reactor *r, const struct listener *l)
 {
-    return r->ix == 0 && (l->kind == HS_LISTEN_BUS ||
-                          !(r->is_dismissing || atomic_load(&r->net->defers_clients)));
+    return r->ix == 0 && (l->kind == HS_LISTEN_BUS || r->phase == PHASE_RUNNING);
 }
 
 void accept_arm_due(struct hs_reactor *r)
@@ -38,6 +37,20 @@ bool accept_waits(const struct hs_reactor *r)
         if (!r->accept_armed[i] && is_ours(r, &r->net->listeners[i]))
             return true;
     return false;
+}
+
+/* A shared socket queues new clients for the next process. Any other socket refuses them. */
+void accept_end_clients(struct hs_reactor *r)
+{
+    for (uint32_t i = 0; i < r->net->listeners_n; i++) {
+        const struct listener *l = &r->net->listeners[i];
+        if (l->kind == HS_LISTEN_BUS)
+            continue;
+        if (r->accept_armed[i])
+            r->io->stop_accept(r, i);
+        if (!l->is_shared)
+            shutdown(l->fd, SHUT_RDWR);
+    }
 }
 
 static void refuse(struct hs_reactor *r, int fd)
@@ -77,7 +90,7 @@ static void offer(struct hs_reactor *r, int fd, enum hs_listen kind)
 static void take(struct hs_reactor *r, int fd, enum hs_listen kind)
 {
     count_add(r->counts, COUNT_accepted, 1);
-    if (r->phase != RUNNING || r->pending_n >= PENDING_GATE)
+    if (r->phase >= PHASE_FLUSHING || r->pending_n >= PENDING_GATE)
         refuse(r, fd);
     else if (kind == HS_LISTEN_BUS)
         offer(r, fd, kind);
@@ -94,7 +107,7 @@ void accept_done(struct hs_reactor *r, uint32_t listener, int res, bool more)
         return;
     }
     if (!is_ours(r, &r->net->listeners[listener]))
-        return; /* dismissal.c has ended the accept */
+        return; /* accept_end_clients() has ended the accept */
     if (res == -ECONNABORTED || res == -EINTR || res == -EPROTO)
         return; /* only this connection failed, so no back-off is needed */
     count_add(r->counts, COUNT_accept_errors, 1);
@@ -135,7 +148,7 @@ static void forget_client(struct hs_reactor *r, const struct arrival *a)
 
 static void open_client(struct hs_reactor *r, const struct arrival *a)
 {
-    if (r->phase != RUNNING) {
+    if (r->phase >= PHASE_FLUSHING) {
         atomic_fetch_sub(&r->assigned_n, 1);
         forget_client(r, a);
         refuse(r, a->fd);
@@ -229,7 +242,7 @@ void accept_adopt(struct hs_reactor *r, int fd, enum hs_listen kind)
     hs_ix address = HS_NIL;
     enum address_result result = ADDRESS_OK;
 
-    if (r->phase != RUNNING) {
+    if (r->phase >= PHASE_FLUSHING) {
         refuse(r, fd);
         return;
     }

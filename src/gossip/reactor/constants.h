@@ -32,9 +32,6 @@ enum {
     PENDING_GATE = 256,     /* length of `pending` at which new connections are refused */
     LISTENERS_MAX = 64,
     ACCEPT_BACKOFF_MS = 1000, /* pause in accepting when descriptors or memory run out */
-    STOP_FLUSH_MS = 1000,     /* at shutdown: time limit for sending replies */
-    STOP_BUSY_MS = 8000,      /* the same while sockets have room */
-    STOP_CLOSE_MS = 1000,     /* at shutdown: time limit for pending I/O to complete */
     WAIT_MIN_MS = 250,        /* lower bound of an idle reactor's sleep */
     WAIT_TIMEOUT_PART = 8,    /* an idle reactor wakes this many times per node timeout */
     BLOCK_WAIT_MS = 100,      /* how long a large frame waits for the owner to free memory */

@@ -8,6 +8,7 @@
 void accept_arm_due(struct hs_reactor *r);
 /* Whether any listener of this reactor has no accept pending. */
 bool accept_waits(const struct hs_reactor *r);
+void accept_end_clients(struct hs_reactor *r);
 /* `res` is a descriptor or a negative errno. `more` means that the accept stays armed. */
 void accept_done(struct hs_reactor *r, uint32_t listener, int res, bool more);
 void accept_adopt(struct hs_reactor *r, int fd, enum hs_listen kind);
@@ -28,6 +29,12 @@ void send_expire(struct hs_reactor *r);
 void recv_resume(struct hs_reactor *r);
 void client_reply(struct hs_reactor *r, const struct hs_out_reply *out);
 struct recv_plan recv_wanted(struct hs_reactor *r, struct conn *c);
+
+/* ---- phases.c ---- */
+/* Has no effect if a later phase is already ordered. Any thread. */
+void phase_order(struct hs_reactor *r, enum phase phase);
+/* Call once per iteration. Returns false once the loop may exit. */
+bool phase_review(struct hs_reactor *r);
 
 /* ---- flush.c ---- */
 void flush_all(struct hs_reactor *r);

@@ -79,7 +79,7 @@ void flush_all(struct hs_reactor *r)
     flush_control(r);
     flush_bulk(r);
     flush_control(r); /* handle sends that completed synchronously, which saves an iteration */
-    linger_review(r);
+    coalescing_review(r);
     for (int q = 0; q < conn_queues_served(r); q++)
         flush_clients(r, &r->client_queues[q], q == QUEUE_PUSHES ? PUSHES_NS : QUEUE_NS);
 }

@@ -25,16 +25,10 @@ static void take_frames(struct hs_reactor *r)
     }
 }
 
-static void set_phase(struct hs_reactor *r, enum phase phase)
-{
-    r->phase = phase;
-    r->phase_ms = r->now_ms;
-}
-
 static void take_reply(struct hs_reactor *r, const struct hs_out_reply *reply)
 {
     client_memory_request(r, reply->request, false);
-    linger_count(r, reply->request, false);
+    coalescing_count(r, reply->request, false);
     client_reply(r, reply);
 }
 
@@ -80,8 +74,7 @@ static void take_entry(struct hs_reactor *r, const struct hs_out *out)
             r->net->ops.changed(r->net->ops.ctx, r->ix);
         break;
     case HS_OUT_STOP:
-        if (r->phase == RUNNING)
-            set_phase(r, STOPPING);
+        phase_order(r, PHASE_FLUSHING);
         break;
     }
 }
@@ -133,39 +126,6 @@ static void wake_owner(struct hs_reactor *r)
     r->unannounced_n = 0;
 }
 
-static void for_each_conn(struct hs_reactor *r, void (*f)(struct hs_reactor *, struct conn *))
-{
-    for (uint32_t i = 0; i < r->net->conf.conns_max && r->conns_n > 0; i++)
-        if (r->conns[i].kind != CONN_FREE)
-            f(r, &r->conns[i]);
-}
-
-static void end_when_sent(struct hs_reactor *r, struct conn *c)
-{
-    if (c->life == LIFE_CLOSING)
-        return;
-    if (c->kind == CONN_DIALING) {
-        conn_close(r, c, ECONNABORTED);
-        return;
-    }
-    if (c->kind == CONN_BUS) {
-        conn_drain_link(r, c);
-        return;
-    }
-    if (conn_has_session(c))
-        client_socket_hand_over(r, c);
-    client_end(r, c, END_STOP);
-    conn_want_flush(r, c); /* the socket of a client that was already draining has more room now */
-}
-
-static void end_now(struct hs_reactor *r, struct conn *c)
-{
-    if (c->kind == CONN_CLIENT)
-        client_end(r, c, END_STOP_OVER);
-    else
-        conn_close(r, c, ECONNABORTED);
-}
-
 /* Frees a connection after the I/O back end has closed, when no completion can arrive. */
 static void abandon(struct hs_reactor *r, struct conn *c)
 {
@@ -176,32 +136,6 @@ static void abandon(struct hs_reactor *r, struct conn *c)
     } else {
         conn_close(r, c, ECONNABORTED);
     }
-}
-
-/* A queued client waits for this reactor, which can need seconds to fill all sockets. */
-static bool is_flush_over(const struct hs_reactor *r)
-{
-    return r->now_ms - r->phase_ms >= (conn_queued_clients(r) > 0 ? STOP_BUSY_MS : STOP_FLUSH_MS);
-}
-
-/* Advances the shutdown. Returns true when the loop may exit. */
-static bool stop_progress(struct hs_reactor *r)
-{
-    if (r->phase == STOPPING) {
-        for_each_conn(r, end_when_sent);
-        set_phase(r, FLUSHING);
-    }
-    if (r->phase == FLUSHING && is_flush_over(r)) {
-        uint32_t behind_n = r->stalled.n + conn_queued_clients(r);
-        if (behind_n > 0)
-            hs_log(HS_LOG_WARNING,
-                   "%u client(s) lose output at this stop: the kernel's buffers did not take their "
-                   "backlog in time.",
-                   (unsigned)behind_n);
-        for_each_conn(r, end_now);
-        set_phase(r, CLOSING);
-    }
-    return r->conns_n == 0 || (r->phase == CLOSING && r->now_ms - r->phase_ms >= STOP_CLOSE_MS);
 }
 
 static void earlier(struct hs_reactor *r, const struct list *l, int64_t after_ms, int64_t *wait_ms)
@@ -237,11 +171,11 @@ static int64_t idle_ms(struct hs_reactor *r)
     int64_t client_ms = (int64_t)NET_TUNE(r, client_timeout_s) * 1000;
     int64_t wait_ms = rest_ms(r);
 
-    if (waits_for_frames(r) || r->pending_n + r->requesting.n > 0 || r->phase != RUNNING ||
+    if (waits_for_frames(r) || r->pending_n + r->requesting.n > 0 || r->phase >= PHASE_FLUSHING ||
         deliveries_are_pending(r) || r->throttled.n > 0 || r->throttle.uploader != NULL)
         wait_ms = LOOK_AGAIN_MS;
-    if (r->is_lingering)
-        wait_ms = hs_min(wait_ms, r->linger_until_ms - r->now_ms);
+    if (r->is_coalescing)
+        wait_ms = hs_min(wait_ms, r->coalescing_until_ms - r->now_ms);
     if (r->stalled.n > 0)
         wait_ms = hs_min(wait_ms, slow_clients_interval_ms(r));
     earlier(r, &r->dialing, NET_TUNE(r, dial_timeout_ms), &wait_ms);
@@ -319,14 +253,13 @@ static bool work(struct hs_reactor *r)
     send_look(r);
     zone_links_review(r);
     client_expire(r);
-    dismissal_review(r);
     bus_shed(r);
     slow_clients_review(r);
     throttle_review(r);
     if (r->net->ops.turn != NULL)
         r->net->ops.turn(r->net->ops.ctx, r->ix);
+    bool goes_on = phase_review(r);
     accept_arm_due(r);
-    bool over = r->phase != RUNNING && stop_progress(r);
     deliver(r);
     client_pass_requests(r);
     r->may_receive = recv_arm_due(r);
@@ -336,7 +269,7 @@ static bool work(struct hs_reactor *r)
     count_set(r->counts, COUNT_frame_bytes_now, r->slab.used);
     wake_owner(r);
     forget_unused(r);
-    return !over;
+    return goes_on;
 }
 
 int hs_net_await_open(struct hs_net *n)
@@ -370,7 +303,7 @@ void hs_reactor_finish(struct hs_net *n, uint32_t reactor)
     while (work(r))
         sleep_or_go_on(r, INT64_MAX);
     r->io->close(r);
-    for_each_conn(r, abandon);
+    conn_for_each(r, abandon);
     take_out(r);
     hs_wake_post(n->owner_wake);
 }

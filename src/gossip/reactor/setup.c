@@ -104,6 +104,7 @@ static bool reactor_init(struct hs_net *n, uint32_t ix)
 
     r->net = n;
     r->ix = ix;
+    r->ordered_phase = PHASE_RUNNING;
     r->wake.fd = -1;
     init_lists(r);
     return hs_wake_init(&r->wake) == 0 &&
@@ -214,6 +215,7 @@ struct hs_net *hs_net_create(const struct hs_net_conf *conf, const struct hs_cli
     hs_net_tune(n, &conf->tune);
     n->ops = *ops;
     n->owner_wake = owner_wake;
+    n->deadline_ms = INT64_MAX;
     sem_init(&n->opened, 0, 0);
     n->reactors = hs_alloc(conf->reactors * sizeof(n->reactors[0]));
     n->tables = hs_snapshot_create(conf->reactors, hs_free);
@@ -256,11 +258,6 @@ int hs_net_listen(struct hs_net *n, int fd, enum hs_listen kind, bool is_shared)
     }
     n->listeners[n->listeners_n++] = (struct listener){fd, kind, is_shared};
     return 0;
-}
-
-void hs_net_defer_clients(struct hs_net *n, bool defers)
-{
-    atomic_store(&n->defers_clients, defers);
 }
 
 int hs_net_listen_unix(struct hs_net *n, const char *path, unsigned mode)

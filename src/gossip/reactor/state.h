@@ -30,7 +30,14 @@
 #include <stdio.h>
 #include <sys/socket.h>
 
-enum phase { RUNNING, STOPPING, FLUSHING, CLOSING };
+/* A reactor only moves forward, and passes through every phase (phases.c). */
+enum phase {
+    PHASE_HOLDING, /* new clients wait in the kernel's queue */
+    PHASE_RUNNING,
+    PHASE_DISMISSING, /* no client is accepted, and idle clients are closed */
+    PHASE_FLUSHING,   /* the owner has stopped, and all connections drain */
+    PHASE_CLOSING,    /* the remaining output is dropped, and pending I/O completes */
+};
 
 enum conn_kind { CONN_FREE, CONN_DIALING, CONN_BUS, CONN_CLIENT };
 
@@ -320,9 +327,9 @@ struct hs_reactor {
     bool has_news;          /* this iteration passed a mesh update to the owner */
     uint32_t heartbeats_n;  /* heartbeats passed to the owner in this iteration */
     uint32_t unannounced_n; /* heartbeats passed since the owner was last woken */
-    bool is_dismissing;     /* dismissal.c has seen net->dismissing_n */
     enum phase phase;
-    int64_t phase_ms;                 /* when the phase began */
+    int64_t phase_ms; /* when the phase began */
+    int64_t flush_until_ms;
     int64_t accept_ms[LISTENERS_MAX]; /* end of the back-off after an accept error */
     bool accept_armed[LISTENERS_MAX];
     struct list rearm[2]; /* connections that need a new receive: [0] bus, [1] client */
@@ -342,7 +349,7 @@ struct hs_reactor {
     struct log_limit secure_limit, links_limit, clients_limit, dropped_limit;
     struct log_limit evicted_limit;
     int64_t unreported[MEMORY_USES]; /* changes that net->memory lacks */
-    int64_t linger_until_ms;
+    int64_t coalescing_until_ms;
     int32_t new_publishes_n; /* the change that net->publishes_n lacks */
     struct throttle throttle;
     struct deliveries deliveries;
@@ -356,8 +363,9 @@ struct hs_reactor {
     _Atomic uint32_t assigned_n;  /* its clients, including `arrivals` */
     _Atomic uint32_t offered_n;   /* links assigned since `out` was last empty */
     _Atomic int64_t worst_lag_ms; /* among its stalled clients */
+    _Atomic(enum phase) ordered_phase;
     atomic_int tid;
-    atomic_bool is_lingering; /* QUEUE_PUSHES waits (linger.c) */
+    atomic_bool is_coalescing; /* QUEUE_PUSHES waits (coalescing.c) */
     atomic_bool has_subscribers;
     atomic_bool waits; /* the reactor waits for the owner thread to return frames */
     struct hs_pubsub_flow flow;
@@ -385,8 +393,7 @@ struct hs_net {
     struct hs_wake *owner_wake;
     struct listener listeners[LISTENERS_MAX];
     uint32_t listeners_n;
-    atomic_bool defers_clients;          /* see hs_net_defer_clients() */
-    _Atomic uint32_t dismissing_n;       /* the first reactors; see hs_net_dismiss_clients() */
+    _Atomic int64_t deadline_ms;         /* see hs_net_limit_stop() */
     _Atomic int64_t strict_until_ms;     /* slow_clients.c */
     _Atomic int64_t handed_bytes;        /* see client_socket_hand_over() */
     _Atomic uint32_t clients_n;          /* total over all reactors */

@@ -58,7 +58,7 @@ static int start(struct hs_reactor *r, const char *ip, uint16_t port, uint32_t d
 
     if (len == 0)
         return -EINVAL;
-    if (r->phase != RUNNING)
+    if (r->phase >= PHASE_FLUSHING)
         return -ESHUTDOWN;
     int fd = open_socket(r, addr.sin6_family, ip);
     if (fd < 0)

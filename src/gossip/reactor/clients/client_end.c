@@ -15,7 +15,7 @@ static struct end_facts facts_of(const struct hs_reactor *r, const struct conn *
     return (struct end_facts){.has_output = asks && conn_has_session(c) && client_has_output(c),
                               .has_unsent = asks && client_socket_is_stalled(c),
                               .has_unread = asks && conn_has_unread(c),
-                              .is_dismissing = r->is_dismissing && r->phase == RUNNING,
+                              .is_dismissing = r->phase == PHASE_DISMISSING,
                               .awaits_exit = awaits_exit(c)};
 }
 

@@ -96,14 +96,14 @@ void slow_clients_time_pause(struct hs_reactor *r);
 /* ---- dismissal.c ---- */
 /* Whether a stopping node closes this client now. */
 bool dismissal_is_due(const struct hs_reactor *r, const struct conn *c);
-void dismissal_review(struct hs_reactor *r);
+void dismissal_begin(struct hs_reactor *r);
 
-/* ---- linger.c ---- */
+/* ---- coalescing.c ---- */
 /* Call when deliveries have started to fill QUEUE_PUSHES. */
-void linger_begin(struct hs_reactor *r, uint32_t messages_n);
+void coalescing_begin(struct hs_reactor *r, uint32_t messages_n);
 /* Counts a request that goes to the owner (is_out) or returns. False if it is no PUBLISH. */
-bool linger_count(struct hs_reactor *r, void *request, bool is_out);
-void linger_review(struct hs_reactor *r);
+bool coalescing_count(struct hs_reactor *r, void *request, bool is_out);
+void coalescing_review(struct hs_reactor *r);
 
 /* ---- deliveries.c ---- */
 void deliveries_add(struct hs_reactor *r, const struct hs_out_deliver *out);

@@ -144,7 +144,7 @@ struct hs_out_reply deliveries_run(struct hs_reactor *r)
     struct hs_out_reply reply = take_reply(d);
 
     if (was_idle)
-        linger_begin(r, n + d->n);
+        coalescing_begin(r, n + d->n);
     /* Pairs with undelivered_n() in delivery_log.c. The owner may then free these messages. */
     atomic_store_explicit(&r->flow.delivered_n, d->delivered_n, memory_order_release);
     r->wake_owner = r->wake_owner || (n > 0 && d->awaited_n > 0);

@@ -26,7 +26,7 @@ void client_queue_request(struct hs_reactor *r, struct conn *c, void *request)
 {
     c->client->request = request;
     client_memory_request(r, request, true);
-    if (linger_count(r, request, true))
+    if (coalescing_count(r, request, true))
         c->client->has_published = true;
     if (r->net->ops.stops != NULL && r->net->ops.stops(request))
         c->client->awaits_exit = true;

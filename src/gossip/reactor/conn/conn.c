@@ -89,6 +89,13 @@ void conn_give_back(struct hs_reactor *r, struct conn *c)
     r->free_places[r->free_n++] = c->ix;
 }
 
+void conn_for_each(struct hs_reactor *r, void (*f)(struct hs_reactor *, struct conn *))
+{
+    for (uint32_t i = 0; i < r->net->conf.conns_max && r->conns_n > 0; i++)
+        if (r->conns[i].kind != CONN_FREE)
+            f(r, &r->conns[i]);
+}
+
 static uint32_t link_places(const struct hs_reactor *r)
 {
     return r->net->conf.conns_max - r->net->conf.client_places;

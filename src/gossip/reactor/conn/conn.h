@@ -36,7 +36,7 @@ static inline bool conn_drains(const struct conn *c)
 
 static inline int conn_queues_served(const struct hs_reactor *r)
 {
-    return r->is_lingering ? QUEUE_PUSHES : QUEUES_N;
+    return r->is_coalescing ? QUEUE_PUSHES : QUEUES_N;
 }
 
 /* ---- counters.c ---- */
@@ -57,6 +57,8 @@ struct conn *list_next(struct hs_reactor *r, const struct list *l, const struct 
 struct conn *conn_open(struct hs_reactor *r, int fd, enum conn_kind kind);
 struct conn *conn_find(struct hs_reactor *r, struct hs_conn_id id);
 struct hs_conn_id conn_id(const struct hs_reactor *r, const struct conn *c);
+/* Calls f for each connection. f may free its connection. */
+void conn_for_each(struct hs_reactor *r, void (*f)(struct hs_reactor *, struct conn *));
 /* Frees the connection's table entry. */
 void conn_give_back(struct hs_reactor *r, struct conn *c);
 /* Asserts that the state is `from`. Every transition leaves or enters SETUP_NONE. */

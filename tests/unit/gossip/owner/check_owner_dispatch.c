@@ -136,7 +136,7 @@ START_TEST(an_accepted_connection_is_sent_to_its_reactor)
     give(&in);
     struct hs_out out = get();
     ck_assert_int_eq(out.kind, HS_OUT_ADOPT);
-    ck_assert_uint_eq(out.adopt.fd, 12345);
+    ck_assert_int_eq(out.adopt.fd, 12345);
     ck_assert_uint_eq(out.adopt.listener, HS_LISTEN_BUS);
     end();
 }

@@ -1,4 +1,4 @@
-/* linger.c - delays a round of sends to many subscribers until the rest of a burst has arrived.
+/* coalescing.c - delays a round of sends to many subscribers until the rest of a burst has arrived.
  *
  * A socket call costs as much as a hundred references. The round therefore waits while the node has
  * further messages: in the delivery log, or in requests at the owner. It never waits for a client,
@@ -7,24 +7,24 @@
 #include "clients/clients.h"
 
 enum {
-    LINGER_MS_MIN = 3,
-    LINGER_MS_MAX = 50,
+    WAIT_MS_MIN = 3,
+    WAIT_MS_MAX = 50,
     SENDS_PER_MS = 100, /* the wait is no longer than the rounds of all reactors on one core */
     BURST_MESSAGES = 2,
     ROUND_CLIENTS = 4, /* a shorter round costs less than the wait */
 };
 
-void linger_begin(struct hs_reactor *r, uint32_t messages_n)
+void coalescing_begin(struct hs_reactor *r, uint32_t messages_n)
 {
     if (messages_n < BURST_MESSAGES || r->client_queues[QUEUE_PUSHES].n < ROUND_CLIENTS)
         return;
     uint32_t rounds_ms = r->client_queues[QUEUE_PUSHES].n * r->net->conf.reactors / SENDS_PER_MS;
 
-    r->linger_until_ms = r->now_ms + hs_min(LINGER_MS_MIN + rounds_ms, LINGER_MS_MAX);
-    r->is_lingering = true;
+    r->coalescing_until_ms = r->now_ms + hs_min(WAIT_MS_MIN + rounds_ms, WAIT_MS_MAX);
+    r->is_coalescing = true;
 }
 
-bool linger_count(struct hs_reactor *r, void *request, bool is_out)
+bool coalescing_count(struct hs_reactor *r, void *request, bool is_out)
 {
     if (r->net->ops.publishes == NULL || !r->net->ops.publishes(request))
         return false;
@@ -40,17 +40,17 @@ static void report_publishes(struct hs_reactor *r)
 
     r->new_publishes_n = 0;
     for (uint32_t i = 0; was_last && i < r->net->conf.reactors; i++)
-        if (i != r->ix && r->net->reactors[i].is_lingering)
+        if (i != r->ix && r->net->reactors[i].is_coalescing)
             hs_wake_force(&r->net->reactors[i].wake);
 }
 
-void linger_review(struct hs_reactor *r)
+void coalescing_review(struct hs_reactor *r)
 {
     report_publishes(r);
-    if (!r->is_lingering)
+    if (!r->is_coalescing)
         return;
     bool has_more = r->deliveries.n > 0 || r->net->publishes_n > 0;
 
-    if (!has_more || r->now_ms >= r->linger_until_ms || client_memory_lacks_output(r))
-        r->is_lingering = false;
+    if (!has_more || r->now_ms >= r->coalescing_until_ms || client_memory_lacks_output(r))
+        r->is_coalescing = false;
 }
