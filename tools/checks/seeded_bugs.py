@@ -10,7 +10,8 @@ The patches named guard-* seed bugs into the guard. Their `run:` line gives the 
 guard's model test starts to look for the bug. That seed only saves time: if a change has shifted
 the random draws, a later seed finds the bug. Those named lease-* seed bugs into the lease, for the
 simulation of hosts. tests/models/lease.pml has the same bugs. The patches named bench-* seed bugs
-into hearsayd, which hearsay-bench has to find.
+into hearsayd, which hearsay-bench has to find. Those named reactor-*, owner-* and daemon-* seed
+bugs into hearsayd too, and their `run:` line names a Python test and its cases.
 
 The programs come from a current Ninja build. A patched file is compiled like its original, and
 linked before the libraries.
@@ -64,7 +65,10 @@ class Simulator:
                       "-c", f"{here / name}", "-o", f"{here / name}.o")
         program = here / self.target
         output = shlex.join([*(f"{here / name}.o" for name in names), "-s", "-o", str(program)])
-        self.make(self.link.replace(f"-o {self.target}", output))
+        link = self.link.replace(f"-o {self.target}", output).replace("-flto=auto", "-fno-lto")
+        for name in names:  # the program's own files are in no library
+            link = link.replace(f"CMakeFiles/{self.target}.dir/{name}.o", "")
+        self.make(link)
         return program
 
     def make(self, command: str, *words: str) -> None:
@@ -131,8 +135,18 @@ class Daemon(Simulator):
         return [f"{self.build}/hearsay-bench", *options, "--rounds", "1", "--compare", *servers]
 
 
+class TestedDaemon(Simulator):
+    """hearsayd under a test on real sockets."""
+
+    target = "hearsayd"
+
+    def command(self, program: Path, options: tuple[str, ...]) -> list[str]:
+        return ["env", f"HS_BUILD={self.build}", f"HS_HEARSAYD={program}", *options]
+
+
 # By the first word of a patch's name.
-MODELS = {"guard": GuardModel, "lease": LeaseModel, "bench": Daemon}
+MODELS = {"guard": GuardModel, "lease": LeaseModel, "bench": Daemon,
+          "reactor": TestedDaemon, "owner": TestedDaemon, "daemon": TestedDaemon}
 
 
 @functools.cache

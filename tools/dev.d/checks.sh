@@ -279,7 +279,7 @@ verb_cover() {
 verb_seeded-bugs() {
     need "${BUILD_PACKAGES[@]}" patch
     configure build
-    compile build hearsay-sim hearsayd hearsay-bench check_guard_{days,leases_random}
+    compile build hearsay-sim hearsayd hearsayctl hearsay-bench check_guard_{days,leases_random}
     tools/checks/seeded_bugs.py . "$@"
 }
 
