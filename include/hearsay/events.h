@@ -187,6 +187,14 @@ struct hs_events_switch {
 bool hs_events_last_switch(struct hs_events *w, const struct hs_node_id *id,
                            struct hs_events_switch *out);
 
+/* The recent returns of members from FAIL. The newest HS_EVENTS_RETURNS_MAX of all members count.
+ */
+enum { HS_EVENTS_RETURNS_MAX = 256, HS_EVENTS_RETURNS_MS = 10 * 60 * 1000 };
+/* Writes the member of each return within that time before `now`, and returns their number. Any
+ * thread. */
+uint32_t hs_events_returns(struct hs_events *w, hs_mono now,
+                           struct hs_node_id out[HS_EVENTS_RETURNS_MAX]);
+
 /* A condition that has begun and not ended. */
 struct hs_condition {
     enum hs_events_kind kind;

@@ -164,6 +164,8 @@ enum hs_health_severity {
     X(SHARED_HOST, "shared-host", ADVICE, "Too much depends on one host") \
     X(SHARED_ZONE, "shared-zone", ADVICE, "Too much depends on one zone") \
     X(THROTTLED, "member-throttled", ADVICE, "changes too often") \
+    X(FLAPPING, "member-flapping", ADVICE, "keeps failing and returning") \
+    X(LOSSY, "link-lossy", ADVICE, "is linked with heavy packet loss") \
     X(ADDRESS_UNPROVEN, "address-unproven", ADVICE, "An address of this node is unproven") \
     X(SAVE_FAILS, "save-fails", ADVICE, "This node cannot save its state") \
     X(RESTART_NEEDED, "restart-needed", ADVICE, "Changed settings are not in effect") \
@@ -177,7 +179,7 @@ enum hs_health_severity {
     X(EQUAL_EPOCHS, "equal-epochs", ADVICE, "has another master's config epoch") \
     X(SUB_REPLICA, "sub-replica", ADVICE, "replicates a replica") \
     X(FOREIGN, "foreign", ADVICE, "An unknown node keeps sending") \
-    X(BUS_DENIED, "bus-denied", ADVICE, "bus-allow refuses connections") \
+    X(BUS_DENIED, "bus-denied", ADVICE, "This node's bus-allow refuses connections") \
     X(ZONE_MISSING, "zone-missing", ADVICE, "Members have no zone") \
     X(REACTOR_SATURATED, "reactor-saturated", ADVICE, "A reactor thread is saturated") \
     X(OWNER_SATURATED, "owner-saturated", ADVICE, "The owner thread is saturated") \
@@ -239,6 +241,7 @@ enum {
     HS_HEALTH_ALIKE_MAX = 8,
     HS_HEALTH_PROBLEMS_MAX = 96,
     HS_HEALTH_TEXT_LEN = 448,
+    HS_HEALTH_REMEDY_LEN = 384,
     HS_HEALTH_ADDRESS_LEN = HS_IP_LEN + 8,
 };
 
@@ -246,7 +249,7 @@ struct hs_health_problem {
     enum hs_health_code code;
     const struct hs_topo_node *subject; /* points into the facts; NULL: no single node */
     char evidence[HS_HEALTH_TEXT_LEN];  /* what was observed; may quote a server */
-    const char *remedy;                 /* static; "" if the evidence includes it */
+    char remedy[HS_HEALTH_REMEDY_LEN];  /* "" if the evidence includes it */
 };
 
 struct hs_health_report {
@@ -295,7 +298,8 @@ static inline void hs_health_extend(struct hs_health_facts *f, struct hs_health_
     f->extensions = x;
 }
 
-/* Reports a problem. `fmt` gives the evidence. */
+/* Reports a problem. `fmt` gives the evidence. In `remedy`, {node} becomes the subject, in a form
+ * that hearsayctl takes. */
 void hs_health_add(const struct hs_health_facts *f, struct hs_health_report *r,
                    enum hs_health_code code, const struct hs_topo_node *subject, const char *remedy,
                    const char *fmt, ...) __attribute__((format(printf, 6, 7)));

@@ -356,6 +356,7 @@ struct hs_topo_crowd {
     uint16_t shards[HS_TOPO_CROWD_SHOWN];
     uint32_t voters_n, masters_n; /* all voters; those in a domain with half or more, or 0 */
     uint16_t master;              /* a master in the domain that holds half or more of the voters */
+    uint16_t relief; /* a replica whose promotion spreads those voters, or HS_TOPO_NONE */
 };
 
 void hs_topo_crowd(const struct hs_topo *t, enum hs_topo_places by, struct hs_topo_crowd *out);

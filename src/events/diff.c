@@ -216,8 +216,10 @@ static void health(struct hs_events *w, const struct look *k, const struct hs_to
     }
     if (o->has_left && !n->has_left)
         over(w, k, HS_EVENTS_LEFT_OVER, n, o->fail_ms);
-    if ((off & HS_NODE_FAIL) != 0)
+    if ((off & HS_NODE_FAIL) != 0) {
         over(w, k, HS_EVENTS_FAIL_OVER, n, o->fail_ms);
+        events_note_return(w, &n->id, k->now.mono);
+    }
     /* What became FAIL is suspected no less. */
     if ((off & HS_NODE_PFAIL) != 0 && (n->flags & HS_NODE_FAIL) == 0)
         over(w, k, HS_EVENTS_PFAIL_OVER, n, o->pfail_ms);

@@ -117,6 +117,15 @@ struct ended {
     int64_t at_ms; /* Unix ms */
 };
 
+/* returns.c: a ring, which the journal's lock protects. */
+struct returns {
+    struct {
+        struct hs_node_id id;
+        hs_mono at;
+    } v[HS_EVENTS_RETURNS_MAX];
+    uint64_t n;
+};
+
 /* What one look compares. */
 struct look {
     const struct hs_topo *old, *new;
@@ -155,6 +164,7 @@ struct hs_events {
     uint64_t found_n;                     /* ever, told or not */
     struct ended ended[EVENTS_ENDED_MAX]; /* a ring */
     uint32_t ended_n;
+    struct returns returns;
     int64_t lines_ms; /* mono; what is left of the log's limit, as time */
     _Atomic uint64_t counters[EVENTS_COUNTERS_N];
     _Atomic uint64_t begun[EVENTS_CONDITION_KINDS], now[EVENTS_CONDITION_KINDS];
@@ -176,6 +186,9 @@ static inline bool is_member(const struct hs_topo_node *n)
 void events_tell(struct hs_events *w, const struct line *l);
 /* Everything that differs, and every condition. */
 void events_look(struct hs_events *w, const struct look *k);
+
+/* returns.c */
+void events_note_return(struct hs_events *w, const struct hs_node_id *id, hs_mono now);
 
 /* diff.c, moves.c */
 void events_diff(struct hs_events *w, const struct look *k);

@@ -96,6 +96,17 @@ static void describe_down(const struct assessment *a, uint32_t ix, char *out, si
              label_of(a, node, (char[LABEL_LEN]){0}), text);
 }
 
+static const char *remedy_for_down(const struct hs_topo *t)
+{
+    if (t->is_fleet)
+        return "'hearsayctl why {node}' names the cause. The fleet reaps a member that stays down";
+    if (t->is_monitored)
+        return "See 'hearsayctl why {node}'. If the node will not return, run CLUSTER FORGET on "
+               "each server";
+    return "See 'hearsayctl why {node}'. If the node will not return, run 'hearsayctl forget "
+           "{node}'";
+}
+
 static void add_down(struct assessment *a, uint32_t ix)
 {
     const struct hs_topo_node *n = &a->topo->nodes[ix];
@@ -109,18 +120,12 @@ static void add_down(struct assessment *a, uint32_t ix)
                    "been steady for fleet-hold-down. It can return in %" PRId64 " s",
                    label_of(a, n, (char[LABEL_LEN]){0}), hs_topo_hold_left_s(n, a->topo->taken_ms));
     else if (n->slots_n == 0)
-        health_add(
-            a, code, n,
-            a->topo->is_fleet
-                ? "'hearsayctl why NODE' names the cause. The fleet reaps a member that stays down"
-                : "See 'hearsayctl why NODE'. Remove the node with CLUSTER FORGET if it will not "
-                  "return",
-            "%s", text);
+        health_add(a, code, n, remedy_for_down(a->topo), "%s", text);
     else
         health_add(
             a, h->state == HS_HEALTH_NODE_FAIL ? HS_HEALTH_MASTER_FAILED : HS_HEALTH_MASTER_DOWN, n,
             a->topo->is_monitored ? "Check its process, its host and its network"
-                                  : "'hearsayctl why NODE' names the cause",
+                                  : "'hearsayctl why {node}' names the cause",
             "%s. It has %u slot%s", text, n->slots_n, health_plural(n->slots_n));
 }
 

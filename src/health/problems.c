@@ -10,6 +10,20 @@ static bool is_always_listed(enum hs_health_code code)
     return code == HS_HEALTH_SERVER_SETTING || code == HS_HEALTH_GUARD_SETTING;
 }
 
+/* Names and addresses can be ambiguous, so a command gets the ID as `status` shows it. */
+static void write_remedy(struct hs_health_problem *p, const char *text)
+{
+    static const char place[] = "{node}";
+    size_t n = 0;
+    for (const char *at; (at = strstr(text, place)) != NULL; text = at + strlen(place)) {
+        HS_ASSERT(p->subject != NULL);
+        n += (size_t)snprintf(p->remedy + n, sizeof(p->remedy) - n, "%.*s%.8s", (int)(at - text),
+                              text, p->subject->id.hex);
+        HS_ASSERT(n < sizeof(p->remedy));
+    }
+    snprintf(p->remedy + n, sizeof(p->remedy) - n, "%s", text);
+}
+
 void hs_health_add(const struct hs_health_facts *f, struct hs_health_report *r,
                    enum hs_health_code code, const struct hs_topo_node *subject, const char *remedy,
                    const char *fmt, ...)
@@ -27,7 +41,7 @@ void hs_health_add(const struct hs_health_facts *f, struct hs_health_report *r,
     memmove(p + 1, p, (r->problems_n - 1 - at) * sizeof(*p));
     p->code = code;
     p->subject = subject;
-    p->remedy = remedy;
+    write_remedy(p, remedy);
     va_list ap;
     va_start(ap, fmt);
     vsnprintf(p->evidence, sizeof(p->evidence), fmt, ap);

@@ -1,6 +1,14 @@
 /* services.c - services that no consumer can reach. */
 #include "health_int.h"
 
+static void add_service_down(struct assessment *a, const struct hs_catalog_service *s)
+{
+    char remedy[HS_HEALTH_REMEDY_LEN];
+    snprintf(remedy, sizeof(remedy), "'hearsayctl services %s' shows the causes", s->name);
+    health_add(a, HS_HEALTH_SERVICE_DOWN, NULL, remedy,
+               "the service %s has no passing instance (0 of %u)", s->name, s->instances.n);
+}
+
 void health_judge_services(struct assessment *a)
 {
     const struct hs_topo *t = a->topo;
@@ -24,10 +32,7 @@ void health_judge_services(struct assessment *a)
     const struct hs_catalog_service *const *all = hs_catalog_select(t, NULL, &n);
     for (uint32_t i = 0; t->has_list && i < n; i++)
         if (hs_catalog_passing(all[i]) == 0)
-            health_add(a, HS_HEALTH_SERVICE_DOWN, NULL,
-                       "'hearsayctl services NAME' shows the causes",
-                       "the service %s has no passing instance (0 of %u)", all[i]->name,
-                       all[i]->instances.n);
+            add_service_down(a, all[i]);
     for (uint32_t i = 0; t->has_list && i < t->outages.n; i++)
         health_add(
             a, HS_HEALTH_SERVICE_DOWN, NULL,

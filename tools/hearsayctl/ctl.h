@@ -36,6 +36,10 @@ struct options {
 /* options.c. Exits after --help, --version or a usage error. */
 void options_parse(struct options *o, int argc, char **argv);
 
+/* The options -h, -p and -s of this call, each with a final blank, for a command that is advised.
+ */
+const char *options_connection(void);
+
 /* entry.c. Sets the entries, and the credentials and TLS that a URL implies. hosts is NULL and
  * port is 0 if the command line has none. */
 void entry_choose(struct options *o, const char *hosts, uint16_t port);

@@ -214,6 +214,27 @@ static _Noreturn void exit_with_help(const char *topic)
     exit(EXIT_OK);
 }
 
+static char connection[256];
+
+const char *options_connection(void)
+{
+    return connection;
+}
+
+/* A URL can contain a password, so it is not repeated. */
+static void note_connection(const struct given *g, const char *socket_path)
+{
+    char port[16] = "";
+    if (g->port != 0)
+        snprintf(port, sizeof(port), "-p %u ", (unsigned)g->port);
+    if (socket_path != NULL)
+        snprintf(connection, sizeof(connection), "-s %.200s ", socket_path);
+    else if (g->hosts == NULL)
+        snprintf(connection, sizeof(connection), "%s", port);
+    else if (strpbrk(g->hosts, "/@") == NULL)
+        snprintf(connection, sizeof(connection), "-h %.200s %s", g->hosts, port);
+}
+
 void options_parse(struct options *o, int argc, char **argv)
 {
     struct given g = {.hosts = NULL};
@@ -246,6 +267,7 @@ void options_parse(struct options *o, int argc, char **argv)
     take_arguments(o, argv + optind + 1, argc - optind - 1);
     if (g.password_file != NULL)
         read_password(o, g.password_file);
+    note_connection(&g, o->remote.socket_path);
     entry_choose(o, g.hosts, g.port);
     check_usage(o, &g);
 }

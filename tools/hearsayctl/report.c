@@ -112,3 +112,12 @@ void report_free(struct report *r)
     free(r->peers);
     free(r->failovers);
 }
+
+void report_say_remedy(enum colour colour, const char *remedy)
+{
+    static const char program[] = "'hearsayctl ";
+    say(colour, "%s", remedy[0] != '\0' ? ". " : "");
+    for (const char *at; (at = strstr(remedy, program)) != NULL; remedy = at + strlen(program))
+        say(colour, "%.*s%s%s", (int)(at - remedy), remedy, program, options_connection());
+    say_line(colour, "%s", remedy);
+}

@@ -46,5 +46,8 @@ void report_parse_problems(struct report *r, struct hs_reply problems);
 /* Prints the key "problems" and its array. */
 void report_json_problems(const struct report *r);
 void report_free(struct report *r);
+/* Ends the line of a problem. Each command in the remedy gets the connection options of this call.
+ */
+void report_say_remedy(enum colour colour, const char *remedy);
 
 #endif

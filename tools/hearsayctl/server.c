@@ -157,7 +157,10 @@ bool reply_is_unknown_command(const struct hs_reply *reply)
 void server_require_success(const struct server *s, const struct hs_reply *reply)
 {
     if (hs_reply_starts(reply, "ERR unknown subcommand") && reply->type == HS_REPLY_ERROR)
-        die(EXIT_CANNOT_ASK, "the hearsayd at %s is too old for this command", s->address);
+        die(EXIT_CANNOT_ASK,
+            "the hearsayd at %s lacks this command: it is too old, or was built without that "
+            "plug-in",
+            s->address);
     if (reply_is_unknown_command(reply))
         die(EXIT_CANNOT_ASK,
             "%s is not a hearsayd node. Point -h and -p at a guard or another hearsayd node.",

@@ -53,8 +53,8 @@ static void print_counts(const struct cluster *c, const struct rows *h)
 
 static void print_problem(const struct problem *p, enum colour colour, const char *label)
 {
-    say_line(colour, "%-10s%s%s%s", label, p->evidence, p->remedy[0] != '\0' ? ". " : "",
-             p->remedy);
+    say(colour, "%-10s%s", label, p->evidence);
+    report_say_remedy(colour, p->remedy);
 }
 
 /* A guard has much advice, which the check command lists. The summary counts the tolerated members.

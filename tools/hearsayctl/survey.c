@@ -14,8 +14,9 @@ static bool is_complete(const struct cluster *c, const struct options *o, char w
     for (const struct node *n = c->nodes; n < c->nodes + c->nodes_n; n++) {
         if (n->state == NODE_FAIL || n->state == NODE_CRASHED)
             die(EXIT_REFUSED,
-                "node %s at %s has failed. Restart it, or remove it with CLUSTER FORGET.", n->id,
-                n->address);
+                "node %s at %s has failed. Restart it, or remove it with 'hearsayctl %sforget "
+                "%.8s'.",
+                n->id, n->address, options_connection(), n->id);
     }
     if (c->nodes_n < o->nodes)
         snprintf(why, WHY_LEN, "%u of %" PRId64 " nodes have joined", c->nodes_n, o->nodes);

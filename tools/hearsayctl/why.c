@@ -153,9 +153,10 @@ static void print_why(struct hs_reply why, const struct report *r, const struct 
     for (uint32_t i = 0; i < r->problems_n; i++) {
         const struct problem *p = &r->problems[i];
         const char *remedy = strstr(p->remedy, "hearsayctl why") == NULL ? p->remedy : "";
-        say_line(PLAIN, "%s%s%s%s",
-                 p->severity == HS_HEALTH_ADVICE ? "Advice:          " : "Problem:         ",
-                 p->evidence, remedy[0] != '\0' ? ". " : "", remedy);
+        say(PLAIN, "%s%s",
+            p->severity == HS_HEALTH_ADVICE ? "Advice:          " : "Problem:         ",
+            p->evidence);
+        report_say_remedy(PLAIN, remedy);
     }
     if (n != NULL)
         peers_print_failover(c, "Ordered by:      ", n->id);

@@ -9,7 +9,8 @@ static const struct {
     [CAUSE_NONE] = {"none", NULL},
     [CAUSE_REFUSED] = {"refused",
                        "Start the process, and read its log to learn why it ended. If it runs, "
-                       "check its 'bind' and any firewall rule that sends resets"},
+                       "check its 'bind', any firewall rule that sends resets, and that 'ip neigh' "
+                       "shows its host's MAC address"},
     [CAUSE_HUNG] = {"hung", "Check on that host whether the process is stopped, frozen, swapping "
                             "or short of CPU time. Resume or restart it"},
     [CAUSE_DROPPED] =

@@ -78,8 +78,9 @@ static bool explain_icmp(struct link_probe *p, int fd)
 static void explain_error(struct link_probe *p, int err, bool was_sent)
 {
     if (err == ECONNREFUSED)
-        link_probe_end(p, CAUSE_REFUSED, "the host refuses the connection%s",
-                       p->pings ? ", as after a crash or an exit of the process" : "");
+        link_probe_end(
+            p, CAUSE_REFUSED, "the host refuses the connection%s",
+            p->pings ? ". Either the process has ended, or another device has that address" : "");
     else if (err == EPERM)
         link_probe_end(p, CAUSE_REJECTED,
                        "a firewall of this node's own host rejects the connection");

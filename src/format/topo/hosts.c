@@ -101,6 +101,28 @@ static void find_masters(const struct hs_topo *t, enum hs_topo_places by, struct
     }
 }
 
+/* The best of the first few replicas whose master is in the crowd. A promotion must not move the
+ * crowd to another place. */
+static uint16_t find_relief(const struct hs_topo *t, enum hs_topo_places by,
+                            const struct hs_topo_crowd *crowd)
+{
+    enum { CANDIDATES_MAX = 32 }; /* each costs a pass over all nodes */
+    uint32_t fewest_n = crowd->masters_n - 1, candidates_n = 0;
+    uint16_t best = HS_TOPO_NONE;
+    for (uint32_t i = 0; i < t->nodes_n && candidates_n < CANDIDATES_MAX; i++) {
+        const struct hs_topo_node *n = &t->nodes[i];
+        if (!is_replica(n) || hs_topo_member_state(n) != HS_MEMBER_OK ||
+            t->nodes[n->master].slots_n == 0 || hs_topo_place(n, by).name_n == 0 ||
+            !is_together(t, by, n->master, crowd->master) || is_together(t, by, i, crowd->master))
+            continue;
+        candidates_n++;
+        uint32_t masters_n = count_masters(t, by, i);
+        best = masters_n < fewest_n ? (uint16_t)i : best;
+        fewest_n = masters_n < fewest_n ? masters_n : fewest_n;
+    }
+    return best;
+}
+
 /* Whether servers are in more than one place. */
 static bool is_spread(const struct hs_topo *t, enum hs_topo_places by)
 {
@@ -118,11 +140,13 @@ static bool is_spread(const struct hs_topo *t, enum hs_topo_places by)
 
 void hs_topo_crowd(const struct hs_topo *t, enum hs_topo_places by, struct hs_topo_crowd *out)
 {
-    *out = (struct hs_topo_crowd){.is_spread = is_spread(t, by)};
+    *out = (struct hs_topo_crowd){.is_spread = is_spread(t, by), .relief = HS_TOPO_NONE};
     if (!out->is_spread)
         return;
     find_shards(t, by, out);
     find_masters(t, by, out);
     if (out->voters_n < 3) /* without one of them there is no election anyway */
         out->masters_n = 0;
+    if (out->masters_n > 0)
+        out->relief = find_relief(t, by, out);
 }

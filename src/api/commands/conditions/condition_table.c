@@ -37,7 +37,7 @@ static const struct condition_problem problems[] = {
     [IX(ONE_WAY)] = {HS_HEALTH_ONE_WAY,
                      true,
                      {{"direction=to", "this node hears {node}, but cannot reach it{link}",
-                       "'hearsayctl why NODE' names the cause"},
+                       "'hearsayctl why {node}' names the cause"},
                       {"direction=from", "this node reaches {node}, but gets no connection from it",
                        "Check this host's firewall, and the address that this node announces"}}},
     [IX(TLS_REFUSED)] = {HS_HEALTH_TLS_REFUSED,

@@ -24,5 +24,7 @@ struct condition_problem {
 const struct condition_problem *conditions_problem(enum hs_events_kind kind);
 /* `w` may be NULL. Returns false if out of memory. */
 bool conditions_gather(struct hs_events *w, struct hs_health_facts *f);
+/* recent_trouble.c. The same, for members that are up now, but have recently been in trouble. */
+bool conditions_gather_trouble(struct hs_events *w, struct hs_health_facts *f);
 
 #endif

@@ -45,7 +45,8 @@ struct hs_commands_health *hs_commands_health_begin(const struct hs_commands *a,
         has_memory = sources[i](h, reader);
     add_process(h, own);
     h->facts.links = h->cluster == own ? conf->links : NULL;
-    has_memory = has_memory && conditions_gather(conf->watch, &h->facts);
+    has_memory = has_memory && conditions_gather(conf->watch, &h->facts) &&
+                 conditions_gather_trouble(conf->watch, &h->facts);
     hs_lock_take(a->join_lock);
     h->facts.join_error = memcpy(h->join_error, a->join_error, sizeof(h->join_error));
     h->facts.threads = a->threads;

@@ -12,6 +12,7 @@ const past = {
   wasUp: false, // whether the cluster state has changed since the node started
   heirs: new Map(), // dead master -> who took its place
   names: new Map(), // of the nodes in these events, which a paged view may lack
+  bearers: new Map(), // name -> the ID that has it in these events, or null if several do
   gaps: [], // [from, to] in Unix ms: the node skipped events of these times
   states: new Map(), // of each node, as the events so far tell it
 };
@@ -51,13 +52,21 @@ function remember(event) {
   if (events.length > EVENTS_MAX * 1.1) {
     events.splice(0, events.length - EVENTS_MAX);
     past.names.clear();
+    past.bearers.clear();
     events.forEach(rememberName);
     past.states = new Map([...states].filter(([, state]) => state !== 'well').slice(-EVENTS_MAX));
     past.gaps = past.gaps.filter(([, toMs]) => toMs >= events[0].at_ms);
   }
 }
 
-const rememberName = (e) => e.node && past.names.set(e.node, e.name || clientAddress(e.address || ''));
+function rememberName({node, name, address}) {
+  if (!node)
+    return;
+  past.names.set(node, name || clientAddress(address || ''));
+  if (name)
+    past.bearers.set(name, past.bearers.has(name) && past.bearers.get(name) !== node ? null : node);
+}
+
 const hasGap = (fromMs, toMs) => past.gaps.some((gap) => gap[0] <= toMs && gap[1] >= fromMs);
 
 const undo = {

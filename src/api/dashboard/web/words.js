@@ -8,7 +8,9 @@ function link(id, text) {
   return id ? el('a', {href: addressWith({node: id, ...page.present && !isFleet(page.present) && {service: ''}}), 'data-node': id, class: 'who'}, shown) : shown;
 }
 
-const who = (e) => link(e.node, e.name || clientAddress(e.address || ''));
+/* Hosts from one image often share a name, so the address then tells them apart. */
+const isSharedName = (e) => e.address && past.bearers.get(e.name) === null;
+const who = (e) => link(e.node, isSharedName(e) ? `${e.name} (${clientAddress(e.address)})` : e.name || clientAddress(e.address || ''));
 const roleWord = (role) => isFleet(page.present) ? 'member' : role;
 const isUnchecked = (e) => e.error === 'not checked yet';
 /* An ID need not name its service. */
