@@ -41,12 +41,27 @@ static inline void hs_encoded_release(struct hs_encoded *e)
         hs_free_plain(e);
 }
 
+/* A channel's hash has two parts. The class depends on the whole name, and filters for channels.
+ * The initial is the first byte modulo 32, which tells all letters apart, and filters for patterns.
+ */
+enum { HS_CHANNEL_CLASSES = 2048, HS_CHANNEL_INITIALS = 32 };
+
+static inline uint32_t hs_channel_class(uint16_t hash)
+{
+    return hash % HS_CHANNEL_CLASSES;
+}
+
+static inline uint32_t hs_channel_initial(uint16_t hash)
+{
+    return hash / HS_CHANNEL_CLASSES;
+}
+
 /* Not keyed: a collision only costs a look at the channel's name. The node's own channels start
  * with two underscores, and get 0, which no reactor passes over. */
 static inline uint16_t hs_channel_hash(const void *name, size_t n)
 {
     const uint8_t *p = name;
-    uint64_t h = 0;
+    uint64_t h = 0, initial = n > 0 ? p[0] % HS_CHANNEL_INITIALS : 0;
 
     if (n >= 2 && p[0] == '_' && p[1] == '_')
         return 0;
@@ -54,7 +69,8 @@ static inline uint16_t hs_channel_hash(const void *name, size_t n)
         h = (h ^ h >> 32 ^ hs_get64(p)) * UINT64_C(0x9e3779b97f4a7c15);
     for (; n > 0; p++, n--)
         h = (h << 8 | h >> 56) ^ *p;
-    return (uint16_t)((h ^ h >> 32) * UINT64_C(0x9e3779b97f4a7c15) >> 48);
+    h = (h ^ h >> 32) * UINT64_C(0x9e3779b97f4a7c15) >> 48;
+    return (uint16_t)(initial * HS_CHANNEL_CLASSES + h % HS_CHANNEL_CLASSES);
 }
 
 struct hs_delivery {

@@ -353,6 +353,8 @@ bool commands_arg_slot(const struct hs_arg *a, uint16_t *slot);
 const char *commands_arg_text(const struct hs_arg *a, char *buf, size_t n);
 bool commands_arg_glob(const struct hs_arg *pattern, const char *text); /* any case */
 bool commands_glob(const struct hs_arg *pattern, const struct hs_arg *subject, bool any_case);
+/* Skips the pattern's element at *p. Returns its byte, or -1 for a wildcard or a class. */
+int commands_glob_literal(const char **p, const char *end);
 /* The index of the node of that id, or HS_TOPO_NONE. */
 uint16_t commands_arg_node(const struct hs_topo *t, const struct hs_arg *a);
 bool commands_arg_equal_secret(const struct hs_arg *a, const char *secret); /* constant time */

@@ -4,11 +4,11 @@
  * set. A topic lives as long as somebody listens to it. */
 #include "channels.h"
 
-#include "hearsay/delivery.h"
-
 #include <string.h>
 
 enum { BUCKETS_FIRST = 16 };
+
+_Static_assert(TOPIC_KINDS <= 4, "a topic has two bits for its kind");
 
 /* ---- tables ---- */
 
@@ -82,7 +82,7 @@ static uint64_t hash_pair(const struct topic *t, const struct session *s)
 
 void channels_init(struct channels *c, uint64_t seed)
 {
-    *c = (struct channels){.seed = seed};
+    *c = (struct channels){.seed = seed, .patterns.seed = seed};
 }
 
 void channels_fini(struct channels *c)
@@ -91,6 +91,7 @@ void channels_fini(struct channels *c)
     for (int k = 0; k < TOPIC_KINDS; k++)
         hs_free(c->kinds[k].by_name.buckets);
     hs_free(c->subscriptions.buckets);
+    patterns_fini(&c->patterns);
     channels_init(c, c->seed);
 }
 
@@ -118,10 +119,12 @@ static struct topic *topic_add(struct channels *c, enum topic_kind kind, const c
         hs_free_plain(t);
         return NULL;
     }
-    c->filter[hs_channel_hash(name, n) % CHANNELS_FILTER_N]++;
-    t->kind = (uint8_t)kind;
+    t->kind = kind & 3;
     t->n = (uint32_t)n;
     memcpy(t->name, name, n);
+    if (kind == TOPIC_PATTERN)
+        return t;
+    c->filter[hs_channel_class(hs_channel_hash(name, n))]++;
     t->prev = all->last;
     *(all->last != NULL ? &all->last->next : &all->first) = t;
     all->last = t;
@@ -133,10 +136,12 @@ static void topic_remove_if_unused(struct channels *c, struct topic *t)
     struct topics *all = &c->kinds[t->kind];
     if (t->listeners_n > 0)
         return;
-    c->filter[hs_channel_hash(t->name, t->n) % CHANNELS_FILTER_N]--;
     table_remove(&all->by_name, &t->entry);
-    *(t->prev != NULL ? &t->prev->next : &all->first) = t->next;
-    *(t->next != NULL ? &t->next->prev : &all->last) = t->prev;
+    if (t->kind != TOPIC_PATTERN) {
+        c->filter[hs_channel_class(hs_channel_hash(t->name, t->n))]--;
+        *(t->prev != NULL ? &t->prev->next : &all->first) = t->next;
+        *(t->next != NULL ? &t->next->prev : &all->last) = t->prev;
+    }
     hs_free_plain(t);
 }
 
@@ -209,6 +214,22 @@ static void leave(struct subscription *sub, struct listening *mine)
     mine->kinds[t->kind].n--;
 }
 
+static bool is_unheard_pattern(const struct topic *t)
+{
+    return t->kind == TOPIC_PATTERN && t->listeners_n == 0;
+}
+
+/* False: no memory. */
+static bool enter(struct channels *c, struct subscription *sub)
+{
+    if (!table_add(&c->subscriptions, &sub->entry))
+        return false;
+    if (!is_unheard_pattern(sub->topic) || patterns_add(&c->patterns, sub->topic))
+        return true;
+    table_remove(&c->subscriptions, &sub->entry);
+    return false;
+}
+
 struct subscription *channels_subscribe(struct channels *c, enum topic_kind kind, struct session *s,
                                         struct listening *mine, const char *name, size_t n)
 {
@@ -217,7 +238,7 @@ struct subscription *channels_subscribe(struct channels *c, enum topic_kind kind
     struct subscription *sub = t != NULL ? hs_alloc_plain(sizeof(*sub)) : NULL;
     if (sub != NULL) {
         *sub = (struct subscription){.topic = t, .session = s, .entry.hash = hash_pair(t, s)};
-        if (table_add(&c->subscriptions, &sub->entry)) {
+        if (enter(c, sub)) {
             join(sub, mine);
             c->n++;
             return sub;
@@ -235,6 +256,8 @@ void channels_unsubscribe(struct channels *c, struct listening *mine, struct sub
     HS_ASSERT(t->kind == TOPIC_EVENTS || !channels_are_amid(c));
     table_remove(&c->subscriptions, &sub->entry);
     leave(sub, mine);
+    if (is_unheard_pattern(t))
+        patterns_remove(&c->patterns, t);
     c->n--;
     hs_free_plain(sub);
     topic_remove_if_unused(c, t);

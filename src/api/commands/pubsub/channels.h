@@ -8,7 +8,7 @@
 #ifndef COMMANDS_CHANNELS_H
 #define COMMANDS_CHANNELS_H
 
-#include "hearsay/base.h"
+#include "patterns.h"
 
 enum topic_kind { TOPIC_CHANNEL, TOPIC_PATTERN, TOPIC_SHARD, TOPIC_EVENTS, TOPIC_KINDS };
 
@@ -28,19 +28,24 @@ struct table {
 
 struct topic {
     struct entry entry;
-    struct topic *prev, *next;         /* of its kind, oldest first */
+    struct topic *prev, *next;         /* of its kind, oldest first; a pattern's are the index's */
     struct subscription *first, *last; /* of this reactor; none in the directory */
-    uint32_t listeners_n;
+    union {
+        uint64_t rank;     /* of a pattern: lower for an older pattern */
+        uint32_t moved_at; /* the position in the delivery log, if has_moved */
+    };
     uint32_t n;
-    uint32_t moved_at; /* the position in the delivery log, if has_moved */
-    uint8_t kind;      /* enum topic_kind */
-    bool has_moved;    /* a shard channel whose slot has left this shard */
+    /* These fields share a word, because a larger topic would lower the limit on subscriptions. */
+    uint32_t listeners_n : 28;
+    uint32_t kind : 2;     /* enum topic_kind */
+    bool has_moved : 1;    /* a shard channel whose slot has left this shard */
+    bool is_by_suffix : 1; /* a pattern whose anchor is its suffix */
     char name[];
 };
 
 struct topics {
     struct table by_name;
-    struct topic *first, *last;
+    struct topic *first, *last; /* NULL for patterns */
 };
 
 struct subscription {
@@ -64,21 +69,20 @@ struct listening {
 /* The progress of one series of messages (fanout.c). */
 struct fanout {
     struct subscription *next;                     /* of a matching topic, or NULL */
-    struct topic *pattern;                         /* the next pattern to test, or NULL */
     struct subscription *again_first, *again_last; /* those that need a further pass */
     uint32_t pass;
     bool is_running;
 };
 
-enum { CHANNELS_FILTER_N = 2048 };
-
 struct channels {
     struct fanout fanout;
-    uint32_t filter[CHANNELS_FILTER_N]; /* topics, by the low bits of hs_channel_hash() */
-    uint64_t seed;                      /* so that nobody can choose names that collide */
+    uint32_t filter[HS_CHANNEL_CLASSES]; /* topics other than patterns, by hs_channel_class() */
+    uint64_t seed;                       /* so that nobody can choose names that collide */
     struct topics kinds[TOPIC_KINDS];
     struct table subscriptions; /* by topic and session */
     uint32_t n;
+    struct patterns patterns;     /* empty in the directory */
+    struct pattern_search search; /* of the fan-out */
 };
 
 /* While a series is under way, no subscription to messages may begin or end. */

@@ -16,6 +16,7 @@ enum { COPY_MAX = 256 };
 struct slice {
     struct reactor *reactor;
     struct fanout *progress;
+    struct pattern_search *search;
     struct hs_delivery *series;
     uint32_t n;
     int32_t steps_n;
@@ -126,24 +127,46 @@ static void serve_question(struct slice *s)
     }
 }
 
-static void begin(const struct slice *s)
+static struct hs_arg channel_of(const struct hs_delivery *d)
 {
-    const struct channels *channels = &s->reactor->channels;
-    const struct hs_delivery *d = s->series;
-    const struct topic *t = channels_find(channels, d->is_sharded ? TOPIC_SHARD : TOPIC_CHANNEL,
-                                          (const char *)d->message.channel, d->message.channel_len);
-
-    s->progress->next = t != NULL ? t->first : NULL;
-    s->progress->pattern = d->is_sharded ? NULL : channels->kinds[TOPIC_PATTERN].first;
+    return (struct hs_arg){.p = (const char *)d->message.channel, .n = d->message.channel_len};
 }
 
-static bool matches(const struct topic *t, const struct hs_publish *m)
+/* Neither filter reads the channel's name, which another core has written. */
+static bool may_have_channel(const struct channels *c, const struct hs_delivery *d)
 {
-    struct hs_arg pattern = {.p = t->name, .n = t->n};
-    struct hs_arg channel = {.p = (const char *)m->channel, .n = m->channel_len};
+    return d->channel_hash == 0 || c->filter[hs_channel_class(d->channel_hash)] > 0;
+}
 
-    return (!commands_is_event_channel(channel.p, channel.n) || commands_names_events(&pattern)) &&
-           commands_glob(&pattern, &channel, false);
+static bool may_have_pattern(const struct channels *c, const struct hs_delivery *d)
+{
+    return !d->is_sharded && patterns_may_match(&c->patterns, d->channel_hash);
+}
+
+static void begin(const struct slice *s)
+{
+    const struct channels *c = &s->reactor->channels;
+    const struct hs_delivery *d = s->series;
+    struct hs_arg channel = channel_of(d);
+    enum topic_kind kind = d->is_sharded ? TOPIC_SHARD : TOPIC_CHANNEL;
+    const struct topic *t =
+        may_have_channel(c, d) ? channels_find(c, kind, channel.p, channel.n) : NULL;
+
+    s->progress->next = t != NULL ? t->first : NULL;
+    if (may_have_pattern(c, d))
+        patterns_search(&c->patterns, &channel, s->search);
+}
+
+/* Returns the subscriptions of the search's next match, or NULL. */
+static struct subscription *search_on(struct slice *s)
+{
+    struct hs_arg channel = channel_of(s->series);
+    const struct topic *t = patterns_next(s->search, &channel, &s->steps_n);
+
+    if (t == NULL || (commands_is_event_channel(channel.p, channel.n) &&
+                      !commands_names_events(&(struct hs_arg){.p = t->name, .n = t->n})))
+        return NULL;
+    return t->first;
 }
 
 /* Returns false if the steps ran out. */
@@ -152,7 +175,7 @@ static bool run(struct slice *s)
     struct fanout *f = s->progress;
 
     for (;;) {
-        if (f->next == NULL && f->pattern == NULL) {
+        if (f->next == NULL && patterns_search_has_ended(s->search)) {
             if (f->again_first == NULL)
                 return true;
             f->next = f->again_first;
@@ -165,9 +188,7 @@ static bool run(struct slice *s)
         } else if (f->next != NULL) {
             serve_topic(s);
         } else {
-            f->next = matches(f->pattern, &s->series->message) ? f->pattern->first : NULL;
-            f->pattern = f->pattern->next;
-            s->steps_n--;
+            f->next = search_on(s);
         }
     }
 }
@@ -176,8 +197,10 @@ void commands_deliver_event(struct reactor *r, const struct topic *only, const s
 {
     struct hs_delivery event = {.message = *p};
     struct fanout progress = {0};
-    struct slice s = {r, &progress, &event, 1, INT32_MAX};
+    struct pattern_search search;
+    struct slice s = {r, &progress, &search, &event, 1, INT32_MAX};
 
+    patterns_end_search(&search);
     if (only != NULL)
         progress.next = only->first;
     else
@@ -199,20 +222,15 @@ static uint32_t count_subscribers(struct reactor *r, const struct hs_publish *p)
     return t != NULL ? t->listeners_n : 0;
 }
 
-static bool may_match(const struct channels *c, const struct hs_delivery *d)
-{
-    return d->channel_hash == 0 || c->filter[d->channel_hash % CHANNELS_FILTER_N] > 0 ||
-           c->kinds[TOPIC_PATTERN].first != NULL;
-}
-
 bool commands_deliver(void *ctx, uint32_t reactor, struct hs_delivery *series, uint32_t n,
                       int32_t *steps_n)
 {
     struct reactor *r = &((struct hs_commands *)ctx)->reactors[reactor];
     struct fanout *f = &r->channels.fanout;
-    struct slice s = {r, f, series, n, *steps_n};
+    struct slice s = {r, f, &r->channels.search, series, n, *steps_n};
 
-    if (!f->is_running && !may_match(&r->channels, series))
+    if (!f->is_running && !may_have_channel(&r->channels, series) &&
+        !may_have_pattern(&r->channels, series))
         return true;
     if (!series->is_sharded &&
         commands_is_event_channel(series->message.channel, series->message.channel_len)) {

@@ -148,6 +148,14 @@ bool commands_glob(const struct hs_arg *pattern, const struct hs_arg *subject, b
     return p == end;
 }
 
+int commands_glob_literal(const char **p, const char *end)
+{
+    bool is_literal = **p != '*' && **p != '?' && **p != '[';
+
+    (void)element_matches(p, end, '\0', false);
+    return is_literal ? (unsigned char)(*p)[-1] : -1;
+}
+
 bool commands_arg_glob(const struct hs_arg *pattern, const char *text)
 {
     struct hs_arg subject = {.p = text, .n = strlen(text)};
