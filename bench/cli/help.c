@@ -80,8 +80,8 @@ static const char load[] =
 
 static const char broadcast[] =
     "  --publishers N       In broadcast mode, members to publish on (default 4). In fleet mode,\n"
-    "                       emulated members that share --rate (default 1). In subscribers mode,\n"
-    "                       connections (default 4).\n"
+    "                       emulated members that share --rate, up to --nodes (default 1). In\n"
+    "                       subscribers mode, connections (default 4).\n"
     "  --subscribers N      In broadcast mode, members to subscribe on (default 16). In\n"
     "                       subscribers mode, connections, 1 to 16000 (default 1000).\n"
     "  --channels N         In subscribers mode, channels that share the subscribers (default 1).\n"
@@ -113,8 +113,8 @@ static const char fleet[] =
     "                       or 200 with --kill).\n"
     "  --idle-streams N     In fleet mode, further members that have published once, 0 to 16000\n"
     "                       (default 0).\n"
-    "  --broadcast-linger TIME  In fleet mode, that setting of the emulated publishers\n"
-    "                       (default 5ms).\n"
+    "  --broadcast-linger TIME  In fleet mode, that setting of the emulated publishers, 0 to\n"
+    "                       100 ms (default 0).\n"
     "  --allow-restarts     In fleet mode, keep the fleet running while the target is down.\n"
     "  --ramp LOAD          In fleet mode, raise churn, queries or rate in steps, and report the\n"
     "                       highest rate that held. The option of that name sets the first step\n"
@@ -142,9 +142,8 @@ static const char general[] =
 
 static const char notes[] =
     "TIME has a unit, as in 500ms, 1.5s or 2min. A bare number means seconds, but milliseconds\n"
-    "for --node-timeout. --churn, --queries and --rate take fractions, such as 0.5. The tool "
-    "names\n"
-    "the options that a run ignores on standard error.\n"
+    "for --node-timeout and --broadcast-linger. --churn, --queries and --rate take fractions,\n"
+    "such as 0.5. The tool names the options that a run ignores on standard error.\n"
     "\n"
     "Except in check, broadcast and subscribers mode, the target must be fresh.\n"
     "A node that belongs to a cluster, holds data or is a guard is refused. Any other node gets\n"

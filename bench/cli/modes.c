@@ -16,9 +16,10 @@ enum {
     CHANNEL_WINDOW =
         16,           /* messages per publisher and channel, so that a socket call carries many */
     CHECK_RATE = 100, /* harmless in production */
-    CHECK_WITHIN_MS = 1000, /* allows for distant zones */
-    CHECK_STEP_MS = 5000,   /* send windows hide the overload of a shorter step */
-    PAYLOAD_MAX = 4000,     /* two commands fit into a client's send buffer */
+    CHECK_WITHIN_MS = 1000,       /* allows for distant zones */
+    CHECK_STEP_MS = 5000,         /* send windows hide the overload of a shorter step */
+    CLIENT_PUBLISHERS_MAX = 1000, /* each has a connection, unlike an emulated publisher */
+    PAYLOAD_MAX = 4000,           /* two commands fit into a client's send buffer */
 };
 
 static void set_default(uint32_t *option, uint32_t value)
@@ -188,6 +189,8 @@ const char *mode_conflict(const struct options *o)
         return subscribers_conflict(o);
     if (!has_only_clients && o->mode != MODE_FLEET && o->payload_len > PAYLOAD_MAX)
         return "--payload needs a number, 1 to 4000, in this mode";
+    if (o->mode != MODE_FLEET && o->publishers != UNSET && o->publishers > CLIENT_PUBLISHERS_MAX)
+        return "--publishers needs a number, 1 to 1000, in this mode";
     if (!has_only_clients && o->window != UNSET && o->window > WINDOW_MAX)
         return "--window needs a number, 1 to 64, in this mode";
     if (o->port == 0 && o->compare[0] == NULL && o->echo_port == 0)

@@ -1,12 +1,10 @@
 /* options.c - parses the command line from one table. */
 #include "options.h"
+#include "values.h"
 
 #include "hearsay/definitions.h"
 #include "os/sys.h"
 
-#include "hearsay/linger.h"
-
-#include <errno.h>
 #include <getopt.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -37,6 +35,7 @@ enum kind {
     NUMBER,
     RATE,
     TIME,
+    LINGER,
     PASS_FILE,
     SEED,
     TARGET,
@@ -53,6 +52,7 @@ enum kind {
 static const char *const formats[] = {
     [TEXT] = "a value",
     [TIME] = "a time of up to a day, such as 500ms, 5s or 2m",
+    [LINGER] = "a time of 0 to 100 ms, such as 5 or 5ms",
     [PASS_FILE] = "a file that holds the password",
     [SEED] = "a number",
     [TARGET] = "a host and a port, such as localhost:7100 or [::1]:7100",
@@ -93,7 +93,7 @@ static const struct row {
     {"nodes", NUMBER, AT(peers), 2, PEERS_MAX},
     {"links", NUMBER, AT(links), 0, PEERS_MAX},
     {"window", NUMBER, AT(window), 1, BROADCAST_WINDOW_MAX},
-    {"publishers", NUMBER, AT(publishers), 1, 1000},
+    {"publishers", NUMBER, AT(publishers), 1, PEERS_MAX},
     {"subscribers", NUMBER, AT(subscribers), 1, PEERS_MAX},
     {"channels", NUMBER, AT(channels), 1, PEERS_MAX},
     {"members", NUMBER, AT(members), 1, MEMBERS_MAX},
@@ -106,7 +106,7 @@ static const struct row {
     {"churn", RATE, AT(churn), 0, CHURN_MAX},
     {"queries", RATE, AT(queries), 0, QUERIES_MAX},
     {"idle-streams", NUMBER, AT(idle_streams), 0, PEERS_MAX},
-    {"broadcast-linger", TIME, AT(linger_ms), 0, 0},
+    {"broadcast-linger", LINGER, AT(linger_ms), 0, 0},
     {"allow-restarts", FLAG, AT(allows_restarts), 0, 0},
     {"ramp", RAMP, 0, 0, 0},
     {"within", TIME, AT(within_ms), 1, 0},
@@ -140,52 +140,9 @@ static const struct row {
 enum { ROWS = sizeof(rows) / sizeof(rows[0]) };
 _Static_assert((int)ROWS <= OPTIONS_MAX, "options.given has a place for each row");
 
-static const double RATE_MIN = 0.001; /* unless the rate is 0; keeps the planned times in range */
-
 const char *mode_name(enum mode m)
 {
     return modes[m];
-}
-
-static bool parse_number(const char *text, uint64_t *to)
-{
-    char *end;
-
-    errno = 0;
-    *to = strtoull(text, &end, 10);
-    return errno == 0 && end != text && (*end == '\0' || strcmp(end, "%") == 0);
-}
-
-static bool parse_range(const char *text, uint32_t min, uint32_t max, uint32_t *to)
-{
-    uint64_t v;
-
-    if (!parse_number(text, &v) || v < min || v > max)
-        return false;
-    *to = (uint32_t)v;
-    return true;
-}
-
-static bool parse_rate(const char *text, uint32_t max, double *to)
-{
-    char *end;
-
-    *to = strtod(text, &end);
-    return end != text && *end == '\0' && (*to == 0 || (*to >= RATE_MIN && *to <= max));
-}
-
-/* A bare number means seconds, but milliseconds for the node timeout, as in the target's directive.
- */
-static bool parse_time(const char *text, const struct row *row, uint32_t *to)
-{
-    int64_t us;
-
-    if (!hs_duration_parse(text, row->off == AT(node_timeout_ms) ? HS_US_PER_MS : HS_US_PER_S,
-                           &us) ||
-        us / HS_US_PER_MS < row->min || us / HS_US_PER_MS > DAY_MS)
-        return false;
-    *to = (uint32_t)(us / HS_US_PER_MS);
-    return true;
 }
 
 /* Returns NULL, or what is wrong. `port` is the next argument if that is a number. */
@@ -243,13 +200,16 @@ static bool set(struct options *o, const struct row *row, const char *value, con
         *(const char **)field = value;
         return true;
     case NUMBER:
-        return parse_range(value, row->min, row->max, field);
+        return values_range(value, row->min, row->max, field);
     case RATE:
-        return parse_rate(value, row->max, field);
-    case TIME:
-        return parse_time(value, row, field);
+        return values_rate(value, row->max, field);
+    case TIME: /* the node timeout has the unit of the target's directive */
+        return values_time(value, row->off == AT(node_timeout_ms) ? HS_US_PER_MS : HS_US_PER_S,
+                           row->min, field);
+    case LINGER:
+        return values_linger(value, field);
     case SEED:
-        return parse_number(value, &o->seed);
+        return values_number(value, &o->seed);
     case TARGET:
         return (*why = parse_target(value, next, o)) == NULL;
     case PASS_FILE:
@@ -366,7 +326,6 @@ bool options_parse(struct options *o, int argc, char **argv, int *status)
                           .channels = 1,
                           .rate = UNSET,
                           .loss_ms = 10000,
-                          .linger_ms = HS_LINGER_MS,
                           .seed = 1,
                           .command = "SLOTS",
                           .payload_len = 64,

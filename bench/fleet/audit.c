@@ -7,6 +7,7 @@
 enum {
     AGAIN_MS = 250,
     QUERY_AGAIN_MS = 1000,
+    REPEATS_MAX = 16,    /* of the wait for agreement, each after a stall */
     REAP_SKEW_MS = 1000, /* the target may reap a member this much earlier than the roster */
 };
 
@@ -100,12 +101,15 @@ static void ask_for_all_services(struct fleet *f, int64_t limit_ns)
     for (uint32_t service = 0; service < roster_services_n(&f->roster) && !must_stop(f);) {
         uint64_t before = f->counts[N_REPLIES] + f->faults;
         int64_t again_ns = f->now_ns + QUERY_AGAIN_MS * NS_PER_MS;
+        uint32_t stalled_n = stalls_n(f);
         queries_ask(f, (struct question){service, TRACK_ANY}, f->now_ns);
         do
             loop_once(f, f->dns_fd >= 0 ? again_ns : 0);
         while (f->counts[N_REPLIES] + f->faults == before && f->now_ns < again_ns);
         if (f->counts[N_REPLIES] + f->faults > before) {
             service++;
+            limit_ns = f->now_ns + f->o->loss_ms * NS_PER_MS;
+        } else if (stalls_n(f) != stalled_n) {
             limit_ns = f->now_ns + f->o->loss_ms * NS_PER_MS;
         } else if (f->now_ns > limit_ns) {
             fleet_fault(f, "DNS has stopped answering");
@@ -139,6 +143,8 @@ static void await_backlog(struct fleet *f)
 void audit_run(struct fleet *f)
 {
     char why[ERROR_TEXT_MAX];
+    bool has_stalled;
+    uint32_t repeats_n = 0;
 
     schedule_stop(&f->schedule);
     await_backlog(f);
@@ -148,20 +154,24 @@ void audit_run(struct fleet *f)
     int64_t limit_ns = f->now_ns + f->o->loss_ms * NS_PER_MS;
     do {
         uint64_t reaped_n = f->schedule.reap_at;
+        uint32_t stalled_n = stalls_n(f);
         /* Only a summary repairs news that a closing link has lost, and the usual pause between
          * summaries can outlast --loss-timeout. */
         f->beat_ns = f->summary_ns = f->now_ns;
         if (!loop_until(f, f->now_ns + AGAIN_MS * NS_PER_MS))
             return;
-        /* The target reaps slightly later, so the lists may differ until the last removal. */
-        if (f->schedule.reap_at != reaped_n)
-            limit_ns = f->now_ns + f->o->loss_ms * NS_PER_MS;
         find_difference(f, why);
-    } while (why[0] != '\0' && f->now_ns < limit_ns);
+        stalls_notice(f, mono_ns());
+        has_stalled = stalls_n(f) != stalled_n;
+        /* The target reaps slightly later, so the lists may differ until the last removal. */
+        if (f->schedule.reap_at != reaped_n || (has_stalled && ++repeats_n <= REPEATS_MAX))
+            limit_ns = f->awake_ns + f->o->loss_ms * NS_PER_MS;
+    } while ((why[0] != '\0' || has_stalled) && f->now_ns < limit_ns);
     if (why[0] != '\0') {
         fleet_fault(f, "at the end, %s", why);
         return;
     }
+    f->judge.is_suspended = has_stalled;
     judge_settle(&f->judge, f->now_ns);
     ask_for_all_services(f, mono_ns() + f->o->loss_ms * NS_PER_MS);
 }

@@ -91,6 +91,7 @@ struct fleet {
     struct period measured;
     struct histogram lag; /* of this thread, behind the planned times of all loads */
     int64_t unblocked_ns; /* when the last query on the client port returned */
+    int64_t awake_ns;     /* of the last stalls_notice() */
 
     LIST_HEAD(, link) links;
     struct link *relays[RELAYS];
@@ -135,6 +136,16 @@ static inline void fleet_record_lag(struct fleet *f, int64_t planned_ns)
                          (uint64_t)hs_max(f->now_ns - hs_max(planned_ns, f->unblocked_ns), 0));
 }
 
+/* ---- stalls.c ---- */
+
+/* Call in every turn of the loop, and before an answer is judged. */
+void stalls_notice(struct fleet *f, int64_t now_ns);
+
+static inline uint32_t stalls_n(const struct fleet *f)
+{
+    return f->result->fleet.stalls_n;
+}
+
 /* ---- links.c ---- */
 
 /* Counts a wrong answer, and prints the first few. */
@@ -163,6 +174,8 @@ void send_header(struct fleet *f, struct link *l, uint16_t type);
 void send_heartbeat(struct fleet *f, struct link *l, uint64_t flags);
 void send_entry(struct fleet *f, struct link *l, uint32_t place, bool has_record);
 void send_verdict(struct fleet *f, struct link *l, uint32_t place);
+/* Fails the member of this record, whom the roster has reaped already. */
+void send_late_verdict(struct fleet *f, struct link *l, const struct hs_item *record);
 /* Answers a request for definitions, if the roster has them. */
 void send_definitions(struct fleet *f, struct link *l, const struct hs_item *request);
 void send_summary(struct fleet *f, struct link *l, const uint32_t buckets[HS_MESH_BUCKETS]);

@@ -82,6 +82,20 @@ void send_verdict(struct fleet *f, struct link *l, uint32_t place)
     finish_mesh(f, l, p, 0, len);
 }
 
+void send_late_verdict(struct fleet *f, struct link *l, const struct hs_item *record)
+{
+    uint8_t *p = link_room(f, l, HS_MESH_HDR_LEN + HS_ITEM_MAX);
+    struct hs_item item = {.type = HS_ITEM_STATUS,
+                           .id = record->id,
+                           .number = record->number,
+                           .small = HS_MESH_FAIL,
+                           .age_ms = UINT16_MAX,
+                           .down_ms = f->roster.reap_after_ms};
+
+    if (p != NULL)
+        finish_mesh(f, l, p, 0, HS_MESH_HDR_LEN + hs_wire_put_item(p + HS_MESH_HDR_LEN, &item));
+}
+
 void send_definitions(struct fleet *f, struct link *l, const struct hs_item *request)
 {
     uint32_t place = roster_find(&f->roster, request->id);

@@ -79,7 +79,7 @@ struct verdict judge_answer(struct judge *j, struct question q, uint32_t slots, 
             v.wrong_place = place;
         if (!is_selected || asked_ns < e->since_ns)
             continue;
-        if (e->certainty == SURE && !agrees)
+        if (e->certainty == SURE && !agrees && !j->is_suspended)
             v.wrong_place = place;
         if (e->certainty != AWAITED || e->service != q.service || !agrees)
             continue;

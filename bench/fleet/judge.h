@@ -30,6 +30,7 @@ struct judge {
     uint32_t *queue;              /* a ring of places that may be awaited */
     uint64_t head, tail;
     uint32_t awaited_n;
+    bool is_suspended; /* answers may differ from the roster (stalls.c) */
     struct histogram visible;
 };
 

@@ -20,6 +20,7 @@ static int64_t do_due_work(struct fleet *f)
     struct change c;
 
     f->now_ns = mono_ns();
+    stalls_notice(f, f->now_ns);
     for (int i = 0; i < CHANGES_MAX && schedule_next(&f->schedule, f->now_ns, &c); i++) {
         fleet_record_lag(f, c.planned_ns);
         f->counts[N_CHANGES] += c.kind < CHANGES_PLANNED;
@@ -62,6 +63,7 @@ void loop_once(struct fleet *f, int64_t until_ns)
     }
     links_flush(f);
     f->now_ns = mono_ns();
+    stalls_notice(f, f->now_ns);
 }
 
 bool loop_until(struct fleet *f, int64_t until_ns)

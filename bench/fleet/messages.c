@@ -54,6 +54,8 @@ int messages_open(struct fleet *f)
     for (; t->busy_from < t->streams.n; t->busy_from = t->busy_end) {
         period_progress(f, "first messages", t->busy_from, t->streams.n);
         t->busy_end = (uint32_t)hs_min(t->busy_from + STARTED_TOGETHER, t->streams.n);
+        for (uint32_t ix = t->busy_from; ix < t->busy_end; ix++)
+            streams_set_pending(&t->streams, ix);
         if (!await_delivery(f) && !must_stop(f))
             return refuse("the target did not relay a first message within --loss-timeout");
         if (must_stop(f))
@@ -61,6 +63,8 @@ int messages_open(struct fleet *f)
     }
     t->busy_from = 0;
     t->busy_end = t->streams.publishers_n;
+    for (uint32_t ix = 0; ix < t->busy_end; ix++)
+        streams_set_pending(&t->streams, ix);
     /* The period at rest must lack the work that follows the formation and the first messages. */
     uint32_t idle_ms = f->o->idle_streams > 0 ? STREAM_IDLE_MS : 0;
 

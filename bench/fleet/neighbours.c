@@ -97,6 +97,8 @@ static void read_item(struct fleet *f, struct link *l, const struct hs_item *ite
     f->counts[N_RX_ENTRIES]++;
     if (memcmp(item->id, r->target_id.hex, HS_ID_LEN) == 0)
         roster_hear_target(r, item->number);
+    else if (place == HS_NIL && stalls_n(f) > 0) /* the target has missed the departure */
+        send_late_verdict(f, l, item);
     else if (place != HS_NIL && item->number > r->members[place].entry.version)
         fleet_fault(f, "the target relayed a record that the member %.12s has not written",
                     r->members[place].id.hex);

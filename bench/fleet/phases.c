@@ -102,6 +102,7 @@ static int await_agreement(struct fleet *f)
     int64_t limit_ns = f->now_ns + f->o->form_ms * NS_PER_MS;
 
     do {
+        f->judge.is_suspended = false; /* only a stall after the agreement matters */
         if (!period_pass(f, "settling, s", REST_MS))
             return 2;
         if (f->now_ns > limit_ns)

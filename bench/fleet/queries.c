@@ -98,6 +98,8 @@ static void report_wrong(struct fleet *f, struct question q, uint32_t place)
 static bool take_answer(struct fleet *f, const struct query *q, uint32_t slots)
 {
     int64_t now_ns = mono_ns();
+
+    stalls_notice(f, now_ns);
     struct verdict v = judge_answer(&f->judge, q->question, slots, q->asked_ns, now_ns);
 
     f->counts[N_REPLIES]++;

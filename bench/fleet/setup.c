@@ -135,7 +135,7 @@ static int benchmark(struct fleet *f, struct joiner *joiners, struct sample *sam
     struct result *r = f->result;
 
     f->roster.target_id = f->target.self.id;
-    f->now_ns = mono_ns();
+    f->now_ns = f->awake_ns = mono_ns();
     memcpy(r->target_version, f->target.version, VERSION_TEXT_SIZE);
     r->is_from_info = f->target.pid == 0;
     r->is_bus_tls = f->target.is_bus_tls || f->target.keyring != NULL;

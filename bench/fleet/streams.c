@@ -20,7 +20,8 @@ bool streams_init(struct streams *s, struct roster *r, uint32_t members_n, uint3
         .n = publishers_n + idle_n, .publishers_n = publishers_n, .incarnation = r->first_version};
     s->all = calloc(s->n, sizeof(*s->all));
     s->by_key = calloc(2 * (size_t)s->n, sizeof(*s->by_key));
-    if (s->all == NULL || s->by_key == NULL)
+    s->pending = calloc(s->n, sizeof(*s->pending));
+    if (s->all == NULL || s->by_key == NULL || s->pending == NULL)
         return false;
     for (uint32_t ix = 0; ix < s->n; ix++) {
         s->all[ix].key = ix < members_n ? r->members[ix].entry.key : hs_prng_next(&r->prng);
@@ -34,6 +35,7 @@ void streams_fini(struct streams *s)
 {
     free(s->all);
     free(s->by_key);
+    free(s->pending);
 }
 
 uint32_t streams_find(const struct streams *s, uint64_t key)
@@ -41,6 +43,19 @@ uint32_t streams_find(const struct streams *s, uint64_t key)
     uint32_t entry = *entry_of(s, key);
 
     return entry == 0 ? HS_NIL : entry - 1;
+}
+
+void streams_set_pending(struct streams *s, uint32_t ix)
+{
+    if (!s->all[ix].is_pending)
+        s->pending[s->pending_n++] = ix;
+    s->all[ix].is_pending = true;
+}
+
+void streams_set_turns_pending(struct streams *s, uint64_t from, uint64_t end)
+{
+    for (uint64_t i = 0; i < s->publishers_n && from + i * s->batch_n < end; i++)
+        streams_set_pending(s, (uint32_t)((from / s->batch_n + i) % s->publishers_n));
 }
 
 void streams_plan(struct streams *s, double rate, uint32_t batch_n, int64_t now_ns)

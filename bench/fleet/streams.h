@@ -27,12 +27,15 @@ struct message_stream {
     uint64_t confirmed;           /* the position of the target's subtree */
     uint64_t marks[WINDOW_MARKS]; /* newest first */
     uint32_t unmarked_bytes;
+    bool is_pending; /* in streams.pending */
 };
 
 struct streams {
     struct message_stream *all;
     uint32_t n, publishers_n;
     uint32_t *by_key; /* an open hash table of index + 1, with 2 * n entries */
+    /* The streams that may have work, so that a tick need not visit all publishers. */
+    uint32_t *pending, pending_n;
     uint64_t incarnation;
     double rate;      /* of all publishers together */
     uint32_t batch_n; /* messages that a publisher sends in one turn */
@@ -55,6 +58,10 @@ bool streams_init(struct streams *s, struct roster *r, uint32_t members_n, uint3
 void streams_fini(struct streams *s);
 /* The index of the stream, or HS_NIL. */
 uint32_t streams_find(const struct streams *s, uint64_t key);
+
+void streams_set_pending(struct streams *s, uint32_t ix);
+/* Does so for the publishers of the plan's messages from number `from` up to number `end`. */
+void streams_set_turns_pending(struct streams *s, uint64_t from, uint64_t end);
 
 /* Plans `rate` messages per second, which the publishers take in turn. */
 void streams_plan(struct streams *s, double rate, uint32_t batch_n, int64_t now_ns);

@@ -91,8 +91,9 @@ void peer_announce_digest(struct fleet *f, struct tree_peer *p);
 
 void parent_announce(struct fleet *f, uint32_t ix, uint8_t flags);
 void parent_read(struct fleet *f, uint32_t ix, const struct hs_announcement *a);
-/* Publishes up to due_n messages, as far as the send window allows, and sends what is unsent. */
-void parent_publish(struct fleet *f, uint32_t ix, uint64_t due_n);
+/* Publishes up to due_n messages, as far as the send window allows, and sends what is unsent.
+ * Returns whether all is sent. */
+bool parent_publish(struct fleet *f, uint32_t ix, uint64_t due_n);
 
 /* ---- tree_children.c ---- */
 

@@ -46,6 +46,7 @@ void parent_read(struct fleet *f, uint32_t ix, const struct hs_announcement *a)
     bool is_child = (a->flags & HS_TREE_PARENT) != 0;
     bool is_adopted = is_child && (s->feed != FEED_ADOPTED || (a->flags & HS_TREE_RESEND) != 0);
 
+    streams_set_pending(&f->tree->streams, ix);
     s->heard = a->next;
     s->confirmed = is_child ? subtree_position(f, a) : a->next;
     s->feed = is_child ? FEED_ADOPTED : FEED_DETACHED;
@@ -115,7 +116,7 @@ static bool send_run(struct fleet *f, uint32_t ix)
     return true;
 }
 
-void parent_publish(struct fleet *f, uint32_t ix, uint64_t due_n)
+bool parent_publish(struct fleet *f, uint32_t ix, uint64_t due_n)
 {
     struct message_stream *s = &f->tree->streams.all[ix];
 
@@ -134,4 +135,5 @@ void parent_publish(struct fleet *f, uint32_t ix, uint64_t due_n)
         /* A target that has every message names no parent, but the publisher needs its position. */
         parent_announce(f, ix, s->sent > 0 ? HS_TREE_ASK : 0);
     }
+    return due_n == 0 && s->sent == s->next;
 }

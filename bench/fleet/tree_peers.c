@@ -75,6 +75,7 @@ static void forget_roles(struct fleet *f, struct tree_peer *p)
         if (is_relay_of(f, p, ix)) {
             streams->all[ix].feed = FEED_DETACHED;
             streams->all[ix].heard = 0;
+            streams_set_pending(streams, ix);
         } else if (p->edges[ix].state == CHILD_ATTACHED) {
             p->edges[ix].state = CHILD_DETACHED;
         }
@@ -181,19 +182,33 @@ static void announce_routinely(struct fleet *f)
         f->now_ns + (t->peers[0].has_paths ? ON_DEMAND_ROUTINE_MS : ROUTINE_MS) * NS_PER_MS;
 }
 
+/* Without a plan, only a stream's first message is due. */
+static uint64_t due_n_of(const struct tree *t, uint32_t ix)
+{
+    return t->is_publishing ? streams_due_n(&t->streams, ix, t->planned_n)
+                            : t->streams.all[ix].next == 0;
+}
+
 static void publish(struct fleet *f)
 {
     struct tree *t = f->tree;
-    uint64_t planned_n = t->is_publishing ? streams_planned_n(&t->streams, f->now_ns) : 0;
+    struct streams *s = &t->streams;
+    uint64_t planned_n = t->is_publishing ? streams_planned_n(s, f->now_ns) : 0;
+    uint32_t kept_n = 0;
 
     if (planned_n > t->planned_n)
-        fleet_record_lag(f, streams_plan_ns(&t->streams, t->planned_n));
+        fleet_record_lag(f, streams_plan_ns(s, t->planned_n));
+    streams_set_turns_pending(s, t->planned_n, planned_n);
     t->planned_n = planned_n;
-    for (uint32_t ix = t->busy_from; ix < t->busy_end; ix++) {
-        uint64_t first_n = t->streams.all[ix].next == 0;
-        parent_publish(f, ix,
-                       t->is_publishing ? streams_due_n(&t->streams, ix, planned_n) : first_n);
+    for (uint32_t i = 0; i < s->pending_n; i++) {
+        uint32_t ix = s->pending[i];
+        bool is_busy = ix >= t->busy_from && ix < t->busy_end;
+
+        s->all[ix].is_pending = is_busy && !parent_publish(f, ix, due_n_of(t, ix));
+        if (s->all[ix].is_pending)
+            s->pending[kept_n++] = ix;
     }
+    s->pending_n = kept_n;
 }
 
 int64_t tree_tick(struct fleet *f)

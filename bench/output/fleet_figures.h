@@ -21,6 +21,7 @@ struct fleet_result {
     uint64_t timed_n;
     uint64_t dropped_n; /* DNS replies for which the tool's own socket had no room */
     uint32_t node_timeout_ms, links_n;
+    uint32_t stalls_n, stall_max_ms; /* silences of the emulated members, in the whole run */
     bool has_dns;
     struct histogram_copy replies;
 };

@@ -149,8 +149,19 @@ static void text_rush(FILE *f, const struct options *o, const struct result *r)
     fprintf(f, "retries        %llu\n", (unsigned long long)r->counts[N_RETRIES]);
 }
 
+static void text_stalls(FILE *f, const struct fleet_result *r)
+{
+    fprintf(f, "stalls         %u of the emulated members, for up to %s\n", r->stalls_n,
+            TIME_TEXT(r->stall_max_ms * 1000.0));
+    fputs("               Warning: this tool did not run, or waited for the target. Later answers\n"
+          "               were compared with the schedule only at the end.\n",
+          f);
+}
+
 void report_fleet_text(FILE *f, const struct options *o, const struct result *r)
 {
+    if (r->fleet.stalls_n > 0)
+        text_stalls(f, &r->fleet);
     if (o->mode == MODE_JOIN) {
         text_rush(f, o, r);
         return;
@@ -222,4 +233,5 @@ void report_fleet_json(FILE *f, const struct options *o, const struct result *r)
         json_relay(f, o, r);
         json_limit(f, o, r);
     }
+    report_json_number(f, "stalls", r->fleet.stalls_n);
 }

@@ -69,6 +69,13 @@ class Relay(BenchCase):
         self.assertGreater(run["cpu_per_message_us"], 0)
         self.assert_fresh(node)
 
+    def test_all_members_publish_at_the_planned_rate(self):
+        node = self.node(HEARSAYD, *FLEET, is_local=True)
+        run = self.measure(node.target, *RELAY, "--peers", 1200, "--publishers", 1200, "--rate", 1500)
+        self.assertEqual((run["lost"], run["out_of_order"], run["unsent"]), (0, 0, 0))
+        self.assertEqual(run["relayed"], run["published"])
+        self.assertGreater(run["relayed"], 1200)
+
     def test_a_rate_beyond_the_send_window_is_unsent_and_not_lost(self):
         node = self.node(HEARSAYD, *FLEET, is_local=True)
         run = self.measure(node.target, *RELAY, "--rate", 100000000, "--payload", 1000,

@@ -133,6 +133,46 @@ START_TEST(a_ramp_of_changes_has_ten_queries_within_its_deadline)
 }
 END_TEST
 
+START_TEST(the_linger_has_the_unit_and_the_limit_of_the_directive)
+{
+    static const struct {
+        const char *text;
+        int ms; /* -1: refused */
+    } CASES[] = {{"0", 0}, {"5", 5},   {"5ms", 5},   {"100", 100}, {"0.1s", 100}, {"101", -1},
+                 {"", -1}, {"-1", -1}, {"soon", -1}, {"2.5", -1},  {"1s", 100}};
+    struct options o;
+
+    for (size_t i = 0; i < sizeof(CASES) / sizeof(CASES[0]); i++) {
+        int status = parse(
+            (const char *[]){"--target", "db:1", "--broadcast-linger", CASES[i].text, NULL}, &o);
+        ck_assert_int_eq(status == -1 ? (int)o.linger_ms : -1, CASES[i].ms);
+    }
+    ck_assert_int_eq(parse((const char *[]){"--target", "db:1", NULL}, &o), -1);
+    ck_assert_uint_eq(o.linger_ms, 0);
+}
+END_TEST
+
+START_TEST(every_emulated_member_can_publish)
+{
+    static const struct {
+        const char *mode, *publishers;
+        int status;
+    } CASES[] = {{"fleet", "5000", -1},
+                 {"fleet", "5001", 2},
+                 {"broadcast", "1000", -1},
+                 {"broadcast", "1001", 2}};
+
+    for (size_t i = 0; i < sizeof(CASES) / sizeof(CASES[0]); i++) {
+        const char *args[] = {"--target", "db:1", "--mode",       CASES[i].mode,
+                              "--nodes",  "5000", "--publishers", CASES[i].publishers,
+                              NULL};
+        struct options o;
+
+        ck_assert_int_eq(parse(args, &o), CASES[i].status);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("bench/options");
@@ -143,6 +183,8 @@ int main(void)
     tcase_add_test(tc, an_ipv6_address_loses_its_brackets);
     tcase_add_test(tc, a_url_gives_what_no_option_gives);
     tcase_add_test(tc, a_ramp_of_changes_has_ten_queries_within_its_deadline);
+    tcase_add_test(tc, the_linger_has_the_unit_and_the_limit_of_the_directive);
+    tcase_add_test(tc, every_emulated_member_can_publish);
     suite_add_tcase(suite, tc);
     return hs_test_main(suite);
 }
