@@ -59,6 +59,10 @@ const struct command commands[] = {
      "repeated\n"
      "after 1 to 32 s. While the node is down or has no member list, the command does not run.",
      "watch web -- ./update-backends"},
+    {"publish", " CHANNEL MESSAGE", "", 2, 2, run_publish, "Publish a message to all members.",
+     "The command does not wait for other members, and counts only the subscribers of this node.\n"
+     "'ask' shows which members have the message. Write -- before a message that starts with -.",
+     "publish news hello"},
     {"ask", " CHANNEL MESSAGE", "Z", 2, 2, run_ask,
      "Publish a message, and show which members have it.",
      "Waits until every member has confirmed or failed, or for --timeout (at most 1m). The exit\n"

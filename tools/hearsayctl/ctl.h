@@ -115,6 +115,7 @@ enum exit_status run_batches(const struct options *o);
 enum exit_status run_forget(const struct options *o);
 enum exit_status run_pause(const struct options *o);
 enum exit_status run_resume(const struct options *o);
+enum exit_status run_publish(const struct options *o);
 enum exit_status run_ask(const struct options *o);
 enum exit_status run_answer(const struct options *o);
 

@@ -1,0 +1,26 @@
+/* publish.c - the publish command: PUBLISH for hosts without redis-cli. */
+#include "ctl.h"
+
+#include <inttypes.h>
+
+enum exit_status run_publish(const struct options *o)
+{
+    struct server s;
+
+    server_open(&s, o, NULL, 0);
+    struct hs_reply receivers = server_call(&s, WORDS("PUBLISH", o->args[0], o->args[1]));
+
+    if (receivers.type != HS_REPLY_INTEGER)
+        die(EXIT_CANNOT_ASK, "%s sent a malformed reply to PUBLISH", s.address);
+    if (output_is_json()) {
+        json_open(NULL, '{');
+        json_bool("ok", true);
+        json_number("subscribers", receivers.number);
+        json_close('}');
+    } else {
+        say_line(PLAIN, "Published. This node has %" PRId64 " subscriber%s for the channel.",
+                 receivers.number, plural((size_t)receivers.number));
+    }
+    server_close(&s);
+    return EXIT_OK;
+}
