@@ -84,6 +84,8 @@ enum { HS_DNS_BIND_MAX = 8 };
 
 enum hs_count_scope { HS_COUNT_LOCAL, HS_COUNT_FLEET };
 
+enum { HS_IGNORED_NAME_SIZE = 48 }; /* a longer name is cut */
+
 struct hs_conf {
     /* listening */
     uint16_t port, tls_port;
@@ -126,7 +128,9 @@ struct hs_conf {
     char availability_zone[256];
     char announce_tags[HS_TAGS_SIZE]; /* at start; the topology has the tags in effect */
     char file_tags[HS_TAGS_SIZE];     /* the tags that came from files; not a directive */
-    uint32_t cluster_databases;       /* always 1 */
+    /* Not directives: unknown names that a fleet member got in place of its seeds or its key. */
+    char ignored_join[HS_IGNORED_NAME_SIZE], ignored_key[HS_IGNORED_NAME_SIZE];
+    uint32_t cluster_databases; /* always 1 */
     enum hs_endpoint_type endpoint_type;
     bool require_full_coverage, allow_reads_when_down, allow_pubsubshard_when_down;
     uint32_t replica_validity_factor, migration_barrier;
@@ -228,7 +232,8 @@ struct hs_conf_workload {
     bool has_definitions;            /* the configured instances need more than a plain list */
     double extra_bytes;              /* per configured instance, beyond the usual size */
     double rate, payload, zones;     /* of a broadcast; messages per second, or 0 for none */
-    bool has_broadcast, has_payload; /* on the command line: any of these three, and `payload` */
+    double publishers;               /* members that share `rate`; 0 counts as 1 */
+    bool has_broadcast, has_payload; /* on the command line: any of these four, and `payload` */
     struct hs_conf_speed speed;
 };
 

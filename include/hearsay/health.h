@@ -72,6 +72,7 @@ struct hs_health_facts {
     const char *join_error; /* why the last `join` attempt failed; NULL or "" for none */
     uint16_t other_port;    /* this node's port, if that is not 6379 but a seed's port is; or 0 */
     const char *reload_error, *restart_for; /* see struct hs_commands_reload; NULL or "" for none */
+    const char *ignored_join, *ignored_key; /* see struct hs_conf; NULL or "" for none */
     struct hs_retry_failure failures[HS_RETRY_SERIES_MAX];
     uint32_t failures_n;
     const struct hs_health_crash *crashes;
@@ -167,6 +168,7 @@ enum hs_health_severity {
     X(ADDRESS_UNPROVEN, "address-unproven", ADVICE, "An address of this node is unproven") \
     X(SAVE_FAILS, "save-fails", ADVICE, "This node cannot save its state") \
     X(RESTART_NEEDED, "restart-needed", ADVICE, "Changed settings are not in effect") \
+    X(SETTING_IGNORED, "setting-ignored", ADVICE, "A setting has no effect") \
     X(REFUSED, "registration-refused", ADVICE, "A registration was refused") \
     X(CONTESTED, "registration-contested", ADVICE, "A registration may lead to another program") \
     X(MONITOR, "monitor", ADVICE, "Monitor") \

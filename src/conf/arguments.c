@@ -91,6 +91,7 @@ static int explain_option(struct conf_loader *l, int argc, char **argv)
                                        {"--queries", 0, 1000000, &w->queries, false},
                                        {"--rate", 0, 100000000, &w->rate, false},
                                        {"--payload", 1, 1000000, &w->payload, true},
+                                       {"--publishers", 1, HS_SLOTS, &w->publishers, true},
                                        {"--zones", 1, 100, &w->zones, true}};
     size_t n = strcspn(argv[0], "=");
     bool has_value = argv[0][n] == '=';
@@ -101,8 +102,8 @@ static int explain_option(struct conf_loader *l, int argc, char **argv)
         if (!explain_number(l, &rows[i], text))
             return -1;
         l->r->explain_nodes = (uint32_t)nodes;
-        bool is_broadcast =
-            rows[i].to == &w->rate || rows[i].to == &w->payload || rows[i].to == &w->zones;
+        bool is_broadcast = rows[i].to == &w->rate || rows[i].to == &w->payload ||
+                            rows[i].to == &w->zones || rows[i].to == &w->publishers;
         w->has_broadcast = w->has_broadcast || is_broadcast;
         w->is_given = w->is_given || (rows[i].to != &nodes && !is_broadcast);
         w->has_services = w->has_services || rows[i].to == &w->services;
@@ -151,11 +152,13 @@ static bool options(struct conf_loader *l, int argc, char **argv)
     }
     if (l->r->mode == HS_CONF_EXPLAIN && l->r->explain_nodes == 0)
         return conf_refuse(l, "--explain needs --nodes N");
+    if (l->r->mode == HS_CONF_EXPLAIN && l->r->workload.publishers > l->r->explain_nodes)
+        return conf_refuse(l, "--publishers must not exceed --nodes");
     if (l->r->mode == HS_CONF_RUN && l->r->explain_nodes != 0)
         return conf_refuse(
             l, "--nodes goes with --explain; to size a running node, set cluster-nodes-max");
     if (l->r->mode == HS_CONF_RUN && l->r->workload.has_broadcast)
-        return conf_refuse(l, "--rate, --payload and --zones go with --explain");
+        return conf_refuse(l, "--publishers, --rate, --payload and --zones go with --explain");
     if (l->r->mode == HS_CONF_RUN && l->r->workload.is_given)
         return conf_refuse(l, "--instance-tags, --services, --churn and --queries go with "
                               "--explain; to announce a service, use --service");
@@ -269,6 +272,7 @@ int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result
         return -1;
     conf_fleet_defaults(c, c->fleet, r);
     settle(&l);
+    conf_settle_synonyms(c);
     warn_loopback(&l);
     warn_default_user(&l);
     warn_guard(&l);

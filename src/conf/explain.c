@@ -187,6 +187,8 @@ void hs_conf_print_explain_warnings(const struct hs_conf *c, uint32_t nodes,
     if (w->rate == 0 && (is_fleet ? w->has_payload : w->has_broadcast))
         printf("\nThis estimate ignores --payload%s, because no --rate is set.\n",
                is_fleet ? "" : " and --zones");
+    if (w->rate == 0 && w->publishers > 1)
+        printf("\nThis estimate ignores --publishers, because no --rate is set.\n");
     if (!is_fleet && w->is_given)
         printf("\nThis estimate ignores --services, --instance-tags, --churn and --queries, "
                "because they apply only with --fleet.\n");

@@ -26,6 +26,11 @@ static inline bool conf_has_definitions(const struct hs_conf_workload *w)
     return w->has_definitions || w->tags > 0 || w->services > HS_SERVICES_MAX;
 }
 
+static inline double conf_publishers(const struct hs_conf_workload *w)
+{
+    return at_least(w->publishers, 1);
+}
+
 /* explain_fleet.c */
 void conf_explain_fleet(const struct hs_conf *c, uint32_t nodes, const struct hs_conf_workload *w);
 double conf_member_cores(const struct hs_conf *c, const struct hs_conf_workload *w);

@@ -41,6 +41,7 @@ struct broadcast {
     double rate; /* messages per second of one publisher */
     bool is_fleet;
     double batch_n; /* messages per frame */
+    double publishers;
 };
 
 static double message_bytes(const struct broadcast *b)
@@ -97,21 +98,24 @@ static void print_bandwidth(const struct broadcast *b)
         FULL_BYTES * at_most(at_most(stream / ANNOUNCED_BYTES, b->rate), FULL_RATE) * links;
     double lazy = BRIEF_BYTES * at_most(b->rate, LAZY_RATE) * LAZY_LINKS;
     double standby_rate = b->payload < SHORT_RUN_BYTES ? STEADY_STANDBY_RATE : STANDBY_RATE;
-    double announcements = full + lazy + BRIEF_BYTES * at_most(b->rate, standby_rate);
+    double announcements =
+        b->publishers * (full + lazy + BRIEF_BYTES * at_most(b->rate, standby_rate));
+    double streams = b->publishers * stream;
     /* The standbys in other zones cost about as much as one link of each member. */
     double crossing_part = (b->zones - 1.0) / b->zones;
-    double crossing =
-        (b->zones - 1) * stream + b->nodes * crossing_part * (full / links + lazy / LAZY_LINKS);
+    double crossing = (b->zones - 1) * streams +
+                      b->publishers * b->nodes * crossing_part * (full / links + lazy / LAZY_LINKS);
+    /* In the trees of the other publishers, a publisher has one child on average. */
+    double published = links * stream + (streams - stream) + announcements;
 
     printf("  bytes per second and member  about %.0f received, and on average as many sent",
-           stream + announcements);
-    conf_print_rate(stream + announcements);
+           streams + announcements);
+    conf_print_rate(streams + announcements);
     printf("  the busiest relay sends      about %.0f bytes per second",
-           (links - 1) * stream + announcements);
-    conf_print_rate((links - 1) * stream + announcements);
-    printf("  the publisher sends          about %.0f bytes per second",
-           links * stream + announcements);
-    conf_print_rate(links * stream + announcements);
+           (links - 1) * streams + announcements);
+    conf_print_rate((links - 1) * streams + announcements);
+    printf("  the publisher sends          about %.0f bytes per second", published);
+    conf_print_rate(published);
     if (b->zones > 1) {
         printf("  between all zones            about %.0f bytes per second\n", crossing);
         conf_print_volume(crossing);
@@ -131,12 +135,15 @@ static void print_window(const struct broadcast *b)
 static struct broadcast broadcast_of(const struct hs_conf *c, uint32_t nodes,
                                      const struct hs_conf_workload *w)
 {
+    double rate = w->rate / conf_publishers(w);
+
     return (struct broadcast){nodes,
                               (uint32_t)at_most(w->zones, nodes),
                               (uint32_t)w->payload,
-                              w->rate,
+                              rate,
                               hs_conf_is_fleet(c),
-                              hs_run_messages(w->rate, w->payload, c->linger_ms)};
+                              hs_run_messages(rate, w->payload, c->linger_ms),
+                              conf_publishers(w)};
 }
 
 void conf_warn_of_bandwidth(const struct hs_conf *c, uint32_t nodes,
@@ -144,7 +151,7 @@ void conf_warn_of_bandwidth(const struct hs_conf *c, uint32_t nodes,
 {
     struct broadcast b = broadcast_of(c, nodes, w);
 
-    if (links_of(&b) * b.rate * message_bytes(&b) > UPLINK_BYTES)
+    if ((links_of(&b) + b.publishers - 1) * b.rate * message_bytes(&b) > UPLINK_BYTES)
         printf("\nWarning: The publisher needs more than 1 Gbit/s for this rate.\n");
 }
 
@@ -154,16 +161,17 @@ void conf_explain_broadcast(const struct hs_conf *c, uint32_t nodes,
     struct broadcast b = broadcast_of(c, nodes, w);
 
     printf("\nA broadcast of %.10g messages per second, of %u bytes each, in %u zone%s adds:\n\n",
-           b.rate, b.payload, b.zones, b.zones == 1 ? "" : "s");
+           w->rate, b.payload, b.zones, b.zones == 1 ? "" : "s");
     print_paths(&b);
     printf("  the busiest relay uses       about %.2f %% of a core\n",
            100 * conf_relay_cores(c, w));
     print_bandwidth(&b);
+    if (b.publishers > 1)
+        printf("\nEach of the %.0f publishers sends %.6g messages per second.\n", b.publishers,
+               b.rate);
     if (b.batch_n > 1)
-        printf("\nAbout %.1f messages of one publisher share a frame. If many members share this "
-               "rate,\n"
-               "add --broadcast-linger 0 for an upper bound.\n",
-               b.batch_n);
+        printf("\nAbout %.1f messages of one publisher share a frame.%s\n", b.batch_n,
+               b.publishers > 1 ? "" : " If many members share this rate,\nadd --publishers N.");
     if (b.zones > 1)
         print_window(&b);
     printf("\nThe time assumes a local network with 1 Gbit/s per host. The bytes exclude TLS and "

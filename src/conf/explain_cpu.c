@@ -76,7 +76,7 @@ static struct use use_of_relay(const struct hs_conf *c, const struct hs_conf_wor
 {
     bool is_encrypted = hs_conf_has_key(c) || c->tls_cluster;
     const struct cost *cost = is_encrypted ? &ENCRYPTED_MESSAGE : &MESSAGE;
-    double batch_n = hs_run_messages(w->rate, w->payload, c->linger_ms);
+    double batch_n = hs_run_messages(w->rate / conf_publishers(w), w->payload, c->linger_ms);
     double bytes_us = w->payload * (is_encrypted ? ENCRYPTED_BYTE_US : BYTE_US);
 
     return use_of(w, cost, w->rate / batch_n, batch_n * bytes_us + (batch_n - 1) * cost->event_us);

@@ -93,6 +93,7 @@ void hs_conf_print_help(void)
         "100)\n"
         "  --rate N             with --explain, the broadcast messages per second (default: none)\n"
         "  --payload BYTES      likewise, the size of each message (default 64)\n"
+        "  --publishers N       likewise, the members that share --rate (default 1)\n"
         "  --zones N            with --explain, the number of availability zones (default 1)\n");
     for (enum conf_group g = 0; g < CONF_GROUPS; g++) {
         printf("\n%s directives:\n", conf_group_titles[g]);

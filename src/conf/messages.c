@@ -56,28 +56,52 @@ bool conf_may_be_secret(const char *name)
            strstr(name, "user") != NULL;
 }
 
+/* A name that is neither near nor a synonym would mislead. In a name of several words, a near
+ * spelling is the better evidence. */
+static void suggest(char *to, size_t size, const char *name, const char *nearest)
+{
+    const char *synonym = conf_synonym(name);
+
+    if (synonym != NULL && (nearest == NULL || strpbrk(name, "-_") == NULL))
+        snprintf(to, size, "hearsayd has '%s' for that", synonym);
+    else if (nearest != NULL)
+        snprintf(to, size, "the nearest known name is '%s'", nearest);
+    else
+        snprintf(to, size, "hearsayd --help lists all");
+}
+
 /* Quotes only what looks like a directive: a file may hold a bare password, and a password may be
  * attached to a name, as in "requirepass=secret". */
 static bool refuse_unknown(struct conf_loader *l, const char *word, const char *value)
 {
-    char name[101];
+    char name[101], advice[128];
     bool meant, in_file = l->line != 0;
     size_t n = strspn(word, "abcdefghijklmnopqrstuvwxyz0123456789-_");
     snprintf(name, sizeof(name), "%.*s", (int)n, word);
     const char *nearest = conf_nearest(name, !in_file, &meant);
-    const char *hint = meant ? "" : "; hearsayd --help lists all";
     if (in_file && !meant)
         return conf_refuse(l, "unknown directive, not shown because it may be a password. Write "
                               "each line as NAME VALUE; hearsayd --help lists all names");
+    suggest(advice, sizeof(advice), name, meant ? nearest : NULL);
     if (word[n] != '\0')
-        return conf_refuse(l,
-                           "unknown directive '%s...'; the nearest known name is '%s', and a "
-                           "blank must follow the name%s",
-                           name, nearest, hint);
-    bool is_hidden =
-        conf_may_be_secret(name) || conf_may_be_secret(nearest) || strchr(value, '=') != NULL;
-    return conf_refuse(l, "unknown directive '%s' in '%s %.200s'; the nearest known name is '%s'%s",
-                       name, name, is_hidden ? "..." : value, nearest, hint);
+        return conf_refuse(l, "unknown directive '%s...'; %s, and a blank must follow the name",
+                           name, advice);
+    bool is_hidden = conf_may_be_secret(name) || conf_may_be_secret(nearest) ||
+                     conf_may_be_key(name) || strchr(value, '=') != NULL;
+    return conf_refuse(l, "unknown directive '%s' in '%s %.200s'; %s", name, name,
+                       is_hidden ? "..." : value, advice);
+}
+
+static void warn_unknown(struct conf_loader *l, const char *name)
+{
+    const char *synonym = conf_synonym(name);
+    char advice[64] = "";
+
+    if (synonym != NULL)
+        snprintf(advice, sizeof(advice), ", or you may want '%s'", synonym);
+    conf_warn(l, "'%.100s' is unknown and has no effect; it may belong to a newer server%s", name,
+              advice);
+    conf_keep_synonym(l->c, name);
 }
 
 /* On the command line a single word is what somebody typed just now. */
@@ -92,7 +116,6 @@ bool conf_unknown(struct conf_loader *l, const char *name, const char *value, in
         conf_warn(l, "this line is a single unknown word and has no effect; a password needs its "
                      "directive before it");
     else
-        conf_warn(l, "'%.100s' is unknown and has no effect; it may belong to a newer server",
-                  name);
+        warn_unknown(l, name);
     return true;
 }

@@ -200,6 +200,7 @@ void hs_health_assess(const struct hs_health_facts *f, struct hs_health_node *no
     if (f->monitor != NULL)
         judge_monitor(&a);
     health_judge_host(&a);
+    health_judge_synonyms(&a);
     health_judge_membership(&a);
     health_judge_services(&a);
     health_judge_losses(&a);

@@ -41,6 +41,7 @@ void health_judge_membership(struct assessment *a); /* membership.c */
 void health_judge_services(struct assessment *a);
 void health_judge_losses(struct assessment *a); /* losses.c; after the services, before the nodes */
 void health_judge_placement(struct assessment *a); /* placement.c */
+void health_judge_synonyms(struct assessment *a);  /* synonyms.c */
 void health_judge_host(struct assessment *a);      /* host.c */
 
 #endif

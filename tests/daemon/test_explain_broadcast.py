@@ -65,6 +65,20 @@ class Broadcast(lib.Case):
         self.assertIn("About 5.0 messages of one publisher share a frame", explain(*load))
         self.assertNotIn("share a frame", explain(*load, "--broadcast-linger", 0))
 
+    def test_publishers_share_the_rate_and_gather_only_their_own_messages(self):
+        load = ("--fleet", "test", "--nodes", 5000, "--rate", 5000, "--broadcast-linger", 5)
+        texts = [explain(*load, "--publishers", n) for n in (1, 5, 1000)]
+        self.assertIn("About 25.0 messages of one publisher share a frame", texts[0])
+        self.assertIn("About 5.0 messages of one publisher share a frame", texts[1])
+        self.assertIn("Each of the 1000 publishers sends 5 messages per second", texts[2])
+        for line in "the busiest relay uses", "bytes per second and member":
+            one, _, many = (float(re.search(rf"{line} +about ([\d.]+)", t)[1]) for t in texts)
+            self.assertGreater(many, 1.5 * one, line)
+        self.assertIn("ignores --publishers", explain("--nodes", 50, "--publishers", 2))
+        refused = subprocess.run([lib.HEARSAYD, "--explain", "--nodes", "9", "--publishers", "10"],
+                                 capture_output=True, text=True, timeout=30, check=False)
+        self.assertIn("must not exceed --nodes", refused.stdout + refused.stderr)
+
     def test_the_total_and_the_limit_include_the_broadcast(self):
         text = explain("--fleet", "test", "--nodes", 5000, "--rate", 1000, "--payload", 1000,
                        "--zones", 3)

@@ -126,8 +126,7 @@ START_TEST(a_file_that_is_no_configuration_is_refused_at_its_first_line)
     ck_assert_int_eq(LOAD((char *)file("main.conf", text)), -1);
     assert_why("main.conf:1: ");
     ck_assert_int_eq(LOAD("--telemetry", "yes"), -1);
-    assert_why("unknown directive 'telemetry' in 'telemetry yes'; the nearest known");
-    assert_why("; hearsayd --help lists all");
+    assert_why("unknown directive 'telemetry' in 'telemetry yes'; hearsayd --help lists all");
 }
 END_TEST
 

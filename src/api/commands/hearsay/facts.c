@@ -26,6 +26,8 @@ static void add_process(struct hs_commands_health *h, const struct hs_published 
     f->expects_slots = c->guard != HS_GUARD_NO || is_sidecar;
     f->owes_list = (c->dns_port != 0 || own->topo->is_fleet) && h->cluster == own;
     f->other_port = hs_conf_port_unlike_seed(c);
+    f->ignored_join = c->ignored_join;
+    f->ignored_key = c->ignored_key;
     f->silent_ms = now_ms - own->published_ms;
     f->save_waits_ms = own->save_waits_ms != 0 ? now_ms - own->save_waits_ms : 0;
     f->save_file = c->cluster_config_file;
