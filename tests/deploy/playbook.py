@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """The playbook's batches, and where a run ends. HS_ANSIBLE names ansible-playbook.
 
-The plays and their planning are the shipped ones. The role's work on a host is one command. The
-hosts are this machine, and the ssh of an unreachable host contacts nothing."""
+The plays, their planning and the final check are the shipped ones. The role's other work on a host
+is one command. The hosts are this machine, and the ssh of an unreachable host contacts nothing."""
 import json
 import os
 import re
@@ -11,6 +11,7 @@ import subprocess
 
 import lib
 from lib.daemon import Node
+from lib.fleet_case import ctl, join
 
 ANSIBLE = os.environ.get("HS_ANSIBLE", "ansible-playbook")
 WORK = """
@@ -25,8 +26,9 @@ class Playbook(lib.Case):
         super().setUp()
         self.dir = self.directory() / "ansible"
         shutil.copytree(lib.ROOT / "deploy/ansible", self.dir)
-        (self.dir / "roles/hearsay/tasks/main.yml").write_text(WORK)
-        (self.dir / "roles/hearsay/tasks/healthy.yml").write_text("- ansible.builtin.meta: noop\n")
+        main = self.dir / "roles/hearsay/tasks/main.yml"
+        tasks = main.read_text()
+        main.write_text(WORK + tasks[tasks.index("- name: Wait for a fleet member"):])
         (self.dir / "ssh").write_text("#!/bin/sh\nexit 255\n")
         (self.dir / "ssh").chmod(0o755)
 
@@ -34,7 +36,8 @@ class Playbook(lib.Case):
         """Returns whether the run succeeded, and the hosts of each batch that it began."""
         (self.dir / "hosts").write_text("\n".join([
             *inventory, "[all:vars]", "ansible_connection=local", "ansible_become=false",
-            "ansible_python_interpreter=/usr/bin/python3", "hearsay_wait_seconds=2"]))
+            "ansible_python_interpreter=/usr/bin/python3", "hearsay_wait_seconds=2",
+            f"hearsay_unverified_file={self.dir}/unverified"]))
         done = subprocess.run(
             [ANSIBLE, "-i", "hosts", "hearsay.yml", *options], cwd=self.dir, text=True, check=False,
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=600,
@@ -47,17 +50,43 @@ class Playbook(lib.Case):
             sorted(re.findall(r"(?m)^(?:changed|fatal|skipping): \[(.*?)\]", task))
             for task in self.log.split("\nTASK ") if task.startswith("[hearsay : Work]")]
 
+    def start_member(self, *seeds):
+        node = self.keep(Node("--fleet", "prod", *(join(*seeds) if seeds else ()))).start()
+        if seeds:
+            lib.wait_until(lambda: all(ctl(n, "status").returncode == 0 and ctl(
+                n, "services").returncode == 0 for n in (node, *seeds)), 60)
+        return node
+
+    def fleet(self, seed, member, **variables):
+        """Three seeds and six members. All seeds are one node, and all members another node."""
+        def lines(prefix, n, node):
+            return [f"{prefix}{i} hearsay_port={node.port} {variables.get(f'{prefix}{i}', '')}"
+                    for i in range(n)]
+        return ["[hearsay_seeds]", *lines("s", 3, seed), "[hearsay]", *lines("m", 6, member),
+                "[hearsay:children]", "hearsay_seeds", "[hearsay:vars]", "hearsay_fleet=prod",
+                "hearsay_batches=[2]"]
+
     def test_a_fleets_run_ends_with_the_batch_of_a_lost_or_failed_host(self):
+        seed = self.start_member()
+        member = self.start_member(seed)
         for fault, host in (UNREACHABLE, "m3"), ("work=false", "m3"), (UNREACHABLE, "s1"):
             with self.subTest(fault=fault, host=host):
-                def line(name):
-                    return f"{name} {fault if name == host else ''}"
-                succeeded, batches = self.play([
-                    "[hearsay_seeds]", line("s1"), line("s2"), "[hearsay]",
-                    *(line(f"m{i}") for i in range(6)), "[hearsay:children]", "hearsay_seeds",
-                    "[hearsay:vars]", "hearsay_fleet=prod", "hearsay_batches=[2]"])
+                succeeded, batches = self.play(self.fleet(seed, member, **{host: fault}))
                 self.assertFalse(succeeded, self.log)
                 self.assertIn(host, batches[-1], self.log)
+
+    def test_the_final_check_passes_over_seeds_that_are_down(self):
+        seed = self.start_member()
+        down = {"s0": UNREACHABLE, "s1": UNREACHABLE}
+        succeeded, batches = self.play(self.fleet(seed, self.start_member(seed), **down),
+                                       "--limit", "!s0:!s1")
+        self.assertEqual((succeeded, list(map(len, batches))), (True, [1, 2, 2, 2]), self.log)
+        self.assertEqual(len(re.findall(r"ok: \[m\d -> s2\]", self.log)), 6, self.log)
+
+        stranger = self.start_member(self.start_member())
+        succeeded, batches = self.play(self.fleet(seed, stranger, **down), "--limit", "!s0:!s1")
+        self.assertEqual((succeeded, list(map(len, batches))), (False, [1, 2]), self.log)
+        self.assertIn("The seeds do not list", self.log)
 
     def ctl(self, *words):
         return json.loads(subprocess.run(
@@ -81,7 +110,8 @@ class Playbook(lib.Case):
     def inventory(self, **variables):
         return ["[hearsay]", *(f"n{n.port} hearsay_port={n.port} {variables.get(f'n{n.port}', '')}"
                                for n in self.nodes),
-                *(f"guard-{i} hearsay_monitor='[\"192.0.2.1:6379\"]'" for i in (1, 2)),
+                *(f"guard-{i} hearsay_monitor='[\"192.0.2.1:6379\"]' hearsay_join='[]'"
+                  for i in (1, 2)),
                 "[hearsay:vars]", f"hearsay_deb={self.dir}/hearsay.deb"]
 
     def test_a_cluster_with_slots_follows_hearsayctl_until_a_batch_fails(self):
@@ -101,7 +131,10 @@ class Playbook(lib.Case):
 
         self.assertEqual(self.play(self.inventory()), (False, []), self.log)
         self.assertIn("the cluster is not healthy", self.log)
-        succeeded, batches = self.play(self.inventory(), "-e", "hearsay_one_at_a_time=true")
+        # The role would start the lost node. Another node stands in for it in the final check.
+        living = next(node for node in self.nodes if node is not lost)
+        repaired = self.inventory(**{plan[1][0]: f"hearsay_port={living.port}"})
+        succeeded, batches = self.play(repaired, "-e", "hearsay_one_at_a_time=true")
         self.assertEqual((succeeded, list(map(len, batches))), (True, [1] * 12), self.log)
 
 

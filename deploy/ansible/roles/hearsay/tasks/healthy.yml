@@ -13,6 +13,7 @@
   changed_when: false
 
 # The first seed that answers decides, and the loop skips the other seeds. sshd allows ten sessions.
+# Ansible 2.14 registers no result for an unreachable seed.
 - name: Ask another seed whether it lists the node
   ansible.builtin.script: >-
     member-listed {{ hearsay_wait_seconds | int }}
@@ -23,7 +24,8 @@
   loop_control: {index_var: hearsay_turn}
   when:
     - not ansible_check_mode
-    - hearsay_turn == 0 or (hearsay_listed is not skipped and hearsay_listed.rc | default(2) > 1)
+    - hearsay_turn == 0 or hearsay_listed is undefined
+      or (hearsay_listed is not skipped and hearsay_listed.rc | default(2) > 1)
   register: hearsay_listed
   throttle: 8
   ignore_unreachable: true
