@@ -196,6 +196,7 @@ render open --set anonymousAdmin=true
 has open 'protected-mode no' '# WARNING'
 lacks open 'user default'
 tests/deploy/chart_rules.py "$WORK" "${HEARSAYD:-build-package/hearsayd}"
+HS_BUILD=$(realpath "$(dirname "${HEARSAYD:-build-package/hearsayd}")") tests/deploy/chart_notes.py
 
 refuses 'Use observe, yes or no' -f $GUARDS --set guard.mode=maybe
 refuses 'Use zone or host' -f $GUARDS --set guard.zoneFrom=rack
