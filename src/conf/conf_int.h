@@ -126,6 +126,8 @@ struct conf_loader {
 
 /* The error, after the place it is about. Returns false. */
 bool conf_refuse(struct conf_loader *l, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Refuses a line of n bytes that cannot be split into words. Shows only `name`. */
+bool conf_refuse_line(struct conf_loader *l, const char *name, const char *text, size_t n);
 void conf_warn(struct conf_loader *l, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* A template may fill only some of its `join` values. `i` is the row of `join`. Returns true. */
 bool conf_skip_empty_join(struct conf_loader *l, uint32_t i);

@@ -50,6 +50,17 @@ void hs_conf_warn(struct hs_conf_result *r, const struct hs_conf_place *at, cons
     conf_warn(&l, "%s", text);
 }
 
+bool conf_refuse_line(struct conf_loader *l, const char *name, const char *text, size_t n)
+{
+    if (memmem(text, n, "[\"", 2) != NULL || memmem(text, n, "['", 2) != NULL)
+        return conf_refuse(l,
+                           "write the values of '%s' with blanks between them, and without "
+                           "brackets or commas",
+                           name);
+    return conf_refuse(l, "unbalanced quotes, or more than %d words, after '%s'", CONF_WORDS_MAX,
+                       name);
+}
+
 bool conf_may_be_secret(const char *name)
 {
     return strstr(name, "pass") != NULL || strstr(name, "auth") != NULL ||

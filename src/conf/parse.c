@@ -336,16 +336,9 @@ static bool file_line(struct conf_loader *l, const char *text, size_t n)
     line[n] = '\0';
     snprintf(name, sizeof(name), "%s", line + strspn(line, " \t"));
     name[strcspn(name, " \t\r\n")] = '\0'; /* what is behind it may be a password */
-    bool has_brackets = strstr(line, "[\"") != NULL || strstr(line, "['") != NULL;
     int args_n = conf_line_split(line, args);
-    if (args_n < 0 && has_brackets)
-        return conf_refuse(l,
-                           "write the values of '%s' with blanks between them, and without "
-                           "brackets or commas",
-                           is_known(name) ? name : "...");
     if (args_n < 0)
-        return conf_refuse(l, "unbalanced quotes, or more than %d words, after '%s'",
-                           CONF_WORDS_MAX, is_known(name) ? name : "...");
+        return conf_refuse_line(l, is_known(name) ? name : "...", text, n);
     return args_n == 0 || conf_load_words(l, args, args_n);
 }
 

@@ -71,7 +71,8 @@ class Relay(BenchCase):
 
     def test_all_members_publish_at_the_planned_rate(self):
         node = self.node(HEARSAYD, *FLEET, is_local=True)
-        run = self.measure(node.target, *RELAY, "--peers", 1200, "--publishers", 1200, "--rate", 1500)
+        run = self.measure(node.target, *RELAY, "--peers", 1200, "--publishers", 1200,
+                           "--rate", 1500)
         self.assertEqual((run["lost"], run["out_of_order"], run["unsent"]), (0, 0, 0))
         self.assertEqual(run["relayed"], run["published"])
         self.assertGreater(run["relayed"], 1200)

@@ -17,8 +17,9 @@ class Stall(BenchCase):
         until(lambda: node.call("HEARSAY", "MEMBERS", "STATE", "left"))
         linked = {link[link.index("node") + 1] for link in node.call("CLUSTER", "LINKS")}
         bench.send_signal(signal.SIGSTOP)
-        until(lambda: len(linked & {m[1] for m in node.call("HEARSAY", "MEMBERS", "STATE", "ok")}) == 0
-              and node.info("known_nodes") < 195)
+        until(lambda: linked.isdisjoint(
+            m[1] for m in node.call("HEARSAY", "MEMBERS", "STATE", "ok")))
+        until(lambda: node.info("known_nodes") < 195)
         bench.send_signal(signal.SIGCONT)
         output = bench.communicate(timeout=120)[0]
         self.assertIn("this tool did not run", output)

@@ -30,7 +30,7 @@ class FirstSteps(FleetCase):
         return [p["evidence"] + p["remedy"] for p in problems if p["code"] == "setting-ignored"]
 
     def test_status_names_an_ignored_setting_until_the_member_has_company(self):
-        node = self.node("--fleet", "test", "--retry-join", "127.0.0.1:1", "--encrypt-key", "s3cret")
+        node = self.node("--fleet", "test", "--retry-join", "127.0.0.1:1", "--encrypt-key", "abc")
         node.start()
         seeds, key = self.ignored(node)
         self.assertRegex(seeds, "'retry-join' is not a directive.*'join HOST:PORT'")

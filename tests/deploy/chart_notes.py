@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """The commands in Helm's notes work as printed, in an empty directory.
 
-A stand-in for kubectl knows the release's Secrets, and runs a pod's command against a real member."""
+A stand-in for kubectl has the release's Secrets, and runs a pod's command on a real member."""
 import base64
 import os
 import subprocess
@@ -35,8 +35,8 @@ class Notes(lib.Case):
              "-f", "values-fleet.yaml", "--set", "fleet.keySecret=fleet-key"],
             cwd=lib.ROOT / "deploy/kubernetes", text=True).split("\nNOTES:\n")[1]
         password, keys = (
-            subprocess.check_output(["sh", "-ec", line], cwd=self.directory(), text=True, timeout=60,
-                                    env={"PATH": f"{tools}:{os.environ['PATH']}"})
+            subprocess.check_output(["sh", "-ec", line], cwd=self.directory(), text=True,
+                                    env={"PATH": f"{tools}:{os.environ['PATH']}"}, timeout=60)
             for line in notes.splitlines() if line.startswith("  "))
         self.assertEqual(password, "the-token")
         self.assertIn("1 of 1 members have loaded the expected keys", keys)
