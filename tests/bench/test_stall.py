@@ -14,8 +14,10 @@ class Stall(BenchCase):
         path = self.directory() / "json"
         bench = self.start(node.target, "--mode", "fleet", "--peers", 200, "--churn", 100, "--rate",
                            100, "--queries", 200, "--duration", "6s", "--json", path)
+        until(lambda: node.info("known_nodes") > 200)
         until(lambda: node.call("HEARSAY", "MEMBERS", "STATE", "left"))
         linked = {link[link.index("node") + 1] for link in node.call("CLUSTER", "LINKS")}
+        self.assertGreaterEqual(len(linked), 3)
         bench.send_signal(signal.SIGSTOP)
         until(lambda: linked.isdisjoint(
             m[1] for m in node.call("HEARSAY", "MEMBERS", "STATE", "ok")))
