@@ -338,8 +338,7 @@ static bool file_line(struct conf_loader *l, const char *text, size_t n)
     name[strcspn(name, " \t\r\n")] = '\0'; /* what is behind it may be a password */
     int args_n = conf_line_split(line, args);
     if (args_n < 0)
-        return conf_refuse(l, "unbalanced quotes, or more than %d words, after '%s'",
-                           CONF_WORDS_MAX, is_known(name) ? name : "...");
+        return conf_refuse_line(l, is_known(name) ? name : "...", text, n);
     return args_n == 0 || conf_load_words(l, args, args_n);
 }
 
