@@ -105,7 +105,8 @@ void health_judge_membership(struct assessment *a)
                    "the fleet has reaped or forgotten this node");
     else if (unlisting != NULL && a->facts->guards == NULL && !t->is_fleet)
         health_add(a, HS_HEALTH_NOT_JOINED, NULL,
-                   "If this node was forgotten, use CLUSTER MEET. Otherwise open its bus port",
+                   "If this node was forgotten, use CLUSTER MEET. If it is a copy of a running "
+                   "node, stop it, and delete its nodes.conf. Otherwise open its bus port",
                    "%s answers, but no member connects to this node, so the members do not list or "
                    "cannot reach this node",
                    ADDRESS(unlisting));

@@ -240,6 +240,11 @@ void core_recv(struct hs_core *c, const struct hs_event *ev)
     }
     if (is_refused(c, l, &m))
         return;
+    if (core_address_refuses_twin(c, l, &m)) {
+        if (m.type == HS_MSG_PING) /* the copy keeps its link, and sees that nobody connects back */
+            core_pong(c, l, NIL16, &m);
+        return;
+    }
     ix = sender_of(c, l, &m);
     if ((v->marks & HS_VIEW_LIGHT) != 0 && hs_wire_is_overlay(v->type)) {
         recv_overlay(c, ix, ev);

@@ -3,6 +3,9 @@
  * Either the node has moved, or a second process runs with a copy of its nodes.conf. In the second
  * case, the original process reconnects to us, because the new link displaced its link. We
  * therefore probe the first address, and switch only on a timeout. Redis flaps between the two.
+ *
+ * Once both processes are known, the second no longer displaces the link of the first, as long as
+ * that link carries frames. The second process then takes no part in the cluster.
  */
 #include "cluster/calls.h"
 
@@ -167,6 +170,27 @@ void core_address_heard(struct hs_core *c, struct hs_link l, uint16_t ix, const 
     s->heard_at = c->now.mono.ms;
     if (s->asked_at == 0)
         ask_first(c, s);
+}
+
+bool core_address_refuses_twin(struct hs_core *c, struct hs_link l, const struct message *m)
+{
+    struct address a;
+
+    if (c->second_addresses_n == 0 || core_link(c, l)->node != NIL16 ||
+        (m->view->marks & HS_VIEW_LIGHT) != 0 || !hs_wire_id_valid(m->sender))
+        return false;
+    struct second_address *s = find(c, core_index_find(c, m->sender));
+
+    if (s == NULL || !s->is_twin)
+        return false;
+    const struct cold *n = cold_of(c, s->node);
+
+    core_address_of(c, l, m, &a);
+    if (!is_same(&a, &s->address) || !n->has_inbound ||
+        c->now.mono.ms - n->data_received[false] > c->conf.node_timeout_ms)
+        return false;
+    s->heard_at = c->now.mono.ms;
+    return true;
 }
 
 void core_address_answered(struct hs_core *c, struct hs_link l, uint16_t ix,
