@@ -1,14 +1,16 @@
 # shellcheck shell=bash
 # previous: earlier releases and their tests, against this tree's programs.
 
-PREVIOUS_RELEASE=37cb8215aefbd8f0dd30dd540a3a63b367d31722 # update it after each release
+PREVIOUS_RELEASE=b3dc1fe69bff493d06881504181ba991fff89b32 # update it after each release
+RELEASE_1_8=37cb8215aefbd8f0dd30dd540a3a63b367d31722 # the last without connection tests
 RELEASE_1_7=38623ac95e12a6231295de8b53842d0aa49ca635 # the last without checkpoints
 RELEASE_1_6=306181c1bb9bcc1035a77fdb75b33c7b20a5dfeb # the last without planned restarts
 RELEASE_1_5=1e79218142f6675a9351dfb18e1655b53dc7709c # the first with tags on instances
 RELEASE_1_4=f006c1fa53985c074223c60a8601f5f27b2cb839 # the first with fleets
 PREVIOUS_LABELS='^(daemon|discovery|interop|monitor|ctl|dashboard)$'
-# These compare with the old manual, or change the variables of the old dashboard's script.
-PREVIOUS_LEFT_OUT='^(ctl_manual|daemon_test_(help|install)|dashboard_fleet)$'
+# These compare with the old manual, change the variables of the old dashboard's script, or require
+# the limit of 16 distant clients with large buffers, which was a regression.
+PREVIOUS_LEFT_OUT='^(ctl_manual|daemon_test_(help|install|distant_clients)|dashboard_fleet)$'
 # CI runs these. They read the replies and the output that a fleet's scripts depend on.
 PREVIOUS_QUICK=(ctl/test_members.py ctl/test_status.py discovery/test_services.py
     discovery/test_dns.py)
@@ -75,6 +77,7 @@ previous_fleets() {
     for commit in $RELEASE_1_4 $RELEASE_1_5 $RELEASE_1_6 $RELEASE_1_7; do
         previous_upgrade "$commit" RollingUpgrade
     done
+    previous_upgrade $RELEASE_1_8
     previous_upgrade
     for commit in $RELEASE_1_5 $PREVIOUS_RELEASE; do
         HS_OTHER_HEARSAYD=$(hearsayd_of "$commit") tests/discovery/test_promises.py ||
