@@ -75,8 +75,8 @@ class Commands(FleetCase):
                  for host in hosts]
         for node in nodes:
             node.start("--join", f"127.0.0.1:{nodes[0].port}")
-        self.assertEqual(ctl(nodes[0], "create", "--nodes", "6", "--replicas", "1", "--yes").returncode,
-                         0)
+        created = ctl(nodes[0], "create", "--nodes", "6", "--replicas", "1", "--yes")
+        self.assertEqual(created.returncode, 0)
         return nodes
 
     def test_the_advised_switchover_spreads_the_masters(self):

@@ -2,10 +2,7 @@
  */
 #include "clients/clients.h"
 
-static bool awaits_exit(const struct conn *c)
-{
-    return conn_has_session(c) && c->client->awaits_exit;
-}
+#include <inttypes.h>
 
 static struct end_facts facts_of(const struct hs_reactor *r, const struct conn *c,
                                  enum end_cause cause)
@@ -16,12 +13,7 @@ static struct end_facts facts_of(const struct hs_reactor *r, const struct conn *
                               .has_unsent = asks && client_socket_is_stalled(c),
                               .has_unread = asks && conn_has_unread(c),
                               .is_dismissing = r->phase == PHASE_DISMISSING,
-                              .awaits_exit = awaits_exit(c)};
-}
-
-bool client_is_left_to_exit(const struct conn *c)
-{
-    return end_is_left_to_exit(c->end_cause, awaits_exit(c));
+                              .awaits_exit = client_awaits_exit(c)};
 }
 
 /* close(2) resets a connection with unread input. A pending receive could drain that input first,
@@ -69,4 +61,21 @@ void client_end(struct hs_reactor *r, struct conn *c, enum end_cause cause)
         conn_release(r, c);
         break;
     }
+}
+
+void client_evict(struct hs_reactor *r, struct conn *c, const char *why)
+{
+    struct client *cl = c->client;
+    char ip[HS_IP_LEN], more[48];
+    uint16_t port = 0;
+
+    if (net_may_log(r, &r->evicted_limit, more, sizeof(more))) {
+        conn_address(c->fd, true, ip, sizeof(ip), &port);
+        hs_log(HS_LOG_WARNING,
+               "Closed the client %s:%u, which held %zu bytes: %s "
+               "maxmemory-clients (%" PRIu64 " bytes).%s",
+               ip, (unsigned)port, cl->session_bytes + cl->out.len + cl->deferred.len, why,
+               NET_TUNE(r, clients_memory_max), more);
+    }
+    client_end(r, c, END_EVICTED);
 }

@@ -6,8 +6,6 @@
  */
 #include "clients/clients.h"
 
-#include <inttypes.h>
-
 enum { OVERDRAFT_BYTES = 4 << 20 }; /* per reactor: the longest CLUSTER SLOTS */
 
 static int64_t used(const struct hs_reactor *r, enum memory_use use)
@@ -82,21 +80,4 @@ void client_memory_request(struct hs_reactor *r, void *request, bool is_out)
     size_t bytes = r->net->ops.request_bytes == NULL ? 0 : r->net->ops.request_bytes(request);
 
     r->unreported[MEMORY_REQUESTS] += is_out ? (int64_t)bytes : -(int64_t)bytes;
-}
-
-void client_memory_evict(struct hs_reactor *r, struct conn *c, const char *why)
-{
-    struct client *cl = c->client;
-    char ip[HS_IP_LEN], more[48];
-    uint16_t port = 0;
-
-    if (net_may_log(r, &r->evicted_limit, more, sizeof(more))) {
-        conn_address(c->fd, true, ip, sizeof(ip), &port);
-        hs_log(HS_LOG_WARNING,
-               "Closed the client %s:%u, which held %zu bytes: %s "
-               "maxmemory-clients (%" PRIu64 " bytes).%s",
-               ip, (unsigned)port, cl->session_bytes + cl->out.len + cl->deferred.len, why,
-               NET_TUNE(r, clients_memory_max), more);
-    }
-    client_end(r, c, END_EVICTED);
 }

@@ -14,6 +14,16 @@ bool client_has_output(const struct conn *c)
            (c->secure != NULL && hs_tls_pending(c->secure->tls) > 0);
 }
 
+bool client_awaits_exit(const struct conn *c)
+{
+    return conn_has_session(c) && c->client->awaits_exit;
+}
+
+bool client_is_left_to_exit(const struct conn *c)
+{
+    return end_is_left_to_exit(c->end_cause, client_awaits_exit(c));
+}
+
 void client_touch(struct hs_reactor *r, struct conn *c)
 {
     list_remove(r, &r->idle, c);
@@ -49,52 +59,11 @@ bool client_has_portion(const struct client *cl)
     return cl->pushed_bytes >= PORTION_BYTES || cl->pushed_refs_n >= PORTION_REFS;
 }
 
-/* If the socket is full, client_sent() schedules the next send. */
-void client_want_send(struct hs_reactor *r, struct conn *c, enum client_queue queue)
-{
-    if (c->life == LIFE_BROKEN)
-        outbuf_release(&c->client->out);
-    if (c->client->out.over)
-        client_end(r, c, END_OVERFLOW);
-    if (!c->sending && (conn_drains(c) || client_has_output(c)))
-        conn_enqueue(r, c, client_has_portion(c->client) ? QUEUE_PORTIONS : queue);
-}
-
-void client_break(struct hs_reactor *r, struct conn *c)
-{
-    client_end(r, c, END_SOCKET_ERROR);
-    outbuf_release(&c->client->deferred);
-    client_track_stall(r, c);
-    client_want_send(r, c, QUEUE_REPLIES);
-    if (c->run != RUN_QUEUED)
-        conn_set_run(r, c, RUN_READY);
-}
-
 /* Inside a multi-part reply, such as that of EXEC, the client would mistake a push for an element.
  * As in Redis 7.2, a publisher also gets its reply before its own message. */
 bool client_defers_pushes(const struct client *cl)
 {
     return cl->amid || (cl->waiting && !cl->is_overtaken);
-}
-
-void client_let_pushes_go(struct hs_reactor *r, struct conn *c)
-{
-    struct client *cl = c->client;
-
-    if (client_defers_pushes(cl) || (cl->deferred.len == 0 && !cl->deferred.over))
-        return;
-    outbuf_move(&cl->out, &cl->deferred);
-    client_track_stall(r, c);
-    client_want_send(r, c, QUEUE_PUSHES);
-}
-
-void client_let_pushes_overtake(struct hs_reactor *r, struct conn *c)
-{
-    struct client *cl = c->client;
-    const struct hs_client_ops *ops = &r->net->ops;
-
-    cl->is_overtaken = cl->waiting && ops->may_overtake != NULL && ops->may_overtake(cl->session);
-    client_let_pushes_go(r, c);
 }
 
 void client_closed(struct hs_reactor *r, struct conn *c)

@@ -14,7 +14,8 @@ void client_process_input(struct hs_reactor *r, struct conn *c);
 /* ---- client_end.c ---- */
 /* Applies a cause of the client's end. A cause whose row has LIFE_CLOSING may free c. */
 void client_end(struct hs_reactor *r, struct conn *c, enum end_cause cause);
-bool client_is_left_to_exit(const struct conn *c);
+/* Disconnects a client to free memory. Logs `why`, followed by the limit's name. */
+void client_evict(struct hs_reactor *r, struct conn *c, const char *why);
 
 /* ---- idle_clients.c ---- */
 void client_expire(struct hs_reactor *r);
@@ -32,23 +33,27 @@ void client_flush(struct hs_reactor *r, struct conn *c);
 /* Completes the send that has waited for room in the socket. */
 void client_sent(struct hs_reactor *r, struct conn *c, uint32_t n);
 
-/* ---- client_state.c ---- */
-bool client_has_output(const struct conn *c);
-/* Whether the client has enough pushes for an efficient send. */
-bool client_has_portion(const struct client *cl);
+/* ---- client_schedule.c ---- */
 /* Schedules a send, if there is output and the socket may have room. */
 void client_want_send(struct hs_reactor *r, struct conn *c, enum client_queue queue);
-/* Restarts the client's idle timer. */
-void client_touch(struct hs_reactor *r, struct conn *c);
-/* Call after a change of c->sending, c->life or the deferred pushes. */
-void client_track_stall(struct hs_reactor *r, struct conn *c);
-bool client_defers_pushes(const struct client *cl);
 /* Moves deferred pushes to the output, unless they must still wait. */
 void client_let_pushes_go(struct hs_reactor *r, struct conn *c);
 /* Sends pushes ahead of a slow request's reply, if the protocol allows that. */
 void client_let_pushes_overtake(struct hs_reactor *r, struct conn *c);
 /* Call after a socket error. As in Redis, the commands that have arrived still run. */
 void client_break(struct hs_reactor *r, struct conn *c);
+
+/* ---- client_state.c ---- */
+bool client_has_output(const struct conn *c);
+bool client_awaits_exit(const struct conn *c);
+bool client_is_left_to_exit(const struct conn *c);
+/* Whether the client has enough pushes for an efficient send. */
+bool client_has_portion(const struct client *cl);
+/* Restarts the client's idle timer. */
+void client_touch(struct hs_reactor *r, struct conn *c);
+/* Call after a change of c->sending, c->life or the deferred pushes. */
+void client_track_stall(struct hs_reactor *r, struct conn *c);
+bool client_defers_pushes(const struct client *cl);
 void client_closed(struct hs_reactor *r, struct conn *c);
 
 /* ---- client_socket.c ---- */
@@ -70,8 +75,6 @@ bool client_memory_is_overdrawn(const struct hs_reactor *r);
 void client_memory_report(struct hs_reactor *r);
 /* Accounts for a request that goes to the owner (is_out) or returns. */
 void client_memory_request(struct hs_reactor *r, void *request, bool is_out);
-/* Disconnects a client to free memory. Logs `why`, followed by the limit's name. */
-void client_memory_evict(struct hs_reactor *r, struct conn *c, const char *why);
 
 /* ---- read_throttle.c ---- */
 /* Call once per iteration. */

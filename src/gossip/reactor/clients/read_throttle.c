@@ -83,7 +83,7 @@ static void review_uploader(struct hs_reactor *r)
     else if (t->uploaded_n >= UPLOAD_BYTES)
         *t = (struct throttle){.is_on = true, .uploader = c, .moved_ms = r->now_ms};
     else if (r->now_ms - t->moved_ms >= UPLOAD_MS && c->run != RUN_QUEUED && !conn_has_unread(c))
-        client_memory_evict(r, c, "its upload has stalled, and clients use most of");
+        client_evict(r, c, "its upload has stalled, and clients use most of");
 }
 
 void throttle_review(struct hs_reactor *r)

@@ -120,7 +120,7 @@ static void evict_laggards(struct hs_reactor *r)
             continue;
         become_strict(r);
         if (conn_is_live(c))
-            client_memory_evict(r, c, "it does not keep up with its output, and clients exceed");
+            client_evict(r, c, "it does not keep up with its output, and clients exceed");
         outbuf_release(&c->client->out);
         outbuf_release(&c->client->deferred);
     }

@@ -88,6 +88,8 @@ void send_begin(struct hs_reactor *r, struct conn *c, struct scratch *s, uint32_
 void conn_close(struct hs_reactor *r, struct conn *c, int err);
 /* Closes a link once its output is sent. */
 void conn_drain_link(struct hs_reactor *r, struct conn *c);
+
+/* ---- release.c ---- */
 /* Ends the I/O of a connection that has just entered LIFE_CLOSING. May free c. */
 void conn_release(struct hs_reactor *r, struct conn *c);
 /* Frees a closing connection once it has no pending I/O. Call after each completion. */
