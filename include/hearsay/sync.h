@@ -2,7 +2,8 @@
  *
  * HS_RING(name, type) declares a bounded single-producer, single-consumer queue of `type` values.
  * No operation blocks. name_push() returns false if the ring is full. name_peek() returns the entry
- * that name_pop() would remove next, or NULL.
+ * that name_pop() would remove next, or NULL. All loads and stores before a push happen before
+ * the pop, so the consumer may reuse memory that the entry hands over.
  *
  * Normal builds use Concurrency Kit (CK). ThreadSanitizer builds use the same algorithm on C11
  * atomics, because the sanitizer cannot see CK's inline assembly and would report false races.
@@ -105,7 +106,8 @@
     } \
     static inline bool name##_push(struct name *r, const struct type *v) \
     { \
-        struct type copy = *v; /* CK's prototype is not const */ \
+        struct type copy = *v;                     /* CK's prototype is not const */ \
+        atomic_thread_fence(memory_order_release); /* CK's own fence orders no earlier load */ \
         return ck_ring_enqueue_spsc_##name(&r->ck, r->slots, &copy); \
     } \
     static inline bool name##_pop(struct name *r, struct type *v) \
