@@ -31,6 +31,8 @@ enum hs_cluster_mesh { HS_CLUSTER_MESH_AUTO, HS_CLUSTER_MESH_FULL };
 
 enum hs_io_backend { HS_IO_AUTO, HS_IO_URING, HS_IO_EPOLL };
 
+enum hs_no_failover { HS_NO_FAILOVER_NO, HS_NO_FAILOVER_YES, HS_NO_FAILOVER_IF_EMPTY };
+
 enum hs_tls_auth { HS_TLS_AUTH_NO, HS_TLS_AUTH_YES, HS_TLS_AUTH_OPTIONAL };
 
 /* A CIDR range with its host bits zeroed. IPv4 is mapped to ::ffff:a.b.c.d. */
@@ -130,7 +132,8 @@ struct hs_conf {
     enum hs_endpoint_type endpoint_type;
     bool require_full_coverage, allow_reads_when_down, allow_pubsubshard_when_down;
     uint32_t replica_validity_factor, migration_barrier;
-    bool replica_no_failover, allow_replica_migration;
+    enum hs_no_failover replica_no_failover;
+    bool allow_replica_migration;
     uint64_t link_sendbuf_limit;
     /* TLS; "" for a file that is not set */
     bool tls_cluster, tls_prefer_server_ciphers, tls_session_caching;

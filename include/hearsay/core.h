@@ -75,7 +75,7 @@ struct hs_core_conf {
     uint32_t migration_barrier;
     uint32_t replica_validity_factor;
     bool require_full_coverage;
-    bool replica_no_failover;
+    bool replica_no_failover, no_failover_if_empty;
     bool allow_replica_migration;
     bool watch_only; /* this node never takes slots or a master */
     bool is_monitor; /* this node peers only with other monitors, never with the servers */

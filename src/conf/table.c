@@ -56,6 +56,13 @@ static const struct conf_word tls_auths[] = {
     {NULL, 0},
 };
 
+static const struct conf_word no_failovers[] = {
+    {"no", HS_NO_FAILOVER_NO},
+    {"yes", HS_NO_FAILOVER_YES},
+    {"if-empty", HS_NO_FAILOVER_IF_EMPTY},
+    {NULL, 0},
+};
+
 static const struct conf_word guards[] = {
     {"no", HS_GUARD_NO},
     {"observe", HS_GUARD_OBSERVE},
@@ -359,9 +366,10 @@ const struct conf_row conf_table[] = {
            replica_validity_factor, 0, INT32_MAX, "10", "timeouts", LIVE,
            "A replica starts no election if it has been out of contact with its master for about "
            "this many node timeouts. 0 disables the check."),
-    YES_NO(CONF_CLUSTER, "cluster-replica-no-failover", "cluster-slave-no-failover",
-           replica_no_failover, "no", LIVE,
-           "Never start an election automatically. CLUSTER FAILOVER still works."),
+    {"cluster-replica-no-failover", "cluster-slave-no-failover", CONF_CLUSTER, CONF_ENUM,
+     FIELD(replica_no_failover), 0, 0, no_failovers, NULL, "no", "", LIVE,
+     "Never start an election automatically, or with 'if-empty' not while the replication offset "
+     "is 0. CLUSTER FAILOVER still works."},
     NUMBER(CONF_CLUSTER, "cluster-migration-barrier", NULL, migration_barrier, 0, INT32_MAX, "1",
            "replicas", LIVE,
            "Number of replicas that a master must keep when one of them migrates to another "

@@ -119,12 +119,13 @@ static bool apply_word(struct hs_user *u, const char *word)
     return true;
 }
 
-/* About keys and databases, of which there are none here: kept for who reads the file too. */
+/* About keys, databases and roles, of which there are none here: kept for who reads the file too.
+ */
 static const char *apply_data_rule(struct hs_user *u, const char *word)
 {
     static const char *const words[] = {"sanitize-payload", "skip-sanitize-payload", "alldbs",
-                                        "resetdbs"};
-    bool known = strncasecmp(word, "db=", 3) == 0;
+                                        "resetdbs", "resetroles"};
+    bool known = strncasecmp(word, "db=", 3) == 0 || strncasecmp(word, "role=", 5) == 0;
     for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
         known = known || strcasecmp(word, words[i]) == 0;
     drop(u->part[HS_USER_FLAGS], word); /* the last one counts */

@@ -32,6 +32,7 @@ static const struct {
     {"+getex +get +getset -get", "off resetchannels -@all +getex +getset -get"},
     {"+@all -@dangerous (+get ~x &y) (+set ~z)",
      "off resetchannels +@all -@dangerous (+get ~x &y) (+set ~z)"},
+    {"on nopass role=a,b", "on nopass role=a,b resetchannels -@all"},
     {"(+get ~x) clearselectors skip-sanitize-payload alldbs db=0",
      "off skip-sanitize-payload alldbs db=0 resetchannels -@all"},
     {"on >pw ~* &* +@all reset", "off resetchannels -@all"},

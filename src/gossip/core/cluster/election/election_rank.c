@@ -15,6 +15,8 @@ static bool data_is_fresh(const struct hs_core *c)
     int64_t t = c->conf.node_timeout_ms;
     int64_t age_ms = c->now.mono.ms - c->offset_at;
 
+    if (c->conf.no_failover_if_empty && cold_of(c, SELF)->repl_offset == 0)
+        return false;
     if (c->conf.replica_validity_factor == 0)
         return true;
     if (c->offset_at == 0)

@@ -118,6 +118,19 @@ START_TEST(without_a_majority_of_voters_nobody_is_promoted_and_asking_goes_on)
 }
 END_TEST
 
+START_TEST(with_if_empty_only_a_replica_with_data_stands)
+{
+    struct hs_core_conf conf = core(5)->conf;
+    conf.no_failover_if_empty = true;
+    conf.replica_validity_factor = 0;
+    world_command(&w, 5, (struct hs_cmd){.type = HS_CMD_CONF, .conf = &conf});
+    core_node_offset(core(5), SELF, _i);
+    world_kill(&w, 1);
+    world_run(&w, 12000);
+    ck_assert(i_am_master(core(5)) == (_i > 0));
+}
+END_TEST
+
 START_TEST(a_replica_told_not_to_does_not_stand)
 {
     struct hs_core_conf conf = core(5)->conf;
@@ -335,6 +348,7 @@ int main(void)
     tcase_add_test(tc, the_replica_with_newer_data_goes_first);
     tcase_add_test(tc, a_returning_master_becomes_a_replica_of_its_successor);
     tcase_add_test(tc, without_a_majority_of_voters_nobody_is_promoted_and_asking_goes_on);
+    tcase_add_loop_test(tc, with_if_empty_only_a_replica_with_data_stands, 0, 2);
     tcase_add_test(tc, a_replica_told_not_to_does_not_stand);
     tcase_add_test(tc, data_older_than_the_validity_factor_allows_does_not_stand);
     tcase_add_test(tc, the_request_waits_for_the_epoch_to_be_on_disk);
