@@ -12,6 +12,7 @@
 
 #include "hearsay/base.h"
 #include "hearsay/events.h"
+#include "hearsay/file.h"
 #include "hearsay/health.h"
 #include "hearsay/link_facts.h"
 #include "hearsay/owner.h"
@@ -119,6 +120,7 @@ const char *hs_commands_counter_name(enum hs_commands_counter i);
 /* A snapshot of this node's health facts, and the resulting report. */
 struct hs_commands_health {
     char join_error[HS_COMMANDS_JOIN_LEN], throttling[HS_COMMANDS_THROTTLING_LEN];
+    char file_loss[HS_FILE_LOSS_LEN];
     struct hs_commands_reload reload;
     const struct hs_published *own;
     const struct hs_published *cluster; /* the monitored cluster, or else the node's own */

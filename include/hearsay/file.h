@@ -18,6 +18,10 @@ ssize_t hs_file_read(const char *path, char *text, size_t room);
  * The file gets exactly the given permissions, or the default ones if mode is 0. */
 int hs_file_replace(const char *path, const char *suffix, const char *text, size_t n, mode_t mode);
 
+/* Reads a state file at a start, like hs_file_read(). If the file is missing, the whole temporary
+ * file of an interrupted save takes its place. */
+ssize_t hs_file_load(const char *path, char *text, size_t room);
+
 struct hs_save;
 
 /* Replaces the file atomically. Copies the path and the text, and sets *out on success. When the
@@ -42,5 +46,19 @@ bool hs_save_collect(struct hs_save **s, int *err);
 void hs_save_wait(const struct hs_save *s, hs_mono until);
 /* Frees the save, now or when its thread ends. NULL is allowed. */
 void hs_save_release(struct hs_save *s);
+
+/* ---- files that another program deletes; any thread ---- */
+
+enum { HS_FILE_LOSS_LEN = 256 };
+
+/* From now on, the process keeps a copy of each file that it loads or saves. The working directory
+ * has the absolute path `dir`, which must stay valid. Call before any thread starts. */
+void hs_files_keep(const char *dir);
+bool hs_files_are_kept(void);
+/* Enters `dir` again if that path now leads to another directory, and writes each missing file
+ * again. `lock_path` names the file whose lock shows that another node uses a directory. Blocks. */
+void hs_files_review(const char *lock_path);
+/* What the last review could not repair, or "". */
+void hs_files_loss(char text[HS_FILE_LOSS_LEN]);
 
 #endif

@@ -78,7 +78,12 @@ struct hs_health_facts {
     uint32_t crashes_n;
     struct hs_health_threads threads;
     const char *throttling; /* by a CPU limit; NULL or "" for none */
+    const char *file_loss;  /* a deleted state file that cannot be written; NULL or "" for none */
+    int log_error;          /* the errno of the last write to the log, or 0 */
+    uint64_t log_lost_n;
     bool has_certificate;
+    bool has_waiting_certificate;     /* a reload has found one that is not valid now */
+    int64_t certificate_early_s;      /* until this node's chains are valid; positive if not yet */
     int64_t certificate_left_s;       /* until the earliest expiry in this node's chains */
     const struct hs_topo_node *focus; /* a node whose problems are always listed, or NULL */
     /* Each is NULL if the node does not have that role. */
@@ -126,6 +131,7 @@ enum hs_health_severity {
     X(RELOAD_FAILED, "reload-failed", IMPAIRED, "The last reload failed") \
     X(CALL_FAILS, "system-call-fails", IMPAIRED, "A system call keeps failing") \
     X(CERTIFICATE_EXPIRED, "certificate-expired", IMPAIRED, "A certificate has expired") \
+    X(CERTIFICATE_EARLY, "certificate-not-yet-valid", IMPAIRED, "A certificate is not valid yet") \
     X(SPLIT, "split", IMPAIRED, "claims another master's slot") \
     X(TWIN, "twin", IMPAIRED, "has a duplicate") \
     X(ONE_WAY, "one-way", IMPAIRED, "is linked in one direction only") \
@@ -153,6 +159,7 @@ enum hs_health_severity {
     X(NO_ACCESS, "server-access", UNPROTECTED, "This guard cannot watch some servers") \
     X(AGENT_ALONE, "agent-without-guards", UNPROTECTED, "This agent reaches no guard") \
     X(CERTIFICATE_ENDS, "certificate-ends", ADVICE, "A certificate expires soon") \
+    X(CERTIFICATE_WAITS, "certificate-waits", ADVICE, "A new certificate is not in use") \
     X(DNS_OVERFLOW, "dns-overflow", ADVICE, "The kernel has dropped DNS queries") \
     X(NO_REPLICA, "no-replica", ADVICE, "Shards without a replica") \
     X(LEFT_TO_SERVERS, "left-to-servers", ADVICE, "would be left to the servers") \
@@ -166,6 +173,8 @@ enum hs_health_severity {
     X(THROTTLED, "member-throttled", ADVICE, "changes too often") \
     X(ADDRESS_UNPROVEN, "address-unproven", ADVICE, "An address of this node is unproven") \
     X(SAVE_FAILS, "save-fails", ADVICE, "This node cannot save its state") \
+    X(FILES_LOST, "files-lost", ADVICE, "This node's state files are gone") \
+    X(LOG_FAILS, "log-fails", ADVICE, "This node cannot write its log") \
     X(RESTART_NEEDED, "restart-needed", ADVICE, "Changed settings are not in effect") \
     X(REFUSED, "registration-refused", ADVICE, "A registration was refused") \
     X(CONTESTED, "registration-contested", ADVICE, "A registration may lead to another program") \
@@ -178,6 +187,7 @@ enum hs_health_severity {
     X(SUB_REPLICA, "sub-replica", ADVICE, "replicates a replica") \
     X(FOREIGN, "foreign", ADVICE, "An unknown node keeps sending") \
     X(BUS_DENIED, "bus-denied", ADVICE, "bus-allow refuses connections") \
+    X(CLOCK_DIFFERS, "clock-differs", ADVICE, "A member's clock differs") \
     X(ZONE_MISSING, "zone-missing", ADVICE, "Members have no zone") \
     X(REACTOR_SATURATED, "reactor-saturated", ADVICE, "A reactor thread is saturated") \
     X(OWNER_SATURATED, "owner-saturated", ADVICE, "The owner thread is saturated") \

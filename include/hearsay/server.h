@@ -65,7 +65,5 @@ int hs_server_start_thread(const struct hs_server *s, pthread_t *thread, const c
 /* Whether an error of `listen` means that this host lacks the address, its family or its interface.
  * A leading '-' in a directive forgives that. */
 bool hs_server_lacks_address(int err);
-/* Of the host, with the time of any suspend. Any thread. */
-int64_t hs_server_uptime_ms(void);
 
 #endif

@@ -1,6 +1,7 @@
 /* tls.h - non-blocking TLS over memory buffers. The caller does the socket I/O.
  *
  * New keys are loaded and validated as a set, and then swapped in. Open sessions keep their keys.
+ * A certificate's dates never fail a load, because the clock may be wrong or may catch up.
  *
  * Threads: any thread may use a struct hs_tls. A session, or keys that are not adopted yet, belong
  *          to one thread at a time.
@@ -34,19 +35,31 @@ struct hs_tls_keys *hs_tls_load(const struct hs_conf *conf, char *why, size_t wh
 void hs_tls_keys_free(struct hs_tls_keys *k);
 /* The earliest expiry of this node's certificates, in Unix seconds. */
 int64_t hs_tls_keys_end_s(const struct hs_tls_keys *k);
+/* Why the certificates were not valid at the time of the load, or "". */
+const char *hs_tls_keys_date_fault(const struct hs_tls_keys *k);
 /* A non-fatal problem, such as a world-readable key, or "". */
 const char *hs_tls_keys_warning(const struct hs_tls_keys *k);
 
 /* Creates a context without keys. Returns NULL if out of memory. */
 struct hs_tls *hs_tls_create(void);
 void hs_tls_destroy(struct hs_tls *t);
-/* Takes ownership of the keys, and uses them for new sessions. */
-void hs_tls_adopt(struct hs_tls *t, struct hs_tls_keys *k);
-/* Rereads the files of the active keys. hs_tls_adopt() discards the result if other keys were
+/* Takes ownership of the keys, and uses them for new sessions. Keys that are outside their dates do
+ * not replace valid keys: they wait for hs_tls_review(), and the result is false. */
+bool hs_tls_adopt(struct hs_tls *t, struct hs_tls_keys *k);
+/* While the active keys are outside their dates or other keys wait, reads the files again on a
+ * background thread. Returns true when it has adopted valid keys. One thread calls it regularly,
+ * and again by *next_at. */
+bool hs_tls_review(struct hs_tls *t, hs_mono now, hs_mono *next_at);
+/* Rereads the files of the newest keys. hs_tls_adopt() discards the result if other keys were
  * adopted meanwhile. */
 struct hs_tls_keys *hs_tls_load_again(struct hs_tls *t, char *why, size_t why_n);
-/* hs_tls_keys_end_s() of the active keys, or 0 if there are none. */
-int64_t hs_tls_end_s(struct hs_tls *t);
+
+/* When all certificates of the active keys are valid, in Unix seconds. Both 0 without keys. */
+struct hs_tls_dates {
+    int64_t start_s, end_s;
+    bool has_waiting; /* see hs_tls_adopt() */
+};
+struct hs_tls_dates hs_tls_active_dates(struct hs_tls *t);
 
 /* The CPU time that a handshake on the bus costs each end, measured on this thread: with the active
  * certificates, or with a shared key if `t` is NULL. Returns 0 if the handshake fails. */

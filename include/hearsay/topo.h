@@ -170,6 +170,13 @@ struct hs_topo_second {
     char ip[HS_IP_LEN];
 };
 
+/* A node whose wall clock differs from those of the local node's other neighbours. */
+struct hs_topo_clock {
+    uint16_t node;
+    uint32_t others_n; /* the clocks that agree with each other; 0 if no clock differs */
+    int64_t ahead_s;   /* negative if the node's clock is behind */
+};
+
 /* The pub/sub messages that the local node has published between one start and stop. */
 struct hs_topo_stream {
     uint64_t incarnation, messages_n;
@@ -237,6 +244,7 @@ struct hs_topo {
     uint32_t foreign_n;
     struct hs_topo_second second[HS_TOPO_SECOND_MAX];
     uint32_t second_n;
+    struct hs_topo_clock odd_clock;
     bool client_ips;       /* some node has a client_ipv4 or _ipv6 */
     int64_t taken_ms;      /* Unix ms */
     const char *kept_vars; /* unknown fields of the vars line, or NULL */

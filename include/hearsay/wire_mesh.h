@@ -71,6 +71,7 @@ struct hs_item {
 
 struct hs_mesh_hdr {
     uint64_t flags, hash, current_epoch, offset;
+    uint32_t wall_s; /* the sender's Unix time, modulo 2^32; older versions send 0 */
 };
 
 /* The fields of a member record (a compacted PONG) that an ordinary header lacks. */
@@ -81,6 +82,7 @@ struct hs_record {
 
 /* Completes a mesh frame of totlen bytes whose items follow HS_MESH_HDR_LEN bytes after dst. */
 void hs_wire_finish_mesh(uint8_t *dst, const struct hs_mesh_hdr *h, uint32_t totlen);
+uint32_t hs_wire_mesh_wall_s(const uint8_t *frame);
 /* Writes one item and returns its length: at most HS_ITEM_MAX, or HS_TALLY_MAX for a tally.
  * Definitions add their own length. */
 uint32_t hs_wire_put_item(uint8_t *dst, const struct hs_item *item);

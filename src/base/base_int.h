@@ -52,8 +52,8 @@ bool base_sink_put(const char *line, size_t n);
  * again. 0, or a negative errno. */
 int base_sink_start(void *(*run)(void *));
 /* Waits for something to do, and does it: for as long as that takes. 0, or a negative errno: the
- * file could not be opened again. */
-int base_sink_turn(void);
+ * file could not be opened again. Adds the lines that could not be written to *lost_n. */
+int base_sink_turn(unsigned *lost_n);
 
 /* ---- queue.c: any thread adds, one removes ---- */
 
@@ -70,5 +70,22 @@ bool base_queue_is_past(uint64_t end);
 void base_commit_heap_lazily(void);
 /* Suspends the refusal of huge pages, which a new child process would inherit. */
 void base_allow_huge_pages(bool allows);
+
+/* ---- kept_files.c ---- */
+
+/* Notes the whole text of a file. An empty file is not worth writing again. */
+void base_kept_replace(const char *path, const char *text, size_t n, mode_t mode);
+/* Notes a write within the file. */
+void base_kept_overwrite(const char *path, size_t off, const char *text, size_t n);
+const char *base_kept_dir(void);
+/* The path after that one, or the first path after NULL. NULL at the end. */
+const char *base_kept_next(const char *path);
+/* The text of such a path, from hs_alloc(). NULL if *n is 0, or without memory. */
+char *base_kept_copy(const char *path, size_t *n, mode_t *mode);
+
+/* ---- file.c ---- */
+
+/* Like hs_file_replace(), but fails with -EEXIST instead of replacing a file. */
+int base_file_create(const char *path, const char *text, size_t n, mode_t mode);
 
 #endif

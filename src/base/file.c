@@ -1,5 +1,7 @@
 /* file.c - the two kinds of save, and the reference count between a save's thread and its caller.
  */
+#include "base_int.h"
+
 #include "hearsay/file.h"
 
 #include <errno.h>
@@ -19,6 +21,7 @@ struct method {
     mode_t mode;
     bool empties_on_failure;
     bool skips_sync;
+    bool only_creates;
 };
 
 struct hs_save {
@@ -53,6 +56,14 @@ static int sync_directory(char *path)
     return err;
 }
 
+/* NFS refuses the flag, but has hard links. */
+static int rename_if_free(const char *from, const char *to)
+{
+    if (renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE) == 0)
+        return 0;
+    return errno == EINVAL && link(from, to) == 0 ? unlink(from) : -1;
+}
+
 static int replace_file(const char *path, const char *suffix, const char *text, size_t n,
                         struct method m)
 {
@@ -69,7 +80,7 @@ static int replace_file(const char *path, const char *suffix, const char *text, 
         err = write_file(fd, m, text, n);
     else
         close(fd);
-    if (err == 0 && rename(temporary, path) == 0)
+    if (err == 0 && (m.only_creates ? rename_if_free : rename)(temporary, path) == 0)
         return m.skips_sync ? 0 : sync_directory(temporary);
     err = err != 0 ? err : -errno;
     unlink(temporary);
@@ -79,6 +90,12 @@ static int replace_file(const char *path, const char *suffix, const char *text, 
 int hs_file_replace(const char *path, const char *suffix, const char *text, size_t n, mode_t mode)
 {
     return replace_file(path, suffix, text, n, (struct method){.off = -1, .mode = mode});
+}
+
+int base_file_create(const char *path, const char *text, size_t n, mode_t mode)
+{
+    struct method method = {.off = -1, .mode = mode, .only_creates = true};
+    return replace_file(path, ".again", text, n, method);
 }
 
 static int overwrite(const struct hs_save *s)
@@ -101,6 +118,10 @@ static int replace(const struct hs_save *s)
 static void run(void *arg)
 {
     struct hs_save *s = arg;
+    if (s->method.off < 0)
+        base_kept_replace(s->path, s->text, s->n, s->method.mode);
+    else
+        base_kept_overwrite(s->path, (size_t)s->method.off, s->text, s->n);
     s->err = s->method.off < 0 ? replace(s) : overwrite(s);
     atomic_store(&s->is_done, true);
     if (s->done_fd >= 0)
@@ -198,5 +219,35 @@ ssize_t hs_file_read(const char *path, char *text, size_t room)
     ssize_t n = read(fd, text, room);
     n = n < 0 ? -errno : n;
     close(fd);
+    return n;
+}
+
+/* Every state file that is loaded ends with a newline, which a cut or unwritten block lacks. */
+static ssize_t take_temporary(const char *path, char *text, size_t room)
+{
+    char temporary[PATH_MAX + NAME_MAX];
+    struct stat st;
+    snprintf(temporary, sizeof(temporary), "%s.tmp", path);
+    if (lstat(temporary, &st) != 0 || !S_ISREG(st.st_mode))
+        return -ENOENT;
+    ssize_t n = hs_file_read(temporary, text, room);
+    if (n <= 0 || text[n - 1] != '\n') {
+        memset(text, 0, (size_t)hs_max(n, 0));
+        return -ENOENT;
+    }
+    hs_log(HS_LOG_WARNING, "'%s' is missing. Using '%s', which an interrupted save has left.", path,
+           temporary);
+    rename(temporary, path); /* after a failure, the review of the files tries again */
+    return n;
+}
+
+ssize_t hs_file_load(const char *path, char *text, size_t room)
+{
+    struct stat st;
+    ssize_t n = hs_file_read(path, text, room);
+    if (n == -ENOENT)
+        n = take_temporary(path, text, room);
+    if (n > 0 && (size_t)n < room)
+        base_kept_replace(path, text, (size_t)n, stat(path, &st) == 0 ? st.st_mode & 0777 : 0600);
     return n;
 }

@@ -101,11 +101,11 @@ static struct base_line line_of(enum hs_log_level level, const char *text, int n
     return l;
 }
 
-/* As soon as there is room for it, and before any other line. */
+/* As soon as there is room for it. After a failed write, only another line can show that. */
 static void tell_lost(void)
 {
     char text[128];
-    unsigned lost = atomic_exchange(&state.lost, 0);
+    unsigned lost = hs_log_error() == 0 ? atomic_exchange(&state.lost, 0) : 0;
     if (lost == 0)
         return;
     int n = snprintf(text, sizeof(text),
@@ -162,7 +162,10 @@ static void *run(void *unused)
     (void)unused;
     pthread_setname_np(pthread_self(), "log");
     for (;;) {
-        int err = base_sink_turn();
+        unsigned lost_n = 0;
+        int err = base_sink_turn(&lost_n);
+        atomic_fetch_add(&state.lost, lost_n);
+        atomic_fetch_add(&state.lost_ever, lost_n);
         if (err != 0)
             hs_log(HS_LOG_WARNING,
                    "The log file could not be reopened: %s. Logging continues in the old file.",

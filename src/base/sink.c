@@ -32,6 +32,8 @@ static struct {
     atomic_bool hangs;   /* that has cost a line, and none was written since */
     atomic_bool queued;  /* there is a thread that writes */
     atomic_bool reopen;  /* it is to open the file again */
+    atomic_int error;    /* the errno of the last write; 0 if that has succeeded */
+    atomic_bool is_torn; /* a failed write has left a line without its end */
     sem_t work;          /* of that thread: lines, and files to open */
     char path[PATH_MAX];
 } sink = {.fd = STDOUT_FILENO};
@@ -88,21 +90,32 @@ int hs_log_open(const char *path)
     return err;
 }
 
-/* False: within so long (negative: for ever) there was no room for all of it. Of a file's disk
- * the kernel says that there is, and waits. */
+/* False: the write failed, or within so long (negative: for ever) there was no room for all of it.
+ * Of a file's disk the kernel says that there is, and waits. */
 static bool write_line(const char *line, size_t n, int patience_ms)
 {
     struct pollfd p = {.fd = atomic_load(&sink.fd), .events = POLLOUT};
-    while (n > 0) {
+    if (atomic_load(&sink.is_torn) && write(p.fd, "\n", 1) == 1)
+        atomic_store(&sink.is_torn, false);
+    for (size_t done = 0; done < n;) {
         if (poll(&p, 1, patience_ms) == 0)
             return false;
-        ssize_t written = write(p.fd, line, n);
-        if (written < 0 && errno != EAGAIN && errno != EINTR)
-            return true; /* a log that cannot be written has nobody to be reported to */
-        line += written < 0 ? 0 : written;
-        n -= written < 0 ? 0 : (size_t)written;
+        ssize_t written = write(p.fd, line + done, n - done);
+        if (written < 0 && errno != EAGAIN && errno != EINTR) {
+            atomic_store(&sink.error, errno);
+            if (done > 0)
+                atomic_store(&sink.is_torn, true);
+            return false;
+        }
+        done += written < 0 ? 0 : (size_t)written;
     }
+    atomic_store(&sink.error, 0);
     return true;
+}
+
+int hs_log_error(void)
+{
+    return atomic_load(&sink.error);
 }
 
 static bool add_line(const char *line, size_t n, int patience_ms)
@@ -141,7 +154,7 @@ int base_sink_start(void *(*run)(void *))
     return 0;
 }
 
-int base_sink_turn(void)
+int base_sink_turn(unsigned *lost_n)
 {
     int err = 0;
     const char *line;
@@ -154,7 +167,7 @@ int base_sink_turn(void)
         if (atomic_exchange(&sink.reopen, false))
             err = open_file(sink.path);
         if (line != NULL) {
-            write_line(line, n, -1);
+            *lost_n += !write_line(line, n, -1);
             atomic_store(&sink.hangs, false);
             base_queue_remove_first();
         }

@@ -25,11 +25,6 @@ enum {
 };
 enum { FILE_MODE = 0600, SAVE_WAIT_MS = 1000 }; /* the page cache takes the largest file by then */
 
-static struct hs_boot_time read_clocks(void)
-{
-    return (struct hs_boot_time){hs_boot_id(), hs_server_uptime_ms(), hs_clock().wall.ms};
-}
-
 static const char *path_of(const struct daemon *d, char path[PATH_MAX])
 {
     snprintf(path, PATH_MAX, "%s.checkpoint", d->conf.cluster_config_file);
@@ -43,7 +38,8 @@ static const char *fault_of(const uint8_t *p, size_t n)
         return "is damaged, or has another format";
     struct hs_boot_time written = {hs_get64(p + OFF_BOOT_ID), (int64_t)hs_get64(p + OFF_UPTIME),
                                    (int64_t)hs_get64(p + OFF_WALL)};
-    return hs_boot_is_recent(written, read_clocks(), hs_get32(p + OFF_GRACE))
+    int64_t age_ms = hs_boot_age_ms(written, hs_boot_now());
+    return age_ms >= 0 && age_ms <= hs_get32(p + OFF_GRACE)
                ? NULL
                : "is from another boot, or older than fleet-restart-grace";
 }
@@ -90,7 +86,7 @@ static int finish_save(struct daemon *d)
 static int write_file(struct daemon *d, const struct hs_checkpoint_writer *w)
 {
     char path[PATH_MAX];
-    struct hs_boot_time now = read_clocks();
+    struct hs_boot_time now = hs_boot_now();
     if (w->omitted_n > 0)
         hs_log(HS_LOG_NOTICE,
                "The checkpoint has reached its limit of %d MiB. The next process fetches %u "

@@ -1,20 +1,35 @@
-/* keys.c - what TLS reads from files: at start, and again on SIGHUP. */
+/* keys.c - what TLS reads from files: at start, on SIGHUP, and while a certificate is not valid. */
 #include "daemon_int.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <time.h>
 
-static void tell(const struct hs_tls_keys *k, const char *when)
+static void tell_dates(struct hs_tls *tls, const char *when)
 {
     char end[32];
-    time_t t = (time_t)hs_tls_keys_end_s(k);
+    time_t t = (time_t)hs_tls_active_dates(tls).end_s;
     struct tm tm;
     strftime(end, sizeof(end), "%Y-%m-%d %H:%M UTC", gmtime_r(&t, &tm));
     hs_log(HS_LOG_NOTICE, "TLS certificates and keys %s; the first certificate expires %s.", when,
            end);
-    if (hs_tls_keys_warning(k)[0] != '\0')
-        hs_log(HS_LOG_WARNING, "%s.", hs_tls_keys_warning(k));
+}
+
+static void adopt(struct hs_tls *tls, struct hs_tls_keys *k, const char *when)
+{
+    char fault[HS_TLS_LOAD_WHY_LEN], warning[HS_TLS_WHY_LEN];
+    snprintf(fault, sizeof(fault), "%s", hs_tls_keys_date_fault(k));
+    snprintf(warning, sizeof(warning), "%s", hs_tls_keys_warning(k));
+    bool is_active = hs_tls_adopt(tls, k);
+    if (is_active)
+        tell_dates(tls, when);
+    if (warning[0] != '\0')
+        hs_log(HS_LOG_WARNING, "%s.", warning);
+    if (fault[0] != '\0')
+        hs_log(HS_LOG_WARNING,
+               "%s: %s. The node reads the files again until they are valid by this host's clock.",
+               is_active ? "TLS connections fail" : "TLS keeps its old certificates and keys",
+               fault);
 }
 
 int daemon_load_keys(struct daemon *d)
@@ -30,8 +45,7 @@ int daemon_load_keys(struct daemon *d)
     struct hs_tls_keys *keys = hs_tls_load(&d->conf, why, sizeof(why));
     if (keys == NULL)
         return daemon_fail(d, DAEMON_BAD_CONF, "TLS cannot be set up: %s.", why);
-    tell(keys, "loaded");
-    hs_tls_adopt(d->tls, keys);
+    adopt(d->tls, keys, "loaded");
     return DAEMON_OK;
 }
 
@@ -42,7 +56,17 @@ bool daemon_reload_keys(struct daemon *d, char *why, size_t why_n)
     struct hs_tls_keys *keys = hs_tls_load_again(d->tls, why, why_n);
     if (keys == NULL)
         return false;
-    tell(keys, "loaded again");
-    hs_tls_adopt(d->tls, keys);
+    adopt(d->tls, keys, "loaded again");
     return true;
+}
+
+int64_t daemon_review_keys(struct daemon *d)
+{
+    hs_mono next_at = {INT64_MAX};
+    if (d->tls != NULL && hs_tls_review(d->tls, hs_clock().mono, &next_at)) {
+        tell_dates(d->tls, "are valid now");
+        if (d->metrics != NULL)
+            hs_http_renew(d->metrics);
+    }
+    return next_at.ms;
 }

@@ -45,6 +45,8 @@ static int check_start(struct daemon *d)
         fprintf(stderr, "hearsayd: TLS cannot be set up: %s.\n", why);
     else if (hs_tls_keys_warning(keys)[0] != '\0')
         fprintf(stderr, "hearsayd: %s.\n", hs_tls_keys_warning(keys));
+    if (keys != NULL && hs_tls_keys_date_fault(keys)[0] != '\0')
+        fprintf(stderr, "hearsayd: %s.\n", hs_tls_keys_date_fault(keys));
     hs_tls_keys_free(keys);
     return keys == NULL ? DAEMON_BAD_CONF : DAEMON_OK;
 }

@@ -141,7 +141,8 @@ int daemon_signals_wait(struct daemon *d)
         }
         if (hs_clock().mono.ms >= review_ms && daemon_readiness_review(d, &review_ms) != DAEMON_OK)
             return DAEMON_REFUSED;
-        int signal = next_signal(&set, hs_min(hs_min(due_ms, review_ms), throttling_ms));
+        int64_t next_ms = hs_min(throttling_ms, daemon_review_keys(d));
+        int signal = next_signal(&set, hs_min(hs_min(due_ms, review_ms), next_ms));
         if (signal < 0 && errno != EAGAIN)
             hs_retry_pause("wait for signals", errno, -1);
         /* Signals do not put it off, however many come. */

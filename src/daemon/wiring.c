@@ -41,6 +41,7 @@ static int open_store(struct daemon *d)
     char why[1024];
     int code = DAEMON_REFUSED;
     daemon_await_predecessor(d);
+    hs_files_keep(d->conf.dir);
     struct stat st; /* opening the store creates a missing file */
     bool was_empty = stat(d->conf.cluster_config_file, &st) == 0 && st.st_size == 0;
     d->store = (hs_conf_is_fleet(&d->conf) ? hs_store_open_cache : hs_store_open)(

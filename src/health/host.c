@@ -36,6 +36,29 @@ static void judge_process(struct assessment *a)
                                      : "this node cannot save its state, and neither votes nor "
                                        "takes a new epoch until it can: %s",
                    f->save_error);
+    if (f->file_loss != NULL && f->file_loss[0] != '\0')
+        health_add(a, HS_HEALTH_FILES_LOST, NULL,
+                   "Make 'dir' writable. If 'dir' was replaced, put the old directory back",
+                   "a restart would lose state, because %s", f->file_loss);
+    if (f->log_error != 0)
+        health_add(a, HS_HEALTH_LOG_FAILS, NULL,
+                   "Make room on the log's disk. The next line that is written ends this warning",
+                   "this node cannot write its log, and has lost %" PRIu64 " lines: %s",
+                   f->log_lost_n, strerror(f->log_error));
+}
+
+static void judge_certificate_start(struct assessment *a)
+{
+    const char *remedy = "Check this host's clock and the certificate's dates. The node recovers "
+                         "by itself when both are right";
+    if (a->facts->has_certificate && a->facts->certificate_early_s > 0)
+        health_add(a, HS_HEALTH_CERTIFICATE_EARLY, NULL, remedy,
+                   "by this host's clock, a certificate in this node's chain becomes valid in "
+                   "%" PRId64 " s, so new TLS connections fail",
+                   a->facts->certificate_early_s);
+    if (a->facts->has_waiting_certificate)
+        health_add(a, HS_HEALTH_CERTIFICATE_WAITS, NULL, remedy,
+                   "the reloaded certificate is not valid now, so this node keeps the old one");
 }
 
 static void judge_certificate(struct assessment *a)
@@ -45,8 +68,10 @@ static void judge_certificate(struct assessment *a)
     if (!a->facts->has_certificate || left_s > CERTIFICATE_WARNING_S)
         return;
     if (left_s <= 0)
-        health_add(a, HS_HEALTH_CERTIFICATE_EXPIRED, NULL, remedy,
-                   "a certificate in this node's chain has expired, so new TLS connections fail");
+        health_add(
+            a, HS_HEALTH_CERTIFICATE_EXPIRED, NULL,
+            "Renew the certificate, its intermediate or its CA, or correct this host's clock",
+            "a certificate in this node's chain has expired, so new TLS connections fail");
     else
         health_add(a, HS_HEALTH_CERTIFICATE_ENDS, NULL, remedy,
                    "a certificate in this node's chain expires within %" PRId64 " h",
@@ -92,6 +117,7 @@ static void judge_reload(struct assessment *a)
 void health_judge_host(struct assessment *a)
 {
     judge_process(a);
+    judge_certificate_start(a);
     judge_certificate(a);
     judge_threads(a);
     judge_reload(a);

@@ -71,6 +71,21 @@ static void judge_zones(struct assessment *a)
                    first->nodename[0] != '\0' ? first->nodename : ADDRESS(first));
 }
 
+static void judge_clock(struct assessment *a)
+{
+    const struct hs_topo_clock *odd = &a->topo->odd_clock;
+    if (odd->others_n == 0)
+        return;
+    const struct hs_topo_node *n = &a->topo->nodes[odd->node];
+    health_add(
+        a, HS_HEALTH_CLOCK_DIFFERS, NULL,
+        "Synchronize the host's clock, on which certificates and logs depend",
+        "the clock of %s%s%s%s is %" PRId64 " s %s that of %u other member%s", n->nodename,
+        n->nodename[0] != '\0' ? " at " : "", ADDRESS(n), odd->node == 0 ? " (this node)" : "",
+        odd->ahead_s > 0 ? odd->ahead_s : -odd->ahead_s, odd->ahead_s > 0 ? "ahead of" : "behind",
+        odd->others_n, odd->others_n == 1 ? "" : "s");
+}
+
 /* A member has no link while all its peers restart. */
 static bool awaits_peer(const struct hs_topo *t)
 {
@@ -88,6 +103,7 @@ void health_judge_membership(struct assessment *a)
         return;
     judge_address(a);
     judge_zones(a);
+    judge_clock(a);
     const struct hs_topo_node *unlisting = find_unlisting_member(t);
     bool is_alone = t->is_fleet ? t->life == HS_LIFE_JOINING && !awaits_peer(t)
                                 : health_members(t) == 1 && !t->ok;

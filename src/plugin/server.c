@@ -5,7 +5,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 int hs_server_fail(const struct hs_server *s, int code, const char *fmt, ...)
 {
@@ -57,11 +56,4 @@ bool hs_server_lacks_address(int err)
     return err == -EADDRNOTAVAIL || err == -EAFNOSUPPORT || err == -EPFNOSUPPORT ||
            err == -EPROTONOSUPPORT || err == -ESOCKTNOSUPPORT || err == -ENOPROTOOPT ||
            err == -ENODEV;
-}
-
-int64_t hs_server_uptime_ms(void)
-{
-    struct timespec up;
-    clock_gettime(CLOCK_BOOTTIME, &up);
-    return up.tv_sec * 1000 + up.tv_nsec / 1000000;
 }

@@ -9,32 +9,40 @@
 enum { DAY_S = 24 * 60 * 60 };
 enum { RENEWALS_MAX = 8 }; /* successive chains for one certificate; later chains are ignored */
 
-/* In Unix seconds. An unreadable date counts as expired. */
-static int64_t end_of(const X509 *cert)
+/* In Unix seconds. An unreadable date counts as now. */
+static int64_t seconds_of(const ASN1_TIME *date)
 {
     int days = 0, seconds = 0;
     ASN1_TIME *epoch = ASN1_TIME_set(NULL, 0);
-    bool is_known =
-        epoch != NULL && ASN1_TIME_diff(&days, &seconds, epoch, X509_get0_notAfter(cert)) == 1;
+    bool is_known = epoch != NULL && ASN1_TIME_diff(&days, &seconds, epoch, date) == 1;
     ASN1_TIME_free(epoch);
     return is_known ? (int64_t)days * DAY_S + seconds : hs_clock().wall.ms / 1000;
 }
 
-/* Returns an X509_V_* code. *end_s is the earliest expiry in the chain, as far as it was found. */
-static int verify_at(SSL_CTX *ctx, int64_t at_s, int64_t *end_s)
+static struct hs_tls_dates dates_of(const X509 *cert)
+{
+    return (struct hs_tls_dates){.start_s = seconds_of(X509_get0_notBefore(cert)),
+                                 .end_s = seconds_of(X509_get0_notAfter(cert))};
+}
+
+/* Returns an X509_V_* code. *all is when the whole chain is valid, as far as it was found. */
+static int verify_at(SSL_CTX *ctx, int64_t at_s, struct hs_tls_dates *all)
 {
     STACK_OF(X509) *chain = NULL;
     X509 *leaf = SSL_CTX_get0_certificate(ctx);
     X509_STORE_CTX *v = X509_STORE_CTX_new();
     int error = X509_V_ERR_OUT_OF_MEM;
-    *end_s = end_of(leaf);
+    *all = dates_of(leaf);
     SSL_CTX_get0_chain_certs(ctx, &chain);
     if (v != NULL && X509_STORE_CTX_init(v, SSL_CTX_get_cert_store(ctx), leaf, chain) == 1) {
         X509_STORE_CTX_set_time(v, 0, (time_t)at_s);
         error = X509_verify_cert(v) == 1 ? X509_V_OK : X509_STORE_CTX_get_error(v);
         chain = X509_STORE_CTX_get0_chain(v);
-        for (int i = 0; i < sk_X509_num(chain); i++)
-            *end_s = hs_min(*end_s, end_of(sk_X509_value(chain, i)));
+        for (int i = 0; i < sk_X509_num(chain); i++) {
+            struct hs_tls_dates one = dates_of(sk_X509_value(chain, i));
+            all->start_s = hs_max(all->start_s, one.start_s);
+            all->end_s = hs_min(all->end_s, one.end_s);
+        }
     }
     X509_STORE_CTX_free(v);
     return error;
@@ -42,8 +50,8 @@ static int verify_at(SSL_CTX *ctx, int64_t at_s, int64_t *end_s)
 
 int tls_chain_error(SSL_CTX *ctx)
 {
-    int64_t end_s;
-    return verify_at(ctx, hs_clock().wall.ms / 1000, &end_s);
+    struct hs_tls_dates all;
+    return verify_at(ctx, hs_clock().wall.ms / 1000, &all);
 }
 
 /* An intermediate that the verification passes over, such as an old cross-signature, does no harm.
@@ -51,13 +59,13 @@ int tls_chain_error(SSL_CTX *ctx)
 bool tls_chain_has_expired_intermediate(SSL_CTX *ctx)
 {
     STACK_OF(X509) *chain = NULL;
-    int64_t end_s;
-    if (verify_at(ctx, hs_clock().wall.ms / 1000, &end_s) != X509_V_ERR_CERT_HAS_EXPIRED)
+    struct hs_tls_dates all;
+    if (verify_at(ctx, hs_clock().wall.ms / 1000, &all) != X509_V_ERR_CERT_HAS_EXPIRED)
         return false;
     SSL_CTX_get0_chain_certs(ctx, &chain);
     for (int i = 0; i < sk_X509_num(chain); i++) {
         const X509 *cert = sk_X509_value(chain, i);
-        if (end_of(cert) == end_s &&
+        if (dates_of(cert).end_s == all.end_s &&
             X509_NAME_cmp(X509_get_subject_name(cert), X509_get_issuer_name(cert)) != 0)
             return true;
     }
@@ -65,11 +73,11 @@ bool tls_chain_has_expired_intermediate(SSL_CTX *ctx)
 }
 
 /* A renewed CA in the same bundle takes over when its predecessor expires. */
-int64_t tls_chain_end_s(SSL_CTX *ctx)
+struct hs_tls_dates tls_chain_dates(SSL_CTX *ctx)
 {
-    int64_t end_s, next_s;
-    verify_at(ctx, hs_clock().wall.ms / 1000, &end_s);
-    for (int i = 0; i < RENEWALS_MAX && verify_at(ctx, end_s + 1, &next_s) == X509_V_OK; i++)
-        end_s = next_s;
-    return end_s;
+    struct hs_tls_dates all, next;
+    verify_at(ctx, hs_clock().wall.ms / 1000, &all);
+    for (int i = 0; i < RENEWALS_MAX && verify_at(ctx, all.end_s + 1, &next) == X509_V_OK; i++)
+        all.end_s = next.end_s;
+    return all;
 }

@@ -70,26 +70,29 @@ static struct pair client_pair(const struct hs_conf *c)
                          c->tls_client_key_file, c->tls_client_key_file_pass};
 }
 
-static bool check_dates(const struct pair *p, const X509 *cert, const struct complaint *to)
+/* An expired CA is no fault of these files, because peers may have its renewal. */
+static void note_dates(struct hs_tls_keys *k, SSL_CTX *ctx, const struct pair *p)
 {
-    int days, seconds;
-    if (ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(cert)) != 1)
-        return complain(to, p->cert_directive, p->cert);
-    if (X509_cmp_current_time(X509_get0_notBefore(cert)) > 0) {
-        snprintf(to->why, to->n, "%s '%.400s' is not valid yet", p->cert_directive, p->cert);
-        return false;
-    }
-    if (days < 0 || seconds < 0) {
-        char text[32] = "";
+    struct hs_tls_dates chain = tls_chain_dates(ctx);
+    const ASN1_TIME *end = X509_get0_notAfter(SSL_CTX_get0_certificate(ctx));
+    int64_t now_s = hs_clock().wall.ms / 1000;
+    char fault[96] = "", date[32] = "";
+    k->start_s = hs_max(k->start_s, chain.start_s);
+    k->end_s = k->end_s == 0 ? chain.end_s : hs_min(k->end_s, chain.end_s);
+    if (now_s < chain.start_s) {
+        snprintf(fault, sizeof(fault), "is not valid yet");
+    } else if (X509_cmp_current_time(end) <= 0) {
         BIO *b = BIO_new(BIO_s_mem());
-        if (b != NULL && ASN1_TIME_print(b, X509_get0_notAfter(cert)) == 1)
-            BIO_gets(b, text, sizeof(text));
+        if (b != NULL && ASN1_TIME_print(b, end) == 1)
+            BIO_gets(b, date, sizeof(date));
         BIO_free(b);
-        snprintf(to->why, to->n, "%s '%.400s' has expired: it was valid until %s",
-                 p->cert_directive, p->cert, text);
-        return false;
+        snprintf(fault, sizeof(fault), "has expired: it was valid until %s", date);
+    } else if (tls_chain_has_expired_intermediate(ctx)) {
+        snprintf(fault, sizeof(fault), "has an intermediate certificate that has expired");
     }
-    return true;
+    if (fault[0] != '\0')
+        snprintf(k->date_fault, sizeof(k->date_fault), "%s '%.380s' %s", p->cert_directive, p->cert,
+                 fault);
 }
 
 static bool use_pair(struct hs_tls_keys *k, SSL_CTX *ctx, const struct pair *p,
@@ -106,7 +109,7 @@ static bool use_pair(struct hs_tls_keys *k, SSL_CTX *ctx, const struct pair *p,
     SSL_CTX_set_default_passwd_cb_userdata(ctx, NULL);
     SSL_CTX_set_default_passwd_cb(ctx, NULL);
     tls_warn_permissions(k, p->key_directive, p->key);
-    return check_dates(p, SSL_CTX_get0_certificate(ctx), to);
+    return true;
 }
 
 static bool use_authorities(SSL_CTX *ctx, const struct hs_conf *c, const struct complaint *to)
@@ -211,13 +214,7 @@ static bool use_all(struct hs_tls_keys *k, const struct hs_conf *c, enum hs_tls_
     if (!use_protocols(ctx, c->tls_protocols, to) || !use_pair(k, ctx, &pair, to) ||
         !use_authorities(ctx, c, to))
         return false;
-    if (tls_chain_has_expired_intermediate(ctx)) {
-        snprintf(to->why, to->n, "%s '%.400s' has an intermediate certificate that has expired",
-                 pair.cert_directive, pair.cert);
-        return false;
-    }
-    int64_t end_s = tls_chain_end_s(ctx);
-    k->end_s = k->end_s == 0 ? end_s : hs_min(k->end_s, end_s);
+    note_dates(k, ctx, &pair);
     if (c->tls_cluster && side != HS_TLS_CLIENT_PORT)
         tls_warn_refusal(k, ctx, pair.cert_directive, pair.cert);
     return use_ciphers(ctx, c, to);
@@ -276,63 +273,7 @@ const char *hs_tls_keys_warning(const struct hs_tls_keys *k)
     return k->warning;
 }
 
-struct hs_tls *hs_tls_create(void)
+const char *hs_tls_keys_date_fault(const struct hs_tls_keys *k)
 {
-    struct hs_tls *t = hs_alloc(sizeof(*t));
-    if (t == NULL)
-        return NULL;
-    t->lock = hs_lock_create();
-    if (t->lock != NULL)
-        return t;
-    hs_tls_destroy(t);
-    return NULL;
-}
-
-void hs_tls_destroy(struct hs_tls *t)
-{
-    if (t == NULL)
-        return;
-    hs_tls_keys_free(t->keys);
-    hs_lock_destroy(t->lock);
-    hs_free(t);
-}
-
-void hs_tls_adopt(struct hs_tls *t, struct hs_tls_keys *k)
-{
-    hs_lock_take(t->lock);
-    struct hs_tls_keys *unused = k;
-    if (k->instead_of == 0 || k->instead_of == t->adopted_n) {
-        unused = t->keys;
-        t->keys = k;
-        t->adopted_n++;
-    }
-    hs_lock_release(t->lock);
-    hs_tls_keys_free(unused); /* sessions hold their context themselves */
-}
-
-struct hs_tls_keys *hs_tls_load_again(struct hs_tls *t, char *why, size_t why_n)
-{
-    struct hs_conf *conf = hs_alloc(sizeof(*conf));
-    if (conf == NULL) {
-        snprintf(why, why_n, "no memory for TLS");
-        return NULL;
-    }
-    hs_lock_take(t->lock);
-    uint64_t instead_of = t->adopted_n;
-    HS_ASSERT(t->keys != NULL);
-    *conf = t->keys->conf;
-    hs_lock_release(t->lock);
-    struct hs_tls_keys *k = hs_tls_load(conf, why, why_n);
-    if (k != NULL)
-        k->instead_of = instead_of;
-    hs_free(conf);
-    return k;
-}
-
-int64_t hs_tls_end_s(struct hs_tls *t)
-{
-    hs_lock_take(t->lock);
-    int64_t end_s = t->keys == NULL ? 0 : t->keys->end_s;
-    hs_lock_release(t->lock);
-    return end_s;
+    return k->date_fault;
 }

@@ -18,14 +18,19 @@ struct hs_tls_keys {
     SSL_CTX *ctx[TLS_SIDES];
     struct hs_conf conf; /* where they came from, to read the files again */
     uint64_t instead_of; /* whose successor they are, 0 for anybody's */
-    int64_t end_s;
+    int64_t start_s, end_s;
+    char date_fault[HS_TLS_LOAD_WHY_LEN];
     char warning[HS_TLS_WHY_LEN];
 };
 
 struct hs_tls {
     struct hs_lock *lock; /* of keys and refusals: held for a look, never across a read */
-    struct hs_tls_keys *keys;
-    uint64_t adopted_n; /* keys so far: the number of those in force */
+    struct hs_tls_keys *keys, *waiting; /* `waiting` is NULL unless newer keys were not valid */
+    uint64_t adopted_n;                 /* keys so far: the number of the newest */
+    /* The reviewing thread's own. */
+    struct hs_tls_loader *loader;
+    int64_t review_at;
+    uint64_t reviewed; /* adopted_n when the running load began */
     struct hs_tls_refusal refusals[HS_TLS_REFUSALS_MAX];
     uint32_t refusals_n;
 };
@@ -75,7 +80,7 @@ int tls_verified(int ok, X509_STORE_CTX *store);
 /* chain.c: the context must have its certificate and its authorities. */
 int tls_chain_error(SSL_CTX *ctx); /* an X509_V_* code */
 bool tls_chain_has_expired_intermediate(SSL_CTX *ctx);
-int64_t tls_chain_end_s(SSL_CTX *ctx);
+struct hs_tls_dates tls_chain_dates(SSL_CTX *ctx);
 
 /* warnings.c: each may set the one warning of these keys; the last one stays. */
 void tls_warn_permissions(struct hs_tls_keys *k, const char *directive, const char *file);

@@ -2,7 +2,9 @@
 # test: group=waiting load=15 jobs=quick,asan-nightly,tsan-nightly
 """A disk without room: a running node goes on, says so once, and saves when there is room."""
 
+import contextlib
 import os
+import pathlib
 import pathlib
 
 import lib
@@ -54,6 +56,26 @@ class FullDisk(lib.Case):
             self.assertIn("0-16383", f.read())
         self.assertEqual(node.read_log().count("again."), 1, node.read_log())
         self.assertEqual(node.stop(), 0)
+
+    def test_lines_that_a_full_log_disk_drops_are_counted_and_reported(self):
+        disk = self.directory()
+        node = self.keep(Node("--logfile", disk / "log", "--enable-debug-command", "yes"))
+        node.program = with_mounts(MOUNT, disk)
+        if node.program is None:
+            self.skipTest("needs a mount namespace")
+        node.is_up = lambda: node.call("PING") == "PONG"
+        inside = pathlib.Path(f"/proc/{node.start().process.pid}/root{disk}")
+        with contextlib.suppress(OSError), open(inside / "ballast", "wb", buffering=0) as ballast:
+            while ballast.write(b"x" * 4096):
+                pass
+        for _ in range(100):
+            node.call("DEBUG", "LOG", "x" * 100)
+        self.wait(lambda: "log-fails" in str(node.call("HEARSAY", "STATUS")))
+        (inside / "ballast").unlink()
+        node.call("DEBUG", "LOG", "there is room again")
+        self.wait(lambda: "log lines were dropped" in (inside / "log").read_text())
+        self.assertRegex((inside / "log").read_text(), r"# [1-9]\d log lines were dropped")
+        self.assertNotIn("log-fails", str(node.call("HEARSAY", "STATUS")))
 
     def test_a_new_node_that_cannot_save_its_id_does_not_start(self):
         node = self.node()

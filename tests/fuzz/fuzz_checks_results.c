@@ -10,7 +10,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 
     memcpy(text, data, n < sizeof(text) ? n : sizeof(text) - 1);
     results_text_read(text, now, 1000, (struct check *[]){&c}, 1);
-    HS_ASSERT(results_text_write((struct check *[]){&c}, 1, now, text) < 2 * RESULTS_LINE_SIZE);
+    HS_ASSERT(results_text_write((struct check *[]){&c}, 1, (struct results_date){now, 0}, text) <
+              2 * RESULTS_LINE_SIZE);
     damping_step(&c.damping, (struct thresholds){0}, HS_CHECK_PASSED);
     HS_ASSERT(damping_is_valid(&c.damping));
     return 0;

@@ -21,12 +21,13 @@ static void assert_reports_load(void)
 {
     static struct hs_beats read, again;
     static char saved[REPORTS_TEXT_SIZE], reason[HS_DRAIN_REASON_SIZE];
-    const struct hs_now now = {.mono = {1000}, .wall = {INT64_C(1800000000000)}};
-    reports_text_read(text, now, &read, reason);
+    const hs_mono now = {1000};
+    const struct hs_boot_time boot = {7, 5000, INT64_C(1800000000000)};
+    reports_text_read(text, now, boot, &read, reason);
     for (uint32_t i = 0; i < read.n; i++)
         read.v[i].ttl_ms = 1;
-    reports_text_write(&read, reason, now, saved);
-    bool is_whole = reports_text_read(saved, now, &again, reason);
+    reports_text_write(&read, reason, now, boot, saved);
+    bool is_whole = reports_text_read(saved, now, boot, &again, reason);
     HS_ASSERT(is_whole);
     HS_ASSERT(again.n == read.n);
 }

@@ -338,9 +338,7 @@ class Start(Tls):
         for change, words in (({"tls-cert-file": "/nonexistent"}, "'/nonexistent': No such file"),
                               ({"tls-key-file": other[1]}, "key values mismatch"),
                               ({"tls-ca-cert-file": '""'}, "either tls-ca-cert-file"),
-                              ({"tls-protocols": "SSLv3"}, "Invalid tls-protocols"),
-                              (certs.directives(self.ca, self.ca.sign("bygone", **EXPIRED)),
-                               "has expired: it was valid until Jan  1 00:00:00 2021")):
+                              ({"tls-protocols": "SSLv3"}, "Invalid tls-protocols")):
             n = process.Hearsay("bad", 1000, {**conf(self.ca, self.pair), **change,
                                               "logfile": '""'})
             self.addCleanup(lib.discard, n.dir)

@@ -119,7 +119,9 @@ static void renew(struct hs_http *m)
 {
     struct MHD_Daemon *before = m->server, *after = NULL;
     struct https_keys old = m->keys, fresh;
-    if (!m->conf.conf->metrics_tls || !load_keys(m, &fresh))
+    if (!m->conf.conf->metrics_tls ||
+        (m->conf.tls != NULL && hs_tls_active_dates(m->conf.tls).has_waiting) ||
+        !load_keys(m, &fresh))
         return;
     m->keys = fresh;
     int fd = fcntl(MHD_get_daemon_info(before, MHD_DAEMON_INFO_LISTEN_FD)->listen_fd,

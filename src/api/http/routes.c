@@ -65,7 +65,7 @@ static const char *put_cluster(struct hs_dashboard_text *out, const struct http_
         .facts = &h->facts,
         .report = &h->report,
         .self = &from->view->topo->nodes[0],
-        .uptime_ms = now_ms - from->view->started_ms,
+        .uptime_ms = hs_clock().mono.ms - from->view->started_at.ms,
         .now_ms = now_ms,
         .without_links = q->without_links,
     };

@@ -152,7 +152,7 @@ static bool put_view(struct hs_dashboard_text *out, struct hs_http *m, const str
         .facts = &now->health->facts,
         .report = &now->health->report,
         .self = &own->topo->nodes[0],
-        .uptime_ms = now->now.wall.ms - own->started_ms,
+        .uptime_ms = now->now.mono.ms - own->started_at.ms,
         .now_ms = now->now.wall.ms,
     };
     const struct hs_view_source source = {

@@ -19,7 +19,7 @@ uint32_t join_find_gone(const struct daemon *d, struct hs_node_id out[JOIN_GONE_
     uint32_t n = 0;
     const struct hs_published *view = hs_snapshot_begin(d->snapshot, d->join_reader);
     const struct hs_topo *t = view->topo;
-    int64_t since_ms = hs_clock().wall.ms - (int64_t)GONE_TIMEOUTS * view->conf.node_timeout_ms;
+    int64_t since_ms = t->taken_ms - (int64_t)GONE_TIMEOUTS * view->conf.node_timeout_ms;
     for (uint32_t i = 1; i < t->nodes_n && n < JOIN_GONE_MAX; i++)
         if (is_gone(&t->nodes[i], since_ms) && daemon_may_forget(d, &t->nodes[i].id))
             out[n++] = t->nodes[i].id;

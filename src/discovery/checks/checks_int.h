@@ -159,14 +159,19 @@ struct check {
     int64_t failed_ms;  /* that duration, only on its way to or from the file of results */
 };
 
+/* When the results were saved, and how much longer their process may have run without a save. */
+struct results_date {
+    struct hs_boot_time at;
+    int64_t unsaved_ms;
+};
+
 /* The file of results. */
 struct results {
     struct hs_save *save;
-    int64_t save_at;  /* mono ms; 0 after a change */
-    bool may_exist;   /* the file may have a result */
-    bool has_failed;  /* the last save */
-    uint64_t boot_id; /* a hash, or 0 if the kernel's ID cannot be read */
-    struct hs_boot_time inherited_at;
+    int64_t save_at; /* mono ms; 0 after a change */
+    bool may_exist;  /* the file may have a result */
+    bool has_failed; /* the last save */
+    struct results_date inherited;
 };
 
 struct hs_checks {
@@ -200,11 +205,11 @@ int64_t schedule_next_at(const struct check *c);
 enum { RESULTS_LINE_SIZE = 128, RESULTS_TEXT_SIZE = (2 * HS_CHECKS_MAX + 2) * RESULTS_LINE_SIZE };
 
 /* Returns the length, or 0 if there is nothing to save. */
-size_t results_text_write(struct check *const *all, uint32_t n, struct hs_boot_time now,
+size_t results_text_write(struct check *const *all, uint32_t n, struct results_date date,
                           char text[RESULTS_TEXT_SIZE]);
-/* Gives each probed check its saved state, if the text is from this boot and young enough. */
-/* Returns the time of the text, if it is recent. */
-struct hs_boot_time results_text_read(const char *text, struct hs_boot_time now, int64_t age_max_ms,
+/* Gives each probed check its saved state, if the text is from this boot and its process may have
+ * run within the last `pause_ms`. Returns the date of such a text. */
+struct results_date results_text_read(const char *text, struct hs_boot_time now, int64_t pause_ms,
                                       struct check *const *all, uint32_t n);
 
 /* ---- results.c ---- */

@@ -1,6 +1,6 @@
 /* results.c - keeps the results of the probes for the next process, so that a quick restart changes
- * no answer. The file is renewed regularly, because its age has to show how long ago a process
- * crashed. */
+ * no answer. Each change is saved. An unchanged file is renewed rarely, to spare the disk, so its
+ * age gives only an upper bound of the time since a crash. */
 #include "checks_int.h"
 
 #include "hearsay/file.h"
@@ -8,18 +8,11 @@
 #include <limits.h>
 
 enum {
-    RENEW_MS = 5000,
-    FILE_MODE = 0600, /* as the files of the registry */
+    RENEW_MS = 300000, /* a save costs ext4 about 30 KiB, which makes 3 GB a year */
+    STOP_MS = 5000,    /* from the last save until the exit, which starts the pause */
+    FILE_MODE = 0600,  /* as the files of the registry */
     STOP_WAIT_MS = 500,
 };
-
-static struct hs_boot_time read_clocks(struct hs_checks *k)
-{
-    struct results *r = &k->results;
-    if (r->boot_id == 0)
-        r->boot_id = hs_boot_id();
-    return (struct hs_boot_time){r->boot_id, k->conf.uptime_ms(), hs_clock().wall.ms};
-}
 
 static const char *path_of(const struct hs_checks *k, char path[PATH_MAX])
 {
@@ -48,11 +41,11 @@ static void resume_failure(struct hs_checks *k, struct check *c)
 void results_restore(struct hs_checks *k, uint32_t pause_ms)
 {
     char path[PATH_MAX], text[RESULTS_TEXT_SIZE] = "";
-    if (k->conf.stem == NULL || hs_file_read(path_of(k, path), text, sizeof(text) - 1) <= 0)
+    if (k->conf.stem == NULL || hs_file_load(path_of(k, path), text, sizeof(text) - 1) <= 0)
         return;
     k->results.may_exist = true;
-    k->results.inherited_at =
-        results_text_read(text, read_clocks(k), RENEW_MS + (int64_t)pause_ms, k->v, k->n);
+    k->results.inherited =
+        results_text_read(text, hs_boot_now(), STOP_MS + (int64_t)pause_ms, k->v, k->n);
     for (uint32_t i = 0; i < k->n; i++)
         resume_failure(k, k->v[i]);
 }
@@ -69,12 +62,12 @@ static void end_save(struct hs_checks *k, int err)
 }
 
 /* An inherited result keeps its age, or repeated restarts could renew it for ever. */
-static struct hs_boot_time time_of_results(struct hs_checks *k)
+static struct results_date date_of_results(const struct hs_checks *k)
 {
     for (uint32_t i = 0; i < k->n; i++)
         if (k->v[i]->is_inherited)
-            return k->results.inherited_at;
-    return read_clocks(k);
+            return k->results.inherited;
+    return (struct results_date){hs_boot_now(), atomic_load(&k->stop) ? 0 : RENEW_MS};
 }
 
 /* Saves the results of the first n checks. A node without results needs no file. */
@@ -82,7 +75,7 @@ static void begin_save(struct hs_checks *k, uint32_t n)
 {
     struct results *r = &k->results;
     char path[PATH_MAX], text[RESULTS_TEXT_SIZE];
-    size_t len = results_text_write(k->v, n, time_of_results(k), text);
+    size_t len = results_text_write(k->v, n, date_of_results(k), text);
     int err = len > 0 || r->may_exist ? hs_save_begin_unsynced(&r->save, path_of(k, path), text,
                                                                len, FILE_MODE, k->wake.fd)
                                       : 0;

@@ -15,12 +15,13 @@ static bool has_result(const struct check *c)
     return c->ttl_ms == 0 && c->damping.announced != HS_CHECK_PENDING;
 }
 
-size_t results_text_write(struct check *const *all, uint32_t n, struct hs_boot_time now,
+size_t results_text_write(struct check *const *all, uint32_t n, struct results_date date,
                           char text[RESULTS_TEXT_SIZE])
 {
-    char *lines = text + snprintf(text, RESULTS_LINE_SIZE,
-                                  FIRST_WORDS "%" PRIu64 " %" PRId64 " %" PRId64 " \n", now.boot_id,
-                                  now.uptime_ms, now.wall_ms);
+    char *lines =
+        text + snprintf(text, RESULTS_LINE_SIZE,
+                        FIRST_WORDS "%" PRIu64 " %" PRId64 " %" PRId64 " %" PRId64 " \n",
+                        date.at.boot_id, date.at.uptime_ms, date.at.wall_ms, date.unsaved_ms);
     char *p = lines;
     for (uint32_t i = 0; i < n; i++) {
         const struct damping *d = &all[i]->damping;
@@ -48,15 +49,16 @@ static bool read_numbers(const char **p, uint64_t *numbers, size_t n)
     return true;
 }
 
-static bool is_recent(const char *p, struct hs_boot_time now, int64_t age_max_ms,
-                      struct hs_boot_time *written)
+static bool read_date(const char *p, struct results_date *date)
 {
     enum { BOOT_ID, UPTIME, WALL, NUMBERS };
-    uint64_t v[NUMBERS];
+    uint64_t v[NUMBERS], unsaved_ms = 0;
     if (!read_numbers(&p, v, NUMBERS))
         return false;
-    *written = (struct hs_boot_time){v[BOOT_ID], (int64_t)v[UPTIME], (int64_t)v[WALL]};
-    return hs_boot_is_recent(*written, now, age_max_ms);
+    read_numbers(&p, &unsaved_ms, 1); /* older versions omit it, and saved every 5 s */
+    *date = (struct results_date){{v[BOOT_ID], (int64_t)v[UPTIME], (int64_t)v[WALL]},
+                                  (int64_t)(unsaved_ms % INT32_MAX)};
+    return true;
 }
 
 static void read_failure(const char *p, struct check *const *all, uint32_t n)
@@ -94,17 +96,30 @@ static void read_result(const char *p, struct check *const *all, uint32_t n)
     }
 }
 
-struct hs_boot_time results_text_read(const char *text, struct hs_boot_time now, int64_t age_max_ms,
+/* The downtime may have been long, so the first probe decides alone, as for a new check. */
+static void doubt(struct check *const *all, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i++)
+        if (all[i]->is_inherited && !all[i]->damping.is_damped)
+            all[i]->damping.successes = all[i]->damping.failures = 0;
+}
+
+struct results_date results_text_read(const char *text, struct hs_boot_time now, int64_t pause_ms,
                                       struct check *const *all, uint32_t n)
 {
-    struct hs_boot_time written;
+    struct results_date written;
     if (strncmp(text, FIRST_WORDS, strlen(FIRST_WORDS)) != 0 ||
-        !is_recent(text + strlen(FIRST_WORDS), now, age_max_ms, &written))
-        return (struct hs_boot_time){0};
+        !read_date(text + strlen(FIRST_WORDS), &written))
+        return (struct results_date){0};
+    int64_t age_ms = hs_boot_age_ms(written.at, now);
+    if (age_ms < 0 || age_ms > written.unsaved_ms + pause_ms)
+        return (struct results_date){0};
     for (const char *end = strchr(text, '\n'); end != NULL; end = strchr(end + 1, '\n'))
         if (strncmp(end + 1, FAILED_WORD, strlen(FAILED_WORD)) == 0)
             read_failure(end + 1 + strlen(FAILED_WORD), all, n);
         else
             read_result(end + 1, all, n);
+    if (age_ms > pause_ms)
+        doubt(all, n);
     return written;
 }

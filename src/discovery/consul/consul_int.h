@@ -57,7 +57,7 @@ enum { INDEX_HASH_BITS = 21 };
  * that a new topic gets no lower index. Subjects that share an entry only raise its stamp. */
 struct last_index {
     uint64_t hash;
-    int64_t at_s; /* Unix time, or later if changes come faster than one per second */
+    int64_t stamp; /* 0 before the first index */
 };
 
 /* The index for the content with this hash. */

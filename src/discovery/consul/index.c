@@ -5,6 +5,7 @@
  * The hash is equal on all members, and decides whether a request waits. A client that changes
  * members, or whose member restarts, therefore gets a reply at once only if its content is
  * outdated. The stamp rises with each change, and follows the clock so that it outlasts a restart.
+ * No step of the clock lowers the stamp of a running process.
  *
  * Lua prints 14 digits, which leaves 552 days of seconds for the stamp. The stamp then starts again
  * from 1. Consul's protocol allows a lower index.
@@ -17,10 +18,10 @@ static const int64_t EPOCH_S = 1796083200; /* 2026-12-01, so the first wrap is i
 
 uint64_t index_next(struct last_index *last, uint64_t hash, hs_wall now)
 {
-    if (last->at_s == 0 || last->hash != hash)
-        *last = (struct last_index){hash, hs_max(last->at_s + 1, now.ms / 1000)};
-    int64_t stamp = 1 + ((last->at_s - EPOCH_S) % STAMPS + STAMPS) % STAMPS;
-    return (uint64_t)stamp << INDEX_HASH_BITS | (hash & HASH_MASK);
+    int64_t by_clock = 1 + ((now.ms / 1000 - EPOCH_S) % STAMPS + STAMPS) % STAMPS;
+    if (last->stamp == 0 || last->hash != hash)
+        *last = (struct last_index){hash, hs_max(last->stamp % STAMPS + 1, by_clock)};
+    return (uint64_t)last->stamp << INDEX_HASH_BITS | (hash & HASH_MASK);
 }
 
 /* Some clients send their last index plus one. An outdated index of this member is lower than the

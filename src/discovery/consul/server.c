@@ -63,18 +63,24 @@ struct hs_consul *hs_consul_create(struct hs_snapshot *snapshot, uint32_t reader
     return NULL;
 }
 
-void hs_consul_destroy(struct hs_consul *s)
+void hs_consul_close(struct hs_consul *s)
 {
-    if (s == NULL)
-        return;
     while (s->waiters_n > 0)
         waiters_wake(s, s->waiters[0], REQUEST_ABANDONED);
     if (s->daemon != NULL)
         MHD_stop_daemon(s->daemon);
+    s->daemon = NULL;
+    while (s->listeners_n > 0)
+        close(s->listeners[--s->listeners_n]);
+}
+
+void hs_consul_destroy(struct hs_consul *s)
+{
+    if (s == NULL)
+        return;
+    hs_consul_close(s);
     topics_evict(&s->topics);
     hs_renderer_destroy(s->renderer);
-    for (uint32_t i = 0; i < s->listeners_n; i++)
-        close(s->listeners[i]);
     if (s->epoll_fd >= 0)
         close(s->epoll_fd);
     hs_lock_destroy(s->lock);

@@ -36,17 +36,27 @@ struct hs_dns *hs_dns_create(const char *domain, struct hs_snapshot *snapshot, u
     return NULL;
 }
 
-void hs_dns_destroy(struct hs_dns *d)
+void hs_dns_close(struct hs_dns *d)
 {
-    if (d == NULL)
+    if (d->is_closed)
         return;
+    overflow_finish(d);
     for (uint32_t i = 0; i < d->clients_end; i++)
         tcp_close(&d->clients[i]);
     for (uint32_t i = 0; i < d->listeners_n; i++) {
         close(d->listeners[i].udp);
         close(d->listeners[i].tcp);
-        hs_free(d->listeners[i].batch);
     }
+}
+
+void hs_dns_destroy(struct hs_dns *d)
+{
+    if (d == NULL)
+        return;
+    if (d->lock != NULL)
+        hs_dns_close(d);
+    for (uint32_t i = 0; i < d->listeners_n; i++)
+        hs_free(d->listeners[i].batch);
     ldns_rdf_deep_free(d->domain);
     ldns_buffer_free(d->reply);
     hs_lock_destroy(d->lock);

@@ -41,7 +41,14 @@ struct listener {
     struct udp_batch *batch;
 };
 
+struct udp_figures {
+    uint64_t drops_n;
+    uint32_t buffer_bytes;
+};
+
 struct hs_dns {
+    bool is_closed;                  /* the sockets; written under `lock` */
+    struct udp_figures last_figures; /* from just before that */
     struct hs_wake stop;
     atomic_bool is_stopping;
     atomic_uint running_n; /* calls of hs_dns_run() */
@@ -133,6 +140,8 @@ void tcp_close(struct client *c);
 
 /* overflow.c */
 void overflow_inherit(struct hs_dns *d, int udp);
+/* Call before the sockets close, because other threads still ask for their figures. */
+void overflow_finish(struct hs_dns *d);
 uint64_t overflow_count(const struct hs_dns *d);
 
 #endif

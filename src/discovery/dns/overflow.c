@@ -27,12 +27,35 @@ void overflow_inherit(struct hs_dns *d, int udp)
         d->noticed_drops_n += figure_of(udp, SK_MEMINFO_DROPS);
 }
 
+static struct udp_figures read_figures(const struct hs_dns *d)
+{
+    struct udp_figures f = {0};
+    for (uint32_t i = 0; i < d->listeners_n; i++)
+        f.drops_n += figure_of(d->listeners[i].udp, SK_MEMINFO_DROPS);
+    if (d->listeners_n > 0) /* the kernel doubles the size that was set, for its own overhead */
+        f.buffer_bytes = figure_of(d->listeners[0].udp, SK_MEMINFO_RCVBUF) / 2;
+    return f;
+}
+
+void overflow_finish(struct hs_dns *d)
+{
+    hs_lock_take(d->lock);
+    d->last_figures = read_figures(d);
+    d->is_closed = true;
+    hs_lock_release(d->lock);
+}
+
+static struct udp_figures figures(const struct hs_dns *d)
+{
+    hs_lock_take(d->lock);
+    struct udp_figures f = d->is_closed ? d->last_figures : read_figures(d);
+    hs_lock_release(d->lock);
+    return f;
+}
+
 uint64_t overflow_count(const struct hs_dns *d)
 {
-    uint64_t n = 0;
-    for (uint32_t i = 0; i < d->listeners_n; i++)
-        n += figure_of(d->listeners[i].udp, SK_MEMINFO_DROPS);
-    return n;
+    return figures(d).drops_n;
 }
 
 /* Returns the drops to warn of, or 0. */
@@ -47,19 +70,13 @@ static uint64_t notice_drops(struct hs_dns *d)
     return drops_n > 0 ? drops_n : d->restored_drops_n;
 }
 
-/* The kernel doubles the size that was set, for its own overhead. */
-static uint32_t buffer_bytes(const struct hs_dns *d)
-{
-    return figure_of(d->listeners[0].udp, SK_MEMINFO_RCVBUF) / 2;
-}
-
 void hs_dns_checkpoint(struct hs_dns *d, const struct hs_node_id *self,
                        struct hs_checkpoint_writer *w)
 {
     struct hs_checkpoint_entry e = {.type = HS_CHECKPOINT_DNS_DROPS, .id = *self};
     e.numbers[SAVED_DROPS] = (int64_t)notice_drops(d);
     e.numbers[SAVED_UNTIL] = d->overflow_until_ms;
-    e.numbers[SAVED_BYTES] = buffer_bytes(d);
+    e.numbers[SAVED_BYTES] = figures(d).buffer_bytes;
     if (e.numbers[SAVED_DROPS] > 0)
         hs_wire_checkpoint_put(w, &e);
 }
@@ -68,7 +85,7 @@ void hs_dns_checkpoint(struct hs_dns *d, const struct hs_node_id *self,
 void hs_dns_restore(struct hs_dns *d, struct hs_checkpoint_reader r)
 {
     for (struct hs_checkpoint_entry e; hs_wire_checkpoint_next(&r, &e);) {
-        if (e.type != HS_CHECKPOINT_DNS_DROPS || e.numbers[SAVED_BYTES] != buffer_bytes(d))
+        if (e.type != HS_CHECKPOINT_DNS_DROPS || e.numbers[SAVED_BYTES] != figures(d).buffer_bytes)
             continue;
         d->restored_drops_n = (uint64_t)e.numbers[SAVED_DROPS];
         d->overflow_until_ms = e.numbers[SAVED_UNTIL];
@@ -82,7 +99,7 @@ void hs_dns_describe_overflow(struct hs_dns *d, char *text, size_t size)
     text[0] = '\0';
     if (drops_n == 0)
         return;
-    uint32_t bytes = buffer_bytes(d);
+    uint32_t bytes = figures(d).buffer_bytes;
     if (bytes < UDP_RECEIVE_BUFFER)
         snprintf(remedy, sizeof(remedy), "Raise net.core.rmem_max to %d, and restart the node",
                  UDP_RECEIVE_BUFFER);

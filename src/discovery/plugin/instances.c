@@ -26,7 +26,6 @@ static bool create_checks(struct hs_server *s)
         .reader = discovery.checks_reader,
         .announce = announce,
         .ctx = s,
-        .uptime_ms = hs_server_uptime_ms,
         .progress = discovery.consul != NULL ? hs_consul_wake(discovery.consul) : NULL,
         .stem = hs_conf_is_fleet(s->conf) ? s->conf->cluster_config_file : NULL};
     return discovery.checks != NULL || (discovery.checks = hs_checks_create(&conf)) != NULL;

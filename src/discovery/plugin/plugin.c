@@ -44,20 +44,26 @@ static void begin_stop(struct hs_server *s)
         hs_checks_ignore_probes(discovery.checks);
 }
 
+/* The ports close before any wait for the disk. A hanging save can delay the exit without limit,
+ * and a client would wait at an open port instead of asking its next server. */
 static void stop(struct hs_server *s)
 {
     if (discovery.consul_started) {
         hs_consul_stop(discovery.consul);
         pthread_join(discovery.consul_thread, NULL);
     }
-    if (discovery.checks_started) {
-        hs_checks_stop(discovery.checks, s->restarts);
-        pthread_join(discovery.checks_thread, NULL);
-    }
+    if (discovery.consul != NULL)
+        hs_consul_close(discovery.consul);
     if (discovery.dns_threads_n > 0)
         hs_dns_stop(discovery.dns);
     for (uint32_t i = 0; i < discovery.dns_threads_n; i++)
         pthread_join(discovery.dns_threads[i], NULL);
+    if (discovery.dns != NULL)
+        hs_dns_close(discovery.dns);
+    if (discovery.checks_started) {
+        hs_checks_stop(discovery.checks, s->restarts);
+        pthread_join(discovery.checks_thread, NULL);
+    }
 }
 
 static void close_all(struct hs_server *s)

@@ -17,7 +17,7 @@ static int load(const char *path, struct hs_lease_saved *out)
 {
     char text[HS_CHANNEL_TEXT_LEN];
     struct hs_lease_request q;
-    ssize_t n = hs_file_read(path, text, sizeof(text));
+    ssize_t n = hs_file_load(path, text, sizeof(text));
     if (n <= 0 || text[n - 1] != '\n' ||
         !hs_channel_get_request((struct hs_arg){text, (size_t)n - 1}, &q) ||
         q.verb != HS_LEASE_DISARM || q.term == 0 || q.terms.guards_n == 0 || q.terms.reopen_ms == 0)

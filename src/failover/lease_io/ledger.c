@@ -69,7 +69,7 @@ static void restore(struct hs_ledger *l, const char *slot, hs_mono now)
 /* NULL, or why the file is of no use. */
 static const char *load(struct hs_ledger *l, hs_mono now)
 {
-    ssize_t n = hs_file_read(l->path, l->text, sizeof(l->text));
+    ssize_t n = hs_file_load(l->path, l->text, sizeof(l->text));
     if (n < 0)
         return n == -ENOENT ? NULL : strerror((int)-n);
     uint64_t even = sequence_of(l->text), odd = sequence_of(l->text + SLOT_LEN);

@@ -57,7 +57,7 @@ void state_file_load(struct hs_monitor *m)
 {
     char why[VIEW_WHY_LEN], *text = hs_reserve(FILE_MAX + 1);
     const char *path = m->wiring.state_file;
-    ssize_t n = text != NULL ? hs_file_read(path, text, FILE_MAX) : -ENOMEM;
+    ssize_t n = text != NULL ? hs_file_load(path, text, FILE_MAX) : -ENOMEM;
     n = n == FILE_MAX ? -EFBIG : n;
     const char *error = n < 0 ? strerror((int)-n) : restore(m, text, (size_t)n, why);
     hs_free(text);

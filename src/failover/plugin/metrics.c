@@ -39,7 +39,7 @@ static bool read_monitor(const struct hs_commands_health *h, uint64_t *v)
         return false;
     for (uint32_t i = 0; i < HS_MONITOR_COUNTERS; i++)
         v[i] = hs_monitor_counter(hs_failover.monitor, i);
-    int64_t uptime_ms = hs_max(0, hs_clock().wall.ms - h->own->started_ms);
+    int64_t uptime_ms = hs_clock().mono.ms - h->own->started_at.ms;
     v[FRESH] = !h->report.is_stale;
     v[AGE_MS] = (uint64_t)(s->age_ms >= 0 ? s->age_ms : uptime_ms);
     v[VIEWS] = s->views_n;

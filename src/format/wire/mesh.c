@@ -230,4 +230,12 @@ void hs_wire_finish_mesh(uint8_t *dst, const struct hs_mesh_hdr *h, uint32_t tot
     hs_put64(dst + HS_OFF_MESH_HASH, h->hash);
     hs_put64(dst + HS_OFF_MESH_EPOCH, h->current_epoch);
     hs_put64(dst + HS_OFF_MESH_OFFSET, h->offset);
+    hs_put16(dst + HS_OFF_PORT, (uint16_t)(h->wall_s >> 16));
+    hs_put16(dst + HS_OFF_COUNT, (uint16_t)h->wall_s);
+}
+
+/* The clock takes the two fields of the light header that older versions ignore. */
+uint32_t hs_wire_mesh_wall_s(const uint8_t *frame)
+{
+    return (uint32_t)hs_get16(frame + HS_OFF_PORT) << 16 | hs_get16(frame + HS_OFF_COUNT);
 }

@@ -356,8 +356,10 @@ void core_recv_mesh(struct hs_core *c, uint16_t sender, const struct hs_event *e
         item.age_ms = (uint32_t)sooner((int64_t)item.age_ms + ev->waited_ms, UINT32_MAX);
         read_item(c, from, &item);
     }
-    if (core_neighbour_of(c, sender) != NULL)
+    if (core_neighbour_of(c, sender) != NULL) {
         core_tally_compare_members(c, core_neighbour_of(c, sender), members);
+        core_mesh_note_clock(c, core_neighbour_of(c, sender), v->frame);
+    }
     if (is_fleet(c))
         core_fleet_read_frame(c, l, sender, v->frame);
     else

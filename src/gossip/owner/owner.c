@@ -127,7 +127,7 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     o->answers_end = &o->answers;
     o->publishes_end = &o->publishes;
     owner_look_at_clocks(o);
-    o->started_ms = o->now.wall.ms;
+    o->started = o->now;
     owner_caches_init(&o->caches, hs_core_cache_max(&conf->core));
     if (!owner_chunks_init(&o->chunks, hs_core_bytes_max(&conf->core)) || !create_tables(o, conf) ||
         !owner_deliveries_init(&o->log) || !create_core(o, conf) || !create_viewer(o) ||

@@ -227,7 +227,7 @@ struct hs_owner {
     struct hs_conf conf;
     uint64_t conf_n;  /* configuration version */
     int64_t tuned_ms; /* when the reactors were last reconfigured */
-    int64_t started_ms;
+    struct hs_now started;
     struct hs_published *views[OWNER_VIEWS];
     struct hs_published *shown; /* the current snapshot */
     const struct hs_topo *seen; /* shown->topo, which supplies node names for the log */

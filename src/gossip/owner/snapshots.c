@@ -38,7 +38,8 @@ static struct hs_published *build(struct hs_owner *o, int64_t from)
     p->conf_n = o->conf_n;
     atomic_store_explicit(&p->refresh_at_ms, 0, memory_order_relaxed);
     atomic_store_explicit(&p->awaited_until_ms, 0, memory_order_relaxed);
-    p->started_ms = o->started_ms;
+    p->started_ms = o->started.wall.ms;
+    p->started_at = o->started.mono;
     p->version = o->counters[HS_OWNER_PUBLICATIONS] + 1;
     p->published_ms = from / OWNER_NS_PER_MS;
     p->save_waits_ms = o->save_waits_ms;

@@ -19,6 +19,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define TEMPORARY ".tmp-"
+
 enum { FILE_MODE = 0644, OPEN_TRIES_MAX = 10 };
 
 static int real_open(const char *path, int flags, mode_t mode)
@@ -72,19 +74,113 @@ static bool alive(const char *pid_text)
     return pid != getpid() && (kill((pid_t)pid, 0) == 0 || errno != ESRCH);
 }
 
+static const char *name_of(const struct store_file *f)
+{
+    const char *slash = strrchr(f->path, '/');
+    return slash == NULL ? f->path : slash + 1;
+}
+
+/* What follows the file's name in that entry of its directory, or "". */
+static const char *suffix_of(const struct store_file *f, const struct dirent *e)
+{
+    size_t name_n = strlen(name_of(f));
+    return strncmp(e->d_name, name_of(f), name_n) == 0 ? e->d_name + name_n : "";
+}
+
+static bool is_temporary(const char *suffix)
+{
+    return strncmp(suffix, TEMPORARY, strlen(TEMPORARY)) == 0;
+}
+
+/* A text is written from its start, and the `vars` line is its last line. */
+static bool is_whole(int fd)
+{
+    char *text;
+    size_t n;
+    if (store_file_read(&(struct store_file){.fd = fd}, &text, &n) != 0 || text == NULL)
+        return false;
+    bool is = strlen(text) == n && text[n - 1] == '\n' && strstr(text, "\nvars ") != NULL;
+    hs_free(text);
+    return is;
+}
+
+struct remains {
+    char newest[NAME_MAX + 1]; /* the suffix of the newest whole temporary file, or "" */
+    char other[NAME_MAX + 1];  /* the suffix of any file that an earlier node has left, or "" */
+};
+
+static struct remains find_remains(const struct store_file *f)
+{
+    struct remains r = {0};
+    time_t newest_s = 0;
+    DIR *d = opendir(f->dir);
+    for (const struct dirent *e; d != NULL && (e = readdir(d)) != NULL;) {
+        struct stat st;
+        const char *suffix = suffix_of(f, e);
+        if (suffix[0] == '.')
+            snprintf(r.other, sizeof(r.other), "%s", suffix);
+        int fd = is_temporary(suffix)
+                     ? openat(dirfd(d), e->d_name, O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC)
+                     : -1;
+        if (fd < 0)
+            continue;
+        if (fstat(fd, &st) == 0 && (r.newest[0] == '\0' || st.st_mtime > newest_s) &&
+            is_whole(fd)) {
+            snprintf(r.newest, sizeof(r.newest), "%s", suffix);
+            newest_s = st.st_mtime;
+        }
+        close(fd);
+    }
+    if (d != NULL)
+        closedir(d);
+    return r;
+}
+
+/* NFS replaces an open file in two steps, so a crash can leave only the temporary file. That file
+ * is locked if its writer is still between those steps. */
+static int finish_rename(struct store_file *f, const char *suffix)
+{
+    char from[STORE_PATH_MAX + NAME_MAX + 1];
+    snprintf(from, sizeof(from), "%s%s", f->path, suffix);
+    int fd = f->io->open(from, O_RDWR | O_CLOEXEC, 0);
+    if (fd < 0)
+        return -errno;
+    if (f->io->lock(fd) != 0 || f->io->fsync(fd) != 0 || f->io->rename(from, f->path) != 0) {
+        int err = -errno;
+        close(fd);
+        return err;
+    }
+    close(f->fd);
+    f->fd = fd;
+    hs_log(HS_LOG_WARNING, "'%s' is missing. Using '%s', which an interrupted save has left.",
+           f->path, from);
+    return 0;
+}
+
+static int recover_if_empty(struct store_file *f)
+{
+    struct stat st;
+    if (fstat(f->fd, &st) != 0 || !S_ISREG(st.st_mode) || st.st_size > 0)
+        return 0;
+    struct remains r = find_remains(f);
+    if (r.newest[0] != '\0')
+        return finish_rename(f, r.newest);
+    if (r.other[0] != '\0')
+        hs_log(HS_LOG_WARNING,
+               "'%s' is missing, although '%s%s' exists. This node starts with a new ID.", f->path,
+               f->path, r.other);
+    return 0;
+}
+
 /* What a crash of ours left: NAME.tmp-PID of a process that is gone. We hold
  * the lock, so no other server is using this name's temporary files. */
 static void remove_leftovers(const struct store_file *f)
 {
-    const char *slash = strrchr(f->path, '/');
-    const char *name = slash == NULL ? f->path : slash + 1;
-    size_t name_n = strlen(name);
     DIR *d = opendir(f->dir);
     if (d == NULL)
         return;
     for (struct dirent *e = readdir(d); e != NULL; e = readdir(d))
-        if (strncmp(e->d_name, name, name_n) == 0 && strncmp(e->d_name + name_n, ".tmp-", 5) == 0 &&
-            !alive(e->d_name + name_n + 5))
+        if (is_temporary(suffix_of(f, e)) && !alive(suffix_of(f, e) + strlen(TEMPORARY)))
             unlinkat(dirfd(d), e->d_name, 0);
     closedir(d);
 }
@@ -109,13 +205,15 @@ int store_file_open(struct store_file *f, const struct store_io *io, const char 
     int err = open_locked(f, O_RDWR | O_CREAT);
     if (err == 0)
         follow_link(f);
-    snprintf(f->tmp, sizeof(f->tmp), "%s.tmp-%ld", f->path, (long)getpid());
+    snprintf(f->tmp, sizeof(f->tmp), "%s" TEMPORARY "%ld", f->path, (long)getpid());
     const char *slash = strrchr(f->path, '/');
     if (slash == NULL)
         snprintf(f->dir, sizeof(f->dir), ".");
     else
         snprintf(f->dir, sizeof(f->dir), "%.*s", slash == f->path ? 1 : (int)(slash - f->path),
                  f->path);
+    if (err == 0)
+        err = recover_if_empty(f);
     if (err == 0)
         remove_leftovers(f);
     return err;
@@ -215,10 +313,28 @@ static int write_temporary(struct store_file *f, int fd, const char *text, size_
     return f->io->rename(f->tmp, f->path) != 0 ? -errno : 0;
 }
 
+bool store_file_is_gone(const struct store_file *f)
+{
+    return f->fd >= 0 && !same_file(f->fd, f->path);
+}
+
+/* Another node may have started while the file was gone. */
+static int check_unused(const struct store_file *f)
+{
+    int fd = open(f->path, O_RDWR | O_CLOEXEC);
+    if (fd < 0)
+        return 0;
+    bool is_used = real_lock(fd) != 0 && errno == EWOULDBLOCK;
+    close(fd);
+    return is_used ? -EBUSY : 0;
+}
+
 int store_file_replace(struct store_file *f, const char *text, size_t n, const char **step)
 {
     *step = "open";
-    int err = f->fd < 0 ? open_locked(f, O_RDWR | O_CREAT) : 0;
+    int err = f->fd < 0               ? open_locked(f, O_RDWR | O_CREAT)
+              : store_file_is_gone(f) ? check_unused(f)
+                                      : 0;
     if (err != 0)
         return err;
     int fd = f->io->open(f->tmp, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, FILE_MODE);

@@ -123,6 +123,8 @@ int store_file_set_aside(struct store_file *f);
 /* The whole file, from hs_alloc(), NUL-terminated. 0 or a negative errno; *text
  * is NULL for an empty file. */
 int store_file_read(const struct store_file *f, char **text, size_t *n);
+/* Whether another program has deleted or replaced the file. */
+bool store_file_is_gone(const struct store_file *f);
 /* Replaces the file by text: all of it, or nothing. 0, or a negative errno with
  * the step that failed in *step. */
 int store_file_replace(struct store_file *f, const char *text, size_t n, const char **step);
@@ -196,7 +198,8 @@ struct hs_store {
     void *ask_ctx;
     char reason[STORE_REASON_MAX]; /* of the last failure, "" after a success */
     /* The store thread's own. */
-    int64_t last_save_ms;
+    int64_t last_save_ms, review_at;
+    struct store_job last; /* the last job that succeeded, without its topology */
     struct store_epochs epochs;
 };
 

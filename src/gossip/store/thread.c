@@ -8,12 +8,15 @@
  */
 #include "store_int.h"
 
+#include "hearsay/file.h"
+
 #include <stdio.h>
 #include <string.h>
 
 enum {
-    RETRY_MS = 1000, /* after a failed save */
-    HANG_MS = 2500,  /* clients get their error before a usual timeout of 5 s */
+    RETRY_MS = 1000,  /* after a failed save */
+    HANG_MS = 2500,   /* clients get their error before a usual timeout of 5 s */
+    REVIEW_MS = 5000, /* between searches for deleted files, which write nothing */
 };
 
 static int64_t clock_ms(void)
@@ -212,6 +215,8 @@ static bool save(struct hs_store *s)
         put_back(s, job);
     } else {
         hs_topo_destroy(job.t);
+        s->last = job;
+        s->last.t = NULL;
         succeeded(s, job.seq);
     }
     hs_wake_post(s->owner);
@@ -222,6 +227,27 @@ static bool save(struct hs_store *s)
 bool hs_store_flush(struct hs_store *s)
 {
     return save(s);
+}
+
+/* The deleted file is still open, so a save of the last epochs copies it to its path. A review
+ * counts as a due save, because a stop must not wait for it either if the disk hangs. */
+static void review_files(struct hs_store *s)
+{
+    pthread_mutex_lock(&s->lock);
+    s->due_since_ms = s->due_since_ms != 0 ? s->due_since_ms : clock_ms();
+    pthread_mutex_unlock(&s->lock);
+    hs_files_review(s->file.path);
+    bool is_gone = s->last.is_pending && store_file_is_gone(&s->file);
+    pthread_mutex_lock(&s->lock);
+    bool saves = is_gone && !s->slot.is_pending;
+    if (saves)
+        s->slot = s->last;
+    if (!s->slot.is_pending)
+        s->due_since_ms = 0;
+    pthread_mutex_unlock(&s->lock);
+    if (saves)
+        hs_log(HS_LOG_WARNING, "'%s' was deleted or replaced. Saving it again.", s->file.path);
+    s->review_at = clock_ms() + REVIEW_MS;
 }
 
 static bool stopping(const struct hs_store *s)
@@ -243,6 +269,8 @@ static void sleep_until_due(struct hs_store *s)
 {
     hs_doze_begin(&s->wake.doze);
     int wait_ms = due_in_ms(s);
+    if (wait_ms < 0 && hs_files_are_kept())
+        wait_ms = (int)hs_max(s->review_at - clock_ms(), 0);
     if (wait_ms != 0 && !is_asked(s) && !stopping(s))
         hs_wake_wait(&s->wake, wait_ms);
     hs_doze_end(&s->wake.doze);
@@ -265,11 +293,15 @@ void hs_store_run(struct hs_store *s)
 {
     while (!stopping(s)) {
         do_asked(s);
+        if (hs_files_are_kept() && clock_ms() >= s->review_at)
+            review_files(s);
         if (due_in_ms(s) != 0)
             sleep_until_due(s);
         else if (!save(s))
             sleep_before_retry(s);
     }
     do_asked(s);
+    if (hs_files_are_kept())
+        review_files(s);
     save(s); /* what is left; if the disk refuses, it was logged */
 }

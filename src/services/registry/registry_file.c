@@ -18,10 +18,10 @@ enum {
 static void restore_reports(struct hs_registry *r, const char *path)
 {
     char text[REPORTS_TEXT_SIZE] = "";
-    ssize_t n = hs_file_read(path, text, sizeof(text) - 1);
+    ssize_t n = hs_file_load(path, text, sizeof(text) - 1);
     r->has_saved = n != -ENOENT;
-    r->has_lost_reports =
-        r->has_saved && !reports_text_read(text, hs_clock(), &r->saved, r->drain_reason);
+    r->has_lost_reports = r->has_saved && !reports_text_read(text, hs_clock().mono, hs_boot_now(),
+                                                             &r->saved, r->drain_reason);
     if (r->has_lost_reports)
         hs_log(HS_LOG_WARNING,
                "Cannot read all reports in '%s': %s. A TTL check whose report is lost "
@@ -37,7 +37,7 @@ bool hs_registry_restore(struct hs_registry *r, const char *stem, char *why, siz
     char *path = r->files[FILE_SERVICES].path, *text = hs_reserve(FILE_MAX + 1);
     snprintf(path, sizeof(r->files[0].path), "%s.services", stem);
     snprintf(r->files[FILE_REPORTS].path, sizeof(r->files[0].path), "%s.reports", stem);
-    ssize_t n = text != NULL ? hs_file_read(path, text, FILE_MAX) : -ENOMEM;
+    ssize_t n = text != NULL ? hs_file_load(path, text, FILE_MAX) : -ENOMEM;
     uint32_t line = 0;
     const char *wrong =
         n >= 0 ? registry_text_read(text, (size_t)n, &r->scratch, &r->composition, &line) : NULL;
@@ -102,7 +102,7 @@ static size_t write_reports(struct hs_registry *r, char *text, int64_t now)
 {
     r->has_new_times = false;
     r->times_at = now + TIMES_PAUSE_MS;
-    return reports_text_write(&r->beats, r->drain_reason, hs_clock(), text);
+    return reports_text_write(&r->beats, r->drain_reason, hs_clock().mono, hs_boot_now(), text);
 }
 
 static int64_t advance(struct hs_registry *r, enum file_kind kind, int64_t now)
@@ -148,6 +148,10 @@ void hs_registry_finish_saves(struct hs_registry *r)
     for (struct registry_file *f = r->files; f < r->files + FILE_KINDS; f++)
         hs_save_wait(f->save, until);
     r->times_at = 0;
+    hs_lock_take(r->lock);
+    for (uint32_t i = 0; i < r->beats.n; i++) /* the wall clock may have stepped since the save */
+        r->has_new_times |= r->beats.v[i].ttl_ms != 0;
+    hs_lock_release(r->lock);
     hs_registry_save(r, hs_clock().mono.ms);
     for (struct registry_file *f = r->files; f < r->files + FILE_KINDS; f++) {
         hs_save_wait(f->save, until);

@@ -2,6 +2,7 @@
 #ifndef REGISTRY_INT_H
 #define REGISTRY_INT_H
 
+#include "hearsay/boot.h"
 #include "hearsay/registry.h"
 
 #include <limits.h>
@@ -142,10 +143,10 @@ enum {
     REPORTS_TEXT_SIZE = (HS_CHECKS_MAX + 1) * REPORTS_LINE_SIZE + HS_DRAIN_REASON_SIZE,
 };
 
-size_t reports_text_write(const struct hs_beats *all, const char *drain_reason, struct hs_now now,
-                          char text[REPORTS_TEXT_SIZE]);
+size_t reports_text_write(const struct hs_beats *all, const char *drain_reason, hs_mono now,
+                          struct hs_boot_time boot, char text[REPORTS_TEXT_SIZE]);
 /* Reads what it can of a text that ends with a NUL. False if the text is damaged. */
-bool reports_text_read(const char *text, struct hs_now now, struct hs_beats *all,
-                       char drain_reason[HS_DRAIN_REASON_SIZE]);
+bool reports_text_read(const char *text, hs_mono mono, struct hs_boot_time boot,
+                       struct hs_beats *all, char drain_reason[HS_DRAIN_REASON_SIZE]);
 
 #endif

@@ -14,9 +14,9 @@ START_TEST(only_the_clocks_decide_if_a_boot_id_is_hidden)
     struct hs_boot_time then = {BOOTS[_i].written_id, 50000, 9000000};
     struct hs_boot_time now = {BOOTS[_i].read_id, 51000, 9001000};
 
-    ck_assert(hs_boot_is_recent(then, now, 10000) == BOOTS[_i].is_recent);
-    now.wall_ms += 50000; /* the same uptime after a reboot */
-    ck_assert(!hs_boot_is_recent(then, now, 10000));
+    ck_assert_int_eq(hs_boot_age_ms(then, now), BOOTS[_i].is_recent ? 1000 : -1);
+    now.wall_ms += 50000; /* a step, or the same uptime after a reboot */
+    ck_assert_int_eq(hs_boot_age_ms(then, now), then.boot_id == 7 && now.boot_id == 7 ? 1000 : -1);
 }
 END_TEST
 

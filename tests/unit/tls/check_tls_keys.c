@@ -16,8 +16,6 @@ static const struct {
     /* "bad decrypt", or once in 256 keys what OpenSSL makes of the garbage */
     {"locked.crt", "locked.key", "ca.crt", "wrong", "", "", "", "locked.key': "},
     {"locked.crt", "locked.key", "ca.crt", "", "", "", "", "locked.key': "},
-    {"expired.crt", "expired.key", "ca.crt", "", "", "", "", "has expired: it was valid until "},
-    {"future.crt", "future.key", "ca.crt", "", "", "", "", "is not valid yet"},
     {"node.crt", "node.key", "none.crt", "", "", "", "", "none.crt': No such file or directory"},
     {"node.crt", "node.key", "node.key", "", "", "", "", "tls-ca-cert-file"},
     {"node.crt", "node.key", "", "", "", "", "", "either tls-ca-cert-file or tls-ca-cert-dir"},
@@ -62,6 +60,22 @@ static bool is_served_by(const char *name)
     return is;
 }
 
+START_TEST(keys_outside_their_dates_load_but_replace_no_valid_keys)
+{
+    struct hs_conf next = conf;
+    use(&next, _i == 0 ? "expired" : "future");
+    struct hs_tls_keys *k = hs_tls_load(&next, why, sizeof(why));
+    ck_assert_ptr_nonnull(strstr(hs_tls_keys_date_fault(k), _i == 0
+                                                                ? "has expired: it was valid until "
+                                                                : "is not valid yet"));
+    ck_assert(!hs_tls_adopt(tls, k) && hs_tls_active_dates(tls).has_waiting);
+    ck_assert(is_served_by("node"));
+    use(&next, "two");
+    ck_assert(hs_tls_adopt(tls, hs_tls_load(&next, why, sizeof(why))));
+    ck_assert(!hs_tls_active_dates(tls).has_waiting && is_served_by("two"));
+}
+END_TEST
+
 START_TEST(new_keys_are_for_new_sessions_and_old_sessions_go_on)
 {
     open_ends(tls, tls);
@@ -97,6 +111,7 @@ int main(void)
     TCase *t;
     Suite *s = tls_suite("tls_keys", &t);
     LOOP(files_are_checked_as_a_whole_and_the_wrong_one_is_named, files);
+    tcase_add_loop_test(t, keys_outside_their_dates_load_but_replace_no_valid_keys, 0, 2);
     tcase_add_test(t, new_keys_are_for_new_sessions_and_old_sessions_go_on);
     tcase_add_test(t, a_reload_reads_the_same_files_and_gives_way_to_newer_keys);
     return hs_test_main(s);

@@ -59,12 +59,12 @@ START_TEST(keys_are_there_once_when_they_are_read)
         ck_assert(!hs_tls_loader_take(l, &keys, why, sizeof(why)));
         hs_tls_adopt(tls, keys);
     }
-    use(&conf, "expired");
+    use(&conf, "none");
     ck_assert_int_eq(begin(l), 0);
     sem_wait(&read_n);
     ck_assert(hs_tls_loader_take(l, &keys, why, sizeof(why)));
     ck_assert_ptr_null(keys);
-    ck_assert_msg(strstr(why, "has expired") != NULL, "%s", why);
+    ck_assert_msg(strstr(why, "No such file") != NULL, "%s", why);
     ck_assert_int_eq(begin(l), 0);
     sem_wait(&read_n);
     hs_tls_loader_destroy(l);

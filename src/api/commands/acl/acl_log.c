@@ -143,7 +143,7 @@ void commands_acl_denied(struct call *c, enum commands_denied kind, const struct
     d->id = same != NULL ? same->id : l->next_id++;
     d->count = same != NULL ? same->count + 1 : 1;
     if (same != NULL) {
-        d->first_ms = same->first_ms;
+        d->first_ms = hs_min(same->first_ms, now_ms);
         take_out(l, same);
     }
     put_first(l, d);
@@ -176,7 +176,7 @@ static void put_denial(struct hs_resp_sink *out, const struct denial *d, int64_t
     put_pair(out, "object", d->object);
     put_pair(out, "username", d->user);
     hs_resp_bulk_str(out, "age-seconds");
-    hs_resp_double(out, (double)(now_ms - d->last_ms) / 1000);
+    hs_resp_double(out, (double)hs_max(0, now_ms - d->last_ms) / 1000);
     hs_resp_bulk_str(out, "client-info");
     hs_resp_bulk(out, d->client.p, d->client.n);
     put_number(out, "entry-id", d->id);

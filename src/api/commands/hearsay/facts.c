@@ -32,6 +32,15 @@ static void add_process(struct hs_commands_health *h, const struct hs_published 
     f->save_error = own->save_error[0] != '\0' ? own->save_error : NULL;
 }
 
+static void add_certificate(struct hs_health_facts *f, struct hs_tls_dates dates)
+{
+    int64_t now_s = hs_clock().wall.ms / 1000;
+    f->has_certificate = dates.end_s != 0;
+    f->has_waiting_certificate = dates.has_waiting;
+    f->certificate_early_s = dates.start_s - now_s;
+    f->certificate_left_s = dates.end_s - now_s;
+}
+
 struct hs_commands_health *hs_commands_health_begin(const struct hs_commands *a,
                                                     const struct hs_published *own, uint32_t reader)
 {
@@ -55,9 +64,12 @@ struct hs_commands_health *hs_commands_health_begin(const struct hs_commands *a,
     h->facts.failures_n = hs_retry_lasting(h->facts.failures);
     h->facts.reload_error = h->reload.error;
     h->facts.restart_for = h->reload.restart_for;
-    int64_t end_s = conf->tls != NULL ? hs_tls_end_s(conf->tls) : 0;
-    h->facts.has_certificate = end_s != 0;
-    h->facts.certificate_left_s = end_s - hs_clock().wall.ms / 1000;
+    h->facts.log_error = hs_log_error();
+    h->facts.log_lost_n = hs_log_lost();
+    hs_files_loss(h->file_loss);
+    h->facts.file_loss = h->file_loss;
+    if (conf->tls != NULL)
+        add_certificate(&h->facts, hs_tls_active_dates(conf->tls));
     h->report.nodes = hs_alloc((h->facts.topo->nodes_n + 1) * sizeof(*h->report.nodes));
     if (h->report.nodes == NULL || !has_memory) {
         hs_commands_health_end(h);

@@ -85,7 +85,7 @@ static void explain_pfail(const struct question *q, struct text *t)
 
 static int64_t silence_ms(const struct question *q)
 {
-    return q->node->ping_sent_ms != 0 ? q->now_ms - q->node->ping_sent_ms : 0;
+    return q->node->ping_sent_ms != 0 ? hs_max(0, q->now_ms - q->node->ping_sent_ms) : 0;
 }
 
 static void explain_silence(const struct question *q, struct text *t)

@@ -93,7 +93,7 @@ static void put_line(struct text *out, const struct session *s, int64_t now_ms)
         out,
         "id=%" PRIu64 " addr=%s laddr=%s fd=-1 name=%s age=%" PRId64 " idle=%" PRId64
         " flags=%s%s%s%s%s%s%s db=0 sub=%u psub=%u ssub=%u multi=%d",
-        s->id, s->info.peer, s->info.local, s->name, (now_ms - s->created_ms) / 1000,
+        s->id, s->info.peer, s->info.local, s->name, hs_max(0, now_ms - s->created_ms) / 1000,
         idle_ms > 0 ? idle_ms / 1000 : 0, listens(s) ? "P" : "", multi ? "x" : "",
         s->info.unix_socket ? "U" : "", no_evict ? "e" : "", no_touch ? "T" : "", tracks ? "t" : "",
         plain ? "N" : "", subs[TOPIC_CHANNEL], subs[TOPIC_PATTERN], subs[TOPIC_SHARD],
@@ -170,7 +170,7 @@ void commands_client_list(struct call *c)
     if (by_type && !commands_client_type_ok(c, type))
         return;
     struct text out = {0};
-    int64_t now_ms = commands_now_ms();
+    int64_t now_ms = hs_clock().mono.ms;
     hs_lock_take(c->a->clients_lock);
     for (struct session *s = c->a->clients; s != NULL; s = s->next) {
         if ((by_id && !id_given(c, s->id)) || !commands_client_is(s, type))
@@ -185,7 +185,7 @@ void commands_client_list(struct call *c)
 void commands_client_line(struct text *out, const struct session *s)
 {
     hs_lock_take(s->admin->clients_lock);
-    put_line(out, s, commands_now_ms());
+    put_line(out, s, hs_clock().mono.ms);
     hs_lock_release(s->admin->clients_lock);
 }
 

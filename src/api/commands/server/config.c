@@ -188,6 +188,17 @@ static void answer_unread(struct hs_resp_sink *out, struct session *s, struct co
         r->base.why);
 }
 
+/* The client has named these files, and learns that waiting will not make them valid. */
+static void refuse_expired(struct hs_request *r)
+{
+    if (r->keys == NULL || hs_tls_keys_end_s(r->keys) > hs_clock().wall.ms / 1000 ||
+        hs_tls_keys_date_fault(r->keys)[0] == '\0')
+        return;
+    snprintf(r->why, HS_WHY_MAX, "%s", hs_tls_keys_date_fault(r->keys));
+    hs_tls_keys_free(r->keys);
+    r->keys = NULL;
+}
+
 void commands_config_read(struct hs_commands *a, uint32_t reactor)
 {
     struct session *s = a->reactors[reactor].reader;
@@ -197,6 +208,7 @@ void commands_config_read(struct hs_commands *a, uint32_t reactor)
     struct commands_request *r = s->reads;
     a->reactors[reactor].reader = NULL;
     s->reads = NULL;
+    refuse_expired(&r->base);
     r->has_read = r->base.keys != NULL;
     if (!r->has_read) {
         r->names_tls = false;

@@ -9,7 +9,7 @@
 static void section_server(struct text *out, struct call *c)
 {
     const struct hs_published *v = c->view;
-    int64_t up_s = (commands_now_ms() - v->started_ms) / 1000;
+    int64_t up_s = (hs_clock().mono.ms - v->started_at.ms) / 1000;
     struct utsname os = {0};
     uname(&os);
     commands_text_printf(out,

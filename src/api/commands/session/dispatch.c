@@ -34,7 +34,7 @@ static void turn_browser_away(struct call *c)
 {
     enum { TOLD_EVERY_MS = 60000 };
     struct reactor *r = c->s->reactor;
-    int64_t now_ms = commands_now_ms();
+    int64_t now_ms = hs_clock().mono.ms;
     c->s->closing = true;
     if (r->browser_told_ms != 0 && now_ms - r->browser_told_ms < TOLD_EVERY_MS)
         return;

@@ -122,7 +122,7 @@ void *commands_open(void *ctx, const struct hs_client_info *info, struct hs_outb
     s->info = *info;
     s->sink = (struct hs_resp_sink){.put = session_put, .ctx = s, .proto = 2};
     s->id = atomic_fetch_add_explicit(&a->next_client_id, 1, memory_order_relaxed);
-    s->created_ms = commands_now_ms();
+    s->created_ms = hs_clock().mono.ms;
     s->used_ms = s->created_ms;
     s->flags_proto = 2;
     s->tracking.redirect = -1;
@@ -300,7 +300,7 @@ enum hs_client_verdict commands_feed(void *session, const uint8_t *p, size_t n, 
         protocol_error(s, HS_RESP_ERR_MEMORY);
     }
     s->out = NULL;
-    atomic_store_explicit(&s->used_ms, commands_now_ms(), memory_order_relaxed);
+    atomic_store_explicit(&s->used_ms, hs_clock().mono.ms, memory_order_relaxed);
     bool is_for_owner =
         s->request != s->reactor->deferred && s->request != s->reads && s->delivery == NULL;
     *request = is_for_owner ? s->request : NULL;

@@ -168,7 +168,7 @@ static void gather_cluster(const struct metrics_now *now, uint64_t *v)
     v[MASTERS_ON_ONE_HOST] = crowd.masters_n;
 }
 
-/* The wall clock may have been set back since. */
+/* A snapshot may be younger than the time that was read before it. */
 static uint64_t span(int64_t ms)
 {
     return ms > 0 ? (uint64_t)ms : 0;
@@ -179,7 +179,7 @@ static void gather_process(const struct metrics_now *now, uint64_t *v)
     const struct hs_published *view = now->view;
     int64_t mono_ms = now->now.mono.ms;
     v[UP] = 1;
-    v[UPTIME_S] = span(now->now.wall.ms - view->started_ms) / 1000;
+    v[UPTIME_S] = span(now->now.mono.ms - view->started_at.ms) / 1000;
     v[START_MS] = (uint64_t)view->started_ms;
     v[MAXCLIENTS] = view->conf.maxclients;
     v[SAVE_FAILURES] = view->save_failures;
@@ -216,7 +216,7 @@ void metrics_gather(const struct hs_http_conf *conf, struct metrics_now *now)
     gather_cluster(now, now->values[FROM_CLUSTER]);
     gather_process(now, now->values[FROM_PROCESS]);
     now->values[FROM_PROCESS][TLS_END_S] =
-        conf->tls == NULL ? 0 : (uint64_t)hs_tls_end_s(conf->tls);
+        conf->tls == NULL ? 0 : (uint64_t)hs_tls_active_dates(conf->tls).end_s;
     now->values[FROM_PROCESS][EPOLL] = strcmp(hs_net_backend(conf->net), "epoll") == 0;
     hs_commands_counters(conf->admin, now->values[FROM_CLIENTS]);
     for (uint32_t code = 0; code < HS_COMMANDS_ERROR_CODES; code++)

@@ -21,7 +21,6 @@ struct hs_checks_conf {
     void *ctx;
     struct hs_wake *progress; /* for hs_registry_conf.progress */
     const char *stem; /* the results are kept in STEM.results; NULL for no file. Must outlast k */
-    int64_t (*uptime_ms)(void); /* of the host, with the time of any suspend */
 };
 
 /* NULL: no memory or no file descriptor. */

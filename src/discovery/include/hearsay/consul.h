@@ -55,6 +55,8 @@ void hs_consul_attach(struct hs_consul *s, const struct hs_consul_node *node);
 void hs_consul_set_token(struct hs_consul *s, const char *token);
 void hs_consul_run(struct hs_consul *s);
 void hs_consul_stop(struct hs_consul *s);
+/* After the thread has ended: closes the listening sockets and all connections. */
+void hs_consul_close(struct hs_consul *s);
 /* Describes the latest refused registration that still matters, or writes "". */
 void hs_consul_refusal(struct hs_consul *s, char *text, size_t size);
 uint64_t hs_consul_value(const struct hs_consul *s, enum hs_consul_counter i);

@@ -42,6 +42,8 @@ int hs_dns_listen(struct hs_dns *d, int udp, int tcp);
 uint32_t hs_dns_threads(const struct hs_dns *d);
 void hs_dns_run(struct hs_dns *d);
 void hs_dns_stop(struct hs_dns *d);
+/* After the threads have ended: closes all sockets. The counters and the checkpoint stay usable. */
+void hs_dns_close(struct hs_dns *d);
 
 uint64_t hs_dns_value(const struct hs_dns *d, enum hs_dns_counter i);
 const char *hs_dns_counter_name(enum hs_dns_counter i);

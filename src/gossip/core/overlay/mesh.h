@@ -88,7 +88,11 @@ struct neighbour {
     uint64_t members;   /* hash of the member list in the neighbour's last frame */
     uint64_t gate_arc;  /* the origins for which the neighbour is a gate (zone_gates.c), or 0 */
     uint32_t owed_n;    /* members with pending updates */
-    uint16_t node;      /* SELF for an unused element */
+    struct peer_clock {
+        int32_t ahead_s;   /* of this node's clock, in the neighbour's last frame */
+        int64_t since, at; /* mono ms of the first and the last frame with about that difference */
+    } clock;
+    uint16_t node; /* SELF for an unused element */
     bool owes_summary, owes_bans;
     bool owes_end;      /* mark the frame that carries the last pending update */
     uint8_t flags;      /* HS_MESH_* of the neighbour's last frame */

@@ -35,6 +35,7 @@ void core_mesh_send(struct hs_core *c, struct hs_link l, uint32_t flags, uint32_
         .hash = c->mesh.hash,
         .current_epoch = core_epoch_to_send(c),
         .offset = (uint64_t)cold_of(c, SELF)->repl_offset,
+        .wall_s = (uint32_t)(c->now.wall.ms / 1000),
     };
 
     hs_wire_finish_mesh(c->out->bytes + c->out->bytes_n, &h, len);

@@ -156,4 +156,8 @@ bool core_is_suppressed(const struct hs_core *c, const struct neighbour *n, uint
 bool core_change_uses_gates(const struct hs_core *c, uint16_t ix, enum hs_mesh_status status);
 bool core_suspects_lost_change(struct hs_core *c, uint64_t diff);
 
+/* mesh_clocks.c */
+void core_mesh_note_clock(const struct hs_core *c, struct neighbour *n, const uint8_t *frame);
+void core_mesh_show_clock(const struct hs_core *c, const uint16_t *place, struct hs_topo *t);
+
 #endif

@@ -16,7 +16,7 @@ static struct check restore(const char *text, struct hs_boot_time now, struct ch
 
 static size_t save(char text[RESULTS_TEXT_SIZE], struct check c)
 {
-    return results_text_write((struct check *[]){&c}, 1, saved_at, text);
+    return results_text_write((struct check *[]){&c}, 1, (struct results_date){saved_at, 0}, text);
 }
 
 static const struct check fresh = {.target = UINT64_MAX, .damping.announced = HS_CHECK_PENDING};
@@ -29,7 +29,7 @@ static const struct {
 } starts[] = {
     {{7, 50000, 9000000}, true},  {{7, 65000, 9015000}, true},  {{7, 65001, 9015001}, false},
     {{8, 51000, 9001000}, false}, {{7, 49999, 9000000}, false}, {{7, 51000, 9002000}, true},
-    {{7, 51000, 9002001}, false}, {{7, 52000, 9000999}, false},
+    {{7, 51000, 99000000}, true}, {{7, 52000, 0}, true},        {{0, 51000, 9002001}, false},
 };
 
 START_TEST(a_result_is_valid_in_one_boot_and_for_a_bounded_age)
@@ -38,6 +38,25 @@ START_TEST(a_result_is_valid_in_one_boot_and_for_a_bounded_age)
     save(text, probed);
     struct check c = restore(text, starts[_i].now, fresh);
     ck_assert_uint_eq(c.damping.announced, starts[_i].is_taken ? HS_CHECK_FLAPS : HS_CHECK_PENDING);
+}
+END_TEST
+
+START_TEST(after_a_crash_an_old_result_lasts_only_until_the_first_probe)
+{
+    char text[RESULTS_TEXT_SIZE];
+    struct check passing = fresh;
+    struct hs_boot_time now = saved_at;
+    passing.damping = (struct damping){.announced = HS_CHECK_PASSED, .successes = 9};
+    results_text_write((struct check *[]){&passing}, 1, (struct results_date){saved_at, 60000},
+                       text);
+    now.uptime_ms += AGE_MAX_MS;
+    ck_assert_uint_eq(restore(text, now, fresh).damping.successes, 9);
+    now.uptime_ms += 60000;
+    struct damping d = restore(text, now, fresh).damping;
+    ck_assert_uint_eq(d.announced, HS_CHECK_PASSED);
+    ck_assert(damping_step(&d, (struct thresholds){.fall = 3}, HS_CHECK_REFUSED));
+    now.uptime_ms++;
+    ck_assert_uint_eq(restore(text, now, fresh).damping.announced, HS_CHECK_PENDING);
 }
 END_TEST
 
@@ -84,6 +103,7 @@ int main(void)
     tcase_add_test(t, a_check_keeps_its_damping_and_the_probed_address);
     tcase_add_test(t, another_target_and_a_ttl_check_take_nothing);
     tcase_add_test(t, a_file_that_is_cut_off_restores_nothing);
+    tcase_add_test(t, after_a_crash_an_old_result_lasts_only_until_the_first_probe);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }

@@ -28,7 +28,8 @@ START_TEST(each_change_raises_the_index_even_if_the_clock_stands_or_goes_back)
     uint64_t before = index_next(&last, 1000, NOW);
     ck_assert_uint_eq(index_next(&last, 1000, (hs_wall){NOW.ms + DAY_MS}), before);
     for (uint64_t hash = 999; hash > 0; hash--) {
-        uint64_t index = index_next(&last, hash, (hs_wall){NOW.ms - (int64_t)hash % 2 * DAY_MS});
+        uint64_t index =
+            index_next(&last, hash, (hs_wall){NOW.ms - (500 - (int64_t)hash) % 7 * 300 * DAY_MS});
         ck_assert_uint_gt(index, before);
         ck_assert(!index_is_current(before, index));
         before = index;

@@ -57,10 +57,12 @@ START_TEST(a_heartbeat_has_48_bytes)
     struct hs_view v;
     char text[128];
 
-    hs_wire_finish_mesh(frame,
-                        &(struct hs_mesh_hdr){HS_MESH_WANTS_REPLY | HS_MESH_NEIGHBOUR, 0xab, 3, 4},
-                        HS_MESH_HDR_LEN);
-    ck_assert_mem_eq(frame, "RCmb\0\0\0\x30\0\1\0\0\xe8\x73\0\0", 16);
+    hs_wire_finish_mesh(
+        frame,
+        &(struct hs_mesh_hdr){HS_MESH_WANTS_REPLY | HS_MESH_NEIGHBOUR, 0xab, 3, 4, 0x01020304},
+        HS_MESH_HDR_LEN);
+    ck_assert_mem_eq(frame, "RCmb\0\0\0\x30\0\1\1\2\xe8\x73\3\4", 16);
+    ck_assert_uint_eq(hs_wire_mesh_wall_s(frame), 0x01020304);
     ck_assert_int_eq(hs_wire_check(frame, 48, &v), HS_WIRE_OK);
     hs_wire_text(&v, text, sizeof(text));
     ck_assert_str_eq(text, "type=mesh light len=48 flags=ask,neighbour hash=00000000000000ab "

@@ -51,16 +51,24 @@ END_TEST
 #define MINUTE "|ttl=60000|result=000"
 
 static const struct {
-    int64_t stop_ms; /* by the wall clock */
+    int64_t stop_ms;
+    int64_t step_ms; /* of the wall clock during the stop */
+    bool reboots;
     const char *damage;
     uint16_t registered, configured;
 } stops[] = {
-    {0, NULL, HS_CHECK_WARNED, HS_CHECK_WARNED},
-    {40000, NULL, HS_CHECK_WARNED, HS_CHECK_WARNED},
-    {60001, NULL, HS_CHECK_EXPIRED, HS_CHECK_EXPIRED},
-    {-40000, NULL, HS_CHECK_EXPIRED, HS_CHECK_EXPIRED},
-    {0, "", HS_CHECK_EXPIRED, HS_CHECK_PENDING},
-    {0, "hearsay-reports 1\n99999999999999999999 000 1\n1 000", HS_CHECK_EXPIRED, HS_CHECK_PENDING},
+    {0, 0, false, NULL, HS_CHECK_WARNED, HS_CHECK_WARNED},
+    {40000, 0, false, NULL, HS_CHECK_WARNED, HS_CHECK_WARNED},
+    {40000, 7200000, false, NULL, HS_CHECK_WARNED, HS_CHECK_WARNED},
+    {40000, -7200000, false, NULL, HS_CHECK_WARNED, HS_CHECK_WARNED},
+    {60001, 0, false, NULL, HS_CHECK_EXPIRED, HS_CHECK_EXPIRED},
+    {60001, -60000, false, NULL, HS_CHECK_EXPIRED, HS_CHECK_EXPIRED},
+    {40000, 0, true, NULL, HS_CHECK_WARNED, HS_CHECK_WARNED},
+    {60001, 0, true, NULL, HS_CHECK_EXPIRED, HS_CHECK_EXPIRED},
+    {0, -40000, true, NULL, HS_CHECK_EXPIRED, HS_CHECK_EXPIRED},
+    {0, 0, false, "", HS_CHECK_EXPIRED, HS_CHECK_PENDING},
+    {0, 0, false, "hearsay-reports 1\n99999999999999999999 000 1\n1 000", HS_CHECK_EXPIRED,
+     HS_CHECK_PENDING},
 };
 
 static void start(void)
@@ -83,15 +91,18 @@ START_TEST(a_report_lasts_for_the_rest_of_its_ttl_after_a_stop)
     for (const char **id = (const char *[]){"own", "added", "file", NULL}; *id != NULL; id++)
         ACCEPTS(hs_registry_report(r, *id, HS_CHECK_WARNED));
     struct hs_now stop = hs_clock();
-    reports_text_write(&r->beats, "why", stop, text);
+    struct hs_boot_time boot = {7, 5000, stop.wall.ms};
+    reports_text_write(&r->beats, "why", stop.mono, boot, text);
     tear_down();
     set_up();
     const char *damage = stops[_i].damage;
-    stop.wall.ms += stops[_i].stop_ms;
+    boot.boot_id += stops[_i].reboots;
+    boot.uptime_ms += stops[_i].stop_ms;
+    boot.wall_ms += stops[_i].stop_ms + stops[_i].step_ms;
     r->has_saved = true;
-    ck_assert_int_eq(
-        reports_text_read(damage != NULL ? damage : text, stop, &r->saved, r->drain_reason),
-        damage == NULL);
+    ck_assert_int_eq(reports_text_read(damage != NULL ? damage : text, stop.mono, boot, &r->saved,
+                                       r->drain_reason),
+                     damage == NULL);
     start();
     ck_assert_int_eq(beat("own")->result, stops[_i].registered);
     ck_assert_int_eq(beat("added")->result, stops[_i].registered);

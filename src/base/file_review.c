@@ -1,0 +1,116 @@
+/* file_review.c - writes a state file again after another program has deleted it.
+ *
+ * A review only creates files, and therefore never undoes a save that runs at the same time. Errors
+ * are negative errno values.
+ */
+#include "base_int.h"
+
+#include "hearsay/file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { LOCK_MODE = 0644 }; /* as the store creates its file */
+
+/* The outcome of the last review. */
+static struct {
+    pthread_mutex_t lock;
+    char loss[HS_FILE_LOSS_LEN];
+} last = {.lock = PTHREAD_MUTEX_INITIALIZER};
+
+static int write_again(const char *path)
+{
+    struct stat st;
+    if (lstat(path, &st) == 0 || errno != ENOENT)
+        return 0;
+    size_t n;
+    mode_t mode;
+    char *text = base_kept_copy(path, &n, &mode);
+    if (text == NULL)
+        return n > 0 ? -ENOMEM : 0;
+    int err = base_file_create(path, text, n, mode);
+    hs_free(text);
+    if (err == 0)
+        hs_log(HS_LOG_WARNING, "'%s' was deleted, and has been written again.", path);
+    return err == -EEXIST ? 0 : err;
+}
+
+/* Whether this process could keep its state in `dir`. The sandbox permits only the directory of the
+ * start, and another node may have started in the new directory. */
+static int try_lock(const char *lock_path)
+{
+    char path[2 * PATH_MAX];
+    if (lock_path[0] == '/')
+        return 0;
+    snprintf(path, sizeof(path), "%s/%s", base_kept_dir(), lock_path);
+    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, LOCK_MODE);
+    if (fd < 0)
+        return -errno;
+    int err = flock(fd, LOCK_EX | LOCK_NB) == 0 ? 0 : -errno;
+    close(fd);
+    return err;
+}
+
+static int follow_directory(const char *lock_path, bool *has_moved)
+{
+    struct stat here = {.st_mode = S_IRWXU}, there;
+    bool is_here = stat(".", &here) == 0;
+    if (stat(base_kept_dir(), &there) != 0) {
+        if (errno != ENOENT) /* a user may work in a directory to which it cannot walk */
+            return 0;
+        if (mkdir(base_kept_dir(), here.st_mode & 0777) != 0)
+            return -errno;
+    } else if (is_here && here.st_dev == there.st_dev && here.st_ino == there.st_ino) {
+        return 0;
+    }
+    int err = try_lock(lock_path);
+    if (err != 0 || chdir(base_kept_dir()) != 0)
+        return err != 0 ? err : -errno;
+    hs_log(HS_LOG_WARNING, "The directory '%s' was replaced. The state files are written again.",
+           base_kept_dir());
+    *has_moved = true;
+    return 0;
+}
+
+static void set_loss(const char *loss)
+{
+    pthread_mutex_lock(&last.lock);
+    bool is_new = loss[0] != '\0' && strcmp(loss, last.loss) != 0;
+    snprintf(last.loss, sizeof(last.loss), "%s", loss);
+    pthread_mutex_unlock(&last.lock);
+    if (is_new)
+        hs_log(HS_LOG_WARNING, "A restart would lose state, because %s.", loss);
+}
+
+void hs_files_review(const char *lock_path)
+{
+    char loss[HS_FILE_LOSS_LEN] = "";
+    bool has_moved = false;
+    int err = follow_directory(lock_path, &has_moved);
+    if (err != 0)
+        snprintf(loss, sizeof(loss), "'%.120s' was deleted or replaced, and cannot be used: %s",
+                 base_kept_dir(), err == -EWOULDBLOCK ? "another node uses it" : strerror(-err));
+    for (const char *path = NULL; (path = base_kept_next(path)) != NULL;) {
+        if (has_moved && path[0] != '/') /* a copy in the new directory may be outdated */
+            unlink(path);
+        err = write_again(path);
+        if (err != 0 && loss[0] == '\0')
+            snprintf(loss, sizeof(loss), "'%.120s' was deleted, and cannot be written: %s", path,
+                     strerror(-err));
+    }
+    set_loss(loss);
+}
+
+void hs_files_loss(char text[HS_FILE_LOSS_LEN])
+{
+    pthread_mutex_lock(&last.lock);
+    memcpy(text, last.loss, sizeof(last.loss));
+    pthread_mutex_unlock(&last.lock);
+}

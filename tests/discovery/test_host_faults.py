@@ -1,0 +1,176 @@
+#!/usr/bin/env python3
+# test: group=waiting load=25 jobs=rest,asan-nightly,tsan-nightly
+# may skip: a sanitizer allows no library before its own
+"""A wrong clock, deleted files and a full or hanging disk need no operator."""
+import os
+import pathlib
+import shutil
+import signal
+import socket
+import ssl
+import time
+import unittest
+
+import lib
+from lib import certs
+from lib.consul_case import CONSUL_PORT, ConsulCase
+from lib.daemon import Preload
+from lib.discovery_case import DNS_PORT, host
+from lib.fleet_case import join, my_id
+
+YEAR_S = 365 * 86400
+TTL = {"TTL": "10m", "Status": "passing"}
+
+
+def status(node):
+    return str(node.call("HEARSAY", "STATUS"))
+
+
+def state_files(node):
+    return {path.name: path.stat().st_mode for path in pathlib.Path(node.dir).glob("nodes.conf*")}
+
+
+@unittest.skipIf(lib.SANITIZED, "a sanitizer allows no library before its own")
+class Clocks(ConsulCase):
+    def setUp(self):
+        self.clock = Preload("clock_jump")
+        self.addCleanup(self.clock.close)
+
+    def tls_node(self, **dates):
+        self.authority = certs.Authority(self.folder() / "ca")
+        self.pair = self.authority.sign("node", **dates)
+        self.tls_port = lib.free_port()
+        return self.node("--fleet", "one", "--tls-port", self.tls_port, "--tls-auth-clients", "no",
+                         "--tls-cert-file", self.pair[0], "--tls-key-file", self.pair[1],
+                         env=self.clock.env).start()
+
+    def presents_the_file(self):
+        presented = ssl.get_server_certificate(("127.0.0.1", self.tls_port))
+        return presented.split() == self.pair[0].read_text().split()
+
+    def test_a_node_starts_before_its_certificate_is_valid(self):
+        self.clock.tell(60 - int(time.time()))
+        node = self.tls_node()
+        self.assertIn("certificate-not-yet-valid", status(node))
+        self.clock.tell(0)
+        self.assertNotIn("certificate-", status(node))
+        self.assertLess(int(node.call("INFO", "server").split("uptime_in_seconds:")[1].split()[0]),
+                        600)
+
+    def test_an_expired_certificate_is_replaced_without_a_signal(self):
+        node = self.tls_node(until="20210101000000Z")
+        self.assertIn("certificate-expired", status(node))
+        self.authority.sign("node")
+        self.wait(self.presents_the_file)
+        self.assertNotIn("certificate-", status(node))
+
+    def test_a_reloaded_certificate_waits_for_its_start(self):
+        node = self.tls_node(until="20990101000000Z")
+        start = time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + YEAR_S))
+        self.authority.sign("node", since=start, until="20990101000000Z")
+        node.process.send_signal(signal.SIGHUP)
+        self.wait(lambda: "certificate-waits" in status(node))
+        self.assertFalse(self.presents_the_file())
+        self.clock.tell(2 * YEAR_S)
+        self.wait(self.presents_the_file)
+        self.assertNotIn("certificate-", status(node))
+
+    def test_a_step_during_the_downtime_expires_no_report(self):
+        node = self.agent(1)
+        node.api.register(Name="web", Check=TTL)
+        node.popen["env"] = self.clock.env
+        for offset_s in 7200, -7200, 60 - int(time.time()):
+            node.stop()
+            self.clock.tell(offset_s)
+            node.start()
+            self.ready(node)
+            self.assertEqual(list(node.api.health("web", "?passing")), ["web"], offset_s)
+
+    def test_status_names_the_member_whose_clock_differs(self):
+        nodes = self.cluster(2, "--fleet", "one")
+        self.clock.tell(-7200)
+        odd = self.node("--fleet", "one", "--name", "odd", *join(nodes[0]), env=self.clock.env)
+        nodes.append(odd.start())
+        self.wait(lambda: all("the clock of odd at" in status(node) for node in nodes))
+        self.assertRegex(status(odd), r"\(this node\) is (7199|720\d) s behind that of 2 other")
+        self.clock.tell(0)
+        self.wait(lambda: not any("clock-differs" in status(node) for node in nodes))
+
+
+class Files(ConsulCase):
+    def registered(self, *args):
+        node = self.agent(1, *args)
+        node.api.register(Name="web", Check=TTL)
+        self.identity = my_id(node)
+        return node
+
+    def has_lost_nothing(self, node):
+        node.start()
+        self.ready(node)
+        self.assertEqual((my_id(node), list(node.api.health("web", "?passing"))),
+                         (self.identity, ["web"]))
+
+    def test_deleted_files_are_written_again(self):
+        node = self.registered()
+        node.stop()
+        node.start()  # this process has only read the registrations
+        files = state_files(node)
+        for name in files:
+            os.unlink(os.path.join(node.dir, name))
+        self.becomes(lambda: state_files(node), files)
+        node.stop(signal.SIGKILL)
+        self.has_lost_nothing(node)
+
+    def test_a_stop_writes_the_files_into_a_new_directory(self):
+        home = self.folder() / "state"
+        home.mkdir()
+        node = self.registered("--sandbox", "no", "--dir", home)
+        shutil.rmtree(home)
+        node.stop()
+        self.has_lost_nothing(node)
+
+    def test_a_directory_that_cannot_be_made_again_is_reported(self):
+        home = self.folder() / "parent" / "state"
+        home.mkdir(parents=True)
+        node = self.registered("--dir", home)
+        shutil.rmtree(home.parent)
+        self.wait(lambda: "files-lost" in status(node))
+
+    def test_a_start_finishes_interrupted_renames(self):
+        node = self.registered()
+        node.stop()
+        home = pathlib.Path(node.dir)
+        (home / "nodes.conf.tmp-2").write_text(node.conf()[:-5])
+        (home / "nodes.conf").rename(home / "nodes.conf.tmp-1")
+        (home / "nodes.conf.services").rename(home / "nodes.conf.services.tmp")
+        self.has_lost_nothing(node)
+
+    def test_a_new_id_beside_old_files_is_logged(self):
+        node = self.registered()
+        node.stop()
+        os.unlink(os.path.join(node.dir, "nodes.conf"))
+        self.assertIn("exists. This node starts with a new ID", node.start().read_log())
+
+    def test_unchanged_results_are_not_written_again(self):
+        self.web(1)
+        node = self.agent(1, "--service", "web", 8080)
+        path = pathlib.Path(node.dir, "nodes.conf.results")
+        self.wait(path.exists)
+        saved = path.read_text()
+        for _ in lib.during(6, pause_s=0.5):
+            self.assertEqual(path.read_text(), saved)
+
+    def test_the_ports_close_while_a_save_hangs(self):
+        node = self.registered()
+        os.mkfifo(os.path.join(node.dir, "nodes.conf.reports.tmp"))  # opening it blocks the save
+        node.process.terminate()
+
+        def is_open(port):
+            with socket.socket() as s:
+                return s.connect_ex((host(1), port)) == 0
+        self.wait(lambda: not is_open(DNS_PORT) and not is_open(CONSUL_PORT))
+        self.assertNotIn("ready to exit", node.read_log())
+
+
+if __name__ == "__main__":
+    lib.main(needs_namespace=True)
