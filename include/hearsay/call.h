@@ -39,6 +39,8 @@ struct hs_subcommand {
 enum { HS_SUBCOMMANDS_MAX = 16 }; /* of all plug-ins together; asserted */
 /* Call before the configuration is read. The table must stay valid. */
 void hs_commands_add(const struct hs_subcommand *table);
+/* Whether a server's command changes data. The name is as in INFO, such as "xgroup|create". */
+bool hs_commands_is_write(struct hs_arg name);
 
 /* ---- arguments; the first two are false for an argument that is missing ---- */
 

@@ -15,6 +15,11 @@ static void read_settings(struct hs_reply pairs)
                         (struct hs_arg){value.text, value.n});
 }
 
+static bool is_write(struct hs_arg command)
+{
+    return command.n % 2 == 1;
+}
+
 /* False if the bytes are not RESP. */
 static bool read_all(struct hs_reply_reader *r)
 {
@@ -27,7 +32,7 @@ static bool read_all(struct hs_reply_reader *r)
     struct hs_guard_question question;
     enum hs_reply_status status;
     while ((status = hs_reply_next(r, &one)) == HS_REPLY_OK) {
-        guard_io_parse_info(&one, &info, &extra);
+        guard_io_parse_info(&one, is_write, &info, &extra);
         guard_io_parse_users(&one, &settings);
         read_settings(one);
         hs_nodes_self(hs_text_lines(&one), &listed);

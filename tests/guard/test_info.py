@@ -75,6 +75,9 @@ class Fields(Claims):
         cluster = Guarded(self, timeout_ms=CALM_MS, conf=SAVES).start()
         used = re.compile("|".join(pattern(n) for n, kind in classes().items()
                                    if kind != "ignored"))
+        # A master is asked for its commands only until its first write.
+        cluster.master(0).call("SET", cluster.key(0), 1)
+        cluster.settle(5)
         for server in cluster.shard(0):
             with server.connect() as monitor, monitor.makefile() as lines:
                 monitor.sendall(b"MONITOR\r\n")

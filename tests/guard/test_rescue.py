@@ -60,6 +60,57 @@ class Rescue(Claims):
         better.start()
         self.rescued(cluster, master, better, 200)
 
+    def restart_from_a_snapshot_whose_keys_expire(self, conf):
+        """The guards are stalled until the new process has expired keys."""
+        cluster = Guarded(self, timeout_ms=CALM_MS, conf={"save": "3600 1000000", **conf},
+                          guard_conf={"guard-restart-grace": 20000}).start()
+        master, replica = cluster.shard(0)
+        master.conf["repl-diskless-sync-delay"] = 20
+        master.configure("repl-diskless-sync-delay", 20)
+        cluster.settle(5)
+        for i in range(400):
+            master.call("SET", cluster.key(0, f"session{i}"), 1, "PX", 1000 + 50 * i)
+        master.call("SAVE")
+        master.fill(cluster.key(0), 1000)
+        cluster.wait(lambda: replica.call("DBSIZE") > 1000, 10, "the replica has the keys")
+        for guard in cluster.guards:
+            guard.pause()
+        master.die()
+        master.start()
+        cluster.wait(lambda: "expired_keys:0" not in master.text("INFO", "stats"), 10, "an expiry")
+        return cluster, master, replica
+
+    def test_an_expiry_that_counts_as_a_change_cancels_no_rescue(self):
+        cluster, _, replica = self.restart_from_a_snapshot_whose_keys_expire(
+            {"loadmodule": lib.BUILD / "libcounts_expiry.so"})
+        for guard in cluster.guards:
+            guard.resume()
+        cluster.wait(lambda: replica.me().slots, 15, "the replica is promoted")
+        self.assertGreaterEqual(replica.call("DBSIZE"), 1000)
+
+    def test_a_load_is_not_awaited_if_the_restart_has_lost_the_sync_delay(self):
+        cluster, master, better, stale = self.start()
+        master.fill(cluster.key(0, "early"), 5000)
+        master.call("SAVE")
+        master.fill(cluster.key(0, "late"), 100)
+        cluster.settle(5)
+        master.die()
+        master.conf.update({"repl-diskless-sync-delay": 0, "key-load-delay": 4000,
+                            "loading-process-events-interval-bytes": 1024})
+        master.start(wait=False)
+        cluster.wait(lambda: better.me().slots or stale.me().slots, 25, "a replica is promoted")
+        self.assertIn("loading:1", master.text("INFO", "persistence"))
+        self.assertEqual((better.call("DBSIZE"), stale.call("DBSIZE")), (5200, 5200))
+
+    def test_expiries_hide_no_write_of_a_client(self):
+        cluster, master, _ = self.restart_from_a_snapshot_whose_keys_expire({})
+        cluster.wait(lambda: master.text("SET", cluster.key(0, "new"), 1).endswith("OK"), 10,
+                     "the master takes a write")
+        for guard in cluster.guards:
+            guard.resume()
+        cluster.settle(5)
+        self.assertEqual((bool(master.me().slots), cluster.told()), (True, 0))
+
 
 if __name__ == "__main__":
     lib.main(needs_namespace=True)

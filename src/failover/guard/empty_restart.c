@@ -16,7 +16,8 @@ enum {
     /* A close can be seen late by GUARD_INVESTIGATE_MS, and INFO counts whole seconds. */
     PARTED_MS = GUARD_INVESTIGATE_MS + 1000,
     LOADING_PROBE_MS = 50,
-    GIVE_UP_MS = 60000, /* after this long a master may stay empty */
+    LOADING_ROUND_MS = 2 * GUARD_REPLY_MS, /* time for the replies of all replicas */
+    GIVE_UP_MS = 60000,                    /* after this long a master may stay empty */
 };
 
 void guard_suspect_restart(struct hs_guard *g, hs_ix ix)
@@ -38,6 +39,22 @@ static bool has_other_history(const struct hs_guard_info *m, const struct hs_gua
     return m->history != 0 && r->history != 0 && m->history != r->history;
 }
 
+/* Each expiry adds a deletion to the master's stream, which then no longer ends at the snapshot. */
+int64_t guard_loaded_offset(const struct node *master)
+{
+    const struct hs_guard_info *m = &master->report.info;
+    return m->former_offset > 0 ? hs_min(m->former_offset, m->offset) : m->offset;
+}
+
+/* Guards have let this master return because a rescue could follow. The new process has lost the
+ * delay of its full syncs, so a rescue after its load would race with the first sync. */
+static bool cannot_await_load(const struct node *master)
+{
+    const struct hs_guard_info *m = &master->report.info;
+    return m->is_loading && m->health.syncs_at_once && master->master.relied_on_rescue &&
+           master->master.last_writes > 0;
+}
+
 /* Redis 7 and Valkey restore the offset from a snapshot. A snapshot with more keys than the
  * replica has is left alone, because it may be a backup that an operator is restoring. That
  * exception must not turn a wait into a loss, so it does not apply to an awaited master. */
@@ -45,13 +62,14 @@ static bool has_more_data(const struct node *master, const struct hs_guard_info 
 {
     const struct hs_guard_info *m = &master->report.info;
     const struct master_role *old = &master->master;
-    if (m->keys == 0 && m->changes == 0)
+    if ((m->keys == 0 && m->changes == 0) || cannot_await_load(master))
         return r->keys > 0;
     if (!has_other_history(m, r))
         return false;
     if (m->offset > 0)
-        return r->offset > m->offset && (r->keys >= m->keys || (old->awaited_at >= old->exited_at &&
-                                                                r->keys > old->last_keys / 2));
+        return r->offset > guard_loaded_offset(master) &&
+               (r->keys >= m->keys ||
+                (old->awaited_at >= old->exited_at && r->keys > old->last_keys / 2));
     if (m->health.hides_snapshot_age) /* it does not count keys that expired on load */
         return r->keys - r->expiring > m->keys - m->expiring;
     return r->keys > hs_max(m->keys, m->changes); /* `changes` includes keys that expired on load */
@@ -85,7 +103,7 @@ static bool followed_to_the_end(const struct node *master, const struct node *re
 static bool has_fallen_back(const struct node *master)
 {
     const struct hs_guard_info *m = &master->report.info;
-    return m->offset > 0 ? m->offset < master->master.last_offset
+    return m->offset > 0 ? guard_loaded_offset(master) < master->master.last_offset
                          : hs_max(m->keys, m->changes) < master->master.last_keys / 2;
 }
 
@@ -136,7 +154,8 @@ static enum comparison compare(const struct hs_guard *g, const struct node *mast
 {
     int64_t round_at = master->suspect.round_at;
     bool is_missing = false, is_lost = false, has_more = false;
-    if (master->report.data_at < round_at || master->report.info.is_loading)
+    bool is_loading = master->report.info.is_loading;
+    if (master->report.data_at < round_at || (is_loading && !cannot_await_load(master)))
         return DATA_PENDING;
     for (hs_ix ix = master->replicas; ix != HS_NIL; ix = g->nodes[ix].replica.next) {
         const struct node *r = &g->nodes[ix];
@@ -153,7 +172,7 @@ static enum comparison compare(const struct hs_guard *g, const struct node *mast
     }
     if (is_lost && (!is_missing || g->now - round_at >= GUARD_REPLY_MS))
         return DATA_LOST;
-    if (is_missing)
+    if (is_missing || is_loading)
         return DATA_PENDING;
     return has_more ? DATA_UNUSABLE : DATA_INTACT;
 }
@@ -171,7 +190,7 @@ static bool is_overdue(const struct hs_guard *g, const struct node *n)
 {
     if (n->suspect.confirmed_at == NEVER)
         return g->now - n->suspect.round_at > GUARD_INVESTIGATE_MS;
-    return g->now - n->master.started_at > GIVE_UP_MS;
+    return !n->report.info.is_loading && g->now - n->master.started_at > GIVE_UP_MS;
 }
 
 void guard_investigate_restart(struct hs_guard *g, hs_ix ix)
@@ -181,7 +200,9 @@ void guard_investigate_restart(struct hs_guard *g, hs_ix ix)
     const struct hs_guard_info *m = &n->report.info;
     if (g->failover.state == FAILOVER_PROMOTING && g->failover.master == ix)
         return;
-    if (m->is_loading && n->report.data_at > s->round_at) { /* the comparison starts afterwards */
+    /* The comparison starts after the load, unless a round during the load finds a replica. */
+    if (m->is_loading &&
+        n->report.data_at > s->round_at + (cannot_await_load(n) ? LOADING_ROUND_MS : 0)) {
         s->round_at = n->report.data_at;
         s->next_probe_at = g->now + LOADING_PROBE_MS;
     }

@@ -143,6 +143,8 @@ void guard_suspect_by_agent(struct hs_guard *g, hs_ix ix);
 void guard_investigate_by_agent(struct hs_guard *g, hs_ix ix);
 
 /* ---- empty_restart.c ---- */
+/* The position of the snapshot that a restarted master has loaded; 0 if it has none. */
+int64_t guard_loaded_offset(const struct node *master);
 /* Enters SUSPECT_RESTARTED if the master has a new process that has not been judged. */
 void guard_suspect_restart(struct hs_guard *g, hs_ix ix);
 /* The position of the replica's data in the stream, or a lower bound if it has restarted. */

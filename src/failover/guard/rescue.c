@@ -19,7 +19,7 @@ enum {
 static int64_t unsaved_writes(const struct promotion *p)
 {
     const struct master_role *old = &p->master->master;
-    int64_t loaded = p->master->report.info.offset, offset = p->replica->report.info.offset;
+    int64_t loaded = guard_loaded_offset(p->master), offset = p->replica->report.info.offset;
     int64_t unpolled = hs_max(0, offset - old->last_offset) / WRITE_BYTES;
     return loaded > 0 ? hs_min(hs_guard_sum(old->last_writes, unpolled),
                                (offset - loaded) / GUARD_KEY_BYTES_MIN)
@@ -29,7 +29,7 @@ static int64_t unsaved_writes(const struct promotion *p)
 /* Many writes may concern one key, so they count only if the promotion loses no key. */
 bool guard_is_rescue(const struct promotion *p)
 {
-    if (!is_restarted(p->master))
+    if (!is_restarted(p->master) || p->master->report.info.is_loading) /* it may load everything */
         return false;
     const struct hs_guard_info *r = &p->replica->report.info;
     double kept = (double)r->keys;

@@ -169,6 +169,7 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
         n->master.last_offset = old.offset;
         n->master.last_keys = old.keys;
         n->master.last_writes = old.writes;
+        n->master.relied_on_rescue = !old.health.has_aof && !old.health.syncs_at_once;
         n->master.last_due_offset = n->master.due_offset;
         n->master.last_history = old.history;
         n->master.started_at = n->returned_at = g->now;

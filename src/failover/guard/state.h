@@ -151,6 +151,7 @@ struct master_role {
     int64_t exited_at, started_at;  /* last sign of the old process; first sign of the new */
     int64_t last_offset, last_keys; /* in the last reports of the old process */
     int64_t last_writes;            /* which that process had not saved */
+    bool relied_on_rescue;          /* it had no AOF, and its full syncs left time for a rescue */
     int64_t last_due_offset;        /* which its replicas had to have reached */
     uint64_t last_history;          /* its replication ID */
     int64_t shed_at;                /* when the view last showed it with fewer slots */
@@ -314,7 +315,7 @@ struct hs_guard {
 
     struct hs_guard_pause pause;
     int64_t pause_ends_at;
-    bool is_pause_restored; /* from disk, so the wall clock may have jumped */
+    int64_t pause_settles_at; /* until then, another guard can shorten the pause */
 };
 
 static inline void wake_at(struct hs_guard *g, int64_t at)

@@ -108,6 +108,8 @@ struct trust {
 
 struct saved {              /* what the state file holds */
     uint64_t pause, memory; /* their version numbers */
+    bool is_paused;
+    int64_t renew_at; /* when its remaining times are outdated; 0 if it has none */
     uint32_t guards_n;
     struct hs_node_id guards[HS_GUARDS_MAX];
 };

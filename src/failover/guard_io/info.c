@@ -23,6 +23,7 @@ static const struct range SECONDS = {-(INT64_C(1) << 45), INT64_C(1) << 45};
 struct reading {
     struct hs_arg text;
     struct info_extra *extra;
+    bool (*is_write)(struct hs_arg command);
 };
 
 static void mark_unreadable(struct reading *t, const char *name)
@@ -139,7 +140,7 @@ static void take_rejections(struct reading *t, const struct hs_server_info *serv
         server->redis_version != 0 && server->redis_version < GUARD_IO_REDIS_7;
     bool is_complete =
         hs_text_contains(t->text, "# Commandstats") || (server->is_replica && lacks_such_commands);
-    if (!is_complete) { /* the view has this server as a master */
+    if (!is_complete || server->is_master) { /* a master is not always asked for that section */
         r->errors_n = server->is_replica ? r->errors_n : errors_n;
         return;
     }
@@ -187,11 +188,38 @@ static void take_replication(struct reading *t, bool is_replica, struct hs_guard
     i->confirming_n = i->attached_n = 0;
 }
 
+/* The commands of scripts and transactions have their own lines. A refused command is no call. */
+static bool has_run_a_write(struct reading *t)
+{
+    static const char prefix[] = "cmdstat_";
+    for (struct hs_arg rest = t->text, name, list; hs_info_next(&rest, &name, &list);)
+        if (hs_text_starts(name, prefix) &&
+            item(t, list, "calls", COUNTER) > item(t, list, "failed_calls", COUNTER) &&
+            t->is_write((struct hs_arg){name.p + strlen(prefix), name.n - strlen(prefix)}))
+            return true;
+    return false;
+}
+
+/* Valkey 9.2 counts expired data as changes, and older servers do not. On every version, changes
+ * that expiry can explain come from a client only if the process has run a write command. */
+static int64_t client_writes(struct reading *t, struct hs_guard_info *i)
+{
+    int64_t changes_n = field(t, "rdb_changes_since_last_save", SIGNED);
+    int64_t fields_n =
+        hs_max(field(t, "expired_fields", COUNTER), field(t, "expired_subkeys", COUNTER));
+    int64_t expired_n = hs_guard_sum(field(t, "expired_keys", COUNTER), fields_n);
+    if (i->is_loading)
+        return changes_n;
+    if (!i->health.has_written)
+        i->health.has_written = changes_n > expired_n || has_run_a_write(t);
+    return i->health.has_written || !hs_text_contains(t->text, "# Commandstats") ? changes_n : 0;
+}
+
 static void take_persistence(struct reading *t, struct hs_guard_info *i)
 {
     struct info_extra *x = t->extra;
     i->is_loading = field(t, "loading", COUNTER) != 0;
-    i->writes = field(t, "rdb_changes_since_last_save", SIGNED);
+    i->writes = client_writes(t, i);
     int64_t loaded_n = hs_guard_sum(field(t, "rdb_last_load_keys_loaded", COUNTER),
                                     field(t, "rdb_last_load_keys_expired", COUNTER));
     i->changes = hs_guard_sum(hs_guard_sum(i->writes, i->is_loading), loaded_n);
@@ -228,6 +256,7 @@ static void take_health(struct reading *t, const struct hs_server_info *server,
     i->up_s = field_or(t, "uptime_in_seconds", SECONDS, -1);
     i->health = health(t, server);
     i->health.had_evicted = old.had_evicted || old.evicted_n > 0;
+    i->health.has_written = old.has_written;
     i->health.rejections = old.rejections;
     take_rejections(t, server, i);
     t->extra->clock_ms = field(t, "server_time_usec", SIGNED) / 1000;
@@ -235,10 +264,10 @@ static void take_health(struct reading *t, const struct hs_server_info *server,
         hs_text_starts(hs_info_find(t->text, "maxmemory_policy"), "volatile-");
 }
 
-bool guard_io_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
-                         struct info_extra *extra)
+bool guard_io_parse_info(const struct hs_reply *r, bool (*is_write)(struct hs_arg command),
+                         struct hs_guard_info *info, struct info_extra *extra)
 {
-    struct reading t = {hs_text_lines(r), extra};
+    struct reading t = {hs_text_lines(r), extra, is_write};
     struct hs_server_info server = hs_info_server(r);
     struct hs_guard_info next = *info;
     *extra = (struct info_extra){

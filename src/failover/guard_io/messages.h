@@ -29,8 +29,8 @@ struct info_extra {         /* what the guard thread needs of INFO, and the guar
 };
 /* Updates *info with the sections of INFO that the reply has. If a number cannot be read, returns
  * false and leaves *info unchanged. */
-bool guard_io_parse_info(const struct hs_reply *r, struct hs_guard_info *info,
-                         struct info_extra *extra);
+bool guard_io_parse_info(const struct hs_reply *r, bool (*is_write)(struct hs_arg command),
+                         struct hs_guard_info *info, struct info_extra *extra);
 
 /* ---- guard_text.c: questions and answers between guards ---- */
 enum { QUESTION_ARGS = 7 }; /* verb, asker, master, replica, and three of a pause */

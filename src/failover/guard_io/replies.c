@@ -165,7 +165,7 @@ static void got_info(struct hs_guard_io *p, struct conn *c, enum asked what,
     l->denied = false;
     struct info_extra extra;
     struct hs_guard_info old = l->info;
-    bool is_readable = guard_io_parse_info(r, &l->info, &extra);
+    bool is_readable = guard_io_parse_info(r, p->conf.is_write, &l->info, &extra);
     if (extra.redis_version != 0)
         c->redis_version = extra.redis_version;
     if (!is_readable) {

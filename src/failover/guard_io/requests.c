@@ -5,20 +5,22 @@
 #include <stdio.h>
 
 /* A report must be one reply, because its key count belongs to its offset. Redis 6.2 takes only one
- * section name, so it sends its default sections, which have all that guards use of that version.
- * Until a connection has shown the version, only "all" is sure to include Commandstats. */
+ * section name, and its default sections lack Commandstats. That section shows which commands a
+ * replica has rejected, and whether a master has taken its first write. A new connection may have
+ * reached a new process, of any version. */
 static void ask_report(struct hs_guard_io *p, struct conn *c, enum asked what)
 {
-    /* "modules" would also run each module's own report. Only replicas need the last section. */
+    /* "modules" would also run each module's own report. */
     static const char *const sections[] = {
         "INFO",        "server",      "clients",    "memory",   "persistence",  "stats",
         "replication", "module_list", "errorstats", "keyspace", "commandstats",
     };
     size_t words_n = sizeof(sections) / sizeof(sections[0]);
     bool is_replica = hs_guard_node(p->guard, c->node)->kind == HS_GUARD_REPLICA;
+    bool awaits_write = !is_replica && !p->lanes[c->node].info.health.has_written;
     if (c->redis_version >= GUARD_IO_REDIS_7)
-        guard_io_send(p, c, what, sections, is_replica ? words_n : words_n - 1);
-    else if (c->redis_version == 0 && is_replica)
+        guard_io_send(p, c, what, sections, is_replica || awaits_write ? words_n : words_n - 1);
+    else if (c->redis_version == 0 || awaits_write)
         guard_io_send(p, c, what, (const char *const[]){"INFO", "all"}, 2);
     else
         guard_io_send(p, c, what, (const char *const[]){"INFO"}, 1);

@@ -4,6 +4,7 @@
  *     hearsay-guard 1              optional, like `elections`; a file that has it ends with `end`
  *     pause NUMBER UNTIL REASON    UNTIL is in Unix milliseconds
  *     guard ID
+ *     boot ID UPTIME               the boot's clock at SAVED; optional
  *     elections SAVED EPOCH        SAVED is in Unix milliseconds
  *     election ID BLOCKED BARRED   milliseconds from SAVED
  *     damage ID KIND LINKED RUN HISTORY MASTER_RUN FULL PARTIAL
@@ -11,9 +12,13 @@
  *
  * `damage` is a struct hs_guard_damage in decimal numbers, with a word of `kinds` for its kind.
  * Unknown lines are skipped. Release 1.4 reads only the first 8,704 bytes, so `damage` comes last.
+ * The file thus gives the time that was left of each deadline. A start subtracts the downtime if
+ * the host has not rebooted. After a reboot the wall clock may be wrong, so nothing is subtracted.
  * A short-lived thread writes the file, so a slow or hung disk never delays a decision.
  */
 #include "guard_io_int.h"
+
+#include "hearsay/boot.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -25,6 +30,7 @@ enum {
     FILE_LEN = 2 * LINE_LEN + (HS_GUARDS_MAX + HS_GUARD_ELECTIONS_MAX) * (HS_ID_LEN + 56) +
                HS_GUARD_DAMAGED_MAX * (HS_ID_LEN + 136),
     SAVE_AGAIN_MS = 10000, /* after a failure */
+    RENEW_MS = 60000,      /* while a deadline runs; a power loss prolongs it by at most this */
     LAST_SAVE_MS = 2000,   /* shutdown waits this long for the disk */
 };
 
@@ -37,8 +43,10 @@ static const char *const kinds[HS_GUARD_DAMAGE_KINDS] = {
 /* ---- reading, at start ---- */
 
 struct reading {
-    bool has_header, has_pause, has_end;
-    int64_t age_ms; /* of the elections */
+    bool has_header, has_pause, has_boot, has_end;
+    struct hs_boot_time saved_at;
+    struct hs_guard_pause pause;
+    int64_t pause_until_ms;
     struct hs_guard_elections elections;
     struct hs_guard_damaged damaged;
 };
@@ -48,20 +56,21 @@ static bool cut_number(struct hs_arg *rest, int64_t *out)
     return hs_text_integer(hs_text_cut(rest, ' '), 0, INT64_MAX / 4, out);
 }
 
-static bool take_pause(struct hs_guard_io *p, struct hs_arg rest)
+static bool take_pause(struct reading *r, struct hs_arg rest)
 {
-    int64_t number, until, now = hs_clock().wall.ms;
-    if (!cut_number(&rest, &number) || !cut_number(&rest, &until))
+    int64_t number;
+    if (!cut_number(&rest, &number) || !cut_number(&rest, &r->pause_until_ms))
         return false;
-    if (number == 0) /* there was no pause yet */
-        return true;
-    struct hs_guard_pause pause = {.number = (uint64_t)number,
-                                   .left_ms = until > now ? until - now : 0};
-    snprintf(pause.reason, sizeof(pause.reason), "%.*s", (int)rest.n, rest.p);
-    p->saved.pause = pause.number;
-    struct hs_guard_event e = {.type = HS_GUARD_EV_PAUSE, .ok = true, .pause = &pause};
-    hs_guard_step(p->guard, &e, hs_clock().mono, &p->actions);
+    r->pause.number = (uint64_t)number;
+    snprintf(r->pause.reason, sizeof(r->pause.reason), "%.*s", (int)rest.n, rest.p);
     return true;
+}
+
+static bool take_boot(struct reading *r, struct hs_arg rest)
+{
+    r->has_boot = hs_text_number(hs_text_cut(&rest, ' '), UINT64_MAX, &r->saved_at.boot_id) &&
+                  cut_number(&rest, &r->saved_at.uptime_ms);
+    return r->has_boot;
 }
 
 static bool take_guard(struct hs_guard_io *p, struct hs_arg rest)
@@ -76,14 +85,10 @@ static bool take_guard(struct hs_guard_io *p, struct hs_arg rest)
     return true;
 }
 
-/* A clock that was set back cannot lengthen a deadline beyond what was left of it. */
 static bool take_elections(struct reading *r, struct hs_arg rest)
 {
-    int64_t saved, now = hs_clock().wall.ms;
-    if (!cut_number(&rest, &saved) || !hs_text_number(rest, UINT64_MAX, &r->elections.epoch))
-        return false;
-    r->age_ms = now > saved ? now - saved : 0;
-    return true;
+    return cut_number(&rest, &r->saved_at.wall_ms) &&
+           hs_text_number(rest, UINT64_MAX, &r->elections.epoch);
 }
 
 static bool take_election(struct reading *r, struct hs_arg rest)
@@ -92,8 +97,6 @@ static bool take_election(struct reading *r, struct hs_arg rest)
     if (!hs_text_id(hs_text_cut(&rest, ' '), &e.id) || !cut_number(&rest, &e.blocked_ms) ||
         !cut_number(&rest, &e.barred_ms))
         return false;
-    e.blocked_ms -= r->age_ms;
-    e.barred_ms -= r->age_ms;
     if (r->elections.n < HS_GUARD_ELECTIONS_MAX)
         r->elections.v[r->elections.n++] = e;
     return true;
@@ -134,7 +137,9 @@ static bool take_line(struct hs_guard_io *p, struct reading *r, struct hs_arg li
     if (hs_text_is(word, "hearsay-guard"))
         return hs_text_is(line, "1");
     if (hs_text_is(word, "pause"))
-        return take_pause(p, line);
+        return take_pause(r, line);
+    if (hs_text_is(word, "boot"))
+        return take_boot(r, line);
     if (hs_text_is(word, "guard"))
         return take_guard(p, line);
     if (hs_text_is(word, "elections"))
@@ -142,6 +147,33 @@ static bool take_line(struct hs_guard_io *p, struct reading *r, struct hs_arg li
     if (hs_text_is(word, "damage"))
         return take_damage(r, line);
     return !hs_text_is(word, "election") || take_election(r, line);
+}
+
+/* Older releases did not save the end of a deadline, so only the wall clock can date their files.
+ */
+static bool has_boot_clock(const struct reading *r)
+{
+    return r->has_boot && r->saved_at.wall_ms != 0;
+}
+
+static int64_t downtime_ms(const struct reading *r)
+{
+    struct hs_boot_time now = hs_boot_now();
+    return hs_max(0, has_boot_clock(r) ? hs_boot_age_ms(r->saved_at, now)
+                                       : now.wall_ms - r->saved_at.wall_ms);
+}
+
+/* If only the wall clock says that the pause is over, a lower number lets other guards decide. */
+static void restore_pause(struct hs_guard_io *p, struct reading *r, int64_t down_ms)
+{
+    r->pause.left_ms = hs_max(0, r->pause_until_ms - r->saved_at.wall_ms - down_ms);
+    if (r->pause.number > 0 && r->pause_until_ms != 0 && r->pause.left_ms == 0 &&
+        !has_boot_clock(r))
+        r->pause.number--;
+    if (r->pause.number == 0) /* there was no pause yet */
+        return;
+    struct hs_guard_event e = {.type = HS_GUARD_EV_PAUSE, .ok = true, .pause = &r->pause};
+    hs_guard_step(p->guard, &e, hs_clock().mono, &p->actions);
 }
 
 /* Keeps every line that can be read. False if the file is not whole. */
@@ -152,6 +184,14 @@ static bool take_file(struct hs_guard_io *p, struct hs_arg text)
         text.n > 0 && text.p[text.n - 1] == '\n' && memchr(text.p, '\0', text.n) == NULL;
     while (text.n > 0)
         is_whole &= take_line(p, &r, hs_text_cut(&text, '\n'));
+    int64_t down_ms = downtime_ms(&r);
+    restore_pause(p, &r, down_ms);
+    for (uint32_t i = 0; i < r.elections.n; i++) {
+        r.elections.v[i].blocked_ms -= down_ms;
+        r.elections.v[i].barred_ms -= down_ms;
+    }
+    p->saved.pause = r.pause.number;
+    p->saved.renew_at = r.pause_until_ms != 0 || r.elections.n > 0 ? hs_clock().mono.ms : 0;
     hs_guard_recall(p->guard, &r.elections);
     hs_guard_recall_damage(p->guard, &r.damaged);
     return is_whole && r.has_pause && (r.has_end || !r.has_header);
@@ -160,7 +200,7 @@ static bool take_file(struct hs_guard_io *p, struct hs_arg text)
 void guard_io_state_load(struct hs_guard_io *p)
 {
     char text[FILE_LEN];
-    ssize_t n = hs_file_read(p->conf.state_file, text, sizeof(text));
+    ssize_t n = hs_file_load(p->conf.state_file, text, sizeof(text));
     if (n < 0 && n != -ENOENT)
         hs_log(HS_LOG_WARNING, "Guard: cannot read '%s': %s. An earlier pause is not restored.",
                p->conf.state_file, strerror((int)-n));
@@ -203,18 +243,29 @@ static bool collect(struct hs_guard_io *p)
     return true;
 }
 
-static size_t put_memory(struct hs_guard_io *p, char *text, size_t room)
+/* The file has to show when a deadline has passed, or a reboot would bring the deadline back. */
+static void renew_within(struct saved *content, int64_t left_ms)
+{
+    int64_t at = hs_clock().mono.ms + hs_min(left_ms, RENEW_MS);
+    if (left_ms > 0 && (content->renew_at == 0 || at < content->renew_at))
+        content->renew_at = at;
+}
+
+static size_t put_memory(struct hs_guard_io *p, struct hs_boot_time now, char *text, size_t room)
 {
     struct hs_guard_elections e;
     struct hs_guard_damaged d;
     hs_guard_elections(hs_guard_io_begin(p), &e);
     hs_guard_damaged(p->guard, &d);
     hs_guard_io_end(p);
-    size_t n = (size_t)snprintf(text, room, "elections %" PRId64 " %" PRIu64 "\n",
-                                hs_clock().wall.ms, e.epoch);
-    for (uint32_t i = 0; i < e.n; i++)
+    size_t n = (size_t)snprintf(text, room,
+                                "boot %" PRIu64 " %" PRId64 "\nelections %" PRId64 " %" PRIu64 "\n",
+                                now.boot_id, now.uptime_ms, now.wall_ms, e.epoch);
+    for (uint32_t i = 0; i < e.n; i++) {
         n += (size_t)snprintf(text + n, room - n, "election %.*s %" PRId64 " %" PRId64 "\n",
                               HS_ID_LEN, e.v[i].id.hex, e.v[i].blocked_ms, e.v[i].barred_ms);
+        renew_within(&p->saving, hs_max(e.v[i].blocked_ms, e.v[i].barred_ms));
+    }
     for (const struct hs_guard_damaged_node *v = d.v; v < d.v + d.n; v++) {
         const struct hs_guard_link *l = &v->damage.link;
         n += (size_t)snprintf(text + n, room - n,
@@ -230,16 +281,19 @@ static void begin_save(struct hs_guard_io *p, const struct saved *content,
                        const struct hs_guard_pause *pause)
 {
     char text[FILE_LEN];
-    int64_t until = pause->left_ms > 0 ? hs_clock().wall.ms + pause->left_ms : 0;
+    struct hs_boot_time now = hs_boot_now();
+    int64_t until = pause->left_ms > 0 ? now.wall_ms + pause->left_ms : 0;
+    p->saving = *content;
+    p->saving.renew_at = 0;
+    renew_within(&p->saving, pause->left_ms);
     size_t n =
         (size_t)snprintf(text, LINE_LEN, "hearsay-guard 1\npause %" PRIu64 " %" PRId64 " %s\n",
                          pause->number, until, pause->reason);
     for (uint32_t i = 0; i < content->guards_n; i++)
         n += (size_t)snprintf(text + n, sizeof(text) - n, "guard %.*s\n", HS_ID_LEN,
                               content->guards[i].hex);
-    n += put_memory(p, text + n, sizeof(text) - n);
+    n += put_memory(p, now, text + n, sizeof(text) - n);
     n += (size_t)snprintf(text + n, sizeof(text) - n, "end\n");
-    p->saving = *content;
     int err = hs_save_begin(&p->save, p->conf.state_file, text, n, -1);
     if (err != 0)
         report(p, -err);
@@ -262,8 +316,10 @@ void guard_io_state_save(struct hs_guard_io *p)
     content.memory = hs_guard_memory_version(g);
     hs_guard_io_end(p);
     content.pause = now.pause.number;
-    if (content.pause != p->saved.pause || content.memory != p->saved.memory ||
-        content.guards_n != p->saved.guards_n ||
+    content.is_paused = now.pause.left_ms > 0;
+    bool is_aged = p->saved.renew_at != 0 && p->now >= p->saved.renew_at;
+    if (is_aged || content.pause != p->saved.pause || content.is_paused != p->saved.is_paused ||
+        content.memory != p->saved.memory || content.guards_n != p->saved.guards_n ||
         memcmp(content.guards, p->saved.guards, content.guards_n * sizeof(content.guards[0])) != 0)
         begin_save(p, &content, &now.pause);
 }
@@ -271,6 +327,7 @@ void guard_io_state_save(struct hs_guard_io *p)
 void guard_io_state_flush(struct hs_guard_io *p)
 {
     int64_t until = hs_clock().mono.ms + LAST_SAVE_MS;
+    p->saved.renew_at = hs_min(p->saved.renew_at, p->now);
     guard_io_state_save(p);
     while (p->save != NULL && hs_clock().mono.ms < until) {
         hs_save_wait(p->save, (hs_mono){until});

@@ -12,6 +12,20 @@ enum {
     CHEAP_MS = 4,          /* such a request is part of every poll */
     CURRENT_MS = 10000,    /* a list that is read less often cannot prove that a user is missing */
     UNANSWERED_MS = 60000, /* the request itself may have stalled the server */
+    ROLES_MAX = 256,       /* a further role counts as one that permits everything */
+};
+
+struct rights {
+    bool has_keys, has_commands;
+};
+
+/* The roles of Valkey 9.2. A user has its own rights, and those of each of its roles. */
+struct roles {
+    uint32_t n;
+    struct role {
+        struct hs_arg name;
+        struct rights rights;
+    } v[ROLES_MAX];
 };
 
 /* A user that may not read the settings is not expected to read the users. */
@@ -65,20 +79,64 @@ static void add_selectors(struct hs_arg name, struct hs_arg text, struct hs_guar
     }
 }
 
-/* "user app on #SHA256 ~* +@all". The flag "on" precedes the passwords. */
-static void add_user(struct hs_arg rules, struct hs_guard_settings *s)
+static struct rights rights_in(struct hs_arg rules)
+{
+    return (struct rights){.has_keys = hs_text_contains(rules, "~"),
+                           .has_commands =
+                               hs_text_starts(rules, "+") || hs_text_contains(rules, " +")};
+}
+
+/* "role reader ~app:* -@all +@read" */
+static void note_role(struct hs_arg line, struct roles *all)
+{
+    if (!hs_text_is(hs_text_cut(&line, ' '), "role") || all->n == ROLES_MAX)
+        return;
+    struct hs_arg name = hs_text_cut(&line, ' ');
+    all->v[all->n++] = (struct role){name, rights_in(line)};
+}
+
+static struct rights rights_of_role(const struct roles *all, struct hs_arg name)
+{
+    for (const struct role *r = all->v; r < all->v + all->n; r++)
+        if (r->name.n == name.n && memcmp(r->name.p, name.p, name.n) == 0)
+            return r->rights;
+    return (struct rights){.has_keys = true, .has_commands = true};
+}
+
+/* The rule "role=reader,writer" names a user's roles. */
+static struct rights rights_of_user(const struct roles *all, struct hs_arg rules)
+{
+    struct rights sum = rights_in(rules);
+    while (rules.n > 0) {
+        struct hs_arg names = hs_text_cut(&rules, ' ');
+        if (!hs_text_is(hs_text_cut(&names, '='), "role"))
+            continue;
+        while (names.n > 0) {
+            struct rights more = rights_of_role(all, hs_text_cut(&names, ','));
+            sum.has_keys |= more.has_keys;
+            sum.has_commands |= more.has_commands;
+        }
+    }
+    return sum;
+}
+
+/* "user app on #SHA256 ~* +@all". The flag "on" precedes the passwords. A role has neither, so its
+ * line adds only its rules. */
+static void add_user(struct hs_arg rules, const struct roles *roles, struct hs_guard_settings *s)
 {
     hs_text_cut(&rules, ' ');
     struct hs_arg name = hs_text_cut(&rules, ' ');
+    struct rights rights = rights_of_user(roles, rules);
     struct hs_guard_login login = {.user = (uint32_t)hs_hash(name.p, name.n),
-                                   .has_keys = hs_text_contains(rules, "~")};
-    bool is_on = false, has_commands = hs_text_contains(rules, " +");
+                                   .has_keys = rights.has_keys};
+    bool is_on = false;
     add_selectors(name, rules, s);
     while (rules.n > 0) {
         struct hs_arg rule = hs_text_cut(&rules, ' ');
         uint64_t hash = guard_io_hash_pair(name, rule);
         is_on |= hs_text_is(rule, "on");
-        if (!is_on || !has_commands || !(hs_text_is(rule, "nopass") || hs_text_starts(rule, "#")))
+        if (!is_on || !rights.has_commands ||
+            !(hs_text_is(rule, "nopass") || hs_text_starts(rule, "#")))
             continue;
         login.password = hs_text_is(rule, "nopass") ? 0 : (uint32_t)(hash >> 32) | 1;
         if (s->users_n < HS_GUARD_LOGINS_MAX)
@@ -91,10 +149,13 @@ static void add_user(struct hs_arg rules, struct hs_guard_settings *s)
 uint32_t guard_io_parse_users(const struct hs_reply *r, struct hs_guard_settings *s)
 {
     struct hs_reply users = *r, user;
+    struct roles roles = {.n = 0};
     uint32_t n = 0;
+    for (struct hs_reply lines = *r; !r->is_cut && hs_reply_shift(&lines, &user);)
+        note_role((struct hs_arg){user.text, user.n}, &roles);
     s->acl = s->acl_order = s->users = s->users_n = 0;
     for (; !r->is_cut && hs_reply_shift(&users, &user); n++)
-        add_user((struct hs_arg){user.text, user.n}, s);
+        add_user((struct hs_arg){user.text, user.n}, &roles, s);
     return n;
 }
 

@@ -104,6 +104,7 @@ static int open_guard(struct hs_server *s)
         .tls = s->tls,
         .watch = s->events,
         .state_file = file,
+        .is_write = hs_commands_is_write,
         .switched = switched,
         .switched_ctx = s,
         .witness = hs_failover.agent != NULL ? ask_agent : NULL,

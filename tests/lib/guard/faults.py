@@ -4,6 +4,7 @@ core, and what befalls a master and its guards at random.
 The rules are nftables' in the network namespace of the test, so they can touch nobody else."""
 import contextlib
 import random
+import re
 import socket
 import struct
 import subprocess
@@ -12,6 +13,8 @@ import time
 import types
 import typing
 
+import lib
+from lib.daemon import Preload
 from lib.guard.guarded import Guard, Guarded, HostedRedis
 
 RESET = "reject with tcp reset"
@@ -178,7 +181,8 @@ class Troubles:
 
     def __init__(self, cluster: Guarded, rng: random.Random) -> None:
         self.cluster, self.rng, self.wall = cluster, rng, Wall(cluster)
-        self.harmless = (self.stop_it, self.hide_it, self.restart_a_guard, self.stop_a_guard)
+        self.harmless = (self.stop_it, self.hide_it, self.restart_a_guard, self.stop_a_guard,
+                         self.boot_a_guard_with_a_wrong_clock, self.delete_the_files_of_a_guard)
 
     def stop_it(self, master: HostedRedis) -> None:
         master.pause()
@@ -194,6 +198,31 @@ class Troubles:
         for guard in self._one_guard():
             guard.kill()
             time.sleep(self.rng.uniform(0, 1))
+            guard.start()
+
+    def boot_a_guard_with_a_wrong_clock(self, _: HostedRedis) -> None:
+        """Another boot ID in the guard's file stands for the reboot."""
+        for guard in self._one_guard():
+            guard.kill()
+            for path in guard.dir.glob("*.guard"):
+                path.write_text(re.sub(r"(?m)^boot \d+", "boot 1", path.read_text()))
+            clock = Preload("clock_jump")
+            self.cluster.case.addCleanup(clock.close)
+            clock.tell(self.rng.choice((7200, -7200, 10**8, 60 - int(time.time()))))
+            if not lib.SANITIZED:  # a sanitizer allows no library before its own
+                guard.popen["env"] = clock.env
+            guard.start()
+            time.sleep(self.rng.uniform(0.1, 3))
+            clock.tell(0)
+
+    def delete_the_files_of_a_guard(self, _: HostedRedis) -> None:
+        """The guard writes its files again, so a later crash does not cost its ID."""
+        for guard in self._one_guard():
+            paths = [path for path in guard.dir.glob("nodes.conf*") if ".tmp" not in path.name]
+            for path in paths:
+                path.unlink()
+            self.cluster.wait(lambda: all(path.exists() for path in paths), 30, "the files return")
+            guard.kill()
             guard.start()
 
     def stop_a_guard(self, _: HostedRedis) -> None:

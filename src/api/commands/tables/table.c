@@ -305,6 +305,17 @@ const struct commands_cmd *commands_find_sub(const struct commands_cmd *cmd,
     return NULL;
 }
 
+/* Modules put a dot into the names of their commands, and any of those may write. */
+bool hs_commands_is_write(struct hs_arg name)
+{
+    const char *bar = memchr(name.p, '|', name.n);
+    struct hs_arg top = {name.p, bar != NULL ? (size_t)(bar - name.p) : name.n};
+    const struct commands_cmd *cmd = commands_find(&top);
+    if (cmd != NULL && cmd->subs != NULL && bar != NULL)
+        cmd = commands_find_sub(cmd, &(struct hs_arg){bar + 1, name.n - top.n - 1});
+    return cmd != NULL ? (cmd->flags & WRITE) != 0 : memchr(name.p, '.', name.n) != NULL;
+}
+
 size_t commands_n(void)
 {
     size_t n, sum = 0;

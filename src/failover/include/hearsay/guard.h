@@ -247,7 +247,8 @@ struct hs_guard_health {
     struct hs_guard_rejections rejections;
     int64_t full_syncs_n, partial_syncs_n; /* granted to replicas */
     int64_t functions_n, arch_bits;
-    bool has_expiry; /* some key or hash field has a time to live */
+    bool has_written; /* a client of this process has changed data */
+    bool has_expiry;  /* some key or hash field has a time to live */
     /* Bounds of the server's clock minus the guard's monotonic clock. Both 0: not reported. */
     int64_t clock_min_ms, clock_max_ms;
     uint64_t modules;        /* hash of the names and versions of the loaded modules */
@@ -305,7 +306,7 @@ struct hs_guard_info {
     uint64_t history;          /* hash of master_replid; 0: not reported */
     uint64_t former_history;   /* hash of master_replid2 */
     int64_t former_offset;     /* where the server left that stream; negative if there is none */
-    int64_t writes;            /* rdb_changes_since_last_save; valid whenever `changes` is */
+    int64_t writes;            /* unsaved changes, or 0 if all are expiries; valid as `changes` */
     bool is_loading;           /* loading:1; valid whenever `changes` is */
     bool needs_replicas;       /* min_slaves_good_slaves is present: min-replicas-to-write is on */
     int64_t good_replicas;     /* the value of min_slaves_good_slaves */

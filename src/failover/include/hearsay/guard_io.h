@@ -35,6 +35,8 @@ struct hs_guard_io_conf {
     struct hs_tls *tls;      /* NULL without TLS */
     struct hs_events *watch; /* receives the guard's events */
     const char *state_file;  /* persists an operator's pause; must outlive the thread */
+    /* Whether a command of INFO commandstats changes data. */
+    bool (*is_write)(struct hs_arg command);
     /* Called on the guard thread when hs_guard_io_switched() has a result. May be NULL. */
     void (*switched)(void *ctx);
     void *switched_ctx;

@@ -74,12 +74,13 @@ START_TEST(a_pause_that_outlived_a_restart_ends_with_that_of_the_others)
     for (int i = 0; i < 3; i++) {
         world_init(&w, 1, 3, 1, 3);
         world_run(&w, 5000);
-        pause = (struct hs_guard_pause){.left_ms = 10000};
+        pause = (struct hs_guard_pause){.number = 2, .left_ms = 10000};
         e.ok = false;
         hs_guard_step(w.guards[1].g, &e, (hs_mono){w.now}, &actions);
         world_run(&w, 1500);
         world_start_guard(&w, 0);
-        pause = (struct hs_guard_pause){.number = 1, .left_ms = saved_ms[i]};
+        /* The reader of the file lowers the number if only the wall clock has ended the pause. */
+        pause = (struct hs_guard_pause){.number = i == 0 ? 1 : 2, .left_ms = saved_ms[i]};
         e.ok = true;
         hs_guard_step(w.guards[0].g, &e, (hs_mono){w.now}, &actions);
         for (int late = 0; late < 2; late++) {

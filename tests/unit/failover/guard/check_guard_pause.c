@@ -97,6 +97,61 @@ START_TEST(a_slow_clock_makes_no_word_older_than_what_it_answers)
 }
 END_TEST
 
+static struct hs_guard_pause pause_of(int guard)
+{
+    struct hs_guard_state s;
+    hs_guard_state(w.guards[guard].g, (hs_mono){w.now}, &s);
+    return s.pause;
+}
+
+static void restart_with(int guard, struct hs_guard_pause saved)
+{
+    world_start_guard(&w, guard);
+    world_step(&w, guard,
+               &(struct hs_guard_event){.type = HS_GUARD_EV_PAUSE, .pause = &saved, .ok = true});
+}
+
+/* An older release says so after a boot with a clock that is ahead. */
+START_TEST(a_guard_that_thinks_the_pause_over_ends_it_nowhere_else)
+{
+    begin();
+    order(0, 600);
+    world_run(&w, 15000);
+    restart_with(1, pause_of(1));
+    world_run(&w, 15000);
+    restart_with(2, (struct hs_guard_pause){.number = pause_of(2).number});
+    world_run(&w, 15000);
+    ck_assert(is_paused(0) && is_paused(1));
+    world_fini(&w);
+}
+END_TEST
+
+/* One guard at a time reboots, with or without its file. Its downtime is unknown to it. */
+START_TEST(random_reboots_and_lost_files_neither_end_nor_revive_a_pause)
+{
+    struct hs_prng r;
+    hs_prng_seed(&r, (uint64_t)_i);
+    begin();
+    int64_t seconds = 30 + hs_prng_below(&r, 90), end = w.now + seconds * 1000;
+    order(0, seconds);
+    world_run(&w, 3000);
+    while (w.now < end + 30000) {
+        int guard = (int)hs_prng_below(&r, 3);
+        struct hs_guard_pause saved = pause_of(guard);
+        w.guards[guard].up = false;
+        world_run(&w, hs_prng_below(&r, 30000));
+        if (hs_prng_below(&r, 3) == 0)
+            world_start_guard(&w, guard);
+        else
+            restart_with(guard, saved);
+        world_run(&w, 5000);
+        if (w.now < end - 1000 || w.now > end + 1000)
+            ck_all(w.now < end);
+    }
+    world_fini(&w);
+}
+END_TEST
+
 static Suite *suite(void)
 {
     Suite *s = suite_create("guard pause");
@@ -105,6 +160,8 @@ static Suite *suite(void)
     tcase_add_test(t, a_guard_that_was_cut_off_keeps_the_last_word_it_was_given);
     tcase_add_test(t, an_older_word_gives_way_to_what_the_others_were_told_since);
     tcase_add_test(t, a_slow_clock_makes_no_word_older_than_what_it_answers);
+    tcase_add_test(t, a_guard_that_thinks_the_pause_over_ends_it_nowhere_else);
+    tcase_add_loop_test(t, random_reboots_and_lost_files_neither_end_nor_revive_a_pause, 0, 10);
     suite_add_tcase(s, t);
     return s;
 }

@@ -8,10 +8,15 @@
 
 static struct info_extra extra;
 
+static bool is_set(struct hs_arg command)
+{
+    return hs_text_is(command, "set");
+}
+
 static bool is_readable(const char *text, struct hs_guard_info *i)
 {
     struct hs_reply reply = {.type = HS_REPLY_BULK, .text = text, .n = strlen(text)};
-    return guard_io_parse_info(&reply, i, &extra);
+    return guard_io_parse_info(&reply, is_set, i, &extra);
 }
 
 static void parse(const char *text, struct hs_guard_info *i)

@@ -3,8 +3,11 @@
 #include "guard_io_int.h"
 #include "hs_test.h"
 
+#include "hearsay/boot.h"
+
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -36,6 +39,71 @@ START_TEST(a_pause_keeps_its_number_and_none_has_no_number)
     ck_assert((s.pause.left_ms > 0) == rows[_i].is_paused);
     hs_guard_io_destroy(p);
     unlink(state_file);
+}
+END_TEST
+
+static struct hs_guard_pause restored_pause(void)
+{
+    struct hs_guard_state s;
+    struct hs_guard_io *p =
+        hs_guard_io_create(&(struct hs_guard_io_conf){.nodes_max = 3, .state_file = state_file});
+    ck_assert_ptr_nonnull(p);
+    hs_guard_state(hs_guard_io_begin(p), hs_clock().mono, &s);
+    hs_guard_io_end(p);
+    hs_guard_io_destroy(p);
+    unlink(state_file);
+    return s.pause;
+}
+
+enum writer { THIS_BOOT, OTHER_BOOT, OLDER_RELEASE };
+
+/* A pause had 600 s left when it was saved, 5 s ago by the boot's clock. */
+static const struct {
+    enum writer writer;
+    int64_t wall_age_s, left_s;
+    uint64_t number;
+} clocks[] = {
+    {THIS_BOOT, 5, 595, 7},      {THIS_BOOT, 7200, 595, 7},      {THIS_BOOT, -7200, 595, 7},
+    {OTHER_BOOT, 7200, 600, 7},  {OTHER_BOOT, -7200, 600, 7},    {OLDER_RELEASE, 100, 500, 7},
+    {OLDER_RELEASE, 7200, 0, 6}, {OLDER_RELEASE, -7200, 600, 7},
+};
+
+START_TEST(only_a_known_downtime_shortens_a_pause)
+{
+    struct hs_boot_time now = hs_boot_now();
+    int64_t saved_ms = now.wall_ms - clocks[_i].wall_age_s * 1000;
+    FILE *f = fopen(state_file, "w");
+    ck_assert(f != NULL && now.boot_id != 0);
+    fprintf(f, "hearsay-guard 1\npause 7 %" PRId64 " why\n", saved_ms + 600000);
+    if (clocks[_i].writer != OLDER_RELEASE)
+        fprintf(f, "boot %" PRIu64 " %" PRId64 "\n",
+                now.boot_id + (clocks[_i].writer == OTHER_BOOT), now.uptime_ms - 5000);
+    fprintf(f, "elections %" PRId64 " 0\nend\n", saved_ms);
+    ck_assert_int_eq(fclose(f), 0);
+    struct hs_guard_pause pause = restored_pause();
+    ck_assert_uint_eq(pause.number, clocks[_i].number);
+    ck_assert_int_le(pause.left_ms, clocks[_i].left_s * 1000);
+    ck_assert_int_ge(pause.left_ms, (clocks[_i].left_s - 4) * 1000);
+}
+END_TEST
+
+/* A reboot would otherwise bring the pause back. */
+START_TEST(the_end_of_a_pause_is_saved)
+{
+    static struct hs_guard_actions actions;
+    char text[256] = "";
+    struct hs_guard_io *p =
+        hs_guard_io_create(&(struct hs_guard_io_conf){.nodes_max = 3, .state_file = state_file});
+    ck_assert_ptr_nonnull(p);
+    hs_guard_io_pause(p, 60, "why");
+    guard_io_state_flush(p);
+    hs_guard_step(p->guard, &(struct hs_guard_event){.type = HS_GUARD_EV_TICK},
+                  (hs_mono){hs_clock().mono.ms + 60000}, &actions);
+    guard_io_state_flush(p);
+    hs_guard_io_destroy(p);
+    ck_assert_int_gt(hs_file_read(state_file, text, sizeof(text) - 1), 0);
+    ck_assert_msg(strstr(text, " 0 why\n") != NULL, "%s", text);
+    ck_assert_int_eq(restored_pause().left_ms, 0);
 }
 END_TEST
 
@@ -174,6 +242,9 @@ int main(void)
     Suite *s = suite_create("probe_memory");
     TCase *t = tcase_create("memory");
     tcase_add_loop_test(t, a_pause_keeps_its_number_and_none_has_no_number, 0, 3);
+    tcase_add_loop_test(t, only_a_known_downtime_shortens_a_pause, 0,
+                        sizeof(clocks) / sizeof(clocks[0]));
+    tcase_add_test(t, the_end_of_a_pause_is_saved);
     tcase_add_test(t, what_could_not_be_written_is_written_later);
     tcase_add_test(t, an_order_is_numbered_by_the_time_it_was_given);
     tcase_add_test(t, a_hung_disk_does_not_block_the_probe);

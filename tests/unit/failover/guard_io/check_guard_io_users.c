@@ -37,11 +37,36 @@ START_TEST(acl_rules_may_change_places_only_if_their_meaning_stays)
 }
 END_TEST
 
+static struct hs_guard_settings with_role(const char *role, const char *rules)
+{
+    char text[256];
+    struct hs_guard_settings s = {0};
+    struct hs_reply list = {.type = HS_REPLY_ARRAY, .text = text};
+    list.n = (size_t)snprintf(text, sizeof(text), "$%zu\r\n%s\r\n$%zu\r\n%s\r\n", strlen(rules),
+                              rules, strlen(role), role);
+    ck_assert_uint_eq(guard_io_parse_users(&list, &s), 2);
+    return s;
+}
+
+START_TEST(a_user_has_the_rights_of_its_roles)
+{
+    const char *app = "user app on nopass -@all role=reader";
+    struct hs_guard_settings reads = with_role("role reader ~app:* -@all +@read", app);
+    struct hs_guard_settings pings = with_role("role reader -@all +ping", app);
+    ck_assert(reads.users_n == 1 && reads.logins[0].has_keys);
+    ck_assert(pings.users_n == 1 && !pings.logins[0].has_keys && pings.acl != reads.acl);
+    ck_assert_uint_eq(with_role("role reader -@all", app).users_n, 0);
+    ck_assert_uint_eq(with_role("role a +@all", "user app on nopass -@all").users_n, 0);
+    ck_assert_uint_eq(with_role("role a -@all", "user app on nopass role=a,unlisted").users_n, 1);
+}
+END_TEST
+
 static Suite *suite(void)
 {
     Suite *s = suite_create("guard_io users");
     TCase *t = tcase_create("reply");
     tcase_add_loop_test(t, acl_rules_may_change_places_only_if_their_meaning_stays, 0, 5);
+    tcase_add_test(t, a_user_has_the_rights_of_its_roles);
     suite_add_tcase(s, t);
     return s;
 }
