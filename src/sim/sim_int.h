@@ -178,6 +178,7 @@ struct disk {
     int64_t committed_at;
     int64_t delay_us;
     bool stuck;
+    bool was_cleaned; /* `written` may be NULL although the node has saved */
 };
 
 /* ---- nodes ---- */
@@ -394,6 +395,7 @@ void disk_save_first(struct hs_sim *s, uint32_t i);
 void disk_flush(struct hs_sim *s, uint32_t i);
 void disk_done(struct hs_sim *s, uint32_t i);
 void disk_crash(struct hs_sim *s, uint32_t i, bool power);
+void disk_clean(struct hs_sim *s, uint32_t i);
 void disk_fix(struct hs_sim *s, uint32_t i);
 void disk_fini(struct disk *d);
 

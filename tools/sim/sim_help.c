@@ -93,6 +93,7 @@ static const char help_steps[] =
     "          older SET | newer SET    from its next start, a node lacks asks, or has them\n"
     "          leave SET | wipe SET | replace SET | backup SET | restore SET | clone A to SET\n"
     "                              in a fleet; wipe keeps the address, and replace does not\n"
+    "          clean disk SET      in a fleet: another program deletes nodes.conf\n"
     "          blame SET|nobody    measure from now on how a fleet treats these faulty members\n"
     "          measure             from now on, the time until all members have each new record\n"
     "                              of a fleet, and the paths and times of published messages\n"

@@ -35,6 +35,7 @@ static inline uint32_t writer_below(struct writer *w, uint32_t n)
 
 void random_answers_scenario(struct writer *w, uint64_t seed);
 void random_upgrades_scenario(struct writer *w, uint64_t seed);
+void random_boots_scenario(struct writer *w, uint64_t seed);
 void random_churn_scenario(struct writer *w, uint64_t seed);
 void random_gray_scenario(struct writer *w, uint64_t seed);
 void random_hosts_scenario(struct writer *w, uint64_t seed);

@@ -107,13 +107,14 @@ static bool move(struct hs_sim *s, struct words *w)
 
 /* ---- disks and clocks ---- */
 
-/* "stick disk SET", "slow disk SET TIME", "fix disk SET" */
+/* "stick disk SET", "slow disk SET TIME", "fix disk SET", and in a fleet "clean disk SET" */
 static bool on_disks(struct hs_sim *s, struct words *w, uint8_t *set)
 {
     int64_t us = 0;
-    bool slow = is(w->w[0], "slow");
+    bool slow = is(w->w[0], "slow"), cleans = is(w->w[0], "clean");
 
-    if ((slow && (w->n < 4 || !words_time(w->w[w->n - 1], &us))) || w->n < 3 ||
+    if ((cleans && s->opts.reap_after_ms == 0) ||
+        (slow && (w->n < 4 || !words_time(w->w[w->n - 1], &us))) || w->n < 3 ||
         !sets_read(s, w->w + 2, w->n - 2 - slow, set))
         return false;
     for (uint32_t i = 0; i < s->n; i++)
@@ -121,6 +122,8 @@ static bool on_disks(struct hs_sim *s, struct words *w, uint8_t *set)
             s->nodes[i].disk.delay_us = us;
         else if (set[i] != 0 && is(w->w[0], "stick"))
             s->nodes[i].disk.stuck = true;
+        else if (set[i] != 0 && cleans)
+            disk_clean(s, i);
         else if (set[i] != 0)
             disk_fix(s, i);
     return true;

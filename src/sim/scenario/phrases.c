@@ -61,6 +61,7 @@ static const char *const forms[] = {
     "lossy SET -> SET by AMOUNT",
     "stick disk SET",
     "fix disk SET",
+    "clean disk SET",
     "clock SET jumps TIME",
     "clock SET jumps TIME back",
     "clock SET runs PPM ppm",

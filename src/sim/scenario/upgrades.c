@@ -57,6 +57,8 @@ void upgrades_exit(struct hs_sim *s, uint32_t i)
 {
     if (s->nodes[i].fleet.is_restarting)
         save_checkpoint(s, i);
+    if (s->nodes[i].disk.was_cleaned && s->nodes[i].disk.written == NULL)
+        disk_save_first(s, i); /* the daemon's last review */
     world_stop(s, i, false);
 }
 

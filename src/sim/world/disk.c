@@ -8,6 +8,7 @@
 #include "sim_int.h"
 
 enum { SYNC_US = 2000, SYNC_JITTER_US = 6000, WRITE_US = 100 };
+enum { REVIEW_US = 5000000 }; /* between the daemon's searches for deleted files */
 
 /* A journaling file system commits by itself this often, renames included. */
 #define COMMIT_US (5 * SECOND)
@@ -196,6 +197,20 @@ void disk_done(struct hs_sim *s, uint32_t i)
     d->writing = NULL;
     if (d->waiting != NULL)
         begin(s, i);
+}
+
+/* Another program deletes the file. A running node notices that at its next review. */
+void disk_clean(struct hs_sim *s, uint32_t i)
+{
+    struct disk *d = &s->nodes[i].disk;
+
+    drop(d->written);
+    drop(d->synced);
+    d->written = d->synced = NULL;
+    d->was_cleaned = true;
+    if (s->nodes[i].running)
+        event_push(s, event_take(s, EV_FLUSH, i),
+                   s->now + (int64_t)hs_prng_below(&s->prng, REVIEW_US));
 }
 
 /* A disk that answers again. */

@@ -125,6 +125,13 @@ void world_restart(struct hs_sim *s, uint32_t i)
 
     if (n->running)
         world_stop(s, i, false);
+    if (n->disk.written == NULL && n->disk.was_cleaned) {
+        boot = world_fresh_topo(s);
+        world_start(s, i, boot);
+        hs_topo_destroy(boot);
+        checks_sick(s, i, -1);
+        return;
+    }
     if (n->disk.written == NULL) {
         violation(s, i, "has nothing on its disk: it died before its first save was done");
         return;
