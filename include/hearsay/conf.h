@@ -30,6 +30,7 @@ enum hs_agent_fence { HS_AGENT_FENCE_NO, HS_AGENT_FENCE_NFTABLES };
 enum hs_cluster_mesh { HS_CLUSTER_MESH_AUTO, HS_CLUSTER_MESH_FULL };
 
 enum hs_io_backend { HS_IO_AUTO, HS_IO_URING, HS_IO_EPOLL };
+enum hs_zone_bbr { HS_ZONE_BBR_AUTO, HS_ZONE_BBR_YES, HS_ZONE_BBR_NO };
 
 enum hs_no_failover { HS_NO_FAILOVER_NO, HS_NO_FAILOVER_YES, HS_NO_FAILOVER_IF_EMPTY };
 
@@ -86,6 +87,8 @@ enum { HS_DNS_BIND_MAX = 8 };
 
 enum hs_count_scope { HS_COUNT_LOCAL, HS_COUNT_FLEET };
 
+enum { HS_IGNORED_NAME_SIZE = 48 }; /* a longer name is cut */
+
 struct hs_conf {
     /* listening */
     uint16_t port, tls_port;
@@ -128,7 +131,9 @@ struct hs_conf {
     char availability_zone[256];
     char announce_tags[HS_TAGS_SIZE]; /* at start; the topology has the tags in effect */
     char file_tags[HS_TAGS_SIZE];     /* the tags that came from files; not a directive */
-    uint32_t cluster_databases;       /* always 1 */
+    /* Not directives: unknown names that a fleet member got in place of its seeds or its key. */
+    char ignored_join[HS_IGNORED_NAME_SIZE], ignored_key[HS_IGNORED_NAME_SIZE];
+    uint32_t cluster_databases; /* always 1 */
     enum hs_endpoint_type endpoint_type;
     bool require_full_coverage, allow_reads_when_down, allow_pubsubshard_when_down;
     uint32_t replica_validity_factor, migration_barrier;
@@ -161,7 +166,7 @@ struct hs_conf {
     char dns_bind[HS_DNS_BIND_MAX * (HS_IP_LEN + 1)], dns_domain[128];
     uint16_t consul_port; /* 0: no Consul API */
     char consul_bind[HS_DNS_BIND_MAX * (HS_IP_LEN + 1)];
-    bool consul_register;
+    bool consul_register, replace_on_reuse;
     struct hs_ranges consul_register_from;
     char consul_token_file[HS_PATH_MAX], consul_service_dir[HS_PATH_MAX]; /* "" for none */
     /* guarding a cluster */
@@ -199,6 +204,7 @@ struct hs_conf {
     char metrics_user[256], metrics_password[513]; /* "": no authentication */
     bool metrics_tls;
     enum hs_io_backend io_backend;
+    enum hs_zone_bbr zone_bbr;
     /* At start; the topology has the services in effect. Last, for hs_conf_copy(). */
     struct hs_conf_services services;
 };
@@ -231,7 +237,8 @@ struct hs_conf_workload {
     bool has_definitions;            /* the configured instances need more than a plain list */
     double extra_bytes;              /* per configured instance, beyond the usual size */
     double rate, payload, zones;     /* of a broadcast; messages per second, or 0 for none */
-    bool has_broadcast, has_payload; /* on the command line: any of these three, and `payload` */
+    double publishers;               /* members that share `rate`; 0 counts as 1 */
+    bool has_broadcast, has_payload; /* on the command line: any of these four, and `payload` */
     struct hs_conf_speed speed;
 };
 

@@ -72,6 +72,7 @@ struct hs_health_facts {
     const char *join_error; /* why the last `join` attempt failed; NULL or "" for none */
     uint16_t other_port;    /* this node's port, if that is not 6379 but a seed's port is; or 0 */
     const char *reload_error, *restart_for; /* see struct hs_commands_reload; NULL or "" for none */
+    const char *ignored_join, *ignored_key; /* see struct hs_conf; NULL or "" for none */
     struct hs_retry_failure failures[HS_RETRY_SERIES_MAX];
     uint32_t failures_n;
     const struct hs_health_crash *crashes;
@@ -171,11 +172,14 @@ enum hs_health_severity {
     X(SHARED_HOST, "shared-host", ADVICE, "Too much depends on one host") \
     X(SHARED_ZONE, "shared-zone", ADVICE, "Too much depends on one zone") \
     X(THROTTLED, "member-throttled", ADVICE, "changes too often") \
+    X(FLAPPING, "member-flapping", ADVICE, "keeps failing and returning") \
+    X(LOSSY, "link-lossy", ADVICE, "is linked with heavy packet loss") \
     X(ADDRESS_UNPROVEN, "address-unproven", ADVICE, "An address of this node is unproven") \
     X(SAVE_FAILS, "save-fails", ADVICE, "This node cannot save its state") \
     X(FILES_LOST, "files-lost", ADVICE, "This node's state files are gone") \
     X(LOG_FAILS, "log-fails", ADVICE, "This node cannot write its log") \
     X(RESTART_NEEDED, "restart-needed", ADVICE, "Changed settings are not in effect") \
+    X(SETTING_IGNORED, "setting-ignored", ADVICE, "A setting has no effect") \
     X(REFUSED, "registration-refused", ADVICE, "A registration was refused") \
     X(CONTESTED, "registration-contested", ADVICE, "A registration may lead to another program") \
     X(MONITOR, "monitor", ADVICE, "Monitor") \
@@ -186,7 +190,7 @@ enum hs_health_severity {
     X(EQUAL_EPOCHS, "equal-epochs", ADVICE, "has another master's config epoch") \
     X(SUB_REPLICA, "sub-replica", ADVICE, "replicates a replica") \
     X(FOREIGN, "foreign", ADVICE, "An unknown node keeps sending") \
-    X(BUS_DENIED, "bus-denied", ADVICE, "bus-allow refuses connections") \
+    X(BUS_DENIED, "bus-denied", ADVICE, "This node's bus-allow refuses connections") \
     X(CLOCK_DIFFERS, "clock-differs", ADVICE, "A member's clock differs") \
     X(ZONE_MISSING, "zone-missing", ADVICE, "Members have no zone") \
     X(REACTOR_SATURATED, "reactor-saturated", ADVICE, "A reactor thread is saturated") \
@@ -249,6 +253,7 @@ enum {
     HS_HEALTH_ALIKE_MAX = 8,
     HS_HEALTH_PROBLEMS_MAX = 96,
     HS_HEALTH_TEXT_LEN = 448,
+    HS_HEALTH_REMEDY_LEN = 384,
     HS_HEALTH_ADDRESS_LEN = HS_IP_LEN + 8,
 };
 
@@ -256,7 +261,7 @@ struct hs_health_problem {
     enum hs_health_code code;
     const struct hs_topo_node *subject; /* points into the facts; NULL: no single node */
     char evidence[HS_HEALTH_TEXT_LEN];  /* what was observed; may quote a server */
-    const char *remedy;                 /* static; "" if the evidence includes it */
+    char remedy[HS_HEALTH_REMEDY_LEN];  /* "" if the evidence includes it */
 };
 
 struct hs_health_report {
@@ -305,7 +310,8 @@ static inline void hs_health_extend(struct hs_health_facts *f, struct hs_health_
     f->extensions = x;
 }
 
-/* Reports a problem. `fmt` gives the evidence. */
+/* Reports a problem. `fmt` gives the evidence. In `remedy`, {node} becomes the subject, in a form
+ * that hearsayctl takes. */
 void hs_health_add(const struct hs_health_facts *f, struct hs_health_report *r,
                    enum hs_health_code code, const struct hs_topo_node *subject, const char *remedy,
                    const char *fmt, ...) __attribute__((format(printf, 6, 7)));

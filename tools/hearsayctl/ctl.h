@@ -36,6 +36,10 @@ struct options {
 /* options.c. Exits after --help, --version or a usage error. */
 void options_parse(struct options *o, int argc, char **argv);
 
+/* The options -h, -p and -s of this call, each with a final blank, for a command that is advised.
+ */
+const char *options_connection(void);
+
 /* entry.c. Sets the entries, and the credentials and TLS that a URL implies. hosts is NULL and
  * port is 0 if the command line has none. */
 void entry_choose(struct options *o, const char *hosts, uint16_t port);
@@ -115,6 +119,7 @@ enum exit_status run_batches(const struct options *o);
 enum exit_status run_forget(const struct options *o);
 enum exit_status run_pause(const struct options *o);
 enum exit_status run_resume(const struct options *o);
+enum exit_status run_publish(const struct options *o);
 enum exit_status run_ask(const struct options *o);
 enum exit_status run_answer(const struct options *o);
 

@@ -235,7 +235,6 @@ struct session {
     size_t queue_bytes, executing_bytes; /* the latter counts until the last command has begun */
     struct listening listening;
     struct place place;
-    struct hs_linger_client linger;
     struct tracking tracking;
     struct hs_zone_memory zone_memory; /* of the service that this client follows */
     struct commands_request *request;  /* to hand to the owner at the end of this call */
@@ -272,7 +271,6 @@ struct call {
 
 /* Messages that go to the owner together, in one allocation of `size` bytes. */
 struct batch {
-    struct hs_linger_client linger; /* a copy, because the request can outlive its session */
     struct hs_receivers *receivers;
     uint8_t *bytes; /* channel, message, channel, message */
     size_t size, bytes_n, bytes_max;
@@ -353,6 +351,8 @@ bool commands_arg_slot(const struct hs_arg *a, uint16_t *slot);
 const char *commands_arg_text(const struct hs_arg *a, char *buf, size_t n);
 bool commands_arg_glob(const struct hs_arg *pattern, const char *text); /* any case */
 bool commands_glob(const struct hs_arg *pattern, const struct hs_arg *subject, bool any_case);
+/* Skips the pattern's element at *p. Returns its byte, or -1 for a wildcard or a class. */
+int commands_glob_literal(const char **p, const char *end);
 /* The index of the node of that id, or HS_TOPO_NONE. */
 uint16_t commands_arg_node(const struct hs_topo *t, const struct hs_arg *a);
 bool commands_arg_equal_secret(const struct hs_arg *a, const char *secret); /* constant time */

@@ -25,10 +25,20 @@ static void take_frames(struct hs_reactor *r)
     }
 }
 
-static void set_phase(struct hs_reactor *r, enum phase phase)
+static void take_reply(struct hs_reactor *r, const struct hs_out_reply *reply)
 {
-    r->phase = phase;
-    r->phase_ms = r->now_ms;
+    client_memory_request(r, reply->request, false);
+    coalescing_count(r, reply->request, false);
+    client_reply(r, reply);
+}
+
+static void take_copy(struct hs_reactor *r, const struct hs_out_copy *copy)
+{
+    memcpy(copy->chunk->bytes + copy->chunk_off, (const uint8_t *)copy->frame + copy->frame_off,
+           copy->len);
+    r->frames_out--;
+    recv_frame_done(r, copy->frame);
+    to_owner_chunk(r, copy->chunk, NULL, true);
 }
 
 static void take_entry(struct hs_reactor *r, const struct hs_out *out)
@@ -37,40 +47,34 @@ static void take_entry(struct hs_reactor *r, const struct hs_out *out)
 
     switch ((enum hs_out_kind)out->kind) {
     case HS_OUT_SEND:
-        send_queue_entry(r, out);
+        send_queue_entry(r, &out->send);
         break;
     case HS_OUT_CLOSE:
-        c = conn_find(r, out->conn);
+        c = conn_find(r, out->close.conn);
         if (c != NULL)
             conn_close(r, c, ECONNABORTED);
         break;
     case HS_OUT_DIAL:
-        dial_start(r, out);
+        dial_start(r, &out->dial);
         break;
     case HS_OUT_REPLY:
-        client_memory_request(r, out->ptr, false);
-        linger_count(r, out->ptr, false);
-        client_reply(r, out);
+        take_reply(r, &out->reply);
         break;
     case HS_OUT_ADOPT:
-        accept_adopt(r, (int)out->len, (enum hs_listen)out->dial);
+        accept_adopt(r, out->adopt.fd, out->adopt.listener);
         break;
     case HS_OUT_DELIVER:
-        deliveries_add(r, out);
+        deliveries_add(r, &out->deliver);
         break;
     case HS_OUT_COPY:
-        memcpy(out->chunk->bytes + out->off, (const uint8_t *)out->tag + out->dial, out->len);
-        r->frames_out--;
-        recv_frame_done(r, out->tag);
-        to_owner_chunk(r, out->chunk, NULL, true);
+        take_copy(r, &out->copy);
         break;
     case HS_OUT_CHANGED:
         if (r->net->ops.changed != NULL)
             r->net->ops.changed(r->net->ops.ctx, r->ix);
         break;
     case HS_OUT_STOP:
-        if (r->phase == RUNNING)
-            set_phase(r, STOPPING);
+        phase_order(r, PHASE_FLUSHING);
         break;
     }
 }
@@ -81,7 +85,7 @@ static void take_out(struct hs_reactor *r)
     uint64_t pubsub = 0;
 
     for (int n = OUT_PER_TURN; n > 0 && hs_out_ring_pop(&r->out, &out); n--) {
-        pubsub += out.kind == HS_OUT_SEND && !out.control ? out.len : 0;
+        pubsub += hs_out_is_pubsub(&out) ? out.send.len : 0;
         take_entry(r, &out);
     }
     if (pubsub > 0)
@@ -93,10 +97,10 @@ static void take_out(struct hs_reactor *r)
 
 static void deliver(struct hs_reactor *r)
 {
-    struct hs_out reply = deliveries_run(r);
+    struct hs_out_reply reply = deliveries_run(r);
 
-    if (reply.ptr != NULL)
-        take_entry(r, &reply);
+    if (reply.request != NULL)
+        take_reply(r, &reply);
 }
 
 /* Waking the owner thread costs as much as processing many heartbeats. While heartbeats keep
@@ -122,33 +126,6 @@ static void wake_owner(struct hs_reactor *r)
     r->unannounced_n = 0;
 }
 
-static void for_each_conn(struct hs_reactor *r, void (*f)(struct hs_reactor *, struct conn *))
-{
-    for (uint32_t i = 0; i < r->net->conf.conns_max && r->conns_n > 0; i++)
-        if (r->conns[i].kind != CONN_FREE)
-            f(r, &r->conns[i]);
-}
-
-static void end_when_sent(struct hs_reactor *r, struct conn *c)
-{
-    if (c->life == LIFE_CLOSING)
-        return;
-    if (c->kind == CONN_DIALING) {
-        conn_close(r, c, ECONNABORTED);
-        return;
-    }
-    if (conn_has_session(c))
-        client_socket_hand_over(r, c);
-    c->ending = true;
-    conn_want_flush(r, c);
-}
-
-/* A client gets an orderly close, because a reset would also drop the output in the kernel. */
-static void end_now(struct hs_reactor *r, struct conn *c)
-{
-    conn_close(r, c, conn_has_session(c) ? 0 : ECONNABORTED);
-}
-
 /* Frees a connection after the I/O back end has closed, when no completion can arrive. */
 static void abandon(struct hs_reactor *r, struct conn *c)
 {
@@ -159,32 +136,6 @@ static void abandon(struct hs_reactor *r, struct conn *c)
     } else {
         conn_close(r, c, ECONNABORTED);
     }
-}
-
-/* A queued client waits for this reactor, which can need seconds to fill all sockets. */
-static bool is_flush_over(const struct hs_reactor *r)
-{
-    return r->now_ms - r->phase_ms >= (conn_queued_clients(r) > 0 ? STOP_BUSY_MS : STOP_FLUSH_MS);
-}
-
-/* Advances the shutdown. Returns true when the loop may exit. */
-static bool stop_progress(struct hs_reactor *r)
-{
-    if (r->phase == STOPPING) {
-        for_each_conn(r, end_when_sent);
-        set_phase(r, FLUSHING);
-    }
-    if (r->phase == FLUSHING && is_flush_over(r)) {
-        uint32_t behind_n = r->stalled.n + conn_queued_clients(r);
-        if (behind_n > 0)
-            hs_log(HS_LOG_WARNING,
-                   "%u client(s) lose output at this stop: the kernel's buffers did not take their "
-                   "backlog in time.",
-                   (unsigned)behind_n);
-        for_each_conn(r, end_now);
-        set_phase(r, CLOSING);
-    }
-    return r->conns_n == 0 || (r->phase == CLOSING && r->now_ms - r->phase_ms >= STOP_CLOSE_MS);
 }
 
 static void earlier(struct hs_reactor *r, const struct list *l, int64_t after_ms, int64_t *wait_ms)
@@ -220,11 +171,11 @@ static int64_t idle_ms(struct hs_reactor *r)
     int64_t client_ms = (int64_t)NET_TUNE(r, client_timeout_s) * 1000;
     int64_t wait_ms = rest_ms(r);
 
-    if (waits_for_frames(r) || r->pending_n + r->requesting.n > 0 || r->phase != RUNNING ||
+    if (waits_for_frames(r) || r->pending_n + r->requesting.n > 0 || r->phase >= PHASE_FLUSHING ||
         deliveries_are_pending(r) || r->throttled.n > 0 || r->throttle.uploader != NULL)
         wait_ms = LOOK_AGAIN_MS;
-    if (r->is_lingering)
-        wait_ms = hs_min(wait_ms, r->linger_until_ms - r->now_ms);
+    if (r->is_coalescing)
+        wait_ms = hs_min(wait_ms, r->coalescing_until_ms - r->now_ms);
     if (r->stalled.n > 0)
         wait_ms = hs_min(wait_ms, slow_clients_interval_ms(r));
     earlier(r, &r->dialing, NET_TUNE(r, dial_timeout_ms), &wait_ms);
@@ -302,15 +253,13 @@ static bool work(struct hs_reactor *r)
     send_look(r);
     zone_links_review(r);
     client_expire(r);
-    dismissal_review(r);
     bus_shed(r);
     slow_clients_review(r);
     throttle_review(r);
-    client_sockets_review(r);
     if (r->net->ops.turn != NULL)
         r->net->ops.turn(r->net->ops.ctx, r->ix);
+    bool goes_on = phase_review(r);
     accept_arm_due(r);
-    bool over = r->phase != RUNNING && stop_progress(r);
     deliver(r);
     client_pass_requests(r);
     r->may_receive = recv_arm_due(r);
@@ -320,7 +269,7 @@ static bool work(struct hs_reactor *r)
     count_set(r->counts, COUNT_frame_bytes_now, r->slab.used);
     wake_owner(r);
     forget_unused(r);
-    return !over;
+    return goes_on;
 }
 
 int hs_net_await_open(struct hs_net *n)
@@ -354,7 +303,7 @@ void hs_reactor_finish(struct hs_net *n, uint32_t reactor)
     while (work(r))
         sleep_or_go_on(r, INT64_MAX);
     r->io->close(r);
-    for_each_conn(r, abandon);
+    conn_for_each(r, abandon);
     take_out(r);
     hs_wake_post(n->owner_wake);
 }

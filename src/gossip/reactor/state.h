@@ -15,8 +15,10 @@
 #include "buffers/slab.h"
 #include "bus/framer.h"
 #include "bus/zone_links.h"
+#include "clients/end_rules.h"
 #include "conn/address_limit.h"
 #include "conn/counters.h"
+#include "conn/life.h"
 #include "constants.h"
 
 #include "hearsay/handshake_order.h"
@@ -28,7 +30,14 @@
 #include <stdio.h>
 #include <sys/socket.h>
 
-enum phase { RUNNING, STOPPING, FLUSHING, CLOSING };
+/* A reactor only moves forward, and passes through every phase (phases.c). */
+enum phase {
+    PHASE_HOLDING, /* new clients wait in the kernel's queue */
+    PHASE_RUNNING,
+    PHASE_DISMISSING, /* no client is accepted, and idle clients are closed */
+    PHASE_FLUSHING,   /* the owner has stopped, and all connections drain */
+    PHASE_CLOSING,    /* the remaining output is dropped, and pending I/O completes */
+};
 
 enum conn_kind { CONN_FREE, CONN_DIALING, CONN_BUS, CONN_CLIENT };
 
@@ -39,13 +48,6 @@ enum setup_state {
     SETUP_CONNECTING, /* a connect is pending */
     SETUP_HANDSHAKE,  /* the TLS handshake is in progress */
     SETUP_ANNOUNCED,  /* the owner was sent HS_IN_UP; the final state of a link */
-};
-
-/* A connection only moves forward through these states, and may skip LIFE_DOOMED. */
-enum life_state {
-    LIFE_OPEN,
-    LIFE_DOOMED,  /* a client that the next flush closes, without sending its output */
-    LIFE_CLOSING, /* shut down; freed once no I/O is pending */
 };
 
 /* A receive's last completion returns the connection to RECV_IDLE. */
@@ -134,13 +136,10 @@ struct client {
     bool waiting;           /* a request is pending, so input is only buffered */
     bool amid;              /* a multi-part reply is incomplete */
     bool is_overtaken;      /* pushes no longer wait for the pending request */
-    bool is_gone; /* the connection is broken: its input still runs, and its output is dropped */
     bool has_published;
-    bool awaits_exit;     /* the client has asked the process to stop (close.c) */
-    uint8_t buffers;      /* enum socket_buffers */
-    uint32_t moved_bytes; /* recent traffic, up to the size of a fixed socket buffer */
-    bool is_rationed;     /* the pending receive has a small limit (read_throttle.c) */
-    uint8_t probe;        /* the byte in flight while the socket is full (client_output.c) */
+    bool awaits_exit; /* the client has asked the process to stop */
+    bool is_rationed; /* the pending receive has a small limit (read_throttle.c) */
+    uint8_t probe;    /* the byte in flight while the socket is full (client_output.c) */
     int64_t push_soft_ms, reply_soft_ms; /* when each soft limit was exceeded, or 0 */
     struct hs_outbuf deferred;           /* pushes that wait for the end of a reply */
     void *session;
@@ -167,20 +166,6 @@ struct throttle {
     struct conn *uploader; /* the client that may finish its command, or NULL */
     size_t uploaded_n;     /* that client's bytes since moved_ms */
     int64_t moved_ms;
-};
-
-enum socket_buffers {
-    BUFFERS_LOCAL,   /* a client on this host: the kernel's send buffer, with few unsent bytes */
-    BUFFERS_NEAR,    /* a nearby client: always the small size */
-    BUFFERS_DISTANT, /* a distant client: the small size until the client is busy */
-    BUFFERS_GROWING, /* a distant client with large buffers */
-};
-
-/* This reactor's clients with BUFFERS_GROWING (client_socket.c). */
-struct growing {
-    uint32_t n;
-    int64_t reviewed_ms;
-    struct conn *conns[HS_DISTANT_CLIENTS_MAX];
 };
 
 /* The entries of the delivery log that the reactor has yet to deliver (deliveries.c). */
@@ -241,13 +226,13 @@ struct conn {
     uint8_t run;                 /* enum run_state */
     enum client_queue queue : 3; /* of a client that is on a LINK_FLUSH list */
     enum setup_state setup : 2;
-    enum life_state life : 2;
+    enum life_state life : 3;
+    enum end_cause end_cause : 5; /* of a client */
     enum recv_state recv : 2;
     enum recv_mode recv_mode : 2;
     enum poll_state poll : 2;
     bool hung_up : 1; /* io_epoll.c: epoll reported a hang-up or an error */
     bool sending : 1; /* a send is in flight */
-    bool ending : 1;  /* discard input, and close once all output is sent */
     bool outbound : 1;
     bool stuck : 1;      /* already counted in COUNT_parked; cleared by the next frame */
     bool eof : 1;        /* the peer has sent its last byte */
@@ -258,15 +243,17 @@ struct conn {
     bool behind : 1;     /* has a pub/sub backlog, counted in flow.behind (backpressure.c) */
     bool stuck_send : 1; /* backpressure.c: the send was stalled at the last check */
     bool catches_up : 1; /* backpressure.c: the queued pub/sub began with old runs */
-    bool crosses_zones : 1, has_bbr : 1;
+    bool has_tried_bbr : 1, has_bbr : 1;
     bool has_sole_copies : 1; /* zone_links.c: a reset could lose pub/sub that has no repair */
+    unsigned checked_s : 4;   /* zone_links.c: low bits of the time of the last check */
     uint32_t listed;          /* list membership: one bit per enum link_kind */
     hs_ix address;            /* index of the per-address counter, or HS_NIL */
-    int err;                  /* the errno passed to conn_close() */
+    int err;                  /* of a link: the errno passed to conn_close() */
     uint32_t dial;
     uint16_t input_head, input_tail, input_n; /* queue of unprocessed receive buffers */
-    uint32_t input_off;                       /* bytes consumed from the first queued buffer */
-    uint32_t frame_len;                       /* length of the previous frame */
+    uint16_t lost_n;    /* zone_links.c: low bits of the lost segments at checked_s */
+    uint32_t input_off; /* bytes consumed from the first queued buffer */
+    uint32_t frame_len; /* length of the previous frame */
     struct link link[LINKS_N];
     int64_t clock_ms; /* when the connection joined its LINK_CLOCK list */
     int64_t moved_ms; /* when the current send began or last made progress */
@@ -332,18 +319,17 @@ struct hs_reactor {
     };
     struct buf_group bufs[2]; /* [0] for links, [1] for clients */
     int64_t now_ms;
-    int64_t look_ms;     /* when send_look() is due */
-    int64_t progress_ms; /* when slow_frames_report() last ran */
-    struct growing growing;
+    int64_t look_ms;        /* when send_look() is due */
+    int64_t progress_ms;    /* when slow_frames_report() last ran */
     int64_t forgot_ms;      /* when unused memory was last released */
     bool wake_owner;        /* wake the owner at the end of this iteration */
     bool may_receive;       /* a receive could not be armed yet, so the reactor must not sleep */
     bool has_news;          /* this iteration passed a mesh update to the owner */
     uint32_t heartbeats_n;  /* heartbeats passed to the owner in this iteration */
     uint32_t unannounced_n; /* heartbeats passed since the owner was last woken */
-    bool is_dismissing;     /* dismissal.c has seen net->dismissing_n */
     enum phase phase;
-    int64_t phase_ms;                 /* when the phase began */
+    int64_t phase_ms; /* when the phase began */
+    int64_t flush_until_ms;
     int64_t accept_ms[LISTENERS_MAX]; /* end of the back-off after an accept error */
     bool accept_armed[LISTENERS_MAX];
     struct list rearm[2]; /* connections that need a new receive: [0] bus, [1] client */
@@ -363,7 +349,7 @@ struct hs_reactor {
     struct log_limit secure_limit, links_limit, clients_limit, dropped_limit;
     struct log_limit evicted_limit;
     int64_t unreported[MEMORY_USES]; /* changes that net->memory lacks */
-    int64_t linger_until_ms;
+    int64_t coalescing_until_ms;
     int32_t new_publishes_n; /* the change that net->publishes_n lacks */
     struct throttle throttle;
     struct deliveries deliveries;
@@ -377,8 +363,9 @@ struct hs_reactor {
     _Atomic uint32_t assigned_n;  /* its clients, including `arrivals` */
     _Atomic uint32_t offered_n;   /* links assigned since `out` was last empty */
     _Atomic int64_t worst_lag_ms; /* among its stalled clients */
+    _Atomic(enum phase) ordered_phase;
     atomic_int tid;
-    atomic_bool is_lingering; /* QUEUE_PUSHES waits (linger.c) */
+    atomic_bool is_coalescing; /* QUEUE_PUSHES waits (coalescing.c) */
     atomic_bool has_subscribers;
     atomic_bool waits; /* the reactor waits for the owner thread to return frames */
     struct hs_pubsub_flow flow;
@@ -406,10 +393,8 @@ struct hs_net {
     struct hs_wake *owner_wake;
     struct listener listeners[LISTENERS_MAX];
     uint32_t listeners_n;
-    atomic_bool defers_clients;          /* see hs_net_defer_clients() */
-    _Atomic uint32_t dismissing_n;       /* the first reactors; see hs_net_dismiss_clients() */
+    _Atomic int64_t deadline_ms;         /* see hs_net_limit_stop() */
     _Atomic int64_t strict_until_ms;     /* slow_clients.c */
-    _Atomic uint32_t growing_n;          /* clients with BUFFERS_GROWING */
     _Atomic int64_t handed_bytes;        /* see client_socket_hand_over() */
     _Atomic uint32_t clients_n;          /* total over all reactors */
     _Atomic int64_t memory[MEMORY_USES]; /* of the clients of all reactors */

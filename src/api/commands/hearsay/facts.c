@@ -26,6 +26,8 @@ static void add_process(struct hs_commands_health *h, const struct hs_published 
     f->expects_slots = c->guard != HS_GUARD_NO || is_sidecar;
     f->owes_list = (c->dns_port != 0 || own->topo->is_fleet) && h->cluster == own;
     f->other_port = hs_conf_port_unlike_seed(c);
+    f->ignored_join = c->ignored_join;
+    f->ignored_key = c->ignored_key;
     f->silent_ms = now_ms - own->published_ms;
     f->save_waits_ms = own->save_waits_ms != 0 ? now_ms - own->save_waits_ms : 0;
     f->save_file = c->cluster_config_file;
@@ -54,7 +56,8 @@ struct hs_commands_health *hs_commands_health_begin(const struct hs_commands *a,
         has_memory = sources[i](h, reader);
     add_process(h, own);
     h->facts.links = h->cluster == own ? conf->links : NULL;
-    has_memory = has_memory && conditions_gather(conf->watch, &h->facts);
+    has_memory = has_memory && conditions_gather(conf->watch, &h->facts) &&
+                 conditions_gather_trouble(conf->watch, &h->facts);
     hs_lock_take(a->join_lock);
     h->facts.join_error = memcpy(h->join_error, a->join_error, sizeof(h->join_error));
     h->facts.threads = a->threads;

@@ -11,6 +11,11 @@ bool client_open(struct hs_reactor *r, struct conn *c, enum hs_listen kind);
 void client_feed(struct hs_reactor *r, struct conn *c, const uint8_t *p, size_t n);
 void client_process_input(struct hs_reactor *r, struct conn *c);
 
+/* ---- client_end.c ---- */
+/* Applies a cause of the client's end. A cause whose row has LIFE_CLOSING may free c. */
+void client_end(struct hs_reactor *r, struct conn *c, enum end_cause cause);
+bool client_is_left_to_exit(const struct conn *c);
+
 /* ---- idle_clients.c ---- */
 void client_expire(struct hs_reactor *r);
 
@@ -47,11 +52,6 @@ void client_break(struct hs_reactor *r, struct conn *c);
 void client_closed(struct hs_reactor *r, struct conn *c);
 
 /* ---- client_socket.c ---- */
-void client_socket_open(struct hs_reactor *r, struct conn *c, bool is_local_tcp);
-void client_socket_count(struct hs_reactor *r, struct conn *c, uint32_t bytes);
-void client_socket_count_input(struct hs_reactor *r, struct conn *c, uint32_t bytes);
-void client_socket_release(struct hs_reactor *r, struct conn *c);
-void client_sockets_review(struct hs_reactor *r);
 /* Whether the socket has output that it would keep for minutes after a close. */
 bool client_socket_is_stalled(const struct conn *c);
 /* At a stop: makes room in the socket for the client's backlog, which then outlives the process. */
@@ -87,7 +87,6 @@ struct recv_plan throttle_plan(const struct hs_reactor *r, struct conn *c);
  * the soft limit was first exceeded. */
 bool client_is_slow(const struct hs_reactor *r, const struct client *cl,
                     const struct net_limit *limit, int64_t *since_ms, size_t more);
-void client_close_slow(struct hs_reactor *r, struct conn *c);
 /* While a client is stalled, call slow_clients_review() at least this often. */
 int64_t slow_clients_interval_ms(const struct hs_reactor *r);
 void slow_clients_review(struct hs_reactor *r);
@@ -97,20 +96,20 @@ void slow_clients_time_pause(struct hs_reactor *r);
 /* ---- dismissal.c ---- */
 /* Whether a stopping node closes this client now. */
 bool dismissal_is_due(const struct hs_reactor *r, const struct conn *c);
-void dismissal_review(struct hs_reactor *r);
+void dismissal_begin(struct hs_reactor *r);
 
-/* ---- linger.c ---- */
+/* ---- coalescing.c ---- */
 /* Call when deliveries have started to fill QUEUE_PUSHES. */
-void linger_begin(struct hs_reactor *r, uint32_t messages_n);
+void coalescing_begin(struct hs_reactor *r, uint32_t messages_n);
 /* Counts a request that goes to the owner (is_out) or returns. False if it is no PUBLISH. */
-bool linger_count(struct hs_reactor *r, void *request, bool is_out);
-void linger_review(struct hs_reactor *r);
+bool coalescing_count(struct hs_reactor *r, void *request, bool is_out);
+void coalescing_review(struct hs_reactor *r);
 
 /* ---- deliveries.c ---- */
-void deliveries_add(struct hs_reactor *r, const struct hs_out *out);
+void deliveries_add(struct hs_reactor *r, const struct hs_out_deliver *out);
 bool deliveries_may_run(const struct hs_reactor *r);
 bool deliveries_are_pending(const struct hs_reactor *r);
-/* Returns a delegated HS_OUT_REPLY that has become due. Otherwise `ptr` is NULL. */
-struct hs_out deliveries_run(struct hs_reactor *r);
+/* Returns a delegated HS_OUT_REPLY that has become due. Otherwise `request` is NULL. */
+struct hs_out_reply deliveries_run(struct hs_reactor *r);
 
 #endif

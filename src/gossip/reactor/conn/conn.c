@@ -89,6 +89,13 @@ void conn_give_back(struct hs_reactor *r, struct conn *c)
     r->free_places[r->free_n++] = c->ix;
 }
 
+void conn_for_each(struct hs_reactor *r, void (*f)(struct hs_reactor *, struct conn *))
+{
+    for (uint32_t i = 0; i < r->net->conf.conns_max && r->conns_n > 0; i++)
+        if (r->conns[i].kind != CONN_FREE)
+            f(r, &r->conns[i]);
+}
+
 static uint32_t link_places(const struct hs_reactor *r)
 {
     return r->net->conf.conns_max - r->net->conf.client_places;
@@ -182,14 +189,6 @@ void conn_set_setup(struct conn *c, enum setup_state from, enum setup_state to)
     HS_ASSERT(c->setup == from);
     HS_ASSERT((from == SETUP_NONE) != (to == SETUP_NONE));
     c->setup = to;
-}
-
-void conn_doom(struct hs_reactor *r, struct conn *c)
-{
-    HS_ASSERT(c->kind == CONN_CLIENT);
-    HS_ASSERT(c->life != LIFE_CLOSING);
-    c->life = LIFE_DOOMED;
-    conn_enqueue(r, c, QUEUE_CLOSES);
 }
 
 void conn_forget_io(struct conn *c)
