@@ -80,21 +80,14 @@ class Soak(JudgedCase):
                     yield 0.1
             client.call("CONFIG", "SET", "broadcast-linger", linger)
 
-    def rest(self, seconds):
+    def skip_an_hour(self):
         """Judges no answer, because no promise covers a stall of the whole fleet."""
-        for _ in lib.during(seconds, pause_s=1):
-            for machine in self.fleet.machines.values():
-                machine.accept_checks()
-
-    def skip_an_hour(self, streams):
-        """Nobody publishes in that hour, or a message would seem to be under way for all of it."""
-        streams.is_resting = True
-        self.rest(5)
         self.skipped_s += SKIP_S
         self.clock.tell(self.skipped_s)
         self.tell(f"all clocks skip {SKIP_S} s")
-        self.rest(10)
-        streams.is_resting = False
+        for _ in lib.during(RECOVERY_S, pause_s=1):
+            for machine in self.fleet.machines.values():
+                machine.accept_checks()
 
     def test_soak(self):
         print(f"seed {SEED}")
@@ -122,7 +115,7 @@ class Soak(JudgedCase):
         for _ in range(ROUNDS):
             self.play_round(groups, SECONDS / ROUNDS)
             self.check_recovery(streams)
-            self.skip_an_hour(streams)
+            self.skip_an_hour()
             rounds.append(self.check_recovery(streams))
         self.assertEqual([line for line in self.lines if "BROKEN" in line], [])
         for i in LASTING:

@@ -40,7 +40,6 @@ class Streams:
         self.report, self.ended = report, threading.Event()
         self.unconfirmed, self.newest, self.inboxes = set(), {}, {}
         self.numbers = collections.defaultdict(itertools.count)
-        self.is_resting = False  # nobody publishes meanwhile
         self.counts = collections.Counter()
         for machine, role in itertools.product(machines, (self.publish, self.follow, self.visit)):
             rng = random.Random(f"{seed} {machine.number} {role.__name__}")
@@ -68,7 +67,7 @@ class Streams:
         """A trickle, with bursts that are dense enough to share frames."""
         stream = f"{machine.number}.{machine.outages_n}"
         while not self.ended.wait(rng.expovariate(4)):
-            for _ in range(0 if self.is_resting else 300 if rng.random() < 0.005 else 1):
+            for _ in range(300 if rng.random() < 0.005 else 1):
                 message = stream, next(self.numbers[stream])
                 padding = "x" * (20_000 if rng.random() < 0.005 else 100)
                 self.unconfirmed.add(message)
