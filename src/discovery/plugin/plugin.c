@@ -43,20 +43,26 @@ static void begin_stop(struct hs_server *s)
         hs_checks_ignore_probes(discovery.checks);
 }
 
+/* The ports close before any wait for the disk. A hanging save can delay the exit without limit,
+ * and a client would wait at an open port instead of asking its next server. */
 static void stop(struct hs_server *s)
 {
     if (discovery.consul_thread.is_started) {
         hs_consul_stop(discovery.consul);
         hs_server_join_thread(&discovery.consul_thread);
     }
-    if (discovery.checks_thread.is_started) {
-        hs_checks_stop(discovery.checks, s->restarts);
-        hs_server_join_thread(&discovery.checks_thread);
-    }
+    if (discovery.consul != NULL)
+        hs_consul_close(discovery.consul);
     if (discovery.dns_threads_n > 0)
         hs_dns_stop(discovery.dns);
     for (uint32_t i = 0; i < discovery.dns_threads_n; i++)
         hs_server_join_thread(&discovery.dns_threads[i]);
+    if (discovery.dns != NULL)
+        hs_dns_close(discovery.dns);
+    if (discovery.checks_thread.is_started) {
+        hs_checks_stop(discovery.checks, s->restarts);
+        hs_server_join_thread(&discovery.checks_thread);
+    }
 }
 
 static void close_all(struct hs_server *s)
