@@ -42,23 +42,41 @@ static int write_again(const char *path)
     return err == -EEXIST ? 0 : err;
 }
 
+static const char *in_new_directory(const char *path, char full[2 * PATH_MAX])
+{
+    snprintf(full, 2 * (size_t)PATH_MAX, "%s/%s", base_kept_dir(), path);
+    return full;
+}
+
+/* Such files may be a backup that an operator is restoring, or the state of another node. */
+static bool has_state_files(const char *lock_path)
+{
+    char full[2 * PATH_MAX];
+    struct stat st;
+    for (const char *path = NULL; (path = base_kept_next(path)) != NULL;)
+        if (path[0] != '/' && lstat(in_new_directory(path, full), &st) == 0)
+            return true;
+    return lstat(in_new_directory(lock_path, full), &st) == 0 && st.st_size > 0;
+}
+
 /* Whether this process could keep its state in `dir`. The sandbox permits only the directory of the
- * start, and another node may have started in the new directory. */
+ * start, and another node may be starting in the new directory. */
 static int try_lock(const char *lock_path)
 {
-    char path[2 * PATH_MAX];
+    char full[2 * PATH_MAX];
     if (lock_path[0] == '/')
         return 0;
-    snprintf(path, sizeof(path), "%s/%s", base_kept_dir(), lock_path);
-    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, LOCK_MODE);
+    if (has_state_files(lock_path))
+        return -EEXIST;
+    int fd = open(in_new_directory(lock_path, full), O_RDWR | O_CREAT | O_CLOEXEC, LOCK_MODE);
     if (fd < 0)
         return -errno;
     int err = flock(fd, LOCK_EX | LOCK_NB) == 0 ? 0 : -errno;
     close(fd);
-    return err;
+    return err == -EWOULDBLOCK ? -EEXIST : err;
 }
 
-static int follow_directory(const char *lock_path, bool *has_moved)
+static int follow_directory(const char *lock_path)
 {
     struct stat here = {.st_mode = S_IRWXU}, there;
     bool is_here = stat(".", &here) == 0;
@@ -75,7 +93,6 @@ static int follow_directory(const char *lock_path, bool *has_moved)
         return err != 0 ? err : -errno;
     hs_log(HS_LOG_WARNING, "The directory '%s' was replaced. The state files are written again.",
            base_kept_dir());
-    *has_moved = true;
     return 0;
 }
 
@@ -92,14 +109,11 @@ static void set_loss(const char *loss)
 void hs_files_review(const char *lock_path)
 {
     char loss[HS_FILE_LOSS_LEN] = "";
-    bool has_moved = false;
-    int err = follow_directory(lock_path, &has_moved);
+    int err = follow_directory(lock_path);
     if (err != 0)
         snprintf(loss, sizeof(loss), "'%.120s' was deleted or replaced, and cannot be used: %s",
-                 base_kept_dir(), err == -EWOULDBLOCK ? "another node uses it" : strerror(-err));
+                 base_kept_dir(), err == -EEXIST ? "it has other state files" : strerror(-err));
     for (const char *path = NULL; (path = base_kept_next(path)) != NULL;) {
-        if (has_moved && path[0] != '/') /* a copy in the new directory may be outdated */
-            unlink(path);
         err = write_again(path);
         if (err != 0 && loss[0] == '\0')
             snprintf(loss, sizeof(loss), "'%.120s' was deleted, and cannot be written: %s", path,

@@ -129,6 +129,22 @@ class Files(ConsulCase):
         node.stop()
         self.has_lost_nothing(node)
 
+    def test_a_restored_directory_is_reported_and_left_alone(self):
+        parent = self.folder()
+        home = parent / "state"
+        home.mkdir()
+        node = self.registered("--sandbox", "no", "--dir", home)
+        backup = parent / "backup"
+        backup.mkdir()
+        files = {"nodes.conf": "the old members\n", "nodes.conf.services": "the old services\n"}
+        for name, text in files.items():
+            (backup / name).write_text(text)
+        home.rename(parent / "aside")
+        backup.rename(home)
+        self.wait(lambda: "files-lost" in status(node))
+        node.stop()
+        self.assertEqual({path.name: path.read_text() for path in home.iterdir()}, files)
+
     def test_a_directory_that_cannot_be_made_again_is_reported(self):
         home = self.folder() / "parent" / "state"
         home.mkdir(parents=True)
