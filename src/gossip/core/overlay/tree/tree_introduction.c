@@ -60,10 +60,16 @@ static void introduce_idle(struct hs_core *c, uint32_t peer)
 void tree_introduce(struct hs_core *c, uint32_t peer)
 {
     struct tree *t = c->mesh.tree;
+    struct stream *own = own_stream(t);
 
     for (struct stream *s = t->streams; s < t->streams + t->streams_n; s++)
         if (!is_idle(c, s) && (s->next > 0 || s->highest > 0))
             tree_owe_now(c, s, peer_bit(peer));
+    /* Only a peer's position opens the send window, and equal digests exchange no position. */
+    if (own != NULL && is_idle(c, own) && own->marks[0] > 0) {
+        own->asked |= peer_bit(peer);
+        tree_owe_now(c, own, peer_bit(peer));
+    }
     t->peers[peer].owes_digest = t->is_streaming;
     t->peers[peer].introduces_at = c->now.mono.ms + ANSWER_MS;
     t->unintroduced |= t->streams_n > 0 ? peer_bit(peer) : 0;

@@ -41,10 +41,14 @@ void tree_pace_advance(struct hs_core *c, struct stream *s)
     }
 }
 
-/* A peer that advances in other streams is busy, and has not stalled. */
+/* A peer that advances in other streams is busy, and has not stalled. That excuse has a limit, so
+ * that no peer holds a publisher for ever. */
 static int64_t ms_without_progress(const struct hs_core *c, const struct stream *s, uint32_t peer)
 {
-    return c->now.mono.ms - later(s->edges[peer].moved_at, c->mesh.tree->peers[peer].progress_at);
+    int64_t moved_at = s->edges[peer].moved_at;
+    int64_t busy_at = sooner(c->mesh.tree->peers[peer].progress_at, moved_at + PATIENCE_MS);
+
+    return c->now.mono.ms - later(moved_at, busy_at);
 }
 
 /* Whether the peer's report may be waiting behind its runs. A peer can also keep sending after it
