@@ -25,13 +25,6 @@ static void acknowledge(struct tree *t, uint32_t peer, uint32_t len)
         t->urgent |= peer_bit(peer);
 }
 
-/* Whether this node published the stream before a restart, and so has delivered it. A stream with
- * this node's ID may instead come from a clone. */
-static bool is_echo(const struct hs_core *c, const struct stream *s)
-{
-    return !core_may_have_clones(c) && s->key == tree_key_of(c, SELF);
-}
-
 /* Stores, forwards and delivers a batch that contains the next expected message. */
 static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *run,
                      const struct hs_event *ev, uint32_t peer)
@@ -43,7 +36,9 @@ static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *r
     /* If this node disables the sparse mesh, a version 1.3 publisher sends it a direct copy. */
     if (s->has_tickets) {
         tree_ticket_read(c, s, v);
-    } else if ((run->is_sole_copy || core_mesh_is_enabled(c)) && !is_echo(c, s)) {
+    } else if (tree_may_be_echo(c, s)) {
+        tree_stream_lose(c, s, core_may_have_clones(c) ? end - s->next : 0);
+    } else if (run->is_sole_copy || core_mesh_is_enabled(c)) {
         core_act(c, HS_ACT_DELIVER)->number = (int64_t)(s->next - run->first);
         c->received[HS_MSG_PUBLISH] += end - s->next;
         tree_ask_run(c, v, peer, true);

@@ -353,6 +353,7 @@ struct stream *tree_stream_find_exact(const struct tree *t, uint64_t key, uint64
 struct stream *tree_stream_add(struct hs_core *c, uint64_t key, uint64_t incarnation);
 void tree_stream_end(struct hs_core *c, struct stream *s);
 bool tree_report_missed(struct hs_core *c, struct stream *s);
+void tree_stream_lose(struct hs_core *c, struct stream *s, uint64_t messages_n);
 void tree_stream_skip(struct hs_core *c, struct stream *s, uint64_t position);
 void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position, uint32_t len);
 
@@ -442,6 +443,7 @@ int64_t tree_batch_due_at(const struct hs_core *c);
 /* tree_publish.c */
 void tree_publish_now(struct hs_core *c, const struct hs_publish *messages, uint32_t n,
                       struct hs_ask_mark ask);
+bool tree_may_be_echo(const struct hs_core *c, const struct stream *s);
 bool tree_own_heard(struct hs_core *c, const struct hs_announcement *a);
 void tree_publish_ticket(struct hs_core *c, uint64_t ticket);
 

@@ -19,6 +19,19 @@ static uint64_t next_incarnation(const struct hs_core *c, const struct source_st
     return (uint64_t)(later(later(c->now.wall.ms, 1), min) * tags + c->own.process % tags);
 }
 
+/* Whether this node may have published the stream before a restart, and so may have delivered it.
+ * A stream with this node's ID is a clone's only if it began after this process. The stream's age
+ * omits delays on the way, and the wall clock can step, so both must show that. */
+bool tree_may_be_echo(const struct hs_core *c, const struct stream *s)
+{
+    int64_t started_wall_ms = c->now.wall.ms - (c->now.mono.ms - c->state.started_at);
+
+    if (s->key != tree_key_of(c, SELF))
+        return false;
+    return !core_may_have_clones(c) || s->born_at <= c->state.started_at ||
+           (int64_t)(s->incarnation / PROCESS_TAGS) <= started_wall_ms;
+}
+
 /* Returns the stream for this node's next message, and starts a new stream if necessary. */
 static struct stream *open_source(struct hs_core *c, bool has_tickets)
 {

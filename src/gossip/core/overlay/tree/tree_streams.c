@@ -174,20 +174,25 @@ struct stream *tree_stream_start(struct hs_core *c, uint64_t key, uint64_t incar
     return tree_stream_add(c, key, incarnation);
 }
 
-/* Skips the missing messages before `position`. The next tick reports them as lost. */
+/* Counts messages that this node's subscribers will not get. The next tick reports them. */
+void tree_stream_lose(struct hs_core *c, struct stream *s, uint64_t messages_n)
+{
+    c->counters[COUNT_mesh_relays_dropped] += messages_n;
+    s->missed_n += messages_n;
+    tree_stream_list(c, s);
+    tree_schedule(c);
+}
+
+/* Skips the missing messages before `position`. */
 void tree_stream_skip(struct hs_core *c, struct stream *s, uint64_t position)
 {
     if (position <= s->next)
         return;
-    uint64_t missed_n = s->has_tickets ? 0 : position - s->next;
-
-    c->counters[COUNT_mesh_relays_dropped] += missed_n;
-    s->missed_n += missed_n;
+    tree_stream_lose(c, s, s->has_tickets ? 0 : position - s->next);
     s->oldest = s->next = position;
     s->ticket = 0;
     s->active_at = c->now.mono.ms;
     tree_owe(c, s, c->mesh.tree->open);
-    tree_schedule(c);
 }
 
 /* Reports the lost messages of `s`, or of all evicted streams if `s` is NULL. Returns false if this

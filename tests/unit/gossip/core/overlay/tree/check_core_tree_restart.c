@@ -131,6 +131,25 @@ START_TEST(clones_that_publish_in_the_same_millisecond_have_different_incarnatio
 }
 END_TEST
 
+static const struct {
+    int64_t by_age_ms, by_clock_ms; /* from the start of this process to that of the stream */
+    bool is_echo;
+} twins[] = {{0, 0, true}, {1, 0, true}, {0, 1, true}, {1, 1, false}};
+
+START_TEST(a_stream_with_the_own_id_is_a_clones_only_if_its_age_and_its_clock_agree)
+{
+    start_fleet_member(0);
+    struct stream twin = {.key = tree_key_of(s.core, SELF),
+                          .incarnation = (uint64_t)(s.now.wall.ms + twins[_i].by_clock_ms) << 16,
+                          .born_at = s.now.mono.ms + twins[_i].by_age_ms};
+
+    pass_calm_ms(100);
+    ck_assert_int_eq(tree_may_be_echo(s.core, &twin), twins[_i].is_echo);
+    twin.key++;
+    ck_assert(!tree_may_be_echo(s.core, &twin));
+}
+END_TEST
+
 START_TEST(a_node_that_gives_up_its_id_ends_both_of_its_streams)
 {
     start_with_peers(solo_topo(NODES), 1);
@@ -166,6 +185,8 @@ int main(void)
         tc, a_peer_that_is_ahead_of_the_own_stream_or_has_ended_it_causes_a_new_stream, 0, 2);
     tcase_add_loop_test(tc, the_ticket_stream_of_an_earlier_process_is_outbid, 0, 2);
     tcase_add_test(tc, clones_that_publish_in_the_same_millisecond_have_different_incarnations);
+    tcase_add_loop_test(
+        tc, a_stream_with_the_own_id_is_a_clones_only_if_its_age_and_its_clock_agree, 0, 4);
     tcase_add_test(tc, a_node_that_gives_up_its_id_ends_both_of_its_streams);
     tcase_add_loop_test(tc, a_lone_fleet_member_waits_for_a_reader_only_if_it_has_contacts, 0, 2);
     suite_add_tcase(suite, tc);
