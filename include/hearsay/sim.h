@@ -46,6 +46,7 @@ struct hs_sim_opts {
     uint32_t uplink_kb_s;     /* not 0: the bandwidth that a host's connections share for sending */
     uint32_t bottleneck_kb_s; /* not 0: the bandwidth from one zone into another */
     uint32_t queue_us;        /* the longest wait in the queue of that link */
+    uint32_t repair_mib;      /* a node's repair buffer; 0: 8 */
     uint32_t interval_ms;     /* gossip-interval; 0: as in hearsayd */
     int32_t linger_ms;        /* broadcast-linger; 0: as in hearsayd; negative: none */
     uint32_t handshake_us;    /* not 0: links use TLS, which costs each end this CPU time */

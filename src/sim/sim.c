@@ -50,7 +50,7 @@ static void choose(struct hs_sim *s, const struct hs_sim_opts *opts)
         (struct hs_core_opts){.nodes_max = s->n + s->n / 4 + SPARE_NODES, .connects_max = 256};
     s->core_opts.links_max = 4 * s->core_opts.nodes_max;
     s->core_opts.mesh_nodes = o->mesh_nodes != 0 ? o->mesh_nodes : HS_MESH_NODES;
-    s->core_opts.repair_mib = REPAIR_MIB;
+    s->core_opts.repair_mib = o->repair_mib != 0 ? o->repair_mib : REPAIR_MIB;
     s->core_opts.frozen_min = o->frozen_min;
     s->conf = (struct hs_core_conf){
         .reap_after_ms = o->reap_after_ms,

@@ -94,6 +94,8 @@ void pubsub_started(struct hs_sim *s, uint32_t i)
 {
     s->nodes[i].publisher.waiting_n = 0;
     s->nodes[i].publisher.stop_at = 0;
+    s->nodes[i].publisher.warnings_n = 0;
+    s->nodes[i].publisher.unnamed_n = 0;
     for (uint32_t from = 0; from < s->n; from++) {
         struct receipt *receipts = s->nodes[from].publisher.receipts;
         if (receipts != NULL)
@@ -202,33 +204,64 @@ void pubsub_missed(struct hs_sim *s, uint32_t i, const struct hs_action *note)
 {
     uint32_t from = ids_find(s, (const uint8_t *)note->id.hex);
 
-    if (from != HS_NIL && s->nodes[from].publisher.receipts != NULL)
+    s->nodes[i].publisher.warnings_n++;
+    if (note->id.hex[0] == '\0')
+        s->nodes[i].publisher.unnamed_n += (uint64_t)note->number;
+    else if (from != HS_NIL && s->nodes[from].publisher.receipts != NULL)
         s->nodes[from].publisher.receipts[i].accounted_n += (uint32_t)note->number;
 }
 
+/* The most reports of a loss that one process has made. */
+uint32_t pubsub_warnings_max(const struct hs_sim *s)
+{
+    uint32_t max = 0;
+
+    for (uint32_t i = 0; i < s->n; i++)
+        max = (uint32_t)hs_max(max, s->nodes[i].publisher.warnings_n);
+    return max;
+}
+
+/* Reports without a publisher must cover exactly what the other reports leave open. A late member
+ * is owed the messages from its first delivery on, and may also report earlier messages. */
+static bool is_balanced(const struct hs_sim *s, uint32_t i, char *why, size_t n)
+{
+    uint64_t unnamed_n = s->nodes[i].publisher.unnamed_n, least_n = 0, most_n = 0;
+
+    for (uint32_t from = 0; from < s->n; from++) {
+        const struct publisher *p = &s->nodes[from].publisher;
+        if (p->receipts == NULL)
+            continue;
+        const struct receipt *r = &p->receipts[i];
+        uint32_t owed_n = !r->is_late ? p->last : r->first == 0 ? 0 : p->last - r->first + 1;
+
+        least_n += from != i && owed_n > r->accounted_n ? owed_n - r->accounted_n : 0;
+        if (least_n > unnamed_n || r->accounted_n > p->last) {
+            snprintf(why, n, "node %u accounts for %u of the %u messages of node %u", i,
+                     r->accounted_n, owed_n, from);
+            return false;
+        }
+        most_n += from != i || r->is_late ? p->last - r->accounted_n : 0;
+    }
+    snprintf(why, n, "node %u reports %llu messages without a publisher, and lacks at most %llu", i,
+             (unsigned long long)unnamed_n, (unsigned long long)most_n);
+    return unnamed_n <= most_n;
+}
+
 /* Do the delivered and the reported messages add up to the published ones, for every publisher and
- * running receiver? A late member is owed the messages from its first delivery on. */
+ * running receiver? */
 bool pubsub_balanced(const struct hs_sim *s, const uint8_t *receivers, char *why, size_t n)
 {
     bool any = false;
 
-    for (uint32_t from = 0; from < s->n; from++) {
-        const struct publisher *p = &s->nodes[from].publisher;
+    for (uint32_t i = 0; i < s->n; i++) {
+        const struct publisher *p = &s->nodes[i].publisher;
         if (p->waiting_n > 0) {
-            snprintf(why, n, "%u messages of node %u still wait", p->waiting_n, from);
+            snprintf(why, n, "%u messages of node %u still wait", p->waiting_n, i);
             return false;
         }
-        for (uint32_t i = 0; p->receipts != NULL && i < s->n; i++) {
-            const struct receipt *r = &p->receipts[i];
-            uint32_t owed_n = !r->is_late ? p->last : r->first == 0 ? 0 : p->last - r->first + 1;
-            any = true;
-            if (i != from && receivers[i] != 0 && s->nodes[i].running &&
-                (r->accounted_n < owed_n || r->accounted_n > p->last)) {
-                snprintf(why, n, "node %u accounts for %u of the %u messages of node %u", i,
-                         r->accounted_n, owed_n, from);
-                return false;
-            }
-        }
+        any = any || p->receipts != NULL;
+        if (receivers[i] != 0 && s->nodes[i].running && !is_balanced(s, i, why, n))
+            return false;
     }
     snprintf(why, n, "nothing was published");
     return any;

@@ -25,6 +25,8 @@ struct publisher {
     int64_t aging_at;     /* when the present period began */
     uint32_t waiting_n;   /* messages of a burst that wait for the cluster */
     int64_t stop_at;      /* when a clean stop gives up its flush; 0 while the node does not stop */
+    uint32_t warnings_n;  /* reports of a loss by this node's process, as a receiver */
+    uint64_t unnamed_n;   /* lost messages in those reports that name no publisher */
     struct hs_linger_client client;
     struct receipt *receipts; /* by receiver; NULL until the first message */
 };
@@ -34,6 +36,7 @@ enum { SMALL_LEN = 8, FLOOD_LEN = 16 * 1024, BURST_LEN = 200 * 1000 };
 /* The next message of node i, valid until the next call. */
 struct hs_publish pubsub_next(struct hs_sim *s, uint32_t i, uint32_t len);
 void pubsub_missed(struct hs_sim *s, uint32_t i, const struct hs_action *note);
+uint32_t pubsub_warnings_max(const struct hs_sim *s);
 bool pubsub_balanced(const struct hs_sim *s, const uint8_t *receivers, char *why, size_t n);
 void pubsub_delivered(struct hs_sim *s, uint32_t i, const struct hs_event *ev, uint32_t skipped_n);
 void pubsub_started(struct hs_sim *s, uint32_t i);
@@ -46,6 +49,7 @@ bool pubsub_published(const struct hs_sim *s, const uint8_t *publishers, int64_t
 
 /* publishers.c */
 struct words;
+bool publishers_is_statement(const char *verb);
 bool publishers_apply(struct hs_sim *s, const struct words *w, uint8_t *set);
 void publishers_stop(struct hs_sim *s, uint32_t i);
 void publishers_resume(struct hs_sim *s, uint32_t i);

@@ -4,6 +4,7 @@
  * that the publishers can reach must have every message.
  */
 #include "random_asks.h"
+#include "random_publishers.h"
 #include "random_zones.h"
 
 enum {
@@ -16,9 +17,11 @@ enum {
     REPAIRED_TIMEOUTS = 2,
 };
 
-/* The upper parts of this range of seeds are about full links and about asks, in a fleet. */
+/* The upper parts of this range of seeds are about full links, asks and many publishers, in a
+ * fleet. */
 static const uint64_t ZONES_FROM = 14000000000000000;
 static const uint64_t ASKS_FROM = 15000000000000000;
+static const uint64_t PUBLISHERS_FROM = 18000000000000000;
 
 /* Does the fault to the nodes from `first` on. Returns how many of the nodes stay reachable. */
 static uint32_t fault(struct writer *w, uint32_t first)
@@ -81,7 +84,9 @@ static void put_scenario(struct writer *w, uint64_t seed)
 
 void random_broadcast_scenario(struct writer *w, uint64_t seed)
 {
-    if (seed >= ASKS_FROM)
+    if (seed >= PUBLISHERS_FROM)
+        random_publishers_scenario(w, seed);
+    else if (seed >= ASKS_FROM)
         random_asks_scenario(w, seed);
     else if (seed >= ZONES_FROM)
         random_zones_scenario(w, seed);

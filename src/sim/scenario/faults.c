@@ -163,10 +163,9 @@ static void heal_all(struct hs_sim *s)
 /* May this statement break a link, and so lose a PUBLISH? */
 static bool is_fault(const char *verb)
 {
-    return !is(verb, "publish") && !is(verb, "flood") && !is(verb, "burst") &&
-           !is(verb, "command") && !is(verb, "try") && !is(verb, "reshard") &&
-           !is(verb, "starve") && !is(verb, "write") && !is(verb, "empty") &&
-           !asking_is_statement(verb);
+    return !publishers_is_statement(verb) && !is(verb, "command") && !is(verb, "try") &&
+           !is(verb, "reshard") && !is(verb, "starve") && !is(verb, "write") &&
+           !is(verb, "empty") && !asking_is_statement(verb);
 }
 
 bool faults_apply(struct hs_sim *s, struct words *w)
@@ -186,7 +185,7 @@ bool faults_apply(struct hs_sim *s, struct words *w)
     if ((is_fault(verb) || is(verb, "starve")) && !is(verb, "upgrade") &&
         !instances_is_statement(verb) && !is(verb, "blame") && !is(verb, "measure"))
         upgrades_troubled(s);
-    if (is(verb, "publish") || is(verb, "flood") || is(verb, "burst")) {
+    if (publishers_is_statement(verb)) {
         known = publishers_apply(s, w, set);
     } else if (asking_is_statement(verb)) {
         known = asking_apply(s, w, set);

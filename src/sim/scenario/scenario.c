@@ -94,6 +94,10 @@ static bool network_option(const struct words *w, struct hs_sim_opts *o, const c
         *good = words_time(value, &n) && n <= 100 * MS;
         *wanted = "the broadcast-linger, 0ms to 100ms";
         o->linger_ms = n >= MS ? (int32_t)(n / MS) : -1;
+    } else if (is(name, "buffer")) {
+        *good = words_number(value, &n) && n >= 2 && n <= HS_REPAIR_MIB && (n & (n - 1)) == 0;
+        *wanted = "the repair buffer in MiB: 2, 4, 8, 16 or 32";
+        o->repair_mib = (uint32_t)n;
     } else if (is(name, "uplink")) {
         *good = paths_amount("clog", value, &kind, &n) && n <= UINT32_MAX;
         *wanted = "a host's bandwidth, such as 125000KB/s";

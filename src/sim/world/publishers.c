@@ -47,7 +47,13 @@ void publishers_stop(struct hs_sim *s, uint32_t i)
     publishers_resume(s, i);
 }
 
-/* "publish|flood|burst COUNT from SET". A flood drops what backpressure holds; a burst waits. */
+bool publishers_is_statement(const char *verb)
+{
+    return is(verb, "publish") || is(verb, "trickle") || is(verb, "flood") || is(verb, "burst");
+}
+
+/* "publish|trickle|flood|burst COUNT from SET". A trickle and a flood drop what backpressure holds,
+ * and a burst waits. */
 bool publishers_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
 {
     int64_t count;
@@ -62,6 +68,8 @@ bool publishers_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
                 s->nodes[i].publisher.waiting_n++;
             else if (is(w->w[0], "flood"))
                 offer(s, i, FLOOD_LEN);
+            else if (is(w->w[0], "trickle"))
+                offer(s, i, SMALL_LEN);
             else
                 publish(s, i, SMALL_LEN);
         publishers_resume(s, i);
