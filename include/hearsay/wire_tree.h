@@ -15,6 +15,7 @@ enum {
     HS_OFF_TREE_FLAGS = 20,
     HS_TREE_HDR_LEN = 21,
     HS_TREE_LOWS = 4,
+    HS_TREE_DIGEST_PARTS = 64, /* a stream belongs to the part of its key modulo this number */
     HS_ANNOUNCEMENT_MAX = 77,
     HS_PATH_UNKNOWN = 0,
     HS_PATH_PUBLISHER = 1,
@@ -29,6 +30,7 @@ enum {
     HS_TREE_READS_PATHS = 16, /* the sender reads frames with HS_TREE_PATHS */
     HS_TREE_PATHS = 32,       /* announcements end with a path, or are short */
     HS_TREE_FULL = 64,        /* the sender has no room for the receiver, and ignores its frames */
+    HS_TREE_SUPPLIED = 128,   /* the sender hears of minor streams in its own zone */
 };
 
 /* The flags of an announcement. Only nodes with HS_ABLE_STREAMS understand values from 8 up. */
@@ -53,6 +55,8 @@ enum {
         HS_TREE_BRIEF | HS_TREE_RESEND, /* short: `key` is a hash of the idle streams */
     /* Short: a run is on its way into the receiver's zone. `next` numbers the notices. */
     HS_TREE_NOTICE = HS_TREE_BRIEF | HS_TREE_ENDED,
+    /* Short: `key` is the part of the digest that follows, for the bucket `next` of the streams. */
+    HS_TREE_DIGEST_PART = HS_TREE_DIGEST | HS_TREE_ENDED,
 };
 
 struct hs_run {

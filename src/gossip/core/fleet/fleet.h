@@ -170,8 +170,11 @@ struct search {
 /* The next member of this node's zone (zone_link.c). */
 struct zone_link {
     int64_t chosen_at;
-    uint16_t node; /* SELF for none */
-    bool is_large; /* the zone can spread a record by itself */
+    uint16_t node;        /* SELF for none */
+    bool is_large;        /* the zone can spread a record by itself */
+    uint16_t adjacent[4]; /* the trusted members next to this node on ring 0, and in its zone */
+    uint8_t unlinked_n;   /* beats in a row in which one of those members had no link */
+    bool has_gap;         /* such a link has been missing for a while, so a path is broken */
 };
 
 struct fleet {

@@ -9,6 +9,7 @@
 enum {
     SPARING_PEERS = 7, /* records would travel too slowly among smaller zones */
     WANTED_BEATS = 2,
+    GAP_BEATS = 3,     /* the link to a new adjacent member is up sooner */
     SETTLED_BEATS = 5, /* a new member has all its links by then */
 };
 
@@ -60,6 +61,41 @@ static uint64_t measure_arc(const struct hs_core *c, uint16_t gate)
     return second;
 }
 
+/* Keeps the nearest member ahead in pair[0], and the nearest member behind in pair[1]. */
+static void keep_adjacent(const struct hs_core *c, uint16_t pair[2], uint16_t ix)
+{
+    if (pair[0] == SELF || fleet_distance(c, ix, 0) < fleet_distance(c, pair[0], 0))
+        pair[0] = ix;
+    if (pair[1] == SELF || fleet_distance(c, ix, 0) > fleet_distance(c, pair[1], 0))
+        pair[1] = ix;
+}
+
+static void find_adjacent(struct hs_core *c)
+{
+    struct zone_link *z = &c->fleet.zone_link;
+
+    memset(z->adjacent, 0, sizeof(z->adjacent));
+    for (uint16_t i = 1; i < c->nodes_hi; i++) {
+        if (!fleet_is_trusted(c, i))
+            continue;
+        keep_adjacent(c, z->adjacent, i);
+        if (core_shares_zone(c, i))
+            keep_adjacent(c, z->adjacent + 2, i);
+    }
+}
+
+/* Gates and zone rings reach every member only if adjacent members have links. */
+static void review_gap(struct hs_core *c)
+{
+    struct zone_link *z = &c->fleet.zone_link;
+    bool is_linked = true;
+
+    for (size_t k = 0; k < sizeof(z->adjacent) / sizeof(z->adjacent[0]); k++)
+        is_linked &= z->adjacent[k] == SELF || core_neighbour_of(c, z->adjacent[k]) != NULL;
+    z->unlinked_n = is_linked ? 0 : (uint8_t)sooner(z->unlinked_n + 1, GAP_BEATS);
+    z->has_gap = z->unlinked_n == GAP_BEATS;
+}
+
 static void choose(struct hs_core *c)
 {
     struct zone_link *z = &c->fleet.zone_link;
@@ -69,6 +105,7 @@ static void choose(struct hs_core *c)
     z->chosen_at = c->now.mono.ms;
     z->node = find_successor(c);
     z->is_large = z->node != SELF && is_zone_large(c);
+    find_adjacent(c);
 }
 
 /* An arc is measured again only after a recent change of the table. */
@@ -104,6 +141,7 @@ void fleet_zone_link_beat(struct hs_core *c)
         choose(c);
     if (z->node != SELF && fleet_is_candidate(c, z->node))
         fleet_want(c, z->node, WANTED_BEATS * core_mesh_beat_ms(c));
+    review_gap(c);
     c->mesh.gate_arc = z->node != SELF ? renew_arc(c, SELF, c->mesh.gate_arc) : 0;
     for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++)
         fleet_zone_link_suppress(c, &c->mesh.neighbours[i]);

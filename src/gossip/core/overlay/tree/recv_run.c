@@ -11,7 +11,7 @@ void core_tree_receiving(struct hs_core *c, struct hs_link l)
 
     if (peer == NO_PEER || t->streams_n == 0)
         return;
-    t->peers[peer].received_at = c->now.mono.ms;
+    t->peers[peer].received_at = t->peers[peer].heard_at = c->now.mono.ms;
     edit_cold(c, link->node)->data_received[link->outbound] = c->now.mono.ms;
     t->peers[peer].owes_receiving = (t->modern & peer_bit(peer)) != 0;
     t->urgent |= peer_bit(peer);
@@ -32,7 +32,7 @@ static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *r
     const struct hs_view *v = ev->msg;
     uint64_t end = run->first + run->messages_n;
 
-    tree_report_missed(c, s); /* subscribers must hear of a gap before its end */
+    tree_report_gap(c, s);
     /* If this node disables the sparse mesh, a version 1.3 publisher sends it a direct copy. */
     if (s->has_tickets) {
         tree_ticket_read(c, s, v);
@@ -67,7 +67,7 @@ void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_event *ev
     if (peer == NO_PEER)
         return;
     acknowledge(t, peer, v->len);
-    t->peers[peer].received_at = c->now.mono.ms;
+    t->peers[peer].received_at = t->peers[peer].heard_at = c->now.mono.ms;
     hs_wire_run(v, &run);
     struct stream *s = tree_stream_find(t, run.key);
     uint64_t end = run.first + run.messages_n;

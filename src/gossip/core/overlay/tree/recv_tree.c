@@ -38,7 +38,7 @@ static struct stream *learn_stream(struct hs_core *c, struct stream *s, uint32_t
         bool is_idle = a->has_path && (a->flags & HS_TREE_IDLE) != 0;
 
         /* Without a reply, the peer offers the next message as it would to any node. */
-        tree_owe_now(c, s, t->open & ~(is_idle ? peer_bit(peer) : 0));
+        tree_owe_now(c, s, tree_listeners(c, s) & ~(is_idle ? peer_bit(peer) : 0));
     }
     return s;
 }
@@ -55,7 +55,7 @@ static void skip_unowed(struct hs_core *c, struct stream *s, const struct hs_ann
         note_skip(c, active_at);
     s->oldest = s->next = a->next;
     s->active_at = later(s->active_at, active_at);
-    tree_owe(c, s, c->mesh.tree->open);
+    tree_owe(c, s, tree_listeners(c, s));
 }
 
 /* Records that a stream has ended; `s` is NULL if unknown. Even streams older than this node are
@@ -164,6 +164,18 @@ static void read_role(struct hs_core *c, struct stream *s, uint32_t peer,
         tree_owe_now(c, s, bit);
 }
 
+/* A peer that becomes a listener by its first announcement has missed this node's role. */
+static void note_heard(struct hs_core *c, struct stream *s, uint32_t peer)
+{
+    if ((s->heard & peer_bit(peer)) != 0)
+        return;
+    uint32_t earlier = tree_listeners(c, s);
+
+    s->heard |= peer_bit(peer);
+    if (s->parent != NO_PEER && (tree_listeners(c, s) & ~earlier) != 0)
+        tree_owe_now(c, s, peer_bit(peer));
+}
+
 static void read_full(struct hs_core *c, uint32_t peer, const struct hs_announcement *a)
 {
     struct stream *s = announced_stream(c, peer, a);
@@ -176,7 +188,7 @@ static void read_full(struct hs_core *c, uint32_t peer, const struct hs_announce
     read_position(c, s, peer, a->next);
     if ((a->flags & HS_TREE_ASK) != 0)
         tree_owe_now(c, s, peer_bit(peer));
-    s->heard |= peer_bit(peer);
+    note_heard(c, s, peer);
     e->oldest = a->next - a->held_n;
     memcpy(e->lows, a->lows, sizeof(e->lows));
     e->key_sum = a->key_sum;
@@ -217,16 +229,22 @@ static void read_notice(struct hs_core *c, uint32_t peer, const struct hs_announ
         tree_notice_heard(c, s, a->next, peer);
 }
 
-static void read_announcement(struct hs_core *c, uint32_t peer, const struct hs_announcement *a)
+static void read_announcements(struct hs_core *c, uint32_t peer, const struct hs_view *v)
 {
-    if (!hs_announcement_is_short(a))
-        read_full(c, peer, a);
-    else if (a->flags == HS_TREE_BRIEF)
-        read_brief(c, peer, a);
-    else if (a->flags == HS_TREE_DIGEST)
-        tree_introduction_digest(c, peer, a->key);
-    else if (a->flags == HS_TREE_NOTICE)
-        read_notice(c, peer, a);
+    struct idle_digest digest = {0};
+    struct hs_announcement a;
+
+    for (uint32_t off = HS_TREE_HDR_LEN; hs_wire_announcement_next(v, &off, &a);)
+        if (!hs_announcement_is_short(&a))
+            read_full(c, peer, &a);
+        else if (a.flags == HS_TREE_BRIEF)
+            read_brief(c, peer, &a);
+        else if (a.flags == HS_TREE_DIGEST_PART && a.next < HS_TREE_DIGEST_PARTS)
+            digest.parts[a.next] = a.key;
+        else if (a.flags == HS_TREE_DIGEST)
+            tree_introduction_digest(c, peer, a.key, &digest);
+        else if (a.flags == HS_TREE_NOTICE)
+            read_notice(c, peer, &a);
 }
 
 static void read_flags(struct hs_core *c, uint32_t peer, uint8_t flags)
@@ -242,6 +260,7 @@ static void read_flags(struct hs_core *c, uint32_t peer, uint8_t flags)
         tree_peer_reset(c, peer);
     if ((flags & HS_TREE_RECEIVING) != 0)
         p->progress_at = p->moved_at = c->now.mono.ms;
+    tree_supply_read(c, peer, (flags & HS_TREE_SUPPLIED) != 0);
     tree_introduction_frame(c, peer);
 }
 
@@ -250,9 +269,8 @@ void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_event *e
     const struct hs_view *v = ev->msg;
     bool is_wanted = (v->frame[HS_OFF_TREE_FLAGS] & HS_TREE_WANTED) != 0;
     struct tree *t = c->mesh.tree;
-    uint32_t peer = tree_peer_of(t, sender), off = HS_TREE_HDR_LEN;
+    uint32_t peer = tree_peer_of(t, sender);
     uint32_t acknowledged = hs_get32(v->frame + HS_OFF_TREE_RECEIVED);
-    struct hs_announcement a;
 
     t->refusers &= ~peer_bit(peer);
     if ((v->frame[HS_OFF_TREE_FLAGS] & HS_TREE_FULL) != 0) {
@@ -270,6 +288,7 @@ void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_event *e
     struct tree_peer *p = &t->peers[peer];
 
     p->awaited_at = 0;
+    p->heard_at = c->now.mono.ms;
     p->chosen_on = ev->link;
     read_flags(c, peer, v->frame[HS_OFF_TREE_FLAGS]);
     p->in_flight -= acknowledged < p->in_flight ? acknowledged : p->in_flight;
@@ -277,8 +296,7 @@ void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_event *e
     p->moved_at = acknowledged > 0 ? c->now.mono.ms : p->moved_at;
     t->backlog |= peer_bit(peer);
     tree_buffer_expire(c);
-    while (hs_wire_announcement_next(v, &off, &a))
-        read_announcement(c, peer, &a);
+    read_announcements(c, peer, v);
     if (t->has_skipped)
         core_note(c, HS_NOTE_EARLIER_SKIPPED, HS_NIL, HS_NIL, 0);
     t->has_skipped = false;

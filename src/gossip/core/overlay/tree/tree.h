@@ -23,6 +23,7 @@ enum {
     RETENTION_MS = 60000,           /* an older message is no longer worth delivering */
     PATIENCE_MS = RETENTION_MS / 2, /* the longest wait for a parent that is slow but not lost */
     REPAIR_MS = 200,                /* repair timeout; far above a broadcast's normal latency */
+    ACTIVE_MS = 1000,               /* a stream is active for this long after a message */
     STANDBY_MS = 40, /* a standby's delay, after which a child usually has the message already */
     TREE_FRAME_BYTES = 16 * 1024, /* size limit of a tree frame: about 450 announcements */
     PATH_HOPS_MAX = 0xff,         /* the low bits of a path (tree_paths.c) */
@@ -66,13 +67,18 @@ struct stream {
     uint64_t reported[HS_TREE_LOWS]; /* subtree positions last reported to the parent */
     int64_t born_at, active_at;      /* monotonic ms of the first message and the last change */
     int64_t kept_until;              /* before this monotonic ms, evict only if the table is full */
-    uint64_t asked_for; /* 1 + the missing message that all peers were last asked for */
-    uint64_t missed_n;  /* lost messages that have not been reported yet */
-    uint64_t ticket;    /* publisher's queue number for a large send window, or 0 */
-    int64_t turn_at;    /* monotonic ms when the large window was granted or used, or 0 */
-    uint64_t notice;    /* number of the last notice that a run is entering the zone, or 0 */
-    int64_t noticed_at; /* monotonic ms */
+    uint64_t asked_for;     /* 1 + the missing message that all peers were last asked for */
+    uint64_t missed_n;      /* lost messages that have not been reported yet */
+    uint64_t ticket;        /* publisher's queue number for a large send window, or 0 */
+    int64_t turn_at;        /* monotonic ms when the large window was granted or used, or 0 */
+    uint64_t notice;        /* number of the last notice that a run is entering the zone, or 0 */
+    int64_t noticed_at;     /* monotonic ms */
+    uint64_t merged_in;     /* number of the shared report that has the last loss (tree_losses.c) */
+    uint64_t weightless_at; /* value of tree.runs_end at which the stream has no weight left */
+    int64_t counted_in;     /* activity.since of the last run */
     struct gap gap;
+    uint32_t owed;     /* peers for which an announcement is pending */
+    uint32_t queued;   /* peers whose queues hold this table entry; includes `owed` */
     uint32_t heard;    /* peers that have announced the stream */
     uint32_t attached; /* peers known to have a parent or to be the publisher */
     uint32_t children;
@@ -87,6 +93,7 @@ struct stream {
     uint32_t chain;             /* 1 + index of the next stream in the hash bucket */
     uint8_t parent, standby;
     bool is_listed;    /* the stream is in tree.listed */
+    bool was_heavy;    /* the stream was major at its last run (tree_activity.c) */
     bool is_repairing; /* the parent was late, so the peers may lack the next message too */
     bool asks_resend;  /* the next announcement asks the parent to retransmit */
     bool may_skip;     /* treat messages missing before the parent's next batch as lost */
@@ -118,6 +125,7 @@ struct tree_peer {
     int64_t progress_at;      /* monotonic ms when the peer last advanced in any stream */
     int64_t awaited_at;       /* monotonic ms since when a reply from the peer is due, or 0 */
     int64_t received_at;      /* monotonic ms when message data last came from the peer */
+    int64_t heard_at;         /* monotonic ms of the peer's last run or tree frame */
     uint64_t cursor;          /* next entry of tree.runs to consider sending to the peer */
     uint64_t waits_at;        /* value of tree.stored when in_flight reached ACK_BYTES */
     int64_t moved_at;         /* monotonic ms when in_flight last changed */
@@ -159,6 +167,37 @@ struct receivers {
     uint64_t version;    /* the core's version at the last count, plus 1 */
     int64_t valid_until; /* monotonic ms when a failed member stops counting */
     uint32_t gone_n;     /* overlay members that no longer count */
+};
+
+/* The streams with a run in the present period, and in the period before (tree_activity.c). */
+struct activity {
+    int64_t since; /* monotonic ms when the present period began */
+    uint32_t streams_n, earlier_n;
+};
+
+/* Which ends of the links between zones hear of minor streams in their zones (tree_sparing.c). */
+struct supply {
+    uint32_t claimed;       /* peers that get HS_TREE_SUPPLIED */
+    uint32_t told;          /* peers whose last frame from this node had HS_TREE_SUPPLIED */
+    uint32_t supplied;      /* peers whose last frame had HS_TREE_SUPPLIED */
+    uint32_t doubting;      /* peers that have withdrawn HS_TREE_SUPPLIED */
+    int64_t unlinked_until; /* monotonic ms until which a closed link within the zone counts */
+    int64_t doubts_until;   /* monotonic ms until which this node claims no supply */
+};
+
+/* The reports of lost messages (tree_losses.c). */
+struct losses {
+    uint64_t merged_n;   /* lost messages for the next shared report */
+    uint64_t reports_n;  /* shared reports so far */
+    int64_t due_at;      /* monotonic ms from which the next shared report may follow */
+    int64_t named_until; /* monotonic ms when named_n starts again */
+    uint32_t named_n;    /* reports with a publisher */
+};
+
+/* A digest of the idle streams (tree_introduction.c). The whole digest is the sum of the parts. */
+struct idle_digest {
+    uint64_t parts[HS_TREE_DIGEST_PARTS];
+    uint32_t streams_n;
 };
 
 enum turn_state { TURN_NONE, TURN_QUEUED, TURN_HELD, TURN_ENDING };
@@ -208,20 +247,23 @@ struct tree {
     struct source_stream sources[2]; /* [0] client messages, [1] send window requests */
     uint64_t published;              /* total bytes that this node has published */
     uint64_t published_at_mark[MARKS];
-    uint64_t confirmed;        /* some peer has this node's messages below this number */
-    uint64_t evicted_missed_n; /* unreported lost messages of evicted streams */
+    uint64_t confirmed;           /* some peer has this node's messages below this number */
+    uint64_t load_at_mark[MARKS]; /* the runs of all streams until then (tree_pace.c) */
     struct receivers receivers;
     struct straggler straggler;
     struct catch_up catch_up;
     uint32_t stalled;  /* peers that have stopped taking this node's messages */
     uint64_t stalls_n; /* how often a peer has entered `stalled` */
     struct window_turn window;
-    uint32_t active_n; /* streams with a message in the last second */
+    struct activity activity;
+    struct supply supply;
+    struct losses losses;
 
     struct linger linger;
     uint32_t batch_n, batch_bytes; /* of the messages that wait (tree_batch.c) */
 
     uint32_t streams_n, listed_n;
+    uint32_t queued_n[PEERS_MAX];
     uint32_t obsolete_ix;         /* where the search for an obsolete stream continues */
     uint64_t runs_from, runs_end; /* range of sequence numbers in use in `runs` */
     uint64_t stored;              /* total bytes ever added to the repair buffer */
@@ -232,7 +274,7 @@ struct tree {
     /* The fields below are set at start-up and survive a reset. */
     uint32_t blocks_max, streams_max;
     uint32_t *buckets; /* hash table of streams_max entries: stream index + 1 */
-    uint32_t *owes;    /* per stream: peers for which an announcement is pending */
+    uint16_t *queues;  /* streams_max places per peer: indexes of streams with announcements */
     uint32_t *listed;  /* indexes of the streams that may have work (tree_owed.c) */
     struct stream *streams;
     struct stored_run *runs; /* ring buffer, indexed by run_at() */
@@ -331,6 +373,11 @@ static inline struct stored_run *run_at(const struct tree *t, uint64_t seq)
     return &t->runs[seq & ((uint64_t)t->blocks_max * BLOCK_RUNS - 1)];
 }
 
+static inline uint16_t *queue_of(const struct tree *t, uint32_t peer)
+{
+    return t->queues + (size_t)peer * t->streams_max;
+}
+
 /* The stream of a stored batch; NULL if the stream has ended or its table entry was reused. */
 static inline struct stream *stream_of_run(const struct tree *t, uint64_t seq)
 {
@@ -352,10 +399,33 @@ struct stream *tree_stream_start(struct hs_core *c, uint64_t key, uint64_t incar
 struct stream *tree_stream_find_exact(const struct tree *t, uint64_t key, uint64_t incarnation);
 struct stream *tree_stream_add(struct hs_core *c, uint64_t key, uint64_t incarnation);
 void tree_stream_end(struct hs_core *c, struct stream *s);
-bool tree_report_missed(struct hs_core *c, struct stream *s);
-void tree_stream_lose(struct hs_core *c, struct stream *s, uint64_t messages_n);
+uint16_t tree_publisher_of(const struct hs_core *c, const struct stream *s);
 void tree_stream_skip(struct hs_core *c, struct stream *s, uint64_t position);
 void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position, uint32_t len);
+
+/* tree_losses.c */
+void tree_stream_lose(struct hs_core *c, struct stream *s, uint64_t messages_n);
+bool tree_report_missed(struct hs_core *c, struct stream *s);
+bool tree_report_merged(struct hs_core *c);
+void tree_report_gap(struct hs_core *c, struct stream *s);
+
+/* tree_activity.c */
+bool tree_is_major(const struct tree *t, const struct stream *s);
+void tree_activity_review(struct hs_core *c);
+void tree_activity_count(struct hs_core *c, struct stream *s);
+int64_t tree_active_n(const struct tree *t);
+
+/* tree_sparing.c */
+uint32_t tree_sparing_peers(const struct tree *t, const struct stream *s);
+bool tree_peer_is_suppressed(const struct hs_core *c, const struct stream *s, uint32_t peer);
+uint32_t tree_awaited_peers(const struct hs_core *c, const struct stream *s, uint32_t peers);
+uint32_t tree_heralded_peers(const struct hs_core *c, const struct stream *s);
+uint32_t tree_listeners(const struct hs_core *c, const struct stream *s);
+uint8_t tree_supply_flag(struct tree *t, uint32_t peer);
+void tree_supply_read(struct hs_core *c, uint32_t peer, bool is_supplied);
+void tree_supply_forget(struct hs_core *c, uint32_t peer);
+void tree_supply_unlinked(struct hs_core *c);
+void tree_supply_review(struct hs_core *c);
 
 /* tree_owed.c */
 void tree_schedule(struct hs_core *c);
@@ -365,8 +435,7 @@ void tree_owe(struct hs_core *c, struct stream *s, uint32_t peers);
 void tree_owe_soon(struct hs_core *c, struct stream *s, uint32_t peers);
 void tree_owe_now(struct hs_core *c, struct stream *s, uint32_t peers);
 void tree_owe_notice(struct hs_core *c, struct stream *s, uint32_t peers);
-bool tree_peer_is_suppressed(const struct hs_core *c, const struct stream *s, uint32_t peer);
-void tree_owe_position(struct hs_core *c, struct stream *s, uint32_t len);
+void tree_owe_position(struct hs_core *c, struct stream *s, uint32_t len, uint32_t listeners);
 int64_t tree_frames_at(const struct tree *t);
 void tree_frames_tick(struct hs_core *c);
 
@@ -374,10 +443,11 @@ void tree_frames_tick(struct hs_core *c);
 void tree_announce(struct hs_core *c, uint32_t peer);
 
 /* tree_introduction.c */
-uint64_t tree_idle_digest(struct hs_core *c);
+uint64_t tree_idle_digest(struct hs_core *c, struct idle_digest *digest);
 void tree_introduce(struct hs_core *c, uint32_t peer);
 void tree_introduction_frame(struct hs_core *c, uint32_t peer);
-void tree_introduction_digest(struct hs_core *c, uint32_t peer, uint64_t digest);
+void tree_introduction_digest(struct hs_core *c, uint32_t peer, uint64_t whole,
+                              const struct idle_digest *theirs);
 void tree_introduction_tick(struct hs_core *c);
 
 /* tree_paths.c */
@@ -386,6 +456,7 @@ void tree_peer_locate(struct hs_core *c, uint32_t peer);
 uint32_t tree_path_via(const struct hs_core *c, const struct stream *s, uint32_t peer);
 bool tree_path_improves(const struct hs_core *c, const struct stream *s, uint32_t peer);
 void tree_path_set(struct hs_core *c, struct stream *s, uint32_t path);
+bool tree_standby_is_due(const struct tree *t, const struct stream *s);
 void tree_standby_choose(struct hs_core *c, struct stream *s);
 
 /* tree_crossing.c */

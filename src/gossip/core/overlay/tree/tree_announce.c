@@ -58,8 +58,8 @@ static uint32_t put_short(uint8_t *dst, uint8_t flags, uint64_t key, uint64_t ne
         dst, &(struct hs_announcement){.flags = flags, .key = key, .next = next, .has_path = true});
 }
 
-/* A peer needs no position if it has the messages, is being sent them, or hears of them in its own
- * zone. */
+/* A peer needs no position if it has the messages, or is being sent them. A peer that hears of them
+ * in its own zone needs only a herald's position. */
 static bool needs_position(const struct hs_core *c, const struct stream *s, uint32_t peer)
 {
     const struct tree *t = c->mesh.tree;
@@ -69,7 +69,8 @@ static bool needs_position(const struct hs_core *c, const struct stream *s, uint
         return true;
     if (e->next >= s->next || ((s->children & peer_bit(peer)) != 0 && e->sent >= s->next))
         return false;
-    return !tree_peer_is_suppressed(c, s, peer);
+    return !tree_peer_is_suppressed(c, s, peer) ||
+           (tree_heralded_peers(c, s) & peer_bit(peer)) != 0;
 }
 
 static uint32_t put_stream(struct hs_core *c, struct stream *s, uint32_t peer, uint8_t *dst)
@@ -90,6 +91,19 @@ static uint32_t put_notice(struct hs_core *c, struct stream *s, uint32_t peer, u
     return is_owed ? put_short(dst, HS_TREE_NOTICE, s->key, s->notice) : 0;
 }
 
+/* The parts of the digest are sent only if they are much shorter than the announcements. */
+static uint32_t put_digest(struct hs_core *c, uint8_t *dst)
+{
+    struct idle_digest digest;
+    uint64_t whole = tree_idle_digest(c, &digest);
+    uint32_t parts_n = digest.streams_n >= 2 * HS_TREE_DIGEST_PARTS ? HS_TREE_DIGEST_PARTS : 0;
+    uint32_t len = 0;
+
+    for (uint32_t k = 0; k < parts_n; k++)
+        len += put_short(dst + len, HS_TREE_DIGEST_PART, digest.parts[k], k);
+    return len + put_short(dst + len, HS_TREE_DIGEST, whole, 0);
+}
+
 /* The items that are about no stream of this node. */
 static uint32_t put_link_items(struct hs_core *c, uint32_t peer, uint8_t *dst)
 {
@@ -99,7 +113,7 @@ static uint32_t put_link_items(struct hs_core *c, uint32_t peer, uint8_t *dst)
     if ((c->mesh.tree->reads_paths & peer_bit(peer)) == 0)
         return 0;
     if (p->owes_digest)
-        len += put_short(dst, HS_TREE_DIGEST, tree_idle_digest(c), 0);
+        len += put_digest(c, dst);
     if (p->unknown_key != 0)
         len += put_short(dst + len, HS_TREE_BRIEF, p->unknown_key, 0);
     p->owes_digest = false;
@@ -118,6 +132,7 @@ static void send_frame(struct hs_core *c, uint32_t peer, uint8_t *frame, uint32_
     flags |= p->owes_receiving ? HS_TREE_RECEIVING : 0;
     flags |= (t->modern & bit) != 0 ? HS_TREE_KEY_SUMS : 0;
     flags |= (t->reads_paths & bit) != 0 ? HS_TREE_PATHS : 0;
+    flags |= tree_supply_flag(t, peer);
     hs_wire_finish_tree(frame, acknowledged, flags, len);
     p->received -= acknowledged;
     p->owes_reset = p->owes_receiving = false;
@@ -136,20 +151,24 @@ void tree_announce(struct hs_core *c, uint32_t peer)
 {
     struct tree *t = c->mesh.tree;
     uint8_t *frame = c->out->bytes + c->out->bytes_n;
+    uint16_t *queue = queue_of(t, peer);
     uint32_t bit = peer_bit(peer), i = 0;
     uint32_t len = HS_TREE_HDR_LEN + put_link_items(c, peer, frame + HS_TREE_HDR_LEN);
 
-    for (; i < t->listed_n && len + 2 * HS_ANNOUNCEMENT_MAX <= TREE_FRAME_BYTES; i++) {
-        uint32_t place = t->listed[i];
-        if ((t->owes[place] & bit) == 0)
-            continue;
-        len += put_stream(c, &t->streams[place], peer, frame + len);
-        len += put_notice(c, &t->streams[place], peer, frame + len);
-        t->owes[place] &= ~bit;
+    for (; i < t->queued_n[peer] && len + 2 * HS_ANNOUNCEMENT_MAX <= TREE_FRAME_BYTES; i++) {
+        struct stream *s = &t->streams[queue[i]];
+        if ((s->owed & bit) != 0) {
+            len += put_stream(c, s, peer, frame + len);
+            len += put_notice(c, s, peer, frame + len);
+        }
+        s->owed &= ~bit;
+        s->queued &= ~bit;
     }
+    t->queued_n[peer] -= i;
+    memmove(queue, queue + i, t->queued_n[peer] * sizeof(*queue));
     if (len > HS_TREE_HDR_LEN || (t->urgent & bit) != 0)
         send_frame(c, peer, frame, len);
-    if (i == t->listed_n) {
+    if (t->queued_n[peer] == 0) {
         t->urgent &= ~bit;
         t->due &= ~bit;
         t->timed &= ~bit;

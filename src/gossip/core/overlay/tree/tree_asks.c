@@ -96,8 +96,8 @@ uint32_t hs_core_ask_children(const struct hs_core *c, const struct hs_ask_id *i
 
     if (s == NULL)
         return 0;
-    uint32_t peers =
-        c->now.mono.ms - s->born_at < BUILDING_MS ? ~(s->attached | c->mesh.tree->refusers) : 0;
+    bool is_building = c->now.mono.ms - s->born_at < BUILDING_MS;
+    uint32_t peers = is_building ? tree_awaited_peers(c, s, ~c->mesh.tree->refusers) : 0;
 
     for (uint32_t left = s->children; left != 0;) {
         uint32_t peer = peers_pop(&left);

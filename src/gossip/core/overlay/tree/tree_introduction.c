@@ -1,7 +1,8 @@
 /* tree_introduction.c - tells a new peer which streams exist.
  *
  * A peer that was cut off learns from this how many messages it has missed. Two peers usually agree
- * on the idle streams, so they first compare a digest of those.
+ * on the idle streams, so they first compare a digest of those. Among many publishers, some stream
+ * always differs, so a large digest comes in parts.
  */
 #include "tree.h"
 
@@ -20,40 +21,59 @@ static bool is_recent(const struct hs_core *c, const struct stream *s)
     return s->next > 0 && c->now.mono.ms - s->active_at < REMEMBER_MS;
 }
 
-static uint64_t visit(struct hs_core *c, struct stream *s, uint32_t peers)
+/* The streams whose parts have a bit in `parts` are announced to `peers`. */
+struct visitor {
+    struct idle_digest *digest;
+    uint64_t parts;
+    uint32_t peers;
+};
+
+_Static_assert(HS_TREE_DIGEST_PARTS == 64, "a set of parts has 64 bits");
+
+static void visit(struct hs_core *c, struct stream *s, struct visitor v)
 {
-    if ((peers & ~s->told) != 0)
-        tree_owe_now(c, s, peers);
-    return hs_wire_mix(hs_wire_mix(s->key, s->incarnation), 2 * s->next + s->has_ended);
+    uint64_t part = s->key % HS_TREE_DIGEST_PARTS;
+
+    if ((v.parts >> part & 1) != 0 && (v.peers & ~s->told) != 0)
+        tree_owe_now(c, s, v.peers);
+    v.digest->parts[part] +=
+        hs_wire_mix(hs_wire_mix(s->key, s->incarnation), 2 * s->next + s->has_ended);
+    v.digest->streams_n++;
 }
 
-/* Announces the idle streams to `peers`, and returns their digest. A stream counts if its publisher
- * is a member, or if it had a message recently. */
-static uint64_t visit_idle(struct hs_core *c, uint32_t peers)
+/* An idle stream counts if its publisher is a member, or if it had a message recently. */
+static void visit_idle(struct hs_core *c, struct visitor v)
 {
     const struct tree *t = c->mesh.tree;
-    uint64_t digest = 0;
 
+    *v.digest = (struct idle_digest){0};
     for (struct stream *s = t->streams; s < t->streams + t->streams_n; s++)
         if (is_idle(c, s) && is_recent(c, s))
-            digest += visit(c, s, peers);
+            visit(c, s, v);
     for (uint32_t i = 0; t->streams_n > 0 && i < c->members.n; i++) {
         struct stream *s = tree_stream_find(t, tree_key_of(c, c->members.nodes[i]));
         if (s != NULL && is_idle(c, s) && !is_recent(c, s))
-            digest += visit(c, s, peers);
+            visit(c, s, v);
     }
-    return digest;
 }
 
-uint64_t tree_idle_digest(struct hs_core *c)
+/* Fills `digest`, and returns the sum of its parts. */
+uint64_t tree_idle_digest(struct hs_core *c, struct idle_digest *digest)
 {
-    return visit_idle(c, 0);
+    uint64_t whole = 0;
+
+    visit_idle(c, (struct visitor){.digest = digest});
+    for (uint32_t k = 0; k < HS_TREE_DIGEST_PARTS; k++)
+        whole += digest->parts[k];
+    return whole;
 }
 
-static void introduce_idle(struct hs_core *c, uint32_t peer)
+static void introduce_idle(struct hs_core *c, uint32_t peer, uint64_t parts)
 {
+    struct idle_digest unused;
+
     c->mesh.tree->unintroduced &= ~peer_bit(peer);
-    visit_idle(c, peer_bit(peer));
+    visit_idle(c, (struct visitor){&unused, parts, peer_bit(peer)});
 }
 
 /* Call when the state of an open peer has been cleared. */
@@ -68,7 +88,7 @@ void tree_introduce(struct hs_core *c, uint32_t peer)
     t->peers[peer].introduces_at = c->now.mono.ms + ANSWER_MS;
     t->unintroduced |= t->streams_n > 0 ? peer_bit(peer) : 0;
     if ((t->modern & peer_bit(peer)) == 0)
-        introduce_idle(c, peer);
+        introduce_idle(c, peer, UINT64_MAX);
 }
 
 /* Call for each tree frame, before its announcements. */
@@ -79,14 +99,23 @@ void tree_introduction_frame(struct hs_core *c, uint32_t peer)
     if ((t->reads_paths & peer_bit(peer)) != 0)
         t->urgent |= t->peers[peer].owes_digest ? peer_bit(peer) : 0;
     else if ((t->unintroduced & peer_bit(peer)) != 0)
-        introduce_idle(c, peer);
+        introduce_idle(c, peer, UINT64_MAX);
 }
 
-void tree_introduction_digest(struct hs_core *c, uint32_t peer, uint64_t digest)
+/* `theirs` has the parts that preceded the whole digest in its frame. A part that the peer has not
+ * sent is 0, and so differs unless this node has no stream in that part. */
+void tree_introduction_digest(struct hs_core *c, uint32_t peer, uint64_t whole,
+                              const struct idle_digest *theirs)
 {
+    struct idle_digest own;
+    uint64_t parts = 0;
+
     c->mesh.tree->unintroduced &= ~peer_bit(peer);
-    if (digest != tree_idle_digest(c))
-        introduce_idle(c, peer);
+    if (whole == tree_idle_digest(c, &own))
+        return;
+    for (uint32_t k = 0; k < HS_TREE_DIGEST_PARTS; k++)
+        parts |= (uint64_t)(own.parts[k] != theirs->parts[k]) << k;
+    introduce_idle(c, peer, parts);
 }
 
 void tree_introduction_tick(struct hs_core *c)
@@ -94,6 +123,6 @@ void tree_introduction_tick(struct hs_core *c)
     for (uint32_t left = c->mesh.tree->unintroduced; left != 0;) {
         uint32_t peer = peers_pop(&left);
         if (c->now.mono.ms >= c->mesh.tree->peers[peer].introduces_at)
-            introduce_idle(c, peer);
+            introduce_idle(c, peer, UINT64_MAX);
     }
 }

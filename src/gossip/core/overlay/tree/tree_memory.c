@@ -18,7 +18,9 @@ size_t core_tree_size(const struct hs_core_opts *opts)
 {
     if (opts->repair_mib == 0 && opts->mesh_nodes == 0)
         return 0;
-    return sizeof(struct tree) + (size_t)STREAMS_PER_NODE * opts->nodes_max * 3 * sizeof(uint32_t) +
+    size_t index_bytes = 2 * sizeof(uint32_t) + PEERS_MAX * sizeof(uint16_t); /* per stream */
+
+    return sizeof(struct tree) + index_bytes * STREAMS_PER_NODE * opts->nodes_max +
            blocks_of(opts) * (BLOCK_RUNS * sizeof(struct stored_run) + BLOCK_BYTES) +
            (size_t)HS_LENT_BLOCKS_MAX * BLOCK_BYTES;
 }
@@ -41,9 +43,9 @@ struct tree *core_tree_init(void *mem, void *streams, const struct hs_core_opts 
     t->streams = streams;
     t->runs = (struct stored_run *)(t + 1);
     t->buckets = (uint32_t *)(t->runs + (size_t)t->blocks_max * BLOCK_RUNS);
-    t->owes = t->buckets + t->streams_max;
-    t->listed = t->owes + t->streams_max;
-    t->bytes = (uint8_t *)(t->listed + t->streams_max);
+    t->listed = t->buckets + t->streams_max;
+    t->queues = (uint16_t *)(t->listed + t->streams_max);
+    t->bytes = (uint8_t *)queue_of(t, PEERS_MAX);
     return t;
 }
 
@@ -68,13 +70,11 @@ static void check_stream(const struct tree *t, const struct stream *s)
     HS_ASSERT(!s->has_ended || (s->parent == NO_PEER && s->children == 0 && !is_own(t, s)));
     HS_ASSERT(s->oldest <= s->next);
     HS_ASSERT(s->oldest == s->next || s->runs_end > t->runs_from);
-    HS_ASSERT(((s->children | s->served | s->told | s->covered | t->owes[s - t->streams]) &
-               ~t->open) == 0);
-    HS_ASSERT((t->owes[s - t->streams] & ~t->owed) == 0);
+    HS_ASSERT(((s->children | s->served | s->told | s->covered | s->queued) & ~t->open) == 0);
+    HS_ASSERT((s->owed & ~(t->owed & s->queued)) == 0);
     HS_ASSERT(s->parent == NO_PEER || (t->open & peer_bit(s->parent)) != 0);
     HS_ASSERT(s->parent == NO_PEER || !is_own(t, s));
-    HS_ASSERT(s->is_listed || (t->owes[s - t->streams] == 0 && s->highest <= s->next &&
-                               s->missed_n == 0 && s->ticket == 0));
+    HS_ASSERT(s->is_listed || (s->highest <= s->next && s->missed_n == 0 && s->ticket == 0));
 }
 
 void core_tree_check(const struct hs_core *c)
@@ -91,11 +91,17 @@ void core_tree_check(const struct hs_core *c)
         const struct link *link = &c->links[p->link.ix];
         HS_ASSERT(link->up && link->gen == p->link.gen && link->node == p->node);
     }
-    uint32_t listed_n = 0;
+    HS_ASSERT(((t->supply.claimed | t->supply.supplied | t->supply.doubting) & ~t->open) == 0);
+    HS_ASSERT(t->owed == 0 || t->lazy_at != 0 || (t->owed & ~t->due) == 0);
+    uint32_t listed_n = 0, queued_n = 0;
 
     for (uint32_t i = 0; i < t->streams_n; i++) {
         check_stream(t, &t->streams[i]);
         listed_n += t->streams[i].is_listed;
+        queued_n += (uint32_t)__builtin_popcount(t->streams[i].queued);
     }
+    for (uint32_t peer = 0; peer < PEERS_MAX; peer++)
+        queued_n -= t->queued_n[peer];
+    HS_ASSERT(queued_n == 0);
     HS_ASSERT(listed_n == t->listed_n);
 }

@@ -1,7 +1,7 @@
 /* tree_owed.c - which announcements are pending, and when their frames are due.
  *
- * A frame carries all pending announcements of its peer, so the earliest deadline counts. The timer
- * and the frames visit only the listed streams. An idle stream is not listed.
+ * A frame carries all pending announcements of its peer, so the earliest deadline counts. A frame
+ * visits only the streams in its peer's queue. The timer visits only the listed streams.
  */
 #include "tree.h"
 
@@ -57,7 +57,12 @@ static uint32_t owe_lazily(struct hs_core *c, struct stream *s, uint32_t peers)
     struct tree *t = c->mesh.tree;
 
     peers &= tree_audience(t, s);
-    t->owes[s - t->streams] |= peers;
+    for (uint32_t left = peers & ~s->queued; left != 0;) {
+        uint32_t peer = peers_pop(&left);
+        queue_of(t, peer)[t->queued_n[peer]++] = (uint16_t)(s - t->streams);
+    }
+    s->queued |= peers;
+    s->owed |= peers;
     t->owed |= peers;
     tree_stream_list(c, s);
     return peers;
@@ -77,7 +82,7 @@ static void owe_within(struct hs_core *c, struct stream *s, uint32_t peers, int6
 
 static int64_t soon_ms(const struct tree *t)
 {
-    return STANDBY_MS * later(sooner(t->active_n, SOON_STREAMS_MAX), 1);
+    return STANDBY_MS * sooner(tree_active_n(t), SOON_STREAMS_MAX);
 }
 
 /* These three queue a full announcement of the stream for each of `peers`. */
@@ -105,19 +110,6 @@ void tree_owe_notice(struct hs_core *c, struct stream *s, uint32_t peers)
     c->mesh.tree->urgent |= owe_lazily(c, s, peers);
 }
 
-/* Whether the peer hears of the stream's messages in its own zone. */
-bool tree_peer_is_suppressed(const struct hs_core *c, const struct stream *s, uint32_t peer)
-{
-    const struct tree *t = c->mesh.tree;
-    uint32_t relatives = s->children | s->covered | peer_bit(s->parent);
-
-    if ((tree_on_demand_peers(t) & t->remote & ~relatives & peer_bit(peer)) == 0)
-        return false;
-    uint16_t place = c->mesh.entries[t->peers[peer].node].neighbour;
-
-    return place != 0 && core_is_suppressed(c, &c->mesh.neighbours[place - 1], tree_origin_of(s));
-}
-
 /* An announcement wakes more threads than a small run does, so the small runs of a steady stream
  * share an announcement. */
 static int64_t standby_ms(const struct hs_core *c, const struct stream *s, uint32_t len)
@@ -129,14 +121,16 @@ static int64_t standby_ms(const struct hs_core *c, const struct stream *s, uint3
 
 /* Queues the announcements of a new run of `len` bytes. Call before s->active_at is renewed. A
  * child must have this node's path before it gets the run. */
-void tree_owe_position(struct hs_core *c, struct stream *s, uint32_t len)
+void tree_owe_position(struct hs_core *c, struct stream *s, uint32_t len, uint32_t listeners)
 {
     struct tree *t = c->mesh.tree;
+    uint32_t heralded = tree_heralded_peers(c, s);
 
     tree_owe_now(c, s, s->children & t->reads_paths & ~s->told);
     owe_within(c, s, s->covered, standby_ms(c, s, len));
-    owe_within(c, s, ~tree_on_demand_peers(t), ROUTINE_MS);
-    owe_lazily(c, s, t->open);
+    owe_within(c, s, heralded, STANDBY_MS);
+    owe_within(c, s, listeners & ~tree_on_demand_peers(t), ROUTINE_MS);
+    owe_lazily(c, s, listeners);
     s->unannounced_bytes += len;
     if (s->unannounced_bytes < staggered(c, ANNOUNCED_BYTES))
         return;
@@ -146,15 +140,6 @@ void tree_owe_position(struct hs_core *c, struct stream *s, uint32_t len)
         s->stale |= tree_peer_is_suppressed(c, s, peer) ? 0 : peer_bit(peer);
     }
     owe_within(c, s, s->stale & t->open, ROUTINE_MS);
-}
-
-/* Announces the active streams to all peers, which may have lost both parent and standby. */
-void core_tree_announce_active(struct hs_core *c)
-{
-    struct tree *t = c->mesh.tree;
-
-    for (uint32_t i = 0; t != NULL && i < t->listed_n; i++)
-        tree_owe_now(c, &t->streams[t->listed[i]], t->open);
 }
 
 /* The earliest deadline of a frame, or NEVER. */

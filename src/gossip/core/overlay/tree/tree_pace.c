@@ -84,7 +84,7 @@ void tree_pace_lows(const struct hs_core *c, const struct stream *s, uint64_t lo
     const struct tree *t = c->mesh.tree;
     /* Also count peers without a parent: no subtree reports their progress yet, and they may soon
      * become children of this node. */
-    uint32_t left = s->children | (t->modern & ~s->attached);
+    uint32_t left = s->children | tree_awaited_peers(c, s, t->modern);
     bool is_rootless = s->children == 0 && is_own(t, s);
 
     left = is_rootless ? tree_audience(t, s) : left;
@@ -123,6 +123,22 @@ uint32_t hs_core_publish_window(const struct hs_core *c)
         WINDOW_MIN);
 }
 
+/* The runs of all streams that this node has stored, in bytes of the repair buffer. */
+static uint64_t load_of(const struct tree *t)
+{
+    return t->stored + t->runs_end * HS_RUN_COST;
+}
+
+/* Whether all publishers together have filled the windows' share of the buffer since checkpoint k.
+ * That matters only among so many members that the smallest windows exceed the share. */
+static bool is_crowded_out(const struct hs_core *c, uint32_t k)
+{
+    const struct tree *t = c->mesh.tree;
+    uint64_t share = (uint64_t)t->blocks_max * (BLOCK_BYTES / SHARES_PART);
+
+    return (uint64_t)c->members.n * WINDOW_MIN > share && load_of(t) - t->load_at_mark[k] >= share;
+}
+
 /* Accounts for a published batch of `len` bytes. True if the batch becomes a checkpoint. */
 bool tree_pace_published(struct hs_core *c, struct stream *s, uint32_t len)
 {
@@ -133,10 +149,13 @@ bool tree_pace_published(struct hs_core *c, struct stream *s, uint32_t len)
         t->published += len + HS_RUN_COST;
         uint64_t unmarked = t->published - t->published_at_mark[0];
         /* Always mark the first batch in a large window: its release needs a progress report. */
-        if (!begins_turn && unmarked + len / EARLY_PART < hs_core_publish_window(c) / MARKS)
+        if (!begins_turn && !is_crowded_out(c, 0) &&
+            unmarked + len / EARLY_PART < hs_core_publish_window(c) / MARKS)
             return false;
         memmove(t->published_at_mark + 1, t->published_at_mark, (MARKS - 1) * sizeof(t->published));
         t->published_at_mark[0] = t->published;
+        memmove(t->load_at_mark + 1, t->load_at_mark, (MARKS - 1) * sizeof(t->load_at_mark[0]));
+        t->load_at_mark[0] = load_of(t);
         t->window.needed_at = c->now.mono.ms;
     }
     tree_pace_mark(s);
@@ -207,7 +226,7 @@ static uint64_t bulk_of(const struct hs_core *c, const uint64_t lows[HS_TREE_LOW
 /* Time allowed for the slowest node to receive a quarter of every active publisher's window. */
 static int64_t straggler_ms(const struct hs_core *c)
 {
-    int64_t bytes = later(c->mesh.tree->active_n, 1) * hs_core_publish_window(c);
+    int64_t bytes = tree_active_n(c->mesh.tree) * hs_core_publish_window(c);
 
     return sooner(STRAGGLER_MS * bytes / WINDOW_MAX, STUCK_MS) + tree_slack_ms(c);
 }
@@ -218,7 +237,8 @@ static void count_stalls(struct hs_core *c, const struct stream *s)
     struct tree *t = c->mesh.tree;
     uint32_t stalled = 0;
 
-    uint32_t others = tree_on_demand_peers(t) & s->attached & ~s->children; /* they do not report */
+    uint32_t others = /* they do not report */
+        tree_on_demand_peers(t) & ~s->children & ~tree_awaited_peers(c, s, t->open);
 
     for (uint32_t left = tree_audience(t, s) & ~others; left != 0;) {
         uint32_t peer = peers_pop(&left);
@@ -283,7 +303,8 @@ bool hs_core_may_publish(const struct hs_core *c, uint32_t len)
         return false;
     if (t == NULL || own_stream(t) == NULL || tree_catch_up_allows(t, len))
         return true;
-    while (k > 0 && t->published - t->published_at_mark[k] + len > window)
+    while (k > 0 &&
+           (t->published - t->published_at_mark[k] + len > window || is_crowded_out(c, k - 1)))
         k--;
     return tree_pace_has_spread(c, own_stream(t), own_stream(t)->marks[k]);
 }

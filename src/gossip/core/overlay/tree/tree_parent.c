@@ -31,13 +31,27 @@ static uint32_t peers_ahead(const struct tree *t, const struct stream *s)
     return ahead;
 }
 
+/* Whether another node has announced a crossing, and has brought the missing messages into the zone
+ * while this entry's link was silent. */
+static bool is_entry_replaced(const struct hs_core *c, const struct stream *s, uint32_t ahead)
+{
+    const struct tree *t = c->mesh.tree;
+
+    return (ahead & ~t->remote & ~tree_descendants(t, s)) != 0 &&
+           s->noticed_at > later(s->active_at, s->gap.asked_at) &&
+           !tree_crossing_is_busy(c, s->parent);
+}
+
 /* Whether the missing messages have to come from another zone. An entry does not follow a peer that
  * is merely ahead: that peer may be getting the last runs of a crossing that it has given up. */
-static bool awaits_crossing(const struct tree *t, const struct stream *s)
+static bool awaits_crossing(const struct hs_core *c, const struct stream *s)
 {
+    const struct tree *t = c->mesh.tree;
     uint32_t ahead = (t->remote & t->open) != 0 ? peers_ahead(t, s) : 0;
 
-    return tree_is_remote(t, s->parent) || (ahead != 0 && (ahead & ~t->remote) == 0);
+    if (tree_is_remote(t, s->parent))
+        return !is_entry_replaced(c, s, ahead);
+    return ahead != 0 && (ahead & ~t->remote) == 0;
 }
 
 static void wait_for_highest(struct hs_core *c, struct stream *s)
@@ -68,7 +82,7 @@ static int64_t repair_at(const struct hs_core *c, const struct stream *s)
     const struct tree *t = c->mesh.tree;
     int64_t at = s->gap.since + ((int64_t)REPAIR_MS << (s->parent == NO_PEER ? 0 : s->gap.tries));
 
-    if (awaits_crossing(t, s))
+    if (awaits_crossing(c, s))
         at = tree_crossing_at(c, s);
     else if (is_parent_settled(c, s))
         at = sooner(at, later(s->gap.since, t->peers[s->parent].received_at + STANDBY_MS) +
@@ -88,9 +102,10 @@ static void await_repair(struct hs_core *c, struct stream *s)
 /* Makes `peer` the parent and requests the missing messages. `peer` may already be the parent. */
 static void ask(struct hs_core *c, struct stream *s, uint32_t peer, bool may_skip)
 {
-    /* If this node had no parent, tell all peers: they were slowing the publisher for it. */
-    tree_owe_now(c, s,
-                 s->parent == NO_PEER ? c->mesh.tree->open : peer_bit(peer) | peer_bit(s->parent));
+    /* If this node had no parent, tell all listeners: they were slowing the publisher for it. */
+    tree_owe_now(
+        c, s, peer_bit(peer) | (s->parent == NO_PEER ? tree_listeners(c, s) : peer_bit(s->parent)));
+    s->told = s->parent == NO_PEER ? 0 : s->told;
     s->parent = (uint8_t)peer;
     s->gap.asked_at = c->now.mono.ms;
     s->asks_resend = true;
@@ -104,9 +119,11 @@ static void ask(struct hs_core *c, struct stream *s, uint32_t peer, bool may_ski
 /* Detaches from a parent that has disconnected or no longer holds the next needed message. */
 void tree_parent_drop(struct hs_core *c, struct stream *s)
 {
+    /* An entry and its children take the next offer from any zone. */
+    tree_owe_now(c, s, tree_crosses_at_once(c, s) ? c->mesh.tree->open : tree_listeners(c, s));
+    s->told = 0;
     s->parent = NO_PEER;
     s->may_skip = false;
-    tree_owe_now(c, s, c->mesh.tree->open);
 }
 
 /* Handles a peer that may be ahead: starts the repair timer, and picks a parent if none is set. */
@@ -166,7 +183,7 @@ void tree_parent_delivers(struct hs_core *c, struct stream *s, uint32_t peer, ui
     const struct gap *g = &s->gap;
 
     tree_path_set(c, s, tree_path_via(c, s, s->parent != NO_PEER ? s->parent : peer));
-    if (s->standby == NO_PEER)
+    if (tree_standby_is_due(t, s))
         tree_standby_choose(c, s);
     if (peer == s->parent && s->next < g->target && g->target <= end && is_parent_settled(c, s))
         t->parent_late_ms = later(t->parent_late_ms, sooner(c->now.mono.ms - g->since, REPAIR_MS));

@@ -74,7 +74,8 @@ void tree_path_set(struct hs_core *c, struct stream *s, uint32_t path)
     for (uint32_t left = s->path == HS_PATH_UNKNOWN ? c->mesh.tree->open : 0; left != 0;)
         tree_peer_locate(c, peers_pop(&left)); /* the peer may have sent no frame yet */
     s->path = path;
-    tree_owe_soon(c, s, c->mesh.tree->reads_paths);
+    s->told = 0;
+    tree_owe_soon(c, s, c->mesh.tree->reads_paths & tree_listeners(c, s));
 }
 
 /* Lower is better. A shorter path comes first, because the standby's announcements then lead to the
@@ -89,10 +90,28 @@ static uint64_t standby_rank(const struct hs_core *c, const struct stream *s, ui
     return kind << 32 | (path == HS_PATH_UNKNOWN ? UINT32_MAX : path);
 }
 
+/* The peers that may be the standby. In a minor stream, only an entry has a standby in another
+ * zone, and that peer need not have announced the stream. The heralds reveal a lost entry. */
+static uint32_t standby_candidates(const struct tree *t, const struct stream *s)
+{
+    uint32_t sparing = tree_sparing_peers(t, s);
+    uint32_t fit =
+        tree_is_remote(t, s->parent) ? s->attached | (sparing & ~s->heard) : s->attached & ~sparing;
+
+    return t->reads_paths & fit & ~s->children & ~peer_bit(s->parent);
+}
+
+/* Whether the standby is missing, or no longer fits the kind of the stream. */
+bool tree_standby_is_due(const struct tree *t, const struct stream *s)
+{
+    return s->standby == NO_PEER ||
+           (tree_sparing_peers(t, s) & ~standby_candidates(t, s) & peer_bit(s->standby)) != 0;
+}
+
 /* Chooses the neighbour that announces each message soon, so that a silent parent is noticed. */
 void tree_standby_choose(struct hs_core *c, struct stream *s)
 {
-    uint32_t left = c->mesh.tree->reads_paths & s->attached & ~s->children & ~peer_bit(s->parent);
+    uint32_t left = standby_candidates(c->mesh.tree, s);
 
     if (s->parent == NO_PEER)
         return;

@@ -21,6 +21,7 @@ void tree_peer_reset(struct hs_core *c, uint32_t peer)
     struct tree *t = c->mesh.tree;
     uint32_t bit = peer_bit(peer);
 
+    t->queued_n[peer] = 0;
     t->peers[peer].cursor = t->runs_end;
     t->peers[peer].in_flight = t->peers[peer].received = 0;
     for (uint32_t i = 0; i < t->streams_n; i++) {
@@ -35,7 +36,8 @@ void tree_peer_reset(struct hs_core *c, uint32_t peer)
         s->told &= ~bit;
         s->covered &= ~bit;
         s->standby = s->standby == peer ? NO_PEER : s->standby;
-        t->owes[i] &= ~bit;
+        s->owed &= ~bit;
+        s->queued &= ~bit;
         if (s->parent == peer)
             tree_parent_drop(c, s);
     }
@@ -62,12 +64,14 @@ uint32_t tree_peer_open(struct hs_core *c, uint16_t node, struct hs_link link)
     t->peers[peer] = (struct tree_peer){.link = link,
                                         .chosen_on = t->peers[peer].chosen_on,
                                         .awaited_at = owes_reset ? c->now.mono.ms : 0,
+                                        .heard_at = c->now.mono.ms,
                                         .node = node,
                                         .owes_reset = owes_reset};
     t->open |= bit;
     t->reads_paths &= ~bit;
     t->refusers &= ~bit;
     t->timed &= ~bit;
+    tree_supply_forget(c, peer);
     t->modern = c->links[link.ix].reads_streams ? t->modern | bit : t->modern & ~bit;
     t->urgent |= owes_reset ? bit : 0;
     tree_peer_reset(c, peer);
@@ -101,6 +105,9 @@ static void close_peer(struct hs_core *c, uint32_t peer)
     t->modern &= t->open;
     t->chosen &= t->open;
     t->is_choice_due = true;
+    tree_supply_forget(c, peer);
+    if (!tree_is_remote(t, peer))
+        tree_supply_unlinked(c);
     tree_peer_reset(c, peer);
     for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++) {
         const struct neighbour *n = &c->mesh.neighbours[i];

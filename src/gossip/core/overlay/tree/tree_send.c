@@ -7,8 +7,7 @@
 enum {
     STEP_RUNS = 256,
     ACTIONS_KEPT = 16, /* output actions reserved for the rest of the core's step */
-    ACTIVE_MS = 1000,
-    FADE_MS = 100, /* in which the lateness of parents fades by 1/32 */
+    FADE_MS = 100,     /* in which the lateness of parents fades by 1/32 */
     FADE_STEPS_MAX = 256,
     /* A batch queued on one link pins a whole send buffer that other links share. Sending to a peer
      * therefore pauses if this many bytes are stored while its acknowledgement is due. */
@@ -119,19 +118,26 @@ static void fade_parent_lateness(struct hs_core *c)
         t->parent_late_ms = t->parent_late_ms * 31 / 32;
 }
 
+/* Whether an active stream stays listed between its runs. Most minor streams need one review. */
+static bool needs_watching(const struct tree *t, const struct stream *s)
+{
+    for (uint32_t left = s->children; left != 0;)
+        if (s->edges[peers_pop(&left)].next < s->marks[0])
+            return true;
+    return tree_is_major(t, s) || is_own(t, s);
+}
+
 /* Returns whether the stream has further work. */
 static bool review_stream(struct hs_core *c, struct stream *s)
 {
     struct tree *t = c->mesh.tree;
-    bool is_active = c->now.mono.ms - s->active_at < ACTIVE_MS;
+    bool is_active = c->now.mono.ms - s->active_at < ACTIVE_MS && needs_watching(t, s);
     bool has_work = tree_parent_review(c, s);
 
-    t->active_n += is_active && !s->has_tickets;
     has_work |= tree_pace_report(c, s, true);
     if (!tree_report_missed(c, s))
         tree_schedule(c);
-    return has_work || is_active || s->missed_n > 0 || s->ticket != 0 ||
-           t->owes[s - t->streams] != 0;
+    return has_work || is_active || s->missed_n > 0 || s->ticket != 0;
 }
 
 static void review(struct hs_core *c)
@@ -140,7 +146,7 @@ static void review(struct hs_core *c)
 
     t->tick_at = 0;
     t->window.is_count_due = true;
-    t->active_n = 0;
+    tree_activity_review(c);
     for (uint32_t i = 0; i < t->listed_n;) {
         struct stream *s = &t->streams[t->listed[i]];
         s->is_listed = review_stream(c, s);
@@ -152,7 +158,7 @@ static void review(struct hs_core *c)
     tree_pace_watch(c);
     if (t->is_flushing && own_stream(t) != NULL && !hs_core_is_flushed(c))
         tree_flush_ask(c);
-    if (!tree_report_missed(c, NULL) || !hs_core_may_publish(c, 0))
+    if (!tree_report_merged(c) || !hs_core_may_publish(c, 0))
         tree_schedule(c);
 }
 
@@ -161,7 +167,10 @@ void core_tree_tick(struct hs_core *c)
     struct tree *t = c->mesh.tree;
     int64_t now = c->now.mono.ms;
 
-    if (t == NULL || (!t->is_streaming && t->tick_at == 0))
+    if (t == NULL)
+        return;
+    tree_supply_review(c);
+    if (!t->is_streaming && t->tick_at == 0)
         return;
     fade_parent_lateness(c);
     if ((t->tick_at != 0 && now >= t->tick_at) || (t->lazy_at != 0 && now >= t->lazy_at))

@@ -32,7 +32,7 @@ struct stream *tree_stream_find_exact(const struct tree *t, uint64_t key, uint64
 }
 
 /* Returns the node index of the stream's publisher, or NIL16 if the publisher is not a member. */
-static uint16_t publisher_of(const struct hs_core *c, const struct stream *s)
+uint16_t tree_publisher_of(const struct hs_core *c, const struct stream *s)
 {
     for (uint32_t i = 0; i < c->members.n; i++)
         if (tree_key_of(c, c->members.nodes[i]) == tree_origin_of(s))
@@ -69,7 +69,7 @@ static struct stream *find_obsolete(struct hs_core *c)
         struct stream *s = &t->streams[t->obsolete_ix++ % t->streams_n];
         if (c->now.mono.ms < later(s->kept_until, s->active_at + REMEMBER_MS) || is_own(t, s))
             continue;
-        if (s->has_ended || publisher_of(c, s) == NIL16)
+        if (s->has_ended || tree_publisher_of(c, s) == NIL16)
             return s;
         s->kept_until = c->now.mono.ms + REMEMBER_MS;
     }
@@ -103,7 +103,7 @@ static void forget(struct hs_core *c, struct stream *s)
         place = &t->streams[*place - 1].chain;
     *place = s->chain;
     tree_stream_skip(c, s, s->highest);
-    t->evicted_missed_n += s->missed_n;
+    t->losses.merged_n += s->missed_n;
     /* If a peer announces the stream again, its messages must not be delivered twice. */
     t->owed_from = later(t->owed_from, sooner(s->born_at + RETENTION_MS, c->now.mono.ms));
 }
@@ -116,6 +116,7 @@ static struct stream *take_place(struct hs_core *c)
     if (s == NULL && t->streams_n < t->streams_max &&
         core_grow(c, GROWING_STREAMS, (t->streams_n + 1) * sizeof(*s))) {
         t->streams[t->streams_n].is_listed = false;
+        t->streams[t->streams_n].queued = 0;
         return &t->streams[t->streams_n++];
     }
     if (s == NULL) {
@@ -138,11 +139,11 @@ struct stream *tree_stream_add(struct hs_core *c, uint64_t key, uint64_t incarna
                          .born_at = c->now.mono.ms,
                          .active_at = c->now.mono.ms,
                          .chain = t->buckets[key % t->streams_max],
+                         .queued = s->queued,
                          .parent = NO_PEER,
                          .standby = NO_PEER,
                          .is_listed = s->is_listed};
     t->buckets[key % t->streams_max] = (uint32_t)(s - t->streams) + 1;
-    t->owes[s - t->streams] = 0;
     t->is_streaming = true;
     return s;
 }
@@ -150,7 +151,8 @@ struct stream *tree_stream_add(struct hs_core *c, uint64_t key, uint64_t incarna
 /* Ends the stream. Missing messages count as lost, because they could only arrive out of order. */
 void tree_stream_end(struct hs_core *c, struct stream *s)
 {
-    struct tree *t = c->mesh.tree;
+    const struct tree *t = c->mesh.tree;
+    uint32_t listeners = tree_listeners(c, s) | tree_heralded_peers(c, s);
 
     tree_stream_skip(c, s, s->highest);
     s->has_ended = true;
@@ -159,9 +161,9 @@ void tree_stream_end(struct hs_core *c, struct stream *s)
     s->parent = s->standby = NO_PEER;
     s->children = s->covered = s->told = 0;
     s->ticket = 0;
-    t->owes[s - t->streams] = 0;
+    s->owed = 0;
     if (s->next > 0)
-        tree_owe(c, s, t->open);
+        tree_owe(c, s, listeners);
 }
 
 /* Starts an empty stream, and ends any earlier stream with the same key. */
@@ -174,15 +176,6 @@ struct stream *tree_stream_start(struct hs_core *c, uint64_t key, uint64_t incar
     return tree_stream_add(c, key, incarnation);
 }
 
-/* Counts messages that this node's subscribers will not get. The next tick reports them. */
-void tree_stream_lose(struct hs_core *c, struct stream *s, uint64_t messages_n)
-{
-    c->counters[COUNT_mesh_relays_dropped] += messages_n;
-    s->missed_n += messages_n;
-    tree_stream_list(c, s);
-    tree_schedule(c);
-}
-
 /* Skips the missing messages before `position`. */
 void tree_stream_skip(struct hs_core *c, struct stream *s, uint64_t position)
 {
@@ -192,27 +185,8 @@ void tree_stream_skip(struct hs_core *c, struct stream *s, uint64_t position)
     s->oldest = s->next = position;
     s->ticket = 0;
     s->active_at = c->now.mono.ms;
-    tree_owe(c, s, c->mesh.tree->open);
-}
-
-/* Reports the lost messages of `s`, or of all evicted streams if `s` is NULL. Returns false if this
- * step's output has no room for the report. */
-bool tree_report_missed(struct hs_core *c, struct stream *s)
-{
-    uint64_t *missed_n = s == NULL ? &c->mesh.tree->evicted_missed_n : &s->missed_n;
-    struct hs_node_id id = {{0}};
-
-    if (*missed_n == 0)
-        return true;
-    if (c->notes_n >= NOTES_MAX)
-        return false;
-    if (s != NULL) {
-        uint16_t ix = publisher_of(c, s);
-        id = ix == NIL16 ? s->publisher : c->hot[ix].id;
-    }
-    core_note_id(c, HS_NOTE_MISSED, id.hex, HS_NIL, (int64_t)(*missed_n & INT64_MAX));
-    *missed_n = 0;
-    return true;
+    tree_owe(c, s, tree_listeners(c, s) | tree_heralded_peers(c, s));
+    tree_schedule(c);
 }
 
 /* Call after storing a batch of `len` bytes. Schedules its forwarding and its announcements. */
@@ -221,8 +195,11 @@ void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position,
     struct tree *t = c->mesh.tree;
     uint32_t lacking = 0;
 
+    tree_activity_count(c, s);
     tree_pace_advance(c, s);
-    for (uint32_t left = tree_audience(t, s); left != 0;) {
+    uint32_t listeners = tree_listeners(c, s);
+
+    for (uint32_t left = tree_audience(t, s) & listeners; left != 0;) {
         uint32_t peer = peers_pop(&left);
         lacking |= s->edges[peer].next < position ? peer_bit(peer) : 0;
     }
@@ -236,7 +213,7 @@ void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position,
     s->served |= offers;
     s->is_repairing = false;
     t->backlog |= s->children;
-    tree_owe_position(c, s, len);
+    tree_owe_position(c, s, len, listeners);
     s->active_at = c->now.mono.ms;
     tree_owe_now(c, s, offers);
 }

@@ -194,7 +194,7 @@ START_TEST(a_new_peer_gets_the_idle_streams_unless_its_digest_is_equal)
     if (_i == OLDER_VERSION)
         announces(PEERS, (struct hs_announcement){.key = KEY + 1}, 0);
     else if (_i != SILENT)
-        sends_digest(PEERS, tree_idle_digest(s.core) + (_i == DIFFERENT));
+        sends_digest(PEERS, tree_idle_digest(s.core, &(struct idle_digest){0}) + (_i == DIFFERENT));
     ck_assert_uint_eq(told_to(PEERS).next, _i == DIFFERENT || _i == OLDER_VERSION);
     ck_assert_int_eq(ms_until_told(PEERS, 2000), _i == SILENT ? 1000 : -1);
 }

@@ -1,0 +1,160 @@
+/* check_core_tree_activity.c - major and minor streams, and what many streams cost. */
+/* test: group=compute jobs=quick,asan-nightly */
+#include "tree_attached.h"
+
+enum { MAJOR_RUNS = 35, IDLE_MS = 5000 };
+
+/* Streams 1 to n take turns. */
+static void runs_arrive(uint64_t n, uint32_t rounds)
+{
+    for (uint64_t k = 0; k < n * rounds; k++) {
+        uint64_t key = 1 + k % n;
+        if (tree_stream_find(tree(), key) == NULL)
+            announces(PARENT, (struct hs_announcement){.key = key}, 0);
+        struct hs_run run = {.key = key, .first = tree_stream_find(tree(), key)->next};
+
+        ck_assert(is_run_delivered(from_peer(PARENT), run, zeros, 1));
+    }
+}
+
+static const struct {
+    uint64_t streams_n;
+    uint32_t rounds;
+    bool is_major;
+} shares[] = {{1, MAJOR_RUNS - 1, false}, {1, MAJOR_RUNS, true}, {8, 100, true}, {16, 100, false}};
+
+START_TEST(only_a_lasting_large_share_of_the_runs_makes_a_stream_major)
+{
+    setup();
+    runs_arrive(shares[_i].streams_n, shares[_i].rounds);
+    ck_assert_int_eq(tree_is_major(tree(), tree_stream_find(tree(), 1)), shares[_i].is_major);
+}
+END_TEST
+
+START_TEST(a_major_stream_becomes_minor_among_many_others)
+{
+    setup();
+    runs_arrive(1, 100);
+    runs_arrive(50, 10);
+    ck_assert(tree_is_major(tree(), tree_stream_find(tree(), 1)));
+    runs_arrive(50, 25);
+    ck_assert(!tree_is_major(tree(), tree_stream_find(tree(), 1)));
+}
+END_TEST
+
+START_TEST(active_minor_streams_are_counted_but_not_reviewed)
+{
+    setup();
+    runs_arrive(50, 2);
+    pass_calm_ms(800);
+    ck_assert_int_eq(tree_active_n(tree()), 50);
+    ck_assert_uint_eq(tree()->listed_n, 0);
+    pass_calm_ms(2 * ACTIVE_MS);
+    runs_arrive(3, 1);
+    ck_assert_int_eq(tree_active_n(tree()), 3);
+}
+END_TEST
+
+START_TEST(a_suspicion_announces_only_a_major_stream_again)
+{
+    start_attached();
+    for (uint32_t k = 0; k < (_i == 0 ? 1 : MAJOR_RUNS); k++)
+        run_arrives(PARENT, stream()->next, 1, 1);
+    pass_calm_ms(900);
+    core_tree_announce_active(s.core);
+    solo_tick(&s, 0);
+    ck_assert_uint_eq(told_to(OTHER).key, _i == 0 ? 0 : KEY);
+}
+END_TEST
+
+/* Digest parts are valid only in the frame of their whole digest. */
+static void sends_parts(uint32_t k, const struct idle_digest *digest, uint64_t whole)
+{
+    struct hs_announcement a = {.flags = HS_TREE_DIGEST_PART, .has_path = true};
+    uint32_t len = HS_TREE_HDR_LEN;
+
+    for (; a.next < HS_TREE_DIGEST_PARTS; a.next++) {
+        a.key = digest->parts[a.next];
+        len += hs_wire_put_announcement(s.frame + len, &a);
+    }
+    a = (struct hs_announcement){.flags = HS_TREE_DIGEST, .key = whole, .has_path = true};
+    len += hs_wire_put_announcement(s.frame + len, &a);
+    hs_wire_finish_tree(s.frame, 0, HS_TREE_READS_PATHS | HS_TREE_PATHS, len);
+    solo_frame(&s, link_of(k), len);
+}
+
+/* The short or the full items that the last step sent to the peer. */
+static uint32_t items_to(uint32_t k, bool is_short)
+{
+    uint32_t n = 0;
+
+    for (const struct hs_action *a = s.acts.v; a < s.acts.v + s.acts.n; a++) {
+        struct hs_announcement item;
+        struct hs_view v;
+        if (a->type != HS_ACT_SEND || a->link.ix != link_of(k).ix ||
+            hs_wire_check(s.acts.bytes + a->off, a->len, &v) != HS_WIRE_OK || v.type != HS_MSG_TREE)
+            continue;
+        for (uint32_t off = HS_TREE_HDR_LEN; hs_wire_announcement_next(&v, &off, &item);)
+            n += hs_announcement_is_short(&item) == is_short;
+    }
+    return n;
+}
+
+START_TEST(a_new_peer_gets_only_the_idle_streams_of_the_parts_that_differ)
+{
+    struct idle_digest digest;
+
+    abilities = HS_ABLE_STREAMS;
+    configure();
+    s.opts.nodes_max = 2 * HS_TREE_DIGEST_PARTS;
+    start_with_peers(solo_topo(NODES), 1);
+    runs_arrive(3 * HS_TREE_DIGEST_PARTS, 1);
+    pass_calm_ms(IDLE_MS);
+    connect_peer(OTHER);
+    uint64_t whole = tree_idle_digest(s.core, &digest);
+
+    digest.parts[7]++;
+    sends_parts(OTHER, &digest, whole + 1);
+    ck_assert_uint_eq(items_to(OTHER, false), 3);
+    ck_assert_uint_eq(items_to(OTHER, true), HS_TREE_DIGEST_PARTS + 1);
+}
+END_TEST
+
+/* The smallest windows of 40 members exceed a quarter of 2 MiB, and those of 32 members do not. */
+START_TEST(a_publisher_among_many_waits_once_the_others_have_filled_a_quarter_of_the_buffer)
+{
+    bool is_large = _i == 1;
+
+    configure();
+    s.opts.nodes_max = 64;
+    s.opts.repair_mib = 2;
+    start_with_peers(solo_topo(is_large ? 40 : 32), 2);
+    runs_arrive(20, 50);
+    publish(1);
+    follows(STANDBY, own_stream(tree()), 0);
+    runs_arrive(20, 45);
+    ck_assert(hs_core_may_publish(s.core, 1));
+    runs_arrive(20, 2);
+    ck_assert_int_eq(hs_core_may_publish(s.core, 1), !is_large);
+    follows(STANDBY, own_stream(tree()), 1);
+    ck_assert(hs_core_may_publish(s.core, 1));
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("core_tree_activity");
+    TCase *tc = tcase_create("activity");
+
+    tcase_set_timeout(tc, 120);
+    tcase_add_checked_fixture(tc, NULL, teardown);
+    tcase_add_loop_test(tc, only_a_lasting_large_share_of_the_runs_makes_a_stream_major, 0, 4);
+    tcase_add_test(tc, a_major_stream_becomes_minor_among_many_others);
+    tcase_add_test(tc, active_minor_streams_are_counted_but_not_reviewed);
+    tcase_add_loop_test(tc, a_suspicion_announces_only_a_major_stream_again, 0, 2);
+    tcase_add_test(tc, a_new_peer_gets_only_the_idle_streams_of_the_parts_that_differ);
+    tcase_add_loop_test(
+        tc, a_publisher_among_many_waits_once_the_others_have_filled_a_quarter_of_the_buffer, 0, 2);
+    suite_add_tcase(suite, tc);
+    return hs_test_main(suite);
+}
