@@ -3,6 +3,7 @@
 
 `tools/dev previous` runs this with the previous release.
 """
+import collections
 import contextlib
 import itertools
 import os
@@ -22,6 +23,7 @@ from lib.systemd import Unit
 OLD = sys.argv.pop(1)
 SIZE = 8
 ZONED_SIZE = 20  # enough for links within zones
+SUPPLIED_S = 7  # after which the newest member's neighbours spare it the announcements
 
 
 def services(node):
@@ -38,11 +40,11 @@ def losses(node):
 class Subscriber(threading.Thread):
     """Collects the numbers that one process delivers, by channel."""
 
-    def __init__(self, node):
+    def __init__(self, node, channels=("old", "new")):
         super().__init__(daemon=True)
-        self.numbers = {"old": [], "new": []}
+        self.numbers = collections.defaultdict(list, {channel: [] for channel in channels})
         sock = node.connect(None)
-        sock.sendall(lib.resp.encode("PSUBSCRIBE", "???"))
+        sock.sendall(lib.resp.encode("PSUBSCRIBE", "[no]*"))
         self.reader = lib.resp.Reader(sock.makefile("rb"))
         sock.close()
         self.reader.read()
@@ -192,6 +194,85 @@ class RollingUpgrade(Releases):
             self.assertEqual(losses(node), [])
         for subscriber in *stopped, *subscribers.values():
             for numbers in subscriber.numbers.values():
+                self.assertEqual(numbers, list(range(numbers[0], numbers[-1] + 1)))
+
+
+class AllPublish(Releases):
+    """Each process publishes on a channel of its own, in turns with all other processes."""
+
+    def setUp(self):
+        super().setUp()
+        self.lock, self.processes = threading.Lock(), itertools.count()
+        self.channels, self.subscribers, self.stopped = {}, {}, []
+        self.counts = collections.Counter()
+
+    def member(self, program, nodes):
+        return self.node(*self.flags, "--availability-zone", f"zone{len(nodes) % 2}",
+                         *(join(nodes[0]) if nodes else ()), program=(program,)).start()
+
+    def take_part(self, node):
+        """From now on, the process is owed every message."""
+        subscriber = Subscriber(node, ())
+        with self.lock:
+            subscriber.owed_from = self.counts.copy()
+            self.subscribers[node] = subscriber
+            self.channels[node] = f"node{next(self.processes)}"
+
+    def keep_publishing(self, ended):
+        while not ended.is_set():
+            for node in list(self.subscribers):
+                with self.lock:
+                    if channel := self.channels.get(node):
+                        node.call("PUBLISH", channel, self.counts[channel])
+                        self.counts[channel] += 1
+                ended.wait(0.01)
+
+    def expect_all_messages(self, node):
+        subscriber = self.subscribers[node]
+        with self.lock:
+            owed = self.counts - subscriber.owed_from
+        self.wait(lambda: all(
+            subscriber.owed_from[channel] in subscriber.numbers[channel] and
+            subscriber.owed_from[channel] + n - 1 in subscriber.numbers[channel]
+            for channel, n in owed.items()), 20)
+        self.assertEqual(losses(node), [])
+
+    def restart(self, node, program, nodes):
+        with self.lock:
+            del self.channels[node]
+        self.expect_all_messages(node)
+        node.stop()
+        self.stopped.append(self.subscribers[node])
+        node.program = (program,)
+        node.start()
+        self.settle(nodes)
+        self.take_part(node)
+
+    def test_no_message_is_lost_or_repeated_on_the_way_up_or_down(self):
+        nodes = []
+        for _ in range(ZONED_SIZE):
+            nodes.append(self.member(OLD, nodes))
+        self.settle(nodes)
+        for node in nodes:
+            self.take_part(node)
+        ended = threading.Event()
+        publisher = threading.Thread(target=self.keep_publishing, args=(ended,))
+        publisher.start()
+        self.addCleanup(ended.set)
+        for node in nodes:
+            self.restart(node, HEARSAYD, nodes)
+        time.sleep(SUPPLIED_S)
+        nodes.append(self.member(OLD, nodes))
+        self.settle(nodes)
+        self.take_part(nodes[-1])
+        for node in nodes[:-1]:
+            self.restart(node, OLD, nodes)
+        ended.set()
+        publisher.join()
+        for node in nodes:
+            self.expect_all_messages(node)
+        for subscriber in *self.stopped, *self.subscribers.values():
+            for numbers in filter(None, subscriber.numbers.values()):
                 self.assertEqual(numbers, list(range(numbers[0], numbers[-1] + 1)))
 
 
