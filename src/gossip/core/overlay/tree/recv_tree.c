@@ -172,7 +172,7 @@ static void note_heard(struct hs_core *c, struct stream *s, uint32_t peer)
     uint32_t earlier = tree_listeners(c, s);
 
     s->heard |= peer_bit(peer);
-    if (s->parent != NO_PEER && (tree_listeners(c, s) & ~earlier) != 0)
+    if ((s->parent != NO_PEER || is_own(c->mesh.tree, s)) && (tree_listeners(c, s) & ~earlier) != 0)
         tree_owe_now(c, s, peer_bit(peer));
 }
 

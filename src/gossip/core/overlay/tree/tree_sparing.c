@@ -78,26 +78,13 @@ uint32_t tree_listeners(const struct hs_core *c, const struct stream *s)
     return t->open & ~(spared | (t->refusers & t->remote));
 }
 
-/* Calls `tell` once for each stream that had a run in the last `ms`. */
-static void tell_recent(struct hs_core *c, int64_t ms, uint32_t peers,
-                        void (*tell)(struct hs_core *c, struct stream *s, uint32_t peers))
+static void announce_after_suspicion(struct hs_core *c, struct stream *s)
 {
     const struct tree *t = c->mesh.tree;
+    uint32_t peers = tree_is_major(t, s) ? t->open : 0;
 
-    for (uint64_t end = t->runs_end;
-         end > t->runs_from && (uint32_t)c->now.mono.ms - run_at(t, end - 1)->at < ms; end--) {
-        struct stream *s = stream_of_run(t, end - 1);
-        if (s != NULL && s->runs_end == end)
-            tell(c, s, peers);
-    }
-}
-
-static void tell_unless_routine(struct hs_core *c, struct stream *s, uint32_t unsupplied)
-{
-    uint32_t peers = tree_is_major(c->mesh.tree, s) ? c->mesh.tree->open : 0;
-
-    while (unsupplied != 0) {
-        uint32_t peer = peers_pop(&unsupplied);
+    for (uint32_t left = t->open & ~t->supply.supplied; left != 0;) {
+        uint32_t peer = peers_pop(&left);
         peers |= tree_peer_is_suppressed(c, s, peer) ? peer_bit(peer) : 0;
     }
     if (peers != 0)
@@ -112,8 +99,24 @@ void core_tree_announce_active(struct hs_core *c)
 
     if (t == NULL)
         return;
-    tell_recent(c, ACTIVE_MS, t->open & ~t->supply.supplied, tell_unless_routine);
+    for (uint64_t end = t->runs_end;
+         end > t->runs_from && (uint32_t)c->now.mono.ms - run_at(t, end - 1)->at < ACTIVE_MS;
+         end--) {
+        struct stream *s = stream_of_run(t, end - 1);
+        if (s != NULL && s->runs_end == end)
+            announce_after_suspicion(c, s);
+    }
     t->due |= t->owed;
+}
+
+/* The peer may have missed any message that is still worth delivering, or the end of a stream. */
+static void announce_recent(struct hs_core *c, uint32_t peer)
+{
+    const struct tree *t = c->mesh.tree;
+
+    for (struct stream *s = t->streams; s < t->streams + t->streams_n; s++)
+        if (s->next > 0 && c->now.mono.ms - s->active_at < RETENTION_MS)
+            tree_owe_now(c, s, peer_bit(peer));
 }
 
 /* The flag for the frame that the peer gets now. */
@@ -125,7 +128,7 @@ uint8_t tree_supply_flag(struct tree *t, uint32_t peer)
     return (u->told & peer_bit(peer)) != 0 ? HS_TREE_SUPPLIED : 0;
 }
 
-/* Call for each tree frame. A peer that is no longer supplied may have missed recent messages. */
+/* Call for each tree frame. */
 void tree_supply_read(struct hs_core *c, uint32_t peer, bool is_supplied)
 {
     struct supply *u = &c->mesh.tree->supply;
@@ -138,7 +141,7 @@ void tree_supply_read(struct hs_core *c, uint32_t peer, bool is_supplied)
     } else if ((u->supplied & bit) != 0) {
         u->supplied &= ~bit;
         u->doubting |= bit;
-        tell_recent(c, RETENTION_MS, bit, tree_owe_now);
+        announce_recent(c, peer);
     }
 }
 
