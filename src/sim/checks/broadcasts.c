@@ -256,7 +256,6 @@ bool broadcasts_hold(const struct hs_sim *s, const struct words *w, bool *known,
         {"copies", has_messages, 100 * f.copies},
         {"crossings", has_messages, f.zone_copies_max},
         {"crossed", s->broadcasts.v != NULL, (double)f.zone_bytes / 1000},
-        {"warnings", true, pubsub_warnings_max(s)},
     };
     int64_t limit = 0;
 

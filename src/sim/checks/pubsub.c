@@ -211,14 +211,15 @@ void pubsub_missed(struct hs_sim *s, uint32_t i, const struct hs_action *note)
         s->nodes[from].publisher.receipts[i].accounted_n += (uint32_t)note->number;
 }
 
-/* The most reports of a loss that one process has made. */
-uint32_t pubsub_warnings_max(const struct hs_sim *s)
+/* Has every process made fewer than `limit` reports of a loss? */
+bool pubsub_is_quiet(const struct hs_sim *s, int64_t limit, char *why, size_t n)
 {
-    uint32_t max = 0;
+    int64_t most_n = 0;
 
     for (uint32_t i = 0; i < s->n; i++)
-        max = (uint32_t)hs_max(max, s->nodes[i].publisher.warnings_n);
-    return max;
+        most_n = hs_max(most_n, s->nodes[i].publisher.warnings_n);
+    snprintf(why, n, "a process has made %lld reports", (long long)most_n);
+    return most_n < limit;
 }
 
 /* Reports without a publisher must cover exactly what the other reports leave open. A late member

@@ -36,7 +36,7 @@ enum { SMALL_LEN = 8, FLOOD_LEN = 16 * 1024, BURST_LEN = 200 * 1000 };
 /* The next message of node i, valid until the next call. */
 struct hs_publish pubsub_next(struct hs_sim *s, uint32_t i, uint32_t len);
 void pubsub_missed(struct hs_sim *s, uint32_t i, const struct hs_action *note);
-uint32_t pubsub_warnings_max(const struct hs_sim *s);
+bool pubsub_is_quiet(const struct hs_sim *s, int64_t limit, char *why, size_t n);
 bool pubsub_balanced(const struct hs_sim *s, const uint8_t *receivers, char *why, size_t n);
 void pubsub_delivered(struct hs_sim *s, uint32_t i, const struct hs_event *ev, uint32_t skipped_n);
 void pubsub_started(struct hs_sim *s, uint32_t i);

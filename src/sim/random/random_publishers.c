@@ -105,6 +105,7 @@ void random_publishers_scenario(struct writer *w, uint64_t seed)
                (unsigned long long)seed & INT64_MAX / 128, zones_n, distance_ms);
     for (uint32_t left = 1 + writer_below(w, FAULTS_MAX); left > 0; left--)
         put_round(w, zones_n, period_ms);
+    writer_put(w, "at %ums heal\n", w->at_ms); /* a leave may have outlasted its round's healing */
     w->at_ms += SETTLED_MS;
     writer_put(w, "at %ums expect balanced to all\n", w->at_ms);
     writer_put(w, "heal\npublish 1 from all\nexpect delivered to all within 2s\n");

@@ -174,7 +174,6 @@ struct zone_link {
     bool is_large;        /* the zone can spread a record by itself */
     uint16_t adjacent[4]; /* the trusted members next to this node on ring 0, and in its zone */
     uint8_t unlinked_n;   /* beats in a row in which one of those members had no link */
-    bool has_gap;         /* such a link has been missing for a while, so a path is broken */
 };
 
 struct fleet {

@@ -349,6 +349,7 @@ void fleet_send_heartbeats(struct hs_core *c, bool tests_all);
 /* detector/zone_link.c */
 void fleet_zone_link_suppress(struct hs_core *c, struct neighbour *n);
 void fleet_zone_link_beat(struct hs_core *c);
+void fleet_review_zone_losses(struct hs_core *c);
 
 /* life/attempts.c */
 bool fleet_has_departed(const struct hs_core *c, const struct hs_seed *target);

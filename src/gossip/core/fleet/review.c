@@ -42,6 +42,7 @@ static void review(struct hs_core *c)
         fleet_review_suspects(c);
         fleet_review_graces(c);
     }
+    fleet_review_zone_losses(c);
     fleet_relay_reports(c);
     fleet_review_watches(c, fleet_review_successors(c));
     fleet_review_search(c);

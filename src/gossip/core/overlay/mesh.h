@@ -133,11 +133,13 @@ struct ring {
 struct mesh {
     bool is_sparse;
     bool is_review_due;
-    bool is_own_due;   /* this node's record may have changed */
-    bool must_refute;  /* publish a new record even if nothing has changed */
-    bool is_cut_off;   /* this node is in a minority (rule 24) */
-    uint8_t outbids_n; /* epoch bumps since the last slot import (handover.c) */
-    uint16_t healed;   /* the down member that is being dialled (rule 14), or SELF */
+    bool is_own_due;     /* this node's record may have changed */
+    bool must_refute;    /* publish a new record even if nothing has changed */
+    bool has_ring_gap;   /* an adjacent member has had no link for a while (zone_link.c) */
+    bool may_zone_split; /* two members of this node's zone are suspected */
+    bool is_cut_off;     /* this node is in a minority (rule 24) */
+    uint8_t outbids_n;   /* epoch bumps since the last slot import (handover.c) */
+    uint16_t healed;     /* the down member that is being dialled (rule 14), or SELF */
     uint16_t own_len;
     uint8_t own_flags; /* further HS_MESH_* flags for every frame */
     uint8_t beats_per_timeout;

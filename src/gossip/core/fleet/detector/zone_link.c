@@ -93,7 +93,7 @@ static void review_gap(struct hs_core *c)
     for (size_t k = 0; k < sizeof(z->adjacent) / sizeof(z->adjacent[0]); k++)
         is_linked &= z->adjacent[k] == SELF || core_neighbour_of(c, z->adjacent[k]) != NULL;
     z->unlinked_n = is_linked ? 0 : (uint8_t)sooner(z->unlinked_n + 1, GAP_BEATS);
-    z->has_gap = z->unlinked_n == GAP_BEATS;
+    c->mesh.has_ring_gap = z->unlinked_n == GAP_BEATS;
 }
 
 static void choose(struct hs_core *c)
@@ -145,4 +145,14 @@ void fleet_zone_link_beat(struct hs_core *c)
     c->mesh.gate_arc = z->node != SELF ? renew_arc(c, SELF, c->mesh.gate_arc) : 0;
     for (uint32_t i = 0; i < c->mesh.neighbours_hi; i++)
         fleet_zone_link_suppress(c, &c->mesh.neighbours[i]);
+}
+
+/* The ring of a zone survives one lost host, but two lost hosts can split the zone. */
+void fleet_review_zone_losses(struct hs_core *c)
+{
+    uint32_t lost_n = 0;
+
+    for (uint32_t k = 0; k < c->fleet.suspects_n && lost_n < 2; k++)
+        lost_n += core_shares_zone(c, c->fleet.suspects[k]);
+    c->mesh.may_zone_split = lost_n == 2;
 }

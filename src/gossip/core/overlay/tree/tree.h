@@ -175,7 +175,7 @@ struct activity {
     uint32_t streams_n, earlier_n;
 };
 
-/* Which ends of the links between zones hear of minor streams in their zones (tree_sparing.c). */
+/* Which ends of the links between zones hear of minor streams in their zones (tree_supply.c). */
 struct supply {
     uint32_t claimed;       /* peers that get HS_TREE_SUPPLIED */
     uint32_t told;          /* peers whose last frame from this node had HS_TREE_SUPPLIED */
@@ -333,6 +333,15 @@ static inline uint64_t tree_origin_of(const struct stream *s)
     return s->has_tickets ? ~s->key : s->key;
 }
 
+/* Returns the node index of the stream's publisher, or NIL16 if the publisher is not a member. */
+static inline uint16_t tree_publisher_of(const struct hs_core *c, const struct stream *s)
+{
+    for (uint32_t i = 0; i < c->members.n; i++)
+        if (tree_key_of(c, c->members.nodes[i]) == tree_origin_of(s))
+            return c->members.nodes[i];
+    return NIL16;
+}
+
 /* The peers that get announcements of the stream. Version 1.3 lacks ticket and ended streams. */
 static inline uint32_t tree_audience(const struct tree *t, const struct stream *s)
 {
@@ -399,7 +408,6 @@ struct stream *tree_stream_start(struct hs_core *c, uint64_t key, uint64_t incar
 struct stream *tree_stream_find_exact(const struct tree *t, uint64_t key, uint64_t incarnation);
 struct stream *tree_stream_add(struct hs_core *c, uint64_t key, uint64_t incarnation);
 void tree_stream_end(struct hs_core *c, struct stream *s);
-uint16_t tree_publisher_of(const struct hs_core *c, const struct stream *s);
 void tree_stream_skip(struct hs_core *c, struct stream *s, uint64_t position);
 void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position, uint32_t len);
 
@@ -421,6 +429,8 @@ bool tree_peer_is_suppressed(const struct hs_core *c, const struct stream *s, ui
 uint32_t tree_awaited_peers(const struct hs_core *c, const struct stream *s, uint32_t peers);
 uint32_t tree_heralded_peers(const struct hs_core *c, const struct stream *s);
 uint32_t tree_listeners(const struct hs_core *c, const struct stream *s);
+
+/* tree_supply.c */
 uint8_t tree_supply_flag(struct tree *t, uint32_t peer);
 void tree_supply_read(struct hs_core *c, uint32_t peer, bool is_supplied);
 void tree_supply_forget(struct hs_core *c, uint32_t peer);

@@ -25,7 +25,7 @@ bool core_tree_has_readers(const struct hs_core *c);
 /* tree_streams.c */
 void core_tree_member_leaves(struct hs_core *c, uint16_t node);
 
-/* tree_sparing.c */
+/* tree_supply.c */
 void core_tree_announce_active(struct hs_core *c);
 
 /* tree_commands.c */

@@ -31,15 +31,6 @@ struct stream *tree_stream_find_exact(const struct tree *t, uint64_t key, uint64
     return NULL;
 }
 
-/* Returns the node index of the stream's publisher, or NIL16 if the publisher is not a member. */
-uint16_t tree_publisher_of(const struct hs_core *c, const struct stream *s)
-{
-    for (uint32_t i = 0; i < c->members.n; i++)
-        if (tree_key_of(c, c->members.nodes[i]) == tree_origin_of(s))
-            return c->members.nodes[i];
-    return NIL16;
-}
-
 /* Keeps a removed member's streams, so that delivery resumes in order if the member returns. */
 void core_tree_member_leaves(struct hs_core *c, uint16_t node)
 {
