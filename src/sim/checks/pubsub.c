@@ -211,11 +211,15 @@ void pubsub_missed(struct hs_sim *s, uint32_t i, const struct hs_action *note)
         s->nodes[from].publisher.receipts[i].accounted_n += (uint32_t)note->number;
 }
 
-/* Has every process made fewer than `limit` reports of a loss? */
-bool pubsub_is_quiet(const struct hs_sim *s, int64_t limit, char *why, size_t n)
+/* "warnings below N": has every process made fewer than N reports of a loss? */
+bool pubsub_is_quiet(const struct hs_sim *s, const struct words *w, bool *known, char *why,
+                     size_t n)
 {
-    int64_t most_n = 0;
+    int64_t limit = 0, most_n = 0;
 
+    *known = is(w->w[0], "warnings") && words_number(w->w[2], &limit);
+    if (!*known)
+        return false;
     for (uint32_t i = 0; i < s->n; i++)
         most_n = hs_max(most_n, s->nodes[i].publisher.warnings_n);
     snprintf(why, n, "a process has made %lld reports", (long long)most_n);

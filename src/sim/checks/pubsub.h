@@ -6,6 +6,8 @@
 #include "hearsay/core.h"
 #include "hearsay/sim.h"
 
+struct words;
+
 struct receipt {          /* of one publisher's messages, at one receiver */
     uint32_t last;        /* the newest message delivered to this process */
     uint32_t owed_n;      /* how many of the messages after publisher.owed_after were delivered */
@@ -36,7 +38,8 @@ enum { SMALL_LEN = 8, FLOOD_LEN = 16 * 1024, BURST_LEN = 200 * 1000 };
 /* The next message of node i, valid until the next call. */
 struct hs_publish pubsub_next(struct hs_sim *s, uint32_t i, uint32_t len);
 void pubsub_missed(struct hs_sim *s, uint32_t i, const struct hs_action *note);
-bool pubsub_is_quiet(const struct hs_sim *s, int64_t limit, char *why, size_t n);
+bool pubsub_is_quiet(const struct hs_sim *s, const struct words *w, bool *known, char *why,
+                     size_t n);
 bool pubsub_balanced(const struct hs_sim *s, const uint8_t *receivers, char *why, size_t n);
 void pubsub_delivered(struct hs_sim *s, uint32_t i, const struct hs_event *ev, uint32_t skipped_n);
 void pubsub_started(struct hs_sim *s, uint32_t i);
@@ -48,7 +51,6 @@ bool pubsub_published(const struct hs_sim *s, const uint8_t *publishers, int64_t
                       char *why, size_t n);
 
 /* publishers.c */
-struct words;
 bool publishers_is_statement(const char *verb);
 bool publishers_apply(struct hs_sim *s, const struct words *w, uint8_t *set);
 void publishers_stop(struct hs_sim *s, uint32_t i);

@@ -316,8 +316,6 @@ static bool about_nodes(struct asked *q, bool *known)
         return pubsub_gapless(q->s, q->set, word_is(q, 0, "accounted"), q->why, q->why_n);
     if (word_is(q, 0, "balanced") && set_from(q, 2))
         return pubsub_balanced(q->s, q->set, q->why, q->why_n);
-    if (word_is(q, 0, "warnings") && words_number(q->w->w[2], &max))
-        return pubsub_is_quiet(q->s, max, q->why, q->why_n);
     if (word_is(q, 0, "published") && set_from(q, 5) && words_number(q->w->w[1], &of) &&
         words_number(q->w->w[3], &max))
         return pubsub_published(q->s, q->set, of, max, q->why, q->why_n);
@@ -370,6 +368,8 @@ bool expect_holds(struct hs_sim *s, const char *text, char *why, size_t n)
         w.n--;
     }
     holds = broadcasts_hold(s, &w, &known, why, n);
+    if (!known)
+        holds = pubsub_is_quiet(s, &w, &known, why, n);
     if (!known)
         holds = questions_hold(s, &w, &known, why, n);
     if (!known)
