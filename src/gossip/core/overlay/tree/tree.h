@@ -420,7 +420,7 @@ void tree_report_gap(struct hs_core *c, struct stream *s);
 /* tree_activity.c */
 bool tree_is_major(const struct tree *t, const struct stream *s);
 void tree_activity_review(struct hs_core *c);
-void tree_activity_count(struct hs_core *c, struct stream *s);
+void tree_activity_count(struct hs_core *c, struct stream *s, uint32_t len);
 int64_t tree_active_n(const struct tree *t);
 
 /* tree_sparing.c */

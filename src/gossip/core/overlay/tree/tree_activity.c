@@ -1,13 +1,16 @@
 /* tree_activity.c - how many streams are active, and which streams are major.
  *
- * A major stream has a large share of the runs that this node gets, so only a few streams are major
- * at a time, however many members publish. All other streams are minor (tree_sparing.c).
+ * A major stream has a large share of the runs that this node gets, or a long run among the last
+ * few runs. Only a few streams are therefore major at a time, however many members publish. All
+ * other streams are minor (tree_sparing.c).
  */
 #include "tree.h"
 
 enum {
     MAJOR_PART = 16, /* a stream gains weight while it has more than this part of all runs */
     MAJOR_RUNS = 32, /* a shorter burst would not repay the announcements to all neighbours */
+    /* Such runs can fill a link between zones, so the tree must settle before more follow. */
+    LONG_RUN_BYTES = 4096,
     MAJOR_WEIGHT = MAJOR_PART * MAJOR_RUNS,
 };
 
@@ -34,13 +37,13 @@ void tree_activity_review(struct hs_core *c)
                                .earlier_n = age_ms < 2 * (int64_t)ACTIVE_MS ? a->streams_n : 0};
 }
 
-/* Call for each run that this node has stored. */
-void tree_activity_count(struct hs_core *c, struct stream *s)
+/* Call for each run of `len` bytes that this node has stored. */
+void tree_activity_count(struct hs_core *c, struct stream *s, uint32_t len)
 {
     struct tree *t = c->mesh.tree;
     int64_t weight = sooner(weight_of(t, s) + MAJOR_PART, 2 * (int64_t)MAJOR_WEIGHT);
 
-    s->was_heavy = tree_is_major(t, s) || weight >= MAJOR_WEIGHT;
+    s->was_heavy = tree_is_major(t, s) || weight >= MAJOR_WEIGHT || len >= LONG_RUN_BYTES;
     s->weightless_at = t->runs_end + (uint64_t)weight;
     tree_activity_review(c);
     t->activity.streams_n += !s->has_tickets && s->counted_in != t->activity.since;

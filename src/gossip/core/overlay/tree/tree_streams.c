@@ -186,7 +186,7 @@ void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position,
     struct tree *t = c->mesh.tree;
     uint32_t lacking = 0;
 
-    tree_activity_count(c, s);
+    tree_activity_count(c, s, len);
     tree_pace_advance(c, s);
     uint32_t listeners = tree_listeners(c, s);
 

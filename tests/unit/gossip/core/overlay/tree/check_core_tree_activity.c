@@ -31,6 +31,18 @@ START_TEST(only_a_lasting_large_share_of_the_runs_makes_a_stream_major)
 }
 END_TEST
 
+START_TEST(a_long_run_makes_its_stream_major_for_sixteen_runs)
+{
+    setup();
+    holds(PARENT, 0, 1);
+    run_arrives(PARENT, 0, 1, 4096);
+    runs_arrive(15, 1);
+    ck_assert(tree_is_major(tree(), stream()));
+    runs_arrive(1, 1);
+    ck_assert(!tree_is_major(tree(), stream()));
+}
+END_TEST
+
 START_TEST(a_major_stream_becomes_minor_among_many_others)
 {
     setup();
@@ -149,6 +161,7 @@ int main(void)
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, NULL, teardown);
     tcase_add_loop_test(tc, only_a_lasting_large_share_of_the_runs_makes_a_stream_major, 0, 4);
+    tcase_add_test(tc, a_long_run_makes_its_stream_major_for_sixteen_runs);
     tcase_add_test(tc, a_major_stream_becomes_minor_among_many_others);
     tcase_add_test(tc, active_minor_streams_are_counted_but_not_reviewed);
     tcase_add_loop_test(tc, a_suspicion_announces_only_a_major_stream_again, 0, 2);
