@@ -161,6 +161,13 @@ class Program(unittest.TestCase):
         self.assertRegex(self.page.read_text(),
                          r"\| A change under churn \(p99\), s( \| 0\.0\d+){2} \|")
 
+    def test_simulated_publishers_have_a_row_for_each_load(self):
+        self.page.write_text("<!-- simulated-publishers -->old<!-- end simulated-publishers -->\n")
+        subprocess.run([sys.executable, ROOT / "bench/scripts/publishers.py", "30",
+                        "--page", self.page], check=True, timeout=200)
+        self.assertRegex(self.page.read_text(), r"\| 30 \| 15 \| first \| [2-9]\.\d \|")
+        self.assertRegex(self.page.read_text(), r"\| 30 \| 30 \| later \| 1\.\d \| 0\.\d+ \|")
+
     def test_a_simulated_fleet_loses_a_zone(self):
         self.page.write_text("<!-- simulated-zone -->old<!-- end simulated-zone -->\n")
         subprocess.run([sys.executable, ROOT / "bench/scripts/lost_zone.py", "30",
