@@ -44,7 +44,7 @@ TABLES = {
     "simulated-zone": script(10, "lost_zone.py", 5000),
     "simulated-clusters": script(3, "scale.py", "sim", 100, 300, 1000),
     "simulated-fleets": script(4, "simulated.py", 100, 500, 2000),
-    "simulated-publishers": script(10, "publishers.py", 100, 1000, 5000),
+    "simulated-publishers": script(10, "publishers.py", 100, 500, 5000),
     "simulated-reach": script(6, "reach.py", 100, 1000, 5000)}
 
 

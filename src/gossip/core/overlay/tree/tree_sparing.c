@@ -2,8 +2,8 @@
  *
  * Half of all links cross zones, so an announcement on each link would cost more than the message.
  * Between two supplied nodes (tree_supply.c), a minor stream is announced only to relatives, to
- * gates, and by the stream's three heralds. A message thus causes about the same traffic between
- * zones at any size of the fleet.
+ * gates, and by the stream's three heralds. A message thus causes a fixed number of announcements
+ * between zones, on settled links.
  */
 #include "tree.h"
 
