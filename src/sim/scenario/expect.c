@@ -369,6 +369,8 @@ bool expect_holds(struct hs_sim *s, const char *text, char *why, size_t n)
     }
     holds = broadcasts_hold(s, &w, &known, why, n);
     if (!known)
+        holds = pubsub_is_quiet(s, &w, &known, why, n);
+    if (!known)
         holds = questions_hold(s, &w, &known, why, n);
     if (!known)
         holds = recovery_holds(s, &w, q.set, &known, why, n);

@@ -11,7 +11,7 @@ void core_tree_receiving(struct hs_core *c, struct hs_link l)
 
     if (peer == NO_PEER || t->streams_n == 0)
         return;
-    t->peers[peer].received_at = c->now.mono.ms;
+    t->peers[peer].received_at = t->peers[peer].heard_at = c->now.mono.ms;
     edit_cold(c, link->node)->data_received[link->outbound] = c->now.mono.ms;
     t->peers[peer].owes_receiving = (t->modern & peer_bit(peer)) != 0;
     t->urgent |= peer_bit(peer);
@@ -25,13 +25,6 @@ static void acknowledge(struct tree *t, uint32_t peer, uint32_t len)
         t->urgent |= peer_bit(peer);
 }
 
-/* Whether this node published the stream before a restart, and so has delivered it. A stream with
- * this node's ID may instead come from a clone. */
-static bool is_echo(const struct hs_core *c, const struct stream *s)
-{
-    return !core_may_have_clones(c) && s->key == tree_key_of(c, SELF);
-}
-
 /* Stores, forwards and delivers a batch that contains the next expected message. */
 static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *run,
                      const struct hs_event *ev, uint32_t peer)
@@ -39,11 +32,13 @@ static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *r
     const struct hs_view *v = ev->msg;
     uint64_t end = run->first + run->messages_n;
 
-    tree_report_missed(c, s); /* subscribers must hear of a gap before its end */
+    tree_report_gap(c, s);
     /* If this node disables the sparse mesh, a version 1.3 publisher sends it a direct copy. */
     if (s->has_tickets) {
         tree_ticket_read(c, s, v);
-    } else if ((run->is_sole_copy || core_mesh_is_enabled(c)) && !is_echo(c, s)) {
+    } else if (tree_may_be_echo(c, s)) {
+        tree_stream_lose(c, s, core_may_have_clones(c) ? end - s->next : 0);
+    } else if (run->is_sole_copy || core_mesh_is_enabled(c)) {
         core_act(c, HS_ACT_DELIVER)->number = (int64_t)(s->next - run->first);
         c->received[HS_MSG_PUBLISH] += end - s->next;
         tree_ask_run(c, v, peer, true);
@@ -72,7 +67,7 @@ void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_event *ev
     if (peer == NO_PEER)
         return;
     acknowledge(t, peer, v->len);
-    t->peers[peer].received_at = c->now.mono.ms;
+    t->peers[peer].received_at = t->peers[peer].heard_at = c->now.mono.ms;
     hs_wire_run(v, &run);
     struct stream *s = tree_stream_find(t, run.key);
     uint64_t end = run.first + run.messages_n;
