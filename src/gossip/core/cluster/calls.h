@@ -182,9 +182,9 @@ void core_answered(struct hs_core *c, uint16_t ix);
 /* The sender's announced address, or else the peer address of the connection. */
 void core_address_of(struct hs_core *c, struct hs_link l, const struct message *m,
                      struct address *a);
-/* Handles the address in an inbound PING, or in a handshake reply from a known node. */
 /* Whether the frame comes from the second of two processes with one ID, and must be ignored. */
 bool core_address_refuses_twin(struct hs_core *c, struct hs_link l, const struct message *m);
+/* Handles the address in an inbound PING, or in a handshake reply from a known node. */
 void core_address_heard(struct hs_core *c, struct hs_link l, uint16_t ix, const struct message *m);
 /* Handles a PONG from the node's current address. */
 void core_address_answered(struct hs_core *c, struct hs_link l, uint16_t ix,

@@ -186,7 +186,7 @@ bool core_address_refuses_twin(struct hs_core *c, struct hs_link l, const struct
     const struct cold *n = cold_of(c, s->node);
 
     core_address_of(c, l, m, &a);
-    if (!is_same(&a, &s->address) || !n->has_inbound ||
+    if (!is_same(&a, &s->address) || is_free_to_move(c, s->node, &a) || !n->has_inbound ||
         c->now.mono.ms - n->data_received[false] > c->conf.node_timeout_ms)
         return false;
     s->heard_at = c->now.mono.ms;
