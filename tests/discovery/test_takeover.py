@@ -85,6 +85,7 @@ class Takeover(ConsulCase):
         self.register("shop")
         self.node.stop(signal.SIGKILL)
         self.node.start()
+        self.ready(self.node)
         self.assertEqual(self.registered(), {"web", "shop"})
         self.becomes(lambda: answers(self.node, "web.service.hearsay"), [host(1)])
 

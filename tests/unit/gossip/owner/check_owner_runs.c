@@ -53,7 +53,7 @@ START_TEST(the_reactor_copies_a_large_batch_into_resident_pages)
     ck_assert(!is_resident(runs + (size_t)2 * LARGE + LARGE / 2));
     ck_assert(hs_out_ring_pop(&out_ring, &out));
     ck_assert_int_eq(out.kind, HS_OUT_COPY);
-    ck_assert_ptr_eq(out.send.chunk->bytes + out.send.off, runs + LARGE);
+    ck_assert_ptr_eq(out.copy.chunk->bytes + out.copy.chunk_off, runs + LARGE);
 }
 END_TEST
 
