@@ -13,6 +13,11 @@ def table(head, rows):
             *("| " + " | ".join(row) + " |" for row in rows), ""]
 
 
+def follows_a_name(title):
+    """Such a title starts with a verb in lower case, and not with a directive like `bus-allow`."""
+    return re.match(r"[a-z]+ ", title) is not None
+
+
 def problems(root):
     header = "include/hearsay/health.h"
     source = (root / header).read_text().replace("\\\n", " ")
@@ -20,11 +25,42 @@ def problems(root):
     entries = re.findall(r'X\(\w+,\s+"([^"]+)",\s+(\w+),\s+"([^"]+)"\)', macro)
     if len(entries) != macro.count(" X("):
         raise ValueError(f"{header}: cannot parse every row of HS_HEALTH_TABLE")
-    # A title that starts in lower case continues the name of a node.
-    rows = [(f"`{code}`", severity.lower(), title if title[0].isupper() else f"*Node* {title}")
+    rows = [(f"`{code}`", severity.lower(), f"*Node* {title}" if follows_a_name(title) else title)
             for code, severity, title in entries]
     return page("Problem codes", f"`{header}`", "[Health](health.md#problems)",
                 table(("Code", "Severity", "Title"), rows))
+
+
+def alert_row(rule):
+    def field(name):
+        found = re.search(rf'^ +{name}: "?(.*?)"?$', rule, re.M)
+        return found[1] if found else ""
+
+    name = rule.split()[0]
+    summary = re.sub(r"\{\{ \$labels\.(\w+) }}", r"*\1*", field("summary"))
+    return (f"[`{name}`](../{field('docs').removeprefix('docs/')})",
+            re.search(r"severity: (\w+)", rule)[1], field("for"),
+            re.sub(r"\{\{ \$value.*?}}", "*N*", summary))
+
+
+def alerts(root):
+    rules = "deploy/prometheus-rules.yml"
+    titles = {"hearsay": "Nodes, slots and guards", "hearsay-fleet": "Fleets"}
+    lines = ["Each name links to the alert's page, and the alert's annotation `runbook` has the "
+             "remedy.", "A fleet needs both groups: the first group's alerts about a node's "
+             "process, disk, services and", "messages also fire on its members.", ""]
+    for group in (root / rules).read_text().split("\n  - name: ")[1:]:
+        lines += [f"## {titles[group.split()[0]]}", "", *table(
+            ("Alert", "Severity", "After", "Summary"),
+            map(alert_row, group.split("- alert: ")[1:]))]
+    return page("Alerts", f"`{rules}`", "[Monitoring](../guides/monitoring.md)", lines)
+
+
+def ctl_commands(help_text):
+    """The table of hearsayctl's commands."""
+    listed = re.search(r"^Commands:\n((?:  .*\n)+)", help_text, re.M)[1].replace("|", "\\|")
+    rows = (re.split(r"  +", line.strip(), maxsplit=1) for line in listed.splitlines())
+    return "\n".join(table(("Command", "Purpose"), ((f"`{use}`", what) for use, what in rows)))
 
 
 def as_map(reply):

@@ -1,36 +1,12 @@
 #!/usr/bin/env python3
 # test: group=alone jobs=rest
-"""The commands of the README, the tutorial and several guides work as printed.
-
-The `sh` blocks of a page run in order in one shell, in a private network namespace. Every command
-must succeed. A `text` block shows output of the `sh` block before it: each of its lines must appear
-in the real output, apart from numbers, IDs and column widths. "..." stands for omitted text.
-The README's blocks that begin with "# On each host" also run on two other hosts.
-"""
-import contextlib
-import ctypes
-import os
-import pathlib
+"""The commands of the README, the tutorial and several guides work as printed."""
 import re
-import shlex
-import shutil
-import signal
-import subprocess
-import tempfile
-import typing
-import unittest
 
 import lib
+from lib import ROOT
+from pages import ON_PATH, Block, PageCase, blocks_of, guide, is_shown_in, section
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-BUILD = lib.BUILD
-PROGRAMS = ("hearsayd", "hearsayctl", "hearsay-bench")
-PAGE_TIMEOUT_S, EXIT_TIMEOUT_S = 120, 10
-PR_SET_CHILD_SUBREAPER = 36
-SEPARATOR = "=== next block ==="
-COLOUR = re.compile(r"\x1b\[[\d;]*m")
-
-EACH_HOST = "# On each host"
 SMALLER_FLOOD = "--peers 1000 --duration 2s", "--peers 100 --warmup 100ms --duration 300ms"
 # What the README's text promises: three instances, a dashboard and a log.
 FLEET_WORKS = """
@@ -68,7 +44,6 @@ SMALLER = {
     "fleet-tolerate-failed 1%": "fleet-tolerate-failed 10%",
     "fleet.key --nodes 5000": "fleet.key --nodes 100 --warmup 100ms --duration 200ms",
 }
-ON_PATH = '```sh\nexport PATH="$PWD/build:$PATH"\n```\n'
 SIX_NODES_WITH_SLOTS = """```sh
 for port in $(seq 7001 7006); do
   mkdir $port
@@ -79,28 +54,9 @@ export HEARSAY_ADDR=127.0.0.1:7001
 """
 
 
-class Block(typing.NamedTuple):
-    commands: str
-    shown: list[str]
-
-
-def blocks_of(text):
-    blocks = []
-    for language, body in re.findall(r"^```(\w*)\n(.*?)^```", text, re.M | re.S):
-        if language == "sh":
-            blocks.append(Block(body, []))
-        elif language == "text":
-            blocks[-1].shown.extend(line for line in body.splitlines() if line.strip())
-    return blocks
-
-
-def section(text, title):
-    return re.search(rf"^## {title}\n(.*?)(?=^## |\Z)", text, re.M | re.S)[1]
-
-
 def large_clusters(*titles):
-    """The flags of the guide's first step, and these sections at a small size."""
-    text = (ROOT / "docs/guides/large-clusters.md").read_text()
+    """The flags of the guide's first step, and these sections of it or of Sizing, made small."""
+    text = guide("large-clusters") + guide("sizing")
     for large, small in SMALLER.items():
         assert large in text, large
         text = text.replace(large, small)
@@ -113,100 +69,8 @@ def thousands_with_slots():
     return ON_PATH + text.replace("create --nodes 5000", "create --nodes 6")
 
 
-def shape(line):
-    """A line without the parts that differ between runs. A time's unit depends on its value."""
-    text = " ".join(re.sub(r"\b[0-9a-f]{8,40}\b|\d+(?:[.,]\d+)*", "#", line).split())
-    return re.sub(r"# [um]s\b", "# s", text)
-
-
-def is_shown_in(line, output):
-    pattern = ".*".join(re.escape(shape(part)) for part in line.split("..."))
-    return any(re.fullmatch(pattern, shape(real)) for real in output.splitlines())
-
-
-def running_children():
-    """This process is a subreaper, so daemons that a page started are its children."""
-    try:
-        while os.waitpid(-1, os.WNOHANG)[0] != 0:
-            pass
-    except ChildProcessError:
-        return []
-    pids = []
-    for stat in pathlib.Path("/proc").glob("[0-9]*/stat"):
-        try:
-            if int(stat.read_text().rpartition(")")[2].split()[1]) == os.getpid():
-                pids.append(int(stat.parent.name))
-        except OSError:
-            continue  # the process has exited
-    return pids
-
-
-def kill_children():
-    while pids := running_children():
-        for pid in pids:
-            os.kill(pid, signal.SIGKILL)
-            os.waitpid(pid, 0)
-
-
-def setUpModule():
-    if ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) != 0:
-        raise OSError("prctl(PR_SET_CHILD_SUBREAPER) failed")
-
-
-class Pages(unittest.TestCase):
-    def setUp(self):
-        """Makes a stand-in for a built checkout, so that nothing is written to the real one."""
-        self.home = pathlib.Path(tempfile.mkdtemp(prefix="hearsay-")).resolve()
-        self.addCleanup(shutil.rmtree, self.home)
-        self.addCleanup(kill_children)
-        for name in "tools", "docs":
-            (self.home / name).symlink_to(ROOT / name)
-        (self.home / "build").mkdir()
-        for program in PROGRAMS:
-            shutil.copy(BUILD / program, self.home / "build")
-
-    def run_blocks(self, blocks):
-        """Returns the output of each block."""
-        script = f"echo; echo {SEPARATOR}\n".join(block.commands for block in blocks)
-        env = dict(os.environ, HS_BUILD=str(self.home / "build"), TMPDIR=str(self.home))
-        log = self.home / "output"
-        with log.open("w") as out:  # not a pipe, which daemons would keep open
-            try:
-                status = subprocess.run(["bash", "-eo", "pipefail", "-c", script], cwd=self.home,
-                                        env=env, stdin=subprocess.DEVNULL, stdout=out, stderr=out,
-                                        timeout=PAGE_TIMEOUT_S, check=False).returncode
-            except subprocess.TimeoutExpired:
-                status = "timeout"
-        outputs = COLOUR.sub("", log.read_text()).split(SEPARATOR)
-        self.assertEqual(status, 0, f"in:\n{blocks[len(outputs) - 1].commands}{outputs[-1]}")
-        return outputs
-
-    def across_hosts(self, block, others):
-        """Each other host has its own directory, and keeps the variable `web` between blocks."""
-        if not block.commands.startswith(EACH_HOST):
-            return block
-        script = shlex.quote(f"touch shell; . ./shell\n{block.commands}declare -p web >shell")
-        return block._replace(commands=block.commands + "".join(
-            f"mkdir -p {host}; cp -p fleet.key {host}; ln -sfn ../build {host}/build\n"
-            f"{shlex.join(inside)} env -C {host} bash -ec {script}\n"
-            for host, inside in others.items()))
-
-    def check(self, text):
-        """Runs a page, and returns all its output."""
-        blocks = [b for b in blocks_of(text) if not b.commands.startswith(tuple(NOT_RUN))]
-        with contextlib.ExitStack() as stack:
-            if EACH_HOST in text:
-                switch = stack.enter_context(lib.network.Switch())
-                others = {host: switch.host(host).inside for host in ("10.0.0.2", "10.0.0.3")}
-                switch.attach("10.0.0.1")
-                blocks = [self.across_hosts(block, others) for block in blocks]
-            outputs = self.run_blocks(blocks)
-        for block, output in zip(blocks, outputs):
-            for line in block.shown:
-                self.assertTrue(is_shown_in(line, output), f"no line {line!r} in:\n{output}")
-        lib.wait_until(lambda: not running_children(), EXIT_TIMEOUT_S,
-                       lambda: f"the page's processes {running_children()} have ended")
-        return "".join(outputs)
+class Pages(PageCase):
+    not_run = tuple(NOT_RUN)
 
     def test_the_readme(self):
         text = (ROOT / "README.md").read_text()
@@ -244,7 +108,7 @@ class Pages(unittest.TestCase):
         self.check(start + (ROOT / "docs/guides/broadcast.md").read_text() + stop)
 
     def test_the_guides_show_what_explain_prints(self):
-        blocks = blocks_of(large_clusters("2. Size a member") + thousands_with_slots())[:-1]
+        blocks = blocks_of(large_clusters("Your own load") + thousands_with_slots())[:-1]
         for block, output in zip(blocks, self.run_blocks(blocks)):
             for line in block.shown:
                 if "% of a core" in line:  # calibrated on this host
@@ -253,8 +117,21 @@ class Pages(unittest.TestCase):
                     self.assertIn(line, output.splitlines())
             self.assertNotIn("Warning:", output)
 
-    def test_large_clusters_finds_the_limits_of_a_member(self):
-        self.check(large_clusters("3. Find a member's limits") + "```text\n"
+    def test_the_sizing_table_is_what_explain_prints(self):
+        *flags, explain = blocks_of(large_clusters("Your own load"))
+        rows = re.findall(r"^\| ([\d,]+) \| (.*MiB) \|$", guide("sizing"), re.M)
+        self.assertEqual([nodes for nodes, _ in rows], ["100", "1,000", "3,000", "5,000"])
+        commands = [explain.commands.replace("--nodes 5000", f"--nodes {n.replace(',', '')}{more}")
+                    for n, _ in rows for more in ("", " --maxclients 10000")]
+        outputs = self.run_blocks([*flags, *(Block(text, []) for text in commands)])[len(flags):]
+        for (_, cells), output, by_default in zip(rows, outputs[::2], outputs[1::2]):
+            figures = [re.search(rf"^  {title}  +(?:about )?(\S+ MiB)", text, re.M)[1]
+                       for title, text in (("memory", output), ("memory to provision", output),
+                                           ("worst case", output), ("worst case", by_default))]
+            self.assertEqual(cells.split(" | "), figures)
+
+    def test_sizing_finds_the_limits_of_a_member(self):
+        self.check(large_clusters("Check") + "```text\n"
                    "highest rate ... changes/s within 250 ms, ...\n"
                    "highest rate ... messages/s within 250 ms, ...\nwrong replies 0\n```\n")
 

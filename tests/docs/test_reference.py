@@ -17,6 +17,7 @@ BUILD = lib.BUILD
 CONFIGURATION = ROOT / "docs/reference/configuration.md"
 COMMANDS = ROOT / "docs/reference/commands.md"
 COMMAND_LIST = ROOT / "docs/reference/command-list.md"
+HEARSAYCTL = ROOT / "docs/reference/hearsayctl.md"
 METRICS = ROOT / "docs/reference/metrics.md"
 
 
@@ -25,8 +26,17 @@ def current_configuration():
     return prose + mark + subprocess.check_output([BUILD / "config-page"], text=True)
 
 
+def current_hearsayctl():
+    head, begin, rest = HEARSAYCTL.read_text().partition("<!-- commands -->\n")
+    _, end, tail = rest.partition("<!-- end commands -->")
+    commands = generated.ctl_commands(subprocess.check_output([lib.CTL, "--help"], text=True))
+    return f"{head}{begin}\n{commands}\n{end}{tail}"
+
+
 def current_pages(node):
-    return {CONFIGURATION: current_configuration(),
+    return {HEARSAYCTL: current_hearsayctl(),
+            ROOT / "docs/reference/alerts.md": generated.alerts(ROOT),
+            CONFIGURATION: current_configuration(),
             COMMAND_LIST: generated.command_list(node),
             ROOT / "docs/reference/problems.md": generated.problems(ROOT)}
 

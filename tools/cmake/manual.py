@@ -16,8 +16,8 @@ import time
 
 SECTION = {"hearsayd": 8, "hearsay.conf": 5}
 ABOUT = {
-    "hearsayd": "Redis Cluster bus server",
-    "hearsay.conf": "configuration of the Redis Cluster bus server",
+    "hearsayd": "gossip server for fleets and Redis clusters",
+    "hearsay.conf": "configuration of hearsayd",
     "hearsayctl": "inspect and manage a cluster through a hearsayd node",
     "hearsay-bench": "benchmark one node against an emulated cluster",
     "hearsay-sim": "run clusters in virtual time",
@@ -28,10 +28,18 @@ MORE = {
     "hearsayd": [
         ("DIRECTIVES", ["Every directive of .Xr hearsay.conf 5 is an option too, as "
                         "--name value or --name=value."]),
-        ("SIGNALS", [("SIGTERM, SIGINT", "Stop: the state is saved, links are closed."),
-                     ("SIGHUP", "Open the log file again, load TLS certificates and keys again.")]),
-        ("FILES", [("/etc/hearsay/hearsay.conf", "What the systemd unit reads."),
-                   ("/var/lib/hearsay/nodes.conf", "What the node knows; never edited by hand.")]),
+        ("SIGNALS", [
+            ("SIGTERM, SIGINT", "Save the state and stop. A member leaves its fleet."),
+            ("SIGUSR2", "Stop for a planned restart. The fleet keeps the member and its instances "
+                        "for fleet-restart-grace."),
+            ("SIGHUP", "Reopen the log file. Reload the services, service-check-interval, tags, "
+                       "keys, TLS files, Consul token and consul-service-dir.")]),
+        ("FILES", [
+            ("/etc/hearsay/fleet.conf", "The configuration of the unit hearsayd@fleet."),
+            ("/var/lib/hearsay/fleet", "The state of that unit."),
+            ("/etc/hearsay/hearsay.conf", "The configuration of the unit hearsayd."),
+            ("/var/lib/hearsay/nodes.conf", "The state of that unit. Never edit it by hand."),
+            ("/usr/share/doc/hearsay/README.md", "The index of the manual.")]),
         ("EXIT STATUS", [
             ("0", "A clean stop, or what was asked for was printed."),
             ("1", "The configuration is wrong, or nodes.conf has content that would be lost."),

@@ -123,6 +123,24 @@ deploy_archive-hosts() {
     role_on_hosts "$(the_archive)"
 }
 
+# The manual's first three hosts, and their rollbacks and upgrades, in containers with systemd.
+deploy_manual() {
+    local root=$PACKAGE_DIR/manual commit packages=()
+    for commit in "${ROLLBACK_RELEASES[@]}"; do
+        previous_package "$commit"
+        packages+=(build/releases/"$commit"/build/hearsay_*.deb)
+    done
+    deploy_base
+    as_root rm -rf $root
+    mkdir -p $root
+    as_root tar -C $root -xf $BASE
+    quietly $PACKAGE_DIR/depends.log as_root chroot $root apt-get -q satisfy -y \
+        --no-install-recommends "$(dpkg-deb -f "$(the_package)" Depends)" bind9-dnsutils ||
+        die "what the package depends on cannot be installed (above)"
+    as_root env HS_DEBIAN=$root HS_PACKAGE="$(the_package)" HS_OLD_PACKAGES="${packages[*]}" \
+        tests/docs/on_hosts.py
+}
+
 # from_conda PROGRAM PACKAGE: puts conda-forge's build on PATH, unless the program is installed.
 from_conda() {
     ! have "$1" || return 0
@@ -261,7 +279,7 @@ deploy_compose() {
 }
 
 DEPLOY_STEPS="lintian chart prefix archive ansible playbook compose boot"
-DEPLOY_LONG="clone docker hosts archive-hosts inventories kubernetes" # only by name
+DEPLOY_LONG="clone docker hosts archive-hosts inventories manual kubernetes" # only by name
 
 verb_deploy() {
     local passed=0 failed=0 name

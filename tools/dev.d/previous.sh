@@ -2,6 +2,8 @@
 # previous: earlier releases and their tests, against this tree's programs.
 
 PREVIOUS_RELEASE=37cb8215aefbd8f0dd30dd540a3a63b367d31722 # update it after each release
+# docs/guides/upgrading.md describes a rollback to 1.9.0 and 1.8.0.
+ROLLBACK_RELEASES=(b3dc1fe69bff493d06881504181ba991fff89b32 "$PREVIOUS_RELEASE")
 RELEASE_1_7=38623ac95e12a6231295de8b53842d0aa49ca635 # the last without checkpoints
 RELEASE_1_6=306181c1bb9bcc1035a77fdb75b33c7b20a5dfeb # the last without planned restarts
 RELEASE_1_5=1e79218142f6675a9351dfb18e1655b53dc7709c # the first with tags on instances
@@ -36,6 +38,16 @@ previous_build() {
     quietly "$dir/configure.log" cmake -S "$dir" -B "$dir/build" -G Ninja -DBUILD_TESTING=OFF \
         -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG='-O0 -D__OPTIMIZE__'
     compile "$dir/build" hearsayd
+}
+
+# previous_package COMMIT: the release's Debian package, in its build directory.
+previous_package() {
+    local dir=build/releases/$1
+    ! compgen -G "$dir/build/hearsay_*.deb" >/dev/null || return 0
+    previous_build "$1"
+    quietly "$dir/configure.log" cmake "$dir/build" -DCMAKE_INSTALL_PREFIX=/usr
+    compile "$dir/build" deploy
+    (cd "$dir/build" && quietly cpack.log cpack -G DEB) || die "cpack failed (above)"
 }
 
 # previous_upgrade [COMMIT [TEST...]]

@@ -1,0 +1,74 @@
+#!/usr/bin/env python3
+# test: group=compute jobs=quick
+"""The manual is sorted by the reader's job, and a job's page is complete."""
+import re
+import unittest
+
+import lib
+from lib import ROOT
+
+DOCS = ROOT / "docs"
+PARTS = ["Start", "Run a fleet", "Write applications", "Redis and Valkey", "Reference", "Internals"]
+# By page, the headings of its steps, its check, its way back and its limits.
+JOBS = {
+    "install": ("Binary archive", "Check", "Undo", "Limits"),
+    "guides/first-hosts": ("Steps", "Check", "Undo", "Limits"),
+    "guides/upgrading": ("Steps", "Check", "Roll back", "Limits"),
+    "guides/join": ("Steps", "Check", "Undo", "Limits"),
+    # These jobs change nothing, so they need no way back.
+    "guides/sizing": ("Your own load", "Check", "Limits"),
+    "guides/broadcast": ("A subscriber that reconnects", "Push with confirmation", "Limits"),
+}
+# The index leads to each of these commands in one step.
+COMMANDS = ("hearsayctl keygen", "--join", "--service", "systemctl enable --now hearsayd@fleet",
+            "ansible-playbook", "helm install", "--explain", "--mode check", "hearsayctl status",
+            "prometheus-rules.yml", "hearsayctl drain", "hearsayctl keys", "hearsayctl leave",
+            "systemctl restart hearsayd@fleet", "requirepass")
+FLAGS_OF_A_LARGE_FLEET = ("availability-zone", "cluster-node-timeout", "cluster-nodes-max",
+                          "fleet-change-rate", "fleet-hold-down", "fleet-reap-after",
+                          "fleet-tolerate-failed", "gossip-interval", "reactors",
+                          "service-hold-time", "tcp-backlog")
+
+
+def headings(text):
+    return re.findall(r"^## (.*)", text, re.M)
+
+
+class Outline(unittest.TestCase):
+    def test_the_index_is_sorted_by_job(self):
+        self.assertEqual(headings((DOCS / "README.md").read_text()), PARTS)
+
+    def test_a_jobs_page_has_the_outcome_and_then_its_parts_in_order(self):
+        for name, parts in JOBS.items():
+            text = (DOCS / f"{name}.md").read_text()
+            self.assertRegex(text, r"\A# .*\n\n\w", name)
+            self.assertEqual([title for title in headings(text) if title in parts], list(parts))
+
+    def test_the_readme_links_to_each_job(self):
+        readme = (ROOT / "README.md").read_text()
+        pages = (*JOBS, "choosing", "guides/deployment", "guides/security", "guides/monitoring",
+                 "guides/troubleshooting", "guides/discovery", "reference/promises")
+        self.assertEqual([name for name in pages if f"](docs/{name}.md)" not in readme], [])
+
+    def test_a_fleets_operator_finds_a_command_for_each_task(self):
+        index = (DOCS / "README.md").read_text().partition("## Redis and Valkey")[0]
+        text = "".join((DOCS / name).read_text() for name in re.findall(r"]\((.+?)\)", index))
+        self.assertEqual([command for command in COMMANDS if command not in text], [])
+
+    def test_troubleshooting_starts_from_the_symptom(self):
+        for name in "troubleshooting", "slots":
+            self.assertNotIn("\n| Cause |", (DOCS / f"guides/{name}.md").read_text())
+
+    def test_the_readme_names_five_flags_of_the_tuning_guide(self):
+        flags = re.findall(r"^- `--([a-z-]+)`", (ROOT / "README.md").read_text(), re.M)
+        self.assertEqual(len(flags), 5)
+        for flag in flags:
+            self.assertIn(f"\n| `{flag}`", (DOCS / "guides/tuning.md").read_text())
+
+    def test_each_flag_of_a_large_fleet_has_a_row_in_the_tuning_guide(self):
+        rows = re.findall(r"^\| `([a-z-]+)`", (DOCS / "guides/tuning.md").read_text(), re.M)
+        self.assertEqual([flag for flag in FLAGS_OF_A_LARGE_FLEET if flag not in rows], [])
+
+
+if __name__ == "__main__":
+    lib.main()
