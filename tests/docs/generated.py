@@ -33,14 +33,12 @@ def problems(root):
 
 def alert_row(rule):
     def field(name):
-        found = re.search(rf'^ +{name}: "?(.*?)"?$', rule, re.M)
-        return found[1] if found else ""
+        return re.search(rf'^ +{name}: "(.*)"$', rule, re.M)[1]
 
     name = rule.split()[0]
     summary = re.sub(r"\{\{ \$labels\.(\w+) }}", r"*\1*", field("summary"))
     return (f"[`{name}`](../{field('docs').removeprefix('docs/')})",
-            re.search(r"severity: (\w+)", rule)[1], field("for"),
-            re.sub(r"\{\{ \$value.*?}}", "*N*", summary))
+            re.search(r"severity: (\w+)", rule)[1], re.sub(r"\{\{ \$value.*?}}", "*N*", summary))
 
 
 def alerts(root):
@@ -51,8 +49,7 @@ def alerts(root):
              "process, disk, services and", "messages also fire on its members.", ""]
     for group in (root / rules).read_text().split("\n  - name: ")[1:]:
         lines += [f"## {titles[group.split()[0]]}", "", *table(
-            ("Alert", "Severity", "After", "Summary"),
-            map(alert_row, group.split("- alert: ")[1:]))]
+            ("Alert", "Severity", "Summary"), map(alert_row, group.split("- alert: ")[1:]))]
     return page("Alerts", f"`{rules}`", "[Monitoring](../guides/monitoring.md)", lines)
 
 

@@ -34,7 +34,8 @@ class Container:
         self.process = case.spawn(
             "sh", "-c", enter_groups + 'exec "$@"', "sh", *host.inside, "systemd-nspawn", "-q",
             "-D", os.environ["HS_DEBIAN"], "--volatile=overlay", "-M", host.port, "--register=no",
-            "--keep-unit", f"--bind={self.home}:/root", "--console=passive", "-b")
+            "--keep-unit", f"--bind={self.home}:/root", "-b", stdin=subprocess.DEVNULL,
+            stdout=subprocess.DEVNULL)
 
     def init(self):
         return subprocess.run(["pgrep", "-x", "-P", str(self.process.pid), "systemd"], text=True,

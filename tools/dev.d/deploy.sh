@@ -135,7 +135,8 @@ deploy_manual() {
     mkdir -p $root
     as_root tar -C $root -xf $BASE
     quietly $PACKAGE_DIR/depends.log as_root chroot $root apt-get -q satisfy -y \
-        --no-install-recommends "$(dpkg-deb -f "$(the_package)" Depends)" bind9-dnsutils ||
+        --no-install-recommends "$(dpkg-deb -f "$(the_package)" Depends)" \
+        ca-certificates bind9-dnsutils ||
         die "what the package depends on cannot be installed (above)"
     as_root env HS_DEBIAN=$root HS_PACKAGE="$(the_package)" HS_OLD_PACKAGES="${packages[*]}" \
         tests/docs/on_hosts.py
