@@ -13,11 +13,6 @@ def table(head, rows):
             *("| " + " | ".join(row) + " |" for row in rows), ""]
 
 
-def follows_a_name(title):
-    """Such a title starts with a verb in lower case, and not with a directive like `bus-allow`."""
-    return re.match(r"[a-z]+ ", title) is not None
-
-
 def problems(root):
     header = "include/hearsay/health.h"
     source = (root / header).read_text().replace("\\\n", " ")
@@ -25,7 +20,8 @@ def problems(root):
     entries = re.findall(r'X\(\w+,\s+"([^"]+)",\s+(\w+),\s+"([^"]+)"\)', macro)
     if len(entries) != macro.count(" X("):
         raise ValueError(f"{header}: cannot parse every row of HS_HEALTH_TABLE")
-    rows = [(f"`{code}`", severity.lower(), f"*Node* {title}" if follows_a_name(title) else title)
+    # A title that starts in lower case continues the name of a node.
+    rows = [(f"`{code}`", severity.lower(), title if title[0].isupper() else f"*Node* {title}")
             for code, severity, title in entries]
     return page("Problem codes", f"`{header}`", "[Health](health.md#problems)",
                 table(("Code", "Severity", "Title"), rows))

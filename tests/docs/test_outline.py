@@ -15,6 +15,10 @@ JOBS = {
     "guides/first-hosts": ("Steps", "Check", "Undo", "Limits"),
     "guides/upgrading": ("Steps", "Check", "Roll back", "Limits"),
     "guides/join": ("Steps", "Check", "Undo", "Limits"),
+    # The steps of these jobs include their check and their way back.
+    "guides/discovery": ("Replace a backend without failed requests", "Limits"),
+    "guides/consul": ("Move a running system", "What is not there"),
+    "guides/large-clusters": ("4. Start the fleet", "6. Upgrade", "Limits"),
     # These jobs change nothing, so they need no way back.
     "guides/sizing": ("Your own load", "Check", "Limits"),
     "guides/broadcast": ("A subscriber that reconnects", "Push with confirmation", "Limits"),
