@@ -40,11 +40,11 @@ def troubled_fleet(browser: Browser) -> Iterator[Dict[str, Node]]:
             for service, port, _ in ROLES[role][1]:
                 servers[service, number] = stack.enter_context(
                     socket.create_server((address, port), backlog=1024))
-            members[name] = Node("--fleet", "prod", "--name", name, "--join", "10.20.0.11:6379",
+            members[name] = Node("--fleet", "prod", "--name", name, "--join", "10.20.0.11:7380",
                                  "--availability-zone", f"zone-{'abc'[i % 3]}", "--tag",
                                  f"role={role}", *service_options(role, number),
                                  *(["--metrics-port", 9379, "--dns-port", 8600] if i == 0 else []),
-                                 port=6379, address=address)
+                                 port=7380, address=address)
             stack.callback(members[name].close)
             members[name].start()
         browser.open(URL)
