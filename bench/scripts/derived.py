@@ -41,7 +41,7 @@ def origin(field: str) -> str:
             tables[recorded[field]].append(f"`{name}`")
     usual, *others = sorted(tables, key=lambda value: -len(tables[value]))
     return "\n".join([f"- {field.capitalize()}: {usual}.",
-                      *(f"  - Except {', '.join(tables[value])}: {value}." for value in others)])
+                      *(f"  - Only for {', '.join(tables[value])}: {value}." for value in others)])
 
 
 def value(median: str) -> float:

@@ -41,7 +41,7 @@ class Load(typing.NamedTuple):
 LOADS = {
     "ping": Load("PING flood, {peers:,} peers", "PINGs",
                  "--mode flood --peers {peers} --links 256 --window 8 --threads {threads}"),
-    "mesh": Load("PUBLISH to 200 Redis peers", "deliveries",
+    "mesh": Load("PUBLISH to 200 Valkey peers", "deliveries",
                  "--mode publish --peers 200 --light --window 64 --threads {threads}",
                  warmup="2500ms"),  # a slow reactor needs this long to reach its steady rate
     "relay": Load("Encrypted relay, 1,000 B", "messages",

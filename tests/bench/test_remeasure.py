@@ -99,7 +99,7 @@ class Driver(unittest.TestCase):
         self.assertIn("a competitor with its version", self.drive("--derived").stderr)
 
     def test_the_page_names_exceptions_only_while_the_machines_differ(self) -> None:
-        for machines, said in (("AAA", ""), ("BAA", "  - Except `t0`: B.\n")):
+        for machines, said in (("AAA", ""), ("BAA", "  - Only for `t0`: B.\n")):
             (self.root / ORIGINS).write_text(json.dumps(
                 {f"t{i}": {"machine": m, "version": "1.0.0"} for i, m in enumerate(machines)}))
             self.assertEqual(self.drive("--derived").returncode, 0)

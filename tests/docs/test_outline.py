@@ -60,7 +60,7 @@ class Outline(unittest.TestCase):
         self.assertEqual([command for command in COMMANDS if command not in text], [])
 
     def test_troubleshooting_starts_from_the_symptom(self):
-        for name in "troubleshooting", "slots":
+        for name in "troubleshooting", "slots", "failover-guards":
             self.assertNotIn("\n| Cause |", (DOCS / f"guides/{name}.md").read_text())
 
     def test_the_readme_names_five_flags_of_the_tuning_guide(self):
