@@ -27,6 +27,35 @@ def problems(root):
                 table(("Code", "Severity", "Title"), rows))
 
 
+def alert_row(rule):
+    def field(name):
+        return re.search(rf'^ +{name}: "(.*)"$', rule, re.M)[1]
+
+    name = rule.split()[0]
+    summary = re.sub(r"\{\{ \$labels\.(\w+) }}", r"*\1*", field("summary"))
+    return (f"[`{name}`](../{field('docs').removeprefix('docs/')})",
+            re.search(r"severity: (\w+)", rule)[1], re.sub(r"\{\{ \$value.*?}}", "*N*", summary))
+
+
+def alerts(root):
+    rules = "deploy/prometheus-rules.yml"
+    titles = {"hearsay": "Nodes, slots and guards", "hearsay-fleet": "Fleets"}
+    lines = ["Each name links to the alert's page, and the alert's annotation `runbook` has the "
+             "remedy.", "A fleet needs both groups: the first group's alerts about a node's "
+             "process, disk, services and", "messages also fire on its members.", ""]
+    for group in (root / rules).read_text().split("\n  - name: ")[1:]:
+        lines += [f"## {titles[group.split()[0]]}", "", *table(
+            ("Alert", "Severity", "Summary"), map(alert_row, group.split("- alert: ")[1:]))]
+    return page("Alerts", f"`{rules}`", "[Monitoring](../guides/monitoring.md)", lines)
+
+
+def ctl_commands(help_text):
+    """The table of hearsayctl's commands."""
+    listed = re.search(r"^Commands:\n((?:  .*\n)+)", help_text, re.M)[1].replace("|", "\\|")
+    rows = (re.split(r"  +", line.strip(), maxsplit=1) for line in listed.splitlines())
+    return "\n".join(table(("Command", "Purpose"), ((f"`{use}`", what) for use, what in rows)))
+
+
 def as_map(reply):
     return dict(zip(reply[::2], reply[1::2]))
 

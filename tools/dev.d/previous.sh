@@ -7,6 +7,7 @@ RELEASE_1_7=38623ac95e12a6231295de8b53842d0aa49ca635 # the last without checkpoi
 RELEASE_1_6=306181c1bb9bcc1035a77fdb75b33c7b20a5dfeb # the last without planned restarts
 RELEASE_1_5=1e79218142f6675a9351dfb18e1655b53dc7709c # the first with tags on instances
 RELEASE_1_4=f006c1fa53985c074223c60a8601f5f27b2cb839 # the first with fleets
+ROLLBACK_RELEASES=("$PREVIOUS_RELEASE" "$RELEASE_1_8") # as in docs/guides/upgrading.md
 PREVIOUS_LABELS='^(daemon|discovery|interop|monitor|ctl|dashboard)$'
 # These compare with the old manual, change the variables of the old dashboard's script, or require
 # the limit of 16 distant clients with large buffers, which was a regression.
@@ -38,6 +39,16 @@ previous_build() {
     quietly "$dir/configure.log" cmake -S "$dir" -B "$dir/build" -G Ninja -DBUILD_TESTING=OFF \
         -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG='-O0 -D__OPTIMIZE__'
     compile "$dir/build" hearsayd
+}
+
+# previous_package COMMIT: the release's Debian package, in its build directory.
+previous_package() {
+    local dir=build/releases/$1
+    ! compgen -G "$dir/build/hearsay_*.deb" >/dev/null || return 0
+    previous_build "$1"
+    quietly "$dir/configure.log" cmake "$dir/build" -DCMAKE_INSTALL_PREFIX=/usr
+    compile "$dir/build" deploy
+    (cd "$dir/build" && quietly cpack.log cpack -G DEB) || die "cpack failed (above)"
 }
 
 # previous_upgrade [COMMIT [TEST...]]
