@@ -5,7 +5,7 @@
  * therefore probe the first address, and switch only on a timeout. Redis flaps between the two.
  *
  * Once both processes are known, the second no longer displaces the link of the first, as long as
- * that link carries frames. The second process then takes no part in the cluster.
+ * the first answers those probes. The second process then takes no part in the cluster.
  */
 #include "cluster/calls.h"
 
@@ -183,13 +183,13 @@ bool core_address_refuses_twin(struct hs_core *c, struct hs_link l, const struct
 
     if (s == NULL || !s->is_twin)
         return false;
-    const struct cold *n = cold_of(c, s->node);
-
     core_address_of(c, l, m, &a);
-    if (!is_same(&a, &s->address) || is_free_to_move(c, s->node, &a) || !n->has_inbound ||
-        c->now.mono.ms - n->data_received[false] > c->conf.node_timeout_ms)
+    if (!is_same(&a, &s->address) || is_free_to_move(c, s->node, &a) ||
+        !cold_of(c, s->node)->has_inbound)
         return false;
     s->heard_at = c->now.mono.ms;
+    if (s->asked_at == 0)
+        ask_first(c, s);
     return true;
 }
 
@@ -204,6 +204,8 @@ void core_address_answered(struct hs_core *c, struct hs_link l, uint16_t ix,
     core_address_of(c, l, m, &a);
     if (is_same(&a, &s->address))
         follow(c, s); /* the same process now announces the second address */
+    else if (s->is_twin && cold_of(c, ix)->has_inbound)
+        first_is_there(c, s); /* its link is not displaced, so it has no reason to reconnect */
     else
         s->has_answered = true;
 }

@@ -100,6 +100,22 @@ START_TEST(the_first_address_stays_while_its_process_is_there)
 }
 END_TEST
 
+START_TEST(a_known_twin_takes_over_a_second_after_the_first_process_falls_silent)
+{
+    hear_from("127.0.0.5");
+    hear_from("127.0.0.1");
+    for (int i = 0; i < 3; i++) {
+        hear_from("127.0.0.5");
+        answer_from("127.0.0.1");
+        pass(1100);
+        ck_assert(is_at("127.0.0.1"));
+    }
+    hear_from("127.0.0.5");
+    pass(1100);
+    ck_assert(is_at("127.0.0.5"));
+}
+END_TEST
+
 /* The second process was there for a moment, and ended before the first one starts again. */
 START_TEST(who_starts_again_is_not_sought_where_a_second_process_was)
 {
@@ -177,6 +193,7 @@ int main(void)
     tcase_add_test(tc, who_is_silent_where_it_was_has_moved);
     tcase_add_test(tc, who_is_refused_where_it_was_has_moved_at_once);
     tcase_add_test(tc, the_first_address_stays_while_its_process_is_there);
+    tcase_add_test(tc, a_known_twin_takes_over_a_second_after_the_first_process_falls_silent);
     tcase_add_test(tc, who_starts_again_is_not_sought_where_a_second_process_was);
     tcase_add_test(tc, who_announces_another_address_is_followed_with_its_next_answer);
     tcase_add_test(tc, one_process_with_two_addresses_is_followed_after_half_a_node_timeout);

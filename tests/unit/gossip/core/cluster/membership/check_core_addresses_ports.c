@@ -76,8 +76,8 @@ START_TEST(a_second_address_that_gossip_has_confirmed_is_no_twin)
 }
 END_TEST
 
-/* The first process keeps its link, loses its link, or falls silent. */
-START_TEST(a_known_twin_displaces_only_a_link_that_carries_no_frames)
+/* The first process keeps its link, or loses its link. */
+START_TEST(a_known_twin_displaces_no_link)
 {
     start_connected();
     pings(elsewhere(PEER));
@@ -87,7 +87,6 @@ START_TEST(a_known_twin_displaces_only_a_link_that_carries_no_frames)
     ck_assert(s.core->second_addresses[0].is_twin);
     if (_i == 1)
         core_link_down(s.core, first);
-    edit_cold(s.core, PEER)->data_received[false] -= s.core->conf.node_timeout_ms + (_i == 2);
     struct hs_link second = connects(PEER);
 
     hello_with(second, HS_MSG_PING, elsewhere(PEER));
@@ -163,7 +162,7 @@ int main(void)
     tcase_add_test(tc, a_new_bus_port_causes_a_probe_of_the_old_port);
     tcase_add_loop_test(tc, a_reply_confirms_the_second_address_only_if_all_ports_match, 0, 4);
     tcase_add_test(tc, a_second_address_that_gossip_has_confirmed_is_no_twin);
-    tcase_add_loop_test(tc, a_known_twin_displaces_only_a_link_that_carries_no_frames, 0, 3);
+    tcase_add_loop_test(tc, a_known_twin_displaces_no_link, 0, 2);
     tcase_add_test(tc, a_full_table_accepts_a_move_without_a_probe);
     tcase_add_test(tc, announced_client_ports_cause_a_save_only_when_they_change);
     tcase_add_loop_test(tc, gossip_moves_an_overlay_member_only_without_a_live_record, 0, 3);
