@@ -176,6 +176,21 @@ class Files(ConsulCase):
         for _ in lib.during(6, pause_s=0.5):
             self.assertEqual(path.read_text(), saved)
 
+    def test_a_service_that_has_hung_since_a_crash_does_not_stay_listed(self):
+        web = self.web(1)
+        node = self.agent(1, "--service", "web", 8080, "/", "timeout=10m", "interval=10m")
+        self.resolves(node, 1)
+        path = pathlib.Path(node.dir, "nodes.conf.results")
+        self.wait(path.exists)
+        node.stop(signal.SIGKILL)
+        web.stop()
+        self.enterContext(socket.create_server((host(1), 8080)))  # accepts, and never answers
+        words = path.read_text().split(" ")
+        words[3:5] = (str(int(clock_ms) - 30_000) for clock_ms in words[3:5])
+        path.write_text(" ".join(words))
+        self.ready(node.start())
+        self.becomes(lambda: node.api.health("web"), {"web": ["passing", "critical"]})
+
     def test_the_ports_close_while_a_save_hangs(self):
         node = self.registered()
         os.mkfifo(os.path.join(node.dir, "nodes.conf.reports.tmp"))  # opening it blocks the save

@@ -153,8 +153,10 @@ struct check {
     struct probe probe;
     bool is_starved;                         /* the last run lacked descriptors or memory */
     bool is_inherited;                       /* the result is that of an earlier process */
+    bool is_doubted;                         /* that result may be older than the grace */
     bool is_flapping;                        /* the log has said so since the check last passed */
     int64_t started_at, next_at, timeout_at; /* mono ms */
+    int64_t lapses_at;  /* mono ms at which a doubted result stops listing the instance, or 0 */
     int64_t failing_at; /* mono ms since which the check is critical and no probe succeeded, or 0 */
     int64_t failed_ms;  /* that duration, only on its way to or from the file of results */
 };

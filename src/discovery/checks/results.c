@@ -10,6 +10,7 @@
 enum {
     RENEW_MS = 300000, /* a save costs ext4 about 30 KiB, which makes 3 GB a year */
     STOP_MS = 5000,    /* from the last save until the exit, which starts the pause */
+    DOUBTED_MS = 250,  /* bridges a start and the first probe of a healthy service */
     FILE_MODE = 0600,  /* as the files of the registry */
     STOP_WAIT_MS = 500,
 };
@@ -46,8 +47,12 @@ void results_restore(struct hs_checks *k, uint32_t pause_ms)
     k->results.may_exist = true;
     k->results.inherited =
         results_text_read(text, hs_boot_now(), STOP_MS + (int64_t)pause_ms, k->v, k->n);
-    for (uint32_t i = 0; i < k->n; i++)
-        resume_failure(k, k->v[i]);
+    for (uint32_t i = 0; i < k->n; i++) {
+        struct check *c = k->v[i];
+        resume_failure(k, c);
+        if (c->is_doubted && !hs_services_is_critical(c->damping.announced))
+            c->lapses_at = hs_clock().mono.ms + DOUBTED_MS;
+    }
 }
 
 static void end_save(struct hs_checks *k, int err)
