@@ -55,8 +55,8 @@ enum { HS_FILE_LOSS_LEN = 256 };
  * has the absolute path `dir`, which must stay valid. Call before any thread starts. */
 void hs_files_keep(const char *dir);
 bool hs_files_are_kept(void);
-/* Enters `dir` again if that path now leads to a directory without state files, and writes each
- * missing file again. `lock_path` names the file whose lock shows that another node uses a
+/* Enters `dir` again if the working directory was deleted and `dir` has no state files, and writes
+ * each missing file again. `lock_path` names the file whose lock shows that another node uses a
  * directory. Blocks. */
 void hs_files_review(const char *lock_path);
 /* What the last review could not repair, or "". */

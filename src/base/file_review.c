@@ -76,22 +76,24 @@ static int try_lock(const char *lock_path)
     return err == -EWOULDBLOCK ? -EEXIST : err;
 }
 
+/* A directory that still exists elsewhere stays in use, because an operator may be moving it. */
 static int follow_directory(const char *lock_path)
 {
+    char path[PATH_MAX];
     struct stat here = {.st_mode = S_IRWXU}, there;
-    bool is_here = stat(".", &here) == 0;
-    if (stat(base_kept_dir(), &there) != 0) {
-        if (errno != ENOENT) /* a user may work in a directory to which it cannot walk */
-            return 0;
-        if (mkdir(base_kept_dir(), here.st_mode & 0777) != 0)
-            return -errno;
-    } else if (is_here && here.st_dev == there.st_dev && here.st_ino == there.st_ino) {
+    bool is_here = stat(".", &here) == 0, is_there = stat(base_kept_dir(), &there) == 0;
+    if (!is_there && errno != ENOENT) /* a user may work in a directory to which it cannot walk */
         return 0;
-    }
+    if (is_here && is_there && here.st_dev == there.st_dev && here.st_ino == there.st_ino)
+        return 0;
+    if (is_here && getcwd(path, sizeof(path)) != NULL)
+        return -EXDEV;
+    if (!is_there && mkdir(base_kept_dir(), here.st_mode & 0777) != 0)
+        return -errno;
     int err = try_lock(lock_path);
     if (err != 0 || chdir(base_kept_dir()) != 0)
         return err != 0 ? err : -errno;
-    hs_log(HS_LOG_WARNING, "The directory '%s' was replaced. The state files are written again.",
+    hs_log(HS_LOG_WARNING, "The directory '%s' was deleted. The state files are written again.",
            base_kept_dir());
     return 0;
 }
@@ -110,7 +112,10 @@ void hs_files_review(const char *lock_path)
 {
     char loss[HS_FILE_LOSS_LEN] = "";
     int err = follow_directory(lock_path);
-    if (err != 0)
+    if (err == -EXDEV)
+        snprintf(loss, sizeof(loss), "'%.120s' was moved, and the state files have moved with it",
+                 base_kept_dir());
+    else if (err != 0)
         snprintf(loss, sizeof(loss), "'%.120s' was deleted or replaced, and cannot be used: %s",
                  base_kept_dir(), err == -EEXIST ? "it has other state files" : strerror(-err));
     for (const char *path = NULL; (path = base_kept_next(path)) != NULL;) {

@@ -38,7 +38,8 @@ static void judge_process(struct assessment *a)
                    f->save_error);
     if (f->file_loss != NULL && f->file_loss[0] != '\0')
         health_add(a, HS_HEALTH_FILES_LOST, NULL,
-                   "Make 'dir' writable. If 'dir' was replaced, put the old directory back",
+                   "Make 'dir' writable. If the directory was moved, move it back, or change 'dir' "
+                   "before the next start",
                    "a restart would lose state, because %s", f->file_loss);
     if (f->log_error != 0)
         health_add(a, HS_HEALTH_LOG_FAILS, NULL,

@@ -129,6 +129,16 @@ class Files(ConsulCase):
         node.stop()
         self.has_lost_nothing(node)
 
+    def test_a_moved_directory_stays_in_use(self):
+        home = self.folder() / "state"
+        home.mkdir()
+        node = self.registered("--sandbox", "no", "--dir", home)
+        moved = home.rename(home.with_name("moved"))
+        self.wait(lambda: "was moved" in status(node))
+        node.stop()
+        moved.rename(home)
+        self.has_lost_nothing(node)
+
     def test_a_restored_directory_is_reported_and_left_alone(self):
         parent = self.folder()
         home = parent / "state"
@@ -139,8 +149,10 @@ class Files(ConsulCase):
         files = {"nodes.conf": "the old members\n", "nodes.conf.services": "the old services\n"}
         for name, text in files.items():
             (backup / name).write_text(text)
-        home.rename(parent / "aside")
+        node.process.send_signal(signal.SIGSTOP)  # a review in between would make the directory
+        shutil.rmtree(home)
         backup.rename(home)
+        node.process.send_signal(signal.SIGCONT)
         self.wait(lambda: "files-lost" in status(node))
         node.stop()
         self.assertEqual({path.name: path.read_text() for path in home.iterdir()}, files)
