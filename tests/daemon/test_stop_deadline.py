@@ -20,6 +20,9 @@ MARGIN_S = 5
 SHORTEST_S = 4  # the deadline with the grace of restarting_node()
 STALL_S = 1.5  # of the test, on a busy host
 
+# By default, ThreadSanitizer sleeps for a second at the exit, which the deadline would cut short.
+os.environ["TSAN_OPTIONS"] = os.environ.get("TSAN_OPTIONS", "") + ":atexit_sleep_ms=0"
+
 
 def number(pattern, path, default=None):
     found = re.search(pattern, (DEPLOY / path).read_text())
