@@ -27,7 +27,9 @@ def status(node):
 
 
 def state_files(node):
-    return {path.name: path.stat().st_mode for path in pathlib.Path(node.dir).glob("nodes.conf*")}
+    """Omits the temporary files, which exist only during a save."""
+    return {path.name: path.stat().st_mode for path in pathlib.Path(node.dir).glob("nodes.conf*")
+            if ".tmp" not in path.name}
 
 
 @unittest.skipIf(lib.SANITIZED, "a sanitizer allows no library before its own")
