@@ -422,6 +422,8 @@ bool hs_core_may_publish(const struct hs_core *c, uint32_t len);
 uint32_t hs_core_publish_window(const struct hs_core *c);
 /* How often a peer has stopped taking this node's messages. */
 uint64_t hs_core_publish_stalls(const struct hs_core *c);
+/* Until this time, the caller should read links with runs only once per period (linger.h). */
+hs_mono hs_core_busy_until(const struct hs_core *c);
 /* Whether this node and the link's peer both have a zone, and those zones differ. */
 bool hs_core_link_crosses_zones(const struct hs_core *c, struct hs_link l);
 /* Whether other nodes hold all that this node has published. */

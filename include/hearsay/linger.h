@@ -1,10 +1,35 @@
-/* linger.h - the default and the limits of broadcast-linger (overlay/tree/linger.c). */
+/* linger.h - the limits of broadcast-linger, and the periods in which a busy member works.
+ *
+ * The core decides whether the member is busy (overlay/tree/linger.c). A busy member sends its own
+ * messages once per period, and its reactors read the links that carry broadcasts once per period.
+ */
 #ifndef HEARSAY_LINGER_H
 #define HEARSAY_LINGER_H
 
 #include <stdint.h>
 
-enum { HS_LINGER_MS = 0, HS_LINGER_BYTES = 64 * 1024, HS_LINGER_MESSAGES = 256 };
+enum {
+    HS_LINGER_MS = 0,
+    HS_LINGER_BYTES = 64 * 1024,
+    HS_LINGER_MESSAGES = 256,
+    /* Links are read at least this often, because they carry heartbeats too, and because the waits
+     * of all hops add up. */
+    HS_READ_PAUSE_MS_MAX = 5,
+    HS_READ_PAUSE_BYTES = 16 * 1024, /* this much unread data ends a link's pause */
+};
+
+static inline uint32_t hs_read_pause_ms(uint32_t linger_ms)
+{
+    return linger_ms < HS_READ_PAUSE_MS_MAX ? linger_ms : HS_READ_PAUSE_MS_MAX;
+}
+
+/* The end of the period that contains now_ms. Periods are counted back from the end of the busy
+ * time, so all threads of a member agree on them. Requires now_ms < busy_until_ms and period_ms >
+ * 0. */
+static inline int64_t hs_period_end_ms(int64_t now_ms, int64_t busy_until_ms, uint32_t period_ms)
+{
+    return now_ms + 1 + (busy_until_ms - now_ms - 1) % period_ms;
+}
 
 /* How many messages of a steady stream share a frame. The rate is that of one publisher. */
 static inline double hs_run_messages(double rate, double payload, uint32_t linger_ms)

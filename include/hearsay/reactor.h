@@ -123,9 +123,10 @@ struct hs_pubsub_flow {
     _Atomic uint32_t links, behind; /* links that carry pub/sub; those with a backlog */
     _Atomic uint32_t delivered_n;   /* total log entries delivered; wraps around */
     /* The owner sets these fields. */
-    _Atomic uint32_t skipped_n; /* total log entries for which the reactor had no subscriber */
-    atomic_bool lacks_chunks;   /* slow links must give up their queues; the reactor clears it */
-    atomic_bool is_log_filling; /* the log will lose messages if deliveries pause any longer */
+    _Atomic uint32_t skipped_n;    /* total log entries for which the reactor had no subscriber */
+    atomic_bool lacks_chunks;      /* slow links must give up their queues; the reactor clears it */
+    atomic_bool is_log_filling;    /* the log will lose messages if deliveries pause any longer */
+    _Atomic int64_t busy_until_ms; /* see hs_core_busy_until() */
 };
 
 /* The owner's interface to one reactor. */
@@ -297,6 +298,7 @@ struct hs_net_tune {
     uint32_t tcp_keepalive_s;    /* TCP keepalive idle time of new clients; 0 disables it */
     uint32_t link_keepalive_s;   /* TCP keepalive idle time of links. An unresponsive link closes
                                     after about twice this time, even during a send. */
+    uint32_t read_pause_ms;      /* between two reads of a busy member's broadcasts; 0 for none */
     bool verify_senders;         /* with TLS: a peer's certificate must hold its node id */
     struct hs_net_share links_per_ip, clients_per_ip; /* only inbound links count */
     struct hs_net_limit reply;                        /* output limit for replies */

@@ -331,9 +331,9 @@ const struct conf_row conf_table[] = {
            "The pause between two batches of news in a fleet or sparse mesh, at most one heartbeat "
            "period. A longer pause saves CPU time while much changes, and delays each hop."),
     NUMBER(SERVER, CONF_CLUSTER, "broadcast-linger", NULL, linger_ms, 0, 100, "0", "ms", LIVE,
-           "The longest time for which a busy publisher holds messages back, so that they share a "
-           "frame. That saves CPU time on every member, but slows requests beside a stream, and a "
-           "crash loses the waiting messages. 0 sends each message at once."),
+           "A busy member sends its messages once per this time, and relays other messages as "
+           "often, but at least every 5 ms. That saves CPU time, but delays each hop, and a crash "
+           "loses the member's own waiting messages. 0 sends each message at once."),
     NUMBER(SERVER, CONF_CLUSTER, "cluster-blacklist-ttl", NULL, blacklist_ttl_s, 0, INT32_MAX, "60",
            "s", LIVE, "Time after CLUSTER FORGET during which gossip cannot add the node again."),
     NUMBER(SERVER, CONF_CLUSTER, "cluster-port", NULL, cluster_port, 0, 65535, "0", "port", ONCE,

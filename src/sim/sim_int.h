@@ -126,6 +126,7 @@ struct end {         /* of a connection */
     struct hs_link far;
     uint32_t gen;
     bool far_gone;         /* nobody at the other end knows this connection any more */
+    bool has_runs;         /* so that a busy node reads this end only once per period */
     uint32_t stalled_last; /* of the events held by a blocked path, in a circle */
     uint32_t peer : 16, stalled_n : 14;
     uint32_t used : 1;
@@ -215,7 +216,8 @@ struct node {
     uint32_t ends_hi, free_end, ends_n;
     struct held_news news[NEWS_HELD_MAX];
     uint32_t news_n;
-    int64_t held_at; /* when the node last held itself down, or 0 */
+    int64_t reads_at; /* the end of the pause of the ends with runs */
+    int64_t held_at;  /* when the node last held itself down, or 0 */
     struct processor cpu;
     struct handshakes handshakes;
     struct publisher publisher;

@@ -221,6 +221,7 @@ struct hs_owner {
     void *missed_ctx;
     uint64_t undelivered_n; /* lost messages that were not reported yet */
     int64_t undelivered_ms; /* when lost messages were last reported */
+    int64_t busy_until_ms;  /* as the reactors know it */
     bool has_backlog;       /* the value last sent with HS_CMD_BACKLOG */
     bool is_flushing;       /* shutting down: PUBLISH waits */
 

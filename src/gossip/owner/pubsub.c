@@ -217,11 +217,25 @@ static void tell_core(struct hs_owner *o, const struct hs_cmd *cmd)
     owner_step(o, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = cmd});
 }
 
+/* A reactor looks at the time when it next reads a run, so it needs no wake-up. */
+static void tell_busy_time(struct hs_owner *o)
+{
+    int64_t until_ms = hs_core_busy_until(o->core).ms;
+
+    if (until_ms == o->busy_until_ms)
+        return;
+    o->busy_until_ms = until_ms;
+    for (uint32_t r = 0; r < o->ports_n; r++)
+        atomic_store_explicit(&o->ports[r].ends.flow->busy_until_ms, until_ms,
+                              memory_order_relaxed);
+}
+
 void owner_pubsub_report(struct hs_owner *o)
 {
     bool has_backlog = owner_deliveries_have_backlog(o);
 
     hs_net_set_tree_stalls(o->net, hs_core_publish_stalls(o->core));
+    tell_busy_time(o);
     if (has_backlog != o->has_backlog && owner_may_step(o)) {
         o->has_backlog = has_backlog;
         tell_core(o, &(struct hs_cmd){.type = HS_CMD_BACKLOG, .has_backlog = has_backlog});

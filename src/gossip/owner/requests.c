@@ -5,6 +5,8 @@
  */
 #include "owner_int.h"
 
+#include "hearsay/linger.h"
+
 #include <string.h>
 #include <time.h>
 
@@ -46,6 +48,7 @@ void hs_owner_net_tune(const struct hs_conf *conf, struct hs_net_tune *out)
         .client_timeout_s = conf->timeout_s,
         .tcp_keepalive_s = conf->tcp_keepalive_s,
         .link_keepalive_s = (timeout_ms + 499) / 500, /* two node timeouts, in seconds */
+        .read_pause_ms = hs_read_pause_ms(conf->linger_ms),
         .verify_senders = conf->verify_node_id,
         .links_per_ip = share_of(conf->links_per_address, conf->nodes_max),
         .clients_per_ip = share_of(conf->clients_per_address, (conf->maxclients + 1) / 2),

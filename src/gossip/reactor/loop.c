@@ -180,6 +180,7 @@ static int64_t idle_ms(struct hs_reactor *r)
         wait_ms = hs_min(wait_ms, slow_clients_interval_ms(r));
     earlier(r, &r->dialing, NET_TUNE(r, dial_timeout_ms), &wait_ms);
     wait_ms = hs_min(wait_ms, handshakes_idle_ms(r));
+    wait_ms = hs_min(wait_ms, read_pause_idle_ms(r));
     if (r->partial.n > 0 && wait_ms > PROGRESS_MS)
         wait_ms = PROGRESS_MS;
     earlier(r, &r->sends, stall_ms, &wait_ms);
@@ -244,6 +245,7 @@ static bool work(struct hs_reactor *r)
     take_out(r);
     accept_arrivals(r);
     recv_resume(r);
+    read_pause_review(r);
     dial_expire(r);
     handshakes_serve(r);
     revoke_links(r);

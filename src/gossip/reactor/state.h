@@ -14,6 +14,7 @@
 #include "buffers/recv_pool.h"
 #include "buffers/slab.h"
 #include "bus/framer.h"
+#include "bus/read_pause.h"
 #include "bus/zone_links.h"
 #include "clients/end_rules.h"
 #include "conn/address_limit.h"
@@ -355,6 +356,7 @@ struct hs_reactor {
     struct deliveries deliveries;
     struct pause pause;
     struct zone_links zone_links;
+    struct read_pause read_pause;
     struct dropper droppers[DROPPERS_MAX];
     uint32_t droppers_next;
 
@@ -376,7 +378,7 @@ struct hs_reactor {
 struct net_tune {
     _Atomic uint64_t sendbuf_limit, clients_memory_max;
     _Atomic uint32_t clients_max, dial_timeout_ms, stall_timeout_ms, client_timeout_s,
-        tcp_keepalive_s, link_keepalive_s;
+        tcp_keepalive_s, link_keepalive_s, read_pause_ms;
     atomic_bool verify_senders;
     _Atomic struct hs_net_share links_per_ip, clients_per_ip;
     struct net_limit {

@@ -103,6 +103,8 @@ void random_publishers_scenario(struct writer *w, uint64_t seed)
     w->at_ms = FIRST_MS;
     writer_put(w, "nodes %u\nfleet 1h\ntimeout 3s\nseed %llu\nzones %u\ndistance %ums\n", w->nodes,
                (unsigned long long)seed & INT64_MAX / 128, zones_n, distance_ms);
+    if (seed % 3 == 0) /* long enough for this light load to keep the members busy */
+        writer_put(w, "linger 100ms\n");
     for (uint32_t left = 1 + writer_below(w, FAULTS_MAX); left > 0; left--)
         put_round(w, zones_n, period_ms);
     writer_put(w, "at %ums heal\n", w->at_ms); /* a leave may have outlasted its round's healing */

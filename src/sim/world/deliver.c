@@ -2,13 +2,16 @@
  */
 #include "sim_int.h"
 
+#include "hearsay/linger.h"
+
 static void deliver_frame(struct hs_sim *s, const struct event *e, uint32_t waited_ms)
 {
     struct frame *f = e->frame;
+    struct end *end = net_end(s, e->node, e->link);
 
-    if (net_end(s, e->node, e->link) == NULL ||
-        (!f->checked && !world_check_frame(s, (uint32_t)e->number, f)))
+    if (end == NULL || (!f->checked && !world_check_frame(s, (uint32_t)e->number, f)))
         return;
+    end->has_runs = end->has_runs || f->view.type == HS_MSG_RUN;
     trace_event(s, e, f);
     checks_claim(s, (uint32_t)e->number, &f->view);
     announced_frame(s, (uint32_t)e->number, &f->view);
@@ -182,6 +185,28 @@ static void deliver_batch(struct hs_sim *s, uint32_t i)
     }
 }
 
+/* As in the daemon, a busy node reads the links that carry runs once per period. Unlike the daemon,
+ * the node also lets a flood or a close wait. */
+static bool stays_unread(struct hs_sim *s, const struct event *e)
+{
+    struct node *n = &s->nodes[e->node];
+
+    if (s->opts.linger_ms == 0 ||
+        (e->type != EV_FRAME && e->type != EV_DOWN && e->type != EV_RECEIVING))
+        return false;
+    const struct end *end = net_end(s, e->node, e->link);
+    int64_t now_ms = clocks_now(s, e->node).mono.ms, until_ms = hs_core_busy_until(n->core).ms;
+
+    if (end == NULL || !end->has_runs)
+        return false;
+    if (s->now > n->reads_at && now_ms < until_ms) {
+        hs_mono period_end = {
+            hs_period_end_ms(now_ms, until_ms, hs_read_pause_ms(s->opts.linger_ms))};
+        n->reads_at = clocks_when(s, e->node, period_end);
+    }
+    return s->now < n->reads_at;
+}
+
 /* Delivers an event. It waits while its node is paused or busy, and is dropped after a restart. */
 void world_deliver(struct hs_sim *s, struct heap_entry entry)
 {
@@ -190,6 +215,10 @@ void world_deliver(struct hs_sim *s, struct heap_entry entry)
 
     if (is_outdated(s, entry.ev)) {
         event_drop(s, entry.ev);
+        return;
+    }
+    if (stays_unread(s, e)) {
+        event_push_again(s, entry, s->nodes[i].reads_at);
         return;
     }
     cpu_charge(s, e);

@@ -48,6 +48,8 @@ static const struct metrics_row rows[] = {
                "Links closed for cluster-link-sendbuf-limit."),
     COUNTER_OF(NET, "hearsay_net_links_stalled_total", "", "", "links_stalled", 0,
                "Links closed because the peer stopped reading."),
+    COUNTER_OF(NET, "hearsay_net_read_pauses_total", "", "", "read_pauses", 0,
+               "Pauses in which a busy member left broadcasts unread (broadcast-linger)."),
     COUNTER_OF(NET, "hearsay_net_links_lossy_total", "", "", "links_lossy", 0,
                "Links to other zones that were replaced because their path lost packets."),
     COUNTER_OF(NET, "hearsay_net_links_without_bbr_total", "", "", "links_without_bbr", 0,

@@ -10,8 +10,17 @@ void bad_frame_report(struct hs_reactor *r, const struct conn *c, const uint8_t 
                       enum hs_wire_err why, bool closes);
 
 /* ---- tcp_window.c ---- */
-/* Enlarges a link's TCP receive window when the first large frame arrives. */
+/* Enlarges a link's TCP receive window, once. */
+void window_widen(struct conn *c);
+/* Enlarges that window when the first large frame arrives. */
 void window_fit(struct conn *c, const struct hs_view *frame);
+
+/* ---- read_pause.c ---- */
+/* Call for each run that the link delivers. */
+void read_pause_add(struct hs_reactor *r, struct conn *c);
+/* Call once per iteration, after the reads. */
+void read_pause_review(struct hs_reactor *r);
+int64_t read_pause_idle_ms(const struct hs_reactor *r);
 
 /* ---- link_up.c ---- */
 /* A bus link is up: tells the owner and starts to receive. */

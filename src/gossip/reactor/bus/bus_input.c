@@ -71,6 +71,8 @@ static void pass_frame(struct hs_reactor *r, struct conn *c, struct hs_frame *fr
         in.view.type == HS_MSG_TREE && c->frame_len > BUS_BUF ? c->frame_len / 8 * 7 : len;
     c->has_tree = c->has_tree || in.view.type == HS_MSG_TREE;
     window_fit(c, &in.view);
+    if (in.view.type == HS_MSG_RUN)
+        read_pause_add(r, c);
     if (in.view.gossip_n > 0) {
         hs_prefilter_gossip(hs_snapshot_begin(r->net->tables, r->ix), &in.view, &in.parsed);
         hs_snapshot_end(r->net->tables, r->ix);

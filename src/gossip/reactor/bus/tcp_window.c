@@ -15,15 +15,19 @@ enum {
 
 /* Raising SO_RCVLOWAT grows the receive buffer, and lowering it again does not shrink the buffer.
  * SO_RCVBUF would disable autotuning, and is capped by net.core.rmem_max. */
-void window_fit(struct conn *c, const struct hs_view *frame)
+void window_widen(struct conn *c)
 {
     int all = WINDOW, any = 1;
 
-    if ((frame->gossip_n < LARGE_GOSSIP &&
-         (frame->type != HS_MSG_RUN || frame->len < BUS_BUF / 2)) ||
-        c->wide)
+    if (c->wide)
         return;
     c->wide = true;
     setsockopt(c->fd, SOL_SOCKET, SO_RCVLOWAT, &all, sizeof(all));
     setsockopt(c->fd, SOL_SOCKET, SO_RCVLOWAT, &any, sizeof(any));
+}
+
+void window_fit(struct conn *c, const struct hs_view *frame)
+{
+    if (frame->gossip_n >= LARGE_GOSSIP || (frame->type == HS_MSG_RUN && frame->len >= BUS_BUF / 2))
+        window_widen(c);
 }

@@ -59,7 +59,8 @@
     X(clients_now)             /* open client connections */ \
     X(links_lossy)             /* reset: the path to another zone lost packets */ \
     X(links_without_bbr)       /* links to other zones for which the kernel refused BBR */ \
-    X(clients_distant_limited) /* deprecated and always 0 */
+    X(clients_distant_limited) /* deprecated and always 0 */ \
+    X(read_pauses)             /* periods in which links with runs stayed unread */
 
 enum net_counter {
 #define NET_COUNTER_ID(name) COUNT_##name,

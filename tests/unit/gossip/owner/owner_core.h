@@ -152,6 +152,12 @@ uint64_t hs_core_publish_stalls(const struct hs_core *c)
     return 0;
 }
 
+hs_mono hs_core_busy_until(const struct hs_core *c)
+{
+    (void)c;
+    return (hs_mono){0};
+}
+
 bool hs_core_may_publish(const struct hs_core *c, uint32_t len)
 {
     (void)len;

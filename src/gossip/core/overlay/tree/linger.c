@@ -1,29 +1,34 @@
-/* linger.c - decides whether a published message waits, so that it shares a frame with others.
+/* linger.c - decides whether a member is busy, so that broadcast-linger applies.
  *
- * A frame wakes every member. With broadcast-linger, a busy publisher therefore sends one frame per
- * that time. A node is busy once its messages have come more often than that for a few
- * milliseconds.
+ * A wait pays only if it joins several events. A member is therefore busy while published messages
+ * and received runs together come more often than once per broadcast-linger. The measure is a leaky
+ * bucket, whose level is a time.
  */
 #include "linger.h"
 
 #include "hearsay/base.h"
 
 enum {
-    BUSY_CREDITS = 3, /* in units of broadcast-linger; a shorter burst never waits */
-    CREDITS_MAX = 16, /* bridges the random gaps of a stream */
+    US_PER_MS = 1000,
+    /* An event's weight per ms of broadcast-linger. Below a whole ms, so that the relays of one
+     * busy publisher, which get one run per period, stay idle. */
+    EVENT_US = 875,
+    EVENTS_PER_MS_MAX = 3, /* with BUSY_PERIODS: a burst of up to 3 ms never makes a member busy */
+    BUSY_PERIODS = 8,
+    LEVEL_PERIODS_MAX = 24, /* bridges the random gaps of a stream */
 };
 
-static bool is_busy(struct linger *l, int64_t now, int64_t linger_ms)
+void linger_count(struct linger *l, int64_t now, uint32_t linger_ms, uint32_t phase)
 {
-    if (now > l->offered_at) {
-        int64_t left_ms = hs_max(l->credit_ms - (now - l->offered_at - 1), 0);
-        l->credit_ms = hs_min(left_ms + linger_ms, CREDITS_MAX * linger_ms);
-        l->offered_at = now;
-    }
-    return l->credit_ms > BUSY_CREDITS * linger_ms;
-}
+    int64_t period_ms = linger_ms, now_us = now * US_PER_MS;
 
-bool linger_holds(struct linger *l, int64_t now, int64_t linger_ms)
-{
-    return is_busy(l, now, linger_ms) && now < l->sent_at + linger_ms;
+    l->counted_n = now == l->counted_at ? l->counted_n + 1 : 1;
+    l->counted_at = now;
+    if (period_ms == 0 || l->counted_n > EVENTS_PER_MS_MAX)
+        return;
+    l->drained_at_us = hs_min(hs_max(l->drained_at_us, now_us) + period_ms * EVENT_US,
+                              now_us + LEVEL_PERIODS_MAX * period_ms * US_PER_MS);
+    int64_t idle_at = l->drained_at_us / US_PER_MS - BUSY_PERIODS * period_ms;
+
+    l->busy_until = idle_at > now ? idle_at + period_ms - 1 - (idle_at - 1 + phase) % period_ms : 0;
 }

@@ -1,18 +1,19 @@
-/* linger.h - the state of the rule that decides whether a published message waits for others. */
+/* linger.h - the state of the rule that decides whether a member is busy. */
 #ifndef HEARSAY_CORE_LINGER_H
 #define HEARSAY_CORE_LINGER_H
 
 #include "hearsay/linger.h"
 
-#include <stdbool.h>
-
-/* Times are monotonic ms. */
+/* Times are monotonic ms, unless the name says otherwise. */
 struct linger {
-    int64_t sent_at, offered_at;
-    int64_t credit_ms; /* grows with each message, and shrinks with time */
+    int64_t drained_at_us; /* each event moves this time ahead of the clock */
+    int64_t counted_at;
+    uint32_t counted_n; /* events in that millisecond */
+    int64_t busy_until; /* always the end of a period */
 };
 
-/* Whether a new message should wait until linger_ms after l->sent_at. */
-bool linger_holds(struct linger *l, int64_t now, int64_t linger_ms);
+/* Counts a published message or a received run. `phase` is any number that stays the same for a
+ * process, and that differs between members. */
+void linger_count(struct linger *l, int64_t now, uint32_t linger_ms, uint32_t phase);
 
 #endif

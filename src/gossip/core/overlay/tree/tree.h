@@ -260,6 +260,7 @@ struct tree {
     struct losses losses;
 
     struct linger linger;
+    int64_t batch_due_at;
     uint32_t batch_n, batch_bytes; /* of the messages that wait (tree_batch.c) */
 
     uint32_t streams_n, listed_n;

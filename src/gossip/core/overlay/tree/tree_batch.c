@@ -48,15 +48,30 @@ int64_t tree_batch_due_at(const struct hs_core *c)
 {
     const struct tree *t = c->mesh.tree;
 
-    return t->batch_n > 0 ? t->linger.sent_at + c->conf.linger_ms : NEVER;
+    return t->batch_n > 0 ? t->batch_due_at : NEVER;
+}
+
+hs_mono hs_core_busy_until(const struct hs_core *c)
+{
+    const struct tree *t = c->mesh.tree;
+
+    if (t == NULL || t->is_flushing || c->conf.linger_ms == 0)
+        return (hs_mono){0};
+    return (hs_mono){t->linger.busy_until};
 }
 
 void core_tree_publish(struct hs_core *c, const struct hs_cmd *cmd)
 {
     struct tree *t = c->mesh.tree;
-    bool may_join = cmd->ask.timeout_ms == 0 && !t->is_flushing && has_room(c, cmd);
+    int64_t now = c->now.mono.ms;
 
-    if (may_join && linger_holds(&t->linger, c->now.mono.ms, c->conf.linger_ms)) {
+    linger_count(&t->linger, now, c->conf.linger_ms, c->own.process);
+    int64_t busy_until = hs_core_busy_until(c).ms;
+    bool may_join = cmd->ask.timeout_ms == 0 && has_room(c, cmd);
+
+    if (may_join && now < busy_until) {
+        if (t->batch_n == 0)
+            t->batch_due_at = hs_period_end_ms(now, busy_until, c->conf.linger_ms);
         c->counters[COUNT_tree_lingered] += cmd->publish_n;
         keep(t, cmd);
     } else if (may_join && t->batch_n > 0) {

@@ -82,7 +82,6 @@ void tree_publish_now(struct hs_core *c, const struct hs_publish *messages, uint
     struct tree *t = c->mesh.tree;
     struct stream *s = open_source(c, false);
 
-    t->linger.sent_at = c->now.mono.ms;
     tree_pace_watch(c);
     tree_stable_update(c, s);
     for (uint32_t done = 0; done < n;)

@@ -2,7 +2,7 @@
 /* test: group=compute jobs=quick,asan-nightly */
 #include "tree_solo.h"
 
-enum { LINGER_MS = 5 };
+enum { LINGER_MS = 5, BUSY_AFTER_MS = 12 /* of one message per ms */ };
 
 static void publish_one(uint32_t len, uint16_t ask_ms)
 {
@@ -22,6 +22,20 @@ static void stream_for(int n, int64_t gap_ms)
     }
 }
 
+static bool is_busy(void)
+{
+    return s.core->now.mono.ms < hs_core_busy_until(s.core).ms;
+}
+
+static void relay_for(int periods_n, int runs_per_period)
+{
+    for (int i = 0; i < periods_n; i++) {
+        solo_tick(&s, LINGER_MS);
+        for (int k = 0; k < runs_per_period; k++)
+            run_arrives(0, stream()->next, 1, 10);
+    }
+}
+
 static void start(void)
 {
     setup();
@@ -31,10 +45,11 @@ static void start(void)
 START_TEST(a_busy_stream_sends_one_run_per_wait)
 {
     stream_for(500, 1);
-    ck_assert_uint_le(tree()->runs_end, 500 / LINGER_MS + 4);
+    ck_assert_uint_le(tree()->runs_end, 500 / LINGER_MS + BUSY_AFTER_MS);
     ck_assert_uint_gt(tree()->batch_n, 0);
-    int64_t due_ms = tree()->linger.sent_at + LINGER_MS;
+    int64_t due_ms = tree()->batch_due_at;
 
+    ck_assert_int_le(due_ms, s.core->now.mono.ms + LINGER_MS);
     ck_assert_int_le(hs_core_next_tick(s.core).ms, due_ms);
     solo_tick(&s, due_ms - s.core->now.mono.ms - 1);
     ck_assert_uint_lt(own_stream(tree())->next, 500);
@@ -54,6 +69,50 @@ START_TEST(lone_messages_and_short_bursts_never_wait)
     s.core->conf.linger_ms = 0;
     stream_for(100, 1);
     ck_assert_uint_eq(counted(COUNT_tree_lingered), 0);
+}
+END_TEST
+
+START_TEST(several_runs_per_period_make_a_relay_busy_until_they_end)
+{
+    holds(0, 0, 1);
+    relay_for(200, 1);
+    ck_assert(!is_busy());
+    relay_for(15, 2);
+    for (int i = 0; i < 200; i++) {
+        relay_for(1, 2);
+        ck_assert(is_busy());
+    }
+    solo_tick(&s, 17 * LINGER_MS);
+    ck_assert(!is_busy());
+}
+END_TEST
+
+START_TEST(the_own_message_of_a_busy_relay_leaves_when_the_links_are_read)
+{
+    holds(0, 0, 1);
+    relay_for(50, 3);
+    solo_tick(&s, _i);
+    publish_one(10, 0);
+    int64_t now_ms = s.core->now.mono.ms;
+
+    ck_assert_uint_eq(tree()->batch_n, 1);
+    ck_assert_int_eq(tree()->batch_due_at,
+                     hs_period_end_ms(now_ms, hs_core_busy_until(s.core).ms, LINGER_MS));
+    ck_assert_int_eq((tree()->batch_due_at + s.core->own.process) % LINGER_MS, 0);
+}
+END_TEST
+
+START_TEST(a_stop_or_a_new_setting_ends_the_busy_time)
+{
+    stream_for(50, 1);
+    ck_assert(is_busy());
+    if (_i == 0)
+        solo_command(&s, (struct hs_cmd){.type = HS_CMD_FLUSH});
+    else
+        s.core->conf.linger_ms = 0;
+    ck_assert(!is_busy());
+    publish_one(10, 0);
+    ck_assert_uint_eq(own_stream(tree())->next, 51);
 }
 END_TEST
 
@@ -91,6 +150,10 @@ int main(void)
     tcase_add_checked_fixture(t, start, teardown);
     tcase_add_test(t, a_busy_stream_sends_one_run_per_wait);
     tcase_add_test(t, lone_messages_and_short_bursts_never_wait);
+    tcase_add_test(t, several_runs_per_period_make_a_relay_busy_until_they_end);
+    tcase_add_loop_test(t, the_own_message_of_a_busy_relay_leaves_when_the_links_are_read, 0,
+                        LINGER_MS);
+    tcase_add_loop_test(t, a_stop_or_a_new_setting_ends_the_busy_time, 0, 2);
     tcase_add_loop_test(t, an_ask_a_full_batch_and_a_stop_end_the_wait, 0, 3);
     tcase_add_test(t, a_batch_has_a_bounded_number_of_messages);
     suite_add_tcase(suite, t);
