@@ -102,6 +102,11 @@ class Pages(PageCase):
         stop = "```sh\nkill $(cat [123]/pid [12]/web)\n```\n"
         self.check(start + (ROOT / "docs/guides/security.md").read_text() + stop)
 
+    def test_the_monitoring_guide_checks_a_member(self):
+        start = ("```sh\nhearsayd --fleet prod --metrics-port 9379 --pidfile pid --daemonize yes\n"
+                 "until hearsayctl status; do sleep 0.1; done\n```\n")
+        self.check(ON_PATH + start + guide("monitoring") + "```sh\nkill $(cat pid)\n```\n")
+
     def test_the_broadcast_guide_asks_the_tutorials_fleet(self):
         start, _ = (ROOT / "docs/tutorial.md").read_text().split("## 3. Kill a member")
         stop = "```sh\nkill $(cat [123]/pid [12]/web)\n```\n"

@@ -15,6 +15,13 @@ JOBS = {
     "guides/first-hosts": ("Steps", "Check", "Undo", "Limits"),
     "guides/upgrading": ("Steps", "Check", "Roll back", "Limits"),
     "guides/join": ("Steps", "Check", "Undo", "Limits"),
+    "guides/deployment": ("Ansible", "Check", "Undo", "Limits"),
+    "guides/kubernetes": ("Steps", "Check", "Undo", "Limits"),
+    "guides/security": ("Steps", "Check", "Undo", "Limits"),
+    "guides/monitoring": ("Steps", "Check", "Undo", "Limits"),
+    "guides/failover-guards": ("Steps", "Check", "Undo", "Limits"),
+    "guides/host-agents": ("Steps", "Check", "Undo", "Limits"),
+    "guides/sidecar": ("Steps", "Check", "Undo", "Limits"),
     # The steps of these jobs include their check and their way back.
     "guides/discovery": ("Replace a backend without failed requests", "Limits"),
     "guides/consul": ("Move a running system", "What is not there"),
@@ -50,8 +57,7 @@ class Outline(unittest.TestCase):
 
     def test_the_readme_links_to_each_job(self):
         readme = (ROOT / "README.md").read_text()
-        pages = (*JOBS, "choosing", "guides/deployment", "guides/security", "guides/monitoring",
-                 "guides/troubleshooting", "guides/discovery", "reference/promises")
+        pages = (*JOBS, "choosing", "guides/troubleshooting", "reference/promises")
         self.assertEqual([name for name in pages if f"](docs/{name}.md)" not in readme], [])
 
     def test_a_fleets_operator_finds_a_command_for_each_task(self):

@@ -68,7 +68,7 @@ forward_domain() {
     address=$(kubectl get service fleet -o 'jsonpath={.spec.clusterIP}')
     system get configmap coredns -o 'jsonpath={.data.Corefile}' | sed '/^hearsay:53/,$d' >Corefile
     sed -n "/^    hearsay:53/,/}/{s/^    //;s/10.96.0.20/$address/;p}" \
-        "$ROOT/docs/guides/deployment.md" >>Corefile
+        "$ROOT/docs/guides/kubernetes.md" >>Corefile
     system create configmap coredns --from-file=Corefile --dry-run=client -o yaml |
         system replace -f -
     system delete pod -l app=coredns

@@ -51,7 +51,8 @@ a_bad_setting_harms_nobody() {
 
 scenario_fleet() {
     local identity
-    manual deployment.md Kubernetes
+    manual kubernetes.md Steps
+    manual kubernetes.md Check
     manual kubernetes.md 'Registering pods'
     start_fleet_client 1
     says "$(kubectl get pod web -o 'jsonpath={.status.podIP}') +8080" on fleet-0 hearsayctl services
