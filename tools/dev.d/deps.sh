@@ -11,7 +11,7 @@ fi
 BUILD_PACKAGES=("${COMPILER[@]}" "${LIBRARIES[@]}" cmake ninja-build pkg-config python3)
 TRY_PACKAGES=(python3-redis redis-server redis-tools)
 TEST_PACKAGES=("${TRY_PACKAGES[@]}" openssl iproute2 procps mandoc python3-seccomp nftables
-    chromium spin make patch git bind9-dnsutils strace systemd)
+    chromium spin make patch git bind9-dnsutils strace systemd curl)
 CONSUMER_PACKAGES=(haproxy nginx dnsmasq-base prometheus) # for the test discovery_consumers
 DEV_PACKAGES=(clang clang-format clang-tidy llvm libclang-rt-14-dev shellcheck codespell
     lld util-linux flake8 mypy "${CONSUMER_PACKAGES[@]}")
