@@ -28,7 +28,7 @@ configure_file(deploy/debian/changelog.in ${made}/changelog.Debian @ONLY)
 add_custom_command(
   OUTPUT ${made}/changelog.gz
   COMMAND gzip -9nc ${CMAKE_SOURCE_DIR}/CHANGELOG.md > ${made}/changelog.gz
-  COMMAND sh -c "sed \"1s/VERSION/`cat version.txt`/\" deploy/changelog.Debian"
+  COMMAND sh -c "sed \"1s/VERSION/`tr - '~' <version.txt`/\" deploy/changelog.Debian"
           | gzip -9n > ${made}/changelog.Debian.gz
   DEPENDS CHANGELOG.md ${made}/changelog.Debian ${version}.txt
   VERBATIM)
@@ -75,9 +75,11 @@ set(CPACK_GENERATOR DEB)
 set(CPACK_SET_DESTDIR ON) # some files are for /etc, outside the prefix
 set(CPACK_STRIP_FILES ON)
 set(CPACK_PACKAGE_NAME hearsay)
-# The package has the version of its programs, which only the build knows.
+# The package has the version of its programs, which only the build knows. With a tilde instead of
+# the hyphen, dpkg sorts a candidate before its release.
 set(CPACK_PROJECT_CONFIG_FILE ${made}/package-version.cmake)
-file(WRITE ${CPACK_PROJECT_CONFIG_FILE} "file(STRINGS \"${version}.txt\" CPACK_PACKAGE_VERSION)\n")
+file(WRITE ${CPACK_PROJECT_CONFIG_FILE} "file(STRINGS \"${version}.txt\" build)\n"
+     "string(REPLACE - ~ CPACK_PACKAGE_VERSION \${build})\n")
 set(CPACK_PACKAGE_CONTACT "the hearsay authors <hearsay@localhost>")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "gossip server for fleets and Redis clusters")
 set(CPACK_PACKAGE_DESCRIPTION

@@ -196,7 +196,7 @@ an_agent_runs() {
 a_fleet_member_runs() {
     claim "the programs have the package's version, and form a fleet" env -C "$(mktemp -d)" \
         /opt/installed_fleet.sh /etc/hearsay/fleet.conf \
-        "$(dpkg-deb -f "$PACKAGE" Version | sed 's/-1$//')"
+        "$(dpkg-deb -f "$PACKAGE" Version | sed 's/-1$//; s/~/-/')"
     claim "the fleet member starts" systemctl start hearsayd@fleet
     claim "it is healthy alone" hearsayctl -p 7380 status
     claim "it stops cleanly" systemctl stop hearsayd@fleet

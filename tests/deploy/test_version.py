@@ -63,11 +63,13 @@ class Releasing(lib.Case):
         for name in "CMakeLists.txt", "tools/dev", ".gitattributes":
             shutil.copy(lib.ROOT / name, self.tree / name)
         (self.tree / "tools/version/archived.txt").write_text("$Format:%H %s$\n")
+        (self.tree / "tools/version/candidate.txt").unlink(missing_ok=True)
         (self.tree / "CHANGELOG.md").write_text(f"## Unreleased\n\n## {RELEASE}\n")
         git(self.tree, "init", "--quiet", "--initial-branch=main")
         for key, value in ("user.name", "test"), ("user.email", "test@localhost"):
             git(self.tree, "config", key, value)
         self.commit("start")
+        run(self.tree / "tools/dev", "candidate", NEXT)
         run(self.tree / "tools/dev", "release", NEXT)
         self.output = self.directory()
 
@@ -104,21 +106,37 @@ class Releasing(lib.Case):
                          rf"\A## {NEXT} \(\d{{4}}-\d\d-\d\d\)\n")
         self.assertEqual(self.version(), NEXT)
 
-    def test_a_wrong_release_changes_nothing(self):
-        def refused(version, message):
-            before = git(self.tree, "status", "--porcelain"), self.head()
-            done = subprocess.run([self.tree / "tools/dev", "release", version], text=True,
-                                  capture_output=True, check=False)
-            self.assertEqual(done.returncode, 1)
-            self.assertIn(message, done.stderr)
-            self.assertEqual((git(self.tree, "status", "--porcelain"), self.head()), before)
+    def refused(self, version, message):
+        before = git(self.tree, "status", "--porcelain"), self.head()
+        done = subprocess.run([self.tree / "tools/dev", "release", version], text=True,
+                              capture_output=True, check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn(message, done.stderr)
+        self.assertEqual((git(self.tree, "status", "--porcelain"), self.head()), before)
 
-        refused("v100.0", "X.Y.Z")
-        refused(NEXT, "not above")
-        refused("9.0.0", "not above")
-        refused("100.0.0", "Unreleased")
+    def test_a_wrong_release_changes_nothing(self):
+        self.refused("v100.0", "X.Y.Z")
+        self.refused(NEXT, "not above")
+        self.refused("9.0.0", "not above")
+        self.refused("100.0.0", "Unreleased")
         (self.tree / "CHANGELOG.md").write_text("## Unreleased\n")
-        refused("100.0.0", "uncommitted")
+        self.refused("100.0.0", "uncommitted")
+
+    def test_a_release_has_the_code_of_its_last_candidate(self):
+        (self.tree / "CHANGELOG.md").write_text("## Unreleased\n")
+        self.commit("feature")
+        self.refused("100.0.0", "has no candidate")
+        run(self.tree / "tools/dev", "candidate", "100.0.0")
+        for copy in lambda: self.tree, self.shallow_clone:
+            self.assertEqual(self.version(copy()), "100.0.0-rc.1")
+        fix = self.commit("fix")
+        self.assertEqual(self.version(), f"100.0.0-rc.1+1.g{fix}")
+        self.refused("100.0.0", "fix has changed since 100.0.0-rc.1")
+        run(self.tree / "tools/dev", "candidate", "100.0.0")
+        self.assertEqual(self.version(), "100.0.0-rc.2")
+        self.commit("README.md")
+        run(self.tree / "tools/dev", "release", "100.0.0")
+        self.assertEqual(self.version(), "100.0.0")
 
     def test_a_later_commit_is_named_unless_its_tree_is_the_release(self):
         later = self.commit("later")

@@ -12,11 +12,19 @@ function(git result)
   set(${result} "${output}" PARENT_SCOPE)
 endfunction()
 
+# From the first candidate until the release, builds are named after the newest candidate.
+set(name ${RELEASE})
+set(bump_search "-Sproject(hearsay VERSION ${RELEASE} " -- CMakeLists.txt)
+if(EXISTS ${SOURCE}/tools/version/candidate.txt)
+  file(STRINGS ${SOURCE}/tools/version/candidate.txt name)
+  set(bump_search -- tools/version/candidate.txt)
+endif()
+
 # Without history, only the subject that `tools/dev release` gives its commit proves a release.
 # COMMIT is "HASH SUBJECT".
 function(describe_commit commit)
   string(SUBSTRING "${commit}" 0 8 hash)
-  if(commit MATCHES "^[0-9a-f]+ Release ${RELEASE}$")
+  if(commit MATCHES "^[0-9a-f]+ Release ${name}$")
     set(suffix "" PARENT_SCOPE)
   else()
     set(suffix "+g${hash}" PARENT_SCOPE)
@@ -25,8 +33,7 @@ endfunction()
 
 function(describe_clone head)
   string(SUBSTRING "${head}" 0 8 hash)
-  git(bump log -1 --format=%H --no-show-signature "-Sproject(hearsay VERSION ${RELEASE} " --
-      CMakeLists.txt)
+  git(bump log -1 --format=%H --no-show-signature ${bump_search})
   # The oldest commit of a shallow clone seems to add every line.
   git(before_bump rev-parse --verify "${bump}^")
   if(bump AND before_bump)
@@ -65,6 +72,6 @@ else()
   set(suffix +unknown)
 endif()
 
-file(CONFIGURE OUTPUT ${OUTPUT}/version.txt CONTENT "${RELEASE}${suffix}\n")
+file(CONFIGURE OUTPUT ${OUTPUT}/version.txt CONTENT "${name}${suffix}\n")
 file(CONFIGURE OUTPUT ${OUTPUT}/version.c
-     CONTENT "const char hs_build_version[] = \"${RELEASE}${suffix}\";\n")
+     CONTENT "const char hs_build_version[] = \"${name}${suffix}\";\n")
