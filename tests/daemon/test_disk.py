@@ -5,7 +5,6 @@
 import contextlib
 import os
 import pathlib
-import pathlib
 
 import lib
 from lib.daemon import WALL, Node, StoppedThread, with_mounts

@@ -32,6 +32,13 @@ def state_files(node):
             if ".tmp" not in path.name}
 
 
+def delete_under(node, folder):
+    """A running node could create a file in a directory that is about to be removed."""
+    node.pause()
+    shutil.rmtree(folder)
+    node.resume()
+
+
 @unittest.skipIf(lib.SANITIZED, "a sanitizer allows no library before its own")
 class Clocks(ConsulCase):
     def setUp(self):
@@ -127,7 +134,7 @@ class Files(ConsulCase):
         home = self.folder() / "state"
         home.mkdir()
         node = self.registered("--sandbox", "no", "--dir", home)
-        shutil.rmtree(home)
+        delete_under(node, home)
         node.stop()
         self.has_lost_nothing(node)
 
@@ -163,7 +170,7 @@ class Files(ConsulCase):
         home = self.folder() / "parent" / "state"
         home.mkdir(parents=True)
         node = self.registered("--dir", home)
-        shutil.rmtree(home.parent)
+        delete_under(node, home.parent)
         self.wait(lambda: "files-lost" in status(node))
 
     def test_a_start_finishes_interrupted_renames(self):

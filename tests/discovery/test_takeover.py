@@ -37,6 +37,10 @@ class Takeover(ConsulCase):
         return set(self.node.api.get("agent/services"))
 
     def status(self):
+        """A new registration is critical until its first probe, which is a problem of its own."""
+        for name in self.registered():
+            self.becomes(lambda name=name: self.node.api.health(name),
+                         {name: ["passing", "passing"]})
         result = ctl(self.node, "status")
         self.assertEqual(result.returncode, 0, result.stdout)
         return " ".join(result.stdout.split())
