@@ -20,11 +20,14 @@ def problems(root):
     entries = re.findall(r'X\(\w+,\s+"([^"]+)",\s+(\w+),\s+"([^"]+)"\)', macro)
     if len(entries) != macro.count(" X("):
         raise ValueError(f"{header}: cannot parse every row of HS_HEALTH_TABLE")
-    # A title that starts in lower case continues the name of a node.
-    rows = [(f"`{code}`", severity.lower(), title if title[0].isupper() else f"*Node* {title}")
-            for code, severity, title in entries]
-    return page("Problem codes", f"`{header}`", "[Health](health.md#problems)",
-                table(("Code", "Severity", "Title"), rows))
+    rows = collections.defaultdict(list)
+    for code, severity, title in entries:
+        # A title that starts in lower case continues the name of a node.
+        rows[severity].append((f"`{code}`", title if title[0].isupper() else f"*Node* {title}"))
+    lines = []
+    for severity, group in rows.items():
+        lines += [f"## Severity `{severity.lower()}`", "", *table(("Code", "Title"), group)]
+    return page("Problem codes", f"`{header}`", "[Health](health.md#problems)", lines)
 
 
 def alert_row(rule):

@@ -17,8 +17,8 @@ static const char *const intro =
     "- `CONFIG RESETSTAT` resets the counters that `CLUSTER INFO` and `INFO` also show.\n"
     "- The last column names the source, which is usually a field of `INFO hearsay`.\n"
     "\n"
-    "| metric | type | unit | description | source |\n"
-    "|---|---|---|---|---|\n";
+    "| metric | type | description | source |\n"
+    "|---|---|---|---|\n";
 
 static const char *const type_names[] = {
     [GAUGE] = "gauge", [COUNTER] = "counter", [HISTOGRAM] = "histogram"};
@@ -41,14 +41,24 @@ static void print_source(FILE *out, const struct metrics_row *row)
                 group != NULL ? group->key_prefix : prefixes[row->from], row->key);
 }
 
+static void print_description(FILE *out, const struct metrics_row *row)
+{
+    fputs(row->help, out);
+    if (strstr(row->name, row->unit) == NULL) /* most names have their unit */
+        fprintf(out, " The unit is %s.", row->unit);
+}
+
 void hs_http_print_metrics_page(FILE *out)
 {
     fputs(intro, out);
     for (uint32_t i = 0; i < metrics_table_n(); i++) {
         const struct metrics_row *row = metrics_table_row(i);
         const char *open = row->label[0] != 0 ? "{" : "", *close = row->label[0] != 0 ? "}" : "";
-        fprintf(out, "| `%s%s%s%s` | %s | %s | %s | ", row->name, open, row->label, close,
-                type_names[row->type], row->unit, metrics_row_is_first(i) ? row->help : "");
+        fprintf(out, "| `%s%s%s%s` | %s | ", row->name, open, row->label, close,
+                type_names[row->type]);
+        if (metrics_row_is_first(i))
+            print_description(out, row);
+        fputs(" | ", out);
         print_source(out, row);
         fputs(" |\n", out);
     }
