@@ -55,7 +55,7 @@ enum {
         HS_TREE_BRIEF | HS_TREE_RESEND, /* short: `key` is a hash of the idle streams */
     /* Short: a run is on its way into the receiver's zone. `next` numbers the notices. */
     HS_TREE_NOTICE = HS_TREE_BRIEF | HS_TREE_ENDED,
-    /* Short: `key` is the part of the digest that follows, for the bucket `next` of the streams. */
+    /* Short: `key` is a hash of all streams of the part `next`. HS_TREE_DIGEST follows. */
     HS_TREE_DIGEST_PART = HS_TREE_DIGEST | HS_TREE_ENDED,
 };
 

@@ -51,6 +51,8 @@ static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *r
     else
         memcpy(stored, v->frame, v->len);
     tree_stream_advance(c, s, end, v->len);
+    if (run->is_marked || hs_wire_ask_mark(v->frame).timeout_ms != 0)
+        tree_owed_hurry(c->mesh.tree, s);
     if (run->is_marked) {
         tree_pace_mark(s);
         tree_pace_report(c, s, false);

@@ -194,6 +194,8 @@ static void read_full(struct hs_core *c, uint32_t peer, const struct hs_announce
     e->key_sum = a->key_sum;
     e->path = a->path;
     read_role(c, s, peer, a);
+    if (a->has_path && (a->flags & HS_TREE_ORPHAN) != 0)
+        tree_parent_orphan_heard(c, s, peer);
     tree_parent_offered(c, s, peer);
     tree_parent_shorten(c, s, peer);
     tree_standby_choose(c, s);
@@ -229,9 +231,21 @@ static void read_notice(struct hs_core *c, uint32_t peer, const struct hs_announ
         tree_notice_heard(c, s, a->next, peer);
 }
 
+static void read_digest(struct hs_core *c, uint32_t peer, const struct hs_announcement *a,
+                        struct stream_digest *digest)
+{
+    if (a->flags == HS_TREE_DIGEST) {
+        digest->idle = a->key;
+        tree_introduction_digest(c, peer, digest);
+    } else if (a->next < HS_TREE_DIGEST_PARTS) {
+        digest->parts[a->next] = a->key;
+        digest->has_parts = true;
+    }
+}
+
 static void read_announcements(struct hs_core *c, uint32_t peer, const struct hs_view *v)
 {
-    struct idle_digest digest = {0};
+    struct stream_digest digest = {0};
     struct hs_announcement a;
 
     for (uint32_t off = HS_TREE_HDR_LEN; hs_wire_announcement_next(v, &off, &a);)
@@ -239,10 +253,8 @@ static void read_announcements(struct hs_core *c, uint32_t peer, const struct hs
             read_full(c, peer, &a);
         else if (a.flags == HS_TREE_BRIEF)
             read_brief(c, peer, &a);
-        else if (a.flags == HS_TREE_DIGEST_PART && a.next < HS_TREE_DIGEST_PARTS)
-            digest.parts[a.next] = a.key;
-        else if (a.flags == HS_TREE_DIGEST)
-            tree_introduction_digest(c, peer, a.key, &digest);
+        else if (a.flags == HS_TREE_DIGEST_PART || a.flags == HS_TREE_DIGEST)
+            read_digest(c, peer, &a, &digest);
         else if (a.flags == HS_TREE_NOTICE)
             read_notice(c, peer, &a);
 }

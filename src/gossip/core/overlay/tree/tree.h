@@ -93,8 +93,10 @@ struct stream {
     uint32_t chain;             /* 1 + index of the next stream in the hash bucket */
     uint8_t parent, standby;
     bool is_listed;    /* the stream is in tree.listed */
+    bool is_entering;  /* the stream is in tree.entering */
     bool was_heavy;    /* the stream was major at its last run (tree_activity.c) */
     bool is_repairing; /* the parent was late, so the peers may lack the next message too */
+    bool owes_notice;  /* a run is awaited from another zone, and this zone has had no notice */
     bool asks_resend;  /* the next announcement asks the parent to retransmit */
     bool may_skip;     /* treat messages missing before the parent's next batch as lost */
     bool has_tickets;  /* carries send window requests (tree_tickets.c), not client messages */
@@ -194,10 +196,11 @@ struct losses {
     uint32_t named_n;    /* reports with a publisher */
 };
 
-/* A digest of the idle streams (tree_introduction.c). The whole digest is the sum of the parts. */
-struct idle_digest {
-    uint64_t parts[HS_TREE_DIGEST_PARTS];
-    uint32_t streams_n;
+/* A digest of the streams' positions (tree_introduction.c). */
+struct stream_digest {
+    uint64_t idle;                        /* of the idle streams */
+    uint64_t parts[HS_TREE_DIGEST_PARTS]; /* of all streams, by their keys */
+    bool has_parts;
 };
 
 enum turn_state { TURN_NONE, TURN_QUEUED, TURN_HELD, TURN_ENDING };
@@ -263,7 +266,7 @@ struct tree {
     int64_t batch_due_at;
     uint32_t batch_n, batch_bytes; /* of the messages that wait (tree_batch.c) */
 
-    uint32_t streams_n, listed_n;
+    uint32_t streams_n, listed_n, entering_n;
     uint32_t queued_n[PEERS_MAX];
     uint32_t obsolete_ix;         /* where the search for an obsolete stream continues */
     uint64_t runs_from, runs_end; /* range of sequence numbers in use in `runs` */
@@ -274,9 +277,10 @@ struct tree {
 
     /* The fields below are set at start-up and survive a reset. */
     uint32_t blocks_max, streams_max;
-    uint32_t *buckets; /* hash table of streams_max entries: stream index + 1 */
-    uint16_t *queues;  /* streams_max places per peer: indexes of streams with announcements */
-    uint32_t *listed;  /* indexes of the streams that may have work (tree_owed.c) */
+    uint32_t *buckets;  /* hash table of streams_max entries: stream index + 1 */
+    uint16_t *queues;   /* streams_max places per peer: indexes of streams with announcements */
+    uint32_t *listed;   /* indexes of the streams that may have work (tree_owed.c) */
+    uint16_t *entering; /* indexes of the streams whose parents may be in another zone */
     struct stream *streams;
     struct stored_run *runs; /* ring buffer, indexed by run_at() */
     uint8_t *bytes;
@@ -420,6 +424,8 @@ void tree_report_gap(struct hs_core *c, struct stream *s);
 
 /* tree_activity.c */
 bool tree_is_major(const struct tree *t, const struct stream *s);
+bool tree_has_many_streams(const struct tree *t);
+bool tree_is_one_of_many(const struct tree *t, const struct stream *s);
 void tree_activity_review(struct hs_core *c);
 void tree_activity_count(struct hs_core *c, struct stream *s, uint32_t len);
 int64_t tree_active_n(const struct tree *t);
@@ -447,6 +453,7 @@ void tree_owe_soon(struct hs_core *c, struct stream *s, uint32_t peers);
 void tree_owe_now(struct hs_core *c, struct stream *s, uint32_t peers);
 void tree_owe_notice(struct hs_core *c, struct stream *s, uint32_t peers);
 void tree_owe_position(struct hs_core *c, struct stream *s, uint32_t len, uint32_t listeners);
+void tree_owed_hurry(struct tree *t, const struct stream *s);
 int64_t tree_frames_at(const struct tree *t);
 void tree_frames_tick(struct hs_core *c);
 
@@ -454,11 +461,10 @@ void tree_frames_tick(struct hs_core *c);
 void tree_announce(struct hs_core *c, uint32_t peer);
 
 /* tree_introduction.c */
-uint64_t tree_idle_digest(struct hs_core *c, struct idle_digest *digest);
+void tree_digest(struct hs_core *c, struct stream_digest *digest);
 void tree_introduce(struct hs_core *c, uint32_t peer);
 void tree_introduction_frame(struct hs_core *c, uint32_t peer);
-void tree_introduction_digest(struct hs_core *c, uint32_t peer, uint64_t whole,
-                              const struct idle_digest *theirs);
+void tree_introduction_digest(struct hs_core *c, uint32_t peer, const struct stream_digest *theirs);
 void tree_introduction_tick(struct hs_core *c);
 
 /* tree_paths.c */
@@ -477,11 +483,15 @@ int64_t tree_crossing_at(const struct hs_core *c, const struct stream *s);
 bool tree_is_noticed(const struct hs_core *c, const struct stream *s);
 void tree_notice_heard(struct hs_core *c, struct stream *s, uint64_t number, uint32_t from);
 void tree_notify_zone(struct hs_core *c, struct stream *s);
+void tree_crossing_list(struct tree *t, struct stream *s);
+void tree_crossing_begins(struct hs_core *c, struct stream *s);
+int64_t tree_late_notice_at(const struct tree *t, const struct stream *s);
 bool tree_crossing_may_wait(const struct hs_core *c, const struct stream *s);
 void tree_crossing_is_slow(struct hs_core *c, uint32_t peer);
 
 /* tree_parent.c */
 void tree_parent_drop(struct hs_core *c, struct stream *s);
+void tree_parent_orphan_heard(struct hs_core *c, struct stream *s, uint32_t peer);
 void tree_parent_offered(struct hs_core *c, struct stream *s, uint32_t peer);
 void tree_parent_shorten(struct hs_core *c, struct stream *s, uint32_t peer);
 void tree_parent_delivers(struct hs_core *c, struct stream *s, uint32_t peer, uint64_t end);

@@ -26,6 +26,18 @@ bool tree_is_major(const struct tree *t, const struct stream *s)
     return s->was_heavy && weight_of(t, s) > 0;
 }
 
+/* Whether there are so many streams that they cannot all be major. */
+bool tree_has_many_streams(const struct tree *t)
+{
+    return t->streams_n >= MAJOR_PART;
+}
+
+/* Whether the stream's tree should be cheap rather than as short as possible. */
+bool tree_is_one_of_many(const struct tree *t, const struct stream *s)
+{
+    return tree_has_many_streams(t) && !tree_is_major(t, s);
+}
+
 /* Starts a new period of ACTIVE_MS if the present period is over. */
 void tree_activity_review(struct hs_core *c)
 {

@@ -91,17 +91,17 @@ static uint32_t put_notice(struct hs_core *c, struct stream *s, uint32_t peer, u
     return is_owed ? put_short(dst, HS_TREE_NOTICE, s->key, s->notice) : 0;
 }
 
-/* The parts of the digest are sent only if they are much shorter than the announcements. */
+/* The parts of the digest precede the digest of the idle streams. An empty part is left out. */
 static uint32_t put_digest(struct hs_core *c, uint8_t *dst)
 {
-    struct idle_digest digest;
-    uint64_t whole = tree_idle_digest(c, &digest);
-    uint32_t parts_n = digest.streams_n >= 2 * HS_TREE_DIGEST_PARTS ? HS_TREE_DIGEST_PARTS : 0;
+    struct stream_digest digest;
     uint32_t len = 0;
 
-    for (uint32_t k = 0; k < parts_n; k++)
-        len += put_short(dst + len, HS_TREE_DIGEST_PART, digest.parts[k], k);
-    return len + put_short(dst + len, HS_TREE_DIGEST, whole, 0);
+    tree_digest(c, &digest);
+    for (uint32_t k = 0; digest.has_parts && k < HS_TREE_DIGEST_PARTS; k++)
+        if (digest.parts[k] != 0)
+            len += put_short(dst + len, HS_TREE_DIGEST_PART, digest.parts[k], k);
+    return len + put_short(dst + len, HS_TREE_DIGEST, digest.idle, 0);
 }
 
 /* The items that are about no stream of this node. */

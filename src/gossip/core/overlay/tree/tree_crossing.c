@@ -10,6 +10,7 @@ enum {
     CROSS_MS = 500, /* covers two reports of progress and a retransmission by TCP */
     TURN_MS = 20,   /* in which a notice reaches the whole zone */
     TURNS = 8,      /* nodes cross in turns, so that the first node's notice stops the others */
+    LATE_MS = 100,  /* a requested run that takes longer needs a notice, well before CROSS_MS */
 };
 
 /* Whether runs keep arriving from a peer in another zone. The peer's reports and its other streams
@@ -62,6 +63,7 @@ void tree_notice_heard(struct hs_core *c, struct stream *s, uint64_t number, uin
         return;
     s->notice = number;
     s->noticed_at = c->now.mono.ms;
+    s->owes_notice = false;
     tree_owe_notice(c, s, t->reads_paths & ~t->remote & ~peer_bit(from));
 }
 
@@ -71,6 +73,32 @@ void tree_notify_zone(struct hs_core *c, struct stream *s)
     uint64_t number = (uint64_t)later((int64_t)s->notice + 1, c->now.wall.ms);
 
     tree_notice_heard(c, s, number % HS_TREE_NUMBER_MAX, NO_PEER);
+}
+
+/* Lists the stream if its parent is in another zone. tree_crossing_is_slow() prunes the list. */
+void tree_crossing_list(struct tree *t, struct stream *s)
+{
+    if (s->is_entering || !tree_is_remote(t, s->parent))
+        return;
+    s->is_entering = true;
+    t->entering[t->entering_n++] = (uint16_t)(s - t->streams);
+}
+
+/* Call when this node has asked a parent in another zone. A notice costs more frames than a run, so
+ * one of many streams gets a notice only for a repair, or once the run is late. */
+void tree_crossing_begins(struct hs_core *c, struct stream *s)
+{
+    tree_crossing_list(c->mesh.tree, s);
+    if (s->is_repairing || !tree_is_one_of_many(c->mesh.tree, s))
+        tree_notify_zone(c, s);
+    else
+        s->owes_notice = s->highest > s->next;
+}
+
+/* When the run that this node has requested from another zone is late, or NEVER. */
+int64_t tree_late_notice_at(const struct tree *t, const struct stream *s)
+{
+    return s->owes_notice && tree_is_remote(t, s->parent) ? s->gap.asked_at + LATE_MS : NEVER;
 }
 
 /* A stream that gets nothing for PATIENCE_MS is repaired while the peers still hold it. */
@@ -84,11 +112,16 @@ bool tree_crossing_may_wait(const struct hs_core *c, const struct stream *s)
  * link. */
 void tree_crossing_is_slow(struct hs_core *c, uint32_t peer)
 {
-    const struct tree *t = c->mesh.tree;
+    struct tree *t = c->mesh.tree;
 
-    for (uint32_t i = 0; tree_is_remote(t, peer) && i < t->streams_n; i++) {
-        struct stream *s = &t->streams[i];
+    for (uint32_t i = 0; tree_is_remote(t, peer) && i < t->entering_n;) {
+        struct stream *s = &t->streams[t->entering[i]];
         if (s->parent == peer && tree_crossing_may_wait(c, s))
             tree_notify_zone(c, s);
+        s->is_entering = tree_is_remote(t, s->parent);
+        if (s->is_entering)
+            i++;
+        else
+            t->entering[i] = t->entering[--t->entering_n];
     }
 }

@@ -2,13 +2,13 @@
  *
  * A peer that was cut off learns from this how many messages it has missed. Two peers usually agree
  * on the idle streams, so they first compare a digest of those. Among many publishers, some stream
- * always differs, so a large digest comes in parts.
+ * always differs. The digest then also has parts, which cover the active streams too.
  */
 #include "tree.h"
 
 enum {
     IDLE_MS = 5000,   /* after which all members have a stream's last message */
-    ANSWER_MS = 1000, /* a peer that has sent no digest by then gets the idle streams anyway */
+    ANSWER_MS = 1000, /* a peer that has sent no digest by then gets the streams anyway */
 };
 
 static bool is_idle(const struct hs_core *c, const struct stream *s)
@@ -21,10 +21,10 @@ static bool is_recent(const struct hs_core *c, const struct stream *s)
     return s->next > 0 && c->now.mono.ms - s->active_at < REMEMBER_MS;
 }
 
-/* The streams whose parts have a bit in `parts` are announced to `peers`. */
+/* A visit fills `digest`, and announces the streams of some parts to `peers`. */
 struct visitor {
-    struct idle_digest *digest;
-    uint64_t parts;
+    struct stream_digest *digest;
+    uint64_t idle_parts, active_parts; /* a bit for each part */
     uint32_t peers;
 };
 
@@ -33,22 +33,23 @@ _Static_assert(HS_TREE_DIGEST_PARTS == 64, "a set of parts has 64 bits");
 static void visit(struct hs_core *c, struct stream *s, struct visitor v)
 {
     uint64_t part = s->key % HS_TREE_DIGEST_PARTS;
+    uint64_t hash = hs_wire_mix(hs_wire_mix(s->key, s->incarnation), 2 * s->next + s->has_ended);
+    uint64_t announced = is_idle(c, s) ? v.idle_parts : v.active_parts;
 
-    if ((v.parts >> part & 1) != 0 && (v.peers & ~s->told) != 0)
+    if ((announced >> part & 1) != 0 && (v.peers & ~s->told) != 0)
         tree_owe_now(c, s, v.peers);
-    v.digest->parts[part] +=
-        hs_wire_mix(hs_wire_mix(s->key, s->incarnation), 2 * s->next + s->has_ended);
-    v.digest->streams_n++;
+    v.digest->parts[part] += hash;
+    v.digest->idle += is_idle(c, s) ? hash : 0;
 }
 
-/* An idle stream counts if its publisher is a member, or if it had a message recently. */
-static void visit_idle(struct hs_core *c, struct visitor v)
+/* A stream counts if it had a message recently, or if it is an idle stream of a member. */
+static void visit_all(struct hs_core *c, struct visitor v)
 {
     const struct tree *t = c->mesh.tree;
 
-    *v.digest = (struct idle_digest){0};
+    *v.digest = (struct stream_digest){.has_parts = tree_has_many_streams(t)};
     for (struct stream *s = t->streams; s < t->streams + t->streams_n; s++)
-        if (is_idle(c, s) && is_recent(c, s))
+        if (is_recent(c, s))
             visit(c, s, v);
     for (uint32_t i = 0; t->streams_n > 0 && i < c->members.n; i++) {
         struct stream *s = tree_stream_find(t, tree_key_of(c, c->members.nodes[i]));
@@ -57,23 +58,37 @@ static void visit_idle(struct hs_core *c, struct visitor v)
     }
 }
 
-/* Fills `digest`, and returns the sum of its parts. */
-uint64_t tree_idle_digest(struct hs_core *c, struct idle_digest *digest)
+void tree_digest(struct hs_core *c, struct stream_digest *digest)
 {
-    uint64_t whole = 0;
-
-    visit_idle(c, (struct visitor){.digest = digest});
-    for (uint32_t k = 0; k < HS_TREE_DIGEST_PARTS; k++)
-        whole += digest->parts[k];
-    return whole;
+    visit_all(c, (struct visitor){.digest = digest});
 }
 
-static void introduce_idle(struct hs_core *c, uint32_t peer, uint64_t parts)
+/* Announces what tree_introduce() has left out. */
+static void introduce_parts(struct hs_core *c, uint32_t peer, uint64_t idle, uint64_t active)
 {
-    struct idle_digest unused;
+    struct tree *t = c->mesh.tree;
+    struct stream_digest unused;
 
-    c->mesh.tree->unintroduced &= ~peer_bit(peer);
-    visit_idle(c, (struct visitor){&unused, parts, peer_bit(peer)});
+    t->unintroduced &= ~peer_bit(peer);
+    active = tree_has_many_streams(t) ? active : 0;
+    if ((idle | active) != 0)
+        visit_all(c, (struct visitor){&unused, idle, active, peer_bit(peer)});
+}
+
+static void introduce_all(struct hs_core *c, uint32_t peer)
+{
+    introduce_parts(c, peer, UINT64_MAX, UINT64_MAX);
+}
+
+/* Whether the stream is announced only if the peer's digest differs. An entry without a parent
+ * needs an offer from another zone, and gets that offer only as a known orphan. */
+static bool awaits_digest(const struct hs_core *c, const struct stream *s)
+{
+    bool is_orphan = s->parent == NO_PEER && !s->has_ended && is_recent(c, s);
+
+    if (is_orphan && tree_path_crosses(s) && tree_crosses_at_once(c, s))
+        return false;
+    return is_idle(c, s) || (s->highest <= s->next && tree_is_one_of_many(c->mesh.tree, s));
 }
 
 /* Call when the state of an open peer has been cleared. */
@@ -83,10 +98,10 @@ void tree_introduce(struct hs_core *c, uint32_t peer)
     struct stream *own = own_stream(t);
 
     for (struct stream *s = t->streams; s < t->streams + t->streams_n; s++)
-        if (!is_idle(c, s) && (s->next > 0 || s->highest > 0))
+        if (!awaits_digest(c, s) && (s->next > 0 || s->highest > 0))
             tree_owe_now(c, s, peer_bit(peer));
     /* Only a peer's position opens the send window, and equal digests exchange no position. */
-    if (own != NULL && is_idle(c, own) && own->marks[0] > 0) {
+    if (own != NULL && (is_idle(c, own) || tree_has_many_streams(t)) && own->marks[0] > 0) {
         own->asked |= peer_bit(peer);
         tree_owe_now(c, own, peer_bit(peer));
     }
@@ -94,7 +109,7 @@ void tree_introduce(struct hs_core *c, uint32_t peer)
     t->peers[peer].introduces_at = c->now.mono.ms + ANSWER_MS;
     t->unintroduced |= t->streams_n > 0 ? peer_bit(peer) : 0;
     if ((t->modern & peer_bit(peer)) == 0)
-        introduce_idle(c, peer, UINT64_MAX);
+        introduce_all(c, peer);
 }
 
 /* Call for each tree frame, before its announcements. */
@@ -105,23 +120,23 @@ void tree_introduction_frame(struct hs_core *c, uint32_t peer)
     if ((t->reads_paths & peer_bit(peer)) != 0)
         t->urgent |= t->peers[peer].owes_digest ? peer_bit(peer) : 0;
     else if ((t->unintroduced & peer_bit(peer)) != 0)
-        introduce_idle(c, peer, UINT64_MAX);
+        introduce_all(c, peer);
 }
 
-/* `theirs` has the parts that preceded the whole digest in its frame. A part that the peer has not
- * sent is 0, and so differs unless this node has no stream in that part. */
-void tree_introduction_digest(struct hs_core *c, uint32_t peer, uint64_t whole,
-                              const struct idle_digest *theirs)
+/* Older versions, and peers with few streams, send no parts, and so prove nothing about the active
+ * streams. A part that the peer has left out is 0. */
+void tree_introduction_digest(struct hs_core *c, uint32_t peer, const struct stream_digest *theirs)
 {
-    struct idle_digest own;
-    uint64_t parts = 0;
+    struct stream_digest own;
+    uint64_t differing = 0;
 
-    c->mesh.tree->unintroduced &= ~peer_bit(peer);
-    if (whole == tree_idle_digest(c, &own))
-        return;
+    tree_digest(c, &own);
     for (uint32_t k = 0; k < HS_TREE_DIGEST_PARTS; k++)
-        parts |= (uint64_t)(own.parts[k] != theirs->parts[k]) << k;
-    introduce_idle(c, peer, parts);
+        differing |= (uint64_t)(own.parts[k] != theirs->parts[k]) << k;
+    if (theirs->has_parts)
+        introduce_parts(c, peer, differing, differing);
+    else
+        introduce_parts(c, peer, own.idle != theirs->idle ? UINT64_MAX : 0, UINT64_MAX);
 }
 
 void tree_introduction_tick(struct hs_core *c)
@@ -129,6 +144,6 @@ void tree_introduction_tick(struct hs_core *c)
     for (uint32_t left = c->mesh.tree->unintroduced; left != 0;) {
         uint32_t peer = peers_pop(&left);
         if (c->now.mono.ms >= c->mesh.tree->peers[peer].introduces_at)
-            introduce_idle(c, peer, UINT64_MAX);
+            introduce_all(c, peer);
     }
 }

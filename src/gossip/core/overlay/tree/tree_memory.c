@@ -18,7 +18,7 @@ size_t core_tree_size(const struct hs_core_opts *opts)
 {
     if (opts->repair_mib == 0 && opts->mesh_nodes == 0)
         return 0;
-    size_t index_bytes = 2 * sizeof(uint32_t) + PEERS_MAX * sizeof(uint16_t); /* per stream */
+    size_t index_bytes = 2 * sizeof(uint32_t) + (PEERS_MAX + 1) * sizeof(uint16_t); /* per stream */
 
     return sizeof(struct tree) + index_bytes * STREAMS_PER_NODE * opts->nodes_max +
            blocks_of(opts) * (BLOCK_RUNS * sizeof(struct stored_run) + BLOCK_BYTES) +
@@ -45,7 +45,8 @@ struct tree *core_tree_init(void *mem, void *streams, const struct hs_core_opts 
     t->buckets = (uint32_t *)(t->runs + (size_t)t->blocks_max * BLOCK_RUNS);
     t->listed = t->buckets + t->streams_max;
     t->queues = (uint16_t *)(t->listed + t->streams_max);
-    t->bytes = (uint8_t *)queue_of(t, PEERS_MAX);
+    t->entering = queue_of(t, PEERS_MAX);
+    t->bytes = (uint8_t *)(t->entering + t->streams_max);
     return t;
 }
 
@@ -93,15 +94,17 @@ void core_tree_check(const struct hs_core *c)
     }
     HS_ASSERT(((t->supply.claimed | t->supply.supplied | t->supply.doubting) & ~t->open) == 0);
     HS_ASSERT(t->owed == 0 || t->lazy_at != 0 || (t->owed & ~t->due) == 0);
-    uint32_t listed_n = 0, queued_n = 0;
+    uint32_t listed_n = 0, entering_n = 0, queued_n = 0;
 
     for (uint32_t i = 0; i < t->streams_n; i++) {
         check_stream(t, &t->streams[i]);
         listed_n += t->streams[i].is_listed;
+        entering_n += t->streams[i].is_entering;
         queued_n += (uint32_t)__builtin_popcount(t->streams[i].queued);
     }
     for (uint32_t peer = 0; peer < PEERS_MAX; peer++)
         queued_n -= t->queued_n[peer];
     HS_ASSERT(queued_n == 0);
     HS_ASSERT(listed_n == t->listed_n);
+    HS_ASSERT(entering_n == t->entering_n);
 }

@@ -142,6 +142,13 @@ void tree_owe_position(struct hs_core *c, struct stream *s, uint32_t len, uint32
     owe_within(c, s, s->stale & t->open, ROUTINE_MS);
 }
 
+/* Call for an ask or a checkpoint. Both wait for the news that this node has a parent, and that
+ * news may still be pending among many streams (tree_parent.c). */
+void tree_owed_hurry(struct tree *t, const struct stream *s)
+{
+    t->due |= tree_has_many_streams(t) ? s->owed & ~s->told : 0;
+}
+
 /* The earliest deadline of a frame, or NEVER. */
 int64_t tree_frames_at(const struct tree *t)
 {

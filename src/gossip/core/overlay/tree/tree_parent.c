@@ -92,28 +92,53 @@ static int64_t repair_at(const struct hs_core *c, const struct stream *s)
 
 static void await_repair(struct hs_core *c, struct stream *s)
 {
+    int64_t at = sooner(repair_at(c, s), tree_late_notice_at(c->mesh.tree, s));
+
     tree_stream_list(c, s);
-    if (repair_at(c, s) > c->now.mono.ms)
-        tree_schedule_at(c, repair_at(c, s));
+    if (at > c->now.mono.ms)
+        tree_schedule_at(c, at);
     else
         tree_schedule(c);
+}
+
+/* Tells all listeners that this node is no longer an orphan: they were slowing the publisher for
+ * it. In a new tree among many, the offers of the first message carry that news. */
+static void announce_attachment(struct hs_core *c, struct stream *s)
+{
+    if (s->next == 0 && !s->has_tickets && tree_is_one_of_many(c->mesh.tree, s))
+        tree_owe_soon(c, s, tree_listeners(c, s));
+    else
+        tree_owe_now(c, s, tree_listeners(c, s));
+    s->told = 0;
 }
 
 /* Makes `peer` the parent and requests the missing messages. `peer` may already be the parent. */
 static void ask(struct hs_core *c, struct stream *s, uint32_t peer, bool may_skip)
 {
-    /* If this node had no parent, tell all listeners: they were slowing the publisher for it. */
-    tree_owe_now(
-        c, s, peer_bit(peer) | (s->parent == NO_PEER ? tree_listeners(c, s) : peer_bit(s->parent)));
-    s->told = s->parent == NO_PEER ? 0 : s->told;
+    if (s->parent == NO_PEER)
+        announce_attachment(c, s);
+    tree_owe_now(c, s, peer_bit(peer) | peer_bit(s->parent));
     s->parent = (uint8_t)peer;
     s->gap.asked_at = c->now.mono.ms;
     s->asks_resend = true;
     s->may_skip = may_skip;
     wait_for_highest(c, s);
     if (tree_is_remote(c->mesh.tree, peer))
-        tree_notify_zone(c, s);
+        tree_crossing_begins(c, s);
     COUNT(c, tree_grafts);
+}
+
+/* An orphan whose zone can reach it only through its children would get no offer. Such an orphan
+ * announces an unknown path, which makes the children orphans too. */
+static void release_children(struct hs_core *c, struct stream *s)
+{
+    const struct tree *t = c->mesh.tree;
+
+    if ((s->attached & ~s->children & ~t->remote) != 0 || tree_crosses_at_once(c, s) ||
+        s->path == HS_PATH_UNKNOWN)
+        return;
+    s->path = HS_PATH_UNKNOWN;
+    tree_owe_now(c, s, tree_listeners(c, s));
 }
 
 /* Detaches from a parent that has disconnected or no longer holds the next needed message. */
@@ -124,6 +149,17 @@ void tree_parent_drop(struct hs_core *c, struct stream *s)
     s->told = 0;
     s->parent = NO_PEER;
     s->may_skip = false;
+    release_children(c, s);
+}
+
+/* Handles the announcement of a peer without a parent. */
+void tree_parent_orphan_heard(struct hs_core *c, struct stream *s, uint32_t peer)
+{
+    if (peer == s->parent && s->edges[peer].path == HS_PATH_UNKNOWN &&
+        s->edges[peer].next <= s->next && s->path != HS_PATH_UNKNOWN)
+        tree_parent_drop(c, s);
+    else if (s->parent == NO_PEER && !is_own(c->mesh.tree, s))
+        release_children(c, s);
 }
 
 /* Handles a peer that may be ahead: starts the repair timer, and picks a parent if none is set. */
@@ -176,13 +212,25 @@ void tree_parent_shorten(struct hs_core *c, struct stream *s, uint32_t peer)
     tree_path_set(c, s, tree_path_via(c, s, peer));
 }
 
+/* Whose path a run from `peer` gets. A new parent that lacks the run may have an outdated path. If
+ * that path is too short, the node attracts its own ancestors until the next run, and a minor
+ * stream's next run may be far off. */
+static uint32_t path_source(const struct tree *t, const struct stream *s, uint32_t peer,
+                            uint64_t end)
+{
+    if (s->parent == NO_PEER || (s->edges[s->parent].next < end && !tree_is_major(t, s)))
+        return peer;
+    return s->parent;
+}
+
 /* Call before this node takes a run that ends at `end`. */
 void tree_parent_delivers(struct hs_core *c, struct stream *s, uint32_t peer, uint64_t end)
 {
     struct tree *t = c->mesh.tree;
     const struct gap *g = &s->gap;
 
-    tree_path_set(c, s, tree_path_via(c, s, s->parent != NO_PEER ? s->parent : peer));
+    tree_path_set(c, s, tree_path_via(c, s, path_source(t, s, peer, end)));
+    s->owes_notice = false;
     if (tree_standby_is_due(t, s))
         tree_standby_choose(c, s);
     if (peer == s->parent && s->next < g->target && g->target <= end && is_parent_settled(c, s))
@@ -284,6 +332,8 @@ bool tree_parent_review(struct hs_core *c, struct stream *s)
 {
     if (s->highest <= s->next)
         return false;
+    if (c->now.mono.ms >= tree_late_notice_at(c->mesh.tree, s))
+        tree_notify_zone(c, s);
     if (s->gap.target <= s->next || c->mesh.tree->has_backlog) {
         wait_again(c, s, false);
     } else if (c->now.mono.ms >= repair_at(c, s) && !is_link_saturated(c, s)) {

@@ -46,22 +46,30 @@ uint32_t tree_descendants(const struct tree *t, const struct stream *s)
     return found;
 }
 
+/* A peer can already be a parent when this node learns its zone. */
 void tree_peer_locate(struct hs_core *c, uint32_t peer)
 {
     struct tree *t = c->mesh.tree;
+    bool was_remote = tree_is_remote(t, peer);
 
     t->remote &= ~peer_bit(peer);
     t->remote |= core_shares_zone(c, t->peers[peer].node) ? 0 : peer_bit(peer);
+    for (uint32_t i = 0; !was_remote && tree_is_remote(t, peer) && i < t->streams_n; i++)
+        tree_crossing_list(t, &t->streams[i]);
 }
 
 /* Whether this node's path would be better with the peer as its parent. A further entry into the
- * zone costs copies, so it has to save a crossing, or be one of the publisher's few neighbours. */
+ * zone costs copies, so it has to save a crossing, or be one of the publisher's few neighbours. A
+ * new entry also rebuilds the zone's tree, so one of many streams changes its entry only to save a
+ * crossing. */
 bool tree_path_improves(const struct hs_core *c, const struct stream *s, uint32_t peer)
 {
     const struct tree *t = c->mesh.tree;
     bool adds_entry = tree_is_remote(t, peer) && !tree_is_remote(t, s->parent) &&
                       s->edges[peer].path != HS_PATH_PUBLISHER;
-    uint32_t path = tree_path_via(c, s, peer), shift = adds_entry ? PATH_CROSSINGS_SHIFT : 0;
+    bool is_too_costly = tree_is_remote(t, peer) && peer != s->parent && tree_is_one_of_many(t, s);
+    uint32_t path = tree_path_via(c, s, peer);
+    uint32_t shift = adds_entry || is_too_costly ? PATH_CROSSINGS_SHIFT : 0;
 
     return path != HS_PATH_UNKNOWN &&
            (s->path == HS_PATH_UNKNOWN || path >> shift < s->path >> shift);

@@ -107,6 +107,7 @@ static struct stream *take_place(struct hs_core *c)
     if (s == NULL && t->streams_n < t->streams_max &&
         core_grow(c, GROWING_STREAMS, (t->streams_n + 1) * sizeof(*s))) {
         t->streams[t->streams_n].is_listed = false;
+        t->streams[t->streams_n].is_entering = false;
         t->streams[t->streams_n].queued = 0;
         return &t->streams[t->streams_n++];
     }
@@ -133,7 +134,8 @@ struct stream *tree_stream_add(struct hs_core *c, uint64_t key, uint64_t incarna
                          .queued = s->queued,
                          .parent = NO_PEER,
                          .standby = NO_PEER,
-                         .is_listed = s->is_listed};
+                         .is_listed = s->is_listed,
+                         .is_entering = s->is_entering};
     t->buckets[key % t->streams_max] = (uint32_t)(s - t->streams) + 1;
     t->is_streaming = true;
     return s;
@@ -188,9 +190,9 @@ void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position,
 
     tree_activity_count(c, s, len);
     tree_pace_advance(c, s);
-    uint32_t listeners = tree_listeners(c, s);
+    uint32_t listeners = tree_listeners(c, s), orphans = s->heard & ~s->attached;
 
-    for (uint32_t left = tree_audience(t, s) & listeners; left != 0;) {
+    for (uint32_t left = tree_audience(t, s) & (listeners | orphans); left != 0;) {
         uint32_t peer = peers_pop(&left);
         lacking |= s->edges[peer].next < position ? peer_bit(peer) : 0;
     }

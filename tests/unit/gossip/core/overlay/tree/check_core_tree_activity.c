@@ -79,17 +79,17 @@ START_TEST(a_suspicion_announces_only_a_major_stream_again)
 }
 END_TEST
 
-/* Digest parts are valid only in the frame of their whole digest. */
-static void sends_parts(uint32_t k, const struct idle_digest *digest, uint64_t whole)
+/* Digest parts are valid only in the frame of the digest of the idle streams. */
+static void sends_digest(uint32_t k, const struct stream_digest *digest)
 {
     struct hs_announcement a = {.flags = HS_TREE_DIGEST_PART, .has_path = true};
     uint32_t len = HS_TREE_HDR_LEN;
 
-    for (; a.next < HS_TREE_DIGEST_PARTS; a.next++) {
+    for (; digest->has_parts && a.next < HS_TREE_DIGEST_PARTS; a.next++) {
         a.key = digest->parts[a.next];
         len += hs_wire_put_announcement(s.frame + len, &a);
     }
-    a = (struct hs_announcement){.flags = HS_TREE_DIGEST, .key = whole, .has_path = true};
+    a = (struct hs_announcement){.flags = HS_TREE_DIGEST, .key = digest->idle, .has_path = true};
     len += hs_wire_put_announcement(s.frame + len, &a);
     hs_wire_finish_tree(s.frame, 0, HS_TREE_READS_PATHS | HS_TREE_PATHS, len);
     solo_frame(&s, link_of(k), len);
@@ -112,23 +112,78 @@ static uint32_t items_to(uint32_t k, bool is_short)
     return n;
 }
 
-START_TEST(a_new_peer_gets_only_the_idle_streams_of_the_parts_that_differ)
+/* Each part has three streams. */
+static struct stream_digest meet_new_peer(int64_t after_ms)
 {
-    struct idle_digest digest;
+    struct stream_digest digest;
 
     abilities = HS_ABLE_STREAMS;
     configure();
     s.opts.nodes_max = 2 * HS_TREE_DIGEST_PARTS;
     start_with_peers(solo_topo(NODES), 1);
     runs_arrive(3 * HS_TREE_DIGEST_PARTS, 1);
-    pass_calm_ms(IDLE_MS);
+    pass_calm_ms(after_ms);
     connect_peer(OTHER);
-    uint64_t whole = tree_idle_digest(s.core, &digest);
+    ck_assert_uint_eq(items_to(OTHER, false), 0);
+    tree_digest(s.core, &digest);
+    return digest;
+}
+
+/* The streams are active, or idle. */
+START_TEST(a_new_peer_gets_only_the_streams_of_the_parts_that_differ)
+{
+    struct stream_digest digest = meet_new_peer(_i * IDLE_MS);
 
     digest.parts[7]++;
-    sends_parts(OTHER, &digest, whole + 1);
+    sends_digest(OTHER, &digest);
     ck_assert_uint_eq(items_to(OTHER, false), 3);
     ck_assert_uint_eq(items_to(OTHER, true), HS_TREE_DIGEST_PARTS + 1);
+}
+END_TEST
+
+/* The streams are active, or idle. */
+START_TEST(an_equal_digest_of_an_older_version_spares_only_the_idle_streams)
+{
+    struct stream_digest digest = meet_new_peer(_i * IDLE_MS);
+
+    digest.has_parts = false;
+    sends_digest(OTHER, &digest);
+    ck_assert_uint_eq(items_to(OTHER, false), _i == 0 ? 3 * HS_TREE_DIGEST_PARTS : 0);
+}
+END_TEST
+
+/* The node has few streams, or many. */
+START_TEST(among_many_streams_a_new_parent_is_announced_with_the_first_offer)
+{
+    start_attached();
+    runs_arrive(_i == 0 ? 1 : 20, 1);
+    pass_calm_ms(2 * LAZY_MS);
+    announces(PARENT, (struct hs_announcement){.key = KEY + 1, .next = 1, .held_n = 1}, 0);
+    ck_assert_uint_ne(announced_to(PARENT).flags & HS_TREE_PARENT, 0);
+    ck_assert_uint_eq(announced_to(OTHER).key, _i == 0 ? KEY + 1 : 0);
+    ck_assert(is_run_delivered(from_peer(PARENT), (struct hs_run){.key = KEY + 1}, zeros, 1));
+    ck_assert(announced_to(OTHER).next == 1 && (announced_to(OTHER).flags & HS_TREE_ORPHAN) == 0);
+}
+END_TEST
+
+/* A child that is behind in a stream advances in another stream, or is silent. */
+START_TEST(progress_in_other_streams_holds_a_publisher_for_a_limited_time)
+{
+    bool advances = _i == 0;
+    int64_t ms = 0, limit_ms = STUCK_MS + (advances ? PATIENCE_MS : 0);
+
+    start_attached();
+    publish(1);
+    follows(OTHER, own_stream(tree()), 0);
+    while (hs_core_may_publish(s.core, 1))
+        publish(4096);
+    for (; !hs_core_may_publish(s.core, 1) && ms < RETENTION_MS; ms += 100) {
+        run_arrives(PARENT, stream()->next, 1, 1);
+        if (advances)
+            briefs(OTHER, stream()->next);
+        pass_calm_ms(100);
+    }
+    ck_assert(ms >= limit_ms - STUCK_MS && ms <= limit_ms + REPAIR_MS);
 }
 END_TEST
 
@@ -165,7 +220,11 @@ int main(void)
     tcase_add_test(tc, a_major_stream_becomes_minor_among_many_others);
     tcase_add_test(tc, active_minor_streams_are_counted_but_not_reviewed);
     tcase_add_loop_test(tc, a_suspicion_announces_only_a_major_stream_again, 0, 2);
-    tcase_add_test(tc, a_new_peer_gets_only_the_idle_streams_of_the_parts_that_differ);
+    tcase_add_loop_test(tc, a_new_peer_gets_only_the_streams_of_the_parts_that_differ, 0, 2);
+    tcase_add_loop_test(tc, an_equal_digest_of_an_older_version_spares_only_the_idle_streams, 0, 2);
+    tcase_add_loop_test(tc, among_many_streams_a_new_parent_is_announced_with_the_first_offer, 0,
+                        2);
+    tcase_add_loop_test(tc, progress_in_other_streams_holds_a_publisher_for_a_limited_time, 0, 2);
     tcase_add_loop_test(
         tc, a_publisher_among_many_waits_once_the_others_have_filled_a_quarter_of_the_buffer, 0, 2);
     suite_add_tcase(suite, tc);

@@ -2,7 +2,7 @@
 /* test: group=compute jobs=quick,asan-nightly */
 #include "tree_attached.h"
 
-enum { CROSS_MS = 500, TURN_MS = 20, HOPS = 4 };
+enum { CROSS_MS = 500, TURN_MS = 20, LATE_MS = 100, MANY = 20, HOPS = 4 };
 
 /* The core sees the new zone with the peer's next tree frame. */
 static void move_away(uint32_t k)
@@ -147,6 +147,89 @@ START_TEST(a_further_entry_has_to_save_a_crossing)
 }
 END_TEST
 
+static void add_streams(uint64_t n)
+{
+    for (uint64_t key = 1; key <= n; key++)
+        announces(PARENT, (struct hs_announcement){.key = key, .has_path = true}, 0);
+}
+
+/* The node has few streams, or many. */
+START_TEST(one_of_many_streams_does_not_move_its_entry_to_the_publishers_neighbour)
+{
+    start_attached();
+    add_streams(_i == 0 ? 0 : MANY);
+    tells(PARENT, 2, 1U << PATH_CROSSINGS_SHIFT | 9U << 21 | 4, 0);
+    run_arrives(PARENT, 1, 1, 1);
+    move_away(OTHER);
+    tells(OTHER, 2, HS_PATH_PUBLISHER, 0);
+    ck_assert_uint_eq(stream()->parent, _i == 0 ? OTHER : PARENT);
+}
+END_TEST
+
+/* The run comes in time, or does not. */
+START_TEST(one_of_many_streams_has_a_notice_only_if_its_first_run_is_late)
+{
+    int64_t noticed_ms = -1;
+
+    abilities = HS_ABLE_STREAMS;
+    setup();
+    add_streams(MANY);
+    move_away(OTHER);
+    tells(OTHER, 1, 1, 0);
+    ck_assert(stream()->parent == OTHER && notice_to(PARENT) == 0);
+    if (_i == 0) {
+        run_arrives(OTHER, 0, 1, 1);
+        briefs(OTHER, 2);
+    }
+    for (int64_t ms = 1; ms < CROSS_MS; ms++) {
+        solo_tick(&s, 1);
+        noticed_ms = notice_to(PARENT) != 0 ? ms : noticed_ms;
+    }
+    ck_assert_int_eq(noticed_ms, _i == 0 ? -1 : LATE_MS);
+}
+END_TEST
+
+START_TEST(a_slow_frame_visits_only_the_streams_that_enter_at_this_node)
+{
+    struct hs_event slow = {.type = HS_EV_RECEIVING};
+
+    abilities = HS_ABLE_STREAMS;
+    setup();
+    add_streams(MANY);
+    move_away(OTHER);
+    tells(OTHER, 1, 1, 0);
+    slow.link = link_of(OTHER);
+    solo_step(&s, &slow);
+    ck_assert(notice_to(PARENT) != 0 && tree()->entering_n == 1);
+    tells(PARENT, 1, 2, 0);
+    solo_step(&s, &slow);
+    ck_assert(stream()->parent == PARENT && notice_to(PARENT) == 0 && tree()->entering_n == 0);
+}
+END_TEST
+
+/* The node's last other peer is a child, or has a parent elsewhere. */
+START_TEST(an_orphan_that_only_its_children_could_serve_announces_an_unknown_path)
+{
+    start_attached();
+    s.core->mesh.gate_arc = 1;
+    tells(STANDBY, 1, 6, HS_TREE_PARENT);
+    tells(OTHER, 1, 6, _i == 0 ? HS_TREE_PARENT : 0);
+    close_peer(PARENT);
+    ck_assert_uint_ne(told_to(STANDBY).flags & HS_TREE_ORPHAN, 0);
+    ck_assert_uint_eq(told_to(STANDBY).path, _i == 0 ? HS_PATH_UNKNOWN : 5);
+}
+END_TEST
+
+/* The orphan's path is unknown, or is still the same. */
+START_TEST(a_child_leaves_an_orphan_without_a_path_and_takes_the_next_offer)
+{
+    start_attached();
+    tells(PARENT, 1, _i == 0 ? HS_PATH_UNKNOWN : 4, HS_TREE_ORPHAN);
+    tells(OTHER, 2, 6, 0);
+    ck_assert_uint_eq(stream()->parent, _i == 0 ? OTHER : PARENT);
+}
+END_TEST
+
 START_TEST(a_new_member_that_has_taken_a_run_skips_no_message_unreported)
 {
     setup();
@@ -173,6 +256,13 @@ int main(void)
         t, a_far_peer_that_sends_but_does_not_receive_holds_publishers_for_a_limited_time, 0, 2);
     tcase_add_loop_test(t, only_a_gate_takes_a_first_offer_from_another_zone_at_once, 0, 2);
     tcase_add_loop_test(t, a_further_entry_has_to_save_a_crossing, 0, 2);
+    tcase_add_loop_test(t, one_of_many_streams_does_not_move_its_entry_to_the_publishers_neighbour,
+                        0, 2);
+    tcase_add_loop_test(t, one_of_many_streams_has_a_notice_only_if_its_first_run_is_late, 0, 2);
+    tcase_add_loop_test(t, an_orphan_that_only_its_children_could_serve_announces_an_unknown_path,
+                        0, 2);
+    tcase_add_loop_test(t, a_child_leaves_an_orphan_without_a_path_and_takes_the_next_offer, 0, 2);
+    tcase_add_test(t, a_slow_frame_visits_only_the_streams_that_enter_at_this_node);
     tcase_add_test(t, a_new_member_that_has_taken_a_run_skips_no_message_unreported);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);

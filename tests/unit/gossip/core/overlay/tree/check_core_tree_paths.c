@@ -4,9 +4,14 @@
 
 enum { SILENT_MS = 20, CALM_MS = 10000, STEADY_MS = 100, IDLE_MS = 5000 };
 
-static void sends_digest(uint32_t k, uint64_t digest)
+static void sends_digest(uint32_t k, bool is_different)
 {
-    announces(k, (struct hs_announcement){.flags = HS_TREE_DIGEST, .key = digest, .has_path = true},
+    struct stream_digest own;
+
+    tree_digest(s.core, &own);
+    announces(k,
+              (struct hs_announcement){
+                  .flags = HS_TREE_DIGEST, .key = own.idle + is_different, .has_path = true},
               0);
 }
 
@@ -183,6 +188,18 @@ START_TEST(a_brief_announcement_of_an_unknown_stream_is_repeated_in_full)
 }
 END_TEST
 
+START_TEST(a_run_from_the_old_parent_does_not_get_the_outdated_path_of_the_new_parent)
+{
+    start_attached();
+    tells(OTHER, 1, 2, 0);
+    ck_assert(stream()->parent == OTHER && stream()->path == 3);
+    run_arrives(PARENT, 1, 1, 1);
+    ck_assert_uint_eq(stream()->path, 5);
+    tells(OTHER, 2, 2, 0);
+    ck_assert(stream()->parent == OTHER && stream()->path == 3);
+}
+END_TEST
+
 START_TEST(a_new_peer_gets_the_idle_streams_unless_its_digest_is_equal)
 {
     enum { EQUAL, DIFFERENT, OLDER_VERSION, SILENT };
@@ -194,7 +211,7 @@ START_TEST(a_new_peer_gets_the_idle_streams_unless_its_digest_is_equal)
     if (_i == OLDER_VERSION)
         announces(PEERS, (struct hs_announcement){.key = KEY + 1}, 0);
     else if (_i != SILENT)
-        sends_digest(PEERS, tree_idle_digest(s.core, &(struct idle_digest){0}) + (_i == DIFFERENT));
+        sends_digest(PEERS, _i == DIFFERENT);
     ck_assert_uint_eq(told_to(PEERS).next, _i == DIFFERENT || _i == OLDER_VERSION);
     ck_assert_int_eq(ms_until_told(PEERS, 2000), _i == SILENT ? 1000 : -1);
 }
@@ -220,6 +237,7 @@ int main(void)
     tcase_add_test(t, after_6_kib_every_peer_gets_a_full_announcement);
     tcase_add_test(t, an_idle_stream_is_in_no_tick);
     tcase_add_test(t, a_brief_announcement_of_an_unknown_stream_is_repeated_in_full);
+    tcase_add_test(t, a_run_from_the_old_parent_does_not_get_the_outdated_path_of_the_new_parent);
     tcase_add_loop_test(t, a_new_peer_gets_the_idle_streams_unless_its_digest_is_equal, 0, 4);
     suite_add_tcase(suite, t);
     return hs_test_main(suite);
