@@ -88,19 +88,33 @@ class Rescue(Claims):
         cluster.wait(lambda: replica.me().slots, 15, "the replica is promoted")
         self.assertGreaterEqual(replica.call("DBSIZE"), 1000)
 
-    def test_a_load_is_not_awaited_if_the_restart_has_lost_the_sync_delay(self):
-        cluster, master, better, stale = self.start()
-        master.fill(cluster.key(0, "early"), 5000)
-        master.call("SAVE")
-        master.fill(cluster.key(0, "late"), 100)
+    def load_slowly_without_a_sync_delay(self, cluster, master):
         cluster.settle(5)
         master.die()
         master.conf.update({"repl-diskless-sync-delay": 0, "key-load-delay": 4000,
                             "loading-process-events-interval-bytes": 1024})
         master.start(wait=False)
+
+    def test_a_load_is_not_awaited_if_the_restart_has_lost_the_sync_delay(self):
+        cluster, master, better, stale = self.start()
+        master.fill(cluster.key(0, "early"), 3000)
+        master.call("SAVE")
+        master.fill(cluster.key(0, "late"), 10000)
+        self.load_slowly_without_a_sync_delay(cluster, master)
         cluster.wait(lambda: better.me().slots or stale.me().slots, 25, "a replica is promoted")
         self.assertIn("loading:1", master.text("INFO", "persistence"))
-        self.assertEqual((better.call("DBSIZE"), stale.call("DBSIZE")), (5200, 5200))
+        self.assertEqual((better.call("DBSIZE"), stale.call("DBSIZE")), (13100, 13100))
+
+    def test_a_backup_with_more_keys_is_kept_although_the_sync_delay_is_lost(self):
+        cluster, master, better, stale = self.start()
+        master.fill(cluster.key(0, "deleted"), 1500)
+        master.call("SAVE")
+        master.call("DEL", *master.call("KEYS", "*deleted*"))
+        self.load_slowly_without_a_sync_delay(cluster, master)
+        cluster.wait(lambda: cluster.told() or all(
+            "keys=1600," in replica.text("INFO", "keyspace") for replica in (better, stale)),
+            25, "the replicas have copied the backup")
+        self.assertEqual((cluster.told(), master.call("DBSIZE")), (0, 1600))
 
     def test_expiries_hide_no_write_of_a_client(self):
         cluster, master, _ = self.restart_from_a_snapshot_whose_keys_expire({})

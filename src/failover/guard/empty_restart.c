@@ -17,7 +17,8 @@ enum {
     PARTED_MS = GUARD_INVESTIGATE_MS + 1000,
     LOADING_PROBE_MS = 50,
     LOADING_ROUND_MS = 2 * GUARD_REPLY_MS, /* time for the replies of all replicas */
-    GIVE_UP_MS = 60000,                    /* after this long a master may stay empty */
+    SAVED_KEY_BYTES_MIN = 5, /* in a snapshot: the type, two lengths and a short name */
+    GIVE_UP_MS = 60000,      /* after this long a master may stay empty */
 };
 
 void guard_suspect_restart(struct hs_guard *g, hs_ix ix)
@@ -46,13 +47,22 @@ int64_t guard_loaded_offset(const struct node *master)
     return m->former_offset > 0 ? hs_min(m->former_offset, m->offset) : m->offset;
 }
 
+/* The most keys that a loading master can have at the end of its load. An AOF sets no limit. */
+static int64_t loaded_keys_max(const struct hs_guard_info *m)
+{
+    if (m->health.has_aof || m->unloaded_bytes < 0)
+        return INT64_MAX;
+    return hs_guard_sum(m->keys, m->unloaded_bytes / SAVED_KEY_BYTES_MIN);
+}
+
 /* Guards have let this master return because a rescue could follow. The new process has lost the
- * delay of its full syncs, so a rescue after its load would race with the first sync. */
+ * delay of its full syncs, so a rescue after its load would race with the first sync. The wait ends
+ * only when the rest of the snapshot is too short to make it a backup with more keys. */
 static bool cannot_await_load(const struct node *master)
 {
     const struct hs_guard_info *m = &master->report.info;
     return m->is_loading && m->health.syncs_at_once && master->master.relied_on_rescue &&
-           master->master.last_writes > 0;
+           master->master.last_writes > 0 && loaded_keys_max(m) < master->master.last_keys;
 }
 
 /* Redis 7 and Valkey restore the offset from a snapshot. A snapshot with more keys than the
@@ -62,7 +72,9 @@ static bool has_more_data(const struct node *master, const struct hs_guard_info 
 {
     const struct hs_guard_info *m = &master->report.info;
     const struct master_role *old = &master->master;
-    if ((m->keys == 0 && m->changes == 0) || cannot_await_load(master))
+    if (cannot_await_load(master))
+        return r->keys > loaded_keys_max(m);
+    if (m->keys == 0 && m->changes == 0)
         return r->keys > 0;
     if (!has_other_history(m, r))
         return false;

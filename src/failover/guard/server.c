@@ -195,6 +195,7 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
         r->info.changes = old.changes;
         r->info.writes = old.writes;
         r->info.is_loading = old.is_loading;
+        r->info.unloaded_bytes = old.unloaded_bytes;
         r->info.health = old.health;
     }
     if (info->has_settings)

@@ -219,6 +219,9 @@ static void take_persistence(struct reading *t, struct hs_guard_info *i)
 {
     struct info_extra *x = t->extra;
     i->is_loading = field(t, "loading", COUNTER) != 0;
+    int64_t file_bytes = field(t, "loading_total_bytes", COUNTER);
+    int64_t read_bytes = field(t, "loading_loaded_bytes", COUNTER);
+    i->unloaded_bytes = file_bytes > 0 && read_bytes <= file_bytes ? file_bytes - read_bytes : -1;
     i->writes = client_writes(t, i);
     int64_t loaded_n = hs_guard_sum(field(t, "rdb_last_load_keys_loaded", COUNTER),
                                     field(t, "rdb_last_load_keys_expired", COUNTER));

@@ -308,6 +308,7 @@ struct hs_guard_info {
     int64_t former_offset;     /* where the server left that stream; negative if there is none */
     int64_t writes;            /* unsaved changes, or 0 if all are expiries; valid as `changes` */
     bool is_loading;           /* loading:1; valid whenever `changes` is */
+    int64_t unloaded_bytes;    /* of the file that is loading; valid as `changes`; -1: unknown */
     bool needs_replicas;       /* min_slaves_good_slaves is present: min-replicas-to-write is on */
     int64_t good_replicas;     /* the value of min_slaves_good_slaves */
     uint32_t confirming_n;     /* master: replicas that have acknowledged data recently */

@@ -126,6 +126,32 @@ START_TEST(a_backup_with_more_keys_than_the_replica_is_kept)
 }
 END_TEST
 
+/* A snapshot has this many keys more than the replica, and only its first key is loaded. */
+static const struct {
+    int64_t more_keys;
+    bool syncs_at_once;
+    int replaced;
+} loads[] = {{-1, true, 1}, {0, true, 0}, {4000, true, 0}, {-1, false, 0}};
+
+START_TEST(a_load_is_awaited_unless_it_must_end_with_fewer_keys_and_a_sync)
+{
+    struct server *master = &w.servers[0];
+    start(1);
+    master->writes = 1;
+    world_run(&w, 5000);
+    master->snapshot_keys = w.servers[3].keys + loads[_i].more_keys;
+    for (int i = 0; i < 3; i++)
+        w.guards[i].paused = w.now + 300;
+    world_restart(&w, 0, 50, false);
+    world_run(&w, 100);
+    master->unloaded = master->keys - 1;
+    master->health.syncs_at_once = loads[_i].syncs_at_once;
+    world_run(&w, 1500);
+    ck_assert_int_eq(w.replaced, loads[_i].replaced);
+    end();
+}
+END_TEST
+
 /* The pause ends before the replica has copied the backup. */
 START_TEST(a_backup_restored_during_a_pause_is_kept)
 {
@@ -209,6 +235,8 @@ int main(void)
     tcase_add_test(t, a_master_killed_while_saving_does_not_wipe_its_replica);
     tcase_add_test(t, without_a_sync_delay_the_replica_is_promoted_before_the_child_exits);
     tcase_add_test(t, a_backup_with_more_keys_than_the_replica_is_kept);
+    tcase_add_loop_test(t, a_load_is_awaited_unless_it_must_end_with_fewer_keys_and_a_sync, 0,
+                        sizeof(loads) / sizeof(loads[0]));
     tcase_add_test(t, a_backup_restored_during_a_pause_is_kept);
     tcase_add_test(t, a_master_that_took_a_write_since_its_restart_keeps_its_slots);
     tcase_add_test(t, saving_the_data_outweighs_min_replicas_to_write);

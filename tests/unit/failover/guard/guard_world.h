@@ -42,6 +42,7 @@ struct server {
     bool hides_flush; /* it keeps its offset when a failed full sync has emptied it */
     int64_t reloaded; /* a replica: the offset that it restored at its start, or 0 */
     bool is_loading;  /* a replica: it calls itself a master meanwhile */
+    int64_t unloaded; /* a master: so many of its keys are still in the file that it loads */
     bool is_flushed;  /* for a full sync that its master did not finish */
     bool is_strange;  /* it came from another shard, and has copied nothing here yet */
     int64_t closing;  /* so long its ports go on accepting when it dies */

@@ -65,7 +65,9 @@ static struct hs_guard_info info_of(const struct world *w, const struct server *
         .history = m != NULL ? s->copied : s->run, /* stands for the replication ID */
         .former_history = s->former_run,
         .former_offset = s->former_offset,
-        .keys = data ? s->keys : -1,
+        .keys = data ? s->keys - s->unloaded : -1,
+        .is_loading = s->unloaded > 0,
+        .unloaded_bytes = s->unloaded * 5, /* the shortest keys */
         .changes = data ? s->loaded + s->writes : -1,
         .writes = s->writes,
         .down_s = parted != 0 && s->synced ? (w->now - parted) / 1000 : -1,

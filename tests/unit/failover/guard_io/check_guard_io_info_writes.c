@@ -1,4 +1,4 @@
-/* check_guard_io_info_writes.c - which changes of a server are writes of its clients. */
+/* check_guard_io_info_writes.c - which changes of a server are its clients' writes, or a load. */
 /* test: group=waiting load=50 jobs=quick,asan */
 #include "guard_io_int.h"
 #include "hs_test.h"
@@ -59,6 +59,18 @@ START_TEST(a_write_is_remembered_until_the_server_restarts)
 }
 END_TEST
 
+START_TEST(the_rest_of_a_load_is_known_only_with_the_size_of_the_file)
+{
+#define LOADING(total, loaded) \
+    "# Persistence\r\nloading:1\r\nloading_total_bytes:" #total \
+    "\r\nloading_loaded_bytes:" #loaded "\r\n"
+    ck_assert_int_eq(info(LOADING(900, 200)).unloaded_bytes, 700);
+    ck_assert_int_eq(info(LOADING(900, 900)).unloaded_bytes, 0);
+    ck_assert_int_eq(info(LOADING(900, 901)).unloaded_bytes, -1);
+    ck_assert_int_eq(info(LOADING(0, 0)).unloaded_bytes, -1);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("guard_io writes");
@@ -66,6 +78,7 @@ int main(void)
     tcase_add_loop_test(t, an_expiry_is_no_write_and_hides_none, 0,
                         sizeof(changes) / sizeof(changes[0]));
     tcase_add_test(t, a_write_is_remembered_until_the_server_restarts);
+    tcase_add_test(t, the_rest_of_a_load_is_known_only_with_the_size_of_the_file);
     suite_add_tcase(s, t);
     return hs_test_main(s);
 }
