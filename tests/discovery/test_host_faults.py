@@ -15,7 +15,7 @@ import lib
 from lib import certs
 from lib.consul_case import CONSUL_PORT, ConsulCase
 from lib.daemon import Preload
-from lib.discovery_case import DNS_PORT, host
+from lib.discovery_case import DNS_PORT, host, instances
 from lib.fleet_case import join, my_id
 
 YEAR_S = 365 * 86400
@@ -188,7 +188,36 @@ class Files(ConsulCase):
         for _ in lib.during(6, pause_s=0.5):
             self.assertEqual(path.read_text(), saved)
 
-    def test_a_service_that_has_hung_since_a_crash_does_not_stay_listed(self):
+    @unittest.skipIf(lib.SANITIZED, "a sanitizer allows no library before its own")
+    def test_the_downtime_after_a_crash_decides_although_the_file_is_old(self):
+        clock = Preload("clock_skip")
+        self.addCleanup(clock.close)
+        web = self.web(1)
+        node = self.node("--fleet", "one", "--fleet-restart-grace", "60s", "--service", "web", 8080,
+                         f"http://{host(1)}:8080/", "timeout=10m", "interval=10m", env=clock.env)
+        node.start()
+        descriptors = pathlib.Path(f"/proc/{node.process.pid}/fd")
+        copy = next(path for fd in descriptors.iterdir()
+                    if (path := fd.resolve()).name.startswith("hearsay-results-"))
+        file = pathlib.Path(node.dir, "nodes.conf.results")
+        self.wait(file.exists)
+        skipped_to_ms = int(file.read_text().split()[3]) + 200_000
+        copy.write_bytes(b"")  # an earlier directory may have had the same inode
+        clock.tell(200)
+        self.wait(lambda: (text := copy.read_bytes()[8:]) and int(text.split()[3]) >= skipped_to_ms)
+        node.kill()
+        web.stop()
+        self.enterContext(socket.create_server((host(1), 8080)))  # accepts, and never answers
+        node.start()
+        self.wait(lambda: instances(node))
+        for _ in lib.during(1, pause_s=0.1):
+            self.assertEqual(instances(node), {"web:8080": "passing"})
+        node.kill()
+        clock.tell(200 + 66)
+        node.start()
+        self.assertEqual(self.wait(lambda: instances(node)), {"web:8080": "not checked yet"})
+
+    def test_a_hung_service_does_not_stay_listed_after_a_downtime_of_unknown_length(self):
         web = self.web(1)
         node = self.agent(1, "--service", "web", 8080, "/", "timeout=10m", "interval=10m")
         self.resolves(node, 1)

@@ -17,6 +17,7 @@ struct hs_checks *hs_checks_create(const struct hs_checks_conf *conf)
         return NULL;
     }
     k->conf = *conf;
+    k->results.copy_fd = conf->stem != NULL ? results_copy_open(conf->stem) : -1;
     k->transfers.wake_fd = k->wake.fd;
     k->registry = hs_registry_create(
         &(struct hs_registry_conf){&k->wake, conf->progress, conf->replaces_on_reuse});
@@ -41,6 +42,7 @@ void hs_checks_destroy(struct hs_checks *k)
         return;
     drop_checks(k, k->v, k->n);
     transfers_fini(&k->transfers);
+    results_copy_close(k->results.copy_fd);
     hs_definitions_drop(k->announcements[0].definitions);
     hs_definitions_drop(k->announcements[1].definitions);
     hs_definitions_drop(k->all);

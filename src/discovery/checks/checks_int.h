@@ -174,6 +174,9 @@ struct results {
     bool may_exist;  /* the file may have a result */
     bool has_failed; /* the last save */
     struct results_date inherited;
+    int copy_fd;        /* -1: this node has no copy in shared memory */
+    int64_t copy_at;    /* mono ms of the copy's next renewal */
+    uint64_t text_hash; /* of the last text whose save has begun */
 };
 
 struct hs_checks {
@@ -213,6 +216,18 @@ size_t results_text_write(struct check *const *all, uint32_t n, struct results_d
  * run within the last `pause_ms`. Returns the date of such a text. */
 struct results_date results_text_read(const char *text, struct hs_boot_time now, int64_t pause_ms,
                                       struct check *const *all, uint32_t n);
+
+/* ---- results_copy.c ---- */
+
+/* Returns a descriptor, or -1, which only results_copy_write() refuses. Fails in the sandbox. */
+int results_copy_open(const char *stem);
+void results_copy_close(int fd);
+/* Frees the copy's memory. The empty file stays, because the sandbox forbids its removal. */
+void results_copy_discard(int fd);
+/* The copy stands for the file while the file's text has that hash. */
+bool results_copy_write(int fd, uint64_t file_hash, const char *text, size_t n);
+/* Replaces the text of the file by its copy, if the copy stands for that text. */
+void results_copy_read(int fd, char text[RESULTS_TEXT_SIZE]);
 
 /* ---- results.c ---- */
 

@@ -1,6 +1,7 @@
 /* results.c - keeps the results of the probes for the next process, so that a quick restart changes
  * no answer. Each change is saved. An unchanged file is renewed rarely, to spare the disk, so its
- * age gives only an upper bound of the time since a crash. */
+ * age gives only an upper bound of the time since a crash. A copy in shared memory has the exact
+ * time, unless the next process gets a new /dev/shm, as a container of Docker does. */
 #include "checks_int.h"
 
 #include "hearsay/file.h"
@@ -9,7 +10,7 @@
 
 enum {
     RENEW_MS = 300000, /* a save costs ext4 about 30 KiB, which makes 3 GB a year */
-    STOP_MS = 5000,    /* from the last save until the exit, which starts the pause */
+    COPY_MS = 5000,    /* between two renewals of the copy, and from the last save to the exit */
     DOUBTED_MS = 250,  /* bridges a start and the first probe of a healthy service */
     FILE_MODE = 0600,  /* as the files of the registry */
     STOP_WAIT_MS = 500,
@@ -45,8 +46,9 @@ void results_restore(struct hs_checks *k, uint32_t pause_ms)
     if (k->conf.stem == NULL || hs_file_load(path_of(k, path), text, sizeof(text) - 1) <= 0)
         return;
     k->results.may_exist = true;
+    results_copy_read(k->results.copy_fd, text);
     k->results.inherited =
-        results_text_read(text, hs_boot_now(), STOP_MS + (int64_t)pause_ms, k->v, k->n);
+        results_text_read(text, hs_boot_now(), COPY_MS + (int64_t)pause_ms, k->v, k->n);
     for (uint32_t i = 0; i < k->n; i++) {
         struct check *c = k->v[i];
         resume_failure(k, c);
@@ -64,15 +66,16 @@ static void end_save(struct hs_checks *k, int err)
                "missing until its first probe.",
                path_of(k, path), strerror(-err));
     k->results.has_failed = err != 0;
+    k->results.copy_at = 0;
 }
 
 /* An inherited result keeps its age, or repeated restarts could renew it for ever. */
-static struct results_date date_of_results(const struct hs_checks *k)
+static struct results_date date_of_results(const struct hs_checks *k, int64_t unsaved_ms)
 {
     for (uint32_t i = 0; i < k->n; i++)
         if (k->v[i]->is_inherited)
             return k->results.inherited;
-    return (struct results_date){hs_boot_now(), atomic_load(&k->stop) ? 0 : RENEW_MS};
+    return (struct results_date){hs_boot_now(), unsaved_ms};
 }
 
 /* Saves the results of the first n checks. A node without results needs no file. */
@@ -80,13 +83,32 @@ static void begin_save(struct hs_checks *k, uint32_t n)
 {
     struct results *r = &k->results;
     char path[PATH_MAX], text[RESULTS_TEXT_SIZE];
-    size_t len = results_text_write(k->v, n, date_of_results(k), text);
+    struct results_date date = date_of_results(k, atomic_load(&k->stop) ? 0 : RENEW_MS);
+    size_t len = results_text_write(k->v, n, date, text);
+    r->text_hash = hs_hash(text, len);
     int err = len > 0 || r->may_exist ? hs_save_begin_unsynced(&r->save, path_of(k, path), text,
                                                                len, FILE_MODE, k->wake.fd)
                                       : 0;
     if (err != 0)
         end_save(k, err);
     r->may_exist = len > 0 || err != 0;
+}
+
+/* Returns the mono ms of the next renewal. Until a running save has ended, the file's text is
+ * unknown. */
+static int64_t renew_copy(struct hs_checks *k, int64_t now)
+{
+    struct results *r = &k->results;
+    char text[RESULTS_TEXT_SIZE];
+    if (r->copy_fd < 0 || r->save != NULL || !r->may_exist || r->has_failed)
+        return INT64_MAX;
+    if (now >= r->copy_at) {
+        size_t len = results_text_write(k->v, k->n, date_of_results(k, 0), text);
+        if (!results_copy_write(r->copy_fd, r->text_hash, text, len))
+            hs_log(HS_LOG_VERBOSE, "Cannot copy the check results to /dev/shm, which may be full.");
+        r->copy_at = now + COPY_MS;
+    }
+    return r->copy_at;
 }
 
 int64_t results_save(struct hs_checks *k, int64_t now)
@@ -101,7 +123,7 @@ int64_t results_save(struct hs_checks *k, int64_t now)
         begin_save(k, k->n);
         r->save_at = r->may_exist ? now + RENEW_MS : INT64_MAX;
     }
-    return r->save_at;
+    return hs_min(r->save_at, renew_copy(k, now));
 }
 
 void results_finish(struct hs_checks *k, bool keeps)
@@ -117,4 +139,5 @@ void results_finish(struct hs_checks *k, bool keeps)
     hs_save_wait(r->save, until);
     hs_save_release(r->save);
     r->save = NULL;
+    results_copy_discard(r->copy_fd);
 }
