@@ -117,6 +117,10 @@ set(preloads clock_jump clock_skip counts_expiry exec_probe large_host old_kerne
 foreach(name ${preloads})
   add_library(${name} MODULE tests/daemon/${name}.c)
 endforeach()
+if(MIMALLOC_LIB) # only the soak uses this library
+  add_library(heap_count MODULE tests/daemon/heap_count.c)
+  target_link_libraries(heap_count PRIVATE ${MIMALLOC_LIB})
+endif()
 set(python_env HS_BUILD=${CMAKE_BINARY_DIR})
 if(HS_SANITIZE)
   list(APPEND python_env HS_SANITIZED=1)

@@ -9,9 +9,7 @@ HS_SEED chooses the faults.
 """
 import itertools
 import os
-import pathlib
 import random
-import re
 import time
 
 import lib
@@ -19,21 +17,15 @@ from faulty_fleet import FAR, PERMANENT
 from judged_case import JudgedCase, lane
 from lib.daemon import Preload
 from lib.discovery_case import HEARSAYD
+from memory_meter import MemoryMeter, Usage, least
 from streams import Streams
 
 SEED, SECONDS = int(os.environ.get("HS_SEED", time.time())), int(os.environ["HS_SECONDS"])
 ROUNDS, RECOVERY_S, LASTING = 6, 30, (1, 6)
-GROWTH_MIB, LEVEL_MIB = 6, 1  # after the first round; in the second half
-WARM_UP_MESSAGES = 70_000  # more than the 65,536 entries of the repair buffer's index
+# What a member may gain after the first round, and in the second half.
+GROWTH = Usage(live_kib=256, total_kib=6144, descriptors=6)
+LATE_GROWTH = Usage(live_kib=128, total_kib=1024, descriptors=6)
 SKIP_S = 3700
-MORE_DESCRIPTORS = 6  # visitors and service checks come and go
-
-
-def usage(machine):
-    """The private memory in MiB, and the number of descriptors."""
-    proc = pathlib.Path(f"/proc/{machine.process.pid}")
-    kib = int(re.search(r"RssAnon:\s+(\d+)", (proc / "status").read_text())[1])
-    return round(kib / 1024, 2), len(os.listdir(proc / "fd"))
 
 
 class Soak(JudgedCase):
@@ -58,27 +50,22 @@ class Soak(JudgedCase):
 
     def check_recovery(self, streams):
         newest = list(streams.newest.values())
-        self.play([iter([10])], 60)
+        samples = {i: [] for i in LASTING}
+
+        def measurements():
+            for _ in range(20):
+                for i, meter in self.meters.items():
+                    samples[i].append(meter.sample())
+                yield 0.5
+        self.play([measurements()], 60)
         self.assertTrue(streams.have_arrived(newest), f"not every member has {newest}")
         self.assertFalse(set(newest) & set(streams.newest.values()), "a publisher is blocked")
         self.tell(self.fleet.machines[1].place.run(
             lib.BENCH, "--mode", "check", "--target", "127.0.0.1:6379",
             "--members", str(len(PERMANENT))))
-        used = {i: usage(self.fleet.machines[i]) for i in LASTING}
-        self.tell(f"{self.answers_n} answers, {dict(streams.counts)}; MiB and descriptors: {used}")
+        used = {i: least(samples[i]) for i in LASTING}
+        self.tell(f"{self.answers_n} answers, {dict(streams.counts)}; {used}")
         return used
-
-    def warm_up(self):
-        """Rings become resident as they fill, which would look like a leak. Without the linger,
-        each message takes an entry."""
-        with self.fleet.machines[LASTING[0]].client() as client:
-            linger = client.call("CONFIG", "GET", "broadcast-linger")[1]
-            client.call("CONFIG", "SET", "broadcast-linger", 0)
-            for number in range(WARM_UP_MESSAGES):
-                client.call("PUBLISH", "c", f"warm-up {number} {'x' * 100}")
-                if number % 200 == 0:
-                    yield 0.1
-            client.call("CONFIG", "SET", "broadcast-linger", linger)
 
     def skip_an_hour(self):
         """Judges no answer, because no promise covers a stall of the whole fleet."""
@@ -88,6 +75,8 @@ class Soak(JudgedCase):
         for _ in lib.during(RECOVERY_S, pause_s=1):
             for machine in self.fleet.machines.values():
                 machine.accept_checks()
+        with self.fleet.machines[LASTING[0]].client() as client:
+            self.assertGreater(int(client.call("TIME")[0]), time.time() + self.skipped_s - 60)
 
     def test_soak(self):
         print(f"seed {SEED}")
@@ -98,6 +87,9 @@ class Soak(JudgedCase):
         self.addCleanup(self.clock.close)
         for machine in f.machines.values():
             machine.popen["env"] = self.clock.env
+        self.meters = {i: MemoryMeter(f.machines[i]) for i in LASTING}
+        for meter in self.meters.values():
+            self.addCleanup(meter.close)
         for i in PERMANENT:
             f.machines[i].args += ["--availability-zone", "far" if i in FAR else "near",
                                    "--reactors", 1 if i % 2 else 3]
@@ -106,7 +98,6 @@ class Soak(JudgedCase):
         self.addCleanup(streams.ended.set)
         self.play([lane(next(self.rngs), f.registrations),
                    itertools.chain([5], f.replacements(next(self.rngs), [HEARSAYD]))], 600)
-        self.play([self.warm_up()], 1800)
         self.check_recovery(streams)
         f.busy.update(LASTING)
         groups = [(f.failing_server,), (f.registrations,), (f.pauses, f.restarts, f.restarts),
@@ -118,10 +109,12 @@ class Soak(JudgedCase):
             self.skip_an_hour()
             rounds.append(self.check_recovery(streams))
         self.assertEqual([line for line in self.lines if "BROKEN" in line], [])
-        for i in LASTING:
-            self.assertLessEqual(rounds[-1][i][0], rounds[0][i][0] + GROWTH_MIB)
-            self.assertLessEqual(rounds[-1][i][0], rounds[ROUNDS // 2 - 1][i][0] + LEVEL_MIB)
-            self.assertLessEqual(rounds[-1][i][1], rounds[0][i][1] + MORE_DESCRIPTORS)
+        for i, (number, limits) in itertools.product(LASTING,
+                                                     ((1, GROWTH), (ROUNDS // 2, LATE_GROWTH))):
+            for name, before, after, limit in zip(Usage._fields, rounds[number - 1][i],
+                                                  rounds[-1][i], limits):
+                with self.subTest(name, member=i, since_round=number):
+                    self.assertLessEqual(after - before, limit)
 
 
 if __name__ == "__main__":

@@ -9,6 +9,7 @@ verb_soak() {
     [[ $minutes =~ ^[1-9][0-9]*$ ]] || die "soak takes a number of minutes, not '$minutes'"
     need_test
     build_to_try
+    compile build clock_skip heap_count
     previous_build "$PREVIOUS_RELEASE"
     HS_SECONDS=$((60 * minutes)) HS_OTHER_HEARSAYD=$(hearsayd_of "$PREVIOUS_RELEASE") \
         /usr/bin/python3 tests/discovery/soak.py
