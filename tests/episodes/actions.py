@@ -10,7 +10,8 @@ import time
 import typing
 
 from episode import KEYS
-from schedule import AWAY, Fault
+from lib.guard.faults import imitate_boot
+from schedule import AWAY, CLOCK_OFFSETS_S, Fault
 from stage import KEYS_SLOT, KEYS_TAG, Stage, lib
 
 ANSWER_S = 3  # an operator's command fails if it takes longer
@@ -100,6 +101,22 @@ class Actions:
 
     def restart(self, fault: Fault, nodes: Nodes) -> None:
         self._down(fault, nodes, signal.SIGTERM)
+
+    def guard_reboot(self, fault: Fault, nodes: Nodes) -> None:
+        """The wall clock stays wrong for the rest of the episode."""
+        self._end(nodes, signal.SIGKILL)
+        for node in nodes:
+            self.stage.run.addCleanup(imitate_boot(node, CLOCK_OFFSETS_S[fault.variant]).close)
+        self._down(fault, nodes, signal.SIGKILL)
+
+    def guard_file_loss(self, fault: Fault, nodes: Nodes) -> None:
+        """A cleaner deletes the state files, and a planned restart follows."""
+        for node in nodes:
+            for path in node.dir.glob("nodes.conf*"):
+                path.unlink(missing_ok=True)
+            self.note(node.name, "lost its files")
+        time.sleep(fault.seconds)
+        self.restart(fault._replace(seconds=0), nodes)
 
     @contextlib.contextmanager
     def _stalled(self, nodes: Nodes) -> typing.Iterator[None]:

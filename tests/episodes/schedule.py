@@ -14,6 +14,9 @@ AWAY = math.inf  # the length of a fault that outlasts the episode
 SHORTEST_S = 0.3
 # How a stopped server comes back.
 RETURNS = {"with-data": 7, "without-data": 2, "loading-slowly": 2}
+# The errors of a wall clock after a boot, in seconds. They are far longer than an episode.
+CLOCK_OFFSETS_S = {"hours-ahead": 7200, "hours-behind": -7200, "years-ahead": 10**8,
+                   "decades-behind": -17 * 10**8}
 
 
 class Fault(typing.NamedTuple):
@@ -56,7 +59,8 @@ class Schedule:
             target, seconds, variant = self.details(kind, weights is self.LAST)
             faults.append(Fault(kind, target, round(seconds, 2), variant, round(at, 2)))
             # A restart goes on after the process is back: it loads, and then syncs.
-            lasts_s = seconds + 2 if kind in ("crash", "restart") else seconds
+            has_start = kind in ("crash", "restart", "guard-reboot", "guard-file-loss")
+            lasts_s = seconds + 2 if has_start else seconds
             # Most races are in the first moments of a fault.
             at += 0.05 + self.rng.uniform(0.1, 0.95)**2 * min(lasts_s, self.longest_s)
         return tuple(faults)
@@ -92,6 +96,8 @@ class Schedule:
             "agent-stall": (agents, seconds, ""),
             "guard-crash": (guards, seconds, ""),
             "guard-restart": (guards, seconds, ""),
+            "guard-reboot": (guards, seconds, rng.choice(list(CLOCK_OFFSETS_S))),
+            "guard-file-loss": (guards, seconds, ""),
             "guard-stall": (guards, seconds, ""),
             "guard-pause": ("g0", seconds, ""),
         }[kind]
@@ -116,7 +122,7 @@ class GuardSchedule(Schedule):
 
     EARLY = {"crash": 4, "restart": 2, "stall": 2, "lag": 5, "full-sync": 5, "save": 1,
              "reshard": 2, "switchover": 1, "cut": 2, "isolate": 0.5, "guard-crash": 1,
-             "guard-stall": 0.5}
+             "guard-reboot": 1.5, "guard-file-loss": 1, "guard-stall": 0.5}
     LAST = {"crash": 15, "restart": 3, "stall": 1, "power-loss": 0.5}
 
     def downtime(self) -> float:
@@ -133,7 +139,7 @@ class FenceSchedule(Schedule):
         "switch-reboot": 0.5, "firewall-flush": 1, "firewall-reload": 1, "agent-crash": 2,
         "agent-restart": 1, "agent-stall": 2, "guard-crash": 1.5, "guard-restart": 0.5,
         "guard-stall": 1, "guard-pause": 0.5, "crash": 2, "restart": 0.5, "stall": 1, "lag": 0.5,
-        "reshard": 0.5, "switchover": 0.5}
+        "reshard": 0.5, "switchover": 0.5, "guard-reboot": 1, "guard-file-loss": 0.5}
 
 
 SUITES = {"guards": GuardSchedule, "fence": FenceSchedule}

@@ -36,7 +36,7 @@ KEYS_SLOT = lib.slot_of(KEYS_TAG)
 class Stage(shards.Shards):
     def __init__(self, run: nodes.Run, episode: Episode, setup: Setup, with_hearsay: bool) -> None:
         self.episode, self.setup, self.settings = episode, setup, episode.settings
-        self.switch = network.Switch()
+        self.run, self.switch = run, network.Switch()
         self.hosts = {name: self.switch.host() for name in (
             *(f"s{i}" for i in range(2 * SHARDS + self.settings.replicas - 1)),
             *(f"g{i}" for i in range(GUARDS)), "app")}

@@ -13,7 +13,8 @@ from schedule import Fault
 from settings import Settings
 from stage import lib, process
 
-SEEDS = (("guards", 19), ("guards", 81), ("fence", 28))  # short, and with one server version
+# These are short, and have one server version. Seed 84 boots all guards with a wrong clock.
+SEEDS = (("guards", 5), ("guards", 84), ("guards", 760), ("fence", 28))
 PARTITION = Episode("fence", 0, Settings(sync_delay_s=0), (Fault("isolate", "s0", 8),))
 # The guards replace a partitioned master that no fence stops.
 UNSAFE = {"guard_conf": {"guard-silent-after": 1000}, "agent_conf": {"agent-fence": "no"}}

@@ -175,6 +175,18 @@ class Crowd:
             sock.close()
 
 
+def imitate_boot(guard: Guard, offset_s: int) -> Preload:
+    """The stopped guard will find another boot ID in its file, and a wall clock with that offset.
+    The caller closes the returned clock."""
+    for path in guard.dir.glob("*.guard"):
+        path.write_text(re.sub(r"(?m)^boot \d+", "boot 1", path.read_text()))
+    clock = Preload("clock_jump")
+    clock.tell(offset_s)
+    if not lib.SANITIZED:  # a sanitizer allows no library before its own
+        guard.popen["env"] = clock.env
+    return clock
+
+
 class Troubles:
     """What a master has to live through, and keeps its place. Where there are no guards,
     nothing befalls them."""
@@ -201,16 +213,11 @@ class Troubles:
             guard.start()
 
     def boot_a_guard_with_a_wrong_clock(self, _: HostedRedis) -> None:
-        """Another boot ID in the guard's file stands for the reboot."""
         for guard in self._one_guard():
             guard.kill()
-            for path in guard.dir.glob("*.guard"):
-                path.write_text(re.sub(r"(?m)^boot \d+", "boot 1", path.read_text()))
-            clock = Preload("clock_jump")
+            offset_s = self.rng.choice((7200, -7200, 10**8, 60 - int(time.time())))
+            clock = imitate_boot(guard, offset_s)
             self.cluster.case.addCleanup(clock.close)
-            clock.tell(self.rng.choice((7200, -7200, 10**8, 60 - int(time.time()))))
-            if not lib.SANITIZED:  # a sanitizer allows no library before its own
-                guard.popen["env"] = clock.env
             guard.start()
             time.sleep(self.rng.uniform(0.1, 3))
             clock.tell(0)
