@@ -174,9 +174,10 @@ struct results {
     bool may_exist;  /* the file may have a result */
     bool has_failed; /* the last save */
     struct results_date inherited;
-    int copy_fd;        /* -1: this node has no copy in shared memory */
-    int64_t copy_at;    /* mono ms of the copy's next renewal */
-    uint64_t text_hash; /* of the last text whose save has begun */
+    int copy_fd;                  /* -1: this node has no copy in shared memory */
+    int64_t copy_at;              /* mono ms of the copy's next renewal; 0 after a save */
+    struct hs_boot_time saved_at; /* when the last save began */
+    uint64_t text_hash;           /* of that save's text */
 };
 
 struct hs_checks {

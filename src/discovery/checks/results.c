@@ -70,12 +70,12 @@ static void end_save(struct hs_checks *k, int err)
 }
 
 /* An inherited result keeps its age, or repeated restarts could renew it for ever. */
-static struct results_date date_of_results(const struct hs_checks *k, int64_t unsaved_ms)
+static struct results_date date_of_results(const struct hs_checks *k, struct results_date own)
 {
     for (uint32_t i = 0; i < k->n; i++)
         if (k->v[i]->is_inherited)
             return k->results.inherited;
-    return (struct results_date){hs_boot_now(), unsaved_ms};
+    return own;
 }
 
 /* Saves the results of the first n checks. A node without results needs no file. */
@@ -83,8 +83,9 @@ static void begin_save(struct hs_checks *k, uint32_t n)
 {
     struct results *r = &k->results;
     char path[PATH_MAX], text[RESULTS_TEXT_SIZE];
-    struct results_date date = date_of_results(k, atomic_load(&k->stop) ? 0 : RENEW_MS);
-    size_t len = results_text_write(k->v, n, date, text);
+    struct results_date own = {hs_boot_now(), atomic_load(&k->stop) ? 0 : RENEW_MS};
+    size_t len = results_text_write(k->v, n, date_of_results(k, own), text);
+    r->saved_at = own.at;
     r->text_hash = hs_hash(text, len);
     int err = len > 0 || r->may_exist ? hs_save_begin_unsynced(&r->save, path_of(k, path), text,
                                                                len, FILE_MODE, k->wake.fd)
@@ -95,7 +96,7 @@ static void begin_save(struct hs_checks *k, uint32_t n)
 }
 
 /* Returns the mono ms of the next renewal. Until a running save has ended, the file's text is
- * unknown. */
+ * unknown. The first copy after a save has the time of that save. */
 static int64_t renew_copy(struct hs_checks *k, int64_t now)
 {
     struct results *r = &k->results;
@@ -103,7 +104,8 @@ static int64_t renew_copy(struct hs_checks *k, int64_t now)
     if (r->copy_fd < 0 || r->save != NULL || !r->may_exist || r->has_failed)
         return INT64_MAX;
     if (now >= r->copy_at) {
-        size_t len = results_text_write(k->v, k->n, date_of_results(k, 0), text);
+        struct results_date own = {.at = r->copy_at == 0 ? r->saved_at : hs_boot_now()};
+        size_t len = results_text_write(k->v, k->n, date_of_results(k, own), text);
         if (!results_copy_write(r->copy_fd, r->text_hash, text, len))
             hs_log(HS_LOG_VERBOSE, "Cannot copy the check results to /dev/shm, which may be full.");
         r->copy_at = now + COPY_MS;
