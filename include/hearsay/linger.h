@@ -12,6 +12,9 @@ enum {
     HS_LINGER_MS = 0,
     HS_LINGER_BYTES = 64 * 1024,
     HS_LINGER_MESSAGES = 256,
+    /* An event's weight per ms of broadcast-linger. Below a whole ms, so that the relays of one
+     * busy publisher, which get one run per period, stay idle. */
+    HS_BUSY_EVENT_US = 875,
     /* Links are read at least this often, because they carry heartbeats too, and because the waits
      * of all hops add up. */
     HS_READ_PAUSE_MS_MAX = 5,

@@ -51,6 +51,8 @@ void conf_print_volume(double bytes_per_s);
 double conf_fleet_cores(const struct hs_conf *c, const struct hs_conf_workload *w,
                         double heartbeats);
 double conf_relay_cores(const struct hs_conf *c, const struct hs_conf_workload *w);
+/* Whether the runs are frequent enough for broadcast-linger to pause the relays. */
+bool conf_relays_pause(const struct hs_conf *c, const struct hs_conf_workload *w);
 void conf_print_speed(const struct hs_conf_workload *w);
 void conf_warn_of_load(const struct hs_conf *c, const struct hs_conf_workload *w);
 

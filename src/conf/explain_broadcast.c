@@ -35,6 +35,7 @@ static const double LAZY_LINKS = 1.5; /* of a member, on which the lazy announce
 static const double ENTRY_HOPS = 1.4; /* from the publisher into a member's zone */
 static const double DEPTH = 1.45;     /* the deepest member's hops, against the mean */
 static const double ZONED_DEPTH = 1.75;
+static const double PAUSES_PER_HOP = 1.1; /* of the mean path, until the last member has read */
 
 struct broadcast {
     uint32_t nodes, zones, payload;
@@ -42,6 +43,7 @@ struct broadcast {
     bool is_fleet;
     double batch_n; /* messages per frame */
     double publishers;
+    double pause_ms; /* of the relays' reads; 0 if they read at once */
 };
 
 static double message_bytes(const struct broadcast *b)
@@ -82,7 +84,8 @@ static void print_paths(const struct broadcast *b)
     }
     uint32_t deepest = (uint32_t)(mean * depth + 0.5);
     double sending_us = 1e6 * QUEUED_COPIES * b->batch_n * message_bytes(b) / UPLINK_BYTES;
-    double linger_ms = (b->batch_n - 1) / 2 * 1000 / b->rate;
+    double linger_ms =
+        at_least((b->batch_n - 1) / 2 * 1000 / b->rate, b->pause_ms * PAUSES_PER_HOP * mean);
 
     printf("  hops to a member             about %.1f\n", mean);
     printf("  hops to the deepest member   about %u\n", deepest);
@@ -143,7 +146,8 @@ static struct broadcast broadcast_of(const struct hs_conf *c, uint32_t nodes,
                               rate,
                               hs_conf_is_fleet(c),
                               hs_run_messages(rate, w->payload, c->linger_ms),
-                              conf_publishers(w)};
+                              conf_publishers(w),
+                              conf_relays_pause(c, w) ? hs_read_pause_ms(c->linger_ms) : 0};
 }
 
 void conf_warn_of_bandwidth(const struct hs_conf *c, uint32_t nodes,
@@ -172,6 +176,8 @@ void conf_explain_broadcast(const struct hs_conf *c, uint32_t nodes,
     if (b.batch_n > 1)
         printf("\nAbout %.1f messages of one publisher share a frame.%s\n", b.batch_n,
                b.publishers > 1 ? "" : " If many members share this rate,\nadd --publishers N.");
+    if (b.pause_ms > 0)
+        printf("\nThe members are busy, and relay once per %.0f ms.\n", b.pause_ms);
     if (b.zones > 1)
         print_window(&b);
     printf("\nThe time assumes a local network with 1 Gbit/s per host. The bytes exclude TLS and "

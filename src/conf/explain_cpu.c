@@ -21,9 +21,21 @@ struct cost {
 
 static const struct cost CHANGE = {420, 160, 1700, 30};
 static const struct cost QUERY = {230, 14.5, 50000, 7.5};
+
 /* On a relay with five children. */
-static const struct cost MESSAGE = {150, 120, 3900, 1.3};
-static const struct cost ENCRYPTED_MESSAGE = {195, 160, 3900, 1.3};
+struct relay_cost {
+    double cold_us; /* as above */
+    double turn_us; /* a wake-up of both threads, with a read and five sends */
+    double run_us, message_us, byte_us;
+};
+
+static const struct relay_cost PLAIN_RELAY = {150, 110, 6, 1.3, 0.002};
+static const struct relay_cost ENCRYPTED_RELAY = {195, 135, 9, 1.3, 0.005};
+
+/* Both figures are fitted to the reference host and to a virtual EPYC, which is twice as fast. */
+static const double TURN_FIXED_PART =
+    0.3; /* interrupts, which a faster processor hardly shortens */
+static const double TURNS_CORES_MAX = 1.7; /* that the turns approach, because runs share them */
 
 enum {
     LONG_SLEEPS_MAX = 150, /* per second */
@@ -31,9 +43,9 @@ enum {
     HEARTBEAT_US = 100,
     INSTANCE_US = 2,   /* per change and instance of the changed member */
     DEFINITION_US = 7, /* the same for an instance with a definition */
+    RUNS_MAX = 20000,  /* per second and publisher; further messages share runs without a wait */
+    PARENT_LINKS = 3,  /* on which a relay gets the runs of many publishers */
 };
-
-static const double BYTE_US = 0.002, ENCRYPTED_BYTE_US = 0.005; /* of a relayed message */
 
 /* In cores. Wake-ups use only the time that the work leaves free. */
 struct use {
@@ -72,14 +84,40 @@ static struct use use_of_queries(const struct hs_conf *c, const struct hs_conf_w
     return use_of(w, &QUERY, c->dns_port != 0 ? w->queries : 0, 0);
 }
 
+static double runs_per_s(const struct hs_conf *c, const struct hs_conf_workload *w)
+{
+    double rate = w->rate / conf_publishers(w);
+
+    return conf_publishers(w) *
+           at_most(rate / hs_run_messages(rate, w->payload, c->linger_ms), RUNS_MAX);
+}
+
+bool conf_relays_pause(const struct hs_conf *c, const struct hs_conf_workload *w)
+{
+    return conf_publishers(w) > 1 && runs_per_s(c, w) * c->linger_ms * HS_BUSY_EVENT_US > 1e6;
+}
+
+static double turns_per_s(const struct hs_conf *c, const struct hs_conf_workload *w)
+{
+    if (!conf_relays_pause(c, w))
+        return runs_per_s(c, w);
+    return at_most(at_least(1000.0 / hs_read_pause_ms(c->linger_ms),
+                            w->rate * w->payload / PARENT_LINKS / HS_READ_PAUSE_BYTES),
+                   runs_per_s(c, w));
+}
+
 static struct use use_of_relay(const struct hs_conf *c, const struct hs_conf_workload *w)
 {
     bool is_encrypted = hs_conf_has_key(c) || c->tls_cluster;
-    const struct cost *cost = is_encrypted ? &ENCRYPTED_MESSAGE : &MESSAGE;
-    double batch_n = hs_run_messages(w->rate / conf_publishers(w), w->payload, c->linger_ms);
-    double bytes_us = w->payload * (is_encrypted ? ENCRYPTED_BYTE_US : BYTE_US);
+    const struct relay_cost *cost = is_encrypted ? &ENCRYPTED_RELAY : &PLAIN_RELAY;
+    double turns_n = turns_per_s(c, w);
+    double work_us =
+        runs_per_s(c, w) * cost->run_us + w->rate * (cost->message_us + w->payload * cost->byte_us);
+    double turn_us = cold_factor(w) * cost->cold_us / (1 + turns_n / LONG_SLEEPS_MAX) +
+                     (TURN_FIXED_PART + (1 - TURN_FIXED_PART) * warm_factor(w)) * cost->turn_us;
+    double work = warm_factor(w) * work_us / 1e6, turns = turns_n * turn_us / 1e6;
 
-    return use_of(w, cost, w->rate / batch_n, batch_n * bytes_us + (batch_n - 1) * cost->event_us);
+    return (struct use){work, work + turns / (1 + turns / TURNS_CORES_MAX) * at_least(1 - work, 0)};
 }
 
 double conf_fleet_cores(const struct hs_conf *c, const struct hs_conf_workload *w,

@@ -66,15 +66,25 @@ class Broadcast(lib.Case):
         self.assertIn("About 5.0 messages of one publisher share a frame", text)
         self.assertNotIn("share a frame", explain(*load))
 
+    def test_many_streams_pause_the_relays(self):
+        load = ("--fleet", "test", "--nodes", 50, "--rate", 1000, "--payload", 8)
+        load += ("--publishers", 10)
+        run = self.simulate(50, 1, "linger 5ms; at 30s every 10ms until 32s publish 1 from 0-9;")
+        texts = explain(*load, "--broadcast-linger", 5), explain(*load)
+        self.assert_predicts(texts[0], "time to the last member", run["reach_p50_ms"])
+        self.assertEqual(["relay once per 5 ms" in text for text in texts], [True, False])
+
     def test_publishers_share_the_rate_and_gather_only_their_own_messages(self):
         load = ("--fleet", "test", "--nodes", 5000, "--rate", 5000, "--broadcast-linger", 5)
         texts = [explain(*load, "--publishers", n) for n in (1, 5, 1000)]
         self.assertIn("About 25.0 messages of one publisher share a frame", texts[0])
         self.assertIn("About 5.0 messages of one publisher share a frame", texts[1])
         self.assertIn("Each of the 1000 publishers sends 5 messages per second", texts[2])
-        for line in "the busiest relay uses", "bytes per second and member":
-            one, _, many = (float(re.search(rf"{line} +about ([\d.]+)", t)[1]) for t in texts)
-            self.assertGreater(many, 1.5 * one, line)
+        unpaced = explain(*load[:-2], "--publishers", 1000)
+        for line, low, high in (("the busiest relay uses", texts[2], unpaced),
+                                ("bytes per second and member", texts[0], texts[2])):
+            less, more = (float(re.search(rf"{line} +about ([\d.]+)", t)[1]) for t in (low, high))
+            self.assertGreater(more, 1.5 * less, line)
         self.assertIn("ignores --publishers", explain("--nodes", 50, "--publishers", 2))
         refused = subprocess.run([lib.HEARSAYD, "--explain", "--nodes", "9", "--publishers", "10"],
                                  capture_output=True, text=True, timeout=30, check=False)

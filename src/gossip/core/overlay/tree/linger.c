@@ -10,9 +10,6 @@
 
 enum {
     US_PER_MS = 1000,
-    /* An event's weight per ms of broadcast-linger. Below a whole ms, so that the relays of one
-     * busy publisher, which get one run per period, stay idle. */
-    EVENT_US = 875,
     EVENTS_PER_MS_MAX = 3, /* with BUSY_PERIODS: a burst of up to 3 ms never makes a member busy */
     BUSY_PERIODS = 8,
     LEVEL_PERIODS_MAX = 24, /* bridges the random gaps of a stream */
@@ -26,7 +23,7 @@ void linger_count(struct linger *l, int64_t now, uint32_t linger_ms, uint32_t ph
     l->counted_at = now;
     if (period_ms == 0 || l->counted_n > EVENTS_PER_MS_MAX)
         return;
-    l->drained_at_us = hs_min(hs_max(l->drained_at_us, now_us) + period_ms * EVENT_US,
+    l->drained_at_us = hs_min(hs_max(l->drained_at_us, now_us) + period_ms * HS_BUSY_EVENT_US,
                               now_us + LEVEL_PERIODS_MAX * period_ms * US_PER_MS);
     int64_t idle_at = l->drained_at_us / US_PER_MS - BUSY_PERIODS * period_ms;
 
