@@ -90,9 +90,9 @@ def local(nodes: list[Node]) -> Cluster:
 
 
 def form_hearsay(stack: contextlib.ExitStack, options: argparse.Namespace,
-                 folder: pathlib.Path) -> Cluster:
+                 folder: pathlib.Path, linger_ms: int = 0) -> Cluster:
     return local(form_fleet(stack, options.nodes, "--cluster-key-file", str(folder / "key"),
-                            "--broadcast-linger", "5"))
+                            "--broadcast-linger", str(linger_ms)))
 
 
 def form_nats(stack: contextlib.ExitStack, options: argparse.Namespace,
@@ -138,6 +138,7 @@ def run_round(form: typing.Callable[..., Cluster], options: argparse.Namespace) 
 def measure(options: argparse.Namespace) -> str:
     forms = {f"hearsay, {options.nodes} members": form_hearsay,
              f"NATS {version_of(options.nats)}": form_nats,
-             bench_runs.peer_server(options.valkey).name: form_valkey}
+             bench_runs.peer_server(options.valkey).name: form_valkey,
+             "hearsay with `broadcast-linger 5`": functools.partial(form_hearsay, linger_ms=5)}
     return alternate({name: functools.partial(run_round, form, options)
                       for name, form in forms.items()}, options.rounds)

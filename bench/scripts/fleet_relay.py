@@ -2,20 +2,23 @@
 import argparse
 import functools
 import pathlib
+import re
+import subprocess
 
 import bench_runs
-from bench_runs import CORES, HEARSAYD, Failure, Figures
+from bench_runs import BUILD, CORES, HEARSAYD, Failure, Figures
 from rounds import alternate, scratch
 
-FLOOD, PACED = 100_000_000, 1000  # messages per second; the send window limits the flood
+FLOOD = 100_000_000  # messages per second; the send window limits the flood
+STEADY, PUBLISHERS = ("--rate", "5000", "--payload", "200"), (1, 30, 1000)
 
 
-def relay(options: argparse.Namespace, key: pathlib.Path, rate: int, payload: int) -> Figures:
-    secure = ("--cluster-key-file", str(key))
-    with bench_runs.started(HEARSAYD, 3000, CORES[:1], ["--fleet", "bench", *secure]) as node:
+def relay(options: argparse.Namespace, flags: list[str], *load: str) -> Figures:
+    """The member and the load tool both get the flags."""
+    with bench_runs.started(HEARSAYD, 3000, CORES[:1], ["--fleet", "bench", *flags]) as node:
         run = bench_runs.run_tool(HEARSAYD, [
             "--mode", "fleet", "--target", f"127.0.0.1:{node.port}", "--peers", str(options.nodes),
-            *secure, "--queries", "0", "--rate", str(rate), "--payload", str(payload),
+            *flags, "--queries", "0", *load,
             "--warmup", "500ms", "--duration", "300ms" if options.tiny else "2s"],
             CORES[1:] or CORES, options.log)
     if run["wrong_answers"] > 0 or run["relayed"] == 0:
@@ -23,18 +26,31 @@ def relay(options: argparse.Namespace, key: pathlib.Path, rate: int, payload: in
     return run
 
 
-def run_round(options: argparse.Namespace, key: pathlib.Path) -> Figures:
+def predicted_percent(options: argparse.Namespace, flags: list[str], *load: str) -> float:
+    text = subprocess.check_output([BUILD / "hearsayd", "--fleet", "bench", *flags, "--explain",
+                                    "--nodes", str(options.nodes), *load], text=True)
+    return float(re.findall(r"the busiest relay uses +about ([\d.]+)", text)[0])
+
+
+def run_round(options: argparse.Namespace, key: pathlib.Path, linger_ms: int) -> Figures:
     figures = {}
+    flags = ["--cluster-key-file", str(key), "--broadcast-linger", str(linger_ms)]
     for payload in 1000, 100:
-        run = relay(options, key, FLOOD, payload)
+        run = relay(options, flags, "--rate", str(FLOOD), "--payload", str(payload))
         figures[f"Flood of {payload:,} B: messages per second"] = run["rate_per_s"]
         figures[f"Flood of {payload:,} B: CPU per message, µs"] = run["cpu_per_message_us"]
-    run, title = relay(options, key, PACED, 1000), f"{PACED:,} messages of 1,000 B per second"
-    return figures | {f"{title}: CPU per message, µs": run["cpu_per_message_us"],
-                      f"{title}: p99 time to a child, ms": run["relay_p99_us"] / 1000}
+    for n in sorted({min(n, options.nodes) for n in PUBLISHERS}):
+        load = (*STEADY, "--publishers", str(n))
+        run, title = relay(options, flags, *load), f"Steady, from {n:,}"
+        figures[f"{title}: CPU, % of a core"] = run["cpu_per_message_us"] * run["rate_per_s"] / 1e4
+        figures[f"{title}: CPU by `--explain`, %"] = predicted_percent(options, flags, *load)
+        figures[f"{title}: p99 time to a child, ms"] = run["relay_p99_us"] / 1000
+    return figures
 
 
 def measure(options: argparse.Namespace) -> str:
     with scratch() as folder:
         run = functools.partial(run_round, options, folder / "key")
-        return alternate({f"{options.nodes:,} emulated members": run}, options.rounds)
+        return alternate({f"{options.nodes:,} emulated members": functools.partial(run, 0),
+                          "With `broadcast-linger 5`": functools.partial(run, 5)},
+                         options.rounds, has_ratio=False)

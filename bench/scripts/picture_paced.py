@@ -5,7 +5,8 @@ import published
 from fleet_paced import CPU, FLOOD, P50, RATES, row
 
 PICTURE = published.MEASUREMENTS.with_name("paced.png")
-STYLES = ("pt 7 lc rgb '#d55e00'", "pt 5 lc rgb '#0072b2'", "pt 8 lc rgb '#555555'")
+STYLES = ("pt 7 lc rgb '#d55e00'", "pt 5 lc rgb '#0072b2'", "pt 8 lc rgb '#555555'",
+          "pt 6 dt 2 lc rgb '#d55e00'")
 
 
 def value(rate: int, measure: str, program: str) -> float:
@@ -13,9 +14,10 @@ def value(rate: int, measure: str, program: str) -> float:
 
 
 def panel(title: str, measure: str, programs: list[str]) -> list[str]:
+    names = [program.partition(",")[0].replace("`", "") for program in programs]
     lines = [f"set title '{title}' font ',12'", "plot " + ", ".join(
-        f"'-' with linespoints {style} ps 1.3 lw 2 title '{program.partition(',')[0]}'"
-        for program, style in zip(programs, STYLES))]
+        f"'-' with linespoints {style} ps 1.3 lw 2 title '{name}'"
+        for name, style in zip(names, STYLES))]
     for program in programs:
         for rate in *RATES, FLOOD:
             x = rate or value(FLOOD, "messages per second", program)
