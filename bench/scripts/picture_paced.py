@@ -31,7 +31,7 @@ def draw() -> None:
     programs = [*published.medians("paced", row(FLOOD, CPU))][1:1 + len(STYLES)]
     lines = ["set terminal pngcairo size 1000,400 font 'sans,10' noenhanced",
              "set multiplot layout 1,2", "set logscale x", "set rmargin 5",
-             "set grid", "set key top left",
+             "set grid", "set key top left Left reverse",
              "set yrange [0:]", "set xlabel 'Messages per second; the last point is a flood'",
              *panel("CPU of a member, % of a core", CPU, programs),
              *panel("Time to the last member, p50, ms", P50, programs)]
