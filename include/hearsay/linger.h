@@ -1,7 +1,7 @@
 /* linger.h - the limits of broadcast-linger, and the periods in which a busy member works.
  *
- * The core decides whether the member is busy (overlay/tree/linger.c). A busy member sends its own
- * messages once per period, and its reactors read the links that carry broadcasts once per period.
+ * The core decides whether the member is busy (overlay/tree/linger.c). A busy publisher sends its
+ * own messages once per period, and a busy relay reads the links with broadcasts once per period.
  */
 #ifndef HEARSAY_LINGER_H
 #define HEARSAY_LINGER_H
@@ -12,7 +12,7 @@ enum {
     HS_LINGER_MS = 0,
     HS_LINGER_BYTES = 64 * 1024,
     HS_LINGER_MESSAGES = 256,
-    /* An event's weight per ms of broadcast-linger. Below a whole ms, so that the relays of one
+    /* An event's weight per ms of the period. Below a whole ms, so that the relays of one
      * busy publisher, which get one run per period, stay idle. */
     HS_BUSY_EVENT_US = 875,
     /* Links are read at least this often, because they carry heartbeats too, and because the waits

@@ -94,7 +94,8 @@ static double runs_per_s(const struct hs_conf *c, const struct hs_conf_workload 
 
 bool conf_relays_pause(const struct hs_conf *c, const struct hs_conf_workload *w)
 {
-    return conf_publishers(w) > 1 && runs_per_s(c, w) * c->linger_ms * HS_BUSY_EVENT_US > 1e6;
+    return conf_publishers(w) > 1 &&
+           runs_per_s(c, w) * hs_read_pause_ms(c->linger_ms) * HS_BUSY_EVENT_US > 1e6;
 }
 
 static double turns_per_s(const struct hs_conf *c, const struct hs_conf_workload *w)

@@ -73,7 +73,7 @@ static void put_fault(struct writer *w, uint32_t steady_n, uint32_t zones_n)
     writer_put(w, "\n");
 }
 
-static void put_round(struct writer *w, uint32_t zones_n, uint32_t period_ms)
+static void put_round(struct writer *w, uint32_t zones_n, uint32_t period_ms, bool lingers)
 {
     uint32_t steady_n = w->nodes - w->nodes / 3, load_ms = 500 + writer_below(w, 6000);
     uint32_t fault_ms = writer_below(w, 12) == 0 ? LONG_MS : 1 + writer_below(w, 12000);
@@ -84,6 +84,9 @@ static void put_round(struct writer *w, uint32_t zones_n, uint32_t period_ms)
     }
     if (writer_below(w, 4) == 0)
         writer_put(w, "at %ums every 30ms until %ums publish 1 from 0\n", w->at_ms,
+                   w->at_ms + load_ms);
+    if (lingers) /* two busy streams pause the reads of all relays */
+        writer_put(w, "at %ums every 4ms until %ums publish 1 from 1-2\n", w->at_ms,
                    w->at_ms + load_ms);
     put_load(w, steady_n, period_ms, load_ms);
     w->at_ms += writer_below(w, load_ms);
@@ -98,15 +101,16 @@ void random_publishers_scenario(struct writer *w, uint64_t seed)
 {
     uint32_t zones_n = 2 + writer_below(w, 2), period_ms = 800 + writer_below(w, 3000);
     uint32_t distance_ms = writer_below(w, 3) == 0 ? writer_below(w, 40) : 0;
+    bool lingers = seed % 3 == 0;
 
     w->nodes = 12 * zones_n + writer_below(w, seed % 16 == 0 ? 80 : 16);
     w->at_ms = FIRST_MS;
     writer_put(w, "nodes %u\nfleet 1h\ntimeout 3s\nseed %llu\nzones %u\ndistance %ums\n", w->nodes,
                (unsigned long long)seed & INT64_MAX / 128, zones_n, distance_ms);
-    if (seed % 3 == 0) /* long enough for this light load to keep the members busy */
-        writer_put(w, "linger 100ms\n");
+    if (lingers)
+        writer_put(w, "linger 5ms\n");
     for (uint32_t left = 1 + writer_below(w, FAULTS_MAX); left > 0; left--)
-        put_round(w, zones_n, period_ms);
+        put_round(w, zones_n, period_ms, lingers);
     writer_put(w, "at %ums heal\n", w->at_ms); /* a leave may have outlasted its round's healing */
     w->at_ms += SETTLED_MS;
     writer_put(w, "at %ums expect balanced to all\n", w->at_ms);

@@ -1,8 +1,9 @@
 /* linger.c - decides whether a member is busy, so that broadcast-linger applies.
  *
- * A wait pays only if it joins several events. A member is therefore busy while published messages
- * and received runs together come more often than once per broadcast-linger. The measure is a leaky
- * bucket, whose level is a time.
+ * A wait pays only if it joins several events. A member is therefore busy with a kind of event
+ * while such events come more often than once per period. The measure is a leaky bucket, whose
+ * level is a time. Own messages and received runs have a bucket each, because a crash loses an own
+ * message that waits, and other members' traffic must not cause that.
  */
 #include "linger.h"
 
@@ -15,9 +16,9 @@ enum {
     LEVEL_PERIODS_MAX = 24, /* bridges the random gaps of a stream */
 };
 
-void linger_count(struct linger *l, int64_t now, uint32_t linger_ms, uint32_t phase)
+void linger_count(struct linger *l, int64_t now, int64_t period_ms, uint32_t phase)
 {
-    int64_t period_ms = linger_ms, now_us = now * US_PER_MS;
+    int64_t now_us = now * US_PER_MS;
 
     l->counted_n = now == l->counted_at ? l->counted_n + 1 : 1;
     l->counted_at = now;

@@ -14,6 +14,6 @@ struct linger {
 
 /* Counts a published message or a received run. `phase` is any number that stays the same for a
  * process, and that differs between members. */
-void linger_count(struct linger *l, int64_t now, uint32_t linger_ms, uint32_t phase);
+void linger_count(struct linger *l, int64_t now, int64_t period_ms, uint32_t phase);
 
 #endif

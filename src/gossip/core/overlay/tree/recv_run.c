@@ -68,7 +68,7 @@ void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_event *ev
 
     if (peer == NO_PEER)
         return;
-    linger_count(&t->linger, c->now.mono.ms, c->conf.linger_ms, c->own.process);
+    linger_count(&t->relaying, c->now.mono.ms, hs_read_pause_ms(c->conf.linger_ms), c->own.process);
     acknowledge(t, peer, v->len);
     t->peers[peer].received_at = t->peers[peer].heard_at = c->now.mono.ms;
     hs_wire_run(v, &run);

@@ -262,7 +262,7 @@ struct tree {
     struct supply supply;
     struct losses losses;
 
-    struct linger linger;
+    struct linger publishing, relaying;
     int64_t batch_due_at;
     uint32_t batch_n, batch_bytes; /* of the messages that wait (tree_batch.c) */
 

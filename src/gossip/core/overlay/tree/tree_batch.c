@@ -51,13 +51,14 @@ int64_t tree_batch_due_at(const struct hs_core *c)
     return t->batch_n > 0 ? t->batch_due_at : NEVER;
 }
 
+static bool may_wait(const struct hs_core *c)
+{
+    return c->mesh.tree != NULL && !c->mesh.tree->is_flushing && c->conf.linger_ms > 0;
+}
+
 hs_mono hs_core_busy_until(const struct hs_core *c)
 {
-    const struct tree *t = c->mesh.tree;
-
-    if (t == NULL || t->is_flushing || c->conf.linger_ms == 0)
-        return (hs_mono){0};
-    return (hs_mono){t->linger.busy_until};
+    return (hs_mono){may_wait(c) ? c->mesh.tree->relaying.busy_until : 0};
 }
 
 void core_tree_publish(struct hs_core *c, const struct hs_cmd *cmd)
@@ -65,8 +66,8 @@ void core_tree_publish(struct hs_core *c, const struct hs_cmd *cmd)
     struct tree *t = c->mesh.tree;
     int64_t now = c->now.mono.ms;
 
-    linger_count(&t->linger, now, c->conf.linger_ms, c->own.process);
-    int64_t busy_until = hs_core_busy_until(c).ms;
+    linger_count(&t->publishing, now, c->conf.linger_ms, c->own.process);
+    int64_t busy_until = may_wait(c) ? t->publishing.busy_until : 0;
     bool may_join = cmd->ask.timeout_ms == 0 && has_room(c, cmd);
 
     if (may_join && now < busy_until) {

@@ -87,23 +87,44 @@ START_TEST(several_runs_per_period_make_a_relay_busy_until_they_end)
 }
 END_TEST
 
-START_TEST(the_own_message_of_a_busy_relay_leaves_when_the_links_are_read)
+START_TEST(the_lone_message_of_a_busy_relay_does_not_wait)
 {
     holds(0, 0, 1);
     relay_for(50, 3);
-    solo_tick(&s, _i);
+    ck_assert(is_busy());
     publish_one(10, 0);
-    int64_t now_ms = s.core->now.mono.ms;
+    ck_assert_uint_eq(own_stream(tree())->next, 1);
+}
+END_TEST
 
-    ck_assert_uint_eq(tree()->batch_n, 1);
-    ck_assert_int_eq(tree()->batch_due_at,
-                     hs_period_end_ms(now_ms, hs_core_busy_until(s.core).ms, LINGER_MS));
-    ck_assert_int_eq((tree()->batch_due_at + s.core->own.process) % LINGER_MS, 0);
+START_TEST(a_long_linger_pauses_no_reads_for_rare_runs)
+{
+    s.core->conf.linger_ms = 100;
+    holds(0, 0, 1);
+    relay_for(200, 1);
+    ck_assert(!is_busy());
+}
+END_TEST
+
+START_TEST(a_batch_leaves_when_the_links_are_read)
+{
+    holds(0, 0, 1);
+    for (int i = 0; i < 50 + _i; i++) {
+        stream_for(1, 1);
+        run_arrives(0, stream()->next, 1, 10);
+    }
+    ck_assert(is_busy());
+    ck_assert_uint_gt(tree()->batch_n, 0);
+    ck_assert_int_eq(
+        tree()->batch_due_at,
+        hs_period_end_ms(s.core->now.mono.ms, hs_core_busy_until(s.core).ms, LINGER_MS));
 }
 END_TEST
 
 START_TEST(a_stop_or_a_new_setting_ends_the_busy_time)
 {
+    holds(0, 0, 1);
+    relay_for(50, 3);
     stream_for(50, 1);
     ck_assert(is_busy());
     if (_i == 0)
@@ -151,8 +172,9 @@ int main(void)
     tcase_add_test(t, a_busy_stream_sends_one_run_per_wait);
     tcase_add_test(t, lone_messages_and_short_bursts_never_wait);
     tcase_add_test(t, several_runs_per_period_make_a_relay_busy_until_they_end);
-    tcase_add_loop_test(t, the_own_message_of_a_busy_relay_leaves_when_the_links_are_read, 0,
-                        LINGER_MS);
+    tcase_add_test(t, the_lone_message_of_a_busy_relay_does_not_wait);
+    tcase_add_test(t, a_long_linger_pauses_no_reads_for_rare_runs);
+    tcase_add_loop_test(t, a_batch_leaves_when_the_links_are_read, 0, LINGER_MS);
     tcase_add_loop_test(t, a_stop_or_a_new_setting_ends_the_busy_time, 0, 2);
     tcase_add_loop_test(t, an_ask_a_full_batch_and_a_stop_end_the_wait, 0, 3);
     tcase_add_test(t, a_batch_has_a_bounded_number_of_messages);
