@@ -9,7 +9,6 @@
 #include <stdint.h>
 
 enum {
-    HS_LINGER_MS = 0,
     HS_LINGER_BYTES = 64 * 1024,
     HS_LINGER_MESSAGES = 256,
     /* An event's weight per ms of the period. Below a whole ms, so that the relays of one
@@ -27,8 +26,8 @@ static inline uint32_t hs_read_pause_ms(uint32_t linger_ms)
 }
 
 /* The end of the period that contains now_ms. Periods are counted back from the end of the busy
- * time, so all threads of a member agree on them. Requires now_ms < busy_until_ms and period_ms >
- * 0. */
+ * time, so all threads of a member agree on them. The member must be busy at now_ms, and the period
+ * must be positive. */
 static inline int64_t hs_period_end_ms(int64_t now_ms, int64_t busy_until_ms, uint32_t period_ms)
 {
     return now_ms + 1 + (busy_until_ms - now_ms - 1) % period_ms;

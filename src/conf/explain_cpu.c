@@ -32,10 +32,9 @@ struct relay_cost {
 static const struct relay_cost PLAIN_RELAY = {150, 110, 6, 1.3, 0.002};
 static const struct relay_cost ENCRYPTED_RELAY = {195, 135, 9, 1.3, 0.005};
 
-/* Both figures are fitted to the reference host and to a virtual EPYC, which is twice as fast. */
-static const double TURN_FIXED_PART =
-    0.3; /* interrupts, which a faster processor hardly shortens */
-static const double TURNS_CORES_MAX = 1.7; /* that the turns approach, because runs share them */
+/* A faster processor hardly shortens the interrupts of a turn. The turns approach a limit, because
+ * runs share them. Both figures are fitted to the reference host and to a virtual EPYC. */
+static const double TURN_FIXED_PART = 0.3, TURNS_CORES_MAX = 1.7;
 
 enum {
     LONG_SLEEPS_MAX = 150, /* per second */
