@@ -50,6 +50,8 @@ static const struct metrics_row rows[] = {
                "Links closed because the peer stopped reading."),
     COUNTER_OF(NET, "hearsay_net_read_pauses_total", "", "", "read_pauses", 0,
                "Pauses in which a busy member left broadcasts unread (broadcast-linger)."),
+    COUNTER_OF(NET, "hearsay_net_runs_unpaused_total", "", "", "runs_unpaused", 0,
+               "Broadcast frames read at once, because the reactor had paused 32 other links."),
     COUNTER_OF(NET, "hearsay_net_links_lossy_total", "", "", "links_lossy", 0,
                "Links to other zones that were replaced because their path lost packets."),
     COUNTER_OF(NET, "hearsay_net_links_without_bbr_total", "", "", "links_without_bbr", 0,

@@ -39,8 +39,12 @@ void read_pause_add(struct hs_reactor *r, struct conn *c)
             return;
         }
     }
-    if (p->n == PAUSED_LINKS_MAX || period_end_ms(r) == 0)
+    if (period_end_ms(r) == 0)
         return;
+    if (p->n == PAUSED_LINKS_MAX) {
+        count_add(r->counts, COUNT_runs_unpaused, 1);
+        return;
+    }
     window_widen(c); /* or the kernel may clamp the window to the mark */
     p->v[p->n++] = (struct paused_link){.conn = id, .run_ms = r->now_ms};
     if (p->state == READS_PAUSED)

@@ -60,7 +60,8 @@
     X(links_lossy)             /* reset: the path to another zone lost packets */ \
     X(links_without_bbr)       /* links to other zones for which the kernel refused BBR */ \
     X(clients_distant_limited) /* deprecated and always 0 */ \
-    X(read_pauses)             /* periods in which links with runs stayed unread */
+    X(read_pauses)             /* periods in which links with runs stayed unread */ \
+    X(runs_unpaused)           /* runs on links beyond PAUSED_LINKS_MAX, which were read at once */
 
 enum net_counter {
 #define NET_COUNTER_ID(name) COUNT_##name,
