@@ -4,8 +4,13 @@
 trap 'exit 0' TERM
 
 slots() {
-    timeout 5 redis-cli -h hearsay cluster info 2>/dev/null | tr -d '\r' |
-        sed -n 's/^cluster_state://p' | grep . || echo unanswered
+    local address reply began=$SECONDS
+    if ! read -r address _ < <(timeout 5 getent ahostsv4 hearsay); then
+        echo "unanswered: the cluster's DNS gave no address in $((SECONDS - began)) s"
+        return
+    fi
+    reply=$(timeout 5 redis-cli -h "$address" cluster info 2>&1 | tr -d '\r')
+    sed -n 's/^cluster_state://p' <<<"$reply" | grep . || echo "unanswered: ${reply:-timeout}"
 }
 
 dns() {

@@ -107,7 +107,7 @@ judge_answers() {
     kubectl logs client | tail -n +$((JUDGED + 1)) >answers
     cut -d ' ' -f 2- answers | sort | uniq -c
     [ -s answers ] || fail "the client has asked nothing"
-    ! grep -v -e " $ANSWER\$" -e 'slots unanswered$' answers || fail "wrong answers (above)"
+    ! grep -v -e " $ANSWER\$" -e 'slots unanswered: ' answers || fail "wrong answers (above)"
     (($(grep -c unanswered answers) <= ${1:-0})) || fail "$(grep unanswered answers)"
     JUDGED=$((JUDGED + $(wc -l <answers)))
 }
