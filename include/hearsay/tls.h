@@ -33,10 +33,10 @@ enum {
 /* Reads all files that the tls-* directives name. On failure, returns NULL and sets `why`. */
 struct hs_tls_keys *hs_tls_load(const struct hs_conf *conf, char *why, size_t why_n);
 void hs_tls_keys_free(struct hs_tls_keys *k);
-/* The earliest expiry of this node's certificates, in Unix seconds. */
-int64_t hs_tls_keys_end_s(const struct hs_tls_keys *k);
 /* Why the certificates were not valid at the time of the load, or "". */
 const char *hs_tls_keys_date_fault(const struct hs_tls_keys *k);
+/* Whether that fault is an expiry, which waiting does not cure. */
+bool hs_tls_keys_have_expired(const struct hs_tls_keys *k);
 /* A non-fatal problem, such as a world-readable key, or "". */
 const char *hs_tls_keys_warning(const struct hs_tls_keys *k);
 

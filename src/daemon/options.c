@@ -47,8 +47,11 @@ static int check_start(struct daemon *d)
         fprintf(stderr, "hearsayd: %s.\n", hs_tls_keys_warning(keys));
     if (keys != NULL && hs_tls_keys_date_fault(keys)[0] != '\0')
         fprintf(stderr, "hearsayd: %s.\n", hs_tls_keys_date_fault(keys));
+    /* A start accepts an expired certificate, but scripts run this check before they stop a node
+     * that still has a valid certificate. */
+    bool is_usable = keys != NULL && !hs_tls_keys_have_expired(keys);
     hs_tls_keys_free(keys);
-    return keys == NULL ? DAEMON_BAD_CONF : DAEMON_OK;
+    return is_usable ? DAEMON_OK : DAEMON_BAD_CONF;
 }
 
 static int load(struct daemon *d, int argc, char **argv)

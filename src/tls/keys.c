@@ -263,9 +263,9 @@ void hs_tls_keys_free(struct hs_tls_keys *k)
     hs_free(k);
 }
 
-int64_t hs_tls_keys_end_s(const struct hs_tls_keys *k)
+bool hs_tls_keys_have_expired(const struct hs_tls_keys *k)
 {
-    return k->end_s;
+    return k->date_fault[0] != '\0' && k->end_s <= hs_clock().wall.ms / 1000;
 }
 
 const char *hs_tls_keys_warning(const struct hs_tls_keys *k)

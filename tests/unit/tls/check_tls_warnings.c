@@ -10,7 +10,7 @@ START_TEST(a_key_that_others_can_read_is_told)
     struct hs_tls_keys *k = hs_tls_load(&conf, why, sizeof(why));
     ck_assert_msg(strstr(hs_tls_keys_warning(k), "chmod 600") != NULL, "%s",
                   hs_tls_keys_warning(k));
-    int64_t left_s = hs_tls_keys_end_s(k) - hs_clock().wall.ms / 1000;
+    int64_t left_s = k->end_s - hs_clock().wall.ms / 1000;
     ck_assert(left_s > CERT_DAY_S - 60 && left_s <= CERT_DAY_S);
     hs_tls_keys_free(k);
     ck_assert_int_eq(chmod(conf.tls_key_file, 0600), 0);

@@ -191,8 +191,7 @@ static void answer_unread(struct hs_resp_sink *out, struct session *s, struct co
 /* The client has named these files, and learns that waiting will not make them valid. */
 static void refuse_expired(struct hs_request *r)
 {
-    if (r->keys == NULL || hs_tls_keys_end_s(r->keys) > hs_clock().wall.ms / 1000 ||
-        hs_tls_keys_date_fault(r->keys)[0] == '\0')
+    if (r->keys == NULL || !hs_tls_keys_have_expired(r->keys))
         return;
     snprintf(r->why, HS_WHY_MAX, "%s", hs_tls_keys_date_fault(r->keys));
     hs_tls_keys_free(r->keys);
