@@ -1,5 +1,7 @@
-# The local cluster's default StorageClass, and CoreDNS.
+# The local cluster's default StorageClass, and CoreDNS. The scheduler chooses the volumes itself.
+# With immediate binding, it can miss the binding of a claim, and then waits five minutes.
 {apiVersion: storage.k8s.io/v1, kind: StorageClass, provisioner: kubernetes.io/no-provisioner,
+ volumeBindingMode: WaitForFirstConsumer,
  metadata: {name: standard, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}}
 ---
 {apiVersion: v1, kind: ServiceAccount, metadata: {name: coredns, namespace: kube-system}}

@@ -114,7 +114,8 @@ judge_answers() {
 
 clean_up() {
     if [ "$1" != 0 ]; then
-        kubectl get pod -o wide || true
+        kubectl get pod,pvc -o wide || true
+        kubectl get events --field-selector type=Warning || true
         kubectl logs -l app.kubernetes.io/name=hearsay --all-containers --prefix --tail 8 || true
     fi
     kubectl delete namespace "$HELM_NAMESPACE"
