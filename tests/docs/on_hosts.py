@@ -94,9 +94,10 @@ class Hosts(lib.Case):
 
     def change_the_release(self, hosts, title, package):
         version = subprocess.check_output(["dpkg-deb", "-f", package, "Version"], text=True)
+        version = version.rpartition("-")[0].replace("~rc.", "-rc.")  # Debian's form of a candidate
         for host in hosts:
             host.follow(block("upgrading", title))
-            self.assertEqual(host.run(RUNNING_VERSION).split()[1], version.rpartition("-")[0])
+            self.assertEqual(host.run(RUNNING_VERSION).split()[1], version)
             self.assertEqual([other.answer() for other in hosts], [ADDRESSES] * len(hosts))
             for other in hosts:
                 self.assertNotRegex(other.run("hearsayctl -p 7380 events --last 4096"),
