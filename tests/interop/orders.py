@@ -14,6 +14,15 @@ from mixed import Mixed
 from slot_orders import Node, Slots, Told, gist
 
 
+def may_lower_its_epoch(node: Node) -> bool:
+    """Redis 7.4 and later can fall back to the epoch of a takeover after they have resolved its
+    collision. Stock servers alone then disagree for good (docs/internals/redis-behaviour.md)."""
+    if node.binary == process.Hearsay.binary:
+        return False
+    kind, number = process.version_of(node.binary)
+    return kind == "redis" and number >= (7, 4)
+
+
 class Orders(Slots):
     """All of them."""
 
@@ -137,6 +146,8 @@ class Orders(Slots):
         if len(able) < 2:
             return None
         one, other = self.rng.sample(sorted(able, key=lambda n: n.name), 2)
+        if may_lower_its_epoch(min(one, other, key=lambda n: n.id)):
+            return None
         said = [n.text("CLUSTER", "FAILOVER", "TAKEOVER") for n in (one, other)]
         return f"{one.name} and {other.name} take over TAKEOVER {said}"
 

@@ -85,7 +85,10 @@ class Operated(harness.InteropCase):
     def read_files(self, rng: random.Random) -> None:
         """Each kind starts with the other's nodes.conf."""
         for letters in ("h", "wg", "s", "o"):
-            node = rng.choice([n for n in self.c.nodes if n.name[0] in letters])
+            members = [n for n in self.c.nodes if n.name[0] in letters]
+            if not members:  # the last node of that kind has left
+                continue
+            node = rng.choice(members)
             for kind in {self.c.kinds["s"], self.c.kinds["o"], process.Hearsay}:
                 if process.Hearsay.binary in (kind.binary, node.binary):
                     differs = self.c.reread(node, kind)
