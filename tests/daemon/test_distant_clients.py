@@ -39,6 +39,11 @@ class Distant(lib.Case):
         text = self.node.place.run("ss", "-Htnmi", "dst", "%s:%d" % sock.getsockname())
         return int(re.search(rf"\b{name}(\d+)|\Z", text)[1] or 0)
 
+    def repeated_segments(self):
+        """The segments that the node's host has received again after acknowledging them."""
+        names, values = self.node.place.run("grep", "^TcpExt:", "/proc/net/netstat").splitlines()
+        return int(values.split()[names.split().index("DelayedACKLost")])
+
     def test_light_publishers_take_nothing_from_a_busy_subscriber(self):
         publishers, inbox = [self.client() for _ in range(20)], self.client()
         inbox.call("SUBSCRIBE", "c")
@@ -66,7 +71,9 @@ class Distant(lib.Case):
                 before, sizes = sizes, list(pool.map(upload, clients))
                 self.assertTrue(all(old <= new for old, new in zip(before, sizes)), sizes)
         self.assertGreater(sum(size > FIXED for size in sizes), 16)  # the kernel decides when
-        self.assertEqual([self.fact(client.sock, "d") for client in clients], [0] * len(clients))
+        # A late acknowledgement makes TCP repeat a segment. Any socket counts that copy as a drop.
+        drops = [self.fact(client.sock, "d") for client in clients]
+        self.assertEqual(sum(drops), self.repeated_segments(), drops)
 
     def test_a_near_client_keeps_a_fixed_receive_buffer(self):
         client = self.client(self.node.place)
