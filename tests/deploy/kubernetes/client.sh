@@ -3,13 +3,12 @@
 # the time and its kind.
 trap 'exit 0' TERM
 
+# A lookup for each request would count the outages of the cluster's DNS as missing answers.
+ADDRESS=${HEARSAY_SERVICE_HOST:-}
+
 slots() {
-    local address reply began=$SECONDS
-    if ! read -r address _ < <(timeout 5 getent ahostsv4 hearsay); then
-        echo "unanswered: the cluster's DNS gave no address in $((SECONDS - began)) s"
-        return
-    fi
-    reply=$(timeout 5 redis-cli -h "$address" cluster info 2>&1 | tr -d '\r')
+    local reply
+    reply=$(timeout 5 redis-cli -h "$ADDRESS" cluster info 2>&1 | tr -d '\r')
     sed -n 's/^cluster_state://p' <<<"$reply" | grep . || echo "unanswered: ${reply:-timeout}"
 }
 
@@ -25,6 +24,9 @@ consul() {
 
 while sleep 0.5; do
     for kind in "$@"; do
-        printf '%(%T)T %s %s\n' -1 "$kind" "$("$kind")"
+        answer=$("$kind")
+        printf '%(%T)T %s %s\n' -1 "$kind" "$answer"
+        # A reinstalled Service has a new address.
+        [[ $answer != unanswered* ]] || read -r ADDRESS _ < <(timeout 5 getent ahostsv4 hearsay)
     done
 done

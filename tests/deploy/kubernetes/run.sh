@@ -62,6 +62,11 @@ copy_chart() {
     sed -i -E "s,image: \"hearsay:.*,image: $3," "$2"/*.yaml
 }
 
+restart_dns() {
+    system delete pod -l app=coredns
+    system rollout status deployment/coredns
+}
+
 # The manual's block for CoreDNS, with the address of this namespace's Service.
 forward_domain() {
     local address
@@ -71,8 +76,7 @@ forward_domain() {
         "$ROOT/docs/guides/kubernetes.md" >>Corefile
     system create configmap coredns --from-file=Corefile --dry-run=client -o yaml |
         system replace -f -
-    system delete pod -l app=coredns
-    system rollout status deployment/coredns
+    restart_dns
 }
 
 # start_client ANSWER KIND...: runAsNonRoot without runAsUser needs an image with a numeric user.

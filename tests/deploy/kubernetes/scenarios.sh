@@ -77,6 +77,7 @@ scenario_slots() {
     local slots
     manual kubernetes.md 'A cluster with slots'
     start_client ok slots
+    ! is_local || restart_dns # must cost no answer
     refused 'confirmKeySecret=none' helm upgrade hearsay "$CHART" --reset-values
     manual kubernetes.md 'Adding a shard'
     says '"masters":4,"replicas":4' on hearsay-0 hearsayctl --json status
