@@ -357,7 +357,7 @@ class Usage(unittest.TestCase):
         self.assertIn("usage: hearsay-decode", decode(b"", "--help")[1])
         status, out, _ = decode(b"", "--version")
         self.assertEqual(status, 0)
-        self.assertRegex(out, r"^hearsay-decode \d+\.\d+\.\d+(\+[\w.]+)?\n$")
+        self.assertRegex(out, r"^hearsay-decode \d+\.\d+\.\d+(-rc\.\d+)?(\+[\w.]+)?\n$")
 
     def test_wrong_usage_is_two(self):
         self.assertEqual(decode(b"", "--wrong")[0], 2)
