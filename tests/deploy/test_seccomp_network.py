@@ -51,15 +51,16 @@ class Network(lib.Case):
         crt, key = authority.sign("node")
         tls = ("--tls-cluster", "yes", "--tls-ca-cert-file", authority.crt, "--tls-cert-file", crt,
                "--tls-key-file", key)
-        server = self.node("--tls-port", 7000, *tls).start()
+        server_port, *ports = (lib.free_port() for _ in range(3))
+        server = self.node("--tls-port", server_port, *tls).start()
         self.assertEqual(server.call("cluster", "addslotsrange", 0, 16383), "OK")
         confined = {"preexec_fn": under(PROFILE, seccomp.KILL_PROCESS)}
         guards = [self.node("--tls-port", port, *tls, "--guard", "yes", "--monitor",
-                            "servers.test:7000", "--join", "guards.test:7100", **confined).start()
-                  for port in (7100, 7101)]
+                            f"servers.test:{server_port}", "--join", f"guards.test:{ports[0]}",
+                            **confined).start() for port in ports]
 
         def ctl(*words):
-            return subprocess.run([lib.CTL, "-u", "rediss://guards.test:7101", "--cacert",
+            return subprocess.run([lib.CTL, "-u", f"rediss://guards.test:{ports[1]}", "--cacert",
                                    authority.crt, "--cert", crt, "--key", key, *words], text=True,
                                   capture_output=True, timeout=60, check=False, **confined)
 
