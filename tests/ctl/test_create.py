@@ -24,6 +24,25 @@ class Create(CtlCase):
         self.assertEqual(report(nodes[1].port, "create", "--replicas", 1)["changed"], 0)
         self.expect(self.create(nodes, "--yes"), 1, "already has slots")
 
+    def test_a_collision_of_epochs_is_resolved_before_the_end(self):
+        """A starting master that has a replica postpones a collision until a later heartbeat."""
+        nodes = [self.node() for _ in range(8)]
+        shards = list(zip(nodes[::2], nodes[1::2]))
+        for i, (master, replica) in enumerate(shards):
+            master.call("CLUSTER", "SET-CONFIG-EPOCH", 5)
+            master.call("CLUSTER", "ADDSLOTSRANGE", 4096 * i, 4096 * i + 4095)
+            master.call("CLUSTER", "MEET", replica.host, replica.port)
+        for master, replica in shards:
+            until(lambda: master.call("CLUSTER", "MYID") in replica.call("CLUSTER", "NODES"))
+            replica.call("CLUSTER", "REPLICATE", master.call("CLUSTER", "MYID"))
+        for master, _ in shards:
+            until(lambda: report(master.port, "status")["replicas"] == 1)
+        for node in nodes[1:]:
+            node.call("CLUSTER", "MEET", nodes[0].host, nodes[0].port)
+        self.expect(self.create(nodes, "--replicas", 1), 0, "Nothing to do")
+        status = report(nodes[-1].port, "status")
+        self.assertEqual(len({node["epoch"] for node in status["nodes"]}), len(shards))
+
     def test_shards_are_spread_over_hosts_and_zones(self):
         nodes, zones = [], {}
         for host, zone in enumerate("aabbcc", 1):

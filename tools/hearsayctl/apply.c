@@ -9,6 +9,11 @@
 
 enum { EPOCH_WAIT_MS = 1000, EPOCH_NODES_MAX = 64 };
 
+static bool takes_epochs(const struct plan *p)
+{
+    return p->seats_n <= EPOCH_NODES_MAX;
+}
+
 /* BUMPEPOCH changes nothing on a node that shares the highest epoch with the previous master. */
 static bool can_exceed(const struct cluster *self, int64_t epoch)
 {
@@ -28,9 +33,8 @@ static void make_master(const struct plan *p, const struct options *o, uint32_t 
     struct range slots = plan_range(p, shard);
     char first[8], last[8];
     int64_t until = hs_clock().mono.ms + EPOCH_WAIT_MS;
-    bool takes_epoch = p->seats_n <= EPOCH_NODES_MAX;
     member_open(&s, o, p->masters[shard]->node, &self);
-    while (takes_epoch && !can_exceed(&self, *epoch) && hs_clock().mono.ms < until) {
+    while (takes_epochs(p) && !can_exceed(&self, *epoch) && hs_clock().mono.ms < until) {
         sleep_ms(2);
         member_reload(&s, o, &self);
     }
@@ -39,7 +43,7 @@ static void make_master(const struct plan *p, const struct options *o, uint32_t 
         die(EXIT_REFUSED, "%s was given a role by someone else. Run create again.", s.address);
     snprintf(first, sizeof(first), "%u", slots.first);
     snprintf(last, sizeof(last), "%u", slots.last);
-    if (takes_epoch)
+    if (takes_epochs(p))
         server_call(&s, WORDS("CLUSTER", "BUMPEPOCH"));
     server_call(&s, WORDS("CLUSTER", "ADDSLOTSRANGE", first, last));
     member_reload(&s, o, &self);
@@ -75,11 +79,22 @@ void apply_plan(const struct plan *p, const struct options *o)
     }
 }
 
-/* Every node knows its own role, so equal hashes mean that every node knows every role. */
+static bool has_collision(const int64_t *epochs, uint32_t shards)
+{
+    for (uint32_t i = 0; i < shards; i++)
+        for (uint32_t k = 0; k < i; k++)
+            if (epochs[i] == epochs[k])
+                return true;
+    return false;
+}
+
+/* Every node knows its own role, so equal hashes mean that every node knows every role. In a small
+ * cluster, a collision of epochs prolongs the wait, but does not fail the command. */
 void await_agreement(const struct plan *p, const struct options *o)
 {
     char hash[HASH_LEN] = "";
     int64_t until = hs_clock().mono.ms + o->wait_ms;
+    int64_t epochs[EPOCH_NODES_MAX] = {0}; /* by shard */
     uint32_t agreeing = 0;
     for (uint32_t i = 0; agreeing < p->seats_n;) {
         struct server s;
@@ -88,10 +103,17 @@ void await_agreement(const struct plan *p, const struct options *o)
         server_close(&s);
         bool is_ok = self.state == CLUSTER_OK, is_same = strcmp(hash, self.hash) == 0;
         memcpy(hash, self.hash, sizeof(hash));
+        if (takes_epochs(p) && p->seats[i].is_master)
+            epochs[p->seats[i].shard] = self.nodes[0].epoch;
         cluster_free(&self);
         agreeing = !is_ok ? 0 : is_same ? agreeing + 1 : 1;
         i = is_ok ? (i + 1) % p->seats_n : i;
         progress("Waiting for agreement: %u of %u nodes", agreeing, p->seats_n);
+        if (agreeing == p->seats_n && takes_epochs(p) && has_collision(epochs, p->shards_n) &&
+            hs_clock().mono.ms < until) {
+            agreeing = 0;
+            sleep_ms(POLL_MS);
+        }
         if (is_ok && (is_same || p->seats_n == 1))
             continue;
         if (hs_clock().mono.ms >= until)
