@@ -45,11 +45,11 @@ static int check_start(struct daemon *d)
         fprintf(stderr, "hearsayd: TLS cannot be set up: %s.\n", why);
     else if (hs_tls_keys_warning(keys)[0] != '\0')
         fprintf(stderr, "hearsayd: %s.\n", hs_tls_keys_warning(keys));
-    if (keys != NULL && hs_tls_keys_date_fault(keys)[0] != '\0')
+    /* A start accepts a certificate outside its dates, but scripts run this check before they stop
+     * a node that still has a valid certificate. */
+    bool is_usable = keys != NULL && hs_tls_keys_date_fault(keys)[0] == '\0';
+    if (keys != NULL && !is_usable)
         fprintf(stderr, "hearsayd: %s.\n", hs_tls_keys_date_fault(keys));
-    /* A start accepts an expired certificate, but scripts run this check before they stop a node
-     * that still has a valid certificate. */
-    bool is_usable = keys != NULL && !hs_tls_keys_have_expired(keys);
     hs_tls_keys_free(keys);
     return is_usable ? DAEMON_OK : DAEMON_BAD_CONF;
 }

@@ -349,15 +349,15 @@ class Start(Tls):
                 self.assertIn(words, done.stderr)
 
     @hearsay_only("the option is ours")
-    def test_the_check_fails_only_for_dates_that_waiting_does_not_cure(self):
+    def test_the_check_fails_for_a_certificate_outside_its_dates(self):
         future = {"since": "20980101000000Z", "until": "20990101000000Z"}
-        for dates, code, words in ((EXPIRED, 1, "has expired: it was valid until Jan  1 00:00:00"),
-                                   (future, 0, "is not valid yet")):
+        for dates, words in ((EXPIRED, "has expired: it was valid until Jan  1 00:00:00"),
+                             (future, "is not valid yet")):
             n = process.Hearsay("dated", 1000, conf(self.ca, self.ca.sign("dated", **dates)))
             self.addCleanup(lib.discard, n.dir)
             done = subprocess.run([n.binary, str(n.write_config()), "--check-config"], text=True,
                                   timeout=process.READY_S, check=False, capture_output=True)
-            self.assertEqual(done.returncode, code, done.stderr)
+            self.assertEqual(done.returncode, 1, done.stderr)
             self.assertIn(words, done.stderr)
 
 
