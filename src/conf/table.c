@@ -560,9 +560,10 @@ const struct conf_row conf_table[] = {
            "Fail over a master that has been unreachable for this long. 0 leaves unreachable "
            "masters to the servers' own failure detection."),
     NUMBER(FAILOVER, CONF_GUARD, "guard-restart-grace", NULL, guard_restart_grace_ms, 0, INT32_MAX,
-           "0", "ms", LIVE,
+           "8000", "ms", LIVE,
            "How long guards wait for a crashed master that has persistence to come back with its "
-           "data, before they promote a replica."),
+           "data, before they promote a replica. 0 promotes at once, and loses the writes that "
+           "only the master's disk has."),
     TEXT(FAILOVER, CONF_GUARD, "guard-fence-script", guard_fence_script, NULL, "", ONCE,
          "Absolute path of a program that is run with the ID, address and port of an unreachable "
          "master. It must exit with 0 only if that host is off and stays off."),
