@@ -50,10 +50,10 @@ LOADS = {
                   "--fleet bench --cluster-key-file {key}"),
     "fanout": Load("1,000 subscribers of one channel", "deliveries",
                    "--mode subscribers --subscribers 1000 --payload 100 --threads {threads}",
-                   "--fleet bench"),
+                   "--fleet bench --bind 127.0.0.1"),
     "rooms": Load("64 subscribers, a channel each", "deliveries",
                   "--mode subscribers --subscribers 64 --channels 64 --publishers 16 "
-                  "--payload 100 --threads {threads}", "--fleet bench")}
+                  "--payload 100 --threads {threads}", "--fleet bench --bind 127.0.0.1")}
 
 
 class Layout(typing.NamedTuple):

@@ -98,6 +98,7 @@ struct hs_conf {
     char unixsocket[HS_PATH_MAX];
     uint32_t unixsocketperm;
     bool protected_mode;
+    struct hs_ranges client_allow;
     char requirepass[513];
     char users[HS_USERS_LEN]; /* one line per user: name and rules, as in ACL LIST */
     struct hs_conf_limit outbuf[HS_LIMITS];
@@ -371,6 +372,15 @@ static inline bool hs_conf_watches_only(const struct hs_conf *c)
 
 /* Whether bus-allow admits a link from this address. Loopback is always admitted. */
 bool hs_conf_bus_allows(const struct hs_conf *c, const char *ip);
+
+/* Whether a node with this bus-allow may connect to the bus at this numeric address. Only an
+ * explicit list restricts that, and never for this host. May cost a few system calls. */
+bool hs_conf_may_dial(const struct hs_ranges *bus_allow, const char *ip);
+
+/* Whether client-allow admits a client of any port from this address. Loopback is always admitted.
+ */
+struct sockaddr;
+bool hs_conf_client_allows(const struct hs_conf *c, const struct sockaddr *peer);
 
 /* Whether guard-auth-networks lets the servers' credentials go to this numeric address.
  * Loopback must be listed too, or be covered by 'private'. */

@@ -10,6 +10,11 @@
  * All zeros if unknown. */
 struct hs_seed hs_core_peer_of(const struct hs_core *c, const struct hs_event *ev);
 
+uint32_t hs_core_links_max(const struct hs_core *c);
+/* Writes the link with this index, its direction and its addresses. False unless the link is up. */
+bool hs_core_link_at(const struct hs_core *c, uint32_t ix, struct hs_link *link,
+                     struct hs_link_up *ends);
+
 /* The peer whose subtree is furthest behind with this node's messages, or NULL. Sets *is_relay if
  * the peer itself is ahead of that position. */
 const struct hs_node_id *hs_core_slowest_peer(const struct hs_core *c, bool *is_relay);

@@ -23,7 +23,7 @@ enum hs_owner_counter {
     HS_OWNER_CHUNK_WAITS,  /* times no send buffer was free and events had to wait */
     HS_OWNER_OVERFLOWS,    /* links closed because their reactor's queue was full */
     HS_OWNER_REFUSALS,     /* new connections dropped because a reactor's queue was full */
-    HS_OWNER_BUS_DENIED,   /* bus connections from addresses that bus-allow does not name */
+    HS_OWNER_BUS_DENIED,   /* bus connections, dials and open links that bus-allow has excluded */
     HS_OWNER_PUBLICATIONS,
     HS_OWNER_PUBLISH_NS_MAX,
     HS_OWNER_NO_MEMORY,           /* snapshots or saves postponed for lack of memory */

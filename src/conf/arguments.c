@@ -219,13 +219,20 @@ static bool is_loopback(const char *host)
            strcmp(host, "localhost") == 0;
 }
 
+bool conf_binds_only_loopback(const struct hs_conf *c)
+{
+    for (uint32_t i = 0; i < c->bind_n; i++)
+        if (!is_loopback(c->bind[i]))
+            return false;
+    return true;
+}
+
 /* A seed admits a node only after it has connected back to the node's bus port. */
 static void warn_loopback(struct conf_loader *l)
 {
     const struct hs_conf *c = l->c;
-    for (uint32_t i = 0; i < c->bind_n; i++)
-        if (!is_loopback(c->bind[i]))
-            return;
+    if (!conf_binds_only_loopback(c))
+        return;
     for (uint32_t i = 0; i < c->join_n; i++) {
         if (is_loopback(c->join[i].name))
             continue;

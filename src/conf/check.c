@@ -268,6 +268,20 @@ static int check_fleet(const struct hs_conf *c, const struct complaint *to)
     return 0;
 }
 
+/* A member can enter DNS under any name, and reads every broadcast. --explain opens no port. */
+static int check_bus_access(const struct hs_conf *c, const struct complaint *to)
+{
+    if (!hs_conf_is_fleet(c) || hs_conf_has_key(c) || c->tls_cluster || !c->bus_allow.automatic ||
+        conf_binds_only_loopback(c) || (to->r != NULL && to->r->mode == HS_CONF_EXPLAIN))
+        return 0;
+    return complain(to, "fleet",
+                    "fleet: without a key, any host that reaches bus port %u could join. Give all "
+                    "members a key from 'hearsayctl keygen' with 'cluster-key-file FILE'. Or name "
+                    "the networks that you trust: for all private networks, add the line "
+                    "'bus-allow private', or the option --bus-allow private",
+                    hs_conf_bus_port(c));
+}
+
 static int check_consul(const struct hs_conf *c, const struct complaint *to)
 {
     const struct hs_ranges *from = &c->consul_register_from;
@@ -300,7 +314,9 @@ static int check_values(const struct hs_conf *c, const struct complaint *to)
         return -1;
     if (check_metrics_user(c, to) != 0 || check_agent(c, to) != 0 || check_fleet(c, to) != 0)
         return -1;
-    return check_threads(c, to) != 0 ? -1 : check_times(c, to);
+    if (check_threads(c, to) != 0 || check_times(c, to) != 0)
+        return -1;
+    return check_bus_access(c, to);
 }
 
 int hs_conf_check_values(const struct hs_conf *c, char *why, size_t why_n)

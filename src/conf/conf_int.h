@@ -148,6 +148,8 @@ bool conf_load_text(struct conf_loader *l, const char *text, size_t n);
 
 /* arguments.c: reads the command line and its files again, into l->c. */
 bool conf_load_again(struct conf_loader *l, int argc, char **argv);
+/* arguments.c: whether no other host can reach the addresses of `bind`. */
+bool conf_binds_only_loopback(const struct hs_conf *c);
 /* check.c: hs_conf_check() without `dir`, which the process has entered by then. */
 int conf_check_again(const struct hs_conf *c, const struct hs_conf_result *r, char *why,
                      size_t why_n);

@@ -1,4 +1,4 @@
-/* Lists of networks: the value of bus-allow, consul-register-from and guard-auth-networks.
+/* Lists of networks: the value of bus-allow, client-allow and similar directives.
  *
  * IPv4 lives inside IPv6 as ::ffff:a.b.c.d, so one comparison of leading bits
  * serves both families, and 0.0.0.0/0 never means an IPv6 address.
@@ -170,11 +170,8 @@ void conf_ranges_text(const struct hs_ranges *r, char *buf, size_t n)
 }
 
 /* Loopback is always admitted. `is_authenticated` makes 'auto' admit any address. */
-static bool admits(const struct hs_ranges *r, const char *ip, bool is_authenticated)
+static bool admits_bytes(const struct hs_ranges *r, const uint8_t bytes[16], bool is_authenticated)
 {
-    uint8_t bytes[16];
-    if (!parse_ip(ip, bytes))
-        return false;
     if (any_has(loopback_ranges, sizeof(loopback_ranges) / sizeof(loopback_ranges[0]), bytes))
         return true;
     if (r->automatic && is_authenticated)
@@ -185,9 +182,36 @@ static bool admits(const struct hs_ranges *r, const char *ip, bool is_authentica
     return any_has(r->v, r->n, bytes);
 }
 
+static bool admits(const struct hs_ranges *r, const char *ip, bool is_authenticated)
+{
+    uint8_t bytes[16];
+    return parse_ip(ip, bytes) && admits_bytes(r, bytes, is_authenticated);
+}
+
+bool hs_conf_client_allows(const struct hs_conf *c, const struct sockaddr *peer)
+{
+    const char *address = (const char *)peer;
+    uint8_t bytes[16];
+    if (c->client_allow.automatic)
+        return true;
+    if (peer->sa_family == AF_INET6) {
+        memcpy(bytes, address + offsetof(struct sockaddr_in6, sin6_addr), sizeof(bytes));
+    } else {
+        memcpy(bytes, mapped, sizeof(mapped));
+        memcpy(bytes + sizeof(mapped), address + offsetof(struct sockaddr_in, sin_addr),
+               sizeof(struct in_addr));
+    }
+    return admits_bytes(&c->client_allow, bytes, false);
+}
+
 bool hs_conf_bus_allows(const struct hs_conf *c, const char *ip)
 {
     return admits(&c->bus_allow, ip, c->tls_cluster || hs_conf_has_key(c));
+}
+
+bool hs_conf_may_dial(const struct hs_ranges *bus_allow, const char *ip)
+{
+    return bus_allow->automatic || admits(bus_allow, ip, false) || hs_address_is_local(ip);
 }
 
 bool hs_conf_consul_allows(const struct hs_conf *c, const char *ip)

@@ -237,6 +237,12 @@ const struct conf_row conf_table[] = {
 
     YES_NO(SERVER, CONF_CLIENTS, "protected-mode", NULL, protected_mode, "yes", LIVE,
            "Refuse clients from other hosts while no password is set."),
+    OTHER(
+        SERVER, CONF_CLIENTS, CONF_RANGES, "client-allow", client_allow, 0, 0, "auto", "networks",
+        ONCE,
+        "Networks that the client, DNS, Consul and metrics ports serve: CIDR ranges or 'private'. "
+        "'auto' allows any address. Loopback is always allowed, and /healthz and /readyz answer "
+        "any address."),
     TEXT(SERVER, CONF_CLIENTS, "requirepass", requirepass, NULL, "", LIVE,
          "Password of the default user. A 'user default' line overrides it."),
     NUMBER(SERVER, CONF_CLIENTS, "maxclients", NULL, maxclients, 1, 1000000, "10000", "connections",
@@ -587,9 +593,10 @@ const struct conf_row conf_table[] = {
            "tolerates longer network outages and stalls of the agent."),
 
     OTHER(SERVER, CONF_OURS, CONF_RANGES, "bus-allow", bus_allow, 0, 0, "auto", "networks", LIVE,
-          "Networks that may connect to the bus port: CIDR ranges or 'private'. 'auto' means "
-          "'private', or any address with tls-cluster or cluster-key-file. Loopback is always "
-          "allowed."),
+          "Networks to and from which this node has bus links: CIDR ranges or 'private'. This host "
+          "is always allowed, and a change closes the links that it excludes. 'auto' dials any "
+          "address, and accepts 'private', or any address with tls-cluster or cluster-key-file. "
+          "Without either, a fleet member whose bus listens beyond loopback refuses 'auto'."),
     YES_NO(SERVER, CONF_OURS, "tls-cluster-verify-node-id", NULL, verify_node_id, "no", LIVE,
            "Require a peer's certificate to contain its node ID as the CN or a DNS name."),
     NUMBER(SERVER, CONF_OURS, "cluster-links-per-address", NULL, links_per_address, 0, INT32_MAX,

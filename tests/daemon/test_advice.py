@@ -58,7 +58,7 @@ class RecentTrouble(FleetCase):
     def test_a_member_behind_a_lossy_link_is_named(self):
         switch = self.enterContext(Switch())
         node, _, lossy = nodes = [self.keep(Member(
-            switch.host(), "--fleet", "advice", "--join", "10.0.0.1",
+            switch.host(), "--fleet", "advice", "--join", "10.0.0.1", "--bus-allow", "private",
             "--cluster-node-timeout", 60000)).start() for _ in range(3)]
         self.settle(nodes)
         lossy_id = my_id(lossy)

@@ -44,6 +44,7 @@ class Hosts(DiscoveryCase):
 
     def start(self, host, *args):
         return self.keep(Member(host, "--fleet", "prod", "--metrics-port", HTTP_PORT,
+                                "--bus-allow", "private",
                                 "--join", "[fd00::1]" if self.ipv6 else "10.0.0.1", *args)).start()
 
     def fleet(self, zones, switch=None):

@@ -21,7 +21,7 @@ class Distant(lib.Case):
         self.addCleanup(switch.close)
         self.node = self.keep(Member(
             switch.host(), "--fleet", "one", "--reactors", 2, "--protected-mode", "no",
-            "--metrics-port", HTTP_PORT, "--metrics-bind", "0.0.0.0",
+            "--bus-allow", "private", "--metrics-port", HTTP_PORT, "--metrics-bind", "0.0.0.0",
             "--consul-port", CONSUL_PORT, "--consul-bind", "0.0.0.0"))
         self.far = switch.host()
         switch.start()

@@ -118,7 +118,8 @@ class Start(Files):
 
     def test_a_fleet_member_cannot_announce_a_wildcard(self):
         for address, expected in ("0.0.0.0", 1), ("::", 1), ("10.0.0.1", 0):
-            code, said = self.check("--fleet", "prod", "--cluster-announce-ip", address)
+            code, said = self.check("--fleet", "prod", "--cluster-announce-ip", address,
+                                    "--bus-allow", "private")
             self.assertEqual((code, "wildcard" in said), (expected, bool(expected)), said)
 
     def test_an_empty_key_path_fleet_name_or_join_is_refused_unless_a_rewrite_wrote_it(self):

@@ -53,7 +53,8 @@ class Links(FleetCase):
         return nodes
 
     def fleet(self, switch, zones, *args, **popen):
-        nodes = self.start(switch, zones, "--fleet", "prod", "--join", "10.0.0.1", *args, **popen)
+        nodes = self.start(switch, zones, "--fleet", "prod", "--join", "10.0.0.1",
+                           "--bus-allow", "private", *args, **popen)
         self.settle(nodes)
         return nodes
 

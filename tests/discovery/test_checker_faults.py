@@ -45,7 +45,7 @@ class CheckerFaults(DiscoveryCase):
                          daemon=True).start()
         self.service = self.bind(80)
         self.service.listen(4096)
-        node = self.keep(Member(self.host, "--fleet", "prod", "--service",
+        node = self.keep(Member(self.host, "--fleet", "prod", "--bus-allow", "private", "--service",
                                 f"web 80 address={address} interval=100ms timeout=500ms"))
         mounts = f'for f in {folder}/*; do mount --bind $f /etc/${{f##*/}}; done; exec "$@"'
         node.program = ("unshare", "-m", "sh", "-ec", mounts, "sh", HEARSAYD)

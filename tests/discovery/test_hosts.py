@@ -173,7 +173,8 @@ class Hosts(DiscoveryCase):
     def test_a_failed_join_names_the_mtu_if_only_small_packets_arrive(self):
         self.drop_large_packets(1, 200)
         for i in (1, 3):  # without a key, whose handshakes take 10 s to fail
-            node = Member(self.hosts[i], "--fleet", "prod", "--join", "10.0.0.1")
+            node = Member(self.hosts[i], "--fleet", "prod", "--join", "10.0.0.1",
+                          "--bus-allow", "private")
             self.keep(node)
             node.start()
         self.wait(lambda: "MTU" in node.read_log(), 60)

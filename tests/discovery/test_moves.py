@@ -27,7 +27,8 @@ class Moves(DiscoveryCase):
         self.hosts = {i: switch.host() for i in range(1, 4)}
 
     def start(self, i, *args, seeds="10.0.0.1"):
-        return self.keep(Member(self.hosts[i], "--fleet", "prod", "--join", seeds, *args)).start()
+        return self.keep(Member(self.hosts[i], "--fleet", "prod", "--join", seeds,
+                                "--bus-allow", "private", *args)).start()
 
     def ip(self, i, *commands):
         ip(*commands, inside=self.hosts[i].inside)

@@ -103,7 +103,8 @@ class Pages(PageCase):
         self.check(start + (ROOT / "docs/guides/security.md").read_text() + stop)
 
     def test_the_monitoring_guide_checks_a_member(self):
-        start = ("```sh\nhearsayd --fleet prod --metrics-port 9379 --pidfile pid --daemonize yes\n"
+        start = ("```sh\nhearsayd --fleet prod --bind 127.0.0.1 --metrics-port 9379 --pidfile pid"
+                 " --daemonize yes\n"
                  "until hearsayctl status; do sleep 0.1; done\n```\n")
         self.check(ON_PATH + start + guide("monitoring") + "```sh\nkill $(cat pid)\n```\n")
 

@@ -52,7 +52,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     d = d != NULL ? d : create_server();
     view.published_ms = hs_clock().mono.ms;
     query_begin(d);
-    size_t len = query_answer(d, data, n, REPLY_LOOPBACK_MAX);
+    size_t len =
+        query_answer(d, &(union peer){.v6 = {AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT}}, data,
+                     n, REPLY_LOOPBACK_MAX);
     query_end(d);
     HS_ASSERT((len > 0) == (n >= LDNS_HEADER_SIZE && LDNS_QR_WIRE(data) == 0));
     if (len == 0)

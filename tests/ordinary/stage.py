@@ -88,7 +88,7 @@ class Stage(FleetCase):
 
     def member(self, host, *args):
         return self.keep(Member(host, "--fleet", "ordinary", "--protected-mode", "no",
-                                *args)).start()
+                                "--bus-allow", "private", *args)).start()
 
     def client(self, node, host=None):
         if host is None:

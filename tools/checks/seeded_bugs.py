@@ -131,7 +131,8 @@ class Daemon(Simulator):
     target = "hearsayd"
 
     def command(self, program: Path, options: tuple[str, ...]) -> list[str]:
-        servers = [f"{p} --port {{port}} --fleet test" for p in (program, self.whole)]
+        servers = [f"{p} --port {{port}} --fleet test --bind 127.0.0.1"
+                   for p in (program, self.whole)]
         return [f"{self.build}/hearsay-bench", *options, "--rounds", "1", "--compare", *servers]
 
 

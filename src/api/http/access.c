@@ -124,6 +124,11 @@ unsigned access_refused(struct hs_http *m, struct MHD_Connection *c, const struc
     const struct hs_conf *conf = m->conf.conf;
     if (t->is_probe)
         return 0;
+    if (!hs_conf_client_allows(
+            conf, MHD_get_connection_info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr)) {
+        *why = "this node's 'client-allow' does not include your address";
+        return MHD_HTTP_FORBIDDEN;
+    }
     if (has_password(conf) && !knows_password(conf, c)) {
         *why = "authentication required: use metrics-user and metrics-password";
         return MHD_HTTP_UNAUTHORIZED;

@@ -208,6 +208,10 @@ bool join_ask(const struct join_asker *a, struct seed *s)
 {
     struct hs_remote r;
     char note[NOTE_LEN] = "";
+    if (!hs_conf_may_dial(&a->bus_allow, s->ip)) {
+        snprintf(s->why, sizeof(s->why), "this node's 'bus-allow' does not include that address");
+        return false;
+    }
     if (a->conf->cluster_name[0] != '\0' && s->cport != 0)
         return join_ask_bus(a, s, note);
     int err = dial(&r, a, s->ip, s->port, NULL);

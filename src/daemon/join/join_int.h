@@ -74,6 +74,7 @@ struct join_asker {
     struct ssl_ctx_st *tls;   /* NULL: the bus is plain */
     struct ssl_ctx_st *probe; /* of the keyring, or NULL; only for the bus */
     const char *source_ip;
+    struct hs_ranges bus_allow; /* today's value, because `conf` has that of the start */
     bool admits_unnamed;
     int patience_ms;          /* for a handshake or a reply; 0 for the defaults */
     uint8_t ping[HS_HDR_LEN]; /* the frame that asks */

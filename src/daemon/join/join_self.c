@@ -93,6 +93,7 @@ void join_read_view(struct join *j)
 {
     const struct hs_published *view = hs_snapshot_begin(j->d->snapshot, j->d->join_reader);
     j->asker.admits_unnamed = view->conf.admit_unnamed;
+    j->asker.bus_allow = view->conf.bus_allow;
     read_topo(j, view->topo);
     hs_snapshot_end(j->d->snapshot, j->d->join_reader);
 }

@@ -107,6 +107,7 @@ static void start(struct link_tests *all, struct place *p, const struct hs_publi
                   .stop = &all->stop,
                   .probe = d->keyring != NULL ? hs_keyring_probe(d->keyring) : NULL,
                   .source_ip = daemon_source_address(d),
+                  .bus_allow = view->conf.bus_allow,
                   .admits_unnamed = view->conf.admit_unnamed,
                   .patience_ms = LINK_TEST_REPLY_MS},
         .id = peer->id,

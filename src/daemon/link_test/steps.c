@@ -218,6 +218,10 @@ static void ping(struct link_probe *p)
 
 void link_probe_run(struct link_probe *p)
 {
+    if (!hs_conf_may_dial(&p->asker.bus_allow, p->ip)) {
+        link_probe_end(p, CAUSE_UNTESTED, "this node's bus-allow does not include that address");
+        return;
+    }
     if (!reaches_process(p))
         return;
     if (p->pings)

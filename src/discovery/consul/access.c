@@ -76,6 +76,9 @@ bool access_allows(struct hs_consul *s, const struct request *q, const struct hs
     char ip[HS_IP_LEN];
     const char *host = header(c, "Host"), *site = header(c, "Sec-Fetch-Site");
     bool is_local = starts_with(access_peer(c, ip), "127.") || strcmp(ip, "::1") == 0;
+    if (!hs_conf_client_allows(
+            conf, MHD_get_connection_info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr))
+        return refuse(r, MHD_HTTP_FORBIDDEN, "this node's 'client-allow' does not include %s", ip);
     if (header(c, "Origin") != NULL || (site != NULL && (q->is_write || strcmp(site, "none") != 0)))
         return refuse(r, MHD_HTTP_FORBIDDEN, "requests from web pages are refused");
     if (host != NULL && (is_local || may_be_browser(c)) && !hs_conf_is_own_host(conf, host))

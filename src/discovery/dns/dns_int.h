@@ -8,6 +8,7 @@
 #include "hearsay/dns.h"
 
 #include <ldns/ldns.h> /* after <stdbool.h>, or ldns defines a bool of its own */
+#include <netinet/in.h>
 #include <poll.h>
 
 enum {
@@ -21,11 +22,18 @@ enum {
     EDNS_DO = 0x8000,
 };
 
+union peer {
+    struct sockaddr any;
+    struct sockaddr_in v4;
+    struct sockaddr_in6 v6;
+};
+
 enum client_state { CLIENT_FREE, CLIENT_READING, CLIENT_WRITING };
 
 struct client {
     enum client_state state;
     int fd;
+    union peer peer;
     bool has_asked;    /* it has completed a query */
     int64_t active_ns; /* when it connected, or last completed a query */
     uint8_t *reply;    /* with its length prefix */
@@ -120,7 +128,8 @@ void query_end(struct hs_dns *d);
 /* Writes the reply to d->reply and returns its length, or 0 if the message gets no reply.
  * reply_max is the transport's REPLY_*_MAX. Reads only the header if n exceeds QUERY_MAX.
  * Call query_begin() first. */
-size_t query_answer(struct hs_dns *d, const uint8_t *query, size_t n, size_t reply_max);
+size_t query_answer(struct hs_dns *d, const union peer *from, const uint8_t *query, size_t n,
+                    size_t reply_max);
 
 /* ---- udp.c ---- */
 

@@ -49,13 +49,15 @@ static void follow_aliases(struct reply *r, const struct hs_published *view)
     }
 }
 
-static enum hs_dns_counter resolve(struct reply *r, const struct query *q)
+static enum hs_dns_counter resolve(struct reply *r, const struct query *q, const union peer *from)
 {
     const struct hs_published *view = r->dns->view;
     char name[LDNS_MAX_DOMAINLEN + 1];
     struct zone_entry entry;
     if (q->class != LDNS_RR_CLASS_IN || r->type == LDNS_RR_TYPE_AXFR ||
         r->type == LDNS_RR_TYPE_IXFR || !read_name(q->name, q->name_n, r->dns->domain, name))
+        return HS_DNS_REFUSED;
+    if (view != NULL && !hs_conf_client_allows(&view->conf, &from->any))
         return HS_DNS_REFUSED;
     if (view == NULL || !view->topo->has_list || hs_published_is_stale(view, r->dns->now))
         return HS_DNS_SERVFAIL;
@@ -78,7 +80,8 @@ static size_t size_limit(const struct query *q, size_t reply_max)
 }
 
 /* Repeats the question, which preserves the case of its name. */
-static enum hs_dns_counter answer(struct hs_dns *d, const struct query *q, size_t reply_max)
+static enum hs_dns_counter answer(struct hs_dns *d, const struct query *q, const union peer *from,
+                                  size_t reply_max)
 {
     struct reply r = {.dns = d,
                       .out = d->reply,
@@ -88,7 +91,7 @@ static enum hs_dns_counter answer(struct hs_dns *d, const struct query *q, size_
     ldns_buffer_write(r.out, q->name, q->name_n);
     ldns_buffer_write_u16(r.out, q->type);
     ldns_buffer_write_u16(r.out, q->class);
-    return q->version != 0 ? HS_DNS_NOTIMP : resolve(&r, q);
+    return q->version != 0 ? HS_DNS_NOTIMP : resolve(&r, q, from);
 }
 
 static void put_header(ldns_buffer *out, const uint8_t *query)
@@ -127,7 +130,8 @@ void query_end(struct hs_dns *d)
     hs_lock_release(d->lock);
 }
 
-size_t query_answer(struct hs_dns *d, const uint8_t *query, size_t n, size_t reply_max)
+size_t query_answer(struct hs_dns *d, const union peer *from, const uint8_t *query, size_t n,
+                    size_t reply_max)
 {
     /* A reply to a reply could loop between two servers. */
     if (n < LDNS_HEADER_SIZE || LDNS_QR_WIRE(query) != 0) {
@@ -140,8 +144,8 @@ size_t query_answer(struct hs_dns *d, const uint8_t *query, size_t n, size_t rep
     enum hs_dns_counter code = HS_DNS_FORMERR;
     put_header(d->reply, query);
     if (q.is_question)
-        code =
-            LDNS_OPCODE_WIRE(query) == LDNS_PACKET_QUERY ? answer(d, &q, reply_max) : HS_DNS_NOTIMP;
+        code = LDNS_OPCODE_WIRE(query) == LDNS_PACKET_QUERY ? answer(d, &q, from, reply_max)
+                                                            : HS_DNS_NOTIMP;
     bool is_bad_version = code == HS_DNS_NOTIMP && q.version != 0;
     uint8_t *header = ldns_buffer_begin(d->reply);
     header[3] |= is_bad_version ? 0 : (uint8_t)code;

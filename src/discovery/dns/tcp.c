@@ -45,7 +45,8 @@ static struct client *make_room(struct hs_dns *d)
 
 void tcp_accept(struct hs_dns *d, int fd)
 {
-    int accepted = accept4(fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    union peer peer;
+    int accepted = accept4(fd, &peer.any, &(socklen_t){sizeof(peer)}, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (accepted < 0) {
         if (errno != EAGAIN && errno != ECONNABORTED) /* the listener stays readable */
             hs_retry_pause("accept DNS connections", errno, ACCEPT_RETRY_MS);
@@ -54,6 +55,7 @@ void tcp_accept(struct hs_dns *d, int fd)
     struct client *c = make_room(d);
     c->state = CLIENT_READING;
     c->fd = accepted;
+    c->peer = peer;
     c->has_asked = false;
     c->active_ns = hs_clock_ns();
 }
@@ -90,7 +92,7 @@ static void read_query(struct hs_dns *d, struct client *c)
     if (!read_up_to(d, c, TCP_PREFIX_LEN + n))
         return;
     query_begin(d);
-    n = query_answer(d, c->query + TCP_PREFIX_LEN, n, REPLY_TCP_MAX);
+    n = query_answer(d, &c->peer, c->query + TCP_PREFIX_LEN, n, REPLY_TCP_MAX);
     c->reply = n > 0 ? hs_alloc(TCP_PREFIX_LEN + n) : NULL;
     if (c->reply != NULL)
         memcpy(c->reply + TCP_PREFIX_LEN, ldns_buffer_begin(d->reply), n);

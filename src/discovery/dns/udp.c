@@ -13,11 +13,6 @@
 
 enum { BATCH_MAX = 32 }; /* datagrams before the other sockets get their turn */
 
-union peer {
-    struct sockaddr_in v4;
-    struct sockaddr_in6 v6;
-};
-
 struct datagram {
     union peer peer;
     struct iovec data; /* the query, and then its reply */
@@ -84,7 +79,7 @@ static unsigned answer_all(struct hs_dns *d, struct udp_batch *b, int n)
     query_begin(d);
     for (int i = 0; i < n; i++) {
         struct datagram *g = &b->datagrams[i];
-        size_t len = query_answer(d, g->query, b->queries[i].msg_len,
+        size_t len = query_answer(d, &g->peer, g->query, b->queries[i].msg_len,
                                   is_loopback(&g->peer) ? REPLY_LOOPBACK_MAX : REPLY_REMOTE_MAX);
         if (len == 0)
             continue;

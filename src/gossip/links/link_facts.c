@@ -124,6 +124,8 @@ static const char *error_text(int err)
         return "TLS handshake timed out";
     case ELOOP:
         return "Connected to this node itself";
+    case EXDEV:
+        return "This node's bus-allow excludes the address";
     default:
         return strerrordesc_np(err);
     }

@@ -27,7 +27,7 @@ static bool was_closed(const struct hs_owner *o, struct hs_conn_id conn)
 }
 
 /* Sends at most one close per connection, because the reactor's queue has room for only one. */
-static void close_conn(struct hs_owner *o, struct hs_conn_id conn)
+void owner_close(struct hs_owner *o, struct hs_conn_id conn)
 {
     if (was_closed(o, conn))
         return;
@@ -63,7 +63,7 @@ static void send(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_act
             o->caches.current->refs++;
     } else if (a->control) {
         o->counters[HS_OWNER_OVERFLOWS]++;
-        close_conn(o, out.conn);
+        owner_close(o, out.conn);
     } else {
         o->counters[HS_OWNER_PUBLISHES_LOST] += out.messages;
     }
@@ -77,6 +77,7 @@ static void dial(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_act
 
     struct hs_out_dial out = {
         .kind = HS_OUT_DIAL,
+        .is_excluded = !owner_may_dial(o, ip),
         .chunk = chunk,
         .ip_off = chunk->used + a->off,
         .id = a->dial.node | (uint32_t)a->dial.gen << 16,
@@ -112,7 +113,7 @@ static void act(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_acti
         dial(o, chunk, a);
         break;
     case HS_ACT_CLOSE:
-        close_conn(o, conn_of(a->link));
+        owner_close(o, conn_of(a->link));
         break;
     case HS_ACT_SEND:
         send(o, chunk, a);

@@ -40,6 +40,7 @@ static void take_up(struct hs_owner *o, const struct hs_in *in)
         .up = &up,
     };
     owner_step(o, &ev);
+    owner_review_link(o, in->conn.ix); /* bus-allow may have changed during the handshake */
 }
 
 void owner_give_back_frame(struct owner_port *p, struct hs_frame *frame)

@@ -77,7 +77,10 @@ bool owner_meet_told(struct hs_owner *o, const struct hs_action *a)
                 "bus uses another port, give that port as the third argument: CLUSTER MEET %s %u "
                 "BUS-PORT.",
                 m->ip, (unsigned)m->port, (unsigned)m->cport,
-                m->err == 0 ? "no node answered" : strerror(m->err), m->ip, (unsigned)m->port);
+                m->err == 0       ? "no node answered"
+                : m->err == EXDEV ? "bus-allow excludes the address"
+                                  : strerror(m->err),
+                m->ip, (unsigned)m->port);
     *m = (struct owner_meet){0};
     return true;
 }

@@ -78,6 +78,7 @@ static void adopt_conf(struct hs_owner *o, struct hs_request *req)
     req->keys = NULL;
     o->conf = *req->conf;
     o->conf_n++;
+    owner_review_links(o);
     o->published_stale = true;
     hs_log_set_level(o->conf.loglevel);
     hs_log_set_format(o->conf.log_format);

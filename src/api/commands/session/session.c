@@ -9,6 +9,7 @@
  * returns. */
 #include "listing.h"
 
+#include <netinet/in.h>
 #include <stdarg.h>
 #include <stdlib.h>
 
@@ -76,14 +77,31 @@ static bool is_protected_from(const struct hs_published *view, const struct hs_c
            !info->loopback && !info->unix_socket;
 }
 
+static void read_ip(const char *peer, char ip[HS_IP_LEN])
+{
+    const char *start = peer + (peer[0] == '['), *end = strrchr(peer, peer[0] == '[' ? ']' : ':');
+    snprintf(ip, HS_IP_LEN, "%.*s", end != NULL ? (int)(end - start) : 0, start);
+}
+
 static bool is_from_member(const struct hs_topo *t, const char *peer)
 {
-    const char *ip = peer + (peer[0] == '['), *end = strrchr(peer, peer[0] == '[' ? ']' : ':');
-    size_t n = end != NULL ? (size_t)(end - ip) : 0;
+    char ip[HS_IP_LEN];
+    read_ip(peer, ip);
     for (uint32_t i = 1; i < t->nodes_n; i++)
-        if (n > 0 && strlen(t->nodes[i].ip) == n && memcmp(t->nodes[i].ip, ip, n) == 0)
+        if (ip[0] != '\0' && strcmp(t->nodes[i].ip, ip) == 0)
             return true;
     return false;
+}
+
+static bool is_excluded(const struct hs_conf *conf, const struct hs_client_info *info)
+{
+    char ip[HS_IP_LEN];
+    struct sockaddr_in6 peer;
+    if (info->unix_socket || conf->client_allow.automatic)
+        return false;
+    read_ip(info->peer, ip);
+    return hs_socket_address(ip, 0, &peer) == 0 ||
+           !hs_conf_client_allows(conf, (struct sockaddr *)&peer);
 }
 
 /* Guards and agents have to ask each other, and members need no password on the bus either. */
@@ -98,6 +116,8 @@ static const char *refusal(const struct hs_published *view, const struct hs_clie
 {
     if (view == NULL)
         return "-LOADING hearsay is starting, try again in a moment\r\n";
+    if (is_excluded(&view->conf, info))
+        return "-DENIED this node's 'client-allow' does not include your address\r\n";
     if (!is_protected_from(view, info) || is_guest(view, info))
         return NULL;
     return hs_conf_is_fleet(&view->conf) ? protected_member : protected_mode;

@@ -178,7 +178,7 @@ static const struct metrics_row rows[] = {
     COUNTER_OF(OWNER, "hearsay_owner_refusals_total", "", "", "refusals", 0,
                "Connections abandoned because their reactor's queue was full."),
     COUNTER_OF(OWNER, "hearsay_owner_bus_denied_total", "", "", "bus_denied", 0,
-               "Bus connections from addresses that bus-allow does not name."),
+               "Bus connections, dials and open links that bus-allow has excluded."),
     COUNTER_OF(OWNER, "hearsay_owner_publications_total", "", "", "publications", 0,
                "Snapshots published."),
     GAUGE_OF(OWNER, "hearsay_owner_publish_max_seconds", "seconds", "", "publish_ns_max", 1e-9,

@@ -81,3 +81,23 @@ struct hs_seed hs_core_peer_of(const struct hs_core *c, const struct hs_event *e
     }
     return peer;
 }
+
+uint32_t hs_core_links_max(const struct hs_core *c)
+{
+    return c->opts.links_max;
+}
+
+bool hs_core_link_at(const struct hs_core *c, uint32_t ix, struct hs_link *link,
+                     struct hs_link_up *ends)
+{
+    HS_ASSERT(ix < c->opts.links_max);
+    const struct link *l = &c->links[ix];
+
+    if (!l->up)
+        return false;
+    *link = (struct hs_link){.ix = ix, .gen = l->gen};
+    *ends = (struct hs_link_up){.outbound = l->outbound};
+    memcpy(ends->peer_ip, l->peer_ip, HS_IP_LEN);
+    memcpy(ends->local_ip, c->local_ips[l->local], HS_IP_LEN);
+    return true;
+}

@@ -87,7 +87,7 @@ void dial_start(struct hs_reactor *r, const struct hs_out_dial *out)
 
     snprintf(ip, sizeof(ip), "%s", (const char *)out->chunk->bytes + out->ip_off);
     to_owner_chunk(r, out->chunk, NULL, true);
-    int rc = start(r, ip, out->port, out->id);
+    int rc = out->is_excluded ? -EXDEV : start(r, ip, out->port, out->id);
     if (rc < 0)
         to_owner_dial_failed(r, out->id, -rc);
 }

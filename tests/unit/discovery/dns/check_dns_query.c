@@ -105,7 +105,8 @@ static const uint8_t *ask(const char *name, ldns_rr_type type, uint16_t udp_size
     view.published_ms = hs_clock().mono.ms;
     allocations_n = 0;
     query_begin(d);
-    query_answer(d, query, n + padding_n, REPLY_LOOPBACK_MAX);
+    query_answer(d, &(union peer){.v6 = {AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT}}, query,
+                 n + padding_n, REPLY_LOOPBACK_MAX);
     query_end(d);
     return ldns_buffer_begin(d->reply);
 }

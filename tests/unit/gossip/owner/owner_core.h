@@ -103,6 +103,19 @@ void hs_inline_wait(struct hs_net *n, int64_t max_ms)
     hs_inline_work(n);
 }
 
+uint32_t hs_core_links_max(const struct hs_core *c)
+{
+    (void)c;
+    return 0;
+}
+
+bool hs_core_link_at(const struct hs_core *c, uint32_t ix, struct hs_link *link,
+                     struct hs_link_up *ends)
+{
+    (void)c, (void)ix, (void)link, (void)ends;
+    return false;
+}
+
 struct hs_seed hs_core_peer_of(const struct hs_core *c, const struct hs_event *ev)
 {
     (void)c, (void)ev;

@@ -1,0 +1,85 @@
+/* bus_access.c - applies bus-allow to accepted connections, to dials and to open links. */
+#include "owner_int.h"
+
+#include "hearsay/core_diagnosis.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+/* A peer whose address equals the socket's local address is on this host, and skips bus-allow. */
+static bool is_welcome(const struct hs_owner *o, const char *peer_ip, const char *local_ip)
+{
+    return strcmp(peer_ip, local_ip) == 0 || hs_conf_bus_allows(&o->conf, peer_ip);
+}
+
+/* Logs an excluded peer, together with the command that would admit it. */
+static void deny(struct hs_owner *o, const char *what, const char *ip)
+{
+    char now[HS_RANGES_MAX * HS_RANGE_LEN], more[48] = "";
+    bool is_auto = o->conf.bus_allow.automatic;
+    uint32_t dropped;
+    o->counters[HS_OWNER_BUS_DENIED]++;
+    if (!owner_bucket_take(&o->denied, o->now.mono.ms, &dropped)) {
+        o->counters[HS_OWNER_NOTES_DROPPED]++;
+        return;
+    }
+    hs_conf_get(&o->conf, hs_conf_find("bus-allow", strlen("bus-allow")), now, sizeof(now));
+    if (dropped > 0)
+        snprintf(more, sizeof(more), " [%" PRIu32 " more were not logged]", dropped);
+    hs_log_with(HS_LOG_WARNING, &(struct hs_log_field){"peer", ip}, 1,
+                "%s %s: bus-allow is '%.300s', which does not include that address. If it is a "
+                "node of this cluster: CONFIG SET bus-allow \"%.300s%s%s/%s\", the same in the "
+                "configuration file, or its network instead%s.%s",
+                what, ip, now, is_auto ? "private" : now, now[0] == '\0' ? "" : " ", ip,
+                strchr(ip, ':') ? "128" : "32", is_auto ? "; or 'tls-cluster yes'" : "", more);
+}
+
+bool owner_may_dial(struct hs_owner *o, const char *ip)
+{
+    if (hs_conf_may_dial(&o->conf.bus_allow, ip))
+        return true;
+    deny(o, "Did not connect to the cluster bus at", ip);
+    return false;
+}
+
+void owner_review_link(struct hs_owner *o, uint32_t ix)
+{
+    struct hs_link link;
+    struct hs_link_up ends;
+
+    if (!hs_core_link_at(o->core, ix, &link, &ends) || is_welcome(o, ends.peer_ip, ends.local_ip) ||
+        (ends.outbound && hs_conf_may_dial(&o->conf.bus_allow, ends.peer_ip)))
+        return;
+    deny(o, "Closed the cluster bus link with", ends.peer_ip);
+    owner_close(o, (struct hs_conn_id){.ix = link.ix, .gen = link.gen});
+}
+
+void owner_review_links(struct hs_owner *o)
+{
+    for (uint32_t ix = 0; ix < hs_core_links_max(o->core); ix++)
+        owner_review_link(o, ix);
+}
+
+void owner_adopt(struct hs_owner *o, const struct hs_in *in)
+{
+    bool is_denied = !is_welcome(o, in->up->peer_ip, in->up->local_ip);
+
+    owner_troubles_accepted(o, in->up, is_denied);
+    if (is_denied) {
+        deny(o, "Refused a cluster bus connection from", in->up->peer_ip);
+        hs_free(in->up);
+        close(in->number);
+        return;
+    }
+    uint32_t r = hs_net_reactor_for(o->net, in->up->peer_ip);
+    hs_free(in->up);
+
+    struct hs_out out = {
+        .adopt = {.kind = HS_OUT_ADOPT, .fd = in->number, .listener = (enum hs_listen)in->dial}};
+    if (owner_port_push(&o->ports[r], &out))
+        return;
+    o->counters[HS_OWNER_REFUSALS]++;
+    close(in->number);
+}
