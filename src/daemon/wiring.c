@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 enum {
@@ -36,30 +35,40 @@ static int no_memory(const struct daemon *d, const char *what)
                        what, d->conf.nodes_max);
 }
 
+/* The lost state may have had a drain, which only its operator may end. */
+static void answer_lost_state(struct daemon *d)
+{
+    enum hs_store_finding found = hs_store_found(d->store);
+    if (found == HS_STORE_INTACT)
+        return;
+    d->boot->nodes[0].is_drained = hs_conf_is_fleet(&d->conf);
+    hs_log(HS_LOG_WARNING, "'%s' (in dir '%s') is %s, so this node starts with a new ID. %s",
+           d->conf.cluster_config_file, d->conf.dir,
+           found == HS_STORE_EMPTIED ? "empty" : "damaged",
+           hs_conf_is_fleet(&d->conf)
+               ? "It starts drained, because the file may have held a drain, and it has lost the "
+                 "changes of HEARSAY TAG. Run 'hearsayctl undrain' to give its services traffic."
+               : "If it was a cluster member, stop it and restore the file, or run CLUSTER FORGET "
+                 "for its old ID.");
+}
+
 static int open_store(struct daemon *d)
 {
     char why[1024];
     int code = DAEMON_REFUSED;
     daemon_await_predecessor(d);
     hs_files_keep(d->conf.dir);
-    struct stat st; /* opening the store creates a missing file */
-    bool was_empty = stat(d->conf.cluster_config_file, &st) == 0 && st.st_size == 0;
     d->store = (hs_conf_is_fleet(&d->conf) ? hs_store_open_cache : hs_store_open)(
         d->conf.cluster_config_file, hs_clock().wall.ms, &d->boot, why, sizeof(why), &code);
     if (d->store == NULL)
         return daemon_fail(d, code, "%s (in dir '%s')", why, d->conf.dir);
     d->is_fresh = d->boot == NULL;
-    if (d->is_fresh && was_empty)
-        hs_log(
-            HS_LOG_WARNING,
-            "'%s' (in dir '%s') is empty, so this node starts with a new ID. If it was a cluster "
-            "member, stop it and restore the file, or run CLUSTER FORGET for its old ID.",
-            d->conf.cluster_config_file, d->conf.dir);
     if (d->is_fresh)
         d->boot = daemon_fresh_topo();
     if (d->boot == NULL)
         return daemon_fail(d, DAEMON_REFUSED,
                            "Cannot generate a node ID: out of memory, or getrandom() failed.");
+    answer_lost_state(d);
     if (d->boot->nodes_n > d->conf.nodes_max && !hs_conf_is_fleet(&d->conf))
         return daemon_fail(d, DAEMON_BAD_CONF,
                            "'%s/%s' knows %" PRIu32 " nodes, more than cluster-nodes-max %" PRIu32

@@ -182,6 +182,30 @@ class Files(ConsulCase):
         (home / "nodes.conf.services").rename(home / "nodes.conf.services.tmp")
         self.has_lost_nothing(node)
 
+    def test_an_old_temporary_file_never_replaces_a_deleted_file(self):
+        node = self.registered()
+        node.stop()
+        home, old = pathlib.Path(node.dir), node.conf()
+        (home / "nodes.conf.tmp-1").write_text(old)  # its process number is in use again
+        (home / "nodes.conf.tmp-4711-1700000000000").write_text(old)  # of Redis 7.2
+        node.start().stop()
+        (home / "nodes.conf").unlink()
+        self.assertNotIn(node.start().text("CLUSTER", "MYID"), old)
+
+    def test_a_damaged_file_revives_no_drained_instance(self):
+        node = self.agent(1, "--service", "web", 8080, "none")
+        file = pathlib.Path(node.dir, "nodes.conf")
+        for damage in (lambda text: text[:-9], lambda text: "", lambda text: "\0" * len(text)):
+            self.assertEqual(node.text("HEARSAY", "DRAIN"), "OK")
+            node.stop()
+            file.write_text(damage(node.conf()))
+            self.assertIn("It starts drained", node.start().read_log())
+            self.wait(lambda: "drained" in str(node.text("HEARSAY", "SERVICES", "web")))
+            node.stop()
+            self.assertIn("'drained', 1", status(node.start()))
+            self.assertEqual(node.text("HEARSAY", "UNDRAIN"), "OK")
+            self.wait(lambda: "passing" in str(node.text("HEARSAY", "SERVICES", "web")))
+
     def test_a_new_id_beside_old_files_is_logged(self):
         node = self.registered()
         node.stop()

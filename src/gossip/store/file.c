@@ -11,7 +11,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -65,13 +64,21 @@ static int open_locked(struct store_file *f, int flags)
     return -EWOULDBLOCK;
 }
 
-static bool alive(const char *pid_text)
+/* A missing file is created empty, to hold the lock until the first save. Its date of 1970 tells it
+ * from a file that has lost its content. */
+static int create_locked(struct store_file *f)
 {
-    char *end;
-    long pid = strtol(pid_text, &end, 10);
-    if (end == pid_text || *end != '\0' || pid <= 0)
-        return true; /* not one of ours: leave it alone */
-    return pid != getpid() && (kill((pid_t)pid, 0) == 0 || errno != ESRCH);
+    bool is_missing = access(f->path, F_OK) != 0;
+    int err = open_locked(f, O_RDWR | O_CREAT);
+    if (err == 0 && is_missing)
+        futimens(f->fd, (struct timespec[2]){0});
+    return err;
+}
+
+bool store_file_is_emptied(const struct store_file *f)
+{
+    struct stat st;
+    return fstat(f->fd, &st) == 0 && st.st_size == 0 && st.st_mtime != 0;
 }
 
 static const char *name_of(const struct store_file *f)
@@ -87,9 +94,13 @@ static const char *suffix_of(const struct store_file *f, const struct dirent *e)
     return strncmp(e->d_name, name_of(f), name_n) == 0 ? e->d_name + name_n : "";
 }
 
+/* NAME.tmp-PID is ours. A server leaves NAME.tmp-PID-TIME, which may be of any age. */
 static bool is_temporary(const char *suffix)
 {
-    return strncmp(suffix, TEMPORARY, strlen(TEMPORARY)) == 0;
+    if (strncmp(suffix, TEMPORARY, strlen(TEMPORARY)) != 0)
+        return false;
+    const char *pid = suffix + strlen(TEMPORARY);
+    return pid[0] != '\0' && pid[strspn(pid, "0123456789")] == '\0';
 }
 
 /* A text is written from its start, and the `vars` line is its last line. */
@@ -172,15 +183,15 @@ static int recover_if_empty(struct store_file *f)
     return 0;
 }
 
-/* What a crash of ours left: NAME.tmp-PID of a process that is gone. We hold
- * the lock, so no other server is using this name's temporary files. */
+/* No temporary file outlives a start, or it could later stand in for a deleted file. We hold the
+ * lock, so no other process is writing one. */
 static void remove_leftovers(const struct store_file *f)
 {
     DIR *d = opendir(f->dir);
     if (d == NULL)
         return;
     for (struct dirent *e = readdir(d); e != NULL; e = readdir(d))
-        if (is_temporary(suffix_of(f, e)) && !alive(suffix_of(f, e) + strlen(TEMPORARY)))
+        if (is_temporary(suffix_of(f, e)))
             unlinkat(dirfd(d), e->d_name, 0);
     closedir(d);
 }
@@ -202,7 +213,7 @@ int store_file_open(struct store_file *f, const struct store_io *io, const char 
     if (strlen(path) >= sizeof(f->path))
         return -ENAMETOOLONG;
     snprintf(f->path, sizeof(f->path), "%s", path);
-    int err = open_locked(f, O_RDWR | O_CREAT);
+    int err = create_locked(f);
     if (err == 0)
         follow_link(f);
     snprintf(f->tmp, sizeof(f->tmp), "%s" TEMPORARY "%ld", f->path, (long)getpid());
@@ -234,7 +245,9 @@ int store_file_set_aside(struct store_file *f)
     if (f->io->rename(f->path, aside) != 0)
         return -errno;
     store_file_close(f);
-    open_locked(f, O_RDWR | O_CREAT); /* after a failure, each save tries again */
+    /* Until a save succeeds, the new file counts as emptied, so a restart still finds damage. After
+     * a failure, each save tries again. */
+    open_locked(f, O_RDWR | O_CREAT);
     return 0;
 }
 
@@ -332,9 +345,7 @@ static int check_unused(const struct store_file *f)
 int store_file_replace(struct store_file *f, const char *text, size_t n, const char **step)
 {
     *step = "open";
-    int err = f->fd < 0               ? open_locked(f, O_RDWR | O_CREAT)
-              : store_file_is_gone(f) ? check_unused(f)
-                                      : 0;
+    int err = f->fd < 0 ? create_locked(f) : store_file_is_gone(f) ? check_unused(f) : 0;
     if (err != 0)
         return err;
     int fd = f->io->open(f->tmp, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, FILE_MODE);

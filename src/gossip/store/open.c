@@ -57,10 +57,8 @@ static int read_boot(struct hs_store *s, int64_t now_ms, struct hs_topo **boot, 
 static void set_aside(struct hs_store *s, const char *damage)
 {
     int err = store_file_set_aside(&s->file);
-    hs_log(HS_LOG_WARNING,
-           "The state file is damaged (%s). This fleet member starts with a new ID, and without a "
-           "drain or the changes of HEARSAY TAG. %s%s%s.",
-           damage, err == 0 ? "The old file is now " : "The old file cannot be set aside: ",
+    hs_log(HS_LOG_WARNING, "The state file is damaged (%s). %s%s%s.", damage,
+           err == 0 ? "The old file is now " : "The old file cannot be set aside: ",
            err == 0 ? s->file.path : strerror(-err), err == 0 ? ".damaged" : "");
 }
 
@@ -74,8 +72,11 @@ static int load(struct hs_store *s, const char *path, int64_t now_ms, struct hs_
     if (rc != 0)
         return refuse_open(s, rc, why, why_n);
     int code = s->file.fd < 0 ? 0 : read_boot(s, now_ms, boot, why, why_n);
+    if (store_file_is_emptied(&s->file))
+        s->found = HS_STORE_EMPTIED;
     if (code != 1 || !s->is_cache)
         return code;
+    s->found = HS_STORE_DAMAGED;
     set_aside(s, why);
     return 0;
 }
@@ -120,6 +121,11 @@ struct hs_store *hs_store_open_cache(const char *path, int64_t now_ms, struct hs
                                      char *why, size_t why_n, int *exit_code)
 {
     return open_store(path, true, now_ms, boot, why, why_n, exit_code);
+}
+
+enum hs_store_finding hs_store_found(const struct hs_store *s)
+{
+    return s->found;
 }
 
 void hs_store_close(struct hs_store *s)

@@ -118,6 +118,8 @@ int store_file_open(struct store_file *f, const struct store_io *io, const char 
 /* After store_file_open() has failed with `err`. If the disk only refuses writes, locks the file
  * for reading, or leaves a missing file to the first store_file_replace(). Otherwise fails. */
 int store_file_open_unwritable(struct store_file *f, int err);
+/* Whether the file is empty, although hearsayd has not created it so. */
+bool store_file_is_emptied(const struct store_file *f);
 /* Renames the file to PATH.damaged, and locks a new one if it can. 0 or a negative errno. */
 int store_file_set_aside(struct store_file *f);
 /* The whole file, from hs_alloc(), NUL-terminated. 0 or a negative errno; *text
@@ -183,6 +185,7 @@ enum { STORE_COALESCE_MS = 100 }; /* between saves that nothing waits for */
 struct hs_store {
     struct store_file file;
     struct store_kept kept;
+    enum hs_store_finding found;
     bool is_cache;
     char boot_tags[HS_TAGS_SIZE];
     struct hs_wake wake;   /* rung by submit and stop */

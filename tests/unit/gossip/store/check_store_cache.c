@@ -110,6 +110,26 @@ START_TEST(a_damaged_cache_is_set_aside_and_a_new_file_is_locked)
 }
 END_TEST
 
+static enum hs_store_finding finding_of_a_start(void)
+{
+    ck_assert(open_as(true));
+    enum hs_store_finding found = hs_store_found(store);
+    hs_store_close(store);
+    store = NULL;
+    return found;
+}
+
+START_TEST(starts_without_a_save_neither_invent_nor_forget_damage)
+{
+    ck_assert_int_eq(finding_of_a_start(), HS_STORE_INTACT);
+    ck_assert_int_eq(finding_of_a_start(), HS_STORE_INTACT);
+    write_state(ME);
+    ck_assert_int_eq(finding_of_a_start(), HS_STORE_DAMAGED);
+    ck_assert_int_eq(finding_of_a_start(), HS_STORE_EMPTIED);
+    ck_assert_str_eq(content(aside), ME);
+}
+END_TEST
+
 START_TEST(an_oversized_cache_counts_as_damaged)
 {
     struct stat st;
@@ -214,6 +234,7 @@ int main(void)
 
     tcase_add_checked_fixture(tc, setup, teardown);
     tcase_add_test(tc, a_damaged_cache_is_set_aside_and_a_new_file_is_locked);
+    tcase_add_test(tc, starts_without_a_save_neither_invent_nor_forget_damage);
     tcase_add_test(tc, an_oversized_cache_counts_as_damaged);
     tcase_add_test(tc, a_damaged_cache_that_cannot_be_renamed_is_ignored);
     tcase_add_test(tc, a_read_only_cache_is_loaded_and_locked);

@@ -271,11 +271,10 @@ START_TEST(a_death_at_any_step_leaves_a_whole_file_and_the_next_start_sweeps)
 }
 END_TEST
 
-START_TEST(only_leftovers_of_the_dead_are_swept)
+START_TEST(temporary_files_of_other_programs_stay)
 {
-    static const char *const names[] = {"nodes.conf.tmp-x",          "nodes.conf.tmp-1",
-                                        "nodes.conf.tmp-",           "other.conf.tmp-999999999",
-                                        "nodes.conf.tmp-12-1795334", "nodes.conf.tmp-0"};
+    static const char *const names[] = {"nodes.conf.tmp-x", "nodes.conf.tmp-",
+                                        "other.conf.tmp-999999999", "nodes.conf.tmp-12-1795334"};
     char p[PATH_MAX + 64];
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         snprintf(p, sizeof(p), "%s/%s", dir, names[i]);
@@ -383,7 +382,7 @@ int main(void)
     tcase_add_test(tc, a_failure_at_any_step_leaves_a_whole_file_and_no_litter);
     tcase_add_test(tc, a_file_system_that_flushes_no_directories_will_do);
     tcase_add_test(tc, a_death_at_any_step_leaves_a_whole_file_and_the_next_start_sweeps);
-    tcase_add_test(tc, only_leftovers_of_the_dead_are_swept);
+    tcase_add_test(tc, temporary_files_of_other_programs_stay);
     tcase_add_test(tc, the_lock_is_on_the_file_before_and_after_a_replacement);
     tcase_add_test(tc, a_file_replaced_between_open_and_lock_is_opened_again);
     tcase_add_test(tc, a_file_that_is_replaced_each_time_is_somebody_elses);

@@ -131,8 +131,8 @@ START_TEST(what_an_earlier_process_of_our_number_left_is_swept)
 }
 END_TEST
 
-/* Process 1 is not theirs, so that the kernel refuses to say whether it lives. */
-START_TEST(who_may_not_ask_or_look_leaves_what_may_be_somebody_elses)
+/* Another process has the number 1 now, and it does not hold the lock. */
+START_TEST(a_leftover_is_swept_whoever_has_its_number_and_an_unlisted_folder_opens)
 {
     bool root = geteuid() == 0;
 
@@ -143,7 +143,7 @@ START_TEST(who_may_not_ask_or_look_leaves_what_may_be_somebody_elses)
         ck_assert_int_eq(setresuid(NOBODY, NOBODY, 0), 0);
     }
     ck_assert_str_eq(open_store(), "");
-    ck_assert(exists("nodes.conf.tmp-1"));
+    ck_assert(!exists("nodes.conf.tmp-1"));
     ck_assert_int_eq(chmod(dir, 0300), 0); /* not to be listed */
     ck_assert_str_eq(open_store(), "");
     ck_assert_int_eq(chmod(dir, 0700), 0);
@@ -253,7 +253,7 @@ int main(void)
     tcase_add_test(tc, a_file_that_cannot_be_read_is_not_taken_for_an_empty_one);
     tcase_add_test(tc, the_last_descriptor_is_not_enough_and_the_file_is_let_go);
     tcase_add_test(tc, what_an_earlier_process_of_our_number_left_is_swept);
-    tcase_add_test(tc, who_may_not_ask_or_look_leaves_what_may_be_somebody_elses);
+    tcase_add_test(tc, a_leftover_is_swept_whoever_has_its_number_and_an_unlisted_folder_opens);
     tcase_add_test(tc, what_a_newer_server_wrote_of_a_node_stays_as_long_as_the_node);
     tcase_add_test(tc, a_file_removed_before_its_lock_is_made_again);
     tcase_add_test(tc, a_link_stays_one_and_its_file_is_replaced_where_that_is);
