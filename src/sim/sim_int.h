@@ -17,6 +17,7 @@
 #include "checks/replies.h"
 #include "checks/spread.h"
 #include "checks/steadiness.h"
+#include "checks/waits.h"
 #include "hearsay/core.h"
 #include "hearsay/sim.h"
 #include "hearsay/tags.h"
@@ -303,6 +304,7 @@ struct hs_sim {
     struct recovery recovery;
     struct spread spread;
     struct broadcasts broadcasts;
+    struct waits waits;
     struct question *questions; /* the newest first */
     bool has_clones;            /* two hosts have used one ID */
     int64_t sample_us;

@@ -93,6 +93,7 @@ void pubsub_delivered(struct hs_sim *s, uint32_t i, const struct hs_event *ev, u
 void pubsub_started(struct hs_sim *s, uint32_t i)
 {
     s->nodes[i].publisher.waiting_n = 0;
+    s->nodes[i].publisher.held_at = 0;
     s->nodes[i].publisher.stop_at = 0;
     s->nodes[i].publisher.warnings_n = 0;
     s->nodes[i].publisher.unnamed_n = 0;

@@ -5,6 +5,7 @@
  */
 #include "random_asks.h"
 #include "random_publishers.h"
+#include "random_restarts.h"
 #include "random_zones.h"
 
 enum {
@@ -22,6 +23,7 @@ enum {
 static const uint64_t ZONES_FROM = 14000000000000000;
 static const uint64_t ASKS_FROM = 15000000000000000;
 static const uint64_t PUBLISHERS_FROM = 18000000000000000;
+static const uint64_t RESTARTS_FROM = 19000000000000000;
 
 /* Does the fault to the nodes from `first` on. Returns how many of the nodes stay reachable. */
 static uint32_t fault(struct writer *w, uint32_t first)
@@ -84,7 +86,9 @@ static void put_scenario(struct writer *w, uint64_t seed)
 
 void random_broadcast_scenario(struct writer *w, uint64_t seed)
 {
-    if (seed >= PUBLISHERS_FROM)
+    if (seed >= RESTARTS_FROM)
+        random_restarts_scenario(w, seed);
+    else if (seed >= PUBLISHERS_FROM)
         random_publishers_scenario(w, seed);
     else if (seed >= ASKS_FROM)
         random_asks_scenario(w, seed);

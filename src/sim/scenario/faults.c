@@ -182,6 +182,7 @@ bool faults_apply(struct hs_sim *s, struct words *w)
         reach_update(s); /* a pause may have ended since the last check */
     if (is_fault(verb))
         pubsub_fault(s);
+    waits_statement(s, verb);
     s->had_faults |=
         (is_fault(verb) && !is(verb, "heal") && !is(verb, "fix") && !is(verb, "clock")) ||
         is(w->w[2], "failover");

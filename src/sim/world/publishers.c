@@ -28,6 +28,7 @@ void publishers_resume(struct hs_sim *s, uint32_t i)
 {
     struct publisher *p = &s->nodes[i].publisher;
 
+    waits_check(s, i);
     while (p->waiting_n > 0 && offer(s, i, BURST_LEN))
         p->waiting_n--;
     if (p->stop_at != 0 && (s->now >= p->stop_at || hs_core_is_flushed(s->nodes[i].core)))
@@ -65,10 +66,10 @@ bool publishers_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
                 s->nodes[i].publisher.waiting_n++;
             else if (is(w->w[0], "flood"))
                 offer(s, i, FLOOD_LEN);
-            else if (is(w->w[0], "trickle"))
-                offer(s, i, SMALL_LEN);
-            else
+            else if (is(w->w[0], "publish"))
                 publish(s, i, SMALL_LEN);
+            else if (!offer(s, i, SMALL_LEN))
+                waits_begin(s, i);
         publishers_resume(s, i);
     }
     return true;

@@ -33,6 +33,7 @@ static struct stream *learn_stream(struct hs_core *c, struct stream *s, uint32_t
         bool has_forgotten = t->owed_from != t->joined_at;
         bool is_owed = (a->flags & HS_TREE_SINCE_JOIN) != 0 && !has_forgotten;
         s->oldest = s->next = a->next - (is_owed ? a->held_n : 0);
+        s->unknown = s->next > 0 ? t->open : 0;
         if (s->next > 0 && !s->has_tickets)
             note_skip(c, s->active_at);
         bool is_idle = a->has_path && (a->flags & HS_TREE_IDLE) != 0;
@@ -147,6 +148,7 @@ static void read_role(struct hs_core *c, struct stream *s, uint32_t peer,
     bool is_orphan = (a->flags & HS_TREE_ORPHAN) != 0, is_child = (a->flags & HS_TREE_PARENT) != 0;
     bool is_covered = a->has_path && !is_child && (a->flags & HS_TREE_STANDBY) != 0;
 
+    s->unknown &= ~bit;
     s->attached = is_orphan ? s->attached & ~bit : s->attached | bit;
     /* The peer may have forgotten this node's path, or may have missed a message meanwhile. */
     if (a->has_path && ((!is_child && (s->children & bit) != 0) ||

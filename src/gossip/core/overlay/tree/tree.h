@@ -80,6 +80,7 @@ struct stream {
     uint32_t owed;     /* peers for which an announcement is pending */
     uint32_t queued;   /* peers whose queues hold this table entry; includes `owed` */
     uint32_t heard;    /* peers that have announced the stream */
+    uint32_t unknown;  /* peers that may have advanced or attached without telling this node */
     uint32_t attached; /* peers known to have a parent or to be the publisher */
     uint32_t children;
     uint32_t served;  /* peers that have or were offered a parent; announcing to them can wait */

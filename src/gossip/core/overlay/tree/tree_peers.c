@@ -32,6 +32,7 @@ void tree_peer_reset(struct hs_core *c, uint32_t peer)
         s->children &= ~bit;
         s->served &= ~bit;
         s->heard &= ~bit;
+        s->unknown |= s->next > 0 ? bit : 0;
         s->attached &= ~bit;
         s->told &= ~bit;
         s->covered &= ~bit;

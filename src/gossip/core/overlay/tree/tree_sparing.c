@@ -39,10 +39,11 @@ static uint32_t bystanders(const struct hs_core *c, const struct stream *s)
 }
 
 /* Those of `peers` that have no parent, as far as this node knows, and that will tell this node
- * when they have one. */
+ * when they have one. A guessed position must hold no publisher back: the peer may correct it only
+ * after the next message, which would then never come. */
 uint32_t tree_awaited_peers(const struct hs_core *c, const struct stream *s, uint32_t peers)
 {
-    peers &= ~s->attached;
+    peers &= ~(s->attached | s->unknown);
     return (peers & c->mesh.tree->supply.supplied) != 0 ? peers & ~bystanders(c, s) : peers;
 }
 

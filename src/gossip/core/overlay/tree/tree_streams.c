@@ -203,6 +203,7 @@ void tree_stream_advance(struct hs_core *c, struct stream *s, uint64_t position,
     uint32_t offers = lacking & ~s->children & (s->is_repairing ? t->open : ~s->served);
 
     s->next = position;
+    s->unknown = t->open & ~s->attached & ~tree_awaited_peers(c, s, t->open);
     s->served |= offers;
     s->is_repairing = false;
     t->backlog |= s->children;
