@@ -44,7 +44,7 @@ spec:
       app.kubernetes.io/name: hearsay
       app.kubernetes.io/instance: hearsay
 ---
-# Source: hearsay/templates/admin.yaml
+# Source: hearsay/templates/users.yaml
 # This account has no role, and no pod runs as it. Its token is the password of the user admin.
 apiVersion: v1
 kind: ServiceAccount
@@ -55,7 +55,18 @@ metadata:
     app.kubernetes.io/instance: hearsay
 automountServiceAccountToken: false
 ---
-# Source: hearsay/templates/admin.yaml
+# Source: hearsay/templates/users.yaml
+# This account has no role, and no pod runs as it. Its token is the password of the user pubsub.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: hearsay-pubsub
+  labels:
+    app.kubernetes.io/name: hearsay
+    app.kubernetes.io/instance: hearsay
+automountServiceAccountToken: false
+---
+# Source: hearsay/templates/users.yaml
 # Kubernetes generates the key `token`. The password is therefore in no manifest, and stays the same
 # when the manifests are rendered or applied again.
 apiVersion: v1
@@ -69,12 +80,26 @@ metadata:
   annotations:
     kubernetes.io/service-account.name: hearsay-admin
 ---
+# Source: hearsay/templates/users.yaml
+# Kubernetes generates the key `token`. The password is therefore in no manifest, and stays the same
+# when the manifests are rendered or applied again.
+apiVersion: v1
+kind: Secret
+type: kubernetes.io/service-account-token
+metadata:
+  name: hearsay-pubsub
+  labels:
+    app.kubernetes.io/name: hearsay
+    app.kubernetes.io/instance: hearsay
+  annotations:
+    kubernetes.io/service-account.name: hearsay-pubsub
+---
 # Source: hearsay/templates/configmap.yaml
 # Each version of the settings has its own name, so a pod keeps its settings until it is replaced.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: hearsay-a3c87a26d6
+  name: hearsay-6ce05b4101
   labels:
     app.kubernetes.io/name: hearsay
     app.kubernetes.io/instance: hearsay
@@ -91,13 +116,13 @@ data:
     cluster-nodes-max 1000
     maxclients 1000
     reactors 1
-    bus-allow auto
+    client-allow private
     cluster-preferred-endpoint-type hostname
     service-replace-on-reuse yes
     metrics-port 9121
     metrics-bind 0.0.0.0
     include /etc/hearsay-auth/auth.conf
-    user default on nopass ~* &* +@all -@admin +role
+    user default on nopass ~* resetchannels +@all -@admin -@pubsub +role +hearsay|events
     protected-mode no
 ---
 # Source: hearsay/templates/services.yaml
@@ -200,19 +225,23 @@ spec:
                     app.kubernetes.io/name: hearsay
                     app.kubernetes.io/instance: hearsay
       initContainers:
-        # Defines the user admin by the hash of its password.
-        - name: admin
+        # Defines the users by the hashes of their passwords.
+        - name: users
           image: "hearsay:1.10.0"
           imagePullPolicy: IfNotPresent
           command:
             - /bin/sh
             - -ec
             - |
-              hash=`printf %s "${PASSWORD:?}" | sha256sum | cut -c -64`
-              echo "user admin on #$hash ~* &* +@all" >/etc/hearsay-auth/auth.conf
+              admin=`printf %s "${ADMIN:?}" | sha256sum | cut -c -64`
+              pubsub=`printf %s "${PUBSUB:?}" | sha256sum | cut -c -64`
+              echo "user admin on #$admin ~* &* +@all" >/etc/hearsay-auth/auth.conf
+              echo "user pubsub on #$pubsub ~* &* +@all -@admin +role" >>/etc/hearsay-auth/auth.conf
           env:
-            - name: PASSWORD
+            - name: ADMIN
               valueFrom: {secretKeyRef: {name: hearsay-admin, key: token}}
+            - name: PUBSUB
+              valueFrom: {secretKeyRef: {name: hearsay-pubsub, key: token}}
           resources:
             requests: {cpu: 5m, memory: 8Mi}
             limits: {memory: 64Mi}
@@ -337,7 +366,7 @@ spec:
             seccompProfile: {type: RuntimeDefault}
       volumes:
         - name: config
-          configMap: {name: hearsay-a3c87a26d6}
+          configMap: {name: hearsay-6ce05b4101}
         - name: auth
           emptyDir: {medium: Memory}
   volumeClaimTemplates:

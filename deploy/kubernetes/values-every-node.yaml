@@ -1,6 +1,7 @@
 # A fleet with one member on every Kubernetes node, sized for 5,000 nodes.
 #   hearsayctl keygen | kubectl create secret generic fleet-key --from-file=keys=/dev/stdin
-#   kubectl create secret generic consul-token --from-literal=token="$(openssl rand -hex 24)"
+#   openssl rand -hex 24 | tr -d '\n' |
+#       kubectl create secret generic consul-token --from-file=token=/dev/stdin
 #   helm install fleet deploy/kubernetes/chart -f deploy/kubernetes/values-every-node.yaml
 everyNode:
   enabled: true

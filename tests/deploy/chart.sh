@@ -120,8 +120,10 @@ has fleet 'fleet prod' 'cluster-key-file /etc/hearsay-keys/keys' 'secretName: fl
 has fleet reload-keys 'shareProcessNamespace: true'
 lacks fleet meet-peers
 has fleet '- {port: 8600, protocol: UDP}' '- port: 8600' '- port: 8500' # in the network policy
-render keyless -f deploy/kubernetes/values-fleet.yaml --set fleet.keySecret=
+render keyless -f deploy/kubernetes/values-fleet.yaml --set fleet.keySecret=,busAllow=10.42.0.0/16
 lacks keyless reload-keys
+has keyless 'bus-allow 10.42.0.0/16'
+lacks fleet bus-allow
 lacks fleet consul-register
 render registering -f deploy/kubernetes/values-fleet.yaml -f - <<'YAML'
 dns: {domain: consul}
@@ -130,7 +132,7 @@ YAML
 has registering 'consul-register-from 10.42.0.0/16 fd00::/64' 'secretName: consul-token' \
     'consul-token-file /etc/hearsay-consul/token' 'mountPath: /etc/hearsay-consul' \
     'dns-domain consul'
-render named --set fleet.name=prod
+render named --set fleet.name=prod --set 'extraConfig=bus-allow private'
 lacks named cluster-nodes-max
 has defaults 'cluster-nodes-max 1000'
 
@@ -196,14 +198,22 @@ render open --set anonymousAdmin=true
 has open 'protected-mode no' '# WARNING'
 lacks open 'user default'
 tests/deploy/chart_rules.py "$WORK" "${HEARSAYD:-build-package/hearsayd}"
-HS_BUILD=$(realpath "$(dirname "${HEARSAYD:-build-package/hearsayd}")") tests/deploy/chart_notes.py
+HS_BUILD=$(realpath "$(dirname "${HEARSAYD:-build-package/hearsayd}")")
+export HS_BUILD
+tests/deploy/chart_notes.py
+tests/deploy/chart_access.py
 
 refuses 'Use observe, yes or no' -f $GUARDS --set guard.mode=maybe
 refuses 'Use zone or host' -f $GUARDS --set guard.zoneFrom=rack
 refuses 'need consul.port' --set consul.tokenSecret=token
-refuses 'Use auto, true or false' --set anonymousAdmin=maybe
+refuses 'Use true or false' --set anonymousAdmin=auto
+refuses 'Use true or false' --set anonymousPubSub=maybe
+refuses 'Use private, any or' --set clientAllow=auto
+for value in auto AUTO '' null; do
+    refuses ' --set busAllow=private' --set "fleet.name=prod,busAllow=$value"
+done
 refuses 'needs authSecret' -f $GUARDS --set guard.agents=true,authSecret=
-refuses 'needs fleet.name and fleet.keySecret' -f $NODES --set fleet.keySecret=
+refuses 'needs fleet.name and fleet.keySecret' -f $NODES --set fleet.keySecret=,busAllow=private
 refuses 'reset-then-reuse-values' -f $NODES --set everyNode.stateDirectory=null
 refuses 'dns.port must be 1024 or more' -f $NODES --set dns.port=53
 refuses 'needs fleet.name, because' --set storage.persistent=false
@@ -219,6 +229,7 @@ for change in 's/periodSeconds: 5/periodSeconds: often/' \
 done
 
 # hearsayd must accept each configuration. The zone is empty where pods have no zone label.
+(umask 077 && "$HS_BUILD/hearsayctl" keygen >"$WORK/keys")
 for out in "$WORK"/*.out; do
     /usr/bin/python3 - "$out" >"$out.conf" <<'PY'
 import sys
@@ -228,7 +239,8 @@ for one in yaml.safe_load_all(open(sys.argv[1], encoding="utf-8")):
     if one and one["kind"] == "ConfigMap":
         print(one["data"]["hearsay.conf"], one["data"].get("extra.conf", ""), sep="\n")
 PY
-    sed -i -E '/^(dir|include|cluster-key-file|consul-token-file|pidfile) /d' "$out.conf"
+    sed -i -E -e '/^(dir|include|consul-token-file|pidfile) /d' \
+        -e "s,/etc/hearsay-keys/,$WORK/," "$out.conf"
     "${HEARSAYD:-build-package/hearsayd}" "$out.conf" --guard-zone '' --check-config
 done
 grep -qx 'cluster-announce-human-nodename "shown"' "$WORK/other.out.conf" ||

@@ -40,9 +40,15 @@ nodesMax: ""
 maxclients: 1000
 # Network threads. The state-owner thread comes in addition.
 reactors: 1
-# Networks that may connect to the bus. "auto" allows all private networks, and any address
-# with a key. Without a key, name the pods' network if it is public IPv6 or in 240.0.0.0/4.
+# The networks of all other nodes, as a list or separated by spaces: CIDR ranges or `private`. A node
+# has no bus link to or from another address, even with a key. "auto" accepts any address with a
+# key, and otherwise private networks. A fleet without a key must name its networks.
 busAllow: auto
+# The networks that the client, DNS, Consul and metrics ports serve, besides loopback: CIDR ranges,
+# `private` or `any`. `private` covers neither public IPv6 addresses nor 240.0.0.0/4, which some
+# clusters give pods. Include the pods' network, because the nodes are each other's clients.
+# Empty: private, but `helm upgrade` stops if the installed release serves other networks.
+clientAllow: ""
 # Additional lines for hearsay.conf. A line replaces the chart's line of that directive, also `join`.
 extraConfig: ""
 
@@ -53,8 +59,8 @@ requireZoneSpread: false
 # A fleet instead of a cluster with slots: see values-fleet.yaml.
 fleet:
   name: ""
-  # Name of a Secret whose key `keys` is the cluster-key-file. Without a key, only pods with the
-  # label hearsay-fleet: NAME can join.
+  # Name of a Secret whose key `keys` is the cluster-key-file. Without a key, a fleet needs
+  # busAllow, and the NetworkPolicy admits only pods with the label hearsay-fleet: NAME.
   keySecret: ""
   # Adding, removing or replacing keySecret splits a running release until all pods have restarted.
   # Such an upgrade needs the new name here too, or "none".
@@ -133,13 +139,15 @@ guard:
 # Name of a Secret with the keys `auth.conf` (a line "requirepass ...") and `password` (the same
 # password alone). Every command then needs the password.
 #
-# Without a Secret, other pods may read, publish and subscribe. Administrative commands need the
-# user admin, whose password is the key `token` of the Secret RELEASE-admin. Guards without a Secret
-# refuse the clients of other pods.
+# Without a Secret, other pods may send queries. Publishing, subscribing and asks need the user
+# pubsub, and administrative commands the user admin. Their passwords are the key `token` of the
+# Secrets RELEASE-pubsub and RELEASE-admin. Guards without a Secret refuse the clients of other pods.
 authSecret: ""
-# true: without authSecret, every pod may send administrative commands too, such as SHUTDOWN.
-# auto: false, unless `helm upgrade` finds that the installed release allows those commands.
-anonymousAdmin: auto
+# true: without authSecret, every client in clientAllow may publish, subscribe and ask.
+# Empty: false, but `helm upgrade` stops if the installed release allows that.
+anonymousPubSub:
+# The same for all commands, including administrative commands such as SHUTDOWN.
+anonymousAdmin:
 
 # From `hearsayd --explain --nodes 1000 --cluster-nodes-max 1000`, with room for TLS and clients.
 # There is no CPU limit: a throttled node sends its heartbeats late, and its peers then suspect it.

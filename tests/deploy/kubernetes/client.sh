@@ -12,6 +12,10 @@ slots() {
     sed -n 's/^cluster_state://p' <<<"$reply" | grep . || echo "unanswered: ${reply:-timeout}"
 }
 
+publish() {
+    timeout 5 redis-cli -h "$FLEET_SERVICE_HOST" publish news hello 2>&1 | awk '{ print $1; exit }'
+}
+
 dns() {
     getent ahostsv4 web.service.hearsay. | grep -c STREAM
 }

@@ -2,15 +2,15 @@
 # run.sh [SCENARIO...] - runs the manual's commands on the current kubectl context, while a client
 # checks every answer. Each scenario has a namespace of its own.
 #
-# HS_BUILD has hearsayctl. HS_OPEN_TREE and HS_PREVIOUS_TREE have the sources of 1.5 and of the
-# previous release. HS_KUBE_IMAGE names the image, as REPOSITORY:TAG, for a cluster that is not
-# cluster.sh's. The nodes, CoreDNS and the StorageClasses of such a cluster are left alone.
+# HS_BUILD has hearsayctl. HS_OPEN_TREE, HS_PREVIOUS_TREE and HS_KEYLESS_TREE have the sources of
+# 1.5, 1.8.0 and 1.10.0. HS_KUBE_IMAGE names the image, as REPOSITORY:TAG, for a cluster that is
+# not cluster.sh's. The nodes, CoreDNS and the StorageClasses of such a cluster are left alone.
 set -euo pipefail
 HERE=$(dirname "$(realpath "$0")") IMAGE=${HS_KUBE_IMAGE:-hearsay:current}
 ROOT=$(realpath "$HERE/../../..") PATH=${HS_BUILD:?}:$PATH
 CHART=deploy/kubernetes/chart VALUES=deploy/kubernetes/values PATIENCE_S=180 SCENARIO_S=1500
 ANYWHERE=(fleet slots plain access guards)
-LOCAL=(node_loss rights upgrade_slots upgrade_fleet upgrade_every_node)
+LOCAL=(node_loss rights upgrade_slots upgrade_fleet upgrade_every_node upgrade_keyless)
 
 fail() {
     echo "kubernetes: $*" >&2

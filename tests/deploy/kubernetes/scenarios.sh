@@ -13,7 +13,7 @@ is_closed() {
     for command in shutdown 'config set protected-mode no' 'config get requirepass' \
         'acl setuser default +@all' 'cluster reset' 'cluster meet 127.0.0.1 1' 'debug sleep 1' \
         'cluster failover takeover' 'client pause 9999' 'hearsay leave' 'hearsay drain' \
-        'hearsay tag set a b' 'hearsay guard pause 60'; do
+        'hearsay tag set a b' 'hearsay guard pause 60' 'publish a b' 'hearsay ask a b'; do
         # shellcheck disable=SC2086 # words
         says 'NOPERM|NOAUTH|DENIED' anonymous "$1" $command
     done
@@ -21,7 +21,7 @@ is_closed() {
 }
 
 member() { kubectl get pod -l app.kubernetes.io/name=hearsay-member -o name | sed -n 1p; }
-token() { kubectl get secret "$1-admin" -o 'jsonpath={.data.token}'; }
+token() { kubectl get secret "$1-admin" "$1-pubsub" -o 'jsonpath={..data.token}'; }
 knows() { says "cluster_known_nodes:$1" on hearsay-0 redis-cli --user admin cluster info; }
 
 has_no_problem() {
@@ -57,6 +57,7 @@ scenario_fleet() {
     start_fleet_client 1
     says "$(kubectl get pod web -o 'jsonpath={.status.podIP}') +8080" on fleet-0 hearsayctl services
     is_closed "$(member)"
+    manual kubernetes.md 'Publishing from a pod'
     manual kubernetes.md 'Rotating the key'
     nobody_was_suspected
     a_bad_setting_harms_nobody
@@ -135,16 +136,22 @@ scenario_access() {
     local password old=(open/chart --set "replicas=0,image.tag=${IMAGE##*:}")
     copy_chart "${HS_OPEN_TREE:?}" open "$IMAGE"
     helm install old "${old[@]}"
-    upgrade_to open old --reuse-values
+    refused 'anonymousAdmin=true' helm upgrade old "$CHART" --reuse-values
+    upgrade_to open old --reuse-values --set anonymousAdmin=true,clientAllow=private
     password=$(token old)
-    upgrade_to open old --reset-values
-    upgrade_to closed old --set anonymousAdmin=false
+    refused 'anonymousAdmin=true' helm upgrade old "$CHART" --reset-values
+    upgrade_to closed old --set anonymousAdmin=false,anonymousPubSub=false \
+        --set 'clientAllow={private,240.0.0.0/4}'
+    refused "clientAllow='private 240.0.0.0/4'" helm upgrade old "$CHART" --reset-values
+    upgrade_to closed old --set clientAllow=private
     upgrade_to closed old --reset-values
     [ "$(token old)" = "$password" ] || fail "the password has changed"
     helm install guards "${old[@]}" --set guard.monitor=127.0.0.1:1
-    upgrade_to open guards --set guard.monitor=127.0.0.1:1
+    refused 'anonymousAdmin=true' helm upgrade guards "$CHART" --set guard.monitor=127.0.0.1:1
+    upgrade_to open guards --set guard.monitor=127.0.0.1:1,anonymousAdmin=true,clientAllow=private
     helm install own "${old[@]}" --set 'extraConfig=requirepass chosen'
-    upgrade_to closed own --reuse-values
+    refused 'add: --set clientAllow=any[[:space:]]+To' helm upgrade own "$CHART" --reuse-values
+    upgrade_to closed own --reuse-values --set clientAllow=private
     says NOAUTH anonymous own-0 hearsay members
     upgrade_to closed own --reset-values
 
@@ -209,10 +216,19 @@ install_previous() { # install_previous RELEASE OPTION...
     helm install "$1" previous/chart --wait "${@:2}"
 }
 
-upgrade_previous() { # upgrade_previous RELEASE OPTION...
-    helm upgrade "$1" "$CHART" --wait --timeout 15m "${@:2}"
+versions() { kubectl get statefulset,daemonset -o 'jsonpath={..metadata.generation}'; }
+
+# upgrade_previous RELEASE OPTION...: the first attempt stops, and its advice suffices.
+upgrade_previous() {
+    local before advice
+    before=$(versions)
+    ! helm upgrade "$1" "$CHART" "${@:2}" 2>refusal || fail "an upgrade may cut off clients"
+    [ "$(versions)" = "$before" ] || fail "a refused upgrade changes pods"
+    cat refusal
+    read -ra advice < <(sed -n 's/^To cut nobody off, add://p' refusal)
+    helm upgrade "$1" "$CHART" --wait --timeout 15m "${@:2}" "${advice[@]}"
     kubectl get pod -o 'jsonpath={..spec.containers[*].image}' >images
-    ! grep hearsay:previous images || fail "a pod was not upgraded"
+    ! grep -E 'hearsay:(previous|keyless)' images || fail "a pod was not upgraded"
     judge_answers "${UNANSWERED:-0}"
     on "$1-0" hearsayctl status
 }
@@ -241,4 +257,23 @@ scenario_upgrade_every_node() {
     manual kubernetes.md 'Registering pods'
     start_fleet_client 1
     upgrade_previous fleet --reuse-values
+}
+
+# A fleet of 1.10.0 without a key, whose client publishes without a password.
+scenario_upgrade_keyless() {
+    copy_chart "${HS_KEYLESS_TREE:?}" keyless hearsay:keyless
+    helm install fleet keyless/chart --wait -f keyless/values-fleet.yaml \
+        --set fleet.keySecret=,replicas=2
+    start_client 0 publish
+    refused 'anonymousAdmin=false' helm upgrade fleet "$CHART" --reuse-values
+    upgrade_previous fleet --reset-then-reuse-values
+    says 'clientAllow=any' cat refusal
+    says 'busAllow=private' cat refusal
+    refused 'anonymousPubSub=true' helm upgrade fleet "$CHART" --reuse-values \
+        --set anonymousPubSub=
+    manual kubernetes.md 'Publishing from a pod'
+    manual kubernetes.md 'Closing an open release'
+    expect_answer NOPERM
+    manual kubernetes.md 'Publishing from a pod'
+    is_closed fleet-0
 }

@@ -66,41 +66,6 @@ claims. Without access to the cluster, lookup finds nothing, and the pods get cl
 {{- end }}
 {{- end -}}
 
-{{/* Non-empty if the configuration in the argument sets the login of the default user. */}}
-{{- define "hearsay.setsLogin" -}}
-{{- if regexMatch "(?im)^\\s*(requirepass|user\\s+default)\\s" . -}}yes{{- end -}}
-{{- end -}}
-
-{{/*
-What a client without a password may do:
-  secret      what authSecret says
-  extra       what extraConfig says
-  everything  every command
-  nothing     no command, except on loopback. Guards cannot restrict their default user
-  no-admin    every command that is not administrative
-*/}}
-{{- define "hearsay.anonymous" -}}
-{{- $chosen := ternary "auto" (toString .Values.anonymousAdmin) (kindIs "invalid" .Values.anonymousAdmin) -}}
-{{- if not (has $chosen (list "auto" "true" "false")) -}}
-{{- fail (printf "anonymousAdmin is %q. Use auto, true or false." $chosen) -}}
-{{- else if .Values.authSecret -}}secret
-{{- else if include "hearsay.setsLogin" (.Values.extraConfig | default "") -}}extra
-{{- else if or (eq $chosen "true") (and (eq $chosen "auto") (include "hearsay.wasOpen" .)) -}}everything
-{{- else if not (include "hearsay.guards" .) -}}no-admin
-{{- else if .Values.guard.agents -}}
-{{- fail "guard.agents needs authSecret, because agents log in with the guards' password." -}}
-{{- else -}}nothing
-{{- end -}}
-{{- end -}}
-
-{{/*
-Non-empty if the nodes have the user admin, with a generated password. An open release has that
-user too, so that its clients can switch to the password before the release is closed.
-*/}}
-{{- define "hearsay.hasAdmin" -}}
-{{- if and (has (include "hearsay.anonymous" .) (list "no-admin" "everything")) (not (include "hearsay.guards" .)) -}}yes{{- end -}}
-{{- end -}}
-
 {{/* A value as text. toString would write a large number of a values file as 2.0270102e+07. */}}
 {{- define "hearsay.text" -}}
 {{- if kindIs "float64" . }}{{ toJson . }}{{ else if not (kindIs "invalid" .) }}{{ . }}{{ end -}}

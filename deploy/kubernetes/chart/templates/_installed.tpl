@@ -16,12 +16,12 @@ What an upgrade must know about the installed release. Without access to the clu
 {{- toJson $volumes -}}
 {{- end -}}
 
-{{/* Non-empty if the installed release gives every client administrative commands. */}}
-{{- define "hearsay.wasOpen" -}}
+{{/* The installed pods' configuration, in the order in which hearsayd reads it. */}}
+{{- define "hearsay.installedSettings" -}}
 {{- with (include "hearsay.installedVolumes" . | fromJson).config -}}
-{{- $files := (lookup "v1" "ConfigMap" $.Release.Namespace .configMap.name).data | default dict -}}
-{{- $text := values $files | join "\n" -}}
-{{- if and (contains "protected-mode no" $text) (not (include "hearsay.setsLogin" $text)) -}}yes{{- end -}}
+{{- with (lookup "v1" "ConfigMap" $.Release.Namespace .configMap.name).data -}}
+{{- print (get . "hearsay.conf") "\n" (get . "extra.conf") -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}
 

@@ -71,8 +71,8 @@
             - name: HEARSAY_PORT
               value: "{{ .Values.port }}"
             - name: HEARSAY_ADDR
-              value: redis://{{ if include "hearsay.hasAdmin" . }}admin:@{{ end }}127.0.0.1:{{ .Values.port }}
-{{- if include "hearsay.hasAdmin" . }}
+              value: redis://{{ if include "hearsay.hasUsers" . }}admin:@{{ end }}127.0.0.1:{{ .Values.port }}
+{{- if include "hearsay.hasUsers" . }}
             - name: HEARSAY_CLI
               value: redis-cli --user admin
             - name: REDISCLI_AUTH
@@ -135,7 +135,7 @@
             - name: consul
               mountPath: /etc/hearsay-consul
 {{- end }}
-{{- if or .Values.authSecret (include "hearsay.hasAdmin" .) }}
+{{- if or .Values.authSecret (include "hearsay.hasUsers" .) }}
             - name: auth
               mountPath: /etc/hearsay-auth
 {{- end }}
@@ -152,19 +152,23 @@
             seccompProfile: {type: RuntimeDefault}
 {{- end }}
 
-{{- define "hearsay.adminContainer" }}
-        # Defines the user admin by the hash of its password.
-        - name: admin
+{{- define "hearsay.usersContainer" }}
+        # Defines the users by the hashes of their passwords.
+        - name: users
 {{- include "hearsay.image" . }}
           command:
             - /bin/sh
             - -ec
             - |
-              hash=`printf %s "${PASSWORD:?}" | sha256sum | cut -c -64`
-              echo "user admin on #$hash ~* &* +@all" >/etc/hearsay-auth/auth.conf
+              admin=`printf %s "${ADMIN:?}" | sha256sum | cut -c -64`
+              pubsub=`printf %s "${PUBSUB:?}" | sha256sum | cut -c -64`
+              echo "user admin on #$admin ~* &* +@all" >/etc/hearsay-auth/auth.conf
+              echo "user pubsub on #$pubsub {{ include "hearsay.noAdminRules" . }}" >>/etc/hearsay-auth/auth.conf
           env:
-            - name: PASSWORD
+            - name: ADMIN
               valueFrom: {secretKeyRef: {name: {{ .Release.Name }}-admin, key: token}}
+            - name: PUBSUB
+              valueFrom: {secretKeyRef: {name: {{ .Release.Name }}-pubsub, key: token}}
 {{- include "hearsay.helperLimits" . }}
           volumeMounts:
             - {name: auth, mountPath: /etc/hearsay-auth}
@@ -202,7 +206,7 @@
 {{- if .Values.authSecret }}
         - name: auth
           secret: {secretName: {{ .Values.authSecret }}}
-{{- else if include "hearsay.hasAdmin" . }}
+{{- else if include "hearsay.hasUsers" . }}
         - name: auth
           emptyDir: {medium: Memory}
 {{- end }}

@@ -7,8 +7,8 @@ schema, so the names are repeated here.
 {{- $plain := list
     "replicas" "imagePullSecrets" "nodeSelector" "tolerations" "podLabels" "podAnnotations"
     "port" "busPort" "metricsPort" "metricsBind" "clusterDomain" "nodeTimeoutMs" "nodesMax"
-    "maxclients" "reactors" "busAllow" "extraConfig" "requireZoneSpread" "authSecret"
-    "anonymousAdmin" "seccompProfile" "handOverSeconds" "global" "enabled" -}}
+    "maxclients" "reactors" "busAllow" "clientAllow" "extraConfig" "requireZoneSpread" "authSecret"
+    "anonymousPubSub" "anonymousAdmin" "seccompProfile" "handOverSeconds" "global" "enabled" -}}
 {{- $groups := dict
     "image" (list "repository" "tag" "pullPolicy")
     "service" (list "clusterIP")

@@ -46,8 +46,8 @@ spec:
             - /bin/sh
             - -ec
             - |
-{{- if include "hearsay.hasAdmin" . }}
-              echo 'user admin on >unused ~* &* +@all' >/etc/hearsay-auth/auth.conf
+{{- if include "hearsay.hasUsers" . }}
+              printf 'user %s off\n' admin pubsub >/etc/hearsay-auth/auth.conf
 {{- end }}
               exec hearsayd /etc/hearsay/hearsay.conf --check-config
 {{- if .Values.authSecret }}

@@ -11,7 +11,10 @@
 {{- end }}
     maxclients {{ int64 .Values.maxclients }}
     reactors {{ .Values.reactors }}
-    bus-allow {{ .Values.busAllow }}
+{{- with include "hearsay.busAllow" . }}
+    bus-allow {{ . }}
+{{- end }}
+    client-allow {{ include "hearsay.clientAllow" . }}
     cluster-preferred-endpoint-type hostname
     service-replace-on-reuse yes
     metrics-port {{ .Values.metricsPort }}
@@ -65,11 +68,13 @@
     consul-token-file /etc/hearsay-consul/token
 {{- end }}
 {{- $anonymous := include "hearsay.anonymous" . }}
-{{- if or .Values.authSecret (include "hearsay.hasAdmin" .) }}
+{{- if or .Values.authSecret (include "hearsay.hasUsers" .) }}
     include /etc/hearsay-auth/auth.conf
 {{- end }}
-{{- if eq $anonymous "no-admin" }}
-    user default on nopass ~* &* +@all -@admin +role
+{{- if eq $anonymous "queries" }}
+    user default on nopass ~* resetchannels +@all -@admin -@pubsub +role +hearsay|events
+{{- else if eq $anonymous "no-admin" }}
+    user default on nopass {{ include "hearsay.noAdminRules" . }}
 {{- else if eq $anonymous "everything" }}
     # WARNING: every pod can send administrative commands. See anonymousAdmin in the chart's values.
 {{- end }}
@@ -82,6 +87,7 @@
 {{- end }}
 {{- end }}
 {{- include "hearsay.checkKeyChange" . -}}
+{{- include "hearsay.checkAccess" . -}}
 # Each version of the settings has its own name, so a pod keeps its settings until it is replaced.
 apiVersion: v1
 kind: ConfigMap

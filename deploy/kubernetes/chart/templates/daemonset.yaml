@@ -87,8 +87,8 @@ spec:
             seccompProfile: {type: RuntimeDefault}
           volumeMounts:
             - {name: state, mountPath: /var/lib/hearsay}
-{{- if include "hearsay.hasAdmin" . }}
-{{- include "hearsay.adminContainer" . }}
+{{- if include "hearsay.hasUsers" . }}
+{{- include "hearsay.usersContainer" . }}
 {{- end }}
       containers:
         - name: hearsayd

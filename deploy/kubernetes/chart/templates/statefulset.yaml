@@ -54,9 +54,9 @@ spec:
                   matchLabels:
                     app.kubernetes.io/name: hearsay
                     app.kubernetes.io/instance: {{ .Release.Name }}
-{{- if include "hearsay.hasAdmin" . }}
+{{- if include "hearsay.hasUsers" . }}
       initContainers:
-{{- include "hearsay.adminContainer" . }}
+{{- include "hearsay.usersContainer" . }}
 {{- end }}
       containers:
         - name: hearsayd
