@@ -3,6 +3,8 @@
 #   docker build -f deploy/Dockerfile -t hearsay .
 #   docker run --read-only --cap-drop ALL -v hearsay:/var/lib/hearsay --network host hearsay
 #
+# A fleet member starts only with --cluster-key-file, TLS on the bus, or --bus-allow.
+#
 # Docker's own seccomp profile refuses io_uring, and the node runs on epoll; for io_uring
 # add --security-opt seccomp=deploy/seccomp.json.
 ARG BASE=debian:12-slim

@@ -13,6 +13,8 @@ services:
     image: hearsay
     command:
       - --fleet=demo
+      # A lone member needs no bus. To admit other members, replace this with --cluster-key-file.
+      - --bind=127.0.0.1
       - --fleet-restart-on-terminate=yes
       - --dir=/var/lib/hearsay
       - --dns-port=8600

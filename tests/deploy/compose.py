@@ -44,6 +44,11 @@ class Compose(DiscoveryCase):
         self.wait(lambda: "NXDOMAIN" in dig(address, "web.service.consul"), 60)
         servers = [self.spawn(*web_command(container)) for container in containers]
         self.becomes(listed, containers)
+        for port, is_open in (8500, True), (6379, False), (16379, False):
+            attempt = subprocess.run([*hosts[containers[0]].inside, "bash", "-c",
+                                      f": <>/dev/tcp/{address}/{port}"], capture_output=True,
+                                     check=False)
+            self.assertEqual(attempt.returncode == 0, is_open, port)
         servers[0].terminate()
         self.assertEqual(servers[0].wait(60), 0)
         self.assertEqual(listed(), containers[1:])

@@ -69,6 +69,12 @@ says() {
 
 healthy() { [ "$(docker inspect --format '{{.State.Health.Status}}' "$NODE")" = healthy ]; }
 
+refuses_a_keyless_fleet() {
+    local said
+    ! said=$(timeout 60 docker run --rm --network none hearsay --fleet prod 2>&1) &&
+        [[ $said == *"--bus-allow private"* ]]
+}
+
 rm -rf "$DIR/context"
 unpack
 daemon
@@ -98,5 +104,6 @@ claim "docker stop ends it cleanly" \
     [ "$(docker inspect --format '{{.State.ExitCode}}' "$NODE")" = 0 ]
 NODE=$("${RUN[@]}" --network none -v hearsay:/var/lib/hearsay hearsay)
 claim "its volume has its id" within 60 says "$ID" cluster myid
+claim "a fleet member without a key names the option to add" refuses_a_keyless_fleet
 echo "$PASSED passed, $FAILED failed"
 [ $FAILED = 0 ]

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# inside.sh PACKAGE - run by systemd in a Debian that was booted for this: installs
+# inside.sh PACKAGE KEYLESS_PACKAGE - run by systemd in a Debian that was booted for this: installs
 # the package and uses everything it brings, until it is purged. Each claim prints
-# "ok" or "FAILED"; the last line is a sum.
+# "ok" or "FAILED"; the last line is a sum. KEYLESS_PACKAGE starts a fleet member without a key.
 set -uo pipefail
-PACKAGE=$1 PASSED=0 FAILED=0
+PACKAGE=$1 KEYLESS_PACKAGE=$2 PASSED=0 FAILED=0
 CONF=/etc/hearsay/hearsay.conf
 UNIT=hearsayd.service
 
@@ -73,6 +73,13 @@ files_max() {
 
 has_line() { within 60 grep -q "$2" "$1"; }
 
+prints() { # prints TEXT COMMAND...: whatever the command's exit status is
+    local text
+    text=$("${@:2}" 2>&1)
+    echo "$text"
+    [[ $text == *"$1"* ]]
+}
+
 restart() {
     systemctl daemon-reload
     systemctl reset-failed "$UNIT" 2>/dev/null
@@ -82,6 +89,7 @@ restart() {
 installing_starts_nothing() {
     files_now >/tmp/before
     claim "dpkg installs it" dpkg --install "$PACKAGE"
+    claim "and warns of nothing" not prints WARNING dpkg --install "$PACKAGE"
     claim "installing enables nothing" [ "$(systemctl is-enabled $UNIT)" = disabled ]
     claim "installing starts nothing" shows ActiveState inactive
     claim "the configuration that comes with it is valid" hearsayd $CONF --check-config
@@ -197,11 +205,16 @@ a_fleet_member_runs() {
     claim "the programs have the package's version, and form a fleet" env -C "$(mktemp -d)" \
         /opt/installed_fleet.sh /etc/hearsay/fleet.conf \
         "$(dpkg-deb -f "$PACKAGE" Version | sed 's/-1$//; s/~/-/')"
-    claim "the fleet member starts" systemctl start hearsayd@fleet
-    claim "it is healthy alone" hearsayctl -p 7380 status
-    claim "it stops cleanly" systemctl stop hearsayd@fleet
+    claim "the fleet member does not start without a key" not systemctl start hearsayd@fleet
+    claim "the journal has the line to add" \
+        within 60 prints "'bus-allow private'" journalctl -q -u hearsayd@fleet
     local conf=/etc/hearsay/fleet.conf
     cp $conf /tmp/fleet.conf
+    sed -i 's/^# bus-allow/bus-allow/' $conf
+    claim "it starts with the file's example of a network" systemctl start hearsayd@fleet
+    claim "it is healthy alone" hearsayctl -p 7380 status
+    claim "it stops cleanly" systemctl stop hearsayd@fleet
+    cat /tmp/fleet.conf >$conf
     hearsayctl keygen | install -m 640 -g hearsay /dev/stdin /etc/hearsay/fleet.key
     printf 'cluster-key-file /etc/hearsay/fleet.key\ndns-port 53\n' >>$conf
     claim "it starts with a key and on port 53" systemctl start hearsayd@fleet
@@ -289,7 +302,8 @@ a_member_that_cannot_start_holds_nobody_up() {
         not sh -c 'systemctl show -P After multi-user.target | grep hearsayd'
     claim "but a shutdown stops the member" shows Conflicts shutdown.target hearsayd@fleet
     systemctl disable -q hearsayd@fleet
-    printf 'fleet default\nport 7382\ncluster-port 7001\n' >/etc/hearsay/7382.conf
+    printf '%s\n' 'fleet default' 'bus-allow private' 'port 7382' 'cluster-port 7001' \
+        >/etc/hearsay/7382.conf
     systemctl start --no-block hearsayd@7382
     claim "a busy port fails the unit in the end" within 170 shows ActiveState failed hearsayd@7382
     rm /etc/hearsay/7382.conf
@@ -345,6 +359,9 @@ it_goes() {
     claim "no group is left" not getent group hearsay
 }
 
+# shellcheck source=tests/deploy/inside_upgrade.sh
+. "$(dirname "$0")/inside_upgrade.sh"
+
 installing_starts_nothing
 it_runs_as_said
 it_comes_back
@@ -359,5 +376,6 @@ a_member_that_cannot_start_holds_nobody_up
 an_earlier_version_stops_cleanly
 an_upgrade_takes_what_it_finds
 it_goes
+a_keyless_member_survives_an_upgrade
 echo "$PASSED passed, $FAILED failed"
 [ $FAILED = 0 ]
