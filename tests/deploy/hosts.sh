@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# hosts.sh unpack|play|inventories PACKAGE BASE DIRECTORY - the Ansible role puts PACKAGE on two
+# hosts.sh unpack|play|inventories|upgrade PACKAGE BASE DIRECTORY - the role puts PACKAGE on two
 # empty hosts, makes them one cluster, and changes its configuration while it works.
 # Then the role makes them a fleet. With the Debian package, four more hosts follow in batches.
 # PACKAGE may also be the binary archive, whose hosts have no package manager and no redis-cli.
@@ -7,6 +7,7 @@
 # the mirror; "play" a network namespace of its own (unshare --net), which the hosts are in.
 # "inventories" replaces "play": four hosts with names and a second network form a fleet, and runs
 # fail and are repeated. HS_ANSIBLE names another ansible-playbook.
+# hosts_upgrade.sh describes "upgrade".
 set -euo pipefail
 WHAT=$1 PACKAGE=$(realpath "$2") BASE=$(realpath "$3") DIR=$(realpath -m "$4")
 PLAYBOOK=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../../deploy/ansible/hearsay.yml")
@@ -14,6 +15,7 @@ HOSTS="1 2 3 4 5 6" BOOT_S=120 LATER_S=60
 KIND=deb PREFIX=usr
 [[ $PACKAGE == *.deb ]] || KIND=archive PREFIX=usr/local HOSTS="1 2"
 [ "$WHAT" != inventories ] || HOSTS="1 2 3 4"
+[ "$WHAT" != upgrade ] || HOSTS="1 2"
 SMALL_FLEET=(-e hearsay_fleet=prod -e hearsay_dns_port=53 -e '{"hearsay_services": ["web 80 none"]}'
     -e hearsay_consul_port=8500 -e hearsay_consul_register=true -e hearsay_consul_token=secret)
 
@@ -83,6 +85,7 @@ be_ssh() {
 exec "$0" enter "$PACKAGE" "$BASE" "$DIR" "\${@: -2}"
 SSH
     chmod +x "$DIR/ssh"
+    echo 'hearsay_password: two words' >"$DIR/password.yml"
 }
 
 start() {
@@ -127,7 +130,7 @@ says() { # says HOST WANTED COMMAND...
 run_playbook() {
     ANSIBLE_SSH_EXECUTABLE=$DIR/ssh ANSIBLE_SSH_TRANSFER_METHOD=piped ANSIBLE_HOST_KEY_CHECKING=no \
         ANSIBLE_PIPELINING=yes "${HS_ANSIBLE:-ansible-playbook}" -i "$DIR/hosts" "$PLAYBOOK" \
-        -e "hearsay_$KIND=$PACKAGE" -e '{"hearsay_password": "two words"}' "$@" \
+        -e "hearsay_$KIND=$PACKAGE" -e "@$DIR/password.yml" "$@" \
         >"$DIR/play.log" 2>&1
 }
 
@@ -372,8 +375,11 @@ inventories() {
     refused 'cannot join: seed 10.0.0.99' "${members[@]}" -e '{"hearsay_join": ["10.0.0.99:6379"]}'
 }
 
+# shellcheck source=tests/deploy/hosts_upgrade.sh
+. "$(dirname "${BASH_SOURCE[0]}")/hosts_upgrade.sh"
+
 case $WHAT in
-unpack | play | inventories) $WHAT ;;
+unpack | play | inventories | upgrade) $WHAT ;;
 enter)
     [ "$5" != unreachable ] || exit 255
     enter "${5##*[.-]}" --all /bin/sh -c "$6"

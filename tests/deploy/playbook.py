@@ -38,6 +38,8 @@ class Playbook(lib.Case):
             *inventory, "[all:vars]", "ansible_connection=local", "ansible_become=false",
             "ansible_python_interpreter=/usr/bin/python3", "hearsay_wait_seconds=2",
             f"hearsay_unverified_file={self.dir}/unverified"]))
+        options += ("-e", f"hearsay_client_file={self.dir}/client",
+                    "-e", f"hearsay_password_file={self.dir}/password")
         done = subprocess.run(
             [ANSIBLE, "-i", "hosts", "hearsay.yml", *options], cwd=self.dir, text=True, check=False,
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=600,
@@ -78,12 +80,16 @@ class Playbook(lib.Case):
     def test_the_final_check_passes_over_seeds_that_are_down(self):
         seed = self.start_member()
         down = {"s0": UNREACHABLE, "s1": UNREACHABLE}
-        succeeded, batches = self.play(self.fleet(seed, self.start_member(seed), **down),
+        member = self.start_member(seed)
+        for node in seed, member:
+            subprocess.run(["redis-cli", "-p", str(node.port), "config", "set", "requirepass", "x"],
+                           check=True, capture_output=True)
+        succeeded, batches = self.play([*self.fleet(seed, member, **down), "hearsay_password=x"],
                                        "--limit", "!s0:!s1")
         self.assertEqual((succeeded, list(map(len, batches))), (True, [1, 2, 2, 2]), self.log)
         self.assertEqual(len(re.findall(r"ok: \[m\d -> s2\]", self.log)), 6, self.log)
 
-        stranger = self.start_member(self.start_member())
+        seed, stranger = self.start_member(), self.start_member(self.start_member())
         succeeded, batches = self.play(self.fleet(seed, stranger, **down), "--limit", "!s0:!s1")
         self.assertEqual((succeeded, list(map(len, batches))), (False, [1, 2]), self.log)
         self.assertIn("The seeds do not list", self.log)

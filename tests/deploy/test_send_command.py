@@ -8,7 +8,7 @@ import subprocess
 import lib
 from lib.daemon import Node
 
-CLIENT = lib.ROOT / "deploy/send-command"
+CLIENT = lib.ROOT / "deploy/ansible/roles/hearsay/files/send-command"
 PASSWORD = "two wörds $x \\ \"%s'"
 
 
@@ -28,6 +28,14 @@ class SendCommand(lib.Case):
                     for program in (CLIENT, "redis-cli"))
                 self.assertTrue(ours)
                 self.assertEqual(ours.rstrip(), theirs.rstrip(), (password, words))
+
+    def test_a_password_file_replaces_the_variable(self):
+        node = self.keep(Node("--requirepass", PASSWORD + " ")).start()
+        file = self.directory() / "password"
+        for end in "", "\n":
+            file.write_text(f"{PASSWORD} {end}")
+            client = start(CLIENT, node.port, "-f", file, "ping", REDISCLI_AUTH="wrong")
+            self.assertEqual(client.communicate(), ("PONG\n", ""))
 
     def test_a_damaged_reply_is_an_error(self):
         server = self.enterContext(socket.create_server(("127.0.0.1", 0)))

@@ -7,6 +7,7 @@ BASE_PACKAGES=systemd,systemd-sysv,dbus,logrotate,procps,nftables
 BASE=$PACKAGE_DIR/base-$(cksum <<<"$BASE_PACKAGES" | cut -d' ' -f1).tar
 BOOT_S=600
 CHART_RELEASE=37cb8215aefbd8f0dd30dd540a3a63b367d31722 # 1.8.0, whose pods share one ConfigMap
+KEYLESS_RELEASE=25ee39537756cf7ab9d7b1cd392186186a80e4d2 # 1.10.0, whose fleets need no key
 LANDLOCK='landlock_create_ruleset landlock_add_rule landlock_restrict_self'
 # There is no address for the maintainer yet, nor a bug to close; and the units are
 # stopped by systemctl, since deb-systemd-invoke is debhelper's.
@@ -42,7 +43,9 @@ deploy_boot() {
     as_root rm -rf $root
     mkdir -p $root
     as_root tar -C $root -xf $BASE
-    as_root cp tests/deploy/{inside,installed_fleet}.sh "$(the_package)" $root/opt/
+    as_root cp tests/deploy/{inside,inside_upgrade,installed_fleet}.sh "$(the_package)" $root/opt/
+    previous_package $KEYLESS_RELEASE
+    as_root cp build/releases/$KEYLESS_RELEASE/build/hearsay_*.deb $root/opt/keyless.deb
     # There is no network in the container, so what the package needs comes first.
     quietly $PACKAGE_DIR/depends.log as_root chroot $root apt-get -q satisfy -y \
         --no-install-recommends "$(dpkg-deb -f "$(the_package)" Depends)" ||
@@ -54,7 +57,7 @@ SuccessAction=poweroff-force
 FailureAction=poweroff-force
 [Service]
 Type=oneshot
-ExecStart=/bin/bash -c 'exec /opt/inside.sh /opt/hearsay_*.deb'
+ExecStart=/bin/bash -c 'exec /opt/inside.sh /opt/hearsay_*.deb /opt/keyless.deb'
 StandardOutput=file:/opt/result
 UNIT
     as_root ln -s ../inside.service $root/etc/systemd/system/multi-user.target.wants/
@@ -111,11 +114,14 @@ role_on_hosts() {
     local dir=$PACKAGE_DIR/hosts
     deploy_base
     as_root tests/deploy/hosts.sh unpack "$1" $BASE $dir
-    as_root env HS_ANSIBLE="${3:-}" unshare --net tests/deploy/hosts.sh "${2:-play}" "$1" $BASE $dir
+    as_root env HS_ANSIBLE="${3:-}" HS_KEYLESS_TREE="$ROOT/build/releases/$KEYLESS_RELEASE" \
+        unshare --net tests/deploy/hosts.sh "${2:-play}" "$1" $BASE $dir
 }
 
 deploy_hosts() {
     role_on_hosts "$(the_package)"
+    previous_package $KEYLESS_RELEASE
+    with_each_ansible role_on_hosts "$(the_package)" upgrade
 }
 
 deploy_archive-hosts() {
@@ -182,6 +188,7 @@ kubernetes_programs() {
 deploy_kubernetes() {
     local dir=$ROOT/$PACKAGE_DIR/kubernetes previous=$ROOT/build/releases/$CHART_RELEASE
     local variables=(HS_BUILD="$ROOT/$PACKAGE_DIR" HS_OPEN_TREE="$dir/open")
+    local keyless=$ROOT/build/releases/$KEYLESS_RELEASE
     helm_on_path
     unpack_release "$RELEASE_1_5" "$dir/open"
     if [ -n "${HS_KUBE_IMAGE:-}" ]; then
@@ -192,11 +199,12 @@ deploy_kubernetes() {
     kubernetes_programs "$dir"
     previous_build $CHART_RELEASE
     compile "$previous/build" hearsayctl
+    previous_package $KEYLESS_RELEASE
     [ -x "$dir/debian/usr/bin/apt-get" ] || quietly "$dir/debootstrap.log" \
         as_root debootstrap --variant=minbase "$(debian_release)" "$dir/debian" "$(debian_mirror)"
-    as_root tests/deploy/kubernetes/images.sh "$dir" "$(the_package)" "$previous"
-    as_root env "${variables[@]}" HS_PREVIOUS_TREE="$previous" K8S_DIR="$dir" \
-        tests/deploy/kubernetes/cluster.sh with tests/deploy/kubernetes/run.sh
+    as_root tests/deploy/kubernetes/images.sh "$dir" "$(the_package)" "$previous" "$keyless"
+    as_root env "${variables[@]}" HS_PREVIOUS_TREE="$previous" HS_KEYLESS_TREE="$keyless" \
+        K8S_DIR="$dir" tests/deploy/kubernetes/cluster.sh with tests/deploy/kubernetes/run.sh
 }
 
 # The role's syntax, and its configurations. Its fleet member must join the other deployments.
@@ -221,9 +229,10 @@ deploy_ansible() {
     grep -qx 'agent-for 6379 6380' $dir/hearsay.conf
     grep -qx 'agent-fence nftables' $dir/hearsay.conf
     grep -qx 'monitor 192.0.2.1:6379 192.0.2.2:6379' $dir/hearsay.conf
-    grep -qx 'requirepass "two words"' $dir/hearsay.conf
+    grep -qx 'include /etc/hearsay/login.conf' $dir/hearsay.conf
     grep -qx 'loglevel verbose' $dir/hearsay.conf
-    $PACKAGE_DIR/hearsayd $dir/hearsay.conf --check-config
+    sed 's/^include .*/requirepass stand-in/' $dir/hearsay.conf |
+        $PACKAGE_DIR/hearsayd - --check-config
     ansible all -i localhost, -c local -m ansible.builtin.template -a \
         "src=$ROOT/$role/templates/hearsay.conf.j2 dest=$ROOT/$dir/fleet.conf" \
         -e "@$role/defaults/main.yml" -e ansible_host=192.0.2.12 -e hearsay_fleet=prod \
@@ -243,11 +252,12 @@ deploy_ansible() {
     echo t >$dir/consul.token
     # The same directives, from the role and from the comments of the packaged file.
     sed -E 's/^# ((consul|dns)-)/\1/' deploy/fleet.conf >$dir/packaged.conf
+    (umask 077 && $PACKAGE_DIR/hearsayctl keygen >$dir/fleet.key)
     for file in consul packaged; do
         $PACKAGE_DIR/hearsayd $dir/$file.conf --consul-token-file "$ROOT/$dir/consul.token" \
-            --consul-service-dir "$ROOT/$dir/consul.d" --check-config
+            --consul-service-dir "$ROOT/$dir/consul.d" --cluster-key-file "$ROOT/$dir/fleet.key" \
+            --check-config
     done
-    $PACKAGE_DIR/hearsayctl keygen >$dir/fleet.key
     helm_on_path
     helm template seeds deploy/kubernetes/chart -f deploy/kubernetes/values-fleet.yaml \
         >$dir/chart.yaml

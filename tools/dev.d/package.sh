@@ -44,7 +44,7 @@ package_tar() {
     rm $stage/usr/share/doc/hearsay/changelog.Debian.gz
     mv $stage/usr/share/zsh/{vendor-completions,site-functions}
     sed -i 's,^ExecStart=/usr/,&local/,' $stage/usr/lib/systemd/system/*.service
-    install deploy/send-command $stage/usr/share/hearsay
+    install deploy/ansible/roles/hearsay/files/send-command $stage/usr/share/hearsay
     say "Bundling the libraries"
     deploy/bundle.sh $stage/usr ||
         die "the programs cannot be made portable (above). The archive must be built on Debian 12."

@@ -55,9 +55,10 @@ hearsay_agent_for: []
 hearsay_agent_fence: false
 # 0: as many as hearsayd's own default and the limit of open files allow.
 hearsay_nodes_max: 0
-# Empty: only clients of the host itself are answered.
+# Keep the password in a vault. Empty: only clients of the host itself are answered.
 hearsay_password: ""
-# Which networks may connect to the bus; auto: private ones, if it has no TLS.
+# The networks of all other nodes: a node has no bus link to or from another address. auto accepts
+# any address with a key or TLS, and otherwise private networks.
 hearsay_bus_allow: auto
 # More lines for hearsay.conf.
 hearsay_extra: []

@@ -1,3 +1,11 @@
+# A new release can refuse a configuration that has not changed.
+- name: The installed hearsayd accepts the configuration, or else add the line that it names to hearsay_extra
+  ansible.builtin.command: >-
+    runuser -u hearsay -- {{ hearsay_prefix }}/bin/hearsayd /etc/hearsay/hearsay.conf
+    --dir /var/lib/hearsay --check-config
+  changed_when: false
+  listen: Restart the node
+
 - name: Load the kernel settings
   # A kernel without BBR still gets the other settings.
   ansible.builtin.shell: modprobe tcp_bbr; sysctl --system
@@ -25,7 +33,7 @@
   # Without a password, replicas take no commands from other hosts.
   register: hearsay_handed
   failed_when: >-
-    hearsay_password | length > 0 and (hearsay_handed.rc != 0
+    hearsay_has_password | bool and (hearsay_handed.rc != 0
     or ('hearsay_sharded' in group_names and 'did not take over' in hearsay_handed.stdout))
   listen: Restart the node
 
@@ -41,7 +49,7 @@
 - name: Wait until the start has ended
   ansible.builtin.shell: >-
     test -z "$(systemctl show --value -p Job hearsayd)" && systemctl -q is-active hearsayd ||
-    { systemctl status --no-pager --full hearsayd; hearsayctl -p {{ hearsay_port }} status; false; }
+    { systemctl status --no-pager --full hearsayd; {{ hearsay_ctl }} -p {{ hearsay_port }} status; false; }
   environment: "{{ hearsay_client_env }}"
   register: hearsay_started
   until: hearsay_started.rc == 0

@@ -34,6 +34,26 @@
   when: hearsay_consul_token | string | length > 0
   notify: Reload the node
 
+- name: The node's password is in place
+  ansible.builtin.copy:
+    content: "requirepass {{ hearsay_password | string | to_json(ensure_ascii=False) }}\n"
+    dest: /etc/hearsay/login.conf
+    owner: root
+    group: hearsay
+    mode: "0640"
+  diff: false
+  when: hearsay_has_password | bool
+  notify: Restart the node
+
+# --diff also shows the lines that a change removes.
+- name: Look whether the installed configuration may have a secret
+  ansible.builtin.command: grep -qsiE {{ hearsay_secret_pattern | quote }} /etc/hearsay/hearsay.conf
+  register: hearsay_old_secret
+  failed_when: false
+  changed_when: false
+  check_mode: false
+  when: ansible_diff_mode
+
 - name: The configuration is in place, if hearsayd takes it
   ansible.builtin.template:
     src: hearsay.conf.j2
@@ -45,7 +65,16 @@
     validate: >-
       /bin/sh -c 'runuser -u hearsay -- {{ hearsay_prefix }}/bin/hearsayd - --dir /var/lib/hearsay
       --check-config < "$0"' %s
+  diff: >-
+    {{ ansible_diff_mode and hearsay_old_secret.rc != 0
+    and (hearsay_extra + hearsay_services) | join(' ') is not search(hearsay_secret_pattern, ignorecase=true) }}
   notify: Restart the node
+
+- name: A node without a password has no file for it
+  ansible.builtin.file:
+    path: /etc/hearsay/login.conf
+    state: absent
+  when: not hearsay_has_password | bool
 
 - name: The unit has a directory for drop-ins
   ansible.builtin.file:

@@ -8,7 +8,7 @@
 - name: Look which packages are installed
   ansible.builtin.shell: >-
     dpkg-deb -f /var/cache/hearsay.deb Version | sed 's/^/wanted /';
-    dpkg-query -Wf '${db:Status-Status} ${Package}\n${Package} ${Version}\n' hearsay redis-tools
+    dpkg-query -Wf '${db:Status-Status} ${Package}\n${Package} ${Version}\n' hearsay
   register: hearsay_packages
   failed_when: false
   changed_when: false
@@ -30,7 +30,3 @@
   ansible.builtin.command: >-
     {{ hearsay_apt_install }} --reinstall --allow-downgrades /var/cache/hearsay.deb
   when: hearsay_pending is changed
-
-- name: A client for the hand-over is installed
-  ansible.builtin.command: "{{ hearsay_apt_install }} redis-tools"
-  when: "'installed redis-tools' not in hearsay_packages.stdout_lines"

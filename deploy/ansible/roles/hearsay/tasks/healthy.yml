@@ -12,6 +12,20 @@
   register: hearsay_id
   changed_when: false
 
+# With run_once, an unreachable seed would end the run despite ignore_unreachable.
+- name: The seeds outside this run have the password
+  ansible.builtin.copy:
+    content: "{{ hearsay_password | string }}"
+    dest: "{{ hearsay_password_file }}"
+    mode: "0600"
+  delegate_to: "{{ item }}"
+  loop: "{{ hearsay_seed_hosts }}"
+  when: hearsay_has_password | bool and hostvars[item].hearsay_login is undefined and not ansible_check_mode
+  diff: false
+  throttle: 8
+  ignore_unreachable: true
+  changed_when: false
+
 # The first seed that answers decides, and the loop skips the other seeds. sshd allows ten sessions.
 # Ansible 2.14 registers no result for an unreachable seed.
 - name: Ask another seed whether it lists the node

@@ -1,7 +1,7 @@
 # An older hearsayctl lacks --expect. The node has reloaded its file, so agreement is the next best.
 - name: Every member has these keys, or else finish this step of the rotation before the next step
   ansible.builtin.shell: >-
-    hearsayctl -p {{ hearsay_port }} keys
+    {{ hearsay_ctl }} -p {{ hearsay_port }} keys
     $(hearsayctl help keys | grep -q -e --expect && echo --expect /etc/hearsay/fleet.key)
   environment: "{{ hearsay_client_env }}"
   register: hearsay_loaded

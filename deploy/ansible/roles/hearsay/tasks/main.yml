@@ -20,6 +20,9 @@
   register: hearsay_other
   failed_when: hearsay_other.stat.exists and not hearsay_other.stat.islnk
 
+- name: Prepare the role's commands
+  ansible.builtin.import_tasks: login.yml
+
 - name: Record whether the member is healthy and which services pass, unless a failed run has
   ansible.builtin.script: member-health --record {{ hearsay_unverified_file }}
   environment: "{{ hearsay_client_env }}"

@@ -22,7 +22,7 @@
       ansible.builtin.shell:
         cmd: >-
           {{ 'mkdir usr && tar -xzf package -C usr --strip-components=1' if hearsay_archive
-          else 'dpkg-deb -x package .' }} && usr/bin/hearsayctl -p {{ hearsay_port }} --json batches
+          else 'dpkg-deb -x package .' }} && usr/bin/{{ hearsay_ctl }} -p {{ hearsay_port }} --json batches
         chdir: "{{ hearsay_scratch.path }}"
       environment: "{{ hearsay_client_env }}"
       register: hearsay_answer

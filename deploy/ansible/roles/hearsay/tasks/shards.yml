@@ -4,6 +4,9 @@
     hearsay_first_hosts: "{{ ansible_play_hosts_all[:12] }}"
   run_once: true
 
+- name: Prepare the role's commands
+  ansible.builtin.import_tasks: login.yml
+
 # Guards, agents and new nodes neither own slots nor replicate a master.
 - name: Look whether the node belongs to a shard
   ansible.builtin.shell: >-

@@ -1,5 +1,5 @@
 - name: The cluster is healthy again
-  ansible.builtin.command: "hearsayctl -p {{ hearsay_port }} status"
+  ansible.builtin.command: "{{ hearsay_ctl }} -p {{ hearsay_port }} status"
   environment: "{{ hearsay_client_env }}"
   register: hearsay_status
   until: hearsay_status.rc == 0

@@ -1,9 +1,15 @@
 hearsay_prefix: "{{ '/usr/local' if hearsay_archive else '/usr' }}"
-hearsay_cli: "{{ '/usr/local/share/hearsay/send-command' if hearsay_archive else 'redis-cli' }}"
-# RHEL's sudo leaves /usr/local/bin out of PATH. redis-cli would send an empty password, too.
-hearsay_client_env: "{{ {'HEARSAY_PORT': hearsay_port | string, 'HEARSAY_CLI': hearsay_cli}
-  | combine({'PATH': '/usr/local/bin:/usr/bin:/bin'} if hearsay_archive else {})
-  | combine({'REDISCLI_AUTH': hearsay_password} if hearsay_password else {}) }}"
+hearsay_has_password: "{{ hearsay_password | default('', true) | string | length > 0 }}"
+hearsay_password_file: /run/hearsay-role-password
+hearsay_client_file: /run/hearsay-role-client
+# /run may forbid programs.
+hearsay_cli: "bash {{ hearsay_client_file }}{{ ' -f ' ~ hearsay_password_file if hearsay_has_password | bool else '' }}"
+hearsay_ctl: "hearsayctl{{ ' --pass-file ' ~ hearsay_password_file if hearsay_has_password | bool else '' }}"
+# RHEL's sudo leaves /usr/local/bin out of PATH.
+hearsay_client_env: "{{ {'HEARSAY_PORT': hearsay_port | string, 'HEARSAY_CLI': hearsay_cli, 'HEARSAY_CTL': hearsay_ctl}
+  | combine({'PATH': '/usr/local/bin:/usr/bin:/bin'} if hearsay_archive else {}) }}"
+# Text that may come with a secret: a password, a user's rules, a key, or a URL's credentials or query.
+hearsay_secret_pattern: "pass|auth|user|encrypt|://[^ ]*@|[?]"
 hearsay_agent_drop_in: "{{ hearsay_prefix }}/lib/systemd/system/hearsayd@agent.service.d/agent.conf"
 hearsay_fleet_drop_in: "{{ hearsay_prefix }}/lib/systemd/system/hearsayd@fleet.service.d/fleet.conf"
 # A boot applies all changes, and empties /run.
