@@ -48,8 +48,10 @@ static inline struct cert cert_make(const char *name, const struct cert *by, lon
     X509_gmtime_adj(X509_getm_notBefore(c.x), from_s);
     X509_gmtime_adj(X509_getm_notAfter(c.x), to_s);
     X509_set_pubkey(c.x, c.key);
-    X509_NAME_add_entry_by_txt(X509_get_subject_name(c.x), "CN", MBSTRING_ASC,
-                               (const unsigned char *)name, -1, -1, 0);
+    X509_NAME *subject = X509_NAME_new();
+    X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_ASC, (const unsigned char *)name, -1, -1, 0);
+    X509_set_subject_name(c.x, subject);
+    X509_NAME_free(subject);
     X509_set_issuer_name(c.x, X509_get_subject_name(by != NULL ? by->x : c.x));
     if (by == NULL) {
         X509_EXTENSION *ca =
@@ -59,6 +61,17 @@ static inline struct cert cert_make(const char *name, const struct cert *by, lon
     }
     HS_ASSERT(X509_sign(c.x, by != NULL ? by->key : c.key, EVP_sha256()) > 0);
     return c;
+}
+
+/* Adds an extension in the syntax of openssl.cnf, and signs again. */
+static inline void cert_extend(struct cert *c, const struct cert *by, const char *name,
+                               const char *value)
+{
+    X509_EXTENSION *e = X509V3_EXT_nconf(NULL, NULL, name, value);
+    HS_ASSERT(e != NULL);
+    X509_add_ext(c->x, e, -1);
+    X509_EXTENSION_free(e);
+    HS_ASSERT(X509_sign(c->x, by->key, EVP_sha256()) > 0);
 }
 
 static inline void cert_free(struct cert *c)
