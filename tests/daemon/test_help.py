@@ -34,6 +34,16 @@ user a on >SECRET >SECRET #5ECRET <SECRET !5ECRET ~* &* +@all # and why
 user d off +@all ">SECRET SECRET"
 user e off +@all >"SECRET SECRET"
 "user" "f" on '>SECRET SECRET'
+encrypt SECRET
+encrypt = "SECRET"
+  "encrypt_key": "SECRET",
+rpc-auth SECRET
+acl_token=SECRET
+requirepass=SECRET
+service a 1 https://me:SECRET@a.test/up?token=SECRET&b=SECRET tag=x
+service b 2 "/up?token=SECRET" fall=2
+# monitor redis://:SECRET@SECRET@a.test:7000 a.test:7001,password=SECRET
+cluster-key-file hearsay-0123abcd-0123456789abcdef0123456789abcdef
 """.replace(b"5ECRET", b"SECRET" * 10)
 
 WITHOUT = b"""\
@@ -55,6 +65,16 @@ user a on (left out) (left out) (left out) (left out) (left out) ~* &* +@all # a
 user d off +@all (left out)
 user e off +@all (left out)
 "user" (left out)
+encrypt (left out)
+encrypt (left out)
+  "encrypt_key (left out)
+rpc-auth (left out)
+acl_token (left out)
+requirepass (left out)
+service a 1 https://***@a.test/up?*** tag=x
+service b 2 "/up?*** fall=2
+# monitor redis://***@a.test:7000 a.test:7001,password=***
+cluster-key-file ***
 """
 
 KEPT = b"""\
@@ -67,6 +87,10 @@ guard-auth-user bob
 tls-auth-clients optional
 tls-key-file /etc/hearsay/node.key
 acllog-max-len 128
+aclfile users.acl
+cluster-key-file /etc/hearsay/fleet.key
+consul-token-file token
+service web 80 https://a.test/up tag=x
 user viewer on nopass resetchannels &news +@all -@dangerous
 userless x
 """
