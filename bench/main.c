@@ -46,7 +46,7 @@ int main(int argc, char **argv)
     struct options o;
     int status;
 
-    if (!options_parse(&o, argc, argv, &status))
+    if (!options_parse(&o, argc, hs_arguments_copy(argc, argv), &status))
         return status;
     /* In join mode, dispatch_run() first asks the target whether it is a fleet member. */
     if (o.mode != MODE_JOIN || o.compare[0] != NULL || o.echo_port != 0)

@@ -268,6 +268,17 @@ static const struct row *row_of(int code)
     return code == 'a' ? &rows[0] : code >= ROW_FIRST ? &rows[code - ROW_FIRST] : NULL;
 }
 
+/* The commands of --compare may give their servers a password. */
+static void hide_secrets(const struct row *row, const char *value, const char *next)
+{
+    if (row == row_of('a'))
+        hs_arguments_hide(value);
+    if (row->kind == COMPARE) {
+        hs_arguments_hide(strcasestr(value, "pass"));
+        hs_arguments_hide(strcasestr(next, "pass"));
+    }
+}
+
 /* Returns the exit status, or -1 if the options were read. */
 static int read_arguments(struct options *o, int argc, char **argv)
 {
@@ -294,6 +305,7 @@ static int read_arguments(struct options *o, int argc, char **argv)
         const char *why = NULL, *next = second_value(row, argv[optind]);
         if (code == ':' || !set(o, row, optarg, next, &why))
             return refuse_value(row, code == ':' ? NULL : optarg, why);
+        hide_secrets(row, optarg, next);
         optind += next != NULL;
         o->given[row - rows] = row->name;
     }

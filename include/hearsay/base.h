@@ -93,7 +93,7 @@ void hs_json_print(FILE *f, const char *s, size_t n);
 size_t hs_percent_encode(const char *text, char *out, size_t size);
 size_t hs_percent_decode(const char *s, size_t n, char *out, size_t size);
 
-/* ---- Parsing user input. All functions but hs_password_read() are pure. ---- */
+/* ---- Parsing user input. All functions before hs_password_read() are pure. ---- */
 
 enum { HS_US_PER_MS = 1000, HS_US_PER_S = 1000000 };
 
@@ -138,6 +138,13 @@ const char *hs_redact(const char *text, char *out, size_t size);
 const char *hs_password_parse(const char *s, size_t n, char out[HS_PASSWORD_LEN]);
 /* Reads the file and applies hs_password_parse(). */
 const char *hs_password_read(const char *path, char out[HS_PASSWORD_LEN]);
+
+/* Returns a copy of main()'s arguments, and hides keys and URLs' credentials in the process list.
+ * Call it first, and use only the copy. */
+char **hs_arguments_copy(int argc, char **argv);
+/* Hides an argument of that copy in the process list, from `secret` to the argument's end. Does
+ * nothing for any other pointer. */
+void hs_arguments_hide(const char *secret);
 
 /* 64-bit FNV-1a. Files and messages contain such hashes, so the function must not change. */
 static inline uint64_t hs_hash(const void *p, size_t n)

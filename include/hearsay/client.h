@@ -20,6 +20,7 @@ struct hs_remote_tls_conf {
     const char *ca_file, *ca_dir; /* both NULL: the system's authorities */
     const char *cert_file, *key_file;
     const char *key_password; /* NULL or "" for none; the terminal is never prompted */
+    const char *peer_names;   /* NULL, or as in tls-expected-peer-name */
     bool is_insecure;         /* do not verify the server's certificate */
 };
 

@@ -77,6 +77,8 @@ void hs_commands_set_reload(struct hs_commands *a, const struct hs_commands_relo
 /* Warns about ACL rules that name an unknown command or category. Such rules are no error, because
  * the file may be shared with a newer server. */
 void hs_commands_check_users(const struct hs_conf *conf, struct hs_conf_result *r);
+/* Returns false, with r->why, if a user may run a command that rename-command is to hide. */
+bool hs_commands_check_renamed(const struct hs_conf *conf, struct hs_conf_result *r);
 
 struct hs_commands *hs_commands_create(const struct hs_commands_conf *conf);
 /* Ends the thread that renders large replies. Call before destroying anything that `conf` names. */

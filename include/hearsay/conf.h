@@ -89,7 +89,14 @@ enum hs_count_scope { HS_COUNT_LOCAL, HS_COUNT_FLEET };
 
 enum { HS_IGNORED_NAME_SIZE = 48 }; /* a longer name is cut */
 
+/* What hs_conf_load() gave at the start, which tells CONFIG REWRITE where each secret belongs. */
+struct hs_conf_start {
+    const struct hs_conf *conf; /* NULL: unknown */
+    const struct hs_conf_result *loaded;
+};
+
 struct hs_conf {
+    struct hs_conf_start start; /* not a directive; the caller keeps both parts unchanged */
     /* listening */
     uint16_t port, tls_port;
     char bind[HS_BIND_MAX][256]; /* addresses or names; a leading '-' means optional */
@@ -99,7 +106,7 @@ struct hs_conf {
     uint32_t unixsocketperm;
     bool protected_mode;
     struct hs_ranges client_allow;
-    char requirepass[513];
+    char requirepass[513], aclfile[HS_PATH_MAX];
     char users[HS_USERS_LEN]; /* one line per user: name and rules, as in ACL LIST */
     struct hs_conf_limit outbuf[HS_LIMITS];
     uint64_t query_buffer_limit, maxmemory_clients;
@@ -149,6 +156,7 @@ struct hs_conf {
     char tls_client_key_file_pass[513];
     char tls_ca_cert_file[HS_PATH_MAX], tls_ca_cert_dir[HS_PATH_MAX];
     char tls_protocols[128], tls_ciphers[1024], tls_ciphersuites[1024];
+    char tls_peer_names[1024]; /* separated by spaces */
     uint32_t tls_session_cache_size, tls_session_cache_timeout;
     /* named clusters and fleets; "" for a text that is not set */
     char cluster_name[64], fleet[64], key_file[HS_PATH_MAX];
@@ -216,6 +224,14 @@ struct hs_conf_place {
     bool is_set;
 };
 
+/* An ignored directive that restricts access, or the command that a rename-command hides. */
+struct hs_conf_restriction {
+    char name[HS_IGNORED_NAME_SIZE];
+    struct hs_conf_place at;
+};
+
+enum { HS_CONF_NEEDS_MAX = 14, HS_CONF_RENAMED_MAX = 17 };
+
 enum hs_conf_mode { HS_CONF_RUN, HS_CONF_HELP, HS_CONF_VERSION, HS_CONF_CHECK, HS_CONF_EXPLAIN };
 
 enum { HS_REAL_PATH_MAX = 4096 }; /* the kernel's PATH_MAX */
@@ -259,7 +275,9 @@ struct hs_conf_result {
     uint32_t files_n;
     struct hs_conf_place places[HS_CONF_ROWS_MAX]; /* where each directive was set */
     struct hs_conf_place users[HS_USERS_MAX];      /* where each ACL user was defined */
-    char why[1024]; /* the error: file, line, offending text, nearest name */
+    struct hs_conf_restriction needs[HS_CONF_NEEDS_MAX], renamed[HS_CONF_RENAMED_MAX];
+    struct hs_conf_place login_mark; /* CONFIG REWRITE's comment that it left the password out */
+    char why[1024];                  /* the error: file, line, offending text, nearest name */
 };
 
 void hs_conf_defaults(struct hs_conf *c);
@@ -267,6 +285,8 @@ void hs_conf_defaults(struct hs_conf *c);
 /* argv as main() got it: [CONFIG_FILE] [--directive value ...]; "-" reads
  * standard input; `include` is followed. 0, or -1 with r->why. */
 int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result *r);
+/* Hides the secret values of a command line from hs_arguments_copy() in the process list. */
+void hs_conf_hide_secrets(int argc, char **argv);
 /* Reads the same command line and its files again, and checks the result. `started` is what
  * hs_conf_load() returned. On failure, sets r->why. */
 bool hs_conf_reload(const struct hs_conf *started, int argc, char **argv, struct hs_conf *out,
@@ -285,6 +305,8 @@ void hs_conf_report_changes(const struct hs_conf_changes *x);
 
 /* Appends a warning to r->warnings, prefixed with the location `at`. */
 void hs_conf_warn(struct hs_conf_result *r, const struct hs_conf_place *at, const char *text);
+/* Sets r->why in the same way. Returns false. */
+bool hs_conf_refuse(struct hs_conf_result *r, const struct hs_conf_place *at, const char *text);
 
 /* Whether a file or the command line set the directive, even to its default. */
 bool hs_conf_was_set(const struct hs_conf_result *r, const char *name);
@@ -334,12 +356,16 @@ static inline bool hs_conf_may_relay(const struct hs_conf *c)
 }
 
 /* A guard, monitor or agent also needs its keys to reach servers that use TLS for clients only. */
+static inline bool hs_conf_dials_tls(const struct hs_conf *c)
+{
+    return (c->guard != HS_GUARD_NO || hs_conf_is_outside(c)) && c->tls_cert_file[0] != '\0' &&
+           c->tls_key_file[0] != '\0' &&
+           (c->tls_ca_cert_file[0] != '\0' || c->tls_ca_cert_dir[0] != '\0');
+}
+
 static inline bool hs_conf_has_tls(const struct hs_conf *c)
 {
-    bool dials = (c->guard != HS_GUARD_NO || hs_conf_is_outside(c)) &&
-                 c->tls_cert_file[0] != '\0' && c->tls_key_file[0] != '\0' &&
-                 (c->tls_ca_cert_file[0] != '\0' || c->tls_ca_cert_dir[0] != '\0');
-    return c->tls_port != 0 || c->tls_cluster || dials;
+    return c->tls_port != 0 || c->tls_cluster || hs_conf_dials_tls(c);
 }
 
 /* Like an assignment, but skips the unused parts of `users` and `services`. */
@@ -460,8 +486,11 @@ void hs_conf_hash(const char *p, size_t n, char hex[HS_HASH_LEN]);
 
 /* ---- CONFIG REWRITE ---- */
 
-/* The text of a configuration file with the values of c; hs_free() it. NULL: no memory. */
-char *hs_conf_rewrite_text(const struct hs_conf *c, const char *text, size_t n, size_t *out_n);
+/* The text of a configuration file with the values of c; hs_free() it. Secrets from flags and
+ * from other files stay out. NULL with `why` if such a file's secret has changed, or without
+ * memory. */
+char *hs_conf_rewrite_text(const struct hs_conf *c, const char *text, size_t n, size_t *out_n,
+                           char *why, size_t why_n);
 /* Rewrites the file atomically with the values of c. Returns 0, or -1 with `why`. */
 int hs_conf_rewrite(const struct hs_conf *c, const char *path, char *why, size_t why_n);
 

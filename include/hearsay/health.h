@@ -82,7 +82,7 @@ struct hs_health_facts {
     const char *file_loss;  /* a deleted state file that cannot be written; NULL or "" for none */
     int log_error;          /* the errno of the last write to the log, or 0 */
     uint64_t log_lost_n;
-    bool has_certificate;
+    bool has_certificate, has_unfit_certificate;
     bool has_waiting_certificate;     /* a reload has found one that is not valid now */
     int64_t certificate_early_s;      /* until this node's chains are valid; positive if not yet */
     int64_t certificate_left_s;       /* until the earliest expiry in this node's chains */
@@ -132,6 +132,7 @@ enum hs_health_severity {
     X(RELOAD_FAILED, "reload-failed", IMPAIRED, "The last reload failed") \
     X(CALL_FAILS, "system-call-fails", IMPAIRED, "A system call keeps failing") \
     X(CERTIFICATE_EXPIRED, "certificate-expired", IMPAIRED, "A certificate has expired") \
+    X(CERTIFICATE_UNFIT, "certificate-unfit", IMPAIRED, "Peers would refuse a certificate") \
     X(CERTIFICATE_EARLY, "certificate-not-yet-valid", IMPAIRED, "A certificate is not valid yet") \
     X(SPLIT, "split", IMPAIRED, "claims another master's slot") \
     X(TWIN, "twin", IMPAIRED, "has a duplicate") \

@@ -30,9 +30,14 @@ enum {
 
 /* ---- keys ---- */
 
-/* Reads all files that the tls-* directives name. On failure, returns NULL and sets `why`. */
+/* Reads all files that the tls-* directives name, and checks the certificates as peers would. On
+ * failure, returns NULL and sets `why`. */
 struct hs_tls_keys *hs_tls_load(const struct hs_conf *conf, char *why, size_t why_n);
+/* The same, but also returns keys that peers would refuse. hs_tls_review() replaces those. */
+struct hs_tls_keys *hs_tls_load_any(const struct hs_conf *conf, char *why, size_t why_n);
 void hs_tls_keys_free(struct hs_tls_keys *k);
+/* Why peers would refuse the certificates at any time, or "". */
+const char *hs_tls_keys_role_fault(const struct hs_tls_keys *k);
 /* Why the certificates were not valid at the time of the load, or "". */
 const char *hs_tls_keys_date_fault(const struct hs_tls_keys *k);
 /* Whether that fault is an expiry, which waiting does not cure. */
@@ -40,13 +45,16 @@ bool hs_tls_keys_have_expired(const struct hs_tls_keys *k);
 /* A non-fatal problem, such as a world-readable key, or "". */
 const char *hs_tls_keys_warning(const struct hs_tls_keys *k);
 
+/* Makes the context accept only peers with one of these space-separated names; "" accepts any. */
+bool hs_tls_expect_names(struct ssl_ctx_st *ctx, const char *names);
+
 /* Creates a context without keys. Returns NULL if out of memory. */
 struct hs_tls *hs_tls_create(void);
 void hs_tls_destroy(struct hs_tls *t);
 /* Takes ownership of the keys, and uses them for new sessions. Keys that are outside their dates do
  * not replace valid keys: they wait for hs_tls_review(), and the result is false. */
 bool hs_tls_adopt(struct hs_tls *t, struct hs_tls_keys *k);
-/* While the active keys are outside their dates or other keys wait, reads the files again on a
+/* While the active keys are unfit or outside their dates, or others wait, reads the files on a
  * background thread. Returns true when it has adopted valid keys. One thread calls it regularly,
  * and again by *next_at. */
 bool hs_tls_review(struct hs_tls *t, hs_mono now, hs_mono *next_at);
@@ -58,6 +66,7 @@ struct hs_tls_keys *hs_tls_load_again(struct hs_tls *t, char *why, size_t why_n)
 struct hs_tls_dates {
     int64_t start_s, end_s;
     bool has_waiting; /* see hs_tls_adopt() */
+    bool is_unfit;    /* see hs_tls_keys_role_fault() */
 };
 struct hs_tls_dates hs_tls_active_dates(struct hs_tls *t);
 

@@ -1,6 +1,8 @@
 /* tls_context.c - the TLS context of the blocking client. */
 #include "hearsay/client.h"
 
+#include "hearsay/tls.h"
+
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <stdio.h>
@@ -17,7 +19,8 @@ static bool load_key(SSL_CTX *tls, const char *file, const char *password)
 {
     SSL_CTX_set_default_passwd_cb(tls, give_password);
     SSL_CTX_set_default_passwd_cb_userdata(tls, (void *)password);
-    bool ok = SSL_CTX_use_PrivateKey_file(tls, file, SSL_FILETYPE_PEM) == 1;
+    bool ok = SSL_CTX_use_PrivateKey_file(tls, file, SSL_FILETYPE_PEM) == 1 &&
+              SSL_CTX_check_private_key(tls) == 1; /* finds a key of another type */
     SSL_CTX_set_default_passwd_cb_userdata(tls, NULL);
     return ok;
 }
@@ -34,6 +37,8 @@ static const char *load_files(SSL_CTX *tls, const struct hs_remote_tls_conf *con
         return conf->cert_file;
     if (key != NULL && !load_key(tls, key, conf->key_password))
         return key;
+    if (conf->peer_names != NULL && !hs_tls_expect_names(tls, conf->peer_names))
+        return conf->peer_names;
     return NULL;
 }
 

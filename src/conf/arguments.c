@@ -184,10 +184,7 @@ static void warn_count_scope(struct conf_loader *l)
 /* Nobody would see it before a master is dead, and no quorum there. */
 static void warn_guard(struct conf_loader *l)
 {
-    struct hs_user u;
-    hs_user_get(l->c, "default", 7, &u);
-    if (l->c->guard != HS_GUARD_NO && l->c->requirepass[0] == '\0' &&
-        (!u.is_on || strstr(u.part[HS_USER_FLAGS], "nopass") == NULL))
+    if (l->c->guard != HS_GUARD_NO && l->c->requirepass[0] == '\0' && conf_needs_login(l->c))
         conf_warn(l, "guards log in at each other with requirepass, and 'user default' lets nobody "
                      "in without: set the same requirepass on all guards");
 }
@@ -247,12 +244,8 @@ static void warn_loopback(struct conf_loader *l)
 static bool check_seeds(struct conf_loader *l)
 {
     const struct hs_conf_place *at = &l->r->places[hs_conf_find("join", strlen("join"))];
-    struct conf_loader empty = {.r = l->r, .place = "command line", .line = at->line};
-    if (!at->is_set || l->c->join_n > 0)
-        return true;
-    if (at->file != 0)
-        empty.place = l->r->files[at->file - 1];
-    return conf_refuse(&empty, "join is empty; give a value, or leave the directive out");
+    return !at->is_set || l->c->join_n > 0 ||
+           hs_conf_refuse(l->r, at, "join is empty; give a value, or leave the directive out");
 }
 
 int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result *r)
@@ -277,6 +270,9 @@ int hs_conf_load(struct hs_conf *c, int argc, char **argv, struct hs_conf_result
     }
     if ((argc > first && !options(&l, argc - first, argv + first)) || !check_seeds(&l))
         return -1;
+    bool is_for_start = r->mode == HS_CONF_RUN || r->mode == HS_CONF_CHECK;
+    if (is_for_start && (!conf_load_aclfile(&l, c->dir) || !conf_check_restrictions(&l)))
+        return -1;
     conf_fleet_defaults(c, c->fleet, r);
     settle(&l);
     conf_settle_synonyms(c);
@@ -297,7 +293,7 @@ bool conf_load_again(struct conf_loader *l, int argc, char **argv)
              argv[1]);
     hs_conf_defaults(l->c);
     if ((first == 2 && !conf_load_file(l, path)) || !options(l, argc - first, argv + first) ||
-        !check_seeds(l))
+        !check_seeds(l) || !conf_load_aclfile(l, ".") || !conf_check_restrictions(l))
         return false;
     conf_fleet_defaults(l->c, l->c->fleet, l->r);
     settle(l);

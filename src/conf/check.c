@@ -345,12 +345,3 @@ int hs_conf_check(const struct hs_conf *c, const struct hs_conf_result *r, char 
     struct complaint to = {r, why, why_n};
     return check_all_but_dir(c, c->dir, &to) != 0 ? -1 : check_dir(c, &to);
 }
-
-void hs_conf_full_path(const char *path, char *buf, size_t n)
-{
-    char here[HS_PATH_MAX];
-    if (path[0] == '/' || getcwd(here, sizeof(here)) == NULL)
-        snprintf(buf, n, "%s", path);
-    else
-        snprintf(buf, n, "%s/%s", here, path);
-}

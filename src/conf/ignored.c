@@ -2,8 +2,8 @@
  * redis.conf starts hearsay unchanged; tools/servers/directives.py adds those of new versions. They
  * are read over and named in one log line; CONFIG SET accepts them, as tools set them without
  * looking back. tls-dh-params-file is among them because key exchange is by elliptic curves, and
- * tls-auth-clients-user because a user needs its password. Those that somebody may rely on,
- * access control first, get a warning of their own.
+ * tls-auth-clients-user because a user needs its password. Those that somebody may rely on get a
+ * warning of their own, and restrictions.c decides whether they stop the start.
  */
 #include "conf_int.h"
 
@@ -12,7 +12,7 @@
 
 // clang-format off
 const char *const conf_ignored[] = {
-    "acl-pubsub-default", "aclfile", "active-defrag-cycle-max",
+    "acl-pubsub-default", "active-defrag-cycle-max",
     "active-defrag-cycle-min", "active-defrag-cycle-us", "active-defrag-ignore-bytes",
     "active-defrag-max-scan-fields", "active-defrag-threshold-lower",
     "active-defrag-threshold-upper", "active-expire-effort", "activedefrag", "activerehashing",
@@ -79,7 +79,6 @@ static const struct {
     const char *name, *warning;
     const char *harmless; /* a value that nobody relies on, or NULL */
 } relied_on[] = {
-    {"aclfile", "no users are read from that file. Load it with 'include' instead.", ""},
     {"acl-pubsub-default", "a new user has no channels. Give it '&*' in its 'user' line.",
      "resetchannels"},
     {"rename-command",

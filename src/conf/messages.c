@@ -42,12 +42,22 @@ void conf_warn(struct conf_loader *l, const char *fmt, ...)
     va_end(ap);
 }
 
+static struct conf_loader loader_at(struct hs_conf_result *r, const struct hs_conf_place *at)
+{
+    return (struct conf_loader){
+        .r = r, .place = at->file != 0 ? r->files[at->file - 1] : "command line", .line = at->line};
+}
+
 void hs_conf_warn(struct hs_conf_result *r, const struct hs_conf_place *at, const char *text)
 {
-    struct conf_loader l = {.r = r, .place = "command line", .line = at->line};
-    if (at->file != 0)
-        l.place = r->files[at->file - 1];
+    struct conf_loader l = loader_at(r, at);
     conf_warn(&l, "%s", text);
+}
+
+bool hs_conf_refuse(struct hs_conf_result *r, const struct hs_conf_place *at, const char *text)
+{
+    struct conf_loader l = loader_at(r, at);
+    return conf_refuse(&l, "%s", text);
 }
 
 bool conf_refuse_line(struct conf_loader *l, const char *name, const char *text, size_t n)

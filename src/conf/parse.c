@@ -45,8 +45,10 @@ static const char FILE_FIRST[] = "; a configuration file comes before all option
 static const char TAKEN_FOR_FILE[] =
     "; a first argument without -- is read as a configuration file";
 
-static bool include(struct conf_loader *l, const char *pattern)
+static bool include(const struct conf_loader *outer, const char *pattern)
 {
+    struct conf_loader including = *outer, *l = &including;
+    l->is_included = true;
     glob_t found;
     char whole[HS_PATH_MAX + CONF_VALUE_MAX + 1];
     if (l->from != NULL && pattern[0] != '/') {
@@ -66,15 +68,6 @@ static bool include(struct conf_loader *l, const char *pattern)
         ok = conf_load_file(l, found.gl_pathv[i]);
     globfree(&found);
     return ok;
-}
-
-static bool is_secret(const struct conf_row *row)
-{
-    return row->off == offsetof(struct hs_conf, requirepass) ||
-           row->off == offsetof(struct hs_conf, tls_key_file_pass) ||
-           row->off == offsetof(struct hs_conf, tls_client_key_file_pass) ||
-           row->off == offsetof(struct hs_conf, guard_auth_pass) ||
-           row->off == offsetof(struct hs_conf, metrics_password);
 }
 
 static bool is_list(const struct conf_row *row)
@@ -187,12 +180,14 @@ static bool directive(struct conf_loader *l, const char *name, const char *value
     if (strcasecmp(name, "include") == 0 && values_n == 1)
         return include(l, value);
     uint32_t i = hs_conf_find(name, strlen(name));
-    if (i == HS_NIL)
+    if (i == HS_NIL) {
+        conf_note_restriction(l, name, value);
         return hs_conf_is_ignored(name, strlen(name)) ? ignored(l, name, value, values_n)
                                                       : conf_unknown(l, name, value, values_n);
+    }
     const struct conf_row *row = &conf_table[i];
     /* A password stays out of the log even when it is wrong. */
-    const char *shown = is_secret(row) ? "..." : hs_redact(value, redacted, sizeof(redacted));
+    const char *shown = conf_is_secret(row) ? "..." : hs_redact(value, redacted, sizeof(redacted));
     if (values_n == 0 || (values_n > 1 && !is_list(row) && !is_spaced_duration(row, value)))
         return conf_refuse(l, "'%.100s %.200s': %s takes %s value%s", name, shown, row->name,
                            is_list(row) ? "at least one" : "one",
@@ -213,47 +208,6 @@ static bool directive(struct conf_loader *l, const char *name, const char *value
         warn_of_first(l, i, before);
     l->r->places[i] = (struct hs_conf_place){l->file, l->line, true};
     warn_of_value(l, row, value);
-    return true;
-}
-
-uint32_t conf_user_ix(const struct hs_conf *c, const char *name, size_t n)
-{
-    uint32_t ix = 0;
-    const char *rules = hs_conf_user(c, name, n);
-    for (const char *p = strchr(c->users, '\n'); p < rules; p = strchr(p + 1, '\n'))
-        ix++;
-    return ix;
-}
-
-/* A line says all of a user: nothing is left of one before it. */
-static bool load_user(struct conf_loader *l, const struct hs_arg *args, int n)
-{
-    struct hs_user u;
-    if (n < 1)
-        return conf_refuse(l, "user takes a name and rules: user viewer on >password +@read");
-    hs_user_reset(&u);
-    for (int i = 1; i < n; i++) {
-        const char *why = hs_user_rule(&u, args[i].p, args[i].n);
-        if (why == NULL)
-            continue;
-        /* Any other word may be a password, with or without its '>'. */
-        if (args[i].n > 0 && strchr("+-~%&", args[i].p[0]) != NULL)
-            return conf_refuse(l, "user '%.100s', rule '%.200s': %s", args[0].p, args[i].p, why);
-        return conf_refuse(l, "user '%.100s', rule %d: %s", args[0].p, i, why);
-    }
-    bool is_new = hs_conf_user(l->c, args[0].p, args[0].n) == NULL;
-    const char *why = hs_user_put(l->c, args[0].p, args[0].n, &u);
-    if (why != NULL)
-        return conf_refuse(l, "user '%.100s': %s", args[0].p, why);
-    struct hs_conf_place *place = &l->r->users[conf_user_ix(l->c, args[0].p, args[0].n)];
-    struct conf_loader first = *l;
-    first.line = place->line;
-    if (!is_new && l->file != 0 && place->file == l->file)
-        conf_warn(&first,
-                  "this 'user %.100s' has no effect: line %u defines the user again, and the last "
-                  "line wins",
-                  args[0].p, (unsigned)l->line);
-    *place = (struct hs_conf_place){l->file, l->line, true};
     return true;
 }
 
@@ -306,7 +260,7 @@ bool conf_load_words(struct conf_loader *l, const struct hs_arg *args, int n)
     if (i != HS_NIL && conf_is_omitted(&conf_table[i], why, sizeof(why)))
         return conf_refuse(l, "'%s': %s; remove the directive, or use a full build", name, why);
     if (strcmp(name, "user") == 0)
-        return load_user(l, args + 1, n - 1);
+        return conf_load_user(l, args + 1, n - 1);
     if (strcmp(name, "service") == 0)
         return load_service(l, args, n);
     if (conf_is_tags(&args[0]))
@@ -334,6 +288,8 @@ static bool file_line(struct conf_loader *l, const char *text, size_t n)
         return conf_refuse(l, "a line of more than %d bytes", LINE_MAX_N - 1);
     memcpy(line, text, n);
     line[n] = '\0';
+    if (conf_is_login_mark(line))
+        l->r->login_mark = (struct hs_conf_place){l->file, l->line, true};
     snprintf(name, sizeof(name), "%s", line + strspn(line, " \t"));
     name[strcspn(name, " \t\r\n")] = '\0'; /* what is behind it may be a password */
     int args_n = conf_line_split(line, args);
@@ -359,15 +315,6 @@ bool conf_load_text(struct conf_loader *l, const char *text, size_t n)
     return true;
 }
 
-static uint32_t add_file(struct hs_conf_result *r, const char *place)
-{
-    if (r->files_n == HS_CONF_FILES_MAX)
-        return 0;
-    snprintf(r->files[r->files_n], sizeof(r->files[0]), "%s", place);
-    hs_make_printable(r->files[r->files_n]);
-    return ++r->files_n;
-}
-
 bool conf_load_file(struct conf_loader *l, const char *path)
 {
     struct conf_loader inner = *l;
@@ -383,14 +330,16 @@ bool conf_load_file(struct conf_loader *l, const char *path)
     }
     if (standard)
         inner.place = "standard input";
-    inner.file = add_file(l->r, inner.place);
+    inner.file = conf_add_file(l->r, inner.place);
     size_t n = 0;
     int err = 0;
     char *text = conf_text_read(f, &n, &err);
     if (!standard)
         fclose(f);
-    bool ok = text != NULL ? conf_load_text(&inner, text, n)
-                           : conf_refuse(&inner, "cannot read it: %s", strerror(err));
+    if (text == NULL)
+        return conf_refuse(&inner, "cannot read it: %s", strerror(err));
+    bool ok = conf_is_acl_file(&inner, text, n) ? conf_load_acl_text(&inner, text, n)
+                                                : conf_load_text(&inner, text, n);
     hs_free(text);
     return ok;
 }

@@ -27,14 +27,6 @@ static bool differs(const struct hs_conf *a, const struct hs_conf *b, const stru
     return strcmp(in_a, in_b) != 0;
 }
 
-/* `line` is a line of hs_conf.users. */
-static bool lacks_user(const struct hs_conf *c, const char *line)
-{
-    size_t name_n = strcspn(line, " ");
-    const char *rules = hs_conf_user(c, line, name_n);
-    return rules == NULL || strncmp(rules - name_n - 1, line, strcspn(line, "\n") + 1) != 0;
-}
-
 static void report(const struct hs_conf_changes *x, const char *name,
                    const struct hs_conf_place *at, const char *command)
 {
@@ -54,7 +46,7 @@ static void report_users(const struct hs_conf_changes *x)
     const struct hs_conf_place *at = x->loaded->users;
     for (const char *p = x->written->users; *p != '\0'; p += strcspn(p, "\n") + 1, at++) {
         snprintf(name, sizeof(name), "user %.*s", (int)strcspn(p, " "), p);
-        if (lacks_user(x->started, p) && lacks_user(x->running, p))
+        if (!conf_has_user(x->started, p) && !conf_has_user(x->running, p))
             report(x, name, at, "ACL SETUSER");
     }
     for (const char *p = x->started->users; *p != '\0'; p += strcspn(p, "\n") + 1) {

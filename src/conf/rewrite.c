@@ -3,14 +3,14 @@
  * The file stays the reader's: comments, blank lines, order and what we do not
  * know are kept byte for byte, and so is a line that says what holds anyway.
  * A line that says something else is replaced; what no line says and is not a
- * default is appended, under a mark that is written once.
+ * default is appended, under a mark that is written once. A secret that a flag
+ * or another file has given stays there.
  */
 #include "conf_int.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 enum {
     LINE_N = 16384, /* no line of a file that started us is longer */
@@ -28,9 +28,9 @@ struct rewrite {
     struct hs_conf_result loaded;
     bool seen[HS_CONF_ROWS_MAX];
     char written_tags[HS_TAGS_SIZE];
-    bool marked, includes;
-    char *out;
-    size_t n, max;
+    bool marked;
+    char *out, *why;
+    size_t n, max, why_n;
 };
 
 static void put(struct rewrite *w, const char *p, size_t n)
@@ -112,14 +112,6 @@ static void put_user(struct rewrite *w, const char *line, const char *comment)
     put_comment(w, comment);
 }
 
-/* Whether both have the same rules for whom the line is about. */
-static bool has_user(const struct hs_conf *c, const char *line)
-{
-    size_t name_n = strcspn(line, " "), n = strcspn(line, "\n");
-    const char *rules = hs_conf_user(c, line, name_n);
-    return rules != NULL && strncmp(rules - name_n - 1, line, n + 1) == 0;
-}
-
 /* A line that says what holds is kept, with its password as it stands there. Whoever is gone
  * has none, nor has anybody two. */
 static void take_user(struct rewrite *w, const char *line, size_t n, char *copy,
@@ -136,7 +128,7 @@ static void take_user(struct rewrite *w, const char *line, size_t n, char *copy,
     if (rules == NULL)
         return;
     rules -= args[1].n + 1;
-    if (has_user(&w->other, rules))
+    if (conf_has_user(&w->other, rules) || conf_home_of_user(&w->now, rules) != CONF_HOME_HERE)
         put(w, line, n);
     else
         put_user(w, rules, comment);
@@ -156,15 +148,14 @@ static uint32_t read_line(struct rewrite *w, char *line)
     char value[CONF_VALUE_MAX], why[256];
     struct hs_arg args[CONF_WORDS_MAX];
     int args_n = conf_line_split(line, args);
-    if (args_n >= 2 && strcasecmp(args[0].p, "include") == 0)
-        w->includes = true;
     if (args_n >= 2 && conf_is_tags(&args[0])) { /* the line is kept, and a later one may win */
         conf_tags_add(w->written_tags, args + 1, args_n - 1);
         return HS_NIL;
     }
     uint32_t i = args_n >= 2 ? hs_conf_find(args[0].p, args[0].n) : HS_NIL;
     if (i != HS_NIL &&
-        (is_left_alone(&conf_table[i]) || !conf_words_join(args + 1, args_n - 1, value) ||
+        (is_left_alone(&conf_table[i]) || conf_home_of_row(&w->now, i) != CONF_HOME_HERE ||
+         !conf_words_join(args + 1, args_n - 1, value) ||
          !conf_value_set(&w->other, &conf_table[i], value, why, sizeof(why))))
         return HS_NIL;
     return i;
@@ -177,6 +168,8 @@ static void take_line(struct rewrite *w, const char *line, size_t n)
         memcpy(copy, line, n);
     copy[n < sizeof(copy) ? n : 0] = '\0';
     snprintf(comment, sizeof(comment), "%s", conf_line_comment(copy));
+    if (conf_is_login_mark(copy))
+        return; /* append_rest() writes it again while it is true */
     if (conf_is_user_line(copy)) {
         take_user(w, line, n, copy, comment);
         return;
@@ -239,58 +232,109 @@ static void append(struct rewrite *w, const struct conf_row *row)
     put_line(w, row, "");
 }
 
-/* Those whose rules `than` has not got. */
-static void append_users(struct rewrite *w, const char *users, const struct hs_conf *than)
+/* Copying the new secret here would expose it, and override every later edit of its file. */
+static bool refuse_stale(struct rewrite *w, const char *name, const struct hs_conf_place *at)
 {
-    for (const char *line = users; *line != '\0'; line += strcspn(line, "\n") + 1)
-        if (!has_user(than, line)) {
-            put_mark(w);
-            put_user(w, line, "");
-        }
+    snprintf(
+        w->why, w->why_n,
+        "the value of '%s' differs from line %u of %.200s, and a password is not copied out of "
+        "its file. Put the new value there, and send CONFIG REWRITE again",
+        name, (unsigned)at->line,
+        at->file != 0 ? w->now.start.loaded->files[at->file - 1] : "an included file");
+    return false;
 }
 
-static void append_rest(struct rewrite *w)
+/* What an included file says otherwise gets a line behind it, even if it is a default:
+ * an address that was struck from bus-allow must not be back after a restart. */
+static bool append_rows(struct rewrite *w)
 {
-    hs_conf_defaults(&w->other);
-    conf_fleet_defaults(&w->other, w->now.fleet, NULL);
-    for (uint32_t i = 0; i < conf_table_n; i++)
-        if (!w->seen[i] && !agrees(w, &conf_table[i]))
-            append(w, &conf_table[i]);
-    append_users(w, w->left.users, &w->other);
+    for (uint32_t i = 0; i < conf_table_n; i++) {
+        enum conf_home home = conf_home_of_row(&w->now, i);
+        if (w->seen[i] || home == CONF_HOME_ELSEWHERE || agrees(w, &conf_table[i]))
+            continue;
+        if (home == CONF_HOME_STALE)
+            return refuse_stale(w, conf_table[i].name, &w->now.start.loaded->places[i]);
+        append(w, &conf_table[i]);
+    }
+    return true;
 }
 
-/* Who is gone and has a line in an included file may not log in after a restart. */
-static void overrule_users(struct rewrite *w)
+static bool append_users(struct rewrite *w, const char *users)
+{
+    char name[HS_USER_NAME_LEN + 8];
+    for (const char *line = users; *line != '\0'; line += strcspn(line, "\n") + 1) {
+        enum conf_home home = conf_home_of_user(&w->now, line);
+        if (home == CONF_HOME_ELSEWHERE || conf_has_user(&w->other, line))
+            continue;
+        snprintf(name, sizeof(name), "user %.*s", (int)strcspn(line, " "), line);
+        if (home == CONF_HOME_STALE)
+            return refuse_stale(w, name, conf_place_of_user(&w->now, line));
+        put_mark(w);
+        put_user(w, line, "");
+    }
+    return true;
+}
+
+/* A deleted user that has a line in another file may not log in after a restart. */
+static void overrule_deleted(struct rewrite *w)
 {
     static const char nothing[] = " off resetchannels -@all\n";
     char line[HS_USER_NAME_LEN + sizeof(nothing)];
-    append_users(w, w->now.users, &w->other);
     for (const char *p = w->other.users; *p != '\0'; p += strcspn(p, "\n") + 1) {
         size_t n = strcspn(p, " ");
         snprintf(line, sizeof(line), "%.*s%s", (int)n, p, nothing);
-        if (hs_conf_user(&w->now, p, n) == NULL && !has_user(&w->other, line)) {
+        bool is_new = w->now.start.conf != NULL && conf_place_of_user(&w->now, p) == NULL;
+        if (!is_new && hs_conf_user(&w->now, p, n) == NULL && !conf_has_user(&w->other, line)) {
             put_mark(w);
             put_user(w, line, "");
         }
     }
 }
 
-/* What an included file says otherwise has its line behind it, even if it is a default:
- * an address that was struck from bus-allow must not be back after a restart. */
-static void overrule_included(struct rewrite *w)
+static void reset_other(struct rewrite *w)
+{
+    hs_conf_defaults(&w->other);
+    conf_fleet_defaults(&w->other, w->now.fleet, NULL);
+}
+
+/* Loads the text so far into w->other, with the files that it names. */
+static bool read_back(struct rewrite *w)
 {
     struct conf_loader l = {.c = &w->other, .r = &w->loaded, .place = "", .depth = 1};
     if (w->now.started_in[0] != '\0')
         l.from = w->now.started_in;
-    hs_conf_defaults(&w->other);
-    conf_fleet_defaults(&w->other, w->now.fleet, NULL);
-    if (!w->includes || !conf_load_text(&l, w->out, w->n))
-        return;
-    memcpy(w->written_tags, w->other.announce_tags, HS_TAGS_SIZE);
-    for (uint32_t i = 0; i < conf_table_n; i++)
-        if (!agrees(w, &conf_table[i]))
-            append(w, &conf_table[i]);
-    overrule_users(w);
+    memset(&w->loaded, 0, sizeof(w->loaded));
+    reset_other(w);
+    if (!conf_load_text(&l, w->out, w->n))
+        return false;
+    struct hs_conf *c = &w->other;
+    char written[sizeof(c->aclfile)];
+    memcpy(written, c->aclfile, sizeof(written));
+    memcpy(c->aclfile, w->now.aclfile, sizeof(c->aclfile)); /* a flag's file gets its line later */
+    bool ok = conf_load_aclfile(&l, w->now.dir);
+    memcpy(c->aclfile, written, sizeof(written));
+    return ok;
+}
+
+/* Appends what the files do not give. If they do not load, only this file's lines count. */
+static bool append_rest(struct rewrite *w)
+{
+    bool is_loaded = read_back(w);
+    if (is_loaded) {
+        memset(w->seen, 0, sizeof(w->seen));
+        memcpy(w->written_tags, w->other.announce_tags, HS_TAGS_SIZE);
+    } else {
+        reset_other(w);
+    }
+    if (!append_rows(w) || !append_users(w, is_loaded ? w->now.users : w->left.users))
+        return false;
+    overrule_deleted(w);
+    /* A start without the flag that has the password must fail, instead of being open. */
+    if (conf_needs_login(&w->now) && read_back(w) && !conf_needs_login(&w->other)) {
+        put_mark(w);
+        put(w, CONF_LOGIN_MARK "\n", strlen(CONF_LOGIN_MARK "\n"));
+    }
+    return true;
 }
 
 /* A limit that was lowered for this run's limit of open files is another one's next time. */
@@ -302,7 +346,8 @@ static void restore_asked(struct hs_conf *c)
         c->maxclients = c->maxclients_asked;
 }
 
-char *hs_conf_rewrite_text(const struct hs_conf *c, const char *text, size_t n, size_t *out_n)
+char *hs_conf_rewrite_text(const struct hs_conf *c, const char *text, size_t n, size_t *out_n,
+                           char *why, size_t why_n)
 {
     HS_ASSERT(conf_table_n <= HS_CONF_ROWS_MAX);
     struct rewrite *w = hs_alloc(sizeof(*w));
@@ -312,12 +357,13 @@ char *hs_conf_rewrite_text(const struct hs_conf *c, const char *text, size_t n, 
     if (w == NULL || out == NULL) {
         hs_free(w);
         hs_free(out);
+        snprintf(why, why_n, "out of memory");
         return NULL;
     }
-    *w = (struct rewrite){.now = *c, .left = *c, .out = out, .max = max};
+    *w =
+        (struct rewrite){.now = *c, .left = *c, .out = out, .max = max, .why = why, .why_n = why_n};
     restore_asked(&w->now);
-    hs_conf_defaults(&w->other);
-    conf_fleet_defaults(&w->other, w->now.fleet, NULL);
+    reset_other(w);
     size_t at = hs_resp_text_mark(text, n);
     put(w, text, at);
     while (at < n) {
@@ -325,9 +371,10 @@ char *hs_conf_rewrite_text(const struct hs_conf *c, const char *text, size_t n, 
         take_line(w, text + at, len);
         at += len;
     }
-    append_rest(w);
-    overrule_included(w);
+    bool ok = append_rest(w);
     *out_n = w->n;
     hs_free(w);
-    return out;
+    if (!ok)
+        hs_free(out);
+    return ok ? out : NULL;
 }

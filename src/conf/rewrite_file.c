@@ -53,12 +53,8 @@ int hs_conf_rewrite(const struct hs_conf *c, const char *path, char *why, size_t
     char *text = read_all(path, &text_n, &mode);
     if (text == NULL)
         return say(why, why_n, "cannot read", path);
-    int rc = -1;
-    char *out = hs_conf_rewrite_text(c, text, text_n, &n);
-    if (out != NULL)
-        rc = replace(path, out, n, mode, why, why_n);
-    else
-        snprintf(why, why_n, "out of memory");
+    char *out = hs_conf_rewrite_text(c, text, text_n, &n, why, why_n);
+    int rc = out != NULL ? replace(path, out, n, mode, why, why_n) : -1;
     hs_free(out);
     hs_free(text);
     return rc;

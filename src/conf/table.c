@@ -181,6 +181,14 @@ static const char *announced_zone(const char *text)
                : "a zone name may only contain letters, digits and '-_.:/'";
 }
 
+/* A list of only spaces would check nothing. */
+static const char *peer_names(const char *text)
+{
+    if (text[0] != '\0' && text[strspn(text, " ")] == '\0')
+        return "argument must contain at least one name";
+    return strpbrk(text, "\t\r\n\v\f") == NULL ? NULL : "separate the names with spaces";
+}
+
 static const char *file_name(const char *text)
 {
     if (text[0] == '\0')
@@ -245,6 +253,9 @@ const struct conf_row conf_table[] = {
         "any address."),
     TEXT(SERVER, CONF_CLIENTS, "requirepass", requirepass, NULL, "", LIVE,
          "Password of the default user. A 'user default' line overrides it."),
+    TEXT(SERVER, CONF_CLIENTS, "aclfile", aclfile, NULL, "", ONCE,
+         "File of ACL users in the format of Redis, which is read at the start. A relative path "
+         "starts at 'dir'. A 'user' line overrides the file's user of that name."),
     NUMBER(SERVER, CONF_CLIENTS, "maxclients", NULL, maxclients, 1, 1000000, "10000", "connections",
            LIVE,
            "Maximum number of client connections. At run time it cannot be raised above its "
@@ -515,6 +526,10 @@ const struct conf_row conf_table[] = {
          "Directory of CA certificates, prepared with 'openssl rehash'."),
     WORD(SERVER, CONF_TLS, "tls-auth-clients", tls_auth_clients, tls_auths, "yes", LIVE,
          "Require a certificate from clients. Bus peers always need one."),
+    TEXT(SERVER, CONF_TLS, "tls-expected-peer-name", tls_peer_names, peer_names, "", LIVE,
+         "Names, separated by spaces inside quotes. The certificate of a bus peer or a monitored "
+         "server must have one of them as a DNS name, or as its CN if it has no DNS name. By "
+         "default any certificate of a trusted CA is accepted."),
     TEXT(SERVER, CONF_TLS, "tls-protocols", tls_protocols, NULL, "", LIVE,
          "Allowed versions from TLSv1 to TLSv1.3, separated by spaces inside quotes. By "
          "default TLSv1.2 and TLSv1.3 are allowed."),

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 enum { FIRST_READ = 1 << 16 };
 
@@ -41,6 +42,11 @@ bool conf_is_user_line(const char *line)
 {
     line += strspn(line, " \t");
     return strncasecmp(line, "user", 4) == 0 && strchr(" \t", line[4]) != NULL;
+}
+
+bool conf_is_login_mark(const char *line)
+{
+    return strncmp(line, CONF_LOGIN_MARK, strlen(CONF_LOGIN_MARK)) == 0;
 }
 
 /* Blanks that are no ASCII come with text copied from a page. A word that begins with '#'
@@ -95,4 +101,22 @@ bool conf_words_join(const struct hs_arg *args, int n, char value[CONF_VALUE_MAX
         value[used] = '\0';
     }
     return true;
+}
+
+void hs_conf_full_path(const char *path, char *buf, size_t n)
+{
+    char here[HS_PATH_MAX];
+    if (path[0] == '/' || getcwd(here, sizeof(here)) == NULL)
+        snprintf(buf, n, "%s", path);
+    else
+        snprintf(buf, n, "%s/%s", here, path);
+}
+
+uint32_t conf_add_file(struct hs_conf_result *r, const char *place)
+{
+    if (r->files_n == HS_CONF_FILES_MAX)
+        return 0;
+    snprintf(r->files[r->files_n], sizeof(r->files[0]), "%s", place);
+    hs_make_printable(r->files[r->files_n]);
+    return ++r->files_n;
 }

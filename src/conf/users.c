@@ -253,6 +253,13 @@ const char *hs_conf_user(const struct hs_conf *c, const char *name, size_t n)
     return *line == '\0' ? NULL : line + n + 1;
 }
 
+bool conf_has_user(const struct hs_conf *c, const char *line)
+{
+    size_t name_n = len_before(line, ' ');
+    const char *rules = hs_conf_user(c, line, name_n);
+    return rules != NULL && strncmp(rules - name_n - 1, line, line_len(line)) == 0;
+}
+
 static bool apply_all(struct hs_user *u, const char *rules)
 {
     hs_user_reset(u);

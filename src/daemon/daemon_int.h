@@ -220,7 +220,8 @@ bool daemon_may_forget(const struct daemon *d, const struct hs_node_id *id);
 /* keys.c */
 /* Loads what TLS needs, if it is asked for. */
 int daemon_load_keys(struct daemon *d);
-int64_t daemon_review_keys(struct daemon *d); /* returns the mono ms of the next call */
+int daemon_check_keys(const struct daemon *d); /* for --check-config */
+int64_t daemon_review_keys(struct daemon *d);  /* returns the mono ms of the next call */
 /* Reads the same files again. On false, sets `why`, and the old keys stay in use. */
 bool daemon_reload_keys(struct daemon *d, char *why, size_t why_n);
 

@@ -129,12 +129,13 @@ int main(int argc, char **argv)
     static struct daemon d = {.parent_fd = -1, .own_log_from = -1};
     int code = DAEMON_OK;
     d.argc = argc;
-    d.argv = argv;
+    d.argv = hs_arguments_copy(argc, argv);
+    hs_conf_hide_secrets(argc, d.argv);
     hs_limit_thread_stacks();
     daemon_signals_defer();
     open_standard_streams();
     daemon_plugins_register(&d);
-    if (daemon_options(&d, argc, argv, &code))
+    if (daemon_options(&d, argc, d.argv, &code))
         return code;
     daemon_signals_init();
     daemon_sockets_inherit(&d);

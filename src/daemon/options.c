@@ -26,7 +26,6 @@ void daemon_count_reactors(struct daemon *d)
  * too, but once it has a log. */
 static int check_start(struct daemon *d)
 {
-    char why[1024];
     hs_log_set_level(HS_LOG_NOTHING); /* what is only lowered is valid */
     daemon_count_reactors(d);
     int code = daemon_enter_dir(d);
@@ -38,20 +37,7 @@ static int check_start(struct daemon *d)
         code = daemon_load_keyring(d);
     if (code == DAEMON_OK)
         code = daemon_plugins_start(d, HS_START_CHECK);
-    if (code != DAEMON_OK || !hs_conf_has_tls(&d->conf))
-        return code;
-    struct hs_tls_keys *keys = hs_tls_load(&d->conf, why, sizeof(why));
-    if (keys == NULL)
-        fprintf(stderr, "hearsayd: TLS cannot be set up: %s.\n", why);
-    else if (hs_tls_keys_warning(keys)[0] != '\0')
-        fprintf(stderr, "hearsayd: %s.\n", hs_tls_keys_warning(keys));
-    /* A start accepts a certificate outside its dates, but scripts run this check before they stop
-     * a node that still has a valid certificate. */
-    bool is_usable = keys != NULL && hs_tls_keys_date_fault(keys)[0] == '\0';
-    if (keys != NULL && !is_usable)
-        fprintf(stderr, "hearsayd: %s.\n", hs_tls_keys_date_fault(keys));
-    hs_tls_keys_free(keys);
-    return is_usable ? DAEMON_OK : DAEMON_BAD_CONF;
+    return code == DAEMON_OK ? daemon_check_keys(d) : code;
 }
 
 static int load(struct daemon *d, int argc, char **argv)
@@ -62,6 +48,7 @@ static int load(struct daemon *d, int argc, char **argv)
         return DAEMON_BAD_CONF;
     }
     hs_conf_copy(&d->started, &d->conf);
+    d->conf.start = (struct hs_conf_start){&d->started, &d->loaded};
     memcpy(d->configured_tags, d->conf.announce_tags, sizeof(d->configured_tags));
     if (d->loaded.mode == HS_CONF_HELP || d->loaded.mode == HS_CONF_VERSION)
         return DAEMON_OK;
@@ -75,6 +62,10 @@ static int load(struct daemon *d, int argc, char **argv)
     char why[1024];
     if (hs_conf_check(&d->conf, &d->loaded, why, sizeof(why)) != 0) {
         fprintf(stderr, "hearsayd: %s\n", why);
+        return DAEMON_BAD_CONF;
+    }
+    if (d->loaded.mode != HS_CONF_EXPLAIN && !hs_commands_check_renamed(&d->conf, &d->loaded)) {
+        fprintf(stderr, "hearsayd: %s\n", d->loaded.why);
         return DAEMON_BAD_CONF;
     }
     hs_commands_check_users(&d->conf, &d->loaded);

@@ -128,7 +128,8 @@ void daemon_reload(struct daemon *d)
     struct hs_commands_reload outcome = {0};
     char why[1024];
     hs_log_reopen();
-    if (!daemon_reload_keys(d, why, sizeof(why)))
+    bool has_new_keys = daemon_reload_keys(d, why, sizeof(why));
+    if (!has_new_keys)
         hs_server_reload_failed(&outcome, "TLS keeps its old certificates and keys", why);
     if (!daemon_reload_keyring(d, why, sizeof(why)))
         hs_server_reload_failed(&outcome, "The loaded keys stay in force", why);
@@ -137,6 +138,6 @@ void daemon_reload(struct daemon *d)
             p->reload_secrets(&d->server, &outcome);
     reload_configuration(d, &outcome);
     hs_commands_set_reload(d->admin, &outcome);
-    if (d->metrics != NULL)
+    if (d->metrics != NULL && has_new_keys)
         hs_http_renew(d->metrics);
 }

@@ -4,15 +4,21 @@
 static void log_keys(const struct daemon *d)
 {
     struct hs_key_ids ids = hs_keyring_ids(d->keyring);
+    char warning[HS_PATH_MAX + 64];
     struct stat st;
     unsigned n = 0;
     while (n < HS_KEYS_MAX && ids.v[n] != 0)
         n++;
     hs_log(HS_LOG_NOTICE, "Loaded %u key%s from %s. This node connects with the key %08x.", n,
            n == 1 ? "" : "s", d->conf.key_file, ids.v[0]);
-    if (stat(d->conf.key_file, &st) == 0 && (st.st_mode & S_IROTH) != 0)
-        hs_log(HS_LOG_WARNING, "Every local user can read %s. Run chmod o-r on the file.",
-               d->conf.key_file);
+    if (stat(d->conf.key_file, &st) != 0 || (st.st_mode & S_IROTH) == 0)
+        return;
+    snprintf(warning, sizeof(warning), "Every local user can read %s. Run chmod o-r on the file.",
+             d->conf.key_file);
+    if (d->loaded.mode == HS_CONF_CHECK)
+        fprintf(stderr, "hearsayd: %s\n", warning);
+    else
+        hs_log(HS_LOG_WARNING, "%s", warning);
 }
 
 int daemon_load_keyring(struct daemon *d)

@@ -57,6 +57,10 @@ static void judge_certificate_start(struct assessment *a)
                    "by this host's clock, a certificate in this node's chain becomes valid in "
                    "%" PRId64 " s, so new TLS connections fail",
                    a->facts->certificate_early_s);
+    if (a->facts->has_unfit_certificate)
+        health_add(a, HS_HEALTH_CERTIFICATE_UNFIT, NULL,
+                   "Replace the certificate as the log advises. The node recovers without a signal",
+                   "this node has restarted with a certificate that its peers would refuse");
     if (a->facts->has_waiting_certificate)
         health_add(a, HS_HEALTH_CERTIFICATE_WAITS, NULL, remedy,
                    "the reloaded certificate is not valid now, so this node keeps the old one");

@@ -1,7 +1,8 @@
 /* active_keys.c - which keys new sessions use.
  *
  * A certificate's dates are a condition of the clock and of the files, and either can change at any
- * time. While that condition lasts, the files are read again until they give valid keys.
+ * time. While that condition lasts, the files are read again until they give valid keys. The same
+ * holds after a restart with a certificate that peers would refuse.
  */
 #include "tls_int.h"
 
@@ -38,7 +39,7 @@ void hs_tls_destroy(struct hs_tls *t)
 static bool is_valid(const struct hs_tls_keys *k)
 {
     int64_t now_s = hs_clock().wall.ms / 1000;
-    return k != NULL && k->start_s <= now_s && now_s < k->end_s;
+    return k != NULL && k->role_fault[0] == '\0' && k->start_s <= now_s && now_s < k->end_s;
 }
 
 bool hs_tls_adopt(struct hs_tls *t, struct hs_tls_keys *k)
@@ -141,7 +142,8 @@ struct hs_tls_dates hs_tls_active_dates(struct hs_tls *t)
     struct hs_tls_dates dates = {0};
     hs_lock_take(t->lock);
     if (t->keys != NULL)
-        dates = (struct hs_tls_dates){t->keys->start_s, t->keys->end_s, t->waiting != NULL};
+        dates = (struct hs_tls_dates){t->keys->start_s, t->keys->end_s, t->waiting != NULL,
+                                      t->keys->role_fault[0] != '\0'};
     hs_lock_release(t->lock);
     return dates;
 }

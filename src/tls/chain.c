@@ -25,19 +25,34 @@ static struct hs_tls_dates dates_of(const X509 *cert)
                                  .end_s = seconds_of(X509_get0_notAfter(cert))};
 }
 
+struct hs_tls_dates tls_leaf_dates(SSL_CTX *ctx)
+{
+    return dates_of(SSL_CTX_get0_certificate(ctx));
+}
+
+/* NULL: no memory. */
+static X509_STORE_CTX *open_verification(SSL_CTX *ctx)
+{
+    STACK_OF(X509) *chain = NULL;
+    X509_STORE_CTX *v = X509_STORE_CTX_new();
+    SSL_CTX_get0_chain_certs(ctx, &chain);
+    if (v != NULL && X509_STORE_CTX_init(v, SSL_CTX_get_cert_store(ctx),
+                                         SSL_CTX_get0_certificate(ctx), chain) == 1)
+        return v;
+    X509_STORE_CTX_free(v);
+    return NULL;
+}
+
 /* Returns an X509_V_* code. *all is when the whole chain is valid, as far as it was found. */
 static int verify_at(SSL_CTX *ctx, int64_t at_s, struct hs_tls_dates *all)
 {
-    STACK_OF(X509) *chain = NULL;
-    X509 *leaf = SSL_CTX_get0_certificate(ctx);
-    X509_STORE_CTX *v = X509_STORE_CTX_new();
+    X509_STORE_CTX *v = open_verification(ctx);
     int error = X509_V_ERR_OUT_OF_MEM;
-    *all = dates_of(leaf);
-    SSL_CTX_get0_chain_certs(ctx, &chain);
-    if (v != NULL && X509_STORE_CTX_init(v, SSL_CTX_get_cert_store(ctx), leaf, chain) == 1) {
+    *all = tls_leaf_dates(ctx);
+    if (v != NULL) {
         X509_STORE_CTX_set_time(v, 0, (time_t)at_s);
         error = X509_verify_cert(v) == 1 ? X509_V_OK : X509_STORE_CTX_get_error(v);
-        chain = X509_STORE_CTX_get0_chain(v);
+        STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(v);
         for (int i = 0; i < sk_X509_num(chain); i++) {
             struct hs_tls_dates one = dates_of(sk_X509_value(chain, i));
             all->start_s = hs_max(all->start_s, one.start_s);
@@ -48,10 +63,28 @@ static int verify_at(SSL_CTX *ctx, int64_t at_s, struct hs_tls_dates *all)
     return error;
 }
 
-int tls_chain_error(SSL_CTX *ctx)
+/* Verifies with the names and the security level of the context's handshakes. */
+static int verify_for(SSL_CTX *ctx, int purpose, unsigned long flags)
 {
-    struct hs_tls_dates all;
-    return verify_at(ctx, hs_clock().wall.ms / 1000, &all);
+    X509_STORE_CTX *v = open_verification(ctx);
+    int error = X509_V_ERR_OUT_OF_MEM;
+    if (v != NULL && X509_STORE_CTX_set_purpose(v, purpose) == 1 &&
+        X509_VERIFY_PARAM_set1(X509_STORE_CTX_get0_param(v), SSL_CTX_get0_param(ctx)) == 1) {
+        X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(v),
+                                         SSL_CTX_get_security_level(ctx));
+        X509_STORE_CTX_set_flags(v, flags);
+        error = X509_verify_cert(v) == 1 ? X509_V_OK : X509_STORE_CTX_get_error(v);
+    }
+    X509_STORE_CTX_free(v);
+    return error;
+}
+
+/* The dates come first because they select among several issuers of one name. */
+int tls_chain_error(SSL_CTX *ctx, int purpose)
+{
+    if (verify_for(ctx, purpose, 0) == X509_V_OK)
+        return X509_V_OK;
+    return verify_for(ctx, purpose, X509_V_FLAG_NO_CHECK_TIME);
 }
 
 /* An intermediate that the verification passes over, such as an old cross-signature, does no harm.

@@ -1,4 +1,4 @@
-/* cost.c - measures the CPU time of a handshake, with this host's OpenSSL configuration. */
+/* cost.c - handshakes in memory, and their CPU time with this host's OpenSSL configuration. */
 #include "tls_int.h"
 
 enum { ROUNDS = 5, FLIGHTS_MAX = 4 };
@@ -15,17 +15,24 @@ static enum hs_tls_result pass(struct hs_tls_session *from, struct hs_tls_sessio
     return result;
 }
 
-/* Closes both sessions. Returns the time per end, or 0 if the handshake fails. */
-static int64_t shake_us(struct hs_tls_session *client, struct hs_tls_session *server)
+bool tls_shake(struct hs_tls_session *client, struct hs_tls_session *server)
 {
-    int64_t began_ns = hs_clock_cpu_ns();
     enum hs_tls_result result = client != NULL && server != NULL ? HS_TLS_MORE : HS_TLS_FAILED;
 
     for (int k = 0; k < FLIGHTS_MAX && result == HS_TLS_MORE; k++)
         result = pass(server, client) == HS_TLS_FAILED ? HS_TLS_FAILED : pass(client, server);
+    return result == HS_TLS_OK;
+}
+
+/* Closes both sessions. Returns the time per end, or 0 if the handshake fails. */
+static int64_t shake_us(struct hs_tls_session *client, struct hs_tls_session *server)
+{
+    int64_t began_ns = hs_clock_cpu_ns();
+    bool ok = tls_shake(client, server);
+
     hs_tls_close(client);
     hs_tls_close(server);
-    return result == HS_TLS_OK ? hs_max((hs_clock_cpu_ns() - began_ns) / 2000, 1) : 0;
+    return ok ? hs_max((hs_clock_cpu_ns() - began_ns) / 2000, 1) : 0;
 }
 
 int64_t hs_tls_handshake_us(struct hs_tls *t)

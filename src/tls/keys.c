@@ -9,7 +9,7 @@
 #include <errno.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
-#include <openssl/x509.h>
+#include <openssl/x509v3.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -22,6 +22,7 @@ struct complaint {
 
 static bool complain(const struct complaint *to, const char *directive, const char *file)
 {
+    struct stat st;
     unsigned long e = ERR_peek_error(); /* the first one is the cause */
     const char *reason =
         ERR_SYSTEM_ERROR(e) ? strerror(ERR_GET_REASON(e)) : ERR_reason_error_string(e);
@@ -29,7 +30,9 @@ static bool complain(const struct complaint *to, const char *directive, const ch
         reason = "Permission denied: the user that runs hearsayd has to be able to read it (chgrp, "
                  "and chmod 640)";
     if (ERR_GET_LIB(e) == ERR_LIB_PEM && ERR_GET_REASON(e) == PEM_R_NO_START_LINE)
-        reason = "no start line: it has no such -----BEGIN line, or is not saved as UTF-8";
+        reason = stat(file, &st) == 0 && st.st_size == 0
+                     ? "it is empty"
+                     : "no start line: it has no such -----BEGIN line, or is not saved as UTF-8";
     snprintf(to->why, to->n, "%s '%.400s': %s", directive, file,
              reason != NULL ? reason : "OpenSSL cannot use it");
     return false;
@@ -81,7 +84,7 @@ static void note_dates(struct hs_tls_keys *k, SSL_CTX *ctx, const struct pair *p
     k->end_s = k->end_s == 0 ? chain.end_s : hs_min(k->end_s, chain.end_s);
     if (now_s < chain.start_s) {
         snprintf(fault, sizeof(fault), "is not valid yet");
-    } else if (X509_cmp_current_time(end) <= 0) {
+    } else if (tls_leaf_dates(ctx).end_s <= now_s) {
         BIO *b = BIO_new(BIO_s_mem());
         if (b != NULL && ASN1_TIME_print(b, end) == 1)
             BIO_gets(b, date, sizeof(date));
@@ -105,6 +108,12 @@ static bool use_pair(struct hs_tls_keys *k, SSL_CTX *ctx, const struct pair *p,
         return complain(to, p->cert_directive, p->cert);
     if (SSL_CTX_use_PrivateKey_file(ctx, p->key, SSL_FILETYPE_PEM) != 1)
         return complain(to, p->key_directive, p->key);
+    /* OpenSSL has one slot per key type, and compares a key only with its slot's certificate. */
+    if (SSL_CTX_check_private_key(ctx) != 1) {
+        snprintf(to->why, to->n, "%s '%.200s': the key is of another type than %s '%.200s'",
+                 p->key_directive, p->key, p->cert_directive, p->cert);
+        return false;
+    }
     /* The password belongs to the configuration, which may go before the context. */
     SSL_CTX_set_default_passwd_cb_userdata(ctx, NULL);
     SSL_CTX_set_default_passwd_cb(ctx, NULL);
@@ -173,6 +182,19 @@ static bool use_ciphers(SSL_CTX *ctx, const struct hs_conf *c, const struct comp
     return true;
 }
 
+bool hs_tls_expect_names(SSL_CTX *ctx, const char *names)
+{
+    X509_VERIFY_PARAM *param = SSL_CTX_get0_param(ctx);
+    X509_VERIFY_PARAM_set_hostflags(param, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
+    for (names += strspn(names, " "); *names != '\0'; names += strspn(names, " ")) {
+        size_t n = strcspn(names, " ");
+        if (X509_VERIFY_PARAM_add1_host(param, names, n) != 1)
+            return false;
+        names += n;
+    }
+    return true;
+}
+
 static void use_sessions(SSL_CTX *ctx, const struct hs_conf *c, enum hs_tls_side side)
 {
     static const unsigned char id[] = "hearsay";
@@ -215,8 +237,8 @@ static bool use_all(struct hs_tls_keys *k, const struct hs_conf *c, enum hs_tls_
         !use_authorities(ctx, c, to))
         return false;
     note_dates(k, ctx, &pair);
-    if (c->tls_cluster && side != HS_TLS_CLIENT_PORT)
-        tls_warn_refusal(k, ctx, pair.cert_directive, pair.cert);
+    if (side != HS_TLS_CLIENT_PORT && !hs_tls_expect_names(ctx, c->tls_peer_names))
+        return complain(to, "tls-expected-peer-name", c->tls_peer_names);
     return use_ciphers(ctx, c, to);
 }
 
@@ -235,7 +257,7 @@ static bool is_complete(const struct hs_conf *c, const struct complaint *to)
     return true;
 }
 
-struct hs_tls_keys *hs_tls_load(const struct hs_conf *conf, char *why, size_t why_n)
+struct hs_tls_keys *hs_tls_load_any(const struct hs_conf *conf, char *why, size_t why_n)
 {
     struct complaint to = {why, why_n};
     why[0] = '\0';
@@ -247,6 +269,8 @@ struct hs_tls_keys *hs_tls_load(const struct hs_conf *conf, char *why, size_t wh
         k->conf = *conf;
     for (int side = 0; ok && side < TLS_SIDES; side++)
         ok = use_all(k, conf, (enum hs_tls_side)side, &to);
+    if (ok)
+        tls_check_roles(k);
     ERR_clear_error();
     if (ok) {
         tls_warn_authorities(k, conf);
@@ -254,6 +278,21 @@ struct hs_tls_keys *hs_tls_load(const struct hs_conf *conf, char *why, size_t wh
     }
     hs_tls_keys_free(k);
     return NULL;
+}
+
+struct hs_tls_keys *hs_tls_load(const struct hs_conf *conf, char *why, size_t why_n)
+{
+    struct hs_tls_keys *k = hs_tls_load_any(conf, why, why_n);
+    if (k == NULL || k->role_fault[0] == '\0')
+        return k;
+    snprintf(why, why_n, "%s", k->role_fault);
+    hs_tls_keys_free(k);
+    return NULL;
+}
+
+const char *hs_tls_keys_role_fault(const struct hs_tls_keys *k)
+{
+    return k->role_fault;
 }
 
 void hs_tls_keys_free(struct hs_tls_keys *k)

@@ -19,7 +19,7 @@ struct hs_tls_keys {
     struct hs_conf conf; /* where they came from, to read the files again */
     uint64_t instead_of; /* whose successor they are, 0 for anybody's */
     int64_t start_s, end_s;
-    char date_fault[HS_TLS_LOAD_WHY_LEN];
+    char date_fault[HS_TLS_LOAD_WHY_LEN], role_fault[HS_TLS_LOAD_WHY_LEN];
     char warning[HS_TLS_WHY_LEN];
 };
 
@@ -78,13 +78,20 @@ uint32_t tls_session_key(const struct hs_tls_session *s); /* 0 for none */
 int tls_verified(int ok, X509_STORE_CTX *store);
 
 /* chain.c: the context must have its certificate and its authorities. */
-int tls_chain_error(SSL_CTX *ctx); /* an X509_V_* code */
+/* The X509_V_* code of a peer with the same context, for an X509_PURPOSE_*, whatever the dates. */
+int tls_chain_error(SSL_CTX *ctx, int purpose);
+struct hs_tls_dates tls_leaf_dates(SSL_CTX *ctx);
 bool tls_chain_has_expired_intermediate(SSL_CTX *ctx);
 struct hs_tls_dates tls_chain_dates(SSL_CTX *ctx);
 
+/* roles.c: sets k->role_fault if peers would refuse the certificates of these loaded keys. */
+void tls_check_roles(struct hs_tls_keys *k);
+
+/* cost.c: runs a handshake between two new sessions in memory. False if either is NULL. */
+bool tls_shake(struct hs_tls_session *client, struct hs_tls_session *server);
+
 /* warnings.c: each may set the one warning of these keys; the last one stays. */
 void tls_warn_permissions(struct hs_tls_keys *k, const char *directive, const char *file);
-void tls_warn_refusal(struct hs_tls_keys *k, SSL_CTX *ctx, const char *directive, const char *file);
 void tls_warn_authorities(struct hs_tls_keys *k, const struct hs_conf *c);
 
 /* keyring.c. A keyring whose only key is all zeros, for measurements. NULL: no memory. */

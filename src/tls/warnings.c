@@ -3,7 +3,6 @@
 #include "tls_int.h"
 
 #include <dirent.h>
-#include <openssl/x509.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -47,15 +46,4 @@ void tls_warn_authorities(struct hs_tls_keys *k, const struct hs_conf *c)
                  "tls-ca-cert-dir '%.150s' has no certificate that OpenSSL finds: run 'openssl "
                  "rehash' on it",
                  c->tls_ca_cert_dir);
-}
-
-/* The nodes of a cluster trust the same authorities, so what we would refuse, the others do too. */
-void tls_warn_refusal(struct hs_tls_keys *k, SSL_CTX *ctx, const char *directive, const char *file)
-{
-    int error = tls_chain_error(ctx);
-    if (error != X509_V_OK)
-        snprintf(k->warning, sizeof(k->warning),
-                 "%s '%.100s' would be refused by nodes that trust the same CAs "
-                 "(tls-ca-cert-file, -dir): %s",
-                 directive, file, X509_verify_cert_error_string(error));
 }

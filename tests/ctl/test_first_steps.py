@@ -30,11 +30,11 @@ class FirstSteps(FleetCase):
         return [p["evidence"] + p["remedy"] for p in problems if p["code"] == "setting-ignored"]
 
     def test_status_names_an_ignored_setting_until_the_member_has_company(self):
-        node = self.node("--fleet", "test", "--retry-join", "127.0.0.1:1", "--encrypt-key", "abc")
+        node = self.node("--fleet", "test", "--retry-join", "127.0.0.1:1", "--gossip-key", "abc")
         node.start()
         seeds, key = self.ignored(node)
         self.assertRegex(seeds, "'retry-join' is not a directive.*'join HOST:PORT'")
-        self.assertRegex(key, "'encrypt-key' is not a directive.*'cluster-key-file FILE'")
+        self.assertRegex(key, "'gossip-key' is not a directive.*'cluster-key-file FILE'")
         self.assertIn("retry-join", ctl(node, "status").stdout)
         other = self.node("--fleet", "test", "--join", f"127.0.0.1:{node.port}").start()
         self.settle([node, other])

@@ -75,8 +75,8 @@ class Startup(lib.Case):
         self.assertRegex(out, r"valid[^~]*ignored[^~]*\bsave\b")
         self.assertEqual(os.listdir(self.dir), ["r.conf"])
 
-    def test_access_control_that_is_not_in_force_is_a_warning_and_no_refusal(self):
-        path = self.write("r.conf", "rename-command CONFIG x\nappendonly no\n")
+    def test_a_renamed_data_command_is_a_warning_and_no_refusal(self):
+        path = self.write("r.conf", "rename-command FLUSHALL x\nappendonly no\n")
         self.expect(run(path, "--dir", self.dir, "--check-config"), 0,
                     f"{path}:1: 'rename-command' has no effect here", "with 'user' lines")
         node = Node(port=self.port)

@@ -1,6 +1,6 @@
 /* Any configuration file either is refused with a reason, or loads, and then
  * every value goes out and in again unchanged, one by one and with the whole file that
- * CONFIG REWRITE makes of it.
+ * CONFIG REWRITE makes of it. The input is also read as an ACL file.
  */
 #include "hearsay/conf.h"
 
@@ -17,7 +17,8 @@ static bool includes(const uint8_t *data, size_t n)
 {
     /* Would read files that are not the input's. */
     for (size_t i = 0; i + 7 <= n; i++)
-        if (strncasecmp((const char *)data + i, "include", 7) == 0)
+        if (strncasecmp((const char *)data + i, "include", 7) == 0 ||
+            strncasecmp((const char *)data + i, "aclfile", 7) == 0)
             return true;
     return false;
 }
@@ -42,7 +43,7 @@ static void is_rewritten(const struct hs_conf *conf, const uint8_t *data, size_t
     static struct hs_conf_result result;
     char *argv[] = {"hearsayd", path, NULL};
     size_t out_n = 0;
-    char *out = hs_conf_rewrite_text(conf, (const char *)data, n, &out_n);
+    char *out = hs_conf_rewrite_text(conf, (const char *)data, n, &out_n, NULL, 0);
     HS_ASSERT(out != NULL);
     write_file(fd, out, out_n);
     hs_free(out);
@@ -53,6 +54,13 @@ static void is_rewritten(const struct hs_conf *conf, const uint8_t *data, size_t
         hs_conf_get(&again, i, after, sizeof(after));
         HS_ASSERT(strcmp(before, after) == 0);
     }
+}
+
+static void is_read_as_acl_file(char *option, struct hs_conf *conf, struct hs_conf_result *result)
+{
+    char *argv[] = {"hearsayd", option, path, NULL};
+    if (hs_conf_load(conf, 3, argv, result) != 0)
+        HS_ASSERT(result->why[0] != '\0');
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
@@ -66,6 +74,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     if (fd < 0)
         fd = mkstemp(path);
     write_file(fd, data, n);
+    is_read_as_acl_file("--aclfile", &conf, &result);
+    is_read_as_acl_file("--include", &conf, &result);
     if (hs_conf_load(&conf, 2, argv, &result) != 0) {
         HS_ASSERT(result.why[0] != '\0');
         return 0;

@@ -11,6 +11,7 @@ rand_serial = yes
 default_md = sha256
 policy = any
 unique_subject = no
+copy_extensions = copy
 [any]
 commonName = supplied
 """
@@ -39,10 +40,11 @@ class Authority:
     def _new_key(path):
         return ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", path)
 
-    def sign(self, name, since="20200101000000Z", until="20400101000000Z", file=None):
+    def sign(self, name, since="20200101000000Z", until="20400101000000Z", file=None, usage=None):
         """NAME.crt and NAME.key in our directory; returns both paths."""
         crt, key, csr = (self.dir / f"{file or name}.{x}" for x in ("crt", "key", "csr"))
-        _openssl("req", *self._new_key(key), "-out", csr, "-subj", f"/CN={name}")
+        _openssl("req", *self._new_key(key), "-out", csr, "-subj", f"/CN={name}",
+                 *(("-addext", f"extendedKeyUsage={usage}") if usage else ()))
         _openssl("ca", "-batch", "-notext", "-config", self.dir / "ca.cnf", "-cert", self.crt,
                  "-keyfile", self.key, "-in", csr, "-out", crt, "-startdate", since,
                  "-enddate", until)

@@ -4,8 +4,11 @@
 
 #include "hearsay/keyring.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 enum { KEY_ID_LEN = 16 };
 
@@ -24,10 +27,25 @@ struct survey {
     uint32_t expected_n; /* 0 without --expect */
 };
 
+/* The shell creates the file of `keygen > FILE` by the umask, which usually lets everybody read it.
+ * A mode that excludes other users is the owner's choice, and so is a foreign group. */
+static void protect_output(void)
+{
+    struct stat st;
+    if (fstat(STDOUT_FILENO, &st) != 0 || !S_ISREG(st.st_mode) || (st.st_mode & S_IRWXO) == 0)
+        return;
+    if (fchmod(STDOUT_FILENO, st.st_mode & (S_IRWXU | (st.st_gid != getegid() ? S_IRGRP : 0))) != 0)
+        die(EXIT_CANNOT_ASK,
+            "other users can read the output file, and its mode cannot be changed: %s. Write the "
+            "key to a file of your own",
+            strerror(errno));
+}
+
 enum exit_status run_keygen(const struct options *o)
 {
     char text[HS_KEY_TEXT_LEN];
     (void)o;
+    protect_output();
     if (!hs_key_generate(text))
         die(EXIT_CANNOT_ASK, "OpenSSL cannot generate a key");
     if (!output_is_json()) {

@@ -11,7 +11,7 @@ int main(int argc, char **argv)
     struct options o;
     char why[512];
     signal(SIGPIPE, SIG_IGN);
-    options_parse(&o, argc, argv);
+    options_parse(&o, argc, hs_arguments_copy(argc, argv));
     if (o.use_tls && (o.remote.tls = hs_remote_tls_create(&o.tls, why, sizeof(why))) == NULL)
         die(EXIT_CANNOT_ASK, "%s", why);
     if (o.watch)

@@ -148,6 +148,8 @@ static void read_options(struct options *o, struct given *g, int argc, char **ar
             reject_option(c, argv[optind - 1]);
         g->has[c] = true;
         take_value(o, g, c);
+        if (c == 'a')
+            hs_arguments_hide(optarg);
         if (c == 'h' && entry_join_port(optarg, argv[optind], host_and_port) != NULL) {
             g->hosts = host_and_port;
             optind++;

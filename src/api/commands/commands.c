@@ -56,9 +56,9 @@ struct hs_commands *hs_commands_create(const struct hs_commands_conf *conf)
     struct hs_lock *join_lock = hs_lock_create();
     struct slowlog *slowlog = commands_slowlog_create();
     struct acl_log *acl_log = commands_acl_log_create();
-    struct hs_tls_loader *loader = conf->tls != NULL ? hs_tls_loader_create() : NULL;
+    struct hs_tls_loader *loader = hs_tls_loader_create();
     bool ok = reactors != NULL && init_reactors(reactors, conf->reactors) && slowlog != NULL &&
-              acl_log != NULL && (loader != NULL || conf->tls == NULL);
+              acl_log != NULL && loader != NULL;
     if (a == NULL || !ok || lock == NULL || directory_lock == NULL || join_lock == NULL) {
         hs_tls_loader_destroy(loader);
         commands_acl_log_destroy(acl_log);

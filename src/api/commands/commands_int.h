@@ -176,8 +176,8 @@ struct hs_commands {
     struct long_reply *long_replies[RENDERS * RENDER_FORMS]; /* the newest of each form */
     struct slowlog *slowlog;
     struct acl_log *acl_log;
-    struct sample samples[2];     /* the older one first; under clients_lock */
-    struct hs_tls_loader *loader; /* NULL without TLS */
+    struct sample samples[2]; /* the older one first; under clients_lock */
+    struct hs_tls_loader *loader;
 };
 
 static inline void commands_charge(const struct reactor *r, int64_t bytes)

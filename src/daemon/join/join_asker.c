@@ -33,7 +33,8 @@ bool join_asker_load_tls(struct join_asker *a, char why[JOIN_WHY_LEN])
         .ca_dir = c->tls_ca_cert_dir[0] != '\0' ? c->tls_ca_cert_dir : NULL,
         .cert_file = own ? c->tls_client_cert_file : c->tls_cert_file,
         .key_file = own ? c->tls_client_key_file : c->tls_key_file,
-        .key_password = own ? c->tls_client_key_file_pass : c->tls_key_file_pass};
+        .key_password = own ? c->tls_client_key_file_pass : c->tls_key_file_pass,
+        .peer_names = c->tls_peer_names};
     a->tls = hs_remote_tls_create(&conf, why, JOIN_WHY_LEN);
     return a->tls != NULL;
 }

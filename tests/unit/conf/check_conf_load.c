@@ -140,7 +140,7 @@ END_TEST
 START_TEST(who_relies_on_what_is_ignored_is_warned_once_with_its_place)
 {
     char *main_conf = (char *)file("main.conf", "save 900 1\nRename-Command CONFIG \"\"\n"
-                                                "aclfile /etc/users.acl\n"
+                                                "role reader +@read\n"
                                                 "cluster-manual-failover-timeout 20\n");
     ck_assert_msg(LOAD(main_conf, "--unixsocketgroup", "redis", "--acl-pubsub-default",
                        "allchannels", "--tls-auth-clients-user", "CN") == 0,
@@ -149,8 +149,7 @@ START_TEST(who_relies_on_what_is_ignored_is_warned_once_with_its_place)
     ck_assert_uint_eq(result.warnings_n, 6);
     assert_warning(0,
                    "main.conf:2: 'rename-command' has no effect here: commands keep their names");
-    assert_warning(1,
-                   "main.conf:3: 'aclfile' has no effect here: no users are read from that file");
+    assert_warning(1, "main.conf:3: 'role' has no effect here: a role grants nothing");
     assert_warning(2, "main.conf:4: 'cluster-manual-failover-timeout' has no effect here");
     assert_warning(3, "command line: 'unixsocketgroup' has no effect here");
     assert_warning(4, "command line: 'acl-pubsub-default'");

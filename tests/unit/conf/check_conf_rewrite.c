@@ -29,7 +29,7 @@ static void set(const char *name, const char *value)
 static void check(const char *text, const char *expected)
 {
     size_t n = 0;
-    char *out = hs_conf_rewrite_text(&conf, text, strlen(text), &n);
+    char *out = hs_conf_rewrite_text(&conf, text, strlen(text), &n, NULL, 0);
     ck_assert_ptr_nonnull(out);
     ck_assert_uint_eq(n, strlen(expected));
     ck_assert_mem_eq(out, expected, n);

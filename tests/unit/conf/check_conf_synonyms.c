@@ -46,11 +46,11 @@ END_TEST
 
 START_TEST(only_a_fleet_member_that_lacks_the_setting_keeps_the_ignored_name)
 {
-    char *both = (char *)file("main.conf", "retry_join a\nencrypt czNjcmV0\nmy-secret\n");
+    char *both = (char *)file("main.conf", "retry_join a\ngossip-key czNjcmV0\nmy-secret\n");
 
     ck_assert_int_eq(LOAD(both, "--fleet", "f"), 0);
     ck_assert_str_eq(conf.ignored_join, "retry_join");
-    ck_assert_str_eq(conf.ignored_key, "encrypt");
+    ck_assert_str_eq(conf.ignored_key, "gossip-key");
     assert_warning(0, "'retry_join' is unknown and has no effect; it may belong to a newer server, "
                       "or you may want 'join'");
     ck_assert_int_eq(LOAD(both, "--fleet", "f", "--join", "a", "--cluster-key-file", "k"), 0);

@@ -57,11 +57,11 @@ START_TEST(a_rewritten_file_gives_the_same_tags)
     size_t n, again_n;
     hs_conf_defaults(&conf);
     memcpy(conf.announce_tags, tags, sizeof(tags));
-    char *text = hs_conf_rewrite_text(&conf, file, strlen(file), &n);
+    char *text = hs_conf_rewrite_text(&conf, file, strlen(file), &n, NULL, 0);
     ck_assert_mem_eq(text, file, strlen(file));
     ck_assert(load(text));
     ck_assert_str_eq(conf.announce_tags, tags);
-    hs_free(hs_conf_rewrite_text(&conf, text, n, &again_n));
+    hs_free(hs_conf_rewrite_text(&conf, text, n, &again_n, NULL, 0));
     ck_assert_uint_eq(again_n, n);
     hs_free(text);
 }

@@ -253,7 +253,7 @@ END_TEST
 static void check_rewritten(const char *text, const char *expected)
 {
     size_t n = 0;
-    char *out = hs_conf_rewrite_text(&conf, text, strlen(text), &n);
+    char *out = hs_conf_rewrite_text(&conf, text, strlen(text), &n, NULL, 0);
     ck_assert_ptr_nonnull(out);
     ck_assert_msg(n == strlen(expected) && memcmp(out, expected, n) == 0, "%.*s", (int)n, out);
     hs_free(out);

@@ -29,8 +29,8 @@ void conf_files_setup(void)
 
 void conf_files_teardown(void)
 {
-    static const char *const names[] = {"main.conf", "other.conf"};
-    for (int i = 0; i < 2; i++) {
+    static const char *const names[] = {"main.conf", "other.conf", "users.acl"};
+    for (int i = 0; i < 3; i++) {
         snprintf(path, PATH_MAX, "%s/%s", dir, names[i]);
         unlink(path);
     }

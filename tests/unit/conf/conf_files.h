@@ -15,7 +15,7 @@ extern char dir[], path[];
 void conf_files_setup(void);
 void conf_files_teardown(void);
 
-/* Writes main.conf or other.conf; returns its path. */
+/* Writes main.conf, other.conf or users.acl; returns its path. */
 const char *file(const char *name, const char *text);
 int load(int argc, char **argv);
 void assert_why(const char *words);

@@ -113,6 +113,7 @@ START_TEST(a_certificate_of_another_authority_is_refused_with_the_reason)
 {
     char file[32];
     struct hs_conf other = conf;
+    other.tls_cluster = false; /* or the node would refuse its own certificate */
     use(&other, strangers[_i].dials);
     snprintf(file, sizeof(file), "%s.crt", strangers[_i].dials_ca);
     path_to(other.tls_ca_cert_file, file);

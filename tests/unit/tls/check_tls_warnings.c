@@ -53,20 +53,6 @@ START_TEST(a_key_that_its_group_may_read_is_fine_if_that_is_not_ours)
 }
 END_TEST
 
-START_TEST(a_certificate_that_the_others_would_refuse_is_told)
-{
-    use(&conf, "stranger");
-    for (int bus = 0; bus < 2; bus++) {
-        conf.tls_cluster = bus == 1;
-        struct hs_tls_keys *k = hs_tls_load(&conf, why, sizeof(why));
-        const char *told = hs_tls_keys_warning(k);
-        ck_assert_msg((strstr(told, "would be refused by nodes") != NULL) == conf.tls_cluster,
-                      "'%s'", told);
-        hs_tls_keys_free(k);
-    }
-}
-END_TEST
-
 int main(void)
 {
     TCase *t;
@@ -74,6 +60,5 @@ int main(void)
     tcase_add_test(t, a_key_that_others_can_read_is_told);
     tcase_add_test(t, a_directory_in_which_no_authority_can_be_found_is_told);
     tcase_add_test(t, a_key_that_its_group_may_read_is_fine_if_that_is_not_ours);
-    tcase_add_test(t, a_certificate_that_the_others_would_refuse_is_told);
     return hs_test_main(s);
 }

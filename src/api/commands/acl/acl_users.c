@@ -118,6 +118,11 @@ void commands_acl_deluser(struct call *c)
 
 void commands_acl_refused(struct call *c)
 {
-    commands_error(c->s, "ERR users are in the configuration file here, not in one of their own: "
-                         "CONFIG REWRITE writes them there");
+    if (c->view->conf.aclfile[0] != '\0')
+        commands_error(c->s, "ERR hearsayd reads aclfile at its start, and never writes it: edit "
+                             "the file, and then restart the node or use ACL SETUSER");
+    else
+        commands_error(c->s,
+                       "ERR users are in the configuration file here, not in one of their own: "
+                       "CONFIG REWRITE writes them there");
 }

@@ -189,6 +189,13 @@ static const struct hs_arg *forbidden_channel(const char *rules, const struct co
 
 /* ---- the verdict ---- */
 
+bool commands_user_may_run(const struct hs_conf *conf, const char *user,
+                           const struct commands_order *o)
+{
+    const char *rules = rules_of(conf, user);
+    return rules == NULL || (has_word(rules, "on") && may_run(rules, o));
+}
+
 bool commands_user_may(const struct hs_conf *conf, const char *user, const struct commands_order *o,
                        char why[COMMANDS_DENIAL_LEN])
 {

@@ -36,5 +36,8 @@ bool commands_may(struct call *c);
 bool commands_may_stay(const struct session *s, const struct hs_conf *conf);
 /* What is wrong with the command or category of a rule, or NULL. */
 const char *commands_rule_wrong(const struct hs_arg *rule);
+/* Whether an existing user is enabled and may run the command, on any channel. */
+bool commands_user_may_run(const struct hs_conf *conf, const char *user,
+                           const struct commands_order *o);
 
 #endif

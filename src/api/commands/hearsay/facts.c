@@ -39,6 +39,7 @@ static void add_certificate(struct hs_health_facts *f, struct hs_tls_dates dates
     int64_t now_s = hs_clock().wall.ms / 1000;
     f->has_certificate = dates.end_s != 0;
     f->has_waiting_certificate = dates.has_waiting;
+    f->has_unfit_certificate = dates.is_unfit;
     f->certificate_early_s = dates.start_s - now_s;
     f->certificate_left_s = dates.end_s - now_s;
 }

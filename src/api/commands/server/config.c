@@ -215,6 +215,10 @@ void commands_config_read(struct hs_commands *a, uint32_t reactor)
     } else if (hs_tls_keys_warning(r->base.keys)[0] != '\0') {
         hs_log(HS_LOG_WARNING, "%s.", hs_tls_keys_warning(r->base.keys));
     }
+    if (a->conf.tls == NULL) { /* only checked: the metrics port reads the files itself */
+        hs_tls_keys_free(r->base.keys);
+        r->base.keys = NULL;
+    }
     hs_client_answer(*a->conf.net, r->base.conn, r);
 }
 
@@ -284,7 +288,7 @@ void commands_config_set(struct call *c)
     r->base.conf_n = c->view->conf_n;
     r->names_tls = names_tls(c);
     r->answer = answer_set;
-    if (r->names_tls && c->a->conf.tls != NULL)
+    if (r->names_tls && (c->a->conf.tls != NULL || conf->metrics_tls))
         read_keys(c, r);
 }
 
