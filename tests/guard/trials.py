@@ -2,12 +2,12 @@
 """Runs the tests of this folder against each server in turn, and prints a table.
 
     trials.py [--side-by-side N] [--without-guards] [--folder DIR] [--percent N]
-              [SERVER...] [WORD...]
+              [--grace MS] [SERVER...] [WORD...]
 
 SERVER is a redis-server or valkey-server (default: Debian's). With WORDs, only the tests whose
 file or name contains one are run. Each test's output is in build/trials. HS_GUARD_MODE=member
 runs the guards as cluster members. --percent runs a sample, which depends on the date and the
-server.
+server. --grace sets guard-restart-grace in the tests that need no particular value.
 """
 import argparse
 import collections
@@ -50,7 +50,8 @@ def tests(folder: pathlib.Path,
 def run(path: pathlib.Path, name: str, server: str, version: str, guards: bool) -> Outcome:
     begun = time.monotonic()
     mode = os.environ.get("HS_GUARD_MODE", "monitor") if guards else "alone"
-    log = OUT / f"{version}-{mode}-{name}.log"
+    grace = f"-grace-{os.environ['HS_GUARD_GRACE']}" if "HS_GUARD_GRACE" in os.environ else ""
+    log = OUT / f"{version}-{mode}{grace}-{name}.log"
     env = {**os.environ, "HS_REDIS_SERVER": server, "HS_GUARDS": str(int(guards))}
     with open(log, "w", encoding="utf-8") as out:
         status = subprocess.run([sys.executable, str(path), name], stdin=subprocess.DEVNULL,
@@ -76,8 +77,11 @@ def main() -> int:
     parser.add_argument("--without-guards", action="store_true")
     parser.add_argument("--folder", type=pathlib.Path, default=HERE, metavar="DIR")
     parser.add_argument("--percent", type=int, default=100, metavar="N")
+    parser.add_argument("--grace", type=int, metavar="MS")
     parser.add_argument("words", nargs="*", metavar="SERVER or WORD")
     wanted = parser.parse_intermixed_args()
+    if wanted.grace is not None:
+        os.environ["HS_GUARD_GRACE"] = str(wanted.grace)
     servers = [w for w in wanted.words if "/" in w] or ["/usr/bin/redis-server"]
     chosen = tests(wanted.folder, [w for w in wanted.words if "/" not in w])
     if not chosen:

@@ -5,7 +5,8 @@
  * seconds later. Until then a promotion saves the data.
  *
  * A changed run ID proves the crash. Any doubt favours the master: it must not have taken a write
- * since it started, and the replica must have followed the old process to its end.
+ * since it started, and the replica must have followed the old process to its end. A master that
+ * has been restored from a backup (last_save.c) keeps its role.
  *
  * A master that was promoted a moment ago may have no such replica yet. Its predecessor counts
  * instead, if the new process has fallen back to before that promotion.
@@ -47,8 +48,7 @@ int64_t guard_loaded_offset(const struct node *master)
     return m->former_offset > 0 ? hs_min(m->former_offset, m->offset) : m->offset;
 }
 
-/* The most keys that a loading master can have at the end of its load. An AOF sets no limit. */
-static int64_t loaded_keys_max(const struct hs_guard_info *m)
+int64_t guard_loaded_keys_max(const struct hs_guard_info *m)
 {
     if (m->health.has_aof || m->unloaded_bytes < 0)
         return INT64_MAX;
@@ -62,7 +62,7 @@ static bool cannot_await_load(const struct node *master)
 {
     const struct hs_guard_info *m = &master->report.info;
     return m->is_loading && m->health.syncs_at_once && master->master.relied_on_rescue &&
-           master->master.last_writes > 0 && loaded_keys_max(m) < master->master.last_keys;
+           master->master.last_writes > 0 && guard_loaded_keys_max(m) < master->master.last_keys;
 }
 
 /* Redis 7 and Valkey restore the offset from a snapshot. A snapshot with more keys than the
@@ -73,7 +73,7 @@ static bool has_more_data(const struct node *master, const struct hs_guard_info 
     const struct hs_guard_info *m = &master->report.info;
     const struct master_role *old = &master->master;
     if (cannot_await_load(master))
-        return r->keys > loaded_keys_max(m);
+        return r->keys > guard_loaded_keys_max(m);
     if (m->keys == 0 && m->changes == 0)
         return r->keys > 0;
     if (!has_other_history(m, r))
@@ -228,6 +228,8 @@ void guard_investigate_restart(struct hs_guard *g, hs_ix ix)
         accept_restart(g, ix, is_proven(n) ? HS_GUARD_SYNCING : HS_GUARD_FREE);
     } else if (guard_is_paused(g) && m->keys > 0) { /* a restore must outlast the pause */
         accept_restart(g, ix, HS_GUARD_PAUSED);
+    } else if (guard_is_restored(n)) {
+        accept_restart(g, ix, HS_GUARD_RESTORED);
     } else if (is_overdue(g, n)) {
         accept_restart(g, ix, data == DATA_PENDING ? HS_GUARD_NO_ANSWER : HS_GUARD_SYNCING);
     } else {

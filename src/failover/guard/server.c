@@ -172,6 +172,8 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
         n->master.relied_on_rescue = !old.health.has_aof && !old.health.syncs_at_once;
         n->master.last_due_offset = n->master.due_offset;
         n->master.last_history = old.history;
+        n->master.last_save = n->master.saves.holds;
+        n->master.saves = (struct save_watch){.state = SAVES_STARTING};
         n->master.started_at = n->returned_at = g->now;
         r->data_at = n->barred_until = NEVER;
         n->master.awaits_retry = false;
@@ -208,8 +210,10 @@ void guard_record_info(struct hs_guard *g, hs_ix ix, const struct hs_guard_info 
     guard_review_repair(g, n,
                         info->is_replica ? n->replica.was_syncing && !is_new_process : has_served);
     record_link(g, n, &old);
-    if (has_data)
+    if (has_data) {
         guard_record_count(g, n);
+        guard_watch_saves(n);
+    }
     if (n->suspect.state == SUSPECT_REVOKED && n->suspect.fenced_offset < 0)
         n->suspect.fenced_offset = info->offset;
     record_stream(g, n, &old);

@@ -6,6 +6,7 @@
 #ifndef HEARSAY_GUARD_STATE_H
 #define HEARSAY_GUARD_STATE_H
 
+#include "data_state.h"
 #include "hearsay/guard.h"
 
 #include <string.h>
@@ -84,27 +85,6 @@ struct suspect {
 /* The state of the command connection. */
 enum contact { CONTACT_DOWN, CONTACT_UP, CONTACT_QUIET };
 
-/* A key count at a position in a replication stream. */
-struct count {
-    uint64_t history; /* 0: there is no count */
-    int64_t offset, keys;
-};
-
-/* A difference between the key counts of a master and its replica that no stream explains. */
-struct gap {
-    int64_t keys;              /* that the replica lacks at least; negative: extra keys; 0: none */
-    int64_t began_at, seen_at; /* the first and the last counts that showed it */
-    int64_t least, least_at;   /* the smallest difference so far */
-    bool is_steady;            /* it has stopped narrowing */
-};
-
-/* Counters of struct hs_guard_health, with the process and the role in which they were read. */
-struct counters {
-    uint64_t run;
-    bool is_replica;
-    int64_t rejected_n, rejected_writes_n, evicted_n, syncs_n;
-};
-
 /* What a node last reported about itself. */
 struct report {
     struct hs_guard_info info;
@@ -167,6 +147,8 @@ struct master_role {
     bool is_accounted;       /* replicas that answer sent all acknowledgements in its last INFO */
     bool awaits_retry;       /* its replica lost an election, and would follow another order */
     bool is_stranded;        /* an event has named its survivor */
+    struct save_watch saves;
+    struct snapshot_bounds last_save; /* of the old process */
 };
 
 /* The last report of the agent on a server's host. */

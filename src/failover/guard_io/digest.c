@@ -11,7 +11,7 @@ static bool is_local(const char *name)
         "port", "tls-port", "cluster-port", "rdma-port", "bind", "rdma-bind", "bind-source-addr",
         "*-announce-*", "availability-zone", "dir", "dbfilename", "append*name", "pidfile",
         "aclfile", "cluster-config-file", "unixsocket*", "tls-*-file*", "tls-ca-cert-dir",
-        "*cpulist", "proc-title-template",
+        "*cpulist", "proc-title-template", "preload-file", "backupdirname",
         /* The role. */
         "replicaof", "slaveof", "*replica-priority", "slave-priority", "cluster-*-no-failover",
         "repl-diskless-sync-delay",

@@ -108,7 +108,9 @@ static struct hs_guard_health health(struct reading *t, const struct hs_server_i
         .partial_syncs_n = field(t, "sync_partial_ok", COUNTER),
         .functions_n = field(t, "number_of_functions", SIZE),
         .arch_bits = field(t, "arch_bits", COUNTER),
-        .has_aof = field(t, "aof_enabled", COUNTER) != 0,
+        /* This field follows the setting appendonly. aof_enabled is 0 while the AOF loads, and 1
+         * during a BACKUP, whose AOF no restart reads. */
+        .has_aof = hs_info_find(t->text, "aof_current_size").n > 0,
         .hz = (uint32_t)field(t, "hz", (struct range){0, UINT32_MAX}),
         .hides_snapshot_age = server->redis_version < GUARD_IO_REDIS_7,
     };
@@ -200,19 +202,41 @@ static bool has_run_a_write(struct reading *t)
     return false;
 }
 
+static int64_t expiries(struct reading *t)
+{
+    int64_t fields_n =
+        hs_max(field(t, "expired_fields", COUNTER), field(t, "expired_subkeys", COUNTER));
+    return hs_guard_sum(field(t, "expired_keys", COUNTER), fields_n);
+}
+
 /* Valkey 9.2 counts expired data as changes, and older servers do not. On every version, changes
  * that expiry can explain come from a client only if the process has run a write command. */
 static int64_t client_writes(struct reading *t, struct hs_guard_info *i)
 {
     int64_t changes_n = field(t, "rdb_changes_since_last_save", SIGNED);
-    int64_t fields_n =
-        hs_max(field(t, "expired_fields", COUNTER), field(t, "expired_subkeys", COUNTER));
-    int64_t expired_n = hs_guard_sum(field(t, "expired_keys", COUNTER), fields_n);
+    int64_t expired_n = expiries(t);
     if (i->is_loading)
         return changes_n;
     if (!i->health.has_written)
         i->health.has_written = changes_n > expired_n || has_run_a_write(t);
     return i->health.has_written || !hs_text_contains(t->text, "# Commandstats") ? changes_n : 0;
+}
+
+static struct hs_guard_saves saves(struct reading *t, const struct hs_guard_info *i)
+{
+    enum { ROUNDING_S = 2 }; /* each of these times is in whole seconds */
+    int64_t ended_s = field(t, "rdb_last_save_time", SECONDS);
+    int64_t since_s = t->extra->clock_ms / 1000 - ended_s;
+    int64_t took_s = hs_max(0, field(t, "rdb_last_bgsave_time_sec", SECONDS));
+    int64_t dropped_n =
+        hs_guard_sum(i->health.evicted_n, field(t, "rdb_last_load_keys_expired", COUNTER));
+    return (struct hs_guard_saves){
+        .ended_s = ended_s,
+        .age_s = hs_max(0, since_s) + took_s + ROUNDING_S,
+        .is_own = since_s >= 0 && since_s + ROUNDING_S <= i->up_s,
+        .is_running = field(t, "rdb_bgsave_in_progress", COUNTER) != 0,
+        .removed_n = hs_guard_sum(expiries(t), dropped_n),
+    };
 }
 
 static void take_persistence(struct reading *t, struct hs_guard_info *i)
@@ -227,9 +251,10 @@ static void take_persistence(struct reading *t, struct hs_guard_info *i)
                                     field(t, "rdb_last_load_keys_expired", COUNTER));
     i->changes = hs_guard_sum(hs_guard_sum(i->writes, i->is_loading), loaded_n);
     x->has_rdb_error = hs_info_differs(t->text, "rdb_last_bgsave_status", "ok");
-    x->has_aof_error = i->health.has_aof && hs_info_differs(t->text, "aof_last_write_status", "ok");
-    x->has_rewrite_error =
-        i->health.has_aof && hs_info_differs(t->text, "aof_last_bgrewrite_status", "ok");
+    i->health.saves = saves(t, i);
+    bool appends = field(t, "aof_enabled", COUNTER) != 0;
+    x->has_aof_error = appends && hs_info_differs(t->text, "aof_last_write_status", "ok");
+    x->has_rewrite_error = appends && hs_info_differs(t->text, "aof_last_bgrewrite_status", "ok");
 }
 
 /* The fields that can occur more than once. */

@@ -97,6 +97,7 @@ static void take(struct lane *l, const struct hs_reply *name, const struct hs_re
         l->ignores_rdb_error = !yes;
     } else if (hs_reply_equals(name, "repl-diskless-load")) {
         s->flushes_before_load = hs_reply_starts(value, "flush");
+        s->settings.stores_syncs = hs_reply_equals(value, "disabled");
     } else if (hs_reply_equals(name, "cluster-databases")) {
         s->settings.databases = number(value);
     } else if (hs_reply_equals(name, "repl-diskless-sync-max-replicas")) {

@@ -9,6 +9,7 @@ a master and its replicas, masters first in the list.
 
 Environment:
     HS_GUARD_MODE  monitor (default): the guards stay outside the cluster; member: they join it
+    HS_GUARD_GRACE guard-restart-grace in ms, unless a test sets it (default: the guards' own)
     HS_GUARDS=0    no guards, which shows what a situation costs with the servers alone
 """
 import os
@@ -27,6 +28,8 @@ from lib.interop.harness import InteropCase  # noqa: F401
 
 GUARDED = os.environ.get("HS_GUARDS") != "0"
 MODE = os.environ.get("HS_GUARD_MODE", "monitor")
+GRACE: Conf = ({"guard-restart-grace": os.environ["HS_GUARD_GRACE"]}
+               if "HS_GUARD_GRACE" in os.environ else {})
 TIMEOUT_MS = 5000
 # The servers alone, with that timeout: 7 to 11 s. An order that was wasted costs 20 s or more.
 SERVERS_S = 17.5
@@ -46,7 +49,7 @@ class Guard(Hearsayd):
 
     def __init__(self, index: int, timeout_ms: int, conf: Conf) -> None:
         super().__init__(index, timeout_ms,
-                         {"guard": "yes", "guard-zone": "abcdefg"[index], **conf})
+                         {"guard": "yes", "guard-zone": "abcdefg"[index], **GRACE, **conf})
 
     def monitor(self, servers: typing.Sequence[HostedRedis],
                 guards: typing.Sequence["Guard"]) -> None:

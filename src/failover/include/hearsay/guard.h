@@ -29,6 +29,8 @@ enum {
     HS_GUARD_ORDER_MS = 200, /* a failover command older than this must not be sent */
 };
 
+enum { HS_GUARD_GRACE_MS = 8000 }; /* the default of guard-restart-grace */
+
 struct hs_guard_conf {
     bool acts;       /* false: observe only, and never start a failover */
     uint32_t quorum; /* guards that must agree; 0: a majority of the known guards */
@@ -200,6 +202,7 @@ struct hs_guard_settings {
     bool knows_no_failover, no_failover; /* cluster-replica-no-failover */
     bool only_master_deletes; /* read-only replica that does not flush before a full sync */
     bool replica_evicts;      /* replica-ignore-maxmemory no */
+    bool stores_syncs;        /* repl-diskless-load disabled: a full sync replaces the snapshot */
     bool knows_validity;
     uint32_t validity_factor;    /* cluster-replica-validity-factor; 0 disables the check */
     uint32_t ping_period_s;      /* repl-ping-replica-period */
@@ -228,6 +231,15 @@ struct hs_guard_rejections {
     int64_t writes_n;             /* those that concerned neither a slot nor a function */
 };
 
+/* A server's snapshots. */
+struct hs_guard_saves {
+    int64_t ended_s;   /* rdb_last_save_time, which a start also sets; 0: not reported */
+    int64_t age_s;     /* at least the time since that save began */
+    bool is_own;       /* this process has made that save */
+    bool is_running;   /* a child is saving */
+    int64_t removed_n; /* expiries and evictions, which enter the stream but are no changes */
+};
+
 /* A server's capacity to serve as a master, from the complete INFO. */
 struct hs_guard_health {
     bool is_known;
@@ -236,6 +248,7 @@ struct hs_guard_health {
     bool is_volatile;    /* the server is known to have neither an AOF nor save points */
     bool has_aof, evicts;
     enum hs_guard_disk disk;
+    struct hs_guard_saves saves;
     uint64_t policy;            /* hash of maxmemory-policy */
     int64_t memory, memory_max; /* bytes that count toward maxmemory; that limit, or 0 */
     int64_t host_memory;        /* total_system_memory; 0: not reported */

@@ -43,6 +43,8 @@ enum hs_guard_severity {
       "the servers have marked the master FAIL and run their own election", "") \
     X(GRACE, "restart-grace", "gone", WAIT, NOTICE, false, \
       "the master may still restart with its data within guard-restart-grace", "") \
+    X(RESTORED, "restored", "gone", LEAVE, NOTICE, false, \
+      "the master has restarted with a snapshot older than its last save, which is a restore", "") \
     X(NO_REPLICA, "no-replica", "data", LEAVE, ERROR, false, "the master has no replica", \
       "Add a replica") \
     X(NO_ANSWER, "replica-silent", "data", LEAVE, ERROR, true, "no replica answers this guard", \

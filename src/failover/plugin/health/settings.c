@@ -174,9 +174,11 @@ static bool hides_old_snapshot(const struct server *s)
            !s->is->health.is_volatile && s->is->health.hides_snapshot_age;
 }
 
+/* A short node timeout is a choice, and replaces the master without guards too. Only an operator
+ * who has raised the grace expects a longer wait. */
 static bool cuts_grace_short(const struct server *s)
 {
-    return s->is->settings.node_timeout_ms != 0 &&
+    return s->conf->restart_grace_ms > HS_GUARD_GRACE_MS && s->is->settings.node_timeout_ms != 0 &&
            s->is->settings.node_timeout_ms < s->conf->restart_grace_ms;
 }
 
@@ -276,9 +278,9 @@ static const struct finding {
      "The servers start an election on that timer, so a failover takes up to 2/hz seconds longer. "
      "Set hz 10 or more"},
     {HS_HEALTH_SERVER_SETTING, hides_old_snapshot,
-     "guard-restart-grace is set, and Redis 6.2 runs without appendonly",
+     "Redis 6.2 runs without appendonly, and guard-restart-grace lets it restart from a snapshot",
      "Guards recognise a master that restarts from an old snapshot only if it has fewer keys "
-     "without an expiry. Set appendonly yes, or upgrade"},
+     "without an expiry. Set appendonly yes or guard-restart-grace 0, or upgrade"},
     {HS_HEALTH_SERVER_SETTING, cuts_grace_short,
      "guard-restart-grace is longer than cluster-node-timeout",
      "The servers replace a master soon after that timeout, whatever the grace. Raise the timeout "
