@@ -12,6 +12,7 @@ KEYS = 500  # that s0 holds before the faults
 # The guards' suite shortens the timeout, which makes the servers alone a stronger control. The
 # fence's price depends on how a fault's length compares with the timeout, so it keeps the default.
 NODE_TIMEOUT_MS = {"guards": 5000, "fence": 15000}
+GRACE, GRACE_MS = "guard-restart-grace", 8000  # the guards' default
 
 
 class Episode(typing.NamedTuple):
@@ -42,6 +43,16 @@ class Setup(typing.NamedTuple):
     node_timeout_ms: int
     guard_conf: Conf = {}
     agent_conf: Conf = {}
+
+    def guard_directives(self, episode: Episode) -> Conf:
+        """Odd seeds have no grace, because the default leaves most crashes to a short timeout."""
+        return {**({GRACE: 0} if episode.seed % 2 else {}), **self.guard_conf}
+
+    def grace_ms(self, episode: Episode) -> int:
+        """How long the guards await s0 after its crash."""
+        if episode.settings.persistence == "none":
+            return 0
+        return int(str(self.guard_directives(episode).get(GRACE, GRACE_MS)))
 
 
 def draw(suite: str, seed: int, longest_s: float = 5) -> Episode:

@@ -14,7 +14,7 @@ def covering(kind: str, episode: Episode, setup: Setup, guarded: Figures, contro
         return "the guards acted to save the data of a master that restarted empty"
     if kind in ("outage", "copies") and control.keys_lost == KEYS and loses_successor(episode):
         return "the successor of a master that restarted empty stopped too"
-    if not int(str(setup.guard_conf.get("guard-restart-grace", 0))):
+    if not setup.grace_ms(episode):
         if kind == "writes" and is_restarted(episode):
             return "the restarted master had writes that no replica had"
         if kind in ("outage", "copies") and is_restarted(episode) and loses_successor(episode):

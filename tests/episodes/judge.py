@@ -37,7 +37,7 @@ class Judgement(typing.NamedTuple):
 def judge(episode: Episode, setup: Setup, guarded: Figures, control: Figures) -> Judgement:
     lag_s = max(guarded.lag_s, control.lag_s)
     verdicts = [(Verdict.INCONCLUSIVE, f"the harness lagged by {lag_s:.2f} s")] * (lag_s > BLIND_S)
-    for finding in findings(episode, guarded, control):
+    for finding in findings(episode, setup, guarded, control):
         if why := doubt(finding, episode, setup, guarded, control):
             verdicts.append((Verdict.INCONCLUSIVE, f"{finding.text}, but {why}"))
         elif why := exceptions.covering(finding.kind, episode, setup, guarded, control):
@@ -55,12 +55,14 @@ def judge_failure(failure: Failure) -> Judgement:
     return Judgement(Verdict.ERROR, [failure.text])
 
 
-def findings(episode: Episode, guarded: Figures, control: Figures) -> typing.Iterator[Finding]:
+def findings(episode: Episode, setup: Setup, guarded: Figures,
+             control: Figures) -> typing.Iterator[Finding]:
     for text in guarded.exits:
         yield Finding("exit", text)
     if guarded.late:
         yield Finding("late", f"a replaced master acknowledged {guarded.late} more writes")
-    if episode.is_plain_crash() and not guarded.handled:
+    guards_come_first = setup.grace_ms(episode) < setup.node_timeout_ms
+    if episode.is_plain_crash() and guards_come_first and not guarded.handled:
         yield Finding("unhandled", "the guards left a plain crash to the servers")
     ours, theirs = guarded.keys_lost or 0, control.keys_lost or 0
     if ours > theirs + (EVICTED_KEYS if theirs else 0):

@@ -74,7 +74,7 @@ class Stage(shards.Shards):
     def _guard(self, index: int) -> lab.LabHearsayd:
         return self._hearsayd(f"g{index}", self.hosts[f"g{index}"], {
             "guard": "yes", "guard-zone": "abc"[index], "monitor": nodes.endpoints(self.masters),
-            **self.setup.guard_conf})
+            **self.setup.guard_directives(self.episode)})
 
     def _agent(self, server: lab.LabRedis) -> lab.LabHearsayd:
         return self._hearsayd(f"a{server.name[1:]}", server.place, {

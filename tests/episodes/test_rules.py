@@ -18,7 +18,7 @@ from settings import Settings
 
 ORDER = "Forced failover user request accepted."
 SETUP = Setup("server", "other", "hearsayd", 5000)
-STALL = Episode("guards", 0, Settings(), (Fault("stall", "s0", 1),))
+STALL = Episode("guards", 1, Settings(), (Fault("stall", "s0", 1),))  # an odd seed has no grace
 
 
 def writes(server, first, last, **more):
@@ -141,6 +141,13 @@ class Judging(unittest.TestCase):
         self.expect(Verdict.OK, figures(crashes=1, handled=1), played=crash)
         self.expect(Verdict.WORSE, figures(crashes=1, orders=0), played=crash)
 
+    def test_only_a_grace_beyond_the_node_timeout_leaves_a_crash_to_the_servers(self):
+        crash = STALL._replace(seed=2, faults=(Fault("crash", "s0", AWAY),))
+        left = figures(crashes=1, orders=0)
+        self.expect(Verdict.OK, left, played=crash)
+        self.expect(Verdict.WORSE, left, played=crash, setup=SETUP._replace(node_timeout_ms=15000))
+        self.expect(Verdict.WORSE, left, played=crash._replace(settings=Settings(1, "none")))
+
     def test_lag_excuses_a_delay_but_never_a_confirmed_loss(self):
         one = Loss(1, 0.1)
         self.expect(Verdict.INCONCLUSIVE, figures(Shard(outage_s=1.5), lag_s=0.3))
@@ -178,6 +185,7 @@ class Judging(unittest.TestCase):
         for worse in (figures(Shard(outage_s=30)), figures(Shard(lost=Loss(20, 2)))):
             self.expect(Verdict.EXCEPTION, worse, played=both)
             self.expect(Verdict.WORSE, worse, played=both, setup=patient)
+            self.expect(Verdict.WORSE, worse, played=both._replace(seed=2))
         self.expect(Verdict.WORSE, figures(Shard(outage_s=30)),
                     played=STALL._replace(faults=(restart,)))
         self.expect(Verdict.WORSE, figures(keys_lost=1), played=both)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""How soon a dead master is replaced, with the node timeout that servers have by default.
+"""How soon a dead master without persistence is replaced, with the servers' default node timeout.
 
     figures.py [SERVER...] [killed] [restarted] [no-password] [5-of-12] [13-of-40]
 
@@ -92,7 +92,8 @@ def no_password() -> None:
     """Member guards that cannot send commands report the failure over the bus."""
     took = []
     with Run() as run:
-        cluster = Guarded(run, shards=5, timeout_ms=TIMEOUT_MS, conf=SECRET, mode="member")
+        cluster = Guarded(run, shards=5, timeout_ms=TIMEOUT_MS, conf=SECRET, mode="member",
+                          guard_conf=guarded.NO_GRACE)  # they cannot read the persistence
         cluster.start(ready=False)
         for master in cluster.masters:
             cluster.settle(SETTLE_S)

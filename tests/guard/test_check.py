@@ -32,7 +32,8 @@ class Check(guarded.InteropCase):
 
     def test_the_minimal_acl_works_and_is_refused_only_once(self):
         cluster = Guarded(self, conf={"user": "guard on >pw +ping +info +cluster|failover"},
-                          guard_conf={"guard-auth-user": "guard", "guard-auth-pass": "pw"},
+                          guard_conf={**guarded.NO_GRACE,
+                                      "guard-auth-user": "guard", "guard-auth-pass": "pw"},
                           mode="member").start()
         cluster.wait_check(r"\+config\|get", "ok, but")
 

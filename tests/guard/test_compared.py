@@ -91,7 +91,9 @@ class Compared(InteropCase):
         self.assertLessEqual(crash.lost, 2, "the empty master has wiped its replica")
 
     def test_crashes(self) -> None:
-        self.compare(["crash", "crash_with_a_guard"], faster=True)
+        """A grace outlasts these servers' node timeout, so persistence then gains nothing."""
+        self.compare(["crash", "crash_with_a_guard"], Settings("none"), faster=True)
+        self.compare(["crash", "crash_with_a_guard"], faster=not guarded.GRACE_S)
 
     def test_crashes_among_other_faults(self) -> None:
         self.compare(["crash_while_another_stalls", "crash_while_another_is_hidden",

@@ -9,7 +9,7 @@ import lib
 from claims import CALM_MS, Claims
 from lib.guard import guarded
 from lib.guard import differences
-from lib.guard.guarded import Guarded, few
+from lib.guard.guarded import PROMPTLY, WAITS, Guarded, few
 
 SAVES = {"appendonly": "yes", "appendfsync": "no"}  # guards wait for such a master on any version
 LOCAL = re.compile(r"(.*-)?(sys|slow|command|acl)?log(level)?(-(?!factor|max-len).*)?|latency-.*|"
@@ -17,9 +17,9 @@ LOCAL = re.compile(r"(.*-)?(sys|slow|command|acl)?log(level)?(-(?!factor|max-len
                    r"dbfilename|proc-title-template|repl-diskless-sync-delay")
 OWN_REASONS = {r"cluster-.*-no-failover": "could not be replaced .*no-failover",
                r"min-.*-to-write": "could not be replaced .*min-replicas-to-write",
-               r"appendonly": "wait of 5 s.*less persistence",
-               r"protected-mode": "(left to the servers|wait of 5 s).*protected-mode",
-               r"(master|primary)(auth|user)": "wait of 5 s.*masterauth"}
+               r"appendonly": f"{WAITS}.*less persistence",
+               r"protected-mode": f"(left to the servers|{WAITS}).*protected-mode",
+               r"(master|primary)(auth|user)": f"{WAITS}.*masterauth"}
 MINIMAL = "+ping +info +cluster|nodes +cluster|failover"
 CHURN = """for i = 1, 300 do
     local key = KEYS[1] .. ARGV[1] .. ':' .. i
@@ -31,17 +31,18 @@ def forecast_for(name):
     for pattern, words in OWN_REASONS.items():
         if re.fullmatch(pattern, name):
             return words
-    return "at once" if LOCAL.fullmatch(name) else f"wait of 5 s.*settings:.* {name}[,)]"
+    return PROMPTLY if LOCAL.fullmatch(name) else f"{WAITS}.*settings:.* {name}[,)]"
 
 
 class Differences(Claims):
     def foretold(self, cluster, words, shard=0):
         cluster.wait_check(f"master {cluster.masters[shard].endpoint} .*{words}")
 
-    def with_user(self, rules):
+    def with_user(self, rules, **guard_conf):
         return Guarded(self, timeout_ms=CALM_MS,
                        conf={**SAVES, "user": f"guard on >secret -@all {rules}"},
-                       guard_conf={"guard-auth-user": "guard", "guard-auth-pass": "secret"}).start()
+                       guard_conf={"guard-auth-user": "guard", "guard-auth-pass": "secret",
+                                   **guard_conf}).start()
 
     @few
     def test_each_setting_of_the_server_changes_the_forecast(self):
@@ -64,7 +65,7 @@ class Differences(Claims):
         self.assertGreater(count, 3 if lib.FEW else 100)
 
     def test_a_different_replica_is_promoted_after_the_wait(self):
-        cluster = Guarded(self, timeout_ms=CALM_MS, conf=SAVES).start()
+        cluster = Guarded(self, timeout_ms=CALM_MS, conf=SAVES, guard_conf=guarded.NO_GRACE).start()
         cluster.replicas[0].call("ACL", "SETUSER", "default", "-hset")
         self.foretold(cluster, "wait of 5 s.*permissions")
         cluster.masters[0].die()
@@ -74,7 +75,8 @@ class Differences(Claims):
                       [(e["reason"], e["outcome"]) for e in cluster.events("+guard-held")])
 
     def test_no_wait_risks_writes_that_no_rescue_could_save(self):
-        cluster = Guarded(self, timeout_ms=CALM_MS, conf={"save": "3600 1"}).start()
+        cluster = Guarded(self, timeout_ms=CALM_MS, conf={"save": "3600 1"},
+                          guard_conf=guarded.NO_GRACE).start()
         master, replica = cluster.shard(0)
         replica.call("CONFIG", "SET", "timeout", 999)
         master.call("CONFIG", "SET", "repl-diskless-sync-delay", 5)
@@ -87,7 +89,7 @@ class Differences(Claims):
         self.assertLess(int(cluster.events("+guard-replaced")[0]["told_ms"]), 5000)
 
     def test_minimal_permissions_keep_the_fast_failover(self):
-        cluster = self.with_user(MINIMAL)
+        cluster = self.with_user(MINIMAL, **guarded.NO_GRACE)
         cluster.wait_check("cannot compare the settings and users", "ok, but")
         self.foretold(cluster, "at once")
         cluster.masters[0].die()
@@ -99,7 +101,7 @@ class Differences(Claims):
         for name in ("masterauth", "list-compress-depth", "notify-keyspace-events", "hz"):
             self.assertTrue(differences.change(cluster.replicas[0], name))
         self.foretold(cluster, r"settings:( (hz|list-compress-depth|notify-[a-z-]*),?){3}\)")
-        self.foretold(cluster, "at once", 1)
+        self.foretold(cluster, PROMPTLY, 1)
 
     @few
     def test_a_diverged_replica_is_reported_and_not_promoted(self):

@@ -12,7 +12,7 @@ import lib
 import operations
 from claims import CALM_MS, Claims
 from lib.guard import guarded
-from lib.guard.guarded import ROOT, Guarded, HostedRedis, few, harness
+from lib.guard.guarded import PROMPTLY, ROOT, WAITS, Guarded, HostedRedis, few, harness
 
 SAVES = {"appendonly": "yes", "appendfsync": "no"}
 READERS = ("src/failover/guard_io/info.c", "src/client/server_info.c")
@@ -112,7 +112,7 @@ class State(Claims):
         replica.inside = ["env", f"LD_PRELOAD={library}", f"HS_TOLD={told}"]
         cluster.start()
         self.confirm(cluster, "SET", cluster.key(0), 1, "EX", 1800)
-        for seconds, words in ((3, r"wait of 5 s.*\(clock\)"), (0, "at once"), (8, "left .*clock")):
+        for seconds, words in ((3, rf"{WAITS}.*\(clock\)"), (0, PROMPTLY), (8, "left .*clock")):
             with open(told, "r+b") as file:
                 os.write(file.fileno(), struct.pack("q", seconds))
             self.foretold(cluster, words)
@@ -168,10 +168,10 @@ class State(Claims):
         master, replica = cluster.shard(0)
         master.call("ACL", "SETUSER", "app", "on", ">a", "~*", "+@all", "-@dangerous", "+keys")
         replica.call("ACL", "SETUSER", "app", "on", ">a", "~*", "+@all", "+keys", "-@dangerous")
-        self.foretold(cluster, "wait of 5 s.*ACL users")
+        self.foretold(cluster, f"{WAITS}.*ACL users")
         for server, rules in ((master, "+get +set +del"), (replica, "+del +set +get")):
             server.call("ACL", "SETUSER", "app", "-@all", *rules.split())
-        self.foretold(cluster, "at once")
+        self.foretold(cluster, PROMPTLY)
 
     @few
     def test_damage_outlasts_restarts_and_ends_with_a_full_sync(self):
@@ -192,7 +192,7 @@ class State(Claims):
         self.foretold(cluster, "left .*diverged")
         replica.empty()
         replica.start()
-        self.foretold(cluster, "at once")
+        self.foretold(cluster, PROMPTLY)
 
     @harness.redis_is((7, 0), why="it has functions and counts rejected commands")
     def test_an_old_error_of_a_client_does_not_excuse_a_rejected_write(self):
@@ -205,7 +205,7 @@ class State(Claims):
         for guard in cluster.guards:
             guard.stop()
             guard.start()
-        self.foretold(cluster, "at once")
+        self.foretold(cluster, PROMPTLY)
         cluster.settle(3)
         self.confirm(cluster, "HMSET", cluster.key(0), "field", "old")
         self.confirm(cluster, "HSET", cluster.key(0), "field", "new")

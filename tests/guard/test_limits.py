@@ -41,7 +41,7 @@ class Limits(Claims):
     @few
     def test_a_replica_that_never_had_the_data_is_not_told(self) -> None:
         """Its first copy is under way when the master dies."""
-        cluster = Guarded(self, conf=guarded.DURABLE).start()
+        cluster = Guarded(self, conf=guarded.DURABLE, guard_conf=guarded.NO_GRACE).start()
         master, replica = cluster.shard(0)
         master.call("DEBUG", "POPULATE", 3000, cluster.key(0, "fill"))
         master.call("CONFIG", "SET", "rdb-key-save-delay", 3000)
@@ -63,7 +63,8 @@ class Limits(Claims):
 
     def test_a_replica_with_the_data_of_another_shard_is_not_told(self) -> None:
         """It was given to this master a second before, and has copied nothing yet."""
-        cluster = Guarded(self, timeout_ms=3000, conf=guarded.DURABLE).start()
+        cluster = Guarded(self, timeout_ms=3000, conf=guarded.DURABLE,
+                          guard_conf=guarded.NO_GRACE).start()
         master, replica = cluster.shard(0)
         moved, writers = cluster.replicas[1], Writers(cluster, [0])
         replica.stop()
@@ -81,7 +82,8 @@ class Limits(Claims):
 
     def test_a_replica_that_lacks_seconds_is_not_told(self) -> None:
         """Its master has on disk what it lacks, and is back soon."""
-        cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE).start()
+        cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE,
+                          guard_conf=guarded.NO_GRACE).start()
         master, replica = cluster.shard(0)
         writers = Writers(cluster, [0])
         replica.pause()
@@ -102,7 +104,8 @@ class Limits(Claims):
     def test_a_replica_that_copies_anew_is_not_told(self) -> None:
         """It was cut off for a moment, and the master had written too much for it to go on. What
         it has is whole and old; what its master has is on disk, and back soon."""
-        cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE).start()
+        cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE,
+                          guard_conf=guarded.NO_GRACE).start()
         master, replica = cluster.shard(0)
         master.call("DEBUG", "POPULATE", 5000, cluster.key(0, "fill"))
         master.call("CONFIG", "SET", "rdb-key-save-delay", 1000)
@@ -147,7 +150,7 @@ class Limits(Claims):
     def test_without_voters_nobody_is_told_and_nothing_is_delayed(self) -> None:
         """Of three masters one is gone, with its replica, when the second dies: the vote of the
         third is no majority. Then the first comes back."""
-        cluster = Guarded(self, conf=guarded.DURABLE).start()
+        cluster = Guarded(self, conf=guarded.DURABLE, guard_conf=guarded.NO_GRACE).start()
         writers = Writers(cluster)
         first, second = cluster.masters[:2]
         cluster.replicas[0].stop()

@@ -56,7 +56,8 @@ class Newcomers(Claims):
 
     def test_member_guards_announce_the_wait_for_a_server_that_needs_a_password(self):
         cluster = Guarded(self, timeout_ms=CALM_MS, mode="member", conf=PASSWORDS,
-                          guard_conf={"guard-auth-pass": "secret"}).start()
+                          guard_conf={**guarded.NO_GRACE,
+                                      "guard-auth-pass": "secret"}).start()
         spare = operations.add_server(cluster)
         cluster.wait_check("wait of 5 s: a server that guards cannot read", "ok, but")
         self.assertTrue(spare.fields("commandstats")["cmdstat_auth"].startswith("calls=1,"),

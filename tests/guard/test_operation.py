@@ -55,7 +55,7 @@ class Operation(Claims):
 
     def test_member_guards_without_a_password_use_the_bus(self) -> None:
         cluster = Guarded(self, conf={"requirepass": "secret", "masterauth": "secret"},
-                          mode="member")
+                          mode="member", guard_conf=guarded.NO_GRACE)
         cluster.start(ready=False)
         cluster.settle(3)
         self.assertLess(self.killed(cluster), cluster.at_once_s())

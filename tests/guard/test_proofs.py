@@ -45,7 +45,8 @@ class Proofs(Claims):
     def test_the_master_must_be_able_to_log_in_to_its_successor(self):
         cluster = Guarded(self, timeout_ms=CALM_MS,
                           conf={"requirepass": "secret", "masterauth": "secret", **guarded.DURABLE},
-                          guard_conf={"guard-auth-pass": "secret"}).start()
+                          guard_conf={**guarded.NO_GRACE,
+                                      "guard-auth-pass": "secret"}).start()
         cluster.masters[0].call("CONFIG", "SET", "masterauth", "")
         self.foretold(cluster, "masterauth", "replaced after a wait")
         self.held(cluster, cluster.masters[0], "replica-login", "stand-in")
@@ -100,13 +101,15 @@ class Proofs(Claims):
             self.held(cluster, cluster.masters[0], "migrating", "operation")
 
     def test_a_replica_without_its_masters_persistence_has_to_wait(self):
-        cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE).start()
+        cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE,
+                          guard_conf=guarded.NO_GRACE).start()
         cluster.replicas[0].call("CONFIG", "SET", "appendonly", "no")
         self.foretold(cluster, "appendonly", "replaced after a wait")
         self.held(cluster, cluster.masters[0], "replica-persistence", "stand-in")
 
     def test_a_replica_with_a_lower_maxmemory_has_to_wait(self):
-        cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE).start()
+        cluster = Guarded(self, timeout_ms=CALM_MS, conf=guarded.DURABLE,
+                          guard_conf=guarded.NO_GRACE).start()
         cluster.replicas[0].call("CONFIG", "SET", "maxmemory", "1gb")
         self.foretold(cluster, "maxmemory", "replaced after a wait")
         self.held(cluster, cluster.masters[0], "replica-differs", "stand-in")

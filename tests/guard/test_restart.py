@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 # test: group=waiting load=50 jobs=nightly,asan
 """Claims: a master that a supervisor restarts at once never takes its replica's data with it,
-whatever it was doing when it died and whatever it loads. A restore under a pause is kept."""
+whatever it was doing when it died and whatever it loads. A restored backup is kept."""
 import shutil
 import time
+import typing
 
 import lib
 from claims import CALM_MS, Claims
@@ -13,6 +14,8 @@ from lib.guard.writers import Writers
 
 SYNC_DELAY_S = 5  # the default of repl-diskless-sync-delay
 KEYS = 3000
+# The guards' default, also in a run that gives the other tests no grace.
+GRACE = {} if guarded.GRACE_S else {"guard-restart-grace": 8000}
 
 
 class Restart(Claims):
@@ -154,6 +157,69 @@ class Restart(Claims):
         self.keeps(cluster, KEYS)
         self.assertIs(cluster.master(0), master)
         self.still_works(cluster, master)
+
+    def backed_up(self) -> typing.Tuple[Guarded, HostedRedis]:
+        """backup.rdb has "good" as every value, and the shard has "bad"."""
+        cluster = self.filled(conf={"save": "3600 1"}, guard_conf=GRACE)
+        master = cluster.masters[0]
+        for value in "good", "bad":
+            master.call("MSET", *(w for n in range(KEYS)
+                                  for w in (cluster.key(0, f"value{n}"), value)))
+            if value == "good":
+                master.call("SAVE")
+                shutil.copy(master.dir / "dump.rdb", master.dir / "backup.rdb")
+        master.call("WAIT", 1, 5000)
+        return cluster, master
+
+    def restore(self, cluster: Guarded, master: HostedRedis) -> typing.Set[str]:
+        """Returns the values that the shard's servers end with."""
+        cluster.settle(3)  # the guards poll
+        master.stop()
+        shutil.copy(master.dir / "backup.rdb", master.dir / "dump.rdb")
+        master.start()
+        self.keeps(cluster, 2 * KEYS)
+        cluster.wait_whole()
+        return set(cluster.master(0).call(
+            "MGET", *(cluster.key(0, f"value{n}") for n in range(KEYS))))
+
+    @few
+    @harness.redis_is((7,), why="Redis 6.2 hides the age of a snapshot that lacks no keys")
+    def test_a_backup_older_than_the_last_save_is_kept_without_a_pause(self) -> None:
+        cluster, master = self.backed_up()
+        master.call("SAVE")
+        self.assertEqual(self.restore(cluster, master), {"good"})
+        self.assertEqual(cluster.told(), 0)
+        cluster.wait_held("restored")
+
+    @harness.redis_is((7,), why="Redis 6.2 hides the age of a snapshot that lacks no keys")
+    def test_a_restore_of_the_last_snapshot_is_rescued_like_a_crash(self) -> None:
+        self.assertEqual(self.restore(*self.backed_up()), {"bad"})
+
+    @few
+    def test_a_quick_restart_keeps_the_writes_that_a_stalled_replica_lacks(self) -> None:
+        cluster = self.filled(conf=guarded.DURABLE, guard_conf=GRACE)
+        master, replica = cluster.shard(0)
+        replica.pause()
+        for n in range(400):  # more than the sockets' buffers hold
+            master.call("SETRANGE", cluster.key(0, f"large{n}"), 0, "x" * 50000)
+        master.die()
+        replica.resume()
+        time.sleep(1)
+        master.start()
+        self.keeps(cluster, KEYS + 400)
+        self.assertEqual(cluster.told(), 0)
+
+    def test_a_full_stop_within_the_grace_changes_no_role(self) -> None:
+        cluster = self.filled(conf=guarded.DURABLE, guard_conf=GRACE)
+        for server in cluster.servers:
+            server.stop()
+            time.sleep(0.5)
+        cluster.settle(9)  # the servers may stay down for longer than the grace
+        for server in cluster.servers:
+            server.start()
+        self.keeps(cluster, KEYS)
+        self.assertEqual([cluster.master(shard) for shard in range(3)], cluster.masters)
+        self.assertEqual(cluster.told(), 0)
 
     def test_a_restart_of_the_whole_cluster_keeps_all_data(self) -> None:
         cluster = self.filled(conf=guarded.DURABLE)

@@ -25,7 +25,7 @@ AGAIN_S = 61  # guards leave a node alone for so long after it was replaced
 class Trouble(Claims):
     def test_at_random_a_master_keeps_its_place_while_it_lives(self) -> None:
         rng = random.Random(os.environ.get("HS_SEED", "1"))
-        self.cluster = Guarded(self, conf=guarded.DURABLE).start()
+        self.cluster = Guarded(self, conf=guarded.DURABLE, guard_conf=guarded.NO_GRACE).start()
         self.killed = {s: -float(AGAIN_S) for s in self.cluster.servers}
         troubles = Troubles(self.cluster, rng)
         writers = Writers(self.cluster, pace_s=0.01)

@@ -280,6 +280,7 @@ def compare() -> None:
 INTRODUCTION = f"""\
 A Redis cluster on ports {SERVERS[0]}-{SERVERS[-1]}: 3 masters, 3 replicas, {KEYS:,} keys.
 Three hearsay guards on ports {GUARDS[0]}-{GUARDS[-1]} monitor the cluster without joining it.
+The servers have no persistence. Guards give a master with persistence 8 s to restart first.
 A client writes to every master continuously and reports what it sees.
 """
 STAY = f"""

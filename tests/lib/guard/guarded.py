@@ -30,6 +30,12 @@ GUARDED = os.environ.get("HS_GUARDS") != "0"
 MODE = os.environ.get("HS_GUARD_MODE", "monitor")
 GRACE: Conf = ({"guard-restart-grace": os.environ["HS_GUARD_GRACE"]}
                if "HS_GUARD_GRACE" in os.environ else {})
+GRACE_S = int(os.environ.get("HS_GUARD_GRACE", 8000)) / 1000
+# For a test of a check or a wait that the grace would hide, or of an immediate promotion.
+NO_GRACE: Conf = {"guard-restart-grace": 0}
+# GUARD CHECK's words for a master with persistence, whose replica is identical or differs.
+PROMPTLY = "after guard-restart-grace" if GRACE_S else "at once"
+WAITS = f"wait of {max(5, GRACE_S):g} s"
 TIMEOUT_MS = 5000
 # The servers alone, with that timeout: 7 to 11 s. An order that was wasted costs 20 s or more.
 SERVERS_S = 17.5
