@@ -164,6 +164,7 @@ enum hs_cmd_type {
     HS_CMD_DEFINITIONS_ASK,
     HS_CMD_DEFINITIONS_SEND,
     HS_CMD_DEFINITIONS_KNOWN, /* marks the member as changed; is_for_all: all members */
+    HS_CMD_RESTORE,           /* the local store's data is intended, although replicas are ahead */
 };
 
 enum hs_failover { HS_FAILOVER_DEFAULT, HS_FAILOVER_FORCE, HS_FAILOVER_TAKEOVER };
@@ -240,7 +241,7 @@ enum hs_cmd_err {
     HS_CMD_ERR_ALREADY_OWNER,   /* number: slot */
     HS_CMD_ERR_DONT_KNOW_NODE,
     HS_CMD_ERR_TARGET_NOT_MASTER,
-    HS_CMD_ERR_NOT_MASTER, /* SETSLOT on a replica */
+    HS_CMD_ERR_NOT_MASTER, /* SETSLOT or RESTORE on a replica */
     HS_CMD_ERR_FORGET_MYSELF,
     HS_CMD_ERR_FORGET_MASTER,
     HS_CMD_ERR_REPLICATE_MYSELF,
@@ -321,7 +322,7 @@ enum hs_note {
     HS_NOTE_FAIL,           /* node; other: FAIL's sender, HS_NIL if local; number: reports */
     HS_NOTE_FAIL_CLEARED,
     HS_NOTE_STATE_OK,
-    HS_NOTE_STATE_FAIL,       /* number: 0 slots uncovered, 1 minority */
+    HS_NOTE_STATE_FAIL,       /* number: 0 slots uncovered, 1 minority, 2 a store in doubt */
     HS_NOTE_ADDRESS_CHANGED,  /* node */
     HS_NOTE_ID_MISMATCH,      /* node: another id answered at its address */
     HS_NOTE_ROLE_MASTER,      /* node */
@@ -341,8 +342,10 @@ enum hs_note {
     HS_NOTE_ELECTION_WON, /* number: epoch */
     HS_NOTE_MF_STARTED,   /* other: replica asking for manual failover; HS_NIL: a command */
     HS_NOTE_MF_ABORTED,
-    HS_NOTE_UPDATE_SENT, /* node: the receiver; other: the slot owner */
-    HS_NOTE_RESUMED,     /* number: ms that the process or its reads stalled */
+    HS_NOTE_STORE_BEHIND, /* number: the offset of this master's store */
+    HS_NOTE_STORE_AHEAD,  /* node: the master that this node replaces; number: that node's offset */
+    HS_NOTE_UPDATE_SENT,  /* node: the receiver; other: the slot owner */
+    HS_NOTE_RESUMED,      /* number: ms that the process or its reads stalled */
     HS_NOTE_MISSED, /* id: the publisher, or zeros if unknown; number: messages. Never dropped */
     HS_NOTE_MEMBER_LEFT, /* node */
     HS_NOTE_REAPED,      /* id */

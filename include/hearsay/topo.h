@@ -41,6 +41,14 @@ enum hs_life {
     HS_LIVES
 };
 
+/* Why a master whose store may have lost data keeps its cluster state at "fail". */
+enum hs_topo_hold {
+    HS_HOLD_NONE,
+    HS_HOLD_UNREPORTED, /* a replica has data, and the local store has not reported its offset */
+    HS_HOLD_COMPARING,  /* a replica has not answered */
+    HS_HOLD_BEHIND,     /* a replica has a higher offset */
+};
+
 /* How a fleet member has chosen its address. */
 enum hs_address_source {
     HS_ADDRESS_NONE,      /* it has no address yet, or its address has left the host */
@@ -213,6 +221,8 @@ struct hs_topo {
     bool ok;        /* cluster state */
     uint32_t size;  /* voting masters */
     bool is_paused; /* the local master waits for a replica's CLUSTER FAILOVER */
+    enum hs_topo_hold hold;
+    bool withholds_master; /* the local store must not copy its master, which may have lost data */
     /* Only without voters: some member is a data server or an older hearsayd, or knows of slots. */
     bool expects_slots;
     bool is_fleet;     /* the local node is a fleet member */

@@ -180,6 +180,8 @@ enum { /* message flags, byte 0 */
        HS_MFLAG_PAUSED = 1,
        HS_MFLAG_FORCEACK = 2,
        HS_MFLAG_EXT_DATA = 4,
+       /* hearsay only. A master's data is in doubt, or a replica awaits its store's offset. */
+       HS_MFLAG_COMPARES = 128,
 };
 
 /* Redis and Valkey agree on the numbers up to SHARDID, and assign higher ones independently. */

@@ -133,7 +133,9 @@ static void role(struct hs_events *w, const struct look *k, const struct hs_topo
                  const struct hs_topo_node *n)
 {
     const struct hs_node_id *before = master_id(k->old, o), *after = master_id(k->new, n);
-    if (((o->flags ^ n->flags) & HS_NODE_SLAVE) == 0 && !is_other(before, after))
+    /* A store that got no address from ROLE needs a reason to ask again. */
+    bool is_released = n == k->new->nodes && k->old->withholds_master && !k->new->withholds_master;
+    if (((o->flags ^ n->flags) & HS_NODE_SLAVE) == 0 && !is_other(before, after) && !is_released)
         return;
     struct line l;
     begin(&l, HS_EVENTS_ROLE, n);

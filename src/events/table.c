@@ -41,8 +41,10 @@ static const struct hs_events_row rows[HS_EVENTS_KINDS] = {
                                  ABOUT "old old_address new new_address slots epoch no_master_ms "
                                        "silent_ms",
                                  true, "A replica was promoted and took over its master's slots."},
-    [HS_EVENTS_ROLE] = {"+role", ABOUT "old new old_master new_master", false,
-                        "A node changed between master and replica, or replicates another master."},
+    [HS_EVENTS_ROLE] =
+        {"+role", ABOUT "old new old_master new_master", false,
+         "A node changed between master and replica, or replicates another master. Also: "
+         "ROLE on this replica names its restarted master again."},
     [HS_EVENTS_SLOTS] = {"+slots", "old old_name new new_name slots n", false,
                          "Slots changed owner; '-' means unassigned."},
     [HS_EVENTS_EPOCH] = {"+epoch", ABOUT "old new", false, "A node's config epoch changed."},

@@ -68,6 +68,17 @@ static void add_cluster_down(struct assessment *a)
         health_add(a, code, NULL, "Assign the slots",
                    "%u of %d slots have no owner, so clients get CLUSTERDOWN",
                    HS_SLOTS - t->slots_assigned, HS_SLOTS);
+    else if (t->hold == HS_HOLD_UNREPORTED)
+        health_add(a, code, NULL, "Start the store, or run CLUSTER FAILOVER FORCE on a replica",
+                   "a replica has data, and this master's store has not reported its offset");
+    else if (t->hold == HS_HOLD_BEHIND)
+        health_add(a, code, NULL,
+                   "If no replica takes over, run CLUSTER FAILOVER FORCE on one. To overwrite the "
+                   "replicas instead, send HEARSAY RESTORE to this node",
+                   "this master's store has restarted with less data than a replica");
+    else if (t->hold == HS_HOLD_COMPARING)
+        health_add(a, code, NULL, "The wait ends within a node timeout",
+                   "this master's store has restarted, and a replica has not reported its offset");
     else
         health_add(a, code, NULL, "The state returns to ok within a node timeout after a recovery",
                    "the cluster state is fail, so clients get CLUSTERDOWN");

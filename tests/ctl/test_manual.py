@@ -28,7 +28,7 @@ class Manual(CtlCase):
         self.assertIn(".It switchover NODE", (out / "man/hearsayctl.1").read_text())
         self.assertRegex((out / "zsh/_hearsayctl").read_text(), "switchover .*pause resume")
         for words, offered in (("-p 7000 s", "status switchover services"), ("-p s", ""),
-                               ("events --fo", "--follow")):
+                               ("events --fol", "--follow")):
             done = run("bash", "-c", f'. {out}/bash/hearsayctl; COMP_WORDS=(hearsayctl {words}); '
                        'COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _hearsayctl; echo "${COMPREPLY[@]}"')
             self.assertEqual(done.stdout.strip(), offered)

@@ -133,6 +133,19 @@ class Members(harness.InteropCase):
                               and x.view()[replica.id].master == master.id for x in nodes), "ok")
         return nodes
 
+    def test_the_only_copy_of_a_stores_keys_leaves_only_by_force(self):
+        master, replica, spare = self.shard_and_spare()
+        for node in master, spare:
+            node.call("HEARSAY", "OFFSET", 100)
+            self.expect(ctl(node.port, "leave"), 1, "have no other copy")
+        self.assertTrue(lib.owns(master.me(), 0))
+        replica.call("HEARSAY", "OFFSET", 100)
+        self.wait(lambda: master.call("ROLE")[2][0][2] == "100", "the replica has the keys")
+        self.leave(master, [replica, spare], "after handing over its slots")
+        self.expect(ctl(replica.port, "leave"), 1, "have no other copy")
+        self.expect(ctl(replica.port, "leave", "--force"), 0, "after handing over its slots")
+        self.assertTrue(lib.owns(spare.me(), 0))
+
     def test_the_last_replica_of_a_dead_master_stays(self):
         master, replica, _ = self.shard_and_spare()
         master.kill()

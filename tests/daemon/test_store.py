@@ -24,8 +24,13 @@ class Pair:
         self.port = free_port()
         self.node = test.keep(Node("--cluster-announce-port", self.port,
                                    "--cluster-node-timeout", 15000)).start()
-        self.store = test.spawn(sys.executable, PROGRAM, "127.0.0.1", self.port, self.node.port)
+        self.test = test
+        self.start_store()
         self.id = self.node.call("cluster", "myid")
+
+    def start_store(self):
+        self.store = self.test.spawn(sys.executable, PROGRAM, "127.0.0.1", self.port,
+                                     self.node.port)
 
     def kill(self):
         for process in (self.store, self.node.process):
@@ -84,6 +89,30 @@ class Store(lib.Case):
         self.assertEqual([ask(second.port, "GET", k) for k in keys], [k.upper() for k in keys])
         self.assertTrue(str(ask(replica.port, "GET", keys[0])).isupper())
         self.assertEqual(ask(third.port, "GET", "elsewhere"), "x")
+
+    def test_a_master_that_restarts_empty_overwrites_no_replica(self):
+        """First the store restarts with its hearsayd, and then the successor's store alone."""
+        pairs = first, second = [Pair(self) for _ in range(2)]
+        first.node.call("cluster", "addslotsrange", 0, 16383)
+        meet([p.node for p in pairs],
+             lambda: all("cluster_state:ok" in p.node.call("cluster", "info") for p in pairs))
+        self.assertEqual(second.node.call("cluster", "replicate", first.id), "OK")
+        keys = [f"key-{i}" for i in range(20)]
+        for key in keys:
+            self.until(lambda k=key: ask(first.port, "SET", k, k.upper()) == "OK")
+        for master, replica in (first, second), (second, first):
+            self.until(lambda r=replica: r.node.call("role")[::4] == ["slave", len(keys)])
+            if master is first:
+                master.kill()
+                master.node.start()
+            else:
+                master.store.kill()
+                master.store.wait()
+            master.start_store()
+            self.until(lambda r=replica: r.node.call("role")[0] == "master")
+            self.agree(pairs)
+            self.assertEqual([ask(replica.port, "GET", k) for k in keys],
+                             [k.upper() for k in keys])
 
 
 if __name__ == "__main__":

@@ -26,6 +26,8 @@ class Elections(InteropCase):
         c.form([c.node(n) for n in masters]).wait_formed()
         replica, old = c.node(replica), c.node(of)
         c.replicate(replica, old)
+        if (replica.kind, old.kind) == ("hearsay", "redis"):  # only a node with a store stands
+            self.assertEqual(replica.call("HEARSAY", "OFFSET", 1), "OK")
         old.kill()
         alive = [n for n in c.nodes if n is not old]
         c.wait(lambda: master_of(replica, alive), ELECTED, f"{replica.name} was elected")

@@ -68,6 +68,20 @@ class Replication(InteropCase):
         old.start()
         c.wait(lambda: master_of(old, [*alive, old]), ELECTED, "it is back, and master as before")
 
+    @harness.hearsay_only("a stock replica has the data")
+    def test_a_replica_without_a_store_does_not_replace_a_server_at_offset_0(self):
+        c = Cluster(self, "hrrr")
+        c.form(c.r).wait_formed()
+        ours, old = c.h[0], c.r[0]
+        c.replicate(ours, old)
+        self.assertEqual(offset_of(old, ours), 0)
+        old.kill()
+        alive = [n for n in c.nodes if n.alive()]
+        c.wait_flag(old, "fail", True, ELECTED, alive)
+        harness.holds(lambda: "slave" in ours.view()[ours.id].flags, 3, "nobody is elected", alive)
+        ours.call("HEARSAY", "OFFSET", 1)
+        c.wait(lambda: master_of(ours, alive), ELECTED, "with a store, it is elected")
+
 
 if __name__ == "__main__":
     lib.main()

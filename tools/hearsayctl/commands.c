@@ -74,7 +74,7 @@ const struct command commands[] = {
      "a shell, and for at most 1m. The reply is its output without the last newline, whatever its\n"
      "exit status. A message that wants no reply runs the command too.",
      "answer version -- ./print-version"},
-    {"leave", "", "y", 0, 0, run_leave, "Remove the node from its cluster, without a failure.",
+    {"leave", "", "y!", 0, 0, run_leave, "Remove the node from its cluster, without a failure.",
      "A fleet member announces its leave over the bus. Any other node hands over its slots, and\n"
      "all members forget it. The node then runs alone, and can be stopped. After an interruption,\n"
      "run the same command again.",

@@ -26,7 +26,7 @@ struct options {
     const char *tags[FILTERS_MAX]; /* each --tag */
     uint32_t tags_n;
     const char *state, *except, *expect;
-    bool use_tls, all, yes, follow, watch, summary, replies;
+    bool use_tls, all, yes, force, follow, watch, summary, replies;
     int64_t replicas, nodes, last, wait_ms, interval_ms;
     const struct command *command;
     char **args; /* the words after the command */

@@ -10,10 +10,12 @@
 
 enum { HANDOVER_MS = 10000 }; /* for each step; gossip needs a fraction of that */
 
+/* A replica without data cannot catch up with a master that has some. */
 static bool has_working_replica(const struct cluster *c)
 {
     for (const struct node *n = c->nodes; n < c->nodes + c->nodes_n; n++)
-        if (n->state == NODE_OK && strcmp(n->master_id, c->nodes[0].id) == 0)
+        if (n->state == NODE_OK && strcmp(n->master_id, c->nodes[0].id) == 0 &&
+            (n->offset > 0 || c->nodes[0].offset == 0))
             return true;
     return false;
 }

@@ -43,6 +43,7 @@ static const struct {
     {'N', "--nodes N", "For create, first wait until N nodes have joined."},
     {'W', "--wait DURATION", "For create, the limit for each wait on gossip (default 2m)."},
     {'y', "-y, --yes", "Do not ask for confirmation. Only create asks."},
+    {'!', "--force", "For leave, give up keys that have no other copy."},
     {'O', "--to NODE", "For switchover, the replica to promote."},
     {'B', "--except NODE", "For keys, the name, address or ID of a member to leave out."},
     {'F', "--expect FILE", "For keys, the key file that every member must have loaded."},

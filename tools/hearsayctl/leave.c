@@ -34,6 +34,32 @@ static bool is_last_of_shard(const struct cluster *c)
     return needs_successor;
 }
 
+/* Whether the node's store has data for its shard's slots, and no other store of the shard has any.
+ * Offsets lag, but every node learns at once whether an offset is 0. */
+static bool has_only_copy(const struct cluster *c)
+{
+    const struct node *self = &c->nodes[0];
+    const char *master_id = self->is_replica ? self->master_id : self->id;
+    bool has_slots = false;
+    for (const struct node *n = c->nodes; n < c->nodes + c->nodes_n; n++) {
+        bool is_master = strcmp(n->id, master_id) == 0;
+        if (n != self && n->state == NODE_OK && n->offset > 0 &&
+            (is_master || strcmp(n->master_id, master_id) == 0))
+            return false;
+        has_slots = has_slots || (is_master && n->slots_n > 0);
+    }
+    return has_slots && self->offset > 0;
+}
+
+static void check_keys(const struct server *s, const struct options *o, const struct cluster *c)
+{
+    if (!o->force && has_only_copy(c))
+        die(EXIT_REFUSED,
+            "the keys in the store of %s have no other copy. Move its slots with their keys, or "
+            "let a replica copy them. 'leave --force' abandons the keys.",
+            s->address);
+}
+
 static void check_may_leave(const struct server *s, const struct cluster *c)
 {
     if (c->monitors || c->guard.is_present)
@@ -153,11 +179,14 @@ static void leave(struct server *s, const struct options *o, struct cluster *c,
                   char message[MESSAGE_LEN])
 {
     const char *was_watch_only = c->is_watch_only ? "yes" : "no";
+    check_keys(s, o, c);
     require_a_member(o, c);
     bool had_slots = give_up_slots(s, o, c);
     server_call(s, WORDS("CONFIG", "SET", "cluster-watch-only", "yes"));
     cluster_free(c);
     read_view(s, c);
+    if (c->nodes[0].slots_n > 0)
+        check_keys(s, o, c);
     had_slots = give_up_slots(s, o, c) || had_slots; /* those that it has gained meanwhile */
     const struct node *self = &c->nodes[0], *missed = NULL;
     uint32_t missed_n = tell_all(o, c, &missed);

@@ -42,6 +42,7 @@ static const struct option long_options[] = {
     {"nodes", 1, NULL, 'N'},
     {"wait", 1, NULL, 'W'},
     {"yes", 0, NULL, 'y'},
+    {"force", 0, NULL, '!'},
     {"last", 1, NULL, 'L'},
     {"follow", 0, NULL, 'f'},
     {"help", 0, NULL, 'H'},
@@ -50,7 +51,7 @@ static const struct option long_options[] = {
     {0},
 };
 static const char short_options[] = ":h:u:p:s:a:t:yfw";
-static const char command_options[] = "ARNWyLfwMOGXYZBF", tls_options[] = "CDEKSI";
+static const char command_options[] = "ARNWy!LfwMOGXYZBF", tls_options[] = "CDEKSI";
 
 /* What the options say, before the environment and URLs are considered. */
 struct given {
@@ -264,6 +265,7 @@ void options_parse(struct options *o, int argc, char **argv)
     o->summary = g.has['Y'];
     o->replies = g.has['Z'];
     o->yes = g.has['y'];
+    o->force = g.has['!'];
     o->follow = g.has['f'];
     o->watch = g.has['w'];
     take_arguments(o, argv + optind + 1, argc - optind - 1);

@@ -6,8 +6,8 @@
 
 It has GET, SET and DEL of one key, in memory. Clients get redirections, failover and resharding
 as from Redis, also by `redis-cli --cluster`. A replica copies its master's keys and follows its
-writes. A switchover loses no acknowledged write. Left out is what a real store needs besides: a
-disk, bounds and more commands.
+writes. A switchover loses no acknowledged write, and a master that restarts empty overwrites no
+replica. Left out is what a real store needs besides: a disk, bounds and more commands.
 """
 import asyncio
 import binascii
@@ -88,6 +88,12 @@ class Store:
             await asyncio.sleep(PAUSED_S)
         return b"role:master" in info.value
 
+    async def may_be_copied(self, hearsay: Link, words: list[bytes]) -> bool:
+        """FOLLOW offset. A replica that is ahead keeps its keys until hearsayd has compared."""
+        if len(words) > 1 and int(words[1]) <= self.offset:
+            return True
+        return b"cluster_state:ok" in (await hearsay.ask(b"CLUSTER", b"INFO")).value
+
     def keys_in(self, slot: int) -> list[bytes]:
         return [key for key in self.keys if slot_of(key) == slot]
 
@@ -135,6 +141,8 @@ class Store:
                 words = (await read(reader)).value
                 async with self.turn:
                     if words[0] == b"FOLLOW":  # a replica: all keys, and from now on all writes
+                        if not await self.may_be_copied(hearsay, words):
+                            return
                         pairs = [word for pair in self.keys.items() for word in pair]
                         writer.write(command(b"%d" % self.offset, *pairs))
                         self.replicas.add(writer)
@@ -155,7 +163,7 @@ class Store:
         except OSError:
             return
         try:
-            offset, *pairs = (await master.ask(b"FOLLOW")).value
+            offset, *pairs = (await master.ask(b"FOLLOW", b"%d" % self.offset)).value
             self.keys, self.offset = dict(zip(pairs[::2], pairs[1::2])), int(offset)
             self.is_whole = True
             for replica in self.replicas:  # their keys and offsets continue the former history
@@ -167,9 +175,8 @@ class Store:
         finally:
             master.writer.close()
 
-    async def belong(self) -> None:
+    async def belong(self, hearsay: Link) -> None:
         """Follows the master that hearsayd names, and tells how far the data has got."""
-        hearsay = await Link.to(self.host, self.hearsay_port)
         master, following = None, None
         while True:
             role = (await hearsay.ask(b"ROLE")).value
@@ -187,9 +194,13 @@ class Store:
             await asyncio.sleep(BEAT_S)
 
     async def run(self) -> None:
-        """Ends with its hearsayd."""
+        """Ends with its hearsayd, which learns of an empty store before any client can connect."""
+        hearsay = await Link.to(self.host, self.hearsay_port)
+        role = (await hearsay.ask(b"ROLE")).value
+        if role[0] == b"master" or role[4] != 0:  # a first report would let an empty replica stand
+            await hearsay.ask(b"HEARSAY", b"OFFSET", b"0")
         await asyncio.start_server(self.serve, self.host, self.port)
-        await self.belong()
+        await self.belong(hearsay)
 
 
 if __name__ == "__main__":

@@ -110,6 +110,7 @@ void commands_debug_clusterlink(struct call *c);
 void commands_debug_drop(struct call *c);
 void commands_debug_drop_closes(struct call *c);
 void commands_hearsay_offset(struct call *c);
+void commands_hearsay_restore(struct call *c);
 void commands_hearsay_events(struct call *c);
 void commands_hearsay_leave(struct call *c);
 void commands_hearsay_links(struct call *c);

@@ -122,6 +122,7 @@ static enum hs_cmd_err reset(struct hs_core *c, const struct hs_cmd *cmd)
     if (!i_am_master(c))
         core_become_master(c);
     c->manual.end_at = 0;
+    core_comparison_end(c);
     core_close_slots(c);
     for (uint32_t s = 0; s < HS_SLOTS; s++)
         core_slot_set(c, s, NIL16);
@@ -253,6 +254,8 @@ static enum hs_cmd_err simple(struct hs_core *c, const struct hs_cmd *cmd)
     case HS_CMD_OFFSET:
         core_offset(c, cmd->offset);
         return HS_CMD_OK;
+    case HS_CMD_RESTORE:
+        return core_restore(c);
     case HS_CMD_LEAVE:
         core_fleet_leave(c, cmd->is_stopping);
         return HS_CMD_OK;

@@ -169,6 +169,8 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
     c->sent_epoch = c->current_epoch;
     c->saves.sync_wanted = false;
     core_hdr_refresh(c);
+    core_comparison_begin(c);
+    c->withholding.master = MASTER_UNHEARD;
     core_roll_start(c);
     if (c->members.n >= opts->mesh_nodes || is_fleet(c))
         core_mesh_start(c, true);
@@ -248,6 +250,7 @@ static void end_step(struct hs_core *c)
     } else {
         core_list_step_end(c);
         core_mesh_step_end(c);
+        core_withholding_update(c);
     }
     core_tree_step_end(c);
     if (c->state.is_due)

@@ -4,6 +4,7 @@
 
 #include "cluster/election/election_state.h"
 #include "cluster/membership/meeting_state.h"
+#include "cluster/restart/restart_state.h"
 #include "counters.h"
 #include "fleet/fleet.h"
 #include "overlay/mesh.h"
@@ -108,6 +109,8 @@ struct hs_core {
 
     struct election election;
     struct manual manual;
+    struct comparison comparison;
+    struct withholding withholding;
     int64_t offset_at; /* mono ms of the data store's last offset report, or 0 */
     int64_t survey_at; /* mono ms of the next survey in replica_migration.c */
 

@@ -287,6 +287,8 @@ void core_show_totals(const struct hs_core *c, struct hs_now now, const uint16_t
     t->last_vote_epoch = c->vote.last_epoch;
     t->ok = c->state.ok;
     t->is_paused = i_am_master(c) && c->manual.end_at != 0;
+    t->hold = c->comparison.hold;
+    t->withholds_master = c->withholding.is_active;
     t->size = c->state.size;
     if (c->slots.assigned_n == 0)
         t->slots_assigned = t->slots_ok = t->slots_pfail = t->slots_fail = 0;

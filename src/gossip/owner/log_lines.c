@@ -79,6 +79,13 @@ static const struct note_text texts[HS_NOTES] = {
     [HS_NOTE_MF_STARTED] = {HS_LOG_NOTICE, "Manual failover requested by replica %o.",
                             "Manual failover user request accepted."},
     [HS_NOTE_MF_ABORTED] = {HS_LOG_WARNING, "Manual failover timed out.", NULL},
+    [HS_NOTE_STORE_BEHIND] = {HS_LOG_WARNING,
+                              "This master's store has the offset %d, and a replica has more. "
+                              "Refusing writes until a replica takes over, or HEARSAY RESTORE.",
+                              NULL},
+    [HS_NOTE_STORE_AHEAD] =
+        {HS_LOG_WARNING, "The store of master %n has fallen back to the offset %d. Taking over.",
+         NULL},
     [HS_NOTE_UPDATE_SENT] = {HS_LOG_VERBOSE,
                              "Node %n has old slots configuration, sending an UPDATE message "
                              "about %o",

@@ -27,6 +27,23 @@ void commands_hearsay_offset(struct call *c)
     r->answer = answer_ok;
 }
 
+static void answer_restore(struct hs_resp_sink *out, struct session *s, struct commands_request *r)
+{
+    if (r->base.err == HS_CMD_OK)
+        hs_resp_simple(out, "OK");
+    else
+        commands_error(s, "ERR This node is a replica. Restore the store of the shard's master");
+}
+
+void commands_hearsay_restore(struct call *c)
+{
+    struct commands_request *r = commands_request_new(c, HS_REQ_COMMAND);
+    if (r == NULL)
+        return;
+    r->base.cmd.type = HS_CMD_RESTORE;
+    r->answer = answer_restore;
+}
+
 /* The reply comes at once. HEARSAY STATUS shows when the leave is complete. */
 void commands_hearsay_leave(struct call *c)
 {

@@ -73,7 +73,7 @@ void commands_cmd_role(struct call *c)
         put_master(c->out, t, c->s->info.tls);
         return;
     }
-    const struct hs_topo_node *master = our_master(t);
+    const struct hs_topo_node *master = t->withholds_master ? NULL : our_master(t);
     hs_resp_array(c->out, 5);
     hs_resp_bulk_str(c->out, "slave");
     hs_resp_bulk_str(c->out, master != NULL ? master->ip : "");

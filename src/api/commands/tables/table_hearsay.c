@@ -28,6 +28,9 @@ struct commands_cmd commands_hearsay_subs[ROWS_MAX] = {
         commands_hearsay_offset),
     CMD("reply", -3, PUBSUB | FAST | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
         "<id> [<value>]: answers a question of HEARSAY ASK", commands_hearsay_reply),
+    CMD("restore", 2, ADMIN | NOSCRIPT | LOADING | STALE, "hearsay", "7.2.0",
+        ": lets this master's restored store overwrite replicas that have more data",
+        commands_hearsay_restore),
     CMD("services", -2, READ | LOADING | STALE, "hearsay", "7.2.0",
         "[<name>|* [TAG <tag>]... [STATE <state>] [SUMMARY] [UNLESS <digest>]]: the instances of "
         "services",

@@ -250,6 +250,18 @@ void core_recv_header(struct hs_core *c, struct hs_link l, uint16_t ix, const st
 uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd);
 void core_recv_publish(struct hs_core *c, uint16_t sender, const struct message *m);
 
+/* cluster/restart/ */
+void core_comparison_begin(struct hs_core *c);
+void core_comparison_end(struct hs_core *c);
+void core_comparison_report(struct hs_core *c, bool is_first);
+void core_comparison_header(struct hs_core *c, uint16_t ix, bool is_reply, bool is_flagged);
+void core_comparison_tick(struct hs_core *c);
+enum hs_cmd_err core_restore(struct hs_core *c);
+void core_withholding_update(struct hs_core *c);
+void core_withholding_header(struct hs_core *c, bool is_flagged);
+void core_withholding_tick(struct hs_core *c);
+void core_take_over_if_ahead(struct hs_core *c);
+
 /* cluster/slots/ */
 void core_finish_released_imports(struct hs_core *c, uint16_t source, const uint8_t *bitmap);
 void core_finish_import(struct hs_core *c, uint32_t slot);

@@ -1,5 +1,6 @@
 /* cluster_state.c - computes cluster_state. The state is "fail" if a majority of the voters is
- * unreachable, or if full coverage is required and a slot has no working owner. */
+ * unreachable, or if full coverage is required and a slot has no working owner. A master's
+ * state is also "fail" while its store may be behind a replica's (comparison.c). */
 #include "cluster/calls.h"
 
 /* As in Redis, a restarted master waits this long, because its saved slots may be stale. */
@@ -10,7 +11,7 @@
 #define REJOIN_DELAY_MS_MIN 500
 #define REJOIN_DELAY_MS_MAX 5000
 
-enum { REASON_SLOTS, REASON_MINORITY };
+enum { REASON_SLOTS, REASON_MINORITY, REASON_STORE };
 
 static int64_t rejoin_delay_ms(const struct hs_core *c)
 {
@@ -84,6 +85,7 @@ void core_state_update(struct hs_core *c)
     int64_t now = c->now.mono.ms;
     bool covered = c->slots.assigned_n == HS_SLOTS && c->slots.failed_n == 0;
     bool majority = sees_majority(c);
+    bool is_held = c->comparison.hold != HS_HOLD_NONE;
     bool ok;
 
     c->state.is_due = false;
@@ -102,12 +104,14 @@ void core_state_update(struct hs_core *c)
      * soon as its slots are assigned. */
     if (!majority && c->voters_n > 0)
         c->state.minority_at = now;
-    ok = majority && (covered || !c->conf.require_full_coverage);
+    ok = majority && (covered || !c->conf.require_full_coverage) && !is_held;
     if (ok == c->state.ok || (ok && i_am_master(c) && is_rejoining(c)))
         return;
     c->state.ok = ok;
     c->survey_at = 0; /* replica migration depends on the state */
     core_note(c, ok ? HS_NOTE_STATE_OK : HS_NOTE_STATE_FAIL, HS_NIL, HS_NIL,
-              majority ? REASON_SLOTS : REASON_MINORITY);
+              is_held    ? REASON_STORE
+              : majority ? REASON_SLOTS
+                         : REASON_MINORITY);
     core_changed(c);
 }

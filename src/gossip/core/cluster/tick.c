@@ -260,6 +260,8 @@ void core_tick(struct hs_core *c)
     if (!c->tick.is_behind && has_direct_members(c) && c->now.mono.ms >= core_turn_at(c))
         take_turn(c);
     core_addresses(c);
+    core_comparison_tick(c);
+    core_withholding_tick(c);
     core_manual(c);
     core_election(c);
     core_migrate(c);
@@ -284,8 +286,10 @@ static bool is_busy(const struct hs_core *c)
                      (c->election.phase == ELECTION_NONE || !core_election_is_relayed(c));
     /* A cluster of guards and agents has no voter, so its state is never ok. */
     bool may_recover = !c->state.ok && !lacks_slots && c->voters_n > 0;
+    bool compares = c->comparison.hold != HS_HOLD_NONE ||
+                    (c->withholding.is_active && c->withholding.master == MASTER_IN_DOUBT);
 
-    return may_recover || c->ping_queue.n > 0 || c->manual.end_at != 0 ||
+    return may_recover || compares || c->ping_queue.n > 0 || c->manual.end_at != 0 ||
            c->second_addresses_n > 0 || may_elect;
 }
 

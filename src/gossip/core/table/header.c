@@ -73,6 +73,8 @@ uint8_t *core_msg_begin_without_slots(struct hs_core *c, uint32_t len_max, uint8
     p[HS_OFF_MFLAGS] = mflags;
     if (i_am_master(c) && c->manual.end_at != 0)
         p[HS_OFF_MFLAGS] |= HS_MFLAG_PAUSED;
+    if (i_am_master(c) ? c->comparison.began_at != 0 : owes_offset(&c->withholding))
+        p[HS_OFF_MFLAGS] |= HS_MFLAG_COMPARES;
     return p;
 }
 

@@ -111,6 +111,8 @@ struct cold {
     bool lacks_asks : 1;                 /* that header had no HS_OFF_READS_ASKS */
     bool is_older_hearsay : 1;           /* the last header came from hearsayd 1.4 or older */
     bool confirms : 1, needs_voters : 1; /* the last header had, or lacked, HS_ABLE_SLOTLESS */
+    bool is_stock : 1;                   /* the last header came from Redis or Valkey */
+    unsigned compared : 2;               /* enum compared */
 };
 _Static_assert(sizeof(struct cold) == 128, "two cache lines");
 

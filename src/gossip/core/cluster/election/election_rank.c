@@ -8,7 +8,7 @@ enum { REPL_PING_MS = 10000 }; /* the default repl-ping-replica-period of Redis 
 
 /* Applies cluster-replica-validity-factor to the local data store's last report of its offset.
  * Without any report, this replica has no data. That suffices only if the master is known to have
- * none. */
+ * none. A server's offset cannot show that, because it stays 0 until a real replica connects. */
 static bool data_is_fresh(const struct hs_core *c)
 {
     uint16_t master = cold_of(c, SELF)->master;
@@ -20,7 +20,8 @@ static bool data_is_fresh(const struct hs_core *c)
     if (c->conf.replica_validity_factor == 0)
         return true;
     if (c->offset_at == 0)
-        return last_data_received(c, master) != 0 && cold_of(c, master)->repl_offset == 0;
+        return last_data_received(c, master) != 0 && cold_of(c, master)->repl_offset == 0 &&
+               !cold_of(c, master)->is_stock;
     age_ms -= age_ms > t ? t : 0;
     return age_ms <= REPL_PING_MS + t * c->conf.replica_validity_factor;
 }

@@ -158,6 +158,8 @@ void core_follow(struct hs_core *c, uint16_t master)
     core_election_reset(c);
     c->manual.end_at = 0;
     c->succession = (struct succession){0};
+    core_comparison_end(c);
+    c->withholding.master = MASTER_NEW;
     core_note(c, HS_NOTE_ROLE_REPLICA, SELF, master, 0);
     c->hdr_due = true;
     c->state.is_due = true;

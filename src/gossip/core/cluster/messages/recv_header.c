@@ -54,6 +54,7 @@ static void learn_abilities(struct hs_core *c, struct hs_link l, uint16_t ix,
     struct hs_marks marks = hs_wire_marks(m->view->frame);
 
     edit_cold(c, ix)->is_older_hearsay = marks.is_hearsay && !marks.reads_folded;
+    edit_cold(c, ix)->is_stock = !marks.is_hearsay;
     shown = core_ext_level(m);
     if (shown > known || (shown < known && !core_link(c, l)->outbound)) {
         edit_cold(c, ix)->ext_level = (uint8_t)shown;
@@ -71,6 +72,18 @@ static bool claims_master(const struct message *m)
     static const uint8_t none[HS_ID_LEN];
 
     return memcmp(m->slaveof, none, HS_ID_LEN) == 0;
+}
+
+static void read_comparison(struct hs_core *c, struct hs_link l, uint16_t ix,
+                            const struct message *m)
+{
+    bool is_flagged = (m->mflags & HS_MFLAG_COMPARES) != 0 && !cold_of(c, ix)->is_stock;
+
+    if (ix == cold_of(c, SELF)->master)
+        core_withholding_header(c, is_flagged && claims_master(m));
+    else if (memcmp(m->slaveof, c->hot[SELF].id.hex, HS_ID_LEN) == 0)
+        core_comparison_header(c, ix, m->type == HS_MSG_PONG && core_link(c, l)->outbound,
+                               is_flagged);
 }
 
 /* Applies the header fields that all message types share. */
@@ -91,4 +104,5 @@ void core_recv_header(struct hs_core *c, struct hs_link l, uint16_t ix, const st
     if (core_node_offset(c, ix, m->repl_offset) && !is_overlay(c, ix))
         core_ask_if_crossed(c, ix);
     core_manual_offset(c, ix, m);
+    read_comparison(c, l, ix, m);
 }
