@@ -44,10 +44,10 @@ static bool same_file(int fd, const char *path)
 
 /* Between our open and our lock the holder may have replaced the file: then the
  * lock is on an inode that no longer has the name, and we try again. */
-static int open_locked(struct store_file *f, int flags)
+static int open_locked(struct store_file *f, int flags, mode_t mode)
 {
     for (int i = 0; i < OPEN_TRIES_MAX; i++) {
-        int fd = f->io->open(f->path, flags | O_CLOEXEC, FILE_MODE);
+        int fd = f->io->open(f->path, flags | O_CLOEXEC, mode);
         if (fd < 0)
             return -errno;
         if (f->io->lock(fd) != 0) {
@@ -64,21 +64,18 @@ static int open_locked(struct store_file *f, int flags)
     return -EWOULDBLOCK;
 }
 
-/* A missing file is created empty, to hold the lock until the first save. Its date of 1970 tells it
- * from a file that has lost its content. */
+/* A missing file is created empty, to hold the lock until the first save. Its sticky bit, which
+ * means nothing else on a regular file, tells a later start that no content was lost. */
 static int create_locked(struct store_file *f)
 {
-    bool is_missing = access(f->path, F_OK) != 0;
-    int err = open_locked(f, O_RDWR | O_CREAT);
-    if (err == 0 && is_missing)
-        futimens(f->fd, (struct timespec[2]){0});
-    return err;
+    f->was_missing = access(f->path, F_OK) != 0;
+    return open_locked(f, O_RDWR | O_CREAT, FILE_MODE | S_ISVTX);
 }
 
 bool store_file_is_emptied(const struct store_file *f)
 {
     struct stat st;
-    return fstat(f->fd, &st) == 0 && st.st_size == 0 && st.st_mtime != 0;
+    return !f->was_missing && fstat(f->fd, &st) == 0 && st.st_size == 0 && !(st.st_mode & S_ISVTX);
 }
 
 static const char *name_of(const struct store_file *f)
@@ -234,7 +231,7 @@ int store_file_open_unwritable(struct store_file *f, int err)
 {
     if (err != -EROFS && err != -ENOSPC && err != -EDQUOT && err != -EACCES && err != -EPERM)
         return err;
-    err = open_locked(f, O_RDONLY);
+    err = open_locked(f, O_RDONLY, 0);
     return err == -ENOENT ? 0 : err;
 }
 
@@ -247,7 +244,7 @@ int store_file_set_aside(struct store_file *f)
     store_file_close(f);
     /* Until a save succeeds, the new file counts as emptied, so a restart still finds damage. After
      * a failure, each save tries again. */
-    open_locked(f, O_RDWR | O_CREAT);
+    open_locked(f, O_RDWR | O_CREAT, FILE_MODE);
     return 0;
 }
 

@@ -110,6 +110,7 @@ struct store_file {
     char dir[STORE_PATH_MAX];
     int fd;          /* of the file at path; holds the lock. -1 if it could not be created */
     int replaced_fd; /* of the file that had the path before; -1 if it is closed */
+    bool was_missing;
 };
 
 /* Opens, creates if missing, and locks. 0, or a negative errno: -EWOULDBLOCK
