@@ -18,7 +18,8 @@ static int refuse_used(const struct target *t, const char *what)
     return refuse("the target %s. Nothing was changed.\nStart a fresh node for the benchmark:\n"
                   "  hearsayd --port 7100 --dir \"$(mktemp -d)\" --daemonize yes%s\n"
                   "  hearsay-bench --target localhost:7100 --mode %s",
-                  what, is_fleet ? " --fleet test --bind 127.0.0.1" : "", is_fleet ? "fleet" : "flood");
+                  what, is_fleet ? " --fleet test --bind 127.0.0.1" : "",
+                  is_fleet ? "fleet" : "flood");
 }
 
 static int refuse_command(const struct target *t, const char *command)

@@ -1,8 +1,6 @@
 /* bus_access.c - applies bus-allow to accepted connections, to dials and to open links. */
 #include "owner_int.h"
 
-#include "hearsay/core_diagnosis.h"
-
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -44,22 +42,13 @@ bool owner_may_dial(struct hs_owner *o, const char *ip)
     return false;
 }
 
-void owner_review_link(struct hs_owner *o, uint32_t ix)
+bool owner_may_keep(struct hs_owner *o, const struct hs_link_up *ends)
 {
-    struct hs_link link;
-    struct hs_link_up ends;
-
-    if (!hs_core_link_at(o->core, ix, &link, &ends) || is_welcome(o, ends.peer_ip, ends.local_ip) ||
-        (ends.outbound && hs_conf_may_dial(&o->conf.bus_allow, ends.peer_ip)))
-        return;
-    deny(o, "Closed the cluster bus link with", ends.peer_ip);
-    owner_close(o, (struct hs_conn_id){.ix = link.ix, .gen = link.gen});
-}
-
-void owner_review_links(struct hs_owner *o)
-{
-    for (uint32_t ix = 0; ix < hs_core_links_max(o->core); ix++)
-        owner_review_link(o, ix);
+    if (is_welcome(o, ends->peer_ip, ends->local_ip) ||
+        (ends->outbound && hs_conf_may_dial(&o->conf.bus_allow, ends->peer_ip)))
+        return true;
+    deny(o, "Closed the cluster bus link with", ends->peer_ip);
+    return false;
 }
 
 void owner_adopt(struct hs_owner *o, const struct hs_in *in)

@@ -5,6 +5,8 @@
  */
 #include "owner_int.h"
 
+#include "hearsay/core_diagnosis.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -35,6 +37,21 @@ void owner_close(struct hs_owner *o, struct hs_conn_id conn)
     struct hs_out out = {.close = {.kind = HS_OUT_CLOSE, .conn = conn}};
     bool pushed = owner_port_push(port_of(o, conn), &out);
     HS_ASSERT(pushed);
+}
+
+void owner_review_link(struct hs_owner *o, uint32_t ix)
+{
+    struct hs_link link;
+    struct hs_link_up ends;
+
+    if (hs_core_link_at(o->core, ix, &link, &ends) && !owner_may_keep(o, &ends))
+        owner_close(o, (struct hs_conn_id){.ix = link.ix, .gen = link.gen});
+}
+
+void owner_review_links(struct hs_owner *o)
+{
+    for (uint32_t ix = 0; ix < hs_core_links_max(o->core); ix++)
+        owner_review_link(o, ix);
 }
 
 /* If the reactor's queue is full, a control message closes the link, and pub/sub is dropped. */

@@ -310,15 +310,16 @@ void owner_dispatch(struct hs_owner *o, struct hs_chunk *chunk);
 /* Executes the last step's HS_ACT_RELAY actions. Call after owner_chunks_filled(). */
 void owner_relay(struct hs_owner *o);
 void owner_close(struct hs_owner *o, struct hs_conn_id conn);
+/* Closes the link with this index, if the link is up and bus-allow excludes its peer. */
+void owner_review_link(struct hs_owner *o, uint32_t ix);
+void owner_review_links(struct hs_owner *o);
 
 /* bus_access.c */
 /* Assigns an accepted connection to a reactor, or closes it if bus-allow excludes the peer. */
 void owner_adopt(struct hs_owner *o, const struct hs_in *in);
-/* Counts and logs a refusal. */
+/* Both count and log a refusal. */
 bool owner_may_dial(struct hs_owner *o, const char *ip);
-/* Closes the link with this index, if the link is up and bus-allow excludes its peer. */
-void owner_review_link(struct hs_owner *o, uint32_t ix);
-void owner_review_links(struct hs_owner *o);
+bool owner_may_keep(struct hs_owner *o, const struct hs_link_up *ends);
 
 /* requests.c */
 void owner_request(struct hs_owner *o, struct hs_request *req);
