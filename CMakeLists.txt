@@ -70,7 +70,7 @@ function(hs_module path)
 endfunction()
 
 hs_module(base HEADERS base boot deadline file growth retry thread_load handshake_order tcp_sample
-          LIBS ${MIMALLOC_LIB})
+          dial LIBS ${MIMALLOC_LIB})
 hs_module(sync HEADERS sync renderer USES base LIBS ${CK_LIB})
 hs_module(format/wire HEADERS wire wire_layout wire_read wire_write wire_mesh wire_tree
           wire_hash wire_marks wire_ask wire_checkpoint linger)
@@ -85,15 +85,16 @@ hs_module(tls HEADERS tls keyring USES base sync wire resp conf LIBS ${SSL_LIB} 
 hs_module(client HEADERS client transport session server_text USES base wire resp tls
           LIBS ${SSL_LIB} ${CRYPTO_LIB})
 hs_module(gossip/prefilter USES base wire)
-hs_module(gossip/core HEADERS core core_asks core_checkpoint core_diagnosis core_load
+hs_module(gossip/core HEADERS core core_action core_cmd core_event core_asks core_checkpoint
+          core_diagnosis core_load
           USES base wire topo definitions prefilter)
 hs_module(gossip/viewer USES base wire topo definitions catalog core)
 hs_module(gossip/asks USES base wire core)
 hs_module(gossip/published USES base sync topo catalog conf core)
 hs_module(gossip/store USES base sync wire resp topo)
 hs_module(gossip/links HEADERS link_facts USES base wire topo)
-hs_module(gossip/reactor HEADERS reactor reactor_out delivery USES base sync wire tls prefilter links
-          LIBS ${URING_LIB})
+hs_module(gossip/reactor HEADERS reactor reactor_in reactor_out delivery
+          USES base sync wire tls prefilter links LIBS ${URING_LIB})
 hs_module(gossip/owner USES base sync wire topo conf tls prefilter core viewer asks published
           store links reactor)
 hs_module(events USES base sync wire topo catalog conf tls published links)

@@ -80,7 +80,7 @@ static void ping(struct bench *b, uint32_t nodes_n, uint32_t i)
     snprintf(up.peer_ip, sizeof(up.peer_ip), "10.0.%u.%u", (i + 1) / 250, (i + 1) % 250 + 1);
     if (hs_wire_check(frame, len, &b->views[i]) != HS_WIRE_OK)
         abort();
-    step(b, &(struct hs_event){.type = HS_EV_LINK_UP, .link = {i, 1}, .up = &up});
+    step(b, &(struct hs_event){.type = HS_EV_LINK_UP, .link_up.link = {i, 1}, .link_up.up = &up});
 }
 
 static void recv_ping(void *ctx, uint64_t n)
@@ -89,8 +89,8 @@ static void recv_ping(void *ctx, uint64_t n)
 
     for (uint64_t i = 0; i < n; i++) {
         uint32_t which = (uint32_t)(i % PINGS);
-        step(b,
-             &(struct hs_event){.type = HS_EV_RECV, .link = {which, 1}, .msg = &b->views[which]});
+        step(b, &(struct hs_event){
+                    .type = HS_EV_RECV, .recv.link = {which, 1}, .recv.msg = &b->views[which]});
         micro_keep(b->acts.bytes);
     }
 }

@@ -17,14 +17,6 @@ enum hs_handshake_stage {
     HS_HANDSHAKE_STAGES
 };
 
-/* How the handshake of a dial has ended for lack of time. */
-enum hs_handshake_end {
-    HS_HANDSHAKE_NO_END,   /* the dial has failed in another way */
-    HS_HANDSHAKE_DEFERRED, /* this node has not started the handshake */
-    HS_HANDSHAKE_SHED,     /* the peer has closed the connection */
-    HS_HANDSHAKE_HUNG,     /* the peer has stayed silent */
-};
-
 enum {
     HS_HANDSHAKE_PEER_MS = 10000, /* the longest wait for the peer */
     /* The longest wait for the first step. A later start could not finish before the peer ends its

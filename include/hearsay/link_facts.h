@@ -11,6 +11,7 @@
 #define HEARSAY_LINK_FACTS_H
 
 #include "hearsay/base.h"
+#include "hearsay/dial.h"
 #include "hearsay/topo.h"
 
 enum { HS_LINK_ERRORS_MAX = 8192 };
@@ -40,8 +41,11 @@ void hs_links_close(struct hs_links *t, uint32_t ix);
 /* Call before the link's first send in each period. The two newest periods count as recent. */
 enum { HS_LINK_PERIOD_MS = 32768 };
 void hs_links_begin_period(struct hs_links *t, uint32_t ix);
-/* `err` is the number of HS_IN_DOWN or HS_IN_DIAL_FAILED. An orderly end is ignored. */
-void hs_links_fail(struct hs_links *t, const char *ip, uint16_t cport, int err);
+/* Records HS_IN_DIAL_FAILED, or HS_IN_DOWN as HS_DIAL_ERROR. An orderly end is ignored. */
+void hs_links_fail(struct hs_links *t, const char *ip, uint16_t cport, enum hs_dial_outcome outcome,
+                   int err);
+/* A static text for people. */
+const char *hs_links_error_text(enum hs_dial_outcome outcome, int err);
 
 /* `peer` must be a node of this node's own cluster. Costs two system calls for each open link. */
 struct hs_link_facts hs_links_read(const struct hs_links *t, const struct hs_topo_node *peer);

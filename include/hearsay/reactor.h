@@ -20,6 +20,7 @@
 #include "hearsay/base.h"
 #include "hearsay/delivery.h"
 #include "hearsay/prefilter.h"
+#include "hearsay/reactor_in.h"
 #include "hearsay/reactor_out.h"
 #include "hearsay/sync.h"
 #include "hearsay/wire.h"
@@ -45,45 +46,6 @@ struct hs_chunk {
     struct hs_chunk *next;
 };
 
-enum hs_in_kind {
-    HS_IN_FRAME, /* uses conn, view, parsed and frame */
-    HS_IN_UP,    /* uses conn and up; the owner frees `up` with hs_free() */
-    HS_IN_DOWN,  /* `number` is a positive errno, or 0 for the peer's FIN. Sent once per HS_IN_UP,
-                    even after HS_OUT_CLOSE. */
-    HS_IN_DIAL_FAILED, /* `dial` failed with errno `number`. In a TLS handshake, EAGAIN means that
-                          the peer closed it, ETIME that the peer stalled, EBUSY that this node had
-                          no time, and ELOOP that the peer is this process. Each dial yields this
-                          or HS_IN_UP. */
-    HS_IN_SECURING,    /* `dial` has connected, and its TLS handshake begins */
-    HS_IN_RECEIVING,   /* more bytes of a slow, incomplete frame have arrived on `conn` */
-    HS_IN_REQUEST,     /* `ptr` is an opaque request from client `conn` */
-    HS_IN_ACCEPTED,    /* A new bus socket: `number` is the fd, `dial` the enum hs_listen. The owner
-                          picks a reactor by the address in `up`, and sends HS_OUT_ADOPT.  */
-};
-
-struct hs_conn_up {
-    bool outbound;
-    uint32_t dial; /* the ID from HS_OUT_DIAL */
-    char peer_ip[HS_IP_LEN], local_ip[HS_IP_LEN];
-};
-
-struct hs_in {
-    struct hs_view view;
-    struct hs_conn_id conn;
-    union {
-        struct hs_frame *frame;
-        struct hs_conn_up *up;
-        void *ptr;
-    };
-    uint8_t kind; /* enum hs_in_kind */
-    union {
-        uint32_t dial;
-        uint32_t received_ms; /* a frame's arrival time: low bits of the monotonic clock */
-    };
-    int32_t number;
-    struct hs_parsed parsed;
-};
-
 /* The number of local clients that received one message of an HS_REQ_PUBLISH. */
 struct hs_receivers {
     struct hs_request *of;
@@ -100,8 +62,6 @@ struct hs_delegated_reply {
     struct hs_receivers *receivers;
     uint32_t first, n; /* the entries */
 };
-
-_Static_assert(sizeof(struct hs_in) == 128, "two cache lines");
 
 HS_RING(hs_in_ring, hs_in)
 HS_RING(hs_out_ring, hs_out)

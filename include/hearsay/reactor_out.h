@@ -57,7 +57,7 @@ struct hs_out_close {
 /* Connects to a peer. */
 struct hs_out_dial {
     uint8_t kind;
-    bool is_excluded; /* by bus-allow, so the attempt fails at once, with EXDEV */
+    bool is_excluded; /* by bus-allow, so the attempt fails at once */
     uint16_t port;
     uint32_t id;     /* of the attempt, which HS_IN_UP or HS_IN_DIAL_FAILED repeats */
     uint32_t ip_off; /* of the NUL-terminated IP address in the chunk */

@@ -36,8 +36,8 @@ void daemon_leave(struct daemon *d)
     hs_net_dismiss_clients(d->net);
     struct hs_cmd leave = {.type = HS_CMD_LEAVE, .is_stopping = true};
     struct hs_cmd restart = {.type = HS_CMD_RESTART,
-                             .grace_ms = d->grace_ms,
-                             .leaves_after_grace = d->stop == DAEMON_TERMINATES};
+                             .restart.grace_ms = d->grace_ms,
+                             .restart.leaves_after_grace = d->stop == DAEMON_TERMINATES};
     int64_t until_ms = hs_clock().mono.ms + hs_deadline_share_ms(d->deadline, INT64_MAX);
     uint32_t leaves_n = hs_owner_leaves(d->owner);
     bool waits = order_before(d, d->grace_ms != 0 ? &restart : &leave, until_ms);

@@ -89,10 +89,9 @@ struct event {
     uint32_t node, life; /* for whom; dropped if it started again meanwhile */
     uint8_t type;
     bool outbound;
-    bool refused;          /* EV_DIAL_FAILED: by a kernel that has nobody for it */
-    uint8_t handshake_end; /* EV_DIAL_FAILED: enum hs_handshake_end */
-    bool is_charged;       /* to the shared processor (cpu.c) */
-    bool has_crossed;      /* the link between two zones (bottleneck.c) */
+    uint8_t outcome;  /* EV_DIAL_FAILED: enum hs_dial_outcome */
+    bool is_charged;  /* to the shared processor (cpu.c) */
+    bool has_crossed; /* the link between two zones (bottleneck.c) */
     struct hs_link link;
     struct hs_dial dial;
     uint32_t peer_addr, local_addr;

@@ -17,9 +17,10 @@ void stats_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
 {
     struct hs_sim_result *r = &s->r;
 
-    if (a->note == HS_NOTE_NODE_ADDED || a->note == HS_NOTE_MEMBER_LEFT || a->note == HS_NOTE_FAIL)
+    if (a->note.what == HS_NOTE_NODE_ADDED || a->note.what == HS_NOTE_MEMBER_LEFT ||
+        a->note.what == HS_NOTE_FAIL)
         r->last_news_ms = s->now / MS;
-    switch ((enum hs_note)a->note) {
+    switch ((enum hs_note)a->note.what) {
     case HS_NOTE_PFAIL:
         r->suspicions++;
         break;
@@ -36,7 +37,7 @@ void stats_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
         s->nodes[i].ok = false;
         break;
     case HS_NOTE_MF_STARTED:
-        s->nodes[i].store.paused_until = s->now + a->number * MS;
+        s->nodes[i].store.paused_until = s->now + a->note.number * MS;
         break;
     case HS_NOTE_ROLE_MASTER:
     case HS_NOTE_ROLE_REPLICA:

@@ -144,20 +144,20 @@ void trace_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
     uint32_t who = HS_NIL, other = HS_NIL;
     size_t n;
 
-    trace_hash(s, (uint64_t)a->note << 40 ^ (uint64_t)i << 20 ^ (uint64_t)a->number);
+    trace_hash(s, (uint64_t)a->note.what << 40 ^ (uint64_t)i << 20 ^ (uint64_t)a->note.number);
     if (sink == NULL)
         return;
-    who = memcmp(&a->id, &none, sizeof(none)) == 0 ? HS_NIL : ids_find(s, &a->id);
-    if (a->other != HS_NIL)
-        other = ids_find(s, hs_core_node_id(s->nodes[i].core, a->other));
+    who = memcmp(&a->note.id, &none, sizeof(none)) == 0 ? HS_NIL : ids_find(s, &a->note.id);
+    if (a->note.other != HS_NIL)
+        other = ids_find(s, hs_core_node_id(s->nodes[i].core, a->note.other));
     n = (size_t)stamp(s);
-    n += (size_t)snprintf(s->line + n, sizeof(s->line) - n, "%u %s", i, note_names[a->note]);
+    n += (size_t)snprintf(s->line + n, sizeof(s->line) - n, "%u %s", i, note_names[a->note.what]);
     if (who != HS_NIL)
         n += (size_t)snprintf(s->line + n, sizeof(s->line) - n, " %u", who);
     if (other != HS_NIL)
         n += (size_t)snprintf(s->line + n, sizeof(s->line) - n, ", by %u", other);
-    if (a->number != 0)
-        snprintf(s->line + n, sizeof(s->line) - n, " (%lld)", (long long)a->number);
+    if (a->note.number != 0)
+        snprintf(s->line + n, sizeof(s->line) - n, " (%lld)", (long long)a->note.number);
     sink(s->opts.sink_arg, s->line);
 }
 

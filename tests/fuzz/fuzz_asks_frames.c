@@ -40,8 +40,8 @@ static void receive(struct hs_asks *a, hs_mono now, const uint8_t *frame, uint32
     struct hs_view v;
 
     if (hs_wire_check(frame, len, &v) == HS_WIRE_OK &&
-        hs_asks_receive(a, now, &(struct hs_event){.link = {.ix = peer}, .msg = &v},
-                        &(struct hs_action){.type = HS_ACT_ASK, .number = peer}, &id))
+        hs_asks_receive(a, now, &(struct hs_event){.recv.link = {.ix = peer}, .recv.msg = &v},
+                        &(struct hs_action){.type = HS_ACT_ASK, .ask_peer = peer}, &id))
         hs_asks_handed(a, now, &id, 1, false);
     hs_asks_advance(a, now);
 }
@@ -52,7 +52,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct hs_asks *a =
         hs_asks_create(&(struct hs_asks_conf){.send = on_send, .finish = on_finish});
     struct hs_publish message = {data, data, 0, 0};
-    struct hs_cmd cmd = {.publish = &message, .ask = {1000, true}};
+    struct hs_cmd cmd = {.publish.v = &message, .publish.ask = {1000, true}};
     uint8_t head[HS_RUN_HDR_LEN + 8];
     hs_mono now = {1};
 
@@ -61,7 +61,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct hs_ask_id ids[2] = {hs_asks_start(a, now, &cmd, NULL), {.key = 1}};
 
     hs_wire_build_run(head, &(struct hs_run){.key = 1, .messages_n = 1}, &message);
-    hs_wire_mark_ask(head, cmd.ask);
+    hs_wire_mark_ask(head, cmd.publish.ask);
     receive(a, now, head, sizeof(head));
     for (size_t at = 0; at < size && data[at] < size - at; at += 1U + data[at], now.ms += 40) {
         uint32_t len = ID_END + data[at];

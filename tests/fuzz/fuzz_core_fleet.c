@@ -70,7 +70,7 @@ static void close_end(uint32_t i, struct hs_link l)
     if (e == NULL)
         return;
     e->is_up = false;
-    post((struct packet){.to = e->peer, .event = {.type = HS_EV_LINK_DOWN, .link = e->far}});
+    post((struct packet){.to = e->peer, .event = {.type = HS_EV_LINK_DOWN, .link_down = e->far}});
 }
 
 static uint32_t free_end(uint32_t i, uint32_t except)
@@ -84,12 +84,15 @@ static uint32_t free_end(uint32_t i, uint32_t except)
 
 static void dial(uint32_t i, const struct hs_action *a)
 {
-    uint32_t j = (uint32_t)a->port - PORT, mine = free_end(i, LINKS);
+    uint32_t j = (uint32_t)a->connect.port - PORT, mine = free_end(i, LINKS);
     uint32_t theirs = j < HOSTS ? free_end(j, i == j ? mine : LINKS) : LINKS;
 
     if (mine == LINKS || theirs == LINKS || hosts[j].is_deaf || queue_n + 2 > QUEUE_MAX) {
         post((struct packet){
-            .to = i, .event = {.type = HS_EV_DIAL_FAILED, .dial = a->dial, .refused = j >= HOSTS}});
+            .to = i,
+            .event = {.type = HS_EV_DIAL_FAILED,
+                      .dial_failed.dial = a->connect.dial,
+                      .dial_failed.outcome = j >= HOSTS ? HS_DIAL_REFUSED : HS_DIAL_ERROR}});
         return;
     }
     struct hs_link here = {mine, hosts[i].ends[mine].gen + 1};
@@ -98,27 +101,30 @@ static void dial(uint32_t i, const struct hs_action *a)
     hosts[i].ends[mine] = (struct end){true, here.gen, j, there};
     hosts[j].ends[theirs] = (struct end){true, there.gen, i, here};
     post((struct packet){.to = j,
-                         .event = {.type = HS_EV_LINK_UP, .link = there},
+                         .event = {.type = HS_EV_LINK_UP, .link_up.link = there},
                          .up = {.peer_ip = "10.0.0.1", .local_ip = "10.0.0.1"}});
-    post((struct packet){
-        .to = i,
-        .event = {.type = HS_EV_LINK_UP, .link = here},
-        .up = {.outbound = true, .dial = a->dial, .peer_ip = "10.0.0.1", .local_ip = "10.0.0.1"}});
+    post((struct packet){.to = i,
+                         .event = {.type = HS_EV_LINK_UP, .link_up.link = here},
+                         .up = {.outbound = true,
+                                .dial = a->connect.dial,
+                                .peer_ip = "10.0.0.1",
+                                .local_ip = "10.0.0.1"}});
 }
 
 static void transmit(uint32_t i, const struct hs_action *a)
 {
-    const struct end *e = end_of(i, a->link);
+    const struct end *e = end_of(i, a->send.link);
     struct hs_view v;
 
     HS_ASSERT(e != NULL);
-    HS_ASSERT(hs_wire_check(acts.bytes + a->off, a->len, &v) == HS_WIRE_OK);
+    HS_ASSERT(hs_wire_check(acts.bytes + a->send.off, a->send.len, &v) == HS_WIRE_OK);
     if (hosts[e->peer].is_deaf)
         return;
     post((struct packet){.to = e->peer,
-                         .len = a->len,
-                         .event = {.type = HS_EV_RECV, .link = e->far},
-                         .bytes = memcpy(malloc(a->len), acts.bytes + a->off, a->len)});
+                         .len = a->send.len,
+                         .event = {.type = HS_EV_RECV, .recv.link = e->far},
+                         .bytes =
+                             memcpy(malloc(a->send.len), acts.bytes + a->send.off, a->send.len)});
 }
 
 static void step(uint32_t i, const struct hs_event *ev)
@@ -128,8 +134,8 @@ static void step(uint32_t i, const struct hs_event *ev)
         if (a->type == HS_ACT_CONNECT)
             dial(i, a);
         else if (a->type == HS_ACT_CLOSE)
-            close_end(i, a->link);
-        else if (a->type == HS_ACT_SEND && a->control)
+            close_end(i, a->close);
+        else if (a->type == HS_ACT_SEND && a->send.control)
             transmit(i, a);
 }
 
@@ -140,9 +146,9 @@ static void deliver(void)
     struct hs_view v;
 
     memmove(queue, queue + 1, --queue_n * sizeof(queue[0]));
-    p.event.up = &p.up;
-    p.event.msg = &v;
-    struct end *e = p.event.type == HS_EV_DIAL_FAILED ? NULL : end_of(p.to, p.event.link);
+    p.event.link_up.up = &p.up;
+    p.event.recv.msg = &v;
+    struct end *e = p.event.type == HS_EV_DIAL_FAILED ? NULL : end_of(p.to, p.event.link_down);
     bool is_due = e != NULL || p.event.type == HS_EV_DIAL_FAILED;
 
     if (e != NULL && p.event.type == HS_EV_LINK_DOWN)
@@ -186,7 +192,7 @@ static void start(uint32_t i, uint32_t id)
         close_end(i, (struct hs_link){k, hosts[i].ends[k].gen});
     for (struct packet *p = queue; p < queue + queue_n; p++)
         if (p->to == i) /* meant for the earlier process */
-            p->event = (struct hs_event){.type = HS_EV_LINK_DOWN, .link = {0, UINT32_MAX}};
+            p->event = (struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = {0, UINT32_MAX}};
     boot->nodes_n = 1;
     memset(boot->nodes[0].id.hex, (int)('a' + id), HS_ID_LEN);
     boot->nodes[0].flags = HS_NODE_MYSELF | HS_NODE_MASTER;
@@ -195,8 +201,9 @@ static void start(uint32_t i, uint32_t id)
     free(hosts[i].core);
     hosts[i].core = hs_core_init(memset(aligned_alloc(64, size), 0, size), &own, &conf, boot, now);
     hs_topo_destroy(boot);
-    command(i, (struct hs_cmd){
-                   .type = HS_CMD_SEEDS, .seeds = seeds, .seeds_n = 2, .are_resolved = true});
+    command(i,
+            (struct hs_cmd){
+                .type = HS_CMD_SEEDS, .seeds.v = seeds, .seeds.n = 2, .seeds.are_resolved = true});
 }
 
 static void elapse(uint32_t ms)
@@ -233,16 +240,31 @@ static void operate(uint32_t i, const uint8_t *in)
                                              HS_CMD_ADDRESS};
     static const struct hs_offer offers[] = {{.services = "web 80 2\n"},
                                              {.services = "web 80 0\n"}};
-    struct hs_cmd cmd = {.type = types[in[2] % (sizeof(types) / sizeof(types[0]))],
-                         .hard = in[3] % 2 != 0,
-                         .port = 7000,
-                         .cport = (uint16_t)(PORT + in[3] % (HOSTS + 1)),
-                         .source = in[3] < 224 ? HS_ADDRESS_ROUTED : HS_ADDRESS_NONE,
-                         .offer = &offers[in[3] % 2]};
+    struct hs_cmd cmd = {.type = types[in[2] % (sizeof(types) / sizeof(types[0]))]};
+    char *ip = cmd.type == HS_CMD_MEET ? cmd.meet.ip : cmd.address.ip;
 
-    snprintf(cmd.ip, sizeof(cmd.ip), "10.0.0.%u", 1U + in[3] % 3U);
-    memset(cmd.id.hex, (cmd.type == HS_CMD_RESET ? 'm' : 'a') + in[3] % HOSTS, HS_ID_LEN);
-    memset(cmd.shard_id, 'q', HS_ID_LEN);
+    if (cmd.type == HS_CMD_MEET) {
+        cmd.meet =
+            (struct hs_cmd_meet){.port = 7000, .cport = (uint16_t)(PORT + in[3] % (HOSTS + 1))};
+    } else if (cmd.type == HS_CMD_ADDRESS) {
+        cmd.address =
+            (struct hs_cmd_address){.source = in[3] < 224 ? HS_ADDRESS_ROUTED : HS_ADDRESS_NONE,
+                                    .is_proposal = in[3] % 2 != 0};
+    } else if (cmd.type == HS_CMD_RESET) {
+        cmd.reset.hard = in[3] % 2 != 0;
+        memset(cmd.reset.id.hex, 'm' + in[3] % HOSTS, HS_ID_LEN);
+        memset(cmd.reset.shard_id, 'q', HS_ID_LEN);
+    } else if (cmd.type == HS_CMD_FORGET) {
+        memset(cmd.id.hex, 'a' + in[3] % HOSTS, HS_ID_LEN);
+    } else if (cmd.type == HS_CMD_SERVICES) {
+        cmd.offer = &offers[in[3] % 2];
+    } else if (cmd.type == HS_CMD_LEAVE) {
+        cmd.is_stopping = in[3] % 2 != 0;
+    } else {
+        cmd.is_drained = in[3] % 2 != 0;
+    }
+    if (cmd.type == HS_CMD_MEET || cmd.type == HS_CMD_ADDRESS)
+        snprintf(ip, HS_IP_LEN, "10.0.0.%u", 1U + in[3] % 3U);
     command(i, cmd);
 }
 
@@ -266,9 +288,10 @@ static void execute(const uint8_t *in)
     else if (kind == 6)
         operate(i, in);
     else if (kind == 7 && hosts[i].ends[in[2] % LINKS].is_up)
-        post((struct packet){.to = i,
-                             .event = {.type = HS_EV_LINK_DOWN,
-                                       .link = {in[2] % LINKS, hosts[i].ends[in[2] % LINKS].gen}}});
+        post((struct packet){
+            .to = i,
+            .event = {.type = HS_EV_LINK_DOWN,
+                      .link_down = {in[2] % LINKS, hosts[i].ends[in[2] % LINKS].gen}}});
 }
 
 static void check_view(const struct hs_core *core)

@@ -185,22 +185,29 @@ static inline void command(struct run *r)
     struct hs_core_conf conf;
     struct hs_slot_range ranges[2];
     struct hs_cmd cmd = {.type = (enum hs_cmd_type)(take(s) % (HS_CMD_RESETSTAT + 1)),
-                         .token = ++r->token,
-                         .id = take_id(s),
-                         .ip = "127.0.0.4",
-                         .port = 7000,
-                         .cport = (uint16_t)(17000 + take(s) % 16),
-                         .ranges = ranges,
-                         .ranges_n = 1,
-                         .conf = &conf};
+                         .token = ++r->token};
+    struct hs_node_id id = take_id(s);
+    uint16_t cport = (uint16_t)(17000 + take(s) % 16);
     uint8_t b = take(s);
 
-    cmd.slot = (uint16_t)(b << 6);
-    cmd.hard = b % 2 != 0;
-    cmd.failover = (enum hs_failover)(b % 3);
-    cmd.epoch = b;
-    cmd.ranges_n = 1U + b % 2U;
-    cmd.ranges_bad = b == 255;
+    if (cmd.type == HS_CMD_MEET)
+        cmd.meet = (struct hs_cmd_meet){.ip = "127.0.0.4", .port = 7000, .cport = cport};
+    else if (cmd.type == HS_CMD_ADDSLOTS || cmd.type == HS_CMD_DELSLOTS)
+        cmd.slots = (struct hs_cmd_slots){ranges, 1U + b % 2U, b == 255};
+    else if (cmd.type >= HS_CMD_SETSLOT_MIGRATING && cmd.type <= HS_CMD_SETSLOT_STABLE)
+        cmd.setslot = (struct hs_cmd_setslot){id, (uint16_t)(b << 6)};
+    else if (cmd.type == HS_CMD_RESET)
+        cmd.reset = (struct hs_cmd_reset){.id = id, .hard = b % 2 != 0};
+    else if (cmd.type == HS_CMD_FAILOVER)
+        cmd.failover = (enum hs_failover)(b % 3);
+    else if (cmd.type == HS_CMD_SET_CONFIG_EPOCH)
+        cmd.epoch = b;
+    else if (cmd.type == HS_CMD_OFFSET)
+        cmd.offset = b;
+    else if (cmd.type == HS_CMD_CONF)
+        cmd.conf = &conf;
+    else
+        cmd.id = id;
     ranges[0] = (struct hs_slot_range){(uint16_t)(b << 6), (uint16_t)((b << 6) + 2047)};
     ranges[0].last = ranges[0].last >= HS_SLOTS ? HS_SLOTS - 1 : ranges[0].last;
     ranges[1] = (struct hs_slot_range){b, b};
@@ -209,16 +216,16 @@ static inline void command(struct run *r)
         cmd.tags = b >= 160 ? "a=1\nb=2\n" : "a=3\n";
     }
     if (cmd.type == HS_CMD_RESETSTAT && b >= 32)
-        cmd.type = HS_CMD_DRAIN;
+        cmd = (struct hs_cmd){HS_CMD_DRAIN, cmd.token, .is_drained = b % 2 != 0};
     if (cmd.type == HS_CMD_CONF)
         take_conf(s, &r->conf);
     conf = r->conf;
     if (cmd.type == HS_CMD_RESET) {
-        memset(cmd.shard_id, 'q', HS_ID_LEN);
-        if (cmd.hard) {
+        memset(cmd.reset.shard_id, 'q', HS_ID_LEN);
+        if (cmd.reset.hard) {
             uint8_t c = (uint8_t)('a' + IDS + b % 8); /* nobody else's */
-            memset(cmd.id.hex, c, HS_ID_LEN);
-            r->self = cmd.id;
+            memset(cmd.reset.id.hex, c, HS_ID_LEN);
+            r->self = cmd.reset.id;
             r->ack_epoch = 0;
             r->votes_n = 0;
         }
@@ -407,8 +414,9 @@ static inline void receive(struct run *r)
                 r->shown |= l->ids;
             }
         }
-        r->step(r, &(struct hs_event){
-                       .type = HS_EV_RECV, .link = {(uint32_t)(l - r->links), l->gen}, .msg = &v});
+        r->step(r, &(struct hs_event){.type = HS_EV_RECV,
+                                      .recv.link = {(uint32_t)(l - r->links), l->gen},
+                                      .recv.msg = &v});
     }
     free(frame);
 }

@@ -93,16 +93,16 @@ static void check_vote(struct run *r, const struct hs_view *v)
 
 static void check_send(struct run *r, const struct hs_action *a)
 {
-    struct end *to = &r->links[a->link.ix];
+    struct end *to = &r->links[a->send.link.ix];
     struct hs_view v;
 
-    HS_ASSERT(a->link.ix < LINKS && to->up && to->gen == a->link.gen);
-    HS_ASSERT((uint64_t)a->off + a->len <= r->acts.bytes_n);
-    const uint8_t *frame = r->acts.bytes + a->off;
+    HS_ASSERT(a->send.link.ix < LINKS && to->up && to->gen == a->send.link.gen);
+    HS_ASSERT((uint64_t)a->send.off + a->send.len <= r->acts.bytes_n);
+    const uint8_t *frame = r->acts.bytes + a->send.off;
     uint32_t len;
-    HS_ASSERT(hs_wire_frame_len(frame, a->len, hs_wire_frame_max(r->opts.nodes_max), &len) ==
+    HS_ASSERT(hs_wire_frame_len(frame, a->send.len, hs_wire_frame_max(r->opts.nodes_max), &len) ==
               HS_WIRE_OK);
-    HS_ASSERT(len == a->len && hs_wire_check(frame, len, &v) == HS_WIRE_OK);
+    HS_ASSERT(len == a->send.len && hs_wire_check(frame, len, &v) == HS_WIRE_OK);
     HS_ASSERT(hs_view_ext_err(&v) == HS_WIRE_OK);
     HS_ASSERT((v.marks & (HS_VIEW_LIGHT | HS_VIEW_UNKNOWN)) == 0);
     HS_ASSERT(hs_wire_id_valid(frame + HS_OFF_SENDER));
@@ -120,14 +120,15 @@ static void check_connect(struct run *r, const struct hs_action *a)
 {
     char ip[HS_IP_LEN];
 
-    HS_ASSERT(a->len == HS_IP_LEN && (uint64_t)a->off + a->len <= r->acts.bytes_n);
-    memcpy(ip, r->acts.bytes + a->off, HS_IP_LEN);
-    HS_ASSERT(hs_wire_ip_valid(ip) && a->port != 0);
+    HS_ASSERT(a->connect.ip_size == HS_IP_LEN &&
+              (uint64_t)a->connect.ip_off + a->connect.ip_size <= r->acts.bytes_n);
+    memcpy(ip, r->acts.bytes + a->connect.ip_off, HS_IP_LEN);
+    HS_ASSERT(hs_wire_ip_valid(ip) && a->connect.port != 0);
     if (r->dials_n == DIALS) { /* the connector forgets one without a word */
         memmove(r->dials, r->dials + 1, sizeof(r->dials) - sizeof(r->dials[0]));
         r->dials_n--;
     }
-    r->dials[r->dials_n++] = a->dial;
+    r->dials[r->dials_n++] = a->connect.dial;
 }
 
 static void check_action(struct run *r, const struct hs_action *a)
@@ -137,19 +138,19 @@ static void check_action(struct run *r, const struct hs_action *a)
         check_connect(r, a);
         break;
     case HS_ACT_CLOSE:
-        HS_ASSERT(a->link.ix < LINKS && r->links[a->link.ix].up);
-        HS_ASSERT(r->links[a->link.ix].gen == a->link.gen);
-        r->links[a->link.ix].up = false;
+        HS_ASSERT(a->close.ix < LINKS && r->links[a->close.ix].up);
+        HS_ASSERT(r->links[a->close.ix].gen == a->close.gen);
+        r->links[a->close.ix].up = false;
         break;
     case HS_ACT_SEND:
         check_send(r, a);
         break;
     case HS_ACT_SAVE:
-        HS_ASSERT(a->seq == r->save_seq + 1);
-        r->save_seq = a->seq;
+        HS_ASSERT(a->save.seq == r->save_seq + 1);
+        r->save_seq = a->save.seq;
         break;
     case HS_ACT_REPLY:
-        HS_ASSERT(a->token != 0 && a->token <= r->token);
+        HS_ASSERT(a->reply.token != 0 && a->reply.token <= r->token);
         r->replies++;
         break;
     case HS_ACT_DEFINITIONS:
@@ -164,9 +165,9 @@ static void check_action(struct run *r, const struct hs_action *a)
         r->delivers++;
         break;
     case HS_ACT_NOTE:
-        HS_ASSERT(a->note < HS_NOTES);
-        if (a->note == HS_NOTE_VOTE_GRANTED && r->votes_n < VOTES) {
-            r->votes[r->votes_n].epoch = (uint64_t)a->number;
+        HS_ASSERT(a->note.what < HS_NOTES);
+        if (a->note.what == HS_NOTE_VOTE_GRANTED && r->votes_n < VOTES) {
+            r->votes[r->votes_n].epoch = (uint64_t)a->note.number;
             r->votes[r->votes_n++].seq = r->save_seq + 1;
         }
         break;
@@ -177,11 +178,11 @@ static void check_action(struct run *r, const struct hs_action *a)
  * script, decides whether the stage gets a new table or keeps one of any age. */
 static void step_core(struct run *r, const struct hs_event *ev)
 {
-    if (ev->type != HS_EV_RECV || ev->msg->gossip_n == 0) {
+    if (ev->type != HS_EV_RECV || ev->recv.msg->gossip_n == 0) {
         hs_core_step(r->core, ev, r->now, &r->acts);
         return;
     }
-    if (hs_get64(ev->msg->frame + HS_OFF_OFFSET) % 3 == 0)
+    if (hs_get64(ev->recv.msg->frame + HS_OFF_OFFSET) % 3 == 0)
         split_publish(r->core, &table);
     split_step(r->core, &r->opts, table, *ev, r->now, &r->acts);
 }
@@ -230,8 +231,9 @@ static void link_up(struct run *r, bool outbound)
         l->ids = bit_of(hs_core_node_id(r->core, l->node)->hex);
         memmove(r->dials, r->dials + 1, --r->dials_n * sizeof(r->dials[0]));
     }
-    step(r, &(struct hs_event){
-                .type = HS_EV_LINK_UP, .link = {(uint32_t)(l - r->links), l->gen}, .up = &up});
+    step(r, &(struct hs_event){.type = HS_EV_LINK_UP,
+                               .link_up.link = {(uint32_t)(l - r->links), l->gen},
+                               .link_up.up = &up});
 }
 
 static void dial_failed(struct run *r)
@@ -240,11 +242,11 @@ static void dial_failed(struct run *r)
         return;
     r->dials_n--;
     if (r->conf.tls_cluster) /* the oldest dial stays in its TLS handshake, if it is another */
-        step(r, &(struct hs_event){.type = HS_EV_SECURING, .dial = r->dials[0]});
+        step(r, &(struct hs_event){.type = HS_EV_SECURING, .securing = r->dials[0]});
     step(r, &(struct hs_event){.type = HS_EV_DIAL_FAILED,
-                               .refused = r->dials_n % 2 == 0,
-                               .handshake_end = r->conf.tls_cluster ? (uint8_t)(r->dials_n % 4) : 0,
-                               .dial = r->dials[r->dials_n]});
+                               .dial_failed.outcome =
+                                   r->dials_n % (r->conf.tls_cluster ? HS_DIAL_HUNG + 1 : 2),
+                               .dial_failed.dial = r->dials[r->dials_n]});
 }
 
 /* Sometimes of a connection that is closed already, or of its predecessor. */
@@ -255,7 +257,7 @@ static void link_down(struct run *r)
     uint32_t gen = l->gen - (b >= 240 ? 1 : 0);
 
     l->up = l->up && gen != l->gen;
-    step(r, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = {b % LINKS, gen}});
+    step(r, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = {b % LINKS, gen}});
 }
 
 static void saved(struct run *r)

@@ -36,8 +36,8 @@ static void step(const struct hs_event *ev)
     hs_core_check(core);
     for (const struct hs_action *a = acts.v; a < acts.v + acts.n; a++) {
         const uint8_t *bytes = a->type == HS_ACT_RELAY ? hs_core_runs(core) : acts.bytes;
-        if (a->type == HS_ACT_RELAY || (a->type == HS_ACT_SEND && a->control))
-            HS_ASSERT(hs_wire_check(bytes + a->off, a->len, &v) == HS_WIRE_OK);
+        if (a->type == HS_ACT_RELAY || (a->type == HS_ACT_SEND && a->send.control))
+            HS_ASSERT(hs_wire_check(bytes + a->send.off, a->send.len, &v) == HS_WIRE_OK);
     }
 }
 
@@ -46,7 +46,7 @@ static void receive(uint32_t k, uint32_t len)
     struct hs_view v;
 
     if (hs_wire_check(frame, len, &v) == HS_WIRE_OK)
-        step(&(struct hs_event){.type = HS_EV_RECV, .link = links[k], .msg = &v});
+        step(&(struct hs_event){.type = HS_EV_RECV, .recv.link = links[k], .recv.msg = &v});
 }
 
 static void put_header(uint32_t k)
@@ -64,9 +64,9 @@ static void reconnect(uint32_t k)
 {
     const struct hs_link_up up = {.peer_ip = "127.0.0.1", .local_ip = "127.0.0.1"};
 
-    step(&(struct hs_event){.type = HS_EV_LINK_DOWN, .link = links[k]});
+    step(&(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = links[k]});
     links[k].gen++;
-    step(&(struct hs_event){.type = HS_EV_LINK_UP, .link = links[k], .up = &up});
+    step(&(struct hs_event){.type = HS_EV_LINK_UP, .link_up.link = links[k], .link_up.up = &up});
     put_header(k);
     receive(k, hs_wire_build_plain(frame, HS_MSG_PING));
     if (links[k].gen % 4 == 3)
@@ -126,8 +126,8 @@ static void send_run(uint32_t k, const uint8_t *in)
     acts.n = 0;
     receive(k, hs_wire_build_run(frame, &run, messages));
     if (acts.n > 0 && acts.v[0].type == HS_ACT_DELIVER)
-        HS_ASSERT(acts.v[0].number < run.messages_n &&
-                  run.first + (uint64_t)acts.v[0].number >= before);
+        HS_ASSERT(acts.v[0].deliver.skipped_n < run.messages_n &&
+                  run.first + (uint64_t)acts.v[0].deliver.skipped_n >= before);
 }
 
 static void send_direct(uint32_t k, const uint8_t *in)
@@ -142,7 +142,7 @@ static void send_direct(uint32_t k, const uint8_t *in)
 static void execute(const uint8_t *in)
 {
     const struct hs_publish message = {payload, payload, 0, in[1] * 100U};
-    const struct hs_cmd publish = {.type = HS_CMD_PUBLISH, .publish = &message, .publish_n = 1};
+    const struct hs_cmd publish = {.type = HS_CMD_PUBLISH, .publish.v = &message, .publish.n = 1};
     uint32_t k = in[0] / 8U % NEIGHBOURS, kind = in[0] % 8U;
 
     if (kind < 2) {
@@ -154,10 +154,10 @@ static void execute(const uint8_t *in)
     } else if (kind == 5) {
         reconnect(k);
     } else if (kind == 6 && in[2] >= 0x80) {
-        const enum hs_cmd_type types[] = {HS_CMD_PUBLISH_WAITS, HS_CMD_BACKLOG, HS_CMD_FLUSH};
-        const struct hs_cmd cmd = {
-            .type = types[in[2] % 3], .hard = in[3] % 2, .epoch = in[4] << 12};
-        step(&(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
+        const struct hs_cmd cmds[] = {{.type = HS_CMD_PUBLISH_WAITS, .waiting_bytes = in[4] << 12},
+                                      {.type = HS_CMD_BACKLOG, .has_backlog = in[3] % 2},
+                                      {.type = HS_CMD_FLUSH}};
+        step(&(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmds[in[2] % 3]});
     } else if (kind == 6 && hs_core_may_publish(core, 0)) {
         step(&(struct hs_event){.type = HS_EV_COMMAND, .cmd = &publish});
     } else {

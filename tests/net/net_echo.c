@@ -21,10 +21,10 @@ static void teardown(void)
 /* The owner sends every frame back to where it came from. */
 static void echo(struct hs_in *in)
 {
-    const uint8_t *bytes = in->view.frame;
+    const uint8_t *bytes = in->frame.view.frame;
 
-    ck_assert_ptr_eq(in->view.frame, bytes);
-    fix_send(in->conn, bytes, in->view.len, in->view.len % 2 == 0, fix_chunk());
+    ck_assert_ptr_eq(in->frame.view.frame, bytes);
+    fix_send(in->frame.conn, bytes, in->frame.view.len, in->frame.view.len % 2 == 0, fix_chunk());
     fix_give_back(in);
 }
 
@@ -113,7 +113,7 @@ static uint32_t next_len;
 
 static void expect_next(struct hs_in *in)
 {
-    ck_assert_uint_eq(in->view.len, next_len++);
+    ck_assert_uint_eq(in->frame.view.len, next_len++);
     fix_give_back(in);
 }
 

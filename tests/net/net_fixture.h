@@ -43,6 +43,7 @@ static struct {
     uint32_t up_n, down_n, accepted_n, securing_n, receiving_n, dial_failed_n, frames_n;
     struct hs_conn_id last_up, last_down;
     int last_number;
+    enum hs_dial_outcome last_outcome;
     uint32_t last_dial;
     bool last_outbound;
     char last_peer_ip[HS_IP_LEN];
@@ -154,8 +155,8 @@ static inline void fix_push(uint32_t reactor, const struct hs_out *out)
 
 static inline void fix_give_back(const struct hs_in *in)
 {
-    uint32_t reactor = hs_net_reactor_of(net, in->conn);
-    struct hs_frame_ref ref = {in->frame};
+    uint32_t reactor = hs_net_reactor_of(net, in->frame.conn);
+    struct hs_frame_ref ref = {in->frame.memory};
 
     ck_assert(hs_frame_ring_push(ports[reactor].frames, &ref));
     hs_wake_post(ports[reactor].wake);
@@ -163,11 +164,12 @@ static inline void fix_give_back(const struct hs_in *in)
 
 static inline void fix_adopt(const struct hs_in *in)
 {
-    struct hs_out out = {
-        .adopt = {.kind = HS_OUT_ADOPT, .fd = in->number, .listener = (enum hs_listen)in->dial}};
+    struct hs_out out = {.adopt = {.kind = HS_OUT_ADOPT,
+                                   .fd = in->accepted.fd,
+                                   .listener = (enum hs_listen)in->accepted.listener}};
 
-    fix_push(hs_net_reactor_for(net, in->up->peer_ip), &out);
-    hs_free(in->up);
+    fix_push(hs_net_reactor_for(net, in->accepted.about->peer_ip), &out);
+    hs_free(in->accepted.about);
     seen.accepted_n++;
 }
 
@@ -183,25 +185,26 @@ static inline void fix_take(struct hs_in *in)
         break;
     case HS_IN_UP:
         seen.up_n++;
-        seen.last_up = in->conn;
-        seen.last_outbound = in->up->outbound;
-        seen.last_dial = in->up->dial;
-        memcpy(seen.last_peer_ip, in->up->peer_ip, HS_IP_LEN);
-        hs_free(in->up);
+        seen.last_up = in->up.conn;
+        seen.last_outbound = in->up.about->outbound;
+        seen.last_dial = in->up.about->dial;
+        memcpy(seen.last_peer_ip, in->up.about->peer_ip, HS_IP_LEN);
+        hs_free(in->up.about);
         break;
     case HS_IN_DOWN:
         seen.down_n++;
-        seen.last_down = in->conn;
-        seen.last_number = in->number;
+        seen.last_down = in->down.conn;
+        seen.last_number = in->down.err;
         break;
     case HS_IN_DIAL_FAILED:
         seen.dial_failed_n++;
-        seen.last_dial = in->dial;
-        seen.last_number = in->number;
+        seen.last_dial = in->dial_failed.id;
+        seen.last_number = in->dial_failed.err;
+        seen.last_outcome = in->dial_failed.outcome;
         break;
     case HS_IN_SECURING:
         seen.securing_n++;
-        seen.last_dial = in->dial;
+        seen.last_dial = in->securing;
         break;
     case HS_IN_RECEIVING:
         seen.receiving_n++;

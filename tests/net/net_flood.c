@@ -71,13 +71,14 @@ static void check_frame(struct hs_in *in)
 {
     uint32_t p = 0;
 
-    while (p < PEERS_N && (peers[p].id.ix != in->conn.ix || peers[p].id.gen != in->conn.gen))
+    while (p < PEERS_N &&
+           (peers[p].id.ix != in->frame.conn.ix || peers[p].id.gen != in->frame.conn.gen))
         p++;
     ck_assert_uint_lt(p, PEERS_N);
     uint32_t i = peers[p].next++;
-    ck_assert_uint_eq(in->view.len, len_of(p, i));
+    ck_assert_uint_eq(in->frame.view.len, len_of(p, i));
     make(expected, p, i);
-    ck_assert_mem_eq(in->view.frame, expected, in->view.len);
+    ck_assert_mem_eq(in->frame.view.frame, expected, in->frame.view.len);
     if (work_us > 0 && seen.frames_n % 16 == 0)
         usleep((useconds_t)work_us);
     fix_give_back(in);

@@ -57,8 +57,8 @@ START_TEST(small_frames_that_the_owner_keeps_leave_buffers_to_others)
         ck_assert_uint_eq(fix_count("enobufs"), empty_n);
         for (uint32_t i = 0; i < KEPT_N; i++) {
             peer_frame(expected, KEPT_LEN, i + round);
-            ck_assert_uint_eq(kept[i].view.len, KEPT_LEN);
-            ck_assert_mem_eq(kept[i].view.frame, expected, KEPT_LEN);
+            ck_assert_uint_eq(kept[i].frame.view.len, KEPT_LEN);
+            ck_assert_mem_eq(kept[i].frame.view.frame, expected, KEPT_LEN);
         }
         for (uint32_t i = 0; i <= KEPT_N; i++)
             fix_give_back(&kept[i]);
@@ -120,7 +120,7 @@ START_TEST(frames_that_fill_their_buffers_wait_in_the_socket_for_a_slow_owner)
     FIX_UNTIL(seen.frames_n == BUFFERS_N + 1);
     for (uint32_t i = 1; i <= BUFFERS_N; i++) {
         peer_frame(full, FULL_LEN, i);
-        ck_assert_mem_eq(kept[i].view.frame, full, FULL_LEN);
+        ck_assert_mem_eq(kept[i].frame.view.frame, full, FULL_LEN);
         fix_give_back(&kept[i]);
     }
     close(fd);
@@ -175,7 +175,7 @@ START_TEST(a_frame_outlives_the_connection_it_came_on)
         peer_write(fd, frame, peer_frame(frame, KEPT_LEN, 2));
     FIX_UNTIL(seen.frames_n == KEPT_N + 1);
     peer_frame(expected, KEPT_LEN, 1);
-    ck_assert_mem_eq(kept[0].view.frame, expected, KEPT_LEN);
+    ck_assert_mem_eq(kept[0].frame.view.frame, expected, KEPT_LEN);
     fix_give_back(&kept[0]);
     close(fd);
     fix_stop();
@@ -203,7 +203,7 @@ START_TEST(frames_of_one_length_are_read_where_they_lie)
     ck_assert_uint_eq(fix_count("frame_bytes_now"), 0); /* no copy */
     for (uint32_t i = 0; i <= N; i++) {
         peer_frame(long_frame, LEN, i);
-        ck_assert_mem_eq(kept[i].view.frame, long_frame, LEN);
+        ck_assert_mem_eq(kept[i].frame.view.frame, long_frame, LEN);
         fix_give_back(&kept[i]);
     }
     net_ops.turn = NULL;
@@ -225,7 +225,7 @@ START_TEST(frames_larger_than_a_buffer_are_received_where_they_are_read)
     for (uint32_t i = 0; i < LARGE_N; i++) {
         peer_write(fd, large, peer_frame(large, LARGE, i));
         FIX_UNTIL(seen.frames_n == i + 1);
-        ck_assert_mem_eq(kept[i].view.frame, large, LARGE);
+        ck_assert_mem_eq(kept[i].frame.view.frame, large, LARGE);
         fix_give_back(&kept[i]);
     }
     ck_assert_uint_le(fix_count("bytes_copied"), 2 * LARGE + LARGE_N * 64);
@@ -236,7 +236,7 @@ START_TEST(frames_larger_than_a_buffer_are_received_where_they_are_read)
     }
     FIX_UNTIL(seen.frames_n == 2 * LARGE_N);
     for (uint32_t i = 0; i < LARGE_N; i++) {
-        const struct hs_view *v = &kept[LARGE_N + i].view;
+        const struct hs_view *v = &kept[LARGE_N + i].frame.view;
         uint32_t len = i % 3 == 0 ? 40 : LARGE - i;
         peer_frame(large, len, i);
         ck_assert_uint_eq(v->len, len);
@@ -285,7 +285,7 @@ START_TEST(a_large_frame_may_come_in_small_pieces_and_takes_no_thread)
             usleep(20); /* so that it is received by itself, mostly */
         }
         FIX_UNTIL(seen.frames_n == i + 1);
-        ck_assert_mem_eq(kept[i].view.frame, large, LEN);
+        ck_assert_mem_eq(kept[i].frame.view.frame, large, LEN);
         fix_give_back(&kept[i]);
     }
     ck_assert_uint_eq(kernel_threads(), 0);
@@ -347,7 +347,7 @@ START_TEST(frames_that_come_one_by_one_use_the_same_few_buffers)
         fix_give_back(&kept[i]);
     }
     for (uint32_t i = SINGLE - LOOKED_AT, same; i < SINGLE; i++) {
-        for (same = SINGLE - LOOKED_AT; kept[same].frame != kept[i].frame;)
+        for (same = SINGLE - LOOKED_AT; kept[same].frame.memory != kept[i].frame.memory;)
             same++;
         buffers_n += same == i;
     }

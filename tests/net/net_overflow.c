@@ -12,7 +12,7 @@ static uint32_t frames_of[LINKS_N];
 static void take_frame(struct hs_in *in)
 {
     for (uint32_t i = 0; i < LINKS_N; i++)
-        frames_of[i] += memcmp(in->view.frame, frames[i], FRAME_LEN) == 0;
+        frames_of[i] += memcmp(in->frame.view.frame, frames[i], FRAME_LEN) == 0;
     fix_give_back(in);
 }
 

@@ -40,10 +40,10 @@ static uint32_t oldest; /* generation that a frame may have been parsed with */
 
 static void check_parsed(struct hs_in *in)
 {
-    uint32_t generation = in->parsed.generation;
+    uint32_t generation = in->frame.parsed.generation;
 
     ck_assert(generation >= oldest && generation <= newest);
-    ck_assert_uint_eq(in->parsed.marks[0], generation == 0 ? 0 : 1U << generation % ENTRIES);
+    ck_assert_uint_eq(in->frame.parsed.marks[0], generation == 0 ? 0 : 1U << generation % ENTRIES);
     fix_give_back(in);
 }
 

@@ -234,10 +234,10 @@ START_TEST(the_owner_learns_that_a_peer_accepted_and_did_not_finish_the_handshak
     ck_assert_uint_eq(seen.last_dial, 7);
     close(accept(listener, NULL, NULL));
     FIX_UNTIL(seen.dial_failed_n == 1);
-    ck_assert_int_eq(seen.last_number, EAGAIN);
+    ck_assert_int_eq(seen.last_outcome, HS_DIAL_SHED);
     fix_dial(0, "127.0.0.1", fix_free_port(), 8);
     FIX_UNTIL(seen.dial_failed_n == 2);
-    ck_assert_int_eq(seen.last_number, ECONNREFUSED);
+    ck_assert_int_eq(seen.last_outcome, HS_DIAL_REFUSED);
     ck_assert_uint_eq(seen.securing_n, 1);
     fix_stop();
 }
@@ -309,7 +309,7 @@ static struct hs_conn_id receiver;
 
 static void note_receiver(struct hs_in *in)
 {
-    receiver = in->conn;
+    receiver = in->frame.conn;
     fix_give_back(in);
 }
 
@@ -317,8 +317,8 @@ static void compare_frame(struct hs_in *in)
 {
     uint32_t i = seen.frames_n - 1;
 
-    ck_assert_uint_eq(in->view.len, peer_frame(frame_bytes, lengths[i % LENGTHS], i));
-    ck_assert(memcmp(in->view.frame, frame_bytes, in->view.len) == 0);
+    ck_assert_uint_eq(in->frame.view.len, peer_frame(frame_bytes, lengths[i % LENGTHS], i));
+    ck_assert(memcmp(in->frame.view.frame, frame_bytes, in->frame.view.len) == 0);
     fix_give_back(in);
 }
 

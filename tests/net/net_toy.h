@@ -218,9 +218,10 @@ static void session_drop(void *ctx, void *request)
 
 static void answer(const struct hs_in *in)
 {
-    struct hs_out out = {.reply = {.kind = HS_OUT_REPLY, .conn = in->conn, .request = in->ptr}};
+    struct hs_out out = {
+        .reply = {.kind = HS_OUT_REPLY, .conn = in->request.conn, .request = in->request.ptr}};
 
-    fix_push(hs_net_reactor_of(net, in->conn), &out);
+    fix_push(hs_net_reactor_of(net, in->request.conn), &out);
 }
 
 static void take_request(struct hs_in *in)

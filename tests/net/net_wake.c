@@ -93,8 +93,9 @@ START_TEST(only_a_few_frames_of_news_wait_for_a_batching_owner)
     ck_assert_int_eq(!sleeps(&owner_wake), mesh_frames[_i].wakes);
     struct hs_in in;
     while (hs_in_ring_pop(ports[0].in, &in)) {
-        ck_assert_uint_lt((uint32_t)hs_clock().mono.ms - in.received_ms, FIX_WAIT_MS);
-        ck_assert(hs_frame_ring_push(ports[0].frames, &(struct hs_frame_ref){.frame = in.frame}));
+        ck_assert_uint_lt((uint32_t)hs_clock().mono.ms - in.frame.received_ms, FIX_WAIT_MS);
+        ck_assert(
+            hs_frame_ring_push(ports[0].frames, &(struct hs_frame_ref){.frame = in.frame.memory}));
     }
     close(fd);
     fix_stop();

@@ -36,9 +36,12 @@ static inline void split_same_actions(const struct hs_actions *a, const struct h
     HS_ASSERT(memcmp(a->bytes, b->bytes, a->bytes_n) == 0);
     for (uint32_t i = 0; i < a->n; i++) {
         const struct hs_action *x = &a->v[i], *y = &b->v[i];
-        HS_ASSERT(x->type == y->type && x->note == y->note && x->link.ix == y->link.ix);
-        HS_ASSERT(x->off == y->off && x->len == y->len && x->number == y->number);
-        HS_ASSERT(x->node == y->node && x->other == y->other);
+        HS_ASSERT(x->type == y->type);
+        if (x->type == HS_ACT_SEND) /* its outline lies in each step's own buffer */
+            HS_ASSERT(memcmp(&x->send, &y->send, offsetof(struct hs_act_send, outline)) == 0 &&
+                      x->send.messages_n == y->send.messages_n);
+        else
+            HS_ASSERT(memcmp(&x->note, &y->note, sizeof(x->note)) == 0); /* the longest kind */
     }
 }
 
@@ -58,8 +61,8 @@ static inline void split_step(struct hs_core *c, const struct hs_core_opts *opts
     whole.bytes = split_copy(out->bytes, out->bytes_n);
 
     memcpy(c, before, size);
-    hs_prefilter_gossip(table, ev.msg, &parsed);
-    ev.parsed = &parsed;
+    hs_prefilter_gossip(table, ev.recv.msg, &parsed);
+    ev.recv.parsed = &parsed;
     hs_core_step(c, &ev, now, out);
     split_same_actions(&whole, out);
     hs_core_check_same(c, expected);

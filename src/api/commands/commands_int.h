@@ -519,7 +519,8 @@ void commands_rendered_fini(struct reactor *r);
 /* A command for the owner, answered with OK or its verdict; NULL after an error reply. */
 struct commands_request *commands_cluster_command(struct call *c, enum hs_cmd_type type);
 /* Says which node it is about; error texts repeat what the client wrote. */
-void commands_cluster_take_id(struct commands_request *r, const struct hs_arg *a);
+void commands_cluster_take_id(struct commands_request *r, struct hs_node_id *id,
+                              const struct hs_arg *a);
 /* A node that only watches takes part in nothing that needs data: true after an error reply,
  * which says what to do instead. */
 bool commands_refused_to_watcher(struct call *c, const char *instead);

@@ -49,19 +49,20 @@ static void update_core(struct join *j, const struct hs_host_facts *f,
     const char *ips[HS_HOST_CANDIDATES_MAX];
     struct hs_seed list[HS_HOST_CANDIDATES_MAX] = {0};
     struct hs_cmd cmd = {.type = HS_CMD_ADDRESS,
-                         .source = c->source,
-                         .is_proposal = c->action != HS_HOST_TAKE,
-                         .seeds_n = hs_host_candidates(&j->addresses, f, ips)};
-    for (uint32_t i = 0; i < cmd.seeds_n; i++)
+                         .address.source = c->source,
+                         .address.is_proposal = c->action != HS_HOST_TAKE,
+                         .address.candidates_n = hs_host_candidates(&j->addresses, f, ips)};
+    for (uint32_t i = 0; i < cmd.address.candidates_n; i++)
         snprintf(list[i].ip, HS_IP_LEN, "%s", ips[i]);
     if (c->action != HS_HOST_KEEP) {
-        memcpy(cmd.ip, c->ip, HS_IP_LEN);
-        memcpy(cmd.routed_ip, c->routed, HS_IP_LEN);
+        memcpy(cmd.address.ip, c->ip, HS_IP_LEN);
+        memcpy(cmd.address.routed_ip, c->routed, HS_IP_LEN);
     } else if (memcmp(list, j->d->candidate_lists[j->candidate_list_ix], sizeof(list)) == 0) {
         return;
     }
     j->candidate_list_ix ^= 1;
-    cmd.seeds = memcpy(j->d->candidate_lists[j->candidate_list_ix], list, sizeof(list));
+    cmd.address.candidates =
+        memcpy(j->d->candidate_lists[j->candidate_list_ix], list, sizeof(list));
     join_order(j, &cmd);
 }
 

@@ -96,9 +96,9 @@ static void update_core(struct join *j, struct fleet_join *f, bool is_complete)
     f->given_is_complete = is_complete;
     memset(f->results.has_failed, 0, sizeof(f->results.has_failed));
     join_order(j, &(struct hs_cmd){.type = HS_CMD_SEEDS,
-                                   .seeds = f->given,
-                                   .seeds_n = f->given_n,
-                                   .are_resolved = is_complete});
+                                   .seeds.v = f->given,
+                                   .seeds.n = f->given_n,
+                                   .seeds.are_resolved = is_complete});
 }
 
 static bool has_failed_seed(const struct fleet_join *f)

@@ -36,9 +36,11 @@ void join_order(const struct join *j, const struct hs_cmd *cmd)
 
 static void meet(struct join *j, const struct seed *s)
 {
-    struct hs_cmd cmd = {
-        .type = HS_CMD_MEET, .port = s->port, .cport = s->cport, .is_automatic = true};
-    memcpy(cmd.ip, s->ip, sizeof(cmd.ip));
+    struct hs_cmd cmd = {.type = HS_CMD_MEET,
+                         .meet.port = s->port,
+                         .meet.cport = s->cport,
+                         .meet.is_automatic = true};
+    memcpy(cmd.meet.ip, s->ip, sizeof(cmd.meet.ip));
     if (!j->self.is_monitor && join_is_binding(&j->self, s))
         j->chosen = s->id;
     join_order(j, &cmd);

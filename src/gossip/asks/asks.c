@@ -43,15 +43,15 @@ struct hs_ask_id hs_asks_start(struct hs_asks *a, hs_mono now, const struct hs_c
 {
     struct hs_ask_id id = hs_core_last_message(a->conf.core);
 
-    HS_ASSERT(cmd->ask.timeout_ms != 0);
+    HS_ASSERT(cmd->publish.ask.timeout_ms != 0);
     HS_ASSERT(a->open_n < HS_ASKS_OPEN_MAX);
     a->now_ms = now.ms;
     a->counts.started++;
     if (id.incarnation == 0)
         id.number = a->local_n++;
-    struct tally *t = tally_create(a, cmd->ask, tag);
+    struct tally *t = tally_create(a, cmd->publish.ask, tag);
 
-    if (t == NULL || table_add(a, &id, cmd->ask, cmd->publish, t) == NULL) {
+    if (t == NULL || table_add(a, &id, cmd->publish.ask, cmd->publish.v, t) == NULL) {
         tally_destroy(a, t);
         a->conf.finish(a->conf.ctx, tag, NULL);
     }

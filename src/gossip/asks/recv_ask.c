@@ -5,10 +5,10 @@
 static bool begin(struct hs_asks *a, const struct hs_event *ev, const struct hs_ask_id *id,
                   uint32_t sender)
 {
-    struct hs_ask_mark mark = hs_wire_ask_mark(ev->msg->frame);
+    struct hs_ask_mark mark = hs_wire_ask_mark(ev->recv.msg->frame);
     struct hs_publish message;
 
-    hs_wire_read_body(ev->msg->frame + HS_RUN_HDR_LEN, &message);
+    hs_wire_read_body(ev->recv.msg->frame + HS_RUN_HDR_LEN, &message);
     table_make_room(a, 1);
     struct ask *ask = table_add(a, id, mark, &message, NULL);
 
@@ -17,7 +17,7 @@ static bool begin(struct hs_asks *a, const struct hs_event *ev, const struct hs_
         a->counts.evicted++;
         return false;
     }
-    ask->relay.up = ev->link;
+    ask->relay.up = ev->recv.link;
     ask->relay.finished = sender;
     return true;
 }
@@ -56,18 +56,18 @@ static void join_round(struct hs_asks *a, struct ask *ask, const struct hs_event
     struct relay *r = &ask->relay;
 
     ask->round = round;
-    r->up = ev->link;
-    r->reminded = relay_remind(a, ev->msg->frame, ~sender);
+    r->up = ev->recv.link;
+    r->reminded = relay_remind(a, ev->recv.msg->frame, ~sender);
     r->finished = r->forwarded_n = 0;
     r->has_finished = false;
-    r->is_self_unwanted = !wants_self(a, ev->msg);
+    r->is_self_unwanted = !wants_self(a, ev->recv.msg);
     if (!r->is_self_unwanted)
         own_repeat(a, ask);
 }
 
 static void read_frame(struct hs_asks *a, const struct hs_event *ev, uint32_t sender)
 {
-    struct hs_ask_header h = hs_wire_ask_header(ev->msg);
+    struct hs_ask_header h = hs_wire_ask_header(ev->recv.msg);
 
     if (h.values_n > 0)
         table_make_room(a, 0);
@@ -75,19 +75,20 @@ static void read_frame(struct hs_asks *a, const struct hs_event *ev, uint32_t se
 
     if (ask == NULL) {
         if (h.is_reminder)
-            relay_decline(a, ev->link, &h,
-                          wants_self(a, ev->msg) && a->now_ms >= a->forgotten_until &&
+            relay_decline(a, ev->recv.link, &h,
+                          wants_self(a, ev->recv.msg) && a->now_ms >= a->forgotten_until &&
                               hs_core_has_passed(a->conf.core, &h.id));
         return;
     }
     table_activate(a, ask, true);
     a->counts.reports += ask->tally != NULL;
     if (!h.is_reminder)
-        read_items(a, ask, ev->msg, &h);
+        read_items(a, ask, ev->recv.msg, &h);
     else if (h.round > ask->round && ask->tally == NULL)
         join_round(a, ask, ev, h.round, sender);
     else if ((sender & hs_core_ask_peers(a->conf.core)) == 0)
-        relay_decline(a, ev->link, &h, false); /* the sender gets no reminder from this member */
+        relay_decline(a, ev->recv.link, &h,
+                      false); /* the sender gets no reminder from this member */
     if (h.round == ask->round && (h.is_reminder || h.is_last))
         ask->relay.finished |= sender;
 }
@@ -95,18 +96,18 @@ static void read_frame(struct hs_asks *a, const struct hs_event *ev, uint32_t se
 bool hs_asks_receive(struct hs_asks *a, hs_mono now, const struct hs_event *ev,
                      const struct hs_action *action, struct hs_ask_id *id)
 {
-    uint32_t sender = 1U << action->number;
+    uint32_t sender = 1U << action->ask_peer;
     struct hs_run run;
 
     a->now_ms = now.ms;
-    if (ev->msg->type == HS_MSG_ASK) {
+    if (ev->recv.msg->type == HS_MSG_ASK) {
         read_frame(a, ev, sender);
         return false;
     }
-    hs_wire_run(ev->msg, &run);
+    hs_wire_run(ev->recv.msg, &run);
     *id = (struct hs_ask_id){run.key, run.incarnation, run.first};
     if (action->type == HS_ACT_ASK && begin(a, ev, id, sender))
         return true;
-    relay_decline(a, ev->link, &(struct hs_ask_header){.id = *id}, false);
+    relay_decline(a, ev->recv.link, &(struct hs_ask_header){.id = *id}, false);
     return false;
 }

@@ -63,18 +63,19 @@ static enum hs_cmd_err configure(struct hs_core *c, const struct hs_core_conf *c
 
 static enum hs_cmd_err meet(struct hs_core *c, const struct hs_cmd *cmd)
 {
-    if (cmd->port == 0 || cmd->cport == 0 || !hs_wire_ip_valid(cmd->ip))
+    if (cmd->meet.port == 0 || cmd->meet.cport == 0 || !hs_wire_ip_valid(cmd->meet.ip))
         return HS_CMD_ERR_BAD_ADDRESS;
     if (c->nodes_n == c->opts.nodes_max)
         return HS_CMD_ERR_TABLE_FULL;
-    if (!cmd->is_automatic && !c->fleet.is_stopping)
+    if (!cmd->meet.is_automatic && !c->fleet.is_stopping)
         core_life_event(c, LIFE_MEET);
     if (core_is_departing(c))
         return HS_CMD_OK;
     if (!is_fleet(c))
         c->mesh.must_refute = true; /* the peer may have forgotten our present record */
-    uint16_t ix = core_handshake_start(c, cmd->ip, cmd->port, cmd->cport, HS_NODE_MEET);
-    if (ix != NIL16 && cmd->is_automatic)
+    uint16_t ix =
+        core_handshake_start(c, cmd->meet.ip, cmd->meet.port, cmd->meet.cport, HS_NODE_MEET);
+    if (ix != NIL16 && cmd->meet.is_automatic)
         edit_past(c, ix)->meet = MEET_SEED;
     return HS_CMD_OK; /* even if a handshake with that address is already running */
 }
@@ -129,7 +130,7 @@ static enum hs_cmd_err reset(struct hs_core *c, const struct hs_cmd *cmd)
     for (uint16_t i = 1; i < c->nodes_hi; i++)
         if (is_used(c, i))
             core_node_remove(c, i);
-    for (uint32_t i = 0; i < c->opts.links_max && cmd->hard; i++)
+    for (uint32_t i = 0; i < c->opts.links_max && cmd->reset.hard; i++)
         if (c->links[i].up) /* peers associate these links with the old node ID */
             core_close(c, (struct hs_link){i, c->links[i].gen});
     core_mesh_stop(c);
@@ -141,15 +142,15 @@ static enum hs_cmd_err reset(struct hs_core *c, const struct hs_cmd *cmd)
         core_list_reset(c, false);
     c->blacklist.n = c->blacklist.ping_ix = 0;
     c->failed_handshakes_n = 0;
-    if (cmd->hard) {
+    if (cmd->reset.hard) {
         c->current_epoch = 0;
         c->sent_epoch = 0;
         c->vote.last_epoch = 0;
         c->election = (struct election){0};
         edit_cold(c, SELF)->config_epoch = 0;
-        core_node_rename(c, SELF, (const uint8_t *)cmd->id.hex);
+        core_node_rename(c, SELF, (const uint8_t *)cmd->reset.id.hex);
     }
-    core_set_shard(c, SELF, cmd->shard_id);
+    core_set_shard(c, SELF, cmd->reset.shard_id);
     core_node_flags(c, SELF, 0, HS_NODE_MIGRATE_TO);
     core_hdr_build(c);
     c->state.is_due = true;
@@ -177,13 +178,13 @@ static void saveconfig(struct hs_core *c, const struct hs_cmd *cmd)
 /* DEBUG CLUSTERLINK KILL. */
 static enum hs_cmd_err kill_link(struct hs_core *c, const struct hs_cmd *cmd)
 {
-    uint16_t ix = core_index_find(c, cmd->id.hex);
+    uint16_t ix = core_index_find(c, cmd->kill_link.id.hex);
 
     if (ix == NIL16)
         return HS_CMD_ERR_UNKNOWN_NODE;
-    if (cmd->kill_to && ix != SELF)
+    if (cmd->kill_link.to && ix != SELF)
         core_close_outbound(c, ix, c->now.mono.ms);
-    if (cmd->kill_from && ix != SELF)
+    if (cmd->kill_link.from && ix != SELF)
         core_close_inbound(c, ix);
     return HS_CMD_OK;
 }
@@ -260,7 +261,7 @@ static enum hs_cmd_err simple(struct hs_core *c, const struct hs_cmd *cmd)
         core_fleet_leave(c, cmd->is_stopping);
         return HS_CMD_OK;
     case HS_CMD_RESTART:
-        core_fleet_restart(c, (uint32_t)cmd->grace_ms, cmd->leaves_after_grace);
+        core_fleet_restart(c, (uint32_t)cmd->restart.grace_ms, cmd->restart.leaves_after_grace);
         return HS_CMD_OK;
     case HS_CMD_KEYS:
         core_node_keys(c, SELF, &cmd->keys);
@@ -277,7 +278,7 @@ static enum hs_cmd_err simple(struct hs_core *c, const struct hs_cmd *cmd)
         core_fleet_take_address(c, cmd);
         return HS_CMD_OK;
     case HS_CMD_TEST_PORT:
-        core_fleet_test_port(c, cmd->ip);
+        core_fleet_test_port(c, cmd->test_ip);
         return HS_CMD_OK;
     case HS_CMD_KILL_LINK:
         return kill_link(c, cmd);

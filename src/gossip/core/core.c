@@ -261,27 +261,30 @@ static void apply(struct hs_core *c, const struct hs_event *ev)
 {
     switch (ev->type) {
     case HS_EV_TICK:
-        observe_delay(c, core_notice_late_reads(c, ev->deaf_ms));
+        observe_delay(c, core_notice_late_reads(c, ev->tick.deaf_ms));
         tick(c);
         break;
     case HS_EV_LINK_UP:
-        if (core_link_up(c, ev->link, ev->up))
-            core_dial_outcome(c, ev, ev->up->dial.node);
+        if (core_link_up(c, ev->link_up.link, ev->link_up.up))
+            core_dial_linked(c, ev->link_up.link, ev->link_up.up->dial.node);
         break;
     case HS_EV_LINK_DOWN:
-        link_down(c, ev->link);
+        link_down(c, ev->link_down);
         break;
     case HS_EV_DIAL_FAILED:
+        COUNT(c, dials_failed);
+        if (core_dial_is_current(c, ev->dial_failed.dial))
+            core_dial_ended(c, &ev->dial_failed);
+        break;
     case HS_EV_SECURING:
-        c->counters[COUNT_dials_failed] += ev->type == HS_EV_DIAL_FAILED;
-        if (core_dial_is_current(c, ev->dial))
-            core_dial_outcome(c, ev, ev->dial.node);
+        if (core_dial_is_current(c, ev->securing))
+            core_dial_connected(c, ev->securing.node);
         break;
     case HS_EV_RECV:
         core_recv(c, ev);
         break;
     case HS_EV_RECEIVING:
-        core_tree_receiving(c, ev->link);
+        core_tree_receiving(c, ev->receiving);
         break;
     case HS_EV_COMMAND:
         core_command(c, ev->cmd);

@@ -30,7 +30,9 @@ bool core_recv_definitions(struct hs_core *c, const struct hs_event *ev);
 bool core_carve(struct hs_core *c, const struct hs_core_opts *o);
 
 /* dials.c */
-void core_dial_outcome(struct hs_core *c, const struct hs_event *ev, uint16_t ix);
+void core_dial_connected(struct hs_core *c, uint16_t ix);
+void core_dial_linked(struct hs_core *c, struct hs_link link, uint16_t ix);
+void core_dial_ended(struct hs_core *c, const struct hs_ev_dial_failed *failure);
 
 /* recv.c */
 void core_recv(struct hs_core *c, const struct hs_event *ev);

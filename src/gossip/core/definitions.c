@@ -89,9 +89,9 @@ static void send_item(struct hs_core *c, struct hs_link l, const struct hs_item 
 
 void core_cmd_definitions(struct hs_core *c, const struct hs_cmd *cmd)
 {
-    const struct hs_definitions_message *m = cmd->definitions;
-    uint16_t ix = core_index_find(c, cmd->id.hex);
-    struct hs_item item = {.id = (const uint8_t *)cmd->id.hex,
+    const struct hs_definitions_message *m = cmd->definitions.message;
+    uint16_t ix = core_index_find(c, cmd->definitions.id.hex);
+    struct hs_item item = {.id = (const uint8_t *)cmd->definitions.id.hex,
                            .number = m->hash,
                            .data = m->fields,
                            .data_len = m->fields_n};
@@ -101,7 +101,7 @@ void core_cmd_definitions(struct hs_core *c, const struct hs_cmd *cmd)
         send_item(c, m->link, &item);
         COUNT(c, definitions_sent);
     } else if (cmd->type == HS_CMD_DEFINITIONS_KNOWN) {
-        if (cmd->is_for_all)
+        if (cmd->definitions.is_for_all)
             core_all_nodes_changed(c);
         else if (ix != NIL16)
             core_node_changed(c, ix);
@@ -121,7 +121,7 @@ bool core_recv_definitions(struct hs_core *c, const struct hs_event *ev)
     uint32_t off = HS_MESH_HDR_LEN;
     struct hs_item item;
 
-    if (ev->msg->type != HS_MSG_MESH || !hs_wire_item_next(ev->msg, &off, &item) ||
+    if (ev->recv.msg->type != HS_MSG_MESH || !hs_wire_item_next(ev->recv.msg, &off, &item) ||
         (item.type != HS_ITEM_DEFINITIONS && item.type != HS_ITEM_DEFINITIONS_WANTED))
         return false;
     core_act(c, HS_ACT_DEFINITIONS);

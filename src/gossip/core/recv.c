@@ -79,7 +79,7 @@ static void dispatch(struct hs_core *c, struct hs_link l, uint16_t ix, const str
 static void drop_link(struct hs_core *c, struct hs_link l)
 {
     core_link_down(c, l);
-    core_act(c, HS_ACT_CLOSE)->link = l;
+    core_act(c, HS_ACT_CLOSE)->close = l;
 }
 
 /* Monitors and cluster members ignore each other, so that no MEET and no stale address can make a
@@ -125,7 +125,7 @@ static bool is_refused(struct hs_core *c, struct hs_link l, const struct message
     if (admission == ADMITTED || m->type > HS_MSG_MEET)
         return admission != ADMITTED;
     if (link->outbound && is_join_attempt(c, link->node))
-        core_fleet_attempt_failed(c, link->node, true, HS_HANDSHAKE_NO_END);
+        core_fleet_attempt_failed(c, link->node, HS_DIAL_REFUSED);
     else if (link->outbound && has_flag(c, link->node, HS_NODE_HANDSHAKE))
         core_node_remove(c, link->node);
     else if (link->outbound)
@@ -140,8 +140,8 @@ static bool is_refused(struct hs_core *c, struct hs_link l, const struct message
 /* Dispatches a mesh or tree frame. Remembers a non-member's greeting, as its record may follow. */
 static void recv_overlay(struct hs_core *c, uint16_t ix, const struct hs_event *ev)
 {
-    const struct hs_view *v = ev->msg;
-    struct link *link = core_link(c, ev->link);
+    const struct hs_view *v = ev->recv.msg;
+    struct link *link = core_link(c, ev->recv.link);
 
     if (is_fleet(c) && v->type == HS_MSG_MESH && (ix == NIL16 || link->node != ix))
         ix = core_recv_introduction(c, ev);
@@ -208,8 +208,8 @@ static void recv_full(struct hs_core *c, struct hs_link l, uint16_t ix, const st
 
 void core_recv(struct hs_core *c, const struct hs_event *ev)
 {
-    const struct hs_view *v = ev->msg;
-    struct hs_link l = ev->link;
+    const struct hs_view *v = ev->recv.msg;
+    struct hs_link l = ev->recv.link;
     uint16_t ix;
 
     if (core_link(c, l) == NULL) {
@@ -228,7 +228,7 @@ void core_recv(struct hs_core *c, const struct hs_event *ev)
     if ((v->marks & HS_VIEW_LIGHT) == 0)
         core_marks_heard(c, core_link(c, l), v->frame, core_tags_stamp(c, SELF) != 0);
     struct message m = core_read_header(v);
-    m.parsed = ev->parsed;
+    m.parsed = ev->recv.parsed;
     if (has_wrong_id(c, core_link(c, l), &m)) {
         wrong_id(c, core_link(c, l)->node, &m);
         return;

@@ -342,8 +342,8 @@ static bool has_status(const struct hs_view *v, uint32_t off, const struct hs_it
 
 void core_recv_mesh(struct hs_core *c, uint16_t sender, const struct hs_event *ev)
 {
-    const struct hs_view *v = ev->msg;
-    struct hs_link l = ev->link;
+    const struct hs_view *v = ev->recv.msg;
+    struct hs_link l = ev->recv.link;
     struct hs_item item, status;
     uint32_t off = HS_MESH_HDR_LEN;
     uint64_t members = hs_get64(v->frame + HS_OFF_MESH_FLAGS) & ~(uint64_t)HS_MESH_FLAGS;
@@ -353,7 +353,7 @@ void core_recv_mesh(struct hs_core *c, uint16_t sender, const struct hs_event *e
         struct source from = {core_link(c, l), core_neighbour_of(c, sender), members, sender,
                               has_status(v, off, &item, &status) ? &status : NULL};
         HS_ASSERT(from.link != NULL);
-        item.age_ms = (uint32_t)sooner((int64_t)item.age_ms + ev->waited_ms, UINT32_MAX);
+        item.age_ms = (uint32_t)sooner((int64_t)item.age_ms + ev->recv.waited_ms, UINT32_MAX);
         read_item(c, from, &item);
     }
     if (core_neighbour_of(c, sender) != NULL) {
@@ -371,7 +371,7 @@ void core_recv_mesh(struct hs_core *c, uint16_t sender, const struct hs_event *e
  */
 uint16_t core_recv_introduction(struct hs_core *c, const struct hs_event *ev)
 {
-    struct link *link = core_link(c, ev->link);
+    struct link *link = core_link(c, ev->recv.link);
     const uint8_t *sender = core_link_last_sender(c, link);
     uint16_t placeholder = link->node;
     struct hs_node_id id;
@@ -381,7 +381,7 @@ uint16_t core_recv_introduction(struct hs_core *c, const struct hs_event *ev)
         (link->outbound && !is_join_attempt(c, placeholder)))
         return NIL16;
     memcpy(id.hex, sender, HS_ID_LEN);
-    for (uint32_t off = HS_MESH_HDR_LEN; hs_wire_item_next(ev->msg, &off, &item);) {
+    for (uint32_t off = HS_MESH_HDR_LEN; hs_wire_item_next(ev->recv.msg, &off, &item);) {
         if (item.type != HS_ITEM_MEMBER || memcmp(item.id, id.hex, HS_ID_LEN) != 0 ||
             core_index_find(c, id.hex) != NIL16)
             continue;
@@ -394,7 +394,7 @@ uint16_t core_recv_introduction(struct hs_core *c, const struct hs_event *ev)
     if (ix != NIL16 && link->outbound)
         core_fleet_attempt_admitted(c, placeholder, ix);
     else if (ix == NIL16 &&
-             (hs_get64(ev->msg->frame + HS_OFF_MESH_FLAGS) & HS_MESH_WANTS_REPLY) != 0)
-        core_mesh_send(c, ev->link, HS_MESH_REPLY | HS_MESH_NEIGHBOUR, HS_MESH_HDR_LEN);
+             (hs_get64(ev->recv.msg->frame + HS_OFF_MESH_FLAGS) & HS_MESH_WANTS_REPLY) != 0)
+        core_mesh_send(c, ev->recv.link, HS_MESH_REPLY | HS_MESH_NEIGHBOUR, HS_MESH_HDR_LEN);
     return link->up ? link->node : NIL16;
 }

@@ -34,11 +34,11 @@ void core_save(struct hs_core *c, bool is_command)
     if (!c->saves.wanted)
         return;
     a = core_act(c, HS_ACT_SAVE);
-    a->seq = ++c->saves.seq;
-    a->sync = c->saves.sync_wanted;
-    a->is_deferrable =
-        !own_line_changed(c) && !is_command && c->announcement.seq != a->seq && !is_joining(c);
-    if (!a->is_deferrable)
+    a->save.seq = ++c->saves.seq;
+    a->save.sync = c->saves.sync_wanted;
+    a->save.is_deferrable =
+        !own_line_changed(c) && !is_command && c->announcement.seq != a->save.seq && !is_joining(c);
+    if (!a->save.is_deferrable)
         c->saves.members_n = c->members.n;
     COUNT(c, saves);
     if (c->saves.sync_wanted) {

@@ -13,6 +13,8 @@
 enum {
     DRAINING_MS = 4000, /* a few retransmission timeouts of a distant link */
     ERRNO_MASK = 0xff,
+    OUTCOME_SHIFT = 8,
+    ERROR_MASK = 0x7ff, /* an errno, and an enum hs_dial_outcome above it */
 };
 
 struct link {
@@ -96,7 +98,7 @@ static uint64_t hash_of(const char *ip, uint16_t cport)
 
 static uint32_t tag_of(uint64_t hash)
 {
-    return high_of(hash) & ~(uint32_t)ERRNO_MASK;
+    return high_of(hash) & ~(uint32_t)ERROR_MASK;
 }
 
 static uint32_t now_s(void)
@@ -104,27 +106,28 @@ static uint32_t now_s(void)
     return (uint32_t)(hs_clock().mono.ms / 1000);
 }
 
-void hs_links_fail(struct hs_links *t, const char *ip, uint16_t cport, int err)
+void hs_links_fail(struct hs_links *t, const char *ip, uint16_t cport, enum hs_dial_outcome outcome,
+                   int err)
 {
     if (t == NULL || ip[0] == '\0' || err <= 0 || err > ERRNO_MASK || err == ECANCELED ||
-        err == EBUSY)
+        outcome == HS_DIAL_DEFERRED)
         return;
     uint64_t hash = hash_of(ip, cport);
 
     atomic_store(&t->errors[hash % HS_LINK_ERRORS_MAX],
-                 pair(now_s(), tag_of(hash) | (uint32_t)err));
+                 pair(now_s(), tag_of(hash) | (uint32_t)outcome << OUTCOME_SHIFT | (uint32_t)err));
 }
 
-static const char *error_text(int err)
+const char *hs_links_error_text(enum hs_dial_outcome outcome, int err)
 {
-    switch (err) {
-    case EAGAIN:
+    switch (outcome) {
+    case HS_DIAL_SHED:
         return "Peer closed the TLS handshake";
-    case ETIME:
+    case HS_DIAL_HUNG:
         return "TLS handshake timed out";
-    case ELOOP:
+    case HS_DIAL_SELF:
         return "Connected to this node itself";
-    case EXDEV:
+    case HS_DIAL_EXCLUDED:
         return "This node's bus-allow excludes the address";
     default:
         return strerrordesc_np(err);
@@ -166,8 +169,9 @@ struct hs_link_facts hs_links_read(const struct hs_links *t, const struct hs_top
     uint64_t hash = hash_of(peer->ip, peer->cport);
     uint64_t error = atomic_load(&t->errors[hash % HS_LINK_ERRORS_MAX]);
 
-    if (error != 0 && ((uint32_t)error & ~(uint32_t)ERRNO_MASK) == tag_of(hash)) {
-        f.error = error_text((int)(error & ERRNO_MASK));
+    if (error != 0 && ((uint32_t)error & ~(uint32_t)ERROR_MASK) == tag_of(hash)) {
+        f.error =
+            hs_links_error_text((error & ERROR_MASK) >> OUTCOME_SHIFT, (int)(error & ERRNO_MASK));
         f.error_age_ms = (int64_t)(now_s() - high_of(error)) * 1000;
     }
     if (peer->link_from_ms != 0)

@@ -15,8 +15,10 @@ void owner_answer(struct hs_owner *o, struct hs_request *req)
 void owner_request_refuse(struct hs_request *req)
 {
     req->err = HS_CMD_ERR_STOPPING;
-    req->number = req->cmd.publish_n;
-    req->cmd.publish_n = 0;
+    if (req->kind != HS_REQ_PUBLISH)
+        return;
+    req->number = req->cmd.publish.n;
+    req->cmd.publish.n = 0;
 }
 
 void owner_answers_flush(struct hs_owner *o)

@@ -32,7 +32,7 @@ bool owner_ask_is_abandoned(const struct hs_request *req, bool is_full)
 
 static enum hs_cmd_err refusal_of(const struct hs_owner *o, const struct hs_request *req)
 {
-    const struct hs_publish *p = req->cmd.publish;
+    const struct hs_publish *p = req->cmd.publish.v;
     enum hs_cmd_err obstacle = obstacle_of(o, req);
 
     /* Only a count can be too long, and its client never sees the error. */
@@ -50,10 +50,10 @@ bool owner_ask_refuse(struct hs_owner *o, struct hs_request *req)
     req->err = refusal_of(o, req);
     if (req->err == HS_CMD_OK)
         return false;
-    o->counters[HS_OWNER_ASKS_REFUSED] += req->cmd.publish_n;
-    o->counters[HS_OWNER_COUNTS_INCOMPLETE] += req->is_count ? req->cmd.publish_n : 0;
-    req->number = req->cmd.publish_n;
-    req->cmd.publish_n = 0;
+    o->counters[HS_OWNER_ASKS_REFUSED] += req->cmd.publish.n;
+    o->counters[HS_OWNER_COUNTS_INCOMPLETE] += req->is_count ? req->cmd.publish.n : 0;
+    req->number = req->cmd.publish.n;
+    req->cmd.publish.n = 0;
     return true;
 }
 

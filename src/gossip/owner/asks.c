@@ -31,7 +31,7 @@ static void finish(void *ctx, void *tag, struct hs_ask_result *result)
     to->of->results_size += size;
     to->result = result;
     to->of->waits--;
-    if (to->of->cmd.publish_n == 0 && to->of->waits == 0)
+    if (to->of->cmd.publish.n == 0 && to->of->waits == 0)
         owner_answer(o, to->of);
 }
 
@@ -65,7 +65,7 @@ struct ask_delivery *owner_ask_start(struct hs_owner *o, struct hs_request *req)
     o->admission.started_ms = o->now.mono.ms;
     struct hs_ask_id id = hs_asks_start(o->asks, o->now.mono, &req->cmd, req->receivers);
 
-    return owner_ask_delivery_begin(&id, req->cmd.ask);
+    return owner_ask_delivery_begin(&id, req->cmd.publish.ask);
 }
 
 void owner_ask_delivery_end(struct hs_owner *o, struct ask_delivery *h)
@@ -79,11 +79,11 @@ void owner_ask_delivery_end(struct hs_owner *o, struct ask_delivery *h)
 /* Without `hard`, the request has no value, and only tests the ID. */
 void owner_ask_reply(struct hs_owner *o, struct hs_request *req)
 {
-    const struct hs_publish *p = req->cmd.publish;
+    const struct hs_publish *p = req->cmd.publish.v;
 
     HS_ASSERT(p->channel_len == HS_ASK_TOKEN_LEN);
-    if (!hs_asks_reply(o->asks, o->now.mono, p->channel, req->cmd.has_value ? p->message : NULL,
-                       p->message_len))
+    if (!hs_asks_reply(o->asks, o->now.mono, p->channel,
+                       req->cmd.publish.has_value ? p->message : NULL, p->message_len))
         req->err = HS_CMD_ERR_NO_QUESTION;
     owner_answer(o, req);
 }

@@ -53,22 +53,23 @@ bool owner_may_keep(struct hs_owner *o, const struct hs_link_up *ends)
 
 void owner_adopt(struct hs_owner *o, const struct hs_in *in)
 {
-    bool is_denied = !is_welcome(o, in->up->peer_ip, in->up->local_ip);
+    bool is_denied = !is_welcome(o, in->accepted.about->peer_ip, in->accepted.about->local_ip);
 
-    owner_troubles_accepted(o, in->up, is_denied);
+    owner_troubles_accepted(o, in->accepted.about, is_denied);
     if (is_denied) {
-        deny(o, "Refused a cluster bus connection from", in->up->peer_ip);
-        hs_free(in->up);
-        close(in->number);
+        deny(o, "Refused a cluster bus connection from", in->accepted.about->peer_ip);
+        hs_free(in->accepted.about);
+        close(in->accepted.fd);
         return;
     }
-    uint32_t r = hs_net_reactor_for(o->net, in->up->peer_ip);
-    hs_free(in->up);
+    uint32_t r = hs_net_reactor_for(o->net, in->accepted.about->peer_ip);
+    hs_free(in->accepted.about);
 
-    struct hs_out out = {
-        .adopt = {.kind = HS_OUT_ADOPT, .fd = in->number, .listener = (enum hs_listen)in->dial}};
+    struct hs_out out = {.adopt = {.kind = HS_OUT_ADOPT,
+                                   .fd = in->accepted.fd,
+                                   .listener = (enum hs_listen)in->accepted.listener}};
     if (owner_port_push(&o->ports[r], &out))
         return;
     o->counters[HS_OWNER_REFUSALS]++;
-    close(in->number);
+    close(in->accepted.fd);
 }

@@ -154,15 +154,15 @@ void owner_deliver_local(struct hs_owner *o, struct hs_request *req, uint32_t n,
         return;
     if (h != NULL) {
         HS_ASSERT(n == 1);
-        deliver_ask(o, *req->cmd.publish, h);
+        deliver_ask(o, *req->cmd.publish.v, h);
         return;
     }
     for (uint32_t i = 0; i < n; i++)
-        like.bytes += hs_wire_body_len(&req->cmd.publish[i]);
+        like.bytes += hs_wire_body_len(&req->cmd.publish.v[i]);
     if (add_source(o, &like, 0) == NULL)
         return;
     for (uint32_t i = 0; i < n; i++)
-        add_entry(&o->log, &req->cmd.publish[i], req->cmd.sharded);
+        add_entry(&o->log, &req->cmd.publish.v[i], req->cmd.publish.sharded);
 }
 
 /* The lengths are read from the frame, because the run is not in the repair buffer yet. */
@@ -208,7 +208,7 @@ static uint32_t needed_by(const struct hs_owner *o, const struct owner_port *p)
 /* Whether only the last request's own reactor delivers, and the owner awaits nothing else. */
 static bool may_delegate(const struct hs_owner *o, const struct hs_request *req, uint32_t r)
 {
-    if (req->cmd.publish_n > 0 || o->log.awaited_n > 1 ||
+    if (req->cmd.publish.n > 0 || o->log.awaited_n > 1 ||
         hs_net_reactor_of(o->net, req->conn) != r || undelivered_n(&o->ports[r]) > 0)
         return false;
     for (uint32_t other = 0; other < o->ports_n; other++)
@@ -325,7 +325,7 @@ static void complete(struct hs_owner *o, const struct source *s)
     o->log.awaited_n -= is_awaited(s);
     if (s->block != NULL)
         owner_chunks_done(&o->chunks, s->block);
-    if (s->request != NULL && --s->request->waits == 0 && s->request->cmd.publish_n == 0)
+    if (s->request != NULL && --s->request->waits == 0 && s->request->cmd.publish.n == 0)
         owner_answer(o, s->request);
     owner_ask_delivery_end(o, s->ask_delivery);
 }

@@ -59,26 +59,26 @@ static void send(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_act
 {
     struct hs_out_send out = {
         .kind = HS_OUT_SEND,
-        .conn = conn_of(a->link),
+        .conn = conn_of(a->send.link),
         .chunk = chunk,
-        .off = chunk->used + a->off,
-        .len = a->len,
-        .messages = a->control ? 0 : (uint16_t)a->number,
-        .control = a->control,
-        .crosses_zones = hs_core_link_crosses_zones(o->core, a->link),
+        .off = chunk->used + a->send.off,
+        .len = a->send.len,
+        .messages = a->send.control ? 0 : (uint16_t)a->send.messages_n,
+        .control = a->send.control,
+        .crosses_zones = hs_core_link_crosses_zones(o->core, a->send.link),
     };
     if (was_closed(o, out.conn))
         return;
-    if (a->outline != NULL) {
-        a->outline->lender = o->caches.current;
-        out.off = (uint32_t)((uint8_t *)a->outline - chunk->bytes);
+    if (a->send.outline != NULL) {
+        a->send.outline->lender = o->caches.current;
+        out.off = (uint32_t)((uint8_t *)a->send.outline - chunk->bytes);
         out.is_outlined = true;
     }
     if (owner_port_push(port_of(o, out.conn), &(struct hs_out){.send = out})) {
         chunk->refs++;
-        if (a->outline != NULL)
+        if (a->send.outline != NULL)
             o->caches.current->refs++;
-    } else if (a->control) {
+    } else if (a->send.control) {
         o->counters[HS_OWNER_OVERFLOWS]++;
         owner_close(o, out.conn);
     } else {
@@ -88,38 +88,38 @@ static void send(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_act
 
 static void dial(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_action *a)
 {
-    const char *ip = (const char *)o->acts.bytes + a->off;
-    HS_ASSERT(a->len > 0 && a->len <= HS_IP_LEN);
-    HS_ASSERT(memchr(ip, 0, a->len) != NULL);
+    const char *ip = (const char *)o->acts.bytes + a->connect.ip_off;
+    HS_ASSERT(a->connect.ip_size > 0 && a->connect.ip_size <= HS_IP_LEN);
+    HS_ASSERT(memchr(ip, 0, a->connect.ip_size) != NULL);
 
     struct hs_out_dial out = {
         .kind = HS_OUT_DIAL,
         .is_excluded = !owner_may_dial(o, ip),
         .chunk = chunk,
-        .ip_off = chunk->used + a->off,
-        .id = a->dial.node | (uint32_t)a->dial.gen << 16,
-        .port = a->port,
+        .ip_off = chunk->used + a->connect.ip_off,
+        .id = a->connect.dial.node | (uint32_t)a->connect.dial.gen << 16,
+        .port = a->connect.port,
     };
     uint32_t r = hs_net_reactor_for(o->net, ip);
     HS_ASSERT(r < o->ports_n);
-    owner_meet_dialed(o, ip, a->port, a->dial.node);
+    owner_meet_dialed(o, ip, a->connect.port, a->connect.dial.node);
     if (owner_port_push(&o->ports[r], &(struct hs_out){.dial = out})) {
         chunk->refs++;
         return;
     }
     o->counters[HS_OWNER_REFUSALS]++;
     HS_ASSERT(o->undialed_n < o->undialed_max);
-    o->undialed[o->undialed_n++] = a->dial;
+    o->undialed[o->undialed_n++] = a->connect.dial;
 }
 
 static void reply(struct hs_owner *o, const struct hs_action *a)
 {
     /* Internal commands have no request to answer. */
-    if (a->token == 0)
+    if (a->reply.token == 0)
         return;
-    struct hs_request *req = (struct hs_request *)(uintptr_t)a->token;
-    req->err = a->err;
-    req->number = a->number;
+    struct hs_request *req = (struct hs_request *)(uintptr_t)a->reply.token;
+    req->err = a->reply.err;
+    req->number = a->reply.number;
     owner_command_answered(o, req);
 }
 
@@ -130,7 +130,7 @@ static void act(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_acti
         dial(o, chunk, a);
         break;
     case HS_ACT_CLOSE:
-        owner_close(o, conn_of(a->link));
+        owner_close(o, conn_of(a->close));
         break;
     case HS_ACT_SEND:
         send(o, chunk, a);
@@ -143,8 +143,8 @@ static void act(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_acti
         break;
     case HS_ACT_DELIVER:
         o->deliver = true;
-        o->deliver_sharded = a->sharded;
-        o->deliver_skipped_n = (uint32_t)a->number;
+        o->deliver_sharded = a->deliver.sharded;
+        o->deliver_skipped_n = (uint32_t)a->deliver.skipped_n;
         break;
     case HS_ACT_DEFINITIONS:
         o->has_definitions_frame = true;
@@ -155,18 +155,19 @@ static void act(struct hs_owner *o, struct hs_chunk *chunk, const struct hs_acti
         break;
     case HS_ACT_STORE:
         o->runs.is_store_due = true;
-        o->runs.store_off = a->off;
+        o->runs.store_off = a->store_off;
         break;
     case HS_ACT_RELAY:
         o->relays_n++;
         break;
+    case HS_ACT_MISSED:
+        if (a->missed.messages_n > 0 || owner_has_subscribers(o))
+            owner_missed(o, &a->missed.publisher, a->missed.messages_n);
+        break;
+    case HS_ACT_LEFT:
+        atomic_fetch_add(&o->leaves_n, 1);
+        break;
     case HS_ACT_NOTE:
-        if (a->note == HS_NOTE_MISSED)
-            owner_missed(o, &a->id, (uint64_t)a->number);
-        if (a->note == HS_NOTE_EARLIER_SKIPPED && owner_has_subscribers(o))
-            owner_missed(o, &(struct hs_node_id){{0}}, 0);
-        if (a->note == HS_NOTE_LEFT)
-            atomic_fetch_add(&o->leaves_n, 1);
         if (!owner_meet_told(o, a))
             owner_note(o, a);
         break;
@@ -188,11 +189,12 @@ void owner_relay(struct hs_owner *o)
             continue;
         o->relays_n--;
         struct hs_out_send out = {.kind = HS_OUT_SEND,
-                                  .conn = conn_of(a->link),
-                                  .len = a->len,
-                                  .crosses_zones = hs_core_link_crosses_zones(o->core, a->link),
-                                  .is_backlog = a->is_backlog};
-        if (was_closed(o, out.conn) || !owner_runs_borrow(o, a->off, &out))
+                                  .conn = conn_of(a->relay.link),
+                                  .len = a->relay.len,
+                                  .crosses_zones =
+                                      hs_core_link_crosses_zones(o->core, a->relay.link),
+                                  .is_backlog = a->relay.is_backlog};
+        if (was_closed(o, out.conn) || !owner_runs_borrow(o, a->relay.off, &out))
             continue;
         if (owner_port_push(port_of(o, out.conn), &(struct hs_out){.send = out}))
             out.chunk->refs++;

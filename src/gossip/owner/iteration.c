@@ -6,7 +6,6 @@
  */
 #include "owner_int.h"
 
-#include <errno.h>
 #include <string.h>
 #include <time.h>
 
@@ -19,6 +18,11 @@ void owner_look_at_clocks(struct hs_owner *o)
     o->now.wall.ms = (int64_t)ts.tv_sec * 1000 + ts.tv_nsec / OWNER_NS_PER_MS;
 }
 
+static struct hs_link link_of(struct hs_conn_id conn)
+{
+    return (struct hs_link){conn.ix, conn.gen};
+}
+
 static struct hs_dial dial_of(uint32_t dial)
 {
     return (struct hs_dial){.node = (uint16_t)dial, .gen = (uint16_t)(dial >> 16)};
@@ -27,20 +31,19 @@ static struct hs_dial dial_of(uint32_t dial)
 static void take_up(struct hs_owner *o, const struct hs_in *in)
 {
     struct hs_link_up up = {
-        .outbound = in->up->outbound,
-        .dial = dial_of(in->up->dial),
+        .outbound = in->up.about->outbound,
+        .dial = dial_of(in->up.about->dial),
     };
-    memcpy(up.peer_ip, in->up->peer_ip, sizeof(up.peer_ip));
-    memcpy(up.local_ip, in->up->local_ip, sizeof(up.local_ip));
-    hs_free(in->up);
+    memcpy(up.peer_ip, in->up.about->peer_ip, sizeof(up.peer_ip));
+    memcpy(up.local_ip, in->up.about->local_ip, sizeof(up.local_ip));
+    hs_free(in->up.about);
     struct hs_event ev = {
         .type = HS_EV_LINK_UP,
-        .link = {.ix = in->conn.ix, .gen = in->conn.gen},
-        .dial = up.dial,
-        .up = &up,
+        .link_up.link = link_of(in->up.conn),
+        .link_up.up = &up,
     };
     owner_step(o, &ev);
-    owner_review_link(o, in->conn.ix); /* bus-allow may have changed during the handshake */
+    owner_review_link(o, in->up.conn.ix); /* bus-allow may have changed during the handshake */
 }
 
 void owner_give_back_frame(struct owner_port *p, struct hs_frame *frame)
@@ -54,15 +57,16 @@ void owner_give_back_frame(struct owner_port *p, struct hs_frame *frame)
 
 static void take_frame(struct hs_owner *o, struct owner_port *p, const struct hs_in *in)
 {
-    int32_t waited_ms = (int32_t)((uint32_t)o->now.mono.ms - in->received_ms);
+    int32_t waited_ms = (int32_t)((uint32_t)o->now.mono.ms - in->frame.received_ms);
     struct hs_event ev = {
         .type = HS_EV_RECV,
-        .waited_ms = waited_ms > 0 ? (uint32_t)waited_ms : 0, /* the frame may postdate o->now */
-        .link = {.ix = in->conn.ix, .gen = in->conn.gen},
-        .msg = &in->view,
-        .parsed = &in->parsed,
-        .caller_stores = true,
-        .cannot_deliver = in->view.type == HS_MSG_RUN && !owner_can_deliver(o),
+        .recv.waited_ms =
+            waited_ms > 0 ? (uint32_t)waited_ms : 0, /* the frame may postdate o->now */
+        .recv.link = link_of(in->frame.conn),
+        .recv.msg = &in->frame.view,
+        .recv.parsed = &in->frame.parsed,
+        .recv.caller_stores = true,
+        .recv.cannot_deliver = in->frame.view.type == HS_MSG_RUN && !owner_can_deliver(o),
     };
     owner_step_unrelayed(o, &ev);
     bool is_kept = owner_keep_frame(o, in, &ev);
@@ -70,16 +74,33 @@ static void take_frame(struct hs_owner *o, struct owner_port *p, const struct hs
     owner_relay(o); /* after the delivery, because only a relay can be repeated if room runs out */
     if (o->has_definitions_frame) { /* last, because the viewer runs further steps */
         o->has_definitions_frame = false;
-        if (hs_viewer_receive(o->viewer, o->now.mono, ev.link, &in->view))
+        if (hs_viewer_receive(o->viewer, o->now.mono, ev.recv.link, &in->frame.view))
             owner_snapshot_soon(o);
     }
     if (!is_kept)
-        owner_give_back_frame(p, in->frame);
+        owner_give_back_frame(p, in->frame.memory);
+}
+
+static void take_down(struct hs_owner *o, const struct hs_in_down *down)
+{
+    struct hs_event ev = {.type = HS_EV_LINK_DOWN, .link_down = link_of(down->conn)};
+
+    owner_troubles_link_ended(o, &ev, down->err);
+    owner_step(o, &ev);
+}
+
+static void take_failed_dial(struct hs_owner *o, const struct hs_in_dial_failed *failure)
+{
+    struct hs_event ev = {.type = HS_EV_DIAL_FAILED,
+                          .dial_failed = {dial_of(failure->id), failure->outcome}};
+
+    owner_meet_failed(o, ev.dial_failed.dial.node, failure);
+    owner_troubles_link_ended(o, &ev, failure->err);
+    owner_step(o, &ev);
 }
 
 static void take(struct hs_owner *o, struct owner_port *p, const struct hs_in *in)
 {
-    struct hs_event ev = {.link = {.ix = in->conn.ix, .gen = in->conn.gen}};
     switch ((enum hs_in_kind)in->kind) {
     case HS_IN_FRAME:
         take_frame(o, p, in);
@@ -88,35 +109,19 @@ static void take(struct hs_owner *o, struct owner_port *p, const struct hs_in *i
         take_up(o, in);
         break;
     case HS_IN_DOWN:
-        ev.type = HS_EV_LINK_DOWN;
-        owner_troubles_link_ended(o, &ev, in->number);
-        owner_step(o, &ev);
+        take_down(o, &in->down);
         break;
     case HS_IN_RECEIVING:
-        ev.type = HS_EV_RECEIVING;
-        owner_step(o, &ev);
+        owner_step(o, &(struct hs_event){HS_EV_RECEIVING, .receiving = link_of(in->receiving)});
         break;
     case HS_IN_DIAL_FAILED:
-        ev.type = HS_EV_DIAL_FAILED;
-        ev.refused = in->number == ECONNREFUSED;
-        ev.is_self = in->number == ELOOP;
-        ev.is_rejected = in->number == EPROTO || ev.is_self;
-        ev.handshake_end = in->number == EBUSY    ? HS_HANDSHAKE_DEFERRED
-                           : in->number == EAGAIN ? HS_HANDSHAKE_SHED
-                           : in->number == ETIME  ? HS_HANDSHAKE_HUNG
-                                                  : HS_HANDSHAKE_NO_END;
-        owner_meet_failed(o, (uint16_t)in->dial, ev.is_self ? EPROTO : in->number);
-        ev.dial = dial_of(in->dial);
-        owner_troubles_link_ended(o, &ev, in->number);
-        owner_step(o, &ev);
+        take_failed_dial(o, &in->dial_failed);
         break;
     case HS_IN_SECURING:
-        ev.type = HS_EV_SECURING;
-        ev.dial = dial_of(in->dial);
-        owner_step(o, &ev);
+        owner_step(o, &(struct hs_event){HS_EV_SECURING, .securing = dial_of(in->securing)});
         break;
     case HS_IN_REQUEST:
-        owner_request(o, in->ptr);
+        owner_request(o, in->request.ptr);
         break;
     case HS_IN_ACCEPTED:
         owner_adopt(o, in);
@@ -155,21 +160,21 @@ static void prefetch_reply(const struct hs_owner *o)
 static void prefetch_step(const struct hs_owner *o, const struct hs_in *in,
                           const struct hs_in *next)
 {
-    if (next == NULL || next->kind != HS_IN_FRAME || next->view.len < HS_HDR_LEN)
+    if (next == NULL || next->kind != HS_IN_FRAME || next->frame.view.len < HS_HDR_LEN)
         return;
-    const uint8_t *frame = next->view.frame;
+    const uint8_t *frame = next->frame.view.frame;
     __builtin_prefetch(frame);
     __builtin_prefetch(frame + HS_OFF_SLOTS - 1);
     for (uint32_t off = HS_OFF_SLAVEOF; off < HS_HDR_LEN; off += HS_CACHE_LINE)
         __builtin_prefetch(frame + off);
     __builtin_prefetch(frame + HS_HDR_LEN - 1);
-    __builtin_prefetch(frame + next->view.ext_off);
-    __builtin_prefetch(frame + next->view.len - 1);
+    __builtin_prefetch(frame + next->frame.view.ext_off);
+    __builtin_prefetch(frame + next->frame.view.len - 1);
     __builtin_prefetch(next + 1); /* the ring has the following entry there, unless it wraps */
     __builtin_prefetch((const char *)(next + 1) + HS_CACHE_LINE);
     prefetch_reply(o);
-    if (next->conn.ix != in->conn.ix)
-        hs_core_expect(o->core, (struct hs_link){next->conn.ix, next->conn.gen}, NULL, 0, 0);
+    if (next->frame.conn.ix != in->frame.conn.ix)
+        hs_core_expect(o->core, link_of(next->frame.conn), NULL, 0, 0);
 }
 
 static void drain(struct hs_owner *o, struct owner_port *p)
@@ -248,7 +253,7 @@ static void tick(struct hs_owner *o)
     owner_post_wakes(o); /* relays do not wait for the tick */
     o->ticked_at = o->now.mono;
     atomic_store(&o->beat_ms, o->ticked_at.ms);
-    struct hs_event ev = {.type = HS_EV_TICK, .deaf_ms = deaf_ms(o)};
+    struct hs_event ev = {.type = HS_EV_TICK, .tick.deaf_ms = deaf_ms(o)};
     owner_step(o, &ev);
 }
 

@@ -314,28 +314,28 @@ void owner_notes_flush(struct hs_owner *o)
 
 void owner_note(struct hs_owner *o, const struct hs_action *a)
 {
-    HS_ASSERT(a->note < HS_NOTES);
-    if (level_of(a->note, a->number) < hs_log_get_level())
+    HS_ASSERT(a->note.what < HS_NOTES);
+    if (level_of(a->note.what, a->note.number) < hs_log_get_level())
         return;
     uint32_t dropped;
-    if (!owner_bucket_take(&o->notes[a->note], o->now.mono.ms, &dropped)) {
+    if (!owner_bucket_take(&o->notes[a->note.what], o->now.mono.ms, &dropped)) {
         o->counters[HS_OWNER_NOTES_DROPPED]++;
         return;
     }
-    struct owner_note_args args = {.number = a->number};
-    if (a->note == HS_NOTE_ELECTION_PLANNED) {
-        args.rank = a->rank;
-        args.offset = a->offset;
+    struct owner_note_args args = {.number = a->note.number};
+    if (a->note.what == HS_NOTE_ELECTION_PLANNED) {
+        args.rank = a->note.rank;
+        args.offset = a->note.offset;
     }
-    if (a->note == HS_NOTE_MEET_UNANSWERED && a->len > 0) {
-        args.ip = (const char *)o->acts.bytes + a->off;
-        args.port = a->port;
+    if (a->note.what == HS_NOTE_MEET_UNANSWERED && a->note.ip_size > 0) {
+        args.ip = (const char *)o->acts.bytes + a->note.ip_off;
+        args.port = a->note.port;
     }
-    args.node = a->node != HS_NIL ? hs_core_node_id(o->core, a->node) : &a->id;
-    if (a->other != HS_NIL)
-        args.other = hs_core_node_id(o->core, a->other);
-    const struct hs_topo_node *node = seen_as(o, args.node, a->node);
-    const struct hs_topo_node *other = seen_as(o, args.other, a->other);
+    args.node = a->note.node != HS_NIL ? hs_core_node_id(o->core, a->note.node) : &a->note.id;
+    if (a->note.other != HS_NIL)
+        args.other = hs_core_node_id(o->core, a->note.other);
+    const struct hs_topo_node *node = seen_as(o, args.node, a->note.node);
+    const struct hs_topo_node *other = seen_as(o, args.other, a->note.other);
     args.node_name = node != NULL ? node->nodename : "";
     args.other_name = other != NULL ? other->nodename : "";
 
@@ -344,7 +344,7 @@ void owner_note(struct hs_owner *o, const struct hs_action *a)
     uint32_t n = fields_of(&args, ids, fields);
     args.node_name = name_or_address(node, args.node_name, addresses[0]);
     args.other_name = name_or_address(other, args.other_name, addresses[1]);
-    enum hs_log_level level = owner_note_text(a->note, &args, line, sizeof(line));
+    enum hs_log_level level = owner_note_text(a->note.what, &args, line, sizeof(line));
     if (dropped > 0)
         hs_log_with(level, fields, n, "%s [%" PRIu32 " more of this kind were not logged]", line,
                     dropped);

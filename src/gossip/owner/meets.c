@@ -6,15 +6,16 @@
  */
 #include "owner_int.h"
 
-#include <errno.h>
+#include "hearsay/link_facts.h"
+
 #include <string.h>
 
 void owner_meet_asked(struct hs_owner *o, const struct hs_cmd *cmd)
 {
     struct owner_meet *m = &o->meets[o->meets_n++ % OWNER_MEETS_MAX];
 
-    *m = (struct owner_meet){.port = cmd->port, .cport = cmd->cport, .node = HS_NIL};
-    memcpy(m->ip, cmd->ip, sizeof(m->ip));
+    *m = (struct owner_meet){.port = cmd->meet.port, .cport = cmd->meet.cport, .node = HS_NIL};
+    memcpy(m->ip, cmd->meet.ip, sizeof(m->ip));
 }
 
 static struct owner_meet *meet_of(struct hs_owner *o, hs_ix node)
@@ -34,20 +35,21 @@ void owner_meet_dialed(struct hs_owner *o, const char *ip, uint16_t cport, hs_ix
     }
 }
 
-void owner_meet_failed(struct hs_owner *o, hs_ix node, int err)
+void owner_meet_failed(struct hs_owner *o, hs_ix node, const struct hs_in_dial_failed *failure)
 {
     struct owner_meet *m = meet_of(o, node);
 
     if (m == NULL)
         return;
-    err = err == EAGAIN ? ETIME : err;
-    if (err == ETIME && m->err != ETIME)
+    bool is_stalled = failure->outcome == HS_DIAL_SHED || failure->outcome == HS_DIAL_HUNG;
+    if (is_stalled && !m->is_stalled)
         hs_log_with(HS_LOG_NOTICE, &(struct hs_log_field){"peer", m->ip}, 1,
                     "CLUSTER MEET %s %u: port %u accepted the connection, but did not finish the "
                     "TLS handshake. That node is overloaded or does not use tls-cluster. Retrying "
                     "for up to 5 minutes.",
                     m->ip, (unsigned)m->port, (unsigned)m->cport);
-    m->err = err;
+    m->is_stalled = is_stalled;
+    m->error = hs_links_error_text(failure->outcome, failure->err);
 }
 
 static struct owner_meet *meet_at(struct hs_owner *o, const char *ip, uint16_t cport)
@@ -62,14 +64,14 @@ static struct owner_meet *meet_at(struct hs_owner *o, const char *ip, uint16_t c
 
 bool owner_meet_told(struct hs_owner *o, const struct hs_action *a)
 {
-    if (a->note == HS_NOTE_HANDSHAKE_DONE && a->node != HS_NIL) {
-        struct owner_meet *done = meet_of(o, a->node);
+    if (a->note.what == HS_NOTE_HANDSHAKE_DONE && a->note.node != HS_NIL) {
+        struct owner_meet *done = meet_of(o, a->note.node);
         if (done != NULL)
             *done = (struct owner_meet){0};
     }
-    if (a->note != HS_NOTE_MEET_UNANSWERED || a->len == 0)
+    if (a->note.what != HS_NOTE_MEET_UNANSWERED || a->note.ip_size == 0)
         return false;
-    struct owner_meet *m = meet_at(o, (const char *)o->acts.bytes + a->off, a->port);
+    struct owner_meet *m = meet_at(o, (const char *)o->acts.bytes + a->note.ip_off, a->note.port);
     if (m == NULL)
         return false;
     hs_log_with(HS_LOG_NOTICE, &(struct hs_log_field){"peer", m->ip}, 1,
@@ -77,10 +79,7 @@ bool owner_meet_told(struct hs_owner *o, const struct hs_action *a)
                 "bus uses another port, give that port as the third argument: CLUSTER MEET %s %u "
                 "BUS-PORT.",
                 m->ip, (unsigned)m->port, (unsigned)m->cport,
-                m->err == 0       ? "no node answered"
-                : m->err == EXDEV ? "bus-allow excludes the address"
-                                  : strerror(m->err),
-                m->ip, (unsigned)m->port);
+                m->error == NULL ? "no node answered" : m->error, m->ip, (unsigned)m->port);
     *m = (struct owner_meet){0};
     return true;
 }

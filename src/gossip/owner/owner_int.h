@@ -166,7 +166,8 @@ struct owner_meet {
     char ip[HS_IP_LEN];
     uint16_t port, cport; /* port is 0 in an unused entry */
     hs_ix node;           /* the core's node index; HS_NIL before the first connect */
-    int err;              /* errno of the last failed connect */
+    const char *error;    /* of the last attempt, or NULL */
+    bool is_stalled;      /* that attempt has ended in the TLS handshake */
 };
 
 struct hs_owner {
@@ -396,7 +397,7 @@ void owner_measure(struct hs_owner *o);
  * if it has logged the note, which the caller then skips. */
 void owner_meet_asked(struct hs_owner *o, const struct hs_cmd *cmd);
 void owner_meet_dialed(struct hs_owner *o, const char *ip, uint16_t cport, hs_ix node);
-void owner_meet_failed(struct hs_owner *o, hs_ix node, int err);
+void owner_meet_failed(struct hs_owner *o, hs_ix node, const struct hs_in_dial_failed *failure);
 bool owner_meet_told(struct hs_owner *o, const struct hs_action *a);
 
 /* log_lines.c */

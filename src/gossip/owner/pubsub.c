@@ -11,13 +11,13 @@
 
 static void answer_if_done(struct hs_owner *o, struct hs_request *req)
 {
-    if (req->cmd.publish_n == 0 && req->waits == 0)
+    if (req->cmd.publish.n == 0 && req->waits == 0)
         owner_answer(o, req);
 }
 
 static bool is_ask(const struct hs_request *req)
 {
-    return req->cmd.ask.timeout_ms != 0;
+    return req->cmd.publish.ask.timeout_ms != 0;
 }
 
 /* The chunk space that a message needs, including alignment padding. */
@@ -31,12 +31,12 @@ static uint32_t need_of(const struct hs_owner *o, const struct hs_publish *p)
  * OWNER_PUBSUB_BYTES. */
 static uint32_t part_of(const struct hs_owner *o, const struct hs_request *req, uint32_t *need)
 {
-    const struct hs_publish *p = req->cmd.publish;
+    const struct hs_publish *p = req->cmd.publish.v;
     uint32_t room = o->chunks.size - hs_core_bytes_need(o->core), n = 1;
     uint32_t window = hs_core_publish_window(o->core), len = hs_wire_body_len(p);
 
     *need = need_of(o, p);
-    while (n < req->cmd.publish_n && n < OWNER_PUBLISH_MAX && !is_ask(req)) {
+    while (n < req->cmd.publish.n && n < OWNER_PUBLISH_MAX && !is_ask(req)) {
         uint32_t more = *need + need_of(o, &p[n]);
         len += hs_wire_body_len(&p[n]);
         if (more > room || len > window ||
@@ -71,13 +71,14 @@ static bool reactors_take(const struct hs_owner *o)
 
 static bool awaits_cluster(const struct hs_owner *o, const struct hs_request *req)
 {
-    return !req->cmd.sharded && !hs_core_may_publish(o->core, hs_wire_body_len(req->cmd.publish));
+    return !req->cmd.publish.sharded &&
+           !hs_core_may_publish(o->core, hs_wire_body_len(req->cmd.publish.v));
 }
 
 /* Publishes the request's next batch of messages. Returns false if the batch must wait. */
 static bool publish_part(struct hs_owner *o, struct hs_request *req)
 {
-    uint32_t need, left = req->cmd.publish_n, n = part_of(o, req, &need);
+    uint32_t need, left = req->cmd.publish.n, n = part_of(o, req, &need);
     uint32_t step = hs_core_bytes_need(o->core) + need;
     o->publishes_starved = false;
     if (awaits_cluster(o, req) || !reactors_take(o))
@@ -89,9 +90,9 @@ static bool publish_part(struct hs_owner *o, struct hs_request *req)
 
     struct hs_event ev = {.type = HS_EV_COMMAND, .cmd = &req->cmd};
     req->cmd.token = 0; /* the reply comes from answer_if_done(), not from the core */
-    req->cmd.publish_n = n;
+    req->cmd.publish.n = n;
     if (is_ask(req))
-        req->cmd.ask.timeout_ms = (uint16_t)(req->expires_ms - o->now.mono.ms);
+        req->cmd.publish.ask.timeout_ms = (uint16_t)(req->expires_ms - o->now.mono.ms);
     owner_step_into(o, chunk, &ev);
     o->publish_sends = o->acts.n - o->relays_n;
     struct ask_delivery *h = is_ask(req) ? owner_ask_start(o, req) : NULL;
@@ -100,9 +101,9 @@ static bool publish_part(struct hs_owner *o, struct hs_request *req)
     owner_ask_delivery_end(o, h);
     owner_chunks_unused(&o->chunks, chunk);
     owner_relay(o);
-    req->cmd.publish += n;
+    req->cmd.publish.v += n;
     req->receivers += n;
-    req->cmd.publish_n = left - n;
+    req->cmd.publish.n = left - n;
     return true;
 }
 
@@ -121,7 +122,7 @@ static bool is_ending(const struct hs_owner *o)
 /* Returns false if some of the request's messages must wait in the queue of publishers. */
 static bool publish(struct hs_owner *o, struct hs_request *req)
 {
-    while (req->cmd.publish_n > 0 && !refuses_ask(o, req)) {
+    while (req->cmd.publish.n > 0 && !refuses_ask(o, req)) {
         if (is_ask(req) && owner_ask_park(o, req))
             return true;
         if (is_ending(o) || !publish_part(o, req))
@@ -157,7 +158,7 @@ static void submit(struct hs_owner *o, struct hs_request *req)
 {
     if (o->publishes == NULL && publish(o, req))
         return;
-    o->counters[HS_OWNER_PUBLISHES_HELD] += req->cmd.publish_n;
+    o->counters[HS_OWNER_PUBLISHES_HELD] += req->cmd.publish.n;
     note_expiry(o, req);
     req->next = NULL;
     *o->publishes_end = req;
@@ -167,7 +168,7 @@ static void submit(struct hs_owner *o, struct hs_request *req)
 void owner_publish(struct hs_owner *o, struct hs_request *req)
 {
     req->arrived_ms = o->now.mono.ms;
-    req->expires_ms = o->now.mono.ms + req->cmd.ask.timeout_ms;
+    req->expires_ms = o->now.mono.ms + req->cmd.publish.ask.timeout_ms;
     submit(o, req);
 }
 
@@ -243,7 +244,7 @@ void owner_pubsub_report(struct hs_owner *o)
     if (owner_publishes_await_cluster(o) && owner_may_step(o))
         tell_core(o,
                   &(struct hs_cmd){.type = HS_CMD_PUBLISH_WAITS,
-                                   .waiting_bytes = hs_wire_body_len(o->publishes->cmd.publish)});
+                                   .waiting_bytes = hs_wire_body_len(o->publishes->cmd.publish.v)});
     if (o->undelivered_n > 0 && o->now.mono.ms - o->undelivered_ms >= OWNER_RETRY_MS) {
         owner_missed(o, &(struct hs_node_id){{0}}, o->undelivered_n);
         o->undelivered_n = 0;
@@ -260,7 +261,7 @@ static struct ask_delivery *receive_ask(struct hs_owner *o, const struct hs_even
     o->ask_action = NULL;
     if (action == NULL || !hs_asks_receive(o->asks, o->now.mono, ev, action, &id))
         return NULL;
-    return owner_ask_delivery_begin(&id, hs_wire_ask_mark(ev->msg->frame));
+    return owner_ask_delivery_begin(&id, hs_wire_ask_mark(ev->recv.msg->frame));
 }
 
 /* Storing comes last, because it can release the frame. */
@@ -269,7 +270,7 @@ bool owner_keep_frame(struct hs_owner *o, const struct hs_in *in, const struct h
     struct ask_delivery *h = receive_ask(o, ev);
 
     if (o->deliver)
-        owner_deliver_frame(o, &in->view, h);
+        owner_deliver_frame(o, &in->frame.view, h);
     o->deliver = false;
     owner_ask_delivery_end(o, h);
     return o->runs.is_store_due && owner_runs_store(o, in);

@@ -68,11 +68,12 @@ static void prefault(struct hs_owner *o, uint32_t off, uint32_t len)
 bool owner_runs_store(struct hs_owner *o, const struct hs_in *in)
 {
     uint32_t off = o->runs.store_off;
-    struct hs_out_copy out = {.kind = HS_OUT_COPY,
-                              .frame = in->frame,
-                              .chunk_off = off % HS_FRAME_FLOOR,
-                              .len = in->view.len,
-                              .frame_off = (uint32_t)(in->view.frame - (const uint8_t *)in->frame)};
+    struct hs_out_copy out = {
+        .kind = HS_OUT_COPY,
+        .frame = in->frame.memory,
+        .chunk_off = off % HS_FRAME_FLOOR,
+        .len = in->frame.view.len,
+        .frame_off = (uint32_t)(in->frame.view.frame - (const uint8_t *)in->frame.memory)};
 
     o->runs.is_store_due = false;
     prefault(o, off, out.len);
@@ -81,6 +82,6 @@ bool owner_runs_store(struct hs_owner *o, const struct hs_in *in)
         out.chunk->refs++;
         return true;
     }
-    memcpy(hs_core_runs(o->core) + off, in->view.frame, out.len);
+    memcpy(hs_core_runs(o->core) + off, in->frame.view.frame, out.len);
     return false;
 }

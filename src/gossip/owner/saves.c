@@ -43,18 +43,18 @@ static void submit_epochs(struct hs_owner *o)
 
 void owner_save_wanted(struct hs_owner *o, const struct hs_action *a)
 {
-    HS_ASSERT(a->seq >= o->save_seq);
+    HS_ASSERT(a->save.seq >= o->save_seq);
     bool is_behind_prompt = o->save_pending && o->save_deferred_ns == 0;
-    o->save_seq = a->seq;
+    o->save_seq = a->save.seq;
     o->save_pending = true;
     bool is_small = o->saved_nodes_n <= OWNER_SMALL_NODES && !hs_conf_is_fleet(&o->conf);
-    if (!a->is_deferrable || is_behind_prompt || is_small) {
-        o->save_sync = o->save_sync || a->sync;
+    if (!a->save.is_deferrable || is_behind_prompt || is_small) {
+        o->save_sync = o->save_sync || a->save.sync;
         o->save_deferred_ns = 0;
         return;
     }
     defer(o);
-    if (a->sync)
+    if (a->save.sync)
         submit_epochs(o);
 }
 

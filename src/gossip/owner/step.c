@@ -46,7 +46,8 @@ bool owner_may_step(struct hs_owner *o)
     bool room = take_chunk(o) != NULL;
     while (room && o->undialed_n > 0) {
         o->undialed_n--;
-        struct hs_event ev = {.type = HS_EV_DIAL_FAILED, .dial = o->undialed[o->undialed_n]};
+        struct hs_event ev = {.type = HS_EV_DIAL_FAILED,
+                              .dial_failed.dial = o->undialed[o->undialed_n]};
         owner_step(o, &ev);
         room = take_chunk(o) != NULL;
     }

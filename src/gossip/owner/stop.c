@@ -28,13 +28,12 @@ static void discard(struct owner_port *p)
     struct hs_in in;
     while (hs_in_ring_pop(p->ends.in, &in)) {
         if (in.kind == HS_IN_FRAME)
-            owner_give_back_frame(p, in.frame);
-        else if (in.kind == HS_IN_UP || in.kind == HS_IN_ACCEPTED)
-            hs_free(in.up);
+            owner_give_back_frame(p, in.frame.memory);
         else if (in.kind == HS_IN_REQUEST)
-            refuse(p, in.ptr);
-        if (in.kind == HS_IN_ACCEPTED)
-            close(in.number);
+            refuse(p, in.request.ptr);
+        else if (in.kind == HS_IN_ACCEPTED)
+            close(in.accepted.fd);
+        hs_free(hs_in_about(&in));
         p->dirty = true;
     }
 }

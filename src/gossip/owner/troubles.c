@@ -84,7 +84,7 @@ static void review_port(struct hs_owner *o)
         struct hs_cmd cmd = {.type = HS_CMD_TEST_PORT};
         t->port = t->port != PORT_UNTESTED && hs_core_port_is_tested(o->core) ? PORT_UNREACHED
                                                                               : PORT_INVITED;
-        memcpy(cmd.ip, o->announced_ip, HS_IP_LEN);
+        memcpy(cmd.test_ip, o->announced_ip, HS_IP_LEN);
         owner_step(o, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
     }
     t->port_due_ms = o->now.mono.ms + (t->port == PORT_UNREACHED ? PORT_RETRY_MS : PORT_TEST_MS);
@@ -119,5 +119,6 @@ void owner_troubles_link_ended(struct hs_owner *o, const struct hs_event *ev, in
 {
     struct hs_seed peer = hs_core_peer_of(o->core, ev);
 
-    hs_links_fail(o->troubles.links, peer.ip, peer.cport, err);
+    hs_links_fail(o->troubles.links, peer.ip, peer.cport,
+                  ev->type == HS_EV_DIAL_FAILED ? ev->dial_failed.outcome : HS_DIAL_ERROR, err);
 }

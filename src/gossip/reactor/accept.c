@@ -70,7 +70,10 @@ static void gone(struct hs_reactor *r, int fd)
 static void offer(struct hs_reactor *r, int fd, enum hs_listen kind)
 {
     struct hs_conn_up *up = hs_alloc(sizeof(*up));
-    struct hs_in in = {.kind = HS_IN_ACCEPTED, .number = fd, .dial = (uint32_t)kind, .up = up};
+    struct hs_in in = {.kind = HS_IN_ACCEPTED,
+                       .accepted.fd = fd,
+                       .accepted.listener = (uint32_t)kind,
+                       .accepted.about = up};
     uint16_t port;
 
     if (up == NULL) {

@@ -124,12 +124,11 @@ static void drain(struct hs_reactor *r)
     to_owner_flush(r);
     while (r->in.slots != NULL && hs_in_ring_pop(&r->in, &in)) {
         to_owner_flush(r);
-        if (in.kind == HS_IN_UP || in.kind == HS_IN_ACCEPTED)
-            hs_free(in.up);
-        else if (in.kind == HS_IN_REQUEST)
-            r->net->ops.drop(r->net->ops.ctx, in.ptr);
+        hs_free(hs_in_about(&in));
+        if (in.kind == HS_IN_REQUEST)
+            r->net->ops.drop(r->net->ops.ctx, in.request.ptr);
         if (in.kind == HS_IN_ACCEPTED)
-            close(in.number);
+            close(in.accepted.fd);
     }
     while (r->out.slots != NULL && hs_out_ring_pop(&r->out, &out))
         if (out.kind == HS_OUT_ADOPT)

@@ -198,11 +198,7 @@ HS_RING(arrival_ring, arrival)
 
 /* The fields of a struct hs_in that is no frame. */
 struct pending {
-    struct hs_conn_id conn;
-    void *ptr;
-    uint32_t dial;
-    int32_t number;
-    uint8_t kind;
+    uint8_t in[HS_IN_SHORT_SIZE]; /* the start of a struct hs_in */
 };
 
 /* A peer whose dropped frames have been logged. */
@@ -251,6 +247,7 @@ struct conn {
     hs_ix address;            /* index of the per-address counter, or HS_NIL */
     int err;                  /* of a link: the errno passed to conn_close() */
     uint32_t dial;
+    uint8_t outcome; /* of a link that was never announced: enum hs_dial_outcome */
     uint16_t input_head, input_tail, input_n; /* queue of unprocessed receive buffers */
     uint16_t lost_n;    /* zone_links.c: low bits of the lost segments at checked_s */
     uint32_t input_off; /* bytes consumed from the first queued buffer */

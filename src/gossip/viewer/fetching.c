@@ -171,7 +171,10 @@ void hs_viewer_announce(struct hs_viewer *v, hs_mono now, const struct hs_offer 
 static void command(struct hs_viewer *v, enum hs_cmd_type type, const struct hs_node_id *member,
                     bool is_shared, struct hs_definitions_message m)
 {
-    struct hs_cmd cmd = {.type = type, .id = *member, .is_for_all = is_shared, .definitions = &m};
+    struct hs_cmd cmd = {.type = type,
+                         .definitions.id = *member,
+                         .definitions.is_for_all = is_shared,
+                         .definitions.message = &m};
     v->conf.step(v->conf.ctx, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
 }
 

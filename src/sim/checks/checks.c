@@ -226,7 +226,7 @@ void checks_before(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
     struct observer *o = checks_observer(s, i);
 
     if (o != NULL) {
-        o->attentive = ev->type == HS_EV_RECV && accuses(ev->msg);
+        o->attentive = ev->type == HS_EV_RECV && accuses(ev->recv.msg);
         if (o->attentive)
             look(s, i, o);
     }
@@ -241,9 +241,9 @@ void checks_after(struct hs_sim *s, uint32_t i, const struct hs_event *ev, uint3
         return;
     if (o->attentive)
         look(s, i, o);
-    if (o->attentive || (o->heard_n > 0 && ev->type == HS_EV_RECV && ev->msg->type <= HS_MSG_MEET &&
-                         hs_wire_gossip_valid(ev->msg)))
-        hear(s, o, from, ev->msg);
+    if (o->attentive || (o->heard_n > 0 && ev->type == HS_EV_RECV &&
+                         ev->recv.msg->type <= HS_MSG_MEET && hs_wire_gossip_valid(ev->recv.msg)))
+        hear(s, o, from, ev->recv.msg);
 }
 
 /* Whether a node has ever flagged the suspect. One step of a larger cluster can drop its notes. */
@@ -316,14 +316,14 @@ void checks_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
 {
     uint32_t suspect;
 
-    if ((a->note != HS_NOTE_FAIL && a->note != HS_NOTE_PFAIL) ||
-        (suspect = ids_find(s, &a->id)) == HS_NIL)
+    if ((a->note.what != HS_NOTE_FAIL && a->note.what != HS_NOTE_PFAIL) ||
+        (suspect = ids_find(s, &a->note.id)) == HS_NIL)
         return;
     s->checks.suspected[(size_t)suspect * s->n + i] = 1;
-    if (a->note == HS_NOTE_PFAIL)
+    if (a->note.what == HS_NOTE_PFAIL)
         return;
     s->accused[suspect] = 1;
-    if (a->other == HS_NIL) {
+    if (a->note.other == HS_NIL) {
         check_verdict(s, i, suspect);
         s->r.false_fails += is_false(s, &s->nodes[i], &s->nodes[suspect]);
     }

@@ -59,15 +59,13 @@ static void check_return(struct hs_sim *s, uint32_t i, const struct hs_node_id *
 
 void fleet_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
 {
-    if (a->note == HS_NOTE_LEFT) {
-        s->nodes[i].fleet.has_left = true;
-    } else if (a->note == HS_NOTE_CLONED) {
-        s->nodes[i].id = a->id;
+    if (a->note.what == HS_NOTE_CLONED) {
+        s->nodes[i].id = a->note.id;
         fleet_seen(s, i);
-    } else if (a->note == HS_NOTE_NODE_ADDED) {
-        check_return(s, i, &a->id);
-    } else if (a->note == HS_NOTE_FAIL && a->other == HS_NIL) {
-        const struct node *n = holder_of(s, &a->id);
+    } else if (a->note.what == HS_NOTE_NODE_ADDED) {
+        check_return(s, i, &a->note.id);
+    } else if (a->note.what == HS_NOTE_FAIL && a->note.other == HS_NIL) {
+        const struct node *n = holder_of(s, &a->note.id);
         s->r.false_fails +=
             n != NULL && !n->fleet.is_leaving && n->sick == 0 && s->now > n->sick_until;
     }

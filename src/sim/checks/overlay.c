@@ -137,21 +137,21 @@ void overlay_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
     /* A relayed ban is rounded down to seconds, and clocks may run fast. */
     const int64_t ban_us = (int64_t)s->conf.blacklist_ttl_s * SECOND * 9 / 10;
     struct observer *o = checks_observer(s, i);
-    bool matters = a->note == HS_NOTE_FORGOTTEN || a->note == HS_NOTE_NODE_ADDED ||
-                   a->note == HS_NOTE_FAIL_CLEARED;
-    uint32_t about = matters ? ids_find(s, &a->id) : HS_NIL;
+    bool matters = a->note.what == HS_NOTE_FORGOTTEN || a->note.what == HS_NOTE_NODE_ADDED ||
+                   a->note.what == HS_NOTE_FAIL_CLEARED;
+    uint32_t about = matters ? ids_find(s, &a->note.id) : HS_NIL;
 
     if (about == HS_NIL)
         return;
     struct promise *p = &s->checks.promises[about];
-    if (a->note == HS_NOTE_FORGOTTEN && p->banned_until == 0)
+    if (a->note.what == HS_NOTE_FORGOTTEN && p->banned_until == 0)
         p->banned_until = s->now + ban_us;
     if (o == NULL)
         return;
     struct relayed *r = &o->relayed[about];
-    if (a->note == HS_NOTE_FORGOTTEN)
+    if (a->note.what == HS_NOTE_FORGOTTEN)
         *r = (struct relayed){.is_forgotten = true};
-    else if (a->note == HS_NOTE_FAIL_CLEARED)
+    else if (a->note.what == HS_NOTE_FAIL_CLEARED)
         check_revival(s, i, r, about);
     else if (r->is_forgotten && s->now < p->banned_until)
         violation(s, i, "adds node %u again during its ban", about);

@@ -78,14 +78,14 @@ static void delivered(struct hs_sim *s, uint32_t i, const struct hs_publish *mes
 /* Node i hands the messages of the event to its subscribers, except the first skipped_n. */
 void pubsub_delivered(struct hs_sim *s, uint32_t i, const struct hs_event *ev, uint32_t skipped_n)
 {
-    const struct hs_view *v = ev->msg;
+    const struct hs_view *v = ev->recv.msg;
     struct hs_publish message;
     uint32_t n, off = hs_wire_bodies(v, skipped_n, &n);
 
     for (; n > 0; n--) {
         off += hs_wire_read_body(v->frame + off, &message);
         delivered(s, i, &message);
-        broadcasts_delivered(s, s->nodes[i].ends[ev->link.ix].peer, i, &message);
+        broadcasts_delivered(s, s->nodes[i].ends[ev->recv.link.ix].peer, i, &message);
     }
 }
 
@@ -201,15 +201,15 @@ bool pubsub_published(const struct hs_sim *s, const uint8_t *publishers, int64_t
     return true;
 }
 
-void pubsub_missed(struct hs_sim *s, uint32_t i, const struct hs_action *note)
+void pubsub_missed(struct hs_sim *s, uint32_t i, const struct hs_act_missed *m)
 {
-    uint32_t from = ids_find(s, (const uint8_t *)note->id.hex);
+    uint32_t from = ids_find(s, (const uint8_t *)m->publisher.hex);
 
-    s->nodes[i].publisher.warnings_n++;
-    if (note->id.hex[0] == '\0')
-        s->nodes[i].publisher.unnamed_n += (uint64_t)note->number;
+    s->nodes[i].publisher.warnings_n += m->messages_n > 0;
+    if (m->publisher.hex[0] == '\0')
+        s->nodes[i].publisher.unnamed_n += m->messages_n;
     else if (from != HS_NIL && s->nodes[from].publisher.receipts != NULL)
-        s->nodes[from].publisher.receipts[i].accounted_n += (uint32_t)note->number;
+        s->nodes[from].publisher.receipts[i].accounted_n += (uint32_t)m->messages_n;
 }
 
 /* "warnings below N": has every process made fewer than N reports of a loss? */

@@ -37,7 +37,7 @@ enum { SMALL_LEN = 8, FLOOD_LEN = 16 * 1024, BURST_LEN = 200 * 1000 };
 
 /* The next message of node i, valid until the next call. */
 struct hs_publish pubsub_next(struct hs_sim *s, uint32_t i, uint32_t len);
-void pubsub_missed(struct hs_sim *s, uint32_t i, const struct hs_action *note);
+void pubsub_missed(struct hs_sim *s, uint32_t i, const struct hs_act_missed *m);
 bool pubsub_is_quiet(const struct hs_sim *s, const struct words *w, bool *known, char *why,
                      size_t n);
 bool pubsub_balanced(const struct hs_sim *s, const uint8_t *receivers, char *why, size_t n);

@@ -57,11 +57,11 @@ struct question *questions_started(struct hs_sim *s, uint32_t i, enum question_k
                            .asker = i,
                            .started_at = s->now,
                            .ended_at = NEVER,
-                           .ends_ms = clocks_now(s, i).mono.ms + cmd->ask.timeout_ms,
+                           .ends_ms = clocks_now(s, i).mono.ms + cmd->publish.ask.timeout_ms,
                            .reports_n = reports_of(s, i),
                            .is_measured = s->broadcasts.v != NULL,
                            .sent_n = (uint8_t *)q + size};
-    memcpy(q->token, cmd->publish->message, HS_ASK_TOKEN_LEN);
+    memcpy(q->token, cmd->publish.v->message, HS_ASK_TOKEN_LEN);
     for (uint32_t k = 0; k < view->nodes_n; k++)
         if ((view->nodes[k].flags & (HS_NODE_FAIL | HS_NODE_HANDSHAKE)) == 0)
             q->audience[q->audience_n++].id = view->nodes[k].id;

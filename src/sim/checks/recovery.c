@@ -20,7 +20,7 @@ void recovery_start(struct hs_sim *s)
 
 void recovery_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
 {
-    if (a->note == HS_NOTE_UNSTABLE && fleet_host_of(s, &a->id) == i)
+    if (a->note.what == HS_NOTE_UNSTABLE && fleet_host_of(s, &a->note.id) == i)
         s->nodes[i].held_at = s->now;
 }
 

@@ -34,11 +34,11 @@ static void accuse(struct hs_sim *s, uint32_t by, uint32_t host)
 
 void steadiness_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
 {
-    bool accuses =
-        a->note == HS_NOTE_PFAIL || a->note == HS_NOTE_FAIL || a->note == HS_NOTE_UNSTABLE;
+    bool accuses = a->note.what == HS_NOTE_PFAIL || a->note.what == HS_NOTE_FAIL ||
+                   a->note.what == HS_NOTE_UNSTABLE;
 
-    if (accuses && fleet_host_of(s, &a->id) != HS_NIL)
-        accuse(s, i, fleet_host_of(s, &a->id));
+    if (accuses && fleet_host_of(s, &a->note.id) != HS_NIL)
+        accuse(s, i, fleet_host_of(s, &a->note.id));
 }
 
 static void sample_watcher(struct hs_sim *s, uint32_t k)

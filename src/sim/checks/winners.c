@@ -29,9 +29,9 @@ static void demoted(struct hs_sim *s, uint32_t i)
 
 void winners_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
 {
-    if (s->opts.reap_after_ms != 0 || memcmp(&a->id, &s->nodes[i].id, sizeof(a->id)) != 0)
+    if (s->opts.reap_after_ms != 0 || memcmp(&a->note.id, &s->nodes[i].id, sizeof(a->note.id)) != 0)
         return;
-    if (a->note == HS_NOTE_ROLE_MASTER)
+    if (a->note.what == HS_NOTE_ROLE_MASTER)
         promoted(s, i);
     else
         demoted(s, i);

@@ -10,9 +10,9 @@ static void ask(struct hs_sim *s, uint32_t i, enum question_kind kind, uint16_t 
         return;
     struct hs_publish message = pubsub_next(s, i, HS_ASK_TOKEN_LEN);
     struct hs_cmd cmd = {.type = HS_CMD_PUBLISH,
-                         .publish = &message,
-                         .publish_n = 1,
-                         .ask = {timeout_ms, kind != QUESTION_ASK}};
+                         .publish.v = &message,
+                         .publish.n = 1,
+                         .publish.ask = {timeout_ms, kind != QUESTION_ASK}};
 
     memset(s->message + HS_ASK_TOKEN_LEN / 2, 'f', HS_ASK_TOKEN_LEN / 2); /* the ID's digits */
     world_command(s, i, &cmd);

@@ -65,8 +65,8 @@ static bool build_setslot(struct hs_sim *s, const struct words *w, struct hs_cmd
             cmd->type = states[k].type;
             /* who has imported it takes an epoch without asking anybody */
             s->checks.claims_off = s->checks.claims_off || cmd->type == HS_CMD_SETSLOT_NODE;
-            return command_slots(w->w[3], range) &&
-                   (cmd->type == HS_CMD_SETSLOT_STABLE || node_word(s, w->w[5], &cmd->id, &who));
+            return command_slots(w->w[3], range) && (cmd->type == HS_CMD_SETSLOT_STABLE ||
+                                                     node_word(s, w->w[5], &cmd->setslot.id, &who));
         }
     }
     return false;
@@ -86,17 +86,18 @@ static bool build(struct hs_sim *s, const struct words *w, struct hs_cmd *cmd,
         cmd->type = commands[k].type;
         s->checks.claims_off = s->checks.claims_off || commands[k].takes_epoch;
         if (commands[k].with == WITH_SLOTS) {
-            cmd->ranges = range;
-            cmd->ranges_n = 1;
+            cmd->slots.ranges = range;
+            cmd->slots.ranges_n = 1;
             return command_slots(w->w[3], range);
         }
         if (commands[k].with == WITH_NOTHING)
             return true;
         if (!node_word(s, w->w[3], &cmd->id, &who))
             return false;
-        addr_text(s->nodes[who].addr, cmd->ip);
-        cmd->port = CLIENT_PORT;
-        cmd->cport = BUS_PORT;
+        if (commands[k].with == WITH_ADDRESS) {
+            cmd->meet = (struct hs_cmd_meet){.port = CLIENT_PORT, .cport = BUS_PORT};
+            addr_text(s->nodes[who].addr, cmd->meet.ip);
+        }
         return true;
     }
     return false;
@@ -147,13 +148,13 @@ static void tell_node(struct hs_sim *s, uint32_t i, struct hs_cmd *cmd, bool mus
     }
     if (cmd->type == HS_CMD_RESET) {
         snprintf(text, sizeof(text), "%08x%032llx", i, (unsigned long long)s->now);
-        memcpy(cmd->shard_id, text, HS_ID_LEN);
+        memcpy(cmd->reset.shard_id, text, HS_ID_LEN);
     }
     err = world_command(s, i, cmd);
     snprintf(text, sizeof(text), "node %u answers %d", i, (int)err);
     trace_step(s, text);
     if (cmd->type == HS_CMD_ADDSLOTS && err == HS_CMD_OK)
-        races_slots_added(s, i, cmd->ranges);
+        races_slots_added(s, i, cmd->slots.ranges);
     if (must && err != HS_CMD_OK && err != HS_CMD_ERR_STILL)
         violation(s, i, "refuses a command of the story: %s", reason(err));
 }
@@ -163,7 +164,7 @@ static void tell_slots(struct hs_sim *s, uint32_t i, struct hs_cmd *cmd,
                        const struct hs_slot_range *range, bool must)
 {
     for (uint32_t slot = range->first; slot <= range->last && !s->failed; slot++) {
-        cmd->slot = (uint16_t)slot;
+        cmd->setslot.slot = (uint16_t)slot;
         tell_node(s, i, cmd, must);
     }
 }
@@ -184,7 +185,7 @@ bool command_apply(struct hs_sim *s, struct words *w)
 {
     uint8_t *set = hs_alloc(2 * (size_t)s->n);
     struct hs_slot_range range = {0};
-    struct hs_cmd cmd = {.failover = HS_FAILOVER_DEFAULT};
+    struct hs_cmd cmd = {0};
     bool must = is(w->w[0], "command"), good;
     bool is_tag = is(w->w[2], "tag") || is(w->w[2], "untag");
     char tags[HS_TAGS_SIZE];

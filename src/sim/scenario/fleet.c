@@ -3,9 +3,9 @@
 
 static void announce_address(struct hs_sim *s, uint32_t i)
 {
-    struct hs_cmd cmd = {.type = HS_CMD_ADDRESS, .source = HS_ADDRESS_ROUTED};
+    struct hs_cmd cmd = {.type = HS_CMD_ADDRESS, .address.source = HS_ADDRESS_ROUTED};
 
-    addr_text(s->nodes[i].addr, cmd.ip);
+    addr_text(s->nodes[i].addr, cmd.address.ip);
     s->nodes[i].fleet.changed_at = s->now;
     world_command(s, i, &cmd);
 }
@@ -22,10 +22,11 @@ static void configure(struct hs_sim *s, uint32_t i)
     s->nodes[i].fleet.is_configured = true;
     announce_address(s, i);
     instances_announce(s, i);
-    world_command(
-        s, i,
-        &(struct hs_cmd){
-            .type = HS_CMD_SEEDS, .seeds = seeds, .seeds_n = FLEET_SEEDS, .are_resolved = true});
+    world_command(s, i,
+                  &(struct hs_cmd){.type = HS_CMD_SEEDS,
+                                   .seeds.v = seeds,
+                                   .seeds.n = FLEET_SEEDS,
+                                   .seeds.are_resolved = true});
 }
 
 static void serve_answers(struct hs_sim *s)

@@ -26,7 +26,7 @@ void join_start(struct hs_sim *s)
         struct hs_slot_range r = {(uint16_t)((uint64_t)i * HS_SLOTS / masters),
                                   (uint16_t)((uint64_t)(i + 1) * HS_SLOTS / masters - 1)};
         struct hs_cmd epoch = {.type = HS_CMD_SET_CONFIG_EPOCH, .epoch = i + 1};
-        struct hs_cmd slots = {.type = HS_CMD_ADDSLOTS, .ranges = &r, .ranges_n = 1};
+        struct hs_cmd slots = {.type = HS_CMD_ADDSLOTS, .slots.ranges = &r, .slots.ranges_n = 1};
         world_command(s, i, &epoch);
         if (s->opts.is_slotless)
             continue;
@@ -41,10 +41,10 @@ void join_start(struct hs_sim *s)
 
 static void meet(struct hs_sim *s, uint32_t i)
 {
-    struct hs_cmd cmd = {.type = HS_CMD_MEET, .port = CLIENT_PORT, .cport = BUS_PORT};
+    struct hs_cmd cmd = {.type = HS_CMD_MEET, .meet.port = CLIENT_PORT, .meet.cport = BUS_PORT};
 
     if (s->nodes[i].running && s->nodes[0].running) {
-        addr_text(s->nodes[0].addr, cmd.ip);
+        addr_text(s->nodes[0].addr, cmd.meet.ip);
         world_command(s, i, &cmd);
     }
 }

@@ -42,7 +42,8 @@ static void order(struct hs_sim *s, uint32_t to, enum hs_cmd_type type, uint32_t
 {
     struct mover *m = &s->mover;
     struct node *n = &s->nodes[to];
-    struct hs_cmd cmd = {.type = type, .slot = (uint16_t)m->slot, .id = s->nodes[about].id};
+    struct hs_cmd cmd = {
+        .type = type, .setslot.slot = (uint16_t)m->slot, .setslot.id = s->nodes[about].id};
 
     if (!n->running)
         return; /* no connection: it breaks off */

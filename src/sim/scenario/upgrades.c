@@ -22,7 +22,8 @@ bool upgrades_apply(struct hs_sim *s, const struct words *w, uint8_t *set)
                                                     .ran_since = n->fleet.restart.ran_since,
                                                     .woke_at = n->fleet.restart.woke_at};
         n->fleet.is_leaving = n->fleet.is_restarting = true;
-        world_command(s, i, &(struct hs_cmd){.type = HS_CMD_RESTART, .grace_ms = GRACE_US / MS});
+        world_command(s, i,
+                      &(struct hs_cmd){.type = HS_CMD_RESTART, .restart.grace_ms = GRACE_US / MS});
     }
     return true;
 }

@@ -122,7 +122,7 @@ void askers_receive(struct hs_sim *s, uint32_t i, const struct hs_event *ev,
 
     if (!hs_asks_receive(asks_of(s, i), clocks_now(s, i).mono, ev, action, &id))
         return;
-    hs_wire_read_body(ev->msg->frame + HS_RUN_HDR_LEN, &message);
+    hs_wire_read_body(ev->recv.msg->frame + HS_RUN_HDR_LEN, &message);
     deliver(s, i, &id, message.message);
 }
 
@@ -169,6 +169,6 @@ void askers_start(struct hs_sim *s, uint32_t i, const struct hs_cmd *cmd, struct
 {
     struct hs_ask_id id = hs_asks_start(asks_of(s, i), clocks_now(s, i).mono, cmd, q);
 
-    deliver(s, i, &id, cmd->publish->message);
+    deliver(s, i, &id, cmd->publish.v->message);
     askers_turn(s, i);
 }

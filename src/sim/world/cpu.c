@@ -128,7 +128,7 @@ void cpu_charge_step(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
 
     p->worked_at = s->now;
     if (ev->type == HS_EV_RECV)
-        us += ev->msg->len / BYTES_PER_US;
+        us += ev->recv.msg->len / BYTES_PER_US;
     for (const struct hs_action *a = s->acts.v; a < s->acts.v + s->acts.n; a++) {
         us += a->type == HS_ACT_SEND || a->type == HS_ACT_RELAY ? SEND_US : 0;
         us += a->type == HS_ACT_CONNECT ? CONNECT_US : 0;

@@ -18,8 +18,10 @@ static void deliver_frame(struct hs_sim *s, const struct event *e, uint32_t wait
     broadcasts_frame(s, (uint32_t)e->number, e->node, &f->view);
     spread_frame(s, e->node, &f->view);
     world_step(s, e->node,
-               &(struct hs_event){
-                   .type = HS_EV_RECV, .link = e->link, .msg = &f->view, .waited_ms = waited_ms});
+               &(struct hs_event){.type = HS_EV_RECV,
+                                  .recv.link = e->link,
+                                  .recv.msg = &f->view,
+                                  .recv.waited_ms = waited_ms});
 }
 
 /* As in the daemon, news of the sparse mesh waits until hs_core_news_at(), or until another event
@@ -64,7 +66,9 @@ static void deliver_up(struct hs_sim *s, const struct event *e)
     addr_text(e->peer_addr, up.peer_ip);
     addr_text(e->local_addr, up.local_ip);
     trace_event(s, e, NULL);
-    world_step(s, e->node, &(struct hs_event){.type = HS_EV_LINK_UP, .link = e->link, .up = &up});
+    world_step(
+        s, e->node,
+        &(struct hs_event){.type = HS_EV_LINK_UP, .link_up.link = e->link, .link_up.up = &up});
 }
 
 static void deliver_down(struct hs_sim *s, const struct event *e)
@@ -74,7 +78,7 @@ static void deliver_down(struct hs_sim *s, const struct event *e)
     trace_event(s, e, NULL);
     net_free_end(s, e->node, e->link);
     if (!handshakes_closed(s, e->node, e->link))
-        world_step(s, e->node, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = e->link});
+        world_step(s, e->node, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = e->link});
 }
 
 static void deliver_saved(struct hs_sim *s, const struct event *e)
@@ -92,17 +96,14 @@ static void deliver_dial_failed(struct hs_sim *s, const struct event *e)
 {
     trace_event(s, e, NULL);
     world_step(s, e->node,
-               &(struct hs_event){.type = HS_EV_DIAL_FAILED,
-                                  .dial = e->dial,
-                                  .refused = e->refused,
-                                  .handshake_end = e->handshake_end});
+               &(struct hs_event){.type = HS_EV_DIAL_FAILED, .dial_failed = {e->dial, e->outcome}});
 }
 
 static void deliver_securing(struct hs_sim *s, const struct event *e)
 {
     trace_event(s, e, NULL);
     handshakes_dialled(s, e);
-    world_step(s, e->node, &(struct hs_event){.type = HS_EV_SECURING, .dial = e->dial});
+    world_step(s, e->node, &(struct hs_event){.type = HS_EV_SECURING, .securing = e->dial});
 }
 
 static void deliver(struct hs_sim *s, uint32_t ev)
@@ -122,7 +123,7 @@ static void deliver(struct hs_sim *s, uint32_t ev)
         deliver_frame(s, &e, 0);
         break;
     case EV_RECEIVING:
-        world_step(s, e.node, &(struct hs_event){.type = HS_EV_RECEIVING, .link = e.link});
+        world_step(s, e.node, &(struct hs_event){.type = HS_EV_RECEIVING, .receiving = e.link});
         break;
     case EV_UP:
         deliver_up(s, &e);

@@ -87,14 +87,14 @@ void handshakes_message(struct hs_sim *s, const struct event *message)
     }
 }
 
-static void fail_dial(struct hs_sim *s, const struct handshake *h, enum hs_handshake_end end)
+static void fail_dial(struct hs_sim *s, const struct handshake *h, enum hs_dial_outcome end)
 {
     if (!h->opening.outbound)
         return;
     uint32_t ev = event_take(s, EV_DIAL_FAILED, h->opening.node);
 
     event_at(s, ev)->dial = h->opening.dial;
-    event_at(s, ev)->handshake_end = (uint8_t)end;
+    event_at(s, ev)->outcome = (uint8_t)end;
     event_push(s, ev, s->now);
 }
 
@@ -106,7 +106,7 @@ bool handshakes_closed(struct hs_sim *s, uint32_t i, struct hs_link l)
 
     if (h == NULL)
         return false;
-    fail_dial(s, h, HS_HANDSHAKE_SHED);
+    fail_dial(s, h, HS_DIAL_SHED);
     take(all, h);
     return true;
 }
@@ -120,8 +120,7 @@ void handshakes_expire(struct hs_sim *s, uint32_t i)
             continue;
         struct handshake h = take(all, &all->v[k]);
 
-        fail_dial(s, &h,
-                  h.stage == HS_HANDSHAKE_WAITING ? HS_HANDSHAKE_HUNG : HS_HANDSHAKE_DEFERRED);
+        fail_dial(s, &h, h.stage == HS_HANDSHAKE_WAITING ? HS_DIAL_HUNG : HS_DIAL_DEFERRED);
         net_close(s, i, h.opening.link, false);
     }
 }

@@ -246,15 +246,15 @@ static void post_dial_failed(struct hs_sim *s, uint32_t i, struct hs_dial d, boo
 {
     uint32_t ev = event_take(s, EV_DIAL_FAILED, i);
 
-    event_at(s, ev)->refused = refused;
+    event_at(s, ev)->outcome = refused ? HS_DIAL_REFUSED : HS_DIAL_ERROR;
     event_at(s, ev)->dial = d;
     event_push(s, ev, at);
 }
 
 void net_connect(struct hs_sim *s, uint32_t i, const struct hs_action *a)
 {
-    uint32_t addr = addr_of_text((const char *)s->acts.bytes + a->off);
-    uint32_t to = addr < s->addrs_n && a->port == BUS_PORT ? s->addr_node[addr] : HS_NIL;
+    uint32_t addr = addr_of_text((const char *)s->acts.bytes + a->connect.ip_off);
+    uint32_t to = addr < s->addrs_n && a->connect.port == BUS_PORT ? s->addr_node[addr] : HS_NIL;
     int64_t given_up = (int64_t)s->opts.node_timeout_ms * MS;
     int64_t late = 0;
     uint32_t ev;
@@ -264,18 +264,18 @@ void net_connect(struct hs_sim *s, uint32_t i, const struct hs_action *a)
         late = net_again(s, i, to, SYN_RETRY_US) + net_again(s, to, i, SYN_RETRY_US);
     if (to == HS_NIL || net_blocked(s, i, to) || net_blocked(s, to, i) || late >= given_up ||
         net_amount(s, RULE_FIREWALL, i, to) != 0) {
-        post_dial_failed(s, i, a->dial, false, s->now + given_up);
+        post_dial_failed(s, i, a->connect.dial, false, s->now + given_up);
         return;
     }
     if (net_amount(s, RULE_REJECT, i, to) != 0) {
-        post_dial_failed(s, i, a->dial, true, s->now + net_delay(s, i, to));
+        post_dial_failed(s, i, a->connect.dial, true, s->now + net_delay(s, i, to));
         return;
     }
     ev = event_take(s, EV_SYN, i);
     *event_at(s, ev) = (struct event){.type = EV_SYN,
                                       .node = i,
                                       .life = s->nodes[i].life,
-                                      .dial = a->dial,
+                                      .dial = a->connect.dial,
                                       .peer_addr = addr,
                                       .number = to,
                                       .next = HS_NIL};

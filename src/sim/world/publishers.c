@@ -9,7 +9,7 @@ static void publish(struct hs_sim *s, uint32_t i, uint32_t len)
     struct hs_publish message = pubsub_next(s, i, len);
 
     world_command(s, i,
-                  &(struct hs_cmd){.type = HS_CMD_PUBLISH, .publish = &message, .publish_n = 1});
+                  &(struct hs_cmd){.type = HS_CMD_PUBLISH, .publish.v = &message, .publish.n = 1});
 }
 
 /* False if backpressure holds the message. */

@@ -72,6 +72,6 @@ void snapshots_turn(struct hs_sim *s, uint32_t i)
 /* Call after the step of a frame that has caused HS_ACT_DEFINITIONS. */
 void snapshots_receive(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
 {
-    hs_viewer_receive(snapshots_viewer(s, i), clocks_now(s, i).mono, ev->link, ev->msg);
+    hs_viewer_receive(snapshots_viewer(s, i), clocks_now(s, i).mono, ev->recv.link, ev->recv.msg);
     advance(s, i);
 }

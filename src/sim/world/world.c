@@ -73,15 +73,16 @@ static struct frame *frame_of(struct hs_sim *s, const struct hs_action *a, struc
 {
     struct frame *f;
 
-    if (last != NULL && last_off == a->off && last->len == a->len) {
+    if (last != NULL && last_off == a->send.off && last->len == a->send.len) {
         last->refs++;
         return last;
     }
-    f = frame_take(s, a->len);
-    if (a->outline != NULL)
-        hs_prefilter_assemble(a->outline->pieces, a->outline->pieces_n, f->bytes, a->len);
+    f = frame_take(s, a->send.len);
+    if (a->send.outline != NULL)
+        hs_prefilter_assemble(a->send.outline->pieces, a->send.outline->pieces_n, f->bytes,
+                              a->send.len);
     else
-        memcpy(f->bytes, s->acts.bytes + a->off, a->len);
+        memcpy(f->bytes, s->acts.bytes + a->send.off, a->send.len);
     return f;
 }
 
@@ -99,9 +100,9 @@ bool world_check_frame(struct hs_sim *s, uint32_t from, struct frame *f)
     return true;
 }
 
-static void act_send(struct hs_sim *s, uint32_t i, const struct hs_action *a, struct frame *f)
+static void act_send(struct hs_sim *s, uint32_t i, struct hs_link link, struct frame *f)
 {
-    const struct end *e = s->opts.reap_after_ms != 0 ? NULL : net_end(s, i, a->link);
+    const struct end *e = s->opts.reap_after_ms != 0 ? NULL : net_end(s, i, link);
     uint16_t type = (uint16_t)(hs_get16(f->bytes + HS_OFF_TYPE) & 0x7fff);
 
     s->r.messages++;
@@ -112,23 +113,21 @@ static void act_send(struct hs_sim *s, uint32_t i, const struct hs_action *a, st
         checks_sent(s, i, f->bytes, e->peer);
     else if (e != NULL && (f->checked || world_check_frame(s, i, f)))
         overlay_sent(s, i, &f->view, e->far_gone ? HS_NIL : e->peer);
-    net_send(s, i, a->link, f);
+    net_send(s, i, link, f);
 }
 
 static void act_relay(struct hs_sim *s, uint32_t i, const struct hs_action *a)
 {
-    struct frame *f = frame_take(s, a->len);
+    struct frame *f = frame_take(s, a->relay.len);
 
-    memcpy(f->bytes, hs_core_runs(s->nodes[i].core) + a->off, a->len);
-    act_send(s, i, a, f);
+    memcpy(f->bytes, hs_core_runs(s->nodes[i].core) + a->relay.off, a->relay.len);
+    act_send(s, i, a->relay.link, f);
 }
 
 static void act_note(struct hs_sim *s, uint32_t i, const struct hs_action *a)
 {
     trace_note(s, i, a);
     stats_note(s, i, a);
-    if (a->note == HS_NOTE_MISSED)
-        pubsub_missed(s, i, a);
     if (s->opts.reap_after_ms != 0) {
         fleet_note(s, i, a);
         steadiness_note(s, i, a);
@@ -152,7 +151,7 @@ static void act_all(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
 
     for (uint32_t k = 0; k < s->acts.n; k++)
         if (s->acts.v[k].type == HS_ACT_SEND)
-            __builtin_prefetch(&s->nodes[i].ends[s->acts.v[k].link.ix]);
+            __builtin_prefetch(&s->nodes[i].ends[s->acts.v[k].send.link.ix]);
     for (uint32_t k = 0; k < s->acts.n; k++) {
         const struct hs_action *a = &s->acts.v[k];
         switch ((enum hs_action_type)a->type) {
@@ -160,32 +159,39 @@ static void act_all(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
             net_connect(s, i, a);
             break;
         case HS_ACT_CLOSE:
-            net_close(s, i, a->link, false);
+            net_close(s, i, a->close, false);
             break;
         case HS_ACT_SEND: {
             struct frame *f = frame_of(s, a, last, last_off);
             f->refs++; /* kept here, in case the next action has the same bytes */
-            act_send(s, i, a, f);
+            act_send(s, i, a->send.link, f);
             forget_frame(s, last);
             last = f;
-            last_off = a->off;
+            last_off = a->send.off;
             break;
         }
         case HS_ACT_SAVE:
-            (a->is_deferrable ? disk_save_deferrable : disk_save)(s, i, a->seq, a->sync);
+            (a->save.is_deferrable ? disk_save_deferrable : disk_save)(s, i, a->save.seq,
+                                                                       a->save.sync);
             break;
         case HS_ACT_REPLY:
-            s->nodes[i].last_err = a->err;
-            s->nodes[i].last_number = a->number;
+            s->nodes[i].last_err = a->reply.err;
+            s->nodes[i].last_number = a->reply.number;
             /* That of an order which was broken off may come late. */
-            if (a->token >= MOVE_TOKEN_MIN && a->token > s->nodes[i].answer.token)
-                s->nodes[i].answer = (struct answer){a->token, a->err};
+            if (a->reply.token >= MOVE_TOKEN_MIN && a->reply.token > s->nodes[i].answer.token)
+                s->nodes[i].answer = (struct answer){a->reply.token, a->reply.err};
+            break;
+        case HS_ACT_MISSED:
+            pubsub_missed(s, i, &a->missed);
+            break;
+        case HS_ACT_LEFT:
+            s->nodes[i].fleet.has_left = true;
             break;
         case HS_ACT_NOTE:
             act_note(s, i, a);
             break;
         case HS_ACT_DELIVER:
-            pubsub_delivered(s, i, ev, (uint32_t)a->number);
+            pubsub_delivered(s, i, ev, (uint32_t)a->deliver.skipped_n);
             break;
         case HS_ACT_DEFINITIONS: /* world_step() does this last, because it runs further steps */
             break;
@@ -194,8 +200,9 @@ static void act_all(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
             askers_receive(s, i, ev, a);
             break;
         case HS_ACT_STORE:
-            HS_ASSERT(ev->msg != NULL);
-            memcpy(hs_core_runs(s->nodes[i].core) + a->off, ev->msg->frame, ev->msg->len);
+            HS_ASSERT(ev->recv.msg != NULL);
+            memcpy(hs_core_runs(s->nodes[i].core) + a->store_off, ev->recv.msg->frame,
+                   ev->recv.msg->len);
             break;
         case HS_ACT_RELAY:
             act_relay(s, i, a);
@@ -216,12 +223,12 @@ static void step_core(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
     struct hs_parsed parsed;
 
     if (ev->type == HS_EV_RECV) {
-        hs_prefilter_gossip(n->table, ev->msg, &parsed);
-        with.parsed = &parsed;
-        with.caller_stores = true;
+        hs_prefilter_gossip(n->table, ev->recv.msg, &parsed);
+        with.recv.parsed = &parsed;
+        with.recv.caller_stores = true;
     }
     hs_core_step(n->core, &with, clocks_now(s, i), &s->acts);
-    bool has_gossip = ev->type == HS_EV_RECV && ev->msg->gossip_n > 0;
+    bool has_gossip = ev->type == HS_EV_RECV && ev->recv.msg->gossip_n > 0;
     bool unasked = s->n <= SMALL_NODES && has_gossip && s->r.steps % STEPS_PER_TABLE == 0;
     if (unasked || (s->opts.frozen_min != 0 && hs_core_table_due(n->core))) {
         hs_free(n->table);
@@ -245,7 +252,7 @@ void world_step(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
     uint32_t from = HS_NIL;
 
     if (ev->type == HS_EV_RECV)
-        from = net_end(s, i, ev->link)->peer;
+        from = net_end(s, i, ev->recv.link)->peer;
     checks_before(s, i, ev);
     s->r.steps++;
     renew_cache(s, n);

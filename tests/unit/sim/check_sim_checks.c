@@ -123,7 +123,8 @@ END_TEST
 static void verdict(int64_t heard_1, int64_t heard_2)
 {
     struct observer *o = &s->checks.observers[0];
-    struct hs_action a = {.note = HS_NOTE_FAIL, .other = HS_NIL, .id = s->nodes[4].id};
+    struct hs_action a = {
+        .note.what = HS_NOTE_FAIL, .note.other = HS_NIL, .note.id = s->nodes[4].id};
 
     s->now = 100 * SECOND;
     o->attentive = true; /* the view below is the one that counts */

@@ -139,8 +139,10 @@ END_TEST
 START_TEST(a_handshake_is_not_on_the_disk)
 {
     struct hs_sim *s = hs_sim_create(&one_node);
-    struct hs_cmd meet = {
-        .type = HS_CMD_MEET, .ip = "10.9.9.9", .port = CLIENT_PORT, .cport = BUS_PORT};
+    struct hs_cmd meet = {.type = HS_CMD_MEET,
+                          .meet.ip = "10.9.9.9",
+                          .meet.port = CLIENT_PORT,
+                          .meet.cport = BUS_PORT};
     struct hs_topo *t;
 
     world_command(s, 0, &meet);

@@ -15,7 +15,7 @@ static struct commands_request *command_ranges(struct call *c, size_t n, bool de
         commands_error(c->s, "ERR out of memory");
         return NULL;
     }
-    r->base.cmd.ranges = r->ranges;
+    r->base.cmd.slots.ranges = r->ranges;
     return r;
 }
 
@@ -24,7 +24,7 @@ static bool add_range(struct commands_request *r, const struct hs_arg *first,
                       const struct hs_arg *last)
 {
     struct hs_slot_range range;
-    r->base.cmd.ranges_bad = true;
+    r->base.cmd.slots.ranges_bad = true;
     if (!commands_arg_slot(first, &range.first) || !commands_arg_slot(last, &range.last))
         return false;
     if (range.first > range.last) {
@@ -33,8 +33,8 @@ static bool add_range(struct commands_request *r, const struct hs_arg *first,
                  range.last);
         return false;
     }
-    r->base.cmd.ranges_bad = false;
-    r->ranges[r->base.cmd.ranges_n++] = range;
+    r->base.cmd.slots.ranges_bad = false;
+    r->ranges[r->base.cmd.slots.ranges_n++] = range;
     return true;
 }
 
@@ -112,9 +112,9 @@ void commands_cluster_setslot(struct call *c)
             return;
         struct commands_request *r = commands_cluster_command(c, actions[i].type);
         if (r != NULL && c->argc == 5)
-            commands_cluster_take_id(r, &c->argv[4]);
+            commands_cluster_take_id(r, &r->base.cmd.setslot.id, &c->argv[4]);
         if (r != NULL)
-            r->base.cmd.slot = slot;
+            r->base.cmd.setslot.slot = slot;
         return;
     }
     commands_error(c->s,

@@ -119,11 +119,12 @@ struct commands_request *commands_cluster_command(struct call *c, enum hs_cmd_ty
 }
 
 /* An argument that is no id names no node: ids have no capital letters. */
-void commands_cluster_take_id(struct commands_request *r, const struct hs_arg *a)
+void commands_cluster_take_id(struct commands_request *r, struct hs_node_id *id,
+                              const struct hs_arg *a)
 {
-    memset(r->base.cmd.id.hex, 'X', HS_ID_LEN);
+    memset(id->hex, 'X', HS_ID_LEN);
     if (a->n == HS_ID_LEN)
-        memcpy(r->base.cmd.id.hex, a->p, HS_ID_LEN);
+        memcpy(id->hex, a->p, HS_ID_LEN);
     commands_arg_text(a, r->text, sizeof(r->text));
 }
 
@@ -132,7 +133,7 @@ static struct commands_request *command_about(struct call *c, enum hs_cmd_type t
 {
     struct commands_request *r = commands_cluster_command(c, type);
     if (r != NULL)
-        commands_cluster_take_id(r, id);
+        commands_cluster_take_id(r, &r->base.cmd.id, id);
     return r;
 }
 
@@ -192,9 +193,9 @@ void commands_cluster_meet(struct call *c)
     struct commands_request *r = commands_cluster_command(c, HS_CMD_MEET);
     if (r == NULL)
         return;
-    memcpy(r->base.cmd.ip, ip, sizeof(ip));
-    r->base.cmd.port = (uint16_t)port;
-    r->base.cmd.cport = (uint16_t)cport;
+    memcpy(r->base.cmd.meet.ip, ip, sizeof(ip));
+    r->base.cmd.meet.port = (uint16_t)port;
+    r->base.cmd.meet.cport = (uint16_t)cport;
     snprintf(r->text, sizeof(r->text), "%s:%u", ip, (unsigned)port);
 }
 
@@ -268,9 +269,9 @@ void commands_cluster_reset(struct call *c)
     struct commands_request *r = commands_cluster_command(c, HS_CMD_RESET);
     if (r == NULL)
         return;
-    r->base.cmd.hard = hard;
-    r->base.cmd.id = id;
-    memcpy(r->base.cmd.shard_id, shard_id, HS_ID_LEN);
+    r->base.cmd.reset.hard = hard;
+    r->base.cmd.reset.id = id;
+    memcpy(r->base.cmd.reset.shard_id, shard_id, HS_ID_LEN);
 }
 
 void commands_cluster_saveconfig(struct call *c)

@@ -128,7 +128,7 @@ static size_t prefix_len(struct hs_ask_mark mark)
 
 static void add_ask(struct session *s, const struct hs_arg *argv)
 {
-    size_t prefix_n = prefix_len(s->request->base.cmd.ask);
+    size_t prefix_n = prefix_len(s->request->base.cmd.publish.ask);
     uint8_t *dst = commands_batch_add(s->request, &argv[2], prefix_n + argv[3].n);
 
     if (prefix_n > 0)
@@ -138,7 +138,7 @@ static void add_ask(struct session *s, const struct hs_arg *argv)
 
 static bool join_ask(struct session *s, const struct hs_arg *argv, size_t argc)
 {
-    struct hs_ask_mark mark = {0}, first = s->request->base.cmd.ask;
+    struct hs_ask_mark mark = {0}, first = s->request->base.cmd.publish.ask;
 
     if (argc < 4 || !commands_arg_is(&argv[1], "ask") ||
         read_options(argv, argc, &mark) != OPTIONS_VALID || mark.timeout_ms != first.timeout_ms ||
@@ -165,7 +165,7 @@ void commands_hearsay_ask(struct call *c)
 
     if (r == NULL)
         return;
-    r->base.cmd.ask = mark;
+    r->base.cmd.publish.ask = mark;
     r->answer = answer_asks;
     c->s->asks = &r->base;
     add_ask(c->s, c->argv);
@@ -207,7 +207,7 @@ void commands_hearsay_reply(struct call *c)
     if (r == NULL)
         return;
     memcpy(commands_batch_add(r, token, value->n), value->p, value->n);
-    r->base.cmd.has_value = value != &none;
+    r->base.cmd.publish.has_value = value != &none;
     r->answer = answer_reply;
 }
 
@@ -241,7 +241,7 @@ struct batch *commands_ask_counts(struct call *c)
         return NULL;
     for (size_t i = 2; i < c->argc; i++)
         memcpy(commands_batch_add(r, &channel, c->argv[i].n), c->argv[i].p, c->argv[i].n);
-    r->base.cmd.ask.timeout_ms = COUNT_TIMEOUT_MS;
+    r->base.cmd.publish.ask.timeout_ms = COUNT_TIMEOUT_MS;
     r->base.is_count = true;
     r->answer = answer_counts;
     c->s->asks = &r->base;

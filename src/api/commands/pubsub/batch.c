@@ -56,7 +56,7 @@ struct commands_request *commands_batch_request(struct call *c, enum hs_request_
     b->bytes = (uint8_t *)(b->receivers + max);
     r->batch = b;
     r->base.cmd.type = HS_CMD_PUBLISH;
-    r->base.cmd.publish = b->messages;
+    r->base.cmd.publish.v = b->messages;
     r->base.receivers = b->receivers;
     return r;
 }
@@ -74,7 +74,7 @@ uint8_t *commands_batch_add(struct commands_request *r, const struct hs_arg *cha
         .message_len = (uint32_t)message_n,
     };
     b->bytes_n += channel->n + message_n;
-    r->base.cmd.publish_n = b->n;
+    r->base.cmd.publish.n = b->n;
     return to + channel->n;
 }
 
@@ -118,7 +118,7 @@ bool commands_batch_takes(const struct session *s, const struct hs_arg *channel,
     if (s->free_in == 0 &&
         (channel->n != b->messages[0].channel_len || memcmp(channel->p, b->bytes, channel->n) != 0))
         return false;
-    if (!s->request->base.cmd.sharded)
+    if (!s->request->base.cmd.publish.sharded)
         return !commands_is_event_channel(channel->p, channel->n);
     return commands_key_slot(channel->p, channel->n) ==
            commands_key_slot((const char *)b->bytes, b->messages[0].channel_len);
@@ -138,7 +138,7 @@ void commands_batch_begin(struct call *c, bool sharded)
     if (r == NULL)
         return;
     r->answer = answer;
-    r->base.cmd.sharded = sharded;
+    r->base.cmd.publish.sharded = sharded;
     put(r, &c->argv[1], &c->argv[2]);
 }
 

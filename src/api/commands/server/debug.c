@@ -87,9 +87,9 @@ void commands_debug_clusterlink(struct call *c)
     if (r == NULL)
         return;
     r->base.cmd.type = HS_CMD_KILL_LINK;
-    r->base.cmd.kill_to = to;
-    r->base.cmd.kill_from = from;
-    memcpy(r->base.cmd.id.hex, text, HS_ID_LEN);
+    r->base.cmd.kill_link.to = to;
+    r->base.cmd.kill_link.from = from;
+    memcpy(r->base.cmd.kill_link.id.hex, text, HS_ID_LEN);
     memcpy(r->text, text, sizeof(text));
     r->answer = answer_link;
 }

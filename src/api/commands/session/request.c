@@ -32,7 +32,8 @@ void commands_request_answer(struct session *s, struct commands_request *r)
 void commands_request_free(struct commands_request *r)
 {
     hs_free(r->ranges);
-    for (uint32_t i = 0; r->base.cmd.ask.timeout_ms != 0 && i < r->batch->n; i++)
+    bool has_asks = r->batch != NULL && r->base.cmd.publish.ask.timeout_ms != 0;
+    for (uint32_t i = 0; has_asks && i < r->batch->n; i++)
         hs_free(r->batch->receivers[i].result);
     hs_free(r->batch);
     commands_slow_free(r->slow);

@@ -198,7 +198,7 @@ bool commands_watch_input(void *session, enum hs_client_presence presence)
 bool commands_request_publishes(void *request)
 {
     const struct hs_request *r = request;
-    return r->kind == HS_REQ_PUBLISH && r->cmd.ask.timeout_ms == 0;
+    return r->kind == HS_REQ_PUBLISH && r->cmd.publish.ask.timeout_ms == 0;
 }
 
 bool commands_request_stops(void *request)

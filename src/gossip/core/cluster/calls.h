@@ -200,7 +200,7 @@ void core_introduce(struct hs_core *c);
 void core_announce_due(struct hs_core *c);
 int64_t core_announce_at(const struct hs_core *c);
 void core_dial_securing(struct hs_core *c, uint16_t ix);
-void core_dial_failed(struct hs_core *c, const struct hs_event *ev);
+void core_dial_failed(struct hs_core *c, const struct hs_ev_dial_failed *failure);
 void core_dial_succeeded(struct hs_core *c, struct hs_link l, uint16_t ix);
 bool core_invitation_accept(struct hs_core *c, const struct message *m);
 void core_read_life(struct hs_core *c, uint16_t ix, const struct message *m);

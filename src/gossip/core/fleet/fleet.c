@@ -144,6 +144,7 @@ static void finish_leave(struct hs_core *c)
         return;
     core_life_event(c, LIFE_RELEASED);
     core_note(c, HS_NOTE_LEFT, HS_NIL, c->own.grace_ms != 0 ? SELF : HS_NIL, c->own.grace_ms);
+    core_act(c, HS_ACT_LEFT);
     if (c->fleet.is_stopping)
         return;
     drop_members(c);

@@ -356,8 +356,7 @@ bool fleet_has_departed(const struct hs_core *c, const struct hs_seed *target);
 bool fleet_attempt_start(struct hs_core *c, const struct hs_seed *target, enum target_kind kind);
 void fleet_attempt_removed(struct hs_core *c, uint16_t ix);
 void core_fleet_attempt_found_self(struct hs_core *c, uint16_t ix);
-void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, bool is_refused,
-                               enum hs_handshake_end handshake_end);
+void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, enum hs_dial_outcome outcome);
 void fleet_attempt_connected(struct hs_core *c, struct hs_link l, uint16_t ix);
 void core_fleet_attempt_admitted(struct hs_core *c, uint16_t placeholder, uint16_t ix);
 void fleet_attempt_answered(struct hs_core *c, struct hs_link l, uint16_t sender,

@@ -7,7 +7,7 @@ struct hs_action *core_act(struct hs_core *c, enum hs_action_type type)
 
     HS_ASSERT(out->n < out->max);
     struct hs_action *a = &out->v[out->n++];
-    *a = (struct hs_action){.type = (uint8_t)type, .node = HS_NIL, .other = HS_NIL};
+    *a = (struct hs_action){.type = (uint8_t)type};
     return a;
 }
 
@@ -23,9 +23,10 @@ static struct hs_action *note(struct hs_core *c, enum hs_note what, hs_ix other,
     }
     c->notes_n++;
     a = core_act(c, HS_ACT_NOTE);
-    a->note = (uint8_t)what;
-    a->other = other;
-    a->number = number;
+    a->note.what = (uint8_t)what;
+    a->note.node = HS_NIL;
+    a->note.other = other;
+    a->note.number = number;
     return a;
 }
 
@@ -34,7 +35,7 @@ void core_note_id(struct hs_core *c, enum hs_note what, const void *id, hs_ix ot
     struct hs_action *a = note(c, what, other, number);
 
     if (a != NULL)
-        memcpy(a->id.hex, id, HS_ID_LEN);
+        memcpy(a->note.id.hex, id, HS_ID_LEN);
 }
 
 /* Returns the action so that the caller can add fields, or NULL beyond NOTES_MAX. */
@@ -44,8 +45,8 @@ struct hs_action *core_note(struct hs_core *c, enum hs_note what, hs_ix node, hs
     struct hs_action *a = note(c, what, other, number);
 
     if (a != NULL && node != HS_NIL) {
-        a->node = node;
-        a->id = c->hot[node].id;
+        a->note.node = node;
+        a->note.id = c->hot[node].id;
     }
     return a;
 }
@@ -54,9 +55,9 @@ void core_reply(struct hs_core *c, uint64_t token, enum hs_cmd_err err, int64_t 
 {
     struct hs_action *a = core_act(c, HS_ACT_REPLY);
 
-    a->token = token;
-    a->err = (uint16_t)err;
-    a->number = number;
+    a->reply.token = token;
+    a->reply.err = (uint16_t)err;
+    a->reply.number = number;
 }
 
 /* A client waits, so the save is urgent: the store would otherwise delay it to merge later ones. */

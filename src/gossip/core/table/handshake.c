@@ -59,10 +59,10 @@ static void note_unanswered_meet(struct hs_core *c, const struct failed_handshak
         core_note(c, HS_NOTE_MEET_UNANSWERED, HS_NIL, HS_NIL, core_handshake_timeout_ms(c));
 
     if (a != NULL && c->out->bytes_max - c->out->bytes_n >= HS_IP_LEN) {
-        a->port = g->cport;
-        a->off = c->out->bytes_n;
-        a->len = HS_IP_LEN;
-        memcpy(c->out->bytes + a->off, g->ip, HS_IP_LEN);
+        a->note.port = g->cport;
+        a->note.ip_off = c->out->bytes_n;
+        a->note.ip_size = HS_IP_LEN;
+        memcpy(c->out->bytes + a->note.ip_off, g->ip, HS_IP_LEN);
         c->out->bytes_n += HS_IP_LEN;
     }
 }

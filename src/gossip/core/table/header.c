@@ -94,10 +94,10 @@ struct hs_action *core_send(struct hs_core *c, struct hs_link l, uint32_t off, u
 {
     struct hs_action *a = core_act(c, HS_ACT_SEND);
 
-    a->link = l;
-    a->off = off;
-    a->len = len;
-    a->control = type != HS_MSG_PUBLISH && type != HS_MSG_PUBLISHSHARD;
+    a->send.link = l;
+    a->send.off = off;
+    a->send.len = len;
+    a->send.control = type != HS_MSG_PUBLISH && type != HS_MSG_PUBLISHSHARD;
     c->sent[type]++;
     return a;
 }

@@ -63,10 +63,10 @@ bool core_link_up(struct hs_core *c, struct hs_link l, const struct hs_link_up *
 static uint16_t node_of(const struct hs_core *c, const struct hs_event *ev)
 {
     if (ev->type == HS_EV_DIAL_FAILED)
-        return core_dial_is_current(c, ev->dial) ? ev->dial.node : NIL16;
-    const struct link *l = &c->links[ev->link.ix];
+        return core_dial_is_current(c, ev->dial_failed.dial) ? ev->dial_failed.dial.node : NIL16;
+    const struct link *l = &c->links[ev->link_down.ix];
 
-    return l->up && l->gen == ev->link.gen ? l->node : NIL16;
+    return l->up && l->gen == ev->link_down.gen ? l->node : NIL16;
 }
 
 struct hs_seed hs_core_peer_of(const struct hs_core *c, const struct hs_event *ev)

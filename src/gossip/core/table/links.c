@@ -60,7 +60,7 @@ void core_close(struct hs_core *c, struct hs_link l)
     HS_ASSERT(link != NULL);
     forget_unbound_sender(c, link);
     link->up = false;
-    core_act(c, HS_ACT_CLOSE)->link = l;
+    core_act(c, HS_ACT_CLOSE)->close = l;
 }
 
 void core_outbound_lost(struct hs_core *c, uint16_t ix, int64_t reconnect_at)
@@ -144,10 +144,10 @@ void core_dial(struct hs_core *c, uint16_t ix)
     edit_cold(c, ix)->reconnect_at = c->now.mono.ms;
     COUNT(c, dials);
     a = core_act(c, HS_ACT_CONNECT);
-    a->dial = (struct hs_dial){.node = ix, .gen = ++c->details[ix].dial_gen};
-    a->port = address.cport;
-    a->off = c->out->bytes_n;
-    a->len = HS_IP_LEN;
+    a->connect.dial = (struct hs_dial){.node = ix, .gen = ++c->details[ix].dial_gen};
+    a->connect.port = address.cport;
+    a->connect.ip_off = c->out->bytes_n;
+    a->connect.ip_size = HS_IP_LEN;
     memcpy((char *)c->out->bytes + c->out->bytes_n, address.ip, HS_IP_LEN);
     c->out->bytes_n += HS_IP_LEN;
 }

@@ -15,7 +15,7 @@ _Static_assert(STEP_BYTES >= (int)VOTES_PENDING_MAX * (int)HS_HDR_LEN +
 /* Allows two messages per node, closing every link (RESET HARD), dials, notes and a margin. */
 uint32_t hs_core_actions_max(const struct hs_core_opts *opts)
 {
-    return 2 * opts->nodes_max + opts->links_max + opts->connects_max + NOTES_MAX + 512;
+    return 2 * opts->nodes_max + opts->links_max + opts->connects_max + 2 * NOTES_MAX + 512;
 }
 
 static uint32_t ping_len_max(uint32_t entries)

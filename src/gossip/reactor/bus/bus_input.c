@@ -50,17 +50,17 @@ void recv_frame_done(struct hs_reactor *r, struct hs_frame *frame)
 static void pass_frame(struct hs_reactor *r, struct conn *c, struct hs_frame *frame,
                        const uint8_t *bytes, uint32_t len)
 {
-    struct hs_in in = {.kind = HS_IN_FRAME, .conn = conn_id(r, c), .frame = frame};
-    enum hs_wire_err err = hs_wire_check(bytes, len, &in.view);
+    struct hs_in in = {.kind = HS_IN_FRAME, .frame.conn = conn_id(r, c), .frame.memory = frame};
+    enum hs_wire_err err = hs_wire_check(bytes, len, &in.frame.view);
 
     if (err != HS_WIRE_OK) {
         bad_frame_report(r, c, bytes, len, err, false);
         recv_frame_done(r, frame);
         return;
     }
-    if (hs_view_ext_err(&in.view) != HS_WIRE_OK)
-        count_add(r->verdicts, (enum net_counter)hs_view_ext_err(&in.view), 1);
-    if (c->secure != NULL && !secure_is_sender(r, c, &in.view)) {
+    if (hs_view_ext_err(&in.frame.view) != HS_WIRE_OK)
+        count_add(r->verdicts, (enum net_counter)hs_view_ext_err(&in.frame.view), 1);
+    if (c->secure != NULL && !secure_is_sender(r, c, &in.frame.view)) {
         recv_frame_done(r, frame);
         return;
     }
@@ -68,13 +68,14 @@ static void pass_frame(struct hs_reactor *r, struct conn *c, struct hs_frame *fr
         list_remove(r, &r->silent, c);
     /* Small tree frames alternate with large batches, so lower the expected length only slowly. */
     c->frame_len =
-        in.view.type == HS_MSG_TREE && c->frame_len > BUS_BUF ? c->frame_len / 8 * 7 : len;
-    c->has_tree = c->has_tree || in.view.type == HS_MSG_TREE;
-    window_fit(c, &in.view);
-    if (in.view.type == HS_MSG_RUN)
+        in.frame.view.type == HS_MSG_TREE && c->frame_len > BUS_BUF ? c->frame_len / 8 * 7 : len;
+    c->has_tree = c->has_tree || in.frame.view.type == HS_MSG_TREE;
+    window_fit(c, &in.frame.view);
+    if (in.frame.view.type == HS_MSG_RUN)
         read_pause_add(r, c);
-    if (in.view.gossip_n > 0) {
-        hs_prefilter_gossip(hs_snapshot_begin(r->net->tables, r->ix), &in.view, &in.parsed);
+    if (in.frame.view.gossip_n > 0) {
+        hs_prefilter_gossip(hs_snapshot_begin(r->net->tables, r->ix), &in.frame.view,
+                            &in.frame.parsed);
         hs_snapshot_end(r->net->tables, r->ix);
     }
     to_owner_frame(r, &in);

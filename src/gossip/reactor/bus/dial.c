@@ -87,9 +87,10 @@ void dial_start(struct hs_reactor *r, const struct hs_out_dial *out)
 
     snprintf(ip, sizeof(ip), "%s", (const char *)out->chunk->bytes + out->ip_off);
     to_owner_chunk(r, out->chunk, NULL, true);
-    int rc = out->is_excluded ? -EXDEV : start(r, ip, out->port, out->id);
+    int rc = out->is_excluded ? -EPERM : start(r, ip, out->port, out->id);
+    enum hs_dial_outcome outcome = rc == -ECONNREFUSED ? HS_DIAL_REFUSED : HS_DIAL_ERROR;
     if (rc < 0)
-        to_owner_dial_failed(r, out->id, -rc);
+        to_owner_dial_failed(r, out->id, out->is_excluded ? HS_DIAL_EXCLUDED : outcome, -rc);
 }
 
 void dial_done(struct hs_reactor *r, struct conn *c, int res)
@@ -106,7 +107,7 @@ void dial_done(struct hs_reactor *r, struct conn *c, int res)
         count_add(r->counts, COUNT_dialed, 1);
         conn_tune(r, c);
         if (r->net->conf.bus_tls) {
-            to_owner(r, &(struct hs_in){.kind = HS_IN_SECURING, .dial = c->dial});
+            to_owner(r, &(struct hs_in){.kind = HS_IN_SECURING, .securing = c->dial});
             handshakes_open(r, c, HS_TLS_BUS_OUT);
         } else {
             conn_up(r, c);

@@ -19,8 +19,8 @@ void conn_up(struct hs_reactor *r, struct conn *c)
     up->dial = c->dial;
     conn_address(c->fd, true, up->peer_ip, sizeof(up->peer_ip), &port);
     conn_address(c->fd, false, up->local_ip, sizeof(up->local_ip), &port);
-    struct hs_in in = {.kind = HS_IN_UP, .conn = conn_id(r, c), .up = up};
-    hs_links_open(r->net->conf.links, in.conn.ix, in.conn.gen, c->fd);
+    struct hs_in in = {.kind = HS_IN_UP, .up.conn = conn_id(r, c), .up.about = up};
+    hs_links_open(r->net->conf.links, in.up.conn.ix, in.up.conn.gen, c->fd);
     to_owner(r, &in);
     if (!c->outbound)
         list_append(r, &r->silent, c);

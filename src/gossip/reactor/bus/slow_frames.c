@@ -25,7 +25,7 @@ void slow_frames_report(struct hs_reactor *r)
          c != NULL && r->now_ms - c->clock_ms >= PROGRESS_MS && to_owner_has_room(r);
          c = list_next(r, &r->partial, c))
         if (c->has_tree && c->framer.want > PROGRESS_BYTES && is_receiving(c))
-            to_owner(r, &(struct hs_in){.kind = HS_IN_RECEIVING, .conn = conn_id(r, c)});
+            to_owner(r, &(struct hs_in){.kind = HS_IN_RECEIVING, .receiving = conn_id(r, c)});
 }
 
 void slow_frames_expire(struct hs_reactor *r)

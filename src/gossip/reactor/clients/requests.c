@@ -9,8 +9,9 @@
 void client_pass_request(struct hs_reactor *r, struct conn *c)
 {
     list_remove(r, &r->requesting, c);
-    to_owner(r, &(struct hs_in){
-                    .kind = HS_IN_REQUEST, .conn = conn_id(r, c), .ptr = c->client->request});
+    to_owner(r, &(struct hs_in){.kind = HS_IN_REQUEST,
+                                .request.conn = conn_id(r, c),
+                                .request.ptr = c->client->request});
 }
 
 void client_pass_requests(struct hs_reactor *r)

@@ -4,15 +4,21 @@
 
 #include <errno.h>
 
-/* See HS_IN_DIAL_FAILED. */
-static int handshake_error(int err)
+static enum hs_dial_outcome outcome_of(const struct conn *c, int err)
 {
+    if (c->setup != SETUP_HANDSHAKE)
+        return err == ECONNREFUSED ? HS_DIAL_REFUSED : HS_DIAL_ERROR;
     if (err == ECONNRESET || err == EPIPE)
-        return EAGAIN;
-    return err == ETIMEDOUT ? ETIME : err;
+        return HS_DIAL_SHED;
+    return err == ETIMEDOUT ? HS_DIAL_HUNG : HS_DIAL_ERROR;
 }
 
 void conn_close(struct hs_reactor *r, struct conn *c, int err)
+{
+    conn_close_as(r, c, outcome_of(c, err), err);
+}
+
+void conn_close_as(struct hs_reactor *r, struct conn *c, enum hs_dial_outcome outcome, int err)
 {
     HS_ASSERT(c->kind != CONN_FREE);
     if (c->life == LIFE_CLOSING)
@@ -22,7 +28,8 @@ void conn_close(struct hs_reactor *r, struct conn *c, int err)
         return;
     }
     c->life = LIFE_CLOSING;
-    c->err = c->setup == SETUP_HANDSHAKE ? handshake_error(err) : err;
+    c->outcome = (uint8_t)outcome;
+    c->err = err;
     shutdown(c->fd, SHUT_RDWR);
     conn_release(r, c);
 }

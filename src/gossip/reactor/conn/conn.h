@@ -86,6 +86,8 @@ void send_begin(struct hs_reactor *r, struct conn *c, struct scratch *s, uint32_
 /* Starts closing a connection, which may be freed before this returns. For a client, `err` selects
  * END_FAULT, or END_SENT if it is 0. */
 void conn_close(struct hs_reactor *r, struct conn *c, int err);
+/* The same, if the errno does not show why a dial has failed. */
+void conn_close_as(struct hs_reactor *r, struct conn *c, enum hs_dial_outcome outcome, int err);
 /* Closes a link once its output is sent. */
 void conn_drain_link(struct hs_reactor *r, struct conn *c);
 
@@ -105,7 +107,8 @@ void to_owner_flush(struct hs_reactor *r);
 /* Returns a chunk reference to the owner. `control` is the flag from struct hs_out_send. */
 void to_owner_chunk(struct hs_reactor *r, struct hs_chunk *chunk, const struct hs_outline *outline,
                     bool control);
-void to_owner_dial_failed(struct hs_reactor *r, uint32_t dial, int err);
+void to_owner_dial_failed(struct hs_reactor *r, uint32_t dial, enum hs_dial_outcome outcome,
+                          int err);
 
 /* ---- receive.c ---- */
 /* Whether links wait for the owner to return a receive buffer. */

@@ -88,14 +88,14 @@ static void free_secure(struct conn *c)
 
 static void tell_end(struct hs_reactor *r, struct conn *c)
 {
-    struct hs_in in = {.kind = HS_IN_DOWN, .conn = conn_id(r, c), .number = c->err};
+    struct hs_in in = {.kind = HS_IN_DOWN, .down.conn = conn_id(r, c), .down.err = c->err};
 
     if (c->kind == CONN_CLIENT)
         client_closed(r, c);
     else if (c->setup == SETUP_ANNOUNCED)
         to_owner(r, &in);
     else if (c->outbound)
-        to_owner_dial_failed(r, c->dial, c->err);
+        to_owner_dial_failed(r, c->dial, c->outcome, c->err);
 }
 
 void conn_settle(struct hs_reactor *r, struct conn *c)

@@ -24,17 +24,15 @@ void to_owner(struct hs_reactor *r, const struct hs_in *in)
     if (r->pending_n == 0 && push(r, in))
         return;
     HS_ASSERT(r->pending_n < r->pending_max);
-    r->pending[(r->pending_head + r->pending_n) % r->pending_max] =
-        (struct pending){in->conn, in->ptr, in->dial, in->number, in->kind};
+    memcpy(r->pending[(r->pending_head + r->pending_n) % r->pending_max].in, in, HS_IN_SHORT_SIZE);
     r->pending_n++;
 }
 
 void to_owner_flush(struct hs_reactor *r)
 {
     while (r->pending_n > 0) {
-        const struct pending *p = &r->pending[r->pending_head];
-        struct hs_in in = {
-            .conn = p->conn, .ptr = p->ptr, .kind = p->kind, .dial = p->dial, .number = p->number};
+        struct hs_in in = {0};
+        memcpy(&in, r->pending[r->pending_head].in, HS_IN_SHORT_SIZE);
         if (!push(r, &in))
             return;
         r->pending_head = (r->pending_head + 1) % r->pending_max;
@@ -62,9 +60,10 @@ void to_owner_chunk(struct hs_reactor *r, struct hs_chunk *chunk, const struct h
     HS_ASSERT(pushed); /* the ring has a slot for every outstanding reference */
 }
 
-void to_owner_dial_failed(struct hs_reactor *r, uint32_t dial, int err)
+void to_owner_dial_failed(struct hs_reactor *r, uint32_t dial, enum hs_dial_outcome outcome,
+                          int err)
 {
-    struct hs_in in = {.kind = HS_IN_DIAL_FAILED, .dial = dial, .number = err};
+    struct hs_in in = {.kind = HS_IN_DIAL_FAILED, .dial_failed = {dial, outcome, err}};
 
     count_add(r->counts, COUNT_dial_failed, 1);
     to_owner(r, &in);
@@ -75,13 +74,13 @@ void to_owner_frame(struct hs_reactor *r, struct hs_in *in)
 {
     count_add(r->counts, COUNT_frames, 1);
     r->frames_out++;
-    in->received_ms = (uint32_t)r->now_ms;
+    in->frame.received_ms = (uint32_t)r->now_ms;
     bool pushed = hs_in_ring_push(&r->in, in);
     HS_ASSERT(pushed); /* the caller checked to_owner_has_room() */
-    if (hs_view_is_news(&in->view)) {
+    if (hs_view_is_news(&in->frame.view)) {
         r->has_news = true;
         return;
     }
     r->heartbeats_n++;
-    r->wake_owner = r->wake_owner || in->view.type > HS_MSG_PONG;
+    r->wake_owner = r->wake_owner || in->frame.view.type > HS_MSG_PONG;
 }

@@ -78,7 +78,7 @@ static bool make_room(struct hs_reactor *r, const struct conn *newcomer)
 static void refuse(struct hs_reactor *r, struct conn *c)
 {
     count_add(r->counts, COUNT_tls_refused, 1);
-    conn_close(r, c, EBUSY);
+    conn_close_as(r, c, HS_DIAL_DEFERRED, EBUSY);
 }
 
 void handshakes_open(struct hs_reactor *r, struct conn *c, enum hs_tls_side side)
@@ -99,7 +99,7 @@ static bool is_too_long(struct hs_reactor *r, struct conn *c, size_t more_n)
         return false;
     count_add(r->counts, COUNT_tls_long, 1);
     secure_log_failure(r, c, "the handshake exceeds the size limit");
-    conn_close(r, c, EPROTO);
+    conn_close_as(r, c, HS_DIAL_REJECTED, EPROTO);
     return true;
 }
 

@@ -69,7 +69,8 @@ void secure_fail(struct hs_reactor *r, struct conn *c)
     }
     count_add(r->counts, COUNT_tls_failed, 1);
     refuse(r, c, hs_tls_why(c->secure->tls));
-    conn_close(r, c, hs_tls_reached_self(c->secure->tls) ? ELOOP : EPROTO);
+    conn_close_as(r, c, hs_tls_reached_self(c->secure->tls) ? HS_DIAL_SELF : HS_DIAL_REJECTED,
+                  EPROTO);
 }
 
 bool secure_has_input(const struct conn *c)

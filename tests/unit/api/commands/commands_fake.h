@@ -298,8 +298,8 @@ static void fake_publish(struct hs_request *r)
 {
     char *to = fake.published;
     size_t room = sizeof(fake.published);
-    for (uint32_t i = 0; i < r->cmd.publish_n; i++) {
-        const struct hs_publish *p = &r->cmd.publish[i];
+    for (uint32_t i = 0; i < r->cmd.publish.n; i++) {
+        const struct hs_publish *p = &r->cmd.publish.v[i];
         ck_assert_ptr_eq(r->receivers[i].of, r);
         r->receivers[i].n = (uint32_t)fake.number + i;
         snprintf(to + strlen(to), room - strlen(to), "%.*s=%.*s ", (int)p->channel_len,
@@ -314,8 +314,9 @@ static void fake_take(struct commands_request *r)
     fake.requests_n++;
     fake.cmd = r->base.cmd;
     fake.kind = r->base.kind;
-    for (uint32_t i = 0; i < r->base.cmd.ranges_n && i < 64; i++)
-        fake.ranges[i] = r->base.cmd.ranges[i];
+    bool has_ranges = fake.cmd.type == HS_CMD_ADDSLOTS || fake.cmd.type == HS_CMD_DELSLOTS;
+    for (uint32_t i = 0; has_ranges && i < r->base.cmd.slots.ranges_n && i < 64; i++)
+        fake.ranges[i] = r->base.cmd.slots.ranges[i];
     r->base.err = fake.err;
     r->base.number = fake.number;
     if (r->base.kind == HS_REQ_PUBLISH)

@@ -84,8 +84,8 @@ static inline void arrives(uint32_t peer, enum hs_action_type type, uint32_t len
     struct hs_view v;
 
     ck_assert_int_eq(hs_wire_check(frame, len, &v), HS_WIRE_OK);
-    hs_asks_receive(asks, now, &(struct hs_event){.link = {.ix = peer}, .msg = &v},
-                    &(struct hs_action){.type = (uint8_t)type, .number = peer}, &id);
+    hs_asks_receive(asks, now, &(struct hs_event){.recv.link = {.ix = peer}, .recv.msg = &v},
+                    &(struct hs_action){.type = (uint8_t)type, .ask_peer = peer}, &id);
     pass_ms(0);
 }
 
@@ -102,7 +102,8 @@ static inline void start(bool wants_replies)
 
     ck_assert(hs_asks_have_room(asks));
     id = hs_asks_start(
-        asks, now, &(struct hs_cmd){.publish = &message, .ask = {TIMEOUT_MS, wants_replies}}, NULL);
+        asks, now,
+        &(struct hs_cmd){.publish.v = &message, .publish.ask = {TIMEOUT_MS, wants_replies}}, NULL);
 }
 
 /* Another member's message comes from this peer. */

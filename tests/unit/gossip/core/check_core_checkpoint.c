@@ -18,7 +18,7 @@ static bool write_checkpoint(size_t room)
 /* The test may then change the settings and the peers of the next process. */
 static void stop_for(int64_t pause_ms, uint32_t grace_ms)
 {
-    command((struct hs_cmd){.type = HS_CMD_RESTART, .grace_ms = grace_ms});
+    command((struct hs_cmd){.type = HS_CMD_RESTART, .restart.grace_ms = grace_ms});
     ck_assert(write_checkpoint(sizeof(bytes)));
     stall(pause_ms);
     struct hs_now now = s.now;
@@ -101,7 +101,7 @@ START_TEST(a_checkpoint_needs_a_restart_and_room_for_every_member)
 {
     start_calm(PEERS);
     ck_assert(!write_checkpoint(sizeof(bytes)));
-    command((struct hs_cmd){.type = HS_CMD_RESTART, .grace_ms = GRACE_MS});
+    command((struct hs_cmd){.type = HS_CMD_RESTART, .restart.grace_ms = GRACE_MS});
     ck_assert(write_checkpoint(sizeof(bytes)));
     ck_assert(write_checkpoint(written.n));
     ck_assert(!write_checkpoint(written.n - 1));

@@ -26,19 +26,20 @@ static void teardown(void)
 
 static enum hs_cmd_err with_id(enum hs_cmd_type type, uint32_t id)
 {
-    return solo_command(&s, (struct hs_cmd){.type = type, .id = solo_id(id), .slot = 0});
+    return solo_command(&s, (struct hs_cmd){.type = type, .id = solo_id(id)});
 }
 
 static enum hs_cmd_err setslot(enum hs_cmd_type type, uint16_t slot, uint32_t id)
 {
-    return solo_command(&s, (struct hs_cmd){.type = type, .id = solo_id(id), .slot = slot});
+    return solo_command(
+        &s, (struct hs_cmd){.type = type, .setslot.id = solo_id(id), .setslot.slot = slot});
 }
 
 static enum hs_cmd_err meet(const char *ip, uint16_t port, uint16_t cport)
 {
-    struct hs_cmd cmd = {.type = HS_CMD_MEET, .port = port, .cport = cport};
+    struct hs_cmd cmd = {.type = HS_CMD_MEET, .meet.port = port, .meet.cport = cport};
 
-    memcpy(cmd.ip, ip, strlen(ip) + 1);
+    memcpy(cmd.meet.ip, ip, strlen(ip) + 1);
     return solo_command(&s, cmd);
 }
 
@@ -129,7 +130,7 @@ START_TEST(a_replica_sets_no_slots_and_its_reset_makes_it_a_master)
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_FLUSHSLOTS});
     with_id(HS_CMD_REPLICATE, 1);
     ck_assert_int_eq(setslot(HS_CMD_SETSLOT_NODE, 0, 1), HS_CMD_ERR_NOT_MASTER);
-    with_id(HS_CMD_RESET, 0);
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_RESET});
     ck_assert(i_am_master(s.core));
     ck_assert_uint_eq(cold_of(s.core, SELF)->master, NIL16);
 }
@@ -176,7 +177,8 @@ START_TEST(adding_an_imported_slot_ends_the_import)
 
     setslot(HS_CMD_SETSLOT_IMPORTING, 7, 1);
     ck_assert_int_eq(
-        solo_command(&s, (struct hs_cmd){.type = HS_CMD_ADDSLOTS, .ranges = &r, .ranges_n = 1}),
+        solo_command(
+            &s, (struct hs_cmd){.type = HS_CMD_ADDSLOTS, .slots.ranges = &r, .slots.ranges_n = 1}),
         HS_CMD_OK);
     ck_assert_uint_eq(s.core->slots.importing_n, 0);
     ck_assert_uint_eq(s.core->slots.owner[7], SELF);
@@ -214,15 +216,17 @@ START_TEST(a_saveconfig_is_answered_when_it_is_on_disk)
     ck_assert_uint_eq(solo_count(&s, HS_ACT_REPLY), 0);
     solo_saved(&s);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_REPLY), 1);
-    ck_assert_uint_eq(s.acts.v[0].token, 5);
+    ck_assert_uint_eq(s.acts.v[0].reply.token, 5);
 }
 END_TEST
 
 /* The slot's old owner is told next, and lets go of it. */
 START_TEST(a_slot_that_has_come_is_told_of_when_it_is_on_disk)
 {
-    struct hs_cmd cmd = {
-        .type = HS_CMD_SETSLOT_NODE, .slot = 1, .id = s.core->hot[SELF].id, .token = 5};
+    struct hs_cmd cmd = {.type = HS_CMD_SETSLOT_NODE,
+                         .setslot.slot = 1,
+                         .setslot.id = s.core->hot[SELF].id,
+                         .token = 5};
 
     ck_assert_int_eq(setslot(HS_CMD_SETSLOT_IMPORTING, 1, 1), HS_CMD_OK);
     solo_step(&s, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
@@ -285,9 +289,11 @@ START_TEST(failover_needs_a_master_that_can_be_reached)
 {
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_FLUSHSLOTS});
     with_id(HS_CMD_REPLICATE, 1);
-    ck_assert_int_eq(with_id(HS_CMD_FAILOVER, 0), HS_CMD_ERR_MASTER_DOWN);
+    ck_assert_int_eq(solo_command(&s, (struct hs_cmd){.type = HS_CMD_FAILOVER}),
+                     HS_CMD_ERR_MASTER_DOWN);
     core_node_remove(s.core, 1); /* as if its place had been lost */
-    ck_assert_int_eq(with_id(HS_CMD_FAILOVER, 0), HS_CMD_ERR_MASTER_UNKNOWN);
+    ck_assert_int_eq(solo_command(&s, (struct hs_cmd){.type = HS_CMD_FAILOVER}),
+                     HS_CMD_ERR_MASTER_UNKNOWN);
 }
 END_TEST
 
@@ -317,12 +323,12 @@ START_TEST(a_meet_that_nobody_answers_is_told_with_its_address)
         solo_tick(&s, TICK_MS);
         for (uint32_t i = 0; i < s.acts.n; i++) {
             const struct hs_action *a = &s.acts.v[i];
-            told = a->type == HS_ACT_NOTE && a->note == HS_NOTE_MEET_UNANSWERED ? a : told;
+            told = a->type == HS_ACT_NOTE && a->note.what == HS_NOTE_MEET_UNANSWERED ? a : told;
         }
     }
     ck_assert_ptr_nonnull(told);
-    ck_assert_str_eq((const char *)s.acts.bytes + told->off, "127.0.0.9");
-    ck_assert_uint_eq(told->port, 17050);
+    ck_assert_str_eq((const char *)s.acts.bytes + told->note.ip_off, "127.0.0.9");
+    ck_assert_uint_eq(told->note.port, 17050);
 }
 END_TEST
 

@@ -51,14 +51,15 @@ END_TEST
 
 START_TEST(a_hard_reset_ends_imports_and_begins_with_epoch_0)
 {
-    struct hs_cmd reset = {.type = HS_CMD_RESET, .hard = true, .id = solo_id(20)};
+    struct hs_cmd reset = {.type = HS_CMD_RESET, .reset.hard = true, .reset.id = solo_id(20)};
     struct hs_topo *boot = solo_shards(OTHER);
 
     boot->current_epoch = 7;
     solo_start(&s, boot);
-    memcpy(reset.shard_id, solo_id(21).hex, HS_ID_LEN);
+    memcpy(reset.reset.shard_id, solo_id(21).hex, HS_ID_LEN);
     uint64_t saves_n = s.core->counters[COUNT_saves];
-    order((struct hs_cmd){.type = HS_CMD_SETSLOT_IMPORTING, .slot = 2, .id = solo_id(OTHER)});
+    order((struct hs_cmd){
+        .type = HS_CMD_SETSLOT_IMPORTING, .setslot.slot = 2, .setslot.id = solo_id(OTHER)});
     ck_assert_uint_eq(s.core->counters[COUNT_saves], saves_n + 1);
     s.core->election.rival_epoch = 7; /* somebody asked for votes */
     order(reset);
@@ -100,7 +101,7 @@ START_TEST(a_verdict_that_is_heard_is_saved)
     hs_wire_build_hdr(s.frame, &h);
     uint32_t len = hs_wire_build_fail(s.frame, &id);
     ck_assert_int_eq(hs_wire_check(s.frame, len, &v), HS_WIRE_OK);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_RECV, .link = l, .msg = &v});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_RECV, .recv.link = l, .recv.msg = &v});
     ck_assert(has_flag(s.core, OTHER, HS_NODE_FAIL));
     ck_assert_uint_eq(solo_count(&s, HS_ACT_SAVE), 1);
 }
@@ -141,7 +142,8 @@ START_TEST(a_slot_that_is_lost_is_given_to_nobody_any_more)
 
     boot->owner[0] = boot->owner[9] = 0;
     solo_start(&s, boot);
-    order((struct hs_cmd){.type = HS_CMD_SETSLOT_MIGRATING, .slot = 0, .id = solo_id(MASTER)});
+    order((struct hs_cmd){
+        .type = HS_CMD_SETSLOT_MIGRATING, .setslot.slot = 0, .setslot.id = solo_id(MASTER)});
     ck_assert_uint_eq(s.core->slots.migrating_n, 1);
     h.slots = slots;
     h.config_epoch = h.current_epoch = 9;
@@ -192,9 +194,9 @@ END_TEST
 
 START_TEST(a_hard_reset_closes_every_connection_there_can_be)
 {
-    struct hs_cmd reset = {.type = HS_CMD_RESET, .hard = true, .id = solo_id(20)};
+    struct hs_cmd reset = {.type = HS_CMD_RESET, .reset.hard = true, .reset.id = solo_id(20)};
 
-    memset(reset.shard_id, 'z', HS_ID_LEN);
+    memset(reset.reset.shard_id, 'z', HS_ID_LEN);
     s.opts.links_max = 3000;
     solo_start(&s, solo_topo(1));
     for (uint32_t i = 0; i < s.opts.links_max; i++)
@@ -206,12 +208,13 @@ END_TEST
 
 START_TEST(every_reset_leaves_the_shard)
 {
-    struct hs_cmd cmd = {.type = HS_CMD_RESET, .hard = _i == 1, .id = solo_id(20)};
+    struct hs_cmd cmd = {.type = HS_CMD_RESET, .reset.hard = _i == 1, .reset.id = solo_id(20)};
 
-    memcpy(cmd.shard_id, solo_id(21).hex, HS_ID_LEN);
+    memcpy(cmd.reset.shard_id, solo_id(21).hex, HS_ID_LEN);
     solo_start(&s, solo_topo(1));
     ck_assert_int_eq(solo_command(&s, cmd), HS_CMD_OK);
-    ck_assert_int_eq(memcmp(s.core->hot[SELF].id.hex, solo_id(20).hex, HS_ID_LEN) == 0, cmd.hard);
+    ck_assert_int_eq(memcmp(s.core->hot[SELF].id.hex, solo_id(20).hex, HS_ID_LEN) == 0,
+                     cmd.reset.hard);
     ck_assert_mem_eq(s.core->shards[SELF].hex, solo_id(21).hex, HS_ID_LEN);
 }
 END_TEST

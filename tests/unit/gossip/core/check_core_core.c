@@ -68,7 +68,7 @@ static void deaf_tick(int64_t later_ms, int64_t deaf_ms)
 {
     s.now.mono.ms += later_ms;
     s.now.wall.ms += later_ms;
-    solo_step(&s, &(struct hs_event){.type = HS_EV_TICK, .deaf_ms = deaf_ms});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_TICK, .tick.deaf_ms = deaf_ms});
 }
 
 static bool suspects(uint16_t ix)

@@ -19,7 +19,8 @@ static void ask(uint32_t i, uint32_t attempt)
 {
     struct hs_definitions_message m = {.hash = HASH, .attempt = attempt};
 
-    command((struct hs_cmd){.type = HS_CMD_DEFINITIONS_ASK, .id = peers[i].id, .definitions = &m});
+    command((struct hs_cmd){
+        .type = HS_CMD_DEFINITIONS_ASK, .definitions.id = peers[i].id, .definitions.message = &m});
 }
 
 static void ask_often(uint32_t i, uint32_t attempt)
@@ -41,7 +42,7 @@ static struct hs_item item_sent(void)
     uint32_t off = HS_MESH_HDR_LEN;
 
     ck_assert_uint_eq(s.acts.n, 1);
-    ck_assert_int_eq(hs_wire_check(s.acts.bytes + s.acts.v[0].off, s.acts.v[0].len, &v),
+    ck_assert_int_eq(hs_wire_check(s.acts.bytes + s.acts.v[0].send.off, s.acts.v[0].send.len, &v),
                      HS_WIRE_OK);
     ck_assert(hs_wire_item_next(&v, &off, &item));
     ck_assert_uint_eq(off, v.len);
@@ -209,8 +210,9 @@ START_TEST(a_reply_carries_the_definitions_unless_its_link_has_closed)
     start_fleet();
     struct hs_definitions_message m = {
         .hash = HASH, .link = peers[OTHER].in, .fields = (const uint8_t *)"abc", .fields_n = 3};
-    struct hs_cmd send = {
-        .type = HS_CMD_DEFINITIONS_SEND, .id = peers[MEMBER].id, .definitions = &m};
+    struct hs_cmd send = {.type = HS_CMD_DEFINITIONS_SEND,
+                          .definitions.id = peers[MEMBER].id,
+                          .definitions.message = &m};
 
     command(send);
     struct hs_item item = item_sent();
@@ -235,9 +237,9 @@ START_TEST(new_definitions_of_a_member_change_the_topology_version)
     uint64_t version = hs_core_version(s.core);
 
     command((struct hs_cmd){.type = HS_CMD_DEFINITIONS_KNOWN,
-                            .id = peers[known[_i].member].id,
-                            .is_for_all = known[_i].is_for_all,
-                            .definitions = &(struct hs_definitions_message){.hash = HASH}});
+                            .definitions.id = peers[known[_i].member].id,
+                            .definitions.is_for_all = known[_i].is_for_all,
+                            .definitions.message = &(struct hs_definitions_message){.hash = HASH}});
     ck_assert_int_eq(hs_core_version(s.core) > version, known[_i].changes);
 }
 END_TEST

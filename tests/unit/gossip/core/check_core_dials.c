@@ -6,13 +6,13 @@ enum { PEER = 10 };
 
 static const struct {
     int64_t ms;
-    enum hs_handshake_end end;
+    enum hs_dial_outcome end;
     bool is_suspect, is_miss;
-} ends[] = {{HS_HANDSHAKE_SILENT_MS, HS_HANDSHAKE_DEFERRED, false, false},
-            {HS_HANDSHAKE_START_MS, HS_HANDSHAKE_SHED, false, false},
-            {HS_HANDSHAKE_START_MS - 1, HS_HANDSHAKE_SHED, false, true},
-            {HS_HANDSHAKE_START_MS, HS_HANDSHAKE_SHED, true, true},
-            {HS_HANDSHAKE_PEER_MS, HS_HANDSHAKE_HUNG, false, true}};
+} ends[] = {{HS_HANDSHAKE_SILENT_MS, HS_DIAL_DEFERRED, false, false},
+            {HS_HANDSHAKE_START_MS, HS_DIAL_SHED, false, false},
+            {HS_HANDSHAKE_START_MS - 1, HS_DIAL_SHED, false, true},
+            {HS_HANDSHAKE_START_MS, HS_DIAL_SHED, true, true},
+            {HS_HANDSHAKE_PEER_MS, HS_DIAL_HUNG, false, true}};
 
 START_TEST(a_handshake_without_cpu_time_is_no_miss_unless_the_peer_may_be_dead)
 {
@@ -23,11 +23,11 @@ START_TEST(a_handshake_without_cpu_time_is_no_miss_unless_the_peer_may_be_dead)
     fleet_want(s.core, ix_of(PEER), 2 * (int64_t)HS_HANDSHAKE_PEER_MS);
     RUN_UNTIL(peers[PEER].dials_n == 1);
     run(cold_of(s.core, ix_of(PEER))->reconnect_at + 10 - s.now.mono.ms);
-    step((struct hs_event){.type = HS_EV_SECURING, .dial = peers[PEER].dial});
+    step((struct hs_event){.type = HS_EV_SECURING, .securing = peers[PEER].dial});
     run(ends[_i].ms - 10);
     if (ends[_i].is_suspect)
         status_arrives(PEER, HS_MESH_SUSPECT);
-    dial_fails(PEER, (struct hs_event){.handshake_end = (uint8_t)ends[_i].end});
+    dial_fails(PEER, (struct hs_event){.dial_failed.outcome = (uint8_t)ends[_i].end});
     ck_assert_uint_eq(cold_of(s.core, ix_of(PEER))->dial_fails, ends[_i].is_miss);
     run(BEAT_MS / 2);
     ck_assert_uint_ge(peers[PEER].dials_n, 2);

@@ -85,10 +85,10 @@ START_TEST(a_publish_is_delivered_and_a_light_one_needs_a_known_link)
     solo_header(&s, 1);
     solo_frame(&s, l, hs_wire_build_publish(s.frame, HS_MSG_PUBLISH, &p, false));
     ck_assert_uint_eq(solo_count(&s, HS_ACT_DELIVER), 1);
-    ck_assert(!s.acts.v[0].sharded);
+    ck_assert(!s.acts.v[0].deliver.sharded);
     solo_frame(&s, l, hs_wire_build_publish(s.frame, HS_MSG_PUBLISHSHARD, &p, true));
     ck_assert_uint_eq(solo_count(&s, HS_ACT_DELIVER), 1);
-    ck_assert(s.acts.v[0].sharded);
+    ck_assert(s.acts.v[0].deliver.sharded);
     solo_frame(&s, stranger, hs_wire_build_publish(s.frame, HS_MSG_PUBLISH, &p, true));
     ck_assert_uint_eq(solo_count(&s, HS_ACT_DELIVER), 0);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_CLOSE), 1);
@@ -152,7 +152,7 @@ START_TEST(what_comes_on_a_connection_we_closed_is_ignored)
     solo_ping(&s, l, HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(counter(COUNT_stale_links), 1);
     ck_assert_uint_eq(s.acts.n, 0);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = l});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = l});
     ck_assert(cold_of(s.core, 1)->has_inbound);
 }
 END_TEST
@@ -161,11 +161,11 @@ START_TEST(the_end_of_a_connection_is_noticed_on_either_side)
 {
     struct hs_link to = solo_connect(&s, 2);
 
-    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = to});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = to});
     ck_assert_int_eq(cold_of(s.core, 2)->link_state, LINK_NONE);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = l});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = l});
     ck_assert(!cold_of(s.core, 1)->has_inbound);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = solo_accept(&s)});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = solo_accept(&s)});
 }
 END_TEST
 
@@ -218,7 +218,7 @@ START_TEST(a_sharded_message_is_delivered_as_one)
     solo_header(&s, 1);
     solo_frame(&s, l, hs_wire_build_publish(s.frame, HS_MSG_PUBLISHSHARD, &p, false));
     ck_assert_uint_eq(solo_count(&s, HS_ACT_DELIVER), 1);
-    ck_assert(s.acts.v[0].sharded);
+    ck_assert(s.acts.v[0].deliver.sharded);
 }
 END_TEST
 

@@ -121,8 +121,9 @@ static uint32_t items_sent(uint16_t type)
         const struct hs_action *a = &s.acts.v[i];
         struct hs_view v;
         struct hs_item item;
-        if (a->type != HS_ACT_SEND || a->len >= HS_HDR_LEN + 4096 ||
-            hs_wire_check(s.acts.bytes + a->off, a->len, &v) != HS_WIRE_OK || v.type != HS_MSG_MESH)
+        if (a->type != HS_ACT_SEND || a->send.len >= HS_HDR_LEN + 4096 ||
+            hs_wire_check(s.acts.bytes + a->send.off, a->send.len, &v) != HS_WIRE_OK ||
+            v.type != HS_MSG_MESH)
             continue;
         for (uint32_t off = HS_MESH_HDR_LEN; hs_wire_item_next(&v, &off, &item);)
             n += item.type == type && (type != HS_ITEM_VOTES || item.data[0] != 0);
@@ -203,9 +204,10 @@ START_TEST(a_verdict_ages_while_its_frame_waits)
     memcpy(frame, s.frame, sizeof(frame));
     master_record(MASTER, V + 2, 6, MASTER);
     ck_assert_int_eq(hs_wire_check(frame, hs_get32(frame + HS_OFF_TOTLEN), &v), HS_WIRE_OK);
-    solo_step(&s,
-              &(struct hs_event){
-                  .type = HS_EV_RECV, .link = peer, .msg = &v, .waited_ms = _i == 0 ? 0 : 5000});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_RECV,
+                                     .recv.link = peer,
+                                     .recv.msg = &v,
+                                     .recv.waited_ms = _i == 0 ? 0 : 5000});
     ck_assert_int_eq(has_flag(s.core, MASTER, HS_NODE_FAIL), _i == 0);
 }
 END_TEST
@@ -466,11 +468,12 @@ END_TEST
 
 static void import_from_master(void)
 {
-    struct hs_cmd cmd = {.type = HS_CMD_SETSLOT_IMPORTING, .slot = MASTER, .id = solo_id(MASTER)};
+    struct hs_cmd cmd = {
+        .type = HS_CMD_SETSLOT_IMPORTING, .setslot.slot = MASTER, .setslot.id = solo_id(MASTER)};
 
     solo_command(&s, cmd);
     cmd.type = HS_CMD_SETSLOT_NODE;
-    cmd.id = solo_id(SELF);
+    cmd.setslot.id = solo_id(SELF);
     solo_step(&s, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
     solo_saved(&s);
 }

@@ -113,7 +113,7 @@ START_TEST(a_lost_connection_and_a_flag_show_in_the_next_view)
     start();
     struct hs_link to = solo_connect(&s, VOTER);
     uint64_t version = hs_core_version(s.core);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = to});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = to});
     ck_assert_uint_ne(hs_core_version(s.core), version);
     version = hs_core_version(s.core);
     core_node_flags(s.core, OTHER, HS_NODE_NOFAILOVER, 0);
@@ -221,7 +221,7 @@ START_TEST(a_header_says_whether_the_cluster_is_ok_and_no_more_than_it_should)
     say_hello();
     ck_assert(s.core->state.ok);
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_PONG, 0).frame[HS_OFF_STATE], 0);
-    struct hs_cmd cmd = {.type = HS_CMD_PUBLISH, .publish = &p, .publish_n = 1};
+    struct hs_cmd cmd = {.type = HS_CMD_PUBLISH, .publish.v = &p, .publish.n = 1};
     solo_command(&s, cmd);
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_PUBLISH, 0).frame[HS_OFF_MFLAGS], 0);
     s.core->state.ok = false;

@@ -28,8 +28,8 @@ START_TEST(tags_that_do_not_fit_are_refused_and_change_nothing)
     snprintf(tags, sizeof(tags), "b=%0*d\n", HS_TAGS_BYTES_MAX - 1, 0);
     set_tags(tags);
     ck_assert_uint_eq(s.acts.n, 1);
-    ck_assert_uint_eq(s.acts.v[0].err, HS_CMD_ERR_TAGS);
-    ck_assert_int_eq(s.acts.v[0].number, HS_TAGS_TOO_LARGE);
+    ck_assert_uint_eq(s.acts.v[0].reply.err, HS_CMD_ERR_TAGS);
+    ck_assert_int_eq(s.acts.v[0].reply.number, HS_TAGS_TOO_LARGE);
     ck_assert_str_eq(hs_topo_tags(shown(SELF)), "a=1\n");
 }
 END_TEST

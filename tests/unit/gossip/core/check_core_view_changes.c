@@ -56,7 +56,7 @@ static const uint8_t *header(void)
 START_TEST(a_slot_we_give_up_leaves_our_header)
 {
     struct hs_slot_range range = {0, 0};
-    struct hs_cmd cmd = {.type = HS_CMD_DELSLOTS, .ranges = &range, .ranges_n = 1};
+    struct hs_cmd cmd = {.type = HS_CMD_DELSLOTS, .slots.ranges = &range, .slots.ranges_n = 1};
 
     start_as_master();
     ck_assert_uint_eq(header()[HS_OFF_SLOTS], 1);
@@ -86,13 +86,13 @@ END_TEST
 
 START_TEST(a_reset_leaves_no_mark_and_is_durable_before_it_is_over)
 {
-    struct hs_cmd cmd = {.type = HS_CMD_RESET, .hard = true, .id = solo_id(20)};
+    struct hs_cmd cmd = {.type = HS_CMD_RESET, .reset.hard = true, .reset.id = solo_id(20)};
 
     start_as_master();
     solo_saved(&s);
     core_node_flags(s.core, SELF, HS_NODE_MIGRATE_TO, 0);
     uint64_t before = s.core->saves.sync_seq;
-    memcpy(cmd.shard_id, solo_id(21).hex, HS_ID_LEN);
+    memcpy(cmd.reset.shard_id, solo_id(21).hex, HS_ID_LEN);
     ck_assert_int_eq(solo_command(&s, cmd), HS_CMD_OK);
     ck_assert_uint_eq(hs_get16(s.core->hdr + HS_OFF_FLAGS) & HS_NODE_MIGRATE_TO, 0);
     ck_assert_uint_gt(s.core->saves.sync_seq, before);
@@ -129,7 +129,7 @@ START_TEST(a_connection_of_theirs_that_ends_shows_in_the_next_view)
     start_as_master();
     header();
     uint64_t version = hs_core_version(s.core);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = from[OTHER]});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = from[OTHER]});
     ck_assert(is_newer(version));
     from[OTHER] = solo_accept(&s);
     header();
@@ -145,7 +145,7 @@ START_TEST(a_new_connection_of_theirs_is_in_the_next_view_and_asks_for_none)
 {
     start_as_master();
     header();
-    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = from[OTHER]});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = from[OTHER]});
     from[OTHER] = solo_accept(&s);
     uint64_t version = hs_core_version(s.core);
     header();

@@ -82,8 +82,8 @@ START_TEST(a_patch_fails_after_every_member_was_marked_as_changed)
     start_with(1);
     take_snapshot(2, ROOMY);
     command((struct hs_cmd){.type = HS_CMD_DEFINITIONS_KNOWN,
-                            .is_for_all = true,
-                            .definitions = &(struct hs_definitions_message){0}});
+                            .definitions.is_for_all = true,
+                            .definitions.message = &(struct hs_definitions_message){0}});
     ck_assert(!patch());
 }
 END_TEST

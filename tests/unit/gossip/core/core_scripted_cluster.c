@@ -133,10 +133,10 @@ void relays_status(uint16_t node, enum hs_mesh_status status, uint16_t age_ms)
 uint16_t meet_stranger(bool is_automatic)
 {
     command_succeeds((struct hs_cmd){.type = HS_CMD_MEET,
-                                     .ip = "127.0.0.7",
-                                     .port = 7000,
-                                     .cport = CPORT + MET,
-                                     .is_automatic = is_automatic});
+                                     .meet.ip = "127.0.0.7",
+                                     .meet.port = 7000,
+                                     .meet.cport = CPORT + MET,
+                                     .meet.is_automatic = is_automatic});
     for (uint16_t ix = 1; ix < s.core->nodes_hi; ix++)
         if (is_used(s.core, ix) && has_flag(s.core, ix, HS_NODE_HANDSHAKE))
             return ix;

@@ -130,7 +130,7 @@ void set_seed(uint32_t i)
 void set_seeds(const struct hs_seed *seeds, uint32_t n, bool are_resolved)
 {
     command((struct hs_cmd){
-        .type = HS_CMD_SEEDS, .seeds = seeds, .seeds_n = n, .are_resolved = are_resolved});
+        .type = HS_CMD_SEEDS, .seeds.v = seeds, .seeds.n = n, .seeds.are_resolved = are_resolved});
 }
 
 void start_calm(uint32_t n)

@@ -44,7 +44,7 @@ static struct hs_link open_link(uint32_t i, struct hs_link_up up)
     script.links[ix].peer = i;
     snprintf(up.peer_ip, HS_IP_LEN, "%s", p->link_ip != NULL ? p->link_ip : p->ip);
     snprintf(up.local_ip, HS_IP_LEN, "%s", p->local_ip);
-    step((struct hs_event){.type = HS_EV_LINK_UP, .link = l, .up = &up});
+    step((struct hs_event){.type = HS_EV_LINK_UP, .link_up.link = l, .link_up.up = &up});
     return l;
 }
 
@@ -64,7 +64,7 @@ void dial_fails(uint32_t i, struct hs_event ev)
 {
     ck_assert_uint_gt(peers[i].dials_n, 0);
     ev.type = HS_EV_DIAL_FAILED;
-    ev.dial = peers[i].dial;
+    ev.dial_failed.dial = peers[i].dial;
     step(ev);
 }
 
@@ -73,7 +73,7 @@ void closes(struct hs_link l)
     if (!is_up(l))
         return;
     script.links[l.ix].is_up = false;
-    step((struct hs_event){.type = HS_EV_LINK_DOWN, .link = l});
+    step((struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = l});
 }
 
 /* ---- headers ---- */

@@ -39,12 +39,13 @@ static void record_item(const struct hs_item *item)
 
 static void record_frame(const struct hs_action *a)
 {
-    struct reaction r = {.to = REACT_PING, .peer = script.links[a->link.ix].peer, .link = a->link};
+    struct reaction r = {
+        .to = REACT_PING, .peer = script.links[a->send.link.ix].peer, .link = a->send.link};
     struct scripted_peer *p = &peers[r.peer];
     struct hs_view v;
     struct hs_item item;
 
-    ck_assert_int_eq(hs_wire_check(s.acts.bytes + a->off, a->len, &v), HS_WIRE_OK);
+    ck_assert_int_eq(hs_wire_check(s.acts.bytes + a->send.off, a->send.len, &v), HS_WIRE_OK);
     if (v.type <= HS_MSG_MEET) {
         p->got[v.type]++;
         p->got_abilities = hs_wire_marks(v.frame).abilities;
@@ -71,25 +72,26 @@ static void record_actions(void)
 {
     for (const struct hs_action *a = s.acts.v; a < s.acts.v + s.acts.n; a++) {
         if (a->type == HS_ACT_CONNECT) {
-            uint32_t i = (uint32_t)a->port - CPORT;
+            uint32_t i = (uint32_t)a->connect.port - CPORT;
             ck_assert_uint_lt(i, SCRIPTED_MAX);
-            peers[i].dial = a->dial;
+            peers[i].dial = a->connect.dial;
             peers[i].dials_n++;
-            memcpy(peers[i].dialled_ip, s.acts.bytes + a->off, HS_IP_LEN);
+            memcpy(peers[i].dialled_ip, s.acts.bytes + a->connect.ip_off, HS_IP_LEN);
             script.dials_n++;
             script.dialled = i;
-            expect_reaction((struct reaction){.to = REACT_DIAL, .peer = i, .dial = a->dial});
-        } else if (a->type == HS_ACT_SEND && a->control) {
+            expect_reaction(
+                (struct reaction){.to = REACT_DIAL, .peer = i, .dial = a->connect.dial});
+        } else if (a->type == HS_ACT_SEND && a->send.control) {
             record_frame(a);
         } else if (a->type == HS_ACT_CLOSE) {
-            script.links[a->link.ix].is_up = false;
+            script.links[a->close.ix].is_up = false;
         } else if (a->type == HS_ACT_SAVE) {
             script.saves_n++;
         } else if (a->type == HS_ACT_NOTE) {
-            script.notes[a->note]++;
-            script.last_notes[a->note] = *a;
+            script.notes[a->note.what]++;
+            script.last_notes[a->note.what] = *a;
         } else if (a->type == HS_ACT_REPLY) {
-            script.replies[a->err]++;
+            script.replies[a->reply.err]++;
         }
     }
 }
@@ -135,11 +137,11 @@ void command_succeeds(struct hs_cmd cmd)
 void meet(uint32_t i, bool is_automatic)
 {
     struct hs_cmd cmd = {.type = HS_CMD_MEET,
-                         .port = 7000,
-                         .cport = (uint16_t)(CPORT + i),
-                         .is_automatic = is_automatic};
+                         .meet.port = 7000,
+                         .meet.cport = (uint16_t)(CPORT + i),
+                         .meet.is_automatic = is_automatic};
 
-    snprintf(cmd.ip, HS_IP_LEN, "%s", peers[i].ip);
+    snprintf(cmd.meet.ip, HS_IP_LEN, "%s", peers[i].ip);
     command(cmd);
 }
 
@@ -159,7 +161,7 @@ static void react(struct reaction r)
         if (p->host == HOST_ANSWERS)
             accepts(r.peer);
         else
-            dial_fails(r.peer, (struct hs_event){.refused = true});
+            dial_fails(r.peer, (struct hs_event){.dial_failed.outcome = HS_DIAL_REFUSED});
     } else if (p->host == HOST_ANSWERS && is_up(r.link) && r.to == REACT_PING) {
         hello(r.link, HS_MSG_PONG);
     } else if (p->host == HOST_ANSWERS && is_up(r.link)) {
@@ -287,6 +289,6 @@ uint32_t notes_of(enum hs_note note)
     uint32_t n = 0;
 
     for (const struct hs_action *a = s.acts.v; a < s.acts.v + s.acts.n; a++)
-        n += a->type == HS_ACT_NOTE && a->note == note;
+        n += a->type == HS_ACT_NOTE && a->note.what == note;
     return n;
 }

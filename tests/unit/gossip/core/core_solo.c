@@ -154,7 +154,7 @@ enum hs_cmd_err solo_command(struct solo *s, struct hs_cmd cmd)
         solo_saved(s);
     for (uint32_t i = 0; i < s->acts.n; i++)
         if (s->acts.v[i].type == HS_ACT_REPLY)
-            return (enum hs_cmd_err)s->acts.v[i].err;
+            return (enum hs_cmd_err)s->acts.v[i].reply.err;
     ck_abort_msg("no reply");
 }
 
@@ -163,7 +163,7 @@ static struct hs_link link_up(struct solo *s, const struct hs_link_up *up)
     struct hs_link l = {s->links_n++, 1};
 
     ck_assert_uint_lt(l.ix, s->opts.links_max);
-    solo_step(s, &(struct hs_event){.type = HS_EV_LINK_UP, .link = l, .up = up});
+    solo_step(s, &(struct hs_event){.type = HS_EV_LINK_UP, .link_up.link = l, .link_up.up = up});
     return l;
 }
 
@@ -176,7 +176,7 @@ struct hs_dial solo_dial(const struct solo *s)
 {
     for (uint32_t i = 0; i < s->acts.n; i++)
         if (s->acts.v[i].type == HS_ACT_CONNECT)
-            return s->acts.v[i].dial;
+            return s->acts.v[i].connect.dial;
     ck_abort_msg("no connection asked for");
 }
 
@@ -227,7 +227,7 @@ void solo_frame(struct solo *s, struct hs_link l, uint32_t len)
     struct hs_view v;
 
     ck_assert_int_eq(hs_wire_check(s->frame, len, &v), HS_WIRE_OK);
-    solo_step(s, &(struct hs_event){.type = HS_EV_RECV, .link = l, .msg = &v});
+    solo_step(s, &(struct hs_event){.type = HS_EV_RECV, .recv.link = l, .recv.msg = &v});
 }
 
 void solo_section(struct solo *s, struct hs_link l, const struct hs_hdr *h,
@@ -313,8 +313,8 @@ static const struct hs_action *message(const struct solo *s, uint16_t msg_type, 
 {
     for (uint32_t i = 0; i < s->acts.n; i++) {
         const struct hs_action *a = &s->acts.v[i];
-        if (a->type == HS_ACT_SEND && hs_get16(s->acts.bytes + a->off + HS_OFF_TYPE) == msg_type &&
-            k-- == 0)
+        if (a->type == HS_ACT_SEND &&
+            hs_get16(s->acts.bytes + a->send.off + HS_OFF_TYPE) == msg_type && k-- == 0)
             return a;
     }
     return NULL;
@@ -335,7 +335,7 @@ struct hs_view solo_msg(const struct solo *s, uint16_t msg_type, uint32_t k)
     struct hs_view v;
 
     ck_assert_ptr_nonnull(a);
-    ck_assert_int_eq(hs_wire_check(s->acts.bytes + a->off, a->len, &v), HS_WIRE_OK);
+    ck_assert_int_eq(hs_wire_check(s->acts.bytes + a->send.off, a->send.len, &v), HS_WIRE_OK);
     return v;
 }
 
@@ -345,8 +345,8 @@ uint32_t solo_pings_to(const struct solo *s, uint16_t ix)
 
     for (uint32_t k = 0; k < s->acts.n; k++) {
         const struct hs_action *a = &s->acts.v[k];
-        n += a->type == HS_ACT_SEND && a->link.ix == cold_of(s->core, ix)->outbound.ix &&
-             hs_get16(s->acts.bytes + a->off + HS_OFF_TYPE) == HS_MSG_PING;
+        n += a->type == HS_ACT_SEND && a->send.link.ix == cold_of(s->core, ix)->outbound.ix &&
+             hs_get16(s->acts.bytes + a->send.off + HS_OFF_TYPE) == HS_MSG_PING;
     }
     return n;
 }

@@ -83,26 +83,27 @@ static void up(struct world *w, int i, struct hs_link l, bool outbound, struct h
 
 static void connect_to(struct world *w, int i, const struct hs_action *a)
 {
-    int j = listener(w, a->port);
+    int j = listener(w, a->connect.port);
 
     if (j < 0) {
         struct world_event *e = post(w, i, DELAY_MS, HS_EV_DIAL_FAILED);
-        e->dial = a->dial;
-        e->refused = !w->node[i].deaf && !w->node[a->port % 1000 % WORLD_MAX].deaf;
+        e->dial = a->connect.dial;
+        e->outcome = !w->node[i].deaf && !w->node[a->connect.port % 1000 % WORLD_MAX].deaf
+                         ? HS_DIAL_REFUSED
+                         : HS_DIAL_ERROR;
         return;
     }
     if (w->node[j].sheds_after_ms != 0) {
-        post(w, i, DELAY_MS, HS_EV_SECURING)->dial = a->dial;
+        post(w, i, DELAY_MS, HS_EV_SECURING)->dial = a->connect.dial;
         struct world_event *e = post(w, i, w->node[j].sheds_after_ms, HS_EV_DIAL_FAILED);
-        e->dial = a->dial;
-        e->handshake_end = w->node[j].sheds_after_ms < HS_HANDSHAKE_PEER_MS ? HS_HANDSHAKE_SHED
-                                                                            : HS_HANDSHAKE_HUNG;
+        e->dial = a->connect.dial;
+        e->outcome = w->node[j].sheds_after_ms < HS_HANDSHAKE_PEER_MS ? HS_DIAL_SHED : HS_DIAL_HUNG;
         return;
     }
     struct hs_link mine = take_link(w, i, j), theirs = take_link(w, j, i);
     w->node[i].links[mine.ix].peer_link = theirs;
     w->node[j].links[theirs.ix].peer_link = mine;
-    up(w, i, mine, true, a->dial);
+    up(w, i, mine, true, a->connect.dial);
     up(w, j, theirs, false, (struct hs_dial){0, 0});
 }
 
@@ -124,7 +125,7 @@ static void drop_link(struct world *w, int i, struct hs_link l)
 static void transmit_frame(struct world *w, int i, const struct hs_action *a, const uint8_t *bytes,
                            uint32_t len)
 {
-    struct world_link *end = link_of(w, i, a->link);
+    struct world_link *end = link_of(w, i, a->send.link);
     struct hs_view v;
 
     ck_assert_int_eq(hs_wire_check(bytes, len, &v), HS_WIRE_OK);
@@ -139,15 +140,16 @@ static void transmit_frame(struct world *w, int i, const struct hs_action *a, co
 /* Several frames if it is pub/sub, as TCP does not tell them apart either. */
 static void transmit(struct world *w, int i, const struct hs_action *a)
 {
-    const uint8_t *bytes = w->acts.bytes + a->off;
+    const uint8_t *bytes = w->acts.bytes + a->send.off;
     uint32_t len, frames_n = 0;
 
-    for (uint32_t at = 0; at < a->len; at += len) {
-        ck_assert_int_eq(hs_wire_frame_len(bytes + at, a->len - at, a->len, &len), HS_WIRE_OK);
+    for (uint32_t at = 0; at < a->send.len; at += len) {
+        ck_assert_int_eq(hs_wire_frame_len(bytes + at, a->send.len - at, a->send.len, &len),
+                         HS_WIRE_OK);
         transmit_frame(w, i, a, bytes + at, len);
         frames_n++;
     }
-    ck_assert_int_eq(frames_n, a->control ? 1 : a->number);
+    ck_assert_int_eq(frames_n, a->send.control ? 1 : a->send.messages_n);
 }
 
 void world_frame(struct world *w, int to, struct hs_link l, const uint8_t *bytes, uint32_t len)
@@ -180,32 +182,34 @@ static void act(struct world *w, int i, const struct hs_action *a)
         connect_to(w, i, a);
         break;
     case HS_ACT_CLOSE:
-        drop_link(w, i, a->link);
+        drop_link(w, i, a->close);
         break;
     case HS_ACT_SEND:
         transmit(w, i, a);
         break;
     case HS_ACT_SAVE:
-        save(w, i, a->seq);
+        save(w, i, a->save.seq);
         break;
     case HS_ACT_REPLY:
-        w->node[i].err = a->err;
-        w->node[i].number = a->number;
+        w->node[i].err = a->reply.err;
+        w->node[i].number = a->reply.number;
         break;
     case HS_ACT_NOTE:
-        w->node[i].notes[a->note]++;
-        if (a->note == HS_NOTE_VOTE_REFUSED)
-            w->last_refusal = a->number;
+        w->node[i].notes[a->note.what]++;
+        if (a->note.what == HS_NOTE_VOTE_REFUSED)
+            w->last_refusal = a->note.number;
         break;
     case HS_ACT_DEFINITIONS:
     case HS_ACT_ASK:
     case HS_ACT_ASK_COPY:
+    case HS_ACT_MISSED:
+    case HS_ACT_LEFT:
         break;
     case HS_ACT_STORE:
         HS_ASSERT(false); /* no event has caller_stores */
         break;
     case HS_ACT_RELAY:
-        transmit_frame(w, i, a, hs_core_runs(w->node[i].core) + a->off, a->len);
+        transmit_frame(w, i, a, hs_core_runs(w->node[i].core) + a->relay.off, a->relay.len);
         break;
     case HS_ACT_DELIVER:
         break;
@@ -237,22 +241,34 @@ static void step(struct world *w, int i, const struct hs_event *ev)
         act(w, i, &w->acts.v[k]);
 }
 
+static struct hs_event event_of(const struct world_event *e)
+{
+    switch (e->type) {
+    case HS_EV_LINK_UP:
+        return (struct hs_event){e->type, .link_up = {e->link, &e->up}};
+    case HS_EV_LINK_DOWN:
+        return (struct hs_event){e->type, .link_down = e->link};
+    case HS_EV_DIAL_FAILED:
+        return (struct hs_event){e->type, .dial_failed = {e->dial, e->outcome}};
+    case HS_EV_SECURING:
+        return (struct hs_event){e->type, .securing = e->dial};
+    case HS_EV_SAVED:
+        return (struct hs_event){e->type, .saved_seq = e->saved_seq};
+    default:
+        return (struct hs_event){e->type, .recv = {.link = e->link}};
+    }
+}
+
 static void deliver(struct world *w, struct world_event *e)
 {
     struct world_node *n = &w->node[e->to];
-    struct hs_event ev = {.type = e->type,
-                          .link = e->link,
-                          .dial = e->dial,
-                          .refused = e->refused,
-                          .handshake_end = e->handshake_end,
-                          .up = &e->up,
-                          .saved_seq = e->saved_seq};
+    struct hs_event ev = event_of(e);
     struct hs_view v;
 
     if (n->running && n->life == e->life) {
         if (e->type == HS_EV_RECV) {
             ck_assert_int_eq(hs_wire_check(e->bytes, e->len, &v), HS_WIRE_OK);
-            ev.msg = &v;
+            ev.recv.msg = &v;
         }
         if (e->type == HS_EV_SAVED) {
             hs_topo_destroy(n->disk);
@@ -408,10 +424,11 @@ void world_command(struct world *w, int i, struct hs_cmd cmd)
 
 void world_meet(struct world *w, int i, int j)
 {
-    struct hs_cmd cmd = {
-        .type = HS_CMD_MEET, .port = (uint16_t)(7000 + j), .cport = (uint16_t)(17000 + j)};
+    struct hs_cmd cmd = {.type = HS_CMD_MEET,
+                         .meet.port = (uint16_t)(7000 + j),
+                         .meet.cport = (uint16_t)(17000 + j)};
 
-    memcpy(cmd.ip, "127.0.0.1", 10);
+    memcpy(cmd.meet.ip, "127.0.0.1", 10);
     world_command(w, i, cmd);
     ck_assert_int_eq(w->node[i].err, HS_CMD_OK);
 }
@@ -420,7 +437,8 @@ void world_slots(struct world *w, int i, uint16_t first, uint16_t last)
 {
     struct hs_slot_range r = {first, last};
 
-    world_command(w, i, (struct hs_cmd){.type = HS_CMD_ADDSLOTS, .ranges = &r, .ranges_n = 1});
+    world_command(
+        w, i, (struct hs_cmd){.type = HS_CMD_ADDSLOTS, .slots.ranges = &r, .slots.ranges_n = 1});
     ck_assert_int_eq(w->node[i].err, HS_CMD_OK);
 }
 

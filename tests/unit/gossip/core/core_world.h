@@ -21,8 +21,7 @@ struct world_event {
     enum hs_event_type type;
     struct hs_link link;
     struct hs_dial dial;
-    bool refused;
-    uint8_t handshake_end;
+    enum hs_dial_outcome outcome;
     struct hs_link_up up;
     uint64_t saved_seq;
     uint8_t *bytes; /* of a frame */

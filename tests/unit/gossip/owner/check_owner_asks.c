@@ -9,10 +9,12 @@ static struct hs_request request;
 static void ask(uint16_t timeout_ms)
 {
     request = (struct hs_request){.kind = HS_REQ_PUBLISH, .conn = {1, 1}, .receivers = &receivers};
-    request.cmd = (struct hs_cmd){
-        .type = HS_CMD_PUBLISH, .publish = &message, .publish_n = 1, .ask.timeout_ms = timeout_ms};
+    request.cmd = (struct hs_cmd){.type = HS_CMD_PUBLISH,
+                                  .publish.v = &message,
+                                  .publish.n = 1,
+                                  .publish.ask.timeout_ms = timeout_ms};
     receivers = (struct hs_receivers){.of = &request};
-    give(&(struct hs_in){.kind = HS_IN_REQUEST, .conn = {1, 1}, .ptr = &request});
+    give(&(struct hs_in){.kind = HS_IN_REQUEST, .request.conn = {1, 1}, .request.ptr = &request});
 }
 
 static struct hs_out get_kind(enum hs_out_kind kind)

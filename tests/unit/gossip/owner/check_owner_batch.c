@@ -15,9 +15,9 @@ static void send_one(const struct hs_event *ev, struct hs_actions *out)
     if (ev->type != HS_EV_COMMAND || ev->cmd->type != HS_CMD_PUBLISH)
         return;
     struct hs_action *a = add(out, HS_ACT_SEND);
-    a->link = (struct hs_link){1, 1};
-    a->len = send_len;
-    a->number = ev->cmd->publish_n;
+    a->send.link = (struct hs_link){1, 1};
+    a->send.len = send_len;
+    a->send.messages_n = ev->cmd->publish.n;
 }
 
 /* So many messages, each so long with its channel. */
@@ -28,16 +28,16 @@ static struct hs_request publish(uint32_t n, uint32_t len)
         messages[i] = (struct hs_publish){
             .channel = text, .message = text, .channel_len = 1, .message_len = len - 1};
     req.cmd.type = HS_CMD_PUBLISH;
-    req.cmd.publish = messages;
-    req.cmd.publish_n = n;
+    req.cmd.publish.v = messages;
+    req.cmd.publish.n = n;
     return req;
 }
 
 static void ask(struct hs_request *req)
 {
-    struct hs_in in = {.kind = HS_IN_REQUEST, .conn = {1, 1}, .ptr = req};
+    struct hs_in in = {.kind = HS_IN_REQUEST, .request.conn = {1, 1}, .request.ptr = req};
     if (req->kind == HS_REQ_PUBLISH)
-        for (uint32_t i = 0; i < req->cmd.publish_n; i++)
+        for (uint32_t i = 0; i < req->cmd.publish.n; i++)
             receivers[i] = (struct hs_receivers){.of = req};
     give(&in);
 }
@@ -93,7 +93,7 @@ START_TEST(a_batch_goes_out_in_few_steps_and_has_one_answer)
     }
     ck_answer(&req);
     end();
-    ck_assert_uint_eq(req.cmd.publish_n, 0);
+    ck_assert_uint_eq(req.cmd.publish.n, 0);
     ck_assert_uint_eq(owner->counters[HS_OWNER_PUBLISHES_HELD], 0);
     ck_assert_uint_eq(owner_chunks_out(&owner->chunks), 0);
 }
@@ -106,7 +106,7 @@ START_TEST(a_batch_waits_while_the_cluster_is_behind)
     struct hs_request req = publish(3, 10);
     ask(&req);
     ck_owner_goes_on();
-    ck_assert_uint_eq(req.cmd.publish_n, 3);
+    ck_assert_uint_eq(req.cmd.publish.n, 3);
     atomic_store(&cluster_is_behind, false);
     let_go();
     ck_answer(&req);

@@ -16,7 +16,7 @@ START_TEST(a_link_whose_reactor_takes_nothing_is_closed_once)
     /* While anything waits the owner takes nothing from this reactor: ticks and
      * other reactors' events are what fills the queue. So it is stepped by hand. */
     script = send_many;
-    struct hs_event ev = {.type = HS_EV_RECV, .link = {7, 3}};
+    struct hs_event ev = {.type = HS_EV_RECV, .recv.link = {7, 3}};
     while (owner->counters[HS_OWNER_OVERFLOWS] == 0)
         owner_step(owner, &ev);
     owner_step(owner, &ev);
@@ -39,15 +39,15 @@ END_TEST
 static void dial_on_frame(const struct hs_event *ev, struct hs_actions *out)
 {
     if (ev->type == HS_EV_DIAL_FAILED) {
-        ck_assert_uint_eq(ev->dial.node, 11);
-        ck_assert_uint_eq(ev->dial.gen, 513);
+        ck_assert_uint_eq(ev->dial_failed.dial.node, 11);
+        ck_assert_uint_eq(ev->dial_failed.dial.gen, 513);
     }
     if (ev->type != HS_EV_RECV)
         return;
     struct hs_action *a = add(out, HS_ACT_CONNECT);
-    a->dial = (struct hs_dial){.node = 11, .gen = 513};
-    a->port = 17001;
-    a->len = 10;
+    a->connect.dial = (struct hs_dial){.node = 11, .gen = 513};
+    a->connect.port = 17001;
+    a->connect.ip_size = 10;
     memcpy(out->bytes, "127.0.0.1", 10);
     out->bytes_n = 10;
 }
@@ -62,7 +62,7 @@ START_TEST(a_dial_carries_address_and_name_and_its_failure_brings_the_name_back)
     ck_assert_str_eq((const char *)out.dial.chunk->bytes + out.dial.ip_off, "127.0.0.1");
     ck_assert_uint_eq(out.dial.port, 17001);
     give_back(&out);
-    struct hs_in failed = {.kind = HS_IN_DIAL_FAILED, .dial = out.dial.id};
+    struct hs_in failed = {.kind = HS_IN_DIAL_FAILED, .dial_failed.id = out.dial.id};
     give(&failed);
     wait_for(&steps[HS_EV_DIAL_FAILED], 1);
     end();
@@ -72,7 +72,7 @@ END_TEST
 START_TEST(while_entries_wait_for_a_reactor_nothing_is_taken_from_it)
 {
     script = send_many;
-    struct hs_event ev = {.type = HS_EV_RECV, .link = {7, 3}};
+    struct hs_event ev = {.type = HS_EV_RECV, .recv.link = {7, 3}};
     owner_step(owner, &ev);
     ck_assert(owner_port_is_blocked(&owner->ports[0]));
     uint64_t before = atomic_load(&steps[HS_EV_RECV]);
@@ -106,7 +106,8 @@ static void fill_then_dial(const struct hs_event *ev, struct hs_actions *out)
 START_TEST(a_dial_without_room_fails_and_the_core_hears_of_it)
 {
     script = fill_then_dial;
-    struct hs_event fill = {.type = HS_EV_RECV, .link = {7, 3}}, dial = {.type = HS_EV_COMMAND};
+    struct hs_event fill = {.type = HS_EV_RECV, .recv.link = {7, 3}},
+                    dial = {.type = HS_EV_COMMAND};
     while (owner->counters[HS_OWNER_OVERFLOWS] == 0)
         owner_step(owner, &fill);
     owner_step(owner, &dial);
@@ -132,7 +133,10 @@ START_TEST(an_accepted_connection_is_sent_to_its_reactor)
     begin(NULL);
     struct hs_conn_up *up = hs_alloc(sizeof(*up));
     strcpy(up->peer_ip, "127.0.0.1");
-    struct hs_in in = {.kind = HS_IN_ACCEPTED, .up = up, .dial = HS_LISTEN_BUS, .number = 12345};
+    struct hs_in in = {.kind = HS_IN_ACCEPTED,
+                       .accepted.about = up,
+                       .accepted.listener = HS_LISTEN_BUS,
+                       .accepted.fd = 12345};
     give(&in);
     struct hs_out out = get();
     ck_assert_int_eq(out.kind, HS_OUT_ADOPT);
@@ -151,7 +155,10 @@ static bool is_adopted(const char *peer_ip, const char *local_ip)
     snprintf(up->peer_ip, sizeof(up->peer_ip), "%s", peer_ip);
     snprintf(up->local_ip, sizeof(up->local_ip), "%s", local_ip);
     uint64_t denied = owner->counters[HS_OWNER_BUS_DENIED];
-    struct hs_in in = {.kind = HS_IN_ACCEPTED, .up = up, .dial = HS_LISTEN_BUS, .number = ends[1]};
+    struct hs_in in = {.kind = HS_IN_ACCEPTED,
+                       .accepted.about = up,
+                       .accepted.listener = HS_LISTEN_BUS,
+                       .accepted.fd = ends[1]};
     owner_adopt(owner, &in);
     struct hs_out out;
     bool adopted = hs_out_ring_pop(&out_ring, &out);

@@ -26,7 +26,7 @@ static void note_tick(const struct hs_event *ev, struct hs_actions *out)
 {
     (void)out;
     if (ev->type == HS_EV_TICK)
-        atomic_store(&deaf_ms, ev->deaf_ms);
+        atomic_store(&deaf_ms, ev->tick.deaf_ms);
 }
 
 /* It slept as long as it might until now. */
@@ -35,7 +35,7 @@ START_TEST(a_reactor_has_not_stood_still_by_a_timeout_it_was_not_told_of)
     enum { SLEPT_MS = 1000000 };
     static struct hs_conf conf;
     struct hs_request req = {.kind = HS_REQ_CONF, .conn = {1, 1}, .conf = &conf};
-    struct hs_in in = {.kind = HS_IN_REQUEST, .conn = {1, 1}, .ptr = &req};
+    struct hs_in in = {.kind = HS_IN_REQUEST, .request.conn = {1, 1}, .request.ptr = &req};
 
     hs_conf_defaults(&conf);
     atomic_store(&reactor_turned_ms, hs_clock().mono.ms - SLEPT_MS);
@@ -54,15 +54,16 @@ static void note_frame(const struct hs_event *ev, struct hs_actions *out)
 {
     (void)out;
     if (ev->type == HS_EV_RECV)
-        atomic_store(&waited_ms, ev->waited_ms);
+        atomic_store(&waited_ms, ev->recv.waited_ms);
 }
 
 START_TEST(a_batching_owner_reads_news_without_a_post_and_reports_its_age)
 {
     enum { AGE_MS = 1000000 };
     int64_t now_ms = hs_clock().mono.ms;
-    struct hs_in in = {
-        .kind = HS_IN_FRAME, .conn = {1, 1}, .received_ms = (uint32_t)(now_ms - AGE_MS)};
+    struct hs_in in = {.kind = HS_IN_FRAME,
+                       .frame.conn = {1, 1},
+                       .frame.received_ms = (uint32_t)(now_ms - AGE_MS)};
 
     atomic_store(&news_at_ms, now_ms + AGE_MS);
     begin(note_frame);

@@ -7,8 +7,8 @@ static void send_two(const struct hs_event *ev, struct hs_actions *out)
 {
     if (ev->type != HS_EV_RECV)
         return;
-    ck_assert_uint_eq(ev->link.ix, 7);
-    ck_assert_uint_eq(ev->link.gen, 3);
+    ck_assert_uint_eq(ev->recv.link.ix, 7);
+    ck_assert_uint_eq(ev->recv.link.gen, 3);
     add_send(out, 1, 100);
     add_send(out, 2, 50);
 }
@@ -25,7 +25,7 @@ START_TEST(a_frame_becomes_a_step_and_its_sends_and_goes_back)
     ck_assert_int_eq(a.send.chunk->bytes[a.send.off + 99], 'b');
     ck_assert_uint_eq(b.send.len, 50);
     ck_assert_int_eq(b.send.chunk->bytes[b.send.off], 'c');
-    ck_assert_ptr_eq(get_frame(), in.frame);
+    ck_assert_ptr_eq(get_frame(), in.frame.memory);
     give_back(&a);
     give_back(&b);
     end();
@@ -40,9 +40,9 @@ static void send_outline(const struct hs_event *ev, struct hs_actions *out)
     if (ev->type != HS_EV_RECV)
         return;
     add_send(out, 1, 100);
-    out->v[0].control = true;
-    out->v[0].outline = (void *)(out->bytes + OUTLINE_OFF);
-    out->v[0].len = 400;
+    out->v[0].send.control = true;
+    out->v[0].send.outline = (void *)(out->bytes + OUTLINE_OFF);
+    out->v[0].send.len = 400;
 }
 
 static struct hs_chunk *lender_of(const struct hs_out *out)
@@ -160,7 +160,7 @@ static void note_frame(const struct hs_event *ev, struct hs_actions *out)
     (void)out;
     if (ev->type != HS_EV_RECV)
         return;
-    atomic_store(&seen_generation, ev->parsed->generation);
+    atomic_store(&seen_generation, ev->recv.parsed->generation);
 }
 
 START_TEST(a_table_is_published_when_it_is_due_and_results_reach_the_core)
@@ -169,7 +169,7 @@ START_TEST(a_table_is_published_when_it_is_due_and_results_reach_the_core)
 
     begin(note_frame);
     atomic_store(&tables_due, 1);
-    in.parsed.generation = 7;
+    in.frame.parsed.generation = 7;
     give(&in);
     wait_for(&steps[HS_EV_RECV], 1);
     wait_for(&tables_published, 1);
@@ -184,9 +184,9 @@ static void relay_runs(const struct hs_event *ev, struct hs_actions *out)
 {
     for (uint32_t i = 0; ev->type == HS_EV_RECV && i < 3; i++) {
         struct hs_action *a = add(out, HS_ACT_RELAY);
-        a->link = (struct hs_link){.ix = 1 + i % 2, .gen = 1};
-        a->off = i / 2;
-        a->len = HS_FRAME_FLOOR;
+        a->relay.link = (struct hs_link){.ix = 1 + i % 2, .gen = 1};
+        a->relay.off = i / 2;
+        a->relay.len = HS_FRAME_FLOOR;
     }
 }
 

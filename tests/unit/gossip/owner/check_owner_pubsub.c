@@ -12,7 +12,7 @@ static void send_one(const struct hs_event *ev, struct hs_actions *out)
     if (ev->type != HS_EV_COMMAND || ev->cmd->type != HS_CMD_PUBLISH)
         return;
     add_send(out, 1, 100);
-    out->v[0].control = false;
+    out->v[0].send.control = false;
 }
 
 static struct hs_receivers receivers;
@@ -21,15 +21,15 @@ static struct hs_request publish(void)
 {
     struct hs_request req = {.kind = HS_REQ_PUBLISH, .conn = {1, 1}, .receivers = &receivers};
     req.cmd.type = HS_CMD_PUBLISH;
-    req.cmd.publish = &message;
-    req.cmd.publish_n = 1;
+    req.cmd.publish.v = &message;
+    req.cmd.publish.n = 1;
     return req;
 }
 
 static void ask(struct hs_request *req)
 {
     receivers = (struct hs_receivers){.of = req};
-    struct hs_in in = {.kind = HS_IN_REQUEST, .conn = {1, 1}, .ptr = req};
+    struct hs_in in = {.kind = HS_IN_REQUEST, .request.conn = {1, 1}, .request.ptr = req};
     give(&in);
 }
 
@@ -80,7 +80,7 @@ END_TEST
 static void deliver_frame(const struct hs_event *ev, struct hs_actions *out)
 {
     if (ev->type == HS_EV_RECV)
-        add(out, HS_ACT_DELIVER)->sharded = true;
+        add(out, HS_ACT_DELIVER)->deliver.sharded = true;
 }
 
 START_TEST(a_message_of_a_peer_is_copied_for_the_reactors_and_its_frame_goes_back)
@@ -90,7 +90,7 @@ START_TEST(a_message_of_a_peer_is_copied_for_the_reactors_and_its_frame_goes_bac
     begin(deliver_frame);
     struct hs_in in = frame_in();
     uint32_t len = hs_wire_build_publish(bytes, HS_MSG_PUBLISHSHARD, &message, true);
-    ck_assert_int_eq(hs_wire_check(bytes, len, &in.view), HS_WIRE_OK);
+    ck_assert_int_eq(hs_wire_check(bytes, len, &in.frame.view), HS_WIRE_OK);
     give(&in);
     wait_for(&steps[HS_EV_RECV], 1);
     struct hs_out out;
@@ -103,7 +103,7 @@ START_TEST(a_message_of_a_peer_is_copied_for_the_reactors_and_its_frame_goes_bac
     memset(bytes, 0, sizeof(bytes));
     ck_assert_int_eq(memcmp(entry_of(&out, 0)->message.channel, "chanhello", 9), 0);
     give_back(&out);
-    ck_assert_ptr_eq(get_frame(), in.frame);
+    ck_assert_ptr_eq(get_frame(), in.frame.memory);
     end();
 }
 END_TEST

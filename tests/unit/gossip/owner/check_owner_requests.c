@@ -29,7 +29,7 @@ START_TEST(a_new_configuration_reaches_the_reactors_and_the_view)
     conf.tcp_keepalive_s = 8;
     conf.link_sendbuf_limit = 9;
     struct hs_request req = {.kind = HS_REQ_CONF, .conn = {1, 1}, .conf = &conf};
-    struct hs_in in = {.kind = HS_IN_REQUEST, .conn = {1, 1}, .ptr = &req};
+    struct hs_in in = {.kind = HS_IN_REQUEST, .request.conn = {1, 1}, .request.ptr = &req};
     give(&in);
     ck_assert_int_eq(get().kind, HS_OUT_REPLY);
     ck_assert_int_eq(req.err, HS_CMD_OK);
@@ -81,14 +81,14 @@ START_TEST(rewrites_are_the_stores_one_at_a_time_and_with_the_newest_values)
                                       .conf = &conf[i],
                                       .path = "/no/such/file",
                                       .why = why[i]};
-        struct hs_in in = {.kind = HS_IN_REQUEST, .conn = {1, 1}, .ptr = &reqs[i]};
+        struct hs_in in = {.kind = HS_IN_REQUEST, .request.conn = {1, 1}, .request.ptr = &reqs[i]};
         give(&in);
     }
     wait_ask(1);
     hs_conf_defaults(&changed);
     changed.maxclients = 5;
     struct hs_request set = {.kind = HS_REQ_CONF, .conn = {1, 1}, .conf = &changed};
-    struct hs_in in = {.kind = HS_IN_REQUEST, .conn = {1, 1}, .ptr = &set};
+    struct hs_in in = {.kind = HS_IN_REQUEST, .request.conn = {1, 1}, .request.ptr = &set};
     give(&in); /* nobody waits for the store but who asked for it */
     ck_assert_ptr_eq(get().reply.request, &set);
     ck_assert_uint_eq(atomic_load(&asks_n), 1);
@@ -103,7 +103,7 @@ START_TEST(rewrites_are_the_stores_one_at_a_time_and_with_the_newest_values)
     ck_assert_int_eq(reqs[2].err, HS_CMD_ERR_STOPPING);
     ck_assert_int_eq(get().kind, HS_OUT_STOP);
     struct hs_request late = {.kind = HS_REQ_COMMAND, .conn = {1, 1}};
-    in.ptr = &late;
+    in.request.ptr = &late;
     give(&in);
     ck_assert_ptr_eq(get().reply.request, &late);
     ck_assert_int_eq(late.err, HS_CMD_ERR_STOPPING);

@@ -11,7 +11,7 @@ static uint8_t frame[LARGE];
 
 static bool store(uint32_t off, uint32_t len)
 {
-    struct hs_in in = {.frame = (void *)frame, .view = {.frame = frame, .len = len}};
+    struct hs_in in = {.frame.memory = (void *)frame, .frame.view = {.frame = frame, .len = len}};
 
     owner->runs.store_off = off;
     return owner_runs_store(owner, &in);
@@ -77,8 +77,8 @@ static void relay_in_every_step(const struct hs_event *ev, struct hs_actions *ou
     else
         return;
     struct hs_action *a = add(out, HS_ACT_RELAY);
-    a->link = (struct hs_link){is_request ? 1 : 2, 1};
-    a->len = SMALL;
+    a->relay.link = (struct hs_link){is_request ? 1 : 2, 1};
+    a->relay.len = SMALL;
 }
 
 /* The reply is a step of its own, which overwrites the actions of the request's step. */
@@ -94,7 +94,7 @@ START_TEST(a_request_for_definitions_during_a_backlog_loses_no_relay)
 
     hs_viewer_announce(owner->viewer, hs_clock().mono, &offer);
     hs_definitions_drop(offer.definitions);
-    in.view = (struct hs_view){
+    in.frame.view = (struct hs_view){
         .frame = frame, .len = HS_MESH_HDR_LEN + hs_wire_put_item(frame + HS_MESH_HDR_LEN, &item)};
     script = relay_in_every_step;
     give(&in);
@@ -102,7 +102,7 @@ START_TEST(a_request_for_definitions_during_a_backlog_loses_no_relay)
     ck_assert_uint_eq(hs_out_ring_size(&out_ring), 3);
     for (int i = 0; i < 3; i++)
         ck_assert_uint_eq(get().send.conn.ix, links[i]);
-    ck_assert_ptr_eq(get_frame(), in.frame);
+    ck_assert_ptr_eq(get_frame(), in.frame.memory);
 }
 END_TEST
 

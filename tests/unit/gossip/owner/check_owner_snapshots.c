@@ -16,9 +16,9 @@ static void reply_with_a_change(const struct hs_event *ev, struct hs_actions *ou
         return;
     uint64_t now = atomic_fetch_add(&version, 1) + 1;
     struct hs_action *a = add(out, HS_ACT_REPLY);
-    a->token = ev->cmd->token;
-    a->err = HS_CMD_ERR_STILL;
-    a->number = (int64_t)now;
+    a->reply.token = ev->cmd->token;
+    a->reply.err = HS_CMD_ERR_STILL;
+    a->reply.number = (int64_t)now;
 }
 
 START_TEST(a_reply_leaves_after_the_view_that_contains_its_effect)
@@ -26,7 +26,7 @@ START_TEST(a_reply_leaves_after_the_view_that_contains_its_effect)
     begin(reply_with_a_change);
     for (int i = 0; i < 100; i++) {
         struct hs_request req = {.kind = HS_REQ_COMMAND, .conn = {1, 1}};
-        struct hs_in in = {.kind = HS_IN_REQUEST, .conn = {1, 1}, .ptr = &req};
+        struct hs_in in = {.kind = HS_IN_REQUEST, .request.conn = {1, 1}, .request.ptr = &req};
         give(&in);
         struct hs_out out = get();
         ck_assert_int_eq(out.kind, HS_OUT_REPLY);
@@ -48,9 +48,9 @@ START_TEST(a_published_message_is_answered_without_a_copy)
     owner->publish_cost_ns = 2 * WAIT_MS * OWNER_NS_PER_MS; /* as in a cluster that is too large */
     begin(reply_with_a_change);
     struct hs_request req = {.kind = HS_REQ_PUBLISH, .conn = {1, 1}, .receivers = &receivers};
-    struct hs_in in = {.kind = HS_IN_REQUEST, .conn = {1, 1}, .ptr = &req};
-    req.cmd.publish = &message;
-    req.cmd.publish_n = 1;
+    struct hs_in in = {.kind = HS_IN_REQUEST, .request.conn = {1, 1}, .request.ptr = &req};
+    req.cmd.publish.v = &message;
+    req.cmd.publish.n = 1;
     receivers.of = &req;
     give(&in);
     ck_assert_int_eq(get().kind, HS_OUT_REPLY);
@@ -69,8 +69,8 @@ static void save_on_frame(const struct hs_event *ev, struct hs_actions *out)
     if (ev->type != HS_EV_RECV)
         return;
     struct hs_action *a = add(out, HS_ACT_SAVE);
-    a->seq = 5;
-    a->sync = true;
+    a->save.seq = 5;
+    a->save.sync = true;
 }
 
 START_TEST(a_save_is_submitted_and_the_core_hears_of_its_end)
@@ -117,7 +117,7 @@ static void lazy_save_on_frame(const struct hs_event *ev, struct hs_actions *out
 {
     static uint64_t seq;
     if (ev->type == HS_EV_RECV)
-        add(out, HS_ACT_SAVE)->seq = ++seq;
+        add(out, HS_ACT_SAVE)->save.seq = ++seq;
 }
 
 START_TEST(a_save_that_was_interrupted_does_not_put_the_next_off)

@@ -6,7 +6,7 @@ enum { LARGE = 1000 };
 
 static void want(uint64_t seq, bool sync, bool is_deferrable)
 {
-    struct hs_action a = {.seq = seq, .sync = sync, .is_deferrable = is_deferrable};
+    struct hs_action a = {.save.seq = seq, .save.sync = sync, .save.is_deferrable = is_deferrable};
     owner_look_at_clocks(owner);
     owner_save_wanted(owner, &a);
 }
@@ -49,7 +49,7 @@ START_TEST(changes_extend_a_deferral_up_to_a_limit)
     int64_t first_ns = owner->now_ns;
     for (uint64_t seq = 3; seq < 14; seq++) {
         owner->now_ns = owner_save_due_ns(owner) - 1;
-        owner_save_wanted(owner, &(struct hs_action){.seq = seq, .is_deferrable = true});
+        owner_save_wanted(owner, &(struct hs_action){.save.seq = seq, .save.is_deferrable = true});
     }
     ck_assert_int_eq(owner_save_due_ns(owner) - first_ns, 8 * (due_ns - first_ns));
     ck_assert_uint_eq(atomic_load(&submitted_seq), 1);

@@ -17,7 +17,7 @@ START_TEST(a_shutdown_is_passed_on_and_answered_at_the_stop)
 {
     begin(NULL);
     struct hs_request req = {.kind = HS_REQ_SHUTDOWN, .conn = {1, 1}};
-    struct hs_in in = {.kind = HS_IN_REQUEST, .conn = {1, 1}, .ptr = &req};
+    struct hs_in in = {.kind = HS_IN_REQUEST, .request.conn = {1, 1}, .request.ptr = &req};
     give(&in);
     WAIT_UNTIL(atomic_load(&shutdowns) > 0);
     ck_assert_uint_eq(hs_out_ring_size(&out_ring), 0);
@@ -35,7 +35,7 @@ START_TEST(what_waits_in_the_core_is_refused_before_the_stop_is_told)
     begin(NULL);
     for (uint32_t i = 0; i < ASKED; i++) {
         reqs[i] = (struct hs_request){.kind = HS_REQ_COMMAND, .conn = {1, 1}};
-        struct hs_in in = {.kind = HS_IN_REQUEST, .conn = {1, 1}, .ptr = &reqs[i]};
+        struct hs_in in = {.kind = HS_IN_REQUEST, .request.conn = {1, 1}, .request.ptr = &reqs[i]};
         give(&in);
     }
     wait_for(&steps[HS_EV_COMMAND], ASKED);

@@ -12,7 +12,7 @@ static bool sleeps(struct hs_wake *w)
 static void have_read(const struct hs_in *in)
 {
     give(in);
-    ck_assert_ptr_eq(get_frame(), in->frame);
+    ck_assert_ptr_eq(get_frame(), in->frame.memory);
     WAIT_UNTIL(sleeps(&owner_wake));
 }
 

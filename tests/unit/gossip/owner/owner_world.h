@@ -253,24 +253,27 @@ static inline void wait_for(atomic_uint_fast64_t *value, uint64_t at_least)
 static inline struct hs_in frame_in(void)
 {
     static char memory;
-    return (struct hs_in){
-        .kind = HS_IN_FRAME, .conn = {7, 3}, .frame = (struct hs_frame *)(void *)&memory};
+    return (struct hs_in){.kind = HS_IN_FRAME,
+                          .frame.conn = {7, 3},
+                          .frame.memory = (struct hs_frame *)(void *)&memory};
 }
 
 static struct hs_action *add(struct hs_actions *out, enum hs_action_type type)
 {
     struct hs_action *a = &out->v[out->n++];
-    *a = (struct hs_action){.type = (uint8_t)type, .node = HS_NIL, .other = HS_NIL};
+    *a = (struct hs_action){.type = (uint8_t)type};
+    if (type == HS_ACT_NOTE)
+        a->note = (struct hs_act_note){.node = HS_NIL, .other = HS_NIL};
     return a;
 }
 
 static inline void add_send(struct hs_actions *out, uint32_t link, uint32_t len)
 {
     struct hs_action *a = add(out, HS_ACT_SEND);
-    a->link = (struct hs_link){link, 1};
-    a->off = out->bytes_n;
-    a->len = len;
-    a->control = true;
+    a->send.link = (struct hs_link){link, 1};
+    a->send.off = out->bytes_n;
+    a->send.len = len;
+    a->send.control = true;
     memset(out->bytes + out->bytes_n, (int)('a' + link), len);
     out->bytes_n += len;
 }

@@ -34,7 +34,7 @@ START_TEST(the_pause_after_a_round_of_four_requests_grows_to_two_seconds_and_the
     for (uint32_t n = 1; n <= 68; n++) {
         int64_t pause_ms = n <= 12 && n % 4 == 0 ? pauses_ms[n / 4 - 1] : n < 64 ? 2000 : 16000;
         ck_assert(asks_n == n && last_attempt == (n - 1) % 4);
-        ck_assert(last_cmd.id.hex[0] == 'b' && !last_cmd.is_for_all);
+        ck_assert(last_cmd.definitions.id.hex[0] == 'b' && !last_cmd.definitions.is_for_all);
         pass((n % 4 == 0 ? pause_ms : REPLY_MS) - 1);
         ck_assert_uint_eq(asks_n, n);
         pass(1);
@@ -105,7 +105,7 @@ START_TEST(nothing_is_sent_while_the_caller_has_no_room)
     pass(1);
     is_requested(1, (struct hs_link){1, 1});
     ck_assert(asks_n == 1 && sent_n[1] == 1);
-    ck_assert(last_cmd.type == HS_CMD_DEFINITIONS_SEND && !last_cmd.is_for_all);
+    ck_assert(last_cmd.type == HS_CMD_DEFINITIONS_SEND && !last_cmd.definitions.is_for_all);
 }
 END_TEST
 
@@ -115,7 +115,7 @@ START_TEST(an_arrival_is_reported_once_and_says_whether_members_share_it)
     announce(_i == 0 ? 1 : 2, 0, HS_CHECK_PASSED);
     arrives(0);
     ck_assert(asks_n == 1 && known_n == 1 && last_cmd.type == HS_CMD_DEFINITIONS_KNOWN);
-    ck_assert_int_eq(last_cmd.is_for_all, _i == 1);
+    ck_assert_int_eq(last_cmd.definitions.is_for_all, _i == 1);
     ck_assert(v->store.due_ms == 0 && v->store.wanted_n == 0 && hs_viewer_has_definitions(v));
 }
 END_TEST

@@ -279,7 +279,8 @@ START_TEST(a_member_whose_request_was_refused_is_looked_at_again)
     ck_assert_uint_eq(known_n, 0);
     has_room = true;
     run(1);
-    ck_assert(known_n == 1 && last_cmd.id.hex[0] == 'b' && !last_cmd.is_for_all);
+    ck_assert(known_n == 1 && last_cmd.definitions.id.hex[0] == 'b' &&
+              !last_cmd.definitions.is_for_all);
     summaries[1][0] = '\0';
     run(1);
     ck_assert(known_n == 1 && v->listings.backlogs == NULL);

@@ -55,7 +55,7 @@ static inline bool may_step(void *ctx)
 
 static inline void step(void *ctx, const struct hs_event *ev)
 {
-    const struct hs_definitions_message *m = ev->cmd->definitions;
+    const struct hs_definitions_message *m = ev->cmd->definitions.message;
     (void)ctx;
     last_cmd = *ev->cmd;
     if (ev->cmd->type == HS_CMD_SERVICES)

@@ -38,8 +38,8 @@ static void plan(struct hs_core *c)
     struct hs_action *note =
         core_note(c, HS_NOTE_ELECTION_PLANNED, SELF, HS_NIL, c->election.at - c->now.mono.ms);
     if (note != NULL) {
-        note->rank = c->election.rank;
-        note->offset = cold_of(c, SELF)->repl_offset;
+        note->note.rank = c->election.rank;
+        note->note.offset = cold_of(c, SELF)->repl_offset;
     }
     send_offset_to_replicas(c);
 }

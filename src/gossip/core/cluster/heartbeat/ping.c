@@ -106,7 +106,7 @@ static void send_ping(struct hs_core *c, struct hs_link l, uint16_t type, uint16
         hs_wire_fold_marks(c->out->bytes + c->out->bytes_n);
     struct hs_outline *outline = core_cache_outline(c, c->out->bytes + c->out->bytes_n, &len, &s);
 
-    core_send(c, l, core_msg_end(c, len), frame_len, type)->outline = outline;
+    core_send(c, l, core_msg_end(c, len), frame_len, type)->send.outline = outline;
 }
 
 /* The node's extension support, including the result of core_probe() on the current link. */

@@ -28,9 +28,9 @@ void core_dial_succeeded(struct hs_core *c, struct hs_link l, uint16_t ix)
     core_reschedule(c, ix);
 }
 
-void core_dial_failed(struct hs_core *c, const struct hs_event *ev)
+void core_dial_failed(struct hs_core *c, const struct hs_ev_dial_failed *failure)
 {
-    struct hs_dial d = ev->dial;
+    struct hs_dial d = failure->dial;
     struct cold *n = edit_cold(c, d.node);
     int64_t pause_ms = TICK_MS, max_ms = sooner(RECONNECT_MS_MAX, c->conf.node_timeout_ms / 2);
 
@@ -40,9 +40,9 @@ void core_dial_failed(struct hs_core *c, const struct hs_event *ev)
     int64_t again_at = c->now.mono.ms + sooner(pause_ms << n->dial_fails, max_ms);
     if (is_overlay(c, d.node) && hs_core_is_overloaded(c)) /* the next review may end the probe */
         again_at += 2 * core_mesh_batch_ms(c);
-    if (ev->handshake_end != HS_HANDSHAKE_NO_END && has_flag(c, d.node, HS_NODE_HANDSHAKE))
+    if (hs_dial_lacked_time(failure->outcome) && has_flag(c, d.node, HS_NODE_HANDSHAKE))
         n->data_received[true] = c->now.mono.ms; /* see core_handshake_ends_at() */
-    if (ev->refused)
+    if (failure->outcome == HS_DIAL_REFUSED)
         again_at = sooner(again_at, core_link_refused(c, d.node, n->reconnect_at));
     core_outbound_lost(c, d.node, again_at);
 }

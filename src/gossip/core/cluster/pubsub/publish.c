@@ -45,8 +45,8 @@ static uint32_t build_publishes(struct hs_core *c, const struct hs_cmd *cmd, uin
 {
     uint32_t from = c->out->bytes_n;
 
-    for (uint32_t i = 0; i < cmd->publish_n; i++) {
-        const struct hs_publish *p = &cmd->publish[i];
+    for (uint32_t i = 0; i < cmd->publish.n; i++) {
+        const struct hs_publish *p = &cmd->publish.v[i];
         uint8_t *at = c->out->bytes + c->out->bytes_n;
         HS_ASSERT(core_bytes_left(c) >= hs_wire_publish_len(p, light));
         if (!light) {
@@ -68,8 +68,8 @@ static uint32_t publishes_need(const struct hs_core *c, const struct hs_cmd *cmd
 {
     uint32_t need = 0;
 
-    for (uint32_t i = 0; i < cmd->publish_n; i++)
-        need += hs_core_publish_need(c, &cmd->publish[i]);
+    for (uint32_t i = 0; i < cmd->publish.n; i++)
+        need += hs_core_publish_need(c, &cmd->publish.v[i]);
     return need;
 }
 
@@ -95,21 +95,21 @@ static enum form form_of(const struct hs_core *c, uint16_t ix, bool is_relayed)
  * peer also gets a PING (see lacks_ping()), which is sent ahead of the messages. */
 uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd)
 {
-    uint16_t type = cmd->sharded ? HS_MSG_PUBLISHSHARD : HS_MSG_PUBLISH;
+    uint16_t type = cmd->publish.sharded ? HS_MSG_PUBLISHSHARD : HS_MSG_PUBLISH;
     uint32_t off[FORMS], len[FORMS] = {0}, n = 0, need = publishes_need(c, cmd);
 
     HS_ASSERT(core_bytes_left(c) >= need);
     bool may_ping = core_bytes_left(c) >= hs_core_bytes_need(c) + need;
-    bool is_relayed = !cmd->sharded && core_tree_has_readers(c);
+    bool is_relayed = !cmd->publish.sharded && core_tree_has_readers(c);
 
     if (is_relayed) {
         core_tree_publish(c, cmd);
         n = c->mesh.overlay_n > c->mesh.down_n ? c->mesh.overlay_n - c->mesh.down_n : 0;
     }
-    if (!cmd->sharded && !has_direct_members(c))
+    if (!cmd->publish.sharded && !has_direct_members(c))
         return n;
     for (uint16_t i = 1; i < c->nodes_hi; i++) {
-        if (!hears_publish(c, i, cmd->sharded))
+        if (!hears_publish(c, i, cmd->publish.sharded))
             continue;
         if (may_ping && lacks_ping(c, i)) {
             core_ping(c, i, HS_MSG_PING);
@@ -121,13 +121,14 @@ uint32_t core_publish(struct hs_core *c, const struct hs_cmd *cmd)
             len[form] = build_publishes(c, cmd, type, form == FORM_LIGHT);
             if (is_relayed && form != FORM_LIGHT) {
                 core_tree_send_batch(c); /* a waiting message has no number yet */
-                core_tree_number(c, c->out->bytes + off[form], cmd->publish_n);
+                core_tree_number(c, c->out->bytes + off[form], cmd->publish.n);
             }
             if (form == FORM_FULL && c->conf.cluster_name == 0)
-                fold_marks(c->out->bytes + off[form], cmd->publish_n);
+                fold_marks(c->out->bytes + off[form], cmd->publish.n);
         }
-        core_send(c, cold_of(c, i)->outbound, off[form], len[form], type)->number = cmd->publish_n;
-        c->sent[type] += cmd->publish_n - 1;
+        core_send(c, cold_of(c, i)->outbound, off[form], len[form], type)->send.messages_n =
+            cmd->publish.n;
+        c->sent[type] += cmd->publish.n - 1;
         n++;
     }
     return n;

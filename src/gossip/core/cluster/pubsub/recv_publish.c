@@ -6,8 +6,5 @@ void core_recv_publish(struct hs_core *c, uint16_t sender, const struct message 
 {
     if (core_tree_is_duplicate(c, sender, m->view))
         return;
-    struct hs_action *a = core_act(c, HS_ACT_DELIVER);
-
-    a->node = sender;
-    a->sharded = m->type == HS_MSG_PUBLISHSHARD;
+    core_act(c, HS_ACT_DELIVER)->deliver.sharded = m->type == HS_MSG_PUBLISHSHARD;
 }

@@ -82,19 +82,21 @@ static void propose(struct hs_core *c, const char ip[HS_IP_LEN], enum hs_address
 void core_fleet_take_address(struct hs_core *c, const struct hs_cmd *cmd)
 {
     struct own_address *a = &c->fleet.address;
-    bool is_guess = cmd->source == HS_ADDRESS_ROUTED && !hs_wire_ip_is_loopback(cmd->ip);
+    bool is_guess =
+        cmd->address.source == HS_ADDRESS_ROUTED && !hs_wire_ip_is_loopback(cmd->address.ip);
 
-    a->candidates_n = (uint32_t)sooner(cmd->seeds_n, CANDIDATES_MAX);
+    a->candidates_n = (uint32_t)sooner(cmd->address.candidates_n, CANDIDATES_MAX);
     for (uint32_t i = 0; i < a->candidates_n; i++)
-        memcpy(a->candidates[i], cmd->seeds[i].ip, HS_IP_LEN);
+        memcpy(a->candidates[i], cmd->address.candidates[i].ip, HS_IP_LEN);
     core_changed(c);
-    if (cmd->is_proposal) {
-        propose(c, cmd->ip, cmd->source);
+    if (cmd->address.is_proposal) {
+        propose(c, cmd->address.ip, cmd->address.source);
         return;
     }
     if (a->standing != ADDRESS_GUESSED && a->source != HS_ADDRESS_NONE)
         memcpy(a->lost_ip, a->ip, HS_IP_LEN);
     propose(c, (const char[HS_IP_LEN]){""}, HS_ADDRESS_NONE);
-    fleet_set_address(c, cmd->ip, cmd->source, is_guess ? ADDRESS_GUESSED : ADDRESS_SETTLED);
-    memcpy(a->routed_ip, cmd->routed_ip, HS_IP_LEN);
+    fleet_set_address(c, cmd->address.ip, cmd->address.source,
+                      is_guess ? ADDRESS_GUESSED : ADDRESS_SETTLED);
+    memcpy(a->routed_ip, cmd->address.routed_ip, HS_IP_LEN);
 }

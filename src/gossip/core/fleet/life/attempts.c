@@ -112,21 +112,20 @@ static void stop_awaiting(struct hs_core *c, const struct attempt *a)
 
 /* A seed that sheds a handshake is overloaded, and so are probably the others. Each retry costs
  * both ends CPU time, so the joiner pauses in proportion to its wait. */
-void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, bool is_refused,
-                               enum hs_handshake_end handshake_end)
+void core_fleet_attempt_failed(struct hs_core *c, uint16_t ix, enum hs_dial_outcome outcome)
 {
     struct attempt *a = attempt_of(c, ix);
     int64_t waited_ms = sooner(c->now.mono.ms - a->started_at, HS_HANDSHAKE_START_MS);
 
-    if (is_refused)
+    if (outcome == HS_DIAL_REFUSED)
         stop_awaiting(c, a);
-    if (handshake_end == HS_HANDSHAKE_SHED && a->kind == TARGET_SEED)
+    if (outcome == HS_DIAL_SHED && a->kind == TARGET_SEED)
         c->fleet.join.seeds_at =
             c->now.mono.ms + fleet_jitter(c, SHED_PAUSE_FACTOR * waited_ms + 1);
-    if (handshake_end != HS_HANDSHAKE_NO_END)
-        end(c, a, handshake_end == HS_HANDSHAKE_HUNG ? FOUND_HUNG : FOUND_BUSY);
+    if (hs_dial_lacked_time(outcome))
+        end(c, a, outcome == HS_DIAL_HUNG ? FOUND_HUNG : FOUND_BUSY);
     else
-        end(c, a, is_refused ? FOUND_GONE : FOUND_NOTHING);
+        end(c, a, outcome == HS_DIAL_REFUSED ? FOUND_GONE : FOUND_NOTHING);
 }
 
 /* With a key, a node refuses its own handshake, so no header shows that the seed is this node. */

@@ -24,7 +24,7 @@ enum {
 
 static bool has_new_seed(const struct join *j, const struct hs_cmd *cmd)
 {
-    for (const struct hs_seed *s = cmd->seeds; s < cmd->seeds + cmd->seeds_n; s++) {
+    for (const struct hs_seed *s = cmd->seeds.v; s < cmd->seeds.v + cmd->seeds.n; s++) {
         uint32_t i = 0;
 
         while (i < j->seeds_n &&
@@ -42,15 +42,15 @@ void core_fleet_set_seeds(struct hs_core *c, const struct hs_cmd *cmd)
 {
     struct join *j = &c->fleet.join;
 
-    HS_ASSERT(cmd->seeds_n <= HS_SEEDS_MAX);
+    HS_ASSERT(cmd->seeds.n <= HS_SEEDS_MAX);
     if (c->own.life == HS_LIFE_MEMBER && has_new_seed(j, cmd)) {
         uint32_t spread_ms = (c->fleet.counts[MEMBER_ALIVE] + 1) * LARGE_PAUSE_MS_PER_MEMBER;
         j->round_at = sooner(j->round_at, c->now.mono.ms + hs_prng_below(&c->prng, spread_ms));
     }
-    j->seeds_n = cmd->seeds_n;
-    for (uint32_t i = 0; i < cmd->seeds_n; i++)
-        j->seeds[i] = cmd->seeds[i];
-    j->knows_seeds = cmd->are_resolved;
+    j->seeds_n = cmd->seeds.n;
+    for (uint32_t i = 0; i < cmd->seeds.n; i++)
+        j->seeds[i] = cmd->seeds.v[i];
+    j->knows_seeds = cmd->seeds.are_resolved;
     j->results = (struct hs_topo_seeds){.failures_n = j->results.failures_n};
     j->untried_n = 0;
     j->has_other_seed = true; /* the interrupted round proves nothing */

@@ -29,7 +29,7 @@ static void acknowledge(struct tree *t, uint32_t peer, uint32_t len)
 static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *run,
                      const struct hs_event *ev, uint32_t peer)
 {
-    const struct hs_view *v = ev->msg;
+    const struct hs_view *v = ev->recv.msg;
     uint64_t end = run->first + run->messages_n;
 
     tree_report_gap(c, s);
@@ -39,15 +39,15 @@ static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *r
     } else if (tree_may_be_echo(c, s)) {
         tree_stream_lose(c, s, core_may_have_clones(c) ? end - s->next : 0);
     } else if (run->is_sole_copy || core_mesh_is_enabled(c)) {
-        core_act(c, HS_ACT_DELIVER)->number = (int64_t)(s->next - run->first);
+        core_act(c, HS_ACT_DELIVER)->deliver.skipped_n = (uint32_t)(s->next - run->first);
         c->received[HS_MSG_PUBLISH] += end - s->next;
         tree_ask_run(c, v, peer, true);
     }
     s->stable = run->stable > s->stable ? run->stable : s->stable;
     uint8_t *stored = tree_buffer_append(c, s, v->len, end, run->messages_n);
 
-    if (ev->caller_stores)
-        core_act(c, HS_ACT_STORE)->off = (uint32_t)(stored - c->mesh.tree->bytes);
+    if (ev->recv.caller_stores)
+        core_act(c, HS_ACT_STORE)->store_off = (uint32_t)(stored - c->mesh.tree->bytes);
     else
         memcpy(stored, v->frame, v->len);
     tree_stream_advance(c, s, end, v->len);
@@ -61,7 +61,7 @@ static void take_run(struct hs_core *c, struct stream *s, const struct hs_run *r
 
 void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_event *ev)
 {
-    const struct hs_view *v = ev->msg;
+    const struct hs_view *v = ev->recv.msg;
     struct tree *t = c->mesh.tree;
     uint32_t peer = tree_peer_of(t, sender);
     struct hs_run run;
@@ -85,7 +85,7 @@ void core_recv_run(struct hs_core *c, uint16_t sender, const struct hs_event *ev
         c->counters[COUNT_tree_duplicates] += run.messages_n;
         return;
     }
-    if (ev->cannot_deliver && !s->has_tickets) {
+    if (ev->recv.cannot_deliver && !s->has_tickets) {
         COUNT(c, tree_runs_refused);
         s->may_skip = false;
         tree_parent_offered(c, s, peer);

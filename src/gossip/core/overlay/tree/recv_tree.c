@@ -280,7 +280,7 @@ static void read_flags(struct hs_core *c, uint32_t peer, uint8_t flags)
 
 void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_event *ev)
 {
-    const struct hs_view *v = ev->msg;
+    const struct hs_view *v = ev->recv.msg;
     bool is_wanted = (v->frame[HS_OFF_TREE_FLAGS] & HS_TREE_WANTED) != 0;
     struct tree *t = c->mesh.tree;
     uint32_t peer = tree_peer_of(t, sender);
@@ -293,17 +293,17 @@ void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_event *e
     }
     t->is_streaming |= is_wanted;
     if (peer == NO_PEER && is_wanted)
-        peer = tree_peer_open(c, sender, ev->link);
+        peer = tree_peer_open(c, sender, ev->recv.link);
     if (peer == NO_PEER) {
         core_tree_ignored(c, v);
-        tree_ask_refuse(c, ev->link);
+        tree_ask_refuse(c, ev->recv.link);
         return;
     }
     struct tree_peer *p = &t->peers[peer];
 
     p->awaited_at = 0;
     p->heard_at = c->now.mono.ms;
-    p->chosen_on = ev->link;
+    p->chosen_on = ev->recv.link;
     read_flags(c, peer, v->frame[HS_OFF_TREE_FLAGS]);
     p->in_flight -= acknowledged < p->in_flight ? acknowledged : p->in_flight;
     p->waits_at = t->stored;
@@ -311,8 +311,10 @@ void core_recv_tree(struct hs_core *c, uint16_t sender, const struct hs_event *e
     t->backlog |= peer_bit(peer);
     tree_buffer_expire(c);
     read_announcements(c, peer, v);
-    if (t->has_skipped)
+    if (t->has_skipped) {
         core_note(c, HS_NOTE_EARLIER_SKIPPED, HS_NIL, HS_NIL, 0);
+        core_act(c, HS_ACT_MISSED);
+    }
     t->has_skipped = false;
     tree_pace_watch(c);
     tree_peer_review(c, peer);

@@ -138,10 +138,10 @@ static void send_frame(struct hs_core *c, uint32_t peer, uint8_t *frame, uint32_
     p->owes_reset = p->owes_receiving = false;
     struct hs_action *a = core_act(c, HS_ACT_SEND);
 
-    a->link = p->link;
-    a->off = core_msg_end(c, len);
-    a->len = len;
-    a->control = true;
+    a->send.link = p->link;
+    a->send.off = core_msg_end(c, len);
+    a->send.len = len;
+    a->send.control = true;
     COUNT(c, tree_frames_sent);
 }
 

@@ -18,7 +18,7 @@ void tree_ask_run(struct hs_core *c, const struct hs_view *v, uint32_t peer, boo
         return;
     hs_wire_run(v, &run);
     if (run.messages_n == 1)
-        core_act(c, is_new ? HS_ACT_ASK : HS_ACT_ASK_COPY)->number = peer;
+        core_act(c, is_new ? HS_ACT_ASK : HS_ACT_ASK_COPY)->ask_peer = peer;
 }
 
 /* Answers a tree frame for whose sender this node has no room. The sender would otherwise wait for
@@ -30,16 +30,16 @@ void tree_ask_refuse(struct hs_core *c, struct hs_link l)
     struct hs_action *a = core_act(c, HS_ACT_SEND);
 
     hs_wire_finish_tree(c->out->bytes + c->out->bytes_n, 0, HS_TREE_FULL, HS_TREE_HDR_LEN);
-    a->link = l;
-    a->off = core_msg_end(c, HS_TREE_HDR_LEN);
-    a->len = HS_TREE_HDR_LEN;
-    a->control = true;
+    a->send.link = l;
+    a->send.off = core_msg_end(c, HS_TREE_HDR_LEN);
+    a->send.len = HS_TREE_HDR_LEN;
+    a->send.control = true;
 }
 
 void core_recv_ask(struct hs_core *c, uint16_t sender)
 {
     if (c->opts.has_asks)
-        core_act(c, HS_ACT_ASK)->number = tree_peer_of(c->mesh.tree, sender);
+        core_act(c, HS_ACT_ASK)->ask_peer = tree_peer_of(c->mesh.tree, sender);
 }
 
 struct hs_ask_item hs_core_own_item(const struct hs_core *c)

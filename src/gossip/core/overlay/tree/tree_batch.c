@@ -10,9 +10,9 @@ static bool has_room(const struct hs_core *c, const struct hs_cmd *cmd)
     const struct tree *t = c->mesh.tree;
     int64_t bytes = t->batch_bytes;
 
-    for (uint32_t i = 0; i < cmd->publish_n; i++)
-        bytes += cmd->publish[i].channel_len + cmd->publish[i].message_len;
-    return t->batch_n + cmd->publish_n < HS_LINGER_MESSAGES &&
+    for (uint32_t i = 0; i < cmd->publish.n; i++)
+        bytes += cmd->publish.v[i].channel_len + cmd->publish.v[i].message_len;
+    return t->batch_n + cmd->publish.n < HS_LINGER_MESSAGES &&
            bytes < sooner(HS_LINGER_BYTES, hs_core_publish_window(c) / MARKS);
 }
 
@@ -26,8 +26,8 @@ static const uint8_t *keep_bytes(struct tree *t, const uint8_t *p, uint32_t n)
 
 static void keep(struct tree *t, const struct hs_cmd *cmd)
 {
-    for (uint32_t i = 0; i < cmd->publish_n; i++) {
-        struct hs_publish m = cmd->publish[i];
+    for (uint32_t i = 0; i < cmd->publish.n; i++) {
+        struct hs_publish m = cmd->publish.v[i];
         m.channel = keep_bytes(t, m.channel, m.channel_len);
         m.message = keep_bytes(t, m.message, m.message_len);
         t->batch[t->batch_n++] = m;
@@ -68,18 +68,18 @@ void core_tree_publish(struct hs_core *c, const struct hs_cmd *cmd)
 
     linger_count(&t->publishing, now, c->conf.linger_ms, c->own.process);
     int64_t busy_until = may_wait(c) ? t->publishing.busy_until : 0;
-    bool may_join = cmd->ask.timeout_ms == 0 && has_room(c, cmd);
+    bool may_join = cmd->publish.ask.timeout_ms == 0 && has_room(c, cmd);
 
     if (may_join && now < busy_until) {
         if (t->batch_n == 0)
             t->batch_due_at = hs_period_end_ms(now, busy_until, c->conf.linger_ms);
-        c->counters[COUNT_tree_lingered] += cmd->publish_n;
+        c->counters[COUNT_tree_lingered] += cmd->publish.n;
         keep(t, cmd);
     } else if (may_join && t->batch_n > 0) {
         keep(t, cmd);
         core_tree_send_batch(c);
     } else {
         core_tree_send_batch(c);
-        tree_publish_now(c, cmd->publish, cmd->publish_n, cmd->ask);
+        tree_publish_now(c, cmd->publish.v, cmd->publish.n, cmd->publish.ask);
     }
 }

@@ -36,6 +36,7 @@ void tree_stream_lose(struct hs_core *c, struct stream *s, uint64_t messages_n)
 static void note_missed(struct hs_core *c, struct hs_node_id id, uint64_t *messages_n)
 {
     core_note_id(c, HS_NOTE_MISSED, id.hex, HS_NIL, (int64_t)(*messages_n & INT64_MAX));
+    core_act(c, HS_ACT_MISSED)->missed = (struct hs_act_missed){id, *messages_n & INT64_MAX};
     *messages_n = 0;
 }
 

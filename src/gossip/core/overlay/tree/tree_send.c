@@ -37,11 +37,11 @@ static void offer_run(struct hs_core *c, uint32_t peer, uint64_t seq)
         return;
     struct hs_action *a = core_act(c, HS_ACT_RELAY);
 
-    a->link = p->link;
-    a->off = r->off;
-    a->len = r->len;
-    a->number = r->messages_n;
-    a->is_backlog = (uint32_t)c->now.mono.ms - r->at >= STUCK_MS;
+    a->relay.link = p->link;
+    a->relay.off = r->off;
+    a->relay.len = r->len;
+    a->relay.messages_n = r->messages_n;
+    a->relay.is_backlog = (uint32_t)c->now.mono.ms - r->at >= STUCK_MS;
     s->edges[peer].sent = r->end;
     if (p->in_flight < ACK_BYTES)
         p->waits_at = t->stored;

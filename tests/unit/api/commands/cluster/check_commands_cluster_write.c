@@ -123,11 +123,11 @@ START_TEST(meet_defaults_the_bus_port)
 {
     ck_line("CLUSTER MEET ::1 7000", "+OK");
     ck_assert_int_eq(fake.cmd.type, HS_CMD_MEET);
-    ck_assert_str_eq(fake.cmd.ip, "::1");
-    ck_assert_uint_eq(fake.cmd.port, 7000);
-    ck_assert_uint_eq(fake.cmd.cport, 17000);
+    ck_assert_str_eq(fake.cmd.meet.ip, "::1");
+    ck_assert_uint_eq(fake.cmd.meet.port, 7000);
+    ck_assert_uint_eq(fake.cmd.meet.cport, 17000);
     ck_line("cluster meet 127.0.0.1 60000 1", "+OK");
-    ck_assert_uint_eq(fake.cmd.cport, 1);
+    ck_assert_uint_eq(fake.cmd.meet.cport, 1);
     ck_line("cluster meet 127.0.0.1 1 2 3",
             "-ERR unknown subcommand or wrong number of arguments for 'meet'. Try CLUSTER HELP.");
 }
@@ -136,13 +136,13 @@ END_TEST
 START_TEST(ranges_before_a_bad_one_are_kept)
 {
     ck_line("cluster addslots 7 3 x 9", "+OK");
-    ck_assert_uint_eq(fake.cmd.ranges_n, 2);
+    ck_assert_uint_eq(fake.cmd.slots.ranges_n, 2);
     ck_assert_uint_eq(fake.ranges[0].first, 7);
     ck_assert_uint_eq(fake.ranges[1].last, 3);
-    ck_assert(fake.cmd.ranges_bad);
+    ck_assert(fake.cmd.slots.ranges_bad);
     ck_line("cluster delslotsrange 0 16383", "+OK");
     ck_assert_int_eq(fake.cmd.type, HS_CMD_DELSLOTS);
-    ck_assert(!fake.cmd.ranges_bad);
+    ck_assert(!fake.cmd.slots.ranges_bad);
     ck_assert_uint_eq(fake.ranges[0].last, 16383);
 }
 END_TEST
@@ -151,18 +151,18 @@ START_TEST(setslot_carries_slot_and_node)
 {
     ck_line("cluster setslot 5 NODE " BBBB, "+OK");
     ck_assert_int_eq(fake.cmd.type, HS_CMD_SETSLOT_NODE);
-    ck_assert_uint_eq(fake.cmd.slot, 5);
-    ck_assert_mem_eq(fake.cmd.id.hex, BBBB, HS_ID_LEN);
+    ck_assert_uint_eq(fake.cmd.setslot.slot, 5);
+    ck_assert_mem_eq(fake.cmd.setslot.id.hex, BBBB, HS_ID_LEN);
 }
 END_TEST
 
 START_TEST(reset_brings_new_ids)
 {
     ck_line("cluster reset hard", "+OK");
-    ck_assert(fake.cmd.hard);
+    ck_assert(fake.cmd.reset.hard);
     for (int i = 0; i < HS_ID_LEN; i++)
-        ck_assert_ptr_nonnull(memchr("0123456789abcdef", fake.cmd.id.hex[i], 16));
-    ck_assert_mem_ne(fake.cmd.id.hex, fake.cmd.shard_id, HS_ID_LEN);
+        ck_assert_ptr_nonnull(memchr("0123456789abcdef", fake.cmd.reset.id.hex[i], 16));
+    ck_assert_mem_ne(fake.cmd.reset.id.hex, fake.cmd.reset.shard_id, HS_ID_LEN);
 }
 END_TEST
 

@@ -71,9 +71,9 @@ START_TEST(shard_messages_go_along_within_their_slot)
         fake.topo->owner[i] = 0;
     ck_pipeline("SPUBLISH {a}1 x\nSPUBLISH {a}2 y\nSPUBLISH b z\nPUBLISH {a}1 p\n",
                 "{a}1=x {a}2=y |b=z |{a}1=p |", ":7\r\n:8\r\n:7\r\n:7\r\n");
-    ck_assert(!fake.cmd.sharded);
+    ck_assert(!fake.cmd.publish.sharded);
     feed("SPUBLISH a x\n");
-    ck_assert(fake.cmd.sharded);
+    ck_assert(fake.cmd.publish.sharded);
 }
 END_TEST
 

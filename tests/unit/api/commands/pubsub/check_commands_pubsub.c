@@ -165,7 +165,7 @@ START_TEST(publish_asks_the_owner_and_answers_with_its_number)
     ck_reply("PUBLISH chan message", ":7\r\n");
     ck_assert_int_eq(fake.kind, HS_REQ_PUBLISH);
     ck_assert_int_eq(fake.cmd.type, HS_CMD_PUBLISH);
-    ck_assert(!fake.cmd.sharded);
+    ck_assert(!fake.cmd.publish.sharded);
 }
 END_TEST
 

@@ -125,7 +125,8 @@ END_TEST
 
 START_TEST(a_handshake_has_a_second_however_short_the_node_timeout_is)
 {
-    struct hs_cmd meet = {.type = HS_CMD_MEET, .ip = "127.0.0.1", .port = 7001, .cport = 17001};
+    struct hs_cmd meet = {
+        .type = HS_CMD_MEET, .meet.ip = "127.0.0.1", .meet.port = 7001, .meet.cport = 17001};
 
     s.conf.node_timeout_ms = 200;
     solo_start(&s, solo_topo(1));
@@ -205,9 +206,9 @@ START_TEST(a_hole_in_the_table_is_stepped_over)
     ck_assert_uint_eq(cold_of(s.core, SELF)->config_epoch, 8);
     for (int sharded = 0; sharded < 2; sharded++) {
         solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH,
-                                         .publish = &p,
-                                         .publish_n = 1,
-                                         .sharded = sharded != 0});
+                                         .publish.v = &p,
+                                         .publish.n = 1,
+                                         .publish.sharded = sharded != 0});
         ck_assert_uint_eq(solo_sent(&s, HS_MSG_PUBLISH) + solo_sent(&s, HS_MSG_PUBLISHSHARD),
                           !sharded);
     }
@@ -243,7 +244,8 @@ START_TEST(of_more_local_addresses_than_a_host_has_no_more_are_learned)
         struct hs_link_up up = {.peer_ip = "127.0.0.9"};
         snprintf(up.local_ip, sizeof(up.local_ip), "10.0.0.%u", i);
         struct hs_link l = {s.links_n++, 1};
-        solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_UP, .link = l, .up = &up});
+        solo_step(&s,
+                  &(struct hs_event){.type = HS_EV_LINK_UP, .link_up.link = l, .link_up.up = &up});
     }
     ck_assert_uint_eq(s.core->local_ips_n, LOCAL_IPS_MAX);
 }
@@ -284,12 +286,12 @@ START_TEST(a_filter_drops_all_and_may_close_the_links)
     struct hs_hdr h = solo_hdr(1);
 
     solo_start(&s, solo_topo(2));
-    solo_command(&s, (struct hs_cmd){.type = HS_CMD_DROP_FILTER, .epoch = -2});
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_DROP_FILTER, .dropped_type = -2});
     struct hs_link l = solo_accept(&s);
     solo_ping(&s, l, HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_PONG), 0);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_CLOSE), 0);
-    solo_command(&s, (struct hs_cmd){.type = HS_CMD_DROP_CLOSES, .hard = true});
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_DROP_CLOSES, .closes_link = true});
     solo_ping(&s, l, HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_CLOSE), 1);
 }
@@ -298,7 +300,8 @@ END_TEST
 START_TEST(either_link_of_a_node_can_be_killed_and_ours_to_ourselves_is_none)
 {
     struct hs_hdr h = solo_hdr(1);
-    struct hs_cmd kill = {.type = HS_CMD_KILL_LINK, .id = solo_id(1), .kill_from = true};
+    struct hs_cmd kill = {
+        .type = HS_CMD_KILL_LINK, .kill_link.id = solo_id(1), .kill_link.from = true};
 
     solo_start(&s, solo_topo(2));
     h.myip = "127.0.0.1";
@@ -308,11 +311,14 @@ START_TEST(either_link_of_a_node_can_be_killed_and_ours_to_ourselves_is_none)
     ck_assert_int_eq(solo_command(&s, kill), HS_CMD_OK);
     ck_assert(!cold_of(s.core, 1)->has_inbound);
     ck_assert_int_eq(cold_of(s.core, 1)->link_state, LINK_UP);
-    kill = (struct hs_cmd){.type = HS_CMD_KILL_LINK, .id = solo_id(1), .kill_to = true};
+    kill =
+        (struct hs_cmd){.type = HS_CMD_KILL_LINK, .kill_link.id = solo_id(1), .kill_link.to = true};
     ck_assert_int_eq(solo_command(&s, kill), HS_CMD_OK);
     ck_assert_int_ne(cold_of(s.core, 1)->link_state, LINK_UP);
-    kill = (struct hs_cmd){
-        .type = HS_CMD_KILL_LINK, .id = solo_id(0), .kill_to = true, .kill_from = true};
+    kill = (struct hs_cmd){.type = HS_CMD_KILL_LINK,
+                           .kill_link.id = solo_id(0),
+                           .kill_link.to = true,
+                           .kill_link.from = true};
     ck_assert_int_eq(solo_command(&s, kill), HS_CMD_OK);
     ck_assert_uint_eq(solo_count(&s, HS_ACT_CLOSE), 0);
 }

@@ -131,7 +131,7 @@ static const char *address_after(struct hs_cmd cmd)
     static struct address seen;
 
     cmd.type = HS_CMD_ADDRESS;
-    cmd.source = HS_ADDRESS_ROUTED;
+    cmd.address.source = HS_ADDRESS_ROUTED;
     world_command(&w, VICTIM, cmd);
     world_run(&w, TIMEOUT_MS);
     seen = core_known_address(w.node[0].core, index_of(0, VICTIM));
@@ -141,9 +141,9 @@ static const char *address_after(struct hs_cmd cmd)
 START_TEST(an_address_spreads_without_a_disk_and_never_returns_to_loopback)
 {
     w.node[VICTIM].disk_stuck = true;
-    ck_assert_str_eq(address_after((struct hs_cmd){.ip = "10.0.0.7"}), "10.0.0.7");
-    ck_assert_str_eq(address_after((struct hs_cmd){.ip = "127.0.0.1"}), "10.0.0.7");
-    ck_assert_str_eq(address_after((struct hs_cmd){.ip = "10.0.0.8"}), "10.0.0.8");
+    ck_assert_str_eq(address_after((struct hs_cmd){.address.ip = "10.0.0.7"}), "10.0.0.7");
+    ck_assert_str_eq(address_after((struct hs_cmd){.address.ip = "127.0.0.1"}), "10.0.0.7");
+    ck_assert_str_eq(address_after((struct hs_cmd){.address.ip = "10.0.0.8"}), "10.0.0.8");
 }
 END_TEST
 
@@ -163,12 +163,14 @@ static const struct hs_core *start_joiner(void)
                                            {.ip = "127.0.0.1", .port = 7001, .cport = 17001}};
     int i = world_add(&w);
 
+    world_command(&w, i,
+                  (struct hs_cmd){.type = HS_CMD_ADDRESS,
+                                  .address.source = HS_ADDRESS_BOUND,
+                                  .address.ip = "10.0.0.8"});
     world_command(
         &w, i,
-        (struct hs_cmd){.type = HS_CMD_ADDRESS, .source = HS_ADDRESS_BOUND, .ip = "10.0.0.8"});
-    world_command(
-        &w, i,
-        (struct hs_cmd){.type = HS_CMD_SEEDS, .seeds = seeds, .seeds_n = 2, .are_resolved = true});
+        (struct hs_cmd){
+            .type = HS_CMD_SEEDS, .seeds.v = seeds, .seeds.n = 2, .seeds.are_resolved = true});
     return w.node[i].core;
 }
 

@@ -52,7 +52,7 @@ START_TEST(a_member_waits_two_seconds_for_a_neighbour_to_take_its_messages)
 
     peers[1].abilities |= HS_ABLE_STREAMS;
     start_with(1);
-    command((struct hs_cmd){.type = HS_CMD_PUBLISH, .publish = &p, .publish_n = 1});
+    command((struct hs_cmd){.type = HS_CMD_PUBLISH, .publish.v = &p, .publish.n = 1});
     leave(false);
     run(FLUSH_MS);
     ck_assert(hs_core_is_leaving(s.core));
@@ -172,7 +172,7 @@ START_TEST(a_member_that_has_left_keeps_no_published_message)
 
     peers[1].abilities |= HS_ABLE_STREAMS;
     start_with(1);
-    command((struct hs_cmd){.type = HS_CMD_PUBLISH, .publish = &p, .publish_n = 1});
+    command((struct hs_cmd){.type = HS_CMD_PUBLISH, .publish.v = &p, .publish.n = 1});
     ck_assert_uint_eq(s.core->mesh.tree->streams_n, 1);
     leave(false);
     RUN_UNTIL(view()->life == HS_LIFE_LEFT);

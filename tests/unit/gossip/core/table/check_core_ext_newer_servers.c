@@ -37,7 +37,7 @@ static void extended(uint16_t flags, uint16_t ext_n, const uint8_t *ext, uint32_
     memcpy(s.frame + HS_HDR_LEN, ext, len);
     hs_wire_finish(s.frame, HS_MSG_PING, 0, ext_n, HS_HDR_LEN + len);
     ck_assert_int_eq(hs_wire_check(s.frame, HS_HDR_LEN + len, &v), HS_WIRE_OK);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_RECV, .link = l, .msg = &v});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_RECV, .recv.link = l, .recv.msg = &v});
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_PONG), 1);
 }
 

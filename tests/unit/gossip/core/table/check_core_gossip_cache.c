@@ -21,7 +21,8 @@ START_TEST(an_unreachable_node_that_lost_its_last_slot_is_not_gossiped)
 
     solo_start(&s, solo_replica());
     ck_assert_uint_eq(s.core->cache.healthy_n, 2);
-    solo_command(&s, (struct hs_cmd){.type = HS_CMD_DELSLOTS, .ranges = &r, .ranges_n = 1});
+    solo_command(&s,
+                 (struct hs_cmd){.type = HS_CMD_DELSLOTS, .slots.ranges = &r, .slots.ranges_n = 1});
     ck_assert_uint_eq(s.core->cache.healthy_n, 1);
 }
 END_TEST

@@ -17,7 +17,8 @@ static void teardown(void)
 
 static struct hs_link meet_somebody(void)
 {
-    struct hs_cmd cmd = {.type = HS_CMD_MEET, .ip = "127.0.0.1", .port = 7001, .cport = 17050};
+    struct hs_cmd cmd = {
+        .type = HS_CMD_MEET, .meet.ip = "127.0.0.1", .meet.port = 7001, .meet.cport = 17050};
 
     ck_assert_int_eq(solo_command(&s, cmd), HS_CMD_OK);
     for (int i = 0; i < 20 && solo_count(&s, HS_ACT_CONNECT) == 0; i++)
@@ -59,8 +60,10 @@ START_TEST(a_handshake_ends_with_one_role)
     struct hs_hdr h = solo_hdr(1);
 
     solo_start(&s, solo_topo(1));
-    solo_command(
-        &s, (struct hs_cmd){.type = HS_CMD_MEET, .ip = "127.0.0.8", .port = 7000, .cport = 17001});
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_MEET,
+                                     .meet.ip = "127.0.0.8",
+                                     .meet.port = 7000,
+                                     .meet.cport = 17001});
     struct hs_link l = solo_connect(&s, 1);
     h.flags |= HS_NODE_SLAVE;
     solo_ping(&s, l, HS_MSG_PONG, &h, NULL);
@@ -78,8 +81,10 @@ START_TEST(the_answer_that_ends_a_handshake_is_read_to_its_end)
     uint8_t slots[HS_SLOTS_BYTES] = {0};
 
     solo_start(&s, solo_topo(1));
-    solo_command(
-        &s, (struct hs_cmd){.type = HS_CMD_MEET, .ip = "127.0.0.8", .port = 7000, .cport = 17001});
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_MEET,
+                                     .meet.ip = "127.0.0.8",
+                                     .meet.port = 7000,
+                                     .meet.cport = 17001});
     struct hs_link l = solo_connect(&s, 1);
     hs_slot_set(slots, 77);
     h.slots = slots;
@@ -101,8 +106,10 @@ START_TEST(a_meet_tells_where_a_known_node_is_now)
 
     boot->nodes[1].flags |= HS_NODE_NOADDR;
     solo_start(&s, boot);
-    solo_command(
-        &s, (struct hs_cmd){.type = HS_CMD_MEET, .ip = "127.0.0.8", .port = 7000, .cport = 17009});
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_MEET,
+                                     .meet.ip = "127.0.0.8",
+                                     .meet.port = 7000,
+                                     .meet.cport = 17009});
     struct hs_link l = solo_connect(&s, 2);
     h.cport = 17009;
     solo_ping(&s, l, HS_MSG_PONG, &h, NULL);

@@ -19,9 +19,9 @@ static void teardown(void)
 /* At 127.0.0.9, from where solo_accept()'s connections come. */
 static void meet_many_in_vain(uint16_t first_cport, uint16_t n)
 {
-    struct hs_cmd cmd = {.type = HS_CMD_MEET, .ip = "127.0.0.9", .port = 7000};
+    struct hs_cmd cmd = {.type = HS_CMD_MEET, .meet.ip = "127.0.0.9", .meet.port = 7000};
 
-    for (cmd.cport = first_cport; cmd.cport < first_cport + n; cmd.cport++)
+    for (cmd.meet.cport = first_cport; cmd.meet.cport < first_cport + n; cmd.meet.cport++)
         ck_assert_int_eq(solo_command(&s, cmd), HS_CMD_OK);
     for (int64_t ms = 0; ms <= s.conf.node_timeout_ms + 2 * TICK_MS; ms += TICK_MS)
         solo_tick(&s, TICK_MS);

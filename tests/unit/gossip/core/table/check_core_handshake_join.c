@@ -131,8 +131,8 @@ END_TEST
 START_TEST(a_handshake_with_nobody_is_given_up)
 {
     add(1);
-    struct hs_cmd cmd = {.type = HS_CMD_MEET, .port = 9, .cport = 10009};
-    memcpy(cmd.ip, "127.0.0.1", 10);
+    struct hs_cmd cmd = {.type = HS_CMD_MEET, .meet.port = 9, .meet.cport = 10009};
+    memcpy(cmd.meet.ip, "127.0.0.1", 10);
     world_command(&w, 0, cmd);
     world_run(&w, TIMEOUT_MS - 200);
     ck_assert_uint_eq(core(0)->nodes_n, 2);
@@ -234,9 +234,9 @@ START_TEST(a_hard_reset_makes_a_node_nobody_knows)
     add(2);
     world_meet(&w, 0, 1);
     world_run(&w, 3000);
-    struct hs_cmd cmd = {.type = HS_CMD_RESET, .hard = true};
-    memset(cmd.id.hex, 'f', HS_ID_LEN);
-    memset(cmd.shard_id, 'e', HS_ID_LEN);
+    struct hs_cmd cmd = {.type = HS_CMD_RESET, .reset.hard = true};
+    memset(cmd.reset.id.hex, 'f', HS_ID_LEN);
+    memset(cmd.reset.shard_id, 'e', HS_ID_LEN);
     world_command(&w, 0, cmd);
     ck_assert_uint_eq(core(0)->current_epoch, 0);
     ck_assert_int_eq(core(0)->hot[SELF].id.hex[0], 'f');
@@ -255,9 +255,9 @@ START_TEST(a_reset_node_is_met_as_what_it_is_now_however_slow_its_disk_is)
     world_run(&w, 100);
     w.node[0].disk_stuck = true;
     w.node[1].disk_stuck = true;
-    struct hs_cmd cmd = {.type = HS_CMD_RESET, .hard = true};
-    memset(cmd.id.hex, 'f', HS_ID_LEN);
-    memset(cmd.shard_id, 'e', HS_ID_LEN);
+    struct hs_cmd cmd = {.type = HS_CMD_RESET, .reset.hard = true};
+    memset(cmd.reset.id.hex, 'f', HS_ID_LEN);
+    memset(cmd.reset.shard_id, 'e', HS_ID_LEN);
     world_command(&w, 0, cmd);
     world_command(&w, 1, (struct hs_cmd){.type = HS_CMD_RESET});
     world_meet(&w, 0, 2);
@@ -265,7 +265,7 @@ START_TEST(a_reset_node_is_met_as_what_it_is_now_however_slow_its_disk_is)
     world_run(&w, 3000);
     ck_assert_uint_eq(core(2)->nodes_n, 3);
     ck_assert_uint_eq(core(2)->slots.assigned_n, 0);
-    uint16_t met = core_index_find(core(2), cmd.id.hex);
+    uint16_t met = core_index_find(core(2), cmd.reset.id.hex);
     ck_assert_uint_ne(met, NIL16);
     ck_assert(!has_flag(core(2), met, HS_NODE_NOADDR));
 }

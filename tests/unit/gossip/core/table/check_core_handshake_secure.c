@@ -39,21 +39,22 @@ static struct hs_dial accepted_by(uint16_t ix)
 {
     struct hs_dial d = dial_to(ix);
 
-    solo_step(&s, &(struct hs_event){.type = HS_EV_SECURING, .dial = d});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_SECURING, .securing = d});
     return d;
 }
 
 static void fails(struct hs_dial d, bool is_busy)
 {
-    solo_step(
-        &s, &(struct hs_event){.type = HS_EV_DIAL_FAILED,
-                               .dial = d,
-                               .handshake_end = is_busy ? HS_HANDSHAKE_HUNG : HS_HANDSHAKE_NO_END});
+    solo_step(&s,
+              &(struct hs_event){.type = HS_EV_DIAL_FAILED,
+                                 .dial_failed.dial = d,
+                                 .dial_failed.outcome = is_busy ? HS_DIAL_HUNG : HS_DIAL_ERROR});
 }
 
 static void meet(void)
 {
-    struct hs_cmd cmd = {.type = HS_CMD_MEET, .ip = "127.0.0.9", .port = 7000, .cport = 17000};
+    struct hs_cmd cmd = {
+        .type = HS_CMD_MEET, .meet.ip = "127.0.0.9", .meet.port = 7000, .meet.cport = 17000};
 
     start(solo_topo(1), 0);
     ck_assert_int_eq(solo_command(&s, cmd), HS_CMD_OK);
@@ -100,7 +101,7 @@ START_TEST(a_meet_with_a_busy_peer_outlasts_other_failures_for_a_minute)
     struct hs_dial d = accepted_by(PEER);
     pass(TLS_MS);
     struct hs_link l = solo_connected(&s, d);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = l});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = l});
     pass(45000);
     ck_assert(is_meeting());
     pass(TLS_MS);
@@ -116,7 +117,7 @@ START_TEST(a_meet_that_fails_for_another_reason_ends_after_the_node_timeout)
         fails(accepted_by(PEER), false);
     if (_i == 2) {
         struct hs_link l = solo_connected(&s, accepted_by(PEER));
-        solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = l});
+        solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = l});
     }
     pass(T + 2 * TICK_MS);
     ck_assert(!is_meeting());
@@ -128,7 +129,7 @@ START_TEST(a_meet_is_repeated_if_the_peer_evicts_the_connection_before_reading_i
     meet();
     struct hs_link l = solo_connected(&s, accepted_by(PEER));
     pass(2 * T);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = l});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = l});
     solo_connected(&s, accepted_by(PEER));
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_MEET), 1);
 }
@@ -191,7 +192,7 @@ START_TEST(handshakes_without_a_reply_keep_no_member_alive)
 
     for (int i = 0; i < 10 && s.core->mesh.entries[PEER].status == HS_MESH_ALIVE; i++) {
         struct hs_link l = solo_connected(&s, d);
-        solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = l});
+        solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = l});
         d = accepted_by(PEER);
     }
     ck_assert_uint_eq(s.core->mesh.entries[PEER].status, HS_MESH_SUSPECT);

@@ -101,7 +101,7 @@ START_TEST(a_publish_has_marks_only_for_an_older_hearsayd)
 
     p.message = p.channel;
     heartbeat(solo_connect(&s, 1), HS_MSG_PONG, _i == 0 ? CHECKSUM : HS_MESH_CAPABLE, false);
-    solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH, .publish = &p, .publish_n = 1});
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH, .publish.v = &p, .publish.n = 1});
     ck_assert_int_eq(has_marks(HS_MSG_PUBLISH), _i == 1);
 }
 END_TEST

@@ -89,7 +89,8 @@ END_TEST
 
 START_TEST(a_handshake_is_no_member_until_it_says_who_it_is)
 {
-    struct hs_cmd meet = {.type = HS_CMD_MEET, .ip = "127.0.0.5", .port = 7000, .cport = 17001};
+    struct hs_cmd meet = {
+        .type = HS_CMD_MEET, .meet.ip = "127.0.0.5", .meet.port = 7000, .meet.cport = 17001};
     struct hs_hdr h = solo_hdr(1);
 
     solo_start(&s, solo_topo(1));
@@ -105,9 +106,9 @@ END_TEST
 
 START_TEST(after_reset_hard_a_core_knows_itself_alone_by_its_new_id)
 {
-    struct hs_cmd reset = {.type = HS_CMD_RESET, .hard = true, .id = solo_id(25)};
+    struct hs_cmd reset = {.type = HS_CMD_RESET, .reset.hard = true, .reset.id = solo_id(25)};
 
-    memcpy(reset.shard_id, reset.id.hex, HS_ID_LEN);
+    memcpy(reset.reset.shard_id, reset.reset.id.hex, HS_ID_LEN);
     solo_start(&s, solo_topo(NODES));
     ck_assert_int_eq(solo_command(&s, reset), HS_CMD_OK);
     ck_assert_str_eq(letters(&s), "z");

@@ -94,8 +94,9 @@ static void arrive(uint32_t from, uint16_t type, struct hs_link l,
     hs_wire_finish(s.frame, type, (uint16_t)section_n, 0, len);
     section_n = 0;
     ck_assert_int_eq(hs_wire_check(s.frame, len, &v), HS_WIRE_OK);
-    split_step(s.core, &s.opts, t, (struct hs_event){.type = HS_EV_RECV, .link = l, .msg = &v},
-               s.now, &s.acts);
+    split_step(s.core, &s.opts, t,
+               (struct hs_event){.type = HS_EV_RECV, .recv.link = l, .recv.msg = &v}, s.now,
+               &s.acts);
 }
 
 /* Returns how many entries of the PING the core did not read. */
@@ -173,14 +174,16 @@ START_TEST(the_same_suspects_withdraw_the_reports_of_a_former_voter)
 {
     struct hs_slot_range last = {NODES - 1, NODES - 1};
 
-    solo_command(&s, (struct hs_cmd){.type = HS_CMD_DELSLOTS, .ranges = &last, .ranges_n = 1});
+    solo_command(
+        &s, (struct hs_cmd){.type = HS_CMD_DELSLOTS, .slots.ranges = &last, .slots.ranges_n = 1});
     suspects[1] = 1U << 2;
     ping(1);
     split_publish(s.core, &tables[0]);
     ping(1);
     ck_assert_uint_eq(ping(1), 1);
-    solo_command(&s,
-                 (struct hs_cmd){.type = HS_CMD_SETSLOT_NODE, .slot = 1, .id = solo_id(NODES - 1)});
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_SETSLOT_NODE,
+                                     .setslot.slot = 1,
+                                     .setslot.id = solo_id(NODES - 1)});
     ping(1);
     ck_assert_uint_eq(core_report_peek(s.core, 2), 0);
 }
@@ -252,11 +255,16 @@ static void random_command(void)
 
     s.conf.node_timeout_ms = below(4) == 0 ? 1600 : 3200;
     s.conf.blacklist_ttl_s = below(2);
-    solo_command(&s, (struct hs_cmd){.type = types[below(5)],
-                                     .id = solo_id(SENDERS + 1 + below(IDS - SENDERS - 1)),
-                                     .ranges = &range,
-                                     .ranges_n = 1,
-                                     .conf = &s.conf});
+    struct hs_cmd cmd = {.type = types[below(5)]};
+    struct hs_node_id id = solo_id(SENDERS + 1 + below(IDS - SENDERS - 1));
+
+    if (cmd.type == HS_CMD_FORGET)
+        cmd.id = id;
+    else if (cmd.type == HS_CMD_CONF)
+        cmd.conf = &s.conf;
+    else
+        cmd.slots = (struct hs_cmd_slots){.ranges = &range, .ranges_n = 1};
+    solo_command(&s, cmd);
     solo_saved(&s);
 }
 
@@ -271,7 +279,7 @@ static void tick(void)
             s.links_n = 2U * ix - 2; /* the place of its first connection */
             solo_connected(&s, dial);
         } else if (dialing && below(4) == 0) {
-            solo_step(&s, &(struct hs_event){.type = HS_EV_DIAL_FAILED, .dial = dial});
+            solo_step(&s, &(struct hs_event){.type = HS_EV_DIAL_FAILED, .dial_failed.dial = dial});
         } else if (ix <= SENDERS && s.core->hot[ix].ping_sent != 0 && below(2) == 0) {
             pong(ix);
         }

@@ -48,7 +48,8 @@ static int owner_in(int i, uint32_t slot)
 
 static enum hs_cmd_err setslot(int i, enum hs_cmd_type type, uint16_t slot, int node)
 {
-    struct hs_cmd cmd = {.type = type, .slot = slot, .id = core(node)->hot[SELF].id};
+    struct hs_cmd cmd = {
+        .type = type, .setslot.slot = slot, .setslot.id = core(node)->hot[SELF].id};
 
     world_command(&w, i, cmd);
     return w.node[i].err;
@@ -57,8 +58,10 @@ static enum hs_cmd_err setslot(int i, enum hs_cmd_type type, uint16_t slot, int 
 static enum hs_cmd_err slots(int i, enum hs_cmd_type type, const struct hs_slot_range *r,
                              uint32_t n, bool bad)
 {
-    world_command(&w, i,
-                  (struct hs_cmd){.type = type, .ranges = r, .ranges_n = n, .ranges_bad = bad});
+    world_command(
+        &w, i,
+        (struct hs_cmd){
+            .type = type, .slots.ranges = r, .slots.ranges_n = n, .slots.ranges_bad = bad});
     return w.node[i].err;
 }
 
@@ -100,8 +103,8 @@ START_TEST(setslot_refuses_what_makes_no_sense)
 {
     ck_assert_int_eq(setslot(0, HS_CMD_SETSLOT_MIGRATING, 6000, 1), HS_CMD_ERR_NOT_OWNER);
     ck_assert_int_eq(setslot(0, HS_CMD_SETSLOT_IMPORTING, 6, 1), HS_CMD_ERR_ALREADY_OWNER);
-    struct hs_cmd cmd = {.type = HS_CMD_SETSLOT_MIGRATING, .slot = 6};
-    memset(cmd.id.hex, 'z', HS_ID_LEN);
+    struct hs_cmd cmd = {.type = HS_CMD_SETSLOT_MIGRATING, .setslot.slot = 6};
+    memset(cmd.setslot.id.hex, 'z', HS_ID_LEN);
     world_command(&w, 0, cmd);
     ck_assert_int_eq(w.node[0].err, HS_CMD_ERR_DONT_KNOW_NODE);
     cmd.type = HS_CMD_SETSLOT_NODE;

@@ -60,12 +60,13 @@ START_TEST(nobody_is_tried_again_before_all_were_tried_once)
         solo_tick(&s, 10);
         for (uint32_t i = 0; i < s.acts.n; i++)
             if (s.acts.v[i].type == HS_ACT_CONNECT)
-                dials[n++] = s.acts.v[i].dial;
+                dials[n++] = s.acts.v[i].connect.dial;
         for (uint32_t i = 0; i < n; i++) {
             ck_assert_msg(!tried[dials[i].node], "node %u after %u", dials[i].node, tried_n);
             tried[dials[i].node] = true;
             tried_n++;
-            solo_step(&s, &(struct hs_event){.type = HS_EV_DIAL_FAILED, .dial = dials[i]});
+            solo_step(&s,
+                      &(struct hs_event){.type = HS_EV_DIAL_FAILED, .dial_failed.dial = dials[i]});
         }
     }
 }

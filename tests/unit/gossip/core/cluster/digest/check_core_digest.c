@@ -148,7 +148,7 @@ START_TEST(on_a_new_connection_a_peer_has_to_show_its_members_first)
     for (int i = 0; i < 60 && solo_sent(&s, HS_MSG_PING) == 0; i++)
         solo_tick(&s, TICK_MS);
     ck_assert(ping_has_digest());
-    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = to});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = to});
     solo_connect(&s, 1);
     ck_assert(!ping_has_digest());
 }

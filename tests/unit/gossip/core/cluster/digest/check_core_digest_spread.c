@@ -113,8 +113,8 @@ START_TEST(the_first_message_on_a_connection_and_its_answer_tell_of_a_few)
     start_as(0);
     connect_all();
     struct hs_hdr h = hdr_of(2);
-    solo_step(&s,
-              &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = cold_of(s.core, 1)->outbound});
+    solo_step(
+        &s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = cold_of(s.core, 1)->outbound});
     solo_connect(&s, 1);
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_PING, 0).gossip_n, FEW);
     struct hs_link from = solo_accept(&s);

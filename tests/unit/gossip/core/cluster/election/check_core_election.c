@@ -81,8 +81,8 @@ END_TEST
 
 START_TEST(the_replica_with_newer_data_goes_first)
 {
-    world_command(&w, 3, (struct hs_cmd){.type = HS_CMD_OFFSET, .epoch = 100});
-    world_command(&w, 4, (struct hs_cmd){.type = HS_CMD_OFFSET, .epoch = 200});
+    world_command(&w, 3, (struct hs_cmd){.type = HS_CMD_OFFSET, .offset = 100});
+    world_command(&w, 4, (struct hs_cmd){.type = HS_CMD_OFFSET, .offset = 200});
     world_run(&w, 2000);
     world_kill(&w, 0);
     world_run(&w, 12000);
@@ -149,12 +149,12 @@ START_TEST(data_older_than_the_validity_factor_allows_does_not_stand)
     struct hs_core_conf conf = core(5)->conf;
     conf.replica_validity_factor = 1;
     world_command(&w, 5, (struct hs_cmd){.type = HS_CMD_CONF, .conf = &conf});
-    world_command(&w, 5, (struct hs_cmd){.type = HS_CMD_OFFSET, .epoch = 7});
+    world_command(&w, 5, (struct hs_cmd){.type = HS_CMD_OFFSET, .offset = 7});
     world_run(&w, 15000);
     world_kill(&w, 1);
     world_run(&w, 8000);
     ck_assert(!i_am_master(core(5)));
-    world_command(&w, 5, (struct hs_cmd){.type = HS_CMD_OFFSET, .epoch = 8});
+    world_command(&w, 5, (struct hs_cmd){.type = HS_CMD_OFFSET, .offset = 8});
     world_run(&w, 3000);
     ck_assert(i_am_master(core(5)));
 }
@@ -250,13 +250,13 @@ END_TEST
 
 START_TEST(a_manual_failover_waits_for_the_fronted_stores_position)
 {
-    world_command(&w, 1, (struct hs_cmd){.type = HS_CMD_OFFSET, .epoch = 500});
-    world_command(&w, 5, (struct hs_cmd){.type = HS_CMD_OFFSET, .epoch = 400});
+    world_command(&w, 1, (struct hs_cmd){.type = HS_CMD_OFFSET, .offset = 500});
+    world_command(&w, 5, (struct hs_cmd){.type = HS_CMD_OFFSET, .offset = 400});
     world_run(&w, 1500);
     ck_assert_int_eq(failover(5, HS_FAILOVER_DEFAULT), HS_CMD_OK);
     world_run(&w, 2000);
     ck_assert(!i_am_master(core(5)));
-    world_command(&w, 5, (struct hs_cmd){.type = HS_CMD_OFFSET, .epoch = 500});
+    world_command(&w, 5, (struct hs_cmd){.type = HS_CMD_OFFSET, .offset = 500});
     world_run(&w, 500);
     ck_assert(i_am_master(core(5)));
 }
@@ -264,8 +264,8 @@ END_TEST
 
 START_TEST(a_manual_failover_is_given_up_after_five_seconds)
 {
-    world_command(&w, 1, (struct hs_cmd){.type = HS_CMD_OFFSET, .epoch = 500});
-    world_command(&w, 5, (struct hs_cmd){.type = HS_CMD_OFFSET, .epoch = 400});
+    world_command(&w, 1, (struct hs_cmd){.type = HS_CMD_OFFSET, .offset = 500});
+    world_command(&w, 5, (struct hs_cmd){.type = HS_CMD_OFFSET, .offset = 400});
     world_run(&w, 1500);
     failover(5, HS_FAILOVER_DEFAULT);
     world_run(&w, 5500);

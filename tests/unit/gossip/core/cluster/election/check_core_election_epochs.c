@@ -80,7 +80,8 @@ START_TEST(a_request_names_the_epoch_of_its_election)
     struct hs_view v = solo_msg(&s, HS_MSG_AUTH_REQUEST, 0);
     ck_assert_uint_eq(s.core->election.epoch, h.current_epoch + 1);
     ck_assert_uint_eq(hs_get64(v.frame + HS_OFF_CURRENT_EPOCH), s.core->election.epoch);
-    ck_assert_uint_eq(v.frame[HS_OFF_MFLAGS], 0); /* nobody said that it must be granted */
+    /* Not forced. The replica has not heard its master since its start. */
+    ck_assert_uint_eq(v.frame[HS_OFF_MFLAGS], HS_MFLAG_COMPARES);
 }
 END_TEST
 

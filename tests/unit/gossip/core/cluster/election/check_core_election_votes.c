@@ -127,9 +127,9 @@ START_TEST(a_planned_election_tells_its_rank_and_offset)
     solo_tick(&s, TICK_MS);
     for (uint32_t i = 0; i < s.acts.n; i++) {
         const struct hs_action *a = &s.acts.v[i];
-        if (a->type == HS_ACT_NOTE && a->note == HS_NOTE_ELECTION_PLANNED) {
-            ck_assert_uint_eq(a->rank, 2);
-            ck_assert_int_eq(a->offset, 42);
+        if (a->type == HS_ACT_NOTE && a->note.what == HS_NOTE_ELECTION_PLANNED) {
+            ck_assert_uint_eq(a->note.rank, 2);
+            ck_assert_int_eq(a->note.offset, 42);
             n++;
         }
     }
@@ -193,7 +193,7 @@ START_TEST(without_a_validity_factor_data_is_never_too_old)
 {
     s.conf.replica_validity_factor = 0;
     solo_start(&s, candidate());
-    ck_assert_int_eq(solo_command(&s, (struct hs_cmd){.type = HS_CMD_OFFSET, .epoch = 7}),
+    ck_assert_int_eq(solo_command(&s, (struct hs_cmd){.type = HS_CMD_OFFSET, .offset = 7}),
                      HS_CMD_OK);
     s.core->election.phase = ELECTION_NONE;
     s.core->offset_at -= 900 * 1000;
@@ -220,7 +220,7 @@ START_TEST(without_data_nobody_stands_for_a_master_that_has_some)
         edit_cold(s.core, 1)->data_received[false] = CASES[i].masters < 0 ? 0 : s.now.mono.ms;
         edit_cold(s.core, 1)->repl_offset = CASES[i].masters < 0 ? 0 : CASES[i].masters;
         if (CASES[i].ours != 0)
-            solo_command(&s, (struct hs_cmd){.type = HS_CMD_OFFSET, .epoch = CASES[i].ours});
+            solo_command(&s, (struct hs_cmd){.type = HS_CMD_OFFSET, .offset = CASES[i].ours});
         s.core->election.phase = ELECTION_NONE;
         solo_tick(&s, TICK_MS);
         ck_assert_int_eq(s.core->election.phase != ELECTION_NONE, CASES[i].stands);
@@ -310,7 +310,7 @@ START_TEST(a_vote_goes_on_its_connection_while_we_have_none)
     struct hs_link l = ask_as(5, 9);
     solo_saved(&s);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_AUTH_ACK), 1);
-    ck_assert_uint_eq(s.acts.v[s.acts.n - 1].link.ix, l.ix);
+    ck_assert_uint_eq(s.acts.v[s.acts.n - 1].send.link.ix, l.ix);
 }
 END_TEST
 
@@ -318,7 +318,7 @@ START_TEST(a_vote_without_a_connection_is_spent)
 {
     solo_start(&s, voter());
     struct hs_link l = ask_as(5, 9);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = l});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = l});
     solo_saved(&s);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_AUTH_ACK), 0);
     ck_assert_uint_eq(s.core->vote.last_epoch, 9);

@@ -63,7 +63,7 @@ static void start_manual(void)
 {
     solo_start(&s, replica());
     solo_connect(&s, 1);
-    ck_assert_int_eq(solo_command(&s, (struct hs_cmd){.type = HS_CMD_OFFSET, .epoch = 50}),
+    ck_assert_int_eq(solo_command(&s, (struct hs_cmd){.type = HS_CMD_OFFSET, .offset = 50}),
                      HS_CMD_OK);
     ck_assert_int_eq(solo_command(&s, (struct hs_cmd){.type = HS_CMD_FAILOVER}), HS_CMD_OK);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_MFSTART), 1);
@@ -88,9 +88,9 @@ START_TEST(only_the_position_of_a_paused_master_counts_and_the_highest_one)
     h.offset = 60;
     solo_ping(&s, l, HS_MSG_PING, &h, NULL);
     ck_assert_int_eq(s.core->manual.offset, 61);
-    solo_command(&s, (struct hs_cmd){.type = HS_CMD_OFFSET, .epoch = 60});
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_OFFSET, .offset = 60});
     ck_assert(!s.core->manual.can_start);
-    solo_command(&s, (struct hs_cmd){.type = HS_CMD_OFFSET, .epoch = 61});
+    solo_command(&s, (struct hs_cmd){.type = HS_CMD_OFFSET, .offset = 61});
     ck_assert(s.core->manual.can_start);
     solo_tick(&s, TICK_MS); /* and stays so, whatever comes */
     ck_assert(s.core->manual.can_start);

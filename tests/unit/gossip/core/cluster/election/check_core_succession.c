@@ -12,7 +12,8 @@ static uint64_t own_epoch(void)
 
 static enum hs_cmd_err setslot(enum hs_cmd_type type, uint16_t slot, uint16_t node)
 {
-    return solo_command(&s, (struct hs_cmd){.type = type, .slot = slot, .id = solo_id(node)});
+    return solo_command(
+        &s, (struct hs_cmd){.type = type, .setslot.slot = slot, .setslot.id = solo_id(node)});
 }
 
 /* ---- the old master ---- */

@@ -84,7 +84,7 @@ static int64_t refuse(void)
         solo_tick(&s, hs_core_next_tick(s.core).ms - s.now.mono.ms);
         ck_assert_int_lt(s.now.mono.ms - since, 10000);
     } while (solo_count(&s, HS_ACT_CONNECT) == 0);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_DIAL_FAILED, .dial = solo_dial(&s)});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_DIAL_FAILED, .dial_failed.dial = solo_dial(&s)});
     return s.now.mono.ms - since;
 }
 
@@ -146,7 +146,7 @@ static void start_broken(uint32_t nodes, uint32_t connects_max)
     s.core->opts.connects_max = connects_max;
     s.core->tick.dials_n = 0;
     for (uint16_t i = 1; i < nodes; i++)
-        solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = links[i]});
+        solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = links[i]});
 }
 
 /* The next step, in which all attempts to connect are refused. */
@@ -158,11 +158,11 @@ static void step_refused(int64_t *tried_at)
     solo_tick(&s, hs_core_next_tick(s.core).ms - s.now.mono.ms);
     for (uint32_t k = 0; k < s.acts.n; k++)
         if (s.acts.v[k].type == HS_ACT_CONNECT)
-            dials[n++] = s.acts.v[k].dial;
+            dials[n++] = s.acts.v[k].connect.dial;
     for (uint32_t k = 0; k < n; k++) {
         int64_t *at = &tried_at[dials[k].node];
         *at = *at == 0 ? s.now.mono.ms : *at;
-        solo_step(&s, &(struct hs_event){.type = HS_EV_DIAL_FAILED, .dial = dials[k]});
+        solo_step(&s, &(struct hs_event){.type = HS_EV_DIAL_FAILED, .dial_failed.dial = dials[k]});
     }
 }
 

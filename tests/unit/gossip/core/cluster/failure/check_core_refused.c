@@ -59,7 +59,7 @@ static void teardown(void)
 
 static void ends(struct hs_link l)
 {
-    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = l});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = l});
 }
 
 static bool is_accused(void)
@@ -79,8 +79,10 @@ static int64_t accused_within(int64_t ms, bool refused)
             s.core->hot[i].ping_sent = i == SUSPECT ? s.core->hot[i].ping_sent : 0;
         if (cold_of(s.core, SUSPECT)->link_state == LINK_CONNECTING) {
             struct hs_dial d = {SUSPECT, s.core->details[SUSPECT].dial_gen};
-            solo_step(&s,
-                      &(struct hs_event){.type = HS_EV_DIAL_FAILED, .dial = d, .refused = refused});
+            solo_step(&s, &(struct hs_event){.type = HS_EV_DIAL_FAILED,
+                                             .dial_failed.dial = d,
+                                             .dial_failed.outcome =
+                                                 refused ? HS_DIAL_REFUSED : HS_DIAL_ERROR});
         }
         if (is_accused())
             return s.now.mono.ms - since;

@@ -75,10 +75,10 @@ static unsigned told(uint16_t to)
 
     for (uint32_t i = 0; i < s.acts.n; i++) {
         const struct hs_action *a = &s.acts.v[i];
-        if (a->type != HS_ACT_SEND || a->link.ix != cold_of(s.core, to)->outbound.ix ||
-            hs_get16(s.acts.bytes + a->off + HS_OFF_TYPE) != HS_MSG_FAIL)
+        if (a->type != HS_ACT_SEND || a->send.link.ix != cold_of(s.core, to)->outbound.ix ||
+            hs_get16(s.acts.bytes + a->send.off + HS_OFF_TYPE) != HS_MSG_FAIL)
             continue;
-        char about = (char)s.acts.bytes[a->off + HS_HDR_LEN];
+        char about = (char)s.acts.bytes[a->send.off + HS_HDR_LEN];
         unsigned bit = about == solo_id(DEAD_A).hex[0] ? 1 : 2;
         ck_assert_int_eq(about, solo_id(bit == 1 ? DEAD_A : DEAD_B).hex[0]);
         ck_assert_uint_eq(seen & bit, 0);

@@ -199,7 +199,7 @@ static void join_peer(void)
     joined = (struct hs_link){1, 1};
     peer = add_peer(1);
     core_slot_set(c, 5, peer);
-    step_event((struct hs_event){.type = HS_EV_LINK_UP, .link = joined, .up = &up});
+    step_event((struct hs_event){.type = HS_EV_LINK_UP, .link_up.link = joined, .link_up.up = &up});
 }
 
 struct about {
@@ -235,7 +235,7 @@ static void say(struct about a)
                                            .flags = a.flags});
     hs_wire_finish(frame, HS_MSG_PING, 1, 0, HS_HDR_LEN + HS_GOSSIP_LEN);
     ck_assert_int_eq(hs_wire_check(frame, HS_HDR_LEN + HS_GOSSIP_LEN, &v), HS_WIRE_OK);
-    step_event((struct hs_event){.type = HS_EV_RECV, .link = joined, .msg = &v});
+    step_event((struct hs_event){.type = HS_EV_RECV, .recv.link = joined, .recv.msg = &v});
     hs_core_check(c);
 }
 
@@ -337,7 +337,7 @@ START_TEST(an_epoch_that_would_wrap_is_not_taken)
                                               .flags = HS_NODE_MASTER | HS_NODE_MYSELF});
     hs_wire_finish(frame, HS_MSG_PING, 0, 0, HS_HDR_LEN);
     ck_assert_int_eq(hs_wire_check(frame, HS_HDR_LEN, &v), HS_WIRE_OK);
-    step_event((struct hs_event){.type = HS_EV_RECV, .link = joined, .msg = &v});
+    step_event((struct hs_event){.type = HS_EV_RECV, .recv.link = joined, .recv.msg = &v});
     ck_assert_uint_eq(c->current_epoch, 0);
     ck_assert_uint_eq(c->counters[COUNT_epochs_refused], 1);
 }

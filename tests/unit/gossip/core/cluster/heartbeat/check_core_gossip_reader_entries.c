@@ -118,7 +118,7 @@ START_TEST(a_section_longer_than_the_table_is_cut_and_counted)
     hs_wire_finish(frame, HS_MSG_PING, (uint16_t)n, 0, len);
     ck_assert_int_eq(hs_wire_check(frame, len, &v), HS_WIRE_OK);
     struct hs_link l = solo_accept(&s);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_RECV, .link = l, .msg = &v});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_RECV, .recv.link = l, .recv.msg = &v});
     uint32_t counters_n = hs_core_counters(s.core, &values);
     for (uint32_t i = 0; i < counters_n; i++)
         if (strcmp(hs_core_counter_name(i), "gossip_cut") == 0)

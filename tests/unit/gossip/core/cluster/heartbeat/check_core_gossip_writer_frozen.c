@@ -314,7 +314,7 @@ END_TEST
 START_TEST(an_answer_around_a_window_is_a_whole_message)
 {
     struct hs_link_up up = {.peer_ip = "10.0.0.1", .local_ip = "10.0.0.9"};
-    struct hs_event ev = {.type = HS_EV_LINK_UP, .link = {1, 1}, .up = &up};
+    struct hs_event ev = {.type = HS_EV_LINK_UP, .link_up.link = {1, 1}, .link_up.up = &up};
     struct hs_now now = {{c->now.mono.ms + 1}, {c->now.wall.ms + 1}};
     static uint8_t ping[HS_HDR_LEN], pong[HS_HDR_LEN + CACHE_BYTES];
     struct hs_hdr h = {
@@ -326,7 +326,7 @@ START_TEST(an_answer_around_a_window_is_a_whole_message)
     hs_wire_build_hdr(ping, &h);
     hs_wire_finish(ping, HS_MSG_PING, 0, 0, HS_HDR_LEN);
     ck_assert_int_eq(hs_wire_check(ping, HS_HDR_LEN, &v), HS_WIRE_OK);
-    ev = (struct hs_event){.type = HS_EV_RECV, .link = {1, 1}, .msg = &v};
+    ev = (struct hs_event){.type = HS_EV_RECV, .recv.link = {1, 1}, .recv.msg = &v};
     for (int i = 0; i < 100; i++) {
         struct hs_view answer;
         renew();
@@ -335,13 +335,14 @@ START_TEST(an_answer_around_a_window_is_a_whole_message)
         while (a->type != HS_ACT_SEND && a < w.acts.v + w.acts.n)
             a++;
         ck_assert(a < w.acts.v + w.acts.n);
-        if (a->outline != NULL)
-            hs_prefilter_assemble(a->outline->pieces, a->outline->pieces_n, pong, sizeof(pong));
+        if (a->send.outline != NULL)
+            hs_prefilter_assemble(a->send.outline->pieces, a->send.outline->pieces_n, pong,
+                                  sizeof(pong));
         else
-            memcpy(pong, w.acts.bytes + a->off, a->len);
-        ck_assert_int_eq(hs_wire_check(pong, a->len, &answer), HS_WIRE_OK);
+            memcpy(pong, w.acts.bytes + a->send.off, a->send.len);
+        ck_assert_int_eq(hs_wire_check(pong, a->send.len, &answer), HS_WIRE_OK);
         ck_assert_int_eq(hs_view_ext_err(&answer), HS_WIRE_OK);
-        ck_assert_uint_eq(hs_get32(pong + HS_OFF_TOTLEN), a->len);
+        ck_assert_uint_eq(hs_get32(pong + HS_OFF_TOTLEN), a->send.len);
         ck_assert_mem_eq(pong + HS_OFF_SENDER, c->hdr + HS_OFF_SENDER,
                          HS_OFF_EXTENSIONS - HS_OFF_SENDER);
         if (i == 50) { /* the frozen copy has the bitmap of before */
@@ -351,7 +352,7 @@ START_TEST(an_answer_around_a_window_is_a_whole_message)
         ck_assert_int_eq(answer.type, HS_MSG_PONG);
         ck_assert_uint_eq(answer.gossip_n, PICKS);
         ck_assert(hs_wire_gossip_valid(&answer));
-        lent += a->outline != NULL;
+        lent += a->send.outline != NULL;
     }
     ck_assert_uint_gt(lent, 50);
     c->out = &w.acts;

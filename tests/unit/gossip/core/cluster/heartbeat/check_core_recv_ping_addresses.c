@@ -87,7 +87,7 @@ START_TEST(our_own_address_is_not_learned_from_where_nothing_is_known)
     solo_start(&s, boot);
     solo_ping(&s, solo_connect(&s, 1), HS_MSG_PING, &h, NULL); /* our own connection */
     ck_assert(core_node_address_is(s.core, SELF, "", 7000, 0, 17000));
-    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_UP, .link = l, .up = &up});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_UP, .link_up.link = l, .link_up.up = &up});
     solo_ping(&s, l, HS_MSG_MEET, &h, NULL); /* its near end has no address */
     ck_assert(core_node_address_is(s.core, SELF, "", 7000, 0, 17000));
 }

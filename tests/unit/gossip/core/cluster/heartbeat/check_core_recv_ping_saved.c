@@ -144,7 +144,7 @@ START_TEST(an_address_of_a_node_we_cannot_reach_changes_nothing_but_that)
     ck_assert_uint_eq(solo_count(&s, HS_ACT_CLOSE), 1);
     for (uint32_t i = 0; i < s.acts.n; i++)
         if (s.acts.v[i].type == HS_ACT_CLOSE)
-            ck_assert_uint_eq(s.acts.v[i].link.ix, to.ix);
+            ck_assert_uint_eq(s.acts.v[i].close.ix, to.ix);
 }
 END_TEST
 
@@ -160,7 +160,8 @@ static void ping_named(const char *hostname)
     len += hs_wire_put_ext_string(s.frame + len, HS_EXT_HOSTNAME, hostname);
     hs_wire_finish(s.frame, HS_MSG_PING, 0, 1, len);
     ck_assert_int_eq(hs_wire_check(s.frame, len, &v), HS_WIRE_OK);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_RECV, .link = solo_accept(&s), .msg = &v});
+    solo_step(&s,
+              &(struct hs_event){.type = HS_EV_RECV, .recv.link = solo_accept(&s), .recv.msg = &v});
 }
 
 /* The host names in the next view, one after the other. */

@@ -64,12 +64,12 @@ END_TEST
 START_TEST(who_is_refused_where_it_was_has_moved_at_once)
 {
     hear_from("127.0.0.5");
-    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = at_first});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = at_first});
     for (int i = 0; i < 5 && solo_count(&s, HS_ACT_CONNECT) == 0; i++)
         solo_tick(&s, TICK_MS);
     struct hs_dial d = solo_dial(&s);
     ck_assert(is_at("127.0.0.1"));
-    solo_step(&s, &(struct hs_event){.type = HS_EV_DIAL_FAILED, .dial = d});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_DIAL_FAILED, .dial_failed.dial = d});
     solo_tick(&s, TICK_MS);
     ck_assert(is_at("127.0.0.5"));
 }
@@ -123,10 +123,10 @@ START_TEST(who_starts_again_is_not_sought_where_a_second_process_was)
     answer_from("127.0.0.1");
     hear_from("127.0.0.1");
     pass(1000);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link = at_first});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN, .link_down = at_first});
     for (int i = 0; i < 5 && solo_count(&s, HS_ACT_CONNECT) == 0; i++)
         solo_tick(&s, TICK_MS);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_DIAL_FAILED, .dial = solo_dial(&s)});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_DIAL_FAILED, .dial_failed.dial = solo_dial(&s)});
     solo_tick(&s, TICK_MS);
     ck_assert(is_at("127.0.0.1"));
     hear_from("127.0.0.5"); /* it is there after all */

@@ -33,8 +33,9 @@ static void order(enum hs_cmd_type type, uint16_t slot)
 {
     struct hs_slot_range r = {slot, slot};
 
-    ck_assert_int_eq(solo_command(&s, (struct hs_cmd){.type = type, .ranges = &r, .ranges_n = 1}),
-                     HS_CMD_OK);
+    ck_assert_int_eq(
+        solo_command(&s, (struct hs_cmd){.type = type, .slots.ranges = &r, .slots.ranges_n = 1}),
+        HS_CMD_OK);
 }
 
 static bool last_pong_has(uint16_t slot)

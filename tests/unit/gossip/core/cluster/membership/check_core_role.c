@@ -183,7 +183,8 @@ START_TEST(a_replica_that_owns_slots_gives_them_up_when_it_follows_another)
     boot->nodes[0].master = 1;
     solo_start(&s, boot);
     ck_assert_int_eq(
-        solo_command(&s, (struct hs_cmd){.type = HS_CMD_ADDSLOTS, .ranges = &r, .ranges_n = 1}),
+        solo_command(
+            &s, (struct hs_cmd){.type = HS_CMD_ADDSLOTS, .slots.ranges = &r, .slots.ranges_n = 1}),
         HS_CMD_OK); /* as stock servers let it */
     ck_assert_int_eq(solo_command(&s, (struct hs_cmd){.type = HS_CMD_REPLICATE, .id = solo_id(2)}),
                      HS_CMD_OK);

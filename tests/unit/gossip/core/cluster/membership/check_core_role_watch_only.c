@@ -40,9 +40,9 @@ START_TEST(no_command_gives_it_slots_or_a_master)
 {
     static const struct hs_slot_range range = {1, 1};
     const struct hs_cmd refused[] = {
-        {.type = HS_CMD_ADDSLOTS, .ranges = &range, .ranges_n = 1},
-        {.type = HS_CMD_SETSLOT_IMPORTING, .slot = SLOT, .id = solo_id(OWNER)},
-        {.type = HS_CMD_SETSLOT_NODE, .slot = SLOT, .id = solo_id(0)},
+        {.type = HS_CMD_ADDSLOTS, .slots.ranges = &range, .slots.ranges_n = 1},
+        {.type = HS_CMD_SETSLOT_IMPORTING, .setslot.slot = SLOT, .setslot.id = solo_id(OWNER)},
+        {.type = HS_CMD_SETSLOT_NODE, .setslot.slot = SLOT, .setslot.id = solo_id(0)},
         {.type = HS_CMD_REPLICATE, .id = solo_id(OWNER)},
     };
 
@@ -52,7 +52,8 @@ START_TEST(no_command_gives_it_slots_or_a_master)
         ck_assert(i_am_master(s.core));
     }
     /* It may still settle what others own. */
-    struct hs_cmd of_others = {.type = HS_CMD_SETSLOT_NODE, .slot = SLOT, .id = solo_id(HEIR)};
+    struct hs_cmd of_others = {
+        .type = HS_CMD_SETSLOT_NODE, .setslot.slot = SLOT, .setslot.id = solo_id(HEIR)};
     ck_assert_int_eq(solo_command(&s, of_others), HS_CMD_OK);
 }
 END_TEST

@@ -126,8 +126,9 @@ START_TEST(the_first_slot_ends_the_withholding_of_saved_members)
     start(solo_topo(4));
     forget_node(SAVED);
     ck_assert(is_withheld(3));
-    command_succeeds((struct hs_cmd){
-        .type = HS_CMD_ADDSLOTS, .ranges = &(struct hs_slot_range){0, 0}, .ranges_n = 1});
+    command_succeeds((struct hs_cmd){.type = HS_CMD_ADDSLOTS,
+                                     .slots.ranges = &(struct hs_slot_range){0, 0},
+                                     .slots.ranges_n = 1});
     ck_assert(!is_withheld(3));
 }
 END_TEST

@@ -223,7 +223,7 @@ START_TEST(a_publish_is_delivered_once_on_every_other_node)
     struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"m", 1, 1};
     struct hs_publish two[] = {p, p};
 
-    world_command(&w, 9, (struct hs_cmd){.type = HS_CMD_PUBLISH, .publish = two, .publish_n = 2});
+    world_command(&w, 9, (struct hs_cmd){.type = HS_CMD_PUBLISH, .publish.v = two, .publish.n = 2});
     world_run(&w, 100);
     for (int i = 0; i < N; i++)
         ck_assert_uint_eq(core(i)->received[HS_MSG_PUBLISH], i == 9 ? 0 : 2);
@@ -285,7 +285,7 @@ END_TEST
 START_TEST(messages_are_delivered_after_a_restart_with_the_clock_set_back)
 {
     struct hs_publish p = {(const uint8_t *)"c", (const uint8_t *)"m", 1, 1};
-    struct hs_cmd publish = {.type = HS_CMD_PUBLISH, .publish = &p, .publish_n = 1};
+    struct hs_cmd publish = {.type = HS_CMD_PUBLISH, .publish.v = &p, .publish.n = 1};
 
     for (int life = 0; life < 2; life++) {
         for (int i = 0; i < 10; i++) {

@@ -109,8 +109,8 @@ static uint32_t items_within(int64_t ms, uint16_t type)
         for (const struct hs_action *a = s.acts.v; a < s.acts.v + s.acts.n; a++) {
             struct hs_item item;
             struct hs_view v;
-            if (a->type != HS_ACT_SEND || a->link.ix != peers[PEER].in.ix ||
-                hs_wire_check(s.acts.bytes + a->off, a->len, &v) != HS_WIRE_OK ||
+            if (a->type != HS_ACT_SEND || a->send.link.ix != peers[PEER].in.ix ||
+                hs_wire_check(s.acts.bytes + a->send.off, a->send.len, &v) != HS_WIRE_OK ||
                 v.type != HS_MSG_MESH)
                 continue;
             for (uint32_t off = HS_MESH_HDR_LEN; hs_wire_item_next(&v, &off, &item);)

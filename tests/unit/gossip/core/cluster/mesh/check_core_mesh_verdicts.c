@@ -130,9 +130,10 @@ START_TEST(a_refused_connection_marks_a_member_as_gone_only_with_a_restart_timeo
     relays_status(MEMBER, HS_MESH_SUSPECT, 0);
     for (int ms = 0; ms < T && !is_dialling(s.core, MEMBER); ms += TICK_MS)
         solo_tick(&s, TICK_MS);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_DIAL_FAILED,
-                                     .refused = true,
-                                     .dial = {MEMBER, s.core->details[MEMBER].dial_gen}});
+    solo_step(&s,
+              &(struct hs_event){.type = HS_EV_DIAL_FAILED,
+                                 .dial_failed.outcome = HS_DIAL_REFUSED,
+                                 .dial_failed.dial = {MEMBER, s.core->details[MEMBER].dial_gen}});
     ck_assert_uint_eq(s.core->mesh.entries[MEMBER].status,
                       _i == 0 ? HS_MESH_SUSPECT : HS_MESH_GONE);
 }

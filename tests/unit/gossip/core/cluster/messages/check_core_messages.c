@@ -62,7 +62,8 @@ static struct hs_view pong_to(const char *hostname, bool shard, uint16_t flags)
     }
     hs_wire_finish(s.frame, HS_MSG_PING, 0, n, len);
     ck_assert_int_eq(hs_wire_check(s.frame, len, &v), HS_WIRE_OK);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_RECV, .link = solo_accept(&s), .msg = &v});
+    solo_step(&s,
+              &(struct hs_event){.type = HS_EV_RECV, .recv.link = solo_accept(&s), .recv.msg = &v});
     return solo_msg(&s, HS_MSG_PONG, 0);
 }
 
@@ -130,7 +131,7 @@ START_TEST(a_vote_goes_on_our_own_connection_if_there_is_one)
     solo_plain(&s, solo_accept(&s), HS_MSG_AUTH_REQUEST, &h);
     solo_saved(&s);
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_AUTH_ACK), 1);
-    ck_assert_uint_eq(s.acts.v[s.acts.n - 1].link.ix, ours.ix);
+    ck_assert_uint_eq(s.acts.v[s.acts.n - 1].send.link.ix, ours.ix);
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_AUTH_ACK, 0).frame[HS_OFF_MFLAGS], 0);
 }
 END_TEST
@@ -207,7 +208,7 @@ START_TEST(an_announcement_is_to_each_in_the_form_it_reads)
     for (uint32_t i = 0, k = 0; i < s.acts.n; i++) {
         if (s.acts.v[i].type == HS_ACT_SEND) {
             struct hs_view v = solo_msg(&s, HS_MSG_PONG, k++);
-            const char *address = s.acts.v[i].link.ix == other.ix ? "" : "192.0.2.7";
+            const char *address = s.acts.v[i].send.link.ix == other.ix ? "" : "192.0.2.7";
             ck_assert_str_eq(text_of(&v, HS_EXT_CLIENT_IPV4), address);
         }
     }
@@ -252,7 +253,8 @@ START_TEST(a_sharded_message_goes_to_fellow_replicas_without_shard_ids)
                                  .message = (const uint8_t *)"m",
                                  .channel_len = 1,
                                  .message_len = 1};
-    struct hs_cmd cmd = {.type = HS_CMD_PUBLISH, .publish = &p, .publish_n = 1, .sharded = true};
+    struct hs_cmd cmd = {
+        .type = HS_CMD_PUBLISH, .publish.v = &p, .publish.n = 1, .publish.sharded = true};
     struct hs_topo *boot = topo();
 
     boot->nodes[0].flags = HS_NODE_MYSELF | HS_NODE_SLAVE;
@@ -267,7 +269,7 @@ START_TEST(a_sharded_message_goes_to_fellow_replicas_without_shard_ids)
     ck_assert_uint_eq(solo_sent(&s, HS_MSG_PUBLISHSHARD), 1);
     for (uint32_t i = 0; i < s.acts.n; i++)
         if (s.acts.v[i].type == HS_ACT_SEND)
-            ck_assert_uint_eq(s.acts.v[i].link.ix, fellow.ix);
+            ck_assert_uint_eq(s.acts.v[i].send.link.ix, fellow.ix);
 }
 END_TEST
 
@@ -316,7 +318,8 @@ START_TEST(our_header_has_the_slots_we_were_given)
     struct hs_hdr h = solo_hdr(1);
 
     solo_start(&s, solo_topo(2));
-    solo_command(&s, (struct hs_cmd){.type = HS_CMD_ADDSLOTS, .ranges = &r, .ranges_n = 1});
+    solo_command(&s,
+                 (struct hs_cmd){.type = HS_CMD_ADDSLOTS, .slots.ranges = &r, .slots.ranges_n = 1});
     solo_saved(&s);
     solo_ping(&s, solo_accept(&s), HS_MSG_PING, &h, NULL);
     ck_assert_uint_eq(solo_msg(&s, HS_MSG_PONG, 0).frame[HS_OFF_SLOTS], 8);

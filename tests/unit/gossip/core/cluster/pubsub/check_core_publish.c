@@ -64,7 +64,8 @@ static void publish_at_once(bool sharded)
                                         .message = (const uint8_t *)"hello",
                                         .channel_len = 4,
                                         .message_len = 5};
-    struct hs_cmd cmd = {.type = HS_CMD_PUBLISH, .publish = &p, .publish_n = 1, .sharded = sharded};
+    struct hs_cmd cmd = {
+        .type = HS_CMD_PUBLISH, .publish.v = &p, .publish.n = 1, .publish.sharded = sharded};
     world_command(&w, 0, cmd);
 }
 
@@ -147,7 +148,7 @@ START_TEST(several_at_once_come_one_after_the_other_in_both_forms)
         {.channel = text, .message = text, .channel_len = 1, .message_len = 3},
         {.channel = text, .message = text, .channel_len = 1, .message_len = 0}};
     struct hs_core *c = w.node[0].core;
-    struct hs_cmd cmd = {.type = HS_CMD_PUBLISH, .publish = all, .publish_n = 3};
+    struct hs_cmd cmd = {.type = HS_CMD_PUBLISH, .publish.v = all, .publish.n = 3};
     uint64_t sent = c->sent[HS_MSG_PUBLISH];
     core_node_flags(c, world_find(&w, 0, 1), 0, HS_NODE_LIGHT);
     w.tap = note_length;
@@ -173,10 +174,11 @@ END_TEST
 START_TEST(what_the_filter_drops_is_counted_and_nothing_else_is_dropped)
 {
     struct hs_core *c = w.node[1].core;
-    world_command(&w, 1, (struct hs_cmd){.type = HS_CMD_DROP_FILTER, .epoch = HS_MSG_PUBLISH});
+    world_command(&w, 1,
+                  (struct hs_cmd){.type = HS_CMD_DROP_FILTER, .dropped_type = HS_MSG_PUBLISH});
     publish(false);
     ck_assert_uint_eq(c->counters[COUNT_filtered], 1);
-    world_command(&w, 1, (struct hs_cmd){.type = HS_CMD_DROP_FILTER, .epoch = -1});
+    world_command(&w, 1, (struct hs_cmd){.type = HS_CMD_DROP_FILTER, .dropped_type = -1});
     publish(false);
     ck_assert_uint_eq(c->counters[COUNT_filtered], 1);
     ck_assert(world_agrees(&w));
@@ -188,12 +190,13 @@ START_TEST(killed_links_are_dialed_again)
     struct hs_core *c = w.node[0].core;
     uint16_t ix = world_find(&w, 0, 1);
     struct hs_link to = cold_of(c, ix)->outbound, from = cold_of(c, ix)->inbound;
-    struct hs_cmd cmd = {.type = HS_CMD_KILL_LINK, .kill_to = true, .id = c->hot[ix].id};
+    struct hs_cmd cmd = {
+        .type = HS_CMD_KILL_LINK, .kill_link.to = true, .kill_link.id = c->hot[ix].id};
     world_command(&w, 0, cmd);
     world_run(&w, 1000);
     ck_assert(cold_of(c, ix)->outbound.ix != to.ix || cold_of(c, ix)->outbound.gen != to.gen);
     ck_assert(cold_of(c, ix)->inbound.ix == from.ix && cold_of(c, ix)->inbound.gen == from.gen);
-    cmd.id.hex[0] = 'x';
+    cmd.kill_link.id.hex[0] = 'x';
     world_command(&w, 0, cmd);
     ck_assert_int_eq(w.node[0].err, HS_CMD_ERR_UNKNOWN_NODE);
 }

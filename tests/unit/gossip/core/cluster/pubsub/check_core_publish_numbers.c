@@ -21,10 +21,10 @@ static const uint8_t *copies_on(struct hs_link l)
 {
     const struct hs_publish two[] = {{payload, payload, 1, 1}, {payload, payload, 1, 2}};
 
-    command_succeeds((struct hs_cmd){.type = HS_CMD_PUBLISH, .publish = two, .publish_n = 2});
+    command_succeeds((struct hs_cmd){.type = HS_CMD_PUBLISH, .publish.v = two, .publish.n = 2});
     for (const struct hs_action *a = s.acts.v; a < s.acts.v + s.acts.n; a++)
-        if (a->type == HS_ACT_SEND && !a->control && a->link.ix == l.ix)
-            return s.acts.bytes + a->off;
+        if (a->type == HS_ACT_SEND && !a->send.control && a->send.link.ix == l.ix)
+            return s.acts.bytes + a->send.off;
     return NULL;
 }
 
@@ -116,7 +116,8 @@ static bool is_delivered(uint16_t type, uint64_t end, uint32_t message_len)
     hs_put64(frame + HS_OFF_PUBLISH_INCARNATION, INCARNATION);
     hs_put64(frame + HS_OFF_PUBLISH_END, end);
     ck_assert_int_eq(hs_wire_check(frame, len, &v), HS_WIRE_OK);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_RECV, .link = peers[PEER].in, .msg = &v});
+    solo_step(&s,
+              &(struct hs_event){.type = HS_EV_RECV, .recv.link = peers[PEER].in, .recv.msg = &v});
     return solo_count(&s, HS_ACT_DELIVER) == 1;
 }
 

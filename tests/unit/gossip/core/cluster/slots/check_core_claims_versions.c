@@ -53,7 +53,7 @@ static void claims(uint32_t i, int slot, uint64_t epoch)
 
 static void open_slot(enum hs_cmd_type type, uint16_t slot, uint32_t id)
 {
-    struct hs_cmd cmd = {.type = type, .slot = slot, .id = solo_id(id)};
+    struct hs_cmd cmd = {.type = type, .setslot.slot = slot, .setslot.id = solo_id(id)};
 
     ck_assert_int_eq(solo_command(&s, cmd), HS_CMD_OK);
 }
@@ -181,7 +181,8 @@ START_TEST(an_empty_shard_follows_its_new_master)
 {
     struct hs_slot_range one = {1, 1};
 
-    solo_command(&s, (struct hs_cmd){.type = HS_CMD_DELSLOTS, .ranges = &one, .ranges_n = 1});
+    solo_command(
+        &s, (struct hs_cmd){.type = HS_CMD_DELSLOTS, .slots.ranges = &one, .slots.ranges_n = 1});
     core_set_shard(s.core, HEIR, s.core->shards[SELF].hex);
     claims(HEIR, -1, 9);
     ck_assert_uint_eq(cold_of(s.core, SELF)->master, HEIR);
@@ -195,8 +196,9 @@ START_TEST(a_shard_with_slots_or_newer_epoch_or_another_one_does_not_follow)
         teardown();
         setup();
         if (what != 0) {
-            solo_command(&s,
-                         (struct hs_cmd){.type = HS_CMD_DELSLOTS, .ranges = &one, .ranges_n = 1});
+            solo_command(&s, (struct hs_cmd){.type = HS_CMD_DELSLOTS,
+                                             .slots.ranges = &one,
+                                             .slots.ranges_n = 1});
         }
         if (what != 1)
             core_set_shard(s.core, HEIR, s.core->shards[SELF].hex);
@@ -276,9 +278,9 @@ static bool pinged(struct hs_link to, struct hs_view *v)
 {
     for (uint32_t i = 0; i < s.acts.n; i++) {
         const struct hs_action *a = &s.acts.v[i];
-        if (a->type == HS_ACT_SEND && a->link.ix == to.ix &&
-            hs_get16(s.acts.bytes + a->off + HS_OFF_TYPE) == HS_MSG_PING) {
-            ck_assert_int_eq(hs_wire_check(s.acts.bytes + a->off, a->len, v), HS_WIRE_OK);
+        if (a->type == HS_ACT_SEND && a->send.link.ix == to.ix &&
+            hs_get16(s.acts.bytes + a->send.off + HS_OFF_TYPE) == HS_MSG_PING) {
+            ck_assert_int_eq(hs_wire_check(s.acts.bytes + a->send.off, a->send.len, v), HS_WIRE_OK);
             return true;
         }
     }

@@ -17,7 +17,7 @@ static struct hs_topo *with_replica_of(uint16_t master)
 
 static void set_slot(enum hs_cmd_type type, uint16_t slot, uint32_t node)
 {
-    command((struct hs_cmd){.type = type, .slot = slot, .id = solo_id(node)});
+    command((struct hs_cmd){.type = type, .setslot.slot = slot, .setslot.id = solo_id(node)});
     solo_saved(&s);
 }
 
@@ -134,7 +134,8 @@ START_TEST(a_watch_only_master_may_keep_its_slot_and_follows_nobody_after_losing
 {
     s.conf.watch_only = true;
     start_cluster(three_voters_among(3));
-    command_succeeds((struct hs_cmd){.type = HS_CMD_SETSLOT_NODE, .slot = 0, .id = solo_id(SELF)});
+    command_succeeds((struct hs_cmd){
+        .type = HS_CMD_SETSLOT_NODE, .setslot.slot = 0, .setslot.id = solo_id(SELF)});
     pings(claim_of(PEER, HIGH_EPOCH, 0, PEER));
     ck_assert_uint_eq(s.core->slots.owner[0], PEER);
     ck_assert(i_am_master(s.core));
@@ -157,7 +158,8 @@ START_TEST(an_import_is_confirmed_at_once_if_too_many_replies_wait_for_the_disk)
     start_cluster(three_voters_among(3));
     for (int i = 0; i < SAVECONFIGS_MAX; i++)
         command((struct hs_cmd){.type = HS_CMD_SAVECONFIG});
-    command((struct hs_cmd){.type = HS_CMD_SETSLOT_IMPORTING, .slot = SLOT, .id = solo_id(SOURCE)});
+    command((struct hs_cmd){
+        .type = HS_CMD_SETSLOT_IMPORTING, .setslot.slot = SLOT, .setslot.id = solo_id(SOURCE)});
     ck_assert_uint_eq(solo_count(&s, HS_ACT_REPLY), 1);
     ck_assert_uint_eq(import_source(SLOT), SOURCE);
 }

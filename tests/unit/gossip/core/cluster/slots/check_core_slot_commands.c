@@ -21,13 +21,15 @@ static void teardown(void)
 
 static enum hs_cmd_err setslot(enum hs_cmd_type type, uint16_t slot, uint16_t ix)
 {
-    return solo_command(&s, (struct hs_cmd){.type = type, .slot = slot, .id = solo_id(ix)});
+    return solo_command(
+        &s, (struct hs_cmd){.type = type, .setslot.slot = slot, .setslot.id = solo_id(ix)});
 }
 
 /* It is answered at once if it is refused, else when the slot is on disk. */
 static enum hs_cmd_err finish_import(void)
 {
-    struct hs_cmd cmd = {.type = HS_CMD_SETSLOT_NODE, .slot = SLOT, .id = solo_id(SELF)};
+    struct hs_cmd cmd = {
+        .type = HS_CMD_SETSLOT_NODE, .setslot.slot = SLOT, .setslot.id = solo_id(SELF)};
 
     solo_step(&s, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
     if (solo_count(&s, HS_ACT_REPLY) == 0)
@@ -36,7 +38,7 @@ static enum hs_cmd_err finish_import(void)
     uint32_t i = 0;
     while (s.acts.v[i].type != HS_ACT_REPLY)
         i++;
-    return (enum hs_cmd_err)s.acts.v[i].err;
+    return (enum hs_cmd_err)s.acts.v[i].reply.err;
 }
 
 /* Three masters have a slot each. Ours has so many replicas, is connected to them, and imports
@@ -97,7 +99,7 @@ START_TEST(a_replica_without_a_connection_may_have_been_elected_too)
     start(1);
     silence(MASTERS);
     solo_step(&s, &(struct hs_event){.type = HS_EV_LINK_DOWN,
-                                     .link = cold_of(s.core, REPLICA)->outbound});
+                                     .link_down = cold_of(s.core, REPLICA)->outbound});
     ck_assert_int_eq(finish_import(), HS_CMD_ERR_CUT_OFF);
 }
 END_TEST
@@ -162,11 +164,11 @@ START_TEST(slots_that_are_not_imported_are_taken_without_a_majority)
 {
     struct hs_slot_range lost = {OTHER, OTHER};
     struct hs_cmd orders[] = {
-        {.type = HS_CMD_DELSLOTS, .ranges = &lost, .ranges_n = 1},
-        {.type = HS_CMD_ADDSLOTS, .ranges = &lost, .ranges_n = 1},
-        {.type = HS_CMD_SETSLOT_NODE, .slot = FREE_SLOT, .id = solo_id(SELF)},
-        {.type = HS_CMD_SETSLOT_STABLE, .slot = SLOT},
-        {.type = HS_CMD_SETSLOT_NODE, .slot = SLOT, .id = solo_id(SELF)},
+        {.type = HS_CMD_DELSLOTS, .slots.ranges = &lost, .slots.ranges_n = 1},
+        {.type = HS_CMD_ADDSLOTS, .slots.ranges = &lost, .slots.ranges_n = 1},
+        {.type = HS_CMD_SETSLOT_NODE, .setslot.slot = FREE_SLOT, .setslot.id = solo_id(SELF)},
+        {.type = HS_CMD_SETSLOT_STABLE, .setslot.slot = SLOT},
+        {.type = HS_CMD_SETSLOT_NODE, .setslot.slot = SLOT, .setslot.id = solo_id(SELF)},
         {.type = HS_CMD_BUMPEPOCH},
     };
 
@@ -180,7 +182,8 @@ END_TEST
 
 START_TEST(an_import_is_confirmed_only_when_its_mark_is_saved)
 {
-    struct hs_cmd cmd = {.type = HS_CMD_SETSLOT_IMPORTING, .slot = OTHER, .id = solo_id(OTHER)};
+    struct hs_cmd cmd = {
+        .type = HS_CMD_SETSLOT_IMPORTING, .setslot.slot = OTHER, .setslot.id = solo_id(OTHER)};
 
     start(0);
     solo_step(&s, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});

@@ -7,11 +7,12 @@
 
 static void order(const char *ip, const char *routed_ip, bool is_proposal)
 {
-    struct hs_cmd cmd = {
-        .type = HS_CMD_ADDRESS, .source = HS_ADDRESS_ROUTED, .is_proposal = is_proposal};
+    struct hs_cmd cmd = {.type = HS_CMD_ADDRESS,
+                         .address.source = HS_ADDRESS_ROUTED,
+                         .address.is_proposal = is_proposal};
 
-    snprintf(cmd.ip, HS_IP_LEN, "%s", ip);
-    snprintf(cmd.routed_ip, HS_IP_LEN, "%s", routed_ip);
+    snprintf(cmd.address.ip, HS_IP_LEN, "%s", ip);
+    snprintf(cmd.address.routed_ip, HS_IP_LEN, "%s", routed_ip);
     command(cmd);
 }
 
@@ -166,10 +167,10 @@ static void start_with_candidates(uint32_t n)
     peers[1].fleet |= HS_FLEET_TEST;
     start_with(0);
     command((struct hs_cmd){.type = HS_CMD_ADDRESS,
-                            .source = HS_ADDRESS_ROUTED,
-                            .ip = HOME,
-                            .seeds = candidates,
-                            .seeds_n = n});
+                            .address.source = HS_ADDRESS_ROUTED,
+                            .address.ip = HOME,
+                            .address.candidates = candidates,
+                            .address.candidates_n = n});
     set_seed(1);
 }
 

@@ -4,9 +4,9 @@
 
 static void choose(const char *ip, enum hs_address_source source)
 {
-    struct hs_cmd cmd = {.type = HS_CMD_ADDRESS, .source = source};
+    struct hs_cmd cmd = {.type = HS_CMD_ADDRESS, .address.source = source};
 
-    snprintf(cmd.ip, HS_IP_LEN, "%s", ip);
+    snprintf(cmd.address.ip, HS_IP_LEN, "%s", ip);
     command(cmd);
 }
 
@@ -109,9 +109,10 @@ END_TEST
 
 START_TEST(a_link_from_the_routed_address_leaves_the_chosen_address)
 {
-    struct hs_cmd cmd = {.type = HS_CMD_ADDRESS, .source = HS_ADDRESS_ROUTED, .ip = "10.0.0.5"};
+    struct hs_cmd cmd = {
+        .type = HS_CMD_ADDRESS, .address.source = HS_ADDRESS_ROUTED, .address.ip = "10.0.0.5"};
 
-    snprintf(cmd.routed_ip, HS_IP_LEN, "%s", peers[1].local_ip);
+    snprintf(cmd.address.routed_ip, HS_IP_LEN, "%s", peers[1].local_ip);
     start_with(0);
     command(cmd);
     set_seed(1);

@@ -128,7 +128,7 @@ START_TEST(a_starved_member_dials_one_peer_at_a_time)
     fleet_want(s.core, ix_of(first), KEEP_MS);
     RUN_UNTIL(peers[first].dials_n > 0);
     if (turns[_i].is_accepted)
-        step((struct hs_event){.type = HS_EV_SECURING, .dial = peers[first].dial});
+        step((struct hs_event){.type = HS_EV_SECURING, .securing = peers[first].dial});
     fleet_want(s.core, ix_of(second), KEEP_MS);
     ASSERT_AFTER(later(turns[_i].pause_ms, 1), peers[second].dials_n > 0);
 }

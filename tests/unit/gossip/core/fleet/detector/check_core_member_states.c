@@ -34,9 +34,9 @@ START_TEST(a_return_is_noted_according_to_the_state_that_it_ends)
     ck_assert_uint_eq(script.notes[HS_NOTE_PFAIL_CLEARED], was_pfail);
     ck_assert_uint_eq(COUNTER(pfail_cleared), was_pfail);
     if (had_ended) {
-        ck_assert_uint_eq(script.last_notes[HS_NOTE_FAIL_CLEARED].other,
+        ck_assert_uint_eq(script.last_notes[HS_NOTE_FAIL_CLEARED].note.other,
                           _i == LEFT ? ix_of(PEER) : HS_NIL);
-        ck_assert_int_eq(script.last_notes[HS_NOTE_FAIL_CLEARED].number, 0);
+        ck_assert_int_eq(script.last_notes[HS_NOTE_FAIL_CLEARED].note.number, 0);
     }
 }
 END_TEST
@@ -116,7 +116,7 @@ START_TEST(a_new_member_gets_no_traffic_if_it_has_failed_or_was_suspected_for_a_
     mesh_frame(peers[1].in, 0);
     ck_assert_int_eq(state_of(PEER), arrivals[_i].state);
     if (arrivals[_i].state != HS_MEMBER_OK)
-        ck_assert_int_eq(script.last_notes[HS_NOTE_PFAIL].number, arrivals[_i].down_ms);
+        ck_assert_int_eq(script.last_notes[HS_NOTE_PFAIL].note.number, arrivals[_i].down_ms);
 }
 END_TEST
 
@@ -199,7 +199,7 @@ START_TEST(a_doubted_member_is_kept_and_is_reaped_two_timeouts_early_and_nobody_
     silence(PEER, PEER);
     ASSERT_AFTER(9000, is_kept_unhealthy() && state_of(PEER) == HS_MEMBER_PFAIL);
     ck_assert(shown(PEER)->is_kept);
-    ck_assert_int_eq(script.last_notes[HS_NOTE_PFAIL].number,
+    ck_assert_int_eq(script.last_notes[HS_NOTE_PFAIL].note.number,
                      9000 + 3000); /* with the wait for a reply */
     /* The next tick after that deadline is a beat, 900 ms later. */
     ASSERT_AFTER(REAP_MS - 6000 - 9000 + 900, is_kept_unhealthy() && !is_listed(PEER));

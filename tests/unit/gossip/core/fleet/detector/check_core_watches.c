@@ -43,7 +43,7 @@ START_TEST(a_refused_connection_proves_nothing_about_a_neighbour)
     start_with_distant_peer();
     run_until_dialled(PEER);
     joins(PEER);
-    dial_fails(PEER, (struct hs_event){.refused = true});
+    dial_fails(PEER, (struct hs_event){.dial_failed.outcome = HS_DIAL_REFUSED});
     ck_assert_int_eq(status_after(FLUSH_MS), HS_MESH_ALIVE);
 }
 END_TEST
@@ -55,7 +55,7 @@ START_TEST(a_refusal_of_a_dial_from_before_the_first_record_proves_nothing)
     run_until_dialled(PEER);
     peers[PEER].version++;
     record_arrives(PEER);
-    dial_fails(PEER, (struct hs_event){.refused = true});
+    dial_fails(PEER, (struct hs_event){.dial_failed.outcome = HS_DIAL_REFUSED});
     ck_assert_int_eq(status_after(FLUSH_MS), HS_MESH_ALIVE);
 }
 END_TEST
@@ -72,7 +72,7 @@ START_TEST(only_the_first_dial_gets_extra_time_for_its_tls_handshake)
         peers[PEER].dials_n = 0;
         run_until_dialled(PEER);
     }
-    step((struct hs_event){.type = HS_EV_SECURING, .dial = peers[PEER].dial});
+    step((struct hs_event){.type = HS_EV_SECURING, .securing = peers[PEER].dial});
     ck_assert_int_eq(status_after(TIMEOUT_MS), has_failed_before ? HS_MESH_SUSPECT : HS_MESH_ALIVE);
 }
 END_TEST

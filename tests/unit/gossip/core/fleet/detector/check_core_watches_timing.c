@@ -185,7 +185,8 @@ START_TEST(an_unreachable_member_that_refutes_is_dialled_once_more_and_shunned_f
     start_dialling();
     if (_i == 0)
         RUN_UNTIL(has_suspected());
-    dial_fails(PEER, (struct hs_event){.refused = _i == 1});
+    dial_fails(PEER,
+               (struct hs_event){.dial_failed.outcome = _i == 1 ? HS_DIAL_REFUSED : HS_DIAL_ERROR});
     run(200);
     uint32_t dials_n = peers[PEER].dials_n;
 

@@ -171,7 +171,7 @@ START_TEST(an_overloaded_referral_does_not_pause_the_seeds)
     peers[SEED].gossip_n = 1;
     hello(connect_to_seed(), HS_MSG_PONG);
     run(2000);
-    dial_fails(1, (struct hs_event){.handshake_end = HS_HANDSHAKE_SHED});
+    dial_fails(1, (struct hs_event){.dial_failed.outcome = HS_DIAL_SHED});
     run(1000);
     ck_assert_uint_eq(peers[SEED].dials_n, 2);
 }
@@ -290,13 +290,13 @@ START_TEST(a_failed_tls_handshake_is_shown_only_until_the_node_has_joined)
     silence(SEED, SEED);
     start_with(0);
     set_seed(SEED);
-    dial_fails(SEED, (struct hs_event){.is_rejected = true});
+    dial_fails(SEED, (struct hs_event){.dial_failed.outcome = HS_DIAL_REJECTED});
     ck_assert(view()->is_rejected);
     run(BEAT_MS);
     joins(1);
     ck_assert(!view()->is_rejected);
     ck_assert_uint_eq(peers[SEED].dials_n, 2);
-    dial_fails(SEED, (struct hs_event){.is_rejected = true});
+    dial_fails(SEED, (struct hs_event){.dial_failed.outcome = HS_DIAL_REJECTED});
     ck_assert(!view()->is_rejected);
 }
 END_TEST

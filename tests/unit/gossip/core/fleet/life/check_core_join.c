@@ -19,7 +19,7 @@ START_TEST(the_only_seed_founds_a_list_once_every_name_is_resolved)
     start_with(0);
     set_seeds(&seed, 1, are_resolved);
     run(2);
-    dial_fails(SEED, (struct hs_event){.is_self = true});
+    dial_fails(SEED, (struct hs_event){.dial_failed.outcome = HS_DIAL_SELF});
     ck_assert(!published()->seeds.is_only_seed);
     run(0);
     ck_assert_int_eq(published()->seeds.is_only_seed, are_resolved);
@@ -279,7 +279,7 @@ START_TEST(a_refusal_or_a_stranger_ends_the_wait_for_the_only_contact)
     peers[1].id = peers[SEED].id;
     peers[1].abilities = 0; /* the stranger knows slots, so it is not met */
     if (_i == 0)
-        dial_fails(1, (struct hs_event){.refused = true});
+        dial_fails(1, (struct hs_event){.dial_failed.outcome = HS_DIAL_REFUSED});
     else
         hello(accepts(1), HS_MSG_PONG);
     ASSERT_AFTER(FOUNDING_MS, view()->has_list);

@@ -115,7 +115,7 @@ END_TEST
 
 static void wait_in_handshake(int64_t ms)
 {
-    step((struct hs_event){.type = HS_EV_SECURING, .dial = peers[script.dialled].dial});
+    step((struct hs_event){.type = HS_EV_SECURING, .securing = peers[script.dialled].dial});
     run(ms);
 }
 
@@ -126,11 +126,11 @@ START_TEST(a_joiner_that_is_shed_pauses_for_three_times_its_wait)
     set_first_seeds(10);
     next_dial();
     wait_in_handshake(4000);
-    assert_pause((struct hs_event){.handshake_end = HS_HANDSHAKE_SHED}, 12001);
+    assert_pause((struct hs_event){.dial_failed.outcome = HS_DIAL_SHED}, 12001);
     wait_in_handshake(3000);
-    assert_pause((struct hs_event){.handshake_end = HS_HANDSHAKE_SHED}, 9001);
+    assert_pause((struct hs_event){.dial_failed.outcome = HS_DIAL_SHED}, 9001);
     wait_in_handshake(6999);
-    assert_pause((struct hs_event){.handshake_end = HS_HANDSHAKE_SHED}, 15001);
+    assert_pause((struct hs_event){.dial_failed.outcome = HS_DIAL_SHED}, 15001);
 }
 END_TEST
 
@@ -150,7 +150,7 @@ START_TEST(a_handshake_that_times_out_is_no_reason_to_pause)
     set_first_seeds(1);
     next_dial();
     wait_in_handshake(10000);
-    dial_fails(script.dialled, (struct hs_event){.handshake_end = HS_HANDSHAKE_HUNG});
+    dial_fails(script.dialled, (struct hs_event){.dial_failed.outcome = HS_DIAL_HUNG});
     run(3000);
     ck_assert_uint_ge(script.dials_n, 2);
 }
@@ -172,8 +172,8 @@ START_TEST(a_handshake_counts_as_a_failure_only_if_the_seed_hangs)
     start_with(0);
     set_first_seeds(1);
     next_dial();
-    dial_fails(SEED, (struct hs_event){.handshake_end = (uint8_t)_i});
-    ck_assert_uint_eq(view()->seeds.failures_n, _i == HS_HANDSHAKE_HUNG);
+    dial_fails(SEED, (struct hs_event){.dial_failed.outcome = (uint8_t)_i});
+    ck_assert_uint_eq(view()->seeds.failures_n, _i == HS_DIAL_HUNG);
 }
 END_TEST
 
@@ -285,8 +285,8 @@ int main(void)
     tcase_add_test(t, a_joiner_that_is_shed_pauses_for_three_times_its_wait);
     tcase_add_test(t, a_seed_that_hangs_delays_the_next_seed_by_seven_seconds);
     tcase_add_test(t, a_handshake_that_times_out_is_no_reason_to_pause);
-    tcase_add_loop_test(t, a_handshake_counts_as_a_failure_only_if_the_seed_hangs,
-                        HS_HANDSHAKE_DEFERRED, HS_HANDSHAKE_HUNG + 1);
+    tcase_add_loop_test(t, a_handshake_counts_as_a_failure_only_if_the_seed_hangs, HS_DIAL_DEFERRED,
+                        HS_DIAL_HUNG + 1);
     tcase_add_test(t, a_seed_that_is_no_longer_configured_cannot_fail);
     tcase_add_test(t, a_member_dials_no_seed_that_it_lists);
     tcase_add_loop_test(t, a_member_without_a_table_dials_no_seed_and_no_successor_for_six_beats, 0,

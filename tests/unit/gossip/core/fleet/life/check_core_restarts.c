@@ -88,8 +88,9 @@ START_TEST(the_final_record_has_the_grace_rounded_up)
     static const uint32_t sent_ms[] = {100, 10000, 10100, HS_GRACE_MS_MAX};
 
     start_with(2);
-    command((struct hs_cmd){
-        .type = HS_CMD_RESTART, .grace_ms = asked_ms[_i], .leaves_after_grace = _i % 2 == 1});
+    command((struct hs_cmd){.type = HS_CMD_RESTART,
+                            .restart.grace_ms = asked_ms[_i],
+                            .restart.leaves_after_grace = _i % 2 == 1});
     run(FLUSH_MS);
     ck_assert(peers[SELF].life.has_left);
     ck_assert_uint_eq(peers[SELF].life.grace_ms, sent_ms[_i]);
@@ -103,7 +104,7 @@ START_TEST(a_silent_suspect_does_not_use_up_the_grace)
     silence(2, 4);
     suspect(2, 4);
     announces_restart(1, GRACE_MS);
-    command((struct hs_cmd){.type = HS_CMD_RESTART, .grace_ms = GRACE_MS});
+    command((struct hs_cmd){.type = HS_CMD_RESTART, .restart.grace_ms = GRACE_MS});
     RUN_UNTIL(script.notes[HS_NOTE_LEFT] == 1);
     ck_assert_int_gt(script.waited_ms, BEAT_MS);
     ck_assert_int_le(script.waited_ms, 2 * (int64_t)BEAT_MS);
@@ -114,7 +115,7 @@ START_TEST(a_restart_does_not_bring_a_leaving_member_back)
 {
     start_with(2);
     command((struct hs_cmd){.type = HS_CMD_LEAVE});
-    command((struct hs_cmd){.type = HS_CMD_RESTART, .grace_ms = GRACE_MS});
+    command((struct hs_cmd){.type = HS_CMD_RESTART, .restart.grace_ms = GRACE_MS});
     run(FLUSH_MS);
     ck_assert(peers[SELF].life.has_left);
     ck_assert_uint_eq(peers[SELF].life.grace_ms, 0);

@@ -100,7 +100,7 @@ START_TEST(messages_that_no_peer_holds_are_skipped_and_counted)
     ck_assert_uint_eq(stream()->parent, 1);
     ck_assert_uint_eq(run_arrives(1, 12, 1, 1), 1);
     ck_assert_uint_eq(s.acts.v[0].type, HS_ACT_NOTE); /* the notice precedes the delivery */
-    ck_assert_uint_eq(s.acts.v[0].note, HS_NOTE_MISSED);
+    ck_assert_uint_eq(s.acts.v[0].note.what, HS_NOTE_MISSED);
     ck_assert_uint_eq(counted(COUNT_mesh_relays_dropped), 10);
 }
 END_TEST
@@ -216,9 +216,9 @@ static int64_t reported_within(int64_t ms, const struct hs_node_id *publisher)
     for (; ms > 0; ms -= 10) {
         pass_calm_ms(10);
         for (const struct hs_action *a = s.acts.v; a < s.acts.v + s.acts.n; a++)
-            if (a->type == HS_ACT_NOTE && a->note == HS_NOTE_MISSED &&
-                memcmp(&a->id, publisher, sizeof(a->id)) == 0)
-                n += a->number;
+            if (a->type == HS_ACT_NOTE && a->note.what == HS_NOTE_MISSED &&
+                memcmp(&a->note.id, publisher, sizeof(a->note.id)) == 0)
+                n += a->note.number;
     }
     return n;
 }
@@ -291,8 +291,8 @@ START_TEST(a_slow_link_costs_one_repair_while_bytes_arrive)
     holds(0, 0, 9);
     holds(1, 0, 9);
     for (int i = 0; i < 50; i++) {
-        solo_step(&s,
-                  &(struct hs_event){.type = HS_EV_RECEIVING, .link = link_of(stream()->parent)});
+        solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING,
+                                         .receiving = link_of(stream()->parent)});
         ck_assert_uint_ge(solo_count(&s, HS_ACT_SEND), 1);
         pass_calm_ms(100);
     }
@@ -307,8 +307,8 @@ START_TEST(other_traffic_does_not_delay_a_repair_until_the_message_expires)
     holds(0, 0, 9);
     holds(1, 0, 9);
     for (int ms = 0; ms < RETENTION_MS * 2 / 3; ms += 500) {
-        solo_step(&s,
-                  &(struct hs_event){.type = HS_EV_RECEIVING, .link = link_of(stream()->parent)});
+        solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING,
+                                         .receiving = link_of(stream()->parent)});
         pass_calm_ms(500);
     }
     ck_assert_uint_eq(counted(COUNT_tree_repairs), 2);

@@ -103,8 +103,9 @@ static uint32_t items_to(uint32_t k, bool is_short)
     for (const struct hs_action *a = s.acts.v; a < s.acts.v + s.acts.n; a++) {
         struct hs_announcement item;
         struct hs_view v;
-        if (a->type != HS_ACT_SEND || a->link.ix != link_of(k).ix ||
-            hs_wire_check(s.acts.bytes + a->off, a->len, &v) != HS_WIRE_OK || v.type != HS_MSG_TREE)
+        if (a->type != HS_ACT_SEND || a->send.link.ix != link_of(k).ix ||
+            hs_wire_check(s.acts.bytes + a->send.off, a->send.len, &v) != HS_WIRE_OK ||
+            v.type != HS_MSG_TREE)
             continue;
         for (uint32_t off = HS_TREE_HDR_LEN; hs_wire_announcement_next(&v, &off, &item);)
             n += hs_announcement_is_short(&item) == is_short;

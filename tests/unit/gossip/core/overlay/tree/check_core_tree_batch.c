@@ -9,9 +9,9 @@ static void publish_one(uint32_t len, uint16_t ask_ms)
     static const uint8_t payload[HS_LINGER_BYTES];
 
     solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH,
-                                     .publish = &(struct hs_publish){payload, payload, 0, len},
-                                     .publish_n = 1,
-                                     .ask.timeout_ms = ask_ms});
+                                     .publish.v = &(struct hs_publish){payload, payload, 0, len},
+                                     .publish.n = 1,
+                                     .publish.ask.timeout_ms = ask_ms});
 }
 
 static void stream_for(int n, int64_t gap_ms)

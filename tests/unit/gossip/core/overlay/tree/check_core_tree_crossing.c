@@ -82,7 +82,7 @@ START_TEST(an_entry_reports_a_slow_frame_until_its_patience_ends)
     int64_t ms = 0;
 
     for (; counted(COUNT_tree_repairs) == 0 && ms < RETENTION_MS; ms += CROSS_MS / 2) {
-        solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING, .link = link_of(PARENT)});
+        solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING, .receiving = link_of(PARENT)});
         ck_assert_int_eq(notice_to(STANDBY) != 0, ms < PATIENCE_MS);
         pass_calm_ms(CROSS_MS / 2);
     }
@@ -109,7 +109,7 @@ START_TEST(a_far_peer_that_sends_but_does_not_receive_holds_publishers_for_a_lim
     run_arrives(PARENT, 1, 1, 1);
     tree_pace_mark(stream());
     for (; ms < RETENTION_MS; ms += CROSS_MS / 2) {
-        solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING, .link = link_of(OTHER)});
+        solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING, .receiving = link_of(OTHER)});
         if (!awaits_a_peer())
             break;
         pass_calm_ms(CROSS_MS / 2);
@@ -198,7 +198,7 @@ START_TEST(a_slow_frame_visits_only_the_streams_that_enter_at_this_node)
     add_streams(MANY);
     move_away(OTHER);
     tells(OTHER, 1, 1, 0);
-    slow.link = link_of(OTHER);
+    slow.receiving = link_of(OTHER);
     solo_step(&s, &slow);
     ck_assert(notice_to(PARENT) != 0 && tree()->entering_n == 1);
     tells(PARENT, 1, 2, 0);

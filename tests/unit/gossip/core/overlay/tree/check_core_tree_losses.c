@@ -11,9 +11,9 @@ struct warnings {
 static void add_reports(struct warnings *r)
 {
     for (const struct hs_action *a = s.acts.v; a < s.acts.v + s.acts.n; a++) {
-        if (a->type == HS_ACT_NOTE && a->note == HS_NOTE_MISSED) {
+        if (a->type == HS_ACT_NOTE && a->note.what == HS_NOTE_MISSED) {
             r->n++;
-            r->messages_n += a->number;
+            r->messages_n += a->note.number;
         }
     }
 }
@@ -69,7 +69,7 @@ START_TEST(a_shared_report_precedes_the_next_message_of_its_streams)
     add_reports(&r);
     ck_assert_int_eq(r.n, 0);
     ck_assert(is_run_delivered(from_peer(0), (struct hs_run){.key = 1, .first = 4}, zeros, 1));
-    ck_assert(s.acts.v[0].type == HS_ACT_NOTE && s.acts.v[0].number == 2);
+    ck_assert(s.acts.v[0].type == HS_ACT_NOTE && s.acts.v[0].note.number == 2);
 }
 END_TEST
 

@@ -11,7 +11,8 @@ static void publish(uint32_t n, uint32_t len)
 
     for (uint32_t i = 0; i < n; i++)
         messages[i] = (struct hs_publish){payload, payload, 0, len};
-    solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH, .publish = messages, .publish_n = n});
+    solo_command(&s,
+                 (struct hs_cmd){.type = HS_CMD_PUBLISH, .publish.v = messages, .publish.n = n});
 }
 
 static struct stream *own(void)
@@ -103,8 +104,9 @@ START_TEST(an_earlier_process_with_a_later_clock_is_outbid)
     ck_assert_uint_eq(own()->incarnation, earlier + 1);
     reports(0, 0, 0);
     ck_assert_uint_eq(relayed_to(0), _i == 0 ? 2 : 1);
-    ck_assert_uint_eq(hs_get64(hs_core_runs(s.core) + s.acts.v[0].off + HS_OFF_RUN_INCARNATION),
-                      earlier + 1);
+    ck_assert_uint_eq(
+        hs_get64(hs_core_runs(s.core) + s.acts.v[0].relay.off + HS_OFF_RUN_INCARNATION),
+        earlier + 1);
 }
 END_TEST
 

@@ -6,7 +6,7 @@ enum { LARGE = 500 * 1000, BLOCKS = 8, BLOCKS_HEALTHY = 5 };
 
 static void receiving(uint32_t k)
 {
-    solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING, .link = link_of(k)});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING, .receiving = link_of(k)});
 }
 
 START_TEST(a_run_needs_an_announced_stream_and_a_peer)
@@ -43,8 +43,9 @@ END_TEST
 START_TEST(a_run_that_cannot_be_delivered_is_requested_again)
 {
     holds(0, 0, 1);
-    ck_assert(!is_run_delivered((struct hs_event){.link = link_of(0), .cannot_deliver = true},
-                                (struct hs_run){.key = KEY}, zeros, 1));
+    ck_assert(
+        !is_run_delivered((struct hs_event){.recv.link = link_of(0), .recv.cannot_deliver = true},
+                          (struct hs_run){.key = KEY}, zeros, 1));
     ck_assert_uint_eq(counted(COUNT_tree_runs_refused), 1);
     pass_calm_ms(2 * (int64_t)REPAIR_MS);
     ck_assert_uint_eq(counted(COUNT_tree_repairs), 1);

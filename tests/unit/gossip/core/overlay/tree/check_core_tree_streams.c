@@ -35,8 +35,9 @@ static int64_t anonymous_losses_within(int64_t ms)
     for (; ms > 0; ms -= 50) {
         solo_tick(&s, 50);
         for (const struct hs_action *a = s.acts.v; a < s.acts.v + s.acts.n; a++)
-            if (a->type == HS_ACT_NOTE && a->note == HS_NOTE_MISSED && a->id.hex[0] == '\0')
-                n += a->number;
+            if (a->type == HS_ACT_NOTE && a->note.what == HS_NOTE_MISSED &&
+                a->note.id.hex[0] == '\0')
+                n += a->note.number;
     }
     return n;
 }
@@ -195,8 +196,9 @@ static uint32_t announcements_to(uint32_t k)
     for (const struct hs_action *a = s.acts.v; a < s.acts.v + s.acts.n; a++) {
         struct hs_announcement found;
         struct hs_view v;
-        if (a->type != HS_ACT_SEND || a->link.ix != link_of(k).ix ||
-            hs_wire_check(s.acts.bytes + a->off, a->len, &v) != HS_WIRE_OK || v.type != HS_MSG_TREE)
+        if (a->type != HS_ACT_SEND || a->send.link.ix != link_of(k).ix ||
+            hs_wire_check(s.acts.bytes + a->send.off, a->send.len, &v) != HS_WIRE_OK ||
+            v.type != HS_MSG_TREE)
             continue;
         for (uint32_t off = HS_TREE_HDR_LEN; hs_wire_announcement_next(&v, &off, &found);)
             n++;

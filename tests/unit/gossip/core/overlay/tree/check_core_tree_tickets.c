@@ -18,9 +18,9 @@ static void rival_draws_ticket(uint32_t len, bool cannot_deliver)
     announces(
         0, (struct hs_announcement){.flags = HS_TREE_TICKETS, .key = key, .next = 1, .held_n = 1},
         0);
-    ck_assert(
-        !is_run_delivered((struct hs_event){.link = link_of(0), .cannot_deliver = cannot_deliver},
-                          (struct hs_run){.key = key}, ticket, len));
+    ck_assert(!is_run_delivered(
+        (struct hs_event){.recv.link = link_of(0), .recv.cannot_deliver = cannot_deliver},
+        (struct hs_run){.key = key}, ticket, len));
 }
 
 START_TEST(the_ticket_of_a_forgotten_member_frees_its_turn)
@@ -141,7 +141,7 @@ START_TEST(a_node_without_a_repair_buffer_never_delays_a_publisher_or_a_stop)
     uint64_t ignored_n = counted(COUNT_unknown_sender);
     holds(0, 0, 9);
     ck_assert_uint_eq(counted(COUNT_unknown_sender), ignored_n + 1);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING, .link = link_of(0)});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_RECEIVING, .receiving = link_of(0)});
     ck_assert_uint_eq(s.acts.n, 0);
     publish(1);
     ck_assert(hs_core_may_publish(s.core, HS_PUBLISH_MAX));

@@ -30,8 +30,9 @@ static inline struct hs_announcement item_to(uint32_t k, bool is_notice)
         struct hs_announcement found;
         uint32_t off = HS_TREE_HDR_LEN;
         struct hs_view v;
-        if (a->type != HS_ACT_SEND || a->link.ix != link_of(k).ix ||
-            hs_wire_check(s.acts.bytes + a->off, a->len, &v) != HS_WIRE_OK || v.type != HS_MSG_TREE)
+        if (a->type != HS_ACT_SEND || a->send.link.ix != link_of(k).ix ||
+            hs_wire_check(s.acts.bytes + a->send.off, a->send.len, &v) != HS_WIRE_OK ||
+            v.type != HS_MSG_TREE)
             continue;
         while (hs_wire_announcement_next(&v, &off, &found))
             if (found.key == KEY && (found.flags == HS_TREE_NOTICE) == is_notice)

@@ -120,10 +120,10 @@ static inline uint32_t run_arrives(uint32_t k, uint64_t first, uint16_t n, uint3
         messages[i] = (struct hs_publish){payload, payload, 0, len};
     ck_assert_int_eq(hs_wire_check(run_frame, hs_wire_build_run(run_frame, &run, messages), &v),
                      HS_WIRE_OK);
-    solo_step(&s, &(struct hs_event){.type = HS_EV_RECV, .link = link_of(k), .msg = &v});
+    solo_step(&s, &(struct hs_event){.type = HS_EV_RECV, .recv.link = link_of(k), .recv.msg = &v});
     for (uint32_t i = 0; i < s.acts.n; i++)
         if (s.acts.v[i].type == HS_ACT_DELIVER)
-            return n - (uint32_t)s.acts.v[i].number;
+            return n - (uint32_t)s.acts.v[i].deliver.skipped_n;
     return 0;
 }
 
@@ -133,8 +133,8 @@ static inline uint32_t relayed_to(uint32_t k)
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < s.acts.n; i++)
-        if (s.acts.v[i].type == HS_ACT_RELAY && s.acts.v[i].link.ix == link_of(k).ix)
-            n += (uint32_t)s.acts.v[i].number;
+        if (s.acts.v[i].type == HS_ACT_RELAY && s.acts.v[i].relay.link.ix == link_of(k).ix)
+            n += (uint32_t)s.acts.v[i].relay.messages_n;
     return n;
 }
 
@@ -147,8 +147,9 @@ static inline struct hs_announcement announced_to(uint32_t k)
         const struct hs_action *a = &s.acts.v[i];
         uint32_t off = HS_TREE_HDR_LEN;
         struct hs_view v;
-        if (a->type == HS_ACT_SEND && a->link.ix == link_of(k).ix &&
-            hs_wire_check(s.acts.bytes + a->off, a->len, &v) == HS_WIRE_OK && v.type == HS_MSG_TREE)
+        if (a->type == HS_ACT_SEND && a->send.link.ix == link_of(k).ix &&
+            hs_wire_check(s.acts.bytes + a->send.off, a->send.len, &v) == HS_WIRE_OK &&
+            v.type == HS_MSG_TREE)
             hs_wire_announcement_next(&v, &off, &found);
     }
     return found;

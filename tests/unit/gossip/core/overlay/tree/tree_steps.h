@@ -10,7 +10,8 @@ static inline void publish(uint32_t len)
 {
     struct hs_publish message = {zeros, zeros, 0, len};
 
-    solo_command(&s, (struct hs_cmd){.type = HS_CMD_PUBLISH, .publish = &message, .publish_n = 1});
+    solo_command(&s,
+                 (struct hs_cmd){.type = HS_CMD_PUBLISH, .publish.v = &message, .publish.n = 1});
 }
 
 static inline void publish_waits(uint32_t len)
@@ -41,14 +42,14 @@ static inline bool is_run_delivered(struct hs_event ev, struct hs_run run, const
     len = hs_wire_build_run(run_frame, &run, &(struct hs_publish){zeros, message, 0, len});
     ck_assert_int_eq(hs_wire_check(run_frame, len, &v), HS_WIRE_OK);
     ev.type = HS_EV_RECV;
-    ev.msg = &v;
+    ev.recv.msg = &v;
     solo_step(&s, &ev);
     return solo_count(&s, HS_ACT_DELIVER) > 0;
 }
 
 static inline struct hs_event from_peer(uint32_t k)
 {
-    return (struct hs_event){.link = link_of(k)};
+    return (struct hs_event){.recv.link = link_of(k)};
 }
 
 /* The flags of all tree frames that the last step sent to the peer. */
@@ -58,8 +59,9 @@ static inline uint8_t tree_flags_to(uint32_t k)
 
     for (const struct hs_action *a = s.acts.v; a < s.acts.v + s.acts.n; a++) {
         struct hs_view v;
-        if (a->type == HS_ACT_SEND && a->link.ix == link_of(k).ix &&
-            hs_wire_check(s.acts.bytes + a->off, a->len, &v) == HS_WIRE_OK && v.type == HS_MSG_TREE)
+        if (a->type == HS_ACT_SEND && a->send.link.ix == link_of(k).ix &&
+            hs_wire_check(s.acts.bytes + a->send.off, a->send.len, &v) == HS_WIRE_OK &&
+            v.type == HS_MSG_TREE)
             flags |= v.frame[HS_OFF_TREE_FLAGS];
     }
     return flags;
