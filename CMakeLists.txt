@@ -69,7 +69,8 @@ function(hs_module path)
   set(modules ${modules} ${name} PARENT_SCOPE)
 endfunction()
 
-hs_module(base HEADERS base boot deadline file growth retry thread_load handshake_order tcp_sample
+hs_module(base HEADERS base boot buffer job json lookup saved_file text_file
+          deadline file growth retry thread_load handshake_order tcp_sample
           dial LIBS ${MIMALLOC_LIB})
 hs_module(sync HEADERS sync renderer USES base LIBS ${CK_LIB})
 hs_module(format/wire HEADERS wire wire_layout wire_read wire_write wire_mesh wire_tree

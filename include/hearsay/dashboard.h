@@ -1,31 +1,16 @@
 /* dashboard.h - renders a topology as JSON, and provides the web page that displays it. No I/O.
  *
  * Threads: any; nothing is shared.
- * Memory:  a text buffer grows as needed, and the caller frees it.
- * Errors:  a failed allocation sets the buffer's `failed`, and later writes are dropped.
+ * Memory and errors: as in buffer.h.
  */
 #ifndef HEARSAY_DASHBOARD_H
 #define HEARSAY_DASHBOARD_H
 
 #include "hearsay/base.h"
+#include "hearsay/buffer.h"
 #include "hearsay/definitions.h"
-#include "hearsay/growth.h"
 #include "hearsay/health.h"
 #include "hearsay/topo.h"
-
-/* ---- a growable text buffer ---- */
-
-struct hs_dashboard_text {
-    char *p; /* not terminated; NULL for none */
-    size_t n, max;
-    bool failed;
-    struct hs_quota *quota; /* may be NULL */
-};
-
-void hs_dashboard_put(struct hs_dashboard_text *out, const char *p, size_t n);
-void hs_dashboard_printf(struct hs_dashboard_text *out, const char *fmt, ...)
-    __attribute__((format(printf, 2, 3)));
-void hs_dashboard_text_free(struct hs_dashboard_text *out);
 
 /* ---- JSON ---- */
 
@@ -45,15 +30,15 @@ struct hs_dashboard_about {
 
 /* Writes the keys listed in docs/reference/events.md. Untrusted strings are escaped, so that the
  * output is valid JSON and safe to embed in HTML. */
-void hs_dashboard_put_cluster(struct hs_dashboard_text *out, const struct hs_topo *t,
+void hs_dashboard_put_cluster(struct hs_buffer *out, const struct hs_topo *t,
                               const struct hs_dashboard_about *about);
 /* An array of the instances of the service `name`, or of all services if name is NULL. The
  * instances have all `tags`, which are NUL-terminated. for_prometheus selects the http_sd format.
  */
-void hs_dashboard_put_services(struct hs_dashboard_text *out, const struct hs_topo *t,
-                               const char *name, struct hs_fields tags, bool for_prometheus);
+void hs_dashboard_put_services(struct hs_buffer *out, const struct hs_topo *t, const char *name,
+                               struct hs_fields tags, bool for_prometheus);
 /* Writes an event as a JSON object: its name, its time and the fields of its line. */
-void hs_dashboard_put_event(struct hs_dashboard_text *out, const char *name, int64_t at_ms,
+void hs_dashboard_put_event(struct hs_buffer *out, const char *name, int64_t at_ms,
                             const char *line);
 
 /* ---- the page ---- */
@@ -70,7 +55,7 @@ bool hs_dashboard_file(const char *path, struct hs_dashboard_file *out);
 /* ---- recordings: topology changes for playback without a server ---- */
 
 struct hs_dashboard_recording {
-    struct hs_dashboard_text moments, last;
+    struct hs_buffer moments, last;
     uint32_t nodes_n;
 };
 
@@ -78,8 +63,7 @@ struct hs_dashboard_recording {
 void hs_dashboard_recording_take(struct hs_dashboard_recording *f, const struct hs_topo *t,
                                  int64_t at_ms);
 /* Writes a self-contained page that embeds the recording, followed by the HTML in `more`. */
-void hs_dashboard_put_recording(struct hs_dashboard_text *out,
-                                const struct hs_dashboard_recording *f, const char *more,
-                                size_t more_n);
+void hs_dashboard_put_recording(struct hs_buffer *out, const struct hs_dashboard_recording *f,
+                                const char *more, size_t more_n);
 
 #endif

@@ -76,10 +76,7 @@ struct hs_view_source {
 
 /* Writes the view as a JSON object. Returns false, and writes nothing, if the search has reached
  * search_max. The next call continues that search. */
-bool hs_view_put(struct hs_dashboard_text *out, const struct hs_view_source *source,
+bool hs_view_put(struct hs_buffer *out, const struct hs_view_source *source,
                  const struct hs_view_query *q);
-
-/* Writes a JSON string. */
-void hs_view_put_string(struct hs_dashboard_text *out, const char *text);
 
 #endif

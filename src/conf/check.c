@@ -23,27 +23,20 @@ struct complaint {
     size_t n;
 };
 
-static size_t put_place(const struct complaint *to, const char *directive)
-{
-    uint32_t i = hs_conf_find(directive, strlen(directive));
-    HS_ASSERT(i != HS_NIL);
-    to->why[0] = '\0';
-    if (to->r == NULL || to->r->places[i].file == 0)
-        return 0;
-    snprintf(to->why, to->n, "%s:%" PRIu32 ": ", to->r->files[to->r->places[i].file - 1],
-             to->r->places[i].line);
-    return strlen(to->why);
-}
-
 static int complain(const struct complaint *to, const char *directive, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
 static int complain(const struct complaint *to, const char *directive, const char *fmt, ...)
 {
-    size_t used = put_place(to, directive);
+    struct hs_buffer out = hs_buffer_fixed(to->why, to->n);
+    uint32_t i = hs_conf_find(directive, strlen(directive));
+    HS_ASSERT(i != HS_NIL);
+    if (to->r != NULL && to->r->places[i].file != 0)
+        hs_buffer_printf(&out, "%s:%" PRIu32 ": ", to->r->files[to->r->places[i].file - 1],
+                         to->r->places[i].line);
     va_list ap;
     va_start(ap, fmt);
-    vsnprintf(to->why + used, to->n - used, fmt, ap);
+    hs_buffer_vprintf(&out, fmt, ap);
     va_end(ap);
     return -1;
 }

@@ -2,6 +2,7 @@
 #ifndef HEARSAY_CONF_INT_H
 #define HEARSAY_CONF_INT_H
 
+#include "hearsay/buffer.h"
 #include "hearsay/conf.h"
 #include "hearsay/resp.h"
 

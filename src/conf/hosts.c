@@ -67,15 +67,13 @@ bool conf_hosts_doubt(const char *text, char read_as[HS_ENDPOINT_TEXT_LEN])
 
 void conf_hosts_text(const struct hs_conf_host *hosts, uint32_t hosts_n, char *buf, size_t n)
 {
-    size_t used = 0;
-    buf[0] = '\0';
-    for (uint32_t i = 0; i < hosts_n && used < n; i++) {
+    struct hs_buffer out = hs_buffer_fixed(buf, n);
+    for (uint32_t i = 0; i < hosts_n; i++) {
         char text[HS_ENDPOINT_TEXT_LEN];
         hs_endpoint_text(hosts[i].name, hosts[i].port, text);
-        used += (size_t)snprintf(buf + used, n - used, "%s%s", i == 0 ? "" : " ", text);
-        if (hosts[i].bus_port != 0 && hosts[i].bus_port != hosts[i].port + BUS_PORT_OFFSET &&
-            used < n)
-            used += (size_t)snprintf(buf + used, n - used, "@%" PRIu16, hosts[i].bus_port);
+        hs_buffer_printf(&out, "%s%s", i == 0 ? "" : " ", text);
+        if (hosts[i].bus_port != 0 && hosts[i].bus_port != hosts[i].port + BUS_PORT_OFFSET)
+            hs_buffer_printf(&out, "@%" PRIu16, hosts[i].bus_port);
     }
 }
 
@@ -121,11 +119,9 @@ bool conf_ports_parse(struct hs_conf *c, const char *text, char *why, size_t why
 
 void conf_ports_text(const struct hs_conf *c, char *buf, size_t n)
 {
-    size_t used = 0;
-    buf[0] = '\0';
-    for (uint32_t i = 0; i < c->agent_for_n && used < n; i++)
-        used += (size_t)snprintf(buf + used, n - used, "%s%" PRIu16, i == 0 ? "" : " ",
-                                 c->agent_for[i]);
+    struct hs_buffer out = hs_buffer_fixed(buf, n);
+    for (uint32_t i = 0; i < c->agent_for_n; i++)
+        hs_buffer_printf(&out, "%s%" PRIu16, i == 0 ? "" : " ", c->agent_for[i]);
 }
 
 bool conf_skip_empty_join(struct conf_loader *l, uint32_t i)

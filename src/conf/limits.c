@@ -78,9 +78,8 @@ bool conf_limits_set(struct hs_conf *c, const char *text, char *why, size_t why_
 void conf_limits_get(const struct hs_conf *c, char *buf, size_t n)
 {
     static const char *const names[HS_LIMITS] = {"normal", "slave", "pubsub"};
-    size_t used = 0;
-    for (int i = 0; i < HS_LIMITS && used < n; i++)
-        used += (size_t)snprintf(buf + used, n - used, "%s%s %" PRIu64 " %" PRIu64 " %" PRIu32,
-                                 i == 0 ? "" : " ", names[i], c->outbuf[i].hard, c->outbuf[i].soft,
-                                 c->outbuf[i].soft_s);
+    struct hs_buffer out = hs_buffer_fixed(buf, n);
+    for (int i = 0; i < HS_LIMITS; i++)
+        hs_buffer_printf(&out, "%s%s %" PRIu64 " %" PRIu64 " %" PRIu32, i == 0 ? "" : " ", names[i],
+                         c->outbuf[i].hard, c->outbuf[i].soft, c->outbuf[i].soft_s);
 }

@@ -157,15 +157,13 @@ bool conf_ranges_parse(struct hs_ranges *out, const char *text, char *why, size_
 
 void conf_ranges_text(const struct hs_ranges *r, char *buf, size_t n)
 {
-    size_t used = (size_t)snprintf(buf, n, "%s",
-                                   r->automatic      ? "auto"
-                                   : r->with_private ? "private"
-                                                     : "");
-    for (uint32_t i = 0; i < r->n && used < n; i++) {
+    struct hs_buffer out = hs_buffer_fixed(buf, n);
+    hs_buffer_puts(&out, r->automatic ? "auto" : r->with_private ? "private" : "");
+    for (uint32_t i = 0; i < r->n; i++) {
         char ip[HS_RANGE_LEN];
         put_ip(r->v[i].ip, ip, sizeof(ip));
-        used += (size_t)snprintf(buf + used, n - used, "%s%s/%u", used == 0 ? "" : " ", ip,
-                                 r->v[i].bits - (is_ipv4(r->v[i].ip) ? MAPPED_BITS : 0u));
+        hs_buffer_printf(&out, "%s%s/%u", out.n == 0 ? "" : " ", ip,
+                         r->v[i].bits - (is_ipv4(r->v[i].ip) ? MAPPED_BITS : 0u));
     }
 }
 

@@ -237,10 +237,9 @@ const char *conf_services_parse(struct hs_conf_services *out, const char *text)
 void conf_services_text(const struct hs_conf_services *all, char *buf, size_t n)
 {
     char shown[CONF_VALUE_MAX];
-    size_t used = 0;
-    buf[0] = '\0';
+    struct hs_buffer out = hs_buffer_fixed(buf, n);
     struct hs_fields rest = hs_fields_of(&all->fields), f;
-    while (used < n && hs_fields_shift(&rest, "service=", &f)) {
+    while (hs_fields_shift(&rest, "service=", &f)) {
         const char *grpc = hs_fields_get(f, "grpc=", NULL);
         const char *target = grpc != NULL ? grpc : hs_fields_get(f, "tcp=", NULL);
         const char *check = target == NULL                    ? hs_fields_get(f, "http=", "none")
@@ -248,9 +247,9 @@ void conf_services_text(const struct hs_conf_services *all, char *buf, size_t n)
                             : hs_fields_count(f, "tls=") == 0 ? "grpc"
                                                               : "grpcs";
         bool has_target = target != NULL && target[0] != '\0';
-        used += (size_t)snprintf(buf + used, n - used, "%s%s %s %s%s%s", used == 0 ? "" : " ",
-                                 hs_fields_get(f, "service=", ""), hs_fields_get(f, "port=", ""),
-                                 is_url(check) ? hs_redact(check, shown, sizeof(shown)) : check,
-                                 has_target ? "://" : "", has_target ? target : "");
+        hs_buffer_printf(&out, "%s%s %s %s%s%s", out.n == 0 ? "" : " ",
+                         hs_fields_get(f, "service=", ""), hs_fields_get(f, "port=", ""),
+                         is_url(check) ? hs_redact(check, shown, sizeof(shown)) : check,
+                         has_target ? "://" : "", has_target ? target : "");
     }
 }

@@ -53,10 +53,9 @@ size_t conf_tag_text(const struct hs_tag *tag, char text[CONF_TAG_TEXT_MAX])
 void conf_tags_text(const char *tags, char *buf, size_t n)
 {
     char text[CONF_TAG_TEXT_MAX];
-    size_t used = 0;
-    buf[0] = '\0';
-    for (struct hs_tag tag; used < n && hs_tags_next(&tags, &tag);) {
+    struct hs_buffer out = hs_buffer_fixed(buf, n);
+    for (struct hs_tag tag; hs_tags_next(&tags, &tag);) {
         conf_tag_text(&tag, text);
-        used += (size_t)snprintf(buf + used, n - used, "%s%s", used == 0 ? "" : " ", text);
+        hs_buffer_printf(&out, "%s%s", out.n == 0 ? "" : " ", text);
     }
 }

@@ -310,14 +310,15 @@ void hs_user_password(struct hs_user *u, const char *password)
 
 size_t hs_user_text(const struct hs_user *u, char text[HS_USER_LEN])
 {
-    size_t n = (size_t)snprintf(text, HS_USER_LEN, "%s", u->is_on ? "on" : "off");
+    struct hs_buffer out = hs_buffer_fixed(text, HS_USER_LEN);
+    hs_buffer_puts(&out, u->is_on ? "on" : "off");
     for (int i = 0; i < HS_USER_PARTS; i++) {
         if (i == HS_USER_CHANNELS && strcmp(u->part[i], "&*") != 0)
-            n += (size_t)snprintf(text + n, HS_USER_LEN - n, " resetchannels");
+            hs_buffer_printf(&out, " resetchannels");
         if (u->part[i][0] != '\0')
-            n += (size_t)snprintf(text + n, HS_USER_LEN - n, " %s", u->part[i]);
+            hs_buffer_printf(&out, " %s", u->part[i]);
     }
-    return n;
+    return out.n;
 }
 
 void hs_user_drop(struct hs_conf *c, const char *name, size_t n)

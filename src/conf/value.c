@@ -129,9 +129,10 @@ static bool set_word(struct hs_conf *c, const struct conf_row *row, const char *
             return true;
         }
     }
-    int n = snprintf(why, why_n, "argument(s) must be one of the following: ");
-    for (const struct conf_word *w = row->words; w->word != NULL && (size_t)n < why_n; w++)
-        n += snprintf(why + n, why_n - (size_t)n, "%s%s", w == row->words ? "" : ", ", w->word);
+    struct hs_buffer out = hs_buffer_fixed(why, why_n);
+    hs_buffer_puts(&out, "argument(s) must be one of the following: ");
+    for (const struct conf_word *w = row->words; w->word != NULL; w++)
+        hs_buffer_printf(&out, "%s%s", w == row->words ? "" : ", ", w->word);
     return false;
 }
 
@@ -281,10 +282,9 @@ static const char *word_of(const struct hs_conf *c, const struct conf_row *row)
 
 static void get_bind(const struct hs_conf *c, char *buf, size_t n)
 {
-    size_t used = 0;
-    buf[0] = '\0';
-    for (uint32_t i = 0; i < c->bind_n && used < n; i++)
-        used += (size_t)snprintf(buf + used, n - used, "%s%s", i == 0 ? "" : " ", c->bind[i]);
+    struct hs_buffer out = hs_buffer_fixed(buf, n);
+    for (uint32_t i = 0; i < c->bind_n; i++)
+        hs_buffer_printf(&out, "%s%s", i == 0 ? "" : " ", c->bind[i]);
 }
 
 size_t conf_value_get(const struct hs_conf *c, const struct conf_row *row, char *buf, size_t n)
@@ -346,8 +346,7 @@ size_t conf_value_get(const struct hs_conf *c, const struct conf_row *row, char 
 
 void conf_value_range(const struct conf_row *row, char *buf, size_t n)
 {
-    size_t used = 0;
-    buf[0] = '\0';
+    struct hs_buffer out = hs_buffer_fixed(buf, n);
     switch (row->kind) {
     case CONF_BOOL:
         snprintf(buf, n, "yes|no");
@@ -356,8 +355,8 @@ void conf_value_range(const struct conf_row *row, char *buf, size_t n)
         snprintf(buf, n, "no|yes|local");
         break;
     case CONF_ENUM:
-        for (const struct conf_word *w = row->words; w->word != NULL && used < n; w++)
-            used += (size_t)snprintf(buf + used, n - used, "%s%s", used == 0 ? "" : "|", w->word);
+        for (const struct conf_word *w = row->words; w->word != NULL; w++)
+            hs_buffer_printf(&out, "%s%s", out.n == 0 ? "" : "|", w->word);
         break;
     case CONF_TEXT:
         snprintf(buf, n, "up to %zu characters", row->size - 1);

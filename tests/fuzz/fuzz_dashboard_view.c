@@ -8,7 +8,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
 
 static void compare_searches(const struct hs_view_source *cached, const struct hs_view_query *q)
 {
-    struct hs_dashboard_text first = {.p = NULL}, second = {.p = NULL};
+    struct hs_buffer first = {.p = NULL}, second = {.p = NULL};
     struct hs_view_source fresh = *cached;
     fresh.cache = hs_view_cache_create();
     fresh.search_max = SIZE_MAX;
@@ -18,8 +18,8 @@ static void compare_searches(const struct hs_view_source *cached, const struct h
     HS_ASSERT(first.n == second.n && memcmp(first.p, second.p, first.n) == 0);
     HS_ASSERT(first.p[0] == '{' && first.p[first.n - 1] == '}');
     hs_view_cache_destroy(fresh.cache);
-    hs_dashboard_text_free(&first);
-    hs_dashboard_text_free(&second);
+    hs_buffer_free(&first);
+    hs_buffer_free(&second);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)

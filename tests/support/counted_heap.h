@@ -49,6 +49,19 @@ void *hs_reserve(size_t n)
     return heap_take(n, 0);
 }
 
+void *base_enlarge(void *p, size_t used, size_t n); /* private to base, for hs_grow() */
+
+void *base_enlarge(void *p, size_t used, size_t n)
+{
+    void *larger = hs_alloc_raw(n);
+    if (larger == NULL)
+        return NULL;
+    if (p != NULL)
+        memcpy(larger, p, used);
+    hs_free(p);
+    return larger;
+}
+
 void hs_prefault(void *p, size_t n)
 {
     (void)p;

@@ -1,17 +1,16 @@
-/* json.c - streams JSON to standard output. */
+/* json.c - collects a JSON value, and prints it as one line when its last bracket closes. */
 #include "json.h"
 
+#include "output.h"
 #include "progress.h"
 
-#include "hearsay/base.h"
+#include "hearsay/json.h"
 
-#include <inttypes.h>
 #include <math.h>
-#include <stdio.h>
-#include <string.h>
+#include <stdlib.h>
 
+static struct hs_buffer out;
 static int depth;
-static bool needs_comma;
 static FILE *redirected;
 
 void json_redirect(FILE *to)
@@ -19,68 +18,67 @@ void json_redirect(FILE *to)
     redirected = to;
 }
 
-static FILE *stream(void)
+void json_discard(void)
 {
-    return redirected != NULL ? redirected : stdout;
+    hs_buffer_free(&out);
+    depth = 0;
 }
 
-static void begin_value(const char *key)
+/* Keys can be users' text too, which stays unchanged. */
+static struct hs_buffer *after_key(const char *key)
 {
-    progress_clear();
-    if (needs_comma)
-        fputc(',', stream());
-    needs_comma = true;
     if (key != NULL) {
-        hs_json_print(stream(), key, strlen(key));
-        fputc(':', stream());
+        hs_json_plain_text(&out, key, strlen(key));
+        hs_buffer_puts(&out, ":");
     }
+    return &out;
 }
 
 void json_open(const char *key, char bracket)
 {
-    begin_value(key);
-    fputc(bracket, stream());
+    hs_json_open(after_key(key), NULL, bracket);
     depth++;
-    needs_comma = false;
 }
 
 void json_close(char bracket)
 {
-    fputc(bracket, stream());
-    needs_comma = --depth > 0;
-    if (depth == 0)
-        fputc('\n', stream());
+    hs_json_close(&out, bracket);
+    if (--depth > 0)
+        return;
+    progress_clear();
+    if (out.failed) {
+        fputs("hearsayctl: out of memory\n", stderr);
+        exit(EXIT_CANNOT_ASK);
+    }
+    fprintf(redirected != NULL ? redirected : stdout, "%s\n", out.p);
+    json_discard();
 }
 
 void json_text(const char *key, const char *text, size_t n)
 {
-    begin_value(key);
-    hs_json_print(stream(), text, n);
+    hs_json_plain_text(after_key(key), text, n);
 }
 
 void json_string(const char *key, const char *text)
 {
-    begin_value(key);
     if (text != NULL)
-        hs_json_print(stream(), text, strlen(text));
+        json_text(key, text, strlen(text));
     else
-        fputs("null", stream());
+        hs_json_string(after_key(key), NULL, NULL);
 }
 
 void json_number(const char *key, int64_t value)
 {
-    begin_value(key);
-    fprintf(stream(), "%" PRId64, value);
+    hs_json_int(after_key(key), NULL, value);
 }
 
 void json_bool(const char *key, bool value)
 {
-    begin_value(key);
-    fputs(value ? "true" : "false", stream());
+    hs_json_bool(after_key(key), NULL, value);
 }
 
 void json_decimal(const char *key, double value)
 {
-    begin_value(key);
-    fprintf(stream(), "%.10g", isfinite(value) ? value : 0);
+    hs_json_key(after_key(key), NULL);
+    hs_buffer_printf(&out, "%.10g", isfinite(value) ? value : 0);
 }

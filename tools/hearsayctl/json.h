@@ -9,6 +9,8 @@
 
 /* Sends the following JSON to that stream; NULL for standard output. */
 void json_redirect(FILE *to);
+/* Drops an unfinished value, so that an error can take its place. */
+void json_discard(void);
 
 /* One JSON value per line. key is NULL at the top level and in arrays. */
 void json_open(const char *key, char bracket);

@@ -160,6 +160,7 @@ void die(enum exit_status status, const char *fmt, ...)
     hs_redact(raw, text, sizeof(text)); /* any quoted argument may be a URL with a password */
     progress_clear();
     if (is_json) {
+        json_discard();
         json_open(NULL, '{');
         json_bool("ok", false);
         json_string("error", text);

@@ -226,7 +226,7 @@ static void print_curves(FILE *out, const struct tool *t, const struct hs_sim_re
 
 void print_report(FILE *out, const struct tool *t, const struct hs_sim_result *r, double wall_s)
 {
-    struct hs_dashboard_text page = {.p = NULL};
+    struct hs_buffer page = {.p = NULL};
     char *curves = NULL;
     size_t curves_n = 0;
     FILE *to = open_memstream(&curves, &curves_n);
@@ -238,6 +238,6 @@ void print_report(FILE *out, const struct tool *t, const struct hs_sim_result *r
     }
     if (to == NULL || page.failed || fwrite(page.p, 1, page.n, out) != page.n)
         fprintf(stderr, "hearsay-sim: not enough memory or disk space for the report\n");
-    hs_dashboard_text_free(&page);
+    hs_buffer_free(&page);
     free(curves);
 }

@@ -14,6 +14,7 @@
 #include "pubsub/order.h"
 #include "session/cmdstats.h"
 
+#include "hearsay/buffer.h"
 #include "hearsay/call.h"
 #include "hearsay/commands.h"
 #include "hearsay/renderer.h"
@@ -81,22 +82,9 @@ struct commands_cmd {
         name, arity, flags, 0, 0, 0, 0, group, since, summary, run, NULL \
     }
 
-/* ---- growing text ---- */
+/* ---- text ---- */
 
-struct text {
-    char *p;
-    size_t n, cap;
-    struct hs_quota *quota; /* may be NULL */
-    bool failed;            /* out of memory: what is there is incomplete */
-};
-
-void commands_text_put(struct text *t, const void *p, size_t n);
-void commands_text_printf(struct text *t, const char *fmt, ...)
-    __attribute__((format(printf, 2, 3)));
-void commands_text_vprintf(struct text *t, const char *fmt, va_list ap)
-    __attribute__((format(printf, 2, 0)));
-void commands_text_free(struct text *t);
-struct hs_resp_sink commands_text_sink(struct text *t, int proto);
+struct hs_resp_sink commands_text_sink(struct hs_buffer *t, int proto);
 /* A command's name as its help and errors have it. */
 void commands_upper(const char *name, char *buf, size_t n);
 int64_t commands_now_ms(void);
@@ -114,7 +102,7 @@ struct rendering {
     struct reactor *reactor;
     struct rendering *newer;   /* among the superseded */
     struct long_reply *lender; /* owns `text`, or is NULL */
-    struct text text;
+    struct hs_buffer text;
     uint64_t version;
     bool is_superseded; /* on its reactor's list */
 };
@@ -200,7 +188,7 @@ struct slow; /* an entry of the slow log */
 struct tracking {
     _Atomic int64_t redirect; /* -1: off, 0: to this connection, or a client's id */
     uint8_t modes;
-    struct text prefixes;
+    struct hs_buffer prefixes;
     uint32_t prefixes_n;
 };
 
@@ -489,9 +477,9 @@ struct reader commands_reader(const struct session *s, const struct hs_published
 /* A node that only watches calls itself a replica of nobody, without an address, when it is
  * asked. redis-cli --cluster asks each node, and passes over such a one when it looks for
  * masters to give slots and replicas to. In the view it is the master it is on the bus. */
-void commands_nodes_line(struct text *out, const struct hs_topo *t, uint32_t node,
+void commands_nodes_line(struct hs_buffer *out, const struct hs_topo *t, uint32_t node,
                          const struct ranges *r, struct reader to);
-bool commands_nodes_text(struct text *out, const struct hs_topo *t, struct reader to);
+bool commands_nodes_text(struct hs_buffer *out, const struct hs_topo *t, struct reader to);
 bool commands_slots_reply(struct hs_resp_sink *out, const struct hs_topo *t, struct reader to);
 bool commands_shards_reply(struct hs_resp_sink *out, const struct hs_topo *t, struct reader to);
 /* How clients are to reach a node; NULL for "the address you used". */
@@ -502,15 +490,15 @@ const char *commands_topo_ip(const struct hs_topo_node *n, struct reader to);
 uint16_t commands_topo_port(const struct hs_topo_node *n, bool tls);
 /* Whether such a client can be sent to it: address and port are known. */
 bool commands_topo_is_reachable(const struct hs_topo_node *n, struct reader to);
-void commands_cluster_info_text(struct text *out, const struct call *c);
+void commands_cluster_info_text(struct hs_buffer *out, const struct call *c);
 /* One of net's, of all reactors. */
 uint64_t commands_net_counter(const struct call *c, const char *name);
-void commands_info_text(struct text *out, struct call *c);
-void commands_info_latencystats(struct text *out, struct call *c);
+void commands_info_text(struct hs_buffer *out, struct call *c);
+void commands_info_latencystats(struct hs_buffer *out, struct call *c);
 /* Since an INFO of at least a second ago, or the start. */
 void commands_rates(struct hs_commands *a, const uint64_t values[HS_COMMANDS_COUNTERS],
                     double *commands_s, double *bytes_in_s);
-void commands_info_replication(struct text *out, struct call *c);
+void commands_info_replication(struct hs_buffer *out, struct call *c);
 
 /* ---- rendered.c ---- */
 void commands_rendered_fini(struct reactor *r);
@@ -533,7 +521,7 @@ bool commands_client_is(const struct session *s, const struct hs_arg *type); /* 
 bool commands_client_name_ok(struct call *c, const char *what, const struct hs_arg *name);
 void commands_client_set_name(struct session *s, const struct hs_arg *name);
 /* Its line of CLIENT LIST, without the end. */
-void commands_client_line(struct text *out, const struct session *s);
+void commands_client_line(struct hs_buffer *out, const struct session *s);
 
 /* ---- client_kill.c ---- */
 /* Closes what CLIENT KILL has marked on this reactor, its caller's thread. */

@@ -1,6 +1,6 @@
 /* cluster.c - a view as one JSON object, node by node.
  *
- * Moments are told as HEARSAY LINKS tells them: how long ago, in milliseconds.
+ * Times are ages in milliseconds, as in HEARSAY LINKS.
  */
 #include "dashboard_int.h"
 
@@ -29,19 +29,18 @@ static bool is_shown(const struct view *v, uint16_t node)
     return v->about->only == NULL || (v->top != HS_TOPO_NONE && master_of(v->topo, node) == v->top);
 }
 
-/* null for a moment that never was. */
-static void put_ago(struct hs_dashboard_text *out, const struct view *v, const char *key,
-                    int64_t at_ms)
+/* Writes null if the event has not happened. */
+static void put_ago(struct hs_buffer *out, const struct view *v, const char *key, int64_t at_ms)
 {
     int64_t now_ms = v->topo->taken_ms;
-    json_key(out, key);
+    hs_json_key(out, key);
     if (at_ms == 0)
-        hs_dashboard_put(out, "null", 4);
+        hs_buffer_put(out, "null", 4);
     else
-        json_int(out, at_ms < now_ms ? now_ms - at_ms : 0);
+        hs_json_int(out, NULL, at_ms < now_ms ? now_ms - at_ms : 0);
 }
 
-static void put_flags(struct hs_dashboard_text *out, uint16_t flags)
+static void put_flags(struct hs_buffer *out, uint16_t flags)
 {
     static const struct {
         uint16_t bit;
@@ -51,59 +50,55 @@ static void put_flags(struct hs_dashboard_text *out, uint16_t flags)
         {HS_NODE_PFAIL, "fail?"},           {HS_NODE_FAIL, "fail"},     {HS_NODE_NOADDR, "noaddr"},
         {HS_NODE_NOFAILOVER, "nofailover"},
     };
-    json_key(out, "flags");
-    json_open(out, '[');
+    hs_json_open(out, "flags", '[');
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
         if ((flags & names[i].bit) != 0)
-            json_str(out, names[i].name);
-    json_close(out, ']');
+            hs_json_string(out, NULL, names[i].name);
+    hs_json_close(out, ']');
 }
 
-static void put_kernel_facts(struct hs_dashboard_text *out, struct hs_link_facts f)
+static void put_kernel_facts(struct hs_buffer *out, struct hs_link_facts f)
 {
     if (f.error != NULL) {
-        json_put_text(out, "last_error", f.error);
-        json_put_number(out, "last_error_ms", f.error_age_ms);
+        hs_json_string(out, "last_error", f.error);
+        hs_json_int(out, "last_error_ms", f.error_age_ms);
     }
     if (!f.is_open)
         return;
-    json_key(out, "tcp_rtt_ms");
-    hs_dashboard_printf(out, "%.3f", f.rtt_us / 1e3);
-    json_key(out, "retransmitted_percent");
-    hs_dashboard_printf(out, "%.2f", 100 * hs_link_retransmitted(&f));
-    json_put_number(out, "unsent_bytes", (int64_t)f.unsent_bytes);
-    json_put_text(out, "congestion_control", f.congestion_control);
+    hs_json_key(out, "tcp_rtt_ms");
+    hs_buffer_printf(out, "%.3f", f.rtt_us / 1e3);
+    hs_json_key(out, "retransmitted_percent");
+    hs_buffer_printf(out, "%.2f", 100 * hs_link_retransmitted(&f));
+    hs_json_int(out, "unsent_bytes", (int64_t)f.unsent_bytes);
+    hs_json_string(out, "congestion_control", f.congestion_control);
 }
 
-static void put_link(struct hs_dashboard_text *out, const struct view *v,
-                     const struct hs_topo_node *n)
+static void put_link(struct hs_buffer *out, const struct view *v, const struct hs_topo_node *n)
 {
     static const char *const one_way[] = {
         [HS_ONE_WAY_NO] = "no", [HS_ONE_WAY_TO] = "to", [HS_ONE_WAY_FROM] = "from"};
     const struct hs_links *links = v->about->facts != NULL ? v->about->facts->links : NULL;
-    json_key(out, "link");
-    json_open(out, '{');
+    hs_json_open(out, "link", '{');
     put_ago(out, v, "to_up_ms", n->link_to_ms);
     put_ago(out, v, "from_up_ms", n->link_from_ms);
     put_ago(out, v, "heard_to_ms", n->heard_to_ms);
     put_ago(out, v, "heard_from_ms", n->heard_from_ms);
     put_ago(out, v, "unanswered_ms", n->ping_sent_ms);
     if (n->has_rtt) {
-        json_put_number(out, "rtt_ms", n->rtt_ms);
-        json_put_number(out, "rtt_min_ms", n->rtt_min_ms);
-        json_key(out, "rtt_smoothed_ms");
-        hs_dashboard_printf(out, "%.3f", (double)n->rtt_smooth_8 / 8);
+        hs_json_int(out, "rtt_ms", n->rtt_ms);
+        hs_json_int(out, "rtt_min_ms", n->rtt_min_ms);
+        hs_json_key(out, "rtt_smoothed_ms");
+        hs_buffer_printf(out, "%.3f", (double)n->rtt_smooth_8 / 8);
     }
-    json_put_text(
+    hs_json_string(
         out, "one_way",
         one_way[hs_links_one_way(links, n, v->topo->taken_ms, v->about->node_timeout_ms)]);
     put_kernel_facts(out, hs_links_read(links, n));
-    json_close(out, '}');
+    hs_json_close(out, '}');
 }
 
-/* Who says that it does not answer, this node included, and for how long. */
-static void put_doubts(struct hs_dashboard_text *out, const struct view *v,
-                       const struct hs_topo_node *n)
+/* The nodes that report this node as silent, including the serving node, and since when. */
+static void put_doubts(struct hs_buffer *out, const struct view *v, const struct hs_topo_node *n)
 {
     const uint16_t down = HS_NODE_PFAIL | HS_NODE_FAIL;
     if ((n->flags & down) != 0 && !v->about->still)
@@ -112,137 +107,126 @@ static void put_doubts(struct hs_dashboard_text *out, const struct view *v,
         put_ago(out, v, "fail_since_ms", n->fail_ms);
     if (n->reports_n == 0 && n->accusers_n == 0)
         return;
-    json_put_number(out, "reports", n->reports_n);
-    json_key(out, "accusers");
-    json_open(out, '[');
+    hs_json_int(out, "reports", n->reports_n);
+    hs_json_open(out, "accusers", '[');
     for (uint32_t i = 0; i < n->accusers_n; i++) {
         const struct hs_topo_accuser *a = &n->accusers[i];
-        json_open(out, '{');
-        json_key(out, "node");
-        json_id(out, &v->topo->nodes[a->node].id);
+        hs_json_open(out, NULL, '{');
+        dashboard_put_id(out, "node", &v->topo->nodes[a->node].id);
         if (a->for_s != UINT16_MAX && !v->about->still)
-            json_put_number(out, "since_ms", (int64_t)a->for_s * 1000);
-        json_close(out, '}');
+            hs_json_int(out, "since_ms", (int64_t)a->for_s * 1000);
+        hs_json_close(out, '}');
     }
-    json_close(out, ']');
+    hs_json_close(out, ']');
 }
 
-static void put_node_keys(struct hs_dashboard_text *out, const struct view *v, uint16_t ix)
+static void put_node_keys(struct hs_buffer *out, const struct view *v, uint16_t ix)
 {
     const struct hs_topo_node *n = &v->topo->nodes[ix];
-    json_key(out, "id");
-    json_id(out, &n->id);
-    json_put_text(out, "name", n->nodename);
-    json_put_text(out, "hostname", n->hostname);
-    json_put_text(out, "zone", n->zone);
-    json_put_address(out, n);
-    json_key(out, "shard");
-    json_text(out, n->shard_id, n->shard_id[0] == '\0' ? 0 : HS_ID_LEN);
-    json_put_text(out, "role", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
-    json_key(out, "master");
-    json_id(out, n->master == HS_TOPO_NONE ? NULL : &v->topo->nodes[n->master].id);
-    json_put_number(out, "slots", n->slots_n);
+    dashboard_put_id(out, "id", &n->id);
+    hs_json_string(out, "name", n->nodename);
+    hs_json_string(out, "hostname", n->hostname);
+    hs_json_string(out, "zone", n->zone);
+    dashboard_put_address(out, n);
+    hs_json_text(out, "shard", n->shard_id, n->shard_id[0] == '\0' ? 0 : HS_ID_LEN);
+    hs_json_string(out, "role", (n->flags & HS_NODE_SLAVE) != 0 ? "replica" : "master");
+    dashboard_put_id(out, "master",
+                     n->master == HS_TOPO_NONE ? NULL : &v->topo->nodes[n->master].id);
+    hs_json_int(out, "slots", n->slots_n);
     put_flags(out, n->flags);
     if (hs_topo_tags(n)[0] != '\0')
-        json_put_tags(out, n);
+        dashboard_put_tags(out, n);
     if (!v->without_services)
         dashboard_put_node_services(out, v->topo, n);
-    json_put_number(out, "epoch", (int64_t)hs_topo_epoch(v->topo, ix));
+    hs_json_int(out, "epoch", (int64_t)hs_topo_epoch(v->topo, ix));
     put_doubts(out, v, n);
     if (v->topo->is_monitored && n->link_to_ms == 0)
-        json_put_bool(out, "disconnected", true);
+        hs_json_bool(out, "disconnected", true);
     if (v->about->report != NULL && !v->about->still)
         dashboard_put_node_health(out, v->about, ix);
     if (!v->about->still && !v->about->without_links) {
-        json_put_number(out, "offset", n->repl_offset);
+        hs_json_int(out, "offset", n->repl_offset);
         if ((n->flags & HS_NODE_MYSELF) == 0 && !v->topo->is_monitored)
             put_link(out, v, n);
     }
 }
 
-static void put_node(struct hs_dashboard_text *out, const struct view *v, uint16_t ix)
+static void put_node(struct hs_buffer *out, const struct view *v, uint16_t ix)
 {
     if (out->n > 0 && out->p[out->n - 1] == '}')
-        hs_dashboard_put(out, ",", 1);
-    hs_dashboard_put(out, "\n", 1); /* a node a line, for who reads it */
-    json_open(out, '{');
+        hs_buffer_put(out, ",", 1);
+    hs_buffer_put(out, "\n", 1); /* one node per line, for people and for recording.c */
+    hs_json_open(out, NULL, '{');
     put_node_keys(out, v, ix);
-    json_close(out, '}');
+    hs_json_close(out, '}');
 }
 
-void dashboard_put_node_keys(struct hs_dashboard_text *out, const struct hs_topo *t,
+void dashboard_put_node_keys(struct hs_buffer *out, const struct hs_topo *t,
                              const struct hs_dashboard_about *about, uint16_t ix)
 {
     put_node_keys(out, &(struct view){.topo = t, .about = about, .without_services = true}, ix);
 }
 
-/* Who has which, as [first, last, id]. */
-static void put_slots(struct hs_dashboard_text *out, const struct view *v)
+/* The slot ranges, as [first, last, owner's ID]. */
+static void put_slots(struct hs_buffer *out, const struct view *v)
 {
     const struct hs_topo *t = v->topo;
-    json_key(out, "slots");
-    json_open(out, '[');
+    hs_json_open(out, "slots", '[');
     for (uint32_t first = 0, last; first < HS_SLOTS; first = last + 1) {
         uint16_t owner = t->owner[first];
         for (last = first; last + 1 < HS_SLOTS && t->owner[last + 1] == owner;)
             last++;
         if (owner == HS_TOPO_NONE || !is_shown(v, owner))
             continue;
-        json_open(out, '[');
-        json_int(out, first);
-        json_int(out, last);
-        json_id(out, &t->nodes[owner].id);
-        json_close(out, ']');
+        hs_json_open(out, NULL, '[');
+        hs_json_int(out, NULL, first);
+        hs_json_int(out, NULL, last);
+        dashboard_put_id(out, NULL, &t->nodes[owner].id);
+        hs_json_close(out, ']');
     }
-    json_close(out, ']');
+    hs_json_close(out, ']');
 }
 
-static void put_open_slots(struct hs_dashboard_text *out, const struct view *v, const char *key,
+static void put_open_slots(struct hs_buffer *out, const struct view *v, const char *key,
                            const struct hs_topo_open *open, uint32_t n)
 {
-    json_key(out, key);
-    json_open(out, '[');
+    hs_json_open(out, key, '[');
     for (uint32_t i = 0; i < n; i++) {
-        json_open(out, '[');
-        json_int(out, open[i].slot);
-        json_id(out, &v->topo->nodes[open[i].node].id);
-        json_close(out, ']');
+        hs_json_open(out, NULL, '[');
+        hs_json_int(out, NULL, open[i].slot);
+        dashboard_put_id(out, NULL, &v->topo->nodes[open[i].node].id);
+        hs_json_close(out, ']');
     }
-    json_close(out, ']');
+    hs_json_close(out, ']');
 }
 
-/* What would be gone with one host, or one zone: whole shards, by their masters, and masters
- * without whom the others elect nobody. */
-static void put_crowd(struct hs_dashboard_text *out, const struct hs_topo *t, const char *key,
+/* The worst loss of one host or zone: the whole shards that would go, named by their masters, and
+ * the masters that a quorum would lack. */
+static void put_crowd(struct hs_buffer *out, const struct hs_topo *t, const char *key,
                       enum hs_topo_places by)
 {
     struct hs_topo_crowd crowd;
     hs_topo_crowd(t, by, &crowd);
-    json_key(out, key);
-    json_open(out, '{');
-    json_put_number(out, "shards", crowd.shards_n);
-    json_key(out, "first");
-    json_open(out, '[');
+    hs_json_open(out, key, '{');
+    hs_json_int(out, "shards", crowd.shards_n);
+    hs_json_open(out, "first", '[');
     for (uint32_t i = 0; i < crowd.shards_n && i < HS_TOPO_CROWD_SHOWN; i++)
-        json_id(out, &t->nodes[crowd.shards[i]].id);
-    json_close(out, ']');
-    json_put_number(out, "masters", crowd.masters_n);
-    json_key(out, "master");
-    json_id(out, crowd.masters_n == 0 ? NULL : &t->nodes[crowd.master].id);
-    json_close(out, '}');
+        dashboard_put_id(out, NULL, &t->nodes[crowd.shards[i]].id);
+    hs_json_close(out, ']');
+    hs_json_int(out, "masters", crowd.masters_n);
+    dashboard_put_id(out, "master", crowd.masters_n == 0 ? NULL : &t->nodes[crowd.master].id);
+    hs_json_close(out, '}');
 }
 
-static void put_self(struct hs_dashboard_text *out, const struct hs_dashboard_about *about)
+static void put_self(struct hs_buffer *out, const struct hs_dashboard_about *about)
 {
-    json_key(out, "self");
-    json_open(out, '{');
-    json_key(out, "id");
-    json_id(out, &about->self->id);
-    json_put_text(out, "name", about->self->nodename);
-    json_put_address(out, about->self);
-    json_put_text(out, "version", HS_VERSION);
-    json_put_number(out, "uptime_ms", about->uptime_ms);
-    json_close(out, '}');
+    hs_json_open(out, "self", '{');
+    dashboard_put_id(out, "id", &about->self->id);
+    hs_json_string(out, "name", about->self->nodename);
+    dashboard_put_address(out, about->self);
+    hs_json_string(out, "version", HS_VERSION);
+    hs_json_int(out, "uptime_ms", about->uptime_ms);
+    hs_json_close(out, '}');
 }
 
 static struct view view_of(const struct hs_topo *t, const struct hs_dashboard_about *about)
@@ -252,47 +236,46 @@ static struct view view_of(const struct hs_topo *t, const struct hs_dashboard_ab
         .topo = t, .about = about, .top = only != HS_TOPO_NONE ? master_of(t, only) : HS_TOPO_NONE};
 }
 
-void dashboard_put_cluster_keys(struct hs_dashboard_text *out, const struct hs_topo *t,
+void dashboard_put_cluster_keys(struct hs_buffer *out, const struct hs_topo *t,
                                 const struct hs_dashboard_about *about)
 {
     const struct view v = view_of(t, about);
     if (!about->still) {
-        json_put_number(out, "version", (int64_t)t->version);
-        json_put_number(out, "events", (int64_t)about->events);
-        json_put_number(out, "taken_ms", t->taken_ms);
+        hs_json_int(out, "version", (int64_t)t->version);
+        hs_json_int(out, "events", (int64_t)about->events);
+        hs_json_int(out, "taken_ms", t->taken_ms);
     }
     if (about->self != NULL)
         put_self(out, about);
     if (about->report != NULL)
         dashboard_put_health(out, about);
     bool is_stale = about->report != NULL && about->report->is_stale;
-    json_put_text(out, "state", t->ok && !is_stale ? "ok" : "fail");
-    json_put_number(out, "epoch", (int64_t)t->current_epoch);
-    json_put_number(out, "node_timeout_ms", about->node_timeout_ms);
-    json_put_number(out, "voters", t->size);
-    json_put_number(out, "quorum", hs_topo_quorum(t));
+    hs_json_string(out, "state", t->ok && !is_stale ? "ok" : "fail");
+    hs_json_int(out, "epoch", (int64_t)t->current_epoch);
+    hs_json_int(out, "node_timeout_ms", about->node_timeout_ms);
+    hs_json_int(out, "voters", t->size);
+    hs_json_int(out, "quorum", hs_topo_quorum(t));
     put_slots(out, &v);
     put_open_slots(out, &v, "migrating", t->migrating, t->migrating_n);
     put_open_slots(out, &v, "importing", t->importing, t->importing_n);
 }
 
-void hs_dashboard_put_cluster(struct hs_dashboard_text *out, const struct hs_topo *t,
+void hs_dashboard_put_cluster(struct hs_buffer *out, const struct hs_topo *t,
                               const struct hs_dashboard_about *about)
 {
     const struct view v = view_of(t, about);
-    json_open(out, '{');
+    hs_json_open(out, NULL, '{');
     dashboard_put_cluster_keys(out, t, about);
     if (!about->still && about->only == NULL) {
         put_crowd(out, t, "one_host", HS_TOPO_HOSTS);
         put_crowd(out, t, "one_zone", HS_TOPO_ZONES);
     }
-    json_key(out, "nodes");
-    json_open(out, '[');
+    hs_json_open(out, "nodes", '[');
     for (uint16_t i = 0; i < t->nodes_n; i++)
         if (is_shown(&v, i))
             put_node(out, &v, i);
-    hs_dashboard_put(out, "\n", 1);
-    json_close(out, ']');
-    json_close(out, '}');
-    hs_dashboard_put(out, "\n", 1);
+    hs_buffer_put(out, "\n", 1);
+    hs_json_close(out, ']');
+    hs_json_close(out, '}');
+    hs_buffer_put(out, "\n", 1);
 }

@@ -26,7 +26,7 @@ struct listener {
     uint64_t seq;     /* of the last event it was given */
     bool waits, beat; /* its connection is out of the loop; it is to be sent a comment */
     bool is_gone;     /* the client hung up, and its place was given away */
-    struct hs_dashboard_text text;
+    struct hs_buffer text;
     size_t sent_n; /* of the text */
 };
 
@@ -34,9 +34,9 @@ struct listener {
 
 static void put(struct listener *l, uint64_t seq, const char *name, int64_t at_ms, const char *line)
 {
-    hs_dashboard_printf(&l->text, "id: %" PRIu64 "\ndata: ", seq);
+    hs_buffer_printf(&l->text, "id: %" PRIu64 "\ndata: ", seq);
     hs_dashboard_put_event(&l->text, name, at_ms, line);
-    hs_dashboard_put(&l->text, "\n\n", 2);
+    hs_buffer_put(&l->text, "\n\n", 2);
 }
 
 /* False: there is nothing to say now. */
@@ -53,7 +53,7 @@ static bool refill(struct listener *l)
         }
         put(l, event.seq, hs_events_row(event.kind)->name, event.at_ms, event.text);
     } else if (l->beat) {
-        hs_dashboard_put(&l->text, ":\n\n", 3);
+        hs_buffer_put(&l->text, ":\n\n", 3);
     }
     l->beat = false;
     return l->text.n > 0;
@@ -88,7 +88,7 @@ static void leave(void *ctx)
     struct listener *l = ctx;
     if (!l->is_gone)
         l->m->listeners[l->place] = NULL;
-    hs_dashboard_text_free(&l->text);
+    hs_buffer_free(&l->text);
     hs_free(l);
 }
 
@@ -137,7 +137,7 @@ static struct listener *join(struct hs_http *m, struct MHD_Connection *c)
     *l = (struct listener){.m = m, .connection = c, .place = place};
     l->seq = hs_events_newest(m->conf.watch);
     uint64_t since, first = hs_events_first(m->conf.watch);
-    hs_dashboard_put(&l->text, "retry: 1000\n\n", 13);
+    hs_buffer_put(&l->text, "retry: 1000\n\n", 13);
     if (wants_since(c, &since) && since != l->seq) {
         /* Of an earlier run, whose clock may have been ahead of ours: what it missed of that is
          * not known. */

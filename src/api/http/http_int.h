@@ -2,6 +2,7 @@
 #ifndef HTTP_INT_H
 #define HTTP_INT_H
 
+#include "hearsay/buffer.h"
 #include "hearsay/http.h"
 
 #include "hearsay/metrics.h"
@@ -68,7 +69,7 @@ void metrics_gather(const struct hs_http_conf *conf, struct metrics_now *now);
 
 enum metrics_type { GAUGE, COUNTER, HISTOGRAM };
 
-struct metrics_text;
+struct hs_buffer;
 
 struct metrics_row {
     const char *name; /* the one before again: another series of the same metric */
@@ -80,7 +81,7 @@ struct metrics_row {
     double scale;      /* 0: an integer as it is */
     const char *where; /* what the page says of the source, if it is not a value */
     /* Writes the series of a metric whose labels are not known beforehand. */
-    void (*put)(struct metrics_text *out, const struct metrics_row *row,
+    void (*put)(struct hs_buffer *out, const struct metrics_row *row,
                 const struct metrics_now *now);
     const struct hs_histogram *(*histogram)(const struct hs_published *view);
     uint32_t bucket_first, bucket_last; /* a histogram's bounds are 2^first .. 2^last */
@@ -100,68 +101,60 @@ const struct hs_metric_group *metrics_group(enum metrics_source from);
 
 /* ---- text.c: the exposition format ---- */
 
-struct metrics_text {
-    char *p;
-    size_t n, max;
-    bool cut; /* it did not fit */
-};
-
 struct hs_series {
-    struct metrics_text *text;
+    struct hs_buffer *text;
     const char *name;
 };
 
-void metrics_printf(struct metrics_text *t, const char *fmt, ...)
-    __attribute__((format(printf, 2, 3)));
 /* A label's value: escaped, and what is no UTF-8 replaced, since a scraper
  * refuses the whole page for one such byte. */
-void metrics_put_escaped(struct metrics_text *t, const char *s);
-void metrics_put_histogram(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_escaped(struct hs_buffer *t, const char *s);
+void metrics_put_histogram(struct hs_buffer *t, const struct metrics_row *row,
                            const struct hs_histogram *h);
 /* ix: for each row, which value of its source it shows. */
-void metrics_put_all(struct metrics_text *t, const uint16_t *ix, const struct metrics_now *now);
+void metrics_put_all(struct hs_buffer *t, const uint16_t *ix, const struct metrics_now *now);
 /* Fills ix, one per row of the table. A row whose value does not exist is a bug. */
 void metrics_resolve(const struct hs_http_conf *conf, uint16_t *ix);
 
 /* link_groups.c, links.c */
 void metrics_gather_links(struct metrics_now *now);
-void metrics_put_link_peers(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_link_peers(struct hs_buffer *t, const struct metrics_row *row,
                             const struct metrics_now *now);
-void metrics_put_link_rtt(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_link_rtt(struct hs_buffer *t, const struct metrics_row *row,
                           const struct metrics_now *now);
-void metrics_put_link_retransmitted(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_link_retransmitted(struct hs_buffer *t, const struct metrics_row *row,
                                     const struct metrics_now *now);
-void metrics_put_link_unsent(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_link_unsent(struct hs_buffer *t, const struct metrics_row *row,
                              const struct metrics_now *now);
-void metrics_put_link_errors(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_link_errors(struct hs_buffer *t, const struct metrics_row *row,
                              const struct metrics_now *now);
 
 /* families.c: the put functions of the table */
-void metrics_put_messages_sent(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_messages_sent(struct hs_buffer *t, const struct metrics_row *row,
                                const struct metrics_now *now);
-void metrics_put_messages_received(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_messages_received(struct hs_buffer *t, const struct metrics_row *row,
                                    const struct metrics_now *now);
-void metrics_put_errors(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_errors(struct hs_buffer *t, const struct metrics_row *row,
                         const struct metrics_now *now);
-void metrics_put_http_refused(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_http_refused(struct hs_buffer *t, const struct metrics_row *row,
                               const struct metrics_now *now);
-void metrics_put_reactor_busy(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_reactor_busy(struct hs_buffer *t, const struct metrics_row *row,
                               const struct metrics_now *now);
-void metrics_put_reactor_connections(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_reactor_connections(struct hs_buffer *t, const struct metrics_row *row,
                                      const struct metrics_now *now);
-void metrics_put_build(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_build(struct hs_buffer *t, const struct metrics_row *row,
                        const struct metrics_now *now);
-void metrics_put_instance(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_instance(struct hs_buffer *t, const struct metrics_row *row,
                           const struct metrics_now *now);
-void metrics_put_node(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_node(struct hs_buffer *t, const struct metrics_row *row,
                       const struct metrics_now *now);
-void metrics_put_nodes(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_nodes(struct hs_buffer *t, const struct metrics_row *row,
                        const struct metrics_now *now);
 
 /* report.c */
-void metrics_put_health(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_health(struct hs_buffer *t, const struct metrics_row *row,
                         const struct metrics_now *now);
-void metrics_put_problems(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_problems(struct hs_buffer *t, const struct metrics_row *row,
                           const struct metrics_now *now);
 
 /* ---- health.c ---- */

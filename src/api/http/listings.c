@@ -28,18 +28,18 @@ struct MHD_Response *http_json_response(char *text, size_t n, void (*release)(vo
     return r;
 }
 
-enum MHD_Result http_answer_json(struct MHD_Connection *c, struct hs_dashboard_text *t)
+enum MHD_Result http_answer_json(struct MHD_Connection *c, struct hs_buffer *t)
 {
     if (!t->failed)
         return http_answer_once(c, http_json_response(t->p, t->n, hs_free, t->p));
-    hs_dashboard_text_free(t);
+    hs_buffer_free(t);
     return MHD_NO;
 }
 
 static struct hs_rendered write_text(struct http_source *from, http_listing *put, const void *args,
                                      struct hs_quota *quota)
 {
-    struct hs_dashboard_text text = {.quota = quota};
+    struct hs_buffer text = {.quota = quota};
     const char *error = from->view != NULL ? put(&text, from, args) : HS_RENDER_NO_MEMORY;
     hs_published_drop(from->view);
     return (struct hs_rendered){

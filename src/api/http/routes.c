@@ -7,12 +7,11 @@
 #include <strings.h>
 
 enum {
-    TEXT_MAX = 384 * 1024,
-    SHARED_MS = 100,  /* so old may a rendering be, */
-    SHARED_TIMES = 10 /* or so many times what it took */
+    SHARED_MS = 100,  /* a rendering is reused for this long, */
+    SHARED_TIMES = 10 /* or for this multiple of its duration */
 };
 
-/* ---- /metrics and /api/cluster: a rendering for all who ask at about the same time ---- */
+/* ---- /metrics and /api/cluster: concurrent requests share a rendering ---- */
 
 /* The response owns p from here on. */
 static struct MHD_Response *response_of(char *p, size_t n, const char *type)
@@ -29,19 +28,17 @@ static struct MHD_Response *response_of(char *p, size_t n, const char *type)
 
 static struct MHD_Response *render_metrics(struct hs_http *m)
 {
-    struct metrics_text t = {.p = hs_alloc(TEXT_MAX), .max = TEXT_MAX};
-    if (t.p == NULL)
+    struct hs_buffer t = {0};
+    if (!metrics_begin(&m->conf, &m->now))
         return NULL;
-    if (!metrics_begin(&m->conf, &m->now)) {
-        hs_free(t.p);
-        return NULL;
-    }
     m->now.http_refused = m->limits.refused;
     metrics_gather(&m->conf, &m->now);
     metrics_put_all(&t, m->ix, &m->now);
     metrics_end(&m->conf, &m->now);
-    HS_ASSERT(!t.cut); /* every line's length is bounded, and so is their number */
-    return response_of(t.p, t.n, "text/plain; version=0.0.4; charset=utf-8");
+    if (!t.failed)
+        return response_of(t.p, t.n, "text/plain; version=0.0.4; charset=utf-8");
+    hs_buffer_free(&t);
+    return NULL;
 }
 
 struct cluster_question {
@@ -49,7 +46,7 @@ struct cluster_question {
     bool has_node, without_links;
 };
 
-static const char *put_cluster(struct hs_dashboard_text *out, const struct http_source *from,
+static const char *put_cluster(struct hs_buffer *out, const struct http_source *from,
                                const void *args)
 {
     const struct cluster_question *q = args;

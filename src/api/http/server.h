@@ -120,7 +120,7 @@ struct http_source {
 };
 
 /* Returns NULL, or the sentence for status 503. */
-typedef const char *http_listing(struct hs_dashboard_text *out, const struct http_source *from,
+typedef const char *http_listing(struct hs_buffer *out, const struct http_source *from,
                                  const void *args);
 
 /* items_n counts the members and instances. Requests with equal bytes in `args` share a reply. */
@@ -131,7 +131,7 @@ struct hs_rendered http_render_listing(struct hs_http *m, http_listing *put, con
 /* Calls release(owner) when the text is no longer needed. NULL: no memory. */
 struct MHD_Response *http_json_response(char *text, size_t n, void (*release)(void *), void *owner);
 /* Takes over the text. */
-enum MHD_Result http_answer_json(struct MHD_Connection *c, struct hs_dashboard_text *t);
+enum MHD_Result http_answer_json(struct MHD_Connection *c, struct hs_buffer *t);
 /* False: no memory. */
 bool listings_init(struct hs_http *m);
 /* False unless the request has waited for the renderer. */

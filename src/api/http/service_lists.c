@@ -15,7 +15,7 @@ struct question {
 _Static_assert(sizeof(struct question) <= HTTP_LISTING_ARGS_MAX, "fits into an order");
 
 /* After an error, Prometheus keeps its targets. An empty list would remove them. */
-static const char *put_services(struct hs_dashboard_text *out, const struct http_source *from,
+static const char *put_services(struct hs_buffer *out, const struct http_source *from,
                                 const void *args)
 {
     const struct question *q = args;

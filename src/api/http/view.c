@@ -6,6 +6,8 @@
  */
 #include "server.h"
 
+#include "hearsay/json.h"
+
 #include <inttypes.h>
 #include <string.h>
 #include <strings.h>
@@ -67,7 +69,7 @@ static enum group group_of(const struct request *r, const struct hs_events_entry
 }
 
 /* Writes the newest events of each group up to the event `newest`, as [SEQ, EVENT]. */
-static void put_events(struct hs_dashboard_text *out, struct hs_events *w, const struct request *r,
+static void put_events(struct hs_buffer *out, struct hs_events *w, const struct request *r,
                        uint64_t newest)
 {
     struct hs_events_entry e;
@@ -77,7 +79,7 @@ static void put_events(struct hs_dashboard_text *out, struct hs_events *w, const
     uint32_t left[GROUPS + 1] = {0}, written_n = 0;
     for (uint64_t seq = start; hs_events_next(w, &seq, &e, &lost) && seq <= newest;)
         left[group_of(r, &e)]++;
-    hs_dashboard_printf(out, "\"events\":[");
+    hs_buffer_printf(out, "\"events\":[");
     for (uint64_t seq = start; hs_events_next(w, &seq, &e, &lost) && seq <= newest;) {
         enum group group = group_of(r, &e);
         bool wants_past = r->since == 0 || (r->recalls && group == OF_CHOICE);
@@ -87,11 +89,11 @@ static void put_events(struct hs_dashboard_text *out, struct hs_events *w, const
             skipped_n += seq > r->since;
             continue;
         }
-        hs_dashboard_printf(out, "%s[%" PRIu64 ",", written_n++ > 0 ? "," : "", seq);
+        hs_buffer_printf(out, "%s[%" PRIu64 ",", written_n++ > 0 ? "," : "", seq);
         hs_dashboard_put_event(out, hs_events_row(e.kind)->name, e.at_ms, e.text);
-        hs_dashboard_put(out, "]", 1);
+        hs_buffer_put(out, "]", 1);
     }
-    hs_dashboard_printf(out, "],\"skipped\":%" PRIu64 ",\"first\":%" PRIu64 ",", skipped_n, first);
+    hs_buffer_printf(out, "],\"skipped\":%" PRIu64 ",\"first\":%" PRIu64 ",", skipped_n, first);
 }
 
 /* ---- how to reach this node ---- */
@@ -124,24 +126,24 @@ static void find_client_options(const struct hs_conf *c, bool is_protected, char
         snprintf(out, n, "-h %s -p %u", first, c->port);
 }
 
-static void put_access(struct hs_dashboard_text *out, const struct hs_conf *c)
+static void put_access(struct hs_buffer *out, const struct hs_conf *c)
 {
     char options[HS_PATH_MAX + sizeof(c->bind[0])];
     bool has_password = c->requirepass[0] != '\0',
          is_protected = c->protected_mode && !has_password;
     find_client_options(c, is_protected, options, sizeof(options));
-    hs_dashboard_printf(out, "\"access\":{\"protected\":%s,\"password\":%s,\"options\":",
-                        is_protected ? "true" : "false", has_password ? "true" : "false");
-    hs_view_put_string(out, options);
-    hs_dashboard_printf(out, ",\"domain\":");
-    hs_view_put_string(out, c->dns_port != 0 ? c->dns_domain : "");
-    hs_dashboard_put(out, "}", 1);
+    hs_json_open(out, "access", '{');
+    hs_json_bool(out, "protected", is_protected);
+    hs_json_bool(out, "password", has_password);
+    hs_json_string(out, "options", options);
+    hs_json_string(out, "domain", c->dns_port != 0 ? c->dns_domain : "");
+    hs_json_close(out, '}');
 }
 
 /* ---- the reply ---- */
 
 /* False: the search needs another request. */
-static bool put_view(struct hs_dashboard_text *out, struct hs_http *m, const struct request *r,
+static bool put_view(struct hs_buffer *out, struct hs_http *m, const struct request *r,
                      uint64_t newest)
 {
     const struct metrics_now *now = &m->now;
@@ -163,17 +165,16 @@ static bool put_view(struct hs_dashboard_text *out, struct hs_http *m, const str
         .prefers_zone = own->conf.service_prefer_zone,
         .now = now->now.mono,
     };
-    hs_dashboard_printf(out,
-                        "\"age_ms\":%" PRId64 ",\"view\":", now->now.mono.ms - own->published_ms);
+    hs_buffer_printf(out, "\"age_ms\":%" PRId64 ",\"view\":", now->now.mono.ms - own->published_ms);
     if (!hs_view_put(out, &source, &r->query)) {
-        hs_dashboard_printf(out, "null,\"searching\":true,");
+        hs_buffer_printf(out, "null,\"searching\":true,");
         return false;
     }
-    hs_dashboard_put(out, ",", 1);
+    hs_buffer_put(out, ",", 1);
     return true;
 }
 
-static void render(struct hs_dashboard_text *out, struct hs_http *m, const struct request *r)
+static void render(struct hs_buffer *out, struct hs_http *m, const struct request *r)
 {
     uint64_t newest = hs_events_newest(m->conf.watch); /* before the view that has them */
     if (m->view_cache == NULL)
@@ -184,18 +185,18 @@ static void render(struct hs_dashboard_text *out, struct hs_http *m, const struc
     }
     bool is_fleet = m->now.health->report.scope == HS_HEALTH_MEMBERSHIP && !r->has_grid;
     bool is_paged = m->now.cluster == m->now.view && (is_fleet || r->query.service != NULL);
-    hs_dashboard_put(out, "{", 1);
+    hs_buffer_put(out, "{", 1);
     if (is_paged && put_view(out, m, r, newest))
         put_events(out, m->conf.watch, r, newest);
     put_access(out, &m->now.view->conf);
-    hs_dashboard_put(out, "}\n", 2);
+    hs_buffer_put(out, "}\n", 2);
     metrics_end(&m->conf, &m->now);
 }
 
 enum MHD_Result view_answer(struct hs_http *m, struct MHD_Connection *c)
 {
     struct request r = {.error = NULL};
-    struct hs_dashboard_text text = {.p = NULL};
+    struct hs_buffer text = {.p = NULL};
     MHD_get_connection_values(c, MHD_GET_ARGUMENT_KIND, read_parameter, &r);
     if (r.error != NULL)
         return http_answer_text(c, MHD_HTTP_BAD_REQUEST, r.error, NULL, NULL);

@@ -1,6 +1,8 @@
 /* digest.c - every setting counts as a difference, unless the list below exempts it. */
 #include "guard_io_int.h"
 
+#include "hearsay/buffer.h"
+
 #include <fnmatch.h>
 #include <stdio.h>
 
@@ -57,15 +59,15 @@ uint64_t guard_io_digest(struct setting table[SETTINGS_MAX], uint32_t values[SET
 void hs_guard_io_difference(const struct hs_guard_io *p, hs_ix master,
                             const struct hs_guard_forecast *f, char out[HS_GUARD_IO_DIFFERENCE_LEN])
 {
-    const size_t room = HS_GUARD_IO_DIFFERENCE_LEN;
-    size_t n = (size_t)snprintf(out, room, "%s", f->difference);
+    struct hs_buffer text = hs_buffer_fixed(out, HS_GUARD_IO_DIFFERENCE_LEN);
+    hs_buffer_puts(&text, f->difference);
     if (strcmp(f->difference, "settings") != 0 || !p->servers[master].has_settings ||
         !p->servers[f->replica].has_settings)
         return;
-    for (uint32_t i = 0; i < SETTINGS_MAX && n < room; i++)
+    for (uint32_t i = 0; i < SETTINGS_MAX; i++)
         if (p->lanes[master].values[i] != p->lanes[f->replica].values[i])
-            n += (size_t)snprintf(out + n, room - n, "%c %s", n > strlen(f->difference) ? ',' : ':',
-                                  p->setting_names[i].name);
-    if (n >= room)
-        memcpy(out + room - sizeof("..."), "...", sizeof("..."));
+            hs_buffer_printf(&text, "%c %s", text.n > strlen(f->difference) ? ',' : ':',
+                             p->setting_names[i].name);
+    if (text.failed)
+        memcpy(out + text.max - sizeof("..."), "...", sizeof("..."));
 }

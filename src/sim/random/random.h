@@ -4,28 +4,17 @@
 
 #include "sim_int.h"
 
-#include <stdarg.h>
+#include "hearsay/buffer.h"
 
 struct writer {
     struct hs_prng prng;
-    char *out;
-    size_t n, at;
+    struct hs_buffer text;
     uint32_t nodes;
     uint32_t at_ms, paused_ms; /* now; when the last stall ends */
     bool may_fail_falsely;     /* members of a full mesh were starved */
 };
 
-/* Appends text, as far as it fits. */
-__attribute__((format(printf, 2, 3))) static inline void writer_put(struct writer *w,
-                                                                    const char *fmt, ...)
-{
-    va_list ap;
-
-    va_start(ap, fmt);
-    int len = vsnprintf(w->out + w->at, w->n - w->at, fmt, ap);
-    va_end(ap);
-    w->at += (size_t)len < w->n - w->at ? (size_t)len : w->n - w->at - 1;
-}
+#define writer_put(w, ...) hs_buffer_printf(&(w)->text, __VA_ARGS__)
 
 /* One statement must not draw twice: the order of evaluation depends on the compiler. */
 static inline uint32_t writer_below(struct writer *w, uint32_t n)

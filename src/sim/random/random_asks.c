@@ -41,14 +41,14 @@ void random_asks_scenario(struct writer *w, uint64_t seed)
                (unsigned long long)seed & INT64_MAX / 128, (uint32_t)(1 + seed % 3));
     for (uint32_t left = 1 + writer_below(w, FAULTS_MAX); left > 0; left--) {
         uint32_t first = w->nodes - 1 - writer_below(w, w->nodes / 3), at_ms = w->at_ms + 2000;
-        size_t from = w->at;
+        size_t from = w->text.n;
 
         writer_put(w, "at %ums every %ums until %ums survey from 0,%u for %ums\n", w->at_ms,
                    period_ms, at_ms + 8000, w->nodes - 1, timeout_ms);
         writer_put(w, "at %ums poll from 1 for %ums\n", at_ms, POLL_MS);
         writer_put(w, "at %lluus ", 1000ULL * at_ms + writer_below(w, 4000));
         put_fault(w, first);
-        has_older |= strstr(w->out + from, "older") != NULL;
+        has_older |= strstr(w->text.p + from, "older") != NULL;
         w->at_ms = at_ms + POLL_MS + 100;
         /* Older members can surround a member, and then carry none of its reports. */
         if (!has_older)

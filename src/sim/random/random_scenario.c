@@ -329,7 +329,7 @@ void hs_sim_random_story(uint64_t seed, char *out, size_t n)
                     {BROADCAST_FROM, random_broadcast_scenario},
                     {LARGE_FROM, random_large_scenario},
                     {SPARSE_FROM, sparse_story}};
-    struct writer w = {.out = out, .n = n, .at_ms = FIRST_S * 1000};
+    struct writer w = {.text = hs_buffer_fixed(out, n), .at_ms = FIRST_S * 1000};
     uint32_t timeout_ms, faults_n, masters;
     bool reshards = seed >= RESHARDS_FROM;
 

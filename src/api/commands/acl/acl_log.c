@@ -16,7 +16,7 @@ struct denial {
     bool multi; /* between MULTI and EXEC, or by EXEC */
     int64_t id, count, first_ms, last_ms;
     char object[132], user[HS_USER_NAME_LEN + 4];
-    struct text client; /* as in CLIENT LIST, when it was last refused */
+    struct hs_buffer client; /* as in CLIENT LIST, when it was last refused */
 };
 
 struct acl_log {
@@ -42,7 +42,7 @@ struct acl_log *commands_acl_log_create(void)
 static void free_denial(struct denial *d)
 {
     if (d != NULL)
-        commands_text_free(&d->client);
+        hs_buffer_free(&d->client);
     hs_free(d);
 }
 

@@ -9,13 +9,13 @@ static void out_of_memory(struct call *c)
 
 void commands_cluster_info(struct call *c)
 {
-    struct text out = {0};
+    struct hs_buffer out = {0};
     commands_cluster_info_text(&out, c);
     if (out.failed)
         out_of_memory(c);
     else
         hs_resp_verbatim(c->out, out.p, out.n);
-    commands_text_free(&out);
+    hs_buffer_free(&out);
 }
 
 static void put_link(const struct listing *l, const struct hs_topo_node *n, bool to)
@@ -61,7 +61,7 @@ void commands_cluster_links(struct call *c)
 static void put_replicas(struct call *c, uint16_t master, const struct ranges *r)
 {
     const struct hs_topo *t = c->view->topo;
-    struct text line = {0};
+    struct hs_buffer line = {0};
     size_t n = 0;
     for (uint32_t i = 0; i < t->nodes_n; i++)
         n += t->nodes[i].master == master;
@@ -73,7 +73,7 @@ static void put_replicas(struct call *c, uint16_t master, const struct ranges *r
         commands_nodes_line(&line, t, i, r, commands_reader(c->s, c->view));
         hs_resp_bulk(c->out, line.p, line.n);
     }
-    commands_text_free(&line);
+    hs_buffer_free(&line);
 }
 
 void commands_cluster_replicas(struct call *c)

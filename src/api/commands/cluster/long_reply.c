@@ -9,7 +9,7 @@ void commands_long_reply_release(struct long_reply *r)
 {
     if (r == NULL || --r->refs > 0)
         return;
-    commands_text_free(&r->text);
+    hs_buffer_free(&r->text);
     hs_free(r);
 }
 
@@ -19,7 +19,7 @@ static struct long_reply *create(const struct hs_rendered *text, uint64_t versio
     if (r == NULL)
         return NULL;
     *r = (struct long_reply){.refs = 1, .version = version};
-    commands_text_put(&r->text, text->text, text->n);
+    hs_buffer_put(&r->text, text->text, text->n);
     if (!r->text.failed)
         return r;
     commands_long_reply_release(r);

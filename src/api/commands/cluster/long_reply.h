@@ -7,7 +7,7 @@
 struct long_reply {
     _Atomic uint32_t refs;
     uint64_t version;
-    struct text text;
+    struct hs_buffer text;
 };
 
 /* Returns a reference to a copy of `text`, or to a newer reply of that form. NULL: out of memory.

@@ -9,7 +9,7 @@
  */
 static const char watcher_flags[] = "myself,slave,disconnected,nofailover";
 
-static void put_flags(struct text *out, uint16_t flags)
+static void put_flags(struct hs_buffer *out, uint16_t flags)
 {
     static const struct {
         uint16_t bit;
@@ -23,13 +23,13 @@ static void put_flags(struct text *out, uint16_t flags)
     size_t before = out->n;
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
         if ((flags & names[i].bit) != 0)
-            commands_text_printf(out, "%s%s", out->n > before ? "," : "", names[i].name);
+            hs_buffer_printf(out, "%s%s", out->n > before ? "," : "", names[i].name);
     if (out->n == before)
-        commands_text_printf(out, "noflags");
+        hs_buffer_printf(out, "noflags");
 }
 
 /* Slots on the move at the local node, both kinds merged by slot. */
-static void put_open(struct text *out, const struct hs_topo *t)
+static void put_open(struct hs_buffer *out, const struct hs_topo *t)
 {
     uint32_t m = 0;
     uint32_t i = 0;
@@ -38,81 +38,81 @@ static void put_open(struct text *out, const struct hs_topo *t)
                          (m < t->migrating_n && t->migrating[m].slot <= t->importing[i].slot);
         const struct hs_topo_open *o = out_first ? &t->migrating[m++] : &t->importing[i++];
         if (o->node != HS_TOPO_NONE)
-            commands_text_printf(out, " [%u-%c-%.*s]", o->slot, out_first ? '>' : '<', HS_ID_LEN,
-                                 t->nodes[o->node].id.hex);
+            hs_buffer_printf(out, " [%u-%c-%.*s]", o->slot, out_first ? '>' : '<', HS_ID_LEN,
+                             t->nodes[o->node].id.hex);
     }
 }
 
-void commands_nodes_line(struct text *out, const struct hs_topo *t, uint32_t node,
+void commands_nodes_line(struct hs_buffer *out, const struct hs_topo *t, uint32_t node,
                          const struct ranges *r, struct reader to)
 {
     const struct hs_topo_node *n = &t->nodes[node];
     bool myself = (n->flags & HS_NODE_MYSELF) != 0;
-    commands_text_printf(out, "%.*s %s:%u@%u", HS_ID_LEN, n->id.hex, commands_topo_ip(n, to),
-                         commands_topo_port(n, to.tls), n->cport);
+    hs_buffer_printf(out, "%.*s %s:%u@%u", HS_ID_LEN, n->id.hex, commands_topo_ip(n, to),
+                     commands_topo_port(n, to.tls), n->cport);
     if (n->hostname[0] != '\0')
-        commands_text_printf(out, ",%s", n->hostname);
-    commands_text_put(out, " ", 1);
+        hs_buffer_printf(out, ",%s", n->hostname);
+    hs_buffer_put(out, " ", 1);
     if (myself && to.from_watcher && n->slots_n == 0)
-        commands_text_printf(out, "%s", watcher_flags);
+        hs_buffer_printf(out, "%s", watcher_flags);
     else
         put_flags(out, n->flags);
     if (n->master != HS_TOPO_NONE)
-        commands_text_printf(out, " %.*s", HS_ID_LEN, t->nodes[n->master].id.hex);
+        hs_buffer_printf(out, " %.*s", HS_ID_LEN, t->nodes[n->master].id.hex);
     else
-        commands_text_put(out, " -", 2);
-    commands_text_printf(out, " %" PRId64 " %" PRId64 " %" PRIu64 " %s", n->ping_sent_ms,
-                         n->pong_received_ms, hs_topo_epoch(t, node),
-                         hs_topo_is_connected(n) ? "connected" : "disconnected");
+        hs_buffer_put(out, " -", 2);
+    hs_buffer_printf(out, " %" PRId64 " %" PRId64 " %" PRIu64 " %s", n->ping_sent_ms,
+                     n->pong_received_ms, hs_topo_epoch(t, node),
+                     hs_topo_is_connected(n) ? "connected" : "disconnected");
     for (int32_t i = r->head[node]; i >= 0; i = r->v[i].next)
         if (r->v[i].first == r->v[i].last)
-            commands_text_printf(out, " %u", r->v[i].first);
+            hs_buffer_printf(out, " %u", r->v[i].first);
         else
-            commands_text_printf(out, " %u-%u", r->v[i].first, r->v[i].last);
+            hs_buffer_printf(out, " %u-%u", r->v[i].first, r->v[i].last);
     if (myself)
         put_open(out, t);
 }
 
-bool commands_nodes_text(struct text *out, const struct hs_topo *t, struct reader to)
+bool commands_nodes_text(struct hs_buffer *out, const struct hs_topo *t, struct reader to)
 {
     struct ranges r;
     if (!commands_ranges_init(&r, t))
         return false;
     for (uint32_t i = 0; i < t->nodes_n; i++) {
         commands_nodes_line(out, t, i, &r, to);
-        commands_text_put(out, "\n", 1);
+        hs_buffer_put(out, "\n", 1);
     }
     commands_ranges_fini(&r);
     return !out->failed;
 }
 
 /* One line per type that was seen, then the sum. */
-static void put_messages(struct text *out, const uint64_t *counts, const char *way)
+static void put_messages(struct hs_buffer *out, const uint64_t *counts, const char *way)
 {
     uint64_t sum = 0;
     for (uint16_t type = 0; type < HS_MSG_TYPES; type++) {
         sum += counts[type];
         if (counts[type] > 0)
-            commands_text_printf(out, "cluster_stats_messages_%s_%s:%" PRIu64 "\r\n",
-                                 hs_wire_type_name(type), way, counts[type]);
+            hs_buffer_printf(out, "cluster_stats_messages_%s_%s:%" PRIu64 "\r\n",
+                             hs_wire_type_name(type), way, counts[type]);
     }
-    commands_text_printf(out, "cluster_stats_messages_%s:%" PRIu64 "\r\n", way, sum);
+    hs_buffer_printf(out, "cluster_stats_messages_%s:%" PRIu64 "\r\n", way, sum);
 }
 
-void commands_cluster_info_text(struct text *out, const struct call *c)
+void commands_cluster_info_text(struct hs_buffer *out, const struct call *c)
 {
     const struct hs_topo *t = c->view->topo;
-    commands_text_printf(out,
-                         "cluster_state:%s\r\ncluster_slots_assigned:%u\r\ncluster_slots_ok:%u\r\n"
-                         "cluster_slots_pfail:%u\r\ncluster_slots_fail:%u\r\n",
-                         t->ok ? "ok" : "fail", t->slots_assigned, t->slots_ok, t->slots_pfail,
-                         t->slots_fail);
-    commands_text_printf(out,
-                         "cluster_known_nodes:%u\r\ncluster_size:%u\r\n"
-                         "cluster_current_epoch:%" PRIu64 "\r\ncluster_my_epoch:%" PRIu64 "\r\n",
-                         t->nodes_n, t->size, t->current_epoch, hs_topo_epoch(t, 0));
+    hs_buffer_printf(out,
+                     "cluster_state:%s\r\ncluster_slots_assigned:%u\r\ncluster_slots_ok:%u\r\n"
+                     "cluster_slots_pfail:%u\r\ncluster_slots_fail:%u\r\n",
+                     t->ok ? "ok" : "fail", t->slots_assigned, t->slots_ok, t->slots_pfail,
+                     t->slots_fail);
+    hs_buffer_printf(out,
+                     "cluster_known_nodes:%u\r\ncluster_size:%u\r\n"
+                     "cluster_current_epoch:%" PRIu64 "\r\ncluster_my_epoch:%" PRIu64 "\r\n",
+                     t->nodes_n, t->size, t->current_epoch, hs_topo_epoch(t, 0));
     put_messages(out, t->sent, "sent");
     put_messages(out, t->received, "received");
-    commands_text_printf(out, "total_cluster_links_buffer_limit_exceeded:%" PRIu64 "\r\n",
-                         commands_net_counter(c, "links_over_limit"));
+    hs_buffer_printf(out, "total_cluster_links_buffer_limit_exceeded:%" PRIu64 "\r\n",
+                     commands_net_counter(c, "links_over_limit"));
 }

@@ -27,10 +27,10 @@ static void set_pinned(struct reactor *r, uint64_t bytes)
 static void drop_text(struct rendering *x)
 {
     if (x->lender == NULL)
-        commands_text_free(&x->text);
+        hs_buffer_free(&x->text);
     commands_long_reply_release(x->lender);
     x->lender = NULL;
-    x->text = (struct text){0};
+    x->text = (struct hs_buffer){0};
 }
 
 static void destroy(struct rendering *x)
@@ -47,7 +47,7 @@ static void take_out(struct reactor *r, struct rendering *x)
     *at = x->newer;
     x->is_superseded = false;
     commands_charge(r, -(int64_t)x->text.n);
-    set_pinned(r, r->pinned_bytes - x->text.cap);
+    set_pinned(r, r->pinned_bytes - x->text.max);
 }
 
 /* Nobody has a reference any more. */
@@ -78,7 +78,7 @@ static void supersede(struct rendering *x)
     *end = x;
     x->is_superseded = true;
     commands_charge(r, (int64_t)x->text.n);
-    set_pinned(r, r->pinned_bytes + x->text.cap);
+    set_pinned(r, r->pinned_bytes + x->text.max);
     hs_shared_release(&x->shared);
 }
 
@@ -111,11 +111,11 @@ static struct rendering *renew(struct hs_commands *a, struct reactor *r, struct 
 
 static const char *put_nodes(const struct listing *l)
 {
-    struct text plain = {0};
+    struct hs_buffer plain = {0};
     bool ok = commands_nodes_text(&plain, l->view->topo, l->to);
     if (ok)
         hs_resp_verbatim(l->out, plain.p, plain.n);
-    commands_text_free(&plain);
+    hs_buffer_free(&plain);
     return ok ? NULL : HS_RENDER_NO_MEMORY;
 }
 

@@ -30,25 +30,26 @@ static const struct hs_topo_node *node_of(const struct hs_topo *t, const struct 
     return ix != HS_TOPO_NONE ? &t->nodes[ix] : NULL;
 }
 
-static void put_node(struct text *out, const struct hs_topo_node *n)
+static void put_node(struct hs_buffer *out, const struct hs_topo_node *n)
 {
     char address[HS_HEALTH_ADDRESS_LEN];
 
     if (n->nodename[0] != '\0')
-        commands_text_printf(out, "%.64s", n->nodename);
+        hs_buffer_printf(out, "%.64s", n->nodename);
     else
-        commands_text_printf(out, "node %.8s", n->id.hex);
-    commands_text_printf(out, " at %s", hs_health_address(n, address));
+        hs_buffer_printf(out, "node %.8s", n->id.hex);
+    hs_buffer_printf(out, " at %s", hs_health_address(n, address));
     if (n->zone != NULL && n->zone[0] != '\0')
-        commands_text_printf(out, " in zone %.48s", n->zone);
+        hs_buffer_printf(out, " in zone %.48s", n->zone);
 }
 
-static void put_link(struct text *out, const struct hs_links *links, const struct hs_topo_node *n)
+static void put_link(struct hs_buffer *out, const struct hs_links *links,
+                     const struct hs_topo_node *n)
 {
     struct hs_link_facts f = n != NULL ? hs_links_read(links, n) : (struct hs_link_facts){0};
 
     if (f.is_open)
-        commands_text_printf(
+        hs_buffer_printf(
             out,
             ". The link has a round trip of %.1f ms, %.1f %% retransmissions and %" PRIu64
             " unsent bytes, with %s",
@@ -56,7 +57,7 @@ static void put_link(struct text *out, const struct hs_links *links, const struc
 }
 
 /* Only printable ASCII is unescaped. */
-static void put_value(struct text *out, const struct hs_condition *c, const char *key)
+static void put_value(struct hs_buffer *out, const struct hs_condition *c, const char *key)
 {
     char value[VALUE_LEN];
 
@@ -64,18 +65,18 @@ static void put_value(struct text *out, const struct hs_condition *c, const char
     for (const char *p = value; *p != '\0'; p++) {
         long byte = p[0] == '%' && p[1] != '\0' ? strtol((char[]){p[1], p[2], '\0'}, NULL, 16) : 0;
         bool is_printable = byte >= ' ' && byte <= '~';
-        commands_text_printf(out, "%c", is_printable ? (int)byte : *p);
+        hs_buffer_printf(out, "%c", is_printable ? (int)byte : *p);
         p += is_printable ? 2 : 0;
     }
 }
 
-static void put_evidence(struct text *out, const struct hs_health_facts *f,
+static void put_evidence(struct hs_buffer *out, const struct hs_health_facts *f,
                          const struct hs_condition *c, const char *rest)
 {
     char key[KEY_LEN];
 
     for (const char *open; (open = strchr(rest, '{')) != NULL; rest = open + strlen(key) + 2) {
-        commands_text_printf(out, "%.*s", (int)(open - rest), rest);
+        hs_buffer_printf(out, "%.*s", (int)(open - rest), rest);
         snprintf(key, sizeof(key), "%.*s", (int)strcspn(open + 1, "}"), open + 1);
         const struct hs_topo_node *n = node_of(f->topo, c, key);
         if (n != NULL)
@@ -85,7 +86,7 @@ static void put_evidence(struct text *out, const struct hs_health_facts *f,
         else
             put_value(out, c, key);
     }
-    commands_text_printf(out, "%s", rest);
+    hs_buffer_printf(out, "%s", rest);
 }
 
 static const struct condition_wording *wording_of(const struct hs_condition *c)
@@ -118,7 +119,7 @@ static void add_problem(const struct hs_health_facts *f, struct hs_health_report
     const struct condition_problem *p = conditions_problem(c->kind);
     const struct condition_wording *w = wording_of(c);
     const struct hs_topo_node *subject = p->has_subject ? node_of(f->topo, c, "node") : NULL;
-    struct text evidence = {0};
+    struct hs_buffer evidence = {0};
 
     if (w == NULL || (p->has_subject && subject == NULL))
         return;
@@ -129,7 +130,7 @@ static void add_problem(const struct hs_health_facts *f, struct hs_health_report
         hs_health_add(f, r, p->code, subject, w->remedy, "%s", c->text);
     else
         hs_health_add(f, r, p->code, subject, w->remedy, "%.*s", (int)evidence.n, evidence.p);
-    commands_text_free(&evidence);
+    hs_buffer_free(&evidence);
 }
 
 static void judge(const struct hs_health_extension *x, const struct hs_health_facts *f,

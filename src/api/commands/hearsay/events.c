@@ -90,18 +90,18 @@ bool commands_events_deliver(struct reactor *r, uint32_t reached)
 
 /* ---- HEARSAY EVENTS LAST [n]: what happened before, for people ---- */
 
-static void put_line(struct text *t, const struct hs_events_entry *e)
+static void put_line(struct hs_buffer *t, const struct hs_events_entry *e)
 {
     char at[HS_WALL_TEXT_LEN];
     hs_wall_text((hs_wall){e->at_ms}, at);
-    commands_text_printf(t, "%s %s %s\r\n", at, hs_events_row(e->kind)->name, e->text);
+    hs_buffer_printf(t, "%s %s %s\r\n", at, hs_events_row(e->kind)->name, e->text);
 }
 
 static void last(struct call *c)
 {
     struct hs_events *w = c->a->conf.watch;
     struct hs_events_entry event;
-    struct text t = {0};
+    struct hs_buffer t = {0};
     int64_t n = LAST_N;
     if (c->argc == 4 && (!commands_arg_int(&c->argv[3], &n) || n < 1 || n > HS_JOURNAL_MAX)) {
         commands_error(c->s, "ERR the count for LAST must be between 1 and %d", HS_JOURNAL_MAX);
@@ -116,7 +116,7 @@ static void last(struct call *c)
         commands_error(c->s, "ERR out of memory");
     else
         hs_resp_verbatim(c->out, t.p, t.n);
-    commands_text_free(&t);
+    hs_buffer_free(&t);
 }
 
 /* ---- HEARSAY EVENTS ON [pattern ...] | OFF ---- */
@@ -127,7 +127,7 @@ void commands_events_off(struct session *s)
         commands_unsubscribe(s, s->listening.kinds[TOPIC_EVENTS].first);
 }
 
-static bool join(struct call *c, struct text *patterns)
+static bool join(struct call *c, struct hs_buffer *patterns)
 {
     for (size_t i = 3; i < c->argc; i++) {
         if (c->argv[i].n == 0 || memchr(c->argv[i].p, ' ', c->argv[i].n) != NULL) {
@@ -135,11 +135,11 @@ static bool join(struct call *c, struct text *patterns)
             return false;
         }
         if (i > 3)
-            commands_text_put(patterns, " ", 1);
-        commands_text_put(patterns, c->argv[i].p, c->argv[i].n);
+            hs_buffer_put(patterns, " ", 1);
+        hs_buffer_put(patterns, c->argv[i].p, c->argv[i].n);
     }
     if (c->argc == 3)
-        commands_text_put(patterns, "*", 1);
+        hs_buffer_put(patterns, "*", 1);
     if (patterns->failed)
         commands_error(c->s, "ERR out of memory");
     return !patterns->failed;
@@ -167,12 +167,12 @@ void commands_hearsay_events(struct call *c)
             "*");
         return;
     }
-    struct text patterns = {0};
+    struct hs_buffer patterns = {0};
     if (join(c, &patterns)) {
         commands_events_off(c->s);
         struct hs_arg name = {.p = patterns.p, .n = patterns.n};
         if (commands_subscribe(c, TOPIC_EVENTS, &name))
             commands_ok(c);
     }
-    commands_text_free(&patterns);
+    hs_buffer_free(&patterns);
 }

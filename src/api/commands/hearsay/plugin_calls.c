@@ -4,7 +4,7 @@
 struct plugin_call {
     struct hs_call base;
     struct call *call;
-    struct text text;
+    struct hs_buffer text;
 };
 
 static struct call *inner(const struct hs_call *c)
@@ -32,7 +32,7 @@ void hs_call_printf(struct hs_call *c, const char *fmt, ...)
 {
     va_list ap;
     va_start(ap, fmt);
-    commands_text_vprintf(&((struct plugin_call *)c)->text, fmt, ap);
+    hs_buffer_vprintf(&((struct plugin_call *)c)->text, fmt, ap);
     va_end(ap);
 }
 
@@ -124,7 +124,7 @@ void commands_plugin_run(struct call *c)
         commands_error(s, "ERR out of memory");
     if (p.text.n > 0 && !s->erred)
         hs_resp_verbatim(c->out, p.text.p, p.text.n);
-    commands_text_free(&p.text);
+    hs_buffer_free(&p.text);
     if (s->request != NULL && s->erred) {
         commands_request_free(s->request);
         s->request = NULL;

@@ -21,7 +21,7 @@ static void put_hash(struct call *c)
 static void put_changes(struct call *c, uint64_t since, uint64_t newest)
 {
     struct hs_events_entry event;
-    struct text list = {0};
+    struct hs_buffer list = {0};
     struct hs_resp_sink out = commands_text_sink(&list, c->out->proto);
     uint64_t lost = 0;
     size_t n = 0;
@@ -40,7 +40,7 @@ static void put_changes(struct call *c, uint64_t since, uint64_t newest)
     hs_resp_array(c->out, whole ? n : 0);
     if (whole && n > 0)
         c->out->put(c->out->ctx, list.p, list.n);
-    commands_text_free(&list);
+    hs_buffer_free(&list);
 }
 
 static void topology_since(struct call *c)

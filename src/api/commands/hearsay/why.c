@@ -30,56 +30,56 @@ static uint32_t missing(const struct question *q)
     return have < q->needed ? q->needed - have : 0;
 }
 
-static void explain_fail(const struct question *q, struct text *t)
+static void explain_fail(const struct question *q, struct hs_buffer *t)
 {
     const struct hs_topo_node *node = q->node;
     int64_t left_ms = node->fail_ms + 2 * q->timeout_ms - q->now_ms;
     bool answers = node->ping_sent_ms == 0 && node->heard_to_ms > node->fail_ms;
     if (q->topo->is_monitored)
-        commands_text_printf(t, "FAIL: a majority of the masters agreed that the node is down. The "
-                                "servers clear the flag after it answers again");
+        hs_buffer_printf(t, "FAIL: a majority of the masters agreed that the node is down. The "
+                            "servers clear the flag after it answers again");
     else if (node->has_left)
-        commands_text_printf(t, "the member has left on purpose, which is not a failure. It stays "
-                                "listed until it is reaped, and a restart joins it again");
+        hs_buffer_printf(t, "the member has left on purpose, which is not a failure. It stays "
+                            "listed until it is reaped, and a restart joins it again");
     else if (q->topo->is_fleet && q->topo->size == 0)
-        commands_text_printf(t, "FAIL stays until the member announces that it is alive. %s",
-                             node->steady_ms != 0
-                                 ? "The member is unstable, and has failed again while held down"
-                                 : "Its observers could not reach it");
+        hs_buffer_printf(t, "FAIL stays until the member announces that it is alive. %s",
+                         node->steady_ms != 0
+                             ? "The member is unstable, and has failed again while held down"
+                             : "Its observers could not reach it");
     else if (answers && is_voter(node) && left_ms > 0)
-        commands_text_printf(t,
-                             "FAIL stays for %" PRId64
-                             " ms more although the node answers: it is a master with slots, and a "
-                             "failover may be in progress",
-                             left_ms);
+        hs_buffer_printf(t,
+                         "FAIL stays for %" PRId64
+                         " ms more although the node answers: it is a master with slots, and a "
+                         "failover may be in progress",
+                         left_ms);
     else if (answers)
-        commands_text_printf(t, "FAIL is cleared with the node's next answer");
+        hs_buffer_printf(t, "FAIL is cleared with the node's next answer");
     else
-        commands_text_printf(t, "FAIL stays: %s. The flag is cleared when the node answers a ping",
-                             node->link_to_ms == 0 ? "no connection to the node can be made"
-                                                   : "the node is connected but does not answer");
+        hs_buffer_printf(t, "FAIL stays: %s. The flag is cleared when the node answers a ping",
+                         node->link_to_ms == 0 ? "no connection to the node can be made"
+                                               : "the node is connected but does not answer");
 }
 
-static void explain_pfail(const struct question *q, struct text *t)
+static void explain_pfail(const struct question *q, struct hs_buffer *t)
 {
     if (q->topo->is_monitored)
-        commands_text_printf(t,
-                             "suspected (PFAIL): the node does not answer the servers' pings. FAIL "
-                             "needs reports from %u of the %u masters with slots",
-                             q->needed, q->topo->size);
+        hs_buffer_printf(t,
+                         "suspected (PFAIL): the node does not answer the servers' pings. FAIL "
+                         "needs reports from %u of the %u masters with slots",
+                         q->needed, q->topo->size);
     else if (q->topo->is_unhealthy)
-        commands_text_printf(t, "suspected here, not FAIL: this node misses many replies, so it "
-                                "reports nobody");
+        hs_buffer_printf(t, "suspected here, not FAIL: this node misses many replies, so it "
+                            "reports nobody");
     else if (missing(q) > 0 && q->topo->confirmations != 0)
-        commands_text_printf(t, "suspected here, not FAIL: %u more members must fail to reach it",
-                             missing(q));
+        hs_buffer_printf(t, "suspected here, not FAIL: %u more members must fail to reach it",
+                         missing(q));
     else if (missing(q) > 0)
-        commands_text_printf(t,
-                             "suspected here, not FAIL: %u more of the %u masters with slots must "
-                             "report it within two node timeouts",
-                             missing(q), q->topo->size);
+        hs_buffer_printf(t,
+                         "suspected here, not FAIL: %u more of the %u masters with slots must "
+                         "report it within two node timeouts",
+                         missing(q), q->topo->size);
     else
-        commands_text_printf(
+        hs_buffer_printf(
             t, "suspected here; the quorum is reached, so FAIL follows with the next report");
 }
 
@@ -88,33 +88,33 @@ static int64_t silence_ms(const struct question *q)
     return q->node->ping_sent_ms != 0 ? hs_max(0, q->now_ms - q->node->ping_sent_ms) : 0;
 }
 
-static void explain_silence(const struct question *q, struct text *t)
+static void explain_silence(const struct question *q, struct hs_buffer *t)
 {
     if (silence_ms(q) > q->timeout_ms)
-        commands_text_printf(t,
-                             "the node has not answered for %" PRId64
-                             " ms. Suspicion is overdue: other traffic of the node, or a delay of "
-                             "this node, postpones it",
-                             silence_ms(q));
+        hs_buffer_printf(t,
+                         "the node has not answered for %" PRId64
+                         " ms. Suspicion is overdue: other traffic of the node, or a delay of "
+                         "this node, postpones it",
+                         silence_ms(q));
     else
-        commands_text_printf(t,
-                             "not suspected yet: the node has not answered for %" PRId64
-                             " ms, and is suspected after %" PRId64 " ms",
-                             silence_ms(q), q->timeout_ms);
+        hs_buffer_printf(t,
+                         "not suspected yet: the node has not answered for %" PRId64
+                         " ms, and is suspected after %" PRId64 " ms",
+                         silence_ms(q), q->timeout_ms);
 }
 
-static void explain_ok(const struct question *q, struct text *t)
+static void explain_ok(const struct question *q, struct hs_buffer *t)
 {
     if ((q->node->flags & HS_NODE_MYSELF) != 0)
-        commands_text_printf(t, "this is the node that you are connected to");
+        hs_buffer_printf(t, "this is the node that you are connected to");
     else if (q->others_n > 0)
-        commands_text_printf(
+        hs_buffer_printf(
             t, "not suspected here: the node is reachable, although %u others report it as failing",
             q->others_n);
     else if (silence_ms(q) >= SILENT_MS)
         explain_silence(q, t);
     else
-        commands_text_printf(t, "healthy: there are no failure reports");
+        hs_buffer_printf(t, "healthy: there are no failure reports");
 }
 
 /* The worst problem of the node; NULL if it works. */
@@ -135,47 +135,47 @@ static bool is_stale(const struct question *q)
 }
 
 /* The report's evidence, and then what the cluster's flags say or will say. */
-static void explain(const struct question *q, struct text *t)
+static void explain(const struct question *q, struct hs_buffer *t)
 {
     const struct hs_health_problem *p = problem_of(q);
     enum hs_health_state state = q->is.state;
     if (is_stale(q))
-        commands_text_printf(
-            t,
-            "the view of the cluster is stale: the last answer of a server is %" PRId64 " ms old%s",
-            q->health->monitor.age_ms, state == HS_HEALTH_NODE_UNKNOWN ? "" : "; ");
+        hs_buffer_printf(t,
+                         "the view of the cluster is stale: the last answer of a server is %" PRId64
+                         " ms old%s",
+                         q->health->monitor.age_ms, state == HS_HEALTH_NODE_UNKNOWN ? "" : "; ");
     if (q->is.crash != NULL)
-        commands_text_printf(t, "%s, and %s; ",
-                             q->is.crash->proof == HS_HEALTH_GIVEN_UP
-                                 ? "lost: it is unreachable, its process may still run"
-                             : q->is.crash->proof == HS_HEALTH_FENCED
-                                 ? "lost: it is unreachable, the guards revoked its lease"
-                                 : "crashed: this guard saw its process exit",
-                             q->node->slots_n > 0 ? "its slots are not served" : "it was replaced");
+        hs_buffer_printf(t, "%s, and %s; ",
+                         q->is.crash->proof == HS_HEALTH_GIVEN_UP
+                             ? "lost: it is unreachable, its process may still run"
+                         : q->is.crash->proof == HS_HEALTH_FENCED
+                             ? "lost: it is unreachable, the guards revoked its lease"
+                             : "crashed: this guard saw its process exit",
+                         q->node->slots_n > 0 ? "its slots are not served" : "it was replaced");
     if ((q->node->flags & HS_NODE_FAIL) != 0)
         explain_fail(q, t);
     else if (q->node->is_unstable && p != NULL)
-        commands_text_printf(t, "%s", p->evidence);
+        hs_buffer_printf(t, "%s", p->evidence);
     else if ((q->node->flags & HS_NODE_PFAIL) != 0)
         explain_pfail(q, t);
     else if (state == HS_HEALTH_NODE_CRASHED)
-        commands_text_printf(t, "the servers flag it after the node timeout of %" PRId64 " ms",
-                             q->timeout_ms);
+        hs_buffer_printf(t, "the servers flag it after the node timeout of %" PRId64 " ms",
+                         q->timeout_ms);
     else if (state == HS_HEALTH_NODE_UNREACHABLE && silence_ms(q) >= SILENT_MS)
         explain_silence(q, t);
     else if (state == HS_HEALTH_NODE_UNREACHABLE)
-        commands_text_printf(t, "not suspected yet: %s. The node timeout is %" PRId64 " ms",
-                             p != NULL ? p->evidence : "the node has no working bus link",
-                             q->timeout_ms);
+        hs_buffer_printf(t, "not suspected yet: %s. The node timeout is %" PRId64 " ms",
+                         p != NULL ? p->evidence : "the node has no working bus link",
+                         q->timeout_ms);
     else if (state != HS_HEALTH_NODE_UNKNOWN && p != NULL)
-        commands_text_printf(t, "%s", p->evidence);
+        hs_buffer_printf(t, "%s", p->evidence);
     else if (state != HS_HEALTH_NODE_UNKNOWN)
         explain_ok(q, t);
     if (q->node->is_drained && !q->node->has_left)
-        commands_text_printf(t,
-                             "%sThe member is drained, so its instances are out of rotation. Run "
-                             "'hearsayctl undrain' on that member",
-                             t->n > 0 ? ". " : "");
+        hs_buffer_printf(t,
+                         "%sThe member is drained, so its instances are out of rotation. Run "
+                         "'hearsayctl undrain' on that member",
+                         t->n > 0 ? ". " : "");
 }
 
 static void put_accuser(struct hs_resp_sink *out, const struct question *q,
@@ -227,7 +227,7 @@ static void put_why(struct hs_resp_sink *out, const struct question *q, const st
 {
     const uint16_t down = HS_NODE_PFAIL | HS_NODE_FAIL;
     const struct hs_topo_node *n = q->node;
-    struct text why = {0};
+    struct hs_buffer why = {0};
     explain(q, &why);
     hs_resp_map(out, 3 + 9 + 2 + SWITCH_PAIRS + 3 + LINK_TEST_PAIRS);
     links_put_node(out, n);
@@ -235,7 +235,7 @@ static void put_why(struct hs_resp_sink *out, const struct question *q, const st
     report_text(out, "state", hs_health_state_label(q->is.state));
     hs_resp_bulk_str(out, "why");
     hs_resp_bulk(out, why.failed ? "" : why.p, why.failed ? 0 : why.n);
-    commands_text_free(&why);
+    hs_buffer_free(&why);
     links_put_ago(out, "pfail-since-ms", (n->flags & down) != 0 ? n->pfail_ms : 0, q->now_ms);
     links_put_ago(out, "fail-since-ms", (n->flags & HS_NODE_FAIL) != 0 ? n->fail_ms : 0, q->now_ms);
     report_number(out, "voters", q->topo->size);

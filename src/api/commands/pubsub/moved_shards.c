@@ -8,7 +8,7 @@
 static void end_shard(struct hs_commands *a, struct subscription *sub)
 {
     struct session *s = sub->session;
-    struct text text = {0};
+    struct hs_buffer text = {0};
     struct hs_resp_sink out = commands_text_sink(&text, s->sink.proto);
     hs_resp_push(&out, 3);
     hs_resp_bulk_str(&out, "sunsubscribe");
@@ -17,7 +17,7 @@ static void end_shard(struct hs_commands *a, struct subscription *sub)
     hs_resp_int(&out, s->listening.kinds[TOPIC_SHARD].n);
     if (!text.failed)
         hs_client_push(*a->conf.net, s->info.conn, text.p, text.n);
-    commands_text_free(&text);
+    hs_buffer_free(&text);
 }
 
 static void await_position(struct notice *n, uint32_t position)

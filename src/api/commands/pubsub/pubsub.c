@@ -137,7 +137,7 @@ void commands_pubsub_channels(struct call *c)
         return;
     }
     const struct hs_arg *pattern = c->argc == 3 ? &c->argv[2] : NULL;
-    struct text names = {0};
+    struct hs_buffer names = {0};
     struct hs_resp_sink out = commands_text_sink(&names, c->out->proto);
     size_t n = 0;
     hs_lock_take(c->a->directory_lock);
@@ -156,7 +156,7 @@ void commands_pubsub_channels(struct call *c)
         if (n > 0)
             c->out->put(c->out->ctx, names.p, names.n);
     }
-    commands_text_free(&names);
+    hs_buffer_free(&names);
 }
 
 static uint32_t directory_n(struct hs_commands *a, enum topic_kind kind, const struct hs_arg *name)

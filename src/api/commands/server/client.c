@@ -76,7 +76,7 @@ static bool listens(const struct session *s)
 }
 
 /* One line of CLIENT LIST, without its end. Under the lock. */
-static void put_line(struct text *out, const struct session *s, int64_t now_ms)
+static void put_line(struct hs_buffer *out, const struct session *s, int64_t now_ms)
 {
     const struct commands_cmd *cmd = atomic_load_explicit(&s->last_cmd, memory_order_relaxed);
     const struct commands_cmd *sub = atomic_load_explicit(&s->last_sub, memory_order_relaxed);
@@ -89,16 +89,15 @@ static void put_line(struct text *out, const struct session *s, int64_t now_ms)
     bool tracks = atomic_load_explicit(&s->tracking.redirect, memory_order_relaxed) >= 0;
     bool plain = !tracks && !no_evict && !no_touch && !multi && !s->info.unix_socket && !listens(s);
     int64_t idle_ms = now_ms - atomic_load_explicit(&s->used_ms, memory_order_relaxed);
-    commands_text_printf(
-        out,
-        "id=%" PRIu64 " addr=%s laddr=%s fd=-1 name=%s age=%" PRId64 " idle=%" PRId64
-        " flags=%s%s%s%s%s%s%s db=0 sub=%u psub=%u ssub=%u multi=%d",
-        s->id, s->info.peer, s->info.local, s->name, hs_max(0, now_ms - s->created_ms) / 1000,
-        idle_ms > 0 ? idle_ms / 1000 : 0, listens(s) ? "P" : "", multi ? "x" : "",
-        s->info.unix_socket ? "U" : "", no_evict ? "e" : "", no_touch ? "T" : "", tracks ? "t" : "",
-        plain ? "N" : "", subs[TOPIC_CHANNEL], subs[TOPIC_PATTERN], subs[TOPIC_SHARD],
-        multi ? 0 : -1);
-    commands_text_printf(
+    hs_buffer_printf(out,
+                     "id=%" PRIu64 " addr=%s laddr=%s fd=-1 name=%s age=%" PRId64 " idle=%" PRId64
+                     " flags=%s%s%s%s%s%s%s db=0 sub=%u psub=%u ssub=%u multi=%d",
+                     s->id, s->info.peer, s->info.local, s->name,
+                     hs_max(0, now_ms - s->created_ms) / 1000, idle_ms > 0 ? idle_ms / 1000 : 0,
+                     listens(s) ? "P" : "", multi ? "x" : "", s->info.unix_socket ? "U" : "",
+                     no_evict ? "e" : "", no_touch ? "T" : "", tracks ? "t" : "", plain ? "N" : "",
+                     subs[TOPIC_CHANNEL], subs[TOPIC_PATTERN], subs[TOPIC_SHARD], multi ? 0 : -1);
+    hs_buffer_printf(
         out,
         " qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=0"
         " tot-mem=%zu events=r cmd=%s%s%s user=%s redir=%" PRId64 " resp=%d lib-name=%s"
@@ -109,13 +108,13 @@ static void put_line(struct text *out, const struct session *s, int64_t now_ms)
         atomic_load_explicit(&s->flags_proto, memory_order_relaxed), s->lib_name, s->lib_ver);
 }
 
-static void reply_text(struct call *c, struct text *out)
+static void reply_text(struct call *c, struct hs_buffer *out)
 {
     if (out->failed)
         commands_error(c->s, "ERR out of memory");
     else
         hs_resp_verbatim(c->out, out->p, out->n);
-    commands_text_free(out);
+    hs_buffer_free(out);
 }
 
 static bool id_given(const struct call *c, uint64_t id)
@@ -169,20 +168,20 @@ void commands_client_list(struct call *c)
     const struct hs_arg *type = by_type ? &c->argv[3] : NULL;
     if (by_type && !commands_client_type_ok(c, type))
         return;
-    struct text out = {0};
+    struct hs_buffer out = {0};
     int64_t now_ms = hs_clock().mono.ms;
     hs_lock_take(c->a->clients_lock);
     for (struct session *s = c->a->clients; s != NULL; s = s->next) {
         if ((by_id && !id_given(c, s->id)) || !commands_client_is(s, type))
             continue;
         put_line(&out, s, now_ms);
-        commands_text_put(&out, "\n", 1);
+        hs_buffer_put(&out, "\n", 1);
     }
     hs_lock_release(c->a->clients_lock);
     reply_text(c, &out);
 }
 
-void commands_client_line(struct text *out, const struct session *s)
+void commands_client_line(struct hs_buffer *out, const struct session *s)
 {
     hs_lock_take(s->admin->clients_lock);
     put_line(out, s, hs_clock().mono.ms);
@@ -191,9 +190,9 @@ void commands_client_line(struct text *out, const struct session *s)
 
 void commands_client_info(struct call *c)
 {
-    struct text out = {0};
+    struct hs_buffer out = {0};
     commands_client_line(&out, c->s);
-    commands_text_put(&out, "\n", 1);
+    hs_buffer_put(&out, "\n", 1);
     reply_text(c, &out);
 }
 

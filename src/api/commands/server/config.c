@@ -63,7 +63,7 @@ static size_t put_directives(struct call *c, struct hs_resp_sink *out)
 
 void commands_config_get(struct call *c)
 {
-    struct text text = {0};
+    struct hs_buffer text = {0};
     struct hs_resp_sink out = commands_text_sink(&text, c->out->proto);
     size_t n = put_directives(c, &out);
     if (text.failed) {
@@ -73,7 +73,7 @@ void commands_config_get(struct call *c)
         if (text.n > 0)
             c->out->put(c->out->ctx, text.p, text.n);
     }
-    commands_text_free(&text);
+    hs_buffer_free(&text);
 }
 
 static void set_failed(struct call *c, const struct hs_arg *name, const char *why)

@@ -6,45 +6,44 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-static void section_server(struct text *out, struct call *c)
+static void section_server(struct hs_buffer *out, struct call *c)
 {
     const struct hs_published *v = c->view;
     int64_t up_s = (hs_clock().mono.ms - v->started_at.ms) / 1000;
     struct utsname os = {0};
     uname(&os);
-    commands_text_printf(out,
-                         "redis_version:%s\r\nredis_git_sha1:00000000\r\nredis_git_dirty:0\r\n"
-                         "redis_build_id:0\r\nredis_mode:cluster\r\nserver_name:hearsay\r\n"
-                         "hearsay_version:%s\r\nos:%s %s %s\r\narch_bits:%zu\r\n",
-                         HS_COMMANDS_REDIS_VERSION, HS_VERSION, os.sysname, os.release, os.machine,
-                         sizeof(void *) * 8);
-    commands_text_printf(out,
-                         "multiplexing_api:%s\r\nprocess_id:%d\r\nprocess_supervised:%s\r\n"
-                         "run_id:%s\r\ntcp_port:%u\r\nserver_time_usec:%" PRId64 "\r\n",
-                         hs_net_backend(*c->a->conf.net), (int)getpid(),
-                         v->conf.supervised == 0 ? "no" : "yes", c->a->run_id,
-                         v->conf.port != 0 ? v->conf.port : v->conf.tls_port,
-                         commands_now_ms() * 1000);
-    commands_text_printf(out,
-                         "uptime_in_seconds:%" PRId64 "\r\nuptime_in_days:%" PRId64
-                         "\r\nhz:10\r\nconfigured_hz:10\r\nexecutable:%s\r\nconfig_file:%s\r\n"
-                         "io_threads_active:%u\r\n",
-                         up_s, up_s / 86400, c->a->conf.executable, c->a->conf.config_file,
-                         c->a->conf.reactors);
+    hs_buffer_printf(out,
+                     "redis_version:%s\r\nredis_git_sha1:00000000\r\nredis_git_dirty:0\r\n"
+                     "redis_build_id:0\r\nredis_mode:cluster\r\nserver_name:hearsay\r\n"
+                     "hearsay_version:%s\r\nos:%s %s %s\r\narch_bits:%zu\r\n",
+                     HS_COMMANDS_REDIS_VERSION, HS_VERSION, os.sysname, os.release, os.machine,
+                     sizeof(void *) * 8);
+    hs_buffer_printf(out,
+                     "multiplexing_api:%s\r\nprocess_id:%d\r\nprocess_supervised:%s\r\n"
+                     "run_id:%s\r\ntcp_port:%u\r\nserver_time_usec:%" PRId64 "\r\n",
+                     hs_net_backend(*c->a->conf.net), (int)getpid(),
+                     v->conf.supervised == 0 ? "no" : "yes", c->a->run_id,
+                     v->conf.port != 0 ? v->conf.port : v->conf.tls_port, commands_now_ms() * 1000);
+    hs_buffer_printf(out,
+                     "uptime_in_seconds:%" PRId64 "\r\nuptime_in_days:%" PRId64
+                     "\r\nhz:10\r\nconfigured_hz:10\r\nexecutable:%s\r\nconfig_file:%s\r\n"
+                     "io_threads_active:%u\r\n",
+                     up_s, up_s / 86400, c->a->conf.executable, c->a->conf.config_file,
+                     c->a->conf.reactors);
     if (v->conf.availability_zone[0] != '\0')
-        commands_text_printf(out, "availability_zone:%s\r\n", v->conf.availability_zone);
-    commands_text_printf(out, "hearsay_build:%s\r\n", hs_build_version);
+        hs_buffer_printf(out, "availability_zone:%s\r\n", v->conf.availability_zone);
+    hs_buffer_printf(out, "hearsay_build:%s\r\n", hs_build_version);
 }
 
-static void section_clients(struct text *out, struct call *c)
+static void section_clients(struct hs_buffer *out, struct call *c)
 {
     uint64_t counts[HS_COMMANDS_COUNTERS];
     hs_commands_counters(c->a, counts);
-    commands_text_printf(
-        out,
-        "connected_clients:%" PRIu64 "\r\ncluster_connections:%u\r\nmaxclients:%u\r\n"
-        "blocked_clients:0\r\n",
-        counts[HS_COMMANDS_CLIENTS], hs_topo_links(c->view->topo), c->view->conf.maxclients);
+    hs_buffer_printf(out,
+                     "connected_clients:%" PRIu64 "\r\ncluster_connections:%u\r\nmaxclients:%u\r\n"
+                     "blocked_clients:0\r\n",
+                     counts[HS_COMMANDS_CLIENTS], hs_topo_links(c->view->topo),
+                     c->view->conf.maxclients);
 }
 
 enum { NET_COUNTERS_MAX = 128 }; /* more would be left out of INFO; there are some 40 */
@@ -60,7 +59,7 @@ uint64_t commands_net_counter(const struct call *c, const char *name)
 }
 
 /* As "name:bytes", and for people as "name_human:1.50M". */
-static void put_bytes(struct text *out, const char *name, uint64_t bytes)
+static void put_bytes(struct hs_buffer *out, const char *name, uint64_t bytes)
 {
     static const char units[] = "BKMGTP";
     double n = (double)bytes;
@@ -69,11 +68,11 @@ static void put_bytes(struct text *out, const char *name, uint64_t bytes)
         n /= 1024;
         i++;
     }
-    commands_text_printf(out, "%s:%" PRIu64 "\r\n%s_human:%.*f%c\r\n", name, bytes, name,
-                         i > 0 ? 2 : 0, n, units[i]);
+    hs_buffer_printf(out, "%s:%" PRIu64 "\r\n%s_human:%.*f%c\r\n", name, bytes, name, i > 0 ? 2 : 0,
+                     n, units[i]);
 }
 
-static void section_memory(struct text *out, struct call *c)
+static void section_memory(struct hs_buffer *out, struct call *c)
 {
     uint64_t counts[HS_COMMANDS_COUNTERS];
     hs_commands_counters(c->a, counts);
@@ -83,120 +82,117 @@ static void section_memory(struct text *out, struct call *c)
     put_bytes(out, "total_system_memory",
               (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE));
     put_bytes(out, "maxmemory", 0);
-    commands_text_printf(out,
-                         "maxmemory_policy:noeviction\r\nmem_allocator:mimalloc\r\n"
-                         "mem_cluster_links:%" PRIu64 "\r\n",
-                         commands_net_counter(c, "frame_bytes_now") +
-                             commands_net_counter(c, "unsent_now"));
+    hs_buffer_printf(out,
+                     "maxmemory_policy:noeviction\r\nmem_allocator:mimalloc\r\n"
+                     "mem_cluster_links:%" PRIu64 "\r\n",
+                     commands_net_counter(c, "frame_bytes_now") +
+                         commands_net_counter(c, "unsent_now"));
 }
 
-static void section_persistence(struct text *out, struct call *c)
+static void section_persistence(struct hs_buffer *out, struct call *c)
 {
     const struct hs_published *v = c->view;
-    commands_text_printf(
-        out,
-        "loading:0\r\nrdb_changes_since_last_save:0\r\nrdb_bgsave_in_progress:0\r\n"
-        "rdb_last_bgsave_status:ok\r\naof_enabled:0\r\naof_rewrite_in_progress:0\r\n"
-        "aof_last_write_status:ok\r\nhearsay_save_failures:%" PRIu64
-        "\r\nhearsay_save_error:%s\r\n",
-        v->save_failures, v->save_error);
+    hs_buffer_printf(out,
+                     "loading:0\r\nrdb_changes_since_last_save:0\r\nrdb_bgsave_in_progress:0\r\n"
+                     "rdb_last_bgsave_status:ok\r\naof_enabled:0\r\naof_rewrite_in_progress:0\r\n"
+                     "aof_last_write_status:ok\r\nhearsay_save_failures:%" PRIu64
+                     "\r\nhearsay_save_error:%s\r\n",
+                     v->save_failures, v->save_error);
 }
 
-static void section_stats(struct text *out, struct call *c)
+static void section_stats(struct hs_buffer *out, struct call *c)
 {
     uint64_t counts[HS_COMMANDS_COUNTERS];
     double commands_s, bytes_in_s;
     hs_commands_counters(c->a, counts);
     commands_rates(c->a, counts, &commands_s, &bytes_in_s);
-    commands_text_printf(out,
-                         "instantaneous_ops_per_sec:%.0f\r\ninstantaneous_input_kbps:%.2f\r\n"
-                         "client_output_buffer_limit_disconnections:%" PRIu64 "\r\n",
-                         commands_s, bytes_in_s / 1024,
-                         commands_net_counter(c, "clients_slow") +
-                             commands_net_counter(c, "clients_over"));
-    commands_text_printf(
-        out,
-        "total_connections_received:%" PRIu64 "\r\ntotal_commands_processed:%" PRIu64
-        "\r\ntotal_net_input_bytes:%" PRIu64 "\r\nrejected_connections:%" PRIu64 "\r\n"
-        "expired_keys:0\r\nevicted_keys:0\r\nkeyspace_hits:0\r\nkeyspace_misses:0\r\n",
-        counts[HS_COMMANDS_CONNECTIONS], counts[HS_COMMANDS_COMMANDS], counts[HS_COMMANDS_BYTES_IN],
-        commands_net_counter(c, "clients_refused"));
-    commands_text_printf(out,
-                         "pubsub_channels:%" PRIu64 "\r\npubsub_patterns:%" PRIu64
-                         "\r\npubsubshard_channels:%" PRIu64 "\r\ntotal_error_replies:%" PRIu64
-                         "\r\n",
-                         counts[HS_COMMANDS_CHANNELS], counts[HS_COMMANDS_PATTERNS],
-                         counts[HS_COMMANDS_SHARD_CHANNELS], counts[HS_COMMANDS_ERRORS]);
+    hs_buffer_printf(out,
+                     "instantaneous_ops_per_sec:%.0f\r\ninstantaneous_input_kbps:%.2f\r\n"
+                     "client_output_buffer_limit_disconnections:%" PRIu64 "\r\n",
+                     commands_s, bytes_in_s / 1024,
+                     commands_net_counter(c, "clients_slow") +
+                         commands_net_counter(c, "clients_over"));
+    hs_buffer_printf(out,
+                     "total_connections_received:%" PRIu64 "\r\ntotal_commands_processed:%" PRIu64
+                     "\r\ntotal_net_input_bytes:%" PRIu64 "\r\nrejected_connections:%" PRIu64 "\r\n"
+                     "expired_keys:0\r\nevicted_keys:0\r\nkeyspace_hits:0\r\nkeyspace_misses:0\r\n",
+                     counts[HS_COMMANDS_CONNECTIONS], counts[HS_COMMANDS_COMMANDS],
+                     counts[HS_COMMANDS_BYTES_IN], commands_net_counter(c, "clients_refused"));
+    hs_buffer_printf(out,
+                     "pubsub_channels:%" PRIu64 "\r\npubsub_patterns:%" PRIu64
+                     "\r\npubsubshard_channels:%" PRIu64 "\r\ntotal_error_replies:%" PRIu64 "\r\n",
+                     counts[HS_COMMANDS_CHANNELS], counts[HS_COMMANDS_PATTERNS],
+                     counts[HS_COMMANDS_SHARD_CHANNELS], counts[HS_COMMANDS_ERRORS]);
     for (int i = HS_COMMANDS_DENIED_AUTH; i <= HS_COMMANDS_DENIED_CHANNEL; i++)
-        commands_text_printf(out, "%s:%" PRIu64 "\r\n",
-                             hs_commands_counter_name((enum hs_commands_counter)i), counts[i]);
+        hs_buffer_printf(out, "%s:%" PRIu64 "\r\n",
+                         hs_commands_counter_name((enum hs_commands_counter)i), counts[i]);
 }
 
-static void section_cpu(struct text *out, struct call *c)
+static void section_cpu(struct hs_buffer *out, struct call *c)
 {
     const uint64_t second = 1000000;
     uint64_t counts[HS_COMMANDS_COUNTERS];
     hs_commands_counters(c->a, counts);
     uint64_t sys = counts[HS_COMMANDS_CPU_SYS_US], user = counts[HS_COMMANDS_CPU_USER_US];
-    commands_text_printf(
-        out,
-        "used_cpu_sys:%" PRIu64 ".%06" PRIu64 "\r\nused_cpu_user:%" PRIu64 ".%06" PRIu64
-        "\r\nused_cpu_sys_children:0.000000\r\nused_cpu_user_children:0.000000\r\n",
-        sys / second, sys % second, user / second, user % second);
+    hs_buffer_printf(out,
+                     "used_cpu_sys:%" PRIu64 ".%06" PRIu64 "\r\nused_cpu_user:%" PRIu64
+                     ".%06" PRIu64
+                     "\r\nused_cpu_sys_children:0.000000\r\nused_cpu_user_children:0.000000\r\n",
+                     sys / second, sys % second, user / second, user % second);
 }
 
-static void section_empty(struct text *out, struct call *c)
+static void section_empty(struct hs_buffer *out, struct call *c)
 {
     (void)out;
     (void)c;
 }
 
-static void section_errorstats(struct text *out, struct call *c)
+static void section_errorstats(struct hs_buffer *out, struct call *c)
 {
     for (uint32_t e = 0; e < HS_COMMANDS_ERROR_CODES; e++) {
         uint64_t n = hs_commands_errors(c->a, e);
         if (n > 0)
-            commands_text_printf(out, "errorstat_%s:count=%" PRIu64 "\r\n",
-                                 hs_commands_error_code(e), n);
+            hs_buffer_printf(out, "errorstat_%s:count=%" PRIu64 "\r\n", hs_commands_error_code(e),
+                             n);
     }
 }
 
-static void section_cluster(struct text *out, struct call *c)
+static void section_cluster(struct hs_buffer *out, struct call *c)
 {
     (void)c;
-    commands_text_printf(out, "cluster_enabled:1\r\n");
+    hs_buffer_printf(out, "cluster_enabled:1\r\n");
 }
 
 /* What every module counts, each under its module's name. "_now" and "_max" values
  * are gauges, the others only grow. */
-static void section_hearsay(struct text *out, struct call *c)
+static void section_hearsay(struct hs_buffer *out, struct call *c)
 {
     const struct hs_published *v = c->view;
     const char *const *names;
     uint64_t values[NET_COUNTERS_MAX];
     uint32_t n = hs_net_counters(*c->a->conf.net, &names, values, NET_COUNTERS_MAX);
-    commands_text_printf(out, "io_backend:%s\r\n", hs_net_backend(*c->a->conf.net));
+    hs_buffer_printf(out, "io_backend:%s\r\n", hs_net_backend(*c->a->conf.net));
     for (uint32_t i = 0; i < n; i++)
-        commands_text_printf(out, "net_%s:%" PRIu64 "\r\n", names[i], values[i]);
+        hs_buffer_printf(out, "net_%s:%" PRIu64 "\r\n", names[i], values[i]);
     for (uint32_t i = 0; i < HS_OWNER_COUNTERS; i++)
-        commands_text_printf(out, "owner_%s:%" PRIu64 "\r\n", hs_owner_counter_name(i),
-                             v->owner_counters[i]);
+        hs_buffer_printf(out, "owner_%s:%" PRIu64 "\r\n", hs_owner_counter_name(i),
+                         v->owner_counters[i]);
     for (uint32_t i = 0; i < v->core_counters_n; i++)
-        commands_text_printf(out, "core_%s:%" PRIu64 "\r\n", hs_core_counter_name(i),
-                             v->core_counters[i]);
+        hs_buffer_printf(out, "core_%s:%" PRIu64 "\r\n", hs_core_counter_name(i),
+                         v->core_counters[i]);
     for (uint32_t i = 0; i < hs_events_counters_n(); i++)
-        commands_text_printf(out, "watch_%s:%" PRIu64 "\r\n", hs_events_counter_name(i),
-                             hs_events_counter(c->a->conf.watch, i));
+        hs_buffer_printf(out, "watch_%s:%" PRIu64 "\r\n", hs_events_counter_name(i),
+                         hs_events_counter(c->a->conf.watch, i));
     uint64_t counts[HS_COMMANDS_COUNTERS];
     hs_commands_counters(c->a, counts);
     for (int i = HS_COMMANDS_RENDERS; i <= HS_COMMANDS_SUBSCRIPTIONS_REFUSED; i++)
-        commands_text_printf(out, "%s:%" PRIu64 "\r\n",
-                             hs_commands_counter_name((enum hs_commands_counter)i), counts[i]);
+        hs_buffer_printf(out, "%s:%" PRIu64 "\r\n",
+                         hs_commands_counter_name((enum hs_commands_counter)i), counts[i]);
 }
 
 static const struct {
     const char *name, *title;
-    void (*put)(struct text *out, struct call *c);
+    void (*put)(struct hs_buffer *out, struct call *c);
     bool on_demand; /* not part of a plain INFO */
 } sections[] = {
     {"server", "Server", section_server, false},
@@ -226,23 +222,23 @@ static bool is_wanted(const struct call *c, size_t section)
     return c->argc == 1 && by_default;
 }
 
-void commands_info_text(struct text *out, struct call *c)
+void commands_info_text(struct hs_buffer *out, struct call *c)
 {
     for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
         if (!is_wanted(c, i))
             continue;
-        commands_text_printf(out, "%s# %s\r\n", out->n > 0 ? "\r\n" : "", sections[i].title);
+        hs_buffer_printf(out, "%s# %s\r\n", out->n > 0 ? "\r\n" : "", sections[i].title);
         sections[i].put(out, c);
     }
 }
 
 void commands_cmd_info(struct call *c)
 {
-    struct text out = {0};
+    struct hs_buffer out = {0};
     commands_info_text(&out, c);
     if (out.failed)
         commands_error(c->s, "ERR out of memory");
     else
         hs_resp_verbatim(c->out, out.p, out.n);
-    commands_text_free(&out);
+    hs_buffer_free(&out);
 }

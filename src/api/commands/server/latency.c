@@ -23,7 +23,7 @@ void commands_latency_doctor(struct call *c)
 /* Other reactors count on meanwhile, so how many there are is known at the end. */
 struct histograms {
     const struct hs_commands *a;
-    struct text text;
+    struct hs_buffer text;
     struct hs_resp_sink out; /* into text */
     size_t n;
 };
@@ -86,7 +86,7 @@ void commands_latency_histogram(struct call *c)
         hs_resp_map(c->out, h.n);
     if (!h.text.failed && h.n > 0)
         c->out->put(c->out->ctx, h.text.p, h.text.n);
-    commands_text_free(&h.text);
+    hs_buffer_free(&h.text);
 }
 
 /* ---- INFO latencystats ---- */
@@ -101,7 +101,7 @@ static double percentile_us(const uint64_t times[CMDSTAT_TIMES], uint64_t calls,
     return (double)commands_cmdstats_time_ns(i) / 1000;
 }
 
-static void put_percentiles(struct text *out, const struct hs_commands *a,
+static void put_percentiles(struct hs_buffer *out, const struct hs_commands *a,
                             const struct commands_cmd *top, const struct commands_cmd *sub)
 {
     uint64_t times[CMDSTAT_TIMES];
@@ -110,13 +110,13 @@ static void put_percentiles(struct text *out, const struct hs_commands *a,
     for (uint32_t i = 0; i < CMDSTAT_TIMES; i++)
         calls += times[i];
     if (calls > 0)
-        commands_text_printf(
-            out, "latency_percentiles_usec_%s%s%s:p50=%.3f,p99=%.3f,p99.9=%.3f\r\n", top->name,
-            sub != NULL ? "|" : "", sub != NULL ? sub->name : "", percentile_us(times, calls, 500),
-            percentile_us(times, calls, 990), percentile_us(times, calls, 999));
+        hs_buffer_printf(out, "latency_percentiles_usec_%s%s%s:p50=%.3f,p99=%.3f,p99.9=%.3f\r\n",
+                         top->name, sub != NULL ? "|" : "", sub != NULL ? sub->name : "",
+                         percentile_us(times, calls, 500), percentile_us(times, calls, 990),
+                         percentile_us(times, calls, 999));
 }
 
-void commands_info_latencystats(struct text *out, struct call *c)
+void commands_info_latencystats(struct hs_buffer *out, struct call *c)
 {
     for (size_t i = 0; i < commands_n(); i++) {
         const struct commands_cmd *top = commands_command(i);

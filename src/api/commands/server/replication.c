@@ -82,43 +82,42 @@ void commands_cmd_role(struct call *c)
     hs_resp_int(c->out, t->nodes[0].repl_offset);
 }
 
-static void put_slave_lines(struct text *out, const struct hs_topo *t, bool tls)
+static void put_slave_lines(struct hs_buffer *out, const struct hs_topo *t, bool tls)
 {
     const struct hs_topo_node *master = our_master(t);
     int64_t offset = t->nodes[0].repl_offset;
-    commands_text_printf(out,
-                         "master_host:%s\r\nmaster_port:%u\r\nmaster_link_status:%s\r\n"
-                         "master_last_io_seconds_ago:%" PRId64 "\r\nmaster_sync_in_progress:0\r\n"
-                         "slave_read_repl_offset:%" PRId64 "\r\nslave_repl_offset:%" PRId64 "\r\n",
-                         master != NULL ? master->ip : "",
-                         master != NULL ? port_of(master, tls) : 0, is_up(master) ? "up" : "down",
-                         is_up(master) ? silent_s(master) : -1, offset, offset);
+    hs_buffer_printf(out,
+                     "master_host:%s\r\nmaster_port:%u\r\nmaster_link_status:%s\r\n"
+                     "master_last_io_seconds_ago:%" PRId64 "\r\nmaster_sync_in_progress:0\r\n"
+                     "slave_read_repl_offset:%" PRId64 "\r\nslave_repl_offset:%" PRId64 "\r\n",
+                     master != NULL ? master->ip : "", master != NULL ? port_of(master, tls) : 0,
+                     is_up(master) ? "up" : "down", is_up(master) ? silent_s(master) : -1, offset,
+                     offset);
     if (!is_up(master))
-        commands_text_printf(out, "master_link_down_since_seconds:%" PRId64 "\r\n",
-                             silent_s(master));
-    commands_text_printf(out, "slave_priority:100\r\nslave_read_only:1\r\nreplica_announced:1\r\n");
+        hs_buffer_printf(out, "master_link_down_since_seconds:%" PRId64 "\r\n", silent_s(master));
+    hs_buffer_printf(out, "slave_priority:100\r\nslave_read_only:1\r\nreplica_announced:1\r\n");
 }
 
-void commands_info_replication(struct text *out, struct call *c)
+void commands_info_replication(struct hs_buffer *out, struct call *c)
 {
     const struct hs_topo *t = c->view->topo;
     bool slave = (t->nodes[0].flags & HS_NODE_SLAVE) != 0;
     uint32_t shown = 0;
-    commands_text_printf(out, "role:%s\r\n", slave ? "slave" : "master");
+    hs_buffer_printf(out, "role:%s\r\n", slave ? "slave" : "master");
     if (slave)
         put_slave_lines(out, t, c->s->info.tls);
-    commands_text_printf(out, "connected_slaves:%u\r\n", attached_n(t));
+    hs_buffer_printf(out, "connected_slaves:%u\r\n", attached_n(t));
     for (uint32_t i = 1; i < t->nodes_n; i++)
         if (is_attached(&t->nodes[i]))
-            commands_text_printf(
+            hs_buffer_printf(
                 out, "slave%u:ip=%s,port=%u,state=online,offset=%" PRId64 ",lag=%" PRId64 "\r\n",
                 shown++, t->nodes[i].ip, port_of(&t->nodes[i], c->s->info.tls),
                 t->nodes[i].repl_offset, silent_s(&t->nodes[i]));
-    commands_text_printf(out,
-                         "master_failover_state:%s\r\nmaster_replid:%s\r\n"
-                         "master_replid2:0000000000000000000000000000000000000000\r\n"
-                         "master_repl_offset:%" PRId64 "\r\nsecond_repl_offset:-1\r\n"
-                         "repl_backlog_active:0\r\n",
-                         t->is_paused ? "waiting-for-sync" : "no-failover", c->a->run_id,
-                         t->nodes[0].repl_offset);
+    hs_buffer_printf(out,
+                     "master_failover_state:%s\r\nmaster_replid:%s\r\n"
+                     "master_replid2:0000000000000000000000000000000000000000\r\n"
+                     "master_repl_offset:%" PRId64 "\r\nsecond_repl_offset:-1\r\n"
+                     "repl_backlog_active:0\r\n",
+                     t->is_paused ? "waiting-for-sync" : "no-failover", c->a->run_id,
+                     t->nodes[0].repl_offset);
 }

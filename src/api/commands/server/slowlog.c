@@ -15,7 +15,7 @@ struct slow {
     struct slow *older, *newer;
     int64_t id, at_s, began_ns, us;
     int64_t slower_us, len_max; /* as they were when it ran */
-    struct text told;           /* arguments, address and name, as the reply has them */
+    struct hs_buffer told;      /* arguments, address and name, as the reply has them */
 };
 
 struct slowlog {
@@ -40,7 +40,7 @@ struct slowlog *commands_slowlog_create(void)
 void commands_slow_free(struct slow *e)
 {
     if (e != NULL)
-        commands_text_free(&e->told);
+        hs_buffer_free(&e->told);
     hs_free(e);
 }
 
@@ -118,7 +118,7 @@ static void put_arg(struct hs_resp_sink *out, const struct hs_arg *argv, size_t 
     }
 }
 
-static void tell(struct text *told, const struct call *c)
+static void tell(struct hs_buffer *told, const struct call *c)
 {
     struct hs_resp_sink out = commands_text_sink(told, 2); /* the same in RESP3 */
     size_t shown = c->argc <= ARGS_MAX ? c->argc : ARGS_MAX - 1;

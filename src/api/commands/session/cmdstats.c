@@ -122,8 +122,8 @@ void commands_cmdstats_times(const struct hs_commands *a, const struct commands_
     }
 }
 
-static void put_line(struct text *out, const struct hs_commands *a, const struct commands_cmd *top,
-                     const struct commands_cmd *sub)
+static void put_line(struct hs_buffer *out, const struct hs_commands *a,
+                     const struct commands_cmd *top, const struct commands_cmd *sub)
 {
     uint64_t times[CMDSTAT_TIMES];
     uint64_t calls = 0;
@@ -141,15 +141,15 @@ static void put_line(struct text *out, const struct hs_commands *a, const struct
         calls += times[i];
     if (calls == 0 && rejected == 0 && failed == 0)
         return;
-    commands_text_printf(out,
-                         "cmdstat_%s%s%s:calls=%" PRIu64 ",usec=%" PRIu64 ",usec_per_call=%.2f,"
-                         "rejected_calls=%" PRIu64 ",failed_calls=%" PRIu64 "\r\n",
-                         top->name, sub != NULL ? "|" : "", sub != NULL ? sub->name : "", calls,
-                         ns / 1000, calls != 0 ? (double)ns / 1000 / (double)calls : 0.0, rejected,
-                         failed);
+    hs_buffer_printf(out,
+                     "cmdstat_%s%s%s:calls=%" PRIu64 ",usec=%" PRIu64 ",usec_per_call=%.2f,"
+                     "rejected_calls=%" PRIu64 ",failed_calls=%" PRIu64 "\r\n",
+                     top->name, sub != NULL ? "|" : "", sub != NULL ? sub->name : "", calls,
+                     ns / 1000, calls != 0 ? (double)ns / 1000 / (double)calls : 0.0, rejected,
+                     failed);
 }
 
-void commands_info_commandstats(struct text *out, struct call *c)
+void commands_info_commandstats(struct hs_buffer *out, struct call *c)
 {
     for (size_t i = 0; i < commands_n(); i++) {
         const struct commands_cmd *top = commands_command(i);

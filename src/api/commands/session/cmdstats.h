@@ -13,7 +13,7 @@ struct call;
 struct hs_commands;
 struct reactor;
 struct session;
-struct text;
+struct hs_buffer;
 
 /* Times are counted by powers of two from 1.024 us on, as stock servers show them;
  * the last place is for all that took half a second or more. */
@@ -39,6 +39,6 @@ void commands_cmdstats_times(const struct hs_commands *a, const struct commands_
                              const struct commands_cmd *sub, uint64_t times[CMDSTAT_TIMES]);
 /* The longest time that place i counts. */
 uint64_t commands_cmdstats_time_ns(uint32_t i);
-void commands_info_commandstats(struct text *out, struct call *c);
+void commands_info_commandstats(struct hs_buffer *out, struct call *c);
 
 #endif

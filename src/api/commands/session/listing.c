@@ -61,7 +61,7 @@ static struct hs_rendered render(void *commands, void *args, struct hs_quota *qu
 {
     const struct hs_commands *a = commands;
     struct order *o = args;
-    struct text text = {.quota = quota};
+    struct hs_buffer text = {.quota = quota};
     struct hs_resp_sink out = commands_text_sink(&text, o->proto);
     struct hs_arg *argv = hs_alloc(o->argc * sizeof(*argv));
     const struct hs_published *view = hs_published_take(a->conf.snapshot, a->conf.render_reader);

@@ -176,7 +176,7 @@ size_t commands_session_bytes(void *session, size_t *missing_n)
     *missing_n = end > p->len ? end - p->len : 0;
     return (p->len > p->cap / 2 ? p->len : p->cap / 2) + p->args_cap * sizeof(p->args[0]) +
            s->queue_bytes + (s->executing != NULL ? s->executing_bytes : 0) +
-           s->tracking.prefixes.cap + commands_listing_bytes(s);
+           s->tracking.prefixes.max + commands_listing_bytes(s);
 }
 
 size_t commands_request_bytes(void *request)

@@ -139,7 +139,7 @@ static const char *contradiction(const struct tracking *t, const struct wanted *
 
 void commands_tracking_off(struct session *s)
 {
-    commands_text_free(&s->tracking.prefixes);
+    hs_buffer_free(&s->tracking.prefixes);
     s->tracking.prefixes_n = 0;
     s->tracking.modes = 0;
     atomic_store_explicit(&s->tracking.redirect, -1, memory_order_relaxed);
@@ -155,16 +155,16 @@ static int compare(const void *one, const void *another)
 /* In the order in which stock servers show them. */
 static bool keep(struct tracking *t, struct wanted *w)
 {
-    struct text text = {0};
+    struct hs_buffer text = {0};
     struct hs_resp_sink out = commands_text_sink(&text, 2);
     qsort(w->prefixes, w->n, sizeof(w->prefixes[0]), compare);
     for (size_t i = 0; i < w->n; i++)
         hs_resp_bulk(&out, w->prefixes[i].p, w->prefixes[i].n);
     if (text.failed) {
-        commands_text_free(&text);
+        hs_buffer_free(&text);
         return false;
     }
-    commands_text_free(&t->prefixes);
+    hs_buffer_free(&t->prefixes);
     t->prefixes = text;
     t->prefixes_n = (uint32_t)w->n;
     return true;

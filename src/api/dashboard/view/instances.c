@@ -3,72 +3,69 @@
 
 #include <string.h>
 
-void instances_put_brief(struct hs_dashboard_text *out, const struct hs_description *d)
+void instances_put_brief(struct hs_buffer *out, const struct hs_description *d)
 {
     char buf[HS_CHECK_ERROR_SIZE];
-    json_put_text(out, "service", d->service.name);
-    json_put_text(out, "instance", d->definition.id);
-    json_put_number(out, "port", d->service.port);
+    hs_json_string(out, "service", d->service.name);
+    hs_json_string(out, "instance", d->definition.id);
+    hs_json_int(out, "port", d->service.port);
     if (d->definition.address[0] != '\0')
-        json_put_text(out, "address", d->definition.address);
+        hs_json_string(out, "address", d->definition.address);
     if (d->service.result != HS_CHECK_PASSED)
-        json_put_text(out, "error", hs_services_error(d->service.result, buf));
+        hs_json_string(out, "error", hs_services_error(d->service.result, buf));
 }
 
-static void put_values(struct hs_dashboard_text *out, const char *key, struct hs_fields f,
+static void put_values(struct hs_buffer *out, const char *key, struct hs_fields f,
                        const char *prefix)
 {
-    json_key(out, key);
-    json_open(out, '[');
+    hs_json_open(out, key, '[');
     for (const char *value; (value = hs_fields_next(&f, prefix)) != NULL;)
-        json_str(out, value);
-    json_close(out, ']');
+        hs_json_string(out, NULL, value);
+    hs_json_close(out, ']');
 }
 
-void instances_put_labels(struct hs_dashboard_text *out, const struct hs_description *d)
+void instances_put_labels(struct hs_buffer *out, const struct hs_description *d)
 {
     put_values(out, "service_tags", d->definition.fields, "tag=");
     put_values(out, "meta", d->definition.fields, "meta.");
 }
 
-static void put_checks(struct hs_dashboard_text *out, const struct hs_description *d)
+static void put_checks(struct hs_buffer *out, const struct hs_description *d)
 {
     char buf[HS_CHECK_ERROR_SIZE];
     struct hs_fields all = d->definition.fields, check;
-    json_key(out, "checks");
-    json_open(out, '[');
+    hs_json_open(out, "checks", '[');
     for (uint32_t i = 0; i < d->definition.checks_n && hs_fields_shift(&all, "check=", &check);
          i++) {
         const char *id = hs_fields_get(check, "member-check=", hs_fields_get(check, "check=", ""));
         const char *name = hs_fields_get(check, "check-name=", "");
-        json_open(out, '[');
-        json_str(out, name[0] != '\0' ? name : id);
-        json_str(out, hs_services_error(d->results[i], buf));
-        json_close(out, ']');
+        hs_json_open(out, NULL, '[');
+        hs_json_string(out, NULL, name[0] != '\0' ? name : id);
+        hs_json_string(out, NULL, hs_services_error(d->results[i], buf));
+        hs_json_close(out, ']');
     }
-    json_close(out, ']');
+    hs_json_close(out, ']');
 }
 
-static void put_row(struct hs_dashboard_text *out, const struct survey *s,
+static void put_row(struct hs_buffer *out, const struct survey *s,
                     const struct hs_selection *answer, const struct hs_instance *in)
 {
     struct hs_description d;
     bool exists = hs_catalog_describe(s->topo, in->node, in->index, &d);
     HS_ASSERT(exists);
-    json_open(out, '{');
+    hs_json_open(out, NULL, '{');
     instances_put_brief(out, &d);
     if (!in->has_address)
-        json_put_text(out, "address", hs_instance_address(s->topo, in));
+        hs_json_string(out, "address", hs_instance_address(s->topo, in));
     instances_put_labels(out, &d);
     put_checks(out, &d);
     if (d.definition.is_in_maintenance)
-        json_put_text(out, "maintenance", hs_fields_get(d.definition.fields, "maintenance=", ""));
-    json_put_text(out, "reason", hs_reason_name(hs_selection_reason(answer, in)));
-    json_key(out, "member");
-    json_open(out, '{');
+        hs_json_string(out, "maintenance", hs_fields_get(d.definition.fields, "maintenance=", ""));
+    hs_json_string(out, "reason", hs_reason_name(hs_selection_reason(answer, in)));
+    hs_json_open(out, "member", '{');
     view_put_member(out, s, in->node);
-    json_close(out, '}');
-    json_close(out, '}');
+    hs_json_close(out, '}');
+    hs_json_close(out, '}');
 }
 
 /* Faults come first, the worst at the top. The listed instances precede those of other zones. */
@@ -125,7 +122,7 @@ static bool is_wanted(const struct survey *s, const struct hs_instance *in, enum
            (s->query->reason == NULL || strcmp(s->query->reason, hs_reason_name(reason)) == 0);
 }
 
-void instances_put_page(struct hs_dashboard_text *out, const struct survey *s)
+void instances_put_page(struct hs_buffer *out, const struct survey *s)
 {
     const struct hs_selection answer = select_answer(s);
     struct view_row *rows = hs_alloc_raw((answer.n + 1) * sizeof(*rows));
@@ -142,12 +139,11 @@ void instances_put_page(struct hs_dashboard_text *out, const struct survey *s)
         if (is_wanted(s, &answer.v[i], reason))
             rows[n++] = row_of(s, &answer.v[i], i, reason);
     }
-    json_key(out, "by_reason");
-    json_open(out, '{');
+    hs_json_open(out, "by_reason", '{');
     for (enum hs_reason reason = 0; reason < HS_REASONS; reason++)
         if (by_reason[reason] > 0)
-            json_put_number(out, hs_reason_name(reason), by_reason[reason]);
-    json_close(out, '}');
+            hs_json_int(out, hs_reason_name(reason), by_reason[reason]);
+    hs_json_close(out, '}');
     struct view_page page =
         order_page(rows, n, s->query->from, HS_VIEW_ROWS, s->query->is_descending);
     view_open_page(out, "instances", page);

@@ -16,20 +16,20 @@ static uint32_t count_instances(const struct hs_topo *t, uint32_t node)
     return n;
 }
 
-static void open_instance(struct hs_dashboard_text *out, const struct survey *s, uint32_t node,
+static void open_instance(struct hs_buffer *out, const struct survey *s, uint32_t node,
                           const struct hs_description *d)
 {
     const struct hs_topo_node *n = &s->topo->nodes[node];
     enum hs_instance_state state = hs_catalog_state(s->topo, n, &d->service);
-    json_open(out, '{');
+    hs_json_open(out, NULL, '{');
     instances_put_brief(out, d);
-    json_put_text(out, "state", hs_catalog_state_name(state));
+    hs_json_string(out, "state", hs_catalog_state_name(state));
     if (state == HS_INSTANCE_DRAINED && !n->is_drained)
-        json_put_bool(out, "in_maintenance", true);
+        hs_json_bool(out, "in_maintenance", true);
 }
 
 /* Shows the instances for which the filter has found the member, or else the unused ones first. */
-static void put_row_instances(struct hs_dashboard_text *out, const struct survey *s, uint32_t node)
+static void put_row_instances(struct hs_buffer *out, const struct survey *s, uint32_t node)
 {
     const struct view_member *m = &s->members[node];
     bool is_found_by_instance = m->words != s->all_words;
@@ -38,10 +38,9 @@ static void put_row_instances(struct hs_dashboard_text *out, const struct survey
     uint32_t n = count_instances(s->topo, node), shown_n = 0;
     uint32_t shown_max = is_found_by_instance ? ROW_FOUND_MAX : ROW_INSTANCES_MAX;
     struct hs_description d;
-    json_put_number(out, "instances", n);
-    json_put_number(out, "unused", __builtin_popcountll(m->unused));
-    json_key(out, "shown");
-    json_open(out, '[');
+    hs_json_int(out, "instances", n);
+    hs_json_int(out, "unused", __builtin_popcountll(m->unused));
+    hs_json_open(out, "shown", '[');
     for (size_t g = 0; g < sizeof(groups) / sizeof(groups[0]); g++) {
         for (uint32_t i = 0; i < n && shown_n < shown_max; i++) {
             if ((groups[g] & view_bit(i)) == 0 || !hs_catalog_describe(s->topo, node, i, &d))
@@ -49,11 +48,11 @@ static void put_row_instances(struct hs_dashboard_text *out, const struct survey
             open_instance(out, s, node, &d);
             if (is_found_by_instance)
                 instances_put_labels(out, &d);
-            json_close(out, '}');
+            hs_json_close(out, '}');
             shown_n++;
         }
     }
-    json_close(out, ']');
+    hs_json_close(out, ']');
 }
 
 static struct view_row row_of(const struct survey *s, uint32_t node)
@@ -75,13 +74,13 @@ static struct view_row row_of(const struct survey *s, uint32_t node)
     return row;
 }
 
-static void put_restart(struct hs_dashboard_text *out, const struct hs_topo_node *n)
+static void put_restart(struct hs_buffer *out, const struct hs_topo_node *n)
 {
     if (n->is_restarting)
-        json_put_bool(out, "restarting", true);
+        hs_json_bool(out, "restarting", true);
 }
 
-void members_put_page(struct hs_dashboard_text *out, const struct survey *s)
+void members_put_page(struct hs_buffer *out, const struct survey *s)
 {
     struct view_row *rows = hs_alloc_raw((s->topo->nodes_n + 1) * sizeof(*rows));
     uint32_t n = 0;
@@ -98,34 +97,32 @@ void members_put_page(struct hs_dashboard_text *out, const struct survey *s)
         order_page(rows, n, s->query->from, HS_VIEW_ROWS, s->query->is_descending);
     view_open_page(out, "members", page);
     for (const struct view_row *row = page.v; row < page.v + page.n; row++) {
-        json_open(out, '{');
+        hs_json_open(out, NULL, '{');
         view_put_member(out, s, row->index);
         put_restart(out, &s->topo->nodes[row->index]);
-        json_put_tags(out, &s->topo->nodes[row->index]);
+        dashboard_put_tags(out, &s->topo->nodes[row->index]);
         put_row_instances(out, s, row->index);
-        json_close(out, '}');
+        hs_json_close(out, '}');
     }
     view_close_page(out);
     hs_free(rows);
 }
 
-void members_put_chosen(struct hs_dashboard_text *out, const struct survey *s)
+void members_put_chosen(struct hs_buffer *out, const struct survey *s)
 {
     const struct hs_topo_node *n = &s->topo->nodes[s->chosen];
     struct hs_description d;
-    json_key(out, "chosen");
-    json_open(out, '{');
+    hs_json_open(out, "chosen", '{');
     dashboard_put_node_keys(out, s->topo, s->source->about, s->chosen);
     put_restart(out, n);
-    json_put_number(out, "hold_left_s", hs_topo_hold_left_s(n, s->topo->taken_ms));
-    json_key(out, "services");
-    json_open(out, '[');
+    hs_json_int(out, "hold_left_s", hs_topo_hold_left_s(n, s->topo->taken_ms));
+    hs_json_open(out, "services", '[');
     for (uint32_t i = 0; !n->has_left && hs_catalog_describe(s->topo, s->chosen, i, &d); i++) {
         open_instance(out, s, s->chosen, &d);
         instances_put_labels(out, &d);
-        json_put_text(out, "reason", hs_reason_name(s->chosen_reasons[i]));
-        json_close(out, '}');
+        hs_json_string(out, "reason", hs_reason_name(s->chosen_reasons[i]));
+        hs_json_close(out, '}');
     }
-    json_close(out, ']');
-    json_close(out, '}');
+    hs_json_close(out, ']');
+    hs_json_close(out, '}');
 }

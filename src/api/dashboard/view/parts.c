@@ -1,37 +1,29 @@
 /* parts.c - the pieces of JSON that several lists of a view have. */
 #include "view.h"
 
-void view_open_page(struct hs_dashboard_text *out, const char *key, struct view_page page)
+void view_open_page(struct hs_buffer *out, const char *key, struct view_page page)
 {
-    json_key(out, key);
-    json_open(out, '{');
-    json_put_number(out, "from", page.from);
-    json_put_number(out, "all", page.all_n);
-    json_key(out, "rows");
-    json_open(out, '[');
+    hs_json_open(out, key, '{');
+    hs_json_int(out, "from", page.from);
+    hs_json_int(out, "all", page.all_n);
+    hs_json_open(out, "rows", '[');
 }
 
-void view_close_page(struct hs_dashboard_text *out)
+void view_close_page(struct hs_buffer *out)
 {
-    json_close(out, ']');
-    json_close(out, '}');
+    hs_json_close(out, ']');
+    hs_json_close(out, '}');
 }
 
-void hs_view_put_string(struct hs_dashboard_text *out, const char *text)
-{
-    json_str(out, text);
-}
-
-void view_put_member(struct hs_dashboard_text *out, const struct survey *s, uint32_t node)
+void view_put_member(struct hs_buffer *out, const struct survey *s, uint32_t node)
 {
     const struct hs_topo_node *n = &s->topo->nodes[node];
     enum hs_view_state state = s->members[node].state;
-    json_key(out, "id");
-    json_id(out, &n->id);
-    json_put_text(out, "name", n->nodename);
-    json_put_address(out, n);
-    json_put_text(out, "status",
-                  hs_view_state_name(state == HS_VIEW_STATES ? HS_VIEW_SUSPECTED : state));
+    dashboard_put_id(out, "id", &n->id);
+    hs_json_string(out, "name", n->nodename);
+    dashboard_put_address(out, n);
+    hs_json_string(out, "status",
+                   hs_view_state_name(state == HS_VIEW_STATES ? HS_VIEW_SUSPECTED : state));
     if (n->zone != NULL && n->zone[0] != '\0')
-        json_put_text(out, "zone", n->zone);
+        hs_json_string(out, "zone", n->zone);
 }

@@ -11,7 +11,7 @@ static uint32_t rank_of(const struct view_service *v)
     return passing == 0 ? 0 : (uint32_t)(1 + SHARES * passing / (passing + broken));
 }
 
-static void put_services(struct hs_dashboard_text *out, const struct survey *s)
+static void put_services(struct hs_buffer *out, const struct survey *s)
 {
     struct view_row *rows = hs_alloc_raw((s->services_n + 1) * sizeof(*rows));
     uint32_t n = 0;
@@ -26,61 +26,57 @@ static void put_services(struct hs_dashboard_text *out, const struct survey *s)
     view_open_page(out, "services", page);
     for (const struct view_row *row = page.v; row < page.v + page.n; row++) {
         const struct view_service *v = &s->services[row->index];
-        json_open(out, '{');
-        json_put_text(out, "name", v->service->name);
+        hs_json_open(out, NULL, '{');
+        hs_json_string(out, "name", v->service->name);
         for (enum hs_instance_state state = 0; state <= HS_INSTANCE_DOWN; state++)
-            json_put_number(out, hs_catalog_state_name(state), v->by_state[state]);
-        json_put_number(out, "matches", v->matches_n);
-        json_put_number(out, "maintenance", v->maintenance_n);
-        json_close(out, '}');
+            hs_json_int(out, hs_catalog_state_name(state), v->by_state[state]);
+        hs_json_int(out, "matches", v->matches_n);
+        hs_json_int(out, "maintenance", v->maintenance_n);
+        hs_json_close(out, '}');
     }
     view_close_page(out);
     hs_free(rows);
 }
 
-static void put_totals(struct hs_dashboard_text *out, const struct survey *s)
+static void put_totals(struct hs_buffer *out, const struct survey *s)
 {
     uint32_t services_n, instances_n = 0;
     const struct hs_catalog_service *const *all = hs_catalog_select(s->topo, NULL, &services_n);
     for (uint32_t i = 0; i < services_n; i++)
         instances_n += all[i]->instances.n;
-    json_key(out, "totals");
-    json_open(out, '{');
+    hs_json_open(out, "totals", '{');
     for (enum hs_view_state state = 0; state < HS_VIEW_STATES; state++)
-        json_put_number(out, hs_view_state_name(state), s->by_state[state]);
-    json_put_number(out, "services", services_n);
-    json_put_number(out, "instances", instances_n);
-    json_close(out, '}');
+        hs_json_int(out, hs_view_state_name(state), s->by_state[state]);
+    hs_json_int(out, "services", services_n);
+    hs_json_int(out, "instances", instances_n);
+    hs_json_close(out, '}');
 }
 
-static void put_reasons(struct hs_dashboard_text *out)
+static void put_reasons(struct hs_buffer *out)
 {
-    json_key(out, "reasons");
-    json_open(out, '{');
+    hs_json_open(out, "reasons", '{');
     for (enum hs_reason reason = 0; reason < HS_REASONS; reason++) {
-        json_key(out, hs_reason_name(reason));
-        json_open(out, '{');
-        json_put_bool(out, "listed", hs_reason_is_listed(reason));
-        json_put_text(out, "text", hs_reason_text(reason));
-        json_close(out, '}');
+        hs_json_open(out, hs_reason_name(reason), '{');
+        hs_json_bool(out, "listed", hs_reason_is_listed(reason));
+        hs_json_string(out, "text", hs_reason_text(reason));
+        hs_json_close(out, '}');
     }
-    json_close(out, '}');
+    hs_json_close(out, '}');
 }
 
-static void put_mention(struct hs_dashboard_text *out, const struct survey *s, uint32_t node)
+static void put_mention(struct hs_buffer *out, const struct survey *s, uint32_t node)
 {
-    json_open(out, '{');
+    hs_json_open(out, NULL, '{');
     view_put_member(out, s, node);
-    json_close(out, '}');
+    hs_json_close(out, '}');
 }
 
 /* The members to which the health report and the chosen member refer. */
-static void put_mentioned(struct hs_dashboard_text *out, const struct survey *s)
+static void put_mentioned(struct hs_buffer *out, const struct survey *s)
 {
     const struct hs_health_report *r = s->source->about->report;
     const struct hs_topo_node *nodes = s->topo->nodes;
-    json_key(out, "mentioned");
-    json_open(out, '[');
+    hs_json_open(out, "mentioned", '[');
     put_mention(out, s, 0);
     for (const struct hs_health_problem *p = r->problems; p < r->problems + r->problems_n; p++)
         if (p->subject != NULL)
@@ -90,14 +86,14 @@ static void put_mentioned(struct hs_dashboard_text *out, const struct survey *s)
         for (uint32_t i = 0; i < nodes[s->chosen].accusers_n; i++)
             put_mention(out, s, nodes[s->chosen].accusers[i].node);
     }
-    json_close(out, ']');
+    hs_json_close(out, ']');
 }
 
-static void put_view(struct hs_dashboard_text *out, const struct survey *s)
+static void put_view(struct hs_buffer *out, const struct survey *s)
 {
-    json_open(out, '{');
+    hs_json_open(out, NULL, '{');
     dashboard_put_cluster_keys(out, s->topo, s->source->about);
-    json_put_bool(out, "has_list", s->topo->has_list);
+    hs_json_bool(out, "has_list", s->topo->has_list);
     put_totals(out, s);
     put_mentioned(out, s);
     if (s->query->service != NULL || s->chosen != HS_TOPO_NONE)
@@ -110,10 +106,10 @@ static void put_view(struct hs_dashboard_text *out, const struct survey *s)
         put_services(out, s);
         members_put_page(out, s);
     }
-    json_close(out, '}');
+    hs_json_close(out, '}');
 }
 
-bool hs_view_put(struct hs_dashboard_text *out, const struct hs_view_source *source,
+bool hs_view_put(struct hs_buffer *out, const struct hs_view_source *source,
                  const struct hs_view_query *q)
 {
     struct survey s;

@@ -107,19 +107,19 @@ struct view_page order_page(struct view_row *rows, uint32_t n, uint32_t from, ui
 /* ---- parts.c ---- */
 
 /* Opens an object with the page's position, and in it the array "rows". */
-void view_open_page(struct hs_dashboard_text *out, const char *key, struct view_page page);
-void view_close_page(struct hs_dashboard_text *out);
+void view_open_page(struct hs_buffer *out, const char *key, struct view_page page);
+void view_close_page(struct hs_buffer *out);
 /* The keys that identify a member and give its state. */
-void view_put_member(struct hs_dashboard_text *out, const struct survey *s, uint32_t node);
+void view_put_member(struct hs_buffer *out, const struct survey *s, uint32_t node);
 
 /* ---- members.c and instances.c: keys of the view ---- */
 
-void members_put_page(struct hs_dashboard_text *out, const struct survey *s);
-void members_put_chosen(struct hs_dashboard_text *out, const struct survey *s);
+void members_put_page(struct hs_buffer *out, const struct survey *s);
+void members_put_chosen(struct hs_buffer *out, const struct survey *s);
 
 /* The keys that identify an instance, and those of its tags and metadata. */
-void instances_put_brief(struct hs_dashboard_text *out, const struct hs_description *d);
-void instances_put_labels(struct hs_dashboard_text *out, const struct hs_description *d);
-void instances_put_page(struct hs_dashboard_text *out, const struct survey *s);
+void instances_put_brief(struct hs_buffer *out, const struct hs_description *d);
+void instances_put_labels(struct hs_buffer *out, const struct hs_description *d);
+void instances_put_page(struct hs_buffer *out, const struct survey *s);
 
 #endif

@@ -3,34 +3,34 @@
 
 #include <inttypes.h>
 
-static void put_types(struct metrics_text *t, const struct metrics_row *row, const uint64_t *counts)
+static void put_types(struct hs_buffer *t, const struct metrics_row *row, const uint64_t *counts)
 {
     for (uint16_t type = 0; type < HS_MSG_TYPES; type++)
-        metrics_printf(t, "%s{type=\"%s\"} %" PRIu64 "\n", row->name, hs_wire_type_name(type),
-                       counts[type]);
+        hs_buffer_printf(t, "%s{type=\"%s\"} %" PRIu64 "\n", row->name, hs_wire_type_name(type),
+                         counts[type]);
 }
 
-void metrics_put_messages_sent(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_messages_sent(struct hs_buffer *t, const struct metrics_row *row,
                                const struct metrics_now *now)
 {
     put_types(t, row, now->view->topo->sent);
 }
 
-void metrics_put_messages_received(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_messages_received(struct hs_buffer *t, const struct metrics_row *row,
                                    const struct metrics_now *now)
 {
     put_types(t, row, now->view->topo->received);
 }
 
-void metrics_put_errors(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_errors(struct hs_buffer *t, const struct metrics_row *row,
                         const struct metrics_now *now)
 {
     for (uint32_t code = 0; code < HS_COMMANDS_ERROR_CODES; code++)
-        metrics_printf(t, "%s{code=\"%s\"} %" PRIu64 "\n", row->name, hs_commands_error_code(code),
-                       now->errors[code]);
+        hs_buffer_printf(t, "%s{code=\"%s\"} %" PRIu64 "\n", row->name,
+                         hs_commands_error_code(code), now->errors[code]);
 }
 
-void metrics_put_http_refused(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_http_refused(struct hs_buffer *t, const struct metrics_row *row,
                               const struct metrics_now *now)
 {
     static const char *const names[HTTP_LIMITS] = {[LIMIT_LISTENERS] = "listeners",
@@ -38,34 +38,34 @@ void metrics_put_http_refused(struct metrics_text *t, const struct metrics_row *
                                                    [LIMIT_HEADERS] = "headers",
                                                    [LIMIT_REPLIES] = "replies"};
     for (uint32_t i = 0; i < HTTP_LIMITS; i++)
-        metrics_printf(t, "%s{limit=\"%s\"} %" PRIu64 "\n", row->name, names[i],
-                       now->http_refused[i]);
+        hs_buffer_printf(t, "%s{limit=\"%s\"} %" PRIu64 "\n", row->name, names[i],
+                         now->http_refused[i]);
 }
 
-void metrics_put_reactor_busy(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_reactor_busy(struct hs_buffer *t, const struct metrics_row *row,
                               const struct metrics_now *now)
 {
     for (uint32_t r = 0; r < now->reactors_n; r++)
-        metrics_printf(t, "%s{reactor=\"%u\"} %.3f\n", row->name, r,
-                       (double)now->loads[r].busy_ns / 1e9);
+        hs_buffer_printf(t, "%s{reactor=\"%u\"} %.3f\n", row->name, r,
+                         (double)now->loads[r].busy_ns / 1e9);
 }
 
-void metrics_put_reactor_connections(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_reactor_connections(struct hs_buffer *t, const struct metrics_row *row,
                                      const struct metrics_now *now)
 {
     for (uint32_t r = 0; r < now->reactors_n; r++) {
-        metrics_printf(t, "%s{reactor=\"%u\",kind=\"bus\"} %" PRIu64 "\n", row->name, r,
-                       now->loads[r].links_n);
-        metrics_printf(t, "%s{reactor=\"%u\",kind=\"client\"} %" PRIu64 "\n", row->name, r,
-                       now->loads[r].clients_n);
+        hs_buffer_printf(t, "%s{reactor=\"%u\",kind=\"bus\"} %" PRIu64 "\n", row->name, r,
+                         now->loads[r].links_n);
+        hs_buffer_printf(t, "%s{reactor=\"%u\",kind=\"client\"} %" PRIu64 "\n", row->name, r,
+                         now->loads[r].clients_n);
     }
 }
 
-void metrics_put_build(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_build(struct hs_buffer *t, const struct metrics_row *row,
                        const struct metrics_now *now)
 {
     (void)now;
-    metrics_printf(t, "%s{version=\"%s\"} 1\n", row->name, HS_VERSION);
+    hs_buffer_printf(t, "%s{version=\"%s\"} 1\n", row->name, HS_VERSION);
 }
 
 static bool is_replica(const struct hs_topo *t)
@@ -73,31 +73,31 @@ static bool is_replica(const struct hs_topo *t)
     return (t->nodes[0].flags & HS_NODE_SLAVE) != 0;
 }
 
-void metrics_put_instance(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_instance(struct hs_buffer *t, const struct metrics_row *row,
                           const struct metrics_now *now)
 {
-    metrics_printf(
+    hs_buffer_printf(
         t, "%s{redis_mode=\"cluster\",redis_version=\"%s\",role=\"%s\",tcp_port=\"%u\"} 1\n",
         row->name, HS_COMMANDS_REDIS_VERSION, is_replica(now->view->topo) ? "slave" : "master",
         now->view->conf.port);
 }
 
-void metrics_put_node(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_node(struct hs_buffer *t, const struct metrics_row *row,
                       const struct metrics_now *now)
 {
     const struct hs_topo *topo = now->view->topo;
     const struct hs_topo_node *me = &topo->nodes[0];
-    metrics_printf(t, "%s{id=\"%.*s\",shard_id=\"%.*s\",role=\"%s\",nodename=\"", row->name,
-                   HS_ID_LEN, me->id.hex, HS_ID_LEN, me->shard_id,
-                   is_replica(topo) ? "replica" : "master");
+    hs_buffer_printf(t, "%s{id=\"%.*s\",shard_id=\"%.*s\",role=\"%s\",nodename=\"", row->name,
+                     HS_ID_LEN, me->id.hex, HS_ID_LEN, me->shard_id,
+                     is_replica(topo) ? "replica" : "master");
     metrics_put_escaped(t, me->nodename);
-    metrics_printf(t, "\",hostname=\"");
+    hs_buffer_printf(t, "\",hostname=\"");
     metrics_put_escaped(t, me->hostname);
-    metrics_printf(t, "\"} 1\n");
+    hs_buffer_printf(t, "\"} 1\n");
 }
 
 /* Each node is counted in one state. */
-void metrics_put_nodes(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_nodes(struct hs_buffer *t, const struct metrics_row *row,
                        const struct metrics_now *now)
 {
     uint32_t n[HS_HEALTH_STATES] = {0}, handshake = 0, noaddr = 0;
@@ -111,9 +111,9 @@ void metrics_put_nodes(struct metrics_text *t, const struct metrics_row *row,
         else
             n[now->health->report.nodes[i].state]++;
     }
-    metrics_printf(t, "%s{state=\"handshake\"} %u\n", row->name, handshake);
-    metrics_printf(t, "%s{state=\"noaddr\"} %u\n", row->name, noaddr);
+    hs_buffer_printf(t, "%s{state=\"handshake\"} %u\n", row->name, handshake);
+    hs_buffer_printf(t, "%s{state=\"noaddr\"} %u\n", row->name, noaddr);
     for (uint32_t l = 0; l < HS_HEALTH_STATES; l++)
-        metrics_printf(t, "%s{state=\"%s\"} %u\n", row->name,
-                       hs_health_state_label((enum hs_health_state)l), n[l]);
+        hs_buffer_printf(t, "%s{state=\"%s\"} %u\n", row->name,
+                         hs_health_state_label((enum hs_health_state)l), n[l]);
 }

@@ -36,18 +36,18 @@ static const struct hs_histogram *in_depth(const struct hs_published *v)
     return &v->owner_histograms[HS_OWNER_IN_DEPTH];
 }
 
-static void put_throttled(struct metrics_text *t, const struct metrics_row *row,
+static void put_throttled(struct hs_buffer *t, const struct metrics_row *row,
                           const struct metrics_now *now)
 {
-    metrics_printf(t, "%s %d\n", row->name, now->cluster->topo->nodes[0].is_throttled);
+    hs_buffer_printf(t, "%s %d\n", row->name, now->cluster->topo->nodes[0].is_throttled);
 }
 
-static void put_load_state(struct metrics_text *t, const struct metrics_row *row,
+static void put_load_state(struct hs_buffer *t, const struct metrics_row *row,
                            const struct metrics_now *now)
 {
     for (enum hs_load_state state = 0; state < HS_LOAD_STATES; state++)
-        metrics_printf(t, "%s{state=\"%s\"} %d\n", row->name, hs_load_state_name(state),
-                       state == now->view->load_state);
+        hs_buffer_printf(t, "%s{state=\"%s\"} %d\n", row->name, hs_load_state_name(state),
+                         state == now->view->load_state);
 }
 
 static const struct metrics_row rows[] = {

@@ -5,7 +5,7 @@
 
 enum { SERVICES_SHOWN_MAX = 512 }; /* with passing instances, and as many without */
 
-static void put_passing(struct metrics_text *t, const struct metrics_row *row,
+static void put_passing(struct hs_buffer *t, const struct metrics_row *row,
                         const struct metrics_now *now)
 {
     const struct hs_topo *topo = now->cluster->topo;
@@ -14,15 +14,15 @@ static void put_passing(struct metrics_text *t, const struct metrics_row *row,
     for (uint32_t i = 0; topo->has_list && i < n; i++) {
         uint32_t passing_n = hs_catalog_passing(all[i]);
         if (shown_n[passing_n > 0]++ < SERVICES_SHOWN_MAX)
-            metrics_printf(t, "%s{name=\"%s\"} %u\n", row->name, all[i]->name, passing_n);
+            hs_buffer_printf(t, "%s{name=\"%s\"} %u\n", row->name, all[i]->name, passing_n);
     }
     for (uint32_t i = 0; topo->has_list && i < topo->outages.n; i++)
         if (shown_n[0]++ < SERVICES_SHOWN_MAX)
-            metrics_printf(t, "%s{name=\"%s\"} 0\n", row->name, topo->outages.services[i]);
+            hs_buffer_printf(t, "%s{name=\"%s\"} 0\n", row->name, topo->outages.services[i]);
 }
 
 /* Only fleet members have these series, so an alert can tell them from other nodes. */
-static void put_members(struct metrics_text *t, const struct metrics_row *row,
+static void put_members(struct hs_buffer *t, const struct metrics_row *row,
                         const struct metrics_now *now)
 {
     const struct hs_topo *topo = now->cluster->topo;
@@ -30,11 +30,11 @@ static void put_members(struct metrics_text *t, const struct metrics_row *row,
     for (uint32_t i = 0; topo->is_fleet && i < topo->nodes_n; i++)
         counts[hs_view_state(&topo->nodes[i], &now->health->report.nodes[i])]++;
     for (enum hs_view_state state = 0; topo->is_fleet && state < HS_VIEW_STATES; state++)
-        metrics_printf(t, "%s{state=\"%s\"} %u\n", row->name, hs_view_state_name(state),
-                       counts[state]);
+        hs_buffer_printf(t, "%s{state=\"%s\"} %u\n", row->name, hs_view_state_name(state),
+                         counts[state]);
 }
 
-static void put_restarting(struct metrics_text *t, const struct metrics_row *row,
+static void put_restarting(struct hs_buffer *t, const struct metrics_row *row,
                            const struct metrics_now *now)
 {
     const struct hs_topo *topo = now->cluster->topo;
@@ -42,14 +42,14 @@ static void put_restarting(struct metrics_text *t, const struct metrics_row *row
     for (uint32_t i = 0; i < topo->nodes_n; i++)
         n += topo->nodes[i].is_restarting;
     if (topo->is_fleet)
-        metrics_printf(t, "%s %u\n", row->name, n);
+        hs_buffer_printf(t, "%s %u\n", row->name, n);
 }
 
-static void put_tolerance(struct metrics_text *t, const struct metrics_row *row,
+static void put_tolerance(struct hs_buffer *t, const struct metrics_row *row,
                           const struct metrics_now *now)
 {
     if (now->cluster->topo->is_fleet)
-        metrics_printf(t, "%s %u\n", row->name, now->health->report.tolerated_max);
+        hs_buffer_printf(t, "%s %u\n", row->name, now->health->report.tolerated_max);
 }
 
 static const struct metrics_row rows[] = {

@@ -12,7 +12,7 @@ const struct hs_metric_group *metrics_group(enum metrics_source from)
     return groups[from];
 }
 
-static void put_series(struct metrics_text *t, const struct metrics_row *row,
+static void put_series(struct hs_buffer *t, const struct metrics_row *row,
                        const struct metrics_now *now)
 {
     row->origin->put(&(struct hs_series){t, row->name}, now->health);

@@ -2,33 +2,20 @@
 #include "http_int.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <string.h>
 
-void metrics_printf(struct metrics_text *t, const char *fmt, ...)
-{
-    va_list ap;
-    va_start(ap, fmt);
-    int n = vsnprintf(t->p + t->n, t->max - t->n, fmt, ap);
-    va_end(ap);
-    if (n < 0 || (size_t)n >= t->max - t->n)
-        t->cut = true; /* and t->n stays: what is there ends with a whole piece */
-    else
-        t->n += (size_t)n;
-}
-
-void metrics_put_escaped(struct metrics_text *t, const char *s)
+void metrics_put_escaped(struct hs_buffer *t, const char *s)
 {
     for (size_t left = strlen(s); left > 0;) {
         size_t n = hs_utf8_len(s, left);
         if (n == 0)
-            metrics_printf(t, "\xef\xbf\xbd"); /* U+FFFD */
+            hs_buffer_printf(t, "\xef\xbf\xbd"); /* U+FFFD */
         else if (*s == '\n')
-            metrics_printf(t, "\\n");
+            hs_buffer_printf(t, "\\n");
         else if (*s == '\\' || *s == '"')
-            metrics_printf(t, "\\%c", *s);
+            hs_buffer_printf(t, "\\%c", *s);
         else
-            metrics_printf(t, "%.*s", (int)n, s);
+            hs_buffer_printf(t, "%.*s", (int)n, s);
         s += n == 0 ? 1 : n;
         left -= n == 0 ? 1 : n;
     }
@@ -37,42 +24,42 @@ void metrics_put_escaped(struct metrics_text *t, const char *s)
 static const char *const type_names[] = {
     [GAUGE] = "gauge", [COUNTER] = "counter", [HISTOGRAM] = "histogram"};
 
-static void put_head(struct metrics_text *t, const struct metrics_row *row)
+static void put_head(struct hs_buffer *t, const struct metrics_row *row)
 {
-    metrics_printf(t, "# HELP %s %s\n# TYPE %s %s\n", row->name, row->help, row->name,
-                   type_names[row->type]);
+    hs_buffer_printf(t, "# HELP %s %s\n# TYPE %s %s\n", row->name, row->help, row->name,
+                     type_names[row->type]);
 }
 
-static void put_value(struct metrics_text *t, const struct metrics_row *row, uint64_t v)
+static void put_value(struct hs_buffer *t, const struct metrics_row *row, uint64_t v)
 {
     const char *open = row->label[0] != 0 ? "{" : "", *close = row->label[0] != 0 ? "}" : "";
     if (row->scale == 0)
-        metrics_printf(t, "%s%s%s%s %" PRIu64 "\n", row->name, open, row->label, close, v);
+        hs_buffer_printf(t, "%s%s%s%s %" PRIu64 "\n", row->name, open, row->label, close, v);
     else
-        metrics_printf(t, "%s%s%s%s %.9g\n", row->name, open, row->label, close,
-                       (double)v * row->scale);
+        hs_buffer_printf(t, "%s%s%s%s %.9g\n", row->name, open, row->label, close,
+                         (double)v * row->scale);
 }
 
 void hs_metrics_put(struct hs_series *out, const char *labels, uint64_t value)
 {
-    metrics_printf(out->text, "%s{%s} %" PRIu64 "\n", out->name, labels, value);
+    hs_buffer_printf(out->text, "%s{%s} %" PRIu64 "\n", out->name, labels, value);
 }
 
-void metrics_put_histogram(struct metrics_text *t, const struct metrics_row *row,
+void metrics_put_histogram(struct hs_buffer *t, const struct metrics_row *row,
                            const struct hs_histogram *h)
 {
     uint64_t n = 0;
     for (uint32_t i = 0; i < HS_HISTOGRAM_BUCKETS; i++) {
         n += h->buckets[i];
         if (i >= row->bucket_first && i <= row->bucket_last)
-            metrics_printf(t, "%s_bucket{le=\"%.9g\"} %" PRIu64 "\n", row->name,
-                           (double)((uint64_t)1 << i) * row->scale, n);
+            hs_buffer_printf(t, "%s_bucket{le=\"%.9g\"} %" PRIu64 "\n", row->name,
+                             (double)((uint64_t)1 << i) * row->scale, n);
     }
-    metrics_printf(t, "%s_bucket{le=\"+Inf\"} %" PRIu64 "\n%s_sum %.9g\n%s_count %" PRIu64 "\n",
-                   row->name, n, row->name, (double)h->sum * row->scale, row->name, n);
+    hs_buffer_printf(t, "%s_bucket{le=\"+Inf\"} %" PRIu64 "\n%s_sum %.9g\n%s_count %" PRIu64 "\n",
+                     row->name, n, row->name, (double)h->sum * row->scale, row->name, n);
 }
 
-void metrics_put_all(struct metrics_text *t, const uint16_t *ix, const struct metrics_now *now)
+void metrics_put_all(struct hs_buffer *t, const uint16_t *ix, const struct metrics_now *now)
 {
     for (uint32_t i = 0; i < metrics_table_n(); i++) {
         const struct metrics_row *row = metrics_table_row(i);

@@ -6,40 +6,19 @@
 #include <stdio.h>
 #include <string.h>
 
-static struct hs_dashboard_text out;
+static struct hs_buffer out;
 
 static void teardown(void)
 {
-    hs_dashboard_text_free(&out);
+    hs_buffer_free(&out);
 }
 
 static void ck_out(const char *wanted)
 {
     ck_assert(!out.failed);
-    hs_dashboard_put(&out, "", 1);
     ck_assert_str_eq(out.p, wanted);
     out.n = 0;
 }
-
-START_TEST(texts_are_escaped_and_what_is_no_utf8_is_replaced)
-{
-    static const struct {
-        const char *text, *json;
-    } cases[] = {
-        {"", "\"\""},
-        {"plain", "\"plain\""},
-        {"\"\\", "\"\\\"\\\\\""},
-        {"</script>&", "\"\\u003c/script\\u003e\\u0026\""},
-        {"a\n\x01\x7f", "\"a\\u000a\\u0001\\u007f\""},
-        {"\xc3\xbc\xff\xc3", "\"\xc3\xbc\\ufffd\\ufffd\""},
-        {"\xed\xa0\x80z", "\"\\ufffd\\ufffd\\ufffdz\""},
-    };
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        json_str(&out, cases[i].text);
-        ck_out(cases[i].json);
-    }
-}
-END_TEST
 
 START_TEST(an_events_line_becomes_an_object)
 {
@@ -47,18 +26,6 @@ START_TEST(an_events_line_becomes_an_object)
                            "node=ab old=- new=a%3D%22%C3%BC%FF slots=0-1,3 odd=%4 x");
     ck_out("{\"event\":\"+name\",\"at_ms\":7,\"node\":\"ab\",\"old\":\"\","
            "\"new\":\"a=\\\"\xc3\xbc\\ufffd\",\"slots\":\"0-1,3\",\"odd\":\"%4\"}");
-}
-END_TEST
-
-START_TEST(a_text_grows_with_what_is_put_there)
-{
-    char part[1000];
-    memset(part, 'x', sizeof(part));
-    for (int i = 0; i < 100; i++)
-        hs_dashboard_put(&out, part, sizeof(part));
-    ck_assert_uint_eq(out.n, 100000);
-    for (size_t i = 0; i < out.n; i++)
-        ck_assert_int_eq(out.p[i], 'x');
 }
 END_TEST
 
@@ -189,9 +156,7 @@ int main(void)
     TCase *tc = tcase_create("json");
 
     tcase_add_checked_fixture(tc, NULL, teardown);
-    tcase_add_test(tc, texts_are_escaped_and_what_is_no_utf8_is_replaced);
     tcase_add_test(tc, an_events_line_becomes_an_object);
-    tcase_add_test(tc, a_text_grows_with_what_is_put_there);
     tcase_add_test(tc, a_suspect_has_its_accusers);
     tcase_add_test(tc, one_node_comes_with_its_shard_and_nobody_else);
     tcase_add_test(tc, what_one_host_would_take_with_it_is_told);

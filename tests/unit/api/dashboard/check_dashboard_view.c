@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 static struct sample_fleet fleet;
-static struct hs_dashboard_text out;
+static struct hs_buffer out;
 
 static void set_up(void)
 {
@@ -18,7 +18,7 @@ static void set_up(void)
 static void tear_down(void)
 {
     sample_fleet_fini(&fleet);
-    hs_dashboard_text_free(&out);
+    hs_buffer_free(&out);
 }
 
 /* Renders the view for parameters such as "q=a&sort=name". False: the search is not finished. */
@@ -35,7 +35,7 @@ static bool render(const char *parameters)
     bool is_done = hs_view_put(&out, &fleet.source, &q);
     ck_assert(!out.failed);
     ck_assert(is_done == (out.n > 0));
-    hs_dashboard_put(&out, "", 1);
+    hs_buffer_put(&out, "", 1);
     return is_done;
 }
 

@@ -14,12 +14,6 @@ enum { TEXT_MAX = 256 * 1024 };
 
 static char buf[TEXT_MAX];
 
-static struct metrics_text empty(size_t max)
-{
-    buf[0] = 0;
-    return (struct metrics_text){.p = buf, .max = max};
-}
-
 static const struct {
     const char *raw, *escaped;
 } labels[] = {
@@ -44,10 +38,10 @@ static const struct {
 
 START_TEST(a_label_is_escaped_and_always_utf8)
 {
-    struct metrics_text t = empty(sizeof(buf));
+    struct hs_buffer t = hs_buffer_fixed(buf, sizeof(buf));
     metrics_put_escaped(&t, labels[_i].raw);
     ck_assert_str_eq(buf, labels[_i].escaped);
-    ck_assert(!t.cut);
+    ck_assert(!t.failed);
 }
 END_TEST
 
@@ -58,21 +52,10 @@ START_TEST(a_histogram_is_cumulative_and_its_last_bucket_is_its_count)
     static const uint64_t values[] = {1, 2, 2, 4, 5, 1000000};
     for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++)
         hs_histogram_add(&h, values[i]);
-    struct metrics_text t = empty(sizeof(buf));
+    struct hs_buffer t = hs_buffer_fixed(buf, sizeof(buf));
     metrics_put_histogram(&t, &row, &h);
     ck_assert_str_eq(buf, "x_bucket{le=\"1\"} 3\nx_bucket{le=\"2\"} 4\nx_bucket{le=\"+Inf\"} 6\n"
                           "x_sum 500007\nx_count 6\n");
-}
-END_TEST
-
-START_TEST(what_does_not_fit_is_left_out_whole_and_told)
-{
-    struct metrics_text t = empty(8);
-    metrics_printf(&t, "1234567");
-    ck_assert(!t.cut);
-    metrics_printf(&t, "8");
-    ck_assert(t.cut);
-    ck_assert_uint_eq(t.n, 7);
 }
 END_TEST
 
@@ -113,7 +96,6 @@ int main(void)
     tcase_add_loop_test(t, a_label_is_escaped_and_always_utf8, 0,
                         (int)(sizeof(labels) / sizeof(labels[0])));
     tcase_add_test(t, a_histogram_is_cumulative_and_its_last_bucket_is_its_count);
-    tcase_add_test(t, what_does_not_fit_is_left_out_whole_and_told);
     tcase_add_test(t, every_row_follows_the_conventions_of_its_type);
     suite_add_tcase(s, t);
     return hs_test_main(s);

@@ -41,6 +41,19 @@ void hs_free(void *p)
     free(p);
 }
 
+void *base_enlarge(void *p, size_t used, size_t n); /* private to base, for hs_grow() */
+
+void *base_enlarge(void *p, size_t used, size_t n)
+{
+    void *larger = hs_alloc_raw(n);
+    if (larger == NULL)
+        return NULL;
+    if (p != NULL)
+        memcpy(larger, p, used);
+    hs_free(p);
+    return larger;
+}
+
 static const char file_text[] =
     "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa 127.0.0.1:7000@17000 myself,master - 0 0 1 connected "
     "0-99\nvars currentEpoch 1 lastVoteEpoch 0\n";
