@@ -98,14 +98,17 @@ hs_module(gossip/reactor HEADERS reactor reactor_in reactor_out delivery
           USES base sync wire tls prefilter links LIBS ${URING_LIB})
 hs_module(gossip/owner USES base sync wire topo conf tls prefilter core viewer asks published
           store links reactor)
-hs_module(events USES base sync wire topo catalog conf tls published links)
-hs_module(health HEADERS health monitored USES base wire topo catalog conf)
+hs_module(status/health HEADERS health monitored problems USES base wire topo catalog conf)
+hs_module(status/events HEADERS events conditions
+          USES base sync wire topo catalog conf tls published links health)
+hs_module(status/report HEADERS status USES base sync topo conf tls published links health events)
 hs_module(api/dashboard HEADERS dashboard dashboard_view USES base wire topo definitions catalog
           links health)
 hs_module(api/commands HEADERS commands call USES base sync wire resp topo catalog conf tls core
-          asks published links reactor owner events health LIBS ${CRYPTO_LIB})
+          asks published links reactor owner events health report LIBS ${CRYPTO_LIB})
 hs_module(api/http HEADERS http metrics USES base sync wire topo catalog conf tls core published
-          links reactor owner events health dashboard commands LIBS ${MICROHTTPD_LIB})
+          links reactor owner events health report dashboard commands
+          LIBS ${MICROHTTPD_LIB})
 hs_module(plugin HEADERS plugin server USES commands http)
 hs_module(sim USES base wire topo definitions catalog prefilter core viewer asks)
 

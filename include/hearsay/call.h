@@ -70,7 +70,7 @@ bool hs_call_defer(struct hs_call *c, hs_call_poll *poll);
 void *hs_call_state(struct hs_call *c, size_t size);
 /* Records a failed login in ACL LOG. */
 void hs_call_log_denial(struct hs_call *c);
-/* Returns NULL after an error reply. End the report with hs_commands_health_end(). */
-struct hs_commands_health *hs_call_health(struct hs_call *c);
+/* Returns NULL after an error reply. End the report with hs_status_end(). */
+struct hs_status_report *hs_call_health(struct hs_call *c);
 
 #endif

@@ -12,11 +12,10 @@
 
 #include "hearsay/base.h"
 #include "hearsay/events.h"
-#include "hearsay/file.h"
-#include "hearsay/health.h"
 #include "hearsay/link_facts.h"
 #include "hearsay/owner.h"
 #include "hearsay/reactor.h"
+#include "hearsay/status.h"
 
 #define HS_COMMANDS_REDIS_VERSION "7.2.4" /* the compatibility level */
 
@@ -41,6 +40,7 @@ struct hs_commands_conf {
     struct hs_net *const *net; /* *net is set before reactors run */
     struct hs_tls *tls;        /* NULL without TLS */
     struct hs_events *watch;   /* the event journal */
+    struct hs_status *status;
     /* Called on a reactor once the snapshot has new TLS paths from CONFIG SET. May be NULL. */
     void (*renewed)(void *ctx);
     void *renewed_ctx;
@@ -53,26 +53,6 @@ struct hs_commands_conf {
 };
 
 enum { HS_COMMANDS_SUBSCRIPTIONS_BYTES = 4096 }; /* that each client may always use */
-
-/* Why the last round of `join` did not succeed, or "". Any thread may set the text. */
-enum { HS_COMMANDS_JOIN_LEN = 384 };
-void hs_commands_set_join_error(struct hs_commands *a, const char *text);
-
-/* How a CPU limit has recently throttled this process, or "". Any thread may set the text. */
-enum { HS_COMMANDS_THROTTLING_LEN = 384 };
-void hs_commands_set_throttling(struct hs_commands *a, const char *text);
-
-/* Any thread. */
-void hs_commands_set_threads(struct hs_commands *a, const struct hs_health_threads *threads);
-
-/* The outcome of the last SIGHUP. Both texts are "" if everything was applied. */
-struct hs_commands_reload {
-    char error[384];       /* the first error */
-    char restart_for[256]; /* the changed directives that need a restart, as many as fit */
-};
-
-/* Any thread. */
-void hs_commands_set_reload(struct hs_commands *a, const struct hs_commands_reload *outcome);
 
 /* Warns about ACL rules that name an unknown command or category. Such rules are no error, because
  * the file may be shared with a newer server. */
@@ -118,36 +98,6 @@ enum hs_commands_counter {
 void hs_commands_counters(struct hs_commands *a, uint64_t values[HS_COMMANDS_COUNTERS]);
 /* The counter's field name in INFO. */
 const char *hs_commands_counter_name(enum hs_commands_counter i);
-
-/* A snapshot of this node's health facts, and the resulting report. */
-struct hs_commands_health {
-    char join_error[HS_COMMANDS_JOIN_LEN], throttling[HS_COMMANDS_THROTTLING_LEN];
-    char file_loss[HS_FILE_LOSS_LEN];
-    struct hs_commands_reload reload;
-    const struct hs_published *own;
-    const struct hs_published *cluster; /* the monitored cluster, or else the node's own */
-    struct hs_health_facts facts;
-    struct hs_health_report report;
-    struct hs_monitor_status monitor; /* zero without `monitor` */
-};
-
-/* Adds a plug-in's facts with hs_health_extend(). May replace h->cluster with a kept snapshot,
- * which the report then owns. Runs on any thread, whose reader it gets. Returns false if out of
- * memory. */
-typedef bool hs_commands_gather(struct hs_commands_health *h, uint32_t reader);
-enum { HS_COMMANDS_SOURCES_MAX = 4 }; /* asserted */
-/* Call before any thread starts. */
-void hs_commands_add_facts(hs_commands_gather *gather);
-
-/* Any thread. Until hs_commands_health_end(), `own` must stay valid. `reader` is the calling
- * thread's. Returns NULL if out of memory. */
-struct hs_commands_health *hs_commands_health_begin(const struct hs_commands *a,
-                                                    const struct hs_published *own,
-                                                    uint32_t reader);
-void hs_commands_health_end(struct hs_commands_health *h);
-/* The number of nodes that such a report would describe. */
-uint32_t hs_commands_cluster_size(const struct hs_commands *a, const struct hs_published *own,
-                                  uint32_t reader);
 
 /* Error replies are counted by their first word. The last code counts all unlisted words. */
 enum { HS_COMMANDS_ERROR_CODES = 13 };

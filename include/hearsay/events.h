@@ -14,6 +14,7 @@
 #define HEARSAY_EVENTS_H
 
 #include "hearsay/base.h"
+#include "hearsay/problems.h"
 #include "hearsay/sync.h"
 #include "hearsay/wire.h"
 
@@ -22,7 +23,7 @@ enum {
     HS_EVENTS_TEXT_MAX = 3328, /* fits a +tags event of maximum size with every byte escaped */
 };
 
-/* One per row of the table in src/events/table.c. */
+/* One per row of the table in src/status/events/table.c. */
 enum hs_events_kind {
     HS_EVENTS_NODE,
     HS_EVENTS_NODE_GONE,
@@ -77,42 +78,16 @@ enum hs_events_kind {
     HS_EVENTS_JOIN_REFUSED,
     HS_EVENTS_MISSED, /* emitted by the owner */
     HS_EVENTS_LOST,   /* not journalled: generated for a reader that fell behind */
-    /* Conditions. Each _OVER value must directly follow its condition. */
-    HS_EVENTS_SPLIT,
-    HS_EVENTS_SPLIT_OVER,
-    HS_EVENTS_EQUAL_EPOCHS,
-    HS_EVENTS_EQUAL_EPOCHS_OVER,
-    HS_EVENTS_SUB_REPLICA,
-    HS_EVENTS_SUB_REPLICA_OVER,
-    HS_EVENTS_FOREIGN,
-    HS_EVENTS_FOREIGN_OVER,
-    HS_EVENTS_TWIN,
-    HS_EVENTS_TWIN_OVER,
-    HS_EVENTS_ONE_WAY,
-    HS_EVENTS_ONE_WAY_OVER,
-    HS_EVENTS_TLS_REFUSED,
-    HS_EVENTS_TLS_REFUSED_OVER,
-    HS_EVENTS_FOLLOWER,
-    HS_EVENTS_FOLLOWER_OVER,
-    HS_EVENTS_DISK,
-    HS_EVENTS_DISK_OVER,
-    HS_EVENTS_CERTIFICATE_ENDS,
-    HS_EVENTS_CERTIFICATE_ENDS_OVER,
-    HS_EVENTS_CERTIFICATE_EXPIRED,
-    HS_EVENTS_CERTIFICATE_EXPIRED_OVER,
-    HS_EVENTS_PUBLISHERS_WAIT,
-    HS_EVENTS_PUBLISHERS_WAIT_OVER,
-    HS_EVENTS_DELIVERIES_LAG,
-    HS_EVENTS_DELIVERIES_LAG_OVER,
-    HS_EVENTS_BUS_UNREACHED,
-    HS_EVENTS_BUS_UNREACHED_OVER,
-    HS_EVENTS_BUS_DENIED,
-    HS_EVENTS_BUS_DENIED_OVER,
+#define CONDITION(problem, ...) HS_EVENTS_##problem, HS_EVENTS_##problem##_OVER,
+#include "hearsay/problems.def"
     HS_EVENTS_KINDS,
 };
 
-/* The index of a condition among all conditions. */
-#define HS_CONDITION_IX(kind) (((kind)-HS_EVENTS_SPLIT) / 2)
+/* The event of a condition's begin. The next kind is the event of its end. */
+static inline enum hs_events_kind hs_events_of_condition(enum hs_condition_kind kind)
+{
+    return (enum hs_events_kind)(HS_EVENTS_KINDS - 2 * (HS_CONDITIONS - kind));
+}
 
 struct hs_events_row {
     const char *name;   /* "+fail" */
@@ -161,7 +136,7 @@ struct hs_wake *hs_events_wake(struct hs_events *w);
  * pairs, already escaped. Any thread. */
 void hs_events_tell(struct hs_events *w, enum hs_events_kind kind, const char *text);
 /* Like hs_events_tell(), for values that need escaping, such as host names. Each key must be listed
- * in the event's row of src/events/table.c. */
+ * in the event's row of src/status/events/table.c. */
 void hs_events_tell_fields(struct hs_events *w, enum hs_events_kind kind,
                            const struct hs_log_field *fields, uint32_t n);
 
@@ -179,8 +154,18 @@ uint64_t hs_events_oldest(struct hs_events *w);
 bool hs_events_next(struct hs_events *w, uint64_t *seq, struct hs_events_entry *out,
                     uint64_t *lost);
 
-/* The journal's last +switch-master with a given node as old or new master. Any thread. */
+/* Whether the event has that pair. The value is compared as escaped, and without regard to case. */
+bool hs_events_has(const struct hs_events_entry *e, const char *key, const char *value);
+
+/* A guard's knowledge of a crash dates the outage in +switch-master. Any thread. */
+void hs_events_note_crash(struct hs_events *w, const struct hs_node_id *master, int64_t known_ms);
+void hs_events_note_replaced(struct hs_events *w, const struct hs_node_id *master,
+                             int64_t after_ms);
+void hs_events_note_alive(struct hs_events *w, const struct hs_node_id *id);
+
+/* The last +switch-master with a given node as old or new master. Any thread. */
 struct hs_events_switch {
+    struct hs_node_id old, new;
     int64_t at_ms;        /* Unix ms */
     int64_t no_master_ms; /* how long the slots had no responsive master; -1 if unknown */
 };
@@ -194,16 +179,6 @@ enum { HS_EVENTS_RETURNS_MAX = 256, HS_EVENTS_RETURNS_MS = 10 * 60 * 1000 };
  * thread. */
 uint32_t hs_events_returns(struct hs_events *w, hs_mono now,
                            struct hs_node_id out[HS_EVENTS_RETURNS_MAX]);
-
-/* A condition that has begun and not ended. */
-struct hs_condition {
-    enum hs_events_kind kind;
-    char text[1024]; /* as in its event, but current */
-};
-/* Copies up to `max` of them, and returns how many exist. Any thread. */
-uint32_t hs_events_conditions(struct hs_events *w, struct hs_condition *out, uint32_t max);
-/* Copies the escaped value of a key in an event's text. "" if the value is missing or '-'. */
-void hs_events_value(const char *text, const char *key, char *to, size_t n);
 
 /* Counters, for any thread. "_now" and "_max" values are gauges. */
 uint32_t hs_events_counters_n(void);

@@ -14,6 +14,7 @@
 #include "hearsay/catalog.h"
 #include "hearsay/conf.h"
 #include "hearsay/monitored.h"
+#include "hearsay/problems.h"
 #include "hearsay/retry.h"
 #include "hearsay/topo.h"
 
@@ -71,7 +72,7 @@ struct hs_health_facts {
     const char *save_file, *save_error; /* save_error is NULL while saves succeed */
     const char *join_error; /* why the last `join` attempt failed; NULL or "" for none */
     uint16_t other_port;    /* this node's port, if that is not 6379 but a seed's port is; or 0 */
-    const char *reload_error, *restart_for; /* see struct hs_commands_reload; NULL or "" for none */
+    const char *reload_error, *restart_for; /* see struct hs_status_reload; NULL or "" for none */
     const char *ignored_join, *ignored_key; /* see struct hs_conf; NULL or "" for none */
     struct hs_retry_failure failures[HS_RETRY_SERIES_MAX];
     uint32_t failures_n;
@@ -95,115 +96,6 @@ struct hs_health_facts {
 };
 
 /* ---- the report ---- */
-
-/* Severities, named for their consequence. The worst comes first. */
-enum hs_health_severity {
-    HS_HEALTH_OUTAGE,      /* clients fail, or this node cannot tell whether they do */
-    HS_HEALTH_IMPAIRED,    /* clients are served, but a node is down or does not replicate */
-    HS_HEALTH_UNPROTECTED, /* the guards could not fail over now */
-    HS_HEALTH_ADVICE,
-};
-
-/* X(constant, stable code, severity, title). A title continues the name of its subject, if any. */
-#define HS_HEALTH_TABLE(X) \
-    X(VIEW_STALE, "view-stale", OUTAGE, "This view is stale") \
-    X(OWNER_STALLED, "owner-stalled", OUTAGE, "This node is stalled") \
-    X(NOT_JOINED, "not-joined", OUTAGE, "This node is not a member") \
-    X(CLUSTER_DOWN, "cluster-down", OUTAGE, "The cluster is down") \
-    X(MASTER_FAILED, "master-failed", OUTAGE, "has failed") \
-    X(MASTER_DOWN, "master-down", OUTAGE, "does not serve its slots") \
-    X(MASTER_REFUSES, "master-refuses", OUTAGE, "refuses clients") \
-    X(MASTER_EMPTY, "master-empty", OUTAGE, "has lost its data") \
-    X(MASTER_STRANDED, "master-stranded", OUTAGE, "will not be replaced") \
-    X(SLOT_UNSERVED, "slot-unserved", OUTAGE, "redirects clients to a dead end") \
-    X(LEASE_EXPIRED, "lease-expired", OUTAGE, "is fenced") \
-    X(PORT_CLOSED, "port-closed", OUTAGE, "A local server is fenced") \
-    X(SERVICE_DOWN, "service-down", OUTAGE, "A service has no passing instance") \
-    X(NO_LIST, "no-member-list", IMPAIRED, "This node lacks the member list") \
-    X(OUTDATED_LIST, "outdated-instances", IMPAIRED, "This node lacks some instances") \
-    X(CUT_OFF, "cut-off", IMPAIRED, "This node is cut off") \
-    X(SLOTS_UNASSIGNED, "slots-unassigned", IMPAIRED, "Slots are not assigned") \
-    X(NODE_DOWN, "node-down", IMPAIRED, "is down") \
-    X(REPLICA_REFUSES, "replica-refuses", IMPAIRED, "refuses clients") \
-    X(REPLICATION_DOWN, "replication-down", IMPAIRED, "does not replicate") \
-    X(REPLICA_DIVERGED, "replica-diverged", IMPAIRED, "has diverged from its master") \
-    X(SERVER_UNREACHABLE, "agent-server-unreachable", IMPAIRED, "A local server does not answer") \
-    X(SAVE_HANGS, "save-hangs", IMPAIRED, "This node's disk hangs") \
-    X(RELOAD_FAILED, "reload-failed", IMPAIRED, "The last reload failed") \
-    X(CALL_FAILS, "system-call-fails", IMPAIRED, "A system call keeps failing") \
-    X(CERTIFICATE_EXPIRED, "certificate-expired", IMPAIRED, "A certificate has expired") \
-    X(CERTIFICATE_UNFIT, "certificate-unfit", IMPAIRED, "Peers would refuse a certificate") \
-    X(CERTIFICATE_EARLY, "certificate-not-yet-valid", IMPAIRED, "A certificate is not valid yet") \
-    X(SPLIT, "split", IMPAIRED, "claims another master's slot") \
-    X(TWIN, "twin", IMPAIRED, "has a duplicate") \
-    X(ONE_WAY, "one-way", IMPAIRED, "is linked in one direction only") \
-    X(TLS_REFUSED, "tls-refused", IMPAIRED, "TLS handshakes keep failing") \
-    X(FOLLOWER, "follower", IMPAIRED, "replicates a node without data") \
-    X(BUS_UNREACHED, "bus-unreached", IMPAIRED, "No member can connect to this node") \
-    X(PUBLISHERS_WAIT, "publishers-wait", IMPAIRED, "Publishers are waiting") \
-    X(DELIVERIES_LAG, "deliveries-lag", IMPAIRED, "Broadcasts arrive late") \
-    X(PROBES_UNSENT, "probes-unsent", IMPAIRED, "This node cannot check its instances") \
-    X(GUARD_OFF, "guard-off", UNPROTECTED, "This guard is turned off") \
-    X(GUARD_OBSERVES, "guard-observes", UNPROTECTED, "This guard only observes") \
-    X(PAUSED, "guards-paused", UNPROTECTED, "The guards are paused") \
-    X(NO_QUORUM, "no-quorum", UNPROTECTED, "The guards have no quorum") \
-    X(GUARD_NEEDED, "guard-needed", UNPROTECTED, "is missing from the quorum") \
-    X(GUARDS_DISAGREE, "guards-disagree", UNPROTECTED, "The guards know different guards") \
-    X(GUARD_STALLED, "guard-stalled", UNPROTECTED, "This guard stalled") \
-    X(RATE_LIMITED, "failover-limit", UNPROTECTED, "The failover limit is reached") \
-    X(NO_VOTERS, "no-voters", UNPROTECTED, "Too few masters can vote") \
-    X(FEW_MASTERS, "few-masters", UNPROTECTED, "There are too few masters") \
-    X(MASTER_SILENT, "master-silent", UNPROTECTED, "does not answer this guard") \
-    X(MASTER_REFUSED, "master-refused", UNPROTECTED, "refused clients recently") \
-    X(DENIED, "guard-denied", UNPROTECTED, "Servers refuse this guard's user") \
-    X(NO_CANDIDATE, "no-candidate", UNPROTECTED, "could not be replaced now") \
-    X(NO_SHARD, "no-shard-protected", UNPROTECTED, "The guards protect no shard") \
-    X(NO_ACCESS, "server-access", UNPROTECTED, "This guard cannot watch some servers") \
-    X(AGENT_ALONE, "agent-without-guards", UNPROTECTED, "This agent reaches no guard") \
-    X(CERTIFICATE_ENDS, "certificate-ends", ADVICE, "A certificate expires soon") \
-    X(CERTIFICATE_WAITS, "certificate-waits", ADVICE, "A new certificate is not in use") \
-    X(DNS_OVERFLOW, "dns-overflow", ADVICE, "The kernel has dropped DNS queries") \
-    X(NO_REPLICA, "no-replica", ADVICE, "Shards without a replica") \
-    X(LEFT_TO_SERVERS, "left-to-servers", ADVICE, "would be left to the servers") \
-    X(FAILOVER_WAITS, "failover-waits", ADVICE, "would be replaced after a wait") \
-    X(GUARD_DOWN, "guard-down", ADVICE, "is a guard that cannot take part") \
-    X(AGENT_DOWN, "agent-down", ADVICE, "is an agent that does not report") \
-    X(UNLEASED, "master-unleased", ADVICE, "has no lease") \
-    X(FENCE_BROKEN, "fence-broken", ADVICE, "A local server has no working fence") \
-    X(SHARED_HOST, "shared-host", ADVICE, "Too much depends on one host") \
-    X(SHARED_ZONE, "shared-zone", ADVICE, "Too much depends on one zone") \
-    X(THROTTLED, "member-throttled", ADVICE, "changes too often") \
-    X(FLAPPING, "member-flapping", ADVICE, "keeps failing and returning") \
-    X(LOSSY, "link-lossy", ADVICE, "is linked with heavy packet loss") \
-    X(ADDRESS_UNPROVEN, "address-unproven", ADVICE, "An address of this node is unproven") \
-    X(SAVE_FAILS, "save-fails", ADVICE, "This node cannot save its state") \
-    X(FILES_LOST, "files-lost", ADVICE, "This node's state files are gone") \
-    X(LOG_FAILS, "log-fails", ADVICE, "This node cannot write its log") \
-    X(RESTART_NEEDED, "restart-needed", ADVICE, "Changed settings are not in effect") \
-    X(SETTING_IGNORED, "setting-ignored", ADVICE, "A setting has no effect") \
-    X(REFUSED, "registration-refused", ADVICE, "A registration was refused") \
-    X(CONTESTED, "registration-contested", ADVICE, "A registration may lead to another program") \
-    X(MONITOR, "monitor", ADVICE, "Monitor") \
-    X(SERVER_LINK, "server-link", ADVICE, "Connections to servers") \
-    X(GUARD_SETTING, "guard-setting", ADVICE, "Settings of the guards") \
-    X(SERVER_SETTING, "server-setting", ADVICE, "Settings of the servers") \
-    X(TOLERATED, "member-tolerated", ADVICE, "is down, which fleet-tolerate-failed allows") \
-    X(EQUAL_EPOCHS, "equal-epochs", ADVICE, "has another master's config epoch") \
-    X(SUB_REPLICA, "sub-replica", ADVICE, "replicates a replica") \
-    X(FOREIGN, "foreign", ADVICE, "An unknown node keeps sending") \
-    X(BUS_DENIED, "bus-denied", ADVICE, "This node's bus-allow refuses connections") \
-    X(CLOCK_DIFFERS, "clock-differs", ADVICE, "A member's clock differs") \
-    X(ZONE_MISSING, "zone-missing", ADVICE, "Members have no zone") \
-    X(REACTOR_SATURATED, "reactor-saturated", ADVICE, "A reactor thread is saturated") \
-    X(OWNER_SATURATED, "owner-saturated", ADVICE, "The owner thread is saturated") \
-    X(CPU_THROTTLED, "cpu-throttled", ADVICE, "A CPU limit throttles this node")
-
-enum hs_health_code {
-#define X(constant, code, severity, title) HS_HEALTH_##constant,
-    HS_HEALTH_TABLE(X)
-#undef X
-        HS_HEALTH_CODES
-};
 
 enum hs_health_verdict {
     HS_HEALTH_HEALTHY,  /* no outage, and nothing impaired */
@@ -311,18 +203,20 @@ static inline void hs_health_extend(struct hs_health_facts *f, struct hs_health_
     f->extensions = x;
 }
 
-/* Reports a problem. `fmt` gives the evidence. In `remedy`, {node} becomes the subject, in a form
- * that hearsayctl takes. */
-void hs_health_add(const struct hs_health_facts *f, struct hs_health_report *r,
-                   enum hs_health_code code, const struct hs_topo_node *subject, const char *remedy,
-                   const char *fmt, ...) __attribute__((format(printf, 6, 7)));
+/* Reports a problem whose known cause has a remedy of its own. `fmt` gives the evidence. A remedy
+ * of
+ * "" means that the evidence includes it, and NULL stands for the remedy in problems.def. */
+void hs_health_add_cause(const struct hs_health_facts *f, struct hs_health_report *r,
+                         enum hs_health_code code, const struct hs_topo_node *subject,
+                         const char *remedy, const char *fmt, ...)
+    __attribute__((format(printf, 6, 7)));
+
+/* Reports a problem, with its remedy in problems.def. */
+#define hs_health_add(f, r, code, subject, ...) \
+    hs_health_add_cause(f, r, code, subject, NULL, __VA_ARGS__)
 
 /* ---- names ---- */
 
-const char *hs_health_code_name(enum hs_health_code c);
-const char *hs_health_title(enum hs_health_code c);
-enum hs_health_severity hs_health_severity(enum hs_health_code c);
-const char *hs_health_severity_name(enum hs_health_severity s);
 const char *hs_health_verdict_name(enum hs_health_verdict v);
 const char *hs_health_scope_name(enum hs_health_scope s);
 const char *hs_health_state_name(enum hs_health_state s);

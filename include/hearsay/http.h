@@ -29,7 +29,8 @@ struct hs_http_conf {
     uint32_t render_reader;       /* that of the thread that renders large replies */
     int fd;                       /* the listening socket */
     const struct hs_net *net;
-    struct hs_commands *admin;
+    struct hs_commands *admin; /* for its counters */
+    struct hs_status *status;
     struct hs_tls *tls; /* NULL without TLS */
     struct hs_events *watch;
 };

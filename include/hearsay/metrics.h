@@ -20,7 +20,7 @@ struct hs_metric {
     const char *help;
     bool is_counter;
     /* Instead of `key`: adds a bounded number of series, whose labels are not known beforehand. */
-    void (*put)(struct hs_series *out, const struct hs_commands_health *h);
+    void (*put)(struct hs_series *out, const struct hs_status_report *h);
 };
 
 /* These take the fields from `name` to `help`. */
@@ -43,7 +43,7 @@ struct hs_metric_group {
     uint32_t values_n;
     const char *(*name_of)(uint32_t value);
     /* `values` begins as zeros. Returns false to omit the group, where zeros would mislead. */
-    bool (*read)(const struct hs_commands_health *h, uint64_t *values);
+    bool (*read)(const struct hs_status_report *h, uint64_t *values);
 };
 
 /* Call before any thread starts. The table must stay valid. */

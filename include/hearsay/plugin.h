@@ -43,7 +43,7 @@ struct hs_plugin {
     /* What users see. */
     const struct hs_subcommand *commands;
     const struct hs_metric_group *metrics;
-    hs_commands_gather *health;
+    hs_status_gather *health;
 
     /* The life of the process. */
     void (*add_needs)(const struct hs_conf *c, struct hs_plugin_needs *sum);
@@ -52,9 +52,9 @@ struct hs_plugin {
     void (*log_start)(const struct hs_conf *c); /* adds to the first lines of the log */
     /* SIGHUP calls the first, and then the second unless the configuration is invalid. `written` is
      * NULL if there is no file to read again. */
-    void (*reload_secrets)(struct hs_server *s, struct hs_commands_reload *outcome);
+    void (*reload_secrets)(struct hs_server *s, struct hs_status_reload *outcome);
     void (*reload)(struct hs_server *s, const struct hs_conf *written,
-                   struct hs_commands_reload *outcome);
+                   struct hs_status_reload *outcome);
     /* A planned restart saves after HS_STOP_FINISH, and restores before HS_START_LOAD. */
     void (*save)(struct hs_server *s, struct hs_checkpoint_writer *w);
     void (*restore)(struct hs_checkpoint_reader r);

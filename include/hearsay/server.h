@@ -63,8 +63,7 @@ uint32_t hs_server_readers(struct hs_server *s, uint32_t n);
 int hs_server_fail(const struct hs_server *s, int code, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 /* Logs an error of a reload. The health report shows the first. */
-void hs_server_reload_failed(struct hs_commands_reload *outcome, const char *effect,
-                             const char *why);
+void hs_server_reload_failed(struct hs_status_reload *outcome, const char *effect, const char *why);
 /* Returns an exit code. */
 int hs_server_start_thread(const struct hs_server *s, struct hs_thread *thread, const char *name,
                            void *(*run)(void *), void *arg);

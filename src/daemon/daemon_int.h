@@ -105,6 +105,7 @@ struct daemon {
     struct hs_snapshot *monitored; /* NULL without `monitor` */
     struct hs_events *watch;
     struct hs_script *script; /* NULL: none is configured */
+    struct hs_status *status;
     struct hs_commands *admin;
     struct hs_wake owner_wake;
     bool has_owner_wake;

@@ -124,6 +124,7 @@ static int listen_metrics(struct daemon *d)
                                 .render_reader = daemon_reader(d, READER_RENDER_HTTP),
                                 .net = d->net,
                                 .admin = d->admin,
+                                .status = d->status,
                                 .tls = d->tls,
                                 .watch = d->watch};
     struct endpoint e = {.port = c->metrics_port, "metrics port", "metrics-port"};

@@ -90,7 +90,7 @@ static void announce(const struct daemon *d)
 static int serve(struct daemon *d)
 {
     if (d->conf.join_n > 0 && hs_conf_is_fleet(&d->conf))
-        hs_commands_set_join_error(d->admin, "no seed has answered yet");
+        hs_status_set_join_error(d->status, "no seed has answered yet");
     daemon_drop_privileges(d);
     daemon_enter_sandbox(d);
     if (d->defers_clients)

@@ -13,7 +13,7 @@ void daemon_plugins_register(struct daemon *d)
         if (p->metrics != NULL)
             hs_metrics_add(p->metrics);
         if (p->health != NULL)
-            hs_commands_add_facts(p->health);
+            hs_status_add_source(p->health);
     }
 }
 

@@ -14,7 +14,7 @@ struct reload {
 
 static void note_change(void *ctx, const char *directive, const char *sentence)
 {
-    struct hs_commands_reload *outcome = ctx;
+    struct hs_status_reload *outcome = ctx;
     size_t n = strlen(outcome->restart_for);
     hs_log(HS_LOG_WARNING, "%s.", sentence);
     if (n + strlen(directive) + 2 < sizeof(outcome->restart_for))
@@ -65,7 +65,7 @@ static const char *apply_tags(struct daemon *d, char tags[HS_TAGS_SIZE], const c
 }
 
 static void reload_plugins(struct daemon *d, const struct hs_conf *written,
-                           struct hs_commands_reload *outcome)
+                           struct hs_status_reload *outcome)
 {
     DAEMON_EACH_PLUGIN (p)
         if (p->reload != NULL)
@@ -84,7 +84,7 @@ static void log_new_warnings(const struct hs_conf_result *old, const struct hs_c
     }
 }
 
-static void apply(struct daemon *d, const struct reload *r, struct hs_commands_reload *outcome)
+static void apply(struct daemon *d, const struct reload *r, struct hs_status_reload *outcome)
 {
     char tags[HS_TAGS_SIZE];
     uint32_t reader = daemon_reader(d, READER_MAIN);
@@ -104,7 +104,7 @@ static void apply(struct daemon *d, const struct reload *r, struct hs_commands_r
     reload_plugins(d, &r->written, outcome);
 }
 
-static void reload_configuration(struct daemon *d, struct hs_commands_reload *outcome)
+static void reload_configuration(struct daemon *d, struct hs_status_reload *outcome)
 {
     if (d->loaded.is_from_pipe)
         hs_log(HS_LOG_WARNING, "The services and tags stay as they are: the configuration is not a "
@@ -125,7 +125,7 @@ static void reload_configuration(struct daemon *d, struct hs_commands_reload *ou
 
 void daemon_reload(struct daemon *d)
 {
-    struct hs_commands_reload outcome = {0};
+    struct hs_status_reload outcome = {0};
     char why[1024];
     hs_log_reopen();
     bool has_new_keys = daemon_reload_keys(d, why, sizeof(why));
@@ -137,7 +137,7 @@ void daemon_reload(struct daemon *d)
         if (p->reload_secrets != NULL)
             p->reload_secrets(&d->server, &outcome);
     reload_configuration(d, &outcome);
-    hs_commands_set_reload(d->admin, &outcome);
+    hs_status_set_reload(d->status, &outcome);
     if (d->metrics != NULL && has_new_keys)
         hs_http_renew(d->metrics);
 }

@@ -32,5 +32,5 @@ void daemon_saturation_review(struct daemon *d)
             found.busiest_percent = percent;
         }
     }
-    hs_commands_set_threads(d->admin, &found);
+    hs_status_set_threads(d->status, &found);
 }

@@ -24,7 +24,7 @@ void daemon_status_review(struct daemon *d, enum status_phase phase)
     if (!daemon_has_systemd(&d->conf))
         return;
     const struct hs_published *view = hs_snapshot_begin(d->snapshot, reader);
-    struct hs_commands_health *h = hs_commands_health_begin(d->admin, view, reader);
+    struct hs_status_report *h = hs_status_begin(d->status, view, reader);
 
     if (h != NULL && h->report.counts[HS_HEALTH_OWNER_STALLED] > 0) {
         /* In a large cluster, a snapshot gets old while no client requests a new one. */
@@ -33,7 +33,7 @@ void daemon_status_review(struct daemon *d, enum status_phase phase)
     }
     if (h != NULL) {
         describe(&h->report, phase != STATUS_WAITS, line, sizeof(line));
-        hs_commands_health_end(h);
+        hs_status_end(h);
     }
     hs_snapshot_end(d->snapshot, reader);
     if (phase == STATUS_BECOMES_READY || strcmp(line, d->status_line) != 0)

@@ -8,7 +8,7 @@ int64_t daemon_throttling_review(struct daemon *d)
 {
     struct hs_cpu_throttling *t = &d->throttling;
     struct hs_cpu_limit limit = hs_cpu_limit_read("");
-    char text[HS_COMMANDS_THROTTLING_LEN] = "";
+    char text[HS_STATUS_TEXT_LEN] = "";
     bool was_throttled = t->percent != 0;
 
     hs_cpu_throttling_step(t, &limit, hs_clock().mono.ms);
@@ -19,6 +19,6 @@ int64_t daemon_throttling_review(struct daemon *d)
                  limit.millicores, t->percent, limit.group);
     if (t->percent != 0 && !was_throttled)
         hs_log(HS_LOG_WARNING, "Failures are detected later, because %s.", text);
-    hs_commands_set_throttling(d->admin, text);
+    hs_status_set_throttling(d->status, text);
     return t->read_at + HS_CPU_LOOK_MS;
 }

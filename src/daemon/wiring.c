@@ -156,6 +156,10 @@ static int build_net(struct daemon *d)
     };
     hs_owner_net_tune(c, &conf.tune);
 
+    d->status = hs_status_create(&(struct hs_status_conf){
+        .monitored = d->monitored, .tls = d->tls, .events = d->watch, .links = d->links});
+    if (d->status == NULL)
+        return no_memory(d, "the health report");
     struct hs_commands_conf admin = {
         .snapshot = d->snapshot,
         .monitored = d->monitored,
@@ -167,6 +171,7 @@ static int build_net(struct daemon *d)
         .net = &d->net,
         .tls = d->tls,
         .watch = d->watch,
+        .status = d->status,
         .renewed = renewed,
         .renewed_ctx = d,
         .links = d->links,
@@ -361,6 +366,7 @@ void daemon_demolish(struct daemon *d)
     hs_tls_destroy(d->tls);
     hs_keyring_destroy(d->keyring);
     hs_commands_destroy(d->admin);
+    hs_status_destroy(d->status);
     hs_script_destroy(d->script);
     hs_events_destroy(d->watch);
     if (d->snapshot != NULL)

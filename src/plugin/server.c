@@ -19,8 +19,7 @@ int hs_server_fail(const struct hs_server *s, int code, const char *fmt, ...)
     return code;
 }
 
-void hs_server_reload_failed(struct hs_commands_reload *outcome, const char *effect,
-                             const char *why)
+void hs_server_reload_failed(struct hs_status_reload *outcome, const char *effect, const char *why)
 {
     hs_log(HS_LOG_WARNING, "%s: %s.", effect, why);
     if (outcome->error[0] == '\0')

@@ -14,20 +14,22 @@ def table(head, rows):
 
 
 def problems(root):
-    header = "include/hearsay/health.h"
-    source = (root / header).read_text().replace("\\\n", " ")
-    macro = re.search(r"#define HS_HEALTH_TABLE\(X\)(.*)", source)[1]
-    entries = re.findall(r'X\(\w+,\s+"([^"]+)",\s+(\w+),\s+"([^"]+)"\)', macro)
-    if len(entries) != macro.count(" X("):
-        raise ValueError(f"{header}: cannot parse every row of HS_HEALTH_TABLE")
+    source = "include/hearsay/problems.def"
+    text = (root / source).read_text()
+    string = r'((?:\s*"[^"]*")+)'
+    entries = re.findall(rf"^PROBLEM\(\w+,{string}, (\w+),{string},{string},{string}\)", text, re.M)
+    if len(entries) != text.count("\nPROBLEM("):
+        raise ValueError(f"{source}: cannot parse every entry")
     rows = collections.defaultdict(list)
-    for code, severity, title in entries:
-        # A title that starts in lower case continues the name of a node.
-        rows[severity].append((f"`{code}`", title if title[0].isupper() else f"*Node* {title}"))
-    lines = []
+    for entry in entries:
+        code, _, _, when, remedy = ("".join(re.findall(r'"([^"]*)"', part)) for part in entry)
+        remedy = re.sub(r"(?<!\w)'(.*?)'", r"`\1`", remedy.replace("{node}", "NODE"))
+        rows[entry[1]].append((f"`{code}`", when, remedy))
+    lines = ["A report gives a narrower remedy if the node knows the cause.", ""]
     for severity, group in rows.items():
-        lines += [f"## Severity `{severity.lower()}`", "", *table(("Code", "Title"), group)]
-    return page("Problem codes", f"`{header}`", "[Health](health.md#problems)", lines)
+        lines += [f"## Severity `{severity.lower()}`", "",
+                  *table(("Code", "Condition", "Remedy"), group)]
+    return page("Problems", f"`{source}`", "[Health](health.md#problems)", lines)
 
 
 def alert_row(rule):

@@ -195,13 +195,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
         hs_snapshot_publish(snapshot, &view);
         struct hs_events *watch =
             hs_events_create(&(struct hs_events_conf){.snapshot = snapshot, .nodes_max = 16});
+        struct hs_status *status = hs_status_create(&(struct hs_status_conf){.events = watch});
         hs_commands_add(hs_failover_commands);
         admin = hs_commands_create(&(struct hs_commands_conf){.snapshot = snapshot,
                                                               .reactors = 1,
                                                               .config_file = "",
                                                               .executable = "",
                                                               .net = &no_net,
-                                                              .watch = watch});
+                                                              .watch = watch,
+                                                              .status = status});
     }
     view.conf.enable_debug_command = (data[0] & 1) != 0;
     strcpy(view.conf.requirepass, (data[0] & 2) != 0 ? "a" : "");

@@ -34,7 +34,7 @@ EQUIVALENTS = Path("tests/mutants.txt")
 
 FLAGS = ["-std=gnu11", "-O1", "-w", "-fPIC", "-D_GNU_SOURCE", '-DHS_VERSION="mutant"']
 LIBS = ["-lcheck", "-lsubunit", "-lmimalloc", "-lm", "-lrt", "-lpthread"]
-SIMULATOR = ("src/sim/**/*.c", "src/api/dashboard/*.c", "tools/sim/*.c", "src/health/*.c")
+SIMULATOR = ("src/sim/**/*.c", "src/api/dashboard/*.c", "tools/sim/*.c", "src/status/health/*.c")
 # The fleet's random days: churn, gray failures, hosts and answers.
 FLEET_DAYS = ((20, 30 * 10**15), (7, 35 * 10**15), (20, 355 * 10**14), (20, 358 * 10**14))
 

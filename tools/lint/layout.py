@@ -16,12 +16,11 @@ FOLDER_USES = {
     "tls": "base sync format conf",
     "client": "base format tls",
     "gossip": "base sync format services conf tls",
-    "events": "base sync format services conf tls gossip/published gossip/links",
-    "health": "base format services conf",
-    "api": "base sync format services conf tls gossip events health",
+    "status": "base sync format services conf tls gossip/published gossip/links",
+    "api": "base sync format services conf tls gossip status",
     "plugin": "api",
     "discovery": "base sync format services conf gossip/published plugin",
-    "failover": "base sync format conf tls client gossip/published events health plugin",
+    "failover": "base sync format conf tls client gossip/published status plugin",
     "sim": "base format services gossip",
 }
 

@@ -53,18 +53,16 @@ struct hs_commands *hs_commands_create(const struct hs_commands_conf *conf)
     struct reactor *reactors = hs_alloc(conf->reactors * sizeof(*reactors));
     struct hs_lock *lock = hs_lock_create();
     struct hs_lock *directory_lock = hs_lock_create();
-    struct hs_lock *join_lock = hs_lock_create();
     struct slowlog *slowlog = commands_slowlog_create();
     struct acl_log *acl_log = commands_acl_log_create();
     struct hs_tls_loader *loader = hs_tls_loader_create();
     bool ok = reactors != NULL && init_reactors(reactors, conf->reactors) && slowlog != NULL &&
               acl_log != NULL && loader != NULL;
-    if (a == NULL || !ok || lock == NULL || directory_lock == NULL || join_lock == NULL) {
+    if (a == NULL || !ok || lock == NULL || directory_lock == NULL) {
         hs_tls_loader_destroy(loader);
         commands_acl_log_destroy(acl_log);
         commands_slowlog_destroy(slowlog);
         hs_lock_destroy(lock);
-        hs_lock_destroy(join_lock);
         hs_lock_destroy(directory_lock);
         fini_reactors(reactors, reactors != NULL ? conf->reactors : 0);
         hs_free(a);
@@ -74,7 +72,6 @@ struct hs_commands *hs_commands_create(const struct hs_commands_conf *conf)
     a->reactors = reactors;
     a->clients_lock = lock;
     a->directory_lock = directory_lock;
-    a->join_lock = join_lock;
     a->slowlog = slowlog;
     a->acl_log = acl_log;
     a->loader = loader;
@@ -122,7 +119,6 @@ void hs_commands_destroy(struct hs_commands *a)
     commands_acl_log_destroy(a->acl_log);
     hs_tls_loader_destroy(a->loader);
     hs_lock_destroy(a->directory_lock);
-    hs_lock_destroy(a->join_lock);
     hs_lock_destroy(a->clients_lock);
     fini_reactors(a->reactors, a->conf.reactors);
     hs_free(a);

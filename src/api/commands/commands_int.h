@@ -141,10 +141,6 @@ struct sample {
 };
 
 struct hs_commands {
-    struct hs_lock *join_lock; /* of join_error, throttling, threads and reload */
-    struct hs_health_threads threads;
-    struct hs_commands_reload reload;
-    char join_error[HS_COMMANDS_JOIN_LEN], throttling[HS_COMMANDS_THROTTLING_LEN];
     struct hs_commands_conf conf;
     struct reactor *reactors;
     char run_id[HS_ID_LEN + 1];

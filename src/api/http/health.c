@@ -6,7 +6,7 @@
  */
 #include "http_int.h"
 
-bool http_is_healthy(const struct hs_commands_health *h, char *why, size_t n)
+bool http_is_healthy(const struct hs_status_report *h, char *why, size_t n)
 {
     const struct hs_health_report *r = &h->report;
     const char *error = h->facts.save_error;
@@ -32,7 +32,7 @@ static uint32_t count_known(const struct hs_topo *t)
     return n;
 }
 
-bool http_is_ready(const struct hs_commands_health *h, char *why, size_t n)
+bool http_is_ready(const struct hs_status_report *h, char *why, size_t n)
 {
     const struct hs_health_report *r = &h->report;
     if (!http_is_healthy(h, why, n))

@@ -45,7 +45,7 @@ struct link_groups {
 struct metrics_now {
     const struct hs_published *view;    /* of this node */
     const struct hs_published *cluster; /* the monitored cluster, or the same as view */
-    struct hs_commands_health *health;
+    struct hs_status_report *health;
     struct hs_now now;
     uint64_t values[METRICS_SOURCES][VALUES_MAX];
     uint64_t errors[HS_COMMANDS_ERROR_CODES];
@@ -160,7 +160,7 @@ void metrics_put_problems(struct hs_buffer *t, const struct metrics_row *row,
 /* ---- health.c ---- */
 
 /* True, or false with the reason, one line. */
-bool http_is_healthy(const struct hs_commands_health *h, char *why, size_t n);
-bool http_is_ready(const struct hs_commands_health *h, char *why, size_t n);
+bool http_is_healthy(const struct hs_status_report *h, char *why, size_t n);
+bool http_is_ready(const struct hs_status_report *h, char *why, size_t n);
 
 #endif

@@ -50,8 +50,7 @@ static const char *put_cluster(struct hs_buffer *out, const struct http_source *
                                const void *args)
 {
     const struct cluster_question *q = args;
-    struct hs_commands_health *h =
-        hs_commands_health_begin(from->conf->admin, from->view, from->reader);
+    struct hs_status_report *h = hs_status_begin(from->conf->status, from->view, from->reader);
     if (h == NULL)
         return HS_RENDER_NO_MEMORY;
     int64_t now_ms = hs_clock().wall.ms; /* after the views' own times */
@@ -67,7 +66,7 @@ static const char *put_cluster(struct hs_buffer *out, const struct http_source *
         .without_links = q->without_links,
     };
     hs_dashboard_put_cluster(out, h->cluster->topo, &about);
-    hs_commands_health_end(h);
+    hs_status_end(h);
     return NULL;
 }
 
@@ -94,7 +93,7 @@ static struct MHD_Response *render_without_links(struct hs_http *m)
 static size_t count_nodes(const struct hs_http *m)
 {
     const struct hs_published *view = hs_snapshot_begin(m->conf.snapshot, m->conf.reader);
-    size_t n = hs_commands_cluster_size(m->conf.admin, view, m->conf.reader);
+    size_t n = hs_status_cluster_size(m->conf.status, view, m->conf.reader);
     hs_snapshot_end(m->conf.snapshot, m->conf.reader);
     return n;
 }
@@ -150,7 +149,7 @@ static enum MHD_Result answer_cluster(struct hs_http *m, struct MHD_Connection *
 /* ---- the others ---- */
 
 static enum MHD_Result answer_verdict(struct hs_http *m, struct MHD_Connection *c,
-                                      bool (*judge)(const struct hs_commands_health *, char *,
+                                      bool (*judge)(const struct hs_status_report *, char *,
                                                     size_t))
 {
     char why[HS_HEALTH_TEXT_LEN + 64];

@@ -45,21 +45,12 @@ static enum MHD_Result read_parameter(void *ctx, enum MHD_ValueKind kind, const 
 
 /* ---- events ---- */
 
-static bool has_field(const char *line, const char *key, const char *value)
-{
-    const char *at = value != NULL ? strstr(line, key) : NULL;
-    if (at == NULL)
-        return false;
-    at += strlen(key);
-    return strcspn(at, " ") == strlen(value) && strncasecmp(at, value, strlen(value)) == 0;
-}
-
 /* GROUPS if the dashboard has the event, or does not want it. */
 static enum group group_of(const struct request *r, const struct hs_events_entry *e)
 {
     const struct hs_view_query *q = &r->query;
-    if (q->node != NULL ? has_field(e->text, "node=", q->node)
-                        : has_field(e->text, " service=", q->service))
+    if (q->node != NULL ? hs_events_has(e, "node", q->node)
+                        : q->service != NULL && hs_events_has(e, "service", q->service))
         return OF_CHOICE;
     if (e->seq <= r->since)
         return GROUPS;

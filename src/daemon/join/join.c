@@ -100,7 +100,7 @@ static void run_rounds(struct join *j)
         if (pending == HS_NIL)
             return;
         if (has_joined(j) && pending == 0) {
-            hs_commands_set_join_error(j->d->admin, "");
+            hs_status_set_join_error(j->d->status, "");
             hs_log(HS_LOG_NOTICE, "join: joined a cluster of %" PRIu32 " nodes.", j->others + 1);
             return;
         }

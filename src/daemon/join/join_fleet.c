@@ -142,7 +142,7 @@ static void diagnose(struct join *j, struct fleet_join *f)
         join_round(j);
         f->diagnosis_at = hs_clock().mono.ms + f->pause_ms;
     } else if (f->is_member || (f->results.is_only_seed && !has_failed_seed(f))) {
-        hs_commands_set_join_error(j->d->admin, "");
+        hs_status_set_join_error(j->d->status, "");
     }
 }
 

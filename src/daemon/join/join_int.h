@@ -104,7 +104,7 @@ enum { JOIN_REPORTS_MAX = 2 * JOIN_SEEDS_MAX }; /* remembered log lines; the old
 struct join_reports {
     uint64_t hashes[JOIN_REPORTS_MAX];
     uint32_t n;
-    char warning[HS_COMMANDS_JOIN_LEN]; /* the last one of this round, or "" */
+    char warning[HS_STATUS_TEXT_LEN]; /* the last one of this round, or "" */
 };
 
 /* Logs a finding at this level once, and later only verbosely. Returns whether it is new. */

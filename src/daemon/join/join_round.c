@@ -95,6 +95,6 @@ uint32_t join_round(struct join *j)
         pending += j->seeds[i].verdict == JOIN_MEET;
     }
     j->seeds_n = 0;
-    hs_commands_set_join_error(j->d->admin, j->reports.warning);
+    hs_status_set_join_error(j->d->status, j->reports.warning);
     return pending;
 }

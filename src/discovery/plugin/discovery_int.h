@@ -25,7 +25,7 @@ extern struct discovery {
 } discovery;
 
 extern const struct hs_metric_group discovery_metrics[]; /* metrics.c */
-hs_commands_gather discovery_gather;                     /* health.c */
+hs_status_gather discovery_gather;                       /* health.c */
 
 /* ports.c */
 void discovery_add_needs(const struct hs_conf *c, struct hs_plugin_needs *sum);
@@ -36,7 +36,7 @@ void discovery_log_ports(const struct hs_conf *c);
 int discovery_load(struct hs_server *s);
 int discovery_start_checks(struct hs_server *s);
 void discovery_reload(struct hs_server *s, const struct hs_conf *written,
-                      struct hs_commands_reload *outcome);
+                      struct hs_status_reload *outcome);
 void discovery_moved(void);
 
 /* consul_files.c */

@@ -17,25 +17,22 @@ static void judge(const struct hs_health_extension *x, const struct hs_health_fa
     if (own->starved_n > 0)
         hs_health_add(
             f, r, HS_HEALTH_PROBES_UNSENT, NULL,
-            "The log says what this host lacks: ports, descriptors, memory or its resolver",
             "this node cannot send the probes of %u of its checks, so passing instances stay "
             "listed unchecked",
             own->starved_n);
     if (own->overflow[0] != '\0')
-        hs_health_add(f, r, HS_HEALTH_DNS_OVERFLOW, NULL, "", "%s", own->overflow);
+        hs_health_add_cause(f, r, HS_HEALTH_DNS_OVERFLOW, NULL, "", "%s", own->overflow);
     if (own->refusal[0] != '\0')
-        hs_health_add(f, r, HS_HEALTH_REFUSED, NULL,
-                      "Correct the registration or make room for it, and register it again",
-                      "this node has refused to register %s", own->refusal);
+        hs_health_add(f, r, HS_HEALTH_REFUSED, NULL, "this node has refused to register %s",
+                      own->refusal);
     if (own->has_contest)
         hs_health_add(f, r, HS_HEALTH_CONTESTED, NULL,
-                      "Deregister the older instance if its program has gone, or register it again",
                       "the instance %.150s had an outage, and the newer instance %.150s may have "
                       "inherited its address and port",
                       own->contest.kept, own->contest.newer);
 }
 
-bool discovery_gather(struct hs_commands_health *h, uint32_t reader)
+bool discovery_gather(struct hs_status_report *h, uint32_t reader)
 {
     struct discovery_facts *own = hs_alloc(sizeof(*own));
     (void)reader;

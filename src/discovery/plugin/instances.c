@@ -106,7 +106,7 @@ static const char *configure(struct hs_server *s, const struct hs_conf_services 
 }
 
 void discovery_reload(struct hs_server *s, const struct hs_conf *written,
-                      struct hs_commands_reload *outcome)
+                      struct hs_status_reload *outcome)
 {
     char why[DISCOVERY_WHY_SIZE];
     if (written == NULL && s->conf->consul_service_dir[0] == '\0')

@@ -14,7 +14,7 @@ static const char *dns_name(uint32_t i)
     return hs_dns_counter_name((enum hs_dns_counter)i);
 }
 
-static bool read_dns(const struct hs_commands_health *h, uint64_t *v)
+static bool read_dns(const struct hs_status_report *h, uint64_t *v)
 {
     (void)h;
     for (enum hs_dns_counter i = 0; discovery.dns != NULL && i < HS_DNS_COUNTERS; i++)
@@ -48,7 +48,7 @@ static const char *consul_name(uint32_t i)
     return hs_consul_counter_name((enum hs_consul_counter)i);
 }
 
-static bool read_consul(const struct hs_commands_health *h, uint64_t *v)
+static bool read_consul(const struct hs_status_report *h, uint64_t *v)
 {
     (void)h;
     for (enum hs_consul_counter i = 0; discovery.consul != NULL && i < HS_CONSUL_COUNTERS; i++)

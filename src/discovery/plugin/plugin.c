@@ -81,7 +81,7 @@ static int check(struct hs_server *s)
     return code;
 }
 
-static void reload_token(struct hs_server *s, struct hs_commands_reload *outcome)
+static void reload_token(struct hs_server *s, struct hs_status_reload *outcome)
 {
     char why[DISCOVERY_WHY_SIZE];
     if (!discovery_load_token(s, why, sizeof(why)))

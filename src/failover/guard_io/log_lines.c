@@ -38,6 +38,21 @@ about(struct hs_guard_io *p, enum hs_events_kind kind, const struct who *m, cons
     event(p, kind, text);
 }
 
+/* Reports what dates the master's outage. */
+static void note_outage(struct hs_guard_io *p, const struct hs_guard_action *a,
+                        enum hs_events_kind kind)
+{
+    if (p->conf.watch == NULL || a->master == HS_NIL)
+        return;
+    const struct hs_node_id *id = &hs_guard_node(p->guard, a->master)->id;
+    if (kind == HS_EVENTS_GUARD_REPLACED)
+        hs_events_note_replaced(p->conf.watch, id, a->after_ms);
+    else if (kind == HS_EVENTS_GUARD_BACK)
+        hs_events_note_alive(p->conf.watch, id);
+    else
+        hs_events_note_crash(p->conf.watch, id, a->after_ms);
+}
+
 static void told_steps(struct hs_guard_io *p, const struct hs_guard_action *a,
                        enum hs_events_kind kind, const char *last)
 {
@@ -84,6 +99,7 @@ static void ended(struct hs_guard_io *p, const struct hs_guard_action *a, bool w
         guard_io_order_add(p, &p->self, &hs_guard_node(p->guard, a->master)->id,
                            &hs_guard_node(p->guard, a->replica)->id);
     if (won) {
+        note_outage(p, a, HS_EVENTS_GUARD_REPLACED);
         GUARD_IO_COUNT(p, REPLACED);
         hs_log(HS_LOG_NOTICE, "Guard: replica %s replaced master %s in %" PRId64 " ms", r.address,
                m.address, a->after_ms);
@@ -117,6 +133,7 @@ static void held(struct hs_guard_io *p, const struct hs_guard_action *a)
 static void dead(struct hs_guard_io *p, const struct hs_guard_action *a, struct who m)
 {
     guard_io_crash_add(p, a);
+    note_outage(p, a, HS_EVENTS_GUARD_DEAD);
     if (a->evidence == HS_GUARD_BY_REVOCATION) {
         about(p, HS_EVENTS_GUARD_REVOKED, &m, "known_ms=%" PRId64, a->after_ms);
         GUARD_IO_COUNT(p, REVOKED);
@@ -186,11 +203,13 @@ void guard_io_note(struct hs_guard_io *p, const struct hs_guard_action *a)
         dead(p, a, m);
         break;
     case HS_GUARD_NOTE_EMPTY:
+        note_outage(p, a, HS_EVENTS_GUARD_EMPTY);
         about(p, HS_EVENTS_GUARD_EMPTY, &m, "known_ms=%" PRId64, a->after_ms);
         hs_log(HS_LOG_WARNING,
                "Guard: master %s restarted without its data, which a replica still has", m.address);
         break;
     case HS_GUARD_NOTE_BACK:
+        note_outage(p, a, HS_EVENTS_GUARD_BACK);
         about(p, HS_EVENTS_GUARD_BACK, &m, "after_ms=%" PRId64, a->after_ms);
         hs_log(HS_LOG_NOTICE, "Guard: master %s answered again after %" PRId64 " ms", m.address,
                a->after_ms);

@@ -32,7 +32,7 @@ static const char *monitor_name(uint32_t i)
     return i < HS_MONITOR_COUNTERS ? hs_monitor_counter_name(i) : monitor_names[i];
 }
 
-static bool read_monitor(const struct hs_commands_health *h, uint64_t *v)
+static bool read_monitor(const struct hs_status_report *h, uint64_t *v)
 {
     const struct hs_monitor_status *s = h->facts.monitor;
     if (s == NULL)
@@ -75,7 +75,7 @@ static const struct hs_metric monitor_rows[] = {
     {0},
 };
 
-static bool read_guard(const struct hs_commands_health *h, uint64_t *v)
+static bool read_guard(const struct hs_status_report *h, uint64_t *v)
 {
     const struct hs_health_guard *g = failover_guard_of(&h->facts);
     if (g != NULL)
@@ -83,7 +83,7 @@ static bool read_guard(const struct hs_commands_health *h, uint64_t *v)
     return g != NULL;
 }
 
-static void put_unleased(struct hs_series *out, const struct hs_commands_health *h)
+static void put_unleased(struct hs_series *out, const struct hs_status_report *h)
 {
     const struct hs_health_guard *g = failover_guard_of(&h->facts);
     const struct hs_topo *t = h->facts.topo;
@@ -164,7 +164,7 @@ static const struct hs_metric guard_rows[] = {
     {0},
 };
 
-static bool read_agent(const struct hs_commands_health *h, uint64_t *v)
+static bool read_agent(const struct hs_status_report *h, uint64_t *v)
 {
     (void)h;
     if (hs_failover.agent != NULL)

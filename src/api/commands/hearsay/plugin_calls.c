@@ -57,7 +57,7 @@ void hs_call_log_denial(struct hs_call *c)
                         commands_now_ms());
 }
 
-struct hs_commands_health *hs_call_health(struct hs_call *c)
+struct hs_status_report *hs_call_health(struct hs_call *c)
 {
     return report_begin(inner(c)->s, c->view);
 }

@@ -1,9 +1,9 @@
 /* report.c - a health report as RESP. */
 #include "report.h"
 
-struct hs_commands_health *report_begin(struct session *s, const struct hs_published *own)
+struct hs_status_report *report_begin(struct session *s, const struct hs_published *own)
 {
-    struct hs_commands_health *h = hs_commands_health_begin(s->admin, own, s->info.reactor);
+    struct hs_status_report *h = hs_status_begin(s->admin->conf.status, own, s->info.reactor);
     if (h == NULL)
         commands_error(s, "ERR out of memory");
     return h;
@@ -66,7 +66,7 @@ static void put_failover(struct hs_resp_sink *out, const struct hs_health_failov
     report_number(out, "ago-ms", ago_ms > 0 ? ago_ms : 0);
 }
 
-void report_put(struct hs_resp_sink *out, const struct hs_commands_health *h)
+void report_put(struct hs_resp_sink *out, const struct hs_status_report *h)
 {
     static const struct hs_health_guards none;
     const struct hs_health_guards *g = h->facts.guards != NULL ? h->facts.guards : &none;

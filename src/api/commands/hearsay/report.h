@@ -25,13 +25,13 @@ static inline void report_id(struct hs_resp_sink *out, const char *key, const st
 /* The pair "tags". */
 void report_tags(struct hs_resp_sink *out, const struct hs_topo_node *n);
 
-/* NULL after an error reply. End it with hs_commands_health_end(). */
-struct hs_commands_health *report_begin(struct session *s, const struct hs_published *own);
+/* NULL after an error reply. End it with hs_status_end(). */
+struct hs_status_report *report_begin(struct session *s, const struct hs_published *own);
 /* One pair: the problems of that node, or all if it is NULL. */
 void report_problems(struct hs_resp_sink *out, const struct hs_health_report *r,
                      const struct hs_topo_node *subject);
 enum { REPORT_PAIRS = 3 };
 /* The pairs "health", "members" and "failovers". */
-void report_put(struct hs_resp_sink *out, const struct hs_commands_health *h);
+void report_put(struct hs_resp_sink *out, const struct hs_status_report *h);
 
 #endif

@@ -10,7 +10,7 @@ enum { NODE_FIELDS = 18, STATUS_PAIRS = 20 + REPORT_PAIRS };
 
 struct report {
     const struct hs_topo *topo; /* the cluster that is described */
-    const struct hs_commands_health *health;
+    const struct hs_status_report *health;
     struct ranges ranges;
     bool only_myself;
 };
@@ -98,7 +98,7 @@ static void put_guard(struct hs_resp_sink *out, const struct hs_health_guards *g
 
 static void put_status(const struct listing *l, const struct report *r)
 {
-    const struct hs_commands_health *h = r->health;
+    const struct hs_status_report *h = r->health;
     const struct hs_topo *t = r->topo;
     struct hs_resp_sink *out = l->out;
     bool is_stale = t == h->facts.topo ? h->report.verdict == HS_HEALTH_UNKNOWN
@@ -144,7 +144,7 @@ static void put_status(const struct listing *l, const struct report *r)
 static const char *put_reply(const struct listing *l)
 {
     bool only_myself = l->argc == 3;
-    struct hs_commands_health *h = hs_commands_health_begin(l->a, l->view, l->reader);
+    struct hs_status_report *h = hs_status_begin(l->a->conf.status, l->view, l->reader);
     if (h == NULL)
         return HS_RENDER_NO_MEMORY;
     struct report r = {.topo = only_myself ? l->view->topo : h->facts.topo,
@@ -155,14 +155,15 @@ static const char *put_reply(const struct listing *l)
         put_status(l, &r);
         commands_ranges_fini(&r.ranges);
     }
-    hs_commands_health_end(h);
+    hs_status_end(h);
     return has_memory ? NULL : HS_RENDER_NO_MEMORY;
 }
 
 void commands_hearsay_status(struct call *c)
 {
     if (c->argc == 2)
-        commands_list(c, hs_commands_cluster_size(c->a, c->view, c->s->info.reactor), put_reply);
+        commands_list(c, hs_status_cluster_size(c->a->conf.status, c->view, c->s->info.reactor),
+                      put_reply);
     else if (c->argc == 3 && commands_arg_is(&c->argv[2], "myself"))
         commands_list(c, 1, put_reply);
     else

@@ -11,7 +11,7 @@ enum { SILENT_MS = 1000 };
 struct question {
     const struct hs_topo *topo;
     const struct hs_topo_node *node;
-    struct hs_commands_health *health;
+    struct hs_status_report *health;
     struct hs_health_node is;
     const struct hs_links *links;
     struct hs_link_test test;
@@ -213,7 +213,7 @@ static void put_switch(struct hs_resp_sink *out, struct hs_events *w, const stru
 }
 
 /* Another guard is not part of the monitored cluster, so the report has no state for it. */
-static struct hs_health_node assess(struct hs_commands_health *h, const struct hs_topo *t,
+static struct hs_health_node assess(struct hs_status_report *h, const struct hs_topo *t,
                                     uint16_t ix)
 {
     struct hs_health_facts own = {.topo = t, .node_timeout_ms = h->facts.node_timeout_ms};
@@ -281,7 +281,7 @@ static void answer(struct hs_resp_sink *out, struct session *s, struct commands_
     const struct hs_published *view = hs_snapshot_begin(snapshot, s->info.reactor);
     const struct hs_topo *t = view->topo;
     uint16_t ix = hs_topo_find(t, &r->base.cmd.id);
-    struct hs_commands_health *h = ix != HS_TOPO_NONE ? report_begin(s, view) : NULL;
+    struct hs_status_report *h = ix != HS_TOPO_NONE ? report_begin(s, view) : NULL;
     if (ix == HS_TOPO_NONE) {
         commands_error(s, "ERR Unknown node %s", r->text);
     } else if (h != NULL) {
@@ -301,7 +301,7 @@ static void answer(struct hs_resp_sink *out, struct session *s, struct commands_
         uint32_t told = q.others_n < r->base.accusers_max ? q.others_n : r->base.accusers_max;
         test_link(&q, &s->admin->conf, tests);
         put_why(out, &q, r->base.accusers, told, s->admin->conf.watch);
-        hs_commands_health_end(h);
+        hs_status_end(h);
     }
     hs_snapshot_end(snapshot, s->info.reactor);
 }
@@ -345,7 +345,7 @@ static uint16_t find_node(const struct hs_topo *t, const struct hs_arg *a)
 /* False: the monitored cluster has no such node. */
 static bool why_monitored(struct call *c)
 {
-    struct hs_commands_health *h = report_begin(c->s, c->view);
+    struct hs_status_report *h = report_begin(c->s, c->view);
     if (h == NULL)
         return true;
     const struct hs_topo *t = h->facts.topo;
@@ -363,7 +363,7 @@ static bool why_monitored(struct call *c)
         };
         put_why(c->out, &q, NULL, 0, c->a->conf.watch);
     }
-    hs_commands_health_end(h);
+    hs_status_end(h);
     return ix != HS_TOPO_NONE;
 }
 

@@ -1,13 +1,6 @@
 /* rows_node.c - metrics of the node, its view of the cluster, and its events. */
 #include "rows.h"
 
-#define CONDITION(name) \
-    GAUGE_OF(WATCH, "hearsay_condition", "", "kind=\"" name "\"", name "_now", 0, \
-             "Active conditions of this kind. The event of the same name identifies the nodes.")
-#define CONDITIONS(name) \
-    COUNTER_OF(WATCH, "hearsay_conditions_total", "", "kind=\"" name "\"", name, 0, \
-               "Conditions of this kind that have started.")
-
 static const struct metrics_row rows[] = {
     /* The node. */
     FAMILY(GAUGE, "hearsay_build_info", metrics_put_build, "version", "The version; always 1."),
@@ -51,37 +44,14 @@ static const struct metrics_row rows[] = {
              "Masters at one IP address, if they are at least half of all masters. 0 if the whole "
              "cluster has one address."),
 
-    /* What should not be, as the event thread finds it: +split, +foreign, +one-way and so on. */
-    CONDITION("split"),
-    CONDITION("equal_epochs"),
-    CONDITION("sub_replica"),
-    CONDITION("foreign"),
-    CONDITION("twin"),
-    CONDITION("one_way"),
-    CONDITION("tls_refused"),
-    CONDITION("follower"),
-    CONDITION("disk"),
-    CONDITION("certificate_ends"),
-    CONDITION("certificate_expired"),
-    CONDITION("publishers_wait"),
-    CONDITION("deliveries_lag"),
-    CONDITION("bus_unreached"),
-    CONDITION("bus_denied"),
-    CONDITIONS("split"),
-    CONDITIONS("equal_epochs"),
-    CONDITIONS("sub_replica"),
-    CONDITIONS("foreign"),
-    CONDITIONS("twin"),
-    CONDITIONS("one_way"),
-    CONDITIONS("tls_refused"),
-    CONDITIONS("follower"),
-    CONDITIONS("disk"),
-    CONDITIONS("certificate_ends"),
-    CONDITIONS("certificate_expired"),
-    CONDITIONS("publishers_wait"),
-    CONDITIONS("deliveries_lag"),
-    CONDITIONS("bus_unreached"),
-    CONDITIONS("bus_denied"),
+#define CONDITION(problem, event, counter, ...) \
+    GAUGE_OF(WATCH, "hearsay_condition", "", "kind=\"" counter "\"", counter "_now", 0, \
+             "Active conditions of this kind. The event of the same name identifies the nodes."),
+#include "hearsay/problems.def"
+#define CONDITION(problem, event, counter, ...) \
+    COUNTER_OF(WATCH, "hearsay_conditions_total", "", "kind=\"" counter "\"", counter, 0, \
+               "Conditions of this kind that have started."),
+#include "hearsay/problems.def"
 
     /* The event thread and its events. */
     COUNTER_OF(WATCH, "hearsay_watch_looks_total", "", "", "looks", 0,

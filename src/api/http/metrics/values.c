@@ -191,7 +191,7 @@ static void gather_process(const struct metrics_now *now, uint64_t *v)
 bool metrics_begin(const struct hs_http_conf *conf, struct metrics_now *now)
 {
     now->view = hs_snapshot_begin(conf->snapshot, conf->reader);
-    now->health = hs_commands_health_begin(conf->admin, now->view, conf->reader);
+    now->health = hs_status_begin(conf->status, now->view, conf->reader);
     if (now->health == NULL) {
         hs_snapshot_end(conf->snapshot, conf->reader);
         return false;
@@ -203,7 +203,7 @@ bool metrics_begin(const struct hs_http_conf *conf, struct metrics_now *now)
 
 void metrics_end(const struct hs_http_conf *conf, struct metrics_now *now)
 {
-    hs_commands_health_end(now->health);
+    hs_status_end(now->health);
     hs_snapshot_end(conf->snapshot, conf->reader);
 }
 

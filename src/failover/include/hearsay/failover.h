@@ -22,6 +22,6 @@ extern struct hs_failover_roles {
 extern const struct hs_plugin hs_failover_plugin;
 extern const struct hs_subcommand hs_failover_commands[];
 extern const struct hs_metric_group hs_failover_metrics[];
-hs_commands_gather hs_failover_gather;
+hs_status_gather hs_failover_gather;
 
 #endif

@@ -68,7 +68,7 @@ static uint32_t grace_in_force(const struct hs_health_guard *g)
 }
 
 /* The other outcomes are problems. */
-static void put_ready_shards(struct hs_call *c, const struct hs_commands_health *h,
+static void put_ready_shards(struct hs_call *c, const struct hs_status_report *h,
                              const struct hs_health_guard *g)
 {
     const struct hs_topo *topo = h->facts.topo;
@@ -105,7 +105,7 @@ static void put_grace(struct hs_call *c, uint32_t grace_ms)
 }
 
 /* One line for each subject that the report examined without finding a problem. */
-static void put_passed(struct hs_call *c, const struct hs_commands_health *h,
+static void put_passed(struct hs_call *c, const struct hs_status_report *h,
                        const struct hs_health_guard *g)
 {
     const uint32_t *n = h->report.counts;
@@ -146,7 +146,7 @@ static void put_passed(struct hs_call *c, const struct hs_commands_health *h,
 void failover_guard_check(struct hs_call *c)
 {
     hs_guard_io_recheck(hs_failover.guard);
-    struct hs_commands_health *h = hs_call_health(c);
+    struct hs_status_report *h = hs_call_health(c);
     if (h == NULL)
         return;
     const struct hs_health_guard *g = failover_guard_of(&h->facts);
@@ -160,5 +160,5 @@ void failover_guard_check(struct hs_call *c)
                    v[HS_GUARD_IO_VOTERS_KNOWN], v[HS_GUARD_IO_SHARDS_BARE], v[HS_GUARD_IO_SHARDS]);
     put_problems(c, &h->report);
     put_passed(c, h, g);
-    hs_commands_health_end(h);
+    hs_status_end(h);
 }

@@ -200,7 +200,7 @@ static void add_crashes(struct gathered *h, struct hs_guard_io *p, struct hs_hea
 }
 
 /* The status comes first, because the monitor publishes before it reports. */
-static void add_monitor(struct hs_commands_health *to, uint32_t reader)
+static void add_monitor(struct hs_status_report *to, uint32_t reader)
 {
     hs_monitor_status(hs_failover.monitor, &to->monitor);
     to->facts.monitor = &to->monitor;
@@ -217,7 +217,7 @@ static void release(void *gathered)
     hs_free(h);
 }
 
-bool hs_failover_gather(struct hs_commands_health *to, uint32_t reader)
+bool hs_failover_gather(struct hs_status_report *to, uint32_t reader)
 {
     struct hs_guard_io *guard = hs_failover.guard;
     if (hs_failover.monitor != NULL)

@@ -9,8 +9,7 @@ static bool is_able(const struct hs_health_member *m)
 static void add_unable(struct assessment *a, const struct hs_health_member *m, bool is_needed)
 {
     const char *what = "does not answer";
-    const char *remedy = "Start it and check its TLS settings, or run 'hearsayctl forget' if it "
-                         "was removed";
+    const char *remedy = NULL;
     if (m->peer.up) {
         what = "cannot reach or log in to some servers";
         remedy = "Run HEARSAY GUARD CHECK there";
@@ -21,35 +20,35 @@ static void add_unable(struct assessment *a, const struct hs_health_member *m, b
         what = "runs an older release that cannot sign its answers";
         remedy = "Upgrade it";
     }
-    health_add(a, is_needed ? HS_HEALTH_GUARD_NEEDED : HS_HEALTH_GUARD_DOWN, m->node, remedy,
-               "guard %s %s", ADDRESS(m->node), what);
+    health_add_cause(a, is_needed ? HS_HEALTH_GUARD_NEEDED : HS_HEALTH_GUARD_DOWN, m->node, remedy,
+                     "guard %s %s", ADDRESS(m->node), what);
 }
 
 static void compare_settings(struct assessment *a, const struct hs_health_member *m)
 {
     const struct hs_guard_conf *own = &a->guard->state.conf;
     if (own->acts && !m->peer.acts)
-        health_add(a, HS_HEALTH_GUARD_SETTING, NULL, "Run CONFIG SET guard yes on it",
-                   "guard %s only observes. It confirms crashes, but promotes no replica",
-                   ADDRESS(m->node));
+        health_add_cause(a, HS_HEALTH_GUARD_SETTING, NULL, "Run CONFIG SET guard yes on it",
+                         "guard %s only observes. It confirms crashes, but promotes no replica",
+                         ADDRESS(m->node));
     if (m->peer.restart_grace_ms != own->restart_grace_ms)
-        health_add(a, HS_HEALTH_GUARD_SETTING, NULL, "Set the same value on all guards",
-                   "guard %s has guard-restart-grace %u, and this guard has %u. A failover waits "
-                   "until a quorum of the guards has passed its grace",
-                   ADDRESS(m->node), m->peer.restart_grace_ms, own->restart_grace_ms);
+        health_add_cause(
+            a, HS_HEALTH_GUARD_SETTING, NULL, "Set the same value on all guards",
+            "guard %s has guard-restart-grace %u, and this guard has %u. A failover waits "
+            "until a quorum of the guards has passed its grace",
+            ADDRESS(m->node), m->peer.restart_grace_ms, own->restart_grace_ms);
 }
 
 /* A node that has never proved itself does not count as a guard, but may be meant as one. */
 static void judge_other(struct assessment *a, const struct hs_health_member *m)
 {
     if (m->link == HS_GUARD_IO_LINK_OTHER_KEY || m->link == HS_GUARD_IO_LINK_UNSIGNED)
-        health_add(a, HS_HEALTH_GUARD_DOWN, m->node,
-                   "If it is one, it needs the same requirepass and the current release",
-                   "node %s does not count as a guard or an agent", ADDRESS(m->node));
+        health_add_cause(a, HS_HEALTH_GUARD_DOWN, m->node,
+                         "If it is one, it needs the same requirepass and the current release",
+                         "node %s does not count as a guard or an agent", ADDRESS(m->node));
     else if (m->servers_n > 0 && m->reported_n == 0)
-        health_add(a, HS_HEALTH_AGENT_DOWN, m->node,
-                   "Start it, or run 'hearsayctl forget' if it was removed",
-                   "agent %s no longer reports to this guard", ADDRESS(m->node));
+        health_add(a, HS_HEALTH_AGENT_DOWN, m->node, "agent %s no longer reports to this guard",
+                   ADDRESS(m->node));
 }
 
 static void judge_members(struct assessment *a)
@@ -75,25 +74,20 @@ static void judge_readiness(struct assessment *a)
 {
     const struct hs_guard_state *s = &a->guard->state;
     if (a->guard->mode == HS_GUARD_NO)
-        health_add(a, HS_HEALTH_GUARD_OFF, NULL, "Run CONFIG SET guard yes",
-                   "this guard is turned off");
+        health_add(a, HS_HEALTH_GUARD_OFF, NULL, "this guard is turned off");
     else if (a->guard->mode != HS_GUARD_YES)
         health_add(a, HS_HEALTH_GUARD_OBSERVES, NULL,
-                   "To enable failover, run CONFIG SET guard yes on each guard",
                    "this guard only observes and promotes no replica");
     if (s->guards_up < s->quorum)
-        health_add(a, HS_HEALTH_NO_QUORUM, NULL,
-                   "Check that they are running, have joined each other and have the same "
-                   "requirepass",
-                   "too few guards answer for a quorum");
+        health_add(a, HS_HEALTH_NO_QUORUM, NULL, "too few guards answer for a quorum");
     if (s->pause.left_ms > 0)
-        health_add(a, HS_HEALTH_PAUSED, NULL, "HEARSAY GUARD RESUME ends the pause",
-                   "guards are paused for another %" PRId64 " s", (s->pause.left_ms + 999) / 1000);
+        health_add(a, HS_HEALTH_PAUSED, NULL, "guards are paused for another %" PRId64 " s",
+                   (s->pause.left_ms + 999) / 1000);
     if (s->acted > 0 && s->acted >= s->conf.failovers_max)
-        health_add(a, HS_HEALTH_RATE_LIMITED, NULL, "Wait, or raise it on each guard",
+        health_add(a, HS_HEALTH_RATE_LIMITED, NULL,
                    "guard-max-failovers is reached for the last minute");
     if (s->is_stalled)
-        health_add(a, HS_HEALTH_GUARD_STALLED, NULL, "Give it more CPU",
+        health_add(a, HS_HEALTH_GUARD_STALLED, NULL,
                    "this guard stalled a moment ago and is re-checking");
 }
 
@@ -102,32 +96,35 @@ static void advise(struct assessment *a)
     const struct hs_health_guard *g = a->guard;
     const enum hs_health_code code = HS_HEALTH_GUARD_SETTING;
     if (g->state.guards < 3)
-        health_add(a, code, NULL, "Run at least three",
-                   "there are fewer than three guards, so no guard may fail");
+        health_add_cause(a, code, NULL, "Run at least three",
+                         "there are fewer than three guards, so no guard may fail");
     if (!g->is_spread)
-        health_add(a, code, NULL, "", "%s", g->zones);
+        health_add_cause(a, code, NULL, "", "%s", g->zones);
     if (!g->has_key)
-        health_add(a, code, NULL, "Set the same requirepass on all guards",
-                   "guards do not authenticate each other");
+        health_add_cause(a, code, NULL, "Set the same requirepass on all guards",
+                         "guards do not authenticate each other");
     else if (g->shares_key)
-        health_add(a, code, NULL, "Use two different secrets",
-                   "requirepass equals guard-auth-pass, so the servers' password also controls "
-                   "the guards");
+        health_add_cause(
+            a, code, NULL, "Use two different secrets",
+            "requirepass equals guard-auth-pass, so the servers' password also controls "
+            "the guards");
     if (a->facts->monitor == NULL)
-        health_add(a, code, NULL, "Use monitor instead",
-                   "this guard is a cluster member. Clients that contact every master (such as "
-                   "Lettuce) and Kubernetes operators take it for a server, and it needs the "
-                   "applications' ACL users");
+        health_add_cause(
+            a, code, NULL, "Use monitor instead",
+            "this guard is a cluster member. Clients that contact every master (such as "
+            "Lettuce) and Kubernetes operators take it for a server, and it needs the "
+            "applications' ACL users");
 }
 
 static void judge_saves(struct assessment *a)
 {
     const char *error = a->facts->save_error != NULL ? a->facts->save_error : a->guard->save_error;
     if (error != NULL)
-        health_add(a, HS_HEALTH_SAVE_FAILS, NULL, "",
-                   "this guard cannot save its state, and may forget a pause or the cluster when "
-                   "it restarts: %s",
-                   error);
+        health_add_cause(
+            a, HS_HEALTH_SAVE_FAILS, NULL, "",
+            "this guard cannot save its state, and may forget a pause or the cluster when "
+            "it restarts: %s",
+            error);
 }
 
 void health_judge_guards(struct assessment *a)

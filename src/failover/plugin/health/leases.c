@@ -18,11 +18,11 @@ static void add_unleased(struct assessment *a, uint32_t ix, const struct hs_guar
 {
     const struct hs_topo_node *n = &a->topo->nodes[ix];
     bool is_held = c->cover == HS_LEASE_COVER_NO_FAILOVER;
-    health_add(a, HS_HEALTH_UNLEASED, n, "", "master %s has no lease: %s%s%s%s", ADDRESS(n),
-               c->cover == HS_LEASE_COVER_BROKEN ? hs_lease_flaw_text(c->state.flaw)
-                                                 : hs_lease_cover_text(c->cover),
-               is_held ? " (" : "", is_held ? hs_guard_reason(c->hold)->text : "",
-               is_held ? ")" : "");
+    health_add_cause(a, HS_HEALTH_UNLEASED, n, "", "master %s has no lease: %s%s%s%s", ADDRESS(n),
+                     c->cover == HS_LEASE_COVER_BROKEN ? hs_lease_flaw_text(c->state.flaw)
+                                                       : hs_lease_cover_text(c->cover),
+                     is_held ? " (" : "", is_held ? hs_guard_reason(c->hold)->text : "",
+                     is_held ? ")" : "");
 }
 
 /* A lost guard raises the quorum of all guards for as long as any guard remembers it. */
@@ -39,8 +39,6 @@ static void judge_agreement(struct assessment *a)
     }
     if (differs)
         health_add(a, HS_HEALTH_GUARDS_DISAGREE, NULL,
-                   "Run 'hearsayctl forget' for each guard that was lost, or CLUSTER FORGET on "
-                   "every guard and agent. HEARSAY GUARD CHECK on the other guards may name more",
                    "the guards disagree on which guards exist, and a lost guard still counts "
                    "towards the quorum%s%.*s",
                    lost != NULL ? ". This guard gets no answer from " : "",
@@ -66,8 +64,9 @@ void health_judge_leases(struct assessment *a)
     if (a->facts->monitor == NULL || g->state.voters == 0)
         return;
     if (g->values[HS_GUARD_IO_SERVERS_WITH_AGENT] == 0) {
-        health_add(a, HS_HEALTH_GUARD_SETTING, NULL, "See agent-for",
-                   "no server has an agent, so a power loss or a partition takes the node timeout");
+        health_add_cause(
+            a, HS_HEALTH_GUARD_SETTING, NULL, "See agent-for",
+            "no server has an agent, so a power loss or a partition takes the node timeout");
         return;
     }
     for (uint32_t ix = 0; ix < a->topo->nodes_n; ix++) {
@@ -81,11 +80,12 @@ void health_judge_leases(struct assessment *a)
     }
     judge_agreement(a);
     if (sockets_n > 0)
-        health_add(a, HS_HEALTH_SERVER_SETTING, NULL, "Connect writers over TCP",
-                   "the fence does not stop clients on a Unix socket, and %u leased master%s one",
-                   sockets_n, sockets_n == 1 ? " has" : "s have");
+        health_add_cause(
+            a, HS_HEALTH_SERVER_SETTING, NULL, "Connect writers over TCP",
+            "the fence does not stop clients on a Unix socket, and %u leased master%s one",
+            sockets_n, sockets_n == 1 ? " has" : "s have");
     if (g->promises_error != NULL)
-        health_add(
+        health_add_cause(
             a, HS_HEALTH_SAVE_FAILS, NULL, "",
             "this guard cannot revoke a lease, because it cannot write its promises file: %s",
             g->promises_error);

@@ -17,6 +17,7 @@ struct assessment {
 };
 
 #define health_add(a, ...) hs_health_add((a)->facts, (a)->report, __VA_ARGS__)
+#define health_add_cause(a, ...) hs_health_add_cause((a)->facts, (a)->report, __VA_ARGS__)
 
 /* The address as an argument of printf; valid until the end of the block. */
 #define ADDRESS(node) hs_health_address((node), (char[HS_HEALTH_ADDRESS_LEN]){0})

@@ -42,7 +42,7 @@ static void add_fenced(struct assessment *a, uint32_t ix, const struct hs_health
     const struct hs_topo_node *n = &a->topo->nodes[ix];
     bool is_left = hs_guard_reason(s->hold)->outcome == HS_GUARD_LEAVE;
     health_add(
-        a, HS_HEALTH_LEASE_EXPIRED, n, "Start its agent, or restore the agent's network",
+        a, HS_HEALTH_LEASE_EXPIRED, n,
         "master %s has refused all clients for %" PRId64
         " s, because its lease expired. Without its agent, its ports open in %" PRId64 " s%s%s",
         ADDRESS(n), s->cover.closed_ms / 1000, (s->cover.opens_in_ms + 999) / 1000,
@@ -58,18 +58,18 @@ static bool judge_service(struct assessment *a, uint32_t ix, const struct hs_hea
     if (is_master && health_is_fenced(s))
         add_fenced(a, ix, s);
     else if (health_is_fenced(s))
-        health_add(a, HS_HEALTH_LEASE_EXPIRED, n, "Start its agent",
-                   "replica %s refuses clients: the fence from its time as a master stays closed. "
-                   "Without its agent, the fence opens in %" PRId64 " s",
-                   ADDRESS(n), (s->cover.opens_in_ms + 999) / 1000);
+        health_add_cause(
+            a, HS_HEALTH_LEASE_EXPIRED, n, "Start its agent",
+            "replica %s refuses clients: the fence from its time as a master stays closed. "
+            "Without its agent, the fence opens in %" PRId64 " s",
+            ADDRESS(n), (s->cover.opens_in_ms + 999) / 1000);
     else if (is_master && s->is_empty)
         health_add(a, HS_HEALTH_MASTER_EMPTY, n,
-                   "Promote that replica before it copies the empty master",
                    "master %s restarted without its data, which a replica still has", ADDRESS(n));
     else if (health_refuses(s, is_master, &why))
-        health_add(a, is_master ? HS_HEALTH_MASTER_REFUSES : HS_HEALTH_REPLICA_REFUSES, n,
-                   why.remedy, "%s %s refuses clients: %s", is_master ? "master" : "replica",
-                   ADDRESS(n), why.evidence);
+        health_add_cause(a, is_master ? HS_HEALTH_MASTER_REFUSES : HS_HEALTH_REPLICA_REFUSES, n,
+                         why.remedy, "%s %s refuses clients: %s", is_master ? "master" : "replica",
+                         ADDRESS(n), why.evidence);
     else
         return false;
     return true;
@@ -95,19 +95,20 @@ static void add_unreplicated(struct assessment *a, uint32_t ix)
     const struct hs_guard_io_replication *r = &health_server(a, ix)->io.replication;
     enum hs_health_replication state = a->report->nodes[ix].replication;
     if (state == HS_HEALTH_SYNCING)
-        health_add(a, HS_HEALTH_REPLICATION_DOWN, n, "Wait until the sync has finished",
-                   "replica %s is in a full sync with %s", ADDRESS(n), ADDRESS(master));
+        health_add_cause(a, HS_HEALTH_REPLICATION_DOWN, n, "Wait until the sync has finished",
+                         "replica %s is in a full sync with %s", ADDRESS(n), ADDRESS(master));
     else if (state == HS_HEALTH_STALLED && r->heard_s < STALLED_S)
-        health_add(a, HS_HEALTH_REPLICATION_DOWN, n, "If the replica is paused, run CLIENT UNPAUSE",
-                   "replica %s is behind %s, and has applied nothing for %" PRId64 " s", ADDRESS(n),
-                   ADDRESS(master), r->stuck_ms / 1000);
+        health_add_cause(a, HS_HEALTH_REPLICATION_DOWN, n,
+                         "If the replica is paused, run CLIENT UNPAUSE",
+                         "replica %s is behind %s, and has applied nothing for %" PRId64 " s",
+                         ADDRESS(n), ADDRESS(master), r->stuck_ms / 1000);
     else if (state == HS_HEALTH_STALLED)
-        health_add(a, HS_HEALTH_REPLICATION_DOWN, n, "Check the network between the two",
-                   "replica %s is behind %s, and has received nothing for %" PRId64 " s",
-                   ADDRESS(n), ADDRESS(master), r->heard_s);
+        health_add_cause(a, HS_HEALTH_REPLICATION_DOWN, n, "Check the network between the two",
+                         "replica %s is behind %s, and has received nothing for %" PRId64 " s",
+                         ADDRESS(n), ADDRESS(master), r->heard_s);
     else
-        health_add(a, HS_HEALTH_REPLICATION_DOWN, n, "The replica's log gives the reason",
-                   "replica %s does not replicate %s: %s", ADDRESS(n), ADDRESS(master),
+        health_add(a, HS_HEALTH_REPLICATION_DOWN, n, "replica %s does not replicate %s: %s",
+                   ADDRESS(n), ADDRESS(master),
                    is_readable(health_server(a, ix))
                        ? "INFO reports master_link_status:down"
                        : "the master's INFO lists no connected replica");
@@ -127,14 +128,15 @@ static bool judge_divergence(struct assessment *a, uint32_t ix)
         return false;
     int64_t keys = s->divergence.missing_n;
     if (keys != 0)
-        health_add(a, HS_HEALTH_REPLICA_DIVERGED, n, remedy,
-                   "replica %s has diverged from %s: at the same offset, its key count is %s by at "
-                   "least %" PRId64,
-                   ADDRESS(n), ADDRESS(master), keys > 0 ? "lower" : "higher",
-                   keys > 0 ? keys : -keys);
+        health_add_cause(
+            a, HS_HEALTH_REPLICA_DIVERGED, n, remedy,
+            "replica %s has diverged from %s: at the same offset, its key count is %s by at "
+            "least %" PRId64,
+            ADDRESS(n), ADDRESS(master), keys > 0 ? "lower" : "higher", keys > 0 ? keys : -keys);
     else
-        health_add(a, HS_HEALTH_REPLICA_DIVERGED, n, remedy, "replica %s has diverged from %s: %s",
-                   ADDRESS(n), ADDRESS(master), causes[s->divergence.damage]);
+        health_add_cause(a, HS_HEALTH_REPLICA_DIVERGED, n, remedy,
+                         "replica %s has diverged from %s: %s", ADDRESS(n), ADDRESS(master),
+                         causes[s->divergence.damage]);
     return true;
 }
 
@@ -169,7 +171,6 @@ void health_judge_redirects(struct assessment *a)
         if (a->topo->owner[d->slot] != HS_TOPO_NONE && d->slots_n > lost_n)
             lost_n = d->slots_n;
         health_add(a, HS_HEALTH_SLOT_UNSERVED, &a->topo->nodes[ix],
-                   "Run 'redis-cli --cluster fix', or correct both nodes with CLUSTER SETSLOT",
                    "master %s redirects %sslot %u to %s, which does not %s that slot",
                    ADDRESS(&a->topo->nodes[ix]), d->is_migrating ? "new keys of " : "", d->slot,
                    ADDRESS(&a->topo->nodes[to]), d->is_migrating ? "import" : "own");

@@ -315,8 +315,8 @@ static void judge(struct assessment *a, const struct finding *f)
         snprintf(names + used, sizeof(names) - used, "%s%s", n > 1 ? ", " : "", ADDRESS(node));
     }
     if (n > 0)
-        health_add(a, f->code, NULL, f->remedy, "on %u server%s (%s%s) %s", n, n == 1 ? "" : "s",
-                   names, n > EXAMPLES_MAX ? ", ..." : "", f->what);
+        health_add_cause(a, f->code, NULL, f->remedy, "on %u server%s (%s%s) %s", n,
+                         n == 1 ? "" : "s", names, n > EXAMPLES_MAX ? ", ..." : "", f->what);
 }
 
 void health_judge_settings(struct assessment *a)

@@ -33,6 +33,7 @@ struct fake {
     struct hs_topo *topo;
     struct hs_snapshot *snapshot;
     struct hs_events *watch;
+    struct hs_status *status;
     struct hs_commands *admin;
     struct hs_client_ops ops;
     struct hs_outbuf out;
@@ -269,6 +270,7 @@ static void fake_setup(void)
     hs_snapshot_publish(fake.snapshot, &fake.view);
     fake.watch = hs_events_create(
         &(struct hs_events_conf){.snapshot = fake.snapshot, .reader = 0, .nodes_max = 8});
+    fake.status = hs_status_create(&(struct hs_status_conf){.events = fake.watch});
     fake.admin = hs_commands_create(&(struct hs_commands_conf){.snapshot = fake.snapshot,
                                                                .reactors = 1,
                                                                .render_reader = 1,
@@ -276,7 +278,8 @@ static void fake_setup(void)
                                                                .config_file = "",
                                                                .executable = "hearsayd",
                                                                .net = &fake.net,
-                                                               .watch = fake.watch});
+                                                               .watch = fake.watch,
+                                                               .status = fake.status});
     fake.ops = hs_commands_ops(fake.admin);
     fake_open();
     ck_assert_ptr_nonnull(fake.session);
@@ -287,6 +290,7 @@ static void fake_teardown(void)
     if (fake.session != NULL)
         fake.ops.close(fake.session);
     hs_commands_destroy(fake.admin);
+    hs_status_destroy(fake.status);
     hs_events_destroy(fake.watch);
     hs_snapshot_destroy(fake.snapshot);
     hs_topo_destroy(fake.topo);

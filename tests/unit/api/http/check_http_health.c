@@ -6,11 +6,11 @@
 
 #include <string.h>
 
-static struct hs_commands_health health;
+static struct hs_status_report health;
 static struct hs_topo *topo;
 static char why[512];
 
-static bool answers(bool (*probe)(const struct hs_commands_health *, char *, size_t))
+static bool answers(bool (*probe)(const struct hs_status_report *, char *, size_t))
 {
     static struct hs_health_node nodes[3];
     hs_health_assess(&health.facts, nodes, &health.report);

@@ -282,7 +282,7 @@ END_TEST
 int main(void)
 {
     hs_commands_add(hs_failover_commands);
-    hs_commands_add_facts(hs_failover_gather);
+    hs_status_add_source(hs_failover_gather);
     const TTest *const tests[] = {
         servers_that_stand_well_are_one_good_line,
         a_shard_on_one_host_is_named_with_it,

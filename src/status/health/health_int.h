@@ -1,0 +1,48 @@
+/* health_int.h - what the files of rules share. Each file judges one subject. */
+#ifndef HEALTH_INT_H
+#define HEALTH_INT_H
+
+#include "hearsay/health.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+struct assessment {
+    const struct hs_health_facts *facts;
+    const struct hs_topo *topo;
+    struct hs_health_report *report;
+    bool tolerates_losses; /* the members that are down are a notice, and no problem */
+};
+
+/* The address as an argument of printf; valid until the end of the block. */
+#define ADDRESS(node) hs_health_address((node), (char[HS_HEALTH_ADDRESS_LEN]){0})
+
+static inline const char *health_plural(uint64_t n)
+{
+    return n == 1 ? "" : "s";
+}
+
+static inline uint32_t health_members(const struct hs_topo *t)
+{
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < t->nodes_n; i++)
+        n += (t->nodes[i].flags & HS_NODE_HANDSHAKE) == 0;
+    return n;
+}
+
+#define health_add(a, ...) hs_health_add((a)->facts, (a)->report, __VA_ARGS__)
+#define health_add_cause(a, ...) hs_health_add_cause((a)->facts, (a)->report, __VA_ARGS__)
+
+/* nodes.c */
+bool health_is_stale(const struct hs_health_facts *f);
+void health_judge_nodes(struct assessment *a);
+
+void health_judge_membership(struct assessment *a); /* membership.c */
+void health_judge_services(struct assessment *a);
+void health_judge_losses(struct assessment *a); /* losses.c; after the services, before the nodes */
+void health_judge_placement(struct assessment *a); /* placement.c */
+void health_judge_synonyms(struct assessment *a);  /* synonyms.c */
+void health_judge_host(struct assessment *a);      /* host.c */
+
+#endif

@@ -1,0 +1,40 @@
+/* services.c - services that no consumer can reach. */
+#include "health_int.h"
+
+static void add_service_down(struct assessment *a, const struct hs_catalog_service *s)
+{
+    char remedy[HS_HEALTH_REMEDY_LEN];
+    snprintf(remedy, sizeof(remedy), "'hearsayctl services %s' shows the causes", s->name);
+    health_add_cause(a, HS_HEALTH_SERVICE_DOWN, NULL, remedy,
+                     "the service %s has no passing instance (0 of %u)", s->name, s->instances.n);
+}
+
+void health_judge_services(struct assessment *a)
+{
+    const struct hs_topo *t = a->topo;
+    if (a->facts->owes_list && !t->has_list)
+        health_add(a, HS_HEALTH_NO_LIST, NULL,
+                   HS_CATALOG_NO_LIST ", so it lists no services, and DNS answers SERVFAIL");
+    if (t->has_list && t->outdated_n > 0)
+        health_add(a, HS_HEALTH_OUTDATED_LIST, NULL,
+                   "the newest instances of %u member%s have not arrived, so answers may lack "
+                   "instances or have old check results",
+                   t->outdated_n, health_plural(t->outdated_n));
+    if (t->kept_n > 0)
+        health_add(
+            a, HS_HEALTH_CUT_OFF, NULL,
+            "this node is cut off from most members, and keeps %u silent member%s in service "
+            "until service-hold-time ends",
+            t->kept_n, health_plural(t->kept_n));
+    uint32_t n;
+    const struct hs_catalog_service *const *all = hs_catalog_select(t, NULL, &n);
+    for (uint32_t i = 0; t->has_list && i < n; i++)
+        if (hs_catalog_passing(all[i]) == 0)
+            add_service_down(a, all[i]);
+    for (uint32_t i = 0; t->has_list && i < t->outages.n; i++)
+        health_add_cause(
+            a, HS_HEALTH_SERVICE_DOWN, NULL,
+            "Start the service again, or remove the member with 'hearsayctl forget'",
+            "the service %s has no passing instance: it was failing when its last member left",
+            t->outages.services[i]);
+}

@@ -1,0 +1,69 @@
+/* table.c - the rows of problems.def. */
+#include "hearsay/problems.h"
+
+#include "hearsay/base.h"
+
+static const struct {
+    const char *name;
+    enum hs_health_severity severity;
+    const char *title, *remedy;
+} problems[HS_HEALTH_CODES] = {
+#define PROBLEM(constant, code, severity, title, when, remedy) \
+    {code, HS_HEALTH_##severity, title, remedy},
+#include "hearsay/problems.def"
+};
+
+static const struct hs_condition_row conditions[HS_CONDITIONS] = {
+#define CONDITION(problem, event, counter, keys, traits, begin, end, evidence) \
+    {HS_HEALTH_##problem, traits, evidence},
+#include "hearsay/problems.def"
+};
+
+static const struct hs_cause_row causes[HS_CAUSES] = {
+    {.name = ""},
+#define CAUSE(constant, name, evidence, remedy) {name, evidence, remedy},
+#include "hearsay/problems.def"
+};
+
+const char *hs_health_code_name(enum hs_health_code c)
+{
+    HS_ASSERT(c < HS_HEALTH_CODES);
+    return problems[c].name;
+}
+
+const char *hs_health_title(enum hs_health_code c)
+{
+    HS_ASSERT(c < HS_HEALTH_CODES);
+    return problems[c].title;
+}
+
+const char *hs_health_remedy(enum hs_health_code c)
+{
+    HS_ASSERT(c < HS_HEALTH_CODES);
+    return problems[c].remedy;
+}
+
+enum hs_health_severity hs_health_severity(enum hs_health_code c)
+{
+    HS_ASSERT(c < HS_HEALTH_CODES);
+    return problems[c].severity;
+}
+
+const char *hs_health_severity_name(enum hs_health_severity s)
+{
+    static const char *const names[] = {"outage", "impaired", "unprotected", "advice"};
+    HS_ASSERT(s <= HS_HEALTH_ADVICE);
+    return names[s];
+}
+
+const struct hs_condition_row *hs_condition_row(enum hs_condition_kind kind)
+{
+    HS_ASSERT(kind < HS_CONDITIONS);
+    return &conditions[kind];
+}
+
+const struct hs_cause_row *hs_cause_row(enum hs_cause cause)
+{
+    HS_ASSERT(cause < HS_CAUSES);
+    return &causes[cause];
+}

@@ -1,0 +1,14 @@
+/* report_int.h - the problems that come from the event thread.
+ *
+ * Each function extends the facts, and returns false if out of memory.
+ */
+#ifndef HEARSAY_REPORT_INT_H
+#define HEARSAY_REPORT_INT_H
+
+#include "hearsay/link_facts.h"
+#include "hearsay/status.h"
+
+bool report_gather_conditions(struct hs_events *w, struct hs_health_facts *f); /* active.c */
+bool report_gather_trouble(struct hs_events *w, struct hs_health_facts *f); /* recent_trouble.c */
+
+#endif
