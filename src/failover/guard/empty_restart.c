@@ -18,8 +18,7 @@ enum {
     PARTED_MS = GUARD_INVESTIGATE_MS + 1000,
     LOADING_PROBE_MS = 50,
     LOADING_ROUND_MS = 2 * GUARD_REPLY_MS, /* time for the replies of all replicas */
-    SAVED_KEY_BYTES_MIN = 5, /* in a snapshot: the type, two lengths and a short name */
-    GIVE_UP_MS = 60000,      /* after this long a master may stay empty */
+    GIVE_UP_MS = 60000,                    /* after this long a master may stay empty */
 };
 
 void guard_suspect_restart(struct hs_guard *g, hs_ix ix)
@@ -46,13 +45,6 @@ int64_t guard_loaded_offset(const struct node *master)
 {
     const struct hs_guard_info *m = &master->report.info;
     return m->former_offset > 0 ? hs_min(m->former_offset, m->offset) : m->offset;
-}
-
-int64_t guard_loaded_keys_max(const struct hs_guard_info *m)
-{
-    if (m->health.has_aof || m->unloaded_bytes < 0)
-        return INT64_MAX;
-    return hs_guard_sum(m->keys, m->unloaded_bytes / SAVED_KEY_BYTES_MIN);
 }
 
 /* Guards have let this master return because a rescue could follow. The new process has lost the

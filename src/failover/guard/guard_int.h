@@ -145,12 +145,12 @@ void guard_investigate_by_agent(struct hs_guard *g, hs_ix ix);
 /* ---- last_save.c ---- */
 /* Call for each report that has key counts. */
 void guard_watch_saves(struct node *n);
+/* The most keys that a loading master can have at the end of its load. An AOF sets no limit. */
+int64_t guard_loaded_keys_max(const struct hs_guard_info *m);
 /* Whether the restarted master has loaded a snapshot that is older than its last known save. */
 bool guard_is_restored(const struct node *master);
 
 /* ---- empty_restart.c ---- */
-/* The most keys that a loading master can have at the end of its load. An AOF sets no limit. */
-int64_t guard_loaded_keys_max(const struct hs_guard_info *m);
 /* The position of the snapshot that a restarted master has loaded; 0 if it has none. */
 int64_t guard_loaded_offset(const struct node *master);
 /* Enters SUSPECT_RESTARTED if the master has a new process that has not been judged. */

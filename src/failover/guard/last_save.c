@@ -13,6 +13,8 @@ enum {
     IDLE_BYTES = 1024, /* mostly requests for acknowledgements, which WAIT causes */
 };
 
+enum { SAVED_KEY_BYTES_MIN = 5 }; /* in a snapshot: the type, two lengths and a short name */
+
 static int64_t permanent_keys(const struct hs_guard_info *i)
 {
     return i->keys - i->expiring;
@@ -65,6 +67,13 @@ void guard_watch_saves(struct node *n)
         w->idle_offset = i->offset;
         w->idle_removed_n = i->health.saves.removed_n;
     }
+}
+
+int64_t guard_loaded_keys_max(const struct hs_guard_info *m)
+{
+    if (m->health.has_aof || m->unloaded_bytes < 0)
+        return INT64_MAX;
+    return hs_guard_sum(m->keys, m->unloaded_bytes / SAVED_KEY_BYTES_MIN);
 }
 
 /* A master without keys has lost its file, and an AOF has no fixed age. Keys decide only where an

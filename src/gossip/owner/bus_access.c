@@ -51,11 +51,25 @@ bool owner_may_keep(struct hs_owner *o, const struct hs_link_up *ends)
     return false;
 }
 
+/* Evidence for troubles.c. A connection from this host counts only after an invitation, because all
+ * members may share the host. */
+static void note_accepted(struct hs_owner *o, const struct hs_conn_up *up, bool is_denied)
+{
+    struct troubles *t = &o->troubles;
+
+    if (is_denied) {
+        t->shown.denied_ms = o->now.mono.ms;
+        memcpy(t->shown.denied_ip, up->peer_ip, HS_IP_LEN);
+    }
+    if (strcmp(up->peer_ip, up->local_ip) != 0 || t->port == PORT_INVITED)
+        t->port = PORT_REACHED;
+}
+
 void owner_adopt(struct hs_owner *o, const struct hs_in *in)
 {
     bool is_denied = !is_welcome(o, in->accepted.about->peer_ip, in->accepted.about->local_ip);
 
-    owner_troubles_accepted(o, in->accepted.about, is_denied);
+    note_accepted(o, in->accepted.about, is_denied);
     if (is_denied) {
         deny(o, "Refused a cluster bus connection from", in->accepted.about->peer_ip);
         hs_free(in->accepted.about);

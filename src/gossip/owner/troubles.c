@@ -102,19 +102,6 @@ void owner_troubles_review(struct hs_owner *o)
     t->sampled_ms = o->now.mono.ms;
 }
 
-/* A connection from this host counts only after an invitation: all members may share the host. */
-void owner_troubles_accepted(struct hs_owner *o, const struct hs_conn_up *up, bool is_denied)
-{
-    struct troubles *t = &o->troubles;
-
-    if (is_denied) {
-        t->shown.denied_ms = o->now.mono.ms;
-        memcpy(t->shown.denied_ip, up->peer_ip, HS_IP_LEN);
-    }
-    if (strcmp(up->peer_ip, up->local_ip) != 0 || t->port == PORT_INVITED)
-        t->port = PORT_REACHED;
-}
-
 void owner_troubles_link_ended(struct hs_owner *o, const struct hs_event *ev, int err)
 {
     struct hs_seed peer = hs_core_peer_of(o->core, ev);

@@ -22,7 +22,6 @@ struct troubles {
 
 /* Call in each iteration, before its input. */
 void owner_troubles_review(struct hs_owner *o);
-void owner_troubles_accepted(struct hs_owner *o, const struct hs_conn_up *up, bool is_denied);
 /* Call before the core gets the event. */
 void owner_troubles_link_ended(struct hs_owner *o, const struct hs_event *ev, int err);
 
