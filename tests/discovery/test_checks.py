@@ -194,7 +194,8 @@ class Checks(ConsulCase):
             f"service=a id=flaps port=1 check=a http=http://127.0.0.1:9000/ {every} "
             f"service=a id=waits port=1 check=b tcp= {every} "
             "service=a id=dead port=1 check=c tcp=:1 interval=3600000 deregister-after=200",
-            "--bind", "*", "--service-hold-time", "1h", "--join", "192.0.2.1:1")
+            "--bind", "*", "--bus-allow", "private", "--service-hold-time", "1h",
+            "--join", "192.0.2.1:1")
         self.wait(lambda: len(probes) > 75 and "id=dead" not in node.file.read_text(), 60)
         self.assertEqual(node.read_log().count("Deregistered"), 1)
         self.assertIn("has been flapping", node.read_log())

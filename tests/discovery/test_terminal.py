@@ -84,7 +84,8 @@ class Terminal(ConsulCase):
 
     def test_members_names_protected_mode(self):
         subprocess.run(["ip", "address", "add", "10.0.0.1/32", "dev", "lo"], check=True)
-        node = self.node("--fleet", "prod", address="10.0.0.1", port=PORT).start()
+        node = self.node("--fleet", "prod", "--bus-allow", "private", address="10.0.0.1",
+                         port=PORT).start()
         for words in ["members"], ["-a", "unused", "members"]:
             self.assertRegex(ctl(node, *words).stderr, "^.{,80}protected mode.{,130}$")
 
