@@ -15,8 +15,6 @@ static void member_removed(struct hs_core *c, uint16_t ix, uint32_t rank)
 {
     core_tallies_shift(c, rank, false);
     core_mesh_member_removed(c, ix);
-    if (is_fleet(c))
-        c->mesh.down_n -= c->mesh.entries[ix].status != HS_MESH_ALIVE;
     core_entry_remove(c, ix);
     core_tree_member_leaves(c, ix);
 }
@@ -28,8 +26,6 @@ static void node_leaves(struct hs_core *c, uint16_t ix)
     core_reports_by(c, ix);
     if (c->manual.replica == ix)
         c->manual.replica = NIL16;
-    if (is_fleet(c))
-        core_fleet_node_leaves(c, ix);
 }
 
 static void link_lost(struct hs_core *c, uint16_t ix)
@@ -54,35 +50,6 @@ static void entry_changed(struct hs_core *c, uint16_t ix, enum hs_mesh_status wa
         core_fleet_down_since(c, ix, c->now.mono.ms);
     }
     core_mesh_entry_changed(c, ix, was);
-    if (is_fleet(c)) {
-        c->mesh.down_n += (uint32_t)(status != HS_MESH_ALIVE) - (was != HS_MESH_ALIVE);
-        core_fleet_entry_changed(c, ix);
-    } else if ((status == HS_MESH_FAIL || was == HS_MESH_FAIL) && is_slotless(c)) {
-        core_node_changed(c, ix); /* the member list shows FAIL before HS_NODE_FAIL is set */
-    }
-}
-
-static int64_t margin_ms(const struct hs_core *c)
-{
-    return is_fleet(c) ? core_fleet_margin_ms(c) : core_lag_margin_ms(c);
-}
-
-static int64_t batch_delay_ms(const struct hs_core *c)
-{
-    return is_fleet(c) ? 0 : core_lag_margin_ms(c) / 2;
-}
-
-/* A fleet's routine updates back off only in a join burst, and on contended hosts. */
-static int64_t routine_max_ms(const struct hs_core *c, int64_t usual_ms)
-{
-    if (!is_fleet(c))
-        return usual_ms;
-    return later(core_fleet_has_join_burst(c) ? usual_ms : 0, core_fleet_contended_pause_ms(c));
-}
-
-static bool batches_news(const struct hs_core *c)
-{
-    return is_fleet(c) && is_slotless(c);
 }
 
 static void mark_header(const struct hs_core *c, uint8_t *header)
@@ -100,29 +67,109 @@ static uint32_t put_tally(struct hs_core *c, uint16_t ix, enum tally_kind kind, 
     return core_tally_put(c, core_tally_of(c, ix, kind), lists_ids, dst);
 }
 
-/* A fleet needs no tombstones, because every member reaps by itself. */
-static uint32_t put_tombstone(struct hs_core *c, const struct blacklisted *b, uint8_t *dst)
+/* ---- a cluster ---- */
+
+static void cluster_entry_changed(struct hs_core *c, uint16_t ix, enum hs_mesh_status was)
 {
-    return is_fleet(c) ? 0 : core_mesh_put_tombstone(c, b, dst);
+    bool touches_fail = c->mesh.entries[ix].status == HS_MESH_FAIL || was == HS_MESH_FAIL;
+
+    entry_changed(c, ix, was);
+    if (touches_fail && is_slotless(c))
+        core_node_changed(c, ix); /* the member list shows FAIL before HS_NODE_FAIL is set */
 }
 
-const struct above *core_above(void)
+static int64_t cluster_batch_delay_ms(const struct hs_core *c)
 {
-    static const struct above above = {
-        .member_added = member_added,
-        .member_removed = member_removed,
-        .node_leaves = node_leaves,
-        .link_lost = link_lost,
-        .timer_changed = core_reschedule,
-        .entry_changed = entry_changed,
-        .margin_ms = margin_ms,
-        .batch_delay_ms = batch_delay_ms,
-        .routine_max_ms = routine_max_ms,
-        .batches_news = batches_news,
-        .mark_header = mark_header,
-        .put_tally = put_tally,
-        .put_tombstone = put_tombstone,
-    };
+    return core_lag_margin_ms(c) / 2;
+}
 
-    return &above;
+static int64_t cluster_routine_max_ms(const struct hs_core *c, int64_t usual_ms)
+{
+    (void)c;
+    return usual_ms;
+}
+
+static bool cluster_batches_news(const struct hs_core *c)
+{
+    (void)c;
+    return false;
+}
+
+static const struct above cluster = {
+    .member_added = member_added,
+    .member_removed = member_removed,
+    .node_leaves = node_leaves,
+    .link_lost = link_lost,
+    .timer_changed = core_reschedule,
+    .entry_changed = cluster_entry_changed,
+    .margin_ms = core_lag_margin_ms,
+    .batch_delay_ms = cluster_batch_delay_ms,
+    .routine_max_ms = cluster_routine_max_ms,
+    .batches_news = cluster_batches_news,
+    .mark_header = mark_header,
+    .put_tally = put_tally,
+    .put_tombstone = core_mesh_put_tombstone,
+};
+
+/* ---- a fleet ---- */
+
+static void fleet_member_removed(struct hs_core *c, uint16_t ix, uint32_t rank)
+{
+    c->mesh.down_n -= c->mesh.entries[ix].status != HS_MESH_ALIVE;
+    member_removed(c, ix, rank);
+}
+
+static void fleet_node_leaves(struct hs_core *c, uint16_t ix)
+{
+    node_leaves(c, ix);
+    core_fleet_node_leaves(c, ix);
+}
+
+static void fleet_entry_changed(struct hs_core *c, uint16_t ix, enum hs_mesh_status was)
+{
+    bool is_down = c->mesh.entries[ix].status != HS_MESH_ALIVE;
+
+    entry_changed(c, ix, was);
+    c->mesh.down_n += (uint32_t)is_down - (was != HS_MESH_ALIVE);
+    core_fleet_entry_changed(c, ix);
+}
+
+static int64_t fleet_batch_delay_ms(const struct hs_core *c)
+{
+    (void)c;
+    return 0;
+}
+
+/* Routine updates back off only in a join burst, and on contended hosts. */
+static int64_t fleet_routine_max_ms(const struct hs_core *c, int64_t usual_ms)
+{
+    return later(core_fleet_has_join_burst(c) ? usual_ms : 0, core_fleet_contended_pause_ms(c));
+}
+
+/* A fleet needs no tombstones, because every member reaps by itself. */
+static uint32_t fleet_put_tombstone(struct hs_core *c, const struct blacklisted *b, uint8_t *dst)
+{
+    (void)c, (void)b, (void)dst;
+    return 0;
+}
+
+static const struct above fleet = {
+    .member_added = member_added,
+    .member_removed = fleet_member_removed,
+    .node_leaves = fleet_node_leaves,
+    .link_lost = link_lost,
+    .timer_changed = core_reschedule,
+    .entry_changed = fleet_entry_changed,
+    .margin_ms = core_fleet_margin_ms,
+    .batch_delay_ms = fleet_batch_delay_ms,
+    .routine_max_ms = fleet_routine_max_ms,
+    .batches_news = is_slotless,
+    .mark_header = mark_header,
+    .put_tally = put_tally,
+    .put_tombstone = fleet_put_tombstone,
+};
+
+const struct above *core_above(enum core_mode mode)
+{
+    return mode == MODE_FLEET ? &fleet : &cluster;
 }

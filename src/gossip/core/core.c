@@ -131,7 +131,6 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
 
     if (!core_carve(c, opts) || !core_grow_for_nodes(c, boot->nodes_n))
         return NULL;
-    c->above = core_above();
     hs_prng_seed(&c->prng, opts->seed);
     c->index.seed = hs_prng_next(&c->prng);
     c->now = now;
@@ -141,6 +140,7 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
     c->pause.next_tick_at = now.mono.ms + TICK_MS;
     c->tick.random_ping_at = now.mono.ms + hs_prng_below(&c->prng, 1000);
     c->conf = *conf;
+    c->above = core_above(core_mode(c));
     c->mesh.beats_per_timeout = is_fleet(c) ? FLEET_BEATS : CLUSTER_BEATS;
     clear_tables(c);
     c->own.process = (uint32_t)hs_wire_mix(opts->seed, 1) | 1;
@@ -182,23 +182,6 @@ struct hs_core *hs_core_init(void *mem, const struct hs_core_opts *opts,
 
 /* ---- the step ---- */
 
-static void observe_delay(struct hs_core *c, int64_t ms)
-{
-    (is_fleet(c) ? core_fleet_lagged : core_delay_observe)(c, ms);
-}
-
-/* Detects a stall of this process: the step comes long after the requested tick. */
-static void notice_pause(struct hs_core *c)
-{
-    int64_t late_ms = c->now.mono.ms - c->pause.next_tick_at;
-
-    observe_delay(c, late_ms);
-    if (!is_fleet(c) && c->mesh.is_sparse)
-        core_lag_observe(c, late_ms);
-    if (core_notice_pause(c, late_ms) && is_fleet(c))
-        core_fleet_stalled(c, late_ms);
-}
-
 /* Tracks the offset that converts monotonic timestamps to wall time. Small changes are sampling
  * jitter and are ignored, so that a link's displayed creation time stays constant. */
 static void follow_wall(struct hs_core *c)
@@ -213,10 +196,7 @@ static void follow_wall(struct hs_core *c)
 static void tick(struct hs_core *c)
 {
     core_tick(c);
-    if (is_fleet(c))
-        core_fleet_tick(c);
-    else
-        core_mesh_tick(c);
+    mode_of(c)->tick(c);
     core_tree_tick(c);
     if (c->conf.cluster_name != 0 && c->mesh.is_sparse)
         core_reap(c);
@@ -224,8 +204,7 @@ static void tick(struct hs_core *c)
 
 hs_mono hs_core_next_tick(const struct hs_core *c)
 {
-    int64_t at =
-        sooner(is_fleet(c) ? core_fleet_tick_at(c) : core_mesh_tick_at(c), core_tree_tick_at(c));
+    int64_t at = sooner(mode_of(c)->tick_at(c), core_tree_tick_at(c));
 
     return (hs_mono){core_tick_at(c, at)};
 }
@@ -244,14 +223,7 @@ static void link_down(struct hs_core *c, struct hs_link l)
 
 static void end_step(struct hs_core *c)
 {
-    if (is_fleet(c)) {
-        core_fleet_step_end(c);
-        core_mesh_start(c, false); /* after a reset, or with a new ID */
-    } else {
-        core_list_step_end(c);
-        core_mesh_step_end(c);
-        core_withholding_update(c);
-    }
+    mode_of(c)->end_step(c);
     core_tree_step_end(c);
     if (c->state.is_due)
         core_state_update(c);
@@ -261,7 +233,7 @@ static void apply(struct hs_core *c, const struct hs_event *ev)
 {
     switch (ev->type) {
     case HS_EV_TICK:
-        observe_delay(c, core_notice_late_reads(c, ev->tick.deaf_ms));
+        mode_of(c)->observe_delay(c, core_notice_late_reads(c, ev->tick.deaf_ms));
         tick(c);
         break;
     case HS_EV_LINK_UP:
@@ -309,7 +281,7 @@ void hs_core_step(struct hs_core *c, const struct hs_event *ev, struct hs_now no
     c->notes_n = 0;
     COUNT(c, steps);
     follow_wall(c);
-    notice_pause(c);
+    mode_of(c)->notice_pause(c, c->now.mono.ms - c->pause.next_tick_at);
     apply(c, ev);
     end_step(c);
     core_save(c, ev->type == HS_EV_COMMAND);

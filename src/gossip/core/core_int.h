@@ -12,7 +12,24 @@
 enum admission { ADMITTED, REFUSED_NAME, REFUSED_QUIETLY };
 
 /* above.c */
-const struct above *core_above(void);
+const struct above *core_above(enum core_mode mode);
+
+/* modes.c */
+struct mode {
+    void (*observe_delay)(struct hs_core *c, int64_t ms); /* an input has waited that long */
+    /* Detects a stall of this process: the step comes long after the requested tick. */
+    void (*notice_pause)(struct hs_core *c, int64_t late_ms);
+    void (*tick)(struct hs_core *c);
+    int64_t (*tick_at)(const struct hs_core *c);
+    void (*end_step)(struct hs_core *c);
+};
+
+extern const struct mode core_modes[MODES];
+
+static inline const struct mode *mode_of(const struct hs_core *c)
+{
+    return &core_modes[core_mode(c)];
+}
 
 /* cluster_name.c */
 enum admission core_name_admits(struct hs_core *c, struct link *link, const struct message *m);

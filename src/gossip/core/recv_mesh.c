@@ -2,20 +2,12 @@
  *
  * The higher version wins, and then the worse status. A sender that is behind is sent our entry.
  */
-#include "core_int.h"
+#include "records.h"
 
 enum { FUTILE_SUMMARY_BEATS = 4 }; /* heartbeat periods between summaries unlikely to help */
 
 /* Higher versions could wrap. The limit equals 270 years of wall-clock time. */
 #define VERSION_MAX ((uint64_t)1 << 44)
-
-struct source {
-    const struct link *link;
-    struct neighbour *neighbour; /* or NULL */
-    uint64_t members;            /* hash of the sender's member list */
-    uint16_t ix;
-    const struct hs_item *status; /* the status item after the current member item, or NULL */
-};
 
 static void heard_of_us(struct hs_core *c, struct source from, uint64_t version, bool is_accused)
 {
@@ -28,132 +20,6 @@ static void heard_of_us(struct hs_core *c, struct source from, uint64_t version,
         m->heard_version = version > m->heard_version ? version : m->heard_version;
         m->must_refute = true;
     }
-}
-
-static bool has_address(const struct hs_item *item)
-{
-    return item->cport != 0 && hs_wire_ip_valid(item->ip);
-}
-
-/* A new member is a master without slots until its record or its header says otherwise. */
-static uint16_t add_member(struct hs_core *c, struct source from, const struct hs_item *item)
-{
-    struct hs_node_id id;
-    bool is_placed = has_address(item);
-
-    memcpy(id.hex, item->id, HS_ID_LEN);
-    uint16_t ix = core_node_add(c, &id, HS_NODE_MASTER | (is_placed ? 0 : HS_NODE_NOADDR));
-    if (ix == NIL16) {
-        core_note_id(c, HS_NOTE_TABLE_FULL, id.hex, from.ix, 0);
-        return NIL16;
-    }
-    if (is_placed)
-        core_node_address(c, ix, item->ip, item->port, item->pport, item->cport);
-    core_note(c, HS_NOTE_NODE_ADDED, ix, from.ix == SELF ? HS_NIL : from.ix, 0);
-    core_want_save(c);
-    if (is_slotless(c))
-        core_set_standing(c, ix, STANDING_UNHEARD);
-    core_entry_set_overlay(c, ix, true);
-    core_link_bind_waiting(c, ix);
-    if (cold_of(c, ix)->has_inbound && c->links[cold_of(c, ix)->inbound.ix].was_greeted)
-        core_mesh_accept(c, cold_of(c, ix)->inbound);
-    return ix;
-}
-
-/* Updates a member's address. If the sender's own item has no IP, the connection supplies it. */
-static void take_address(struct hs_core *c, struct source from, uint16_t ix, struct hs_item *item)
-{
-    if (ix == from.ix && item->ip[0] == '\0')
-        memcpy(item->ip,
-               from.link->outbound && !is_fleet(c) ? core_known_address(c, ix).ip
-                                                   : from.link->peer_ip,
-               HS_IP_LEN);
-    if (core_node_address_is(c, ix, item->ip, item->port, item->pport, item->cport) ||
-        !has_address(item))
-        return;
-    struct address a = {.port = item->port, .pport = item->pport, .cport = item->cport};
-
-    memcpy(a.ip, item->ip, HS_IP_LEN);
-    /* Do not close the link whose frame is still being read. */
-    if (ix == from.ix && from.link->outbound)
-        core_address_set(c, ix, &a);
-    else
-        core_address_move(c, ix, &a);
-}
-
-/* Stores what every node needs to know about a member that leaves, restarts or expires. */
-static void store_life(struct hs_core *c, uint16_t ix, const struct hs_life_ext *life)
-{
-    struct entry *e = &c->mesh.entries[ix];
-
-    if (past_of(c, ix)->has_left != life->has_left) {
-        edit_past(c, ix)->has_left = life->has_left;
-        core_node_changed(c, ix);
-    }
-    e->has_listed_us &= life->process == e->process;
-    e->process = life->process;
-}
-
-static void take_life(struct hs_core *c, struct source from, uint16_t ix, struct hs_life_ext life)
-{
-    life.has_left =
-        life.has_left && life.reap_after_ms != 0 && c->conf.cluster_name != 0 && !is_voter(c, ix);
-    /* A final record starts the reap timer, which needs the reap time also for a new member. */
-    c->mesh.entries[ix].reap_after_ms = life.reap_after_ms;
-    if (is_fleet(c))
-        core_fleet_record(c, ix, &life, from.status);
-    else if (c->conf.cluster_name != 0)
-        core_mesh_read_life(c, ix, &life);
-    if (c->conf.cluster_name != 0)
-        store_life(c, ix, &life);
-}
-
-/* A fleet reads a member's texts from its record. Only a member's first record may be paced. */
-static void note_fleet_record(struct hs_core *c, uint16_t ix, uint64_t version,
-                              const struct hs_record_fields *fields)
-{
-    struct entry *e = &c->mesh.entries[ix];
-
-    e->texts_fault = (uint8_t)core_texts_check(fields);
-    c->counters[COUNT_tags_refused] += e->texts_fault != TEXTS_ARE_VALID;
-    core_node_changed(c, ix);
-    if (!is_record_version(e->version))
-        return;
-    core_hurry_all(c);
-    /* A record's version is twice the Unix time at which its member wrote the record. */
-    hs_histogram_add(&c->histograms[HS_CORE_CHANGE_AGE_MS],
-                     (uint64_t)later(c->now.wall.ms - (int64_t)(version / 2), 0));
-}
-
-static void take_record(struct hs_core *c, struct source from, uint16_t ix, struct hs_item *item)
-{
-    struct entry *e = &c->mesh.entries[ix];
-    enum hs_mesh_status was = (enum hs_mesh_status)e->status;
-    bool is_stale = e->version == 0 && has_flag(c, ix, HS_NODE_FAIL);
-    bool is_heard = from.status == NULL || is_fleet(c);
-    struct hs_record_fields fields;
-
-    hs_wire_record_read(item->data, item->data_len, &fields);
-    if (!core_entry_store(c, ix, item->data, item->data_len))
-        return;
-    if (is_fleet(c))
-        note_fleet_record(c, ix, item->number, &fields);
-    e->has_texts = is_fleet(c);
-    e->sender = from.ix;
-    e->second_sender = SELF;
-    core_entry_set(c, ix, item->number, HS_MESH_ALIVE);
-    core_entry_set_overlay(c, ix, true);
-    take_address(c, from, ix, item);
-    e->has_moved = false; /* the record arrived, so the member already has a neighbour */
-    if (is_heard || cold_of(c, ix)->standing == STANDING_SAVED)
-        core_set_standing(c, ix, is_heard ? STANDING_HEARD : STANDING_UNHEARD);
-    if (!is_fleet(c))
-        core_mesh_refuted(c, ix, was);
-    core_record_apply(c, ix, is_stale);
-    take_life(c, from, ix, fields.life);
-    if (is_fleet(c) && c->fleet.members[ix].watch == 0)
-        core_details_share(c, ix);
-    COUNT(c, mesh_records);
 }
 
 static void read_member(struct hs_core *c, struct source from, struct hs_item *item)
@@ -174,7 +40,7 @@ static void read_member(struct hs_core *c, struct source from, struct hs_item *i
     }
     if (ix == NIL16 && !core_is_forgotten(c, from.neighbour, item, from.status) &&
         core_fleet_admits(c, item, from.status))
-        ix = add_member(c, from, item);
+        ix = core_add_recorded_member(c, from, item);
     if (ix == NIL16 || c->mesh.entries[ix].key == 0)
         return;
     const struct entry *e = &c->mesh.entries[ix];
@@ -184,7 +50,7 @@ static void read_member(struct hs_core *c, struct source from, struct hs_item *i
         return;
     }
     if (item->number > e->version && is_record_version(item->number))
-        take_record(c, from, ix, item);
+        core_take_record(c, from, ix, item);
     else if (item->number > e->version)
         core_entry_set_stub(c, ix, item->number);
     else if (item->data_len != e->record_len ||
@@ -197,23 +63,33 @@ static void read_member(struct hs_core *c, struct source from, struct hs_item *i
         core_owe(c, from.neighbour, ix, OWES_STATUS); /* cancelled if the same status follows */
 }
 
+static void read_own_cluster_status(struct hs_core *c, struct source from,
+                                    const struct hs_item *item)
+{
+    /* Delay refuting a fresh FAIL by a heartbeat period, so that FAIL reaches every node first. */
+    if (item->small == HS_MESH_FAIL && !c->mesh.must_refute &&
+        item->number == c->mesh.entries[SELF].version && item->age_ms <= core_mesh_timeout_ms(c))
+        c->mesh.own_at = c->now.mono.ms + core_mesh_beat_ms(c);
+    heard_of_us(c, from, item->number, item->small != HS_MESH_ALIVE);
+}
+
+static void read_own_fleet_status(struct hs_core *c, struct source from, const struct hs_item *item)
+{
+    if (core_is_departing(c)) {
+        core_fleet_own_status(c, from.ix, item);
+        return;
+    }
+    if (item->small != HS_MESH_ALIVE)
+        core_fleet_accused(c, item);
+    heard_of_us(c, from, item->number, item->small != HS_MESH_ALIVE);
+}
+
 static void read_status(struct hs_core *c, struct source from, const struct hs_item *item)
 {
     uint16_t ix = core_index_find(c, item->id);
 
-    if (ix == SELF && is_fleet(c) && core_is_departing(c)) {
-        core_fleet_own_status(c, from.ix, item);
-        return;
-    }
-    if (ix == SELF && is_fleet(c) && item->small != HS_MESH_ALIVE)
-        core_fleet_accused(c, item);
-    /* Delay refuting a fresh FAIL by a heartbeat period, so that FAIL reaches every node first. */
-    else if (ix == SELF && item->small == HS_MESH_FAIL && !c->mesh.must_refute &&
-             item->number == c->mesh.entries[SELF].version &&
-             item->age_ms <= core_mesh_timeout_ms(c))
-        c->mesh.own_at = c->now.mono.ms + core_mesh_beat_ms(c);
     if (ix == SELF)
-        heard_of_us(c, from, item->number, item->small != HS_MESH_ALIVE);
+        (is_fleet(c) ? read_own_fleet_status : read_own_cluster_status)(c, from, item);
     if (ix == SELF || ix == NIL16 || c->mesh.entries[ix].key == 0)
         return;
     struct entry *e = &c->mesh.entries[ix];

@@ -301,7 +301,8 @@ static inline uint8_t *cache_of(const struct hs_core *c, uint32_t ix)
     return cache_at(c, c->hot[ix].cache_pos);
 }
 
-/* Whether the cluster is large enough for digests (digest.c). */
+/* Whether the cluster is large enough for digests (digest.c). In a sparse mesh, they serve the
+ * members that have direct links. */
 static inline bool core_digests(const struct hs_core *c)
 {
     return c->conf.digest_nodes != 0 && c->members.n >= c->conf.digest_nodes;

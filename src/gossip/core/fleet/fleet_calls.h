@@ -15,7 +15,7 @@ enum score_change {
 
 static inline bool is_fleet(const struct hs_core *c)
 {
-    return c->conf.reap_after_ms != 0;
+    return core_mode(c) == MODE_FLEET;
 }
 
 /* Whether the fleet part keeps the member's links and state. */

@@ -3,7 +3,7 @@
 #ifndef HEARSAY_CORE_TABLE_H
 #define HEARSAY_CORE_TABLE_H
 
-#include "state.h"
+#include "table/mode.h"
 
 /* The only way from the table and the overlay to the parts above them. above.c implements it. */
 struct above {

@@ -44,6 +44,13 @@ static uint32_t collectors_of(const struct hs_core *c, uint16_t suspect,
     return n;
 }
 
+/* Whether this node follows Redis: random gossip carries each report to every voter, and each
+ * arriving report triggers the quorum check. */
+static bool gossip_gathers_reports(const struct hs_core *c)
+{
+    return core_mode(c) == MODE_FULL_MESH && !is_slotless(c);
+}
+
 /* Queues a PING to each direct collector; overlay members get the tally. False if the queue is
  * full. */
 bool core_report_to_voters(struct hs_core *c, uint16_t suspect)
@@ -51,7 +58,7 @@ bool core_report_to_voters(struct hs_core *c, uint16_t suspect)
     uint16_t picked[COLLECTORS];
 
     if (!core_reports_on(c, suspect) || !has_direct_members(c) ||
-        (!core_digests(c) && !c->mesh.is_sparse && !is_slotless(c) && !was_refused(c, suspect)))
+        (gossip_gathers_reports(c) && !was_refused(c, suspect)))
         return true;
     for (uint32_t k = 0, n = collectors_of(c, suspect, picked); k < n; k++)
         if (!is_overlay(c, picked[k]) && !core_queue_ping(c, picked[k], PING_QUEUE_MAX))
@@ -77,8 +84,7 @@ void core_mark_pfail(struct hs_core *c, uint16_t ix)
     core_mesh_pfail(c, ix);
     c->counters[COUNT_judges_late] += !core_report_to_voters(c, ix); /* see repeat_report() */
     /* In these cases, no further report may arrive to trigger the quorum check. */
-    if (core_digests(c) || c->mesh.is_sparse || is_slotless(c) ||
-        (c->state.size == 1 && is_voter(c, SELF)))
+    if (!gossip_gathers_reports(c) || (c->state.size == 1 && is_voter(c, SELF)))
         core_fail_if_majority(c, ix);
 }
 
