@@ -218,7 +218,7 @@ void daemon_tell_address(void *unused);
 void daemon_tell_seed(const struct daemon *d, const char *ip, uint16_t port);
 bool daemon_may_forget(const struct daemon *d, const struct hs_node_id *id);
 
-/* keys.c */
+/* tls_files.c */
 /* Loads what TLS needs, if it is asked for. */
 int daemon_load_keys(struct daemon *d);
 int daemon_check_keys(const struct daemon *d); /* for --check-config */
@@ -259,7 +259,7 @@ int daemon_listen(struct daemon *d);
 int daemon_listen_last(struct daemon *d);
 int daemon_open_port(struct daemon *d, struct hs_listening l);
 
-/* sockets.c */
+/* kept_sockets.c */
 /* Before the process forks, or opens any file that it keeps. */
 void daemon_sockets_inherit(struct daemon *d);
 /* Like hs_socket_listen(). A kept socket comes from the previous process, or goes to systemd. */

@@ -1,4 +1,5 @@
-/* keys.c - what TLS reads from files: at start, on SIGHUP, and while a certificate is not valid. */
+/* tls_files.c - what TLS reads from files: at start, on SIGHUP, and while a certificate is not
+ * valid. */
 #include "daemon_int.h"
 
 #include <inttypes.h>

@@ -1,9 +1,8 @@
-/* supervise.c - telling the service manager that we are ready, and alive.
+/* supervise.c - tells the service manager that this process is ready, and alive.
  *
- * systemd's protocol is one datagram to the socket named in NOTIFY_SOCKET; a
- * leading '@' means the abstract namespace. Upstart waits for a SIGSTOP. With a
- * watchdog, systemd ends a process that does not say in time that it lives; the
- * main thread says so, but only for an owner that went on ticking meanwhile.
+ * systemd's protocol is one datagram to the socket in NOTIFY_SOCKET, where a leading '@' means the
+ * abstract namespace. Upstart waits for a SIGSTOP. systemd's watchdog ends a process that misses
+ * its report. The main thread sends that report only if the owner thread has kept ticking.
  */
 #include "daemon_int.h"
 

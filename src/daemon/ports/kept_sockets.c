@@ -1,4 +1,4 @@
-/* sockets.c - listening sockets that outlast the process, in systemd's descriptor store.
+/* kept_sockets.c - listening sockets that outlast the process, in systemd's descriptor store.
  *
  * Queries wait in the kernel while no process runs. The next process takes over each socket whose
  * address it needs, and has systemd close the others.

@@ -1,4 +1,4 @@
-/* options.c - the command line: run, or print something and go. */
+/* options.c - reads the command line, and answers the options that only print. */
 #include "daemon_int.h"
 
 #include <stdio.h>

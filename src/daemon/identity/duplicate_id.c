@@ -1,9 +1,9 @@
-/* duplicate_id.c - is the node that nodes.conf makes of us running already, somewhere else?
+/* duplicate_id.c - refuses to start while another process runs with the ID in nodes.conf.
  *
- * Whoever starts a second process from a copy of that file has one node with two addresses:
- * all others take the one for the other several times a second, and clients and replicas are
- * sent back and forth. So before the ports are open, the address in the file is asked who is
- * there: a PING from an id that nobody has is answered by every server, and changes nothing.
+ * A second process from a copy of that file gives one node two addresses. Its peers then switch
+ * between them several times a second, and redirect clients and replicas each time. Before the
+ * ports open, this process therefore sends a PING to the address in the file. The PING has an
+ * unknown ID, so every server answers it, and changes nothing.
  *
  * Usually nobody listens there and the kernel says so at once. A host that does not answer within
  * CONNECT_MS is gone: a node that moved when its old one died is to start. Who accepts may be

@@ -1,10 +1,10 @@
-/* sandbox.c - what the process cannot do any more once it is up, whoever takes it
- * over: run a program, and write or remove files anywhere but beside its own.
+/* sandbox.c - forbids the running process to execute programs, and to write outside its
+ * directories.
  *
- * Landlock, the kernel's sandbox for programs without privileges, holds for this
- * thread and those it starts. Directories are allowed, not files: nodes.conf and
- * the configuration are replaced by renaming, a log is rotated. Reading is left
- * alone: certificates may come from anywhere, and that is what file modes are for.
+ * Landlock, the kernel's sandbox for unprivileged programs, applies to this thread and the threads
+ * that it starts. The rules name directories, because nodes.conf and the configuration are replaced
+ * by renaming, and a log is rotated. Reading is not restricted, because certificates may be
+ * anywhere.
  */
 #include "daemon_int.h"
 

@@ -1,4 +1,4 @@
-/* privileges.c - what the process gives up once it has what it needs. */
+/* privileges.c - drops the process's privileges after its start. */
 #include "daemon_int.h"
 
 #include <errno.h>
