@@ -23,7 +23,7 @@ uint32_t conf_user_ix(const struct hs_conf *c, const char *name, size_t n)
 static bool read_rules(struct conf_loader *l, const struct hs_arg *args, int n, struct hs_user *u)
 {
     if (n < 1)
-        return conf_refuse(l, "user takes a name and rules: user viewer on >password +@read");
+        return conf_refuse(l, "user takes a name and rules: user builder on >password +@read");
     hs_user_reset(u);
     for (int i = 1; i < n; i++) {
         const char *why = hs_user_rule(u, args[i].p, args[i].n);

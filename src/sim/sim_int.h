@@ -282,7 +282,8 @@ struct hs_sim {
     struct identities known;
     uint32_t patched_node; /* whose snapshots patches.c checks */
     struct answers answers;
-    void (*step)(struct hs_sim *s, uint32_t i, const struct hs_event *ev); /* for the viewers */
+    void (*step)(struct hs_sim *s, uint32_t i,
+                 const struct hs_event *ev); /* for the topology builders */
     struct fleet_id *fleet_ids;
     struct rule rules[RULES_MAX];
     uint32_t rules_n, rule_changes_n;

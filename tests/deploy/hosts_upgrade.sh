@@ -35,7 +35,7 @@ upgrade() {
     done
     printf '%s\n' 'hearsay_fleet: prod' "hearsay_keys: $KEY" 'hearsay_consul_port: 8500' \
         'hearsay_consul_register: true' 'hearsay_consul_token: hidden' >"$DIR/fleet.yml"
-    echo 'hearsay_extra: ["user viewer on >hidden +ping"]' >"$DIR/extra.yml"
+    echo 'hearsay_extra: ["user builder on >hidden +ping"]' >"$DIR/extra.yml"
     apply_without_secrets "${fleet[@]}" -e "@$DIR/extra.yml"
     apply_without_secrets "${fleet[@]}" --limit node-1
     echo 'hearsay_services: ["web 80 http://me:hidden@127.0.0.1/"]' >"$DIR/extra.yml"

@@ -28,7 +28,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "lint"))
 import layout  # noqa: E402
 
 THRESHOLD_PERCENT = 80
-PURE = ("wire", "resp", "topo", "definitions", "catalog", "prefilter", "core", "viewer", "lease",
+PURE = ("wire", "resp", "topo", "definitions", "catalog", "prefilter", "core", "topo_builder", "lease",
         "guard")
 EQUIVALENTS = Path("tests/mutants.txt")
 

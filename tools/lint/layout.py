@@ -16,7 +16,7 @@ FOLDER_USES = {
     "tls": "base sync format conf",
     "client": "base format tls",
     "gossip": "base sync format services conf tls",
-    "status": "base sync format services conf tls gossip/published gossip/links",
+    "status": "base sync format services conf tls gossip/published gossip/link_facts",
     "api": "base sync format services conf tls gossip status",
     "plugin": "api",
     "discovery": "base sync format services conf gossip/published plugin",

@@ -30,7 +30,7 @@ SYSTEM_ONLY_IN = [
     (r"pthread\.h$|threads\.h$", {"agent", "base", "sync", "store", "daemon", "plugin"}),
     (r"sys/socket\.h$|netinet/tcp\.h$|netdb\.h$|sys/un\.h$",
      {"reactor", "daemon", "base", "http", "guard_io", "monitor", "client", "agent", "checks", "dns",
-      "consul", "links"}),
+      "consul", "link_facts"}),
     (r"sys/time\.h$|time\.h$", {"agent", "base", "store", "owner", "daemon", "plugin", "failover"}),
 ]
 

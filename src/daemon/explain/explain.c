@@ -1,7 +1,7 @@
 /* explain.c - --explain: the estimate, the worst case, what to provision, and the warnings. */
 #include "daemon_int.h"
 
-#include "hearsay/viewer.h"
+#include "hearsay/topo_builder.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -98,11 +98,11 @@ static void warn_of_size(const struct daemon *d)
         printf("\nWarning: With cluster-nodes-max %u, the member table is nearly full. Failed\n"
                "members are reaped early, and few members can be added.\n",
                nodes_max);
-    if (hs_conf_is_fleet(&d->conf) && definitions > HS_VIEWER_DEFINITIONS_BYTES_MAX)
+    if (hs_conf_is_fleet(&d->conf) && definitions > HS_TOPO_BUILDER_DEFINITIONS_BYTES_MAX)
         printf(
             "\nWarning: This node cannot hold that many instances: their definitions take about\n"
             "%.0f MiB, and the limit is %d MiB. Use fewer instances or tags, or several fleets.\n",
-            definitions / (1 << 20), HS_VIEWER_DEFINITIONS_BYTES_MAX >> 20);
+            definitions / (1 << 20), HS_TOPO_BUILDER_DEFINITIONS_BYTES_MAX >> 20);
 }
 
 void daemon_explain(struct daemon *d)

@@ -3,7 +3,7 @@
 #include "daemon_int.h"
 
 #include "hearsay/renderer.h"
-#include "hearsay/viewer.h"
+#include "hearsay/topo_builder.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -67,8 +67,8 @@ static double print_instances(const struct daemon *d)
            sum = 0;
     /* Replaced definitions stay for a few seconds. */
     double definitions = 2 * instances * (DEFINITION_BYTES + tag_bytes_of(w));
-    if (definitions > HS_VIEWER_DEFINITIONS_BYTES_MAX)
-        definitions = HS_VIEWER_DEFINITIONS_BYTES_MAX;
+    if (definitions > HS_TOPO_BUILDER_DEFINITIONS_BYTES_MAX)
+        definitions = HS_TOPO_BUILDER_DEFINITIONS_BYTES_MAX;
     if (instances > 0)
         sum += print_part("instances and definitions",
                           (instances * CATALOG_BYTES + definitions) / mib);

@@ -15,7 +15,7 @@ bool owner_restore(struct hs_owner *o, const struct hs_owner_conf *conf)
     scratch.bytes = hs_reserve(scratch.bytes_max);
     if (scratch.bytes == NULL)
         return false;
-    if (hs_viewer_restore(o->viewer, o->now.mono, conf->checkpoint, &scratch))
+    if (hs_topo_builder_restore(o->builder, o->now.mono, conf->checkpoint, &scratch))
         hs_log(HS_LOG_NOTICE, "Restored the previous process's view from the checkpoint.");
     else
         hs_log(HS_LOG_NOTICE, "The checkpoint has expired, or does not fit this node's ID or "
@@ -28,5 +28,5 @@ bool owner_restore(struct hs_owner *o, const struct hs_owner_conf *conf)
 bool hs_owner_checkpoint(struct hs_owner *o, struct hs_checkpoint_writer *w)
 {
     const struct hs_published *p = owner_view_renew(o);
-    return hs_viewer_checkpoint(o->viewer, p != NULL ? p->topo : o->seen, w);
+    return hs_topo_builder_checkpoint(o->builder, p != NULL ? p->topo : o->seen, w);
 }

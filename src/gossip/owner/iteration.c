@@ -72,9 +72,9 @@ static void take_frame(struct hs_owner *o, struct owner_port *p, const struct hs
     bool is_kept = owner_keep_frame(o, in, &ev);
 
     owner_relay(o); /* after the delivery, because only a relay can be repeated if room runs out */
-    if (o->has_definitions_frame) { /* last, because the viewer runs further steps */
+    if (o->has_definitions_frame) { /* last, because the topology builder runs further steps */
         o->has_definitions_frame = false;
-        if (hs_viewer_receive(o->viewer, o->now.mono, ev.recv.link, &in->frame.view))
+        if (hs_topo_builder_receive(o->builder, o->now.mono, ev.recv.link, &in->frame.view))
             owner_snapshot_soon(o);
     }
     if (!is_kept)
@@ -294,7 +294,7 @@ void owner_turn(struct hs_owner *o)
     owner_pubsub_report(o);
     owner_asks_advance(o);
     owner_save_if_due(o);
-    if (hs_viewer_advance(o->viewer, o->now.mono))
+    if (hs_topo_builder_advance(o->builder, o->now.mono))
         o->published_stale = true;
     owner_snapshot_if_due(o);
     owner_answers_flush(o);

@@ -26,7 +26,7 @@ bool owner_order_waits(struct hs_owner *o)
 void owner_order_take(struct hs_owner *o)
 {
     if (o->order.type == HS_CMD_SERVICES)
-        hs_viewer_announce(o->viewer, o->now.mono, o->order.offer);
+        hs_topo_builder_announce(o->builder, o->now.mono, o->order.offer);
     else
         owner_step(o, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &o->order});
     atomic_store(&o->order_state, FREE);

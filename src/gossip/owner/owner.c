@@ -93,10 +93,10 @@ static void step(void *o, const struct hs_event *ev)
     owner_step(o, ev);
 }
 
-static bool create_viewer(struct hs_owner *o)
+static bool create_builder(struct hs_owner *o)
 {
-    o->viewer = hs_viewer_create(&(struct hs_viewer_conf){o->core, may_step, step, o});
-    return o->viewer != NULL;
+    o->builder = hs_topo_builder_create(&(struct hs_topo_builder_conf){o->core, may_step, step, o});
+    return o->builder != NULL;
 }
 
 struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
@@ -130,7 +130,7 @@ struct hs_owner *hs_owner_create(const struct hs_owner_conf *conf)
     o->started = o->now;
     owner_caches_init(&o->caches, hs_core_cache_max(&conf->core));
     if (!owner_chunks_init(&o->chunks, hs_core_bytes_max(&conf->core)) || !create_tables(o, conf) ||
-        !owner_deliveries_init(&o->log) || !create_core(o, conf) || !create_viewer(o) ||
+        !owner_deliveries_init(&o->log) || !create_core(o, conf) || !create_builder(o) ||
         !owner_restore(o, conf) || !owner_asks_create(o)) {
         hs_owner_destroy(o);
         return NULL;
@@ -157,7 +157,7 @@ void hs_owner_destroy(struct hs_owner *o)
     owner_deliveries_fini(&o->log);
     owner_caches_fini(&o->caches);
     owner_views_fini(o);
-    hs_viewer_destroy(o->viewer);
+    hs_topo_builder_destroy(o->builder);
     hs_asks_destroy(o->asks);
     owner_chunks_fini(&o->chunks);
     hs_free(o->ports);

@@ -9,7 +9,7 @@
 
 #include "delivery_log.h"
 #include "hearsay/owner.h"
-#include "hearsay/viewer.h"
+#include "hearsay/topo_builder.h"
 #include "load_log.h"
 #include "owner_asks.h"
 #include "troubles.h"
@@ -180,8 +180,8 @@ struct hs_owner {
     void (*moved)(void *ctx);
     void *moved_ctx;
     char announced_ip[HS_IP_LEN], local_ip[HS_IP_LEN]; /* in the last snapshot */
-    struct hs_viewer *viewer;
-    bool has_definitions_frame; /* the frame of the last step is for the viewer */
+    struct hs_topo_builder *builder;
+    bool has_definitions_frame; /* the frame of the last step is for the topology builder */
     struct hs_asks *asks;
     struct ask_admission admission;
     size_t results_size;                /* the sum over all requests */

@@ -89,15 +89,16 @@ static struct hs_published *take(struct hs_owner *o)
 
 struct hs_published *owner_view_renew(struct hs_owner *o)
 {
-    struct hs_viewer_settings settings = {
+    struct hs_topo_builder_settings settings = {
         .lone_ip = hs_conf_lone_ip(&o->conf),
         .has_names = o->conf.dns_port != 0 || o->conf.consul_port != 0,
         .wait_ms = o->conf.service_hold_s * 1000,
     };
     hs_snapshot_reclaim(o->snapshot);
     struct hs_published *p = take(o);
-    bool is_filled = p != NULL && hs_viewer_fill(o->viewer, o->now, &settings, o->seen, &p->topo);
-    o->counters[HS_OWNER_DEFINITIONS_REFUSED] = hs_viewer_refused(o->viewer);
+    bool is_filled =
+        p != NULL && hs_topo_builder_fill(o->builder, o->now, &settings, o->seen, &p->topo);
+    o->counters[HS_OWNER_DEFINITIONS_REFUSED] = hs_topo_builder_refused(o->builder);
     o->counters[HS_OWNER_NO_MEMORY] += !is_filled;
     return is_filled ? p : NULL;
 }

@@ -4,7 +4,7 @@
 #define HEARSAY_SIM_ANSWERS_H
 
 #include "hearsay/selection.h"
-#include "hearsay/viewer.h"
+#include "hearsay/topo_builder.h"
 
 struct hs_sim;
 struct words;
@@ -14,12 +14,12 @@ struct words;
 struct snapshots {
     struct hs_sim *sim;
     uint32_t node;
-    struct hs_viewer *viewer; /* NULL until the process needs it */
+    struct hs_topo_builder *builder; /* NULL until the process needs it */
     struct hs_topo *seen, *spare;
     bool is_stale;
 };
 
-struct hs_viewer *snapshots_viewer(struct hs_sim *s, uint32_t i);
+struct hs_topo_builder *snapshots_builder(struct hs_sim *s, uint32_t i);
 void snapshots_fini(struct snapshots *p);
 bool snapshots_publish(struct hs_sim *s, uint32_t i);
 void snapshots_turn(struct hs_sim *s, uint32_t i);

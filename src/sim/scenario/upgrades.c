@@ -46,7 +46,8 @@ static void save_checkpoint(struct hs_sim *s, uint32_t i)
     HS_ASSERT(w.p != NULL);
     snapshots_publish(s, i);
     r->checkpoint = w.p;
-    r->checkpoint_len = hs_viewer_checkpoint(n->snapshots.viewer, n->snapshots.seen, &w) ? w.n : 0;
+    r->checkpoint_len =
+        hs_topo_builder_checkpoint(n->snapshots.builder, n->snapshots.seen, &w) ? w.n : 0;
     r->ran_since = hs_max(n->fleet.started_at, n->paused_until);
     r->woke_at = hs_max(r->woke_at, n->paused_until);
     r->knows_since = n->fleet.knows_since;
@@ -67,8 +68,8 @@ static void restore_checkpoint(struct hs_sim *s, uint32_t i)
 {
     struct fleet_host *h = &s->nodes[i].fleet;
     struct planned_restart *r = &h->restart;
-    bool is_restored = hs_viewer_restore(
-        snapshots_viewer(s, i), clocks_now(s, i).mono,
+    bool is_restored = hs_topo_builder_restore(
+        snapshots_builder(s, i), clocks_now(s, i).mono,
         (struct hs_checkpoint_reader){r->checkpoint, r->checkpoint_len}, &s->acts);
 
     hs_core_follow_restart(s->nodes[i].core);

@@ -1,4 +1,4 @@
-/* snapshots.c - a fleet member's published topology, made by the shipped viewer as in the daemon.
+/* snapshots.c - a fleet member's published topology, made by the shipped builder as in the daemon.
  */
 #include "sim_int.h"
 
@@ -15,38 +15,39 @@ static void step(void *ctx, const struct hs_event *ev)
     p->sim->step(p->sim, p->node, ev);
 }
 
-struct hs_viewer *snapshots_viewer(struct hs_sim *s, uint32_t i)
+struct hs_topo_builder *snapshots_builder(struct hs_sim *s, uint32_t i)
 {
     struct snapshots *p = &s->nodes[i].snapshots;
 
-    if (p->viewer == NULL) {
+    if (p->builder == NULL) {
         *p = (struct snapshots){.sim = s, .node = i};
-        p->viewer = hs_viewer_create(&(struct hs_viewer_conf){s->nodes[i].core, may_step, step, p});
-        HS_ASSERT(p->viewer != NULL);
+        p->builder = hs_topo_builder_create(
+            &(struct hs_topo_builder_conf){s->nodes[i].core, may_step, step, p});
+        HS_ASSERT(p->builder != NULL);
     }
-    return p->viewer;
+    return p->builder;
 }
 
 void snapshots_fini(struct snapshots *p)
 {
     hs_topo_destroy(p->seen);
     hs_topo_destroy(p->spare);
-    hs_viewer_destroy(p->viewer);
+    hs_topo_builder_destroy(p->builder);
     *p = (struct snapshots){0};
 }
 
 /* Returns whether the member has a new topology. */
 bool snapshots_publish(struct hs_sim *s, uint32_t i)
 {
-    struct hs_viewer *viewer = snapshots_viewer(s, i);
+    struct hs_topo_builder *builder = snapshots_builder(s, i);
     struct snapshots *p = &s->nodes[i].snapshots;
-    struct hs_viewer_settings settings = {"", .has_names = s->answers.hosts != NULL,
-                                          .wait_ms = s->conf.keep_ms};
+    struct hs_topo_builder_settings settings = {"", .has_names = s->answers.hosts != NULL,
+                                                .wait_ms = s->conf.keep_ms};
     struct hs_topo *t = p->spare;
 
     if (p->seen != NULL && !p->is_stale && p->seen->version == hs_core_version(s->nodes[i].core))
         return false;
-    bool is_filled = hs_viewer_fill(viewer, clocks_now(s, i), &settings, p->seen, &t);
+    bool is_filled = hs_topo_builder_fill(builder, clocks_now(s, i), &settings, p->seen, &t);
 
     HS_ASSERT(is_filled);
     p->spare = p->seen;
@@ -57,7 +58,7 @@ bool snapshots_publish(struct hs_sim *s, uint32_t i)
 
 static void advance(struct hs_sim *s, uint32_t i)
 {
-    if (hs_viewer_advance(snapshots_viewer(s, i), clocks_now(s, i).mono))
+    if (hs_topo_builder_advance(snapshots_builder(s, i), clocks_now(s, i).mono))
         s->nodes[i].snapshots.is_stale = true;
 }
 
@@ -72,6 +73,7 @@ void snapshots_turn(struct hs_sim *s, uint32_t i)
 /* Call after the step of a frame that has caused HS_ACT_DEFINITIONS. */
 void snapshots_receive(struct hs_sim *s, uint32_t i, const struct hs_event *ev)
 {
-    hs_viewer_receive(snapshots_viewer(s, i), clocks_now(s, i).mono, ev->recv.link, ev->recv.msg);
+    hs_topo_builder_receive(snapshots_builder(s, i), clocks_now(s, i).mono, ev->recv.link,
+                            ev->recv.msg);
     advance(s, i);
 }

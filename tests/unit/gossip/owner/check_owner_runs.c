@@ -92,7 +92,7 @@ START_TEST(a_request_for_definitions_during_a_backlog_loses_no_relay)
                            .number = offer.definitions->hash};
     struct hs_in in = frame_in();
 
-    hs_viewer_announce(owner->viewer, hs_clock().mono, &offer);
+    hs_topo_builder_announce(owner->builder, hs_clock().mono, &offer);
     hs_definitions_drop(offer.definitions);
     in.frame.view = (struct hs_view){
         .frame = frame, .len = HS_MESH_HDR_LEN + hs_wire_put_item(frame + HS_MESH_HDR_LEN, &item)};

@@ -1,5 +1,5 @@
 /* No checkpoint makes a member break its invariants, at the start or in its first seconds. */
-#include "hearsay/viewer.h"
+#include "hearsay/topo_builder.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -47,15 +47,15 @@ static struct hs_core *start(const struct hs_checkpoint_entry *self)
     return core;
 }
 
-static void run(struct hs_core *core, struct hs_viewer *viewer)
+static void run(struct hs_core *core, struct hs_topo_builder *builder)
 {
-    struct hs_viewer_settings settings = {"", .has_names = true};
+    struct hs_topo_builder_settings settings = {"", .has_names = true};
     struct hs_topo *topos[2] = {NULL};
 
     for (int i = 0; i < TICKS; i++) {
-        HS_ASSERT(hs_viewer_fill(viewer, now, &settings, topos[1 - i % 2], &topos[i % 2]));
+        HS_ASSERT(hs_topo_builder_fill(builder, now, &settings, topos[1 - i % 2], &topos[i % 2]));
         step(core, &(struct hs_event){.type = HS_EV_TICK});
-        hs_viewer_advance(viewer, now.mono);
+        hs_topo_builder_advance(builder, now.mono);
         now.mono.ms += 100;
         now.wall.ms += 100;
     }
@@ -78,12 +78,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         acts.bytes = hs_alloc(acts.bytes_max);
     }
     struct hs_core *core = start(&self);
-    struct hs_viewer *viewer =
-        hs_viewer_create(&(struct hs_viewer_conf){core, may_step, step, core});
+    struct hs_topo_builder *builder =
+        hs_topo_builder_create(&(struct hs_topo_builder_conf){core, may_step, step, core});
 
-    if (hs_viewer_restore(viewer, now.mono, all, &acts))
-        run(core, viewer);
-    hs_viewer_destroy(viewer);
+    if (hs_topo_builder_restore(builder, now.mono, all, &acts))
+        run(core, builder);
+    hs_topo_builder_destroy(builder);
     hs_free(core);
     return 0;
 }

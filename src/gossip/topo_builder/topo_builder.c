@@ -1,24 +1,24 @@
-/* viewer.c - fills a topology and its catalog, at a cost that depends on what has changed.
+/* topo_builder.c - fills a topology and its catalog, at a cost that depends on what has changed.
  *
  * In a fleet, two topologies take turns. The older topology first repeats the changes that the
  * current topology has, and then takes the new changes. Each topology has its own catalog, which is
  * updated likewise.
  */
-#include "viewer_int.h"
+#include "topo_builder_int.h"
 
 #include <stdio.h>
 
 enum { SPARE_TEXT_BYTES = 16 << 10 }; /* replaced texts that a small fleet keeps */
 
-struct hs_viewer *hs_viewer_create(const struct hs_viewer_conf *conf)
+struct hs_topo_builder *hs_topo_builder_create(const struct hs_topo_builder_conf *conf)
 {
-    struct hs_viewer *v = hs_reserve(sizeof(*v));
+    struct hs_topo_builder *v = hs_reserve(sizeof(*v));
     if (v != NULL)
         v->conf = *conf;
     return v;
 }
 
-void hs_viewer_destroy(struct hs_viewer *v)
+void hs_topo_builder_destroy(struct hs_topo_builder *v)
 {
     if (v == NULL)
         return;
@@ -28,7 +28,7 @@ void hs_viewer_destroy(struct hs_viewer *v)
     hs_free(v);
 }
 
-bool hs_viewer_advance(struct hs_viewer *v, hs_mono now)
+bool hs_topo_builder_advance(struct hs_topo_builder *v, hs_mono now)
 {
     uint32_t links_lost_n = hs_core_links_lost(v->conf.core);
     v->now_ms = now.ms;
@@ -39,7 +39,7 @@ bool hs_viewer_advance(struct hs_viewer *v, hs_mono now)
     return listings_review(v);
 }
 
-int64_t hs_viewer_due_ms(const struct hs_viewer *v)
+int64_t hs_topo_builder_due_ms(const struct hs_topo_builder *v)
 {
     int64_t due_ms = v->store.due_ms != 0 ? v->store.due_ms : INT64_MAX;
     return hs_min(due_ms, v->listings.backlogs != NULL ? v->listings.review_ms : INT64_MAX);
@@ -93,7 +93,7 @@ static bool follow_catalog(const struct hs_topo *seen, struct hs_topo *t, bool h
            (t->catalog = hs_catalog_clone(seen->catalog)) != NULL;
 }
 
-static bool patch(struct hs_viewer *v, struct hs_now now, const struct hs_topo *seen,
+static bool patch(struct hs_topo_builder *v, struct hs_now now, const struct hs_topo *seen,
                   struct hs_topo *t)
 {
     if (seen == NULL || seen->serial != v->placed_serial || t->nodes_max < seen->nodes_n ||
@@ -103,7 +103,7 @@ static bool patch(struct hs_viewer *v, struct hs_now now, const struct hs_topo *
     return hs_core_topology_patch(v->conf.core, now, &v->places, t);
 }
 
-static bool fill_nodes(struct hs_viewer *v, struct hs_now now, const struct hs_topo *seen,
+static bool fill_nodes(struct hs_topo_builder *v, struct hs_now now, const struct hs_topo *seen,
                        struct hs_topo **t)
 {
     struct hs_core *core = v->conf.core;
@@ -126,8 +126,9 @@ static bool fill_nodes(struct hs_viewer *v, struct hs_now now, const struct hs_t
     return true;
 }
 
-bool hs_viewer_fill(struct hs_viewer *v, struct hs_now now, const struct hs_viewer_settings *s,
-                    const struct hs_topo *seen, struct hs_topo **t)
+bool hs_topo_builder_fill(struct hs_topo_builder *v, struct hs_now now,
+                          const struct hs_topo_builder_settings *s, const struct hs_topo *seen,
+                          struct hs_topo **t)
 {
     bool follows = precedes(*t, seen);
     v->now_ms = now.mono.ms;

@@ -4,7 +4,7 @@
  * than its definitions arrive therefore has a backlog of summaries. The member is listed with the
  * newest summary whose definitions have arrived, so its results are late by one fetch at most.
  */
-#include "viewer_int.h"
+#include "topo_builder_int.h"
 
 #include <string.h>
 
@@ -74,7 +74,7 @@ void listings_fini(struct listings *l)
 }
 
 /* NULL: no memory. */
-static struct backlog *begin(struct hs_viewer *v, const struct hs_node_id *member)
+static struct backlog *begin(struct hs_topo_builder *v, const struct hs_node_id *member)
 {
     struct listings *l = &v->listings;
     struct backlog **at = place_of(l, member), *b = *at;
@@ -91,7 +91,8 @@ static struct backlog *begin(struct hs_viewer *v, const struct hs_node_id *membe
 }
 
 /* Appends the member's newest summary, and requests its definitions. False if out of memory. */
-static bool append(struct hs_viewer *v, struct backlog *b, const struct hs_services_summary *s)
+static bool append(struct hs_topo_builder *v, struct backlog *b,
+                   const struct hs_services_summary *s)
 {
     struct waiting **at = &b->oldest;
     struct waiting *w = hs_alloc(sizeof(*w) + s->n * sizeof(s->results[0]));
@@ -121,7 +122,7 @@ static bool append(struct hs_viewer *v, struct backlog *b, const struct hs_servi
     return true;
 }
 
-void listings_restore(struct hs_viewer *v, const struct hs_node_id *member,
+void listings_restore(struct hs_topo_builder *v, const struct hs_node_id *member,
                       const struct hs_services_summary *s)
 {
     struct backlog *b = begin(v, member);
@@ -186,7 +187,7 @@ static bool list(struct hs_listing **place, struct hs_definitions *d, const uint
     return *place != NULL;
 }
 
-static bool attach_late(struct hs_viewer *v, const struct hs_topo *seen, struct hs_topo *t,
+static bool attach_late(struct hs_topo_builder *v, const struct hs_topo *seen, struct hs_topo *t,
                         uint32_t node, const struct hs_services_summary *summary)
 {
     const struct hs_topo_node *n = &t->nodes[node];
@@ -209,7 +210,7 @@ static bool attach_late(struct hs_viewer *v, const struct hs_topo *seen, struct 
     return append(v, b, summary);
 }
 
-static bool attach(struct hs_viewer *v, const struct hs_topo *seen, struct hs_topo *t,
+static bool attach(struct hs_topo_builder *v, const struct hs_topo *seen, struct hs_topo *t,
                    uint32_t node)
 {
     struct hs_services_summary summary;
@@ -249,7 +250,7 @@ static bool copy_listings(const struct hs_topo *seen, struct hs_topo *t, bool fo
     return true;
 }
 
-bool listings_attach(struct hs_viewer *v, const struct hs_topo *seen, struct hs_topo *t,
+bool listings_attach(struct hs_topo_builder *v, const struct hs_topo *seen, struct hs_topo *t,
                      bool follows)
 {
     struct hs_topo_changes changes = hs_topo_changes(seen, t);
@@ -265,7 +266,7 @@ bool listings_attach(struct hs_viewer *v, const struct hs_topo *seen, struct hs_
 /* ---- what a list lacks ---- */
 
 /* Only a member's first instances count as progress, so a busy member cannot prolong the wait. */
-void listings_await_first(struct hs_viewer *v, struct hs_topo *t, uint32_t wait_ms)
+void listings_await_first(struct hs_topo_builder *v, struct hs_topo *t, uint32_t wait_ms)
 {
     struct listings *l = &v->listings;
     uint32_t unlisted_n = 0;
@@ -287,7 +288,7 @@ void listings_await_first(struct hs_viewer *v, struct hs_topo *t, uint32_t wait_
 }
 
 /* A topology does not show the removal of a member, nor a request that was refused. */
-static void review_backlog(struct hs_viewer *v, struct backlog *b)
+static void review_backlog(struct hs_topo_builder *v, struct backlog *b)
 {
     if (!hs_core_has_member(v->conf.core, &b->member))
         end(b);
@@ -295,7 +296,7 @@ static void review_backlog(struct hs_viewer *v, struct backlog *b)
         fetching_revisit(v, &b->member);
 }
 
-bool listings_review(struct hs_viewer *v)
+bool listings_review(struct hs_topo_builder *v)
 {
     struct listings *l = &v->listings;
     uint32_t was_n = l->outdated_n;

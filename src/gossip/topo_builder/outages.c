@@ -4,7 +4,7 @@
  * unavailable. The outage ends when an instance passes, when the member is removed,
  * or when it returns without the service.
  */
-#include "viewer_int.h"
+#include "topo_builder_int.h"
 
 #include <string.h>
 
@@ -26,12 +26,12 @@ static bool passes(const struct hs_topo *t, const char *name)
     return s != NULL && hs_catalog_passing(s) > 0;
 }
 
-static void drop(struct hs_viewer *v, uint32_t i)
+static void drop(struct hs_topo_builder *v, uint32_t i)
 {
     memmove(&v->outages[i], &v->outages[i + 1], (--v->outages_n - i) * sizeof(v->outages[0]));
 }
 
-static void add(struct hs_viewer *v, const char *name, const struct hs_topo *t, uint32_t node)
+static void add(struct hs_topo_builder *v, const char *name, const struct hs_topo *t, uint32_t node)
 {
     for (uint32_t i = v->outages_n; i-- > 0;)
         if (strcmp(v->outages[i].service, name) == 0)
@@ -52,8 +52,8 @@ static bool has_failed(const struct hs_topo *t, const struct hs_topo_node *n,
 
 /* `was` is a place in `seen`. Only a member with a failed service is looked up, as that is a scan.
  */
-static void note_leave(struct hs_viewer *v, const struct hs_topo *seen, const struct hs_topo *t,
-                       uint32_t was)
+static void note_leave(struct hs_topo_builder *v, const struct hs_topo *seen,
+                       const struct hs_topo *t, uint32_t was)
 {
     struct hs_service s;
     for (uint32_t i = 0; hs_catalog_instance_at(seen, was, i, &s); i++) {
@@ -67,7 +67,7 @@ static void note_leave(struct hs_viewer *v, const struct hs_topo *seen, const st
 }
 
 /* Only the final record shows an instance that has failed while no process ran here. */
-static void note_missed_leave(struct hs_viewer *v, const struct hs_topo *t, uint32_t node)
+static void note_missed_leave(struct hs_topo_builder *v, const struct hs_topo *t, uint32_t node)
 {
     struct hs_topo_node before = {.is_drained = t->nodes[node].is_drained};
     const char *list = t->nodes[node].services != NULL ? t->nodes[node].services : "";
@@ -89,7 +89,8 @@ static void note_missed_leave(struct hs_viewer *v, const struct hs_topo *t, uint
 
 /* The member may have removed the service, and left again, while no process ran here. Unknown
  * definitions prove nothing. */
-static bool has_left_without(struct hs_viewer *v, const struct hs_topo_node *n, const char *name)
+static bool has_left_without(struct hs_topo_builder *v, const struct hs_topo_node *n,
+                             const char *name)
 {
     const char *list = n->services != NULL ? n->services : "";
     struct hs_services_summary summary;
@@ -106,8 +107,8 @@ static bool has_left_without(struct hs_viewer *v, const struct hs_topo_node *n, 
     return n->has_left && d != NULL;
 }
 
-static void note_change(struct hs_viewer *v, const struct hs_topo *seen, const struct hs_topo *t,
-                        uint32_t was)
+static void note_change(struct hs_topo_builder *v, const struct hs_topo *seen,
+                        const struct hs_topo *t, uint32_t was)
 {
     const struct hs_node_id *id = &seen->nodes[was].id;
     if (seen->nodes[was].has_left || (is_at(t, id, was) && !t->nodes[was].has_left))
@@ -118,7 +119,7 @@ static void note_change(struct hs_viewer *v, const struct hs_topo *seen, const s
         note_leave(v, seen, t, was);
 }
 
-void outages_update(struct hs_viewer *v, const struct hs_topo *seen, struct hs_topo *t)
+void outages_update(struct hs_topo_builder *v, const struct hs_topo *seen, struct hs_topo *t)
 {
     struct hs_topo_changes changes = hs_topo_changes(seen, t);
     for (uint32_t k = 0; seen != NULL && seen->catalog != NULL && k < changes.n; k++)

@@ -1,10 +1,11 @@
-/* check_viewer.c - two topologies take turns, and each is filled in the cheapest possible way.
+/* check_topo_builder.c - two topologies take turns, and each is filled in the cheapest possible
+ * way.
  *
  * The test plays the core, and notes which of its functions has filled a topology.
  */
 /* test: group=compute jobs=quick,asan */
 #include "counted_heap.h"
-#include "viewer_int.h"
+#include "topo_builder_int.h"
 
 #include <stdio.h>
 
@@ -21,7 +22,7 @@ static struct {
     enum filling filling;
 } core;
 
-static struct hs_viewer *viewer;
+static struct hs_topo_builder *builder;
 static struct hs_topo *seen, *spare;
 static struct hs_definitions *versions[VERSIONS]; /* the instance has the port 1000 + index */
 static struct hs_now clocks;
@@ -138,8 +139,9 @@ static void set_up(void)
     core.need[2] = 400;
     clocks.mono.ms = 1000000;
     seen = spare = NULL;
-    viewer = hs_viewer_create(&(struct hs_viewer_conf){.may_step = may_step, .step = step});
-    ck_assert_ptr_nonnull(viewer);
+    builder =
+        hs_topo_builder_create(&(struct hs_topo_builder_conf){.may_step = may_step, .step = step});
+    ck_assert_ptr_nonnull(builder);
     for (uint32_t k = 0; k < VERSIONS; k++) {
         hs_fields_clear(&b);
         hs_fields_put(&b, "service=web%cid=web%cport=%u", 0, 0, 1000 + k);
@@ -151,7 +153,7 @@ static void tear_down(void)
 {
     hs_topo_destroy(seen);
     hs_topo_destroy(spare);
-    hs_viewer_destroy(viewer);
+    hs_topo_builder_destroy(builder);
     for (uint32_t k = 0; k < VERSIONS; k++)
         hs_definitions_drop(versions[k]);
     ck_heap_is_empty();
@@ -159,8 +161,9 @@ static void tear_down(void)
 
 static bool fill_spare(void)
 {
-    static const struct hs_viewer_settings settings = {.lone_ip = "10.0.0.1", .has_names = true};
-    return hs_viewer_fill(viewer, clocks, &settings, seen, &spare);
+    static const struct hs_topo_builder_settings settings = {.lone_ip = "10.0.0.1",
+                                                             .has_names = true};
+    return hs_topo_builder_fill(builder, clocks, &settings, seen, &spare);
 }
 
 static enum filling publish(void)
@@ -265,7 +268,7 @@ START_TEST(every_topology_lists_the_instances_that_the_core_has)
     hs_prng_seed(&prng, (uint64_t)_i);
     core.is_fleet = _i > 0;
     for (uint32_t k = 0; k < VERSIONS; k++)
-        fetching_add(viewer, versions[k]);
+        fetching_add(builder, versions[k]);
     for (uint32_t i = 0; i < MEMBERS; i++)
         chosen[i] = VERSIONS;
     for (uint32_t round = 0; round < 300; round++) {
@@ -284,19 +287,20 @@ START_TEST(every_topology_lists_the_instances_that_the_core_has)
 }
 END_TEST
 
-START_TEST(the_viewer_is_due_at_its_earliest_deadline)
+START_TEST(the_builder_is_due_at_its_earliest_deadline)
 {
     int64_t start_ms = clocks.mono.ms;
-    ck_assert_int_eq(hs_viewer_due_ms(viewer), INT64_MAX);
+    ck_assert_int_eq(hs_topo_builder_due_ms(builder), INT64_MAX);
     change(1, 0);
     publish();
     ck_assert(!seen->has_list);
-    ck_assert(hs_viewer_advance(viewer, clocks.mono));
-    ck_assert_int_eq(hs_viewer_due_ms(viewer), start_ms + 250); /* the next request */
-    ck_assert(!hs_viewer_advance(viewer, (hs_mono){start_ms + 400}));
-    ck_assert_int_eq(hs_viewer_due_ms(viewer), start_ms + 500); /* the review of the backlog */
-    ck_assert(hs_viewer_advance(viewer, (hs_mono){start_ms + 2000}));
-    ck_assert_int_eq(hs_viewer_due_ms(viewer), start_ms + 2250);
+    ck_assert(hs_topo_builder_advance(builder, clocks.mono));
+    ck_assert_int_eq(hs_topo_builder_due_ms(builder), start_ms + 250); /* the next request */
+    ck_assert(!hs_topo_builder_advance(builder, (hs_mono){start_ms + 400}));
+    ck_assert_int_eq(hs_topo_builder_due_ms(builder),
+                     start_ms + 500); /* the review of the backlog */
+    ck_assert(hs_topo_builder_advance(builder, (hs_mono){start_ms + 2000}));
+    ck_assert_int_eq(hs_topo_builder_due_ms(builder), start_ms + 2250);
 }
 END_TEST
 
@@ -306,7 +310,7 @@ START_TEST(each_lost_link_repeats_a_request_once)
     publish();
     for (uint32_t i = 0; i < 6; i++) {
         core.links_lost_n = i / 2;
-        hs_viewer_advance(viewer, clocks.mono);
+        hs_topo_builder_advance(builder, clocks.mono);
         ck_assert_uint_eq(core.asks_n, 1 + core.links_lost_n);
     }
 }
@@ -314,7 +318,7 @@ END_TEST
 
 int main(void)
 {
-    Suite *s = suite_create("viewer");
+    Suite *s = suite_create("topo_builder");
     TCase *tc = tcase_create("all");
     tcase_add_checked_fixture(tc, set_up, tear_down);
     tcase_set_timeout(tc, 60);
@@ -324,7 +328,7 @@ int main(void)
     tcase_add_loop_test(tc, a_topology_has_a_quarter_of_headroom_and_grows_when_that_is_used_up, 0,
                         3);
     tcase_add_loop_test(tc, every_topology_lists_the_instances_that_the_core_has, 0, 3);
-    tcase_add_test(tc, the_viewer_is_due_at_its_earliest_deadline);
+    tcase_add_test(tc, the_builder_is_due_at_its_earliest_deadline);
     tcase_add_test(tc, each_lost_link_repeats_a_request_once);
     suite_add_tcase(s, tc);
     return hs_test_main(s);

@@ -1,9 +1,10 @@
-/* viewer_int.h - the viewer's state. viewer.c fills a topology, listings.c gives its members their
- * instances, and fetching.c fetches what listings.c asks for. All times are mono ms. */
-#ifndef HEARSAY_VIEWER_INT_H
-#define HEARSAY_VIEWER_INT_H
+/* topo_builder_int.h - the builder's state. topo_builder.c fills a topology, listings.c gives its
+ * members their instances, and fetching.c fetches what listings.c asks for. All times are mono ms.
+ */
+#ifndef HEARSAY_TOPO_BUILDER_INT_H
+#define HEARSAY_TOPO_BUILDER_INT_H
 
-#include "hearsay/viewer.h"
+#include "hearsay/topo_builder.h"
 
 enum { BUCKETS = 4096 }; /* of a hash table; the largest fleet has four entries in each */
 
@@ -48,8 +49,8 @@ struct outage {
     uint16_t place;           /* where that member was last seen in a topology */
 };
 
-struct hs_viewer {
-    struct hs_viewer_conf conf;
+struct hs_topo_builder {
+    struct hs_topo_builder_conf conf;
     int64_t now_ms;
     uint32_t links_lost_n; /* the last value of hs_core_links_lost() */
     bool is_restored;      /* from a checkpoint */
@@ -67,39 +68,40 @@ struct hs_viewer {
 
 void fetching_fini(struct store *s);
 /* Stores the definitions, and restarts the time for which they stay. `d` may be NULL. */
-void fetching_add(struct hs_viewer *v, struct hs_definitions *d);
+void fetching_add(struct hs_topo_builder *v, struct hs_definitions *d);
 /* NULL unless the definitions have arrived. */
 struct hs_definitions *fetching_find(const struct store *s, uint64_t hash);
 /* Finds the entry, or requests it. NULL at the limit, or if out of memory. */
-struct stored *fetching_want(struct hs_viewer *v, uint64_t hash, const struct hs_node_id *member);
+struct stored *fetching_want(struct hs_topo_builder *v, uint64_t hash,
+                             const struct hs_node_id *member);
 /* Directs the entry's request, if it has one, to a member that can answer. `base` is the hash of
  * the definitions that the member is listed with, or 0. */
-void fetching_redirect(struct hs_viewer *v, struct stored *e, const struct hs_node_id *member,
+void fetching_redirect(struct hs_topo_builder *v, struct stored *e, const struct hs_node_id *member,
                        uint64_t base);
 /* Makes the next topology look at the member again. Runs a step, so the caller needs room. */
-void fetching_revisit(struct hs_viewer *v, const struct hs_node_id *member);
+void fetching_revisit(struct hs_topo_builder *v, const struct hs_node_id *member);
 /* Repeats the first attempts that await their replies. Their timeouts keep running. */
-void fetching_ask_again(struct hs_viewer *v);
-void fetching_advance(struct hs_viewer *v);
+void fetching_ask_again(struct hs_topo_builder *v);
+void fetching_advance(struct hs_topo_builder *v);
 
 /* ---- listings.c ---- */
 
 void listings_fini(struct listings *l);
 /* Lists the member with this summary until newer definitions arrive. */
-void listings_restore(struct hs_viewer *v, const struct hs_node_id *member,
+void listings_restore(struct hs_topo_builder *v, const struct hs_node_id *member,
                       const struct hs_services_summary *s);
 /* Gives the nodes of t their listings, and asks for missing definitions. `follows` says that t has
  * the listings of the topology before `seen`. False if out of memory. */
-bool listings_attach(struct hs_viewer *v, const struct hs_topo *seen, struct hs_topo *t,
+bool listings_attach(struct hs_topo_builder *v, const struct hs_topo *seen, struct hs_topo *t,
                      bool follows);
 /* Clears t->has_list until the members of the first list have their instances. */
-void listings_await_first(struct hs_viewer *v, struct hs_topo *t, uint32_t wait_ms);
+void listings_await_first(struct hs_topo_builder *v, struct hs_topo *t, uint32_t wait_ms);
 /* Returns whether a new topology is due. */
-bool listings_review(struct hs_viewer *v);
+bool listings_review(struct hs_topo_builder *v);
 
 /* ---- outages.c ---- */
 
 /* Sets t->outages. Both topologies have their catalogs, and `seen` may be NULL. */
-void outages_update(struct hs_viewer *v, const struct hs_topo *seen, struct hs_topo *t);
+void outages_update(struct hs_topo_builder *v, const struct hs_topo *seen, struct hs_topo *t);
 
 #endif

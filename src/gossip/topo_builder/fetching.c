@@ -8,7 +8,7 @@
  * A first attempt names the member's last definitions as a base, and may get a delta. A later
  * attempt names no base.
  */
-#include "viewer_int.h"
+#include "topo_builder_int.h"
 
 #include "hearsay/deltas.h"
 
@@ -92,7 +92,8 @@ void fetching_fini(struct store *s)
     }
 }
 
-struct stored *fetching_want(struct hs_viewer *v, uint64_t hash, const struct hs_node_id *member)
+struct stored *fetching_want(struct hs_topo_builder *v, uint64_t hash,
+                             const struct hs_node_id *member)
 {
     struct store *s = &v->store;
     struct stored *e = find(s, hash);
@@ -122,7 +123,7 @@ struct stored *fetching_want(struct hs_viewer *v, uint64_t hash, const struct hs
 }
 
 /* A pause between rounds ends when the member changes, because it may just have returned. */
-void fetching_redirect(struct hs_viewer *v, struct stored *e, const struct hs_node_id *member,
+void fetching_redirect(struct hs_topo_builder *v, struct stored *e, const struct hs_node_id *member,
                        uint64_t base)
 {
     struct request *r = e->request;
@@ -134,14 +135,14 @@ void fetching_redirect(struct hs_viewer *v, struct stored *e, const struct hs_no
     v->store.due_ms = v->now_ms;
 }
 
-static void fill(struct hs_viewer *v, struct stored *e, struct hs_definitions *d)
+static void fill(struct hs_topo_builder *v, struct stored *e, struct hs_definitions *d)
 {
     e->definitions = d;
     v->store.bytes += size_of(d);
     v->store.due_ms = v->now_ms;
 }
 
-void fetching_add(struct hs_viewer *v, struct hs_definitions *d)
+void fetching_add(struct hs_topo_builder *v, struct hs_definitions *d)
 {
     if (d == NULL)
         return;
@@ -153,7 +154,7 @@ void fetching_add(struct hs_viewer *v, struct hs_definitions *d)
 }
 
 /* Other members have the replaced definitions in their records until the next record arrives. */
-void hs_viewer_announce(struct hs_viewer *v, hs_mono now, const struct hs_offer *o)
+void hs_topo_builder_announce(struct hs_topo_builder *v, hs_mono now, const struct hs_offer *o)
 {
     struct hs_cmd cmd = {.type = HS_CMD_SERVICES, .offer = o};
     v->now_ms = now.ms;
@@ -168,8 +169,9 @@ void hs_viewer_announce(struct hs_viewer *v, hs_mono now, const struct hs_offer 
 
 /* ---- messages ---- */
 
-static void command(struct hs_viewer *v, enum hs_cmd_type type, const struct hs_node_id *member,
-                    bool is_shared, struct hs_definitions_message m)
+static void command(struct hs_topo_builder *v, enum hs_cmd_type type,
+                    const struct hs_node_id *member, bool is_shared,
+                    struct hs_definitions_message m)
 {
     struct hs_cmd cmd = {.type = type,
                          .definitions.id = *member,
@@ -178,14 +180,14 @@ static void command(struct hs_viewer *v, enum hs_cmd_type type, const struct hs_
     v->conf.step(v->conf.ctx, &(struct hs_event){.type = HS_EV_COMMAND, .cmd = &cmd});
 }
 
-void fetching_revisit(struct hs_viewer *v, const struct hs_node_id *member)
+void fetching_revisit(struct hs_topo_builder *v, const struct hs_node_id *member)
 {
     command(v, HS_CMD_DEFINITIONS_KNOWN, member, false, (struct hs_definitions_message){0});
 }
 
 /* Without room, the asker has to ask again. */
-static void answer(struct hs_viewer *v, const struct stored *e, const struct hs_node_id *member,
-                   struct asker to)
+static void answer(struct hs_topo_builder *v, const struct stored *e,
+                   const struct hs_node_id *member, struct asker to)
 {
     const struct hs_definitions *base = fetching_find(&v->store, to.base);
     struct hs_fields f = e->definitions->fields;
@@ -200,7 +202,7 @@ static void answer(struct hs_viewer *v, const struct stored *e, const struct hs_
                                                 .fields_n = (uint32_t)(f.end - f.p)});
 }
 
-static void take_request(struct hs_viewer *v, struct hs_link from, const struct hs_item *item)
+static void take_request(struct hs_topo_builder *v, struct hs_link from, const struct hs_item *item)
 {
     struct stored *e = find(&v->store, item->number);
     struct asker asker = {from, item->data_len >= sizeof(asker.base) ? hs_get64(item->data) : 0};
@@ -226,7 +228,7 @@ static void take_request(struct hs_viewer *v, struct hs_link from, const struct 
 }
 
 /* Returns whether a listing waits for the reply. */
-static bool take_reply(struct hs_viewer *v, const struct hs_item *item)
+static bool take_reply(struct hs_topo_builder *v, const struct hs_item *item)
 {
     struct stored *e = find(&v->store, item->number);
     struct hs_fields f = {(const char *)item->data, (const char *)item->data + item->data_len};
@@ -237,7 +239,7 @@ static bool take_reply(struct hs_viewer *v, const struct hs_item *item)
     if (base != NULL && hs_deltas_apply(&whole, base->fields, f))
         f = hs_fields_of(&whole); /* any other delta fails the check */
     bool is_valid =
-        v->store.bytes < HS_VIEWER_DEFINITIONS_BYTES_MAX && hs_definitions_check(f) == NULL;
+        v->store.bytes < HS_TOPO_BUILDER_DEFINITIONS_BYTES_MAX && hs_definitions_check(f) == NULL;
     struct hs_definitions *d = is_valid ? hs_definitions_create(f) : NULL;
     if (d != NULL && d->hash == e->hash) {
         fill(v, e, d);
@@ -248,8 +250,8 @@ static bool take_reply(struct hs_viewer *v, const struct hs_item *item)
     return false;
 }
 
-bool hs_viewer_receive(struct hs_viewer *v, hs_mono now, struct hs_link from,
-                       const struct hs_view *frame)
+bool hs_topo_builder_receive(struct hs_topo_builder *v, hs_mono now, struct hs_link from,
+                             const struct hs_view *frame)
 {
     uint32_t off = HS_MESH_HDR_LEN;
     struct hs_item item;
@@ -273,7 +275,7 @@ static int64_t pause_ms(uint32_t attempts_n)
                : (int64_t)REPLY_MS << hs_min(rounds_n - 1, PAUSE_DOUBLINGS_MAX);
 }
 
-static void send_request(struct hs_viewer *v, const struct stored *e)
+static void send_request(struct hs_topo_builder *v, const struct stored *e)
 {
     const struct request *r = e->request;
     uint32_t attempt = (r->attempts_n - 1) % HS_DEFINITIONS_ATTEMPTS;
@@ -288,7 +290,7 @@ static void send_request(struct hs_viewer *v, const struct stored *e)
 }
 
 /* Only this node's own need repeats a request. The askers repeat theirs. */
-static void ask(struct hs_viewer *v, struct stored *e)
+static void ask(struct hs_topo_builder *v, struct stored *e)
 {
     struct request *r = e->request;
     if (e->waiters_n == 0 && r->attempts_n > 0) {
@@ -300,7 +302,7 @@ static void ask(struct hs_viewer *v, struct stored *e)
     send_request(v, e);
 }
 
-void fetching_ask_again(struct hs_viewer *v)
+void fetching_ask_again(struct hs_topo_builder *v)
 {
     for (const struct stored *e = v->store.wanted; e != NULL; e = e->next)
         if (e->definitions == NULL && e->request->attempts_n == 1 &&
@@ -309,7 +311,7 @@ void fetching_ask_again(struct hs_viewer *v)
 }
 
 /* The definitions have arrived, or nobody needs them any more. */
-static void end_request(struct hs_viewer *v, struct stored *e)
+static void end_request(struct hs_topo_builder *v, struct stored *e)
 {
     struct store *s = &v->store;
     struct request *r = e->request;
@@ -330,7 +332,7 @@ static void end_request(struct hs_viewer *v, struct stored *e)
     s->held = e;
 }
 
-static void advance_requests(struct hs_viewer *v)
+static void advance_requests(struct hs_topo_builder *v)
 {
     struct store *s = &v->store;
     int64_t now = v->now_ms;
@@ -373,7 +375,7 @@ static void sweep(struct store *s, int64_t now)
     }
 }
 
-void fetching_advance(struct hs_viewer *v)
+void fetching_advance(struct hs_topo_builder *v)
 {
     struct store *s = &v->store;
     if (s->due_ms != 0 && v->now_ms >= s->due_ms)
@@ -382,12 +384,12 @@ void fetching_advance(struct hs_viewer *v)
         sweep(s, v->now_ms);
 }
 
-bool hs_viewer_has_definitions(const struct hs_viewer *v)
+bool hs_topo_builder_has_definitions(const struct hs_topo_builder *v)
 {
     return v->store.wanted != NULL || v->store.held != NULL;
 }
 
-uint64_t hs_viewer_refused(const struct hs_viewer *v)
+uint64_t hs_topo_builder_refused(const struct hs_topo_builder *v)
 {
     return v->store.refused_n;
 }

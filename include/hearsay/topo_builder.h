@@ -1,6 +1,6 @@
-/* viewer.h - turns the core's state into the topologies from which every answer is read.
+/* topo_builder.h - turns the core's state into the topologies from which every answer is read.
  *
- * The viewer fills a topology from the core, attaches each member's instances, and updates the
+ * The builder fills a topology from the core, attaches each member's instances, and updates the
  * catalog. It also fetches the definitions that those instances need, and serves them to other
  * members (docs/internals/services.md). It reads no clock and does no I/O, so the daemon's owner
  * and the simulator run the same code.
@@ -9,18 +9,18 @@
  * Errors:  by value.
  * Memory:  at most 256 MiB of definitions. The caller owns the topologies.
  */
-#ifndef HEARSAY_VIEWER_H
-#define HEARSAY_VIEWER_H
+#ifndef HEARSAY_TOPO_BUILDER_H
+#define HEARSAY_TOPO_BUILDER_H
 
 #include "hearsay/catalog.h"
 #include "hearsay/core.h"
 #include "hearsay/wire_checkpoint.h"
 
-enum { HS_VIEWER_DEFINITIONS_BYTES_MAX = 256 << 20 };
+enum { HS_TOPO_BUILDER_DEFINITIONS_BYTES_MAX = 256 << 20 };
 
-struct hs_viewer;
+struct hs_topo_builder;
 
-struct hs_viewer_conf {
+struct hs_topo_builder_conf {
     struct hs_core *core;
     bool (*may_step)(void *ctx); /* whether the caller has room for the actions of a step */
     void (*step)(void *ctx, const struct hs_event *ev);
@@ -28,12 +28,12 @@ struct hs_viewer_conf {
 };
 
 /* NULL: no memory. */
-struct hs_viewer *hs_viewer_create(const struct hs_viewer_conf *conf);
-void hs_viewer_destroy(struct hs_viewer *v);
+struct hs_topo_builder *hs_topo_builder_create(const struct hs_topo_builder_conf *conf);
+void hs_topo_builder_destroy(struct hs_topo_builder *v);
 
 /* ---- topologies ---- */
 
-struct hs_viewer_settings {
+struct hs_topo_builder_settings {
     const char *lone_ip; /* for hs_topo.lone_ip */
     bool has_names;      /* as in hs_catalog_update() */
     uint32_t wait_ms;    /* the longest wait for the definitions of the first list */
@@ -42,31 +42,32 @@ struct hs_viewer_settings {
 /* Makes *t the successor of `seen`, the topology that readers have now. *t is an earlier topology
  * that nobody reads, and is cheapest to update if it is the predecessor of `seen`. Either may be
  * NULL. If out of memory, destroys *t, sets it to NULL and returns false. */
-bool hs_viewer_fill(struct hs_viewer *v, struct hs_now now, const struct hs_viewer_settings *s,
-                    const struct hs_topo *seen, struct hs_topo **t);
+bool hs_topo_builder_fill(struct hs_topo_builder *v, struct hs_now now,
+                          const struct hs_topo_builder_settings *s, const struct hs_topo *seen,
+                          struct hs_topo **t);
 
-/* ---- checkpoints: as in core_checkpoint.h, for the core and the viewer together ---- */
+/* ---- checkpoints: as in core_checkpoint.h, for the core and the builder together ---- */
 
 /* `t` is the last topology. Definitions that do not fit only count in w->omitted_n. */
-bool hs_viewer_checkpoint(const struct hs_viewer *v, const struct hs_topo *t,
-                          struct hs_checkpoint_writer *w);
-bool hs_viewer_restore(struct hs_viewer *v, hs_mono now, struct hs_checkpoint_reader r,
-                       struct hs_actions *scratch);
+bool hs_topo_builder_checkpoint(const struct hs_topo_builder *v, const struct hs_topo *t,
+                                struct hs_checkpoint_writer *w);
+bool hs_topo_builder_restore(struct hs_topo_builder *v, hs_mono now, struct hs_checkpoint_reader r,
+                             struct hs_actions *scratch);
 
 /* ---- definitions. The first three functions may run steps. ---- */
 
 /* Sets this node's instances. The caller must have room for a step. */
-void hs_viewer_announce(struct hs_viewer *v, hs_mono now, const struct hs_offer *o);
+void hs_topo_builder_announce(struct hs_topo_builder *v, hs_mono now, const struct hs_offer *o);
 /* Takes the frame of a step that had the action HS_ACT_DEFINITIONS. Returns whether the frame has
  * definitions that a member's listing waits for. */
-bool hs_viewer_receive(struct hs_viewer *v, hs_mono now, struct hs_link from,
-                       const struct hs_view *frame);
+bool hs_topo_builder_receive(struct hs_topo_builder *v, hs_mono now, struct hs_link from,
+                             const struct hs_view *frame);
 /* Does the timed work. Returns whether a new topology is due although the core has not changed. */
-bool hs_viewer_advance(struct hs_viewer *v, hs_mono now);
-/* When hs_viewer_advance() has work, in mono ms, or INT64_MAX. */
-int64_t hs_viewer_due_ms(const struct hs_viewer *v);
-bool hs_viewer_has_definitions(const struct hs_viewer *v);
+bool hs_topo_builder_advance(struct hs_topo_builder *v, hs_mono now);
+/* When hs_topo_builder_advance() has work, in mono ms, or INT64_MAX. */
+int64_t hs_topo_builder_due_ms(const struct hs_topo_builder *v);
+bool hs_topo_builder_has_definitions(const struct hs_topo_builder *v);
 /* How many definitions were malformed, or beyond a limit of the store. */
-uint64_t hs_viewer_refused(const struct hs_viewer *v);
+uint64_t hs_topo_builder_refused(const struct hs_topo_builder *v);
 
 #endif

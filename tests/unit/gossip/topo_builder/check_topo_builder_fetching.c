@@ -1,4 +1,4 @@
-/* check_viewer_fetching.c - when definitions are requested, served and forgotten. */
+/* check_topo_builder_fetching.c - when definitions are requested, served and forgotten. */
 /* test: group=compute jobs=quick,asan */
 #include "played_core.h"
 
@@ -116,7 +116,7 @@ START_TEST(an_arrival_is_reported_once_and_says_whether_members_share_it)
     arrives(0);
     ck_assert(asks_n == 1 && known_n == 1 && last_cmd.type == HS_CMD_DEFINITIONS_KNOWN);
     ck_assert_int_eq(last_cmd.definitions.is_for_all, _i == 1);
-    ck_assert(v->store.due_ms == 0 && v->store.wanted_n == 0 && hs_viewer_has_definitions(v));
+    ck_assert(v->store.due_ms == 0 && v->store.wanted_n == 0 && hs_topo_builder_has_definitions(v));
 }
 END_TEST
 
@@ -137,7 +137,7 @@ START_TEST(a_request_about_a_stranger_is_not_relayed)
 {
     is_requested(0, (struct hs_link){1, 1});
     ck_assert(!arrives(0));
-    ck_assert(asks_n == 0 && !hs_viewer_has_definitions(v));
+    ck_assert(asks_n == 0 && !hs_topo_builder_has_definitions(v));
 }
 END_TEST
 
@@ -165,16 +165,16 @@ START_TEST(unused_definitions_are_forgotten_after_ten_seconds)
     ck_assert_uint_eq(v->store.bytes, (size_t)(d->fields.end - (const char *)d));
     hs_definitions_drop(d);
     pass(KEEP_MS - 1);
-    ck_assert(hs_viewer_has_definitions(v));
+    ck_assert(hs_topo_builder_has_definitions(v));
     pass(1);
-    ck_assert(!hs_viewer_has_definitions(v) && v->store.bytes == 0);
+    ck_assert(!hs_topo_builder_has_definitions(v) && v->store.bytes == 0);
     ck_assert_ptr_null(fetching_find(&v->store, versions[0]->hash));
 }
 END_TEST
 
 static void offer(struct hs_definitions *d)
 {
-    hs_viewer_announce(v, (hs_mono){v->now_ms}, &(struct hs_offer){.definitions = d});
+    hs_topo_builder_announce(v, (hs_mono){v->now_ms}, &(struct hs_offer){.definitions = d});
     ck_assert_int_eq(last_cmd.type, HS_CMD_SERVICES);
 }
 
@@ -188,9 +188,9 @@ START_TEST(own_definitions_stay_for_ten_seconds_after_they_are_replaced)
     pass(1);
     offer(NULL);
     pass(KEEP_MS - 1);
-    ck_assert(hs_viewer_has_definitions(v));
+    ck_assert(hs_topo_builder_has_definitions(v));
     pass(KEEP_MS); /* the next sweep */
-    ck_assert(!hs_viewer_has_definitions(v));
+    ck_assert(!hs_topo_builder_has_definitions(v));
     ck_assert(asks_n == 0 && known_n == 0);
 }
 END_TEST
@@ -200,7 +200,7 @@ START_TEST(a_full_store_refuses_definitions)
     wait_for(versions[0]->hash);
     v->store.bytes = (256 << 20) - 1 + (size_t)_i;
     ck_assert_int_eq(arrives(0), _i == 0);
-    ck_assert_uint_eq(hs_viewer_refused(v), _i == 1);
+    ck_assert_uint_eq(hs_topo_builder_refused(v), _i == 1);
 }
 END_TEST
 
@@ -211,7 +211,7 @@ START_TEST(the_store_wants_two_hashes_for_each_possible_node)
     ck_assert_ptr_nonnull(fetching_want(v, 1, &id));
     ck_assert_ptr_null(fetching_want(v, 3, &id));
     ck_assert_ptr_nonnull(fetching_want(v, 1, &id));
-    ck_assert_uint_eq(hs_viewer_refused(v), 1);
+    ck_assert_uint_eq(hs_topo_builder_refused(v), 1);
 }
 END_TEST
 
@@ -234,7 +234,7 @@ END_TEST
 
 int main(void)
 {
-    Suite *s = suite_create("viewer definitions");
+    Suite *s = suite_create("builder definitions");
     TCase *tc = tcase_create("all");
     tcase_add_checked_fixture(tc, set_up, tear_down);
     tcase_set_timeout(tc, 60);

@@ -1,6 +1,6 @@
-/* checkpoint.c - adds the viewer's knowledge to the core's checkpoint: the outages, the
+/* checkpoint.c - adds the builder's knowledge to the core's checkpoint: the outages, the
  * definitions, and the listings that are older than their members' records. */
-#include "viewer_int.h"
+#include "topo_builder_int.h"
 
 #include "hearsay/core_checkpoint.h"
 
@@ -40,8 +40,8 @@ static void put_listing(struct hs_checkpoint_writer *w, const struct hs_topo *t,
     put(w, HS_CHECKPOINT_LISTING, &t->nodes[node].id, data, HASH_LEN + RESULT_LEN * n);
 }
 
-bool hs_viewer_checkpoint(const struct hs_viewer *v, const struct hs_topo *t,
-                          struct hs_checkpoint_writer *w)
+bool hs_topo_builder_checkpoint(const struct hs_topo_builder *v, const struct hs_topo *t,
+                                struct hs_checkpoint_writer *w)
 {
     if (!hs_core_checkpoint(v->conf.core, w))
         return false;
@@ -55,7 +55,7 @@ bool hs_viewer_checkpoint(const struct hs_viewer *v, const struct hs_topo *t,
     return true;
 }
 
-static void restore_outage(struct hs_viewer *v, const struct hs_checkpoint_entry *e)
+static void restore_outage(struct hs_topo_builder *v, const struct hs_checkpoint_entry *e)
 {
     if (v->outages_n == HS_OUTAGES_MAX || e->data_len >= HS_OUTAGE_NAME_SIZE)
         return;
@@ -64,7 +64,7 @@ static void restore_outage(struct hs_viewer *v, const struct hs_checkpoint_entry
     memcpy(o->service, e->data, e->data_len);
 }
 
-static void restore_definitions(struct hs_viewer *v, const struct hs_checkpoint_entry *e)
+static void restore_definitions(struct hs_topo_builder *v, const struct hs_checkpoint_entry *e)
 {
     struct hs_fields f = {(const char *)e->data, (const char *)e->data + e->data_len};
     struct hs_definitions *d = hs_definitions_check(f) == NULL ? hs_definitions_create(f) : NULL;
@@ -73,7 +73,7 @@ static void restore_definitions(struct hs_viewer *v, const struct hs_checkpoint_
     hs_definitions_drop(d);
 }
 
-static void restore_listing(struct hs_viewer *v, const struct hs_checkpoint_entry *e)
+static void restore_listing(struct hs_topo_builder *v, const struct hs_checkpoint_entry *e)
 {
     if (e->data_len < HASH_LEN || e->data_len > HASH_LEN + RESULT_LEN * HS_CHECKS_MAX)
         return;
@@ -84,8 +84,8 @@ static void restore_listing(struct hs_viewer *v, const struct hs_checkpoint_entr
     listings_restore(v, &e->id, &summary);
 }
 
-bool hs_viewer_restore(struct hs_viewer *v, hs_mono now, struct hs_checkpoint_reader r,
-                       struct hs_actions *scratch)
+bool hs_topo_builder_restore(struct hs_topo_builder *v, hs_mono now, struct hs_checkpoint_reader r,
+                             struct hs_actions *scratch)
 {
     struct hs_checkpoint_entry e;
     if (!hs_core_restore(v->conf.core, r, scratch))

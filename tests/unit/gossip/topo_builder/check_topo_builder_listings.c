@@ -1,4 +1,5 @@
-/* check_viewer_listings.c - which instances a member has while its definitions are on their way. */
+/* check_topo_builder_listings.c - which instances a member has while its definitions are on their
+ * way. */
 /* test: group=compute jobs=quick,asan */
 #include "hearsay/deltas.h"
 #include "played_core.h"
@@ -44,7 +45,7 @@ START_TEST(a_request_is_repeated_until_nobody_needs_it)
     uint32_t before_n = asked_n[0];
     run(10 * REPLY_MS);
     ck_assert_uint_eq(asked_n[0], before_n);
-    ck_assert(!hs_viewer_has_definitions(v));
+    ck_assert(!hs_topo_builder_has_definitions(v));
 }
 END_TEST
 
@@ -153,7 +154,7 @@ START_TEST(a_delta_needs_its_base_and_must_give_the_wanted_hash)
     ck_assert(hs_deltas_write(&delta, versions[deltas[_i].base], versions[deltas[_i].result]));
     data_arrives(HS_ITEM_DEFINITIONS, 1, delta.p, delta.n);
     ck_lists(1, _i == 0, HS_CHECK_PASSED);
-    ck_assert_uint_eq(hs_viewer_refused(v), _i != 0);
+    ck_assert_uint_eq(hs_topo_builder_refused(v), _i != 0);
 }
 END_TEST
 
@@ -273,7 +274,7 @@ START_TEST(a_member_whose_request_was_refused_is_looked_at_again)
     publish();
     v->store.wanted_n = 2 * HS_NODES_MAX;
     announce(1, 0, HS_CHECK_PASSED);
-    ck_assert_uint_eq(hs_viewer_refused(v), 1);
+    ck_assert_uint_eq(hs_topo_builder_refused(v), 1);
     has_room = false;
     run(1);
     ck_assert_uint_eq(known_n, 0);
@@ -322,14 +323,14 @@ START_TEST(a_topology_fails_without_memory_for_a_backlog)
     heap.fails_in = (uint32_t)_i + 1;
     ck_assert_int_eq(listings_attach(v, NULL, t, false), _i >= 3);
     ck_assert(heap_has_failed());
-    ck_assert_uint_eq(hs_viewer_refused(v), _i >= 3);
+    ck_assert_uint_eq(hs_topo_builder_refused(v), _i >= 3);
     hs_topo_destroy(t);
 }
 END_TEST
 
 int main(void)
 {
-    Suite *s = suite_create("viewer listings");
+    Suite *s = suite_create("builder listings");
     TCase *t = tcase_create("all");
     tcase_add_checked_fixture(t, set_up, tear_down);
     tcase_add_test(t, late_definitions_are_listed_with_their_own_last_results);
