@@ -16,6 +16,7 @@ from lib.interop.harness import CALM_MS, Cluster, InteropCase
 # Redis 6, and docs/reference/compatibility.md lists it as unknown.
 APART = {"migrate", "pfdebug", "stralgo"}
 CONTAINERS = {"memory", "object", "xgroup", "xinfo"}  # Redis 6 does not list their subcommands
+COMMANDS_MIN = 100  # Redis 6.2 has about 150
 FLAGS = {"write": "WRITE", "readonly": "READ", "denyoom": "OOM", "fast": "FAST",
          "blocking": "BLOCK", "noscript": "NOSCRIPT", "movablekeys": "MOVABLE"}
 
@@ -29,6 +30,8 @@ def commands_on_keys(client: resp.Client) -> dict[str, Command]:
         for c in [top, *(top[9] if len(top) > 9 else [])]:
             if (c[3] > 0 or "movablekeys" in c[2]) and c[0].lower() not in APART | CONTAINERS:
                 found[c[0].lower()] = c
+    if len(found) < COMMANDS_MIN or "get" not in found:
+        raise AssertionError(f"COMMAND lists only these commands on keys: {sorted(found)}")
     return found
 
 
