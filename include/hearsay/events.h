@@ -169,6 +169,8 @@ struct hs_events_switch {
     int64_t at_ms;        /* Unix ms */
     int64_t no_master_ms; /* how long the slots had no responsive master; -1 if unknown */
 };
+void hs_events_note_switch(struct hs_events *w, const struct hs_node_id *old,
+                           const struct hs_node_id *new, int64_t no_master_ms);
 bool hs_events_last_switch(struct hs_events *w, const struct hs_node_id *id,
                            struct hs_events_switch *out);
 

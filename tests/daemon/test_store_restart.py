@@ -6,7 +6,6 @@ The tests report the stores' offsets themselves. HS_OTHER_HEARSAYD is the progra
 that only vote."""
 import os
 import subprocess
-import time
 
 import lib
 from lib.daemon import Node, meet
@@ -53,11 +52,9 @@ class Restart(lib.Case):
         lib.wait_until(lambda: self.report() or condition(), 60)
 
     def holds(self, condition):
-        end = time.monotonic() + HOLD_S
-        while time.monotonic() < end:
+        for _ in lib.during(HOLD_S, 0.05):
             self.report()
             self.assertTrue(condition())
-            time.sleep(0.05)
 
     def restart(self, master, offset):
         master.kill()

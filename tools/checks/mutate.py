@@ -28,8 +28,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "lint"))
 import layout  # noqa: E402
 
 THRESHOLD_PERCENT = 80
-PURE = ("wire", "resp", "topo", "definitions", "catalog", "prefilter", "core", "topo_builder", "lease",
-        "guard")
+PURE = ("wire", "resp", "topo", "definitions", "catalog", "prefilter", "core", "topo_builder",
+        "lease", "guard")
 EQUIVALENTS = Path("tests/mutants.txt")
 
 FLAGS = ["-std=gnu11", "-O1", "-w", "-fPIC", "-D_GNU_SOURCE", '-DHS_VERSION="mutant"']

@@ -94,8 +94,6 @@ struct history {
 };
 
 struct crash events_last_crash(struct hs_events *w, const struct hs_node_id *id);
-void events_note_switch(struct hs_events *w, const struct hs_node_id *old,
-                        const struct hs_node_id *new, int64_t no_master_ms);
 void events_note_return(struct hs_events *w, const struct hs_node_id *id, hs_mono now);
 
 /* ---- conditions/tracking.c ---- */

@@ -59,8 +59,8 @@ struct crash events_last_crash(struct hs_events *w, const struct hs_node_id *id)
     return found;
 }
 
-void events_note_switch(struct hs_events *w, const struct hs_node_id *old,
-                        const struct hs_node_id *new, int64_t no_master_ms)
+void hs_events_note_switch(struct hs_events *w, const struct hs_node_id *old,
+                           const struct hs_node_id *new, int64_t no_master_ms)
 {
     struct history *h = &w->history;
     hs_events_note_alive(w, new);

@@ -195,7 +195,7 @@ static void tell_switch(struct hs_events *w, const struct look *k, const struct 
     const struct hs_topo_node *old = old_master(w, k, m);
     int64_t gap = outage_ms(w, k, old);
     tell_gap(w, &l, k, old, gap);
-    events_note_switch(w, &m->from->id, &m->to->id, gap);
+    hs_events_note_switch(w, &m->from->id, &m->to->id, gap);
     events_tell(w, &l);
 }
 

@@ -126,8 +126,7 @@ START_TEST(why_says_how_long_there_was_no_master)
 {
     static const char none[] = "$11\r\nswitched-ms\r\n$-1\r\n$12\r\nno-master-ms\r\n$-1\r\n";
     ck_assert(says(why(B, 0), none));
-    hs_events_tell(fake.watch, HS_EVENTS_SWITCH_MASTER,
-                   "node=" C " old=" B " new=" C " no_master_ms=63 silent_ms=900");
+    hs_events_note_switch(fake.watch, &(struct hs_node_id){B}, &(struct hs_node_id){C}, 63);
     ck_assert(says(why(B, 0), "$12\r\nno-master-ms\r\n:63\r\n"));
     ck_assert(says(why(C, 0), "$12\r\nno-master-ms\r\n:63\r\n"));
     ck_assert(says(why("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", 0), none));
