@@ -77,8 +77,11 @@ bool hs_events_last_switch(struct hs_events *w, const struct hs_node_id *id,
     bool found = false;
     hs_lock_take(w->journal.lock);
     for (uint64_t age = 1; age <= h->switches_n && age <= EVENTS_FAILOVERS_MAX && !found; age++) {
-        *out = h->switches[(h->switches_n - age) % EVENTS_FAILOVERS_MAX];
-        found = is_same(&out->old, id) || is_same(&out->new, id);
+        const struct hs_events_switch *s =
+            &h->switches[(h->switches_n - age) % EVENTS_FAILOVERS_MAX];
+        found = is_same(&s->old, id) || is_same(&s->new, id);
+        if (found)
+            *out = *s;
     }
     hs_lock_release(w->journal.lock);
     return found;
