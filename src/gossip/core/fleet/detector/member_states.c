@@ -75,7 +75,8 @@ static void set_state(struct hs_core *c, uint16_t ix, enum member_state state)
                 c->now.mono.ms;
         if (flags != flags_of(old))
             core_want_save(c);
-        f->has_loss |= flags != 0 && flags_of(old) == 0;
+        /* A member's next process may not regain the links of its last. */
+        f->has_loss |= (flags != 0 && flags_of(old) == 0) || old == MEMBER_RESTARTING;
         core_node_flags(c, ix, flags, (uint16_t)((HS_NODE_PFAIL | HS_NODE_FAIL) & ~flags));
         if (state != MEMBER_UNKNOWN)
             note_change(c, ix, old);
