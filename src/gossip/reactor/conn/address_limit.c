@@ -1,8 +1,9 @@
 /* address_limit.c - the connection limit per IP address.
  *
- * All reactors share one table of counters for clients and one for links. IPv6 addresses count per
- * /64, because one host can own a whole prefix. Addresses whose hashes collide share a limit.
- * Collisions are rare with 65,536 counters, and a random hash key prevents deliberate ones.
+ * All reactors share one table of counters for clients and one for links. Each IPv6 address has its
+ * own limit, because in a data centre a /64 is a whole subnet. Addresses whose hashes collide share
+ * a limit. Collisions are rare with 65,536 counters, and a random hash key prevents deliberate
+ * ones.
  *
  * At the limit, new connections are closed and counted, and one per second is logged.
  */
@@ -12,20 +13,19 @@
 #include <inttypes.h>
 #include <string.h>
 
-enum { PREFIX_LEN = 8 };
-
 /* Uses the PRNG's first output as a hash of its seed. */
 static hs_ix slot_of(const struct hs_net *n, const char *ip, bool bus)
 {
-    uint8_t bytes[16] = {0};
-    uint64_t seed;
+    uint64_t halves[2] = {0}, hash = n->address_key;
     struct hs_prng mix;
 
-    if (inet_pton(AF_INET6, ip, bytes) != 1)
-        inet_pton(AF_INET, ip, bytes);
-    memcpy(&seed, bytes, PREFIX_LEN);
-    hs_prng_seed(&mix, seed ^ n->address_key);
-    return (hs_ix)(hs_prng_next(&mix) % ADDRESS_SLOTS) + (bus ? ADDRESS_SLOTS : 0);
+    if (inet_pton(AF_INET6, ip, halves) != 1)
+        inet_pton(AF_INET, ip, halves);
+    for (size_t i = 0; i < 2; i++) {
+        hs_prng_seed(&mix, hash ^ halves[i]);
+        hash = hs_prng_next(&mix);
+    }
+    return (hs_ix)(hash % ADDRESS_SLOTS) + (bus ? ADDRESS_SLOTS : 0);
 }
 
 static bool is_loopback(const char *ip)
